@@ -15,7 +15,7 @@ class Digest64 {
   Digest64& operator=(const Digest64&) = delete;
 
   void Add(std::string_view bytes);
-  // Of everything so far.
+  // The value covers everything that has been added so far.
   uint64_t value() const;
 
  private:

@@ -101,8 +101,9 @@ absl::Status Overloaded(std::string_view message);
 // The payload, if `status` carries one.
 std::optional<RequestError> GetRequestError(const absl::Status& status);
 
-// The trace of the request that ended so (system_traces.sessions.session_id). Of this process only:
-// statuses on the wire do not have it.
+// The id names the trace of the request that ended with this status
+// (system_traces.sessions.session_id). It stays in this process: statuses on the wire do not have
+// it.
 void SetTracingId(const Uuid& id, absl::Status* status);
 std::optional<Uuid> GetTracingId(const absl::Status& status);
 

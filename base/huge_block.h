@@ -16,7 +16,8 @@ class HugeBlock {
  public:
   static constexpr size_t kPageBytes = size_t{2} << 20;
 
-  // Of zeros; `bytes` is a multiple of kPageBytes, and so is the address. std::bad_alloc.
+  // The block is filled with zeros. `bytes` is a multiple of kPageBytes, and so is the address. The
+  // constructor throws std::bad_alloc if there is no memory.
   explicit HugeBlock(size_t bytes);
   ~HugeBlock();
   HugeBlock(HugeBlock&& other) noexcept;

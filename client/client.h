@@ -85,11 +85,11 @@ struct Options {
   // HOST or HOST:PORT; the port is 9043 if it is not given. Some of the nodes are enough.
   std::vector<std::string> contact_points;
   std::string keyspace;  // of names without one
-  // Of this client; empty: that of the contact point that answered.
+  // The client is in this datacenter. If it is empty, that of the contact point that answered is taken.
   std::string datacenter;
   Consistency consistency = Consistency::kQuorum;
-  // Of a call, everything included. What a server knows better (which replicas were late) arrives
-  // up to 50 ms after the deadline; then the call ends without it.
+  // A call may take this long, everything included. What a server knows better (which replicas were
+  // late) arrives up to 50 ms after the deadline; then the call ends without it.
   absl::Duration timeout = absl::Seconds(10);
   absl::Duration connect_timeout = absl::Seconds(5);  // of Connect
   int tries_max = 4;                                  // of a call, the first one included

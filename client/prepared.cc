@@ -63,7 +63,7 @@ absl::StatusOr<std::vector<const Value*>> InOrder(const Prepared& prepared,
   return values;
 }
 
-// Of the partition key's serialised form (data/key.h).
+// The token is computed from the partition key's serialised form (data/key.h).
 std::optional<data::Token> TokenOfKey(const Prepared& prepared,
                                       const std::vector<data::Value>& encoded) {
   if (prepared.key_markers.empty()) return std::nullopt;

@@ -54,7 +54,7 @@ class Session
   size_t open() const { return open_count_.load(std::memory_order_relaxed); }
   bool alive() const { return alive_.load(std::memory_order_relaxed); }
 
-  // Of gRPC.
+  // gRPC calls these as the stream goes on.
   void OnReadInitialMetadataDone(bool ok) override;
   void OnReadDone(bool ok) override;
   void OnWriteDone(bool ok) override;

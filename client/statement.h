@@ -76,7 +76,7 @@ struct Statement : CallOptions {
 struct Batch : CallOptions {
   enum class Kind : uint8_t { kLogged, kUnlogged, kCounter };
   Kind kind = Kind::kLogged;
-  // Of each only `text` and its values count.
+  // Only `text` and the values of each statement count.
   std::vector<Statement> statements;
 };
 

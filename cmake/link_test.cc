@@ -1,2 +1,2 @@
-// Of a link test (tholos.cmake): linking it is the test.
+// This is the program of a link test (tholos.cmake): linking it is the test.
 int main() { return 0; }

@@ -62,7 +62,7 @@ absl::Status DecodeRow(base::Reader* in, Row* row);
 void EncodeRowBody(const Row& row, std::string* out);
 absl::Status DecodeRowBody(base::Reader* in, Row* row);
 
-// Of a live one too (the formats above use a flag instead).
+// These encode and decode a live deletion too (the formats above use a flag for it instead).
 void EncodeDeletion(const Deletion& deletion, std::string* out);
 Deletion DecodeDeletion(base::Reader* in);
 // A count and the ranges, as in a partition.

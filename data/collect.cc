@@ -10,8 +10,8 @@
 namespace tholos::data {
 namespace {
 
-// What the limits count. Of range tombstones each costs its size when it begins: what is in it
-// depends on the data alone, not on how sources cut it.
+// A budget keeps what the limits count. Each range tombstone costs its size when it begins, so what
+// fits in the budget depends on the data alone, not on how sources cut it.
 class Budget {
  public:
   explicit Budget(const ReadCommand& command)

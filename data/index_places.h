@@ -25,10 +25,11 @@ bool IsBehind(const Position& a, const Position& b, bool reversed = false);
 // `more` knows nothing behind its last place.
 IndexMatches Together(std::vector<IndexMatches> answers);
 
-// Of two answers to questions with the same limit: whether there are fewer places to the end in `a`.
+// The result says whether `a` has fewer places to the end than `b`. Both must answer questions with
+// the same limit.
 bool HasFewer(const IndexMatches& a, const IndexMatches& b);
 
-// Of answers by a vector: the nearest of all, each place once.
+// The answers are those to a query by a vector. The result has the nearest places of all, each once.
 IndexMatches Nearest(std::vector<IndexMatches> answers, size_t count);
 
 // Drops the places that `other`, of the same range and behind the same place, goes past and does

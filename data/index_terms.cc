@@ -11,7 +11,7 @@ namespace {
 
 constexpr char kValueMark = 0x40;
 constexpr char kEmptyMark = 0x3F;
-// Of what Identity() tells apart.
+// This version is part of every Identity(), so that terms of another version are told apart.
 constexpr uint8_t kVersion = 1;
 
 DataType LookedUp(const DataType& type, IndexTarget target) {

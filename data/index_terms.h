@@ -28,10 +28,10 @@ inline constexpr size_t kTermBytesMax = 1024;
 // A regular value.
 class IndexTerms {
  public:
-  // Of an index of the table.
+  // `index` must be an index of `table`.
   IndexTerms(const TableSchema& table, const IndexSchema& index);
 
-  // Of the column.
+  // This is the kind of the indexed column.
   ColumnKind kind() const { return column_.kind; }
   // Equal where all rows have equal terms, whatever the indexes and the column are called.
   std::string Identity() const;

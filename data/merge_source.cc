@@ -158,7 +158,7 @@ class MergeSource : public PartitionSource {
     return i;
   }
 
-  // Of the item in front; its source is advanced by the next step.
+  // The result is the index of the source whose item is in front; the next step advances that source.
   size_t PopItem() {
     std::pop_heap(items_.begin(), items_.end(), LaterItem{*this});
     const size_t i = items_.back();

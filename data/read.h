@@ -81,7 +81,7 @@ uint32_t CountLiveRows(const ReadResult& result, int64_t now_seconds);
 // Bytes as bytes_limit and bytes_max count them, those of memory, roughly: the encoded form has
 // less. `reversed` as in the command.
 uint64_t CountBytes(const ReadResult& result, bool reversed);
-// Of a range tombstone that begins at `at` (its end, if reversed).
+// A range tombstone that begins at `at` (its end, if reversed) counts as this many bytes.
 uint64_t CountBytesOfRange(std::string_view at);
 // Where a read that returned `result` resumes: at its `end`; or else after its last row, or, if its
 // last partition has none, after that partition; nothing if it is empty.

@@ -290,7 +290,7 @@ TEST(Digest, EveryFieldCounts) {
     flip.flip(&result);
     EXPECT_NE(DigestOf(result), digest) << flip.field;
   }
-  // Of every column each field.
+  // Each field of every column changes the digest.
   for (size_t i = 0; i < SampleResult().partitions[0].rows[0].cells.size(); ++i) {
     const auto flipped = [i](const std::function<void(Cell*)>& flip) {
       ReadResult result = SampleResult();

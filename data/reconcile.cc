@@ -175,7 +175,7 @@ void ApplyDeletions(Partition* partition) {
   }
   RangeLookup ranges(partition->range_tombstones);
   std::erase_if(partition->rows, [&](Row& row) {
-    // Of both tombstones the range's is the greater: it would be covered else.
+    // A range's tombstone is greater than the partition's: otherwise it would have been covered.
     const Deletion of_range = ranges.At(row.clustering);
     ApplyDeletion(&row, of_range.live() ? deletion : of_range);
     return row.IsEmpty();

@@ -10,7 +10,7 @@
 namespace tholos::data {
 
 struct RowState {
-  // Sources that know the partition. Of one alone the state is canonical.
+  // This many sources know the partition. If there is only one, the state is canonical.
   int sources = 0;
   Deletion partition_deletion;
   Deletion range_deletion;  // of the range tombstone over the row

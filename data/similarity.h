@@ -13,14 +13,14 @@ namespace tholos::data {
 
 enum class Similarity : uint8_t { kCosine = 0, kDotProduct = 1, kEuclidean = 2 };
 
-// Of an index's options; cosine if they say nothing.
+// The index's options name the function; it is cosine if they say nothing.
 Similarity SimilarityOf(const IndexSchema& index);
 
 // From 0 to 1 for unit vectors, the more alike the greater, as Cassandra defines them. Both have the same
 // size. Cosine: NaN if one of them is all zeros.
 float SimilarityOf(Similarity function, std::span<const float> a, std::span<const float> b);
 
-// Of a value of vector<float, n>, whose size is a multiple of 4.
+// `value` is a value of vector<float, n>, so its size is a multiple of 4.
 std::vector<float> FloatsOf(std::string_view value);
 
 }  // namespace tholos::data

@@ -22,7 +22,8 @@ bool Contradict(const OffsetSample& older, const OffsetSample& newer) {
   return absl::AbsDuration(newer.offset - older.offset) > error + drift + kSetMin;
 }
 
-// Of the two middle ones the one nearer to zero. Zero is among them, so both are on one side.
+// The median is that one of the two middle offsets which is nearer to zero. Zero is among the
+// offsets, so both are on one side.
 absl::Duration MedianWithZero(std::vector<absl::Duration> offsets) {
   std::sort(offsets.begin(), offsets.end());
   const absl::Duration low = offsets[(offsets.size() - 1) / 2];

@@ -7,10 +7,11 @@
 //     this node   before ────┐            ┌──── after        offset = peer - (before + after) / 2
 //     peer                   └─── peer ───┘                  off by half of after - before at most
 //
-// Of each peer the last kSamplesMax are kept, and the one with the shortest round trip is believed:
-// what it may be off by is smallest. (A median would need most of them to be good, and after a pause
-// most are not.) Two that no error of measuring explains mean that a clock was set in between: the
-// older one is forgotten, so that a clock that is put right is seen right by the next sample.
+// The last kSamplesMax samples of each peer are kept, and the one with the shortest round trip is
+// believed: what it may be off by is smallest. (A median would need most of them to be good, and
+// after a pause most are not.) Two that no error of measuring explains mean that a clock was set in
+// between: the older one is forgotten, so that a clock that is put right is seen right by the next
+// sample.
 //
 // The cluster's time is the median of all clocks, this node's own included. So one wrong clock never
 // makes a node with a right one believe that it is wrong, and a node with a wrong one among two others
@@ -21,9 +22,9 @@
 //     -3600 s, -3600 s   -3600 twice, 0  -3600 s   3600 s ahead
 //     +3600 s            0, 3600            0 s    one of the two is wrong, nobody can tell which
 //
-// Of the two middle ones of an even number the one nearer to zero counts, for the same reason. Live
-// peers that were not measured yet count as zeros, until kCountedMin clocks are known, so that the
-// first answers after a start or a step of the clock do not decide alone.
+// An even number of clocks has two middle ones, and the one nearer to zero counts, for the same
+// reason. Live peers that were not measured yet count as zeros, until kCountedMin clocks are known,
+// so that the first answers after a start or a step of the clock do not decide alone.
 #pragma once
 
 #include <cstdint>

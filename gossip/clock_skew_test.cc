@@ -93,7 +93,7 @@ TEST(ClockSkew, WhoIsWrong) {
       // Two wrong ones were the first to answer, of five.
       {{30, 30, kUnknown, kUnknown}, 0, 2, 30, 30},
       {{30, 30, 30, kUnknown}, -30, 0, 0, 30},
-      // Of twenty five that agree are enough.
+      // Five peers that agree are enough, even among fifteen.
       {std::vector<double>({9, 9, 9, 9, 9, kUnknown, kUnknown, kUnknown, kUnknown, kUnknown,
                             kUnknown, kUnknown, kUnknown, kUnknown, kUnknown}),
        -9, 0, 0, 9},

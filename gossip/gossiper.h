@@ -52,8 +52,9 @@ struct GossiperOptions {
   // This node may be among them.
   std::vector<base::Endpoint> seeds;
   absl::Duration interval = absl::Seconds(1);
-  // Of one exchange or echo. Less than the interval: there is one exchange at a time with a peer, so
-  // one that is lost and waited for until the next round would cost that round, too.
+  // One exchange or echo may take this long. It is less than the interval: there is one exchange at
+  // a time with a peer, so one that is lost and waited for until the next round would cost that
+  // round, too.
   absl::Duration call_timeout = absl::Milliseconds(900);
   // How long Stop tries to tell the peers.
   absl::Duration announce_timeout = absl::Milliseconds(500);

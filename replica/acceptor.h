@@ -27,7 +27,7 @@ class Acceptor {
 
   void RegisterWith(rpc::Transport& transport);
 
-  // Of this node's own proposers. The message outlives the task.
+  // These serve this node's own proposers. The message must outlive the task.
   base::Task<absl::StatusOr<PrepareAnswer>> Prepare(const PrepareMessage& message, Request request);
   base::Task<absl::StatusOr<AcceptAnswer>> Accept(const AcceptMessage& message, Request request);
 

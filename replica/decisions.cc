@@ -98,7 +98,7 @@ Ballot ReadBallot(base::Reader* in) {
   return ballot;
 }
 
-// Of PrepareAnswer.
+// These are the flags of an encoded PrepareAnswer.
 constexpr uint8_t kIsPromised = 0x01;
 constexpr uint8_t kHasRows = 0x02;
 

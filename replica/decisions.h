@@ -83,7 +83,7 @@ data::ReadCommand ReadDecision(const DecisionPlace& place, const std::vector<bas
                                int64_t now_seconds);
 DecisionState DecisionOf(const DecisionPlace& place, const data::ReadResult& found,
                          int64_t now_seconds);
-// Of `requests` those that were applied.
+// The result has those of `requests` that were applied.
 std::vector<base::Uuid> AppliedOf(const DecisionPlace& place, const data::ReadResult& found,
                                   const std::vector<base::Uuid>& requests, int64_t now_seconds);
 
@@ -111,7 +111,7 @@ struct PrepareMessage {
 };
 struct PrepareAnswer {
   bool promised = false;
-  // Of refusals: no ballot before this one gets anything.
+  // A refused proposer learns from this that no ballot before this one gets anything.
   data::Timestamp latest = data::kNoTimestamp;
   data::Timestamp proposed = data::kNoTimestamp;
   std::string proposal;

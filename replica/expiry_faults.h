@@ -14,7 +14,7 @@ void ForgetTtls(data::Partition* partition);
 void ForgetExpiry(data::ReadResult* result);
 // What has not expired lives for its TTL from now on.
 void RestartTtls(data::Partition* partition, int64_t now_seconds);
-// Of two values of one cell with one timestamp both become the one that expires earlier. Rows ascend.
+// Two values of one cell with one timestamp both become the one that expires earlier. Rows ascend.
 void PreferEarlierExpiry(data::Partition* a, data::Partition* b);
 
 }  // namespace tholos::replica

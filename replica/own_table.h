@@ -1,7 +1,8 @@
 // OwnTable: a table that a node keeps for itself, on itself alone: one value under each key. It stands
 // past all gates, for no request reaches it.
 //
-// Of its storage engine, and no longer alive than that. Usable from every loop that the engine is.
+// It belongs to its storage engine and must not outlive it. It is usable from every loop that the
+// engine is.
 #pragma once
 
 #include <functional>

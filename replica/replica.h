@@ -46,7 +46,7 @@ struct ReplicaOptions {
 // What a gate needs to know of a request.
 struct Request {
   base::Deadline deadline;
-  // Of the newest cluster state that the sender knows; 0: not said.
+  // This is the epoch of the newest cluster state that the sender knows, or 0 if it did not say.
   uint64_t epoch = 0;
   // Its replicas were chosen by that state. False of a hint, which was kept for a while.
   bool planned = true;

@@ -35,7 +35,7 @@ size_t CountOwners(const ClusterState& state, const ReplicaSet& replicas, Datace
       }));
 }
 
-// Of copies that are counted together: `datacenter`, or all.
+// The copies that are counted together are those in `datacenter`, or all if that is kNoDatacenter.
 bool CanBeWritten(const ClusterState& state, const RangeReplicas& range, uint32_t factor,
                   DatacenterId datacenter, const Nodes& away) {
   const auto all = [&](const ReplicaSet& set) { return CountOwners(state, set, datacenter, {}); };

@@ -63,7 +63,7 @@ class CallTable {
     return taken;
   }
 
-  // Of all calls for which `wanted(call)` holds, in the order in which they began.
+  // The result has the ids of all calls for which `wanted(call)` holds, in the order in which they began.
   template <typename Wanted>
   std::vector<uint64_t> Select(Wanted wanted) const {
     std::vector<std::pair<uint64_t, uint64_t>> found;  // sequence, id

@@ -65,7 +65,7 @@ class BatchWriter {
   // Makes room for a batch of so many bytes when the first envelope is added.
   explicit BatchWriter(size_t bytes_expected = 0) : bytes_expected_(bytes_expected) {}
   bool empty() const { return count_ == 0; }
-  // Of the batch so far, header included.
+  // The batch has this many bytes so far, header included.
   size_t bytes() const { return bytes_.size(); }
   // The first one opens the batch at `now`, which is not looked at for others. Copies the body. A
   // deadline that has passed is sent as zero.

@@ -13,7 +13,7 @@ namespace tholos::rpc {
 namespace {
 
 constexpr char kContentType[] = "application/grpc";
-// Of one DATA frame of ours, and of one of the peer's.
+// The first bound is for one DATA frame of ours, the second for one of the peer's.
 constexpr size_t kDataFrameBytesMax = size_t{256} << 10;
 constexpr uint32_t kPeerFrameBytesMax = 1 << 20;
 constexpr uint32_t kHeaderBytesMax = 16 << 10;
@@ -366,7 +366,7 @@ absl::Status GrpcSession::Resume() {
   return failure_;
 }
 
-// Of `bytes`, as many as messages are taken.
+// The result says how much of `bytes` was consumed, which goes on for as long as messages are taken.
 size_t GrpcSession::Take(std::string_view bytes) {
   const size_t all = bytes.size();
   while (!bytes.empty() && !paused_) {

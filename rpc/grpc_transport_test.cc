@@ -365,7 +365,7 @@ TEST_F(GrpcTransportTest, ReadingPausesWhileTooMuchIsInHand) {
             0);
 }
 
-// Of a verb whose handler waits to be released.
+// `verb` is one whose handler waits to be released.
 Task<void> CallsHeld(Node* node, Endpoint to, Verb verb, int count, size_t bytes,
                      std::atomic<int>* answered) {
   std::vector<Task<absl::StatusOr<std::string>>> calls;

@@ -53,7 +53,7 @@ TEST(GrpcWire, ReadsWhatProtobufWrites) {
   const FrameView greeting = ParseGrpcFrame(hello).value();
   ASSERT_TRUE(greeting.hello.has_value());
   EXPECT_EQ(*greeting.hello, frame.hello().SerializeAsString());
-  // Of a oneof the last one counts; fields of later versions are passed over.
+  // The last field of a oneof counts; fields of later versions are passed over.
   const std::string both = hello + bytes + "\x22\x01x\x28\x07";
   EXPECT_EQ(ParseGrpcFrame(both).value().batch, "the batch");
   EXPECT_FALSE(ParseGrpcFrame(both).value().hello.has_value());

@@ -54,7 +54,7 @@ struct PeerKey {
 class PeerDirectory {
  public:
   virtual ~PeerDirectory() = default;
-  // Of the messages that wait to be sent to a peer, on all shards together.
+  // The budget bounds the messages that wait to be sent to a peer, on all shards together.
   virtual std::shared_ptr<ByteBudget> QueueBudget(const PeerKey& peer) = 0;
   // A message waits for a connection. OnPeerUp() or OnPeerDown() follows on every shard.
   virtual void Want(const PeerKey& peer) = 0;
@@ -181,7 +181,7 @@ class ShardPort {
                            base::MonotonicTime now);
   base::RunningNow RunHandler(base::Gate::Holder inside, const Handler& handler,
                               std::shared_ptr<InboundStream> stream, Request request);
-  // Of the background classes.
+  // Requests of the background classes run here when their turn has come.
   base::Task<void> RunInTurn(std::shared_ptr<InboundStream> stream, Request request);
   void Respond(const std::shared_ptr<InboundStream>& stream, const Request& request,
                absl::StatusOr<std::string> result);

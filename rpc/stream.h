@@ -97,7 +97,7 @@ class Stream {
   uint64_t window_ ABSL_GUARDED_BY(mutex_) = std::numeric_limits<uint64_t>::max();
   uint64_t sent_ ABSL_GUARDED_BY(mutex_) = 0;
   uint64_t credit_ ABSL_GUARDED_BY(mutex_) = 0;  // of the peer's giving
-  // Of this side's giving.
+  // These keep track of the window and the credit that this side gives.
   std::atomic<uint64_t> own_window_ = std::numeric_limits<uint64_t>::max();
   std::atomic<uint64_t> finished_ = 0;
   std::atomic<uint64_t> told_ = 0;

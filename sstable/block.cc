@@ -64,7 +64,7 @@ absl::Status Block::ValidateEntries() const {
   return restart == restarts_ ? absl::OkStatus() : Malformed("restart");
 }
 
-// Of the restarts before it that is known.
+// The restarts before `restart` must have passed this check already.
 bool Block::IsHeadOf(size_t restart, std::string_view key) const {
   const std::string_view common = key.substr(0, common_bytes_);
   return common.size() == common_bytes_ &&

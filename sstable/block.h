@@ -99,7 +99,7 @@ class BlockCursor {
 
   const std::shared_ptr<const Block>& block() const { return block_; }
   bool valid() const { return place_ == Place::kEntry; }
-  // Of the entry; the key until the cursor moves, the value as long as the block lives.
+  // The entry's key is valid until the cursor moves, and its value as long as the block lives.
   std::string_view key() const { return key_; }
   std::string_view value() const { return value_; }
 

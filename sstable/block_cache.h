@@ -24,8 +24,8 @@ class BlockCache {
   // The same, good until the next Put.
   virtual const std::shared_ptr<const Block>* Find(uint64_t file_id, uint64_t offset) = 0;
   virtual void Put(uint64_t file_id, uint64_t offset, std::shared_ptr<const Block> block) = 0;
-  // Of a block that was read for one row and can be searched without being decoded: whether it is
-  // worth decoding, for a Put.
+  // The result says whether a block is worth decoding for a Put. The block is one that was read for
+  // one row and can be searched without being decoded.
   virtual bool Admits(uint64_t file_id, uint64_t offset, uint64_t bytes) = 0;
 };
 
@@ -47,7 +47,8 @@ class FifoBlockCache : public BlockCache {
   bool Admits(uint64_t file_id, uint64_t offset, uint64_t bytes) override {
     return blocks_.Admits(Key(file_id, offset), bytes);
   }
-  // Of the bytes that the cache may have, these are now the row cache's, and those are no cache's.
+  // The cache gives up this many of the bytes that it may have: the first call says how many are
+  // now the row cache's, the second how many are no cache's.
   void LendToRows(uint64_t bytes);
   void LendToOthers(uint64_t bytes);
   // Whether it could have used more since the last call.

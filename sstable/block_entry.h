@@ -24,8 +24,8 @@ inline size_t CommonBytes(std::string_view a, std::string_view b) {
   return i;
 }
 
-// Of a key whose first `common` bytes all restarts have. Shorter keys as if zeros followed: the
-// order of heads is that of keys, but for ties.
+// The head is taken behind the first `common` bytes of the key, which all restarts have. Shorter
+// keys are read as if zeros followed, so the order of heads is that of keys, but for ties.
 inline uint32_t HeadOf(std::string_view key, size_t common) {
   key.remove_prefix(std::min(key.size(), common));
   uint32_t head = 0;
@@ -65,7 +65,7 @@ inline const char* TakeLength(const char* at, size_t* length) {
   }
 }
 
-// Of an entry that is known to lie in its block.
+// The entry must be known to lie in its block.
 inline EntryInPlace EntryAt(const char* at) {
   EntryInPlace entry;
   size_t unshared, value_size;
@@ -98,8 +98,8 @@ inline bool TakeCheckedLength(const char** at, const char* end, size_t* length) 
   return in.ok();
 }
 
-// Of bytes that may be anything; the key before it has `key_bytes`. False if it is no entry that
-// ends at `end` or before.
+// The bytes may be anything; the key before the entry has `key_bytes`. The result is false if they
+// are no entry that ends at `end` or before.
 inline bool TakeCheckedEntry(const char* at, const char* end, size_t key_bytes,
                              EntryInPlace* entry) {
   size_t unshared, value_size;
@@ -126,10 +126,10 @@ inline absl::StatusOr<std::string_view> EntriesOf(std::string_view payload) {
   return payload.substr(kBlockHeaderBytes + restarts * kRestartBytes);
 }
 
-// One step of the walk for `key` from a restart below it: true when the walk is at its end. Of the
-// entry before it is known how many bytes its key and `key` begin with: `*match`, at first 0. An
-// entry that shares more than that with its predecessor is as its predecessor is; of the others
-// these bytes are those of `key`, and only the rest is compared.
+// This is one step of the walk for `key` from a restart below it; it returns true when the walk is
+// at its end. `*match`, at first 0, says how many leading bytes the key of the entry before has in
+// common with `key`. An entry that shares more than that with its predecessor is as its predecessor
+// is; in the others these bytes are those of `key`, and only the rest is compared.
 inline bool TakeNeighbour(std::string_view key, const EntryInPlace& entry,
                           Block::Neighbours* neighbours, size_t* match) {
   const Block::Entry seen{true, entry.shared + entry.rest.size(), *match, entry.value};

@@ -28,7 +28,7 @@ class BlockPrefix {
 
   std::optional<Block::Neighbours> Around(std::string_view key);
   std::optional<std::string_view> FirstKey();
-  // Of the payload, so far.
+  // This many bytes of the payload have been read so far.
   uint32_t bytes_read() const { return bytes_read_; }
 
  private:

@@ -39,7 +39,7 @@ struct Stored {
     sealed.compression = BlockCompressor(algorithm, 3).Append(payload, &bytes);
     sealed.data = bytes;
     sealed.raw_size = static_cast<uint32_t>(payload.size());
-    // Of the very size: a sanitizer finds what is read or written behind it.
+    // The memory has exactly the payload's size, so a sanitizer finds what is read or written behind it.
     memory = std::make_unique_for_overwrite<char[]>(payload.size());
   }
   std::string bytes;

@@ -134,7 +134,7 @@ class Compaction {
                           .compression_level = options_.compression_level,
                           .dictionary_bytes = options_.dictionary_bytes,
                           .block_bytes = options_.block_bytes};
-    // Of many small files each has few of them.
+    // The bound suits a single output only: each of many small files has few of the partitions.
     if (options_.file_bytes_max == 0) options.partitions_max = partitions_left_;
     THOLOS_CO_ASSIGN_OR_RETURN(writer_, co_await SSTableWriter::Create(fs_, std::move(options)));
     co_return absl::OkStatus();

@@ -21,8 +21,8 @@ class DropTimes {
 
   void Add(int64_t local_seconds);
   uint64_t total() const { return total_; }
-  // Of those added, at least this many have local_seconds < `seconds`: a bucket counts if all of it
-  // is below.
+  // At least this many of the times that were added have local_seconds < `seconds`: a bucket counts
+  // if all of it is below.
   uint64_t Before(int64_t seconds) const;
 
   void EncodeTo(std::string* out) const;

@@ -53,7 +53,7 @@ struct RowEntry {
   std::string_view row;  // its body; empty: none
 };
 absl::StatusOr<RowEntry> DecodeRowEntry(std::string_view value);
-// Of a value that is not empty. Row bodies begin with flags below these.
+// The value must not be empty. Row bodies begin with flags below those of a change.
 inline bool BeginsWithChange(std::string_view value) {
   return static_cast<uint8_t>(value[0]) >= 0x80;
 }

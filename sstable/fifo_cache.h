@@ -42,9 +42,9 @@ class FifoCache {
   }
   bool contains(const Key& key) const { return index_.contains(key); }
 
-  // Of something that was not there and is cheaper to have if it is not put in: whether to put it
-  // in. It is if there is room, or if it was asked for before of late; if not, its name is kept.
-  // So what is read once does not even pass through `small`.
+  // The result says whether to put in something that was not there and is cheaper to have if it is
+  // not put in. It is admitted if there is room, or if it was asked for before of late; if not, its
+  // name is kept. So what is read once does not even pass through `small`.
   bool Admits(const Key& key, uint64_t bytes) {
     if (this->bytes() + bytes <= bytes_max_) return true;
     const size_t name = absl::HashOf(key);
@@ -145,8 +145,8 @@ class FifoCache {
     (entry->in_main ? main_ : small_).erase(entry);
   }
 
-  // Names are hashes: two of one name are mistaken for each other, which does no harm. Of one that
-  // came back its old place in the queue remains, and takes a newer name out a little early.
+  // Names are hashes: two keys of one name are mistaken for each other, which does no harm. A name
+  // that came back keeps its old place in the queue, which takes a newer name out a little early.
   void Remember(size_t name) {
     ghosts_.push_back(name);
     ghost_names_[name] = true;

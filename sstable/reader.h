@@ -44,7 +44,8 @@ enum class ReadPattern {
 
 // What a file says of itself. kDataLoss names the file.
 base::Task<absl::StatusOr<Footer>> ReadFooter(base::File& file);
-// Of the first `bytes`, which are all before the footer: to be compared with Footer::digest.
+// The digest covers the first `bytes`, which are all before the footer; it is to be compared with
+// Footer::digest.
 base::Task<absl::StatusOr<uint64_t>> DigestOfBody(base::File& file, uint64_t bytes);
 
 class SSTable : public std::enable_shared_from_this<SSTable> {
@@ -102,7 +103,7 @@ class SSTable : public std::enable_shared_from_this<SSTable> {
   base::Task<absl::Status> Load();
   base::Task<absl::Status> LoadFooter(uint64_t file_bytes);
   base::Task<absl::StatusOr<std::string>> ReadSection(BlockHandle handle, const char* section);
-  // Of what was read at `handle`; an error names the place.
+  // `stored` is what was read at `handle`; an error names the place.
   absl::StatusOr<std::shared_ptr<const Block>> ParseBlock(std::string_view stored,
                                                           const BlockHandle& handle,
                                                           std::string_view section) const;

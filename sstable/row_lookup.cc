@@ -135,7 +135,7 @@ absl::StatusOr<bool> RowLookup::FindHeader(const LookupKey& key, const Step& dat
                                            const Block::Neighbours& around,
                                            std::optional<std::string_view>* header) {
   const size_t prefix_bytes = key.prefix().size();
-  // Of a key below the row's that begins with the prefix and has one byte more, that is the kind.
+  // If a key below the row's begins with the prefix and has one byte more, that byte is the header's kind.
   const Block::Entry& before = around.before;
   if (before.there && before.key_bytes == prefix_bytes + 1 && before.shared == prefix_bytes) {
     *header = before.value;

@@ -202,7 +202,7 @@ class Scrubber {
   std::string prefix_;
   std::string last_clustering_;  // in the partition
   data::Deletion in_effect_;     // of range tombstones, behind it
-  // Of the entry that is being copied.
+  // These describe the entry that is being copied.
   data::PartitionHeader header_;
   std::optional<data::Deletion> change_;
   data::Row row_;

@@ -89,7 +89,7 @@ TEST(SliceCopy, HoldsWhatTheTableHasOfTheTokens) {
     ASSERT_EQ(copy->partitions, Within(partitions, tokens));
     EXPECT_EQ(copy->statistics.partitions, copy->partitions.size());
     copied += copy->partitions.size();
-    // Of all tokens it is the table itself, but for where it stands.
+    // A copy of all tokens is the table itself, but for where it stands.
     const auto all = world.Run(CopyAndRead(world.files(), {{}}, TinyBlocks(3, random)));
     ASSERT_TRUE(all.ok()) << all.status();
     EXPECT_EQ(all->verified, "");

@@ -36,16 +36,17 @@ struct TableStatistics {
   // The latest: after it (plus gc_grace) everything here can be. kNoExpiry if something lives for
   // ever.
   int64_t max_local_deletion_seconds = std::numeric_limits<int64_t>::min();
-  // Of tombstones, expiring values and expiring liveness: how many may go when.
+  // This says how many tombstones, expiring values and expiring liveness marks may go when.
   DropTimes drop_times;
   uint64_t raw_data_bytes = 0;  // data blocks before compression
   data::DecoratedKey first_key;
   data::DecoratedKey last_key;
-  // Of each partition: the keys and values of its entries before compression, and its cells as above. Empty:
-  // not known, for the table was written by a release that did not keep them.
+  // These count, for each partition, the bytes of the keys and values of its entries before
+  // compression, and its cells as above. They are empty if the table was written by a release that
+  // did not keep them.
   SizeHistogram partition_bytes;
   SizeHistogram partition_cells;
-  // Of the partition that was added last; it is counted by the next one, or by End.
+  // These belong to the partition that was added last; it is counted by the next one, or by End.
   uint64_t open_bytes = 0;
   uint64_t cells_before = 0;
 
@@ -58,7 +59,7 @@ struct TableStatistics {
     EndPartition();
     ++partitions;
   }
-  // Of each entry, behind what it adds.
+  // Each entry must be counted here, after the header or row that it holds has been added.
   void AddEntry(size_t bytes) { open_bytes += bytes; }
   // Behind everything.
   void End() {

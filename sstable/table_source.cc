@@ -88,8 +88,8 @@ bool TableSource::SeekFirstSlice() {
   return at_slice_;
 }
 
-// Of the partition, after a move to the start of its first slice. Its header is before that, so it
-// is in the same block, or the block begins inside the partition.
+// The cursor has moved to the start of the partition's first slice. The partition's header is
+// before that, so it is in the same block, or the block begins inside the partition.
 std::optional<TableSource::Answer<bool>> TableSource::TakeHeaderOfSlice() {
   if (!cursor_.valid() || !cursor_.key().starts_with(prefix_)) return false;
   header_.key = *selection_.key;
@@ -301,7 +301,7 @@ bool TableSource::IsBeforeSlice(std::string_view clustering) const {
   return clustering < slice.lower;
 }
 
-// Of two changes at one place the later is meant: one slice ends where the next begins.
+// The later of two changes at one place counts: one slice ends where the next begins.
 void TableSource::Say(const std::string& at, const data::Deletion& deletion) {
   if (said_next_ < said_.size() && said_.back().at == at) {
     said_.back().deletion = deletion;

@@ -76,7 +76,7 @@ class TableSource : public data::PartitionSource {
   Move move_ = Move::kStep;
   bool arrived_ = false;  // the cursor made this move before the header was taken
   size_t seeks_left_ = 0;
-  // Of the table, at the cursor: what is in effect from its entry to where the slice goes on.
+  // This deletion is in effect in the table from the cursor's entry to where the slice goes on.
   data::Deletion in_effect_;
   // Reversed: below this key what is in effect is what the next entry says.
   std::optional<std::string> changes_below_;

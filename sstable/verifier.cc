@@ -205,7 +205,7 @@ class Verifier {
       if (absl::Status status = CheckEntry(entry.key(), entry.value()); !status.ok()) {
         Find("data block", handle.offset, status);
       }
-      // As the writer counts. Of a damaged partition it is no matter.
+      // The bytes are counted as the writer counts them. The count of a damaged partition does not matter.
       const size_t repeated =
           counted_.open_bytes == 0 ? 0 : std::min(prefix_.size(), entry.key().size());
       counted_.AddEntry(entry.key().size() - repeated + entry.value().size());
@@ -278,7 +278,7 @@ class Verifier {
   }
 
   void CheckStatistics() {
-    // Of a damaged file nothing can be counted.
+    // Nothing can be counted in a damaged file.
     if (!claimed_.has_value() || gap_ || root_ == nullptr) return;
     counted_.End();
     if (claimed_->partition_bytes.empty()) counted_.partition_bytes = counted_.partition_cells = {};

@@ -33,7 +33,7 @@ base::Task<absl::Status> WriteLayout(base::FileSystem& fs, std::string root, Lay
 
 // "<root>/commitlog".
 std::string CommitLogsDirectory(std::string_view root);
-// Of one shard of a layout: "<root>/commitlog/<layout>-<shard>".
+// Each shard of a layout has its own directory: "<root>/commitlog/<layout>-<shard>".
 std::string CommitLogDirectory(std::string_view root, uint64_t layout, uint32_t shard);
 // The layout of a name in CommitLogsDirectory.
 std::optional<uint64_t> ParseCommitLogDirectoryName(std::string_view name);
@@ -46,7 +46,8 @@ std::optional<data::TableId> ParseTableDirectoryName(std::string_view name);
 std::string DroppedDirectoryName(std::string_view name);
 bool IsDroppedDirectoryName(std::string_view name);
 
-// Of what `thing` ("a snapshot") is called below a table: kInvalidArgument if it is no file name.
+// `name` is what `thing` ("a snapshot") is called below a table. The result is kInvalidArgument if
+// it is no file name.
 absl::Status CheckFileName(std::string_view name, std::string_view thing);
 
 // With its parents; when it returns OK they survive a power loss.

@@ -151,7 +151,7 @@ base::Task<absl::StatusOr<data::IndexMatches>> ShardedEngine::Find(data::IndexQu
   co_return all;
 }
 
-// Of all shards, the nearest.
+// The answer has the nearest places among those of all shards.
 base::Task<absl::StatusOr<data::IndexMatches>> ShardedEngine::FindNearest(data::IndexQuery query,
                                                                           base::Deadline deadline) {
   data::IndexMatches all;

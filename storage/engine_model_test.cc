@@ -470,7 +470,7 @@ class Life {
   std::string wrong_;
 };
 
-// Of each kind of life; `./tests/run model` tries more.
+// Each kind of life is tried with this many seeds; `./tests/run model` tries more.
 const uint64_t kSeeds = base::sim::SeedCountFromEnvironment(60);
 
 TEST(EngineModel, AgreesThroughCrashes) {

@@ -36,7 +36,7 @@ Mutation Put(const std::string& key, data::Timestamp timestamp, std::string valu
   return mutation;
 }
 
-// Of `size` bytes that no compression makes smaller.
+// The result has `size` bytes that no compression makes smaller.
 std::string Noise(size_t size) {
   static base::RandomStream random(1);
   std::string noise(size, ' ');
@@ -75,7 +75,7 @@ class EngineRanges : public testing::Test {
       ASSERT_TRUE(put.ok()) << put;
     }
   }
-  // Of keys in the range, or outside of it.
+  // The result has the keys that are in the range if `inside` is true, and otherwise those outside of it.
   std::set<std::string> Keys(int from, int to, bool inside) {
     std::set<std::string> keys;
     for (int i = from; i < to; ++i) {
@@ -452,7 +452,7 @@ TEST_F(EngineRanges, ADamagedFileAddsNothing) {
     EXPECT_THAT(adopted.message(), HasSubstr(path));
     EXPECT_THAT(Seen(), IsEmpty());
   }
-  // Of another table.
+  // Files of another table are refused.
   ASSERT_TRUE(Run(CopyIncoming(w_->world.files(), w_->engine, TestTableId(1), "y", files)).ok());
   EXPECT_EQ(Run(w_->engine->AdoptIncoming(TestTableId(1), "y")).code(), StatusCode::kDataLoss);
 

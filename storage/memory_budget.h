@@ -39,14 +39,14 @@ class MemoryBudget {
   uint64_t bytes_max() const {
     return bytes_max_ + std::min(lent_.load(std::memory_order_relaxed), lent_max_);
   }
-  // Of these bytes of the shard's cache memtables may have half for now: where flushes lag they take
-  // twice of `max`.
+  // The shard's cache lends `bytes` for now. Only half of them are added to `max`, because
+  // memtables take twice `max` where flushes lag.
   void Lend(uint32_t shard, uint64_t bytes);
-  // Of the shard's cache, what memtables have at the moment.
+  // Memtables have this many bytes of each shard's cache at the moment.
   uint64_t borrowed() const;
   // A shard says what it has at least whenever it has changed by this much.
   uint64_t step_bytes() const { return step_bytes_; }
-  // Of all memtables, as far as they were told.
+  // All memtables together have this many bytes, as far as the shards have told.
   uint64_t bytes() const { return bytes_.load(std::memory_order_relaxed); }
   bool is_full() const { return bytes() >= 2 * bytes_max(); }
 

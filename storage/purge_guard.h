@@ -68,7 +68,8 @@ class PurgeGuard {
   }
 
   uint64_t writes_under_way() const { return epochs_[0].writes + epochs_[1].writes; }
-  // Of all writes under way, or less: of those that ended while one of them was.
+  // The result is the smallest timestamp of all writes under way, or a smaller one: that of a write
+  // which ended while one of them was under way.
   data::Timestamp min_timestamp_under_way() const {
     data::Timestamp oldest = std::numeric_limits<data::Timestamp>::max();
     for (const Epoch& epoch : epochs_) {

@@ -43,7 +43,7 @@ class RangeSharing {
   virtual double WritePressureNow() = 0;
 };
 
-// Of what Engine::Open has given.
+// `engine` must be one that Engine::Open has given.
 RangeSharing& SharingOf(Engine& engine);
 
 }  // namespace tholos::storage

@@ -1,9 +1,9 @@
 // The order in which records of the commit log go into memtables at a start.
 //
 // A memtable that no longer fits the processor's caches costs several misses for each row that goes
-// to a random place in it. Of records in the order of their tokens some go to the same leaf, and
-// the path to the next leaf is still at hand; their rows come to lie in memory as the flush will
-// read them.
+// to a random place in it. When records come in the order of their tokens, some go to the same
+// leaf, and the path to the next leaf is still at hand; their rows come to lie in memory as the
+// flush will read them.
 //
 //   tokens are spread evenly: a counting sort by their first bits leaves about four in a bucket, of
 //   which each is then sorted (by the clustering key, too: a wide partition is one bucket)

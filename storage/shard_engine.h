@@ -62,9 +62,9 @@ class ShardEngine final : public ReplaySink {
                                                                        FilesOfTables files);
   ~ShardEngine() override;
 
-  // Of std::string, which the task takes, or std::string_view, of bytes that outlive it. `moment`:
-  // the last one when the write was accepted (write_moments.h). `in_turn`: the caller has the
-  // partition for itself.
+  // `Bytes` is std::string, which the task takes, or std::string_view, whose bytes must outlive the
+  // task. `moment` is the last one when the write was accepted (write_moments.h). `in_turn` says
+  // that the caller has the partition for itself.
   template <typename Bytes>
   base::Task<absl::Status> Apply(Bytes encoded_mutation, base::Deadline deadline, uint64_t moment,
                                  bool in_turn = false);
@@ -187,7 +187,8 @@ class ShardEngine final : public ReplaySink {
   WritesUnderWay writes_;
   base::Event writes_released_;
   PartitionTurns turns_;
-  // Of the group of the log that has just become durable: in the frames of their writers.
+  // These are the mutations of the log's group that has just become durable; they live in the
+  // frames of their writers.
   std::vector<const data::MutationView*> durable_;
   uint64_t memtable_bytes_ = 0;
   uint64_t sstable_bytes_ = 0;

@@ -9,8 +9,8 @@
 namespace tholos::storage {
 namespace {
 
-// Of a log's bound: a start reads more than this for a while, unless it is one segment and the one
-// that is written now.
+// A start takes a while to read a log that is longer than its bound divided by this, unless the log
+// is only one segment and the one that is written now.
 constexpr uint64_t kLongPart = 16;
 // Writes that wait for flushes: as much as the commit log may have pending.
 constexpr uint64_t kWaitingBytesMax = 32 << 20;

@@ -147,8 +147,9 @@ class ShardedEngine final : public Engine, public RangeSharing {
     bool shared = false;  // ShareRanges
   };
   using Exported = absl::StatusOr<std::vector<SharedFile>>;
-  // Of tables that `remaining` does not have; null: of all. An adoption waits for maintenance, which must not
-  // wait for it in turn: so this comes before.
+  // This stops the transfers of tables that `remaining` does not have, or of all tables if it is
+  // null. An adoption waits for maintenance, which must not wait for it in turn: so this comes
+  // before.
   base::Task<void> StopTransfers(data::Schema::Ptr remaining);
   base::Task<void> LetWritesArrive();
   base::Task<void> LetWritesArriveFromHere();

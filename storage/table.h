@@ -98,7 +98,7 @@ class Table : public std::enable_shared_from_this<Table> {
   // Every write holds a PurgeGuard::Writing from before the log to Apply.
   PurgeGuard& purge_guard() { return purge_guard_; }
 
-  // Of a write that comes soon.
+  // `update` is a write that will be applied soon.
   Lookahead AheadOf(const data::MutationView& update) const { return {*active_, update}; }
   // The change of memtable_bytes(). `ahead`, or null, has taken its steps since this memtable is
   // written to.
@@ -192,7 +192,7 @@ class Table : public std::enable_shared_from_this<Table> {
   // Records before it must not be replayed.
   LogPosition flushed_before() const { return flushed_before_; }
   uint64_t memtable_bytes() const;
-  // Of the memtable that is written to: what a flush would begin with.
+  // These are the bytes of the memtable that is written to, which is what a flush would begin with.
   uint64_t active_bytes() const {
     return active_->bytes() + (indexes_ == nullptr ? 0 : indexes_->active_bytes());
   }
@@ -319,13 +319,13 @@ class Table : public std::enable_shared_from_this<Table> {
   std::optional<LogPosition> truncate_end_;  // between BeginTruncate and EndTruncate
   std::optional<Drop> drop_;                 // between PauseForDrop and EndDrop
   uint64_t flush_bytes_average_ = 0;
-  // Of the rows of partitions that newer runs have too, how many they have: an estimate that space
-  // compactions correct.
+  // Where newer runs have a partition too, they have this share of its rows. It is an estimate that
+  // space compactions correct.
   double rows_replaced_ = 1;
   absl::Status damage_;
 
   PurgeGuard purge_guard_;
-  // Of each compaction that runs: the smallest timestamp of SSTables that came meanwhile.
+  // Each compaction that runs has an element: the smallest timestamp of the SSTables that came meanwhile.
   std::list<data::Timestamp> came_meanwhile_;
 
   bool compacts_by_itself_ = true;
@@ -338,14 +338,14 @@ class Table : public std::enable_shared_from_this<Table> {
   std::list<Merging> merging_;
 
   RequestTimes read_times_, write_times_;
-  // Of reads of a row, or of a partition.
+  // Only reads of a row or of one partition are counted.
   mutable SizeHistogram sstables_per_read_;
   uint64_t flushes_ = 0;
   // Read on background loops.
   std::atomic<bool> cancel_compactions_ = false;
   bool stopping_ = false;
-  // Of failed compactions that have not been done since: generations, failures in a row, when they
-  // are due again.
+  // These describe failed compactions that have not been done since: the generations of their
+  // inputs, the failures in a row, and when they are due again.
   std::set<uint64_t> failed_inputs_;
   int compaction_failures_ = 0;
   base::MonotonicTime compaction_retry_;

@@ -262,7 +262,7 @@ Task<absl::Status> Table::DropExpired(std::vector<uint64_t> generations) {
   co_return absl::OkStatus();
 }
 
-// Of what is written; nothing is purged.
+// These options describe only what is written; with them nothing is purged.
 sstable::CompactionOptions Table::OutputOptions() {
   sstable::CompactionOptions options;
   options.directory = files_->directory();

@@ -59,7 +59,7 @@ class TableFiles : public std::enable_shared_from_this<TableFiles> {
   const std::string& directory() const { return options_.directory; }
   const Layout& layout() const { return options_.layout; }
 
-  // Of a new SSTable. From any thread; never given twice.
+  // The generation is for a new SSTable and is never given twice. Any thread may ask.
   uint64_t NextGeneration() { return next_generation_++; }
 
   // Says that an SSTable is open, or closed, somewhere. From any thread.
@@ -125,7 +125,7 @@ class TableFiles : public std::enable_shared_from_this<TableFiles> {
   void EndTransfer(TransferPtr transfer);
   // Ends those under way, and lets no more begin.
   base::Task<void> StopTransfers();
-  // Of somebody's hold: makes the directory, or empties it.
+  // The caller must hold the transfer. Its directory is made, or emptied if it is there.
   base::Task<absl::Status> MakeEmpty(TransferPtr transfer);
   // Nothing is left of it; logged if it fails.
   base::Task<void> RemoveTransferred(TransferPtr transfer);

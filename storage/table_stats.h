@@ -32,7 +32,7 @@ class RequestTimes {
 
   uint64_t count() const { return count_; }
   const SizeHistogram& micros() const { return micros_; }
-  // Of those that were timed; nothing if none was.
+  // The mean is that of the requests that were timed; there is none if no request was.
   std::optional<double> mean_micros() const;
 
  private:
@@ -44,7 +44,7 @@ class RequestTimes {
   SizeHistogram micros_;
 };
 
-// Of one shard, or of all of them together.
+// The figures are those of one shard, or of all shards together.
 struct TableStats {
   uint64_t memtable_bytes = 0;
   uint64_t sstables = 0;

@@ -8,7 +8,8 @@
 namespace tholos::base::sim {
 namespace {
 
-// Of a write that was cut short after `bytes`: the whole sectors. The kernel copies page by page.
+// A write that was cut short after `bytes` leaves only its whole sectors, because the kernel copies
+// page by page.
 size_t PartOf(uint64_t offset, size_t bytes) {
   const uint64_t end = (offset + bytes) / FileContent::kSectorBytes * FileContent::kSectorBytes;
   return end > offset ? end - offset : 0;

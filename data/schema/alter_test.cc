@@ -86,7 +86,7 @@ TEST(AlterTable, WhatIsRefused) {
   EXPECT_THAT(Names(RenameColumns(Table(), {{"k", "key"}}).value()), ElementsAre("key", "c", "m"));
 }
 
-// Of each form: with and without clustering columns, with and without a value.
+// The test covers each form: with and without clustering columns, with and without a value.
 TEST(CompactTables, TakeNoFurtherColumns) {
   const auto message = [](TableSchema table, const std::vector<ColumnSchema>& others) {
     SetCompact(true, &table);

@@ -136,7 +136,7 @@ absl::Status CheckOption(const ColumnSchema& column, const std::string& name,
     return Invalid("Similarity function ", value, " was not recognized for column ", column.name,
                    ". Valid values are: EUCLIDEAN, DOT_PRODUCT, COSINE");
   }
-  // Of graphs: they have their own defaults here.
+  // These options tune graphs, which have their own defaults here.
   if (name == "maximum_node_connections" || name == "construction_beam_width" ||
       name == "optimize_for") {
     return absl::OkStatus();

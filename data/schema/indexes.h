@@ -42,7 +42,7 @@ std::string TargetText(const IndexSchema& index);
 // By name. What is no index, or of no column that there is, is left out.
 std::vector<IndexSchema> IndexesOf(const TableSchema& table);
 std::optional<IndexSchema> FindIndex(const TableSchema& table, std::string_view name);
-// Of the indexes on a column: "a, b"; empty if there is none.
+// The result names the indexes on a column, as in "a, b"; it is empty if there is none.
 std::string IndexNamesOf(const TableSchema& table, std::string_view column);
 
 // Whether the table can have it beside those that it has; kInvalid and kConfigError in Cassandra's

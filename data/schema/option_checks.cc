@@ -42,7 +42,8 @@ struct SubOption {
   std::string_view name;
   enum Kind : uint8_t { kText, kBoolean, kInteger, kFloat } kind;
   double min = 0;  // of a number
-  // Of one that does nothing here: Cassandra's default, which nobody misses.
+  // A sub-option that does nothing here has Cassandra's default in this field: nobody misses the
+  // effect of that value, so only others are reported.
   std::string_view idle = {};
 };
 

@@ -19,7 +19,7 @@
 namespace tholos::data {
 namespace {
 
-// Of what is no value of the option's type, and of names: Cassandra takes these for errors of syntax.
+// Cassandra takes a value that is not of the option's type, and an unknown name, for errors of syntax.
 template <typename... Pieces>
 absl::Status Malformed(const Pieces&... pieces) {
   return base::SyntaxError(base::StrCat(pieces...));

@@ -129,7 +129,7 @@ uint64_t LowHalf(std::string_view uuid, bool signed_bytes) {
   return base::LoadBigEndian64(uuid.data() + 8) ^ (signed_bytes ? kSignBits : 0);
 }
 
-// Of 16 bytes each. The second half of a timeuuid compares by signed bytes.
+// Both values have 16 bytes. The second half of a timeuuid compares by signed bytes.
 int CompareUuids(std::string_view a, std::string_view b, bool time) {
   THOLOS_CHECK(a.size() == 16 && b.size() == 16);
   const uint64_t head_a = ComparableUuidHead(base::LoadBigEndian64(a.data()));
@@ -183,7 +183,7 @@ absl::StatusOr<std::string> TakeFloat(std::string_view* in, char flip) {
 
 int DataType::Compare(std::string_view a, std::string_view b) const {
   if (a.empty() || b.empty()) {
-    // Of a tuple, no bytes are fields that are all null.
+    // A tuple or UDT without bytes stands for fields that are all null.
     if (id_ == TypeId::kTuple || id_ == TypeId::kUdt) return CompareParts(*this, a, b);
     return CompareNumbers(a.size(), b.size());
   }
@@ -295,7 +295,7 @@ void DataType::AppendComparable(std::string_view bytes, bool descending, std::st
 
 namespace {
 
-// Of any type; not yet validated.
+// The type may be any, and the value that is taken is not yet validated.
 absl::StatusOr<std::string> TakeUnchecked(const DataType& type, std::string_view* in, char flip) {
   switch (type.id()) {
     case TypeId::kText:

@@ -30,7 +30,7 @@ class ElementReader {
   bool ok() const { return ok_; }
   // Parts that the value says to have; of a tuple or UDT, the fields of the type.
   size_t count() const { return count_; }
-  // Of a tuple or UDT: no bytes are left, so all further fields are null.
+  // This is true if the value is a tuple or UDT and no bytes are left, so all further fields are null.
   bool OnlyNullsLeft() const;
 
  private:
@@ -55,7 +55,7 @@ std::vector<std::string_view> ElementsOf(const DataType& type, std::string_view 
 // Values from valid parts. Lists; sets, sorted and once each; maps, sorted by key and once each.
 std::string EncodeList(const std::vector<std::string_view>& elements);
 std::string EncodeSet(const DataType& type, std::vector<std::string_view> elements);
-// Of equal keys the last one counts.
+// The last entry counts where keys are equal.
 std::string EncodeMap(const DataType& type,
                       std::vector<std::pair<std::string_view, std::string_view>> entries);
 // A set or map whose parts are already in order: a map's keys and values in turns.

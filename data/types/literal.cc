@@ -165,7 +165,7 @@ class LiteralParser {
     return true;
   }
 
-  // Of a tuple or UDT; nothing at all is null, too.
+  // A field of a tuple or UDT is also null if nothing at all is written for it.
   absl::StatusOr<Value> ParseField(const DataType& type) {
     if (TakeNull() || rest_.starts_with(',') || rest_.starts_with('}') || rest_.starts_with(')')) {
       return Value();

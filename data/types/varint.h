@@ -6,7 +6,7 @@
 //   negative    0x80 - n (n <= 61), or 0x41 and the complement of n (2, big-endian); the bytes
 //   others      0x80 + n (n <= 61), or 0xBF and n (2, big-endian); the bytes
 //
-// Of two numbers of one sign, the longer is the further from zero; two of one length and sign
+// The longer of two numbers of one sign is the further from zero; two of one length and sign
 // compare as their bytes do.
 #pragma once
 

@@ -22,7 +22,7 @@ struct CertificateFacts {
   std::string purpose;  // "authority", "node", "client"
 };
 CertificateFacts FactsOf(x509_st* certificate);
-// Of the first one in PEM text. kInvalidArgument: there is none.
+// The facts are those of the first certificate in the PEM text. kInvalidArgument means that there is none.
 absl::StatusOr<CertificateFacts> ReadCertificate(const std::string& pem);
 
 // PEM texts.

@@ -25,7 +25,7 @@ class TestCertificates {
   ~TestCertificates() { std::filesystem::remove_all(directory_); }
   TestCertificates(const TestCertificates&) = delete;
 
-  // Of a node; files of the same name are replaced. `from` and `until` are seen from now.
+  // The certificate is a node's; files of the same name are replaced. `until` is counted from now.
   TlsFiles ForNode(const std::string& name, std::vector<std::string> hosts,
                    absl::Duration until = absl::Hours(1)) {
     return ForAny({.use = CertificateUse::kNode, .name = name, .hosts = std::move(hosts)}, until);

@@ -31,7 +31,8 @@ struct TlsFiles {
   std::string authority;  // PEM: of those who sign the peers'; empty: nobody is trusted
 };
 
-// Of those who connect. Whom this side connects to always shows one that `authority` signed.
+// This says what is asked of those who connect. A peer that this side connects to always shows a
+// certificate that `authority` signed.
 enum class PeerCertificate : uint8_t { kNotAsked, kIfShown, kRequired };
 
 // What new connections start from, in both directions. Thread-safe.
@@ -69,10 +70,11 @@ inline bool LooksLikeTls(char first) { return first == 0x16; }
 // One connection's TLS. Confined to one thread.
 class TlsSession {
  public:
-  // Of a connection that came in.
+  // This session serves a connection that came in.
   explicit TlsSession(const TlsContext& context);
-  // Of one to `host`, a name or an address, for which the peer's certificate must have been made;
-  // empty: for any. The first bytes to be sent are there at once.
+  // This session serves a connection to `host`, a name or an address, for which the peer's
+  // certificate must have been made; if `host` is empty, it may have been made for any. The first
+  // bytes to be sent are there at once.
   TlsSession(const TlsContext& context, std::string host);
   ~TlsSession();
   TlsSession(const TlsSession&) = delete;

@@ -269,7 +269,7 @@ TEST(Token, NamesARoleUntilItExpires) {
             "the token of \"web \"x\"\" has expired");
   EXPECT_EQ(CheckToken(token, older.certificate, now).status().message(),
             "the token was signed by none of this node's authorities");
-  // Of another role, for longer, or cut.
+  // A token is refused if it was changed to another role or a longer life, or if it was cut.
   std::string other = *MakeToken("root", now + absl::Minutes(1), ours);
   other.replace(other.rfind('.'), std::string::npos, token.substr(token.rfind('.')));
   EXPECT_FALSE(CheckToken(other, both, now).ok());

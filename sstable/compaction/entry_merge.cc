@@ -218,7 +218,7 @@ absl::Status EntryMerge::MergeHeaders(size_t same, SSTableWriter& writer) {
   return absl::OkStatus();
 }
 
-// Of most rows there is one version, without a change. False: it takes more than copying.
+// Most rows have one version, without a change. False means that the row takes more than copying.
 absl::StatusOr<bool> EntryMerge::CopyRow(SSTableWriter& writer) {
   const TableScan& input = *inputs_[order_[0]];
   if (input.value().empty() || BeginsWithChange(input.value())) return false;

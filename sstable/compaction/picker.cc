@@ -17,7 +17,7 @@ constexpr uint64_t kPartitionsForSpan = 64;
 constexpr double kSpanMin = 1.0 / (1 << 20);
 constexpr int kLevelMax = 40;
 constexpr uint32_t kSplitsMax = 1024;
-// Of an SSTable, what may stay that is not held any more.
+// An SSTable is rewritten once this part of it is data that is not held any more.
 constexpr double kDroppedPartMax = 1.0 / 3;
 // So many neighbours, each smaller than this part of the target, are joined, if as many as that make
 // one: outputs that are split at the same tokens again would be joined for ever.
@@ -254,7 +254,7 @@ class Picker {
     const auto of_largest = static_cast<double>(BytesOf(largest));
     const double newer_bytes = static_cast<double>(BytesOf(group)) - of_largest;
     if (newer_bytes < of_largest * bound / 2) return {};
-    // Of a few flushes, levels take care.
+    // Levels take care of a run that is only a few flushes.
     const double density = DensityOf(*std::max_element(
         largest.begin(), largest.end(),
         [this](const auto& a, const auto& b) { return DensityOf(a) < DensityOf(b); }));

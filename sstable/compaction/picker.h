@@ -30,8 +30,8 @@
 // Rows that are new cost no such merge. From halfway to the bound, levels wait: what they would
 // merge will be merged soon with everything, unless runs become too many.
 //
-// Token ranges that come and go. Of ranges that were dropped the bytes stay in SSTables until these
-// are rewritten: at the latest when they are a third of one. Those that come from another node are
+// Token ranges come and go. The bytes of ranges that were dropped stay in SSTables until these are
+// rewritten: at the latest when they are a third of one. Ranges that come from another node are
 // many small SSTables side by side, which no level would ever merge: so neighbours are joined, each
 // byte once.
 //
@@ -61,7 +61,7 @@ struct CompactionCandidate {
   data::Timestamp max_timestamp = 0;
   // Everything in it has expired, or is a tombstone, before this wall second.
   int64_t max_local_deletion_seconds = data::kNoExpiry;
-  // Of the shard's part of the file, what is held no more.
+  // This many bytes in the shard's part of the file are not held any more.
   uint64_t dropped_bytes = 0;
   bool spans_shards = false;  // a compaction would split it
   bool busy = false;          // a compaction has it
@@ -78,7 +78,8 @@ struct PickerState {
   // generation, ascending. None: all do.
   std::function<double(const std::vector<uint64_t>& newer, const std::vector<uint64_t>& largest)>
       replacing;
-  // Of what is in memtables: nothing in an SSTable may be dropped that could shadow it.
+  // This is the smallest timestamp in memtables: nothing in an SSTable may be dropped that could
+  // shadow what they have.
   data::Timestamp memtable_min_timestamp = std::numeric_limits<data::Timestamp>::max();
 };
 

@@ -41,7 +41,8 @@ struct LevelScaling {
 struct CompactionStrategy {
   // False: only what is asked for (CompactAll).
   bool enabled = true;
-  // Of level 0, 1, ...; the last one is that of all further ones. Not empty.
+  // The elements are for level 0, 1, ...; the last one also serves all further levels. There is at
+  // least one.
   std::vector<LevelScaling> scaling = {LevelScaling::Tiered(4)};
   // False: levels by size, and outputs are not split.
   bool by_density = true;

@@ -18,7 +18,7 @@ namespace tholos::storage::bench {
 
 struct StoreOptions {
   std::string directory;
-  // Of the memtables together, and of the block cache.
+  // The first size is that of all memtables together, the second that of the block cache.
   uint64_t memtable_bytes = uint64_t{8} << 30;
   uint64_t cache_bytes = uint64_t{8} << 30;
   uint64_t commitlog_bytes = uint64_t{64} << 30;

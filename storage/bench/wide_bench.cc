@@ -80,7 +80,7 @@ uint32_t RowOf(std::string_view clustering) {
   return static_cast<uint32_t>(base::LoadBigEndian64(clustering.data() + 1));
 }
 
-// Of memory that is resident: now, and at most so far.
+// The result is the memory that is resident now, and the most that has been so far.
 std::pair<long, long> ResidentMegabytes() {
   long pages = 0, resident = 0;
   if (std::FILE* statm = std::fopen("/proc/self/statm", "r"); statm != nullptr) {

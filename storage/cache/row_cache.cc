@@ -13,7 +13,8 @@
 namespace tholos::storage {
 namespace {
 
-// Of a row beside its strings: list node, two slots of hash tables, its part of a partition.
+// A row costs this much beside its strings: a list node, two slots of hash tables, and its part of
+// a partition.
 constexpr uint64_t kOverheadBytes = 384;
 
 void NoteDeletion(const data::Deletion& deletion, int64_t* from) {

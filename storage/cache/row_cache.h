@@ -40,7 +40,7 @@ struct RowCacheMetrics {
 // Confined to the loop of its shard; outlives the tables.
 class RowCache {
  public:
-  // Of `bytes_max` that `blocks` has.
+  // `bytes_max` is what `blocks` may have; the rows take a share of it.
   RowCache(uint64_t bytes_max, sstable::FifoBlockCache& blocks, RowCacheMetrics metrics);
   RowCache(const RowCache&) = delete;
   RowCache& operator=(const RowCache&) = delete;
@@ -52,7 +52,7 @@ class RowCache {
   friend class CachedRows;
   static constexpr uint64_t kShare = 4;
 
-  // Of a row or a partition.
+  // A name identifies a row or a partition.
   struct Name {
     std::string_view bytes;
     friend bool operator==(const Name&, const Name&) = default;

@@ -67,8 +67,9 @@ struct CommitLogOptions {
   // Appended and not yet written. Beyond it Append answers kOverloaded at once: a disk that syncs
   // within a second at 32 MiB/s stays below.
   uint64_t pending_bytes_max = 32 << 20;
-  // Of one group, unless a single record is larger: what a disk takes in a few milliseconds, and
-  // little enough that the end of a segment that a group does not fit costs 3 % of it.
+  // One group has at most this many bytes, unless a single record is larger. That is what a disk
+  // takes in a few milliseconds, and little enough that the end of a segment that a group does not
+  // fit costs 3 % of it.
   uint64_t group_bytes_max = 1 << 20;
   CommitLogSync sync = CommitLogSync::kBatch;
   absl::Duration sync_period = absl::Milliseconds(500);
@@ -152,9 +153,9 @@ class CommitLog {
   // The caller needs no record before `position` any more.
   base::Task<void> Discard(LogPosition position) { return pool_.Discard(position.segment); }
 
-  // Of all segment files, prepared ones included.
+  // All segment files together have this size, prepared ones included.
   uint64_t bytes() const { return pool_.bytes(); }
-  // Of those that hold records.
+  // The segment files that hold records have this size.
   uint64_t used_bytes() const { return pool_.used_bytes(); }
   // The oldest segment that holds records; 0 if there is none but the one being written.
   uint64_t oldest_segment() const { return pool_.oldest_sealed(); }
@@ -203,7 +204,7 @@ class CommitLog {
 
   const CommitLogOptions options_;
   const CommitLogDeps deps_;
-  // Of a group of several records.
+  // A group of several records has at most this many bytes.
   const uint64_t group_bytes_max_;
   Instruments instruments_;
   SegmentPool pool_;

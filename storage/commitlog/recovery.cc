@@ -106,7 +106,8 @@ base::Task<absl::Status> ReplayBatch(std::span<ReplayRecord> records, LogPositio
 
 base::Task<absl::Status> ReplayScan(std::string path, uint64_t segment, const SegmentScan& scan,
                                     ReplaySink& sink, Unproven* unproven, RecoveredLog* out) {
-  // Of older segments too: a run that ended while it wrote them again may have got half way.
+  // The proof covers records of older segments too: a run that ended while it wrote them again may
+  // have got half way.
   out->proven = scan.groups.back().synced;
   std::erase_if(unproven->records,
                 [out](const auto& record) { return record.first < out->proven; });

@@ -180,8 +180,8 @@ struct SegmentScan {
       kSegmentHeaderBytes;  // of the last of them: where the first bad place or the free space is
   // A group header that verifies beyond `end` and says that what is at `end` was durable: damage.
   std::optional<uint64_t> evidence_beyond;
-  // Of what is at `end` a sector was damaged after it was written: its offset in the file. Not in
-  // segments of mode periodic.
+  // If a sector of what is at `end` was damaged after it was written, this is its offset in the
+  // file. It is never set for segments of mode periodic.
   std::optional<uint64_t> damaged_sector;
 };
 SegmentScan ScanSegment(const SegmentImage& image, uint64_t segment);

@@ -42,7 +42,7 @@ class Image {
   }
   uint64_t Add(const std::vector<std::string>& records) { return Add(end(), records); }
 
-  // Of the stream.
+  // `at` is an offset in the stream, not in the file.
   void FlipBit(uint64_t at) { FlipFileBit(SectorOffset(at) + at % kSectorStreamBytes); }
   void FlipFileBit(uint64_t at) { file_[at] = static_cast<char>(file_[at] ^ 0x10); }
   std::string& file() { return file_; }
@@ -66,7 +66,7 @@ SegmentScan ScanOf(const Image& image, uint64_t segment) {
   return ScanSegment(image.Read(), segment);
 }
 
-// Of a log of this segment alone.
+// The verdict is that on a log which has this segment alone.
 absl::StatusOr<Verdict> Judge(const Image& image, uint64_t segment) {
   ChainJudge judge("/log", 3);
   auto verdict = judge.Next(segment, ScanOf(image, segment));

@@ -82,9 +82,9 @@ class SegmentPool {
 
   std::string PathOf(uint64_t segment) const;
   uint64_t last_id() const { return last_id_; }
-  // Of all files.
+  // All files of the pool together have this size.
   uint64_t bytes() const { return bytes_; }
-  // Of files that hold records, the active one included.
+  // The files that hold records have this size, the active one included.
   uint64_t used_bytes() const { return used_bytes_; }
   // The oldest sealed segment; 0 if there is none.
   uint64_t oldest_sealed() const { return sealed_.empty() ? 0 : sealed_.begin()->first; }

@@ -17,7 +17,7 @@
 namespace tholos::storage {
 
 // As FindPlaces, of a query by a vector: places with their similarities, the nearest first, as many as the
-// query's limit. Of files not all that there are, but most of the nearest.
+// query's limit. A search of files does not find all of the nearest, but most of them.
 base::Task<absl::StatusOr<data::IndexMatches>> FindNearest(
     PlaceSearch search, data::Similarity function,
     std::vector<std::shared_ptr<const VectorSet>> memory,

@@ -40,15 +40,16 @@ struct IndexFileOptions {
 
 // For a background loop, both.
 //
-// Of what a memtable had. `terms` never changes any more.
+// The file is written from the terms that a memtable had. `terms` never changes any more.
 base::Task<absl::Status> WriteIndexFile(base::FileSystem& fs, IndexFileOptions options,
                                         std::shared_ptr<const TermSet> terms);
 // The same of vectors (vector_file.h).
 base::Task<absl::Status> WriteVectorFile(base::FileSystem& fs, IndexFileOptions options,
                                          data::Similarity function,
                                          std::shared_ptr<const VectorSet> vectors);
-// Of the rows of an SSTable. What does not fit into memory at once is sorted in parts, in files that
-// are merged. `stop` ends it early (kCancelled); outlives the task.
+// An index file is built from the rows of an SSTable. What does not fit into memory at once is
+// sorted in parts, in files that are merged. `stop` ends the build early (kCancelled) and must
+// outlive the task.
 struct IndexBuildInput {
   sstable::OpenOptions table;
   sstable::TokenInterval tokens;  // these alone

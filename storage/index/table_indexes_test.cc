@@ -161,7 +161,8 @@ TEST_F(TableIndexesTest, ABuildSaysHowFarItIs) {
   EXPECT_EQ(Count("value 3"), 300);
 }
 
-// Of one partition: slices, both orders, page by page, in memory and in files.
+// The search within one partition is tried with slices, in both orders, page by page, in memory and
+// in files.
 TEST_F(TableIndexesTest, FindsRowsOfOnePartition) {
   AddIndexes();
   Write(200);

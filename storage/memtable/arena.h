@@ -50,7 +50,7 @@ class Arena {
   static size_t PieceBytes(size_t bytes);
   static size_t ListOf(size_t piece_bytes);
   char* TakeFromBlock(size_t bytes);
-  // Of block_bytes_ at least, which then grows: next_ and left_.
+  // The new block has at least block_bytes_, which then grows; next_ and left_ describe it.
   void StartBlock();
 
   std::vector<std::unique_ptr<char[]>> blocks_;

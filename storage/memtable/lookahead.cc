@@ -4,7 +4,7 @@
 
 namespace tholos::storage {
 namespace {
-// Of a row's body: the processor goes on by itself.
+// At most this much of a row's body is prefetched: the processor goes on by itself from there.
 constexpr size_t kRowBytesMax = 512;
 }  // namespace
 

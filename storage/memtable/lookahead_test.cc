@@ -32,7 +32,7 @@ TEST(Lookahead, ChangesNothingButTime) {
                                          std::make_shared<Memtable>()};
     std::shared_ptr<Memtable> ahead[] = {std::make_shared<Memtable>(),
                                          std::make_shared<Memtable>()};
-    // Of few partitions with many rows, and of many: trees of several levels.
+    // The shapes have few partitions with many rows, or many partitions, so that trees get several levels.
     const data::WorldShape shape{.partitions = random.Chance(0.5) ? 3u : 3000u,
                                  .rows = random.Chance(0.5) ? 2u : 20u};
     uint64_t position = 0;

@@ -109,14 +109,16 @@ class Memtable {
             data::RowState* state) const;
 
   bool empty() const { return partitions_.empty(); }
-  // Of memory.
+  // The memtable takes this much memory.
   uint64_t bytes() const { return arena_.bytes() + contents_bytes_; }
   const Partitions& partitions() const { return partitions_; }
   // Grows with every change after which places in trees must be looked up again.
   uint64_t changes() const { return changes_; }
-  // Of the oldest record applied: the log is needed from there. Nothing if none was.
+  // This is the position of the oldest record applied: the log is needed from there. There is none
+  // if no record was applied.
   std::optional<LogPosition> first_position() const { return first_position_; }
-  // Of any value, liveness or tombstone that was applied; the largest number if none was.
+  // This is the smallest timestamp of any value, liveness or tombstone that was applied, or the
+  // largest number if none was.
   data::Timestamp min_timestamp() const { return min_timestamp_; }
 
   static TreeKey KeyOf(data::Token token, std::string_view key) {

@@ -60,7 +60,7 @@ class Source final : public data::PartitionSource {
   }
 
   bool IsSelected(const Memtable::Partitions::Place& place) const {
-    // Of one partition, exactly that was looked up.
+    // A selection of one partition needs no check, because exactly that partition was looked up.
     return selection_.key.has_value() ||
            selection_.range.Contains(Memtable::TokenOf(place.prefix()));
   }
@@ -109,7 +109,7 @@ class Source final : public data::PartitionSource {
     in_slice_ = false;
   }
 
-  // Of partition_, so far.
+  // This many partition and range tombstones have been applied to partition_ so far.
   uint64_t deletions() const {
     const Memtable::Contents* contents = partition_->contents();
     return contents == nullptr ? 0 : contents->deletions;

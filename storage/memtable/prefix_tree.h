@@ -178,7 +178,7 @@ class PrefixTree {
     }
     return leaf->items()[slot];
   }
-  // Of the end: the last one. Of the first one: the end.
+  // The place before the end is the last one, and the place before the first one is the end.
   Place Previous(Place place) const {
     Raw raw{place.leaf_, place.slot_};
     if (raw.leaf == nullptr) raw = {last_, last_ == nullptr ? 0 : last_->count};

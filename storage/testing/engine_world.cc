@@ -185,7 +185,7 @@ data::Timestamp MutationMaker::NextTimestamp() {
   return ++last_;
 }
 
-// Of any value, or of none.
+// The timestamp is a recent one, which any value may have too, or none.
 data::Timestamp MutationMaker::TiedTimestamp() {
   return last_ - static_cast<data::Timestamp>(random_.Below(20));
 }

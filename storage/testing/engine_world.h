@@ -77,7 +77,7 @@ class MutationMaker {
   data::Mutation Next(int64_t now_seconds);
   // Bounds between and behind the rows, or none.
   data::Slice RandomRange();
-  // Of one row.
+  // The slice covers one row.
   data::Slice RandomRow();
   base::RandomStream& random() { return random_; }
 
