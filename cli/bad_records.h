@@ -17,7 +17,7 @@ namespace tholos::cli {
 // Thread-safe.
 class BadRecords {
  public:
-  // Of no file, if `path` is empty. The bar is cleared before messages.
+  // No file is written if `path` is empty. The bar is cleared before messages.
   BadRecords(std::string path, ProgressBar& bar) : path_(std::move(path)), bar_(bar) {}
 
   void set_format(const CsvFormat& format) { format_ = format; }

@@ -30,7 +30,7 @@ struct CqlBenchOptions {
   std::string user;  // empty: nobody in particular
   std::string password;
   const rpc::TlsContext* tls = nullptr;  // null: none
-  // Of the keyspace and table, when they are made.
+  // The keyspace of the table gets this factor when it is made.
   uint32_t replication_factor = 3;
 };
 

@@ -9,8 +9,8 @@ namespace tholos::cli {
 struct BenchKind {
   std::string_view name;
   const char* statement;
-  // Of its markers. k: the key, a bigint; t: the key's team, one of ten keys; u: a hundred teams further;
-  // v: a blob, if any the last.
+  // Each letter says what one marker is given: k is the key, a bigint; t is the key's team, one of
+  // ten keys; u is the team a hundred further; v is a blob, which comes last if there is one.
   std::string_view values = "k";
 };
 

@@ -12,9 +12,9 @@ struct Range {
   char32_t last;
 };
 
-// Of Unicode 14.0.0, sorted, made of its properties: general category Mn, Me and Cf, and
-// the medial and final Hangul letters take no column; East Asian Width W and F two. What is not assigned
-// belongs to the range around it.
+// The ranges are sorted, and derived from the properties of Unicode 14.0.0: general categories Mn,
+// Me and Cf and the medial and final Hangul letters take no column; East Asian Widths W and F take
+// two. What is not assigned belongs to the range around it.
 // clang-format off
 constexpr Range kNone[] = {
     {0x300, 0x36F}, {0x483, 0x489}, {0x591, 0x5BD}, {0x5BF, 0x5BF}, {0x5C1, 0x5C2},

@@ -58,7 +58,7 @@ class CsvReader {
   std::string_view raw() const { return raw_; }
   // The line on which it started (1-based).
   uint64_t line() const { return record_line_; }
-  // Of the file, so far.
+  // This many bytes of the file have been consumed so far.
   uint64_t bytes() const { return in_.bytes() - std::min(in_.bytes(), buffer_.size() - at_); }
 
   // What tells a file with escapes from one without, in all records so far.

@@ -232,7 +232,7 @@ class Looker {
     return delimiter;
   }
 
-  // Of the table, or as they were listed.
+  // The columns are those that were listed, or else those of the table.
   void FindColumns() {
     const std::vector<const ColumnOfTable*> columns = Listed();
     if (look_.records_before_rows == 0) Choose(DelimiterOfRows(columns));

@@ -20,7 +20,7 @@ struct Text {
   CsvReader reader;
 };
 
-// Of lines that are refused, what is said and how they stand.
+// A line that is refused yields a record of two fields: the error's message and the raw line.
 Records ReadAll(const std::string& text, const CsvFormat& format = {}, size_t fields = 0) {
   Text in(text, format);
   CsvReader& reader = in.reader;

@@ -8,8 +8,9 @@
 
 namespace tholos::cli {
 
-// The line of `text` that the place is in, and a mark under the place. Of a line that is longer than
-// a screen is wide only what stands around the place, with "..." where something is left out.
+// The result is the line of `text` that the place is in, and a mark under the place. A line that is
+// wider than a screen is cut to what stands around the place, with "..." where something is left
+// out.
 //
 //   SELECT nope FROM t
 //          ^

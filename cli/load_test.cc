@@ -21,7 +21,7 @@ namespace pb = ::tholos::v1;
 using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 
-// Of one table, ks.t (id int, name text).
+// This stand-in for a node has one table, ks.t (id int, name text).
 class Node : public pb::Tholos::Service, public pb::Admin::Service {
  public:
   Node() {

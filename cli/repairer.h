@@ -26,7 +26,7 @@ struct RepairNeeded {
   v1::RepairNeed need;
   std::string noted_by;
 };
-// Of all nodes; those that do not answer are named on standard error.
+// All nodes are asked; those that do not answer are named on standard error.
 std::vector<RepairNeeded> ListRepairNeeds(const GlobalOptions& global,
                                           const std::map<std::string, RepairNode>& nodes);
 // Those that are repaired now are forgotten. False if one of them was noted again.

@@ -41,7 +41,7 @@ class Shell {
   // Reads statements from the terminal until EXIT or Ctrl-D.
   void Interact();
 
-  // Of the last statement that failed; 0 if none did.
+  // The code is that of the last statement that failed, or 0 if none did.
   int exit_code() const { return exit_code_; }
 
  private:

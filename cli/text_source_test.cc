@@ -65,7 +65,7 @@ TEST(TextSource, LongTexts) {
 TEST(TextSource, LineEnds) {
   EXPECT_EQ(Read("a\r\nb\r\n"), "a\nb\n");
   EXPECT_EQ(Read("a\rb\r"), "a\nb\n");
-  // Of a text inside the script.
+  // A line end within a quoted text of the script stays as it is.
   EXPECT_EQ(Read("a 'x\r\ny'\nb"), "a 'x\r\ny'\nb");
 }
 

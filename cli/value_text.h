@@ -28,7 +28,7 @@ struct ValueFormat {
   int double_digits = 0;
 };
 
-// Of columns whose fields are written as numbers, or stand as they are.
+// These tell whether the fields of a column are written as numbers, or stand as they are.
 bool IsNumber(data::TypeId type);
 bool IsText(data::TypeId type);
 

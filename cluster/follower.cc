@@ -17,7 +17,8 @@ namespace {
 
 using gossip::StateKey;
 
-// Of one attempt to bring a peer, or this node, up to an epoch, and between two.
+// One attempt to bring a peer, or this node, up to an epoch may take kAttempt; kRetry passes
+// between two attempts.
 constexpr absl::Duration kAttempt = absl::Seconds(3);
 constexpr absl::Duration kRetry = absl::Milliseconds(200);
 

@@ -53,7 +53,7 @@ struct MembershipOptions {
   // A node that is no seed gives up when no seed told it of a cluster in this time.
   absl::Duration join_timeout = absl::Minutes(1);
   absl::Duration join_retry = absl::Milliseconds(100);
-  // Of the metadata log, behind its snapshot (raft::LogOptions).
+  // The metadata log keeps this many entries behind its snapshot (raft::LogOptions).
   uint64_t log_entries_kept = raft::LogOptions().entries_kept;
 };
 

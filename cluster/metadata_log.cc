@@ -12,7 +12,7 @@
 namespace tholos::cluster {
 namespace {
 
-// Of one way to the leader and back: what was lost with a leader is sent to the next one.
+// One round trip to the leader may take this long: what was lost with a leader is sent to the next one.
 constexpr absl::Duration kAttempt = absl::Seconds(5);
 constexpr absl::Duration kPause = absl::Milliseconds(50);
 

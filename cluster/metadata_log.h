@@ -28,7 +28,7 @@ class MetadataLog final : private raft::StateMachine {
   MetadataLog& operator=(const MetadataLog&) = delete;
 
   raft::ReplicatedLog& log() { return *log_; }
-  // Of epoch 0 while this node has not heard of a cluster.
+  // The metadata has epoch 0 while this node has not heard of a cluster.
   const Metadata::Ptr& metadata() const { return metadata_; }
   // Called for every new value, until this object is destroyed.
   using Observer = std::function<void(const Metadata::Ptr&)>;

@@ -306,7 +306,7 @@ TEST(Follower, WhatFailsIsTriedAgainWhenGossipHasNothingNew) {
 TEST(Follower, ManyThatLackTheSameAreBroughtUpTogether) {
   auto cluster = Booted(2);
   ASSERT_TRUE(cluster->Change(1, CreateKeyspace("ks")).ok());
-  // Of two nodes one keeps the log. The other misses a change.
+  // One of the two nodes keeps the log. The other misses a change.
   const int keeper = (*cluster)[1].cluster->log().log().is_leader() ? 1 : 2;
   const int other = 3 - keeper;
   cluster->network.Isolate(base::StrCat("n", keeper));

@@ -48,8 +48,8 @@ class StatePublisher {
     holder_.Set(ring::ClusterState::Make(metadata_->epoch, std::move(nodes), metadata_->schema,
                                          metadata_->Transition()));
   }
-  // Of the schema of a node at that epoch: this node's, if there was no change between the two; else one
-  // that is no other's.
+  // The digest stands for the schema of a node at that epoch. It is this node's if the schema did
+  // not change between the two epochs, and otherwise one that no other schema has.
   uint64_t DigestAt(uint64_t epoch) const {
     if (epoch == 0) return 0;
     const uint64_t own = metadata_->schema->digest();

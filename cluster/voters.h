@@ -11,7 +11,7 @@ namespace tholos::cluster {
 
 inline constexpr size_t kVotersMax = 7;
 
-// Of so many members. An even number bears no more losses than the odd one below it.
+// This many of the members vote. An even number bears no more losses than the odd one below it.
 constexpr size_t VoterCount(size_t members) {
   const size_t most = members < kVotersMax ? members : kVotersMax;
   return most == 0 ? 0 : most - (1 - most % 2);

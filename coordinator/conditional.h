@@ -32,8 +32,8 @@ struct Conditional {
   // Has a key; reads forward, and its limits hold all that it asks for.
   data::ReadCommand read;
   DecideFunction decide;
-  // Of the client's choice. One that was applied under this id within the last hour is not applied
-  // again: the answer is true, whatever is there now.
+  // The client chooses this id. A write that was applied under it within the last hour is not
+  // applied again: the answer is true, whatever is there now.
   std::optional<base::Uuid> request = std::nullopt;
   // kSerial, or kLocalSerial: decided by the replicas of this datacenter alone.
   ConsistencyLevel serial = ConsistencyLevel::kSerial;

@@ -40,19 +40,20 @@ struct RequestOptions {
   // Nobody waits for it: a write that was answered long ago, a read that mends. At its replicas it
   // yields to what somebody waits for.
   bool background = false;
-  // Of a read: who lacks something gets it, whatever the table's read_repair is.
+  // A read with this flag repairs each replica that lacks something, whatever the table's read_repair is.
   bool repair = false;
-  // Of a read: one of several that a request has side by side. It does not wait for memory: its
-  // command's bytes_max, this one's share, holds, and a first row that is larger is not read
-  // (ReadPage::needed).
+  // A read with this flag is one of several that a request has side by side. It does not wait for
+  // memory: its command's bytes_max, which is its share, holds, and a first row that is larger is
+  // not read (ReadPage::needed).
   bool ahead = false;
 };
 
 // One page: live rows only, reconciled over the replicas that the level asked for.
 struct ReadPage {
   std::vector<data::Partition> partitions;
-  // Where the next page starts (ReadCommand::after); nothing when the read is complete. Of a range it
-  // may lie between partitions: its key's bytes are empty, and it is before all with its token.
+  // The next page starts here (ReadCommand::after); there is none when the read is complete. In a
+  // range read the position may lie between partitions: its key's bytes are then empty, and it is
+  // before all keys with its token.
   std::optional<data::Position> next;
   // Rows, cells and ranges that were read for it and are dead: what deletions cost.
   uint64_t tombstones = 0;

@@ -16,10 +16,10 @@ struct CoordinatorOptions {
   ring::NodeId self;
   // Larger mutations are refused (kInvalid). Not above the storage engine's own limit.
   uint64_t mutation_bytes_max = 17 << 20;
-  // Of requests in progress on one shard; a write counts with its size, a read with kReadCost or
-  // kRangeReadCost.
+  // This bounds the requests in progress on one shard; a write counts with its size, a read with
+  // kReadCost or kRangeReadCost.
   int64_t in_flight_bytes_max = 64 << 20;
-  // Of what the reads of one shard bring beyond that (read/read_memory.h).
+  // This bounds what the reads of one shard bring beyond that cost (read/read_memory.h).
   int64_t read_bytes_max = 64 << 20;
   // Deadlines further away are brought to this.
   absl::Duration request_time_max = absl::Seconds(30);
@@ -32,7 +32,7 @@ struct CoordinatorOptions {
   absl::Duration slow_read_min = absl::Milliseconds(50);
   // A page that met so many tombstones ends, with whatever is in it.
   uint64_t page_tombstones_max = 100'000;
-  // Of one partition, for the requests that this shard coordinates.
+  // These limits hold for each partition, and count the requests that this shard coordinates.
   PartitionRateLimits partition_rates;
   HintOptions hints;
   Faults faults;

@@ -37,7 +37,7 @@ class Progress {
   void Already(int group = 0);
 
   Verdict verdict() const;
-  // Of all groups.
+  // These counts are sums over all groups.
   uint32_t required() const;
   uint32_t answered() const;
   uint32_t failures() const;

@@ -89,8 +89,9 @@ int LatencyClass(absl::Duration latency);
 // live than the level requires. Not for ANY: a hint for a dead replica suffices, so only an empty
 // replica set is too little. kInvalid for the SERIAL levels: those are of conditional writes.
 absl::StatusOr<ReplicaPlan> PlanWrite(const PlanInput& input);
-// Of a conditional write's rounds, at SERIAL or LOCAL_SERIAL: as PlanWrite, and what does not count at
-// LOCAL_SERIAL, for it is elsewhere, is left out.
+// This plans the rounds of a conditional write, at SERIAL or LOCAL_SERIAL. It works as PlanWrite
+// does, but leaves out the replicas that do not count at LOCAL_SERIAL because they are in another
+// datacenter.
 absl::StatusOr<ReplicaPlan> PlanDecision(const PlanInput& input);
 // As above, of natural replicas alone; those that do not count are left out. kInvalid for ANY,
 // which no read can have.

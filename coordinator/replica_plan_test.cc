@@ -394,7 +394,7 @@ TEST(ReplicaPlanTest, QuorumsOverlapThroughAMove) {
       const auto plans =
           PlansOf(kQuorum, {Simple(factor), natural.c_str(), pending.c_str(), all.c_str(), 'a'});
       ASSERT_TRUE(plans.write.ok());
-      // Of those that a write may have missed at most this many are owners, before or after.
+      // A write may have missed at most this many owners, before or after the move.
       const uint32_t missed = factor + moving - plans.write->required();
       EXPECT_LT(missed, plans.read->required());
     }

@@ -5,7 +5,7 @@
 namespace tholos::coordinator {
 namespace {
 
-// Of the newest interval in the rate of answers: nine tenths of a change after 7 intervals.
+// The newest interval has this weight in the rate of answers: nine tenths of a change show after 7 intervals.
 constexpr double kRateWeight = 0.3;
 // An interval that lasted so many times what it should says nothing: nobody asked anything, or this
 // process itself stood still.
@@ -61,7 +61,7 @@ uint64_t ReplicaQueue::Limit() const {
 }
 
 bool ReplicaQueue::Stands(base::MonotonicTime now) const {
-  // Of a replica that has not answered yet nothing is known.
+  // Nothing is known about a replica that has not answered yet.
   if (std::min(shortest_, shortest_before_) == absl::InfiniteDuration()) return false;
   if (shortest_now_.has_value()) return *shortest_now_ > Bound();
   return answered_ == 0 && under_way_ > 0 && now - heard_at_ > Bound();

@@ -92,7 +92,7 @@ class ReplicaQueue {
   const ReplicaQueueOptions options_;
   uint64_t under_way_ = 0;
 
-  // Of the current interval.
+  // These describe the current interval.
   base::MonotonicTime interval_start_;
   uint64_t answered_ = 0;
   std::optional<absl::Duration> shortest_now_;

@@ -18,12 +18,12 @@ constexpr uint64_t kMany = 32;
 
 // Who waits asks again after so long, called or not: another replica may have room.
 constexpr absl::Duration kRecheck = absl::Milliseconds(250);
-// Of the time that a replica with a full queue takes: what a request must have left. With two, requests
-// that were sent beside hints timed out, and left more hints.
+// A request must have left this multiple of the time that a replica with a full queue takes. With
+// two, requests that were sent beside hints timed out, and left more hints.
 constexpr double kTimeLeft = 3;
 
-// Of a status that says so: what tells it from other refusals, on this node alone. It holds the kind
-// and the replica that has no room.
+// A payload with this URL tells a refusal for lack of room from other refusals, on this node alone.
+// It holds the kind and the replica that has no room.
 constexpr char kNoRoomUrl[] = "tholos.ReplicasHaveNoRoom";
 
 size_t Index(ReplicaQueues::Kind kind) { return static_cast<size_t>(kind); }

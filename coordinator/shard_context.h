@@ -51,7 +51,7 @@ struct Work {
 };
 
 struct ReadState {
-  // Of messages of read repair in flight: one of the largest.
+  // This bounds the messages of read repair in flight. One of the largest fits.
   static constexpr int64_t kRepairBytesMax = 18 << 20;
 
   ReadMemory memory;
@@ -68,7 +68,7 @@ struct WriteState {
   Forwarder& forwarder;
 };
 
-// Of slow requests there is one line a second.
+// Slow requests are logged with at most one line a second.
 struct SlowLog {
   base::Log& log;
   base::MonotonicTime quiet_until;

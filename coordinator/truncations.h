@@ -40,7 +40,7 @@ class Truncations {
     kWait,  // it is not known yet
     kDrop,  // the table was emptied since
   };
-  // Of something that waits here since `created_micros` of this node's clock.
+  // The fate is that of something that has waited here since `created_micros` on this node's clock.
   Fate FateOf(const data::TableId& table, int64_t created_micros, base::MonotonicTime now) const
       ABSL_LOCKS_EXCLUDED(mutex_);
 
@@ -53,7 +53,7 @@ class Truncations {
   replica::OwnTable table_;
   mutable absl::Mutex mutex_;
   absl::btree_map<data::TableId, int64_t> moments_ ABSL_GUARDED_BY(mutex_);
-  // Of each table the last, until it is completed.
+  // The last truncation that was begun for each table stays here until it is completed.
   absl::btree_map<data::TableId, Begun> begun_ ABSL_GUARDED_BY(mutex_);
 };
 

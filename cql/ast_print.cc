@@ -485,7 +485,7 @@ class Printer {
     if (node.with_internals) Append(" WITH INTERNALS");
   }
 
-  // Of ast_roles.h.
+  // This overload prints the statements of ast_roles.h.
   template <typename RoleStatement>
     requires requires(const RoleStatement& node) { RolesToCql(node); }
   void Print(const RoleStatement& node) {

@@ -27,7 +27,7 @@ class ConnectedClient {
     std::string tls_protocol;                    // empty: a plain connection
     std::string tls_cipher;
   };
-  // Of the options only so many are kept, and only short ones.
+  // Only this many options are kept, and only short ones.
   static constexpr size_t kOptionsMax = 16;
   static constexpr size_t kOptionBytesMax = 256;
   explicit ConnectedClient(Facts facts);

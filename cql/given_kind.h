@@ -15,8 +15,8 @@ struct GivenKind {
   // kText also stands for ascii, kBigint for counter, kUuid for timeuuid, kList for set, kTuple for
   // user types, kVector for vectors of floats. Nothing: bytes or null, for any type.
   std::optional<data::TypeId> id;
-  // Of a list's elements, a map's keys and values in turn (each kind once is enough), a tuple's
-  // fields in their order.
+  // These are the kinds of a list's elements, of a map's keys and values in turn (each kind once is
+  // enough), or of a tuple's fields in their order.
   std::shared_ptr<const std::vector<GivenKind>> parts;
 
   friend bool operator==(const GivenKind& a, const GivenKind& b) {

@@ -37,7 +37,7 @@ size_t Utf8Length(std::string_view text) {
   return length;
 }
 
-// Of the unit of a duration at the start of `text`; 0 if there is none.
+// The length is 0 if `text` does not start with the unit of a duration.
 size_t DurationUnitLength(std::string_view text) {
   for (const std::string_view unit :
        {"mo", "ms", "us", "\xC2\xB5s", "\xCE\xBCs", "ns", "y", "w", "d", "h", "m", "s"}) {

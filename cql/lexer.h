@@ -102,7 +102,7 @@ class Lexer {
   // inside it.
   Token Next();
 
-  // Of the last kInvalid.
+  // The error explains the last kInvalid token.
   const LexicalError& error() const { return error_; }
 
   // Bytes read so far: the end of the last token.

@@ -62,7 +62,7 @@ struct QueryLimits {
 // Rows of a page whose size the client leaves open.
 inline constexpr uint32_t kPageRowsDefault = 5000;
 
-// Of USING TTL and default_time_to_live: 20 years, as in Cassandra.
+// USING TTL and default_time_to_live may be at most 20 years, as in Cassandra.
 inline constexpr int32_t kTtlSecondsMax = 630'720'000;
 
 }  // namespace tholos::cql

@@ -239,7 +239,7 @@ TEST(ParserLimits, Markers) {
 
 // ---- expensive texts ----
 
-// Of this thread, in seconds.
+// The result is the processor time that this thread spends on `work`, in seconds.
 double CpuOf(const std::function<void()>& work) {
   const auto now = [] {
     timespec used;

@@ -42,8 +42,8 @@ struct ParseOptions {
   // stack without sanitizers.
   int nesting_depth_max = 200;
 
-  // Of a statement's arithmetic: operators in a row make a tree as deep as the row is long, so
-  // these bound the stack, too.
+  // This bounds the operators of a statement's arithmetic. Operators in a row make a tree as deep
+  // as the row is long, so it bounds the stack, too.
   int operators_max = 1000;
 
   // The native protocol counts bound values in 16 bits.

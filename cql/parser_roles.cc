@@ -19,7 +19,7 @@ bool StatementParser::RoleName(Identifier* out) {
   return !out->name.empty() || Contradicts(out->position, "Role name can't be an empty string");
 }
 
-// Of USER statements: letters keep their case also without quotes.
+// In USER statements the letters of a name keep their case even without quotes.
 bool StatementParser::UserName(Identifier* out) {
   const bool plain = At(TokenKind::kWord) && AtName();
   const std::string text(Peek().text);

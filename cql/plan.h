@@ -50,7 +50,7 @@ struct Request {
   ring::ClusterState::Ptr state;
   auth::Identity who;
   coordinator::RequestOptions routing;
-  // Of the decision of conditional statements.
+  // Conditional statements are decided at this level.
   coordinator::ConsistencyLevel serial_consistency = coordinator::ConsistencyLevel::kSerial;
   std::vector<BoundValue> values;       // by marker, each checked against its parameter's type
   std::vector<BoundValue> json_values;  // of INSERT JSON, by column of the table
@@ -58,7 +58,7 @@ struct Request {
   bool unpaged = false;
   std::string paging_state;
   std::optional<int64_t> timestamp;
-  // Of a batch: the timestamp that one statement is given is that of the later ones, too.
+  // In a batch, the timestamp that one statement is given is that of the later ones, too.
   bool one_timestamp = false;
   // Given by the client, which repeats it with the request when it did not hear the outcome.
   std::optional<base::Uuid> id;

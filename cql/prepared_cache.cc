@@ -8,7 +8,7 @@
 namespace tholos::cql {
 namespace {
 
-// Of one entry, besides its strings.
+// One entry takes this much besides its strings.
 constexpr size_t kEntryBytes = 200;
 
 }  // namespace

@@ -34,13 +34,13 @@ constexpr std::string_view kKinds[] = {
     "alter_type",   "drop_type",  "create_role",     "alter_role",      "drop_role",
     "grant",        "revoke",     "list_roles",      "list_permissions"};
 
-// Of a statement's text, in the log of slow requests.
+// The log of slow requests shows this much of a statement's text.
 constexpr size_t kTextShown = 200;
 
-// Of a statement's text, in the audit log.
+// The audit log keeps this much of a statement's text.
 constexpr size_t kAuditedText = 4096;
 
-// Of a plan's kind, as the audit log has it; empty: a statement like any other.
+// The result is the audit log's name for a plan's kind. It is empty for a statement like any other.
 std::string_view AuditedAs(std::string_view kind) {
   for (const std::string_view roles :
        {"create_role", "alter_role", "drop_role", "grant", "revoke"}) {

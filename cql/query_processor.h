@@ -52,8 +52,8 @@ struct QueryOptions {
   coordinator::ConsistencyLevel serial_consistency = coordinator::ConsistencyLevel::kSerial;
   // The clock that TTLs begin at and that expiry is judged by, seconds; nothing: this node's.
   std::optional<int64_t> now_seconds;
-  // Of the request, chosen by the client: one that is repeated with its id changes nothing twice
-  // (counters: docs/cql-write.md).
+  // The client chooses this id: a request that is repeated with its id changes nothing twice (for
+  // counters see docs/cql-write.md).
   std::optional<base::Uuid> request_id;
   bool tracing = false;  // every step goes to system_traces (coordinator/trace.h)
   std::string client;    // the client's address, for the trace and the audit log

@@ -321,8 +321,7 @@ class Generator {
     return shown;
   }
 
-  // Of a sorted result: what has no clustering columns comes first; ORDER BY names the first column
-  // only.
+  // In a sorted result, what has no clustering columns comes first; ORDER BY names the first column only.
   bool IsBefore(const Row& x, const Row& y) const {
     if (x.alone != y.alone) return x.alone;
     return !x.alone && x.c[0] != y.c[0] && (x.c[0] < y.c[0]) != data_.descending[0];

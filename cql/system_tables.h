@@ -30,7 +30,7 @@ inline constexpr std::string_view kCassandraRelease = "5.0.0";
 // "system", "system_schema", "system_views", "system_virtual_schema": nothing can be created or
 // written in them.
 bool IsSystemKeyspace(std::string_view keyspace);
-// Of these, those that Cassandra calls virtual: system_virtual_schema describes them.
+// Cassandra calls some of these keyspaces virtual: system_virtual_schema describes them.
 bool IsVirtualKeyspace(std::string_view keyspace);
 // Whether there is anything in it: also system_auth and system_distributed, which the schema may
 // have as well.

@@ -31,7 +31,7 @@ base::Uuid MaxTimeUuid(int64_t unix_millis);
 class TimeUuidSource {
  public:
   explicit TimeUuidSource(base::RandomStream& random);
-  // Of this moment, or just behind the last one.
+  // The UUID has the time of this moment, or one just after that of the last UUID.
   base::Uuid Next(int64_t unix_micros);
 
  private:

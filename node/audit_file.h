@@ -72,7 +72,7 @@ class AuditFile final : public cql::AuditLog {
   bool writing_ ABSL_GUARDED_BY(mutex_) = false;
 
   base::Event idle_;  // the loop's
-  // Of whoever writes.
+  // These belong to whoever writes.
   std::unique_ptr<base::File> file_;  // null: to be opened
   bool opened_ = false;               // once
   uint64_t size_ = 0;

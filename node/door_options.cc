@@ -17,7 +17,7 @@ rpc::TlsFiles NodeFiles(const Config& config) {
           config.CertificateFile("ca.crt")};
 }
 
-// Of clients: one that shows none says who it is by a password.
+// Clients need not show a certificate: one that shows none says who it is by a password.
 rpc::PeerCertificate ClientCertificates(const Config& config) {
   return config.certificate_roles ? rpc::PeerCertificate::kIfShown
                                   : rpc::PeerCertificate::kNotAsked;

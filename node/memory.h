@@ -20,7 +20,8 @@ namespace tholos::node {
 
 inline constexpr uint64_t kMemoryMin = 256u << 20;
 
-// Of the machine and of the container (control group) that the process is in; 0: no bound known.
+// These are the limits of the machine and of the container (control group) that the process is in;
+// 0 means that no bound is known.
 struct MemoryLimits {
   uint64_t machine = 0;
   uint64_t container = 0;

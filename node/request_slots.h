@@ -43,8 +43,9 @@ struct RequestSlotsOptions {
   absl::Duration interval = absl::Milliseconds(50);
   absl::Duration work = absl::Milliseconds(50);
   int few = 32;  // never fewer
-  // Of the requests that run. What they become on their way to the replicas takes more than they do
-  // themselves, and has its own bound (coordinator::CoordinatorOptions::in_flight_bytes_max).
+  // This bounds the bytes of the requests that run. What they become on their way to the replicas
+  // takes more than they do themselves, and has its own bound
+  // (coordinator::CoordinatorOptions::in_flight_bytes_max).
   int64_t bytes_max = 24 << 20;
 };
 
@@ -114,7 +115,7 @@ class RequestSlots {
   int64_t bytes_ = 0;
   absl::Duration cost_;  // of one request: the processor's time
   base::MonotonicTime interval_end_;
-  // Of this interval.
+  // These count within the current interval.
   int samples_ = 0;
   int late_ = 0;  // of them, above the target
   // Since the cost was last told.

@@ -29,7 +29,7 @@ struct Option {
 class Arguments {
  public:
   bool Has(std::string_view option) const { return options_.contains(option); }
-  // Of the last time that it was given.
+  // If the option was given more than once, the last value counts.
   std::optional<std::string> Value(std::string_view option) const;
   // A number; UsageError names the option.
   std::optional<int64_t> Number(std::string_view option) const;

@@ -34,7 +34,7 @@ class NodeClient {
     connection_.SetDeadline(&context);
     return CallWith(context, method, request);
   }
-  // Of one that takes as long as there is data.
+  // This call has no deadline, because it takes as long as there is data.
   template <typename Request, typename Response>
   Response CallLong(grpc::Status (pb::Admin::Stub::*method)(grpc::ClientContext*, const Request&,
                                                             Response*),

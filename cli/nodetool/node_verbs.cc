@@ -38,8 +38,8 @@ constexpr Logger kLoggers[] = {{"org.apache.cassandra", "ROOT"},
                                {"compaction", "storage"},
                                {"ring", "cluster"}};
 
-// Of the nearest package above a class, but for the one that is above all of them; other names are those of
-// parts.
+// A class belongs to the part of the nearest known package above it, not counting the package that
+// is above all of them. Any other name is taken for the name of a part.
 std::string PartOf(const std::string& logger) {
   if (logger == kLoggers[0].name) return std::string(kLoggers[0].part);
   std::string package = logger;

@@ -16,7 +16,7 @@ int Run(GlobalOptions global, const std::vector<std::string>& words);
 // The target that -h and -p mean. Cassandra's JMX port stands for the node's gRPC port.
 std::string TargetOf(const std::string& given, const std::string& host, const std::string& port);
 
-// Of one verb, or of all if it is "". UsageError if there is none.
+// The help is about one verb, or about all if `verb` is "". An unknown verb throws UsageError.
 std::string HelpText(const std::string& verb);
 
 }  // namespace tholos::cli::nodetool

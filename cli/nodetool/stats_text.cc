@@ -103,7 +103,7 @@ Figures FiguresOf(const pb::TableStats& table, bool human_readable) {
   };
 }
 
-// Of all tables of a keyspace.
+// These figures are summed over all tables of a keyspace.
 struct KeyspaceSums {
   uint64_t reads = 0, writes = 0, pending_flushes = 0;
   double read_micros = 0, write_micros = 0;  // of all, were they as those that were timed

@@ -18,7 +18,7 @@ struct TableName {
 // or table.
 std::vector<TableName> TablesOf(const pb::GetSchemaResponse& schema,
                                 const std::vector<std::string>& arguments);
-// Of whole keyspaces.
+// The arguments name whole keyspaces, never single tables.
 std::vector<TableName> TablesOfKeyspaces(const pb::GetSchemaResponse& schema,
                                          const std::vector<std::string>& keyspaces);
 

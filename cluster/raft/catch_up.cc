@@ -13,7 +13,7 @@ namespace {
 
 // A snapshot that others fetch in pieces is forgotten so long after the last one.
 constexpr absl::Duration kServedFor = absl::Seconds(30);
-// Of one call: a piece of a snapshot may take a while.
+// One call may take this long, because a piece of a snapshot may take a while.
 constexpr absl::Duration kFetchTimeout = absl::Seconds(5);
 
 }  // namespace

@@ -23,7 +23,7 @@ class EntryLog {
   size_t size() const { return entries_.size(); }
   uint64_t data_bytes() const { return data_bytes_; }
 
-  // Of an entry here, or of the one before the first.
+  // The term is known for the entries that are here, and for the one before the first.
   std::optional<uint64_t> TermAt(uint64_t index) const;
   bool Has(uint64_t index) const { return index >= first_index() && index <= last_index(); }
   // Only what it has.

@@ -21,7 +21,7 @@
 
 namespace tholos::cluster::raft {
 
-// Of entries in an answer (a single one may have more), and of a piece of a snapshot.
+// This bounds the entries in an answer (a single entry may be larger), and a piece of a snapshot.
 inline constexpr uint64_t kFetchBytesMax = 4 << 20;
 
 struct FetchRequest {

@@ -84,7 +84,7 @@ struct Batch {
 };
 
 std::string EncodeVoters(const std::vector<NodeId>& voters);
-// Of an entry of that kind; nothing that is not whole is decoded.
+// `data` comes from an entry that lists voters. Only whole ids are decoded.
 std::vector<NodeId> DecodeVoters(std::string_view data);
 
 }  // namespace tholos::cluster::raft

@@ -11,7 +11,7 @@ namespace tholos::cluster::raft {
 namespace {
 
 constexpr absl::Duration kRetryAfter = absl::Seconds(1);
-// Of entries: a snapshot is due after as many, and no more are kept behind it.
+// A snapshot is due after this many bytes of entries, and no more are kept behind it.
 constexpr uint64_t kKeptBytesMax = 16 << 20;
 
 }  // namespace

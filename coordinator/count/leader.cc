@@ -18,7 +18,7 @@ namespace {
 // About what a counter takes in a write.
 constexpr size_t kCounterBytes = 64;
 
-// Of rows, whatever they were (Faults::counted_by_wall_clock).
+// The cells of all rows get this clock, whatever they had (Faults::counted_by_wall_clock).
 void SetClocks(data::Timestamp clock, data::Mutation* shards) {
   for (data::Row& row : shards->update.rows) {
     for (data::Cell& cell : row.cells) cell.timestamp = clock;

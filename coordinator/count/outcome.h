@@ -13,8 +13,8 @@ namespace tholos::coordinator {
 // gave. `required`: answers that the level needs.
 absl::Status UnknownCount(ConsistencyLevel level, uint32_t required, const absl::Status& why);
 
-// Of several parts of one request. A refusal (kUnavailable, kOverloaded) says that nothing was done: it is one only
-// if all parts were refused.
+// The outcomes of the parts of one request become one. A refusal (kUnavailable, kOverloaded) says
+// that nothing was done, so the result is a refusal only if all parts were refused.
 absl::Status JoinCounts(ConsistencyLevel level, std::span<const absl::Status> parts);
 
 }  // namespace tholos::coordinator

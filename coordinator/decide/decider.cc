@@ -40,7 +40,7 @@ data::ReadCommand ReadOfAll(const std::vector<const data::ReadCommand*>& reads) 
   return all;
 }
 
-// Of a decision that has nothing to read.
+// This command finds no row. It serves a decision that has nothing to read.
 data::ReadCommand ReadNothing(data::TableId table, data::DecoratedKey key, int64_t now_seconds) {
   data::ReadCommand read{.table = table, .key = std::move(key)};
   read.slices.push_back({"", std::string(1, '\0')});

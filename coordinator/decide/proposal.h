@@ -21,7 +21,8 @@
 namespace tholos::coordinator {
 
 struct Proposal {
-  // Of moments that are named. A proposer asks within a request's time.
+  // These bound the age and the number of the moments that a proposal names. A proposer asks within
+  // a request's time.
   static constexpr absl::Duration kRecent = absl::Minutes(2);
   static constexpr size_t kRecentMax = 64;
 
@@ -41,7 +42,7 @@ absl::StatusOr<Proposal> DecodeProposal(std::string_view bytes);
 
 // What a quorum of answers says of a partition.
 struct Standing {
-  // Of the newest proposal; kNoTimestamp: there is none that still counts.
+  // This is the moment of the newest proposal, or kNoTimestamp if there is none that still counts.
   data::Timestamp moment = data::kNoTimestamp;
   Proposal newest{.settled = true};
   // Every replica whose rows there are knew that. What is settled is at a quorum, so the rows of a quorum

@@ -15,9 +15,9 @@ namespace {
 // times that.
 constexpr absl::Duration kPauseMin = absl::Milliseconds(1);
 constexpr int kDoublingsMax = 3;
-// Of answers that are not needed, but make a round of their own unnecessary.
+// A proposer waits this long for answers that are not needed, but make a round of their own unnecessary.
 constexpr absl::Duration kLateAnswers = absl::Milliseconds(1);
-// Of answers with rows, where there are too few among the first.
+// A proposer waits this long for more answers with rows, if there are too few among the first.
 constexpr absl::Duration kMoreRows = absl::Milliseconds(100);
 
 absl::StatusOr<data::Partition> MergeRows(const data::DecoratedKey& key,

@@ -74,7 +74,8 @@ class Round final : public rpc::AnswerSink, public std::enable_shared_from_this<
   Verdict verdict() const { return progress_.verdict(); }
   const Progress& progress() const { return progress_; }
   const std::vector<Answer>& granted() const { return granted_; }
-  // Of those that refused: what a ballot has to be beyond. kNoTimestamp: nobody did.
+  // A ballot has to be beyond this moment, the latest that a refusal named. It is kNoTimestamp if
+  // nobody refused.
   data::Timestamp latest() const { return latest_; }
   const std::vector<FailedReplica>& failed() const { return failed_; }
 

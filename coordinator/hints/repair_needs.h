@@ -98,8 +98,8 @@ class RepairNeeds {
   replica::OwnTable table_;
   absl::btree_map<std::pair<ring::NodeId, data::TableId>, Ranges> known_;
   size_t count_ = 0;
-  // Of the newest mark. It begins with the wall time: what was listed before a restart, which forgets
-  // when ranges were last noted, is older than all.
+  // This is the number of the newest mark. It starts at the wall time, so that what was listed
+  // before a restart, which forgets when ranges were last noted, is older than all marks.
   uint64_t last_noted_ = 0;
   int64_t last_micros_ = 0;
   base::Gauge& gauge_;

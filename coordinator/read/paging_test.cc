@@ -291,7 +291,8 @@ TEST(ReadRangeTest, APieceThatTimesOutEndsThePageBeforeIt) {
   all = Show(everything->partitions);
   ASSERT_EQ(all.size(), 200u);
   const auto ranges = *cluster.state()->Ranges(TestCluster::kKeyspace);
-  // Of the last piece but one, so that there are others before it: the first and the last are of one node.
+  // The silent node owns the last piece but one, so that there are other pieces before it: the
+  // first and the last piece belong to the same node.
   int silent = 0;
   while (ranges[ranges.size() - 2].replicas.front() != TestCluster::Id(silent)) ++silent;
   cluster.faults(silent).read_delay = absl::Seconds(10);

@@ -8,7 +8,7 @@
 
 namespace tholos::coordinator {
 
-// Of two clustering keys in one partition.
+// Both clustering keys must belong to the same partition.
 inline std::strong_ordering CompareClustering(std::string_view a, std::string_view b,
                                               bool reversed) {
   return reversed ? b <=> a : a <=> b;

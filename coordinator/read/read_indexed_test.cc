@@ -138,7 +138,7 @@ TEST_P(IndexedReadTest, FindsWhatAQuorumHasByTwoConditions) {
   for (int query = 0; query < 16; ++query) {
     const std::string v = absl::StrCat("v", query / 4);
     const std::string w = absl::StrCat("v", query % 4);
-    // Of everything, or of one partition, in both orders.
+    // The query reads everything, or one partition in either order.
     data::ReadCommand command = ReadEverything();
     if (random.Chance(0.5)) {
       command.key = data::DecoratedKey::Of(absl::StrCat("p", random.Below(5)));

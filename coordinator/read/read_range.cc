@@ -117,14 +117,14 @@ class RangeRead {
 
   uint64_t PageBytes() const { return std::min(command_.bytes_limit, command_.bytes_max); }
 
-  // Of the page, and read ahead.
+  // The bytes of the page count, and so do those that were read ahead.
   uint64_t Held() const {
     uint64_t held = bytes_;
     for (const auto& page : ahead_) held += page.ok() ? page->answer_bytes : 0;
     return held;
   }
 
-  // Of the page's bytes that are left, each of those that are read side by side has its share.
+  // Each of the pieces that are read side by side gets its share of the bytes that the page has left.
   data::ReadCommand CommandFor(size_t piece, size_t count) const {
     data::ReadCommand part = CommandForPiece(command_, pieces_[piece].range);
     if (after_.has_value()) part.after = after_;

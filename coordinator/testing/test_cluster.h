@@ -47,7 +47,7 @@ struct TestClusterOptions {
   bool indexed = false;
   CoordinatorOptions coordinator;
   replica::Faults replica_faults;
-  // Of the storage engines.
+  // These two configure the storage engines.
   uint64_t commitlog_segment_bytes = 1 << 20;
   uint64_t mutation_bytes_max = 512 << 10;
 };

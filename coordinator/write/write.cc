@@ -12,7 +12,7 @@
 namespace tholos::coordinator {
 namespace {
 
-// Of a write that this node's replica was given and has not answered.
+// This is the error for a write that this node's replica was given and has not answered.
 absl::Status Unanswered(ConsistencyLevel level) {
   Progress progress({1});
   progress.Asked();

@@ -274,7 +274,7 @@ TEST(WriteTest, TheOnlyReplicaIsTooSlowForManyWrites) {
 
 TEST(WriteTest, ACoordinatorThatIsNoReplica) {
   TestCluster cluster({.nodes = 4});
-  // Of four nodes one is not a replica of the key: every node coordinates once.
+  // One of the four nodes is not a replica of the key, so every node coordinates once.
   for (int node = 0; node < 4; ++node) {
     EXPECT_TRUE(cluster.Write(node, PutRow("p", absl::StrCat("c", node), 1, "v"), kAll).ok());
   }
@@ -364,7 +364,7 @@ TEST(WriteTest, TimestampsFollowWhatPeersWrote) {
   EXPECT_GT(*cluster.coordinator(1).NextTimestamp(), ahead) << "a replica has seen it";
 }
 
-// Of nanoseconds, or of a year that is far away, as some applications have it.
+// Some applications give timestamps in nanoseconds, or in a year that is far away.
 TEST(WriteTest, TimestampsFarInTheFutureMoveNoClock) {
   TestCluster cluster;
   const data::Timestamp now = cluster.sim_node(0).clock().WallMicros();

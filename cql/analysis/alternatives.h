@@ -23,7 +23,7 @@ class Alternatives {
   static absl::StatusOr<Alternatives> Analyze(const Relation& relation,
                                               const data::TableSchema& table, size_t first,
                                               size_t width, AnalysisContext* context);
-  // Of terms that were picked out of a relation, one alternative.
+  // These make a single alternative from a term that was picked out of a relation.
   static absl::StatusOr<Alternatives> Of(const Term& term, const data::TableSchema& table,
                                          size_t column, AnalysisContext* context);
   static Alternatives Of(Operand operand, const data::TableSchema& table, size_t column);

@@ -12,9 +12,9 @@
 
 namespace tholos::cql {
 
-// The type as CQL names it. Of LexicalUUIDType, a uuid with another order, uuid; of ReversedType(T),
-// T. kInvalidArgument: "expected ')' ...", or "there is no type for Cassandra's class X".
-// `position` is that of the text, for later errors.
+// The result is the type as CQL names it. LexicalUUIDType, a uuid with another order, becomes uuid;
+// ReversedType(T) becomes T. The error is kInvalidArgument: "expected ')' ...", or "there is no
+// type for Cassandra's class X". `position` is that of the text, for later errors.
 absl::StatusOr<TypeName> ParseClassType(std::string_view text, Position position);
 
 }  // namespace tholos::cql

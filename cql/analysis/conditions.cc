@@ -97,7 +97,7 @@ absl::StatusOr<ColumnCondition> ColumnCondition::Analyze(const Relation& relatio
   return condition;
 }
 
-// Of m['k'] and u.f: the receiver becomes the element's or the field's.
+// For m['k'] and u.f the receiver becomes that of the element or the field.
 absl::Status ColumnCondition::SetPart(const Relation& relation, Receiver* receiver,
                                       AnalysisContext* context) {
   const DataType type = receiver->type;
@@ -131,7 +131,7 @@ absl::Status ColumnCondition::SetPart(const Relation& relation, Receiver* receiv
   return absl::OkStatus();
 }
 
-// Of CONTAINS the receiver becomes that of a key or value.
+// For CONTAINS the receiver becomes that of a key or a value.
 absl::Status ColumnCondition::CheckOperator(const Relation& relation, Receiver* receiver) const {
   const DataType type = receiver->type;
   const Operator op = relation.op;

@@ -11,7 +11,8 @@
 
 namespace tholos::cql {
 
-// Whether a comparison holds of values in this order: below 0, the first is less. Of =, IN, != and ranges.
+// This tells whether a comparison holds for values in this order: below 0, the first is less. The
+// operator is =, IN, != or that of a range.
 bool IsInOrder(Operator op, int order);
 
 // Its operands are evaluated once for each execution. Null fulfils no condition.
@@ -26,7 +27,8 @@ struct BoundFilter {
   Operator op = Operator::kEqual;
   data::Value element;
   std::vector<std::vector<std::string>> alternatives;  // one, but for IN
-  // Of texts that an index compares without regard to case, ...: alternatives have it already.
+  // An index may compare texts in its own way, such as without regard to case. `alternatives` have
+  // been through this analysis already.
   data::TextAnalysis analysis;
 
   bool Matches(const RowView& view) const;

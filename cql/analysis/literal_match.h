@@ -15,12 +15,12 @@ namespace tholos::cql {
 // the like, which have a type, match nothing here.
 Match MatchTerm(const Term& term, const data::DataType& type);
 
-// Of a literal: int, bigint or varint by its size; decimal or double; text; boolean; uuid or
-// timeuuid; blob; duration. Of a collection literal: a frozen list, set, map or tuple of the first
-// elements' types. Nothing for null, markers and empty literals.
+// A literal prefers int, bigint or varint by its size; decimal or double; text; boolean; uuid or
+// timeuuid; blob; or duration. A collection literal prefers a frozen list, set, map or tuple of its
+// first elements' types. Null, markers and empty literals prefer nothing.
 std::optional<data::DataType> PreferredType(const Term& term);
 
-// Of a list literal, how many; 0 of everything else.
+// The result is the number of elements of a list literal, and 0 for every other term.
 size_t ListElements(const Term& term);
 
 }  // namespace tholos::cql

@@ -50,7 +50,7 @@ class Operand {
                                          AnalysisContext* context);
   static Operand Constant(data::Value value);
   static Operand Of(Expression expression);
-  // Of INSERT JSON: the value of Request::json_values with this index.
+  // This operand of INSERT JSON stands for the value of Request::json_values with this index.
   static Operand OfJson(uint16_t place);
 
   // A marker's value moves out of the request: only once for each execution. kInvalid: what a

@@ -316,7 +316,7 @@ int Width(const Slices& terms) {
 
 std::optional<coordinator::IndexCondition> Restrictions::Indexed(
     const std::vector<BoundFilter>& filters) const {
-  // Of known rows an index says nothing that reading them does not.
+  // An index says nothing about known rows that reading them does not.
   if (has_partition_keys() && fixes_all_clustering()) return std::nullopt;
   const auto is_static = [](const IndexUse& use) {
     return use.terms.kind() == data::ColumnKind::kStatic;

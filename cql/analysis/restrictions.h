@@ -44,7 +44,7 @@ class Restrictions {
   // Each to one value.
   bool fixes_one_clustering() const;
   bool has_clustering_bounds() const { return !bounds_.empty(); }
-  // Of the clustering column with this place: fixed to one value.
+  // The clustering column with this place is fixed to one value.
   bool IsClusteringEqual(size_t place) const;
   // The partition-key column with this place is = one value.
   bool IsPartitionEqual(size_t place) const {

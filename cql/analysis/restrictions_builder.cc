@@ -67,7 +67,8 @@ class RestrictionsBuilder {
     Operator op = Operator::kEqual;
     size_t column = 0;
     size_t width = 1;
-    // Of a tuple that was taken apart: this column's term. Else the relation's right side counts.
+    // If a tuple was taken apart, this is the term of this column. Otherwise the relation's right
+    // side counts.
     const Term* term = nullptr;
 
     // No other condition on the column can say more.

@@ -16,7 +16,7 @@
 
 namespace tholos::cql {
 
-// Of one execution.
+// This state belongs to one execution.
 struct Evaluation {
   const RowView* view = nullptr;
   FunctionContext functions;
@@ -39,8 +39,8 @@ RowExpressionPtr MakeCall(FunctionPtr function, std::vector<RowExpressionPtr> ar
 
 // base['key'] of a map or set; null where there is none.
 RowExpressionPtr MakeElement(RowExpressionPtr base, data::DataType type, RowExpressionPtr key);
-// base['from'..'to'] of a map or set, with both ends; either may be missing. Of a multi-cell one an
-// empty slice is null.
+// This makes base['from'..'to'] of a map or set, with both ends included; either may be missing. An
+// empty slice of a multi-cell collection is null.
 RowExpressionPtr MakeSlice(RowExpressionPtr base, data::DataType type, RowExpressionPtr from,
                            RowExpressionPtr to);
 // base.field of a UDT.
@@ -55,14 +55,14 @@ enum class CellProperty : uint8_t { kWriteTime, kMaxWriteTime, kTtl };
 struct CellSelector {
   CellProperty property = CellProperty::kWriteTime;
   ColumnRef column;
-  // Of a multi-cell column: one cell, by its key or field, or those of a slice of keys.
+  // In a multi-cell column these pick one cell, by its key or field, or the cells of a slice of keys.
   RowExpressionPtr key;
   std::optional<size_t> field;  // of a frozen one, too: null unless the value has the field
   bool is_slice = false;
   RowExpressionPtr from;
   RowExpressionPtr to;
 
-  // Of a multi-cell column as a whole: a value for each cell, or for each field of a UDT.
+  // A multi-cell column as a whole yields a value for each cell, or for each field of a UDT.
   bool is_list() const {
     return column.multi_cell && !key && !field && property != CellProperty::kMaxWriteTime;
   }

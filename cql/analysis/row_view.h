@@ -32,12 +32,12 @@ struct ColumnRef {
 
   static ColumnRef Of(const data::TableSchema& table, const data::ColumnSchema& column);
 
-  // The live cell of a static or regular column that is no multi-cell one, or nullptr. Of a counter
-  // the one that was written last.
+  // The result is the live cell of a static or regular column that is not multi-cell, or nullptr.
+  // For a counter it is the cell that was written last.
   const data::Cell* CellIn(const RowView& view) const;
-  // Of a multi-cell column: its live cells in the order of their paths.
+  // The live cells of a multi-cell column come in the order of their paths.
   std::vector<const data::Cell*> CellsIn(const RowView& view) const;
-  // Of a multi-cell column: the live cell with this path, or nullptr.
+  // The result is the live cell with this path in a multi-cell column, or nullptr.
   const data::Cell* CellIn(const RowView& view, std::string_view path) const;
 
   // The value, nothing for null. Views the row, or `scratch`, where a collection is put together.

@@ -34,7 +34,8 @@ struct Need {
 struct Needs {
   std::vector<Need> all;
 
-  // Of statements that make somebody more than he is: what who is no superuser hears.
+  // A statement that raises somebody's rights sets this: whoever is no superuser is refused with
+  // this message.
   std::string_view superusers_only = {};
   // The role that the statement changes, drops or gives to another. Only superusers do that with
   // one that is a superuser.

@@ -78,8 +78,8 @@ class PasswordAuthenticator final : public Authenticator {
   void Announce(const FirstSuperuser& first) const;
   base::Task<absl::Status> CheckPassword(const Credentials& credentials,
                                          const std::string& address);
-  // Of a password and a stored hash. kYours: whoever asks finds it out, and tells Learn; until then the
-  // others hear kPending.
+  // A verdict is about a password and a stored hash. kYours means that whoever asks finds it out
+  // and tells Learn; until then the others hear kPending.
   enum class Verdict : uint8_t { kRight, kWrong, kPending, kYours };
   Verdict Look(const std::string& stored, const std::string& digest);
   void Learn(const std::string& stored, const std::string& digest,

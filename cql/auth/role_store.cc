@@ -27,7 +27,7 @@ constexpr std::string_view kDefinitions[] = {
     "CREATE TABLE IF NOT EXISTS system_auth.network_permissions (role text PRIMARY KEY, "
     "dcs frozen<set<text>>)"};
 
-// Of a table that an earlier release made.
+// A table that an earlier release made lacks this column.
 constexpr std::string_view kMissingColumn =
     "ALTER TABLE system_auth.roles ADD IF NOT EXISTS member_of set<text>";
 

@@ -39,7 +39,7 @@ struct StoredPermissions {
   PermissionSet permissions;
 };
 
-// Of a new role what is not given is false, none or all; else it stays.
+// What is not given is false, none or all in a new role, and stays as it is in an existing one.
 struct RoleChange {
   std::optional<bool> is_superuser;
   std::optional<bool> can_login;

@@ -31,7 +31,7 @@
 
 namespace tholos::cql::auth {
 
-// Of a role that does not exist: none.
+// A role that does not exist has no rights.
 struct Rights {
   using Ptr = std::shared_ptr<const Rights>;
 

@@ -14,7 +14,7 @@ namespace tholos::cql {
 
 std::unique_ptr<Accumulator> MakeCount();
 std::unique_ptr<Accumulator> MakeExtreme(const data::DataType& type, bool max);
-// Of numeric types.
+// The type of a sum or an average must be numeric.
 std::unique_ptr<Accumulator> MakeSum(data::TypeId type);
 std::unique_ptr<Accumulator> MakeAverage(data::TypeId type);
 

@@ -22,9 +22,9 @@ absl::StatusOr<data::Value> DateOfMillis(int64_t millis);
 absl::StatusOr<data::Value> AddDuration(data::TypeId type, std::string_view bytes,
                                         std::string_view duration, bool subtract);
 
-// The greatest start + n * duration (n an integer) that is not behind the moment: floor(). Of a
-// timestamp or a date; kInvalidArgument as Cassandra's where the duration is negative or the moment
-// is before the start.
+// This is floor(): the greatest start + n * duration (n an integer) that is not after the moment,
+// which is a timestamp or a date. The error is kInvalidArgument, as Cassandra's, where the duration
+// is negative or the moment is before the start.
 absl::StatusOr<data::Value> FloorToDuration(data::TypeId type, std::string_view bytes,
                                             std::string_view duration, std::string_view start);
 

@@ -15,7 +15,7 @@
 
 namespace tholos::cql {
 
-// Of one execution of a statement. Confined to its shard.
+// A context belongs to one execution of a statement, and is confined to its shard.
 struct FunctionContext {
   int64_t wall_micros = 0;  // the same moment for the whole statement
   base::RandomStream& random;

@@ -24,15 +24,15 @@ namespace tholos::cql {
 // Whether something can stand where a type is wanted.
 enum class Match : uint8_t { kNone, kWeak, kExact };
 
-// Of a value that has a type already. Weak where the bytes of `from` are a value of `to` as well:
-// ascii as text, timeuuid as uuid, anything as blob, ...
+// This matches a value that has a type already. The match is weak where the bytes of `from` are a
+// value of `to` as well: ascii as text, timeuuid as uuid, anything as blob, ...
 Match MatchTypes(const data::DataType& from, const data::DataType& to);
 
 // What the choice must know of an argument.
 struct ArgumentProbe {
   std::string text;                    // as messages show it
   std::optional<data::DataType> type;  // if it has one: a column, another call, a type hint
-  // Of a literal or a marker: what it can be. Not called with `type`.
+  // This tells which types a literal or a marker can have. It is not called if `type` is set.
   std::function<Match(const data::DataType&)> matches;
   // A literal's type where nothing else decides (int, text, ...).
   std::optional<data::DataType> preferred;
@@ -47,7 +47,8 @@ struct CallSite {
   std::string_view keyspace;  // given with the name; empty: not
   std::string_view name;      // in lower case
   std::vector<ArgumentProbe> arguments;
-  // Of the place the result goes to, if it has one: some functions depend on it (from_json).
+  // This is the type of the place that the result goes to, if it has one: some functions depend on
+  // it (from_json).
   std::optional<data::DataType> receiver;
   // token() takes the columns of its partition key.
   const data::TableSchema* table = nullptr;

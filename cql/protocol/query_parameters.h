@@ -44,7 +44,8 @@ struct QueryParameters {
   std::optional<int64_t> timestamp;
   std::string keyspace;
   std::optional<int32_t> now_in_seconds;
-  // Of the frame's custom payload, kRequestIdKey; empty: none (QueryOptions::request_id).
+  // The frame's custom payload has this under kRequestIdKey; it is empty if there is none
+  // (QueryOptions::request_id).
   std::string request_id;
 };
 

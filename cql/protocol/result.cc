@@ -35,7 +35,7 @@ void PutColumns(uint8_t version, const std::vector<ResultColumn>& columns, bool 
   }
 }
 
-// Of the markers of a prepared statement.
+// This writes the metadata of a prepared statement's markers.
 void PutMarkers(uint8_t version, const PreparedStatementInfo& info, std::string* out) {
   const bool one_table = OfOneTable(info.parameters);
   PutInt(out, one_table ? kMetadataGlobal : 0);

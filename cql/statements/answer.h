@@ -44,7 +44,8 @@ class Answer {
 
   size_t rows() const { return sorts() ? sorted_.size() : out_->row_count; }
   bool IsFull() const { return rows() >= rows_max_ || bytes() >= bytes_max_; }
-  // Of a full one: whether it goes on all the same. kInvalid or kOverloaded: it has to, and cannot.
+  // This tells whether a full answer goes on all the same. kInvalid or kOverloaded means that it
+  // has to, and cannot.
   base::Task<absl::StatusOr<bool>> MayGrow();
   // How many rows to ask for, where there are so many.
   uint32_t RowsWanted() const;

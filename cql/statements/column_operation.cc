@@ -125,7 +125,7 @@ class AssignmentAnalysis {
     }
     if (!type.multi_cell()) return Refused("frozen collection");
     if (assignment_.kind == Assignment::Kind::kAppend) return Valued(OperationKind::kAppend, type);
-    // Of a map go keys.
+    // What is subtracted from a map is a set of keys.
     return Valued(OperationKind::kRemove, type.id() == TypeId::kMap
                                               ? data::DataType::Set(type.arguments()[0], false)
                                               : type);

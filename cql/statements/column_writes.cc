@@ -37,7 +37,7 @@ std::string FieldPath(size_t field) {
   return {static_cast<char>(field >> 8), static_cast<char>(field & 0xFF)};
 }
 
-// Of an encoded list, set or map: pairs count once.
+// `collection` is an encoded list, set or map. A key and its value count as one element.
 uint32_t ElementCount(std::string_view collection) {
   return base::LoadBigEndian32(collection.data());
 }

@@ -22,7 +22,7 @@ namespace tholos::cql {
 
 class ConditionalWrite {
  public:
-  // Of the statements that will be added; outlives this.
+  // `answer` is that of the statements that will be added, and outlives this object.
   explicit ConditionalWrite(const ConditionalAnswer& answer) : answer_(answer) {}
 
   // Takes its values out of the request. The plan outlives this. kInvalid: another partition than
@@ -57,7 +57,7 @@ class ConditionalWrite {
   std::vector<Statement> statements_;
   std::map<std::optional<std::string>, RowConditions> conditions_;  // nothing: the static row
   std::set<std::string> lists_;  // rows that are read for their lists
-  // Of the last decision.
+  // These describe the last decision.
   data::Partition found_;         // when the conditions did not hold
   bool changes_nothing_ = false;  // they held, and there was nothing to write
 };

@@ -10,7 +10,7 @@
 namespace tholos::cql {
 namespace {
 
-// Of a conditional statement that names no row: it is about the static row.
+// A conditional statement that names no row must be about the static row alone.
 absl::Status CheckOpenRows(const WritePlan::Spec& spec, Position where) {
   const bool static_only =
       !spec.operations.empty() && std::ranges::all_of(spec.operations, [](const auto& operation) {

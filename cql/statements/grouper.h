@@ -51,7 +51,7 @@ class Grouper {
   Group group_;
   std::optional<Evaluation> evaluation_;
   std::optional<Evaluation> key_evaluation_;
-  // Of the group.
+  // These identify the current group.
   std::vector<std::string> partition_;
   std::string key_;
   std::optional<std::vector<std::string>> clustering_;  // of its first row

@@ -76,7 +76,7 @@ struct KeyspaceChange {
   }
 };
 
-// Of factors that cannot be met: in Cassandra's words, for each datacenter or for all nodes.
+// A factor that cannot be met gets a warning in Cassandra's words, for each datacenter or for all nodes.
 std::vector<std::string> FactorWarnings(const data::KeyspaceSchema& keyspace,
                                         const ring::ClusterState& state) {
   std::vector<std::string> warnings;

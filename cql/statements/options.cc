@@ -23,7 +23,7 @@ absl::Status Expected(const Option& option, std::string_view what) {
 
 const Literal* LiteralOf(const Option& option) { return std::get_if<Literal>(&option.value.value); }
 
-// Of a table that is being defined.
+// Only a table that is being defined can be given an id.
 absl::Status TakeId(const Option& option, data::TableSchema* table) {
   if (!table->id.IsNil()) {
     return ErrorOfAt(option.position, base::ConfigError("Cannot alter table id."));

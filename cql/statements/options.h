@@ -23,7 +23,8 @@ absl::StatusOr<std::map<std::string, std::string>> MapOption(const Option& optio
 // Checks the value as Cassandra does (data/schema/table_options.h): "line 1:50 Unknown property
 // 'gc_grace'".
 absl::Status ApplyTableOption(const Option& option, data::TableSchema* table);
-// Of the options that a table has got: "these options do nothing here: cdc". Empty if all are heeded.
+// The warning names those of a table's options that are ignored: "these options do nothing here:
+// cdc". The result is empty if all are heeded.
 std::vector<std::string> OptionWarnings(const std::vector<Option>& options,
                                         const data::TableSchema& table);
 

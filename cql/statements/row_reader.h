@@ -106,8 +106,8 @@ class RowReader {
   uint64_t considered_ = 0;
   uint64_t tombstones_ = 0;
   bool done_ = false;
-  // Of an IN list: how many partitions to read side by side, and that the present one is to be read
-  // on alone first.
+  // For an IN list these say how many partitions are read side by side, and whether the present one
+  // must first be read on alone.
   size_t at_a_time_ = kPartitionsAtATimeMax;
   bool alone_ = false;
 };

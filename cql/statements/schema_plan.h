@@ -23,7 +23,7 @@ class SchemaPlan final : public Plan {
     std::function<absl::StatusOr<data::Schema>(const data::Schema&, int64_t now_micros)> change;
     // Whether there is nothing to do: IF [NOT] EXISTS.
     std::function<bool(const data::Schema&)> already_done;
-    // Of a change that was made.
+    // The client gets these warnings only if the change was made.
     std::vector<std::string> warnings = {};
   };
   SchemaPlan(auth::Needs needs, Spec spec) : needs_(std::move(needs)), spec_(std::move(spec)) {}

@@ -78,7 +78,7 @@ class SelectAnalysis {
                      "static columns (not ",
                      other->column->name, ")");
     }
-    // Of partitions that are given one by one, whoever asks knows the key.
+    // When the partitions are given one by one, whoever asks knows their keys.
     const size_t needed = spec_.where.has_partition_keys() ? 0 : table_->partition_key_size();
     for (size_t i = 0; i < needed; ++i) {
       if (spec_.selection.Selects(data::ColumnKind::kPartitionKey, static_cast<uint32_t>(i))) {

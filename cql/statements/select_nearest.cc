@@ -20,7 +20,7 @@ namespace {
 // More than are asked for, whose compact forms or older versions are nearer than they are.
 constexpr uint32_t kCandidatesSpare = 10;
 constexpr uint32_t kCandidatesMax = 16384;
-// Of another index, whose rows are then compared one by one.
+// Another index may find up to this many rows, which are then compared one by one.
 constexpr uint64_t kFoundByOthersMax = 4000;
 constexpr uint32_t kRowsAtATime = 1000;
 

@@ -111,7 +111,7 @@ class WritePlan final : public Plan {
   Rows rows() const { return spec_.rows; }
   bool restricts_clustering() const { return spec_.keys.restricts_clustering(); }
   absl::StatusOr<Bound> Bind(Request& request) const;
-  // Of the only partition of `bound`, given what is there.
+  // The update is for the only partition of `bound`; `found` is what is there.
   absl::StatusOr<data::Partition> MakeUpdate(Bound* bound, const data::Partition& found,
                                              data::Timestamp timestamp, Request& request) const;
 
@@ -155,7 +155,7 @@ absl::Status CheckModifiedKeys(const Restrictions& keys, Position where, bool ne
 absl::Status CheckConditional(const data::TableSchema& table, const UpdateParameters& parameters,
                               Position where);
 
-// Of UPDATE and DELETE.
+// T is an UPDATE or a DELETE statement.
 template <typename T>
 absl::StatusOr<Conditions> AnalyzeConditions(const T& statement, const data::TableSchema& table,
                                              AnalysisContext* context) {

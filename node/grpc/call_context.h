@@ -38,11 +38,11 @@ class CallContext {
   const ClientServiceOptions& options() const { return options_; }
   cql::QueryProcessor& queries() const { return deps_.queries; }
 
-  // Of the current shard.
+  // Each shard has its own ids; these are the current shard's.
   ResultIds& result_ids() {
     return result_ids_[static_cast<size_t>(deps_.executor.current_shard())];
   }
-  // Of the current shard.
+  // Each shard has its own line; this is the current shard's.
   CallLine& line() { return *lines_[static_cast<size_t>(deps_.executor.current_shard())]; }
   const Node& node() const { return deps_.node; }
   Logins& logins() { return deps_.logins; }
@@ -86,8 +86,9 @@ class CallContext {
       owner_ = nullptr;
       return std::exchange(bytes_, 0);
     }
-    // Adds the rows of an answer. kOverloaded: there is no room, and the answer is to be dropped;
-    // nothing was written then, for only reads have large answers. Of admitted requests.
+    // This adds the rows of an answer. kOverloaded means that there is no room, and the answer is
+    // to be dropped; nothing was written then, for only reads have large answers. The request must
+    // have been admitted.
     absl::Status AddAnswer(const cql::QueryResult& result) {
       const auto* rows = std::get_if<cql::RowsResult>(&result.result);
       const int64_t more = rows == nullptr ? 0 : static_cast<int64_t>(rows->rows.size());
@@ -117,7 +118,7 @@ class CallContext {
     int64_t bytes_ = 0;
     int64_t answer_bytes_ = 0;  // of bytes_
   };
-  // Of what was given up by Admission::Release.
+  // This gives back the bytes that Admission::Release handed over.
   void Give(int64_t bytes) { bytes_in_work_.fetch_sub(bytes, std::memory_order_relaxed); }
   // What a call takes beside its request: one of a session, or one of its own.
   static constexpr int64_t kSessionCallBytes = 1 << 10;

@@ -8,7 +8,7 @@ namespace tholos::node {
 namespace {
 
 constexpr absl::Duration kProbeInterval = absl::Milliseconds(5);
-// Of the newest call in what calls take.
+// The newest call has this weight in the average of what calls take.
 constexpr double kTakenWeight = 0.02;
 
 }  // namespace

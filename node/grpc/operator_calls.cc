@@ -19,7 +19,8 @@ namespace {
 using base::Task;
 using TablePtr = std::shared_ptr<const data::TableSchema>;
 
-// Of a keyspace, or all; one if it is named. kInvalid says what there is not.
+// The result has the tables of a keyspace, or of all keyspaces, or the one table that is named.
+// kInvalid says what does not exist.
 absl::StatusOr<std::vector<TablePtr>> FindTables(const data::Schema& schema,
                                                  const std::string& keyspace,
                                                  const std::string& name) {

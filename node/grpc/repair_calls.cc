@@ -14,7 +14,7 @@
 namespace tholos::node {
 namespace {
 
-// Of one step: short enough for whoever drives it to see that it moves.
+// One step may take this long, which is short enough for whoever drives the repair to see that it moves.
 constexpr absl::Duration kStepTime = absl::Seconds(8);
 
 absl::StatusOr<base::Uuid> ParseId(std::string_view what, const std::string& text) {

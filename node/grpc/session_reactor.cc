@@ -295,7 +295,7 @@ class Session : public SessionReactor {
   grpc::ByteBuffer request_;   // gRPC's while a read is under way
   std::string to_write_;       // of whoever set writing_
   grpc::ByteBuffer response_;  // gRPC's while a write is under way
-  // Of the shard.
+  // These belong to the shard.
   base::Gate running_;
   bool identifying_ = false;
   base::Event identified_;

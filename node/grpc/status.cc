@@ -13,7 +13,8 @@ namespace pb = ::tholos::v1;
 
 namespace {
 
-// Of 8 KiB: the message once escaped, and the details as Base64, 4 KiB at most.
+// A client takes 8 KiB of headers and trailers. The escaped message must fit in them beside the
+// details, which take at most 4 KiB as Base64.
 constexpr size_t kMessageBytesMax = 2000;
 constexpr size_t kDetailsBytesMax = 3000;
 

@@ -22,7 +22,7 @@
 
 namespace tholos::node::native {
 
-// Of a request or an answer: up to here it is small.
+// A request or an answer up to this size is small.
 inline constexpr int64_t kSmallBytes = 64 << 10;
 
 class ShardBytes {
@@ -35,7 +35,7 @@ class ShardBytes {
     max_ = own_max_ + bytes;
     large_max_ = max_ - max_ / 8;
   }
-  // Of what was borrowed.
+  // This much of what was borrowed is in use.
   int64_t borrowed() const { return std::max<int64_t>(held_ - own_max_, 0); }
   bool could_use_more() const { return held_ > own_max_ / 2; }
 

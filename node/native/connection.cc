@@ -28,9 +28,9 @@ namespace {
 // A small request takes about as much; one read never less.
 constexpr size_t kBytesForSlot = 128;
 constexpr size_t kReadBytesMin = 1024;
-// Of what is read ahead: freed piece by piece.
+// What is read ahead is kept in pieces of this size, so that it is freed piece by piece.
 constexpr size_t kAheadPieceBytes = 256 << 10;
-// Of smaller requests a socket takes as many as a connection can have under way.
+// Smaller requests are not read ahead: a socket takes as many of them as a connection can have under way.
 constexpr int64_t kAheadRequestBytes = 1 << 10;
 
 // The peer is gone, not merely at the end of what it sends.

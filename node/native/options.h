@@ -35,7 +35,7 @@ struct ServerOptions {
   // client's own port modulo the number of shards. 0: none. What a client must know is in the
   // answer to OPTIONS (handshake.cc).
   uint16_t shard_aware_port = 0;
-  // Of the node. One more is closed as soon as it was accepted.
+  // This limit is for the whole node. One more connection is closed as soon as it was accepted.
   int connections_max = 20'000;
   // The body of one frame, on the wire or decompressed; a larger one is answered with an error. A
   // statement of statement_bytes_max and its parameters fit.
@@ -47,8 +47,8 @@ struct ServerOptions {
   // answer has no room waits; OVERLOADED says that it waited until its deadline, or had no room
   // itself.
   int64_t node_bytes_max = 256 << 20;
-  // Of one connection, answers that are made and that the client has not taken. What comes beyond
-  // waits, and the connection is not read from.
+  // This bounds, for one connection, the answers that are made and that the client has not taken.
+  // What comes beyond waits, and the connection is not read from.
   int64_t output_bytes_max = 8 << 20;
   // Requests that a shard's connections run side by side.
   RequestSlotsOptions slots;

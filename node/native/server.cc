@@ -39,7 +39,7 @@ struct Server::Impl {
   std::vector<int> listeners;
   std::vector<int> shard_aware;  // as many, or none
   std::vector<std::unique_ptr<ShardServer>> shards;
-  // Of the background loop that watches the certificates; null without TLS.
+  // These belong to the background loop that watches the certificates; `watcher` is null without TLS.
   base::Loop* watcher = nullptr;
   base::Event stopping;
   base::Scope scope;

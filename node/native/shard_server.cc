@@ -24,7 +24,7 @@ constexpr size_t kOnlyMetadataMax = 10'000;
 // Connections that are offered room in one turn of the loop.
 constexpr size_t kRoomOffers = 64;
 constexpr absl::Duration kSlotsProbe = absl::Milliseconds(5);
-// Of one turn of the loop, for reading requests and beginning them.
+// One turn of the loop may spend this long on reading requests and beginning them.
 constexpr absl::Duration kReadingMax = absl::Milliseconds(20);
 
 }  // namespace

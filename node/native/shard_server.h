@@ -37,7 +37,7 @@ struct NodeShared {
   base::SeldomLog refusals;
 };
 
-// Of one shard.
+// Each shard has its own set of these metrics.
 struct ShardMetrics {
   ShardMetrics(base::Metrics& metrics, int shard);
   base::Gauge* connections;
@@ -82,7 +82,7 @@ class ShardServer {
   const std::string& OnlyMetadataId(const cql::PreparedId& id);
   const std::string& no_columns_id() const { return no_columns_id_; }
   const rpc::TlsContext* tls() const { return tls_; }
-  // Of the piece of work that runs; each is used by nobody else in between.
+  // These buffers belong to the piece of work that runs; nobody else uses them in between.
   std::string& read_buffer() { return read_buffer_; }
   std::string& plain_buffer() { return plain_buffer_; }
   std::string& segment_buffer() { return segment_buffer_; }
@@ -156,7 +156,7 @@ class ShardServer {
   std::deque<uint64_t> slot_waiters_;
   base::Event slots_wanted_;
   RequestSlots slots_;
-  // Of the loop's turn that last read.
+  // These describe the last turn of the loop in which something was read.
   uint64_t reading_turn_ = 0;
   base::MonotonicTime reading_since_;
   base::MonotonicTime read_at_;

@@ -123,7 +123,7 @@ class ScriptedProcessor final : public cql::QueryProcessor {
   }
 
   static constexpr int64_t kLargeBytes = 3 << 20;
-  // Of all that is traced.
+  // Everything that is traced gets this id.
   static constexpr base::Uuid kTrace = {{'t', 'r', 'a', 'c', 'e'}};
   // How many "large" have been made. From any thread.
   int large() const { return large_; }

@@ -50,7 +50,7 @@ class ClosedCluster : public testing::Test {
                   "--out", made() + "/nodes/db"});
   }
 
-  // Of the role root, with TLS.
+  // The command runs as the role root, with TLS.
   ProcessResult Tholos(std::vector<std::string> arguments,
                        const std::string& password = "of root") {
     std::vector<std::string> all = {"/usr/bin/env",

@@ -92,7 +92,7 @@ void Load::Run() {
       Write(next_row_++, begun);
       continue;
     }
-    // Of a random row that was acknowledged; the newest are as likely as the oldest.
+    // The read is of a random row that was acknowledged; the newest are as likely as the oldest.
     uint64_t n = random_() % next_row_;
     while (acknowledged_[n].load(std::memory_order_acquire) == 0 && n > 0) --n;
     Read(n, begun);

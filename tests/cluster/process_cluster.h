@@ -47,9 +47,10 @@ class ProcessCluster {
   // kill -9 for what still runs.
   ~ProcessCluster();
 
-  // Of every start, instead of `--shards 2`.
+  // Every start uses these arguments instead of `--shards 2`.
   void set_extra_arguments(std::vector<std::string> arguments) { extra_ = std::move(arguments); }
-  // Of every start from now on, instead of this build's; empty: that again.
+  // Every start from now on runs this program instead of this build's; an empty path goes back to
+  // this build's.
   void set_program(std::string path) { program_ = std::move(path); }
   // How many nodes the others know as seeds, from the first on; all if this is not called.
   void set_seeds(int count) { seeds_ = count; }

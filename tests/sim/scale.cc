@@ -68,7 +68,7 @@ class Scale : public Workload {
     return sent;
   }
 
-  // Of a node and second.
+  // The figures are per node and second.
   void PrintIdle() {
     const Traffic before = Sent();
     const double cpu = CpuSeconds();

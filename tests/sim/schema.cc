@@ -319,7 +319,7 @@ Topology Nodes(size_t count) { return {.places = std::vector<Place>(count)}; }
 
 RunReport RunSchema(const RunOptions& options) {
   const uint64_t turn = options.seed / 8 % 4;
-  // Of nine nodes two have no vote, and hear of changes by the epochs in messages.
+  // Two of nine nodes have no vote, and hear of changes by the epochs in messages.
   return SchemaChanges(options, turn == 0   ? OneDatacenter()
                                 : turn == 1 ? Nodes(9)
                                 : turn == 2 ? Nodes(5)

@@ -41,7 +41,8 @@ class SchemaChecker {
   void End(const std::string& thing, uint64_t change, Answer answer);
 
   std::vector<std::string> things() const;
-  // Of a thing with this value in the end, when all clients have stopped: what is wrong, or nothing.
+  // `value` is what the thing has in the end, when all clients have stopped. The result says what
+  // is wrong, if anything is.
   std::optional<std::string> Check(const std::string& thing, int value) const;
 
   uint64_t done() const { return done_; }

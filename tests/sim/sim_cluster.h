@@ -46,7 +46,7 @@ class SimCluster {
   // Datacenters by number, in the order of the nodes.
   int datacenter(int n) const { return members_[n].datacenter; }
   int datacenters() const { return static_cast<int>(datacenter_names_.size()); }
-  // Of all links; those between datacenters keep their delay.
+  // The faults apply to all links; those between datacenters keep their delay.
   void SetLinkFaults(const rpc::LinkFaults& faults);
   // The link from each node of `from` to each of `to`.
   void CutDatacenters(int from, int to);

@@ -22,7 +22,7 @@ struct TtlTable {
   static constexpr char kColumns[] =
       "p int, c int, v bigint, m map<int, bigint>, PRIMARY KEY (p, c)";
 
-  // Of registers.
+  // These are the names of the registers.
   static std::string RowName(int p, int c);
   static std::string CellName(int p, int c, int cell);
 };

@@ -23,7 +23,8 @@ struct WallSpan {
   void Include(int64_t second);
 };
 
-// Of all nodes of a simulation, by number. Confined to its thread.
+// This holds the wall clocks of all nodes of a simulation, by number. It is confined to the
+// simulation's thread.
 class WallClocks {
  public:
   struct Mark {
