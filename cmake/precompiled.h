@@ -3,7 +3,12 @@
 // a change in it would rebuild everything.
 #pragma once
 
+// The stable_sort of libstdc++ 12 calls a function that it has deprecated itself.
+#pragma clang diagnostic push
+#pragma clang diagnostic ignored "-Wdeprecated-declarations"
 #include <algorithm>
+#pragma clang diagnostic pop
+
 #include <array>
 #include <atomic>
 #include <bit>

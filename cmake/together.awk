@@ -2,7 +2,7 @@
 # do not go together, nor do two of which one has a name in its unnamed namespace that the other one, or a header that it
 # includes, uses for anything at all: the compiler could take the one for the other. Macros and `using namespace` reach
 # the sources behind, too.
-BEGIN { together_max = 8 }
+BEGIN { together_max = 16 }
 
 {
   sources[++count] = $2
@@ -79,7 +79,7 @@ function read_file(path, source,    line, unnamed, part, n, seen) {
   close(path)
 }
 
-# Of a definition that begins in this line.
+# Notes the name of a definition that begins in this line.
 function add_name(line, source,    part, n) {
   if (line ~ /^(template|namespace|TEST|TYPED_TEST|INSTANTIATE|static_assert)/) return
   if (line ~ /^using [^=]*;/) return

@@ -12,8 +12,10 @@ constexpr int64_t kMillion = 1'000'000;
 }  // namespace
 
 int64_t SimClock::LocalNanos() const {
-  const Wide elapsed = simulation_.now().nanos - drift_since_global_;
-  return drift_since_local_ + static_cast<int64_t>(elapsed * (kMillion + drift_ppm_) / kMillion);
+  // Every step asks every loop for the time, and a division of 128 bits would be a twentieth of a simulation.
+  const int64_t elapsed = simulation_.now().nanos - drift_since_global_;
+  const int64_t rate = kMillion + drift_ppm_;
+  return drift_since_local_ + elapsed / kMillion * rate + elapsed % kMillion * rate / kMillion;
 }
 
 MonotonicTime SimClock::Now() const { return {monotonic_offset_ + LocalNanos()}; }

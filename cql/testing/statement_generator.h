@@ -437,6 +437,8 @@ class StatementGenerator : public TermGenerator {
       case Kind::kOptions:
         alter.options = Options(1);
         break;
+      case Kind::kDropCompactStorage:
+        break;
     }
     return alter;
   }
