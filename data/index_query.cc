@@ -13,6 +13,7 @@ namespace {
 
 constexpr uint8_t kVersion = 1;
 constexpr uint8_t kOfOnePartition = 2;
+constexpr uint8_t kWithParts = 3;
 constexpr size_t kReservedMax = 256;
 
 enum MatchesFlags : uint8_t { kMore = 0x01, kSimilarities = 0x02, kDescending = 0x04 };
@@ -48,6 +49,30 @@ void PutSlices(const std::vector<Slice>& slices, std::string* out) {
   }
 }
 
+void PutTokenRange(const TokenRange& range, std::string* out) {
+  base::PutFixed64(out, static_cast<uint64_t>(range.start));
+  base::PutFixed64(out, static_cast<uint64_t>(range.end));
+}
+
+TokenRange TakeTokenRange(base::Reader* in) {
+  const TokenRange range{static_cast<Token>(in->Fixed64()), static_cast<Token>(in->Fixed64())};
+  if (range.end != kMinToken && range.start >= range.end) in->Fail();
+  return range;
+}
+
+// At least one; ascending, disjoint.
+std::vector<TokenRange> TakeParts(base::Reader* in) {
+  std::vector<TokenRange> parts;
+  for (size_t left = in->Count(2 * sizeof(Token)); left > 0 && in->ok(); --left) {
+    const TokenRange part = TakeTokenRange(in);
+    if (!parts.empty() && (parts.back().end == kMinToken || parts.back().end > part.start))
+      in->Fail();
+    parts.push_back(part);
+  }
+  if (parts.empty()) in->Fail();
+  return parts;
+}
+
 // Sorted, disjoint.
 std::vector<Slice> TakeSlices(base::Reader* in) {
   std::vector<Slice> slices;
@@ -66,16 +91,21 @@ std::vector<Slice> TakeSlices(base::Reader* in) {
 
 std::string EncodeIndexQuery(const IndexQuery& query) {
   std::string out;
-  base::PutU8(&out, query.key.has_value() ? kOfOnePartition : kVersion);
+  base::PutU8(&out, query.key.has_value() ? kOfOnePartition
+                    : query.parts.empty() ? kVersion
+                                          : kWithParts);
   out.append(query.table.AsBytes());
   base::PutBytes(&out, query.index);
   PutSlices(query.terms, &out);
   base::PutBytes(&out, query.near);
-  base::PutFixed64(&out, static_cast<uint64_t>(query.range.start));
-  base::PutFixed64(&out, static_cast<uint64_t>(query.range.end));
+  PutTokenRange(query.range, &out);
   PutPlace(query.after, &out);
   base::PutVarint(&out, query.limit);
-  if (!query.key.has_value()) return out;
+  if (!query.key.has_value()) {
+    if (!query.parts.empty()) base::PutVarint(&out, query.parts.size());
+    for (const TokenRange& part : query.parts) PutTokenRange(part, &out);
+    return out;
+  }
   base::PutU8(&out, query.reversed ? kReversed : 0);
   base::PutBytes(&out, query.key->key);
   PutSlices(query.slices, &out);
@@ -85,7 +115,7 @@ std::string EncodeIndexQuery(const IndexQuery& query) {
 absl::StatusOr<IndexQuery> DecodeIndexQuery(std::string_view bytes) {
   base::Reader in(bytes);
   const uint8_t version = in.U8();
-  if (version != kVersion && version != kOfOnePartition) in.Fail();
+  if (version < kVersion || version > kWithParts) in.Fail();
   IndexQuery query;
   const auto table = base::Uuid::FromBytes(in.Raw(16));
   if (!table.ok()) return absl::DataLossError("malformed index query");
@@ -94,9 +124,7 @@ absl::StatusOr<IndexQuery> DecodeIndexQuery(std::string_view bytes) {
   query.terms = TakeSlices(&in);
   query.near = in.Bytes();
   if (query.near.size() % 4 != 0 || query.near.size() > 4 * size_t{kVectorDimensionMax}) in.Fail();
-  query.range.start = static_cast<Token>(in.Fixed64());
-  query.range.end = static_cast<Token>(in.Fixed64());
-  if (query.range.end != kMinToken && query.range.start >= query.range.end) in.Fail();
+  query.range = TakeTokenRange(&in);
   query.after = TakePlace(&in);
   const uint64_t limit = in.Varint();
   query.limit = static_cast<uint32_t>(limit);
@@ -109,6 +137,10 @@ absl::StatusOr<IndexQuery> DecodeIndexQuery(std::string_view bytes) {
     if (key.empty() || key.size() > kKeyBytesMax) in.Fail();
     query.key = DecoratedKey::Of(std::string(key));
     query.slices = TakeSlices(&in);
+  }
+  if (version == kWithParts) {
+    query.parts = TakeParts(&in);
+    if (query.near.empty()) in.Fail();
   }
   if (!in.AtEnd()) return absl::DataLossError("malformed index query");
   return query;

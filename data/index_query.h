@@ -23,11 +23,13 @@ struct IndexQuery {
   TokenRange range;
   std::optional<Position> after;
   uint32_t limit = 1000;  // places that are found
-  // Of one partition, whose token is the whole range: its rows in these slices (as a ReadCommand's), the
+  // A query may be about one partition, whose token is the whole range: its rows in these slices, the
   // greatest first if reversed.
   std::optional<DecoratedKey> key = std::nullopt;
   std::vector<Slice> slices = {};
   bool reversed = false;
+  // A query by a vector may be about these parts of the range alone, which are ascending and disjoint.
+  std::vector<TokenRange> parts = {};
   friend bool operator==(const IndexQuery&, const IndexQuery&) = default;
 };
 
@@ -38,16 +40,17 @@ struct IndexMatches {
   std::vector<Position> places;
   bool more = false;      // there may be more behind the last of them
   bool reversed = false;  // as the query
-  // Of a query by a vector: of each place, comparable within the query. The places are in this order, the
+  // A query by a vector gives each place one, comparable within the query. The places are in this order, the
   // greatest first.
   std::vector<float> similarities;
   friend bool operator==(const IndexMatches&, const IndexMatches&) = default;
 };
 
-//   query    version (1: 0x01, of one partition 0x02) | table id (16) | index (bytes) | count (varint) | terms: lower,
+//   query    version (1: 0x01, of one partition 0x02, with parts 0x03) | table id (16) | index (bytes) | count (varint) | terms: lower,
 //            upper (bytes each) | near (bytes) | start, end (8 each) | place: flags (1), [key (bytes),
 //            [clustering key (bytes)]] | limit (varint) | [version 2: flags (1): 0x01
-//            reversed | key (bytes) | count (varint) | slices: lower, upper (bytes each)]
+//            reversed | key (bytes) | count (varint) | slices: lower, upper (bytes each)] |
+//            [version 3: count (varint) | parts: start, end (8 each)]
 //   matches  version (1: 0x01) | flags (1): 0x01 more, 0x02 similarities, 0x04 reversed |
 //            count (varint) | places | [similarities (4 each)]
 //            flags of a place: 0x01 there is one, 0x02 with a clustering key

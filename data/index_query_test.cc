@@ -19,6 +19,16 @@ TEST(IndexQuery, ComesBackAsItWas) {
   EXPECT_EQ(*DecodeIndexQuery(EncodeIndexQuery(without)), without);
 }
 
+TEST(IndexQuery, HasPartsOnlyWithAVectorAndInOrder) {
+  IndexQuery query{.index = "by_v", .near = "abcd", .parts = {{-5, 0}, {0, 3}, {9, kMinToken}}};
+  EXPECT_EQ(*DecodeIndexQuery(EncodeIndexQuery(query)), query);
+  query.parts = {{0, 3}, {2, 5}};
+  EXPECT_FALSE(DecodeIndexQuery(EncodeIndexQuery(query)).ok());
+  query.parts = {{0, 3}};
+  query.near.clear();
+  EXPECT_FALSE(DecodeIndexQuery(EncodeIndexQuery(query)).ok());
+}
+
 IndexQuery QueryOfPartition() {
   IndexQuery query = Query();
   query.key = DecoratedKey::Of("k");

@@ -182,11 +182,12 @@ class ColumnsOf {
     const uint64_t header = in_.Varint();
     column_ = next_id_ + (header >> kCellFlagBits);
     if ((header & kOwnTimestamp) != 0) in_.SignedVarint();
-    in_.Bytes();
+    value_ = in_.Bytes();
     next_id_ = column_ + 1;
     return true;
   }
   uint64_t column() const { return column_; }
+  std::string_view value() const { return value_; }
 
  private:
   base::Reader in_;
@@ -194,9 +195,18 @@ class ColumnsOf {
   uint64_t left_ = 0;
   uint64_t next_id_ = 0;
   uint64_t column_ = 0;
+  std::string_view value_;
 };
 
 }  // namespace
+
+std::optional<std::string_view> PlainValueOf(const RowView& row, ColumnId column) {
+  if (!row.timeless || row.empty) return std::nullopt;
+  ColumnsOf columns(row.body);
+  while (!columns.has_paths() && columns.Next())
+    if (columns.column() == column) return columns.value();
+  return std::nullopt;
+}
 
 bool Supersedes(const RowView& newer, const RowView& older) {
   if (!newer.timeless || !older.timeless || newer.empty || older.empty) return false;

@@ -30,7 +30,7 @@ struct RowView {
   bool has_deletions = false;
   // No tombstone is in it and nothing expires: the time says nothing about it.
   bool timeless = true;
-  // Of everything else the smallest local time.
+  // This is the smallest local time of its tombstones and of what expires.
   int64_t min_local_seconds = kNoExpiry;
   size_t cells = 0;  // tombstones among them
   // Nothing in it.
@@ -40,13 +40,16 @@ struct RowView {
 // Takes a row body from the front of `*in`, which fails if it is malformed.
 RowView TakeRowBodyView(base::Reader* in);
 
+// The value of a column of a row that is timeless and has no collections; nothing if it has none, or is no such row.
+std::optional<std::string_view> PlainValueOf(const RowView& row, ColumnId column);
+
 // Both are versions of one row, and the merge law gives `newer` as it is: whatever `older` has,
 // `newer` has with a greater timestamp. False where that takes more than a look at both.
 bool Supersedes(const RowView& newer, const RowView& older);
 
 class MutationView {
  public:
-  // Of `bytes`, which must outlive the view. kDataLoss "malformed mutation".
+  // `bytes` must outlive the view. kDataLoss "malformed mutation".
   static absl::StatusOr<MutationView> Parse(std::string_view bytes);
 
   const TableId& table() const { return table_; }
@@ -94,7 +97,7 @@ absl::StatusOr<Token> PeekToken(std::string_view mutation);
 // Where in a table most of it goes.
 struct MutationPlace {
   Token token = 0;
-  // Of the first row, if nothing stands before the rows; empty otherwise.
+  // This is the first row's key if nothing stands before the rows, and empty otherwise.
   std::string_view clustering;
 };
 // Looked at so far and no further; all zeros of what is malformed there.

@@ -12,7 +12,7 @@
 namespace tholos::replica {
 namespace {
 
-// Of catching up with a newer state of the cluster.
+// One attempt to catch up with a newer state of the cluster may take so long.
 constexpr absl::Duration kAttemptTime = absl::Seconds(2);
 constexpr absl::Duration kAttemptPause = absl::Milliseconds(50);
 constexpr int kAttemptsMax = 10;
@@ -47,7 +47,10 @@ base::Task<absl::StatusOr<data::ReadResult>> Replica::Read(data::ReadCommand com
 base::Task<absl::StatusOr<data::IndexMatches>> Replica::Find(data::IndexQuery query,
                                                              Request request) {
   if (!PassesAtOnce(request)) {
-    THOLOS_CO_RETURN_IF_ERROR(co_await Pass(query.table, query.range, Use::kRead, request));
+    if (query.parts.empty())
+      THOLOS_CO_RETURN_IF_ERROR(co_await Pass(query.table, query.range, Use::kRead, request));
+    for (const data::TokenRange& part : query.parts)
+      THOLOS_CO_RETURN_IF_ERROR(co_await Pass(query.table, part, Use::kRead, request));
   }
   co_return co_await deps_.engine.Find(std::move(query), request.deadline);
 }

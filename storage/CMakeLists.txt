@@ -14,9 +14,11 @@ tholos_module(storage
     engine_schema.cc
     flush.cc
     index/compact_vectors.cc
+    index/dot_products.cc
     index/find.cc
     index/find_nearest.cc
     index/index_file.cc
+    index/nearest_places.cc
     index/places.cc
     index/table_indexes.cc
     index/term_set.cc

@@ -83,12 +83,18 @@ base::Task<absl::Status> ShardEngine::OpenTable(std::shared_ptr<const data::Tabl
                                                 const FilesOfTables& files) {
   const TableDeps deps{deps_.clock, deps_.executor, deps_.fs, deps_.log,  random_,
                        cache_,      row_cache_,     metrics_, *throttle_, deps_.reconciled};
+  // The more vectors are divided into clusters together, the smaller is the part of them that a search reads. Two
+  // builds run on a shard at most, and take no more than its memtables.
+  const uint64_t build_bytes = std::clamp<uint64_t>(
+      options_.memtable_bytes_max / static_cast<uint64_t>(deps_.executor.shard_count()) / 2,
+      kIndexBuildBytesMin, 256 << 20);
   const TableOptions options{.shard = shard_,
                              .incremental_backups = options_.incremental_backups,
                              .clock_ahead_seconds = absl::ToInt64Seconds(
                                  absl::Ceil(options_.clock_ahead_max, absl::Seconds(1))),
                              .mutant_purge_expired = options_.mutant_purge_expired,
-                             .index_faults = options_.index_faults};
+                             .index_faults = options_.index_faults,
+                             .index_build_bytes_max = build_bytes};
   THOLOS_CO_ASSIGN_OR_RETURN(TablePtr table,
                              co_await Table::Open(options, deps, files.at(schema->id), schema));
   tables_[schema->id] = std::move(table);

@@ -66,6 +66,7 @@ struct TableOptions {
   int64_t clock_ahead_seconds = 0;       // EngineOptions::clock_ahead_max
   base::SeededBug mutant_purge_expired;  // EngineOptions
   IndexFaults index_faults = {};
+  uint64_t index_build_bytes_max = kIndexBuildBytesMin;
 };
 
 // All outlive the table.

@@ -1,6 +1,7 @@
 #include "coordinator/read/place_finder.h"
 
 #include <algorithm>
+#include <deque>
 #include <utility>
 
 #include "base/async/when_all.h"
@@ -19,7 +20,7 @@ namespace {
 using base::Task;
 
 constexpr uint32_t kPlacesAtOnceMax = 1000;
-// Where others drop most of them. Of long keys fewer: an answer has about a megabyte.
+// More are asked for where others drop most of them, but an answer has about a megabyte.
 constexpr uint32_t kSievedAtOnceMax = 10'000;
 constexpr uint64_t kAnswerBytes = 1 << 20;
 // So few are read sooner than another index is asked.
@@ -77,17 +78,81 @@ data::IndexQuery PlaceFinder::QueryBy(const IndexCondition& condition,
           .terms = condition.terms,
           .near = condition.near,
           .range = piece.range,
+          .limit = condition.candidates,
           .key = command_.key,
           .slices = command_.key.has_value() ? command_.slices : std::vector<data::Slice>(),
           .reversed = command_.key.has_value() && command_.reversed};
 }
 
+absl::StatusOr<PlaceFinder::PiecesByNode> PlaceFinder::WhoIsNext(const ring::ClusterState& state,
+                                                                 Search* search) const {
+  PiecesByNode nodes;
+  for (size_t i = 0; i < search->pieces.size(); ++i) {
+    THOLOS_ASSIGN_OR_RETURN(ReplicaPlan plan, Plan(state, search->pieces[i]));
+    Progress progress(plan.needs);
+    std::erase_if(plan.targets, [&](const ReplicaPlan::Target& target) {
+      const bool answered = search->answered.contains({target.node, i});
+      if (answered) progress.Already(target.group);
+      return answered || search->failed.contains(target.node);
+    });
+    std::stable_partition(plan.targets.begin(), plan.targets.end(),
+                          [&nodes](const auto& target) { return nodes.contains(target.node); });
+    for (const ReplicaPlan::Target& target : TakeLacking(&plan.targets, &progress))
+      nodes[target.node].push_back(i);
+    for (size_t group = 0; group < progress.groups(); ++group)
+      if (progress.lacking(static_cast<int>(group)) > 0) search->lacking.insert(i);
+  }
+  return nodes;
+}
+
+Task<void> PlaceFinder::AskEachOnce(const ring::ClusterState& state, PiecesByNode nodes,
+                                    Search* search) {
+  // One that says nothing is replaced when half of what is left of the time is gone.
+  const base::MonotonicTime now = shard_.clock.Now();
+  const Asking asking{.deadline = now + (options_.deadline - now) / 2,
+                      .epoch = state.epoch(),
+                      .trace = options_.trace};
+  std::deque<std::pair<data::IndexQuery, std::string>> queries;  // and their encodings
+  std::vector<Task<Found>> asking_all;
+  for (const auto& [node, numbers] : nodes) {
+    data::IndexQuery query = QueryBy(*leading_, search->pieces[numbers.front()]);
+    query.range.end = search->pieces[numbers.back()].range.end;
+    for (const size_t i : numbers) query.parts.push_back(search->pieces[i].range);
+    const auto& [kept, body] = queries.emplace_back(query, data::EncodeIndexQuery(query));
+    asking_all.push_back(shard_.replicas.Find(node, kept, body, asking));
+  }
+  std::vector<Found> found = co_await base::WhenAll(std::move(asking_all));
+  auto answer = found.begin();
+  for (const auto& [node, numbers] : nodes) {
+    if (answer->ok()) {
+      search->answers.push_back(*std::move(*answer));
+      for (const size_t i : numbers) search->answered.emplace(node, i);
+    } else {
+      search->failed.insert(node);
+    }
+    ++answer;
+  }
+  Note(base::StrCat("index ", leading_->index, " was searched at ", nodes.size(), " nodes"));
+}
+
+// A piece that has too few nodes left is asked for alone: that finds out what is wrong, and is understood by nodes of
+// earlier releases.
 Task<PlaceFinder::Found> PlaceFinder::Nearest(const ring::ClusterState& state,
-                                              const ring::RangeReplicas& piece) {
-  data::IndexQuery query = QueryBy(*leading_, piece);
-  query.limit = leading_->candidates;
-  // Ask goes on with the query after this function would have returned.
-  co_return co_await Ask(state, piece, query);
+                                              const std::vector<ring::RangeReplicas>& pieces) {
+  Search search{pieces};
+  if (pieces.size() == 1) search.lacking = {0};
+  // There is another round only if one more node has failed.
+  while (pieces.size() > 1) {
+    THOLOS_CO_ASSIGN_OR_RETURN(PiecesByNode nodes, WhoIsNext(state, &search));
+    if (nodes.empty()) break;
+    co_await AskEachOnce(state, std::move(nodes), &search);
+  }
+  for (const size_t i : search.lacking) {
+    const data::IndexQuery query = QueryBy(*leading_, pieces[i]);
+    THOLOS_CO_ASSIGN_OR_RETURN(search.answers.emplace_back(),
+                               co_await Ask(state, pieces[i], query));
+  }
+  co_return data::Nearest(std::move(search.answers), leading_->candidates);
 }
 
 Task<absl::StatusOr<PlaceFinder::Batch>> PlaceFinder::Next(const ring::ClusterState& state,

@@ -3,7 +3,7 @@
 //
 // Each condition's places are united over the replicas: a version of a row that the level's word
 // covers is at one of those that were asked, so its place is among them, whatever the others have.
-// Of several conditions the one with the fewest places leads, and the others sieve its places:
+// The condition with the fewest places leads, and the others sieve its places:
 //
 //   leading   a = 1    3   8        17  21      34  40          places behind 40 come next time
 //   others    b = 2        8  9 12          30  34              are asked about the same stretch
@@ -21,6 +21,7 @@
 
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -51,14 +52,26 @@ class PlaceFinder {
                                          const ring::RangeReplicas& piece,
                                          std::optional<data::Position> after, uint32_t rows_wanted);
 
-  // By a vector.
-  base::Task<absl::StatusOr<data::IndexMatches>> Nearest(const ring::ClusterState& state,
-                                                         const ring::RangeReplicas& piece);
+  // By a vector, of all these pieces. A search costs a node about the same however little of its data it is about, so
+  // as few nodes as the level allows are asked, once each. Others stand in for a node that fails.
+  base::Task<absl::StatusOr<data::IndexMatches>> Nearest(
+      const ring::ClusterState& state, const std::vector<ring::RangeReplicas>& pieces);
 
  private:
   using Found = absl::StatusOr<data::IndexMatches>;
 
   data::IndexQuery QueryBy(const IndexCondition& condition, const ring::RangeReplicas& piece) const;
+  // How far a search by a vector has come. Pieces are known by their numbers.
+  struct Search {
+    const std::vector<ring::RangeReplicas>& pieces;
+    std::vector<data::IndexMatches> answers = {};
+    std::set<std::pair<ring::NodeId, size_t>> answered = {};
+    std::set<ring::NodeId> failed = {};
+    std::set<size_t> lacking = {};  // pieces that have too few other nodes
+  };
+  using PiecesByNode = std::map<ring::NodeId, std::vector<size_t>>;
+  absl::StatusOr<PiecesByNode> WhoIsNext(const ring::ClusterState& state, Search* search) const;
+  base::Task<void> AskEachOnce(const ring::ClusterState& state, PiecesByNode nodes, Search* search);
   base::Task<Found> Compare(const ring::ClusterState& state, const ring::RangeReplicas& piece,
                             data::IndexQuery query, Found first);
   base::Task<void> AskOthers(const ring::ClusterState& state, const ring::RangeReplicas& piece,

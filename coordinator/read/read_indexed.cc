@@ -43,8 +43,9 @@ class IndexedRead {
     int plans = 1;
     absl::Status status = co_await ReadOnce();
     while (IsPlanAgain(status) && plans++ < kPlansMax) status = co_await ReadOnce();
-    // What was read before is an answer; the next page will say what is wrong.
-    if (!status.ok() && page_.partitions.empty()) co_return status;
+    // What was read before is an answer; the next page will say what is wrong. But the nearest rows have one page, and
+    // the best may be among those that were not read.
+    if (!status.ok() && (page_.partitions.empty() || is_near())) co_return status;
     if (!status.ok()) page_.next = after_;
     co_return std::move(page_);
   }
@@ -67,15 +68,12 @@ class IndexedRead {
     return RangePieces(ranges, command_.range, after);
   }
 
-  // The nearest of each piece, and of these the nearest.
   Task<absl::Status> ReadNearest() {
+    page_.partitions.clear();  // of a plan that was refused
     const ring::ClusterState::Ptr state = shard_.cluster.holder.Get();
     THOLOS_CO_ASSIGN_OR_RETURN(const auto pieces, PiecesOf(*state, std::nullopt));
-    std::vector<data::IndexMatches> found;
-    for (const ring::RangeReplicas& piece : pieces) {
-      THOLOS_CO_ASSIGN_OR_RETURN(found.emplace_back(), co_await finder_.Nearest(*state, piece));
-    }
-    data::IndexMatches nearest = data::Nearest(std::move(found), condition_.candidates);
+    THOLOS_CO_ASSIGN_OR_RETURN(data::IndexMatches nearest,
+                               co_await finder_.Nearest(*state, pieces));
     std::sort(
         nearest.places.begin(), nearest.places.end(),
         [](const data::Position& a, const data::Position& b) { return data::IsBehind(b, a); });
@@ -152,7 +150,7 @@ class IndexedRead {
                               .slices = part.slices,
                               .reversed = command_.reversed,
                               .now_seconds = command_.now_seconds};
-    // Of rows that were found one by one all are wanted.
+    // Rows that were found one by one are all wanted.
     if (part.whole && !is_near()) command.row_limit = command_.row_limit - rows_;
     const bool inside = part.whole && after_.has_value() && after_->key == part.key;
     if (inside) command.after = after_;
@@ -260,7 +258,7 @@ class IndexedRead {
                       page_.tombstones >= shard_.options.page_tombstones_max ||
                       shard_.clock.Now() >= half_;
     page_.room = rooms_;
-    // Of the nearest rows all are read: what one that does not fit costs is a place among them.
+    // The nearest rows are all read: one that was left out could have been the best.
     if (is_near()) return false;
     if (full) page_.next = after_;
     return full;

@@ -6,48 +6,24 @@
 #include <limits>
 
 #include "base/status_macros.h"
+#include "storage/index/dot_products.h"
 
 namespace tholos::storage {
 namespace {
 
 constexpr float kLargest = 127;
+constexpr size_t kProductsAtOnce = 256;
 
-// The compiler makes vector instructions of the loop, for the processors that have them.
-template <typename Integer>
-__attribute__((always_inline)) inline int32_t SumOfProducts(const Integer* a, const Integer* b,
-                                                            size_t count) {
-  int32_t sum = 0;
-  for (size_t i = 0; i < count; ++i) {
-    sum += static_cast<int32_t>(a[i]) * static_cast<int32_t>(b[i]);
-  }
-  return sum;
-}
-
-#if defined(__x86_64__)
-__attribute__((target("avx2"))) int32_t DotOfAvx2(const int8_t* a, const int8_t* b, size_t count) {
-  return SumOfProducts(a, b, count);
-}
-int32_t DotOfAny(const int8_t* a, const int8_t* b, size_t count) {
-  return SumOfProducts(a, b, count);
-}
-int32_t Dot(const int8_t* a, const int8_t* b, size_t count) {
-  static const bool has_avx2 = __builtin_cpu_supports("avx2") != 0;
-  return has_avx2 ? DotOfAvx2(a, b, count) : DotOfAny(a, b, count);
-}
-#else
-int32_t Dot(const int8_t* a, const int8_t* b, size_t count) { return SumOfProducts(a, b, count); }
-#endif
-
-// Of vectors with this product, the other one of which has this length.
+// `norm` is the length of the other vector.
 float SimilarityFrom(data::Similarity function, float dot, float norm) {
   if (function == data::Similarity::kDotProduct) return dot;
   if (function == data::Similarity::kEuclidean) return 2 * dot - norm * norm;
   return norm == 0 ? std::numeric_limits<float>::lowest() : dot / norm;
 }
 
-float FloatAt(std::string_view floats, size_t i) {
+float FloatAt(const void* floats, size_t i) {
   float value = 0;
-  std::memcpy(&value, floats.data() + i * sizeof value, sizeof value);
+  std::memcpy(&value, static_cast<const char*>(floats) + i * sizeof value, sizeof value);
   return value;
 }
 
@@ -76,10 +52,26 @@ void CompactVectors::AddCopy(const CompactVectors& from, size_t i) {
   norms_.push_back(from.norms_[i]);
 }
 
-float CompactVectors::Compare(data::Similarity function, size_t i, const CompactVectors& others,
-                              size_t j) const {
-  const auto products = static_cast<float>(Dot(At(i), others.At(j), dimension_));
-  return SimilarityFrom(function, products * scales_[i] * others.scales_[j], others.norms_[j]);
+void CompactVectors::CompareWith(data::Similarity function, size_t i, const void* components,
+                                 const void* scales, const void* norms,
+                                 std::span<float> similarities) const {
+  int32_t products[kProductsAtOnce];
+  const float scale = scales_[i];
+  for (size_t first = 0; first < similarities.size(); first += kProductsAtOnce) {
+    const size_t count = std::min(kProductsAtOnce, similarities.size() - first);
+    DotProducts(At(i), static_cast<const int8_t*>(components) + first * dimension_, dimension_,
+                std::span(products, count));
+    for (size_t k = 0; k < count; ++k) {
+      const float dot = static_cast<float>(products[k]) * scale * FloatAt(scales, first + k);
+      similarities[first + k] = SimilarityFrom(function, dot, FloatAt(norms, first + k));
+    }
+  }
+}
+
+void CompactVectors::Compare(data::Similarity function, size_t i, const CompactVectors& others,
+                             size_t first, std::span<float> similarities) const {
+  CompareWith(function, i, others.At(first), others.scales_.data() + first,
+              others.norms_.data() + first, similarities);
 }
 
 std::vector<float> CompactVectors::Floats(size_t i) const {
@@ -124,13 +116,9 @@ absl::Status CompactVectors::CompareEncoded(data::Similarity function, std::stri
   base::Reader in(encoded);
   THOLOS_ASSIGN_OR_RETURN(const Encoded others, Decode(&in));
   if (others.dimension != dimension_) return absl::DataLossError("vectors of another dimension");
-  const auto* components = reinterpret_cast<const int8_t*>(others.components.data());
-  similarities->clear();
-  for (size_t i = 0; i < others.count; ++i, components += dimension_) {
-    const auto products = static_cast<float>(Dot(At(0), components, dimension_));
-    similarities->push_back(SimilarityFrom(
-        function, products * scales_[0] * FloatAt(others.scales, i), FloatAt(others.norms, i)));
-  }
+  similarities->resize(others.count);
+  CompareWith(function, 0, others.components.data(), others.scales.data(), others.norms.data(),
+              *similarities);
   return absl::OkStatus();
 }
 

@@ -29,8 +29,10 @@ class CompactVectors {
   void Add(std::span<const float> vector);
   void AddCopy(const CompactVectors& from, size_t i);
 
-  // The greater, the more alike; comparable for one `a` alone. Of vectors without a direction, the least.
-  float Compare(data::Similarity function, size_t i, const CompactVectors& others, size_t j) const;
+  // Vector i beside as many of `others` as there are `similarities`, from `first` on. The greater, the more alike; that
+  // is comparable for one i alone. Vectors without a direction are least alike.
+  void Compare(data::Similarity function, size_t i, const CompactVectors& others, size_t first,
+               std::span<float> similarities) const;
 
   std::vector<float> Floats(size_t i) const;
 
@@ -52,6 +54,8 @@ class CompactVectors {
     std::string_view components;
   };
   static absl::StatusOr<Encoded> Decode(base::Reader* in);
+  void CompareWith(data::Similarity function, size_t i, const void* components, const void* scales,
+                   const void* norms, std::span<float> similarities) const;
   const int8_t* At(size_t i) const { return components_.data() + i * dimension_; }
 
   size_t dimension_;

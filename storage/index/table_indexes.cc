@@ -207,6 +207,7 @@ Task<absl::Status> TableIndexes::BuildOne(IndexPtr index, LiveTable table,
                                   .load_filter = false},
                         .tokens = {table.held.front().first, table.held.back().last},
                         .stop = stop};
+  input.memory_bytes_max = options_.build_bytes_max;
   const IndexFileOptions options{.directory = index->directory,
                                  .generation = table.generation,
                                  .table = options_.table,

@@ -39,6 +39,9 @@
 
 namespace tholos::storage {
 
+// A build may sort so much in memory, however little the node has.
+inline constexpr uint64_t kIndexBuildBytesMin = 32 << 20;
+
 class TableIndexes {
  public:
   struct Options {
@@ -46,6 +49,7 @@ class TableIndexes {
     std::string prefix;  // of the directories of this shard: "<layout>-<shard>-"
     data::TableId table;
     IndexFaults faults = {};
+    uint64_t build_bytes_max = kIndexBuildBytesMin;
   };
   struct Deps {
     base::Executor& executor;

@@ -6,11 +6,12 @@
 #include <utility>
 
 #include "base/async/loop.h"
-#include "base/clock.h"
 #include "base/coding.h"
 #include "base/random.h"
 #include "base/status_macros.h"
+#include "data/mutation_view.h"
 #include "data/partition.h"
+#include "sstable/entry.h"
 
 namespace tholos::storage {
 namespace {
@@ -20,17 +21,20 @@ using base::Task;
 constexpr data::ColumnId kVectors = 0;
 constexpr data::ColumnId kPlaces = 1;
 constexpr size_t kVectorsOfRow = 256;
-// Of k-means.
+// K-means runs so many rounds, over so many vectors for each centre.
 constexpr int kRounds = 8;
 constexpr size_t kSampleOfCentre = 32;
 constexpr size_t kClustersMax = 4096;
 constexpr size_t kStepsBetweenYields = 4096;
-// A search ends when so many clusters in a row, or a part of all, gave nothing better.
-constexpr size_t kPatienceMin = 6;
-constexpr size_t kPatiencePart = 24;
+
+constexpr char kClusterKey[] = "v";
+
+data::Token ClusterToken(uint64_t segment, uint64_t number) {
+  return static_cast<data::Token>(segment << 32 | number);
+}
 
 data::DecoratedKey ClusterKey(uint64_t segment, uint64_t number) {
-  return {static_cast<data::Token>(segment << 32 | number), "v"};
+  return {ClusterToken(segment, number), kClusterKey};
 }
 
 data::Row RowOf(uint32_t number, std::string vectors) {
@@ -87,13 +91,15 @@ class KMeans {
     co_return absl::OkStatus();
   }
 
-  size_t NearestOf(uint32_t vector) const {
+  size_t NearestOf(uint32_t vector) {
+    similarities_.resize(centres_.size());
+    vectors_.Compare(function_, vector, centres_, 0, similarities_);
+    float best = similarities_[0];
     size_t nearest = 0;
-    float best = vectors_.Compare(function_, vector, centres_, 0);
-    for (size_t centre = 1; centre < centres_.size(); ++centre) {
-      const float similarity = vectors_.Compare(function_, vector, centres_, centre);
-      if (similarity <= best) continue;
-      best = similarity;
+    for (size_t centre = 1; centre < similarities_.size(); ++centre) {
+      if (similarities_[centre] <= best) [[likely]]
+        continue;
+      best = similarities_[centre];
       nearest = centre;
     }
     return nearest;
@@ -107,6 +113,7 @@ class KMeans {
   CompactVectors centres_;
   size_t count_ = 1;
   base::RandomStream random_;
+  std::vector<float> similarities_;
 };
 
 // What divides vectors: nearness in space, but for those whose length does not count.
@@ -191,58 +198,57 @@ Task<absl::Status> VectorFile::Load() {
   co_return absl::OkStatus();
 }
 
-Task<absl::Status> VectorFile::Search(data::Similarity function, const CompactVectors& vector,
-                                      base::Deadline deadline, Visit visit) {
+Task<absl::StatusOr<std::vector<VectorFile::Cluster>>> VectorFile::ClustersBy(
+    data::Similarity function, const CompactVectors& vector) {
   if (!loaded_) THOLOS_CO_RETURN_IF_ERROR(co_await Load());
-  std::vector<std::pair<float, data::Token>> clusters;
+  std::vector<Cluster> clusters;
+  std::vector<float> nearness;
   for (size_t segment = 0; segment < centres_.size(); ++segment) {
     if (centres_[segment].dimension() != vector.dimension()) continue;
-    for (size_t i = 0; i < centres_[segment].size(); ++i) {
-      clusters.emplace_back(vector.Compare(OfClusters(function), 0, centres_[segment], i),
-                            ClusterKey(segment, i + 1).token);
-    }
+    nearness.resize(centres_[segment].size());
+    vector.Compare(OfClusters(function), 0, centres_[segment], 0, nearness);
+    for (size_t i = 0; i < nearness.size(); ++i)
+      clusters.push_back({nearness[i], ClusterToken(segment, i + 1)});
   }
-  std::sort(clusters.begin(), clusters.end(), std::greater<>());
-  const size_t patience = std::max(kPatienceMin, clusters.size() / kPatiencePart);
-  size_t in_vain = 0;
-  for (const auto& [similarity, cluster] : clusters) {
-    THOLOS_CO_ASSIGN_OR_RETURN(const bool useful,
-                               co_await SearchCluster(function, vector, cluster, visit));
-    in_vain = useful ? 0 : in_vain + 1;
-    if (in_vain >= patience) break;
-    co_await base::Yield();
-    if (base::Loop::Current().clock().Now() >= deadline) {
-      co_return absl::DeadlineExceededError("storage: the deadline has passed");
-    }
-  }
-  co_return absl::OkStatus();
+  co_return clusters;
 }
 
-Task<absl::StatusOr<bool>> VectorFile::SearchCluster(data::Similarity function,
-                                                     const CompactVectors& vector,
-                                                     data::Token cluster, const Visit& visit) {
-  const auto source = file_->NewSource({.key = data::DecoratedKey{cluster, "v"}});
+Task<absl::StatusOr<bool>> ClusterReader::Read(data::Token cluster, NearestPlaces* nearest) {
+  const std::string prefix = sstable::PartitionPrefix({cluster, kClusterKey});
+  std::string first;
+  sstable::RowEntryKey(prefix, "", &first);
   bool useful = false;
-  std::vector<float> similarities;
-  THOLOS_CO_ASSIGN_OR_RETURN(const bool found, co_await source->NextPartition());
-  while (found) {
-    THOLOS_CO_ASSIGN_OR_RETURN(const data::Item item, co_await source->NextItem());
-    if (item == data::Item::kEnd) break;
-    if (item != data::Item::kRow) continue;
-    const data::Cell* vectors = source->row().Find(kVectors);
-    const data::Cell* places = source->row().Find(kPlaces);
-    if (vectors == nullptr || places == nullptr ||
-        !vector.CompareEncoded(function, vectors->value, &similarities).ok()) {
-      co_return absl::DataLossError(file_->path() + ": malformed vectors");
-    }
-    base::Reader at(places->value);
-    for (const float similarity : similarities) {
-      const std::string_view place = at.Bytes();
-      if (!at.ok()) co_return absl::DataLossError(file_->path() + ": malformed places");
-      useful |= visit(similarity, place);
-    }
+  for (bool there = cursor_.TrySeekAtOrAfter(std::move(first));; there = cursor_.TryNext()) {
+    if (!there) THOLOS_CO_RETURN_IF_ERROR(co_await cursor_.Complete());
+    if (!cursor_.valid() || !sstable::IsRowOf(cursor_.key(), prefix)) co_return useful;
+    THOLOS_CO_ASSIGN_OR_RETURN(const bool took, ReadRow(nearest));
+    useful |= took;
   }
-  co_return useful;
+}
+
+absl::StatusOr<bool> ClusterReader::ReadRow(NearestPlaces* nearest) {
+  base::Reader body(cursor_.value());
+  const data::RowView row = data::TakeRowBodyView(&body);
+  if (!body.ok()) return cursor_.Corrupt("malformed row");
+  const std::optional<std::string_view> vectors = data::PlainValueOf(row, kVectors);
+  const std::optional<std::string_view> places = data::PlainValueOf(row, kPlaces);
+  if (!vectors.has_value() || !places.has_value() ||
+      !vector_.CompareEncoded(function_, *vectors, &similarities_).ok()) {
+    return cursor_.Corrupt("malformed vectors");
+  }
+  // Most rows have nothing of use, and their places are not looked at.
+  base::Reader at(*places);
+  size_t passed = 0;
+  bool useful = false;
+  for (size_t i = 0; i < similarities_.size(); ++i) {
+    if (!nearest->Wants(similarities_[i])) [[likely]]
+      continue;
+    std::string_view place;
+    for (; passed <= i; ++passed) place = at.Bytes();
+    if (!at.ok()) return cursor_.Corrupt("malformed places");
+    useful |= nearest->Add(similarities_[i], place);
+  }
+  return useful;
 }
 
 }  // namespace tholos::storage

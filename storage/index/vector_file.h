@@ -13,19 +13,18 @@
 #pragma once
 
 #include <atomic>
-#include <functional>
 #include <memory>
-#include <optional>
 #include <string>
 #include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "base/async/task.h"
-#include "base/time.h"
 #include "data/index_query.h"
 #include "sstable/reader.h"
+#include "sstable/table_cursor.h"
 #include "sstable/writer.h"
+#include "storage/index/nearest_places.h"
 #include "storage/index/vector_set.h"
 
 namespace tholos::storage {
@@ -55,21 +54,40 @@ class VectorFile {
   const sstable::SSTable& table() const { return *file_; }
   const std::shared_ptr<const sstable::SSTable>& shared_table() const { return file_; }
 
-  // Calls visit(similarity, place) for the vectors of the clusters that are nearest to `vector`: ever further
-  // ones, until `visit` has said of several in a row that nothing in them was of use.
-  using Visit = std::function<bool(float similarity, std::string_view place)>;
-  base::Task<absl::Status> Search(data::Similarity function, const CompactVectors& vector,
-                                  base::Deadline deadline, Visit visit);
+  struct Cluster {
+    float nearness = 0;  // of its centre; comparable with that of other files' clusters
+    data::Token name = 0;
+  };
+  // All that have the dimension of `vector`, in no order.
+  base::Task<absl::StatusOr<std::vector<Cluster>>> ClustersBy(data::Similarity function,
+                                                              const CompactVectors& vector);
 
  private:
   base::Task<absl::Status> Load();
-  base::Task<absl::StatusOr<bool>> SearchCluster(data::Similarity function,
-                                                 const CompactVectors& vector, data::Token cluster,
-                                                 const Visit& visit);
 
   const std::shared_ptr<const sstable::SSTable> file_;
   bool loaded_ = false;
   std::vector<CompactVectors> centres_;  // by segment
+};
+
+// Compares a vector with those of a file's clusters, where they lie in the blocks.
+class ClusterReader {
+ public:
+  ClusterReader(const VectorFile& file, data::Similarity function, const CompactVectors& vector)
+      : cursor_(file.shared_table(), sstable::ReadPattern::kRandom),
+        function_(function),
+        vector_(vector) {}
+
+  // Whether `nearest` took any of its vectors.
+  base::Task<absl::StatusOr<bool>> Read(data::Token cluster, NearestPlaces* nearest);
+
+ private:
+  absl::StatusOr<bool> ReadRow(NearestPlaces* nearest);
+
+  sstable::TableCursor cursor_;
+  const data::Similarity function_;
+  const CompactVectors& vector_;
+  std::vector<float> similarities_;
 };
 
 }  // namespace tholos::storage

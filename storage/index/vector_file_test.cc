@@ -8,6 +8,7 @@
 #include "base/sim/test_world.h"
 #include "base/strings.h"
 #include "gtest/gtest.h"
+#include "storage/index/dot_products.h"
 #include "storage/index/find_nearest.h"
 #include "storage/index/index_file.h"
 #include "storage/index/places.h"
@@ -39,22 +40,43 @@ std::string ValueOf(const std::vector<float>& vector) {
   return value;
 }
 
+TEST(DotProducts, AreTheSameWhateverTheProcessor) {
+  base::RandomStream random(3);
+  for (const size_t dimension : {1, 31, 32, 33, 128, 1000, 8192}) {
+    for (const size_t count : {0, 1, 4, 7}) {
+      for (const bool extreme : {false, true}) {
+        std::vector<int8_t> bytes((count + 1) * dimension);
+        for (int8_t& byte : bytes)
+          byte = static_cast<int8_t>(extreme ? -127 : random.Between(-127, 127));
+        std::vector<int32_t> quick(count), plain(count);
+        DotProducts(bytes.data(), bytes.data() + dimension, dimension, quick);
+        DotProductsPlainly(bytes.data(), bytes.data() + dimension, dimension, plain);
+        EXPECT_EQ(quick, plain) << dimension << " x " << count;
+        if (extreme && count > 0) EXPECT_EQ(quick.back(), 127 * 127 * dimension);
+      }
+    }
+  }
+}
+
 TEST(CompactVectors, AreAlmostAsAlikeAsTheVectors) {
   base::RandomStream random(5);
   const auto vectors = SomeVectors(random, 50);
   CompactVectors compact(kDimension);
   for (const auto& vector : vectors) compact.Add(vector);
   for (size_t i = 0; i + 1 < vectors.size(); ++i) {
-    double dot = 0, a = 0, b = 0;
+    double dot = 0, b = 0;
     for (size_t d = 0; d < kDimension; ++d) {
       dot += vectors[i][d] * vectors[i + 1][d];
-      a += vectors[i][d] * vectors[i][d];
       b += vectors[i + 1][d] * vectors[i + 1][d];
     }
-    EXPECT_NEAR(compact.Compare(data::Similarity::kDotProduct, i, compact, i + 1), dot, 0.05);
-    EXPECT_NEAR(compact.Compare(data::Similarity::kCosine, i, compact, i + 1), dot / std::sqrt(b),
-                0.05);
-    EXPECT_NEAR(compact.Compare(data::Similarity::kEuclidean, i, compact, i + 1), 2 * dot - b, 0.1);
+    const auto with_next = [&](data::Similarity function) {
+      float similarity = 0;
+      compact.Compare(function, i, compact, i + 1, std::span(&similarity, 1));
+      return similarity;
+    };
+    EXPECT_NEAR(with_next(data::Similarity::kDotProduct), dot, 0.05);
+    EXPECT_NEAR(with_next(data::Similarity::kCosine), dot / std::sqrt(b), 0.05);
+    EXPECT_NEAR(with_next(data::Similarity::kEuclidean), 2 * dot - b, 0.1);
   }
   std::string bytes;
   compact.AppendTo(&bytes);
@@ -68,7 +90,7 @@ TEST(CompactVectors, AreAlmostAsAlikeAsTheVectors) {
   }
 }
 
-// Of 10 nearest at least 9.5, by the mean; the same in memory and in a file.
+// At least 9.5 of the 10 nearest are found on average, in memory and in a file alike.
 class NearestTest : public ::testing::TestWithParam<data::Similarity> {};
 
 TEST_P(NearestTest, FindsMostOfTheNearest) {
@@ -121,6 +143,21 @@ TEST_P(NearestTest, FindsMostOfTheNearest) {
       }
       EXPECT_GE(found_of_nearest, 9.5 * kQueries) << (in_memory ? "in memory" : "in a file");
     }
+    // Parts of the tokens that have a few vectors, of which most are far away: all are found.
+    const data::Token width = int64_t{1} << 55;
+    const data::IndexQuery query{
+        .near = ValueOf(vectors[0]), .limit = 100, .parts = {{-width, 0}, {5 * width, 6 * width}}};
+    size_t inside = 0;
+    for (size_t i = 0; i < vectors.size(); ++i) {
+      const data::Token token = data::TokenOf(base::StrCat(i));
+      inside += query.parts[0].Contains(token) || query.parts[1].Contains(token);
+    }
+    std::optional<uint64_t> damaged;
+    const auto few = co_await FindNearest({query}, function, {}, {file}, &damaged);
+    if (!few.ok()) co_return few.status();
+    EXPECT_GT(inside, 5);
+    EXPECT_EQ(few->places.size(), inside);
+    EXPECT_FALSE(few->more);
     co_return absl::OkStatus();
   });
   EXPECT_EQ(tested, absl::OkStatus());
