@@ -181,7 +181,8 @@ size_t HintLog::TakeHints(const Segment& segment, std::string_view chunk, size_t
 // a record, if a good one follows; else everything: a torn tail.
 size_t HintLog::SkipCorrupt(const Segment& segment, std::string_view rest) {
   metrics_.dropped_corrupt.Add();
-  if (deps_.repairs != nullptr) deps_.repairs->NoteAll(target_, "a hint did not verify");
+  if (deps_.repairs != nullptr)
+    deps_.repairs->NoteAll(target_, "a hint did not verify", segment.created_micros);
   deps_.log.Warning("hints", base::StrCat(HintFileName(segment.id), ": the hint at ", cursor_,
                                           " does not verify"));
   const std::optional<size_t> size = HintRecordSize(rest);
@@ -231,13 +232,15 @@ base::Task<absl::Status> HintLog::DropOld() {
   while (!files_.empty()) {
     const absl::Duration age =
         absl::Microseconds(deps_.clock.WallMicros() - files_.front().created_micros);
+    // Its first hint will not be delivered any more. A node that comes back must hear of that at once.
+    if (age > options_.age_max && deps_.repairs != nullptr)
+      deps_.repairs->NoteAll(target_, "hints were too old", files_.front().created_micros);
     if (age <= life) break;
     if (Appending(files_.front())) {
       if (writing_ || !waiting_.empty()) break;
       appended_.reset();
     }
     metrics_.dropped_old.Add();
-    if (deps_.repairs != nullptr) deps_.repairs->NoteAll(target_, "hints were too old");
     deps_.log.Warning("hints",
                       base::StrCat(HintFileName(files_.front().id), " is too old: dropped"));
     THOLOS_CO_RETURN_IF_ERROR(co_await RemoveFront());

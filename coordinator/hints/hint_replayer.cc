@@ -145,7 +145,7 @@ base::Task<absl::Status> HintReplayer::Deliver(ring::NodeId target, const Hint& 
   }
   if (deps_.store.IsTooOld(hint.created_micros)) {
     metrics.dropped_old.Add();
-    deps_.store.NeedsRepair(target, *parsed, "a hint was too old");
+    deps_.store.NeedsRepair(target, *parsed, "a hint was too old", hint.created_micros);
     co_return absl::OkStatus();
   }
   const RequestEpochs::Holder on_its_way = deps_.enter();

@@ -105,13 +105,13 @@ base::Task<absl::Status> HintStore::AddHere(ring::NodeId target, replica::WriteP
   if (!inside) co_return absl::UnavailableError("hints are stopping");
   if (IsTooOld(created_micros)) {
     metrics_.dropped_old.Add();
-    NeedsRepair(target, *write, "a write was too old for a hint");
+    NeedsRepair(target, *write, "a write was too old for a hint", created_micros);
     co_return absl::DeadlineExceededError("the write is too old for a hint");
   }
   const size_t bytes = write->body.size();
   HintLog& log = LogFor(shard, target);
   if (absl::Status room = TakeRoom(shard, log, bytes); !room.ok()) {
-    NeedsRepair(target, *write, "there was no room for hints");
+    NeedsRepair(target, *write, "there was no room for hints", created_micros);
     co_return room;
   }
   absl::Status appended = co_await log.Append(created_micros, std::move(write));
@@ -120,8 +120,8 @@ base::Task<absl::Status> HintStore::AddHere(ring::NodeId target, replica::WriteP
 }
 
 void HintStore::NeedsRepair(const ring::NodeId& target, const replica::Write& write,
-                            std::string_view why) {
-  if (deps_.repairs != nullptr) deps_.repairs->NoteWrite(target, write, why);
+                            std::string_view why, int64_t created_micros) {
+  if (deps_.repairs != nullptr) deps_.repairs->NoteWrite(target, write, why, created_micros);
 }
 
 absl::Status HintStore::TakeRoom(Shard& shard, HintLog& log, size_t bytes) {

@@ -41,9 +41,11 @@ base::Task<absl::Status> RepairNeeds::Load() {
     Mark mark{.start = static_cast<data::Token>(in.Fixed64()), .noted = last_noted_};
     const auto end = static_cast<data::Token>(in.Fixed64());
     if (!node.ok() || !in.ok()) return;
-    mark.why = std::string(in.rest());
-    mark.since_micros = entry.timestamp;
-    last_micros_ = std::max(last_micros_, mark.since_micros);
+    mark.why = std::string(in.Raw(std::min(in.rest().find('\0'), in.remaining())));
+    mark.since_micros = mark.stored = entry.timestamp;
+    if (in.remaining() == 1 + sizeof(int64_t) && in.U8() == 0)
+      mark.since_micros = static_cast<int64_t>(in.Fixed64());
+    last_micros_ = std::max(last_micros_, mark.stored);
     Add(*node, table, LastOf(end), std::move(mark));
   });
 }
@@ -60,28 +62,34 @@ RepairNeeds::Mark* RepairNeeds::Find(const ring::NodeId& node, const data::Table
 }
 
 void RepairNeeds::NoteWrite(const ring::NodeId& node, const replica::Write& write,
-                            std::string_view why) {
-  if (deps_.executor.current_shard() == 0) return NoteToken(node, write.table, write.token, why);
+                            std::string_view why, std::optional<int64_t> made_micros) {
+  const int64_t since = made_micros.value_or(deps_.clock.WallMicros());
+  if (deps_.executor.current_shard() == 0)
+    return NoteToken(node, write.table, write.token, why, since);
   deps_.executor.shard(0).Post([this, node, table = write.table, token = write.token,
-                                why = std::string(why)] { NoteToken(node, table, token, why); });
+                                why = std::string(why),
+                                since] { NoteToken(node, table, token, why, since); });
 }
 
-void RepairNeeds::NoteAll(const ring::NodeId& node, std::string_view why) {
+void RepairNeeds::NoteAll(const ring::NodeId& node, std::string_view why,
+                          std::optional<int64_t> since_micros) {
+  const int64_t since = since_micros.value_or(deps_.clock.WallMicros());
   if (deps_.executor.current_shard() == 0)
-    return Note(node, data::TableId(), data::TokenRange(), why);
-  deps_.executor.shard(0).Post([this, node, why = std::string(why)] {
-    Note(node, data::TableId(), data::TokenRange(), why);
+    return Note(node, data::TableId(), data::TokenRange(), why, since);
+  deps_.executor.shard(0).Post([this, node, why = std::string(why), since] {
+    Note(node, data::TableId(), data::TokenRange(), why, since);
   });
 }
 
 void RepairNeeds::NoteToken(const ring::NodeId& node, const data::TableId& table, data::Token token,
-                            std::string_view why) {
-  if (Mark* mark = Find(node, table, token)) {
+                            std::string_view why, int64_t since_micros) {
+  if (Mark* mark = Find(node, table, token);
+      mark != nullptr && mark->since_micros <= since_micros) {
     mark->noted = ++last_noted_;
     return;
   }
-  if (count_ >= kRangesMax) return NoteAll(node, why);
-  Note(node, table, RangeOf(table, token), why);
+  if (count_ >= kRangesMax) return NoteAll(node, why, since_micros);
+  Note(node, table, RangeOf(table, token), why, since_micros);
 }
 
 // The range between two tokens of the ring that it lies in; all of it if the table is gone.
@@ -109,11 +117,15 @@ bool RepairNeeds::Add(const ring::NodeId& node, const data::TableId& table, data
 }
 
 void RepairNeeds::Note(const ring::NodeId& node, const data::TableId& table,
-                       const data::TokenRange& range, std::string_view why) {
+                       const data::TokenRange& range, std::string_view why, int64_t since_micros) {
+  const bool added = Add(node, table, LastOf(range.end),
+                         {range.start, since_micros, std::string(why), ++last_noted_});
+  Mark& mark = known_.at({node, table}).at(LastOf(range.end));
+  if (!added && mark.since_micros <= since_micros) return;
+  mark.since_micros = since_micros;
   // Above what was cleared, also if the clock stands still.
-  last_micros_ = std::max(last_micros_ + 1, deps_.clock.WallMicros());
-  const Mark mark{range.start, last_micros_, std::string(why), ++last_noted_};
-  if (Add(node, table, LastOf(range.end), mark)) scope_.Spawn(Store(node, table, range, mark));
+  mark.stored = last_micros_ = std::max(last_micros_ + 1, deps_.clock.WallMicros());
+  scope_.Spawn(Store(node, table, {mark.start, range.end}, mark));
 }
 
 std::vector<RepairNeed> RepairNeeds::List() const {
@@ -146,7 +158,7 @@ base::Task<absl::Status> RepairNeeds::Clear(RepairNeed need) {
   ranges->second.erase(found);
   gauge_.Set(static_cast<int64_t>(--count_));
   const absl::Status cleared = co_await table_.Remove(KeyOf(need.node, need.table, need.range.end),
-                                                      mark.since_micros, deps_.clock.WallSeconds());
+                                                      mark.stored, deps_.clock.WallSeconds());
   if (!cleared.ok()) Add(need.node, need.table, end, std::move(mark));
   co_return cleared;
 }
@@ -162,8 +174,10 @@ base::Task<void> RepairNeeds::Store(ring::NodeId node, data::TableId table, data
   base::PutFixed64(&value, static_cast<uint64_t>(range.start));
   base::PutFixed64(&value, static_cast<uint64_t>(range.end));
   value.append(mark.why);
+  base::PutU8(&value, 0);
+  base::PutFixed64(&value, static_cast<uint64_t>(mark.since_micros));
   const absl::Status stored =
-      co_await table_.Put({KeyOf(node, table, range.end), std::move(value), mark.since_micros});
+      co_await table_.Put({KeyOf(node, table, range.end), std::move(value), mark.stored});
   if (!stored.ok()) {
     deps_.log.Error("hints", base::StrCat("the need of repair is not on disk: ",
                                           base::ToStd(stored.message())));

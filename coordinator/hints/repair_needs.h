@@ -7,9 +7,12 @@
 // gauge tholos_repair_needed_ranges counts them.
 //
 //   key     node (16) | table (16; zero: all tables) | end of the range (8)
-//   ranges  table (16) | start (8) | end (8) | why
+//   ranges  table (16) | start (8) | end (8) | why | [0 | wall time of the first write that it lacks (8)]
+//
+// A row without that time, as earlier releases wrote it, stands for its own timestamp.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -35,7 +38,7 @@ struct RepairNeed {
   ring::NodeId node;    // that lacks writes
   data::TableId table;  // nil: of all tables
   data::TokenRange range;
-  int64_t since_micros = 0;  // wall time
+  int64_t since_micros = 0;  // wall time of the first write that it lacks
   std::string why;           // the first time
   uint64_t noted = 0;        // greater each time that it is noted anew
 };
@@ -61,10 +64,12 @@ class RepairNeeds {
   // Before the engine stops, and after those who note. What other shards have noted is stored.
   base::Task<void> Stop() { return scope_.Stop(); }
 
-  // `node` lacks this write. Cheap if the range is known.
-  void NoteWrite(const ring::NodeId& node, const replica::Write& write, std::string_view why);
-  // It lacks any number of writes, of any tables and ranges.
-  void NoteAll(const ring::NodeId& node, std::string_view why);
+  // `node` lacks this write, which was made at that wall time, or just now. Cheap if the range is known.
+  void NoteWrite(const ring::NodeId& node, const replica::Write& write, std::string_view why,
+                 std::optional<int64_t> made_micros = std::nullopt);
+  // It lacks any number of writes since then, of any tables and ranges.
+  void NoteAll(const ring::NodeId& node, std::string_view why,
+               std::optional<int64_t> since_micros = std::nullopt);
 
   size_t ranges() const { return count_; }
 
@@ -80,6 +85,7 @@ class RepairNeeds {
     int64_t since_micros = 0;
     std::string why;
     uint64_t noted = 0;
+    data::Timestamp stored = 0;  // the timestamp of its row
   };
   // By table (the nil id: all tables), ranges by their ends; kLastToken for kMinToken.
   using Ranges = absl::btree_map<data::Token, Mark>;
@@ -88,9 +94,9 @@ class RepairNeeds {
   Mark* Find(const ring::NodeId& node, const data::TableId& table, data::Token token);
   bool Add(const ring::NodeId& node, const data::TableId& table, data::Token end, Mark mark);
   void NoteToken(const ring::NodeId& node, const data::TableId& table, data::Token token,
-                 std::string_view why);
+                 std::string_view why, int64_t since_micros);
   void Note(const ring::NodeId& node, const data::TableId& table, const data::TokenRange& range,
-            std::string_view why);
+            std::string_view why, int64_t since_micros);
   base::Task<void> Store(ring::NodeId node, data::TableId table, data::TokenRange range, Mark mark);
   data::TokenRange RangeOf(const data::TableId& table, data::Token token) const;
 

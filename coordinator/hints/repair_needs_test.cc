@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "coordinator/system_schema.h"
 #include "coordinator/testing/test_cluster.h"
 
 namespace tholos::coordinator {
@@ -35,6 +36,37 @@ std::vector<RepairNeed> Needs(TestCluster& cluster) {
 }
 absl::Status Clear(TestCluster& cluster, const RepairNeed& need) {
   return cluster.Run(0, [&] { return cluster.coordinator(0).repair_needs().Clear(need); });
+}
+
+TEST(RepairNeedsTest, ANeedIsAsOldAsTheFirstWriteThatIsLacking) {
+  TestCluster cluster({.coordinator = {.hints = {.age_max = absl::Minutes(1)}}});
+  cluster.SetAlive({0, 1});
+  const int64_t written = cluster.now_seconds(0);
+  ASSERT_TRUE(cluster.Write(0, PutRow("p", "c", 1, "v"), kQuorum).ok());
+  cluster.RunFor(absl::Seconds(65));
+  for (int life = 0; life < 2; ++life) {
+    ASSERT_EQ(Needs(cluster).size(), 1u);
+    EXPECT_NEAR(Needs(cluster)[0].since_micros / 1'000'000, written, 1);
+    EXPECT_EQ(Needs(cluster)[0].why, "hints were too old");
+    cluster.PowerLoss(0);
+    cluster.Boot(0);
+  }
+}
+
+TEST(RepairNeedsTest, ARowOfTheFirstReleaseIsAsOldAsItsTimestamp) {
+  TestCluster cluster;
+  const std::string all_tables(16, '\0');
+  std::string ends;
+  for (int i = 0; i < 2; ++i) base::PutFixed64(&ends, static_cast<uint64_t>(data::kMinToken));
+  const std::string key = std::string(TestCluster::Id(2).AsBytes()) + all_tables + ends.substr(8);
+  replica::OwnTable table(cluster.engine(0), RepairNeededTable());
+  ASSERT_TRUE(cluster.Run(0, [&] { return table.Put({key, all_tables + ends + "why", 77}); }).ok());
+  cluster.PowerLoss(0);
+  cluster.Boot(0);
+  ASSERT_EQ(Needs(cluster).size(), 1u);
+  EXPECT_EQ(Needs(cluster)[0].since_micros, 77);
+  EXPECT_EQ(Needs(cluster)[0].why, "why");
+  EXPECT_TRUE(Clear(cluster, Needs(cluster)[0]).ok());
 }
 
 TEST(RepairNeedsTest, ARangeThatWasRepairedIsForgottenForGood) {

@@ -97,6 +97,7 @@ class TestCluster {
 
   EngineFaults& faults(int node) { return machines_[node].faults; }
   ClusterCoordinator& coordinator(int node) { return *machines_[node].process->coordinator; }
+  storage::Engine& engine(int node) { return *machines_[node].process->engine; }
   base::sim::SimNode& sim_node(int node) { return *machines_[node].sim; }
   rpc::Transport& transport(int node) { return *machines_[node].process->transport; }
   rpc::SimNetwork& network() { return *network_; }
