@@ -38,6 +38,7 @@ add_library(tholos_cli STATIC
   progress.cc
   repairer.cc
   result_printer.cc
+  ring_change_text.cc
   row_exporter.cc
   row_loader.cc
   session_client.cc

@@ -26,15 +26,15 @@ Departure::Departure(const pb::GetStatusResponse& status, const std::string& nam
   }
 }
 
-Departure::State Departure::Look(const pb::GetStatusResponse& status, absl::Time now) {
+MoveState Departure::Look(const pb::GetStatusResponse& status, absl::Time now) {
   first_look_ = std::min(first_look_, now);
   const auto node =
       std::find_if(status.nodes().begin(), status.nodes().end(),
                    [this](const pb::NodeStatus& each) { return each.host_id() == host_id_; });
-  if (node == status.nodes().end()) return State::kGone;
+  if (node == status.nodes().end()) return MoveState::kDone;
   leaving_ |= node->state() == "LEAVING";
   const bool stays = node->state() == "NORMAL" && (leaving_ || now - first_look_ > kHeardWithin);
-  return stays ? State::kCancelled : State::kGoesOn;
+  return stays ? MoveState::kCancelled : MoveState::kGoesOn;
 }
 
 }  // namespace tholos::cli

@@ -4,14 +4,13 @@
 #include <string>
 
 #include "absl/time/time.h"
+#include "cli/ring_change_text.h"
 #include "proto/tholos/v1/admin.pb.h"
 
 namespace tholos::cli {
 
 class Departure {
  public:
-  enum class State { kGoesOn, kGone, kCancelled };
-
   // `name`: a host id, or an address for other nodes; empty: the node that told the status. The nodes
   // say themselves what is wrong with a name that none of them has.
   Departure(const tholos::v1::GetStatusResponse& status, const std::string& name);
@@ -21,7 +20,7 @@ class Departure {
   const std::string& watched_from() const { return watched_from_; }
 
   // As a later status has it, of any node.
-  State Look(const tholos::v1::GetStatusResponse& status, absl::Time now);
+  MoveState Look(const tholos::v1::GetStatusResponse& status, absl::Time now);
 
  private:
   std::string host_id_;

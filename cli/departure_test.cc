@@ -6,9 +6,9 @@ namespace tholos::cli {
 namespace {
 
 namespace pb = ::tholos::v1;
-using State = Departure::State;
+using State = MoveState;
 
-// Of three nodes, as the first one tells it, where the third is in such a state; "": it is not there.
+// The first of three nodes tells that the third is in this state; with "" it is not there.
 pb::GetStatusResponse Status(const std::string& third) {
   pb::GetStatusResponse status;
   status.set_host_id("a");
@@ -38,17 +38,17 @@ TEST(Departure, KnowsTheNodeAndWhoTellsOfIt) {
 TEST(Departure, EndsWhenTheNodeIsGoneOrStays) {
   const absl::Time start = absl::FromUnixSeconds(1000);
   Departure gone(Status("NORMAL"), "c");
-  EXPECT_EQ(gone.Look(Status("NORMAL"), start), State::kGoesOn);  // not heard of yet
-  EXPECT_EQ(gone.Look(Status("LEAVING"), start), State::kGoesOn);
-  EXPECT_EQ(gone.Look(Status(""), start), State::kGone);
+  EXPECT_EQ(gone.Look(Status("NORMAL"), start), MoveState::kGoesOn);  // not heard of yet
+  EXPECT_EQ(gone.Look(Status("LEAVING"), start), MoveState::kGoesOn);
+  EXPECT_EQ(gone.Look(Status(""), start), MoveState::kDone);
 
   Departure cancelled(Status("NORMAL"), "c");
-  EXPECT_EQ(cancelled.Look(Status("LEAVING"), start), State::kGoesOn);
-  EXPECT_EQ(cancelled.Look(Status("NORMAL"), start), State::kCancelled);
+  EXPECT_EQ(cancelled.Look(Status("LEAVING"), start), MoveState::kGoesOn);
+  EXPECT_EQ(cancelled.Look(Status("NORMAL"), start), MoveState::kCancelled);
 
   Departure unseen(Status("NORMAL"), "c");
-  EXPECT_EQ(unseen.Look(Status("NORMAL"), start), State::kGoesOn);
-  EXPECT_EQ(unseen.Look(Status("NORMAL"), start + absl::Seconds(11)), State::kCancelled);
+  EXPECT_EQ(unseen.Look(Status("NORMAL"), start), MoveState::kGoesOn);
+  EXPECT_EQ(unseen.Look(Status("NORMAL"), start + absl::Seconds(11)), MoveState::kCancelled);
 }
 
 }  // namespace

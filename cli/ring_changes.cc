@@ -1,62 +1,56 @@
-// tholos decommission, remove, tasks, cancel: how a cluster shrinks, and what is under way.
+// tholos decommission, remove, move, balance, rebuild, plan, tasks, cancel: changes of the ring.
 #include <CLI/CLI.hpp>
 #include <iostream>
 
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_format.h"
 #include "absl/time/clock.h"
 #include "cli/connection.h"
 #include "cli/departure.h"
 #include "cli/index_builds.h"
 #include "cli/options.h"
-#include "cli/table.h"
+#include "cli/ring_change_text.h"
 
 namespace tholos::cli {
 namespace {
 
 namespace pb = ::tholos::v1;
+using Action = pb::ChangeRingRequest::Action;
 
 struct ChangeOptions {
   std::string node;
   bool plan = false;
   bool force = false;
   bool no_wait = false;
+  std::vector<int64_t> tokens;
+  std::string datacenter;
+  std::string keyspace;
+  uint32_t count = 1;
+  std::vector<std::string> racks;
+  std::vector<std::string> copies;  // "3", or "dc1=3" for each datacenter
 };
 
-void PrintPlan(const pb::ChangeRingResponse& plan) {
-  std::vector<std::vector<std::string>> rows;
-  for (const auto& move : plan.moves()) {
-    rows.push_back({move.to(), move.from().empty() ? "the other replicas" : move.from(),
-                    move.keyspace(), absl::StrFormat("%.1f%%", move.share() * 100)});
+pb::ChangeRingRequest RequestOf(Action action, const ChangeOptions& options) {
+  pb::ChangeRingRequest request;
+  request.set_action(action);
+  request.set_node(options.node);
+  request.set_forced(options.force);
+  request.set_plan_only(options.plan);
+  request.mutable_tokens()->Add(options.tokens.begin(), options.tokens.end());
+  request.set_datacenter(options.datacenter);
+  request.set_keyspace(options.keyspace);
+  request.set_count(options.count);
+  for (const std::string& rack : options.racks) request.add_racks(rack);
+  auto& replication = *request.mutable_replication();
+  for (const std::string& copies : options.copies) {
+    const size_t equals = copies.rfind('=');
+    const bool simple = equals == std::string::npos;
+    if (simple && options.copies.size() > 1)
+      Fail(absl::StrCat("'", copies, "' names no datacenter: write DATACENTER=COPIES"));
+    replication["class"] = simple ? "SimpleStrategy" : "NetworkTopologyStrategy";
+    replication[simple ? "replication_factor" : copies.substr(0, equals)] =
+        simple ? copies : copies.substr(equals + 1);
   }
-  if (rows.empty()) {
-    std::cout << "no data move\n";
-    return;
-  }
-  std::cout << RenderListing({{"To"}, {"From"}, {"Keyspace"}, {"Of its tokens", true}}, rows);
-}
-
-std::string ProgressOf(const pb::RingReceiver& receiver) {
-  if (receiver.done()) return "done";
-  if (receiver.bytes_expected() == 0) {
-    return receiver.waits_for().empty() ? "begins" : absl::StrCat("waits: ", receiver.waits_for());
-  }
-  std::string text = absl::StrCat(FormatBytes(static_cast<double>(receiver.bytes())), " of about ",
-                                  FormatBytes(static_cast<double>(receiver.bytes_expected())));
-  if (receiver.bytes() > 0 && receiver.bytes() < receiver.bytes_expected()) {
-    const double left = static_cast<double>(receiver.bytes_expected() - receiver.bytes()) *
-                        receiver.seconds() / static_cast<double>(receiver.bytes());
-    absl::StrAppend(&text, ", ", absl::FormatDuration(absl::Seconds(static_cast<int64_t>(left))),
-                    " left");
-  }
-  if (!receiver.waits_for().empty()) absl::StrAppend(&text, "; waits: ", receiver.waits_for());
-  return text;
-}
-
-void PrintChange(const pb::GetRingChangeResponse& change) {
-  std::cout << change.what() << (change.switched() ? ": all data are there, ending" : "") << "\n";
-  for (const auto& receiver : change.receivers())
-    std::cout << "  " << receiver.address() << "  " << ProgressOf(receiver) << "\n";
+  return request;
 }
 
 grpc::Status GetChange(Connection& connection, pb::GetRingChangeResponse* change) {
@@ -65,52 +59,53 @@ grpc::Status GetChange(Connection& connection, pb::GetRingChangeResponse* change
   return connection.admin().GetRingChange(&context, {}, change);
 }
 
+grpc::Status GetNodes(Connection& connection, pb::GetStatusResponse* nodes) {
+  grpc::ClientContext context;
+  connection.SetDeadline(&context);
+  return connection.admin().GetStatus(&context, {}, nodes);
+}
+
+using Look =
+    std::function<MoveState(const pb::GetRingChangeResponse&, const pb::GetStatusResponse&)>;
+
 // Until it is over. Whoever stops waiting changes nothing.
-void Follow(Connection& connection, Departure departure) {
+void Follow(Connection& connection, const Look& look) {
   std::string last;
   while (true) {
     pb::GetRingChangeResponse change;
-    grpc::Status status = GetChange(connection, &change);
     pb::GetStatusResponse nodes;
-    if (status.ok()) {
-      grpc::ClientContext context;
-      connection.SetDeadline(&context);
-      status = connection.admin().GetStatus(&context, {}, &nodes);
-    }
+    grpc::Status status = GetChange(connection, &change);
+    if (status.ok()) status = GetNodes(connection, &nodes);
     if (!status.ok())
       Fail(absl::StrCat(connection.Explain(status), "\nThe change goes on: see `tholos tasks`"));
-    const Departure::State state = departure.Look(nodes, absl::Now());
-    if (state == Departure::State::kCancelled) Fail("the change was cancelled");
-    if (state == Departure::State::kGone) break;
-    std::string now = change.what();
-    for (const auto& receiver : change.receivers())
-      absl::StrAppend(&now, "\n  ", receiver.address(), "  ", ProgressOf(receiver));
-    if (change.began() != 0 && now != last) std::cout << now << std::endl;
+    const MoveState state = look(change, nodes);
+    if (state == MoveState::kCancelled) Fail("the change was cancelled");
+    if (state == MoveState::kDone) break;
+    std::string now = ChangeText(change);
+    if (change.began() != 0 && now != last) std::cout << now << std::flush;
     last = std::move(now);
     absl::SleepFor(absl::Milliseconds(500));
   }
   std::cout << "done\n";
 }
 
-void Change(const GlobalOptions& global, pb::ChangeRingRequest::Action action,
-            const ChangeOptions& options) {
+void FollowDeparture(GlobalOptions global, Departure departure) {
+  if (!departure.watched_from().empty()) global.host = departure.watched_from();
+  Connection connection(global);
+  Follow(connection, [&departure](const auto&, const pb::GetStatusResponse& nodes) {
+    return departure.Look(nodes, absl::Now());
+  });
+}
+
+void Change(const GlobalOptions& global, Action action, const ChangeOptions& options) {
   Connection connection(global);
   pb::GetStatusResponse nodes;
-  {
-    grpc::ClientContext context;
-    connection.SetDeadline(&context);
-    const grpc::Status status = connection.admin().GetStatus(&context, {}, &nodes);
-    if (!status.ok()) Fail(connection.Explain(status));
-  }
+  grpc::Status status = GetNodes(connection, &nodes);
   grpc::ClientContext context;
   connection.SetDeadline(&context);
-  pb::ChangeRingRequest request;
-  request.set_action(action);
-  request.set_node(options.node);
-  request.set_forced(options.force);
-  request.set_plan_only(options.plan);
   pb::ChangeRingResponse response;
-  const grpc::Status status = connection.admin().ChangeRing(&context, request, &response);
+  if (status.ok())
+    status = connection.admin().ChangeRing(&context, RequestOf(action, options), &response);
   if (!status.ok()) Fail(connection.Explain(status));
   if (action == pb::ChangeRingRequest::CANCEL) {
     std::cout << (options.node.empty()
@@ -118,21 +113,19 @@ void Change(const GlobalOptions& global, pb::ChangeRingRequest::Action action,
                       : "cancelled for " + options.node + "; what other nodes do goes on\n");
     return;
   }
-  if (response.what().empty() && response.moves().empty() && !options.plan) {
+  const bool leaves =
+      action == pb::ChangeRingRequest::DECOMMISSION || action == pb::ChangeRingRequest::REMOVE;
+  if (leaves && response.what().empty() && response.moves().empty() && !options.plan) {
     std::cout << "it waits for its turn: `tholos tasks` shows what is under way\n";
   } else {
-    PrintPlan(response);
+    std::cout << PlanText(response);
   }
   if (options.plan || options.no_wait) return;
-  const Departure departure(nodes, options.node);
-  if (departure.watched_from().empty()) {
-    Follow(connection, departure);
-  } else {
-    GlobalOptions other = global;
-    other.host = departure.watched_from();
-    Connection through(other);
-    Follow(through, departure);
-  }
+  if (leaves) return FollowDeparture(global, Departure(nodes, options.node));
+  if (response.host_id().empty()) return;
+  Follow(connection, [&response](const pb::GetRingChangeResponse& change, const auto&) {
+    return MoveStateOf(change, response.host_id());
+  });
 }
 
 void Tasks(const GlobalOptions& global, bool wait) {
@@ -146,41 +139,110 @@ void Tasks(const GlobalOptions& global, bool wait) {
     if (!wait || (change.what().empty() && builds.empty())) break;
     absl::SleepFor(absl::Milliseconds(200));
   }
-  if (change.what().empty()) {
-    std::cout << "no change of the ring is under way\n";
-  } else {
-    PrintChange(change);
-  }
-  std::cout << builds;
+  std::cout << (change.what().empty() ? "no change of the ring is under way\n" : ChangeText(change))
+            << builds;
 }
 
-CLI::App* AddChange(CLI::App& app, const GlobalOptions& global, const std::string& name,
-                    const std::string& help, pb::ChangeRingRequest::Action action) {
-  auto options = std::make_shared<ChangeOptions>();
-  CLI::App* command = app.add_subcommand(name, help);
-  command->add_option("node", options->node,
-                      "Its host id, or its address for other nodes (HOST[:PORT])");
-  command->add_flag("--plan", options->plan, "Says what would move, and changes nothing");
-  command->add_flag("--force", options->force,
-                    "Also if a keyspace then has fewer copies than it wants, or data are lost that "
-                    "nobody else has");
-  command->add_flag("--no-wait", options->no_wait,
-                    "Returns at once; `tholos tasks` shows the rest");
-  command->callback([&global, options, action] { Change(global, action, *options); });
+// A command of the tool, and where its options go.
+struct Command {
+  CLI::App* app;
+  std::shared_ptr<ChangeOptions> options;
+
+  CLI::Option* AddNode() const {
+    return app->add_option("node", options->node,
+                           "Its host id, or its address for other nodes (HOST[:PORT])");
+  }
+  void AddForce(const std::string& help) const { app->add_flag("--force", options->force, help); }
+};
+
+Command AddCommand(CLI::App& app, const GlobalOptions& global, const std::string& name,
+                   const std::string& help, Action action) {
+  const Command command{app.add_subcommand(name, help), std::make_shared<ChangeOptions>()};
+  command.app->callback(
+      [&global, options = command.options, action] { Change(global, action, *options); });
   return command;
+}
+
+Command AddChange(CLI::App& app, const GlobalOptions& global, const std::string& name,
+                  const std::string& help, Action action) {
+  const Command command = AddCommand(app, global, name, help, action);
+  command.app->add_flag("--plan", command.options->plan,
+                        "Says what would move, and changes nothing");
+  command.app->add_flag("--no-wait", command.options->no_wait,
+                        "Returns at once; `tholos tasks` shows the rest");
+  return command;
+}
+
+void AddDepartures(CLI::App& app, const GlobalOptions& global) {
+  const std::string forced =
+      "Also if a keyspace then has fewer copies than it wants, or data are lost that nobody else "
+      "has";
+  const Command decommission = AddChange(
+      app, global, "decommission",
+      "Lets a node hand over its data and leave the cluster; without NODE the one that is asked",
+      pb::ChangeRingRequest::DECOMMISSION);
+  decommission.AddNode();
+  decommission.AddForce(forced);
+  const Command remove =
+      AddChange(app, global, "remove", "Gives up a dead node: the others make up for its data",
+                pb::ChangeRingRequest::REMOVE);
+  remove.AddNode()->required();
+  remove.AddForce(forced);
+}
+
+void AddMoves(CLI::App& app, const GlobalOptions& global) {
+  const Command move = AddChange(app, global, "move",
+                                 "Gives a node other tokens; without NODE the one that is asked",
+                                 pb::ChangeRingRequest::MOVE);
+  move.AddNode();
+  move.app->add_option("--tokens", move.options->tokens, "All that it shall have, with commas")
+      ->delimiter(',')
+      ->allow_extra_args(false)
+      ->required();
+  move.AddForce("Also if they are more or fewer than it has");
+  AddChange(app, global, "balance", "Shifts tokens until all nodes own about the same",
+            pb::ChangeRingRequest::BALANCE);
+  const Command rebuild =
+      AddChange(app, global, "rebuild",
+                "Lets a node fetch anew all that it keeps; without NODE the one that is asked",
+                pb::ChangeRingRequest::REBUILD);
+  rebuild.AddNode();
+  rebuild.app->add_option("--from", rebuild.options->datacenter, "Only from this datacenter");
+  rebuild.app->add_option("--keyspace", rebuild.options->keyspace, "Only this keyspace");
+}
+
+void AddPlans(CLI::App& app, const GlobalOptions& global) {
+  CLI::App& plans = *app.add_subcommand(
+      "plan", "Says what new nodes or another replication would move, and changes nothing");
+  plans.require_subcommand(1);
+  const auto add = [&](const std::string& name, const std::string& help, Action action) {
+    const Command command = AddCommand(plans, global, name, help, action);
+    command.options->plan = true;
+    return command;
+  };
+  const Command join = add("join", "If nodes joined", pb::ChangeRingRequest::JOIN);
+  join.app->add_option("--nodes", join.options->count, "So many")->check(CLI::PositiveNumber);
+  join.app->add_option("--datacenter", join.options->datacenter,
+                       "Theirs; by default that of the node that is asked");
+  join.app->add_option("--rack", join.options->racks, "Theirs, in turn; by default all there are");
+  add("replace", "If a new node took the place of a dead one", pb::ChangeRingRequest::REPLACE)
+      .AddNode()
+      ->required();
+  const Command replication =
+      add("replication", "If a keyspace had other copies", pb::ChangeRingRequest::REPLICATE);
+  replication.app->add_option("keyspace", replication.options->keyspace)->required();
+  replication.app
+      ->add_option("copies", replication.options->copies,
+                   "A number for SimpleStrategy, or DATACENTER=COPIES for each datacenter")
+      ->required();
 }
 
 }  // namespace
 
 void AddRingChanges(CLI::App& app, GlobalOptions& global) {
-  AddChange(
-      app, global, "decommission",
-      "Lets a node hand over its data and leave the cluster; without NODE the one that is asked",
-      pb::ChangeRingRequest::DECOMMISSION);
-  CLI::App* remove =
-      AddChange(app, global, "remove", "Gives up a dead node: the others make up for its data",
-                pb::ChangeRingRequest::REMOVE);
-  remove->get_option("node")->required();
+  AddDepartures(app, global);
+  AddMoves(app, global);
+  AddPlans(app, global);
   CLI::App* tasks = app.add_subcommand(
       "tasks",
       "Shows the change of the ring that is under way, who waits for the next one, and indexes "
@@ -188,12 +250,10 @@ void AddRingChanges(CLI::App& app, GlobalOptions& global) {
   auto wait = std::make_shared<bool>(false);
   tasks->add_flag("--wait", *wait, "Returns when nothing is under way any more");
   tasks->callback([&global, wait] { Tasks(global, *wait); });
-  auto options = std::make_shared<ChangeOptions>();
-  CLI::App* cancel =
-      app.add_subcommand("cancel", "Cancels the change of the ring that is under way");
-  cancel->add_option("node", options->node,
-                     "Cancels what this node has in it: whether it joins or leaves");
-  cancel->callback([&global, options] { Change(global, pb::ChangeRingRequest::CANCEL, *options); });
+  AddCommand(app, global, "cancel", "Cancels the change of the ring that is under way",
+             pb::ChangeRingRequest::CANCEL)
+      .AddNode()
+      ->description("Cancels only what this node has in it");
 }
 
 }  // namespace tholos::cli

@@ -11,6 +11,7 @@
 #include "cli/connection.h"
 #include "cli/index_builds.h"
 #include "cli/options.h"
+#include "cli/ring_change_text.h"
 #include "cli/table.h"
 
 namespace tholos::cli {
@@ -89,6 +90,14 @@ void PrintStatus(const pb::GetStatusResponse& status) {
   }
 }
 
+// Nothing if the node does not say.
+std::string AskForRingChange(Connection& connection) {
+  grpc::ClientContext context;
+  connection.SetDeadline(&context);
+  pb::GetRingChangeResponse change;
+  return connection.admin().GetRingChange(&context, {}, &change).ok() ? ChangeText(change) : "";
+}
+
 void Status(const GlobalOptions& global, const StatusOptions& options) {
   Connection connection(global);
   const absl::Time give_up = absl::Now() + absl::Seconds(options.timeout_seconds);
@@ -104,7 +113,7 @@ void Status(const GlobalOptions& global, const StatusOptions& options) {
     if (options.wait_up == 0 && !status.ok()) Fail(connection.Explain(status));
     if (status.ok() && CountUp(response) >= options.wait_up) {
       PrintStatus(response);
-      std::cout << AskForIndexBuilds(connection);
+      std::cout << AskForRingChange(connection) << AskForIndexBuilds(connection);
       return;
     }
     if (absl::Now() > give_up) {

@@ -13,6 +13,7 @@ tholos_module(cluster
     metadata.cc
     metadata_codec.cc
     metadata_log.cc
+    metadata_moves.cc
     metadata_ring.cc
     metadata_turns.cc
     moved_ranges.cc
@@ -32,6 +33,7 @@ tholos_module(cluster
     raft/voters.cc
     raft/write.cc
     ring_admission.cc
+    ring_balancer.cc
     ring_mover.cc
     ring_plan.cc
     ring_settler.cc
@@ -49,6 +51,7 @@ tholos_module(cluster
     kept_ranges_test.cc
     local_node_test.cc
     membership_test.cc
+    metadata_moves_test.cc
     metadata_ring_test.cc
     metadata_turns_test.cc
     metadata_test.cc

@@ -24,14 +24,16 @@ struct Faults {
   Bug schema_not_restored;   // a restart begins with the tables of the release alone
 
   // Changes of the ring.
-  Bug received_unfetched;   // a node says that it has its data, and has fetched nothing
-  Bug last_piece_skipped;   // it fetches all but a part
-  Bug one_source_enough;    // of a dead node's ranges it asks one replica alone
-  Bug stayer_for_all;       // whoever takes a place fetches from a node that stays
-  Bug replanned_as_done;    // when another node is withdrawn, what came until then is all
-  Bug resumed_as_done;      // what was begun before a restart counts as fetched
-  Bug settled_at_once;      // whoever still reads by the old ring is not waited for
-  Bug kept_ranges_dropped;  // what a node will keep is dropped when a change is over
+  Bug received_unfetched;    // a node says that it has its data, and has fetched nothing
+  Bug last_piece_skipped;    // it fetches all but a part
+  Bug one_source_enough;     // of a dead node's ranges it asks one replica alone
+  Bug stayer_for_all;        // whoever takes a place fetches from a node that stays
+  Bug replanned_as_done;     // when another node is withdrawn, what came until then is all
+  Bug resumed_as_done;       // what was begun before a restart counts as fetched
+  Bug settled_at_once;       // whoever still reads by the old ring is not waited for
+  Bug kept_ranges_dropped;   // what a node will keep is dropped when a change is over
+  Bug moved_unfetched;       // when tokens are shifted nothing is fetched
+  Bug later_tables_skipped;  // of each keyspace one table moves
 };
 
 inline constexpr Faults kNoFaults;

@@ -28,7 +28,7 @@ TEST(Hello, ComesBackAndIsRefusedWhenCut) {
   }
 }
 
-// Exactly one of two clusters that were founded apart gives way, and never one with data.
+// At most one of two clusters that were founded apart gives way, and never one with data.
 TEST(Hello, OneOfTwoEmptyClustersGivesWay) {
   const auto cluster = [](uint8_t log, uint64_t members, bool keyspaces) {
     return Hello{.state = Hello::State::kMember,

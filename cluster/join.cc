@@ -62,7 +62,8 @@ std::vector<data::Token> ChooseTokens(const TokenQuestion& question, base::Rando
   if (question.waited < kSeedPatience && !is_seed && !AllAreMembers(seeds, question.members)) {
     return {};
   }
-  return ring::AllocateTokens(question.members, ring::kTokensPerNode, random);
+  const ring::NodeInfo self{.datacenter = question.datacenter, .rack = question.rack};
+  return ring::AllocateTokens(ring::RivalsOf(self, question.members), ring::kTokensPerNode, random);
 }
 
 }  // namespace tholos::cluster

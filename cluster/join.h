@@ -46,6 +46,8 @@ struct TokenQuestion {
   std::vector<base::Endpoint> seeds;
   std::vector<ring::NodeInfo> members;
   absl::Duration waited;
+  std::string datacenter;
+  std::string rack;
 };
 // Nothing: it waits for seeds.
 std::vector<data::Token> ChooseTokens(const TokenQuestion& question, base::RandomStream& random);

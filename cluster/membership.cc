@@ -326,11 +326,14 @@ base::Task<absl::Status> Membership::JoinLog(absl::Duration waited) {
     const bool in_turn = seen->HasTurns() && seen->HasKeyspacesBeside(options_.system_schema);
     if (seen->ring_change.has_value() && !in_turn) co_return WaitsFor(seen->ring_change->what);
     THOLOS_CO_ASSIGN_OR_RETURN(const auto replaced, co_await Replaced());
+    if (options_.datacenter.empty()) local_.place.datacenter = DefaultDatacenter(seen->Nodes());
     local_.tokens = ChooseTokens({.cluster_name = local_.place.cluster_name,
                                   .self = options_.internode,
                                   .seeds = options_.seeds,
                                   .members = seen->Nodes(),
-                                  .waited = waited},
+                                  .waited = waited,
+                                  .datacenter = local_.place.datacenter,
+                                  .rack = SelfAsMember().node.rack},
                                  random_);
     if (local_.tokens.empty()) co_return absl::UnavailableError("waiting for seeds");
     // Said at once, also where the log has no majority to say it.
@@ -338,7 +341,6 @@ base::Task<absl::Status> Membership::JoinLog(absl::Duration waited) {
         !taken.ok()) {
       co_return AddressTaken(taken);
     }
-    if (options_.datacenter.empty()) local_.place.datacenter = DefaultDatacenter(seen->Nodes());
     const cluster::Join join{SelfAsMember(), seen->members_epoch, replaced, options_.replace_forced,
                              in_turn};
     // The one that is to be replaced is on its way out.

@@ -52,6 +52,8 @@ absl::Status Put(const Settle& settle, Metadata* next) { return PutSettle(settle
 absl::Status Put(const CancelRingChange& cancel, Metadata* next) { return PutCancel(cancel, next); }
 absl::Status Put(const Admit& admit, Metadata* next) { return PutAdmit(admit, next); }
 absl::Status Put(const Withdraw& withdraw, Metadata* next) { return PutWithdraw(withdraw, next); }
+absl::Status Put(const Move& move, Metadata* next) { return PutMove(move, next); }
+absl::Status Put(const Rebuild& rebuild, Metadata* next) { return PutRebuild(rebuild, next); }
 
 absl::Status Put(const Return& back, Metadata* next) {
   const auto it = next->members.find(back.member.node.id);
@@ -134,11 +136,12 @@ bool Metadata::IsToJoin(const ring::NodeId& id) const {
 // What is given up with a forced change is not to be given up of others.
 bool Metadata::TakesMore() const {
   return ring_change.has_value() && !ring_change->switched && !ring_change->forced &&
-         FormatLevel() >= kSideBySideLevel;
+         ring_change->rebuilds.empty() && FormatLevel() >= kSideBySideLevel;
 }
 
 bool Metadata::TakesNodes() const {
-  return TakesMore() && std::all_of(members.begin(), members.end(), [this](const auto& member) {
+  return TakesMore() && ring_change->tokens_after.empty() &&
+         std::all_of(members.begin(), members.end(), [this](const auto& member) {
            return member.second.node.status == ring::NodeStatus::kNormal ||
                   turns.contains(member.first);
          });

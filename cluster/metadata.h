@@ -42,10 +42,12 @@ namespace tholos::cluster {
 //   3  nodes that wait for their turn, and then join and leave together: until all know it, there is one
 //      node in a change, and whoever comes meanwhile is refused
 //   4  changes that move different data go side by side: until all know it, each waits for the one before
-inline constexpr uint32_t kFormatLevel = 4;
+//   5  nodes move to other tokens and are rebuilt, and shares are evened out: until all know it, that is refused
+inline constexpr uint32_t kFormatLevel = 5;
 inline constexpr uint32_t kRingChangesLevel = 2;
 inline constexpr uint32_t kTurnsLevel = 3;
 inline constexpr uint32_t kSideBySideLevel = 4;
+inline constexpr uint32_t kMovesLevel = 5;
 
 struct Member {
   ring::NodeInfo node;
@@ -84,13 +86,21 @@ struct RingChange {
   bool dead = false;    // the node that leaves will never be back
   bool switched = false;
   absl::btree_set<ring::NodeId> received;  // who has all that it will keep
-  // Of keyspaces whose replication changes, as it was.
+  // Keyspaces whose replication changes had this one.
   std::map<std::string, std::map<std::string, std::string>> replication_before;
   // The epoch since which each node gets what it gets: it began then, a node was withdrawn, or more came in.
   uint64_t plan = 0;
   // A node that was to leave stays. What others got of it is out of date from then on, so no other node
   // may be withdrawn: they could be given it again.
   bool narrowed = false;
+  // Nodes move or are rebuilt while nobody joins or leaves. They keep their tokens until the change is over.
+  ring::TokensByNode tokens_after;
+  bool evens_out = false;  // that is what they move for
+  absl::btree_map<ring::NodeId, ring::Refetch> rebuilds;
+
+  bool MovesOrRebuilds(const ring::NodeId& node) const {
+    return tokens_after.contains(node) || rebuilds.contains(node);
+  }
   friend bool operator==(const RingChange&, const RingChange&) = default;
 };
 
@@ -102,7 +112,7 @@ struct Metadata {
   using Ptr = std::shared_ptr<const Metadata>;
 
   uint64_t epoch = 0;  // 0: there is no cluster yet
-  // Of the last entries that changed them: what a change must have seen.
+  // Schema and members last changed at these epochs, which a change must have seen.
   uint64_t schema_epoch = 0;
   uint64_t members_epoch = 0;
   std::string cluster_name;
@@ -110,6 +120,9 @@ struct Metadata {
   data::Schema::Ptr schema = std::make_shared<const data::Schema>();
   std::optional<RingChange> ring_change;
   absl::btree_map<ring::NodeId, Turn> turns;  // of members that wait for them
+  // Somebody has chosen tokens, or has cancelled their shifting: they are not shifted unasked until nodes come or go.
+  bool tokens_pinned = false;
+  absl::btree_set<ring::NodeId> cancelled;  // members whose last move or rebuild was
 
   bool founded() const { return !cluster_name.empty(); }
   bool HasKeyspacesBeside(const data::Schema& system) const;
@@ -175,7 +188,7 @@ struct Leave {
 struct Admit {
   uint64_t members_epoch = 0;
   // With its tokens, if it joins and takes nobody's place.
-  absl::btree_map<ring::NodeId, std::vector<data::Token>> nodes;
+  ring::TokensByNode nodes;
 };
 // A node has all that it will keep after a change of the ring, by this plan of it.
 struct Received {
@@ -191,14 +204,25 @@ struct Settle {
 struct CancelRingChange {
   uint64_t plan = 0;
 };
-// One node neither joins nor leaves any more; the others go on.
+// One node does not join, leave, move or rebuild any more; the others go on.
 struct Withdraw {
   uint64_t plan = 0;  // of the change; nothing if the node waits for its turn
   ring::NodeId node;
   bool returns = false;  // it joins another time: it is away just now
 };
+// Members get other tokens.
+struct Move {
+  uint64_t members_epoch = 0;
+  ring::TokensByNode tokens;
+  bool evens_out = false;  // they come of ring::EvenOut
+};
+// A member fetches anew what it keeps. Any number do so side by side.
+struct Rebuild {
+  ring::NodeId node;
+  ring::Refetch what;
+};
 using Change = std::variant<Found, Join, Return, ChangeSchema, AddSchema, Leave, Received, Settle,
-                            CancelRingChange, Admit, Withdraw>;
+                            CancelRingChange, Admit, Withdraw, Move, Rebuild>;
 
 // An entry of the log. The id tells who proposed it that it is this one.
 struct Entry {
@@ -229,6 +253,8 @@ absl::Status PutSettle(const Settle& settle, Metadata* next);
 absl::Status PutCancel(const CancelRingChange& cancel, Metadata* next);
 absl::Status PutAdmit(const Admit& admit, Metadata* next);
 absl::Status PutWithdraw(const Withdraw& withdraw, Metadata* next);
+absl::Status PutMove(const Move& move, Metadata* next);
+absl::Status PutRebuild(const Rebuild& rebuild, Metadata* next);
 // The keyspaces of both whose replication differs, with that of `before`.
 std::map<std::string, std::map<std::string, std::string>> ReplicationChanged(
     const data::Schema& before, const data::Schema& next);

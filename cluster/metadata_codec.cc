@@ -31,6 +31,8 @@ enum class ChangeKind : uint8_t {
   kLeaveInTurn = 11,
   kAdmit = 12,
   kWithdraw = 13,
+  kMove = 14,  // from here on since format level 5
+  kRebuild = 15,
 };
 
 void PutEndpoint(std::string* out, const base::Endpoint& endpoint) {
@@ -124,20 +126,67 @@ std::map<std::string, std::string> TakeText(base::Reader* in) {
   return values;
 }
 
+void PutIds(std::string* out, const absl::btree_set<ring::NodeId>& nodes) {
+  base::PutVarint(out, nodes.size());
+  for (const ring::NodeId& node : nodes) base::PutUuid(out, node);
+}
+
+absl::btree_set<ring::NodeId> TakeIds(base::Reader* in) {
+  absl::btree_set<ring::NodeId> nodes;
+  for (size_t left = in->Count(base::kUuidBytes); left > 0 && in->ok(); --left)
+    nodes.insert(base::TakeUuid(in));
+  return nodes;
+}
+
+void PutTokensByNode(std::string* out, const ring::TokensByNode& nodes) {
+  base::PutVarint(out, nodes.size());
+  for (const auto& [id, tokens] : nodes) {
+    base::PutUuid(out, id);
+    PutTokens(out, tokens);
+  }
+}
+
+ring::TokensByNode TakeTokensByNode(base::Reader* in) {
+  ring::TokensByNode nodes;
+  for (size_t left = in->Count(base::kUuidBytes + 1); left > 0 && in->ok(); --left) {
+    const ring::NodeId id = base::TakeUuid(in);
+    nodes[id] = TakeTokens(in);
+  }
+  return nodes;
+}
+
+void PutRebuildOf(std::string* out, const ring::NodeId& node, const ring::Refetch& what) {
+  base::PutUuid(out, node);
+  base::PutBytes(out, what.datacenter);
+  base::PutBytes(out, what.keyspace);
+}
+
+Rebuild TakeRebuild(base::Reader* in) {
+  Rebuild rebuild{.node = base::TakeUuid(in)};
+  rebuild.what.datacenter = in->Bytes();
+  rebuild.what.keyspace = in->Bytes();
+  return rebuild;
+}
+
 void PutRingChange(std::string* out, const RingChange& change) {
   base::PutVarint(out, change.began);
   base::PutBytes(out, change.what);
   const bool replanned = change.plan != change.began;
   base::PutU8(out, (change.forced ? 1 : 0) | (change.switched ? 2 : 0) | (change.dead ? 4 : 0) |
-                       (replanned ? 8 : 0) | (change.narrowed ? 16 : 0));
-  base::PutVarint(out, change.received.size());
-  for (const ring::NodeId& node : change.received) base::PutUuid(out, node);
+                       (replanned ? 8 : 0) | (change.narrowed ? 16 : 0) |
+                       (change.tokens_after.empty() ? 0 : 32) | (change.evens_out ? 64 : 0) |
+                       (change.rebuilds.empty() ? 0 : 128));
+  PutIds(out, change.received);
   base::PutVarint(out, change.replication_before.size());
   for (const auto& [keyspace, replication] : change.replication_before) {
     base::PutBytes(out, keyspace);
     PutText(out, replication);
   }
   if (replanned) base::PutVarint(out, change.plan);
+  if (!change.tokens_after.empty()) PutTokensByNode(out, change.tokens_after);
+  if (change.rebuilds.empty()) return;
+  base::PutVarint(out, change.rebuilds.size());
+  for (const auto& [id, what] : change.rebuilds) PutRebuildOf(out, id, what);
 }
 
 RingChange TakeRingChange(base::Reader* in) {
@@ -148,13 +197,19 @@ RingChange TakeRingChange(base::Reader* in) {
   change.switched = (flags & 2) != 0;
   change.dead = (flags & 4) != 0;
   change.narrowed = (flags & 16) != 0;
-  for (size_t left = in->Count(base::kUuidBytes); left > 0 && in->ok(); --left)
-    change.received.insert(base::TakeUuid(in));
+  change.evens_out = (flags & 64) != 0;
+  change.received = TakeIds(in);
   for (size_t left = in->Count(2); left > 0 && in->ok(); --left) {
     std::string keyspace(in->Bytes());
     change.replication_before.emplace(std::move(keyspace), TakeText(in));
   }
   change.plan = (flags & 8) != 0 ? in->Varint() : change.began;
+  if ((flags & 32) != 0) change.tokens_after = TakeTokensByNode(in);
+  if ((flags & 128) == 0) return change;
+  for (size_t left = in->Count(base::kUuidBytes + 2); left > 0 && in->ok(); --left) {
+    Rebuild rebuild = TakeRebuild(in);
+    change.rebuilds[rebuild.node] = std::move(rebuild.what);
+  }
   return change;
 }
 
@@ -230,17 +285,23 @@ struct Encoder {
   void operator()(const Admit& admit) const {
     Begin(ChangeKind::kAdmit);
     base::PutVarint(out, admit.members_epoch);
-    base::PutVarint(out, admit.nodes.size());
-    for (const auto& [id, tokens] : admit.nodes) {
-      base::PutUuid(out, id);
-      PutTokens(out, tokens);
-    }
+    PutTokensByNode(out, admit.nodes);
   }
   void operator()(const Withdraw& withdraw) const {
     Begin(ChangeKind::kWithdraw);
     base::PutVarint(out, withdraw.plan);
     base::PutUuid(out, withdraw.node);
     base::PutU8(out, withdraw.returns ? 1 : 0);
+  }
+  void operator()(const Move& move) const {
+    Begin(ChangeKind::kMove);
+    base::PutVarint(out, move.members_epoch);
+    PutTokensByNode(out, move.tokens);
+    base::PutU8(out, move.evens_out ? 1 : 0);
+  }
+  void operator()(const Rebuild& rebuild) const {
+    Begin(ChangeKind::kRebuild);
+    PutRebuildOf(out, rebuild.node, rebuild.what);
   }
 };
 
@@ -292,10 +353,7 @@ Change TakeChange(ChangeKind kind, base::Reader* in, absl::Status* status) {
       return CancelRingChange{in->Varint()};
     case ChangeKind::kAdmit: {
       Admit admit{.members_epoch = in->Varint()};
-      for (size_t left = in->Count(base::kUuidBytes + 1); left > 0 && in->ok(); --left) {
-        const ring::NodeId id = base::TakeUuid(in);
-        admit.nodes[id] = TakeTokens(in);
-      }
+      admit.nodes = TakeTokensByNode(in);
       return admit;
     }
     case ChangeKind::kWithdraw: {
@@ -304,6 +362,14 @@ Change TakeChange(ChangeKind kind, base::Reader* in, absl::Status* status) {
       withdraw.returns = in->U8() != 0;
       return withdraw;
     }
+    case ChangeKind::kMove: {
+      Move move{.members_epoch = in->Varint()};
+      move.tokens = TakeTokensByNode(in);
+      move.evens_out = in->U8() != 0;
+      return move;
+    }
+    case ChangeKind::kRebuild:
+      return TakeRebuild(in);
   }
   *status = absl::UnimplementedError(base::StrCat("an entry of kind ", static_cast<int>(kind),
                                                   ", which only a newer release knows"));
@@ -348,9 +414,15 @@ std::string Metadata::Encode() const {
   base::PutVarint(&out, members.size());
   for (const auto& [id, member] : members) PutMember(&out, member);
   base::PutBytes(&out, schema->Encode());
-  if (ring_change.has_value() || !turns.empty())
-    PutRingChange(&out, ring_change.value_or(RingChange()));
-  if (!turns.empty()) PutTurns(&out, turns);
+  // What is empty at the end is left out: then programs of the levels before read it, too.
+  const bool of_moves = tokens_pinned || !cancelled.empty();
+  const bool of_turns = of_moves || !turns.empty();
+  if (of_turns || ring_change.has_value()) PutRingChange(&out, ring_change.value_or(RingChange()));
+  if (of_turns) PutTurns(&out, turns);
+  if (of_moves) {
+    base::PutU8(&out, tokens_pinned ? 1 : 0);
+    PutIds(&out, cancelled);
+  }
   return out;
 }
 
@@ -374,8 +446,18 @@ absl::StatusOr<Metadata> Metadata::Decode(std::string_view bytes) {
   if (in.ok() && !in.AtEnd()) value.ring_change = TakeRingChange(&in);
   if (value.ring_change.has_value() && value.ring_change->began == 0) value.ring_change.reset();
   if (in.ok() && !in.AtEnd()) value.turns = TakeTurns(&in);
+  if (in.ok() && !in.AtEnd()) {
+    value.tokens_pinned = in.U8() != 0;
+    value.cancelled = TakeIds(&in);
+  }
   for (const auto& [id, turn] : value.turns)
     if (!value.members.contains(id)) in.Fail();
+  if (value.ring_change.has_value()) {
+    for (const auto& [id, tokens] : value.ring_change->tokens_after)
+      if (!value.members.contains(id)) in.Fail();
+    for (const auto& [id, what] : value.ring_change->rebuilds)
+      if (!value.members.contains(id)) in.Fail();
+  }
   if (!in.AtEnd()) in.Fail();
   THOLOS_RETURN_IF_ERROR(in.status("metadata"));
   THOLOS_RETURN_IF_ERROR(status);

@@ -13,11 +13,6 @@ namespace {
 
 using ring::NodeStatus;
 
-absl::Status AnotherIsUnderWay(const Metadata& now) {
-  return absl::AbortedError(
-      base::StrCat("another change of the ring is under way: ", now.ring_change->what));
-}
-
 bool Moves(const std::vector<ring::RangeReplicas>& ranges) {
   return std::any_of(ranges.begin(), ranges.end(), [](const ring::RangeReplicas& range) {
     return !range.pending.empty() || !range.leaving.empty();
@@ -35,6 +30,7 @@ void End(NodeStatus gone, Metadata* next) {
     if (!turn.replaces.has_value() || next->members.contains(*turn.replaces)) continue;
     turn = {};  // nobody has that place any more
   }
+  EndMoves(/*done=*/gone == NodeStatus::kLeaving, next);
   next->ring_change.reset();
   next->members_epoch = next->epoch;
 }
@@ -45,6 +41,11 @@ std::string Those(std::vector<std::string> nodes, std::string_view one, std::str
   std::sort(nodes.begin(), nodes.end());
   return base::StrCat(nodes.size() == 1 ? "node " : "nodes ", absl::StrJoin(nodes, ", "), " ",
                       nodes.size() == 1 ? one : many);
+}
+
+absl::Status AnotherIsUnderWay(const Metadata& now) {
+  return absl::AbortedError(
+      base::StrCat("another change of the ring is under way: ", now.ring_change->what));
 }
 
 absl::Status CheckQuiet(const Metadata& now) {
@@ -111,6 +112,7 @@ std::string DescribeMoves(const Metadata& now, const RingChange& change) {
     parts.push_back(change.dead ? Those(leaving, "is removed", "are removed")
                                 : Those(leaving, "leaves", "leave"));
   }
+  DescribeMovesAndRebuilds(now, change, &parts);
   for (const auto& [name, replication] : change.replication_before) keyspaces.push_back(name);
   if (!keyspaces.empty()) {
     parts.push_back(base::StrCat(
@@ -150,6 +152,8 @@ ring::Transition Metadata::Transition() const {
   if (ring_change.has_value()) {
     transition.switched = ring_change->switched;
     transition.replication_before = ring_change->replication_before;
+    transition.tokens_after = ring_change->tokens_after;
+    transition.rebuilds = ring_change->rebuilds;
   }
   return transition;
 }
@@ -177,6 +181,7 @@ absl::Status PutJoin(const Join& join, Metadata* next) {
     dead->second.node.status = NodeStatus::kLeaving;
   }
   member.node.status = NodeStatus::kJoining;
+  next->tokens_pinned = false;
   next->members[member.node.id] = std::move(member);
   BeginRingChange({.forced = join.forced, .dead = join.replaces.has_value()}, next);
   return absl::OkStatus();

@@ -113,6 +113,7 @@ absl::Status PutAdmit(const Admit& admit, Metadata* next) {
     next->turns.erase(found);
   }
   if (!forced.has_value()) return Refused("nobody is named");
+  next->tokens_pinned = false;
   if (const std::string lacks = KeyspaceThatLacks(*next); !lacks.empty() && !*forced)
     return Refused(
         base::StrCat("there would be fewer nodes than keyspace ", lacks, " wants copies"));
@@ -139,14 +140,14 @@ absl::Status PutWithdraw(const Withdraw& withdraw, Metadata* next) {
   const auto change = FindRingChange(withdraw.plan, next);
   if (!change.ok()) return change.status();
   const std::string name = NameOf(node);
+  if ((*change)->MovesOrRebuilds(node.id)) return WithdrawMove(node, next);
   if (node.status == NodeStatus::kNormal)
     return Refused(base::StrCat(name, " neither joins nor leaves"));
   if ((*change)->switched) {
     return Refused(base::StrCat("it is too late to cancel: ", (*change)->what,
                                 ", and all data have been moved"));
   }
-  const absl::Status whole = Refused(
-      base::StrCat("what other nodes get depends on ", name, ": cancel the whole change instead"));
+  const absl::Status whole = CancelTheWhole(node);
   if ((*change)->narrowed) return whole;
   const bool joins = node.status == NodeStatus::kJoining;
   Member* const stays = joins ? With(NodeStatus::kLeaving, node.tokens, next) : &found->second;

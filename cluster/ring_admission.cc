@@ -11,12 +11,11 @@
 #include <utility>
 #include <vector>
 
-#include "base/random.h"
 #include "base/strings.h"
 #include "cluster/proposal_time.h"
 #include "cluster/ring_mover.h"
+#include "cluster/ring_plan.h"
 #include "ring/quorums.h"
-#include "ring/token_allocator.h"
 
 namespace tholos::cluster {
 namespace {
@@ -31,35 +30,6 @@ constexpr absl::Duration kReadyWithin = absl::Seconds(15);
 // wait that join or leave, so long.
 constexpr absl::Duration kAwayMax = absl::Seconds(30);
 constexpr absl::Duration kAwayFromOthersMax = absl::Minutes(15);
-
-// Those that can go together, with tokens for those that join: who leaves is chosen first, and who is dead before all.
-base::Task<Admit> Choose(Metadata::Ptr metadata, absl::btree_set<ring::NodeId> ready) {
-  const Metadata& now = *metadata;
-  std::vector<std::pair<int, ring::NodeId>> order;
-  for (const ring::NodeId& id : ready) {
-    const bool joins = now.IsToJoin(id) && !now.turns.at(id).replaces.has_value();
-    order.emplace_back(joins ? 2 : now.turns.at(id).dead ? 0 : 1, id);
-  }
-  std::sort(order.begin(), order.end());
-  base::RandomStream random(now.epoch);
-  std::vector<ring::NodeInfo> nodes = now.Nodes();
-  Admit admit{.members_epoch = now.members_epoch};
-  for (const auto& [rank, id] : order) {
-    co_await base::Yield();  // with a hundred nodes the tokens of one take some 25 ms
-    std::vector<data::Token> tokens;
-    if (rank == 2) tokens = ring::AllocateTokens(nodes, ring::kTokensPerNode, random);
-    admit.nodes[id] = tokens;
-    if (!Apply(now, now.epoch + 1, admit).verdict.ok()) {
-      admit.nodes.erase(id);
-      continue;
-    }
-    for (ring::NodeInfo& node : nodes) {
-      if (node.id == id)
-        node.tokens = tokens;  // none: it leaves, or has those of the one that it replaces
-    }
-  }
-  co_return admit;
-}
 
 }  // namespace
 
@@ -162,7 +132,7 @@ base::Task<void> RingMover::AdmitThoseWhoWait() {
     for (const ring::NodeId& id : waiting)
       if (IsReady(*now, id)) ready.insert(id);
     if (ready.empty() || (ready.size() < waiting.size() && waited < kReadyWithin)) continue;
-    Admit admit = co_await Choose(now, std::move(ready));
+    Admit admit = co_await ChooseTurns(now, std::move(ready));
     if (admit.nodes.empty()) {
       refused = now->members_epoch;
       continue;

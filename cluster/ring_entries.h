@@ -1,4 +1,5 @@
-// What the entries of the metadata log that change the ring have in common (metadata_ring.cc, metadata_turns.cc).
+// What the entries of the metadata log that change the ring have in common (metadata_ring.cc, metadata_turns.cc,
+// metadata_moves.cc).
 #pragma once
 
 #include <string>
@@ -18,9 +19,16 @@ inline std::string NameOf(const ring::NodeInfo& node) {
   return base::StrCat("node ", node.internode.ToString());
 }
 
+inline absl::Status CancelTheWhole(const ring::NodeInfo& node) {
+  return Refused(base::StrCat("what other nodes get depends on ", NameOf(node),
+                              ": cancel the whole change instead"));
+}
+
 // "node a joins", "nodes a, b join".
 std::string Those(std::vector<std::string> nodes, std::string_view one, std::string_view many);
 
+// kAborted, with what it is.
+absl::Status AnotherIsUnderWay(const Metadata& now);
 // kAborted: the ring changes; kFailedPrecondition: it cannot.
 absl::Status CheckQuiet(const Metadata& now);
 
@@ -47,5 +55,11 @@ absl::Status PutJoinInTurn(const Join& join, Metadata* next);
 absl::Status PutNoTurns(Metadata* next);
 // kAborted: it leaves or is replaced already, or will be; kFailedPrecondition: it is no full member yet.
 absl::Status CheckStays(const Metadata& now, const ring::NodeInfo& node);
+
+// metadata_moves.cc: nodes that move have their new tokens if the change is `done`; else it was cancelled.
+void EndMoves(bool done, Metadata* next);
+absl::Status WithdrawMove(const ring::NodeInfo& node, Metadata* next);
+void DescribeMovesAndRebuilds(const Metadata& now, const RingChange& change,
+                              std::vector<std::string>* parts);
 
 }  // namespace tholos::cluster

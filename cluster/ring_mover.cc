@@ -91,6 +91,7 @@ void RingMover::Start() {
   deps_.cluster.in_force().Observe([this](uint64_t) { changed_.Pulse(); });
   scope_.Spawn(Run());
   scope_.Spawn(AdmitThoseWhoWait());
+  scope_.Spawn(KeepEven());
   scope_.Spawn(Settle());
 }
 
@@ -290,6 +291,7 @@ base::Task<absl::StatusOr<std::vector<RingMover::Piece>>> RingMover::PlanPieces(
     for (const auto& table : state->schema().tables(transfer.keyspace)) {
       for (const ring::NodeId& source : sources)
         ranges[{source, table->id}].push_back(transfer.range);
+      if (options_.faults.later_tables_skipped) break;
     }
   }
   std::vector<Piece> pieces;
@@ -321,7 +323,8 @@ base::Task<absl::Status> RingMover::FetchAll(const RingChange& change) {
   work.plan = change.plan;
   THOLOS_CO_ASSIGN_OR_RETURN(work.pieces, co_await PlanPieces(metadata().State(), change));
   const bool resumed = options_.faults.resumed_as_done && !moved_.empty();
-  if (options_.faults.received_unfetched || resumed) work.pieces.clear();
+  const bool moves = options_.faults.moved_unfetched && !change.tokens_after.empty();
+  if (options_.faults.received_unfetched || resumed || moves) work.pieces.clear();
   if (options_.faults.last_piece_skipped && !work.pieces.empty()) {
     work.pieces.erase(
         std::max_element(work.pieces.begin(), work.pieces.end(),
@@ -373,7 +376,8 @@ base::Task<void> RingMover::FetchPieces(Work* work) {
                                         .what = {{piece.table, name}, piece.ranges},
                                         .epoch = metadata().epoch,
                                         .stop = [this, plan = work->plan] { return !GoesOn(plan); },
-                                        .received = &progress_.bytes});
+                                        .received = &progress_.bytes,
+                                        .rows = &progress_.rows});
     }
     // A table that was dropped meanwhile needs nothing.
     if (absl::IsNotFound(status) && metadata().schema->FindTable(piece.table) == nullptr)

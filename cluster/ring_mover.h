@@ -2,6 +2,7 @@
 //
 //   a node that waits to join     drops what it has of an earlier try, and says so by gossip
 //   the log's leader              lets those that wait in together: Admit (ring_admission.cc)
+//   the log's leader              evens out a ring that has come to rest unevenly: Move (ring_balancer.cc)
 //   a node that will keep more    fetches it from those who have it (ring/transfers.h), piece by piece,
 //                                 and tells the log: Received
 //   the log's leader              tells it when nobody reads by the old ring any more: Settle
@@ -45,6 +46,9 @@ struct RingMoverOptions {
   // anew after a break.
   uint64_t piece_bytes = 256u << 20;
   int pieces_at_once = 3;
+  // For so long nodes and the replication of keyspaces stay as they are before tokens are shifted unasked.
+  absl::Duration balance_after = absl::InfiniteDuration();
+  data::Schema system_schema;  // its keyspaces are too small to count for that
   std::function<void()> on_left;
   Faults faults;
 };
@@ -53,6 +57,7 @@ class RingMover {
  public:
   struct Deps {
     const base::Clock& clock;
+    base::Executor& executor;
     base::FileSystem& fs;
     base::Log& log;
     base::Metrics& metrics;
@@ -81,6 +86,8 @@ class RingMover {
   std::vector<Part> Parts() const;
   // A node waits for its turn to join or to leave, and could.
   bool SomebodyWaits() const { return !WhoWaits(*deps_.cluster.log().metadata()).empty(); }
+  // What would even out the shares under the keyspaces of users; without tokens if nothing would.
+  base::Task<Move> EvenOut(Metadata::Ptr now) const;
 
  private:
   // Token ranges of a table that come from one node together.
@@ -120,6 +127,11 @@ class RingMover {
   absl::btree_set<ring::NodeId> WhoWaits(const Metadata& now) const;
   base::Task<void> SetAsideWhoIsMissed(Metadata::Ptr now);
   bool IsReady(const Metadata& now, const ring::NodeId& id) const;
+
+  // ring_balancer.cc
+  std::vector<ring::ReplicationStrategy> StrategiesInUse(const Metadata& now) const;
+  base::Task<void> KeepEven();
+  base::Task<void> GiveWayToTheDead(Metadata::Ptr now);
 
   // ring_settler.cc
   base::Task<void> Settle();

@@ -1,16 +1,66 @@
 #include "cluster/ring_plan.h"
 
+#include <algorithm>
 #include <map>
 #include <tuple>
 #include <utility>
 
 #include "absl/strings/str_join.h"
+#include "base/async/loop.h"
+#include "base/random.h"
+#include "base/status_macros.h"
 #include "base/strings.h"
 #include "cluster/ring_entries.h"
+#include "ring/token_allocator.h"
 #include "ring/transfers.h"
 #include "sstable/compaction/token_interval.h"
 
 namespace tholos::cluster {
+namespace {
+
+// The first `count` of `nodes` that are not dead.
+void AddFirst(const Metadata& now, const ring::ReplicaSet& nodes, size_t count,
+              ring::ReplicaSet* out) {
+  for (const ring::NodeId& node : nodes) {
+    const bool leaves = now.members.at(node).node.status == ring::NodeStatus::kLeaving;
+    if (count == 0 || (leaves && now.ring_change->dead)) continue;
+    out->push_back(node);
+    --count;
+  }
+}
+
+}  // namespace
+
+base::Task<Admit> ChooseTurns(Metadata::Ptr metadata, absl::btree_set<ring::NodeId> ready) {
+  const Metadata& now = *metadata;
+  std::vector<std::pair<int, ring::NodeId>> order;
+  for (const ring::NodeId& id : ready) {
+    const bool joins = now.IsToJoin(id) && !now.turns.at(id).replaces.has_value();
+    order.emplace_back(joins ? 2 : now.turns.at(id).dead ? 0 : 1, id);
+  }
+  std::sort(order.begin(), order.end());
+  base::RandomStream random(now.epoch);
+  std::vector<ring::NodeInfo> nodes = now.Nodes();
+  Admit admit{.members_epoch = now.members_epoch};
+  for (const auto& [rank, id] : order) {
+    co_await base::Yield();  // with a hundred nodes the tokens of one take some 25 ms
+    std::vector<data::Token> tokens;
+    if (rank == 2) {
+      tokens = ring::AllocateTokens(ring::RivalsOf(now.members.at(id).node, nodes),
+                                    ring::kTokensPerNode, random);
+    }
+    admit.nodes[id] = tokens;
+    if (!Apply(now, now.epoch + 1, admit).verdict.ok()) {
+      admit.nodes.erase(id);
+      continue;
+    }
+    for (ring::NodeInfo& node : nodes) {
+      if (node.id == id)
+        node.tokens = tokens;  // none: it leaves, or has those of the one that it replaces
+    }
+  }
+  co_return admit;
+}
 
 absl::StatusOr<RingPlan> PlanRingChange(const Metadata& now, const Change& change) {
   const Applied applied = Apply(now, now.epoch + 1, change);
@@ -18,6 +68,8 @@ absl::StatusOr<RingPlan> PlanRingChange(const Metadata& now, const Change& chang
   RingPlan plan;
   if (!applied.next->ring_change.has_value()) return plan;
   plan.what = applied.next->ring_change->what;
+  for (const auto& [id, member] : applied.next->members)
+    plan.addresses[id] = member.node.internode.ToString();
   const ring::ClusterState::Ptr state = applied.next->State();
   std::map<std::tuple<ring::NodeId, ring::NodeId, std::string>, double> shares;
   for (const ring::NodeId& to : ring::Receivers(*state)) {
@@ -27,13 +79,43 @@ absl::StatusOr<RingPlan> PlanRingChange(const Metadata& now, const Change& chang
       const bool dead = applied.next->ring_change->dead && replaced != nullptr &&
                         replaced->status == ring::NodeStatus::kLeaving;
       const bool from_replaced = replaced != nullptr && !dead;
-      const ring::NodeId from = from_replaced ? *transfer.replaced : ring::NodeId();
-      shares[{to, from, transfer.keyspace}] += sstable::IntervalOf(transfer.range).width() / 0x1p64;
+      // As the receiver will choose them while all are alive.
+      ring::ReplicaSet sources;
+      if (from_replaced) {
+        sources = {*transfer.replaced};
+      } else {
+        AddFirst(*applied.next, transfer.others, transfer.others_needed, &sources);
+        AddFirst(*applied.next, transfer.far, transfer.far_needed, &sources);
+      }
+      if (sources.empty()) sources.emplace_back();
+      for (const ring::NodeId& from : sources)
+        shares[{to, from, transfer.keyspace}] +=
+            sstable::IntervalOf(transfer.range).width() / 0x1p64;
     }
   }
   for (const auto& [move, share] : shares)
     plan.moves.push_back({std::get<0>(move), std::get<1>(move), std::get<2>(move), share});
   return plan;
+}
+
+base::Task<absl::StatusOr<RingPlan>> PlanJoin(Metadata::Ptr now, Newcomers newcomers) {
+  THOLOS_CO_RETURN_IF_ERROR(CheckQuiet(*now));
+  base::RandomStream random(now->epoch);
+  absl::btree_set<ring::NodeId> nodes;
+  for (uint32_t number = 1; number <= newcomers.count; ++number) {
+    Join join{.replaces = newcomers.replaces, .in_turn = true};
+    ring::NodeInfo& node = join.member.node;
+    node = {.id = ring::NodeId::Random(random),
+            .internode = {base::StrCat("new", number), 7000},
+            .datacenter = newcomers.datacenter,
+            .rack = newcomers.racks[(number - 1) % newcomers.racks.size()]};
+    Applied applied = Apply(*now, now->epoch + 1, join);
+    THOLOS_CO_RETURN_IF_ERROR(applied.verdict);
+    now = std::move(applied.next);
+    nodes.insert(node.id);
+  }
+  const Admit admit = co_await ChooseTurns(now, std::move(nodes));
+  co_return PlanRingChange(*now, admit);
 }
 
 std::string DescribeTurns(const Metadata& now) {

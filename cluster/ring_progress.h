@@ -16,6 +16,7 @@ struct RingProgress {
   uint64_t bytes_expected = 0;  // estimated
   uint64_t seconds = 0;
   std::string waits_for;  // why it does not go on; empty: it does
+  uint64_t rows = 0;      // in the files that have come whole
   friend bool operator==(const RingProgress&, const RingProgress&) = default;
 
   std::string Encode() const {
@@ -25,6 +26,7 @@ struct RingProgress {
     base::PutVarint(&out, bytes_expected);
     base::PutVarint(&out, seconds);
     base::PutBytes(&out, waits_for.substr(0, 500));
+    base::PutVarint(&out, rows);
     return out;
   }
   // What is malformed stands for nothing.
@@ -32,6 +34,7 @@ struct RingProgress {
     base::Reader in(bytes);
     RingProgress progress{in.Varint(), in.Varint(), in.Varint(), in.Varint(),
                           std::string(in.Bytes())};
+    if (in.ok() && !in.AtEnd()) progress.rows = in.Varint();
     return in.ok() ? progress : RingProgress();
   }
 };

@@ -9,6 +9,8 @@
 
 namespace tholos::cluster {
 
+inline constexpr size_t kTokensMax = 1024;  // of one node
+
 inline void PutTokens(std::string* out, const std::vector<data::Token>& tokens) {
   base::PutVarint(out, tokens.size());
   for (const data::Token token : tokens) base::PutFixed64(out, static_cast<uint64_t>(token));
@@ -16,7 +18,6 @@ inline void PutTokens(std::string* out, const std::vector<data::Token>& tokens) 
 
 // Too many make the reader fail.
 inline std::vector<data::Token> TakeTokens(base::Reader* in) {
-  constexpr size_t kTokensMax = 1024;
   std::vector<data::Token> tokens;
   const size_t count = in->Count(sizeof(data::Token));
   if (count > kTokensMax) in->Fail();

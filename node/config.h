@@ -50,6 +50,7 @@ struct Config {
   std::string commitlog_archive;  // a directory; empty: none
   bool incremental_backups = false;
   absl::Duration hints_window = absl::Hours(3);
+  absl::Duration balance_after = absl::Minutes(1);  // infinite: given as 0
   uint32_t partition_reads_per_second = 0;
   uint32_t partition_writes_per_second = 0;
   absl::Duration slow_request = absl::Milliseconds(500);

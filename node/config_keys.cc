@@ -148,7 +148,7 @@ ConfigKey Choice(std::string_view name, std::string Config::* member,
           [=](const Config& config) { return config.*member; }};
 }
 
-// Of a port: not given, it follows from `certificates`.
+// Where the TLS of a port is not given, it follows from `certificates`.
 ConfigKey TlsOf(std::string_view name, std::string Config::* member,
                 std::vector<std::string> choices) {
   ConfigKey key = Choice(name, member, std::move(choices));
@@ -282,6 +282,7 @@ std::vector<ConfigKey> NodeKeys() {
       Text("commitlog_archive", &Config::commitlog_archive),
       Switch("incremental_backups", &Config::incremental_backups),
       Span("hints_window", &Config::hints_window, absl::Minutes(1), absl::Hours(24 * 30)),
+      Bound("balance_after", &Config::balance_after, absl::Seconds(1), absl::Hours(24 * 30)),
       Number("partition_reads_per_second", &Config::partition_reads_per_second, 0, 1'000'000),
       Number("partition_writes_per_second", &Config::partition_writes_per_second, 0, 1'000'000),
       Span("slow_request", &Config::slow_request, absl::Milliseconds(1), absl::Hours(1)),

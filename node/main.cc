@@ -106,6 +106,7 @@ NodeOptions ToNodeOptions(const Config& config) {
   options.commitlog_archive_directory = config.commitlog_archive;
   options.incremental_backups = config.incremental_backups;
   options.hints_window = config.hints_window;
+  options.balance_after = config.balance_after;
   options.query_limits = config.limits;
   options.enforce_permissions = config.authorizer == "roles";
   options.clock_skew_max = config.clock_skew_max;
@@ -212,7 +213,7 @@ absl::StatusOr<std::unique_ptr<cql::auth::Authenticator>> MakeAuthenticator(cons
   return std::unique_ptr<cql::auth::Authenticator>(std::move(passwords));
 }
 
-// Of a node that others reach.
+// Returns the settings that would keep strangers out of a node that others reach.
 std::vector<std::string> OpenToOthers(const Config& config, base::Log& log) {
   if (IsLoopback(config.listen)) return {};
   std::vector<std::string> open = WhatIsOpen(config);

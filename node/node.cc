@@ -300,10 +300,12 @@ void NodeImpl::BuildRingMover() {
       deps_.clock, deps_.random, deps_.executor, deps_.fs, *engine_, deps_.transport});
   ring_mover_ = std::make_unique<cluster::RingMover>(
       cluster::RingMoverOptions{.directory = options_.data_directory,
+                                .balance_after = options_.balance_after,
+                                .system_schema = coordinator::WithSystemTables(data::Schema()),
                                 .on_left = options_.on_left,
                                 .faults = options_.faults.cluster},
-      cluster::RingMover::Deps{deps_.clock, deps_.fs, deps_.log, deps_.metrics, *engine_,
-                               *range_fetcher_, *gossiper_, *cluster_});
+      cluster::RingMover::Deps{deps_.clock, deps_.executor, deps_.fs, deps_.log, deps_.metrics,
+                               *engine_, *range_fetcher_, *gossiper_, *cluster_});
 }
 
 replica::CatchUp NodeImpl::CatchUp() {

@@ -73,6 +73,8 @@ struct NodeOptions {
   // A dead member whose place a new node takes (cluster/membership.h).
   std::string replace;
   bool replace_forced = false;
+  // For so long the ring rests before uneven shares are evened out. Infinite: only when somebody asks.
+  absl::Duration balance_after = absl::Minutes(1);
   // The cluster goes on without this node: it is to be stopped. On shard 0.
   std::function<void()> on_left;
   uint64_t memtable_bytes_max = 256u << 20;

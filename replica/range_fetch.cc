@@ -21,7 +21,7 @@ constexpr int kExportAttemptsMax = 360;
 constexpr absl::Duration kReadTimeout = absl::Seconds(20);
 constexpr absl::Duration kShortTimeout = absl::Seconds(5);
 constexpr absl::Duration kRetry = absl::Milliseconds(500);
-// Of one piece. A node that restarts is back within that, or no longer has the export.
+// A piece is asked for so often. A node that restarts is back within that, or no longer has the export.
 constexpr int kAttemptsMax = 20;
 
 bool MayPass(const absl::Status& error) {
@@ -152,9 +152,11 @@ Task<absl::Status> RangeFetcher::CopyAll(const Request& request, std::vector<Exp
   absl::Status status;
   for (ExportedFile& file : files) {
     if (!status.ok()) break;
-    status = co_await base::RunOn(
+    const absl::StatusOr<uint64_t> rows = co_await base::RunOn(
         deps_.executor.background(),
         Copy(request, std::move(file), directory, file_ids_.Next(), &base::Loop::Current()));
+    status = rows.status();
+    if (rows.ok() && request.rows != nullptr) *request.rows += *rows;
   }
   if (status.ok()) status = co_await sharing_.AdoptChecked(table, name);
   // Emptied, it holds no space; a start removes it.
@@ -163,8 +165,9 @@ Task<absl::Status> RangeFetcher::CopyAll(const Request& request, std::vector<Exp
 }
 
 // On a background loop.
-Task<absl::Status> RangeFetcher::Copy(const Request& request, ExportedFile file,
-                                      std::string directory, uint64_t file_id, base::Loop* home) {
+Task<absl::StatusOr<uint64_t>> RangeFetcher::Copy(const Request& request, ExportedFile file,
+                                                  std::string directory, uint64_t file_id,
+                                                  base::Loop* home) {
   THOLOS_CO_ASSIGN_OR_RETURN(
       const auto from,
       co_await sstable::SSTable::Open(std::make_unique<RemoteFile>(*this, request, file, *home),
@@ -177,13 +180,18 @@ Task<absl::Status> RangeFetcher::Copy(const Request& request, ExportedFile file,
       file.written_as == file.generation &&
       std::any_of(file.held.begin(), file.held.end(),
                   [&](const sstable::TokenInterval& held) { return held.Contains(contents); });
-  if (whole) co_return co_await sstable::CopyWhole(deps_.fs, from, std::move(directory));
+  if (whole) {
+    THOLOS_CO_RETURN_IF_ERROR(co_await sstable::CopyWhole(deps_.fs, from, std::move(directory)));
+    co_return from->metadata().statistics.rows;
+  }
   sstable::WriterOptions output{.directory = std::move(directory),
                                 .generation = file.generation,
                                 .file_id = file_id,
                                 .table = request.what.name.table};
-  co_return (co_await sstable::CopySlice(deps_.fs, from, std::move(file.held), std::move(output)))
-      .status();
+  THOLOS_CO_ASSIGN_OR_RETURN(
+      const sstable::TableMetadata copy,
+      co_await sstable::CopySlice(deps_.fs, from, std::move(file.held), std::move(output)));
+  co_return copy.statistics.rows;
 }
 
 // On shard 0.

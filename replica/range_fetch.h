@@ -28,7 +28,7 @@
 
 namespace tholos::replica {
 
-// Of shard 0, but for what it does on background loops.
+// It runs on shard 0, but for what it does on background loops.
 class RangeFetcher {
  public:
   struct Deps {
@@ -50,11 +50,12 @@ class RangeFetcher {
   struct Request {
     base::Endpoint from;
     RangeExport what;
-    // Of the cluster state by which the ranges move; `from` is to know it first.
+    // The ranges move by the cluster state of this epoch; `from` is to know it first.
     uint64_t epoch = 0;
     // True: end soon (kCancelled).
     std::function<bool()> stop = [] { return false; };
     uint64_t* received = nullptr;  // counts bytes as they come
+    uint64_t* rows = nullptr;      // and rows, file by file
   };
   // OK: durable. kNotFound: there is no such table, there or here; kResourceExhausted: no room here;
   // other errors pass, or not: try again.
@@ -67,8 +68,10 @@ class RangeFetcher {
   base::Task<absl::StatusOr<std::string>> AskPatiently(const Request& request, bool shared) const;
   base::Task<absl::StatusOr<std::vector<ExportedFile>>> FilesFor(const Request& request) const;
   base::Task<absl::Status> CopyAll(const Request& request, std::vector<ExportedFile> files);
-  base::Task<absl::Status> Copy(const Request& request, ExportedFile file, std::string directory,
-                                uint64_t file_id, base::Loop* home);
+  // Returns the number of rows.
+  base::Task<absl::StatusOr<uint64_t>> Copy(const Request& request, ExportedFile file,
+                                            std::string directory, uint64_t file_id,
+                                            base::Loop* home);
   base::Task<absl::StatusOr<std::string>> ReadPiece(const Request& request, RangeRead piece);
 
   const Deps deps_;

@@ -32,7 +32,7 @@ struct RangeExport {
 struct ExportedFile {
   uint64_t generation = 0;
   uint64_t bytes = 0;
-  // Of shared ones: the generation in its footer, and what of it is meant.
+  // A shared file also says the generation in its footer, and what of it is meant.
   uint64_t written_as = 0;
   sstable::TokenIntervals held;
   friend bool operator==(const ExportedFile&, const ExportedFile&) = default;

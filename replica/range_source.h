@@ -41,7 +41,7 @@ class RangeSource {
  public:
   static constexpr absl::Duration kUnusedMax = absl::Minutes(15);
   static constexpr uint64_t kFileBytesMax = 256u << 20;
-  // Of one kRangeRead.
+  // One kRangeRead gives at most so much.
   static constexpr uint64_t kPieceBytesMax = 4u << 20;
 
   struct Deps {

@@ -5,6 +5,7 @@ tholos_module(ring
     quorums.cc
     strategy.cc
     token_allocator.cc
+    token_balance.cc
     transfers.cc
   DEPS base data
   TESTS
@@ -13,4 +14,5 @@ tholos_module(ring
     quorums_test.cc
     strategy_test.cc
     token_allocator_test.cc
+    token_balance_test.cc
     transfers_test.cc)

@@ -111,7 +111,9 @@ std::vector<RingToken> ClusterState::MakeRing(Ring which) const {
         racks.try_emplace({datacenter, node.rack}, static_cast<uint16_t>(racks.size()))
             .first->second;
     if (node.status == without) continue;
-    for (const data::Token token : node.tokens) {
+    const auto moved = transition_.tokens_after.find(id);
+    const bool moves = which == Ring::kFuture && moved != transition_.tokens_after.end();
+    for (const data::Token token : moves ? moved->second : node.tokens) {
       if (token != data::kMinToken) ring.push_back({token, id, datacenter, rack});
     }
   }
@@ -138,7 +140,8 @@ ClusterState::StrategyReplicasPtr ClusterState::MakeReplicas(
   replicas->strategy = transition_.switched ? after : before;
   replicas->by_token.resize(std::max<size_t>(tokens_.size(), 1));
   const bool changing =
-      before != after || std::any_of(nodes_.begin(), nodes_.end(), [](const auto& entry) {
+      before != after || !transition_.tokens_after.empty() ||
+      std::any_of(nodes_.begin(), nodes_.end(), [](const auto& entry) {
         return entry.second.status != NodeStatus::kNormal && !entry.second.tokens.empty();
       });
   const Placement present(before, present_, datacenters_);

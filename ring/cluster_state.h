@@ -11,7 +11,7 @@
 //
 // (SimpleStrategy; for datacenters and racks see placement.h.)
 //
-// While the ring changes (nodes join or leave, a keyspace gets another replication) there are two
+// While the ring changes (nodes join, leave or move, a keyspace gets another replication) there are two
 // rings, and some ranges have *pending* replicas beside those that reads ask. Writes go to them as
 // well, and count them on top of what the level requires.
 //
@@ -78,21 +78,32 @@ struct NodeInfo {
 using DatacenterId = uint16_t;
 inline constexpr DatacenterId kNoDatacenter = 0xFFFF;
 
+using TokensByNode = absl::btree_map<NodeId, std::vector<data::Token>>;
+
+// A node fetches anew what it keeps already.
+struct Refetch {
+  std::string datacenter;  // of the sources; empty: any
+  std::string keyspace;    // empty: all
+  friend bool operator==(const Refetch&, const Refetch&) = default;
+};
+
 // A change of the ring that is under way, beside the nodes' states.
 struct Transition {
   bool switched = false;
-  // Of the last change of who keeps what: requests that were planned before are planned again
+  // Who keeps what last changed at this epoch: requests that were planned before are planned again
   // (replica/replica.h).
   uint64_t epoch = 0;
   // The replication that keyspaces had, where it changes; the schema has what it will be.
   std::map<std::string, std::map<std::string, std::string>> replication_before;
+  TokensByNode tokens_after;  // of nodes that move
+  absl::btree_map<NodeId, Refetch> rebuilds;
 };
 
 // Who keeps a token's data, and where they stand.
 struct TokenReplicas {
   ReplicaSet natural;  // may be fewer than the factor: the cluster is small
   ReplicaSet pending;
-  // Of the natural and then the pending ones.
+  // Those of the natural replicas come first, then those of the pending ones.
   std::vector<DatacenterId> datacenters;
   ReplicaSet leaving = {};  // natural ones that will not keep it
   friend bool operator==(const TokenReplicas&, const TokenReplicas&) = default;
@@ -125,7 +136,7 @@ class ClusterState {
   // By id.
   const absl::btree_map<NodeId, NodeInfo>& nodes() const { return nodes_; }
   const NodeInfo* Find(const NodeId& id) const;
-  // Of two nodes with one address the one with the smaller id.
+  // If two nodes have one address, the one with the smaller id is found.
   const NodeInfo* FindByInternode(const base::Endpoint& endpoint) const;
 
   // kInvalid (base/errors.h) if there is no such keyspace. A set smaller than the replication
@@ -155,7 +166,7 @@ class ClusterState {
   // A strategy, and the replicas under it.
   struct StrategyReplicas {
     ReplicationStrategy strategy;
-    // Of the range that ends at tokens_[i]; one empty entry if there are no tokens.
+    // Entry i is for the range that ends at tokens_[i]; without tokens there is one empty entry.
     std::vector<TokenReplicas> by_token;
   };
   using StrategyReplicasPtr = std::shared_ptr<const StrategyReplicas>;
@@ -178,7 +189,7 @@ class ClusterState {
   std::vector<std::string> datacenters_;
   absl::btree_map<NodeId, DatacenterId> datacenter_of_;
   std::vector<RingToken> present_;   // kNormal and kLeaving nodes
-  std::vector<RingToken> future_;    // kNormal and kJoining nodes
+  std::vector<RingToken> future_;    // kNormal and kJoining nodes, where they will be
   std::vector<data::Token> tokens_;  // of both
   absl::btree_map<std::string, absl::StatusOr<StrategyReplicasPtr>> strategies_;  // by keyspace
 };

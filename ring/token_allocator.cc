@@ -104,13 +104,13 @@ std::optional<OwnerRing> Plan(OwnerRing ring, size_t owners, size_t count,
   return ring;
 }
 
-// The largest share in relation to the mean, for the worst number of copies.
+// The largest share in relation to the smallest, for the worst number of copies.
 double Imbalance(const OwnerRing& ring, size_t owners) {
   double worst = 0;
   for (size_t copies = 1; copies <= std::min(kBalancedCopiesMax, owners); ++copies) {
     const std::vector<double> shares = Shares(ring, owners, copies);
-    const double mean = static_cast<double>(copies) / static_cast<double>(owners);
-    worst = std::max(worst, *std::max_element(shares.begin(), shares.end()) / mean);
+    const auto [least, most] = std::minmax_element(shares.begin(), shares.end());
+    worst = std::max(worst, *most / *least);
   }
   return worst;
 }
@@ -142,6 +142,16 @@ std::vector<data::Token> EvenTokens(size_t count, double phase) {
 }
 
 }  // namespace
+
+std::vector<NodeInfo> RivalsOf(const NodeInfo& node, std::vector<NodeInfo> nodes) {
+  std::erase_if(nodes,
+                [&node](const NodeInfo& other) { return other.datacenter != node.datacenter; });
+  absl::btree_set<std::string> racks = {node.rack};
+  for (const NodeInfo& other : nodes) racks.insert(other.rack);
+  if (racks.size() == kBalancedCopiesMax)
+    std::erase_if(nodes, [&node](const NodeInfo& other) { return other.rack != node.rack; });
+  return nodes;
+}
 
 std::vector<data::Token> AllocateTokens(const std::vector<NodeInfo>& nodes, size_t count,
                                         base::RandomStream& random) {

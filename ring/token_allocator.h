@@ -12,9 +12,7 @@
 // moment, and takes 1/k of what is still missing. That balances who comes first for a key. Who
 // comes second and third depends on which nodes' tokens lie side by side, so a few dozen plans with
 // a little randomness are made, and the one that balances one, two and three copies best is taken.
-// Measured over 40 seeds (token_allocator_test.cc prints it): with nodes of 16 tokens added one by
-// one from 1 to 10, the largest share is at most 1.04, 1.08, 1.09 of the mean for 1, 2, 3 copies;
-// random tokens give 1.25.
+// What is left uneven, and what becomes so when nodes go, is mended by shifting tokens (token_balance.h).
 //
 // Nodes that start at the same moment on an empty cluster see none of each other's tokens. If they
 // are seeds, the seed list tells them apart: see SeedTokens.
@@ -31,6 +29,10 @@
 namespace tholos::ring {
 
 inline constexpr size_t kTokensPerNode = 16;
+
+// Those of `nodes` from which `node` takes its share: those of its datacenter; and of these those of its rack, if
+// there are as many racks as there usually are copies, for then each rack has one.
+std::vector<NodeInfo> RivalsOf(const NodeInfo& node, std::vector<NodeInfo> nodes);
 
 // `count` tokens, sorted and not among those of `nodes`. Pure but for what is drawn from `random`.
 std::vector<data::Token> AllocateTokens(const std::vector<NodeInfo>& nodes, size_t count,

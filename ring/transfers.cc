@@ -34,10 +34,12 @@ size_t CoverOf(size_t holders, uint32_t factor) {
   return holders < quorum ? 1 : holders - quorum + 1;
 }
 
-// With fewer copies than before, too few of those that stay may have what a quorum had.
+// With fewer copies than before, too few of those that will keep the range may have what a quorum had: the nodes
+// that leave may all be of that quorum. Those that come will have it.
 bool StayersLack(const Group& group) {
-  return group.pending.empty() && !group.leaving.empty() &&
-         QuorumOf(group.factor) < group.leaving.size() + QuorumOf(group.next_factor);
+  return group.pending.size() < group.leaving.size() &&
+         QuorumOf(group.factor) + group.pending.size() <
+             group.leaving.size() + QuorumOf(group.next_factor);
 }
 
 class Keyspace {
@@ -53,16 +55,21 @@ class Keyspace {
   std::vector<RangeReplicas> Ranges() const { return *state_->Ranges(name_); }
 
   bool Receives(const RangeReplicas& range, const NodeId& node) const {
-    if (Has(range.pending, node)) return true;
-    return Has(range.replicas, node) && !Has(range.leaving, node) &&
-           StayersLack(GroupOf(range, state_->DatacenterOf(node)));
+    if (Has(range.pending, node) || RefetchOf(range, node) != nullptr) return true;
+    if (range.leaving.empty() || !Has(range.replicas, node) || Has(range.leaving, node))
+      return false;
+    return StayersLack(GroupOf(range, state_->DatacenterOf(node))) || OthersShrink(range);
   }
 
   void AddTransfers(const RangeReplicas& range, const NodeId& node,
                     std::vector<Transfer>* out) const {
+    if (const Refetch* refetch = RefetchOf(range, node); refetch != nullptr)
+      return out->push_back(Again(*refetch, range, node));
     // Levels may count in one datacenter alone: so what this one had comes from here, and a new one
     // needs what was acknowledged in any other.
     const Group own = GroupOf(range, state_->DatacenterOf(node));
+    if (Has(own.holders, node) && !StayersLack(own))
+      return out->push_back(FromAllDatacenters(range, node));
     if (!own.holders.empty() || now_.kind == ReplicationStrategy::Kind::kSimple) {
       out->push_back(From(own, range, node));
       return AddFar(range, own, &out->back());
@@ -78,13 +85,60 @@ class Keyspace {
            ReplicationStrategy next)
       : state_(&state), name_(std::move(name)), now_(std::move(now)), next_(std::move(next)) {}
 
-  Group GroupOf(const RangeReplicas& range, DatacenterId datacenter) const {
-    if (now_.kind == ReplicationStrategy::Kind::kSimple) {
-      return {range.replicas, range.pending, range.leaving, now_.factor, next_.factor};
+  // Null unless the node is rebuilt, keeps the range, and is not the only one that does.
+  const Refetch* RefetchOf(const RangeReplicas& range, const NodeId& node) const {
+    const auto found = state_->transition().rebuilds.find(node);
+    if (found == state_->transition().rebuilds.end()) return nullptr;
+    const std::string& keyspace = found->second.keyspace;
+    const bool meant = keyspace.empty() || keyspace == name_;
+    return meant && range.replicas.size() > 1 && Has(range.replicas, node) ? &found->second
+                                                                           : nullptr;
+  }
+
+  // Without sources if the datacenter has no copy, or is gone.
+  Transfer Again(const Refetch& refetch, const RangeReplicas& range, const NodeId& node) const {
+    Transfer transfer{.keyspace = name_, .range = range.range, .others = range.replicas};
+    uint32_t factor = now_.factor;
+    if (!refetch.datacenter.empty() && now_.kind != ReplicationStrategy::Kind::kSimple) {
+      factor = now_.FactorIn(refetch.datacenter);
+      std::erase_if(transfer.others, [&](const NodeId& other) {
+        return state_->Find(other)->datacenter != refetch.datacenter;
+      });
     }
+    const size_t cover = CoverOf(transfer.others.size(), factor);
+    std::erase(transfer.others, node);
+    transfer.others_needed = std::min(cover, transfer.others.size());
+    return transfer;
+  }
+
+  Group GroupOf(const RangeReplicas& range, DatacenterId datacenter) const {
+    if (now_.kind == ReplicationStrategy::Kind::kSimple) return AllOf(range);
     const std::string& name = state_->datacenters()[datacenter];
     return {In(*state_, range.replicas, datacenter), In(*state_, range.pending, datacenter),
             In(*state_, range.leaving, datacenter), now_.FactorIn(name), next_.FactorIn(name)};
+  }
+
+  Group AllOf(const RangeReplicas& range) const {
+    return {range.replicas, range.pending, range.leaving, now_.factor, next_.factor};
+  }
+
+  // A datacenter that is dropped takes with it what it alone has acknowledged, and QUORUM counts fewer copies.
+  bool OthersShrink(const RangeReplicas& range) const {
+    const bool dropped = std::any_of(
+        range.leaving.begin(), range.leaving.end(),
+        [this](const NodeId& node) { return next_.FactorIn(state_->Find(node)->datacenter) == 0; });
+    return dropped || StayersLack(AllOf(range));
+  }
+
+  // Those that leave are asked first, and none of them is needed where enough others stay: their datacenter may be
+  // dropped because it is lost.
+  Transfer FromAllDatacenters(const RangeReplicas& range, const NodeId& node) const {
+    Transfer transfer{.keyspace = name_, .range = range.range, .others = range.replicas};
+    std::erase(transfer.others, node);
+    std::stable_partition(transfer.others.begin(), transfer.others.end(),
+                          [&range](const NodeId& other) { return Has(range.leaving, other); });
+    transfer.others_needed = CoverOf(range.replicas.size(), now_.factor) - 1;
+    return transfer;
   }
 
   // What a quorum of all datacenters together has may be at none of this one's that are left.

@@ -162,6 +162,44 @@ TEST(TransfersTest, ANewDatacenterTakesFromAllOthers) {
   EXPECT_THAT(Receivers(*state), UnorderedElementsAre(Id(4)));
 }
 
+std::vector<NodeInfo> ThreeHereAndThreeThere() {
+  std::vector<NodeInfo> nodes;
+  for (int n = 1; n <= 6; ++n)
+    nodes.push_back(Node(n, {10 * n}, NodeStatus::kNormal, n <= 3 ? "dc1" : "dc2"));
+  return nodes;
+}
+
+// A QUORUM of six may be the three that go, and one that stays.
+TEST(TransfersTest, WhenADatacenterIsDroppedTheOthersTakeWhatItAcknowledged) {
+  const Replication both = {{"class", "NetworkTopologyStrategy"}, {"dc1", "3"}, {"dc2", "3"}};
+  const auto state = ClusterState::Make(
+      5, ThreeHereAndThreeThere(), SchemaOf({{"class", "NetworkTopologyStrategy"}, {"dc1", "3"}}),
+      {.replication_before = {{"k", both}}});
+  EXPECT_THAT(Receivers(*state), UnorderedElementsAre(Id(1), Id(2), Id(3)));
+  const auto transfers = TransfersTo(*state, Id(1));
+  ASSERT_EQ(transfers.size(), 1);
+  EXPECT_EQ(transfers[0].others, (ReplicaSet{Id(4), Id(5), Id(6), Id(2), Id(3)}));
+  EXPECT_EQ(transfers[0].others_needed, 2);
+}
+
+TEST(TransfersTest, ANodeThatIsRebuiltCountsAsHavingNothing) {
+  const auto schema = SchemaOf({{"class", "NetworkTopologyStrategy"}, {"dc1", "3"}, {"dc2", "3"}});
+  const auto rebuilt = [&](Refetch what) {
+    const auto state = ClusterState::Make(5, ThreeHereAndThreeThere(), schema,
+                                          {.rebuilds = {{Id(1), std::move(what)}}});
+    EXPECT_THAT(TransfersTo(*state, Id(2)), IsEmpty());
+    return TransfersTo(*state, Id(1));
+  };
+  const Transfer far = rebuilt({.datacenter = "dc2"}).at(0);
+  EXPECT_THAT(far.others, UnorderedElementsAre(Id(4), Id(5), Id(6)));
+  EXPECT_EQ(far.others_needed, 2);
+  const Transfer near = rebuilt({.datacenter = "dc1"}).at(0);
+  EXPECT_THAT(near.others, UnorderedElementsAre(Id(2), Id(3)));
+  EXPECT_EQ(near.others_needed, 2);
+  EXPECT_EQ(rebuilt({}).at(0).others_needed, 3) << "four of six are a quorum";
+  EXPECT_THAT(rebuilt({.keyspace = "empty"}), IsEmpty());
+}
+
 TEST(TransfersTest, OnceSwitchedThoseWhoGoAreStillWrittenTo) {
   const auto state = ClusterState::Make(
       5, {Node(1, {10}), Node(2, {20}), Node(3, {30}), Node(4, {15}, NodeStatus::kJoining)},

@@ -172,7 +172,7 @@ class SSTableWriter {
   data::Deletion in_effect_;  // behind what was written
   // Not written yet: a row of the same key may follow.
   std::optional<data::DeletionChange> pending_change_;
-  // Of the partition that the open data block begins inside of, for the index.
+  // The index gets the header of the partition that the open data block begins inside of.
   std::string block_header_;
   // Scratch: the entry that is being added, but for a row's body; a row that was not encoded.
   std::string entry_key_;

@@ -52,7 +52,7 @@ if(NOT THOLOS_SANITIZE)
   target_link_libraries(tholos-mutants PRIVATE mimalloc)
 endif()
 
-tholos_test(cluster_sim_test SOURCES sim/chain_checker_test.cc sim/checker_test.cc sim/counter_checker_test.cc sim/schema_checker_test.cc sim/ttl_checker_test.cc LIBS tholos_cluster_sim)
+tholos_test(cluster_sim_test SOURCES sim/chain_checker_test.cc sim/checker_test.cc sim/counter_checker_test.cc sim/schema_checker_test.cc sim/stories_test.cc sim/ttl_checker_test.cc LIBS tholos_cluster_sim)
 
 # Real tholosd processes, for tests.
 add_library(tholos_process_cluster STATIC cluster/process_cluster.cc)

@@ -1,6 +1,9 @@
-// Verbs that take nodes out of the ring.
+// Verbs that change the ring.
 #include <iostream>
 
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
 #include "absl/time/clock.h"
 #include "cli/departure.h"
 #include "cli/nodetool/change_text.h"
@@ -14,11 +17,11 @@ constexpr absl::Duration kLookInterval = absl::Milliseconds(500);
 void AwaitGone(NodeClient& asked, Departure departure) {
   while (true) {
     switch (departure.Look(asked.Call(&pb::Admin::Stub::GetStatus), absl::Now())) {
-      case Departure::State::kGone:
+      case MoveState::kDone:
         return;
-      case Departure::State::kCancelled:
+      case MoveState::kCancelled:
         throw Failure(2, "error: the change was cancelled, and the node is a member as before");
-      case Departure::State::kGoesOn:
+      case MoveState::kGoesOn:
         absl::SleepFor(kLookInterval);
     }
   }
@@ -31,6 +34,16 @@ void Change(NodeClient& node, pb::ChangeRingRequest::Action action, const std::s
   request.set_node(host_id);
   request.set_forced(forced);
   node.Call(&pb::Admin::Stub::ChangeRing, request);
+}
+
+void ChangeAndWait(NodeClient& node, const pb::ChangeRingRequest& request) {
+  const std::string host_id = node.Call(&pb::Admin::Stub::ChangeRing, request).host_id();
+  MoveState state;
+  while ((state = MoveStateOf(node.Call(&pb::Admin::Stub::GetRingChange), host_id)) ==
+         MoveState::kGoesOn) {
+    absl::SleepFor(kLookInterval);
+  }
+  if (state == MoveState::kCancelled) throw Failure(2, "error: the change was cancelled");
 }
 
 // What is being removed goes on without the data that it waits for.
@@ -55,6 +68,29 @@ void Decommission(NodeClient& node, const Arguments& arguments) {
   options.host = departure.watched_from();
   NodeClient other(options, node.shows_ports());
   AwaitGone(other, departure);
+}
+
+void Move(NodeClient& node, const Arguments& arguments) {
+  if (arguments.positional.empty()) throw UsageError("Required parameters are missing: newToken");
+  pb::ChangeRingRequest request;
+  request.set_action(pb::ChangeRingRequest::MOVE);
+  const std::string words = absl::StrJoin(arguments.positional, ",");
+  // Cassandra's nodetool wants a backslash before a token that is negative.
+  for (const absl::string_view word :
+       absl::StrSplit(words, absl::ByAnyChar(",\\"), absl::SkipWhitespace())) {
+    int64_t token = 0;
+    if (!absl::SimpleAtoi(word, &token)) throw UsageError(std::string(word) + " is no token");
+    request.add_tokens(token);
+  }
+  ChangeAndWait(node, request);
+}
+
+void Rebuild(NodeClient& node, const Arguments& arguments) {
+  pb::ChangeRingRequest request;
+  request.set_action(pb::ChangeRingRequest::REBUILD);
+  if (!arguments.positional.empty()) request.set_datacenter(arguments.positional[0]);
+  request.set_keyspace(arguments.Value("-ks").value_or(""));
+  ChangeAndWait(node, request);
 }
 
 void RemoveNode(NodeClient& node, const Arguments& arguments) {

@@ -221,8 +221,9 @@ std::string DescribeClusterText(const pb::GetStatusResponse& status,
       "\tDynamicEndPointSnitch: enabled\n"
       "\tPartitioner: org.apache.cassandra.dht.Murmur3Partitioner\n\tSchema versions:\n",
       Indented(GroupsText(schemas), "\t\t"), "\nStats for all nodes:\n\tLive: ", live,
-      "\n\tJoining: ", states["JOINING"], "\n\tMoving: 0\n\tLeaving: ", states["LEAVING"],
-      "\n\tUnreachable: ", status.nodes_size() - live, "\n\nData Centers: \n");
+      "\n\tJoining: ", states["JOINING"], "\n\tMoving: ", states["MOVING"],
+      "\n\tLeaving: ", states["LEAVING"], "\n\tUnreachable: ", status.nodes_size() - live,
+      "\n\nData Centers: \n");
   for (const auto& [name, nodes] : datacenters) {
     const auto down =
         std::count_if(nodes.begin(), nodes.end(), [](const auto* node) { return !node->up(); });

@@ -44,6 +44,8 @@ void GetEndpoints(NodeClient& node, const Arguments& arguments);
 // change_verbs.cc
 void Decommission(NodeClient& node, const Arguments& arguments);
 void RemoveNode(NodeClient& node, const Arguments& arguments);
+void Move(NodeClient& node, const Arguments& arguments);
+void Rebuild(NodeClient& node, const Arguments& arguments);
 
 // table_verbs.cc
 void Flush(NodeClient& node, const Arguments& arguments);

@@ -300,10 +300,7 @@ class AdminService : public pb::Admin::CallbackService {
       node->set_datacenter(peer.info.datacenter);
       node->set_rack(peer.info.rack);
       node->set_up(peer.alive);
-      const bool to_leave = peer.info.status == ring::NodeStatus::kNormal &&
-                            deps_.node.metadata().metadata()->turns.contains(peer.info.id);
-      node->set_state(std::string(
-          ring::NodeStatusName(to_leave ? ring::NodeStatus::kLeaving : peer.info.status)));
+      node->set_state(std::string(StateOf(*deps_.node.metadata().metadata(), peer.info)));
       node->set_load_bytes(peer.load_bytes);
       node->set_tokens(static_cast<uint32_t>(peer.info.tokens.size()));
       node->set_schema_version(peer.schema_version);

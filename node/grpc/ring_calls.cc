@@ -9,6 +9,7 @@
 #include "cluster/metadata_log.h"
 #include "cluster/ring_mover.h"
 #include "cluster/ring_plan.h"
+#include "cluster/token_coding.h"
 #include "proto/tholos/v1/admin.pb.h"
 
 namespace tholos::node {
@@ -17,34 +18,85 @@ namespace {
 namespace pb = ::tholos::v1;
 
 constexpr absl::Duration kProposal = absl::Seconds(10);
+constexpr uint32_t kNewcomersMax = 100;
 
 std::string AddressIn(const cluster::Metadata& metadata, const ring::NodeId& id) {
   const auto member = metadata.members.find(id);
   return member == metadata.members.end() ? "" : member->second.node.internode.ToString();
 }
 
-absl::StatusOr<cluster::Change> ChangeOf(const Node& node, const cluster::Metadata& now,
-                                         const pb::ChangeRingRequest& request) {
+using Request = pb::ChangeRingRequest;
+
+absl::StatusOr<ring::NodeId> NodeOf(const Node& node, const cluster::Metadata& now,
+                                    const Request& request) {
+  return cluster::FindMember(now, request.node().empty() ? node.id().ToString() : request.node());
+}
+
+absl::StatusOr<cluster::Change> CancelOf(const cluster::Metadata& now, const Request& request) {
   const uint64_t plan = now.ring_change.has_value() ? now.ring_change->plan : now.members_epoch;
-  if (request.action() == pb::ChangeRingRequest::CANCEL) {
-    if (!request.node().empty() && now.HasTurns()) {
-      const auto found = cluster::FindMember(now, request.node());
-      if (!found.ok()) return found.status();
-      return cluster::Withdraw{plan, *found};
-    }
-    if (!now.ring_change.has_value() && now.turns.empty())
-      return absl::FailedPreconditionError("no change of the ring is under way");
-    return cluster::CancelRingChange{plan};
+  if (!request.node().empty() && now.HasTurns()) {
+    THOLOS_ASSIGN_OR_RETURN(const ring::NodeId id, cluster::FindMember(now, request.node()));
+    return cluster::Withdraw{plan, id};
   }
-  const bool removes = request.action() == pb::ChangeRingRequest::REMOVE;
-  if (!removes && request.action() != pb::ChangeRingRequest::DECOMMISSION)
-    return base::InvalidRequest("the request names no action that this release knows");
-  ring::NodeId id = node.id();
-  if (!request.node().empty()) {
-    const auto found = cluster::FindMember(now, request.node());
-    if (!found.ok()) return found.status();
-    id = *found;
+  if (!now.ring_change.has_value() && now.turns.empty())
+    return absl::FailedPreconditionError("no change of the ring is under way");
+  return cluster::CancelRingChange{plan};
+}
+
+absl::StatusOr<cluster::Change> MoveOf(const Node& node, const cluster::Metadata& now,
+                                       const Request& request) {
+  THOLOS_ASSIGN_OR_RETURN(const ring::NodeId id, NodeOf(node, now, request));
+  std::vector<data::Token> tokens(request.tokens().begin(), request.tokens().end());
+  const size_t count = now.members.at(id).node.tokens.size();
+  if (tokens.size() > cluster::kTokensMax || (tokens.size() != count && !request.forced())) {
+    return absl::FailedPreconditionError(base::StrCat(
+        "node ", AddressIn(now, id), " has ", count, " tokens, and would have ", tokens.size(),
+        ". Name all that it shall have; with --force 1 to ", cluster::kTokensMax));
   }
+  return cluster::Move{now.members_epoch, {{id, std::move(tokens)}}};
+}
+
+absl::StatusOr<cluster::Change> ReplicationOf(const cluster::Metadata& now,
+                                              const Request& request) {
+  const data::KeyspaceSchema* before = now.schema->FindKeyspace(request.keyspace());
+  if (before == nullptr)
+    return absl::NotFoundError(base::StrCat("there is no keyspace ", request.keyspace()));
+  data::KeyspaceSchema keyspace = *before;
+  THOLOS_ASSIGN_OR_RETURN(
+      keyspace.replication,
+      ring::ExpandReplication({request.replication().begin(), request.replication().end()},
+                              now.State()->datacenters(), before->replication));
+  THOLOS_ASSIGN_OR_RETURN(const data::Schema schema,
+                          now.schema->WithAlteredKeyspace(std::move(keyspace), 0));
+  return cluster::ChangeSchema{schema.ChangesSince(*now.schema), now.schema_epoch};
+}
+
+absl::StatusOr<cluster::Newcomers> NewcomersOf(const Node& node, const cluster::Metadata& now,
+                                               const Request& request) {
+  THOLOS_ASSIGN_OR_RETURN(const ring::NodeId id, NodeOf(node, now, request));
+  const ring::NodeInfo& named = now.members.at(id).node;
+  if (request.action() == Request::REPLACE)
+    return cluster::Newcomers{
+        .datacenter = named.datacenter, .racks = {named.rack}, .replaces = id};
+  if (request.count() > kNewcomersMax)
+    return base::InvalidRequest(base::StrCat("a plan has at most ", kNewcomersMax, " new nodes"));
+  cluster::Newcomers newcomers{
+      .count = std::max(request.count(), 1u),
+      .datacenter = request.datacenter().empty() ? named.datacenter : request.datacenter(),
+      .racks = {request.racks().begin(), request.racks().end()}};
+  if (!newcomers.racks.empty()) return newcomers;
+  absl::btree_set<std::string> racks;
+  for (const auto& [other, member] : now.members)
+    if (member.node.datacenter == newcomers.datacenter) racks.insert(member.node.rack);
+  if (racks.empty()) racks.insert(named.rack);
+  newcomers.racks.assign(racks.begin(), racks.end());
+  return newcomers;
+}
+
+absl::StatusOr<cluster::Change> LeaveOf(const Node& node, const cluster::Metadata& now,
+                                        const Request& request) {
+  const bool removes = request.action() == Request::REMOVE;
+  THOLOS_ASSIGN_OR_RETURN(const ring::NodeId id, NodeOf(node, now, request));
   const bool alive = id == node.id() || node.liveness().IsAlive(id);
   if (removes && alive) {
     return absl::FailedPreconditionError(
@@ -58,6 +110,38 @@ absl::StatusOr<cluster::Change> ChangeOf(const Node& node, const cluster::Metada
   }
   return cluster::Leave{
       .node = id, .dead = removes, .forced = request.forced(), .in_turn = now.HasTurns()};
+}
+
+absl::StatusOr<cluster::Change> ChangeOf(const Node& node, const cluster::Metadata& now,
+                                         const Request& request) {
+  switch (request.action()) {
+    case Request::DECOMMISSION:
+    case Request::REMOVE:
+      return LeaveOf(node, now, request);
+    case Request::CANCEL:
+      return CancelOf(now, request);
+    case Request::MOVE:
+      return MoveOf(node, now, request);
+    case Request::REBUILD: {
+      THOLOS_ASSIGN_OR_RETURN(const ring::NodeId id, NodeOf(node, now, request));
+      return cluster::Rebuild{id, {request.datacenter(), request.keyspace()}};
+    }
+    case Request::REPLICATE:
+      return ReplicationOf(now, request);
+    default:
+      return base::InvalidRequest("the request names no action that this release knows");
+  }
+}
+
+void FillPlan(const cluster::RingPlan& plan, pb::ChangeRingResponse& response) {
+  response.set_what(plan.what);
+  for (const cluster::PlannedMove& move : plan.moves) {
+    pb::RingMove* message = response.add_moves();
+    message->set_to(plan.addresses.at(move.to));
+    if (!move.from.IsNil()) message->set_from(plan.addresses.at(move.from));
+    message->set_keyspace(move.keyspace);
+    message->set_share(move.share);
+  }
 }
 
 // What it would move if it were the only one.
@@ -80,19 +164,44 @@ base::Task<absl::Status> RunChangeRing(Node& node, const base::Clock& clock,
   const base::MonotonicTime deadline = clock.Now() + kProposal;
   if (!request.plan_only()) THOLOS_CO_RETURN_IF_ERROR(co_await log.log().ReadBarrier(deadline));
   const cluster::Metadata::Ptr now = log.metadata();
-  THOLOS_CO_ASSIGN_OR_RETURN(const cluster::Change change, ChangeOf(node, *now, request));
+  const bool joins = request.action() == Request::JOIN || request.action() == Request::REPLACE;
+  if ((joins || request.action() == Request::REPLICATE) && !request.plan_only()) {
+    co_return base::InvalidRequest(
+        "that can only be planned here: start the new nodes, or use ALTER KEYSPACE");
+  }
+  if (joins) {
+    THOLOS_CO_ASSIGN_OR_RETURN(cluster::Newcomers newcomers, NewcomersOf(node, *now, request));
+    THOLOS_CO_ASSIGN_OR_RETURN(const cluster::RingPlan plan,
+                               co_await cluster::PlanJoin(now, std::move(newcomers)));
+    FillPlan(plan, response);
+    co_return absl::OkStatus();
+  }
+  cluster::Change change;
+  if (request.action() == Request::BALANCE) {
+    cluster::Move move = co_await node.ring().EvenOut(now);
+    if (move.tokens.empty() && !now->ring_change.has_value()) co_return absl::OkStatus();
+    change = std::move(move);
+  } else {
+    THOLOS_CO_ASSIGN_OR_RETURN(change, ChangeOf(node, *now, request));
+  }
   THOLOS_CO_ASSIGN_OR_RETURN(const cluster::RingPlan plan,
                              PlanOf(*now, change, request.plan_only()));
-  response.set_what(plan.what);
-  for (const cluster::PlannedMove& move : plan.moves) {
-    pb::RingMove* message = response.add_moves();
-    message->set_to(AddressIn(*now, move.to));
-    if (!move.from.IsNil()) message->set_from(AddressIn(*now, move.from));
-    message->set_keyspace(move.keyspace);
-    message->set_share(move.share);
-  }
+  FillPlan(plan, response);
   if (request.plan_only()) co_return absl::OkStatus();
+  if (const auto* move = std::get_if<cluster::Move>(&change); move != nullptr)
+    response.set_host_id(move->tokens.begin()->first.ToString());
+  if (const auto* rebuild = std::get_if<cluster::Rebuild>(&change); rebuild != nullptr)
+    response.set_host_id(rebuild->node.ToString());
   co_return (co_await log.Propose(change, deadline)).status();
+}
+
+std::string_view StateOf(const cluster::Metadata& now, const ring::NodeInfo& node) {
+  if (node.status != ring::NodeStatus::kNormal) return ring::NodeStatusName(node.status);
+  if (now.turns.contains(node.id)) return ring::NodeStatusName(ring::NodeStatus::kLeaving);
+  const std::optional<cluster::RingChange>& change = now.ring_change;
+  const bool moves =
+      change.has_value() && !change->evens_out && change->tokens_after.contains(node.id);
+  return moves ? "MOVING" : ring::NodeStatusName(node.status);
 }
 
 base::Task<absl::Status> FillRingChange(Node& node, pb::GetRingChangeResponse& response) {
@@ -101,17 +210,23 @@ base::Task<absl::Status> FillRingChange(Node& node, pb::GetRingChangeResponse& r
     response.set_began(now->ring_change->began);
     response.set_what(now->ring_change->what);
     response.set_switched(now->ring_change->switched);
+    for (const auto& [id, tokens] : now->ring_change->tokens_after)
+      response.add_moving(id.ToString());
+    for (const auto& [id, what] : now->ring_change->rebuilds)
+      if (!now->ring_change->received.contains(id)) response.add_moving(id.ToString());
   } else if (!now->turns.empty()) {
-    // Of those that are away nobody knows when they come.
+    // Nobody knows when those that are away will come.
     if (node.ring().SomebodyWaits()) response.set_began(now->members_epoch);
     response.set_what(cluster::DescribeTurns(*now));
   }
+  for (const ring::NodeId& id : now->cancelled) response.add_cancelled(id.ToString());
   for (const cluster::RingMover::Part& part : node.ring().Parts()) {
     pb::RingReceiver* receiver = response.add_receivers();
     receiver->set_host_id(part.node.ToString());
     receiver->set_address(AddressIn(*now, part.node));
     receiver->set_done(part.done);
     receiver->set_bytes(part.progress.bytes);
+    receiver->set_rows(part.progress.rows);
     receiver->set_bytes_expected(part.progress.bytes_expected);
     receiver->set_seconds(part.progress.seconds);
     receiver->set_waits_for(part.progress.waits_for);

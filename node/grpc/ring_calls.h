@@ -12,11 +12,18 @@ class ChangeRingResponse;
 class GetRingChangeResponse;
 }  // namespace tholos::v1
 
+namespace tholos::cluster {
+struct Metadata;
+}
+
 namespace tholos::node {
 
 base::Task<absl::Status> RunChangeRing(Node& node, const base::Clock& clock,
                                        const v1::ChangeRingRequest& request,
                                        v1::ChangeRingResponse& response);
 base::Task<absl::Status> FillRingChange(Node& node, v1::GetRingChangeResponse& response);
+
+// As operators see it. A node whose tokens are shifted to even out the ring is NORMAL: scripts wait for that.
+std::string_view StateOf(const cluster::Metadata& now, const ring::NodeInfo& node);
 
 }  // namespace tholos::node

@@ -37,8 +37,12 @@ void AddTopology(const ClusterView& before, const ClusterView& after, std::vecto
     }
   }
   for (const auto& [id, member] : after.members) {
-    if (member.up && !before.members.contains(id)) {
-      out->push_back(NodeEvent(EventType::kTopologyChange, "NEW_NODE", member.native));
+    const auto old = before.members.find(id);
+    if (old == before.members.end()) {
+      if (member.up)
+        out->push_back(NodeEvent(EventType::kTopologyChange, "NEW_NODE", member.native));
+    } else if (old->second.tokens != member.tokens) {
+      out->push_back(NodeEvent(EventType::kTopologyChange, "MOVED_NODE", member.native));
     }
   }
 }

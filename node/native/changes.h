@@ -16,6 +16,7 @@ struct ClusterView {
   struct Member {
     base::Endpoint native;
     bool up = false;  // alive, and its doors are open
+    std::vector<data::Token> tokens = {};
     friend bool operator==(const Member&, const Member&) = default;
   };
   std::map<ring::NodeId, Member> members;  // of status NORMAL or LEAVING

@@ -41,6 +41,13 @@ TEST(NativeChanges, MembersComeAndGo) {
             Lines{"REMOVED_NODE 10.0.0.2:9042"});
 }
 
+TEST(NativeChanges, MembersMove) {
+  const ClusterView before = View({{1, true}, {2, true}}, data::Schema());
+  ClusterView after = before;
+  after.members[Id(2)].tokens = {7};
+  EXPECT_EQ(Changes(before, after), Lines{"MOVED_NODE 10.0.0.2:9042"});
+}
+
 data::Schema WithTable(const data::Schema& schema, std::string_view comment) {
   data::TableSchema table;
   table.keyspace = "k";

@@ -28,7 +28,7 @@ ClusterView EventSource::View() const {
     if (node.status == ring::NodeStatus::kJoining) continue;
     // A node that was never up is no member yet.
     if (!up && !last_.members.contains(id)) continue;
-    view.members[id] = {node.native, up};
+    view.members[id] = {node.native, up, node.tokens};
   }
   view.schema = state->schema_ptr();
   return view;

@@ -6,6 +6,7 @@
 //   chaos pause     a random node is stopped (SIGSTOP) every 5 s, for 1 to 4 s
 //   chaos upgrade   three nodes of an earlier build are upgraded, one after another
 //   chaos ring      three nodes become six and three again; one that joins is killed, one dies
+//   chaos stream    a fourth node joins without any load: the pace of streaming by itself
 //   chaos overload  ten times the capacity is offered
 //   chaos batches   data is imported, with as many batches under way as --under-way says
 //
@@ -171,6 +172,9 @@ int main(int argc, char** argv) {
       ->add_option("--from", from, "The directory with the earlier build's tholosd")
       ->required();
   double megabytes = 48;
+  add("stream", "A node joins an idle cluster", 1, [&] {
+    return StreamAlone(settings, megabytes);
+  })->add_option("--megabytes", megabytes, "Of rows that are there before");
   add("ring", "Nodes join, die, are replaced and leave", 60,
       [&] { return GrowAndShrink(settings, megabytes); })
       ->add_option("--megabytes", megabytes, "Of rows that are there before")

@@ -46,6 +46,8 @@ int Upgrade(const ChaosSettings& settings, const std::string& from);
 
 // Lets three nodes become six and three again under load, with `megabytes` of rows.
 int GrowAndShrink(const ChaosSettings& settings, double megabytes);
+// Lets a fourth node join three that have nothing else to do, and prints its pace beside that of a plain copy.
+int StreamAlone(const ChaosSettings& settings, double megabytes);
 
 // Offers a cluster ten times what it can do, measured beside one that is left in peace.
 int Overload(const ChaosSettings& settings);

@@ -6,11 +6,14 @@
 #include <chrono>
 #include <cstdio>
 #include <filesystem>
+#include <fstream>
 #include <map>
+#include <memory>
 #include <string>
 #include <system_error>
 #include <vector>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
@@ -56,7 +59,7 @@ class Meter {
                           .Of("tholos_ring_received_bytes_total");
     }
   }
-  // Of a node that cannot be asked, as it still joins.
+  // A node that still joins cannot be asked, so its bytes are added by hand.
   void Add(uint64_t received) { others_ += received; }
 
   double cpu_seconds() const {
@@ -93,6 +96,58 @@ void AwaitCalm(Meter& meter) {
   sync();
 }
 
+uint64_t BytesOnTheWay(const ProcessCluster& cluster, int n) {
+  uint64_t bytes = 0;
+  std::error_code gone;  // while this looks
+  for (fs::recursive_directory_iterator file(cluster.directory(n) + "/tables", gone), end;
+       !gone && file != end; file.increment(gone)) {
+    if (file->path().string().find("/incoming/") == std::string::npos) continue;
+    std::error_code none;
+    if (const auto size = file->file_size(none); !none) bytes += size;
+  }
+  return bytes;
+}
+
+// Three nodes with that many rows, and the load that is to go on there.
+std::unique_ptr<Load> StartFilled(ProcessCluster& cluster, const ChaosSettings& settings,
+                                  double megabytes, cli::LatencyHistogram* filling) {
+  cluster.set_seeds(kChaosNodes);
+  cluster.set_extra_arguments({"--shards", std::to_string(settings.shards)});
+  for (int n = 0; n < kChaosNodes; ++n) cluster.Start(n);
+  if (!Check(cluster.WaitUp(kChaosNodes), "three nodes are up")) return nullptr;
+  auto load = std::make_unique<Load>(Load::Options{.contact_points = Hosts(cluster),
+                                                   .in_flight = std::max(settings.in_flight, 256),
+                                                   .value_bytes = kRowBytes,
+                                                   .per_second = kRequestsPerSecond});
+  load->RecordIn(filling);
+  load->Fill(static_cast<uint64_t>(megabytes * 1e6 / kRowBytes));
+  std::printf("%.0f MB of rows are there\n", megabytes);
+  return load;
+}
+
+void PrintPace(const char* what, double bytes, absl::Duration took, double cpu_seconds) {
+  std::printf("%s: %.0f MB in %.1f s, %.1f MB/s, %.1f CPU seconds a GB\n", what, bytes / 1e6,
+              absl::ToDoubleSeconds(took), bytes / 1e6 / absl::ToDoubleSeconds(took),
+              cpu_seconds / (bytes / 1e9));
+}
+
+// The floor: the SSTables of node 0 are copied within this process, and synced.
+void CopyPlainly(const ProcessCluster& cluster) {
+  const absl::Time start = absl::Now();
+  const double cpu = cli::CpuSecondsOf(getpid());
+  double bytes = 0;
+  int copies = 0;
+  for (const auto& file : fs::recursive_directory_iterator(cluster.directory(0) + "/tables")) {
+    if (file.path().extension() != ".sst") continue;
+    std::ofstream(absl::StrCat(cluster.directory(0), "/copy", ++copies), std::ios::binary)
+        << std::ifstream(file.path(), std::ios::binary).rdbuf();
+    bytes += static_cast<double>(file.file_size());
+  }
+  sync();
+  PrintPace("files copied and synced", bytes, absl::Now() - start,
+            cli::CpuSecondsOf(getpid()) - cpu);
+}
+
 // The changes, one after another. Node 0 stays, and is asked.
 class Changes {
  public:
@@ -109,7 +164,7 @@ class Changes {
     nodes_ += static_cast<int>(nodes.size());
     uint64_t received = 0;
     const bool on_the_way = Eventually(kChangeMax, [&] {
-      received = BytesOnTheWay(n);
+      received = BytesOnTheWay(cluster_, n);
       return received > 0 || Now().switched();
     });
     meter_.Look();
@@ -164,17 +219,6 @@ class Changes {
     if (!cluster_.admin(0).GetRingChange(&context, {}, &change).ok()) change.set_began(1);
     return change;
   }
-  uint64_t BytesOnTheWay(int n) const {
-    uint64_t bytes = 0;
-    std::error_code gone;  // while this looks
-    for (fs::recursive_directory_iterator file(cluster_.directory(n) + "/tables", gone), end;
-         !gone && file != end; file.increment(gone)) {
-      if (file->path().string().find("/incoming/") == std::string::npos) continue;
-      std::error_code none;
-      if (const auto size = file->file_size(none); !none) bytes += size;
-    }
-    return bytes;
-  }
   bool AwaitDone() {
     return Eventually(kChangeMax, [this] {
       meter_.Look();
@@ -196,20 +240,41 @@ class Changes {
 
 }  // namespace
 
+int StreamAlone(const ChaosSettings& settings, double megabytes) {
+  ProcessCluster cluster(kChaosNodes + 1);
+  cli::LatencyHistogram filling;
+  if (StartFilled(cluster, settings, megabytes, &filling) == nullptr) return 1;
+  Meter meter(cluster);
+  AwaitCalm(meter);
+  CopyPlainly(cluster);
+  const auto cpu = [&cluster] {
+    double sum = 0;
+    for (int n = 0; n <= kChaosNodes; ++n) sum += cli::CpuSecondsOf(cluster.pid(n));
+    return sum;
+  };
+  const auto logged = [&cluster](const char* words) {
+    return Eventually(kChangeMax,
+                      [&] { return absl::StrContains(cluster.LogOf(kChaosNodes), words); });
+  };
+  cluster.Start(kChaosNodes);
+  bool joined = logged("fetching what this node will keep");
+  const absl::Time start = absl::Now();
+  const double cpu_before = cpu();
+  joined &= logged("ring: fetched");
+  const absl::Duration took = absl::Now() - start;
+  const double cpu_seconds = cpu() - cpu_before;
+  joined &= cluster.WaitUp(kChaosNodes + 1, kChangeMax);
+  meter.Look();
+  PrintPace("streamed to a fourth node", static_cast<double>(meter.received()), took, cpu_seconds);
+  return Check(joined && meter.received() > 0, "the node has joined") ? 0 : 1;
+}
+
 int GrowAndShrink(const ChaosSettings& settings, double megabytes) {
   ProcessCluster cluster(kProcesses);
-  cluster.set_seeds(kChaosNodes);
-  cluster.set_extra_arguments({"--shards", std::to_string(settings.shards)});
-  for (int n = 0; n < kChaosNodes; ++n) cluster.Start(n);
-  if (!Check(cluster.WaitUp(kChaosNodes), "three nodes are up")) return 1;
-  Load load({.contact_points = Hosts(cluster),
-             .in_flight = std::max(settings.in_flight, 256),
-             .value_bytes = kRowBytes,
-             .per_second = kRequestsPerSecond});
   cli::LatencyHistogram filling, before;
-  load.RecordIn(&filling);
-  load.Fill(static_cast<uint64_t>(megabytes * 1e6 / kRowBytes));
-  std::printf("%.0f MB of rows are there\n", megabytes);
+  const std::unique_ptr<Load> filled = StartFilled(cluster, settings, megabytes, &filling);
+  if (filled == nullptr) return 1;
+  Load& load = *filled;
 
   // The load alone, for a sixth of the time.
   Changes changes(cluster, load, settings);
@@ -237,9 +302,7 @@ int GrowAndShrink(const ChaosSettings& settings, double megabytes) {
 
   const double moved = static_cast<double>(meter.received());
   const double cpu = meter.cpu_seconds() - begun_cpu - load_cpu * absl::ToDoubleSeconds(took);
-  std::printf("%.0f MB moved in %.0f s of changes: %.1f MB/s, %.1f CPU seconds a GB\n", moved / 1e6,
-              absl::ToDoubleSeconds(took), moved / 1e6 / absl::ToDoubleSeconds(took),
-              cpu / (moved / 1e9));
+  PrintPace("moved, with all waiting and compactions", moved, took, cpu);
   const absl::Duration p99_before = before.Quantile(0.99);
   const absl::Duration p99 = load.latencies().Quantile(0.99);
   bool kept = Check(changed, "all changes came to their end");

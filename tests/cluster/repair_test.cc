@@ -82,6 +82,20 @@ class RepairTest : public testing::Test {
   ProcessCluster cluster_{3};
 };
 
+TEST_F(RepairTest, ANodeThatIsRebuiltGetsWhatItLacks) {
+  ASSERT_NO_FATAL_FAILURE(LoseHints());
+  EXPECT_THAT(Tholos({"rebuild", cluster_.address(2), "--from", "nowhere"}).output,
+              HasSubstr("there is no datacenter nowhere"));
+  EXPECT_THAT(Tholos({"rebuild", cluster_.address(2), "--keyspace", "t", "--plan"}).output,
+              HasSubstr("100.0%"));
+  EXPECT_LT(RowsOfNode2(), 30);
+  ASSERT_TRUE(cluster_.WaitUp(3));
+  const ProcessResult rebuilt = RunProcess(
+      {BinaryPath("tholos"), "nodetool", "-h", cluster_.address(2), "rebuild", "datacenter1"});
+  EXPECT_EQ(rebuilt.exit_code, 0) << rebuilt.output;
+  EXPECT_EQ(RowsOfNode2(), 30);
+}
+
 TEST_F(RepairTest, WhatIsListedIsRepairedAndForgotten) {
   ASSERT_NO_FATAL_FAILURE(LoseHints());
   const ProcessResult listed = Tholos({"repairs"});

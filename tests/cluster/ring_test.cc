@@ -1,4 +1,4 @@
-// Nodes join, leave, are replaced and given up, as an operator does it.
+// Nodes join, leave, move, are replaced and given up, as an operator does it.
 #include <signal.h>
 #include <sys/mount.h>
 
@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "tests/cluster/process_cluster.h"
@@ -113,7 +114,7 @@ class RingTest : public testing::Test {
     const std::string address = absl::StrCat(cluster_.address(n), ":7000");
     return std::count(replicas.addresses().begin(), replicas.addresses().end(), address) == 1;
   }
-  // Of what node n must keep it lacks nothing: the others cannot help it. Returns how much that is.
+  // Node n lacks nothing of what it must keep, while the others cannot help it. Returns how much that is.
   int CheckOwnRows(int n) {
     for (int other = 0; other < 5; ++other)
       if (other != n && cluster_.running(other)) cluster_.Signal(other, SIGSTOP);
@@ -177,6 +178,73 @@ TEST_F(RingTest, NodesJoinAndLeave) {
                                            cluster_.directory(3)));
 }
 
+TEST_F(RingTest, WhatIsPlannedChangesNothing) {
+  const std::string ring = Tholos({"ring"}).output;
+  const auto plan = [this](std::vector<std::string> arguments) {
+    arguments.insert(arguments.begin(), "plan");
+    const ProcessResult result = Tholos(arguments);
+    EXPECT_EQ(result.exit_code, 0) << result.output;
+    return result.output;
+  };
+  EXPECT_THAT(plan({"join", "--nodes", "2"}),
+              AllOf(HasSubstr("new1:7000"), HasSubstr("new2:7000"), HasSubstr("copied")));
+  const std::string replaced = plan({"replace", cluster_.address(2)});
+  EXPECT_THAT(replaced, AllOf(HasSubstr(cluster_.address(0) + ":7000"), HasSubstr("100.0%")));
+  EXPECT_THAT(replaced, testing::Not(HasSubstr(cluster_.address(2) + ":7000")));
+  EXPECT_THAT(plan({"replication", "copied", "1"}), HasSubstr("copied"));
+  EXPECT_EQ(plan({"replication", "copied", "datacenter1=3"}), "no data move\n");
+  Refuses({"plan", "replication", "nothing", "1"}, "there is no keyspace nothing");
+  Refuses({"plan", "replication", "copied", "elsewhere=1"}, "elsewhere");
+  Refuses({"plan", "join", "--nodes", "1000"}, "at most 100 new nodes");
+  EXPECT_EQ(Tholos({"ring"}).output, ring);
+  EXPECT_EQ(Tholos({"tasks"}).output, "no change of the ring is under way\n");
+}
+
+TEST_F(RingTest, ANodeMovesAndTheRingIsEvenedOutAgain) {
+  MakeTable("single", 1);
+  WriteRows("single", 0, kRows);
+  const auto spread = [this] {
+    grpc::ClientContext context;
+    pb::GetStatusRequest request;
+    request.set_keyspace("single");
+    pb::GetStatusResponse status;
+    EXPECT_TRUE(cluster_.admin(0).GetStatus(&context, request, &status).ok());
+    const auto [least, most] =
+        std::ranges::minmax_element(status.nodes(), {}, &pb::NodeStatus::owns);
+    return most->owns() / least->owns() - 1;
+  };
+  EXPECT_EQ(Tholos({"balance"}).output, "no data move\n");
+  const std::string node = cluster_.address(2);
+  Refuses({"move", node, "--tokens", "-5"}, "has 16 tokens, and would have 1");
+  // All in one half of the ring.
+  std::vector<int64_t> tokens;
+  for (int64_t i = 1; i <= 16; ++i) tokens.push_back(-i * (int64_t{1} << 59) + 12345);
+  const std::string list = absl::StrJoin(tokens, ",");
+  EXPECT_THAT(Tholos({"move", node, "--tokens", list, "--plan"}).output, HasSubstr("single"));
+
+  // It waits for a node that is down, shows so, and is cancelled.
+  cluster_.Kill(1);
+  EXPECT_EQ(Tholos({"move", node, "--tokens", list, "--no-wait"}).exit_code, 0);
+  EXPECT_THAT(Tholos({"status"}).output,
+              AllOf(HasSubstr("UM  " + node), HasSubstr("moves to other tokens")));
+  EXPECT_EQ(Tholos({"cancel", node}).exit_code, 0);
+  cluster_.Start(1);
+  ASSERT_TRUE(Settled(3));
+  EXPECT_LT(spread(), 0.01);
+
+  const ProcessResult moved = Nodetool(2, {"move", "--", "\\" + list});
+  EXPECT_EQ(moved.exit_code, 0) << moved.output;
+  ASSERT_TRUE(Settled(3));
+  EXPECT_THAT(Tholos({"ring"}).output, HasSubstr(absl::StrCat(tokens[3])));
+  EXPECT_GT(spread(), 0.1);
+  EXPECT_EQ(RowsAtAll("single"), kRows);
+
+  EXPECT_THAT(Tholos({"balance"}).output, EndsWith("done\n"));
+  ASSERT_TRUE(Settled(3));
+  EXPECT_LE(spread(), 0.05);
+  EXPECT_EQ(RowsAtAll("single"), kRows);
+}
+
 TEST_F(RingTest, ADeadNodeIsReplacedAtAnotherAddressAndAtItsOwn) {
   cluster_.Kill(2);
   StartReplacing(3, 2);
@@ -202,7 +270,7 @@ TEST_F(RingTest, ADeadNodeIsReplacedAtAnotherAddressAndAtItsOwn) {
   EXPECT_EQ(RowsAtAll("copied"), kRows);
 }
 
-// Of a keyspace with one copy a part is away with its node.
+// A part of a keyspace with one copy is away with its node.
 TEST_F(RingTest, AJoinThatWaitsIsCancelled) {
   MakeTable("single", 1);
   WriteRows("single", 0, kRows);

@@ -6,7 +6,6 @@
 #include "tests/sim/clients.h"
 #include "tests/sim/counter_checker.h"
 #include "tests/sim/nemesis.h"
-#include "tests/sim/ring_operator.h"
 #include "tests/sim/workload_base.h"
 
 namespace tholos::sim {
@@ -18,7 +17,6 @@ constexpr int kReaders = 3;
 constexpr int kTriesMax = 8;
 constexpr absl::Duration kLoad = absl::Seconds(15);
 constexpr absl::Duration kLoadOfRings = absl::Seconds(60);
-constexpr absl::Duration kRingChangesMax = absl::Minutes(3);
 constexpr absl::Duration kTimeout = absl::Seconds(2);
 
 using coordinator::ConsistencyLevel;
@@ -27,10 +25,7 @@ class Counters : public Workload {
  public:
   Counters(const RunOptions& options, const Topology& topology)
       : Workload(options, topology), nemesis_(cluster()), clients_(simulation(), random()) {
-    if (topology.first == 0) return;
-    const bool simple = topology.replication.find("SimpleStrategy") != std::string::npos;
-    operator_.emplace(cluster(), /*nodes_min=*/topology.copies, simple);
-    checker_.SeenMayVanish();
+    if (ring_changes()) checker_.SeenMayVanish();
   }
 
   RunReport Run() {
@@ -44,17 +39,11 @@ class Counters : public Workload {
         Read(AnyCounter(), ConsistencyLevel::kQuorum, [next](const absl::Status&) { next(); });
       });
     }
-    if (operator_) operator_->Start();
-    simulation().RunFor(operator_ ? kLoadOfRings : kLoad);
+    StartRingChanges();
+    simulation().RunFor(ring_changes() ? kLoadOfRings : kLoad);
     clients_.Stop();
     nemesis_.StopAndHeal();
-    if (operator_) {
-      operator_->Finish();
-      if (!Await([&] { return operator_->quiet(); }, kRingChangesMax,
-                 "the end of all changes of the ring")) {
-        Violation(operator_->Describe());
-      }
-    }
+    FinishRingChanges();
     HealingBegins();
     report().faults = nemesis_.faults();
     if (AwaitHealed([&] { return clients_.running() == 0; })) CheckAll();
@@ -126,7 +115,7 @@ class Counters : public Workload {
   // What has an id is tried again, by any node, until it is known to be done.
   void End(const std::shared_ptr<Request>& request, Outcome outcome, const Clients::Next& next) {
     if (outcome != Outcome::kAcknowledged) {
-      // Of a batch one counter may have been counted and the other refused.
+      // One counter of a batch may have been counted and the other refused.
       if (outcome == Outcome::kUnknown || request->increments.size() > 1) request->in_doubt = true;
       if (request->id && request->tries < kTriesMax) {
         simulation().After(absl::Milliseconds(random().Between(1, 500)), "repeat",
@@ -170,7 +159,6 @@ class Counters : public Workload {
   }
 
   Nemesis nemesis_;
-  std::optional<RingOperator> operator_;
   Clients clients_;
   int rows_[kPartitions] = {};  // the last one of each partition
   CounterChecker checker_;

@@ -9,7 +9,6 @@
 #include "tests/sim/chain_checker.h"
 #include "tests/sim/clients.h"
 #include "tests/sim/nemesis.h"
-#include "tests/sim/ring_operator.h"
 #include "tests/sim/workload_base.h"
 
 namespace tholos::sim {
@@ -22,7 +21,6 @@ constexpr int kClients = 10;
 constexpr uint64_t kRegisters = 3;
 constexpr absl::Duration kLoad = absl::Seconds(15);
 constexpr absl::Duration kLoadOfRings = absl::Seconds(45);
-constexpr absl::Duration kRingChangesMax = absl::Minutes(3);
 constexpr absl::Duration kTimeout = absl::Seconds(2);
 constexpr char kName[] = "name ";
 
@@ -39,31 +37,18 @@ class Decisions : public Workload {
       : Workload(options, topology),
         serial_(serial),
         nemesis_(cluster()),
-        clients_(simulation(), random()) {
-    if (topology.first == 0) return;
-    const bool simple = topology.replication.find("SimpleStrategy") != std::string::npos;
-    operator_.emplace(cluster(), /*nodes_min=*/topology.copies, simple);
-  }
+        clients_(simulation(), random()) {}
 
   RunReport Run() {
     if (!Start() || !CreateTable("chains", "p text PRIMARY KEY, v text")) return Finish();
     nemesis_.Start();
     for (int c = 0; c < kClients; ++c)
       clients_.Start([this](Clients::Next next) { Act(std::move(next)); });
-    if (operator_.has_value()) operator_->Start();
-    simulation().RunFor(operator_.has_value() ? kLoadOfRings : kLoad);
+    StartRingChanges();
+    simulation().RunFor(ring_changes() ? kLoadOfRings : kLoad);
     clients_.Stop();
     nemesis_.StopAndHeal();
-    if (operator_.has_value()) {
-      operator_->Finish();
-      if (!Await([&] { return operator_->quiet(); }, kRingChangesMax,
-                 "the end of all changes of the ring")) {
-        Violation(operator_->Describe());
-      }
-      const RingOperator::Counts& counts = operator_->counts();
-      report().ring_changes =
-          counts.joins + counts.leaves + counts.replacements + counts.removals + counts.factors;
-    }
+    FinishRingChanges();
     HealingBegins();
     report().faults = nemesis_.faults();
     if (AwaitHealed([&] { return clients_.running() == 0; })) {
@@ -201,7 +186,6 @@ class Decisions : public Workload {
 
   const ConsistencyLevel serial_;
   Nemesis nemesis_;
-  std::optional<RingOperator> operator_;
   Clients clients_;
   ChainChecker checker_;
   std::map<std::string, std::string> last_seen_;

@@ -18,8 +18,10 @@ constexpr absl::Duration kTimeout = absl::Seconds(2);
 // is the partition's static cell, which rows, ranges of rows and their deletions leave alone.
 class Deletes : public Workload {
  public:
-  explicit Deletes(const RunOptions& options)
-      : Workload(options), nemesis_(cluster()), clients_(simulation(), random()) {}
+  Deletes(const RunOptions& options, const Topology& topology)
+      : Workload(options, topology), nemesis_(cluster()), clients_(simulation(), random()) {
+    if (ring_changes()) rows_.SeenMayVanish();
+  }
 
   RunReport Run() {
     if (!Start()) return Finish();
@@ -36,9 +38,11 @@ class Deletes : public Workload {
              [next = std::move(next)](const absl::Status&) { next(); });
       });
     }
-    simulation().RunFor(kLoad);
+    StartRingChanges();
+    simulation().RunFor(ring_changes() ? 2 * kLoad : kLoad);
     clients_.Stop();
     nemesis_.StopAndHeal();
+    FinishRingChanges();
     HealingBegins();
     report().faults = nemesis_.faults();
     if (AwaitHealed([&] { return clients_.running() == 0; })) CheckAll();
@@ -222,6 +226,10 @@ class Deletes : public Workload {
 
 }  // namespace
 
-RunReport RunDeletes(const RunOptions& options) { return Deletes(options).Run(); }
+RunReport RunDeletes(const RunOptions& options) { return RunDeletesOn(options, OneDatacenter()); }
+
+RunReport RunDeletesOn(const RunOptions& options, const Topology& topology) {
+  return Deletes(options, topology).Run();
+}
 
 }  // namespace tholos::sim

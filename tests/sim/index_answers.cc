@@ -6,7 +6,6 @@
 #include "base/strings.h"
 #include "tests/sim/nemesis.h"
 #include "tests/sim/random_tables.h"
-#include "tests/sim/ring_operator.h"
 #include "tests/sim/workload_base.h"
 
 namespace tholos::sim {
@@ -16,7 +15,6 @@ constexpr int kSteps = 150;
 constexpr int kIndexesMax = 4;
 constexpr int kTriesMax = 200;
 constexpr absl::Duration kPause = absl::Milliseconds(200);
-constexpr absl::Duration kRingChangesMax = absl::Minutes(3);
 constexpr char kPlain[] = "t.plain";
 constexpr char kIndexed[] = "t.indexed";
 
@@ -33,11 +31,7 @@ std::string With(std::string_view table, std::string_view statement) {
 class IndexAnswers : public Workload {
  public:
   IndexAnswers(const RunOptions& options, const Topology& topology)
-      : Workload(options, topology), nemesis_(cluster()), table_(random()) {
-    if (topology.first == 0) return;
-    const bool simple = topology.replication.find("SimpleStrategy") != std::string::npos;
-    operator_.emplace(cluster(), /*nodes_min=*/topology.copies, simple);
-  }
+      : Workload(options, topology), nemesis_(cluster()), table_(random()) {}
 
   RunReport Run() {
     if (!Start() || !CreateTable("plain", table_.Definition()) ||
@@ -45,14 +39,10 @@ class IndexAnswers : public Workload {
       return Finish();
     }
     nemesis_.Start();
-    if (operator_) operator_->Start();
+    StartRingChanges();
     for (int i = 0; i < kSteps && !healed_ && report().violations.empty(); ++i) Step();
     Heal();
-    if (operator_) {
-      operator_->Finish();
-      Await([&] { return operator_->quiet(); }, kRingChangesMax,
-            "the end of all changes of the ring");
-    }
+    FinishRingChanges();
     HealingBegins();
     report().faults = nemesis_.faults();
     if (AwaitHealed([] { return true; })) {
@@ -154,7 +144,6 @@ class IndexAnswers : public Workload {
   static constexpr int64_t kFuture = 2'000'000'000;  // 2033
 
   Nemesis nemesis_;
-  std::optional<RingOperator> operator_;
   RandomTable table_;
   int made_ = 0;  // indexes that there are
   int64_t timestamp_ = 0;

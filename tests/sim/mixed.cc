@@ -6,7 +6,6 @@
 #include "tests/sim/clients.h"
 #include "tests/sim/nemesis.h"
 #include "tests/sim/quorum_check.h"
-#include "tests/sim/ring_operator.h"
 #include "tests/sim/workload_base.h"
 
 namespace tholos::sim {
@@ -23,7 +22,6 @@ constexpr char kHotPartition[] = "hot";
 constexpr char kSharedReads[] = "tholos_coordinator_shared_reads_total";
 constexpr absl::Duration kLoad = absl::Seconds(15);
 constexpr absl::Duration kLoadOfRings = absl::Seconds(60);
-constexpr absl::Duration kRingChangesMax = absl::Minutes(3);
 constexpr absl::Duration kLookInterval = absl::Seconds(3);
 constexpr absl::Duration kTimeout = absl::Seconds(2);
 
@@ -36,11 +34,7 @@ class Mixed : public Workload {
         levels_(levels),
         nemesis_(cluster()),
         clients_(simulation(), random()) {
-    // The ring changes if there are machines that it could grow by.
-    if (topology.first == 0) return;
-    const bool simple = topology.replication.find("SimpleStrategy") != std::string::npos;
-    operator_.emplace(cluster(), /*nodes_min=*/topology.copies, simple);
-    registers_.SeenMayVanish();
+    if (ring_changes()) registers_.SeenMayVanish();
   }
 
   RunReport Run() {
@@ -58,8 +52,8 @@ class Mixed : public Workload {
     for (int r = 0; r < kReaders; ++r)
       clients_.Start([this](Clients::Next next) { Read(std::move(next)); });
     clients_.Start([this](Clients::Next next) { MaybeReadTogether(std::move(next)); });
-    if (operator_.has_value()) operator_->Start();
-    if (operator_.has_value()) {
+    StartRingChanges();
+    if (ring_changes()) {
       while (simulation().now() < begin + kLoadOfRings) {
         simulation().RunFor(kLookInterval);
         if (levels_.write == ConsistencyLevel::kQuorum) CheckQuorums();
@@ -69,16 +63,7 @@ class Mixed : public Workload {
     }
     clients_.Stop();
     nemesis_.StopAndHeal();
-    if (operator_.has_value()) {
-      operator_->Finish();
-      if (!Await([&] { return operator_->quiet(); }, kRingChangesMax,
-                 "the end of all changes of the ring")) {
-        Violation(operator_->Describe());
-      }
-      const RingOperator::Counts& counts = operator_->counts();
-      report().ring_changes =
-          counts.joins + counts.leaves + counts.replacements + counts.removals + counts.factors;
-    }
+    FinishRingChanges();
     HealingBegins();
     report().faults = nemesis_.faults();
     if (AwaitHealed([&] { return clients_.running() == 0; })) CheckAll();
@@ -345,7 +330,6 @@ class Mixed : public Workload {
 
   const Levels levels_;
   Nemesis nemesis_;
-  std::optional<RingOperator> operator_;
   Clients clients_;
   std::map<int, bool> writing_;  // nodes of whose own register a write is under way
   RegisterChecker registers_;
@@ -365,9 +349,12 @@ RunReport RunDatacenters(const RunOptions& options) {
 }
 
 RunReport RunRing(const RunOptions& options) {
+  // A seed of twelve nodes takes five times as long as the others.
   const uint64_t turn = options.seed / 8;
-  const Levels levels = turn % 4 == 3 && turn / 4 % 2 == 0 ? kLocalLevels : Levels();
-  return Mixed(options, ChangingRing(turn % 4), levels).Run();
+  const Topology topology = ChangingRing(turn % 16 == 14 ? 4 : turn % 4);
+  if (options.seed % 8 == 6) return RunDeletesOn(options, topology);
+  if (options.seed % 8 == 7) return RunTtlOn(options, topology);
+  return Mixed(options, topology, turn % 8 == 3 ? kLocalLevels : Levels()).Run();
 }
 
 }  // namespace tholos::sim

@@ -31,7 +31,7 @@ std::optional<Elements> ElementsAt(SimCluster& cluster, int n, const std::string
 }  // namespace
 
 std::vector<std::string> ElementsWithoutQuorum(SimCluster& cluster, const std::string& table,
-                                               const Elements& acknowledged) {
+                                               const Elements& acknowledged, bool at_all) {
   const cluster::Metadata::Ptr before = NewestMetadata(cluster);
   std::map<ring::NodeId, Elements> nodes;
   for (const int n : cluster.InUse()) {
@@ -54,7 +54,7 @@ std::vector<std::string> ElementsWithoutQuorum(SimCluster& cluster, const std::s
         const auto found = node->second.find(partition);
         without += found == node->second.end() || !found->second.contains(element) ? 1 : 0;
       }
-      if (replicas->size() - without > replicas->size() / 2) continue;
+      if (at_all ? without == 0 : replicas->size() - without > replicas->size() / 2) continue;
       lacking.push_back(base::StrCat("element ", element, " of ", partition,
                                      " was acknowledged, and ", without, " of ", replicas->size(),
                                      " that keep it by epoch ", before->epoch, " lack it"));

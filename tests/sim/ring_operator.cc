@@ -42,10 +42,10 @@ std::optional<ring::NodeId> MemberOf(const cluster::Metadata& now, int n) {
   return std::nullopt;
 }
 
-RingOperator::RingOperator(SimCluster& cluster, int nodes_min, bool simple)
+RingOperator::RingOperator(SimCluster& cluster, const Topology& topology)
     : cluster_(cluster),
-      nodes_min_(nodes_min),
-      simple_(simple),
+      nodes_min_(topology.copies),
+      replications_(topology.other_replications),
       random_(cluster.simulation().Stream("operator")),
       keyspaces_(cluster.simulation().Stream("operator's keyspaces")) {}
 
@@ -118,7 +118,8 @@ void RingOperator::Act() {
   if (dead_.has_value()) return MendDead();
   if (finishing_) return;
   if (change != 0 || !now->turns.empty()) return Interfere(*now);
-  if (simple_ && keyspaces_.Chance(0.2)) return ChangeFactor();
+  if (!replications_.empty() && keyspaces_.Chance(0.2)) return ChangeFactor();
+  if (random_.Chance(0.15)) return MoveOrRebuild();
   BeginSomething();
 }
 
@@ -128,19 +129,21 @@ void RingOperator::Interfere(const cluster::Metadata& now) {
   const std::optional<int> leaving = AnyThat(now, ring::NodeStatus::kLeaving);
   const uint64_t dice = random_.Below(100);
   if (dice < 2) {
-    ++counts_.cancels;
     Propose(cluster::CancelRingChange{plan});
   } else if (dice < 8) {
-    const std::optional<int> n = joining.has_value() ? joining : leaving;
+    std::optional<int> n = joining.has_value() ? joining : leaving;
+    if (!n.has_value()) n = AnyThat(now, ring::NodeStatus::kNormal);  // it may move, or be rebuilt
     if (!n.has_value()) return;
-    ++counts_.withdrawals;
     Propose(cluster::Withdraw{plan, *MemberOf(now, *n)});
   } else if (dice < 13 && joining.has_value()) {
-    ++counts_.lost;
     cluster_.Retire(*joining);
     dead_ = joining;
-  } else if (dice < 22 && JoinOrLeave()) {
-    ++counts_.together;
+  } else if (dice < 22) {
+    JoinOrLeave();
+  } else if (dice < 26) {
+    MoveOrRebuild();
+  } else if (dice < 50) {
+    ChangeTables();
   }
 }
 
@@ -210,22 +213,20 @@ bool RingOperator::MayShrink(int n) const {
   return others >= nodes_min_;
 }
 
-bool RingOperator::JoinOrLeave() {
+void RingOperator::JoinOrLeave() {
   const std::vector<int> in_use = cluster_.InUse();
   const int n = in_use[random_.Below(in_use.size())];
   if (random_.Chance(0.5)) {
     const std::optional<int> fresh = SpareBeside(n);
-    if (!fresh.has_value()) return false;
-    ++counts_.joins;
-    cluster_.Join(*fresh);
-    return true;
+    if (!fresh.has_value()) return;
+    ++begun_;
+    return cluster_.Join(*fresh);
   }
   const cluster::Metadata::Ptr now = Newest();
   const std::optional<ring::NodeId> id = MemberOf(*now, n);
-  if (!MayShrink(n) || !id.has_value()) return false;
-  ++counts_.leaves;
+  if (!MayShrink(n) || !id.has_value()) return;
+  ++begun_;
   Propose(cluster::Leave{.node = *id, .in_turn = true});
-  return true;
 }
 
 void RingOperator::BeginSomething() {
@@ -240,17 +241,17 @@ void RingOperator::BeginSomething() {
     case 2:
     case 3:
       // Several at once.
-      for (int i = 0; i < 3; ++i) counts_.together += JoinOrLeave() ? 1 : 0;
+      for (int i = 0; i < 3; ++i) JoinOrLeave();
       return;
     case 4:
       if (!fresh.has_value()) return;
-      ++counts_.replacements;
+      ++begun_;
       cluster_.Retire(n);
       dead_ = n;
       return cluster_.Join(*fresh, n);
     default:
       if (!MayShrink(n)) return ChangeFactor();
-      ++counts_.removals;
+      ++begun_;
       cluster_.Retire(n);
       dead_ = n;
   }
@@ -265,14 +266,39 @@ void RingOperator::Query(std::string statement, std::function<void()> then) {
                  });
 }
 
+void RingOperator::MoveOrRebuild() {
+  const cluster::Metadata::Ptr now = Newest();
+  const std::optional<int> n = AnyThat(*now, ring::NodeStatus::kNormal);
+  if (!n.has_value()) return;
+  const ring::NodeInfo& node = now->members.at(*MemberOf(*now, *n)).node;
+  ++begun_;
+  if (random_.Chance(0.4)) {
+    const std::string& source = cluster_.place(static_cast<int>(random_.Below(3))).datacenter;
+    return Propose(cluster::Rebuild{node.id, {.datacenter = random_.Chance(0.5) ? source : ""}});
+  }
+  std::vector<data::Token> tokens = node.tokens;
+  for (data::Token& token : tokens)
+    if (random_.Chance(0.7)) token = static_cast<data::Token>(random_.Next());
+  Propose(cluster::Move{now->members_epoch, {{node.id, std::move(tokens)}}});
+}
+
+// A table comes, grows and goes in the keyspace whose data move.
+void RingOperator::ChangeTables() {
+  constexpr const char* kStatements[] = {"CREATE TABLE IF NOT EXISTS t.passing (k int PRIMARY KEY)",
+                                         "INSERT INTO t.passing (k) VALUES (1)",
+                                         "ALTER TABLE IF EXISTS t.passing ADD IF NOT EXISTS v text",
+                                         "DROP TABLE IF EXISTS t.passing"};
+  Query(kStatements[keyspaces_.Below(std::size(kStatements))]);
+}
+
 void RingOperator::ChangeFactor() {
-  if (!simple_) return;
-  ++counts_.factors;
-  Query(base::StrCat("ALTER KEYSPACE t WITH ", Copies(random_.Between(2, 3))),
+  if (replications_.empty()) return;
+  ++begun_;
+  Query("ALTER KEYSPACE t WITH replication = " + replications_[random_.Below(replications_.size())],
         [this] { ChangeFactorBeside(); });
 }
 
-// Of a keyspace that nobody reads, while data of the other one move.
+// A keyspace that nobody reads changes, too, while data of the other one move.
 void RingOperator::ChangeFactorBeside() {
   if (finishing_) return;
   Query("CREATE KEYSPACE IF NOT EXISTS beside WITH " + Copies(2), [this] {

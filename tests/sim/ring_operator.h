@@ -1,6 +1,6 @@
-// Who looks after the simulated cluster: lets nodes join and leave, one or several at once, replaces or removes
-// those that are dead for good, changes how many copies there are, and cancels changes now and then, or the part that
-// one node has in them.
+// Who looks after the simulated cluster: lets nodes join and leave, one or several at once, move and be rebuilt, replaces
+// or removes those that are dead for good, changes tables and how many copies there are, and cancels changes now and
+// then, or the part that one node has in them.
 #pragma once
 
 #include <functional>
@@ -11,6 +11,7 @@
 #include "base/random.h"
 #include "cluster/metadata.h"
 #include "tests/sim/sim_cluster.h"
+#include "tests/sim/topology.h"
 
 namespace tholos::sim {
 
@@ -21,9 +22,8 @@ std::optional<ring::NodeId> MemberOf(const cluster::Metadata& now, int n);
 
 class RingOperator {
  public:
-  // `nodes_min`: so many nodes stay in each datacenter, at least as many as it has copies. `simple`: the keyspace
-  // has SimpleStrategy, and its factor may change.
-  RingOperator(SimCluster& cluster, int nodes_min, bool simple);
+  // In each datacenter at least as many nodes stay as the topology has copies there.
+  RingOperator(SimCluster& cluster, const Topology& topology);
 
   void Start();
   // Begins nothing new, but sees to it that what is under way comes to an end.
@@ -34,18 +34,7 @@ class RingOperator {
   // What is not.
   std::string Describe() const;
 
-  struct Counts {
-    int joins = 0;
-    int leaves = 0;
-    int replacements = 0;
-    int removals = 0;
-    int factors = 0;  // of one keyspace, and of another one beside it
-    int cancels = 0;
-    int withdrawals = 0;
-    int together = 0;  // joins and leaves beside others
-    int lost = 0;      // machines that died for good while they joined
-  };
-  const Counts& counts() const { return counts_; }
+  uint64_t begun() const { return begun_; }  // changes that it has asked for
 
  private:
   void Next();
@@ -54,11 +43,13 @@ class RingOperator {
   void BeginSomething();
   // While a change is under way.
   void Interfere(const cluster::Metadata& now);
-  bool JoinOrLeave();
+  void JoinOrLeave();
   // A member that is in that state, and no turn of it.
   std::optional<int> AnyThat(const cluster::Metadata& now, ring::NodeStatus status);
   void ChangeFactor();
   void ChangeFactorBeside();
+  void ChangeTables();
+  void MoveOrRebuild();
   void Query(std::string statement, std::function<void()> then = nullptr);
   // A spare machine in n's datacenter.
   std::optional<int> SpareBeside(int n);
@@ -71,14 +62,14 @@ class RingOperator {
 
   SimCluster& cluster_;
   const int nodes_min_;
-  const bool simple_;
+  const std::vector<std::string> replications_;
   base::RandomStream random_;
   base::RandomStream keyspaces_;  // of what is done with them
   bool finishing_ = false;
   std::optional<int> dead_;  // for good, and still a member
   base::MonotonicTime change_seen_;
   uint64_t change_ = 0;
-  Counts counts_;
+  uint64_t begun_ = 0;
 };
 
 }  // namespace tholos::sim

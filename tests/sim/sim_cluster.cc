@@ -128,6 +128,7 @@ base::Task<void> SimCluster::RunNode(int n, uint64_t incarnation) {
   options.commitlog_bytes_max = 512 << 10;
   options.mutation_bytes_max = 16 << 10;
   options.metadata_entries_kept = 50;
+  options.balance_after = options_.first > 0 ? absl::Seconds(3) : absl::InfiniteDuration();
   options.datacenter = place(n).datacenter;
   options.rack = place(n).rack;
   options.faults = options_.faults;

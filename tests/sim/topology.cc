@@ -3,6 +3,21 @@
 #include "base/strings.h"
 
 namespace tholos::sim {
+namespace {
+
+Topology ThreeDatacenters() {
+  Topology topology{.places = {}, .first = 9};
+  for (int n = 0; n < 12; ++n) topology.places.push_back({base::StrCat("dc", 1 + n % 3), "rack"});
+  for (const char* copies : {"'dc1': 3, 'dc2': 2, 'dc3': 2", "'dc1': 3, 'dc2': 2",
+                             "'dc1': 2, 'dc2': 2, 'dc3': 3", "'dc1': 3, 'dc2': 3"}) {
+    topology.other_replications.push_back(
+        base::StrCat("{'class': 'NetworkTopologyStrategy', ", copies, "}"));
+  }
+  topology.replication = topology.other_replications.front();
+  return topology;
+}
+
+}  // namespace
 
 Topology OneDatacenter() { return {}; }
 
@@ -23,7 +38,13 @@ Topology TwoDatacenters(int each) {
 }
 
 Topology ChangingRing(uint64_t which) {
-  if (which < 2) return {.places = std::vector<Place>(7), .first = which == 0 ? 3 : 4};
+  if (which < 2) {
+    return {.places = std::vector<Place>(7),
+            .first = which == 0 ? 3 : 4,
+            .other_replications = {"{'class': 'SimpleStrategy', 'replication_factor': 2}",
+                                   Topology().replication}};
+  }
+  if (which == 4) return ThreeDatacenters();
   if (which == 2) {
     Topology racks = ThreeRacks();
     for (int n = 0; n < 3; ++n) racks.places.push_back(racks.places[static_cast<size_t>(n)]);

@@ -15,6 +15,8 @@ struct Topology {
   int first = 0;   // ClusterOptions::first
   int copies = 3;  // in each datacenter
   std::string replication = "{'class': 'SimpleStrategy', 'replication_factor': 3}";
+  // What it may be changed to while the ring changes.
+  std::vector<std::string> other_replications = {};
 };
 
 // Three nodes, three copies.
@@ -25,7 +27,7 @@ Topology ThreeRacks();
 Topology TwoDatacenters(int each);
 
 // With spare machines: three or four nodes of seven; six of nine on three racks; six of eight in two
-// datacenters, with two copies in each.
+// datacenters, with two copies in each; nine of twelve in three, of which the third has copies now and then.
 Topology ChangingRing(uint64_t which);
 
 // Levels of writes and reads of which every read sees every acknowledged write, and what bounds it:
@@ -40,7 +42,7 @@ inline constexpr Levels kLocalLevels = {coordinator::ConsistencyLevel::kLocalQuo
 inline constexpr Levels kEachLevels = {coordinator::ConsistencyLevel::kEachQuorum,
                                        coordinator::ConsistencyLevel::kLocalQuorum};
 
-// Of an answer at `level` from node n.
+// An answer at `level` from node n binds later reads in this domain.
 Domain DomainOf(const SimCluster& cluster, int n, coordinator::ConsistencyLevel level);
 
 }  // namespace tholos::sim

@@ -26,12 +26,14 @@ constexpr int64_t kFarFuture = 4'102'444'800;
 
 class Ttl : public Workload, private TtlTable {
  public:
-  explicit Ttl(const RunOptions& options)
-      : Workload(options),
+  Ttl(const RunOptions& options, const Topology& topology)
+      : Workload(options, topology),
         nemesis_(cluster()),
         clients_(simulation(), random()),
         writes_(random()),
-        checker_(cluster().wall_clocks()) {}
+        checker_(cluster().wall_clocks()) {
+    if (ring_changes()) checker_.SeenMayVanish();
+  }
 
   RunReport Run() {
     if (!Start() || !CreateTable("cells", kColumns) ||
@@ -48,9 +50,11 @@ class Ttl : public Workload, private TtlTable {
       if (random().Chance(0.03)) nemesis_.Housekeeping(AnyNode());
       next();
     });
-    simulation().RunFor(kLoad);
+    StartRingChanges();
+    simulation().RunFor(ring_changes() ? 2 * kLoad : kLoad);
     clients_.Stop();
     nemesis_.StopAndHeal();
+    FinishRingChanges();
     HealingBegins();
     report().faults = nemesis_.faults() + crashes_;
     if (AwaitHealed([&] { return clients_.running() == 0; })) CheckAll();
@@ -240,6 +244,12 @@ class Ttl : public Workload, private TtlTable {
     ReadAll({ConsistencyLevel::kOne}, false);
     ReadAll({ConsistencyLevel::kQuorum}, true);
     ReadAll({ConsistencyLevel::kAll}, true);
+    // Not every node has a copy of everything, so replicas are not compared.
+    if (ring_changes()) {
+      LetAllExpire();
+      CompactSome();
+      return ReadAll({ConsistencyLevel::kQuorum, ConsistencyLevel::kAll}, true);
+    }
     // What is left of batches is written, what was sent and given up may still arrive, and what
     // hints bring.
     if (!Poll([this] { return BatchesDone(); }, "batches")) return;
@@ -263,7 +273,7 @@ class Ttl : public Workload, private TtlTable {
   void ReadAll(std::initializer_list<ConsistencyLevel> levels, bool bound) {
     std::vector<FinalRead> reads;
     for (const ConsistencyLevel level : levels) {
-      for (int n = 0; n < cluster().size(); ++n) {
+      for (const int n : cluster().InUse()) {
         for (int p = 0; p < kPartitions; ++p) {
           reads.push_back({base::StrCat("partition ", p), [=, this](ReadEnded ended) {
                              Read(n, level, bound, Slice{.p = p}, std::move(ended));
@@ -316,7 +326,7 @@ class Ttl : public Workload, private TtlTable {
   // What some have as expired values others have as tombstones.
   void CompactSome() {
     int running = 0;
-    for (int n = 0; n < cluster().size(); ++n) {
+    for (const int n : cluster().InUse()) {
       if (!random().Chance(0.6)) continue;
       ++running;
       cluster().FlushAndCompact(n, true, [&running] { --running; });
@@ -333,6 +343,10 @@ class Ttl : public Workload, private TtlTable {
 
 }  // namespace
 
-RunReport RunTtl(const RunOptions& options) { return Ttl(options).Run(); }
+RunReport RunTtl(const RunOptions& options) { return RunTtlOn(options, OneDatacenter()); }
+
+RunReport RunTtlOn(const RunOptions& options, const Topology& topology) {
+  return Ttl(options, topology).Run();
+}
 
 }  // namespace tholos::sim

@@ -60,6 +60,9 @@ class TtlChecker {
   // The clocks outlive the checker.
   explicit TtlChecker(const WallClocks& clocks) : clocks_(clocks) {}
 
+  // As that of a RegisterChecker.
+  void SeenMayVanish() { seen_binds_ = false; }
+
   // A try begins at the coordinator and the moment of `mark`: of an erasure, or of a value that
   // lives `ttl` seconds (0: for ever). `version` is above all of this register so far, or the
   // latest one again.
@@ -109,7 +112,7 @@ class TtlChecker {
   WallSpan ExpiryOf(const Attempt& attempt) const;
   static int64_t ExpiresFrom(const Operation& operation, const Read& read);
   void Bind(Operation* operation, int64_t expires_from) const;
-  // Of what the read may see of it.
+  // These say what a read may see of an operation.
   bool MayWin(const Attempt& attempt, int64_t expires_from) const;
   bool MayHide(const Operation& operation, const Read& read) const;
   bool MayShow(const Operation& operation, const Read& read) const;
@@ -121,6 +124,7 @@ class TtlChecker {
   const WallClocks& clocks_;
   std::map<std::string, Register> registers_;
   int64_t latest_expiry_ = 0;
+  bool seen_binds_ = true;
   uint64_t acknowledged_ = 0;
   uint64_t observations_ = 0;
 };

@@ -11,6 +11,8 @@
 
 namespace tholos::sim {
 
+struct Topology;
+
 struct RunOptions {
   uint64_t seed = 1;
   node::Faults faults;
@@ -42,11 +44,13 @@ RunReport RunDatacenters(const RunOptions& options);
 // Rows, ranges of rows, static cells and partitions deleted and written again under the same nemesis: what was
 // deleted never comes back.
 RunReport RunDeletes(const RunOptions& options);
+RunReport RunDeletesOn(const RunOptions& options, const Topology& topology);
 
 // Values that expire after seconds or minutes, overwritten with and without TTL, retried with the
 // same timestamp, and deleted, under the same nemesis, with more compactions: none is seen beyond
 // its expiry, none comes back, what it hid stays hidden.
 RunReport RunTtl(const RunOptions& options);
+RunReport RunTtlOn(const RunOptions& options, const Topology& topology);
 
 // Logged batches over several partitions and tables, their coordinators killed in between, under
 // the same nemesis: in the end all of each is there, or nothing.
@@ -70,8 +74,9 @@ RunReport RunOutage(const RunOptions& options);
 // acknowledged change or write is lost, and no two nodes ever differ at one epoch.
 RunReport RunSchema(const RunOptions& options);
 
-// The same as RunMixed while nodes join, leave, die for good and are replaced or removed, and the number of
-// copies changes: no acknowledged write is lost, and each change comes to an end, or is cancelled.
+// RunMixed, RunDeletes or RunTtl while nodes join, leave, move, are rebuilt, die for good and are replaced or removed,
+// and tables and the number of copies change: no acknowledged write is lost, nothing deleted or expired comes back,
+// and each change comes to an end, or is cancelled.
 RunReport RunRing(const RunOptions& options);
 
 // Counters incremented by many through all nodes under the nemesis of RunMixed, one statement at a time and in

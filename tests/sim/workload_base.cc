@@ -4,8 +4,18 @@
 #include "base/errors.h"
 #include "base/strings.h"
 #include "cql/rows.h"
+#include "tests/sim/quorum_check.h"
 
 namespace tholos::sim {
+namespace {
+
+std::map<std::string, std::set<uint64_t>> Unread() {
+  std::map<std::string, std::set<uint64_t>> partitions;
+  for (int p = 0; p < 64; ++p) partitions[base::StrCat("unread", p)] = {1};
+  return partitions;
+}
+
+}  // namespace
 
 Workload::Workload(const RunOptions& options, const Topology& topology)
     : replication_(topology.replication),
@@ -14,6 +24,7 @@ Workload::Workload(const RunOptions& options, const Topology& topology)
                 .first = topology.first,
                 .faults = options.faults}),
       random_(cluster_.simulation().Stream("workload")) {
+  if (topology.first > 0) operator_.emplace(cluster_, topology);
   if (options.print_trace) {
     simulation().trace().set_sink([](std::string_view line) {
       std::fwrite(line.data(), 1, line.size(), stdout);
@@ -52,7 +63,38 @@ bool Workload::Start() {
   for (const int n : cluster_.InUse()) cluster_.Boot(n);
   return Await([&] { return cluster_.AllUp(); }, absl::Minutes(2),
                "the first start of all nodes") &&
-         Execute("CREATE KEYSPACE t WITH replication = " + replication_);
+         Execute("CREATE KEYSPACE t WITH replication = " + replication_) &&
+         (!ring_changes() || WriteUnread());
+}
+
+// What clients read is repaired as soon as it is missed, which hides a node that did not get it. These rows lie all
+// around the ring and on every replica, and nobody reads them: so every replica must have them whatever has moved.
+bool Workload::WriteUnread() {
+  if (!CreateTable("unread", "p text, c bigint, PRIMARY KEY (p, c)")) return false;
+  std::string batch = "BEGIN UNLOGGED BATCH";
+  for (const auto& [partition, elements] : Unread())
+    base::StrAppend(&batch, " INSERT INTO t.unread (p, c) VALUES ('", partition, "', 1);");
+  const auto written = cluster_.QueryAndWait(AnyNode(), batch + " APPLY BATCH",
+                                             AtLevel(coordinator::ConsistencyLevel::kAll));
+  if (!written.ok()) Violation("rows that nobody reads: " + written.status().ToString());
+  return written.ok();
+}
+
+void Workload::StartRingChanges() {
+  if (operator_.has_value()) operator_->Start();
+}
+
+void Workload::FinishRingChanges() {
+  if (!operator_.has_value()) return;
+  operator_->Finish();
+  if (!Await([&] { return operator_->quiet(); }, absl::Minutes(3),
+             "the end of all changes of the ring")) {
+    Violation(operator_->Describe());
+  }
+  report_.ring_changes = operator_->begun();
+  // The first says enough.
+  for (std::string& wrong : ElementsWithoutQuorum(cluster_, "unread", Unread(), /*at_all=*/true))
+    return Violation(std::move(wrong));
 }
 
 bool Workload::CreateTable(const std::string& name, const std::string& columns) {

@@ -9,6 +9,7 @@
 
 #include "tests/sim/checker.h"
 #include "tests/sim/final_reads.h"
+#include "tests/sim/ring_operator.h"
 #include "tests/sim/sim_cluster.h"
 #include "tests/sim/topology.h"
 #include "tests/sim/workload.h"
@@ -35,6 +36,11 @@ class Workload {
   bool Start();
   // Runs until the predicate holds; a violation, naming `what`, if that takes longer than `max`.
   bool Await(absl::FunctionRef<bool()> predicate, absl::Duration max, const std::string& what);
+  // The ring changes if the topology has machines that it could grow by: from the one call to the other, which waits
+  // until every change has come to its end. Without such machines both do nothing.
+  bool ring_changes() const { return operator_.has_value(); }
+  void StartRingChanges();
+  void FinishRingChanges();
   // The last fault was mended just now: kHealingMax begins, for all that is awaited from now on.
   void HealingBegins() { healing_began_ = simulation().now(); }
   base::MonotonicTime healed_by() const { return *healing_began_ + kHealingMax; }
@@ -44,9 +50,9 @@ class Workload {
   bool Execute(const std::string& statement);
   // CREATE TABLE `name` (`columns`), which all nodes know afterwards.
   bool CreateTable(const std::string& name, const std::string& columns);
-  // Of equal replicas on all nodes, without a read, before healed_by(); a violation otherwise.
+  // All nodes have equal replicas before healed_by(), without a read; it is a violation otherwise.
   void AwaitEqualReplicas(const std::string& table);
-  // Of the cluster; it may be down.
+  // It is a node of the cluster, and may be down.
   int AnyNode();
   // In a healed cluster every one of them succeeds, before healed_by(); a violation otherwise.
   void RunFinalReads(std::vector<FinalRead> reads);
@@ -57,10 +63,13 @@ class Workload {
   void NoteError(const absl::Status& status, const std::string& statement);
 
  private:
+  bool WriteUnread();
+
   const std::string replication_;
   SimCluster cluster_;
   base::RandomStream random_;
   RunReport report_;
+  std::optional<RingOperator> operator_;
   std::optional<base::MonotonicTime> healing_began_;
 };
 

@@ -18,7 +18,7 @@ import (
 
 const keyspace = "golang"
 
-// Of the protocol, that the scenario spoke, and what it measured.
+// A scenario notes the versions of the protocol that it spoke, and what it measured.
 var (
 	versions = map[int]bool{}
 	notes    []string

@@ -62,7 +62,7 @@ func encryption() error {
 	return secured("secret", ssl)
 }
 
-// Of clients that show a certificate: every connection to a node but the first takes up a session.
+// Where clients show a certificate, every connection to a node but the first takes up a session.
 func sessionsAreResumed() error {
 	for _, version := range []uint16{tls.VersionTLS12, tls.VersionTLS13} {
 		ssl, err := encrypted()

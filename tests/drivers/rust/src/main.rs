@@ -461,7 +461,7 @@ fn connector() -> Result<SslConnectorBuilder, openssl::error::ErrorStack> {
 
 async fn tls() -> Outcome { secured(builder().tls_context(Some(OpenSsl010Config::new(connector()?))), "secret").await }
 
-// Of clients that show a certificate: all connections of a second session take up what the first had with their nodes.
+// Where clients show a certificate, all connections of a second session take up what the first had with their nodes.
 async fn sessions_are_resumed() -> Outcome {
     let counts = Arc::new((AtomicUsize::new(0), AtomicUsize::new(0)));
     let (begun, resumed) = (|| counts.0.swap(0, Ordering::Relaxed), || counts.1.swap(0, Ordering::Relaxed));

@@ -1,0 +1,94 @@
+// Shares that have become uneven are evened out (ring/token_balance.h): the log's leader sees to it.
+//
+//   nodes come or go, a keyspace    ──x──x────x─────────────────────────────
+//   gets a new replication                    │<── balance_after ──>│ Move, if all nodes are alive
+//
+// It is a change of its own, so that what somebody waits for is over first, and needs no more nodes than it must.
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_format.h"
+#include "cluster/proposal_time.h"
+#include "cluster/ring_mover.h"
+#include "ring/token_balance.h"
+
+namespace tholos::cluster {
+namespace {
+
+constexpr absl::Duration kRestInterval = absl::Seconds(1);
+
+base::Task<ring::TokensByNode> ShiftedTokens(std::vector<ring::NodeInfo> nodes,
+                                             std::vector<ring::ReplicationStrategy> strategies) {
+  co_return ring::EvenOut(nodes, strategies);
+}
+
+}  // namespace
+
+std::vector<ring::ReplicationStrategy> RingMover::StrategiesInUse(const Metadata& now) const {
+  absl::btree_set<ring::ReplicationStrategy> strategies;
+  for (const data::KeyspaceSchema* keyspace : now.schema->keyspaces()) {
+    if (options_.system_schema.FindKeyspace(keyspace->name) != nullptr) continue;
+    const auto strategy = ring::ReplicationStrategy::Parse(keyspace->replication);
+    if (strategy.ok()) strategies.insert(*strategy);
+  }
+  return {strategies.begin(), strategies.end()};
+}
+
+base::Task<Move> RingMover::EvenOut(Metadata::Ptr now) const {
+  Move move{.members_epoch = now->members_epoch, .evens_out = true};
+  move.tokens = co_await base::RunOn(deps_.executor.background(),
+                                     ShiftedTokens(now->Nodes(), StrategiesInUse(*now)));
+  co_return move;
+}
+
+// Nobody has asked for that change, so nobody would think of cancelling it when it waits for a node that is given up.
+base::Task<void> RingMover::GiveWayToTheDead(Metadata::Ptr now) {
+  const RingChange& change = *now->ring_change;
+  const bool dead = std::any_of(now->turns.begin(), now->turns.end(),
+                                [](const auto& turn) { return turn.second.dead; });
+  if (!dead || !change.evens_out || change.switched || !change.replication_before.empty())
+    co_return;
+  (void)co_await deps_.cluster.log().Propose(CancelRingChange{change.plan},
+                                             deps_.clock.Now() + kProposal);
+}
+
+base::Task<void> RingMover::KeepEven() {
+  std::pair<uint64_t, std::vector<ring::ReplicationStrategy>> seen;
+  std::optional<base::MonotonicTime> rests_since;  // nothing: it was looked at as it is
+  while (!co_await stop_.WaitUntil(deps_.clock.Now() + kRestInterval)) {
+    const Metadata::Ptr now = deps_.cluster.log().metadata();
+    if (!deps_.cluster.log().log().is_leader()) {
+      seen = {};
+      continue;
+    }
+    if (now->ring_change.has_value()) {
+      co_await GiveWayToTheDead(now);
+      continue;
+    }
+    if (std::pair ring(now->members_epoch, StrategiesInUse(*now)); ring != seen) {
+      seen = std::move(ring);
+      rests_since = deps_.clock.Now();
+    }
+    const bool due =
+        rests_since.has_value() && deps_.clock.Now() - *rests_since >= options_.balance_after;
+    const auto alive = [this](const auto& member) { return deps_.gossiper.IsAlive(member.first); };
+    if (!due || now->tokens_pinned || !now->turns.empty() || now->FormatLevel() < kMovesLevel ||
+        !std::all_of(now->members.begin(), now->members.end(), alive)) {
+      continue;
+    }
+    const double spread = ring::SpreadOf(now->Nodes(), seen.second);
+    Move move;
+    if (spread > ring::kSpreadMax) move = co_await EvenOut(now);
+    if (move.tokens.empty()) {
+      rests_since.reset();
+      continue;
+    }
+    deps_.log.Info("ring", absl::StrFormat("some nodes own %.0f%% more than others: tokens of %d "
+                                           "nodes are shifted",
+                                           100 * spread, move.tokens.size()));
+    rests_since = deps_.clock.Now();
+    (void)co_await deps_.cluster.log().Propose(std::move(move), deps_.clock.Now() + kProposal);
+  }
+}
+
+}  // namespace tholos::cluster
