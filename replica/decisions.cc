@@ -21,7 +21,9 @@ using data::TypeId;
 constexpr ColumnId kPromised = 0;
 constexpr ColumnId kProposal = 1;
 const auto kKeptSeconds = static_cast<int32_t>(kKept / absl::Seconds(1));
-const auto kRequestKeptSeconds = static_cast<int32_t>(kRequestKept / absl::Seconds(1));
+// The note is dated by one node's clock and judged by another's. It must last its hour even if the first is an hour behind and the second an hour ahead.
+const auto kRequestKeptSeconds =
+    static_cast<int32_t>((kRequestKept + absl::Hours(2)) / absl::Seconds(1));
 
 // The table's one clustering column is a table's id.
 std::string RowOf(const data::TableId& table) {

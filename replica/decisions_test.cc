@@ -84,7 +84,9 @@ TEST(Decisions, AppliedRequestsAreRememberedForAWhile) {
   data::MergeInto(&found.partitions[0], MakeProposal(Place(), 100, "a", 10).update);
   EXPECT_EQ(AppliedOf(Place(), found, asked, 11), (std::vector<base::Uuid>{Node(1), Node(3)}));
   EXPECT_EQ(DecisionOf(Place(), found, 11).proposal, "a");
-  const int64_t later = 10 + kRequestKept / absl::Seconds(1);
+  // This is the end of the time that is promised, as a clock sees it that is two hours ahead of the writer's.
+  const int64_t later = 10 + (kRequestKept + absl::Hours(2)) / absl::Seconds(1);
+  EXPECT_EQ(AppliedOf(Place(), found, asked, later - 1).size(), 2u);
   EXPECT_TRUE(AppliedOf(Place(), found, asked, later).empty());
   const data::ReadCommand read = ReadDecision(Place(), asked, 11);
   ASSERT_EQ(read.slices.size(), 4u);
