@@ -246,11 +246,13 @@ class Mixed : public Workload {
 
   // Page by page, in either direction.
   void ReadSet(int n, const std::string& set, ConsistencyLevel level, ReadEnded ended) {
-    ReadSetPage(
-        n, set, level, random().Chance(0.5), static_cast<uint32_t>(random().Between(1, 40)), "",
-        level == ConsistencyLevel::kAll ? sets_.RequiredOfAll(set)
-                                        : sets_.Required(set, DomainOf(cluster(), n, level)),
-        {}, std::move(ended));
+    const bool reversed = random().Chance(0.5);
+    ReadSetPage(n, set, level, reversed,
+                std::max(page_size_min_, static_cast<uint32_t>(random().Between(1, 40))), "",
+                level == ConsistencyLevel::kAll
+                    ? sets_.RequiredOfAll(set)
+                    : sets_.Required(set, DomainOf(cluster(), n, level)),
+                {}, std::move(ended));
   }
 
   void ReadSetPage(int n, std::string set, ConsistencyLevel level, bool reversed,
@@ -306,6 +308,8 @@ class Mixed : public Workload {
 
   // Everything is up and quiet: reads must succeed now, and see everything.
   void CheckAll() {
+    // A thousand elements, one by one over the way to another datacenter, would take longer than healing may.
+    page_size_min_ = 8;
     for (const auto level : {levels_.read, ConsistencyLevel::kAll}) {
       std::vector<FinalRead> reads;
       const auto row = [&](const char* what, std::string p, uint64_t c) {
@@ -334,6 +338,7 @@ class Mixed : public Workload {
   std::map<int, bool> writing_;  // nodes of whose own register a write is under way
   RegisterChecker registers_;
   SetChecker sets_;
+  uint32_t page_size_min_ = 1;
 };
 
 }  // namespace
