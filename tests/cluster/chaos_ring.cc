@@ -241,7 +241,7 @@ class Changes {
 }  // namespace
 
 int StreamAlone(const ChaosSettings& settings, double megabytes) {
-  ProcessCluster cluster(kChaosNodes + 1);
+  ProcessCluster cluster(kProcesses);
   cli::LatencyHistogram filling;
   if (StartFilled(cluster, settings, megabytes, &filling) == nullptr) return 1;
   Meter meter(cluster);
