@@ -32,6 +32,7 @@
 //
 //   what happened                                     tried again if
 //   the node was not reached; nothing was sent        always
+//   the node is stopping; nothing was applied         always
 //   UNPREPARED                                        always, after preparing, on the same node
 //   UNAVAILABLE, OVERLOADED: nothing was applied      the budget allows; after a pause if OVERLOADED
 //   a connection that broke: it may have been         it is idempotent (CallOptions)
