@@ -69,6 +69,10 @@ struct Request {
   int64_t wall_seconds() const { return now_seconds.value_or(wall_micros / 1'000'000); }
 };
 
+// For each column of the partition key, the last marker that stands for a value of it. Drivers choose
+// a node by them: one that has the statement's partition, or one of its partitions.
+using KeyMarkers = std::vector<std::optional<uint16_t>>;
+
 class WritePlan;
 
 // Immutable. Outlives its executions: whoever runs one holds a pointer.
@@ -87,7 +91,7 @@ class Plan {
 
   const std::vector<ResultColumn>& parameters() const { return parameters_; }
   const std::vector<ResultColumn>& result_columns() const { return *result_columns_; }
-  const std::vector<uint16_t>& partition_key_indexes() const { return partition_key_indexes_; }
+  const KeyMarkers& key_markers() const { return key_markers_; }
   // The beginning of its text, for the log of slow requests.
   std::string_view text() const { return text_; }
   void set_text(std::string text) { text_ = std::move(text); }
@@ -104,7 +108,7 @@ class Plan {
     return result_columns_;
   }
 
-  std::vector<uint16_t> partition_key_indexes_;
+  KeyMarkers key_markers_;
 
  private:
   std::string text_;

@@ -155,7 +155,10 @@ class QueryProcessorImpl final : public QueryProcessor {
     info.id = MakePreparedId(keyspace, query);
     info.parameters = (*plan)->parameters();
     info.result_columns = (*plan)->result_columns();
-    info.partition_key_indexes = (*plan)->partition_key_indexes();
+    if (const KeyMarkers& markers = (*plan)->key_markers();
+        !std::ranges::count(markers, KeyMarkers::value_type())) {
+      for (const auto& marker : markers) info.partition_key_indexes.push_back(*marker);
+    }
     shard.plans.Put(info.id, {*plan, state->schema_ptr()}, PlanCost(query.size()));
     texts_.Put(info.id, {std::move(keyspace), std::move(query), ParametersDigest(**plan)});
     prepared_bytes_.Set(static_cast<int64_t>(texts_.bytes()));

@@ -58,12 +58,23 @@ TEST_F(ProcessorTest, PrepareTellsParametersAndColumns) {
 }
 
 TEST_F(ProcessorTest, PartitionKeyIndexesNeedTheWholeKeyAsMarkers) {
+  ASSERT_TRUE(node_.Execute("CREATE TABLE s (k int PRIMARY KEY)").ok());
   const std::pair<const char*, std::vector<uint16_t>> kCases[] = {
       {"SELECT v FROM t WHERE k = ? AND j = ?", {0, 1}},
       {"SELECT v FROM t WHERE c = ? AND j = ? AND k = ?", {2, 1}},
       {"SELECT v FROM t WHERE k = 1 AND j = ?", {}},
       {"SELECT v FROM t WHERE k IN (?) AND j = ?", {0, 1}},
-      {"SELECT v FROM t WHERE k IN (?, ?) AND j = ?", {}},
+      {"SELECT v FROM t WHERE k IN (?, ?) AND j = ?", {1, 2}},
+      {"SELECT v FROM t WHERE k IN ? AND j = ?", {}},
+      {"SELECT v FROM t WHERE k > ? AND k < ? AND j = ? ALLOW FILTERING", {1, 2}},
+      {"SELECT v FROM t WHERE k = ? ALLOW FILTERING", {}},
+      {"BEGIN BATCH DELETE FROM t WHERE k = ? AND j = ?; DELETE FROM t WHERE j = ? AND k = ?; "
+       "APPLY BATCH",
+       {3, 2}},
+      {"BEGIN BATCH DELETE FROM t WHERE k = ? AND j = ?; DELETE FROM s WHERE k = ?; APPLY BATCH",
+       {}},
+      {"BEGIN BATCH APPLY BATCH", {}},
+      {"BEGIN BATCH USING TIMESTAMP ? DELETE FROM s WHERE k = ?; APPLY BATCH", {}},
       {"SELECT v FROM t", {}},
       {"UPDATE t SET v = ? WHERE k = ? AND j = ? AND c = ?", {1, 2}},
       {"DELETE FROM t WHERE j = ? AND k = ?", {1, 0}},

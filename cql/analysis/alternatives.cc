@@ -117,6 +117,14 @@ std::optional<uint16_t> Alternatives::marker() const {
   return tuples_[0].operands[0].marker();
 }
 
+std::optional<uint16_t> Alternatives::LastMarker() const {
+  std::optional<uint16_t> last;
+  for (const Tuple& tuple : tuples_) {
+    if (tuple.operands.size() == 1) last = std::max(last, tuple.operands[0].marker());
+  }
+  return last;
+}
+
 absl::StatusOr<Alternatives::Values> Alternatives::Split(std::string_view tuple) const {
   if (!in_parentheses_) return Values{std::string(tuple)};
   Values values;

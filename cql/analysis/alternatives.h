@@ -33,6 +33,8 @@ class Alternatives {
   bool IsOne() const { return !list_ && tuples_.size() == 1; }
   // The marker, if it is all there is.
   std::optional<uint16_t> marker() const;
+  // The last of the markers that stand for a whole value of a single column.
+  std::optional<uint16_t> LastMarker() const;
 
   using Values = std::vector<std::string>;
   // kInvalid for null and unset values, "Invalid null value in condition for column c".

@@ -101,11 +101,13 @@ const data::ColumnSchema* Restrictions::FirstOpenClusteringColumn() const {
   return &table_->columns[partition_open_.size() + (open - clustering_open_.begin())];
 }
 
-std::vector<uint16_t> Restrictions::PartitionKeyMarkers() const {
-  std::vector<uint16_t> markers;
-  for (const Alternatives& alternatives : partition_) {
-    if (!alternatives.marker()) return {};
-    markers.push_back(*alternatives.marker());
+KeyMarkers Restrictions::PartitionKeyMarkers() const {
+  KeyMarkers markers(partition_open_.size());
+  for (size_t i = 0; i < partition_.size(); ++i) markers[i] = partition_[i].LastMarker();
+  for (const Filter& filter : filters_) {
+    const ColumnRef& column = filter.columns[0];
+    if (column.kind != data::ColumnKind::kPartitionKey) continue;
+    markers[column.index] = std::max(markers[column.index], filter.values.LastMarker());
   }
   return markers;
 }

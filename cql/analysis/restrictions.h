@@ -59,8 +59,7 @@ class Restrictions {
   const data::ColumnSchema* FirstOpenClusteringColumn() const;
   // A condition on anything but the primary key, for statements that take none.
   const Relation* first_filter() const { return first_filter_ ? &*first_filter_ : nullptr; }
-  // Markers of the partition key in its order, if each column is = a marker.
-  std::vector<uint16_t> PartitionKeyMarkers() const;
+  KeyMarkers PartitionKeyMarkers() const;
 
   // ---- what it selects, at execution; kInvalid for null, unset, empty or too large keys ----
 

@@ -13,6 +13,19 @@
 namespace tholos::cql {
 namespace {
 
+// A batch of several tables has no key to be routed by.
+KeyMarkers KeyMarkersOf(const std::vector<PlanPtr>& plans) {
+  if (plans.empty()) return {};
+  KeyMarkers markers = plans[0]->key_markers();
+  for (const PlanPtr& plan : plans) {
+    if (plan->write_plan()->table().id != plans[0]->write_plan()->table().id) return {};
+    for (size_t i = 0; i < markers.size(); ++i) {
+      markers[i] = std::max(markers[i], plan->key_markers()[i]);
+    }
+  }
+  return markers;
+}
+
 class BatchPlan final : public Plan {
  public:
   BatchPlan(BatchType type, std::vector<PlanPtr> plans, std::optional<Operand> timestamp,
@@ -24,6 +37,8 @@ class BatchPlan final : public Plan {
     for (const PlanPtr& plan : plans_) {
       needs_.all.insert(needs_.all.end(), plan->needs().all.begin(), plan->needs().all.end());
     }
+    // As in Cassandra, a marker that belongs to no table counts as one of another table.
+    if (!timestamp_ || !timestamp_->marker()) key_markers_ = KeyMarkersOf(plans_);
   }
 
   base::Task<absl::Status> Execute(Request& request) const override {

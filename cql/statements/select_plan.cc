@@ -35,7 +35,7 @@ absl::StatusOr<std::optional<uint32_t>> Limit(const std::optional<Operand>& oper
 SelectPlan::SelectPlan(Spec spec)
     : spec_(std::move(spec)), needs_(auth::ToRead(spec_.table->keyspace, spec_.table->name)) {
   set_result_columns(spec_.selection.ResultColumns());
-  partition_key_indexes_ = spec_.where.PartitionKeyMarkers();
+  key_markers_ = spec_.where.PartitionKeyMarkers();
 }
 
 // No coroutine: what waits are the reads.

@@ -114,7 +114,7 @@ WritePlan::WritePlan(Spec spec)
     : spec_(std::move(spec)),
       needs_(auth::ToWrite(spec_.table->keyspace, spec_.table->name, !spec_.conditions.empty())),
       counts_(data::IsCounterTable(*spec_.table)) {
-  partition_key_indexes_ = spec_.keys.PartitionKeyMarkers();
+  key_markers_ = spec_.keys.PartitionKeyMarkers();
   // By column; those of one column in the order of the text.
   std::vector<std::pair<data::ColumnId, size_t>> order;
   for (size_t i = 0; i < spec_.operations.size(); ++i) {
