@@ -402,6 +402,11 @@ std::string ToCql(const Term& term);
 std::string ToCql(const TypeName& type);
 std::string ToCql(const Relation& relation);
 std::string ToCql(const QualifiedName& name);
+// What Cassandra calls the column of a selector, so that programs find it: nearly ToCql, but quotes
+// inside a string stand once, and in an index null is NULL and the fields of a user type are in
+// Java's order.
+std::string ColumnNameOf(const Term& selector);
+std::string ColumnNameOf(const PathStep& step);
 
 // `name` as CQL writes it: in double quotes unless it is lower case and not reserved. `as`,
 // `distinct` and `json` are quoted too: they are names, but misleading ones in SELECT.

@@ -20,9 +20,28 @@ bool NeedsQuotes(std::string_view name) {
          keyword == Keyword::kJson;
 }
 
+// The order of a java.util.HashMap whose keys are byte buffers.
+std::vector<FieldEntry> InJavaOrder(std::vector<FieldEntry> fields) {
+  size_t buckets = 16;
+  while (fields.size() * 4 > buckets * 3) buckets *= 2;
+  std::ranges::stable_sort(fields, {}, [buckets](const FieldEntry& entry) {
+    const std::string& name = entry.field.name;
+    uint32_t hash = 1;
+    for (size_t i = name.size(); i-- > 0;) {
+      hash = 31 * hash + static_cast<uint32_t>(static_cast<int8_t>(name[i]));
+    }
+    return (hash ^ hash >> 16) % buckets;
+  });
+  return fields;
+}
+
 // Appends to a string; one Print() per kind of node.
 class Printer {
  public:
+  enum class Style : uint8_t { kCql, kColumnName };
+
+  explicit Printer(Style style = Style::kCql) : style_(style) {}
+
   std::string Take() && { return std::move(out_); }
 
   void Print(const Identifier& node) { Append(QuoteName(node.name)); }
@@ -48,11 +67,12 @@ class Printer {
 
   // ---- terms
 
-  void Print(const NullLiteral&) { Append("null"); }
+  void Print(const NullLiteral&) { Append(NamesAnIndex() ? "NULL" : "null"); }
 
   void Print(const Literal& node) {
     switch (node.kind) {
       case Literal::Kind::kString:
+        if (style_ == Style::kColumnName) return Append("'", node.text, "'");
         return Append(QuoteString(node.text));
       case Literal::Kind::kBlob:
         return Append("0x", node.text);
@@ -84,7 +104,9 @@ class Printer {
     Append(": ");
     Print(node.value);
   }
-  void Print(const UdtLiteral& node) { PrintList("{", node.fields, "}"); }
+  void Print(const UdtLiteral& node) {
+    PrintList("{", NamesAnIndex() ? InJavaOrder(node.fields) : node.fields, "}");
+  }
   void Print(const TypeHint& node) {
     Append("(");
     Print(node.type);
@@ -120,9 +142,11 @@ class Printer {
       return Print(node.field);
     }
     Append("[");
+    ++open_indexes_;
     if (node.from) Print(*node.from);
     if (node.kind == PathStep::Kind::kSlice) Append(out_.ends_with('.') ? " .." : "..");
     if (node.to) Print(*node.to);
+    --open_indexes_;
     Append("]");
   }
   void Print(const Path& node) {
@@ -542,12 +566,16 @@ class Printer {
     if (!node.conditions.empty()) PrintList(" IF ", node.conditions, "", " AND ");
   }
 
+  bool NamesAnIndex() const { return style_ == Style::kColumnName && open_indexes_ > 0; }
+
+  Style style_;
+  int open_indexes_ = 0;
   std::string out_;
 };
 
 template <typename NodeType>
-std::string PrintOne(const NodeType& node) {
-  Printer printer;
+std::string PrintOne(const NodeType& node, Printer::Style style = Printer::Style::kCql) {
+  Printer printer(style);
   printer.Print(node);
   return std::move(printer).Take();
 }
@@ -608,6 +636,13 @@ std::string ToCql(const Term& term) { return PrintOne(term); }
 std::string ToCql(const TypeName& type) { return PrintOne(type); }
 std::string ToCql(const Relation& relation) { return PrintOne(relation); }
 std::string ToCql(const QualifiedName& name) { return PrintOne(name); }
+
+std::string ColumnNameOf(const Term& selector) {
+  return PrintOne(selector, Printer::Style::kColumnName);
+}
+std::string ColumnNameOf(const PathStep& step) {
+  return PrintOne(step, Printer::Style::kColumnName);
+}
 
 std::string QuoteName(std::string_view name) {
   if (!NeedsQuotes(name)) return std::string(name);

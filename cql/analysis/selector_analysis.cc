@@ -72,9 +72,6 @@ std::optional<Term> AsMap(const UdtLiteral& udt, const data::TableSchema& table)
   return term;
 }
 
-// "(int)1", "a.b", ...: as Cassandra names it, which is nearly as it is written.
-std::string NameOf(const Term& term) { return ToCql(term); }
-
 }  // namespace
 
 // ---- leaves ----
@@ -124,7 +121,7 @@ SelectorAnalysis::Drafted SelectorAnalysis::Drafting(const Term& term) {
   if (std::visit(HasParts(), term.value)) return OfLiteral(term);
   Draft draft;
   draft.pending = &term;
-  draft.analyzed.name = NameOf(term);
+  draft.analyzed.name = ColumnNameOf(term);
   return draft;
 }
 
@@ -145,7 +142,7 @@ absl::StatusOr<AnalyzedSelector> SelectorAnalysis::Finish(Draft draft, const Dat
   if (draft.pending == nullptr) return std::move(draft.analyzed);
   if (expected == nullptr) {
     return ErrorAt(draft.pending->position(), "Cannot infer type for term ",
-                   Abbreviate(NameOf(*draft.pending)),
+                   Abbreviate(ColumnNameOf(*draft.pending)),
                    " in selection clause (try using a cast to force a type)");
   }
   return Build(*draft.pending, *expected);
@@ -153,7 +150,7 @@ absl::StatusOr<AnalyzedSelector> SelectorAnalysis::Finish(Draft draft, const Dat
 
 absl::StatusOr<AnalyzedSelector> SelectorAnalysis::Build(const Term& term, const DataType& type) {
   AnalyzedSelector analyzed;
-  analyzed.name = NameOf(term);
+  analyzed.name = ColumnNameOf(term);
   analyzed.type = type;
   const size_t aggregates = aggregates_.size();
   THOLOS_ASSIGN_OR_RETURN(analyzed.expression, std::visit(HasParts(), term.value)
@@ -329,14 +326,12 @@ absl::Status SelectorAnalysis::ApplyStep(const PathStep& step, AnalyzedSelector*
   if (step.to) {
     THOLOS_ASSIGN_OR_RETURN(to, BuildKey(*step.to, type, base->name));
   }
-  const std::string first = step.from ? NameOf(*step.from) : "";
+  base->name += ColumnNameOf(step);
   if (element) {
     base->expression = MakeElement(base->expression, type, std::move(from));
     base->type = type.arguments().back();
-    base->name = base::StrCat(base->name, "[", first, "]");
   } else {
     base->expression = MakeSlice(base->expression, type, std::move(from), std::move(to));
-    base->name = base::StrCat(base->name, "[", first, "..", step.to ? NameOf(*step.to) : "", "]");
   }
   return absl::OkStatus();
 }
@@ -377,8 +372,8 @@ SelectorAnalysis::Drafted SelectorAnalysis::OfCellProperty(const FunctionCall& c
   Draft draft;
   draft.analyzed.type = DataType(property == CellProperty::kTtl ? TypeId::kInt : TypeId::kBigint);
   if (selector.is_list()) draft.analyzed.type = DataType::List(draft.analyzed.type, true);
-  draft.analyzed.name =
-      base::StrCat(function, "(", path == nullptr ? column->name : NameOf(call.arguments[0]), ")");
+  draft.analyzed.name = base::StrCat(
+      function, "(", path == nullptr ? column->name : ColumnNameOf(call.arguments[0]), ")");
   draft.analyzed.expression = MakeCellProperty(std::move(selector));
   return draft;
 }
@@ -414,7 +409,7 @@ SelectorAnalysis::Drafted SelectorAnalysis::OfTuple(const Term& term, const Tupl
   if (!std::visit(HasParts(), term.value)) {
     Draft draft;
     draft.pending = &term;
-    draft.analyzed.name = NameOf(term);
+    draft.analyzed.name = ColumnNameOf(term);
     return draft;
   }
   if (tuple.elements.size() != 1) return OfLiteral(term);
@@ -481,7 +476,7 @@ SelectorAnalysis::Drafted SelectorAnalysis::OfLiteral(const Term& term) {
   if (!type) {
     Draft draft;
     draft.pending = &term;
-    draft.analyzed.name = NameOf(term);
+    draft.analyzed.name = ColumnNameOf(term);
     return draft;
   }
   ++literal_depth_;
@@ -513,8 +508,8 @@ absl::StatusOr<RowExpressionPtr> SelectorAnalysis::BuildKey(const Term& term, co
 
 absl::StatusOr<RowExpressionPtr> SelectorAnalysis::BuildLiteral(const Term& term,
                                                                 const DataType& type) {
-  const absl::Status mismatch =
-      ErrorAt(term.position(), "expected ", type.name(), ", found ", Abbreviate(NameOf(term)));
+  const absl::Status mismatch = ErrorAt(term.position(), "expected ", type.name(), ", found ",
+                                        Abbreviate(ColumnNameOf(term)));
   std::vector<RowExpressionPtr> parts;
   const auto add = [&](const Term& part, const DataType& part_type) -> absl::Status {
     THOLOS_ASSIGN_OR_RETURN(RowExpressionPtr expression, BuildPart(part, part_type));

@@ -269,3 +269,14 @@ INSERT INTO pairs (k, p) VALUES (1, {x: null, y: 2}) USING TIMESTAMP 5;
 SELECT writetime(p.x), writetime(p.y), maxwritetime(p.x), writetime(p) FROM pairs;
 -- writetime(p.x) | writetime(p.y) | maxwritetime(p.x) | writetime(p)
 -- null | 5 | null | 5
+
+# Columns are called as Cassandra calls them: a quote stands once, and fields in an index are in the order of its hash table.
+CREATE TYPE spot (x int, y int, name text);
+-- CREATED TYPE ks.spot
+CREATE TABLE named (k int PRIMARY KEY, words map<text, int>, spots map<frozen<spot>, int>);
+-- CREATED TABLE ks.named
+INSERT INTO named (k, words, spots) VALUES (1, {'it''s': 1}, {{x: 1, y: 2, name: 'a'}: 2});
+-- OK
+SELECT words['it''s'], spots[{y: 2, name: 'a', x: 1}], spots[{name: null, y: 2, x: 1}..] FROM named;
+-- words['it's'] | spots[{x: 1, y: 2, name: 'a'}] | spots[{x: 1, y: 2, name: NULL}..]
+-- 1 | 2 | {{x: 1, y: 2, name: 'a'}: 2}
