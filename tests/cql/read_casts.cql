@@ -292,3 +292,21 @@ INSERT INTO turned (k, up, down) VALUES (1, 2, 3);
 SELECT CAST(up AS int), CAST(down AS int), CAST(CAST(down AS int) AS text) FROM turned;
 -- up | cast(down as int) | cast(cast(down as int) as text)
 -- 2 | 3 | '3'
+
+# Floating-point numbers have Java's digits, which are at times more than would be needed.
+CREATE TABLE digits (k int PRIMARY KEY, f float, d double);
+-- CREATED TABLE ks.digits
+INSERT INTO digits (k, f, d) VALUES (1, 123456789, 2.82879384806159e17);
+-- OK
+INSERT INTO digits (k, f, d) VALUES (2, 1.17549435e-38, 5e-324);
+-- OK
+INSERT INTO digits (k, f, d) VALUES (3, 3.4028235e38, 1.7976931348623157e308);
+-- OK
+INSERT INTO digits (k, f, d) VALUES (4, 0.001, 9999999.5);
+-- OK
+SELECT k, CAST(f AS text), CAST(d AS text) FROM digits WHERE k IN (1, 2, 3, 4);
+-- k | cast(f as text) | cast(d as text)
+-- 1 | '1.23456792E8' | '2.82879384806159008E17'
+-- 2 | '1.17549435E-38' | '4.9E-324'
+-- 3 | '3.4028235E38' | '1.7976931348623157E308'
+-- 4 | '0.001' | '9999999.5'
