@@ -62,6 +62,8 @@ std::optional<std::string> ParseGroups(std::string_view text) {
 }
 
 std::optional<std::string> ParseV6(std::string_view text) {
+  if (text.starts_with('[') && text.ends_with(']')) text = text.substr(1, text.size() - 2);
+  if (!text.ends_with('%')) text = text.substr(0, text.find('%'));
   const size_t gap = text.find("::");
   if (gap == std::string_view::npos) {
     std::optional<std::string> bytes = ParseGroups(text);

@@ -85,6 +85,8 @@ TEST(Text, OtherSpellings) {
       {TypeId::kInt, "", ""},
       {TypeId::kTimestamp, "", ""},
       {TypeId::kInet, "", ""},
+      {TypeId::kInet, "[::1]", std::string(15, '\0') + '\1'},
+      {TypeId::kInet, "fe80::1%eth0", "\xFE\x80" + std::string(13, '\0') + '\1'},
       {TypeId::kText, " 4 ", " 4 "},
       {TypeId::kDouble, "+1.5", EncodeDouble(1.5)},
       // Beyond the range: what is nearest.
