@@ -46,7 +46,7 @@ class StatePublisher {
       node.schema_digest = DigestAt(moment->second.epoch);
     }
     holder_.Set(ring::ClusterState::Make(metadata_->epoch, std::move(nodes), metadata_->schema,
-                                         metadata_->Transition()));
+                                         metadata_->Transition(), holder_.Get().get()));
   }
   // The digest stands for the schema of a node at that epoch. It is this node's if the schema did
   // not change between the two epochs, and otherwise one that no other schema has.

@@ -66,7 +66,8 @@ std::string_view NodeStatusName(NodeStatus status) {
 }
 
 ClusterState::Ptr ClusterState::Make(uint64_t epoch, std::vector<NodeInfo> nodes,
-                                     data::Schema::Ptr schema, Transition transition) {
+                                     data::Schema::Ptr schema, Transition transition,
+                                     const ClusterState* earlier) {
   THOLOS_CHECK(schema != nullptr);
   auto state = std::make_shared<ClusterState>();
   state->epoch_ = epoch;
@@ -83,7 +84,7 @@ ClusterState::Ptr ClusterState::Make(uint64_t epoch, std::vector<NodeInfo> nodes
   state->present_ = state->MakeRing(Ring::kPresent);
   state->future_ = state->MakeRing(Ring::kFuture);
   state->MakeTokens();
-  state->MakeStrategies();
+  state->MakeStrategies(earlier != nullptr && state->PlacesLike(*earlier) ? earlier : nullptr);
   return state;
 }
 
@@ -132,6 +133,11 @@ void ClusterState::MakeTokens() {
   for (const RingToken& place : future_) tokens_.push_back(place.token);
   std::sort(tokens_.begin(), tokens_.end());
   tokens_.erase(std::unique(tokens_.begin(), tokens_.end()), tokens_.end());
+  tokens_change_ =
+      !transition_.tokens_after.empty() ||
+      std::any_of(nodes_.begin(), nodes_.end(), [](const auto& entry) {
+        return entry.second.status != NodeStatus::kNormal && !entry.second.tokens.empty();
+      });
 }
 
 ClusterState::StrategyReplicasPtr ClusterState::MakeReplicas(
@@ -139,11 +145,7 @@ ClusterState::StrategyReplicasPtr ClusterState::MakeReplicas(
   auto replicas = std::make_shared<StrategyReplicas>();
   replicas->strategy = transition_.switched ? after : before;
   replicas->by_token.resize(std::max<size_t>(tokens_.size(), 1));
-  const bool changing =
-      before != after || !transition_.tokens_after.empty() ||
-      std::any_of(nodes_.begin(), nodes_.end(), [](const auto& entry) {
-        return entry.second.status != NodeStatus::kNormal && !entry.second.tokens.empty();
-      });
+  const bool changing = before != after || tokens_change_;
   const Placement present(before, present_, datacenters_);
   const Placement future(after, future_, datacenters_);
   for (size_t i = 0; i < tokens_.size(); ++i) {
@@ -165,8 +167,14 @@ ClusterState::StrategyReplicasPtr ClusterState::MakeReplicas(
   return replicas;
 }
 
-void ClusterState::MakeStrategies() {
-  std::map<std::pair<ReplicationStrategy, ReplicationStrategy>, StrategyReplicasPtr> made;
+// All that MakeReplicas looks at is equal.
+bool ClusterState::PlacesLike(const ClusterState& other) const {
+  return transition_.switched == other.transition_.switched &&
+         tokens_change_ == other.tokens_change_ && datacenters_ == other.datacenters_ &&
+         present_ == other.present_ && future_ == other.future_;
+}
+
+void ClusterState::MakeStrategies(const ClusterState* earlier) {
   for (const data::KeyspaceSchema* keyspace : schema_->keyspaces()) {
     const auto after = ReplicationStrategy::Parse(keyspace->replication);
     if (!after.ok()) {
@@ -178,7 +186,10 @@ void ClusterState::MakeStrategies() {
                             ? after
                             : ReplicationStrategy::Parse(changed->second);
     const auto strategies = std::pair(before.ok() ? *before : *after, *after);
-    StrategyReplicasPtr& replicas = made[strategies];
+    StrategyReplicasPtr& replicas = replicas_[strategies];
+    if (earlier != nullptr && earlier->replicas_.contains(strategies)) {
+      replicas = earlier->replicas_.at(strategies);
+    }
     if (replicas == nullptr) replicas = MakeReplicas(strategies.first, strategies.second);
     strategies_.emplace(keyspace->name, replicas);
   }

@@ -124,9 +124,10 @@ class ClusterState {
   using Ptr = std::shared_ptr<const ClusterState>;
 
   // `nodes` in any order and with distinct ids. Two nodes with one token: the one with the smaller
-  // id has it. data::kMinToken is no token and is left out.
+  // id has it. data::kMinToken is no token and is left out. If the ring of `earlier` is the same, both
+  // share its replicas, which are most of the work: gossip and schemas change more often than rings.
   static Ptr Make(uint64_t epoch, std::vector<NodeInfo> nodes, data::Schema::Ptr schema,
-                  Transition transition = {});
+                  Transition transition = {}, const ClusterState* earlier = nullptr);
   static Ptr Empty();
 
   uint64_t epoch() const { return epoch_; }
@@ -177,7 +178,8 @@ class ClusterState {
   void MakeTokens();
   StrategyReplicasPtr MakeReplicas(const ReplicationStrategy& before,
                                    const ReplicationStrategy& after) const;
-  void MakeStrategies();
+  bool PlacesLike(const ClusterState& other) const;
+  void MakeStrategies(const ClusterState* earlier);
   size_t IndexOf(data::Token token) const;
   absl::StatusOr<const StrategyReplicas*> Find(std::string_view keyspace) const;
 
@@ -191,6 +193,9 @@ class ClusterState {
   std::vector<RingToken> present_;   // kNormal and kLeaving nodes
   std::vector<RingToken> future_;    // kNormal and kJoining nodes, where they will be
   std::vector<data::Token> tokens_;  // of both
+  bool tokens_change_ = false;       // a node that has tokens joins, leaves or moves
+  // By the strategies before and after the transition.
+  std::map<std::pair<ReplicationStrategy, ReplicationStrategy>, StrategyReplicasPtr> replicas_;
   absl::btree_map<std::string, absl::StatusOr<StrategyReplicasPtr>> strategies_;  // by keyspace
 };
 

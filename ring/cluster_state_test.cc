@@ -39,6 +39,35 @@ data::Schema::Ptr SchemaWith(std::vector<int> factors) {
   return std::make_shared<const data::Schema>(std::move(schema));
 }
 
+TEST(ClusterState, SharesTheReplicasOfAnEarlierStateOnlyWhereTheRingIsTheSame) {
+  const std::vector<NodeInfo> nodes = {Node(1, {10}), Node(2, {20}),
+                                       Node(3, {30}, NodeStatus::kJoining)};
+  const ClusterState::Ptr earlier = ClusterState::Make(1, nodes, SchemaWith({2}));
+  const auto shares = [&](const std::vector<NodeInfo>& now, const Transition& transition) {
+    const auto next = ClusterState::Make(2, now, SchemaWith({1, 2}), transition, earlier.get());
+    const auto anew = ClusterState::Make(2, now, SchemaWith({1, 2}), transition);
+    for (const char* keyspace : {"rf1", "rf2"}) {
+      for (const data::Token token : {5, 15, 22, 28}) {
+        EXPECT_EQ(**next->FindTokenReplicas(keyspace, token),
+                  **anew->FindTokenReplicas(keyspace, token));
+      }
+    }
+    return *next->FindTokenReplicas("rf2", 5) == *earlier->FindTokenReplicas("rf2", 5);
+  };
+  std::vector<NodeInfo> serving = nodes;
+  serving[0].serving = true;
+  EXPECT_TRUE(shares(serving, {}));
+  EXPECT_FALSE(shares(nodes, {.switched = true}));
+  EXPECT_FALSE(shares(nodes, {.tokens_after = {{Id(2), {25}}}}));
+  EXPECT_FALSE(
+      shares(nodes, {.replication_before = {
+                         {"rf2", {{"class", "SimpleStrategy"}, {"replication_factor", "1"}}}}}));
+  EXPECT_FALSE(shares({Node(1, {10}), Node(2, {20}), Node(3, {30})}, {}));
+  std::vector<NodeInfo> other_rack = nodes;
+  other_rack[1].rack = "other";
+  EXPECT_FALSE(shares(other_rack, {}));
+}
+
 // Replicas found the slow way: all tokens at or after `token` clockwise, then those before it.
 ReplicaSet NaiveReplicas(const std::vector<NodeInfo>& nodes, size_t factor, data::Token token) {
   std::map<data::Token, NodeId> owners;

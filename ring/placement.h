@@ -33,6 +33,7 @@ struct RingToken {
   NodeId node;
   uint16_t datacenter = 0;  // numbered from 0
   uint16_t rack = 0;        // numbered within all racks of all datacenters
+  friend bool operator==(const RingToken&, const RingToken&) = default;
 };
 
 class Placement {
