@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "absl/container/flat_hash_set.h"
 #include "base/check.h"
 #include "base/strings.h"
 
@@ -106,33 +107,32 @@ void SetChecker::End(const std::string& set, uint64_t element, Outcome outcome, 
   elements.outcomes.at(element) = outcome;
   if (outcome != Outcome::kAcknowledged) return;
   ++acknowledged_;
-  elements.acknowledged[domain].insert(element);
+  elements.acknowledged.emplace_back(domain, element);
 }
 
-std::set<uint64_t> SetChecker::Required(const std::string& set, Domain domain) const {
-  std::set<uint64_t> required;
+std::vector<uint64_t> SetChecker::Required(const std::string& set, Domain domain) const {
+  std::vector<uint64_t> required;
   const auto it = sets_.find(set);
   if (it == sets_.end()) return required;
-  for (const auto& [where, elements] : it->second.acknowledged) {
-    if (where == kEverywhere || where == domain) required.insert(elements.begin(), elements.end());
+  for (const auto& [where, element] : it->second.acknowledged) {
+    if (where == kEverywhere || where == domain) required.push_back(element);
   }
   return required;
 }
 
-std::set<uint64_t> SetChecker::RequiredOfAll(const std::string& set) const {
-  std::set<uint64_t> required;
+std::vector<uint64_t> SetChecker::RequiredOfAll(const std::string& set) const {
+  std::vector<uint64_t> required;
   const auto it = sets_.find(set);
   if (it == sets_.end()) return required;
-  for (const auto& [where, elements] : it->second.acknowledged)
-    required.insert(elements.begin(), elements.end());
+  for (const auto& [where, element] : it->second.acknowledged) required.push_back(element);
   return required;
 }
 
 std::optional<std::string> SetChecker::Observe(const std::string& set,
-                                               const std::set<uint64_t>& required,
+                                               const std::vector<uint64_t>& required,
                                                const std::vector<uint64_t>& elements) {
   Elements& known = sets_[set];
-  std::set<uint64_t> seen;
+  absl::flat_hash_set<uint64_t> seen(elements.size());
   for (uint64_t element : elements) {
     const auto outcome = known.outcomes.find(element);
     if (outcome == known.outcomes.end() || outcome->second == Outcome::kNotApplied) {

@@ -78,10 +78,10 @@ class SetChecker {
   void Begin(const std::string& set, uint64_t element);
   void End(const std::string& set, uint64_t element, Outcome outcome, Domain domain = kEverywhere);
   // The elements that a read starting now must contain.
-  std::set<uint64_t> Required(const std::string& set, Domain domain = kEverywhere) const;
+  std::vector<uint64_t> Required(const std::string& set, Domain domain = kEverywhere) const;
   // The same of a read that sees what bound anywhere: at ALL.
-  std::set<uint64_t> RequiredOfAll(const std::string& set) const;
-  std::optional<std::string> Observe(const std::string& set, const std::set<uint64_t>& required,
+  std::vector<uint64_t> RequiredOfAll(const std::string& set) const;
+  std::optional<std::string> Observe(const std::string& set, const std::vector<uint64_t>& required,
                                      const std::vector<uint64_t>& elements);
   uint64_t acknowledged() const { return acknowledged_; }
   std::vector<std::string> sets() const;
@@ -89,7 +89,7 @@ class SetChecker {
  private:
   struct Elements {
     std::map<uint64_t, Outcome> outcomes;
-    std::map<Domain, std::set<uint64_t>> acknowledged;
+    std::vector<std::pair<Domain, uint64_t>> acknowledged;
   };
   std::map<std::string, Elements> sets_;
   uint64_t acknowledged_ = 0;

@@ -244,48 +244,57 @@ class Mixed : public Workload {
                     });
   }
 
+  struct SetRead {
+    int n = 0;
+    std::string set;
+    bool reversed = false;
+    cql::QueryOptions options;
+    std::vector<uint64_t> required;
+    std::vector<uint64_t> seen;
+    ReadEnded ended;
+  };
+
   // Page by page, in either direction.
   void ReadSet(int n, const std::string& set, ConsistencyLevel level, ReadEnded ended) {
-    const bool reversed = random().Chance(0.5);
-    ReadSetPage(n, set, level, reversed,
-                std::max(page_size_min_, static_cast<uint32_t>(random().Between(1, 40))), "",
-                level == ConsistencyLevel::kAll
-                    ? sets_.RequiredOfAll(set)
-                    : sets_.Required(set, DomainOf(cluster(), n, level)),
-                {}, std::move(ended));
+    const auto read = std::make_shared<SetRead>(n, set, random().Chance(0.5), AtLevel(level));
+    read->options.page_size =
+        std::max(page_size_min_, static_cast<uint32_t>(random().Between(1, 40)));
+    read->required = level == ConsistencyLevel::kAll
+                         ? sets_.RequiredOfAll(set)
+                         : sets_.Required(set, DomainOf(cluster(), n, level));
+    read->ended = std::move(ended);
+    ReadSetPage(read);
   }
 
-  void ReadSetPage(int n, std::string set, ConsistencyLevel level, bool reversed,
-                   uint32_t page_size, std::string paging_state, std::set<uint64_t> required,
-                   std::vector<uint64_t> seen, ReadEnded ended) {
-    cql::QueryOptions options = AtLevel(level);
-    options.page_size = page_size;
-    options.paging_state = paging_state;
-    cluster().Query(n,
-                    base::StrCat("SELECT c, v FROM t.sets WHERE p = '", set, "'",
-                                 reversed ? " ORDER BY c DESC" : ""),
-                    options, kTimeout, [=, this](absl::StatusOr<cql::QueryResult> result) mutable {
-                      if (!result.ok()) return ended(result.status());
+  void ReadSetPage(const std::shared_ptr<SetRead>& read) {
+    cluster().Query(read->n,
+                    base::StrCat("SELECT c, v FROM t.sets WHERE p = '", read->set, "'",
+                                 read->reversed ? " ORDER BY c DESC" : ""),
+                    read->options, kTimeout, [read, this](absl::StatusOr<cql::QueryResult> result) {
+                      if (!result.ok()) return read->ended(result.status());
                       const Rows rows = RowsOf(*result);
-                      for (size_t i = 0; i < rows.rows.size(); ++i) {
-                        seen.push_back(BigintAt(rows, i, 0).value_or(0));
-                        if (TextAt(rows, i, 1) != base::StrCat(set, "/", seen.back())) {
-                          Violation(base::StrCat("set ", set, ": element ", seen.back(),
-                                                 " has the value '", TextAt(rows, i, 1), "'"));
-                        }
-                      }
-                      if (!rows.paging_state.empty()) {
-                        return ReadSetPage(n, set, level, reversed, page_size, rows.paging_state,
-                                           required, seen, ended);
-                      }
-                      if (!std::is_sorted(seen.begin(), seen.end(), [&](uint64_t x, uint64_t y) {
-                            return reversed ? x > y : x < y;
-                          })) {
-                        Violation(base::StrCat("set ", set, ": elements out of order"));
-                      }
-                      if (auto wrong = sets_.Observe(set, required, seen)) Violation(*wrong);
-                      ended(absl::OkStatus());
+                      TakeElements(rows, read.get());
+                      read->options.paging_state = rows.paging_state;
+                      if (!rows.paging_state.empty()) return ReadSetPage(read);
+                      CheckElements(*read);
+                      read->ended(absl::OkStatus());
                     });
+  }
+
+  void TakeElements(const Rows& rows, SetRead* read) {
+    for (size_t i = 0; i < rows.rows.size(); ++i) {
+      const uint64_t element = read->seen.emplace_back(BigintAt(rows, i, 0).value_or(0));
+      if (TextAt(rows, i, 1) == base::StrCat(read->set, "/", element)) continue;
+      Violation(base::StrCat("set ", read->set, ": element ", element, " has the value '",
+                             TextAt(rows, i, 1), "'"));
+    }
+  }
+
+  void CheckElements(const SetRead& read) {
+    const bool sorted = read.reversed ? std::ranges::is_sorted(read.seen, std::greater())
+                                      : std::ranges::is_sorted(read.seen);
+    if (!sorted) Violation(base::StrCat("set ", read.set, ": elements out of order"));
+    if (auto wrong = sets_.Observe(read.set, read.required, read.seen)) Violation(*wrong);
   }
 
   uint64_t FloorOf(const std::string& key, int n, ConsistencyLevel level) const {
@@ -299,7 +308,7 @@ class Mixed : public Workload {
   }
 
   void CheckQuorums() {
-    std::map<std::string, std::set<uint64_t>> acknowledged;
+    std::map<std::string, std::vector<uint64_t>> acknowledged;
     for (const std::string& set : sets_.sets()) acknowledged[set] = sets_.Required(set);
     // The first says enough.
     for (std::string& wrong : ElementsWithoutQuorum(cluster(), "sets", acknowledged))

@@ -1,5 +1,6 @@
 #include "tests/sim/quorum_check.h"
 
+#include "absl/container/flat_hash_set.h"
 #include "base/check.h"
 #include "base/strings.h"
 #include "data/read.h"
@@ -8,7 +9,7 @@
 namespace tholos::sim {
 namespace {
 
-using Elements = std::map<std::string, std::set<uint64_t>>;
+using Elements = std::map<std::string, absl::flat_hash_set<uint64_t>>;
 
 // Nothing if the node cannot be asked.
 std::optional<Elements> ElementsAt(SimCluster& cluster, int n, const std::string& table) {
@@ -30,8 +31,9 @@ std::optional<Elements> ElementsAt(SimCluster& cluster, int n, const std::string
 
 }  // namespace
 
-std::vector<std::string> ElementsWithoutQuorum(SimCluster& cluster, const std::string& table,
-                                               const Elements& acknowledged, bool at_all) {
+std::vector<std::string> ElementsWithoutQuorum(
+    SimCluster& cluster, const std::string& table,
+    const std::map<std::string, std::vector<uint64_t>>& acknowledged, bool at_all) {
   const cluster::Metadata::Ptr before = NewestMetadata(cluster);
   std::map<ring::NodeId, Elements> nodes;
   for (const int n : cluster.InUse()) {

@@ -4,7 +4,6 @@
 
 #include <cstdint>
 #include <map>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -18,6 +17,6 @@ namespace tholos::sim {
 // With `at_all` every replica must have them.
 std::vector<std::string> ElementsWithoutQuorum(
     SimCluster& cluster, const std::string& table,
-    const std::map<std::string, std::set<uint64_t>>& acknowledged, bool at_all = false);
+    const std::map<std::string, std::vector<uint64_t>>& acknowledged, bool at_all = false);
 
 }  // namespace tholos::sim

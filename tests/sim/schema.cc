@@ -240,7 +240,7 @@ class SchemaChanges : public Workload {
     int o = 0;
     ConsistencyLevel level;
     std::string set;
-    std::set<uint64_t> required;
+    std::vector<uint64_t> required;
     uint64_t first = 0;
     std::vector<uint64_t> seen = {};
   };

@@ -9,8 +9,8 @@
 namespace tholos::sim {
 namespace {
 
-std::map<std::string, std::set<uint64_t>> Unread() {
-  std::map<std::string, std::set<uint64_t>> partitions;
+std::map<std::string, std::vector<uint64_t>> Unread() {
+  std::map<std::string, std::vector<uint64_t>> partitions;
   for (int p = 0; p < 64; ++p) partitions[base::StrCat("unread", p)] = {1};
   return partitions;
 }
