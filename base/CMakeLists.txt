@@ -48,6 +48,7 @@ tholos_module(base
     metrics_test.cc
     random_test.cc
     real/fd_watch_test.cc
+    real/piece_size_test.cc
     real/real_executor_test.cc
     real/real_file_system_test.cc
     time_zone_test.cc

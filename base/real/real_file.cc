@@ -14,6 +14,8 @@
 
 #include "base/huge_block.h"
 #include "base/real/io_error.h"
+#include "base/real/piece_size.h"
+#include "base/real/real_clock.h"
 #include "base/real/real_loop.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
@@ -200,20 +202,23 @@ Task<absl::Status> RealFile::Allocate(uint64_t length) {
 // never written is read as zeros, too, but writing there changes metadata. Each write is synced: one sync of
 // all in the end would hold up those of other files for as long.
 Task<absl::Status> RealFile::WriteZeros(uint64_t offset, uint64_t end) {
-  constexpr size_t kZeroBytes = 1 << 20;
   offset = (offset + kBlockBytes - 1) / kBlockBytes * kBlockBytes;
   end = end / kBlockBytes * kBlockBytes;
   if (offset >= end) co_return absl::OkStatus();
   if (direct_ == Direct::kNotTried) co_await OpenDirect();
   const std::unique_ptr<char, decltype(&std::free)> zeros(
-      static_cast<char*>(std::aligned_alloc(kBlockBytes, kZeroBytes)), &std::free);
-  std::memset(zeros.get(), 0, kZeroBytes);
+      static_cast<char*>(std::aligned_alloc(kBlockBytes, PieceSize::kBytesMax)), &std::free);
+  std::memset(zeros.get(), 0, PieceSize::kBytesMax);
+  const RealClock clock;
+  PieceSize piece;
   while (offset < end && direct_ == Direct::kUsed) {
-    const size_t bytes = std::min<uint64_t>(kZeroBytes, end - offset);
+    const size_t bytes = std::min<uint64_t>(piece.bytes(), end - offset);
+    const MonotonicTime began = clock.Now();
     const int n = co_await WriteSome(*pool_, direct_fd_, zeros.get(), bytes, offset, RWF_DSYNC);
     if (n == -EINTR || n == -EAGAIN) continue;
     if (n == -EINVAL) co_return absl::OkStatus();
     if (n <= 0) co_return IoError("allocate", path_, n == 0 ? ENOSPC : -n);
+    piece.Took(clock.Now() - began);
     offset += static_cast<uint64_t>(n);
   }
   co_return absl::OkStatus();
