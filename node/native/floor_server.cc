@@ -2,20 +2,25 @@
 // request costs here is what sockets, the loop and the client's frames cost whatever is behind
 // them; `tholos bench --protocol cql` against it and against a node shows what a node adds.
 //
-//   native_floor [PORT [SHARDS]]        127.0.0.1, 9142, 1; until it is killed
+//   native_floor [PORT [SHARDS [LOG]]]        127.0.0.1, 9142, 1; until it is killed
+//
+// With the path of a LOG it is the floor of durable writes: what has come is on the disk before it is answered.
 #include <arpa/inet.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <signal.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cstdio>
 #include <cstdlib>
 #include <memory>
 #include <vector>
 
+#include "base/check.h"
 #include "base/coding.h"
 #include "base/real/block_on.h"
 #include "base/real/fd_watch.h"
@@ -30,6 +35,8 @@ namespace {
 
 using cql::protocol::FrameHeader;
 using cql::protocol::Opcode;
+
+constexpr size_t kInputBytes = 64 << 10;
 
 // A row of 100 bytes without its metadata, as the bench reads it.
 std::string ReadAnswer() {
@@ -51,9 +58,38 @@ std::string Prepared() {
   return body;
 }
 
+// The least that a durable write can do: one write past the cache, over blocks that were written before.
+class FloorLog {
+ public:
+  explicit FloorLog(const char* path)
+      : fd_(open(path, O_CREAT | O_WRONLY | O_DIRECT | O_DSYNC, 0600)) {
+    THOLOS_CHECK(fd_ >= 0) << "cannot open " << path;
+    const std::string zeros(sizeof(blocks_), '\0');
+    while (end_ < kFileBytes) Append(zeros);
+  }
+
+  void Append(std::string_view bytes) {
+    std::ranges::copy(bytes, blocks_);
+    const size_t size = (bytes.size() + kBlockBytes - 1) / kBlockBytes * kBlockBytes;
+    if (end_ >= kFileBytes) end_ = 0;
+    THOLOS_CHECK(pwrite(fd_, blocks_, size, static_cast<off_t>(end_)) ==
+                 static_cast<ssize_t>(size));
+    end_ += size;
+  }
+
+ private:
+  static constexpr size_t kBlockBytes = 4096;
+  static constexpr size_t kFileBytes = 32 << 20;
+
+  const int fd_;
+  size_t end_ = 0;
+  alignas(kBlockBytes) char blocks_[kInputBytes];
+};
+
 class FloorConnection final : public base::FdHandler {
  public:
-  explicit FloorConnection(int fd) : fd_(fd), watch_(*base::RealLoop::CurrentOrNull(), fd, *this) {
+  FloorConnection(int fd, FloorLog* log)
+      : fd_(fd), log_(log), watch_(*base::RealLoop::CurrentOrNull(), fd, *this) {
     cql::protocol::PutVoid(&void_);
   }
 
@@ -70,6 +106,7 @@ class FloorConnection final : public base::FdHandler {
         Answer(header);
         at += bytes;
       }
+      if (log_ != nullptr) log_->Append({input_, at});
       std::copy(input_ + at, input_ + have_, input_);
       have_ -= at;
       const ssize_t sent = send(fd_, out_.data(), out_.size(), MSG_NOSIGNAL);
@@ -101,37 +138,40 @@ class FloorConnection final : public base::FdHandler {
   }
 
   const int fd_;
+  FloorLog* const log_;  // may be null
   base::FdWatch watch_;
   std::string void_;
   const std::string nothing_;
   const std::string prepared_ = Prepared();
   const std::string read_ = ReadAnswer();
-  char input_[64 << 10];
+  char input_[kInputBytes];
   size_t have_ = 0;
   std::string out_;
 };
 
 class FloorListener final : public base::FdHandler {
  public:
-  explicit FloorListener(int fd) : fd_(fd), watch_(*base::RealLoop::CurrentOrNull(), fd, *this) {}
+  FloorListener(int fd, FloorLog* log)
+      : fd_(fd), log_(log), watch_(*base::RealLoop::CurrentOrNull(), fd, *this) {}
   void OnFdReady(base::FdReadiness) override {
     for (int fd = accept4(fd_, nullptr, nullptr, SOCK_NONBLOCK); fd >= 0;
          fd = accept4(fd_, nullptr, nullptr, SOCK_NONBLOCK)) {
       const int on = 1;
       setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
-      connections_.push_back(std::make_unique<FloorConnection>(fd));
+      connections_.push_back(std::make_unique<FloorConnection>(fd, log_));
     }
   }
 
  private:
   const int fd_;
+  FloorLog* const log_;  // may be null
   base::FdWatch watch_;
   std::vector<std::unique_ptr<FloorConnection>> connections_;
 };
 
-base::Task<void> Listen(int fd) {
+base::Task<void> Listen(int fd, const char* log) {
   // Until the process ends.
-  new FloorListener(fd);
+  new FloorListener(fd, log == nullptr ? nullptr : new FloorLog(log));
   co_return;
 }
 
@@ -154,7 +194,7 @@ int Main(int argc, char** argv) {
       std::perror("native_floor");
       return 1;
     }
-    base::BlockOn(executor->shard(i), Listen(fd));
+    base::BlockOn(executor->shard(i), Listen(fd, argc > 3 ? argv[3] : nullptr));
   }
   pause();
   return 0;
