@@ -18,7 +18,7 @@ KEYS = 12
 
 
 def address(node):
-    return f"127.0.9.{node}"
+    return f"127.9.48.{node}"
 
 
 def tholos(*arguments):
