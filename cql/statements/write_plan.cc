@@ -280,6 +280,8 @@ absl::StatusOr<std::vector<data::Mutation>> WritePlan::Make(Targets targets, con
                                                             Request& request) const {
   THOLOS_ASSIGN_OR_RETURN(Bound bound, Bind(std::move(targets), request));
   THOLOS_ASSIGN_OR_RETURN(bound.stamp.timestamp, MakeTimestamp(request));
+  // IN () names no row, and so not the static columns beside them either.
+  if (spec_.rows == Rows::kCells && bound.targets.rows.empty()) bound.targets.partitions.clear();
   data::Partition deletions;
   AddDeletions(bound, &deletions);
   std::vector<data::DecoratedKey>& partitions = bound.targets.partitions;

@@ -306,3 +306,17 @@ SELECT a, b, c FROM wide WHERE a IN (2, 1, 2) AND b IN ('y', 'x');
 -- 2 | 'y' | 2
 UPDATE wide SET v = 1 WHERE a IN () AND b = 'x' AND c = 1;
 -- OK
+
+# Static columns are written once beside several rows, and not at all beside none.
+CREATE TABLE shared (k int, c int, s list<int> STATIC, v int, PRIMARY KEY (k, c));
+-- CREATED TABLE ks.shared
+UPDATE shared SET s = [1, 2], v = 1 WHERE k = 1 AND c IN (1, 2);
+-- OK
+UPDATE shared SET s = s + [3], v = 2 WHERE k IN (1, 2) AND c IN ();
+-- OK
+DELETE s, v FROM shared WHERE k = 1 AND c IN ();
+-- OK
+SELECT * FROM shared;
+-- k | c | s | v
+-- 1 | 1 | [1, 2] | 1
+-- 1 | 2 | [1, 2] | 1
