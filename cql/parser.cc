@@ -125,7 +125,8 @@ bool StatementParser::Drop(Statement* out) {
 
 bool StatementParser::UnsupportedObject(std::string_view verb, Position start) {
   if (At(Keyword::kOr) && At(Keyword::kReplace, 1)) {
-    return Unsupported(start, Concat({verb, "OR REPLACE"}));
+    const std::string_view what = At(Keyword::kAggregate, 2) ? "AGGREGATE" : "FUNCTION";
+    return Unsupported(start, Concat({verb, "OR REPLACE ", what}));
   }
   switch (Peek().keyword) {
     case Keyword::kMaterialized:

@@ -617,7 +617,7 @@ TEST(Parser, RefusesByNameWhatItKnows) {
       {"CREATE INDEX i ON t (a, b)", "1:23", "an index on several columns"},
       {"CREATE MATERIALIZED VIEW v AS SELECT * FROM t", "1:1", "CREATE MATERIALIZED VIEW"},
       {"CREATE FUNCTION f()", "1:1", "CREATE FUNCTION"},
-      {"CREATE OR REPLACE FUNCTION f()", "1:1", "CREATE OR REPLACE"},
+      {"CREATE OR REPLACE FUNCTION f()", "1:1", "CREATE OR REPLACE FUNCTION"},
       {"CREATE AGGREGATE a()", "1:1", "CREATE AGGREGATE"},
       {"CREATE TRIGGER x", "1:1", "CREATE TRIGGER"},
       {"CREATE ROLE r WITH OPTIONS = {'a': 'b'}", "1:20", "OPTIONS of a role"},

@@ -24,13 +24,13 @@ DROP MATERIALIZED VIEW v;
 CREATE FUNCTION f (a int) RETURNS NULL ON NULL INPUT RETURNS int LANGUAGE java AS 'return a;';
 -- error invalid: line 1:1 CREATE FUNCTION is not supported yet
 CREATE OR REPLACE FUNCTION f (a int) CALLED ON NULL INPUT RETURNS int LANGUAGE java AS $$ return a; $$;
--- error invalid: line 1:1 CREATE OR REPLACE is not supported yet
+-- error invalid: line 1:1 CREATE OR REPLACE FUNCTION is not supported yet
 DROP FUNCTION f;
 -- error invalid: line 1:1 DROP FUNCTION is not supported yet
 CREATE AGGREGATE a (int) SFUNC f STYPE int;
 -- error invalid: line 1:1 CREATE AGGREGATE is not supported yet
 CREATE OR REPLACE AGGREGATE a (int) SFUNC f STYPE int INITCOND 0;
--- error invalid: line 1:1 CREATE OR REPLACE is not supported yet
+-- error invalid: line 1:1 CREATE OR REPLACE AGGREGATE is not supported yet
 DROP AGGREGATE a;
 -- error invalid: line 1:1 DROP AGGREGATE is not supported yet
 CREATE TRIGGER x ON t USING 'y';
