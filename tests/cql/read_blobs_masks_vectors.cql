@@ -314,6 +314,8 @@ SELECT similarity_cosine(a, [1, 2, 3]), similarity_euclidean([0, 0, 0], a) FROM 
 -- 1 | 0.06666667
 SELECT similarity_cosine(a, c) FROM v WHERE k = 1;
 -- error invalid: line 1:8 All arguments must have the same vector dimensions, but found vector<float, 3> and vector<float, 2>
+SELECT similarity_cosine(a, [1, 2]) FROM v WHERE k = 1;
+-- error invalid: line 1:8 All arguments must have the same vector dimensions, but found vector<float, 3> and vector<float, 2>
 SELECT similarity_cosine(a, d) FROM v WHERE k = 1;
 -- error invalid: line 1:8 Function system.similarity_cosine requires vector<float, n> argument, but found argument d of type vector<int, 3>
 SELECT similarity_cosine(a, b) FROM v WHERE k = 2;
