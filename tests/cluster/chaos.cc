@@ -189,11 +189,16 @@ int main(int argc, char** argv) {
   batches->add_option("--connections", bulk.connections)->check(CLI::Range(1, 15000));
   batches->add_option("--under-way", bulk.under_way, "Batches, over all connections")
       ->check(CLI::Range(1, 1000000));
-  batches->add_option("--batches", bulk.batches, "Batches in all")->check(CLI::PositiveNumber);
+  const CLI::Option* in_all = batches
+                                  ->add_option("--batches", bulk.batches,
+                                               "In all; by default thrice those under way, or 1000")
+                                  ->check(CLI::PositiveNumber);
   batches->add_option("--rows", bulk.rows, "Of a batch")->check(CLI::Range(1, 60000));
   batches->add_option("--bytes", bulk.value_bytes, "Of a row's value");
   batches->add_option("--factor", bulk.replication_factor, "Copies of each row");
   batches->callback([&] {
+    if (in_all->empty()) bulk.batches = std::max(bulk.batches, 3 * bulk.under_way);
+    bulk.under_way = std::min(bulk.under_way, bulk.batches);
     if (const int code = Batches(settings, bulk); code != 0) throw CLI::RuntimeError(code);
   });
   CLI11_PARSE(app, argc, argv);
