@@ -154,9 +154,6 @@ void IoRing::FillSubmissions() {
       case IoOperation::Kind::kDataSync:
         io_uring_prep_fsync(sqe, op->fd_, IORING_FSYNC_DATASYNC);
         break;
-      case IoOperation::Kind::kAllocate:
-        io_uring_prep_fallocate(sqe, op->fd_, 0, 0, op->length_);
-        break;
     }
     io_uring_sqe_set_data(sqe, op);
   }
@@ -241,12 +238,6 @@ IoOperation IoOperation::Write(IoRing& ring, int fd, const void* buffer, uint32_
 
 IoOperation IoOperation::DataSync(IoRing& ring, int fd) {
   return IoOperation(ring, Kind::kDataSync, fd);
-}
-
-IoOperation IoOperation::Allocate(IoRing& ring, int fd, uint64_t length) {
-  IoOperation op(ring, Kind::kAllocate, fd);
-  op.length_ = length;
-  return op;
 }
 
 void IoOperation::await_suspend(std::coroutine_handle<> handle) {

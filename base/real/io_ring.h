@@ -30,7 +30,6 @@ class IoOperation {
   static IoOperation Write(IoRing& ring, int fd, const void* buffer, uint32_t length,
                            uint64_t offset, int flags = 0);
   static IoOperation DataSync(IoRing& ring, int fd);
-  static IoOperation Allocate(IoRing& ring, int fd, uint64_t length);
 
   bool await_ready() const { return false; }
   void await_suspend(std::coroutine_handle<> handle);
@@ -39,14 +38,14 @@ class IoOperation {
 
  private:
   friend class IoRing;
-  enum class Kind : uint8_t { kRead, kWrite, kDataSync, kAllocate };
+  enum class Kind : uint8_t { kRead, kWrite, kDataSync };
   IoOperation(IoRing& ring, Kind kind, int fd) : ring_(ring), kind_(kind), fd_(fd) {}
 
   IoRing& ring_;
   Kind kind_;
   int fd_;
   void* buffer_ = nullptr;
-  uint64_t length_ = 0;
+  uint32_t length_ = 0;
   uint64_t offset_ = 0;
   int flags_ = 0;
   int result_ = 0;

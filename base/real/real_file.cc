@@ -63,8 +63,9 @@ Task<int> DataSync(BlockingPool& pool, int fd) {
   co_return co_await pool.Run([=] { return ::fdatasync(fd) < 0 ? -errno : 0; });
 }
 
+// Never through the ring: the kernel starts no second worker for it while one is computing, so the
+// loop's writes to other files would wait until this has ended.
 Task<int> Reserve(BlockingPool& pool, int fd, uint64_t length) {
-  if (IoRing* ring = CurrentRing()) co_return co_await IoOperation::Allocate(*ring, fd, length);
   co_return co_await pool.Run(
       [=] { return ::fallocate(fd, 0, 0, static_cast<off_t>(length)) < 0 ? -errno : 0; });
 }
