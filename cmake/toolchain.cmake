@@ -10,6 +10,12 @@ endif()
 add_link_options(-fuse-ld=lld -Wl,--gc-sections)
 add_compile_options(-Wall -Wextra -Wthread-safety -Wno-missing-field-initializers
                     -fno-omit-frame-pointer -ffunction-sections)
+# The standard library checks indexes and empty containers in every build, the shipped one too: a failed check ends the
+# process with a stack trace, where an unchecked access could return or store wrong data.
+option(THOLOS_BOUNDS_CHECKS "Compile with the standard library's bounds checks" ON)
+if(THOLOS_BOUNDS_CHECKS)
+  add_compile_definitions(_GLIBCXX_ASSERTIONS)
+endif()
 set(CMAKE_CXX_FLAGS_RELEASE "-O2 -gline-tables-only")
 set(CMAKE_CXX_FLAGS_DEBUG "-O0 -gline-tables-only")
 
