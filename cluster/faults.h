@@ -34,6 +34,8 @@ struct Faults {
   Bug kept_ranges_dropped;   // what a node will keep is dropped when a change is over
   Bug moved_unfetched;       // when tokens are shifted nothing is fetched
   Bug later_tables_skipped;  // of each keyspace one table moves
+  Bug leftovers_kept;        // data of an earlier ownership stays when a range returns
+  Bug dead_nodes_awaited;    // a ring change waits for a node that is being removed as dead
 };
 
 inline constexpr Faults kNoFaults;

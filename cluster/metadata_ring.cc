@@ -148,7 +148,7 @@ std::string KeyspaceThatLacks(const Metadata& next) {
 }
 
 ring::Transition Metadata::Transition() const {
-  ring::Transition transition{.epoch = members_epoch};
+  ring::Transition transition{.epoch = members_epoch, .format_level = FormatLevel()};
   if (ring_change.has_value()) {
     transition.switched = ring_change->switched;
     transition.replication_before = ring_change->replication_before;

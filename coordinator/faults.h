@@ -22,6 +22,7 @@ struct Faults {
   Bug unavailable_after_sending;  // those that are alive get the write all the same
   Bug relay_answers_for_all;      // its answer counts for whom it hands the write on to
   Bug timestamps_forgotten;       // a restarted node begins at its wall clock
+  Bug clients_move_clock;         // a client's timestamp advances the node's own timestamps
 
   // Reads.
   Bug repairs_skipped;       // what a read found is not written back
@@ -44,6 +45,8 @@ struct Faults {
   Bug hints_not_awaited;           // what the replica did not take counts as delivered
   Bug hints_forgotten_at_restart;  // what an earlier run left is not delivered
   Bug hints_expire_anew;           // their TTLs count from their delivery
+  Bug hints_outlive_grace;         // they are delivered after the table's gc_grace_seconds
+  Bug hints_left_behind;           // a decommissioned node discards its hints and its batchlog
 
   // Logged batches.
   Bug batch_forgotten_early;   // the guards are told that it is done before it is
@@ -57,6 +60,7 @@ struct Faults {
   Bug counted_by_wall_clock;   // the clock of a leader's shards may go back
   Bug ids_ignored;             // what has an id is counted like what has none
   Bug shards_outlive_ring;     // a node that gets a range back goes on with its old shards
+  Bug shards_outlive_restart;  // a restarted leader continues the shard that it finds on disk
 
   // Decisions.
   Bug ballots_repeated;       // a proposer has the same one for a while
@@ -66,11 +70,13 @@ struct Faults {
   Bug doubts_forgotten;       // what may have been decided is decided again
   Bug settled_unwritten;      // a decision counts as written when one replica has it
   Bug group_decides_blindly;  // those that are decided together do not see each other
+  Bug serial_read_unsettled;  // a SERIAL read leaves an older accepted proposal open
 
   // While the ring changes.
   Bug pending_not_written;  // nodes that will keep a range get no writes of it yet
   Bug pending_not_counted;  // they get them, and nobody waits for their answers
   Bug pending_read;         // they are read from, too
+  Bug quorums_merged;       // one count of answers covers the old and the new replica set
 };
 
 inline constexpr Faults kNoFaults;

@@ -22,6 +22,7 @@ tholos_module(data
     schema/changes.cc
     schema/compact.cc
     schema/describe.cc
+    schema/generation.cc
     schema/indexes.cc
     schema/option_checks.cc
     schema/resolve.cc

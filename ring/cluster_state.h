@@ -97,7 +97,12 @@ struct Transition {
   std::map<std::string, std::map<std::string, std::string>> replication_before;
   TokensByNode tokens_after;  // of nodes that move
   absl::btree_map<NodeId, Refetch> rebuilds;
+  // The lowest format level of all members (cluster/metadata.h). During a rolling upgrade, a node
+  // sends nothing that a member of this level cannot read.
+  uint32_t format_level = UINT32_MAX;
 };
+// The format level that follows release 4c14128.
+inline constexpr uint32_t kGenerationsLevel = 6;
 
 // Who keeps a token's data, and where they stand.
 struct TokenReplicas {

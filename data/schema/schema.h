@@ -50,6 +50,8 @@ inline constexpr int32_t kTtlSecondsMax = 20 * 365 * 86400;
 
 // One table. Immutable once in a Schema; a regular value.
 struct TableSchema {
+  // Identifies the table's data in its current storage generation (generation.cc). Everything that
+  // carries data names this id. Users see declared_id().
   TableId id;
   std::string keyspace;
   std::string name;
@@ -61,7 +63,11 @@ struct TableSchema {
   std::string comment;
   TableOptions options;
   std::vector<DroppedColumn> dropped_columns;  // by name, each the last time that it was dropped
+  uint32_t generation = 0;                     // how often the table has been truncated
 
+  // The id that CREATE TABLE assigned. TRUNCATE does not change it.
+  TableId declared_id() const { return IdOfGeneration(0); }
+  TableId IdOfGeneration(uint32_t other) const;
   size_t partition_key_size() const;  // columns of the partition key
   size_t clustering_size() const;
   const ColumnSchema* Find(std::string_view column) const;
@@ -107,6 +113,8 @@ class Schema {
   std::shared_ptr<const TableSchema> FindTable(std::string_view keyspace,
                                                std::string_view table) const;
   std::shared_ptr<const TableSchema> FindTable(const TableId& id) const;
+  // The table that had this id before a TRUNCATE; nullptr if the id is current or unknown.
+  std::shared_ptr<const TableSchema> FindTruncatedTable(const TableId& earlier_id) const;
   std::shared_ptr<const UserType> FindType(std::string_view keyspace, std::string_view name) const;
   // Sorted by name.
   std::vector<const KeyspaceSchema*> keyspaces() const;
@@ -138,6 +146,9 @@ class Schema {
   // The table of the same name and id, changed as alter.h and SetTableOption do: the columns of the
   // primary key keep type, kind and place, the others their types.
   absl::StatusOr<Schema> WithAlteredTable(TableSchema table, int64_t changed_micros) const;
+  // The table begins its next storage generation, which is empty.
+  absl::StatusOr<Schema> WithTruncatedTable(std::string_view keyspace, std::string_view table,
+                                            int64_t changed_micros) const;
   absl::StatusOr<Schema> WithType(UserType type, int64_t changed_micros) const;
   // With fields renamed or added behind the others. All columns that embed the type must be valid
   // afterwards.
