@@ -1,5 +1,6 @@
-# The settings of this node. Everything that is not set has a default that works; docs/operations.md
-# explains all of them, and `tholosd --config THIS_FILE --settings` prints what is in force.
+# The settings of this node. Everything that is not set has a default that works.
+# docs/reference/settings.md explains all of them, and `tholosd --config THIS_FILE --settings` prints
+# what is in force.
 
 cluster_name: tholos
 data_directory: /var/lib/tholos

@@ -1,5 +1,5 @@
 # Alerts for a Tholos cluster. `severity: page`: data or service are at risk now; `ticket`: within days.
-# What each one asks for stands under "What to do when" in docs/operations.md.
+# The runbooks are in docs/runbooks/, and docs/operations.md lists them by symptom.
 groups:
   - name: tholos
     rules:

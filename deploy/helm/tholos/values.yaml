@@ -6,7 +6,7 @@ image:
   tag: ""  # the chart's appVersion
   pullPolicy: IfNotPresent
 
-# Settings of docs/operations.md. `memory` follows the limit below: three quarters of it.
+# Settings of docs/reference/settings.md. `memory` follows the limit below: three quarters of it.
 settings: {}
 
 resources:
