@@ -1,6 +1,6 @@
 // What one request may cost. Everything beyond is refused with kInvalid, which names the limit and
 // what was found, or cut into pages. Each is a setting of the node of the same name
-// (docs/operations.md).
+// (docs/reference/settings.md).
 #pragma once
 
 #include <cstddef>

@@ -1,5 +1,5 @@
 // The settings of a node: a YAML file of flat keys; the command line overrides it. Everything has
-// a default that works. A key has the name of its member here; docs/operations.md says what each is
+// a default that works. A key has the name of its member here; docs/reference/settings.md says what each is
 // for, and config_keys.cc what it may be.
 #pragma once
 

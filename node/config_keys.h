@@ -1,4 +1,4 @@
-// The settings by name: how each is read from its text and shown. docs/operations.md has a table of
+// The settings by name: how each is read from its text and shown. docs/reference/settings.md has a table of
 // them, which a test compares with this one.
 #pragma once
 

@@ -203,7 +203,7 @@ std::vector<std::string> Quoted(const std::string& cell) {
 
 // Both ways: every setting is in a table of the page, with its default, and nothing else is.
 TEST(Config, ThePageHasEverySettingWithItsDefault) {
-  std::ifstream page(std::string(THOLOS_SOURCE_DIR) + "/docs/operations.md");
+  std::ifstream page(std::string(THOLOS_SOURCE_DIR) + "/docs/reference/settings.md");
   std::vector<std::string> documented;
   bool in_table = false;
   for (std::string line; std::getline(page, line);) {

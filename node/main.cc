@@ -341,7 +341,8 @@ int Main(int argc, char** argv) {
       "current directory."};
   app.set_version_flag("--version", THOLOS_VERSION);
   Arguments arguments;
-  app.add_option("--config", arguments.config_file, "YAML file of settings (docs/operations.md)");
+  app.add_option("--config", arguments.config_file,
+                 "YAML file of settings (docs/reference/settings.md)");
   app.add_option("--data", arguments.keys["data_directory"],
                  "Directory of everything the node keeps");
   app.add_option("--listen", arguments.keys["listen"], "Address of all doors");

@@ -251,7 +251,7 @@ struct Other {
 
 constexpr std::string_view kNothing = "there is nothing of the kind in Tholos";
 constexpr std::string_view kCaches = "its caches need no care";
-constexpr std::string_view kSettings = "see the settings in docs/operations.md";
+constexpr std::string_view kSettings = "see docs/reference/settings.md";
 constexpr std::string_view kHints =
     "hints are always kept and delivered; 'tholos metrics' counts them (tholos_hints_...)";
 constexpr std::string_view kThrottle =
