@@ -52,7 +52,9 @@ add_library(tholos_server STATIC
   native/waiting.cc
   process_stats.cc
   pulse.cc
-  service_manager.cc)
+  service_manager.cc
+  crash_report.cc)
+target_link_libraries(tholos_server PRIVATE absl::failure_signal_handler absl::stacktrace absl::symbolize)
 target_link_libraries(tholos_server PUBLIC tholos_node tholos_proto PkgConfig::ssl yaml-cpp spdlog::spdlog grpc++_reflection)
 
 add_executable(tholosd main.cc)

@@ -28,6 +28,7 @@
 #include "cql/auth/password_authenticator.h"
 #include "node/audit_file.h"
 #include "node/config.h"
+#include "node/crash_report.h"
 #include "node/door_options.h"
 #include "node/driver_door.h"
 #include "node/grpc/server.h"
@@ -379,6 +380,7 @@ int Main(int argc, char** argv) {
 }  // namespace tholos::node
 
 int main(int argc, char** argv) {
+  tholos::node::ReportCrashes(argv[0]);
   // gRPC would print lines of its own about what is reported as errors here.
   setenv("GRPC_VERBOSITY", "NONE", 0);
   // Debian's library looks for cycles at every lock of a mutex, gRPC's too: a few percent of the
