@@ -39,6 +39,7 @@ tholos_module(cluster
     ring_settler.cc
     schema_service_impl.cc
     sealed_file.cc
+    truncation.cc
     upgrade.cc
     voters.cc
   SEEDED cluster.cc follower.cc in_force.cc raft/election.cc raft/follower.cc raft/leader.cc raft/raft.cc
@@ -56,6 +57,7 @@ tholos_module(cluster
     metadata_turns_test.cc
     metadata_test.cc
     schema_service_impl_test.cc
+    truncation_test.cc
     voters_test.cc
   TEST_DEPS rpc_sim base_sim)
 

@@ -48,9 +48,9 @@ base::Task<absl::StatusOr<std::unique_ptr<Cluster>>> Cluster::Open(MembershipOpt
       MembershipDeps{deps.fs, deps.random, deps.log, deps.transport, deps.gossiper,
                      cluster->publisher_, *cluster->log_, *cluster->in_force_},
       std::move(local));
-  cluster->schema_ = std::make_unique<SchemaServiceImpl>(
-      SchemaServiceImpl::Deps{deps.clock, deps.executor, *cluster->log_, *cluster->in_force_,
-                              *cluster->follower_, deps.state, cluster->faults_});
+  cluster->schema_ = std::make_unique<SchemaServiceImpl>(SchemaServiceImpl::Deps{
+      deps.clock, deps.executor, *cluster->log_, *cluster->in_force_, *cluster->follower_,
+      deps.state, cluster->faults_, deps.liveness, deps.gossiper.state().self()});
   cluster->log_->log().RegisterHandlers();
   cluster->follower_->RegisterHandlers();
   cluster->membership_->RegisterHandlers();

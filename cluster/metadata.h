@@ -43,7 +43,9 @@ namespace tholos::cluster {
 //      node in a change, and whoever comes meanwhile is refused
 //   4  changes that move different data go side by side: until all know it, each waits for the one before
 //   5  nodes move to other tokens and are rebuilt, and shares are evened out: until all know it, that is refused
-inline constexpr uint32_t kFormatLevel = 5;
+//   6  TRUNCATE is an entry, and a decommissioned node transfers its hints (docs/format-metadata-log.md has the
+//      full list): until all know it, TRUNCATE is refused
+inline constexpr uint32_t kFormatLevel = 6;
 inline constexpr uint32_t kRingChangesLevel = 2;
 inline constexpr uint32_t kTurnsLevel = 3;
 inline constexpr uint32_t kSideBySideLevel = 4;

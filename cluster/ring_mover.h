@@ -50,6 +50,8 @@ struct RingMoverOptions {
   absl::Duration balance_after = absl::InfiniteDuration();
   data::Schema system_schema;  // its keyspaces are too small to count for that
   std::function<void()> on_left;
+  // Whether the leaving node at this address has transferred its hints and its batchlog.
+  std::function<base::Task<bool>(base::Endpoint)> has_transferred;
   Faults faults;
 };
 
@@ -137,6 +139,7 @@ class RingMover {
   base::Task<void> Settle();
   bool NobodyReadsByTheOldRing();
   bool VotersAreReady() const;
+  base::Task<bool> LeavingNodesHaveTransferred();
 
   const RingMoverOptions options_;
   const Deps deps_;
@@ -151,6 +154,7 @@ class RingMover {
   absl::Duration retry_;
   uint64_t waited_for_ = 0;  // the switch that not all have heard of
   base::MonotonicTime waiting_since_;
+  base::MonotonicTime transfer_logged_until_;
   bool left_ = false;
   bool entering_;  // WaitUntilIn says what becomes of it
   bool started_ = false;

@@ -64,6 +64,24 @@ bool RingMover::VotersAreReady() const {
   return all_stay && voters.size() >= VoterCount(alive);
 }
 
+// A leaving node that is down is not waited for: its hints are lost, as those of any dead machine are.
+base::Task<bool> RingMover::LeavingNodesHaveTransferred() {
+  const Metadata::Ptr now = deps_.cluster.metadata();
+  if (now->FormatLevel() < ring::kGenerationsLevel || !options_.has_transferred) co_return true;
+  for (const auto& [id, member] : now->members) {
+    if (member.node.status != ring::NodeStatus::kLeaving || !deps_.gossiper.IsAlive(id)) continue;
+    if (co_await options_.has_transferred(member.node.internode)) continue;
+    if (deps_.clock.Now() >= transfer_logged_until_) {
+      transfer_logged_until_ = deps_.clock.Now() + kAwayMax;
+      deps_.log.Info("ring", base::StrCat("waiting for node ", member.node.internode.ToString(),
+                                          " to transfer its hints and its batchlog; stopping that "
+                                          "node ends the wait and loses them"));
+    }
+    co_return false;
+  }
+  co_return true;
+}
+
 base::Task<void> RingMover::Settle() {
   while (!stopping_) {
     (void)co_await changed_.WaitUntil(deps_.clock.Now() + kLookInterval);
@@ -72,7 +90,7 @@ base::Task<void> RingMover::Settle() {
         !change->switched || !NobodyReadsByTheOldRing()) {
       continue;
     }
-    if (!VotersAreReady()) continue;
+    if (!VotersAreReady() || !co_await LeavingNodesHaveTransferred()) continue;
     const auto settled = co_await deps_.cluster.log().Propose(cluster::Settle{change->plan},
                                                               deps_.clock.Now() + kProposal);
     if (settled.ok()) deps_.log.Info("ring", base::StrCat(change->what, ": done"));

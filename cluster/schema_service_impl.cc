@@ -6,6 +6,7 @@
 #include "base/errors.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
+#include "cluster/truncation.h"
 #include "ring/quorums.h"
 
 namespace tholos::cluster {
@@ -45,7 +46,8 @@ base::Task<absl::StatusOr<SchemaServiceImpl::Warnings>> SchemaServiceImpl::Apply
     Change change, base::Deadline deadline) {
   const base::Gate::Holder holder = gate_.Enter();
   if (!holder) co_return absl::UnavailableError("the node is stopping");
-  const auto epoch = co_await ChangeLog(std::move(change), deadline);
+  std::vector<std::string> truncated;
+  const auto epoch = co_await ChangeLog(std::move(change), deadline, &truncated);
   if (!epoch.ok()) co_return epoch.status();
   const absl::Status here = co_await deps_.in_force.Wait(*epoch, deadline);
   Follower::Reached reached;
@@ -62,6 +64,15 @@ base::Task<absl::StatusOr<SchemaServiceImpl::Warnings>> SchemaServiceImpl::Apply
   }
   Warnings warnings;
   const absl::flat_hash_set<ring::NodeId> away(reached.away.begin(), reached.away.end());
+  if (!truncated.empty()) {
+    const std::string keyspace = KeyspaceLeftBehind(*deps_.state.Get(), truncated, away);
+    if (keyspace.empty()) co_return warnings;
+    co_return Timeout(
+        reached,
+        base::StrCat(
+            "the TRUNCATE is accepted, but has not reached a quorum of the replicas of keyspace ",
+            keyspace, "; it takes effect there when they return"));
+  }
   if (const std::string keyspace = ring::KeyspaceWithAQuorum(*deps_.state.Get(), away);
       !keyspace.empty()) {
     warnings.push_back(base::StrCat(
@@ -73,15 +84,28 @@ base::Task<absl::StatusOr<SchemaServiceImpl::Warnings>> SchemaServiceImpl::Apply
   co_return warnings;
 }
 
+absl::flat_hash_set<ring::NodeId> SchemaServiceImpl::NodesDown(const Metadata& now) const {
+  absl::flat_hash_set<ring::NodeId> down;
+  for (const auto& [id, member] : now.members) {
+    if (id != deps_.self && !deps_.liveness.IsAlive(id)) down.insert(id);
+  }
+  return down;
+}
+
 // Steps 1 and 2 of the header. What does not change anything, an error included, holds only if nothing
 // newer is in the log.
-base::Task<absl::StatusOr<uint64_t>> SchemaServiceImpl::ChangeLog(Change change,
-                                                                  base::Deadline deadline) {
+base::Task<absl::StatusOr<uint64_t>> SchemaServiceImpl::ChangeLog(
+    Change change, base::Deadline deadline, std::vector<std::string>* truncated) {
   const base::Semaphore::Units turn = co_await one_change_.Acquire(1);
   bool newest = deps_.faults.refused_by_old_schema;
   while (true) {
     const Metadata::Ptr now = deps_.log.metadata();
-    const auto next = change(*now->schema, deps_.clock.WallMicros());
+    auto next = change(*now->schema, deps_.clock.WallMicros());
+    if (next.ok()) {
+      *truncated = TruncatedKeyspaces(*now->schema, *next);
+      if (absl::Status refusal = CheckTruncation(*now, *truncated, NodesDown(*now)); !refusal.ok())
+        next = std::move(refusal);
+    }
     if (!next.ok() || next->digest() == now->schema->digest()) {
       if (newest && next.ok()) co_return now->schema_epoch;
       if (newest) co_return next.status();

@@ -14,6 +14,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/container/flat_hash_set.h"
 #include "base/async/semaphore.h"
 #include "base/clock.h"
 #include "base/executor.h"
@@ -22,6 +23,7 @@
 #include "cluster/in_force.h"
 #include "cluster/metadata_log.h"
 #include "cluster/schema_service.h"
+#include "gossip/liveness.h"
 #include "ring/cluster_state.h"
 
 namespace tholos::cluster {
@@ -36,6 +38,8 @@ class SchemaServiceImpl final : public SchemaService {
     Follower& follower;
     const ring::ClusterStateHolder& state;
     const Faults& faults;
+    const gossip::LivenessView& liveness;
+    ring::NodeId self;
   };
   explicit SchemaServiceImpl(Deps deps) : deps_(deps) {}
 
@@ -47,7 +51,10 @@ class SchemaServiceImpl final : public SchemaService {
 
  private:
   base::Task<absl::StatusOr<Warnings>> ApplyHere(Change change, base::Deadline deadline);
-  base::Task<absl::StatusOr<uint64_t>> ChangeLog(Change change, base::Deadline deadline);
+  // `*truncated` receives the keyspaces in which the change truncates a table (truncation.h).
+  base::Task<absl::StatusOr<uint64_t>> ChangeLog(Change change, base::Deadline deadline,
+                                                 std::vector<std::string>* truncated);
+  absl::flat_hash_set<ring::NodeId> NodesDown(const Metadata& now) const;
   // What the log says, for a client.
   absl::Status ErrorOf(const absl::Status& status) const;
 

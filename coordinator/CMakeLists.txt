@@ -11,10 +11,12 @@ tholos_module(coordinator
     decide/decider.cc
     decide/proposal.cc
     decide/proposer.cc
+    generations.cc
     hints/hint_format.cc
     hints/hint_log.cc
     hints/hint_replayer.cc
     hints/hint_store.cc
+    hints/late_hint.cc
     hints/repair_needs.cc
     own_replica.cc
     partition_rates.cc
@@ -46,7 +48,8 @@ tholos_module(coordinator
     timestamp_ceiling.cc
     trace.cc
     trace_store.cc
-    truncate.cc
+    transfer/transfer_client.cc
+    transfer/transfer_service.cc
     truncations.cc
     write/batch.cc
     write/batchlog.cc
@@ -56,6 +59,7 @@ tholos_module(coordinator
   SEEDED coordinator_impl.cc count/count.cc count/leader.cc decide/decider.cc decide/proposer.cc
     hints/hint_replayer.cc hints/hint_store.cc read/place_finder.cc read/read_indexed.cc read/read_repair.cc read/read_replicas.cc
     read/read_sharing.cc read/resolve.cc replica_plan.cc write/batch.cc write/batchlog.cc write/send.cc write/write.cc
+    transfer/transfer_client.cc transfer/transfer_service.cc
   DEPS base data gossip replica ring rpc storage
   TESTS
     ../data/testing/random_data.cc
@@ -89,7 +93,6 @@ tholos_module(coordinator
     replica_queues_test.cc
     testing/test_cluster.cc
     trace_test.cc
-    truncate_test.cc
     write/batch_test.cc
     write/forward_test.cc
     write/write_test.cc

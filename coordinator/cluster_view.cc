@@ -2,6 +2,7 @@
 
 #include "base/errors.h"
 #include "base/status_macros.h"
+#include "replica/generation.h"
 
 namespace tholos::coordinator {
 namespace {
@@ -17,6 +18,7 @@ absl::StatusOr<std::string> KeyspaceOf(const ring::ClusterState& state,
                                        const data::TableId& table) {
   const auto schema = state.schema().FindTable(table);
   if (schema == nullptr) {
+    THOLOS_RETURN_IF_ERROR(replica::CheckGeneration(state, table));
     return base::InvalidRequest(absl::StrCat("there is no table with id ", table.ToString()));
   }
   return schema->keyspace;

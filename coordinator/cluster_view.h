@@ -31,7 +31,7 @@ struct ClusterView {
   PlanCache plans = {};
 };
 
-// kInvalid if there is no such table (it was dropped).
+// kInvalid if there is no such table (it was dropped); kNotReplica if it was truncated (generations.h).
 absl::StatusOr<std::string> KeyspaceOf(const ring::ClusterState& state, const data::TableId& table);
 
 // PlanWrite or PlanRead, of a key or of a range with these replicas. `state`: a current one.

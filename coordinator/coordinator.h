@@ -46,6 +46,8 @@ struct RequestOptions {
   // memory: its command's bytes_max, which is its share, holds, and a first row that is larger is
   // not read (ReadPage::needed).
   bool ahead = false;
+  // When a write that is sent again was first sent, in wall microseconds; 0: now. Its hints are that old.
+  int64_t created_micros = 0;
 };
 
 // One page: live rows only, reconciled over the replicas that the level asked for.
@@ -116,10 +118,6 @@ class Coordinator {
   // the condition does not hold, and nothing was written. After kTimeout or kFailure of the write type
   // CAS it may have been, or will be; after kUnavailable not.
   virtual base::Task<absl::StatusOr<bool>> Decide(Conditional conditional, RequestOptions options);
-
-  // Empties a table on all nodes. kUnavailable unless all are alive; kTruncate if one failed:
-  // others may have done it.
-  virtual base::Task<absl::Status> Truncate(data::TableId table, RequestOptions options) = 0;
 
   // Begins to trace a request: the handle goes into its RequestOptions, on this shard, and to
   // EndTrace when it was answered, which stores it (trace.h). The session's id is the handle's.

@@ -2,10 +2,10 @@
 
 #include <utility>
 
-#include "base/async/when_all.h"
 #include "base/check.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
+#include "coordinator/generations.h"
 #include "coordinator/read/read_indexed.h"
 #include "coordinator/repair/missed_writes.h"
 #include "coordinator/requests.h"
@@ -32,13 +32,16 @@ base::Task<absl::StatusOr<std::unique_ptr<ClusterCoordinator>>> ClusterCoordinat
   auto repairs = std::make_unique<RepairNeeds>(RepairNeeds::Deps{
       deps.clock, deps.executor, deps.log, deps.engine, deps.cluster, deps.metrics});
   THOLOS_CO_RETURN_IF_ERROR(co_await repairs->Load());
+  auto transfer = std::make_unique<TransferClient>(TransferClient::Deps{
+      deps.clock, deps.transport, deps.cluster, deps.liveness, options.self, options.faults});
   THOLOS_CO_ASSIGN_OR_RETURN(
       std::unique_ptr<HintStore> hints,
-      co_await HintStore::Open(options.hints,
-                               {deps.clock, deps.fs, deps.log, options.faults, repairs.get()},
-                               deps.executor, deps.metrics));
-  std::unique_ptr<ClusterCoordinator> coordinator(
-      new ClusterCoordinator(std::move(options), deps, std::move(repairs), std::move(hints)));
+      co_await HintStore::Open(
+          options.hints,
+          {deps.clock, deps.fs, deps.log, options.faults, repairs.get(), transfer.get()},
+          deps.executor, deps.metrics));
+  std::unique_ptr<ClusterCoordinator> coordinator(new ClusterCoordinator(
+      std::move(options), deps, std::move(repairs), std::move(transfer), std::move(hints)));
   if (!coordinator->options_.faults.timestamps_forgotten)
     THOLOS_CO_RETURN_IF_ERROR(co_await coordinator->ceiling_.Load());
   THOLOS_CO_RETURN_IF_ERROR(
@@ -50,15 +53,15 @@ base::Task<absl::StatusOr<std::unique_ptr<ClusterCoordinator>>> ClusterCoordinat
 
 ClusterCoordinator::ClusterCoordinator(CoordinatorOptions options, CoordinatorDeps deps,
                                        std::unique_ptr<RepairNeeds> repairs,
+                                       std::unique_ptr<TransferClient> transfer,
                                        std::unique_ptr<HintStore> hints)
     : options_(std::move(options)),
       deps_(deps),
       replicas_(options_.self, {deps_.transport, deps_.replica, deps_.cluster, deps_.liveness}),
       repairs_(std::move(repairs)),
+      transfer_(std::move(transfer)),
       hints_(std::move(hints)),
       truncations_(deps_.engine),
-      truncater_({deps_.clock, deps_.engine, deps_.cluster, deps_.liveness, replicas_, truncations_,
-                  options_.self, [this](base::Deadline deadline) { return Settle(deadline); }}),
       forwarder_({deps_.executor, deps_.transport, replicas_}),
       ceiling_({deps_.clock, deps_.executor, deps_.log, deps_.engine, deps_.timestamps}),
       acceptor_({deps_.clock, deps_.replica, deps_.timestamps, deps_.replica_faults}) {
@@ -67,12 +70,9 @@ ClusterCoordinator::ClusterCoordinator(CoordinatorOptions options, CoordinatorDe
     Shard* shard = shards_.back().get();
     replayers_.push_back(std::make_unique<HintReplayer>(HintReplayer::Deps{
         deps_.clock, deps_.log, *hints_, replicas_, deps_.cluster, deps_.liveness, truncations_,
-        options_.self, [this, shard] { return IsBusy(*shard); },
-        [shard] { return shard->context.work.epochs.Enter(); },
-        [shard](replica::WritePtr write, base::Deadline deadline) {
-          return shard->writer.WriteAgain(
-              std::move(write),
-              {.consistency = ConsistencyLevel::kQuorum, .deadline = deadline, .background = true});
+        options_.self, [this, shard] { return IsBusy(*shard); }, *transfer_,
+        [shard](replica::WritePtr write, RequestOptions how) {
+          return shard->writer.WriteAgain(std::move(write), std::move(how));
         },
         options_.faults}));
   }
@@ -81,16 +81,19 @@ ClusterCoordinator::ClusterCoordinator(CoordinatorOptions options, CoordinatorDe
   batchlog_ = std::make_unique<Batchlog>(
       BatchlogOptions{.request_time_max = options_.request_time_max},
       Batchlog::Deps{deps_.clock, deps_.executor, deps_.metrics, deps_.log, deps_.engine,
-                     deps_.cluster, truncations_, options_.faults},
+                     deps_.cluster, truncations_, *transfer_, deps_.catch_up, options_.faults},
       std::move(writers));
   for (const auto& shard : shards_) shard->batch_writer.SetBatchlog(batchlog_.get());
+  transfer_service_ = std::make_unique<TransferService>(
+      TransferService::Deps{deps_.executor, deps_.cluster, deps_.catch_up, *transfer_, *hints_,
+                            *batchlog_, *repairs_, options_.faults});
 }
 
 void ClusterCoordinator::RegisterWith(rpc::Transport& transport, replica::Service& own) {
   acceptor_.RegisterWith(transport);
   TellMissedWrites(transport, *repairs_);
   batchlog_->RegisterWith(transport);
-  truncater_.RegisterWith(transport);
+  transfer_service_->RegisterWith(transport);
   forwarder_.RegisterWith(transport, own);
   transport.Handle(rpc::Verb::kCount, [this](rpc::Incoming message) {
     return Here().counts.Answer(std::move(message));
@@ -174,7 +177,14 @@ base::Task<absl::Status> ClusterCoordinator::WriteBatch(std::vector<data::Mutati
 base::Task<absl::Status> ClusterCoordinator::Count(data::Mutation mutation,
                                                    std::optional<base::Uuid> request,
                                                    RequestOptions options) {
-  return Here().counts.Count(std::move(mutation), request, std::move(options));
+  Shard& shard = Here();
+  absl::Status outcome = co_await shard.counts.Count(mutation, request, options);
+  for (int followed = 0; !outcome.ok() && followed < kTruncationsFollowedMax &&
+                         FollowTruncation(shard.context.cluster, &mutation.table);
+       ++followed) {
+    outcome = OutcomeOfAttempts(outcome, co_await shard.counts.Count(mutation, request, options));
+  }
+  co_return outcome;
 }
 
 base::Task<absl::StatusOr<ReadPage>> ClusterCoordinator::Read(data::ReadCommand command,
@@ -190,15 +200,27 @@ base::Task<absl::StatusOr<ReadPage>> ClusterCoordinator::Find(IndexCondition con
   AllShards all{deps_.executor, [this](int shard) -> ShardContext& {
                   return shards_[static_cast<size_t>(shard)]->context;
                 }};
-  return ReadIndexed(Here().context, std::move(all), std::move(condition), std::move(command),
-                     std::move(options));
+  ShardContext& shard = Here().context;
+  for (int followed = 0;; ++followed) {
+    absl::StatusOr<ReadPage> page = co_await ReadIndexed(shard, all, condition, command, options);
+    if (page.ok() || followed == kTruncationsFollowedMax ||
+        !FollowTruncation(shard.cluster, &command.table))
+      co_return page;
+  }
 }
 
 // What was decided before is written at a quorum first; so a quorum's rows have it.
 base::Task<absl::StatusOr<ReadPage>> ClusterCoordinator::ReadSettled(data::ReadCommand command,
                                                                      RequestOptions options) {
   Shard& shard = Here();
-  THOLOS_CO_RETURN_IF_ERROR(co_await shard.decider.Settle(command.table, *command.key, options));
+  for (int followed = 0;; ++followed) {
+    const absl::Status settled =
+        co_await shard.decider.Settle(command.table, *command.key, options);
+    if (settled.ok()) break;
+    if (followed == kTruncationsFollowedMax ||
+        !FollowTruncation(shard.context.cluster, &command.table))
+      co_return settled;
+  }
   options.consistency = options.consistency == ConsistencyLevel::kSerial
                             ? ConsistencyLevel::kQuorum
                             : ConsistencyLevel::kLocalQuorum;
@@ -207,28 +229,21 @@ base::Task<absl::StatusOr<ReadPage>> ClusterCoordinator::ReadSettled(data::ReadC
 
 base::Task<absl::StatusOr<bool>> ClusterCoordinator::Decide(Conditional conditional,
                                                             RequestOptions options) {
-  return Here().decider.Decide(std::move(conditional), std::move(options));
-}
-
-base::Task<absl::Status> ClusterCoordinator::Truncate(data::TableId table, RequestOptions options) {
-  ShardContext& shard = Here().context;
-  const base::Gate::Holder inside = shard.work.requests.Enter();
-  if (!inside) co_return Stopping();
-  options.deadline = EffectiveDeadline(shard, options.deadline);
-  THOLOS_CO_RETURN_IF_ERROR(KeyspaceOf(*deps_.cluster.Get(), table).status());
-  co_return co_await truncater_.Truncate(table, std::move(options));
-}
-
-// Back on the shard of whoever asked.
-base::Task<bool> ClusterCoordinator::Settle(base::Deadline deadline) {
-  std::vector<base::Task<bool>> settling;
-  for (int i = 0; i < deps_.executor.shard_count(); ++i) {
-    settling.push_back(base::RunOn(deps_.executor.shard(i),
-                                   shards_[i]->context.work.epochs.WaitForOlder(deadline)));
+  Shard& shard = Here();
+  for (int followed = 0;; ++followed) {
+    absl::StatusOr<bool> applied = co_await shard.decider.Decide(conditional, options);
+    // A proposal that may have been chosen before the TRUNCATE must not be applied after it as well.
+    if (applied.ok() || MayBeApplied(applied.status()) || followed == kTruncationsFollowedMax ||
+        !FollowTruncation(shard.context.cluster, &conditional.read.table)) {
+      co_return applied;
+    }
+    conditional.decide = [decide = std::move(conditional.decide), table = conditional.read.table](
+                             const data::Partition& found, data::Timestamp timestamp) {
+      absl::StatusOr<std::optional<data::Mutation>> decided = decide(found, timestamp);
+      if (decided.ok() && decided->has_value()) (*decided)->table = table;
+      return decided;
+    };
   }
-  bool settled = true;
-  for (const bool one : co_await base::WhenAll(std::move(settling))) settled &= one;
-  co_return settled;
 }
 
 TraceHandle ClusterCoordinator::BeginTrace(TraceRequest request) {

@@ -25,7 +25,8 @@
 #include "coordinator/shard_context.h"
 #include "coordinator/timestamp_ceiling.h"
 #include "coordinator/trace_store.h"
-#include "coordinator/truncate.h"
+#include "coordinator/transfer/transfer_service.h"
+#include "coordinator/truncations.h"
 #include "coordinator/write/batch.h"
 #include "coordinator/write/write.h"
 #include "gossip/liveness.h"
@@ -80,6 +81,12 @@ class ClusterCoordinator final : public Coordinator {
 
   // On shard 0.
   RepairNeeds& repair_needs() { return *repairs_; }
+  // Whether a decommissioned node has transferred its hints and batches (transfer/transfer_client.h):
+  // the one at this address, or this one. On shard 0.
+  base::Task<bool> HasTransferred(base::Endpoint node) {
+    return transfer_->IsDone(std::move(node));
+  }
+  base::Task<bool> HasTransferred() { return transfer_service_->Finish(); }
 
   absl::StatusOr<data::Timestamp> NextTimestamp() override;
   absl::Status CheckClock() override;
@@ -89,7 +96,6 @@ class ClusterCoordinator final : public Coordinator {
   base::Task<absl::Status> Count(data::Mutation mutation, std::optional<base::Uuid> request,
                                  RequestOptions options) override;
   base::Task<absl::StatusOr<bool>> Decide(Conditional conditional, RequestOptions options) override;
-  base::Task<absl::Status> Truncate(data::TableId table, RequestOptions options) override;
   TraceHandle BeginTrace(TraceRequest request) override;
   void EndTrace(TraceHandle trace) override;
   base::Task<absl::StatusOr<ReadPage>> Read(data::ReadCommand command,
@@ -110,26 +116,27 @@ class ClusterCoordinator final : public Coordinator {
   };
 
   ClusterCoordinator(CoordinatorOptions options, CoordinatorDeps deps,
-                     std::unique_ptr<RepairNeeds> repairs, std::unique_ptr<HintStore> hints);
+                     std::unique_ptr<RepairNeeds> repairs, std::unique_ptr<TransferClient> transfer,
+                     std::unique_ptr<HintStore> hints);
   Shard& Here();
   base::Task<absl::StatusOr<ReadPage>> ReadSettled(data::ReadCommand command,
                                                    RequestOptions options);
   bool IsBusy(const Shard& shard) const;
-  base::Task<bool> Settle(base::Deadline deadline);
 
   const CoordinatorOptions options_;
   const CoordinatorDeps deps_;
   const ReplicaClient replicas_;
   const std::unique_ptr<RepairNeeds> repairs_;
+  const std::unique_ptr<TransferClient> transfer_;
   const std::unique_ptr<HintStore> hints_;
   Truncations truncations_;
-  Truncater truncater_;
   Forwarder forwarder_;
   TimestampCeiling ceiling_;
   replica::Acceptor acceptor_;
   std::vector<std::unique_ptr<Shard>> shards_;
   std::vector<std::unique_ptr<HintReplayer>> replayers_;  // one a shard
   std::unique_ptr<Batchlog> batchlog_;
+  std::unique_ptr<TransferService> transfer_service_;
 };
 
 }  // namespace tholos::coordinator

@@ -17,7 +17,6 @@
 #include "coordinator/read/table_policy.h"
 #include "coordinator/replica_client.h"
 #include "coordinator/replica_queues.h"
-#include "coordinator/request_epochs.h"
 #include "coordinator/request_metrics.h"
 #include "coordinator/timestamp_ceiling.h"
 #include "coordinator/write/forward.h"
@@ -47,7 +46,6 @@ struct Room {
 struct Work {
   base::Gate requests;     // that somebody awaits
   base::Scope background;  // what goes on after they were answered
-  RequestEpochs epochs;    // on its way to replicas
 };
 
 struct ReadState {

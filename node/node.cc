@@ -31,6 +31,8 @@ namespace {
 // they know.
 constexpr absl::Duration kLoadInterval = absl::Seconds(10);
 constexpr absl::Duration kLoadLook = absl::Seconds(1);
+// A node that has left the cluster tries this long to transfer its remaining hints.
+constexpr absl::Duration kLastTransferTime = absl::Seconds(10);
 
 // No less than what the clocks of nodes may differ by: a day where that has no bound.
 absl::Duration FollowedAhead(absl::Duration skew_max) {
@@ -79,6 +81,7 @@ class NodeImpl final : public Node {
   replica::CatchUp CatchUp();
   coordinator::MakeDecisionsTable MakeDecisionsTable();
   base::Task<void> TellLoad();
+  base::Task<void> ReportLeft();
   base::Task<void> Leave();
 
   const NodeOptions options_;
@@ -299,11 +302,14 @@ void NodeImpl::BuildRingMover() {
   range_fetcher_ = std::make_unique<replica::RangeFetcher>(replica::RangeFetcher::Deps{
       deps_.clock, deps_.random, deps_.executor, deps_.fs, *engine_, deps_.transport});
   ring_mover_ = std::make_unique<cluster::RingMover>(
-      cluster::RingMoverOptions{.directory = options_.data_directory,
-                                .balance_after = options_.balance_after,
-                                .system_schema = coordinator::WithSystemTables(data::Schema()),
-                                .on_left = options_.on_left,
-                                .faults = options_.faults.cluster},
+      cluster::RingMoverOptions{
+          .directory = options_.data_directory,
+          .balance_after = options_.balance_after,
+          .system_schema = coordinator::WithSystemTables(data::Schema()),
+          .on_left = [this] { scope_.Spawn(ReportLeft()); },
+          .has_transferred =
+              [this](base::Endpoint node) { return coordinator_->HasTransferred(std::move(node)); },
+          .faults = options_.faults.cluster},
       cluster::RingMover::Deps{deps_.clock, deps_.executor, deps_.fs, deps_.log, deps_.metrics,
                                *engine_, *range_fetcher_, *gossiper_, *cluster_});
 }
@@ -327,6 +333,16 @@ base::Task<void> NodeImpl::TellLoad() {
     }
     co_await stopping_.WaitUntil(deps_.clock.Now() + kLoadLook);
   }
+}
+
+// The cluster does not wait for a leaving node that it takes for dead, so hints may still be here.
+base::Task<void> NodeImpl::ReportLeft() {
+  const base::Deadline deadline = deps_.clock.Now() + kLastTransferTime;
+  const bool transfers = state_.Get()->transition().format_level >= ring::kGenerationsLevel;
+  while (transfers && !co_await coordinator_->HasTransferred() && deps_.clock.Now() < deadline) {
+    if (co_await stopping_.WaitUntil(deps_.clock.Now() + kLoadLook)) break;
+  }
+  if (options_.on_left != nullptr) options_.on_left();
 }
 
 base::Task<absl::Status> NodeImpl::Drain() {

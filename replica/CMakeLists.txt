@@ -4,6 +4,7 @@ tholos_module(replica
     decisions.cc
     digest.cc
     expiry_faults.cc
+    generation.cc
     holding.cc
     move_pace.cc
     own_table.cc

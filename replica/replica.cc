@@ -1,6 +1,7 @@
 #include "replica/replica.h"
 
 #include <algorithm>
+#include <type_traits>
 #include <utility>
 
 #include "base/check.h"
@@ -8,6 +9,7 @@
 #include "base/status_macros.h"
 #include "base/strings.h"
 #include "replica/digest.h"
+#include "replica/generation.h"
 
 namespace tholos::replica {
 namespace {
@@ -16,6 +18,9 @@ namespace {
 constexpr absl::Duration kAttemptTime = absl::Seconds(2);
 constexpr absl::Duration kAttemptPause = absl::Milliseconds(50);
 constexpr int kAttemptsMax = 10;
+// A request waits this long for the cluster state to follow the engine's schema.
+constexpr absl::Duration kInstallTime = absl::Seconds(10);
+constexpr absl::Duration kInstallPause = absl::Milliseconds(2);
 
 }  // namespace
 
@@ -31,17 +36,49 @@ Replica::Shard& Replica::Here() {
   return *shards_[static_cast<size_t>(shard)];
 }
 
+template <typename Result>
+base::Task<Result> Replica::Access(base::Task<Result> access, data::TableId table,
+                                   base::Deadline deadline) {
+  Result result = co_await std::move(access);
+  if (result.ok()) co_return result;
+  absl::Status error;
+  if constexpr (std::is_same_v<Result, absl::Status>) {
+    error = result;
+  } else {
+    error = result.status();
+  }
+  if (absl::IsNotFound(error) || absl::IsUnavailable(error))
+    THOLOS_CO_RETURN_IF_ERROR(co_await CheckClosedTable(table, deadline));
+  co_return error;
+}
+
+base::Task<absl::Status> Replica::CheckClosedTable(data::TableId table, base::Deadline deadline) {
+  const auto listed = [&] { return Here().state.Get()->schema().FindTable(table) != nullptr; };
+  if (listed() && absl::IsNotFound((co_await deps_.engine.Stats(table)).status())) {
+    deadline = std::min(deadline, deps_.clock.Now() + kInstallTime);
+    while (listed() && deps_.clock.Now() < deadline) co_await base::SleepFor(kInstallPause);
+  }
+  co_return CheckGeneration(*Here().state.Get(), table);
+}
+
 // No coroutines: all that a node reads and writes goes through here.
 
 base::Task<absl::Status> Replica::Apply(const Write& write, Request request) {
   if (!PassesAtOnce(request)) return ApplyLater(write, request);
-  return deps_.engine.ApplyKept(write.mutation(), request.deadline);
+  return Access(deps_.engine.ApplyKept(write.mutation(), request.deadline), write.table,
+                request.deadline);
 }
 
 base::Task<absl::StatusOr<data::ReadResult>> Replica::Read(data::ReadCommand command,
                                                            Request request) {
   if (!PassesAtOnce(request)) return ReadLater(std::move(command), request);
-  return deps_.engine.Read(std::move(command), request.deadline);
+  using Answer = base::Task<absl::StatusOr<data::ReadResult>>;
+  const data::TableId table = command.table;
+  Answer read = deps_.engine.Read(std::move(command), request.deadline);
+  auto ready = read.TakeReady();
+  if (ready.has_value() && ready->ok()) return Answer::Ready(*std::move(ready));
+  return Access(ready.has_value() ? Answer::Ready(*std::move(ready)) : std::move(read), table,
+                request.deadline);
 }
 
 base::Task<absl::StatusOr<data::IndexMatches>> Replica::Find(data::IndexQuery query,
@@ -52,7 +89,9 @@ base::Task<absl::StatusOr<data::IndexMatches>> Replica::Find(data::IndexQuery qu
     for (const data::TokenRange& part : query.parts)
       THOLOS_CO_RETURN_IF_ERROR(co_await Pass(query.table, part, Use::kRead, request));
   }
-  co_return co_await deps_.engine.Find(std::move(query), request.deadline);
+  const data::TableId table = query.table;
+  co_return co_await Access(deps_.engine.Find(std::move(query), request.deadline), table,
+                            request.deadline);
 }
 
 base::Task<absl::StatusOr<storage::Updated>> Replica::Update(data::ReadCommand command,
@@ -60,12 +99,21 @@ base::Task<absl::StatusOr<storage::Updated>> Replica::Update(data::ReadCommand c
                                                              Request request, Use use) {
   if (!PassesAtOnce(request))
     return UpdateLater(std::move(command), std::move(function), request, use);
-  return deps_.engine.Update(std::move(command), std::move(function), request.deadline);
+  const data::TableId table = command.table;
+  return Access(deps_.engine.Update(std::move(command), std::move(function), request.deadline),
+                table, request.deadline);
 }
 
 base::Task<absl::Status> Replica::ApplyLater(const Write& write, Request request) {
+  if (options_.faults.truncated_writes_kept) {
+    if (const auto table = Here().state.Get()->schema().FindTruncatedTable(write.table)) {
+      const Write kept = Readdressed(write, table->id);
+      co_return co_await deps_.engine.ApplyKept(kept.mutation(), request.deadline);
+    }
+  }
   THOLOS_CO_RETURN_IF_ERROR(co_await Pass(write.table, RangeOf(write.token), Use::kWrite, request));
-  co_return co_await deps_.engine.ApplyKept(write.mutation(), request.deadline);
+  co_return co_await Access(deps_.engine.ApplyKept(write.mutation(), request.deadline), write.table,
+                            request.deadline);
 }
 
 base::Task<absl::StatusOr<data::ReadResult>> Replica::ReadLater(data::ReadCommand command,
@@ -73,7 +121,9 @@ base::Task<absl::StatusOr<data::ReadResult>> Replica::ReadLater(data::ReadComman
   const data::TokenRange range =
       command.key.has_value() ? RangeOf(command.key->token) : command.range;
   THOLOS_CO_RETURN_IF_ERROR(co_await Pass(command.table, range, Use::kRead, request));
-  co_return co_await deps_.engine.Read(std::move(command), request.deadline);
+  const data::TableId table = command.table;
+  co_return co_await Access(deps_.engine.Read(std::move(command), request.deadline), table,
+                            request.deadline);
 }
 
 base::Task<absl::StatusOr<storage::Updated>> Replica::UpdateLater(data::ReadCommand command,
@@ -81,7 +131,10 @@ base::Task<absl::StatusOr<storage::Updated>> Replica::UpdateLater(data::ReadComm
                                                                   Request request, Use use) {
   THOLOS_CO_RETURN_IF_ERROR(
       co_await Pass(command.table, RangeOf(command.key->token), use, request));
-  co_return co_await deps_.engine.Update(std::move(command), std::move(function), request.deadline);
+  const data::TableId table = command.table;
+  co_return co_await Access(
+      deps_.engine.Update(std::move(command), std::move(function), request.deadline), table,
+      request.deadline);
 }
 
 bool Replica::PassesAtOnce(const Request& request) {
@@ -128,6 +181,7 @@ absl::Status Replica::CheckRange(const data::TableId& table, const data::TokenRa
   const ring::ClusterState& state = *Here().state.Get();
   const auto schema = state.schema().FindTable(table);
   if (schema == nullptr) {
+    THOLOS_RETURN_IF_ERROR(CheckGeneration(state, table));
     return absl::NotFoundError(
         base::StrCat("no table ", table.ToString(), " here, at epoch ", state.epoch()));
   }

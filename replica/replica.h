@@ -7,6 +7,7 @@
 //
 //   epoch   whoever planned the request knows a newer state of the cluster than this node: it catches
 //           up first
+//   table   the request names a storage generation that TRUNCATE has ended: refused like a range
 //   range   this node holds no copy of the range, or the request was planned before the ring last
 //           changed: refused, with its epoch, so that the coordinator can catch up and plan again
 //           (kNotReplica, base/errors.h). So a range that moves gets every write at its new place, too
@@ -106,6 +107,13 @@ class Replica {
   base::Task<absl::Status> CatchUpWith(Request request);
   absl::Status CheckRange(const data::TableId& table, const data::TokenRange& range, Use use,
                           const Request& request);
+
+  // The engine closes a truncated table before the cluster state shows the TRUNCATE. These two turn
+  // the engine's error for such a table into the refusal that the sender can act on.
+  template <typename Result>
+  base::Task<Result> Access(base::Task<Result> access, data::TableId table,
+                            base::Deadline deadline);
+  base::Task<absl::Status> CheckClosedTable(data::TableId table, base::Deadline deadline);
 
   base::Task<absl::Status> ApplyLater(const Write& write, Request request);
   base::Task<absl::StatusOr<data::ReadResult>> ReadLater(data::ReadCommand command,

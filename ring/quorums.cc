@@ -75,6 +75,13 @@ std::vector<std::string> KeyspacesWithoutWrites(const ClusterState& state, const
   return lacking;
 }
 
+bool AreAQuorum(const ClusterState& state, const std::string& keyspace, const Nodes& nodes) {
+  const auto ranges = state.Ranges(keyspace);
+  return ranges.ok() && std::ranges::any_of(*ranges, [&](const RangeReplicas& range) {
+           return HaveAQuorum(state, range.replicas, nodes);
+         });
+}
+
 std::string KeyspaceWithAQuorum(const ClusterState& state, const Nodes& nodes, bool moving) {
   if (nodes.empty()) return "";
   for (const data::KeyspaceSchema* keyspace : state.schema().keyspaces()) {

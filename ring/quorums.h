@@ -14,6 +14,10 @@ namespace tholos::ring {
 std::string KeyspaceWithAQuorum(const ClusterState& state, const absl::flat_hash_set<NodeId>& nodes,
                                 bool moving = false);
 
+// Whether `nodes` are such a quorum in this keyspace.
+bool AreAQuorum(const ClusterState& state, const std::string& keyspace,
+                const absl::flat_hash_set<NodeId>& nodes);
+
 // The keyspaces of which some range cannot be written while `away` are: at QUORUM, or at LOCAL_QUORUM where
 // copies are counted by datacenter. As coordinators count (coordinator/replica_plan.h).
 std::vector<std::string> KeyspacesWithoutWrites(const ClusterState& state,

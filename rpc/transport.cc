@@ -37,8 +37,8 @@ std::string_view VerbName(Verb verb) {
       return "BATCH_STORE";
     case Verb::kBatchRemove:
       return "BATCH_REMOVE";
-    case Verb::kTruncate:
-      return "TRUNCATE";
+    case Verb::kTransfer:
+      return "TRANSFER";
     case Verb::kCount:
       return "COUNT";
     case Verb::kReplayWrite:
@@ -105,13 +105,13 @@ VerbClass ClassOf(Verb verb) {
     case Verb::kBatchStore:
     case Verb::kBatchRemove:
     case Verb::kCount:
-    case Verb::kTruncate:
     case Verb::kPrepare:
     case Verb::kAccept:
     case Verb::kFind:
       return VerbClass::kBulk;
     case Verb::kHint:
     case Verb::kReplayWrite:
+    case Verb::kTransfer:
       return VerbClass::kHints;
     case Verb::kRepairRead:
     case Verb::kRepairDigest:

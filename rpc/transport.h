@@ -21,7 +21,7 @@ namespace tholos::rpc {
 
 using base::Endpoint;  // where a node listens for other nodes
 
-// What is asked of a peer. The number is on the wire: never reuse one (20 and 21 were the first release's).
+// What is asked of a peer. The number is on the wire: never reuse one (20, 21 and 25 belong to earlier releases).
 enum class Verb : uint16_t {
   kEcho = 1,
   kGossipSyn = 2,       // gossip: digests -> deltas and requests
@@ -38,7 +38,6 @@ enum class Verb : uint16_t {
   kBatchRemove = 19,    // data: a guarded batch that is done
   kReplayWrite = 24,    // data: a mutation of a logged batch that is completed by its guard
   kCount = 29,          // data: increments of counters, for a replica to count -> how it ended
-  kTruncate = 25,       // data: a table to empty
   kRepairRead = 26,     // data: as kReadData, of a range that is repaired
   kRepairDigest = 27,   // data: as kReadDigest, of one
   kLogMessage = 30,     // cluster: what the voters of the metadata log say to each other (one-way)
@@ -56,6 +55,7 @@ enum class Verb : uint16_t {
   kPrepare = 45,        // data: a ballot for a partition -> a promise, and what is there
   kAccept = 46,         // data: a proposal to accept
   kFind = 47,           // data: terms of a secondary index -> places of rows
+  kTransfer = 61,       // data: hints, batches and repair needs of a node that is decommissioned
 };
 std::string_view VerbName(Verb verb);
 

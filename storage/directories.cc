@@ -82,7 +82,7 @@ std::string TablesDirectory(std::string_view root) { return base::StrCat(root, "
 
 std::string TableDirectoryName(const data::TableSchema& table) {
   return base::StrCat(SafeName(table.keyspace), ".", SafeName(table.name), "-",
-                      table.id.ToString());
+                      table.declared_id().ToString());
 }
 
 std::optional<data::TableId> ParseTableDirectoryName(std::string_view name) {

@@ -92,7 +92,7 @@ Task<absl::Status> ShardedEngine::RestoreSnapshot(data::TableId table, std::stri
   const bool ours = snapshot.table == table;
   if (!snapshot.definition.empty()) {
     THOLOS_CO_RETURN_IF_ERROR(CheckDefinition(snapshot.definition, *definition));
-  } else if (!ours) {
+  } else if (!ours && snapshot.table != definition->declared_id()) {
     co_return absl::FailedPreconditionError(base::StrCat(
         "snapshot ", name, " is of another table, and does not say which columns that had"));
   }

@@ -44,6 +44,42 @@ size_t Partitions(EngineWorld& w) {
 
 absl::Status FlushAll(EngineWorld& w) { return w.world.Run(w.engine->Flush(std::nullopt)); }
 
+// The power fails at another moment of the change in each round; in the last it does not.
+TEST(EngineTruncate, ANewGenerationIsEmptyAndKeepsTheSnapshots) {
+  for (int round = 0; round <= 12; ++round) {
+    EngineWorld w(round, 2);
+    ASSERT_TRUE(w.OpenNow().ok());
+    PutKeys(w, "flushed", 30, 10);
+    ASSERT_TRUE(w.world.Run(w.engine->Snapshot(TestTableId(0), "before")).ok());
+    PutKeys(w, "in memory", 20, 10);
+    const auto old = w.schema->FindTable(TestTableId(0));
+    w.schema = std::make_shared<const data::Schema>(
+        *w.schema->WithTruncatedTable(old->keyspace, old->name, 0));
+    const data::TableId table = old->IdOfGeneration(1);
+    if (round < 12) {
+      w.world.node().Spawn([](Engine* engine, data::Schema::Ptr schema) -> Task<void> {
+        (void)co_await engine->SetSchema(schema);
+      }(w.engine, w.schema));
+      w.world.simulation().RunFor(absl::Microseconds(50 * round * round));
+      w.world.PowerLossAndBoot();
+      ASSERT_TRUE(w.OpenNow().ok());
+    } else {
+      ASSERT_TRUE(w.world.Run(w.engine->SetSchema(w.schema)).ok());
+    }
+    EXPECT_TRUE(absl::IsNotFound(w.world.Run(w.Apply(Put("late", 20)))));
+    EXPECT_EQ(w.world.Run(w.Scan(table))->size(), 0u);
+    EXPECT_EQ(w.engine->LiveBytes(), 0u);
+    Mutation after = Put("after", 5);
+    after.table = table;
+    ASSERT_TRUE(w.world.Run(w.Apply(after)).ok());
+    ASSERT_TRUE(w.world.Run(w.engine->RestoreSnapshot(table, "before")).ok());
+    w.world.PowerLossAndBoot();
+    ASSERT_TRUE(w.OpenNow().ok());
+    EXPECT_EQ(w.world.Run(w.Scan(table))->size(), 31u);
+    EXPECT_THAT(w.Orphans(), testing::IsEmpty());
+  }
+}
+
 TEST(EngineTruncate, RemovesAllAndKeepsASnapshotThatCanBeRestored) {
   EngineWorld w(1, 3);
   ASSERT_TRUE(w.OpenNow().ok());

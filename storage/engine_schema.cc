@@ -5,7 +5,11 @@
 // the directory of a table that the schema knows to be dropped, or replaced by another of its name,
 // goes. Data of tables that the schema has never heard of is left alone: it is not for the engine
 // to decide that a schema is complete.
+//
+// A truncated table keeps its directory, with its snapshots and backups. The engine closes the old
+// storage generation and opens the new one there, which discards the old SSTables (table_files.cc).
 #include <utility>
+#include <vector>
 
 #include "base/status_macros.h"
 #include "base/strings.h"
@@ -31,11 +35,26 @@ Task<absl::Status> ShardedEngine::OpenFiles(const data::Schema& schema) {
   co_return absl::OkStatus();
 }
 
+Task<absl::Status> ShardedEngine::CloseTruncated(const data::Schema& next) {
+  std::vector<data::TableId> truncated;
+  for (const auto& [id, files] : files_) {
+    if (next.FindTruncatedTable(id) != nullptr) truncated.push_back(id);
+  }
+  for (const data::TableId& id : truncated) {
+    THOLOS_CO_RETURN_IF_ERROR(
+        co_await TryOnEveryShard([id](ShardEngine& shard) { return shard.CloseTable(id); }));
+    co_await files_.at(id)->Stop();
+    files_.erase(id);
+  }
+  co_return absl::OkStatus();
+}
+
 // What failed is tried again by the next change, and by the next start.
 Task<absl::Status> ShardedEngine::SetSchema(data::Schema::Ptr schema) {
   co_await StopTransfers(schema);
   auto lock = co_await maintenance_.Acquire(1);
   if (stopped_) co_return absl::UnavailableError("storage: the node is stopping");
+  THOLOS_CO_RETURN_IF_ERROR(co_await CloseTruncated(*schema));
   THOLOS_CO_RETURN_IF_ERROR(co_await OpenFiles(*schema));
   schema_ = schema;
   THOLOS_CO_RETURN_IF_ERROR(co_await TryOnEveryShard(
@@ -78,7 +97,7 @@ Task<absl::Status> ShardedEngine::TidyTableDirectories(const data::Schema& schem
       continue;
     }
     const auto id = ParseTableDirectoryName(entry.name);
-    if (id.has_value() && schema.FindTable(*id) != nullptr) continue;
+    if (id.has_value() && (schema.FindTable(*id) || schema.FindTruncatedTable(*id))) continue;
     THOLOS_CO_ASSIGN_OR_RETURN(const bool dropped, co_await IsDropped(path, schema));
     if (dropped) {
       THOLOS_CO_RETURN_IF_ERROR(co_await RemoveDirectory(entry.name));

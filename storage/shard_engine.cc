@@ -469,6 +469,18 @@ base::Task<absl::Status> ShardEngine::SetSchema(data::Schema::Ptr schema, FilesO
   co_return absl::OkStatus();
 }
 
+base::Task<absl::Status> ShardEngine::CloseTable(data::TableId id) {
+  const base::Gate::Holder holder = gate_.Enter();
+  if (!holder) co_return Stopping();
+  auto lock = co_await schema_change_.Acquire(1);
+  const absl::StatusOr<TablePtr> table = FindTable(id);
+  if (!table.ok()) co_return absl::OkStatus();
+  tables_.erase(id);
+  (*table)->BeginStop();
+  co_await (*table)->Stop();
+  co_return absl::OkStatus();
+}
+
 base::Task<absl::Status> ShardEngine::Flush(std::optional<data::TableId> id) {
   const base::Gate::Holder holder = gate_.Enter();
   if (!holder) co_return Stopping();

@@ -77,6 +77,8 @@ class ShardEngine final : public ReplaySink {
                                                       base::Deadline deadline);
   // Opens what is new and lets go of what is gone; directories are left to the engine.
   base::Task<absl::Status> SetSchema(data::Schema::Ptr schema, FilesOfTables files);
+  // Discards the table's memtables and leaves its files alone. OK if it is not open.
+  base::Task<absl::Status> CloseTable(data::TableId id);
   base::Task<absl::Status> Flush(std::optional<data::TableId> table);
   base::Task<absl::Status> CompactAll(data::TableId table);
   // Table's calls of the same name (table.h).

@@ -124,6 +124,7 @@ class ShardedEngine final : public Engine, public RangeSharing {
                                                          base::Deadline deadline);
   std::string DirectoryOf(const data::TableSchema& table) const;
   base::Task<absl::Status> OpenFiles(const data::Schema& schema);
+  base::Task<absl::Status> CloseTruncated(const data::Schema& next);
   base::Task<absl::Status> RemoveDropped(FilesPtr files);
   base::Task<absl::Status> RemoveDirectory(std::string name);
   absl::StatusOr<FilesPtr> FindFiles(const data::TableId& table) const;

@@ -50,7 +50,7 @@ absl::Status CheckDefinition(std::string_view encoded, const data::TableSchema& 
   for (const data::ColumnSchema& column : then.columns) {
     if (column.is_key()) continue;
     const data::ColumnSchema* same = now.FindById(column.id);
-    if (same == nullptr && then.id == now.id) continue;
+    if (same == nullptr && then.declared_id() == now.declared_id()) continue;
     if (same == nullptr) return differs(base::StrCat("there is no ", column.name));
     if (same->name != column.name)
       return differs(base::StrCat("what was ", column.name, " is ", same->name));

@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
+#include "data/schema/generation.h"
 #include "sstable/directory.h"
 #include "sstable/format.h"
 
@@ -39,11 +40,11 @@ Task<absl::StatusOr<std::shared_ptr<TableFiles>>> TableFiles::Open(
                     .flushed_before = std::vector<LogPosition>(options.layout.shards)};
   std::shared_ptr<TableFiles> files(
       new TableFiles(std::move(options), fs, log, std::move(manifest)));
-  THOLOS_CO_RETURN_IF_ERROR(co_await files->Recover());
+  THOLOS_CO_RETURN_IF_ERROR(co_await files->Recover(*schema));
   co_return files;
 }
 
-Task<absl::Status> TableFiles::Recover() {
+Task<absl::Status> TableFiles::Recover(const data::TableSchema& schema) {
   auto entries = co_await fs_.List(options_.directory);
   if (absl::IsNotFound(entries.status())) co_return absl::OkStatus();
   if (!entries.ok()) co_return entries.status();
@@ -54,6 +55,11 @@ Task<absl::Status> TableFiles::Recover() {
       if (!sstable::ParseFileName(entry.name).has_value()) continue;
       co_return absl::DataLossError(base::StrCat(options_.directory, "/manifest is missing"));
     }
+  } else if (manifest.ok() && data::IsEarlierId(schema, manifest->table)) {
+    // The table was truncated, so all its SSTables are leftovers. The old manifest stays until the
+    // first new SSTable needs one: it keeps file numbers unique, and a full disk can be truncated.
+    next_generation_ = manifest_.next_generation = manifest->next_generation;
+    THOLOS_CO_RETURN_IF_ERROR(co_await RemoveTree(fs_, options_.directory + "/indexes"));
   } else {
     if (!manifest.ok()) co_return manifest.status();
     THOLOS_CO_RETURN_IF_ERROR(co_await AdoptManifest(*std::move(manifest)));

@@ -160,7 +160,7 @@ class TableFiles : public std::enable_shared_from_this<TableFiles> {
   };
 
   TableFiles(TableFilesOptions options, base::FileSystem& fs, base::Log& log, Manifest manifest);
-  base::Task<absl::Status> Recover();
+  base::Task<absl::Status> Recover(const data::TableSchema& schema);
   base::Task<absl::Status> AdoptManifest(Manifest manifest);
   base::Task<void> RemoveLeftovers(std::vector<base::DirectoryEntry> entries);
   base::Task<void> RemoveTornSnapshots();

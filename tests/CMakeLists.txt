@@ -54,6 +54,8 @@ endif()
 
 tholos_test(cluster_sim_test SOURCES sim/chain_checker_test.cc sim/checker_test.cc sim/counter_checker_test.cc sim/schema_checker_test.cc sim/stories_test.cc sim/ttl_checker_test.cc LIBS tholos_cluster_sim)
 
+target_sources(cluster_sim_test PRIVATE sim/hint_lifetime_test.cc sim/truncate_test.cc)
+
 # Real tholosd processes, for tests.
 add_library(tholos_process_cluster STATIC cluster/process_cluster.cc)
 target_include_directories(tholos_process_cluster PUBLIC ${tholos_SOURCE_DIR})

@@ -178,8 +178,7 @@ base::Task<absl::Status> Proposer::Decide(Deciding deciding, replica::Ballot* wr
     const auto mine = std::find_if(doubts.begin(), doubts.end(), [&](const Doubt& doubt) {
       return standing->newest.Names(doubt.moment);
     });
-    const bool truncated = truncations_.FateOf(deciding.place.table, standing->moment,
-                                               shard_.clock.Now()) == Truncations::Fate::kDrop;
+    const bool truncated = truncations_.Covers(deciding.place.table, standing->moment);
     if (standing->open() && standing->moment != written->moment && !truncated &&
         !faults.open_ignored) {
       if (!co_await Accept(deciding, ballot, standing->newest, &latest)) {

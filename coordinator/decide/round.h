@@ -88,8 +88,7 @@ class Round final : public rpc::AnswerSink, public std::enable_shared_from_this<
         message_(std::move(message)),
         deadline_(deadline),
         progress_(plan_.needs),
-        background_(shard.work.background.Enter()),
-        on_its_way_(shard.work.epochs.Enter()) {}
+        background_(shard.work.background.Enter()) {}
 
   void SendAll() {
     for (const ReplicaPlan::Target& target : plan_.targets) progress_.Asked(target.group);
@@ -152,7 +151,6 @@ class Round final : public rpc::AnswerSink, public std::enable_shared_from_this<
   base::Event decided_;
   base::Event complete_;
   const base::Gate::Holder background_;
-  const RequestEpochs::Holder on_its_way_;
 };
 
 using PrepareRound = Round<PrepareKind>;

@@ -215,18 +215,6 @@ void HintLog::NeedsRepair(const replica::Write& write, std::string_view why) {
   if (deps_.repairs != nullptr) deps_.repairs->NoteWrite(target_, write, why);
 }
 
-base::Task<absl::Status> HintLog::DropAll() {
-  while (!files_.empty()) {
-    if (Appending(files_.front())) {
-      if (writing_ || !waiting_.empty()) break;
-      appended_.reset();
-    }
-    metrics_.dropped_removed.Add();
-    THOLOS_CO_RETURN_IF_ERROR(co_await RemoveFront());
-  }
-  co_return absl::OkStatus();
-}
-
 base::Task<absl::Status> HintLog::DropOld() {
   const absl::Duration life = options_.age_max + options_.file_time;
   while (!files_.empty()) {

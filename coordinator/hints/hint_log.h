@@ -28,12 +28,15 @@
 
 namespace tholos::coordinator {
 
+class TransferClient;
+
 struct HintDeps {
   const base::Clock& clock;
   base::FileSystem& fs;
   base::Log& log;
   Faults faults;
-  RepairNeeds* repairs = nullptr;  // told of hints that are dropped; null: nobody is
+  RepairNeeds* repairs = nullptr;            // told of hints that are dropped; null: nobody is
+  const TransferClient* transfer = nullptr;  // takes new hints while this node leaves
 };
 
 struct Hint {
@@ -79,8 +82,6 @@ class HintLog {
   base::Task<absl::Status> Advance(Batch batch);
   // Removes files whose hints are all too old.
   base::Task<absl::Status> DropOld();
-  // Removes all files: their node has left. Those that are appended to meanwhile stay.
-  base::Task<absl::Status> DropAll();
 
   bool empty() const { return files_.empty() && waiting_.empty() && !writing_; }
   HintTotals::Target& totals() { return totals_; }

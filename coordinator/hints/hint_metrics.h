@@ -28,7 +28,8 @@ struct HintMetrics {
                                      // that it is malformed
   base::Counter& dropped_truncated;  // its table was emptied since
   base::Counter& dropped_error;      // the disk failed
-  base::Counter& dropped_removed;    // a whole file, of a node that has left: counted once
+  base::Counter&
+      dropped_removed;  // its node has left, and it is too old to send to the new replicas
   base::Gauge& bytes;
 
  private:

@@ -6,6 +6,7 @@
 #include "base/async/when_all.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
+#include "coordinator/hints/late_hint.h"
 #include "coordinator/plan_again.h"
 #include "data/codec.h"
 #include "replica/expiry_faults.h"
@@ -40,13 +41,8 @@ base::Task<void> HintReplayer::Run() {
 
 base::Task<void> HintReplayer::Visit(ring::NodeId target) {
   HintLog* log = deps_.store.LogOf(target);
-  if (HasLeft(target)) {
-    co_await DropRemoved(log);
-    visited_.erase(target);
-    co_return;
-  }
   co_await DropOld(log);
-  if (IsAlive(target)) {
+  if (CanReplay(target)) {
     const absl::Status replayed = co_await Replay(log);
     if (!replayed.ok()) {
       deps_.log.Info("hints", base::StrCat("delivery to node ", target.ToString(),
@@ -57,23 +53,12 @@ base::Task<void> HintReplayer::Visit(ring::NodeId target) {
   visited_.erase(target);
 }
 
-bool HintReplayer::HasLeft(const ring::NodeId& target) {
-  if (deps_.cluster.Get()->Find(target) != nullptr) {
-    unknown_since_.erase(target);
-    return false;
-  }
-  const base::MonotonicTime now = deps_.clock.Now();
-  const base::MonotonicTime since = unknown_since_.try_emplace(target, now).first->second;
-  return now - since > deps_.store.options().unknown_time_max;
+bool HintReplayer::HasLeft(const ring::NodeId& target) const {
+  return deps_.cluster.Get()->Find(target) == nullptr;
 }
 
-// Its ranges are others' now, who may lack what it was to get.
-base::Task<void> HintReplayer::DropRemoved(HintLog* log) {
-  deps_.log.Warning(
-      "hints", base::StrCat("node ", log->target().ToString(), " has left: its hints are dropped"));
-  deps_.store.NodeLeft(log->target());
-  const absl::Status dropped = co_await log->DropAll();
-  if (!dropped.ok()) deps_.log.Error("hints", base::ToStd(dropped.message()));
+bool HintReplayer::CanReplay(const ring::NodeId& target) const {
+  return IsAlive(target) || HasLeft(target) || deps_.transfer.IsLeaving();
 }
 
 base::Task<void> HintReplayer::DropOld(HintLog* log) {
@@ -83,7 +68,7 @@ base::Task<void> HintReplayer::DropOld(HintLog* log) {
 
 base::Task<absl::Status> HintReplayer::Replay(HintLog* log) {
   const size_t hints_max = std::max(kShardBatchHintsMin, kBatchHints / deps_.store.shard_count());
-  while (!stopping_.is_set() && IsAlive(log->target())) {
+  while (!stopping_.is_set() && CanReplay(log->target())) {
     THOLOS_CO_ASSIGN_OR_RETURN(HintLog::Batch batch, co_await log->Read(kBatchBytes, hints_max));
     if (batch.hints.empty()) co_return absl::OkStatus();
     uint64_t bytes = 0;
@@ -138,31 +123,11 @@ base::Task<absl::Status> HintReplayer::DeliverAll(ring::NodeId target,
 base::Task<absl::Status> HintReplayer::Deliver(ring::NodeId target, const Hint& hint,
                                                bool* put_back) {
   HintMetrics& metrics = deps_.store.metrics();
-  absl::StatusOr<replica::Write> parsed = replica::Write::Parse(hint.body);
-  if (!parsed.ok() || deps_.cluster.Get()->schema().FindTable(parsed->table) == nullptr) {
-    metrics.dropped_refused.Add();
-    co_return absl::OkStatus();
-  }
-  if (deps_.store.IsTooOld(hint.created_micros)) {
-    metrics.dropped_old.Add();
-    deps_.store.NeedsRepair(target, *parsed, "a hint was too old", hint.created_micros);
-    co_return absl::OkStatus();
-  }
-  const RequestEpochs::Holder on_its_way = deps_.enter();
-  using Fate = Truncations::Fate;
-  const Fate fate = deps_.truncations.FateOf(parsed->table, hint.created_micros, deps_.clock.Now());
-  if (fate == Fate::kDrop) {
-    metrics.dropped_truncated.Add();
-    co_return absl::OkStatus();
-  }
-  if (fate == Fate::kWait) co_return absl::UnavailableError("its table is being truncated");
-  const replica::WritePtr write = ToDeliver(*std::move(parsed));
-  const base::Deadline deadline = deps_.clock.Now() + deps_.store.options().delivery_time_max;
-  absl::Status applied =
-      co_await deps_.replicas.Apply(target, rpc::Verb::kHint, write, {.deadline = deadline});
-  // The range has moved since: to whoever has it now, who may lack what this node's target did not
-  // get.
-  if (EpochOfRefusal(applied) != 0) applied = co_await deps_.write_again(write, deadline);
+  const replica::WritePtr write = ToDeliver(target, hint);
+  if (write == nullptr) co_return absl::OkStatus();
+  const absl::Status applied = co_await Send(target, write, hint.created_micros);
+  if (!applied.ok() && deps_.transfer.IsLeaving())
+    co_return (co_await deps_.transfer.SendHint(target, write, hint.created_micros)).status();
   if (applied.ok()) {
     metrics.delivered.Add();
     co_return absl::OkStatus();
@@ -182,13 +147,61 @@ base::Task<absl::Status> HintReplayer::Deliver(ring::NodeId target, const Hint& 
   co_return applied;
 }
 
-replica::WritePtr HintReplayer::ToDeliver(replica::Write write) const {
-  if (deps_.faults.hints_expire_anew) {
-    data::Mutation mutation = *data::DecodeMutation(write.mutation());
-    replica::RestartTtls(&mutation.update, deps_.clock.WallSeconds());
-    write = replica::Write::Again(mutation);
+base::Task<absl::Status> HintReplayer::Send(ring::NodeId target, replica::WritePtr write,
+                                            int64_t created_micros) {
+  const base::Deadline deadline = deps_.clock.Now() + deps_.store.options().delivery_time_max;
+  if (!HasLeft(target)) {
+    if (!IsAlive(target)) co_return absl::UnavailableError("the node is down");
+    const absl::Status applied =
+        co_await deps_.replicas.Apply(target, rpc::Verb::kHint, write, {.deadline = deadline});
+    if (EpochOfRefusal(applied) == 0) co_return applied;
   }
-  return std::make_shared<const replica::Write>(std::move(write));
+  // The range has moved since: to whoever has it now, who may lack what this node's target did not
+  // get.
+  co_return co_await deps_.write_again(std::move(write), {.consistency = ConsistencyLevel::kQuorum,
+                                                          .deadline = deadline,
+                                                          .background = true,
+                                                          .created_micros = created_micros});
+}
+
+replica::WritePtr HintReplayer::ToDeliver(const ring::NodeId& target, const Hint& hint) const {
+  HintMetrics& metrics = deps_.store.metrics();
+  absl::StatusOr<replica::Write> write = replica::Write::Parse(hint.body);
+  const ring::ClusterState::Ptr state = deps_.cluster.Get();
+  if (write.ok() && (state->schema().FindTruncatedTable(write->table) != nullptr ||
+                     deps_.truncations.Covers(write->table, hint.created_micros))) {
+    metrics.dropped_truncated.Add();
+    return nullptr;
+  }
+  const auto table = write.ok() ? state->schema().FindTable(write->table) : nullptr;
+  if (table == nullptr) {
+    metrics.dropped_refused.Add();
+    return nullptr;
+  }
+  if (deps_.store.IsTooOld(hint.created_micros)) {
+    (HasLeft(target) ? metrics.dropped_removed : metrics.dropped_old).Add();
+    deps_.store.NeedsRepair(target, *write, "a hint was too old", hint.created_micros);
+    return nullptr;
+  }
+  const absl::Duration age = absl::Microseconds(deps_.clock.WallMicros() - hint.created_micros);
+  const bool late =
+      age > absl::Seconds(table->gc_grace_seconds) && !deps_.faults.hints_outlive_grace;
+  if (late || deps_.faults.hints_expire_anew) {
+    absl::StatusOr<data::Mutation> mutation = data::DecodeMutation(write->mutation());
+    if (!mutation.ok()) {
+      metrics.dropped_refused.Add();
+      return nullptr;
+    }
+    if (deps_.faults.hints_expire_anew)
+      replica::RestartTtls(&mutation->update, deps_.clock.WallSeconds());
+    if (late && RemoveLiveValues(&mutation->update, deps_.clock.WallSeconds())) {
+      metrics.dropped_old.Add();
+      deps_.store.NeedsRepair(target, *write, kValuesOutlivedGrace, hint.created_micros);
+    }
+    if (mutation->update.IsEmpty()) return nullptr;
+    write = replica::Write::Again(*mutation);
+  }
+  return std::make_shared<const replica::Write>(*std::move(write));
 }
 
 bool HintReplayer::IsAlive(const ring::NodeId& node) const {

@@ -16,7 +16,7 @@
 #include "base/clock.h"
 #include "coordinator/hints/hint_store.h"
 #include "coordinator/replica_client.h"
-#include "coordinator/request_epochs.h"
+#include "coordinator/transfer/transfer_client.h"
 #include "coordinator/truncations.h"
 #include "gossip/liveness.h"
 
@@ -35,10 +35,9 @@ class HintReplayer {
     const Truncations& truncations;
     ring::NodeId self;           // counts as alive
     std::function<bool()> busy;  // the shard has a lot of requests in progress
-    // Held while a hint is on its way.
-    std::function<RequestEpochs::Holder()> enter;
+    const TransferClient& transfer;
     // To all replicas that a write has now: where its target is none any more.
-    std::function<base::Task<absl::Status>(replica::WritePtr, base::Deadline)> write_again;
+    std::function<base::Task<absl::Status>(replica::WritePtr, RequestOptions)> write_again;
     const Faults& faults = kNoFaults;
   };
   explicit HintReplayer(Deps deps) : deps_(std::move(deps)) {}
@@ -50,9 +49,9 @@ class HintReplayer {
   base::Task<void> Run();
   base::Task<void> Visit(ring::NodeId target);
   base::Task<void> DropOld(HintLog* log);
-  // The cluster has not known the node for a while.
-  bool HasLeft(const ring::NodeId& target);
-  base::Task<void> DropRemoved(HintLog* log);
+  bool HasLeft(const ring::NodeId& target) const;
+  // The target is alive, or its hints have another place to go.
+  bool CanReplay(const ring::NodeId& target) const;
   // Until nothing is left, the node fails, or Stop.
   base::Task<absl::Status> Replay(HintLog* log);
   // Lets requests go first.
@@ -65,7 +64,10 @@ class HintReplayer {
   // A hint of a table that the node does not know (yet) goes to the end of its file, so that the
   // others are not kept waiting: `*put_back`.
   base::Task<absl::Status> Deliver(ring::NodeId target, const Hint& hint, bool* put_back);
-  replica::WritePtr ToDeliver(replica::Write write) const;
+  // What is to be delivered of the hint. Null: nothing, which is counted and noted.
+  replica::WritePtr ToDeliver(const ring::NodeId& target, const Hint& hint) const;
+  base::Task<absl::Status> Send(ring::NodeId target, replica::WritePtr write,
+                                int64_t created_micros);
   bool IsAlive(const ring::NodeId& node) const;
 
   const Deps deps_;
@@ -74,7 +76,6 @@ class HintReplayer {
   // Nodes that a task is busy with, and when those that failed may be tried again.
   absl::btree_set<ring::NodeId> visited_;
   absl::btree_map<ring::NodeId, base::MonotonicTime> paused_until_;
-  absl::btree_map<ring::NodeId, base::MonotonicTime> unknown_since_;
 };
 
 }  // namespace tholos::coordinator

@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
+#include "coordinator/transfer/transfer_client.h"
 
 namespace tholos::coordinator {
 namespace {
@@ -107,6 +108,12 @@ base::Task<absl::Status> HintStore::AddHere(ring::NodeId target, replica::WriteP
     metrics_.dropped_old.Add();
     NeedsRepair(target, *write, "a write was too old for a hint", created_micros);
     co_return absl::DeadlineExceededError("the write is too old for a hint");
+  }
+  if (deps_.transfer != nullptr && deps_.transfer->IsLeaving()) {
+    const absl::StatusOr<bool> kept =
+        co_await deps_.transfer->SendHint(target, write, created_micros);
+    if (kept.ok())
+      co_return *kept ? absl::OkStatus() : absl::ResourceExhaustedError("no room for the hint");
   }
   const size_t bytes = write->body.size();
   HintLog& log = LogFor(shard, target);

@@ -49,10 +49,6 @@ class HintStore {
   // The target will not get this write by a hint.
   void NeedsRepair(const ring::NodeId& target, const replica::Write& write, std::string_view why,
                    int64_t created_micros);
-  // It will get none, and neither will those that have its ranges now.
-  void NodeLeft(const ring::NodeId& target) {
-    if (deps_.repairs != nullptr) deps_.repairs->NoteAll(target, "its hints were dropped: it left");
-  }
 
   bool IsTooOld(int64_t created_micros) const;
   const HintOptions& options() const { return options_; }

@@ -43,6 +43,10 @@ struct RepairNeed {
   uint64_t noted = 0;        // greater each time that it is noted anew
 };
 
+// The reason of a need whose node received all deletions and lacks only values. Such a node cannot bring
+// a deleted row back, so it may start however old the need is (repair/missed_writes.h).
+inline constexpr std::string_view kValuesOutlivedGrace = "a hint was older than gc_grace_seconds";
+
 // Confined to shard 0, but for NoteWrite and NoteAll, which are for all shards.
 class RepairNeeds {
  public:
@@ -70,6 +74,9 @@ class RepairNeeds {
   // It lacks any number of writes since then, of any tables and ranges.
   void NoteAll(const ring::NodeId& node, std::string_view why,
                std::optional<int64_t> since_micros = std::nullopt);
+
+  // Takes over what a decommissioned node had noted.
+  void Adopt(const RepairNeed& need);
 
   size_t ranges() const { return count_; }
 

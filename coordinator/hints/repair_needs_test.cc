@@ -157,7 +157,7 @@ TEST(RepairNeedsTest, HintsThatAreTooOldMarkTheWholeNode) {
   EXPECT_EQ(cluster.Metric(0, kRanges), 1);
 }
 
-TEST(RepairNeedsTest, HintsOfANodeThatLeftAreDropped) {
+TEST(RepairNeedsTest, HintsForANodeThatLeftGoToTheNewReplicas) {
   TestCluster cluster({.nodes = 4});
   cluster.SetAlive({0, 1});
   for (int i = 0; i < 20; ++i) {
@@ -166,11 +166,14 @@ TEST(RepairNeedsTest, HintsOfANodeThatLeftAreDropped) {
   cluster.RunFor(absl::Seconds(1));
   ASSERT_GT(cluster.Metric(0, "tholos_hints_bytes"), 0);
   cluster.Remove(2);
-  cluster.RunFor(absl::Minutes(4));
-  EXPECT_EQ(cluster.Metric(0, kRanges), 0) << "it may only be unknown for a while";
-  cluster.RunFor(absl::Minutes(2));
-  EXPECT_EQ(cluster.Metric(0, kRanges), 1);
-  EXPECT_EQ(cluster.Metric(0, "tholos_hints_dropped_total"), 1) << "one file";
+  cluster.SetAlive({0, 1, 3});
+  cluster.RunFor(absl::Seconds(30));
+  for (int i = 0; i < 20; ++i) {
+    for (const int node : {0, 1, 3}) EXPECT_TRUE(cluster.HasRow(node, absl::StrCat("p", i), "c"));
+  }
+  EXPECT_EQ(cluster.Metric(0, "tholos_hints_bytes"), 0);
+  EXPECT_EQ(cluster.Metric(0, "tholos_hints_dropped_total"), 0);
+  EXPECT_EQ(cluster.Metric(0, kRanges), 0);
 }
 
 }  // namespace

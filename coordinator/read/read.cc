@@ -5,6 +5,7 @@
 #include "base/errors.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
+#include "coordinator/generations.h"
 #include "coordinator/own_replica.h"
 #include "coordinator/plan_again.h"
 #include "coordinator/progress.h"
@@ -59,7 +60,6 @@ base::Task<absl::StatusOr<ReadPage>> Reader::Perform(data::ReadCommand& command,
   if (!admitted->cost)
     return Answer::Ready(base::Overloaded("too many bytes of requests in flight"));
   options.deadline = EffectiveDeadline(shard_, options.deadline);
-  admitted->on_its_way = shard_.work.epochs.Enter();
   return command.key.has_value() ? ReadPartition(command, options) : ReadInRoom(command, options);
 }
 
@@ -92,6 +92,7 @@ base::Task<absl::StatusOr<ReadPage>> Reader::ReadInRoom(data::ReadCommand& comma
   const base::MonotonicTime half = start + (options.deadline - start) / 2;
   const auto page_bytes = static_cast<int64_t>(std::min(command.bytes_limit, kRowBytesMax));
   int plans = 0;
+  int followed = 0;
   uint64_t needed = 0;
   uint64_t tombstones = 0;
   uint64_t repaired = 0;
@@ -114,6 +115,9 @@ base::Task<absl::StatusOr<ReadPage>> Reader::ReadInRoom(data::ReadCommand& comma
       }
     }
     absl::StatusOr<ReadPage> page = co_await ReadOnce(command, options);
+    if (!page.ok() && followed++ < kTruncationsFollowedMax &&
+        FollowTruncation(shard_.cluster, &command.table))
+      continue;
     if (IsPlanAgain(page.status()) && ++plans < kPlansMax) continue;
     if (!page.ok()) co_return page;
     page->tombstones += std::exchange(tombstones, 0);

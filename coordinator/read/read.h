@@ -27,7 +27,6 @@ class Reader {
   // What a read holds from its admission to its end.
   struct Admitted {
     base::Semaphore::Units cost;
-    RequestEpochs::Holder on_its_way;  // it may repair
   };
   // From here on the command and the options are ReadFromReplicas's: everybody below works on the same
   // ones, for a read takes longer to hand over than to make.

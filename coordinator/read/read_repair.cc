@@ -106,7 +106,6 @@ class Repairing {
   Progress progress_;
   std::vector<FailedReplica> failed_;
   base::Event decided_;
-  const RequestEpochs::Holder on_its_way_ = shard_.work.epochs.EnterOldest();
 };
 
 }  // namespace

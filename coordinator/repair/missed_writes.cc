@@ -27,7 +27,7 @@ base::Task<absl::StatusOr<std::string>> Answer(const RepairNeeds& needs, std::st
   THOLOS_CO_RETURN_IF_ERROR(in.status("question for missed writes"));
   MissedSince missed;
   for (const RepairNeed& need : needs.List()) {
-    if (need.node != node) continue;
+    if (need.node != node || need.why == kValuesOutlivedGrace) continue;
     const auto [since, fresh] = missed.emplace(need.table, need.since_micros);
     since->second = std::min(since->second, need.since_micros);
   }

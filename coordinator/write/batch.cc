@@ -9,6 +9,7 @@
 #include "base/errors.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
+#include "coordinator/generations.h"
 #include "coordinator/progress.h"
 #include "coordinator/requests.h"
 #include "coordinator/trace.h"
@@ -97,6 +98,19 @@ base::Task<absl::Status> BatchWriter::Perform(std::vector<data::Mutation> mutati
   }
   if (!shard_.time.ceiling.Covers(largest))
     THOLOS_CO_RETURN_IF_ERROR(co_await writer_.Cover(largest, options.deadline));
+
+  // All parts are sent again after a TRUNCATE, or it would remove some of them and not the others.
+  absl::Status outcome = co_await Attempt(parts, logged, options);
+  for (int followed = 0; !outcome.ok() && followed < kTruncationsFollowedMax &&
+                         FollowTruncation(shard_.cluster, &parts);
+       ++followed) {
+    outcome = OutcomeOfAttempts(outcome, co_await Attempt(parts, logged, options));
+  }
+  co_return outcome;
+}
+
+base::Task<absl::Status> BatchWriter::Attempt(const std::vector<replica::WritePtr>& parts,
+                                              bool logged, RequestOptions options) {
   absl::StatusOr<std::vector<Writer::Prepared>> prepared = Prepare(parts, options);
   while (ReplicaQueues::IsRefusal(prepared.status()) &&
          co_await AwaitRoom(shard_, prepared.status(), options.deadline)) {

@@ -41,6 +41,9 @@ class BatchWriter {
  private:
   base::Task<absl::Status> Perform(std::vector<data::Mutation> mutations, bool logged,
                                    RequestOptions options);
+  // `parts` outlive the task.
+  base::Task<absl::Status> Attempt(const std::vector<replica::WritePtr>& parts, bool logged,
+                                   RequestOptions options);
   base::Task<absl::Status> PerformLogged(std::vector<Writer::Prepared> writes,
                                          RequestOptions options);
   absl::StatusOr<std::vector<Writer::Prepared>> Prepare(const std::vector<replica::WritePtr>& parts,

@@ -19,6 +19,7 @@ namespace {
 
 constexpr size_t kIdBytes = 16;
 constexpr size_t kBatchesAtOnce = 16;
+constexpr size_t kTransfersAtOnce = 64;
 
 base::Uuid IdOf(std::string_view bytes) {
   return *base::Uuid::FromBytes(bytes.substr(0, kIdBytes));
@@ -93,6 +94,10 @@ void Batchlog::RegisterWith(rpc::Transport& transport) {
 }
 
 base::Task<absl::StatusOr<std::string>> Batchlog::HandleStore(rpc::Incoming message) {
+  // A replay skips the tables that this node does not know.
+  if (message.epoch > deps_.cluster.Get()->epoch())
+    THOLOS_CO_RETURN_IF_ERROR(
+        co_await deps_.catch_up(message.epoch, message.from, message.deadline));
   const absl::Status stored = co_await StoreHere(std::move(message.body), message.deadline);
   if (!stored.ok()) co_return stored;
   co_return std::string();
@@ -131,8 +136,12 @@ base::Task<absl::Status> Batchlog::StoreHere(std::string encoded, base::Deadline
   const base::Uuid id = IdOf(encoded);
   const base::MonotonicTime due =
       std::min(deadline, deps_.clock.Now() + options_.request_time_max) + options_.grace;
-  THOLOS_CO_RETURN_IF_ERROR(co_await table_.Put(
-      {std::string(id.AsBytes()), std::move(encoded), kStoreTimestamp}, deadline));
+  if (deps_.transfer.IsLeaving()) co_return co_await deps_.transfer.SendBatch(std::move(encoded));
+  ++Here().storing;
+  const absl::Status stored = co_await table_.Put(
+      {std::string(id.AsBytes()), std::move(encoded), kStoreTimestamp}, deadline);
+  --Here().storing;
+  THOLOS_CO_RETURN_IF_ERROR(stored);
   stored_.Add();
   Here().due[id] = due;
   co_return absl::OkStatus();
@@ -143,6 +152,8 @@ base::Task<absl::Status> Batchlog::RemoveHere(base::Uuid id, base::Deadline dead
   co_return co_await table_.Remove(std::string(id.AsBytes()), kRemoveTimestamp,
                                    deps_.clock.WallSeconds(), deadline);
 }
+
+bool Batchlog::IsEmptyHere() { return Here().due.empty() && Here().storing == 0; }
 
 base::Task<absl::Status> Batchlog::Recover() {
   const base::MonotonicTime due = deps_.clock.Now() + options_.grace;
@@ -181,10 +192,11 @@ base::Task<void> Batchlog::ReplayDue(int shard) {
   const base::MonotonicTime now = deps_.clock.Now();
   // Who has waited longest comes first: those that cannot be completed yet hold nobody up.
   std::vector<std::pair<base::MonotonicTime, base::Uuid>> waiting;
+  const bool leaving = deps_.transfer.IsLeaving();
   for (const auto& [id, when] : due) {
-    if (when <= now) waiting.emplace_back(when, id);
+    if (when <= now || leaving) waiting.emplace_back(when, id);
   }
-  const size_t count = std::min(waiting.size(), kBatchesAtOnce);
+  const size_t count = std::min(waiting.size(), leaving ? kTransfersAtOnce : kBatchesAtOnce);
   std::partial_sort(waiting.begin(), waiting.begin() + static_cast<std::ptrdiff_t>(count),
                     waiting.end());
   std::vector<base::Uuid> ids;
@@ -207,6 +219,16 @@ base::Task<void> Batchlog::ReplayDue(int shard) {
 base::Task<absl::Status> Batchlog::Replay(int shard, base::Uuid id) {
   THOLOS_CO_ASSIGN_OR_RETURN(std::optional<LoggedBatch> batch, co_await Load(id));
   if (!batch.has_value()) co_return absl::OkStatus();
+  if (deps_.transfer.IsLeaving()) {
+    // A peer does not know this node's TRUNCATEs of an earlier release.
+    std::erase_if(batch->mutations, [&](const std::string& mutation) {
+      const auto head = data::PeekMutation(mutation);
+      return head.ok() && deps_.truncations.Covers(head->table, batch->created_micros);
+    });
+    THOLOS_CO_RETURN_IF_ERROR(co_await deps_.transfer.SendBatch(EncodeBatch(*batch)));
+    co_return co_await table_.Remove(std::string(id.AsBytes()), kRemoveTimestamp,
+                                     deps_.clock.WallSeconds());
+  }
   if (deps_.faults.batch_replayed_in_part) batch->mutations.resize(1);
   std::vector<base::Task<absl::Status>> writes;
   Writer* writer = writers_[static_cast<size_t>(shard)];
@@ -268,12 +290,8 @@ bool Batchlog::IsTooOld(const LoggedBatch& batch,
 base::Task<absl::Status> Batchlog::ReplayMutation(Writer* writer, data::Mutation mutation,
                                                   int64_t created_micros) {
   const auto table = deps_.cluster.Get()->schema().FindTable(mutation.table);
-  if (table == nullptr) co_return absl::OkStatus();
-  const RequestEpochs::Holder on_its_way = writer->EnterEpoch();
-  using Fate = Truncations::Fate;
-  const Fate fate = deps_.truncations.FateOf(table->id, created_micros, deps_.clock.Now());
-  if (fate == Fate::kDrop) co_return absl::OkStatus();
-  if (fate == Fate::kWait) co_return absl::UnavailableError("a table of it is being truncated");
+  if (table == nullptr || deps_.truncations.Covers(table->id, created_micros))
+    co_return absl::OkStatus();
   if (deps_.faults.batch_replayed_as_new) Restamp(deps_.clock.WallMicros(), &mutation.update);
   if (deps_.faults.batch_expires_anew)
     replica::RestartTtls(&mutation.update, deps_.clock.WallSeconds());
@@ -281,7 +299,8 @@ base::Task<absl::Status> Batchlog::ReplayMutation(Writer* writer, data::Mutation
       std::make_shared<const replica::Write>(replica::Write::Again(mutation)),
       {.consistency = ConsistencyLevel::kQuorum,
        .deadline = deps_.clock.Now() + options_.replay_time_max,
-       .background = true});
+       .background = true,
+       .created_micros = created_micros});
   // What is invalid now stays so.
   co_return absl::IsInvalidArgument(written) ? absl::OkStatus() : written;
 }

@@ -38,6 +38,7 @@
 #include "base/log.h"
 #include "base/metrics.h"
 #include "coordinator/faults.h"
+#include "coordinator/transfer/transfer_client.h"
 #include "coordinator/truncations.h"
 #include "coordinator/write/write.h"
 #include "replica/own_table.h"
@@ -78,6 +79,8 @@ class Batchlog {
     storage::Engine& engine;
     const ring::ClusterStateHolder& cluster;
     const Truncations& truncations;
+    const TransferClient& transfer;
+    replica::CatchUp catch_up;
     const Faults& faults = kNoFaults;
   };
   // `writers`: of the shards, in their order.
@@ -96,10 +99,14 @@ class Batchlog {
   base::Task<absl::Status> Store(std::string encoded, base::Deadline deadline);
   base::Task<absl::Status> Remove(base::Uuid id, base::Deadline deadline);
 
+  // Whether the current shard holds no batch and is storing none.
+  bool IsEmptyHere();
+
  private:
   struct Shard {
     // When each is to be replayed, if it is still there.
     absl::btree_map<base::Uuid, base::MonotonicTime> due;
+    size_t storing = 0;
     base::Scope scope;
     base::Event stopping;
   };

@@ -35,7 +35,6 @@ struct Writer::Request final : rpc::AnswerSink, std::enable_shared_from_this<Req
   WriteProgress progress;
   std::vector<FailedReplica> failed;
   base::Semaphore::Units room;
-  RequestEpochs::Holder on_its_way;
   // The level is met, or cannot be any more; or a replica refused because it is none.
   base::Event decided;
 

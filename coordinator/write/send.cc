@@ -67,12 +67,12 @@ std::shared_ptr<Writer::Request> Writer::Begin(Prepared write, const RequestOpti
   if (options.background) request->verb = rpc::Verb::kReplayWrite;
   request->room = std::move(write.room);
   request->applied_here = write.applied_here;
-  request->on_its_way = shard_.work.epochs.Enter();
   const bool endless = shard_.options.faults.deadlines_ignored;
   request->deadline = endless ? base::Deadline::Infinite() : options.deadline;
   request->trace = options.trace;
   if (request->trace != nullptr) request->trace->Add("write needs " + request->plan.ToString());
-  request->created_micros = shard_.clock.WallMicros();
+  request->created_micros =
+      options.created_micros != 0 ? options.created_micros : shard_.clock.WallMicros();
   SendAll(request);
   for (const ring::NodeId& replica : request->plan.dead)
     shard_.work.background.Spawn(HintFor(replica, request));

@@ -5,6 +5,7 @@
 #include "base/errors.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
+#include "coordinator/generations.h"
 #include "coordinator/own_replica.h"
 #include "coordinator/progress.h"
 #include "coordinator/requests.h"
@@ -52,7 +53,13 @@ base::Task<absl::Status> Writer::Measure(base::Gate::Holder, replica::WritePtr w
   const ConsistencyLevel level = options.consistency;
   const std::string_view statement = options.statement;
   const data::TableId table = write->table;
-  const absl::Status outcome = co_await Perform(write, options, start);
+  absl::Status outcome = co_await Perform(write, options, start);
+  for (int followed = 0;
+       !outcome.ok() && !options.background && followed < kTruncationsFollowedMax &&
+       FollowTruncation(shard_.cluster, &write);
+       ++followed) {
+    outcome = OutcomeOfAttempts(outcome, co_await Perform(write, options, shard_.clock.Now()));
+  }
   const absl::Duration took = shard_.clock.Now() - start;
   shard_.metrics.writes.Count(level, took, outcome);
   NoteIfSlow(shard_, {"write", table, level, took, statement}, outcome);

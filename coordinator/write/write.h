@@ -57,9 +57,6 @@ class Writer {
   // `options` outlive the task.
   base::Task<absl::Status> SendFor(Prepared write, WriteType type, const RequestOptions& options);
 
-  // For writes that begin with a look at what was truncated: from before it until they have ended.
-  RequestEpochs::Holder EnterEpoch() const { return shard_.work.epochs.Enter(); }
-
  private:
   // One write, held by everybody who works on it (request.h).
   struct Request;

@@ -1,4 +1,4 @@
-// TRUNCATE: everything that was written to a table, on all its replicas.
+// TRUNCATE: a schema change that begins the next storage generation of a table.
 #include <memory>
 #include <utility>
 
@@ -14,7 +14,11 @@ class TruncatePlan final : public Plan {
       : table_(std::move(table)), needs_(auth::ToWrite(table_->keyspace, table_->name)) {}
 
   base::Task<absl::Status> Execute(Request& request) const override {
-    return request.services->coordinator.Truncate(table_->id, request.routing);
+    const auto truncate = [table = table_](const data::Schema& schema, int64_t now_micros) {
+      return schema.WithTruncatedTable(table->keyspace, table->name, now_micros);
+    };
+    co_return (co_await request.services->schema.Apply(truncate, request.routing.deadline))
+        .status();
   }
   std::string_view kind() const override { return "truncate"; }
   const auth::Needs& needs() const override { return needs_; }

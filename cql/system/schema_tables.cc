@@ -81,7 +81,7 @@ void AddTable(const data::TableSchema& table, RowCollector* out) {
       {"flags", data::IsCounterTable(table) ? RowCollector::TextSet({"compound", "counter"})
                                             : RowCollector::TextSet({"compound"})},
       {"gc_grace_seconds", IntValue(table.gc_grace_seconds)},
-      {"id", Text(table.id.AsBytes())},
+      {"id", Text(table.declared_id().AsBytes())},
       {"max_index_interval", IntValue(options.max_index_interval)},
       {"memtable_flush_period_in_ms", IntValue(options.memtable_flush_period_in_ms)},
       {"min_index_interval", IntValue(options.min_index_interval)},

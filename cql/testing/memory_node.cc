@@ -47,13 +47,6 @@ base::Task<absl::Status> MemoryCoordinator::Count(data::Mutation mutation,
   co_return co_await Write(std::move(shards), std::move(options));
 }
 
-base::Task<absl::Status> MemoryCoordinator::Truncate(data::TableId table,
-                                                     coordinator::RequestOptions options) {
-  last_options = options;
-  tables_.erase(table);
-  co_return absl::OkStatus();
-}
-
 base::Task<absl::Status> MemoryCoordinator::WriteBatch(std::vector<data::Mutation> mutations,
                                                        bool logged,
                                                        coordinator::RequestOptions options) {

@@ -28,8 +28,6 @@ class MemoryCoordinator final : public coordinator::Coordinator {
                                  coordinator::RequestOptions options) override;
   base::Task<absl::Status> Count(data::Mutation mutation, std::optional<base::Uuid> request,
                                  coordinator::RequestOptions options) override;
-  base::Task<absl::Status> Truncate(data::TableId table,
-                                    coordinator::RequestOptions options) override;
   base::Task<absl::Status> WriteBatch(std::vector<data::Mutation> mutations, bool logged,
                                       coordinator::RequestOptions options) override;
   base::Task<absl::StatusOr<bool>> Decide(coordinator::Conditional conditional,

@@ -166,7 +166,7 @@ std::string DescribeTableWithInternals(const TableSchema& table) {
   std::string text = DescribeTable(created);
   constexpr std::string_view kWith = "\n) WITH ";
   text.insert(text.find(kWith) + kWith.size(),
-              base::StrCat("ID = ", table.id.ToString(), "\n    AND "));
+              base::StrCat("ID = ", table.declared_id().ToString(), "\n    AND "));
   for (; next < by_id.size(); ++next) {
     const ColumnSchema* column = by_id[next];
     if (column == nullptr) {

@@ -8,6 +8,8 @@
 //
 // kStride is odd, so the product can be inverted: an id tells which generation of a table it belongs
 // to, and the schema needs no list of earlier ids. Generation 0 has the declared id.
+#include "data/schema/generation.h"
+
 #include <algorithm>
 #include <limits>
 #include <utility>
@@ -42,14 +44,16 @@ TableId TableSchema::IdOfGeneration(uint32_t other) const {
   return WithSuffix(id, SuffixOf(id) ^ (generation * kStride) ^ (other * kStride));
 }
 
+bool IsEarlierId(const TableSchema& table, const TableId& id) {
+  const uint64_t generation = (SuffixOf(id) ^ SuffixOf(table.declared_id())) * kStrideInverse;
+  return generation < table.generation && table.IdOfGeneration(generation) == id;
+}
+
 std::shared_ptr<const TableSchema> Schema::FindTruncatedTable(const TableId& earlier_id) const {
   const auto& tables = state_->visible_by_id;
   const auto end = tables.upper_bound(WithSuffix(earlier_id, std::numeric_limits<uint64_t>::max()));
   for (auto it = tables.lower_bound(WithSuffix(earlier_id, 0)); it != end; ++it) {
-    const TableSchema& table = *it->second;
-    const uint64_t generation =
-        (SuffixOf(earlier_id) ^ SuffixOf(table.declared_id())) * kStrideInverse;
-    if (generation < table.generation) return it->second;
+    if (IsEarlierId(*it->second, earlier_id)) return it->second;
   }
   return nullptr;
 }

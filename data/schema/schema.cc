@@ -118,7 +118,7 @@ std::shared_ptr<const TableSchema> Schema::FindTable(const TableId& id) const {
 
 bool Schema::HasDropped(std::string_view keyspace, std::string_view table,
                         const TableId& id) const {
-  if (FindTable(id) != nullptr) return false;
+  if (FindTable(id) != nullptr || FindTruncatedTable(id) != nullptr) return false;
   const auto of_keyspace = state_->tables.find(keyspace);
   if (of_keyspace != state_->tables.end() && of_keyspace->second.contains(table)) return true;
   const auto entry = state_->keyspaces.find(keyspace);
@@ -224,7 +224,9 @@ absl::StatusOr<Schema> Schema::WithTable(TableSchema table, int64_t changed_micr
   if (FindTable(table.keyspace, table.name) != nullptr) {
     return AlreadyExists("table", table.keyspace, table.name);
   }
-  if (const auto other = FindTable(table.id); other != nullptr) {
+  auto other = FindTable(table.id);
+  if (other == nullptr) other = FindTruncatedTable(table.id);
+  if (other != nullptr) {
     return base::InvalidRequest(base::StrCat(table.QualifiedName(), ": its id ",
                                              table.id.ToString(), " is that of ",
                                              other->QualifiedName()));

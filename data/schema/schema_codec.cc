@@ -9,7 +9,8 @@
 //              last drop (micros; the smallest number: never) | entity
 //   type       keyspace (bytes) | name (bytes) | changed (micros) | entity
 //   table      keyspace (bytes) | name (bytes) | changed (micros) | entity
-//   entity     0x00 if dropped, or 0x01 and
+//   entity     0x00 if dropped, or 0x01 and what follows. A table that has been truncated has 0x02 and
+//              its generation (varint, at least 1) instead of 0x01 (format level 6).
 //     keyspace   durable writes (1) | replication (map)
 //     table      id (16) | next column id (varint) | gc grace seconds (varint) |
 //                default TTL seconds (varint) | comment (bytes) | options |
@@ -42,6 +43,7 @@ namespace {
 
 constexpr std::string_view kMagic = "THSC";
 constexpr uint8_t kVersion = 1;
+constexpr uint8_t kTruncatedTable = 2;
 constexpr size_t kChecksumBytes = 8;
 // The smallest encodings, to check counts against what is left.
 constexpr size_t kKeyspaceBytesMin = 4;
@@ -182,8 +184,14 @@ std::optional<KeyspaceSchema> TakeKeyspace(base::Reader* in, const std::string& 
 
 std::shared_ptr<const TableSchema> TakeEntity(base::Reader* in, const std::string& keyspace,
                                               const std::string& name, const TableSchema*) {
-  if (!TakeBool(in)) return nullptr;
+  const uint8_t form = in->U8();
+  if (form > kTruncatedTable) in->Fail();
+  if (form == 0 || !in->ok()) return nullptr;
   auto table = std::make_shared<TableSchema>();
+  if (form == kTruncatedTable) {
+    table->generation = TakeNonNegative<uint32_t>(in);
+    if (table->generation == 0) in->Fail();
+  }
   table->keyspace = keyspace;
   table->name = name;
   const std::string_view id = in->Raw(16);
@@ -233,7 +241,12 @@ std::string EncodeEntity(const std::optional<KeyspaceSchema>& keyspace) {
 
 std::string EncodeEntity(const std::shared_ptr<const TableSchema>& table) {
   std::string out;
-  base::PutU8(&out, table != nullptr ? 1 : 0);
+  if (table != nullptr && table->generation > 0) {
+    base::PutU8(&out, kTruncatedTable);
+    base::PutVarint(&out, table->generation);
+  } else {
+    PutBool(&out, table != nullptr);
+  }
   if (table == nullptr) return out;
   out.append(table->id.AsBytes());
   base::PutVarint(&out, table->next_column_id);

@@ -57,6 +57,28 @@ Schema Sample() {
       .value();
 }
 
+TEST(SchemaGenerations, TruncateChangesTheStorageIdAndKeepsTheDeclaredOne) {
+  Schema schema = Sample();
+  std::vector<TableId> earlier;
+  for (int i = 0; i < 3; ++i) {
+    earlier.push_back(schema.FindTable("ks", "t")->id);
+    const Schema next = schema.WithTruncatedTable("ks", "t", 0).value();
+    schema = Schema::Decode(schema.Merge(next.ChangesSince(schema)).Encode()).value();
+  }
+  const auto table = schema.FindTable("ks", "t");
+  EXPECT_EQ(table->generation, 3);
+  EXPECT_EQ(table->declared_id(), IdOf(1));
+  for (const TableId& id : earlier) {
+    EXPECT_EQ(schema.FindTable(id), nullptr);
+    EXPECT_EQ(schema.FindTruncatedTable(id), table);
+    EXPECT_FALSE(schema.HasDropped("ks", "t", id));
+  }
+  for (const TableId& id : {table->id, table->IdOfGeneration(4), IdOf(2), IdOf(9)})
+    EXPECT_EQ(schema.FindTruncatedTable(id), nullptr);
+  EXPECT_FALSE(schema.WithTable(Table("ks", "other", 1), 200).ok());
+  EXPECT_FALSE(schema.WithTruncatedTable("ks", "none", 200).ok());
+}
+
 std::vector<std::string> TableNames(const Schema& schema) {
   std::vector<std::string> names;
   for (const auto& table : schema.tables()) names.push_back(table->QualifiedName());

@@ -41,7 +41,7 @@ std::string_view KindName(data::ColumnKind kind) {
 void FillTable(const data::TableSchema& table, pb::SchemaTable* out) {
   out->set_keyspace(table.keyspace);
   out->set_name(table.name);
-  out->set_id(table.id.ToString());
+  out->set_id(table.declared_id().ToString());
   out->set_create_statement(data::DescribeTable(table));
   for (const data::ColumnSchema& column : table.columns) {
     pb::SchemaColumn* message = out->add_columns();

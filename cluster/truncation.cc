@@ -1,0 +1,51 @@
+#include "cluster/truncation.h"
+
+#include "base/errors.h"
+#include "base/strings.h"
+#include "ring/quorums.h"
+
+namespace tholos::cluster {
+
+std::vector<std::string> TruncatedKeyspaces(const data::Schema& before, const data::Schema& next) {
+  std::vector<std::string> keyspaces;
+  for (const auto& table : before.tables()) {
+    if (next.FindTruncatedTable(table->id) != nullptr) keyspaces.push_back(table->keyspace);
+  }
+  return keyspaces;
+}
+
+std::string KeyspaceLeftBehind(const ring::ClusterState& state,
+                               const std::vector<std::string>& keyspaces,
+                               const absl::flat_hash_set<ring::NodeId>& nodes) {
+  for (const std::string& keyspace : keyspaces) {
+    if (ring::AreAQuorum(state, keyspace, nodes)) return keyspace;
+  }
+  return "";
+}
+
+absl::Status CheckTruncation(const Metadata& now, const std::vector<std::string>& keyspaces,
+                             const absl::flat_hash_set<ring::NodeId>& down) {
+  if (keyspaces.empty()) return absl::OkStatus();
+  for (const auto& [id, member] : now.members) {
+    if (member.format_level >= ring::kGenerationsLevel) continue;
+    return base::MakeRequestError(
+        {.kind = base::RequestErrorKind::kTruncate},
+        base::StrCat("nothing was truncated: node ", member.node.internode.ToString(),
+                     " runs an earlier release. Finish the rolling upgrade first"));
+  }
+  if (down.empty()) return absl::OkStatus();
+  const std::string keyspace = KeyspaceLeftBehind(*now.State(), keyspaces, down);
+  if (keyspace.empty()) return absl::OkStatus();
+  const auto all = static_cast<uint32_t>(now.members.size());
+  return base::MakeRequestError(
+      {.kind = base::RequestErrorKind::kUnavailable,
+       .write = true,
+       .consistency = "ALL",
+       .required = all,
+       .alive = all - static_cast<uint32_t>(down.size())},
+      base::StrCat("nothing was truncated: the nodes that are down (", down.size(), " of ", all,
+                   ") are a quorum of the replicas of part of keyspace ", keyspace,
+                   ", and could still accept writes for the old table. Start or remove them"));
+}
+
+}  // namespace tholos::cluster
