@@ -454,7 +454,7 @@ std::vector<std::string> AllPages(MemoryNode& node, const std::string& query, ui
   return rows;
 }
 
-// 30 rounds of 60 queries; the nightly run asks for more with THOLOS_PROPERTY_ROUNDS.
+// 30 rounds of 60 queries; `./tests/run long model` asks for more with THOLOS_PROPERTY_ROUNDS.
 int Rounds() {
   const char* rounds = std::getenv("THOLOS_PROPERTY_ROUNDS");
   return rounds == nullptr ? 30 : std::atoi(rounds);

@@ -82,8 +82,11 @@ ProcessCluster::ProcessCluster(int nodes) {
   const auto pid = static_cast<unsigned>(getpid());
   static unsigned instances = 0;
   constexpr unsigned kPerNetwork = 24;
-  prefix_ =
-      absl::StrCat("127.", 1 + (pid >> 8) % 250, ".", (pid + instances / kPerNetwork) % 256, ".");
+  // The two shards of one program run at once, with pids that may be close to each other.
+  const char* shard = std::getenv("GTEST_SHARD_INDEX");
+  const unsigned half = shard != nullptr && std::string_view(shard) == "0" ? 125 : 0;
+  prefix_ = absl::StrCat("127.", 1 + half + (pid >> 8) % 125, ".",
+                         (pid + instances / kPerNetwork) % 256, ".");
   const unsigned first = 10 * (1 + instances++ % kPerNetwork);
   members_.resize(nodes);
   prefix_ += std::to_string(first).substr(0, std::to_string(first).size() - 1);
