@@ -11,6 +11,9 @@ tholos_module(coordinator
     decide/decider.cc
     decide/proposal.cc
     decide/proposer.cc
+    decide/serial_read.cc
+    decide/settled_note.cc
+    decide/stale_proposal.cc
     generations.cc
     hints/hint_format.cc
     hints/hint_log.cc
@@ -33,6 +36,7 @@ tholos_module(coordinator
     read/read_replicas.cc
     read/read_round.cc
     read/read_sharing.cc
+    read/repair_plan.cc
     read/resolve.cc
     read/split_update.cc
     read/table_policy.cc
@@ -56,7 +60,7 @@ tholos_module(coordinator
     write/forward.cc
     write/send.cc
     write/write.cc
-  SEEDED coordinator_impl.cc count/count.cc count/leader.cc decide/decider.cc decide/proposer.cc
+  SEEDED coordinator_impl.cc count/count.cc count/leader.cc decide/decider.cc decide/proposer.cc decide/serial_read.cc
     hints/hint_replayer.cc hints/hint_store.cc read/place_finder.cc read/read_indexed.cc read/read_repair.cc read/read_replicas.cc
     read/read_sharing.cc read/resolve.cc replica_plan.cc write/batch.cc write/batchlog.cc write/send.cc write/write.cc
     transfer/transfer_client.cc transfer/transfer_service.cc
@@ -68,11 +72,13 @@ tholos_module(coordinator
     count/increments_test.cc
     decide/decider_test.cc
     decide/proposal_test.cc
+    decide/recovery_test.cc
     hints/hint_format_test.cc
     hints/hint_replayer_test.cc
     hints/hint_store_test.cc
     own_tables_test.cc
     hints/repair_needs_test.cc
+    joint_quorums_test.cc
     partition_rates_test.cc
     plan_again_test.cc
     progress_test.cc
@@ -91,6 +97,7 @@ tholos_module(coordinator
     replica_plan_test.cc
     replica_queue_test.cc
     replica_queues_test.cc
+    ring_change_test.cc
     testing/test_cluster.cc
     trace_test.cc
     write/batch_test.cc

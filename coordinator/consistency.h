@@ -28,6 +28,12 @@ inline bool IsSerial(ConsistencyLevel level) {
   return level == ConsistencyLevel::kSerial || level == ConsistencyLevel::kLocalSerial;
 }
 
+// QUORUM for SERIAL, LOCAL_QUORUM for LOCAL_SERIAL.
+inline ConsistencyLevel QuorumLevelOf(ConsistencyLevel serial) {
+  return serial == ConsistencyLevel::kLocalSerial ? ConsistencyLevel::kLocalQuorum
+                                                  : ConsistencyLevel::kQuorum;
+}
+
 std::string_view ConsistencyName(ConsistencyLevel level);                     // "QUORUM"
 absl::StatusOr<ConsistencyLevel> ConsistencyFromName(std::string_view name);  // any case
 absl::StatusOr<ConsistencyLevel> ConsistencyFromNumber(uint32_t number);

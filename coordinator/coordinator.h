@@ -69,6 +69,8 @@ struct ReadPage {
   uint64_t answer_bytes = 0;
   // What it is charged, until the last copy of it is gone. On the shard that read it.
   std::shared_ptr<const void> room = nullptr;
+  // The largest timestamp of all that was read for the page, tombstones included, if it is known.
+  std::optional<data::Timestamp> newest = std::nullopt;
 };
 
 // What a secondary index is to find: rows that have one of the terms (data/index_terms.h).

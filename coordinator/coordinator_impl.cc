@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
+#include "coordinator/decide/serial_read.h"
 #include "coordinator/generations.h"
 #include "coordinator/read/read_indexed.h"
 #include "coordinator/repair/missed_writes.h"
@@ -64,7 +65,8 @@ ClusterCoordinator::ClusterCoordinator(CoordinatorOptions options, CoordinatorDe
       truncations_(deps_.engine),
       forwarder_({deps_.executor, deps_.transport, replicas_}),
       ceiling_({deps_.clock, deps_.executor, deps_.log, deps_.engine, deps_.timestamps}),
-      acceptor_({deps_.clock, deps_.replica, deps_.timestamps, deps_.replica_faults}) {
+      acceptor_(
+          {deps_.clock, deps_.replica, deps_.timestamps, deps_.replica_faults, deps_.cluster}) {
   for (int i = 0; i < deps_.executor.shard_count(); ++i) {
     shards_.push_back(std::make_unique<Shard>(*this, *hints_, i));
     Shard* shard = shards_.back().get();
@@ -190,7 +192,7 @@ base::Task<absl::Status> ClusterCoordinator::Count(data::Mutation mutation,
 base::Task<absl::StatusOr<ReadPage>> ClusterCoordinator::Read(data::ReadCommand command,
                                                               RequestOptions options) {
   if (IsSerial(options.consistency) && command.key.has_value())
-    return ReadSettled(std::move(command), std::move(options));
+    return ReadSerial(Here().context, Here().decider, std::move(command), std::move(options));
   return Here().reader.Read(std::move(command), options);
 }
 
@@ -207,24 +209,6 @@ base::Task<absl::StatusOr<ReadPage>> ClusterCoordinator::Find(IndexCondition con
         !FollowTruncation(shard.cluster, &command.table))
       co_return page;
   }
-}
-
-// What was decided before is written at a quorum first; so a quorum's rows have it.
-base::Task<absl::StatusOr<ReadPage>> ClusterCoordinator::ReadSettled(data::ReadCommand command,
-                                                                     RequestOptions options) {
-  Shard& shard = Here();
-  for (int followed = 0;; ++followed) {
-    const absl::Status settled =
-        co_await shard.decider.Settle(command.table, *command.key, options);
-    if (settled.ok()) break;
-    if (followed == kTruncationsFollowedMax ||
-        !FollowTruncation(shard.context.cluster, &command.table))
-      co_return settled;
-  }
-  options.consistency = options.consistency == ConsistencyLevel::kSerial
-                            ? ConsistencyLevel::kQuorum
-                            : ConsistencyLevel::kLocalQuorum;
-  co_return co_await shard.reader.Read(std::move(command), std::move(options));
 }
 
 base::Task<absl::StatusOr<bool>> ClusterCoordinator::Decide(Conditional conditional,

@@ -119,8 +119,6 @@ class ClusterCoordinator final : public Coordinator {
                      std::unique_ptr<RepairNeeds> repairs, std::unique_ptr<TransferClient> transfer,
                      std::unique_ptr<HintStore> hints);
   Shard& Here();
-  base::Task<absl::StatusOr<ReadPage>> ReadSettled(data::ReadCommand command,
-                                                   RequestOptions options);
   bool IsBusy(const Shard& shard) const;
 
   const CoordinatorOptions options_;

@@ -71,11 +71,13 @@ struct Faults {
   Bug settled_unwritten;      // a decision counts as written when one replica has it
   Bug group_decides_blindly;  // those that are decided together do not see each other
   Bug serial_read_unsettled;  // a SERIAL read leaves an older accepted proposal open
+  Bug serial_read_unchecked;  // a SERIAL read does not check for writes that overtook it
+  Bug doubts_as_refusals;  // an error that means "not applied" is returned for a proposal in doubt
+  Bug old_proposals_ignored;  // a proposal that has been open for 12 hours is treated as absent
 
   // While the ring changes.
   Bug pending_not_written;  // nodes that will keep a range get no writes of it yet
   Bug pending_not_counted;  // they get them, and nobody waits for their answers
-  Bug pending_read;         // they are read from, too
   Bug quorums_merged;       // one count of answers covers the old and the new replica set
 };
 

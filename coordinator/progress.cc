@@ -22,33 +22,39 @@ Progress::Group* Progress::Find(int group) {
   return &groups_[static_cast<size_t>(group)];
 }
 
-void Progress::Asked(int group) {
-  if (Group* of = Find(group)) ++of->pending;
-}
-
-void Progress::Already(int group) {
-  if (Group* of = Find(group)) ++of->answered;
-}
-
-void Progress::Answered(int group) {
-  Group* of = Find(group);
-  if (of == nullptr) return;
-  THOLOS_CHECK(of->pending > 0) << "an answer that nobody was asked for";
-  --of->pending;
-  ++of->answered;
-}
-
-void Progress::Failed(const absl::Status& why, int group) {
-  Group* of = Find(group);
-  if (of == nullptr) return;
-  THOLOS_CHECK(of->pending > 0) << "a failure that nobody was asked for";
-  --of->pending;
-  if (IsUnanswered(why)) {
-    ++of->timeouts;
-    return;
+void Progress::Asked(int group, int other_group) {
+  for (Group* of : {Find(group), Find(other_group)}) {
+    if (of != nullptr) ++of->pending;
   }
+}
+
+void Progress::Already(int group, int other_group) {
+  for (Group* of : {Find(group), Find(other_group)}) {
+    if (of != nullptr) ++of->answered;
+  }
+}
+
+void Progress::Answered(int group, int other_group) {
+  for (Group* of : {Find(group), Find(other_group)}) {
+    if (of == nullptr) continue;
+    THOLOS_CHECK(of->pending > 0) << "an answer that nobody was asked for";
+    --of->pending;
+    ++of->answered;
+  }
+}
+
+void Progress::Failed(const absl::Status& why, int group, int other_group) {
+  if (group < 0 && other_group < 0) return;
+  const bool unanswered = IsUnanswered(why);
+  for (Group* of : {Find(group), Find(other_group)}) {
+    if (of == nullptr) continue;
+    THOLOS_CHECK(of->pending > 0) << "a failure that nobody was asked for";
+    --of->pending;
+    ++(unanswered ? of->timeouts : of->failures);
+  }
+  if (unanswered) return;
   if (first_failure_.ok()) first_failure_ = why;
-  ++of->failures;
+  ++failures_;
 }
 
 Verdict Progress::verdict() const {
@@ -72,12 +78,6 @@ uint32_t Progress::answered() const {
   if (groups_.size() == 1) return groups_[0].answered;
   uint32_t sum = 0;
   for (const Group& group : groups_) sum += std::min(group.answered, group.required);
-  return sum;
-}
-
-uint32_t Progress::failures() const {
-  uint32_t sum = 0;
-  for (const Group& group : groups_) sum += group.failures;
   return sum;
 }
 

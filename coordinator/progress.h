@@ -19,7 +19,8 @@ bool IsUnanswered(const absl::Status& why);
 enum class Verdict { kPending, kEnough, kImpossible };
 
 // Counts each group of replicas for itself (replica_plan.h): every one must have its answers. A
-// group below 0 counts for nothing.
+// group below 0 counts for nothing. During a ring change a replica may be in two groups, one of the
+// old and one of the new replica set: `other_group` names the second.
 class Progress {
  public:
   using Needs = absl::InlinedVector<uint32_t, 2>;
@@ -28,19 +29,19 @@ class Progress {
   explicit Progress(const Needs& needs);
 
   // One replica of the group was asked.
-  void Asked(int group = 0);
+  void Asked(int group = 0, int other_group = -1);
   // It answered.
-  void Answered(int group = 0);
+  void Answered(int group = 0, int other_group = -1);
   // It will not answer. IsUnanswered is no failure: what it did is unknown.
-  void Failed(const absl::Status& why, int group = 0);
+  void Failed(const absl::Status& why, int group = 0, int other_group = -1);
   // It answered before this began.
-  void Already(int group = 0);
+  void Already(int group = 0, int other_group = -1);
 
   Verdict verdict() const;
   // These counts are sums over all groups.
   uint32_t required() const;
   uint32_t answered() const;
-  uint32_t failures() const;
+  uint32_t failures() const { return failures_; }
   uint32_t pending() const;
   // Answers that the group lacks, beyond those that are awaited.
   uint32_t lacking(int group) const;
@@ -66,6 +67,7 @@ class Progress {
   Group* Find(int group);
 
   absl::InlinedVector<Group, 2> groups_;
+  uint32_t failures_ = 0;  // A replica that is in two groups counts once.
   absl::Status first_failure_;
 };
 

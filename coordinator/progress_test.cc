@@ -99,6 +99,20 @@ TEST(ProgressTest, TheErrorSaysWhoDidWhat) {
             "read at ALL failed: 1 of 3 required replicas answered, 1 failed (block 7 is corrupt)");
 }
 
+TEST(ProgressTest, AReplicaOfBothSetsCountsInEach) {
+  Progress progress({2, 2});
+  for (int i = 0; i < 2; ++i) progress.Asked(0, 1);
+  progress.Asked(0);
+  progress.Asked(-1, 1);
+  progress.Answered(0, 1);
+  progress.Failed(kBroken, 0, 1);
+  EXPECT_EQ(progress.failures(), 1u);
+  progress.Answered(0);
+  EXPECT_EQ(progress.verdict(), kPending);
+  progress.Answered(-1, 1);
+  EXPECT_EQ(progress.verdict(), kEnough);
+}
+
 TEST(ProgressTest, EveryGroupNeedsItsOwn) {
   Progress progress({2, 1});
   for (const int group : {0, 0, 0, 1, 1, -1}) progress.Asked(group);

@@ -1,6 +1,7 @@
 #include "coordinator/replica_plan.h"
 
 #include <algorithm>
+#include <optional>
 #include <tuple>
 
 #include "absl/algorithm/container.h"
@@ -13,7 +14,7 @@ namespace {
 
 using ring::DatacenterId;
 
-enum class Side { kWrite, kRead };
+enum class Side { kWrite, kPaxos, kRead };
 
 bool IsLocalLevel(ConsistencyLevel level) {
   return level == ConsistencyLevel::kLocalOne || level == ConsistencyLevel::kLocalQuorum ||
@@ -24,7 +25,17 @@ struct Replica {
   ReplicaPlan::Target target;
   bool pending = false;
   bool leaving = false;
+  bool in_other_set = false;
   bool alive = false;
+};
+
+// TokenReplicas::natural or TokenReplicas::other.
+enum class Set { kNatural, kOther };
+
+// The datacenter whose replicas a group counts. A datacenter without nodes has no id.
+struct Datacenter {
+  DatacenterId id = ring::kNoDatacenter;
+  std::string_view name;
 };
 
 class Planner {
@@ -32,13 +43,18 @@ class Planner {
   Planner(const PlanInput& input, Side side) : input_(input), side_(side) {}
 
   absl::StatusOr<ReplicaPlan> Make() {
+    const Faults& faults = input_.faults;
     plan_.own_datacenter = input_.own_datacenter;
     List(input_.replicas.natural, 0, /*pending=*/false);
-    const bool pending_written = !input_.faults.pending_not_written;
-    const bool pending_read = input_.faults.pending_read;
-    if (side_ == Side::kWrite ? pending_written : pending_read)
-      List(input_.replicas.pending, input_.replicas.natural.size(), /*pending=*/true);
-    Group();
+    const bool both_sets = side_ != Side::kRead && !faults.pending_not_written;
+    if (both_sets) List(input_.replicas.pending, input_.replicas.natural.size(), /*pending=*/true);
+    AddGroups(Set::kNatural, input_.strategy);
+    if (both_sets && faults.quorums_merged) {
+      AddPending();
+    } else if (both_sets && input_.replicas.other_strategy != nullptr &&
+               !faults.pending_not_counted) {
+      AddGroups(Set::kOther, *input_.replicas.other_strategy);
+    }
     if (absl::Status lacking = CheckAlive(); !lacking.ok()) return lacking;
     Divide();
     return std::move(plan_);
@@ -50,55 +66,86 @@ class Planner {
       Replica& replica = replicas_.emplace_back();
       replica.target.node = nodes[i];
       replica.target.datacenter = input_.replicas.datacenters[first + i];
+      replica.target.group = ReplicaPlan::kNoGroup;
       replica.pending = replica.target.pending = pending;
       replica.leaving = !pending && absl::c_linear_search(input_.replicas.leaving, nodes[i]);
+      replica.in_other_set = absl::c_linear_search(input_.replicas.other, nodes[i]);
       replica.alive = nodes[i] == input_.self || input_.alive.contains(nodes[i]);
     }
   }
 
-  // Which group each replica is of, and what the groups need.
-  void Group() {
-    if (IsGroupedByDatacenter()) return GroupByDatacenter();
-    const bool local = IsLocalLevel(input_.level);
-    uint32_t factor = input_.strategy.factor;
-    if (local && input_.own_datacenter < input_.datacenters.size())
-      factor = input_.strategy.FactorIn(input_.datacenters[input_.own_datacenter]);
-    const bool one = input_.level == ConsistencyLevel::kQuorum && input_.faults.quorum_of_one;
-    plan_.needs.push_back(one ? 1 : RequiredAnswers(input_.level, factor));
-    for (Replica& replica : replicas_) {
-      const bool counts = !local || replica.target.datacenter == input_.own_datacenter ||
-                          input_.faults.local_counts_remote;
-      replica.target.group = counts ? 0 : ReplicaPlan::kNoGroup;
+  // Adds the groups that the level has in one replica set.
+  void AddGroups(Set set, const ring::ReplicationStrategy& strategy) {
+    if (IsGroupedByDatacenter(strategy)) {
+      for (const auto& [name, factor] : strategy.by_datacenter)
+        AddGroup(set, Named(name), Required(factor));
+      return;
     }
-    AddPending();
+    if (IsLocalLevel(input_.level)) {
+      const bool known = input_.own_datacenter < input_.datacenters.size();
+      std::optional<Datacenter> own = Datacenter{input_.own_datacenter};
+      if (known) own->name = input_.datacenters[input_.own_datacenter];
+      const uint32_t need = Required(known ? strategy.FactorIn(own->name) : strategy.factor);
+      if (input_.faults.local_counts_remote) own.reset();
+      if (set == Set::kNatural || CountMembers(set, own) >= need) return AddGroup(set, own, need);
+    }
+    AddGroup(set, std::nullopt, Required(strategy.factor));
   }
 
-  bool IsGroupedByDatacenter() const {
-    return input_.level == ConsistencyLevel::kEachQuorum && !input_.faults.each_quorum_is_quorum &&
-           input_.strategy.kind == ring::ReplicationStrategy::Kind::kNetworkTopology;
-  }
-
-  void GroupByDatacenter() {
-    std::vector<int16_t> group_of(input_.datacenters.size(), ReplicaPlan::kNoGroup);
-    for (size_t i = 0; i < input_.datacenters.size(); ++i) {
-      const uint32_t factor = input_.strategy.FactorIn(input_.datacenters[i]);
-      if (factor == 0) continue;
-      group_of[i] = static_cast<int16_t>(plan_.needs.size());
-      plan_.needs.push_back(RequiredAnswers(input_.level, factor));
-    }
-    // A datacenter with copies but without nodes has no number.
-    for (const auto& [name, factor] : input_.strategy.by_datacenter) {
-      if (std::find(input_.datacenters.begin(), input_.datacenters.end(), name) ==
-          input_.datacenters.end()) {
-        plan_.needs.push_back(RequiredAnswers(input_.level, factor));
+  // Without a datacenter, the group has all replicas of the set.
+  void AddGroup(Set set, const std::optional<Datacenter>& datacenter, uint32_t need) {
+    if (set == Set::kOther) {
+      need = std::min(need, CountMembers(set, datacenter));
+      if (need == 0) return;
+      for (size_t group = 0; group < plan_.needs.size(); ++group) {
+        const bool same_members = absl::c_all_of(replicas_, [&](const Replica& replica) {
+          return replica.target.CountsIn(group) == IsMember(replica, set, datacenter);
+        });
+        if (!same_members) continue;
+        plan_.needs[group] = std::max(plan_.needs[group], need);
+        return;
       }
     }
-    for (Replica& replica : replicas_) replica.target.group = group_of[replica.target.datacenter];
-    AddPending();
+    const auto group = static_cast<int16_t>(plan_.needs.size());
+    plan_.needs.push_back(need);
+    labels_.push_back({datacenter.has_value() ? datacenter->name : std::string_view(), set});
+    for (Replica& replica : replicas_) {
+      if (!IsMember(replica, set, datacenter)) continue;
+      (set == Set::kNatural ? replica.target.group : replica.target.other_group) = group;
+    }
   }
 
+  bool IsMember(const Replica& replica, Set set,
+                const std::optional<Datacenter>& datacenter) const {
+    if (datacenter.has_value() && replica.target.datacenter != datacenter->id) return false;
+    if (set == Set::kOther) return replica.in_other_set;
+    return !replica.pending || input_.faults.quorums_merged || input_.faults.pending_not_counted;
+  }
+
+  uint32_t CountMembers(Set set, const std::optional<Datacenter>& datacenter) const {
+    return static_cast<uint32_t>(absl::c_count_if(
+        replicas_, [&](const Replica& replica) { return IsMember(replica, set, datacenter); }));
+  }
+
+  uint32_t Required(uint32_t factor) const {
+    const bool one = input_.level == ConsistencyLevel::kQuorum && input_.faults.quorum_of_one;
+    return one ? 1 : RequiredAnswers(input_.level, factor);
+  }
+
+  bool IsGroupedByDatacenter(const ring::ReplicationStrategy& strategy) const {
+    return input_.level == ConsistencyLevel::kEachQuorum && !input_.faults.each_quorum_is_quorum &&
+           strategy.kind == ring::ReplicationStrategy::Kind::kNetworkTopology;
+  }
+
+  Datacenter Named(std::string_view name) const {
+    const auto found = absl::c_find(input_.datacenters, name);
+    if (found == input_.datacenters.end()) return {.name = name};
+    return {static_cast<DatacenterId>(found - input_.datacenters.begin()), name};
+  }
+
+  // The seeded bug quorums_merged, with the two functions below: one count covers both replica sets.
   void AddPending() {
-    if (input_.level == ConsistencyLevel::kAny || input_.faults.pending_not_counted) return;
+    if (input_.level == ConsistencyLevel::kAny) return;
     if (input_.replicas.pending.empty() && input_.replicas.leaving.empty()) return;
     for (int16_t group = 0; group < static_cast<int16_t>(plan_.needs.size()); ++group) {
       uint32_t pending = 0, dead = 0, leaving = 0, staying = 0;
@@ -119,10 +166,7 @@ class Planner {
     }
   }
 
-  // There will be fewer copies, and nobody takes the place of those that go: what they alone have is lost
-  // with them. The answers of those that stay count; of too few all must have it.
   void RequireThoseThatStay(int16_t group) {
-    if (side_ == Side::kRead) return;
     uint32_t all = 0, staying = 0;
     for (const Replica& replica : replicas_) {
       if (replica.target.group != group) continue;
@@ -136,8 +180,6 @@ class Planner {
     }
   }
 
-  // Then what they have is at the level now and after the change. Otherwise a node that takes a dead one's
-  // place would keep writes from succeeding whenever it is down itself.
   void CountThoseThatStay(int16_t group) {
     for (Replica& replica : replicas_) {
       if (replica.target.group == group && (replica.pending || replica.leaving))
@@ -150,55 +192,43 @@ class Planner {
       return replicas_.empty() ? Unavailable(1, 0, 0) : absl::OkStatus();
     }
     for (size_t group = 0; group < plan_.needs.size(); ++group) {
-      const auto alive = static_cast<uint32_t>(
-          std::count_if(replicas_.begin(), replicas_.end(), [&](const Replica& replica) {
-            return replica.alive && replica.target.group == static_cast<int>(group);
-          }));
+      const auto alive = static_cast<uint32_t>(std::count_if(
+          replicas_.begin(), replicas_.end(),
+          [&](const Replica& replica) { return replica.alive && replica.target.CountsIn(group); }));
       if (alive < plan_.needs[group]) return Unavailable(plan_.needs[group], alive, group);
     }
     return absl::OkStatus();
   }
 
-  // Which datacenter's replicas a group is, where the level counts by datacenter; else nothing.
-  std::string_view DatacenterOf(size_t group) const {
-    if (IsLocalLevel(input_.level)) {
-      return input_.own_datacenter < input_.datacenters.size()
-                 ? std::string_view(input_.datacenters[input_.own_datacenter])
-                 : std::string_view();
-    }
-    if (!IsGroupedByDatacenter()) return {};
-    // As GroupByDatacenter() numbers them.
-    for (const std::string& name : input_.datacenters) {
-      if (input_.strategy.FactorIn(name) > 0 && group-- == 0) return name;
-    }
-    for (const auto& [name, factor] : input_.strategy.by_datacenter) {
-      const bool has_nodes = std::find(input_.datacenters.begin(), input_.datacenters.end(),
-                                       name) != input_.datacenters.end();
-      if (!has_nodes && group-- == 0) return name;
-    }
-    return {};
-  }
-
   absl::Status Unavailable(uint32_t required, uint32_t alive, size_t group) const {
     base::RequestError error{.kind = base::RequestErrorKind::kUnavailable,
-                             .write = side_ == Side::kWrite};
+                             .write = side_ != Side::kRead};
     error.consistency = std::string(ConsistencyName(input_.level));
     error.required = required;
     error.alive = alive;
-    const std::string_view datacenter = DatacenterOf(group);
+    const auto [datacenter, set] = labels_[group];
+    const char* const why = set == Set::kNatural
+                                ? ""
+                                : ": the ring is changing, and the level applies to both the old "
+                                  "and the new replicas (see `tholos tasks`)";
     return base::MakeRequestError(
         error, base::StrCat("consistency level ", error.consistency, " requires ", required,
                             required == 1 ? " replica" : " replicas",
                             datacenter.empty() ? "" : " in datacenter ", datacenter, ", ", alive,
-                            alive == 1 ? " is alive" : " are alive"));
+                            alive == 1 ? " is alive" : " are alive", why));
   }
 
   void Divide() {
     absl::InlinedVector<std::pair<Rank, ReplicaPlan::Target>, kUsualReplicas> living;
     for (const Replica& replica : replicas_) {
+      const bool is_remote = replica.target.datacenter != input_.own_datacenter;
+      if (input_.level == ConsistencyLevel::kLocalSerial && side_ == Side::kPaxos && is_remote &&
+          !replica.target.counts()) {
+        continue;
+      }
       if (!replica.alive) {
         plan_.dead.push_back(replica.target.node);
-      } else if (side_ == Side::kWrite || replica.target.group >= 0) {
+      } else if (side_ != Side::kRead || replica.target.counts()) {
         living.emplace_back(RankOf(replica.target, living.size()), replica.target);
       }
     }
@@ -225,6 +255,8 @@ class Planner {
   static constexpr size_t kUsualReplicas = 6;
   absl::InlinedVector<Replica, kUsualReplicas> replicas_;
   ReplicaPlan plan_;
+  // For messages: the datacenter, if any, and the replica set of each group.
+  absl::InlinedVector<std::pair<std::string_view, Set>, 2> labels_;
 };
 
 }  // namespace
@@ -240,13 +272,12 @@ std::string ReplicaPlan::ToString() const {
   for (size_t group = 0; group < needs.size(); ++group) {
     base::StrAppend(&text, group == 0 ? "" : " and ", needs[group], " of");
     for (const Target& target : targets) {
-      if (target.group == static_cast<int>(group))
-        base::StrAppend(&text, " ", target.node.ToString().substr(0, 8));
+      if (target.CountsIn(group)) base::StrAppend(&text, " ", target.node.ToString().substr(0, 8));
     }
   }
   const char* separator = "; also to ";
   for (const Target& target : targets) {
-    if (target.group >= 0) continue;
+    if (target.counts()) continue;
     base::StrAppend(&text, separator, target.node.ToString().substr(0, 8));
     separator = " ";
   }
@@ -275,12 +306,7 @@ absl::StatusOr<ReplicaPlan> PlanWrite(const PlanInput& input) {
 }
 
 absl::StatusOr<ReplicaPlan> PlanDecision(const PlanInput& input) {
-  absl::StatusOr<ReplicaPlan> plan = Planner(input, Side::kWrite).Make();
-  if (!plan.ok() || input.level != ConsistencyLevel::kLocalSerial) return plan;
-  std::erase_if(plan->targets, [&](const ReplicaPlan::Target& target) {
-    return target.datacenter != input.own_datacenter;
-  });
-  return plan;
+  return Planner(input, Side::kPaxos).Make();
 }
 
 absl::StatusOr<ReplicaPlan> PlanRead(const PlanInput& input) {

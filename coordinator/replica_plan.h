@@ -11,14 +11,21 @@
 //   EACH_QUORUM under SimpleStrategy               as QUORUM: it does not know datacenters
 //
 // The number comes from the strategy's factor (of the datacenter, for the last two), not from how
-// many replicas there are. A write needs one more answer for each *pending* replica of the group
-// (ring/cluster_state.h): so whichever of the old and the new owners fall away when a move ends,
-// the others still are what the level promised. ANY needs none more. Pending replicas are counted
-// like the others, alive or answered. If one is dead that takes another's place, only those count that
-// keep the data before and after the move, if that are enough: then the write needs none more.
+// many replicas there are. These are Cassandra's rules.
 //
-// These are Cassandra's rules, but for that and one more: it finds out only by a timeout that an EACH_QUORUM
-// write cannot get the answers of dead pending replicas, here that is UNAVAILABLE like all others.
+// While the ring changes, a token has an old and a new replica set (ring/cluster_state.h). Reads use
+// one of them. A write must meet its level in both, each counted by itself under its own strategy,
+// as in Raft's joint consensus. A node that is in both sets counts for both.
+//
+//   a b c -> b c d      QUORUM: 2 of a b c, and 2 of b c d      b and c suffice
+//   a b c -> d          QUORUM: 2 of a b c, and d
+//
+// Cassandra adds the number of pending replicas to a single count instead. In the second example that
+// is 3 of a b c d, which a, b and c meet alone, and the write is lost when they give the range up.
+//
+// The set that reads do not use may be too small for the level. Then all of its replicas are
+// required. If it is too small in the coordinator's datacenter, a LOCAL level is counted over the
+// replicas of all datacenters, so that a write survives the removal of the datacenter that took it.
 #pragma once
 
 #include <cstdint>
@@ -60,6 +67,13 @@ struct ReplicaPlan {
     ring::DatacenterId datacenter = 0;
     int16_t group = 0;
     bool pending = false;  // it does not have all of the data yet
+    // During a ring change, the answer to a write also counts in this group of the other replica set.
+    int16_t other_group = kNoGroup;
+
+    bool CountsIn(size_t which) const {
+      return group == static_cast<int>(which) || other_group == static_cast<int>(which);
+    }
+    bool counts() const { return group != kNoGroup || other_group != kNoGroup; }
     friend bool operator==(const Target&, const Target&) = default;
   };
 

@@ -39,6 +39,8 @@ struct Situation {
   const char* alive;
   char self;
   const char* leaving = "";
+  // While something is pending or leaving: the new strategy, if it is another.
+  std::optional<ring::ReplicationStrategy> next = std::nullopt;
 };
 
 std::string Names(const std::vector<ReplicaPlan::Target>& targets) {
@@ -67,12 +69,13 @@ std::string Describe(const absl::StatusOr<ReplicaPlan>& plan) {
   for (int group = 0; group < static_cast<int>(plan->needs.size()); ++group) {
     absl::StrAppend(&text, text.empty() ? "" : ", ", plan->needs[group], " of ");
     for (const auto& target : plan->targets) {
-      if (target.group == group) text.push_back(static_cast<char>(target.node.bytes[15]));
+      if (target.CountsIn(static_cast<size_t>(group)))
+        text.push_back(static_cast<char>(target.node.bytes[15]));
     }
   }
   std::string others;
   for (const auto& target : plan->targets) {
-    if (target.group < 0) others.push_back(static_cast<char>(target.node.bytes[15]));
+    if (!target.counts()) others.push_back(static_cast<char>(target.node.bytes[15]));
   }
   return others.empty() ? text : text + "; " + others;
 }
@@ -93,6 +96,13 @@ Plans PlansOf(ConsistencyLevel level, const Situation& in, const LatencyMap* lat
     replicas.datacenters.push_back(DatacenterOf(*name));
   }
   for (const char* name = in.leaving; *name != 0; ++name) replicas.leaving.push_back(Node(*name));
+  if (!replicas.pending.empty() || !replicas.leaving.empty()) {
+    replicas.other_strategy = in.next.has_value() ? &*in.next : &in.strategy;
+    for (const char name : std::string(in.natural) + in.pending) {
+      if (std::string_view(in.leaving).find(name) == std::string_view::npos)
+        replicas.other.push_back(Node(name));
+    }
+  }
   gossip::LivenessView::Set alive;
   for (const char* name = in.alive; *name != 0; ++name) alive.insert(Node(*name));
   const PlanInput input{.level = level,
@@ -174,53 +184,75 @@ const Block kMatrix[] = {
      {{kQuorum, "3 of abc", "3 of abc"}, {kAll, "!5/3", "!5/3"}}},
     {"four copies", {Simple(4), "abcd", "", "ab", 'a'}, {{kQuorum, "!3/2", "!3/2"}}},
 
-    // Pending replicas add to what a write needs, and count. Reads do not see them.
+    // A write meets its level in the old replica set and in the new one. Reads use the old one.
     {"one pending",
-     {Simple(3), "abc", "p", "abcp", 'a'},
-     {{kAny, "1 of abcp", "invalid"},
-      {kOne, "2 of abcp", "1 of abc"},
-      {kTwo, "3 of abcp", "2 of abc"},
-      {kThree, "4 of abcp", "3 of abc"},
-      {kQuorum, "3 of abcp", "2 of abc"},
-      {kEachQuorum, "3 of abcp", "2 of abc"},
-      {kLocalQuorum, "3 of abcp", "2 of abc"},
-      {kLocalOne, "2 of abcp", "1 of abc"},
-      {kAll, "4 of abcp", "3 of abc"}}},
-    {"one pending, one natural dead",
-     {Simple(3), "abc", "p", "abp", 'a'},
-     {{kQuorum, "3 of abp", "2 of ab"}, {kAll, "!4/3", "!3/2"}, {kOne, "2 of abp", "1 of ab"}}},
-    {"the pending one dead",
-     {Simple(3), "abc", "p", "abc", 'a'},
-     {{kQuorum, "3 of abc", "2 of abc"}, {kAll, "!4/3", "3 of abc"}}},
-    {"the pending one and a natural one dead",
-     {Simple(3), "abc", "p", "ab", 'a'},
-     {{kQuorum, "!3/2", "2 of ab"}, {kOne, "2 of ab", "1 of ab"}, {kAny, "1 of ab", "invalid"}}},
+     {Simple(3), "abc", "p", "abcp", 'a', "c"},
+     {{kAny, "1 of abc, 1 of abp", "invalid"},
+      {kOne, "1 of abc, 1 of abp", "1 of abc"},
+      {kTwo, "2 of abc, 2 of abp", "2 of abc"},
+      {kThree, "3 of abc, 3 of abp", "3 of abc"},
+      {kQuorum, "2 of abc, 2 of abp", "2 of abc"},
+      {kEachQuorum, "2 of abc, 2 of abp", "2 of abc"},
+      {kLocalQuorum, "2 of abc, 2 of abp", "2 of abc"},
+      {kLocalOne, "1 of abc, 1 of abp", "1 of abc"},
+      {kAll, "3 of abc, 3 of abp", "3 of abc"}}},
+    {"one pending, one that stays dead",
+     {Simple(3), "abc", "p", "abp", 'a', "b"},
+     {{kQuorum, "2 of ab, 2 of ap", "2 of ab"},
+      {kAll, "!3/2", "!3/2"},
+      {kOne, "1 of ab, 1 of ap", "1 of ab"}}},
+    {"the pending one and one that stays dead",
+     {Simple(3), "abc", "p", "ab", 'a', "b"},
+     {{kQuorum, "!2/1", "2 of ab"},
+      {kOne, "1 of ab, 1 of a", "1 of ab"},
+      {kAny, "1 of ab, 1 of a", "invalid"}}},
     {"the one that takes a dead one's place",
      {Simple(3), "abc", "p", "abp", 'a', "c"},
-     {{kQuorum, "3 of abp", "2 of ab"}, {kOne, "2 of abp", "1 of ab"}}},
+     {{kQuorum, "2 of ab, 2 of abp", "2 of ab"}, {kOne, "1 of ab, 1 of abp", "1 of ab"}}},
     {"the one that takes a dead one's place is dead",
      {Simple(3), "abc", "p", "ab", 'a', "c"},
-     {{kQuorum, "2 of ab", "2 of ab"}, {kOne, "1 of ab", "1 of ab"}, {kAll, "!4/2", "!3/2"}}},
+     {{kQuorum, "2 of ab, 2 of ab", "2 of ab"},
+      {kOne, "1 of ab, 1 of ab", "1 of ab"},
+      {kAll, "!3/2", "!3/2"}}},
     {"the one that takes a live one's place is dead",
      {Simple(3), "abc", "p", "abc", 'a', "c"},
-     {{kQuorum, "2 of ab; c", "2 of abc"}}},
+     {{kQuorum, "2 of abc, 2 of ab", "2 of abc"}, {kAll, "!3/2", "3 of abc"}}},
+    {"two pending",
+     {Simple(3), "abc", "pq", "abcpq", 'a', "bc"},
+     {{kOne, "1 of abc, 1 of apq", "1 of abc"}, {kQuorum, "2 of abc, 2 of apq", "2 of abc"}}},
     {"of two that take places one is dead",
      {Simple(3), "abc", "pq", "abcp", 'a', "bc"},
-     {{kQuorum, "4 of abcp", "2 of abc"}, {kOne, "1 of a; bcp", "1 of abc"}}},
+     {{kQuorum, "2 of abc, 2 of ap", "2 of abc"}, {kOne, "1 of abc, 1 of ap", "1 of abc"}}},
+    {"two copies more",
+     {Simple(3), "abc", "pq", "abcpq", 'a', "", Simple(5)},
+     {{kQuorum, "2 of abc, 3 of abcpq", "2 of abc"}, {kAll, "3 of abc, 5 of abcpq", "3 of abc"}}},
     {"one copy fewer: what the one that goes alone has is lost",
-     {Simple(3), "abc", "", "abc", 'a', "c"},
-     {{kQuorum, "2 of ab; c", "2 of abc"},
-      {kOne, "1 of ab; c", "1 of abc"},
-      {kAll, "3 of abc", "3 of abc"}}},
+     {Simple(3), "abc", "", "abc", 'a', "c", Simple(2)},
+     {{kQuorum, "2 of abc, 2 of ab", "2 of abc"},
+      {kOne, "1 of abc, 1 of ab", "1 of abc"},
+      {kAll, "3 of abc, 2 of ab", "3 of abc"}}},
     {"one copy fewer, and one that stays is dead",
-     {Simple(3), "abc", "", "ac", 'a', "c"},
+     {Simple(3), "abc", "", "ac", 'a', "c", Simple(2)},
      {{kQuorum, "!2/1", "2 of ac"}}},
     {"two copies fewer: too few stay for the level",
-     {Simple(3), "abc", "", "abc", 'a', "bc"},
-     {{kQuorum, "3 of abc", "2 of abc"}, {kOne, "1 of a; bc", "1 of abc"}}},
-    {"two pending",
-     {Simple(3), "abc", "pq", "abcpq", 'a'},
-     {{kOne, "3 of abcpq", "1 of abc"}, {kQuorum, "4 of abcpq", "2 of abc"}}},
+     {Simple(3), "abc", "", "abc", 'a', "bc", Simple(1)},
+     {{kQuorum, "2 of abc, 1 of a", "2 of abc"},
+      {kThree, "3 of abc, 1 of a", "3 of abc"},
+      {kOne, "1 of abc, 1 of a", "1 of abc"}}},
+    {"fewer copies, in another datacenter",
+     {Topology(3, 0), "abc", "P", "abcP", 'a', "abc", Topology(0, 1)},
+     {{kQuorum, "2 of abc, 1 of P", "2 of abc"},
+      {kLocalQuorum, "2 of abc, 1 of P", "2 of abc"},
+      {kLocalOne, "1 of abc, 1 of P", "1 of abc"},
+      {kEachQuorum, "2 of abc, 1 of P", "2 of abc"}}},
+    {"fewer copies, in another datacenter that is down",
+     {Topology(3, 0), "abc", "P", "abc", 'a', "abc", Topology(0, 1)},
+     {{kQuorum, "!1/0", "2 of abc"},
+      {kLocalQuorum, "!1/0", "2 of abc"},
+      {kOne, "!1/0", "1 of abc"}}},
+    {"the coordinator's datacenter gets its first copies",
+     {Topology(3, 0), "abc", "P", "abcP", 'P', "", Topology(3, 1)},
+     {{kLocalQuorum, "!1/0", "!1/0"}, {kEachQuorum, "2 of abc, 1 of P", "2 of abc"}}},
 
     // Two datacenters.
     {"two datacenters, three copies each",
@@ -260,18 +292,18 @@ const Block kMatrix[] = {
      {Topology(1, 0), "a", "", "a", 'a'},
      {{kEachQuorum, "1 of a", "1 of a"}}},
     {"pending ones count in their own datacenter",
-     {Topology(3, 3), "aAbBcC", "pP", "abcABCpP", 'a'},
-     {{kOne, "3 of abcpABCP", "1 of abcABC"},
-      {kQuorum, "6 of abcpABCP", "4 of abcABC"},
-      {kAll, "8 of abcpABCP", "6 of abcABC"},
-      {kLocalOne, "2 of abcp; ABCP", "1 of abc"},
-      {kLocalQuorum, "3 of abcp; ABCP", "2 of abc"},
-      {kEachQuorum, "3 of abcp, 3 of ABCP", "2 of abc, 2 of ABC"}}},
+     {Topology(3, 3), "aAbBcC", "pP", "abcABCpP", 'a', "cC"},
+     {{kOne, "1 of abcABC, 1 of abpABP", "1 of abcABC"},
+      {kQuorum, "4 of abcABC, 4 of abpABP", "4 of abcABC"},
+      {kAll, "6 of abcABC, 6 of abpABP", "6 of abcABC"},
+      {kLocalOne, "1 of abc, 1 of abp; ABCP", "1 of abc"},
+      {kLocalQuorum, "2 of abc, 2 of abp; ABCP", "2 of abc"},
+      {kEachQuorum, "2 of abc, 2 of ABC, 2 of abp, 2 of ABP", "2 of abc, 2 of ABC"}}},
     {"pending elsewhere does not count here",
-     {Topology(3, 3), "aAbBcC", "P", "abcABC", 'a'},
+     {Topology(3, 3), "aAbBcC", "P", "abcABC", 'a', "C"},
      {{kLocalQuorum, "2 of abc; ABC", "2 of abc"},
-      {kEachQuorum, "2 of abc, 3 of ABC", "2 of abc, 2 of ABC"},
-      {kQuorum, "5 of abcABC", "4 of abcABC"}}},
+      {kEachQuorum, "2 of abc, 2 of ABC, 2 of AB", "2 of abc, 2 of ABC"},
+      {kQuorum, "4 of abcABC, 4 of abcAB", "4 of abcABC"}}},
     {"SimpleStrategy knows no datacenters, but local levels count local answers",
      {Simple(3), "aAB", "", "aAB", 'a'},
      {{kQuorum, "2 of aAB", "2 of aAB"},
@@ -297,34 +329,30 @@ struct Rule {
   std::vector<uint32_t> needs;
   std::vector<std::string> counted;  // the nodes behind each of them
 };
-Rule RuleOf(ConsistencyLevel level, uint32_t here, uint32_t there, const std::string& nodes,
-            const std::string& pending) {
+Rule RuleOf(ConsistencyLevel level, uint32_t here, uint32_t there, const std::string& nodes) {
   std::string mine, others;
   for (const char node : nodes) (DatacenterOf(node) == 0 ? mine : others).push_back(node);
-  uint32_t pending_here = 0;
-  for (const char node : pending) pending_here += DatacenterOf(node) == 0 ? 1 : 0;
-  const auto pending_all = static_cast<uint32_t>(pending.size());
   const auto quorum = [](uint32_t copies) { return copies / 2 + 1; };
   switch (level) {
     case kOne:
-      return {{1 + pending_all}, {nodes}};
+      return {{1}, {nodes}};
     case kTwo:
-      return {{2 + pending_all}, {nodes}};
+      return {{2}, {nodes}};
     case kThree:
-      return {{3 + pending_all}, {nodes}};
+      return {{3}, {nodes}};
     case kQuorum:
-      return {{quorum(here + there) + pending_all}, {nodes}};
+      return {{quorum(here + there)}, {nodes}};
     case kAll:
-      return {{here + there + pending_all}, {nodes}};
+      return {{here + there}, {nodes}};
     case kLocalOne:
-      return {{1 + pending_here}, {mine}};
+      return {{1}, {mine}};
     case kLocalQuorum:
-      return {{quorum(here) + pending_here}, {mine}};
+      return {{quorum(here)}, {mine}};
     case kEachQuorum: {
       Rule rule;
-      if (here > 0) rule = {{quorum(here) + pending_here}, {mine}};
+      if (here > 0) rule = {{quorum(here)}, {mine}};
       if (there > 0) {
-        rule.needs.push_back(quorum(there) + pending_all - pending_here);
+        rule.needs.push_back(quorum(there));
         rule.counted.push_back(others);
       }
       return rule;
@@ -332,6 +360,20 @@ Rule RuleOf(ConsistencyLevel level, uint32_t here, uint32_t there, const std::st
     default:
       return {};
   }
+}
+
+// The rule holds for the old replicas and, where they are others, for the new ones.
+Rule RuleOf(ConsistencyLevel level, uint32_t here, uint32_t there, const std::string& old_nodes,
+            const std::string& new_nodes) {
+  Rule rule = RuleOf(level, here, there, old_nodes);
+  const Rule next = RuleOf(level, here, there, new_nodes);
+  for (size_t group = 0; group < next.needs.size(); ++group) {
+    if (next.counted[group] == rule.counted[group]) continue;
+    const auto all = static_cast<uint32_t>(next.counted[group].size());
+    rule.needs.push_back(std::min(next.needs[group], all));
+    rule.counted.push_back(next.counted[group]);
+  }
+  return rule;
 }
 
 // Every level with every factor up to three in two datacenters, every set of living nodes, and
@@ -348,6 +390,12 @@ TEST(ReplicaPlanTest, AgreesWithTheRulesEverywhere) {
         const std::string natural =
             std::string("abc").substr(0, here) + std::string("ABC").substr(0, there);
         const std::string nodes = natural + pending;
+        // p takes the place of a, and P that of A.
+        std::string leaving, next = natural;
+        for (const char node : pending) {
+          leaving.push_back(node == 'p' ? 'a' : 'A');
+          next[next.find(leaving.back())] = node;
+        }
         for (uint32_t set = 0; set < 1u << nodes.size(); ++set) {
           std::string alive = "z";  // the coordinator, no replica
           for (size_t i = 0; i < nodes.size(); ++i) {
@@ -355,7 +403,7 @@ TEST(ReplicaPlanTest, AgreesWithTheRulesEverywhere) {
           }
           for (const ConsistencyLevel level :
                {kOne, kTwo, kThree, kQuorum, kAll, kLocalOne, kLocalQuorum, kEachQuorum}) {
-            const Rule rule = RuleOf(level, here, there, nodes, pending);
+            const Rule rule = RuleOf(level, here, there, natural, next);
             bool enough = true;
             for (size_t group = 0; group < rule.needs.size(); ++group) {
               uint32_t living = 0;
@@ -364,7 +412,7 @@ TEST(ReplicaPlanTest, AgreesWithTheRulesEverywhere) {
               enough = enough && living >= rule.needs[group];
             }
             const auto plan = PlansOf(level, {Topology(here, there), natural.c_str(),
-                                              pending.c_str(), alive.c_str(), 'z'})
+                                              pending.c_str(), alive.c_str(), 'z', leaving.c_str()})
                                   .write;
             ASSERT_EQ(plan.ok(), enough) << ConsistencyName(level) << " " << nodes << " " << alive;
             ++(enough ? available : unavailable);
@@ -391,19 +439,21 @@ TEST(ReplicaPlanTest, QuorumsOverlapThroughAMove) {
       for (uint32_t i = 0; i < factor; ++i) natural.push_back(static_cast<char>('a' + i));
       for (uint32_t i = 0; i < moving; ++i) pending.push_back(static_cast<char>('p' + i));
       const std::string all = natural + pending;
-      const auto plans =
-          PlansOf(kQuorum, {Simple(factor), natural.c_str(), pending.c_str(), all.c_str(), 'a'});
+      const std::string leaving = natural.substr(0, moving);
+      const auto plans = PlansOf(kQuorum, {Simple(factor), natural.c_str(), pending.c_str(),
+                                           all.c_str(), 'a', leaving.c_str()});
       ASSERT_TRUE(plans.write.ok());
+      ASSERT_EQ(plans.write->needs.size(), moving == 0 ? 1 : 2);
       // A write may have missed at most this many owners, before or after the move.
-      const uint32_t missed = factor + moving - plans.write->required();
-      EXPECT_LT(missed, plans.read->required());
+      for (const uint32_t need : plans.write->needs)
+        EXPECT_LT(factor - need, plans.read->required());
     }
   }
 }
 
 TEST(ReplicaPlanTest, TheDeadAreListedNaturalOnesFirst) {
-  const auto plans = PlansOf(kOne, {Simple(3), "abc", "pq", "aq", 'a'});
-  EXPECT_EQ(Describe(plans.write), "!3/2");
+  const auto plans = PlansOf(kQuorum, {Simple(3), "abc", "pq", "aq", 'a', "bc"});
+  EXPECT_EQ(Describe(plans.write), "!2/1");
   EXPECT_EQ(Names(PlansOf(kAny, {Simple(3), "abc", "pq", "aq", 'a'}).write->dead), "bcp");
 }
 
@@ -434,11 +484,12 @@ TEST(ReplicaPlanTest, LatencyClasses) {
 }
 
 TEST(ReplicaPlanTest, IsPrintable) {
-  const auto plan = PlansOf(kLocalQuorum, {Topology(2, 1), "abA", "p", "abA", 'a'}).write;
-  EXPECT_EQ(Describe(plan), "!3/2");
-  const auto any = PlansOf(kLocalOne, {Topology(2, 1), "abA", "p", "abA", 'a'}).write;
+  const auto plan = PlansOf(kLocalQuorum, {Topology(2, 1), "abA", "p", "abA", 'a', "b"}).write;
+  EXPECT_EQ(Describe(plan), "!2/1");
+  const auto any = PlansOf(kLocalOne, {Topology(2, 1), "abA", "p", "abA", 'a', "b"}).write;
   ASSERT_TRUE(any.ok());
-  EXPECT_EQ(any->ToString(), "2 of 00000000 00000000; also to 00000000; dead 00000000");
+  EXPECT_EQ(any->ToString(),
+            "1 of 00000000 00000000 and 1 of 00000000; also to 00000000; dead 00000000");
 }
 
 TEST(ReplicaPlanTest, TheMessageSaysRequiredAndAlive) {

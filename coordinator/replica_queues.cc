@@ -117,9 +117,7 @@ absl::Status ReplicaQueues::Admit(Kind kind, base::Deadline deadline, ReplicaPla
   const auto with_room = static_cast<std::ptrdiff_t>(plan->targets.size());
   plan->targets.insert(plan->targets.end(), full.begin(), full.end());
   for (size_t group = 0; group < plan->needs.size(); ++group) {
-    const auto in_group = [&](const ReplicaPlan::Target& target) {
-      return target.group == static_cast<int16_t>(group);
-    };
+    const auto in_group = [&](const ReplicaPlan::Target& target) { return target.CountsIn(group); };
     const auto have = static_cast<uint32_t>(
         std::count_if(plan->targets.begin(), plan->targets.begin() + with_room, in_group));
     const auto first = std::find_if(full.begin(), full.end(), in_group);

@@ -5,6 +5,7 @@
 
 #include "base/errors.h"
 #include "base/status_macros.h"
+#include "base/strings.h"
 
 namespace tholos::replica {
 namespace {
@@ -13,9 +14,12 @@ Request RequestOf(const rpc::Incoming& incoming) {
   return {.deadline = incoming.deadline, .epoch = incoming.epoch, .from = &incoming.from};
 }
 
-bool IsNotReplica(const absl::Status& status) {
+// A pending replica refuses to read, but its promise counts. Any other refusal goes to the proposer,
+// which is behind: the ring has changed, or the table was truncated.
+bool IsRefusalOfPendingReplica(const absl::Status& status, const Request& request) {
   const auto error = base::GetRequestError(status);
-  return error.has_value() && error->kind == base::RequestErrorKind::kNotReplica;
+  return error.has_value() && error->kind == base::RequestErrorKind::kNotReplica &&
+         error->epoch <= request.epoch;
 }
 
 }  // namespace
@@ -50,6 +54,7 @@ base::Task<absl::StatusOr<PrepareAnswer>> Acceptor::Prepare(const PrepareMessage
       (co_await deps_.replica.Update(ReadDecision(message.place, message.requests, now_seconds),
                                      promise, request, Use::kWrite))
           .status());
+  THOLOS_CO_RETURN_IF_ERROR(CheckRingUnchanged(request));
   if (!answer.promised) co_return answer;
   // After the promise: whatever an older ballot has written by now is among the rows of a quorum, and
   // it can write nothing new.
@@ -57,7 +62,7 @@ base::Task<absl::StatusOr<PrepareAnswer>> Acceptor::Prepare(const PrepareMessage
                                               : co_await deps_.replica.Read(message.read, request);
   if (rows.ok()) {
     answer.rows = *std::move(rows);
-  } else if (!IsNotReplica(rows.status())) {
+  } else if (!IsRefusalOfPendingReplica(rows.status(), request)) {
     co_return rows.status();
   }
   co_return answer;
@@ -67,21 +72,42 @@ base::Task<absl::StatusOr<AcceptAnswer>> Acceptor::Accept(const AcceptMessage& m
                                                           Request request) {
   deps_.timestamps.Observe(message.ballot.moment);
   const int64_t now_seconds = deps_.clock.WallSeconds();
+  const bool lasting = deps_.cluster.Get()->transition().format_level >= ring::kGenerationsLevel;
   AcceptAnswer answer;
   const auto accept =
       [&](const data::ReadResult& found) -> absl::StatusOr<std::optional<data::Mutation>> {
     const DecisionState state = DecisionOf(message.place, found, now_seconds);
-    const Verdict verdict =
-        deps_.faults.older_accepted ? Verdict::kGranted : JudgeAccept(state, message.ballot);
+    Verdict verdict = JudgeAccept(state, message.ballot);
+    // Streaming may have brought another proposer's proposal with the same timestamp.
+    const bool is_another = verdict == Verdict::kAlready && state.proposal != message.proposal;
+    if (is_another || OutlivedItsPromise(state, message.ballot, now_seconds))
+      verdict = Verdict::kRefused;
+    if (deps_.faults.older_accepted) verdict = Verdict::kGranted;
     answer = {.accepted = verdict != Verdict::kRefused, .latest = state.latest()};
     if (verdict != Verdict::kGranted) return std::nullopt;
+    if (lasting) return MakeLastingProposal(message.place, message.ballot.moment, message.proposal);
     return MakeProposal(message.place, message.ballot.moment, message.proposal, now_seconds);
   };
   THOLOS_CO_RETURN_IF_ERROR(
       (co_await deps_.replica.Update(ReadDecision(message.place, {}, now_seconds), accept, request,
                                      Use::kWrite))
           .status());
+  THOLOS_CO_RETURN_IF_ERROR(CheckRingUnchanged(request));
   co_return answer;
+}
+
+// An update can wait in the engine after it has passed the replica's epoch check. If the ring changed
+// meanwhile, the range may have been streamed without it, so it must not count for the old quorum.
+absl::Status Acceptor::CheckRingUnchanged(const Request& request) const {
+  const ring::ClusterState::Ptr state = deps_.cluster.Get();
+  if (request.epoch == 0 || request.epoch >= state->transition().epoch ||
+      deps_.faults.old_plans_taken) {
+    return absl::OkStatus();
+  }
+  return base::MakeRequestError(
+      {.kind = base::RequestErrorKind::kNotReplica, .epoch = state->epoch()},
+      base::StrCat("the ring changed at epoch ", state->transition().epoch,
+                   ", during a Paxos round that was planned at epoch ", request.epoch));
 }
 
 base::Task<absl::StatusOr<std::string>> Acceptor::OnPrepare(rpc::Incoming incoming) {

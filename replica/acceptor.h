@@ -22,6 +22,7 @@ class Acceptor {
     Replica& replica;
     TimestampSource& timestamps;  // follows the ballots
     Faults faults;
+    const ring::ClusterStateHolder& cluster;
   };
   explicit Acceptor(Deps deps) : deps_(deps) {}
 
@@ -32,6 +33,7 @@ class Acceptor {
   base::Task<absl::StatusOr<AcceptAnswer>> Accept(const AcceptMessage& message, Request request);
 
  private:
+  absl::Status CheckRingUnchanged(const Request& request) const;
   base::Task<absl::StatusOr<std::string>> OnPrepare(rpc::Incoming incoming);
   base::Task<absl::StatusOr<std::string>> OnAccept(rpc::Incoming incoming);
 

@@ -177,6 +177,11 @@ Verdict JudgeAccept(const DecisionState& state, const Ballot& ballot) {
   return state.proposed == ballot.moment ? Verdict::kAlready : Verdict::kGranted;
 }
 
+bool OutlivedItsPromise(const DecisionState& state, const Ballot& ballot, int64_t now_seconds) {
+  const absl::Duration oldest = absl::Seconds(now_seconds) - kOpenMax;
+  return state.promised != ballot && absl::Microseconds(ballot.moment) < oldest;
+}
+
 data::Mutation MakePromise(const DecisionPlace& place, const Ballot& ballot, int64_t now_seconds) {
   return With(place,
               Cell::Expiring(kPromised, ballot.moment, std::string(ballot.proposer.AsBytes()),
@@ -187,6 +192,11 @@ data::Mutation MakeProposal(const DecisionPlace& place, data::Timestamp moment,
                             std::string proposal, int64_t now_seconds) {
   return With(place,
               Cell::Expiring(kProposal, moment, std::move(proposal), kKeptSeconds, now_seconds));
+}
+
+data::Mutation MakeLastingProposal(const DecisionPlace& place, data::Timestamp moment,
+                                   std::string proposal) {
+  return With(place, Cell::Value(kProposal, moment, std::move(proposal)));
 }
 
 data::Mutation MakeApplied(const DecisionPlace& place, const std::vector<base::Uuid>& requests,

@@ -27,8 +27,10 @@
 // A request that its client named has a row of its own there once it is decided to be applied, for
 // kRequestKept: one that comes again is answered by it.
 //
-// Both expire after kKept. A proposal that has been open for kOpenMax counts for nothing, so that it
-// does not matter whose clock is ahead.
+// A promise expires after kKept. A proposal has no TTL, because it may be all that keeps an older, open
+// proposal on another replica from being committed. Only when every replica has stored it as settled does
+// the proposer write it once more with a TTL of kKept; the merge law prefers that cell. Below
+// ring::kGenerationsLevel every proposal has the TTL, as older releases expect.
 #pragma once
 
 #include <algorithm>
@@ -48,6 +50,7 @@
 namespace tholos::replica {
 
 inline constexpr char kDecisionsTable[] = "tholos_decisions";
+// No live proposer works with a ballot of this age, whatever the skew between clocks.
 inline constexpr absl::Duration kOpenMax = absl::Hours(12);
 inline constexpr absl::Duration kKept = absl::Hours(24);
 inline constexpr absl::Duration kRequestKept = absl::Hours(1);
@@ -94,10 +97,16 @@ enum class Verdict : uint8_t {
 };
 Verdict JudgePrepare(const DecisionState& state, const Ballot& ballot);
 Verdict JudgeAccept(const DecisionState& state, const Ballot& ballot);
+// Whether a promise that refuses `ballot` may have expired since. Such a ballot comes from a proposer
+// that was frozen between its two rounds, and its proposal must not be accepted.
+bool OutlivedItsPromise(const DecisionState& state, const Ballot& ballot, int64_t now_seconds);
 
 data::Mutation MakePromise(const DecisionPlace& place, const Ballot& ballot, int64_t now_seconds);
 data::Mutation MakeProposal(const DecisionPlace& place, data::Timestamp moment,
                             std::string proposal, int64_t now_seconds);
+// The same without a TTL.
+data::Mutation MakeLastingProposal(const DecisionPlace& place, data::Timestamp moment,
+                                   std::string proposal);
 
 data::Mutation MakeApplied(const DecisionPlace& place, const std::vector<base::Uuid>& requests,
                            data::Timestamp moment, int64_t now_seconds);

@@ -77,6 +77,21 @@ TEST(Decisions, AnExpiredProposalIsNoneAndStillNotForgotten) {
   EXPECT_EQ(JudgePrepare(state, {100, Node(1)}), Verdict::kRefused);
 }
 
+TEST(Decisions, AProposalLastsUntilItIsWrittenWithATtl) {
+  const int64_t later = 10 + 100 * (kKept / absl::Seconds(1));
+  const data::Mutation lasting = MakeLastingProposal(Place(), 100, "a");
+  EXPECT_EQ(After({lasting}, later).proposal, "a");
+  EXPECT_EQ(After({lasting, MakeProposal(Place(), 100, "a", 10)}, later).proposal, "");
+}
+
+TEST(Decisions, AnOldBallotNeedsItsPromise) {
+  const Ballot ballot{10'000'000, Node(1)};
+  const int64_t later = 11 + kOpenMax / absl::Seconds(1);
+  EXPECT_FALSE(OutlivedItsPromise({}, ballot, 20));
+  EXPECT_TRUE(OutlivedItsPromise({}, ballot, later));
+  EXPECT_FALSE(OutlivedItsPromise({.promised = ballot}, ballot, later));
+}
+
 TEST(Decisions, AppliedRequestsAreRememberedForAWhile) {
   const std::vector<base::Uuid> asked{Node(1), Node(2), Node(3)};
   data::ReadResult found;

@@ -144,6 +144,7 @@ ClusterState::StrategyReplicasPtr ClusterState::MakeReplicas(
     const ReplicationStrategy& before, const ReplicationStrategy& after) const {
   auto replicas = std::make_shared<StrategyReplicas>();
   replicas->strategy = transition_.switched ? after : before;
+  replicas->other_strategy = transition_.switched ? before : after;
   replicas->by_token.resize(std::max<size_t>(tokens_.size(), 1));
   const bool changing = before != after || tokens_change_;
   const Placement present(before, present_, datacenters_);
@@ -153,6 +154,10 @@ ClusterState::StrategyReplicasPtr ClusterState::MakeReplicas(
     if (!present_.empty()) of.natural = present.From(PlaceOf(present_, tokens_[i]));
     if (changing && !future_.empty()) {
       ReplicaSet next = future.From(PlaceOf(future_, tokens_[i]));
+      if (before != after || !SameNodes(of.natural, next)) {
+        of.other = transition_.switched ? of.natural : next;
+        of.other_strategy = &replicas->other_strategy;
+      }
       if (transition_.switched) {
         of.pending = Without(std::exchange(of.natural, next), next);
       } else {

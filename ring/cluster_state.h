@@ -13,7 +13,7 @@
 //
 // While the ring changes (nodes join, leave or move, a keyspace gets another replication) there are two
 // rings, and some ranges have *pending* replicas beside those that reads ask. Writes go to them as
-// well, and count them on top of what the level requires.
+// well, and must meet their consistency level in the replica set of each ring.
 //
 //                        reads go by           pending
 //   data move            the ring as it was    those who will keep a range, and do not yet
@@ -111,6 +111,12 @@ struct TokenReplicas {
   // Those of the natural replicas come first, then those of the pending ones.
   std::vector<DatacenterId> datacenters;
   ReplicaSet leaving = {};  // natural ones that will not keep it
+  // While the token's replicas or their strategy change, this is the replica set of the ring that
+  // reads do not use: the new set before the switch, the old set after it. Each of its nodes is in
+  // `natural` or in `pending`.
+  ReplicaSet other = {};
+  // The strategy of `other`, owned by the snapshot. It is null when nothing changes.
+  const ReplicationStrategy* other_strategy = nullptr;
   friend bool operator==(const TokenReplicas&, const TokenReplicas&) = default;
 };
 
@@ -172,6 +178,7 @@ class ClusterState {
   // A strategy, and the replicas under it.
   struct StrategyReplicas {
     ReplicationStrategy strategy;
+    ReplicationStrategy other_strategy;  // TokenReplicas::other_strategy
     // Entry i is for the range that ends at tokens_[i]; without tokens there is one empty entry.
     std::vector<TokenReplicas> by_token;
   };

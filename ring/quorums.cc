@@ -35,18 +35,22 @@ size_t CountOwners(const ClusterState& state, const ReplicaSet& replicas, Datace
       }));
 }
 
-// The copies that are counted together are those in `datacenter`, or all if that is kNoDatacenter.
-bool CanBeWritten(const ClusterState& state, const RangeReplicas& range, uint32_t factor,
-                  DatacenterId datacenter, const Nodes& away) {
-  const auto all = [&](const ReplicaSet& set) { return CountOwners(state, set, datacenter, {}); };
-  const auto alive = [&](const ReplicaSet& set) {
-    return CountOwners(state, set, datacenter, away);
+// Whether the nodes that are not away form a quorum of `replicas`: of all of them, or of those in each
+// datacenter under NetworkTopologyStrategy. A set that is smaller than its quorum is not judged.
+bool HasLiveQuorum(const ClusterState& state, const ReplicationStrategy& strategy,
+                   const ReplicaSet& replicas, const Nodes& away) {
+  const auto has_quorum = [&](DatacenterId datacenter, uint32_t factor) {
+    const size_t quorum = factor / 2 + 1;
+    return CountOwners(state, replicas, datacenter, {}) < quorum ||
+           CountOwners(state, replicas, datacenter, away) >= quorum;
   };
-  const size_t quorum = factor / 2 + 1;
-  if (all(range.replicas) < quorum) return true;  // it never can
-  const size_t staying = alive(range.replicas) - alive(range.leaving);
-  if (all(range.pending) == all(range.leaving) && staying >= quorum) return true;
-  return alive(range.replicas) + alive(range.pending) >= quorum + all(range.pending);
+  if (strategy.kind == ReplicationStrategy::Kind::kSimple)
+    return has_quorum(kNoDatacenter, strategy.factor);
+  for (size_t id = 0; id < state.datacenters().size(); ++id) {
+    if (!has_quorum(static_cast<DatacenterId>(id), strategy.FactorIn(state.datacenters()[id])))
+      return false;
+  }
+  return true;
 }
 
 }  // namespace
@@ -57,18 +61,11 @@ std::vector<std::string> KeyspacesWithoutWrites(const ClusterState& state, const
     const auto ranges = state.Ranges(keyspace->name);
     const auto strategy = state.StrategyOf(keyspace->name);
     if (!ranges.ok() || !strategy.ok()) continue;
-    std::vector<std::pair<DatacenterId, uint32_t>> groups = {{kNoDatacenter, (*strategy)->factor}};
-    if ((*strategy)->kind == ReplicationStrategy::Kind::kNetworkTopology) {
-      groups.clear();
-      for (size_t id = 0; id < state.datacenters().size(); ++id) {
-        const uint32_t factor = (*strategy)->FactorIn(state.datacenters()[id]);
-        if (factor > 0) groups.emplace_back(static_cast<DatacenterId>(id), factor);
-      }
-    }
     const bool lacks = std::any_of(ranges->begin(), ranges->end(), [&](const RangeReplicas& range) {
-      return std::any_of(groups.begin(), groups.end(), [&](const auto& group) {
-        return !CanBeWritten(state, range, group.second, group.first, away);
-      });
+      const TokenReplicas& replicas = **state.FindTokenReplicas(keyspace->name, range.range.end);
+      return !HasLiveQuorum(state, **strategy, replicas.natural, away) ||
+             (replicas.other_strategy != nullptr &&
+              !HasLiveQuorum(state, *replicas.other_strategy, replicas.other, away));
     });
     if (lacks) lacking.push_back(keyspace->name);
   }

@@ -67,7 +67,6 @@ absl::Status NotBegun(ConsistencyLevel serial) {
 }  // namespace
 
 base::Task<absl::StatusOr<data::TableId>> Decider::FindDecisionsTable(data::TableId table,
-                                                                      bool make,
                                                                       base::Deadline deadline) {
   THOLOS_CO_ASSIGN_OR_RETURN(const std::string keyspace,
                              KeyspaceOf(*shard_.cluster.state.Get(), table));
@@ -75,7 +74,6 @@ base::Task<absl::StatusOr<data::TableId>> Decider::FindDecisionsTable(data::Tabl
     return shard_.cluster.state.Get()->schema().FindTable(keyspace, replica::kDecisionsTable);
   };
   auto decisions = find();
-  if (decisions == nullptr && !make) co_return data::TableId();
   if (decisions == nullptr) {
     THOLOS_CO_RETURN_IF_ERROR(co_await make_table_(keyspace, deadline));
     decisions = find();
@@ -102,7 +100,7 @@ base::Task<absl::StatusOr<bool>> Decider::Decide(Conditional conditional, Reques
   if (conditional.read.now_seconds == 0) conditional.read.now_seconds = shard_.clock.WallSeconds();
   const auto asked = std::make_shared<Asked>();
   THOLOS_CO_ASSIGN_OR_RETURN(asked->decisions,
-                             co_await FindDecisionsTable(table, /*make=*/true, options.deadline));
+                             co_await FindDecisionsTable(table, options.deadline));
   const ConsistencyLevel serial = conditional.serial;
   asked->conditional = std::move(conditional);
   asked->options = options;
@@ -114,20 +112,31 @@ base::Task<absl::StatusOr<bool>> Decider::Decide(Conditional conditional, Reques
   co_return applied;
 }
 
-base::Task<absl::Status> Decider::Settle(data::TableId table, data::DecoratedKey key,
-                                         RequestOptions options) {
-  const base::Gate::Holder inside = shard_.work.requests.Enter();
-  if (!inside) co_return Stopping();
-  options.deadline = EffectiveDeadline(shard_, options.deadline);
+base::Task<absl::StatusOr<std::optional<Decider::Settled>>> Decider::Settle(
+    data::TableId table, data::DecoratedKey key, RequestOptions options) {
+  // That this node knows no Paxos table proves nothing, because its schema may be behind.
+  const absl::StatusOr<data::TableId> decisions =
+      co_await FindDecisionsTable(table, options.deadline);
+  if (absl::IsInvalidArgument(decisions.status())) co_return std::optional<Settled>();
+  if (!decisions.ok()) co_return decisions.status();
   const auto asked = std::make_shared<Asked>();
-  THOLOS_CO_ASSIGN_OR_RETURN(asked->decisions,
-                             co_await FindDecisionsTable(table, /*make=*/false, options.deadline));
-  // Nobody has decided anything there.
-  if (asked->decisions.IsNil()) co_return absl::OkStatus();
-  asked->conditional.read = ReadNothing(table, std::move(key), shard_.clock.WallSeconds());
+  asked->decisions = *decisions;
+  asked->conditional.read = ReadNothing(table, key, shard_.clock.WallSeconds());
   asked->conditional.serial = options.consistency;
   asked->options = std::move(options);
-  co_return (co_await Ask(asked)).status();
+  THOLOS_CO_RETURN_IF_ERROR((co_await Ask(asked)).status());
+  co_return std::optional<Settled>({{*decisions, table, std::move(key)}, asked->ballot});
+}
+
+base::Task<absl::StatusOr<bool>> Decider::NothingChosenAfter(const Settled& settled,
+                                                             const RequestOptions& options) {
+  const replica::DecisionPlace& place = settled.place;
+  return proposer_.NothingChosenAfter(
+      {.place = place,
+       .read = ReadNothing(place.table, place.key, shard_.clock.WallSeconds()),
+       .serial = options.consistency,
+       .deadline = options.deadline},
+      settled.ballot);
 }
 
 base::Task<absl::StatusOr<bool>> Decider::Ask(std::shared_ptr<Asked> asked) {
@@ -260,9 +269,15 @@ base::Task<void> Decider::DecideTogether(const Place& place, Group group,
   deciding.confirm = [&](size_t number, const data::Partition& found, data::Timestamp first) {
     (void)DecideInOrder(place, group, found, first, &remembered[number], &made);
   };
-  const absl::Status decided = co_await proposer_.Decide(std::move(deciding), written);
+  const absl::StatusOr<data::Timestamp> decided =
+      co_await proposer_.Decide(std::move(deciding), written);
   for (const auto& asked : group) {
-    if (asked->status.ok()) asked->status = decided;
+    // The error of a function holds only if its ballot succeeded: an earlier one may be in doubt.
+    if (decided.ok()) {
+      asked->ballot = *decided;
+    } else {
+      asked->status = decided.status();
+    }
     asked->done.Set();
   }
 }

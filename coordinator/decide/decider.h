@@ -15,6 +15,7 @@
 #include <deque>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <tuple>
 #include <utility>
@@ -45,9 +46,21 @@ class Decider {
 
   // Coordinator::Decide.
   base::Task<absl::StatusOr<bool>> Decide(Conditional conditional, RequestOptions options);
-  // OK: whatever was decided for the partition before is written, at a quorum of replicas.
-  base::Task<absl::Status> Settle(data::TableId table, data::DecoratedKey key,
-                                  RequestOptions options);
+
+  // A point in the order of a partition's conditional writes. Every write proposed up to `ballot` is
+  // committed at a quorum, or never will be.
+  struct Settled {
+    replica::DecisionPlace place;
+    data::Timestamp ballot = data::kNoTimestamp;
+  };
+  // Finishes or supersedes what is open, at the options' serial level. The result is empty if the
+  // table's keyspace cannot have conditional writes.
+  base::Task<absl::StatusOr<std::optional<Settled>>> Settle(data::TableId table,
+                                                            data::DecoratedKey key,
+                                                            RequestOptions options);
+  // Proposer::NothingChosenAfter.
+  base::Task<absl::StatusOr<bool>> NothingChosenAfter(const Settled& settled,
+                                                      const RequestOptions& options);
 
  private:
   struct Asked {
@@ -56,7 +69,8 @@ class Decider {
     data::TableId decisions;
     bool given_up = false;  // nobody waits, and what its function refers to may be gone
     bool applied = false;
-    bool repeated = false;  // it was applied before, as the same request
+    bool repeated = false;                        // it was applied before, as the same request
+    data::Timestamp ballot = data::kNoTimestamp;  // Settled::ballot
     absl::Status status;
     base::Event done;
   };
@@ -67,7 +81,7 @@ class Decider {
   };
   using Place = std::tuple<data::TableId, data::DecoratedKey, ConsistencyLevel>;
 
-  base::Task<absl::StatusOr<data::TableId>> FindDecisionsTable(data::TableId table, bool make,
+  base::Task<absl::StatusOr<data::TableId>> FindDecisionsTable(data::TableId table,
                                                                base::Deadline deadline);
   base::Task<absl::StatusOr<bool>> Ask(std::shared_ptr<Asked> asked);
   static bool IsAmong(const Group& group, const Asked& repeated);

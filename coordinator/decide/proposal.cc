@@ -1,6 +1,7 @@
 #include "coordinator/decide/proposal.h"
 
 #include <algorithm>
+#include <tuple>
 #include <utility>
 
 #include "base/coding.h"
@@ -64,27 +65,34 @@ absl::StatusOr<Proposal> DecodeProposal(std::string_view bytes) {
   return proposal;
 }
 
-absl::StatusOr<Standing> StandingOf(const std::vector<replica::PrepareAnswer>& answers,
-                                    data::Timestamp now) {
-  const replica::PrepareAnswer* newest = nullptr;
-  for (const replica::PrepareAnswer& answer : answers) {
-    if (answer.proposal.empty()) continue;
-    if (newest == nullptr ||
-        std::tie(answer.proposed, answer.proposal) > std::tie(newest->proposed, newest->proposal)) {
-      newest = &answer;
-    }
-  }
+absl::StatusOr<Standing> StandingOf(const std::vector<replica::PrepareAnswer>& answers) {
+  // At one ballot an expired proposal supersedes a settled one, and that an open one.
+  const auto rank = [](const replica::PrepareAnswer& answer) {
+    return std::tuple(answer.proposed, answer.proposal.empty(), std::string_view(answer.proposal));
+  };
+  const auto newest = std::ranges::max_element(answers, {}, rank);
   Standing standing;
-  if (newest == nullptr || newest->proposed < now - absl::ToInt64Microseconds(replica::kOpenMax)) {
-    return standing;
-  }
+  if (newest == answers.end()) return standing;
   standing.moment = newest->proposed;
   for (const replica::PrepareAnswer& answer : answers) {
     const bool same = answer.proposed == newest->proposed && answer.proposal == newest->proposal;
     if (answer.rows.has_value() && !same) standing.known_to_all = false;
   }
+  if (newest->proposal.empty()) return standing;
   THOLOS_ASSIGN_OR_RETURN(standing.newest, DecodeProposal(newest->proposal));
   return standing;
+}
+
+bool NeedsNoAcceptRound(const std::vector<replica::PrepareAnswer>& all, data::Timestamp committed) {
+  const data::ReadResult* rows = nullptr;
+  for (const replica::PrepareAnswer& answer : all) {
+    const bool open = !answer.proposal.empty() && answer.proposal.front() != kSettled;
+    if (open && answer.proposed != committed) return false;
+    if (!answer.rows.has_value()) continue;
+    if (rows != nullptr && *rows != *answer.rows) return false;
+    rows = &*answer.rows;
+  }
+  return true;
 }
 
 std::vector<data::Timestamp> RecentWith(data::Timestamp moment, const Proposal& before) {

@@ -31,6 +31,10 @@ struct Proposal {
   std::vector<base::Uuid> requests;     // that their clients named and this applies
   std::string write;                    // replica::Write::body
 
+  // The ballot at which the newest write was first proposed, or kNoTimestamp.
+  data::Timestamp last_write() const {
+    return recent.empty() ? data::kNoTimestamp : recent.front();
+  }
   bool Names(data::Timestamp moment) const;
   // So many were decided since, or so late, that it may have been named, and is no more.
   bool MayHaveForgotten(data::Timestamp moment) const;
@@ -42,7 +46,7 @@ absl::StatusOr<Proposal> DecodeProposal(std::string_view bytes);
 
 // What a quorum of answers says of a partition.
 struct Standing {
-  // This is the moment of the newest proposal, or kNoTimestamp if there is none that still counts.
+  // This is the moment of the newest proposal, or kNoTimestamp if there is none.
   data::Timestamp moment = data::kNoTimestamp;
   Proposal newest{.settled = true};
   // Every replica whose rows there are knew that. What is settled is at a quorum, so the rows of a quorum
@@ -52,9 +56,21 @@ struct Standing {
   // To be finished before anything else is proposed.
   bool open() const { return !newest.settled; }
 };
-// `now`: the moment of the ballot that asked. What has been open for kOpenMax counts for nothing.
-absl::StatusOr<Standing> StandingOf(const std::vector<replica::PrepareAnswer>& answers,
-                                    data::Timestamp now);
+// A proposal that has expired counts as settled, and still supersedes older ones.
+absl::StatusOr<Standing> StandingOf(const std::vector<replica::PrepareAnswer>& answers);
+
+// Whether a proposer that writes nothing may answer without an accept round. `all` has the promises of
+// all replicas, and `committed` is the ballot of a proposal that is known to be committed.
+//
+// It is not enough that the newest proposal is settled. An empty proposal is stored as settled even if
+// only a minority accepted it, and a quorum without that minority would then finish an older open one:
+//
+//   replica     a                b        c
+//   proposal    empty, ballot 7  none     open write, ballot 5      b and c would commit the write
+//
+// So no replica may have an open proposal. The rows must also be equal on all replicas, because a
+// replica may have read them after the commit of a later ballot, and have missed the one before it.
+bool NeedsNoAcceptRound(const std::vector<replica::PrepareAnswer>& all, data::Timestamp committed);
 
 // What a proposal of `moment` names, made when `before` was the newest.
 std::vector<data::Timestamp> RecentWith(data::Timestamp moment, const Proposal& before);

@@ -24,17 +24,34 @@ TEST(Proposal, ComesBackAsItWas) {
 TEST(Proposal, TheNewestSaysWhetherSomethingIsOpen) {
   const Proposal open{.recent = {5}, .write = "w"};
   const Proposal settled{.settled = true, .recent = {5}};
-  EXPECT_FALSE(StandingOf({{}, {}}, 100)->open());
-  EXPECT_TRUE(StandingOf({{}, Has(5, open)}, 100)->open());
-  EXPECT_TRUE(StandingOf({Has(4, settled), Has(5, open)}, 100)->open());
-  EXPECT_FALSE(StandingOf({Has(6, settled), Has(5, open)}, 100)->open());
+  EXPECT_FALSE(StandingOf({{}, {}})->open());
+  EXPECT_TRUE(StandingOf({{}, Has(5, open)})->open());
+  EXPECT_TRUE(StandingOf({Has(4, settled), Has(5, open)})->open());
+  EXPECT_FALSE(StandingOf({Has(6, settled), Has(5, open)})->open());
   // One replica has not heard yet that it is settled.
-  EXPECT_FALSE(StandingOf({Has(5, settled), Has(5, open)}, 100)->open());
-  EXPECT_FALSE(StandingOf({Has(5, open), Has(5, settled)}, 100)->open());
-  EXPECT_TRUE(StandingOf({Has(5, open), Has(5, settled)}, 100)->newest.Names(5));
-  // What has been open for too long counts for nothing.
-  const data::Timestamp late = 6 + absl::ToInt64Microseconds(replica::kOpenMax);
-  EXPECT_FALSE(StandingOf({Has(5, open)}, late)->open());
+  EXPECT_FALSE(StandingOf({Has(5, settled), Has(5, open)})->open());
+  EXPECT_FALSE(StandingOf({Has(5, open), Has(5, settled)})->open());
+  EXPECT_TRUE(StandingOf({Has(5, open), Has(5, settled)})->newest.Names(5));
+  // A proposal that has expired still supersedes older ones.
+  const replica::PrepareAnswer expired{.promised = true, .proposed = 6};
+  EXPECT_FALSE(StandingOf({Has(5, open), expired})->open());
+  EXPECT_FALSE(StandingOf({Has(6, open), expired})->open());
+  EXPECT_TRUE(StandingOf({Has(7, open), expired})->open());
+}
+
+TEST(Proposal, TheAcceptRoundIsSkippedOnlyIfNothingCanSurface) {
+  const Proposal open{.recent = {5}, .write = "w"};
+  const Proposal settled{.settled = true, .recent = {5}};
+  const Proposal nothing{.settled = true};
+  EXPECT_TRUE(NeedsNoAcceptRound({{}, {}, {}}, data::kNoTimestamp));
+  EXPECT_TRUE(NeedsNoAcceptRound({Has(5, settled), {}, Has(5, open)}, 5));
+  EXPECT_TRUE(NeedsNoAcceptRound({Has(7, nothing), {}, Has(5, settled)}, 7));
+  EXPECT_FALSE(NeedsNoAcceptRound({Has(7, nothing), {}, Has(5, open)}, 7));
+  replica::PrepareAnswer without_row{.rows = data::ReadResult()};
+  replica::PrepareAnswer with_row = without_row;
+  with_row.rows->partitions.emplace_back();
+  EXPECT_TRUE(NeedsNoAcceptRound({with_row, {}, with_row}, data::kNoTimestamp));
+  EXPECT_FALSE(NeedsNoAcceptRound({with_row, with_row, without_row}, data::kNoTimestamp));
 }
 
 TEST(Proposal, RowsThatMayBeOlderThanWhatIsSettledAreTold) {
@@ -45,11 +62,11 @@ TEST(Proposal, RowsThatMayBeOlderThanWhatIsSettledAreTold) {
     return answer;
   };
   const auto knows = with_rows(Has(5, settled));
-  EXPECT_TRUE(StandingOf({knows, knows}, 100)->known_to_all);
-  EXPECT_TRUE(StandingOf({knows, Has(5, open)}, 100)->known_to_all) << "it has no rows";
-  EXPECT_FALSE(StandingOf({knows, with_rows(Has(5, open))}, 100)->known_to_all);
-  EXPECT_FALSE(StandingOf({knows, with_rows({})}, 100)->known_to_all);
-  EXPECT_TRUE(StandingOf({with_rows({}), with_rows({})}, 100)->known_to_all);
+  EXPECT_TRUE(StandingOf({knows, knows})->known_to_all);
+  EXPECT_TRUE(StandingOf({knows, Has(5, open)})->known_to_all) << "it has no rows";
+  EXPECT_FALSE(StandingOf({knows, with_rows(Has(5, open))})->known_to_all);
+  EXPECT_FALSE(StandingOf({knows, with_rows({})})->known_to_all);
+  EXPECT_TRUE(StandingOf({with_rows({}), with_rows({})})->known_to_all);
 }
 
 TEST(Proposal, NamesWhatWasDecidedLately) {

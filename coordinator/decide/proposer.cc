@@ -6,6 +6,8 @@
 #include "base/errors.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
+#include "coordinator/decide/settled_note.h"
+#include "coordinator/decide/stale_proposal.h"
 #include "coordinator/trace.h"
 
 namespace tholos::coordinator {
@@ -39,6 +41,29 @@ uint32_t CountRows(const std::vector<replica::PrepareAnswer>& answers) {
   return static_cast<uint32_t>(
       std::count_if(answers.begin(), answers.end(),
                     [](const replica::PrepareAnswer& answer) { return answer.rows.has_value(); }));
+}
+
+bool IsCasTimeout(const absl::Status& status) {
+  const auto error = base::GetRequestError(status);
+  return error.has_value() && error->kind == base::RequestErrorKind::kTimeout &&
+         error->write_type == WriteTypeName(WriteType::kCas);
+}
+
+// A replica that lacks the table knows of a DROP or a TRUNCATE that this node is about to learn.
+bool AnyLacksTheTable(const std::vector<FailedReplica>& failed) {
+  return std::ranges::any_of(failed,
+                             [](const FailedReplica& one) { return absl::IsNotFound(one.why); });
+}
+
+// Evaluates the conditions on the rows of a prepare round. Null: there is nothing to write.
+absl::StatusOr<replica::WritePtr> MakeWrite(const Deciding& deciding,
+                                            const absl::StatusOr<data::Partition>& found,
+                                            data::Timestamp first, uint64_t bytes_max) {
+  if (!found.ok()) return found.status();
+  THOLOS_ASSIGN_OR_RETURN(const std::optional<data::Mutation> made, deciding.decide(*found, first));
+  if (!made.has_value()) return replica::WritePtr();
+  THOLOS_ASSIGN_OR_RETURN(replica::Write write, replica::Write::Of(*made, bytes_max));
+  return std::make_shared<const replica::Write>(std::move(write));
 }
 
 void NoteStep(const TraceHandle& trace, std::string what) {
@@ -111,7 +136,9 @@ base::Task<void> Proposer::Pause(int lost, absl::Duration round, base::Deadline 
   co_await base::SleepFor(std::min<base::Deadline>(until, deadline) - shard_.clock.Now());
 }
 
-absl::Status Proposer::Unknown(const Deciding& deciding, const Progress& progress, int lost) const {
+absl::Status Proposer::Unknown(const Deciding& deciding, const Attempts& attempts,
+                               const absl::Status& cause) const {
+  const Progress& progress = attempts.progress;
   return base::MakeRequestError(
       {.kind = base::RequestErrorKind::kTimeout,
        .write = true,
@@ -119,94 +146,95 @@ absl::Status Proposer::Unknown(const Deciding& deciding, const Progress& progres
        .required = progress.required(),
        .received = progress.answered(),
        .write_type = std::string(WriteTypeName(WriteType::kCas)),
-       .contentions = static_cast<uint32_t>(lost)},
+       .contentions = static_cast<uint32_t>(attempts.lost)},
       base::StrCat("the decision was not reached in time, or its outcome is not known: ",
-                   progress.answered(), " of ", progress.required(), " replicas answered, ", lost,
-                   lost == 1 ? " ballot was lost" : " ballots were lost"));
+                   progress.answered(), " of ", progress.required(), " replicas answered, ",
+                   attempts.lost, attempts.lost == 1 ? " ballot was lost" : " ballots were lost",
+                   cause.ok() ? "" : "; ", base::ToStd(cause.message())));
 }
 
-base::Task<absl::Status> Proposer::Decide(Deciding deciding, replica::Ballot* written) {
+bool Proposer::TableIsGone(const Deciding& deciding) const {
+  return shard_.cluster.state.Get()->schema().FindTable(deciding.place.table) == nullptr;
+}
+
+// Every error leaves through here, so that none can claim that a proposal in doubt was not applied.
+base::Task<absl::StatusOr<data::Timestamp>> Proposer::Decide(Deciding deciding,
+                                                             replica::Ballot* written) {
+  Attempts attempts;
+  absl::StatusOr<data::Timestamp> outcome = co_await RunBallots(deciding, &attempts, written);
+  if (outcome.ok() || !attempts.may_be_applied || IsCasTimeout(outcome.status()) ||
+      shard_.options.faults.doubts_as_refusals) {
+    co_return outcome;
+  }
+  co_return Unknown(deciding, attempts, outcome.status());
+}
+
+base::Task<absl::StatusOr<data::Timestamp>> Proposer::RunBallots(const Deciding& deciding,
+                                                                 Attempts* attempts,
+                                                                 replica::Ballot* written) {
   const Faults& faults = shard_.options.faults;
-  std::vector<Doubt> doubts;
-  data::Timestamp latest = data::kNoTimestamp;
-  Progress progress({1});
-  int lost = 0;
+  std::vector<Doubt>& doubts = attempts->doubts;
   absl::Duration took;                           // by the last round
   data::Timestamp settled = data::kNoTimestamp;  // known before the round began
+  const auto back_off = [&] { return Pause(++attempts->lost, took, deciding.deadline); };
   while (shard_.clock.Now() < deciding.deadline) {
     // 1. A promise of a quorum, and what is there.
-    absl::StatusOr<Rows> rows = Plan(deciding);
-    if (!rows.ok() && doubts.empty()) co_return rows.status();
+    const absl::StatusOr<Rows> rows = Plan(deciding);
     if (!rows.ok()) {
-      co_await Pause(++lost, took, deciding.deadline);
+      if (doubts.empty() || TableIsGone(deciding)) co_return rows.status();
+      co_await back_off();
       continue;
     }
-    THOLOS_CO_ASSIGN_OR_RETURN(const replica::Ballot ballot, co_await NextBallot(deciding, latest));
+    THOLOS_CO_ASSIGN_OR_RETURN(const replica::Ballot ballot,
+                               co_await NextBallot(deciding, attempts->latest));
     const base::MonotonicTime began = shard_.clock.Now();
-    const auto round = PrepareRound::Begin(
-        shard_, acceptor_, rows->plan, {deciding.place, ballot, deciding.requests, deciding.read},
-        deciding.deadline);
-    if (round == nullptr) co_return doubts.empty() ? Stopping() : Unknown(deciding, progress, lost);
-    co_await round->decided().WaitUntil(deciding.deadline);
-    progress = round->progress();
+    THOLOS_CO_ASSIGN_OR_RETURN(const std::shared_ptr<PrepareRound> round,
+                               co_await Prepare(deciding, *rows, ballot, attempts));
     took = shard_.clock.Now() - began;
-    if (round->verdict() == Verdict::kEnough && CountRows(round->granted()) < rows->copies_needed)
-      co_await round->complete().WaitUntil(shard_.clock.Now() + kMoreRows);
-    if (round->verdict() != Verdict::kEnough || CountRows(round->granted()) < rows->copies_needed) {
-      latest = std::max(latest, round->latest());
-      if (AnyRefused(round->failed())) {
-        co_await CatchUpWithRefusals(shard_.cluster, round->failed(), deciding.deadline);
-      } else if (round->latest() == data::kNoTimestamp && doubts.empty() &&
-                 round->verdict() == Verdict::kImpossible && round->progress().failures() > 0) {
-        co_return WithReasons(
-            *shard_.cluster.state.Get(),
-            round->progress().Error(
-                deciding.serial,
-                {.write = true, .write_type = std::string(WriteTypeName(WriteType::kCas))}),
-            round->failed());
-      }
-      co_await Pause(++lost, took, deciding.deadline);
+    if (round == nullptr) {
+      co_await back_off();
       continue;
     }
-    absl::StatusOr<Standing> standing = StandingOf(round->granted(), ballot.moment);
-    if (!standing.ok()) co_return standing.status();
+    THOLOS_CO_ASSIGN_OR_RETURN(Standing standing, StandingOf(round->granted()));
+    if (faults.old_proposals_ignored &&
+        standing.moment < ballot.moment - absl::ToInt64Microseconds(replica::kOpenMax)) {
+      standing = {};
+    }
     NoteStep(deciding.trace,
              base::StrCat("promised ", ballot.moment, "; ",
-                          standing->open() ? "an open proposal is there" : "nothing is open"));
+                          standing.open() ? "an open proposal is there" : "nothing is open"));
 
     // 2. What is open is finished, and what was in doubt is known by now.
-    const auto mine = std::find_if(doubts.begin(), doubts.end(), [&](const Doubt& doubt) {
-      return standing->newest.Names(doubt.moment);
-    });
-    const bool truncated = truncations_.Covers(deciding.place.table, standing->moment);
-    if (standing->open() && standing->moment != written->moment && !truncated &&
+    const auto mine = std::ranges::find_if(
+        doubts, [&](const Doubt& doubt) { return standing.newest.Names(doubt.moment); });
+    const bool truncated = truncations_.Covers(deciding.place.table, standing.moment);
+    if (standing.open() && standing.moment != written->moment && !truncated &&
         !faults.open_ignored) {
-      if (!co_await Accept(deciding, ballot, standing->newest, &latest)) {
-        co_await Pause(++lost, took, deciding.deadline);
+      THOLOS_CO_ASSIGN_OR_RETURN(const bool recovered,
+                                 co_await Recover(deciding, ballot, standing, attempts));
+      if (!recovered) {
+        co_await back_off();
         continue;
       }
-      const absl::Status finished = co_await Write(
-          deciding, ballot, standing->newest,
-          mine != doubts.end() ? deciding.levels
-                               : LevelsToWriteAt(deciding.serial, ConsistencyLevel::kAny,
-                                                 *shard_.cluster.state.Get()));
-      if (!finished.ok()) co_return Unknown(deciding, progress, lost);
       *written = ballot;
       if (mine == doubts.end()) continue;
     }
     if (mine != doubts.end()) {
+      // Recovery has committed it at a quorum, which may be less than the client asked for.
+      for (const ConsistencyLevel level : deciding.levels) {
+        if (level != QuorumLevelOf(deciding.serial))
+          THOLOS_CO_RETURN_IF_ERROR(co_await WriteAt(mine->write, level, deciding));
+      }
       deciding.confirm(mine->number, mine->found, mine->first);
-      co_return absl::OkStatus();
+      co_return standing.newest.last_write();
     }
-
-    if (std::any_of(doubts.begin(), doubts.end(), [&](const Doubt& doubt) {
-          return standing->newest.MayHaveForgotten(doubt.moment);
+    if (std::ranges::any_of(doubts, [&](const Doubt& doubt) {
+          return standing.newest.MayHaveForgotten(doubt.moment);
         })) {
-      co_return Unknown(deciding, progress, lost);
+      break;
     }
-    if (!standing->known_to_all && standing->moment != written->moment &&
-        standing->moment > settled) {
-      settled = standing->moment;
+    if (!standing.known_to_all && standing.moment != written->moment && standing.moment > settled) {
+      settled = standing.moment;
       continue;
     }
 
@@ -221,50 +249,117 @@ base::Task<absl::Status> Proposer::Decide(Deciding deciding, replica::Ballot* wr
         MergeRows(deciding.place.key, round->granted(), deciding.read.now_seconds);
     const data::Timestamp first =
         ballot.moment - static_cast<data::Timestamp>(deciding.timestamps) + 1;
-    const absl::StatusOr<std::optional<data::Mutation>> made =
-        found.ok() ? deciding.decide(*found, first)
-                   : absl::StatusOr<std::optional<data::Mutation>>(found.status());
-    std::shared_ptr<const replica::Write> write;
-    absl::Status refused = made.status();
-    if (made.ok() && made->has_value()) {
-      auto checked = replica::Write::Of(**made, shard_.options.mutation_bytes_max);
-      refused = checked.status();
-      if (checked.ok()) write = std::make_shared<const replica::Write>(*std::move(checked));
-    }
-    if (write == nullptr) {
-      if (doubts.empty()) {
-        if (!refused.ok()) co_return refused;
-        co_await round->complete().WaitUntil(shard_.clock.Now() + kLateAnswers);
-        if (faults.old_proposals_left) co_return absl::OkStatus();
-        if (round->complete().is_set()) {
-          const auto all = StandingOf(round->granted(), ballot.moment);
-          if (all.ok() && (!all->open() || all->moment == written->moment)) co_return refused;
-        }
+    const absl::StatusOr<replica::WritePtr> write =
+        MakeWrite(deciding, found, first, shard_.options.mutation_bytes_max);
+    if (!write.ok() || *write == nullptr) {
+      const bool quiet = doubts.empty() && co_await MaySkipAccept(*round, standing, *written);
+      if (!quiet && !co_await Supersede(deciding, ballot, standing, attempts)) {
+        co_await back_off();
+        continue;
       }
-      const Proposal nothing{.settled = true, .recent = standing->newest.recent};
-      if (co_await Accept(deciding, ballot, nothing, &latest)) co_return refused;
-      co_await Pause(++lost, took, deciding.deadline);
-      continue;
+      attempts->may_be_applied = false;
+      if (!write.ok()) co_return write.status();
+      co_return ballot.moment;
     }
 
     // 4. A quorum accepts it: it is decided.
-    Proposal proposal{.recent = RecentWith(ballot.moment, standing->newest), .write = write->body};
+    Proposal proposal{.recent = RecentWith(ballot.moment, standing.newest),
+                      .write = (*write)->body};
     if (!deciding.requests.empty()) proposal.requests = deciding.applied();
-    if (!co_await Accept(deciding, ballot, proposal, &latest)) {
+    attempts->may_be_applied = true;
+    if (!co_await Accept(deciding, ballot, proposal, &attempts->latest)) {
       if (!faults.doubts_forgotten)
-        doubts.push_back({ballot.moment, deciding.remember(), *std::move(found), first});
-      co_await Pause(++lost, took, deciding.deadline);
+        doubts.push_back({ballot.moment, deciding.remember(), *std::move(found), first, *write});
+      co_await back_off();
       continue;
     }
     NoteStep(deciding.trace, "decided");
 
     // 5. And written.
-    const absl::Status done =
-        co_await Write(deciding, ballot, std::move(proposal), deciding.levels);
-    if (done.ok()) *written = ballot;
-    co_return done;
+    THOLOS_CO_RETURN_IF_ERROR(
+        co_await Write(deciding, ballot, std::move(proposal), deciding.levels));
+    *written = ballot;
+    co_return ballot.moment;
   }
-  co_return Unknown(deciding, progress, lost);
+  co_return Unknown(deciding, *attempts);
+}
+
+base::Task<absl::StatusOr<std::shared_ptr<PrepareRound>>> Proposer::Prepare(
+    const Deciding& deciding, const Rows& rows, const replica::Ballot& ballot, Attempts* attempts) {
+  std::shared_ptr<PrepareRound> round = PrepareRound::Begin(
+      shard_, acceptor_, rows.plan, {deciding.place, ballot, deciding.requests, deciding.read},
+      deciding.deadline);
+  if (round == nullptr) co_return Stopping();
+  co_await round->decided().WaitUntil(deciding.deadline);
+  attempts->progress = round->progress();
+  if (round->verdict() == Verdict::kEnough) {
+    if (CountRows(round->granted()) < rows.copies_needed)
+      co_await round->complete().WaitUntil(shard_.clock.Now() + kMoreRows);
+    if (CountRows(round->granted()) >= rows.copies_needed) co_return round;
+  }
+  attempts->latest = std::max(attempts->latest, round->latest());
+  if (AnyRefused(round->failed())) {
+    co_await CatchUpWithRefusals(shard_.cluster, round->failed(), deciding.deadline);
+  } else if (round->latest() == data::kNoTimestamp && attempts->doubts.empty() &&
+             round->verdict() == Verdict::kImpossible && round->progress().failures() > 0 &&
+             !AnyLacksTheTable(round->failed())) {
+    co_return WithReasons(
+        *shard_.cluster.state.Get(),
+        round->progress().Error(
+            deciding.serial,
+            {.write = true, .write_type = std::string(WriteTypeName(WriteType::kCas))}),
+        round->failed());
+  }
+  co_return std::shared_ptr<PrepareRound>();
+}
+
+base::Task<absl::StatusOr<bool>> Proposer::Recover(const Deciding& deciding,
+                                                   const replica::Ballot& ballot,
+                                                   const Standing& standing, Attempts* attempts) {
+  if (attempts->doubts.empty() && IsStale(shard_, deciding.place.table, standing.moment)) {
+    NoteStep(deciding.trace, "the open proposal is too old to be committed: repairing its rows");
+    THOLOS_CO_RETURN_IF_ERROR(
+        co_await RepairRowsOf(shard_, standing.newest.write, deciding.deadline));
+    co_return co_await Supersede(deciding, ballot, standing, attempts);
+  }
+  if (!co_await Accept(deciding, ballot, standing.newest, &attempts->latest)) co_return false;
+  THOLOS_CO_RETURN_IF_ERROR(
+      co_await Write(deciding, ballot, standing.newest, {QuorumLevelOf(deciding.serial)}));
+  co_return true;
+}
+
+base::Task<bool> Proposer::Supersede(const Deciding& deciding, const replica::Ballot& ballot,
+                                     const Standing& standing, Attempts* attempts) {
+  const Proposal nothing{.settled = true, .recent = standing.newest.recent};
+  if (!co_await Accept(deciding, ballot, nothing, &attempts->latest)) co_return false;
+  NoteSettled(deciding, ballot, nothing.recent);
+  co_return true;
+}
+
+base::Task<bool> Proposer::MaySkipAccept(PrepareRound& round, const Standing& standing,
+                                         const replica::Ballot& written) {
+  co_await round.complete().WaitUntil(shard_.clock.Now() + kLateAnswers);
+  if (shard_.options.faults.old_proposals_left) co_return true;
+  if (!round.complete().is_set()) co_return false;
+  if (shard_.options.faults.serial_read_unsettled) {
+    const absl::StatusOr<Standing> all = StandingOf(round.granted());
+    co_return all.ok() && (!all->open() || all->moment == written.moment);
+  }
+  co_return NeedsNoAcceptRound(round.granted(), standing.open() ? written.moment : standing.moment);
+}
+
+// A chosen write is accepted by a quorum, and every later proposal names it or a later write.
+base::Task<absl::StatusOr<bool>> Proposer::NothingChosenAfter(Deciding deciding,
+                                                              data::Timestamp ballot) {
+  THOLOS_CO_ASSIGN_OR_RETURN(const Rows rows, Plan(deciding));
+  const auto round = InspectRound::Begin(
+      shard_, acceptor_, rows.plan, {deciding.place, {data::kNoTimestamp, id_}, {}, deciding.read},
+      deciding.deadline);
+  if (round == nullptr) co_return Stopping();
+  co_await round->decided().WaitUntil(deciding.deadline);
+  if (round->verdict() != Verdict::kEnough) co_return false;
+  THOLOS_CO_ASSIGN_OR_RETURN(const Standing standing, StandingOf(round->granted()));
+  co_return standing.newest.last_write() <= ballot;
 }
 
 base::Task<bool> Proposer::Accept(const Deciding& deciding, const replica::Ballot& ballot,
@@ -301,13 +396,7 @@ base::Task<absl::Status> Proposer::Write(const Deciding& deciding, const replica
   }
   for (const ConsistencyLevel level : levels)
     THOLOS_CO_RETURN_IF_ERROR(co_await WriteAt(write, level, deciding));
-  proposal.settled = true;
-  proposal.requests.clear();
-  proposal.write.clear();
-  const data::Mutation note = replica::MakeProposal(deciding.place, ballot.moment, Encode(proposal),
-                                                    shard_.clock.WallSeconds());
-  shard_.work.background.Spawn(NoteSettled(
-      std::make_shared<const replica::Write>(replica::Write::Again(note)), deciding.deadline));
+  NoteSettled(deciding, ballot, std::move(proposal.recent));
   co_return absl::OkStatus();
 }
 
@@ -317,17 +406,22 @@ base::Task<absl::Status> Proposer::WriteAt(replica::WritePtr write, ConsistencyL
       .consistency = level, .deadline = deciding.deadline, .trace = deciding.trace};
   absl::StatusOr<Writer::Prepared> prepared = writer_.Prepare(write, options);
   while (!prepared.ok() && shard_.clock.Now() < deciding.deadline) {
+    if (TableIsGone(deciding)) co_return prepared.status();
     co_await Pause(1, absl::Milliseconds(20), deciding.deadline);
     prepared = writer_.Prepare(write, options);
   }
-  if (!prepared.ok()) co_return Unknown(deciding, Progress({1}), 0);
+  if (!prepared.ok()) co_return Unknown(deciding, Attempts(), prepared.status());
   co_return co_await writer_.Send(*std::move(prepared), WriteType::kCas, options);
 }
 
-base::Task<void> Proposer::NoteSettled(replica::WritePtr note, base::Deadline deadline) {
-  const RequestOptions options{.consistency = ConsistencyLevel::kOne, .deadline = deadline};
-  auto prepared = writer_.Prepare(std::move(note), options);
-  if (prepared.ok()) (void)co_await writer_.Send(*std::move(prepared), WriteType::kSimple, options);
+void Proposer::NoteSettled(const Deciding& deciding, const replica::Ballot& ballot,
+                           std::vector<data::Timestamp> recent) {
+  absl::StatusOr<Rows> rows = Plan(deciding);
+  if (!rows.ok()) return;
+  SettledNote note{deciding.place, ballot.moment,
+                   Encode(Proposal{.settled = true, .recent = std::move(recent)})};
+  shard_.work.background.Spawn(
+      SendSettledNote(shard_, std::move(rows->plan), std::move(note), deciding.deadline));
 }
 
 }  // namespace tholos::coordinator

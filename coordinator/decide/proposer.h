@@ -10,7 +10,7 @@
 //      │
 //   write, at the request's level and a quorum at least; then a note that it is settled
 //
-// A decision to write nothing needs no second round if all replicas agree that nothing is open. Otherwise
+// A decision to write nothing needs no second round if no replica has anything open. Otherwise
 // an empty proposal makes sure that what a minority may still have is never finished: once somebody was
 // told "not applied", or has read, nothing older appears.
 #pragma once
@@ -65,10 +65,15 @@ class Proposer {
         random_(std::move(random)),
         id_(base::Uuid::Random(random_)) {}
 
-  // OK: decided, and written. kTimeout: not known, or not known to be written everywhere where it should
-  // be. kUnavailable, kInvalid, and errors of `decide`: nothing was decided. `written`: the last ballot
+  // OK: decided, and written. The result is a ballot up to which every proposal is committed or will
+  // never be. Once a proposal has been sent, and until it is known to be superseded, the only error is
+  // kTimeout of the type CAS. After any other error nothing was applied. `written`: the last ballot
   // that this node decided there and wrote; it is not looked into again.
-  base::Task<absl::Status> Decide(Deciding deciding, replica::Ballot* written);
+  base::Task<absl::StatusOr<data::Timestamp>> Decide(Deciding deciding, replica::Ballot* written);
+
+  // True: a quorum has confirmed that no write first proposed after `ballot` was chosen before this call.
+  // Of `deciding` only the place, the read, the serial level and the deadline are used.
+  base::Task<absl::StatusOr<bool>> NothingChosenAfter(Deciding deciding, data::Timestamp ballot);
 
  private:
   // What was proposed, and may be decided or not.
@@ -77,12 +82,39 @@ class Proposer {
     size_t number;           // of the decision
     data::Partition found;
     data::Timestamp first;
+    replica::WritePtr write;
+  };
+  // What one call of Decide has learnt from its ballots so far.
+  struct Attempts {
+    std::vector<Doubt> doubts;
+    // A proposal of this call was sent to the acceptors, and is not known to be superseded.
+    bool may_be_applied = false;
+    data::Timestamp latest = data::kNoTimestamp;  // The next ballot must be above it.
+    Progress progress = Progress({1});            // of the last prepare round
+    int lost = 0;
   };
   struct Rows {
     ReplicaPlan plan;
     uint32_t copies_needed = 0;  // answers with rows
   };
 
+  base::Task<absl::StatusOr<data::Timestamp>> RunBallots(const Deciding& deciding,
+                                                         Attempts* attempts,
+                                                         replica::Ballot* written);
+  // Null, without an error: the ballot was lost, or too few replicas answered.
+  base::Task<absl::StatusOr<std::shared_ptr<PrepareRound>>> Prepare(const Deciding& deciding,
+                                                                    const Rows& rows,
+                                                                    const replica::Ballot& ballot,
+                                                                    Attempts* attempts);
+  // Commits or supersedes the open proposal that a prepare round has found. False: the ballot was lost.
+  base::Task<absl::StatusOr<bool>> Recover(const Deciding& deciding, const replica::Ballot& ballot,
+                                           const Standing& standing, Attempts* attempts);
+  // Has a quorum accept an empty proposal, which supersedes all older ones. False: the ballot was lost.
+  base::Task<bool> Supersede(const Deciding& deciding, const replica::Ballot& ballot,
+                             const Standing& standing, Attempts* attempts);
+  base::Task<bool> MaySkipAccept(PrepareRound& round, const Standing& standing,
+                                 const replica::Ballot& written);
+  bool TableIsGone(const Deciding& deciding) const;
   absl::StatusOr<Rows> Plan(const Deciding& deciding);
   base::Task<absl::StatusOr<replica::Ballot>> NextBallot(const Deciding& deciding,
                                                          data::Timestamp after);
@@ -94,8 +126,10 @@ class Proposer {
                                  Proposal proposal, std::vector<ConsistencyLevel> levels);
   base::Task<absl::Status> WriteAt(replica::WritePtr write, ConsistencyLevel level,
                                    const Deciding& deciding);
-  base::Task<void> NoteSettled(replica::WritePtr note, base::Deadline deadline);
-  absl::Status Unknown(const Deciding& deciding, const Progress& progress, int lost) const;
+  void NoteSettled(const Deciding& deciding, const replica::Ballot& ballot,
+                   std::vector<data::Timestamp> recent);
+  absl::Status Unknown(const Deciding& deciding, const Attempts& attempts,
+                       const absl::Status& cause = absl::OkStatus()) const;
 
   ShardContext& shard_;
   Writer& writer_;

@@ -36,6 +36,10 @@ struct PrepareKind {
   // It does not have all rows yet.
   static void OfPending(Answer* answer) { answer->rows.reset(); }
 };
+// A prepare with the lowest ballot. Every acceptor refuses it, writes nothing, and reports its proposal.
+struct InspectKind : PrepareKind {
+  static bool IsGranted(const Answer& /*answer*/) { return true; }
+};
 struct AcceptKind {
   using Message = replica::AcceptMessage;
   using Answer = replica::AcceptAnswer;
@@ -91,7 +95,8 @@ class Round final : public rpc::AnswerSink, public std::enable_shared_from_this<
         background_(shard.work.background.Enter()) {}
 
   void SendAll() {
-    for (const ReplicaPlan::Target& target : plan_.targets) progress_.Asked(target.group);
+    for (const ReplicaPlan::Target& target : plan_.targets)
+      progress_.Asked(target.group, target.other_group);
     for (size_t i = 0; i < plan_.targets.size(); ++i) {
       if (plan_.targets[i].node == shard_.options.self) {
         AskOwn(this->shared_from_this(), static_cast<uint32_t>(i));
@@ -123,15 +128,15 @@ class Round final : public rpc::AnswerSink, public std::enable_shared_from_this<
   void Take(uint32_t which, absl::StatusOr<Answer> answer) {
     const ReplicaPlan::Target& from = plan_.targets[which];
     if (!answer.ok()) {
-      progress_.Failed(answer.status(), from.group);
+      progress_.Failed(answer.status(), from.group, from.other_group);
       failed_.push_back({from.node, answer.status()});
       if (EpochOfRefusal(answer.status()) != 0) decided_.Set();
     } else if (Kind::IsGranted(*answer)) {
-      progress_.Answered(from.group);
-      if (from.pending) Kind::OfPending(&*answer);
+      progress_.Answered(from.group, from.other_group);
+      if (from.pending || from.group == ReplicaPlan::kNoGroup) Kind::OfPending(&*answer);
       granted_.push_back(*std::move(answer));
     } else {
-      progress_.Failed(absl::AbortedError("a newer ballot is there"), from.group);
+      progress_.Failed(absl::AbortedError("a newer ballot is there"), from.group, from.other_group);
       latest_ = std::max(latest_, answer->latest);
     }
     if (progress_.verdict() != Verdict::kPending) decided_.Set();
@@ -154,6 +159,7 @@ class Round final : public rpc::AnswerSink, public std::enable_shared_from_this<
 };
 
 using PrepareRound = Round<PrepareKind>;
+using InspectRound = Round<InspectKind>;
 using AcceptRound = Round<AcceptKind>;
 
 }  // namespace tholos::coordinator

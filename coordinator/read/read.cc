@@ -96,6 +96,7 @@ base::Task<absl::StatusOr<ReadPage>> Reader::ReadInRoom(data::ReadCommand& comma
   uint64_t needed = 0;
   uint64_t tombstones = 0;
   uint64_t repaired = 0;
+  bool first_round = true;
   while (true) {
     const int64_t expected = shard_.reads.sizes.Expected(command.table, kind);
     const auto limit = std::min<uint64_t>(
@@ -120,6 +121,7 @@ base::Task<absl::StatusOr<ReadPage>> Reader::ReadInRoom(data::ReadCommand& comma
       continue;
     if (IsPlanAgain(page.status()) && ++plans < kPlansMax) continue;
     if (!page.ok()) co_return page;
+    if (!std::exchange(first_round, false)) page->newest.reset();
     page->tombstones += std::exchange(tombstones, 0);
     page->repaired += std::exchange(repaired, 0);
     if (page->needed != 0 && !options.ahead) {

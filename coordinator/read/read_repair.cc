@@ -18,8 +18,10 @@ class Repairing {
  public:
   Repairing(ShardContext& shard, ReadRepair repair)
       : shard_(shard), repair_(std::move(repair)), progress_(repair_.needs) {
-    for (const int group : repair_.up_to_date) progress_.Already(group);
-    for (const auto& [replica, updates] : repair_.lacking) progress_.Asked(replica.group);
+    for (const ReplicaPlan::Target& replica : repair_.up_to_date)
+      progress_.Already(replica.group, replica.other_group);
+    for (const auto& [replica, updates] : repair_.lacking)
+      progress_.Asked(replica.group, replica.other_group);
   }
 
   static base::Task<absl::Status> Run(std::shared_ptr<Repairing> self) {
@@ -51,11 +53,11 @@ class Repairing {
     for (const absl::Status& status : co_await base::WhenAll(std::move(writes)))
       outcome.Update(status);
     if (outcome.ok()) {
-      self->progress_.Answered(replica.group);
+      self->progress_.Answered(replica.group, replica.other_group);
     } else {
       TrySpare(self, replica.group);
       self->failed_.push_back({replica.node, outcome});
-      self->progress_.Failed(outcome, replica.group);
+      self->progress_.Failed(outcome, replica.group, replica.other_group);
     }
     if (self->progress_.verdict() != Verdict::kPending) self->decided_.Set();
   }

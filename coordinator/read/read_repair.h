@@ -30,9 +30,9 @@ struct ReadRepair {
   // repaired.
   std::vector<data::Partition> found;
   std::vector<ReplicaPlan::Target> spares;
-  // How many replicas of each group must have it, and the groups of those that had it.
+  // How many replicas of each group must have it, and those that had it.
   Progress::Needs needs;
-  std::vector<int> up_to_date;
+  std::vector<ReplicaPlan::Target> up_to_date;
   ConsistencyLevel level = ConsistencyLevel::kQuorum;
   base::Deadline deadline;
   uint64_t epoch = 0;  // ReplicaPlan::epoch

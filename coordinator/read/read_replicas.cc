@@ -6,6 +6,7 @@
 #include "base/status_macros.h"
 #include "coordinator/read/read_repair.h"
 #include "coordinator/read/read_round.h"
+#include "coordinator/read/repair_plan.h"
 #include "coordinator/read/resolve.h"
 #include "coordinator/trace.h"
 
@@ -73,10 +74,13 @@ class ReplicaSetRead {
     for (const data::Partition& partition : resolution.merged)
       shard_.time.source.Observe(replica::LargestTimestamp(partition));
     tombstones_ += CountTombstones(*command_, resolution.merged);
+    for (const data::Partition& partition : resolution.merged)
+      newest_ = std::max(newest_, replica::LargestTimestamp(partition));
     ReadPage page = PageOf(std::move(resolution));
     page.tombstones = tombstones_;
     page.repaired = repaired_;
     page.answer_bytes = answer_bytes_;
+    page.newest = newest_;
     return page;
   }
 
@@ -172,7 +176,7 @@ class ReplicaSetRead {
     for (ReplicaAnswer& answer : answers) {
       auto lacking = Lacking(*command_, resolution.merged, *answer.data);
       if (lacking.empty()) {
-        repair.up_to_date.push_back(answer.from.group);
+        repair.up_to_date.push_back(answer.from);
       } else {
         repair.lacking.emplace_back(answer.from, std::move(lacking));
       }
@@ -183,7 +187,11 @@ class ReplicaSetRead {
     repair.spares = Others(plan_.targets, answers);
     if (!repair.spares.empty()) repair.found = AsUpdates(*command_, resolution.merged);
     repair.needs = plan_.needs;
-    THOLOS_CO_RETURN_IF_ERROR(co_await Repair(shard_, std::move(repair)));
+    THOLOS_CO_ASSIGN_OR_RETURN(
+        std::vector<ReadRepair> repairs,
+        PlanRepairs(shard_.cluster, *command_, resolution.merged, std::move(repair)));
+    for (ReadRepair& each : repairs)
+      THOLOS_CO_RETURN_IF_ERROR(co_await Repair(shard_, std::move(each)));
     co_return resolution;
   }
 
@@ -250,6 +258,7 @@ class ReplicaSetRead {
   uint64_t answer_bytes_ = 0;
   uint64_t tombstones_ = 0;
   uint64_t repaired_ = 0;
+  data::Timestamp newest_ = data::kNoTimestamp;
 };
 
 }  // namespace

@@ -220,9 +220,9 @@ void Writer::SendOver(size_t target, const std::shared_ptr<Request>& request) {
 bool Writer::Took(const ReplicaPlan::Target& replica, const absl::Status& applied,
                   Request& request) const {
   if (applied.ok()) {
-    request.progress.Acknowledged(replica.group);
+    request.progress.Acknowledged(replica.group, replica.other_group);
   } else {
-    request.progress.Failed(applied, replica.group);
+    request.progress.Failed(applied, replica.group, replica.other_group);
     request.failed.push_back({replica.node, applied});
     if (EpochOfRefusal(applied) != 0) request.decided.Set();
   }

@@ -14,13 +14,14 @@ class WriteProgress {
       : level_(level),
         answers_(plan.needs),
         hints_pending_(static_cast<uint32_t>(plan.dead.size())) {
-    for (const ReplicaPlan::Target& target : plan.targets) answers_.Asked(target.group);
+    for (const ReplicaPlan::Target& target : plan.targets)
+      answers_.Asked(target.group, target.other_group);
   }
 
-  void Acknowledged(int group = 0) { answers_.Answered(group); }
+  void Acknowledged(int group = 0, int other_group = -1) { answers_.Answered(group, other_group); }
   // The hint for this replica is on its way to disk.
-  void Failed(const absl::Status& why, int group = 0) {
-    answers_.Failed(why, group);
+  void Failed(const absl::Status& why, int group = 0, int other_group = -1) {
+    answers_.Failed(why, group, other_group);
     ++hints_pending_;
   }
   void Hinted(bool durable) {

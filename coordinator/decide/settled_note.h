@@ -1,0 +1,31 @@
+// The last step of a Paxos round: the acceptors learn that a chosen proposal is committed.
+//
+// The note replaces the proposal and has no TTL at first, because it must outlast any open proposal on an
+// acceptor that misses it. When every acceptor has acknowledged the note, none has an open proposal up to
+// its ballot, and the note is written again with a TTL. Otherwise it stays until a later round on the
+// partition reaches all acceptors.
+//
+// Only the acceptors of the round get the note. At LOCAL_SERIAL it would otherwise overwrite the open
+// proposal of a round in another datacenter.
+#pragma once
+
+#include <string>
+
+#include "base/async/task.h"
+#include "coordinator/replica_plan.h"
+#include "coordinator/shard_context.h"
+#include "replica/decisions.h"
+
+namespace tholos::coordinator {
+
+struct SettledNote {
+  replica::DecisionPlace place;
+  data::Timestamp ballot = data::kNoTimestamp;
+  std::string proposal;  // encoded, and settled
+};
+
+// `plan` comes from PlanDecision. A note that is lost costs the next proposer another round.
+base::Task<void> SendSettledNote(ShardContext& shard, ReplicaPlan plan, SettledNote note,
+                                 base::Deadline deadline);
+
+}  // namespace tholos::coordinator
