@@ -17,6 +17,11 @@ uint64_t NumberOf(std::string_view value) {
   return number;
 }
 
+bool SawAValue(ChainChecker::Outcome outcome) {
+  return outcome == ChainChecker::Outcome::kApplied ||
+         outcome == ChainChecker::Outcome::kNotApplied;
+}
+
 }  // namespace
 
 uint64_t ChainChecker::Begin(const std::string& key, absl::Duration now, bool plain) {
@@ -37,7 +42,7 @@ void ChainChecker::End(const std::string& key, uint64_t number, absl::Duration n
   operation.outcome = outcome;
   operation.seen = seen;
   applied_ += outcome == Outcome::kApplied ? 1 : 0;
-  answered_ += outcome != Outcome::kUnknown ? 1 : 0;
+  answered_ += SawAValue(outcome) ? 1 : 0;
 }
 
 std::vector<std::string> ChainChecker::keys() const {
@@ -73,7 +78,7 @@ std::optional<std::string> ChainChecker::Check(const std::string& key, const Reg
     return std::nullopt;
   };
   for (const auto& [number, operation] : checked.operations) {
-    if (!operation.outcome.has_value() || *operation.outcome == Outcome::kUnknown) continue;
+    if (!operation.outcome.has_value() || !SawAValue(*operation.outcome)) continue;
     if (auto what = follow(operation.seen)) return what;
     if (*operation.outcome != Outcome::kApplied) continue;
     const std::string written = base::StrCat(number, "<", NumberOf(operation.seen));
@@ -99,6 +104,8 @@ std::optional<std::string> ChainChecker::Check(const std::string& key, const Reg
     bool placed = false;
     for (const auto& [value, at] : place) {
       if (value.empty() || NumberOf(value) != number) continue;
+      if (*operation.outcome == Outcome::kRefused)
+        return wrong("'", value, "' is there, of an operation that was refused");
       if (*operation.outcome == Outcome::kNotApplied)
         return wrong("'", value, "' is there, of an operation that was not applied");
       order.push_back({2 * at, number, &operation});

@@ -28,7 +28,8 @@ class ChainChecker {
   // What operation `number` writes over `found`.
   std::string Next(const std::string& key, uint64_t number, const std::string& found);
 
-  enum class Outcome { kApplied, kNotApplied, kUnknown };
+  // kRefused is an error that promises that nothing was written, such as UNAVAILABLE or OVERLOADED.
+  enum class Outcome { kApplied, kNotApplied, kRefused, kUnknown };
   // `seen`: of one that was answered, the value that it found.
   void End(const std::string& key, uint64_t number, absl::Duration now, Outcome outcome,
            const std::string& seen);

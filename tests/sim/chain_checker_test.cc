@@ -42,6 +42,17 @@ TEST(ChainChecker, AcceptsWhatOneOrderExplains) {
   EXPECT_THAT(chain.Check(), IsEmpty());
 }
 
+TEST(ChainChecker, FindsAWriteThatWasRefused) {
+  Chain chain;
+  const std::string refused = chain.Apply(chain.Begin(1), 2, "", Outcome::kRefused);
+  chain.Saw(chain.Begin(3), 4, "");
+  EXPECT_THAT(chain.Check(), IsEmpty());
+  Chain broken;
+  broken.Apply(broken.Begin(1), 2, "", Outcome::kRefused);
+  broken.Saw(broken.Begin(3), 4, refused);
+  EXPECT_THAT(broken.Check(), ElementsAre(HasSubstr("of an operation that was refused")));
+}
+
 TEST(ChainChecker, FindsTwoThatFollowOne) {
   Chain chain;
   const uint64_t a = chain.Begin(1), b = chain.Begin(1);

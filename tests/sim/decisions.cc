@@ -81,15 +81,19 @@ class Decisions : public Workload {
     }
     const std::string key = base::StrCat("r", random().Below(kRegisters));
     if (random().Chance(0.3)) {
-      return Read(key, random().Chance(0.7) ? serial_ : QuorumOf(serial_),
+      return Read(key, random().Chance(0.7) ? serial_ : coordinator::QuorumLevelOf(serial_),
                   [next = std::move(next)](const absl::Status&) { next(); });
     }
     Change(key, random().Chance(0.5) ? Kind::kReplace : Kind::kCompare, std::move(next));
   }
 
-  static ConsistencyLevel QuorumOf(ConsistencyLevel serial) {
-    return serial == ConsistencyLevel::kSerial ? ConsistencyLevel::kQuorum
-                                               : ConsistencyLevel::kLocalQuorum;
+  // LOCAL_SERIAL orders the operations of one datacenter, so each key is used through one.
+  int NodeFor(const std::string& key) {
+    if (serial_ == ConsistencyLevel::kSerial) return AnyNode();
+    const int home = key.back() % cluster().datacenters();
+    std::vector<int> nodes = cluster().InUse();
+    std::erase_if(nodes, [&](int n) { return cluster().datacenter(n) != home; });
+    return nodes[random().Below(nodes.size())];
   }
 
   static std::string ValueOf(const data::Partition& found) {
@@ -107,7 +111,7 @@ class Decisions : public Workload {
   };
 
   void Change(const std::string& key, Kind kind, Clients::Next next) {
-    const int n = AnyNode();
+    const int n = NodeFor(key);
     node::Node* node = cluster().node(n);
     const auto table = node == nullptr || !cluster().machine(n).running()
                            ? nullptr
@@ -135,9 +139,9 @@ class Decisions : public Workload {
     };
     base::sim::SimNode& machine = cluster().machine(n);
     const base::Deadline deadline = machine.clock().Now() + kTimeout;
-    base::SpawnDetached(
-        machine.executor().shard(static_cast<int>(operation->number % 2)),
-        Decide(node, std::move(conditional), {ConsistencyLevel::kQuorum, deadline}, operation));
+    base::SpawnDetached(machine.executor().shard(static_cast<int>(operation->number % 2)),
+                        Decide(node, std::move(conditional),
+                               {coordinator::QuorumLevelOf(serial_), deadline}, operation));
     // A node that died answers nobody.
     simulation().After(kTimeout + absl::Seconds(1), "operation", [this, operation] {
       End(operation, absl::DeadlineExceededError("no answer"));
@@ -162,6 +166,7 @@ class Decisions : public Workload {
                    : operation->seen;
     } else {
       NoteError(applied.status(), "a conditional write");
+      if (OutcomeOf(applied.status()) == sim::Outcome::kNotApplied) outcome = Outcome::kRefused;
     }
     checker_.End(operation->key, operation->number, Now(), outcome, operation->seen);
     operation->next();
@@ -169,7 +174,7 @@ class Decisions : public Workload {
 
   void Read(const std::string& key, ConsistencyLevel level, ReadEnded ended) {
     const uint64_t number = checker_.Begin(key, Now(), !coordinator::IsSerial(level));
-    cluster().Query(AnyNode(), base::StrCat("SELECT v FROM t.chains WHERE p = '", key, "'"),
+    cluster().Query(NodeFor(key), base::StrCat("SELECT v FROM t.chains WHERE p = '", key, "'"),
                     AtLevel(level), kTimeout, [=, this](absl::StatusOr<cql::QueryResult> result) {
                       std::string seen;
                       if (result.ok()) {
@@ -198,6 +203,10 @@ RunReport RunDecisions(const RunOptions& options) {
   const uint64_t turn = options.seed / 8;
   if (options.seed % 8 == 5)
     return Decisions(options, ChangingRing(turn % 3), ConsistencyLevel::kSerial).Run();
+  if (options.seed % 8 == 7) {
+    const Topology topology = turn % 4 == 3 ? ChangingRing(3) : TwoDatacenters(3);
+    return Decisions(options, topology, ConsistencyLevel::kLocalSerial).Run();
+  }
   if (options.seed % 8 == 3)
     return Decisions(options, TwoDatacenters(2), ConsistencyLevel::kSerial).Run();
   return Decisions(options, OneDatacenter(), ConsistencyLevel::kSerial).Run();

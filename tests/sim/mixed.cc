@@ -311,7 +311,8 @@ class Mixed : public Workload {
     std::map<std::string, std::vector<uint64_t>> acknowledged;
     for (const std::string& set : sets_.sets()) acknowledged[set] = sets_.Required(set);
     // The first says enough.
-    for (std::string& wrong : ElementsWithoutQuorum(cluster(), "sets", acknowledged))
+    for (std::string& wrong :
+         ElementsWithoutQuorum(cluster(), "sets", acknowledged, /*at_all=*/false, &downtimes_))
       return Violation(std::move(wrong));
   }
 
@@ -347,6 +348,7 @@ class Mixed : public Workload {
   std::map<int, bool> writing_;  // nodes of whose own register a write is under way
   RegisterChecker registers_;
   SetChecker sets_;
+  Downtimes downtimes_;
   uint32_t page_size_min_ = 1;
 };
 
