@@ -7,9 +7,8 @@
 #include <array>
 #include <bit>
 #include <map>
-#include <set>
 #include <string>
-#include <tuple>
+#include <unordered_set>
 #include <vector>
 
 #include "base/strings.h"
@@ -137,7 +136,7 @@ std::vector<NodeMask> ReplicaMasks(const std::vector<ring::NodeInfo>& nodes,
 // Changes are alike if their replications are, and if as many nodes of each datacenter stay, come and go.
 std::vector<RingChange> DistinctChanges(const std::vector<Replication>& replications) {
   std::vector<RingChange> changes;
-  std::set<std::tuple<size_t, size_t, uint32_t>> seen;
+  std::unordered_set<uint64_t> seen;
   for (const auto& [size, moving_max] : {std::pair(4, 4), std::pair(5, 2), std::pair(6, 1)}) {
     for (const std::vector<ring::NodeInfo>& nodes : SmallRings(size, moving_max)) {
       const auto olds = ReplicaMasks(RingWithout(nodes, ring::NodeStatus::kJoining), replications);
@@ -147,10 +146,10 @@ std::vector<RingChange> DistinctChanges(const std::vector<Replication>& replicat
       for (size_t from = 0; from < olds.size(); ++from) {
         for (size_t to = 0; olds[from] != 0 && to < news.size(); ++to) {
           if (news[to] == 0) continue;
-          uint32_t shape = 0;
+          uint64_t shape = from * news.size() + to;
           for (const NodeMask part : {olds[from] & news[to], olds[from], news[to]})
             shape = shape * 64 + std::popcount(part & dc1) * 8 + std::popcount(part & ~dc1);
-          if (seen.emplace(from, to, shape).second)
+          if (seen.insert(shape).second)
             changes.push_back({nodes, &replications[from], &replications[to]});
         }
       }
@@ -187,7 +186,8 @@ std::vector<NodeMask> QuorumsOf(const ring::ClusterState& state, Operation opera
   for (const auto& [id, node] : state.nodes()) alive.insert(id);
   const std::vector<std::string>& names = state.datacenters();
   const auto own = std::ranges::find(names, datacenter);
-  if (own == names.end()) return {};
+  const auto own_id = own == names.end() ? ring::kNoDatacenter
+                                         : static_cast<ring::DatacenterId>(own - names.begin());
   const auto plan =
       operation.planner({.level = operation.level,
                          .strategy = **state.StrategyOf(kExaminedKeyspace),
@@ -195,15 +195,17 @@ std::vector<NodeMask> QuorumsOf(const ring::ClusterState& state, Operation opera
                          .datacenters = names,
                          .alive = alive,
                          .self = IdAt(31),
-                         .own_datacenter = static_cast<ring::DatacenterId>(own - names.begin()),
+                         .own_datacenter = own_id,
                          .faults = faults});
   if (!plan.ok()) return {};
   NodeMask targets = 0;
   for (const ReplicaPlan::Target& target : plan->targets) targets |= BitOf(target.node);
   std::vector<NodeMask> quorums;
-  for (NodeMask mask = 1; mask <= targets; ++mask) {
-    const auto is_inside = [mask](NodeMask quorum) { return (quorum & ~mask) == 0; };
-    if ((mask & ~targets) != 0 || std::ranges::any_of(quorums, is_inside)) continue;
+  // The subsets of the targets come in ascending order, so each comes after all that it contains.
+  for (NodeMask mask = -targets & targets; mask != 0; mask = (mask - targets) & targets) {
+    bool is_smallest = true;
+    for (const NodeMask quorum : quorums) is_smallest = is_smallest && (quorum & ~mask) != 0;
+    if (!is_smallest) continue;
     Progress progress(plan->needs);
     for (const ReplicaPlan::Target& target : plan->targets)
       if ((mask & BitOf(target.node)) != 0) progress.Already(target.group, target.other_group);
@@ -247,7 +249,7 @@ struct VisibilityPromise {
   bool streamed;  // Streaming keeps it for what was written before the change.
 };
 
-// Both operations are coordinated in the same datacenter.
+// Both operations are coordinated in dc1. The enumeration has the mirror image of every change.
 constexpr VisibilityPromise kPromises[] = {
     {{PlanWrite, Level::kQuorum}, {PlanRead, Level::kQuorum}, true},
     {{PlanWrite, Level::kLocalQuorum}, {PlanRead, Level::kLocalQuorum}, true},
@@ -296,7 +298,13 @@ void CheckPromise(const RingChange& change, const Phases& phases, const Streams&
   }
   std::vector<NodeMask> earlier = QuorumsOf(*phases[kBefore], promise.write, datacenter, faults);
   check(earlier, kBefore, kStreaming);
-  if (!promise.streamed) return;
+  // Streaming does not wait for a datacenter that the new replication does not name, because it may be
+  // lost. What that datacenter alone has acknowledged before the change needs a repair first.
+  const bool is_dropped = change.from->strategy.by_datacenter.contains(datacenter) &&
+                          !change.to->strategy.by_datacenter.contains(datacenter);
+  const bool is_local_write_read_elsewhere =
+      promise.write.level == Level::kLocalQuorum && promise.read.level == Level::kAll;
+  if (!promise.streamed || (is_dropped && is_local_write_read_elsewhere)) return;
   for (NodeMask& holders : earlier) holders = AfterStreaming(streams, holders);
   for (const size_t read : {kSwitched, kAfter}) check(earlier, kBefore, read);
 }
@@ -306,8 +314,7 @@ std::vector<std::string> BrokenPromises(const RingChange& change, const Faults& 
   const Streams streams = StreamsOf(*phases[kStreaming]);
   std::vector<std::string> broken;
   for (const VisibilityPromise& promise : kPromises) {
-    for (const char* datacenter : {"dc1", "dc2"})
-      CheckPromise(change, phases, streams, promise, datacenter, faults, &broken);
+    CheckPromise(change, phases, streams, promise, "dc1", faults, &broken);
   }
   return broken;
 }

@@ -56,6 +56,8 @@ class Keyspace {
 
   bool Receives(const RangeReplicas& range, const NodeId& node) const {
     if (Has(range.pending, node) || RefetchOf(range, node) != nullptr) return true;
+    if (SplitsByDatacenter(range) && Has(range.replicas, node) && !Has(range.leaving, node))
+      return true;
     if (range.leaving.empty() || !Has(range.replicas, node) || Has(range.leaving, node))
       return false;
     return StayersLack(GroupOf(range, state_->DatacenterOf(node))) || OthersShrink(range);
@@ -130,6 +132,21 @@ class Keyspace {
     return dropped || StayersLack(AllOf(range));
   }
 
+  // Receivers and transfers enter the metadata log's Apply, so older releases must compute the same ones.
+  bool AllAreUpgraded() const { return state_->transition().format_level >= kGenerationsLevel; }
+
+  // SimpleStrategy counted one quorum over all datacenters, and from now on each datacenter counts its
+  // own. Every replica must then have all that the old quorums acknowledged.
+  bool SplitsByDatacenter(const RangeReplicas& range) const {
+    return AllAreUpgraded() && now_.kind == ReplicationStrategy::Kind::kSimple &&
+           next_.by_datacenter.size() > 1 && CoverOf(range.replicas.size(), now_.factor) > 1;
+  }
+
+  // When quorums become smaller, the node that is replaced may lack what the old ones acknowledged.
+  bool ReplacedNodeSuffices(const RangeReplicas& range) const {
+    return !SplitsByDatacenter(range) && !(AllAreUpgraded() && StayersLack(AllOf(range)));
+  }
+
   // Those that leave are asked first, and none of them is needed where enough others stay: their datacenter may be
   // dropped because it is lost.
   Transfer FromAllDatacenters(const RangeReplicas& range, const NodeId& node) const {
@@ -157,7 +174,8 @@ class Keyspace {
     transfer.others_needed = CoverOf(group.holders.size(), group.factor) - (holds ? 1 : 0);
     std::erase(transfer.others, node);
     const auto place = std::find(group.pending.begin(), group.pending.end(), node);
-    if (place != group.pending.end() && group.pending.size() == group.leaving.size()) {
+    if (place != group.pending.end() && group.pending.size() == group.leaving.size() &&
+        ReplacedNodeSuffices(range)) {
       transfer.replaced = group.leaving[static_cast<size_t>(place - group.pending.begin())];
       std::erase(transfer.others, *transfer.replaced);
     }
