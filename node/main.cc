@@ -43,6 +43,12 @@
 #include "rpc/grpc_transport.h"
 
 namespace tholos::node {
+
+#ifdef THOLOS_SEEDED_BUGS
+// Only the test program tholosd-mutants has this (tests/linearizability/seeded_faults.cc).
+Faults SeededFaults();
+#endif
+
 namespace {
 
 // The command line: a file, and single keys over it.
@@ -115,6 +121,9 @@ NodeOptions ToNodeOptions(const Config& config) {
   options.partition_rates = {.reads_per_second = config.partition_reads_per_second,
                              .writes_per_second = config.partition_writes_per_second};
   options.slow_request = config.slow_request;
+#ifdef THOLOS_SEEDED_BUGS
+  options.faults = SeededFaults();
+#endif
   return options;
 }
 

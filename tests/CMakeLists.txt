@@ -85,6 +85,7 @@ target_link_libraries(chaos PRIVATE tholos_process_cluster tholos_cli tholos_cli
 add_dependencies(chaos tholosd)
 
 add_subdirectory(cql)
+add_subdirectory(linearizability)
 # Debian's gRPC is not instrumented: under ThreadSanitizer what it orders looks like races.
 if(NOT THOLOS_SANITIZE MATCHES thread)
   add_subdirectory(grpc)
