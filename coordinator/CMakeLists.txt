@@ -5,6 +5,9 @@ tholos_module(coordinator
     coordinator.cc
     coordinator_impl.cc
     count/count.cc
+    count/cuts.cc
+    count/folder.cc
+    count/incarnation.cc
     count/increments.cc
     count/leader.cc
     count/outcome.cc
@@ -21,6 +24,7 @@ tholos_module(coordinator
     hints/hint_store.cc
     hints/late_hint.cc
     hints/repair_needs.cc
+    overwrite.cc
     own_replica.cc
     partition_rates.cc
     plan_again.cc
@@ -60,7 +64,7 @@ tholos_module(coordinator
     write/forward.cc
     write/send.cc
     write/write.cc
-  SEEDED coordinator_impl.cc count/count.cc count/leader.cc decide/decider.cc decide/proposer.cc decide/serial_read.cc
+  SEEDED coordinator_impl.cc count/count.cc count/incarnation.cc count/leader.cc decide/decider.cc decide/proposer.cc decide/serial_read.cc
     hints/hint_replayer.cc hints/hint_store.cc read/place_finder.cc read/read_indexed.cc read/read_repair.cc read/read_replicas.cc
     read/read_sharing.cc read/resolve.cc replica_plan.cc write/batch.cc write/batchlog.cc write/send.cc write/write.cc
     transfer/transfer_client.cc transfer/transfer_service.cc
@@ -69,6 +73,7 @@ tholos_module(coordinator
     ../data/testing/random_data.cc
     consistency_test.cc
     count/count_test.cc
+    count/folder_test.cc
     count/increments_test.cc
     decide/decider_test.cc
     decide/proposal_test.cc
@@ -76,6 +81,7 @@ tholos_module(coordinator
     hints/hint_format_test.cc
     hints/hint_replayer_test.cc
     hints/hint_store_test.cc
+    overwrite_test.cc
     own_tables_test.cc
     hints/repair_needs_test.cc
     joint_quorums_test.cc
@@ -99,6 +105,7 @@ tholos_module(coordinator
     replica_queues_test.cc
     ring_change_test.cc
     testing/test_cluster.cc
+    timestamps_test.cc
     trace_test.cc
     write/batch_test.cc
     write/forward_test.cc

@@ -21,7 +21,8 @@ namespace tholos::coordinator {
 // `found` has at least the rows that were asked for, and the static row, merged from the replicas and
 // expired as of the command's time; dead rows and tombstones may be among them. Rows that others asked
 // for may be there, too. Every timestamp of what is written is `timestamp` (or, of a deletion, one
-// less), which is later than all that was found. An update that changes nothing is not one.
+// less); the caller raises it in rows that have newer data (overwrite.h). An update that changes nothing
+// is not one.
 //
 // Until Decide has answered, and not later, it may be called several times, for others may be faster.
 // It keeps nothing between two calls but what the last one found.

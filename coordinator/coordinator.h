@@ -89,8 +89,8 @@ class Coordinator {
  public:
   virtual ~Coordinator() = default;
 
-  // A timestamp for a new mutation, microseconds: never behind one that this node gave or saw,
-  // strictly increasing. kOverloaded: as CheckClock.
+  // A timestamp for a new mutation, microseconds: never behind one that this node gave,
+  // strictly increasing. kOverloaded: as CheckClock, or its clock was too far ahead earlier.
   virtual absl::StatusOr<data::Timestamp> NextTimestamp() = 0;
 
   // Before this node's wall clock decides something else of a write: when a TTL ends. kOverloaded if

@@ -45,6 +45,7 @@ base::Task<absl::StatusOr<std::unique_ptr<ClusterCoordinator>>> ClusterCoordinat
       std::move(options), deps, std::move(repairs), std::move(transfer), std::move(hints)));
   if (!coordinator->options_.faults.timestamps_forgotten)
     THOLOS_CO_RETURN_IF_ERROR(co_await coordinator->ceiling_.Load());
+  THOLOS_CO_RETURN_IF_ERROR(co_await coordinator->incarnation_.Load());
   THOLOS_CO_RETURN_IF_ERROR(
       Needed(TruncationsTable().name, co_await coordinator->truncations_.Load()));
   THOLOS_CO_RETURN_IF_ERROR(
@@ -64,7 +65,10 @@ ClusterCoordinator::ClusterCoordinator(CoordinatorOptions options, CoordinatorDe
       hints_(std::move(hints)),
       truncations_(deps_.engine),
       forwarder_({deps_.executor, deps_.transport, replicas_}),
-      ceiling_({deps_.clock, deps_.executor, deps_.log, deps_.engine, deps_.timestamps}),
+      ceiling_(
+          {deps_.clock, deps_.executor, deps_.log, deps_.engine, deps_.timestamps, &deps_.skew}),
+      incarnation_({deps_.clock, deps_.engine, options_.self, options_.faults},
+                   deps_.random.Stream("counter incarnations")),
       acceptor_(
           {deps_.clock, deps_.replica, deps_.timestamps, deps_.replica_faults, deps_.cluster}) {
   for (int i = 0; i < deps_.executor.shard_count(); ++i) {
@@ -100,6 +104,9 @@ void ClusterCoordinator::RegisterWith(rpc::Transport& transport, replica::Servic
   transport.Handle(rpc::Verb::kCount, [this](rpc::Incoming message) {
     return Here().counts.Answer(std::move(message));
   });
+  transport.Handle(rpc::Verb::kCounterCut, [this](rpc::Incoming message) {
+    return Here().cuts.Answer(std::move(message));
+  });
 }
 
 ClusterCoordinator::Shard::Shard(ClusterCoordinator& owner, HintStore& hints, int index)
@@ -128,7 +135,11 @@ ClusterCoordinator::Shard::Shard(ClusterCoordinator& owner, HintStore& hints, in
       decider(context,
               Proposer(context, writer, owner.acceptor_, owner.truncations_,
                        owner.deps_.random.Stream(base::StrCat("decisions ", index))),
-              owner.deps_.make_decisions_table) {}
+              owner.deps_.make_decisions_table),
+      cuts(context, owner.incarnation_),
+      folder(context, owner, cuts),
+      counts({context, writer, decider, cuts, folder},
+             owner.deps_.random.Stream(base::StrCat("counts ", index))) {}
 
 void ClusterCoordinator::Start() {
   for (size_t i = 0; i < replayers_.size(); ++i) {
@@ -149,6 +160,7 @@ base::Task<void> ClusterCoordinator::Stop() {
   co_await ceiling_.Stop();
   for (int i = 0; i < deps_.executor.shard_count(); ++i) {
     co_await base::SwitchTo(deps_.executor.shard(i));
+    shards_[i]->folder.BeginStop();
     co_await shards_[i]->context.work.requests.Close();
     co_await shards_[i]->context.work.background.Stop();
   }
@@ -159,6 +171,7 @@ base::Task<void> ClusterCoordinator::Stop() {
 
 absl::StatusOr<data::Timestamp> ClusterCoordinator::NextTimestamp() {
   if (deps_.skew.TooWrong()) return RefuseClock(Here().context.time);
+  if (deps_.skew.confirmed()) THOLOS_RETURN_IF_ERROR(CheckTimestampLead(Here().context.time));
   return deps_.timestamps.Next();
 }
 

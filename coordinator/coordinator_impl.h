@@ -112,7 +112,9 @@ class ClusterCoordinator final : public Coordinator {
     TraceStore traces;
     Reader reader{context};
     Decider decider;
-    CountWriter counts{context, writer, decider};
+    CounterCuts cuts;
+    CounterFolder folder;
+    CountWriter counts;
   };
 
   ClusterCoordinator(CoordinatorOptions options, CoordinatorDeps deps,
@@ -130,6 +132,7 @@ class ClusterCoordinator final : public Coordinator {
   Truncations truncations_;
   Forwarder forwarder_;
   TimestampCeiling ceiling_;
+  CounterIncarnation incarnation_;
   replica::Acceptor acceptor_;
   std::vector<std::unique_ptr<Shard>> shards_;
   std::vector<std::unique_ptr<HintReplayer>> replayers_;  // one a shard

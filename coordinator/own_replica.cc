@@ -65,9 +65,6 @@ std::optional<ReadPage> ReadOwnReplica(ShardContext& shard, const data::ReadComm
                     .TakeReady();
   // A page that ends early leads on by the rules of the general way.
   if (!result.has_value() || !result->ok() || (*result)->more) return std::nullopt;
-  for (const data::Partition& partition : (*result)->partitions) {
-    shard.time.source.Observe(replica::LargestTimestamp(partition));
-  }
   const uint64_t tombstones = CountTombstones(command, (*result)->partitions);
   return ReadPage{.partitions = LiveOnly(command, std::move((*result)->partitions), false),
                   .next = std::nullopt,

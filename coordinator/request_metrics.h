@@ -46,6 +46,7 @@ struct RequestMetrics {
   base::Counter& partition_limited;
   base::Counter& clock_refused;
   base::Counter& planned_again;
+  base::Counter& counter_folds;
   base::Gauge& read_bytes;
   base::Gauge& read_bytes_max;
   base::Counter& read_waits;

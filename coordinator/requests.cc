@@ -25,7 +25,7 @@ absl::Status CheckTimestamp(Timekeeping& time, data::Timestamp largest) {
   const data::Timestamp now = time.clock.WallMicros();
   const absl::Duration ahead_max = time.ahead_max;
   if (largest <= now || absl::Microseconds(largest - now) <= ahead_max) return absl::OkStatus();
-  // It moves nobody's clock: this node gave it, or has seen it.
+  // This node may have given it.
   if (largest <= time.source.Latest()) return absl::OkStatus();
   if (time.skew.TooWrong()) {
     return RefuseForClock(
@@ -43,6 +43,24 @@ absl::Status RefuseClock(Timekeeping& time) {
       time,
       "it gives no timestamps and no TTLs until its clock is set right. Ask another "
       "node, or write without a TTL and with a timestamp");
+}
+
+absl::Status CheckTimestampLead(Timekeeping& time) {
+  if (!time.skew.confirmed()) return absl::OkStatus();
+  const absl::Duration lead = time.source.Lead();
+  // Following a peer and then restarting explains a lead of this size.
+  if (lead <= time.skew.max() + TimestampCeiling::kAbove) return absl::OkStatus();
+  time.refused.Add();
+  return base::Overloaded(base::StrCat(
+      "this node's clock was wrong earlier, and its timestamps are still ",
+      absl::FormatDuration(absl::Trunc(lead, absl::Seconds(1))),
+      " ahead: it gives none until the clock has caught up. Ask another node, or write with a "
+      "timestamp"));
+}
+
+data::Timestamp PresentTime(const Timekeeping& time) {
+  const data::Timestamp wall = time.clock.WallMicros();
+  return time.skew.TooWrong() ? wall - absl::ToInt64Microseconds(time.skew.ahead()) : wall;
 }
 
 void NoteIfSlow(ShardContext& shard, const Finished& request, const absl::Status& outcome) {

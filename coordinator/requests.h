@@ -14,13 +14,20 @@ namespace tholos::coordinator {
 
 // kInvalid if a client's timestamp is further ahead of the wall clock than
 // options.timestamp_ahead_max, if there is such a bound: it would win over everything that is
-// written until then. Timestamps are followed (replica/timestamp_source.h), so the bound cannot be from the
-// last one: an hour after an hour would be accepted.
+// written until then.
 // kOverloaded instead if it is this node's clock that is wrong.
 absl::Status CheckTimestamp(Timekeeping& time, data::Timestamp largest);
 
 // kOverloaded, counted: this node's clock is too wrong for what it would decide.
 absl::Status RefuseClock(Timekeeping& time);
+
+// Returns kOverloaded if the peers confirm this node's clock while its timestamps, which never go
+// back, are more than clock_skew_max ahead of it. The clock was then wrong earlier, and a write with
+// such a timestamp would win over later writes through other nodes and from drivers.
+absl::Status CheckTimestampLead(Timekeeping& time);
+
+// Returns the wall clock. If it is known to be wrong, returns the cluster's time instead.
+data::Timestamp PresentTime(const Timekeeping& time);
 
 // For the slow-request log, when a request has been answered. `what`: "read", ...
 struct Finished {

@@ -37,10 +37,10 @@ base::Task<absl::Status> TimestampCeiling::Load() {
   } else if (!read.ok()) {
     co_return read;
   }
-  deps_.timestamps.Restore(ceiling_);
-  // The first writes need not wait. A disk that is full is no reason not to start.
-  const data::Timestamp first = deps_.clock.WallMicros() + absl::ToInt64Microseconds(kAbove);
-  if (first > ceiling_) NoteRaised(co_await Raise(first));
+  loaded_ = ceiling_;
+  deps_.timestamps.Restore(loaded_);
+  const absl::Duration lead = deps_.timestamps.Lead();
+  if (lead > absl::ZeroDuration()) co_await base::SleepFor(std::min(lead, kStartWaitMax));
   co_return absl::OkStatus();
 }
 
@@ -56,6 +56,7 @@ void TimestampCeiling::NoteRaised(const absl::Status& raised) {
 base::Task<absl::Status> TimestampCeiling::ReadCeiling() {
   THOLOS_CO_ASSIGN_OR_RETURN(const auto entry, co_await table_.Get(kKey));
   if (entry.has_value() && entry->value.size() == 8) ceiling_ = data::DecodeBigint(entry->value);
+  if (entry.has_value()) row_timestamp_ = entry->timestamp;
   co_return absl::OkStatus();
 }
 
@@ -67,11 +68,52 @@ base::Task<void> TimestampCeiling::Stop() {
 // Writes nothing while no timestamps are given.
 base::Task<void> TimestampCeiling::Run() {
   while (!co_await stopping_.WaitUntil(deps_.clock.Now() + kInterval)) {
+    ReportLead();
+    if (HasWrongDate() && raising_ == nullptr) co_await ReturnToClock();
     const data::Timestamp last = deps_.timestamps.last();
     const data::Timestamp wanted = last + absl::ToInt64Microseconds(kAbove) / 2;
-    if (last == 0 || wanted <= ceiling_) continue;
+    if (last == loaded_ || wanted <= ceiling_) continue;
     NoteRaised(co_await RaiseAbove(wanted, base::Deadline::Infinite()));
   }
+}
+
+void TimestampCeiling::ReportLead() {
+  if (deps_.skew == nullptr) return;
+  const absl::Duration lead = deps_.timestamps.Lead();
+  const bool too_large = lead > deps_.skew->max() + kAbove;
+  if (std::exchange(lead_reported_, too_large) || !too_large) return;
+  deps_.log.Warning(
+      "timestamps",
+      base::StrCat("the clock was set back: this node's timestamps are ",
+                   absl::FormatDuration(absl::Trunc(lead, absl::Seconds(1))),
+                   " ahead of it, and win over later writes from drivers. If the clock is right "
+                   "now and you cannot wait, stop the node and move the directory of ",
+                   kLocalKeyspace, ".", ClockTable().name, " out of the data directory"));
+}
+
+bool TimestampCeiling::HasWrongDate() {
+  if (deps_.skew == nullptr || !deps_.skew->confirmed() ||
+      deps_.timestamps.Lead() <= std::max(kLeadMax, deps_.skew->max() + kAbove)) {
+    wrong_date_since_.reset();
+    return false;
+  }
+  if (!wrong_date_since_.has_value()) wrong_date_since_ = deps_.clock.Now();
+  return deps_.clock.Now() - *wrong_date_since_ >= kLeadLasting;
+}
+
+// No timestamp is given concurrently, because the node refuses with such a lead (CheckTimestampLead).
+base::Task<void> TimestampCeiling::ReturnToClock() {
+  deps_.log.Error(
+      "timestamps",
+      base::StrCat("this node's timestamps were ",
+                   absl::FormatDuration(absl::Trunc(deps_.timestamps.Lead(), absl::Seconds(1))),
+                   " ahead of the cluster's time, and follow the clock again. Rows that it wrote "
+                   "with the wrong date win over later writes: find them with WRITETIME"));
+  const data::Timestamp now = deps_.clock.WallMicros();
+  ceiling_.store(0, std::memory_order_relaxed);
+  wanted_ = 0;
+  deps_.timestamps.Restore(now);
+  NoteRaised(co_await RaiseAbove(now, base::Deadline::Infinite()));
 }
 
 base::Task<absl::Status> TimestampCeiling::RaiseAbove(data::Timestamp timestamp,
@@ -106,7 +148,9 @@ base::Task<void> TimestampCeiling::RaiseOnce(std::shared_ptr<Raising> raising) {
 }
 
 base::Task<absl::Status> TimestampCeiling::Raise(data::Timestamp ceiling) {
-  THOLOS_CO_RETURN_IF_ERROR(co_await table_.Put({kKey, data::EncodeBigint(ceiling), ceiling}));
+  row_timestamp_ = std::max(row_timestamp_ + 1, ceiling);
+  THOLOS_CO_RETURN_IF_ERROR(
+      co_await table_.Put({kKey, data::EncodeBigint(ceiling), row_timestamp_}));
   ceiling_.store(ceiling, std::memory_order_relaxed);
   co_return absl::OkStatus();
 }

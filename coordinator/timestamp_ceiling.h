@@ -2,13 +2,20 @@
 // clock was set back in between.
 //
 // A little above the last timestamp there is always a ceiling on disk; a restarted node goes on
-// from there. It is kAbove higher: less than a restart takes, so that a clock that runs right has
-// passed it by then. A write whose timestamp is above it (the first one after a while, or after a
-// jump of the clock) makes a new one before it is sent.
+// from there. A write whose timestamp is above it (the first one after a while, or after a jump of
+// the clock) makes a new one before it is sent.
+//
+// The ceiling is at most kAbove higher than the last timestamp. A node that starts waits until its
+// clock has passed the ceiling, so restarts do not put timestamps ahead of the clock. A node that
+// gives no timestamps writes no ceiling, so a wrong clock alone leaves no trace.
+//
+// Timestamps go back in one case. If they are more than kLeadMax ahead of a clock that the peers
+// confirm, they came from a wrong date, and waiting for the clock could take years.
 #pragma once
 
 #include <atomic>
 #include <memory>
+#include <optional>
 
 #include "absl/status/status.h"
 #include "base/async/event.h"
@@ -17,6 +24,7 @@
 #include "base/clock.h"
 #include "base/executor.h"
 #include "base/log.h"
+#include "gossip/skew_view.h"
 #include "replica/own_table.h"
 #include "replica/timestamp_source.h"
 #include "storage/engine.h"
@@ -26,8 +34,15 @@ namespace tholos::coordinator {
 // A row of system_local.clock. On shard 0, but for Cover.
 class TimestampCeiling {
  public:
-  static constexpr absl::Duration kInterval = absl::Milliseconds(500);
-  static constexpr absl::Duration kAbove = absl::Seconds(2);
+  static constexpr absl::Duration kInterval = absl::Milliseconds(250);
+  static constexpr absl::Duration kAbove = absl::Seconds(1);
+  // Release 4c14128 kept its ceiling this far ahead. A larger lead is due to a clock that was set
+  // back, and a start does not wait for that.
+  static constexpr absl::Duration kStartWaitMax = absl::Seconds(2);
+  static constexpr absl::Duration kLeadMax = absl::Hours(3);
+  // Such a lead must last this long before it is given up, because the peers' confirmation is
+  // outdated for a few seconds after a step of the clock.
+  static constexpr absl::Duration kLeadLasting = absl::Seconds(10);
 
   struct Deps {
     const base::Clock& clock;
@@ -35,6 +50,7 @@ class TimestampCeiling {
     base::Log& log;
     storage::Engine& engine;
     replica::TimestampSource& timestamps;
+    const gossip::SkewView* skew = nullptr;  // null: the clock is never confirmed
   };
   explicit TimestampCeiling(Deps deps);
 
@@ -65,6 +81,9 @@ class TimestampCeiling {
   };
   base::Task<void> RaiseOnce(std::shared_ptr<Raising> raising);
   base::Task<void> Run();
+  void ReportLead();
+  bool HasWrongDate();
+  base::Task<void> ReturnToClock();
   base::Task<absl::Status> ReadCeiling();
   void NoteRaised(const absl::Status& raised);
   base::Task<absl::Status> Raise(data::Timestamp ceiling);
@@ -73,6 +92,10 @@ class TimestampCeiling {
   replica::OwnTable table_;
   std::atomic<data::Timestamp> ceiling_ = 0;  // on disk
   data::Timestamp wanted_ = 0;
+  data::Timestamp loaded_ = 0;         // the ceiling that the start found
+  data::Timestamp row_timestamp_ = 0;  // grows even if the ceiling is lowered
+  std::optional<base::MonotonicTime> wrong_date_since_;
+  bool lead_reported_ = false;
   uint64_t failures_in_a_row_ = 0;
   std::shared_ptr<Raising> raising_;  // null: none is under way
   base::Event stopping_;

@@ -139,14 +139,14 @@ TraceHandle TraceStore::Begin(TraceRequest request) {
 
 void TraceStore::End(TraceHandle trace) {
   if (trace == nullptr || trace->finished()) return;
-  const data::Timestamp timestamp = shard_.time.source.Next();
+  const data::Timestamp timestamp = shard_.clock.WallMicros();
   const int64_t now_seconds = shard_.clock.WallSeconds();
   shard_.work.background.Spawn(Store(SessionMutation(*trace, self_, timestamp, now_seconds)));
   // Captured by value: the trace, which holds the function, may not hold itself.
   const base::Uuid session = trace->session();
   const std::vector<TraceEvent> events = trace->Finish([this, session](TraceEvent event) {
     shard_.work.background.Spawn(
-        Store(EventsMutation(session, {std::move(event)}, random_, shard_.time.source.Next(),
+        Store(EventsMutation(session, {std::move(event)}, random_, shard_.clock.WallMicros(),
                              shard_.clock.WallSeconds())));
   });
   if (events.empty()) return;

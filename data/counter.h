@@ -21,6 +21,15 @@
 // the old count of one host standing: as in Cassandra, a counter that was deleted should not be
 // used again until the deletion is everywhere.
 //
+// A host is one incarnation of a node, and its id contains its birth, a timestamp. Shards of hosts
+// that have stopped counting are folded into one cell:
+//
+//   the fold for the cut c                  16 times 0xFF       c + 1       their sum
+//
+// The fold replaces every shard whose host was born at or before c, so readers skip those shards,
+// in whichever version they turn up. A deletion of the column at c, written with the fold, frees
+// their space. docs/decisions/2026-12-26-counter-shards.md says when a cut is safe.
+//
 // An increment on its way to a host is a cell of the column, too, which holds the difference alone; its path is a
 // number (4 bytes) that tells apart what one statement or batch does to a column. It is never stored.
 //
@@ -33,6 +42,7 @@
 #include <cstdint>
 #include <optional>
 #include <span>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "base/uuid.h"
@@ -61,7 +71,7 @@ Cell EncodeCounterShard(ColumnId column, const CounterShard& shard);
 absl::StatusOr<CounterShard> DecodeCounterShard(const Cell& cell);
 
 // What the counter of these cells (Row::CellsOf) shows: the sum of the shards, modulo 2^64; nothing if
-// there is none. Tombstones are passed over. kDataLoss as above.
+// there is none. Tombstones and folded shards are passed over. kDataLoss as above.
 absl::StatusOr<std::optional<int64_t>> CounterValue(std::span<const Cell> cells);
 
 // The shard of `host` after it has counted `delta` more: from what it has (`row`, canonical), with
@@ -69,5 +79,22 @@ absl::StatusOr<std::optional<int64_t>> CounterValue(std::span<const Cell> cells)
 // deletion over the row, and those of row and column.
 absl::StatusOr<CounterShard> NextShard(const Row& row, ColumnId column, const Deletion& covering,
                                        const base::Uuid& host, int64_t delta, Timestamp now_micros);
+
+// Returns the host id of `owner` with this birth. For birth 0 that is `owner` itself, as in release
+// 4c14128, whose hosts all count as born at 0.
+base::Uuid ShardHost(const base::Uuid& owner, Timestamp birth);
+Timestamp BirthOf(const base::Uuid& host);
+
+// Returns the cut of the fold among the cells of one counter, or kNoTimestamp if there is no fold.
+Timestamp FoldedCut(std::span<const Cell> cells);
+// Returns the shards of one counter that count and are not its fold. kDataLoss as above.
+absl::StatusOr<std::vector<CounterShard>> UnfoldedShards(std::span<const Cell> cells);
+
+// Appends to `into` the fold of one counter and the deletion that goes with it, or nothing if no
+// shard can be folded. `cells` must have the last version of every shard born at or before
+// `cut_max`. The fold is never newer than the counter's newest shard, so a deletion that covers all
+// shards covers the fold too.
+absl::Status FoldShards(std::span<const Cell> cells, Timestamp cut_max, int64_t now_seconds,
+                        Row* into);
 
 }  // namespace tholos::data

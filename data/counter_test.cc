@@ -97,6 +97,55 @@ TEST(Counter, AHostCountsOnFromWhatItHas) {
   EXPECT_EQ(*NextShard(row, kColumn, {}, Host(1), 1, 5), (CounterShard{Host(1), 61, 1}));
 }
 
+Row Folded(Row row, Timestamp cut) {
+  Row fold{.clustering = row.clustering};
+  EXPECT_TRUE(FoldShards(row.cells, cut, 1, &fold).ok());
+  MergeInto(&row, fold);
+  return row;
+}
+
+TEST(Counter, AHostHasItsBirthInItsId) {
+  EXPECT_EQ(ShardHost(Host(1), 0), Host(1));
+  EXPECT_EQ(BirthOf(Host(1)), 0);
+  EXPECT_EQ(BirthOf(ShardHost(Host(1), 1'767'225'600'000'000)), 1'767'225'600'000'000);
+  EXPECT_EQ(ShardHost(Host(1), 0x0203).AsBytes(),
+            std::string("\x01\0\0\0\0\0\xF0\0\0\0\0\0\0\0\x02\x03", 16));
+}
+
+TEST(Counter, AFoldReplacesOldShardsInEveryVersion) {
+  const base::Uuid old = ShardHost(Host(2), 20);
+  const base::Uuid young = ShardHost(Host(3), 101);
+  const Row before = RowOf({{Host(1), 30, 7}, {old, 150, 5}, {young, 200, 1}});
+  Row row = Folded(before, 100);
+  EXPECT_EQ(ValueOf(row), 13);
+  EXPECT_EQ(FoldedCut(row.cells), 100);
+  EXPECT_EQ(UnfoldedShards(row.cells).value(), (std::vector<CounterShard>{{young, 200, 1}}));
+  EXPECT_EQ(Folded(row, 100), row);
+  // An old disk brings the shards back after the fold's deletion was purged.
+  row.complex_deletions.clear();
+  MergeInto(&row, before);
+  EXPECT_EQ(ValueOf(row), 13);
+  // Folds with different cuts meet in any order.
+  MergeInto(&row, RowOf({{ShardHost(Host(4), 300), 400, 2}}));
+  row = Folded(row, 250);
+  EXPECT_EQ(row.cells.size(), 2U);
+  MergeInto(&row, Folded(before, 100));
+  EXPECT_EQ(ValueOf(row), 15);
+}
+
+TEST(Counter, ADeletionOfAllShardsDeletesTheirFold) {
+  Row row = Folded(RowOf({{Host(1), 30, 7}, {Host(2), 40, 5}}), 1000);
+  EXPECT_EQ(ValueOf(row), 12);
+  MergeInto(&row, {.clustering = "c", .deletion = {40, 1}});
+  EXPECT_EQ(ValueOf(row), std::nullopt);
+}
+
+TEST(Counter, NoFoldDeletesAShardThatItLacks) {
+  const Row row =
+      RowOf({{Host(1), 30, 7}, {ShardHost(Host(2), 900), 40, 5}, {ShardHost(Host(3), 900), 50, 1}});
+  EXPECT_EQ(Folded(row, 100), row);
+}
+
 // Versions of shards spread over replicas in any order, some lost, some twice: once each replica
 // has the last version of every host, all show the same sum and the same digest.
 TEST(Counter, ReplicasThatHaveSeenTheSameAgree) {

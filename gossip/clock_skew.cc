@@ -95,6 +95,8 @@ ClockSkew::Estimate ClockSkew::Look(const LivenessView::Set& alive, base::Monoto
     estimate.worst = id;
     estimate.worst_ahead = ahead;
   }
+  estimate.confirmed = !peers.empty() && 2 * estimate.wrong <= peers.size() &&
+                       absl::AbsDuration(estimate.ahead) <= kWarned;
   return estimate;
 }
 

@@ -91,6 +91,8 @@ class ClockSkew {
     std::optional<ring::NodeId> worst;
     absl::Duration worst_ahead;
     size_t wrong = 0;  // peers that are further from the cluster's than kWarned
+    // This clock and at least half of the measured peers are within kWarned of the cluster's time.
+    bool confirmed = false;
   };
   // `alive`: this node included.
   Estimate Look(const LivenessView::Set& alive, base::MonotonicTime now) const;

@@ -32,8 +32,13 @@ class SkewView {
     return max_micros_ == kNoBound ? absl::InfiniteDuration() : absl::Microseconds(max_micros_);
   }
 
+  // Returns true if peers were measured and agree with this node's clock. A node without live
+  // peers cannot confirm its clock.
+  bool confirmed() const { return confirmed_.load(std::memory_order_relaxed); }
+
   // For the gossiper.
-  void Publish(absl::Duration ahead) {
+  void Publish(absl::Duration ahead, bool confirmed = false) {
+    confirmed_.store(confirmed, std::memory_order_relaxed);
     ahead_micros_.store(std::clamp(absl::ToInt64Microseconds(ahead), -kNoBound, kNoBound),
                         std::memory_order_relaxed);
   }
@@ -42,6 +47,7 @@ class SkewView {
   static constexpr int64_t kNoBound = std::numeric_limits<int64_t>::max();
   const int64_t max_micros_;
   std::atomic<int64_t> ahead_micros_ = 0;
+  std::atomic<bool> confirmed_ = false;
 };
 
 }  // namespace tholos::gossip

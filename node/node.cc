@@ -34,9 +34,9 @@ constexpr absl::Duration kLoadLook = absl::Seconds(1);
 // A node that has left the cluster tries this long to transfer its remaining hints.
 constexpr absl::Duration kLastTransferTime = absl::Seconds(10);
 
-// No less than what the clocks of nodes may differ by: a day where that has no bound.
+// The clocks of peers are followed as far as they may differ: a day where that has no bound.
 absl::Duration FollowedAhead(absl::Duration skew_max) {
-  return std::clamp(skew_max, replica::TimestampSource::kFollowedAhead, absl::Hours(24));
+  return std::min(skew_max, absl::Hours(24));
 }
 
 class NodeImpl final : public Node {

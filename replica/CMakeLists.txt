@@ -12,6 +12,7 @@ tholos_module(replica
     range_messages.cc
     range_source.cc
     replica.cc
+    request_notes.cc
     service.cc
     steps.cc
     timestamp_source.cc
@@ -22,6 +23,7 @@ tholos_module(replica
     decisions_test.cc
     holding_test.cc
     replica_test.cc
+    request_notes_test.cc
     timestamp_source_test.cc
     write_test.cc
   TEST_DEPS base_sim)

@@ -33,7 +33,8 @@ void Acceptor::RegisterWith(rpc::Transport& transport) {
 
 base::Task<absl::StatusOr<PrepareAnswer>> Acceptor::Prepare(const PrepareMessage& message,
                                                             Request request) {
-  deps_.timestamps.Observe(message.ballot.moment);
+  deps_.timestamps.ObserveBallot(message.place.table, message.place.key.token,
+                                 message.ballot.moment);
   const int64_t now_seconds = deps_.clock.WallSeconds();
   PrepareAnswer answer;
   const auto promise =
@@ -70,7 +71,8 @@ base::Task<absl::StatusOr<PrepareAnswer>> Acceptor::Prepare(const PrepareMessage
 
 base::Task<absl::StatusOr<AcceptAnswer>> Acceptor::Accept(const AcceptMessage& message,
                                                           Request request) {
-  deps_.timestamps.Observe(message.ballot.moment);
+  deps_.timestamps.ObserveBallot(message.place.table, message.place.key.token,
+                                 message.ballot.moment);
   const int64_t now_seconds = deps_.clock.WallSeconds();
   const bool lasting = deps_.cluster.Get()->transition().format_level >= ring::kGenerationsLevel;
   AcceptAnswer answer;

@@ -8,6 +8,7 @@
 #include "base/coding.h"
 #include "base/status_macros.h"
 #include "base/uuid_coding.h"
+#include "replica/request_notes.h"
 
 namespace tholos::replica {
 namespace {
@@ -21,9 +22,7 @@ using data::TypeId;
 constexpr ColumnId kPromised = 0;
 constexpr ColumnId kProposal = 1;
 const auto kKeptSeconds = static_cast<int32_t>(kKept / absl::Seconds(1));
-// The note is dated by one node's clock and judged by another's. It must last its hour even if the first is an hour behind and the second an hour ahead.
-const auto kRequestKeptSeconds =
-    static_cast<int32_t>((kRequestKept + absl::Hours(2)) / absl::Seconds(1));
+const auto kRequestKeptSeconds = static_cast<int32_t>(kRequestNoteLife / absl::Seconds(1));
 
 // The table's one clustering column is a table's id.
 std::string RowOf(const data::TableId& table) {
@@ -158,7 +157,7 @@ std::vector<base::Uuid> AppliedOf(const DecisionPlace& place, const data::ReadRe
   std::vector<base::Uuid> applied;
   for (const base::Uuid& request : requests) {
     const data::Row* row = FindRow(found, RowOfRequest(place.table, request));
-    if (row != nullptr && row->LiveAt(now_seconds)) applied.push_back(request);
+    if (row != nullptr && IsRequestRemembered(*row, now_seconds)) applied.push_back(request);
   }
   return applied;
 }

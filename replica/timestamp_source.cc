@@ -26,9 +26,22 @@ void TimestampSource::Observe(data::Timestamp timestamp) {
   }
 }
 
-namespace {
+void TimestampSource::ObserveBallot(const data::TableId& table, data::Token token,
+                                    data::Timestamp ballot) {
+  Observe(ballot);
+  const base::MutexLock lock(&mutex_);
+  SeenBallot& seen = ballots_[static_cast<uint64_t>(token) % kBallotSlots];
+  if (seen.table != table || seen.token != token || seen.ballot < ballot)
+    seen = {table, token, ballot};
+}
 
-data::Timestamp LargestIn(const data::Row& row) {
+data::Timestamp TimestampSource::LatestBallot(const data::TableId& table, data::Token token) const {
+  const base::MutexLock lock(&mutex_);
+  const SeenBallot& seen = ballots_[static_cast<uint64_t>(token) % kBallotSlots];
+  return seen.table == table && seen.token == token ? seen.ballot : data::kNoTimestamp;
+}
+
+data::Timestamp LargestTimestamp(const data::Row& row) {
   data::Timestamp largest = std::max(row.liveness.timestamp, row.deletion.timestamp);
   for (const data::ComplexDeletion& each : row.complex_deletions) {
     largest = std::max(largest, each.deletion.timestamp);
@@ -37,16 +50,14 @@ data::Timestamp LargestIn(const data::Row& row) {
   return largest;
 }
 
-}  // namespace
-
 data::Timestamp LargestTimestamp(const data::Partition& partition) {
   data::Timestamp largest = partition.deletion.timestamp;
   if (partition.static_row.has_value())
-    largest = std::max(largest, LargestIn(*partition.static_row));
+    largest = std::max(largest, LargestTimestamp(*partition.static_row));
   for (const data::RangeTombstone& each : partition.range_tombstones) {
     largest = std::max(largest, each.deletion.timestamp);
   }
-  for (const data::Row& row : partition.rows) largest = std::max(largest, LargestIn(row));
+  for (const data::Row& row : partition.rows) largest = std::max(largest, LargestTimestamp(row));
   return largest;
 }
 

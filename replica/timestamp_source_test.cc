@@ -50,6 +50,19 @@ TEST(TimestampSourceTest, DoesNotFollowTimestampsThatNoClockGave) {
   }
 }
 
+TEST(TimestampSourceTest, RemembersBallotsForTheirPartitionOnly) {
+  SetClock clock;
+  TimestampSource source(clock);
+  data::TableId table;
+  data::TableId other;
+  other.bytes[0] = 1;
+  source.ObserveBallot(table, -7, 5'000'000);
+  source.ObserveBallot(table, -7, 4'000'000);
+  EXPECT_EQ(source.LatestBallot(table, -7), 5'000'000);
+  EXPECT_EQ(source.LatestBallot(other, -7), data::kNoTimestamp);
+  EXPECT_EQ(source.LatestBallot(table, -7 + (1 << 20)), data::kNoTimestamp);
+}
+
 TEST(TimestampSourceTest, NoTwoThreadsGetTheSame) {
   SetClock clock;
   TimestampSource source(clock);

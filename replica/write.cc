@@ -37,6 +37,15 @@ absl::Status Check(const data::Partition& update) {
   return absl::OkStatus();
 }
 
+Write EncodeWrite(const data::Mutation& mutation, data::Timestamp trailer) {
+  Write write{.body = data::EncodeMutation(mutation, Write::kTrailerBytes),
+              .table = mutation.table,
+              .token = mutation.update.key.token,
+              .timestamp = trailer};
+  base::PutFixed64(&write.body, static_cast<uint64_t>(trailer));
+  return write;
+}
+
 }  // namespace
 
 absl::Status CheckWriteSize(size_t encoded_bytes, uint64_t bytes_max) {
@@ -45,20 +54,16 @@ absl::Status CheckWriteSize(size_t encoded_bytes, uint64_t bytes_max) {
                                            " bytes is larger than the limit of ", bytes_max));
 }
 
-absl::StatusOr<Write> Write::Of(const data::Mutation& mutation, uint64_t bytes_max) {
+absl::StatusOr<Write> Write::Of(const data::Mutation& mutation, uint64_t bytes_max,
+                                data::Timestamp clock) {
   THOLOS_RETURN_IF_ERROR(Check(mutation.update));
-  Write write = Again(mutation);
+  Write write = EncodeWrite(mutation, std::min(LargestTimestamp(mutation.update), clock));
   THOLOS_RETURN_IF_ERROR(CheckWriteSize(write.mutation().size(), bytes_max));
   return write;
 }
 
 Write Write::Again(const data::Mutation& mutation) {
-  Write write{.body = data::EncodeMutation(mutation, kTrailerBytes),
-              .table = mutation.table,
-              .token = mutation.update.key.token,
-              .timestamp = LargestTimestamp(mutation.update)};
-  base::PutFixed64(&write.body, static_cast<uint64_t>(write.timestamp));
-  return write;
+  return EncodeWrite(mutation, data::kNoTimestamp);
 }
 
 absl::StatusOr<Write> Write::Parse(std::string body) {

@@ -2,7 +2,9 @@
 // its timestamp once, where it is accepted; whoever sends, applies or keeps it afterwards takes this.
 //
 //   mutation      the encoded mutation (data/codec.h), which the replica's log takes as it is
-//   fixed64       its largest timestamp: the replica's clock follows without decoding the mutation
+//   fixed64       what the replica's clock follows: the mutation's largest timestamp, but no more than
+//                 the coordinator's own clock, so that a client's timestamp moves no clock.
+//                 kNoTimestamp in repairs and replays.
 //
 // The body of kWrite, kRepairWrite, kReplayWrite and kHint, and of a hint's record.
 #pragma once
@@ -24,12 +26,14 @@ struct Write {
   std::string body;
   data::TableId table;
   data::Token token = 0;
-  data::Timestamp timestamp = data::kNoTimestamp;  // its largest
+  data::Timestamp timestamp = data::kNoTimestamp;  // the trailer; the data may be newer
 
   // What a client wants written. kInvalid (base/errors.h): it changes nothing, a key is empty or too
-  // long, its ranges are not in order, or its encoding has more than `bytes_max`.
-  static absl::StatusOr<Write> Of(const data::Mutation& mutation, uint64_t bytes_max);
-  // What was accepted before: it is encoded, and not checked again.
+  // long, its ranges are not in order, or its encoding has more than `bytes_max`. `clock` is a
+  // timestamp that this node has made itself, and bounds the trailer.
+  static absl::StatusOr<Write> Of(const data::Mutation& mutation, uint64_t bytes_max,
+                                  data::Timestamp clock = data::kNoTimestamp);
+  // What was accepted before: it is encoded, and not checked again. It moves no clock.
   static Write Again(const data::Mutation& mutation);
   // What another node sent, or a file gave. kDataLoss: it is too short, or its head is malformed;
   // the storage engine checks the rest.

@@ -24,7 +24,7 @@ bool IsInvalid(const absl::Status& status) {
 
 TEST(WriteTest, TravelsAsItWasMade) {
   const data::Mutation mutation = Put("p", "c", 10);
-  const auto write = Write::Of(mutation, 1000);
+  const auto write = Write::Of(mutation, 1000, /*clock=*/20);
   ASSERT_TRUE(write.ok()) << write.status();
   EXPECT_EQ(write->mutation(), data::EncodeMutation(mutation));
   const auto back = Write::Parse(write->body);
@@ -35,6 +35,12 @@ TEST(WriteTest, TravelsAsItWasMade) {
     EXPECT_EQ(each.timestamp, 15);
   }
   EXPECT_EQ(back->body, write->body);
+}
+
+TEST(WriteTest, CarriesNoTimestampAboveTheCoordinatorsClock) {
+  const data::Mutation mutation = Put("p", "c", 1000);
+  EXPECT_EQ(Write::Parse(Write::Of(mutation, 1000, /*clock=*/20)->body)->timestamp, 20);
+  EXPECT_EQ(Write::Parse(Write::Again(mutation).body)->timestamp, data::kNoTimestamp);
 }
 
 TEST(WriteTest, RefusesWhatNoReplicaCouldKeep) {

@@ -41,6 +41,8 @@ std::string_view VerbName(Verb verb) {
       return "TRANSFER";
     case Verb::kCount:
       return "COUNT";
+    case Verb::kCounterCut:
+      return "COUNTER_CUT";
     case Verb::kReplayWrite:
       return "REPLAY_WRITE";
     case Verb::kRepairRead:
@@ -104,6 +106,7 @@ VerbClass ClassOf(Verb verb) {
     case Verb::kTraced:
     case Verb::kBatchStore:
     case Verb::kBatchRemove:
+    case Verb::kCounterCut:
     case Verb::kCount:
     case Verb::kPrepare:
     case Verb::kAccept:

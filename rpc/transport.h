@@ -55,6 +55,7 @@ enum class Verb : uint16_t {
   kPrepare = 45,        // data: a ballot for a partition -> a promise, and what is there
   kAccept = 46,         // data: a proposal to accept
   kFind = 47,           // data: terms of a secondary index -> places of rows
+  kCounterCut = 60,     // data: a cut of counter shards to respect -> the node's cut and state
   kTransfer = 61,       // data: hints, batches and repair needs of a node that is decommissioned
 };
 std::string_view VerbName(Verb verb);

@@ -101,14 +101,41 @@ base::Task<absl::Status> CountWriter::CountOnce(data::Mutation mutation, base::U
                                                 RequestOptions options) {
   Increments increments(mutation.table, mutation.update.key);
   THOLOS_CO_RETURN_IF_ERROR(increments.Add(mutation.update));
+  const ring::ClusterState::Ptr state = shard_.cluster.state.Get();
+  THOLOS_CO_ASSIGN_OR_RETURN(const std::string keyspace, KeyspaceOf(*state, mutation.table));
+  THOLOS_CO_ASSIGN_OR_RETURN(const ring::TokenReplicas* keepers,
+                             state->FindTokenReplicas(keyspace, increments.key().token));
+  const size_t replicas = keepers->natural.size() + keepers->pending.size();
+  // An unavailable quorum is reported as such, before a silent peer is.
+  THOLOS_CO_RETURN_IF_ERROR(PlanKey(shard_.cluster, *state, keyspace, increments.key().token,
+                                    ConsistencyLevel::kSerial, PlanDecision)
+                                .status());
+  const bool needs_peer = replicas > 1 || !IsIn(keepers->natural, shard_.options.self);
+  THOLOS_CO_RETURN_IF_ERROR(co_await cuts_.Learn(needs_peer, options.deadline));
+
+  bool proposed = false;
+  std::vector<CrowdedRow> crowded;
   Conditional once{.read = increments.Read(shard_.clock.WallSeconds()), .request = request};
-  once.decide = [&increments](
-                    const data::Partition& found,
+  once.decide = [&](const data::Partition& found,
                     data::Timestamp timestamp) -> absl::StatusOr<std::optional<data::Mutation>> {
-    return increments.Count(found, kHostOfDecisions, timestamp);
+    THOLOS_ASSIGN_OR_RETURN(data::Mutation next,
+                            increments.Count(found, cuts_.incarnation().OwnerOfRequestIds(),
+                                             {.now = timestamp, .only_replica = replicas == 1}));
+    THOLOS_ASSIGN_OR_RETURN(crowded, FindCrowdedRows(found, next.update, replicas));
+    proposed = true;
+    return std::optional(std::move(next));
   };
+  const ConsistencyLevel level = options.consistency;
   const absl::Status counted =
       (co_await decider_.Decide(std::move(once), std::move(options))).status();
+  if (counted.ok()) {
+    folder_.Request(mutation.table, increments.key(), crowded);
+  } else if (proposed &&
+             (absl::IsNotFound(counted) || EpochOfRefusal(counted) != 0 ||
+              shard_.cluster.state.Get()->schema().FindTable(mutation.table) == nullptr)) {
+    // The table was truncated or dropped, perhaps after the proposal was accepted.
+    co_return UnknownCount(level, 1, absl::OkStatus());
+  }
   auto error = base::GetRequestError(counted);
   if (!error.has_value() || error->write_type.empty()) co_return counted;
   error->write_type = std::string(WriteTypeName(WriteType::kCounter));
@@ -137,11 +164,7 @@ base::Task<absl::Status> CountWriter::CountSomewhere(data::Mutation increments,
         PlanKey(shard_.cluster, *state, keyspace, token, options.consistency, PlanWrite));
 
     // 2. Another one if it refuses, but not if it is silent.
-    if (message.empty()) {
-      // Timestamps are never given twice.
-      message = EncodeCount(
-          {options.consistency, static_cast<uint64_t>(shard_.time.source.Next()), increments});
-    }
+    if (message.empty()) message = EncodeCount({options.consistency, random_.Next(), increments});
     std::vector<FailedReplica> behind;
     for (const ReplicaPlan::Target& target : plan.targets) {
       if (!IsIn(replicas->natural, target.node)) continue;
@@ -162,6 +185,7 @@ base::Task<absl::Status> CountWriter::CountSomewhere(data::Mutation increments,
     if (!co_await CatchUpWithRefusals(shard_.cluster, std::move(behind), options.deadline)) break;
   }
   if (base::GetRequestError(refusal).has_value() && EpochOfRefusal(refusal) == 0) co_return refusal;
+  if (absl::IsNotFound(refusal)) co_return refusal;
   co_return base::Overloaded(
       base::StrCat("no replica took the increment: ", base::ToStd(refusal.message())));
 }

@@ -28,6 +28,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "base/async/task.h"
+#include "base/random.h"
 #include "coordinator/coordinator.h"
 #include "coordinator/count/leader.h"
 #include "coordinator/decide/decider.h"
@@ -50,8 +51,21 @@ absl::StatusOr<CountMessage> DecodeCount(std::string_view bytes);
 // Confined to its shard.
 class CountWriter {
  public:
-  CountWriter(ShardContext& shard, Writer& writer, Decider& decider)
-      : shard_(shard), writer_(writer), decider_(decider), leader_(shard, writer) {}
+  struct Deps {
+    ShardContext& shard;
+    Writer& writer;
+    Decider& decider;
+    CounterCuts& cuts;
+    CounterFolder& folder;
+  };
+  CountWriter(Deps deps, base::RandomStream random)
+      : shard_(deps.shard),
+        writer_(deps.writer),
+        decider_(deps.decider),
+        cuts_(deps.cuts),
+        folder_(deps.folder),
+        random_(random),
+        leader_(deps.shard, deps.writer, deps.cuts, deps.folder) {}
 
   // Coordinator::Count.
   base::Task<absl::Status> Count(data::Mutation mutation, std::optional<base::Uuid> request,
@@ -82,6 +96,9 @@ class CountWriter {
   ShardContext& shard_;
   Writer& writer_;
   Decider& decider_;
+  CounterCuts& cuts_;
+  CounterFolder& folder_;
+  base::RandomStream random_;  // numbers the messages
   CountLeader leader_;
   std::map<MessageId, std::shared_ptr<Led>> led_;
   std::deque<std::pair<base::Deadline, MessageId>> forgotten_at_;  // in the order they came

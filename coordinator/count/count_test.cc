@@ -4,6 +4,7 @@
 
 #include "base/async/when_all.h"
 #include "base/errors.h"
+#include "coordinator/count/outcome.h"
 #include "coordinator/testing/test_cluster.h"
 #include "data/counter.h"
 
@@ -101,6 +102,8 @@ TEST(CountTest, UnavailableMeansNothingWasCounted) {
 
 TEST(CountTest, SilentReplicasLeaveItOpenAndGetHints) {
   TestCluster cluster;
+  // The first increment of a process asks the peers for the cut.
+  ASSERT_TRUE(Count(cluster, 0, Add("other", 1), kAll).ok());
   cluster.network().Isolate("n1");
   cluster.network().Isolate("n2");
   EXPECT_EQ(Outcome(Count(cluster, 0, Add("p", 5), kQuorum)), "timeout COUNTER");
@@ -109,6 +112,34 @@ TEST(CountTest, SilentReplicasLeaveItOpenAndGetHints) {
   EXPECT_TRUE(cluster.RunUntil(
       [&] { return CountIn(cluster.ReadReplica(2, ReadAll("p")).partitions) == 7; },
       absl::Minutes(2)));
+}
+
+TEST(CountTest, NothingIsCountedForAQuorumBeforeAPeerHasConfirmedTheCut) {
+  TestCluster cluster;
+  cluster.network().Isolate("n0");
+  EXPECT_FALSE(Count(cluster, 0, Add("p", 5), kQuorum).ok());
+  EXPECT_EQ(Outcome(Count(cluster, 0, Add("p", 2), kOne)), "ok");
+  EXPECT_EQ(CountIn(cluster.ReadReplica(0, ReadAll("p")).partitions), 2);
+}
+
+// TRUNCATE takes the table's id away. The statement is run again unless it ends as a timeout.
+TEST(CountTest, WhatIsCountedInATableThatGoesEndsAsATimeout) {
+  TestCluster cluster;
+  ASSERT_TRUE(Count(cluster, 0, Add("p", 1), kAll).ok());
+  for (const int node : {1, 2}) cluster.faults(node).apply_error = absl::NotFoundError("no table");
+  EXPECT_EQ(Outcome(Count(cluster, 0, Add("p", 1), kQuorum)), "timeout COUNTER");
+}
+
+TEST(CountTest, ABatchIsRefusedOnlyIfNoPartMayHaveCounted) {
+  const absl::Status moved =
+      base::MakeRequestError({.kind = RequestErrorKind::kNotReplica, .epoch = 7}, "moved");
+  const absl::Status unknown = UnknownCount(kQuorum, 2, absl::OkStatus());
+  for (const absl::Status& gone :
+       {absl::NotFoundError("no table"), moved, base::InvalidRequest("no table")}) {
+    EXPECT_EQ(JoinCounts(kQuorum, std::vector{gone, base::Overloaded("busy")}), gone);
+    EXPECT_EQ(Outcome(JoinCounts(kQuorum, std::vector{gone, absl::OkStatus()})), "timeout COUNTER");
+    EXPECT_EQ(Outcome(JoinCounts(kQuorum, std::vector{gone, unknown})), "timeout COUNTER");
+  }
 }
 
 TEST(CountTest, AMessageThatComesTwiceCountsOnce) {

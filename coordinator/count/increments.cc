@@ -1,6 +1,7 @@
 #include "coordinator/count/increments.h"
 
 #include <algorithm>
+#include <functional>
 #include <limits>
 
 #include "absl/container/inlined_vector.h"
@@ -25,6 +26,44 @@ data::Row TakeUncounted(data::Row* row) {
                        std::make_move_iterator(others));
   row->cells.erase(row->cells.begin(), others);
   return counted;
+}
+
+absl::StatusOr<data::CounterShard> NextShardOf(const data::Row& row, data::ColumnId column,
+                                               const data::Deletion& covering,
+                                               const ShardOwner& owner, int64_t delta,
+                                               const ShardClock& clock) {
+  const std::span<const data::Cell> cells = row.CellsOf(column);
+  // A fold that arrived before its cut has replaced the owner's shard, which must not be continued.
+  const data::Timestamp birth = std::max(owner.birth, Sum(data::FoldedCut(cells), 1));
+  data::Timestamp least = clock.only_replica ? clock.now : std::max(clock.now, birth);
+  if (clock.only_replica) {
+    for (const data::Cell& cell : cells) least = std::max(least, Sum(cell.timestamp, 1));
+  }
+  return data::NextShard(row, column, covering, data::ShardHost(owner.id, birth), delta, least);
+}
+
+bool IsOfRequestIds(const data::CounterShard& shard) {
+  return shard.host == data::ShardHost(base::Uuid(), data::BirthOf(shard.host));
+}
+
+// Returns the least cut that relieves the counter of `written`, or kNoTimestamp if it needs no fold
+// or cannot get one yet. `deleted` is the timestamp of the newest deletion over `row`.
+absl::StatusOr<data::Timestamp> CutToRelieve(const data::Row& row, const data::Cell& written,
+                                             data::Timestamp deleted, size_t replicas) {
+  const std::span<const data::Cell> cells = row.CellsOf(written.column);
+  if (cells.size() < replicas) return data::kNoTimestamp;
+  THOLOS_ASSIGN_OR_RETURN(std::vector<data::CounterShard> shards, data::UnfoldedShards(cells));
+  THOLOS_ASSIGN_OR_RETURN(const data::CounterShard next, data::DecodeCounterShard(written));
+  std::erase_if(shards, [&](const data::CounterShard& each) { return each.host == next.host; });
+  shards.push_back(next);
+  const size_t allowed = replicas + (std::ranges::any_of(shards, IsOfRequestIds) ? 1 : 0);
+  if (shards.size() <= allowed) return data::kNoTimestamp;
+  std::ranges::sort(shards, std::greater<>(),
+                    [](const data::CounterShard& each) { return data::BirthOf(each.host); });
+  const data::Timestamp cut =
+      std::max({data::BirthOf(shards[allowed].host), deleted,
+                row.ComplexDeletionOf(written.column).timestamp, data::Timestamp{1}});
+  return cut < next.clock ? cut : data::kNoTimestamp;
 }
 
 }  // namespace
@@ -92,8 +131,8 @@ data::ReadCommand Increments::Read(int64_t now_seconds) const {
 }
 
 absl::StatusOr<data::Mutation> Increments::Count(const data::Partition& before,
-                                                 const base::Uuid& host,
-                                                 data::Timestamp now_micros) const {
+                                                 const ShardOwner& owner,
+                                                 const ShardClock& clock) const {
   data::Mutation mutation{.table = table_, .update = {.key = key_}};
   data::RangeLookup ranges(before.range_tombstones);
   auto next = before.rows.begin();
@@ -115,18 +154,40 @@ absl::StatusOr<data::Mutation> Increments::Count(const data::Partition& before,
       covering = data::Reconcile(before.deletion, ranges.At(*clustering));
     }
     THOLOS_ASSIGN_OR_RETURN(const data::CounterShard shard,
-                            data::NextShard(*row, column, covering, host, delta, now_micros));
+                            NextShardOf(*row, column, covering, owner, delta, clock));
     into->cells.push_back(data::EncodeCounterShard(column, shard));
   }
   return mutation;
 }
 
-base::Uuid ShardHost(const base::Uuid& node, uint64_t ring_epoch) {
-  base::Uuid host = node;
-  // An odd factor: no two epochs give the same.
-  const uint64_t mixed = ring_epoch * 0x9E37'79B9'7F4A'7C15;
-  for (size_t i = 0; i < 8; ++i) host.bytes[8 + i] ^= static_cast<uint8_t>(mixed >> (8 * i));
-  return host;
+absl::StatusOr<std::vector<CrowdedRow>> FindCrowdedRows(const data::Partition& before,
+                                                        const data::Partition& written,
+                                                        size_t replicas) {
+  std::vector<CrowdedRow> crowded;
+  const auto check = [&](const data::Row& old, const data::Row& row, bool is_static,
+                         const data::Deletion& range) -> absl::Status {
+    const data::Timestamp deleted =
+        std::max({before.deletion.timestamp, range.timestamp, old.deletion.timestamp});
+    data::Timestamp cut_min = data::kNoTimestamp;
+    for (const data::Cell& cell : row.cells) {
+      THOLOS_ASSIGN_OR_RETURN(const data::Timestamp cut,
+                              CutToRelieve(old, cell, deleted, replicas));
+      cut_min = std::max(cut_min, cut);
+    }
+    if (cut_min != data::kNoTimestamp)
+      crowded.push_back({is_static ? std::nullopt : std::optional(row.clustering), cut_min});
+    return absl::OkStatus();
+  };
+  if (written.static_row && before.static_row)
+    THOLOS_RETURN_IF_ERROR(check(*before.static_row, *written.static_row, true, {}));
+  data::RangeLookup ranges(before.range_tombstones);
+  auto old = before.rows.begin();
+  for (const data::Row& row : written.rows) {
+    while (old != before.rows.end() && old->clustering < row.clustering) ++old;
+    if (old != before.rows.end() && old->clustering == row.clustering)
+      THOLOS_RETURN_IF_ERROR(check(*old, row, false, ranges.At(row.clustering)));
+  }
+  return crowded;
 }
 
 }  // namespace tholos::coordinator

@@ -7,6 +7,7 @@
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -25,6 +26,30 @@ struct CountedParts {
 };
 CountedParts SplitCounted(data::Mutation mutation);
 
+// The one who counts. Its shard in a counter is data::ShardHost(id, birth). The default is the owner
+// of increments with a request id before the first cut; no node has that id.
+struct ShardOwner {
+  base::Uuid id = {};
+  data::Timestamp birth = 0;
+};
+
+// The least clock that the next version of a shard may have.
+struct ShardClock {
+  data::Timestamp now = 0;
+  // A shard must be newer than every fold of its counter. With other replicas, this one may not
+  // have the fold yet, so the clock is at least the owner's birth, which is above every cut. The
+  // only replica needs to exceed the counter's own cells alone. A cut from a clock that was wrong
+  // then does not affect other counters.
+  bool only_replica = false;
+};
+
+// A row with a counter that has more shards than its replicas need.
+struct CrowdedRow {
+  std::optional<std::string> clustering;  // nothing: the static row
+  data::Timestamp cut_min = 0;            // a fold with a smaller cut would not help
+  friend bool operator==(const CrowdedRow&, const CrowdedRow&) = default;
+};
+
 class Increments {
  public:
   Increments(data::TableId table, data::DecoratedKey key) : table_(table), key_(std::move(key)) {}
@@ -38,9 +63,9 @@ class Increments {
 
   // Reads all that Count needs.
   data::ReadCommand Read(int64_t now_seconds) const;
-  // The next shards of `host`, given what is there, with clocks of `now_micros` or later.
-  absl::StatusOr<data::Mutation> Count(const data::Partition& before, const base::Uuid& host,
-                                       data::Timestamp now_micros) const;
+  // The next shards of `owner`, given what is there.
+  absl::StatusOr<data::Mutation> Count(const data::Partition& before, const ShardOwner& owner,
+                                       const ShardClock& clock) const;
 
  private:
   data::TableId table_;
@@ -49,11 +74,10 @@ class Increments {
   std::map<std::pair<std::optional<std::string>, data::ColumnId>, int64_t> sums_;
 };
 
-// Whose shards `node` writes now. Not the node's own id for ever: one that loses a range and gets it back
-// may get its old shards in a version that lacks what it counted last, and would go on from there. So
-// it begins new ones whenever the ring has changed (`ring_epoch`, ring::Transition).
-base::Uuid ShardHost(const base::Uuid& node, uint64_t ring_epoch);
-// Whose shards decisions write, and nobody else. No node has this id.
-inline constexpr base::Uuid kHostOfDecisions;
+// Returns the rows of `written`, a result of Count on `before`, with a counter that now has more
+// unfolded shards than `replicas`. The shard for request ids is allowed on top.
+absl::StatusOr<std::vector<CrowdedRow>> FindCrowdedRows(const data::Partition& before,
+                                                        const data::Partition& written,
+                                                        size_t replicas);
 
 }  // namespace tholos::coordinator

@@ -10,7 +10,8 @@ namespace tholos::coordinator {
 namespace {
 
 const data::DecoratedKey kKey = data::DecoratedKey::Of("p");
-const base::Uuid kHost = ShardHost(base::Uuid(), 7);
+const ShardOwner kOwner{*base::Uuid::Parse("123e4567-e89b-42d3-a456-426614174000"), 7};
+const base::Uuid kHost = data::ShardHost(kOwner.id, kOwner.birth);
 
 data::Row Adding(std::string clustering, std::vector<std::pair<data::ColumnId, int64_t>> deltas) {
   data::Row row{.clustering = std::move(clustering)};
@@ -55,7 +56,7 @@ TEST(IncrementsTest, AreSummedByRowAndColumnAndAddedToWhatIsThere) {
   before.range_tombstones = {{{"b", ""}, {900, 1}}};
   before.rows = {data::Row{.clustering = "a"}};
   before.rows[0].cells = {data::EncodeCounterShard(1, {kHost, 800, 100})};
-  const auto shards = increments.Count(before, kHost, 50);
+  const auto shards = increments.Count(before, kOwner, {.now = 50});
   ASSERT_TRUE(shards.ok()) << shards.status();
   EXPECT_EQ(Show(shards->update), (std::vector<std::string>{"*.9=1@50", "a.1=112@801", "a.2=3@50",
                                                             "b.1=-1@901", "c.1=4@901"}));
@@ -88,11 +89,50 @@ TEST(IncrementsTest, AreSplitFromWhatIsWrittenAsItIs) {
   EXPECT_EQ(parts.others.update.rows[1].deletion.timestamp, 7);
 }
 
-TEST(IncrementsTest, AChangedRingBeginsNewShards) {
-  const base::Uuid node = *base::Uuid::Parse("123e4567-e89b-12d3-a456-426614174000");
-  EXPECT_EQ(ShardHost(node, 0), node);
-  EXPECT_EQ(ShardHost(node, 3), ShardHost(node, 3));
-  EXPECT_NE(ShardHost(node, 3), ShardHost(node, 4));
+data::Partition WithShards(const std::vector<data::CounterShard>& shards) {
+  data::Partition partition{.key = kKey};
+  for (const data::CounterShard& shard : shards) {
+    data::Row row{.clustering = "a", .cells = {data::EncodeCounterShard(1, shard)}};
+    data::MergeInto(&partition, {.key = kKey, .rows = {row}});
+  }
+  return partition;
+}
+
+data::Partition AddOne(const data::Partition& before, const ShardOwner& owner, ShardClock clock) {
+  Increments increments(data::TableId(), kKey);
+  EXPECT_TRUE(increments.Add({.key = kKey, .rows = {Adding("a", {{1, 1}})}}).ok());
+  return increments.Count(before, owner, clock).value().update;
+}
+
+TEST(IncrementsTest, DoNotContinueAShardThatIsFolded) {
+  const base::Uuid later = data::ShardHost(kOwner.id, 200);
+  data::Partition there = WithShards({{kHost, 150, 10}, {later, 300, 5}});
+  data::Row fold{.clustering = "a"};
+  ASSERT_TRUE(data::FoldShards(there.rows[0].cells, 100, 1, &fold).ok());
+  data::MergeInto(&there, {.key = kKey, .rows = {fold}});
+  data::MergeInto(&there, AddOne(there, kOwner, {.now = 50}));
+  EXPECT_EQ(data::CounterValue(there.rows[0].cells).value(), 16);
+}
+
+TEST(IncrementsTest, AreNewerThanEveryCutUnlessThereIsOneReplica) {
+  const data::Partition there = WithShards({{kHost, 60, 10}});
+  const ShardOwner owner{kOwner.id, 900};
+  EXPECT_EQ(Show(AddOne(there, owner, {.now = 50}))[0], "a.1=1@900");
+  EXPECT_EQ(Show(AddOne(there, owner, {.now = 50, .only_replica = true}))[0], "a.1=1@61");
+}
+
+TEST(IncrementsTest, FindRowsWithMoreShardsThanReplicas) {
+  const auto born = [](data::Timestamp birth) { return data::ShardHost(kOwner.id, birth); };
+  data::Partition there = WithShards({{born(10), 15, 1}, {born(20), 25, 1}, {base::Uuid(), 26, 1}});
+  const auto crowded = [&](data::Timestamp birth, size_t replicas) {
+    return FindCrowdedRows(there, AddOne(there, {kOwner.id, birth}, {.now = 50}), replicas).value();
+  };
+  EXPECT_TRUE(crowded(20, 2).empty());
+  EXPECT_TRUE(crowded(30, 3).empty());
+  EXPECT_EQ(crowded(30, 1), (std::vector<CrowdedRow>{{"a", 10}}));
+  // A fold below a deletion would be deleted at once.
+  there.deletion = {12, 1};
+  EXPECT_EQ(crowded(30, 1), (std::vector<CrowdedRow>{{"a", 12}}));
 }
 
 }  // namespace

@@ -8,6 +8,7 @@
 #include "base/status_macros.h"
 #include "base/strings.h"
 #include "coordinator/count/outcome.h"
+#include "coordinator/plan_again.h"
 #include "coordinator/requests.h"
 #include "coordinator/trace.h"
 #include "replica/holding.h"
@@ -23,6 +24,37 @@ void SetClocks(data::Timestamp clock, data::Mutation* shards) {
   for (data::Row& row : shards->update.rows) {
     for (data::Cell& cell : row.cells) cell.timestamp = clock;
   }
+}
+
+// A table that is missing here was dropped or truncated, which the sender may not know yet.
+absl::Status CheckIsReplica(const ring::ClusterState& state, const ring::NodeId& self,
+                            const Increments& increments) {
+  const auto table = state.schema().FindTable(increments.table());
+  if (table != nullptr &&
+      replica::Holds(state, self, table->keyspace, replica::RangeOf(increments.key().token),
+                     replica::Use::kRead)) {
+    return absl::OkStatus();
+  }
+  return base::MakeRequestError(
+      {.kind = base::RequestErrorKind::kNotReplica, .epoch = state.epoch()},
+      base::StrCat("node ", self.ToString(), " does not count for table ",
+                   table == nullptr ? increments.table().ToString() : table->QualifiedName(),
+                   " at epoch ", state.epoch()));
+}
+
+// TRUNCATE changes the table's id. The shards of a snapshot from before it then add to the new ones
+// when they are restored, and do not compete with them.
+ShardOwner OwnerInTable(ShardOwner owner, const data::TableId& table) {
+  for (size_t i = 0; i < table.bytes.size(); ++i) owner.id.bytes[i % 6] ^= table.bytes[i];
+  return owner;
+}
+
+// Returns true if a replica failed because the table was dropped or truncated.
+bool LostItsTable(const absl::Status& outcome) {
+  const auto error = base::GetRequestError(outcome);
+  return error.has_value() && std::ranges::any_of(error->reasons, [](const auto& reason) {
+           return reason.code == base::ReplicaFailureCode::kUnknownTable;
+         });
 }
 
 }  // namespace
@@ -85,56 +117,61 @@ base::Task<void> CountLeader::Run(base::Gate::Holder inside, Place place, RoundP
 
 base::Task<absl::StatusOr<Writer::Prepared>> CountLeader::CountHere(RoundPtr round) {
   const Increments& increments = round->increments;
+  const base::Deadline deadline = round->options.deadline;
   const ring::ClusterState::Ptr state = shard_.cluster.state.Get();
-  THOLOS_CO_ASSIGN_OR_RETURN(const std::string keyspace, KeyspaceOf(*state, increments.table()));
-  if (!replica::Holds(*state, shard_.options.self, keyspace,
-                      replica::RangeOf(increments.key().token), replica::Use::kRead)) {
-    co_return base::MakeRequestError(
-        {.kind = base::RequestErrorKind::kNotReplica, .epoch = state->epoch()},
-        base::StrCat("node ", shard_.options.self.ToString(), " does not count for keyspace ",
-                     keyspace, " at epoch ", state->epoch()));
-  }
+  THOLOS_CO_RETURN_IF_ERROR(CheckIsReplica(*state, shard_.options.self, increments));
 
   // 1. Nothing is counted where the level cannot be met.
   THOLOS_CO_ASSIGN_OR_RETURN(Writer::Prepared shards, co_await Prepare(*round));
+  const uint32_t required = shards.plan.required();
+  const size_t replicas = shards.plan.targets.size() + shards.plan.dead.size();
 
-  // 2. A clock that no later write of this node will be below.
+  // 2. Shards that no fold has replaced, and a clock that no later write of this node will be below.
   if (shard_.time.skew.TooWrong()) co_return RefuseClock(shard_.time);
-  const data::Timestamp now = shard_.time.source.Next();
-  if (!shard_.time.ceiling.Covers(now))
-    THOLOS_CO_RETURN_IF_ERROR(co_await writer_.Cover(now, round->options.deadline));
+  THOLOS_CO_RETURN_IF_ERROR(co_await cuts_.Learn(/*needs_peer=*/required > 1, deadline));
+  const CounterIncarnation::Lease lease = cuts_.incarnation().Acquire(state->transition().epoch);
+  const ShardOwner owner = OwnerInTable(*lease, increments.table());
+  const ShardClock clock{.now = shard_.clock.WallMicros(), .only_replica = replicas == 1};
+  if (!shard_.time.ceiling.Covers(clock.now))
+    THOLOS_CO_RETURN_IF_ERROR(co_await writer_.Cover(clock.now, deadline));
 
   // 3. From what this replica has counted to the next.
   const Faults& faults = shard_.options.faults;
-  const base::Uuid host =
-      ShardHost(shard_.options.self, faults.shards_outlive_ring ? 0 : state->transition().epoch);
   std::optional<data::ReadResult> before;
   if (faults.shards_read_before) {
     THOLOS_CO_ASSIGN_OR_RETURN(
         before, co_await shard_.replicas.own().Read(increments.Read(shard_.clock.WallSeconds()),
-                                                    {.deadline = round->options.deadline}));
+                                                    {.deadline = deadline}));
   }
-  data::Timestamp largest = data::kNoTimestamp;
+  bool may_have_counted = false;
+  std::vector<CrowdedRow> crowded;
   const auto count =
       [&](const data::ReadResult& found) -> absl::StatusOr<std::optional<data::Mutation>> {
     const std::vector<data::Partition>& there = (before ? *before : found).partitions;
-    THOLOS_ASSIGN_OR_RETURN(
-        data::Mutation next,
-        increments.Count(there.empty() ? data::Partition() : there.front(), host, now));
+    const data::Partition nothing;
+    const data::Partition& old = there.empty() ? nothing : there.front();
+    THOLOS_ASSIGN_OR_RETURN(data::Mutation next, increments.Count(old, owner, clock));
+    THOLOS_ASSIGN_OR_RETURN(crowded, FindCrowdedRows(old, next.update, replicas));
     if (faults.counted_by_wall_clock) SetClocks(shard_.clock.WallMicros(), &next);
-    largest = replica::LargestTimestamp(next.update);
+    may_have_counted = true;
     return std::optional(std::move(next));
   };
-  const uint32_t required = shards.plan.required();
-  absl::StatusOr<storage::Updated> updated = co_await shard_.replicas.own().Update(
-      increments.Read(shard_.clock.WallSeconds()), count,
-      {.deadline = round->options.deadline, .epoch = state->epoch()});
+  absl::StatusOr<storage::Updated> updated =
+      co_await shard_.replicas.own().Update(increments.Read(shard_.clock.WallSeconds()), count,
+                                            {.deadline = deadline, .epoch = state->epoch()});
   if (!updated.ok()) {
-    if (base::GetRequestError(updated.status()).has_value()) co_return updated.status();
-    co_return UnknownCount(round->options.consistency, required, updated.status());
+    const absl::Status& why = updated.status();
+    if (absl::IsNotFound(why) || EpochOfRefusal(why) != 0) {
+      co_return may_have_counted
+          ? UnknownCount(round->options.consistency, required, absl::OkStatus())
+          : why;
+    }
+    if (base::GetRequestError(why).has_value()) co_return why;
+    co_return UnknownCount(round->options.consistency, required, why);
   }
+  folder_.Request(increments.table(), increments.key(), crowded);
   std::string body = std::move(updated->mutation);
-  base::PutFixed64(&body, static_cast<uint64_t>(largest));
+  base::PutFixed64(&body, static_cast<uint64_t>(clock.now));
   THOLOS_CO_ASSIGN_OR_RETURN(replica::Write write, replica::Write::Parse(std::move(body)));
   shards.write = std::make_shared<const replica::Write>(std::move(write));
   shards.applied_here = true;
@@ -160,9 +197,10 @@ base::Task<void> CountLeader::SendToOthers(RoundPtr round, Writer::Prepared shar
   const uint32_t required = shards.plan.required();
   absl::Status outcome =
       co_await writer_.Send(std::move(shards), WriteType::kCounter, round->options);
-  // A refusal would say that nothing was counted.
-  if (const auto error = base::GetRequestError(outcome);
-      error && error->kind == base::RequestErrorKind::kOverloaded) {
+  // The increments are counted here. A refusal, or an error about the table's id, would deny it.
+  const bool has_table =
+      shard_.cluster.state.Get()->schema().FindTable(round->increments.table()) != nullptr;
+  if (!outcome.ok() && (!MayHaveCounted(outcome) || !has_table || LostItsTable(outcome))) {
     outcome = UnknownCount(round->options.consistency, required, absl::OkStatus());
   }
   End(*round, std::move(outcome));

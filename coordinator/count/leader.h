@@ -2,7 +2,8 @@
 //
 // An increment is no write that replicas could merge: of two, both count. So one replica, its leader, adds
 // it to what it has counted so far, its shard (data/counter.h), and sends that to the others as an
-// ordinary write. Each replica may lead, at the same time; each has shards of its own.
+// ordinary write. Each replica may lead, at the same time; each has shards of its own, and begins
+// new ones whenever it may have lost a part of them (incarnation.h). folder.h folds the old ones.
 //
 //   1  what waits for this partition is taken together: a round
 //   2  replica::Replica::Update: reads the shards, adds the sums, writes them; durable here
@@ -26,6 +27,8 @@
 #include "base/async/scope.h"
 #include "base/async/task.h"
 #include "coordinator/coordinator.h"
+#include "coordinator/count/cuts.h"
+#include "coordinator/count/folder.h"
 #include "coordinator/count/increments.h"
 #include "coordinator/shard_context.h"
 #include "coordinator/write/write.h"
@@ -35,10 +38,11 @@ namespace tholos::coordinator {
 // Confined to its shard.
 class CountLeader {
  public:
-  CountLeader(ShardContext& shard, Writer& writer) : shard_(shard), writer_(writer) {}
+  CountLeader(ShardContext& shard, Writer& writer, CounterCuts& cuts, CounterFolder& folder)
+      : shard_(shard), writer_(writer), cuts_(cuts), folder_(folder) {}
 
-  // `increments`: as of SplitCounted. kNotReplica (nothing was counted): this node does not have the
-  // partition. Other errors are those of Coordinator::Count. The caller is inside the shard's gate,
+  // `increments`: as of SplitCounted. kNotReplica, kNotFound (nothing was counted): this node does not
+  // have the partition or the table. Other errors are those of Coordinator::Count. The caller is inside the shard's gate,
   // the deadline within its bounds.
   base::Task<absl::Status> Count(data::Mutation increments, RequestOptions options);
 
@@ -69,6 +73,8 @@ class CountLeader {
 
   ShardContext& shard_;
   Writer& writer_;
+  CounterCuts& cuts_;
+  CounterFolder& folder_;
   std::map<Place, std::deque<RoundPtr>> counting_;
 };
 

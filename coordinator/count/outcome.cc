@@ -8,15 +8,12 @@
 #include "coordinator/write_type.h"
 
 namespace tholos::coordinator {
-namespace {
 
-bool IsRefusal(const absl::Status& status) {
-  const auto error = base::GetRequestError(status);
-  return error.has_value() && (error->kind == base::RequestErrorKind::kUnavailable ||
-                               error->kind == base::RequestErrorKind::kOverloaded);
+bool MayHaveCounted(const absl::Status& error) {
+  const auto typed = base::GetRequestError(error);
+  return typed.has_value() && (typed->kind == base::RequestErrorKind::kTimeout ||
+                               typed->kind == base::RequestErrorKind::kFailure);
 }
-
-}  // namespace
 
 absl::Status UnknownCount(ConsistencyLevel level, uint32_t required, const absl::Status& why) {
   Progress progress({required});
@@ -30,7 +27,8 @@ absl::Status JoinCounts(ConsistencyLevel level, std::span<const absl::Status> pa
   const auto wrong =
       std::ranges::find_if(parts, [](const absl::Status& part) { return !part.ok(); });
   if (wrong == parts.end()) return absl::OkStatus();
-  if (!IsRefusal(*wrong) || std::ranges::all_of(parts, IsRefusal)) return *wrong;
+  const auto refused = [](const absl::Status& part) { return !part.ok() && !MayHaveCounted(part); };
+  if (MayHaveCounted(*wrong) || std::ranges::all_of(parts, refused)) return *wrong;
   return UnknownCount(level, 1, absl::OkStatus());
 }
 

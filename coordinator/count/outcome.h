@@ -13,8 +13,11 @@ namespace tholos::coordinator {
 // gave. `required`: answers that the level needs.
 absl::Status UnknownCount(ConsistencyLevel level, uint32_t required, const absl::Status& why);
 
-// The outcomes of the parts of one request become one. A refusal (kUnavailable, kOverloaded) says
-// that nothing was done, so the result is a refusal only if all parts were refused.
+// Returns true for kTimeout and kFailure. Every other error says that nothing was counted.
+bool MayHaveCounted(const absl::Status& error);
+
+// The outcomes of the parts of one request become one. The result says that nothing was counted only
+// if all parts say so, because a client, or this node after a TRUNCATE, then repeats the request.
 absl::Status JoinCounts(ConsistencyLevel level, std::span<const absl::Status> parts);
 
 }  // namespace tholos::coordinator

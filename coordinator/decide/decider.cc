@@ -6,8 +6,8 @@
 #include "base/errors.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
+#include "coordinator/overwrite.h"
 #include "coordinator/requests.h"
-#include "replica/timestamp_source.h"
 
 namespace tholos::coordinator {
 namespace {
@@ -46,13 +46,6 @@ data::ReadCommand ReadNothing(data::TableId table, data::DecoratedKey key, int64
   read.slices.push_back({"", std::string(1, '\0')});
   read.now_seconds = now_seconds;
   return read;
-}
-
-// `timestamp`, or a later one if something there is not older.
-data::Timestamp After(const data::Partition& rows, data::Timestamp timestamp) {
-  const data::Timestamp largest = replica::LargestTimestamp(rows);
-  constexpr data::Timestamp kLast = std::numeric_limits<data::Timestamp>::max();
-  return std::max(timestamp, largest == kLast ? kLast : largest + 1);
 }
 
 absl::Status NotBegun(ConsistencyLevel serial) {
@@ -191,7 +184,7 @@ absl::StatusOr<std::optional<data::Mutation>> Decider::DecideInOrder(
   made->clear();
   for (size_t i = 0; i < group.size(); ++i) {
     Asked& asked = *group[i];
-    const data::Timestamp timestamp = After(*rows, first++);
+    const data::Timestamp timestamp = first++;
     absl::StatusOr<std::optional<data::Mutation>> one = std::nullopt;
     if (asked.repeated) {
       asked.status = absl::OkStatus();
@@ -200,6 +193,7 @@ absl::StatusOr<std::optional<data::Mutation>> Decider::DecideInOrder(
     } else if (asked.conditional.decide != nullptr) {
       one = asked.conditional.decide(*rows, timestamp);
       asked.status = one.status();
+      if (one.ok() && one->has_value()) RaiseAboveExisting(*rows, timestamp, &(*one)->update);
     }
     const bool writes = one.ok() && one->has_value();
     asked.applied = writes || asked.repeated;

@@ -9,6 +9,7 @@
 #include "coordinator/decide/settled_note.h"
 #include "coordinator/decide/stale_proposal.h"
 #include "coordinator/trace.h"
+#include "replica/request_notes.h"
 
 namespace tholos::coordinator {
 namespace {
@@ -116,17 +117,21 @@ absl::StatusOr<Proposer::Rows> Proposer::Plan(const Deciding& deciding) {
 
 base::Task<absl::StatusOr<replica::Ballot>> Proposer::NextBallot(const Deciding& deciding,
                                                                  data::Timestamp after) {
-  shard_.time.source.Observe(after);
-  data::Timestamp moment = data::kNoTimestamp;
-  for (size_t i = 0; i < deciding.timestamps; ++i) moment = shard_.time.source.Next();
-  // A clock so far ahead that nobody follows it does not keep others from deciding.
-  after = std::max(after, last_moment_);
-  if (moment <= after) moment = after + static_cast<data::Timestamp>(deciding.timestamps);
-  last_moment_ = moment;
-  if (shard_.options.faults.ballots_repeated) moment -= moment % 100'000;
-  if (!shard_.time.ceiling.Covers(moment))
-    THOLOS_CO_RETURN_IF_ERROR(co_await writer_.Cover(moment, deciding.deadline));
-  co_return replica::Ballot{moment, id_};
+  // The ballot is the timestamp of what is written, so only this partition's ballots may raise it
+  // above the clock.
+  const data::TableId& table = deciding.place.table;
+  const data::Token token = deciding.place.key.token;
+  const data::Timestamp now = PresentTime(shard_.time);
+  after = std::max({after, now - 1, shard_.time.source.LatestBallot(table, token)});
+  const data::Timestamp moment = after + static_cast<data::Timestamp>(deciding.timestamps);
+  shard_.time.source.ObserveBallot(table, token, moment);
+  if (!shard_.time.ceiling.Covers(now))
+    THOLOS_CO_RETURN_IF_ERROR(co_await writer_.Cover(now, deciding.deadline));
+  if (shard_.options.faults.ballots_repeated)
+    co_return replica::Ballot{moment - moment % 100'000, id_};
+  // The clock may repeat a moment. An acceptor promises a moment to one proposer id only, so a new
+  // id for each ballot keeps two ballots of one moment from both getting a quorum.
+  co_return replica::Ballot{moment, base::Uuid::Random(random_)};
 }
 
 base::Task<void> Proposer::Pause(int lost, absl::Duration round, base::Deadline deadline) {
@@ -387,8 +392,9 @@ base::Task<absl::Status> Proposer::Write(const Deciding& deciding, const replica
   if (shard_.options.faults.settled_unwritten) levels = {ConsistencyLevel::kOne};
   if (!proposal.requests.empty()) {
     // First: who finds it settled has to find them.
-    const data::Mutation applied = replica::MakeApplied(deciding.place, proposal.requests,
-                                                        ballot.moment, shard_.clock.WallSeconds());
+    const data::Mutation applied =
+        replica::MakeRequestNotes(*shard_.cluster.state.Get(), deciding.place, proposal.requests,
+                                  ballot.moment, shard_.clock.WallSeconds());
     THOLOS_CO_RETURN_IF_ERROR(co_await WriteAt(
         std::make_shared<const replica::Write>(replica::Write::Again(applied)),
         LevelsToWriteAt(deciding.serial, ConsistencyLevel::kAny, *shard_.cluster.state.Get())[0],

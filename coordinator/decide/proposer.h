@@ -137,7 +137,6 @@ class Proposer {
   const Truncations& truncations_;
   base::RandomStream random_;
   const base::Uuid id_;  // of its ballots
-  data::Timestamp last_moment_ = data::kNoTimestamp;
 };
 
 // The levels at which a decision taken at `serial` is written, for a request at `level`: a quorum that

@@ -71,8 +71,6 @@ class ReplicaSetRead {
         rows_given_(command.after.has_value() && command.after->clustering.has_value()) {}
 
   ReadPage Take(Resolution resolution) {
-    for (const data::Partition& partition : resolution.merged)
-      shard_.time.source.Observe(replica::LargestTimestamp(partition));
     tombstones_ += CountTombstones(*command_, resolution.merged);
     for (const data::Partition& partition : resolution.merged)
       newest_ = std::max(newest_, replica::LargestTimestamp(partition));

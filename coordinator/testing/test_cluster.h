@@ -81,7 +81,9 @@ class TestCluster {
   // it.
   void Become(ring::ClusterState::Ptr state, std::vector<int> nodes);
   // What the node's gossip says of its clock.
-  void SetSkew(int node, absl::Duration ahead) { machines_[node].process->skew.Publish(ahead); }
+  void SetSkew(int node, absl::Duration ahead, bool confirmed = false) {
+    machines_[node].process->skew.Publish(ahead, confirmed);
+  }
   // On this replica alone, past the coordinator.
   void Apply(int node, data::Mutation mutation);
   data::ReadResult ReadReplica(int node, data::ReadCommand command);

@@ -42,9 +42,12 @@ absl::StatusOr<replica::WritePtr> Writer::Accept(const data::Mutation& mutation,
                                                  base::MonotonicTime now) {
   THOLOS_RETURN_IF_ERROR(AdmitPartition(shard_, PartitionRates::Kind::kWrite, mutation.table,
                                         mutation.update.key.token, now));
+  const data::Timestamp largest = replica::LargestTimestamp(mutation.update);
+  const data::Timestamp clock =
+      shard_.options.faults.clients_move_clock ? largest : shard_.time.source.last();
   THOLOS_ASSIGN_OR_RETURN(replica::Write write,
-                          replica::Write::Of(mutation, shard_.options.mutation_bytes_max));
-  THOLOS_RETURN_IF_ERROR(CheckTimestamp(shard_.time, write.timestamp));
+                          replica::Write::Of(mutation, shard_.options.mutation_bytes_max, clock));
+  THOLOS_RETURN_IF_ERROR(CheckTimestamp(shard_.time, largest));
   return std::make_shared<const replica::Write>(std::move(write));
 }
 

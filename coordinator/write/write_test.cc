@@ -397,10 +397,10 @@ TEST(WriteTest, TimestampsFarInTheFutureAreRefusedIfTheyAreBounded) {
       false)
       << refused;
   EXPECT_TRUE(write(absl::Minutes(59)).ok());
-  // The node follows what it took, and may go on from there.
-  const data::Timestamp followed = *cluster.coordinator(0).NextTimestamp();
-  EXPECT_GT(followed, now + absl::ToInt64Microseconds(absl::Minutes(59)));
-  EXPECT_TRUE(cluster.Write(0, PutRow("p", "d", followed, "v"), kAll).ok());
+  // The node does not follow what it took.
+  const data::Timestamp next = *cluster.coordinator(0).NextTimestamp();
+  EXPECT_LT(next, now + absl::ToInt64Microseconds(absl::Minutes(1)));
+  EXPECT_TRUE(cluster.Write(0, PutRow("p", "d", next, "v"), kAll).ok());
   EXPECT_EQ(ErrorOf(write(absl::Minutes(118))).kind, RequestErrorKind::kInvalid)
       << "an hour after an hour";
 }

@@ -43,7 +43,7 @@ base::Task<absl::Status> MemoryCoordinator::Count(data::Mutation mutation,
   THOLOS_CO_ASSIGN_OR_RETURN(const data::Timestamp now, NextTimestamp());
   THOLOS_CO_ASSIGN_OR_RETURN(data::Mutation shards,
                              increments.Count(tables_[parts.increments.table][update.key],
-                                              coordinator::kHostOfDecisions, now));
+                                              coordinator::ShardOwner(), {.now = now}));
   co_return co_await Write(std::move(shards), std::move(options));
 }
 

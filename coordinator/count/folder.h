@@ -1,0 +1,69 @@
+// CounterFolder: folds the old shards of counters into one cell (data/counter.h), in the background.
+//
+// An increment that finds more shards than replicas asks for a fold of its row:
+//
+//   1  A cut is proved (cuts.h). One proof serves all counters until a node begins new shards.
+//   2  If the keyspace has a Paxos table, a SERIAL read ends open proposals of increments with ids.
+//   3  A read at ALL gets the final version of every shard up to the cut.
+//   4  The fold is written. Whether a replica has it or not, the counter has the same value.
+//
+// No step is needed for a correct count. While a node is down or holds hints, the rows wait. A row
+// that is dropped from the queue is requested again by its next increment.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+#include <tuple>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "base/async/event.h"
+#include "base/async/task.h"
+#include "coordinator/coordinator.h"
+#include "coordinator/count/cuts.h"
+#include "coordinator/count/increments.h"
+#include "coordinator/shard_context.h"
+
+namespace tholos::coordinator {
+
+// Confined to its shard. Its work runs in the shard's background scope.
+class CounterFolder {
+ public:
+  CounterFolder(ShardContext& shard, Coordinator& coordinator, CounterCuts& cuts)
+      : shard_(shard), coordinator_(coordinator), cuts_(cuts) {}
+
+  void Request(const data::TableId& table, const data::DecoratedKey& key,
+               const std::vector<CrowdedRow>& rows);
+  // Makes the background work end soon. The owner then stops the shard's scope.
+  void BeginStop() { stopping_.Set(); }
+
+ private:
+  static constexpr size_t kWaitingMax = 1024;
+  static constexpr size_t kConcurrentMax = 16;
+  // A row waits for about a minute, which outlasts the restart of a node and its hints.
+  static constexpr absl::Duration kRetryPause = absl::Milliseconds(500);
+  static constexpr int kAttemptsMax = 120;
+
+  using RowId = std::tuple<data::TableId, data::DecoratedKey, std::optional<std::string>>;
+  struct Waiting {
+    data::Timestamp cut_min = 0;
+    int attempts = 0;
+  };
+
+  base::Task<void> Run();
+  // Tries every waiting row once. Returns false if some failed.
+  base::Task<bool> FoldWaiting();
+  // Removes the row from the queue, unless it is to be tried again.
+  base::Task<bool> TryRow(RowId row);
+  base::Task<absl::Status> FoldRow(RowId row, data::Timestamp cut);
+
+  ShardContext& shard_;
+  Coordinator& coordinator_;
+  CounterCuts& cuts_;
+  std::map<RowId, Waiting> waiting_;
+  bool running_ = false;
+  base::Event stopping_;
+};
+
+}  // namespace tholos::coordinator

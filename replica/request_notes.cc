@@ -1,0 +1,36 @@
+#include "replica/request_notes.h"
+
+#include <algorithm>
+
+namespace tholos::replica {
+namespace {
+
+// The ballot is the proposer's clock, or is later.
+int64_t EndOfNote(const data::Cell& note) {
+  return note.timestamp / 1'000'000 + absl::ToInt64Seconds(kRequestNoteLife);
+}
+
+}  // namespace
+
+data::Mutation MakeRequestNotes(const ring::ClusterState& state, const DecisionPlace& place,
+                                const std::vector<base::Uuid>& requests, data::Timestamp ballot,
+                                int64_t now_seconds) {
+  data::Mutation notes = MakeApplied(place, requests, ballot, now_seconds);
+  const auto table = state.schema().FindTable(place.decisions);
+  if (table == nullptr || state.transition().format_level < ring::kGenerationsLevel) return notes;
+  for (data::Row& row : notes.update.rows) {
+    for (data::Cell& cell : row.cells) {
+      const int64_t dated = std::max<int64_t>(0, EndOfNote(cell) - table->gc_grace_seconds);
+      cell = data::Cell::Tombstone(cell.column, ballot, dated);
+    }
+  }
+  return notes;
+}
+
+bool IsRequestRemembered(const data::Row& row, int64_t now_seconds) {
+  return std::ranges::any_of(row.cells, [now_seconds](const data::Cell& cell) {
+    return cell.expiring() ? cell.LiveAt(now_seconds) : now_seconds < EndOfNote(cell);
+  });
+}
+
+}  // namespace tholos::replica

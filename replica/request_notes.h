@@ -1,0 +1,34 @@
+// How long the Paxos table keeps the note that a request id was applied (decisions.h).
+//
+// A client may repeat a request for kRequestKept. One node's clock dates the note and another's
+// judges it, so it lives two hours longer: that covers clocks that are an hour off in opposite
+// directions. Afterwards compaction may drop it at once, since it shadows nothing.
+//
+// A cell with a TTL cannot express that, because it stays for the table's gc_grace_seconds (48 hours)
+// after it has expired. So the note is a tombstone, dated such that its grace period ends with its
+// life. Release 4c14128 understands only the cell with a TTL, which is written until the cluster's
+// format level allows the tombstone.
+#pragma once
+
+#include <cstdint>
+#include <vector>
+
+#include "absl/time/time.h"
+#include "base/uuid.h"
+#include "data/partition.h"
+#include "replica/decisions.h"
+#include "ring/cluster_state.h"
+
+namespace tholos::replica {
+
+inline constexpr absl::Duration kRequestNoteLife = absl::Hours(3);
+
+// Returns the notes that `requests` were applied with `ballot`, in the form that `state` allows.
+data::Mutation MakeRequestNotes(const ring::ClusterState& state, const DecisionPlace& place,
+                                const std::vector<base::Uuid>& requests, data::Timestamp ballot,
+                                int64_t now_seconds);
+
+// `row` is the row of a request, with a note in either form.
+bool IsRequestRemembered(const data::Row& row, int64_t now_seconds);
+
+}  // namespace tholos::replica
