@@ -3,6 +3,7 @@ tholos_module(cluster
     cluster.cc
     first_release.cc
     follower.cc
+    foreign_cluster.cc
     hello.cc
     in_force.cc
     join.cc
@@ -17,6 +18,8 @@ tholos_module(cluster
     metadata_ring.cc
     metadata_turns.cc
     moved_ranges.cc
+    peer_check.cc
+    peer_fence.cc
     raft/catch_up.cc
     raft/election.cc
     raft/entry_log.cc
@@ -42,11 +45,12 @@ tholos_module(cluster
     truncation.cc
     upgrade.cc
     voters.cc
-  SEEDED cluster.cc follower.cc in_force.cc raft/election.cc raft/follower.cc raft/leader.cc raft/raft.cc
+  SEEDED cluster.cc follower.cc in_force.cc peer_check.cc raft/election.cc raft/follower.cc raft/leader.cc raft/raft.cc
     ring_mover.cc ring_settler.cc schema_service_impl.cc
   DEPS base data ring rpc sstable storage gossip replica
   TESTS
     first_release_test.cc
+    foreign_cluster_test.cc
     hello_test.cc
     join_test.cc
     kept_ranges_test.cc

@@ -4,6 +4,7 @@
 
 #include "base/status_macros.h"
 #include "cluster/first_release.h"
+#include "cluster/foreign_cluster.h"
 
 namespace tholos::cluster {
 namespace {
@@ -16,6 +17,7 @@ base::Task<absl::StatusOr<std::unique_ptr<Cluster>>> Cluster::Open(MembershipOpt
                                                                    Faults faults, ClusterDeps deps,
                                                                    LocalNode local,
                                                                    InForce::Install install) {
+  THOLOS_CO_RETURN_IF_ERROR(co_await CheckNoMistakeMarker(deps.fs, options.directory));
   std::unique_ptr<Cluster> cluster(new Cluster(faults, deps));
   Cluster* self = cluster.get();
   raft::LogOptions log_options;
@@ -46,7 +48,7 @@ base::Task<absl::StatusOr<std::unique_ptr<Cluster>>> Cluster::Open(MembershipOpt
   cluster->membership_ = std::make_unique<Membership>(
       std::move(options),
       MembershipDeps{deps.fs, deps.random, deps.log, deps.transport, deps.gossiper,
-                     cluster->publisher_, *cluster->log_, *cluster->in_force_},
+                     cluster->publisher_, *cluster->log_, *cluster->in_force_, cluster->faults_},
       std::move(local));
   cluster->schema_ = std::make_unique<SchemaServiceImpl>(SchemaServiceImpl::Deps{
       deps.clock, deps.executor, *cluster->log_, *cluster->in_force_, *cluster->follower_,

@@ -22,6 +22,8 @@ struct Faults {
   Bug epoch_before_schema;   // requests see a new epoch before its schema
   Bug newer_epochs_ignored;  // nobody is asked for the epochs that messages tell of
   Bug schema_not_restored;   // a restart begins with the tables of the release alone
+  // A node of another cluster with the same name is taken for a peer.
+  Bug foreign_nodes_accepted;
 
   // Changes of the ring.
   Bug received_unfetched;    // a node says that it has its data, and has fetched nothing

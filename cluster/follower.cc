@@ -104,6 +104,11 @@ base::Task<void> Follower::Follow(base::Endpoint from) {
     const absl::Status status =
         co_await deps_.log.log().CatchUp(heard_, from, clock.Now() + kAttempt);
     if (status.ok()) continue;
+    // The epoch may have been another cluster's. From here on only what peers gossip counts.
+    heard_ = 0;
+    for (const auto& [id, state] : deps_.gossiper.state().endpoints()) {
+      if (deps_.gossiper.IsAlive(id)) heard_ = std::max(heard_, EpochOf(state));
+    }
     const std::vector<base::Endpoint> ahead = Ahead();
     if (ahead.empty()) break;
     from = ahead[attempt % ahead.size()];

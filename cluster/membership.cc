@@ -9,6 +9,7 @@
 #include "base/clock.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
+#include "cluster/foreign_cluster.h"
 
 namespace tholos::cluster {
 namespace {
@@ -33,7 +34,14 @@ Membership::Membership(MembershipOptions options, MembershipDeps deps, LocalNode
       deps_(deps),
       local_(std::move(local)),
       random_(deps.random.Stream("membership")),
+      peer_check_({options_.directory, options_.system_schema,
+                   [this] { return Self(/*with_schema=*/false); },
+                   [this](const absl::Status& why) { Fail(why); }},
+                  {deps.fs, deps.log, deps.transport, deps.metadata, deps.in_force, deps.faults}),
       goes_by_log_(!local_.of_first_release) {
+  deps_.gossiper.SetPeerCheck([this](ring::NodeId id, base::Endpoint address) {
+    return peer_check_.CheckGossip(id, std::move(address));
+  });
   deps_.gossiper.Observe([this](const gossip::PeerEvent& event) { OnEvent(event); });
   deps_.metadata.Observe([this](const Metadata::Ptr&) {
     if (goes_by_log_) GoByLog();
@@ -54,6 +62,12 @@ base::Task<void> Membership::Stop() {
   stop_.Set();
   look_.Set();
   co_await scope_.Stop();
+  co_await peer_check_.Stop();
+}
+
+void Membership::Fail(const absl::Status& why) {
+  deps_.log.Error("cluster", base::ToStd(why.message()));
+  if (options_.on_fatal_error != nullptr) options_.on_fatal_error(why);
 }
 
 base::Task<bool> Membership::Pause(absl::Duration time) {
@@ -196,11 +210,37 @@ base::Task<absl::Status> Membership::Join() {
   co_return absl::OkStatus();
 }
 
+// A node that replaces another may be its own only seed. The old peers still gossip to its address.
+base::Task<Membership::Answers> Membership::AskForCluster() {
+  Answers answers = co_await Ask(OtherSeeds());
+  const bool found = std::ranges::any_of(answers.hellos, [](const auto& answer) {
+    return answer.second.state == Hello::State::kMember;
+  });
+  if (found || options_.replace.empty() || !answers.rejection.ok()) co_return answers;
+  co_return co_await Ask(peer_check_.callers());
+}
+
+absl::Status Membership::JoinTimedOut() const {
+  const std::string timeout = absl::FormatDuration(options_.join_timeout);
+  if (metadata().founded()) {
+    return absl::UnavailableError(base::StrCat(
+        "the cluster's metadata log did not record this node within ", timeout,
+        ". Start the voters that are down (`tholos metadata` lists them). If a majority of them "
+        "has lost its data, run `tholos --host NODE metadata take-over --voters-are-lost` on one "
+        "node that has not. Then start this node again"));
+  }
+  return absl::UnavailableError(base::StrCat(
+      "no seed (", Names(options_.seeds), ") told of a cluster to join within ", timeout,
+      options_.replace.empty() ? ""
+                               : ". A node with --replace never founds a cluster: start the other "
+                                 "nodes, and name one of them with --seeds"));
+}
+
 base::Task<absl::Status> Membership::JoinAnew() {
   const base::Clock& clock = base::Loop::Current().clock();
   const base::MonotonicTime begin = clock.Now();
   while (true) {
-    const Answers answers = co_await Ask(OtherSeeds());
+    const Answers answers = co_await AskForCluster();
     THOLOS_CO_RETURN_IF_ERROR(answers.rejection);
     const absl::Duration waited = clock.Now() - begin;
     FoundQuestion question{.self = options_.internode,
@@ -233,15 +273,11 @@ base::Task<absl::Status> Membership::JoinAnew() {
     if (metadata().founded()) {
       const absl::Status joined = co_await JoinLog(waited);
       if (!absl::IsUnavailable(joined) && !absl::IsAborted(joined)) co_return joined;
-    } else if (!has_log.has_value() && ShouldFound(question)) {
+    } else if (!has_log.has_value() && options_.replace.empty() && ShouldFound(question)) {
       co_return co_await FoundCluster();
     }
     // Behind other changes of the ring it waits as long as they take.
-    if (waited > options_.join_timeout && waits_for_.empty()) {
-      co_return absl::UnavailableError(base::StrCat("no seed (", Names(options_.seeds),
-                                                    ") told of a cluster to join within ",
-                                                    absl::FormatDuration(options_.join_timeout)));
-    }
+    if (waited > options_.join_timeout && waits_for_.empty()) co_return JoinTimedOut();
     if (!co_await Pause(options_.join_retry))
       co_return absl::UnavailableError("the node is stopping");
   }
@@ -269,7 +305,8 @@ base::Task<absl::Status> Membership::FoundCluster() {
                                random_);
   raft::ReplicatedLog& log = deps_.metadata.log();
   if (!log.exists()) {
-    THOLOS_CO_RETURN_IF_ERROR(co_await log.Found(base::Uuid::Random(random_), {local_.id}));
+    THOLOS_CO_RETURN_IF_ERROR(
+        co_await log.Found(NewLogId(clock.WallMicros(), random_), {local_.id}));
   }
   const auto founded = co_await deps_.metadata.Propose(
       Found{local_.place.cluster_name, {SelfAsMember()}, options_.system_schema},

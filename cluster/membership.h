@@ -4,6 +4,7 @@
 //                      member once the log has its Join. Then it serves.
 //   later starts       it is a member, and serves at once by the metadata that it has; where its
 //                      addresses or its release changed, it tells the log meanwhile
+//   with `replace`     it never founds a cluster. If no seed has one, it waits for an old peer to call
 //   after an upgrade   from the first release, which had no log: see upgrade.h; it serves meanwhile
 //
 // A node that joins a cluster with data is a member that waits for its turn, and gets them first (ring_mover.h).
@@ -11,6 +12,7 @@
 // Shard 0 only.
 #pragma once
 
+#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -28,6 +30,7 @@
 #include "cluster/join.h"
 #include "cluster/local_node.h"
 #include "cluster/metadata_log.h"
+#include "cluster/peer_check.h"
 #include "cluster/state_publisher.h"
 #include "gossip/gossiper.h"
 #include "rpc/transport.h"
@@ -55,6 +58,8 @@ struct MembershipOptions {
   absl::Duration join_retry = absl::Milliseconds(100);
   // The metadata log keeps this many entries behind its snapshot (raft::LogOptions).
   uint64_t log_entries_kept = raft::LogOptions().entries_kept;
+  // The node is in the wrong cluster, or in none, and must be stopped. The reason has been logged.
+  std::function<void(const absl::Status&)> on_fatal_error;
 };
 
 // The node as a member, with the tokens that it has.
@@ -69,6 +74,7 @@ struct MembershipDeps {
   StatePublisher& publisher;
   MetadataLog& metadata;
   InForce& in_force;
+  const Faults& faults;
 };
 
 class Membership {
@@ -91,6 +97,7 @@ class Membership {
   base::Task<void> Stop();
 
   const LocalNode& local() const { return local_; }
+  PeerCheck& peer_check() { return peer_check_; }
 
  private:
   struct Answers {
@@ -112,6 +119,8 @@ class Membership {
 
   // membership.cc: a new node.
   base::Task<absl::Status> JoinAnew();
+  base::Task<Answers> AskForCluster();
+  absl::Status JoinTimedOut() const;
   base::Task<absl::Status> TakeLog(base::Endpoint from, Hello theirs);
   base::Task<absl::Status> FoundCluster();
   base::Task<absl::Status> JoinLog(absl::Duration waited);
@@ -133,6 +142,7 @@ class Membership {
 
   // The log's newest metadata, with the system tables of this release, come into force.
   void GoByLog();
+  void Fail(const absl::Status& why);
   void OnEvent(const gossip::PeerEvent& event);
   void RefreshMoments();
   base::Task<bool> Pause(absl::Duration time);  // false: stopping
@@ -141,6 +151,7 @@ class Membership {
   const MembershipDeps deps_;
   LocalNode local_;
   base::RandomStream random_;
+  PeerCheck peer_check_;
   absl::btree_map<base::Endpoint, base::MonotonicTime> starting_;  // new nodes that asked, and when
   bool founding_ = false;
   bool goes_by_log_;  // false while it is upgraded: it goes by what it had

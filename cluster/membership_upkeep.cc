@@ -147,9 +147,14 @@ base::Task<void> Membership::LookForOthers() {
   while (metadata().members.size() == 1 && !OtherSeeds().empty() &&
          !metadata().HasKeyspacesBeside(options_.system_schema)) {
     const Answers answers = co_await Ask(OtherSeeds());
-    const bool gives_way = std::any_of(
-        answers.hellos.begin(), answers.hellos.end(),
-        [this](const auto& other) { return GivesWay(Self(/*with_schema=*/false), other.second); });
+    const auto other = std::ranges::find_if(answers.hellos, [this](const auto& answer) {
+      return GivesWay(Self(/*with_schema=*/false), answer.second);
+    });
+    // A cluster that lists this address has lost a node here, which only the operator may replace.
+    const bool gives_way =
+        other != answers.hellos.end() &&
+        !(co_await peer_check_.Examine(other->first, other->second)).value_or(true) &&
+        GivesWay(Self(/*with_schema=*/false), other->second);
     if (gives_way) {
       deps_.log.Info("cluster",
                      "a cluster of this name was founded apart; this node, which has no data yet, "
@@ -158,9 +163,9 @@ base::Task<void> Membership::LookForOthers() {
       absl::Status joined = co_await deps_.metadata.log().Forget();
       if (joined.ok()) joined = co_await JoinAnew();
       if (!joined.ok()) {
-        deps_.log.Error("cluster",
-                        base::StrCat("this node is in no cluster and must be restarted: ",
-                                     base::ToStd(joined.message())));
+        if (stopping_) co_return;
+        Fail(absl::FailedPreconditionError(base::StrCat(
+            "this node is in no cluster and must be restarted: ", base::ToStd(joined.message()))));
         co_return;
       }
     }

@@ -15,6 +15,7 @@
 #include "base/strings.h"
 #include "cluster/cluster.h"
 #include "cluster/local_node.h"
+#include "cluster/peer_fence.h"
 #include "rpc/sim_network.h"
 #include "rpc/sim_transport.h"
 
@@ -25,24 +26,35 @@ class TestingCluster {
   // What one process consists of, in the order in which it is built.
   struct Process {
     Process(TestingCluster& testing, base::sim::SimNode& node, base::Endpoint address)
-        : testing(testing), node(node), transport(testing.network, node, std::move(address)) {}
+        : testing(testing),
+          node(node),
+          directory(testing.directory),
+          seeds(testing.seeds),
+          replace(testing.replace),
+          unfenced(testing.network, node, std::move(address)),
+          transport(unfenced, node.executor(), [this](base::Endpoint from) {
+            return cluster->membership().peer_check().CheckRequest(std::move(from));
+          }) {}
 
     base::Task<absl::Status> Start() {
       THOLOS_CO_ASSIGN_OR_RETURN(LocalNode local,
-                                 co_await OpenLocalNode(node.files(), "/data", {"test", "", ""},
+                                 co_await OpenLocalNode(node.files(), directory, {"test", "", ""},
                                                         node.random(), node.clock().WallSeconds()));
       id = local.id;
-      gossip::GossiperOptions gossip_options{.cluster_name = "test", .seeds = testing.seeds};
+      gossip::GossiperOptions gossip_options{.cluster_name = "test", .seeds = seeds};
       gossiper = std::make_unique<gossip::Gossiper>(
           gossip_options,
           gossip::GossiperDeps{node.random(), transport, node.log(), metrics, liveness, skew},
           local.id, local.generation);
       gossiper->RegisterHandlers();
-      MembershipOptions options{.directory = "/data",
-                                .seeds = testing.seeds,
+      MembershipOptions options{.directory = directory,
+                                .seeds = seeds,
                                 .internode = transport.self(),
                                 .client = {transport.self().host, 9043},
-                                .release = "test"};
+                                .release = "test",
+                                .replace = replace};
+      options.log_entries_kept = testing.log_entries_kept;
+      options.on_fatal_error = [this](const absl::Status& why) { fatal_error = why; };
       const ClusterDeps deps{node.clock(), node.random(), node.executor(), node.files(), node.log(),
                              metrics,      transport,     *gossiper,       liveness,     holder};
       THOLOS_CO_ASSIGN_OR_RETURN(
@@ -69,6 +81,9 @@ class TestingCluster {
     std::vector<std::string> warnings;  // of the last change that was made through it
     TestingCluster& testing;
     base::sim::SimNode& node;
+    const std::string directory;
+    const std::vector<base::Endpoint> seeds;
+    const std::string replace;
     base::Metrics metrics;
     gossip::LivenessView liveness;
     gossip::SkewView skew;
@@ -77,7 +92,9 @@ class TestingCluster {
     data::Schema::Ptr installed;
     absl::Status install_error;
     absl::Status started = absl::UnknownError("starting");
-    rpc::SimTransport transport;
+    absl::Status fatal_error;
+    rpc::SimTransport unfenced;
+    PeerFence transport;
     std::unique_ptr<gossip::Gossiper> gossiper;
     std::unique_ptr<Cluster> cluster;
   };
@@ -151,6 +168,10 @@ class TestingCluster {
 
   base::sim::Simulation simulation;
   rpc::SimNetwork network;
+  // Boot gives these to the new process.
+  std::string directory = "/data";
+  std::string replace;
+  uint64_t log_entries_kept = MembershipOptions().log_entries_kept;
   std::vector<base::Endpoint> seeds = {Address(1), Address(2), Address(3)};
   Faults faults;
   std::map<int, Process*> processes;

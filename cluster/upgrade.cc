@@ -10,11 +10,11 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/checksum.h"
 #include "base/clock.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
 #include "cluster/first_release.h"
+#include "cluster/foreign_cluster.h"
 #include "cluster/membership.h"
 #include "cluster/proposal_time.h"
 #include "cluster/voters.h"
@@ -25,15 +25,6 @@ namespace {
 constexpr absl::Duration kRetry = absl::Milliseconds(200);
 // How long the leader waits for nodes that do not answer: what they had comes later.
 constexpr absl::Duration kOthersPatience = absl::Seconds(3);
-
-// The same on all nodes of the cluster.
-base::Uuid LogIdOf(std::string_view cluster_name) {
-  const base::Hash128 hash = base::ContentHash128(base::StrCat("metadata log of ", cluster_name));
-  std::string bytes;
-  base::PutBigEndian64(&bytes, hash.high);
-  base::PutBigEndian64(&bytes, hash.low);
-  return *base::Uuid::FromBytes(bytes);
-}
 
 }  // namespace
 
@@ -71,16 +62,17 @@ base::Task<absl::Status> Membership::UpgradeStep() {
   std::sort(others.begin(), others.end());
   others.erase(std::unique(others.begin(), others.end()), others.end());
   const Answers answers = co_await Ask(std::move(others));
+  const base::Uuid log_id = FirstReleaseLogId(local_.place.cluster_name);
   for (const auto& [other, hello] : answers.hellos) {
-    if (hello.state != Hello::State::kMember) continue;
+    // Any other log was founded by a seed that has lost its data.
+    if (hello.state != Hello::State::kMember || hello.log != log_id) continue;
     co_return co_await deps_.metadata.log().CatchUp(hello.epoch, other, clock.Now() + kProposal);
   }
   raft::ReplicatedLog& log = deps_.metadata.log();
   if (!log.exists()) {
     std::sort(voters.begin(), voters.end());
     if (voters.size() > kVotersMax) voters.resize(kVotersMax);
-    THOLOS_CO_RETURN_IF_ERROR(
-        co_await log.Found(LogIdOf(local_.place.cluster_name), std::move(voters)));
+    THOLOS_CO_RETURN_IF_ERROR(co_await log.Found(log_id, std::move(voters)));
   }
   if (log.is_leader()) co_return co_await FoundUpgraded(answers);
   co_return absl::UnavailableError("a majority of the nodes has to be there");

@@ -183,6 +183,7 @@ base::Task<void> Gossiper::GossipTo(base::Endpoint to, base::Deadline deadline) 
     (void)Malformed(to, ack.status());
     co_return;
   }
+  if (!(co_await CheckPeer(ack->sender.id, to)).ok()) co_return;
   ApplyDeltas(ack->deltas);
   Answered(ack->sender);
   Measure(ack->sender, before, after);

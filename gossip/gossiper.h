@@ -20,7 +20,8 @@
 //   destructor         after the transport stopped: handlers refer to this object
 //
 // Refused, with a line in the log: nodes of another cluster name or partitioner, a node with this
-// node's id, a node that claims to be in the life that another one leads at another address.
+// node's id, a node that claims to be in the life that another one leads at another address,
+// and whoever the check of SetPeerCheck refuses.
 #pragma once
 
 #include <cstdint>
@@ -97,6 +98,11 @@ class Gossiper {
   using Observer = std::function<void(const PeerEvent&)>;
   void Observe(Observer observer) { observers_.push_back(std::move(observer)); }
 
+  // Decides whether gossip is exchanged with a node. Nothing that a refused node says is applied,
+  // and it is told nothing but digests. Without a check, every node of this cluster name is a peer.
+  using PeerCheck = std::function<base::Task<absl::Status>(NodeId id, base::Endpoint address)>;
+  void SetPeerCheck(PeerCheck check) { peer_check_ = std::move(check); }
+
   void Start();
   base::Task<void> Stop();
 
@@ -144,6 +150,7 @@ class Gossiper {
   base::Task<absl::StatusOr<std::string>> HandleAck2(rpc::Incoming incoming);
   base::Task<absl::StatusOr<std::string>> HandleEcho(rpc::Incoming incoming);
   absl::Status CheckSyn(const Syn& syn, const base::Endpoint& from);
+  base::Task<absl::Status> CheckPeer(const NodeId& id, const base::Endpoint& address);
   Syn MakeSyn() const;
   void ApplyDeltas(const std::vector<Delta>& deltas);
   void ApplyChange(const StateChange& change);
@@ -170,6 +177,7 @@ class Gossiper {
   ClockAlarm own_clock_refused_;
   ClockAlarm peer_clocks_{ClockSkew::kWarned};
   std::vector<Observer> observers_;
+  PeerCheck peer_check_;
   absl::btree_set<base::Endpoint> exchanging_;  // one exchange at a time with each
   absl::btree_set<NodeId> probing_;
   std::set<std::string> warned_;

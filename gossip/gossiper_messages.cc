@@ -57,10 +57,16 @@ absl::Status Gossiper::CheckSyn(const Syn& syn, const base::Endpoint& from) {
   return absl::FailedPreconditionError(refusal);
 }
 
+base::Task<absl::Status> Gossiper::CheckPeer(const NodeId& id, const base::Endpoint& address) {
+  if (peer_check_ == nullptr) return base::Task<absl::Status>::Ready(absl::OkStatus());
+  return peer_check_(id, address);
+}
+
 base::Task<absl::StatusOr<std::string>> Gossiper::HandleSyn(rpc::Incoming incoming) {
   const auto syn = DecodeSyn(incoming.body);
   if (!syn.ok()) co_return Malformed(incoming.from, syn.status());
   THOLOS_CO_RETURN_IF_ERROR(CheckSyn(*syn, incoming.from));
+  THOLOS_CO_RETURN_IF_ERROR(co_await CheckPeer(syn->sender.id, incoming.from));
   Ack ack = state_.Examine(syn->digests);
   ack.sender = Self();
   // It can reach this node; can this node reach it?
@@ -74,6 +80,7 @@ base::Task<absl::StatusOr<std::string>> Gossiper::HandleSyn(rpc::Incoming incomi
 base::Task<absl::StatusOr<std::string>> Gossiper::HandleAck2(rpc::Incoming incoming) {
   const auto ack2 = DecodeAck2(incoming.body);
   if (!ack2.ok()) co_return Malformed(incoming.from, ack2.status());
+  THOLOS_CO_RETURN_IF_ERROR(co_await CheckPeer(ack2->sender.id, incoming.from));
   ApplyDeltas(ack2->deltas);
   co_return std::string();
 }

@@ -12,6 +12,7 @@
 #include "base/strings.h"
 #include "cluster/cluster.h"
 #include "cluster/local_node.h"
+#include "cluster/peer_fence.h"
 #include "cluster/ring_mover.h"
 #include "coordinator/coordinator_impl.h"
 #include "coordinator/repair/missed_writes.h"
@@ -43,7 +44,11 @@ class NodeImpl final : public Node {
  public:
   NodeImpl(NodeOptions options, NodeDeps deps)
       : options_(std::move(options)),
-        deps_(deps),
+        fence_(deps.transport, deps.executor,
+               [this](base::Endpoint from) {
+                 return cluster_->membership().peer_check().CheckRequest(std::move(from));
+               }),
+        deps_{deps.clock, deps.random, deps.executor, deps.fs, fence_, deps.metrics, deps.log},
         started_(deps.clock.Now()),
         skew_(options_.clock_skew_max),
         timestamps_(deps.clock, FollowedAhead(options_.clock_skew_max)) {}
@@ -55,6 +60,7 @@ class NodeImpl final : public Node {
   void SetServing(bool serving) override { cluster_->membership().SetServing(serving); }
 
   cql::QueryProcessor& queries() override { return *queries_; }
+  cluster::SchemaService& schema() override { return cluster_->schema(); }
   cql::ClientList& clients() override { return clients_; }
   storage::Engine& engine() override { return *engine_; }
   coordinator::ClusterCoordinator& coordinator() override { return *coordinator_; }
@@ -85,6 +91,7 @@ class NodeImpl final : public Node {
   base::Task<void> Leave();
 
   const NodeOptions options_;
+  cluster::PeerFence fence_;  // It is the transport of all parts.
   const NodeDeps deps_;
   const base::MonotonicTime started_;
   ring::NodeId id_;
@@ -212,6 +219,7 @@ base::Task<absl::Status> NodeImpl::OpenCluster(cluster::LocalNode local) {
   options.datacenter = options_.datacenter;
   options.replace = options_.replace;
   options.replace_forced = options_.replace_forced;
+  options.on_fatal_error = options_.on_fatal_error;
   if (options_.faults.racks_unknown) options.rack_shown = "rack";
   options.release = THOLOS_VERSION;
   options.system_schema = coordinator::WithSystemTables(data::Schema());

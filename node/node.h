@@ -41,6 +41,7 @@ class ClusterCoordinator;
 namespace tholos::cluster {
 class MetadataLog;
 class RingMover;
+class SchemaService;
 }  // namespace tholos::cluster
 
 namespace tholos::gossip {
@@ -77,6 +78,8 @@ struct NodeOptions {
   absl::Duration balance_after = absl::Minutes(1);
   // The cluster goes on without this node: it is to be stopped. On shard 0.
   std::function<void()> on_left;
+  // The node is in the wrong cluster (cluster/peer_check.h): it is to be stopped. On shard 0.
+  std::function<void(const absl::Status&)> on_fatal_error;
   uint64_t memtable_bytes_max = 256u << 20;
   uint64_t cache_bytes_max = 256u << 20;
   // Memtables may have what the cache does not need.
@@ -153,6 +156,7 @@ class Node {
 
   // Usable from every shard.
   virtual cql::QueryProcessor& queries() = 0;
+  virtual cluster::SchemaService& schema() = 0;
   virtual cql::ClientList& clients() = 0;  // of the native server
   virtual storage::Engine& engine() = 0;
   virtual coordinator::ClusterCoordinator& coordinator() = 0;

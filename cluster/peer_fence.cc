@@ -1,0 +1,69 @@
+#include "cluster/peer_fence.h"
+
+#include "base/async/loop.h"
+#include "base/clock.h"
+#include "base/strings.h"
+#include "gossip/endpoint_state.h"
+
+namespace tholos::cluster {
+namespace {
+
+// A new verb is fenced unless it is listed here.
+bool IsFenced(rpc::Verb verb) {
+  using rpc::Verb;
+  switch (verb) {
+    // These only tell the sender who listens here, or what is known about its own host id.
+    case Verb::kHello:
+    case Verb::kEcho:
+    case Verb::kMissedWrites:
+    // Gossip checks the sender's host id, and the metadata log checks its log id.
+    case Verb::kGossipSyn:
+    case Verb::kGossipAck:
+    case Verb::kLogMessage:
+    case Verb::kLogPropose:
+    case Verb::kLogRead:
+    case Verb::kLogFetch:
+    case Verb::kLogFollow:
+      return false;
+    default:
+      return true;
+  }
+}
+
+}  // namespace
+
+PeerFence::PeerFence(rpc::Transport& inner, base::Executor& executor, Check check)
+    : inner_(inner),
+      executor_(executor),
+      check_(std::move(check)),
+      checked_(static_cast<size_t>(executor.shard_count())) {}
+
+void PeerFence::Handle(rpc::Verb verb, rpc::Handler handler) {
+  if (!IsFenced(verb)) return inner_.Handle(verb, std::move(handler));
+  inner_.Handle(verb, [this, handler = std::move(handler)](rpc::Incoming incoming) {
+    if (CheckedHere().contains(incoming.from)) return handler(std::move(incoming));
+    return CheckAndHandle(handler, std::move(incoming));
+  });
+}
+
+// `handler` lives in the inner transport, which waits for its handlers when it stops.
+base::Task<absl::StatusOr<std::string>> PeerFence::CheckAndHandle(const rpc::Handler& handler,
+                                                                  rpc::Incoming incoming) {
+  const Verdict verdict = co_await base::RunOn(executor_.shard(0), check_(incoming.from));
+  if (verdict == Verdict::kRefused) {
+    co_return absl::UnavailableError(base::StrCat("the node at ", self().ToString(),
+                                                  " does not know ", incoming.from.ToString(),
+                                                  " as a node of its cluster"));
+  }
+  if (verdict == Verdict::kOwnCluster) {
+    Addresses& checked = CheckedHere();
+    if (checked.size() >= gossip::kEndpointsMax) checked.clear();
+    checked.insert(incoming.from);
+  }
+  if (incoming.deadline <= base::Loop::Current().clock().Now()) {
+    co_return absl::DeadlineExceededError("the request expired while its sender was checked");
+  }
+  co_return co_await handler(std::move(incoming));
+}
+
+}  // namespace tholos::cluster
