@@ -73,11 +73,16 @@ void PrintStatus(const pb::GetStatusResponse& status) {
   if (!status.keyspace().empty()) {
     std::cout << "(Owns: share of keyspace '" << status.keyspace() << "', replicas included)\n";
   }
-  if (status.open_size() > 0) {
+  std::vector<std::string> open(status.open().begin(), status.open().end());
+  if (std::erase(open, "DROP ROLE anonymous") > 0) {
+    std::cout << "Warning: gRPC clients are admitted without a login, as the role anonymous. Give "
+                 "each client a role and a password, then close the port: DROP ROLE anonymous\n";
+  }
+  if (!open.empty()) {
     std::cout
         << "The network is open (open_network: true): whoever reaches this node is let in. What "
            "would keep strangers out: "
-        << absl::StrJoin(status.open(), ", ") << "\n";
+        << absl::StrJoin(open, ", ") << "\n";
   }
   if (status.clock_refused()) {
     std::cout << "The clock of the node asked is "

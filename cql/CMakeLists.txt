@@ -20,6 +20,7 @@ tholos_module(cql
     analysis/selector_analysis.cc
     ast_print.cc
     ast_print_roles.cc
+    auth/anonymous_role.cc
     auth/authenticator.cc
     auth/hide_password.cc
     auth/login_pace.cc
@@ -129,6 +130,7 @@ tholos_module(cql
     analysis/clustering_test.cc
     analysis/markers_test.cc
     analysis/row_view_test.cc
+    auth/anonymous_role_test.cc
     auth/login_pace_test.cc
     auth/password_authenticator_test.cc
     auth/permission_matrix_test.cc

@@ -131,8 +131,7 @@ class QueryProcessorImpl final : public QueryProcessor {
   }
 
   base::Task<absl::Status> CheckLogin(auth::Identity who, base::Deadline deadline) override {
-    const auth::Needs nothing;
-    co_return co_await roles_.Check(who, nothing, deadline);
+    return roles_.CheckLogin(std::move(who), deadline);
   }
 
   base::Task<absl::StatusOr<PreparedStatementInfo>> Prepare(std::string query,

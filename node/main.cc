@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include <CLI/CLI.hpp>
+#include <algorithm>
 #include <cstdio>
 #include <fstream>
 #include <map>
@@ -25,6 +26,7 @@
 #include "base/real/real_file_system.h"
 #include "base/real/real_random.h"
 #include "base/strings.h"
+#include "cql/auth/anonymous_role.h"
 #include "cql/auth/password_authenticator.h"
 #include "node/audit_file.h"
 #include "node/config.h"
@@ -144,13 +146,33 @@ int WaitForSignal(const sigset_t& signals) {
   return number;
 }
 
-// Until it is destroyed a signal ends the process at once, with 0: a start may be cut off anywhere.
+// The reason why the node asked to be stopped, if it did. Thread-safe.
+class FatalError {
+ public:
+  void StopProcess(const absl::Status& why) {
+    absl::MutexLock lock(&mutex_);
+    status_.Update(why);
+    (void)kill(getpid(), SIGTERM);
+  }
+  absl::Status status() const {
+    absl::MutexLock lock(&mutex_);
+    return status_;
+  }
+
+ private:
+  mutable absl::Mutex mutex_;
+  absl::Status status_ ABSL_GUARDED_BY(mutex_);
+};
+
+// Until it is destroyed a signal ends the process at once, with 0 unless there is a fatal error: a
+// start may be cut off anywhere.
 class EndsOnSignal {
  public:
-  EndsOnSignal(const sigset_t& signals, base::Log& log)
+  EndsOnSignal(const sigset_t& signals, base::Log& log, const FatalError& fatal)
       : signals_(signalfd(-1, &signals, SFD_CLOEXEC)),
         done_(eventfd(0, EFD_CLOEXEC)),
         log_(log),
+        fatal_(fatal),
         thread_([this] { Watch(); }) {}
   ~EndsOnSignal() {
     const uint64_t one = 1;
@@ -166,6 +188,7 @@ class EndsOnSignal {
     while (poll(fds, 2, -1) < 0 && errno == EINTR) {
     }
     if (fds[1].revents != 0 || fds[0].revents == 0) return;
+    if (!fatal_.status().ok()) _exit(1);
     log_.Info("node", "stopped before it was up");
     _exit(0);
   }
@@ -173,6 +196,7 @@ class EndsOnSignal {
   const int signals_;
   const int done_;
   base::Log& log_;
+  const FatalError& fatal_;
   std::thread thread_;
 };
 
@@ -195,6 +219,9 @@ struct Doors {
 
 // How long the first superuser may take: other nodes may have to come up.
 constexpr absl::Duration kBootstrapMax = absl::Minutes(1);
+// The ports stay shut for this long while the roles of an earlier release are upgraded. The upgrade
+// needs a majority of the metadata log; without one it goes on in the background.
+constexpr absl::Duration kRolesUpgradeWait = absl::Seconds(5);
 
 std::unique_ptr<cql::auth::PasswordAuthenticator> AsksForPasswords(const Doors& doors, Node& node) {
   return std::make_unique<cql::auth::PasswordAuthenticator>(cql::auth::PasswordAuthenticator::Deps{
@@ -208,17 +235,22 @@ std::unique_ptr<cql::auth::Authenticator> AuthenticatorOfCalls(const Config& con
   return AsksForPasswords(doors, node);
 }
 
-absl::StatusOr<std::unique_ptr<cql::auth::Authenticator>> MakeAuthenticator(const Config& config,
-                                                                            const Doors& doors,
-                                                                            Node& node) {
+absl::StatusOr<std::unique_ptr<cql::auth::Authenticator>> MakeAuthenticator(
+    const Config& config, const Doors& doors, Node& node,
+    const cql::auth::AnonymousRole& anonymous) {
   if (config.authenticator == "allow_all") return cql::auth::AllowAll();
   auto passwords = AsksForPasswords(doors, node);
   const char* from_environment = getenv("THOLOS_SUPERUSER_PASSWORD");
   std::string password = config.superuser_password;
   if (password.empty() && from_environment != nullptr) password = from_environment;
+  // The upgrade must not mistake a superuser that is created now for one of the earlier release. If
+  // it is still not done at the deadline, either there is a superuser or Bootstrap fails as well.
+  base::Loop& shard = doors.executor.shard(0);
+  const base::MonotonicTime give_up = doors.clock.Now() + kBootstrapMax;
+  base::BlockOn(shard, anonymous.AwaitDecided(give_up)).IgnoreError();
   const absl::Status status = base::BlockOn(
-      doors.executor.shard(0),
-      passwords->Bootstrap(config.superuser, password, doors.clock.Now() + kBootstrapMax));
+      shard, passwords->Bootstrap(config.superuser, password,
+                                  std::max(give_up, doors.clock.Now() + kRolesUpgradeWait)));
   if (!status.ok()) return status;
   return std::unique_ptr<cql::auth::Authenticator>(std::move(passwords));
 }
@@ -233,6 +265,18 @@ std::vector<std::string> OpenToOthers(const Config& config, base::Log& log) {
                                      absl::StrJoin(open, ", "), " (docs/security.md)"));
   }
   return open;
+}
+
+void WarnOfInternodePort(const Config& config, base::Log& log) {
+  if (config.authenticator != "password" || config.tls_mode(config.internode_tls) == "required") {
+    return;
+  }
+  log.Warning("node", base::StrCat(
+                          "passwords do not protect the internode port: whoever reaches ",
+                          config.internode().ToString(),
+                          " can act as a node, and read and change all data and roles. Set "
+                          "`certificates` with `internode_tls: required` on all nodes, or let only "
+                          "nodes reach that port (docs/security.md)"));
 }
 
 absl::StatusOr<std::unique_ptr<AuditFile>> OpenAudit(const Config& config,
@@ -308,7 +352,10 @@ absl::Status Serve(const Config& config, ProcessLog& log, const sigset_t& signal
   const auto audit = OpenAudit(config, {clock, executor->background(), files, metrics, log});
   if (!audit.ok()) return audit.status();
   const std::vector<std::string> open = OpenToOthers(config, log);
+  WarnOfInternodePort(config, log);
+  FatalError fatal;
   NodeOptions options = ToNodeOptions(config);
+  options.on_fatal_error = [&fatal](const absl::Status& why) { fatal.StopProcess(why); };
   options.audit = audit->get();
   std::shared_ptr<storage::RequestMemory> request_memory;
   if (config.requests_share) {
@@ -316,19 +363,28 @@ absl::Status Serve(const Config& config, ProcessLog& log, const sigset_t& signal
     options.request_memory = request_memory;
   }
 
-  std::optional<EndsOnSignal> until_up(std::in_place, signals, log);
+  std::optional<EndsOnSignal> until_up(std::in_place, signals, log, fatal);
   auto node = base::BlockOn(shard, Node::Start(std::move(options), {clock, random, *executor, files,
                                                                     transport, metrics, log}));
   until_up.reset();
   if (!node.ok()) return node.status();
   const Doors doors{clock, random, *executor, metrics, log, audit->get()};
-  DriverDoor drivers(NativeOptions(config),
-                     {clock, *executor, metrics, log, **node,
-                      [&config, &doors, &node] { return MakeAuthenticator(config, doors, **node); },
-                      request_memory.get()});
+  cql::auth::AnonymousRole anonymous(
+      {.asks_for_passwords = config.authenticator == "password",
+       .enforces_permissions = config.authorizer == "roles"},
+      {clock, log, (*node)->queries(), (*node)->schema(), [&node] { return (*node)->cluster(); }});
+  base::BlockOn(shard, anonymous.Start());
+  if (anonymous.NeedsUpgrade()) {
+    base::BlockOn(shard, anonymous.AwaitDecided(clock.Now() + kRolesUpgradeWait)).IgnoreError();
+  }
+  DriverDoor drivers(
+      NativeOptions(config),
+      {clock, *executor, metrics, log, **node,
+       [&] { return MakeAuthenticator(config, doors, **node, anonymous); }, request_memory.get()});
   const auto authenticator = AuthenticatorOfCalls(config, doors, **node);
-  Logins logins({clock, *authenticator, (*node)->queries(), audit->get(), config.certificate_roles,
-                 &executor->background(), config.CertificateFile("ca.crt")});
+  Logins logins({clock, *authenticator, (*node)->queries(), anonymous, audit->get(),
+                 config.certificate_roles, &executor->background(),
+                 config.CertificateFile("ca.crt")});
   auto server = ClientServer::Start(
       GrpcOptions(config), {clock, *executor, **node, (*node)->queries(), logins},
       {*executor, clock, process_metrics, **node, log, drivers, logins, open});
@@ -336,13 +392,14 @@ absl::Status Serve(const Config& config, ProcessLog& log, const sigset_t& signal
   if (status.ok()) status = ServeDrivers(config, doors, drivers, signals, {manager, pages});
   drivers.ShutForGood();
   if (server.ok()) server->reset();
+  base::BlockOn(shard, anonymous.Stop());
   base::BlockOn(shard, (*node)->Stop());
   // Destroyed on the loop that its parts belong to.
   base::BlockOn(shard, [](std::unique_ptr<Node> last) -> base::Task<void> {
     last.reset();
     co_return;
   }(*std::move(node)));
-  return status;
+  return fatal.status().ok() ? status : fatal.status();
 }
 
 int Main(int argc, char** argv) {

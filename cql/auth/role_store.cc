@@ -18,8 +18,10 @@ constexpr uint32_t kPageRows = 1000;
 constexpr std::string_view kDefinitions[] = {
     "CREATE KEYSPACE IF NOT EXISTS system_auth WITH replication = "
     "{'class': 'SimpleStrategy', 'replication_factor': 3}",
+    // The comment is kRolesComment (anonymous_role.h).
     "CREATE TABLE IF NOT EXISTS system_auth.roles (role text PRIMARY KEY, can_login boolean, "
-    "is_superuser boolean, member_of set<text>, salted_hash text)",
+    "is_superuser boolean, member_of set<text>, salted_hash text) "
+    "WITH comment = 'role definitions'",
     "CREATE TABLE IF NOT EXISTS system_auth.role_members (role text, member text, "
     "PRIMARY KEY (role, member))",
     "CREATE TABLE IF NOT EXISTS system_auth.role_permissions (role text, resource text, "
@@ -222,6 +224,16 @@ base::Task<absl::Status> RoleStore::Create(std::string role, RoleChange change,
       {role, data::EncodeBoolean(change.is_superuser.value_or(false)),
        data::EncodeBoolean(change.can_login.value_or(false)), ""}));
   items.back().values.back().value = change.salted_hash;
+  return Write(std::move(items), deadline);
+}
+
+base::Task<absl::Status> RoleStore::CreateSuperuserUnlessDropped(std::string role,
+                                                                 base::Deadline deadline) {
+  std::vector<BatchItem> items;
+  items.push_back(
+      Item("INSERT INTO system_auth.roles (role, is_superuser, can_login) VALUES (?, true, false) "
+           "USING TIMESTAMP 1",
+           {std::move(role)}));
   return Write(std::move(items), deadline);
 }
 

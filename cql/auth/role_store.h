@@ -65,6 +65,8 @@ class RoleStore {
 
   // What a role of this name had before is gone.
   base::Task<absl::Status> Create(std::string role, RoleChange change, base::Deadline deadline);
+  // The role cannot log in. It is written with the oldest timestamp, so every change of it wins.
+  base::Task<absl::Status> CreateSuperuserUnlessDropped(std::string role, base::Deadline deadline);
   base::Task<absl::Status> Alter(std::string role, RoleChange change, base::Deadline deadline);
   // With its memberships, and the permissions that it has and that others have on it.
   base::Task<absl::Status> Drop(StoredRole role, base::Deadline deadline);

@@ -8,6 +8,7 @@
 #include "base/errors.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
+#include "cql/auth/anonymous_role.h"
 #include "cql/auth/password_hash.h"
 
 namespace tholos::cql::auth {
@@ -86,6 +87,16 @@ base::Task<absl::Status> Roles::CheckAfterReading(const Identity& who, const Nee
   THOLOS_CO_ASSIGN_OR_RETURN(const Rights::Ptr other, co_await RightsOf(needs.role, deadline));
   if (!other->is_superuser) co_return absl::OkStatus();
   co_return Unauthorized("Only superusers can alter, drop or grant a role with superuser status");
+}
+
+base::Task<absl::Status> Roles::CheckLogin(Identity who, base::Deadline deadline) {
+  if (who.is_node) co_return absl::OkStatus();
+  // An outdated replica can still have the row of a role that was dropped.
+  if (who.role != Identity::kAnonymous || !IsAnonymousDropped(deps_.state.Get()->schema())) {
+    THOLOS_CO_ASSIGN_OR_RETURN(const Rights::Ptr rights, co_await RightsOf(who.role, deadline));
+    if (rights->exists) co_return deps_.enforced ? Decide(who, *rights, {}) : absl::OkStatus();
+  }
+  co_return Unauthorized("You have not logged in");
 }
 
 base::Task<absl::StatusOr<bool>> Roles::SeesAll(Identity who, base::Deadline deadline) {

@@ -61,6 +61,8 @@ class Roles {
 
   // kUnauthorized says what is missing. `who` and `needs` outlive the task.
   base::Task<absl::Status> Check(const Identity& who, const Needs& needs, base::Deadline deadline);
+  // Whether the role exists, also where permissions are not enforced. kUnauthorized if not.
+  base::Task<absl::Status> CheckLogin(Identity who, base::Deadline deadline);
   bool enforced() const { return deps_.enforced; }
 
   // Whether `who` sees what others may do: superusers, and who has DESCRIBE on all roles.

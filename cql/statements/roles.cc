@@ -10,6 +10,7 @@
 #include "base/errors.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
+#include "cql/auth/anonymous_role.h"
 #include "cql/auth/password_hash.h"
 #include "cql/auth/roles.h"
 #include "cql/statements/statements.h"
@@ -71,6 +72,10 @@ class CreateRolePlan final : public Plan {
     if (found) co_return base::InvalidRequest(base::StrCat(name, " already exists"));
     THOLOS_CO_ASSIGN_OR_RETURN(auth::RoleChange change,
                                co_await ToChange(statement_.options, roles));
+    if (name == auth::Identity::kAnonymous) {
+      THOLOS_CO_RETURN_IF_ERROR(
+          co_await auth::SetAnonymousDropped(request.services->schema, false, deadline));
+    }
     THOLOS_CO_RETURN_IF_ERROR(co_await roles.store().Create(name, std::move(change), deadline));
     roles.Forget();
     co_return co_await roles.Made(request.who, {Resource::Role(name)}, deadline);
@@ -126,6 +131,10 @@ class DropRolePlan final : public Plan {
       co_return base::InvalidRequest("Cannot DROP primary role for current login");
     }
     THOLOS_CO_RETURN_IF_ERROR(co_await roles.store().MakeTables(deadline));
+    if (name == auth::Identity::kAnonymous) {
+      THOLOS_CO_RETURN_IF_ERROR(
+          co_await auth::SetAnonymousDropped(request.services->schema, true, deadline));
+    }
     THOLOS_CO_RETURN_IF_ERROR(co_await roles.store().Drop(*std::move(found), deadline));
     roles.Forget();
     co_return absl::OkStatus();

@@ -1,7 +1,7 @@
 # Three nodes on one machine:
 #
 #   docker compose -f deploy/container/compose.yaml up -d
-#   docker compose -f deploy/container/compose.yaml exec node1 tholos --host node1 cql
+#   docker compose -f deploy/container/compose.yaml exec node1 tholos --host /var/lib/tholos/tholos.sock cql
 #
 # The first node's ports are this machine's: drivers on 9042, metrics and health on 9180.
 name: tholos

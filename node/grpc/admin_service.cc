@@ -278,6 +278,8 @@ class AdminService : public pb::Admin::CallbackService {
 
   base::Task<absl::Status> FillStatus(const pb::GetStatusRequest& request,
                                       pb::GetStatusResponse& response) {
+    // The tool knows this text (cli/status.cc).
+    if (co_await deps_.logins.AdmitsAnonymous()) response.add_open("DROP ROLE anonymous");
     const ring::ClusterState::Ptr cluster = deps_.node.cluster();
     std::string keyspace = request.keyspace();
     for (const data::KeyspaceSchema* each : cluster->schema().keyspaces()) {

@@ -15,6 +15,7 @@ namespace tholos::node {
 namespace {
 
 constexpr absl::Duration kCheckTimeout = absl::Seconds(5);
+constexpr absl::Duration kStatusCheckTimeout = absl::Milliseconds(500);
 constexpr std::string_view kBasic = "Basic ";
 constexpr char kBearer[] = "Bearer ";
 constexpr size_t kBearerBytes = sizeof(kBearer) - 1;
@@ -94,14 +95,23 @@ base::Task<absl::StatusOr<Caller>> Logins::Identify(Claim claim) {
     if (!role.ok() && !absl::IsUnauthenticated(role.status())) co_return role.status();
   }
   if (caller.who.role == cql::auth::Identity::kAnonymous) {
-    const absl::Status known =
-        co_await deps_.queries.CheckLogin(caller.who, deps_.clock.Now() + kCheckTimeout);
+    caller.needs_anonymous_role = true;
+    const absl::Status known = co_await CheckAnonymous();
     if (!known.ok()) {
       Refused(caller, std::move(claim.call), known);
       co_return known;
     }
   }
   co_return caller;
+}
+
+base::Task<absl::Status> Logins::CheckAnonymous() const {
+  return deps_.anonymous.Admit(deps_.clock.Now() + kCheckTimeout);
+}
+
+base::Task<bool> Logins::AdmitsAnonymous() const {
+  if (deps_.authenticator.class_name().empty()) co_return false;
+  co_return (co_await deps_.anonymous.Admit(deps_.clock.Now() + kStatusCheckTimeout)).ok();
 }
 
 // Off the shard: a file is read, and a signature checked.

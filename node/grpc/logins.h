@@ -4,7 +4,7 @@
 //   authorization: Bearer <token>                       (rpc/tls/token.h)
 //
 // One that says nothing is the role that its certificate names, where certificates are roles, and else
-// `anonymous`. Who comes through the node's socket file owns the node, and may do everything. What the role may do is decided by the plan of its
+// `anonymous`, if that role exists (cql/auth/anonymous_role.h). Who comes through the node's socket file owns the node, and may do everything. What the role may do is decided by the plan of its
 // statement (cql/auth/roles.h), and here for what concerns the whole node.
 #pragma once
 
@@ -17,6 +17,7 @@
 #include "base/async/task.h"
 #include "base/clock.h"
 #include "cql/audit.h"
+#include "cql/auth/anonymous_role.h"
 #include "cql/auth/authenticator.h"
 #include "cql/auth/needs.h"
 #include "cql/query_processor.h"
@@ -36,6 +37,8 @@ struct Claim {
 struct Caller {
   std::string host;
   cql::auth::Identity who;
+  // The caller is admitted only while the role `anonymous` exists. A stream checks that again.
+  bool needs_anonymous_role = false;
 };
 
 // Usable from every shard.
@@ -46,6 +49,7 @@ class Logins {
     const base::Clock& clock;
     cql::auth::Authenticator& authenticator;
     cql::QueryProcessor& queries;
+    const cql::auth::AnonymousRole& anonymous;
     cql::AuditLog* audit = nullptr;  // null: none
     bool certificates_are_roles = false;
     // For tokens: where they are checked, and the PEM file of those who sign them; empty: there are none.
@@ -59,6 +63,10 @@ class Logins {
   base::Task<absl::StatusOr<Caller>> Identify(Claim claim);
   // OK: he may do what concerns the whole node.
   base::Task<absl::StatusOr<Caller>> CheckOperator(Claim claim);
+  // On a node that asks for passwords: OK if callers without a login are admitted.
+  base::Task<absl::Status> CheckAnonymous() const;
+  // Whether this node asks for passwords and is known to admit callers without one.
+  base::Task<bool> AdmitsAnonymous() const;
   // How such a call ended, if it changes something (`call` is not empty). Any thread.
   void Record(const Caller& caller, std::string call, const absl::Status& outcome) const;
 

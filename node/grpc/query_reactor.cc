@@ -51,6 +51,10 @@ class Query : public QueryReactor {
     std::string paging_state = request_.paging_state();
     bool first = true;
     do {
+      if (!first && caller->needs_anonymous_role) {
+        const absl::Status admitted = co_await context_.logins().CheckAnonymous();
+        if (!admitted.ok()) co_return admitted;
+      }
       auto result = co_await RunExecute(context_, request_, paging_state, deadline_, *caller);
       if (!result.ok()) co_return result.status();
       if (const absl::Status status = admission.AddAnswer(*result); !status.ok()) co_return status;

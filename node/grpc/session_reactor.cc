@@ -124,10 +124,14 @@ class Session : public SessionReactor {
     CallContext::Admission admission =
         context_.Admit(static_cast<int64_t>(call.ByteSizeLong()) + CallContext::kSessionCallBytes);
     if (!IsIdentified()) co_await Identify();
+    absl::Status admitted = caller_->status();
+    if (admitted.ok() && (*caller_)->needs_anonymous_role) {
+      admitted = co_await context_.logins().CheckAnonymous();
+    }
     if (!admission) {
       ToError(context_.Refusal(), NewAnswer(call)->mutable_error());
-    } else if (!caller_->ok()) {
-      ToError(caller_->status(), NewAnswer(call)->mutable_error());
+    } else if (!admitted.ok()) {
+      ToError(admitted, NewAnswer(call)->mutable_error());
     } else if (call.has_prepare()) {
       const auto info = co_await context_.queries().Prepare(
           call.prepare().query(), {.keyspace = call.prepare().keyspace()});
