@@ -4,6 +4,7 @@
 #include <filesystem>
 #include <iostream>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/synchronization/mutex.h"
@@ -68,8 +69,13 @@ int main(int argc, char** argv) {
   tholos::cli::AddSSTable(app);
   // The binary under the name of Cassandra's tool.
   if (std::filesystem::path(argv[0]).filename() == "nodetool") {
-    if (const char* host = std::getenv("THOLOS_HOST"); host != nullptr) global.host = host;
-    if (const char* user = std::getenv("THOLOS_USER"); user != nullptr) global.user = user;
+    for (const auto& [variable, option] :
+         {std::pair("THOLOS_HOST", &global.host), std::pair("THOLOS_USER", &global.user),
+          std::pair("THOLOS_CA", &global.tls.authority),
+          std::pair("THOLOS_CERTIFICATE", &global.tls.certificate),
+          std::pair("THOLOS_KEY", &global.tls.key)}) {
+      if (const char* value = std::getenv(variable); value != nullptr) *option = value;
+    }
     return tholos::cli::nodetool::Run(global, {argv + 1, argv + argc});
   }
   CLI::App* nodetool = app.add_subcommand(

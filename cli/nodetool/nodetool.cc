@@ -3,8 +3,10 @@
 #include <CLI/Error.hpp>
 #include <algorithm>
 #include <cstdio>
+#include <fstream>
 #include <iostream>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "cli/nodetool/verbs.h"
@@ -23,9 +25,10 @@ const std::vector<Option>& GlobalOptionsOfNodetool() {
        "of "
        "Cassandra's JMX, which Tholos does not have, and stands in every runbook"},
       {"-pp --print-port", "", "Shows addresses with their ports"},
-      {"-u --username", "<name>", "Accepted: nodes do not ask gRPC clients who they are"},
-      {"-pw --password", "<password>", "Accepted, as above"},
-      {"-pwf --password-file", "<file>", "Accepted, as above"},
+      {"-u --username", "<name>", "The role to log in as; without it THOLOS_USER"},
+      {"-pw --password", "<password>", "Its password; without it THOLOS_PASSWORD"},
+      {"-pwf --password-file", "<file>",
+       "A file with lines of the form 'NAME PASSWORD', or with the password alone"},
       {"--help", "", "Shows this, as 'help' does"}};
   return *options;
 }
@@ -60,6 +63,33 @@ void AddOptions(const std::vector<Option>& options, std::string* text) {
   }
 }
 
+// Cassandra's nodetool reads a JMX password file, which has a line for each user.
+std::string PasswordInFile(const std::string& path, const std::string& user) {
+  std::ifstream file(path);
+  if (!file) throw Failure(1, absl::StrCat("nodetool: ", CannotOpen("read", path)));
+  std::vector<std::string> lines;
+  for (std::string line; std::getline(file, line);) {
+    absl::StripAsciiWhitespace(&line);
+    if (line.empty()) continue;
+    const size_t gap = line.find_first_of(" \t");
+    if (gap != std::string::npos && line.substr(0, gap) == user) {
+      return line.substr(line.find_first_not_of(" \t", gap));
+    }
+    lines.push_back(line);
+  }
+  if (lines.size() == 1) return lines[0];
+  throw Failure(1, absl::StrCat("nodetool: ", path, " has no password for '", user, "'"));
+}
+
+void TakeLogin(const Arguments& arguments, GlobalOptions* global) {
+  global->user = arguments.Value("-u").value_or(global->user);
+  if (const auto password = arguments.Value("-pw"); password.has_value()) {
+    global->password = *password;
+  } else if (const auto file = arguments.Value("-pwf"); file.has_value() && !global->user.empty()) {
+    global->password = PasswordInFile(*file, global->user);
+  }
+}
+
 void RunVerb(GlobalOptions global, const std::vector<std::string>& words) {
   Arguments shared, own;
   const size_t at = ParseGlobal(GlobalOptionsOfNodetool(), words, &shared);
@@ -91,6 +121,7 @@ void RunVerb(GlobalOptions global, const std::vector<std::string>& words) {
     }
     global.host =
         TargetOf(global.host, shared.Value("-h").value_or(""), shared.Value("-p").value_or(""));
+    TakeLogin(shared, &global);
     NodeClient node(global, shared.Has("-pp"));
     verb->run(node, own);
   } catch (const UsageError& error) {
