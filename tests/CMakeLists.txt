@@ -74,7 +74,8 @@ tholos_test(http_process_test SOURCES cluster/crash_test.cc cluster/http_test.cc
 target_compile_definitions(http_process_test PRIVATE THOLOS_SOURCE_DIR="${tholos_SOURCE_DIR}")
 add_dependencies(http_process_test tholosd tholos)
 
-tholos_test(login_process_test SOURCES cluster/closed_test.cc cluster/login_test.cc LIBS tholos_process_cluster tholos_client)
+tholos_test(login_process_test SOURCES cluster/closed_test.cc cluster/login_test.cc cluster/wiped_seed_test.cc
+  LIBS tholos_process_cluster tholos_client)
 add_dependencies(login_process_test tholosd tholos)
 
 # Run by hand and in short by tests/run.

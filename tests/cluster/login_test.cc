@@ -2,6 +2,7 @@
 #include <google/protobuf/descriptor.h>
 #include <grpcpp/generic/generic_stub.h>
 
+#include <fstream>
 #include <future>
 #include <iterator>
 
@@ -19,9 +20,9 @@ using ::testing::HasSubstr;
 
 class Logins : public testing::Test {
  protected:
-  Logins() : cluster_(1) {
+  explicit Logins(const std::string& authorizer = "roles") : cluster_(1) {
     cluster_.set_extra_arguments({"--shards", "2", "--set", "authenticator=password", "--set",
-                                  "authorizer=roles", "--set", "superuser=root", "--set",
+                                  "authorizer=" + authorizer, "--set", "superuser=root", "--set",
                                   "superuser_password=of root"});
     cluster_.StartAll();
   }
@@ -119,6 +120,87 @@ TEST_F(Logins, StatementsAreThoseOfTheRole) {
   ASSERT_TRUE(roles.ok()) << roles.status();
   EXPECT_EQ(std::distance(roles->begin(), roles->end()), 1);
   EXPECT_TRUE(absl::IsPermissionDenied((*clerk)->Execute({"DROP KEYSPACE k"}).Get().status()));
+}
+
+TEST_F(Logins, NodetoolLogsIn) {
+  const auto status = [&](std::vector<std::string> login) {
+    login.insert(login.begin(), "nodetool");
+    login.emplace_back("status");
+    return Tholos({}, std::move(login));
+  };
+  EXPECT_THAT(status({}).output, HasSubstr("You have not logged in"));
+  EXPECT_EQ(status({"-u", "root", "-pw", "of root"}).exit_code, 0);
+  EXPECT_THAT(status({"-u", "root", "-pw", "wrong"}).output, HasSubstr("password are incorrect"));
+  const std::string file = cluster_.root() + "/passwords";
+  for (const char* text : {"# JMX users\nclerk x:y\nroot \tof root\r\n", "of root\n"}) {
+    std::ofstream(file) << text;
+    EXPECT_EQ(status({"--username", "root", "-pwf", file}).exit_code, 0) << text;
+  }
+  std::ofstream(file) << "a b\nc d\n";
+  EXPECT_THAT(status({"-u", "root", "-pwf", file}).output, HasSubstr("no password for 'root'"));
+  EXPECT_THAT(status({"-u", "root", "-pwf", file + "x"}).output, HasSubstr("cannot read"));
+}
+
+class PasswordsOnly : public Logins {
+ protected:
+  PasswordsOnly() : Logins("allow_all") {}
+
+  // Runs one statement in an open session, and returns the message of its error.
+  static std::string ErrorIn(
+      grpc::ClientReaderWriter<v1::SessionRequest, v1::SessionResponse>& session) {
+    v1::SessionRequest request;
+    request.add_calls()->mutable_execute()->set_query("SELECT key FROM system.local");
+    v1::SessionResponse response;
+    if (!session.Write(request) || !session.Read(&response)) return "the session has ended";
+    return response.answers(0).error().message();
+  }
+  void Restart() {
+    ASSERT_EQ(cluster_.Terminate(0), 0);
+    cluster_.Start(0);
+    ASSERT_TRUE(
+        Eventually(absl::Seconds(60), [&] { return Tholos(root_, {"status"}).exit_code == 0; }));
+  }
+
+  const client::Login root_ = {"root", "of root"};
+};
+
+TEST_F(PasswordsOnly, EveryRouteNeedsALogin) {
+  for (const char* name : {"tholos.v1.Tholos", "tholos.v1.Admin"}) {
+    const auto* service =
+        google::protobuf::DescriptorPool::generated_pool()->FindServiceByName(name);
+    ASSERT_NE(service, nullptr);
+    for (int i = 0; i < service->method_count(); ++i) {
+      if (service->method(i)->client_streaming()) continue;
+      const std::string route = absl::StrCat("/", name, "/", service->method(i)->name());
+      EXPECT_EQ(Ask({}, route), grpc::StatusCode::PERMISSION_DENIED) << route;
+    }
+  }
+  grpc::ClientContext context;
+  const auto stub = v1::Tholos::NewStub(client::OpenChannel(cluster_.host(0), {}, {}));
+  EXPECT_EQ(ErrorIn(*stub->Session(&context)), "You have not logged in");
+  EXPECT_EQ(Ask({}, "/grpc.health.v1.Health/Check"), grpc::StatusCode::OK) << "probes";
+  EXPECT_EQ(Tholos({"clerk", "x:y"}, {"status"}).exit_code, 0);
+  EXPECT_THAT(cluster_.LogOf(0), HasSubstr("passwords do not protect the internode port"));
+}
+
+TEST_F(PasswordsOnly, TheUpgradeKeepsClientsUntilAnonymousIsDropped) {
+  // Earlier releases create the same table, without the comment.
+  ASSERT_EQ(Cql(root_, "ALTER TABLE system_auth.roles WITH comment = ''").exit_code, 0);
+  ASSERT_NO_FATAL_FAILURE(Restart());
+  EXPECT_THAT(Cql({}, "LIST ROLES").output, HasSubstr("anonymous"));
+  EXPECT_THAT(Tholos({}, {"status"}).output, HasSubstr("DROP ROLE anonymous"));
+  EXPECT_THAT(cluster_.LogOf(0), HasSubstr("DROP ROLE anonymous"));
+  {
+    grpc::ClientContext context;
+    const auto stub = v1::Tholos::NewStub(client::OpenChannel(cluster_.host(0), {}, {}));
+    const auto session = stub->Session(&context);
+    EXPECT_EQ(ErrorIn(*session), "");
+    ASSERT_EQ(Cql(root_, "DROP ROLE anonymous").exit_code, 0);
+    EXPECT_EQ(ErrorIn(*session), "You have not logged in");
+  }
+  ASSERT_NO_FATAL_FAILURE(Restart());
+  EXPECT_THAT(Tholos({}, {"status"}).output, HasSubstr("You have not logged in"));
+  EXPECT_THAT(Tholos(root_, {"status"}).output, testing::Not(HasSubstr("anonymous")));
 }
 
 }  // namespace
