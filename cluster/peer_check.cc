@@ -247,8 +247,8 @@ base::Task<void> PeerCheck::Halt(ring::NodeId old_self, std::vector<base::Endpoi
       " --seeds ", seeds,
       " (what clients wrote to the new cluster is not carried over). If half or more of the old "
       "cluster's nodes are lost, first run `tholos metadata take-over --voters-are-lost` on one of "
-      "the others. If the new cluster is "
-      "intended, stop all nodes of the old one and delete ",
+      "the others, and add --set replace_forced=true, which gives up the writes that only the lost "
+      "nodes had. If the new cluster is intended, stop all nodes of the old one and delete ",
       MistakeMarkerPath(options_.directory));
   const absl::Status marked = co_await WriteMistakeMarker(deps_.fs, options_.directory, message);
   if (!marked.ok()) {
