@@ -116,6 +116,12 @@ void SimNetwork::Send(Packet packet, Verb verb) {
   ++traffic.messages;
   traffic.bytes += packet.frame.size();
   packet.stream_class = ClassOf(verb);
+  if (filter_ && link.first != link.second)
+    packet.held = filter_({link.first, link.second, verb, packet.to_instance != 0});
+  if (packet.held == absl::InfiniteDuration()) {
+    ++counts_.lost;
+    return;
+  }
   if (packet.to_instance == 0) {
     const auto listener = listeners_.find(packet.to);
     if (listener == listeners_.end()) return Refuse(packet);
@@ -137,7 +143,7 @@ void SimNetwork::Transmit(const Link& link, const Packet& packet) {
     ++counts_.lost;
     return;
   }
-  base::MonotonicTime arrival = simulation_.now() + Delay(link);
+  base::MonotonicTime arrival = simulation_.now() + Delay(link) + packet.held;
   const auto clog = clogged_until_.find(link);
   if (clog != clogged_until_.end() && clog->second > arrival) arrival = clog->second + Delay(link);
   bytes_on_way_[{link, packet.stream_class}] += packet.frame.size();

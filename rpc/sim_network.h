@@ -16,6 +16,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <set>
 #include <string>
@@ -72,6 +73,18 @@ class SimNetwork {
   void Clog(const std::string& from, const std::string& to, absl::Duration span);
   void Reset(const std::string& a, const std::string& b);
 
+  // A message from one node to another, as it is sent.
+  struct Sent {
+    const std::string& from;
+    const std::string& to;
+    Verb verb;
+    bool answer;
+  };
+  // The filter returns how much longer a message takes than its link says; an infinite duration
+  // loses it.
+  using Filter = std::function<absl::Duration(const Sent&)>;
+  void SetFilter(Filter filter) { filter_ = std::move(filter); }
+
   // How likely the caller of a node that is down, or that dies, is told: kUnavailable, not silence.
   double refusals = 0.5;
 
@@ -102,6 +115,7 @@ class SimNetwork {
     uint64_t request_id = 0;  // of a request: whom to tell that it cannot be delivered
     VerbClass stream_class = VerbClass::kBulk;
     std::string frame;
+    absl::Duration held;  // by the filter
   };
 
   // Instances are processes' transports; each has a number of its own.
@@ -127,6 +141,7 @@ class SimNetwork {
   base::sim::Simulation& simulation_;
   base::RandomStream random_;
   LinkFaults defaults_;
+  Filter filter_;
   std::map<Link, LinkFaults> links_;
   std::set<Link> cut_;
   std::map<Link, base::MonotonicTime> clogged_until_;

@@ -17,7 +17,6 @@ add_library(tholos_cluster_sim STATIC
   sim/index_answers.cc
   sim/indexes.cc
   sim/mixed.cc
-  sim/mutants.cc
   sim/nemesis.cc
   sim/outage.cc
   sim/random_tables.cc
@@ -34,17 +33,45 @@ add_library(tholos_cluster_sim STATIC
   sim/ttl_checker.cc
   sim/ttl_writes.cc
   sim/wall_clocks.cc
-  sim/workload.cc
   sim/workload_base.cc)
 target_link_libraries(tholos_cluster_sim PUBLIC tholos_node tholos_base_sim tholos_rpc_sim)
 
+# The workload "a year of a cluster". It calls the admin service's functions, which are in tholos_server.
+add_library(tholos_year_sim STATIC
+  sim/year/admin.cc
+  sim/year/catalog.cc
+  sim/year/cell_model.cc
+  sim/year/disks.cc
+  sim/year/episodes_deaths.cc
+  sim/year/episodes_ring.cc
+  sim/year/episodes_upkeep.cc
+  sim/year/features.cc
+  sim/year/history.cc
+  sim/year/links.cc
+  sim/year/lock_model.cc
+  sim/year/locks.cc
+  sim/year/replication.cc
+  sim/year/storm.cc
+  sim/year/tables.cc
+  sim/year/tables_cells.cc
+  sim/year/tables_counters.cc
+  sim/year/tables_ledger.cc
+  sim/year/world.cc
+  sim/year/year.cc)
+target_link_libraries(tholos_year_sim PUBLIC tholos_cluster_sim tholos_server)
+tholos_test(year_sim_test SOURCES sim/year/coverage_test.cc sim/year/model_test.cc LIBS tholos_year_sim)
+
+# The tables of all workloads and of all mutants.
+add_library(tholos_sim_tables STATIC sim/mutants.cc sim/workload.cc)
+target_link_libraries(tholos_sim_tables PUBLIC tholos_year_sim)
+
 add_executable(tholos-sim sim/main.cc)
-target_link_libraries(tholos-sim PRIVATE tholos_cluster_sim CLI11::CLI11)
+target_link_libraries(tholos-sim PRIVATE tholos_sim_tables CLI11::CLI11)
 # The same with the seeded bugs, which the first one does not have, like the programs that people run.
 add_executable(tholos-mutants sim/main.cc)
 target_link_libraries(tholos-mutants PRIVATE
   tholos_cluster_seeded tholos_coordinator_seeded tholos_node_seeded tholos_replica_seeded tholos_sstable_seeded tholos_storage_seeded
-  tholos_cluster_sim CLI11::CLI11)
+  tholos_sim_tables CLI11::CLI11)
 add_dependencies(tholos-sim tholos-mutants)
 # A sixth of their time otherwise goes into the C library's malloc.
 if(NOT THOLOS_SANITIZE)

@@ -120,6 +120,9 @@ class SimFileSystem final : public FileSystem {
   // What a process would read; NotFound without such a file.
   absl::StatusOr<std::string> Peek(const std::string& path) const;
 
+  // For tests that copy or damage files from outside, as an operator would.
+  DiskImage& image() { return image_; }
+
   // For the node: its process ended; the power failed.
   void EndProcess();
   void LosePower() { image_.LosePower(random_); }

@@ -81,6 +81,18 @@ void SimNode::Shutdown() {
   EndProcess();
 }
 
+void SimNode::Freeze() {
+  if (!running() || std::exchange(frozen_, true)) return;
+  simulation_.trace().Fold(simulation_.now(), name_, "freeze");
+  for (SimLoop* loop : executor_->loops()) std::erase(simulation_.loops_, loop);
+}
+
+void SimNode::Thaw() {
+  if (!std::exchange(frozen_, false)) return;
+  simulation_.trace().Fold(simulation_.now(), name_, "thaw");
+  for (SimLoop* loop : executor_->loops()) simulation_.loops_.push_back(loop);
+}
+
 void SimNode::Crash(bool power_loss) {
   if (executor_ == nullptr) {
     // Nothing runs; the disk may still hold what an earlier process has not synced.
@@ -109,6 +121,7 @@ void SimNode::CrashNow() {
 }
 
 void SimNode::EndProcess() {
+  frozen_ = false;
   for (auto& callback : on_end_) callback();
   {
     Loop::Enter enter(&executor_->shard(0));

@@ -58,6 +58,11 @@ class SimNode {
   void Kill() { Crash(false); }
   void PowerLoss() { Crash(true); }
   bool running() const { return executor_ != nullptr && !crash_requested_; }
+  // As SIGSTOP and SIGCONT: the process does no work in between, while its clocks go on and what
+  // is sent to it waits. A process that ends is no longer frozen.
+  void Freeze();
+  void Thaw();
+  bool frozen() const { return frozen_; }
   // How often it was booted.
   uint64_t incarnation() const { return incarnation_; }
 
@@ -92,6 +97,7 @@ class SimNode {
   SimFileSystem files_;
   std::unique_ptr<SimExecutor> executor_;
   uint64_t incarnation_ = 0;
+  bool frozen_ = false;
   bool crash_requested_ = false;
   bool power_loss_requested_ = false;
   std::vector<std::shared_ptr<void>> owned_;

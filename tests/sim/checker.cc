@@ -68,16 +68,14 @@ std::optional<std::string> RegisterChecker::Observe(const std::string& key, uint
       return base::StrCat("register ", key, ": read version ", v, " after ", floor,
                           " was acknowledged or read");
     }
-    uint64_t& bound = r.floors[domain];
-    if (seen_binds_) bound = std::max(bound, v);
+    if (domain != kNowhere) r.floors[domain] = std::max(r.floors[domain], v);
     return std::nullopt;
   }
   if (floor == 0) return std::nullopt;
   for (auto it = r.operations.lower_bound(floor); it != r.operations.end(); ++it) {
     if (!may_see(it->second, true)) continue;
     // An erasure was read: this one, or a later one.
-    uint64_t& bound = r.floors[domain];
-    if (seen_binds_) bound = std::max(bound, it->first);
+    if (domain != kNowhere) r.floors[domain] = std::max(r.floors[domain], it->first);
     return std::nullopt;
   }
   return base::StrCat("register ", key, ": read nothing after version ", floor,

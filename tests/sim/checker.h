@@ -27,15 +27,14 @@ namespace tholos::sim {
 
 using Domain = int;
 inline constexpr Domain kEverywhere = -1;
+// The domain of a read that overlaps a ring change. It may see a write that failed and is only on
+// nodes that lose the range, so it binds no later read.
+inline constexpr Domain kNowhere = -2;
 
 enum class Outcome { kAcknowledged, kNotApplied, kUnknown };
 
 class RegisterChecker {
  public:
-  // What was read binds no later reads, only what was acknowledged does: so it is while ranges move, where a
-  // write that failed may be on the nodes that go alone.
-  void SeenMayVanish() { seen_binds_ = false; }
-
   // The writer starts its next operation and gets its number.
   uint64_t Begin(const std::string& key, bool erase);
   // The same with a number of the writer's own, above all of this register so far.
@@ -65,7 +64,6 @@ class RegisterChecker {
     std::map<Domain, uint64_t> floors;
   };
   std::map<std::string, Register> registers_;
-  bool seen_binds_ = true;
   uint64_t acknowledged_ = 0;
   uint64_t observations_ = 0;
 };

@@ -5,6 +5,16 @@
 namespace tholos::sim {
 namespace {
 
+TEST(RegisterChecker, OnlyAReadDuringARingChangeBindsNothing) {
+  RegisterChecker checker;
+  const uint64_t failed = checker.Begin("r", false);
+  checker.End("r", failed, Outcome::kUnknown);
+  EXPECT_FALSE(checker.Observe("r", 0, failed, kNowhere));
+  EXPECT_EQ(checker.FloorOfAll("r"), 0);
+  EXPECT_FALSE(checker.Observe("r", 0, failed));
+  EXPECT_EQ(checker.Floor("r"), failed);
+}
+
 TEST(RegisterChecker, FindsEveryKindOfWrongRead) {
   RegisterChecker checker;
   EXPECT_FALSE(checker.Observe("r", 0, std::nullopt));

@@ -19,9 +19,7 @@ constexpr absl::Duration kTimeout = absl::Seconds(2);
 class Deletes : public Workload {
  public:
   Deletes(const RunOptions& options, const Topology& topology)
-      : Workload(options, topology), nemesis_(cluster()), clients_(simulation(), random()) {
-    if (ring_changes()) rows_.SeenMayVanish();
-  }
+      : Workload(options, topology), nemesis_(cluster()), clients_(simulation(), random()) {}
 
   RunReport Run() {
     if (!Start()) return Finish();
@@ -139,6 +137,7 @@ class Deletes : public Workload {
     bool saw_static_alone = false;
     std::map<int, std::optional<uint64_t>> seen;
     int last = 0;  // row that was seen
+    RingMark ring = std::nullopt;
   };
 
   void Read(int n, int p, coordinator::ConsistencyLevel level, const Slice& slice,
@@ -151,6 +150,7 @@ class Deletes : public Workload {
                      slice.limit <= kRows ? base::StrCat(" LIMIT ", slice.limit) : "");
     for (int c = 0; c < kRows; ++c) reading->floors.push_back(rows_.Floor(RowName(p, c)));
     reading->static_floor = rows_.Floor(StaticName(p));
+    reading->ring = MarkRing();
     ReadPage(reading, "", std::move(ended));
   }
 
@@ -174,7 +174,7 @@ class Deletes : public Workload {
   // Every row shows the static cell as it was when its page was read.
   void TakePage(const Rows& rows, uint64_t static_floor, Reading* reading) {
     for (size_t i = 0; i < rows.rows.size(); ++i) {
-      ObserveCell(StaticName(reading->p), static_floor, BigintAt(rows, i, 2));
+      ObserveCell(*reading, StaticName(reading->p), static_floor, BigintAt(rows, i, 2));
       if (!rows.rows[i][0].has_value()) {
         reading->saw_static_alone = true;
         continue;
@@ -194,15 +194,17 @@ class Deletes : public Workload {
     for (int c = slice.first.value_or(0); c < kRows; ++c) {
       if (!all && (slice.reversed ? c < reading.last : c > reading.last)) continue;
       const auto it = reading.seen.find(c);
-      ObserveCell(RowName(reading.p, c), reading.floors[static_cast<size_t>(c)],
+      ObserveCell(reading, RowName(reading.p, c), reading.floors[static_cast<size_t>(c)],
                   it == reading.seen.end() ? std::nullopt : it->second);
     }
     if (!slice.first.has_value() && reading.seen.empty() && !reading.saw_static_alone)
-      ObserveCell(StaticName(reading.p), reading.static_floor, std::nullopt);
+      ObserveCell(reading, StaticName(reading.p), reading.static_floor, std::nullopt);
   }
 
-  void ObserveCell(const std::string& name, uint64_t floor, std::optional<uint64_t> version) {
-    if (auto wrong = rows_.Observe(name, floor, version)) Violation(*wrong);
+  void ObserveCell(const Reading& reading, const std::string& name, uint64_t floor,
+                   std::optional<uint64_t> version) {
+    const Domain domain = RingRestedSince(reading.ring) ? kEverywhere : kNowhere;
+    if (auto wrong = rows_.Observe(name, floor, version, domain)) Violation(*wrong);
   }
 
   void CheckAll() {

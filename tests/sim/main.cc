@@ -12,11 +12,13 @@
 #include <filesystem>
 #include <string>
 
+#include "absl/strings/str_join.h"
 #include "base/check.h"
 #include "base/seeded_bug.h"
 #include "tests/sim/mutants.h"
 #include "tests/sim/scale.h"
 #include "tests/sim/workload.h"
+#include "tests/sim/year/features.h"
 
 namespace tholos::sim {
 
@@ -29,17 +31,36 @@ struct Options {
   std::vector<uint64_t> only;
   std::string workload = "auto";
   bool trace = false;
+  bool history = false;
+  bool list_features = false;
+  std::vector<std::string> with;
+  std::vector<std::string> without;
   bool mutants = false;
+  bool known_seeds = false;
   std::vector<std::string> only_mutants;
   uint64_t mutant_seeds_max = 500;
   std::vector<int> scale;
 };
 
-RunReport Run(const Options& options, const RunOptions& run) {
+RunReport Run(const Options& options, RunOptions run) {
+  run.with = options.with;
+  run.without = options.without;
   for (const NamedWorkload& workload : Workloads()) {
     if (workload.name == options.workload) return workload.run(run);
   }
   return RunSeed(run);
+}
+
+std::string FlagText(const std::string& flag, const std::vector<std::string>& values) {
+  return values.empty() ? "" : " " + flag + " " + absl::StrJoin(values, ",");
+}
+
+int PrintFeatures() {
+  for (const year::FeatureInfo& info : year::AllFeatures()) {
+    std::printf("%-20s %3.0f %%  %s\n", std::string(info.name).c_str(), 100 * info.share,
+                std::string(info.what).c_str());
+  }
+  return 0;
 }
 
 void PrintViolations(const RunReport& report, uint64_t seed) {
@@ -50,7 +71,8 @@ void PrintViolations(const RunReport& report, uint64_t seed) {
 
 // Runs a seed twice: the second run must take the same steps.
 bool RunAndReplay(const Options& options, uint64_t seed, RunReport* report) {
-  const RunOptions run{.seed = seed, .print_trace = options.trace};
+  const RunOptions run{
+      .seed = seed, .print_trace = options.trace, .print_history = options.history};
   *report = Run(options, run);
   const RunReport again = Run(options, {.seed = seed});
   if (again.trace_hash == report->trace_hash && again.steps == report->steps) return true;
@@ -109,8 +131,9 @@ Totals RunShare(const Options& options, uint64_t job) {
     good = good && report.violations.empty();
     PrintViolations(report, seed);
     if (!good) {
-      std::printf("  replay it with: ./tests/run sim --workload %s --seed %" PRIu64 "\n",
-                  options.workload.c_str(), seed);
+      std::printf("  replay it with: ./tests/run sim --workload %s --seed %" PRIu64 "%s%s\n",
+                  options.workload.c_str(), seed, FlagText("--with", options.with).c_str(),
+                  FlagText("--without", options.without).c_str());
     }
     totals.Add({!good, report.acknowledged, report.reads, report.shared_reads, report.faults,
                 report.virtual_seconds, report.healing_seconds});
@@ -199,6 +222,18 @@ int main(int argc, char** argv) {
       ->check(CLI::IsMember(tholos::sim::WorkloadNames()))
       ->capture_default_str();
   app.add_flag("--trace", options.trace, "Prints every step (with --seed)");
+  app.add_option("--with", options.with, "Features of the year workload that every seed has")
+      ->delimiter(',')
+      ->check(CLI::IsMember(tholos::sim::year::FeatureNames()));
+  app.add_option("--without", options.without, "Features of the year workload that no seed has")
+      ->delimiter(',')
+      ->check(CLI::IsMember(tholos::sim::year::FeatureNames()));
+  app.add_flag("--features", options.list_features,
+               "Lists the features of the year workload, and the share of seeds that has each");
+  app.add_flag("--history", options.history,
+               "Prints every request and action of the year workload (with --seed)");
+  app.add_flag("--known-seeds", options.known_seeds,
+               "Tries first the seed that is known to find a mutant (with --mutants)");
   app.add_flag("--mutants", options.mutants, "Runs the seeded bugs until each is found");
   app.add_option("--mutant", options.only_mutants, "These of the seeded bugs alone")
       ->delimiter(',')
@@ -211,11 +246,13 @@ int main(int argc, char** argv) {
       ->delimiter(',')
       ->check(CLI::Range(3, 250));
   CLI11_PARSE(app, argc, argv);
+  if (options.list_features) return tholos::sim::PrintFeatures();
   if (!options.scale.empty()) return tholos::sim::PrintScale(options.scale, options.first);
   if (options.mutants || !options.only_mutants.empty()) {
     if (!tholos::base::SeededBug(true)) return tholos::sim::RunWithSeededBugs(argv);
     return tholos::sim::RunMutants({options.first, options.mutant_seeds_max,
-                                    static_cast<int>(options.jobs), options.only_mutants});
+                                    static_cast<int>(options.jobs), options.only_mutants,
+                                    options.known_seeds});
   }
   int result = 0;
   for (uint64_t seed : options.only) result |= tholos::sim::RunOne(options, seed);

@@ -33,9 +33,7 @@ class Mixed : public Workload {
       : Workload(options, topology),
         levels_(levels),
         nemesis_(cluster()),
-        clients_(simulation(), random()) {
-    if (ring_changes()) registers_.SeenMayVanish();
-  }
+        clients_(simulation(), random()) {}
 
   RunReport Run() {
     if (!Start() ||
@@ -205,13 +203,14 @@ class Mixed : public Workload {
     const std::string b = RegisterName(p, c, 'b');
     const uint64_t floor_a = FloorOf(a, n, level);
     const uint64_t floor_b = FloorOf(b, n, level);
-    const Domain domain = DomainOf(cluster(), n, level);
+    const RingMark mark = MarkRing();
     cluster().Query(
         n, base::StrCat("SELECT a, b FROM t.registers WHERE p = '", p, "' AND c = ", c),
         AtLevel(level), kTimeout, [=, this](absl::StatusOr<cql::QueryResult> result) {
           if (result.ok()) {
             const Rows rows = RowsOf(*result);
             const bool found = !rows.rows.empty();
+            const Domain domain = RingRestedSince(mark) ? DomainOf(cluster(), n, level) : kNowhere;
             ObserveRegister(a, floor_a, found ? BigintAt(rows, 0, 0) : std::nullopt, domain);
             ObserveRegister(b, floor_b, found ? BigintAt(rows, 0, 1) : std::nullopt, domain);
           }
@@ -225,6 +224,7 @@ class Mixed : public Workload {
     std::map<std::string, uint64_t> floors;
     const Domain domain = DomainOf(cluster(), n, levels_.read);
     for (const std::string& key : registers_.keys()) floors[key] = registers_.Floor(key, domain);
+    const RingMark mark = MarkRing();
     cluster().Query(n, statement, AtLevel(levels_.read), kTimeout,
                     [=, this](absl::StatusOr<cql::QueryResult> result) {
                       if (result.ok()) {
@@ -236,7 +236,8 @@ class Mixed : public Workload {
                                 RegisterName(TextAt(rows, i, 0), c, column == 2 ? 'a' : 'b');
                             auto floor = floors.find(key);
                             ObserveRegister(key, floor == floors.end() ? 0 : floor->second,
-                                            BigintAt(rows, i, column), domain);
+                                            BigintAt(rows, i, column),
+                                            RingRestedSince(mark) ? domain : kNowhere);
                           }
                         }
                       }

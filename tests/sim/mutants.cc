@@ -25,6 +25,8 @@ struct Mutant {
   RunReport (*run)(const RunOptions& options);
   node::Faults faults;
   bool rare = false;  // hundreds of seeds may not find it: only run if it is named
+  // The first seed that finds it; 0: none is noted. Any change of the code may move it.
+  uint64_t known_seed = 0;
 };
 
 const Mutant kMutants[] = {
@@ -159,11 +161,6 @@ const Mutant kMutants[] = {
      "open proposals are not finished",
      RunDecisions,
      {.coordinator = {.open_ignored = true}}},
-    {"old_proposals_left",
-     "reads leave old proposals behind",
-     RunDecisions,
-     {.coordinator = {.old_proposals_left = true}},
-     /*rare=*/true},
     {"accepted_by_one",
      "one replica decides",
      RunDecisions,
@@ -261,11 +258,6 @@ const Mutant kMutants[] = {
      RunCountersOfRing,
      {.coordinator = {.shards_outlive_ring = true}},
      true},
-    {"old_plans_taken",
-     "plans of an old ring are taken",
-     RunRing,
-     {.replica = {.old_plans_taken = true}},
-     true},
     {"pending_not_written",
      "new owners get no writes yet",
      RunRing,
@@ -287,11 +279,6 @@ const Mutant kMutants[] = {
      RunRing,
      {.cluster = {.one_source_enough = true}},
      true},
-    {"stayer_for_all",
-     "nodes that join ask one that stays",
-     RunRing,
-     {.cluster = {.stayer_for_all = true}},
-     true},
     {"replanned_as_done",
      "what a withdrawn node leaves is lost",
      RunRing,
@@ -301,11 +288,6 @@ const Mutant kMutants[] = {
      "an interrupted fetch counts as done",
      RunRing,
      {.cluster = {.resumed_as_done = true}}},
-    {"settled_at_once",
-     "old readers are not waited for",
-     RunRing,
-     {.cluster = {.settled_at_once = true}},
-     true},
     {"moved_unfetched",
      "tokens move without their data",
      RunRing,
@@ -318,9 +300,74 @@ const Mutant kMutants[] = {
      "a node drops what it keeps",
      RunRing,
      {.cluster = {.kept_ranges_dropped = true}}},
+    {.name = "truncated_writes_kept",
+     .what = "truncated writes are kept",
+     .run = RunYear,
+     .faults = {.replica = {.truncated_writes_kept = true}},
+     .known_seed = 0},
+    {.name = "quorums_merged",
+     .what = "old and new replicas count as one",
+     .run = RunYear,
+     .faults = {.coordinator = {.quorums_merged = true}},
+     .known_seed = 0},
+    {.name = "serial_read_unsettled",
+     .what = "a SERIAL read settles nothing",
+     .run = RunYear,
+     .faults = {.coordinator = {.serial_read_unsettled = true}},
+     .known_seed = 0},
+    {.name = "old_proposals_left",
+     .what = "reads leave old proposals behind",
+     .run = RunYear,
+     .faults = {.coordinator = {.old_proposals_left = true}},
+     .known_seed = 0},
+    {.name = "shards_outlive_restart",
+     .what = "a counter shard outlives a restart",
+     .run = RunYear,
+     .faults = {.coordinator = {.shards_outlive_restart = true}},
+     .known_seed = 0},
+    {.name = "leftovers_kept",
+     .what = "data of an earlier ownership stay",
+     .run = RunYear,
+     .faults = {.cluster = {.leftovers_kept = true}},
+     .known_seed = 0},
+    {.name = "hints_outlive_grace",
+     .what = "hints outlive gc_grace_seconds",
+     .run = RunYear,
+     .faults = {.coordinator = {.hints_outlive_grace = true}},
+     .known_seed = 0},
+    {.name = "hints_left_behind",
+     .what = "a leaving node drops its hints",
+     .run = RunYear,
+     .faults = {.coordinator = {.hints_left_behind = true}},
+     .known_seed = 0},
+    {.name = "clients_move_clock",
+     .what = "clients move a node's timestamps",
+     .run = RunYear,
+     .faults = {.coordinator = {.clients_move_clock = true}},
+     .known_seed = 0},
+    {.name = "dead_nodes_awaited",
+     .what = "a change waits for a dead node",
+     .run = RunYear,
+     .faults = {.cluster = {.dead_nodes_awaited = true}},
+     .known_seed = 0},
+    {.name = "old_plans_taken",
+     .what = "plans of an old ring are taken",
+     .run = RunYear,
+     .faults = {.replica = {.old_plans_taken = true}},
+     .known_seed = 0},
+    {.name = "stayer_for_all",
+     .what = "nodes that join ask one that stays",
+     .run = RunYear,
+     .faults = {.cluster = {.stayer_for_all = true}},
+     .known_seed = 0},
+    {.name = "settled_at_once",
+     .what = "old readers are not waited for",
+     .run = RunYear,
+     .faults = {.cluster = {.settled_at_once = true}},
+     .known_seed = 0},
 };
 
-constexpr char kRow[] = "%-26s  %-34s  %5s  %.100s\n";
+constexpr char kRow[] = "%-26s  %-34s  %5s  %5s  %.100s\n";
 
 bool IsChosen(const Mutant& mutant, const MutantsOptions& options) {
   if (options.only.empty()) return !mutant.rare;
@@ -328,17 +375,23 @@ bool IsChosen(const Mutant& mutant, const MutantsOptions& options) {
 }
 
 bool IsFound(const Mutant& mutant, const MutantsOptions& options) {
-  for (uint64_t tried = 1; tried <= options.seeds_max; ++tried) {
-    const RunReport report =
-        mutant.run({.seed = options.first_seed + tried - 1, .faults = mutant.faults});
+  const uint64_t known = options.known_seeds ? mutant.known_seed : 0;
+  std::vector<uint64_t> seeds;
+  if (known != 0) seeds.push_back(known);
+  for (uint64_t seed = options.first_seed; seed < options.first_seed + options.seeds_max; ++seed)
+    if (known == 0 || seed != known) seeds.push_back(seed);
+  size_t tried = 0;
+  for (const uint64_t seed : seeds) {
+    ++tried;
+    const RunReport report = mutant.run({.seed = seed, .faults = mutant.faults});
     if (report.violations.empty()) continue;
     std::printf(kRow, mutant.name, mutant.what, std::to_string(tried).c_str(),
+                std::to_string(seed).c_str(),
                 report.violations[0].substr(0, report.violations[0].find('\n')).c_str());
     std::fflush(stdout);
     return true;
   }
-  std::printf(kRow, mutant.name, mutant.what, std::to_string(options.seeds_max).c_str(),
-              "NOT FOUND");
+  std::printf(kRow, mutant.name, mutant.what, std::to_string(tried).c_str(), "", "NOT FOUND");
   std::fflush(stdout);
   return false;
 }
@@ -362,7 +415,7 @@ std::vector<std::string> MutantNames() {
 }
 
 int RunMutants(const MutantsOptions& options) {
-  std::printf(kRow, "mutant", "", "seeds", "found by");
+  std::printf(kRow, "mutant", "", "seeds", "seed", "found by");
   std::fflush(stdout);
   // Shared with the children.
   void* const page = mmap(nullptr, sizeof(std::atomic<size_t>), PROT_READ | PROT_WRITE,

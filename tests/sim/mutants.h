@@ -12,12 +12,13 @@ struct MutantsOptions {
   uint64_t seeds_max = 500;       // a mutant that survives so many is not found
   int jobs = 1;                   // processes that share the mutants
   std::vector<std::string> only;  // of MutantNames(); empty: all
+  bool known_seeds = false;       // the seed that is known to find a mutant is tried first
 };
 
 // Those that there are: mostly the flags of node::Faults.
 std::vector<std::string> MutantNames();
 
-// Prints the table of mutants: which workload found each, after how many seeds, by what. Returns
+// Prints the table of mutants: after how many seeds each was found, by which seed and by what. Returns
 // the exit code: 0 if all were found.
 int RunMutants(const MutantsOptions& options);
 

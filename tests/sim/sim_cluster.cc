@@ -5,6 +5,7 @@
 #include <limits>
 #include <utility>
 
+#include "absl/strings/match.h"
 #include "base/strings.h"
 #include "data/read.h"
 
@@ -75,6 +76,10 @@ SimCluster::~SimCluster() {
 
 std::string SimCluster::name(int n) const { return base::StrCat("n", n); }
 
+std::string SimCluster::DataDirectory(int n) const {
+  return lives(n) == 0 ? "/data" : base::StrCat("/data", lives(n));
+}
+
 std::vector<int> SimCluster::InUse() const {
   std::vector<int> numbers;
   for (int n = 0; n < size(); ++n)
@@ -111,7 +116,7 @@ base::Task<void> SimCluster::RunNode(int n, uint64_t incarnation) {
       machine.Own(std::make_unique<rpc::SimTransport>(network_, machine, InternodeOf(n)));
   node::NodeOptions options;
   options.cluster_name = "simulation";
-  options.data_directory = member.lives == 0 ? "/data" : base::StrCat("/data", member.lives);
+  options.data_directory = DataDirectory(n);
   options.client = {InternodeOf(n).host, 9043};
   options.seeds = member.seeds;
   options.replace = member.replaces;
@@ -135,13 +140,15 @@ base::Task<void> SimCluster::RunNode(int n, uint64_t incarnation) {
   // Clocks are up to an hour off. With the shipped bound such nodes refuse writes that need their
   // clocks; without it they take them, and nothing may be lost either way.
   if (options_.seed % 5 != 0) options.clock_skew_max = absl::InfiniteDuration();
+  if (options_.configure) options_.configure(n, options);
   auto started = co_await node::Node::Start(
       options, node::NodeDeps{machine.clock(), machine.random(), machine.executor(),
                               machine.files(), transport, *member.metrics, machine.log()});
   if (!started.ok()) {
     errors_.push_back(base::StrCat(name(n), " did not start: ", started.status().ToString()));
     // It has left the cluster while it was down.
-    const bool left = absl::IsFailedPrecondition(started.status());
+    const bool left = absl::IsFailedPrecondition(started.status()) &&
+                      !absl::StrContains(started.status().message(), "lacks writes");
     simulation_.After(kRestartDelay, "supervisor", [this, n, incarnation, left] {
       base::sim::SimNode& machine = *members_[n].machine;
       if (!machine.running() || machine.incarnation() != incarnation) return;

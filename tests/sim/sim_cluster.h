@@ -29,6 +29,8 @@ struct ClusterOptions {
   int first = 0;  // so many of them are the cluster at first, the others are spare; 0: all
   int shards = 2;
   node::Faults faults;
+  // Has the last word on the options of machine n, at each of its starts.
+  std::function<void(int n, node::NodeOptions& options)> configure = nullptr;
 };
 
 // Nodes are numbered from 0. Confined to the simulation's thread.
@@ -61,6 +63,7 @@ class SimCluster {
   void Retire(int n);
   // Nodes that machine n has had before.
   int lives(int n) const { return members_[n].lives; }
+  std::string DataDirectory(int n) const;
 
   // Boots the machine's process; it serves some time later (serving()). If its start fails the
   // error is in errors(), and it is booted again a second later.

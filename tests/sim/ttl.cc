@@ -31,9 +31,7 @@ class Ttl : public Workload, private TtlTable {
         nemesis_(cluster()),
         clients_(simulation(), random()),
         writes_(random()),
-        checker_(cluster().wall_clocks()) {
-    if (ring_changes()) checker_.SeenMayVanish();
-  }
+        checker_(cluster().wall_clocks()) {}
 
   RunReport Run() {
     if (!Start() || !CreateTable("cells", kColumns) ||
@@ -143,6 +141,7 @@ class Ttl : public Workload, private TtlTable {
     std::map<int, Floors> floors;
     std::set<int> seen;
     int last = 0;  // row that was seen
+    RingMark ring = std::nullopt;
   };
 
   void ReadSome(Clients::Next next) {
@@ -160,11 +159,13 @@ class Ttl : public Workload, private TtlTable {
       for (int cell = 0; cell < kCells; ++cell)
         floors.cells[cell] = checker_.Floor(CellName(slice.p, c, cell));
     }
+    reading->ring = MarkRing();
     ReadPage(reading, "", std::move(ended));
   }
 
   TtlChecker::Read SinceMark(const Reading& reading, const WallClocks::Mark& mark) {
-    return {mark.when, cluster().wall_clocks().Since(mark), reading.bound};
+    return {mark.when, cluster().wall_clocks().Since(mark), reading.bound,
+            RingRestedSince(reading.ring)};
   }
 
   void ReadPage(std::shared_ptr<Reading> reading, std::string paging_state, ReadEnded ended) {

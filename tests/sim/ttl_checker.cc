@@ -118,7 +118,7 @@ std::optional<std::string> TtlChecker::Observe(const std::string& key, uint64_t 
                                  : " without TTL";
     return base::StrCat(what, left, ", as no try of it had, or a later expiry was known");
   }
-  if (!read.bound || !seen_binds_) return std::nullopt;
+  if (!read.bound || !read.binds) return std::nullopt;
   r.floor = std::max(r.floor, seen->version);
   if (seen->ttl_left.has_value()) Bind(&operation, read.now.first + *seen->ttl_left);
   return std::nullopt;
@@ -130,7 +130,7 @@ std::optional<std::string> TtlChecker::ObserveNothing(const std::string& key, ui
   for (auto it = r->operations.lower_bound(floor); it != r->operations.end(); ++it) {
     if (!MayHide(it->second, read)) continue;
     // This one was read, erased or expired, or a later one.
-    if (seen_binds_) r->floor = std::max(r->floor, it->first);
+    if (read.binds) r->floor = std::max(r->floor, it->first);
     return std::nullopt;
   }
   return base::StrCat("register ", key, ": read nothing after version ", floor,

@@ -51,6 +51,8 @@ class TtlChecker {
     // It binds later reads and is bound by what was before. At ONE it is not: it may be old, but
     // shows nothing that has expired.
     bool bound = true;
+    // False if it overlaps a ring change: it is bound, and binds no later read (kNowhere).
+    bool binds = true;
   };
   struct Seen {
     uint64_t version = 0;
@@ -59,9 +61,6 @@ class TtlChecker {
 
   // The clocks outlive the checker.
   explicit TtlChecker(const WallClocks& clocks) : clocks_(clocks) {}
-
-  // As that of a RegisterChecker.
-  void SeenMayVanish() { seen_binds_ = false; }
 
   // A try begins at the coordinator and the moment of `mark`: of an erasure, or of a value that
   // lives `ttl` seconds (0: for ever). `version` is above all of this register so far, or the
@@ -124,7 +123,6 @@ class TtlChecker {
   const WallClocks& clocks_;
   std::map<std::string, Register> registers_;
   int64_t latest_expiry_ = 0;
-  bool seen_binds_ = true;
   uint64_t acknowledged_ = 0;
   uint64_t observations_ = 0;
 };

@@ -19,6 +19,7 @@ constexpr NamedWorkload kWorkloads[] = {
     {"counters-ring", RunCountersOfRing},
     {"indexes", RunIndexes},
     {"index-answers", RunIndexAnswers},
+    {"year", RunYear},
 };
 
 }  // namespace

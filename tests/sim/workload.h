@@ -17,6 +17,11 @@ struct RunOptions {
   uint64_t seed = 1;
   node::Faults faults;
   bool print_trace = false;
+  // These are for RunYear: features (year/features.h) that are on or off whatever the seed says,
+  // and whether every request and every action is printed.
+  std::vector<std::string> with = {};
+  std::vector<std::string> without = {};
+  bool print_history = false;
 };
 
 struct RunReport {
@@ -99,6 +104,10 @@ RunReport RunIndexes(const RunOptions& options);
 // Two tables of random columns and the same rows, of which one has indexes that come and go: both give the same
 // answers to random questions, under the nemesis of RunMixed, with changes of the ring in some.
 RunReport RunIndexAnswers(const RunOptions& options);
+
+// A year of a cluster: all statements, commands and faults, of which each seed takes a random
+// subset, checked against a model of what clients were told (year/year.cc).
+RunReport RunYear(const RunOptions& options);
 
 // Seeds divide themselves between the workloads.
 RunReport RunSeed(const RunOptions& options);

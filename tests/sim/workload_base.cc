@@ -84,6 +84,13 @@ void Workload::StartRingChanges() {
   if (operator_.has_value()) operator_->Start();
 }
 
+Workload::RingMark Workload::MarkRing() {
+  if (!ring_changes()) return 0;
+  const cluster::Metadata::Ptr now = NewestMetadata(cluster_);
+  if (now->ring_change.has_value()) return std::nullopt;
+  return now->members_epoch;
+}
+
 void Workload::FinishRingChanges() {
   if (!operator_.has_value()) return;
   operator_->Finish();

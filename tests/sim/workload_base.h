@@ -41,6 +41,11 @@ class Workload {
   bool ring_changes() const { return operator_.has_value(); }
   void StartRingChanges();
   void FinishRingChanges();
+  // A read takes a mark when it begins. It binds later reads only if the ring has not changed from
+  // then until its answer.
+  using RingMark = std::optional<uint64_t>;
+  RingMark MarkRing();
+  bool RingRestedSince(RingMark mark) { return mark.has_value() && mark == MarkRing(); }
   // The last fault was mended just now: kHealingMax begins, for all that is awaited from now on.
   void HealingBegins() { healing_began_ = simulation().now(); }
   base::MonotonicTime healed_by() const { return *healing_began_ + kHealingMax; }

@@ -1,0 +1,57 @@
+// The operator's commands. Each runs the function that the admin service runs for it, without
+// gRPC in between. Nodes are named by their machines.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "tests/sim/year/world.h"
+
+namespace tholos::sim::year {
+
+class Admin {
+ public:
+  explicit Admin(World& world) : world_(world) {}
+
+  // These ask any node that serves.
+  Task<absl::Status> Decommission(int n);
+  Task<absl::Status> Remove(int n, bool force);
+  // Without a node it cancels the whole change.
+  Task<absl::Status> Cancel(std::optional<int> n);
+  // Gives the node random tokens in place of most of its own.
+  Task<absl::Status> Move(int n);
+  Task<absl::Status> Rebuild(int n);
+  Task<absl::Status> Balance();
+  // Returns when the node has applied all that the metadata log had committed.
+  Task<absl::Status> ReadBarrier(int n);
+  Task<absl::Status> TakeOverMetadataLog(int n);
+
+  // Repairs one table over the whole ring.
+  Task<absl::Status> Repair(std::string table);
+  // Takes the ranges off the nodes' lists that have lacked writes since before that time.
+  Task<void> ClearRepairNeeds(Micros before);
+  // Whether some node lists a range of that one as needing repair.
+  Task<bool> IsListedForRepair(int n);
+
+  Task<absl::Status> Flush(int n);
+  Task<absl::Status> Compact(int n);
+  Task<absl::Status> Snapshot(int n, std::string table, std::string name);
+  Task<absl::Status> Restore(int n, std::string table, std::string name);
+  Task<absl::Status> RemoveSnapshot(int n, std::string table, std::string name);
+  Task<absl::Status> SetAutoCompaction(int n, bool enabled);
+  Task<absl::Status> SetTraceProbability(int n, double probability);
+  // Returns when the process waits to be stopped.
+  Task<absl::Status> Drain(int n);
+
+ private:
+  struct RingCommand;
+  using TableCommand = std::function<Task<absl::Status>(storage::Engine&, data::TableId)>;
+
+  Task<absl::Status> ChangeRing(RingCommand command);
+  Task<absl::Status> Run(int n, std::string name, World::Command command);
+  Task<absl::Status> RunOnTable(int n, std::string name, std::string table, TableCommand command);
+
+  World& world_;
+};
+
+}  // namespace tholos::sim::year

@@ -1,0 +1,101 @@
+// A statement or an admin command that the year workload never sends fails here. Add it to the
+// workload, or list it below with the reason.
+#include <map>
+#include <set>
+#include <string>
+#include <typeinfo>
+#include <utility>
+#include <variant>
+
+#include "cql/ast.h"
+#include "cql/parser.h"
+#include "gmock/gmock.h"
+#include "google/protobuf/descriptor.h"
+#include "gtest/gtest.h"
+#include "proto/tholos/v1/admin.pb.h"
+#include "tests/sim/year/year.h"
+
+namespace tholos::sim::year {
+namespace {
+
+using ::testing::IsEmpty;
+
+// These commands change nothing.
+const std::set<std::string>& ReadOnlyCommands() {
+  static const std::set<std::string> kCommands = {
+      "GetStatus", "GetRing", "GetSchema", "ListSnapshots", "ListRepairNeeds", "GetMetadataLog",
+      "GetRingChange", "GetMetrics", "GetNode", "GetGossip", "GetReplicas", "GetTableStats",
+      "GetActivity",
+      // The service takes these actions only as plans.
+      "ChangeRing/NONE", "ChangeRing/JOIN", "ChangeRing/REPLACE", "ChangeRing/REPLICATE"};
+  return kCommands;
+}
+
+// These change the process around the node, which the simulator does not have: its listener and
+// its log. tests/cluster/nodetool_test.cc runs them on real processes.
+const std::set<std::string>& ProcessCommands() {
+  static const std::set<std::string> kCommands = {"SetNativeServer", "SetLogLevel"};
+  return kCommands;
+}
+
+template <size_t... kIndex>
+std::map<size_t, std::string> StatementTypes(std::index_sequence<kIndex...>) {
+  return {{kIndex, typeid(std::variant_alternative_t<kIndex, cql::Statement>).name()}...};
+}
+
+std::set<std::string> CommandsThatChangeANode() {
+  std::set<std::string> commands;
+  const auto* service = v1::ChangeRingRequest::descriptor()->file()->FindServiceByName("Admin");
+  for (int i = 0; i < service->method_count(); ++i) commands.insert(service->method(i)->name());
+  const auto* actions = v1::ChangeRingRequest::Action_descriptor();
+  for (int i = 0; i < actions->value_count(); ++i)
+    commands.insert("ChangeRing/" + actions->value(i)->name());
+  for (const auto* listed : {&ReadOnlyCommands(), &ProcessCommands()}) {
+    for (const std::string& name : *listed)
+      EXPECT_EQ(commands.erase(name), 1) << name << " is gone";
+  }
+  return commands;
+}
+
+// Each run has the named features and no others, so that it soon comes to its commands.
+TEST(YearCoverageTest, EveryStatementAndEveryCommandThatChangesANodeIsSent) {
+  const std::vector<std::vector<std::string>> runs = {
+      {"deletes", "batches", "indexes", "truncate", "recreate", "catalog", "maintenance"},
+      {"replication", "fewer_replicas", "decommission", "dead_node", "catalog"},
+      {"move", "cancel"},
+      {"purge", "deletes", "lossy_writes", "stalled_hints"},
+      {"several_dead"}};
+  auto statements = StatementTypes(std::make_index_sequence<std::variant_size_v<cql::Statement>>());
+  std::set<std::string> commands = CommandsThatChangeANode();
+  for (uint64_t seed = 1; seed <= 30 && !(statements.empty() && commands.empty()); ++seed) {
+    RunOptions options{
+        .seed = seed, .with = runs[(seed - 1) % runs.size()], .without = FeatureNames()};
+    for (const std::string& name : options.with) std::erase(options.without, name);
+    Coverage coverage;
+    Year(options, &coverage).Run();
+    for (const std::string& name : coverage.commands) commands.erase(name);
+    for (const std::string& text : coverage.statements) {
+      const auto parsed = cql::Parse(text);
+      ASSERT_TRUE(parsed.ok()) << text;
+      statements.erase(parsed->statement.index());
+    }
+  }
+  EXPECT_THAT(statements, IsEmpty()) << "the year workload never sends these statements";
+  EXPECT_THAT(commands, IsEmpty()) << "the year workload never gives these commands";
+}
+
+TEST(YearFeaturesTest, ForcingOneFeatureLeavesTheOthersAndUnsafeOnesAreOff) {
+  for (uint64_t seed = 1; seed <= 50; ++seed) {
+    const Features drawn(seed, {}, {});
+    const Features forced(seed, {"purge_unrepaired"}, {"deletes"});
+    for (const FeatureInfo& info : AllFeatures()) {
+      EXPECT_FALSE(info.share == 0 && drawn.Has(info.feature)) << info.name;
+      const bool expected = info.feature == Feature::kPurgeUnrepaired ||
+                            (info.feature != Feature::kDeletes && drawn.Has(info.feature));
+      EXPECT_EQ(forced.Has(info.feature), expected) << info.name;
+    }
+  }
+}
+
+}  // namespace
+}  // namespace tholos::sim::year

@@ -1,0 +1,70 @@
+#include "tests/sim/year/disks.h"
+
+#include <algorithm>
+#include <vector>
+
+#include "base/check.h"
+
+namespace tholos::sim::year {
+
+DirectoryCopy CopyDirectory(const base::sim::DiskImage& disk, const std::string& directory) {
+  DirectoryCopy copy;
+  std::vector<std::string> left = {directory};
+  while (!left.empty()) {
+    const std::string parent = std::move(left.back()) + "/";
+    left.pop_back();
+    const base::sim::DiskNodePtr listed = disk.Find(parent);
+    if (listed == nullptr) continue;
+    for (const auto& [name, node] : listed->current) {
+      const std::string path = parent + name;
+      copy[path] = node->is_directory ? std::nullopt : std::optional(node->content.current());
+      if (node->is_directory) left.push_back(path);
+    }
+  }
+  return copy;
+}
+
+// A directory sorts before its entries, so they are removed backwards and created forwards.
+void ReplaceDirectory(base::sim::DiskImage& disk, const std::string& directory,
+                      const DirectoryCopy& copy) {
+  if (!disk.Exists(directory)) return;
+  const DirectoryCopy present = CopyDirectory(disk, directory);
+  for (auto entry = present.rbegin(); entry != present.rend(); ++entry)
+    THOLOS_CHECK(disk.Remove(entry->first).ok()) << entry->first;
+  for (const auto& [path, content] : copy) {
+    if (!content.has_value()) {
+      THOLOS_CHECK(disk.MakeDirectories(path).ok()) << path;
+      continue;
+    }
+    const auto file = disk.Open(path, base::OpenMode::kCreate);
+    THOLOS_CHECK(file.ok() && disk.Write(**file, path, 0, *content).ok()) << path;
+    (*file)->content.Sync(disk.sequence());
+  }
+  THOLOS_CHECK(disk.SyncDirectory(directory, disk.sequence()).ok());
+  for (const auto& [path, content] : copy)
+    if (!content.has_value()) THOLOS_CHECK(disk.SyncDirectory(path, disk.sequence()).ok());
+}
+
+void CutCommitLog(base::sim::DiskImage& disk, const std::string& data_directory,
+                  base::RandomStream& random) {
+  constexpr size_t kSector = base::sim::FileContent::kSectorBytes;
+  const std::string directory = data_directory + "/commitlog";
+  DirectoryCopy copy = CopyDirectory(disk, directory);
+  for (auto& [path, content] : copy) {
+    if (!content.has_value() || !path.ends_with(".log")) continue;
+    const size_t last = content->find_last_not_of('\0');
+    if (last == std::string::npos || last < kSector) continue;
+    const size_t kept = (1 + random.Below(last / kSector)) * kSector;
+    content->replace(kept, std::string::npos, content->size() - kept, '\0');
+  }
+  ReplaceDirectory(disk, directory, copy);
+}
+
+void RemoveCommitLog(base::sim::DiskImage& disk, const std::string& data_directory) {
+  const std::string directory = data_directory + "/commitlog";
+  DirectoryCopy copy = CopyDirectory(disk, directory);
+  std::erase_if(copy, [](const auto& entry) { return entry.first.ends_with(".log"); });
+  ReplaceDirectory(disk, directory, copy);
+}
+
+}  // namespace tholos::sim::year

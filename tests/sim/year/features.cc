@@ -1,0 +1,117 @@
+#include "tests/sim/year/features.h"
+
+#include <algorithm>
+
+#include "base/checksum.h"
+#include "base/random.h"
+#include "base/strings.h"
+
+namespace tholos::sim::year {
+namespace {
+
+using enum Feature;
+
+// clang-format off
+constexpr FeatureInfo kFeatureTable[] = {
+    {kDeletes, "deletes", 0.8, "Clients delete cells, rows, ranges of rows and partitions."},
+    {kTtl, "ttl", 0.4, "Values expire after seconds or hours."},
+    {kCollections, "collections", 0.4, "Clients change and overwrite maps, sets and lists."},
+    {kBatches, "batches", 0.5, "Clients send logged, unlogged and counter batches."},
+    {kLwt, "lwt", 0.6, "Clients use conditional writes and SERIAL reads."},
+    {kLocalSerial, "local_serial", 0.3, "Half of the lock keys use LOCAL_SERIAL."},
+    {kLwtThenDelete, "lwt_then_delete", 0.3, "Rows are inserted with IF NOT EXISTS and deleted without a condition."},
+    {kCounters, "counters", 0.6, "Clients increment counters, with and without request ids."},
+    {kIndexes, "indexes", 0.3, "Clients search by an index that is created and dropped."},
+    {kTruncate, "truncate", 0.3, "Tables in use are truncated."},
+    {kRecreate, "recreate", 0.2, "Tables in use are dropped and created under the same name."},
+    {kClientTimestamps, "client_timestamps", 0.5, "Half of the writes have the client's timestamp."},
+    {kFutureTimestamps, "future_timestamps", 0.3, "One client's clock is up to five minutes ahead."},
+    {kOtherLevels, "other_levels", 0.5, "Clients use all consistency levels, not only QUORUM."},
+    {kCatalog, "catalog", 0.2, "Keyspaces, types, columns and roles are created, changed and dropped."},
+
+    {kJoin, "join", 0.5, "One or two nodes bootstrap."},
+    {kDecommission, "decommission", 0.5, "One or two nodes are decommissioned."},
+    {kMove, "move", 0.5, "The operator runs move, rebuild and balance."},
+    {kReplication, "replication", 0.6, "ALTER KEYSPACE changes the strategy, the factors or the datacenters."},
+    {kFewerReplicas, "fewer_replicas", 0.8, "A replication change may also take replicas away."},
+    {kCancel, "cancel", 0.3, "Ring changes are cancelled, wholly or for one node."},
+    {kMaintenance, "maintenance", 0.4, "The operator takes and restores snapshots, drains nodes and changes their settings."},
+    {kPurge, "purge", 0.6, "After a repair, more time than gc_grace_seconds passes and all nodes compact."},
+    {kRangesReturn, "ranges_return", 0.3, "Nodes lose ranges and get them back after a purge."},
+    {kLeaveWithHints, "leave_with_hints", 0.25, "A node is decommissioned while it holds hints."},
+    {kShrinkToOne, "shrink_to_one", 0.1, "At the end all nodes but one are decommissioned."},
+
+    {kTwoDatacenters, "two_datacenters", 0.45, "The cluster has two datacenters."},
+    {kDeadNode, "dead_node", 0.4, "A machine or its disk is lost, and the node is replaced or removed."},
+    {kDeathInChange, "death_in_change", 0.25, "A node dies for good during a ring change."},
+    {kSeveralDead, "several_dead", 0.25, "Two nodes die for good at once."},
+    {kLostDatacenter, "lost_datacenter", 0.3, "The second datacenter is lost for good."},
+    {kCrashes, "crashes", 0.5, "Processes are killed, and machines lose power, also all at once."},
+    {kQuickRestarts, "quick_restarts", 0.5, "A killed process may be back within two seconds."},
+    {kPartitions, "partitions", 0.5, "One or several nodes are cut off, in one direction or both."},
+    {kFreezes, "freezes", 0.4, "Processes are stopped for seconds, as by SIGSTOP."},
+    {kBadLinks, "bad_links", 0.3, "All links lose, repeat and delay messages."},
+    {kBadDisks, "bad_disks", 0.2, "A disk fails, stalls or is full."},
+    {kClockSkew, "clock_skew", 0.2, "The nodes' wall clocks are up to 200 ms wrong."},
+    {kLongAbsence, "long_absence", 0.4, "A node is frozen, cut off or down for longer than gc_grace_seconds."},
+    {kRollback, "rollback", 0.25, "A data directory is put back to an earlier copy."},
+    {kCutCommitLog, "cut_commitlog", 0.25, "A node loses the tail of its commit log, or all of it."},
+    {kLostHints, "lost_hints", 0.2, "A node that is down loses its hints."},
+    {kStalledHints, "stalled_hints", 0.6, "Hints are delivered late: after a ring change, a TRUNCATE or a purge."},
+    {kLossyWrites, "lossy_writes", 0.6, "Writes miss some of their replicas."},
+    {kSlowWrites, "slow_writes", 0.4, "Writes reach replicas up to 1.5 s after they were planned."},
+    {kStaleMetadata, "stale_metadata", 0.3, "One node does not receive the metadata log for seconds."},
+    {kCutAtSwitch, "cut_at_switch", 0.4, "Two nodes are cut off just before they would learn that reads have switched."},
+    {kPaxosCuts, "paxos_cuts", 0.5, "Paxos rounds reach chosen replicas and are cut short after the prepare phase."},
+
+    {kPurgeUnrepaired, "purge_unrepaired", 0,
+     "Tombstones are purged without a repair before. A replica that missed a delete and its hint "
+     "brings the row back, because purging does not wait until all replicas agree."},
+    {kLoseUnrepaired, "lose_unrepaired", 0,
+     "A node loses recent writes (rollback, cut_commitlog) without a repair before. It still counts "
+     "for quorums, so a QUORUM read can miss a write that this node and one other acknowledged."},
+    {kPaxosAfterLoss, "paxos_after_loss", 0,
+     "Lock keys stay in use after a node lost recent writes. It has forgotten promises and accepted "
+     "proposals, and still counts as an acceptor."},
+    {kTrustDamagedNode, "trust_damaged_node", 0,
+     "No repair follows after a node lost recent writes. It answers at ONE and LOCAL_QUORUM, and "
+     "streams its ranges to their next owner, as if it were complete."},
+};
+// clang-format on
+
+constexpr bool FeatureTableIsInOrder() {
+  for (size_t i = 0; i < std::size(kFeatureTable); ++i)
+    if (static_cast<size_t>(kFeatureTable[i].feature) != i) return false;
+  return std::size(kFeatureTable) == static_cast<size_t>(kCount);
+}
+static_assert(FeatureTableIsInOrder());
+
+}  // namespace
+
+std::span<const FeatureInfo> AllFeatures() { return kFeatureTable; }
+
+std::vector<std::string> FeatureNames() {
+  std::vector<std::string> names;
+  for (const FeatureInfo& info : kFeatureTable) names.emplace_back(info.name);
+  return names;
+}
+
+Features::Features(uint64_t seed, const std::vector<std::string>& with,
+                   const std::vector<std::string>& without) {
+  for (const FeatureInfo& info : kFeatureTable) {
+    const auto named = [&info](const std::vector<std::string>& names) {
+      return std::ranges::find(names, info.name) != names.end();
+    };
+    const bool drawn = base::RandomStream(base::Checksum64(info.name, seed)).Chance(info.share);
+    on_[static_cast<size_t>(info.feature)] = (drawn || named(with)) && !named(without);
+  }
+}
+
+std::string Features::ToString() const {
+  std::string text;
+  for (const FeatureInfo& info : kFeatureTable)
+    if (Has(info.feature)) base::StrAppend(&text, text.empty() ? "" : ",", info.name);
+  return text;
+}
+
+}  // namespace tholos::sim::year

@@ -1,0 +1,102 @@
+// The features of the year workload. Each seed switches a random subset on (swarm testing: Groce
+// et al., ISSTA 2012), because one feature often hides what another would show. For example, hints
+// and read repair mend a replica that a faulty ring change left without a write.
+#pragma once
+
+#include <bitset>
+#include <cstdint>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace tholos::sim::year {
+
+// The order is that of the table in features.cc, which says what each one means.
+enum class Feature : uint8_t {
+  // Statements.
+  kDeletes,
+  kTtl,
+  kCollections,
+  kBatches,
+  kLwt,
+  kLocalSerial,
+  kLwtThenDelete,
+  kCounters,
+  kIndexes,
+  kTruncate,
+  kRecreate,
+  kClientTimestamps,
+  kFutureTimestamps,
+  kOtherLevels,
+  kCatalog,
+  // The operator's actions.
+  kJoin,
+  kDecommission,
+  kMove,
+  kReplication,
+  kFewerReplicas,
+  kCancel,
+  kMaintenance,
+  kPurge,
+  kRangesReturn,
+  kLeaveWithHints,
+  kShrinkToOne,
+  // Faults.
+  kTwoDatacenters,
+  kDeadNode,
+  kDeathInChange,
+  kSeveralDead,
+  kLostDatacenter,
+  kCrashes,
+  kQuickRestarts,
+  kPartitions,
+  kFreezes,
+  kBadLinks,
+  kBadDisks,
+  kClockSkew,
+  kLongAbsence,
+  kRollback,
+  kCutCommitLog,
+  kLostHints,
+  kStalledHints,
+  kLossyWrites,
+  kSlowWrites,
+  kStaleMetadata,
+  kCutAtSwitch,
+  kPaxosCuts,
+  // Combinations that are unsafe without anti-entropy repair.
+  kPurgeUnrepaired,
+  kLoseUnrepaired,
+  kPaxosAfterLoss,
+  kTrustDamagedNode,
+  kCount,
+};
+
+struct FeatureInfo {
+  Feature feature;
+  std::string_view name;
+  // The share of seeds that have it. With 0 it is only on if the command line says so, and `what`
+  // gives the reason.
+  double share;
+  std::string_view what;
+};
+std::span<const FeatureInfo> AllFeatures();
+std::vector<std::string> FeatureNames();
+
+class Features {
+ public:
+  // Forcing one feature leaves the seed's choice of the others as it is. `without` wins over
+  // `with`.
+  Features(uint64_t seed, const std::vector<std::string>& with,
+           const std::vector<std::string>& without);
+
+  bool Has(Feature feature) const { return on_[static_cast<size_t>(feature)]; }
+  // The names of those that are on, with commas.
+  std::string ToString() const;
+
+ private:
+  std::bitset<static_cast<size_t>(Feature::kCount)> on_;
+};
+
+}  // namespace tholos::sim::year

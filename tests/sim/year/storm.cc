@@ -1,0 +1,155 @@
+#include "tests/sim/year/storm.h"
+
+#include <limits>
+#include <utility>
+
+#include "base/strings.h"
+#include "tests/sim/year/disks.h"
+
+namespace tholos::sim::year {
+
+void Storm::Start(absl::Duration length) {
+  stopping_.Reset();
+  ++running_;
+  world_.Spawn(Counted(Run(length)));
+}
+
+Task<void> Storm::Stop() {
+  stopping_.Set();
+  co_await world_.Await("the end of all faults", [this] { return running_ == 0; });
+}
+
+Task<void> Storm::Counted(Task<void> fault) {
+  co_await std::move(fault);
+  --running_;
+}
+
+Task<void> Storm::Lasts(absl::Duration time) {
+  (void)co_await stopping_.WaitUntil(base::Loop::Current().clock().Now() + time);
+}
+
+Task<void> Storm::Run(absl::Duration length) {
+  const Micros end = world_.now() + absl::ToInt64Microseconds(length);
+  while (true) {
+    co_await Lasts(world_.Millis(100, 3000));
+    if (stopping_.is_set() || world_.now() > end) co_return;
+    Strike();
+  }
+}
+
+void Storm::Strike() {
+  using enum Feature;
+  const auto kind = world_.Pick<Feature>(
+      {kCrashes, kCrashes, kPartitions, kPartitions, kFreezes, kBadLinks, kBadDisks});
+  if (!world_.Has(kind)) return;
+  const auto start = [this](Task<void> fault) {
+    ++running_;
+    ++world_.report().faults;
+    world_.Spawn(Counted(std::move(fault)));
+  };
+  const int n = world_.Pick(world_.cluster().InUse());
+  if (kind == kCrashes && world_.Chance(0.1)) {
+    for (const int each : world_.cluster().InUse()) start(Crash(each, true));
+  } else if (kind == kCrashes) {
+    start(Crash(n, world_.Chance(0.5)));
+  } else if (kind == kPartitions) {
+    start(Partition());
+  } else if (kind == kFreezes) {
+    start(Freeze(n));
+  } else {
+    start(kind == kBadLinks ? BadLinks() : BadDisk(n));
+  }
+}
+
+Task<void> Storm::Kill(int n, bool power_loss) {
+  world_.Note(base::StrCat("n", n, power_loss ? " loses power" : " is killed"));
+  power_loss ? world_.cluster().PowerLoss(n) : world_.cluster().Kill(n);
+  co_await base::SleepFor(world_.Sometimes(Feature::kQuickRestarts, 0.6)
+                              ? world_.Millis(10, 500)
+                              : world_.Millis(2600, 3500));
+}
+
+void Storm::BootIfDown(int n) {
+  SimCluster& cluster = world_.cluster();
+  if (!cluster.in_use(n) || cluster.machine(n).running()) return;
+  world_.Note(base::StrCat("n", n, " boots"));
+  cluster.Boot(n);
+}
+
+Task<void> Storm::Crash(int n, bool power_loss) {
+  SimCluster& cluster = world_.cluster();
+  if (!cluster.machine(n).running()) co_return;
+  co_await Kill(n, power_loss);
+  if (!cluster.machine(n).running() && world_.Sometimes(Feature::kLostHints, 0.7)) {
+    world_.Note(base::StrCat("n", n, " loses its hints"));
+    const std::string directory = cluster.DataDirectory(n) + "/hints";
+    DirectoryCopy copy = CopyDirectory(cluster.machine(n).files().image(), directory);
+    std::erase_if(copy, [](const auto& entry) { return entry.second.has_value(); });
+    ReplaceDirectory(cluster.machine(n).files().image(), directory, copy);
+  }
+  BootIfDown(n);
+}
+
+Task<void> Storm::Partition() {
+  SimCluster& cluster = world_.cluster();
+  const std::vector<int> nodes = world_.Shuffled(cluster.InUse());
+  const bool datacenter = cluster.datacenters() > 1 && world_.Chance(0.3);
+  const size_t count = world_.Chance(0.4) ? 2 : 1;
+  NodeSet cut = 0;
+  std::string names;
+  for (size_t i = 0; i < nodes.size(); ++i) {
+    if (datacenter ? cluster.datacenter(nodes[i]) == 0 : i >= count) continue;
+    cut |= Only(nodes[i]);
+    base::StrAppend(&names, " n", nodes[i]);
+  }
+  std::vector<Links::Handle> rules = world_.links().CutOff(cut);
+  const bool one_way = world_.Chance(0.25);
+  if (one_way) rules[world_.random().Below(2)].reset();
+  world_.Note(base::StrCat("cut off", one_way ? " in one direction:" : ":", names));
+  co_await Lasts(world_.Millis(200, 6000));
+  world_.Note("connected again:" + names);
+}
+
+Task<void> Storm::Freeze(int n) {
+  base::sim::SimNode& machine = world_.cluster().machine(n);
+  if (machine.frozen()) co_return;
+  world_.Note(base::StrCat("n", n, " is frozen"));
+  machine.Freeze();
+  co_await Lasts(world_.Millis(100, 6000));
+  world_.Note(base::StrCat("n", n, " is thawed"));
+  machine.Thaw();
+}
+
+Task<void> Storm::BadLinks() {
+  if (std::exchange(links_bad_, true)) co_return;
+  const auto share = [this] { return world_.Chance(0.5) ? world_.random().Unit() * 0.2 : 0; };
+  world_.Note("all links are bad");
+  world_.cluster().SetLinkFaults({.slow_messages = share(),
+                                  .slow = world_.Millis(10, 1500),
+                                  .loss = share(),
+                                  .duplicates = share()});
+  co_await Lasts(world_.Millis(500, 5000));
+  world_.cluster().SetLinkFaults({});
+  links_bad_ = false;
+}
+
+Task<void> Storm::BadDisk(int n) {
+  if (std::exchange(disk_bad_, true)) co_return;
+  base::sim::SimFileSystem& files = world_.cluster().machine(n).files();
+  base::sim::DiskFaults& faults = files.faults();
+  const std::vector<double*> rates = {&faults.write_errors, &faults.sync_errors,
+                                      &faults.read_errors, &faults.stalls, nullptr};
+  double* const rate = world_.Pick(rates);
+  if (rate != nullptr) *rate = world_.random().Unit() * 0.2;
+  if (rate == nullptr) files.SetCapacity(0);
+  world_.Note(base::StrCat("the disk of n", n, rate == nullptr ? " is full" : " is bad"));
+  co_await Lasts(world_.Millis(100, 4000));
+  const bool failed = faults.write_errors + faults.sync_errors > 0;
+  faults = base::sim::DiskFaults();
+  files.SetCapacity(std::numeric_limits<uint64_t>::max());
+  disk_bad_ = false;
+  // A commit log that failed acknowledges nothing until the node restarts.
+  if (failed) co_await Crash(n, world_.Chance(0.5));
+}
+
+}  // namespace tholos::sim::year

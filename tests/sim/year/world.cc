@@ -1,0 +1,353 @@
+#include "tests/sim/year/world.h"
+
+#include <algorithm>
+#include <cstdio>
+#include <utility>
+
+#include "base/async/scope.h"
+#include "base/checksum.h"
+#include "base/errors.h"
+#include "base/strings.h"
+#include "cluster/metadata_log.h"
+#include "cluster/ring_mover.h"
+#include "cql/rows.h"
+#include "tests/sim/ring_operator.h"
+
+namespace tholos::sim::year {
+namespace {
+
+using coordinator::ConsistencyLevel;
+
+static_assert(kNewYear == base::sim::SimClock::kEpochWallMicros);
+constexpr absl::Duration kPoll = absl::Milliseconds(50);
+constexpr int kSpareMachines = 4;
+
+cql::QueryOptions QueryOptionsOf(const Request& request, const SendOptions& send) {
+  constexpr ConsistencyLevel kLevels[] = {
+      ConsistencyLevel::kAny,         ConsistencyLevel::kOne,        ConsistencyLevel::kLocalQuorum,
+      ConsistencyLevel::kQuorum,      ConsistencyLevel::kEachQuorum, ConsistencyLevel::kAll,
+      ConsistencyLevel::kLocalSerial, ConsistencyLevel::kSerial};
+  cql::QueryOptions options;
+  options.consistency = kLevels[static_cast<size_t>(request.level)];
+  if (request.level >= Level::kLocalSerial && !request.text.starts_with("SELECT")) {
+    options.serial_consistency = options.consistency;
+    options.consistency = request.level == Level::kSerial ? ConsistencyLevel::kQuorum
+                                                          : ConsistencyLevel::kLocalQuorum;
+  }
+  options.timestamp = send.timestamp;
+  options.request_id = send.request_id;
+  options.page_size = send.page_size;
+  return options;
+}
+
+// The manual promises of UNAVAILABLE and OVERLOADED that nothing was applied.
+Result ResultOf(const absl::Status& status) {
+  if (status.ok()) return Result::kDone;
+  const auto error = base::GetRequestError(status);
+  const bool overloaded = error.has_value() && error->kind == base::RequestErrorKind::kOverloaded;
+  return overloaded || absl::IsUnavailable(status) ? Result::kNotApplied : Result::kUnknown;
+}
+
+Task<void> RunCommand(node::Node* node, World::Command command, base::Loop* driver,
+                      std::shared_ptr<base::Completion<absl::Status>> completion) {
+  absl::Status status = co_await command(*node);
+  driver->Post([completion, status] { completion->Set(status); });
+}
+
+}  // namespace
+
+World::World(const RunOptions& options, Coverage* coverage)
+    : features_(options.seed, options.with, options.without),
+      print_history_(options.print_history),
+      coverage_(coverage),
+      random_(base::Checksum64("year", options.seed)),
+      cluster_(MakeClusterOptions(options)),
+      links_(cluster_.network(), cluster_.simulation().Stream("links")),
+      driver_(cluster_.simulation().AddNode("driver", {.shards = 1, .background_loops = 0})),
+      requests_open_(static_cast<size_t>(cluster_.size())),
+      closed_incarnations_(static_cast<size_t>(cluster_.size())) {
+  if (options.print_trace) {
+    cluster_.simulation().trace().set_sink([](std::string_view line) {
+      std::printf("%.*s\n", static_cast<int>(line.size()), line.data());
+    });
+  }
+}
+
+// One datacenter has three to five nodes. Two have three and two or three.
+ClusterOptions World::MakeClusterOptions(const RunOptions& options) {
+  const bool two = Has(Feature::kTwoDatacenters);
+  const auto first = static_cast<int>(two ? Pick<int>({5, 5, 6}) : Pick<int>({3, 4, 4, 5, 5}));
+  std::vector<Place> places;
+  for (int n = 0; n < first + kSpareMachines; ++n) {
+    const bool second = two && (n < first ? n >= 3 : n % 2 == 0);
+    places.push_back({second ? "dc2" : "dc1", "rack"});
+  }
+  const auto hints_window =
+      Pick<absl::Duration>({absl::Minutes(1), absl::Hours(3), absl::Hours(720)});
+  return {.seed = options.seed,
+          .places = std::move(places),
+          .first = first,
+          .shards = Chance(0.3) ? 2 : 1,
+          .faults = options.faults,
+          .configure = [this, hints_window](int n, node::NodeOptions& node) {
+            node.hints_window = hints_window;
+            node.clock_skew_max = node::NodeOptions().clock_skew_max;
+            // The timeline must know of every ring change, so the operator balances the ring.
+            node.balance_after = absl::InfiniteDuration();
+            node.replace_forced = (replace_forced_ & Only(n)) != 0;
+          }};
+}
+
+RunReport World::Run(Task<void> script) {
+  base::sim::Simulation& simulation = cluster_.simulation();
+  if (print_history_) std::printf("features: %s\n", features_.ToString().c_str());
+  driver_.Boot();
+  driver_.Spawn(RunScript(std::move(script)));
+  simulation.RunUntil([this] { return over_; }, absl::Hours(24 * 3650));
+  if (!over_) Violation("the script did not end");
+  driver_.Kill();
+  report_.trace_hash = simulation.trace().hash();
+  report_.steps = simulation.steps();
+  report_.virtual_seconds = static_cast<double>(simulation.now().nanos) * 1e-9;
+  return report_;
+}
+
+Task<void> World::RunScript(Task<void> script) {
+  co_await std::move(script);
+  over_ = true;
+}
+
+std::vector<int> World::Shuffled(std::vector<int> nodes) {
+  for (size_t i = nodes.size(); i > 1; --i) std::swap(nodes[i - 1], nodes[random_.Below(i)]);
+  return nodes;
+}
+
+void World::Note(const std::string& what) {
+  story_.push_back(base::StrCat(TimeText(now()), " ", what));
+  cluster_.simulation().trace().Fold(cluster_.simulation().now(), "driver", what);
+  if (print_history_) std::printf("%s\n", story_.back().c_str());
+}
+
+void World::NoteCommand(const std::string& name) {
+  if (coverage_ != nullptr) coverage_->commands.insert(name);
+}
+
+void World::Violation(const std::string& what) {
+  constexpr size_t kStoryLines = 30;
+  if (std::exchange(over_, true)) return;
+  std::string text = base::StrCat(what, "\n  features: ", features_.ToString(), "\n  story:");
+  for (size_t i = story_.size() - std::min(story_.size(), kStoryLines); i < story_.size(); ++i)
+    base::StrAppend(&text, "\n    ", story_[i]);
+  report_.violations.push_back(std::move(text));
+}
+
+std::string World::DescribeCluster() {
+  constexpr size_t kLogLines = 3;
+  const cluster::Metadata::Ptr now = Metadata();
+  std::string text = base::StrCat("\n    epoch ", now->epoch, ", ", now->members.size(),
+                                  " members, ", now->turns.size(), " wait for their turn");
+  if (now->ring_change.has_value()) {
+    base::StrAppend(&text, "; ", now->ring_change->what,
+                    now->ring_change->switched ? " (switched)" : "");
+  }
+  for (const int n : cluster_.InUse()) {
+    base::StrAppend(&text, "\n    n", n,
+                    cluster_.serving(n) ? base::StrCat(" is at epoch ", EpochOf(n))
+                                        : std::string(" does not serve"));
+    const auto& lines = cluster_.machine(n).log().lines();
+    for (size_t i = lines.size() - std::min(lines.size(), kLogLines); i < lines.size(); ++i)
+      base::StrAppend(&text, "\n      ", lines[i]);
+  }
+  if (!cluster_.errors().empty()) base::StrAppend(&text, "\n    ", cluster_.errors().back());
+  return text;
+}
+
+void World::Spawn(Task<void> task) { driver_.Spawn(std::move(task)); }
+
+Task<void> World::Insist(std::string what, std::function<Task<absl::Status>()> attempt,
+                         absl::Duration pause) {
+  const Micros limit = now() + absl::ToInt64Microseconds(kLivenessMax);
+  while (true) {
+    const absl::Status status = co_await attempt();
+    if (status.ok()) co_return;
+    if (now() > limit) {
+      Violation(base::StrCat(what, " did not succeed within ", absl::FormatDuration(kLivenessMax),
+                             ": ", status.ToString(absl::StatusToStringMode::kWithNoExtraData),
+                             DescribeCluster()));
+    }
+    co_await base::SleepFor(pause);
+  }
+}
+
+Task<bool> World::Within(absl::Duration time, std::function<bool()> condition) {
+  const Micros limit = now() + absl::ToInt64Microseconds(time);
+  while (!condition()) {
+    if (now() > limit) co_return false;
+    co_await base::SleepFor(kPoll);
+  }
+  co_return true;
+}
+
+Task<void> World::Await(std::string what, std::function<bool()> condition) {
+  if (co_await Within(kLivenessMax, std::move(condition))) co_return;
+  Violation(base::StrCat(what, " did not happen within ", absl::FormatDuration(kLivenessMax),
+                         DescribeCluster()));
+  co_await base::SleepFor(kPoll);
+}
+
+void World::StartClient(std::function<Task<void>()> step, absl::Duration pause_max) {
+  Spawn(RunClient(std::move(step), pause_max));
+}
+
+Task<void> World::RunClient(std::function<Task<void>()> step, absl::Duration pause_max) {
+  while (true) {
+    co_await base::SleepFor(pause_max * random_.Unit() + absl::Milliseconds(1));
+    while (!clients_run_.is_set()) co_await clients_run_.Wait();
+    ++clients_busy_;
+    co_await step();
+    --clients_busy_;
+  }
+}
+
+Task<void> World::PauseClients() {
+  clients_run_.Reset();
+  co_await Await("the end of all requests", [this] { return clients_busy_ == 0; });
+}
+
+bool World::IsOpen(int n) {
+  base::sim::SimNode& machine = cluster_.machine(n);
+  return cluster_.serving(n) && machine.running() &&
+         closed_incarnations_[static_cast<size_t>(n)] != machine.incarnation();
+}
+
+std::vector<int> World::Serving() {
+  std::vector<int> nodes = cluster_.InUse();
+  std::erase_if(nodes, [this](int n) { return !IsOpen(n) || cluster_.machine(n).frozen(); });
+  return nodes;
+}
+
+int World::AnyNode() {
+  const std::vector<int> nodes = Serving();
+  return Pick(nodes.empty() ? cluster_.InUse() : nodes);
+}
+
+Task<void> World::CloseToClients(int n) {
+  closed_incarnations_[static_cast<size_t>(n)] = cluster_.machine(n).incarnation();
+  co_await Await("the end of a node's requests",
+                 [this, n] { return requests_open_[static_cast<size_t>(n)] == 0; });
+}
+
+cluster::Metadata::Ptr World::Metadata() { return NewestMetadata(cluster_); }
+
+std::optional<ring::NodeId> World::IdOf(int n) { return MemberOf(*Metadata(), n); }
+
+uint64_t World::EpochOf(int n) {
+  return cluster_.serving(n) ? cluster_.node(n)->cluster()->epoch() : 0;
+}
+
+std::vector<int> World::ReplicasOf(int64_t partition) {
+  std::vector<int> machines;
+  const std::vector<int> serving = Serving();
+  if (serving.empty()) return machines;
+  const ring::ClusterState::Ptr state = cluster_.node(serving.front())->cluster();
+  const auto replicas = state->ReplicasOf(kKeyspace, data::TokenOf(data::EncodeBigint(partition)));
+  if (!replicas.ok()) return machines;
+  for (const int n : cluster_.InUse()) {
+    if (cluster_.serving(n) && absl::c_linear_search(*replicas, cluster_.node(n)->id()))
+      machines.push_back(n);
+  }
+  return machines;
+}
+
+bool World::AtRest() {
+  if (!cluster_.AllUp()) return false;
+  const cluster::Metadata::Ptr now = Metadata();
+  return !now->ring_change.has_value() && now->turns.empty() &&
+         std::ranges::all_of(cluster_.InUse(), [&](int n) {
+           return cluster_.machine(n).running() && EpochOf(n) == now->epoch;
+         });
+}
+
+RequestPtr World::NewRequest(int n, Level level, std::string text) {
+  return std::make_shared<Request>(Request{.text = std::move(text),
+                                           .node = n,
+                                           .datacenter = cluster_.datacenter(n),
+                                           .level = level,
+                                           .epoch = EpochOf(n),
+                                           .began = now()});
+}
+
+Task<World::Page> World::SendPage(int n, std::string text, cql::QueryOptions options,
+                                  absl::Duration timeout) {
+  if (!IsOpen(n)) co_return Page{absl::UnavailableError("the node does not serve")};
+  const auto completion = std::make_shared<base::Completion<Page>>();
+  base::Loop* const driver = &base::Loop::Current();
+  ++requests_open_[static_cast<size_t>(n)];
+  cluster_.Query(n, std::move(text), std::move(options), timeout,
+                 [this, n, driver, completion](absl::StatusOr<cql::QueryResult> result) {
+                   driver->Post([completion, page = Page{std::move(result), EpochOf(n)}]() mutable {
+                     completion->Set(std::move(page));
+                   });
+                 });
+  Page page = co_await completion->Wait();
+  --requests_open_[static_cast<size_t>(n)];
+  co_return page;
+}
+
+Task<Answer> World::Send(RequestPtr request, SendOptions options) {
+  const bool in_doubt = request->result == Result::kUnknown;
+  request->result = Result::kPending;
+  request->ended = kNever;
+  request->epoch = std::min(request->epoch, EpochOf(request->node));
+  cql::QueryOptions query = QueryOptionsOf(*request, options);
+  Answer answer;
+  do {
+    const Page page = co_await SendPage(request->node, request->text, query, options.timeout);
+    answer.status = page.result.status();
+    answer.epoch = page.epoch;
+    const auto* rows =
+        page.result.ok() ? std::get_if<cql::RowsResult>(&page.result->result) : nullptr;
+    if (rows == nullptr) break;
+    answer.columns.clear();
+    for (const cql::ResultColumn& column : *rows->columns) answer.columns.push_back(column.name);
+    for (auto& row : cql::DecodeRows(*rows)) answer.rows.push_back(std::move(row));
+    query.paging_state = rows->paging_state;
+  } while (!query.paging_state.empty());
+  request->ended = now();
+  request->result = ResultOf(answer.status);
+  if (in_doubt && request->result == Result::kNotApplied) request->result = Result::kUnknown;
+  request->answer = std::string(answer.status.message().substr(0, 120));
+  if (print_history_) std::printf("  %s\n", request->ToString().c_str());
+  if (coverage_ != nullptr && answer.status.ok()) coverage_->statements.insert(request->text);
+  const auto error = base::GetRequestError(answer.status);
+  if (error.has_value() && error->kind == base::RequestErrorKind::kSyntax)
+    Violation("a valid statement was refused: " + request->ToString());
+  co_return answer;
+}
+
+Task<Answer> World::Execute(std::string text) {
+  Answer answer;
+  const auto attempt = [&]() -> Task<absl::Status> {
+    answer = co_await Send(NewRequest(AnyNode(), Level::kQuorum, text));
+    co_return answer.status;
+  };
+  co_await Insist(text, attempt);
+  co_return answer;
+}
+
+Task<absl::Status> World::Call(int n, Command command) {
+  if (!IsOpen(n)) co_return absl::UnavailableError("the node does not serve");
+  base::sim::SimNode& machine = cluster_.machine(n);
+  const uint64_t incarnation = machine.incarnation();
+  const auto completion = std::make_shared<base::Completion<absl::Status>>();
+  machine.Spawn(
+      RunCommand(cluster_.node(n), std::move(command), &base::Loop::Current(), completion));
+  ++requests_open_[static_cast<size_t>(n)];
+  std::optional<absl::Status> status;
+  while (!status.has_value() && machine.running() && machine.incarnation() == incarnation)
+    status = co_await completion->WaitUntil(driver_.clock().Now() + 4 * kPoll);
+  --requests_open_[static_cast<size_t>(n)];
+  co_return status.value_or(absl::UnavailableError("the node died before it answered"));
+}
+
+}  // namespace tholos::sim::year

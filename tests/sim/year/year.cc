@@ -1,0 +1,197 @@
+#include "tests/sim/year/year.h"
+
+#include <utility>
+
+#include "base/strings.h"
+#include "tests/sim/year/catalog.h"
+
+namespace tholos::sim {
+namespace year {
+namespace {
+
+constexpr int kEpisodes = 5;
+constexpr const char* kTableNames[] = {"cells", "ledger", "counters", "locks"};
+
+}  // namespace
+
+Task<void> Year::Script() {
+  using enum Feature;
+  co_await SetUp();
+  StartClients();
+  world_.ResumeClients();
+  // kCrashes stands for a day with nothing but background faults, which every seed may have.
+  std::vector<Feature> kinds = {kCrashes};
+  for (const Feature kind :
+       {kJoin, kDecommission, kMove, kReplication, kReplication, kPurge, kRangesReturn,
+        kLeaveWithHints, kMaintenance, kDeadNode, kDeathInChange, kSeveralDead, kLostDatacenter,
+        kRollback, kCutCommitLog, kPaxosCuts}) {
+    if (world_.Has(kind)) kinds.push_back(kind);
+  }
+  for (int episode = 0; episode < kEpisodes; ++episode) {
+    if (!world_.Sometimes(kStalledHints, 0.8)) {
+      stalled_hints_.reset();
+    } else if (stalled_hints_ == nullptr) {
+      stalled_hints_ = world_.links().Add({.verbs = {rpc::Verb::kHint}});
+    }
+    co_await RunEpisode(world_.Pick(kinds));
+  }
+  if (world_.Has(kShrinkToOne)) co_await ShrinkToOne();
+  // What the last hints bring must be right too.
+  stalled_hints_.reset();
+  if (world_.Has(kStalledHints)) {
+    co_await world_.PauseClients();
+    co_await base::SleepFor(absl::Seconds(6));
+  }
+  co_await Audit();
+}
+
+Task<void> Year::SetUp() {
+  SimCluster& cluster = world_.cluster();
+  if (world_.Has(Feature::kClockSkew)) {
+    world_.timeline().clock_error = kSecond / 5;
+    for (int n = 0; n < cluster.size(); ++n)
+      cluster.wall_clocks().Step(n, world_.Millis(-200, 200));
+  }
+  for (const int n : cluster.InUse()) cluster.Boot(n);
+  co_await AwaitRest();
+  std::vector<Replication> choices = Replication::Choices(world_);
+  if (world_.Chance(0.7))
+    std::erase_if(choices, [](const Replication& each) { return each.total() < 3; });
+  const std::string replication = world_.Pick(choices).ToCql();
+  world_.Note(base::StrCat(cluster.InUse().size(), " nodes, ", replication));
+  (void)co_await world_.Execute("CREATE KEYSPACE IF NOT EXISTS y WITH " + replication);
+  for (const char* table : kTableNames) (void)co_await world_.Execute(DefinitionOf(table));
+  co_await AwaitRest();
+}
+
+void Year::StartClients() {
+  using enum Feature;
+  const auto start = [this](int count, int pause_max_millis, const Begin& step) {
+    for (int i = 0; i < count; ++i) world_.StartClient(step, absl::Milliseconds(pause_max_millis));
+  };
+  start(2, 500, [this] { return tables_.WriteCells(); });
+  start(2, 600, [this] { return tables_.ReadCells(); });
+  start(1, 500, [this] { return tables_.WriteLedger(); });
+  start(4, 150, [this]() -> Task<void> {
+    if (ledger_burst_ || world_.Metadata()->ring_change.has_value()) co_await tables_.WriteLedger();
+  });
+  if (world_.Has(kCounters)) start(2, 600, [this] { return tables_.UseCounters(); });
+  if (world_.Has(kLwt)) start(2, 800, [this] { return locks_.Use(); });
+  if (world_.Has(kIndexes)) start(1, 3000, [this] { return tables_.SearchCells(); });
+  if (world_.Has(kCatalog)) start(1, 15000, [this] { return UseCatalog(world_); });
+  if (world_.Has(kTruncate) || world_.Has(kRecreate)) {
+    start(1, 10000, [this]() -> Task<void> {
+      if (!tables_stay_) co_await tables_.EmptyTable();
+    });
+  }
+  start(1, 8000, [this] { return Maintain(); });
+}
+
+// Whether these commands succeed is not the point: reads must not notice either way.
+Task<void> Year::Maintain() {
+  const int n = world_.AnyNode();
+  (void)co_await admin_.Flush(n);
+  if (world_.Chance(0.4)) (void)co_await admin_.Compact(n);
+  if (world_.Sometimes(Feature::kMaintenance, 0.4))
+    (void)co_await admin_.SetAutoCompaction(n, world_.Chance(0.5));
+  if (world_.Sometimes(Feature::kMaintenance, 0.3))
+    (void)co_await admin_.SetTraceProbability(n, world_.Chance(0.5) ? 0.05 : 0);
+}
+
+Task<void> Year::RunEpisode(Feature kind) {
+  using enum Feature;
+  const std::string_view name = AllFeatures()[static_cast<size_t>(kind)].name;
+  world_.Note(base::StrCat("episode: ", kind == kCrashes ? "a bad day" : name));
+  switch (kind) {
+    case kJoin:
+      return Join();
+    case kDecommission:
+      return Decommission();
+    case kMove:
+      return Move();
+    case kReplication:
+      return ChangeReplication();
+    case kPurge:
+      return Purge();
+    case kRangesReturn:
+      return RangesReturn();
+    case kLeaveWithHints:
+      return LeaveWithHints();
+    case kMaintenance:
+      return SnapshotAndDrain();
+    case kDeadNode:
+      return DeadNode();
+    case kDeathInChange:
+      return DeathInChange();
+    case kSeveralDead:
+      return SeveralDead();
+    case kLostDatacenter:
+      return LostDatacenter();
+    case kRollback:
+    case kCutCommitLog:
+      return LoseRecentWrites(kind == kRollback);
+    case kPaxosCuts:
+      return PaxosCuts();
+    default:
+      return BadDay();
+  }
+}
+
+// The barrier settles entries of the metadata log whose proposers got no answer.
+Task<void> Year::AwaitRest() {
+  const Micros began = world_.now();
+  const auto attempt = [this, began]() -> Task<absl::Status> {
+    // A node that leaves may wait until its hints are delivered.
+    if (world_.now() > began + 20 * kSecond) stalled_hints_.reset();
+    co_await ClearRepairedNeeds();
+    if (world_.AtRest()) {
+      const absl::Status settled = co_await admin_.ReadBarrier(world_.AnyNode());
+      if (!settled.ok() || world_.AtRest()) co_return settled;
+    }
+    co_return absl::UnavailableError("a node is down or behind, or a ring change has not ended");
+  };
+  co_await world_.Insist("the return to rest", attempt, absl::Milliseconds(100));
+}
+
+Task<void> Year::Audit() {
+  co_await world_.PauseClients();
+  co_await AwaitRest();
+  world_.Note("audit");
+  co_await tables_.Audit();
+  co_await locks_.Audit();
+  world_.ResumeClients();
+}
+
+Year::Rules Year::DisturbWrites() {
+  Rules rules;
+  const std::vector<rpc::Verb> writes = {rpc::Verb::kWrite};
+  if (world_.Sometimes(Feature::kLossyWrites, 0.8)) {
+    world_.Note("writes are lost");
+    rules.push_back(world_.links().Add({.verbs = writes, .share = 0.25}));
+  }
+  if (world_.Sometimes(Feature::kSlowWrites, 0.7)) {
+    world_.Note("writes are slow");
+    rules.push_back(
+        world_.links().Add({.from = world_.Chance(0.5) ? kAllNodes : Only(world_.AnyNode()),
+                            .verbs = writes,
+                            .delay = world_.Millis(200, 1500)}));
+  }
+  return rules;
+}
+
+Task<void> Year::RepairAll() {
+  world_.Note("repair");
+  const Micros began = world_.now();
+  for (const char* table : kTableNames) {
+    co_await world_.Insist(base::StrCat("the repair of ", table),
+                           [this, table] { return admin_.Repair(table); });
+  }
+  world_.timeline().repairs.push_back({began, world_.now()});
+  co_await admin_.ClearRepairNeeds(began);
+}
+
+}  // namespace year
+
+RunReport RunYear(const RunOptions& options) { return year::Year(options, nullptr).Run(); }
+
+}  // namespace tholos::sim

@@ -1,0 +1,119 @@
+// A year of a cluster: clients run all the time while the operator goes through a few episodes,
+// such as a ring change, a dead machine or a long quiet spell. Each episode ends with the cluster
+// at rest and an audit of all tables.
+//
+//   features.h           what a seed may contain
+//   history.h, *_model.h what may be answered; they share no code with the product
+//   world.h              the cluster, and how scripts reach it
+//   tables.h, locks.h    the clients; also catalog.h
+//   admin.h              the operator's commands
+//   storm.h              background faults; links.h and disks.h have the means
+//   episodes_*.cc        the episodes, with the faults that are aimed at them
+#pragma once
+
+#include <functional>
+#include <optional>
+#include <vector>
+
+#include "tests/sim/year/admin.h"
+#include "tests/sim/year/locks.h"
+#include "tests/sim/year/replication.h"
+#include "tests/sim/year/storm.h"
+#include "tests/sim/year/tables.h"
+#include "tests/sim/year/world.h"
+
+namespace tholos::sim::year {
+
+class Year {
+ public:
+  // `coverage` may be null.
+  Year(const RunOptions& options, Coverage* coverage)
+      : world_(options, coverage),
+        admin_(world_),
+        tables_(world_),
+        locks_(world_),
+        storm_(world_) {}
+
+  RunReport Run() { return world_.Run(Script()); }
+
+ private:
+  using Rules = std::vector<Links::Handle>;
+  using Begin = std::function<Task<void>()>;
+
+  // year.cc
+  Task<void> Script();
+  Task<void> SetUp();
+  void StartClients();
+  Task<void> RunEpisode(Feature kind);
+  Task<void> Maintain();
+  // Returns when the cluster is at rest; it is a violation if it never is.
+  Task<void> AwaitRest();
+  // Pauses the clients, checks all tables at rest, and resumes the clients.
+  Task<void> Audit();
+  // Loses or delays some of the writes to replicas, if the seed has these features.
+  Rules DisturbWrites();
+  // The clients are paused and the cluster is at rest.
+  Task<void> RepairAll();
+
+  // episodes_ring.cc. An episode does nothing if the cluster is too small or too large for it.
+  Task<void> Join();
+  Task<void> Decommission();
+  Task<void> Move();
+  Task<void> ChangeReplication();
+  Task<void> RangesReturn();
+  Task<void> LeaveWithHints();
+  Task<void> ShrinkToOne();
+  // Calls `begin` amid faults, and sees the change to its end. `subject` may be cancelled alone.
+  Task<void> ChangeRing(Begin begin, std::optional<int> subject, bool may_cancel = true);
+  Task<void> AlterKeyspace(Replication next, bool may_cancel);
+  Task<void> SendAlter(Replication next);
+  Task<void> BeginDecommission(int n);
+  Task<void> CancelSoon(std::optional<int> subject);
+  Task<void> HoldBackMetadata();
+  Task<void> CutAtSwitch();
+  void RingChangeBegins(bool loses_replicas);
+  Task<void> RingChangeEnds();
+  bool RingIsChanging();
+  std::optional<int> SpareMachine(int datacenter, NodeSet taken = 0);
+  // Whether enough nodes stay without these.
+  bool CanSpare(NodeSet gone);
+
+  // episodes_deaths.cc
+  struct Dead {
+    int machine = 0;
+    ring::NodeId id;
+  };
+  Task<void> DeadNode();
+  Task<void> DeathInChange();
+  Task<void> SeveralDead();
+  Task<void> LostDatacenter();
+  Dead Die(int n);
+  Task<void> PrepareForLoss();
+  Task<void> TakeOverIfVotersAreLost();
+  // With `may_force`, the command is given again with force if the change waits.
+  Task<void> RemoveDead(Dead dead, bool may_force);
+  Task<void> ReplaceDead(Dead dead, int machine, bool may_force);
+
+  // episodes_upkeep.cc
+  Task<void> BadDay();
+  Task<void> PaxosCuts();
+  Task<void> Purge();
+  Task<void> Leap(absl::Duration time);
+  Task<void> LoseRecentWrites(bool rollback);
+  Task<void> SnapshotAndDrain();
+  Task<void> ClearRepairedNeeds();
+
+  World world_;
+  Admin admin_;
+  Tables tables_;
+  Locks locks_;
+  Storm storm_;
+  Links::Handle stalled_hints_;
+  bool ledger_burst_ = false;  // more clients write to the ledger
+  bool tables_stay_ = false;   // no table is emptied
+  // Ranges that have lacked writes since before this time were repaired.
+  Micros repaired_before_ = 0;
+  size_t start_errors_seen_ = 0;
+};
+
+}  // namespace tholos::sim::year
