@@ -252,7 +252,7 @@ int main(int argc, char** argv) {
     if (!tholos::base::SeededBug(true)) return tholos::sim::RunWithSeededBugs(argv);
     return tholos::sim::RunMutants({options.first, options.mutant_seeds_max,
                                     static_cast<int>(options.jobs), options.only_mutants,
-                                    options.known_seeds});
+                                    options.known_seeds, options.with, options.without});
   }
   int result = 0;
   for (uint64_t seed : options.only) result |= tholos::sim::RunOne(options, seed);

@@ -383,7 +383,8 @@ bool IsFound(const Mutant& mutant, const MutantsOptions& options) {
   size_t tried = 0;
   for (const uint64_t seed : seeds) {
     ++tried;
-    const RunReport report = mutant.run({.seed = seed, .faults = mutant.faults});
+    const RunReport report = mutant.run(
+        {.seed = seed, .faults = mutant.faults, .with = options.with, .without = options.without});
     if (report.violations.empty()) continue;
     std::printf(kRow, mutant.name, mutant.what, std::to_string(tried).c_str(),
                 std::to_string(seed).c_str(),

@@ -9,10 +9,12 @@ namespace tholos::sim {
 
 struct MutantsOptions {
   uint64_t first_seed = 1;
-  uint64_t seeds_max = 500;       // a mutant that survives so many is not found
-  int jobs = 1;                   // processes that share the mutants
-  std::vector<std::string> only;  // of MutantNames(); empty: all
-  bool known_seeds = false;       // the seed that is known to find a mutant is tried first
+  uint64_t seeds_max = 500;            // a mutant that survives so many is not found
+  int jobs = 1;                        // processes that share the mutants
+  std::vector<std::string> only;       // of MutantNames(); empty: all
+  bool known_seeds = false;            // the seed that is known to find a mutant is tried first
+  std::vector<std::string> with = {};  // as in RunOptions
+  std::vector<std::string> without = {};
 };
 
 // Those that there are: mostly the flags of node::Faults.

@@ -56,6 +56,7 @@ std::vector<CellModel::Standing> CellModel::StandingsFor(const Request& read) co
       if (!wipe.IsAfter(read) && !wipe.IsBefore(write)) standing.may_be_wiped = true;
     }
     standing.binds = !standing.may_be_wiped && timeline_.MustSee(write, read);
+    if (change.overwritten && standing.binds) standing.possible = false;
     if (change.ttl_seconds == 0) continue;
     // Expiry counts in whole seconds.
     standing.may_have_expired = read.ended + error >= earliest + (change.ttl_seconds - 1) * kSecond;
@@ -132,7 +133,12 @@ std::string CellModel::Observe(const RequestPtr& read, const CellRange& range, c
       read->level != Level::kOne && !Overlaps(timeline_.ring_changes, read->began, read->ended);
   for (auto& [cell, seen] : news) {
     seen.read = read;
-    if (!binds) seen.floor = kNoFloor;
+    // A hint may bring a failed delete to one replica when that can purge it at once.
+    const auto purgeable = [&](size_t i) {
+      const Request& write = *changes_[i].request;
+      return !changes_[i].value.has_value() && read->began - write.began > kGrace;
+    };
+    if (!binds || std::ranges::any_of(seen.changes, purgeable)) seen.floor = kNoFloor;
     const bool pending = changes_[seen.changes.front()].request->result == Result::kPending;
     if (binds || pending) cells_.at(cell).seen.push_back(std::move(seen));
   }

@@ -59,6 +59,8 @@ struct CellChange {
   std::optional<Micros> timestamp;  // nothing: the server chose it
   // Overwriting a collection deletes its elements one microsecond before the write.
   bool just_before = false;
+  // The same request writes the cell too. The tombstone alone arrives if a hint has expired.
+  bool overwritten = false;
   int ttl_seconds = 0;
 };
 

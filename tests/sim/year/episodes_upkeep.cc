@@ -76,8 +76,9 @@ Task<void> Year::Purge() {
     if (how == 1) rules = world_.links().CutOff(Only(away));
     if (how == 2) co_await storm_.Kill(away, false);
   }
-  co_await Leap(world_.Chance(0.6) ? kGrace + absl::Minutes(world_.random().Between(1, 60))
-                                   : absl::Hours(world_.random().Between(13, 24 * 120)));
+  co_await Leap(world_.Chance(0.6)
+                    ? absl::Microseconds(kGrace) + absl::Minutes(world_.random().Between(1, 60))
+                    : absl::Hours(world_.random().Between(13, 24 * 120)));
   if (!world_.Has(Feature::kStalledHints)) {
     held.reset();
     co_await base::SleepFor(absl::Seconds(7));
@@ -99,6 +100,7 @@ Task<void> Year::Purge() {
   co_await world_.PauseClients();
   if (world_.Has(Feature::kStalledHints)) co_await base::SleepFor(absl::Seconds(7));
   co_await Audit();
+  co_await admin_.ClearRepairNeeds(repaired_before_);
 }
 
 // After a repair the other replicas have all that this node loses, so no QUORUM read may notice.

@@ -19,6 +19,9 @@ inline constexpr Micros kNever = std::numeric_limits<Micros>::max();
 // The time at which every simulation begins: 2026-01-01 00:00:00 UTC.
 inline constexpr Micros kNewYear = 1'767'225'600 * kSecond;
 
+// The tables' gc_grace_seconds. Only a leap outlasts it: no run takes that long between two leaps.
+inline constexpr Micros kGrace = 1800 * kSecond;
+
 enum class Level : uint8_t {
   kAny,
   kOne,
@@ -58,10 +61,13 @@ struct Wipe {
   Micros began = 0;
   Micros ended = kNever;
   uint64_t epoch = 0;
+  bool drops = false;
 
-  // A coordinator that was cut off goes on with the old rows until it has reached the epoch.
+  // A coordinator that was cut off goes on with the old rows until it has reached the epoch. After
+  // a TRUNCATE it does so only at ONE and ANY.
   bool IsBefore(const Request& request) const {
-    return ended < request.began && epoch <= request.epoch;
+    return ended < request.began &&
+           (epoch <= request.epoch || (!drops && request.level > Level::kOne));
   }
   bool IsAfter(const Request& request) const { return request.ended < began; }
 };

@@ -69,10 +69,11 @@ TEST_F(YearCellModelTest, AWriteThatWasReadMustNotBeRefusedLater) {
   EXPECT_THAT(model_.CheckRefusals(), HasSubstr("refused"));
 }
 
-TEST_F(YearCellModelTest, OnlyACoordinatorThatIsBehindShowsTruncatedRows) {
+TEST_F(YearCellModelTest, OnlyACoordinatorThatIsBehindShowsTruncatedRowsAtOne) {
   Write(At(1), 1);
   timeline_.wipes["t"].push_back({Seconds(2, 3).began, Seconds(2, 3).ended, 9});
-  const RequestPtr read = At(4);
+  EXPECT_FALSE(Reads(At(4), 1));
+  const RequestPtr read = At(4, Result::kDone, Level::kOne);
   EXPECT_TRUE(Reads(read, 1));
   read->epoch = 9;
   EXPECT_FALSE(Reads(read, 1));

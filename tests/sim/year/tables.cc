@@ -44,10 +44,9 @@ std::string DefinitionOf(const std::string& table) {
   if (table == "cells")
     columns += ", s bigint STATIC, m map<bigint, bigint>, e set<bigint>, l list<bigint>";
   // An audit reads the ledger at ONE to learn what the coordinator itself has.
-  return base::StrCat(
-      "CREATE TABLE IF NOT EXISTS y.", table, " (p bigint, c bigint, ", columns,
-      ", PRIMARY KEY (p, c)) WITH gc_grace_seconds = ", absl::ToInt64Seconds(kGrace),
-      table == "ledger" ? " AND speculative_retry = 'NEVER'" : "");
+  return base::StrCat("CREATE TABLE IF NOT EXISTS y.", table, " (p bigint, c bigint, ", columns,
+                      ", PRIMARY KEY (p, c)) WITH gc_grace_seconds = ", kGrace / kSecond,
+                      table == "ledger" ? " AND speculative_retry = 'NEVER'" : "");
 }
 
 int64_t NumberOf(std::string_view bytes) {
@@ -149,7 +148,7 @@ Task<void> Tables::EmptyTable() {
   const std::string text = (drops ? "DROP TABLE IF EXISTS y." : "TRUNCATE y.") + table;
   world_.Note(text);
   std::vector<Wipe>& wipes = world_.timeline().wipes[table];
-  wipes.push_back({.began = world_.now()});
+  wipes.push_back({.began = world_.now(), .drops = drops});
   const RequestPtr first = world_.NewRequest(world_.AnyNode(), Level::kQuorum, text);
   Answer answer = co_await world_.Send(first, {.timeout = absl::Seconds(5)});
   slow.reset();

@@ -62,8 +62,10 @@ Tables::Modification Tables::AnyCollectionUpdate(int64_t partition, const std::s
       return update(base::StrCat("m = m - {", key, "}"), {{.cells = {row, row, 'm', key}}});
     case 2: {
       std::vector<CellChange> changes = {ValueChange({row, 'm', key}, value)};
-      for (int64_t other = 0; other < kCollectionKeys; ++other)
-        if (other != key) changes.push_back({.cells = {row, row, 'm', other}, .just_before = true});
+      for (int64_t each = 0; each < kCollectionKeys; ++each) {
+        changes.push_back(
+            {.cells = {row, row, 'm', each}, .just_before = true, .overwritten = each == key});
+      }
       return update(base::StrCat("m = {", key, ": ", value, "}"), std::move(changes));
     }
     case 3:

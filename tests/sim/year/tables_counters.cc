@@ -48,18 +48,19 @@ Task<void> Tables::Increment(int n) {
     request->node = world_.AnyNode();
     (void)co_await world_.Send(request, options);
   }
-  // A shard that is written after the delete would contain earlier increments again.
+  // A shard with a later timestamp than the delete would contain earlier increments again.
   const auto is_open = [](const RequestPtr& each) {
     return each->result == Result::kPending || each->result == Result::kUnknown;
   };
   if (!deletes || std::ranges::any_of(counters.requests, is_open)) co_return;
-  co_await base::SleepFor(world_.Millis(2, 50));
+  co_await base::SleepFor(absl::Microseconds(2 * world_.timeline().clock_error) +
+                          world_.Millis(2, 50));
   std::vector<Modification> erase = {
       {.text = base::StrCat("DELETE FROM y.counters WHERE p = ", partition),
        .model = &counters.model,
        .changes = {CellChange()}}};
   const RequestPtr last = world_.NewRequest(world_.AnyNode(), Level::kQuorum, erase[0].text);
-  co_await Modify(last, std::move(erase), {.timestamp = ClientTimestamp()});
+  co_await Modify(last, std::move(erase), {});
 }
 
 Task<absl::Status> Tables::ReadCounters(size_t partition, Level level) {

@@ -154,7 +154,9 @@ std::string World::DescribeCluster() {
     base::StrAppend(&text, "\n    n", n,
                     cluster_.serving(n) ? base::StrCat(" is at epoch ", EpochOf(n))
                                         : std::string(" does not serve"));
-    const auto& lines = cluster_.machine(n).log().lines();
+    std::vector<std::string> lines;
+    for (const std::string& line : cluster_.machine(n).log().lines())
+      if (line.starts_with('E') || line.find(" ring:") == 1) lines.push_back(line);
     for (size_t i = lines.size() - std::min(lines.size(), kLogLines); i < lines.size(); ++i)
       base::StrAppend(&text, "\n      ", lines[i]);
   }

@@ -25,8 +25,6 @@ namespace tholos::sim::year {
 using base::Task;
 
 inline constexpr char kKeyspace[] = "y";
-// Only a leap of the clocks outlasts it: no run takes that much time between two leaps.
-inline constexpr absl::Duration kGrace = absl::Minutes(30);
 // What is documented to end must do so within this time.
 inline constexpr absl::Duration kLivenessMax = absl::Seconds(120);
 

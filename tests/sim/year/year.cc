@@ -84,6 +84,7 @@ void Year::StartClients() {
       if (!tables_stay_) co_await tables_.EmptyTable();
     });
   }
+  start(1, 2000, [this] { return ClearRepairedNeeds(); });
   start(1, 8000, [this] { return Maintain(); });
 }
 
