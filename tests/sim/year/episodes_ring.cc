@@ -135,8 +135,9 @@ Task<void> Year::CutAtSwitch() {
   const Micros limit = world_.now() + 8 * kSecond;
   for (bool seen = false;; co_await base::SleepFor(absl::Milliseconds(20))) {
     const cluster::Metadata::Ptr now = world_.Metadata();
-    if (now->ring_change.has_value() && now->ring_change->switched) break;
-    if (world_.now() > limit || (seen && !now->ring_change.has_value())) co_return;
+    // The change may have ended since the last poll.
+    if (now->ring_change.has_value() ? now->ring_change->switched : seen) break;
+    if (world_.now() > limit) co_return;
     seen = now->ring_change.has_value();
   }
   world_.Note(base::StrCat("cut off at the switch: n", stale.front(), " n", stale.back()));
@@ -250,6 +251,28 @@ Task<void> Year::ChangeReplication() {
     return next == now || (now.LosesRangesBy(next) && !world_.Has(Feature::kFewerReplicas));
   });
   if (!choices.empty()) co_await AlterKeyspace(world_.Pick(choices), /*may_cancel=*/true);
+}
+
+// The old replicas alone are then a majority of the old and the new ones together, and no quorum of
+// the new ones.
+Task<void> Year::Evacuate() {
+  const Replication before{3, 0};
+  const Replication after{0, world_.Chance(0.8) ? 1 : 2};
+  if (!before.Fits(world_) || !after.Fits(world_)) co_return;
+  if (Replication::Of(world_) != before) co_await AlterKeyspace(before, /*may_cancel=*/false);
+  NodeSet second = 0;
+  for (const int n : world_.cluster().InUse())
+    if (world_.cluster().datacenter(n) == 1) second |= Only(n);
+  StallHints();
+  Links::Handle lossy;
+  const auto begin = [&]() -> Task<void> {
+    lossy = world_.links().Add({.to = second, .verbs = {rpc::Verb::kWrite}, .share = 0.5});
+    co_await SendAlter(after);
+    (void)co_await world_.Within(absl::Seconds(3), [this] { return !RingIsChanging(); });
+    lossy.reset();
+  };
+  RingChangeBegins(/*loses_replicas=*/true);
+  co_await ChangeRing(begin, std::nullopt);
 }
 
 // Rows are deleted and purged while some of their former replicas are none. What these nodes had

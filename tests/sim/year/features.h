@@ -36,6 +36,7 @@ enum class Feature : uint8_t {
   kMove,
   kReplication,
   kFewerReplicas,
+  kEvacuate,
   kCancel,
   kMaintenance,
   kPurge,

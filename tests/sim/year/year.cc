@@ -9,7 +9,8 @@ namespace tholos::sim {
 namespace year {
 namespace {
 
-constexpr int kEpisodes = 5;
+constexpr int kEpisodes = 4;
+constexpr int kEpisodeDrawsMax = 12;
 constexpr const char* kTableNames[] = {"cells", "ledger", "counters", "locks"};
 
 }  // namespace
@@ -22,18 +23,17 @@ Task<void> Year::Script() {
   // kCrashes stands for a day with nothing but background faults, which every seed may have.
   std::vector<Feature> kinds = {kCrashes};
   for (const Feature kind :
-       {kJoin, kDecommission, kMove, kReplication, kReplication, kPurge, kRangesReturn,
+       {kJoin, kDecommission, kMove, kReplication, kEvacuate, kPurge, kRangesReturn,
         kLeaveWithHints, kMaintenance, kDeadNode, kDeathInChange, kSeveralDead, kLostDatacenter,
         kRollback, kCutCommitLog, kPaxosCuts}) {
     if (world_.Has(kind)) kinds.push_back(kind);
   }
-  for (int episode = 0; episode < kEpisodes; ++episode) {
-    if (!world_.Sometimes(kStalledHints, 0.8)) {
-      stalled_hints_.reset();
-    } else if (stalled_hints_ == nullptr) {
-      stalled_hints_ = world_.links().Add({.verbs = {rpc::Verb::kHint}});
-    }
+  for (int draw = 0, episodes = 0; draw < kEpisodeDrawsMax && episodes < kEpisodes; ++draw) {
+    world_.Sometimes(kStalledHints, 0.8) ? StallHints() : stalled_hints_.reset();
+    const Micros began = world_.now();
     co_await RunEpisode(world_.Pick(kinds));
+    // One that does not suit the cluster returns at once.
+    if (world_.now() > began) ++episodes;
   }
   if (world_.Has(kShrinkToOne)) co_await ShrinkToOne();
   // What the last hints bring must be right too.
@@ -112,6 +112,8 @@ Task<void> Year::RunEpisode(Feature kind) {
       return Move();
     case kReplication:
       return ChangeReplication();
+    case kEvacuate:
+      return Evacuate();
     case kPurge:
       return Purge();
     case kRangesReturn:
@@ -161,6 +163,10 @@ Task<void> Year::Audit() {
   co_await tables_.Audit();
   co_await locks_.Audit();
   world_.ResumeClients();
+}
+
+void Year::StallHints() {
+  if (stalled_hints_ == nullptr) stalled_hints_ = world_.links().Add({.verbs = {rpc::Verb::kHint}});
 }
 
 Year::Rules Year::DisturbWrites() {

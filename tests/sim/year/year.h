@@ -50,6 +50,8 @@ class Year {
   Task<void> AwaitRest();
   // Pauses the clients, checks all tables at rest, and resumes the clients.
   Task<void> Audit();
+  // No hint is delivered until `stalled_hints_` is reset.
+  void StallHints();
   // Loses or delays some of the writes to replicas, if the seed has these features.
   Rules DisturbWrites();
   // The clients are paused and the cluster is at rest.
@@ -60,6 +62,7 @@ class Year {
   Task<void> Decommission();
   Task<void> Move();
   Task<void> ChangeReplication();
+  Task<void> Evacuate();
   Task<void> RangesReturn();
   Task<void> LeaveWithHints();
   Task<void> ShrinkToOne();
