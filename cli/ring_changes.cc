@@ -2,6 +2,7 @@
 #include <CLI/CLI.hpp>
 #include <iostream>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "cli/connection.h"
@@ -18,6 +19,7 @@ using Action = pb::ChangeRingRequest::Action;
 
 struct ChangeOptions {
   std::string node;
+  std::vector<std::string> dead_nodes;
   bool plan = false;
   bool force = false;
   bool no_wait = false;
@@ -82,7 +84,8 @@ void Follow(Connection& connection, const Look& look) {
     if (state == MoveState::kCancelled) Fail("the change was cancelled");
     if (state == MoveState::kDone) break;
     std::string now = ChangeText(change);
-    if (change.began() != 0 && now != last) std::cout << now << std::flush;
+    if (now != last && (change.began() != 0 || absl::StrContains(now, "`tholos ")))
+      std::cout << now << std::flush;
     last = std::move(now);
     absl::SleepFor(absl::Milliseconds(500));
   }
@@ -125,6 +128,45 @@ void Change(const GlobalOptions& global, Action action, const ChangeOptions& opt
   if (response.host_id().empty()) return;
   Follow(connection, [&response](const pb::GetRingChangeResponse& change, const auto&) {
     return MoveStateOf(change, response.host_id());
+  });
+}
+
+// The nodes are given up one right after the other, so that they go into one change.
+void Remove(const GlobalOptions& global, ChangeOptions options) {
+  options.node = options.dead_nodes.front();
+  if (options.dead_nodes.size() == 1) return Change(global, pb::ChangeRingRequest::REMOVE, options);
+  if (options.plan) Fail("--plan takes one node");
+  Connection connection(global);
+  pb::GetStatusResponse nodes;
+  if (const grpc::Status status = GetNodes(connection, &nodes); !status.ok())
+    Fail(connection.Explain(status));
+  std::vector<Departure> departures;
+  for (const std::string& name : options.dead_nodes) {
+    if (departures.emplace_back(nodes, name).host_id().empty())
+      Fail(absl::StrCat("there is no node ", name, " in this cluster"));
+  }
+  std::string accepted;
+  for (const Departure& departure : departures) {
+    options.node = departure.host_id();
+    grpc::ClientContext context;
+    connection.SetDeadline(&context);
+    pb::ChangeRingResponse response;
+    const grpc::Status status = connection.admin().ChangeRing(
+        &context, RequestOf(pb::ChangeRingRequest::REMOVE, options), &response);
+    // A node is not found if forcing an earlier one has ended its removal too.
+    if (!status.ok() && status.error_code() != grpc::StatusCode::NOT_FOUND)
+      Fail(absl::StrCat(connection.Explain(status), accepted));
+    accepted = "\nThe nodes before it are being removed: see `tholos tasks`";
+  }
+  if (options.no_wait) return;
+  Follow(connection, [&departures](const auto&, const pb::GetStatusResponse& now) {
+    MoveState all = MoveState::kDone;
+    for (Departure& departure : departures) {
+      const MoveState state = departure.Look(now, absl::Now());
+      if (state == MoveState::kCancelled) return state;
+      if (state == MoveState::kGoesOn) all = state;
+    }
+    return all;
   });
 }
 
@@ -184,9 +226,13 @@ void AddDepartures(CLI::App& app, const GlobalOptions& global) {
   decommission.AddNode();
   decommission.AddForce(forced);
   const Command remove =
-      AddChange(app, global, "remove", "Gives up a dead node: the others make up for its data",
+      AddChange(app, global, "remove", "Gives up dead nodes: the others make up for their data",
                 pb::ChangeRingRequest::REMOVE);
-  remove.AddNode()->required();
+  remove.app
+      ->add_option("node", remove.options->dead_nodes,
+                   "Their host ids, or their addresses for other nodes (HOST[:PORT])")
+      ->required();
+  remove.app->callback([&global, options = remove.options] { Remove(global, *options); });
   remove.AddForce(forced);
 }
 

@@ -1,5 +1,6 @@
 tholos_module(cluster
   SOURCES
+    acquisitions.cc
     cluster.cc
     first_release.cc
     follower.cc
@@ -7,7 +8,6 @@ tholos_module(cluster
     hello.cc
     in_force.cc
     join.cc
-    kept_ranges.cc
     local_node.cc
     membership.cc
     membership_upkeep.cc
@@ -15,6 +15,7 @@ tholos_module(cluster
     metadata_codec.cc
     metadata_log.cc
     metadata_moves.cc
+    metadata_removal.cc
     metadata_ring.cc
     metadata_turns.cc
     moved_ranges.cc
@@ -35,32 +36,38 @@ tholos_module(cluster
     raft/replicated_log.cc
     raft/voters.cc
     raft/write.cc
+    range_cleanup.cc
     ring_admission.cc
     ring_balancer.cc
     ring_mover.cc
+    ring_obstacles.cc
     ring_plan.cc
+    ring_recovery.cc
     ring_settler.cc
     schema_service_impl.cc
     sealed_file.cc
+    system_replication.cc
     truncation.cc
     upgrade.cc
     voters.cc
   SEEDED cluster.cc follower.cc in_force.cc peer_check.cc raft/election.cc raft/follower.cc raft/leader.cc raft/raft.cc
-    ring_mover.cc ring_settler.cc schema_service_impl.cc
+    range_cleanup.cc ring_mover.cc ring_recovery.cc ring_settler.cc schema_service_impl.cc
   DEPS base data ring rpc sstable storage gossip replica
   TESTS
+    acquisitions_test.cc
     first_release_test.cc
     foreign_cluster_test.cc
     hello_test.cc
     join_test.cc
-    kept_ranges_test.cc
     local_node_test.cc
     membership_test.cc
     metadata_moves_test.cc
     metadata_ring_test.cc
     metadata_turns_test.cc
     metadata_test.cc
+    ring_obstacles_test.cc
     schema_service_impl_test.cc
+    system_replication_test.cc
     truncation_test.cc
     voters_test.cc
   TEST_DEPS rpc_sim base_sim)

@@ -55,7 +55,9 @@ base::Task<void> InForce::Run() {
       early->epoch = next->epoch;
       publisher_.SetMetadata(std::move(early));
     }
-    if (next->schema->digest() != now_->schema->digest())
+    if (prepare_ != nullptr)
+      failure_ = co_await prepare_(next, [&] { publisher_.Suspend(next->members_epoch); });
+    if (failure_.ok() && next->schema->digest() != now_->schema->digest())
       failure_ = co_await install_(next->schema);
     if (failure_.ok()) {
       now_ = next;
@@ -64,7 +66,7 @@ base::Task<void> InForce::Run() {
       changed_.Pulse();
       continue;
     }
-    log_.Error("cluster", base::StrCat("the schema of epoch ", next->epoch,
+    log_.Error("cluster", base::StrCat("the metadata of epoch ", next->epoch,
                                        " cannot be put in force here, and is tried again: ",
                                        base::ToStd(failure_.message())));
     changed_.Pulse();

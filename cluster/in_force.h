@@ -26,6 +26,9 @@ class InForce {
  public:
   // Puts a schema in force in storage; returns when every shard has it. Never called twice at a time.
   using Install = std::function<base::Task<absl::Status>(data::Schema::Ptr)>;
+  // Makes storage fit for a value before it comes into force (RangeCleanup::Prepare).
+  using Prepare =
+      std::function<base::Task<absl::Status>(Metadata::Ptr next, std::function<void()> suspend)>;
   // Told of every epoch that has come into force.
   using Observer = std::function<void(uint64_t epoch)>;
 
@@ -34,6 +37,7 @@ class InForce {
           Install install, const Faults& faults = kNoFaults);
   ~InForce();
   void Observe(Observer observer) { observers_.push_back(std::move(observer)); }
+  void SetPrepare(Prepare prepare) { prepare_ = std::move(prepare); }
   void Start();
   base::Task<void> Stop();
 
@@ -53,6 +57,7 @@ class InForce {
   base::Log& log_;
   StatePublisher& publisher_;
   const Install install_;
+  Prepare prepare_;
   const Faults& faults_;
   Metadata::Ptr now_;
   Metadata::Ptr newest_;

@@ -22,6 +22,19 @@ constexpr absl::Duration kLookInterval = absl::Seconds(2);
 // A voter that is away for longer is replaced, if another member can be one.
 constexpr absl::Duration kVoterAwayMax = absl::Minutes(5);
 
+// Returns the dead node that `id` replaces, if that replacement is not forced and can still be.
+std::optional<ring::NodeId> ReplacedUnforced(const Metadata& now, const ring::NodeId& id) {
+  const auto self = now.members.find(id);
+  if (self == now.members.end() || now.FormatLevel() < kRecoveryLevel) return std::nullopt;
+  if (const auto turn = now.turns.find(id); turn != now.turns.end())
+    return turn->second.forced ? std::nullopt : turn->second.replaces;
+  for (const auto& [other, member] : now.members) {
+    if (other != id && now.RemovesAsDead(other) && member.node.tokens == self->second.node.tokens)
+      return now.ring_change->forced ? std::nullopt : std::optional(other);
+  }
+  return std::nullopt;
+}
+
 }  // namespace
 
 void Membership::SetServing(bool serving) {
@@ -77,6 +90,14 @@ base::Task<absl::Status> Membership::TellChanges() {
     const auto told = co_await deps_.metadata.Propose(Return{self}, clock.Now() + kProposal);
     THOLOS_CO_RETURN_IF_ERROR(told.status());
   }
+  if (const auto dead = ReplacedUnforced(metadata(), local_.id);
+      dead.has_value() && options_.replace_forced) {
+    const auto forced = co_await deps_.metadata.Propose(
+        Leave{.node = *dead, .dead = true, .forced = true, .in_turn = true},
+        clock.Now() + kProposal);
+    // The replacement may be over by now.
+    if (!absl::IsFailedPrecondition(forced.status())) THOLOS_CO_RETURN_IF_ERROR(forced.status());
+  }
   // A new release may bring tables of its own.
   if (metadata().schema->Merge(options_.system_schema).digest() != metadata().schema->digest()) {
     const auto added =
@@ -128,6 +149,13 @@ base::Task<void> Membership::ChooseVoters() {
           const bool votes = std::find(voters.begin(), voters.end(), id) != voters.end();
           return votes ? now - last_seen[id] < kVoterAwayMax : deps_.gossiper.IsAlive(id);
         });
+    // Once the leaving nodes have given up their votes, the live voters must still be a majority.
+    const auto alive = [this](const ring::NodeId& id) { return deps_.gossiper.IsAlive(id); };
+    if (moved && 2 * static_cast<size_t>(std::ranges::count_if(wanted, alive)) <= wanted.size()) {
+      std::erase_if(members, [&alive](const ring::NodeInfo& node) { return !alive(node.id); });
+      if (members.empty()) continue;
+      wanted = cluster::ChooseVoters(members, voters, alive);
+    }
     std::vector<ring::NodeId> sorted = voters;
     std::sort(sorted.begin(), sorted.end());
     if (wanted == sorted) continue;

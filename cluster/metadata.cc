@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/strings.h"
 #include "cluster/ring_entries.h"
+#include "cluster/system_replication.h"
 
 namespace tholos::cluster {
 namespace {
@@ -54,6 +55,8 @@ absl::Status Put(const Admit& admit, Metadata* next) { return PutAdmit(admit, ne
 absl::Status Put(const Withdraw& withdraw, Metadata* next) { return PutWithdraw(withdraw, next); }
 absl::Status Put(const Move& move, Metadata* next) { return PutMove(move, next); }
 absl::Status Put(const Rebuild& rebuild, Metadata* next) { return PutRebuild(rebuild, next); }
+absl::Status Put(const Preempt& preempt, Metadata* next) { return PutPreempt(preempt, next); }
+absl::Status Put(const Excuse& excuse, Metadata* next) { return PutExcuse(excuse, next); }
 
 absl::Status Put(const Return& back, Metadata* next) {
   const auto it = next->members.find(back.member.node.id);
@@ -154,7 +157,13 @@ Applied Apply(const Metadata& now, uint64_t index, const Change& change) {
   absl::Status verdict =
       std::visit([&next](const auto& what) { return Put(what, next.get()); }, change);
   if (!verdict.ok()) return {Skip(now, index), std::move(verdict)};
+  if (next->FormatLevel() >= kRecoveryLevel) {
+    AdaptSystemKeyspacesToPlan(next.get());
+    RecordAcquisitions(now, next.get());
+    ForgetWhatIsResolved(next.get());
+  }
   AdvanceRingChange(next.get());
+  if (next->FormatLevel() >= kRecoveryLevel) AdaptSystemKeyspacesAtRest(next.get());
   return {std::move(next), std::move(verdict)};
 }
 

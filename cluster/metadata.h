@@ -20,6 +20,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <variant>
 #include <vector>
 
@@ -28,6 +29,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "base/coding.h"
+#include "cluster/acquisitions.h"
 #include "data/schema/schema.h"
 #include "ring/cluster_state.h"
 
@@ -50,6 +52,8 @@ inline constexpr uint32_t kRingChangesLevel = 2;
 inline constexpr uint32_t kTurnsLevel = 3;
 inline constexpr uint32_t kSideBySideLevel = 4;
 inline constexpr uint32_t kMovesLevel = 5;
+// Acquisitions are recorded, system keyspaces follow the ring, and a running change takes in dead nodes.
+inline constexpr uint32_t kRecoveryLevel = ring::kGenerationsLevel;
 
 struct Member {
   ring::NodeInfo node;
@@ -99,6 +103,8 @@ struct RingChange {
   ring::TokensByNode tokens_after;
   bool evens_out = false;  // that is what they move for
   absl::btree_map<ring::NodeId, ring::Refetch> rebuilds;
+  // These leaving nodes are dead, while others are not. `dead` is set instead once all of them are.
+  absl::btree_set<ring::NodeId> declared_dead;
 
   bool MovesOrRebuilds(const ring::NodeId& node) const {
     return tokens_after.contains(node) || rebuilds.contains(node);
@@ -125,6 +131,9 @@ struct Metadata {
   // Somebody has chosen tokens, or has cancelled their shifting: they are not shifted unasked until nodes come or go.
   bool tokens_pinned = false;
   absl::btree_set<ring::NodeId> cancelled;  // members whose last move or rebuild was
+  std::shared_ptr<const Acquisitions> acquisitions = std::make_shared<const Acquisitions>();
+  // A change went on without this member, which lacks ranges of this keyspace until it is rebuilt.
+  absl::btree_set<std::pair<ring::NodeId, std::string>> unstreamed;
 
   bool founded() const { return !cluster_name.empty(); }
   bool HasKeyspacesBeside(const data::Schema& system) const;
@@ -132,6 +141,8 @@ struct Metadata {
   std::vector<ring::NodeInfo> Nodes() const;
   // A member that will join once it is its turn.
   bool IsToJoin(const ring::NodeId& id) const;
+  // The running change removes or replaces this member, which will never be back.
+  bool RemovesAsDead(const ring::NodeId& id) const;
   // Nodes that join and leave wait for their turns, if all programs know how.
   bool HasTurns() const { return FormatLevel() >= kTurnsLevel; }
   // The change that is under way may take in others (RingChange).
@@ -223,8 +234,19 @@ struct Rebuild {
   ring::NodeId node;
   ring::Refetch what;
 };
+// The running change takes in these turns, which remove or replace dead nodes, and streams everything again.
+// Its moves and rebuilds are cancelled.
+struct Preempt {
+  uint64_t members_epoch = 0;
+  absl::btree_set<ring::NodeId> nodes;
+};
+// The running change does not wait until this member, which is down, has received its data.
+struct Excuse {
+  uint64_t plan = 0;
+  ring::NodeId node;
+};
 using Change = std::variant<Found, Join, Return, ChangeSchema, AddSchema, Leave, Received, Settle,
-                            CancelRingChange, Admit, Withdraw, Move, Rebuild>;
+                            CancelRingChange, Admit, Withdraw, Move, Rebuild, Preempt, Excuse>;
 
 // An entry of the log. The id tells who proposed it that it is this one.
 struct Entry {
@@ -257,6 +279,8 @@ absl::Status PutAdmit(const Admit& admit, Metadata* next);
 absl::Status PutWithdraw(const Withdraw& withdraw, Metadata* next);
 absl::Status PutMove(const Move& move, Metadata* next);
 absl::Status PutRebuild(const Rebuild& rebuild, Metadata* next);
+absl::Status PutPreempt(const Preempt& preempt, Metadata* next);
+absl::Status PutExcuse(const Excuse& excuse, Metadata* next);
 // The keyspaces of both whose replication differs, with that of `before`.
 std::map<std::string, std::map<std::string, std::string>> ReplicationChanged(
     const data::Schema& before, const data::Schema& next);

@@ -33,6 +33,8 @@ enum class ChangeKind : uint8_t {
   kWithdraw = 13,
   kMove = 14,  // from here on since format level 5
   kRebuild = 15,
+  kPreempt = 16,  // from here on since format level 6
+  kExcuse = 17,
 };
 
 void PutEndpoint(std::string* out, const base::Endpoint& endpoint) {
@@ -234,6 +236,56 @@ absl::btree_map<ring::NodeId, Turn> TakeTurns(base::Reader* in) {
   return turns;
 }
 
+void PutAcquisitions(std::string* out, const Acquisitions& acquisitions) {
+  base::PutVarint(out, acquisitions.size());
+  for (const auto& [key, list] : acquisitions) {
+    base::PutUuid(out, key.first);
+    base::PutBytes(out, key.second);
+    base::PutVarint(out, list.size());
+    for (const Acquisition& each : list) {
+      base::PutFixed64(out, static_cast<uint64_t>(each.tokens.first));
+      base::PutFixed64(out, static_cast<uint64_t>(each.tokens.last));
+      base::PutVarint(out, each.epoch);
+    }
+  }
+}
+
+Acquisitions TakeAcquisitions(base::Reader* in) {
+  Acquisitions acquisitions;
+  for (size_t lists = in->Count(base::kUuidBytes + 2); lists > 0 && in->ok(); --lists) {
+    const ring::NodeId node = base::TakeUuid(in);
+    std::vector<Acquisition>& list = acquisitions[{node, std::string(in->Bytes())}];
+    for (size_t left = in->Count(17); left > 0 && in->ok(); --left) {
+      Acquisition& each = list.emplace_back();
+      each.tokens.first = static_cast<data::Token>(in->Fixed64());
+      each.tokens.last = static_cast<data::Token>(in->Fixed64());
+      each.epoch = in->Varint();
+      if (each.tokens.first > each.tokens.last) in->Fail();
+    }
+  }
+  return acquisitions;
+}
+
+void PutRecovery(std::string* out, const Metadata& value) {
+  PutAcquisitions(out, *value.acquisitions);
+  PutIds(out, value.ring_change.value_or(RingChange()).declared_dead);
+  base::PutVarint(out, value.unstreamed.size());
+  for (const auto& [node, keyspace] : value.unstreamed) {
+    base::PutUuid(out, node);
+    base::PutBytes(out, keyspace);
+  }
+}
+
+void TakeRecovery(base::Reader* in, Metadata* value) {
+  value->acquisitions = std::make_shared<const Acquisitions>(TakeAcquisitions(in));
+  absl::btree_set<ring::NodeId> declared_dead = TakeIds(in);
+  if (value->ring_change.has_value()) value->ring_change->declared_dead = std::move(declared_dead);
+  for (size_t left = in->Count(base::kUuidBytes + 1); left > 0 && in->ok(); --left) {
+    const ring::NodeId node = base::TakeUuid(in);
+    value->unstreamed.emplace(node, in->Bytes());
+  }
+}
+
 struct Encoder {
   std::string* out;
   void Begin(ChangeKind kind) const { base::PutU8(out, static_cast<uint8_t>(kind)); }
@@ -303,6 +355,16 @@ struct Encoder {
     Begin(ChangeKind::kRebuild);
     PutRebuildOf(out, rebuild.node, rebuild.what);
   }
+  void operator()(const Preempt& preempt) const {
+    Begin(ChangeKind::kPreempt);
+    base::PutVarint(out, preempt.members_epoch);
+    PutIds(out, preempt.nodes);
+  }
+  void operator()(const Excuse& excuse) const {
+    Begin(ChangeKind::kExcuse);
+    base::PutVarint(out, excuse.plan);
+    base::PutUuid(out, excuse.node);
+  }
 };
 
 Change TakeChange(ChangeKind kind, base::Reader* in, absl::Status* status) {
@@ -370,6 +432,10 @@ Change TakeChange(ChangeKind kind, base::Reader* in, absl::Status* status) {
     }
     case ChangeKind::kRebuild:
       return TakeRebuild(in);
+    case ChangeKind::kPreempt:
+      return Preempt{in->Varint(), TakeIds(in)};
+    case ChangeKind::kExcuse:
+      return Excuse{in->Varint(), base::TakeUuid(in)};
   }
   *status = absl::UnimplementedError(base::StrCat("an entry of kind ", static_cast<int>(kind),
                                                   ", which only a newer release knows"));
@@ -415,7 +481,9 @@ std::string Metadata::Encode() const {
   for (const auto& [id, member] : members) PutMember(&out, member);
   base::PutBytes(&out, schema->Encode());
   // What is empty at the end is left out: then programs of the levels before read it, too.
-  const bool of_moves = tokens_pinned || !cancelled.empty();
+  const bool of_recovery = !acquisitions->empty() || !unstreamed.empty() ||
+                           (ring_change.has_value() && !ring_change->declared_dead.empty());
+  const bool of_moves = of_recovery || tokens_pinned || !cancelled.empty();
   const bool of_turns = of_moves || !turns.empty();
   if (of_turns || ring_change.has_value()) PutRingChange(&out, ring_change.value_or(RingChange()));
   if (of_turns) PutTurns(&out, turns);
@@ -423,6 +491,7 @@ std::string Metadata::Encode() const {
     base::PutU8(&out, tokens_pinned ? 1 : 0);
     PutIds(&out, cancelled);
   }
+  if (of_recovery) PutRecovery(&out, *this);
   return out;
 }
 
@@ -450,6 +519,7 @@ absl::StatusOr<Metadata> Metadata::Decode(std::string_view bytes) {
     value.tokens_pinned = in.U8() != 0;
     value.cancelled = TakeIds(&in);
   }
+  if (in.ok() && !in.AtEnd()) TakeRecovery(&in, &value);
   for (const auto& [id, turn] : value.turns)
     if (!value.members.contains(id)) in.Fail();
   if (value.ring_change.has_value()) {

@@ -6,6 +6,7 @@
 #include "base/strings.h"
 #include "cluster/metadata.h"
 #include "cluster/ring_entries.h"
+#include "cluster/system_replication.h"
 #include "ring/transfers.h"
 
 namespace tholos::cluster {
@@ -32,6 +33,8 @@ void End(NodeStatus gone, Metadata* next) {
   }
   EndMoves(/*done=*/gone == NodeStatus::kLeaving, next);
   next->ring_change.reset();
+  absl::erase_if(next->unstreamed,
+                 [next](const auto& entry) { return !next->members.contains(entry.first); });
   next->members_epoch = next->epoch;
 }
 
@@ -87,7 +90,7 @@ absl::StatusOr<RingChange*> FindRingChange(uint64_t plan, Metadata* next) {
 }
 
 std::string DescribeMoves(const Metadata& now, const RingChange& change) {
-  std::vector<std::string> joining, leaving, keyspaces, parts;
+  std::vector<std::string> joining, leaving, removed, keyspaces, parts;
   absl::btree_set<ring::NodeId> replaced;
   for (const auto& [id, member] : now.members) {
     if (member.node.status != NodeStatus::kJoining || now.IsToJoin(id)) continue;
@@ -104,16 +107,17 @@ std::string DescribeMoves(const Metadata& now, const RingChange& change) {
         base::StrCat(NameOf(member.node), " takes the place of ", NameOf(other->second.node)));
   }
   for (const auto& [id, member] : now.members) {
-    if (member.node.status == NodeStatus::kLeaving && !replaced.contains(id))
-      leaving.push_back(member.node.internode.ToString());
+    if (member.node.status != NodeStatus::kLeaving || replaced.contains(id)) continue;
+    const bool dead = change.dead || change.declared_dead.contains(id);
+    (dead ? removed : leaving).push_back(member.node.internode.ToString());
   }
   if (!joining.empty()) parts.push_back(Those(joining, "joins", "join"));
-  if (!leaving.empty()) {
-    parts.push_back(change.dead ? Those(leaving, "is removed", "are removed")
-                                : Those(leaving, "leaves", "leave"));
-  }
+  if (!leaving.empty()) parts.push_back(Those(leaving, "leaves", "leave"));
+  if (!removed.empty()) parts.push_back(Those(removed, "is removed", "are removed"));
   DescribeMovesAndRebuilds(now, change, &parts);
   for (const auto& [name, replication] : change.replication_before) keyspaces.push_back(name);
+  // It goes without saying that system keyspaces follow the nodes.
+  if (!parts.empty() && now.FormatLevel() >= kRecoveryLevel) std::erase_if(keyspaces, FollowsRing);
   if (!keyspaces.empty()) {
     parts.push_back(base::StrCat(
         keyspaces.size() == 1 ? "keyspace " : "keyspaces ", absl::StrJoin(keyspaces, ", "),
@@ -137,6 +141,7 @@ std::string KeyspaceThatLacks(const Metadata& next) {
   for (const data::KeyspaceSchema* keyspace : next.schema->keyspaces()) {
     const auto strategy = ring::ReplicationStrategy::Parse(keyspace->replication);
     if (!strategy.ok()) continue;
+    if (FollowsRing(keyspace->name) && next.FormatLevel() >= kRecoveryLevel) continue;
     const bool simple = strategy->kind == ring::ReplicationStrategy::Kind::kSimple;
     for (const auto& [group, counts] : nodes) {
       if (simple != group.empty()) continue;
@@ -193,7 +198,10 @@ absl::Status PutLeave(const Leave& leave, Metadata* next) {
   if (member == next->members.end())
     return Refused(base::StrCat("node ", leave.node.ToString(), " is no member"));
   ring::NodeInfo& node = member->second.node;
-  if (absl::Status status = CheckStays(*next, node); !status.ok()) return status;
+  if (absl::Status status = CheckStays(*next, node); !status.ok()) {
+    const bool repeatable = leave.in_turn && next->FormatLevel() >= kRecoveryLevel;
+    return repeatable ? PutRepeatedLeave(leave, next) : status;
+  }
   const auto staying =
       std::count_if(next->members.begin(), next->members.end(), [next](const auto& each) {
         return each.second.node.status == NodeStatus::kNormal && !next->turns.contains(each.first);
@@ -204,8 +212,7 @@ absl::Status PutLeave(const Leave& leave, Metadata* next) {
   const NodeStatus before = std::exchange(node.status, NodeStatus::kLeaving);
   if (const std::string keyspace = KeyspaceThatLacks(*next);
       !keyspace.empty() && !lacked && !leave.forced) {
-    return Refused(base::StrCat("without ", NameOf(node), " there are fewer nodes than keyspace ",
-                                keyspace, " wants copies. Lower its replication first"));
+    return TooFewNodes(node, keyspace);
   }
   if (leave.in_turn) {
     node.status = before;

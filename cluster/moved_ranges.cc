@@ -1,11 +1,13 @@
 #include "cluster/moved_ranges.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "base/coding.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
 #include "base/uuid_coding.h"
+#include "cluster/acquisitions.h"
 #include "cluster/sealed_file.h"
 #include "sstable/compaction/token_interval.h"
 
@@ -21,6 +23,11 @@ SealedFile FileIn(const std::string& directory) {
 }  // namespace
 
 base::Task<void> MovedRanges::Load(uint64_t began) {
+  const base::Semaphore::Units turn = co_await writing_.Acquire(1);
+  co_await Read(began);
+}
+
+base::Task<void> MovedRanges::Read(uint64_t began) {
   if (began_ == began) co_return;
   began_ = began;
   moved_.clear();
@@ -65,6 +72,27 @@ base::Task<absl::Status> MovedRanges::Add(ring::NodeId source, data::TableId tab
   auto& moved = moved_[{source, table}];
   moved.insert(moved.end(), ranges.begin(), ranges.end());
   const base::Semaphore::Units turn = co_await writing_.Acquire(1);
+  co_return co_await Write();
+}
+
+base::Task<absl::Status> MovedRanges::Remove(
+    uint64_t began, std::vector<std::shared_ptr<const data::TableSchema>> tables,
+    sstable::TokenIntervals tokens) {
+  const base::Semaphore::Units turn = co_await writing_.Acquire(1);
+  co_await Read(began);
+  for (auto& [from, list] : moved_) {
+    const data::TableId& id = from.second;
+    if (std::ranges::none_of(tables, [&id](const auto& table) { return table->id == id; }))
+      continue;
+    for (const data::TokenRange& range : std::exchange(list, {})) {
+      for (const sstable::TokenInterval& left : Difference({sstable::IntervalOf(range)}, tokens))
+        list.push_back(sstable::RangeOf(left));
+    }
+  }
+  co_return co_await Write();
+}
+
+base::Task<absl::Status> MovedRanges::Write() {
   std::string body;
   base::PutVarint(&body, began_);
   size_t count = 0;

@@ -8,6 +8,7 @@
 // changes nothing.
 #pragma once
 
+#include <memory>
 #include <string>
 #include <tuple>
 #include <vector>
@@ -20,6 +21,7 @@
 #include "data/read.h"
 #include "data/schema/schema.h"
 #include "ring/placement.h"
+#include "sstable/compaction/token_interval.h"
 
 namespace tholos::cluster {
 
@@ -38,8 +40,16 @@ class MovedRanges {
                                      std::vector<data::TokenRange> ranges) const;
   base::Task<absl::Status> Add(ring::NodeId source, data::TableId table,
                                std::vector<data::TokenRange> ranges);
+  // These tokens of these tables no longer count as fetched by that change.
+  base::Task<absl::Status> Remove(uint64_t began,
+                                  std::vector<std::shared_ptr<const data::TableSchema>> tables,
+                                  sstable::TokenIntervals tokens);
 
  private:
+  // Both need a unit of `writing_`.
+  base::Task<void> Read(uint64_t began);
+  base::Task<absl::Status> Write();
+
   base::FileSystem& fs_;
   const std::string directory_;
   base::Semaphore writing_{1};

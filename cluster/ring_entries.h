@@ -2,6 +2,7 @@
 // metadata_moves.cc).
 #pragma once
 
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -22,6 +23,12 @@ inline std::string NameOf(const ring::NodeInfo& node) {
 inline absl::Status CancelTheWhole(const ring::NodeInfo& node) {
   return Refused(base::StrCat("what other nodes get depends on ", NameOf(node),
                               ": cancel the whole change instead"));
+}
+
+inline absl::Status TooFewNodes(const ring::NodeInfo& node, const std::string& keyspace) {
+  return Refused(base::StrCat("without ", NameOf(node), " there are fewer nodes than keyspace ",
+                              keyspace,
+                              " wants copies. Lower its replication first, or add --force"));
 }
 
 // "node a joins", "nodes a, b join".
@@ -61,5 +68,15 @@ void EndMoves(bool done, Metadata* next);
 absl::Status WithdrawMove(const ring::NodeInfo& node, Metadata* next);
 void DescribeMovesAndRebuilds(const Metadata& now, const RingChange& change,
                               std::vector<std::string>* parts);
+
+// metadata_removal.cc: a Leave of a member that CheckStays refuses.
+absl::Status PutRepeatedLeave(const Leave& leave, Metadata* next);
+// Returns the keyspaces that `node` must rebuild if the running change goes on without it, or nothing if
+// the change must not do that. `state` is that of `now`.
+std::optional<absl::btree_set<std::string>> KeyspacesLeftUnstreamed(const Metadata& now,
+                                                                    const ring::ClusterState& state,
+                                                                    const ring::NodeId& node);
+// Removes the entries of `declared_dead` and `unstreamed` that no longer apply.
+void ForgetWhatIsResolved(Metadata* next);
 
 }  // namespace tholos::cluster

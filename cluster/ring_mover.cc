@@ -1,14 +1,15 @@
 #include "cluster/ring_mover.h"
 
 #include <algorithm>
+#include <functional>
 #include <map>
+#include <memory>
 #include <utility>
 
 #include "base/async/when_all.h"
 #include "base/check.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
-#include "cluster/kept_ranges.h"
 #include "cluster/proposal_time.h"
 #include "sstable/compaction/token_interval.h"
 
@@ -56,6 +57,20 @@ std::vector<std::vector<data::TokenRange>> Cut(const std::vector<data::TokenRang
   return parts;
 }
 
+std::string WithRemedy(const absl::Status& error) {
+  return base::StrCat(base::ToStd(error.message()), ". Put that right, or run `tholos cancel`");
+}
+
+using PrepareReport = std::function<void(uint64_t epoch, const absl::Status&)>;
+
+base::Task<absl::Status> PrepareAndReport(RangeCleanup* cleanup,
+                                          std::shared_ptr<PrepareReport> report, Metadata::Ptr next,
+                                          std::function<void()> suspend) {
+  absl::Status status = co_await cleanup->Prepare(next, std::move(suspend));
+  (*report)(next->epoch, status);
+  co_return status;
+}
+
 }  // namespace
 
 // What the tasks of one round of fetching share.
@@ -72,6 +87,8 @@ RingMover::RingMover(RingMoverOptions options, Deps deps)
     : options_(std::move(options)),
       deps_(deps),
       moved_(deps.fs, options_.directory),
+      cleanup_(options_.directory, self(),
+               {deps.fs, deps.log, deps.engine, deps.fetcher, moved_, options_.faults}),
       bytes_left_(deps.metrics.AddGauge("tholos_ring_bytes_left",
                                         "Of the ranges that move to this node, estimated.")),
       bytes_received_(deps.metrics.AddCounter("tholos_ring_received_bytes_total",
@@ -86,6 +103,25 @@ RingMover::~RingMover() {
   THOLOS_CHECK(!started_ || stopping_ || base::Loop::CurrentCrashed()) << "not stopped";
 }
 
+base::Task<absl::Status> RingMover::Open() {
+  if (const absl::Status opened = co_await cleanup_.Open(deps_.cluster.metadata()); !opened.ok()) {
+    co_return absl::UnavailableError(
+        base::StrCat("the ranges that a ring change gives this node could not be cleaned up: ",
+                     base::ToStd(opened.message())));
+  }
+  // A node that cannot put a change into force does not stream, so it tells by gossip why it waits.
+  const auto report = [this, failed = false](uint64_t epoch, const absl::Status& status) mutable {
+    if (!status.ok()) {
+      told_ = RingProgress{.began = epoch, .waits_for = WithRemedy(status)}.Encode();
+      deps_.gossiper.SetOwn(gossip::StateKey::kMoving, told_);
+    }
+    if (std::exchange(failed, !status.ok()) && status.ok()) TellProgress();
+  };
+  deps_.cluster.in_force().SetPrepare(
+      std::bind_front(PrepareAndReport, &cleanup_, std::make_shared<PrepareReport>(report)));
+  co_return absl::OkStatus();
+}
+
 void RingMover::Start() {
   started_ = true;
   deps_.cluster.in_force().Observe([this](uint64_t) { changed_.Pulse(); });
@@ -93,6 +129,7 @@ void RingMover::Start() {
   scope_.Spawn(AdmitThoseWhoWait());
   scope_.Spawn(KeepEven());
   scope_.Spawn(Settle());
+  scope_.Spawn(WatchForOutages());
 }
 
 base::Task<void> RingMover::Stop() {
@@ -102,8 +139,9 @@ base::Task<void> RingMover::Stop() {
   co_await scope_.Stop();
 }
 
+// The log is ahead of what is in force, so streaming stops before the cleanup for the next plan begins.
 bool RingMover::GoesOn(uint64_t plan) const {
-  const auto& change = metadata().ring_change;
+  const auto& change = deps_.cluster.log().metadata()->ring_change;
   return !stopping_ && change.has_value() && change->plan == plan && !change->switched;
 }
 
@@ -153,7 +191,7 @@ base::Task<void> RingMover::Run() {
 
 base::Task<void> RingMover::Receive() {
   const std::optional<RingChange> change = metadata().ring_change;
-  if (!change.has_value() || change->switched || change->received.contains(self())) co_return;
+  if (!change.has_value() || !GoesOn(change->plan) || change->received.contains(self())) co_return;
   const std::vector<ring::NodeId> receivers = ring::Receivers(*metadata().State());
   if (std::find(receivers.begin(), receivers.end(), self()) == receivers.end()) co_return;
   co_await moved_.Load(change->began);
@@ -163,12 +201,12 @@ base::Task<void> RingMover::Receive() {
     fetching_since_ = deps_.clock.Now();
     deps_.log.Info("ring", base::StrCat(change->what, ": fetching what this node will keep"));
   }
-  absl::Status status = co_await NoteWhatComes();
-  if (status.ok()) status = co_await FetchAll(*change);
+  absl::Status status = co_await FetchAll(*change);
   uint64_t plan = change->plan;
-  if (options_.faults.replanned_as_done && metadata().ring_change.has_value() &&
-      metadata().ring_change->began == change->began && !GoesOn(plan)) {
-    plan = metadata().ring_change->plan;
+  const std::optional<RingChange> newest = deps_.cluster.log().metadata()->ring_change;
+  if (options_.faults.replanned_as_done && newest.has_value() && newest->began == change->began &&
+      !GoesOn(plan)) {
+    plan = newest->plan;
     status = absl::OkStatus();
   }
   if (status.ok()) {
@@ -183,7 +221,8 @@ base::Task<void> RingMover::Receive() {
     }
   }
   if (!status.ok() && GoesOn(change->plan)) {
-    std::string why(status.message());
+    const bool passes = !absl::IsResourceExhausted(status) && !absl::IsDataLoss(status);
+    std::string why = passes ? std::string(status.message()) : WithRemedy(status);
     if (why != progress_.waits_for)
       deps_.log.Warning("ring", base::StrCat("fetching waits: ", why));
     progress_.waits_for = std::move(why);
@@ -214,16 +253,10 @@ void RingMover::TellProgress() {
 std::vector<RingMover::Part> RingMover::Parts() const {
   const Metadata::Ptr now = deps_.cluster.log().metadata();
   std::vector<Part> parts;
-  for (const auto& [node, turn] : now->turns) {
-    const char* waits_for = "its turn";
-    if (now->IsToJoin(node) && !deps_.gossiper.IsAlive(node)) waits_for = "it cannot be reached";
-    if (turn.dead && deps_.gossiper.IsAlive(turn.replaces.value_or(node)))
-      waits_for = "the node that was given up is there again";
-    parts.push_back({node, false, {.waits_for = waits_for}});
-  }
-  if (!now->ring_change.has_value()) return parts;
-  absl::btree_set<ring::NodeId> nodes = now->ring_change->received;
-  if (!now->ring_change->switched) {
+  absl::btree_map<ring::NodeId, std::string> waits = Waits(*now);
+  absl::btree_set<ring::NodeId> nodes;
+  if (now->ring_change.has_value()) nodes = now->ring_change->received;
+  if (now->ring_change.has_value() && !now->ring_change->switched) {
     for (const ring::NodeId& node : ring::Receivers(*now->State())) nodes.insert(node);
   }
   for (const ring::NodeId& node : nodes) {
@@ -231,7 +264,12 @@ std::vector<RingMover::Part> RingMover::Parts() const {
     const gossip::EndpointState* state = deps_.gossiper.state().Find(node);
     if (state != nullptr)
       part.progress = RingProgress::Decode(state->Get(gossip::StateKey::kMoving));
+    // What a dead receiver last told by gossip is out of date.
+    if (part.done || deps_.gossiper.IsAlive(node)) continue;
+    auto wait = waits.extract(node);
+    part.progress.waits_for = wait.empty() ? "it cannot be reached" : std::move(wait.mapped());
   }
+  for (auto& [node, why] : waits) parts.push_back({node, false, {.waits_for = std::move(why)}});
   return parts;
 }
 
@@ -250,44 +288,35 @@ bool RingMover::IsGivenUp(const ring::NodeId& node) const {
   return since != away_since_.end() && deps_.clock.Now() - since->second >= kGivenUpAfter;
 }
 
-absl::StatusOr<std::vector<ring::NodeId>> RingMover::SourcesOf(const ring::Transfer& transfer,
-                                                               const RingChange& change) const {
-  const auto alive = [this](const ring::NodeId& node) { return deps_.gossiper.IsAlive(node); };
-  if (options_.faults.stayer_for_all && !transfer.others.empty() && alive(transfer.others.back()))
+absl::StatusOr<std::vector<ring::NodeId>> RingMover::SourcesOf(const Metadata& now,
+                                                               const ring::ClusterState& state,
+                                                               const ring::Transfer& transfer,
+                                                               const Outages& outages) const {
+  if (options_.faults.stayer_for_all && !transfer.others.empty() &&
+      !outages.down.contains(transfer.others.back()))
     return std::vector{transfer.others.back()};
-  if (transfer.replaced.has_value() && alive(*transfer.replaced))
-    return std::vector{*transfer.replaced};
-  std::vector<ring::NodeId> sources;
-  const auto add = [&](const ring::ReplicaSet& nodes, size_t needed) {
-    for (const ring::NodeId& node : nodes) {
-      if (alive(node) && needed > 0) {
-        sources.push_back(node);
-        --needed;
-      }
-    }
-    return needed == 0;
-  };
-  const bool near = add(transfer.others, transfer.others_needed);
-  const bool far = add(transfer.far, transfer.far_needed);
-  if (options_.faults.one_source_enough && !sources.empty()) return std::vector{sources[0]};
-  const auto given_up = [&](const ring::NodeId& node) { return alive(node) || IsGivenUp(node); };
-  const bool goes_without =
-      change.forced && std::all_of(transfer.others.begin(), transfer.others.end(), given_up) &&
-      std::all_of(transfer.far.begin(), transfer.far.end(), given_up) &&
-      (change.dead || !transfer.replaced.has_value() || given_up(*transfer.replaced));
-  if ((near && far) || goes_without) return sources;
+  StreamSources sources = ChooseSources(now, state, transfer, outages);
+  if (options_.faults.one_source_enough && !sources.nodes.empty())
+    return std::vector{sources.nodes[0]};
+  if (sources.missing.empty()) {
+    std::erase(sources.nodes, self());
+    return std::move(sources.nodes);
+  }
+  const bool far = std::ranges::any_of(
+      transfer.far, [&](const ring::NodeId& node) { return sources.missing.contains(node); });
   return absl::UnavailableError(base::StrCat(
-      "of the nodes that have data of keyspace ", transfer.keyspace, " only ", sources.size(),
+      "of the nodes that have data of keyspace ", transfer.keyspace, " only ", sources.nodes.size(),
       " can be reached, and ", transfer.others_needed + transfer.far_needed, " are needed",
-      near ? ": one in another datacenter as well" : ""));
+      far ? ": one in another datacenter as well" : ""));
 }
 
-base::Task<absl::StatusOr<std::vector<RingMover::Piece>>> RingMover::PlanPieces(
-    ring::ClusterState::Ptr state, RingChange change) {
+base::Task<absl::StatusOr<std::vector<RingMover::Piece>>> RingMover::PlanPieces(Metadata::Ptr now) {
   NoteWhoIsAway();
+  const ring::ClusterState::Ptr state = now->State();
+  const Outages outages = OutagesOf(*now);
   std::map<std::pair<ring::NodeId, data::TableId>, std::vector<data::TokenRange>> ranges;
   for (const ring::Transfer& transfer : ring::TransfersTo(*state, self())) {
-    THOLOS_CO_ASSIGN_OR_RETURN(const auto sources, SourcesOf(transfer, change));
+    THOLOS_CO_ASSIGN_OR_RETURN(const auto sources, SourcesOf(*now, *state, transfer, outages));
     for (const auto& table : state->schema().tables(transfer.keyspace)) {
       for (const ring::NodeId& source : sources)
         ranges[{source, table->id}].push_back(transfer.range);
@@ -302,8 +331,9 @@ base::Task<absl::StatusOr<std::vector<RingMover::Piece>>> RingMover::PlanPieces(
     const auto address = deps_.gossiper.AddressOf(source);
     if (!address.has_value())
       co_return absl::UnavailableError(base::StrCat("node ", source.ToString(), " is not known"));
-    const auto size = co_await deps_.fetcher.SizeOf(*address, table);
-    if (absl::IsNotFound(size.status())) continue;  // dropped, or too new to have anything
+    auto size = co_await deps_.fetcher.SizeOf(*address, table);
+    // The table is gone, or the source is behind. The fetch makes it catch up, and tells which.
+    if (absl::IsNotFound(size.status())) size = 0;
     if (!size.ok()) co_return size.status();
     const std::string keyspace = state->schema().FindTable(table)->keyspace;
     const double held = std::max(state->Ownership(keyspace, source).value_or(1), 1e-9);
@@ -321,7 +351,8 @@ base::Task<absl::StatusOr<std::vector<RingMover::Piece>>> RingMover::PlanPieces(
 base::Task<absl::Status> RingMover::FetchAll(const RingChange& change) {
   Work work;
   work.plan = change.plan;
-  THOLOS_CO_ASSIGN_OR_RETURN(work.pieces, co_await PlanPieces(metadata().State(), change));
+  if (!GoesOn(work.plan)) co_return absl::CancelledError("the change is over, or another one now");
+  THOLOS_CO_ASSIGN_OR_RETURN(work.pieces, co_await PlanPieces(deps_.cluster.metadata()));
   const bool resumed = options_.faults.resumed_as_done && !moved_.empty();
   const bool moves = options_.faults.moved_unfetched && !change.tokens_after.empty();
   if (options_.faults.received_unfetched || resumed || moves) work.pieces.clear();
@@ -370,18 +401,23 @@ base::Task<void> RingMover::FetchPieces(Work* work) {
     const auto address = deps_.gossiper.AddressOf(piece.source);
     const std::string name = base::StrCat(self().ToString(), ".", work->plan, ".", ++names_);
     absl::Status status = absl::UnavailableError("the source is not known any more");
+    // Other replicas may be able to stream what a dead source cannot.
+    const auto stop = [this, work, &piece] {
+      return !GoesOn(work->plan) || IsGivenUp(piece.source);
+    };
     if (address.has_value()) {
-      status =
-          co_await deps_.fetcher.Fetch({.from = *address,
-                                        .what = {{piece.table, name}, piece.ranges},
-                                        .epoch = metadata().epoch,
-                                        .stop = [this, plan = work->plan] { return !GoesOn(plan); },
-                                        .received = &progress_.bytes,
-                                        .rows = &progress_.rows});
+      status = co_await deps_.fetcher.Fetch({.from = *address,
+                                             .what = {{piece.table, name}, piece.ranges},
+                                             .epoch = metadata().epoch,
+                                             .stop = stop,
+                                             .received = &progress_.bytes,
+                                             .rows = &progress_.rows});
     }
-    // A table that was dropped meanwhile needs nothing.
-    if (absl::IsNotFound(status) && metadata().schema->FindTable(piece.table) == nullptr)
+    // A table that was dropped or truncated meanwhile needs nothing.
+    if (deps_.cluster.log().metadata()->schema->FindTable(piece.table) == nullptr)
       status = absl::OkStatus();
+    if (!GoesOn(work->plan))
+      status = absl::CancelledError("the change is over, or another one now");
     if (status.ok()) status = co_await moved_.Add(piece.source, piece.table, piece.ranges);
     if (status.ok()) {
       progress_.waits_for.clear();
@@ -397,24 +433,13 @@ base::Task<void> RingMover::TellWhileFetching(Work* work) {
   while (!co_await work->done.WaitUntil(deps_.clock.Now() + kLookInterval)) TellProgress();
 }
 
-// If the change is cancelled, what came by it is to be dropped: it would be out of date when the range comes
-// again.
-base::Task<absl::Status> RingMover::NoteWhatComes() {
-  THOLOS_CO_ASSIGN_OR_RETURN(auto before, co_await ReadKept(deps_.fs, options_.directory));
-  const KeptRanges noted = std::move(before).value_or(KeptRanges());
-  KeptRanges all = Together(noted, KeptBy(*metadata().State(), self()));
-  if (all == noted) co_return absl::OkStatus();
-  co_return co_await WriteKept(deps_.fs, options_.directory, std::move(all));
-}
-
 // After a change, not during one: what it takes away may yet be given back.
 base::Task<void> RingMover::DropWhatOthersKeep() {
   const Metadata::Ptr now = deps_.cluster.metadata();
-  if (now->ring_change.has_value() || now->members_epoch == tidied_ ||
-      now->FormatLevel() < kRingChangesLevel) {
-    co_return;
-  }
-  const absl::Status status = co_await DropAllBut(now);
+  if (std::exchange(cleanup_requested_, false)) tidied_ = 0;
+  if (now->ring_change.has_value() || now->members_epoch == tidied_) co_return;
+  const absl::Status status = co_await cleanup_.DropUnowned(now);
+  if (absl::IsAborted(status)) co_return;
   if (status.ok()) {
     tidied_ = now->members_epoch;
     co_return;
@@ -426,34 +451,13 @@ base::Task<void> RingMover::DropWhatOthersKeep() {
   co_await Pause(kRetry);
 }
 
-// But what this node keeps by that state.
-base::Task<absl::Status> RingMover::DropAllBut(Metadata::Ptr now) {
-  const KeptRanges kept = KeptBy(*now->State(), self());
-  KeptRanges spared = kept;
-  if (options_.faults.kept_ranges_dropped) {
-    for (auto& [keyspace, ranges] : spared) ranges.clear();
-  }
-  const auto before = co_await ReadKept(deps_.fs, options_.directory);
-  absl::Status status = before.status();
-  if (before.ok() && before->has_value()) {
-    for (const auto& [keyspace, ranges] : Lost(**before, spared)) {
-      for (const auto& table : now->schema->tables(keyspace)) {
-        absl::Status dropped = co_await deps_.engine.DropRanges(table->id, ranges);
-        if (!absl::IsNotFound(dropped)) status.Update(std::move(dropped));
-      }
-    }
-  }
-  if (status.ok() && (!before->has_value() || **before != kept))
-    status = co_await WriteKept(deps_.fs, options_.directory, kept);
-  co_return status;
-}
-
 // What came when it was about to join before lacks all that was written since.
 base::Task<void> RingMover::GetReadyToJoin() {
   const Metadata::Ptr now = deps_.cluster.metadata();
   if (progress_.began == now->members_epoch) co_return;
   absl::Status status = co_await moved_.Forget();
-  if (status.ok()) status = co_await DropAllBut(now);
+  if (status.ok()) status = co_await cleanup_.DropUnowned(now);
+  if (absl::IsAborted(status)) co_return;
   if (!status.ok()) {
     deps_.log.Warning("ring",
                       base::StrCat("what this node had could not be dropped, and is tried again: ",

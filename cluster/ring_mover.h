@@ -6,7 +6,8 @@
 //   a node that will keep more    fetches it from those who have it (ring/transfers.h), piece by piece,
 //                                 and tells the log: Received
 //   the log's leader              tells it when nobody reads by the old ring any more: Settle
-//   a node that keeps less        drops the rest
+//   a node that keeps less        drops the rest (range_cleanup.h)
+//   while nodes are down          see ring_recovery.cc
 //   a node that is no member      has left: `on_left`, once
 //
 // What was fetched is noted in ring.moved, so a node that restarts goes on where it was. An error (a
@@ -32,6 +33,8 @@
 #include "base/metrics.h"
 #include "cluster/cluster.h"
 #include "cluster/moved_ranges.h"
+#include "cluster/range_cleanup.h"
+#include "cluster/ring_obstacles.h"
 #include "cluster/ring_progress.h"
 #include "gossip/liveness.h"
 #include "replica/range_fetch.h"
@@ -71,6 +74,8 @@ class RingMover {
   RingMover(RingMoverOptions options, Deps deps);
   ~RingMover();
 
+  // This must succeed before the transport and the cluster start (RangeCleanup::Open).
+  base::Task<absl::Status> Open();
   // After the gossiper started.
   void Start();
   base::Task<void> Stop();
@@ -88,6 +93,11 @@ class RingMover {
   std::vector<Part> Parts() const;
   // A node waits for its turn to join or to leave, and could.
   bool SomebodyWaits() const { return !WhoWaits(*deps_.cluster.log().metadata()).empty(); }
+  // The tables may have got data of ranges that this node does not own, as from a snapshot.
+  void RequestCleanup() {
+    cleanup_requested_ = true;
+    changed_.Pulse();
+  }
   // What would even out the shares under the keyspaces of users; without tokens if nothing would.
   base::Task<Move> EvenOut(Metadata::Ptr now) const;
 
@@ -100,6 +110,13 @@ class RingMover {
     uint64_t bytes = 0;  // estimated
   };
   struct Work;
+  struct Diagnosis {
+    uint64_t epoch = 0;
+    NodeSet down;
+    Obstacles obstacles;
+    std::optional<WayOut> way_out;
+    absl::btree_map<ring::NodeId, TurnWait> turns;
+  };
 
   const ring::NodeId& self() const { return deps_.gossiper.state().self(); }
   const Metadata& metadata() const { return *deps_.cluster.metadata(); }
@@ -112,16 +129,15 @@ class RingMover {
   base::Task<absl::Status> FetchAll(const RingChange& change);
   void NoteWhoIsAway();
   bool IsGivenUp(const ring::NodeId& node) const;
-  absl::StatusOr<std::vector<ring::NodeId>> SourcesOf(const ring::Transfer& transfer,
-                                                      const RingChange& change) const;
-  base::Task<absl::StatusOr<std::vector<Piece>>> PlanPieces(ring::ClusterState::Ptr state,
-                                                            RingChange change);
+  absl::StatusOr<std::vector<ring::NodeId>> SourcesOf(const Metadata& now,
+                                                      const ring::ClusterState& state,
+                                                      const ring::Transfer& transfer,
+                                                      const Outages& outages) const;
+  base::Task<absl::StatusOr<std::vector<Piece>>> PlanPieces(Metadata::Ptr now);
   base::Task<void> FetchPieces(Work* work);
   void TellProgress();
   base::Task<void> TellWhileFetching(Work* work);
-  base::Task<absl::Status> NoteWhatComes();
   base::Task<void> DropWhatOthersKeep();
-  base::Task<absl::Status> DropAllBut(Metadata::Ptr now);
   base::Task<void> GetReadyToJoin();
 
   // ring_admission.cc
@@ -135,6 +151,17 @@ class RingMover {
   base::Task<void> KeepEven();
   base::Task<void> GiveWayToTheDead(Metadata::Ptr now);
 
+  // ring_recovery.cc
+  base::Task<void> WatchForOutages();
+  Outages OutagesOf(const Metadata& now) const;
+  const Diagnosis& Diagnose(const Metadata& now) const;
+  bool LacksMajority(const Metadata& now) const;
+  // Says for each node that holds something up why it does, and what the operator can do.
+  absl::btree_map<ring::NodeId, std::string> Waits(const Metadata& now) const;
+  void LogWaits(const Metadata& now);
+  base::Task<void> GoOnWithoutTheDead(Metadata::Ptr now);
+  base::Task<void> Maintain(Metadata::Ptr now);
+
   // ring_settler.cc
   base::Task<void> Settle();
   bool NobodyReadsByTheOldRing();
@@ -144,6 +171,13 @@ class RingMover {
   const RingMoverOptions options_;
   const Deps deps_;
   MovedRanges moved_;
+  RangeCleanup cleanup_;
+  bool cleanup_requested_ = false;
+  mutable Diagnosis diagnosis_;
+  std::vector<std::string> logged_waits_;
+  std::pair<uint64_t, NodeSet>
+      maintained_;  // Maintain found nothing to do at this epoch with these nodes down.
+  base::MonotonicTime maintenance_after_;
   RingProgress progress_;
   std::string told_;      // of it, by gossip
   uint64_t counted_ = 0;  // bytes of it, in the metrics

@@ -22,8 +22,7 @@ namespace {
 void AddFirst(const Metadata& now, const ring::ReplicaSet& nodes, size_t count,
               ring::ReplicaSet* out) {
   for (const ring::NodeId& node : nodes) {
-    const bool leaves = now.members.at(node).node.status == ring::NodeStatus::kLeaving;
-    if (count == 0 || (leaves && now.ring_change->dead)) continue;
+    if (count == 0 || now.RemovesAsDead(node)) continue;
     out->push_back(node);
     --count;
   }
@@ -74,11 +73,8 @@ absl::StatusOr<RingPlan> PlanRingChange(const Metadata& now, const Change& chang
   std::map<std::tuple<ring::NodeId, ring::NodeId, std::string>, double> shares;
   for (const ring::NodeId& to : ring::Receivers(*state)) {
     for (const ring::Transfer& transfer : ring::TransfersTo(*state, to)) {
-      const ring::NodeInfo* replaced =
-          transfer.replaced.has_value() ? state->Find(*transfer.replaced) : nullptr;
-      const bool dead = applied.next->ring_change->dead && replaced != nullptr &&
-                        replaced->status == ring::NodeStatus::kLeaving;
-      const bool from_replaced = replaced != nullptr && !dead;
+      const bool from_replaced =
+          transfer.replaced.has_value() && !applied.next->RemovesAsDead(*transfer.replaced);
       // As the receiver will choose them while all are alive.
       ring::ReplicaSet sources;
       if (from_replaced) {

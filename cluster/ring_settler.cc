@@ -6,6 +6,7 @@
 #include "base/strings.h"
 #include "cluster/proposal_time.h"
 #include "cluster/ring_mover.h"
+#include "cluster/system_replication.h"
 #include "cluster/voters.h"
 #include "ring/quorums.h"
 
@@ -26,7 +27,7 @@ bool RingMover::NobodyReadsByTheOldRing() {
   const Metadata& now = metadata();
   absl::flat_hash_set<ring::NodeId> behind;
   for (const auto& [id, member] : now.members) {
-    if (now.ring_change->dead && member.node.status == ring::NodeStatus::kLeaving) continue;
+    if (now.RemovesAsDead(id)) continue;
     const gossip::EndpointState* state = deps_.gossiper.state().Find(id);
     const bool knows = id == self() || (state != nullptr && EpochOf(*state) >= now.members_epoch);
     if (knows) continue;
@@ -35,6 +36,8 @@ bool RingMover::NobodyReadsByTheOldRing() {
   }
   Metadata before = now;
   before.ring_change->switched = false;
+  if (auto schema = now.schema->WithoutKeyspace(kExpendableKeyspace, 0); schema.ok())
+    before.schema = std::make_shared<const data::Schema>(*std::move(schema));
   const std::string keyspace = ring::KeyspaceWithAQuorum(*before.State(), behind, /*moving=*/true);
   if (keyspace.empty()) return true;
   if (std::exchange(waited_for_, now.members_epoch) != now.members_epoch)

@@ -27,7 +27,12 @@ class StatePublisher {
 
   void SetMetadata(Metadata::Ptr metadata) {
     metadata_ = std::move(metadata);
+    superseded_at_ = 0;
     Publish();
+  }
+  // The ring changed at this later epoch. Replica holds requests back until the next SetMetadata.
+  void Suspend(uint64_t members_epoch) {
+    if (std::exchange(superseded_at_, members_epoch) != members_epoch) Publish();
   }
   // Equal ones publish nothing.
   void SetMoments(Moments moments) {
@@ -45,8 +50,10 @@ class StatePublisher {
       node.serving = moment->second.serving;
       node.schema_digest = DigestAt(moment->second.epoch);
     }
+    ring::Transition transition = metadata_->Transition();
+    if (superseded_at_ != 0) transition.epoch = superseded_at_;
     holder_.Set(ring::ClusterState::Make(metadata_->epoch, std::move(nodes), metadata_->schema,
-                                         metadata_->Transition(), holder_.Get().get()));
+                                         std::move(transition), holder_.Get().get()));
   }
   // The digest stands for the schema of a node at that epoch. It is this node's if the schema did
   // not change between the two epochs, and otherwise one that no other schema has.
@@ -60,6 +67,7 @@ class StatePublisher {
   ring::ClusterStateHolder& holder_;
   Metadata::Ptr metadata_ = std::make_shared<const Metadata>();
   Moments moments_;
+  uint64_t superseded_at_ = 0;
 };
 
 }  // namespace tholos::cluster

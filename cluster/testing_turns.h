@@ -109,7 +109,7 @@ class Turns {
   }
   // To its end.
   void Finish() {
-    AllReceive();
+    if (!now_->ring_change.has_value() || !now_->ring_change->switched) AllReceive();
     if (now_->ring_change.has_value()) ASSERT_TRUE(Put(Settle{now_->ring_change->plan}).ok());
     ASSERT_FALSE(now_->ring_change.has_value());
   }

@@ -141,6 +141,7 @@ base::Task<absl::Status> NodeImpl::Build() {
   THOLOS_CO_RETURN_IF_ERROR(co_await OpenCoordinator());
   BuildReplicaService();
   BuildRingMover();
+  THOLOS_CO_RETURN_IF_ERROR(co_await ring_mover_->Open());
   queries_ = cql::MakeQueryProcessor({.clock = deps_.clock,
                                       .random = deps_.random,
                                       .executor = deps_.executor,

@@ -158,10 +158,29 @@ Task<absl::Status> RangeFetcher::CopyAll(const Request& request, std::vector<Exp
     status = rows.status();
     if (rows.ok() && request.rows != nullptr) *request.rows += *rows;
   }
-  if (status.ok()) status = co_await sharing_.AdoptChecked(table, name);
+  if (status.ok()) status = co_await Adopt(request);
   // Emptied, it holds no space; a start removes it.
   if (!status.ok()) (co_await deps_.engine.MakeIncoming(table, name)).status().IgnoreError();
   co_return status;
+}
+
+Task<absl::Status> RangeFetcher::Adopt(const Request& request) {
+  if (request.stop()) co_return Stopped();
+  const auto entry = adopting_.insert(adopting_.end(), request.what);
+  absl::Status status = co_await sharing_.AdoptChecked(entry->name.table, entry->name.name);
+  adopting_.erase(entry);
+  adopted_.Pulse();
+  co_return status;
+}
+
+Task<void> RangeFetcher::AwaitAdoptions(data::TableId table, sstable::TokenIntervals tokens) {
+  const auto overlaps = [&](const RangeExport& what) {
+    return what.name.table == table &&
+           std::ranges::any_of(what.ranges, [&tokens](const data::TokenRange& range) {
+             return !sstable::Intersection(tokens, sstable::IntervalOf(range)).empty();
+           });
+  };
+  while (std::ranges::any_of(adopting_, overlaps)) co_await adopted_.Wait();
 }
 
 // On a background loop.

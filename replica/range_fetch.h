@@ -11,10 +11,12 @@
 
 #include <cstdint>
 #include <functional>
+#include <list>
 #include <string>
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "base/async/event.h"
 #include "base/async/task.h"
 #include "base/clock.h"
 #include "base/executor.h"
@@ -60,6 +62,9 @@ class RangeFetcher {
   // OK: durable. kNotFound: there is no such table, there or here; kResourceExhausted: no room here;
   // other errors pass, or not: try again.
   base::Task<absl::Status> Fetch(Request request);
+  // Returns when no fetch of these tokens is adding its files to the table. A fetch whose `stop` is true
+  // by then adds nothing afterwards.
+  base::Task<void> AwaitAdoptions(data::TableId table, sstable::TokenIntervals tokens);
 
  private:
   class RemoteFile;
@@ -68,6 +73,7 @@ class RangeFetcher {
   base::Task<absl::StatusOr<std::string>> AskPatiently(const Request& request, bool shared) const;
   base::Task<absl::StatusOr<std::vector<ExportedFile>>> FilesFor(const Request& request) const;
   base::Task<absl::Status> CopyAll(const Request& request, std::vector<ExportedFile> files);
+  base::Task<absl::Status> Adopt(const Request& request);
   // Returns the number of rows.
   base::Task<absl::StatusOr<uint64_t>> Copy(const Request& request, ExportedFile file,
                                             std::string directory, uint64_t file_id,
@@ -78,6 +84,8 @@ class RangeFetcher {
   storage::RangeSharing& sharing_;
   base::RandomStream file_ids_;
   MovePace pace_;
+  std::list<RangeExport> adopting_;
+  base::Event adopted_;  // pulsed
 };
 
 }  // namespace tholos::replica

@@ -137,13 +137,25 @@ base::Task<absl::StatusOr<storage::Updated>> Replica::UpdateLater(data::ReadComm
       request.deadline);
 }
 
+// The node knows of a later ring than that of `state`, and drops data that `state` would still let requests
+// reach (cluster/range_cleanup.h).
+static bool IsSuspended(const ring::ClusterState& state) {
+  return state.transition().epoch > state.epoch();
+}
+
 bool Replica::PassesAtOnce(const Request& request) {
-  return request.planned && request.epoch == Here().state.Get()->epoch();
+  const ring::ClusterState& state = *Here().state.Get();
+  return request.planned && request.epoch == state.epoch() && !IsSuspended(state);
 }
 
 base::Task<absl::Status> Replica::Pass(data::TableId table, data::TokenRange range, Use use,
                                        Request request) {
   THOLOS_CO_RETURN_IF_ERROR(co_await CatchUpWith(request));
+  for (int waits = 0; IsSuspended(*Here().state.Get()); ++waits) {
+    if (waits == kAttemptsMax || deps_.clock.Now() >= request.deadline)
+      co_return absl::DeadlineExceededError("this node is cleaning up after a ring change");
+    co_await base::SleepFor(kAttemptPause);
+  }
   co_return CheckRange(table, range, use, request);
 }
 

@@ -202,6 +202,10 @@ std::vector<Transfer> TransfersTo(const ClusterState& state, const NodeId& node)
   return transfers;
 }
 
+const TokenReplicas& ReplicasOf(const ClusterState& state, const Transfer& transfer) {
+  return **state.FindTokenReplicas(transfer.keyspace, transfer.range.end);
+}
+
 std::vector<NodeId> Receivers(const ClusterState& state) {
   absl::btree_set<NodeId> receivers;
   for (const data::KeyspaceSchema* schema : state.schema().keyspaces()) {

@@ -46,6 +46,9 @@ struct Transfer {
 // By keyspace and range; those of keyspaces without tables are left out.
 std::vector<Transfer> TransfersTo(const ClusterState& state, const NodeId& node);
 
+// Returns the replicas of a transfer that TransfersTo gave for this state.
+const TokenReplicas& ReplicasOf(const ClusterState& state, const Transfer& transfer);
+
 // The nodes that have any; once the ring is switched, those that are still written to and go.
 std::vector<NodeId> Receivers(const ClusterState& state);
 

@@ -49,14 +49,24 @@ void ChangeAndWait(NodeClient& node, const pb::ChangeRingRequest& request) {
 // What is being removed goes on without the data that it waits for.
 void ForceRemoval(NodeClient& node) {
   const auto status = node.Call(&pb::Admin::Stub::GetStatus);
-  const pb::NodeStatus* removed = RemovedNode(status);
-  if (removed == nullptr)
+  std::vector<std::string> removed;
+  for (const pb::NodeStatus& each : status.nodes())
+    if (each.state() == "LEAVING" && !each.up()) removed.push_back(each.host_id());
+  if (removed.empty())
     throw Failure(2, "error: No nodes to force removal on, call 'removenode' first");
-  if (!node.Call(&pb::Admin::Stub::GetRingChange).switched()) {
-    Change(node, pb::ChangeRingRequest::CANCEL, removed->host_id(), false);
-    Change(node, pb::ChangeRingRequest::REMOVE, removed->host_id(), true);
+  for (const std::string& host_id : removed) {
+    try {
+      Change(node, pb::ChangeRingRequest::REMOVE, host_id, true);
+    } catch (const Failure&) {
+      // Below format level 6 a removal cannot be forced once it has been accepted.
+      const bool gone =
+          Departure(node.Call(&pb::Admin::Stub::GetStatus), host_id).host_id().empty();
+      if (gone || node.Call(&pb::Admin::Stub::GetRingChange).switched()) continue;
+      Change(node, pb::ChangeRingRequest::CANCEL, host_id, false);
+      Change(node, pb::ChangeRingRequest::REMOVE, host_id, true);
+    }
   }
-  AwaitGone(node, Departure(status, removed->host_id()));
+  for (const std::string& host_id : removed) AwaitGone(node, Departure(status, host_id));
 }
 
 }  // namespace

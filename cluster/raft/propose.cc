@@ -19,6 +19,12 @@ absl::Status Lost(std::string_view why) {
   return absl::UnavailableError(base::StrCat("the metadata log cannot be changed now: ", why));
 }
 
+absl::Status NoMajority() {
+  return Lost(
+      "a majority of its voters is not alive. Start them again; or, if they are lost for good, run "
+      "`tholos metadata take-over --voters-are-lost` on the remaining node with the largest epoch");
+}
+
 absl::Status Uncertain(std::string_view why) {
   return absl::DeadlineExceededError(
       base::StrCat("the metadata log did not answer in time: ", why));
@@ -42,7 +48,7 @@ absl::Status ReplicatedLog::CheckMajority() const {
   if (MajorityAlive() || raft_.Connected(kHeartbeatsMissed * options_.heartbeat)) {
     return absl::OkStatus();
   }
-  return Lost("a majority of its voters is not alive");
+  return NoMajority();
 }
 
 std::optional<ReplicatedLog::Leader> ReplicatedLog::WhomToAsk() {
@@ -120,7 +126,7 @@ base::Task<absl::StatusOr<uint64_t>> ReplicatedLog::Propose(std::string entry,
         NoteLeader(leader.id, {});
         co_return Uncertain("the entry may have been appended");
       case Outcome::kNoMajority:
-        co_return Lost("a majority of its voters is not alive");
+        co_return NoMajority();
       case Outcome::kNotLeader:
         NoteLeader(leader.id, answer.leader);
         // There is no hurry to ask the same one again.

@@ -11,6 +11,7 @@
 #include "base/errors.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
+#include "cluster/system_replication.h"
 #include "cql/statements/options.h"
 #include "cql/statements/schema_plan.h"
 #include "cql/statements/statements.h"
@@ -138,8 +139,11 @@ absl::StatusOr<PlanPtr> Analyze(const CreateKeyspaceStatement& statement,
 }
 
 absl::StatusOr<PlanPtr> Analyze(const AlterKeyspaceStatement& statement, AnalysisContext* context) {
-  THOLOS_RETURN_IF_ERROR(CheckUserKeyspace(statement.keyspace));
   const std::string& name = statement.keyspace.name;
+  // Runbooks for Cassandra alter these keyspaces on every new cluster.
+  const bool follows_ring = cluster::FollowsRing(name);
+  const bool tolerated = follows_ring || name == "system_distributed";
+  if (!follows_ring) THOLOS_RETURN_IF_ERROR(CheckUserKeyspace(statement.keyspace));
   THOLOS_ASSIGN_OR_RETURN(KeyspaceChange change, KeyspaceChange::Of(statement.options, *context));
   SchemaPlan::Spec spec;
   spec.kind = "alter_keyspace";
@@ -149,7 +153,12 @@ absl::StatusOr<PlanPtr> Analyze(const AlterKeyspaceStatement& statement, Analysi
     data::KeyspaceSchema altered = *keyspace;
     if (change.Apply(&altered).ok()) spec.warnings = FactorWarnings(altered, *context->state);
   }
-  if (statement.if_exists) {
+  if (follows_ring && change.replication) {
+    spec.warnings = {base::StrCat("The replication of ", name,
+                                  " follows the ring by itself. A factor can be raised as far as "
+                                  "there are nodes, and cannot be lowered below its default")};
+  }
+  if (statement.if_exists || tolerated) {
     spec.already_done = [name](const data::Schema& schema) {
       return schema.FindKeyspace(name) == nullptr;
     };

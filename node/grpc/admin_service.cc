@@ -9,6 +9,7 @@
 #include "base/status_macros.h"
 #include "base/strings.h"
 #include "cluster/metadata_log.h"
+#include "cluster/ring_mover.h"
 #include "coordinator/system_schema.h"
 #include "node/errands.h"
 #include "node/grpc/metadata_calls.h"
@@ -427,7 +428,9 @@ class AdminService : public pb::Admin::CallbackService {
   base::Task<absl::Status> RunRestore(const pb::RestoreRequest& request) {
     THOLOS_CO_ASSIGN_OR_RETURN(const data::TableId table,
                                FindTable(request.keyspace(), request.table()));
-    co_return co_await deps_.node.engine().RestoreSnapshot(table, request.name());
+    THOLOS_CO_RETURN_IF_ERROR(co_await deps_.node.engine().RestoreSnapshot(table, request.name()));
+    deps_.node.ring().RequestCleanup();
+    co_return absl::OkStatus();
   }
 
   base::Task<absl::Status> FillMetrics(pb::GetMetricsResponse& response) {

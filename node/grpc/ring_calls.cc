@@ -148,6 +148,9 @@ void FillPlan(const cluster::RingPlan& plan, pb::ChangeRingResponse& response) {
 absl::StatusOr<cluster::RingPlan> PlanOf(const cluster::Metadata& now, cluster::Change change,
                                          bool plan_only) {
   auto* leave = std::get_if<cluster::Leave>(&change);
+  // A node that joins or leaves already is part of the running change, or of its turn.
+  if (leave != nullptr && now.members.at(leave->node).node.status != ring::NodeStatus::kNormal)
+    return cluster::PlanRingChange(now, change);
   const bool waits = leave != nullptr && std::exchange(leave->in_turn, false) && !plan_only;
   auto plan = cluster::PlanRingChange(now, change);
   // While another change is under way nobody knows yet.

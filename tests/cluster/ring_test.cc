@@ -364,6 +364,46 @@ TEST_F(RingTest, ADiskWithoutRoomStopsAJoinBeforeItBegins) {
   umount2(directory.c_str(), MNT_DETACH);
 }
 
+TEST_F(RingTest, AReplacementIsForcedAfterItHasBegun) {
+  MakeTable("single", 1);
+  cluster_.Kill(2);
+  StartReplacing(3, 2);
+  const std::string command =
+      absl::StrCat("`tholos remove ", cluster_.address(2), ":7000 --force`");
+  ASSERT_TRUE(Eventually(absl::Seconds(30), [&] {
+    return Tholos({"tasks"}).output.find(command) != std::string::npos;
+  })) << Tholos({"tasks"}).output;
+  cluster_.Kill(3);
+  StartReplacing(3, 2, /*forced=*/true);
+  ASSERT_TRUE(Settled(3)) << Tholos({"tasks"}).output;
+  EXPECT_EQ(CheckOwnRows(3), kRows);
+}
+
+TEST_F(RingTest, OneCommandEndsARemovalThatWaitsForASecondDeadNode) {
+  cluster_.Start(3);
+  cluster_.Start(4);
+  ASSERT_TRUE(Settled(5));
+  ASSERT_TRUE(Eventually(absl::Seconds(30), [this] {
+    const std::string voters = Tholos({"metadata"}).output;
+    return voters.find(cluster_.address(3)) != std::string::npos &&
+           voters.find(cluster_.address(4)) != std::string::npos;
+  }));
+  cluster_.Kill(3);
+  cluster_.Kill(4);
+  ASSERT_TRUE(SeenDead(3) && SeenDead(4));
+  const std::string first = cluster_.address(3) + ":7000", second = cluster_.address(4) + ":7000";
+  EXPECT_EQ(Tholos({"remove", first, "--no-wait"}).exit_code, 0);
+  const std::string command = absl::StrCat("`tholos remove ", first, " ", second, " --force`");
+  ASSERT_TRUE(Eventually(absl::Seconds(30), [&] {
+    return Tholos({"tasks"}).output.find(command) != std::string::npos;
+  })) << Tholos({"tasks"}).output;
+  Refuses({"remove", first, "10.9.8.7"}, "there is no node 10.9.8.7 in this cluster");
+  const ProcessResult removed = Tholos({"remove", first, second, "--force"});
+  EXPECT_EQ(removed.exit_code, 0) << removed.output;
+  ASSERT_TRUE(Settled(3));
+  EXPECT_EQ(RowsAtAll("copied"), kRows);
+}
+
 TEST_F(RingTest, ADeadNodeIsGivenUp) {
   MakeTable("single", 1);
   cluster_.Start(3);

@@ -1,0 +1,214 @@
+#include "cluster/ring_obstacles.h"
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+
+#include "absl/algorithm/container.h"
+#include "base/strings.h"
+#include "cluster/ring_entries.h"
+#include "cluster/system_replication.h"
+
+namespace tholos::cluster {
+namespace {
+
+using Verb = Remedy::Verb;
+
+// Returns the metadata as it is once the leader has preempted the running change wherever it can.
+Metadata::Ptr AfterPreemptions(Metadata::Ptr now, const NodeSet& down) {
+  // Each round ends at least one turn.
+  while (const auto preempt = PreemptionOf(*now, FindObstacles(*now, down).blockers, down)) {
+    Applied applied = Apply(*now, now->epoch + 1, *preempt);
+    if (!applied.verdict.ok()) break;
+    now = std::move(applied.next);
+  }
+  return now;
+}
+
+// Joining nodes come first: removing one frees the node that it was to replace.
+Remedy RemovalOf(const Metadata& now, const NodeSet& nodes, bool forced) {
+  Remedy remedy{.verb = Verb::kRemove, .nodes = {nodes.begin(), nodes.end()}, .forced = forced};
+  std::ranges::sort(remedy.nodes, {}, [&now](const ring::NodeId& id) {
+    const ring::NodeInfo& node = now.members.at(id).node;
+    return std::pair(node.status != ring::NodeStatus::kJoining, node.internode);
+  });
+  return remedy;
+}
+
+// Returns the blockers that are left after the removal, or nothing if it is refused.
+std::optional<NodeSet> BlockersAfter(Metadata::Ptr now, const Remedy& removal,
+                                     const NodeSet& down) {
+  for (const ring::NodeId& node : removal.nodes) {
+    Applied applied =
+        Apply(*now, now->epoch + 1,
+              Leave{.node = node, .dead = true, .forced = removal.forced, .in_turn = true});
+    if (!applied.verdict.ok()) return std::nullopt;
+    now = std::move(applied.next);
+  }
+  return FindObstacles(*AfterPreemptions(std::move(now), down), down).blockers;
+}
+
+// Removing nodes moves ranges to others, which may be down too. So the set grows until it suffices.
+std::optional<Remedy> FindRemoval(const Metadata::Ptr& now, NodeSet blockers, const NodeSet& down,
+                                  bool forced) {
+  NodeSet named;
+  while (true) {
+    const size_t count = named.size();
+    for (const ring::NodeId& id : blockers)
+      if (forced || !now->RemovesAsDead(id)) named.insert(id);
+    for (const auto& [id, turn] : now->turns) {
+      if (turn.replaces.has_value() && named.contains(*turn.replaces) && down.contains(id))
+        named.insert(id);
+    }
+    if (named.size() == count) return std::nullopt;
+    Remedy removal = RemovalOf(*now, named, forced);
+    std::optional<NodeSet> left = BlockersAfter(now, removal, down);
+    if (!left.has_value()) return std::nullopt;
+    if (left->empty()) return removal;
+    blockers = *std::move(left);
+  }
+}
+
+bool CanBeAdmitted(const Metadata& now, const ring::NodeId& id) {
+  // Which tokens a joining node gets does not matter here.
+  return Apply(now, now.epoch + 1, Admit{now.members_epoch, {{id, {0}}}}).verdict.ok();
+}
+
+}  // namespace
+
+StreamSources ChooseSources(const Metadata& now, const ring::ClusterState& state,
+                            const ring::Transfer& transfer, const Outages& outages) {
+  const auto alive = [&](const ring::NodeId& node) { return !outages.down.contains(node); };
+  StreamSources sources;
+  const auto choose = [&](const ring::ReplicaSet& nodes, size_t needed) {
+    for (const ring::NodeId& node : nodes) {
+      if (needed == 0 || !alive(node)) continue;
+      sources.nodes.push_back(node);
+      --needed;
+    }
+    for (const ring::NodeId& node : nodes)
+      if (needed > 0 && !alive(node)) sources.missing.insert(node);
+    return needed == 0;
+  };
+  bool enough = true;
+  if (transfer.replaced.has_value() && alive(*transfer.replaced)) {
+    sources.nodes = {*transfer.replaced};
+  } else {
+    enough &= choose(transfer.others, transfer.others_needed);
+    enough &= choose(transfer.far, transfer.far_needed);
+    if (!enough && transfer.replaced.has_value()) sources.missing.insert(*transfer.replaced);
+  }
+  const ring::TokenReplicas& replicas = ring::ReplicasOf(state, transfer);
+  const bool expendable = transfer.keyspace == kExpendableKeyspace;
+  absl::erase_if(sources.missing, [&](const ring::NodeId& node) {
+    if (!expendable && !(now.ring_change.has_value() && now.ring_change->forced)) return false;
+    if (now.RemovesAsDead(node)) return true;
+    return outages.lasting.contains(node) &&
+           (expendable || !absl::c_linear_search(replicas.leaving, node));
+  });
+  const bool incomplete = absl::c_any_of(sources.nodes, [&](const ring::NodeId& node) {
+    return now.unstreamed.contains({node, transfer.keyspace});
+  });
+  if (sources.missing.empty() && (!enough || incomplete)) {
+    // No subset is known to have every write, so all that is left is streamed, from any datacenter.
+    sources.nodes = replicas.natural;
+    std::erase_if(sources.nodes, [&](const ring::NodeId& node) { return !alive(node); });
+  }
+  return sources;
+}
+
+Obstacles FindObstacles(const Metadata& now, const NodeSet& down) {
+  Obstacles obstacles;
+  if (down.empty() || !now.ring_change.has_value() || now.ring_change->switched) return obstacles;
+  const ring::ClusterState::Ptr state = now.State();
+  const Outages outages{down, down};
+  for (const ring::NodeId& receiver : ring::Receivers(*state)) {
+    if (now.ring_change->received.contains(receiver)) continue;
+    if (!down.contains(receiver)) {
+      for (const ring::Transfer& transfer : ring::TransfersTo(*state, receiver))
+        obstacles.blockers.merge(ChooseSources(now, *state, transfer, outages).missing);
+    } else if (const auto keyspaces = KeyspacesLeftUnstreamed(now, *state, receiver)) {
+      obstacles.excusable[receiver] = !absl::c_all_of(*keyspaces, FollowsRing);
+    } else {
+      obstacles.blockers.insert(receiver);
+    }
+  }
+  return obstacles;
+}
+
+std::optional<Preempt> PreemptionOf(const Metadata& now, const NodeSet& blockers,
+                                    const NodeSet& down) {
+  Preempt preempt{.members_epoch = now.members_epoch};
+  for (const auto& [id, turn] : now.turns) {
+    if (!turn.dead || !blockers.contains(turn.replaces.value_or(id))) continue;
+    if (!turn.replaces.has_value() || !down.contains(id)) preempt.nodes.insert(id);
+  }
+  if (preempt.nodes.empty() || now.FormatLevel() < kRecoveryLevel) return std::nullopt;
+  return preempt;
+}
+
+std::string Remedy::Command(const Metadata& now) const {
+  std::string text = verb == Verb::kRemove   ? "tholos remove"
+                     : verb == Verb::kCancel ? "tholos cancel"
+                                             : "tholos decommission";
+  for (const ring::NodeId& id : nodes)
+    base::StrAppend(&text, " ", now.members.at(id).node.internode.ToString());
+  return forced ? text + " --force" : text;
+}
+
+std::string WayOut::Advice(const Metadata& now) const {
+  const bool one = awaited.size() == 1;
+  std::string text =
+      base::StrCat(one ? "Start it again; or, if it is" : "Start them again; or, if they are",
+                   " lost for good, run `", remedy.Command(now), "`");
+  if (remedy.forced) return text + ". Writes that no other node has are lost then";
+  if (remedy.verb != Verb::kCancel) return text;
+  return text + ". Then remove all lost nodes with one `tholos remove --force`";
+}
+
+std::optional<WayOut> FindWayOut(const Metadata& now, const NodeSet& down) {
+  const auto start = std::make_shared<const Metadata>(now);
+  WayOut way{.awaited = FindObstacles(*AfterPreemptions(start, down), down).blockers};
+  if (way.awaited.empty()) return std::nullopt;
+  if (now.FormatLevel() < kRecoveryLevel) return way;
+  for (const bool forced : {false, true}) {
+    if (std::optional<Remedy> removal = FindRemoval(start, way.awaited, down, forced)) {
+      way.remedy = *std::move(removal);
+      break;
+    }
+  }
+  return way;
+}
+
+absl::btree_map<ring::NodeId, TurnWait> ExplainTurns(const Metadata& now, const NodeSet& down) {
+  absl::btree_map<ring::NodeId, TurnWait> waits;
+  std::vector<ring::NodeId> eligible;
+  for (const auto& [id, turn] : now.turns) {
+    const Remedy cancel{.verb = Verb::kCancel, .nodes = {id}};
+    if (turn.dead && !down.contains(turn.replaces.value_or(id))) {
+      waits[id] = {"the node that was given up is there again. Stop it for good", cancel};
+    } else if (now.IsToJoin(id) && down.contains(id)) {
+      waits[id] = {"it cannot be reached. Start it again", cancel};
+    } else {
+      waits[id] = {"its turn"};
+      eligible.push_back(id);
+    }
+  }
+  const std::string keyspace = KeyspaceThatLacks(now);
+  if (now.ring_change.has_value() || keyspace.empty() ||
+      absl::c_any_of(eligible, [&now](const ring::NodeId& id) { return CanBeAdmitted(now, id); })) {
+    return waits;
+  }
+  for (const ring::NodeId& id : eligible) {
+    if (now.IsToJoin(id)) continue;
+    Remedy remedy{.verb = Verb::kCancel, .nodes = {id}};
+    if (now.FormatLevel() >= kRecoveryLevel)
+      remedy = {down.contains(id) ? Verb::kRemove : Verb::kDecommission, {id}, /*forced=*/true};
+    waits[id] = {base::StrCat("there would be fewer nodes than keyspace ", keyspace,
+                              " wants copies. Lower its replication"),
+                 std::move(remedy)};
+  }
+  return waits;
+}
+
+}  // namespace tholos::cluster
