@@ -19,11 +19,12 @@ namespace {
 // What a node cannot do without, nor make again.
 absl::Status Needed(std::string_view table, const absl::Status& status) {
   if (!absl::IsDataLoss(status)) return status;
-  return absl::DataLossError(base::StrCat(
-      "the start needs ", kLocalKeyspace, ".", table,
-      ", which is damaged: ", base::ToStd(status.message()),
-      "; to start without it move its directory out of the data directory (operations.md says what "
-      "is lost)"));
+  return absl::DataLossError(
+      base::StrCat("the start needs ", kLocalKeyspace, ".", table,
+                   ", which is damaged: ", base::ToStd(status.message()),
+                   "; to start without it move its directory out of the data directory "
+                   "(docs/runbooks/node-does-not-start.md says what "
+                   "is lost)"));
 }
 
 }  // namespace

@@ -21,11 +21,12 @@ TimestampCeiling::TimestampCeiling(Deps deps) : deps_(deps), table_(deps.engine,
 base::Task<absl::Status> TimestampCeiling::Load() {
   const absl::Status read = co_await ReadCeiling();
   if (base::IsDiskError(read)) {
-    co_return absl::DataLossError(base::StrCat(
-        "the start needs ", kLocalKeyspace, ".", ClockTable().name,
-        ", which the disk does not give: ", base::ToStd(read.message()),
-        "; to start without it move its directory out of the data directory (operations.md says "
-        "what is lost)"));
+    co_return absl::DataLossError(
+        base::StrCat("the start needs ", kLocalKeyspace, ".", ClockTable().name,
+                     ", which the disk does not give: ", base::ToStd(read.message()),
+                     "; to start without it move its directory out of the data directory "
+                     "(docs/runbooks/node-does-not-start.md says "
+                     "what is lost)"));
   }
   if (absl::IsDataLoss(read)) {
     deps_.log.Error(
