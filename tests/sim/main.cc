@@ -37,6 +37,7 @@ struct Options {
   std::vector<std::string> without;
   bool mutants = false;
   bool known_seeds = false;
+  bool all_mutants = false;
   std::vector<std::string> only_mutants;
   uint64_t mutant_seeds_max = 500;
   std::vector<int> scale;
@@ -232,6 +233,8 @@ int main(int argc, char** argv) {
                "Lists the features of the year workload, and the share of seeds that has each");
   app.add_flag("--history", options.history,
                "Prints every request and action of the year workload (with --seed)");
+  app.add_flag("--all", options.all_mutants,
+               "Also runs the seeded bugs that take long to find (with --mutants)");
   app.add_flag("--known-seeds", options.known_seeds,
                "Tries first the seed that is known to find a mutant (with --mutants)");
   app.add_flag("--mutants", options.mutants, "Runs the seeded bugs until each is found");
@@ -252,7 +255,8 @@ int main(int argc, char** argv) {
     if (!tholos::base::SeededBug(true)) return tholos::sim::RunWithSeededBugs(argv);
     return tholos::sim::RunMutants({options.first, options.mutant_seeds_max,
                                     static_cast<int>(options.jobs), options.only_mutants,
-                                    options.known_seeds, options.with, options.without});
+                                    options.known_seeds, options.with, options.without,
+                                    options.all_mutants});
   }
   int result = 0;
   for (uint64_t seed : options.only) result |= tholos::sim::RunOne(options, seed);

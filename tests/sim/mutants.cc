@@ -370,7 +370,7 @@ const Mutant kMutants[] = {
 constexpr char kRow[] = "%-26s  %-34s  %5s  %5s  %.100s\n";
 
 bool IsChosen(const Mutant& mutant, const MutantsOptions& options) {
-  if (options.only.empty()) return !mutant.rare;
+  if (options.only.empty()) return options.all || !mutant.rare;
   return std::find(options.only.begin(), options.only.end(), mutant.name) != options.only.end();
 }
 

@@ -15,6 +15,7 @@ struct MutantsOptions {
   bool known_seeds = false;            // the seed that is known to find a mutant is tried first
   std::vector<std::string> with = {};  // as in RunOptions
   std::vector<std::string> without = {};
+  bool all = false;  // also those that need hundreds of seeds
 };
 
 // Those that there are: mostly the flags of node::Faults.
