@@ -117,7 +117,14 @@ struct TokenReplicas {
   ReplicaSet other = {};
   // The strategy of `other`, owned by the snapshot. It is null when nothing changes.
   const ReplicationStrategy* other_strategy = nullptr;
-  friend bool operator==(const TokenReplicas&, const TokenReplicas&) = default;
+
+  friend bool operator==(const TokenReplicas& a, const TokenReplicas& b) {
+    const bool same_strategy = a.other_strategy == nullptr || b.other_strategy == nullptr
+                                   ? a.other_strategy == b.other_strategy
+                                   : *a.other_strategy == *b.other_strategy;
+    return same_strategy && a.natural == b.natural && a.pending == b.pending &&
+           a.datacenters == b.datacenters && a.leaving == b.leaving && a.other == b.other;
+  }
 };
 
 // A part of the token space that the same nodes keep. Their order is that of the range's first
