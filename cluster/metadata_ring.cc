@@ -300,6 +300,10 @@ void AdvanceRingChange(Metadata* next) {
     change.switched = true;
     next->members_epoch = next->epoch;
   }
+  // With more replicas than before, a quorum of the new set need not meet a quorum of the old one. Writes
+  // must reach both until no node reads by the old replication, even if no replica leaves.
+  const bool grown = !change.replication_before.empty() && !change.received.empty();
+  if (grown && next->FormatLevel() >= kRecoveryLevel) return;
   // Nobody is left who could be read by the old ring, and not be written to.
   if (ring::Receivers(*next->State()).empty()) End(NodeStatus::kLeaving, next);
 }

@@ -174,7 +174,10 @@ TEST(MetadataRing, OtherReplicationMovesData) {
   EXPECT_EQ(ring->schema->FindKeyspace("ks")->replication, Copies(1));
   ASSERT_TRUE(ring.Alter("ks", 2).ok());
   for (uint8_t number = 1; number <= 3; ++number) ASSERT_TRUE(ring.Receive(number).ok());
-  EXPECT_FALSE(ring->ring_change.has_value()) << "nobody loses anything: nothing is waited for";
+  ASSERT_TRUE(ring->ring_change.has_value()) << "a node may still read its one replica alone";
+  EXPECT_TRUE(ring->ring_change->switched);
+  ASSERT_TRUE(ring.Put(Settle{ring->ring_change->plan}).ok());
+  EXPECT_FALSE(ring->ring_change.has_value());
   EXPECT_EQ(*ring->State()->ReplicationFactor("ks"), 2);
 }
 
@@ -200,6 +203,7 @@ TEST(MetadataRing, KeyspacesChangeSideBySide) {
   EXPECT_EQ(ring->schema->FindKeyspace("ks")->replication, Copies(2));
   for (uint8_t number = 1; number <= 3; ++number)
     ASSERT_TRUE(ring.Put(Received{ring->ring_change->plan, Id(number)}).ok());
+  ASSERT_TRUE(ring.Put(Settle{ring->ring_change->plan}).ok());
   EXPECT_FALSE(ring->ring_change.has_value());
   EXPECT_EQ(*ring->State()->ReplicationFactor("ks"), 2);
   EXPECT_EQ(*ring->State()->ReplicationFactor("other"), 3);

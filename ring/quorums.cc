@@ -85,7 +85,8 @@ std::string KeyspaceWithAQuorum(const ClusterState& state, const Nodes& nodes, b
     const auto ranges = state.Ranges(keyspace->name);
     if (!ranges.ok()) continue;
     for (const RangeReplicas& range : *ranges) {
-      if (moving && range.pending.empty() && range.leaving.empty()) continue;
+      const TokenReplicas& replicas = **state.FindTokenReplicas(keyspace->name, range.range.end);
+      if (moving && replicas.other_strategy == nullptr) continue;
       if (HaveAQuorum(state, range.replicas, nodes)) return keyspace->name;
     }
   }
