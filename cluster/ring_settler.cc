@@ -73,6 +73,7 @@ base::Task<bool> RingMover::LeavingNodesHaveTransferred() {
   if (now->FormatLevel() < ring::kGenerationsLevel || !options_.has_transferred) co_return true;
   for (const auto& [id, member] : now->members) {
     if (member.node.status != ring::NodeStatus::kLeaving || !deps_.gossiper.IsAlive(id)) continue;
+    if (now->RemovesAsDead(id)) continue;
     if (co_await options_.has_transferred(member.node.internode)) continue;
     if (deps_.clock.Now() >= transfer_logged_until_) {
       transfer_logged_until_ = deps_.clock.Now() + kAwayMax;
