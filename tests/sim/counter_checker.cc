@@ -33,14 +33,14 @@ std::vector<bool> CounterChecker::Required(const std::string& counter) const {
   if (found == counters_.end()) return required;
   for (size_t i = 0; i < found->second.size(); ++i) {
     const Increment& increment = found->second[i];
-    required[i] = increment.outcome == Outcome::kAcknowledged || (seen_binds_ && increment.seen);
+    required[i] = increment.outcome == Outcome::kAcknowledged || increment.binds;
   }
   return required;
 }
 
 std::optional<std::string> CounterChecker::Observe(const std::string& counter,
                                                    const std::vector<bool>& required,
-                                                   std::optional<uint64_t> value) {
+                                                   std::optional<uint64_t> value, Domain domain) {
   ++observations_;
   std::vector<Increment>& increments = counters_[counter];
   uint64_t left = value.value_or(0);
@@ -55,6 +55,7 @@ std::optional<std::string> CounterChecker::Observe(const std::string& counter,
                                         : "and is not acknowledged");
     }
     if (times > 0) increments[i].seen = true;
+    if (times > 0 && domain != kNowhere) increments[i].binds = true;
   }
   if (left == 0) return std::nullopt;
   return base::StrCat("counter ", counter, " shows ", *value);

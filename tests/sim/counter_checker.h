@@ -21,9 +21,6 @@ class CounterChecker {
  public:
   static constexpr int kIncrementsMax = 31;  // of one counter: 4^31 is beyond 63 bits
 
-  // What was read binds no later reads, as of RegisterChecker.
-  void SeenMayVanish() { seen_binds_ = false; }
-
   // The next increment of the counter; at most kIncrementsMax. What it adds is 4 to that power.
   int Begin(const std::string& counter);
   // Returns what is wrong, or nothing.
@@ -34,7 +31,7 @@ class CounterChecker {
   std::vector<bool> Required(const std::string& counter) const;
   // A read that started when `required` was so saw `value` (nothing: null). Returns what is wrong, or nothing.
   std::optional<std::string> Observe(const std::string& counter, const std::vector<bool>& required,
-                                     std::optional<uint64_t> value);
+                                     std::optional<uint64_t> value, Domain domain = kEverywhere);
 
   uint64_t acknowledged() const { return acknowledged_; }
   uint64_t observations() const { return observations_; }
@@ -44,9 +41,9 @@ class CounterChecker {
   struct Increment {
     std::optional<Outcome> outcome;  // nothing: under way
     bool seen = false;
+    bool binds = false;  // it was seen by a read whose domain was not kNowhere
   };
   std::map<std::string, std::vector<Increment>> counters_;
-  bool seen_binds_ = true;
   uint64_t acknowledged_ = 0;
   uint64_t observations_ = 0;
 };

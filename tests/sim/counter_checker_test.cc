@@ -32,11 +32,12 @@ TEST(CounterCheckerTest, CountsHowOftenEachWasCounted) {
 
 TEST(CounterCheckerTest, WhatWasSeenMayVanishWhereAllowed) {
   CounterChecker checker;
-  checker.SeenMayVanish();
   checker.Begin("c");
   EXPECT_FALSE(checker.End("c", 0, Outcome::kUnknown));
-  EXPECT_TRUE(Fits(checker, 1));
+  EXPECT_FALSE(checker.Observe("c", checker.Required("c"), 1, kNowhere));
   EXPECT_TRUE(Fits(checker, 0));
+  EXPECT_TRUE(Fits(checker, 1));
+  EXPECT_FALSE(Fits(checker, 0));
 }
 
 }  // namespace

@@ -24,9 +24,7 @@ using coordinator::ConsistencyLevel;
 class Counters : public Workload {
  public:
   Counters(const RunOptions& options, const Topology& topology)
-      : Workload(options, topology), nemesis_(cluster()), clients_(simulation(), random()) {
-    if (ring_changes()) checker_.SeenMayVanish();
-  }
+      : Workload(options, topology), nemesis_(cluster()), clients_(simulation(), random()) {}
 
   RunReport Run() {
     if (!Start() || !CreateTable("counts", "p text, c int, a counter, PRIMARY KEY (p, c)"))
@@ -132,12 +130,14 @@ class Counters : public Workload {
 
   void Read(const Counter& counter, ConsistencyLevel level, ReadEnded ended) {
     const std::vector<bool> required = checker_.Required(counter.name());
+    const RingMark mark = MarkRing();
     cluster().Query(AnyNode(), base::StrCat("SELECT a FROM t.counts", counter.where()),
                     AtLevel(level), kTimeout, [=, this](absl::StatusOr<cql::QueryResult> result) {
                       if (result.ok()) {
                         const Rows rows = RowsOf(*result);
                         const auto value = rows.rows.empty() ? std::nullopt : BigintAt(rows, 0, 0);
-                        if (auto wrong = checker_.Observe(counter.name(), required, value))
+                        const Domain domain = RingRestedSince(mark) ? kEverywhere : kNowhere;
+                        if (auto wrong = checker_.Observe(counter.name(), required, value, domain))
                           Violation(*wrong);
                       }
                       ended(result.status());

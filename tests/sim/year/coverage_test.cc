@@ -1,5 +1,6 @@
 // A statement or an admin command that the year workload never sends fails here. Add it to the
 // workload, or list it below with the reason.
+#include <algorithm>
 #include <map>
 #include <set>
 #include <string>
@@ -57,19 +58,30 @@ std::set<std::string> CommandsThatChangeANode() {
   return commands;
 }
 
-// Each run has the named features and no others, so that it soon comes to its commands.
+// A run has these features and no others, so that it soon comes to its commands.
+struct FeatureSet {
+  std::vector<std::string> features;
+  std::vector<std::string> commands;  // it is run with further seeds while one of these is missing
+};
+
 TEST(YearCoverageTest, EveryStatementAndEveryCommandThatChangesANodeIsSent) {
-  const std::vector<std::vector<std::string>> runs = {
-      {"deletes", "batches", "indexes", "truncate", "recreate", "catalog", "maintenance"},
-      {"replication", "fewer_replicas", "decommission", "dead_node", "catalog"},
-      {"move", "cancel"},
-      {"purge", "deletes", "lossy_writes", "stalled_hints"},
-      {"several_dead"}};
+  const std::vector<FeatureSet> sets = {
+      {{"deletes", "batches", "indexes", "truncate", "recreate", "catalog", "maintenance",
+        "replication", "fewer_replicas"},
+       {"Restore", "Drain", "Compact", "SetAutoCompaction", "SetTraceProbability"}},
+      {{"decommission", "dead_node"}, {"ChangeRing/DECOMMISSION", "ChangeRing/REMOVE"}},
+      {{"move", "cancel"},
+       {"ChangeRing/MOVE", "ChangeRing/REBUILD", "ChangeRing/BALANCE", "ChangeRing/CANCEL"}},
+      {{"purge", "lossy_writes", "stalled_hints"}, {"RepairRange", "ClearRepairNeed"}},
+      {{"several_dead"}, {"TakeOverMetadataLog"}}};
   auto statements = StatementTypes(std::make_index_sequence<std::variant_size_v<cql::Statement>>());
   std::set<std::string> commands = CommandsThatChangeANode();
-  for (uint64_t seed = 1; seed <= 30 && !(statements.empty() && commands.empty()); ++seed) {
-    RunOptions options{
-        .seed = seed, .with = runs[(seed - 1) % runs.size()], .without = FeatureNames()};
+  for (uint64_t seed = 1; seed <= 50; ++seed) {
+    const size_t turn = (seed - 1) % sets.size();
+    const bool missing = std::ranges::any_of(
+        sets[turn].commands, [&](const std::string& name) { return commands.contains(name); });
+    if (!missing && (turn != 0 || statements.empty())) continue;
+    RunOptions options{.seed = seed, .with = sets[turn].features, .without = FeatureNames()};
     for (const std::string& name : options.with) std::erase(options.without, name);
     Coverage coverage;
     Year(options, &coverage).Run();

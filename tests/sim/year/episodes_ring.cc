@@ -65,22 +65,25 @@ Task<void> Year::RingChangeEnds() {
 
 Task<void> Year::ChangeRing(Begin begin, std::optional<int> subject, bool may_cancel) {
   RingChangeBegins(/*loses_replicas=*/false);
-  Rules rules = DisturbWrites();
+  const bool overtakes = world_.Sometimes(Feature::kSlowWrites, 0.35);
+  Rules rules = overtakes ? Rules() : DisturbWrites();
   // A simulated node streams its data in milliseconds. This keeps the change open after it has.
-  if (world_.Chance(0.6)) {
+  if (!overtakes && world_.Chance(0.6)) {
     rules.push_back(
         world_.links().Add({.verbs = {rpc::Verb::kLogPropose}, .delay = world_.Millis(100, 1200)}));
   }
   if (world_.Chance(0.6)) storm_.Start(absl::Seconds(7));
   ledger_burst_ = true;
-  co_await base::SleepFor(world_.Millis(500, 1500));
   std::vector<Task<void>> tasks;
-  if (world_.Sometimes(Feature::kCutAtSwitch, 0.7)) {
+  if (overtakes) {
+    tasks.push_back(OvertakeWrites());
+  } else if (world_.Sometimes(Feature::kCutAtSwitch, 0.7)) {
     tasks.push_back(CutAtSwitch());
   } else if (world_.Sometimes(Feature::kStaleMetadata, 0.7)) {
     tasks.push_back(HoldBackMetadata());
   }
   const auto change = [&]() -> Task<void> {
+    co_await base::SleepFor(world_.Millis(500, 1500));
     co_await begin();
     ledger_burst_ = false;
     if (may_cancel && world_.Sometimes(Feature::kCancel, 0.5)) co_await CancelSoon(subject);
@@ -107,7 +110,32 @@ Task<void> Year::HoldBackMetadata() {
   world_.Note(base::StrCat("n", n, " does not receive the metadata log"));
   const Rules rules = {world_.links().Add({.from = Only(n), .verbs = MetadataVerbs()}),
                        world_.links().Add({.to = Only(n), .verbs = MetadataVerbs()})};
-  co_await base::SleepFor(world_.Millis(2000, 6000));
+  co_await base::SleepFor(world_.Millis(3000, 7000));
+}
+
+// Writes that were planned by the old ring arrive after the new replicas have streamed their ranges,
+// and before the change ends. One node gets none of them, so a replica that leaves is part of their
+// quorum.
+Task<void> Year::OvertakeWrites() {
+  constexpr int kWrites = 60;
+  world_.Note("streaming overtakes writes");
+  StallHints();
+  const Rules rules = {
+      world_.links().Add({.verbs = {rpc::Verb::kWrite}, .delay = world_.Millis(700, 1200)}),
+      world_.links().Add({.to = Only(world_.AnyNode()), .verbs = {rpc::Verb::kWrite}}),
+      world_.links().Add({.verbs = {rpc::Verb::kLogPropose}, .delay = absl::Milliseconds(1200)})};
+  bool begun = false;
+  const auto write = [&](int number) -> Task<void> {
+    co_await base::SleepFor(number * absl::Milliseconds(100));
+    begun = begun || world_.Metadata()->ring_change.has_value();
+    if (begun) co_return;
+    (void)co_await tables_.InsertIntoLedger(world_.AnyNode(), number, Level::kQuorum,
+                                            absl::Seconds(2));
+  };
+  std::vector<Task<void>> writes;
+  writes.reserve(kWrites);
+  for (int number = 0; number < kWrites; ++number) writes.push_back(write(number));
+  co_await base::WhenAll(std::move(writes));
 }
 
 // Two replicas miss the switch and can still answer QUORUM reads by the old ring between them. So
@@ -132,7 +160,7 @@ Task<void> Year::CutAtSwitch() {
       world_.links().Add({.to = cut, .verbs = MetadataVerbs(), .delay = absl::Milliseconds(80)});
   const Links::Handle slow_fetch = world_.links().Add(
       {.from = cut, .verbs = {rpc::Verb::kLogFetch}, .delay = absl::Milliseconds(80)});
-  const Micros limit = world_.now() + 8 * kSecond;
+  const Micros limit = world_.now() + 9 * kSecond;
   for (bool seen = false;; co_await base::SleepFor(absl::Milliseconds(20))) {
     const cluster::Metadata::Ptr now = world_.Metadata();
     // The change may have ended since the last poll.

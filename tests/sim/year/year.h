@@ -74,6 +74,7 @@ class Year {
   Task<void> CancelSoon(std::optional<int> subject);
   Task<void> HoldBackMetadata();
   Task<void> CutAtSwitch();
+  Task<void> OvertakeWrites();
   void RingChangeBegins(bool loses_replicas);
   Task<void> RingChangeEnds();
   bool RingIsChanging();
