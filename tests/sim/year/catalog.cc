@@ -51,15 +51,12 @@ Task<std::optional<bool>> IsListed(World& world, int n, std::string listing, std
   co_return false;
 }
 
-}  // namespace
-
-Task<void> UseCatalog(World& world) {
+Task<void> RunCatalogSteps(World& world, bool roles) {
   const int n = world.AnyNode();
   const std::string round = base::StrCat(world.NextValue());
   const auto fill = [&round](const char* text) {
     return absl::StrReplaceAll(text, {{"#", round}});
   };
-  const bool roles = world.Chance(0.5);
   const Micros began = world.now();
   for (const CatalogStep& step : roles ? std::span(kRoleSteps) : std::span(kSchemaSteps)) {
     const auto before = co_await IsListed(world, n, fill(step.listing), fill(step.text));
@@ -82,6 +79,13 @@ Task<void> UseCatalog(World& world) {
     }
     if (!done) co_return;
   }
+}
+
+}  // namespace
+
+Task<void> UseCatalog(World& world) {
+  co_await RunCatalogSteps(world, /*roles=*/false);
+  co_await RunCatalogSteps(world, /*roles=*/true);
 }
 
 }  // namespace tholos::sim::year

@@ -98,6 +98,7 @@ Task<void> Year::DeadNode() {
   const int n = world_.AnyNode();
   const bool removes = CanSpare(Only(n)) && world_.Chance(0.5);
   const std::optional<int> spare = SpareMachine(world_.cluster().datacenter(n));
+  const bool may_force = Replication::Of(world_).HasOneReplicaIn(world_.cluster().datacenter(n));
   Rules rules = DisturbWrites();
   ledger_burst_ = true;
   co_await base::SleepFor(world_.Millis(500, 1500));
@@ -106,8 +107,8 @@ Task<void> Year::DeadNode() {
   if (world_.Chance(0.5)) storm_.Start(absl::Seconds(7));
   co_await base::SleepFor(world_.Millis(0, 1000));
   rules.clear();
-  co_await (removes ? RemoveDead(dead, false)
-                    : ReplaceDead(dead, world_.Chance(0.5) ? n : spare.value_or(n), false));
+  co_await (removes ? RemoveDead(dead, may_force)
+                    : ReplaceDead(dead, world_.Chance(0.5) ? n : spare.value_or(n), may_force));
   co_await RingChangeEnds();
 }
 
@@ -122,6 +123,7 @@ Task<void> Year::DeathInChange() {
   const int victim = world_.Chance(0.5) ? subject : nodes[1];
   if (Replication::Of(world_).total() < 3 || !CanSpare(Only(victim) | (leaves ? Only(subject) : 0)))
     co_return;
+  const bool may_force = Replication::Of(world_).HasOneReplicaIn(cluster.datacenter(victim));
   RingChangeBegins(/*loses_replicas=*/false);
   Links::Handle slow =
       world_.links().Add({.verbs = {rpc::Verb::kRangeExport}, .delay = world_.Millis(50, 400)});
@@ -138,14 +140,18 @@ Task<void> Year::DeathInChange() {
   co_await base::SleepFor(world_.Millis(0, 500));
   slow.reset();
   if (cluster.in_use(victim) && world_.IdOf(victim).has_value())
-    co_await RemoveDead(Die(victim), false);
+    co_await RemoveDead(Die(victim), may_force);
   co_await RingChangeEnds();
 }
 
 Task<void> Year::SeveralDead() {
   SimCluster& cluster = world_.cluster();
   if (Replication::Of(world_).total() < 3) co_return;
-  const std::vector<int> nodes = world_.Shuffled(cluster.InUse());
+  std::vector<int> nodes = world_.Shuffled(cluster.InUse());
+  // Voters die first, so that a small cluster loses the majority of its metadata log.
+  const std::vector<ring::NodeId> voters = cluster.node(nodes[0])->metadata().log().voters();
+  std::ranges::stable_partition(
+      nodes, [&](int n) { return absl::c_linear_search(voters, cluster.node(n)->id()); });
   const bool remove_first = CanSpare(Only(nodes[0])) && world_.Chance(0.7);
   const bool remove_second =
       CanSpare(Only(nodes[1]) | (remove_first ? Only(nodes[0]) : 0)) && world_.Chance(0.7);

@@ -21,6 +21,10 @@ struct Replication {
   int total() const { return dc1 + dc2; }
   // Whether the nodes in use, without those in `gone`, are enough for it.
   bool Fits(World& world, NodeSet gone = 0) const;
+  // Whether LOCAL_QUORUM writes in that datacenter may be on one node alone.
+  bool HasOneReplicaIn(int datacenter) const {
+    return !simple && (datacenter == 0 ? dc1 : dc2) == 1;
+  }
   // Whether some node may lose a range when this becomes `next`.
   bool LosesRangesBy(const Replication& next) const {
     return next.dc1 < dc1 || next.dc2 < dc2 || next.simple != simple;

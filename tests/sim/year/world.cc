@@ -129,7 +129,9 @@ void World::Note(const std::string& what) {
 }
 
 void World::NoteCommand(const std::string& name) {
-  if (coverage_ != nullptr) coverage_->commands.insert(name);
+  if (coverage_ == nullptr) return;
+  coverage_->commands.insert(name);
+  over_ = over_ || name == coverage_->last_command;
 }
 
 void World::Violation(const std::string& what) {

@@ -32,6 +32,7 @@ inline constexpr absl::Duration kLivenessMax = absl::Seconds(120);
 struct Coverage {
   std::set<std::string> statements;
   std::set<std::string> commands;  // methods of the admin service, and "ChangeRing/ACTION"
+  std::string last_command;        // the run ends when this one has been given
 };
 
 struct SendOptions {

@@ -73,7 +73,11 @@ void Year::StartClients() {
   start(2, 600, [this] { return tables_.ReadCells(); });
   start(1, 500, [this] { return tables_.WriteLedger(); });
   start(4, 150, [this]() -> Task<void> {
-    if (ledger_burst_ || world_.Metadata()->ring_change.has_value()) co_await tables_.WriteLedger();
+    // A change that waits for long gets no more writes than a quiet cluster.
+    const std::vector<Span>& changes = world_.timeline().ring_changes;
+    const bool young = !changes.empty() && world_.now() < changes.back().began + 12 * kSecond;
+    if (ledger_burst_ || (young && world_.Metadata()->ring_change.has_value()))
+      co_await tables_.WriteLedger();
   });
   if (world_.Has(kCounters)) start(2, 600, [this] { return tables_.UseCounters(); });
   if (world_.Has(kLwt)) start(2, 800, [this] { return locks_.Use(); });
