@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "absl/strings/str_join.h"
+#include "base/errors.h"
 #include "base/strings.h"
 #include "cluster/metadata.h"
 #include "cluster/ring_entries.h"
@@ -269,9 +270,29 @@ std::map<std::string, std::map<std::string, std::string>> ReplicationChanged(
   return changed;
 }
 
+// A replica that a forced change left without its data must not become the only one before it is rebuilt.
+static absl::Status CheckReplicasAreComplete(const Metadata& before, const Metadata& next,
+                                             const std::string& keyspace) {
+  for (const auto& [node, incomplete] : before.unstreamed) {
+    if (incomplete != keyspace || FollowsRing(keyspace)) continue;
+    const bool has_peers = before.State()->ReplicationFactor(keyspace).value_or(0) > 1;
+    const auto after = ring::ClusterState::Make(next.epoch, next.Nodes(), next.schema);
+    if (!has_peers || after->Ownership(keyspace, node).value_or(0) == 0) continue;
+    return base::InvalidRequest(base::StrCat(
+        "the replication of keyspace ", keyspace,
+        " cannot change: ", NameOf(before.members.at(node).node),
+        " has not streamed all of its data yet. Start it and let it rebuild, or remove it"));
+  }
+  return absl::OkStatus();
+}
+
 absl::Status PutReplication(const Metadata& before, Metadata* next) {
   auto changed = ReplicationChanged(*before.schema, *next->schema);
   if (changed.empty() || next->FormatLevel() < kRingChangesLevel) return absl::OkStatus();
+  for (const auto& [name, replication] : changed) {
+    if (absl::Status status = CheckReplicasAreComplete(before, *next, name); !status.ok())
+      return status;
+  }
   if (!next->ring_change.has_value()) {
     BeginRingChange({.replication_before = std::move(changed)}, next);
     return absl::OkStatus();

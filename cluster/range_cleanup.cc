@@ -191,7 +191,7 @@ base::Task<absl::Status> RangeCleanup::Drop(const data::TableSchema& table,
   const bool has_data = co_await HasData(table.id, tokens);
   if (!has_data && !HeldRecently(table.keyspace, tokens)) co_return absl::OkStatus();
   if (has_data && snapshot) {
-    const std::string name = base::StrCat("before-cleanup-", epoch_);
+    const std::string name = base::StrCat("before-cleanup-", newest_->members_epoch);
     const absl::Status taken = (co_await deps_.engine.Snapshot(table.id, name)).status();
     if (!taken.ok() && !absl::IsAlreadyExists(taken) && !absl::IsNotFound(taken)) co_return taken;
     if (taken.ok()) {

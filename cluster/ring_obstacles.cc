@@ -106,7 +106,8 @@ StreamSources ChooseSources(const Metadata& now, const ring::ClusterState& state
     return outages.lasting.contains(node) &&
            (expendable || !absl::c_linear_search(replicas.leaving, node));
   });
-  const bool incomplete = absl::c_any_of(sources.nodes, [&](const ring::NodeId& node) {
+  // The receiver may be the incomplete one: the number of sources counts on its own copy.
+  const bool incomplete = absl::c_any_of(replicas.natural, [&](const ring::NodeId& node) {
     return now.unstreamed.contains({node, transfer.keyspace});
   });
   if (sources.missing.empty() && (!enough || incomplete)) {

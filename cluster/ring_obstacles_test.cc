@@ -260,9 +260,13 @@ TEST(RingObstacles, AnExcusedNodeIsRememberedUntilItIsRebuilt) {
   EXPECT_FALSE(cluster->ring_change.has_value());
   EXPECT_TRUE(cluster->unstreamed.contains({turns::Id(2), "ks"}));
   EXPECT_EQ(Metadata::Decode(cluster->Encode())->unstreamed, cluster->unstreamed);
+  const data::Schema fewer = *cluster->schema->WithAlteredKeyspace({"ks", SimpleOf(1)}, 99);
+  const ChangeSchema lower{fewer.ChangesSince(*cluster->schema), cluster->schema_epoch};
+  EXPECT_FALSE(cluster.Put(lower)) << "it would become the only replica of data that it lacks";
   ASSERT_TRUE(cluster.Put(Rebuild{turns::Id(2)}));
   EXPECT_EQ(cluster.CommandFor({}), "");
   EXPECT_THAT(cluster->unstreamed, testing::IsEmpty());
+  EXPECT_TRUE(cluster.Put(lower));
 }
 
 TEST(RingObstacles, TheNewEntriesSurviveTheLog) {
