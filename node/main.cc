@@ -247,7 +247,10 @@ absl::StatusOr<std::unique_ptr<cql::auth::Authenticator>> MakeAuthenticator(
   // it is still not done at the deadline, either there is a superuser or Bootstrap fails as well.
   base::Loop& shard = doors.executor.shard(0);
   const base::MonotonicTime give_up = doors.clock.Now() + kBootstrapMax;
-  base::BlockOn(shard, anonymous.AwaitDecided(give_up)).IgnoreError();
+  // An upgraded cluster, whose table of roles has a comment, starts without a metadata majority.
+  const auto roles = node.cluster()->schema().FindTable("system_auth", "roles");
+  if (roles == nullptr || roles->comment.empty())
+    base::BlockOn(shard, anonymous.AwaitDecided(give_up)).IgnoreError();
   const absl::Status status = base::BlockOn(
       shard, passwords->Bootstrap(config.superuser, password,
                                   std::max(give_up, doors.clock.Now() + kRolesUpgradeWait)));

@@ -151,12 +151,19 @@ base::Task<absl::Status> AnonymousRole::KeepOldClients(base::Deadline deadline) 
   co_return absl::OkStatus();
 }
 
-// A change that changes nothing returns only after the log has confirmed the schema.
+// A change that changes nothing is evaluated a second time once the log has confirmed the schema. That
+// is enough here, although the call fails if some other node cannot apply the schema.
 base::Task<absl::Status> AnonymousRole::ConfirmSchema(base::Deadline deadline) const {
-  const auto keep = [](const data::Schema& schema, int64_t) -> absl::StatusOr<data::Schema> {
+  int evaluations = 0;
+  uint64_t digest = 0;
+  const auto keep = [&](const data::Schema& schema, int64_t) -> absl::StatusOr<data::Schema> {
+    ++evaluations;
+    digest = schema.digest();
     return schema;
   };
-  co_return (co_await deps_.schema.Apply(keep, deadline)).status();
+  const absl::Status status = (co_await deps_.schema.Apply(keep, deadline)).status();
+  const bool confirmed = evaluations > 1 && deps_.state()->schema().digest() == digest;
+  co_return confirmed ? absl::OkStatus() : status;
 }
 
 }  // namespace tholos::cql::auth
