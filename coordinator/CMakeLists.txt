@@ -110,6 +110,7 @@ tholos_module(coordinator
     write/batch_test.cc
     write/forward_test.cc
     write/write_test.cc
+    hints/late_hint_test.cc
   TEST_DEPS replica_seeded base_sim rpc_sim)
 
 tholos_fuzzer(hint_format_fuzz SOURCES hints/hint_format_fuzz.cc LIBS tholos_coordinator)

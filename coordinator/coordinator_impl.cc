@@ -194,13 +194,14 @@ base::Task<absl::Status> ClusterCoordinator::Count(data::Mutation mutation,
                                                    std::optional<base::Uuid> request,
                                                    RequestOptions options) {
   Shard& shard = Here();
-  absl::Status outcome = co_await shard.counts.Count(mutation, request, options);
-  for (int followed = 0; !outcome.ok() && followed < kTruncationsFollowedMax &&
-                         FollowTruncation(shard.context.cluster, &mutation.table);
-       ++followed) {
-    outcome = OutcomeOfAttempts(outcome, co_await shard.counts.Count(mutation, request, options));
+  for (int followed = 0;; ++followed) {
+    const absl::Status outcome = co_await shard.counts.Count(mutation, request, options);
+    // An increment that may have been counted before the TRUNCATE must not count after it as well.
+    if (outcome.ok() || MayBeApplied(outcome) || followed == kTruncationsFollowedMax ||
+        !FollowTruncation(shard.context.cluster, &mutation.table)) {
+      co_return outcome;
+    }
   }
-  co_return outcome;
 }
 
 base::Task<absl::StatusOr<ReadPage>> ClusterCoordinator::Read(data::ReadCommand command,

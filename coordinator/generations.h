@@ -6,7 +6,8 @@
 // attempt wrote has gone with the old generation. Dropping it would not be correct, because a
 // coordinator that missed the TRUNCATE may have received the request long after it.
 //
-// Hints, batchlog replays and read repairs carry writes that were answered, and are never run again.
+// A lightweight transaction or an increment is run again only if it certainly was not applied. Background
+// writes (hints, batchlog replays, read repairs, counter folds) carry old data, and never are.
 #pragma once
 
 #include <vector>

@@ -9,6 +9,7 @@
 #include "coordinator/hints/late_hint.h"
 #include "coordinator/plan_again.h"
 #include "data/codec.h"
+#include "data/counter.h"
 #include "replica/expiry_faults.h"
 
 namespace tholos::coordinator {
@@ -194,7 +195,8 @@ replica::WritePtr HintReplayer::ToDeliver(const ring::NodeId& target, const Hint
     }
     if (deps_.faults.hints_expire_anew)
       replica::RestartTtls(&mutation->update, deps_.clock.WallSeconds());
-    if (late && RemoveLiveValues(&mutation->update, deps_.clock.WallSeconds())) {
+    if (late && RemoveLiveValues(&mutation->update, deps_.clock.WallSeconds(),
+                                 data::IsCounterTable(*table))) {
       metrics.dropped_old.Add();
       deps_.store.NeedsRepair(target, *write, kValuesOutlivedGrace, hint.created_micros);
     }

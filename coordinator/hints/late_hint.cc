@@ -2,14 +2,19 @@
 
 #include <vector>
 
+#include "data/counter.h"
+
 namespace tholos::coordinator {
 
-bool RemoveLiveValues(data::Partition* update, int64_t now_seconds) {
+bool RemoveLiveValues(data::Partition* update, int64_t now_seconds, bool counters) {
   // An expired value counts as a deletion, also on a target whose clock is behind.
   data::ExpirePartition(update, now_seconds);
   bool removed = false;
   const auto strip = [&](data::Row& row) {
     removed |= row.LiveAt(now_seconds);
+    std::erase_if(row.complex_deletions, [&](const data::ComplexDeletion& each) {
+      return counters && data::FoldedCut(row.CellsOf(each.column)) == each.deletion.timestamp;
+    });
     if (row.liveness.LiveAt(now_seconds)) row.liveness = {};
     std::erase_if(row.cells, [](const data::Cell& cell) { return !cell.tombstone; });
   };

@@ -11,7 +11,8 @@
 
 namespace tholos::coordinator {
 
-// Removes from `update` all that is live at `now_seconds`. Returns whether there was any.
-bool RemoveLiveValues(data::Partition* update, int64_t now_seconds);
+// Removes from `update` all that is live at `now_seconds`. Returns whether there was any. In a
+// table of `counters`, the deletion of folded shards goes too: without their sum it would erase counts.
+bool RemoveLiveValues(data::Partition* update, int64_t now_seconds, bool counters);
 
 }  // namespace tholos::coordinator

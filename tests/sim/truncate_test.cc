@@ -156,6 +156,29 @@ TEST(Truncate, IsRefusedWhileAQuorumOfSomeRangeIsDownAndThenLosesNothing) {
   EXPECT_EQ(story.Numbers(0, "SELECT k FROM t.rows").size(), 20);
 }
 
+TEST(Truncate, ACounterFoldThatWasReadBeforeItIsNotWrittenAfterIt) {
+  CqlStory story(3, 3);
+  ASSERT_TRUE(story.Start() && story.CreateTable("hits", "k bigint PRIMARY KEY, n counter"));
+  const std::string increment = "UPDATE t.hits SET n = n + 20 WHERE k = 1";
+  for (const int n : {0, 1, 2}) ASSERT_TRUE(story.Run(n, increment, kAll).ok());
+  story.Kill(2);
+  ASSERT_TRUE(story.Boot(2));
+  story.simulation().RunFor(absl::Seconds(5));
+  // No client reads, so the first read is that of the fold which the fourth shard causes.
+  int late_answers = 0;
+  story.cluster().network().SetFilter([&late_answers](const rpc::SimNetwork::Sent& sent) {
+    const bool read = sent.verb == rpc::Verb::kReadData || sent.verb == rpc::Verb::kReadDigest;
+    if (!read || !sent.answer) return absl::ZeroDuration();
+    ++late_answers;
+    return absl::Milliseconds(700);
+  });
+  ASSERT_TRUE(story.Run(2, increment, kAll).ok());
+  ASSERT_TRUE(story.Await([&] { return late_answers >= 2; }, absl::Minutes(2), "the fold"));
+  ASSERT_EQ(story.Run(0, "TRUNCATE t.hits"), absl::OkStatus());
+  story.simulation().RunFor(absl::Seconds(10));
+  EXPECT_THAT(story.Numbers(0, "SELECT n FROM t.hits"), IsEmpty());
+}
+
 TEST(Truncate, KeepsTheTablesIdAndItsIndexes) {
   CqlStory story(3, 3);
   ASSERT_TRUE(story.Start() && story.CreateTable("rows", kRowColumns) &&
