@@ -95,6 +95,7 @@ base::Task<absl::Status> CounterFolder::FoldRow(RowId row, data::Timestamp cut) 
   if (!HasStableReplicas(*state, table->keyspace, key.token))
     co_return absl::UnavailableError("the counter's replicas are changing");
 
+  const int64_t read_at_micros = shard_.clock.WallMicros();
   // The static row comes with any read.
   const std::string first = clustering.value_or("");
   data::ReadCommand read{.table = table_id, .key = key};
@@ -124,6 +125,9 @@ base::Task<absl::Status> CounterFolder::FoldRow(RowId row, data::Timestamp cut) 
   } else {
     mutation.update.static_row = std::move(folds);
   }
+  // The sum is old data: it must not follow a TRUNCATE, and its hints are as old as the read.
+  options.background = true;
+  options.created_micros = read_at_micros;
   THOLOS_CO_RETURN_IF_ERROR(co_await coordinator_.Write(std::move(mutation), options));
   shard_.metrics.counter_folds.Add(counters);
   co_return absl::OkStatus();
