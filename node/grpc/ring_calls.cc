@@ -200,7 +200,12 @@ base::Task<absl::Status> RunChangeRing(Node& node, const base::Clock& clock,
 
 std::string_view StateOf(const cluster::Metadata& now, const ring::NodeInfo& node) {
   if (node.status != ring::NodeStatus::kNormal) return ring::NodeStatusName(node.status);
-  if (now.turns.contains(node.id)) return ring::NodeStatusName(ring::NodeStatus::kLeaving);
+  // `node` is of the state in force, which may be behind `now`: the node's turn may have come already.
+  const auto member = now.members.find(node.id);
+  if (now.turns.contains(node.id) || member == now.members.end() ||
+      member->second.node.status == ring::NodeStatus::kLeaving) {
+    return ring::NodeStatusName(ring::NodeStatus::kLeaving);
+  }
   const std::optional<cluster::RingChange>& change = now.ring_change;
   const bool moves =
       change.has_value() && !change->evens_out && change->tokens_after.contains(node.id);
