@@ -23,7 +23,7 @@ Replication SimpleOf(int factor) {
 
 Member MemberIn(uint8_t number, std::string datacenter) {
   Member member = turns::MemberAt(number);
-  member.node.tokens = {number * 100};
+  member.node.tokens = {data::Token{number} * 100};
   member.node.datacenter = std::move(datacenter);
   return member;
 }
@@ -37,6 +37,7 @@ class SmallCluster {
  public:
   SmallCluster(const std::vector<std::string>& datacenters, const Replication& replication) {
     std::vector<Member> members;
+    members.reserve(datacenters.size());
     for (const std::string& datacenter : datacenters)
       members.push_back(MemberIn(static_cast<uint8_t>(members.size() + 1), datacenter));
     data::Schema schema = *WithSystemKeyspaces({}).WithKeyspace({"ks", replication}, 5);

@@ -148,7 +148,8 @@ std::vector<RingChange> DistinctChanges(const std::vector<Replication>& replicat
           if (news[to] == 0) continue;
           uint64_t shape = from * news.size() + to;
           for (const NodeMask part : {olds[from] & news[to], olds[from], news[to]})
-            shape = shape * 64 + std::popcount(part & dc1) * 8 + std::popcount(part & ~dc1);
+            shape =
+                shape * 64 + uint64_t{8} * std::popcount(part & dc1) + std::popcount(part & ~dc1);
           if (seen.insert(shape).second)
             changes.push_back({nodes, &replications[from], &replications[to]});
         }

@@ -196,14 +196,16 @@ TEST(PaxosRecoveryTest, StateExpiresOnlyWhenAllReplicasHaveIt) {
   for (const int node : {0, 1, 2}) EXPECT_EQ(cluster.ProposalOn(node), "");
 }
 
-// TRUNCATE changes the table's id at any moment of a conditional write.
+// The table is truncated or dropped at any moment of a conditional write.
 TEST(PaxosRecoveryTest, AProposalThatMayBeAcceptedEndsAsATimeout) {
-  const auto false_refusals = [](const Faults& faults) {
+  const auto false_refusals = [](const Faults& faults, bool drop) {
     int count = 0;
     for (int step = 0; step < 40; ++step) {
       PaxosCluster cluster(faults);
+      const data::Schema::Ptr before = cluster.state()->schema_ptr();
       const auto truncated = std::make_shared<const data::Schema>(
-          *cluster.state()->schema().WithTruncatedTable(TestCluster::kKeyspace, "t", 4));
+          drop ? *before->WithoutTable(TestCluster::kKeyspace, "t", 4)
+               : *before->WithTruncatedTable(TestCluster::kKeyspace, "t", 4));
       const auto insert = cluster.StartInsert(ConsistencyLevel::kQuorum);
       cluster.RunFor(step * absl::Microseconds(200));
       cluster.Become(cluster.NextEpoch(truncated), {0, 1, 2});
@@ -214,8 +216,8 @@ TEST(PaxosRecoveryTest, AProposalThatMayBeAcceptedEndsAsATimeout) {
     }
     return count;
   };
-  EXPECT_EQ(false_refusals({}), 0);
-  EXPECT_GT(false_refusals({.doubts_as_refusals = true}), 0);
+  for (const bool drop : {false, true}) EXPECT_EQ(false_refusals({}, drop), 0);
+  EXPECT_GT(false_refusals({.doubts_as_refusals = true}, /*drop=*/true), 0);
 }
 
 // The proposer alone accepts, and then cannot record the timestamp of its next ballot.

@@ -97,7 +97,7 @@ TEST(HintLifetime, ADecommissionedNodeTransfersHintsThatItCannotDeliver) {
   });
   ASSERT_TRUE(story.Boot(2) && story.Decommission(3));
   story.simulation().RunFor(absl::Seconds(10));
-  EXPECT_TRUE(story.cluster().SameContents("t", "rows"));
+  EXPECT_EQ(story.cluster().Contents(2, "t", "rows"), story.cluster().Contents(0, "t", "rows"));
   EXPECT_EQ(story.RepairNeeds(), 0);
 }
 

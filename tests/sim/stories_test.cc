@@ -57,7 +57,10 @@ TEST(Stories, ANodeThatWasAwayLongerThanTombstonesStayIsRefusedAndReplaced) {
   ASSERT_TRUE(story.Await([&] { return compacted == 2; }, absl::Minutes(1), "compactions"));
 
   cluster.Boot(2);
-  ASSERT_TRUE(story.Await([&] { return !cluster.in_use(2); }, absl::Minutes(1), "the refusal"));
+  ASSERT_TRUE(
+      story.Await([&] { return !cluster.errors().empty(); }, absl::Minutes(1), "the refusal"));
+  EXPECT_FALSE(cluster.serving(2));
+  cluster.Retire(2);
   EXPECT_THAT(cluster.errors().back(), HasSubstr("longer than its gc_grace_seconds (864000)"));
   EXPECT_THAT(cluster.errors().back(), HasSubstr("--replace 10.0.0.3:7000"));
   cluster.Join(3, /*replaces=*/2);

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "base/async/when_all.h"
 #include "base/strings.h"
 #include "cluster/metadata_log.h"

@@ -78,7 +78,7 @@ Task<void> Year::Purge() {
   }
   co_await Leap(world_.Chance(0.6)
                     ? absl::Microseconds(kGrace) + absl::Minutes(world_.random().Between(1, 60))
-                    : absl::Hours(world_.random().Between(13, 24 * 120)));
+                    : absl::Hours(world_.random().Between(13, int64_t{24} * 120)));
   if (!world_.Has(Feature::kStalledHints)) {
     held.reset();
     co_await base::SleepFor(absl::Seconds(7));

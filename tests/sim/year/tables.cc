@@ -165,6 +165,7 @@ Task<void> Tables::EmptyTable() {
 
 Task<void> Tables::Audit() {
   std::vector<Task<void>> audits;
+  audits.reserve(kLedgerPartitions);
   for (int64_t p = 0; p < kLedgerPartitions; ++p) audits.push_back(AuditLedgerPartition(p));
   for (int64_t p = 0; p < kCellPartitions; ++p) {
     audits.push_back(world_.Insist("a read of cells", [this, p] {

@@ -4,6 +4,7 @@
 #include <cstdio>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "base/async/scope.h"
 #include "base/checksum.h"
 #include "base/errors.h"
