@@ -7,6 +7,7 @@
 #include "base/status_macros.h"
 #include "base/strings.h"
 #include "cluster/sealed_file.h"
+#include "replica/stored_data.h"
 
 namespace tholos::cluster {
 namespace {
@@ -131,7 +132,7 @@ base::Task<absl::Status> RangeCleanup::DropAcquired(const Metadata& next,
   const TokenIntervals served = received ? stale : Difference(stale, own.pending);
   for (const auto& table : tables) {
     co_await deps_.fetcher.AwaitAdoptions(table->id, stale);
-    const bool incomplete = co_await HasData(table->id, served);
+    const bool incomplete = co_await replica::HasStoredData(deps_.engine, table->id, served);
     if (incomplete && !excused) {
       deps_.log.Warning(
           "ring",
@@ -170,25 +171,10 @@ base::Task<absl::Status> RangeCleanup::DropUnowned(Metadata::Ptr now) {
   co_return inherited_ ? co_await Save(epoch_, /*inherited=*/false) : absl::OkStatus();
 }
 
-// Tombstones count as data, and so does whatever cannot be read.
-base::Task<bool> RangeCleanup::HasData(data::TableId table, const TokenIntervals& tokens) {
-  if (tokens.empty()) co_return false;
-  const auto stats = co_await deps_.engine.Stats(table);
-  if (stats.ok() && stats->sstables == 0 && stats->memtable_bytes == 0) co_return false;
-  for (const sstable::TokenInterval& interval : tokens) {
-    const auto found = co_await deps_.engine.Read(
-        {.table = table, .range = sstable::RangeOf(interval), .row_limit = 1, .bytes_limit = 1},
-        base::Deadline::Infinite());
-    if (!found.ok()) co_return !absl::IsNotFound(found.status());
-    if (!found->partitions.empty() || found->more) co_return true;
-  }
-  co_return false;
-}
-
 // Dropping flushes the table, so it is skipped where a read finds nothing and no write can be in flight.
 base::Task<absl::Status> RangeCleanup::Drop(const data::TableSchema& table,
                                             const TokenIntervals& tokens, bool snapshot) {
-  const bool has_data = co_await HasData(table.id, tokens);
+  const bool has_data = co_await replica::HasStoredData(deps_.engine, table.id, tokens);
   if (!has_data && !HeldRecently(table.keyspace, tokens)) co_return absl::OkStatus();
   if (has_data && snapshot) {
     const std::string name = base::StrCat("before-cleanup-", newest_->members_epoch);

@@ -72,7 +72,6 @@ class RangeCleanup {
   base::Task<absl::Status> DropAcquired(const Metadata& next, const std::string& keyspace,
                                         const NodeTokens& own,
                                         const sstable::TokenIntervals& acquired);
-  base::Task<bool> HasData(data::TableId table, const sstable::TokenIntervals& tokens);
   base::Task<absl::Status> Drop(const data::TableSchema& table,
                                 const sstable::TokenIntervals& tokens, bool snapshot);
   base::Task<absl::Status> Save(uint64_t epoch, bool inherited);

@@ -17,6 +17,7 @@ tholos_module(replica
     steps.cc
     timestamp_source.cc
     write.cc
+    stored_data.cc
   SEEDED acceptor.cc digest.cc replica.cc
   DEPS base data ring rpc sstable storage
   TESTS
