@@ -236,7 +236,7 @@ int main(int argc, char** argv) {
   app.add_flag("--all", options.all_mutants,
                "Also runs the seeded bugs that take long to find (with --mutants)");
   app.add_flag("--known-seeds", options.known_seeds,
-               "Tries first the seed that is known to find a mutant (with --mutants)");
+               "Runs the mutants that have a known seed, that seed first (with --mutants)");
   app.add_flag("--mutants", options.mutants, "Runs the seeded bugs until each is found");
   app.add_option("--mutant", options.only_mutants, "These of the seeded bugs alone")
       ->delimiter(',')
