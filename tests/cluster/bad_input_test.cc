@@ -218,7 +218,9 @@ TEST_F(BadInput, DamageToTheLastAcknowledgedWriteStopsTheStart) {
 
 TEST_F(BadInput, FullDiskRefusesWritesAndRecovers) {
   ProcessCluster cluster(1);
-  if (mount("tmpfs", cluster.directory(0).c_str(), "tmpfs", 0, "size=160m") != 0) {
+  // Without the ballast, each of the two shards has room for the commit log segments that it
+  // replayed, a new one and a spare one, whichever shard allocates first.
+  if (mount("tmpfs", cluster.directory(0).c_str(), "tmpfs", 0, "size=288m") != 0) {
     GTEST_SKIP() << "cannot mount a small file system here; the simulated disk has this test too";
   }
   StartWithTable(cluster, 1);
