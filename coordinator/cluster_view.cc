@@ -1,8 +1,12 @@
 #include "coordinator/cluster_view.h"
 
+#include <memory>
+#include <vector>
+
 #include "base/errors.h"
 #include "base/status_macros.h"
 #include "replica/generation.h"
+#include "replica/holding.h"
 
 namespace tholos::coordinator {
 namespace {
@@ -10,6 +14,16 @@ namespace {
 // A write goes to all replicas. The fastest of another datacenter hands it on to the others there.
 bool GoesByLatency(const ring::ClusterState& state, Planner planner) {
   return planner == PlanRead || state.datacenters().size() > 1;
+}
+
+// Gossip may still believe in a node whose address has passed to its replacement.
+std::shared_ptr<const gossip::LivenessView::Set> AliveIn(const ring::ClusterState& state,
+                                                         const gossip::LivenessView& liveness) {
+  const std::vector<ring::NodeId> displaced = replica::DisplacedNodes(state);
+  if (displaced.empty()) return liveness.Snapshot();
+  auto alive = std::make_shared<gossip::LivenessView::Set>(*liveness.Snapshot());
+  for (const ring::NodeId& id : displaced) alive->erase(id);
+  return alive;
 }
 
 }  // namespace
@@ -52,7 +66,7 @@ absl::StatusOr<ReplicaPlan> PlanReplicas(ClusterView& cluster, const ring::Clust
                                          const ring::ReplicationStrategy& strategy,
                                          const ring::TokenReplicas& replicas,
                                          ConsistencyLevel level, Planner planner) {
-  const auto alive = cluster.liveness.Snapshot();
+  const auto alive = AliveIn(state, cluster.liveness);
   const LatencyMap* latencies = nullptr;
   if (GoesByLatency(state, planner)) latencies = &cluster.latencies.Now(cluster.clock.Now());
   absl::StatusOr<ReplicaPlan> plan = planner({.level = level,

@@ -125,6 +125,15 @@ void Gossiper::Answered(const Sender& sender) {
   if (sender.id == self_ || state == nullptr || state->generation != sender.generation) return;
   if (state->IsShutdown() || !detector_.Answered(sender.id, Now())) return;
   deps_.log.Info(kPart, base::StrCat("node ", Describe(sender.id), " is up"));
+  // An address has one node. Calls to an earlier one there succeed, so nothing else convicts it soon.
+  const auto address = AddressOf(sender.id);
+  std::vector<NodeId> displaced;
+  for (const auto& [id, other] : state_.endpoints()) {
+    if (id != sender.id && address.has_value() && AddressOf(id) == address) displaced.push_back(id);
+  }
+  for (const NodeId& id : displaced) {
+    if (detector_.IsAlive(id) && detector_.ShutDown(id)) Died(id, "another node has its address");
+  }
   PublishLiveness();
   Notify({sender.id, PeerEvent::Kind::kAlive, {}});
 }

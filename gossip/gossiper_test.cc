@@ -190,6 +190,18 @@ TEST(Gossiper, ANodeMayMove) {
   EXPECT_EQ(cluster[1].gossiper.AddressOf(Id(3))->ToString(), "elsewhere:7001");
 }
 
+TEST(Gossiper, ANodeIsDownOnceAnotherAnswersAtItsAddress) {
+  TestingCluster cluster(SeedFromEnvironment());
+  BootAll(&cluster, 3);
+  cluster.Settle(absl::Minutes(1));
+  cluster.Kill(3);
+  cluster.Boot(3, TestingCluster::Address(3), "test", Id(4));
+  const LivenessView& view = cluster[1].liveness;
+  cluster.simulation.RunUntil([&] { return view.IsAlive(Id(4)); }, absl::Seconds(10));
+  EXPECT_TRUE(view.IsAlive(Id(4)));
+  EXPECT_FALSE(view.IsAlive(Id(3)));
+}
+
 TEST(Gossiper, AnotherClustersNodeIsRefused) {
   TestingCluster cluster(SeedFromEnvironment());
   BootAll(&cluster, 2);

@@ -33,4 +33,25 @@ bool Holds(const ring::ClusterState& state, const ring::NodeId& node, std::strin
   });
 }
 
+std::vector<ring::NodeId> DisplacedNodes(const ring::ClusterState& state) {
+  std::vector<ring::NodeId> displaced;
+  for (const auto& [joining_id, joining] : state.nodes()) {
+    if (joining.status != ring::NodeStatus::kJoining) continue;
+    for (const auto& [id, other] : state.nodes()) {
+      if (other.status != ring::NodeStatus::kJoining && other.internode == joining.internode)
+        displaced.push_back(id);
+    }
+  }
+  return displaced;
+}
+
+bool MayStandIn(const ring::ClusterState& state, const ring::NodeId& node) {
+  const ring::NodeInfo* const self = state.Find(node);
+  if (self == nullptr) return true;
+  return self->status == ring::NodeStatus::kJoining &&
+         std::ranges::any_of(state.nodes(), [self](const auto& other) {
+           return other.first != self->id && other.second.internode == self->internode;
+         });
+}
+
 }  // namespace tholos::replica

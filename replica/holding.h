@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <string_view>
+#include <vector>
 
 #include "data/read.h"
 #include "ring/cluster_state.h"
@@ -19,5 +20,13 @@ bool Holds(const ring::ClusterState& state, const ring::NodeId& node, std::strin
 
 // The range of one token.
 inline data::TokenRange RangeOf(data::Token token) { return {token - 1, token}; }
+
+// A node may replace a dead one at the same address. Messages name only an address, so the
+// replacement then receives whatever is sent to the dead node, and must never answer in its name.
+
+// Returns the members whose address belongs to a joining node. They are dead, whatever gossip says.
+std::vector<ring::NodeId> DisplacedNodes(const ring::ClusterState& state);
+// Whether a request that arrives at `node` may have been meant for another member.
+bool MayStandIn(const ring::ClusterState& state, const ring::NodeId& node);
 
 }  // namespace tholos::replica

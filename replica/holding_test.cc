@@ -74,5 +74,22 @@ TEST(HoldsTest, TellsWhoHasTheDataAndWhoWillHaveIt) {
   EXPECT_TRUE(Holds(*quiet, Node(9), "system_local", RangeOf(5), Use::kRead));
 }
 
+TEST(HoldsTest, AReplacementAtTheSameAddressDisplacesTheDeadNode) {
+  const auto state = [](const char* joining_host) {
+    std::vector<ring::NodeInfo> nodes = {
+        {.id = Node(1), .internode = {"10.0.0.1", 7000}, .tokens = {100}},
+        {.id = Node(2), .internode = {"10.0.0.2", 7000}, .tokens = {200}},
+        {.id = Node(3), .internode = {joining_host, 7000}, .status = ring::NodeStatus::kJoining}};
+    return ring::ClusterState::Make(1, std::move(nodes), std::make_shared<const data::Schema>());
+  };
+  const auto same = state("10.0.0.2"), other = state("10.0.0.3");
+  EXPECT_EQ(DisplacedNodes(*same), std::vector{Node(2)});
+  EXPECT_TRUE(MayStandIn(*same, Node(3)));
+  EXPECT_FALSE(MayStandIn(*same, Node(1)));
+  EXPECT_TRUE(DisplacedNodes(*other).empty());
+  EXPECT_FALSE(MayStandIn(*other, Node(3)));
+  EXPECT_TRUE(MayStandIn(*other, Node(4))) << "it has not joined yet";
+}
+
 }  // namespace
 }  // namespace tholos::replica

@@ -145,7 +145,8 @@ static bool IsSuspended(const ring::ClusterState& state) {
 
 bool Replica::PassesAtOnce(const Request& request) {
   const ring::ClusterState& state = *Here().state.Get();
-  return request.planned && request.epoch == state.epoch() && !IsSuspended(state);
+  return request.planned && request.epoch == state.epoch() && !IsSuspended(state) &&
+         !MayStandIn(state, options_.self);
 }
 
 base::Task<absl::Status> Replica::Pass(data::TableId table, data::TokenRange range, Use use,
