@@ -189,13 +189,18 @@ Task<void> Year::LostDatacenter() {
   for (const int n : lost) dead.push_back(Die(n));
   co_await TakeOverIfVotersAreLost();
   world_.ResumeClients();
+  // A system keyspace may have begun to adapt by itself. That change needs the lost nodes as sources,
+  // and prints the forced removal as its way out.
+  const bool interrupted = world_.Metadata()->ring_change.has_value();
   co_await SendAlter({3, 0});
-  co_await world_.Await("the end of ALTER KEYSPACE without the lost datacenter",
-                        [this] { return !world_.Metadata()->ring_change.has_value(); });
-  if (world_.Chance(0.5)) co_await RemoveDead(dead.front(), false);
+  if (!interrupted) {
+    co_await world_.Await("the end of ALTER KEYSPACE without the lost datacenter",
+                          [this] { return !world_.Metadata()->ring_change.has_value(); });
+    if (world_.Chance(0.5)) co_await RemoveDead(dead.front(), false);
+  }
   std::vector<Task<void>> removals;
   removals.reserve(dead.size());
-  for (const Dead& each : dead) removals.push_back(RemoveDead(each, false));
+  for (const Dead& each : dead) removals.push_back(RemoveDead(each, interrupted));
   co_await base::WhenAll(std::move(removals));
   co_await RingChangeEnds();
 }
