@@ -181,6 +181,26 @@ TEST(PaxosRecoveryTest, BeyondTheGracePeriodTheRowsOfAllReplicasDecide) {
   }
 }
 
+// The row was committed and deleted, its tombstone is purged, and no acceptor has learned of the commit.
+TEST(PaxosRecoveryTest, AShortGracePeriodEndsAProposalOnceItsProposerIsGone) {
+  const auto read_after = [](absl::Duration age) {
+    PaxosCluster cluster;
+    const data::Schema& schema = cluster.state()->schema();
+    data::TableSchema table = *schema.FindTable(TestCluster::kTable);
+    table.gc_grace_seconds = 60;
+    cluster.Become(
+        cluster.NextEpoch(std::make_shared<const data::Schema>(*schema.WithAlteredTable(table, 4))),
+        {0, 1, 2});
+    const data::Timestamp ballot = cluster.Now();
+    for (const int node : {0, 1, 2})
+      cluster.AcceptWrite(node, ballot, PutRow("p", "c", ballot, "v"));
+    cluster.Pass(age);
+    return Show(cluster.ReadThrough({0, 1, 2}));
+  };
+  EXPECT_EQ(read_after(absl::Minutes(4)), ShownRows{"p/c=v"});
+  EXPECT_EQ(read_after(absl::Minutes(6)), ShownRows());
+}
+
 TEST(PaxosRecoveryTest, StateExpiresOnlyWhenAllReplicasHaveIt) {
   PaxosCluster cluster;
   const data::Timestamp ballot = cluster.Now() - 1'000'000;

@@ -34,7 +34,10 @@ bool IsStale(ShardContext& shard, const data::TableId& table, data::Timestamp ba
   if (schema == nullptr || shard.time.skew.TooWrong()) return false;
   const absl::Duration age =
       absl::Microseconds(shard.clock.WallMicros()) - absl::Microseconds(ballot);
-  return age > std::max(replica::kOpenMax, absl::Seconds(schema->gc_grace_seconds));
+  // A proposer stops at its deadline, and two clocks differ by at most twice the tolerated skew.
+  const absl::Duration proposer_gone =
+      std::min(replica::kOpenMax, 10 * shard.options.request_time_max + 2 * shard.time.skew.max());
+  return age > std::max(proposer_gone, absl::Seconds(schema->gc_grace_seconds));
 }
 
 base::Task<absl::Status> RepairRowsOf(ShardContext& shard, std::string write,

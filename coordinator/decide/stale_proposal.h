@@ -20,7 +20,8 @@
 namespace tholos::coordinator {
 
 // Whether a proposal that was last accepted at `ballot` is older than the table's gc_grace_seconds. It
-// never is before replica::kOpenMax, because its proposer might still commit it and report success.
+// never is while its proposer might still commit it and report success. That is a little over five
+// minutes, or replica::kOpenMax if clock skew is not limited.
 bool IsStale(ShardContext& shard, const data::TableId& table, data::Timestamp ballot);
 
 // Makes all replicas agree on what `write` (replica::Write::body) would change. Errors are those of a
