@@ -74,6 +74,17 @@ bool CanBeAdmitted(const Metadata& now, const ring::NodeId& id) {
   return Apply(now, now.epoch + 1, Admit{now.members_epoch, {{id, {0}}}}).verdict.ok();
 }
 
+// Roles are written at QUORUM over all datacenters, so no datacenter has acknowledged any alone.
+bool SurvivorsHaveAllRoles(const Metadata& now, const ring::Transfer& transfer,
+                           const ring::ReplicaSet& replicas, const NodeSet& down) {
+  if (!FollowsRing(transfer.keyspace) || !now.ring_change.has_value()) return false;
+  const auto lacking = absl::c_count_if(replicas, [&](const ring::NodeId& node) {
+    return down.contains(node) || now.ring_change->rebuilds.contains(node) ||
+           now.unstreamed.contains({node, transfer.keyspace});
+  });
+  return static_cast<size_t>(lacking) <= replicas.size() / 2;
+}
+
 }  // namespace
 
 StreamSources ChooseSources(const Metadata& now, const ring::ClusterState& state,
@@ -101,6 +112,10 @@ StreamSources ChooseSources(const Metadata& now, const ring::ClusterState& state
   const ring::TokenReplicas& replicas = ring::ReplicasOf(state, transfer);
   const bool expendable = transfer.keyspace == kExpendableKeyspace;
   absl::erase_if(sources.missing, [&](const ring::NodeId& node) {
+    if (now.RemovesAsDead(node) &&
+        SurvivorsHaveAllRoles(now, transfer, replicas.natural, outages.down)) {
+      return true;
+    }
     if (!expendable && !(now.ring_change.has_value() && now.ring_change->forced)) return false;
     if (now.RemovesAsDead(node)) return true;
     return outages.lasting.contains(node) &&

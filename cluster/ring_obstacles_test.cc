@@ -234,6 +234,14 @@ TEST(RingObstacles, ForceIsAdvisedOnlyWhereWritesMayBeLost) {
             "tholos remove n1:7000 n2:7000 --force");
 }
 
+TEST(RingObstacles, RolesNeedNoForceWhileTheSurvivorsMeetEveryQuorum) {
+  SmallCluster cluster({"dc1", "dc1", "dc2"}, {{"class", "NetworkTopologyStrategy"}, {"dc1", "2"}});
+  ASSERT_TRUE(
+      cluster.Put(Join{.member = MemberIn(7, "dc2"), .replaces = turns::Id(3), .in_turn = true}));
+  EXPECT_EQ(SmallCluster(cluster).CommandFor({turns::Id(3)}), "");
+  EXPECT_THAT(cluster.CommandFor({turns::Id(2), turns::Id(3)}), testing::EndsWith("--force"));
+}
+
 TEST(RingObstacles, AForcedChangeDoesNotSkipASourceThatWouldDropTheLastCopy) {
   SmallCluster cluster({"dc1", "dc1", "dc1"}, SimpleOf(1));
   ASSERT_TRUE(cluster.Put(Leave{.node = turns::Id(1), .forced = true, .in_turn = true}));

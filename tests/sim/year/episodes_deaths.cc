@@ -15,6 +15,23 @@ namespace {
 // The operator watches a change wait for so long before giving force.
 constexpr Micros kPatience = 12 * kSecond;
 
+// Roles that were first created during a ring change keep SimpleStrategy until the ring is at rest.
+// Two dead nodes can then be a quorum of their replicas, and the waiting change asks for force.
+bool QuorumOfRolesIsLost(World& world) {
+  const ring::ClusterState::Ptr state = world.Metadata()->State();
+  const auto ranges = state->Ranges("system_auth");
+  if (!ranges.ok()) return false;
+  std::vector<ring::NodeId> alive;
+  for (const int n : world.cluster().InUse())
+    alive.push_back(world.IdOf(n).value_or(ring::NodeId()));
+  return absl::c_any_of(*ranges, [&alive](const ring::RangeReplicas& range) {
+    const auto lost = absl::c_count_if(range.replicas, [&alive](const ring::NodeId& id) {
+      return !absl::c_linear_search(alive, id);
+    });
+    return static_cast<size_t>(lost) > range.replicas.size() / 2;
+  });
+}
+
 }  // namespace
 
 Year::Dead Year::Die(int n) {
@@ -56,7 +73,8 @@ Task<void> Year::RemoveDead(Dead dead, bool may_force) {
     const auto member = now->members.find(dead.id);
     if (member == now->members.end())
       co_return now->epoch > 0 ? absl::OkStatus() : absl::UnavailableError("no node serves");
-    const bool force = may_force && world_.now() > began + kPatience;
+    const bool force =
+        world_.now() > began + kPatience && (may_force || QuorumOfRolesIsLost(world_));
     absl::Status status;
     if (member->second.node.status == ring::NodeStatus::kJoining) {
       status = co_await admin_.Cancel(dead.machine);
@@ -80,7 +98,8 @@ Task<void> Year::ReplaceDead(Dead dead, int machine, bool may_force) {
     if (!cluster.in_use(machine)) {
       world_.Note(base::StrCat("n", machine, " replaces n", dead.machine));
       cluster.Join(machine, dead.machine);
-    } else if (may_force && !forced && world_.now() > began + kPatience) {
+    } else if (!forced && world_.now() > began + kPatience &&
+               (may_force || QuorumOfRolesIsLost(world_))) {
       forced = true;
       world_.Note(base::StrCat("n", machine, " restarts with replace_forced"));
       world_.SetReplaceForced(machine, true);
@@ -196,11 +215,21 @@ Task<void> Year::LostDatacenter() {
   if (!interrupted) {
     co_await world_.Await("the end of ALTER KEYSPACE without the lost datacenter",
                           [this] { return !world_.Metadata()->ring_change.has_value(); });
-    if (world_.Chance(0.5)) co_await RemoveDead(dead.front(), false);
   }
+  const bool one_by_one = !interrupted && world_.Chance(0.5);
+  const Micros began = world_.now();
+  const auto remove = [&](Dead each) -> Task<void> {
+    // A removal that waits for roles prints a command with all lost nodes.
+    while (one_by_one && each.id != dead.front().id &&
+           world_.Metadata()->members.contains(dead.front().id) &&
+           (world_.now() < began + kPatience || !QuorumOfRolesIsLost(world_))) {
+      co_await base::SleepFor(absl::Milliseconds(500));
+    }
+    co_await RemoveDead(each, interrupted);
+  };
   std::vector<Task<void>> removals;
   removals.reserve(dead.size());
-  for (const Dead& each : dead) removals.push_back(RemoveDead(each, interrupted));
+  for (const Dead& each : dead) removals.push_back(remove(each));
   co_await base::WhenAll(std::move(removals));
   co_await RingChangeEnds();
 }
