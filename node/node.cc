@@ -306,7 +306,8 @@ void NodeImpl::BuildRingMover() {
                                                                         .fs = deps_.fs,
                                                                         .engine = *engine_,
                                                                         .cluster = state_,
-                                                                        .catch_up = CatchUp()});
+                                                                        .catch_up = CatchUp(),
+                                                                        .self = id_});
   range_source_->RegisterWith(deps_.transport);
   range_fetcher_ = std::make_unique<replica::RangeFetcher>(replica::RangeFetcher::Deps{
       deps_.clock, deps_.random, deps_.executor, deps_.fs, *engine_, deps_.transport});

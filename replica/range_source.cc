@@ -5,6 +5,7 @@
 
 #include "base/status_macros.h"
 #include "base/strings.h"
+#include "replica/holding.h"
 
 namespace tholos::replica {
 namespace {
@@ -46,6 +47,8 @@ RangeSource::Answered RangeSource::OnExport(rpc::Incoming message) {
         co_await deps_.catch_up(message.epoch, message.from, message.deadline));
   }
   if (stopping_.is_set()) co_return absl::UnavailableError("the node is stopping");
+  if (MayStandIn(*deps_.cluster.Get(), deps_.self))
+    co_return absl::UnavailableError("the node at this address is not the source");
   auto& out = exports_[{request.name.table, request.name.name}];
   if (out == nullptr) {
     out = std::make_shared<Export>();

@@ -50,6 +50,7 @@ class RangeSource {
     storage::Engine& engine;
     const ring::ClusterStateHolder& cluster;
     CatchUp catch_up;
+    ring::NodeId self;
   };
   explicit RangeSource(Deps deps)
       : deps_(std::move(deps)), sharing_(storage::SharingOf(deps_.engine)) {}

@@ -189,6 +189,18 @@ TEST(CountTest, WhatHasAnIdCountsOnceWhoeverIsAsked) {
   EXPECT_EQ(stored.at(0).rows.at(0).cells.size(), 2U);
 }
 
+TEST(CountTest, ARetryAtAllReachesTheReplicaThatMissedTheIncrement) {
+  TestCluster cluster;
+  base::Uuid id;
+  id.bytes[15] = 1;
+  cluster.faults(2).apply_error = absl::InternalError("the disk has failed");
+  ASSERT_TRUE(Count(cluster, 0, Add("p", 3), kQuorum, id).ok());
+  cluster.faults(2).apply_error = absl::OkStatus();
+  ASSERT_EQ(CountIn(cluster.ReadReplica(2, ReadAll("p")).partitions), std::nullopt);
+  ASSERT_EQ(Count(cluster, 0, Add("p", 3), kAll, id), absl::OkStatus());
+  EXPECT_EQ(CountIn(cluster.ReadReplica(2, ReadAll("p")).partitions), 3);
+}
+
 TEST(CountTest, MessagesAreChecked) {
   const CountMessage original{kLocalQuorum, 77, Add("p", 3)};
   const std::string message = EncodeCount(original);
