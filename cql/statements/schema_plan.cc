@@ -1,5 +1,6 @@
 #include "cql/statements/schema_plan.h"
 
+#include <algorithm>
 #include <atomic>
 #include <memory>
 #include <string>
@@ -13,6 +14,8 @@
 
 namespace tholos::cql {
 namespace {
+
+constexpr absl::Duration kConfirmationMax = absl::Seconds(1);
 
 // Whether an ALTER leaves what it names as it was: with IF [NOT] EXISTS, or options of the same
 // values. Drivers would read the schema again for nothing.
@@ -53,11 +56,16 @@ base::Task<absl::Status> FollowWithPermissions(const SchemaChangeResult& change,
 }  // namespace
 
 base::Task<absl::Status> SchemaPlan::Execute(Request& request) const {
-  if (spec_.already_done && spec_.already_done(request.state->schema())) {
-    co_return absl::OkStatus();
-  }
+  // This node's schema may be stale, so only the metadata log can tell that there is nothing to do.
+  const bool seems_done = spec_.already_done && spec_.already_done(request.state->schema());
+  if (seems_done && request.who.is_node) co_return absl::OkStatus();
+  // Applications create their tables at every start, which must work without the metadata log too.
+  const bool may_go_unconfirmed = seems_done && spec_.kind.starts_with("create_");
+  base::Deadline deadline = request.routing.deadline;
+  if (may_go_unconfirmed)
+    deadline = std::min<base::Deadline>(deadline, request.services->clock.Now() + kConfirmationMax);
   // The change outlives this frame if the deadline passes, and may run on another thread.
-  auto nothing_to_do = std::make_shared<std::atomic<bool>>(false);
+  auto nothing_to_do = std::make_shared<std::atomic<bool>>(seems_done);
   cluster::SchemaService::Change change = [spec = spec_, nothing_to_do](
                                               const data::Schema& current,
                                               int64_t now_micros) -> absl::StatusOr<data::Schema> {
@@ -68,9 +76,15 @@ base::Task<absl::Status> SchemaPlan::Execute(Request& request) const {
     *nothing_to_do = true;
     return current;
   };
-  THOLOS_CO_ASSIGN_OR_RETURN(
-      const std::vector<std::string> warnings,
-      co_await request.services->schema.Apply(std::move(change), request.routing.deadline));
+  const auto applied = co_await request.services->schema.Apply(std::move(change), deadline);
+  if (!applied.ok() && may_go_unconfirmed && *nothing_to_do) {
+    request.result.warnings.push_back(
+        base::StrCat("It exists on this node, but the cluster has not confirmed that: ",
+                     applied.status().message()));
+    co_return absl::OkStatus();
+  }
+  if (!applied.ok()) co_return applied.status();
+  const std::vector<std::string>& warnings = *applied;
   if (*nothing_to_do) co_return absl::OkStatus();
   request.result.warnings.insert(request.result.warnings.end(), warnings.begin(), warnings.end());
   request.result.result = spec_.result;

@@ -141,6 +141,28 @@ TEST(Truncate, ACoordinatorThatMissedItWritesToTheNewGeneration) {
   }
 }
 
+// Node 2 misses the DROP of one table and the CREATE of another.
+TEST(ConditionalSchemaChange, IsNotAnsweredFromAStaleSchema) {
+  CqlStory story(3, 3);
+  ASSERT_TRUE(story.Start() && story.CreateTable("rows", kRowColumns));
+  rpc::SimNetwork& network = story.cluster().network();
+  for (const char* other : {"n0", "n1"}) network.Cut(other, "n2");
+  story.simulation().RunFor(absl::Seconds(30));
+  ASSERT_EQ(story.Run(0, "DROP TABLE t.rows"), absl::OkStatus());
+  ASSERT_EQ(story.Run(0, "CREATE TABLE t.other (k int PRIMARY KEY)"), absl::OkStatus());
+
+  const std::string create = "CREATE TABLE IF NOT EXISTS t.rows (k bigint PRIMARY KEY)";
+  const auto unconfirmed = story.cluster().QueryAndWait(2, create, AtLevel(kQuorum));
+  ASSERT_TRUE(unconfirmed.ok()) << unconfirmed.status();
+  EXPECT_THAT(unconfirmed->warnings, ElementsAre(HasSubstr("has not confirmed")));
+  EXPECT_FALSE(story.Run(2, "DROP TABLE IF EXISTS t.other").ok());
+
+  network.HealAll();
+  ASSERT_TRUE(story.Await([&] { return story.cluster().AllUp(); }, absl::Minutes(1), "healing"));
+  ASSERT_EQ(story.Run(2, create), absl::OkStatus());
+  EXPECT_THAT(story.Numbers(0, "SELECT k FROM t.rows"), IsEmpty());
+}
+
 TEST(Truncate, IsRefusedWhileAQuorumOfSomeRangeIsDownAndThenLosesNothing) {
   CqlStory story(3, 1);
   ASSERT_TRUE(story.Start() && story.CreateTable("rows", kRowColumns));

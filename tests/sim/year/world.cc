@@ -49,6 +49,10 @@ Result ResultOf(const absl::Status& status) {
   return overloaded || absl::IsUnavailable(status) ? Result::kNotApplied : Result::kUnknown;
 }
 
+bool IsUnconfirmed(const std::string& warning) {
+  return warning.find("the cluster has not confirmed") != std::string::npos;
+}
+
 Task<void> RunCommand(node::Node* node, World::Command command, base::Loop* driver,
                       std::shared_ptr<base::Completion<absl::Status>> completion) {
   absl::Status status = co_await command(*node);
@@ -310,6 +314,9 @@ Task<Answer> World::Send(RequestPtr request, SendOptions options) {
     const Page page = co_await SendPage(request->node, request->text, query, options.timeout);
     answer.status = page.result.status();
     answer.epoch = page.epoch;
+    // A node that cannot reach the metadata log answers IF NOT EXISTS from its own schema, and warns.
+    if (page.result.ok() && absl::c_any_of(page.result->warnings, IsUnconfirmed))
+      answer.status = absl::DeadlineExceededError(page.result->warnings.front());
     const auto* rows =
         page.result.ok() ? std::get_if<cql::RowsResult>(&page.result->result) : nullptr;
     if (rows == nullptr) break;
