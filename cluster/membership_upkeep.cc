@@ -156,6 +156,20 @@ base::Task<void> Membership::ChooseVoters() {
       if (members.empty()) continue;
       wanted = cluster::ChooseVoters(members, voters, alive);
     }
+    // A sole voter that adds a dead one loses its majority, and gossip takes seconds to notice a death.
+    if (voters.size() == 1 && wanted != voters) {
+      std::vector<base::Endpoint> addresses;
+      for (const ring::NodeInfo& node : members)
+        if (node.id != voters[0] && std::ranges::count(wanted, node.id) > 0)
+          addresses.push_back(node.internode);
+      const Answers answers = co_await Ask(std::move(addresses));
+      std::erase_if(wanted, [&](const ring::NodeId& id) {
+        return id != voters[0] && std::ranges::none_of(answers.hellos, [&id](const auto& answer) {
+                 return answer.second.id == id;
+               });
+      });
+      if (wanted.empty() || stopping_) continue;
+    }
     std::vector<ring::NodeId> sorted = voters;
     std::sort(sorted.begin(), sorted.end());
     if (wanted == sorted) continue;
