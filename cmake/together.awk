@@ -2,7 +2,7 @@
 # do not go together, nor do two of which one has a name in its unnamed namespace that the other one, or a header that it
 # includes, uses for anything at all: the compiler could take the one for the other. Macros and `using namespace` reach
 # the sources behind, too.
-BEGIN { together_max = 16 }
+BEGIN { if (!together_max) together_max = 16 }
 
 {
   sources[++count] = $2
