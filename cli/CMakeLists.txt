@@ -52,7 +52,7 @@ target_compile_definitions(tholos_cli PRIVATE THOLOS_VERSION="${PROJECT_VERSION}
 target_include_directories(tholos_cli PUBLIC ${tholos_SOURCE_DIR})
 target_link_libraries(tholos_cli PUBLIC tholos_client tholos_cql tholos_proto PkgConfig::edit CLI11::CLI11 absl::synchronization)
 
-add_executable(tholos main.cc bench.cc certificates.cc cql.cc maintenance.cc metadata.cc repair.cc ring_changes.cc snapshot.cc sstable.cc status.cc)
+add_executable(tholos main.cc bench.cc certificates.cc cql.cc maintenance.cc metadata.cc repair.cc repair_control.cc ring_changes.cc snapshot.cc sstable.cc status.cc)
 target_compile_definitions(tholos PRIVATE THOLOS_VERSION="${PROJECT_VERSION}")
 target_link_libraries(tholos PRIVATE tholos_cli tholos_sstable CLI11::CLI11)
 

@@ -1,6 +1,7 @@
 // tholos repairs, repair: ranges of nodes that lack writes, and making them whole.
 #include <CLI/CLI.hpp>
 #include <algorithm>
+#include <cmath>
 #include <iostream>
 #include <map>
 #include <tuple>
@@ -23,6 +24,8 @@ struct RepairOptions {
   std::string table;  // KEYSPACE.TABLE
   std::string range;  // START:END
   bool all = false;
+  bool incremental = false;
+  bool preview = false;
   double rate_mib = kRepairMibPerSecond;
 };
 
@@ -50,12 +53,16 @@ void ListRepairs(const GlobalOptions& global) {
       {{"Lacks writes"}, {"Table"}, {"Range"}, {"Since"}, {"Noted by"}, {"Why"}}, rows);
 }
 
-void RunAndPrint(RangeRepairer& repairer, const pb::RepairRangeRequest& request) {
+void RunAndPrint(RangeRepairer& repairer, const RepairOptions& options,
+                 pb::RepairRangeRequest request) {
+  request.set_incremental(options.incremental);
+  request.set_preview(options.preview);
   const RepairTotals totals = repairer.Run(request);
   std::cout << request.keyspace() << "." << request.table() << " "
             << TokenRangeText(request.start(), request.end()) << ": "
             << FormatCount(totals.partitions) << " partitions, " << FormatCount(totals.rows)
-            << " rows; " << FormatCount(totals.repaired) << " were mended" << std::endl;
+            << " rows; " << FormatCount(totals.repaired)
+            << (options.preview ? " would be mended" : " were mended") << std::endl;
 }
 
 std::vector<pb::RepairRangeRequest> AllTables(const GlobalOptions& global) {
@@ -103,9 +110,9 @@ void RepairNeeds(const GlobalOptions& global, const RepairOptions& options) {
       request.set_start(need.start());
       request.set_end(need.end());
       request.set_host_id(need.host_id());
-      RunAndPrint(repairer, request);
+      RunAndPrint(repairer, options, request);
     }
-    cleared &= ClearRepairNeeds(global, needs);
+    cleared &= options.preview || ClearRepairNeeds(global, needs);
   }
   if (!cleared) Fail("run it again for what still needs repair");
 }
@@ -129,15 +136,26 @@ void RepairTable(const GlobalOptions& global, const RepairOptions& options) {
   std::vector<RepairNeeded> needs = ListRepairNeeds(global, RepairNodes(global));
   std::erase_if(needs, [&](const RepairNeeded& each) { return !Covers(request, each.need); });
   RangeRepairer repairer(global, options.rate_mib);
-  RunAndPrint(repairer, request);
-  if (!ClearRepairNeeds(global, needs)) Fail("run it again for what still needs repair");
+  RunAndPrint(repairer, options, request);
+  if (!options.preview && !ClearRepairNeeds(global, needs))
+    Fail("run it again for what still needs repair");
+}
+
+void RepairEverything(const GlobalOptions& global, RepairOptions options) {
+  for (const pb::RepairRangeRequest& table : AllTables(global)) {
+    if (table.keyspace() == "system_local" || table.keyspace() == "system_traces") continue;
+    options.table = table.keyspace() + "." + table.table();
+    RepairTable(global, options);
+  }
 }
 
 void Repair(const GlobalOptions& global, const RepairOptions& options) {
-  if (options.all == !options.table.empty()) Fail("repair takes either KEYSPACE.TABLE or --all");
-  if (options.all && !options.range.empty()) Fail("--range is of a table");
+  if (options.all && !options.table.empty()) Fail("repair takes either KEYSPACE.TABLE or --all");
+  if (options.table.empty() && !options.range.empty()) Fail("--range is of a table");
+  if (std::isnan(options.rate_mib)) Fail("--rate takes a number");
   CatchInterrupts();
-  options.all ? RepairNeeds(global, options) : RepairTable(global, options);
+  if (options.all) return RepairNeeds(global, options);
+  options.table.empty() ? RepairEverything(global, options) : RepairTable(global, options);
 }
 
 }  // namespace
@@ -148,14 +166,26 @@ void AddRepair(CLI::App& app, GlobalOptions& global) {
   list->callback([&global] { ListRepairs(global); });
   auto options = std::make_shared<RepairOptions>();
   CLI::App* repair = app.add_subcommand(
-      "repair", "Makes replicas equal by reading at ALL; all of them must be up");
-  repair->add_option("table", options->table, "KEYSPACE.TABLE");
+      "repair", "Makes replicas equal now; all must be up. Nodes also do so by themselves");
+  repair->add_option("table", options->table, "KEYSPACE.TABLE; without it, all tables");
+  repair->add_flag("--incremental", options->incremental,
+                   "Compares only what was written since the last repair");
+  repair->add_flag("--preview", options->preview, "Counts the differences and changes nothing");
   repair->add_flag("--all", options->all, "What `tholos repairs` lists, instead of a table");
   repair->add_option("--range", options->range, "START:END, tokens; without it the whole ring");
   repair->add_option("--rate", options->rate_mib, "MiB a second that are read; 0: no limit")
-      ->check(CLI::NonNegativeNumber)
+      ->check(CLI::Range(0.0, 1e6))
       ->capture_default_str();
-  repair->callback([&global, options] { Repair(global, *options); });
+  AddRepairControl(*repair, global);
+  repair->require_subcommand(0, 1);
+  for (CLI::App* const command : repair->get_subcommands(nullptr)) {
+    for (const char* const name :
+         {"table", "--all", "--incremental", "--preview", "--range", "--rate"})
+      command->excludes(repair->get_option(name));
+  }
+  repair->callback([&global, options, repair] {
+    if (repair->get_subcommands().empty()) Repair(global, *options);
+  });
 }
 
 }  // namespace tholos::cli

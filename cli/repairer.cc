@@ -1,6 +1,9 @@
 // Repairs of ranges of tables, step by step.
 #include "cli/repairer.h"
 
+#include <unistd.h>
+
+#include <algorithm>
 #include <iostream>
 #include <limits>
 
@@ -18,13 +21,13 @@ constexpr int kTriesMax = 10;
 constexpr absl::Duration kRetryPause = absl::Seconds(1);
 constexpr int64_t kMinToken = std::numeric_limits<int64_t>::min();
 
-Connection ConnectTo(const GlobalOptions& global, const std::string& address) {
+}  // namespace
+
+Connection ConnectToNode(const GlobalOptions& global, const std::string& address) {
   GlobalOptions one = global;
   one.host = address;
   return Connection(one);
 }
-
-}  // namespace
 
 std::map<std::string, RepairNode> RepairNodes(const GlobalOptions& global) {
   Connection connection(global);
@@ -47,7 +50,7 @@ std::vector<RepairNeeded> ListRepairNeeds(const GlobalOptions& global,
       std::cerr << "tholos: " << node.address << " is down: what it has noted is not known\n";
       continue;
     }
-    Connection connection = ConnectTo(global, node.address);
+    Connection connection = ConnectToNode(global, node.address);
     grpc::ClientContext context;
     connection.SetDeadline(&context);
     pb::ListRepairNeedsResponse response;
@@ -75,7 +78,7 @@ std::string TokenRangeText(int64_t start, int64_t end) {
 bool ClearRepairNeeds(const GlobalOptions& global, const std::vector<RepairNeeded>& repaired) {
   bool all = true;
   for (const RepairNeeded& each : repaired) {
-    Connection connection = ConnectTo(global, each.noted_by);
+    Connection connection = ConnectToNode(global, each.noted_by);
     grpc::ClientContext context;
     connection.SetDeadline(&context);
     pb::ClearRepairNeedResponse response;
@@ -99,8 +102,23 @@ bool Covers(const pb::RepairRangeRequest& outer, const pb::RepairNeed& inner) {
   return inner.start() != inner.end() && inner.start() >= outer.start() && ends;
 }
 
+bool PrintScrub(const std::string& table, const v1::ScrubResponse& response) {
+  for (const v1::ScrubFinding& finding : response.findings()) {
+    std::cout << table << ": " << finding.error()
+              << "\n  unreadable token ranges: " << finding.lost() << "\n";
+    if (!finding.lost_for_good().empty())
+      std::cout << "  on no other replica: " << finding.lost_for_good() << "\n";
+    if (!finding.set_aside()) continue;
+    std::cout << (finding.lost_for_good().empty() ? "  these ranges are being restored; `tholos "
+                                                    "repair status` shows when that is done\n"
+                                                  : "  its unreadable rows were given up\n");
+  }
+  return std::ranges::all_of(response.findings(), &v1::ScrubFinding::set_aside);
+}
+
 RepairTotals RangeRepairer::Run(pb::RepairRangeRequest request) {
   RepairTotals totals;
+  request.set_bytes_per_second(static_cast<uint64_t>(bytes_per_second_));
   do {
     const absl::Time start = absl::Now();
     const pb::RepairRangeResponse step = Step(request);
@@ -108,7 +126,17 @@ RepairTotals RangeRepairer::Run(pb::RepairRangeRequest request) {
     totals.rows += step.rows();
     totals.repaired += step.repaired();
     request.set_cursor(step.cursor());
-    if (bytes_per_second_ > 0) {
+    totals.bytes_moved += step.bytes_moved();
+    if (isatty(STDERR_FILENO) != 0) {
+      std::cerr << "\r\033[K";
+      if (!step.cursor().empty()) {
+        std::cerr << request.keyspace() << "." << request.table() << ": "
+                  << static_cast<int>(100 * step.share_done()) << " %, " << totals.rows << " rows"
+                  << std::flush;
+      }
+    }
+    // During a rolling upgrade the node reads at ALL, reports no progress and leaves the pace to its client.
+    if (bytes_per_second_ > 0 && step.share_done() == 0 && step.bytes_moved() == 0) {
       absl::SleepFor(start + absl::Seconds(static_cast<double>(step.bytes()) / bytes_per_second_) -
                      absl::Now());
     }

@@ -21,6 +21,8 @@ struct RepairNode {
 // By their host ids.
 std::map<std::string, RepairNode> RepairNodes(const GlobalOptions& global);
 
+Connection ConnectToNode(const GlobalOptions& global, const std::string& address);
+
 // What one node has noted.
 struct RepairNeeded {
   v1::RepairNeed need;
@@ -43,7 +45,14 @@ struct RepairTotals {
   uint64_t partitions = 0;
   uint64_t rows = 0;
   uint64_t repaired = 0;  // partitions, at each replica that lacked something of them
+  uint64_t bytes_moved = 0;
 };
+
+// Prints what a scrub has found. Returns false if damage is left.
+bool PrintScrub(const std::string& table, const v1::ScrubResponse& response);
+
+// Adds the commands `status`, `pause`, `resume`, `limit` and `scrub` to `tholos repair`.
+void AddRepairControl(CLI::App& repair, GlobalOptions& global);
 
 // Ranges of tables, each to its end.
 class RangeRepairer {

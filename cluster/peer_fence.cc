@@ -16,6 +16,7 @@ bool IsFenced(rpc::Verb verb) {
     case Verb::kHello:
     case Verb::kEcho:
     case Verb::kMissedWrites:
+    case Verb::kProgress:
     // Gossip checks the sender's host id, and the metadata log checks its log id.
     case Verb::kGossipSyn:
     case Verb::kGossipAck:

@@ -31,6 +31,7 @@ tholos_module(data
     schema/state.cc
     schema/table.cc
     schema/table_options.cc
+    schema/tombstone_gc.cc
     schema/validate.cc
     selection.cc
     similarity.cc

@@ -4,7 +4,7 @@ tholos_module(node
     node.cc
     raw_values.cc
   SEEDED node.cc
-  DEPS cql cluster coordinator replica gossip storage rpc ring sstable data base)
+  DEPS cql repair cluster coordinator replica gossip storage rpc ring sstable data base)
 
 target_compile_definitions(tholos_node PRIVATE THOLOS_VERSION="${PROJECT_VERSION}")
 if(THOLOS_TESTS)

@@ -56,6 +56,9 @@ struct Config {
   absl::Duration slow_request = absl::Milliseconds(500);
   absl::Duration clock_skew_max = absl::Seconds(10);              // infinite: given as 0
   absl::Duration timestamp_ahead_max = absl::InfiniteDuration();  // given as 0
+  absl::Duration repair_interval = absl::Hours(24);               // infinite: given as 0
+  uint64_t repair_rate = 32 << 20;                                // bytes per second; 0: no limit
+  absl::Duration scrub_interval = absl::Hours(7 * 24);            // infinite: given as 0
   bool open_network = false;
   std::string authenticator = "allow_all";
   std::string authorizer = "allow_all";  // "roles" needs authenticator: password

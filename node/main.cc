@@ -116,6 +116,9 @@ NodeOptions ToNodeOptions(const Config& config) {
   options.incremental_backups = config.incremental_backups;
   options.hints_window = config.hints_window;
   options.balance_after = config.balance_after;
+  options.repair.interval = config.repair_interval;
+  options.repair.bytes_per_second = config.repair_rate;
+  options.repair.scrub_interval = config.scrub_interval;
   options.query_limits = config.limits;
   options.enforce_permissions = config.authorizer == "roles";
   options.clock_skew_max = config.clock_skew_max;

@@ -19,6 +19,7 @@
 #include "coordinator/system_schema.h"
 #include "cql/processor.h"
 #include "gossip/gossiper.h"
+#include "repair/service.h"
 #include "replica/decisions.h"
 #include "replica/range_fetch.h"
 #include "replica/range_source.h"
@@ -67,6 +68,7 @@ class NodeImpl final : public Node {
   ring::ClusterState::Ptr cluster() const override { return state_.Get(); }
   cluster::MetadataLog& metadata() override { return cluster_->log(); }
   cluster::RingMover& ring() override { return *ring_mover_; }
+  repair::Service& repair() override { return *repair_; }
   const gossip::LivenessView& liveness() const override { return liveness_; }
   const gossip::SkewView& skew() const override { return skew_; }
   const ring::NodeId& id() const override { return id_; }
@@ -81,6 +83,7 @@ class NodeImpl final : public Node {
   base::Task<absl::Status> OpenCoordinator();
   void BuildGossip(int64_t generation);
   base::Task<absl::Status> OpenCluster(cluster::LocalNode local);
+  void BuildRepair();
   void BuildReplica();
   void BuildReplicaService();
   void BuildRingMover();
@@ -106,6 +109,7 @@ class NodeImpl final : public Node {
   std::unique_ptr<base::FileSystem::Lock> lock_;  // of the directory
   std::unique_ptr<gossip::Gossiper> gossiper_;
   std::unique_ptr<cluster::Cluster> cluster_;
+  std::unique_ptr<repair::Service> repair_;  // The engine purges by its horizon.
   std::unique_ptr<storage::Engine> engine_;
   std::unique_ptr<replica::Replica> replica_;
   std::unique_ptr<coordinator::ClusterCoordinator> coordinator_;
@@ -136,9 +140,11 @@ base::Task<absl::Status> NodeImpl::Build() {
   id_ = local.id;
   BuildGossip(local.generation);
   THOLOS_CO_RETURN_IF_ERROR(co_await OpenCluster(std::move(local)));
+  BuildRepair();
   THOLOS_CO_RETURN_IF_ERROR(co_await OpenStorage());
   BuildReplica();
   THOLOS_CO_RETURN_IF_ERROR(co_await OpenCoordinator());
+  THOLOS_CO_RETURN_IF_ERROR(co_await repair_->Open(*engine_, CatchUp()));
   BuildReplicaService();
   BuildRingMover();
   THOLOS_CO_RETURN_IF_ERROR(co_await ring_mover_->Open());
@@ -159,8 +165,12 @@ base::Task<absl::Status> NodeImpl::Build() {
   THOLOS_CO_RETURN_IF_ERROR(co_await deps_.transport.Start());
   transport_started_ = true;
   THOLOS_CO_RETURN_IF_ERROR(co_await cluster_->Start());
-  THOLOS_CO_RETURN_IF_ERROR(
-      co_await coordinator::CheckMissedWrites(deps_.transport, deps_.clock, state_.Get(), id_));
+  // Nodes of an earlier release purge tombstones that this one may have missed.
+  if (state_.Get()->transition().format_level < ring::kGenerationsLevel) {
+    THOLOS_CO_RETURN_IF_ERROR(
+        co_await coordinator::CheckMissedWrites(deps_.transport, deps_.clock, state_.Get(), id_));
+  }
+  co_await repair_->Start(coordinator_->repair_needs());
   gossiper_->Start();
   gossip_started_ = true;
   coordinator_->Start();
@@ -191,8 +201,8 @@ base::Task<absl::Status> NodeImpl::OpenStorage() {
                                 : std::min(options_.clock_skew_max, absl::Hours(1));
   options.mutant_purge_expired = options_.faults.expired_purged_at_once;
   options.index_faults = options_.faults.indexes;
-  const storage::EngineDeps deps{deps_.clock, deps_.random,  deps_.executor,
-                                 deps_.fs,    deps_.metrics, deps_.log};
+  const storage::EngineDeps deps{deps_.clock,   deps_.random, deps_.executor,     deps_.fs,
+                                 deps_.metrics, deps_.log,    &repair_->horizon()};
   THOLOS_CO_ASSIGN_OR_RETURN(engine_, co_await storage::Engine::Open(std::move(options), deps,
                                                                      cluster_->metadata()->schema));
   co_return absl::OkStatus();
@@ -236,6 +246,32 @@ base::Task<absl::Status> NodeImpl::OpenCluster(cluster::LocalNode local) {
   co_return absl::OkStatus();
 }
 
+void NodeImpl::BuildRepair() {
+  repair_ = std::make_unique<repair::Service>(std::unique_ptr<repair::Context>(new repair::Context{
+      .options = options_.repair,
+      .faults = options_.faults.repair,
+      .directory = options_.data_directory,
+      .self = id_,
+      .mutation_bytes_max = options_.mutation_bytes_max,
+      .clock_skew_max = options_.clock_skew_max,
+      .clock = deps_.clock,
+      .random = deps_.random,
+      .executor = deps_.executor,
+      .fs = deps_.fs,
+      .log = deps_.log,
+      .metrics = deps_.metrics,
+      .transport = deps_.transport,
+      .cluster = state_,
+      .liveness = liveness_,
+      .is_lost =
+          [this](const ring::NodeId& node) { return cluster_->metadata()->RemovesAsDead(node); },
+      .is_unstreamed =
+          [this](const ring::NodeId& node, const std::string& keyspace) {
+            return cluster_->metadata()->unstreamed.contains({node, keyspace}) ||
+                   state_.Get()->transition().rebuilds.contains(node);
+          }}));
+}
+
 void NodeImpl::BuildReplica() {
   replica_ = std::make_unique<replica::Replica>(
       replica::ReplicaOptions{.self = id_, .faults = options_.faults.replica},
@@ -243,7 +279,8 @@ void NodeImpl::BuildReplica() {
                              .executor = deps_.executor,
                              .engine = *engine_,
                              .cluster = state_,
-                             .catch_up = CatchUp()});
+                             .catch_up = CatchUp(),
+                             .repair = &repair_->state()});
 }
 
 base::Task<absl::Status> NodeImpl::OpenCoordinator() {
@@ -301,13 +338,14 @@ void NodeImpl::BuildReplicaService() {
 }
 
 void NodeImpl::BuildRingMover() {
-  range_source_ =
-      std::make_unique<replica::RangeSource>(replica::RangeSource::Deps{.clock = deps_.clock,
-                                                                        .fs = deps_.fs,
-                                                                        .engine = *engine_,
-                                                                        .cluster = state_,
-                                                                        .catch_up = CatchUp(),
-                                                                        .self = id_});
+  range_source_ = std::make_unique<replica::RangeSource>(
+      replica::RangeSource::Deps{.clock = deps_.clock,
+                                 .fs = deps_.fs,
+                                 .engine = *engine_,
+                                 .cluster = state_,
+                                 .catch_up = CatchUp(),
+                                 .self = id_,
+                                 .repair = &repair_->state()});
   range_source_->RegisterWith(deps_.transport);
   range_fetcher_ = std::make_unique<replica::RangeFetcher>(replica::RangeFetcher::Deps{
       deps_.clock, deps_.random, deps_.executor, deps_.fs, *engine_, deps_.transport});
@@ -374,13 +412,16 @@ base::Task<void> NodeImpl::Leave() {
   auto turn = co_await leaving_.Acquire(1);
   if (std::exchange(left_, true)) co_return;
   stopping_.Set();
+  if (repair_ != nullptr) repair_->BeginStop();
   co_await scope_.Stop();
   if (gossip_started_) co_await ring_mover_->Stop();
   if (cluster_ != nullptr) co_await cluster_->Stop();
   if (gossip_started_) co_await gossiper_->Stop();
   if (range_source_ != nullptr) co_await range_source_->Stop();
   if (transport_started_) co_await deps_.transport.Stop();
+  if (repair_ != nullptr) co_await repair_->StopWork();
   if (coordinator_ != nullptr) co_await coordinator_->Stop();
+  if (repair_ != nullptr) co_await repair_->Close();
 }
 
 std::vector<PeerView> NodeImpl::Peers() const {

@@ -29,6 +29,8 @@
 #include "cql/query_processor.h"
 #include "gossip/liveness.h"
 #include "gossip/skew_view.h"
+#include "repair/faults.h"
+#include "repair/options.h"
 #include "replica/faults.h"
 #include "ring/cluster_state.h"
 #include "rpc/transport.h"
@@ -43,6 +45,10 @@ class MetadataLog;
 class RingMover;
 class SchemaService;
 }  // namespace tholos::cluster
+
+namespace tholos::repair {
+class Service;
+}
 
 namespace tholos::gossip {
 class GossipState;
@@ -61,6 +67,7 @@ struct Faults {
   cluster::Faults cluster;
   coordinator::Faults coordinator;
   replica::Faults replica;
+  repair::Faults repair;
 };
 
 struct NodeOptions {
@@ -107,6 +114,7 @@ struct NodeOptions {
   // Clients' timestamps that are further ahead of this node's clock are refused.
   absl::Duration timestamp_ahead_max = absl::InfiniteDuration();
   Faults faults;
+  repair::Options repair;
 };
 
 // All outlive the node.
@@ -164,6 +172,7 @@ class Node {
   // What all nodes agree on, and its log. On shard 0.
   virtual cluster::MetadataLog& metadata() = 0;
   virtual cluster::RingMover& ring() = 0;
+  virtual repair::Service& repair() = 0;
   virtual const gossip::LivenessView& liveness() const = 0;
   virtual const gossip::SkewView& skew() const = 0;
   virtual const ring::NodeId& id() const = 0;

@@ -11,11 +11,13 @@ tholos_module(replica
     range_fetch.cc
     range_messages.cc
     range_source.cc
+    repair_state.cc
     replica.cc
     request_notes.cc
     service.cc
     steps.cc
     timestamp_source.cc
+    token_set.cc
     write.cc
     stored_data.cc
   SEEDED acceptor.cc digest.cc replica.cc

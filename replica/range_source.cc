@@ -6,6 +6,7 @@
 #include "base/status_macros.h"
 #include "base/strings.h"
 #include "replica/holding.h"
+#include "replica/repair_state.h"
 
 namespace tholos::replica {
 namespace {
@@ -49,6 +50,14 @@ RangeSource::Answered RangeSource::OnExport(rpc::Incoming message) {
   if (stopping_.is_set()) co_return absl::UnavailableError("the node is stopping");
   if (MayStandIn(*deps_.cluster.Get(), deps_.self))
     co_return absl::UnavailableError("the node at this address is not the source");
+  if (deps_.repair != nullptr && deps_.repair->has_gaps()) {
+    sstable::TokenIntervals tokens;
+    for (const data::TokenRange& range : request.ranges)
+      tokens.push_back(sstable::IntervalOf(range));
+    const absl::Status complete =
+        deps_.repair->CheckComplete(request.name.table, Normalized(std::move(tokens)));
+    if (!complete.ok()) co_return absl::UnavailableError(complete.message());
+  }
   auto& out = exports_[{request.name.table, request.name.name}];
   if (out == nullptr) {
     out = std::make_shared<Export>();

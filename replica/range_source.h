@@ -51,6 +51,7 @@ class RangeSource {
     const ring::ClusterStateHolder& cluster;
     CatchUp catch_up;
     ring::NodeId self;
+    const RepairState* repair = nullptr;  // null: the node does not repair
   };
   explicit RangeSource(Deps deps)
       : deps_(std::move(deps)), sharing_(storage::SharingOf(deps_.engine)) {}

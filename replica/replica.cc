@@ -10,6 +10,7 @@
 #include "base/strings.h"
 #include "replica/digest.h"
 #include "replica/generation.h"
+#include "replica/repair_state.h"
 
 namespace tholos::replica {
 namespace {
@@ -38,8 +39,9 @@ Replica::Shard& Replica::Here() {
 
 template <typename Result>
 base::Task<Result> Replica::Access(base::Task<Result> access, data::TableId table,
-                                   base::Deadline deadline) {
+                                   base::Deadline deadline, std::optional<data::Token> written) {
   Result result = co_await std::move(access);
+  if (written.has_value()) MarkForRepair(table, *written);
   if (result.ok()) co_return result;
   absl::Status error;
   if constexpr (std::is_same_v<Result, absl::Status>) {
@@ -61,12 +63,46 @@ base::Task<absl::Status> Replica::CheckClosedTable(data::TableId table, base::De
   co_return CheckGeneration(*Here().state.Get(), table);
 }
 
+void Replica::MarkForRepair(const data::TableId& table, data::Token token) {
+  if (deps_.repair == nullptr) return;
+  Shard& here = Here();
+  if (const uint64_t epoch = here.state.Get()->epoch(); epoch != here.marks_epoch) {
+    here.marks.clear();
+    here.marks_epoch = epoch;
+  }
+  std::shared_ptr<WriteMarks>& marks = here.marks[table];
+  if (marks == nullptr) marks = deps_.repair->MarksOf(table);
+  marks->Add(token);
+  deps_.repair->NoteWrite();
+}
+
+absl::Status Replica::CheckComplete(const data::TableId& table,
+                                    const data::TokenRange& range) const {
+  if (deps_.repair == nullptr || !deps_.repair->has_gaps()) return absl::OkStatus();
+  return deps_.repair->CheckComplete(table, {sstable::IntervalOf(range)});
+}
+
+// A pass that begins while the write is on its way to the memtable may miss it, so this repeats.
+base::Task<absl::Status> Replica::ApplyRenewed(const Write& write, base::Deadline deadline) {
+  for (std::optional<int64_t> checked;;) {
+    const int64_t pass = deps_.repair->LatestPass(write.table);
+    if (checked == pass) co_return absl::OkStatus();
+    THOLOS_CO_ASSIGN_OR_RETURN(data::Mutation mutation, data::DecodeMutation(write.mutation()));
+    const bool renewed = RenewDeletions(pass, deps_.clock.WallSeconds(), &mutation.update);
+    if (!renewed && checked.has_value()) co_return absl::OkStatus();
+    std::string encoded = renewed ? data::EncodeMutation(mutation) : std::string(write.mutation());
+    THOLOS_CO_RETURN_IF_ERROR(co_await Access(deps_.engine.Apply(std::move(encoded), deadline),
+                                              write.table, deadline, write.token));
+    checked = pass;
+  }
+}
+
 // No coroutines: all that a node reads and writes goes through here.
 
 base::Task<absl::Status> Replica::Apply(const Write& write, Request request) {
-  if (!PassesAtOnce(request)) return ApplyLater(write, request);
+  if (request.late || !PassesAtOnce(request)) return ApplyLater(write, request);
   return Access(deps_.engine.ApplyKept(write.mutation(), request.deadline), write.table,
-                request.deadline);
+                request.deadline, write.token);
 }
 
 base::Task<absl::StatusOr<data::ReadResult>> Replica::Read(data::ReadCommand command,
@@ -100,8 +136,9 @@ base::Task<absl::StatusOr<storage::Updated>> Replica::Update(data::ReadCommand c
   if (!PassesAtOnce(request))
     return UpdateLater(std::move(command), std::move(function), request, use);
   const data::TableId table = command.table;
+  const data::Token token = command.key->token;
   return Access(deps_.engine.Update(std::move(command), std::move(function), request.deadline),
-                table, request.deadline);
+                table, request.deadline, token);
 }
 
 base::Task<absl::Status> Replica::ApplyLater(const Write& write, Request request) {
@@ -112,8 +149,10 @@ base::Task<absl::Status> Replica::ApplyLater(const Write& write, Request request
     }
   }
   THOLOS_CO_RETURN_IF_ERROR(co_await Pass(write.table, RangeOf(write.token), Use::kWrite, request));
+  if (request.late && deps_.repair != nullptr)
+    co_return co_await ApplyRenewed(write, request.deadline);
   co_return co_await Access(deps_.engine.ApplyKept(write.mutation(), request.deadline), write.table,
-                            request.deadline);
+                            request.deadline, write.token);
 }
 
 base::Task<absl::StatusOr<data::ReadResult>> Replica::ReadLater(data::ReadCommand command,
@@ -132,9 +171,11 @@ base::Task<absl::StatusOr<storage::Updated>> Replica::UpdateLater(data::ReadComm
   THOLOS_CO_RETURN_IF_ERROR(
       co_await Pass(command.table, RangeOf(command.key->token), use, request));
   const data::TableId table = command.table;
+  const data::Token token = command.key->token;
+  THOLOS_CO_RETURN_IF_ERROR(CheckComplete(table, RangeOf(token)));
   co_return co_await Access(
       deps_.engine.Update(std::move(command), std::move(function), request.deadline), table,
-      request.deadline);
+      request.deadline, token);
 }
 
 // The node knows of a later ring than that of `state`, and drops data that `state` would still let requests
@@ -146,7 +187,8 @@ static bool IsSuspended(const ring::ClusterState& state) {
 bool Replica::PassesAtOnce(const Request& request) {
   const ring::ClusterState& state = *Here().state.Get();
   return request.planned && request.epoch == state.epoch() && !IsSuspended(state) &&
-         !MayStandIn(state, options_.self);
+         !MayStandIn(state, options_.self) &&
+         (deps_.repair == nullptr || !deps_.repair->has_gaps());
 }
 
 base::Task<absl::Status> Replica::Pass(data::TableId table, data::TokenRange range, Use use,
@@ -157,7 +199,8 @@ base::Task<absl::Status> Replica::Pass(data::TableId table, data::TokenRange ran
       co_return absl::DeadlineExceededError("this node is cleaning up after a ring change");
     co_await base::SleepFor(kAttemptPause);
   }
-  co_return CheckRange(table, range, use, request);
+  THOLOS_CO_RETURN_IF_ERROR(CheckRange(table, range, use, request));
+  co_return use == Use::kRead ? CheckComplete(table, range) : absl::OkStatus();
 }
 
 // Messages of a new state come in crowds: the first asks for it, the others wait. Whoever sent a

@@ -11,6 +11,7 @@
 //   range   this node holds no copy of the range, or the request was planned before the ring last
 //           changed: refused, with its epoch, so that the coordinator can catch up and plan again
 //           (kNotReplica, base/errors.h). So a range that moves gets every write at its new place, too
+//   gap     this node has lost data of the range (repair_state.h): it takes writes, and refuses the rest
 //
 // A request that was planned by the state that this node has passes with one comparison: both have
 // worked out the same replicas.
@@ -19,8 +20,10 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <vector>
 
+#include "absl/container/flat_hash_map.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "base/async/event.h"
@@ -39,6 +42,9 @@
 
 namespace tholos::replica {
 
+class RepairState;
+class WriteMarks;
+
 struct ReplicaOptions {
   ring::NodeId self;
   Faults faults;
@@ -53,6 +59,8 @@ struct Request {
   bool planned = true;
   // The node that sent it, until it is answered; null: this one.
   const base::Endpoint* from = nullptr;
+  // A hint or a replayed batch: the write may be of any age.
+  bool late = false;
 };
 
 // Returns when the cluster state of `epoch`, which `from` knows, is in force here. Runs on any shard.
@@ -68,6 +76,7 @@ class Replica {
     storage::Engine& engine;
     const ring::ClusterStateHolder& cluster;
     CatchUp catch_up;
+    RepairState* repair = nullptr;  // null: the node does not repair
   };
   Replica(ReplicaOptions options, Deps deps);
 
@@ -85,6 +94,9 @@ class Replica {
                                                       storage::UpdateFunction function,
                                                       Request request, Use use = Use::kRead);
 
+  // kDataLoss if this node has lost data in the range, and repair has not restored it yet.
+  absl::Status CheckComplete(const data::TableId& table, const data::TokenRange& range) const;
+
   // What this replica answers for `result` where a digest is asked for.
   base::Hash128 DigestOf(const data::ReadResult& result) const;
 
@@ -96,6 +108,10 @@ class Replica {
 
     bool catching_up = false;
     base::Event caught_up;  // pulsed after each attempt
+
+    // A cache of RepairState::MarksOf, which is emptied at each new epoch.
+    absl::flat_hash_map<data::TableId, std::shared_ptr<WriteMarks>> marks;
+    uint64_t marks_epoch = 0;
   };
 
   Shard& Here();
@@ -109,12 +125,15 @@ class Replica {
                           const Request& request);
 
   // The engine closes a truncated table before the cluster state shows the TRUNCATE. These two turn
-  // the engine's error for such a table into the refusal that the sender can act on.
+  // the engine's error for such a table into the refusal that the sender can act on. An access that
+  // writes gives its token, which is then marked for repair.
   template <typename Result>
-  base::Task<Result> Access(base::Task<Result> access, data::TableId table,
-                            base::Deadline deadline);
+  base::Task<Result> Access(base::Task<Result> access, data::TableId table, base::Deadline deadline,
+                            std::optional<data::Token> written = std::nullopt);
   base::Task<absl::Status> CheckClosedTable(data::TableId table, base::Deadline deadline);
 
+  void MarkForRepair(const data::TableId& table, data::Token token);
+  base::Task<absl::Status> ApplyRenewed(const Write& write, base::Deadline deadline);
   base::Task<absl::Status> ApplyLater(const Write& write, Request request);
   base::Task<absl::StatusOr<data::ReadResult>> ReadLater(data::ReadCommand command,
                                                          Request request);

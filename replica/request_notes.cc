@@ -1,4 +1,5 @@
 #include "replica/request_notes.h"
+#include "data/schema/tombstone_gc.h"
 
 #include <algorithm>
 
@@ -20,7 +21,7 @@ data::Mutation MakeRequestNotes(const ring::ClusterState& state, const DecisionP
   if (table == nullptr || state.transition().format_level < ring::kGenerationsLevel) return notes;
   for (data::Row& row : notes.update.rows) {
     for (data::Cell& cell : row.cells) {
-      const int64_t dated = std::max<int64_t>(0, EndOfNote(cell) - table->gc_grace_seconds);
+      const int64_t dated = std::max<int64_t>(0, EndOfNote(cell) - data::GraceSeconds(*table));
       cell = data::Cell::Tombstone(cell.column, ballot, dated);
     }
   }

@@ -19,7 +19,8 @@ Request RequestOf(const rpc::Incoming& message) {
   return {.deadline = message.deadline,
           .epoch = message.epoch,
           .planned = message.verb != rpc::Verb::kHint,
-          .from = &message.from};
+          .from = &message.from,
+          .late = message.verb == rpc::Verb::kHint || message.verb == rpc::Verb::kReplayWrite};
 }
 
 }  // namespace

@@ -39,6 +39,10 @@ std::string_view VerbName(Verb verb) {
       return "BATCH_REMOVE";
     case Verb::kTransfer:
       return "TRANSFER";
+    case Verb::kRepair:
+      return "REPAIR";
+    case Verb::kProgress:
+      return "PROGRESS";
     case Verb::kCount:
       return "COUNT";
     case Verb::kCounterCut:
@@ -96,6 +100,7 @@ VerbClass ClassOf(Verb verb) {
     case Verb::kEpoch:
     case Verb::kHello:
     case Verb::kMissedWrites:
+    case Verb::kProgress:
       return VerbClass::kUrgent;
     case Verb::kWrite:
     case Verb::kReadData:
@@ -118,6 +123,7 @@ VerbClass ClassOf(Verb verb) {
       return VerbClass::kHints;
     case Verb::kRepairRead:
     case Verb::kRepairDigest:
+    case Verb::kRepair:
       return VerbClass::kRepair;
     case Verb::kRangeSize:
     case Verb::kRangeExport:

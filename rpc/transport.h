@@ -57,6 +57,8 @@ enum class Verb : uint16_t {
   kFind = 47,           // data: terms of a secondary index -> places of rows
   kCounterCut = 60,     // data: a cut of counter shards to respect -> the node's cut and state
   kTransfer = 61,       // data: hints, batches and repair needs of a node that is decommissioned
+  kRepair = 62,         // data: one step of a repair session (repair/messages.h)
+  kProgress = 63,       // data: a node's progress mark -> the highest one that was known before
 };
 std::string_view VerbName(Verb verb);
 

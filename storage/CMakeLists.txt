@@ -12,6 +12,7 @@ tholos_module(storage
     engine_open.cc
     engine_ranges.cc
     engine_schema.cc
+    engine_upkeep.cc
     flush.cc
     index/compact_vectors.cc
     index/dot_products.cc
@@ -42,6 +43,7 @@ tholos_module(storage
     storage_metrics.cc
     table.cc
     table_compaction.cc
+    table_damage.cc
     table_files.cc
     table_find.cc
     table_flush.cc

@@ -156,7 +156,11 @@ Task<absl::Status> ShardedEngine::Adopt(FilesPtr files, data::TableId table,
   for (const LiveTable& live : linked) generations.push_back(live.generation);
   const absl::Status adopted = co_await AdoptLinked(files, table, std::move(linked));
   const bool done = adopted.ok();
-  co_await OnEveryShard([table, done](ShardEngine& shard) { return shard.EndAdopt(table, done); });
+  for (const auto& tokens : co_await OnEveryShard(
+           [table, done](ShardEngine& shard) { return shard.EndAdopt(table, done); })) {
+    if (!done || on_adoption_ == nullptr) continue;
+    for (const sstable::TokenInterval& interval : tokens) on_adoption_(table, interval);
+  }
   if (!done) co_await files->Discard(std::move(generations));
   co_return adopted;
 }

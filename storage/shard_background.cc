@@ -12,6 +12,7 @@ namespace {
 
 constexpr absl::Duration kFlushRetryDelay = absl::Seconds(1);
 constexpr absl::Duration kQuietTime = absl::Minutes(1);
+constexpr absl::Duration kExpiryLook = absl::Minutes(1);
 constexpr absl::Duration kIndexRetryDelay = absl::Seconds(5);
 constexpr absl::Duration kIndexProgressPeriod = absl::Seconds(1);
 constexpr absl::Duration kOpenAgainDelay = absl::Seconds(10);
@@ -208,7 +209,9 @@ base::Task<void> ShardEngine::CompactionLoop() {
 base::Deadline ShardEngine::StartCompactions() {
   using Reason = sstable::CompactionPick::Reason;
   uint64_t backlog = 0;
-  base::Deadline again = base::Deadline::Infinite();
+  // Files expire, and the horizon advances, also while nothing is written.
+  base::Deadline again =
+      deps_.reconciled == nullptr ? base::Deadline::Infinite() : deps_.clock.Now() + kExpiryLook;
   std::vector<std::pair<TablePtr, sstable::CompactionPick>> due;
   for (const auto& [id, table] : tables_) {
     backlog += table->CompactionBacklog();

@@ -390,7 +390,7 @@ base::Task<absl::StatusOr<data::ReadResult>> ShardEngine::Read(data::ReadCommand
     table->read_times().End(began, deps_.clock);
     return base::Task<ReadAnswer>::Ready(data::ReadOf(**std::move(ready), std::move(command)));
   } else if (ready.has_value()) {
-    NoteCorruptRead(ready->status());
+    NoteCorruptRead(*table, ready->status());
     return base::Task<ReadAnswer>::Ready(ready->status());
   }
   return ReadRow(std::move(holder), table, std::move(command), began, std::move(state));
@@ -402,7 +402,7 @@ base::Task<absl::StatusOr<data::ReadResult>> ShardEngine::ReadRow(
   const CompactionThrottle::Reading reading(*throttle_);
   absl::StatusOr<data::RowState> found = co_await std::move(state);
   table->read_times().End(began, deps_.clock);
-  NoteCorruptRead(found.status());
+  NoteCorruptRead(*table, found.status());
   if (!found.ok()) co_return found.status();
   co_return data::ReadOf(*std::move(found), std::move(command));
 }
@@ -420,13 +420,14 @@ base::Task<absl::StatusOr<data::ReadResult>> ShardEngine::ReadRows(base::Gate::H
     result = source.status();
   }
   table->read_times().End(began, deps_.clock);
-  NoteCorruptRead(result.status());
+  NoteCorruptRead(*table, result.status());
   co_return result;
 }
 
 // A damaged block may be read often: 1, 2, 4, 8, ... reads leave a line.
-void ShardEngine::NoteCorruptRead(const absl::Status& status) {
+void ShardEngine::NoteCorruptRead(Table& table, const absl::Status& status) {
   if (!absl::IsDataLoss(status)) return;
+  table.NoteCorruption(status);
   metrics_.corrupt_reads.Add();
   if (std::has_single_bit(metrics_.corrupt_reads.value())) {
     deps_.log.Error("storage", base::ToStd(status.message()));
@@ -442,7 +443,7 @@ base::Task<absl::StatusOr<data::IndexMatches>> ShardEngine::Find(data::IndexQuer
   metrics_.reads.Add();
   const CompactionThrottle::Reading reading(*throttle_);
   auto found = co_await table->Find(std::move(query), deadline);
-  NoteCorruptRead(found.status());
+  NoteCorruptRead(*table, found.status());
   co_return found;
 }
 
@@ -539,11 +540,14 @@ base::Task<absl::Status> ShardEngine::BeginAdopt(data::TableId id, std::vector<L
   co_return co_await table->BeginAdopt(std::move(tables));
 }
 
-base::Task<void> ShardEngine::EndAdopt(data::TableId id, bool adopted) {
+base::Task<std::vector<sstable::TokenInterval>> ShardEngine::EndAdopt(data::TableId id,
+                                                                      bool adopted) {
   const auto table = FindTable(id);
-  if (!table.ok()) co_return;
+  if (!table.ok()) co_return std::vector<sstable::TokenInterval>();
+  std::vector<sstable::TokenInterval> tokens = (*table)->IncomingTokens();
   co_await (*table)->EndAdopt(adopted);
   NoteFlushed();
+  co_return tokens;
 }
 
 base::Task<absl::Status> ShardEngine::FreezeForDrop(data::TableId id, uint64_t moment) {

@@ -88,7 +88,8 @@ class ShardEngine final : public ReplaySink {
                                          const std::atomic<bool>* stop);
   base::Task<void> ForgetIncoming(data::TableId table, std::vector<uint64_t> generations);
   base::Task<absl::Status> BeginAdopt(data::TableId table, std::vector<LiveTable> tables);
-  base::Task<void> EndAdopt(data::TableId table, bool adopted);
+  // Returns the tokens of what was adopted.
+  base::Task<std::vector<sstable::TokenInterval>> EndAdopt(data::TableId table, bool adopted);
   // Dropping token ranges: when FreezeForDrop returns, all that came before `moment` is apart from
   // what comes later, and writes that are held may go on.
   base::Task<absl::Status> FreezeForDrop(data::TableId table, uint64_t moment);
@@ -103,6 +104,12 @@ class ShardEngine final : public ReplaySink {
                                                                      uint64_t moment);
   base::Task<absl::Status> SetAutoCompaction(std::optional<data::TableId> table, bool enabled);
   base::Task<absl::StatusOr<TableStats>> Stats(data::TableId table);
+  // Upkeep's calls of the same name (upkeep.h); engine_upkeep.cc.
+  base::Task<absl::StatusOr<data::ReadResult>> ReadGently(data::ReadCommand command);
+  base::Task<std::vector<data::TableId>> SuspectTables();
+  base::Task<absl::StatusOr<std::vector<Damage>>> FindDamage(data::TableId table, bool all_files,
+                                                             const std::atomic<bool>* stop);
+  base::Task<absl::Status> SetAside(data::TableId table, Damage damage);
   // All but the reads.
   base::Task<EngineActivity> Activity();
   // SSTables and memtables. From any thread.
@@ -137,7 +144,7 @@ class ShardEngine final : public ReplaySink {
                                  base::Task<absl::StatusOr<data::RowState>> state);
   base::Task<ReadAnswer> ReadRows(base::Gate::Holder holder, TablePtr table,
                                   data::ReadCommand command, Began began);
-  void NoteCorruptRead(const absl::Status& status);
+  void NoteCorruptRead(Table& table, const absl::Status& status);
   absl::StatusOr<TablePtr> FindTable(const data::TableId& id) const;
   absl::Status CheckDeadline(base::Deadline deadline) const;
   base::Task<absl::Status> WaitForRelease(WriteMoments::Write write, base::Deadline deadline);

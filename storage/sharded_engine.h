@@ -6,6 +6,7 @@
 //   engine_schema.cc       created and dropped tables
 //   engine_maintenance.cc  truncation and snapshots
 //   engine_ranges.cc       token ranges that come and go
+//   engine_upkeep.cc       what repair needs
 #pragma once
 
 #include <atomic>
@@ -23,7 +24,7 @@
 
 namespace tholos::storage {
 
-class ShardedEngine final : public Engine, public RangeSharing {
+class ShardedEngine final : public Engine, public RangeSharing, public Upkeep {
  public:
   ShardedEngine(EngineOptions options, EngineDeps deps)
       : options_(std::move(options)),
@@ -71,6 +72,12 @@ class ShardedEngine final : public Engine, public RangeSharing {
   base::Task<EngineActivity> Activity() override;
   uint64_t LiveBytes() const override;
   double WritePressureNow() override { return pressure_->Get(deps_.clock.Now()); }
+  base::Task<absl::StatusOr<data::ReadResult>> ReadGently(data::ReadCommand command) override;
+  base::Task<std::vector<data::TableId>> SuspectTables() override;
+  base::Task<absl::StatusOr<std::vector<Damage>>> FindDamage(
+      data::TableId table, bool all_files, const std::atomic<bool>* stop) override;
+  base::Task<absl::Status> SetAside(data::TableId table, Damage damage) override;
+  void OnAdoption(AdoptionListener listener) override { on_adoption_ = std::move(listener); }
   base::Task<void> Stop() override;
 
  private:
@@ -186,6 +193,7 @@ class ShardedEngine final : public Engine, public RangeSharing {
   std::vector<ShardPtr> shards_;
   data::Schema::Ptr schema_;  // under maintenance_, as files_ is
   FilesOfTables files_;       // with those of dropped tables whose removal failed
+  AdoptionListener on_adoption_;
   bool stopped_ = false;
   // Schema changes, truncation, snapshots and stopping, one at a time. All on shard 0.
   base::Semaphore maintenance_{1};

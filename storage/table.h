@@ -14,7 +14,7 @@
 // the table damaged: reads answer kDataLoss naming the file (other replicas must answer), writes
 // and flushes go on, nothing is compacted or removed. Its files are tried again now and then
 // (OpenAgain): a disk error that passes needs no restart. A damaged block is found when it is read:
-// that read alone fails.
+// that read alone fails. Repair heals both kinds (upkeep.h).
 #pragma once
 
 #include <atomic>
@@ -57,6 +57,7 @@
 #include "storage/storage_metrics.h"
 #include "storage/table_files.h"
 #include "storage/table_stats.h"
+#include "storage/upkeep.h"
 
 namespace tholos::storage {
 
@@ -171,6 +172,8 @@ class Table : public std::enable_shared_from_this<Table> {
   // is under way from the one to the other (purge_guard.h), so neither waits for the other.
   base::Task<absl::Status> BeginAdopt(std::vector<LiveTable> tables);
   base::Task<void> EndAdopt(bool adopted);
+  // The tokens of the files between the two. They may overlap.
+  std::vector<sstable::TokenInterval> IncomingTokens() const;
 
   // Dropping token ranges, over all shards at once (table_ranges.cc).
   //
@@ -208,6 +211,13 @@ class Table : public std::enable_shared_from_this<Table> {
   RequestTimes& write_times() { return write_times_; }
   // Opens what could not be opened before: if all of it can, the table is damaged no more.
   base::Task<void> OpenAgain();
+
+  // Upkeep (upkeep.h); table_damage.cc. NoteCorruption makes the file that an error names a suspect.
+  void NoteCorruption(const absl::Status& status);
+  bool has_suspect_files() const { return !suspects_.empty(); }
+  base::Task<absl::StatusOr<std::vector<Damage>>> FindDamage(bool all_files,
+                                                             const std::atomic<bool>* stop);
+  base::Task<absl::Status> SetAside(Damage damage);
 
   // Makes compactions that run end early; nothing new is begun.
   void BeginStop();
@@ -250,7 +260,7 @@ class Table : public std::enable_shared_from_this<Table> {
   base::Task<FoundRow> FindRowInSources(const data::DecoratedKey& key, std::string_view clustering);
   base::Task<FoundRow> CacheRow(base::Task<FoundRow> found, CachedRows::Ticket ticket,
                                 data::DecoratedKey key, std::string clustering);
-  CachedRows::Moment PurgedBefore() const { return {GcBeforeSeconds()}; }
+  CachedRows::Moment PurgedBefore() const { return {GraceEndSeconds()}; }
 
   // table_open.cc
   base::Task<absl::Status> Recover();
@@ -280,7 +290,9 @@ class Table : public std::enable_shared_from_this<Table> {
   // table_compaction.cc
   sstable::PickerState PickerStateNow() const;
   sstable::CompactionCandidate CandidateOf(const Part& part) const;
+  int64_t GraceEndSeconds() const;
   int64_t GcBeforeSeconds() const;
+  bool ExpiresWithoutRepair(const Part& part) const;
   data::Timestamp MemtableMinTimestamp() const;
   double PartitionsReplaced(const std::vector<uint64_t>& newer,
                             const std::vector<uint64_t>& largest) const;
@@ -324,6 +336,7 @@ class Table : public std::enable_shared_from_this<Table> {
   // space compactions correct.
   double rows_replaced_ = 1;
   absl::Status damage_;
+  std::set<uint64_t> suspects_;  // generations
 
   PurgeGuard purge_guard_;
   // Each compaction that runs has an element: the smallest timestamp of the SSTables that came meanwhile.

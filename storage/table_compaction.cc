@@ -9,6 +9,7 @@
 #include "base/check.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
+#include "data/schema/tombstone_gc.h"
 #include "storage/table.h"
 
 namespace tholos::storage {
@@ -35,13 +36,23 @@ data::Timestamp Table::MemtableMinTimestamp() const {
   return oldest;
 }
 
+int64_t Table::GraceEndSeconds() const {
+  return deps_.clock.WallSeconds() -
+         std::max(data::GraceSeconds(*schema_), options_.clock_ahead_seconds);
+}
+
 int64_t Table::GcBeforeSeconds() const {
-  const int64_t graceful =
-      deps_.clock.WallSeconds() -
-      std::max<int64_t>(schema_->gc_grace_seconds, options_.clock_ahead_seconds);
-  if (deps_.reconciled == nullptr) return graceful;
-  return std::min(graceful,
+  if (deps_.reconciled == nullptr) return GraceEndSeconds();
+  return std::min(GraceEndSeconds(),
                   deps_.reconciled->ReconciledUpTo(schema_->id, slice_.first, slice_.last));
+}
+
+// In a table of expiring data, whatever an expired value shadows on another replica has expired too. What a
+// deletion shadows may have been written without a TTL.
+bool Table::ExpiresWithoutRepair(const Part& part) const {
+  const sstable::TableStatistics& statistics = part.table->metadata().statistics;
+  return (schema_->default_ttl_seconds > 0 || strategy_.window_micros > 0) &&
+         statistics.tombstones == 0 && statistics.max_local_deletion_seconds < GraceEndSeconds();
 }
 
 sstable::CompactionCandidate Table::CandidateOf(const Part& part) const {
@@ -58,6 +69,8 @@ sstable::CompactionCandidate Table::CandidateOf(const Part& part) const {
       .dropped_bytes = part.dropped_bytes,
       .spans_shards = !slice_.Contains(sstable::ContentsOf(metadata)),
       .busy = compacting_now_.contains(part.generation()) || WaitsForRetry(part.generation())};
+  if (deps_.reconciled != nullptr && ExpiresWithoutRepair(part))
+    candidate.max_local_deletion_seconds = std::numeric_limits<int64_t>::min();
   if (!part.whole) {
     const sstable::TokenInterval held{part.live.held.front().first, part.live.held.back().last};
     candidate.tokens = sstable::Intersection(candidate.tokens, held).value_or(held);
@@ -213,6 +226,7 @@ void Table::NoteCompaction(const std::vector<uint64_t>& inputs, const absl::Stat
     if (failed_inputs_.empty()) compaction_failures_ = 0;
     return;
   }
+  NoteCorruption(status);
   const int doublings =
       absl::IsDataLoss(status) ? std::min(compaction_failures_, kRetryDoublingsMax) : 0;
   const absl::Duration delay = kRetryDelay * (1 << doublings);

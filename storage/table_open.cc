@@ -32,6 +32,7 @@ Task<absl::Status> Table::Recover() {
       Adopt(*std::move(opened));
     } else if (absl::IsNotFound(opened.status()) || absl::IsDataLoss(opened.status())) {
       unopened_.push_back(live.generation);
+      suspects_.insert(live.generation);
       NoteDamage(opened.status());
     } else {
       co_return opened.status();
@@ -162,6 +163,12 @@ Task<absl::Status> Table::BeginAdopt(std::vector<LiveTable> tables) {
   }
   adopting_.emplace(purge_guard_, oldest);
   co_return absl::OkStatus();
+}
+
+std::vector<sstable::TokenInterval> Table::IncomingTokens() const {
+  std::vector<sstable::TokenInterval> tokens;
+  for (const Part& part : incoming_) tokens.push_back(sstable::ContentsOf(part.table->metadata()));
+  return tokens;
 }
 
 Task<void> Table::EndAdopt(bool adopted) {

@@ -77,7 +77,7 @@ std::vector<pb::RepairRangeRequest> RangesToRepair(NodeClient& node, const Argum
 }
 
 void RepairTables(NodeClient& node, const std::vector<TableName>& tables,
-                  const std::vector<pb::RepairRangeRequest>& ranges) {
+                  const std::vector<pb::RepairRangeRequest>& ranges, bool preview) {
   // What is noted from here on is not taken off the list.
   const std::vector<RepairNeeded> needs =
       ListRepairNeeds(node.options(), RepairNodes(node.options()));
@@ -88,16 +88,29 @@ void RepairTables(NodeClient& node, const std::vector<TableName>& tables,
     for (pb::RepairRangeRequest request : ranges) {
       request.set_keyspace(table.keyspace);
       request.set_table(table.table);
+      request.set_preview(preview);
       const RepairTotals part = repairer.Run(request);
       totals.partitions += part.partitions;
       totals.repaired += part.repaired;
       std::copy_if(needs.begin(), needs.end(), std::back_inserter(covered),
                    [&](const RepairNeeded& each) { return Covers(request, each.need); });
     }
-    Say(absl::StrCat("Repaired ", table.keyspace, ".", table.table, ": ", totals.partitions,
-                     " partitions were read, ", totals.repaired, " mended"));
+    Say(absl::StrCat(preview ? "Compared " : "Repaired ", table.keyspace, ".", table.table, ": ",
+                     totals.partitions, " partitions were read, ", totals.repaired,
+                     preview ? " differ" : " mended"));
   }
-  ClearRepairNeeds(node.options(), covered);
+  if (!preview) ClearRepairNeeds(node.options(), covered);
+}
+
+void ScrubTables(NodeClient& node, const Arguments& arguments, pb::ScrubRequest::Action action) {
+  bool whole = true;
+  for (const TableName& table : Tables(node, arguments)) {
+    auto request = RequestFor<pb::ScrubRequest>(table);
+    request.set_action(action);
+    whole &= PrintScrub(table.keyspace + "." + table.table,
+                        node.CallLong(&pb::Admin::Stub::Scrub, request));
+  }
+  if (!whole) throw Failure(2, "error: damaged SSTables were found");
 }
 
 }  // namespace
@@ -117,6 +130,15 @@ void Compact(NodeClient& node, const Arguments& arguments) {
 void Cleanup(NodeClient& node, const Arguments& arguments) {
   (void)Tables(node, arguments);
   std::cout << "Nothing to do: nodes remove by themselves what does not belong to them any more.\n";
+}
+
+void Scrub(NodeClient& node, const Arguments& arguments) {
+  ScrubTables(node, arguments,
+              arguments.Has("-s") ? pb::ScrubRequest::DISCARD : pb::ScrubRequest::HEAL);
+}
+
+void Verify(NodeClient& node, const Arguments& arguments) {
+  ScrubTables(node, arguments, pb::ScrubRequest::REPORT);
 }
 
 void EnableAutoCompaction(NodeClient& node, const Arguments& arguments) {
@@ -169,7 +191,7 @@ void Repair(NodeClient& node, const Arguments& arguments) {
     const absl::Time began = absl::Now();
     Say(absl::StrCat("Starting repair ", command, ", repairing keyspace ", keyspace));
     try {
-      RepairTables(node, tables, RangesToRepair(node, arguments, ring));
+      RepairTables(node, tables, RangesToRepair(node, arguments, ring), arguments.Has("-prv"));
     } catch (const CLI::RuntimeError&) {  // the reason was printed
       Say(absl::StrCat("Repair ", command, " failed"));
       throw Failure(2, "error: Repair job has failed");

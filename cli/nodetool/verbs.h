@@ -50,6 +50,8 @@ void Rebuild(NodeClient& node, const Arguments& arguments);
 // table_verbs.cc
 void Flush(NodeClient& node, const Arguments& arguments);
 void Compact(NodeClient& node, const Arguments& arguments);
+void Scrub(NodeClient& node, const Arguments& arguments);
+void Verify(NodeClient& node, const Arguments& arguments);
 void Cleanup(NodeClient& node, const Arguments& arguments);
 void EnableAutoCompaction(NodeClient& node, const Arguments& arguments);
 void DisableAutoCompaction(NodeClient& node, const Arguments& arguments);

@@ -163,7 +163,8 @@ base::Task<absl::Status> CountWriter::CountSomewhere(data::Mutation increments,
     THOLOS_CO_ASSIGN_OR_RETURN(const std::string keyspace, KeyspaceOf(*state, increments.table));
     THOLOS_CO_ASSIGN_OR_RETURN(const ring::TokenReplicas* replicas,
                                state->FindTokenReplicas(keyspace, token));
-    if (IsIn(replicas->natural, self)) {
+    if (IsIn(replicas->natural, self) &&
+        shard_.replicas.own().CheckComplete(increments.table, replica::RangeOf(token)).ok()) {
       refusal = co_await leader_.Count(increments, options);
       if (EpochOfRefusal(refusal) == 0) co_return refusal;
       continue;
@@ -176,7 +177,7 @@ base::Task<absl::Status> CountWriter::CountSomewhere(data::Mutation increments,
     if (message.empty()) message = EncodeCount({options.consistency, random_.Next(), increments});
     std::vector<FailedReplica> behind;
     for (const ReplicaPlan::Target& target : plan.targets) {
-      if (!IsIn(replicas->natural, target.node)) continue;
+      if (!IsIn(replicas->natural, target.node) || target.node == self) continue;
       refusal = co_await CountAt(target.node, message, token, plan.epoch, options);
       if (IsUnanswered(refusal) && !base::GetRequestError(refusal).has_value()) {
         if (shard_.options.faults.silent_leader_replaced) continue;

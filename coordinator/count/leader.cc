@@ -167,6 +167,8 @@ base::Task<absl::StatusOr<Writer::Prepared>> CountLeader::CountHere(RoundPtr rou
           : why;
     }
     if (base::GetRequestError(why).has_value()) co_return why;
+    if (!may_have_counted && absl::IsDataLoss(why))
+      co_return base::Overloaded(base::ToStd(why.message()));
     co_return UnknownCount(round->options.consistency, required, why);
   }
   folder_.Request(increments.table(), increments.key(), crowded);

@@ -9,6 +9,8 @@
 #include "coordinator/decide/settled_note.h"
 #include "coordinator/decide/stale_proposal.h"
 #include "coordinator/trace.h"
+#include "data/codec.h"
+#include "replica/repair_state.h"
 #include "replica/request_notes.h"
 
 namespace tholos::coordinator {
@@ -65,6 +67,16 @@ absl::StatusOr<replica::WritePtr> MakeWrite(const Deciding& deciding,
   if (!made.has_value()) return replica::WritePtr();
   THOLOS_ASSIGN_OR_RETURN(replica::Write write, replica::Write::Of(*made, bytes_max));
   return std::make_shared<const replica::Write>(std::move(write));
+}
+
+// A repair pass may have run since the proposal was made (replica::RenewDeletions).
+absl::StatusOr<Proposal> WithRenewedDeletions(ShardContext& shard, Proposal proposal) {
+  THOLOS_ASSIGN_OR_RETURN(const replica::Write write, replica::Write::Parse(proposal.write));
+  THOLOS_ASSIGN_OR_RETURN(data::Mutation mutation, data::DecodeMutation(write.mutation()));
+  const int64_t now = shard.clock.WallSeconds();
+  if (replica::RenewDeletions(now - 1, now, &mutation.update))
+    proposal.write = replica::Write::Again(mutation).body;
+  return proposal;
 }
 
 void NoteStep(const TraceHandle& trace, std::string what) {
@@ -328,8 +340,9 @@ base::Task<absl::StatusOr<bool>> Proposer::Recover(const Deciding& deciding,
     co_return co_await Supersede(deciding, ballot, standing, attempts);
   }
   if (!co_await Accept(deciding, ballot, standing.newest, &attempts->latest)) co_return false;
+  THOLOS_CO_ASSIGN_OR_RETURN(Proposal late, WithRenewedDeletions(shard_, standing.newest));
   THOLOS_CO_RETURN_IF_ERROR(
-      co_await Write(deciding, ballot, standing.newest, {QuorumLevelOf(deciding.serial)}));
+      co_await Write(deciding, ballot, std::move(late), {QuorumLevelOf(deciding.serial)}));
   co_return true;
 }
 

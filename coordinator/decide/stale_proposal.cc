@@ -7,6 +7,7 @@
 #include "base/status_macros.h"
 #include "coordinator/read/read.h"
 #include "data/codec.h"
+#include "data/schema/tombstone_gc.h"
 #include "replica/decisions.h"
 #include "replica/write.h"
 
@@ -37,7 +38,7 @@ bool IsStale(ShardContext& shard, const data::TableId& table, data::Timestamp ba
   // A proposer stops at its deadline, and two clocks differ by at most twice the tolerated skew.
   const absl::Duration proposer_gone =
       std::min(replica::kOpenMax, 10 * shard.options.request_time_max + 2 * shard.time.skew.max());
-  return age > std::max(proposer_gone, absl::Seconds(schema->gc_grace_seconds));
+  return age > std::max(proposer_gone, absl::Seconds(data::GraceSeconds(*schema)));
 }
 
 base::Task<absl::Status> RepairRowsOf(ShardContext& shard, std::string write,

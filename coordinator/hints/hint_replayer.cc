@@ -10,6 +10,7 @@
 #include "coordinator/plan_again.h"
 #include "data/codec.h"
 #include "data/counter.h"
+#include "data/schema/tombstone_gc.h"
 #include "replica/expiry_faults.h"
 
 namespace tholos::coordinator {
@@ -186,7 +187,7 @@ replica::WritePtr HintReplayer::ToDeliver(const ring::NodeId& target, const Hint
   }
   const absl::Duration age = absl::Microseconds(deps_.clock.WallMicros() - hint.created_micros);
   const bool late =
-      age > absl::Seconds(table->gc_grace_seconds) && !deps_.faults.hints_outlive_grace;
+      age > absl::Seconds(data::GraceSeconds(*table)) && !deps_.faults.hints_outlive_grace;
   if (late || deps_.faults.hints_expire_anew) {
     absl::StatusOr<data::Mutation> mutation = data::DecodeMutation(write->mutation());
     if (!mutation.ok()) {

@@ -12,6 +12,7 @@
 #include "base/strings.h"
 #include "coordinator/system_schema.h"
 #include "data/codec.h"
+#include "data/schema/tombstone_gc.h"
 #include "replica/expiry_faults.h"
 
 namespace tholos::coordinator {
@@ -283,7 +284,7 @@ bool Batchlog::IsTooOld(const LoggedBatch& batch,
   const ring::ClusterState::Ptr state = deps_.cluster.Get();
   return std::any_of(mutations.begin(), mutations.end(), [&](const data::Mutation& mutation) {
     const auto table = state->schema().FindTable(mutation.table);
-    return table != nullptr && age_seconds > table->gc_grace_seconds;
+    return table != nullptr && age_seconds > data::GraceSeconds(*table);
   });
 }
 

@@ -198,7 +198,9 @@ base::Task<void> Writer::SendTo(ReplicaPlan::Target replica, std::shared_ptr<Req
 base::RunningNow Writer::ApplyHere(ReplicaPlan::Target replica, std::shared_ptr<Request> request) {
   auto under_way = shard_.room.replicas.Send(ReplicaQueues::Kind::kWrite, replica.node);
   const absl::Status applied = co_await shard_.replicas.own().Apply(
-      *request->write, {.deadline = request->deadline, .epoch = request->plan.epoch});
+      *request->write, {.deadline = request->deadline,
+                        .epoch = request->plan.epoch,
+                        .late = request->verb == rpc::Verb::kReplayWrite});
   under_way.Ended(applied);
   if (!Took(replica, applied, *request)) co_await HintFor(replica.node, std::move(request));
 }

@@ -60,6 +60,7 @@ absl::Status CheckCompact(const TableSchema& table) {
 OptionMap ExtensionsOfUsers(const TableSchema& table) {
   OptionMap extensions = table.options.extensions;
   extensions.erase(kExtension);
+  extensions.erase("tombstone_gc");
   std::erase_if(extensions, [](const auto& one) { return IsIndexExtension(one.first); });
   return extensions;
 }

@@ -7,6 +7,7 @@
 #include "data/counter.h"
 #include "data/schema/compact.h"
 #include "data/schema/schema.h"
+#include "data/schema/tombstone_gc.h"
 
 namespace tholos::data {
 namespace {
@@ -102,6 +103,7 @@ std::vector<std::string> OptionsOf(const TableSchema& table) {
   add("min_index_interval", o.min_index_interval);
   add("read_repair", QuoteString(o.read_repair));
   add("speculative_retry", QuoteString(o.speculative_retry));
+  if (const auto gc = TombstoneGcOf(table)) add("tombstone_gc", MapText(gc->ToOptions(), false));
   return options;
 }
 

@@ -14,6 +14,7 @@
 #include "data/schema/indexes.h"
 #include "data/schema/option_checks.h"
 #include "data/schema/schema.h"
+#include "data/schema/tombstone_gc.h"
 #include "data/types/shown.h"
 
 namespace tholos::data {
@@ -118,6 +119,11 @@ absl::Status Assign(std::string_view name, const OptionValue& value, TableSchema
   if (name == "min_index_interval") return set.Integer(&options.min_index_interval);
   if (name == "read_repair") return set.Text(&options.read_repair);
   if (name == "speculative_retry") return set.Text(&options.speculative_retry);
+  if (name == "tombstone_gc") {
+    OptionMap gc;
+    THOLOS_RETURN_IF_ERROR(set.Map(&gc));
+    return SetTombstoneGc(gc, table);
+  }
   if (IsOptionOfOldCassandra(name)) return absl::OkStatus();
   return Malformed("Unknown property '", name, "'");
 }
@@ -136,6 +142,8 @@ absl::Status SetTableOption(std::string_view name, const OptionValue& value, Tab
   if (name == "extensions") {
     SetCompact(IsCompact(*table), &changed);
     KeepIndexes(*table, &changed);
+    if (const auto gc = TombstoneGcOf(*table))
+      THOLOS_RETURN_IF_ERROR(SetTombstoneGc(gc->ToOptions(), &changed));
   }
   if (name == "compaction") THOLOS_RETURN_IF_ERROR(CompleteCompaction(&options.compaction));
   if (name == "compression") THOLOS_RETURN_IF_ERROR(CompleteCompression(&options.compression));

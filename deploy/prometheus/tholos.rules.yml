@@ -9,7 +9,7 @@ groups:
         labels: {severity: page}
         annotations:
           summary: "{{ $labels.instance }} does not answer"
-          description: "Start it again with the same data directory. Beyond the hints window it needs a repair afterwards."
+          description: "Start it again with the same data directory. Repair brings it up to date."
       - alert: TholosRequestsUnavailable
         expr: sum by (instance, operation) (rate(tholos_coordinator_unavailable_total[5m])) > 0
         for: 1m
@@ -84,7 +84,27 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "{{ $labels.instance }} knows of nodes that lack writes"
-          description: "`tholos repairs` lists them; `tholos repair --all` mends them when all nodes are up."
+          description: "`tholos repairs` lists them. They are repaired when all their replicas are up."
+      - alert: TholosRepairOverdue
+        expr: max by (instance) (tholos_repair_overdue_tables) > 0
+        for: 30m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} has tables that are overdue for repair and keep their tombstones"
+          description: "`tholos repair status` says what the repair waits for."
+      - alert: TholosDataIncomplete
+        expr: max by (instance) (tholos_repair_incomplete_tables) > 0
+        for: 15m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} has lost data, and serves no reads of it until repair has restored it"
+          description: "`tholos repair status` says what the repair waits for."
+      - alert: TholosDataLost
+        expr: max by (instance) (tholos_repair_unrecoverable_tables) > 0
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.instance }} has lost rows that no other replica can restore"
+          description: "`tholos repair status` names the lost token ranges."
       - alert: TholosClockWrong
         expr: abs(tholos_gossip_clock_ahead_microseconds) > 500000
         for: 5m

@@ -19,6 +19,7 @@
 #include "node/grpc/status.h"
 #include "node/process_stats.h"
 #include "proto/tholos/v1/admin.grpc.pb.h"
+#include "repair/service.h"
 
 namespace tholos::node {
 namespace {
@@ -116,6 +117,21 @@ class AdminService : public pb::Admin::CallbackService {
                                         const pb::RepairRangeRequest* request,
                                         pb::RepairRangeResponse* response) override {
     return Run(call, *request, RunRepairRange(deps_.node, deps_.clock, *request, *response));
+  }
+  grpc::ServerUnaryReactor* GetRepairStatus(grpc::CallbackServerContext* call,
+                                            const pb::GetRepairStatusRequest* request,
+                                            pb::GetRepairStatusResponse* response) override {
+    return Run(call, *request, FillRepairStatus(deps_.node, *response));
+  }
+  grpc::ServerUnaryReactor* SetRepair(grpc::CallbackServerContext* call,
+                                      const pb::SetRepairRequest* request,
+                                      pb::SetRepairResponse*) override {
+    return Run(call, *request, RunSetRepair(deps_.node, *request));
+  }
+  grpc::ServerUnaryReactor* Scrub(grpc::CallbackServerContext* call,
+                                  const pb::ScrubRequest* request,
+                                  pb::ScrubResponse* response) override {
+    return Run(call, *request, RunScrub(deps_.node, *request, *response));
   }
   grpc::ServerUnaryReactor* GetMetadataLog(grpc::CallbackServerContext* call,
                                            const pb::GetMetadataLogRequest* request,
@@ -405,6 +421,12 @@ class AdminService : public pb::Admin::CallbackService {
                                        pb::SnapshotResponse& response) {
     THOLOS_CO_ASSIGN_OR_RETURN(const data::TableId table,
                                FindTable(request.keyspace(), request.table()));
+    const absl::Status complete =
+        deps_.node.repair().state().CheckComplete(table, {sstable::TokenInterval::All()});
+    if (!complete.ok()) {
+      co_return absl::FailedPreconditionError(
+          base::StrCat("the snapshot would be incomplete: ", base::ToStd(complete.message())));
+    }
     THOLOS_CO_ASSIGN_OR_RETURN(const storage::TableSnapshot snapshot,
                                co_await deps_.node.engine().Snapshot(table, request.name()));
     FillSnapshot(table, snapshot, response.mutable_snapshot());

@@ -4,12 +4,14 @@
 #include <string>
 #include <utility>
 
+#include "base/coding.h"
 #include "base/errors.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
 #include "coordinator/coordinator_impl.h"
 #include "coordinator/repair/range_repair.h"
 #include "proto/tholos/v1/admin.pb.h"
+#include "repair/service.h"
 
 namespace tholos::node {
 namespace {
@@ -21,6 +23,55 @@ absl::StatusOr<base::Uuid> ParseId(std::string_view what, const std::string& tex
   const auto id = base::Uuid::Parse(text);
   if (!id.ok()) return base::InvalidRequest(base::StrCat(what, " '", text, "' is no UUID"));
   return *id;
+}
+
+absl::StatusOr<data::TableId> TableToRepair(Node& node, const std::string& keyspace,
+                                            const std::string& name) {
+  if (node.life() != Node::Life::kServing)
+    return absl::FailedPreconditionError("the node was drained: it has left the others");
+  const auto table = node.cluster()->schema().FindTable(keyspace, name);
+  if (table == nullptr)
+    return base::InvalidRequest(base::StrCat("there is no table ", keyspace, ".", name));
+  return table->id;
+}
+
+// The cursor of a job is this prefix and the job's number. Another node begins the job anew.
+constexpr std::string_view kJobCursor = "job:";
+
+base::Task<absl::Status> PollRepairJob(Node& node, coordinator::RangeRepair repair,
+                                       const v1::RepairRangeRequest& request,
+                                       v1::RepairRangeResponse& response) {
+  uint64_t job = 0;
+  if (!repair.cursor.empty()) {
+    if (repair.cursor.size() != kJobCursor.size() + 8 || !repair.cursor.starts_with(kJobCursor))
+      co_return base::InvalidRequest("that is no cursor of a repair");
+    job = base::LoadFixed64(repair.cursor.data() + kJobCursor.size());
+  }
+  const repair::Mode mode{.full = !request.incremental(),
+                          .preview = request.preview(),
+                          .bytes_per_second = request.has_bytes_per_second()
+                                                  ? request.bytes_per_second()
+                                                  : node.repair().rate()};
+  const auto polled = co_await node.repair().jobs().Poll(
+      {repair.table, {sstable::IntervalOf(repair.range)}, repair.node, mode}, job);
+  // Without its type, a client would take this error for a failure to reach this node.
+  if (absl::IsUnavailable(polled.status())) {
+    co_return base::MakeRequestError(
+        {.kind = base::RequestErrorKind::kUnavailable, .consistency = "ALL"},
+        base::ToStd(polled.status().message()));
+  }
+  THOLOS_CO_ASSIGN_OR_RETURN(const repair::JobProgress progress, polled);
+  response.set_partitions(progress.totals.partitions);
+  response.set_rows(progress.totals.rows);
+  response.set_bytes(progress.totals.bytes_read);
+  response.set_repaired(progress.totals.repaired);
+  response.set_bytes_moved(progress.totals.bytes_moved);
+  response.set_share_done(progress.share_done);
+  if (progress.job != 0) {
+    response.set_cursor(std::string(kJobCursor));
+    base::PutFixed64(response.mutable_cursor(), progress.job);
+  }
+  co_return absl::OkStatus();
 }
 
 }  // namespace
@@ -58,22 +109,22 @@ base::Task<absl::Status> RunClearRepairNeed(Node& node, const v1::RepairNeed& re
 base::Task<absl::Status> RunRepairRange(Node& node, const base::Clock& clock,
                                         const v1::RepairRangeRequest& request,
                                         v1::RepairRangeResponse& response) {
-  if (node.life() != Node::Life::kServing)
-    co_return absl::FailedPreconditionError("the node was drained: it has left the others");
-  const auto table = node.cluster()->schema().FindTable(request.keyspace(), request.table());
-  if (table == nullptr) {
-    co_return base::InvalidRequest(
-        base::StrCat("there is no table ", request.keyspace(), ".", request.table()));
-  }
+  THOLOS_CO_ASSIGN_OR_RETURN(const data::TableId table,
+                             TableToRepair(node, request.keyspace(), request.table()));
   if (request.start() > request.end() && request.end() != data::kMinToken) {
     co_return base::InvalidRequest(
         base::StrCat("the range (", request.start(), ", ", request.end(), "] is empty"));
   }
   coordinator::RangeRepair repair{
-      .table = table->id, .range = {request.start(), request.end()}, .cursor = request.cursor()};
+      .table = table, .range = {request.start(), request.end()}, .cursor = request.cursor()};
   if (!request.host_id().empty()) {
     THOLOS_CO_ASSIGN_OR_RETURN(repair.node, ParseId("host id", request.host_id()));
   }
+  if (node.cluster()->transition().format_level >= ring::kGenerationsLevel)
+    co_return co_await PollRepairJob(node, std::move(repair), request, response);
+  // Nodes of an earlier release know no repair sessions. A read at ALL repairs them.
+  if (request.preview())
+    co_return absl::FailedPreconditionError("a preview needs all nodes to be upgraded");
   THOLOS_CO_ASSIGN_OR_RETURN(
       const coordinator::RangeRepairStep step,
       co_await coordinator::RepairSome(node.coordinator(), node.cluster(), clock, std::move(repair),
@@ -83,6 +134,52 @@ base::Task<absl::Status> RunRepairRange(Node& node, const base::Clock& clock,
   response.set_bytes(step.bytes);
   response.set_repaired(step.repaired);
   response.set_cursor(step.cursor);
+  co_return absl::OkStatus();
+}
+
+base::Task<absl::Status> FillRepairStatus(Node& node, v1::GetRepairStatusResponse& response) {
+  const auto seconds = [](int64_t time) { return time == repair::kNever ? 0 : time; };
+  for (const repair::TableStatus& status : co_await node.repair().Status()) {
+    v1::TableRepairStatus* const table = response.add_tables();
+    table->set_keyspace(status.keyspace);
+    table->set_table(status.table);
+    table->set_replicated(status.replicated);
+    table->set_last_pass_seconds(seconds(status.last_pass_seconds));
+    table->set_horizon_seconds(seconds(status.horizon_seconds));
+    table->set_debt_bytes(status.debt_bytes);
+    table->set_incomplete(replica::DescribeTokens(status.gaps, 2));
+    table->set_overdue(status.overdue);
+    table->set_problem(status.problem);
+  }
+  response.set_paused(node.repair().paused());
+  response.set_bytes_per_second(node.repair().rate());
+  co_return absl::OkStatus();
+}
+
+base::Task<absl::Status> RunSetRepair(Node& node, const v1::SetRepairRequest& request) {
+  if (request.has_paused()) node.repair().SetPaused(request.paused());
+  if (request.has_bytes_per_second()) node.repair().SetRate(request.bytes_per_second());
+  co_return absl::OkStatus();
+}
+
+base::Task<absl::Status> RunScrub(Node& node, const v1::ScrubRequest& request,
+                                  v1::ScrubResponse& response) {
+  using Action = repair::Scrubber::Action;
+  THOLOS_CO_ASSIGN_OR_RETURN(const data::TableId table,
+                             TableToRepair(node, request.keyspace(), request.table()));
+  const Action action = request.action() == v1::ScrubRequest::HEAL      ? Action::kHeal
+                        : request.action() == v1::ScrubRequest::DISCARD ? Action::kDiscard
+                                                                        : Action::kReport;
+  THOLOS_CO_ASSIGN_OR_RETURN(
+      const std::vector<repair::Finding> findings,
+      co_await node.repair().scrubber().Scrub(table, /*all_files=*/true, action));
+  for (const repair::Finding& finding : findings) {
+    v1::ScrubFinding* const message = response.add_findings();
+    message->set_error(finding.error);
+    message->set_lost(replica::DescribeTokens(finding.lost, 100));
+    message->set_lost_for_good(replica::DescribeTokens(finding.lost_for_good, 100));
+    message->set_set_aside(finding.set_aside);
+  }
   co_return absl::OkStatus();
 }
 

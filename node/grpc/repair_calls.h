@@ -1,4 +1,4 @@
-// The calls of tholos.v1.Admin about ranges that need repair. On shard 0; the messages outlive them.
+// The calls of tholos.v1.Admin about repair. On shard 0; the messages outlive them.
 #pragma once
 
 #include "absl/status/status.h"
@@ -7,10 +7,14 @@
 #include "node/node.h"
 
 namespace tholos::v1 {
+class GetRepairStatusResponse;
 class ListRepairNeedsResponse;
 class RepairNeed;
 class RepairRangeRequest;
 class RepairRangeResponse;
+class ScrubRequest;
+class ScrubResponse;
+class SetRepairRequest;
 }  // namespace tholos::v1
 
 namespace tholos::node {
@@ -20,5 +24,9 @@ base::Task<absl::Status> RunClearRepairNeed(Node& node, const v1::RepairNeed& re
 base::Task<absl::Status> RunRepairRange(Node& node, const base::Clock& clock,
                                         const v1::RepairRangeRequest& request,
                                         v1::RepairRangeResponse& response);
+base::Task<absl::Status> FillRepairStatus(Node& node, v1::GetRepairStatusResponse& response);
+base::Task<absl::Status> RunSetRepair(Node& node, const v1::SetRepairRequest& request);
+base::Task<absl::Status> RunScrub(Node& node, const v1::ScrubRequest& request,
+                                  v1::ScrubResponse& response);
 
 }  // namespace tholos::node

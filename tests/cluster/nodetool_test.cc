@@ -180,7 +180,7 @@ TEST_F(NodetoolTest, SaysWhatIsWrong) {
     EXPECT_EQ(result.exit_code, code) << result.output;
     EXPECT_THAT(result.output, HasSubstr(with));
   };
-  fails({"scrub", "shop"}, 1, "Tholos has no 'scrub': use 'tholos sstable scrub FILE'");
+  fails({"scrub", "nosuch"}, 1, "nosuch");
   fails({"nosuchverb"}, 1, "Found unexpected parameters: [nosuchverb]\nSee 'nodetool help'");
   fails({"version", "extra"}, 1, "usage: nodetool");
   fails({"status", "nosuch"}, 1, "Error: The keyspace nosuch, does not exist");

@@ -1,7 +1,8 @@
-// Hints that are lost, as an operator meets them: listed, repaired, forgotten.
+// Repair on real processes, as an operator meets it: lost hints, damaged files and rolled-back directories.
 #include <dirent.h>
 #include <signal.h>
 
+#include <filesystem>
 #include <fstream>
 #include <string>
 
@@ -50,18 +51,45 @@ class RepairTest : public testing::Test {
     cluster_.Signal(1, SIGCONT);
     return rows;
   }
-  // 30 rows that node 2 missed, and whose hints are gone.
-  void LoseHints() {
+  void CreateTable(int factor = 3) {
     cluster_.StartAll();
     ASSERT_TRUE(cluster_.WaitUp(3));
     ASSERT_TRUE(cluster_
-                    .Execute(0,
-                             "CREATE KEYSPACE t WITH replication = {'class': 'SimpleStrategy', "
-                             "'replication_factor': 3}")
+                    .Execute(0, absl::StrCat("CREATE KEYSPACE t WITH replication = {'class': "
+                                             "'SimpleStrategy', 'replication_factor': ",
+                                             factor, "}"))
                     .ok());
     ASSERT_TRUE(
         cluster_.Execute(0, "CREATE TABLE t.rows (w int, n bigint, v text, PRIMARY KEY (w, n))")
             .ok());
+  }
+  // Writes 3,000 rows at ALL, flushes them, and overwrites a part of each file of node 2.
+  void DamageBlocks() {
+    for (int batch = 0; batch < 30; ++batch) {
+      std::string text = "BEGIN UNLOGGED BATCH ";
+      for (int w = 100 * batch; w < 100 * batch + 100; ++w)
+        absl::StrAppend(&text, "INSERT INTO t.rows (w, n, v) VALUES (", w, ", 0, '",
+                        std::hash<int>()(w) * 0x9E3779B97F4A7C15, std::string(200, 'v'), "'); ");
+      ASSERT_TRUE(cluster_.Execute(0, text + "APPLY BATCH", pb::CONSISTENCY_ALL).ok());
+    }
+    ASSERT_EQ(RunProcess({BinaryPath("tholos"), "--host", cluster_.host(2), "flush"}).exit_code, 0);
+    for (const auto& entry : std::filesystem::recursive_directory_iterator(cluster_.directory(2))) {
+      if (entry.path().extension() != ".sst" ||
+          entry.path().string().find("/t.rows-") == std::string::npos)
+        continue;
+      std::fstream file(entry.path(), std::ios::in | std::ios::out | std::ios::binary);
+      file.seekp(static_cast<std::streamoff>(entry.file_size() / 3));
+      file << "damage";
+    }
+  }
+  int64_t AllRows() {
+    return cluster_.Number(0, "SELECT count(*) FROM t.rows", pb::CONSISTENCY_ALL);
+  }
+
+  // 30 rows that node 2 missed, and whose hints are gone. No node repairs them by itself.
+  void LoseHints() {
+    cluster_.set_extra_arguments({"--shards", "2", "--set", "repair_interval=0"});
+    ASSERT_NO_FATAL_FAILURE(CreateTable());
     cluster_.Kill(2);
     ASSERT_TRUE(cluster_.WaitUp(2));
     for (int i = 0; i < 30; ++i) {
@@ -139,6 +167,8 @@ TEST_F(RepairTest, ATableOrARangeOfItByName) {
       Tholos({"repair", "t.rows", "--range=0:9000000000000000000", "--rate", "0"});
   EXPECT_EQ(elsewhere.exit_code, 0) << elsewhere.output;
   EXPECT_THAT(elsewhere.output, HasSubstr("0 partitions, 0 rows; 0 were mended"));
+  EXPECT_THAT(Tholos({"repair", "--preview"}).output,
+              HasSubstr("t.rows whole ring: 1 partitions, 30 rows; 1 would be mended"));
   const ProcessResult repaired = Tholos({"repair", "t.rows"});
   EXPECT_EQ(repaired.exit_code, 0) << repaired.output;
   EXPECT_THAT(repaired.output, HasSubstr("30 rows; 1 were mended"));
@@ -147,7 +177,7 @@ TEST_F(RepairTest, ATableOrARangeOfItByName) {
 
   for (const auto& [arguments, message] :
        std::vector<std::pair<std::vector<std::string>, std::string>>{
-           {{"repair"}, "either KEYSPACE.TABLE or --all"},
+           {{"repair", "--range=1:2"}, "--range is of a table"},
            {{"repair", "t.rows", "--all"}, "either KEYSPACE.TABLE or --all"},
            {{"repair", "rows"}, "'rows' is not KEYSPACE.TABLE"},
            {{"repair", "t.none"}, "there is no table t.none"},
@@ -156,6 +186,82 @@ TEST_F(RepairTest, ATableOrARangeOfItByName) {
     EXPECT_EQ(result.exit_code, 1) << result.output;
     EXPECT_THAT(result.output, HasSubstr(message));
   }
+}
+
+TEST_F(RepairTest, ADamagedBlockHealsWithoutACommand) {
+  ASSERT_NO_FATAL_FAILURE(CreateTable());
+  ASSERT_NO_FATAL_FAILURE(DamageBlocks());
+  EXPECT_EQ(AllRows(), -1);
+  EXPECT_TRUE(Eventually(absl::Seconds(30), [&] {
+    return Tholos({"repair", "status"}).output.find("restoring " + cluster_.host(2)) !=
+           std::string::npos;
+  }));
+  EXPECT_THAT(
+      RunProcess({BinaryPath("tholos"), "--host", cluster_.host(2), "snapshot", "t.rows", "s"})
+          .output,
+      HasSubstr("would be incomplete"));
+  EXPECT_TRUE(Eventually(absl::Seconds(60), [&] { return AllRows() == 3000; }));
+  EXPECT_THAT(cluster_.LogOf(2), HasSubstr("a damaged file of t.rows was set aside"));
+  EXPECT_EQ(RunProcess({BinaryPath("tholos"), "nodetool", "-h", cluster_.address(2), "verify", "t"})
+                .exit_code,
+            0);
+  EXPECT_THAT(Tholos({"repair", "t.rows", "--preview"}).output,
+              HasSubstr("3,000 rows; 0 would be mended"));
+
+  EXPECT_EQ(Tholos({"repair", "pause"}).exit_code, 0);
+  EXPECT_THAT(Tholos({"repair", "status"}).output, HasSubstr("waiting: repair is paused"));
+  EXPECT_EQ(Tholos({"repair", "limit", "8"}).exit_code, 0);
+  EXPECT_EQ(Tholos({"repair", "resume"}).exit_code, 0);
+  EXPECT_TRUE(Eventually(absl::Seconds(30), [&] {
+    return Tholos({"repair", "status"}).output.find("  ok") != std::string::npos;
+  }));
+}
+
+TEST_F(RepairTest, WithoutAnotherReplicaTheLostRangesAreNamedAndGivenUpOnlyOnRequest) {
+  ASSERT_NO_FATAL_FAILURE(CreateTable(/*factor=*/1));
+  ASSERT_NO_FATAL_FAILURE(DamageBlocks());
+  EXPECT_EQ(AllRows(), -1);
+  EXPECT_TRUE(Eventually(absl::Seconds(30), [&] {
+    return Tholos({"repair", "status"})
+               .output.find("no other replica has its rows in the token ranges (") !=
+           std::string::npos;
+  }));
+  std::vector<std::string> scrub = {
+      BinaryPath("tholos"), "--host", cluster_.host(2), "repair", "scrub", "t.rows"};
+  EXPECT_EQ(RunProcess(scrub).exit_code, 1);
+  EXPECT_EQ(AllRows(), -1);
+  scrub.emplace_back("--discard");
+  EXPECT_NE(Tholos({"repair", "--preview", "scrub", "t.rows", "--discard"}).exit_code, 0);
+  EXPECT_EQ(RunProcess(scrub).exit_code, 0);
+  EXPECT_THAT(AllRows(), testing::AllOf(testing::Gt(2000), testing::Lt(3000)));
+}
+
+TEST_F(RepairTest, ARolledBackNodeNoticesAndIsRestored) {
+  cluster_.set_extra_arguments({"--shards", "2", "--set", "repair_interval=0"});
+  ASSERT_NO_FATAL_FAILURE(CreateTable());
+  ASSERT_EQ(cluster_.Terminate(2), 0);
+  const std::string copy = cluster_.root() + "/copy";
+  ASSERT_EQ(RunProcess({"/bin/cp", "-a", cluster_.directory(2), copy}).exit_code, 0);
+  cluster_.Start(2);
+  ASSERT_TRUE(cluster_.WaitUp(3));
+  int rows = 0;
+  // Peers hear of a node's progress about once a second, so the writes go on for several.
+  const absl::Time began = absl::Now();
+  ASSERT_TRUE(Eventually(absl::Seconds(30), [&] {
+    const std::string insert = absl::StrCat("INSERT INTO t.rows (w, n) VALUES (1, ", rows, ")");
+    rows += cluster_.Execute(0, insert, pb::CONSISTENCY_ALL).ok() ? 1 : 0;
+    return rows > 0 && absl::Now() - began > absl::Seconds(5);
+  }));
+  cluster_.Kill(2);
+  std::filesystem::remove_all(cluster_.directory(2));
+  std::filesystem::rename(copy, cluster_.directory(2));
+  cluster_.Start(2);
+  ASSERT_TRUE(cluster_.WaitUp(3));
+  ASSERT_TRUE(Eventually(absl::Seconds(60), [&] {
+    return cluster_.LogOf(2).find("t.rows is complete again") != std::string::npos;
+  }));
+  EXPECT_THAT(cluster_.LogOf(2), HasSubstr("its data directory was rolled back"));
+  EXPECT_EQ(RowsOfNode2(), rows);
 }
 
 }  // namespace

@@ -3,6 +3,7 @@
 
 #include "base/strings.h"
 #include "coordinator/coordinator_impl.h"
+#include "repair/service.h"
 #include "tests/sim/clients.h"
 #include "tests/sim/nemesis.h"
 #include "tests/sim/workload_base.h"
@@ -15,19 +16,17 @@ constexpr uint64_t kKeys = 8;
 constexpr int kRanges = 4;
 constexpr absl::Duration kTimeout = absl::Seconds(2);
 
-RunOptions WithoutHints(RunOptions options) {
-  options.faults.coordinator.hints_dropped = true;
-  return options;
-}
-
 class Repair : public Workload {
  public:
   explicit Repair(const RunOptions& options)
-      : Workload(WithoutHints(options),
-                 options.seed % 5 == 0 ? TwoDatacenters(2) : OneDatacenter()),
+      : Workload(options, options.seed % 5 == 0 ? TwoDatacenters(2) : OneDatacenter()),
         victim_(AnyNode()),
         nemesis_(cluster(), victim_),
-        clients_(simulation(), random()) {}
+        clients_(simulation(), random()) {
+    cluster().network().SetFilter([](const rpc::SimNetwork::Sent& sent) {
+      return sent.verb == rpc::Verb::kHint ? absl::InfiniteDuration() : absl::ZeroDuration();
+    });
+  }
 
   RunReport Run() {
     const std::string mode = random().Chance(0.5) ? "BLOCKING" : "NONE";
@@ -47,7 +46,7 @@ class Repair : public Workload {
     if (AwaitHealed([&] { return clients_.running() == 0; })) {
       // What was sent and given up may still arrive.
       simulation().RunFor(2 * kTimeout);
-      if (RepairRing()) {
+      if (random().Chance(0.3) ? RepairRing() : RepairBySessions()) {
         AwaitEqualReplicas("sets");
         CheckAlone();
       }
@@ -94,7 +93,37 @@ class Repair : public Workload {
                                                std::move(repair), clock.Now() + absl::Seconds(8));
   }
 
-  // Range after range, each step by any node.
+  static base::Task<void> RunJob(node::Node* node, repair::JobRequest request,
+                                 std::shared_ptr<std::optional<absl::Status>> status) {
+    absl::StatusOr<repair::JobProgress> progress = repair::JobProgress();
+    do {
+      progress = co_await node->repair().jobs().Poll(request, progress->job);
+    } while (progress.ok() && progress->job != 0);
+    *status = progress.status();
+  }
+
+  // An incremental pass must find all that differs, whatever crashed before.
+  bool RepairBySessions() {
+    while (simulation().now() <= healed_by()) {
+      const int n = AnyNode();
+      const auto status = std::make_shared<std::optional<absl::Status>>();
+      cluster().machine(n).Spawn(
+          RunJob(cluster().node(n),
+                 {.table = cluster().node(n)->cluster()->schema().FindTable("t", "sets")->id,
+                  .tokens = {sstable::TokenInterval::All()}},
+                 status));
+      if (!Await([&] { return status->has_value(); }, kHealingMax, "the end of a repair"))
+        return false;
+      ++report().reads;
+      if ((*status)->ok()) return true;
+      last_error_ = std::string((*status)->message());
+      simulation().RunFor(absl::Seconds(1));
+    }
+    Violation("no repair succeeded after healing: " + last_error_);
+    return false;
+  }
+
+  // As during a rolling upgrade: range after range by reads at ALL, each step by any node.
   bool RepairRing() {
     for (int i = 0; i < kRanges; ++i) {
       coordinator::RangeRepair repair;

@@ -140,6 +140,11 @@ base::Task<void> SimCluster::RunNode(int n, uint64_t incarnation) {
   // Clocks are up to an hour off. With the shipped bound such nodes refuse writes that need their
   // clocks; without it they take them, and nothing may be lost either way.
   if (options_.seed % 5 != 0) options.clock_skew_max = absl::InfiniteDuration();
+  // Scheduled repair would hide most lost writes from the checkers, so only some seeds have it.
+  options.repair.interval = options_.seed % 4 == 2 ? absl::Seconds(20) : absl::InfiniteDuration();
+  if (options_.seed % 3 != 0) options.repair.page_bytes = 8 << 10;
+  if (options_.seed % 7 < 5) options.repair.skip_bytes_min = 0;
+  if (options_.seed % 7 == 0) options.repair.session_bytes = 32 << 10;
   if (options_.configure) options_.configure(n, options);
   auto started = co_await node::Node::Start(
       options, node::NodeDeps{machine.clock(), machine.random(), machine.executor(),
@@ -147,8 +152,7 @@ base::Task<void> SimCluster::RunNode(int n, uint64_t incarnation) {
   if (!started.ok()) {
     errors_.push_back(base::StrCat(name(n), " did not start: ", started.status().ToString()));
     // It has left the cluster while it was down.
-    const bool left = absl::IsFailedPrecondition(started.status()) &&
-                      !absl::StrContains(started.status().message(), "lacks writes");
+    const bool left = absl::IsFailedPrecondition(started.status());
     simulation_.After(kRestartDelay, "supervisor", [this, n, incarnation, left] {
       base::sim::SimNode& machine = *members_[n].machine;
       if (!machine.running() || machine.incarnation() != incarnation) return;

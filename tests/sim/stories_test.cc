@@ -39,8 +39,8 @@ class Story : public Workload {
   }
 };
 
-TEST(Stories, ANodeThatWasAwayLongerThanTombstonesStayIsRefusedAndReplaced) {
-  Story story(4, 3, 3);
+TEST(Stories, ANodeThatWasAwayLongerThanTombstonesStayIsHealed) {
+  Story story(3, 3, 3);
   SimCluster& cluster = story.cluster();
   ASSERT_TRUE(story.Start() && story.CreateTable("rows", "k int PRIMARY KEY"));
   ASSERT_TRUE(
@@ -57,15 +57,9 @@ TEST(Stories, ANodeThatWasAwayLongerThanTombstonesStayIsRefusedAndReplaced) {
   ASSERT_TRUE(story.Await([&] { return compacted == 2; }, absl::Minutes(1), "compactions"));
 
   cluster.Boot(2);
-  ASSERT_TRUE(
-      story.Await([&] { return !cluster.errors().empty(); }, absl::Minutes(1), "the refusal"));
-  EXPECT_FALSE(cluster.serving(2));
-  cluster.Retire(2);
-  EXPECT_THAT(cluster.errors().back(), HasSubstr("longer than its gc_grace_seconds (864000)"));
-  EXPECT_THAT(cluster.errors().back(), HasSubstr("--replace 10.0.0.3:7000"));
-  cluster.Join(3, /*replaces=*/2);
-  ASSERT_TRUE(story.Await([&] { return story.Rests(); }, absl::Minutes(2), "the replacement"));
-  EXPECT_THAT(story.Select(3, "SELECT k FROM t.rows", ConsistencyLevel::kAll).rows, IsEmpty());
+  ASSERT_TRUE(story.Await([&] { return story.Rests(); }, absl::Minutes(2), "the start"));
+  EXPECT_THAT(cluster.errors(), IsEmpty());
+  EXPECT_THAT(story.Select(2, "SELECT k FROM t.rows", ConsistencyLevel::kAll).rows, IsEmpty());
 }
 
 base::Task<void> ProposeAt(node::Node* node, cluster::Change change) {

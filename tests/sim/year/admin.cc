@@ -105,6 +105,7 @@ Task<absl::Status> Admin::Repair(std::string table) {
   request.set_table(table);
   request.set_start(data::kMinToken);
   request.set_end(data::kMinToken);
+  request.set_incremental(world_.Chance(0.8));
   const int n = world_.AnyNode();
   do {
     v1::RepairRangeResponse response;
@@ -113,6 +114,43 @@ Task<absl::Status> Admin::Repair(std::string table) {
     }));
     request.set_cursor(response.cursor());
   } while (!request.cursor().empty());
+  co_return absl::OkStatus();
+}
+
+Task<absl::Status> Admin::PauseRepair(int n, bool paused) {
+  v1::SetRepairRequest request;
+  request.set_paused(paused);
+  co_return co_await Run(n, "SetRepair",
+                         [&](node::Node& node) { return RunSetRepair(node, request); });
+}
+
+Task<absl::Status> Admin::Scrub(int n) {
+  return Run(n, "Scrub", [](node::Node& node) -> Task<absl::Status> {
+    const ring::ClusterState::Ptr state = node.cluster();
+    for (const auto& table : state->schema().tables(kKeyspace)) {
+      v1::ScrubRequest request;
+      v1::ScrubResponse response;
+      request.set_keyspace(kKeyspace);
+      request.set_table(table->name);
+      request.set_action(v1::ScrubRequest::HEAL);
+      THOLOS_CO_RETURN_IF_ERROR(co_await RunScrub(node, request, response));
+    }
+    co_return absl::OkStatus();
+  });
+}
+
+Task<absl::Status> Admin::CheckRepaired(Micros since) {
+  for (const int n : world_.cluster().InUse()) {
+    v1::GetRepairStatusResponse status;
+    THOLOS_CO_RETURN_IF_ERROR(
+        co_await world_.Call(n, [&](node::Node& node) { return FillRepairStatus(node, status); }));
+    for (const v1::TableRepairStatus& table : status.tables()) {
+      const bool old = table.keyspace() == kKeyspace && table.replicated() &&
+                       table.last_pass_seconds() < since / kSecond;
+      if (old || !table.incomplete().empty())
+        co_return absl::UnavailableError(base::StrCat("n", n, " has ", table.ShortDebugString()));
+    }
+  }
   co_return absl::OkStatus();
 }
 

@@ -133,12 +133,7 @@ std::string CellModel::Observe(const RequestPtr& read, const CellRange& range, c
       read->level != Level::kOne && !Overlaps(timeline_.ring_changes, read->began, read->ended);
   for (auto& [cell, seen] : news) {
     seen.read = read;
-    // A hint may bring a failed delete to one replica when that can purge it at once.
-    const auto purgeable = [&](size_t i) {
-      const Request& write = *changes_[i].request;
-      return !changes_[i].value.has_value() && read->began - write.began > kGrace;
-    };
-    if (!binds || std::ranges::any_of(seen.changes, purgeable)) seen.floor = kNoFloor;
+    if (!binds) seen.floor = kNoFloor;
     const bool pending = changes_[seen.changes.front()].request->result == Result::kPending;
     if (binds || pending) cells_.at(cell).seen.push_back(std::move(seen));
   }

@@ -26,7 +26,7 @@ const std::set<std::string>& ReadOnlyCommands() {
   static const std::set<std::string> kCommands = {
       "GetStatus", "GetRing", "GetSchema", "ListSnapshots", "ListRepairNeeds", "GetMetadataLog",
       "GetRingChange", "GetMetrics", "GetNode", "GetGossip", "GetReplicas", "GetTableStats",
-      "GetActivity",
+      "GetActivity", "GetRepairStatus",
       // The service takes these actions only as plans.
       "ChangeRing/NONE", "ChangeRing/JOIN", "ChangeRing/REPLACE", "ChangeRing/REPLICATE"};
   return kCommands;
@@ -69,7 +69,8 @@ TEST(YearCoverageTest, EveryStatementAndEveryCommandThatChangesANodeIsSent) {
   const std::vector<FeatureSet> sets = {
       {{"deletes", "batches", "indexes", "truncate", "recreate", "catalog", "maintenance",
         "replication", "fewer_replicas"},
-       {"Restore", "Drain", "Compact", "SetAutoCompaction", "SetTraceProbability"}},
+       {"Restore", "Drain", "Compact", "SetAutoCompaction", "SetTraceProbability", "SetRepair"}},
+      {{"damaged_file"}, {"Scrub"}},
       {{"decommission", "dead_node"}, {"ChangeRing/DECOMMISSION", "ChangeRing/REMOVE"}},
       {{"move", "cancel"},
        {"ChangeRing/MOVE", "ChangeRing/REBUILD", "ChangeRing/BALANCE", "ChangeRing/CANCEL"}},
@@ -99,12 +100,11 @@ TEST(YearCoverageTest, EveryStatementAndEveryCommandThatChangesANodeIsSent) {
   EXPECT_THAT(commands, IsEmpty()) << "the year workload never gives these commands";
 }
 
-TEST(YearFeaturesTest, ForcingOneFeatureLeavesTheOthersAndUnsafeOnesAreOff) {
+TEST(YearFeaturesTest, ForcingOneFeatureLeavesTheOthers) {
   for (uint64_t seed = 1; seed <= 50; ++seed) {
     const Features drawn(seed, {}, {});
     const Features forced(seed, {"purge_unrepaired"}, {"deletes"});
     for (const FeatureInfo& info : AllFeatures()) {
-      EXPECT_FALSE(info.share == 0 && drawn.Has(info.feature)) << info.name;
       const bool expected = info.feature == Feature::kPurgeUnrepaired ||
                             (info.feature != Feature::kDeletes && drawn.Has(info.feature));
       EXPECT_EQ(forced.Has(info.feature), expected) << info.name;

@@ -67,4 +67,24 @@ void RemoveCommitLog(base::sim::DiskImage& disk, const std::string& data_directo
   ReplaceDirectory(disk, directory, copy);
 }
 
+std::string DamageSSTables(base::sim::DiskImage& disk, const std::string& data_directory,
+                           const std::string& keyspace, base::RandomStream& random) {
+  const std::string directory = data_directory + "/tables";
+  const std::string prefix = directory + "/" + keyspace + ".";
+  DirectoryCopy copy = CopyDirectory(disk, directory);
+  std::string names;
+  for (auto next = copy.begin(); next != copy.end();) {
+    const auto file = next++;
+    auto& [path, content] = *file;
+    const bool is_live = path.starts_with(prefix) && path.ends_with(".sst") &&
+                         content.has_value() && path.find('/', prefix.size()) == path.rfind('/');
+    if (!is_live || content->empty() || !random.Chance(0.4)) continue;
+    const bool removed = random.Chance(0.15);
+    names += path.substr(directory.size() + 1) + (removed ? " (removed) " : " ");
+    removed ? void(copy.erase(file)) : void((*content)[random.Below(content->size())] ^= 0x10);
+  }
+  ReplaceDirectory(disk, directory, copy);
+  return names;
+}
+
 }  // namespace tholos::sim::year

@@ -23,5 +23,8 @@ void CutCommitLog(base::sim::DiskImage& disk, const std::string& data_directory,
                   base::RandomStream& random);
 // Removes all segments, as the manual advises when a damaged one stops the start.
 void RemoveCommitLog(base::sim::DiskImage& disk, const std::string& data_directory);
+// Changes one byte in some SSTables of the keyspace, or removes them. Returns their names.
+std::string DamageSSTables(base::sim::DiskImage& disk, const std::string& data_directory,
+                           const std::string& keyspace, base::RandomStream& random);
 
 }  // namespace tholos::sim::year

@@ -1,8 +1,7 @@
-// Episodes in which the ring stays as it is: faults, the passing of time, and damaged disks.
+// Episodes in which the ring stays as it is: faults, the passing of time, and maintenance.
 #include <utility>
 
 #include "base/strings.h"
-#include "tests/sim/year/disks.h"
 #include "tests/sim/year/year.h"
 
 namespace tholos::sim::year {
@@ -34,18 +33,8 @@ Task<void> Year::Leap(absl::Duration time) {
   tables_.ForgetBatches();
 }
 
-// A node refuses to start while another lists it as having lacked writes for longer than
-// gc_grace_seconds. Hints that expire after a repair are listed like that, so the operator clears
-// them.
-Task<void> Year::ClearRepairedNeeds() {
-  const size_t errors = world_.cluster().errors().size();
-  if (std::exchange(start_errors_seen_, errors) != errors)
-    co_await admin_.ClearRepairNeeds(repaired_before_);
-}
-
-// Purging is safe without anti-entropy repair only if every tombstone that it may take is on all
-// replicas. So the clients pause from before the repair until the time has passed. A node may be
-// away for all that time, and miss the writes after it.
+// The clients pause until the time has passed. A node may be away for all that time, and miss the
+// writes after it.
 Task<void> Year::Purge() {
   SimCluster& cluster = world_.cluster();
   const bool repairs = !world_.Has(Feature::kPurgeUnrepaired);
@@ -53,18 +42,26 @@ Task<void> Year::Purge() {
   ledger_burst_ = true;
   co_await base::SleepFor(absl::Seconds(2));
   ledger_burst_ = false;
+  const int away = world_.AnyNode();
+  if (!repairs && world_.Has(Feature::kDeletes)) {
+    rules.push_back(world_.links().Add(
+        {.to = Only(away), .verbs = {rpc::Verb::kWrite, rpc::Verb::kForwardWrite}}));
+    StallHints();
+    for (int i = 0; i < 6; ++i) co_await tables_.DeleteFromLedger();
+  }
   co_await world_.PauseClients();
   rules.clear();
   co_await AwaitRest();
-  // A delete that failed must not reach a single replica after the repair.
   Links::Handle held = world_.links().Add({.verbs = {rpc::Verb::kHint, rpc::Verb::kReplayWrite}});
   const bool absence = world_.Sometimes(Feature::kLongAbsence, 0.7);
   if (!absence) co_await base::SleepFor(absl::Milliseconds(2100));
   if (repairs) {
+    // The horizon lags behind a pass, and must come to lie after the last delete.
+    co_await Leap(absl::Seconds(27));
+    co_await AwaitRest();
     co_await RepairAll();
-    repaired_before_ = world_.now() + 60 * kSecond;
   }
-  const int away = world_.AnyNode();
+  const Micros repaired = repairs ? world_.now() : 0;
   const uint64_t how = world_.random().Below(3);
   if (absence) {
     ++world_.report().faults;
@@ -79,15 +76,18 @@ Task<void> Year::Purge() {
   co_await Leap(world_.Chance(0.6)
                     ? absl::Microseconds(kGrace) + absl::Minutes(world_.random().Between(1, 60))
                     : absl::Hours(world_.random().Between(13, int64_t{24} * 120)));
-  if (!world_.Has(Feature::kStalledHints)) {
+  if (repairs && !world_.Has(Feature::kStalledHints)) {
     held.reset();
     co_await base::SleepFor(absl::Seconds(7));
   }
+  // Scheduled passes run meanwhile, or find that a node is down.
+  if (world_.Has(Feature::kScheduledRepair))
+    co_await base::SleepFor(absl::Seconds(absence ? 15 : 3));
   for (const int n : world_.Serving()) {
     (void)co_await admin_.Flush(n);
     (void)co_await admin_.Compact(n);
   }
-  held.reset();
+  if (repairs) held.reset();
   stalled_hints_.reset();
   world_.ResumeClients();
   if (absence) {
@@ -98,63 +98,17 @@ Task<void> Year::Purge() {
     storm_.BootIfDown(away);
   }
   co_await world_.PauseClients();
+  // A repair spreads whatever a replica has kept of deleted rows, unless a hint brings the deletion first.
+  if (!repairs) {
+    co_await AwaitRest();
+    co_await RepairAll();
+    tables_.ForgetBatches();
+    co_await tables_.Audit();
+    held.reset();
+  }
   if (world_.Has(Feature::kStalledHints)) co_await base::SleepFor(absl::Seconds(7));
   co_await Audit();
-  co_await admin_.ClearRepairNeeds(repaired_before_);
-}
-
-// After a repair the other replicas have all that this node loses, so no QUORUM read may notice.
-// In particular, the node must not erase their counter increments when it leads again.
-Task<void> Year::LoseRecentWrites(bool rollback) {
-  using enum Feature;
-  SimCluster& cluster = world_.cluster();
-  if (Replication::Of(world_).total() < 2) co_return;
-  const int n = world_.AnyNode();
-  base::sim::DiskImage& disk = cluster.machine(n).files().image();
-  const auto count = [this, n]() -> Task<void> {
-    for (int i = 0; i < 6 && world_.Has(kCounters); ++i) co_await tables_.Increment(n);
-  };
-  co_await count();
-  // Tombstones that the others have purged must not be in the part that is lost.
-  co_await world_.Insist("a flush", [this, n] { return admin_.Flush(n); });
-  const DirectoryCopy copy =
-      rollback ? CopyDirectory(disk, cluster.DataDirectory(n)) : DirectoryCopy();
-  Rules rules = world_.Has(kLoseUnrepaired) ? DisturbWrites() : Rules();
-  co_await count();
-  co_await base::SleepFor(world_.Millis(200, 1500));
-  co_await world_.PauseClients();
-  rules.clear();
-  co_await AwaitRest();
-  if (!world_.Has(kLoseUnrepaired)) co_await RepairAll();
-  if (!world_.Has(kPaxosAfterLoss)) locks_.RetireKeys(/*local_only=*/false);
-  const Micros began = world_.now();
-  ++world_.report().faults;
-  co_await storm_.Kill(n, false);
-  world_.Note(
-      base::StrCat("n", n, rollback ? " is rolled back" : " loses the tail of its commit log"));
-  if (rollback) ReplaceDirectory(disk, cluster.DataDirectory(n), copy);
-  if (!rollback) CutCommitLog(disk, cluster.DataDirectory(n), world_.random());
-  if (!world_.Has(kTrustDamagedNode)) world_.timeline().damages.push_back({began, world_.now()});
-  const size_t errors = cluster.errors().size();
-  storm_.BootIfDown(n);
-  co_await world_.Await("a start or its refusal",
-                        [&] { return cluster.serving(n) || cluster.errors().size() > errors; });
-  if (!rollback && !cluster.serving(n)) {
-    co_await storm_.Kill(n, false);
-    world_.Note(base::StrCat("n", n, " starts without its commit log"));
-    RemoveCommitLog(disk, cluster.DataDirectory(n));
-    storm_.BootIfDown(n);
-  }
-  if (world_.Chance(0.3)) world_.ResumeClients();
-  co_await AwaitRest();
-  co_await count();
-  world_.ResumeClients();
-  co_await base::SleepFor(absl::Seconds(1));
-  co_await Audit();
-  if (world_.Has(kTrustDamagedNode)) co_return;
-  co_await world_.PauseClients();
-  co_await RepairAll();
-  world_.ResumeClients();
+  co_await admin_.ClearRepairNeeds(repaired);
 }
 
 // Restoring a snapshot adds old data, which changes nothing as long as no tombstone was purged and

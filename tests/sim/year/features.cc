@@ -37,7 +37,7 @@ constexpr FeatureInfo kFeatureTable[] = {
     {kEvacuate, "evacuate", 0.45, "The keyspace moves to fewer replicas in the other datacenter, which misses writes meanwhile."},
     {kCancel, "cancel", 0.3, "Ring changes are cancelled, wholly or for one node."},
     {kMaintenance, "maintenance", 0.4, "The operator takes and restores snapshots, drains nodes and changes their settings."},
-    {kPurge, "purge", 0.6, "After a repair, more time than gc_grace_seconds passes and all nodes compact."},
+    {kPurge, "purge", 0.6, "More time than gc_grace_seconds passes and all nodes compact."},
     {kRangesReturn, "ranges_return", 0.3, "Nodes lose ranges and get them back after a purge."},
     {kLeaveWithHints, "leave_with_hints", 0.25, "A node is decommissioned while it holds hints."},
     {kShrinkToOne, "shrink_to_one", 0.1, "At the end all nodes but one are decommissioned."},
@@ -55,7 +55,7 @@ constexpr FeatureInfo kFeatureTable[] = {
     {kBadDisks, "bad_disks", 0.2, "A disk fails, stalls or is full."},
     {kClockSkew, "clock_skew", 0.2, "The nodes' wall clocks are up to 200 ms wrong."},
     {kLongAbsence, "long_absence", 0.4, "A node is frozen, cut off or down for longer than gc_grace_seconds."},
-    {kRollback, "rollback", 0.25, "A data directory is put back to an earlier copy."},
+    {kRollback, "rollback", 0.35, "A data directory is put back to an earlier copy."},
     {kCutCommitLog, "cut_commitlog", 0.25, "A node loses the tail of its commit log, or all of it."},
     {kLostHints, "lost_hints", 0.2, "A node that is down loses its hints."},
     {kStalledHints, "stalled_hints", 0.7, "Hints are delivered late: after a ring change, a TRUNCATE or a purge."},
@@ -64,19 +64,14 @@ constexpr FeatureInfo kFeatureTable[] = {
     {kStaleMetadata, "stale_metadata", 0.3, "One node does not receive the metadata log for seconds."},
     {kCutAtSwitch, "cut_at_switch", 0.5, "Two nodes are cut off just before they would learn that reads have switched."},
     {kPaxosCuts, "paxos_cuts", 0.5, "Paxos rounds reach chosen replicas and are cut short after the prepare phase."},
+    {kOldCopy, "old_copy", 0.5, "The copy of a rollback is from before deletes that were purged since."},
+    {kDamagedFile, "damaged_file", 0.25, "An SSTable has a damaged byte, or is missing."},
 
-    {kPurgeUnrepaired, "purge_unrepaired", 0,
-     "Tombstones are purged without a repair before. A replica that missed a delete and its hint "
-     "brings the row back, because purging does not wait until all replicas agree."},
-    {kLoseUnrepaired, "lose_unrepaired", 0,
-     "A node loses recent writes (rollback, cut_commitlog) without a repair before. It still counts "
-     "for quorums, so a QUORUM read can miss a write that this node and one other acknowledged."},
-    {kPaxosAfterLoss, "paxos_after_loss", 0,
-     "Lock keys stay in use after a node lost recent writes. It has forgotten promises and accepted "
-     "proposals, and still counts as an acceptor."},
-    {kTrustDamagedNode, "trust_damaged_node", 0,
-     "No repair follows after a node lost recent writes. It answers at ONE and LOCAL_QUORUM, and "
-     "streams its ranges to their next owner, as if it were complete."},
+    {kScheduledRepair, "scheduled_repair", 0.5, "Nodes repair by themselves. Otherwise only the operator does."},
+    {kPurgeUnrepaired, "purge_unrepaired", 0.4, "The operator does not repair before gc_grace_seconds pass."},
+    {kLoseUnrepaired, "lose_unrepaired", 0.7, "A node loses writes that some other replicas have missed."},
+    {kPaxosAfterLoss, "paxos_after_loss", 0.8, "Lock keys stay in use after a node has lost its promises."},
+    {kTrustDamagedNode, "trust_damaged_node", 0.8, "The operator does not repair after a node has lost data."},
 };
 // clang-format on
 

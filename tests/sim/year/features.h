@@ -66,7 +66,10 @@ enum class Feature : uint8_t {
   kStaleMetadata,
   kCutAtSwitch,
   kPaxosCuts,
-  // Combinations that are unsafe without anti-entropy repair.
+  kOldCopy,
+  kDamagedFile,
+  // What is left to the repair that nodes do by themselves.
+  kScheduledRepair,
   kPurgeUnrepaired,
   kLoseUnrepaired,
   kPaxosAfterLoss,
@@ -77,9 +80,7 @@ enum class Feature : uint8_t {
 struct FeatureInfo {
   Feature feature;
   std::string_view name;
-  // The share of seeds that have it. With 0 it is only on if the command line says so, and `what`
-  // gives the reason.
-  double share;
+  double share;  // of the seeds that have it
   std::string_view what;
 };
 std::span<const FeatureInfo> AllFeatures();

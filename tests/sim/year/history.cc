@@ -10,7 +10,8 @@ bool LevelsMeet(const Timeline& timeline, Level written, int datacenter, Micros 
                 const Request& read) {
   const bool global = read.level == Level::kQuorum || read.level == Level::kAll;
   if (global && written >= Level::kQuorum) return true;
-  if (Overlaps(timeline.damages, since, read.ended)) return false;
+  // These may be on the damaged node alone.
+  if (written <= Level::kLocalQuorum && Overlaps(timeline.damages, since, read.ended)) return false;
   const bool local = read.level == Level::kLocalQuorum;
   switch (written) {
     case Level::kAll:
@@ -35,7 +36,7 @@ bool Overlaps(const std::vector<Span>& spans, Micros began, Micros ended) {
   return false;
 }
 
-// A repair is a read at ALL. What it must see is on all replicas afterwards.
+// What a read at ALL must see during a repair is on all replicas afterwards.
 bool Timeline::MustSee(const Request& earlier, const Request& read) const {
   if (earlier.result != Result::kDone || earlier.ended >= read.began) return false;
   Level level = earlier.level;

@@ -87,13 +87,13 @@ TEST_F(YearCellModelTest, AValueExpiresNeitherEarlyNorLate) {
   EXPECT_FALSE(Reads(At(13), 1));
 }
 
-TEST_F(YearCellModelTest, ARepairBringsAWriteToEveryReplicaUntilOneIsDamaged) {
+TEST_F(YearCellModelTest, ARepairBringsAWriteToEveryReplicaAndDamageDoesNotUndoThat) {
   Write(At(1), 1);
   timeline_.repairs.push_back(Seconds(3, 4));
   timeline_.damages.push_back(Seconds(6, 7));
   EXPECT_TRUE(Reads(At(2, Result::kDone, Level::kOne), std::nullopt));
   EXPECT_FALSE(Reads(At(5, Result::kDone, Level::kOne), std::nullopt));
-  EXPECT_TRUE(Reads(At(8, Result::kDone, Level::kOne), std::nullopt));
+  EXPECT_FALSE(Reads(At(8, Result::kDone, Level::kOne), std::nullopt));
   EXPECT_FALSE(Reads(At(8), std::nullopt));
 }
 

@@ -99,6 +99,11 @@ ClusterOptions World::MakeClusterOptions(const RunOptions& options) {
             node.clock_skew_max = node::NodeOptions().clock_skew_max;
             // The timeline must know of every ring change, so the operator balances the ring.
             node.balance_after = absl::InfiniteDuration();
+            node.repair.interval = Has(Feature::kScheduledRepair)
+                                       ? node::NodeOptions().repair.interval
+                                       : absl::InfiniteDuration();
+            // No request of this workload has a longer timeout.
+            node.repair.request_time_max = absl::Seconds(5);
             node.replace_forced = (replace_forced_ & Only(n)) != 0;
           }};
 }

@@ -25,7 +25,7 @@ Task<void> Year::Script() {
   for (const Feature kind :
        {kJoin, kDecommission, kMove, kReplication, kEvacuate, kPurge, kRangesReturn,
         kLeaveWithHints, kMaintenance, kDeadNode, kDeathInChange, kSeveralDead, kLostDatacenter,
-        kRollback, kCutCommitLog, kPaxosCuts}) {
+        kRollback, kCutCommitLog, kDamagedFile, kPaxosCuts}) {
     if (world_.Has(kind)) kinds.push_back(kind);
   }
   for (int draw = 0, episodes = 0; draw < kEpisodeDrawsMax && episodes < kEpisodes; ++draw) {
@@ -43,6 +43,7 @@ Task<void> Year::Script() {
     co_await base::SleepFor(absl::Seconds(6));
   }
   co_await Audit();
+  co_await CheckReplicasBecomeEqual();
 }
 
 Task<void> Year::SetUp() {
@@ -88,7 +89,6 @@ void Year::StartClients() {
       if (!tables_stay_) co_await tables_.EmptyTable();
     });
   }
-  start(1, 2000, [this] { return ClearRepairedNeeds(); });
   start(1, 8000, [this] { return Maintain(); });
 }
 
@@ -101,6 +101,10 @@ Task<void> Year::Maintain() {
     (void)co_await admin_.SetAutoCompaction(n, world_.Chance(0.5));
   if (world_.Sometimes(Feature::kMaintenance, 0.3))
     (void)co_await admin_.SetTraceProbability(n, world_.Chance(0.5) ? 0.05 : 0);
+  if (!world_.Sometimes(Feature::kMaintenance, 0.3)) co_return;
+  (void)co_await admin_.PauseRepair(n, true);
+  co_await base::SleepFor(world_.Millis(0, 500));
+  (void)co_await admin_.PauseRepair(n, false);
 }
 
 Task<void> Year::RunEpisode(Feature kind) {
@@ -137,6 +141,8 @@ Task<void> Year::RunEpisode(Feature kind) {
     case kRollback:
     case kCutCommitLog:
       return LoseRecentWrites(kind == kRollback);
+    case kDamagedFile:
+      return DamageFile();
     case kPaxosCuts:
       return PaxosCuts();
     default:
@@ -150,7 +156,6 @@ Task<void> Year::AwaitRest() {
   const auto attempt = [this, began]() -> Task<absl::Status> {
     // A node that leaves may wait until its hints are delivered.
     if (world_.now() > began + 20 * kSecond) stalled_hints_.reset();
-    co_await ClearRepairedNeeds();
     if (world_.AtRest()) {
       const absl::Status settled = co_await admin_.ReadBarrier(world_.AnyNode());
       if (!settled.ok() || world_.AtRest()) co_return settled;

@@ -103,9 +103,16 @@ class Year {
   Task<void> PaxosCuts();
   Task<void> Purge();
   Task<void> Leap(absl::Duration time);
-  Task<void> LoseRecentWrites(bool rollback);
   Task<void> SnapshotAndDrain();
-  Task<void> ClearRepairedNeeds();
+
+  // episodes_loss.cc
+  Task<void> LoseRecentWrites(bool rollback);
+  Task<void> DamageFile();
+  // Pauses the clients, and kills the node when its peers know how far it has come.
+  Task<void> BeginLoss(int n);
+  Task<void> EndLoss();
+  // The clients are paused and the cluster is at rest.
+  Task<void> CheckReplicasBecomeEqual();
 
   World world_;
   Admin admin_;
@@ -115,9 +122,6 @@ class Year {
   Links::Handle stalled_hints_;
   bool ledger_burst_ = false;  // more clients write to the ledger
   bool tables_stay_ = false;   // no table is emptied
-  // Ranges that have lacked writes since before this time were repaired.
-  Micros repaired_before_ = 0;
-  size_t start_errors_seen_ = 0;
 };
 
 }  // namespace tholos::sim::year

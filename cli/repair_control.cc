@@ -1,0 +1,174 @@
+// tholos repair status, pause, resume, limit and scrub: the repair that nodes do by themselves.
+#include <CLI/CLI.hpp>
+#include <algorithm>
+#include <cmath>
+#include <functional>
+#include <iostream>
+#include <limits>
+#include <map>
+#include <memory>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "absl/time/time.h"
+#include "cli/repairer.h"
+#include "cli/table.h"
+
+namespace tholos::cli {
+namespace {
+
+using NodeCall = std::function<grpc::Status(Connection&, grpc::ClientContext*, const std::string&)>;
+
+// Returns false if a node could not be asked. Each such node is named on standard error.
+bool OnEveryNode(const GlobalOptions& global, const NodeCall& call) {
+  bool all = true;
+  for (const auto& [id, node] : RepairNodes(global)) {
+    std::string error = node.address + " is down";
+    if (node.up) {
+      Connection connection = ConnectToNode(global, node.address);
+      grpc::ClientContext context;
+      connection.SetDeadline(&context);
+      const grpc::Status status = call(connection, &context, node.address);
+      if (status.ok()) continue;
+      error = connection.Explain(status);
+    }
+    std::cerr << "tholos: " << error << "\n";
+    all = false;
+  }
+  return all;
+}
+
+// A table on all nodes together.
+struct TableRepairs {
+  bool replicated = false;
+  int64_t last_pass_seconds = std::numeric_limits<int64_t>::max();
+  int64_t horizon_seconds = std::numeric_limits<int64_t>::max();
+  uint64_t debt_bytes = 0;
+  bool overdue = false;
+  std::string incomplete;
+  std::string problem;
+
+  void Add(const v1::TableRepairStatus& status, const std::string& node) {
+    overdue |= status.overdue();
+    // A loss of rows matters more than what another node waits for.
+    if (problem.empty() || status.problem().starts_with("rows ")) problem = status.problem();
+    if (!status.incomplete().empty())
+      absl::StrAppend(&incomplete, incomplete.empty() ? "" : ", ", node);
+    if (!status.replicated()) return;
+    replicated = true;
+    last_pass_seconds = std::min(last_pass_seconds, status.last_pass_seconds());
+    horizon_seconds = std::min(horizon_seconds, status.horizon_seconds());
+    debt_bytes += status.debt_bytes();
+  }
+
+  std::string TimeText(int64_t seconds) const {
+    if (!replicated) return "-";
+    if (seconds == 0) return "none";
+    return absl::FormatTime("%Y-%m-%d %H:%M:%S", absl::FromUnixSeconds(seconds),
+                            absl::LocalTimeZone());
+  }
+
+  std::string State() const {
+    const std::string state = !incomplete.empty() ? "restoring " + incomplete
+                              : overdue           ? "overdue"
+                              : !replicated       ? "not replicated"
+                              : problem.empty()   ? "ok"
+                                                  : "waiting";
+    if (problem.starts_with("rows ")) return problem;
+    return problem.empty() ? state : absl::StrCat(state, ": ", problem);
+  }
+};
+
+void ShowRepairStatus(const GlobalOptions& global) {
+  std::map<std::string, TableRepairs> tables;
+  OnEveryNode(global, [&tables](Connection& connection, grpc::ClientContext* context,
+                                const std::string& node) {
+    v1::GetRepairStatusResponse response;
+    grpc::Status status = connection.admin().GetRepairStatus(context, {}, &response);
+    for (const v1::TableRepairStatus& table : response.tables())
+      tables[table.keyspace() + "." + table.table()].Add(table, node);
+    return status;
+  });
+  std::vector<std::vector<std::string>> rows;
+  rows.reserve(tables.size());
+  for (const auto& [name, table] : tables) {
+    rows.push_back({name, table.TimeText(table.last_pass_seconds),
+                    table.TimeText(table.horizon_seconds),
+                    table.replicated ? FormatBytes(static_cast<double>(table.debt_bytes)) : "-",
+                    table.State()});
+  }
+  std::cout << (rows.empty()
+                    ? "There are no tables.\n"
+                    : RenderListing(
+                          {{"Table"}, {"Last pass"}, {"Horizon"}, {"Debt", true}, {"State"}},
+                          rows));
+}
+
+void SetRepairEverywhere(const GlobalOptions& global, const v1::SetRepairRequest& request) {
+  const bool all = OnEveryNode(
+      global, [&request](Connection& connection, grpc::ClientContext* context, const std::string&) {
+        v1::SetRepairResponse response;
+        return connection.admin().SetRepair(context, request, &response);
+      });
+  if (!all) Fail("the setting has changed only on the other nodes");
+}
+
+void ScrubTable(const GlobalOptions& global, const std::string& table, bool discard) {
+  const std::vector<std::string> name = absl::StrSplit(table, absl::MaxSplits('.', 1));
+  if (name.size() != 2) Fail("'" + table + "' is not KEYSPACE.TABLE");
+  v1::ScrubRequest request;
+  request.set_keyspace(name[0]);
+  request.set_table(name[1]);
+  request.set_action(discard ? v1::ScrubRequest::DISCARD : v1::ScrubRequest::HEAL);
+  Connection connection(global);
+  grpc::ClientContext context;
+  v1::ScrubResponse response;
+  const grpc::Status status = connection.admin().Scrub(&context, request, &response);
+  if (!status.ok()) Fail(connection.Explain(status));
+  if (response.findings().empty()) std::cout << table << ": no damage\n";
+  if (!PrintScrub(table, response))
+    Fail("damage is left. Restore a backup, or give the rows up with --discard");
+}
+
+}  // namespace
+
+void AddRepairControl(CLI::App& repair, GlobalOptions& global) {
+  repair.add_subcommand("status", "Shows how far each table is repaired, on all nodes")
+      ->callback([&global] { ShowRepairStatus(global); });
+  for (const bool paused : {true, false}) {
+    repair
+        .add_subcommand(paused ? "pause" : "resume",
+                        paused ? "Pauses scheduled repair on all nodes, until they restart"
+                               : "Resumes scheduled repair")
+        ->callback([&global, paused] {
+          v1::SetRepairRequest request;
+          request.set_paused(paused);
+          SetRepairEverywhere(global, request);
+          std::cout << (paused ? "Scheduled repair is paused.\n" : "Scheduled repair runs.\n");
+        });
+  }
+
+  const auto mib = std::make_shared<double>();
+  CLI::App* const limit =
+      repair.add_subcommand("limit", "Limits scheduled repair on all nodes, until they restart");
+  limit->add_option("rate", *mib, "MiB per second that each replica reads; 0: no limit")
+      ->required()
+      ->check(CLI::Range(0.0, 1e6));
+  limit->callback([&global, mib] {
+    if (std::isnan(*mib)) Fail("the rate must be a number");
+    v1::SetRepairRequest request;
+    request.set_bytes_per_second(static_cast<uint64_t>(*mib * 1024 * 1024));
+    SetRepairEverywhere(global, request);
+    std::cout << "The limit is set.\n";
+  });
+
+  const auto table = std::make_shared<std::string>();
+  const auto discard = std::make_shared<bool>();
+  CLI::App* const scrub = repair.add_subcommand(
+      "scrub", "Checks a table's SSTables on this node now, and heals damage");
+  scrub->add_option("table", *table, "KEYSPACE.TABLE")->required();
+  scrub->add_flag("--discard", *discard, "Also gives up unreadable rows that no other replica has");
+  scrub->callback([&global, table, discard] { ScrubTable(global, *table, *discard); });
+}
+
+}  // namespace tholos::cli

@@ -1,0 +1,23 @@
+tholos_module(repair
+  SOURCES
+    groups.cc
+    jobs.cc
+    ledger.cc
+    loss_detector.cc
+    messages.cc
+    page.cc
+    participant.cc
+    pass.cc
+    scheduler.cc
+    scrubber.cc
+    service.cc
+    sketch.cc
+  SEEDED ledger.cc loss_detector.cc pass.cc scrubber.cc
+  DEPS base data sstable ring rpc storage gossip replica coordinator cluster
+  TESTS
+    ../data/testing/random_data.cc
+    page_test.cc
+    sketch_test.cc
+    tokens_test.cc)
+
+tholos_fuzzer(repair_messages_fuzz SOURCES messages_fuzz.cc LIBS tholos_repair)

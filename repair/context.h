@@ -1,0 +1,61 @@
+// What all parts of repair stand on. Everything in it outlives them.
+#pragma once
+
+#include <atomic>
+#include <functional>
+#include <string>
+
+#include "base/async/event.h"
+#include "base/clock.h"
+#include "base/executor.h"
+#include "base/file_system.h"
+#include "base/log.h"
+#include "base/metrics.h"
+#include "base/random.h"
+#include "gossip/liveness.h"
+#include "repair/faults.h"
+#include "repair/options.h"
+#include "replica/repair_state.h"
+#include "ring/cluster_state.h"
+#include "rpc/transport.h"
+#include "storage/engine.h"
+
+namespace tholos::repair {
+
+using replica::TokenSet;
+
+struct Context {
+  Options options;
+  Faults faults;
+  std::string directory;  // The node's data directory.
+  ring::NodeId self;
+  uint64_t mutation_bytes_max = 0;
+  absl::Duration clock_skew_max;
+
+  const base::Clock& clock;
+  base::Random& random;
+  base::Executor& executor;
+  base::FileSystem& fs;
+  base::Log& log;
+  base::Metrics& metrics;
+  rpc::Transport& transport;
+  const ring::ClusterStateHolder& cluster;
+  const gossip::LivenessView& liveness;
+  // Whether the running ring change removes or replaces the node as dead. On shard 0.
+  std::function<bool(const ring::NodeId&)> is_lost;
+  // Whether the node is a replica of the keyspace that has not streamed its data yet. On shard 0.
+  std::function<bool(const ring::NodeId&, const std::string& keyspace)> is_unstreamed;
+
+  // The engine needs the horizon, so it is opened after this is made, and set before anything runs.
+  storage::Engine* engine = nullptr;
+  replica::RepairState state = {};
+  base::Event stopping = {};            // on shard 0
+  std::atomic<bool> stop_flag = false;  // The same for background loops.
+
+  // Returns false if the node stops meanwhile.
+  base::Task<bool> Sleep(absl::Duration time) {
+    co_return !co_await stopping.WaitUntil(clock.Now() + time);
+  }
+};
+
+}  // namespace tholos::repair

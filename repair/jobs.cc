@@ -1,0 +1,81 @@
+#include "repair/jobs.h"
+
+#include <utility>
+
+#include "base/errors.h"
+#include "base/status_macros.h"
+
+namespace tholos::repair {
+namespace {
+
+constexpr size_t kJobsMax = 16;
+constexpr absl::Duration kPollTime = absl::Seconds(2);
+constexpr absl::Duration kAbandonedAfter = absl::Minutes(1);
+// A job waits this long for other sessions and for ring changes.
+constexpr absl::Duration kJobPatience = absl::Minutes(5);
+constexpr absl::Duration kJobRetryPause = absl::Milliseconds(200);
+
+}  // namespace
+
+Jobs::Jobs(Context& context, Ledger& ledger, Initiator& initiator, base::Scope& scope)
+    : context_(context),
+      ledger_(ledger),
+      initiator_(initiator),
+      scope_(scope),
+      random_(context.random.Stream("repair jobs")) {}
+
+bool Jobs::IsAbandoned(const Job& job) const {
+  return context_.clock.Now() > job.polled + kAbandonedAfter;
+}
+
+base::Task<void> Jobs::Run(std::shared_ptr<Job> job) {
+  JobRequest& request = job->request;
+  base::MonotonicTime progressed = context_.clock.Now();
+  while (!request.tokens.empty() && job->status.ok()) {
+    const absl::Status status =
+        co_await initiator_.RepairSome(request.table, request.mode, &request.tokens, &job->totals);
+    if (status.ok()) {
+      progressed = context_.clock.Now();
+    } else if (!absl::IsAborted(status) || context_.clock.Now() > progressed + kJobPatience ||
+               !co_await context_.Sleep(kJobRetryPause * (0.5 + random_.Unit()))) {
+      job->status = status;
+    }
+    if (IsAbandoned(*job) && !request.tokens.empty())
+      job->status.Update(absl::DeadlineExceededError("nobody has asked for the repair's progress"));
+  }
+  job->done.Set();
+}
+
+base::Task<absl::StatusOr<JobProgress>> Jobs::Poll(JobRequest request, uint64_t id) {
+  std::erase_if(jobs_, [this](const auto& of) {
+    return of.second->done.is_set() && IsAbandoned(*of.second);
+  });
+  if (!jobs_.contains(id)) {
+    if (jobs_.size() >= kJobsMax)
+      co_return base::Overloaded("too many repairs are running on this node");
+    const ring::ClusterState::Ptr state = context_.cluster.Get();
+    const auto table = state->schema().FindTable(request.table);
+    if (table != nullptr && request.node.has_value() && state->Find(*request.node) != nullptr) {
+      const auto groups = ledger_.Groups(*state, table->keyspace);
+      for (const Group& group : *groups)
+        if (!group.Has(*request.node))
+          request.tokens = replica::Minus(request.tokens, group.tokens);
+    }
+    const auto job = std::make_shared<Job>();
+    job->share = replica::ShareOf(request.tokens);
+    job->request = std::move(request);
+    job->polled = context_.clock.Now();
+    if (!scope_.Spawn(Run(job))) co_return absl::UnavailableError("the node is stopping");
+    id = random_.Next() | 1;
+    jobs_[id] = job;
+  }
+  const std::shared_ptr<Job> job = jobs_.at(id);
+  job->polled = context_.clock.Now();
+  const bool done = co_await job->done.WaitUntil(context_.clock.Now() + kPollTime);
+  if (done) jobs_.erase(id);
+  if (done && !job->status.ok()) co_return job->status;
+  co_return JobProgress{done ? 0 : id, std::exchange(job->totals, {}),
+                        done ? 1 : 1 - replica::ShareOf(job->request.tokens) / job->share};
+}
+
+}  // namespace tholos::repair

@@ -1,0 +1,256 @@
+#include "repair/loss_detector.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_split.h"
+#include "base/async/when_all.h"
+#include "base/disk_error.h"
+#include "base/status_macros.h"
+#include "base/strings.h"
+#include "base/uuid_coding.h"
+#include "cluster/sealed_file.h"
+#include "coordinator/system_schema.h"
+
+namespace tholos::repair {
+namespace {
+
+constexpr size_t kWitnessesMax = 6;
+constexpr absl::Duration kMarkInterval = absl::Milliseconds(500);
+constexpr absl::Duration kVerifyTime = absl::Seconds(2);
+constexpr absl::Duration kPeersSaveInterval = absl::Seconds(10);
+constexpr char kMarkPrefix[] = "progress/";
+
+cluster::SealedFile PeersFile(const Context& context) {
+  return {.path = context.directory + "/repair.peers", .magic = "THOLREPP"};
+}
+
+// Returns keys "progress/SHARDS/N" that lie on one shard each.
+std::vector<std::string> KeysOfShards(int shards) {
+  std::vector<std::string> keys(static_cast<size_t>(shards));
+  for (int n = 0, found = 0; found < shards; ++n) {
+    std::string key = base::StrCat(kMarkPrefix, shards, "/", n);
+    std::string& slot = keys[static_cast<size_t>(base::ShardOfToken(data::TokenOf(key), shards))];
+    if (!slot.empty()) continue;
+    slot = std::move(key);
+    ++found;
+  }
+  return keys;
+}
+
+}  // namespace
+
+LossDetector::LossDetector(Context& context, Ledger& ledger, replica::CatchUp catch_up)
+    : context_(context),
+      ledger_(ledger),
+      catch_up_(std::move(catch_up)),
+      table_(*context.engine, coordinator::ClockTable()),
+      keys_(KeysOfShards(context.executor.shard_count())) {}
+
+base::Task<absl::Status> LossDetector::Load(bool assume_loss) {
+  context_.state.SetUnverified(true);
+  // The node may have run with other numbers of shards. A mark counts if all shards of its time have it.
+  std::map<size_t, std::vector<int64_t>> by_shards;
+  absl::Status read = (co_await table_.ForEach([&by_shards](const replica::OwnTable::Entry& entry) {
+    const std::vector<std::string> parts = absl::StrSplit(entry.key, '/');
+    size_t shards = 0;
+    if (entry.key.starts_with(kMarkPrefix) && absl::SimpleAtoi(parts[1], &shards))
+      by_shards[shards].push_back(entry.timestamp);
+  }));
+  // Without its marks the node counts as having lost data, if a peer remembers any.
+  if (absl::IsDataLoss(read) && !base::IsDiskError(read)) {
+    by_shards.clear();
+    read = co_await table_.Clear();
+  }
+  if (!read.ok()) co_return read;
+  for (const auto& [shards, marks] : by_shards)
+    if (marks.size() == shards) mark_ = std::max(mark_, std::ranges::min(marks));
+  unsent_from_ = mark_;
+  if (assume_loss) loss_ = Loss();
+
+  const auto body = co_await cluster::ReadSealed(context_.fs, PeersFile(context_));
+  const std::string bytes = body.ok() ? body->value_or("") : "";
+  for (base::Reader in(bytes); in.remaining() >= 24;) {
+    const ring::NodeId node = base::TakeUuid(&in);
+    peers_[node] = static_cast<int64_t>(in.Fixed64());
+  }
+  co_return absl::OkStatus();
+}
+
+base::Task<void> LossDetector::SavePeers() {
+  if (!std::exchange(peers_changed_, false)) co_return;
+  const ring::ClusterState::Ptr state = context_.cluster.Get();
+  std::erase_if(peers_, [&state](const auto& peer) { return state->Find(peer.first) == nullptr; });
+  std::string body;
+  for (const auto& [node, mark] : peers_) {
+    body += node.AsBytes();
+    base::PutFixed64(&body, static_cast<uint64_t>(mark));
+  }
+  const absl::Status saved =
+      co_await cluster::WriteSealed(context_.fs, PeersFile(context_), std::move(body));
+  peers_changed_ |= !saved.ok();
+}
+
+base::Task<absl::StatusOr<std::string>> LossDetector::Answer(rpc::Incoming message) {
+  base::Reader in(message.body);
+  const ring::NodeId node = base::TakeUuid(&in);
+  const ring::NodeId target = base::TakeUuid(&in);
+  const auto mark = static_cast<int64_t>(in.Fixed64());
+  if (!in.AtEnd()) co_return absl::DataLossError("malformed progress mark");
+  const ring::ClusterState::Ptr state = context_.cluster.Get();
+  if (state->Find(node) == nullptr) co_return absl::NotFoundError("the sender is no member");
+  // A replacement that kept the marks for the dead node at its address would seem to remember too much.
+  if (target != context_.self)
+    co_return absl::NotFoundError("another node listens at this address");
+  int64_t& highest = peers_[node];
+  std::string answer;
+  base::PutFixed64(&answer, static_cast<uint64_t>(highest));
+  base::PutFixed64(&answer, state->epoch());
+  peers_changed_ |= mark > highest;
+  highest = std::max(highest, mark);
+  co_return answer;
+}
+
+base::Task<void> LossDetector::Tell(ring::NodeId node, base::Endpoint address,
+                                    absl::Duration time) {
+  Witness& witness = witnesses_.try_emplace(node, Witness{unsent_from_}).first->second;
+  if (witness.answered && witness.confirmed >= mark_) co_return;
+  const int64_t sent_before = witness.sent;
+  const int64_t mark = witness.answered ? mark_ : 0;
+  witness.sent = std::max(witness.sent, mark);
+  std::string body(context_.self.AsBytes());
+  body += node.AsBytes();
+  base::PutFixed64(&body, static_cast<uint64_t>(mark));
+  const auto answer = co_await context_.transport.Call(
+      {.to = address, .verb = rpc::Verb::kProgress, .body = std::move(body)},
+      context_.clock.Now() + time);
+  witness.answered = answer.ok() && answer->size() == 16;
+  was_answered_ |= witness.answered;
+  if (!witness.answered || context_.faults.loss_unnoticed) co_return;
+  const auto remembered = static_cast<int64_t>(base::LoadFixed64(answer->data()));
+  // A message may arrive twice, and the second answer then has its own mark.
+  witness.confirmed = std::max(remembered, mark);
+  if (remembered <= sent_before || remembered == mark) co_return;
+  context_.state.SetUnverified(true);
+  if (!loss_.has_value() || loss_->remembered < remembered) {
+    loss_ = Loss{std::min(sent_before, loss_.has_value() ? loss_->kept_until : sent_before),
+                 remembered, base::LoadFixed64(answer->data() + 8), std::move(address)};
+  }
+}
+
+// The witnesses are the members that follow this node in the order of their ids.
+base::Task<void> LossDetector::Exchange(absl::Duration time) {
+  const ring::ClusterState::Ptr state = context_.cluster.Get();
+  std::erase_if(witnesses_, [&state](const auto& of) { return state->Find(of.first) == nullptr; });
+  if (state->transition().format_level < ring::kGenerationsLevel ||
+      state->Find(context_.self) == nullptr)
+    co_return;
+  std::vector<base::Task<void>> calls;
+  auto next = state->nodes().find(context_.self);
+  while (calls.size() < std::min(kWitnessesMax, state->nodes().size() - 1)) {
+    if (++next == state->nodes().end()) next = state->nodes().begin();
+    // A silent peer must not delay the marks for the others.
+    const bool asked = time == kVerifyTime || context_.liveness.IsAlive(next->first);
+    calls.push_back(asked ? Tell(next->first, next->second.internode, time)
+                          : base::SleepFor(absl::ZeroDuration()));
+  }
+  co_await base::WhenAll(std::move(calls));
+}
+
+base::Task<absl::Status> LossDetector::WriteMark() {
+  const int64_t mark = std::max(
+      {context_.clock.WallMicros(), mark_ + 1, loss_.has_value() ? loss_->remembered + 1 : 0});
+  std::string value;
+  base::PutBigEndian64(&value, static_cast<uint64_t>(mark));
+  std::vector<base::Task<absl::Status>> writes;
+  writes.reserve(keys_.size());
+  for (const std::string& key : keys_)
+    writes.push_back(table_.Put({key, value, mark}, context_.clock.Now() + kVerifyTime));
+  for (const absl::Status& written : co_await base::WhenAll(std::move(writes)))
+    if (!written.ok()) co_return written;
+  mark_ = mark;
+  co_return absl::OkStatus();
+}
+
+// Until the gaps are durable, no new mark is written: the next start must find the loss again.
+base::Task<absl::Status> LossDetector::OpenGaps() {
+  // The node may have lost whole tables and ranges, of which its old metadata knows nothing.
+  if (context_.cluster.Get()->epoch() < loss_->epoch) {
+    THOLOS_CO_RETURN_IF_ERROR(
+        co_await catch_up_(loss_->epoch, loss_->witness, context_.clock.Now() + kVerifyTime));
+  }
+  const ring::ClusterState::Ptr state = context_.cluster.Get();
+  const int64_t kept_seconds = loss_->kept_until / 1'000'000;
+  std::string alone;
+  for (const auto& table : state->schema().tables()) {
+    const Care care = CareOf(*state, *table);
+    if (care == Care::kNone) continue;
+    const TableRecord record = ledger_.Get(table->id);
+    Gap gap{.tokens = SharedTokens(*ledger_.Groups(*state, table->keyspace), context_.self),
+            .complete_before_seconds = kept_seconds,
+            .wants_snapshot = care == Care::kFull};
+    if (care == Care::kFull) {
+      // What repair wrote after the last mark may be lost too, and it can be of any age.
+      gap.complete_before_seconds =
+          record.pushed_micros <= loss_->kept_until ? ledger_.HorizonOf(kept_seconds) : kNever;
+      TokenSet sole;
+      const auto groups = ledger_.Groups(*state, table->keyspace);
+      for (const Group& group : *groups)
+        if (group.Has(context_.self))
+          sole = replica::Union(sole, replica::Minus(group.tokens, gap.tokens));
+      if (!sole.empty() && loss_->remembered != 0) {
+        alone = table->keyspace;
+        ledger_.Change(table->id, [&sole](TableRecord& changed) { changed.unrecoverable = sole; });
+      }
+    }
+    ledger_.OpenGap(table->id, gap);
+  }
+  context_.state.SetUnverified(false);
+  THOLOS_CO_RETURN_IF_ERROR(co_await ledger_.Save());
+  THOLOS_CO_RETURN_IF_ERROR(co_await WriteMark());
+  const std::string what =
+      loss_->remembered == 0
+          ? "the file repair.ledger is damaged, so this node cannot tell whether it has lost data"
+          : base::StrCat("this node has lost writes that it acknowledged after ",
+                         absl::FormatTime(absl::FromUnixSeconds(kept_seconds), absl::UTCTimeZone()),
+                         ": its data directory was rolled back, or its commit log was cut");
+  context_.log.Error(
+      "repair",
+      base::StrCat(what, ". It serves no reads of a range until repair has restored it",
+                   alone.empty()
+                       ? ""
+                       : base::StrCat(". Keyspaces without other replicas, such as ", alone,
+                                      ", cannot be restored, and are served as they are")));
+  unsent_from_ = mark_;
+  witnesses_.clear();
+  loss_.reset();
+  co_return absl::OkStatus();
+}
+
+base::Task<void> LossDetector::Verify() {
+  co_await Exchange(kVerifyTime);
+  if (!loss_.has_value()) {
+    context_.state.SetUnverified(false);
+    co_return;
+  }
+  (co_await OpenGaps()).IgnoreError();
+}
+
+base::Task<void> LossDetector::Run() {
+  base::MonotonicTime next_save = context_.clock.Now();
+  while (co_await context_.Sleep(kMarkInterval)) {
+    // A new mark would hide an earlier loss from the next start, so a witness must have answered first.
+    if (!loss_.has_value() && was_answered_ && context_.state.TakeWritten() &&
+        !(co_await WriteMark()).ok())
+      context_.state.NoteWrite();
+    if (!loss_.has_value()) co_await Exchange(kMarkInterval);
+    if (loss_.has_value()) (co_await OpenGaps()).IgnoreError();
+    if (context_.clock.Now() < next_save || !peers_changed_) continue;
+    next_save = context_.clock.Now() + kPeersSaveInterval;
+    co_await SavePeers();
+  }
+  co_await SavePeers();
+}
+
+}  // namespace tholos::repair

@@ -1,0 +1,178 @@
+#include "repair/page.h"
+
+#include <algorithm>
+#include <iterator>
+#include <limits>
+#include <utility>
+
+#include "base/checksum.h"
+#include "base/coding.h"
+#include "data/codec.h"
+#include "data/range_tombstones.h"
+
+namespace tholos::repair {
+namespace {
+
+bool HasHead(const data::Partition& partition) {
+  return !partition.deletion.live() || partition.static_row.has_value();
+}
+
+template <typename T>
+std::vector<T> TakeSecondHalf(std::vector<T>* items) {
+  const auto middle = items->begin() + static_cast<ptrdiff_t>(items->size() / 2);
+  std::vector<T> half(std::make_move_iterator(middle), std::make_move_iterator(items->end()));
+  items->erase(middle, items->end());
+  return half;
+}
+
+// Moves a part of `update` into the result. The result is empty if `update` cannot be divided.
+data::Partition SplitOff(data::Partition* update) {
+  data::Partition part{.key = update->key};
+  const size_t ranges = update->range_tombstones.size();
+  const size_t items = update->rows.size() + ranges + (update->static_row.has_value() ? 1 : 0);
+  if (items > 1) {
+    if (update->rows.empty()) {
+      part.range_tombstones = TakeSecondHalf(&update->range_tombstones);
+    } else {
+      part.rows = TakeSecondHalf(&update->rows);
+    }
+  } else if (update->static_row.has_value() && update->static_row->cells.size() > 1) {
+    part.static_row = data::Row{.cells = TakeSecondHalf(&update->static_row->cells)};
+  } else if (!update->rows.empty() && update->rows[0].cells.size() > 1) {
+    data::Row& row = update->rows[0];
+    part.rows.push_back({.clustering = row.clustering, .cells = TakeSecondHalf(&row.cells)});
+  }
+  return part;
+}
+
+}  // namespace
+
+bool EndsBefore(const PageEnd& a, const PageEnd& b) {
+  if (!a.has_value() || !b.has_value()) return a.has_value();
+  if (a->key != b->key) return a->key < b->key;
+  return a->clustering.has_value() &&
+         (!b->clustering.has_value() || *a->clustering < *b->clustering);
+}
+
+void Page::Purge(int64_t cut_off_seconds) {
+  constexpr data::Timestamp kAny = std::numeric_limits<data::Timestamp>::max();
+  const auto is_purged = [cut_off_seconds](data::Row& row) {
+    return !data::PurgeRow(&row, cut_off_seconds, kAny);
+  };
+  for (data::Partition& partition : partitions) {
+    data::PurgeDeletion(&partition.deletion, cut_off_seconds, kAny);
+    if (partition.static_row.has_value() && is_purged(*partition.static_row))
+      partition.static_row.reset();
+    std::erase_if(partition.range_tombstones, [cut_off_seconds](const data::RangeTombstone& range) {
+      return range.deletion.local_seconds < cut_off_seconds;
+    });
+    for (data::Row& row : partition.rows) is_purged(row);
+    std::erase_if(partition.rows, [](const data::Row& row) { return row.IsEmpty(); });
+  }
+  std::erase_if(partitions, [](const data::Partition& each) { return each.IsEmpty(); });
+}
+
+void Page::Trim(const PageEnd& new_end) {
+  if (!new_end.has_value() || !EndsBefore(new_end, end)) return;
+  end = new_end;
+  while (!partitions.empty() && new_end->key < partitions.back().key) partitions.pop_back();
+  if (partitions.empty() || partitions.back().key != new_end->key ||
+      !new_end->clustering.has_value()) {
+    return;
+  }
+  data::Partition& last = partitions.back();
+  const std::string& clustering = *new_end->clustering;
+  while (!last.rows.empty() && last.rows.back().clustering > clustering) last.rows.pop_back();
+  last.range_tombstones =
+      data::ClipRanges(last.range_tombstones, {data::Slice{.upper = data::Behind(clustering)}});
+  if (last.IsEmpty()) partitions.pop_back();
+}
+
+void Page::Merge(std::vector<data::Partition> others) {
+  std::vector<data::Partition> merged;
+  merged.reserve(partitions.size() + others.size());
+  std::ranges::sort(others, {}, &data::Partition::key);
+  auto own = partitions.begin();
+  for (data::Partition& other : others) {
+    for (; own != partitions.end() && !(other.key < own->key); ++own)
+      merged.push_back(std::move(*own));
+    if (merged.empty() || merged.back().key != other.key) {
+      merged.push_back(std::move(other));
+    } else {
+      data::MergeInto(&merged.back(), std::move(other));
+    }
+  }
+  std::move(own, partitions.end(), std::back_inserter(merged));
+  partitions = std::move(merged);
+}
+
+void Page::Hash(uint64_t seed) {
+  hashes.clear();
+  checksum = 0;
+  std::string bytes;
+  for (const data::Partition& partition : partitions) {
+    const uint64_t key_hash = base::Checksum64(partition.key.key, seed);
+    const auto add = [&](uint64_t kind) {
+      hashes.push_back(base::Checksum64(bytes, key_hash + kind));
+      checksum ^= hashes.back();
+      bytes.clear();
+    };
+    if (HasHead(partition)) {
+      base::PutU8(&bytes, partition.deletion.live() ? 0 : 1);
+      if (!partition.deletion.live()) data::EncodeDeletion(partition.deletion, &bytes);
+      if (partition.static_row.has_value()) data::EncodeRow(*partition.static_row, &bytes);
+      add(0);
+    }
+    for (const data::RangeTombstone& range : partition.range_tombstones) {
+      base::PutBytes(&bytes, range.range.lower);
+      base::PutBytes(&bytes, range.range.upper);
+      data::EncodeDeletion(range.deletion, &bytes);
+      add(1);
+    }
+    for (const data::Row& row : partition.rows) {
+      data::EncodeRow(row, &bytes);
+      add(2);
+    }
+  }
+}
+
+std::vector<data::Partition> Page::Select(const std::function<bool(uint64_t)>& wanted) const {
+  std::vector<data::Partition> selected;
+  size_t item = 0;
+  for (const data::Partition& partition : partitions) {
+    data::Partition part;
+    if (HasHead(partition) && wanted(hashes[item++])) {
+      part.deletion = partition.deletion;
+      part.static_row = partition.static_row;
+    }
+    for (const data::RangeTombstone& range : partition.range_tombstones)
+      if (wanted(hashes[item++])) part.range_tombstones.push_back(range);
+    for (const data::Row& row : partition.rows)
+      if (wanted(hashes[item++])) part.rows.push_back(row);
+    if (part.IsEmpty()) continue;
+    part.key = partition.key;
+    selected.push_back(std::move(part));
+  }
+  return selected;
+}
+
+void AppendMutations(const data::TableId& table, data::Partition update, uint64_t bytes_max,
+                     std::vector<std::string>* mutations) {
+  std::vector<data::Partition> left;
+  left.push_back(std::move(update));
+  while (!left.empty()) {
+    data::Mutation mutation{table, std::move(left.back())};
+    left.pop_back();
+    std::string encoded = data::EncodeMutation(mutation);
+    data::Partition part =
+        encoded.size() > bytes_max ? SplitOff(&mutation.update) : data::Partition();
+    if (part.IsEmpty()) {
+      mutations->push_back(std::move(encoded));
+      continue;
+    }
+    left.push_back(std::move(part));
+    left.push_back(std::move(mutation.update));
+  }
+}
+
+}  // namespace tholos::repair

@@ -1,0 +1,347 @@
+#include "repair/participant.h"
+
+#include <algorithm>
+#include <limits>
+#include <utility>
+#include <vector>
+
+#include "base/async/when_all.h"
+#include "base/status_macros.h"
+#include "base/strings.h"
+#include "data/codec.h"
+#include "repair/sketch.h"
+#include "storage/upkeep.h"
+
+namespace tholos::repair {
+namespace {
+
+constexpr size_t kSessionsMax = 3;
+constexpr size_t kRecentSessions = 256;
+constexpr absl::Duration kSessionIdleMax = absl::Seconds(30);
+// So many mutations share one sync of the commit log.
+constexpr size_t kMutationsAtOnce = 128;
+constexpr absl::Duration kApplyTime = absl::Seconds(15);
+
+// These run on a background loop.
+base::Task<void> PreparePage(Page* page, std::optional<int64_t> cut_off, PageEnd end,
+                             uint64_t seed) {
+  page->Trim(end);
+  if (cut_off.has_value()) page->Purge(*cut_off);
+  page->Hash(seed);
+  co_return;
+}
+
+base::Task<std::string> PayloadFor(const Page* page, Step step) {
+  if (step.kind == Step::Kind::kSketch) co_return MakeSketch(page->hashes, step.amount);
+  std::ranges::sort(step.hashes);
+  co_return data::EncodePartitions(page->Select(
+      [&step](uint64_t hash) { return std::ranges::binary_search(step.hashes, hash); }));
+}
+
+Reply SummaryOf(const Page& page, uint64_t bytes) {
+  return {.bytes = bytes, .end = page.end, .count = page.hashes.size(), .checksum = page.checksum};
+}
+
+// One read of the engine stays within a shard.
+sstable::TokenIntervals CutAtShards(const TokenSet& tokens, int shards) {
+  sstable::TokenIntervals pieces;
+  for (int shard = 0; shard < shards; ++shard) {
+    const sstable::TokenIntervals part = sstable::Intersection(
+        tokens, sstable::PartOfTokens(static_cast<uint32_t>(shard), static_cast<uint32_t>(shards)));
+    pieces.insert(pieces.end(), part.begin(), part.end());
+  }
+  return pieces;
+}
+
+}  // namespace
+
+Participant::Participant(Context& context, Ledger& ledger)
+    : context_(context),
+      ledger_(ledger),
+      read_bytes_(context.metrics.AddCounter("tholos_repair_read_bytes_total",
+                                             "Bytes that repair has read on this node")),
+      repaired_(context.metrics.AddCounter(
+          "tholos_repair_repaired_partitions_total",
+          "Partitions in which this node lacked something that repair brought")) {}
+
+base::Task<uint64_t> Participant::BytesOfAllTokens(data::TableId table) {
+  const auto stats = co_await context_.engine->Stats(table);
+  const ring::ClusterState::Ptr state = context_.cluster.Get();
+  const auto schema = state->schema().FindTable(table);
+  if (!stats.ok() || schema == nullptr) co_return 0;
+  double held = 0;
+  const auto groups = ledger_.Groups(*state, schema->keyspace);
+  for (const Group& group : *groups)
+    if (group.Has(context_.self)) held += replica::ShareOf(group.tokens);
+  co_return static_cast<uint64_t>(
+      static_cast<double>(stats->sstable_bytes + stats->memtable_bytes) / std::max(held, 1e-3));
+}
+
+void Participant::End(const SessionPtr& session) {
+  session->ended = true;
+  // A step that is still running keeps the tokens: it may be dropping or writing them.
+  if (session->busy) return;
+  if (!session->marks.empty())
+    context_.state.MarksOf(session->begin.table)->Add(std::exchange(session->marks, {}));
+  sessions_.erase(session->begin.session);
+}
+
+void Participant::EndStaleSessions() {
+  for (auto next = sessions_.begin(); next != sessions_.end();) {
+    const SessionPtr session = (next++)->second;
+    const ring::NodeId& initiator = session->begin.initiator;
+    const bool silent = !session->busy && context_.clock.Now() > session->used + kSessionIdleMax;
+    if (silent || context_.stopping.is_set() || !CheckStillValid(*session).ok() ||
+        (initiator != context_.self && !context_.liveness.IsAlive(initiator))) {
+      End(session);
+    }
+  }
+}
+
+absl::Status Participant::CheckStillValid(const Session& session) const {
+  const ring::ClusterState::Ptr state = context_.cluster.Get();
+  if (context_.stopping.is_set()) return absl::UnavailableError("the node is stopping");
+  if (session.ended) return absl::AbortedError("the repair session has ended");
+  if (state->transition().epoch != session.begin.ring_epoch ||
+      state->transition().epoch > state->epoch()) {
+    return absl::AbortedError("the ring has changed");
+  }
+  if (state->schema().FindTable(session.begin.table) == nullptr)
+    return absl::AbortedError("a replica does not have the table");
+  if (ledger_.Get(session.begin.table).gap.version != session.gap_version)
+    return absl::AbortedError("a replica has found that it lost data");
+  return absl::OkStatus();
+}
+
+absl::Status Participant::Admit(const Step& step) {
+  if (step.target != context_.self)
+    return absl::UnavailableError("another node listens at the replica's address");
+  if (paused && step.mode.scheduled) return absl::FailedPreconditionError("repair is paused");
+  if (std::ranges::find(recent_, step.session) != recent_.end())
+    return absl::AbortedError("the repair session has begun before");
+  if (ledger_.held.contains(step.table) || !context_.state.CheckComplete(step.table, {}).ok())
+    return absl::AbortedError("a replica is checking its data");
+  if (!step.mode.heals && !context_.state.CheckComplete(step.table, step.tokens).ok())
+    return absl::AbortedError("a replica is restoring data that it has lost");
+  EndStaleSessions();
+  for (auto next = sessions_.begin(); next != sessions_.end();) {
+    const SessionPtr other = (next++)->second;
+    const bool restarted = other->begin.session >> 32 != step.session >> 32;
+    if (other->begin.initiator == step.initiator && restarted) End(other);
+  }
+  const auto overlaps = [&step](const auto& other) {
+    const Step& begin = other.second->begin;
+    return begin.table == step.table && !replica::Common(begin.tokens, step.tokens).empty();
+  };
+  if (sessions_.size() >= kSessionsMax || std::ranges::any_of(sessions_, overlaps))
+    return absl::AbortedError("a replica is busy with another repair");
+  return absl::OkStatus();
+}
+
+Participant::Replied Participant::Begin(Step step) {
+  const uint64_t bytes = co_await BytesOfAllTokens(step.table);
+  THOLOS_CO_RETURN_IF_ERROR(Admit(step));
+  const TableRecord record = ledger_.Get(step.table);
+  const auto session = std::make_shared<Session>(Session{.begin = step,
+                                                         .gap_version = record.gap.version,
+                                                         .number = step.number,
+                                                         .began = context_.clock.Now(),
+                                                         .used = context_.clock.Now()});
+  THOLOS_CO_RETURN_IF_ERROR(CheckStillValid(*session));
+  sessions_[step.session] = session;
+  recent_.push_back(step.session);
+  if (recent_.size() > kRecentSessions) recent_.pop_front();
+
+  const int64_t now = context_.clock.WallSeconds();
+  context_.state.NotePass(step.table, now);
+  if (const auto marks = context_.state.FindMarks(step.table))
+    session->marks = marks->Take(step.tokens);
+  const auto [oldest, newest] = record.passes.Span(step.tokens);
+  const TokenSet gaps = replica::Common(record.gap.tokens, step.tokens);
+  co_return Reply{.tokens = replica::Union(session->marks, replica::Minus(gaps, record.gap.filled)),
+                  .gaps = gaps,
+                  .now_seconds = now,
+                  .horizon_min_seconds = ledger_.HorizonOf(oldest),
+                  .horizon_max_seconds = ledger_.HorizonOf(newest),
+                  .bytes = bytes,
+                  .checksum = record.passes.Digest(step.tokens)};
+}
+
+Participant::Replied Participant::Handle(Step step) {
+  if (step.kind == Step::Kind::kBegin) co_return co_await Begin(std::move(step));
+  const auto found = sessions_.find(step.session);
+  if (found == sessions_.end()) co_return absl::AbortedError("the repair session has ended");
+  const SessionPtr session = found->second;
+  if (step.kind == Step::Kind::kAbort) {
+    End(session);
+    co_return Reply();
+  }
+  if (session->busy || step.number <= session->number)
+    co_return absl::AbortedError("a step of the repair session came twice");
+  THOLOS_CO_RETURN_IF_ERROR(CheckStillValid(*session));
+  const bool commits = step.kind == Step::Kind::kCommit;
+  session->number = step.number;
+  session->busy = true;
+  absl::StatusOr<Reply> reply = co_await Perform(session, std::move(step));
+  session->busy = false;
+  session->used = context_.clock.Now();
+  if (reply.ok() && !commits) {
+    if (absl::Status valid = CheckStillValid(*session); !valid.ok()) reply = std::move(valid);
+  }
+  if (!reply.ok() || commits) End(session);
+  co_return reply;
+}
+
+Participant::Replied Participant::Perform(SessionPtr session, Step step) {
+  base::Loop& background = context_.executor.background();
+  switch (step.kind) {
+    case Step::Kind::kDiscard:
+      co_return co_await Discard(session, std::move(step));
+    case Step::Kind::kScan:
+      co_return co_await Scan(session, std::move(step));
+    case Step::Kind::kTrim:
+      co_await base::RunOn(background, PreparePage(&session->page, {}, step.end, step.session));
+      co_return SummaryOf(session->page, 0);
+    case Step::Kind::kSketch:
+      if (step.amount > session->page.hashes.size()) break;
+      [[fallthrough]];
+    case Step::Kind::kFetch:
+      co_return Reply{
+          .payload = co_await base::RunOn(background, PayloadFor(&session->page, std::move(step)))};
+    case Step::Kind::kPush:
+      co_return co_await Push(session, std::move(step));
+    case Step::Kind::kCommit:
+      co_return co_await Commit(session, std::move(step));
+    default:
+      break;
+  }
+  co_return absl::InvalidArgumentError("no such step of a repair session");
+}
+
+Page Participant::TakePage(uint64_t session) {
+  const auto found = sessions_.find(session);
+  return found == sessions_.end() ? Page() : std::exchange(found->second->page, {});
+}
+
+// This node may lack tombstones that the others have purged. Its rows cannot be told from rows that the
+// others have missed, so it gives up its copy.
+Participant::Replied Participant::Discard(SessionPtr session, Step step) {
+  const data::TableId table = session->begin.table;
+  const Gap gap = ledger_.Get(table).gap;
+  const TokenSet tokens = replica::Minus(
+      replica::Common(replica::Common(gap.tokens, step.tokens), session->begin.tokens),
+      replica::Union(gap.discarded, gap.filled));
+  if (tokens.empty() || gap.complete_before_seconds >= step.cut_off_seconds) co_return Reply();
+  const auto stats = co_await context_.engine->Stats(table);
+  const auto schema = context_.cluster.Get()->schema().FindTable(table);
+  if (gap.wants_snapshot && schema != nullptr && stats.ok() &&
+      stats->sstables + stats->memtable_bytes > 0) {
+    const std::string name = base::StrCat("before-repair-", context_.clock.WallSeconds());
+    THOLOS_CO_RETURN_IF_ERROR((co_await context_.engine->Snapshot(table, name)).status());
+    ledger_.Change(table, [](TableRecord& record) { record.gap.wants_snapshot = false; });
+    context_.log.Warning("repair",
+                         base::StrCat("this node's copy of ", schema->QualifiedName(),
+                                      " may lack tombstones that the other replicas have purged, "
+                                      "and is fetched anew. Its old files are in the snapshot ",
+                                      name));
+  }
+  THOLOS_CO_RETURN_IF_ERROR(CheckStillValid(*session));
+  std::vector<data::TokenRange> ranges;
+  for (const sstable::TokenInterval& interval : tokens)
+    ranges.push_back(sstable::RangeOf(interval));
+  THOLOS_CO_RETURN_IF_ERROR(co_await context_.engine->DropRanges(table, std::move(ranges)));
+  ledger_.Change(table, [&](TableRecord& record) {
+    record.gap.quiet = context_.clock.Now() + context_.options.request_time_max;
+    if (record.gap.version == session->gap_version)
+      record.gap.discarded = replica::Union(record.gap.discarded, tokens);
+  });
+  co_return Reply();
+}
+
+Participant::Replied Participant::Scan(SessionPtr session, Step step) {
+  const uint64_t limit = std::clamp<uint64_t>(step.amount, 1, 8 << 20);
+  Page& page = session->page = {};
+  uint64_t bytes = 0;
+  for (const sstable::TokenInterval& piece : CutAtShards(
+           replica::Common(step.tokens, session->begin.tokens), context_.executor.shard_count())) {
+    if (piece.last == data::kMinToken) continue;
+    data::ReadCommand command{.table = session->begin.table,
+                              .range = sstable::RangeOf(piece),
+                              .row_limit = std::numeric_limits<uint32_t>::max(),
+                              .bytes_limit = limit - bytes,
+                              .now_seconds = step.began_seconds};
+    if (step.after.has_value() && piece.Contains(step.after->key.token)) command.after = step.after;
+    THOLOS_CO_ASSIGN_OR_RETURN(data::ReadResult result,
+                               co_await storage::UpkeepOf(*context_.engine).ReadGently(command));
+    bytes += data::CountBytes(result, /*reversed=*/false);
+    if (result.more) {
+      page.end = data::LastPosition(result);
+    } else if (bytes >= limit) {
+      page.end = data::Position{result.partitions.back().key};
+    }
+    std::ranges::move(result.partitions, std::back_inserter(page.partitions));
+    if (page.end.has_value()) break;
+  }
+  read_bytes_.Add(bytes);
+  co_await base::RunOn(context_.executor.background(),
+                       PreparePage(&page, step.cut_off_seconds, step.end, step.session));
+  co_return SummaryOf(page, bytes);
+}
+
+// These writes are not marked: the session gives the same rows to every replica.
+Participant::Replied Participant::Push(SessionPtr session, Step step) {
+  const data::TableId table = session->begin.table;
+  THOLOS_CO_ASSIGN_OR_RETURN(std::vector<data::Partition> updates,
+                             data::DecodePartitions(step.items));
+  for (size_t next = 0; next < updates.size();) {
+    THOLOS_CO_RETURN_IF_ERROR(CheckStillValid(*session));
+    std::vector<std::string> mutations;
+    for (; next < updates.size() && mutations.size() < kMutationsAtOnce; ++next)
+      AppendMutations(table, std::move(updates[next]), context_.mutation_bytes_max, &mutations);
+    std::vector<base::Task<absl::Status>> writes;
+    writes.reserve(mutations.size());
+    for (std::string& mutation : mutations)
+      writes.push_back(
+          context_.engine->Apply(std::move(mutation), context_.clock.Now() + kApplyTime));
+    const std::vector<absl::Status> written = co_await base::WhenAll(std::move(writes));
+    context_.state.NoteWrite();
+    ledger_.Change(
+        table, [this](TableRecord& record) { record.pushed_micros = context_.clock.WallMicros(); });
+    for (const absl::Status& status : written)
+      if (!status.ok()) co_return status;
+  }
+  repaired_.Add(updates.size());
+  co_return Reply();
+}
+
+Participant::Replied Participant::Commit(SessionPtr session, Step step) {
+  const TokenSet& tokens = session->begin.tokens;
+  const bool advances = step.amount != 0;
+  if (advances) session->marks.clear();
+  bool healed = false;
+  TokenSet lost;
+  ledger_.Change(session->begin.table, [&](TableRecord& record) {
+    if (advances) record.passes.Set(tokens, step.began_seconds);
+    if (record.gap.tokens.empty()) return;
+    lost = replica::Common(step.tokens, replica::Minus(record.gap.tokens, record.gap.filled));
+    record.unrecoverable = replica::Union(record.unrecoverable, lost);
+    record.gap.filled = replica::Union(record.gap.filled, tokens);
+    if (session->began < record.gap.quiet) return;
+    record.gap.tokens = replica::Minus(record.gap.tokens, tokens);
+    healed = record.gap.tokens.empty() && record.unrecoverable.empty();
+  });
+  const auto schema = context_.cluster.Get()->schema().FindTable(session->begin.table);
+  if (!lost.empty()) {
+    context_.log.Error(
+        "repair", base::StrCat("all replicas of ", schema->QualifiedName(),
+                               " have lost data in the token ranges ",
+                               replica::DescribeTokens(lost, 100), ". Rows may be missing there"));
+  }
+  if (healed)
+    context_.log.Info("repair", schema->QualifiedName() + " is complete again on this node");
+  // A full disk must not keep tombstones from being purged. The next commit saves this one too.
+  (co_await ledger_.Save()).IgnoreError();
+  co_return Reply();
+}
+
+}  // namespace tholos::repair

@@ -1,0 +1,71 @@
+// Participant: a replica's side of repair sessions (messages.h). The initiator uses its own one directly.
+//
+// A session holds its tokens, so no range is repaired twice at once. It takes the marks of those tokens,
+// and puts them back unless it commits. It ends without a commit when the ring changes, when this node
+// finds that it has lost data, or when the initiator falls silent.
+//
+// Confined to shard 0.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <memory>
+
+#include "repair/context.h"
+#include "repair/ledger.h"
+#include "repair/messages.h"
+
+namespace tholos::repair {
+
+class Participant {
+ public:
+  Participant(Context& context, Ledger& ledger);
+
+  // kAborted: the session cannot begin or go on now, and a new one may succeed.
+  base::Task<absl::StatusOr<Reply>> Handle(Step step);
+  // Gives away the page that the session has scanned last.
+  Page TakePage(uint64_t session);
+
+  // Ends the sessions of silent initiators, or all of them when the node stops.
+  void EndStaleSessions();
+
+  // Returns the size that the table would have if this node held all tokens.
+  base::Task<uint64_t> BytesOfAllTokens(data::TableId table);
+
+  bool paused = false;
+
+ private:
+  struct Session {
+    Step begin;
+    TokenSet marks;
+    uint64_t gap_version = 0;
+    uint64_t number = 0;  // of the latest step
+    base::MonotonicTime began;
+    base::MonotonicTime used;
+    bool busy = false;
+    bool ended = false;
+    Page page;
+  };
+  using SessionPtr = std::shared_ptr<Session>;
+  using Replied = base::Task<absl::StatusOr<Reply>>;
+
+  Replied Begin(Step step);
+  absl::Status Admit(const Step& step);
+  absl::Status CheckStillValid(const Session& session) const;
+  Replied Perform(SessionPtr session, Step step);
+  Replied Discard(SessionPtr session, Step step);
+  Replied Scan(SessionPtr session, Step step);
+  Replied Push(SessionPtr session, Step step);
+  Replied Commit(SessionPtr session, Step step);
+  void End(const SessionPtr& session);
+
+  Context& context_;
+  Ledger& ledger_;
+  std::map<uint64_t, SessionPtr> sessions_;
+  std::deque<uint64_t> recent_;  // A repeated kBegin must not open its session again.
+  base::Counter& read_bytes_;
+  base::Counter& repaired_;
+};
+
+}  // namespace tholos::repair

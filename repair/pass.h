@@ -1,0 +1,56 @@
+// A pass: one replica makes all replicas of some tokens equal.
+//
+//   1. Begin a session on each replica, in the order of their ids, so that of two initiators one wins.
+//   2. A replica whose copy is too old to be merged discards it.
+//   3. For each page of the tokens that are marked on some replica:
+//        all scan it, and agree on its end
+//        equal checksums: go on
+//        sketches tell which items differ; the initiator fetches those that it lacks
+//        it merges them, and pushes to each replica the items that it lacks
+//   4. Commit: the horizon advances to the time of step 1.
+//
+// Confined to shard 0.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "repair/context.h"
+#include "repair/ledger.h"
+#include "repair/messages.h"
+#include "repair/participant.h"
+
+namespace tholos::repair {
+
+class Initiator {
+ public:
+  Initiator(Context& context, Ledger& ledger, Participant& participant);
+
+  // Repairs the first of `*tokens`, as many as one session takes, and removes them from the set. It runs
+  // here if this node holds them, and otherwise on a replica. `*totals` grows meanwhile.
+  //
+  // kUnavailable names a replica that is down. kAborted: try again. kNotFound: the table is gone.
+  base::Task<absl::Status> RepairSome(data::TableId table, Mode mode, TokenSet* tokens,
+                                      Totals* totals);
+
+  // Returns why a pass over the group cannot begin, or OK.
+  absl::Status CheckReplicas(const ring::ClusterState& state, const Group& group) const;
+
+  // Answers the verb kRepair.
+  base::Task<absl::StatusOr<std::string>> Answer(rpc::Incoming message);
+
+ private:
+  class Pass;
+
+  base::Task<absl::StatusOr<Reply>> Ask(ring::NodeId node, Step step, Totals* totals);
+
+  Context& context_;
+  Ledger& ledger_;
+  Participant& participant_;
+  uint64_t last_session_;
+  base::Counter& passes_;
+  base::Counter& failed_passes_;
+  base::Counter& moved_bytes_;
+};
+
+}  // namespace tholos::repair

@@ -1,0 +1,179 @@
+#include "repair/scrubber.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/status_macros.h"
+#include "base/strings.h"
+#include "cluster/system_replication.h"
+
+namespace tholos::repair {
+namespace {
+
+constexpr absl::Duration kSuspectsInterval = absl::Seconds(2);
+constexpr absl::Duration kScrubRetry = absl::Seconds(5);
+// Every failed read makes a file suspect again, so damage that stays is checked only this often.
+constexpr absl::Duration kLossRecheck = absl::Minutes(10);
+constexpr absl::Duration kScrubLook = absl::Minutes(1);
+// The scrub of a larger table would delay the checks of suspect files, so it is left to ScrubSlowly.
+constexpr uint64_t kScrubAtOnceBytes = 1 << 30;
+
+}  // namespace
+
+Scrubber::Scrubber(Context& context, Ledger& ledger)
+    : context_(context),
+      ledger_(ledger),
+      damaged_files_(context.metrics.AddCounter("tholos_repair_damaged_files_total",
+                                                "Damaged SSTables that were set aside")),
+      lost_tables_(
+          context.metrics.AddGauge("tholos_repair_unrecoverable_tables",
+                                   "Tables with lost rows that no other replica can restore")) {}
+
+std::string Scrubber::LossOf(const data::TableId& table) const {
+  const auto found = losses_.find(table);
+  if (found != losses_.end()) return found->second;
+  const TokenSet lost = ledger_.Get(table).unrecoverable;
+  if (lost.empty()) return "";
+  return "rows may be lost: no intact replica had the token ranges " +
+         replica::DescribeTokens(lost);
+}
+
+base::Task<absl::StatusOr<Finding>> Scrubber::Handle(data::TableId table, storage::Damage damage,
+                                                     Action action) {
+  const ring::ClusterState::Ptr state = context_.cluster.Get();
+  const auto schema = state->schema().FindTable(table);
+  if (schema == nullptr) co_return absl::NotFoundError("the table was dropped or truncated");
+  const auto groups = ledger_.Groups(*state, schema->keyspace);
+  Finding finding{.error = damage.error, .lost = replica::Normalized(damage.lost)};
+  // Tokens that this node does not own may be the last copy too (cluster/range_cleanup.h).
+  finding.lost_for_good = finding.lost;
+  for (const Group& group : *groups) {
+    if (group.replicas.size() > (group.Has(context_.self) ? 1U : 0U) ||
+        schema->keyspace == cluster::kExpendableKeyspace)
+      finding.lost_for_good = replica::Minus(finding.lost_for_good, group.tokens);
+  }
+  // An earlier release could neither fill a gap nor respect one.
+  if (state->transition().format_level < ring::kGenerationsLevel) action = Action::kReport;
+  if (action == Action::kReport || (action == Action::kHeal && !finding.lost_for_good.empty()))
+    co_return finding;
+
+  // No pass may close the gap before the file has lost its tokens.
+  const auto held = ledger_.held.insert(table);
+  if (CareOf(*state, *schema) != Care::kNone && !context_.faults.damage_forgotten) {
+    ledger_.OpenGap(table,
+                    {.tokens = replica::Common(finding.lost, SharedTokens(*groups, context_.self)),
+                     .complete_before_seconds = std::max(kNever, damage.oldest_tombstone_seconds),
+                     .wants_snapshot = damage.oldest_tombstone_seconds < kNever});
+  }
+  absl::Status status = co_await ledger_.Save();
+  if (status.ok())
+    status = co_await storage::UpkeepOf(*context_.engine).SetAside(table, std::move(damage));
+  ledger_.held.erase(held);
+  if (!status.ok()) co_return status;
+  finding.set_aside = true;
+  damaged_files_.Add();
+  context_.log.Warning(
+      "repair",
+      base::StrCat("a damaged file of ", schema->QualifiedName(), " was set aside (", finding.error,
+                   "). The token ranges ", replica::DescribeTokens(finding.lost),
+                   finding.lost_for_good.empty() ? " are restored from the other replicas"
+                                                 : " have lost rows"));
+  co_return finding;
+}
+
+base::Task<absl::StatusOr<std::vector<Finding>>> Scrubber::Scrub(data::TableId table,
+                                                                 bool all_files, Action action) {
+  THOLOS_CO_ASSIGN_OR_RETURN(std::vector<storage::Damage> damages,
+                             co_await storage::UpkeepOf(*context_.engine)
+                                 .FindDamage(table, all_files, &context_.stop_flag));
+  std::vector<Finding> findings;
+  std::string loss;
+  for (storage::Damage& damage : damages) {
+    THOLOS_CO_ASSIGN_OR_RETURN(Finding finding, co_await Handle(table, std::move(damage), action));
+    if (!finding.set_aside && !finding.lost_for_good.empty()) {
+      base::StrAppend(&loss, loss.empty() ? "rows are lost: " : "; ", finding.error,
+                      ": no other replica has its rows in the token ranges ",
+                      replica::DescribeTokens(finding.lost_for_good, 100));
+    }
+    findings.push_back(std::move(finding));
+  }
+  const auto schema = context_.cluster.Get()->schema().FindTable(table);
+  if (!loss.empty() && schema != nullptr && std::exchange(losses_[table], loss) != loss) {
+    context_.log.Error(
+        "repair",
+        base::StrCat(loss, ". Restore a backup, or give these rows up with `tholos repair scrub ",
+                     schema->QualifiedName(), " --discard`"));
+  }
+  if (loss.empty() && all_files) losses_.erase(table);
+  if (action == Action::kDiscard) {
+    ledger_.Change(table, [](TableRecord& record) { record.unrecoverable.clear(); });
+    THOLOS_CO_RETURN_IF_ERROR(co_await ledger_.Save());
+  }
+  co_return findings;
+}
+
+base::Task<void> Scrubber::WatchSuspects() {
+  while (co_await context_.Sleep(kSuspectsInterval)) {
+    const ring::ClusterState::Ptr state = context_.cluster.Get();
+    std::erase_if(losses_, [&state](const auto& of) {
+      return state->schema().FindTable(of.first) == nullptr;
+    });
+    std::set<data::TableId> lost = ledger_.TablesWithUnrecoverableTokens();
+    for (const auto& [table, loss] : losses_) lost.insert(table);
+    lost_tables_.Set(static_cast<int64_t>(lost.size()));
+    std::erase_if(next_checks_,
+                  [this](const auto& of) { return of.second < context_.clock.Now(); });
+    std::set<data::TableId> tables;
+    for (const auto& [table, pause] : retries_) tables.insert(table);
+    for (const data::TableId& table : co_await storage::UpkeepOf(*context_.engine).SuspectTables())
+      tables.insert(table);
+    for (const data::TableId& table : tables) {
+      if (!next_checks_.contains(table) && !context_.stopping.is_set())
+        co_await ScrubOrRetry(table, /*all_files=*/retries_.contains(table));
+    }
+  }
+}
+
+base::Task<void> Scrubber::ScrubOrRetry(data::TableId table, bool all_files) {
+  const auto findings = co_await Scrub(table, all_files, Action::kHeal);
+  if (findings.ok() || absl::IsNotFound(findings.status())) {
+    retries_.erase(table);
+    if (findings.ok() && !std::ranges::all_of(*findings, &Finding::set_aside))
+      next_checks_[table] = context_.clock.Now() + kLossRecheck;
+    if (all_files || !findings.ok() || std::ranges::none_of(*findings, &Finding::set_aside))
+      co_return;
+    // A bad disk seldom damages one file alone. The others heal with it, and not one after another.
+    const auto stats = co_await context_.engine->Stats(table);
+    if (stats.ok() && stats->sstable_bytes <= kScrubAtOnceBytes) {
+      co_await ScrubOrRetry(table, /*all_files=*/true);
+    } else {
+      ledger_.Change(table, [](TableRecord& record) { record.scrubbed_seconds = 0; });
+    }
+    co_return;
+  }
+  absl::Duration& pause = retries_[table];
+  pause = std::clamp(4 * pause, kScrubRetry, absl::Hours(12));
+  next_checks_[table] = context_.clock.Now() + pause;
+}
+
+// A table's first scrub comes one interval after this node has first seen the table.
+base::Task<void> Scrubber::ScrubSlowly() {
+  if (context_.options.scrub_interval == absl::InfiniteDuration()) co_return;
+  while (co_await context_.Sleep(kScrubLook)) {
+    const data::Schema::Ptr schema = context_.cluster.Get()->schema_ptr();
+    for (const auto& table : schema->tables()) {
+      const int64_t now = context_.clock.WallSeconds();
+      const int64_t scrubbed = ledger_.Get(table->id).scrubbed_seconds;
+      if (scrubbed != kNever) {
+        if (absl::AbsDuration(absl::Seconds(now - scrubbed)) < context_.options.scrub_interval)
+          continue;
+        co_await ScrubOrRetry(table->id, /*all_files=*/true);
+        if (context_.stopping.is_set()) co_return;
+      }
+      ledger_.Change(table->id, [now](TableRecord& record) { record.scrubbed_seconds = now; });
+    }
+    (co_await ledger_.Save()).IgnoreError();
+  }
+}
+
+}  // namespace tholos::repair

@@ -1,0 +1,81 @@
+#include "repair/service.h"
+
+#include <utility>
+
+#include "base/status_macros.h"
+
+namespace tholos::repair {
+
+Service::Service(std::unique_ptr<Context> context)
+    : context_(std::move(context)),
+      ledger_(*context_),
+      participant_(*context_, ledger_),
+      initiator_(*context_, ledger_, participant_),
+      scheduler_(*context_, ledger_, participant_, initiator_),
+      jobs_(*context_, ledger_, initiator_, scope_),
+      scrubber_(*context_, ledger_) {}
+
+base::Task<absl::Status> Service::Open(storage::Engine& engine, replica::CatchUp catch_up) {
+  context_->engine = &engine;
+  storage::UpkeepOf(engine).OnAdoption(
+      [this](const data::TableId& table, sstable::TokenInterval tokens) {
+        context_->state.MarksOf(table)->Add({tokens});
+        context_->state.NoteWrite();
+      });
+  THOLOS_CO_ASSIGN_OR_RETURN(const Ledger::Loaded loaded, co_await ledger_.Load());
+  crashed_ = !loaded.stopped_cleanly;
+  detector_ = std::make_unique<LossDetector>(*context_, ledger_, std::move(catch_up));
+  THOLOS_CO_RETURN_IF_ERROR(co_await detector_->Load(loaded.damaged));
+  context_->transport.Handle(rpc::Verb::kRepair, [this](rpc::Incoming message) {
+    return initiator_.Answer(std::move(message));
+  });
+  context_->transport.Handle(rpc::Verb::kProgress, [this](rpc::Incoming message) {
+    return detector_->Answer(std::move(message));
+  });
+  opened_ = true;
+  co_return absl::OkStatus();
+}
+
+base::Task<void> Service::Start(coordinator::RepairNeeds& needs) {
+  co_await detector_->Verify();
+  scope_.Spawn(detector_->Run());
+  scope_.Spawn(scheduler_.Run(crashed_));
+  scope_.Spawn(scheduler_.RepairNeededRanges(needs));
+  scope_.Spawn(scrubber_.WatchSuspects());
+  scope_.Spawn(scrubber_.ScrubSlowly());
+}
+
+base::Task<void> Service::Close() {
+  participant_.EndStaleSessions();
+  if (opened_) co_await ledger_.SaveMarks();
+}
+
+base::Task<std::vector<TableStatus>> Service::Status() {
+  std::vector<TableStatus> all;
+  const ring::ClusterState::Ptr state = context_->cluster.Get();
+  for (const auto& table : state->schema().tables()) {
+    const TableRecord record = ledger_.Get(table->id);
+    const std::string loss = scrubber_.LossOf(table->id);
+    const bool repaired = CareOf(*state, *table) == Care::kFull;
+    if (!repaired && record.gap.tokens.empty() && loss.empty()) continue;
+    const TokenSet shared = SharedTokens(*ledger_.Groups(*state, table->keyspace), context_->self);
+    TableStatus status{.keyspace = table->keyspace,
+                       .table = table->name,
+                       .replicated = !shared.empty(),
+                       .last_pass_seconds = record.passes.Span(shared).first,
+                       .gaps = record.gap.tokens,
+                       .overdue = scheduler_.IsOverdue(*state, *table),
+                       .problem = loss.empty() ? scheduler_.ProblemOf(*state, *table) : loss};
+    if (status.last_pass_seconds != kNever)
+      status.horizon_seconds = ledger_.HorizonOf(status.last_pass_seconds);
+    if (const auto marks = context_->state.FindMarks(table->id)) {
+      const double share = replica::ShareOf(replica::Union(marks->Peek(shared), status.gaps));
+      status.debt_bytes = static_cast<uint64_t>(
+          share * static_cast<double>(co_await participant_.BytesOfAllTokens(table->id)));
+    }
+    all.push_back(std::move(status));
+  }
+  co_return all;
+}
+
+}  // namespace tholos::repair

@@ -1,0 +1,85 @@
+// Anti-entropy repair: keeps the replicas of every range equal, proves up to which moment they are, and
+// restores what this node has lost. docs/internals/repair.md explains the design.
+//
+//   ledger.h          the horizon and the gaps         pass.h, participant.h   one session, both sides
+//   scheduler.h       what is repaired when            page.h, sketch.h        hashes and differences
+//   jobs.h            the operator's repairs           loss_detector.h         rolled-back directories
+//                                                      scrubber.h              damaged files
+//
+// Order in a node: construct, open the engine with horizon(), Open, start the transport, Start. To stop:
+// BeginStop, stop the transport, StopWork, stop the coordinator, Close, stop the engine.
+//
+// Confined to shard 0, except for horizon() and state().
+#pragma once
+
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "base/async/scope.h"
+#include "repair/context.h"
+#include "repair/jobs.h"
+#include "repair/ledger.h"
+#include "repair/loss_detector.h"
+#include "repair/scheduler.h"
+#include "repair/scrubber.h"
+
+namespace tholos::repair {
+
+// This node's part of a table.
+struct TableStatus {
+  std::string keyspace;
+  std::string table;
+  bool replicated = false;             // If false, tombstones wait for no repair.
+  int64_t last_pass_seconds = kNever;  // of the range that was repaired longest ago
+  int64_t horizon_seconds = kNever;
+  uint64_t debt_bytes = 0;  // what the next pass will read, roughly
+  TokenSet gaps;
+  bool overdue = false;
+  std::string problem;
+};
+
+class Service {
+ public:
+  explicit Service(std::unique_ptr<Context> context);
+
+  const storage::ReconciledHorizon& horizon() const { return ledger_; }
+  replica::RepairState& state() { return context_->state; }
+
+  // Loads the files, and registers the verbs.
+  base::Task<absl::Status> Open(storage::Engine& engine, replica::CatchUp catch_up);
+  // Returns when the node knows whether it has lost data. `needs` outlives StopWork.
+  base::Task<void> Start(coordinator::RepairNeeds& needs);
+  void BeginStop() {
+    context_->stopping.Set();
+    context_->stop_flag = true;
+  }
+  base::Task<void> StopWork() { return scope_.Stop(); }
+  // After the last write.
+  base::Task<void> Close();
+
+  Jobs& jobs() { return jobs_; }
+  Scrubber& scrubber() { return scrubber_; }
+  base::Task<std::vector<TableStatus>> Status();
+
+  // Both hold until the node restarts. Lost data is restored even while repair is paused.
+  void SetPaused(bool paused) { participant_.paused = paused; }
+  void SetRate(uint64_t bytes_per_second) { context_->options.bytes_per_second = bytes_per_second; }
+  bool paused() const { return participant_.paused; }
+  uint64_t rate() const { return context_->options.bytes_per_second; }
+
+ private:
+  const std::unique_ptr<Context> context_;
+  base::Scope scope_;
+  Ledger ledger_;
+  Participant participant_;
+  Initiator initiator_;
+  Scheduler scheduler_;
+  Jobs jobs_;
+  Scrubber scrubber_;
+  std::unique_ptr<LossDetector> detector_;
+  bool crashed_ = false;
+  bool opened_ = false;
+};
+
+}  // namespace tholos::repair

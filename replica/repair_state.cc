@@ -1,0 +1,144 @@
+#include "replica/repair_state.h"
+
+#include <algorithm>
+#include <bit>
+#include <utility>
+
+#include "base/strings.h"
+
+namespace tholos::replica {
+
+sstable::TokenInterval WriteMarks::TokensOf(uint64_t bucket) {
+  const uint64_t first = (bucket << (64 - kBits)) ^ (uint64_t{1} << 63);
+  return {static_cast<data::Token>(first), static_cast<data::Token>(first | ~uint64_t{0} >> kBits)};
+}
+
+void WriteMarks::Add(const TokenSet& tokens) {
+  for (const sstable::TokenInterval& interval : tokens) {
+    const uint64_t last = BucketOf(interval.last);
+    for (uint64_t bucket = BucketOf(interval.first); bucket <= last;) {
+      const bool whole_word = bucket % 64 == 0 && bucket + 63 <= last;
+      words_[bucket / 64].fetch_or(whole_word ? ~uint64_t{0} : uint64_t{1} << (bucket % 64));
+      bucket += whole_word ? 64 : 1;
+    }
+  }
+}
+
+TokenSet WriteMarks::Peek(const TokenSet& within) const {
+  TokenSet marked;
+  const auto add = [&marked](uint64_t first, uint64_t last) {
+    const sstable::TokenInterval tokens{TokensOf(first).first, TokensOf(last).last};
+    const bool touches = !marked.empty() && marked.back().last == tokens.first - 1;
+    touches ? void(marked.back().last = tokens.last) : marked.push_back(tokens);
+  };
+  for (uint64_t i = 0; i < words_.size(); ++i) {
+    uint64_t word = words_[i].load();
+    if (word == ~uint64_t{0}) add(64 * i, 64 * i + 63);
+    for (; word != 0 && word != ~uint64_t{0}; word &= word - 1) {
+      const uint64_t bucket = 64 * i + static_cast<uint64_t>(std::countr_zero(word));
+      add(bucket, bucket);
+    }
+  }
+  return Common(marked, within);
+}
+
+// A write that comes between the two steps finds its mark set, and is readable before the pass begins.
+TokenSet WriteMarks::Take(const TokenSet& within) {
+  TokenSet marked = Peek(within);
+  for (const sstable::TokenInterval& interval : marked) {
+    uint64_t bucket = BucketOf(interval.first);
+    uint64_t end = BucketOf(interval.last) + 1;
+    if (TokensOf(bucket).first != interval.first) ++bucket;
+    if (TokensOf(end - 1).last != interval.last) --end;
+    while (bucket < end) {
+      const bool whole_word = bucket % 64 == 0 && bucket + 64 <= end;
+      words_[bucket / 64].fetch_and(whole_word ? 0 : ~(uint64_t{1} << (bucket % 64)));
+      bucket += whole_word ? 64 : 1;
+    }
+  }
+  return marked;
+}
+
+std::shared_ptr<WriteMarks> RepairState::MarksOf(const data::TableId& table) {
+  const base::MutexLock lock(&mutex_);
+  std::shared_ptr<WriteMarks>& marks = marks_[table];
+  if (marks == nullptr) marks = std::make_shared<WriteMarks>();
+  return marks;
+}
+
+std::shared_ptr<WriteMarks> RepairState::FindMarks(const data::TableId& table) const {
+  const base::MutexLock lock(&mutex_);
+  const auto found = marks_.find(table);
+  return found == marks_.end() ? nullptr : found->second;
+}
+
+void RepairState::NotePass(const data::TableId& table, int64_t seconds) {
+  const base::MutexLock lock(&mutex_);
+  int64_t& latest = passes_[table];
+  latest = std::max(latest, seconds);
+}
+
+int64_t RepairState::LatestPass(const data::TableId& table) const {
+  const base::MutexLock lock(&mutex_);
+  const auto found = passes_.find(table);
+  return found == passes_.end() ? std::numeric_limits<int64_t>::min() : found->second;
+}
+
+void RepairState::UpdateHasGaps() { has_gaps_ = unverified_ || !gaps_.empty(); }
+
+void RepairState::SetUnverified(bool unverified) {
+  const base::MutexLock lock(&mutex_);
+  unverified_ = unverified;
+  UpdateHasGaps();
+}
+
+void RepairState::SetGap(const data::TableId& table, TokenSet tokens) {
+  const base::MutexLock lock(&mutex_);
+  tokens.empty() ? void(gaps_.erase(table)) : void(gaps_[table] = std::move(tokens));
+  UpdateHasGaps();
+}
+
+absl::Status RepairState::CheckComplete(const data::TableId& table, const TokenSet& tokens) const {
+  const base::MutexLock lock(&mutex_);
+  if (unverified_)
+    return absl::DataLossError("the replica is starting, and has not verified its data yet");
+  const auto gap = gaps_.find(table);
+  const TokenSet lacking = gap == gaps_.end() ? TokenSet() : Common(gap->second, tokens);
+  if (lacking.empty()) return absl::OkStatus();
+  return absl::DataLossError(base::StrCat("the replica has lost data in the token ranges ",
+                                          DescribeTokens(lacking, 2),
+                                          ", and repair has not restored it yet"));
+}
+
+void RepairState::KeepOnlyTablesOf(const data::Schema& schema) {
+  const base::MutexLock lock(&mutex_);
+  const auto is_gone = [&schema](const auto& of) { return schema.FindTable(of.first) == nullptr; };
+  std::erase_if(marks_, is_gone);
+  std::erase_if(passes_, is_gone);
+  std::erase_if(gaps_, is_gone);
+  UpdateHasGaps();
+}
+
+bool RenewDeletions(int64_t before_seconds, int64_t now_seconds, data::Partition* update) {
+  bool renewed = false;
+  const auto renew = [&](bool is_deletion, int64_t* seconds) {
+    if (!is_deletion || *seconds >= std::min(before_seconds, now_seconds)) return;
+    *seconds = now_seconds;
+    renewed = true;
+  };
+  const auto renew_row = [&](data::Row* row) {
+    renew(!row->deletion.live(), &row->deletion.local_seconds);
+    for (data::ComplexDeletion& each : row->complex_deletions)
+      renew(true, &each.deletion.local_seconds);
+    for (data::Cell& cell : row->cells)
+      renew(cell.tombstone && !cell.expiring(), &cell.local_seconds);
+  };
+  renew(!update->deletion.live(), &update->deletion.local_seconds);
+  for (data::RangeTombstone& range : update->range_tombstones)
+    renew(true, &range.deletion.local_seconds);
+  if (update->static_row.has_value()) renew_row(&*update->static_row);
+  for (data::Row& row : update->rows) renew_row(&row);
+  return renewed;
+}
+
+}  // namespace tholos::replica

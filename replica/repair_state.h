@@ -1,0 +1,95 @@
+// RepairState: what the request path and repair (repair/service.h) tell each other about this node's copy.
+//
+//   marks   The replica marks the token of every write. Repair takes the marks and compares only those
+//           tokens, so a pass costs in proportion to what was written since the last one.
+//   gaps    Repair names the tokens in which this node has lost data. The replica serves no reads, Paxos
+//           rounds, counter increments or streams there until repair has filled them.
+//
+// Everything here is thread-safe and in memory. Repair stores it (repair/ledger.h).
+#pragma once
+
+#include <array>
+#include <atomic>
+#include <cstdint>
+#include <limits>
+#include <map>
+#include <memory>
+#include <optional>
+
+#include "absl/status/status.h"
+#include "base/mutex.h"
+#include "data/partition.h"
+#include "replica/token_set.h"
+
+namespace tholos::replica {
+
+// One bit for each of 2^17 equal buckets of tokens. That is 16 KiB, and one bucket of a table of 1 GB is
+// half a block.
+class WriteMarks {
+ public:
+  // Call this after the write is readable. A pass that has taken the mark then sees the write.
+  void Add(data::Token token) {
+    const uint64_t bucket = BucketOf(token);
+    std::atomic<uint64_t>& word = words_[bucket / 64];
+    const uint64_t bit = uint64_t{1} << (bucket % 64);
+    if ((word.load() & bit) == 0) word.fetch_or(bit);
+  }
+  void Add(const TokenSet& tokens);
+  // Returns the marked part of `within`.
+  TokenSet Peek(const TokenSet& within) const;
+  // The same, and it clears the buckets that lie wholly in `within`.
+  TokenSet Take(const TokenSet& within);
+
+ private:
+  static constexpr int kBits = 17;
+  static uint64_t BucketOf(data::Token token) {
+    return (static_cast<uint64_t>(token) ^ (uint64_t{1} << 63)) >> (64 - kBits);
+  }
+  static sstable::TokenInterval TokensOf(uint64_t bucket);
+
+  std::array<std::atomic<uint64_t>, (1 << kBits) / 64> words_ = {};
+};
+
+class RepairState {
+ public:
+  // The first creates the marks. The second returns null for a table that was never written.
+  std::shared_ptr<WriteMarks> MarksOf(const data::TableId& table);
+  std::shared_ptr<WriteMarks> FindMarks(const data::TableId& table) const;
+
+  void NoteWrite() {
+    if (!written_.load()) written_ = true;
+  }
+  // Returns whether anything was written since the last call.
+  bool TakeWritten() { return written_.exchange(false); }
+
+  // The wall second at which the table's latest pass began.
+  void NotePass(const data::TableId& table, int64_t seconds);
+  int64_t LatestPass(const data::TableId& table) const;
+
+  // Until the node has asked its peers whether it has lost data, every table counts as a gap.
+  void SetUnverified(bool unverified);
+  void SetGap(const data::TableId& table, TokenSet tokens);
+  bool has_gaps() const { return has_gaps_.load(); }
+  // kDataLoss names the part of `tokens` that is in a gap.
+  absl::Status CheckComplete(const data::TableId& table, const TokenSet& tokens) const;
+
+  void KeepOnlyTablesOf(const data::Schema& schema);
+
+ private:
+  void UpdateHasGaps() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+
+  std::atomic<bool> written_ = false;
+  std::atomic<bool> has_gaps_ = false;
+  mutable base::Mutex mutex_;
+  bool unverified_ ABSL_GUARDED_BY(mutex_) = false;
+  std::map<data::TableId, std::shared_ptr<WriteMarks>> marks_ ABSL_GUARDED_BY(mutex_);
+  std::map<data::TableId, int64_t> passes_ ABSL_GUARDED_BY(mutex_);
+  std::map<data::TableId, TokenSet> gaps_ ABSL_GUARDED_BY(mutex_);
+};
+
+// A deletion from a hint or a batchlog may be older than the latest pass, which has not seen it. It would
+// count as repaired, and could be purged before any other replica has it. This gives the deletions that
+// were made before `before_seconds` the time `now_seconds`. Their timestamps stay. False: there are none.
+bool RenewDeletions(int64_t before_seconds, int64_t now_seconds, data::Partition* update);
+
+}  // namespace tholos::replica

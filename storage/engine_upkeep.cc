@@ -1,0 +1,113 @@
+// The engine's and the shards' side of upkeep.h.
+#include <algorithm>
+#include <utility>
+
+#include "base/status_macros.h"
+#include "storage/sharded_engine.h"
+
+namespace tholos::storage {
+namespace {
+
+// Lets the loop's other work run after every few entries.
+class YieldingSource final : public data::PartitionSource {
+ public:
+  explicit YieldingSource(std::unique_ptr<data::PartitionSource> inner)
+      : inner_(std::move(inner)) {}
+
+  base::Task<absl::StatusOr<bool>> NextPartition() override { return inner_->NextPartition(); }
+  const data::PartitionHeader& partition() const override { return inner_->partition(); }
+  base::Task<absl::StatusOr<data::Item>> NextItem() override {
+    return ++items_ % kItemsBetweenYields == 0 ? NextItemLater() : inner_->NextItem();
+  }
+  data::Row& row() override { return inner_->row(); }
+  const data::DeletionChange& change() const override { return inner_->change(); }
+
+ private:
+  // About 30 microseconds of work.
+  static constexpr uint64_t kItemsBetweenYields = 64;
+
+  base::Task<absl::StatusOr<data::Item>> NextItemLater() {
+    co_await base::Yield();
+    co_return co_await inner_->NextItem();
+  }
+
+  const std::unique_ptr<data::PartitionSource> inner_;
+  uint64_t items_ = 0;
+};
+
+absl::Status UpkeepStopped() { return absl::UnavailableError("storage: the node is stopping"); }
+
+}  // namespace
+
+base::Task<absl::StatusOr<data::ReadResult>> ShardEngine::ReadGently(data::ReadCommand command) {
+  const base::Gate::Holder holder = gate_.Enter();
+  if (!holder) co_return UpkeepStopped();
+  THOLOS_CO_ASSIGN_OR_RETURN(const TablePtr table, FindTable(command.table));
+  THOLOS_CO_ASSIGN_OR_RETURN(auto source, table->NewSource(data::Selection::Of(command)));
+  auto result = co_await data::Collect(std::make_unique<YieldingSource>(std::move(source)),
+                                       std::move(command));
+  NoteCorruptRead(*table, result.status());
+  co_return result;
+}
+
+base::Task<std::vector<data::TableId>> ShardEngine::SuspectTables() {
+  std::vector<data::TableId> suspects;
+  for (const auto& [id, table] : tables_)
+    if (table->has_suspect_files()) suspects.push_back(id);
+  co_return suspects;
+}
+
+base::Task<absl::StatusOr<std::vector<Damage>>> ShardEngine::FindDamage(
+    data::TableId id, bool all_files, const std::atomic<bool>* stop) {
+  const base::Gate::Holder holder = gate_.Enter();
+  if (!holder) co_return UpkeepStopped();
+  THOLOS_CO_ASSIGN_OR_RETURN(const TablePtr table, FindTable(id));
+  co_return co_await table->FindDamage(all_files, stop);
+}
+
+base::Task<absl::Status> ShardEngine::SetAside(data::TableId id, Damage damage) {
+  const base::Gate::Holder holder = gate_.Enter();
+  if (!holder) co_return UpkeepStopped();
+  THOLOS_CO_ASSIGN_OR_RETURN(const TablePtr table, FindTable(id));
+  const absl::Status done = co_await table->SetAside(std::move(damage));
+  NoteFlushed();
+  indexes_wanted_.Set();
+  co_return done;
+}
+
+base::Task<absl::StatusOr<data::ReadResult>> ShardedEngine::ReadGently(data::ReadCommand command) {
+  const auto shard = static_cast<size_t>(ShardOf(sstable::IntervalOf(command.range).last));
+  return base::RunOn(LoopOf(shard), shards_[shard]->ReadGently(std::move(command)));
+}
+
+base::Task<std::vector<data::TableId>> ShardedEngine::SuspectTables() {
+  std::vector<data::TableId> all;
+  for (const auto& some :
+       co_await OnEveryShard([](ShardEngine& shard) { return shard.SuspectTables(); })) {
+    all.insert(all.end(), some.begin(), some.end());
+  }
+  std::ranges::sort(all);
+  all.erase(std::unique(all.begin(), all.end()), all.end());
+  co_return all;
+}
+
+base::Task<absl::StatusOr<std::vector<Damage>>> ShardedEngine::FindDamage(
+    data::TableId table, bool all_files, const std::atomic<bool>* stop) {
+  std::vector<Damage> all;
+  for (size_t i = 0; i < shards_.size(); ++i) {
+    THOLOS_CO_ASSIGN_OR_RETURN(
+        const std::vector<Damage> some,
+        co_await base::RunOn(LoopOf(i), shards_[i]->FindDamage(table, all_files, stop)));
+    all.insert(all.end(), some.begin(), some.end());
+  }
+  co_return all;
+}
+
+base::Task<absl::Status> ShardedEngine::SetAside(data::TableId table, Damage damage) {
+  const size_t shard = damage.shard;
+  return base::RunOn(LoopOf(shard), shards_[shard]->SetAside(table, std::move(damage)));
+}
+
+Upkeep& UpkeepOf(Engine& engine) { return dynamic_cast<Upkeep&>(engine); }
+
+}  // namespace tholos::storage

@@ -1,0 +1,63 @@
+// Upkeep: what repair needs of the engine. It reads without delaying requests, and it finds and removes
+// damaged parts of SSTables.
+//
+//   a read or a compaction fails ─> SuspectTables ─> FindDamage ─> (the caller records the loss) ─> SetAside
+//
+// Only a failed checksum, a malformed block and a missing file count as damage. An error of the disk may
+// pass, so nothing is ever given up because of one.
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <functional>
+#include <limits>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "base/async/task.h"
+#include "data/read.h"
+#include "sstable/compaction/token_interval.h"
+#include "storage/engine.h"
+
+namespace tholos::storage {
+
+// The unreadable part of one SSTable on one shard.
+struct Damage {
+  uint32_t shard = 0;
+  uint64_t generation = 0;
+  sstable::TokenIntervals lost;
+  // No tombstone in the file is older than this wall second.
+  int64_t oldest_tombstone_seconds = std::numeric_limits<int64_t>::min();
+  std::string error;  // The first one. It names the file.
+};
+
+// Usable from every shard.
+class Upkeep {
+ public:
+  virtual ~Upkeep() = default;
+
+  // As Engine::Read of a token range that lies within one shard. It yields to the shard's other work
+  // every few rows, and is not counted as a read.
+  virtual base::Task<absl::StatusOr<data::ReadResult>> ReadGently(data::ReadCommand command) = 0;
+
+  // Returns the tables with a file that could not be opened, read or compacted, and was not checked since.
+  virtual base::Task<std::vector<data::TableId>> SuspectTables() = 0;
+  // Reads the suspect files of a table, or all its files, on a background loop at the rate of compactions.
+  // It ends with kCancelled when `*stop` is set, or when the table is needed for something else.
+  virtual base::Task<absl::StatusOr<std::vector<Damage>>> FindDamage(
+      data::TableId table, bool all_files, const std::atomic<bool>* stop) = 0;
+  // Durably takes the lost tokens out of the file, and rewrites the rest of it. A hard link of the file
+  // stays in the table's directory `damaged`. kAborted: the file was compacted meanwhile.
+  virtual base::Task<absl::Status> SetAside(data::TableId table, Damage damage) = 0;
+
+  // `listener` is told on shard 0 when streamed or restored files have become readable. Set it before
+  // any are added.
+  using AdoptionListener = std::function<void(const data::TableId&, sstable::TokenInterval)>;
+  virtual void OnAdoption(AdoptionListener listener) = 0;
+};
+
+// `engine` must be one that Engine::Open has given.
+Upkeep& UpkeepOf(Engine& engine);
+
+}  // namespace tholos::storage

@@ -1,0 +1,201 @@
+// Repair on whole clusters: what it moves, what it lets compaction purge, and what it restores.
+#include <memory>
+#include <optional>
+
+#include "gmock/gmock.h"
+#include "repair/service.h"
+#include "tests/sim/story.h"
+#include "tests/sim/year/disks.h"
+
+namespace tholos::sim {
+namespace {
+
+using ::testing::HasSubstr;
+using enum coordinator::ConsistencyLevel;
+
+// The seed sets the nodes' options (sim_cluster.cc): 30 has scheduled repair, and 3 and 15 do not.
+class HealingStory : public CqlStory {
+ public:
+  explicit HealingStory(uint64_t seed = 3, size_t nodes = 3, int factor = 3)
+      : CqlStory(nodes, factor, {.seed = seed}) {
+    cluster().network().SetFilter([](const rpc::SimNetwork::Sent& sent) {
+      return sent.verb == rpc::Verb::kHint ? absl::InfiniteDuration() : absl::ZeroDuration();
+    });
+  }
+
+  data::TableId Rows() { return cluster().node(0)->cluster()->schema().FindTable("t", "rows")->id; }
+  bool Create(const std::string& options = "gc_grace_seconds = 60") {
+    return Start() && CreateTable("rows", "p bigint, c bigint, v text, PRIMARY KEY (p, c)") &&
+           Execute("ALTER TABLE t.rows WITH " + options);
+  }
+  void Insert(int p, int c, Level level = kQuorum) {
+    ASSERT_EQ(Run(0,
+                  base::StrCat("INSERT INTO t.rows (p, c, v) VALUES (", p, ", ", c, ", '",
+                               std::string(500, 'v'), "')"),
+                  level),
+              absl::OkStatus());
+  }
+
+  template <typename Result>
+  static base::Task<void> Into(base::Task<Result> task,
+                               std::shared_ptr<std::optional<Result>> out) {
+    *out = co_await std::move(task);
+  }
+  template <typename Result>
+  Result On(int n, base::Task<Result> task) {
+    const auto out = std::make_shared<std::optional<Result>>();
+    cluster().machine(n).Spawn(Into(std::move(task), out));
+    EXPECT_TRUE(Await([&] { return out->has_value(); }, absl::Minutes(1), "a call"));
+    return out->value();
+  }
+
+  absl::StatusOr<repair::Totals> Repair(int n, repair::Mode mode = {}) {
+    repair::Totals totals;
+    uint64_t job = 0;
+    do {
+      const auto progress = On(n, cluster().node(n)->repair().jobs().Poll(
+                                      {Rows(), {sstable::TokenInterval::All()}, {}, mode}, job));
+      if (!progress.ok()) return progress.status();
+      totals += progress->totals;
+      job = progress->job;
+    } while (job != 0);
+    return totals;
+  }
+  // Returns what node n has on disk after a compaction.
+  uint64_t CompactedBytes(int n) {
+    bool done = false;
+    cluster().FlushAndCompact(n, true, [&done] { done = true; });
+    EXPECT_TRUE(Await([&] { return done; }, absl::Minutes(1), "a compaction"));
+    return On(n, cluster().node(n)->engine().Stats(Rows()))->sstable_bytes;
+  }
+  repair::TableStatus Status(int n) { return On(n, cluster().node(n)->repair().Status()).back(); }
+};
+
+TEST(Healing, OnlyTheRowsThatDifferTravelAlsoInsideAPartition) {
+  for (const int initiator : {0, 2}) {
+    HealingStory story;
+    ASSERT_TRUE(story.Create());
+    for (int c = 0; c < 400; ++c) story.Insert(1, 2 * c, kAll);
+    story.Kill(2);
+    for (int c = 0; c < 20; ++c) story.Insert(1, 40 * c + 1);
+    EXPECT_THAT(story.Repair(0).status().message(), HasSubstr("10.0.0.3:7000 is down"));
+    ASSERT_TRUE(story.Boot(2));
+    EXPECT_EQ(story.Repair(initiator, {.preview = true}).value().repaired, 1);
+    const repair::Totals first = story.Repair(initiator).value();
+    EXPECT_EQ(first.rows, 420);
+    EXPECT_GT(first.bytes_moved, 20 * 500);
+    EXPECT_LT(first.bytes_moved, 20 * 500 * 3 / 2);
+    EXPECT_EQ(story.Repair(initiator).value().rows, 0) << "nothing was written since";
+    EXPECT_EQ(story.Repair(initiator, {.full = true}).value().repaired, 0);
+  }
+}
+
+TEST(Healing, APassReadsWhatWasWrittenSinceTheLastOneThroughCompactions) {
+  HealingStory story;
+  ASSERT_TRUE(story.Create());
+  for (int p = 0; p < 100; ++p) story.Insert(p, 0, kAll);
+  EXPECT_EQ(story.Repair(0).value().rows, 100);
+  for (int p = 0; p < 3; ++p) story.Insert(p, 1, kAll);
+  for (const int n : {0, 1, 2}) story.CompactedBytes(n);
+  EXPECT_EQ(story.Repair(1).value().rows, 6);
+}
+
+TEST(Healing, ATombstoneStaysUntilAllReplicasHaveItAndThenGoes) {
+  HealingStory story(/*seed=*/30);
+  ASSERT_TRUE(story.Create());
+  story.Insert(1, 1, kAll);
+  story.Kill(2);
+  ASSERT_TRUE(story.Run(0, "DELETE FROM t.rows WHERE p = 1").ok());
+  story.simulation().RunFor(absl::Minutes(3));
+  EXPECT_GT(story.CompactedBytes(0), 0);
+  EXPECT_TRUE(story.Status(0).overdue);
+  EXPECT_THAT(story.Status(0).problem, HasSubstr("10.0.0.3:7000 is down"));
+  EXPECT_EQ(story.cluster().Counter(0, "tholos_repair_overdue_tables"), 1);
+
+  ASSERT_TRUE(story.Boot(2));
+  story.simulation().RunFor(absl::Seconds(20));
+  for (const int n : {0, 1, 2}) EXPECT_EQ(story.CompactedBytes(n), 0);
+  EXPECT_FALSE(story.Status(0).overdue);
+}
+
+TEST(Healing, TombstoneGcSetsWhenARepairedTombstoneGoes) {
+  const auto stays = [](const std::string& options, bool repairs) {
+    HealingStory story(/*seed=*/15);
+    EXPECT_TRUE(story.Create(options));
+    EXPECT_TRUE(story.Run(0, "DELETE FROM t.rows WHERE p = 1", kAll).ok());
+    story.simulation().RunFor(absl::Seconds(70));
+    if (repairs) EXPECT_TRUE(story.Repair(0).ok());
+    return story.CompactedBytes(0) > 0;
+  };
+  const std::string repair = "tombstone_gc = {'mode': 'repair', 'propagation_delay_in_seconds': 5}";
+  EXPECT_FALSE(stays(repair, true));
+  EXPECT_TRUE(stays(repair, false));
+  EXPECT_TRUE(stays("tombstone_gc = {'mode': 'timeout'}", true));
+  EXPECT_FALSE(stays("tombstone_gc = {'mode': 'immediate'}", false));
+  EXPECT_TRUE(stays("gc_grace_seconds = 0 AND tombstone_gc = {'mode': 'disabled'}", true));
+}
+
+// Removes the table's files with that suffix. Without a suffix, the ledger is emptied too.
+void LoseFiles(HealingStory& story, int n, const std::string& suffix) {
+  base::sim::DiskImage& disk = story.cluster().machine(n).files().image();
+  const std::string directory = story.cluster().DataDirectory(n);
+  year::DirectoryCopy copy = year::CopyDirectory(disk, directory);
+  std::erase_if(copy, [&](const auto& file) {
+    return file.first.find("/t.rows-") != std::string::npos && file.first.ends_with(suffix);
+  });
+  if (suffix.empty()) copy[directory + "/repair.ledger"] = "";
+  year::ReplaceDirectory(disk, directory, copy);
+}
+
+TEST(Healing, ALossOnAllReplicasIsReportedAndOneOnSomeIsRestored) {
+  for (const int losers : {1, 2}) {
+    HealingStory story(3, 2, 2);
+    ASSERT_TRUE(story.Create());
+    for (int p = 0; p < 20; ++p) story.Insert(p, 0, kAll);
+    for (int n = 0; n < losers; ++n) story.CompactedBytes(n);
+    for (int n = 0; n < losers; ++n) {
+      story.Kill(n);
+      LoseFiles(story, n, ".sst");
+    }
+    if (losers == 2) story.cluster().Boot(1);
+    ASSERT_TRUE(story.Boot(0));
+    story.simulation().RunFor(absl::Seconds(45));
+    EXPECT_EQ(story.Numbers(0, "SELECT p FROM t.rows").size(), losers == 1 ? 20 : 0);
+    EXPECT_EQ(story.Status(0).problem.starts_with("rows may be lost"), losers == 2);
+    EXPECT_EQ(story.cluster().Counter(0, "tholos_repair_unrecoverable_tables"), losers - 1);
+  }
+}
+
+TEST(Healing, AnEmptyLedgerMakesANodeRestoreATableWhoseDirectoryIsGone) {
+  HealingStory story;
+  ASSERT_TRUE(story.Create());
+  for (int p = 0; p < 20; ++p) story.Insert(p, 0, kAll);
+  story.CompactedBytes(2);
+  story.Kill(2);
+  LoseFiles(story, 2, "");
+  ASSERT_TRUE(story.Boot(2));
+  story.simulation().RunFor(absl::Seconds(45));
+  story.cluster().network().Isolate("n2");
+  EXPECT_EQ(story.Numbers(2, "SELECT p FROM t.rows", kOne).size(), 20);
+}
+
+TEST(Healing, AFactorOfOneWaitsForNothing) {
+  HealingStory story(3, 1, 1);
+  ASSERT_TRUE(story.Create());
+  ASSERT_TRUE(story.Run(0, "DELETE FROM t.rows WHERE p = 1").ok());
+  story.simulation().RunFor(absl::Seconds(70));
+  EXPECT_EQ(story.CompactedBytes(0), 0);
+}
+
+TEST(Healing, ExpiredFilesGoWhileANodeIsDown) {
+  HealingStory story;
+  ASSERT_TRUE(story.Create("gc_grace_seconds = 10 AND default_time_to_live = 10"));
+  story.Kill(2);
+  story.Insert(1, 1);
+  ASSERT_TRUE(story.On(0, story.cluster().node(0)->engine().Flush(story.Rows())).ok());
+  story.simulation().RunFor(absl::Minutes(3));
+  EXPECT_EQ(story.On(0, story.cluster().node(0)->engine().Stats(story.Rows()))->sstables, 0);
+}
+
+}  // namespace
+}  // namespace tholos::sim
