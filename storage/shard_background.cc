@@ -90,7 +90,9 @@ base::Task<void> ShardEngine::ShareMemoryLoop() {
 // Returns what they may have, or have still.
 uint64_t ShardEngine::LendToRequests(uint64_t spare) {
   RequestMemory* requests = options_.request_memory.get();
-  if (requests == nullptr) return 0;
+  // While the shard count changes, this engine is a shard of the old layout, which requests do not have.
+  if (requests == nullptr || layout_.shards != static_cast<uint32_t>(deps_.executor.shard_count()))
+    return 0;
   const uint64_t offer = requests->wanted() ? spare / 2 : 0;
   requests->Offer(shard_, offer);
   return std::max(offer, requests->borrowed() / layout_.shards);
