@@ -184,13 +184,7 @@ TEST(PaxosRecoveryTest, BeyondTheGracePeriodTheRowsOfAllReplicasDecide) {
 // The row was committed and deleted, its tombstone is purged, and no acceptor has learned of the commit.
 TEST(PaxosRecoveryTest, AShortGracePeriodEndsAProposalOnceItsProposerIsGone) {
   const auto read_after = [](absl::Duration age) {
-    PaxosCluster cluster;
-    const data::Schema& schema = cluster.state()->schema();
-    data::TableSchema table = *schema.FindTable(TestCluster::kTable);
-    table.gc_grace_seconds = 60;
-    cluster.Become(
-        cluster.NextEpoch(std::make_shared<const data::Schema>(*schema.WithAlteredTable(table, 4))),
-        {0, 1, 2});
+    PaxosCluster cluster(TestClusterOptions{.table_options = {{"gc_grace_seconds", "60"}}});
     const data::Timestamp ballot = cluster.Now();
     for (const int node : {0, 1, 2})
       cluster.AcceptWrite(node, ballot, PutRow("p", "c", ballot, "v"));
