@@ -55,6 +55,7 @@ class Leftovers : public RingStory {
     EXPECT_TRUE(Rests());
   }
   void DeleteAndPurge() {
+    Run("ALTER TABLE t.rows WITH tombstone_gc = {'mode': 'immediate'}");
     for (int k = 0; k < kRows; ++k) Run(base::StrCat("DELETE FROM t.rows WHERE k = ", k));
     Pass(absl::Seconds(30));
     int compacted = 0;
@@ -81,7 +82,7 @@ class Leftovers : public RingStory {
     cluster().Kill(kFar);
     cluster().Boot(kFar);
     EXPECT_TRUE(Until([this] { return cluster().AllUp(); }));
-    Pass(absl::Seconds(5));
+    Pass(absl::Seconds(90));  // A node that was rolled back restores its data first.
   }
   data::TableId TableId() { return Now()->schema->FindTable("t", "rows")->id; }
 };
