@@ -120,6 +120,17 @@ TEST_F(SharedMemory, RequestsHaveHalfOfItWhileTheyNeedIt) {
   EXPECT_EQ(Flushes(2), flushes) << "all of it is the memtables' again";
 }
 
+// The shards of the old layout run while they flush, and requests have only those of the new one.
+TEST_F(SharedMemory, ASlowStartWithFewerShardsLendsNothingForTheOldOnes) {
+  Write(kShards - 1, 0, 10);
+  w_.BootWithShards(1);
+  w_.options.request_memory = std::make_shared<RequestMemory>(1);
+  w_.world.files().faults().stalls = 1;
+  ASSERT_EQ(w_.OpenNow(), absl::OkStatus());
+  w_.world.files().faults().stalls = 0;
+  EXPECT_EQ(w_.world.Run(w_.Scan(TestTableId(0)))->size(), 10u);
+}
+
 TEST_F(EngineMemory, TheLargestTableOfAnyShardGoesFirst) {
   Write(0, 0, 100);
   Write(1, 0, 40);
