@@ -1,4 +1,4 @@
-# Everything comes from Debian 12's packages; deploy/install-dependencies names them.
+# Everything comes from the distribution's packages; deploy/install-dependencies names them.
 set(CMAKE_THREAD_PREFER_PTHREAD ON)
 # Also for a project that this one is a part of, which links its libraries.
 set(CMAKE_FIND_PACKAGE_TARGETS_GLOBAL ON)

@@ -10,6 +10,11 @@ endif()
 add_link_options(-fuse-ld=lld -Wl,--gc-sections)
 add_compile_options(-Wall -Wextra -Wthread-safety -Wno-missing-field-initializers
                     -fno-omit-frame-pointer -ffunction-sections)
+# Replicas of both architectures must compute the same results. On arm64 `char` is unsigned by default, and the compiler
+# fuses a multiplication and an addition, which rounds differently.
+if(CMAKE_SYSTEM_PROCESSOR MATCHES "aarch64|arm64")
+  add_compile_options(-fsigned-char -ffp-contract=off)
+endif()
 # The standard library checks indexes and empty containers in every build, the shipped one too: a failed check ends the
 # process with a stack trace, where an unchecked access could return or store wrong data.
 option(THOLOS_BOUNDS_CHECKS "Compile with the standard library's bounds checks" ON)

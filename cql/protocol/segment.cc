@@ -1,5 +1,10 @@
 #include "cql/protocol/segment.h"
 
+#if defined(__aarch64__)
+#include <arm_acle.h>
+#include <sys/auxv.h>
+#endif
+
 #include <algorithm>
 #include <array>
 
@@ -53,7 +58,21 @@ constexpr std::array<uint32_t, 256> MakeCrc24Table() {
 }
 constexpr std::array<uint32_t, 256> kCrc24 = MakeCrc24Table();
 
+#if defined(__aarch64__)
+// arm64 has instructions for this polynomial. The one of SSE4.2 computes CRC-32C, which is another.
+__attribute__((target("crc"))) uint32_t ExtendCrc32OfArm(uint32_t crc, std::string_view bytes) {
+  for (; bytes.size() >= 8; bytes.remove_prefix(8))
+    crc = __crc32d(crc, base::LoadFixed64(bytes.data()));
+  for (const char byte : bytes) crc = __crc32b(crc, static_cast<uint8_t>(byte));
+  return crc;
+}
+#endif
+
 uint32_t ExtendCrc32(uint32_t crc, std::string_view bytes) {
+#if defined(__aarch64__)
+  static const bool has_crc = (getauxval(AT_HWCAP) & HWCAP_CRC32) != 0;
+  if (has_crc) return ExtendCrc32OfArm(crc, bytes);
+#endif
   const char* p = bytes.data();
   size_t left = bytes.size();
   for (; left >= 8; left -= 8, p += 8) {

@@ -2,6 +2,8 @@
 
 #if defined(__x86_64__)
 #include <immintrin.h>
+#elif defined(__aarch64__)
+#include <arm_neon.h>
 #endif
 
 namespace tholos::storage {
@@ -56,6 +58,21 @@ __attribute__((target("avx2"))) void DotProductsOfAvx2(const int8_t* one, const 
   }
   DotProductsPlainly(one, many, dimension, products.subspan(i));
 }
+#elif defined(__aarch64__)
+constexpr size_t kLanes = 16;
+
+// Every arm64 processor has NEON. The sum of two products is at most 2 * 127 * 127, which fits in 16 bits.
+int32_t SumOfProductsOfNeon(const int8_t* a, const int8_t* b, size_t count) {
+  const size_t whole = count - count % kLanes;
+  int32x4_t sums = vdupq_n_s32(0);
+  for (size_t at = 0; at < whole; at += kLanes) {
+    const int8x16_t left = vld1q_s8(a + at);
+    const int8x16_t right = vld1q_s8(b + at);
+    const int16x8_t low = vmull_s8(vget_low_s8(left), vget_low_s8(right));
+    sums = vpadalq_s16(sums, vmlal_high_s8(low, left, right));
+  }
+  return vaddvq_s32(sums) + SumOfProducts(a + whole, b + whole, count - whole);
+}
 #endif
 
 }  // namespace
@@ -74,7 +91,14 @@ void DotProducts(const int8_t* one, const int8_t* many, size_t dimension,
   static const bool has_avx2 = __builtin_cpu_supports("avx2") != 0;
   if (has_avx2) return DotProductsOfAvx2(one, many, dimension, products);
 #endif
+#if defined(__aarch64__)
+  for (int32_t& product : products) {
+    product = SumOfProductsOfNeon(one, many, dimension);
+    many += dimension;
+  }
+#else
   DotProductsPlainly(one, many, dimension, products);
+#endif
 }
 
 }  // namespace tholos::storage
