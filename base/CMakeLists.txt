@@ -17,6 +17,7 @@ tholos_module(base
     errors.cc
     executor.cc
     file_system.cc
+    host.cc
     huge_block.cc
     metrics.cc
     random.cc
@@ -45,6 +46,7 @@ tholos_module(base
     endpoint_test.cc
     errors_test.cc
     huge_block_test.cc
+    host_test.cc
     metrics_test.cc
     random_test.cc
     real/fd_watch_test.cc

@@ -31,6 +31,12 @@ std::string RenderLabels(const Metrics::Labels& labels, std::string_view extra =
   return out;
 }
 
+// With StrCat's six digits, the rate of a large sum would move in steps.
+std::string AllDigits(double value) {
+  std::array<char, 32> text{};
+  return {text.data(), std::to_chars(text.begin(), text.end(), value).ptr};
+}
+
 }  // namespace
 
 Histogram::Histogram(std::vector<double> bounds)
@@ -156,10 +162,7 @@ void Metrics::RenderSeries(std::string* out, const std::string& name, const Seri
     StrAppend(out, name, "_bucket", RenderLabels(series.labels, StrCat("le=\"", bound, "\"")), " ",
               total, "\n");
   }
-  // With StrCat's six digits, the rate of a large sum would move in steps.
-  std::array<char, 32> sum{};
-  const char* const end = std::to_chars(sum.begin(), sum.end(), histogram.sum()).ptr;
-  StrAppend(out, name, "_sum", labels, " ", std::string_view(sum.data(), end), "\n");
+  StrAppend(out, name, "_sum", labels, " ", AllDigits(histogram.sum()), "\n");
   StrAppend(out, name, "_count", labels, " ", total, "\n");
 }
 
@@ -167,10 +170,24 @@ std::string Metrics::RenderText() const {
   std::string out;
   MutexLock lock(&mutex_);
   for (const auto& [name, family] : families_) {
-    StrAppend(&out, "# HELP ", name, " ",
-              absl::StrReplaceAll(family->help, {{"\\", "\\\\"}, {"\n", "\\n"}}), "\n");
-    StrAppend(&out, "# TYPE ", name, " ", KindName(family->kind), "\n");
+    const auto describe = [&](std::string_view shown) {
+      StrAppend(&out, "# HELP ", shown, " ",
+                absl::StrReplaceAll(family->help, {{"\\", "\\\\"}, {"\n", "\\n"}}), "\n");
+      StrAppend(&out, "# TYPE ", shown, " ", KindName(family->kind), "\n");
+    };
+    describe(name);
     for (const auto& [labels, series] : family->series) RenderSeries(&out, name, *series);
+    // Instruments hold integers, and Prometheus wants seconds: both are shown.
+    if (name.find("_microseconds") == std::string::npos || family->kind == Kind::kHistogram)
+      continue;
+    const std::string twin = absl::StrReplaceAll(name, {{"_microseconds", "_seconds"}});
+    describe(twin);
+    for (const auto& [labels, series] : family->series) {
+      const double micros = series->counter != nullptr
+                                ? static_cast<double>(series->counter->value())
+                                : static_cast<double>(series->gauge->value());
+      StrAppend(&out, twin, RenderLabels(labels), " ", AllDigits(micros / 1e6), "\n");
+    }
   }
   return out;
 }

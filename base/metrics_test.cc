@@ -12,6 +12,19 @@ TEST(Metrics, ASumHasAllItsDigits) {
   EXPECT_NE(metrics.RenderText().find("tholos_bytes_sum 123456789012.5\n"), std::string::npos);
 }
 
+TEST(Metrics, MicrosecondsHaveATwinInSeconds) {
+  Metrics metrics;
+  metrics.AddCounter("delay_microseconds_total", "Delay", {{"shard", "0"}}).Add(123'456'789);
+  metrics.AddGauge("ahead_microseconds", "Ahead").Set(-1'500'000);
+  const std::string text = metrics.RenderText();
+  for (const char* line :
+       {"\ndelay_microseconds_total{shard=\"0\"} 123456789\n",
+        "\n# TYPE delay_seconds_total counter\ndelay_seconds_total{shard=\"0\"} 123.456789\n",
+        "\nahead_seconds -1.5\n"}) {
+    EXPECT_NE(text.find(line), std::string::npos) << line;
+  }
+}
+
 TEST(Metrics, RendersPrometheusText) {
   Metrics metrics;
   metrics.AddCounter("tholos_writes_total", "Writes.", {{"shard", "1"}}).Add(3);

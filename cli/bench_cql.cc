@@ -16,6 +16,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "base/coding.h"
+#include "base/real/epoll_wait.h"
 #include "cli/options.h"
 #include "cql/protocol/frame_stream.h"
 #include "cql/protocol/request.h"
@@ -196,7 +197,7 @@ class Load {
         break;
       }
       for (const auto& connection : connections_) connection->native->Flush();
-      const int count = epoll_pwait2(epoll_, events, 64, Wait(now, end).get(), nullptr);
+      const int count = base::WaitForEpoll(epoll_, events, 64, Wait(now, end).get());
       for (int i = 0; i < count; ++i) Take(*static_cast<Slot*>(events[i].data.ptr));
     }
     result_.seconds =

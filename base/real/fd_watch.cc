@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "base/check.h"
+#include "base/real/epoll_wait.h"
 #include "base/real/io_ring.h"
 #include "base/real/real_loop.h"
 
@@ -64,8 +65,8 @@ void EpollSet::Remove(FdSlot* slot) {
 void EpollSet::Wait(absl::Duration timeout) {
   epoll_event events[kEventsPerWait];
   const timespec span = absl::ToTimespec(timeout);
-  const int count = epoll_pwait2(epoll_fd_, events, kEventsPerWait,
-                                 timeout == absl::InfiniteDuration() ? nullptr : &span, nullptr);
+  const int count = WaitForEpoll(epoll_fd_, events, kEventsPerWait,
+                                 timeout == absl::InfiniteDuration() ? nullptr : &span);
   delivering_ = true;
   for (int i = 0; i < count; ++i) {
     auto* slot = static_cast<FdSlot*>(events[i].data.ptr);

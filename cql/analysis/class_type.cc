@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "absl/strings/ascii.h"
-#include "absl/strings/escaping.h"
 #include "absl/strings/numbers.h"
+#include "base/hex.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
 #include "cql/text.h"
@@ -131,7 +131,7 @@ class ClassParser {
     if (name.empty() || name.size() % 2 != 0 || !hexadecimal) {
       return Expected("a keyspace and a type's name in hexadecimal digits");
     }
-    type.name = absl::HexStringToBytes(base::ToAbsl(name));
+    type.name = base::BytesOfHex(name);
     for (int open = 1; open > 0; rest_.remove_prefix(1)) {
       if (rest_.empty()) return Expected("')'");
       open += rest_.front() == '(' ? 1 : rest_.front() == ')' ? -1 : 0;

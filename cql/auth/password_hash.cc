@@ -15,6 +15,7 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "base/check.h"
+#include "base/hex.h"
 #include "base/strings.h"
 
 namespace tholos::cql::auth {
@@ -66,7 +67,7 @@ absl::StatusOr<StoredHash> ParseScrypt(std::string_view stored) {
       parts[5].size() != 2 * kHashBytes || !IsHex(parts[5])) {
     return absl::DataLossError("a stored password hash is malformed");
   }
-  return StoredHash{parameters, absl::HexStringToBytes(parts[4]), absl::HexStringToBytes(parts[5])};
+  return StoredHash{parameters, base::BytesOfHex(parts[4]), base::BytesOfHex(parts[5])};
 }
 
 // $2a$10$ and 53 characters of ./A-Za-z0-9: the logarithm of the rounds, salt and hash.
