@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/time/clock.h"
@@ -88,6 +89,19 @@ void MakeAuthority(const Order& order) {
             << "; keep ca.key off the nodes\n";
 }
 
+// A node's ca.crt has two authorities during a rotation. Without one of them it would refuse peers.
+void AddAuthority(const std::string& path, const std::string& authority, bool keeps_others) {
+  std::string trusted = keeps_others && std::filesystem::exists(path) ? ReadAll(path) : "";
+  std::erase(trusted, '\r');
+  if (trusted.find(std::string(absl::StripAsciiWhitespace(authority))) != std::string::npos) return;
+  if (!trusted.empty()) {
+    std::cout << "added this authority to those in " << path
+              << "; other nodes refuse the new certificate until they trust it too\n";
+    if (!trusted.ends_with('\n')) trusted += '\n';
+  }
+  WriteAll(path, trusted + authority, 0644);
+}
+
 // `kind`: "node" or "client", as its files are called.
 void Sign(Order order, rpc::CertificateUse use, const std::string& kind) {
   if (order.name.find('/') != std::string::npos || order.name.starts_with('.'))
@@ -98,9 +112,9 @@ void Sign(Order order, rpc::CertificateUse use, const std::string& kind) {
       order.out.empty() ? absl::StrCat(order.directory, "/", kind, "s/", order.name) : order.out;
   const rpc::Certificate made = Make(order, use, &authority);
   MakeDirectory(to);
+  AddAuthority(to + "/ca.crt", authority.certificate, /*keeps_others=*/!order.out.empty());
   WriteAll(absl::StrCat(to, "/", kind, ".key"), made.key, 0600);
   WriteAll(absl::StrCat(to, "/", kind, ".crt"), made.certificate, 0644);
-  WriteAll(to + "/ca.crt", authority.certificate, 0644);
   std::cout << "made " << to << " for "
             << (order.hosts.empty() ? order.name : absl::StrJoin(order.hosts, ", "))
             << ", good for " << order.days << " days\n";
@@ -149,7 +163,8 @@ void AddCertificates(CLI::App& app) {
   const auto order = std::make_shared<Order>();
   CLI::App* node =
       add("node", "Signs for a node: the directory for its setting `certificates`", 365, order);
-  node->add_option("hosts", order->hosts, "Its `listen`, and other names and addresses of it")
+  node->add_option("hosts", order->hosts,
+                   "The address that it advertises, and other names and addresses of it")
       ->required();
   node->add_option("--out", order->out, "Where to, if not to nodes/HOST beside the authority");
   node->callback([order] {

@@ -4,20 +4,20 @@
 #include <filesystem>
 
 #include "absl/strings/str_cat.h"
+#include "base/host.h"
 
 namespace tholos::cli {
 namespace {
 
 constexpr int kMessageBytesMax = 256 << 20;
-constexpr char kPortDefault[] = ":9043";
+constexpr uint16_t kPortDefault = 9043;
 
 }  // namespace
 
 std::string CompleteTarget(const std::string& host) {
   if (host.find('/') != std::string::npos)
     return "unix:" + std::filesystem::absolute(host).string();
-  const bool has_port = host.rfind(':') != std::string::npos && host.back() != ']';
-  const auto endpoint = base::Endpoint::Parse(has_port ? host : host + kPortDefault);
+  const auto endpoint = base::ParseHostAndPort(host, kPortDefault);
   if (!endpoint.ok()) Fail(absl::StrCat("--host: ", endpoint.status().message()));
   return endpoint->ToString();
 }
@@ -53,7 +53,8 @@ std::string CodeName(int grpc_code) {
 std::string Connection::Explain(const grpc::Status& status) const {
   // The server's own refusals carry details; without them UNAVAILABLE means there was no server.
   if (status.error_code() == grpc::StatusCode::UNAVAILABLE && status.error_details().empty()) {
-    return absl::StrCat("cannot reach ", target_, ": ", status.error_message());
+    return absl::StrCat("cannot reach ", target_, ": ",
+                        client::WithTlsAdvice(status.error_message()));
   }
   if (status.error_code() == grpc::StatusCode::DEADLINE_EXCEEDED &&
       status.error_details().empty()) {

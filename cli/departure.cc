@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "base/host.h"
+
 namespace tholos::cli {
 namespace {
 
@@ -13,10 +15,11 @@ constexpr absl::Duration kHeardWithin = absl::Seconds(10);
 }  // namespace
 
 Departure::Departure(const pb::GetStatusResponse& status, const std::string& name) {
+  const base::Endpoint named = base::ParseHostAndPort(name, 0).value_or(base::Endpoint());
   for (const pb::NodeStatus& node : status.nodes()) {
     const std::string& address = node.address();
-    if (node.host_id() == (name.empty() ? status.host_id() : name) || address == name ||
-        address.substr(0, address.rfind(':')) == name) {
+    if (node.host_id() == (name.empty() ? status.host_id() : name) || address == named.ToString() ||
+        (named.port == 0 && address.substr(0, address.rfind(':')) == named.host)) {
       host_id_ = node.host_id();
     }
   }

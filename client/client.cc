@@ -6,6 +6,7 @@
 
 #include "absl/strings/ascii.h"
 #include "base/endpoint.h"
+#include "base/host.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
 #include "client/impl.h"
@@ -14,13 +15,12 @@ namespace tholos::client {
 
 namespace {
 
-constexpr char kPortDefault[] = ":9043";
+constexpr uint16_t kPortDefault = 9043;
 // How late a deadline may be noticed.
 constexpr absl::Duration kSweepInterval = absl::Milliseconds(10);
 
 absl::StatusOr<std::string> CompleteAddress(const std::string& host) {
-  const bool has_port = host.rfind(':') != std::string::npos && host.back() != ']';
-  auto endpoint = base::Endpoint::Parse(has_port ? host : host + kPortDefault);
+  auto endpoint = base::ParseHostAndPort(host, kPortDefault);
   if (endpoint.ok()) return endpoint->ToString();
   return absl::InvalidArgumentError(
       base::StrCat("contact point '", host, "': ", base::ToStd(endpoint.status().message())));

@@ -10,6 +10,7 @@
 
 #include "base/status_macros.h"
 #include "base/strings.h"
+#include "client/login.h"
 
 namespace tholos::client {
 
@@ -30,7 +31,7 @@ std::string Explain(const std::string& address, const grpc::Status& status) {
     return base::StrCat(address, ": answers gRPC, but is no node of Tholos (or an older one)");
   if (status.error_code() == grpc::StatusCode::DEADLINE_EXCEEDED)
     return base::StrCat(address, ": no answer in time");
-  return base::StrCat(address, ": ", status.error_message());
+  return base::StrCat(address, ": ", WithTlsAdvice(status.error_message()));
 }
 
 // All contact points are asked at the same time; the first good answer counts.

@@ -77,8 +77,24 @@ absl::StatusOr<Login> MakeLogin(const std::string& user, const std::string& pass
     if (!read.ok()) return read.status();
     *text = *std::move(read);
   }
+  if (options.pem_root_certs.find("CERTIFICATE-----") == std::string::npos)
+    return absl::InvalidArgumentError(
+        absl::StrCat(tls.authority, " has no certificate in PEM form"));
   login.credentials = grpc::SslCredentials(options);
   return login;
+}
+
+std::string WithTlsAdvice(const std::string& message) {
+  if (message.find("failed to connect to all addresses") == std::string::npos) return message;
+  // A port with TLS accepts the connection, and closes it at the first plain byte.
+  if (message.ends_with("Socket closed") || message.ends_with("Connection reset by peer")) {
+    return "the node closed the connection. If it uses TLS, give the file of its certificate "
+           "authority (--ca or THOLOS_CA; in the client library, tls.authority)";
+  }
+  if (message.find("handshake failed") == std::string::npos) return message;
+  return absl::StrCat(message,
+                      ". Check that the node uses TLS, that the given authority signed its "
+                      "certificate, and that the certificate names this host");
 }
 
 std::shared_ptr<grpc::Channel> OpenChannel(const std::string& address,

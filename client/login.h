@@ -24,6 +24,9 @@ struct Login {
 absl::StatusOr<Login> MakeLogin(const std::string& user, const std::string& password,
                                 const Tls& tls);
 
+// Returns gRPC's message about a failed connection, with advice if TLS is the likely cause.
+std::string WithTlsAdvice(const std::string& message);
+
 // Does not connect yet.
 std::shared_ptr<grpc::Channel> OpenChannel(const std::string& address,
                                            const grpc::ChannelArguments& arguments,

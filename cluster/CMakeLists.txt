@@ -5,6 +5,7 @@ tholos_module(cluster
     first_release.cc
     follower.cc
     foreign_cluster.cc
+    fresh_start.cc
     hello.cc
     in_force.cc
     join.cc
@@ -46,11 +47,12 @@ tholos_module(cluster
     ring_settler.cc
     schema_service_impl.cc
     sealed_file.cc
+    seed_list.cc
     system_replication.cc
     truncation.cc
     upgrade.cc
     voters.cc
-  SEEDED cluster.cc follower.cc in_force.cc peer_check.cc raft/election.cc raft/follower.cc raft/leader.cc raft/raft.cc
+  SEEDED cluster.cc follower.cc in_force.cc membership.cc membership_upkeep.cc peer_check.cc raft/election.cc raft/follower.cc raft/leader.cc raft/raft.cc
     range_cleanup.cc ring_mover.cc ring_recovery.cc ring_settler.cc schema_service_impl.cc
   DEPS base data ring rpc sstable storage gossip replica
   TESTS

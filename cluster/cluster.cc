@@ -90,7 +90,7 @@ std::optional<base::Endpoint> Cluster::AddressOf(const ring::NodeId& id) const {
 // Gossip begins after this node is a member, and then needs a moment to find who is alive.
 bool Cluster::MayBeAlive(const ring::NodeId& id) const {
   return !judged_from_.has_value() || deps_.clock.Now() < *judged_from_ ||
-         deps_.liveness.IsAlive(id);
+         deps_.gossiper.IsReachable(id);
 }
 
 base::Task<absl::Status> Cluster::Start() {

@@ -24,6 +24,9 @@ struct Faults {
   Bug schema_not_restored;   // a restart begins with the tables of the release alone
   // A node of another cluster with the same name is taken for a peer.
   Bug foreign_nodes_accepted;
+  // Requests go to a member's recorded address although another member listens there by now.
+  Bug old_addresses_trusted;
+  Bug named_seeds_not_awaited;  // A new seed founds a cluster while names do not resolve.
 
   // Changes of the ring.
   Bug received_unfetched;    // a node says that it has its data, and has fetched nothing

@@ -5,6 +5,7 @@
 //   nobody has, and this node is a seed                the new seed with the smallest address founds the
 //                                                      cluster: once every other seed answered or
 //                                                      refused, or patience is over
+//   the same, and seeds are given by name              only once every other seed answered
 //   nobody has, and it is no seed                      it waits
 //
 // Two seeds that start at the same moment cannot both found one: each listens before it asks, so at
@@ -37,6 +38,8 @@ struct FoundQuestion {
   int asked = 0;          // seeds other than this node, ...
   int heard = 0;          // ... that answered, or refused: nobody listens there
   absl::Duration waited;
+  // A seed that is given by name has not responded. However long that lasts, no cluster is founded.
+  bool awaits_named_seed = false;
 };
 bool ShouldFound(const FoundQuestion& question);
 

@@ -87,17 +87,25 @@ absl::StatusOr<LocalNode> DecodeLocalNode(std::string_view body) {
   return node;
 }
 
+base::Task<absl::StatusOr<std::optional<LocalNode>>> ReadLocalNode(base::FileSystem& fs,
+                                                                   std::string directory) {
+  uint32_t version = 0;
+  THOLOS_CO_ASSIGN_OR_RETURN(const std::optional<std::string> body,
+                             co_await ReadSealed(fs, FileIn(directory), &version));
+  if (!body.has_value()) co_return std::nullopt;
+  THOLOS_CO_ASSIGN_OR_RETURN(LocalNode node, DecodeLocalNode(*body));
+  node.of_first_release = version == kFirstReleaseVersion && !node.tokens.empty();
+  co_return node;
+}
+
 base::Task<absl::StatusOr<LocalNode>> OpenLocalNode(base::FileSystem& fs, std::string directory,
                                                     Place place, base::Random& random,
                                                     int64_t wall_seconds) {
   THOLOS_CO_RETURN_IF_ERROR(co_await storage::MakeDirectoriesDurably(fs, directory));
-  uint32_t version = 0;
-  THOLOS_CO_ASSIGN_OR_RETURN(const std::optional<std::string> body,
-                             co_await ReadSealed(fs, FileIn(directory), &version));
-  LocalNode node;
-  if (body.has_value()) {
-    THOLOS_CO_ASSIGN_OR_RETURN(node, DecodeLocalNode(*body));
-    node.of_first_release = version == kFirstReleaseVersion && !node.tokens.empty();
+  THOLOS_CO_ASSIGN_OR_RETURN(const std::optional<LocalNode> stored,
+                             co_await ReadLocalNode(fs, directory));
+  LocalNode node = stored.value_or(LocalNode());
+  if (stored.has_value()) {
     FillIn(node.tokens.empty() ? nullptr : &node.place, &place);
     THOLOS_CO_RETURN_IF_ERROR(CheckPlace(node, directory, place));
   } else {
@@ -113,7 +121,7 @@ base::Task<absl::StatusOr<LocalNode>> OpenLocalNode(base::FileSystem& fs, std::s
   // before, and as it goes by the clock (or a second start in a second), a later start's is larger, unless
   // the clock is set back before there is room to write it.
   const bool goes_on =
-      absl::IsResourceExhausted(saved) && body.has_value() && node.generation <= wall_seconds + 1;
+      absl::IsResourceExhausted(saved) && stored.has_value() && node.generation <= wall_seconds + 1;
   if (!saved.ok() && !goes_on) co_return saved;
   node.unsaved = !saved.ok();
   co_return node;

@@ -18,6 +18,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -65,6 +66,9 @@ absl::StatusOr<LocalNode> DecodeLocalNode(std::string_view body);
 base::Task<absl::StatusOr<LocalNode>> OpenLocalNode(base::FileSystem& fs, std::string directory,
                                                     Place place, base::Random& random,
                                                     int64_t wall_seconds);
+// Changes nothing. Returns nothing before the first start.
+base::Task<absl::StatusOr<std::optional<LocalNode>>> ReadLocalNode(base::FileSystem& fs,
+                                                                   std::string directory);
 base::Task<absl::Status> SaveLocalNode(base::FileSystem& fs, std::string directory, LocalNode node);
 
 }  // namespace tholos::cluster

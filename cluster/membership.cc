@@ -10,6 +10,7 @@
 #include "base/status_macros.h"
 #include "base/strings.h"
 #include "cluster/foreign_cluster.h"
+#include "cluster/ring_plan.h"
 
 namespace tholos::cluster {
 namespace {
@@ -27,6 +28,20 @@ std::string Names(const std::vector<base::Endpoint>& endpoints) {
   });
 }
 
+// Returns a user's keyspace that has a range on `node` alone, or else an empty text.
+std::string KeyspaceOnlyOn(const Metadata& now, const ring::NodeId& node,
+                           const data::Schema& system) {
+  const ring::ClusterState::Ptr state = now.State();
+  for (const data::KeyspaceSchema* keyspace : now.schema->keyspaces()) {
+    const auto ranges = state->Ranges(keyspace->name);
+    if (system.FindKeyspace(keyspace->name) != nullptr || !ranges.ok()) continue;
+    for (const ring::RangeReplicas& range : *ranges) {
+      if (range.replicas.size() == 1 && range.replicas[0] == node) return keyspace->name;
+    }
+  }
+  return "";
+}
+
 }  // namespace
 
 Membership::Membership(MembershipOptions options, MembershipDeps deps, LocalNode local)
@@ -34,18 +49,24 @@ Membership::Membership(MembershipOptions options, MembershipDeps deps, LocalNode
       deps_(deps),
       local_(std::move(local)),
       random_(deps.random.Stream("membership")),
+      seeds_(options_.seeds, options_.internode, options_.resolver),
       peer_check_({options_.directory, options_.system_schema,
                    [this] { return Self(/*with_schema=*/false); },
                    [this](const absl::Status& why) { Fail(why); }},
                   {deps.fs, deps.log, deps.transport, deps.metadata, deps.in_force, deps.faults}),
+      last_seen_(deps.metadata.metadata()),
       goes_by_log_(!local_.of_first_release) {
   deps_.gossiper.SetPeerCheck([this](ring::NodeId id, base::Endpoint address) {
     return peer_check_.CheckGossip(id, std::move(address));
   });
   deps_.gossiper.Observe([this](const gossip::PeerEvent& event) { OnEvent(event); });
-  deps_.metadata.Observe([this](const Metadata::Ptr&) {
+  deps_.metadata.Observe([this](const Metadata::Ptr& newest) {
+    NoteNewAddresses(newest);
     if (goes_by_log_) GoByLog();
   });
+  deps_.in_force.Observe([this](uint64_t) { PublishAddresses(); });
+  deps_.gossiper.SetSeeds(seeds_.addresses());
+  PublishAddresses();
 }
 
 Membership::~Membership() {
@@ -151,7 +172,7 @@ base::Task<absl::StatusOr<std::string>> Membership::HandleHello(rpc::Incoming in
 
 std::vector<base::Endpoint> Membership::OtherSeeds() const {
   std::vector<base::Endpoint> others;
-  for (const base::Endpoint& seed : options_.seeds) {
+  for (const base::Endpoint& seed : seeds_.addresses()) {
     if (seed != options_.internode) others.push_back(seed);
   }
   return others;
@@ -196,6 +217,7 @@ base::Task<absl::Status> Membership::Join() {
   }
   deps_.gossiper.SetOwn(StateKey::kInternode, options_.internode.ToString());
   deps_.metadata.log().Start();
+  if (seeds_.needs_lookups()) scope_.Spawn(FollowSeeds());
   const bool upgrades = local_.of_first_release;
   if (!upgrades && !IsMember() && metadata().founded() && !local_.tokens.empty()) {
     co_return absl::FailedPreconditionError(base::StrCat(
@@ -216,8 +238,26 @@ base::Task<Membership::Answers> Membership::AskForCluster() {
   const bool found = std::ranges::any_of(answers.hellos, [](const auto& answer) {
     return answer.second.state == Hello::State::kMember;
   });
-  if (found || options_.replace.empty() || !answers.rejection.ok()) co_return answers;
+  const bool replaces =
+      !options_.replace.empty() || (options_.auto_replace && OtherSeeds().empty());
+  if (found || !replaces || !answers.rejection.ok()) co_return answers;
   co_return co_await Ask(peer_check_.callers());
+}
+
+std::vector<base::Endpoint> Membership::SilentSeeds(const Answers& answers) const {
+  std::vector<base::Endpoint> silent = seeds_.unresolved();
+  for (const base::Endpoint& seed : OtherSeeds()) {
+    if (!answers.hellos.contains(seed)) silent.push_back(seed);
+  }
+  return silent;
+}
+
+bool Membership::AwaitsSeeds(const std::vector<base::Endpoint>& silent,
+                             absl::Duration waited) const {
+  if (deps_.faults.named_seeds_not_awaited) return false;
+  // Old peers need a few seconds to contact a node that is its own only seed.
+  if (options_.auto_replace && OtherSeeds().empty() && waited < kSeedPatience) return true;
+  return !seeds_.unresolved().empty() || (seeds_.has_names() && !silent.empty());
 }
 
 absl::Status Membership::JoinTimedOut() const {
@@ -239,15 +279,18 @@ absl::Status Membership::JoinTimedOut() const {
 base::Task<absl::Status> Membership::JoinAnew() {
   const base::Clock& clock = base::Loop::Current().clock();
   const base::MonotonicTime begin = clock.Now();
+  base::MonotonicTime report_at = begin + kSeedPatience;
   while (true) {
     const Answers answers = co_await AskForCluster();
     THOLOS_CO_RETURN_IF_ERROR(answers.rejection);
     const absl::Duration waited = clock.Now() - begin;
+    const std::vector<base::Endpoint> silent = SilentSeeds(answers);
     FoundQuestion question{.self = options_.internode,
-                           .seeds = options_.seeds,
+                           .seeds = seeds_.addresses(),
                            .asked = answers.asked,
                            .heard = static_cast<int>(answers.hellos.size()) + answers.refused,
-                           .waited = waited};
+                           .waited = waited,
+                           .awaits_named_seed = AwaitsSeeds(silent, waited)};
     std::optional<std::pair<base::Endpoint, Hello>> has_log;
     for (const auto& [seed, hello] : answers.hellos) {
       if (hello.state == Hello::State::kMember &&
@@ -276,8 +319,21 @@ base::Task<absl::Status> Membership::JoinAnew() {
     } else if (!has_log.has_value() && options_.replace.empty() && ShouldFound(question)) {
       co_return co_await FoundCluster();
     }
-    // Behind other changes of the ring it waits as long as they take.
-    if (waited > options_.join_timeout && waits_for_.empty()) co_return JoinTimedOut();
+    const bool awaits_seeds =
+        question.awaits_named_seed && !silent.empty() && !metadata().founded();
+    if (awaits_seeds && clock.Now() >= report_at) {
+      report_at = clock.Now() + options_.join_timeout;
+      deps_.log.Warning(
+          "cluster",
+          base::StrCat(
+              "waiting for the seeds ", Names(silent),
+              ". Seeds that are given by name found a new cluster only when all of them respond"));
+    }
+    // Behind other changes of the ring it waits as long as they take. Seeds wait for each other without
+    // a limit: restarted with a growing delay, they might never run at the same time.
+    const bool patient =
+        !waits_for_.empty() || (awaits_seeds && OtherSeeds().size() < seeds_.addresses().size());
+    if (waited > options_.join_timeout && !patient) co_return JoinTimedOut();
     if (!co_await Pause(options_.join_retry))
       co_return absl::UnavailableError("the node is stopping");
   }
@@ -301,7 +357,7 @@ base::Task<absl::Status> Membership::FoundCluster() {
   const base::Clock& clock = base::Loop::Current().clock();
   local_.tokens = ChooseTokens({.cluster_name = local_.place.cluster_name,
                                 .self = options_.internode,
-                                .seeds = options_.seeds},
+                                .seeds = seeds_.addresses()},
                                random_);
   raft::ReplicatedLog& log = deps_.metadata.log();
   if (!log.exists()) {
@@ -329,22 +385,29 @@ absl::Status Membership::AddressTaken(const absl::Status& refusal) const {
 
 // Nothing: the node takes nobody's place.
 base::Task<absl::StatusOr<std::optional<ring::NodeId>>> Membership::Replaced() {
-  if (options_.replace.empty()) co_return std::nullopt;
-  for (const auto& [id, member] : metadata().members) {
-    const base::Endpoint& address = member.node.internode;
-    if (options_.replace != id.ToString() && options_.replace != address.ToString() &&
-        options_.replace != address.host) {
-      continue;
-    }
-    Answers answers;
-    if (address != options_.internode) co_await AskOne(address, &answers);
-    const auto answer = answers.hellos.find(address);
-    if (answer == answers.hellos.end() || answer->second.id != id) co_return id;
-    co_return absl::FailedPreconditionError(base::StrCat(
-        "node ", address.ToString(), " is to be replaced, and is alive. Stop it for good first"));
+  if (options_.replace.empty()) {
+    const auto own = FindMember(metadata(), options_.internode.ToString());
+    if (!options_.auto_replace || !own.ok()) co_return std::nullopt;
+    // The directory may only be unmounted, so a replacement that loses data is the operator's decision.
+    const std::string keyspace = KeyspaceOnlyOn(metadata(), *own, options_.system_schema);
+    if (keyspace.empty()) co_return *own;
+    co_return AddressTaken(absl::FailedPreconditionError(
+        base::StrCat("node ", options_.internode.ToString(),
+                     " has the only replica of a part of keyspace ", keyspace)));
   }
-  co_return absl::FailedPreconditionError(
-      base::StrCat("there is no node ", options_.replace, " to replace in this cluster"));
+  const auto id = FindMember(metadata(), options_.replace);
+  if (absl::IsNotFound(id.status())) {
+    co_return absl::FailedPreconditionError(
+        base::StrCat("there is no node ", options_.replace, " to replace in this cluster"));
+  }
+  THOLOS_CO_RETURN_IF_ERROR(id.status());
+  const base::Endpoint address = metadata().members.at(*id).node.internode;
+  Answers answers;
+  if (address != options_.internode) co_await AskOne(address, &answers);
+  const auto answer = answers.hellos.find(address);
+  if (answer == answers.hellos.end() || answer->second.id != *id) co_return *id;
+  co_return absl::FailedPreconditionError(base::StrCat(
+      "node ", address.ToString(), " is to be replaced, and is alive. Stop it for good first"));
 }
 
 absl::Status Membership::WaitsFor(std::string_view change) {
@@ -366,7 +429,7 @@ base::Task<absl::Status> Membership::JoinLog(absl::Duration waited) {
     if (options_.datacenter.empty()) local_.place.datacenter = DefaultDatacenter(seen->Nodes());
     local_.tokens = ChooseTokens({.cluster_name = local_.place.cluster_name,
                                   .self = options_.internode,
-                                  .seeds = options_.seeds,
+                                  .seeds = seeds_.addresses(),
                                   .members = seen->Nodes(),
                                   .waited = waited,
                                   .datacenter = local_.place.datacenter,

@@ -31,6 +31,7 @@
 #include "cluster/local_node.h"
 #include "cluster/metadata_log.h"
 #include "cluster/peer_check.h"
+#include "cluster/seed_list.h"
 #include "cluster/state_publisher.h"
 #include "gossip/gossiper.h"
 #include "rpc/transport.h"
@@ -60,6 +61,9 @@ struct MembershipOptions {
   uint64_t log_entries_kept = raft::LogOptions().entries_kept;
   // The node is in the wrong cluster, or in none, and must be stopped. The reason has been logged.
   std::function<void(const absl::Status&)> on_fatal_error;
+  rpc::Resolver* resolver = nullptr;  // for the names of seeds (seed_list.h)
+  // A new node replaces the member that had its address, if there is one.
+  bool auto_replace = false;
 };
 
 // The node as a member, with the tokens that it has.
@@ -97,6 +101,8 @@ class Membership {
   base::Task<void> Stop();
 
   const LocalNode& local() const { return local_; }
+  // It has given up its own cluster and is joining another, whose metadata does not have it yet.
+  bool is_rejoining() const { return rejoining_; }
   PeerCheck& peer_check() { return peer_check_; }
 
  private:
@@ -120,6 +126,8 @@ class Membership {
   // membership.cc: a new node.
   base::Task<absl::Status> JoinAnew();
   base::Task<Answers> AskForCluster();
+  std::vector<base::Endpoint> SilentSeeds(const Answers& answers) const;
+  bool AwaitsSeeds(const std::vector<base::Endpoint>& silent, absl::Duration waited) const;
   absl::Status JoinTimedOut() const;
   base::Task<absl::Status> TakeLog(base::Endpoint from, Hello theirs);
   base::Task<absl::Status> FoundCluster();
@@ -130,9 +138,14 @@ class Membership {
 
   // membership_upkeep.cc: a member.
   base::Task<void> ComeBack();
+  base::Task<bool> TellUntilRecorded();  // false: stopping
+  base::Task<void> TellAgain();
   base::Task<absl::Status> TellChanges();
   base::Task<void> ChooseVoters();
   base::Task<void> LookForOthers();
+  base::Task<void> FollowSeeds();
+  void PublishAddresses();
+  void NoteNewAddresses(const Metadata::Ptr& newest);
 
   // upgrade.cc: one of the first release.
   base::Task<void> Upgrade();
@@ -151,12 +164,18 @@ class Membership {
   const MembershipDeps deps_;
   LocalNode local_;
   base::RandomStream random_;
+  SeedList seeds_;
   PeerCheck peer_check_;
+  Metadata::Ptr last_seen_;                                        // by NoteNewAddresses
   absl::btree_map<base::Endpoint, base::MonotonicTime> starting_;  // new nodes that asked, and when
   bool founding_ = false;
   bool goes_by_log_;  // false while it is upgraded: it goes by what it had
   std::optional<base::MonotonicTime> leading_since_;  // upgrade.cc
   std::string waits_for_;  // the change of the ring that a new node waits for
+  // Two processes with one host id must not take the record from each other for ever.
+  int corrections_left_ = 3;
+  bool correcting_ = false;
+  bool rejoining_ = false;
   bool joined_ = false;
   bool stopping_ = false;
   base::Event stop_;

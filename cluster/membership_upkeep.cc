@@ -35,6 +35,11 @@ std::optional<ring::NodeId> ReplacedUnforced(const Metadata& now, const ring::No
   return std::nullopt;
 }
 
+bool HasAddresses(const ring::NodeInfo& node, const MembershipOptions& options) {
+  return node.internode == options.internode && node.client == options.client &&
+         node.native == options.native;
+}
+
 }  // namespace
 
 void Membership::SetServing(bool serving) {
@@ -56,18 +61,64 @@ void Membership::RefreshMoments() {
   deps_.publisher.SetMoments(std::move(moments));
 }
 
+void Membership::PublishAddresses() {
+  if (deps_.faults.old_addresses_trusted) return;
+  absl::btree_map<ring::NodeId, base::Endpoint> addresses;
+  for (const auto& [id, member] : deps_.in_force.metadata()->members)
+    addresses.emplace(id, member.node.internode);
+  deps_.gossiper.SetRecordedAddresses(std::move(addresses));
+}
+
+// A member accepts requests at a new address as soon as the log has it. Before this node plans
+// requests by that entry, it must stop sending there what is meant for the address's last owner.
+void Membership::NoteNewAddresses(const Metadata::Ptr& newest) {
+  const Metadata::Ptr before = std::exchange(last_seen_, newest);
+  for (const auto& [id, member] : newest->members) {
+    const auto old = before->members.find(id);
+    if (old != before->members.end() && old->second.node.internode != member.node.internode)
+      deps_.gossiper.Displace(id, member.node.internode);
+  }
+  // A node that was restored from an old disk learns only now that it had moved since.
+  const auto self = newest->members.find(local_.id);
+  const auto was = before->members.find(local_.id);
+  if (joined_ && !stopping_ && !correcting_ && corrections_left_ > 0 &&
+      self != newest->members.end() && was != before->members.end() &&
+      HasAddresses(was->second.node, options_) && !HasAddresses(self->second.node, options_)) {
+    correcting_ = true;
+    --corrections_left_;
+    scope_.Spawn(TellAgain());
+  }
+}
+
+base::Task<void> Membership::FollowSeeds() {
+  do {
+    co_await seeds_.Refresh();
+    deps_.gossiper.SetSeeds(seeds_.addresses());
+  } while (co_await Pause(joined_ ? kLookInterval : kRetry / 2));
+}
+
 // Until the log has what is new of this node.
-base::Task<void> Membership::ComeBack() {
+base::Task<bool> Membership::TellUntilRecorded() {
   while (true) {
     const absl::Status told = co_await TellChanges();
-    if (told.ok()) break;
+    if (told.ok()) co_return true;
     if (absl::IsFailedPrecondition(told)) {
       deps_.log.Error("cluster", base::StrCat("the cluster does not take this node back: ",
                                               base::ToStd(told.message())));
-      break;
+      co_return true;
     }
-    if (!co_await Pause(kRetry)) co_return;
+    if (!co_await Pause(kRetry)) co_return false;
   }
+}
+
+// The pause lets the log catch up first.
+base::Task<void> Membership::TellAgain() {
+  if (co_await Pause(kRetry)) (void)co_await TellUntilRecorded();
+  correcting_ = false;
+}
+
+base::Task<void> Membership::ComeBack() {
+  if (!co_await TellUntilRecorded()) co_return;
   while (local_.unsaved) {
     local_.unsaved = !(co_await SaveLocalNode(deps_.fs, options_.directory, local_)).ok();
     if (local_.unsaved && !co_await Pause(kRetry)) co_return;
@@ -82,9 +133,8 @@ base::Task<absl::Status> Membership::TellChanges() {
   if (known == metadata().members.end()) {
     co_return absl::FailedPreconditionError("it is no member any more");
   }
-  const ring::NodeInfo& node = known->second.node;
-  const bool same = node.internode == self.node.internode && node.client == self.node.client &&
-                    node.native == self.node.native && known->second.release == self.release &&
+  const bool same = HasAddresses(known->second.node, options_) &&
+                    known->second.release == self.release &&
                     known->second.format_level == self.format_level;
   if (!same) {
     const auto told = co_await deps_.metadata.Propose(Return{self}, clock.Now() + kProposal);
@@ -186,7 +236,7 @@ base::Task<void> Membership::ChooseVoters() {
 // Seeds that could not hear each other when they first started have founded a cluster each. One that has
 // nothing in it gives way (hello.h).
 base::Task<void> Membership::LookForOthers() {
-  while (metadata().members.size() == 1 && !OtherSeeds().empty() &&
+  while (metadata().members.size() == 1 && (!OtherSeeds().empty() || seeds_.needs_lookups()) &&
          !metadata().HasKeyspacesBeside(options_.system_schema)) {
     const Answers answers = co_await Ask(OtherSeeds());
     const auto other = std::ranges::find_if(answers.hellos, [this](const auto& answer) {
@@ -202,8 +252,10 @@ base::Task<void> Membership::LookForOthers() {
                      "a cluster of this name was founded apart; this node, which has no data yet, "
                      "joins it");
       local_.tokens.clear();
+      rejoining_ = true;
       absl::Status joined = co_await deps_.metadata.log().Forget();
       if (joined.ok()) joined = co_await JoinAnew();
+      rejoining_ = !joined.ok();
       if (!joined.ok()) {
         if (stopping_) co_return;
         Fail(absl::FailedPreconditionError(base::StrCat(

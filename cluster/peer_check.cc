@@ -50,6 +50,12 @@ base::Task<absl::Status> PeerCheck::CheckGossip(ring::NodeId id, base::Endpoint 
 
 base::Task<PeerFence::Verdict> PeerCheck::CheckRequest(base::Endpoint from) {
   using Verdict = PeerFence::Verdict;
+  const auto& members = deps_.in_force.metadata()->members;
+  if (const auto self = members.find(options_.self().id);
+      self != members.end() && self->second.node.internode != deps_.transport.self() &&
+      !deps_.faults.old_addresses_trusted) {
+    co_return Verdict::kMoved;
+  }
   if (deps_.faults.foreign_nodes_accepted || from == deps_.transport.self() ||
       accepted_.contains(from)) {
     co_return Verdict::kOwnCluster;

@@ -56,6 +56,11 @@ base::Task<absl::StatusOr<std::string>> PeerFence::CheckAndHandle(const rpc::Han
                                                   " does not know ", incoming.from.ToString(),
                                                   " as a node of its cluster"));
   }
+  if (verdict == Verdict::kMoved) {
+    co_return absl::UnavailableError(
+        base::StrCat("the node at ", self().ToString(),
+                     " has moved there, and the cluster has not recorded that yet"));
+  }
   if (verdict == Verdict::kOwnCluster) {
     Addresses& checked = CheckedHere();
     if (checked.size() >= gossip::kEndpointsMax) checked.clear();

@@ -32,6 +32,7 @@ class PeerFence final : public rpc::Transport {
     kOwnCluster,
     kPresumedOwn,  // The request is handled, but the next one is checked again.
     kRefused,
+    kMoved,  // This node is at a new address, so the request is meant for the last node there.
   };
   // Runs on shard 0.
   using Check = std::function<base::Task<Verdict>(base::Endpoint from)>;

@@ -173,7 +173,9 @@ base::Task<void> RingMover::Run() {
     NoteWhoIsAway();
     if (metadata().founded() && !metadata().members.contains(self())) {
       // WaitUntilIn ends a node that was not let in.
-      if (!left_ && !entering_) {
+      const bool rejoins = deps_.cluster.membership().is_rejoining() ||
+                           deps_.cluster.log().metadata()->members.contains(self());
+      if (!left_ && !entering_ && !rejoins) {
         left_ = true;
         deps_.log.Info("ring", "this node has left the cluster; its data are of no more use");
         if (options_.on_left != nullptr) options_.on_left();

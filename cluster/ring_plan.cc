@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_join.h"
 #include "base/async/loop.h"
+#include "base/host.h"
 #include "base/random.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
@@ -126,11 +127,23 @@ std::string DescribeTurns(const Metadata& now) {
 }
 
 absl::StatusOr<ring::NodeId> FindMember(const Metadata& now, std::string_view name) {
+  // The port is 0 if the name has none.
+  const base::Endpoint named = base::ParseHostAndPort(name, 0).value_or(base::Endpoint());
+  std::vector<ring::NodeId> found;
+  std::string listed;
   for (const auto& [id, member] : now.members) {
     const base::Endpoint& address = member.node.internode;
-    if (name == id.ToString() || name == address.ToString() || name == address.host) return id;
+    if (name == id.ToString()) return id;
+    if (named != address && (named.port != 0 || named.host != address.host)) continue;
+    found.push_back(id);
+    base::StrAppend(&listed, listed.empty() ? "" : ", ", id.ToString(), " (",
+                    ring::NodeStatusName(member.node.status), ")");
   }
-  return absl::NotFoundError(base::StrCat("there is no node ", name, " in this cluster"));
+  if (found.size() == 1) return found[0];
+  if (found.empty())
+    return absl::NotFoundError(base::StrCat("there is no node ", name, " in this cluster"));
+  return absl::FailedPreconditionError(
+      base::StrCat("several nodes have the address ", name, ". Name one by its host id: ", listed));
 }
 
 }  // namespace tholos::cluster

@@ -106,7 +106,7 @@ RequestMetrics::RequestMetrics(base::Metrics& metrics, int shard)
           "tholos_coordinator_planned_again_total",
           "Times that a replica was none any more, and its request was planned again",
           ShardLabel(shard))),
-      counter_folds(metrics.AddCounter("tholos_coordinator_counter_folds_total",
+      counter_folds(metrics.AddCounter("tholos_coordinator_shard_folds_total",
                                        "Counters whose old shards were folded into one cell",
                                        ShardLabel(shard))),
       read_bytes(metrics.AddGauge("tholos_coordinator_read_bytes",

@@ -32,7 +32,7 @@ class RowMaker {
   }
   // Hosts that are names have no address to show.
   RowMaker& SetAddress(std::string_view column, const std::string& host) {
-    auto address = data::ParseInet(host);
+    auto address = data::ParseInet(host.starts_with('[') ? host.substr(1, host.size() - 2) : host);
     if (address.ok()) Set(column, *std::move(address));
     return *this;
   }

@@ -22,6 +22,7 @@ Gossiper::Gossiper(GossiperOptions options, GossiperDeps deps, NodeId self, int6
     : options_(std::move(options)),
       deps_(deps),
       self_(self),
+      seeds_(options_.seeds),
       state_(self, generation),
       detector_(options_.phi),
       picker_(deps.random.Stream("gossip")),
@@ -30,6 +31,8 @@ Gossiper::Gossiper(GossiperOptions options, GossiperDeps deps, NodeId self, int6
           deps.metrics.AddGauge("tholos_gossip_known_nodes", "Nodes known, this one included.")),
       alive_gauge_(deps.metrics.AddGauge("tholos_gossip_alive_nodes",
                                          "Nodes believed alive, this one included.")),
+      down_gauge_(deps.metrics.AddGauge("tholos_gossip_down_nodes",
+                                        "Members of the cluster that are not believed alive.")),
       clock_ahead_gauge_(deps.metrics.AddGauge(
           "tholos_gossip_clock_ahead_microseconds",
           "How far this node's clock is ahead of the cluster's (below zero: behind).")),
@@ -61,6 +64,19 @@ std::optional<base::Endpoint> Gossiper::AddressOf(const NodeId& id) const {
   return *std::move(endpoint);
 }
 
+bool Gossiper::IsAlive(const NodeId& id) const {
+  if (id == self_) return true;
+  if (!detector_.IsAlive(id)) return false;
+  const auto recorded = recorded_.find(id);
+  return recorded == recorded_.end() || AddressOf(id) == recorded->second;
+}
+
+void Gossiper::SetRecordedAddresses(absl::btree_map<NodeId, base::Endpoint> addresses) {
+  if (addresses == recorded_) return;
+  recorded_ = std::move(addresses);
+  PublishLiveness();
+}
+
 void Gossiper::Remember(const NodeId& id, const absl::btree_map<StateKey, std::string>& values) {
   if (id != self_) state_.Remember(id, values);
 }
@@ -69,7 +85,7 @@ void Gossiper::SetOwn(StateKey key, std::string value) { state_.SetOwn(key, std:
 
 std::vector<base::Endpoint> Gossiper::OtherSeeds() const {
   std::vector<base::Endpoint> seeds;
-  for (const base::Endpoint& seed : options_.seeds) {
+  for (const base::Endpoint& seed : seeds_) {
     if (seed != deps_.transport.self()) seeds.push_back(seed);
   }
   return seeds;

@@ -94,6 +94,13 @@ class Gossiper {
   // A peer of an earlier life: it is contacted from the first round on.
   void Remember(const NodeId& id, const absl::btree_map<StateKey, std::string>& values);
   void SetOwn(StateKey key, std::string value);
+  // Replaces the seeds of the options, as when their names have new addresses.
+  void SetSeeds(std::vector<base::Endpoint> seeds) { seeds_ = std::move(seeds); }
+  // Where the cluster's metadata has each member, which is where requests go. A member that listens
+  // elsewhere does not count as alive, because another node could receive what is meant for it.
+  void SetRecordedAddresses(absl::btree_map<NodeId, base::Endpoint> addresses);
+  // `owner` listens at `address`, so any other node that was there is down.
+  void Displace(const NodeId& owner, const base::Endpoint& address);
   // Called on shard 0 for every change, until this object is destroyed; may call back.
   using Observer = std::function<void(const PeerEvent&)>;
   void Observe(Observer observer) { observers_.push_back(std::move(observer)); }
@@ -115,7 +122,9 @@ class Gossiper {
 
   const GossipState& state() const { return state_; }
   // This node is always alive.
-  bool IsAlive(const NodeId& id) const { return id == self_ || detector_.IsAlive(id); }
+  bool IsAlive(const NodeId& id) const;
+  // The node responds at AddressOf(id), whether or not that is its recorded address.
+  bool IsReachable(const NodeId& id) const { return id == self_ || detector_.IsAlive(id); }
   double Phi(const NodeId& id) const;
   // The peer's wall clock minus this node's; nothing if it was not measured. Zero for this node.
   std::optional<absl::Duration> ClockOffset(const NodeId& id) const;
@@ -168,6 +177,8 @@ class Gossiper {
   const GossiperOptions options_;
   const GossiperDeps deps_;
   const NodeId self_;
+  std::vector<base::Endpoint> seeds_;
+  absl::btree_map<NodeId, base::Endpoint> recorded_;
   GossipState state_;
   FailureDetector detector_;
   TargetPicker picker_;
@@ -190,6 +201,7 @@ class Gossiper {
 
   base::Gauge& known_gauge_;
   base::Gauge& alive_gauge_;
+  base::Gauge& down_gauge_;
   base::Gauge& clock_ahead_gauge_;
   base::Gauge& clock_offset_gauge_;
   base::Counter& rounds_;

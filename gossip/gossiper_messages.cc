@@ -1,4 +1,5 @@
 // The passive half of the gossiper: what arrives, and what it changes.
+#include <algorithm>
 #include <utility>
 
 #include "base/clock.h"
@@ -125,17 +126,20 @@ void Gossiper::Answered(const Sender& sender) {
   if (sender.id == self_ || state == nullptr || state->generation != sender.generation) return;
   if (state->IsShutdown() || !detector_.Answered(sender.id, Now())) return;
   deps_.log.Info(kPart, base::StrCat("node ", Describe(sender.id), " is up"));
-  // An address has one node. Calls to an earlier one there succeed, so nothing else convicts it soon.
-  const auto address = AddressOf(sender.id);
+  if (const auto address = AddressOf(sender.id); address.has_value()) Displace(sender.id, *address);
+  PublishLiveness();
+  Notify({sender.id, PeerEvent::Kind::kAlive, {}});
+}
+
+// An address has one node. Calls to an earlier one there succeed, so nothing else convicts it soon.
+void Gossiper::Displace(const NodeId& owner, const base::Endpoint& address) {
   std::vector<NodeId> displaced;
   for (const auto& [id, other] : state_.endpoints()) {
-    if (id != sender.id && address.has_value() && AddressOf(id) == address) displaced.push_back(id);
+    if (id != owner && AddressOf(id) == address) displaced.push_back(id);
   }
   for (const NodeId& id : displaced) {
     if (detector_.IsAlive(id) && detector_.ShutDown(id)) Died(id, "another node has its address");
   }
-  PublishLiveness();
-  Notify({sender.id, PeerEvent::Kind::kAlive, {}});
 }
 
 void Gossiper::Refused(const NodeId& id) {
@@ -162,8 +166,10 @@ void Gossiper::Notify(const PeerEvent& event) {
 void Gossiper::PublishLiveness() {
   LivenessView::Set alive = {self_};
   for (const auto& [id, state] : state_.endpoints()) {
-    if (detector_.IsAlive(id)) alive.insert(id);
+    if (IsAlive(id)) alive.insert(id);
   }
+  down_gauge_.Set(std::ranges::count_if(
+      recorded_, [&alive](const auto& member) { return !alive.contains(member.first); }));
   alive_gauge_.Set(static_cast<int64_t>(alive.size()));
   deps_.liveness.Publish(std::move(alive));
 }

@@ -14,6 +14,7 @@ endif()
 
 # The server program: the node on real doors, and the gRPC server in front of it.
 add_library(tholos_server STATIC
+  addresses.cc
   audit_file.cc
   cassandra_keys.cc
   config.cc
@@ -43,6 +44,7 @@ add_library(tholos_server STATIC
   http/server.cc
   listen.cc
   log.cc
+  log_throttle.cc
   native/answer_room.cc
   native/changes.cc
   native/connection.cc
@@ -72,11 +74,13 @@ endif()
 if(THOLOS_TESTS)
   tholos_test(server_test
     SOURCES
+      addresses_test.cc
       audit_file_test.cc
       config_test.cc
       grpc/convert_test.cc
       grpc/values_test.cc
       http/server_test.cc
+      log_throttle_test.cc
       memory_test.cc
       native/answer_room_test.cc
       native/changes_test.cc

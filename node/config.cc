@@ -7,6 +7,7 @@
 #include <tuple>
 
 #include "absl/strings/str_join.h"
+#include "base/host.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
 #include "node/cassandra_keys.h"
@@ -86,7 +87,8 @@ absl::Status ValidateTls(const Config& config) {
 }  // namespace
 
 bool IsLoopback(std::string_view host) {
-  return host == "localhost" || host == "[::1]" || host.starts_with("127.");
+  return host == "localhost" || host == "[::1]" ||
+         (host.starts_with("127.") && base::IsIpAddress(host));
 }
 
 std::string Config::tls_mode(const std::string& given) const {
@@ -184,11 +186,12 @@ absl::Status ValidateConfig(const Config& config) {
         "open to whoever reaches it; set ",
         absl::StrJoin(open, ", "), "; or open_network: true if the network keeps strangers out"));
   }
-  if (!IsLoopback(config.http().host) && !config.open_network) {
+  if (!IsLoopback(config.http().host) && !config.open_network && !open.empty()) {
     return absl::InvalidArgumentError(
         base::StrCat("http_listen: ", config.http_listen,
                      " is not an address of this machine alone; set open_network: true if the "
-                     "network keeps strangers out"));
+                     "network keeps strangers out, or close the node with ",
+                     absl::StrJoin(open, ", ")));
   }
   if (config.authorizer == "roles" && config.authenticator != "password") {
     return absl::InvalidArgumentError(

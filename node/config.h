@@ -23,6 +23,10 @@ struct Config {
   std::string cluster_name = "tholos";
   std::string data_directory = ".";
   std::string listen = "127.0.0.1";
+  // An empty host or a port of 0 was not given. CompleteAddresses (addresses.h) fills them in.
+  base::Endpoint advertise;
+  base::Endpoint advertise_client;
+  base::Endpoint advertise_native;
   uint16_t internode_port = 7000;
   uint16_t client_port = 9043;
   uint16_t native_port = 9042;
@@ -35,6 +39,7 @@ struct Config {
   std::string rack;
   std::string replace;
   bool replace_forced = false;
+  bool auto_replace = false;
   int shards = 0;  // 0: one a core
   // Bytes; 0: not given. DivideMemory (memory.h) fills them in.
   uint64_t memory = 0;
@@ -49,6 +54,7 @@ struct Config {
   absl::Duration commitlog_sync_period = absl::Milliseconds(500);
   std::string commitlog_archive;  // a directory; empty: none
   bool incremental_backups = false;
+  bool hinted_handoff = true;
   absl::Duration hints_window = absl::Hours(3);
   absl::Duration balance_after = absl::Minutes(1);  // infinite: given as 0
   uint32_t partition_reads_per_second = 0;

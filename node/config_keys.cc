@@ -7,6 +7,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_join.h"
+#include "base/host.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
 #include "node/memory.h"
@@ -81,10 +82,15 @@ std::string_view Trim(std::string_view text) {
   return text;
 }
 
-absl::StatusOr<base::Endpoint> ParseSeed(std::string_view text) {
-  const bool has_port = text.rfind(':') != std::string_view::npos && !text.ends_with(']');
-  return base::Endpoint::Parse(has_port ? std::string(text)
-                                        : base::StrCat(text, ":", kInternodePortDefault));
+// Nodes compare addresses as texts, and DNS ignores the case of names.
+absl::StatusOr<base::Endpoint> ParseNodeAddress(std::string_view text, uint16_t default_port) {
+  THOLOS_ASSIGN_OR_RETURN(
+      base::Endpoint address,
+      base::ParseHostAndPort(absl::AsciiStrToLower(base::ToAbsl(text)), default_port));
+  const bool is_name = address.host.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789.-_") ==
+                       std::string::npos;
+  if (is_name || base::IsIpv6(address.host)) return address;
+  return Expected("an IP address or a host name", text);
 }
 
 absl::Status SetSeeds(const std::string& value, std::vector<base::Endpoint>* out) {
@@ -94,7 +100,7 @@ absl::Status SetSeeds(const std::string& value, std::vector<base::Endpoint>* out
     const std::string_view part = Trim(rest.substr(0, comma));
     rest = comma == std::string_view::npos ? "" : rest.substr(comma + 1);
     if (part.empty()) continue;
-    THOLOS_ASSIGN_OR_RETURN(base::Endpoint seed, ParseSeed(part));
+    THOLOS_ASSIGN_OR_RETURN(base::Endpoint seed, ParseNodeAddress(part, kInternodePortDefault));
     seeds.push_back(std::move(seed));
   }
   *out = std::move(seeds);
@@ -136,6 +142,36 @@ const T& At(const Config& config, T cql::QueryLimits::* member) {
 ConfigKey Text(std::string_view name, std::string Config::* member) {
   return {name, [=](auto& value, Config* config) { return SetText(value, &(config->*member)); },
           [=](const Config& config) { return config.*member; }};
+}
+
+// YAML reads [::1] as a list, so an IPv6 address is shown in quotes.
+std::string ShowAddress(const std::string& text) {
+  return base::IsIpv6(text) ? base::StrCat("\"", text, "\"") : text;
+}
+
+ConfigKey BoundHost(std::string_view name, std::string Config::* member) {
+  return {name,
+          [=](auto& value, Config* config) {
+            const auto address = ParseNodeAddress(value, 0);
+            if (!address.ok() || address->port != 0)
+              return Expected("an IP address or a host name, without a port", value);
+            config->*member = address->host;
+            return absl::OkStatus();
+          },
+          [=](const Config& config) { return ShowAddress(config.*member); }};
+}
+
+ConfigKey Advertised(std::string_view name, base::Endpoint Config::* member) {
+  return {name,
+          [=](auto& value, Config* config) {
+            THOLOS_ASSIGN_OR_RETURN(config->*member, ParseNodeAddress(value, 0));
+            if (!base::IsWildcard((config->*member).host)) return absl::OkStatus();
+            return Expected("an address at which others reach this node", value);
+          },
+          [=](const Config& config) {
+            const base::Endpoint& address = config.*member;
+            return ShowAddress(address.port == 0 ? address.host : address.ToString());
+          }};
 }
 
 ConfigKey Choice(std::string_view name, std::string Config::* member,
@@ -252,7 +288,10 @@ std::vector<ConfigKey> NodeKeys() {
   return {
       Text("cluster_name", &Config::cluster_name),
       Text("data_directory", &Config::data_directory),
-      Text("listen", &Config::listen),
+      BoundHost("listen", &Config::listen),
+      Advertised("advertise", &Config::advertise),
+      Advertised("advertise_client", &Config::advertise_client),
+      Advertised("advertise_native", &Config::advertise_native),
       Number("internode_port", &Config::internode_port, 1, 65535),
       Number("client_port", &Config::client_port, 1, 65535),
       Number("native_port", &Config::native_port, 1, 65535),
@@ -265,17 +304,18 @@ std::vector<ConfigKey> NodeKeys() {
          return absl::OkStatus();
        },
        [](const Config& config) { return base::StrCat(config.http().port); }},
-      Text("http_listen", &Config::http_listen),
+      BoundHost("http_listen", &Config::http_listen),
       {"seeds", [](auto& value, Config* config) { return SetSeeds(value, &config->seeds); },
        [](const Config& config) {
-         return absl::StrJoin(config.seeds, ",", [](std::string* out, const base::Endpoint& seed) {
-           *out += seed.ToString();
-         });
+         return ShowAddress(absl::StrJoin(
+             config.seeds, ",",
+             [](std::string* out, const base::Endpoint& seed) { *out += seed.ToString(); }));
        }},
       Text("datacenter", &Config::datacenter),
       Text("rack", &Config::rack),
       Text("replace", &Config::replace),
       Switch("replace_forced", &Config::replace_forced),
+      Switch("auto_replace", &Config::auto_replace),
       Number("shards", &Config::shards, 0, 256),
       BytesFrom("memory", &Config::memory, kMemoryMin),
       BytesFrom("memtable_memory", &Config::memtable_memory, 1 << 20),
@@ -287,6 +327,7 @@ std::vector<ConfigKey> NodeKeys() {
            absl::Minutes(1)),
       Text("commitlog_archive", &Config::commitlog_archive),
       Switch("incremental_backups", &Config::incremental_backups),
+      Switch("hinted_handoff", &Config::hinted_handoff),
       Span("hints_window", &Config::hints_window, absl::Minutes(1), absl::Hours(24 * 30)),
       Bound("balance_after", &Config::balance_after, absl::Seconds(1), absl::Hours(24 * 30)),
       Number("partition_reads_per_second", &Config::partition_reads_per_second, 0, 1'000'000),

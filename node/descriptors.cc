@@ -2,6 +2,8 @@
 
 #include <sys/resource.h>
 
+#include "rpc/grpc_address.h"
+
 namespace tholos::node {
 
 void RaiseDescriptorLimit() {
@@ -11,10 +13,6 @@ void RaiseDescriptorLimit() {
   (void)setrlimit(RLIMIT_NOFILE, &limit);
 }
 
-bool IsReservedDescriptor(int fd) {
-  // An operator can change the limit of a running process with prlimit.
-  rlimit limit{};
-  return getrlimit(RLIMIT_NOFILE, &limit) == 0 && static_cast<rlim_t>(fd) >= limit.rlim_cur / 4 * 3;
-}
+bool IsReservedDescriptor(int fd) { return rpc::IsAmongLastDescriptors(fd, kClientReserveParts); }
 
 }  // namespace tholos::node

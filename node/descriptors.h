@@ -10,6 +10,8 @@ namespace tholos::node {
 // Raises the soft limit to the hard one. Containers often start with a soft limit of 1,024.
 void RaiseDescriptorLimit();
 
+inline constexpr int kClientReserveParts = 4;
+
 // Returns true if a client connection with this descriptor must be closed. Thread-safe.
 bool IsReservedDescriptor(int fd);
 

@@ -40,10 +40,11 @@ native::TlsOptions NativeTls(const Config& config) {
 }  // namespace
 
 rpc::GrpcTransportOptions InternodeOptions(const Config& config) {
-  return {.listen = config.internode(),
-          .cluster_name = config.cluster_name,
-          .tls = {TlsModeOf(config, config.internode_tls), NodeFiles(config),
-                  config.certificate_hosts}};
+  return {
+      .listen = config.internode(),
+      .cluster_name = config.cluster_name,
+      .tls = {TlsModeOf(config, config.internode_tls), NodeFiles(config), config.certificate_hosts},
+      .advertised = config.advertise};
 }
 
 native::ServerOptions NativeOptions(const Config& config) {
@@ -51,6 +52,14 @@ native::ServerOptions NativeOptions(const Config& config) {
           .shard_aware_port = config.native_shard_aware_port,
           .node_bytes_max = static_cast<int64_t>(config.client_memory),
           .tls = NativeTls(config)};
+}
+
+std::vector<std::string> CertificateFiles(const Config& config) {
+  std::vector<std::string> files = {config.CertificateFile("node.crt"),
+                                    config.CertificateFile("ca.crt"), config.native_tls_certificate,
+                                    config.native_tls_client_ca};
+  std::erase(files, "");
+  return files;
 }
 
 ClientServer::Options GrpcOptions(const Config& config) {

@@ -11,5 +11,7 @@ namespace tholos::node {
 rpc::GrpcTransportOptions InternodeOptions(const Config& config);
 native::ServerOptions NativeOptions(const Config& config);
 ClientServer::Options GrpcOptions(const Config& config);
+// The files of all certificates that the ports use or trust.
+std::vector<std::string> CertificateFiles(const Config& config);
 
 }  // namespace tholos::node

@@ -5,6 +5,8 @@
 #include <netinet/in.h>
 #include <string.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
+#include <sys/un.h>
 #include <unistd.h>
 
 #include <string>
@@ -51,6 +53,10 @@ absl::StatusOr<int> Listen(const base::Endpoint& endpoint, bool shared) {
   if (fd < 0) return absl::FailedPreconditionError(strerror(errno));
   const int on = 1;
   setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on));
+  // [::] takes IPv4 connections too.
+  const int off = 0;
+  if (address->storage.ss_family == AF_INET6)
+    setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &off, sizeof(off));
   if (shared) setsockopt(fd, SOL_SOCKET, SO_REUSEPORT, &on, sizeof(on));
   const auto* name = reinterpret_cast<const sockaddr*>(&address->storage);
   if (bind(fd, name, address->length) != 0 || listen(fd, kBacklog) != 0) {
@@ -59,6 +65,21 @@ absl::StatusOr<int> Listen(const base::Endpoint& endpoint, bool shared) {
     return absl::FailedPreconditionError(strerror(error));
   }
   return fd;
+}
+
+absl::StatusOr<int> ListenOnPath(const std::string& path) {
+  sockaddr_un address{.sun_family = AF_UNIX};
+  path.copy(address.sun_path, sizeof(address.sun_path) - 1);
+  unlink(path.c_str());
+  const int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+  // Nobody can connect before listen(), so the mode is set in time.
+  if (fd >= 0 && bind(fd, reinterpret_cast<const sockaddr*>(&address), sizeof(address)) == 0 &&
+      chmod(path.c_str(), S_IRWXU) == 0 && listen(fd, kBacklog) == 0) {
+    return fd;
+  }
+  const std::string why = strerror(errno);
+  if (fd >= 0) close(fd);
+  return absl::FailedPreconditionError("cannot listen on " + path + ": " + why);
 }
 
 }  // namespace tholos::node

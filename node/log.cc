@@ -8,7 +8,9 @@
 #include "absl/base/thread_annotations.h"
 #include "absl/strings/str_join.h"
 #include "absl/synchronization/mutex.h"
+#include "base/real/real_clock.h"
 #include "base/strings.h"
+#include "node/log_throttle.h"
 
 namespace tholos::node {
 namespace {
@@ -39,8 +41,14 @@ class SpdLog final : public ProcessLog {
   void Write(base::Severity severity, std::string_view part, std::string_view line) override {
     const Level level = LevelOf(severity);
     if (level < Threshold(part)) return;
-    logger_.log(level, "{}: {}", spdlog::string_view_t(part.data(), part.size()),
-                spdlog::string_view_t(line.data(), line.size()));
+    std::string text = base::StrCat(part, ": ", line);
+    if (severity != base::Severity::kInfo) {
+      absl::MutexLock lock(&mutex_);
+      const std::optional<uint64_t> left_out = throttle_.Admit(text, clock_.Now());
+      if (!left_out.has_value()) return;
+      if (*left_out > 0) base::StrAppend(&text, " (", *left_out, " similar lines were left out)");
+    }
+    logger_.log(level, spdlog::string_view_t(text.data(), text.size()));
   }
 
   absl::Status SetLevel(std::string_view part, std::string_view name) override {
@@ -104,6 +112,8 @@ class SpdLog final : public ProcessLog {
   spdlog::logger logger_;
   const Level at_start_;
   mutable absl::Mutex mutex_;
+  const base::RealClock clock_;
+  LogThrottle throttle_ ABSL_GUARDED_BY(mutex_);
   Level root_ ABSL_GUARDED_BY(mutex_);
   std::map<std::string, Level, std::less<>> own_ ABSL_GUARDED_BY(mutex_);
 };

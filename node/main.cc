@@ -28,6 +28,7 @@
 #include "base/strings.h"
 #include "cql/auth/anonymous_role.h"
 #include "cql/auth/password_authenticator.h"
+#include "node/addresses.h"
 #include "node/audit_file.h"
 #include "node/cgroup.h"
 #include "node/config.h"
@@ -44,6 +45,7 @@
 #include "node/process_stats.h"
 #include "node/pulse.h"
 #include "node/service_manager.h"
+#include "rpc/dns.h"
 #include "rpc/grpc_transport.h"
 
 namespace tholos::node {
@@ -99,13 +101,15 @@ NodeOptions ToNodeOptions(const Config& config) {
   NodeOptions options;
   options.cluster_name = config.cluster_name;
   options.data_directory = config.data_directory;
-  options.client = config.client();
-  options.native = config.native();
+  options.client = config.advertise_client;
+  options.native = config.advertise_native;
   options.seeds = config.seeds;
   options.datacenter = config.datacenter;
   options.rack = config.rack;
   options.replace = config.replace;
   options.replace_forced = config.replace_forced;
+  options.auto_replace = config.auto_replace;
+  options.may_start_fresh = true;
   options.on_left = [] { (void)kill(getpid(), SIGTERM); };
   options.memtable_bytes_max = config.memtable_memory;
   options.cache_bytes_max = config.cache_memory;
@@ -116,6 +120,7 @@ NodeOptions ToNodeOptions(const Config& config) {
   options.commitlog_sync_period = config.commitlog_sync_period;
   options.commitlog_archive_directory = config.commitlog_archive;
   options.incremental_backups = config.incremental_backups;
+  options.hinted_handoff = config.hinted_handoff;
   options.hints_window = config.hints_window;
   options.balance_after = config.balance_after;
   options.repair.interval = config.repair_interval;
@@ -367,6 +372,7 @@ absl::Status Serve(const Config& config, ProcessLog& log, const sigset_t& signal
   manager.Tell("STATUS=Starting");
   ProcessMetrics process_metrics(metrics, config.data_directory, THOLOS_VERSION,
                                  clock.WallSeconds());
+  process_metrics.WatchCertificates(CertificateFiles(config));
   const Pulse pulse(*executor, clock, [&manager] { manager.Tell("WATCHDOG=1"); });
   http::Pages pages(process_metrics, pulse);
   const auto http = OpenHttp(config, clock, log, pages);
@@ -379,7 +385,9 @@ absl::Status Serve(const Config& config, ProcessLog& log, const sigset_t& signal
   const std::vector<std::string> open = OpenToOthers(config, log);
   WarnOfInternodePort(config, log);
   FatalError fatal;
+  rpc::DnsResolver resolver;
   NodeOptions options = ToNodeOptions(config);
+  options.resolver = &resolver;
   options.on_fatal_error = [&fatal](const absl::Status& why) { fatal.StopProcess(why); };
   options.audit = audit->get();
   std::shared_ptr<storage::RequestMemory> request_memory;
@@ -393,6 +401,7 @@ absl::Status Serve(const Config& config, ProcessLog& log, const sigset_t& signal
                                                                     transport, metrics, log}));
   until_up.reset();
   if (!node.ok()) return node.status();
+  pages.SetNode(node->get());
   const Doors doors{clock, random, *executor, metrics, log, audit->get()};
   cql::auth::AnonymousRole anonymous(
       {.asks_for_passwords = config.authenticator == "password",
@@ -437,7 +446,9 @@ int Main(int argc, char** argv) {
                  "YAML file of settings (docs/reference/settings.md)");
   app.add_option("--data", arguments.keys["data_directory"],
                  "Directory of everything the node keeps");
-  app.add_option("--listen", arguments.keys["listen"], "Address of all doors");
+  app.add_option("--listen", arguments.keys["listen"], "Address that all ports bind");
+  app.add_option("--advertise", arguments.keys["advertise"],
+                 "HOST[:PORT] at which other nodes reach this one; default: --listen");
   app.add_option("--seeds", arguments.keys["seeds"], "HOST[:PORT],... to learn the cluster from");
   app.add_option("--cluster-name", arguments.keys["cluster_name"],
                  "Nodes of another cluster are refused");
@@ -451,7 +462,7 @@ int Main(int argc, char** argv) {
   CLI11_PARSE(app, argc, argv);
 
   const sigset_t signals = BlockSignals();
-  const auto config = ReadConfig(arguments);
+  auto config = ReadConfig(arguments);
   if (!config.ok()) {
     std::fprintf(stderr, "tholosd: %s\n", std::string(config.status().message()).c_str());
     return 2;
@@ -461,7 +472,8 @@ int Main(int argc, char** argv) {
     return 0;
   }
   const auto log = MakeProcessLog(config->log_level);
-  const absl::Status status = Serve(*config, *log, signals);
+  absl::Status status = CompleteAddresses(&*config);
+  if (status.ok()) status = Serve(*config, *log, signals);
   if (status.ok()) return 0;
   log->Error("node", base::ToStd(status.message()));
   return 1;

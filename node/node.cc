@@ -11,6 +11,7 @@
 #include "base/status_macros.h"
 #include "base/strings.h"
 #include "cluster/cluster.h"
+#include "cluster/fresh_start.h"
 #include "cluster/local_node.h"
 #include "cluster/peer_fence.h"
 #include "cluster/ring_mover.h"
@@ -85,6 +86,7 @@ class NodeImpl final : public Node {
   std::vector<PeerView> Peers() const override;
 
  private:
+  base::Task<absl::Status> DiscardIfUnneeded();
   base::Task<absl::Status> OpenStorage();
   base::Task<absl::Status> OpenCoordinator();
   void BuildGossip(int64_t generation);
@@ -129,6 +131,7 @@ class NodeImpl final : public Node {
   bool gossip_started_ = false;
   Life life_ = Life::kServing;
   bool left_ = false;
+  bool handed_over_ = false;  // by the last metadata in which this node was a member
   base::Semaphore leaving_{1};
   base::Event stopping_;
   base::Scope scope_;
@@ -138,6 +141,7 @@ base::Task<absl::Status> NodeImpl::Build() {
   const std::string& directory = options_.data_directory;
   THOLOS_CO_RETURN_IF_ERROR(co_await storage::MakeDirectoriesDurably(deps_.fs, directory));
   THOLOS_CO_ASSIGN_OR_RETURN(lock_, co_await deps_.fs.LockFile(directory + "/node.lock"));
+  if (options_.may_start_fresh) THOLOS_CO_RETURN_IF_ERROR(co_await DiscardIfUnneeded());
   THOLOS_CO_ASSIGN_OR_RETURN(
       cluster::LocalNode local,
       co_await cluster::OpenLocalNode(deps_.fs, options_.data_directory,
@@ -185,6 +189,18 @@ base::Task<absl::Status> NodeImpl::Build() {
   ring_mover_->Start();
   scope_.Spawn(TellLoad());
   co_return co_await ring_mover_->WaitUntilIn();
+}
+
+base::Task<absl::Status> NodeImpl::DiscardIfUnneeded() {
+  return cluster::DiscardIfUnneeded(
+      {.directory = options_.data_directory,
+       .place = {options_.cluster_name, options_.datacenter, options_.rack},
+       .internode = deps_.transport.self(),
+       .seeds = options_.seeds,
+       .system_schema = coordinator::WithSystemTables(data::Schema())},
+      {deps_.random, deps_.fs, deps_.log, deps_.metrics, deps_.transport,
+       [](const ring::NodeId&) { return std::optional<base::Endpoint>(); },
+       [](const ring::NodeId&) { return false; }});
 }
 
 base::Task<absl::Status> NodeImpl::OpenStorage() {
@@ -237,6 +253,8 @@ base::Task<absl::Status> NodeImpl::OpenCluster(cluster::LocalNode local) {
   options.datacenter = options_.datacenter;
   options.replace = options_.replace;
   options.replace_forced = options_.replace_forced;
+  options.auto_replace = options_.auto_replace;
+  options.resolver = options_.resolver;
   options.on_fatal_error = options_.on_fatal_error;
   if (options_.faults.racks_unknown) options.rack_shown = "rack";
   options.release = THOLOS_VERSION;
@@ -296,6 +314,7 @@ base::Task<absl::Status> NodeImpl::OpenCoordinator() {
   options.mutation_bytes_max = options_.mutation_bytes_max;
   options.hints.directory = base::StrCat(options_.data_directory, "/hints");
   options.hints.age_max = options_.hints_window;
+  if (!options_.hinted_handoff) options.hints.target_bytes_max = 0;
   options.partition_rates = options_.partition_rates;
   options.slow_request = options_.slow_request;
   options.timestamp_ahead_max = options_.timestamp_ahead_max;
@@ -345,6 +364,10 @@ void NodeImpl::BuildReplicaService() {
 }
 
 void NodeImpl::BuildRingMover() {
+  handed_over_ = cluster::HasHandedOver(*cluster_->log().metadata(), id_);
+  cluster_->log().Observe([this](const cluster::Metadata::Ptr& now) {
+    if (now->members.contains(id_)) handed_over_ = cluster::HasHandedOver(*now, id_);
+  });
   range_source_ = std::make_unique<replica::RangeSource>(
       replica::RangeSource::Deps{.clock = deps_.clock,
                                  .fs = deps_.fs,
@@ -397,6 +420,9 @@ base::Task<void> NodeImpl::ReportLeft() {
   while (transfers && !co_await coordinator_->HasTransferred() && deps_.clock.Now() < deadline) {
     if (co_await stopping_.WaitUntil(deps_.clock.Now() + kLoadLook)) break;
   }
+  if (options_.may_start_fresh && handed_over_ &&
+      (!transfers || co_await coordinator_->HasTransferred()))
+    (void)co_await cluster::MarkDecommissioned(deps_.fs, options_.data_directory);
   if (options_.on_left != nullptr) options_.on_left();
 }
 

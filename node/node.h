@@ -50,6 +50,10 @@ namespace tholos::repair {
 class Service;
 }
 
+namespace tholos::rpc {
+class Resolver;
+}
+
 namespace tholos::gossip {
 class GossipState;
 }
@@ -73,7 +77,7 @@ struct Faults {
 struct NodeOptions {
   std::string cluster_name = "tholos";
   std::string data_directory = ".";
-  base::Endpoint client;  // where the servers will listen; told to the peers
+  base::Endpoint client;  // where clients reach the servers; told to the peers
   base::Endpoint native;
   std::vector<base::Endpoint> seeds;
   std::string datacenter;  // empty: cluster/local_node.h
@@ -81,6 +85,10 @@ struct NodeOptions {
   // A dead member whose place a new node takes (cluster/membership.h).
   std::string replace;
   bool replace_forced = false;
+  bool auto_replace = false;
+  // The node empties a data directory that nobody needs (cluster/fresh_start.h).
+  bool may_start_fresh = false;
+  rpc::Resolver* resolver = nullptr;  // outlives the node; null: all seeds are addresses
   // For so long the ring rests before uneven shares are evened out. Infinite: only when somebody asks.
   absl::Duration balance_after = absl::Minutes(1);
   // The cluster goes on without this node: it is to be stopped. On shard 0.
@@ -98,6 +106,7 @@ struct NodeOptions {
   absl::Duration commitlog_sync_period = absl::Milliseconds(500);
   std::string commitlog_archive_directory;  // empty: none
   bool incremental_backups = false;
+  bool hinted_handoff = true;  // false: no new hints are stored; existing ones are delivered
   // Hints older than this are dropped.
   absl::Duration hints_window = absl::Hours(3);
   uint64_t metadata_entries_kept = 1000;  // of the metadata log, behind its snapshot

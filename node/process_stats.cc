@@ -6,9 +6,12 @@
 #include <unistd.h>
 
 #include <cstdio>
+#include <fstream>
+#include <sstream>
 #include <utility>
 
 #include "absl/strings/str_format.h"
+#include "rpc/tls/certificate.h"
 
 namespace tholos::node {
 
@@ -66,11 +69,32 @@ ProcessMetrics::ProcessMetrics(base::Metrics& metrics, std::string data_director
       .Set(1);
 }
 
+void ProcessMetrics::WatchCertificates(const std::vector<std::string>& paths) {
+  for (const std::string& path : paths) {
+    expiries_[path] = &metrics_.AddGauge(
+        "tholos_certificate_expiry_timestamp_seconds",
+        "When the first certificate in the file expires, since 1970", {{"file", path}});
+  }
+}
+
+std::optional<uint64_t> ProcessMetrics::FreeDiskBytes() const {
+  struct statvfs disk{};
+  if (statvfs(data_directory_.c_str(), &disk) != 0 || disk.f_blocks == 0) return std::nullopt;
+  return disk.f_bavail * disk.f_frsize;
+}
+
 std::string ProcessMetrics::RenderText() const {
   struct statvfs disk{};
   if (statvfs(data_directory_.c_str(), &disk) == 0) {
     disk_bytes_.Set(static_cast<int64_t>(disk.f_blocks * disk.f_frsize));
     disk_free_bytes_.Set(static_cast<int64_t>(disk.f_bavail * disk.f_frsize));
+  }
+  for (const auto& [path, gauge] : expiries_) {
+    std::ostringstream pem;
+    pem << std::ifstream(path).rdbuf();
+    // The ports keep their certificates while a file is unreadable, so the gauge keeps its value.
+    const absl::Time expiry = rpc::EarliestExpiry(pem.str());
+    if (expiry != absl::InfiniteFuture()) gauge->Set(absl::ToUnixSeconds(expiry));
   }
   std::string text = metrics_.RenderText();
   const ProcessStats stats = ReadProcessStats();

@@ -2,7 +2,10 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
+#include <optional>
 #include <string>
+#include <vector>
 
 #include "base/metrics.h"
 
@@ -23,14 +26,19 @@ class ProcessMetrics {
  public:
   ProcessMetrics(base::Metrics& metrics, std::string data_directory, const std::string& version,
                  int64_t started_wall_seconds);
+  // Before the first RenderText. Each rendering reads the files, because they can be replaced.
+  void WatchCertificates(const std::vector<std::string>& paths);
   std::string RenderText() const;
+  // What the node may still write to the file system of its data directory; nothing if unknown.
+  std::optional<uint64_t> FreeDiskBytes() const;
 
  private:
-  const base::Metrics& metrics_;
+  base::Metrics& metrics_;
   const std::string data_directory_;
   const int64_t started_wall_seconds_;
   base::Gauge& disk_bytes_;
   base::Gauge& disk_free_bytes_;
+  std::map<std::string, base::Gauge*> expiries_;  // by the path of the file
 };
 
 }  // namespace tholos::node

@@ -3,6 +3,7 @@ tholos_module(rpc
     background_queue.cc
     byte_budget.cc
     dialer.cc
+    dns.cc
     frame.cc
     grpc_address.cc
     grpc_client.cc

@@ -18,13 +18,6 @@ constexpr int kBacklog = 1024;
 // When there were no descriptors for a connection that waits.
 constexpr absl::Duration kRetryAccept = absl::Milliseconds(100);
 
-// Connections leave the last sixteenth of the descriptors to files and to the node's local socket.
-bool IsAmongLastDescriptors(int fd) {
-  rlimit limit{};
-  return getrlimit(RLIMIT_NOFILE, &limit) == 0 &&
-         static_cast<rlim_t>(fd) >= limit.rlim_cur / 16 * 15;
-}
-
 std::string ErrorText(int error) {
   char buffer[128];
   return strerror_r(error, buffer, sizeof(buffer));
@@ -71,7 +64,9 @@ int OpenListener(const SocketAddress& address) {
   const int on = 1;
   setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on));
   if (address.storage.ss_family == AF_INET6) {
-    setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &on, sizeof(on));
+    // [::] takes IPv4 connections too.
+    const int off = 0;
+    setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &off, sizeof(off));
   }
   if (bind(fd, Name(address), address.length) == 0 && listen(fd, kBacklog) == 0) return fd;
   const int error = errno;
@@ -86,6 +81,13 @@ absl::Status CannotListen(const base::Endpoint& endpoint, const std::string& why
 }
 
 }  // namespace
+
+bool IsAmongLastDescriptors(int fd, int parts) {
+  // An operator can change the limit of a running process with prlimit.
+  rlimit limit{};
+  return getrlimit(RLIMIT_NOFILE, &limit) == 0 &&
+         static_cast<rlim_t>(fd) >= limit.rlim_cur - limit.rlim_cur / static_cast<rlim_t>(parts);
+}
 
 std::vector<SocketAddress> ParseAddress(const base::Endpoint& endpoint) {
   std::vector<SocketAddress> addresses;
@@ -179,8 +181,11 @@ void Connector::End(absl::StatusOr<int> fd) {
   done(std::move(fd));
 }
 
-Listener::Listener(int fd, std::function<void(int fd)> accept)
-    : fd_(fd), accept_(std::move(accept)), watch_(*base::RealLoop::CurrentOrNull(), fd, *this) {}
+Listener::Listener(int fd, std::function<void(int fd)> accept, int reserve_parts)
+    : fd_(fd),
+      reserve_parts_(reserve_parts),
+      accept_(std::move(accept)),
+      watch_(*base::RealLoop::CurrentOrNull(), fd, *this) {}
 
 Listener::~Listener() { close(fd_); }
 
@@ -188,7 +193,7 @@ void Listener::OnFdReady(base::FdReadiness) {
   while (true) {
     const int fd = accept4(fd_, nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC);
     if (fd >= 0) {
-      if (IsAmongLastDescriptors(fd)) {
+      if (reserve_parts_ != 0 && IsAmongLastDescriptors(fd, reserve_parts_)) {
         close(fd);
       } else {
         accept_(fd);

@@ -23,6 +23,10 @@ struct SocketAddress {
   socklen_t length = 0;
 };
 
+// Whether `fd` is in the last of `parts` equal parts of the descriptors that the process may have. The
+// kernel returns the lowest free number, so that of a new connection shows how many are in use.
+bool IsAmongLastDescriptors(int fd, int parts);
+
 // The addresses of a host that is written as one (IPv6 in brackets); none where it is a name.
 std::vector<SocketAddress> ParseAddress(const base::Endpoint& endpoint);
 // The same of a name too. Blocks. kUnavailable: there are none.
@@ -66,13 +70,14 @@ class Connector final : public base::FdHandler {
 // Hands every connection that comes to `accept`. On the loop's thread.
 class Listener final : public base::FdHandler {
  public:
-  // Takes `fd`.
-  Listener(int fd, std::function<void(int fd)> accept);
+  // Takes `fd`. Closes a connection that IsAmongLastDescriptors with `reserve_parts`, unless that is 0.
+  Listener(int fd, std::function<void(int fd)> accept, int reserve_parts = 16);
   ~Listener();
   void OnFdReady(base::FdReadiness ready) override;
 
  private:
   const int fd_;
+  const int reserve_parts_;
   const std::function<void(int fd)> accept_;
   base::Timer retry_;
   base::FdWatch watch_;

@@ -5,8 +5,11 @@
 
 #include "absl/hash/hash.h"
 #include "base/check.h"
+#include "base/host.h"
 #include "base/status_macros.h"
+#include "base/strings.h"
 #include "proto/internode.pb.h"
+#include "rpc/dns.h"
 #include "rpc/grpc_address.h"
 #include "rpc/grpc_socket.h"
 #include "rpc/handshake.h"
@@ -22,36 +25,19 @@ class GrpcOutboundStream final : public OutboundStream,
                                  public GrpcSocket::Owner,
                                  public std::enable_shared_from_this<GrpcOutboundStream> {
  public:
-  GrpcOutboundStream(base::Loop& loop, base::Loop& background, const Endpoint& to,
-                     const Greeting& self, int shard_count, OutboundEvents events, SocketTls tls)
+  GrpcOutboundStream(base::Loop& loop, const Endpoint& to, const Greeting& self, int shard_count,
+                     OutboundEvents events, SocketTls tls)
       : OutboundStream(shard_count),
         loop_(loop),
-        background_(background),
         to_(to),
         self_({self.endpoint.ToString(), self.cluster_name, kVersions}),
         stream_class_(self.stream_class),
         events_(std::move(events)),
         tls_(std::move(tls)) {}
 
-  // Names are looked up where that may block.
   void Start() {
     kept_ = shared_from_this();
-    std::vector<SocketAddress> addresses = ParseAddress(to_);
-    if (!addresses.empty()) {
-      loop_.Post([self = shared_from_this(), addresses = std::move(addresses)]() mutable {
-        self->Connect(std::move(addresses));
-      });
-      return;
-    }
-    background_.Post([self = shared_from_this()] {
-      self->loop_.Post([self, addresses = ResolveAddress(self->to_)]() mutable {
-        if (addresses.ok()) {
-          self->Connect(*std::move(addresses));
-        } else {
-          self->End(addresses.status());
-        }
-      });
-    });
+    loop_.Post([self = shared_from_this()] { self->Resolve(); });
   }
 
   void Cancel() override {
@@ -59,6 +45,37 @@ class GrpcOutboundStream final : public OutboundStream,
   }
 
  private:
+  void Resolve() {
+    if (ended_) return;
+    if (std::vector<SocketAddress> addresses = ParseAddress(to_); !addresses.empty())
+      return Connect(std::move(addresses));
+    lookup_ = std::make_unique<DnsLookup>(to_.host, [this](const auto& hosts) {
+      loop_.Post([self = shared_from_this(), hosts] { self->OnResolved(hosts); });
+    });
+  }
+
+  void OnResolved(const absl::StatusOr<std::vector<std::string>>& hosts) {
+    if (!hosts.ok()) return End(hosts.status());
+    std::vector<SocketAddress> addresses;
+    for (const std::string& host : *hosts) {
+      for (const SocketAddress& address : ParseAddress({host, to_.port}))
+        addresses.push_back(address);
+    }
+    Connect(std::move(addresses));
+  }
+
+  // DNS can still have the old address of a name after another node has taken that address. Its
+  // responses must not count as those of the node that was dialled.
+  absl::Status CheckName(const std::string& advertised) const {
+    const absl::StatusOr<Endpoint> peer = Endpoint::Parse(advertised);
+    if (base::IsIpAddress(to_.host) || !peer.ok() || base::IsIpAddress(peer->host) ||
+        peer->host == to_.host) {
+      return absl::OkStatus();
+    }
+    return absl::UnavailableError(
+        base::StrCat("the name ", to_.host, " leads to the node that advertises ", peer->host));
+  }
+
   void Connect(std::vector<SocketAddress> addresses) {
     if (ended_) return;
     connector_ = std::make_unique<Connector>(std::move(addresses), [this](absl::StatusOr<int> fd) {
@@ -122,6 +139,7 @@ class GrpcOutboundStream final : public OutboundStream,
       return absl::DataLossError("the first frame is no greeting");
     }
     THOLOS_RETURN_IF_ERROR(CheckAgreed(self_, hello.cluster_name(), hello.protocol_version()));
+    THOLOS_RETURN_IF_ERROR(CheckName(hello.endpoint()));
     SetWindows(hello.window(), std::numeric_limits<uint64_t>::max());
     greeted_ = true;
     events_.up();
@@ -142,6 +160,7 @@ class GrpcOutboundStream final : public OutboundStream,
 
   void OnClosed(absl::Status why) override {
     ended_ = true;
+    lookup_.reset();
     Close();
     // The stream may outlive this call in the hands of others; the events may not. Nor may anything
     // here be touched once `done` has it.
@@ -150,12 +169,12 @@ class GrpcOutboundStream final : public OutboundStream,
   }
 
   base::Loop& loop_;
-  base::Loop& background_;
   const Endpoint to_;
   const Party self_;
   const VerbClass stream_class_;
   OutboundEvents events_;
   const SocketTls tls_;
+  std::unique_ptr<DnsLookup> lookup_;
   std::unique_ptr<Connector> connector_;  // while connecting
   std::shared_ptr<GrpcSocket> socket_;    // since then
   bool greeted_ = false;
@@ -172,8 +191,8 @@ std::shared_ptr<OutboundStream> DialStream(base::Executor& executor, const Endpo
   const int shards = executor.shard_count();
   const size_t spread = absl::HashOf(to, static_cast<int>(self.stream_class));
   auto stream = std::make_shared<GrpcOutboundStream>(
-      executor.shard(static_cast<int>(spread % static_cast<size_t>(shards))), executor.background(),
-      to, self, shards, std::move(events), std::move(tls));
+      executor.shard(static_cast<int>(spread % static_cast<size_t>(shards))), to, self, shards,
+      std::move(events), std::move(tls));
   stream->Start();
   return stream;
 }

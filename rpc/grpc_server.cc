@@ -262,7 +262,9 @@ absl::StatusOr<std::unique_ptr<InternodeServer>> InternodeServer::Listen(base::E
   auto impl = std::unique_ptr<Impl>(
       new Impl{{executor, std::move(options), std::move(events), {}, {}, 0}, {}, {}, 0});
   impl->shared.shards.resize(static_cast<size_t>(executor.shard_count()));
-  impl->shared.endpoint = {impl->shared.options.listen.host, listening.port};
+  const ListenOptions& kept = impl->shared.options;
+  impl->shared.endpoint =
+      kept.advertised.host.empty() ? Endpoint{kept.listen.host, listening.port} : kept.advertised;
   impl->fds = std::move(listening.fds);
   return std::unique_ptr<InternodeServer>(new InternodeServer(std::move(impl)));
 }

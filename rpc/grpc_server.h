@@ -37,6 +37,7 @@ struct ListenOptions {
   const TlsContext* tls = nullptr;  // null: none. Outlives the server
   TlsMode tls_mode = TlsMode::kOff;
   bool tls_checks_hosts = true;  // a peer's certificate must name the host that it says it is
+  Endpoint advertised = {};      // what peers are told; without a host, where it listens
 };
 
 // Shard 0 listens; every connection lives on one shard, and they are spread over all of them.
@@ -50,7 +51,7 @@ class InternodeServer {
   // After Stop(), or without Start().
   ~InternodeServer();
 
-  // With the port that was chosen.
+  // What peers are told: the advertised one, or else the bound one with the port that was chosen.
   const Endpoint& endpoint() const;
   // Takes connections from now on. Once; any thread.
   void Start();

@@ -27,7 +27,7 @@ class GrpcTransport::Impl {
   Impl(GrpcTransportOptions options, Deps deps)
       : options_(std::move(options)),
         deps_(deps),
-        self_(options_.listen),
+        self_(options_.advertised.host.empty() ? options_.listen : options_.advertised),
         refusals_(deps.clock, deps.log),
         unchanged_(deps.clock, deps.log),
         dialer_(
@@ -147,7 +147,8 @@ class GrpcTransport::Impl {
          .inbound_bytes_max = options_.inbound_bytes_max,
          .tls = tls_.get(),
          .tls_mode = tls.mode,
-         .tls_checks_hosts = tls.checks_hosts},
+         .tls_checks_hosts = tls.checks_hosts,
+         .advertised = options_.advertised},
         {[this](const Endpoint& from) { dialer_.Reachable(from); },
          [this](const std::shared_ptr<InboundStream>& stream, std::string_view frame) {
            return OnRequests(stream, frame);

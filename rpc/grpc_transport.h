@@ -15,6 +15,7 @@
 //   grpc_wire       gRPC messages                                    the same
 //   tls/tls         what seals the bytes, where that is wanted       the same
 //   grpc_address    names, connecting, listening                     the same
+//   dns             name lookups                                     threads of its own
 //   frame           the bytes                                        wherever it is called
 //
 // What is on the wire is gRPC, and any gRPC library can be the peer; the work is done by the shards
@@ -51,7 +52,7 @@ struct TransportTls {
 };
 
 struct GrpcTransportOptions {
-  // Where to listen, and what peers are told; port 0 takes any free one.
+  // Where to listen; port 0 takes any free one.
   Endpoint listen;
   // Nodes whose clusters have different names refuse each other.
   std::string cluster_name;
@@ -60,6 +61,8 @@ struct GrpcTransportOptions {
   // Both sides show certificates. The files are read again within seconds when they change; connections
   // keep what they began with.
   TransportTls tls = {};
+  // Where peers reach this node. Without a host, that is where it listens.
+  Endpoint advertised = {};
 };
 
 // Start() and Stop() are for one loop; everything else is thread-safe among the loops of the

@@ -81,7 +81,7 @@ if(NOT THOLOS_SANITIZE)
 endif()
 
 tholos_test(cluster_sim_test SOURCES sim/chain_checker_test.cc sim/checker_test.cc sim/counter_checker_test.cc sim/schema_checker_test.cc sim/stories_test.cc sim/ttl_checker_test.cc LIBS tholos_cluster_sim)
-tholos_test(ring_sim_test SOURCES sim/leftovers_test.cc sim/emergencies_test.cc LIBS tholos_cluster_seeded tholos_cluster_sim)
+tholos_test(ring_sim_test SOURCES sim/addresses_test.cc sim/leftovers_test.cc sim/emergencies_test.cc LIBS tholos_cluster_seeded tholos_cluster_sim)
 
 target_sources(cluster_sim_test PRIVATE sim/healing_test.cc sim/hint_lifetime_test.cc sim/truncate_test.cc)
 target_link_libraries(cluster_sim_test PRIVATE tholos_year_sim)

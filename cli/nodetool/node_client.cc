@@ -11,7 +11,7 @@ std::string NodeClient::Shown(const std::string& address) const {
 void NodeClient::Fail(const grpc::Status& status) const {
   if (status.error_code() == grpc::StatusCode::UNAVAILABLE && status.error_details().empty()) {
     throw Failure(1, absl::StrCat("nodetool: Failed to connect to '", connection_.target(), "' - ",
-                                  status.error_message()));
+                                  client::WithTlsAdvice(status.error_message())));
   }
   if (status.error_code() == grpc::StatusCode::UNIMPLEMENTED) {
     throw Failure(2, "error: the node runs an older release, which does not have this");

@@ -273,7 +273,7 @@ constexpr std::string_view kNothing = "there is nothing of the kind in Tholos";
 constexpr std::string_view kCaches = "its caches need no care";
 constexpr std::string_view kSettings = "see docs/reference/settings.md";
 constexpr std::string_view kHints =
-    "hints are always kept and delivered; 'tholos metrics' counts them (tholos_hints_...)";
+    "the setting hinted_handoff turns hints off; 'tholos metrics' counts them (tholos_hints_...)";
 constexpr std::string_view kThrottle =
     "compactions use what reads leave of the disk; 'nodetool compactionstats' shows them";
 

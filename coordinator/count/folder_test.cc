@@ -146,7 +146,7 @@ TEST(FolderTest, FoldingEndsWhenNothingHappens) {
     }
     double folds = 0;
     for (int node = 0; node < 3; ++node)
-      folds += counter.cluster.Metric(node, "tholos_coordinator_counter_folds_total");
+      folds += counter.cluster.Metric(node, "tholos_coordinator_shard_folds_total");
     return folds;
   };
   EXPECT_EQ(folds_after_load(), 0);

@@ -10,7 +10,7 @@ namespace tholos::coordinator {
 
 struct HintOptions {
   std::string directory;
-  // Hints on disk for one node. Beyond it new ones are dropped.
+  // Hints on disk for one node. Beyond it new ones are dropped. 0 turns hinted handoff off.
   uint64_t target_bytes_max = 512 << 20;
   // Hints on their way to disk, for all nodes. Beyond it new ones are dropped.
   uint64_t pending_bytes_max = 32 << 20;

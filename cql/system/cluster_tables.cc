@@ -39,6 +39,12 @@ const base::Endpoint& NativeOf(const ring::NodeInfo& node) {
   return node.native.host.empty() ? node.client : node.native;
 }
 
+// Drivers need an IP address that tells the nodes apart. A node that advertises a name to its peers
+// shows the one that it advertises to drivers.
+const base::Endpoint& PeerAddressOf(const ring::NodeInfo& node) {
+  return protocol::AddressBytes(node.internode.host).empty() ? NativeOf(node) : node.internode;
+}
+
 RowCollector::Fields NodeFields(const ring::NodeInfo& node, uint64_t schema_digest) {
   RowCollector::Fields fields = {{"data_center", node.datacenter},
                                  {"host_id", UuidValue(node.id)},
@@ -56,11 +62,11 @@ void AddLocal(const Request& request, RowCollector* out) {
   RowCollector::Fields fields;
   if (node != nullptr) {
     fields = NodeFields(*node, request.state->schema().digest());
-    PutAddress("broadcast_address", node->internode.host, &fields);
-    PutAddress("listen_address", node->internode.host, &fields);
+    PutAddress("broadcast_address", PeerAddressOf(*node).host, &fields);
+    PutAddress("listen_address", PeerAddressOf(*node).host, &fields);
     PutAddress("rpc_address", NativeOf(*node).host, &fields);
-    fields["broadcast_port"] = IntValue(node->internode.port);
-    fields["listen_port"] = IntValue(node->internode.port);
+    fields["broadcast_port"] = IntValue(PeerAddressOf(*node).port);
+    fields["listen_port"] = IntValue(PeerAddressOf(*node).port);
     fields["rpc_port"] = IntValue(NativeOf(*node).port);
   }
   fields["key"] = "local";
@@ -79,12 +85,12 @@ void AddPeers(const Request& request, bool v2, RowCollector* out) {
   for (const auto& [id, node] : request.state->nodes()) {
     if (id == request.services->local_node) continue;
     RowCollector::Fields fields = NodeFields(node, node.schema_digest);
-    PutAddress("peer", node.internode.host, &fields);
-    PutAddress("preferred_ip", node.internode.host, &fields);
+    PutAddress("peer", PeerAddressOf(node).host, &fields);
+    PutAddress("preferred_ip", PeerAddressOf(node).host, &fields);
     PutAddress(v2 ? "native_address" : "rpc_address", NativeOf(node).host, &fields);
     if (v2) {
-      fields["peer_port"] = IntValue(node.internode.port);
-      fields["preferred_port"] = IntValue(node.internode.port);
+      fields["peer_port"] = IntValue(PeerAddressOf(node).port);
+      fields["preferred_port"] = IntValue(PeerAddressOf(node).port);
       fields["native_port"] = IntValue(NativeOf(node).port);
     }
     out->Add(fields);

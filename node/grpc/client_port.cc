@@ -3,7 +3,6 @@
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <sys/socket.h>
-#include <unistd.h>
 
 #include <utility>
 
@@ -13,8 +12,9 @@
 namespace tholos::node {
 
 ClientPort::ClientPort(std::vector<int> sockets, base::Loop& loop,
-                       std::unique_ptr<grpc::experimental::ExternalConnectionAcceptor> acceptor)
-    : loop_(loop), acceptor_(std::move(acceptor)) {
+                       std::unique_ptr<grpc::experimental::ExternalConnectionAcceptor> acceptor,
+                       Kind kind)
+    : loop_(loop), kind_(kind), acceptor_(std::move(acceptor)) {
   base::BlockOn(loop_, Watch(std::move(sockets)));
 }
 
@@ -23,19 +23,16 @@ ClientPort::~ClientPort() { base::BlockOn(loop_, Watch({})); }
 base::Task<void> ClientPort::Watch(std::vector<int> sockets) {
   listeners_.clear();
   for (const int socket : sockets) {
-    listeners_.push_back(
-        std::make_unique<rpc::Listener>(socket, [this, socket](int fd) { Accept(socket, fd); }));
+    listeners_.push_back(std::make_unique<rpc::Listener>(
+        socket, [this, socket](int fd) { Accept(socket, fd); },
+        kind_ == Kind::kTcp ? kClientReserveParts : 0));
   }
   co_return;
 }
 
 void ClientPort::Accept(int listener, int fd) {
-  if (IsReservedDescriptor(fd)) {
-    close(fd);
-    return;
-  }
   const int on = 1;
-  setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
+  if (kind_ == Kind::kTcp) setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
   grpc::experimental::ExternalConnectionAcceptor::NewConnectionParameters connection;
   connection.listener_fd = listener;
   connection.fd = fd;

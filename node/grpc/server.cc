@@ -5,7 +5,6 @@
 #include <grpcpp/security/tls_certificate_provider.h>
 #include <grpcpp/security/tls_credentials_options.h>
 #include <grpcpp/server_builder.h>
-#include <sys/stat.h>
 #include <sys/un.h>
 #include <unistd.h>
 
@@ -13,8 +12,10 @@
 #include <optional>
 #include <utility>
 
+#include "base/status_macros.h"
 #include "base/strings.h"
 #include "node/grpc/client_port.h"
+#include "node/listen.h"
 
 namespace tholos::node {
 namespace {
@@ -83,18 +84,21 @@ class ClientServer::Impl {
     builder.SetMaxReceiveMessageSize(kRequestBytesMax);
     builder.RegisterService(&client_->service());
     builder.RegisterService(admin_.get());
-    const bool has_socket = !options.socket.empty() && options.socket.size() <= kSocketPathMax;
-    if (has_socket)
-      builder.AddListeningPort("unix:" + options.socket, grpc::InsecureServerCredentials());
-    // The socket is its owner's alone from the first moment on.
-    const mode_t others = umask(0077);
+    auto local_acceptor = builder.experimental().AddExternalConnectionAcceptor(
+        grpc::ServerBuilder::experimental_type::ExternalConnectionType::FROM_FD,
+        grpc::InsecureServerCredentials());
     server_ = builder.BuildAndStart();
-    umask(others);
     if (server_ == nullptr) {
       for (const int fd : listening->fds) close(fd);
       return cannot_listen;
     }
     port_.emplace(std::move(listening->fds), executor_.shard(0), std::move(acceptor));
+    if (!options.socket.empty() && options.socket.size() <= kSocketPathMax) {
+      THOLOS_ASSIGN_OR_RETURN(const int fd, ListenOnPath(options.socket));
+      socket_path_ = options.socket;
+      local_port_.emplace(std::vector{fd}, executor_.shard(0), std::move(local_acceptor),
+                          ClientPort::Kind::kLocal);
+    }
     // By name, too, as probes ask; "" is the whole server.
     for (const char* service : {"tholos.v1.Tholos", "tholos.v1.Admin"}) {
       server_->GetHealthCheckService()->SetServingStatus(service, true);
@@ -107,6 +111,8 @@ class ClientServer::Impl {
     server_->GetHealthCheckService()->SetServingStatus(false);
     client_->Drain(kDrain);
     port_.reset();
+    local_port_.reset();
+    if (!socket_path_.empty()) unlink(socket_path_.c_str());
     server_->Shutdown(std::chrono::system_clock::now() + kLastAnswers);
     server_->Wait();
   }
@@ -124,6 +130,8 @@ class ClientServer::Impl {
   std::unique_ptr<grpc::Service> admin_;
   std::unique_ptr<grpc::Server> server_;
   std::optional<ClientPort> port_;
+  std::optional<ClientPort> local_port_;
+  std::string socket_path_;
 };
 
 absl::StatusOr<std::unique_ptr<ClientServer>> ClientServer::Start(Options options,

@@ -5,6 +5,21 @@
 #include "base/strings.h"
 
 namespace tholos::node::http {
+namespace {
+
+// Nodes that are still bootstrapping do not count: they have nothing that requests need.
+bool IsCutOff(const Node& node) {
+  const ring::ClusterState::Ptr state = node.cluster();
+  bool has_peers = false;
+  for (const auto& [id, peer] : state->nodes()) {
+    if (id == node.id() || peer.status == ring::NodeStatus::kJoining) continue;
+    if (node.liveness().IsAlive(id)) return false;
+    has_peers = true;
+  }
+  return has_peers;
+}
+
+}  // namespace
 
 std::optional<Page> Pages::Make(std::string_view path) {
   if (path == "/metrics") {
@@ -14,6 +29,11 @@ std::optional<Page> Pages::Make(std::string_view path) {
   if (path == "/readyz") return Readiness();
   if (path == "/") return Page{.text = "/metrics\n/healthz\n/readyz\n"};
   return std::nullopt;
+}
+
+void Pages::SetNode(const Node* node) {
+  base::MutexLock lock(&mutex_);
+  node_ = node;
 }
 
 void Pages::SetDrivers(const DriverDoor* drivers, std::string why_not) {
@@ -29,9 +49,14 @@ Page Pages::Health() const {
 }
 
 Page Pages::Readiness() {
+  if (Page health = Health(); health.status != 200) return health;
+  const std::optional<uint64_t> free_bytes = metrics_.FreeDiskBytes();
   base::MutexLock lock(&mutex_);
   if (drivers_ == nullptr) return {.status = 503, .text = why_not_ + "\n"};
   if (!drivers_->is_open()) return {.status = 503, .text = "the drivers' port is shut\n"};
+  if (free_bytes.has_value() && *free_bytes < node_->options().commitlog_segment_bytes)
+    return {.status = 503, .text = "the disk is full: it has no room for a commit log segment\n"};
+  if (IsCutOff(*node_)) return {.status = 503, .text = "no other node of the cluster responds\n"};
   return {.text = "ok\n"};
 }
 

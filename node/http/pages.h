@@ -3,7 +3,7 @@
 //   /metrics   what the node counts and measures, as Prometheus text
 //   /healthz   200 while the process does its work, also while it recovers data; 503 if a restart
 //              is needed
-//   /readyz    200 while clients are taken; 503 says why not
+//   /readyz    200 while the node can serve clients; 503 says why not
 #pragma once
 
 #include <optional>
@@ -25,6 +25,8 @@ class Pages {
 
   std::optional<Page> Make(std::string_view path);
 
+  // Before SetDrivers. The node is used only while there are `drivers`.
+  void SetNode(const Node* node);
   // Clients are taken while `drivers` is open; null, with the reason: there is no such door yet, or
   // no more.
   void SetDrivers(const DriverDoor* drivers, std::string why_not = "");
@@ -36,6 +38,7 @@ class Pages {
   ProcessMetrics& metrics_;
   const Pulse& pulse_;
   base::Mutex mutex_;
+  const Node* node_ ABSL_GUARDED_BY(mutex_) = nullptr;
   const DriverDoor* drivers_ ABSL_GUARDED_BY(mutex_) = nullptr;
   std::string why_not_ ABSL_GUARDED_BY(mutex_) = "starting";
 };

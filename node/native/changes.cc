@@ -1,6 +1,7 @@
 #include "node/native/changes.h"
 #include "coordinator/system_schema.h"
 
+#include <algorithm>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -30,15 +31,18 @@ Event SchemaEvent(std::string_view change, std::string_view target, std::string_
   return event;
 }
 
+// Drivers know a node by its address, so a node at a new one has left and joined. An address that
+// another member has taken over is not removed.
 void AddTopology(const ClusterView& before, const ClusterView& after, std::vector<Event>* out) {
   for (const auto& [id, member] : before.members) {
-    if (!after.members.contains(id)) {
+    const bool in_use = std::ranges::any_of(
+        after.members, [&member](const auto& now) { return now.second.native == member.native; });
+    if (!in_use)
       out->push_back(NodeEvent(EventType::kTopologyChange, "REMOVED_NODE", member.native));
-    }
   }
   for (const auto& [id, member] : after.members) {
     const auto old = before.members.find(id);
-    if (old == before.members.end()) {
+    if (old == before.members.end() || old->second.native != member.native) {
       if (member.up)
         out->push_back(NodeEvent(EventType::kTopologyChange, "NEW_NODE", member.native));
     } else if (old->second.tokens != member.tokens) {
@@ -50,7 +54,8 @@ void AddTopology(const ClusterView& before, const ClusterView& after, std::vecto
 void AddStatus(const ClusterView& before, const ClusterView& after, std::vector<Event>* out) {
   for (const auto& [id, member] : after.members) {
     const auto old = before.members.find(id);
-    const bool was_up = old != before.members.end() && old->second.up;
+    const bool was_up =
+        old != before.members.end() && old->second.up && old->second.native == member.native;
     if (member.up == was_up) continue;
     out->push_back(NodeEvent(EventType::kStatusChange, member.up ? "UP" : "DOWN", member.native));
   }

@@ -48,6 +48,18 @@ TEST(NativeChanges, MembersMove) {
   EXPECT_EQ(Changes(before, after), Lines{"MOVED_NODE 10.0.0.2:9042"});
 }
 
+TEST(NativeChanges, MembersChangeTheirAddresses) {
+  const ClusterView before = View({{1, true}, {2, true}}, data::Schema());
+  ClusterView after = before;
+  after.members[Id(2)].native.host = "10.0.0.9";
+  EXPECT_EQ(Changes(before, after),
+            (Lines{"REMOVED_NODE 10.0.0.2:9042", "NEW_NODE 10.0.0.9:9042", "UP 10.0.0.9:9042"}));
+  after.members[Id(1)].native.host = "10.0.0.2";
+  EXPECT_EQ(Changes(before, after),
+            (Lines{"REMOVED_NODE 10.0.0.1:9042", "NEW_NODE 10.0.0.2:9042", "NEW_NODE 10.0.0.9:9042",
+                   "UP 10.0.0.2:9042", "UP 10.0.0.9:9042"}));
+}
+
 data::Schema WithTable(const data::Schema& schema, std::string_view comment) {
   data::TableSchema table;
   table.keyspace = "k";

@@ -26,8 +26,9 @@ ClusterView EventSource::View() const {
   for (const auto& [id, node] : state->nodes()) {
     const bool up = node.serving && node_.liveness().IsAlive(id);
     if (node.status == ring::NodeStatus::kJoining) continue;
-    // A node that was never up is no member yet.
-    if (!up && !last_.members.contains(id)) continue;
+    // A node that was never up at its address is no member yet.
+    const auto last = last_.members.find(id);
+    if (!up && (last == last_.members.end() || last->second.native != node.native)) continue;
     view.members[id] = {node.native, up, node.tokens};
   }
   view.schema = state->schema_ptr();

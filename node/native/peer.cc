@@ -18,8 +18,10 @@ base::Endpoint PeerOf(int fd) {
   }
   if (address.ss_family == AF_INET6) {
     const auto* v6 = reinterpret_cast<const sockaddr_in6*>(&address);
-    return {data::FormatInet({reinterpret_cast<const char*>(&v6->sin6_addr), 16}),
-            ntohs(v6->sin6_port)};
+    std::string_view bytes(reinterpret_cast<const char*>(&v6->sin6_addr), 16);
+    // An IPv4 client of a port that is bound to [::].
+    if (IN6_IS_ADDR_V4MAPPED(&v6->sin6_addr)) bytes.remove_prefix(12);
+    return {data::FormatInet(bytes), ntohs(v6->sin6_port)};
   }
   return {};
 }

@@ -1,6 +1,7 @@
 #include "rpc/tls/certificate.h"
 
 #include <arpa/inet.h>
+#include <openssl/err.h>
 #include <openssl/evp.h>
 #include <openssl/pem.h>
 #include <openssl/rand.h>
@@ -101,8 +102,10 @@ KeyPtr KeyFrom(const std::string& pem) {
 // As the extension for alternative names is written: what else is in a host would change its meaning.
 absl::StatusOr<std::string> AlternativeName(const std::string& host) {
   unsigned char address[sizeof(in6_addr)];
+  const bool in_brackets = host.starts_with('[') && host.ends_with(']');
+  const std::string bare = in_brackets ? host.substr(1, host.size() - 2) : host;
   for (const int family : {AF_INET, AF_INET6}) {
-    if (inet_pton(family, host.c_str(), address) == 1) return "IP:" + host;
+    if (inet_pton(family, bare.c_str(), address) == 1) return "IP:" + bare;
   }
   const bool plain = std::all_of(host.begin(), host.end(), [](unsigned char c) {
     return absl::ascii_isalnum(c) || c == '.' || c == '-' || c == '_' || c == '*';
@@ -152,6 +155,18 @@ absl::StatusOr<CertificateFacts> ReadCertificate(const std::string& pem) {
   const X509Ptr certificate = CertificateFrom(pem);
   if (certificate == nullptr) return absl::InvalidArgumentError("there is no certificate in it");
   return FactsOf(certificate.get());
+}
+
+absl::Time EarliestExpiry(const std::string& pem) {
+  const BioPtr in(BIO_new_mem_buf(pem.data(), static_cast<int>(pem.size())));
+  absl::Time earliest = absl::InfiniteFuture();
+  while (const X509Ptr certificate{PEM_read_bio_X509(in.get(), nullptr, nullptr, nullptr)}) {
+    tm parts{};
+    if (ASN1_TIME_to_tm(X509_get0_notAfter(certificate.get()), &parts) == 1)
+      earliest = std::min(earliest, absl::FromTM(parts, absl::UTCTimeZone()));
+  }
+  ERR_clear_error();
+  return earliest;
 }
 
 absl::StatusOr<Certificate> MakeCertificate(const CertificateOrder& order,

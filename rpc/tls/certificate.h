@@ -24,6 +24,8 @@ struct CertificateFacts {
 CertificateFacts FactsOf(x509_st* certificate);
 // The facts are those of the first certificate in the PEM text. kInvalidArgument means that there is none.
 absl::StatusOr<CertificateFacts> ReadCertificate(const std::string& pem);
+// When the first of the certificates in a PEM text expires; the infinite future if it has none.
+absl::Time EarliestExpiry(const std::string& pem);
 
 // PEM texts.
 struct Certificate {

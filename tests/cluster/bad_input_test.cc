@@ -310,6 +310,11 @@ TEST_F(BadInput, StartFailuresNameTheirCause) {
   EXPECT_THAT(result.output, HasSubstr("stopped before it was up"));
 
   // Another cluster's data.
+  ASSERT_TRUE(cluster
+                  .Execute(0,
+                           "CREATE KEYSPACE used WITH replication = {'class': 'SimpleStrategy', "
+                           "'replication_factor': 1}")
+                  .ok());
   ASSERT_EQ(cluster.Terminate(0), 0);
   result = RunProcess({BinaryPath("tholosd"), "--data", cluster.directory(0), "--listen",
                        cluster.address(0), "--cluster-name", "other"});

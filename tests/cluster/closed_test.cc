@@ -80,6 +80,27 @@ class ClosedCluster : public testing::Test {
   ProcessCluster cluster_;
 };
 
+TEST_F(ClosedCluster, TheToolSaysThatTheAuthorityIsMissing) {
+  StartAll();
+  for (const char* command : {"status", "nodetool status", "cql -e 'SELECT * FROM system.local'"}) {
+    const ProcessResult result = RunProcess(
+        {"/bin/sh", "-c",
+         absl::StrCat(BinaryPath("tholos"), " --host ", cluster_.host(0), " ", command)});
+    EXPECT_THAT(result.output, HasSubstr("--ca or THOLOS_CA")) << command;
+  }
+}
+
+TEST_F(ClosedCluster, SigningKeepsTheAuthoritiesThatANodeTrusts) {
+  const std::string next = cluster_.root() + "/next";
+  const std::string node = made() + "/nodes/db";
+  Certificates({"authority", next, "--name", "next"});
+  const std::string both = RunProcess({"/bin/cat", made() + "/ca.crt", next + "/ca.crt"}).output;
+  for (int i = 0; i < 2; ++i) {
+    Certificates({"node", next, cluster_.address(0), "--out", node});
+    EXPECT_EQ(RunProcess({"/bin/cat", node + "/ca.crt"}).output, both);
+  }
+}
+
 TEST_F(ClosedCluster, LetsInWhoShowsWhoHeIs) {
   StartAll();
   EXPECT_THAT(Tholos({"status"}).output, Not(HasSubstr("open")));

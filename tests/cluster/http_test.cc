@@ -54,8 +54,31 @@ TEST(Http, SaysWhetherTheNodeTakesClients) {
   EXPECT_EQ(cluster.Terminate(0), 0);
 }
 
+TEST(Http, ANodeWithoutContactToItsClusterIsNotReady) {
+  ProcessCluster cluster(2);
+  cluster.StartAll();
+  ASSERT_TRUE(cluster.WaitUp(2));
+  const auto says = [&](const std::string& path, const std::string& text) {
+    return Eventually(absl::Seconds(30), [&] {
+      return Get(cluster.address(0), path).find(text) != std::string::npos;
+    });
+  };
+  EXPECT_TRUE(says("/readyz", "200 OK"));
+  cluster.Terminate(1);
+  EXPECT_TRUE(says("/readyz", "no other node of the cluster responds"));
+  EXPECT_TRUE(says("/metrics", "\ntholos_gossip_down_nodes 1\n"));
+  EXPECT_TRUE(says("/healthz", "200 OK"));
+  cluster.Start(1);
+  EXPECT_TRUE(says("/readyz", "200 OK"));
+}
+
 TEST(Http, HasEveryMetricOfTheDashboardAndTheAlerts) {
   ProcessCluster cluster(1);
+  const std::string tls = cluster.root() + "/tls";
+  RunProcess({BinaryPath("tholos"), "certificates", "authority", tls});
+  RunProcess({BinaryPath("tholos"), "certificates", "node", tls, cluster.address(0), "--out", tls});
+  cluster.set_extra_arguments(
+      {"--shards", "2", "--set", "certificates=" + tls, "--set", "client_tls=off"});
   cluster.StartAll();
   ASSERT_TRUE(cluster.WaitUp(1));
   const std::string page = Get(cluster.address(0), "/metrics");

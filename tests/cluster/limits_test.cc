@@ -99,6 +99,16 @@ TEST_F(Limits, EveryPortServesThoseWhoWaitedWhileNoDescriptorWasFree) {
   for (const int fd : waiting) EXPECT_TRUE(Receives(fd));
 }
 
+TEST_F(Limits, TheLocalSocketSurvivesATimeWithoutDescriptors) {
+  const std::string local = cluster_.directory(0) + "/tholos.sock";
+  const std::vector<std::string> status = {BinaryPath("tholos"), "--host", local,
+                                           "--request-timeout",  "1",      "status"};
+  LimitDescriptors(20);
+  EXPECT_NE(RunProcess(status).exit_code, 0);
+  LimitDescriptors(4096);
+  EXPECT_TRUE(Eventually(absl::Seconds(20), [&] { return RunProcess(status).exit_code == 0; }));
+}
+
 TEST_F(Limits, TheToolIgnoresTheProxyOfTheEnvironment) {
   const std::string proxy = "http_proxy=http://" + cluster_.address(0) + ":1";
   EXPECT_EQ(RunProcess({"/usr/bin/env", "-u", "no_proxy", "-u", "NO_PROXY", proxy,

@@ -112,12 +112,12 @@ void SimCluster::Boot(int n) {
 base::Task<void> SimCluster::RunNode(int n, uint64_t incarnation) {
   Member& member = members_[n];
   base::sim::SimNode& machine = *member.machine;
-  auto& transport =
-      machine.Own(std::make_unique<rpc::SimTransport>(network_, machine, InternodeOf(n)));
+  const base::Endpoint address = options_.address ? options_.address(n) : InternodeOf(n);
+  auto& transport = machine.Own(std::make_unique<rpc::SimTransport>(network_, machine, address));
   node::NodeOptions options;
   options.cluster_name = "simulation";
   options.data_directory = DataDirectory(n);
-  options.client = {InternodeOf(n).host, 9043};
+  options.client = {address.host, 9043};
   options.seeds = member.seeds;
   options.replace = member.replaces;
   options.on_left = [this, n, incarnation] {

@@ -31,6 +31,8 @@ struct ClusterOptions {
   node::Faults faults;
   // Has the last word on the options of machine n, at each of its starts.
   std::function<void(int n, node::NodeOptions& options)> configure = nullptr;
+  // Where machine n listens at this start, if its address can change.
+  std::function<base::Endpoint(int n)> address = nullptr;
 };
 
 // Nodes are numbered from 0. Confined to the simulation's thread.

@@ -1,0 +1,140 @@
+#include "cluster/fresh_start.h"
+
+#include <algorithm>
+#include <string_view>
+#include <utility>
+
+#include "base/status_macros.h"
+#include "base/strings.h"
+#include "cluster/metadata_log.h"
+#include "cluster/sealed_file.h"
+#include "storage/directories.h"
+
+namespace tholos::cluster {
+namespace {
+
+constexpr std::string_view kNodeDirectories[] = {"commitlog", "hints", "metadata", "tables"};
+constexpr std::string_view kNodeFiles[] = {
+    "engine.meta", "ring.moved", "ring.epoch", "repair.ledger", "repair.marks", "repair.peers",
+    "ring.kept",   "peers.bin",  "schema.bin", "node.meta",     "leaving",      "decommissioned"};
+constexpr int kTreeDepthMax = 8;
+
+SealedFile DiscardMarker(const std::string& directory) {
+  return {.path = directory + "/discarding", .magic = "THOLDISC"};
+}
+
+SealedFile DecommissionedMarker(const std::string& directory) {
+  return {.path = directory + "/decommissioned", .magic = "THOLDECO"};
+}
+
+base::Task<absl::Status> RemoveIfThere(base::FileSystem& fs, std::string path) {
+  const absl::Status removed = co_await fs.Remove(std::move(path));
+  co_return absl::IsNotFound(removed) ? absl::OkStatus() : removed;
+}
+
+base::Task<absl::Status> Discard(base::FileSystem& fs, std::string directory) {
+  for (const std::string_view name : kNodeDirectories) {
+    // The directory itself stays if it is a mount point or a link.
+    const std::string path = base::StrCat(directory, "/", name);
+    const absl::Status removed = co_await storage::RemoveTree(fs, path, kTreeDepthMax);
+    if (removed.ok()) continue;
+    const auto left = co_await fs.List(path);
+    if (!left.ok() || !left->empty()) co_return removed;
+    THOLOS_CO_RETURN_IF_ERROR(co_await fs.SyncDirectory(path));
+  }
+  for (const std::string_view name : kNodeFiles)
+    THOLOS_CO_RETURN_IF_ERROR(co_await RemoveIfThere(fs, base::StrCat(directory, "/", name)));
+  THOLOS_CO_RETURN_IF_ERROR(co_await fs.SyncDirectory(directory));
+  THOLOS_CO_RETURN_IF_ERROR(co_await fs.Remove(DiscardMarker(directory).path));
+  co_return co_await fs.SyncDirectory(directory);
+}
+
+// Returns null if the log cannot be read.
+base::Task<Metadata::Ptr> ReadOwnMetadata(std::string directory, ring::NodeId self,
+                                          raft::LogDeps deps) {
+  raft::LogOptions options;
+  options.directory = std::move(directory);
+  options.self = self;
+  const auto log = co_await MetadataLog::Open(std::move(options), std::move(deps));
+  if (!log.ok()) co_return nullptr;
+  Metadata::Ptr metadata = (*log)->metadata();
+  co_await (*log)->log().Stop();
+  co_return metadata;
+}
+
+// Also true if that is unknown. Files can outlast their keyspace, so the metadata alone does not tell.
+base::Task<bool> HasUserTables(base::FileSystem& fs, const StartSettings* settings) {
+  const auto entries = co_await fs.List(storage::TablesDirectory(settings->directory));
+  if (!entries.ok()) co_return true;
+  co_return std::ranges::any_of(*entries, [settings](const base::DirectoryEntry& entry) {
+    const auto id = storage::ParseTableDirectoryName(entry.name);
+    return !id.has_value() || settings->system_schema.FindTable(*id) == nullptr;
+  });
+}
+
+bool PlaceChanged(const Place& stored, const Place& wanted) {
+  return stored.cluster_name != wanted.cluster_name ||
+         (!wanted.datacenter.empty() && stored.datacenter != wanted.datacenter) ||
+         (!wanted.rack.empty() && stored.rack != wanted.rack);
+}
+
+// Returns an empty text if the directory is needed.
+base::Task<std::string> WhyUnneeded(const StartSettings* settings, bool was_leaving,
+                                    raft::LogDeps deps) {
+  const auto stored = co_await ReadLocalNode(deps.fs, settings->directory);
+  if (!stored.ok() || !stored->has_value()) co_return "";
+  const LocalNode local = stored->value_or(LocalNode());
+  if (local.of_first_release || local.tokens.empty()) co_return "";
+  const bool place_changed = PlaceChanged(local.place, settings->place);
+  const bool has_other_seeds = std::ranges::any_of(
+      settings->seeds, [settings](const auto& seed) { return seed != settings->internode; });
+  const bool may_be_unused =
+      (place_changed || has_other_seeds) && !co_await HasUserTables(deps.fs, settings);
+  if (!was_leaving && !may_be_unused) co_return "";
+
+  const Metadata::Ptr metadata = co_await ReadOwnMetadata(settings->directory, local.id, deps);
+  if (metadata == nullptr || !metadata->founded()) co_return "";
+  const auto self = metadata->members.find(local.id);
+  if (self == metadata->members.end()) {
+    const auto marker = co_await ReadSealed(deps.fs, DecommissionedMarker(settings->directory));
+    co_return was_leaving&& marker.ok() && marker->has_value() ? "this node was decommissioned"
+                                                               : "";
+  }
+  // The decommission did not begin, or was cancelled. A later one by hand must not end in a new start.
+  if (was_leaving && self->second.node.status == ring::NodeStatus::kNormal &&
+      !metadata->turns.contains(local.id))
+    (void)co_await deps.fs.Remove(settings->directory + "/leaving");
+  const bool unused = may_be_unused && metadata->members.size() == 1 &&
+                      !metadata->HasKeyspacesBeside(settings->system_schema);
+  const bool changed = place_changed || self->second.node.internode != settings->internode;
+  co_return unused&& changed ? "the settings have changed, and this node has no user data" : "";
+}
+
+}  // namespace
+
+bool HasHandedOver(const Metadata& now, const ring::NodeId& self) {
+  const auto member = now.members.find(self);
+  return member != now.members.end() && member->second.node.status == ring::NodeStatus::kLeaving &&
+         now.ring_change.has_value() && now.ring_change->switched && !now.RemovesAsDead(self);
+}
+
+base::Task<absl::Status> MarkDecommissioned(base::FileSystem& fs, const std::string& directory) {
+  return WriteSealed(fs, DecommissionedMarker(directory), "");
+}
+
+base::Task<absl::Status> DiscardIfUnneeded(StartSettings settings, raft::LogDeps deps) {
+  base::FileSystem& fs = deps.fs;
+  const std::string& directory = settings.directory;
+  THOLOS_CO_ASSIGN_OR_RETURN(const auto begun, co_await ReadSealed(fs, DiscardMarker(directory)));
+  if (begun.has_value()) co_return co_await Discard(fs, directory);
+
+  THOLOS_CO_ASSIGN_OR_RETURN(const bool was_leaving, co_await fs.Exists(directory + "/leaving"));
+  const std::string why = co_await WhyUnneeded(&settings, was_leaving, deps);
+  if (why.empty()) co_return absl::OkStatus();
+  deps.log.Info("cluster",
+                base::StrCat(why, ": it empties ", directory, " and starts as a new node"));
+  THOLOS_CO_RETURN_IF_ERROR(co_await WriteSealed(fs, DiscardMarker(directory), why));
+  co_return co_await Discard(fs, directory);
+}
+
+}  // namespace tholos::cluster
