@@ -8,10 +8,8 @@ name: tholos
 
 x-node: &node
   image: tholos
-  build:
-    context: ../..
-    dockerfile: deploy/container/Dockerfile
-  environment: &environment
+  pull_policy: never
+  environment:
     THOLOS_SEEDS: node1,node2,node3
     THOLOS_SETTINGS: memory=1GiB
   mem_limit: 1536m
@@ -25,6 +23,10 @@ x-node: &node
 services:
   node1:
     <<: *node
+    # Only this service builds the image. Compose builds before it creates any container.
+    build:
+      context: ../..
+      dockerfile: deploy/container/Dockerfile
     ports: ["127.0.0.1:9042:9042", "127.0.0.1:9180:9180"]
     volumes: ["node1:/var/lib/tholos"]
   node2:

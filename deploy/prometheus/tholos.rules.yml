@@ -4,12 +4,41 @@ groups:
   - name: tholos
     rules:
       - alert: TholosNodeDown
-        expr: up{job="tholos"} == 0
+        expr: up{job="tholos"} == 0 or (up == 0 and on (job, instance) last_over_time(tholos_build_info[1d]))
         for: 2m
         labels: {severity: page}
         annotations:
           summary: "{{ $labels.instance }} does not answer"
           description: "Start it again with the same data directory. Repair brings it up to date."
+      # Prometheus forgets a deleted pod, so only the other nodes can report it.
+      - alert: TholosMemberDown
+        expr: max by (job, namespace) (tholos_gossip_down_nodes) > 0
+        for: 5m
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $value }} members of the cluster are down"
+          description: "`tholos status` shows which. Start them again, or replace or remove them."
+      - alert: TholosClusterGone
+        expr: >-
+          count by (job, namespace) (last_over_time(tholos_build_info[1h]))
+          unless count by (job, namespace) (tholos_build_info)
+        for: 5m
+        labels: {severity: page}
+        annotations:
+          summary: "No node of the cluster reports metrics any more"
+          description: "All nodes are down or deleted, or Prometheus cannot reach them."
+      - alert: TholosCertificateExpires
+        expr: tholos_certificate_expiry_timestamp_seconds - time() < 30 * 86400
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.file }} of {{ $labels.instance }} expires within 30 days"
+          description: "Renew it: docs/guides/rotate-certificates.md."
+      - alert: TholosCertificateExpiresNow
+        expr: tholos_certificate_expiry_timestamp_seconds - time() < 3 * 86400
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.file }} of {{ $labels.instance }} expires within 3 days"
+          description: "After that, new connections fail. Renew it: docs/guides/rotate-certificates.md."
       - alert: TholosRequestsUnavailable
         expr: sum by (instance, operation) (rate(tholos_coordinator_unavailable_total[5m])) > 0
         for: 1m
@@ -113,14 +142,14 @@ groups:
           summary: "The clock of {{ $labels.instance }} is more than half a second off the cluster's"
           description: "Set it right (chronyc makestep). Beyond clock_skew_max the node refuses writes that need its clock."
       - alert: TholosSchemaLogWithoutLeader
-        expr: sum by (job) (tholos_metadata_log_leads) == 0
+        expr: sum by (job, namespace) (tholos_metadata_log_leads) == 0
         for: 5m
         labels: {severity: ticket}
         annotations:
           summary: "Schema and ring cannot be changed: the metadata log has no leader"
           description: "A majority of its voters must be alive; `tholos metadata` lists them. Reads and writes go on."
       - alert: TholosRestartsOften
-        expr: changes(process_start_time_seconds{job="tholos"}[1h]) > 3
+        expr: changes(process_start_time_seconds[1h]) > 3 and on (job, instance) last_over_time(tholos_build_info[1h])
         labels: {severity: ticket}
         annotations:
           summary: "{{ $labels.instance }} has started more than three times within an hour"

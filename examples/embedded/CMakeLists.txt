@@ -2,7 +2,6 @@
 #   cmake -B build -DCMAKE_CXX_COMPILER=clang++-19 && cmake --build build
 cmake_minimum_required(VERSION 3.25)
 project(notes LANGUAGES CXX)
-set(CMAKE_CXX_STANDARD 20)
 
 find_package(tholos REQUIRED COMPONENTS embedded)
 add_executable(notes notes.cc)

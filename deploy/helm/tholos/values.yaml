@@ -1,5 +1,15 @@
-# Nodes. When there are fewer than before, the last ones hand over their data and leave the cluster, one after the other.
+# The number of nodes. When it shrinks, the last nodes are decommissioned. Change it alone, with --reuse-values.
 nodes: 3
+
+# Closes the cluster: TLS on all ports, passwords and roles. The chart makes a Secret with the certificates and with the
+# password of the superuser `tholos`, and keeps it through upgrades and `helm uninstall`.
+secure: false
+# A Secret of your own instead, with the keys ca.crt, node.crt, node.key and password. It implies `secure`.
+secret: ""
+
+# Nodes know each other by their pods' names. `secure` needs that, and so does a pod that replaces itself after losing
+# its volume. Turn it off only for the first upgrade from chart 0.1.0.
+advertiseNames: true
 
 image:
   repository: tholos
@@ -17,7 +27,12 @@ storage:
   size: 100Gi
   class: ""  # the cluster's default
 
-# Copies of data are on different machines: how strictly pods keep apart (required or preferred).
+# More for the pods, as in a pod's specification.
+extraEnv: []
+extraVolumes: []
+extraVolumeMounts: []
+
+# Replicas belong on different machines: how strictly pods keep apart (required or preferred).
 antiAffinity: preferred
 
 # How long a node that leaves may take to hand over its data.

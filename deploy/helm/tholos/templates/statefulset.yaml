@@ -1,11 +1,15 @@
 {{- $name := include "tholos.name" . }}
+{{- $secret := include "tholos.secret" . }}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: {{ $name }}
   labels: {{- include "tholos.labels" . | nindent 4 }}
+  annotations:
+    tholos/other-values: {{ include "tholos.otherValues" . | quote }}
+    tholos/secret: {{ $secret | quote }}
 spec:
-  replicas: {{ .Values.nodes }}
+  replicas: {{ int .Values.nodes }}
   serviceName: {{ $name }}-nodes
   # All start at once, as after a power loss: none waits for another to be ready.
   podManagementPolicy: Parallel
@@ -14,15 +18,17 @@ spec:
   template:
     metadata:
       labels: {{- include "tholos.labels" . | nindent 8 }}
-      {{- if .Values.prometheusAnnotations }}
       annotations:
+        # New settings restart the pods, one at a time.
+        tholos/settings: {{ include "tholos.settings" . | sha256sum | quote }}
+        {{- if .Values.prometheusAnnotations }}
         prometheus.io/scrape: "true"
         prometheus.io/port: "9180"
-      {{- end }}
+        {{- end }}
     spec:
       serviceAccountName: {{ $name }}
       # Only a node that leaves takes so long; others stop within seconds.
-      terminationGracePeriodSeconds: {{ .Values.leaveSeconds }}
+      terminationGracePeriodSeconds: {{ int64 .Values.leaveSeconds }}
       securityContext: {runAsNonRoot: true, runAsUser: 7000, runAsGroup: 7000, fsGroup: 7000, fsGroupChangePolicy: OnRootMismatch}
       affinity:
         podAntiAffinity:
@@ -41,17 +47,25 @@ spec:
           {{- end }}
       containers:
         - name: tholos
-          image: "{{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}"
+          image: {{ include "tholos.image" . | quote }}
           imagePullPolicy: {{ .Values.image.pullPolicy }}
+          command: [/usr/bin/tholosd]
+          args:
+            - --config=/etc/tholos/tholos.yaml
+            - --advertise={{ if .Values.advertiseNames }}$(POD_NAME).{{ include "tholos.domain" . }}{{ else }}$(POD_IP){{ end }}
+            - --set=advertise_native=$(POD_IP)
           env:
-            - name: THOLOS_ADDRESS
+            - name: POD_NAME
+              valueFrom: {fieldRef: {fieldPath: metadata.name}}
+            - name: POD_IP
               valueFrom: {fieldRef: {fieldPath: status.podIP}}
             - {name: THOLOS_SET, value: {{ $name }}}
-            # The first three, whatever the number of nodes: it may change.
-            - name: THOLOS_SEEDS
-              value: "{{ range $i := until (int (min 3 .Values.nodes)) }}{{ if $i }},{{ end }}{{ $name }}-{{ $i }}.{{ $name }}-nodes{{ end }}"
-            - name: THOLOS_SETTINGS
-              value: "{{ range $key, $value := .Values.settings }}{{ $key }}={{ $value }} {{ end }}"
+            - {name: THOLOS_HOST, value: /var/lib/tholos/tholos.sock}
+            {{- if $secret }}
+            - name: THOLOS_SUPERUSER_PASSWORD
+              valueFrom: {secretKeyRef: {name: {{ $secret }}, key: password}}
+            {{- end }}
+            {{- with .Values.extraEnv }}{{ toYaml . | nindent 12 }}{{ end }}
           ports:
             - {name: internode, containerPort: 7000}
             - {name: cql, containerPort: 9042}
@@ -63,6 +77,8 @@ spec:
             initialDelaySeconds: 90
             periodSeconds: 10
             failureThreshold: 6
+            # Not the pod's, which is for a decommission.
+            terminationGracePeriodSeconds: 60
           readinessProbe:
             httpGet: {path: /readyz, port: http}
             periodSeconds: 5
@@ -72,6 +88,19 @@ spec:
           securityContext: {allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}
           volumeMounts:
             - {name: data, mountPath: /var/lib/tholos}
+            - {name: settings, mountPath: /etc/tholos, readOnly: true}
+            {{- if $secret }}
+            - {name: certificates, mountPath: /etc/tholos-certificates, readOnly: true}
+            {{- end }}
+            {{- with .Values.extraVolumeMounts }}{{ toYaml . | nindent 12 }}{{ end }}
+      volumes:
+        - name: settings
+          secret: {secretName: {{ $name }}-settings, defaultMode: 0440}
+        {{- if $secret }}
+        - name: certificates
+          secret: {secretName: {{ $secret }}, defaultMode: 0440}
+        {{- end }}
+        {{- with .Values.extraVolumes }}{{ toYaml . | nindent 8 }}{{ end }}
   volumeClaimTemplates:
     - metadata: {name: data}
       spec:
@@ -79,4 +108,4 @@ spec:
         {{- with .Values.storage.class }}
         storageClassName: {{ . }}
         {{- end }}
-        resources: {requests: {storage: {{ .Values.storage.size }}}}
+        resources: {requests: {storage: {{ if kindIs "float64" .Values.storage.size }}{{ int64 .Values.storage.size }}{{ else }}{{ .Values.storage.size }}{{ end }}}}

@@ -1,0 +1,37 @@
+# For `promtool test rules`: the alerts work under any job name, as with Kubernetes service discovery.
+rule_files: [../../deploy/prometheus/tholos.rules.yml]
+evaluation_interval: 1m
+tests:
+  - name: a node stops responding, and so does a program that is not Tholos
+    interval: 1m
+    input_series:
+      - {series: 'up{job="pods", instance="a"}', values: 1 1 0x10}
+      - {series: 'up{job="pods", instance="b"}', values: 1x12}
+      - {series: 'up{job="pods", instance="web"}', values: 0x12}
+      - {series: 'tholos_build_info{job="pods", instance="a"}', values: 1 1 stale}
+      - {series: 'tholos_build_info{job="pods", instance="b"}', values: 1x12}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 10m
+        exp_samples: [{labels: '{alertname="TholosNodeDown", instance="a"}', value: 1}]
+  - name: a pod is deleted in one namespace, and all pods in another
+    interval: 1m
+    input_series:
+      - {series: 'tholos_gossip_down_nodes{job="pods", namespace="one", instance="b"}', values: 0 0 1x10}
+      - {series: 'tholos_build_info{job="pods", namespace="one", instance="b"}', values: 1x12}
+      - {series: 'tholos_build_info{job="pods", namespace="all", instance="c"}', values: 1 1 stale}
+    promql_expr_test:
+      - expr: count by (alertname, namespace) (ALERTS{alertstate="firing"})
+        eval_time: 10m
+        exp_samples:
+          - {labels: '{alertname="TholosMemberDown", namespace="one"}', value: 1}
+          - {labels: '{alertname="TholosClusterGone", namespace="all"}', value: 1}
+  - name: certificates expire in 10 days and in 100
+    interval: 1m
+    input_series:
+      - {series: 'tholos_certificate_expiry_timestamp_seconds{file="node.crt"}', values: 864000x2}
+      - {series: 'tholos_certificate_expiry_timestamp_seconds{file="ca.crt"}', values: 8640000x2}
+    promql_expr_test:
+      - expr: count by (alertname, file) (ALERTS{alertstate="firing"})
+        eval_time: 1m
+        exp_samples: [{labels: '{alertname="TholosCertificateExpires", file="node.crt"}', value: 1}]
