@@ -1,6 +1,7 @@
 #include "cluster/seed_list.h"
 
 #include <algorithm>
+#include <map>
 #include <string>
 #include <utility>
 
@@ -14,6 +15,8 @@ namespace {
 
 constexpr absl::Duration kSeedLookupTimeout = absl::Seconds(2);
 
+bool IsDnsName(const std::string& host) { return !base::IsIpAddress(host) && host != "localhost"; }
+
 }  // namespace
 
 SeedList::SeedList(std::vector<base::Endpoint> configured, base::Endpoint self,
@@ -22,7 +25,7 @@ SeedList::SeedList(std::vector<base::Endpoint> configured, base::Endpoint self,
   for (const base::Endpoint& seed : configured_) {
     const bool is_name = resolver_ != nullptr && !base::IsIpAddress(seed.host);
     const bool looked_up = is_name && base::IsIpAddress(self_.host);
-    has_names_ |= is_name && seed.host != "localhost";
+    has_names_ |= is_name && IsDnsName(seed.host);
     needs_lookups_ |= looked_up;
     (looked_up ? unresolved_ : addresses_).push_back(seed);
   }
@@ -48,14 +51,16 @@ base::Task<void> SeedList::Refresh() {
   const auto found = co_await base::WhenAll(std::move(lookups));
   addresses_.clear();
   unresolved_.clear();
+  std::map<base::Endpoint, base::Endpoint> name_at;
   for (size_t i = 0; i < found.size(); ++i) {
-    const size_t before = addresses_.size();
+    const base::Endpoint& seed = configured_[i];
+    bool resolved = false;
     for (const base::Endpoint& address : found[i]) {
       if (std::ranges::find(addresses_, address) == addresses_.end()) addresses_.push_back(address);
+      // If two names have one address, one of them is out of date.
+      resolved |= !IsDnsName(seed.host) || name_at.try_emplace(address, seed).first->second == seed;
     }
-    // If two names have one address, one of them is out of date.
-    if (addresses_.size() == before && !base::IsIpAddress(configured_[i].host))
-      unresolved_.push_back(configured_[i]);
+    if (!resolved) unresolved_.push_back(seed);
   }
 }
 

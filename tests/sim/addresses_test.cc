@@ -195,6 +195,23 @@ TEST(AddressesTest, ANodeWhoseSeedIsLocalhostFoundsNoCluster) {
   EXPECT_FALSE(nodes.cluster.serving(1));
 }
 
+TEST(AddressesTest, ASeedMayBeListedByAddressAndByName) {
+  NamedNodes nodes(1);
+  nodes.dns = {{"localhost", "10.0.0.1"}, {"n0", "10.0.0.1"}};
+  nodes.more_options = [](int, node::NodeOptions& options) {
+    options.seeds = {{"10.0.0.1", 7000}, {"localhost", 7000}, {"n0", 7000}, {"n0", 7000}};
+  };
+  nodes.cluster.Boot(0);
+  EXPECT_TRUE(nodes.Until([&nodes] { return nodes.cluster.serving(0); }));
+}
+
+TEST(AddressesTest, NoClusterIsFoundedWhileTwoNamesHaveOneAddress) {
+  NamedNodes nodes(1);
+  nodes.dns = {{"n0", "10.0.0.1"}, {"n1", "10.0.0.1"}, {"n2", "10.0.0.1"}};
+  nodes.cluster.Boot(0);
+  EXPECT_FALSE(nodes.Until([&nodes] { return nodes.cluster.serving(0); }));
+}
+
 // Machine 0 alone, under the name that `name` has at each start.
 void RunAlone(NamedNodes& nodes, const std::string* name) {
   nodes.more_options = [name](int, node::NodeOptions& options) {
