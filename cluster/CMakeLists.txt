@@ -68,6 +68,7 @@ tholos_module(cluster
     metadata_turns_test.cc
     metadata_test.cc
     ring_obstacles_test.cc
+    ring_plan_test.cc
     schema_service_impl_test.cc
     system_replication_test.cc
     truncation_test.cc

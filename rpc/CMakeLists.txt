@@ -23,6 +23,7 @@ tholos_module(rpc
   LIBS PkgConfig::nghttp2 PkgConfig::ssl PkgConfig::crypto
   TESTS
     call_table_test.cc
+    dns_test.cc
     epoch_test.cc
     frame_test.cc
     grpc_interop_test.cc

@@ -224,6 +224,7 @@ void RunAlone(NamedNodes& nodes, const std::string* name) {
 }
 
 TEST(FreshStartTest, AnUnusedNodeTakesANewNameWhereverThePowerFails) {
+  int interrupted = 0;
   for (uint64_t seed = 1; seed <= 40; ++seed) {
     NamedNodes nodes(seed);
     std::string name = "tholos";
@@ -234,6 +235,7 @@ TEST(FreshStartTest, AnUnusedNodeTakesANewNameWhereverThePowerFails) {
     name = "orders";
     nodes.cluster.Boot(0);
     nodes.Pass(absl::Microseconds(500) * static_cast<int>(seed));
+    interrupted += nodes.cluster.machine(0).files().Peek("/data/discarding").ok() ? 1 : 0;
     nodes.cluster.PowerLoss(0);
     nodes.cluster.Boot(0);
     ASSERT_TRUE(nodes.Until([&nodes] { return nodes.cluster.serving(0); }))
@@ -241,6 +243,7 @@ TEST(FreshStartTest, AnUnusedNodeTakesANewNameWhereverThePowerFails) {
     EXPECT_NE(nodes.cluster.node(0)->id(), before);
     EXPECT_TRUE(nodes.MakeTable(1));
   }
+  EXPECT_GT(interrupted, 0) << "the power never failed while files were deleted";
 }
 
 TEST(FreshStartTest, ANodeWithAKeyspaceRefusesANewName) {
@@ -274,21 +277,23 @@ TEST(FreshStartTest, AMemberOfALargerClusterRefusesANewName) {
 }
 
 TEST(HintsOffTest, NoHintIsStoredAndRepairBringsTheWrites) {
-  NamedNodes nodes(1);
-  nodes.more_options = [](int, node::NodeOptions& options) {
-    options.hinted_handoff = false;
-    options.repair.interval = absl::Hours(24);
-  };
-  ASSERT_TRUE(nodes.StartWithTable(3));
-  nodes.cluster.Kill(2);
-  nodes.Pass(absl::Seconds(30));
-  ASSERT_TRUE(nodes.Run(0, "INSERT INTO t.rows (k) VALUES (1)", AddressLevel::kQuorum));
-  nodes.Pass(absl::Seconds(5));
-  EXPECT_EQ(nodes.cluster.Counter(0, "tholos_hints_bytes"), 0);
-  nodes.cluster.Boot(2);
-  ASSERT_TRUE(nodes.AllUp());
-  nodes.Pass(absl::Minutes(2));
-  EXPECT_TRUE(nodes.cluster.SameContents("t", "rows"));
+  for (const bool hints : {true, false}) {
+    NamedNodes nodes(1);
+    nodes.more_options = [hints](int, node::NodeOptions& options) {
+      options.hinted_handoff = hints;
+      options.repair.interval = absl::Hours(24);
+    };
+    ASSERT_TRUE(nodes.StartWithTable(3));
+    nodes.cluster.Kill(2);
+    nodes.Pass(absl::Seconds(30));
+    ASSERT_TRUE(nodes.Run(0, "INSERT INTO t.rows (k) VALUES (1)", AddressLevel::kQuorum));
+    nodes.Pass(absl::Seconds(5));
+    EXPECT_EQ(nodes.cluster.Counter(0, "tholos_hints_bytes") > 0, hints);
+    nodes.cluster.Boot(2);
+    ASSERT_TRUE(nodes.AllUp());
+    nodes.Pass(absl::Minutes(2));
+    EXPECT_TRUE(nodes.cluster.SameContents("t", "rows"));
+  }
 }
 
 }  // namespace
