@@ -15,7 +15,7 @@ namespace {
 // Returns an empty text unless `host` is an IPv6 address in brackets.
 std::string ShortestIpv6(std::string_view host) {
   if (!host.starts_with('[') || !host.ends_with(']')) return "";
-  const std::string bare(host.substr(1, host.size() - 2));
+  const std::string bare = WithoutBrackets(host);
   in6_addr address{};
   std::array<char, INET6_ADDRSTRLEN> text{};
   if (inet_pton(AF_INET6, bare.c_str(), &address) != 1) return "";

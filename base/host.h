@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <string>
 #include <string_view>
 
 #include "absl/status/statusor.h"
@@ -17,5 +18,9 @@ absl::StatusOr<Endpoint> ParseHostAndPort(std::string_view text, uint16_t defaul
 bool IsIpAddress(std::string_view host);
 inline bool IsIpv6(std::string_view host) { return host.starts_with('['); }
 inline bool IsWildcard(std::string_view host) { return host == "0.0.0.0" || host == "[::]"; }
+inline std::string WithoutBrackets(std::string_view host) {
+  const bool has_brackets = host.starts_with('[') && host.ends_with(']');
+  return std::string(has_brackets ? host.substr(1, host.size() - 2) : host);
+}
 
 }  // namespace tholos::base

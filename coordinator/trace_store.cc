@@ -6,6 +6,7 @@
 #include "absl/container/flat_hash_map.h"
 #include "base/check.h"
 #include "base/coding.h"
+#include "base/host.h"
 #include "coordinator/system_schema.h"
 #include "data/key.h"
 #include "data/types/inet.h"
@@ -32,7 +33,7 @@ class RowMaker {
   }
   // Hosts that are names have no address to show.
   RowMaker& SetAddress(std::string_view column, const std::string& host) {
-    auto address = data::ParseInet(host.starts_with('[') ? host.substr(1, host.size() - 2) : host);
+    auto address = data::ParseInet(base::WithoutBrackets(host));
     if (address.ok()) Set(column, *std::move(address));
     return *this;
   }

@@ -9,6 +9,7 @@
 
 #include <utility>
 
+#include "base/host.h"
 #include "base/strings.h"
 
 namespace tholos::rpc {
@@ -23,20 +24,14 @@ std::string ErrorText(int error) {
   return strerror_r(error, buffer, sizeof(buffer));
 }
 
-std::string HostOf(const base::Endpoint& endpoint) {
-  const std::string& host = endpoint.host;
-  const bool brackets = host.size() > 2 && host.front() == '[' && host.back() == ']';
-  return brackets ? host.substr(1, host.size() - 2) : host;
-}
-
 // The error of getaddrinfo().
 int Look(const base::Endpoint& endpoint, int flags, std::vector<SocketAddress>* out) {
   addrinfo hints{};
   hints.ai_socktype = SOCK_STREAM;
   hints.ai_flags = AI_NUMERICSERV | flags;
   addrinfo* found = nullptr;
-  const int error =
-      getaddrinfo(HostOf(endpoint).c_str(), std::to_string(endpoint.port).c_str(), &hints, &found);
+  const int error = getaddrinfo(base::WithoutBrackets(endpoint.host).c_str(),
+                                std::to_string(endpoint.port).c_str(), &hints, &found);
   if (error != 0) return error;
   for (const addrinfo* each = found; each != nullptr; each = each->ai_next) {
     SocketAddress address;

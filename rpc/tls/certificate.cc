@@ -14,6 +14,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_join.h"
 #include "base/check.h"
+#include "base/host.h"
 #include "base/strings.h"
 
 namespace tholos::rpc {
@@ -102,8 +103,7 @@ KeyPtr KeyFrom(const std::string& pem) {
 // As the extension for alternative names is written: what else is in a host would change its meaning.
 absl::StatusOr<std::string> AlternativeName(const std::string& host) {
   unsigned char address[sizeof(in6_addr)];
-  const bool in_brackets = host.starts_with('[') && host.ends_with(']');
-  const std::string bare = in_brackets ? host.substr(1, host.size() - 2) : host;
+  const std::string bare = base::WithoutBrackets(host);
   for (const int family : {AF_INET, AF_INET6}) {
     if (inet_pton(family, bare.c_str(), address) == 1) return "IP:" + bare;
   }

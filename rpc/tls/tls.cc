@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/host.h"
 #include "base/strings.h"
 #include "rpc/tls/certificate.h"
 
@@ -29,11 +30,6 @@ absl::Status Wrong(std::string_view what, const std::string& file) {
 }
 
 // "[::1]" as it is in certificates.
-std::string WithoutBrackets(std::string host) {
-  if (host.starts_with('[') && host.ends_with(']')) return host.substr(1, host.size() - 2);
-  return host;
-}
-
 // Reasons from SSL_AD_REASON_OFFSET on are the alerts of the peer.
 bool IsAboutCertificate(int alert) {
   switch (alert) {
@@ -142,7 +138,7 @@ TlsSession::TlsSession(const TlsContext& context)
 }
 
 TlsSession::TlsSession(const TlsContext& context, std::string host) : TlsSession(context) {
-  host_ = WithoutBrackets(std::move(host));
+  host_ = base::WithoutBrackets(host);
   SSL_set_connect_state(ssl_);
   SSL_set_verify(ssl_, SSL_VERIFY_PEER, &TlsSession::OnVerified);
   if (!host_.empty() && X509_VERIFY_PARAM_set1_ip_asc(SSL_get0_param(ssl_), host_.c_str()) != 1) {
@@ -274,7 +270,7 @@ absl::Status TlsSession::CheckPeerIsNode(const std::string& host) const {
     return absl::UnauthenticatedError(
         base::StrCat("the certificate of \"", facts.name, "\" is one of a client, not of a node"));
   }
-  const std::string bare = WithoutBrackets(host);
+  const std::string bare = base::WithoutBrackets(host);
   if (host.empty() || X509_check_ip_asc(certificate, bare.c_str(), 0) == 1 ||
       X509_check_host(certificate, bare.data(), bare.size(), 0, nullptr) == 1) {
     return absl::OkStatus();
