@@ -97,8 +97,8 @@ base::Task<std::string> WhyUnneeded(const StartSettings* settings, bool was_leav
   const auto self = metadata->members.find(local.id);
   if (self == metadata->members.end()) {
     const auto marker = co_await ReadSealed(deps.fs, DecommissionedMarker(settings->directory));
-    co_return was_leaving&& marker.ok() && marker->has_value() ? "this node was decommissioned"
-                                                               : "";
+    if (was_leaving && marker.ok() && marker->has_value()) co_return "this node was decommissioned";
+    co_return "";
   }
   // The decommission did not begin, or was cancelled. A later one by hand must not end in a new start.
   if (was_leaving && self->second.node.status == ring::NodeStatus::kNormal &&
@@ -107,12 +107,13 @@ base::Task<std::string> WhyUnneeded(const StartSettings* settings, bool was_leav
   const bool unused = may_be_unused && metadata->members.size() == 1 &&
                       !metadata->HasKeyspacesBeside(settings->system_schema);
   const bool changed = place_changed || self->second.node.internode != settings->internode;
-  co_return unused&& changed ? "the settings have changed, and this node has no user data" : "";
+  if (!unused || !changed) co_return "";
+  co_return "the settings have changed, and this node has no user data";
 }
 
 }  // namespace
 
-bool HasHandedOver(const Metadata& now, const ring::NodeId& self) {
+bool HasStreamedOut(const Metadata& now, const ring::NodeId& self) {
   const auto member = now.members.find(self);
   return member != now.members.end() && member->second.node.status == ring::NodeStatus::kLeaving &&
          now.ring_change.has_value() && now.ring_change->switched && !now.RemovesAsDead(self);

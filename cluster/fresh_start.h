@@ -34,7 +34,7 @@ struct StartSettings {
 };
 
 // `self` is leaving of its own accord, and its ranges have been streamed to their new replicas.
-bool HasHandedOver(const Metadata& now, const ring::NodeId& self);
+bool HasStreamedOut(const Metadata& now, const ring::NodeId& self);
 base::Task<absl::Status> MarkDecommissioned(base::FileSystem& fs, const std::string& directory);
 
 // Runs with the directory locked, before anything in it is opened. If its files cannot be read,

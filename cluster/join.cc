@@ -28,7 +28,7 @@ bool AllAreMembers(const std::vector<base::Endpoint>& seeds,
 }  // namespace
 
 bool ShouldFound(const FoundQuestion& question) {
-  if (question.awaits_named_seed) return false;
+  if (question.awaits_seeds) return false;
   const std::vector<base::Endpoint> seeds = SortedSeeds(question.seeds, question.self);
   if (!std::binary_search(seeds.begin(), seeds.end(), question.self) || question.founding) {
     return false;

@@ -38,8 +38,8 @@ struct FoundQuestion {
   int asked = 0;          // seeds other than this node, ...
   int heard = 0;          // ... that answered, or refused: nobody listens there
   absl::Duration waited;
-  // A seed that is given by name has not responded. However long that lasts, no cluster is founded.
-  bool awaits_named_seed = false;
+  // A seed that is given by name has not responded, or old peers may still call. No cluster is founded.
+  bool awaits_seeds = false;
 };
 bool ShouldFound(const FoundQuestion& question);
 

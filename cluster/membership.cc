@@ -290,7 +290,7 @@ base::Task<absl::Status> Membership::JoinAnew() {
                            .asked = answers.asked,
                            .heard = static_cast<int>(answers.hellos.size()) + answers.refused,
                            .waited = waited,
-                           .awaits_named_seed = AwaitsSeeds(silent, waited)};
+                           .awaits_seeds = AwaitsSeeds(silent, waited)};
     std::optional<std::pair<base::Endpoint, Hello>> has_log;
     for (const auto& [seed, hello] : answers.hellos) {
       if (hello.state == Hello::State::kMember &&
@@ -319,8 +319,7 @@ base::Task<absl::Status> Membership::JoinAnew() {
     } else if (!has_log.has_value() && options_.replace.empty() && ShouldFound(question)) {
       co_return co_await FoundCluster();
     }
-    const bool awaits_seeds =
-        question.awaits_named_seed && !silent.empty() && !metadata().founded();
+    const bool awaits_seeds = question.awaits_seeds && !silent.empty() && !metadata().founded();
     if (awaits_seeds && clock.Now() >= report_at) {
       report_at = clock.Now() + options_.join_timeout;
       deps_.log.Warning(

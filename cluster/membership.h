@@ -138,8 +138,8 @@ class Membership {
 
   // membership_upkeep.cc: a member.
   base::Task<void> ComeBack();
-  base::Task<bool> TellUntilRecorded();  // false: stopping
-  base::Task<void> TellAgain();
+  base::Task<bool> ProposeUntilRecorded();  // false: stopping
+  base::Task<void> CorrectRecord();
   base::Task<absl::Status> TellChanges();
   base::Task<void> ChooseVoters();
   base::Task<void> LookForOthers();

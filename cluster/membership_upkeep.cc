@@ -86,7 +86,7 @@ void Membership::NoteNewAddresses(const Metadata::Ptr& newest) {
       HasAddresses(was->second.node, options_) && !HasAddresses(self->second.node, options_)) {
     correcting_ = true;
     --corrections_left_;
-    scope_.Spawn(TellAgain());
+    scope_.Spawn(CorrectRecord());
   }
 }
 
@@ -98,7 +98,7 @@ base::Task<void> Membership::FollowSeeds() {
 }
 
 // Until the log has what is new of this node.
-base::Task<bool> Membership::TellUntilRecorded() {
+base::Task<bool> Membership::ProposeUntilRecorded() {
   while (true) {
     const absl::Status told = co_await TellChanges();
     if (told.ok()) co_return true;
@@ -112,13 +112,13 @@ base::Task<bool> Membership::TellUntilRecorded() {
 }
 
 // The pause lets the log catch up first.
-base::Task<void> Membership::TellAgain() {
-  if (co_await Pause(kRetry)) (void)co_await TellUntilRecorded();
+base::Task<void> Membership::CorrectRecord() {
+  if (co_await Pause(kRetry)) (void)co_await ProposeUntilRecorded();
   correcting_ = false;
 }
 
 base::Task<void> Membership::ComeBack() {
-  if (!co_await TellUntilRecorded()) co_return;
+  if (!co_await ProposeUntilRecorded()) co_return;
   while (local_.unsaved) {
     local_.unsaved = !(co_await SaveLocalNode(deps_.fs, options_.directory, local_)).ok();
     if (local_.unsaved && !co_await Pause(kRetry)) co_return;

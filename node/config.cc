@@ -190,7 +190,7 @@ absl::Status ValidateConfig(const Config& config) {
     return absl::InvalidArgumentError(
         base::StrCat("http_listen: ", config.http_listen,
                      " is not an address of this machine alone; set open_network: true if the "
-                     "network keeps strangers out, or close the node with ",
+                     "network keeps strangers out, or secure the node with ",
                      absl::StrJoin(open, ", ")));
   }
   if (config.authorizer == "roles" && config.authenticator != "password") {

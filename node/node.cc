@@ -131,7 +131,7 @@ class NodeImpl final : public Node {
   bool gossip_started_ = false;
   Life life_ = Life::kServing;
   bool left_ = false;
-  bool handed_over_ = false;  // by the last metadata in which this node was a member
+  bool streamed_out_ = false;  // by the last metadata in which this node was a member
   base::Semaphore leaving_{1};
   base::Event stopping_;
   base::Scope scope_;
@@ -364,9 +364,9 @@ void NodeImpl::BuildReplicaService() {
 }
 
 void NodeImpl::BuildRingMover() {
-  handed_over_ = cluster::HasHandedOver(*cluster_->log().metadata(), id_);
+  streamed_out_ = cluster::HasStreamedOut(*cluster_->log().metadata(), id_);
   cluster_->log().Observe([this](const cluster::Metadata::Ptr& now) {
-    if (now->members.contains(id_)) handed_over_ = cluster::HasHandedOver(*now, id_);
+    if (now->members.contains(id_)) streamed_out_ = cluster::HasStreamedOut(*now, id_);
   });
   range_source_ = std::make_unique<replica::RangeSource>(
       replica::RangeSource::Deps{.clock = deps_.clock,
@@ -420,7 +420,7 @@ base::Task<void> NodeImpl::ReportLeft() {
   while (transfers && !co_await coordinator_->HasTransferred() && deps_.clock.Now() < deadline) {
     if (co_await stopping_.WaitUntil(deps_.clock.Now() + kLoadLook)) break;
   }
-  if (options_.may_start_fresh && handed_over_ &&
+  if (options_.may_start_fresh && streamed_out_ &&
       (!transfers || co_await coordinator_->HasTransferred()))
     (void)co_await cluster::MarkDecommissioned(deps_.fs, options_.data_directory);
   if (options_.on_left != nullptr) options_.on_left();

@@ -1,7 +1,7 @@
 # The number of nodes. When it shrinks, the last nodes are decommissioned. Change it alone, with --reuse-values.
 nodes: 3
 
-# Closes the cluster: TLS on all ports, passwords and roles. The chart makes a Secret with the certificates and with the
+# Secures the cluster: TLS on all ports, passwords and roles. The chart makes a Secret with the certificates and with the
 # password of the superuser `tholos`, and keeps it through upgrades and `helm uninstall`.
 secure: false
 # A Secret of your own instead, with the keys ca.crt, node.crt, node.key and password. It implies `secure`.

@@ -9,7 +9,7 @@ app.kubernetes.io/instance: {{ .Release.Name }}
 {{- define "tholos.domain" -}}
 {{ include "tholos.name" . }}-nodes.{{ .Release.Namespace }}.svc
 {{- end }}
-{{/* The Secret that closes the cluster; empty if the cluster is open. */}}
+{{/* The Secret that secures the cluster; empty if the cluster is open. */}}
 {{- define "tholos.secret" -}}
 {{- if .Values.secret }}{{ .Values.secret }}{{ else if .Values.secure }}{{ include "tholos.name" . }}-security{{ end }}
 {{- end }}
