@@ -29,7 +29,6 @@ absl::Status Wrong(std::string_view what, const std::string& file) {
       base::ToAbsl(base::StrCat("TLS ", what, " ", file, ": ", OpenSslError())));
 }
 
-// "[::1]" as it is in certificates.
 // Reasons from SSL_AD_REASON_OFFSET on are the alerts of the peer.
 bool IsAboutCertificate(int alert) {
   switch (alert) {
