@@ -253,6 +253,9 @@ TEST_F(AnswerRoom, PartsOfFramesCount) {
   Client one(port_, 4);
   one.Start();
   one.SendRaw(part);
+  // Sent is not read yet. If both parts arrived together, either client could be refused.
+  const absl::Time give_up = absl::Now() + absl::Seconds(60);
+  while (std::cmp_less(held(), 9 << 20) && absl::Now() < give_up) RoundTrip(other);
   Client two(port_, 4);
   two.Start();
   two.SendRaw(part);
