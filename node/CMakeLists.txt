@@ -66,10 +66,7 @@ target_link_libraries(tholos_server PUBLIC tholos_node tholos_proto PkgConfig::s
 add_executable(tholosd main.cc)
 target_compile_definitions(tholosd PRIVATE THOLOS_VERSION="${PROJECT_VERSION}")
 target_link_libraries(tholosd PRIVATE tholos_server CLI11::CLI11)
-# Takes the place of the C library's malloc; sanitizers bring their own.
-if(NOT THOLOS_SANITIZE)
-  target_link_libraries(tholosd PRIVATE mimalloc)
-endif()
+target_link_libraries(tholosd PRIVATE tholos_allocator)
 
 if(THOLOS_TESTS)
   tholos_test(server_test

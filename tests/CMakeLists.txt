@@ -75,10 +75,8 @@ target_link_libraries(tholos-mutants PRIVATE
   tholos_sim_tables CLI11::CLI11)
 add_dependencies(tholos-sim tholos-mutants)
 # A sixth of their time otherwise goes into the C library's malloc.
-if(NOT THOLOS_SANITIZE)
-  target_link_libraries(tholos-sim PRIVATE mimalloc)
-  target_link_libraries(tholos-mutants PRIVATE mimalloc)
-endif()
+target_link_libraries(tholos-sim PRIVATE tholos_allocator)
+target_link_libraries(tholos-mutants PRIVATE tholos_allocator)
 
 tholos_test(cluster_sim_test SOURCES sim/chain_checker_test.cc sim/checker_test.cc sim/counter_checker_test.cc sim/schema_checker_test.cc sim/stories_test.cc sim/ttl_checker_test.cc LIBS tholos_cluster_sim)
 tholos_test(ring_sim_test SOURCES sim/addresses_test.cc sim/leftovers_test.cc sim/emergencies_test.cc LIBS tholos_cluster_seeded tholos_cluster_sim)
