@@ -1,4 +1,5 @@
 add_library(tholos_cli STATIC
+  backup_job.cc
   bad_records.cc
   bench_cql.cc
   character_width.cc
@@ -59,15 +60,16 @@ add_library(tholos_cli STATIC
   value_text.cc)
 target_compile_definitions(tholos_cli PRIVATE THOLOS_VERSION="${PROJECT_VERSION}")
 target_include_directories(tholos_cli PUBLIC ${tholos_SOURCE_DIR})
-target_link_libraries(tholos_cli PUBLIC tholos_client tholos_cql tholos_proto PkgConfig::edit CLI11::CLI11 absl::synchronization
+target_link_libraries(tholos_cli PUBLIC tholos_backup tholos_client tholos_cql tholos_proto PkgConfig::edit CLI11::CLI11 absl::synchronization
   PRIVATE PkgConfig::utf8proc PkgConfig::zlib PkgConfig::zstd)
 
-add_executable(tholos main.cc bench.cc certificates.cc cql.cc maintenance.cc metadata.cc repair.cc repair_control.cc ring_changes.cc snapshot.cc sstable.cc status.cc)
+add_executable(tholos main.cc backup.cc backup_offline.cc bench.cc certificates.cc cql.cc maintenance.cc metadata.cc repair.cc repair_control.cc ring_changes.cc snapshot.cc sstable.cc status.cc)
 target_compile_definitions(tholos PRIVATE THOLOS_VERSION="${PROJECT_VERSION}")
-target_link_libraries(tholos PRIVATE tholos_cli tholos_sstable CLI11::CLI11)
+target_link_libraries(tholos PRIVATE tholos_cli tholos_backup_s3 tholos_sstable CLI11::CLI11)
 
 if(THOLOS_TESTS)
   tholos_test(cli_test SOURCES 
+    backup_job_test.cc
     completion_test.cc
     compression_test.cc
     copy_test.cc

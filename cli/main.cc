@@ -63,6 +63,7 @@ int main(int argc, char** argv) {
   tholos::cli::AddMaintenance(app, global);
   tholos::cli::AddMetadata(app, global);
   tholos::cli::AddSnapshot(app, global);
+  tholos::cli::AddBackup(app, global);
   tholos::cli::AddRepair(app, global);
   tholos::cli::AddRingChanges(app, global);
   tholos::cli::AddCertificates(app);

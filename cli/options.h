@@ -35,6 +35,7 @@ void AddMetadata(CLI::App& app, GlobalOptions& global);
 void AddMaintenance(CLI::App& app, GlobalOptions& global);  // flush, compact, metrics
 
 void AddSnapshot(CLI::App& app, GlobalOptions& global);     // snapshot, snapshots, restore
+void AddBackup(CLI::App& app, GlobalOptions& global);       // backup, undrop
 void AddRepair(CLI::App& app, GlobalOptions& global);       // repairs, repair
 void AddRingChanges(CLI::App& app, GlobalOptions& global);  // decommission, remove, tasks, cancel
 void AddCertificates(CLI::App& app);                        // offline, as the next

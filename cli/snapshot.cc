@@ -1,7 +1,8 @@
-// tholos snapshot, snapshots, restore: of the tables of one node.
+// tholos snapshot, snapshots, restore: of the tables of one node, or with --cluster of all nodes.
 #include <CLI/CLI.hpp>
 #include <iostream>
 
+#include "cli/backup_job.h"
 #include "cli/connection.h"
 #include "cli/options.h"
 
@@ -14,6 +15,8 @@ struct Arguments {
   std::string table;
   std::string name;
   bool remove = false;
+  bool cluster = false;
+  std::string ttl;
 };
 
 template <typename Request>
@@ -29,11 +32,25 @@ Request RequestFor(const Arguments& arguments) {
 
 void Print(const pb::SnapshotInfo& snapshot) {
   std::cout << snapshot.keyspace() << "." << snapshot.table() << " " << snapshot.name() << ": "
-            << snapshot.sstables() << " SSTables, " << snapshot.bytes() << " bytes\n";
+            << snapshot.sstables() << " SSTables, " << snapshot.bytes() << " bytes";
+  if (snapshot.dropped()) std::cout << ", of a dropped table";
+  if (snapshot.expires_millis() != 0)
+    std::cout << ", until " << ShowSecond(snapshot.expires_millis() * 1000);
+  std::cout << "\n";
+}
+
+void SnapshotCluster(const GlobalOptions& global, const Arguments& arguments) {
+  pb::SnapshotClusterRequest request;
+  if (arguments.table != "*") request.add_names(arguments.table);
+  request.set_snapshot(arguments.name);
+  request.set_remove(arguments.remove);
+  if (!arguments.ttl.empty()) request.set_ttl_seconds(SecondsOf("--ttl", arguments.ttl));
+  RunJob(global, &pb::Admin::Stub::SnapshotCluster, request);
 }
 
 // A flush comes first, and restoring waits for compactions to stop: no deadline.
 void Snapshot(const GlobalOptions& global, const Arguments& arguments) {
+  if (arguments.cluster) return SnapshotCluster(global, arguments);
   Connection connection(global);
   grpc::ClientContext context;
   if (arguments.remove) {
@@ -79,6 +96,7 @@ void Restore(const GlobalOptions& global, const Arguments& arguments) {
                        snapshot.table() == request.table() && snapshot.name() == request.name();
     if (is_it) Print(snapshot);
   }
+  for (const std::string& note : response.notes()) std::cout << note << "\n";
   std::cout << "What was written or deleted after the snapshot is newer and stays as it is: rows "
                "deleted since then do not come back.\nTo go back to exactly the snapshot, "
                "TRUNCATE "
@@ -94,6 +112,13 @@ void AddSnapshot(CLI::App& app, GlobalOptions& global) {
   snapshot->add_option("table", arguments->table, "KEYSPACE.TABLE")->required();
   snapshot->add_option("name", arguments->name, "NAME")->required();
   snapshot->add_flag("--remove", arguments->remove, "Removes the snapshot instead");
+  CLI::Option* cluster =
+      snapshot->add_flag("--cluster", arguments->cluster,
+                         "On all nodes at once; the table may then be a KEYSPACE, or '*' for all");
+  snapshot
+      ->add_option("--ttl", arguments->ttl,
+                   "The snapshot is removed after this time, such as 12h or 7d")
+      ->needs(cluster);
   snapshot->callback([&global, arguments] { Snapshot(global, *arguments); });
   CLI::App* list = app.add_subcommand("snapshots", "Lists a node's snapshots");
   list->callback([&global] { PrintSnapshots(global); });

@@ -8,6 +8,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/time/clock.h"
 #include "base/clock_words.h"
+#include "cli/backup_job.h"
 #include "cli/connection.h"
 #include "cli/index_builds.h"
 #include "cli/options.h"
@@ -118,7 +119,8 @@ void Status(const GlobalOptions& global, const StatusOptions& options) {
     if (options.wait_up == 0 && !status.ok()) Fail(connection.Explain(status));
     if (status.ok() && CountUp(response) >= options.wait_up) {
       PrintStatus(response);
-      std::cout << AskForRingChange(connection) << AskForIndexBuilds(connection);
+      std::cout << AskForRingChange(connection) << AskForIndexBuilds(connection)
+                << AskForBackups(connection);
       return;
     }
     if (absl::Now() > give_up) {

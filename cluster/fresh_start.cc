@@ -13,7 +13,8 @@
 namespace tholos::cluster {
 namespace {
 
-constexpr std::string_view kNodeDirectories[] = {"commitlog", "hints", "metadata", "tables"};
+constexpr std::string_view kNodeDirectories[] = {"backup", "commitlog", "hints", "metadata",
+                                                 "tables"};
 constexpr std::string_view kNodeFiles[] = {
     "engine.meta", "ring.moved", "ring.epoch", "repair.ledger", "repair.marks", "repair.peers",
     "ring.kept",   "peers.bin",  "schema.bin", "node.meta",     "leaving",      "decommissioned"};

@@ -58,6 +58,13 @@ absl::Status Put(const Rebuild& rebuild, Metadata* next) { return PutRebuild(reb
 absl::Status Put(const Preempt& preempt, Metadata* next) { return PutPreempt(preempt, next); }
 absl::Status Put(const Excuse& excuse, Metadata* next) { return PutExcuse(excuse, next); }
 
+absl::Status Put(const SetBackups& set, Metadata* next) {
+  if (next->FormatLevel() < kBackupsLevel) return Refused("finish the rolling upgrade first");
+  if (next->backups != set.seen) return absl::AbortedError("the backup schedule has changed since");
+  next->backups = set.next;
+  return absl::OkStatus();
+}
+
 absl::Status Put(const Return& back, Metadata* next) {
   const auto it = next->members.find(back.member.node.id);
   if (it == next->members.end()) {

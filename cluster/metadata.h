@@ -48,13 +48,15 @@ namespace tholos::cluster {
 //   6  TRUNCATE is an entry, and a decommissioned node transfers its hints (docs/format-metadata-log.md has the
 //      full list): until all know it, TRUNCATE is refused
 //   7  index files have the terms of analyzers and of full ASCII folding: until all know it, queries do not use them
-inline constexpr uint32_t kFormatLevel = 7;
+//   8  backups, restores and bulk loads: until all know it, they are refused
+inline constexpr uint32_t kFormatLevel = 8;
 inline constexpr uint32_t kRingChangesLevel = 2;
 inline constexpr uint32_t kTurnsLevel = 3;
 inline constexpr uint32_t kSideBySideLevel = 4;
 inline constexpr uint32_t kMovesLevel = 5;
 // Acquisitions are recorded, system keyspaces follow the ring, and a running change takes in dead nodes.
 inline constexpr uint32_t kRecoveryLevel = ring::kGenerationsLevel;
+inline constexpr uint32_t kBackupsLevel = 8;
 
 struct Member {
   ring::NodeInfo node;
@@ -135,6 +137,8 @@ struct Metadata {
   std::shared_ptr<const Acquisitions> acquisitions = std::make_shared<const Acquisitions>();
   // A change went on without this member, which lacks ranges of this keyspace until it is rebuilt.
   absl::btree_set<std::pair<ring::NodeId, std::string>> unstreamed;
+  // The backup schedule and the last good backup, encoded (backup/schedule.h).
+  std::string backups;
 
   bool founded() const { return !cluster_name.empty(); }
   bool HasKeyspacesBeside(const data::Schema& system) const;
@@ -246,8 +250,14 @@ struct Excuse {
   uint64_t plan = 0;
   ring::NodeId node;
 };
-using Change = std::variant<Found, Join, Return, ChangeSchema, AddSchema, Leave, Received, Settle,
-                            CancelRingChange, Admit, Withdraw, Move, Rebuild, Preempt, Excuse>;
+// Replaces Metadata::backups, if that is still `seen`.
+struct SetBackups {
+  std::string seen;
+  std::string next;
+};
+using Change =
+    std::variant<Found, Join, Return, ChangeSchema, AddSchema, Leave, Received, Settle,
+                 CancelRingChange, Admit, Withdraw, Move, Rebuild, Preempt, Excuse, SetBackups>;
 
 // An entry of the log. The id tells who proposed it that it is this one.
 struct Entry {

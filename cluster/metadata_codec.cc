@@ -35,6 +35,7 @@ enum class ChangeKind : uint8_t {
   kRebuild = 15,
   kPreempt = 16,  // from here on since format level 6
   kExcuse = 17,
+  kSetBackups = 18,  // since format level 8
 };
 
 void PutEndpoint(std::string* out, const base::Endpoint& endpoint) {
@@ -365,6 +366,11 @@ struct Encoder {
     base::PutVarint(out, excuse.plan);
     base::PutUuid(out, excuse.node);
   }
+  void operator()(const SetBackups& set) const {
+    Begin(ChangeKind::kSetBackups);
+    base::PutBytes(out, set.seen);
+    base::PutBytes(out, set.next);
+  }
 };
 
 Change TakeChange(ChangeKind kind, base::Reader* in, absl::Status* status) {
@@ -436,6 +442,8 @@ Change TakeChange(ChangeKind kind, base::Reader* in, absl::Status* status) {
       return Preempt{in->Varint(), TakeIds(in)};
     case ChangeKind::kExcuse:
       return Excuse{in->Varint(), base::TakeUuid(in)};
+    case ChangeKind::kSetBackups:
+      return SetBackups{std::string(in->Bytes()), std::string(in->Bytes())};
   }
   *status = absl::UnimplementedError(base::StrCat("an entry of kind ", static_cast<int>(kind),
                                                   ", which only a newer release knows"));
@@ -481,7 +489,7 @@ std::string Metadata::Encode() const {
   for (const auto& [id, member] : members) PutMember(&out, member);
   base::PutBytes(&out, schema->Encode());
   // What is empty at the end is left out: then programs of the levels before read it, too.
-  const bool of_recovery = !acquisitions->empty() || !unstreamed.empty() ||
+  const bool of_recovery = !backups.empty() || !acquisitions->empty() || !unstreamed.empty() ||
                            (ring_change.has_value() && !ring_change->declared_dead.empty());
   const bool of_moves = of_recovery || tokens_pinned || !cancelled.empty();
   const bool of_turns = of_moves || !turns.empty();
@@ -492,6 +500,7 @@ std::string Metadata::Encode() const {
     PutIds(&out, cancelled);
   }
   if (of_recovery) PutRecovery(&out, *this);
+  if (!backups.empty()) base::PutBytes(&out, backups);
   return out;
 }
 
@@ -520,6 +529,7 @@ absl::StatusOr<Metadata> Metadata::Decode(std::string_view bytes) {
     value.cancelled = TakeIds(&in);
   }
   if (in.ok() && !in.AtEnd()) TakeRecovery(&in, &value);
+  if (in.ok() && !in.AtEnd()) value.backups = in.Bytes();
   for (const auto& [id, turn] : value.turns)
     if (!value.members.contains(id)) in.Fail();
   if (value.ring_change.has_value()) {

@@ -9,7 +9,10 @@ namespace tholos::cluster {
 std::vector<std::string> TruncatedKeyspaces(const data::Schema& before, const data::Schema& next) {
   std::vector<std::string> keyspaces;
   for (const auto& table : before.tables()) {
-    if (next.FindTruncatedTable(table->id) != nullptr) keyspaces.push_back(table->keyspace);
+    const auto same_id = next.FindTable(table->id);
+    const bool restored = same_id != nullptr && same_id->name != table->name;
+    if (restored || next.FindTruncatedTable(table->id) != nullptr)
+      keyspaces.push_back(table->keyspace);
   }
   return keyspaces;
 }

@@ -15,7 +15,7 @@
 
 namespace tholos::cluster {
 
-// The keyspaces in which `next` has truncated a table of `before`.
+// The keyspaces in which `next` has truncated a table of `before`, or has put a restored one in its place.
 std::vector<std::string> TruncatedKeyspaces(const data::Schema& before, const data::Schema& next);
 
 // The first of `keyspaces` in which `nodes` are a QUORUM or LOCAL_QUORUM of some token range, or

@@ -1,6 +1,7 @@
 #include "coordinator/system_schema.h"
 
 #include "base/check.h"
+#include "data/schema/staging.h"
 #include "replica/decisions.h"
 
 namespace tholos::coordinator {
@@ -85,7 +86,9 @@ data::Schema Must(absl::StatusOr<data::Schema> schema) {
 
 }  // namespace
 
-bool IsHiddenTable(std::string_view name) { return name == replica::kDecisionsTable; }
+bool IsHiddenTable(std::string_view name) {
+  return name == replica::kDecisionsTable || data::IsStagingName(name);
+}
 
 const data::TableSchema& SessionsTable() {
   static const data::TableSchema& table = *new data::TableSchema(MakeSessions());

@@ -5,7 +5,7 @@ tholos_module(node
     node.cc
     raw_values.cc
   SEEDED node.cc
-  DEPS cql repair cluster coordinator replica gossip storage rpc ring sstable data base)
+  DEPS backup cql repair cluster coordinator replica gossip storage rpc ring sstable data base)
 
 target_compile_definitions(tholos_node PRIVATE THOLOS_VERSION="${PROJECT_VERSION}")
 if(THOLOS_TESTS)
@@ -24,6 +24,7 @@ add_library(tholos_server STATIC
   driver_door.cc
   errands.cc
   grpc/admin_service.cc
+  grpc/backup_calls.cc
   grpc/call_line.cc
   grpc/client_port.cc
   grpc/client_service.cc
@@ -65,7 +66,7 @@ target_link_libraries(tholos_server PUBLIC tholos_node tholos_proto PkgConfig::s
 
 add_executable(tholosd main.cc)
 target_compile_definitions(tholosd PRIVATE THOLOS_VERSION="${PROJECT_VERSION}")
-target_link_libraries(tholosd PRIVATE tholos_server CLI11::CLI11)
+target_link_libraries(tholosd PRIVATE tholos_server tholos_backup_s3 CLI11::CLI11)
 target_link_libraries(tholosd PRIVATE tholos_allocator)
 
 if(THOLOS_TESTS)

@@ -9,6 +9,7 @@ namespace {
 
 constexpr CassandraKey kRenamedKeys[] = {
     {"audit_logging_options", "audit_log"},
+    {"auto_snapshot", "auto_snapshot_ttl"},
     {"batch_size_fail_threshold", "batch_bytes_max"},
     {"batch_size_warn_threshold", "batch_bytes_warn"},
     {"broadcast_address", "advertise"},

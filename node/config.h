@@ -54,6 +54,7 @@ struct Config {
   absl::Duration commitlog_sync_period = absl::Milliseconds(500);
   std::string commitlog_archive;  // a directory; empty: none
   bool incremental_backups = false;
+  absl::Duration auto_snapshot_ttl = absl::Hours(24);  // infinite: given as 0, and none is taken
   bool hinted_handoff = true;
   absl::Duration hints_window = absl::Hours(3);
   absl::Duration balance_after = absl::Minutes(1);  // infinite: given as 0

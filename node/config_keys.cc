@@ -327,6 +327,7 @@ std::vector<ConfigKey> NodeKeys() {
            absl::Minutes(1)),
       Text("commitlog_archive", &Config::commitlog_archive),
       Switch("incremental_backups", &Config::incremental_backups),
+      Bound("auto_snapshot_ttl", &Config::auto_snapshot_ttl, absl::Seconds(1), absl::Hours(8760)),
       Switch("hinted_handoff", &Config::hinted_handoff),
       Span("hints_window", &Config::hints_window, absl::Minutes(1), absl::Hours(24 * 30)),
       Bound("balance_after", &Config::balance_after, absl::Seconds(1), absl::Hours(24 * 30)),

@@ -20,6 +20,7 @@
 
 #include "absl/strings/str_join.h"
 #include "absl/synchronization/mutex.h"
+#include "backup/s3/real_stores.h"
 #include "base/real/block_on.h"
 #include "base/real/real_clock.h"
 #include "base/real/real_executor.h"
@@ -120,6 +121,9 @@ NodeOptions ToNodeOptions(const Config& config) {
   options.commitlog_sync_period = config.commitlog_sync_period;
   options.commitlog_archive_directory = config.commitlog_archive;
   options.incremental_backups = config.incremental_backups;
+  options.backup.auto_snapshot_ttl = config.auto_snapshot_ttl == absl::InfiniteDuration()
+                                         ? absl::ZeroDuration()
+                                         : config.auto_snapshot_ttl;
   options.hinted_handoff = config.hinted_handoff;
   options.hints_window = config.hints_window;
   options.balance_after = config.balance_after;
@@ -388,6 +392,8 @@ absl::Status Serve(const Config& config, ProcessLog& log, const sigset_t& signal
   rpc::DnsResolver resolver;
   NodeOptions options = ToNodeOptions(config);
   options.resolver = &resolver;
+  const auto stores = backup::MakeRealStores(files, random);
+  options.backup.stores = stores.get();
   options.on_fatal_error = [&fatal](const absl::Status& why) { fatal.StopProcess(why); };
   options.audit = audit->get();
   std::shared_ptr<storage::RequestMemory> request_memory;

@@ -4,6 +4,7 @@
 #include <cstdlib>
 #include <utility>
 
+#include "backup/service.h"
 #include "base/async/event.h"
 #include "base/async/scope.h"
 #include "base/async/semaphore.h"
@@ -76,6 +77,10 @@ class NodeImpl final : public Node {
   cluster::MetadataLog& metadata() override { return cluster_->log(); }
   cluster::RingMover& ring() override { return *ring_mover_; }
   repair::Service& repair() override { return *repair_; }
+  backup::Service& backup() override {
+    THOLOS_CHECK(backup_ != nullptr);
+    return *backup_;
+  }
   const gossip::LivenessView& liveness() const override { return liveness_; }
   const gossip::SkewView& skew() const override { return skew_; }
   const ring::NodeId& id() const override { return id_; }
@@ -92,6 +97,7 @@ class NodeImpl final : public Node {
   void BuildGossip(int64_t generation);
   base::Task<absl::Status> OpenCluster(cluster::LocalNode local);
   void BuildRepair();
+  base::Task<absl::Status> OpenBackups();
   void BuildReplica();
   void BuildReplicaService();
   void BuildRingMover();
@@ -118,6 +124,7 @@ class NodeImpl final : public Node {
   std::unique_ptr<gossip::Gossiper> gossiper_;
   std::unique_ptr<cluster::Cluster> cluster_;
   std::unique_ptr<repair::Service> repair_;  // The engine purges by its horizon.
+  std::unique_ptr<backup::Service> backup_;  // The engine calls it. It may be null.
   std::unique_ptr<storage::Engine> engine_;
   std::unique_ptr<replica::Replica> replica_;
   std::unique_ptr<coordinator::ClusterCoordinator> coordinator_;
@@ -151,6 +158,7 @@ base::Task<absl::Status> NodeImpl::Build() {
   BuildGossip(local.generation);
   THOLOS_CO_RETURN_IF_ERROR(co_await OpenCluster(std::move(local)));
   BuildRepair();
+  if (options_.backup.stores != nullptr) THOLOS_CO_RETURN_IF_ERROR(co_await OpenBackups());
   THOLOS_CO_RETURN_IF_ERROR(co_await OpenStorage());
   BuildReplica();
   THOLOS_CO_RETURN_IF_ERROR(co_await OpenCoordinator());
@@ -158,6 +166,8 @@ base::Task<absl::Status> NodeImpl::Build() {
   BuildReplicaService();
   BuildRingMover();
   THOLOS_CO_RETURN_IF_ERROR(co_await ring_mover_->Open());
+  if (backup_ != nullptr)
+    backup_->Attach(*engine_, *range_fetcher_, [this] { ring_mover_->RequestCleanup(); });
   queries_ = cql::MakeQueryProcessor({.clock = deps_.clock,
                                       .random = deps_.random,
                                       .executor = deps_.executor,
@@ -188,6 +198,7 @@ base::Task<absl::Status> NodeImpl::Build() {
   range_source_->Start();
   ring_mover_->Start();
   scope_.Spawn(TellLoad());
+  if (backup_ != nullptr) co_await backup_->Start();
   co_return co_await ring_mover_->WaitUntilIn();
 }
 
@@ -224,8 +235,15 @@ base::Task<absl::Status> NodeImpl::OpenStorage() {
                                 : std::min(options_.clock_skew_max, absl::Hours(1));
   options.mutant_purge_expired = options_.faults.expired_purged_at_once;
   options.index_faults = options_.faults.indexes;
-  const storage::EngineDeps deps{deps_.clock,   deps_.random, deps_.executor,     deps_.fs,
-                                 deps_.metrics, deps_.log,    &repair_->horizon()};
+  const storage::EngineDeps deps{deps_.clock,
+                                 deps_.random,
+                                 deps_.executor,
+                                 deps_.fs,
+                                 deps_.metrics,
+                                 deps_.log,
+                                 &repair_->horizon(),
+                                 backup_ == nullptr ? nullptr : &backup_->snapshots(),
+                                 backup_ == nullptr ? nullptr : &backup_->shipping()};
   THOLOS_CO_ASSIGN_OR_RETURN(engine_, co_await storage::Engine::Open(std::move(options), deps,
                                                                      cluster_->metadata()->schema));
   co_return absl::OkStatus();
@@ -295,6 +313,27 @@ void NodeImpl::BuildRepair() {
             return cluster_->metadata()->unstreamed.contains({node, keyspace}) ||
                    state_.Get()->transition().rebuilds.contains(node);
           }}));
+}
+
+base::Task<absl::Status> NodeImpl::OpenBackups() {
+  backup_ = std::make_unique<backup::Service>(
+      std::unique_ptr<backup::Context>(new backup::Context{.options = options_.backup,
+                                                           .faults = options_.faults.backup,
+                                                           .directory = options_.data_directory,
+                                                           .self = id_,
+                                                           .clock = deps_.clock,
+                                                           .random = deps_.random,
+                                                           .executor = deps_.executor,
+                                                           .fs = deps_.fs,
+                                                           .log = deps_.log,
+                                                           .metrics = deps_.metrics,
+                                                           .transport = deps_.transport,
+                                                           .liveness = liveness_,
+                                                           .skew = skew_,
+                                                           .ring = state_,
+                                                           .cluster = *cluster_,
+                                                           .repair = repair_->state()}));
+  return backup_->Open();
 }
 
 void NodeImpl::BuildReplica() {
@@ -446,6 +485,7 @@ base::Task<void> NodeImpl::Leave() {
   if (std::exchange(left_, true)) co_return;
   stopping_.Set();
   if (repair_ != nullptr) repair_->BeginStop();
+  if (backup_ != nullptr) backup_->BeginStop();
   co_await scope_.Stop();
   if (gossip_started_) co_await ring_mover_->Stop();
   if (cluster_ != nullptr) co_await cluster_->Stop();
@@ -454,6 +494,7 @@ base::Task<void> NodeImpl::Leave() {
   if (transport_started_) co_await deps_.transport.Stop();
   if (repair_ != nullptr) co_await repair_->StopWork();
   if (coordinator_ != nullptr) co_await coordinator_->Stop();
+  if (backup_ != nullptr) co_await backup_->Stop();
   if (repair_ != nullptr) co_await repair_->Close();
 }
 

@@ -11,6 +11,8 @@
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
+#include "backup/faults.h"
+#include "backup/options.h"
 #include "base/async/task.h"
 #include "base/clock.h"
 #include "base/endpoint.h"
@@ -35,6 +37,10 @@
 #include "ring/cluster_state.h"
 #include "rpc/transport.h"
 #include "storage/engine.h"
+
+namespace tholos::backup {
+class Service;
+}
 
 namespace tholos::coordinator {
 class ClusterCoordinator;
@@ -72,6 +78,7 @@ struct Faults {
   coordinator::Faults coordinator;
   replica::Faults replica;
   repair::Faults repair;
+  backup::Faults backup;
 };
 
 struct NodeOptions {
@@ -124,6 +131,7 @@ struct NodeOptions {
   absl::Duration timestamp_ahead_max = absl::InfiniteDuration();
   Faults faults;
   repair::Options repair;
+  backup::Options backup;
 };
 
 // All outlive the node.
@@ -182,6 +190,8 @@ class Node {
   virtual cluster::MetadataLog& metadata() = 0;
   virtual cluster::RingMover& ring() = 0;
   virtual repair::Service& repair() = 0;
+  // Only for a node whose options have stores for backups.
+  virtual backup::Service& backup() = 0;
   virtual const gossip::LivenessView& liveness() const = 0;
   virtual const gossip::SkewView& skew() const = 0;
   virtual const ring::NodeId& id() const = 0;

@@ -62,6 +62,9 @@ class RangeFetcher {
   // OK: durable. kNotFound: there is no such table, there or here; kResourceExhausted: no room here;
   // other errors pass, or not: try again.
   base::Task<absl::Status> Fetch(Request request);
+  // The last step of a fetch, also for a bulk load: adds the checked and durable files of the incoming
+  // directory that `request` names, unless its `stop` is true.
+  base::Task<absl::Status> Adopt(const Request& request);
   // Returns when no fetch of these tokens is adding its files to the table. A fetch whose `stop` is true
   // by then adds nothing afterwards.
   base::Task<void> AwaitAdoptions(data::TableId table, sstable::TokenIntervals tokens);
@@ -73,7 +76,6 @@ class RangeFetcher {
   base::Task<absl::StatusOr<std::string>> AskPatiently(const Request& request, bool shared) const;
   base::Task<absl::StatusOr<std::vector<ExportedFile>>> FilesFor(const Request& request) const;
   base::Task<absl::Status> CopyAll(const Request& request, std::vector<ExportedFile> files);
-  base::Task<absl::Status> Adopt(const Request& request);
   // Returns the number of rows.
   base::Task<absl::StatusOr<uint64_t>> Copy(const Request& request, ExportedFile file,
                                             std::string directory, uint64_t file_id,

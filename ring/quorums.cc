@@ -10,21 +10,6 @@ namespace {
 
 using Nodes = absl::flat_hash_set<NodeId>;
 
-bool HaveAQuorum(const ClusterState& state, const ReplicaSet& replicas, const Nodes& nodes) {
-  absl::flat_hash_map<DatacenterId, std::pair<size_t, size_t>> counts;  // these, and all
-  size_t these = 0;
-  for (const NodeId& replica : replicas) {
-    auto& [of_these, all] = counts[state.DatacenterOf(replica)];
-    ++all;
-    if (!nodes.contains(replica)) continue;
-    ++of_these;
-    ++these;
-  }
-  return 2 * these > replicas.size() ||
-         std::any_of(counts.begin(), counts.end(),
-                     [](const auto& of) { return 2 * of.second.first > of.second.second; });
-}
-
 size_t CountOwners(const ClusterState& state, const ReplicaSet& replicas, DatacenterId datacenter,
                    const Nodes& away) {
   return static_cast<size_t>(
@@ -54,6 +39,21 @@ bool HasLiveQuorum(const ClusterState& state, const ReplicationStrategy& strateg
 }
 
 }  // namespace
+
+bool HaveAQuorum(const ClusterState& state, const ReplicaSet& replicas, const Nodes& nodes) {
+  absl::flat_hash_map<DatacenterId, std::pair<size_t, size_t>> counts;  // these, and all
+  size_t these = 0;
+  for (const NodeId& replica : replicas) {
+    auto& [of_these, all] = counts[state.DatacenterOf(replica)];
+    ++all;
+    if (!nodes.contains(replica)) continue;
+    ++of_these;
+    ++these;
+  }
+  return 2 * these > replicas.size() ||
+         std::any_of(counts.begin(), counts.end(),
+                     [](const auto& of) { return 2 * of.second.first > of.second.second; });
+}
 
 std::vector<std::string> KeyspacesWithoutWrites(const ClusterState& state, const Nodes& away) {
   std::vector<std::string> lacking;

@@ -18,6 +18,10 @@ std::string KeyspaceWithAQuorum(const ClusterState& state, const absl::flat_hash
 bool AreAQuorum(const ClusterState& state, const std::string& keyspace,
                 const absl::flat_hash_set<NodeId>& nodes);
 
+// Whether `nodes` are such a quorum of one range's replicas.
+bool HaveAQuorum(const ClusterState& state, const ReplicaSet& replicas,
+                 const absl::flat_hash_set<NodeId>& nodes);
+
 // The keyspaces of which some range cannot be written while `away` are: at QUORUM, or at LOCAL_QUORUM where
 // copies are counted by datacenter. As coordinators count (coordinator/replica_plan.h).
 std::vector<std::string> KeyspacesWithoutWrites(const ClusterState& state,

@@ -43,6 +43,8 @@ std::string_view VerbName(Verb verb) {
       return "REPAIR";
     case Verb::kProgress:
       return "PROGRESS";
+    case Verb::kBackup:
+      return "BACKUP";
     case Verb::kCount:
       return "COUNT";
     case Verb::kCounterCut:
@@ -129,6 +131,7 @@ VerbClass ClassOf(Verb verb) {
     case Verb::kRangeExport:
     case Verb::kRangeRead:
     case Verb::kRangeRelease:
+    case Verb::kBackup:
       return VerbClass::kStreaming;
   }
   return VerbClass::kBulk;

@@ -59,6 +59,7 @@ enum class Verb : uint16_t {
   kTransfer = 61,       // data: hints, batches and repair needs of a node that is decommissioned
   kRepair = 62,         // data: one step of a repair session (repair/messages.h)
   kProgress = 63,       // data: a node's progress mark -> the highest one that was known before
+  kBackup = 64,         // data: one step of a backup or of a bulk load (backup/messages.h)
 };
 std::string_view VerbName(Verb verb);
 

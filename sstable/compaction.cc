@@ -36,6 +36,12 @@ class Compaction {
   }
 
  private:
+  Task<absl::StatusOr<std::shared_ptr<SSTable>>> OpenInput(OpenOptions open) {
+    if (options_.open_input == nullptr) co_return co_await SSTable::Open(fs_, std::move(open));
+    THOLOS_CO_ASSIGN_OR_RETURN(auto file, co_await options_.open_input(open.generation));
+    co_return co_await SSTable::Open(std::move(file), std::move(open));
+  }
+
   Task<absl::Status> OpenInputs() {
     std::vector<std::unique_ptr<TableScan>> scans;
     for (const CompactionInput& wanted : options_.inputs) {
@@ -45,7 +51,7 @@ class Compaction {
                        .table = options_.table,
                        .load_filter = false};
       THOLOS_CO_ASSIGN_OR_RETURN(std::shared_ptr<SSTable> input,
-                                 co_await SSTable::Open(fs_, std::move(open)));
+                                 co_await OpenInput(std::move(open)));
       const TableMetadata& metadata = input->metadata();
       result_.input_bytes += metadata.file_bytes;
       result_.input_rows += metadata.statistics.rows;

@@ -66,6 +66,9 @@ struct CompactionOptions {
   std::string output_directory;  // must exist; empty: the same
   data::TableId table;
   std::vector<CompactionInput> inputs;
+  // Opens an input that is not in `directory`. Empty: all of them are.
+  std::function<base::Task<absl::StatusOr<std::unique_ptr<base::File>>>(uint64_t generation)>
+      open_input;
   // Names a new table. Called on the background loop.
   std::function<OutputId()> next_output;
   // An output that passes this is closed at the next partition.

@@ -5,6 +5,7 @@ tholos_module(storage
     commitlog/recovery.cc
     commitlog/segment_format.cc
     commitlog/segment_pool.cc
+    commitlog/shipping.cc
     compaction_throttle.cc
     directories.cc
     engine.cc
@@ -12,6 +13,7 @@ tholos_module(storage
     engine_open.cc
     engine_ranges.cc
     engine_schema.cc
+    engine_snapshots.cc
     engine_upkeep.cc
     flush.cc
     index/compact_vectors.cc

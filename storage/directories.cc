@@ -8,11 +8,13 @@
 #include "base/coding.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
+#include "data/schema/staging.h"
 
 namespace tholos::storage {
 namespace {
 
 constexpr std::string_view kDropped = "dropped-";
+constexpr std::string_view kKeptSnapshots = "snapshots-of-";
 constexpr size_t kUuidText = 36;
 constexpr std::string_view kMetaMagic = "THOLOSEM";
 constexpr uint32_t kMetaVersion = 2;
@@ -81,12 +83,13 @@ std::optional<uint64_t> ParseCommitLogDirectoryName(std::string_view name) {
 std::string TablesDirectory(std::string_view root) { return base::StrCat(root, "/tables"); }
 
 std::string TableDirectoryName(const data::TableSchema& table) {
-  return base::StrCat(SafeName(table.keyspace), ".", SafeName(table.name), "-",
+  return base::StrCat(SafeName(table.keyspace), ".", SafeName(data::FinalName(table.name)), "-",
                       table.declared_id().ToString());
 }
 
 std::optional<data::TableId> ParseTableDirectoryName(std::string_view name) {
-  if (name.size() <= kUuidText || IsDroppedDirectoryName(name)) return std::nullopt;
+  if (name.size() <= kUuidText || IsDroppedDirectoryName(name) || IsKeptSnapshotsName(name))
+    return std::nullopt;
   auto id = base::Uuid::Parse(name.substr(name.size() - kUuidText));
   if (!id.ok()) return std::nullopt;
   return *id;
@@ -95,6 +98,13 @@ std::optional<data::TableId> ParseTableDirectoryName(std::string_view name) {
 std::string DroppedDirectoryName(std::string_view name) { return base::StrCat(kDropped, name); }
 
 bool IsDroppedDirectoryName(std::string_view name) { return name.starts_with(kDropped); }
+
+std::string KeptSnapshotsName(std::string_view name) {
+  return base::StrCat(kKeptSnapshots,
+                      name.substr(IsDroppedDirectoryName(name) ? kDropped.size() : 0));
+}
+
+bool IsKeptSnapshotsName(std::string_view name) { return name.starts_with(kKeptSnapshots); }
 
 absl::Status CheckFileName(std::string_view name, std::string_view thing) {
   constexpr size_t kBytesMax = 128;

@@ -39,12 +39,15 @@ std::string CommitLogDirectory(std::string_view root, uint64_t layout, uint32_t 
 std::optional<uint64_t> ParseCommitLogDirectoryName(std::string_view name);
 std::string TablesDirectory(std::string_view root);
 // "<keyspace>.<table>-<id>". Names are cut at 64 bytes and reduced to [A-Za-z0-9_]: the id alone
-// decides.
+// decides. A staging table has the directory of its final name.
 std::string TableDirectoryName(const data::TableSchema& table);
 std::optional<data::TableId> ParseTableDirectoryName(std::string_view name);
 // A table that is being dropped: to be removed at the next start at the latest.
 std::string DroppedDirectoryName(std::string_view name);
 bool IsDroppedDirectoryName(std::string_view name);
+// The directory that keeps the snapshots of a dropped table. `name` is either of the table's two.
+std::string KeptSnapshotsName(std::string_view name);
+bool IsKeptSnapshotsName(std::string_view name);
 
 // `name` is what `thing` ("a snapshot") is called below a table. The result is kInvalidArgument if
 // it is no file name.

@@ -9,6 +9,7 @@
 //     tables/<keyspace>.<table>-<id>/<generation>.sst
 //     tables/<keyspace>.<table>-<id>/indexes/<index>/     terms of each SSTable (index/index_file.h)
 //     tables/<keyspace>.<table>-<id>/snapshots/<name>/    manifest and SSTables as above
+//     tables/snapshots-of-<keyspace>.<table>-<id>/<name>/ the same, after the table was dropped
 //     tables/<keyspace>.<table>-<id>/backups/             links of new SSTables, if asked for
 //     tables/<keyspace>.<table>-<id>/outgoing/<name>/     token ranges on their way to other nodes
 //     tables/<keyspace>.<table>-<id>/incoming/<name>/     and from them; a start empties both
@@ -53,6 +54,9 @@
 
 namespace tholos::storage {
 
+class LogShipping;
+class SnapshotKeeper;
+
 struct EngineDeps {
   const base::Clock& clock;
   base::Random& random;
@@ -61,6 +65,8 @@ struct EngineDeps {
   base::Metrics& metrics;
   base::Log& log;
   const ReconciledHorizon* reconciled = nullptr;  // none: gc_grace alone decides what is purged
+  SnapshotKeeper* keeper = nullptr;               // none: DROP and TRUNCATE take no snapshot
+  LogShipping* shipping = nullptr;                // none: the commit log is never shipped
 };
 
 struct SnapshotInfo {
@@ -101,8 +107,8 @@ class Engine {
                                                                   EngineDeps deps,
                                                                   data::Schema::Ptr schema);
 
-  // Tables that are new become writable; those that are gone are dropped with their files. From
-  // shard 0.
+  // Tables that are new become writable; those that are gone are dropped with their files, except
+  // for their snapshots. From shard 0.
   virtual base::Task<absl::Status> SetSchema(data::Schema::Ptr schema) = 0;
 
   // Applies an encoded mutation (data/codec.h); durable when it returns OK. kNotFound: no such

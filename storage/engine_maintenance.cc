@@ -59,10 +59,11 @@ Task<absl::Status> ShardedEngine::TruncateFrozen(FilesPtr files, data::TableId t
 Task<absl::StatusOr<TableSnapshot>> ShardedEngine::Snapshot(data::TableId table, std::string name) {
   auto lock = co_await maintenance_.Acquire(1);
   THOLOS_CO_ASSIGN_OR_RETURN(const FilesPtr files, FindFiles(table));
+  const auto note = BeginNote(table, /*automatic=*/false);
   THOLOS_CO_RETURN_IF_ERROR(
       co_await TryOnEveryShard([table](ShardEngine& shard) { return shard.Flush(table); }));
   THOLOS_CO_ASSIGN_OR_RETURN(std::string definition, EncodeDefinition(*schema_, table));
-  co_return co_await files->Snapshot(std::move(name), std::move(definition));
+  co_return co_await files->Snapshot(std::move(name), std::move(definition), note());
 }
 
 Task<absl::StatusOr<std::vector<SnapshotInfo>>> ShardedEngine::ListSnapshots() {

@@ -54,6 +54,7 @@ Task<absl::Status> ShardedEngine::SetSchema(data::Schema::Ptr schema) {
   co_await StopTransfers(schema);
   auto lock = co_await maintenance_.Acquire(1);
   if (stopped_) co_return absl::UnavailableError("storage: the node is stopping");
+  co_await TakeLastSnapshots(*schema);
   THOLOS_CO_RETURN_IF_ERROR(co_await CloseTruncated(*schema));
   THOLOS_CO_RETURN_IF_ERROR(co_await OpenFiles(*schema));
   schema_ = schema;
@@ -84,7 +85,7 @@ Task<absl::Status> ShardedEngine::RemoveDirectory(std::string name) {
     THOLOS_CO_RETURN_IF_ERROR(renamed);
     THOLOS_CO_RETURN_IF_ERROR(co_await deps_.fs.SyncDirectory(tables));
   }
-  co_return co_await RemoveTree(deps_.fs, to);
+  co_return co_await RemoveDroppedDirectory(DroppedDirectoryName(name));
 }
 
 Task<absl::Status> ShardedEngine::TidyTableDirectories(const data::Schema& schema) {
@@ -93,9 +94,10 @@ Task<absl::Status> ShardedEngine::TidyTableDirectories(const data::Schema& schem
   for (const base::DirectoryEntry& entry : entries) {
     const std::string path = base::StrCat(tables, "/", entry.name);
     if (IsDroppedDirectoryName(entry.name)) {
-      THOLOS_CO_RETURN_IF_ERROR(co_await RemoveTree(deps_.fs, path));
+      THOLOS_CO_RETURN_IF_ERROR(co_await RemoveDroppedDirectory(entry.name));
       continue;
     }
+    if (IsKeptSnapshotsName(entry.name)) continue;
     const auto id = ParseTableDirectoryName(entry.name);
     if (id.has_value() && (schema.FindTable(*id) || schema.FindTruncatedTable(*id))) continue;
     THOLOS_CO_ASSIGN_OR_RETURN(const bool dropped, co_await IsDropped(path, schema));

@@ -108,6 +108,13 @@ base::Task<absl::Status> ShardedEngine::SetAside(data::TableId table, Damage dam
   return base::RunOn(LoopOf(shard), shards_[shard]->SetAside(table, std::move(damage)));
 }
 
+base::Task<LogPosition> ShardEngine::EndOfLog() { co_return log_->next_position(); }
+
+base::Task<LogEnds> ShardedEngine::EndsOfLogs() {
+  co_return LogEnds{layout_.number,
+                    co_await OnEveryShard([](ShardEngine& shard) { return shard.EndOfLog(); })};
+}
+
 Upkeep& UpkeepOf(Engine& engine) { return dynamic_cast<Upkeep&>(engine); }
 
 }  // namespace tholos::storage

@@ -22,6 +22,7 @@ constexpr size_t kReplayAhead = 8;
 // Writes whose waits for memory overlap: about as many as a core has requests for memory under way.
 constexpr size_t kTogether = 16;
 absl::Status Stopping() { return absl::UnavailableError("storage: the node is stopping"); }
+absl::Status Closing() { return absl::NotFoundError("storage: the table is being emptied"); }
 
 }  // namespace
 
@@ -114,6 +115,12 @@ base::Task<absl::Status> ShardEngine::OpenLog() {
   if (!options_.commitlog_archive_directory.empty()) {
     options.archive_directory =
         base::StrCat(options_.commitlog_archive_directory, "/", layout_.number, "-", shard_);
+  }
+  options.shipping = deps_.shipping;
+  if (deps_.shipping != nullptr) {
+    options.spool_directory =
+        base::StrCat(deps_.shipping->spool_directory(), "/", layout_.number, "-", shard_);
+    options.last_segment_known = deps_.shipping->ReachedSegment(shard_);
   }
   options.mutant_skip_sync = options_.mutant_skip_sync;
   for (const auto& [id, table] : tables_) {
@@ -249,6 +256,7 @@ base::Task<absl::Status> ShardEngine::Apply(Bytes encoded_mutation, base::Deadli
   while (guard.HoldsBack(mutation.min_timestamp())) {
     if (!co_await guard.WaitForInstallation(deadline)) co_return CheckDeadline(deadline);
   }
+  if (table->refuses_writes()) co_return Closing();
   const PurgeGuard::Writing writing(guard, mutation.min_timestamp());
   const auto note = [&](LogPosition, std::string_view) { durable_.push_back(&mutation); };
   const Began began = table->write_times().Begin(deps_.clock);
@@ -596,6 +604,7 @@ base::Task<absl::StatusOr<sstable::CompactionOptions>> ShardEngine::BeginExport(
 
 base::Task<absl::StatusOr<TableStats>> ShardEngine::Stats(data::TableId id) {
   THOLOS_CO_ASSIGN_OR_RETURN(const TablePtr table, FindTable(id));
+  if (table->refuses_writes()) co_return Closing();
   co_return table->Stats();
 }
 

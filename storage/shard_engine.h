@@ -79,6 +79,8 @@ class ShardEngine final : public ReplaySink {
   base::Task<absl::Status> SetSchema(data::Schema::Ptr schema, FilesOfTables files);
   // Discards the table's memtables and leaves its files alone. OK if it is not open.
   base::Task<absl::Status> CloseTable(data::TableId id);
+  // Returns when the table has all the writes that it will ever accept.
+  base::Task<void> EndWrites(data::TableId id);
   base::Task<absl::Status> Flush(std::optional<data::TableId> table);
   base::Task<absl::Status> CompactAll(data::TableId table);
   // Table's calls of the same name (table.h).
@@ -110,6 +112,7 @@ class ShardEngine final : public ReplaySink {
   base::Task<absl::StatusOr<std::vector<Damage>>> FindDamage(data::TableId table, bool all_files,
                                                              const std::atomic<bool>* stop);
   base::Task<absl::Status> SetAside(data::TableId table, Damage damage);
+  base::Task<LogPosition> EndOfLog();
   // All but the reads.
   base::Task<EngineActivity> Activity();
   // SSTables and memtables. From any thread.

@@ -5,6 +5,7 @@
 //   engine_open.cc         opening, and what a changed number of shards needs
 //   engine_schema.cc       created and dropped tables
 //   engine_maintenance.cc  truncation and snapshots
+//   engine_snapshots.cc    snapshots that outlive their tables
 //   engine_ranges.cc       token ranges that come and go
 //   engine_upkeep.cc       what repair needs
 #pragma once
@@ -78,6 +79,7 @@ class ShardedEngine final : public Engine, public RangeSharing, public Upkeep {
       data::TableId table, bool all_files, const std::atomic<bool>* stop) override;
   base::Task<absl::Status> SetAside(data::TableId table, Damage damage) override;
   void OnAdoption(AdoptionListener listener) override { on_adoption_ = std::move(listener); }
+  base::Task<LogEnds> EndsOfLogs() override;
   base::Task<void> Stop() override;
 
  private:
@@ -134,6 +136,10 @@ class ShardedEngine final : public Engine, public RangeSharing, public Upkeep {
   base::Task<absl::Status> CloseTruncated(const data::Schema& next);
   base::Task<absl::Status> RemoveDropped(FilesPtr files);
   base::Task<absl::Status> RemoveDirectory(std::string name);
+  base::Task<absl::Status> RemoveDroppedDirectory(std::string name);
+  std::function<std::string()> BeginNote(const data::TableId& id, bool automatic);
+  base::Task<void> TakeLastSnapshots(const data::Schema& next);
+  base::Task<absl::Status> TakeLastSnapshot(data::TableId table, std::string name);
   absl::StatusOr<FilesPtr> FindFiles(const data::TableId& table) const;
   base::Task<absl::Status> TruncateFrozen(FilesPtr files, data::TableId table,
                                           std::optional<std::string> snapshot);

@@ -10,6 +10,7 @@
 #include "base/strings.h"
 #include "sstable/copy_for_table.h"
 #include "sstable/format.h"
+#include "storage/snapshot_keeper.h"
 #include "storage/table_files.h"
 
 namespace tholos::storage {
@@ -45,12 +46,14 @@ Task<void> TableFiles::RemoveTornSnapshots() {
   }
 }
 
-Task<absl::StatusOr<TableSnapshot>> TableFiles::Snapshot(std::string name, std::string definition) {
-  return base::RunOn(home_, SnapshotHere(std::move(name), std::move(definition)));
+Task<absl::StatusOr<TableSnapshot>> TableFiles::Snapshot(std::string name, std::string definition,
+                                                         std::string note) {
+  return base::RunOn(home_, SnapshotHere(std::move(name), std::move(definition), std::move(note)));
 }
 
 Task<absl::StatusOr<TableSnapshot>> TableFiles::SnapshotHere(std::string name,
-                                                             std::string definition) {
+                                                             std::string definition,
+                                                             std::string note) {
   THOLOS_CO_RETURN_IF_ERROR(CheckName(name));
   auto lock = co_await changing_.Acquire(1);
   THOLOS_CO_RETURN_IF_ERROR(co_await MakeDirectory());
@@ -65,6 +68,10 @@ Task<absl::StatusOr<TableSnapshot>> TableFiles::SnapshotHere(std::string name,
   THOLOS_CO_RETURN_IF_ERROR(co_await MakeDirectoriesDurably(fs_, temporary));
   absl::Status made = co_await base::WriteFileAtomically(fs_, base::StrCat(temporary, kDefinition),
                                                          std::move(definition));
+  if (made.ok() && !note.empty()) {
+    made = co_await base::WriteFileAtomically(fs_, base::StrCat(temporary, "/", kSnapshotNoteFile),
+                                              std::move(note));
+  }
   if (made.ok()) made = co_await LinkAll(temporary);
   if (made.ok()) made = co_await fs_.Rename(temporary, path);
   if (!made.ok()) {

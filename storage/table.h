@@ -221,6 +221,9 @@ class Table : public std::enable_shared_from_this<Table> {
 
   // Makes compactions that run end early; nothing new is begun.
   void BeginStop();
+  // The table is about to be dropped or truncated, and its last snapshot is being taken.
+  void RefuseWrites() { refuses_writes_ = true; }
+  bool refuses_writes() const { return refuses_writes_; }
   // The same for a table that was dropped or truncated. A flush that runs skips its index files, too.
   void BeginDiscard();
   // Waits for background work to end; afterwards nothing is written. Memtables are forgotten (the
@@ -341,6 +344,7 @@ class Table : public std::enable_shared_from_this<Table> {
   std::set<uint64_t> suspects_;  // generations
 
   PurgeGuard purge_guard_;
+  bool refuses_writes_ = false;
   // Each compaction that runs has an element: the smallest timestamp of the SSTables that came meanwhile.
   std::list<data::Timestamp> came_meanwhile_;
 

@@ -92,9 +92,10 @@ class TableFiles : public std::enable_shared_from_this<TableFiles> {
   base::Task<void> Discard(std::vector<uint64_t> generations);
 
   // Everything listed, by hard links; durable when it returns OK, nothing is left otherwise.
-  // `definition`: what ReadSnapshot gives (snapshot_definition.h). kAlreadyExists; kInvalidArgument
-  // for a name that is no file name.
-  base::Task<absl::StatusOr<TableSnapshot>> Snapshot(std::string name, std::string definition);
+  // `definition`: what ReadSnapshot gives (snapshot_definition.h); `note`: snapshot_keeper.h.
+  // kAlreadyExists; kInvalidArgument for a name that is no file name.
+  base::Task<absl::StatusOr<TableSnapshot>> Snapshot(std::string name, std::string definition,
+                                                     std::string note = "");
   base::Task<absl::StatusOr<std::vector<TableSnapshot>>> ListSnapshots();
   // kNotFound.
   base::Task<absl::Status> RemoveSnapshot(std::string name);
@@ -172,7 +173,8 @@ class TableFiles : public std::enable_shared_from_this<TableFiles> {
   base::Task<absl::Status> InstallLinkedHere(std::vector<LiveTable> tables);
   base::Task<absl::Status> EnsureDirectoryHere();
   base::Task<void> DiscardHere(std::vector<uint64_t> generations);
-  base::Task<absl::StatusOr<TableSnapshot>> SnapshotHere(std::string name, std::string definition);
+  base::Task<absl::StatusOr<TableSnapshot>> SnapshotHere(std::string name, std::string definition,
+                                                         std::string note);
   base::Task<absl::StatusOr<std::vector<TableSnapshot>>> ListSnapshotsHere();
   base::Task<absl::Status> RemoveSnapshotHere(std::string name);
   base::Task<absl::StatusOr<std::vector<LiveTable>>> LinkSnapshotHere(

@@ -1,5 +1,5 @@
-// Upkeep: what repair needs of the engine. It reads without delaying requests, and it finds and removes
-// damaged parts of SSTables.
+// Upkeep: what repair and backups need of the engine. It reads without delaying requests, and it finds and
+// removes damaged parts of SSTables.
 //
 //   a read or a compaction fails ─> SuspectTables ─> FindDamage ─> (the caller records the loss) ─> SetAside
 //
@@ -32,6 +32,12 @@ struct Damage {
   std::string error;  // The first one. It names the file.
 };
 
+// Where the commit logs of all shards end. Every acknowledged write lies before these positions.
+struct LogEnds {
+  uint64_t layout = 0;  // directories.h
+  std::vector<LogPosition> shards;
+};
+
 // Usable from every shard.
 class Upkeep {
  public:
@@ -55,6 +61,9 @@ class Upkeep {
   // any are added.
   using AdoptionListener = std::function<void(const data::TableId&, sstable::TokenInterval)>;
   virtual void OnAdoption(AdoptionListener listener) = 0;
+
+  // For log shipping (commitlog/shipping.h).
+  virtual base::Task<LogEnds> EndsOfLogs() = 0;
 };
 
 // `engine` must be one that Engine::Open has given.

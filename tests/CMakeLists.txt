@@ -39,6 +39,7 @@ target_link_libraries(tholos_cluster_sim PUBLIC tholos_node tholos_base_sim thol
 # The workload "a year of a cluster". It calls the admin service's functions, which are in tholos_server.
 add_library(tholos_year_sim STATIC
   sim/year/admin.cc
+  sim/year/backups.cc
   sim/year/catalog.cc
   sim/year/cell_model.cc
   sim/year/disks.cc
@@ -71,7 +72,7 @@ target_link_libraries(tholos-sim PRIVATE tholos_sim_tables CLI11::CLI11)
 # The same with the seeded bugs, which the first one does not have, like the programs that people run.
 add_executable(tholos-mutants sim/main.cc)
 target_link_libraries(tholos-mutants PRIVATE
-  tholos_cluster_seeded tholos_coordinator_seeded tholos_node_seeded tholos_repair_seeded tholos_replica_seeded tholos_sstable_seeded tholos_storage_seeded
+  tholos_backup_seeded tholos_cluster_seeded tholos_coordinator_seeded tholos_node_seeded tholos_repair_seeded tholos_replica_seeded tholos_sstable_seeded tholos_storage_seeded
   tholos_sim_tables CLI11::CLI11)
 add_dependencies(tholos-sim tholos-mutants)
 # A sixth of their time otherwise goes into the C library's malloc.
@@ -80,6 +81,8 @@ target_link_libraries(tholos-mutants PRIVATE tholos_allocator)
 
 tholos_test(cluster_sim_test SOURCES sim/chain_checker_test.cc sim/checker_test.cc sim/counter_checker_test.cc sim/schema_checker_test.cc sim/stories_test.cc sim/ttl_checker_test.cc LIBS tholos_cluster_sim)
 tholos_test(ring_sim_test SOURCES sim/addresses_test.cc sim/leftovers_test.cc sim/emergencies_test.cc LIBS tholos_cluster_seeded tholos_cluster_sim)
+
+tholos_test(backup_sim_test SOURCES sim/backup_test.cc sim/point_in_time_test.cc sim/undrop_test.cc LIBS tholos_year_sim)
 
 target_sources(cluster_sim_test PRIVATE sim/healing_test.cc sim/hint_lifetime_test.cc sim/truncate_test.cc)
 target_link_libraries(cluster_sim_test PRIVATE tholos_year_sim)

@@ -1,11 +1,13 @@
 // Snapshots: a name over several tables, as Cassandra has them, of snapshots of single tables.
 #include <algorithm>
+#include <filesystem>
 #include <iostream>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "absl/time/clock.h"
+#include "cli/backup_job.h"
 #include "cli/nodetool/tables.h"
 #include "cli/nodetool/text.h"
 #include "cli/nodetool/verbs.h"
@@ -38,9 +40,9 @@ std::string AllOr(const std::vector<std::string>& keyspaces) {
   return keyspaces.empty() ? "all keyspaces" : absl::StrJoin(keyspaces, ", ");
 }
 
-std::string CreationTime(const pb::SnapshotInfo& snapshot) {
-  if (snapshot.created_millis() == 0) return "";
-  return absl::FormatTime("%Y-%m-%dT%H:%M:%E3SZ", absl::FromUnixMillis(snapshot.created_millis()),
+std::string TimeOf(int64_t millis) {
+  if (millis == 0) return "";
+  return absl::FormatTime("%Y-%m-%dT%H:%M:%E3SZ", absl::FromUnixMillis(millis),
                           absl::UTCTimeZone());
 }
 
@@ -58,7 +60,7 @@ void Snapshot(NodeClient& node, const Arguments& arguments) {
   for (const auto answer = node.Call(&pb::Admin::Stub::ListSnapshots);
        const auto& each : answer.snapshots()) {
     const bool taken = std::any_of(tables.begin(), tables.end(), [&](const TableName& table) {
-      return each.name() == name && each.keyspace() == table.keyspace &&
+      return !each.dropped() && each.name() == name && each.keyspace() == table.keyspace &&
              each.table() == table.table;
     });
     if (taken) throw Failure(2, absl::StrCat("error: Snapshot ", name, " already exists."));
@@ -71,6 +73,20 @@ void Snapshot(NodeClient& node, const Arguments& arguments) {
     node.CallLong(&pb::Admin::Stub::Snapshot, request);
   }
   std::cout << "Snapshot directory: " << name << "\n";
+}
+
+void Import(NodeClient& node, const Arguments& arguments) {
+  const std::vector<std::string>& words = arguments.positional;
+  if (words.size() < 3) throw UsageError("import takes a keyspace, a table and a directory");
+  for (size_t i = 2; i < words.size(); ++i) {
+    pb::RestoreTablesRequest request;
+    request.set_source(pb::RestoreTablesRequest::DIRECTORY);
+    request.add_names(absl::StrCat(words[0], ".", words[1]));
+    request.set_location(std::filesystem::absolute(words[i]).lexically_normal());
+    const absl::Status imported =
+        FollowJob(node.options(), &pb::Admin::Stub::RestoreTables, request);
+    if (!imported.ok()) throw Failure(2, absl::StrCat("error: ", imported.message()));
+  }
 }
 
 void ListSnapshots(NodeClient& node, const Arguments&) {
@@ -86,7 +102,8 @@ void ListSnapshots(NodeClient& node, const Arguments&) {
   for (const pb::SnapshotInfo& each : listed.snapshots()) {
     own_bytes += each.own_bytes();
     rows.push_back({each.name(), each.keyspace(), each.table(), FileSize(each.own_bytes()),
-                    FileSize(each.bytes()), CreationTime(each), ""});
+                    FileSize(each.bytes()), TimeOf(each.created_millis()),
+                    TimeOf(each.expires_millis())});
   }
   std::sort(rows.begin() + 1, rows.end());
   std::cout << Columns(rows, " ") << "\nTotal TrueDiskSpaceUsed: " << FileSize(own_bytes) << "\n\n";

@@ -60,6 +60,7 @@ void Repair(NodeClient& node, const Arguments& arguments);
 
 // snapshot_verbs.cc
 void Snapshot(NodeClient& node, const Arguments& arguments);
+void Import(NodeClient& node, const Arguments& arguments);
 void ListSnapshots(NodeClient& node, const Arguments& arguments);
 void ClearSnapshot(NodeClient& node, const Arguments& arguments);
 

@@ -81,6 +81,7 @@ bool HasEqual(const data::TableSchema& table, data::IndexSchema index) {
 TablePtr FindIndexed(const data::Schema& schema, std::string_view keyspace,
                      std::string_view index) {
   for (const TablePtr& table : schema.tables(keyspace)) {
+    if (coordinator::IsHiddenTable(table->name)) continue;
     if (data::FindIndex(*table, index).has_value()) return table;
   }
   return nullptr;

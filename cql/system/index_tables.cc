@@ -5,6 +5,7 @@
 #include <string_view>
 
 #include "base/strings.h"
+#include "coordinator/system_schema.h"
 #include "data/schema/indexes.h"
 
 namespace tholos::cql {
@@ -68,6 +69,7 @@ void AddIndexRows(const data::Schema& schema, const std::vector<coordinator::Ind
                   RowCollector* out) {
   const bool index_info = out->table().name == kIndexInfo;
   for (const SystemTablePtr& table : schema.tables()) {
+    if (coordinator::IsHiddenTable(table->name)) continue;
     for (const data::IndexSchema& index : data::IndexesOf(*table)) {
       const bool built = std::ranges::find(unbuilt, coordinator::IndexName{
                                                         table->id, index.name}) == unbuilt.end();

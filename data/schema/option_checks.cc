@@ -495,7 +495,6 @@ std::vector<std::string> OptionsWithoutEffect(std::string_view name, const Table
     if (name == option && is_idle) idle.emplace_back(option);
   };
   add("additional_write_policy", options.additional_write_policy != usual.additional_write_policy);
-  add("allow_auto_snapshot", options.allow_auto_snapshot != usual.allow_auto_snapshot);
   // Filters are as good as this, whatever is asked.
   add("bloom_filter_fp_chance", options.bloom_filter_fp_chance < usual.bloom_filter_fp_chance);
   add("cdc", options.cdc);

@@ -134,6 +134,21 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has lost rows that no other replica can restore"
           description: "`tholos repair status` names the lost token ranges."
+      - alert: TholosBackupOverdue
+        expr: >-
+          max by (job, namespace) (time() - tholos_backup_last_success_timestamp_seconds
+          > 1.5 * (tholos_backup_interval_seconds > 0))
+        for: 1h
+        labels: {severity: ticket}
+        annotations:
+          summary: "The last good backup is older than its schedule allows"
+          description: "`tholos backup status` on each node shows why its last backup failed."
+      - alert: TholosLogShippingBehind
+        expr: time() - (tholos_backup_log_shipped_timestamp_seconds > 0) > 2 * 3600
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} has not shipped its commit log for two hours"
+          description: "Its log says why. Unshipped segments take disk space, and their writes are in no backup."
       - alert: TholosClockWrong
         expr: abs(tholos_gossip_clock_ahead_microseconds) > 500000
         for: 5m

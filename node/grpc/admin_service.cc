@@ -1,7 +1,5 @@
 #include "node/grpc/admin_service.h"
 
-#include <sys/stat.h>
-
 #include <utility>
 
 #include "absl/strings/ascii.h"
@@ -14,6 +12,7 @@
 #include "cluster/ring_mover.h"
 #include "coordinator/system_schema.h"
 #include "node/errands.h"
+#include "node/grpc/backup_calls.h"
 #include "node/grpc/metadata_calls.h"
 #include "node/grpc/operator_calls.h"
 #include "node/grpc/repair_calls.h"
@@ -21,8 +20,6 @@
 #include "node/grpc/status.h"
 #include "node/process_stats.h"
 #include "proto/tholos/v1/admin.grpc.pb.h"
-#include "repair/service.h"
-#include "storage/directories.h"
 
 namespace tholos::node {
 namespace {
@@ -41,18 +38,6 @@ std::string_view KindName(data::ColumnKind kind) {
       return "regular";
   }
   return "";
-}
-
-// A snapshot's manifest is written last and never changes, so its modification time is when the snapshot
-// was taken. This also holds for the snapshots of earlier releases. Returns 0 if the file is missing.
-int64_t SnapshotMillis(const std::string& root, const data::TableSchema& table,
-                       const std::string& name) {
-  const std::string manifest =
-      base::StrCat(storage::TablesDirectory(root), "/", storage::TableDirectoryName(table),
-                   "/snapshots/", name, "/manifest");
-  struct stat status = {};
-  if (stat(manifest.c_str(), &status) != 0) return 0;
-  return absl::ToUnixMillis(absl::TimeFromTimespec(status.st_mtim));
 }
 
 void FillTable(const data::TableSchema& table, pb::SchemaTable* out) {
@@ -102,22 +87,57 @@ class AdminService : public pb::Admin::CallbackService {
   grpc::ServerUnaryReactor* Snapshot(grpc::CallbackServerContext* call,
                                      const pb::SnapshotRequest* request,
                                      pb::SnapshotResponse* response) override {
-    return Run(call, *request, RunSnapshot(*request, *response));
+    return Run(call, *request, RunSnapshot(deps_.node, *request, *response));
   }
   grpc::ServerUnaryReactor* ListSnapshots(grpc::CallbackServerContext* call,
                                           const pb::ListSnapshotsRequest* request,
                                           pb::ListSnapshotsResponse* response) override {
-    return Run(call, *request, FillSnapshots(*response));
+    return Run(call, *request, FillSnapshots(deps_.node, *response));
   }
   grpc::ServerUnaryReactor* RemoveSnapshot(grpc::CallbackServerContext* call,
                                            const pb::RemoveSnapshotRequest* request,
                                            pb::RemoveSnapshotResponse*) override {
-    return Run(call, *request, RunRemoveSnapshot(*request));
+    return Run(call, *request, RunRemoveSnapshot(deps_.node, *request));
   }
   grpc::ServerUnaryReactor* Restore(grpc::CallbackServerContext* call,
                                     const pb::RestoreRequest* request,
-                                    pb::RestoreResponse*) override {
-    return Run(call, *request, RunRestore(*request));
+                                    pb::RestoreResponse* response) override {
+    return Run(call, *request, RunRestore(deps_.node, *request, *response));
+  }
+  grpc::ServerUnaryReactor* CreateBackup(grpc::CallbackServerContext* call,
+                                         const pb::CreateBackupRequest* request,
+                                         pb::BackupJob* response) override {
+    return Run(call, *request, RunCreateBackup(deps_.node, *request, *response));
+  }
+  grpc::ServerUnaryReactor* RestoreTables(grpc::CallbackServerContext* call,
+                                          const pb::RestoreTablesRequest* request,
+                                          pb::BackupJob* response) override {
+    return Run(call, *request, RunRestoreTables(deps_.node, *request, *response));
+  }
+  grpc::ServerUnaryReactor* SnapshotCluster(grpc::CallbackServerContext* call,
+                                            const pb::SnapshotClusterRequest* request,
+                                            pb::BackupJob* response) override {
+    return Run(call, *request, RunSnapshotCluster(deps_.node, *request, *response));
+  }
+  grpc::ServerUnaryReactor* GetBackupJob(grpc::CallbackServerContext* call,
+                                         const pb::GetBackupJobRequest* request,
+                                         pb::BackupJob* response) override {
+    return Run(call, *request, FillBackupJob(deps_.node, *request, *response));
+  }
+  grpc::ServerUnaryReactor* CancelBackupJobs(grpc::CallbackServerContext* call,
+                                             const pb::CancelBackupJobsRequest* request,
+                                             pb::CancelBackupJobsResponse*) override {
+    return Run(call, *request, RunCancelBackupJobs(deps_.node));
+  }
+  grpc::ServerUnaryReactor* SetBackupSchedule(grpc::CallbackServerContext* call,
+                                              const pb::BackupSchedule* request,
+                                              pb::BackupSchedule* response) override {
+    return Run(call, *request, RunSetBackupSchedule(deps_.node, *request, *response));
+  }
+  grpc::ServerUnaryReactor* GetBackupStatus(grpc::CallbackServerContext* call,
+                                            const pb::GetBackupStatusRequest* request,
+                                            pb::GetBackupStatusResponse* response) override {
+    return Run(call, *request, FillBackupStatus(deps_.node, *response));
   }
   grpc::ServerUnaryReactor* ListRepairNeeds(grpc::CallbackServerContext* call,
                                             const pb::ListRepairNeedsRequest* request,
@@ -280,13 +300,13 @@ class AdminService : public pb::Admin::CallbackService {
   }
 
   // With the call as the audit log has it, unless it only asks, as its name says, or is one of the many
-  // that make up a repair. No request has a secret.
+  // that make up a repair. No request has a secret, unless it was put into a location by mistake.
   static Claim ClaimOf(const grpc::CallbackServerContext& call,
                        const google::protobuf::Message& request) {
     Claim claim = Claim::Of(call);
     const std::string& name = request.GetDescriptor()->name();
     if (!name.starts_with("Get") && !name.starts_with("List") && name != "RepairRangeRequest")
-      claim.call = base::StrCat(name, " { ", request.ShortDebugString(), " }");
+      claim.call = base::StrCat(name, " { ", DescribeWithoutSecrets(request), " }");
     return claim;
   }
 
@@ -418,58 +438,6 @@ class AdminService : public pb::Admin::CallbackService {
     THOLOS_CO_ASSIGN_OR_RETURN(const storage::TableStats after, co_await engine.Stats(table));
     response.set_sstables_before(before.sstables);
     response.set_sstables_after(after.sstables);
-    co_return absl::OkStatus();
-  }
-
-  void FillSnapshot(const data::TableId& id, const storage::TableSnapshot& snapshot,
-                    pb::SnapshotInfo* out) const {
-    if (const auto table = deps_.node.cluster()->schema().FindTable(id); table != nullptr) {
-      out->set_keyspace(table->keyspace);
-      out->set_table(table->name);
-      out->set_created_millis(
-          SnapshotMillis(deps_.node.options().data_directory, *table, snapshot.name));
-    }
-    out->set_name(snapshot.name);
-    out->set_sstables(snapshot.sstables);
-    out->set_bytes(snapshot.bytes);
-    out->set_own_bytes(snapshot.own_bytes);
-  }
-
-  base::Task<absl::Status> RunSnapshot(const pb::SnapshotRequest& request,
-                                       pb::SnapshotResponse& response) {
-    THOLOS_CO_ASSIGN_OR_RETURN(const data::TableId table,
-                               FindTable(request.keyspace(), request.table()));
-    const absl::Status complete =
-        deps_.node.repair().state().CheckComplete(table, {sstable::TokenInterval::All()});
-    if (!complete.ok()) {
-      co_return absl::FailedPreconditionError(
-          base::StrCat("the snapshot would be incomplete: ", base::ToStd(complete.message())));
-    }
-    THOLOS_CO_ASSIGN_OR_RETURN(const storage::TableSnapshot snapshot,
-                               co_await deps_.node.engine().Snapshot(table, request.name()));
-    FillSnapshot(table, snapshot, response.mutable_snapshot());
-    co_return absl::OkStatus();
-  }
-
-  base::Task<absl::Status> FillSnapshots(pb::ListSnapshotsResponse& response) {
-    THOLOS_CO_ASSIGN_OR_RETURN(const auto snapshots, co_await deps_.node.engine().ListSnapshots());
-    for (const auto& [table, snapshot] : snapshots) {
-      FillSnapshot(table, snapshot, response.add_snapshots());
-    }
-    co_return absl::OkStatus();
-  }
-
-  base::Task<absl::Status> RunRemoveSnapshot(const pb::RemoveSnapshotRequest& request) {
-    THOLOS_CO_ASSIGN_OR_RETURN(const data::TableId table,
-                               FindTable(request.keyspace(), request.table()));
-    co_return co_await deps_.node.engine().RemoveSnapshot(table, request.name());
-  }
-
-  base::Task<absl::Status> RunRestore(const pb::RestoreRequest& request) {
-    THOLOS_CO_ASSIGN_OR_RETURN(const data::TableId table,
-                               FindTable(request.keyspace(), request.table()));
-    THOLOS_CO_RETURN_IF_ERROR(co_await deps_.node.engine().RestoreSnapshot(table, request.name()));
-    deps_.node.ring().RequestCleanup();
     co_return absl::OkStatus();
   }
 

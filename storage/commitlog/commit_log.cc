@@ -19,6 +19,8 @@ constexpr size_t kUnusedBytesMax = 2 << 20;
 SegmentPoolOptions PoolOptions(const CommitLogOptions& options) {
   return {.directory = options.directory,
           .archive_directory = options.archive_directory,
+          .shipping = options.shipping,
+          .spool_directory = options.spool_directory,
           .shard = options.shard,
           .segment_bytes = options.segment_bytes,
           .batch = options.sync == CommitLogSync::kBatch,
@@ -181,6 +183,11 @@ bool CommitLog::FitsActive(uint64_t group_bytes) const {
 base::Task<void> CommitLog::WriteNextGroup() {
   Group group = std::move(queue_.front());
   queue_.pop_front();
+  if (options_.shipping != nullptr && options_.shipping->on()) {
+    const std::string mark = EncodeTimeMark(deps_.clock.WallMicros());
+    if (group.bytes.size() + mark.size() < RecordBytesMax(options_.segment_bytes))
+      AppendRecord(mark, &group.bytes);
+  }
   if (!FitsActive(group.bytes.size())) {
     if (absl::Status rotated = co_await Rotate(); !rotated.ok()) {
       Complete(std::move(group), rotated, {});

@@ -57,6 +57,8 @@ namespace tholos::storage {
 struct CommitLogOptions {
   std::string directory;          // of this shard alone
   std::string archive_directory;  // of this shard alone; empty: closed segments are not kept
+  const LogShipping* shipping = nullptr;  // may be null
+  std::string spool_directory;            // of this shard alone
   uint32_t shard = 0;
   uint64_t segment_bytes = 32 << 20;  // a multiple of 4096
   // Ids of new segments are above this: positions that were given out for ever (in manifests) may

@@ -33,9 +33,10 @@ struct GroupHeader {
   uint32_t body_bytes;
 };
 
-std::optional<GroupHeader> ReadGroupHeader(std::string_view bytes, LogPosition place) {
-  if (bytes.size() < place.offset + kGroupHeaderBytes) return std::nullopt;
-  const char* p = bytes.data() + place.offset;
+std::optional<GroupHeader> ReadGroupHeader(std::string_view bytes, LogPosition place,
+                                           uint64_t first = 0) {
+  if (first + bytes.size() < place.offset + kGroupHeaderBytes) return std::nullopt;
+  const char* p = bytes.data() + (place.offset - first);
   const uint64_t checksum = base::LoadFixed64(p);
   // Free space is mostly zeros: no need to hash it.
   if (checksum == 0) return std::nullopt;
@@ -45,16 +46,6 @@ std::optional<GroupHeader> ReadGroupHeader(std::string_view bytes, LogPosition p
   return GroupHeader{base::LoadFixed64(p + 8),
                      {base::LoadFixed64(p + 16), base::LoadFixed32(p + 24)},
                      base::LoadFixed32(p + 28)};
-}
-
-std::optional<ScannedGroup> ReadGroup(std::string_view bytes, LogPosition place) {
-  const auto header = ReadGroupHeader(bytes, place);
-  if (!header.has_value()) return std::nullopt;
-  const uint64_t body_at = place.offset + kGroupHeaderBytes;
-  if (header->body_bytes == 0 || header->body_bytes > bytes.size() - body_at) return std::nullopt;
-  const std::string_view body = bytes.substr(body_at, header->body_bytes);
-  if (base::Checksum64(body, SeedOf(place)) != header->body_checksum) return std::nullopt;
-  return ScannedGroup{place.offset, RoundUpToWord(body_at + body.size()), header->synced, body};
 }
 
 // A sector of what lies at `end` that was damaged: of the group whose header stands there, or else
@@ -212,11 +203,22 @@ void FinishGroup(LogPosition place, LogPosition synced, std::string* group) {
   group->resize(RoundUpToWord(group->size()), '\0');
 }
 
+std::optional<ScannedGroup> ReadGroupOfPart(std::string_view part, uint64_t part_offset,
+                                            LogPosition place) {
+  const auto header = ReadGroupHeader(part, place, part_offset);
+  if (!header.has_value()) return std::nullopt;
+  const uint64_t body_at = place.offset + kGroupHeaderBytes;
+  const std::string_view body = part.substr(body_at - part_offset, header->body_bytes);
+  if (body.empty() || body.size() != header->body_bytes) return std::nullopt;
+  if (base::Checksum64(body, SeedOf(place)) != header->body_checksum) return std::nullopt;
+  return ScannedGroup{place.offset, RoundUpToWord(body_at + body.size()), header->synced, body};
+}
+
 SegmentScan ScanSegment(const SegmentImage& image, uint64_t segment) {
   SegmentScan scan;
   const std::string_view bytes = std::string_view(image.stream).substr(0, kSegmentBytesMax);
   scan.header = DecodeSegmentHeader(bytes);
-  while (auto group = ReadGroup(bytes, {segment, scan.end})) {
+  while (auto group = ReadGroupOfPart(bytes, 0, {segment, scan.end})) {
     scan.end = group->end;
     scan.groups.push_back(*group);
   }

@@ -172,6 +172,10 @@ struct ScannedGroup {
   std::string_view body;
 };
 
+// The group at `place`, if there is a valid one. `part` is the segment's stream from `part_offset` on.
+std::optional<ScannedGroup> ReadGroupOfPart(std::string_view part, uint64_t part_offset,
+                                            LogPosition place);
+
 // What a segment file holds, judged by its own bytes alone. Offsets are those of the stream.
 struct SegmentScan {
   std::optional<SegmentHeader> header;

@@ -155,15 +155,20 @@ base::Task<void> SegmentPool::Seal(Segment segment) {
 
 base::Task<void> SegmentPool::Discard(uint64_t segment) {
   auto lock = co_await directory_.Acquire(1);
+  bool spooled = false;
   while (!sealed_.empty() && sealed_.begin()->first < segment) {
     const auto [id, sealed] = *sealed_.begin();
+    if (options_.shipping != nullptr && options_.shipping->Needs(options_.shard, id)) {
+      if (!(co_await LinkOrCopy(id, options_.spool_directory)).ok()) break;
+      spooled = true;
+    }
     if (archives() && !sealed.archived) co_await Archive(id);
     sealed_.erase(id);
     AddUsed(-static_cast<int64_t>(sealed.size));
     recycled_[id] = sealed.size;
   }
-  // The archive may have the same blocks.
-  co_await RemoveBeyond(archives() ? 0 : options_.recycled_max);
+  // The archive or the spool may have the same blocks.
+  co_await RemoveBeyond(archives() || spooled ? 0 : options_.recycled_max);
 }
 
 base::Task<absl::Status> SegmentPool::RemoveDurably(uint64_t id, uint64_t size) {
@@ -186,8 +191,7 @@ base::Task<void> SegmentPool::RemoveBeyond(size_t keep) {
 }
 
 base::Task<void> SegmentPool::Archive(uint64_t id) {
-  const std::string to = base::StrCat(options_.archive_directory, "/", SegmentFileName(id));
-  absl::Status archived = co_await LinkOrCopy(PathOf(id), to);
+  absl::Status archived = co_await LinkOrCopy(id, options_.archive_directory);
   if (archived.ok()) {
     sealed_[id].archived = true;
     archived_total_.Add();
@@ -198,12 +202,14 @@ base::Task<void> SegmentPool::Archive(uint64_t id) {
                                      " was not archived: ", base::ToStd(archived.message())));
 }
 
-base::Task<absl::Status> SegmentPool::LinkOrCopy(std::string from, std::string to) {
-  THOLOS_CO_RETURN_IF_ERROR(co_await MakeDirectoriesDurably(fs_, options_.archive_directory));
+base::Task<absl::Status> SegmentPool::LinkOrCopy(uint64_t id, std::string directory) {
+  const std::string from = PathOf(id);
+  const std::string to = base::StrCat(directory, "/", SegmentFileName(id));
+  THOLOS_CO_RETURN_IF_ERROR(co_await MakeDirectoriesDurably(fs_, directory));
   THOLOS_CO_ASSIGN_OR_RETURN(const bool exists, co_await fs_.Exists(to));
   if (exists) co_return absl::OkStatus();
   const absl::Status linked = co_await fs_.Link(from, to);
-  if (linked.ok()) co_return co_await fs_.SyncDirectory(options_.archive_directory);
+  if (linked.ok()) co_return co_await fs_.SyncDirectory(directory);
   THOLOS_CO_ASSIGN_OR_RETURN(std::string bytes,
                              co_await base::ReadFile(fs_, from, kSegmentBytesMax));
   co_return co_await base::WriteFileAtomically(fs_, to, std::move(bytes));

@@ -15,6 +15,8 @@
 // - With an archive, a sealed segment is linked there (copied where no link is possible), and no
 //   file is recycled: the archive has the same blocks. A segment that cannot be archived is tried
 //   once more when it is discarded; then it goes, with an error in the log and a counter.
+// - A segment that is still to be shipped (shipping.h) is linked into the spool instead of being
+//   recycled. It stays in the log as long as that fails.
 //
 // Confined to the loop of its shard. The owner ends every call before it destroys the pool.
 #pragma once
@@ -33,12 +35,15 @@
 #include "base/log.h"
 #include "base/metrics.h"
 #include "storage/commitlog/segment_format.h"
+#include "storage/commitlog/shipping.h"
 
 namespace tholos::storage {
 
 struct SegmentPoolOptions {
-  std::string directory;          // of this shard alone
-  std::string archive_directory;  // of this shard alone; empty: no archive
+  std::string directory;                  // of this shard alone
+  std::string archive_directory;          // of this shard alone; empty: no archive
+  const LogShipping* shipping = nullptr;  // may be null
+  std::string spool_directory;            // of this shard alone
   uint32_t shard = 0;
   uint64_t segment_bytes = 32 << 20;
   bool batch = true;  // of the segments' headers
@@ -104,7 +109,7 @@ class SegmentPool {
   base::Task<absl::Status> RemoveDurably(uint64_t id, uint64_t size);
   base::Task<void> RemoveBeyond(size_t keep);
   base::Task<void> Archive(uint64_t id);
-  base::Task<absl::Status> LinkOrCopy(std::string from, std::string to);
+  base::Task<absl::Status> LinkOrCopy(uint64_t id, std::string directory);
   void AddBytes(int64_t delta);
   void AddUsed(int64_t delta) { used_bytes_ += static_cast<uint64_t>(delta); }
 

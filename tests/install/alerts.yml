@@ -35,3 +35,21 @@ tests:
       - expr: count by (alertname, file) (ALERTS{alertstate="firing"})
         eval_time: 1m
         exp_samples: [{labels: '{alertname="TholosCertificateExpires", file="node.crt"}', value: 1}]
+  - name: hourly backups stop in one cluster, go on in another, and are not scheduled in a third
+    interval: 1m
+    input_series:
+      - {series: 'tholos_backup_interval_seconds{namespace="stopped"}', values: 3600x200}
+      - {series: 'tholos_backup_last_success_timestamp_seconds{namespace="stopped"}', values: 60x200}
+      - {series: 'tholos_backup_log_shipped_timestamp_seconds{namespace="stopped"}', values: 60x200}
+      - {series: 'tholos_backup_interval_seconds{namespace="well"}', values: 3600x200}
+      - {series: 'tholos_backup_last_success_timestamp_seconds{namespace="well"}', values: 0+60x200}
+      - {series: 'tholos_backup_log_shipped_timestamp_seconds{namespace="well"}', values: 0+60x200}
+      - {series: 'tholos_backup_interval_seconds{namespace="none"}', values: 0x200}
+      - {series: 'tholos_backup_last_success_timestamp_seconds{namespace="none"}', values: 0x200}
+      - {series: 'tholos_backup_log_shipped_timestamp_seconds{namespace="none"}', values: 0x200}
+    promql_expr_test:
+      - expr: count by (alertname, namespace) (ALERTS{alertstate="firing"})
+        eval_time: 180m
+        exp_samples:
+          - {labels: '{alertname="TholosBackupOverdue", namespace="stopped"}', value: 1}
+          - {labels: '{alertname="TholosLogShippingBehind", namespace="stopped"}', value: 1}

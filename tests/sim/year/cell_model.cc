@@ -59,7 +59,8 @@ std::vector<CellModel::Standing> CellModel::StandingsFor(const Request& read) co
     if (change.overwritten && standing.binds) standing.possible = false;
     if (change.ttl_seconds == 0) continue;
     // Expiry counts in whole seconds.
-    standing.may_have_expired = read.ended + error >= earliest + (change.ttl_seconds - 1) * kSecond;
+    standing.may_have_expired = std::max(read.ended, read.expiry_checked) + error >=
+                                earliest + (change.ttl_seconds - 1) * kSecond;
     standing.has_expired = read.began - error > latest + change.ttl_seconds * kSecond;
   }
   return standings;

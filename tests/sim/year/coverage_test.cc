@@ -26,7 +26,7 @@ const std::set<std::string>& ReadOnlyCommands() {
   static const std::set<std::string> kCommands = {
       "GetStatus", "GetRing", "GetSchema", "ListSnapshots", "ListRepairNeeds", "GetMetadataLog",
       "GetRingChange", "GetMetrics", "GetNode", "GetGossip", "GetReplicas", "GetTableStats",
-      "GetActivity", "GetRepairStatus",
+      "GetActivity", "GetRepairStatus", "GetBackupJob", "GetBackupStatus",
       // The service takes these actions only as plans.
       "ChangeRing/NONE", "ChangeRing/JOIN", "ChangeRing/REPLACE", "ChangeRing/REPLICATE"};
   return kCommands;
@@ -70,6 +70,7 @@ TEST(YearCoverageTest, EveryStatementAndEveryCommandThatChangesANodeIsSent) {
       {{"deletes", "batches", "indexes", "truncate", "recreate", "catalog", "maintenance",
         "replication", "fewer_replicas"},
        {"Restore", "Drain", "Compact", "SetAutoCompaction", "SetTraceProbability", "SetRepair"}},
+      {{"backups"}, {"CreateBackup", "RestoreTables", "SnapshotCluster", "CancelBackupJobs"}},
       {{"damaged_file"}, {"Scrub"}},
       {{"decommission", "dead_node"}, {"ChangeRing/DECOMMISSION", "ChangeRing/REMOVE"}},
       {{"move", "cancel"},

@@ -41,6 +41,7 @@ constexpr FeatureInfo kFeatureTable[] = {
     {kRangesReturn, "ranges_return", 0.3, "Nodes lose ranges and get them back after a purge."},
     {kLeaveWithHints, "leave_with_hints", 0.25, "A node is decommissioned while it holds hints."},
     {kShrinkToOne, "shrink_to_one", 0.1, "At the end all nodes but one are decommissioned."},
+    {kBackups, "backups", 0.3, "Backups, snapshots and points in time are restored beside the tables, while the store fails too."},
 
     {kTwoDatacenters, "two_datacenters", 0.45, "The cluster has two datacenters."},
     {kDeadNode, "dead_node", 0.4, "A machine or its disk is lost, and the node is replaced or removed."},

@@ -43,6 +43,7 @@ enum class Feature : uint8_t {
   kRangesReturn,
   kLeaveWithHints,
   kShrinkToOne,
+  kBackups,
   // Faults.
   kTwoDatacenters,
   kDeadNode,

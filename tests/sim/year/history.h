@@ -45,6 +45,8 @@ struct Request {
   Micros ended = kNever;
   Result result = Result::kPending;
   std::string answer;
+  // For a read of the past, which a restored table stands for: when its values were checked for expiry.
+  Micros expiry_checked = 0;
 
   std::string ToString() const;
 };

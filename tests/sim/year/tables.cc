@@ -163,6 +163,20 @@ Task<void> Tables::EmptyTable() {
   wipes.back().epoch = answer.epoch;
 }
 
+void Tables::CheckCopy(const std::string& table, const Request& read, const Answer& rows) {
+  Partitions found = CellsOf(rows);
+  const size_t count = table == "cells"    ? cells_.size()
+                       : table == "ledger" ? ledger_.size()
+                                           : counters_.size();
+  for (size_t p = 0; p < count; ++p) {
+    const CellModel& model = table == "cells"    ? cells_[p]
+                             : table == "ledger" ? ledger_[p]
+                                                 : counters_[p].model;
+    Report(base::StrCat("the restored copy of ", table, ", partition ", p),
+           model.Check(read, {}, found[static_cast<int64_t>(p)]));
+  }
+}
+
 Task<void> Tables::Audit() {
   std::vector<Task<void>> audits;
   audits.reserve(kLedgerPartitions);

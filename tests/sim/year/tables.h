@@ -58,6 +58,8 @@ class Tables {
   Task<void> EmptyTable();
   // Checks all three tables. The cluster is at rest, and the clients are paused.
   Task<void> Audit();
+  // Checks all rows of a restored copy of a table. They must be what `read` could have returned.
+  void CheckCopy(const std::string& table, const Request& read, const Answer& rows);
 
  private:
   // A statement on one partition, and what it changes.

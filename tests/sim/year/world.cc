@@ -66,6 +66,7 @@ World::World(const RunOptions& options, Coverage* coverage)
       print_history_(options.print_history),
       coverage_(coverage),
       random_(base::Checksum64("year", options.seed)),
+      stores_(options.seed),
       cluster_(MakeClusterOptions(options)),
       links_(cluster_.network(), cluster_.simulation().Stream("links")),
       driver_(cluster_.simulation().AddNode("driver", {.shards = 1, .background_loops = 0})),
@@ -105,6 +106,12 @@ ClusterOptions World::MakeClusterOptions(const RunOptions& options) {
             // No request of this workload has a longer timeout.
             node.repair.request_time_max = absl::Seconds(5);
             node.replace_forced = (replace_forced_ & Only(n)) != 0;
+            if (!Has(Feature::kBackups)) return;
+            node.backup = {.stores = &stores_,
+                           .free_bytes_min = 1,
+                           .patience = absl::Seconds(100),
+                           .piece_bytes = 16 << 10,
+                           .part_bytes = 2 << 10};
           }};
 }
 

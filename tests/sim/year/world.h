@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "backup/testing/memory_stores.h"
 #include "base/async/event.h"
 #include "base/async/task.h"
 #include "base/uuid.h"
@@ -57,6 +58,7 @@ class World {
   RunReport Run(Task<void> script);
 
   SimCluster& cluster() { return cluster_; }
+  backup::MemoryStores& stores() { return stores_; }
   Links& links() { return links_; }
   Timeline& timeline() { return timeline_; }
   RunReport& report() { return report_; }
@@ -147,6 +149,7 @@ class World {
   Coverage* const coverage_;
   base::RandomStream random_;
   NodeSet replace_forced_ = 0;
+  backup::MemoryStores stores_;
   SimCluster cluster_;
   Links links_;
   base::sim::SimNode& driver_;

@@ -43,6 +43,7 @@ Task<void> Year::Script() {
     co_await base::SleepFor(absl::Seconds(6));
   }
   co_await Audit();
+  if (world_.Has(kBackups)) co_await backups_.Finish();
   co_await CheckReplicasBecomeEqual();
 }
 
@@ -62,6 +63,7 @@ Task<void> Year::SetUp() {
   world_.Note(base::StrCat(cluster.InUse().size(), " nodes, ", replication));
   (void)co_await world_.Execute("CREATE KEYSPACE IF NOT EXISTS y WITH " + replication);
   for (const char* table : kTableNames) (void)co_await world_.Execute(DefinitionOf(table));
+  if (world_.Has(Feature::kBackups)) co_await backups_.SetUp();
   co_await AwaitRest();
 }
 
@@ -90,6 +92,7 @@ void Year::StartClients() {
     });
   }
   start(1, 8000, [this] { return Maintain(); });
+  if (world_.Has(kBackups)) start(1, 1500, [this] { return backups_.Step(); });
 }
 
 // Whether these commands succeed is not the point: reads must not notice either way.
@@ -171,6 +174,7 @@ Task<void> Year::Audit() {
   world_.Note("audit");
   co_await tables_.Audit();
   co_await locks_.Audit();
+  if (world_.Has(Feature::kBackups)) co_await backups_.Audit();
   world_.ResumeClients();
 }
 

@@ -6,7 +6,7 @@
 //   history.h, *_model.h what may be answered; they share no code with the product
 //   world.h              the cluster, and how scripts reach it
 //   tables.h, locks.h    the clients; also catalog.h
-//   admin.h              the operator's commands
+//   admin.h              the operator's commands; also backups.h
 //   storm.h              background faults; links.h and disks.h have the means
 //   episodes_*.cc        the episodes, with the faults that are aimed at them
 #pragma once
@@ -16,6 +16,7 @@
 #include <vector>
 
 #include "tests/sim/year/admin.h"
+#include "tests/sim/year/backups.h"
 #include "tests/sim/year/locks.h"
 #include "tests/sim/year/replication.h"
 #include "tests/sim/year/storm.h"
@@ -32,6 +33,7 @@ class Year {
         admin_(world_),
         tables_(world_),
         locks_(world_),
+        backups_(world_, tables_),
         storm_(world_) {}
 
   RunReport Run() { return world_.Run(Script()); }
@@ -118,6 +120,7 @@ class Year {
   Admin admin_;
   Tables tables_;
   Locks locks_;
+  Backups backups_;
   Storm storm_;
   Links::Handle stalled_hints_;
   bool ledger_burst_ = false;  // more clients write to the ledger

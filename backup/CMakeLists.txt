@@ -1,0 +1,37 @@
+tholos_module(backup
+  SOURCES
+    bulk_load.cc
+    context.cc
+    coverage.cc
+    create.cc
+    directory_store.cc
+    log_index.cc
+    log_replay.cc
+    log_shipper.cc
+    manifest.cc
+    objects.cc
+    peers.cc
+    pieces.cc
+    prune.cc
+    repository.cc
+    restore.cc
+    restore_schema.cc
+    scheduler.cc
+    service.cc
+    snapshots.cc
+    sources_backup.cc
+    sources_local.cc
+    store.cc
+    worker.cc
+  SEEDED bulk_load.cc create.cc log_replay.cc
+  DEPS base data sstable ring rpc storage gossip replica coordinator cluster
+  TESTS
+    plans_test.cc
+    prune_test.cc
+  TEST_DEPS base_sim)
+
+# The stores of real programs. The node itself, which the embedded database has too, does not need libcurl.
+add_library(tholos_backup_s3 STATIC s3/client.cc s3/real_stores.cc s3/s3_store.cc)
+target_link_libraries(tholos_backup_s3 PUBLIC tholos_backup PRIVATE PkgConfig::curl PkgConfig::pugixml PkgConfig::crypto)
+
+tholos_fuzzer(backup_files_fuzz SOURCES files_fuzz.cc LIBS tholos_backup)

@@ -1,0 +1,110 @@
+// The encoding of this module's messages and files (docs/format-backup.md).
+//
+// A record lists its members in `Fields`, and they are written in that order without tags. Numbers are
+// varints, strings and vectors begin with their length, and a UUID has 16 bytes. A file is a record in an
+// envelope: magic (8) | version (4) | record | XXH3-64 of all that (8).
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <tuple>
+#include <type_traits>
+
+#include "absl/status/statusor.h"
+#include "base/checksum.h"
+#include "base/coding.h"
+#include "base/strings.h"
+#include "base/uuid_coding.h"
+#include "replica/token_set.h"
+
+namespace tholos::backup {
+
+using replica::TokenSet;
+
+inline constexpr uint32_t kFileVersion = 1;
+
+template <typename T>
+void PutField(std::string* out, const T& value) {
+  if constexpr (std::is_same_v<T, std::string>) {
+    base::PutBytes(out, value);
+  } else if constexpr (std::is_same_v<T, base::Uuid>) {
+    base::PutUuid(out, value);
+  } else if constexpr (std::is_same_v<T, TokenSet>) {
+    replica::PutTokenSet(out, value);
+  } else if constexpr (std::is_same_v<T, int64_t>) {
+    base::PutSignedVarint(out, value);
+  } else if constexpr (std::is_unsigned_v<T>) {
+    base::PutVarint(out, value);
+  } else if constexpr (requires { T::Fields(value); }) {
+    std::apply([out](const auto&... field) { (PutField(out, field), ...); }, T::Fields(value));
+  } else {
+    base::PutVarint(out, value.size());
+    for (const auto& element : value) PutField(out, element);
+  }
+}
+
+template <typename T>
+void TakeField(base::Reader* in, T& value) {
+  if constexpr (std::is_same_v<T, std::string>) {
+    value = in->Bytes();
+  } else if constexpr (std::is_same_v<T, base::Uuid>) {
+    value = base::TakeUuid(in);
+  } else if constexpr (std::is_same_v<T, TokenSet>) {
+    value = replica::TakeTokenSet(in);
+  } else if constexpr (std::is_same_v<T, int64_t>) {
+    value = in->SignedVarint();
+  } else if constexpr (std::is_unsigned_v<T>) {
+    value = static_cast<T>(in->Varint());
+  } else if constexpr (requires { T::Fields(value); }) {
+    std::apply([in](auto&... field) { (TakeField(in, field), ...); }, T::Fields(value));
+  } else {
+    for (size_t left = in->Count(1); left > 0 && in->ok(); --left)
+      TakeField(in, value.emplace_back());
+  }
+}
+
+template <typename T>
+std::string EncodeRecord(const T& record) {
+  std::string out;
+  PutField(&out, record);
+  return out;
+}
+
+// kDataLoss names `what`.
+template <typename T>
+absl::StatusOr<T> DecodeRecord(std::string_view bytes, std::string_view what) {
+  base::Reader in(bytes);
+  T record{};
+  TakeField(&in, record);
+  if (!in.AtEnd()) return absl::DataLossError(base::StrCat(what, " is malformed"));
+  return record;
+}
+
+template <typename T>
+std::string EncodeFile(const T& record) {
+  static_assert(T::kMagic.size() == 8);
+  std::string out(T::kMagic);
+  base::PutFixed32(&out, kFileVersion);
+  PutField(&out, record);
+  base::PutFixed64(&out, base::Checksum64(out));
+  return out;
+}
+
+// kDataLoss, or kFailedPrecondition for a newer version. Both name the file.
+template <typename T>
+absl::StatusOr<T> DecodeFile(std::string_view bytes, std::string_view name) {
+  constexpr size_t kHeaderBytes = 12;
+  constexpr size_t kChecksumBytes = 8;
+  const bool whole = bytes.size() >= kHeaderBytes + kChecksumBytes && bytes.starts_with(T::kMagic);
+  const std::string_view checked = bytes.substr(0, whole ? bytes.size() - kChecksumBytes : 0);
+  if (!whole || base::LoadFixed64(bytes.data() + checked.size()) != base::Checksum64(checked))
+    return absl::DataLossError(base::StrCat(name, " is damaged: its checksum is wrong"));
+  if (const uint32_t version = base::LoadFixed32(bytes.data() + 8); version != kFileVersion) {
+    return absl::FailedPreconditionError(base::StrCat(
+        name, " has format version ", version, "; this release reads version ", kFileVersion));
+  }
+  return DecodeRecord<T>(checked.substr(kHeaderBytes), name);
+}
+
+}  // namespace tholos::backup

@@ -1,0 +1,440 @@
+#include "backup/create.h"
+
+#include <algorithm>
+#include <cstdlib>
+#include <map>
+#include <utility>
+
+#include "absl/strings/str_join.h"
+#include "backup/coverage.h"
+#include "backup/repository.h"
+#include "backup/text.h"
+#include "base/status_macros.h"
+#include "coordinator/system_schema.h"
+
+namespace tholos::backup {
+namespace {
+
+using Tables = std::vector<std::shared_ptr<const data::TableSchema>>;
+
+absl::StatusOr<Tables> SelectTables(const data::Schema& schema,
+                                    const std::vector<std::string>& names) {
+  Tables tables = schema.tables();
+  std::erase_if(tables, [&names](const auto& table) {
+    return !IsBackedUp(*table) || !Selects(names, *table);
+  });
+  for (const std::string& name : names) {
+    const bool is_keyspace =
+        schema.FindKeyspace(name) != nullptr && !coordinator::IsBuiltInKeyspace(name);
+    if (!is_keyspace && std::ranges::none_of(
+                            tables, [&name](const auto& table) { return Selects({name}, *table); }))
+      return absl::InvalidArgumentError(base::StrCat("there is no keyspace or table ", name));
+  }
+  return tables;
+}
+
+// The snapshots of the selected tables on all nodes that are up.
+class ClusterSnapshot {
+ public:
+  ClusterSnapshot(Context& context, Peers& peers, Job& job, std::string name)
+      : context_(context), peers_(peers), job_(job), name_(std::move(name)) {}
+
+  Task<absl::Status> Take(std::vector<std::string> names, bool partial, int64_t expires_micros) {
+    metadata = context_.cluster.metadata();
+    state_ = metadata->State();
+    THOLOS_CO_ASSIGN_OR_RETURN(tables, SelectTables(*metadata->schema, names));
+    SnapshotStep step{name_, {}, metadata->members_epoch, expires_micros};
+    for (const auto& table : tables) step.tables.push_back(table->id);
+    for (const auto& [node, member] : metadata->members) LeaveOut(node, peers_.CheckUp(node));
+    if (!partial) THOLOS_CO_RETURN_IF_ERROR(CheckLiveNodes());
+    began_micros = context_.NowMicros();
+    const base::MonotonicTime asked_at = context_.clock.Now();
+    asked_ = peers_.LiveMembers();
+    const auto answers =
+        co_await peers_.RunOnAll(asked_, Step::kSnapshot, EncodeRecord(step), job_);
+    for (size_t i = 0; i < asked_.size(); ++i) {
+      auto result = answers[i].ok() ? DecodeRecord<SnapshotResult>(*answers[i], "a snapshot")
+                                    : answers[i].status();
+      LeaveOut(asked_[i], result.status());
+      if (result.ok() && result->copies.size() == tables.size())
+        results[asked_[i]] = *std::move(result);
+    }
+    for (const auto& [node, why] : absent)
+      if (absl::IsAlreadyExists(why)) co_return why;
+    SettleTimes(context_.clock.Now() - asked_at);
+    co_return co_await CatchUpWithNodes(std::move(names));
+  }
+
+  void LeaveOut(const ring::NodeId& node, const absl::Status& why) {
+    if (why.ok()) return;
+    results.erase(node);
+    absent[node] = why;
+  }
+
+  TokenSet Uncovered(size_t table) const {
+    std::map<ring::NodeId, TokenSet> copies;
+    for (const auto& [node, result] : results) copies[node] = result.copies[table].note.complete;
+    return context_.faults.coverage_unchecked
+               ? TokenSet()
+               : UncoveredTokens(*state_, tables[table]->keyspace, copies);
+  }
+
+  absl::Status CheckCoverage() const {
+    for (size_t i = 0; i < tables.size(); ++i)
+      if (!Uncovered(i).empty()) return TooFewReplicas(*tables[i]);
+    return absl::OkStatus();
+  }
+
+  // A node that had a snapshot of that name already keeps it.
+  Task<void> Remove(std::vector<std::string> names) {
+    std::erase_if(asked_, [&](const ring::NodeId& node) {
+      return absent.contains(node) && absl::IsAlreadyExists(absent.at(node));
+    });
+    return peers_.Tell(asked_, Step::kRemoveSnapshot,
+                       EncodeRecord(FindStep{std::move(names), name_}));
+  }
+
+  cluster::Metadata::Ptr metadata;
+  Tables tables;
+  std::map<ring::NodeId, SnapshotResult> results;
+  std::map<ring::NodeId, absl::Status> absent;
+  int64_t began_micros = 0;
+  int64_t ended_micros = 0;
+
+ private:
+  absl::Status TooFewReplicas(const data::TableSchema& table) const {
+    std::vector<std::string> reasons;
+    absl::StatusCode code = absl::StatusCode::kUnavailable;
+    for (const auto& [node, why] : absent) {
+      if (reasons.size() < 3) reasons.push_back(MessageOf(why));
+      if (absl::IsDataLoss(why)) code = why.code();
+    }
+    if (reasons.empty())
+      reasons.emplace_back("replicas have lost data that repair has not restored yet");
+    return {code, base::StrCat("too few replicas of ", table.QualifiedName(),
+                               " can give their data: ", absl::StrJoin(reasons, "; "),
+                               ". `backup create --partial` takes what there is")};
+  }
+
+  absl::Status CheckLiveNodes() const {
+    if (absent.empty() || context_.faults.coverage_unchecked) return absl::OkStatus();
+    std::map<ring::NodeId, TokenSet> copies;
+    for (const ring::NodeId& node : peers_.LiveMembers())
+      copies[node] = {sstable::TokenInterval::All()};
+    for (const auto& table : tables)
+      if (!UncoveredTokens(*state_, table->keyspace, copies).empty()) return TooFewReplicas(*table);
+    return absl::OkStatus();
+  }
+
+  // A clock may have jumped before gossip could tell, so times far from the median do not count.
+  void SettleTimes(absl::Duration elapsed) {
+    std::vector<int64_t> times;
+    for (const auto& [node, result] : results) {
+      times.push_back(result.began_micros);
+      times.push_back(result.ended_micros);
+    }
+    times.push_back(began_micros);
+    std::ranges::sort(times);
+    const int64_t median = times[times.size() / 2];
+    const auto is_wrong = [&](int64_t micros) {
+      return std::abs(micros - median) > absl::ToInt64Microseconds(elapsed) + kClockErrorMicros;
+    };
+    std::erase_if(times, is_wrong);
+    began_micros = times.front();
+    ended_micros = times.back();
+    for (auto& [node, result] : results)
+      if (is_wrong(result.began_micros)) result.began_micros = began_micros;
+  }
+
+  // The definitions are those from after the snapshots, so that they know every column in the files.
+  Task<absl::Status> CatchUpWithNodes(std::vector<std::string> names) {
+    const base::Deadline deadline = context_.clock.Now() + absl::Seconds(10);
+    for (const auto& [node, result] : results) {
+      THOLOS_CO_RETURN_IF_ERROR(co_await context_.cluster.follower().CatchUp(
+          result.epoch, state_->Find(node)->internode, deadline));
+    }
+    if (const int64_t now = context_.NowMicros(); now < ended_micros + kClockErrorMicros)
+      ended_micros = std::max(ended_micros, now);
+    const cluster::Metadata::Ptr before = std::exchange(metadata, context_.cluster.metadata());
+    THOLOS_CO_ASSIGN_OR_RETURN(const Tables now, SelectTables(*metadata->schema, names));
+    const auto id_of = [](const auto& table) { return table->id; };
+    if (metadata->members_epoch == before->members_epoch &&
+        std::ranges::equal(tables, now, {}, id_of, id_of))
+      co_return absl::OkStatus();
+    co_return absl::AbortedError("the ring or the schema has changed");
+  }
+
+  Context& context_;
+  Peers& peers_;
+  Job& job_;
+  const std::string name_;
+  ring::ClusterState::Ptr state_;
+  std::vector<ring::NodeId> asked_;
+};
+
+// One attempt at a backup. The steps are those of prune.cc.
+class BackupAttempt {
+ public:
+  BackupAttempt(Context& context, Peers& peers, Job& job, const BackupRequest& request,
+                Store& store)
+      : context_(context),
+        peers_(peers),
+        job_(job),
+        request_(request),
+        store_(store),
+        attempt_(TagOf(job) + context.NewName().substr(8)),
+        marker_(PendingKey(context.NowMicros(), attempt_)),
+        snapshot_name_(base::StrCat(kBackupSnapshotPrefix, attempt_)),
+        snapshot_(context, peers, job, snapshot_name_) {}
+
+  static std::string TagOf(const Job& job) { return job.id.ToString().substr(0, 8); }
+
+  Task<absl::StatusOr<BackupManifest>> Run() {
+    auto manifest = co_await RunSteps();
+    co_await snapshot_.Remove({});
+    co_return manifest;
+  }
+
+ private:
+  Task<absl::StatusOr<BackupManifest>> RunSteps() {
+    job_.phase = "taking snapshots";
+    const Schedule schedule = Schedule::Of(*context_.cluster.metadata());
+    THOLOS_CO_RETURN_IF_ERROR(co_await snapshot_.Take(request_.names, request_.partial, 0));
+    if (!request_.partial) THOLOS_CO_RETURN_IF_ERROR(snapshot_.CheckCoverage());
+    job_.phase = "sending files";
+    THOLOS_CO_RETURN_IF_ERROR(co_await FindReusable());
+    THOLOS_CO_RETURN_IF_ERROR(co_await Upload());
+    const absl::Status covered = snapshot_.CheckCoverage();
+    if (job_.stop) co_return absl::CancelledError("the backup was stopped");
+    if (!covered.ok() && (!request_.partial || snapshot_.results.empty())) co_return covered;
+    BackupManifest manifest = MakeManifest();
+    manifest.partial = !covered.ok();
+    if (schedule.location == request_.location) manifest.log_stream = schedule.log_stream;
+    THOLOS_CO_RETURN_IF_ERROR(co_await Commit(manifest));
+    for (const auto& [node, why] : snapshot_.absent)
+      job_.Say("note: one node's files are left out: " + MessageOf(why));
+    if (manifest.partial)
+      job_.Say("warning: the backup is partial, and may lack acknowledged writes: " +
+               MessageOf(covered));
+    co_return manifest;
+  }
+
+  // The tokens of a copy that go into the backup. Where too few replicas are complete, all that is there does.
+  std::vector<SourceFile> FilesOf(const Copy& copy, const TokenSet& uncovered) const {
+    const TokenSet wanted =
+        replica::Union(copy.note.complete, replica::Common(copy.note.owned, uncovered));
+    std::vector<SourceFile> files;
+    for (SourceFile file : copy.files) {
+      file.tokens = replica::Common(file.tokens, wanted);
+      if (!file.tokens.empty()) files.push_back(std::move(file));
+    }
+    return files;
+  }
+
+  Task<absl::Status> FindReusable() {
+    std::map<std::string, uint64_t> sizes;
+    for (const auto& [node, result] : snapshot_.results)
+      for (const Copy& copy : result.copies)
+        for (const SourceFile& file : copy.files) sizes[file.identity + ".sst"] = file.bytes;
+    THOLOS_CO_ASSIGN_OR_RETURN(const auto objects, co_await store_.List(kDataPrefix));
+    PendingBackup pending;
+    for (const auto& [key, bytes] : objects) {
+      const auto size = sizes.find(key.substr(key.rfind('/') + 1));
+      const bool allowed = !request_.full || key.starts_with(kDataPrefix + TagOf(job_));
+      if (allowed && size != sizes.end() && size->second == bytes) pending.keys.push_back(key);
+    }
+    const std::string marker = EncodeFile(pending);
+    THOLOS_CO_RETURN_IF_ERROR(co_await store_.Put(marker_, marker));
+    THOLOS_CO_ASSIGN_OR_RETURN(
+        const auto safe, co_await SafeToReuse(store_, {pending.keys.begin(), pending.keys.end()}));
+    // Of several objects for one file, the last one that was sent is taken: a full backup may have
+    // replaced a damaged one.
+    for (const std::string& key : safe) reusable_[key.substr(key.rfind('/') + 1)].push_back(key);
+    co_return co_await PreferNewest();
+  }
+
+  Task<absl::Status> PreferNewest() {
+    if (std::ranges::none_of(reusable_, [](const auto& entry) { return entry.second.size() > 1; }))
+      co_return absl::OkStatus();
+    THOLOS_CO_ASSIGN_OR_RETURN(const auto ids, co_await ListBackupIds(store_));
+    for (const std::string& id : ids) {
+      const std::string prefix = kDataPrefix + id.substr(id.rfind('-') + 1);
+      for (auto& [name, keys] : reusable_)
+        std::ranges::stable_partition(
+            keys, [&prefix](const std::string& key) { return key.starts_with(prefix); });
+    }
+    co_return absl::OkStatus();
+  }
+
+  std::string KeyOf(const SourceFile& file) const {
+    const auto reused = reusable_.find(file.identity + ".sst");
+    return reused != reusable_.end()
+               ? reused->second.front()
+               : base::StrCat(kDataPrefix, attempt_, "/", file.identity, ".sst");
+  }
+
+  Task<absl::Status> Upload() {
+    const TokenSet in_doubt =
+        request_.partial ? TokenSet{sstable::TokenInterval::All()} : TokenSet();
+    std::vector<ring::NodeId> nodes;
+    std::vector<Peers::Answer> uploads;
+    job_.done_bytes = job_.total_bytes = 0;
+    for (const auto& [node, result] : snapshot_.results) {
+      UploadStep step{request_.location, marker_, snapshot_name_, {}};
+      for (const Copy& copy : result.copies) {
+        for (const SourceFile& file : FilesOf(copy, in_doubt)) {
+          if (reusable_.contains(file.identity + ".sst")) continue;
+          step.files.push_back({file.key, KeyOf(file)});
+          job_.total_bytes += file.bytes;
+        }
+      }
+      nodes.push_back(node);
+      uploads.push_back(peers_.Run(node, Step::kUpload, EncodeRecord(step), job_));
+    }
+    const auto answers = co_await base::WhenAll(std::move(uploads));
+    for (size_t i = 0; i < nodes.size(); ++i) {
+      const absl::Status& status = answers[i].status();
+      // A node with wrong settings must not be left out of every backup unnoticed.
+      if (!status.ok() && !MayPass(status) && !absl::IsNotFound(status) &&
+          !absl::IsDataLoss(status))
+        co_return status;
+      snapshot_.LeaveOut(nodes[i], status);
+    }
+    co_return absl::OkStatus();
+  }
+
+  BackupManifest MakeManifest() const {
+    const std::string time = absl::FormatTime(
+        "%Y%m%dT%H%M%E3SZ", absl::FromUnixMicros(snapshot_.began_micros), absl::UTCTimeZone());
+    BackupManifest manifest{.id = base::StrCat(time, "-", TagOf(job_)),
+                            .began_micros = snapshot_.began_micros,
+                            .ended_micros = snapshot_.ended_micros,
+                            .names = request_.names,
+                            .scheduled = request_.scheduled,
+                            .metadata = snapshot_.metadata->Encode(),
+                            .sent_bytes = job_.done_bytes};
+    for (size_t i = 0; i < snapshot_.tables.size(); ++i) {
+      TableBackup& table = manifest.tables.emplace_back(TableBackup{snapshot_.tables[i]->id, {}});
+      const TokenSet uncovered = snapshot_.Uncovered(i);
+      TokenSet taken;
+      for (const auto& [node, result] : snapshot_.results) {
+        for (SourceFile& file : FilesOf(result.copies[i], uncovered)) {
+          if (context_.faults.one_copy_restored) file.tokens = replica::Minus(file.tokens, taken);
+          file.key = KeyOf(file);
+          file.node = {};
+          table.files.push_back(std::move(file));
+        }
+        if (context_.faults.one_copy_restored)
+          taken = replica::Union(taken, result.copies[i].note.complete);
+      }
+    }
+    for (const auto& [node, result] : snapshot_.results)
+      manifest.snapshots.push_back({node, result.began_micros});
+    return manifest;
+  }
+
+  Task<absl::Status> CheckMarker() {
+    const absl::Status status = (co_await store_.Get(marker_, 0, 1)).status();
+    co_return absl::IsNotFound(status)
+        ? absl::AbortedError("a prune has taken this attempt for abandoned")
+        : status;
+  }
+
+  Task<absl::Status> Commit(const BackupManifest& manifest) {
+    const std::string bytes = EncodeFile(manifest);
+    THOLOS_CO_RETURN_IF_ERROR(co_await CheckMarker());
+    THOLOS_CO_RETURN_IF_ERROR(co_await store_.Put(kManifestPrefix + manifest.id, bytes));
+    const absl::Status marked = co_await CheckMarker();
+    if (absl::IsAborted(marked))
+      THOLOS_CO_RETURN_IF_ERROR(co_await store_.Remove(kManifestPrefix + manifest.id));
+    co_return marked;
+  }
+
+  Context& context_;
+  Peers& peers_;
+  Job& job_;
+  const BackupRequest& request_;
+  Store& store_;
+  const std::string attempt_;
+  const std::string marker_;
+  const std::string snapshot_name_;
+  ClusterSnapshot snapshot_;
+  std::map<std::string, std::vector<std::string>>
+      reusable_;  // by file name, the preferred key first
+};
+
+Task<absl::StatusOr<BackupManifest>> FindOrCreate(Context& context, Peers& peers, Job& job,
+                                                  const BackupRequest& request, Store& store) {
+  THOLOS_CO_ASSIGN_OR_RETURN(const auto ids, co_await ListBackupIds(store));
+  for (const std::string& id : ids)
+    if (id.ends_with("-" + BackupAttempt::TagOf(job))) co_return co_await ReadBackup(store, id);
+  BackupAttempt attempt(context, peers, job, request, store);
+  co_return co_await attempt.Run();
+}
+
+Task<void> RemoveMarkers(Store& store, std::string tag) {
+  const auto markers = co_await store.List(kPendingPrefix);
+  for (const StoredObject& marker : markers.value_or(std::vector<StoredObject>())) {
+    const auto attempt = ParsePendingKey(marker.key);
+    if (attempt.has_value() && attempt->second.starts_with(kDataPrefix + tag))
+      (co_await store.Remove(marker.key)).IgnoreError();
+  }
+}
+
+}  // namespace
+
+Task<absl::Status> CreateBackup(Context& context, Peers& peers, Job& job, BackupRequest request) {
+  THOLOS_CO_ASSIGN_OR_RETURN(const auto store,
+                             context.OpenStore(request.location, job.stop, /*brief=*/true));
+  // A backup must be possible without a majority of the metadata log.
+  if (Schedule::Of(*context.cluster.metadata()).cluster_id.IsNil())
+    (co_await context.ChangeSchedule([](Schedule&) {})).IgnoreError();
+  Patience patience(context, job);
+  absl::StatusOr<BackupManifest> backup;
+  // New files keep coming, so sending some does not prove that an attempt will ever succeed.
+  int renewals_left = 16;
+  while (!(backup = co_await FindOrCreate(context, peers, job, request, *store)).ok()) {
+    if (std::exchange(job.done_bytes, 0) > 0 && renewals_left-- > 0) patience.NoteProgress();
+    THOLOS_CO_RETURN_IF_ERROR(co_await patience.After(backup.status()));
+  }
+  co_await RemoveMarkers(*store, BackupAttempt::TagOf(job));
+  job.result = backup->id;
+  job.Say(base::StrCat("Backup ", backup->id, " is complete: ", backup->tables.size(), " tables, ",
+                       ShowBytes(backup->bytes()), " on all replicas, of which ",
+                       ShowBytes(backup->sent_bytes), " were sent to ", request.location));
+  if (!request.names.empty() || backup->partial) co_return absl::OkStatus();
+  const absl::Status recorded = co_await context.ChangeSchedule([&](Schedule& schedule) {
+    if (request.scheduled) schedule.scheduled_micros = backup->began_micros;
+    schedule.last_id = backup->id;
+    schedule.last_location = request.location;
+    schedule.last_micros = backup->began_micros;
+  });
+  if (!recorded.ok())
+    job.Say("warning: the cluster has not recorded it as its last backup: " + MessageOf(recorded));
+  co_return absl::OkStatus();
+}
+
+Task<absl::Status> SnapshotCluster(Context& context, Peers& peers, Job& job,
+                                   std::vector<std::string> names, std::string snapshot,
+                                   int64_t expires_micros) {
+  for (const auto& found : co_await peers.RunOnAll(peers.LiveMembers(), Step::kFind,
+                                                   EncodeRecord(FindStep{names, snapshot}), job)) {
+    if (found.ok() && *found != EncodeRecord(std::vector<Copy>()))
+      co_return absl::AlreadyExistsError(
+          base::StrCat("a snapshot ", snapshot, " of these tables exists"));
+  }
+  ClusterSnapshot taken(context, peers, job, snapshot);
+  absl::Status status = co_await taken.Take(names, /*partial=*/false, expires_micros);
+  if (status.ok()) status = taken.CheckCoverage();
+  if (!status.ok()) {
+    co_await taken.Remove(names);
+    co_return status;
+  }
+  for (const auto& [node, why] : taken.absent)
+    job.Say("note: one node has no such snapshot: " + MessageOf(why));
+  job.Say(base::StrCat("Snapshot ", snapshot, " of ", taken.tables.size(), " tables is on ",
+                       taken.results.size(), " nodes"));
+  co_return absl::OkStatus();
+}
+
+}  // namespace tholos::backup

@@ -1,0 +1,388 @@
+#include "backup/log_shipper.h"
+
+#include <algorithm>
+#include <set>
+
+#include "backup/text.h"
+#include "base/async/when_all.h"
+#include "base/disk_error.h"
+#include "base/status_macros.h"
+#include "data/codec.h"
+#include "data/schema/staging.h"
+#include "storage/commitlog/segment_format.h"
+#include "storage/directories.h"
+#include "storage/upkeep.h"
+
+namespace tholos::backup {
+namespace {
+
+constexpr absl::Duration kTick = absl::Seconds(1);
+constexpr absl::Duration kStoreWait = absl::Seconds(5);
+constexpr size_t kUnwrittenStatesMax = 256;
+// The end of the active segment is read while it is written to, so one failure proves nothing.
+constexpr int kDamagedRoundsMax = 3;
+// Gossip finds out within this time whether the clock is wrong.
+constexpr absl::Duration kClockVerdict = absl::Seconds(30);
+
+}  // namespace
+
+// A round while it is read and sent, on a background loop.
+struct LogShipper::Round {
+  Store& store;
+  std::string prefix;
+  int64_t from_micros = 0;
+  int64_t to_micros = 0;
+  std::set<data::TableId> unshipped;  // the tables that are not backed up
+  LogPart part = {};
+  uint64_t part_bytes = 0;
+  uint32_t parts_sent = 0;
+
+  std::string KeyOfPart(bool last) const {
+    return prefix + RoundName(from_micros, to_micros, parts_sent, last);
+  }
+  Task<absl::Status> SendPart(bool last) {
+    const std::string bytes = EncodeFile(std::exchange(part, {}));
+    part_bytes = 0;
+    THOLOS_CO_RETURN_IF_ERROR(co_await store.Put(KeyOfPart(last), bytes));
+    if (!last) ++parts_sent;
+    co_return absl::OkStatus();
+  }
+};
+
+LogShipper::LogShipper(Context& context)
+    : context_(context),
+      shipping_(context.directory + "/backup/spool"),
+      shipped_seconds_(context.metrics.AddGauge(
+          "tholos_backup_log_shipped_timestamp_seconds",
+          "Time up to which this node's commit logs are shipped; 0 if they are not")) {}
+
+Task<absl::Status> LogShipper::Open() {
+  const auto bytes = co_await base::ReadFile(context_.fs, Directory() + "/cursor", 1 << 20);
+  if (!bytes.ok() && !absl::IsNotFound(bytes.status())) co_return bytes.status();
+  if (auto cursor = DecodeFile<Cursor>(bytes.value_or(""), ""); cursor.ok())
+    cursor_ = *std::move(cursor);
+  shipping_.Switch(cursor_.has_value());
+  if (cursor_.has_value()) PublishCursor();
+  context_.cluster.log().Observe(
+      [this](const cluster::Metadata::Ptr& metadata) { OnMetadata(metadata); });
+  co_return absl::OkStatus();
+}
+
+// Notes ------------------------------------------------------------------------------------------
+
+std::string LogShipper::NotesDirectory(const base::Uuid& stream) const {
+  return base::StrCat(Directory(), "/", stream.ToString());
+}
+
+void LogShipper::OnMetadata(const cluster::Metadata::Ptr& metadata) {
+  const uint64_t changed = std::max(metadata->schema_epoch, metadata->members_epoch);
+  if (changed == noted_epoch_ || states_.size() >= kUnwrittenStatesMax ||
+      Schedule::Of(*metadata).log_stream.IsNil())
+    return;
+  noted_epoch_ = changed;
+  states_.emplace_back(context_.NowMicros(), metadata);
+}
+
+Task<absl::Status> LogShipper::WriteNote(std::string name, std::string contents) {
+  const base::Uuid stream = CurrentSchedule().log_stream;
+  if (stream.IsNil()) co_return absl::OkStatus();
+  const std::string directory = NotesDirectory(stream);
+  if (!(co_await context_.fs.Exists(directory)).value_or(false))
+    THOLOS_CO_RETURN_IF_ERROR(co_await storage::MakeDirectoriesDurably(context_.fs, directory));
+  co_return co_await base::WriteFileAtomically(context_.fs, directory + "/" + name,
+                                               std::move(contents));
+}
+
+Task<absl::Status> LogShipper::NoteLoad(data::TableId table) {
+  const auto turn = co_await noting_.Acquire(1);
+  co_return co_await WriteNote(LoadName(context_.NowMicros(), table), "");
+}
+
+Task<absl::Status> LogShipper::WriteStates() {
+  const auto turn = co_await noting_.Acquire(1);
+  while (!states_.empty()) {
+    const auto [micros, metadata] = states_.front();
+    THOLOS_CO_RETURN_IF_ERROR(co_await WriteNote(StateName(micros, metadata->epoch),
+                                                 EncodeFile(LogState{metadata->Encode()})));
+    states_.pop_front();
+  }
+  co_return absl::OkStatus();
+}
+
+Task<absl::Status> LogShipper::ShipNotes(Store& store, std::string prefix) {
+  THOLOS_CO_RETURN_IF_ERROR(co_await WriteStates());
+  const std::string directory = NotesDirectory(cursor_->stream);
+  const auto entries = co_await context_.fs.List(directory);
+  if (!entries.ok())
+    co_return absl::IsNotFound(entries.status()) ? absl::OkStatus() : entries.status();
+  for (const base::DirectoryEntry& entry : *entries) {
+    if (entry.name.ends_with(".tmp")) continue;
+    const std::string path = directory + "/" + entry.name;
+    THOLOS_CO_ASSIGN_OR_RETURN(const std::string bytes,
+                               co_await base::ReadFile(context_.fs, path, 1 << 30));
+    THOLOS_CO_RETURN_IF_ERROR(co_await store.Put(prefix + entry.name, bytes));
+    THOLOS_CO_RETURN_IF_ERROR(co_await context_.fs.Remove(path));
+  }
+  co_return absl::OkStatus();
+}
+
+// The chain --------------------------------------------------------------------------------------
+
+// The time comes first: what was acknowledged by then lies before the positions.
+Task<LogShipper::Cursor> LogShipper::CursorOfNow(base::Uuid stream) {
+  Cursor cursor{.stream = stream, .micros = context_.clock.WallMicros()};
+  const storage::LogEnds ends = co_await storage::UpkeepOf(*context_.engine).EndsOfLogs();
+  cursor.layout = ends.layout;
+  for (const storage::LogPosition& end : ends.shards)
+    cursor.shards.push_back({end.segment, end.offset});
+  co_return cursor;
+}
+
+void LogShipper::PublishCursor() {
+  std::vector<storage::LogPosition> shipped;
+  shipped.reserve(cursor_->shards.size());
+  for (const Position& position : cursor_->shards)
+    shipped.push_back({position.segment, position.offset});
+  shipping_.SetShipped(std::move(shipped));
+}
+
+// A cursor that could not be saved costs a hole after the next start, which finds its segments gone.
+Task<void> LogShipper::Advance(Cursor cursor) {
+  cursor_ = cursor;
+  advanced_at_ = context_.clock.Now();
+  if (!(co_await context_.fs.Exists(Directory())).value_or(false))
+    (co_await storage::MakeDirectoriesDurably(context_.fs, Directory())).IgnoreError();
+  (co_await base::WriteFileAtomically(context_.fs, Directory() + "/cursor", EncodeFile(cursor)))
+      .IgnoreError();
+  PublishCursor();
+  const auto spools = co_await context_.fs.List(shipping_.spool_directory());
+  for (const base::DirectoryEntry& spool : spools.value_or(std::vector<base::DirectoryEntry>())) {
+    const std::string path = shipping_.spool_directory() + "/" + spool.name;
+    uint64_t needed_from = UINT64_MAX;
+    for (size_t shard = 0; shard < cursor.shards.size(); ++shard)
+      if (spool.name == base::StrCat(cursor.layout, "-", shard))
+        needed_from = cursor.shards[shard].segment;
+    const auto segments = co_await context_.fs.List(path);
+    for (const base::DirectoryEntry& segment :
+         segments.value_or(std::vector<base::DirectoryEntry>())) {
+      if (storage::ParseSegmentFileName(segment.name).value_or(UINT64_MAX) < needed_from)
+        (co_await context_.fs.Remove(path + "/" + segment.name)).IgnoreError();
+    }
+  }
+}
+
+// The caller has the turn.
+Task<void> LogShipper::FollowSchedule() {
+  const base::Uuid stream = CurrentSchedule().log_stream;
+  if (cursor_.has_value() && cursor_->stream == stream) co_return;
+  if (cursor_.has_value()) {
+    shipping_.Switch(false);
+    shipped_seconds_.Set(0);
+    (co_await context_.fs.Remove(Directory() + "/cursor")).IgnoreError();
+    (co_await storage::RemoveTree(context_.fs, NotesDirectory(cursor_->stream))).IgnoreError();
+    (co_await storage::RemoveTree(context_.fs, shipping_.spool_directory())).IgnoreError();
+    cursor_.reset();
+  }
+  if (stream.IsNil()) co_return;
+  gap_.clear();
+  shipping_.SetShipped({});
+  shipping_.Switch(true);
+  Cursor cursor = co_await CursorOfNow(stream);
+  // A beginning is the other way round: the chain has only what lies behind the positions.
+  cursor.micros = context_.clock.WallMicros();
+  idle_.reset();
+  compared_with_store_ = true;
+  shipped_seconds_.Set(cursor.micros / 1'000'000);
+  co_await Advance(std::move(cursor));
+}
+
+Task<void> LogShipper::BeginChain() {
+  if (cursor_.has_value() && cursor_->stream == CurrentSchedule().log_stream) co_return;
+  const auto turn = co_await turn_.Acquire(1);
+  co_await FollowSchedule();
+}
+
+// The caller has the turn.
+Task<void> LogShipper::BreakChain(std::string why) {
+  if (!cursor_.has_value()) co_return;
+  context_.log.Warning("backup", base::StrCat("this node does not ship its commit log from ",
+                                              ShowTime(cursor_->micros), " until now: ", why,
+                                              ". A restore to a time after that needs the logs of "
+                                              "the other replicas, or a newer backup"));
+  (co_await context_.fs.Remove(Directory() + "/cursor")).IgnoreError();
+  cursor_.reset();
+  damaged_rounds_ = 0;
+  wants_backup_ = true;
+  co_await FollowSchedule();
+}
+
+// Rounds -----------------------------------------------------------------------------------------
+
+// A crash may come between a round and the saving of its cursor, but two rounds mean an old disk.
+Task<absl::Status> LogShipper::CheckNotRolledBack(Store& store, std::string prefix) {
+  if (compared_with_store_) co_return absl::OkStatus();
+  THOLOS_CO_ASSIGN_OR_RETURN(const auto objects, co_await store.List(std::move(prefix)));
+  const LogIndex index = LogIndex::Of(objects);
+  if (!index.rounds.empty() && index.rounds.back().from_micros > cursor_->micros)
+    co_await BreakChain("its data directory is older than what it has shipped");
+  compared_with_store_ = true;
+  co_return absl::OkStatus();
+}
+
+// The clock is behind the last round. If it is right now, rounds have claimed times that are still to come.
+Task<absl::Status> LogShipper::RecoverFromClockJump(Store& store, std::string prefix) {
+  const base::MonotonicTime now = context_.clock.Now();
+  if (!behind_cursor_since_.has_value()) behind_cursor_since_ = now;
+  if (now < *behind_cursor_since_ + kClockVerdict)
+    co_return absl::UnavailableError("the clock has gone back");
+  THOLOS_CO_ASSIGN_OR_RETURN(const auto objects, co_await store.List(std::move(prefix)));
+  for (const StoredObject& object : objects) {
+    const bool is_round = object.key.ends_with(".part") || object.key.ends_with(".last");
+    if (is_round && context_.skew.confirmed() &&
+        TimeOfLogKey(object.key) > context_.clock.WallMicros())
+      THOLOS_CO_RETURN_IF_ERROR(co_await store.Remove(object.key));
+  }
+  co_await BreakChain("its clock has gone back");
+  co_return absl::OkStatus();
+}
+
+// On a background loop.
+Task<absl::Status> LogShipper::ReadShard(Round& round, uint32_t shard, Position from, Cursor next) {
+  storage::LogTail tail(
+      context_.fs,
+      {.directory = storage::CommitLogDirectory(context_.directory, next.layout, shard),
+       .spool_directory = base::StrCat(shipping_.spool_directory(), "/", next.layout, "-", shard),
+       .from = {from.segment, from.offset},
+       .to = {next.shards[shard].segment, next.shards[shard].offset}});
+  int64_t micros = round.from_micros;
+  const auto visit = [&](int64_t marked_micros, std::string_view mutation) {
+    if (marked_micros != 0) micros = std::max(marked_micros, round.from_micros);
+    const auto header = data::PeekMutation(mutation);
+    if (!header.ok() || round.unshipped.contains(header->table)) return;
+    round.part.records.push_back({micros, std::string(mutation)});
+    round.part_bytes += mutation.size();
+  };
+  while (!tail.done()) {
+    THOLOS_CO_RETURN_IF_ERROR(co_await tail.ReadSegment(visit));
+    if (round.part_bytes >= context_.options.part_bytes)
+      THOLOS_CO_RETURN_IF_ERROR(co_await round.SendPart(/*last=*/false));
+    co_await base::Yield();
+  }
+  co_return absl::OkStatus();
+}
+
+Task<absl::Status> LogShipper::SendRound(Store& store, std::string prefix, Cursor next) {
+  Round round{store, std::move(prefix), cursor_->micros, next.micros, {}};
+  for (const auto& table : context_.ring.Get()->schema().tables())
+    if (!IsBackedUp(*table) && !data::IsStagingName(table->name)) round.unshipped.insert(table->id);
+  base::Loop& background = context_.executor.background();
+  for (uint32_t shard = 0; shard < next.shards.size(); ++shard)
+    THOLOS_CO_RETURN_IF_ERROR(
+        co_await base::RunOn(background, ReadShard(round, shard, cursor_->shards[shard], next)));
+  if (!gap_.empty()) co_return absl::UnavailableError(gap_);
+  const bool empty = round.parts_sent == 0 && round.part.records.empty();
+  if (empty && idle_.has_value()) round.from_micros = idle_->first;
+  THOLOS_CO_RETURN_IF_ERROR(co_await base::RunOn(background, round.SendPart(/*last=*/true)));
+  shipped_seconds_.Set(next.micros / 1'000'000);
+  co_await Advance(std::move(next));
+  if (empty && idle_.has_value()) (co_await store.Remove(idle_->second)).IgnoreError();
+  idle_ = empty ? std::optional(std::pair(round.from_micros, round.KeyOfPart(true))) : std::nullopt;
+  co_return absl::OkStatus();
+}
+
+Task<absl::Status> LogShipper::ShipRound(const std::atomic<bool>& stop) {
+  const auto turn = co_await turn_.Acquire(1);
+  co_await FollowSchedule();
+  const Schedule schedule = CurrentSchedule();
+  if (!cursor_.has_value() || cursor_->stream != schedule.log_stream) co_return absl::OkStatus();
+  if (context_.skew.TooWrong()) co_return absl::UnavailableError("this node's clock is wrong");
+  // A cursor in the future is left to RecoverFromClockJump, which also removes its rounds.
+  if (!gap_.empty() && cursor_->micros < context_.clock.WallMicros()) co_await BreakChain(gap_);
+  THOLOS_CO_ASSIGN_OR_RETURN(const auto store, OpenPatiently(*context_.options.stores,
+                                                             schedule.location, stop, kStoreWait));
+  // A directory whose file system is not mounted would take the round without complaint.
+  THOLOS_CO_RETURN_IF_ERROR(co_await store->Get(StreamMarkerKey(schedule.log_stream), 0, 1));
+  const std::string prefix =
+      base::StrCat(StreamPrefix(schedule.log_stream), context_.self.ToString(), "/");
+  if (cursor_.has_value()) THOLOS_CO_RETURN_IF_ERROR(co_await CheckNotRolledBack(*store, prefix));
+  Cursor next = co_await CursorOfNow(schedule.log_stream);
+  if (!cursor_.has_value() || cursor_->stream != next.stream) co_return absl::OkStatus();
+  if (next.layout != cursor_->layout || next.shards.size() != cursor_->shards.size()) {
+    co_await BreakChain("its number of shards has changed");
+    co_return absl::OkStatus();
+  }
+  if (next.micros <= cursor_->micros) co_return co_await RecoverFromClockJump(*store, prefix);
+  behind_cursor_since_.reset();
+  THOLOS_CO_RETURN_IF_ERROR(co_await ShipNotes(*store, prefix));
+  const absl::Status sent = co_await SendRound(*store, prefix, std::move(next));
+  const bool damaged = absl::IsDataLoss(sent) && !base::IsDiskError(sent);
+  damaged_rounds_ = damaged ? damaged_rounds_ + 1 : 0;
+  if (damaged_rounds_ == kDamagedRoundsMax) co_await BreakChain(MessageOf(sent));
+  co_return sent;
+}
+
+// Running ----------------------------------------------------------------------------------------
+
+// Unshipped segments must not fill the disk, however long a round hangs.
+Task<void> LogShipper::FreeDisk() {
+  const absl::Duration interval = absl::Seconds(CurrentSchedule().log_every_seconds);
+  if (!shipping_.on() || context_.clock.Now() < advanced_at_ + interval + kStoreWait) co_return;
+  const auto free = co_await context_.fs.FreeBytes(context_.directory);
+  if (!free.ok() || *free >= context_.options.free_bytes_min / 2) co_return;
+  gap_ = "the disk is nearly full";
+  shipping_.Switch(false);
+  (co_await storage::RemoveTree(context_.fs, shipping_.spool_directory())).IgnoreError();
+}
+
+// This goes on while a round waits for the store.
+Task<void> LogShipper::Watch() {
+  bool had_gaps = false;
+  do {
+    const bool has_gaps = context_.repair.has_gaps();
+    if (has_gaps && !had_gaps) gap_ = "it has lost data";
+    if (context_.skew.TooWrong()) gap_ = "its clock was wrong";
+    had_gaps = has_gaps;
+    OnMetadata(context_.cluster.log().metadata());
+    if (!states_.empty()) (co_await WriteStates()).IgnoreError();
+    co_await FreeDisk();
+  } while (co_await context_.Sleep(kTick));
+  stop_ = true;
+}
+
+Task<void> LogShipper::ShipRegularly() {
+  base::MonotonicTime due = context_.clock.Now();
+  do {
+    const Schedule schedule = CurrentSchedule();
+    const bool changed =
+        cursor_.has_value() ? cursor_->stream != schedule.log_stream : !schedule.log_stream.IsNil();
+    if (!changed && (!cursor_.has_value() || context_.clock.Now() < due)) continue;
+    const absl::Status status = co_await Ship();
+    const absl::Duration interval = absl::Seconds(schedule.log_every_seconds);
+    due = context_.clock.Now() + (status.ok() ? interval : std::min(interval, kStoreWait));
+    if (status.ok() || context_.stopping.is_set()) {
+      last_error_.clear();
+      if (wants_backup_ && !context_.stopping.is_set())
+        wants_backup_ = !(co_await context_.RequestBackup()).ok();
+      continue;
+    }
+    if (std::exchange(last_error_, MessageOf(status)).empty())
+      context_.log.Warning("backup", "the commit log cannot be shipped at present: " + last_error_);
+  } while (co_await context_.Sleep(kTick));
+}
+
+Task<void> LogShipper::Run() {
+  std::vector<Task<void>> loops;
+  loops.push_back(Watch());
+  loops.push_back(ShipRegularly());
+  return base::WhenAll(std::move(loops));
+}
+
+Task<void> LogShipper::ShipTheRest() {
+  if (!cursor_.has_value()) co_return;
+  std::atomic<bool> late = false;
+  base::Timer limit;
+  limit.Start(context_.clock.Now() + kStoreWait, [&late] { late = true; });
+  (co_await ShipRound(late)).IgnoreError();
+}
+
+}  // namespace tholos::backup

@@ -1,0 +1,65 @@
+#include "backup/manifest.h"
+
+#include <algorithm>
+#include <set>
+
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_split.h"
+#include "base/status_macros.h"
+#include "coordinator/system_schema.h"
+#include "storage/directories.h"
+
+namespace tholos::backup {
+
+uint64_t BackupManifest::bytes() const {
+  std::set<std::string_view> seen;
+  uint64_t sum = 0;
+  for (const TableBackup& table : tables) {
+    for (const SourceFile& file : table.files) sum += seen.insert(file.key).second ? file.bytes : 0;
+  }
+  return sum;
+}
+
+std::string PendingKey(int64_t micros, std::string_view attempt) {
+  return base::StrCat(kPendingPrefix, micros, "-", attempt);
+}
+
+std::optional<std::pair<int64_t, std::string>> ParsePendingKey(std::string_view key) {
+  const std::vector<std::string> parts = absl::StrSplit(base::ToAbsl(key), absl::ByAnyChar("/-."));
+  int64_t micros = 0;
+  if (parts.size() != 3 || !absl::SimpleAtoi(parts[1], &micros)) return std::nullopt;
+  return std::pair(micros, base::StrCat(kDataPrefix, parts[2], "/"));
+}
+
+Task<absl::StatusOr<std::vector<std::string>>> ListBackupIds(Store& store) {
+  THOLOS_CO_ASSIGN_OR_RETURN(const auto objects, co_await store.List(kManifestPrefix));
+  std::vector<std::string> ids;
+  for (const StoredObject& object : objects) {
+    std::string id = object.key.substr(std::string_view(kManifestPrefix).size());
+    if (storage::CheckFileName(id, "a backup").ok()) ids.push_back(std::move(id));
+  }
+  co_return ids;
+}
+
+Task<absl::StatusOr<BackupManifest>> ReadBackup(Store& store, std::string id) {
+  THOLOS_CO_RETURN_IF_ERROR(storage::CheckFileName(id, "a backup"));
+  const std::string key = kManifestPrefix + id;
+  const auto bytes = co_await GetWhole(store, key);
+  if (absl::IsNotFound(bytes.status()))
+    co_return absl::NotFoundError(
+        base::StrCat("there is no backup ", id, " in ", store.NameOf("")));
+  if (!bytes.ok()) co_return bytes.status();
+  co_return DecodeFile<BackupManifest>(*bytes, store.NameOf(key));
+}
+
+bool Selects(const std::vector<std::string>& names, const data::TableSchema& table) {
+  return names.empty() || std::ranges::any_of(names, [&table](const std::string& name) {
+           return name == table.keyspace || name == table.QualifiedName();
+         });
+}
+
+bool IsBackedUp(const data::TableSchema& table) {
+  return !coordinator::IsBuiltInKeyspace(table.keyspace) && !coordinator::IsHiddenTable(table.name);
+}
+
+}  // namespace tholos::backup

@@ -1,0 +1,48 @@
+// Peers: runs steps on the nodes of the cluster, including this one. Confined to shard 0.
+#pragma once
+
+#include <functional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "backup/messages.h"
+#include "base/async/when_all.h"
+
+namespace tholos::backup {
+
+class Peers {
+ public:
+  using Answer = Task<absl::StatusOr<std::string>>;
+  // `own` answers the requests to this node.
+  Peers(Context& context, std::function<Answer(Request)> own)
+      : context_(context), own_(std::move(own)) {}
+
+  // Errors name the node. kUnavailable: it is down or does not answer. The step's progress is added
+  // to the job's.
+  Answer Run(ring::NodeId node, Step step, std::string body, Job& job);
+  // The answers are in the order of `nodes`.
+  Task<std::vector<absl::StatusOr<std::string>>> RunOnAll(std::vector<ring::NodeId> nodes,
+                                                          Step step, std::string body, Job& job);
+  // For cleaning up, also after the job was cancelled. What fails here expires by itself.
+  Task<void> Tell(std::vector<ring::NodeId> nodes, Step step, std::string body);
+
+  bool IsUp(const ring::NodeId& node) const;
+  absl::Status CheckUp(const ring::NodeId& node) const;
+  std::vector<ring::NodeId> LiveMembers() const;
+
+  // A file of a snapshot or of a piece, on any node. From a background loop, for that loop.
+  Task<absl::StatusOr<std::unique_ptr<base::File>>> Open(SourceFile file);
+
+ private:
+  Answer Send(Request request);
+  Answer ReadFrom(ring::NodeId node, ReadStep read);
+
+  Context& context_;
+  const std::function<Answer(Request)> own_;
+};
+
+// An error of this node's disk may pass, but on the wire it would look like damage.
+absl::Status WithoutDiskError(absl::Status status);
+
+}  // namespace tholos::backup

@@ -1,0 +1,217 @@
+// Pruning takes no lock, because a store has none and a holder may be frozen for a month. Instead, an
+// object that nothing refers to can never be referred to again:
+//
+//   a backup                                   a prune
+//   1. writes its marker, with the keys        1. lists the data
+//      that it would like to reuse             2. removes old manifests and abandoned markers
+//   2. reuses only those that a manifest,      3. reads the markers
+//      or their uploader's marker, still has   4. reads the manifests
+//   3. uploads the rest below its own prefix   5. removes what it listed and nothing refers to
+//   4. writes its manifest
+//   5. checks that its marker is still there, and removes it
+//
+// Each side writes before it reads what the other one writes, so at least one of them sees the other. If
+// another prune removes a manifest during steps 3 and 4, a prune repeats them.
+#include <algorithm>
+#include <limits>
+#include <map>
+#include <utility>
+
+#include "absl/algorithm/container.h"
+#include "backup/log_index.h"
+#include "backup/repository.h"
+#include "backup/schedule.h"
+#include "backup/text.h"
+#include "base/status_macros.h"
+
+namespace tholos::backup {
+namespace {
+
+constexpr int64_t kMicrosPerDay = int64_t{86'400} * 1'000'000;
+// An attempt that runs for longer than this fails.
+constexpr int64_t kAbandonedAfterMicros = 7 * kMicrosPerDay;
+
+struct References {
+  std::set<std::string> ids;  // of the manifests
+  std::set<std::string> keys;
+  std::set<std::string> prefixes;  // of pending attempts
+  // The logs of a stream are needed from this time on.
+  std::map<std::string, int64_t> logs_from;
+
+  bool IsPending(const std::string& key) const {
+    return prefixes.contains(key.substr(0, key.rfind('/') + 1));
+  }
+  bool Has(const std::string& key) const { return keys.contains(key) || IsPending(key); }
+  void Add(const BackupManifest& backup) {
+    ids.insert(backup.id);
+    for (const TableBackup& table : backup.tables)
+      for (const SourceFile& file : table.files) keys.insert(file.key);
+    int64_t& from =
+        logs_from.try_emplace(StreamPrefix(backup.log_stream), backup.began_micros).first->second;
+    from = std::min(from, backup.began_micros);
+  }
+};
+
+Task<absl::StatusOr<std::vector<std::string>>> ChooseExpired(Store& store,
+                                                             const PruneOptions& options) {
+  THOLOS_CO_ASSIGN_OR_RETURN(const auto ids, co_await ListBackupIds(store));
+  for (const std::string& id : options.ids) {
+    if (!absl::c_linear_search(ids, id))
+      co_return absl::NotFoundError(
+          base::StrCat("there is no backup ", id, " in ", store.NameOf("")));
+  }
+  std::vector<std::string> expired;
+  std::set<std::string> clusters_with_a_backup;
+  for (auto id = ids.rbegin(); id != ids.rend(); ++id) {
+    if (absl::c_linear_search(options.ids, *id)) {
+      expired.push_back(*id);
+      continue;
+    }
+    const auto backup = co_await ReadBackup(store, *id);
+    if (absl::IsNotFound(backup.status())) continue;
+    if (!backup.ok()) co_return Prefixed("nothing was pruned", backup.status());
+    THOLOS_CO_ASSIGN_OR_RETURN(const auto metadata, cluster::Metadata::Decode(backup->metadata));
+    const bool whole = backup->names.empty() && !backup->partial;
+    if (whole && clusters_with_a_backup.insert(ClusterKey(metadata)).second) continue;
+    const bool ours = options.scheduled_by.empty() ||
+                      (backup->scheduled && ClusterKey(metadata) == options.scheduled_by);
+    if (ours && backup->began_micros < options.before_micros) expired.push_back(*id);
+  }
+  std::ranges::reverse(expired);
+  co_return expired;
+}
+
+bool IsAbandoned(const std::string& marker, const PruneOptions& options) {
+  const auto attempt = ParsePendingKey(marker);
+  return attempt.has_value() && attempt->first < options.now_micros - kAbandonedAfterMicros;
+}
+
+Task<absl::Status> RemoveAbandoned(Store& store, const PruneOptions& options) {
+  THOLOS_CO_ASSIGN_OR_RETURN(const auto markers, co_await store.List(kPendingPrefix));
+  for (const StoredObject& marker : markers)
+    if (IsAbandoned(marker.key, options))
+      THOLOS_CO_RETURN_IF_ERROR(co_await store.Remove(marker.key));
+  co_return absl::OkStatus();
+}
+
+Task<absl::Status> AddPending(Store& store, const PruneOptions& options, References* references,
+                              int64_t* oldest_micros) {
+  THOLOS_CO_ASSIGN_OR_RETURN(const auto markers, co_await store.List(kPendingPrefix));
+  for (const StoredObject& marker : markers) {
+    const auto attempt = ParsePendingKey(marker.key);
+    if (!attempt.has_value() || (options.plan_only && IsAbandoned(marker.key, options))) continue;
+    references->prefixes.insert(attempt->second);
+    *oldest_micros = std::min(*oldest_micros, attempt->first);
+    const auto bytes = co_await GetWhole(store, marker.key);
+    if (absl::IsNotFound(bytes.status())) continue;
+    if (!bytes.ok()) co_return bytes.status();
+    THOLOS_CO_ASSIGN_OR_RETURN(const auto pending,
+                               DecodeFile<PendingBackup>(*bytes, store.NameOf(marker.key)));
+    references->keys.insert(pending.keys.begin(), pending.keys.end());
+  }
+  co_return absl::OkStatus();
+}
+
+// A manifest that cannot be read is an error, unless it is only a chance to reuse less.
+Task<absl::Status> AddManifests(Store& store, std::vector<std::string> ignored, bool must_know_all,
+                                References* references) {
+  THOLOS_CO_ASSIGN_OR_RETURN(const auto ids, co_await ListBackupIds(store));
+  for (const std::string& id : ids) {
+    if (absl::c_linear_search(ignored, id)) continue;
+    const auto backup = co_await ReadBackup(store, id);
+    if (backup.ok()) references->Add(*backup);
+    if (backup.ok() || absl::IsNotFound(backup.status())) continue;
+    if (must_know_all || !absl::IsDataLoss(backup.status())) co_return backup.status();
+  }
+  co_return absl::OkStatus();
+}
+
+// A backup may have relied on a manifest that was there after the markers were read.
+Task<absl::Status> AddAll(Store& store, const PruneOptions& options,
+                          std::vector<std::string> ignored, References* references,
+                          int64_t* pending_micros) {
+  constexpr int kTriesMax = 8;
+  for (int i = 0; i < kTriesMax; ++i) {
+    THOLOS_CO_ASSIGN_OR_RETURN(const auto ids, co_await ListBackupIds(store));
+    THOLOS_CO_RETURN_IF_ERROR(co_await AddPending(store, options, references, pending_micros));
+    THOLOS_CO_RETURN_IF_ERROR(
+        co_await AddManifests(store, ignored, /*must_know_all=*/true, references));
+    if (options.plan_only ||
+        std::ranges::all_of(ids, [&](const auto& id) { return references->ids.contains(id); }))
+      co_return absl::OkStatus();
+  }
+  co_return absl::AbortedError("another prune is removing backups; try again later");
+}
+
+Task<absl::Status> RemoveObject(Store& store, StoredObject object, const PruneOptions& options,
+                                Pruned* pruned) {
+  ++pruned->objects;
+  pruned->bytes += object.bytes;
+  co_return options.plan_only ? absl::OkStatus() : co_await store.Remove(std::move(object.key));
+}
+
+// A day of logs stays in any case, for a backup that is about to begin and for clocks that are wrong.
+Task<absl::Status> PruneLogs(Store& store, const PruneOptions& options,
+                             const References& references, int64_t pending_micros, Pruned* pruned) {
+  constexpr int64_t kMarginMicros = int64_t{600} * 1'000'000;
+  THOLOS_CO_ASSIGN_OR_RETURN(const auto objects, co_await store.List("log/"));
+  for (const StoredObject& object : objects) {
+    int64_t needed_from = std::min(pending_micros, options.now_micros - kMicrosPerDay);
+    for (const auto& [prefix, from] : references.logs_from)
+      if (object.key.starts_with(prefix)) needed_from = std::min(needed_from, from);
+    const std::optional<int64_t> time = TimeOfLogKey(object.key);
+    if (time.has_value() && *time < needed_from - kMarginMicros)
+      THOLOS_CO_RETURN_IF_ERROR(co_await RemoveObject(store, object, options, pruned));
+  }
+  co_return absl::OkStatus();
+}
+
+// The location may be a directory or a prefix that also holds files of others.
+bool IsOurDataKey(const std::string& key) {
+  constexpr size_t kAttemptDigits = 16;
+  const size_t slash = std::string_view(kDataPrefix).size() + kAttemptDigits;
+  return key.rfind('/') == slash && key.find(".sst", slash) != std::string::npos;
+}
+
+}  // namespace
+
+Task<absl::StatusOr<Pruned>> PruneBackups(Store& store, PruneOptions options) {
+  THOLOS_CO_ASSIGN_OR_RETURN(const auto objects, co_await store.List(kDataPrefix));
+  THOLOS_CO_ASSIGN_OR_RETURN(const auto uploads, co_await store.ListParts(kDataPrefix));
+  Pruned pruned;
+  THOLOS_CO_ASSIGN_OR_RETURN(pruned.ids, co_await ChooseExpired(store, options));
+  for (const std::string& id : pruned.ids)
+    if (!options.plan_only) THOLOS_CO_RETURN_IF_ERROR(co_await store.Remove(kManifestPrefix + id));
+  if (!options.plan_only) THOLOS_CO_RETURN_IF_ERROR(co_await RemoveAbandoned(store, options));
+  References references;
+  int64_t pending_micros = std::numeric_limits<int64_t>::max();
+  THOLOS_CO_RETURN_IF_ERROR(
+      co_await AddAll(store, options, options.plan_only ? pruned.ids : std::vector<std::string>(),
+                      &references, &pending_micros));
+  for (const StoredObject& object : objects) {
+    if (IsOurDataKey(object.key) && !references.Has(object.key))
+      THOLOS_CO_RETURN_IF_ERROR(co_await RemoveObject(store, object, options, &pruned));
+  }
+  for (const MultipartUpload& upload : uploads) {
+    if (!options.plan_only && IsOurDataKey(upload.key) && !references.IsPending(upload.key))
+      (co_await store.AbortParts(upload)).IgnoreError();
+  }
+  THOLOS_CO_RETURN_IF_ERROR(
+      co_await PruneLogs(store, options, references, pending_micros, &pruned));
+  co_return pruned;
+}
+
+// The keys that other markers list do not count: their writers may not have checked them yet.
+Task<absl::StatusOr<std::set<std::string>>> SafeToReuse(Store& store, std::set<std::string> keys) {
+  if (keys.empty()) co_return keys;
+  References references;
+  THOLOS_CO_ASSIGN_OR_RETURN(const auto markers, co_await store.List(kPendingPrefix));
+  for (const StoredObject& marker : markers)
+    if (const auto attempt = ParsePendingKey(marker.key))
+      references.prefixes.insert(attempt->second);
+  THOLOS_CO_RETURN_IF_ERROR(co_await AddManifests(store, {}, /*must_know_all=*/false, &references));
+  std::erase_if(keys, [&references](const std::string& key) { return !references.Has(key); });
+  co_return keys;
+}
+
+}  // namespace tholos::backup

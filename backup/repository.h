@@ -1,0 +1,62 @@
+// What can be done with a location without a cluster: list, verify and prune its backups.
+#pragma once
+
+#include <cstdint>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "backup/manifest.h"
+
+namespace tholos::backup {
+
+struct BackupSummary {
+  BackupManifest manifest;  // without its tables and its metadata
+  std::string cluster;      // its ClusterKey
+  uint64_t tables = 0;
+  uint64_t bytes = 0;
+};
+
+struct Listing {
+  // A span of time to each microsecond of which the whole cluster can be restored.
+  struct Window {
+    int64_t first_micros = 0;
+    int64_t last_micros = 0;
+    std::string cluster;
+  };
+  std::vector<BackupSummary> backups;  // the oldest first
+  std::vector<Window> windows;
+  std::vector<std::string> problems;  // manifests that cannot be read
+};
+Task<absl::StatusOr<Listing>> ListBackups(Store& store);
+
+struct Verification {
+  uint64_t backups = 0;
+  uint64_t objects = 0;
+  uint64_t bytes = 0;
+  std::vector<std::string> problems;  // Each names an object.
+};
+// Without ids it reads all backups and all shipped logs.
+Task<absl::StatusOr<Verification>> VerifyBackups(Store& store, std::vector<std::string> ids);
+
+struct PruneOptions {
+  int64_t now_micros = 0;
+  // Backups that began earlier are removed. The newest whole backup of each cluster stays.
+  int64_t before_micros = 0;
+  // If not empty, only the backups that the schedule of the cluster with this ClusterKey has taken are removed.
+  std::string scheduled_by;
+  std::vector<std::string> ids;  // These are removed whatever their age.
+  bool plan_only = false;
+};
+struct Pruned {
+  std::vector<std::string> ids;
+  uint64_t objects = 0;
+  uint64_t bytes = 0;
+};
+// Safe beside running backups and other prunes, and at whichever step it is interrupted.
+Task<absl::StatusOr<Pruned>> PruneBackups(Store& store, PruneOptions options);
+
+// Returns those of `keys` that no prune will remove. A pending marker of the caller lists them already.
+Task<absl::StatusOr<std::set<std::string>>> SafeToReuse(Store& store, std::set<std::string> keys);
+
+}  // namespace tholos::backup

@@ -1,0 +1,260 @@
+#include "backup/service.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "backup/bulk_load.h"
+#include "backup/coverage.h"
+#include "backup/text.h"
+#include "base/status_macros.h"
+#include "data/schema/staging.h"
+#include "sstable/format.h"
+#include "storage/directories.h"
+
+namespace tholos::backup {
+namespace {
+
+constexpr size_t kRunningJobsMax = 8;
+constexpr size_t kJobsKept = 64;
+
+bool IsRunning(const Service::JobPtr& job) { return !job->done.is_set(); }
+
+absl::Status CheckSnapshotName(const std::string& name) {
+  if (name.starts_with(kBackupSnapshotPrefix) || name.starts_with("auto-"))
+    return absl::InvalidArgumentError(
+        "names that begin with auto- or tholos-backup- are for automatic snapshots");
+  return storage::CheckFileName(name, "a snapshot");
+}
+
+}  // namespace
+
+Service::Service(std::unique_ptr<Context> context)
+    : context_(std::move(context)),
+      snapshots_(*context_),
+      shipper_(*context_),
+      worker_(*context_, snapshots_, shipper_, [this] { StopJobs(); }),
+      failures_(context_->metrics.AddCounter(
+          "tholos_backup_failures_total", "Backups that this node coordinated and that failed")) {}
+
+void Service::Attach(storage::Engine& engine, replica::RangeFetcher& fetcher,
+                     std::function<void()> request_cleanup) {
+  context_->engine = &engine;
+  context_->fetcher = &fetcher;
+  context_->request_cleanup = std::move(request_cleanup);
+  context_->transport.Handle(rpc::Verb::kBackup, [this](rpc::Incoming message) {
+    return worker_.OnMessage(std::move(message));
+  });
+}
+
+Task<void> Service::Start() {
+  (co_await storage::RemoveTree(context_->fs, context_->WorkDirectory())).IgnoreError();
+  const auto has_staging = [](const auto& table) { return data::IsStagingName(table->name); };
+  if (std::ranges::none_of(context_->cluster.metadata()->schema->tables(), has_staging))
+    (co_await storage::RemoveTree(context_->fs, ProgressDirectory(*context_))).IgnoreError();
+  context_->started = true;
+  scope_.Spawn(shipper_.Run());
+  scope_.Spawn(worker_.Run());
+  scope_.Spawn(snapshots_.Run());
+  scope_.Spawn(RunSchedule());
+}
+
+void Service::BeginStop() {
+  context_->stopping.Set();
+  StopJobs();
+}
+
+Task<void> Service::Stop() {
+  co_await scope_.Stop();
+  if (context_->started) co_await shipper_.ShipTheRest();
+}
+
+// Jobs -------------------------------------------------------------------------------------------
+
+void Service::StopJobs() {
+  for (const JobPtr& job : jobs_) job->stop = true;
+}
+
+absl::StatusOr<Service::JobPtr> Service::StartJob(base::Uuid id, std::string what,
+                                                  std::function<Task<absl::Status>(Job&)> run) {
+  if (const auto known = std::ranges::find(jobs_, id, &Job::id); known != jobs_.end())
+    return *known;
+  if (!context_->started || context_->stopping.is_set())
+    return absl::UnavailableError("the node is starting or stopping");
+  THOLOS_RETURN_IF_ERROR(context_->CheckAvailable());
+  if (static_cast<size_t>(std::ranges::count_if(jobs_, IsRunning)) >= kRunningJobsMax)
+    return absl::FailedPreconditionError(
+        base::StrCat("this node runs ", kRunningJobsMax, " backups and restores already"));
+  if (jobs_.size() >= kJobsKept) jobs_.erase(std::ranges::find_if_not(jobs_, IsRunning));
+  JobPtr job = jobs_.emplace_back(std::make_shared<Job>());
+  job->id = id;
+  job->what = std::move(what);
+  scope_.Spawn(RunJob(job, std::move(run)));
+  return job;
+}
+
+Task<void> Service::RunJob(JobPtr job, std::function<Task<absl::Status>(Job&)> run) {
+  job->status = co_await run(*job);
+  if (context_->stopping.is_set() && !job->status.ok()) {
+    job->status = absl::UnavailableError("the node is stopping");
+  } else if (!job->status.ok()) {
+    // Only a job that is interrupted ends with kUnavailable, which tells its client to start it again.
+    if (absl::IsUnavailable(job->status))
+      job->status = absl::FailedPreconditionError(job->status.message());
+    if (job->what == "backup") failures_.Add();
+    context_->log.Error("backup",
+                        base::StrCat("the ", job->what, " has failed: ", job->status.message()));
+  }
+  for (const std::string& line : job->lines)
+    if (job->what != "plan") context_->log.Info("backup", line);
+  job->done.Set();
+}
+
+absl::StatusOr<std::string> Service::LocationOrScheduled(const std::string& location) const {
+  if (!location.empty()) return CheckLocation(location);
+  const Schedule schedule = Schedule::Of(*context_->cluster.metadata());
+  if (!schedule.location.empty()) return schedule.location;
+  return absl::InvalidArgumentError(
+      "the cluster has no backup schedule, so the command needs --location");
+}
+
+absl::StatusOr<Service::JobPtr> Service::StartBackup(base::Uuid id, BackupRequest request) {
+  THOLOS_ASSIGN_OR_RETURN(request.location, LocationOrScheduled(request.location));
+  return StartJob(id, "backup", [this, request](Job& job) {
+    return CreateBackup(*context_, worker_.peers(), job, request);
+  });
+}
+
+absl::StatusOr<Service::JobPtr> Service::StartRestore(base::Uuid id, RestoreRequest request) {
+  THOLOS_RETURN_IF_ERROR(CheckRestoreRequest(request));
+  if (request.from == RestoreRequest::From::kSnapshots) request.location.clear();
+  if (request.from == RestoreRequest::From::kBackup) {
+    THOLOS_ASSIGN_OR_RETURN(request.location, LocationOrScheduled(request.location));
+  }
+  const char* what = request.plan_only                                  ? "plan"
+                     : request.from == RestoreRequest::From::kDirectory ? "import"
+                                                                        : "restore";
+  return StartJob(id, what, [this, request](Job& job) {
+    return RunRestore(*context_, worker_.peers(), job, request);
+  });
+}
+
+absl::StatusOr<Service::JobPtr> Service::StartSnapshot(base::Uuid id,
+                                                       std::vector<std::string> names,
+                                                       std::string name, absl::Duration ttl) {
+  THOLOS_RETURN_IF_ERROR(CheckSnapshotName(name));
+  const int64_t expires =
+      ttl == absl::ZeroDuration() ? 0 : context_->NowMicros() + absl::ToInt64Microseconds(ttl);
+  return StartJob(id, "snapshot", [=, this](Job& job) {
+    return SnapshotCluster(*context_, worker_.peers(), job, names, name, expires);
+  });
+}
+
+absl::StatusOr<Service::JobPtr> Service::StartSnapshotRemoval(base::Uuid id,
+                                                              std::vector<std::string> names,
+                                                              std::string name) {
+  return StartJob(id, "removal",
+                  [=, this](Job& job) { return RemoveClusterSnapshot(job, {names, name}); });
+}
+
+Task<absl::Status> Service::RemoveClusterSnapshot(Job& job, FindStep step) {
+  std::vector<ring::NodeId> nodes;
+  for (const auto& [node, member] : context_->cluster.metadata()->members) nodes.push_back(node);
+  size_t removed = 0;
+  absl::Status status;
+  for (const auto& answer :
+       co_await worker_.peers().RunOnAll(nodes, Step::kRemoveSnapshot, EncodeRecord(step), job)) {
+    removed += answer.ok() ? 1 : 0;
+    if (!absl::IsNotFound(answer.status())) status.Update(answer.status());
+  }
+  if (removed == 0 && status.ok())
+    co_return absl::NotFoundError("no node has a snapshot " + step.snapshot + " of these tables");
+  job.Say(base::StrCat("Snapshot ", step.snapshot, " was removed from ", removed, " nodes"));
+  co_return status;
+}
+
+Task<absl::Status> Service::Cancel() {
+  THOLOS_CO_RETURN_IF_ERROR(context_->CheckAvailable());
+  co_await worker_.peers().Tell(worker_.peers().LiveMembers(), Step::kCancel, "");
+  const auto drop = [](data::Schema schema, int64_t now) -> absl::StatusOr<data::Schema> {
+    for (const auto& table : schema.tables()) {
+      if (!data::IsStagingName(table->name)) continue;
+      THOLOS_ASSIGN_OR_RETURN(schema, schema.WithoutTable(table->keyspace, table->name, now));
+    }
+    return schema;
+  };
+  co_return (
+      co_await context_->cluster.schema().Apply(drop, context_->clock.Now() + absl::Seconds(10)))
+      .status();
+}
+
+// One node's snapshot ----------------------------------------------------------------------------
+
+// Returns an empty text if the engine can restore the snapshot by itself.
+Task<absl::StatusOr<std::string>> Service::WhyNotByLinks(const data::TableSchema& table,
+                                                         const LocalSnapshot& snapshot) {
+  if (snapshot.dropped) co_return "The snapshot is of a dropped table";
+  THOLOS_CO_ASSIGN_OR_RETURN(const auto entries, co_await context_->fs.List(snapshot.path));
+  for (const base::DirectoryEntry& entry : entries) {
+    const auto generation = sstable::ParseFileName(entry.name);
+    if (generation.has_value() && snapshot.manifest.Find(*generation) == nullptr)
+      co_return "The snapshot's directory has further SSTables";
+  }
+  const cluster::Metadata::Ptr now = context_->cluster.metadata();
+  const auto then = cluster::Metadata::Decode(snapshot.note.metadata);
+  if (now->members.size() == 1) co_return "";
+  if (!then.ok()) co_return "The snapshot does not say in which ring it was taken";
+  const auto ranges_then = then->State()->Ranges(
+      then->schema->keyspaces().empty() ? "" : then->schema->keyspaces().front()->name);
+  const bool own =
+      ranges_then.ok() &&
+      snapshot.note.owned == OwnedTokens(*then->State(), snapshot.keyspace, context_->self);
+  if (own && ranges_then == now->State()->Ranges(table.keyspace)) co_return "";
+  co_return "The ring has changed since the snapshot";
+}
+
+Task<absl::StatusOr<std::vector<std::string>>> Service::RestoreOwnSnapshot(data::TableSchema table,
+                                                                           std::string name) {
+  auto snapshot = co_await snapshots_.FindLive(table, name);
+  if (absl::IsNotFound(snapshot.status())) {
+    THOLOS_CO_ASSIGN_OR_RETURN(const auto all, co_await snapshots_.List());
+    for (const LocalSnapshot& each : all) {
+      const bool newer = !snapshot.ok() || each.note.created_micros > snapshot->note.created_micros;
+      if (each.dropped && each.keyspace == table.keyspace && each.table == table.name &&
+          each.name == name && newer)
+        snapshot = each;
+    }
+  }
+  if (absl::IsNotFound(snapshot.status()))
+    co_return absl::NotFoundError(
+        base::StrCat("there is no such snapshot: ", name, " of ", table.QualifiedName()));
+  if (!snapshot.ok()) co_return snapshot.status();
+  THOLOS_CO_ASSIGN_OR_RETURN(const std::string why, co_await WhyNotByLinks(table, *snapshot));
+  absl::Status can_load = context_->CheckAvailable();
+  for (const auto& [node, member] : context_->cluster.metadata()->members)
+    can_load.Update(worker_.peers().CheckUp(node));
+  if (!why.empty() && can_load.ok()) {
+    THOLOS_CO_ASSIGN_OR_RETURN(
+        const JobPtr job,
+        StartRestore(base::Uuid::Random(context_->names), {.from = RestoreRequest::From::kDirectory,
+                                                           .location = snapshot->path,
+                                                           .names = {table.QualifiedName()}}));
+    co_await job->done.Wait();
+    THOLOS_CO_RETURN_IF_ERROR(job->status);
+    co_return std::vector<std::string>{
+        why + ", so its rows were sent to all their replicas in today's ring."};
+  }
+  if (snapshot->dropped) co_return can_load;
+  THOLOS_CO_RETURN_IF_ERROR(co_await shipper_.NoteLoad(table.id));
+  THOLOS_CO_RETURN_IF_ERROR(co_await context_->engine->RestoreSnapshot(table.id, name));
+  context_->request_cleanup();
+  THOLOS_CO_RETURN_IF_ERROR(co_await shipper_.NoteLoad(table.id));
+  (co_await context_->RequestBackup()).IgnoreError();
+  if (why.empty()) co_return std::vector<std::string>();
+  co_return std::vector<std::string>{
+      base::StrCat("warning: ", why,
+                   ", and only the snapshot's own rows that this node owns in today's ring were "
+                   "restored. Run the command again later, because ",
+                   can_load.message())};
+}
+
+}  // namespace tholos::backup

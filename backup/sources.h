@@ -1,0 +1,58 @@
+// What a restore reads: a backup with or without shipped logs, snapshots on the nodes, or a directory.
+#pragma once
+
+#include <limits>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "backup/log_replay.h"
+#include "backup/peers.h"
+
+namespace tholos::backup {
+
+struct RestoreRequest {
+  enum class From : uint8_t { kBackup, kSnapshots, kDirectory };
+  // By default a backup replaces a table, and a directory and the undoing of a TRUNCATE merge into it. Other
+  // snapshots, and restores under another name, need to be told what to do with a table that exists.
+  enum class Mode : uint8_t { kDefault, kReplace, kMerge };
+
+  // As a point in time: as late as the shipped logs allow.
+  static constexpr int64_t kLatest = std::numeric_limits<int64_t>::max();
+
+  From from = From::kBackup;
+  std::string location;  // of the backups, or the directory on this node
+  std::string id;  // of the backup or the snapshot; empty: the newest backup or automatic snapshot
+  std::optional<int64_t> at_micros;
+  std::vector<std::string> names;  // of keyspaces and tables; none: all
+  std::string as;                  // another name for the only one of `names`
+  Mode mode = Mode::kDefault;
+  bool roles = false;    // Roles and permissions are merged in too.
+  bool partial = false;  // It takes what there is, although that may not be all.
+  bool plan_only = false;
+};
+
+struct TableSource {
+  data::TableSchema table;  // Its id is the one that the shipped logs name.
+  std::vector<SourceFile> files;
+  RestoreRequest::Mode default_mode = RestoreRequest::Mode::kReplace;
+  std::string origin;  // Equal origins have equal data. It is shown to people.
+};
+
+struct Sources {
+  std::vector<data::KeyspaceSchema> keyspaces;  // of the tables, and those that were asked for
+  std::vector<data::UserType> types;            // of the keyspaces that were asked for as a whole
+  std::vector<TableSource> tables;
+  std::optional<LogReplay> replay;
+};
+
+Task<absl::StatusOr<Sources>> SourcesOfBackup(Context& context, Peers& peers, Job& job,
+                                              Store& store, RestoreRequest request);
+// Of a TableSource::origin that SourcesOfBackup has returned.
+std::string BackupIdOf(const std::string& origin);
+Task<absl::StatusOr<Sources>> SourcesOfSnapshots(Context& context, Peers& peers, Job& job,
+                                                 const RestoreRequest& request);
+// The files are for the one table in `names`, which exists.
+Task<absl::StatusOr<Sources>> SourcesOfDirectory(Context& context, const RestoreRequest& request);
+
+}  // namespace tholos::backup
