@@ -16,7 +16,8 @@ TEST(CrashTest, AFatalSignalWritesAStackTraceToTheLog) {
     ProcessCluster cluster(1);
     cluster.StartAll();
     ASSERT_TRUE(cluster.WaitUp(1));
-    cluster.Signal(0, signal);
+    // A signal to the process may reach a thread of gRPC, whose stack has no function of ours.
+    ASSERT_EQ(tgkill(cluster.pid(0), cluster.pid(0), signal), 0);
     EXPECT_NE(cluster.AwaitEnd(0), 0);
     EXPECT_THAT(cluster.LogOf(0), HasSubstr(name));
     EXPECT_THAT(cluster.LogOf(0), testing::ContainsRegex("@ +0x[0-9a-f]+ .* tholos::"));
