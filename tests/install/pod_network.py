@@ -4,6 +4,7 @@ The test runs in network, mount and process namespaces of its own, so it reaches
 container has its own namespaces and address, and tholosd is its process 1. DNS and the Kubernetes API are mocks.
 """
 
+import contextlib
 import ipaddress
 import json
 import os
@@ -184,10 +185,12 @@ class Container:
     def with_environment(self, command):
         return ["/usr/bin/env", "-i", *(f"{key}={value}" for key, value in self.environment.items()), *command]
 
+    def children(self):
+        return Path(f"/proc/{self.process.pid}/task/{self.process.pid}/children")
+
     def pid(self):
-        children = Path(f"/proc/{self.process.pid}/task/{self.process.pid}/children")
-        eventually(lambda: children.read_text())
-        return int(children.read_text())
+        eventually(self.children().read_text)
+        return int(self.children().read_text())
 
     def execute(self, *command):
         return run("nsenter", "--target", self.pid(), "--all", "--root", "--wd", f"--setuid={USER}",
@@ -201,8 +204,15 @@ class Container:
         return self.get("/readyz") == "ok\n"
 
     def stop(self, number=signal.SIGTERM):
-        if self.process.poll() is None:
-            os.kill(self.pid(), number)
+        def has_ended_or_is_signalled():
+            # A node that has left the cluster ends by itself, at any moment.
+            with contextlib.suppress(ValueError, ProcessLookupError, FileNotFoundError):
+                if self.process.poll() is None:
+                    os.kill(int(self.children().read_text()), number)
+                return True
+            return False
+
+        eventually(has_ended_or_is_signalled)
         code = self.process.wait(30)
         run("ip", "link", "delete", self.link)
         return code
