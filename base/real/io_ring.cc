@@ -163,7 +163,8 @@ void IoRing::ArmWake() {
   if (wake_armed_) return;
   io_uring_sqe* sqe = io_uring_get_sqe(&ring_->ring);
   if (sqe == nullptr) return;
-  io_uring_prep_poll_add(sqe, wake_fd_, POLLIN);
+  // Every write to an eventfd is an event, so its counter need not be read.
+  io_uring_prep_poll_multishot(sqe, wake_fd_, POLLIN);
   io_uring_sqe_set_data64(sqe, kWakeData);
   wake_armed_ = true;
 }
@@ -206,6 +207,7 @@ void IoRing::Reap(Loop& loop) {
     }
     auto* op = reinterpret_cast<IoOperation*>(data);
     if (op == nullptr) {
+      if (more) continue;
       wake_armed_ = false;
       uint64_t count;
       [[maybe_unused]] ssize_t n = read(wake_fd_, &count, sizeof(count));

@@ -12,6 +12,13 @@ bool Mailbox::Put(Work work) {
   return std::exchange(asleep_, false);
 }
 
+bool Mailbox::PutAll(std::span<const std::coroutine_handle<>> handles) {
+  std::lock_guard lock(mutex_);
+  for (const std::coroutine_handle<> handle : handles) mail_.push_back(Work{handle, {}});
+  has_mail_.store(true, std::memory_order_release);
+  return std::exchange(asleep_, false);
+}
+
 void Mailbox::TakeAll(std::vector<Work>* out) {
   if (!has_mail_.load(std::memory_order_acquire)) return;
   std::lock_guard lock(mutex_);

@@ -16,6 +16,7 @@
 #include <coroutine>
 #include <memory>
 #include <mutex>
+#include <span>
 #include <vector>
 
 #include "absl/functional/any_invocable.h"
@@ -40,6 +41,9 @@ class Mailbox {
  public:
   // Any thread. True if the caller must wake the consumer.
   [[nodiscard]] bool Put(Work work);
+
+  // The same for coroutines to resume, with one lock for all of them.
+  [[nodiscard]] bool PutAll(std::span<const std::coroutine_handle<>> handles);
 
   // The consumer only, as everything below. Appends all there is, in order.
   void TakeAll(std::vector<Work>* out);

@@ -47,12 +47,15 @@ void RealLoop::Run() {
     mailbox_.TakeAll(&ready_);
     RunReadyWork();
     FireDueTimers();
+    SendOutbox();
     if (ring_ != nullptr) {
       ring_->Turn(*this);
     } else if (epoll_.size() > 0 && HasReadyWork()) {
       epoll_.Wait(absl::ZeroDuration());
     }
+    SendOutbox();
     if (!HasReadyWork()) Sleep();
+    SendOutbox();
   }
   ring_.reset();
   running_loop = nullptr;
@@ -73,14 +76,37 @@ void RealLoop::Post(absl::AnyInvocable<void()> work) {
   Deliver(Work{{}, std::make_unique<absl::AnyInvocable<void()>>(std::move(work))});
 }
 
-void RealLoop::PostResume(std::coroutine_handle<> handle) { Deliver(Work{handle, {}}); }
+void RealLoop::PostResume(std::coroutine_handle<> handle) {
+  RealLoop* from = running_loop;
+  const bool between_shards = from != nullptr && from != this && from->executor_ == executor_ &&
+                              from->shard_ >= 0 && shard_ >= 0;
+  if (!between_shards) return Deliver(Work{handle, {}});
+  const auto index = static_cast<size_t>(shard_);
+  if (from->outbox_.size() <= index) from->outbox_.resize(index + 1);
+  Batch& batch = from->outbox_[index];
+  if (batch.handles.empty()) from->filled_.push_back(index);
+  batch.to = this;
+  batch.handles.push_back(handle);
+}
+
+void RealLoop::SendOutbox() {
+  for (const size_t index : filled_) {
+    Batch& batch = outbox_[index];
+    if (batch.to->mailbox_.PutAll(batch.handles)) batch.to->Wake();
+    batch.handles.clear();
+    if (batch.handles.capacity() > kWorkPerTurn) batch.handles.shrink_to_fit();
+  }
+  filled_.clear();
+}
 
 void RealLoop::Deliver(Work work) {
   if (running_loop == this) {
     ready_.push_back(std::move(work));
-  } else if (mailbox_.Put(std::move(work))) {
-    Wake();
+    return;
   }
+  // What one thread posts arrives in order.
+  if (running_loop != nullptr) running_loop->SendOutbox();
+  if (mailbox_.Put(std::move(work))) Wake();
 }
 
 void RealLoop::Ready(std::coroutine_handle<> handle) {

@@ -4,6 +4,11 @@
 //            (submitted and reaped in one go) -> next turn, or sleep until mail, a completion or a
 //            timer.
 //
+// A turn that has only a few pieces of work ends after 20 µs, so that a job that yields lets mail in.
+//
+// Coroutines that move from one shard to another wait in the first one's outbox until its ready work of
+// the turn has run. A batch of requests therefore costs each other shard one lock and one wake-up.
+//
 // Sockets that are watched (fd_watch.h) are polled by the ring with the file operations.
 //
 // It sleeps in the ring (the eventfd of the mailbox is polled through it) or, without a ring, in an
@@ -65,6 +70,7 @@ class RealLoop final : public Loop {
 
  private:
   void Deliver(Work work);
+  void SendOutbox();
   void RunReadyWork();
   void FireDueTimers();
   bool HasReadyWork() const { return next_running_ < running_.size() || !ready_.empty(); }
@@ -88,6 +94,12 @@ class RealLoop final : public Loop {
   std::vector<Work> running_;
   size_t next_running_ = 0;
   std::vector<Work> ready_;
+  struct Batch {
+    RealLoop* to = nullptr;
+    std::vector<std::coroutine_handle<>> handles;
+  };
+  std::vector<Batch> outbox_;   // by shard
+  std::vector<size_t> filled_;  // the batches that are not empty
   std::unique_ptr<IoRing> ring_;
   EpollSet epoll_;
 };
