@@ -2,6 +2,7 @@ add_library(tholos_cli STATIC
   backup_job.cc
   bad_records.cc
   bench_cql.cc
+  bench_keys.cc
   character_width.cc
   completion.cc
   compression.cc
@@ -70,6 +71,7 @@ target_link_libraries(tholos PRIVATE tholos_cli tholos_backup_s3 tholos_sstable 
 if(THOLOS_TESTS)
   tholos_test(cli_test SOURCES 
     backup_job_test.cc
+    bench_keys_test.cc
     completion_test.cc
     compression_test.cc
     copy_test.cc

@@ -41,12 +41,24 @@ struct BenchOptions {
   int version = 4;                  // of the native protocol
   uint16_t native_port = 9042;      // of the nodes
   std::vector<std::string> native;  // HOST:PORT: these instead of the cluster's nodes
-  int server_pid = 0;               // whose CPU is counted instead of the nodes'
+  bool any_shard = false;
+  bool json = false;
+  int server_pid = 0;  // whose CPU is counted instead of the nodes'
 };
 
 // CPU seconds and memory of the servers, asked of themselves.
 struct ServerUse {
   double cpu_seconds = 0;
+  uint64_t resident_bytes = 0;
+};
+
+struct Measured {
+  std::string kind;
+  std::unique_ptr<LatencyHistogram> latencies;
+  double seconds = 0;
+  uint64_t errors = 0;
+  double server_cpu_seconds = 0;
+  double client_cpu_seconds = 0;
   uint64_t resident_bytes = 0;
 };
 
@@ -63,9 +75,17 @@ class Bench {
       : global_(global), options_(options), consistency_(ToProtoConsistency(options.consistency)) {}
 
   void Run() {
+    for (const std::string& kind : options_.kinds) {
+      if (options_.protocol != "cql" && FindBenchKind(kind).keys != BenchKind::Keys::kUniform)
+        Fail(absl::StrCat(kind, " needs --protocol cql"));
+    }
     if (options_.native.empty()) {
       FindNodes();
       MakeTable();
+    }
+    if (options_.json) {
+      for (const std::string& kind : options_.kinds) PrintJson(MeasureAny(kind));
+      return;
     }
     std::cout << std::max(nodes_.size(), options_.native.size()) << " nodes, replication factor "
               << options_.replication_factor << ", " << options_.consistency << ", "
@@ -85,7 +105,7 @@ class Bench {
                                   {"server us/op", true},
                                   {"client us/op", true},
                                   {"server RSS", true}},
-                                 {options_.protocol == "cql" ? MeasureNative(kind) : Measure(kind)})
+                                 {Row(MeasureAny(kind))})
                 << std::flush;
     }
   }
@@ -191,7 +211,11 @@ class Bench {
     return call;
   }
 
-  std::vector<std::string> MeasureNative(const std::string& kind) {
+  Measured MeasureAny(const std::string& kind) {
+    return options_.protocol == "cql" ? MeasureNative(kind) : Measure(kind);
+  }
+
+  Measured MeasureNative(const std::string& kind) {
     CqlBenchOptions native;
     for (const auto& node : nodes_) {
       auto endpoint = base::Endpoint::Parse(node->target());
@@ -204,6 +228,7 @@ class Bench {
     }
     native.connections =
         options_.connections > 0 ? options_.connections : static_cast<int>(native.nodes.size());
+    native.shard_aware = !options_.any_shard;
     native.in_flight = options_.in_flight;
     native.seconds = options_.seconds;
     native.rate = options_.rate;
@@ -224,20 +249,39 @@ class Bench {
       tls = *std::move(loaded);
       native.tls = tls.get();
     }
-    LatencyHistogram latencies;
+    auto latencies = std::make_unique<LatencyHistogram>();
     ServerUse before;
     const CqlBenchResult result =
-        RunCqlBench(native, FindBenchKind(kind), &latencies, [&] { before = ServersNow(); });
+        RunCqlBench(native, FindBenchKind(kind), latencies.get(), [&] { before = ServersNow(); });
     const ServerUse after = ServersNow();
     if (result.errors > 0) std::cerr << "first error: " << result.first_error << "\n";
-    return Row(kind, latencies, result.seconds, result.errors,
-               after.cpu_seconds - before.cpu_seconds, result.client_cpu_seconds,
-               after.resident_bytes);
+    return {kind,
+            std::move(latencies),
+            result.seconds,
+            result.errors,
+            after.cpu_seconds - before.cpu_seconds,
+            result.client_cpu_seconds,
+            after.resident_bytes};
   }
 
-  static std::vector<std::string> Row(const std::string& kind, const LatencyHistogram& latencies,
-                                      double seconds, uint64_t errors, double server_cpu_seconds,
-                                      double client_cpu_seconds, uint64_t resident_bytes) {
+  static void PrintJson(const Measured& measured) {
+    const auto micros = [&](double quantile) {
+      return absl::ToInt64Microseconds(measured.latencies->Quantile(quantile));
+    };
+    std::cout << absl::StrFormat(
+                     R"({"kind": "%s", "operations": %d, "errors": %d, "seconds": %.6f, )"
+                     R"("p50_us": %d, "p99_us": %d, "server_cpu_seconds": %.3f, )"
+                     R"("client_cpu_seconds": %.3f})",
+                     measured.kind, measured.latencies->count(), measured.errors, measured.seconds,
+                     micros(0.5), micros(0.99), measured.server_cpu_seconds,
+                     measured.client_cpu_seconds)
+              << std::endl;
+  }
+
+  static std::vector<std::string> Row(const Measured& measured) {
+    const auto& [kind, histogram, seconds, errors, server_cpu_seconds, client_cpu_seconds,
+                 resident_bytes] = measured;
+    const LatencyHistogram& latencies = *histogram;
     const double done = static_cast<double>(latencies.count());
     const double micros_per_op = 1e6 / std::max(done, 1.0);
     return {kind,
@@ -255,10 +299,11 @@ class Bench {
 
   // Open loop: call n is due at start + n / rate, and its latency counts from then, whether or not
   // it could be sent in time. Without a rate it counts from the moment there was room for it.
-  std::vector<std::string> Measure(const std::string& name) {
+  Measured Measure(const std::string& name) {
     const BenchKind& kind = FindBenchKind(name);
     const auto prepared = Prepare(kind.statement);
-    LatencyHistogram latencies;
+    auto histogram = std::make_unique<LatencyHistogram>();
+    LatencyHistogram& latencies = *histogram;
     std::atomic<uint64_t> errors{0};
     std::mt19937_64 random(options_.seed);
     const size_t connections = options_.connections > 0 ? options_.connections : nodes_.size();
@@ -296,8 +341,9 @@ class Bench {
     const double seconds = absl::ToDoubleSeconds(absl::Now() - start);
     const double own = OwnCpuSeconds() - own_before;
     const ServerUse after = ServersNow();
-    return Row(name, latencies, seconds, errors.load(), after.cpu_seconds - before.cpu_seconds, own,
-               after.resident_bytes);
+    return {
+        name, std::move(histogram), seconds, errors.load(), after.cpu_seconds - before.cpu_seconds,
+        own,  after.resident_bytes};
   }
 
   static void Complain(const pb::Error& error) {
@@ -322,9 +368,11 @@ void AddBench(CLI::App& app, GlobalOptions& global) {
       ->add_option(
           "kinds", options->kinds,
           "write, read, take (INSERT ... IF NOT EXISTS), count, write-indexed, find (10 rows by an "
-          "index), find-range (1,000): in this order")
-      ->check(
-          CLI::IsMember({"write", "read", "take", "count", "write-indexed", "find", "find-range"}))
+          "index), find-range (1,000); with --protocol cql also fill (each key once) and the "
+          "Zipfian "
+          "mixes ycsb-a, ycsb-b, ycsb-c, ycsb-e: in this order")
+      ->check(CLI::IsMember({"write", "read", "take", "count", "write-indexed", "find",
+                             "find-range", "fill", "ycsb-a", "ycsb-b", "ycsb-c", "ycsb-e"}))
       ->capture_default_str();
   command->add_option("--rows", options->rows, "Distinct keys")
       ->check(CLI::PositiveNumber)
@@ -363,6 +411,9 @@ void AddBench(CLI::App& app, GlobalOptions& global) {
                       "HOST:PORT of native doors, instead of those of the cluster's nodes");
   command->add_option("--server-pid", options->server_pid,
                       "Process whose CPU time is counted, with --native");
+  command->add_flag("--any-shard", options->any_shard,
+                    "Ignore the node's shards, as Apache Cassandra's drivers do (--protocol cql)");
+  command->add_flag("--json", options->json, "Print one JSON object for each kind");
   command->add_option("--seed", options->seed, "Of the keys")->capture_default_str();
   command->callback([&global, options] { Bench(global, *options).Run(); });
 }

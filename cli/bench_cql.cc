@@ -9,19 +9,23 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include <array>
 #include <cstring>
 #include <memory>
-#include <random>
 
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "base/coding.h"
+#include "base/executor.h"
 #include "base/real/epoll_wait.h"
+#include "cli/bench_keys.h"
 #include "cli/options.h"
 #include "cql/protocol/frame_stream.h"
 #include "cql/protocol/request.h"
 #include "cql/protocol/segment.h"
 #include "cql/protocol/wire.h"
+#include "data/key.h"
 
 namespace tholos::cli {
 namespace {
@@ -33,6 +37,12 @@ using cql::protocol::Opcode;
 
 constexpr size_t kFrameMax = 64 << 20;
 constexpr int kStreamsMax = 32768;
+constexpr uint32_t kShardsMax = 1024;
+// The node's kernel picks a connection's shard at random. So many attempts for each shard miss one
+// with a probability of e^-20.
+constexpr uint32_t kAttemptsPerShard = 20;
+// Values are slices of so many random bytes, so that they do not compress.
+constexpr size_t kNoiseBytes = 4 << 20;
 
 double OwnCpuSeconds() {
   rusage usage{};
@@ -71,6 +81,7 @@ class NativeConnection {
         Receive(0);
       }
     }
+    if (options.shard_aware) LearnShard();
     Call(cql::protocol::StartupRequest{{{"CQL_VERSION", "3.0.0"}}});
     if (version_ >= 5) stream_.EnterSegments();
     segmented_ = version_ >= 5;
@@ -83,6 +94,18 @@ class NativeConnection {
   ~NativeConnection() { close(fd_); }
 
   int fd() const { return fd_; }
+  uint32_t shard() const { return shard_; }
+  uint32_t shard_count() const { return shard_count_; }
+  // The shard of this node that owns a bigint key.
+  size_t OwnerOf(uint64_t key) const {
+    if (shard_count_ == 1) return 0;
+    constexpr uint64_t kSign = uint64_t{1} << 63;
+    const uint64_t bytes = __builtin_bswap64(key);
+    const auto token =
+        static_cast<uint64_t>(data::TokenOf({reinterpret_cast<const char*>(&bytes), 8}));
+    const auto shifted = static_cast<int64_t>(((token ^ kSign) << ignored_bits_) ^ kSign);
+    return static_cast<size_t>(base::ShardOfToken(shifted, static_cast<int>(shard_count_)));
+  }
 
   // The body of the answer; an ERROR ends the program.
   std::string Call(const cql::protocol::Request& request) {
@@ -154,6 +177,27 @@ class NativeConnection {
   FrameStream::Result Next() { return stream_.Next(); }
 
  private:
+  void LearnShard() {
+    const std::string supported = Call(cql::protocol::OptionsRequest{});
+    base::Reader in(supported);
+    std::map<std::string, uint32_t> numbers;
+    for (size_t left = cql::protocol::ReadShort(in); left > 0 && in.ok(); --left) {
+      const std::string name(cql::protocol::ReadString(in));
+      for (const std::string& value : cql::protocol::ReadStringList(in)) {
+        if (uint32_t number = 0; absl::SimpleAtoi(value, &number)) numbers[name] = number;
+      }
+    }
+    const uint32_t count = numbers["SCYLLA_NR_SHARDS"];
+    const uint32_t shard = numbers["SCYLLA_SHARD"];
+    if (shard >= count || count > kShardsMax) return;
+    shard_ = shard;
+    shard_count_ = count;
+    ignored_bits_ = numbers["SCYLLA_SHARDING_IGNORE_MSB"] % 64;
+  }
+
+  uint32_t shard_ = 0;
+  uint32_t shard_count_ = 1;
+  uint32_t ignored_bits_ = 0;
   const uint8_t version_;
   const int fd_;
   FrameStream stream_;
@@ -180,7 +224,10 @@ std::pair<std::string, std::string> PreparedIds(uint8_t version, std::string_vie
 class Load {
  public:
   Load(const CqlBenchOptions& options, const BenchKind& kind, LatencyHistogram* latencies)
-      : options_(options), kind_(kind), latencies_(*latencies), random_(options.seed) {}
+      : options_(options),
+        kind_(kind),
+        latencies_(*latencies),
+        keys_(kind, options.rows, options.seed) {}
 
   CqlBenchResult Run(const std::function<void()>& started) {
     Prepare();
@@ -191,12 +238,12 @@ class Load {
     epoll_event events[64];
     while (true) {
       const absl::Time now = absl::Now();
-      if (now < end) {
+      if (now < end && !keys_.done()) {
         SubmitDue(now);
       } else if (in_flight_ == 0 || now > end + absl::Seconds(10)) {
         break;
       }
-      for (const auto& connection : connections_) connection->native->Flush();
+      for (Slot* slot : slots_) slot->native->Flush();
       const int count = base::WaitForEpoll(epoll_, events, 64, Wait(now, end).get());
       for (int i = 0; i < count; ++i) Take(*static_cast<Slot*>(events[i].data.ptr));
     }
@@ -208,13 +255,25 @@ class Load {
   }
 
  private:
+  // A whole frame, which ends with its values.
+  struct Frame {
+    std::string bytes;
+    std::string_view values;  // as in BenchKind
+    size_t values_at = 0;
+  };
+  struct Route;
   // A connection and its streams.
   struct Slot {
     std::unique_ptr<NativeConnection> native;
-    std::string request;  // a whole frame
-    size_t values_at = 0;
+    Route* route = nullptr;
     std::vector<absl::Time> due;  // by stream
     std::vector<int> free;        // streams
+  };
+  // One of the connections that were asked for: a Slot for each shard of a node.
+  struct Route {
+    std::vector<Slot> shards;
+    std::array<Frame, 2> frames;  // the kind's statement, and the write of a mix
+    int room = 0;                 // for more requests in flight
   };
 
   static cql::BoundValue Bytes(size_t count) {
@@ -225,21 +284,45 @@ class Load {
 
   void Prepare() {
     epoll_ = epoll_create1(0);
-    const int each = std::min(kStreamsMax, std::max(1, options_.in_flight / options_.connections));
-    for (int i = 0; i < options_.connections; ++i) {
-      auto slot = std::make_unique<Slot>();
-      slot->native = std::make_unique<NativeConnection>(
-          options_.nodes[static_cast<size_t>(i) % options_.nodes.size()], options_);
-      if (i == 0) MakeTable(*slot->native);
-      PrepareStatement(slot.get());
-      slot->due.resize(static_cast<size_t>(each));
-      for (int stream = each; stream > 0; --stream) slot->free.push_back(stream - 1);
-      epoll_event event{};
-      event.events = EPOLLIN;
-      event.data.ptr = slot.get();
-      epoll_ctl(epoll_, EPOLL_CTL_ADD, slot->native->fd(), &event);
-      connections_.push_back(std::move(slot));
+    noise_.resize(kNoiseBytes + options_.value_bytes);
+    for (size_t at = 0; at + 8 <= noise_.size(); at += 8) {
+      const uint64_t word = keys_.RandomWord();
+      std::memcpy(noise_.data() + at, &word, 8);
     }
+    const int each = std::min(kStreamsMax, std::max(1, options_.in_flight / options_.connections));
+    routes_.resize(static_cast<size_t>(options_.connections));
+    for (size_t i = 0; i < routes_.size(); ++i) {
+      Route& route = routes_[i];
+      route.shards = ConnectToShards(options_.nodes[i % options_.nodes.size()]);
+      route.room = each;
+      if (i == 0) MakeTable(*route.shards[0].native);
+      for (Slot& slot : route.shards) {
+        route.frames[0] = PrepareStatement(*slot.native, kind_);
+        if (kind_.write_percent > 0) route.frames[1] = PrepareStatement(*slot.native, kBenchWrite);
+        slot.route = &route;
+        slot.due.resize(static_cast<size_t>(each));
+        for (int stream = each; stream > 0; --stream) slot.free.push_back(stream - 1);
+        epoll_event event{};
+        event.events = EPOLLIN;
+        event.data.ptr = &slot;
+        epoll_ctl(epoll_, EPOLL_CTL_ADD, slot.native->fd(), &event);
+        slots_.push_back(&slot);
+      }
+    }
+  }
+
+  std::vector<Slot> ConnectToShards(const base::Endpoint& node) const {
+    auto native = std::make_unique<NativeConnection>(node, options_);
+    std::vector<Slot> shards(native->shard_count());
+    size_t missing = shards.size();
+    for (size_t attempts = 0; attempts < kAttemptsPerShard * shards.size(); ++attempts) {
+      if (native->shard_count() == shards.size() && shards[native->shard()].native == nullptr) {
+        shards[native->shard()].native = std::move(native);
+        if (--missing == 0) return shards;
+      }
+      native = std::make_unique<NativeConnection>(node, options_);
+    }
+    Fail(absl::StrCat("cannot reach every shard of ", node.ToString(), ": use --any-shard"));
   }
 
   void MakeTable(NativeConnection& native) const {
@@ -253,58 +336,70 @@ class Load {
     }
   }
 
-  void PrepareStatement(Slot* slot) const {
-    const std::string answer =
-        slot->native->Call(cql::protocol::PrepareRequest{kind_.statement, ""});
+  size_t SizeOf(char value) const {
+    return value == 'v' ? options_.value_bytes : value == 'n' ? 4 : 8;
+  }
+
+  Frame PrepareStatement(NativeConnection& native, const BenchKind& kind) const {
+    const std::string answer = native.Call(cql::protocol::PrepareRequest{kind.statement, ""});
     auto [id, metadata] = PreparedIds(options_.version, answer);
     cql::protocol::ExecuteRequest execute{std::move(id), std::move(metadata), {}};
     execute.parameters.consistency = options_.consistency;
     execute.parameters.skip_metadata = true;
     // The values are the last of a request.
     size_t bytes = 0;
-    for (const char value : kind_.values) {
-      const size_t size = value == 'v' ? options_.value_bytes : 8;
-      execute.parameters.values.push_back(Bytes(size));
-      bytes += 4 + size;
+    for (const char value : kind.values) {
+      execute.parameters.values.push_back(Bytes(SizeOf(value)));
+      bytes += 4 + SizeOf(value);
     }
-    cql::protocol::EncodeRequest(options_.version, 0, 0, execute, &slot->request);
-    slot->values_at = slot->request.size() - bytes;
+    Frame frame{.values = kind.values};
+    cql::protocol::EncodeRequest(options_.version, 0, 0, execute, &frame.bytes);
+    frame.values_at = frame.bytes.size() - bytes;
+    return frame;
   }
 
-  void Submit(Slot& slot, absl::Time due) {
+  void Submit(Route& route, absl::Time due) {
+    const auto [key, is_write] = keys_.Next();
+    Slot& slot = route.shards[route.shards[0].native->OwnerOf(key)];
+    Frame& frame = route.frames[is_write ? 1 : 0];
     const int stream = slot.free.back();
     slot.free.pop_back();
     slot.due[static_cast<size_t>(stream)] = due;
-    slot.request[2] = static_cast<char>(stream >> 8);
-    slot.request[3] = static_cast<char>(stream);
-    const uint64_t key = random_() % options_.rows;
-    char* at = slot.request.data() + slot.values_at;
-    for (const char value : kind_.values) {
+    frame.bytes[2] = static_cast<char>(stream >> 8);
+    frame.bytes[3] = static_cast<char>(stream);
+    char* at = frame.bytes.data() + frame.values_at;
+    for (const char value : frame.values) {
       at += 4;  // the length
-      if (value == 'v' && options_.value_bytes < 8) break;
-      const uint64_t word = value == 'v' ? random_() : __builtin_bswap64(BenchNumber(value, key));
-      std::memcpy(at, &word, 8);
-      at += 8;
+      if (value == 'v') {
+        std::memcpy(at, noise_.data() + keys_.RandomWord() % kNoiseBytes, options_.value_bytes);
+      } else if (value == 'n') {
+        at[3] = static_cast<char>(1 + keys_.RandomWord() % 100);
+      } else {
+        const uint64_t word = __builtin_bswap64(BenchNumber(value, key));
+        std::memcpy(at, &word, 8);
+      }
+      at += SizeOf(value);
     }
-    slot.native->Add(slot.request);
+    slot.native->Add(frame.bytes);
+    --route.room;
     ++in_flight_;
   }
 
   // Open loop: request n is due at start + n / rate, and its latency counts from then.
   void SubmitDue(absl::Time now) {
-    for (size_t full = 0; full < connections_.size();) {
+    for (size_t full = 0; full < routes_.size() && !keys_.done();) {
       absl::Time due = now;
       if (options_.rate > 0) {
         due = start_ + absl::Seconds(static_cast<double>(submitted_) / options_.rate);
         if (due > now) return;
       }
-      Slot& slot = *connections_[turn_++ % connections_.size()];
-      if (slot.free.empty()) {
+      Route& route = routes_[turn_++ % routes_.size()];
+      if (route.room == 0) {
         ++full;
         continue;
       }
       full = 0;
-      Submit(slot, due);
+      Submit(route, due);
       ++submitted_;
     }
   }
@@ -331,6 +426,7 @@ class Load {
       if (stream >= slot.due.size()) Fail("an answer to no request");
       latencies_.Record(now - slot.due[stream]);
       slot.free.push_back(answer.header.stream);
+      ++slot.route->room;
       ++result_.done;
       --in_flight_;
     }
@@ -339,8 +435,10 @@ class Load {
   const CqlBenchOptions& options_;
   const BenchKind& kind_;
   LatencyHistogram& latencies_;
-  std::mt19937_64 random_;
-  std::vector<std::unique_ptr<Slot>> connections_;
+  BenchKeys keys_;
+  std::string noise_;
+  std::vector<Route> routes_;
+  std::vector<Slot*> slots_;  // of all routes
   int epoll_ = -1;
   absl::Time start_;
   uint64_t submitted_ = 0;

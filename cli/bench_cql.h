@@ -19,6 +19,9 @@ namespace tholos::cli {
 struct CqlBenchOptions {
   std::vector<base::Endpoint> nodes;  // native doors; connections go to them in turn
   int connections = 1;
+  // Each connection becomes one for every shard of a node that reports its shards, and a request goes to
+  // the shard that owns its key.
+  bool shard_aware = true;
   int in_flight = 256;  // of all connections together
   double seconds = 10;
   double rate = 0;  // operations offered per second; 0: as fast as answers come

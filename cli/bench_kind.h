@@ -11,12 +11,28 @@ struct BenchKind {
   const char* statement;
   // Each letter says what one marker is given: k is the key, a bigint; t is the key's team, one of
   // ten keys; u is the team a hundred further; v is a blob, which comes last if there is one.
+  // n is an int from 1 to 100.
   std::string_view values = "k";
+  enum class Keys : uint8_t { kUniform, kEachOnce, kZipfian };
+  Keys keys = Keys::kUniform;
+  // A Zipfian kind replaces this share of its statements by kBenchWrite.
+  uint32_t write_percent = 0;
+  bool writes_new_keys = false;
 };
 
+inline constexpr BenchKind kBenchWrite = {
+    "write", "INSERT INTO tholos_bench.rows (key, value) VALUES (?, ?)", "kv"};
+inline constexpr const char* kBenchRead = "SELECT value FROM tholos_bench.rows WHERE key = ?";
+
 inline constexpr BenchKind kBenchKinds[] = {
-    {"write", "INSERT INTO tholos_bench.rows (key, value) VALUES (?, ?)", "kv"},
-    {"read", "SELECT value FROM tholos_bench.rows WHERE key = ?"},
+    kBenchWrite,
+    {"read", kBenchRead},
+    {"fill", kBenchWrite.statement, "kv", BenchKind::Keys::kEachOnce},
+    {"ycsb-a", kBenchRead, "k", BenchKind::Keys::kZipfian, 50},
+    {"ycsb-b", kBenchRead, "k", BenchKind::Keys::kZipfian, 5},
+    {"ycsb-c", kBenchRead, "k", BenchKind::Keys::kZipfian},
+    {"ycsb-e", "SELECT value FROM tholos_bench.rows WHERE token(key) >= token(?) LIMIT ?", "kn",
+     BenchKind::Keys::kZipfian, 5, true},
     {"take", "INSERT INTO tholos_bench.rows (key, value) VALUES (?, ?) IF NOT EXISTS", "kv"},
     {"count", "UPDATE tholos_bench.counters SET count = count + 1 WHERE key = ?"},
     {"write-indexed", "INSERT INTO tholos_bench.members (team, key, value) VALUES (?, ?, ?)",
