@@ -21,6 +21,7 @@
 #include "coordinator/conditional.h"
 #include "coordinator/consistency.h"
 #include "data/read.h"
+#include "data/row_state.h"
 
 namespace tholos::coordinator {
 
@@ -138,6 +139,20 @@ class Coordinator {
   // kOverloaded also: no memory for its result (read/read_memory.h).
   virtual base::Task<absl::StatusOr<ReadPage>> Read(data::ReadCommand command,
                                                     RequestOptions options) = 0;
+
+  // Reads one row from this node's replica, if that alone satisfies `consistency` and needs no disk
+  // wait. `table` is of the cluster state with `epoch`. The task is ready on the shard that owns the
+  // row. False means that the caller must use Read, which also reports errors.
+  struct RowPeek {
+    const std::shared_ptr<const data::TableSchema>& table;
+    const data::DecoratedKey& partition;
+    std::string_view clustering;
+    ConsistencyLevel consistency;
+    uint64_t epoch;
+  };
+  virtual base::Task<bool> PeekRow(RowPeek /*peek*/, data::RowState* /*state*/) {
+    return base::Task<bool>::Ready(false);
+  }
 
   // A token range or one partition, and of it the rows that indexes find. Among them are all that fulfil
   // the conditions, and others that did once: whoever asks looks at each. The command's slices count only

@@ -7,6 +7,7 @@
 #include "base/strings.h"
 #include "coordinator/decide/serial_read.h"
 #include "coordinator/generations.h"
+#include "coordinator/own_replica.h"
 #include "coordinator/read/read_indexed.h"
 #include "coordinator/repair/missed_writes.h"
 #include "coordinator/requests.h"
@@ -209,6 +210,10 @@ base::Task<absl::StatusOr<ReadPage>> ClusterCoordinator::Read(data::ReadCommand 
   if (IsSerial(options.consistency) && command.key.has_value())
     return ReadSerial(Here().context, Here().decider, std::move(command), std::move(options));
   return Here().reader.Read(std::move(command), options);
+}
+
+base::Task<bool> ClusterCoordinator::PeekRow(RowPeek peek, data::RowState* state) {
+  return PeekOwnRow(Here().context, peek, state);
 }
 
 base::Task<absl::StatusOr<ReadPage>> ClusterCoordinator::Find(IndexCondition condition,

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "coordinator/read/resolve.h"
+#include "coordinator/requests.h"
 
 namespace tholos::coordinator {
 namespace {
@@ -21,6 +22,21 @@ uint32_t FactorOf(const ClusterView& cluster, const ring::ClusterState& state,
   const ring::DatacenterId own = state.DatacenterOf(cluster.self);
   return own < state.datacenters().size() ? strategy.FactorIn(state.datacenters()[own])
                                           : strategy.factor;
+}
+
+// A large row is left to Read, which charges it to the shard's memory for reads.
+bool CountPeek(ShardContext& shard, bool found, const data::RowState& row, ConsistencyLevel level,
+               base::MonotonicTime start) {
+  if (!found || data::ApproximateBytes(row) > kOwnReadBytesMax) return false;
+  shard.metrics.reads.Count(level, shard.clock.Now() - start, absl::OkStatus());
+  return true;
+}
+
+base::Task<bool> AwaitPeek(ShardContext& shard, base::Gate::Holder, base::Semaphore::Units,
+                           base::Task<bool> peek, const data::RowState* row, ConsistencyLevel level,
+                           base::MonotonicTime start) {
+  const bool found = co_await std::move(peek);
+  co_return CountPeek(shard, found, *row, level, start);
 }
 
 }  // namespace
@@ -69,6 +85,31 @@ std::optional<ReadPage> ReadOwnReplica(ShardContext& shard, const data::ReadComm
   return ReadPage{.partitions = LiveOnly(command, std::move((*result)->partitions), false),
                   .next = std::nullopt,
                   .tombstones = tombstones};
+}
+
+base::Task<bool> PeekOwnRow(ShardContext& shard, Coordinator::RowPeek peek, data::RowState* row) {
+  using Answer = base::Task<bool>;
+  base::Gate::Holder inside = shard.work.requests.Enter();
+  const ring::ClusterState& state = *shard.cluster.state.Get();
+  const data::TableSchema& table = *peek.table;
+  if (!inside || state.epoch() != peek.epoch ||
+      shard.room.partitions.RateOf(PartitionRates::Kind::kRead) != 0 ||
+      shard.reads.policies.Of(peek.table).speculative_retry.kind() ==
+          SpeculativeRetry::Kind::kAlways ||
+      !OwnReplicaIsEnough(shard.cluster, state, table.keyspace, peek.partition.token,
+                          peek.consistency, /*only=*/false) ||
+      shard.reads.sizes.Expected(table.id, ReadSizes::Kind::kPartition) > kOwnReadBytesMax) {
+    return Answer::Ready(false);
+  }
+  const base::MonotonicTime start = shard.clock.Now();
+  Answer read = shard.replicas.own().PeekRow({table.id, peek.partition, peek.clustering}, row,
+                                             {.epoch = state.epoch()});
+  if (const std::optional<bool> found = read.TakeReady())
+    return Answer::Ready(CountPeek(shard, *found, *row, peek.consistency, start));
+  base::Semaphore::Units cost = shard.room.in_flight.TryAcquire(kReadCost);
+  if (!cost) return Answer::Ready(false);
+  return AwaitPeek(shard, std::move(inside), std::move(cost), std::move(read), row,
+                   peek.consistency, start);
 }
 
 }  // namespace tholos::coordinator

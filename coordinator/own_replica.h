@@ -31,4 +31,7 @@ bool OwnReplicaIsEnough(const ClusterView& cluster, const ring::ClusterState& st
 std::optional<ReadPage> ReadOwnReplica(ShardContext& shard, const data::ReadCommand& command,
                                        const RequestOptions& options);
 
+// Coordinator::PeekRow.
+base::Task<bool> PeekOwnRow(ShardContext& shard, Coordinator::RowPeek peek, data::RowState* row);
+
 }  // namespace tholos::coordinator

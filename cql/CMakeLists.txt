@@ -105,6 +105,7 @@ tholos_module(cql
     statements/schema_plan.cc
     statements/select.cc
     statements/select_nearest.cc
+    statements/point_read.cc
     statements/select_plan.cc
     statements/statements.cc
     statements/truncate.cc

@@ -340,6 +340,7 @@ struct SelectStatement : Node {
   std::optional<Term> per_partition_limit;  // an integer Literal or a BindMarker, as is limit
   std::optional<Term> limit;
   bool allow_filtering = false;
+  std::optional<int64_t> timeout_nanos;  // USING TIMEOUT, as in ScyllaDB; positive
 
   friend bool operator==(const SelectStatement&, const SelectStatement&) = default;
 };

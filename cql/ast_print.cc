@@ -463,6 +463,7 @@ class Printer {
       Print(*node.limit);
     }
     if (node.allow_filtering) Append(" ALLOW FILTERING");
+    if (node.timeout_nanos) Append(" USING TIMEOUT " + std::to_string(*node.timeout_nanos) + "ns");
   }
 
   void Print(const BatchStatement& node) {

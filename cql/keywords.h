@@ -40,6 +40,7 @@ namespace tholos::cql {
   X(kRevoke, REVOKE, true) X(kRole, ROLE, false) X(kRoles, ROLES, false) X(kSchema, SCHEMA, true) \
   X(kSelect, SELECT, true) X(kSelectMasked, SELECT_MASKED, false) X(kSet, SET, true) X(kStatic, STATIC, false) \
   X(kStorage, STORAGE, false) X(kSuperuser, SUPERUSER, false) X(kTable, TABLE, true) X(kTables, TABLES, false) \
+  X(kTimeout, TIMEOUT, false) \
   X(kTimestamp, TIMESTAMP, false) X(kTo, TO, true) X(kToken, TOKEN, true) X(kTrigger, TRIGGER, false) \
   X(kTrue, TRUE, true) X(kTruncate, TRUNCATE, true) X(kTtl, TTL, false) X(kType, TYPE, false) X(kTypes, TYPES, false) \
   X(kUnlogged, UNLOGGED, true) X(kUnmask, UNMASK, false) X(kUnset, UNSET, false) X(kUpdate, UPDATE, true) \

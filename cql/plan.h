@@ -75,6 +75,7 @@ struct Request {
 // a node by them: one that has the statement's partition, or one of its partitions.
 using KeyMarkers = std::vector<std::optional<uint16_t>>;
 
+class PointReadPlan;
 class WritePlan;
 
 // Immutable. Outlives its executions: whoever runs one holds a pointer.
@@ -86,6 +87,8 @@ class Plan {
   virtual base::Task<absl::Status> Execute(Request& request) const = 0;
   // This, if it is an INSERT, UPDATE or DELETE; else null.
   virtual const WritePlan* write_plan() const { return nullptr; }
+  // This, if it reads columns of one row by its primary key; else null.
+  virtual const PointReadPlan* point_read() const { return nullptr; }
   // "select", "insert", ...: a metric's label.
   virtual std::string_view kind() const = 0;
   // What the client must be allowed: whoever runs a plan has it decided before (auth/roles.h).
@@ -100,6 +103,9 @@ class Plan {
   // What it does depends on the session's keyspace: not if the statement names its own.
   bool uses_session_keyspace() const { return uses_session_keyspace_; }
   void set_uses_session_keyspace(bool uses) { uses_session_keyspace_ = uses; }
+  // USING TIMEOUT. It can only shorten the request's deadline.
+  std::optional<absl::Duration> timeout() const { return timeout_; }
+  void set_timeout(std::optional<absl::Duration> timeout) { timeout_ = timeout; }
   void set_parameters(std::vector<ResultColumn> parameters) { parameters_ = std::move(parameters); }
 
  protected:
@@ -114,6 +120,7 @@ class Plan {
 
  private:
   std::string text_;
+  std::optional<absl::Duration> timeout_;
   bool uses_session_keyspace_ = true;
   std::vector<ResultColumn> parameters_;
   std::shared_ptr<const std::vector<ResultColumn>> result_columns_ =

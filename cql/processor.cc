@@ -20,6 +20,7 @@
 #include "cql/plan.h"
 #include "cql/prepared_cache.h"
 #include "cql/statements/batch.h"
+#include "cql/statements/point_read.h"
 #include "cql/statements/statements.h"
 #include "cql/text.h"
 
@@ -78,7 +79,8 @@ struct Shard {
                  deps.schema,     deps.limits,
                  deps.local_node, deps.cluster_name,
                  deps.clients,    deps.random.Stream(base::StrCat("cql-", index))},
-        plans(deps.limits.prepared_plan_bytes_max) {
+        plans(deps.limits.prepared_plan_bytes_max),
+        holder(deps.state) {
     services.roles = &roles;
     services.table_size = deps.table_size;
     const std::string label = base::StrCat(index);
@@ -100,8 +102,24 @@ struct Shard {
     }
   }
 
+  // The current cluster state. Copies of it count references on this shard alone, so requests on
+  // different shards share neither a lock nor a cache line.
+  const ring::ClusterState::Ptr& State() {
+    if (const uint64_t version = holder.version(); version != state_version) {
+      state_version = version;
+      const auto own = std::make_shared<ring::ClusterState::Ptr>(holder.Get());
+      state = ring::ClusterState::Ptr(own, own->get());
+    }
+    return state;
+  }
+
   Services services;
   PreparedPlans plans;
+  const ring::ClusterStateHolder& holder;
+  uint64_t state_version = 0;
+  ring::ClusterState::Ptr state;
+  PointReadBuffers point_buffers;
+  RowsResult point_result;
   std::vector<std::pair<std::string_view, base::Counter*>> statements;
   base::Counter* errors = nullptr;
   base::Counter* analyses = nullptr;
@@ -139,7 +157,7 @@ class QueryProcessorImpl final : public QueryProcessor {
                                                             PrepareOptions options) override {
     Shard& shard = CurrentShard();
     std::string& keyspace = options.keyspace;
-    const ring::ClusterState::Ptr state = deps_.state.Get();
+    const ring::ClusterState::Ptr state = shard.State();
     coordinator::TraceHandle trace;
     if (IsTraced(shard, options.tracing)) {
       trace = deps_.coordinator.BeginTrace(
@@ -168,7 +186,7 @@ class QueryProcessorImpl final : public QueryProcessor {
   base::Task<absl::StatusOr<QueryResult>> ExecutePrepared(PreparedId id,
                                                           QueryOptions options) override {
     Shard& shard = CurrentShard();
-    const ring::ClusterState::Ptr state = deps_.state.Get();
+    const ring::ClusterState::Ptr state = shard.State();
     coordinator::TraceHandle trace;
     if (IsTraced(shard, options.tracing)) {
       const std::optional<PreparedText> text = texts_.Find(id);
@@ -191,10 +209,29 @@ class QueryProcessorImpl final : public QueryProcessor {
     co_return std::move(request.result);
   }
 
+  const RowsResult* ExecuteAtOnce(const PointQuery& query, const auth::Identity& who) override {
+    Shard& shard = CurrentShard();
+    const PreparedPlan* known = shard.plans.Find(query.id);
+    const PointReadPlan* plan = known == nullptr ? nullptr : known->plan->point_read();
+    if (plan == nullptr) return nullptr;
+    const ring::ClusterState& state = *shard.State();
+    const bool observed = (deps_.trace_probability != nullptr &&
+                           deps_.trace_probability->load(std::memory_order_relaxed) > 0) ||
+                          (deps_.audit != nullptr && deps_.audit->Wants(plan->needs(), who.role));
+    if (observed || known->schema.get() != &state.schema()) return nullptr;
+    const auto allowed = roles_.Check(who, plan->needs(), base::Deadline::Infinite()).TakeReady();
+    if (!allowed.has_value() || !allowed->ok() ||
+        !plan->TryAtOnce(query, shard.services, state, &shard.point_buffers, &shard.point_result)) {
+      return nullptr;
+    }
+    shard.Count(plan->kind());
+    return &shard.point_result;
+  }
+
   base::Task<absl::StatusOr<QueryResult>> Execute(std::string query,
                                                   QueryOptions options) override {
     Shard& shard = CurrentShard();
-    const ring::ClusterState::Ptr state = deps_.state.Get();
+    const ring::ClusterState::Ptr state = shard.State();
     coordinator::TraceHandle trace;
     if (IsTraced(shard, options.tracing)) trace = BeginTrace(options, "Execute CQL3 query", query);
     absl::StatusOr<PlanPtr> plan = MakePlan(shard, query, options.keyspace, state);
@@ -216,7 +253,7 @@ class QueryProcessorImpl final : public QueryProcessor {
     shard.Count("batch");
     Request request;
     request.services = &shard.services;
-    request.state = deps_.state.Get();
+    request.state = shard.State();
     coordinator::TraceHandle trace;
     if (IsTraced(shard, options.tracing))
       trace = BeginTrace(options, "Execute batch of CQL3 queries", "");
@@ -354,6 +391,10 @@ class QueryProcessorImpl final : public QueryProcessor {
     request->state = state;
     THOLOS_RETURN_IF_ERROR(Begin(options, std::move(trace), request));
     request->routing.statement = plan.text();
+    if (const auto timeout = plan.timeout()) {
+      base::Deadline& deadline = request->routing.deadline;
+      deadline = std::min(deadline, base::Deadline(deps_.clock.Now() + *timeout));
+    }
     request->values = std::move(options.values);
     return BindValues(plan.parameters(), deps_.limits, &request->values);
   }

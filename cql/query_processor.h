@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -90,6 +91,16 @@ struct QueryResult {
 // 16 bytes: a hash of the text, and of the session's keyspace if the statement does not name its own.
 using PreparedId = std::string;
 
+// An execution of a prepared statement that refers to its caller's memory: the first page, untraced,
+// with values that are bound by position and are neither null nor unset.
+struct PointQuery {
+  static constexpr size_t kResultBytesMax = 64 << 10;
+  std::string_view id;
+  std::span<const std::string_view> values;
+  coordinator::ConsistencyLevel consistency = coordinator::ConsistencyLevel::kQuorum;
+  uint32_t page_size = 0;  // 0: unpaged
+};
+
 // One statement of a batch: a text or a prepared one, and its values.
 struct BatchItem {
   static BatchItem OfText(std::string text, std::vector<BoundValue> values) {
@@ -132,6 +143,13 @@ class QueryProcessor {
   // schema has changed under is analysed again.
   virtual base::Task<absl::StatusOr<QueryResult>> ExecutePrepared(PreparedId id,
                                                                   QueryOptions options) = 0;
+  // The result of ExecutePrepared, if the statement reads one row and the current shard can answer
+  // without waiting (statements/point_read.h). It is valid until the shard's next call. Null means
+  // that the caller must use ExecutePrepared, which also reports errors.
+  virtual const RowsResult* ExecuteAtOnce(const PointQuery& /*query*/,
+                                          const auth::Identity& /*who*/) {
+    return nullptr;
+  }
   virtual base::Task<absl::StatusOr<QueryResult>> Execute(std::string query,
                                                           QueryOptions options) = 0;
   // INSERT, UPDATE and DELETE statements as one write: all with the same timestamp, but for those

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <optional>
+#include <string_view>
 
 #include "data/partition.h"
 #include "data/read.h"
@@ -17,6 +18,13 @@ struct RowState {
   std::optional<Row> static_row;
   std::optional<Row> row;
   friend bool operator==(const RowState&, const RowState&) = default;
+};
+
+// Names one row. What it refers to outlives the lookup.
+struct RowKey {
+  const TableId& table;
+  const DecoratedKey& partition;
+  std::string_view clustering;
 };
 
 // What another source knows is added, by the merge law.

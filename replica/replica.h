@@ -85,6 +85,11 @@ class Replica {
   base::Task<absl::Status> Apply(const Write& write, Request request);
   // Ready if memory has the answer to a read of one row.
   base::Task<absl::StatusOr<data::ReadResult>> Read(data::ReadCommand command, Request request);
+  // storage::Engine::PeekRow. It is also false if the request would have to wait at a gate.
+  base::Task<bool> PeekRow(data::RowKey key, data::RowState* state, const Request& request) {
+    return PassesAtOnce(request) ? deps_.engine.PeekRow(key, state)
+                                 : base::Task<bool>::Ready(false);
+  }
   // storage::Engine::Find.
   base::Task<absl::StatusOr<data::IndexMatches>> Find(data::IndexQuery query, Request request);
   // storage::Engine::Update: reads a partition, or rows of it, and writes what `function` makes of

@@ -11,6 +11,7 @@ tholos_module(storage
     engine.cc
     engine_maintenance.cc
     engine_open.cc
+    engine_peek.cc
     engine_ranges.cc
     engine_schema.cc
     engine_snapshots.cc

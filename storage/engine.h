@@ -46,6 +46,7 @@
 #include "data/codec.h"
 #include "data/index_query.h"
 #include "data/read.h"
+#include "data/row_state.h"
 #include "data/schema/schema.h"
 #include "storage/engine_options.h"
 #include "storage/reconciled.h"
@@ -122,6 +123,12 @@ class Engine {
   // answer.
   virtual base::Task<absl::StatusOr<data::ReadResult>> Read(data::ReadCommand command,
                                                             base::Deadline deadline) = 0;
+
+  // Looks up one row if that needs no disk wait. The task is ready on the shard that owns the row.
+  // False means that the caller must use Read, which also reports errors.
+  virtual base::Task<bool> PeekRow(data::RowKey /*key*/, data::RowState* /*state*/) {
+    return base::Task<bool>::Ready(false);
+  }
 
   // By a secondary index of a table: where rows are that may have a value. kNotFound: no such table or
   // index. kUnavailable: the index is still being built. Some of the places may hold nothing of the

@@ -73,6 +73,7 @@ class ShardEngine final : public ReplaySink {
   // Begins at once; the task is ready if memory has the answer to a read of one row.
   base::Task<absl::StatusOr<data::ReadResult>> Read(data::ReadCommand command,
                                                     base::Deadline deadline);
+  bool PeekRow(data::RowKey key, data::RowState* state);
   base::Task<absl::StatusOr<data::IndexMatches>> Find(data::IndexQuery query,
                                                       base::Deadline deadline);
   // Opens what is new and lets go of what is gone; directories are left to the engine.

@@ -42,6 +42,7 @@ class ShardedEngine final : public Engine, public RangeSharing, public Upkeep {
                                      base::Deadline deadline) override;
   base::Task<absl::StatusOr<data::ReadResult>> Read(data::ReadCommand command,
                                                     base::Deadline deadline) override;
+  base::Task<bool> PeekRow(data::RowKey key, data::RowState* state) override;
   base::Task<absl::StatusOr<data::IndexMatches>> Find(data::IndexQuery query,
                                                       base::Deadline deadline) override;
   base::Task<absl::StatusOr<Updated>> Update(data::ReadCommand command, UpdateFunction function,

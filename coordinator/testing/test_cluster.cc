@@ -47,6 +47,10 @@ class FaultyEngine final : public storage::Engine {
       return engine_->Read(std::move(command), deadline);
     return FaultyRead(std::move(command), deadline);
   }
+  Task<bool> PeekRow(data::RowKey key, data::RowState* state) override {
+    const bool sound = faults_.read_delay == absl::ZeroDuration() && faults_.read_error.ok();
+    return sound ? engine_->PeekRow(key, state) : Task<bool>::Ready(false);
+  }
   Task<absl::StatusOr<data::IndexMatches>> Find(data::IndexQuery query,
                                                 base::Deadline deadline) override {
     return engine_->Find(std::move(query), deadline);

@@ -33,6 +33,10 @@ class Alternatives {
   bool IsOne() const { return !list_ && tuples_.size() == 1; }
   // The marker, if it is all there is.
   std::optional<uint16_t> marker() const;
+  // The operand, if it is all there is; else null.
+  const Operand* operand() const {
+    return IsOne() && tuples_[0].operands.size() == 1 ? &tuples_[0].operands[0] : nullptr;
+  }
   // The last of the markers that stand for a whole value of a single column.
   std::optional<uint16_t> LastMarker() const;
 

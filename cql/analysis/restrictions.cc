@@ -113,6 +113,21 @@ KeyMarkers Restrictions::PartitionKeyMarkers() const {
   return markers;
 }
 
+std::vector<Operand> Restrictions::PrimaryKeyOperands() const {
+  if (!has_partition_keys() || !fixes_all_clustering() || has_token_bounds() || has_filters() ||
+      has_clustering_bounds()) {
+    return {};
+  }
+  std::vector<Operand> operands;
+  for (const std::vector<Alternatives>* columns : {&partition_, &steps_}) {
+    for (const Alternatives& column : *columns) {
+      if (column.operand() == nullptr) return {};
+      operands.push_back(*column.operand());
+    }
+  }
+  return operands;
+}
+
 absl::Status Restrictions::PartitionKey(Request& request, data::DecoratedKey* key) const {
   Values values;
   values.reserve(partition_.size());

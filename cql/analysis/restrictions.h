@@ -60,6 +60,8 @@ class Restrictions {
   // A condition on anything but the primary key, for statements that take none.
   const Relation* first_filter() const { return first_filter_ ? &*first_filter_ : nullptr; }
   KeyMarkers PartitionKeyMarkers() const;
+  // One operand for each primary key column, if the conditions say nothing else; otherwise empty.
+  std::vector<Operand> PrimaryKeyOperands() const;
 
   // ---- what it selects, at execution; kInvalid for null, unset, empty or too large keys ----
 

@@ -80,6 +80,15 @@ bool Selection::Selects(ColumnKind kind, uint32_t index) const {
   });
 }
 
+std::vector<ColumnRef> Selection::PlainColumns() const {
+  std::vector<ColumnRef> columns;
+  for (const Item& item : items_) {
+    if (json_ || !item.selector.column) return {};
+    columns.push_back(*item.selector.column);
+  }
+  return columns;
+}
+
 absl::StatusOr<Evaluation> Selection::Bind(Request& request) const {
   Evaluation evaluation{
       .functions = {request.wall_micros, request.services->random, request.services->time_uuids}};

@@ -29,6 +29,9 @@ class Selection {
   // The column is selected as it is.
   bool Selects(data::ColumnKind kind, uint32_t index) const;
 
+  // The selected columns, if each is selected as it is; otherwise empty.
+  std::vector<ColumnRef> PlainColumns() const;
+
   // For one execution: takes the markers' values from the request.
   absl::StatusOr<Evaluation> Bind(Request& request) const;
   // Appends the row of evaluation.view. kInvalid if a function fails.

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/status_macros.h"
+#include "cql/statements/point_read.h"
 #include "cql/statements/select_plan.h"
 #include "cql/statements/statements.h"
 #include "cql/system_tables.h"
@@ -36,7 +37,9 @@ class SelectAnalysis {
     const bool may_filter = statement_.allow_filtering || IsSystemTable(*table_);
     spec_.may_filter = may_filter;
     if (!may_filter) THOLOS_RETURN_IF_ERROR(spec_.where.needs_filtering());
-    return PlanPtr(std::make_shared<SelectPlan>(std::move(spec_)));
+    PlanPtr plan = PointReadPlan::Of(std::move(spec_));
+    if (statement_.timeout_nanos) plan->set_timeout(absl::Nanoseconds(*statement_.timeout_nanos));
+    return plan;
   }
 
  private:

@@ -109,6 +109,9 @@ class Connection final : public base::FdHandler {
                                       std::string name);
   base::Task<void> Authenticate(Ticket ticket, cql::protocol::AuthResponseRequest request);
 
+  // False: the frame is not answered (point_reads.cc).
+  bool AnswerAtOnce(const cql::protocol::FrameHeader& header, std::string_view body);
+
   // Requests.
   bool Admit(const cql::protocol::FrameHeader& header, size_t bytes, Ticket* ticket);
   void Start(Ticket ticket, cql::protocol::Request request);
@@ -172,7 +175,7 @@ class Connection final : public base::FdHandler {
   uint8_t version_ = cql::protocol::kVersionMax;  // of answers without a request
   cql::protocol::Compression compression_ = cql::protocol::Compression::kNone;
   std::string keyspace_;  // USE
-  std::string role_;
+  cql::auth::Identity identity_;
   std::string host_;                             // the client's address, from STARTUP on
   std::shared_ptr<cql::ConnectedClient> shown_;  // from STARTUP on; may be null
   // Which columns the client was told of, where they are other than when the statement was first

@@ -34,10 +34,19 @@ void Connection::OnOptions(const FrameHeader& header) {
   std::map<std::string, std::vector<std::string>> options = {
       {"CQL_VERSION", {std::string(kCqlVersion)}}, {"PROTOCOL_VERSIONS", {"3/v3", "4/v4", "5/v5"}}};
   options["COMPRESSION"] = {"snappy", "lz4"};
+  // ScyllaDB's shard-awareness extension. With no ignored bits, its algorithm cuts the token space
+  // into equal slices, as base::ShardOfToken does.
+  options["SCYLLA_SHARD"] = {base::StrCat(server_.shard())};
+  options["SCYLLA_NR_SHARDS"] = {base::StrCat(server_.shard_count())};
+  options["SCYLLA_PARTITIONER"] = {"org.apache.cassandra.dht.Murmur3Partitioner"};
+  options["SCYLLA_SHARDING_ALGORITHM"] = {"biased-token-round-robin"};
+  options["SCYLLA_SHARDING_IGNORE_MSB"] = {"0"};
   // For clients that want a connection to every shard: one from a local port p to the shard-aware
   // port goes to shard p modulo the number of shards; a token belongs to the shard in whose slice
   // it lies if the token space is cut into equal ones.
   if (server_options_.shard_aware_port != 0) {
+    options[tls_ != nullptr ? "SCYLLA_SHARD_AWARE_PORT_SSL" : "SCYLLA_SHARD_AWARE_PORT"] = {
+        base::StrCat(server_options_.shard_aware_port)};
     options["THOLOS_SHARD"] = {base::StrCat(server_.shard())};
     options["THOLOS_SHARD_COUNT"] = {base::StrCat(server_.shard_count())};
     options["THOLOS_SHARD_AWARE_PORT"] = {base::StrCat(server_options_.shard_aware_port)};
@@ -118,16 +127,16 @@ void Connection::Announce(cql::protocol::StartupRequest request) {
 
 void Connection::SetRole(std::string role) {
   if (shown_ != nullptr) shown_->SetRole(role);
-  role_ = std::move(role);
+  identity_.role = std::move(role);
 }
 
 // READY, or the question who the client is. In version 5 that is the last frame outside a segment.
 void Connection::Welcome(const FrameHeader& header) {
   const std::string_view authenticator = server_.deps().authenticator.class_name();
   ResponseFrame frame(header.version, header.stream, &frames_);
-  if (authenticator.empty() || !role_.empty()) {
+  if (authenticator.empty() || !identity_.role.empty()) {
     state_ = State::kReady;
-    if (role_.empty()) SetRole("anonymous");
+    if (identity_.role.empty()) SetRole("anonymous");
     frame.Finish(Opcode::kReady, Compression::kNone);
   } else {
     state_ = State::kAuthenticating;

@@ -57,6 +57,7 @@ absl::Status UnknownLevel(uint16_t number) {
 
 void Connection::OnFrame(const FrameHeader& header, std::string_view body) {
   using namespace cql::protocol;
+  if (AnswerAtOnce(header, body)) return;
   auto request = DecodeRequest(header, body);
   if (!request.ok()) {
     server_.metrics().protocol_errors->Add();
@@ -182,7 +183,7 @@ absl::StatusOr<cql::QueryOptions> Connection::ToOptions(
   }
   options.tracing = ticket.tracing;
   options.client = host_;
-  options.who = cql::auth::Identity::Role(role_);
+  options.who = identity_;
   return options;
 }
 

@@ -45,6 +45,9 @@ ShardMetrics::ShardMetrics(base::Metrics& metrics, int shard) {
         {{"shard", base::StrCat(shard)}, {"version", base::StrCat(int{version})}});
   }
   requests = &metrics.AddCounter("tholos_native_requests_total", "Requests taken in work.", labels);
+  answered_at_once = &metrics.AddCounter(
+      "tholos_native_answered_at_once_total",
+      "Reads of one row that the connection's shard answered without waiting.", labels);
   overloaded = &metrics.AddCounter("tholos_native_overloaded_total",
                                    "Requests refused: too many bytes are held.", labels);
   running_requests =
@@ -274,17 +277,18 @@ base::Task<void> ShardServer::WatchSlots() {
   }
 }
 
-const std::string& ShardServer::OnlyMetadataId(const cql::PreparedId& id) {
+const std::string& ShardServer::OnlyMetadataId(std::string_view id) {
   const uint64_t changes = shared_.prepared.changes();
   if (std::exchange(prepared_changes_, changes) != changes) only_metadata_ids_.clear();
-  if (const auto found = only_metadata_ids_.find(id); found != only_metadata_ids_.end()) {
+  if (const auto found = only_metadata_ids_.find(base::ToAbsl(id));
+      found != only_metadata_ids_.end()) {
     return found->second;
   }
-  std::string only = shared_.prepared.Find(id);
+  std::string only = shared_.prepared.Find(cql::PreparedId(id));
   // It may yet be prepared.
   if (only.empty()) return nothing_recorded_;
   if (only_metadata_ids_.size() >= kOnlyMetadataMax) only_metadata_ids_.clear();
-  return only_metadata_ids_[id] = std::move(only);
+  return only_metadata_ids_[cql::PreparedId(id)] = std::move(only);
 }
 
 void ShardServer::CountClient(uint8_t version) {

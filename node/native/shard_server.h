@@ -47,6 +47,7 @@ struct ShardMetrics {
   base::Counter* requests;
   base::Gauge* running_requests;
   base::Gauge* waiting_connections;
+  base::Counter* answered_at_once;
   base::Counter* overloaded;
   base::Counter* waits;
   base::Gauge* held_bytes;
@@ -79,7 +80,7 @@ class ShardServer {
   ColumnSpecsCache& column_specs() { return column_specs_; }
   PreparedMetadata& prepared() { return shared_.prepared; }
   // See PreparedMetadata::Find.
-  const std::string& OnlyMetadataId(const cql::PreparedId& id);
+  const std::string& OnlyMetadataId(std::string_view id);
   const std::string& no_columns_id() const { return no_columns_id_; }
   const rpc::TlsContext* tls() const { return tls_; }
   // These buffers belong to the piece of work that runs; nobody else uses them in between.
