@@ -108,7 +108,7 @@ class Cutter {
   End CutBare(std::string* out) {
     while (true) {
       const size_t plain = at_;
-      while (!AtEnd() && IsPlain(text_[at_])) ++at_;
+      at_ = EndOfPlain();
       out->append(text_.substr(plain, at_ - plain));
       if (AtEnd() ? !last_ : !KnowsAfter()) return End::kText;
       if (TakeFieldEnd()) return End::kRecord;
@@ -138,8 +138,15 @@ class Cutter {
     }
   }
 
-  bool IsPlain(char c) const {
-    return c != format_.delimiter && c != '\n' && c != '\r' && (escape_ == '\0' || c != escape_);
+  // The loop uses only locals, which the compiler can keep in registers.
+  size_t EndOfPlain() const {
+    const char delimiter = format_.delimiter;
+    const char escape = escape_ == '\0' ? delimiter : escape_;
+    const auto ends = [=](char c) {
+      return c == delimiter || c == escape || c == '\n' || c == '\r';
+    };
+    return static_cast<size_t>(std::find_if(text_.begin() + at_, text_.end(), ends) -
+                               text_.begin());
   }
 
   End Broken(const char* reason) {
@@ -183,7 +190,7 @@ absl::StatusOr<std::string_view> CsvReader::Peek(size_t bytes) {
 
 void CsvReader::Take(size_t bytes) {
   const std::string_view text = std::string_view(buffer_).substr(at_, bytes);
-  next_line_ += static_cast<uint64_t>(std::count(text.begin(), text.end(), '\n'));
+  for (size_t at = text.find('\n'); at != text.npos; at = text.find('\n', at + 1)) ++next_line_;
   if (format_.returns_end_lines) {
     next_line_ += static_cast<uint64_t>(std::count(text.begin(), text.end(), '\r'));
   }
@@ -275,7 +282,7 @@ absl::StatusOr<bool> CsvReader::Next(std::vector<CsvField>* record) {
     const bool has_delimiter_behind = fields_ != 0 && record->size() == fields_ + 1 &&
                                       !record->back().quoted && record->back().is_blank();
     if (has_delimiter_behind) record->pop_back();
-    const bool spans = raw_.find_first_of("\r\n") != raw_.npos;
+    const bool spans = raw_.find('\n') != raw_.npos || raw_.find('\r') != raw_.npos;
     if (spans && fields_ != 0 && record->size() != fields_) {
       const std::string why =
           absl::StrCat("a quote that is not closed in its line leads to ", record->size(),

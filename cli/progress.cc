@@ -15,8 +15,9 @@ ProgressBar::ProgressBar(uint64_t total_bytes)
     : terminal_(isatty(STDERR_FILENO) == 1), total_bytes_(total_bytes), started_(absl::Now()) {}
 
 void ProgressBar::Update(uint64_t bytes, uint64_t rows) {
+  if (!terminal_) return;
   const absl::Time now = absl::Now();
-  if (!terminal_ || now - drawn_ < absl::Milliseconds(100)) return;
+  if (now - drawn_ < absl::Milliseconds(100)) return;
   drawn_ = now;
   constexpr int kWidth = 30;
   const double share =

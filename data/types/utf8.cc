@@ -1,4 +1,5 @@
 #include <cstdint>
+#include <cstring>
 
 #include "data/types/data_type.h"
 
@@ -30,6 +31,14 @@ Sequence SequenceOf(uint8_t lead) {
 bool IsValidUtf8(std::string_view bytes) {
   size_t i = 0;
   while (i < bytes.size()) {
+    // ASCII is skipped eight bytes at a time.
+    if (uint64_t word = 0; bytes.size() - i >= sizeof(word)) {
+      std::memcpy(&word, bytes.data() + i, sizeof(word));
+      if ((word & 0x8080808080808080) == 0) {
+        i += sizeof(word);
+        continue;
+      }
+    }
     const uint8_t lead = static_cast<uint8_t>(bytes[i++]);
     if (lead < 0x80) continue;
     Sequence sequence = SequenceOf(lead);
