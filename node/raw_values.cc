@@ -1,5 +1,7 @@
 #include "node/raw_values.h"
 
+#include <algorithm>
+
 #include "base/coding.h"
 #include "base/errors.h"
 #include "base/strings.h"
@@ -10,6 +12,8 @@ absl::StatusOr<std::vector<cql::BoundValue>> FromRawValues(std::string_view raw)
   constexpr int32_t kNull = -1;
   constexpr int32_t kUnset = -2;
   std::vector<cql::BoundValue> bound;
+  // Each value takes at least 4 bytes, and most statements have few.
+  bound.reserve(std::min<size_t>(raw.size() / 4, 8));
   base::Reader in(raw);
   while (in.ok() && in.remaining() > 0) {
     cql::BoundValue& value = bound.emplace_back();

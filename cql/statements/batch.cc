@@ -1,5 +1,6 @@
 #include "cql/statements/batch.h"
 
+#include <algorithm>
 #include <memory>
 
 #include "absl/container/flat_hash_set.h"
@@ -87,6 +88,25 @@ size_t CarriedBytes(const data::Partition& update) {
   return bytes;
 }
 
+bool HasOnlyRows(const data::Partition& update) {
+  return update.deletion.live() && !update.static_row && update.range_tombstones.empty();
+}
+
+// MergeInto visits every row of the partition, which is quadratic for a batch of many rows. A new row that no
+// tombstone can cover only needs its position.
+void AddToPartition(data::Partition* into, data::Partition from) {
+  if (from.rows.size() == 1 && HasOnlyRows(from) && HasOnlyRows(*into)) {
+    data::Row& row = from.rows[0];
+    const auto at =
+        std::ranges::lower_bound(into->rows, row.clustering, {}, &data::Row::clustering);
+    if (at == into->rows.end() || at->clustering != row.clustering) {
+      into->rows.insert(at, std::move(row));
+      return;
+    }
+  }
+  data::MergeInto(into, std::move(from));
+}
+
 std::string Kilobytes(size_t bytes) {
   return absl::StrFormat("%.3fKiB", static_cast<double>(bytes) / 1024);
 }
@@ -157,7 +177,7 @@ base::Task<absl::Status> BatchWrite::Add(const Plan& plan, Request& request) {
           "A counter batch with a request id cannot include deletions: send them by themselves");
     }
     const auto [place, is_new] =
-        places_.emplace(std::pair(mutation.table, mutation.update.key), mutations_.size());
+        places_.try_emplace(std::pair(mutation.table, mutation.update.key), mutations_.size());
     if (is_new) {
       tables_.emplace(mutation.table, write->table().QualifiedName());
       if (mutations_.empty()) first_keyspace_ = write->table().keyspace;
@@ -165,7 +185,7 @@ base::Task<absl::Status> BatchWrite::Add(const Plan& plan, Request& request) {
                           (!mutations_.empty() && mutation.update.key != mutations_[0].update.key);
       mutations_.push_back(std::move(mutation));
     } else {
-      data::MergeInto(&mutations_[place->second].update, std::move(mutation.update));
+      AddToPartition(&mutations_[place->second].update, std::move(mutation.update));
     }
   }
   co_return absl::OkStatus();
