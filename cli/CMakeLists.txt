@@ -45,9 +45,12 @@ add_library(tholos_cli STATIC
   repairer.cc
   result_printer.cc
   ring_change_text.cc
+  row_batches.cc
   row_exporter.cc
   row_loader.cc
+  row_sender.cc
   row_source.cc
+  row_windows.cc
   script_rows.cc
   session_client.cc
   shell.cc
@@ -65,7 +68,7 @@ target_link_libraries(tholos_cli PUBLIC tholos_backup tholos_client tholos_cql t
 
 add_executable(tholos main.cc backup.cc backup_offline.cc bench.cc certificates.cc cql.cc maintenance.cc metadata.cc repair.cc repair_control.cc ring_changes.cc snapshot.cc sstable.cc status.cc)
 target_compile_definitions(tholos PRIVATE THOLOS_VERSION="${PROJECT_VERSION}")
-target_link_libraries(tholos PRIVATE tholos_cli tholos_backup_s3 tholos_sstable CLI11::CLI11)
+target_link_libraries(tholos PRIVATE tholos_cli tholos_backup_s3 tholos_sstable tholos_allocator CLI11::CLI11)
 
 if(THOLOS_TESTS)
   tholos_test(cli_test SOURCES 
@@ -86,6 +89,7 @@ if(THOLOS_TESTS)
     nodetool/nodetool_test.cc
     nodetool/ring_text_test.cc
     nodetool/stats_text_test.cc
+    row_batches_test.cc
     row_source_test.cc
     script_rows_test.cc
     shell_words_test.cc

@@ -116,7 +116,9 @@ void AddLoad(CLI::App& app, GlobalOptions& global) {
                       "Options of COPY FROM, as \"DELIMITER = ';' AND ENCODING = 'windows-1252'\"");
   command->add_option("--consistency", options->consistency, "Consistency level")
       ->capture_default_str();
-  command->add_option("--in-flight", options->in_flight, "Rows under way at once (512)")
+  command
+      ->add_option("--in-flight", options->in_flight,
+                   "Rows under way at once (4096 in batches, or 512 single ones)")
       ->check(CLI::Range(1, 100000));
   command->add_flag("--again", options->again,
                     "Starts from the first row, whatever was loaded before");

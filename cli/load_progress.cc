@@ -37,11 +37,15 @@ bool LoadProgress::Write(const std::string& path) const {
   return out && !error;
 }
 
-void SettledRecords::Add(uint64_t record) {
+void SettledRecords::Add(std::span<const uint64_t> records) {
   absl::MutexLock lock(&mutex_);
-  beyond_.insert(record);
-  while (!beyond_.empty() && *beyond_.begin() == prefix_) {
-    beyond_.erase(beyond_.begin());
+  for (const uint64_t record : records) {
+    if (record < prefix_) continue;
+    if (record - prefix_ >= beyond_.size()) beyond_.resize(record - prefix_ + 1);
+    beyond_[record - prefix_] = true;
+  }
+  while (!beyond_.empty() && beyond_.front()) {
+    beyond_.pop_front();
     ++prefix_;
   }
 }

@@ -2,8 +2,9 @@
 #pragma once
 
 #include <cstdint>
+#include <deque>
 #include <optional>
-#include <set>
+#include <span>
 #include <string>
 
 #include "absl/base/thread_annotations.h"
@@ -42,14 +43,15 @@ struct LoadProgress {
 class SettledRecords {
  public:
   explicit SettledRecords(uint64_t first) : prefix_(first) {}
-  void Add(uint64_t record);
+  void Add(uint64_t record) { Add({&record, 1}); }
+  void Add(std::span<const uint64_t> records);
   // All before this one are settled.
   uint64_t prefix() const;
 
  private:
   mutable absl::Mutex mutex_;
   uint64_t prefix_ ABSL_GUARDED_BY(mutex_);
-  std::set<uint64_t> beyond_ ABSL_GUARDED_BY(mutex_);
+  std::deque<bool> beyond_ ABSL_GUARDED_BY(mutex_);  // whether prefix_ + index is settled
 };
 
 }  // namespace tholos::cli

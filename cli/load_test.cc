@@ -5,6 +5,7 @@
 #include <filesystem>
 #include <fstream>
 #include <iostream>
+#include <map>
 #include <sstream>
 
 #include "absl/strings/str_cat.h"
@@ -22,7 +23,7 @@ using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 
 // This stand-in for a node has one table, ks.t (id int, name text). The first row named "busy" is refused
-// as overloaded.
+// as overloaded, and every row named "invalid" for good.
 class Node : public pb::Tholos::Service, public pb::Admin::Service {
  public:
   Node() {
@@ -42,6 +43,20 @@ class Node : public pb::Tholos::Service, public pb::Admin::Service {
     return std::exchange(ids_, {});
   }
 
+  std::map<int32_t, std::string> names() {
+    absl::MutexLock lock(&mutex_);
+    return names_;
+  }
+  // The number of rows that were written in batches.
+  size_t batched() {
+    absl::MutexLock lock(&mutex_);
+    return batched_;
+  }
+  void set_batch_rows_max(size_t rows) {
+    absl::MutexLock lock(&mutex_);
+    batch_rows_max_ = rows;
+  }
+
   grpc::Status GetSchema(grpc::ServerContext*, const pb::GetSchemaRequest*,
                          pb::GetSchemaResponse* response) override {
     pb::SchemaKeyspace* keyspace = response->add_keyspaces();
@@ -49,6 +64,9 @@ class Node : public pb::Tholos::Service, public pb::Admin::Service {
     pb::SchemaTable* table = keyspace->add_tables();
     table->set_name("t");
     table->set_id("id-of-t");
+    pb::SchemaColumn* key = table->add_columns();
+    key->set_name("id");
+    key->set_kind("partition_key");
     return grpc::Status::OK;
   }
   grpc::Status Prepare(grpc::ServerContext*, const pb::PrepareRequest* request,
@@ -73,12 +91,7 @@ class Node : public pb::Tholos::Service, public pb::Admin::Service {
         pb::SessionAnswer* answer = response.add_answers();
         answer->set_id(call.id());
         absl::MutexLock lock(&mutex_);
-        if (call.execute().values(1).cql() == "busy" && std::exchange(busy_, false)) {
-          answer->mutable_error()->set_code(grpc::StatusCode::RESOURCE_EXHAUSTED);
-          continue;
-        }
-        answer->mutable_execute();
-        ids_.push_back(data::DecodeInt(call.execute().values(0).cql()));
+        Answer(RowsOf(call), answer);
       }
       stream->Write(response);
     }
@@ -86,10 +99,51 @@ class Node : public pb::Tholos::Service, public pb::Admin::Service {
   }
 
  private:
+  using Rows = std::vector<std::pair<int32_t, std::string>>;
+
+  static Rows RowsOf(const pb::SessionCall& call) {
+    if (call.has_execute()) {
+      return {{data::DecodeInt(call.execute().values(0).cql()), call.execute().values(1).cql()}};
+    }
+    Rows rows;
+    for (const pb::BatchStatement& statement : call.batch().statements()) {
+      const std::string& raw = statement.raw_values();
+      rows.emplace_back(data::DecodeInt(raw.substr(4, 4)), raw.substr(12));
+    }
+    return rows;
+  }
+
+  void Answer(const Rows& rows, pb::SessionAnswer* answer) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
+    const auto has = [&](const char* name) {
+      return std::ranges::count(rows, name, &Rows::value_type::second) > 0;
+    };
+    if (has("busy") && std::exchange(busy_, false)) {
+      answer->mutable_error()->set_code(grpc::StatusCode::RESOURCE_EXHAUSTED);
+    } else if (has("invalid")) {
+      answer->mutable_error()->set_code(grpc::StatusCode::INVALID_ARGUMENT);
+    } else if (rows.size() > batch_rows_max_) {
+      answer->mutable_error()->set_code(grpc::StatusCode::INVALID_ARGUMENT);
+      answer->mutable_error()->set_message("Batch too large");
+    } else {
+      answer->mutable_execute();
+      // The rows of a call have one timestamp, so of two with one key the larger value wins.
+      Rows sorted = rows;
+      std::ranges::sort(sorted);
+      for (const auto& [id, name] : sorted) {
+        ids_.push_back(id);
+        names_[id] = name;
+      }
+      if (rows.size() > 1) batched_ += rows.size();
+    }
+  }
+
   GlobalOptions options_;
   std::unique_ptr<grpc::Server> server_;
   absl::Mutex mutex_;
   std::vector<int32_t> ids_ ABSL_GUARDED_BY(mutex_);
+  std::map<int32_t, std::string> names_ ABSL_GUARDED_BY(mutex_);
+  size_t batched_ ABSL_GUARDED_BY(mutex_) = 0;
+  size_t batch_rows_max_ ABSL_GUARDED_BY(mutex_) = 1000;
   bool busy_ ABSL_GUARDED_BY(mutex_) = true;
 };
 
@@ -216,6 +270,70 @@ TEST_F(LoadTest, TheLastRowIsRetriedToo) {
   Write("a.csv", "1,a\n2,busy\n");
   EXPECT_EQ(Copy("a.csv", ""), "");
   EXPECT_THAT(node_.TakeIds(), ElementsAre(1, 2));
+}
+
+std::string NumberedRows(int first, int end, const std::string& name) {
+  std::string text;
+  for (int id = first; id < end; ++id) absl::StrAppend(&text, id, ",", name, "\n");
+  return text;
+}
+
+TEST_F(LoadTest, ABadRowOfABatchIsTheOnlyOneLeftOut) {
+  Write("a.csv", NumberedRows(0, 5000, "a") + "5000,invalid\n" + NumberedRows(5001, 20000, "a") +
+                     "20000,busy\n" + NumberedRows(20001, 21000, "a"));
+  Copy("a.csv", "");
+  EXPECT_EQ(node_.TakeIds().size(), 20999u);
+  EXPECT_EQ(node_.names().size(), 20999u);
+  EXPECT_GT(node_.batched(), 2000u);
+  EXPECT_EQ(Read("a.csv.bad"), "5000,invalid,\"line 5001: INVALID_ARGUMENT: \"\n");
+}
+
+TEST_F(LoadTest, TheLastRowOfAKeyWinsAlsoWhenBatchesFail) {
+  std::string text;
+  std::map<int32_t, std::string> last;
+  for (int i = 0; i < 20000; ++i) {
+    // Keys repeat within a window and across windows, each time with a smaller value.
+    const int id = i % 5 == 0 ? i / 100 : i % 3001;
+    const std::string name = i % 1500 == 1499 ? "invalid" : absl::StrCat(99999 - i);
+    absl::StrAppend(&text, id, ",", name, "\n");
+    if (name != "invalid") last[id] = name;
+  }
+  Write("a.csv", text);
+  Copy("a.csv", "");
+  EXPECT_TRUE(node_.names() == last);
+  EXPECT_GT(node_.batched(), 1000u);
+}
+
+TEST_F(LoadTest, BatchesShrinkToWhatTheNodeAccepts) {
+  node_.set_batch_rows_max(150);
+  Write("a.csv", NumberedRows(0, 20000, std::string(200, 'a')));
+  EXPECT_EQ(Copy("a.csv", ""), "");
+  EXPECT_EQ(node_.TakeIds().size(), 20000u);
+  EXPECT_GT(node_.batched(), 10000u);
+}
+
+TEST_F(LoadTest, ALoadThatStopsBetweenBatchesResumesWithoutGapOrRepeat) {
+  Write("a.csv", NumberedRows(0, 5000, "a") + "x,a\n" + NumberedRows(5000, 9000, "a"));
+  EXPECT_THAT(Copy("a.csv", " WITH MAXERRORS=0"), HasSubstr("more than 0 bad rows"));
+  EXPECT_EQ(node_.TakeIds().size(), 5000u);
+  EXPECT_EQ(Copy("a.csv", " WITH MAXERRORS=0"), "");
+  EXPECT_EQ(node_.TakeIds().size(), 4000u);
+  EXPECT_EQ(node_.names().size(), 9000u);
+}
+
+TEST_F(LoadTest, ALoadOfRefusedRowsStopsEarly) {
+  Write("a.csv", NumberedRows(0, 20000, "invalid"));
+  EXPECT_THAT(Copy("a.csv", " WITH MAXINSERTERRORS=5"), HasSubstr("more than 5 bad rows"));
+  EXPECT_LT(std::ranges::count(Read("a.csv.bad"), '\n'), 1000);
+}
+
+TEST_F(LoadTest, OneRowInFlightKeepsTheOrderOfTheFile) {
+  Write("a.csv", NumberedRows(0, 1200, "a"));
+  EXPECT_EQ(Copy("a.csv", " WITH INFLIGHT=1"), "");
+  const std::vector<int32_t> ids = node_.TakeIds();
+  EXPECT_EQ(ids.size(), 1200u);
+  EXPECT_TRUE(std::ranges::is_sorted(ids));
+  EXPECT_EQ(node_.batched(), 0u);
 }
 
 TEST_F(LoadTest, TheLoadCommandTakesTheOptionsOfCopy) {

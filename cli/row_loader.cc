@@ -1,7 +1,6 @@
 #include "cli/row_loader.h"
 
 #include <algorithm>
-#include <atomic>
 #include <filesystem>
 #include <iostream>
 #include <memory>
@@ -10,17 +9,16 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "absl/synchronization/mutex.h"
 #include "absl/time/clock.h"
 #include "base/checksum.h"
 #include "base/status_macros.h"
 #include "cli/bad_records.h"
-#include "cli/consistency.h"
 #include "cli/counter_ids.h"
 #include "cli/load_progress.h"
 #include "cli/progress.h"
+#include "cli/row_sender.h"
 #include "cli/row_source.h"
-#include "cli/session_client.h"
+#include "cli/row_windows.h"
 #include "cli/table.h"
 #include "client/column_type.h"
 
@@ -28,9 +26,6 @@ namespace tholos::cli {
 namespace {
 
 namespace pb = ::tholos::v1;
-
-// Calls that wait go out as one gRPC message, and a node accepts 64 MiB in one.
-constexpr size_t kBytesInFlightMax = 48 << 20;
 
 class Loader {
  public:
@@ -56,6 +51,7 @@ class Loader {
     THOLOS_ASSIGN_OR_RETURN(rows_, std::move(opened));
     bad_.set_format(rows_->look().format);
     THOLOS_RETURN_IF_ERROR(Prepare());
+    row_keys_ = KeysOfRows(table);
     progress_.layout = Layout();
     const LoadProgress before = options_.progress_file.empty() || options_.again
                                     ? LoadProgress()
@@ -93,6 +89,7 @@ class Loader {
         for (const auto& column : table.columns()) {
           const bool is_key = column.kind() == "partition_key" || column.kind() == "clustering";
           if (is_key) keys_.push_back(column.name());
+          kinds_.emplace_back(column.name(), column.kind());
         }
         // A truncated table has lost the rows of earlier runs, like one that was created again.
         return table.truncations() == 0 ? table.id()
@@ -142,9 +139,25 @@ class Loader {
     auto prepared = PrepareText(query);
     if (!prepared.ok()) return OfColumns(prepared.status());
     prepared_ = *std::move(prepared);
+    markers_.resize(places_.size());
+    for (size_t column = 0; column < places_.size(); ++column) markers_[places_[column]] = column;
     for (const std::string& column : columns_)
       is_key_.push_back(std::ranges::count(keys_, column) > 0);
     return absl::OkStatus();
+  }
+
+  RowKeys KeysOfRows(const std::vector<ColumnOfTable>& table) const {
+    const std::vector<data::DataType> types = TypesOfColumns(columns_, table);
+    const auto loaded = [&](std::string_view of_kind) {
+      std::vector<RowKeys::Column> found;
+      for (const auto& [name, kind] : kinds_) {
+        const size_t index = std::ranges::find(columns_, name) - columns_.begin();
+        if (kind == of_kind && index < columns_.size()) found.push_back({index, types[index]});
+      }
+      return found;
+    };
+    if (!loaded("static").empty()) return {loaded("partition_key"), {}};
+    return {loaded("partition_key"), loaded("clustering")};
   }
 
   std::string Ttl() const {
@@ -224,19 +237,20 @@ class Loader {
     }
     settled_.emplace(std::max(progress_.records, options_.skip_rows));
     started_ = saved_ = absl::Now();
-    absl::StatusOr<bool> ended;
-    {
-      SessionClient session(global_, connection_.target());
-      ended = SendRecords(session, &report);
-      RetryUntilSettled(session);
-    }
+    sender_.emplace(global_, connection_.target(), options_,
+                    RowSender::Statement{prepared_.id(), columns_.size()}, bad_, *settled_);
+    // A counter's row has its own request id, which a batch could not keep.
+    if (!ids_.has_value()) windows_.emplace([this](auto& window) { return Write(window); });
+    const absl::StatusOr<bool> ended = SendRecords(&report);
+    windows_.reset();
+    sender_->Settle();
     bar_.Clear();
     report.interrupted = options_.interrupted();
     report.too_many_errors = report.too_many_errors || HasTooManyErrors(&report);
     report.bad = bad_.count();
-    report.loaded = report.read - std::min(report.read, report.bad);
+    report.loaded = sender_->written();
     report.seconds = absl::ToDoubleSeconds(absl::Now() - started_);
-    const absl::Status failure = ended.ok() ? Failure() : ended.status();
+    const absl::Status failure = ended.ok() ? sender_->failure() : ended.status();
     const bool stopped = report.interrupted || report.too_many_errors || !failure.ok();
     progress_.complete = !stopped && *ended && report.bad == 0;
     if (ids_.has_value()) ids_->StopBefore(first_unsent_);
@@ -250,11 +264,18 @@ class Loader {
     return report;
   }
 
+  // Returns whether all rows were written. It runs on the thread of `windows_`.
+  bool Write(std::vector<LoadRow>& window) {
+    const uint64_t before = sender_->written();
+    sender_->Write(window);
+    return sender_->written() - before == window.size();
+  }
+
   // Returns whether it reached the end of the text. Records are numbered as if SKIPROWS had skipped rows.
-  absl::StatusOr<bool> SendRecords(SessionClient& session, LoadReport* report) {
+  absl::StatusOr<bool> SendRecords(LoadReport* report) {
     for (uint64_t number = options_.skip_rows; number < LastRecord(); ++number) {
       report->too_many_errors = HasTooManyErrors(report);
-      if (report->too_many_errors || !Failure().ok()) return false;
+      if (report->too_many_errors || !sender_->failure().ok()) return false;
       const absl::StatusOr<bool> more = rows_->Next();
       if (options_.interrupted()) return false;
       if (absl::IsDataLoss(more.status())) return more.status();
@@ -262,21 +283,25 @@ class Loader {
       if (number < report->resumed_after) continue;
       ++report->read;
       const CsvReader& reader = rows_->reader();
-      auto attempt = more.ok() ? MakeAttempt(number) : absl::StatusOr<Attempt>(more.status());
-      if (!attempt.ok()) {
+      auto row = more.ok() ? MakeRow(number) : absl::StatusOr<LoadRow>(more.status());
+      if (!row.ok()) {
         bad_.Add(BadRecords::Kind::kRead, reader.line(), reader.raw(),
-                 std::string(attempt.status().message()));
+                 std::string(row.status().message()));
         settled_->Add(number);
         continue;
       }
-      if (RetriesWaiting() >= options_.in_flight) RetryUntilSettled(session);
-      if (ids_.has_value()) THOLOS_RETURN_IF_ERROR(ReserveId(number));
-      Send(session, *std::move(attempt));
+      if (ids_.has_value()) {
+        sender_->LimitRetries();
+        THOLOS_RETURN_IF_ERROR(ReserveId(number));
+        sender_->Send(*std::move(row));
+      } else {
+        windows_->Add(*std::move(row));
+      }
       bar_.Update(reader.bytes(), number + 1);
       Wait(started_, report->read);
       if (absl::Now() - saved_ <= absl::Seconds(1)) continue;
       // A retry must come while the cluster still remembers its id.
-      if (ids_.has_value() && RetriesWaiting() > 0) RetryUntilSettled(session);
+      if (ids_.has_value() && sender_->has_retries()) sender_->Settle();
       Save();
     }
     return false;
@@ -325,102 +350,31 @@ class Loader {
     if (due - absl::Now() > absl::Milliseconds(10)) absl::SleepFor(due - absl::Now());
   }
 
-  struct Attempt {
-    pb::SessionCall call;
-    std::string record;  // as it stands
-    uint64_t number = 0;
-    uint64_t line = 0;
-    size_t bytes = 0;  // of the call
-    int attempts = 0;
-  };
-
-  absl::StatusOr<Attempt> MakeAttempt(uint64_t number) {
-    THOLOS_ASSIGN_OR_RETURN(std::vector<data::Value> values, rows_->Values());
-    Attempt attempt{.number = number, .line = rows_->reader().line()};
-    pb::ExecuteRequest* request = attempt.call.mutable_execute();
-    request->set_prepared_id(prepared_.id());
-    request->set_consistency(ToProtoConsistency(options_.consistency));
-    if (ids_.has_value()) request->set_request_id(ids_->IdOf(number));
-    for (size_t i = 0; i < places_.size(); ++i) request->add_values();
-    for (size_t column = 0; column < values.size(); ++column) {
-      pb::Value* value = request->mutable_values(places_[column]);
-      if (values[column].has_value()) {
-        value->set_cql(*std::move(values[column]));
-      } else if (!is_key_[column]) {
-        // A null would be a tombstone, which every later read has to go over.
-        value->set_unset(true);
-      }
-    }
-    attempt.bytes = attempt.call.ByteSizeLong();
-    if (attempt.bytes > kBytesInFlightMax) {
+  absl::StatusOr<LoadRow> MakeRow(uint64_t number) {
+    THOLOS_ASSIGN_OR_RETURN(const std::vector<data::Value> values, rows_->Values());
+    size_t bytes = 0;
+    for (const data::Value& value : values) bytes += 4 + (value.has_value() ? value->size() : 0);
+    if (bytes > kLoadBytesInFlightMax)
       return absl::InvalidArgumentError("a row of more than 48 MiB");
+    LoadRow row{.record = std::string(rows_->reader().raw()),
+                .number = number,
+                .line = rows_->reader().line()};
+    row.values.resize(bytes);
+    char* out = row.values.data();
+    for (const size_t column : markers_) {
+      const data::Value& value = values[column];
+      // A null would be a tombstone, which every later read has to go over.
+      const int32_t missing = is_key_[column] ? kNullLength : kUnsetLength;
+      const auto length = static_cast<uint32_t>(value.has_value() ? value->size() : missing);
+      for (int shift = 24; shift >= 0; shift -= 8) *out++ = static_cast<char>(length >> shift);
+      if (value.has_value()) out += value->copy(out, value->size());
     }
-    attempt.record = rows_->reader().raw();
-    return attempt;
-  }
-
-  void Send(SessionClient& session, Attempt attempt) {
-    const bool fits = bytes_in_flight_ + attempt.bytes <= kBytesInFlightMax;
-    session.WaitBelow(fits ? options_.in_flight : 1);
-    bytes_in_flight_ += attempt.bytes;
-    ++attempt.attempts;
-    pb::SessionCall call = attempt.call;
-    session.Submit(std::move(call),
-                   [this, attempt = std::move(attempt)](const pb::SessionAnswer& answer) mutable {
-                     bytes_in_flight_ -= attempt.bytes;
-                     if (answer.has_error()) return HandleError(std::move(attempt), answer);
-                     settled_->Add(attempt.number);
-                   });
-  }
-
-  void HandleError(Attempt attempt, const pb::SessionAnswer& answer) {
-    const bool transient = IsRetriable(answer.error().code());
-    if (transient && attempt.attempts < options_.attempts_max) {
-      absl::MutexLock lock(&mutex_);
-      retries_.push_back(std::move(attempt));
-      return;
+    if (ids_.has_value()) {
+      row.request_id = ids_->IdOf(number);
+    } else {
+      row_keys_->Set(values, &row);
     }
-    std::string reason =
-        absl::StrCat(CodeName(answer.error().code()), ": ", answer.error().message());
-    if (transient && ids_.has_value()) {
-      reason += "; the row may have been counted";
-      // Loaded from the file of bad rows it would get another id, so it stays unsettled if it can.
-      if (!options_.progress_file.empty()) {
-        absl::MutexLock lock(&mutex_);
-        failure_.Update(absl::UnavailableError(
-            absl::StrCat("line ", attempt.line, ": ", reason,
-                         ". Run the same command again within an hour, and each row counts once")));
-        return;
-      }
-    }
-    bad_.Add(BadRecords::Kind::kRefused, attempt.line, attempt.record, reason);
-    settled_->Add(attempt.number);
-  }
-
-  absl::Status Failure() {
-    absl::MutexLock lock(&mutex_);
-    return failure_;
-  }
-
-  int RetriesWaiting() {
-    absl::MutexLock lock(&mutex_);
-    return static_cast<int>(retries_.size());
-  }
-
-  // What failed for a passing reason is sent again, after a pause that grows.
-  void RetryUntilSettled(SessionClient& session) {
-    for (int round = 0;; ++round) {
-      session.WaitBelow(1);
-      std::vector<Attempt> retries;
-      {
-        absl::MutexLock lock(&mutex_);
-        retries.swap(retries_);
-      }
-      // An interrupted load leaves them for the next one.
-      if (retries.empty() || options_.interrupted()) return;
-      absl::SleepFor(absl::Milliseconds(100) * (1 << std::min(round, 6)));
-      for (Attempt& attempt : retries) Send(session, std::move(attempt));
-    }
+    return row;
   }
 
   const GlobalOptions& global_;
@@ -435,6 +389,9 @@ class Loader {
   std::vector<bool> is_key_;        // of each of columns_
   std::set<std::string> counters_;  // of the table
   std::vector<int> places_;         // of `columns_` among the statement's markers
+  std::vector<size_t> markers_;     // the inverse of places_
+  std::vector<std::pair<std::string, std::string>> kinds_;  // of the table's columns, by name
+  std::optional<RowKeys> row_keys_;
   pb::PrepareResponse prepared_;
   LoadProgress progress_;
   std::optional<SettledRecords> settled_;
@@ -442,10 +399,8 @@ class Loader {
   uint64_t first_unsent_ = 0;      // likewise
   absl::Time started_;
   absl::Time saved_;
-  std::atomic<size_t> bytes_in_flight_ = 0;
-  absl::Mutex mutex_;
-  std::vector<Attempt> retries_ ABSL_GUARDED_BY(mutex_);
-  absl::Status failure_ ABSL_GUARDED_BY(mutex_);  // ends the load
+  std::optional<RowSender> sender_;
+  std::optional<RowWindows> windows_;  // while rows other than counters are read
 };
 
 }  // namespace

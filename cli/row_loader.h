@@ -1,6 +1,6 @@
 // Loads the records of a text (row_source.h) into a table: what `tholos load` and COPY FROM share.
 //
-//   reader -> records -> INSERTs, many in flight -> settled records -> progress file
+//   reader -> records -> windows -> batches of INSERTs, many in flight -> settled records -> progress file
 //                    \-> bad records, with the reason -> bad file
 //
 // INSERT is idempotent, so what fails for a passing reason is sent again. Counters are incremented by what the
@@ -42,7 +42,7 @@ struct LoadOptions {
   ValueFormat values;
   std::optional<int32_t> ttl_seconds;
   std::string consistency = "QUORUM";
-  int in_flight = 512;
+  int in_flight = 0;  // rows; 0: 4096 in batches, or 512 by themselves
   int attempts_max = kAttemptsMax;
   uint64_t rows_per_second = 0;  // 0: as fast as it goes
   uint64_t skip_rows = 0;        // records and empty lines at the top, and one more with `header`

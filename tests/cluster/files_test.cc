@@ -1,9 +1,11 @@
 // Files of other programs, loaded by COPY FROM and by the load command: both read them alike.
 #include <algorithm>
 #include <fstream>
+#include <map>
 #include <sstream>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "gmock/gmock.h"
@@ -66,6 +68,37 @@ class FilesTest : public ::testing::Test {
 
   ProcessCluster cluster_{1};
 };
+
+// The file is large enough for batches. Later rows have smaller values, which would lose at equal timestamps.
+TEST_F(FilesTest, TheLastRowOfAKeyWinsAndARefusedRowIsLeftOutAlone) {
+  ASSERT_EQ(Cql("CREATE TABLE f.plain (k int, c int, v int, PRIMARY KEY (k, c)); "
+                "CREATE TABLE f.shared (k int, c int, v int STATIC, PRIMARY KEY (k, c));")
+                .exit_code,
+            0);
+  std::string text = "k,c,v\n";
+  std::map<std::pair<int, int>, int> of_row;
+  std::map<int, int> of_partition;
+  for (int i = 0; i < 6000; ++i) {
+    if (i == 4000) text += "1,,1\n";
+    const int k = i % 101;
+    const int c = i % 7;
+    absl::StrAppend(&text, k, ",", c, ",", 9999 - i, "\n");
+    of_partition[k] = of_row[{k, c}] = 9999 - i;
+  }
+  for (const std::string table : {"plain", "shared"}) {
+    const std::string path = Write(table + ".csv", text);
+    EXPECT_THAT(Load(table, path).output, HasSubstr("1 row was not loaded"));
+    EXPECT_THAT(Read(path + ".bad"), HasSubstr("1,,1,\"line 4002: "));
+    std::vector<std::string> expected;
+    expected.reserve(of_row.size());
+    for (const auto& [key, value] : of_row) {
+      const int v = table == "plain" ? value : of_partition[key.first];
+      expected.push_back(absl::StrCat(key.first, ",", key.second, ",", v, "\n"));
+    }
+    std::ranges::sort(expected);
+    EXPECT_EQ(Rows(table), absl::StrJoin(expected, "")) << table;
+  }
+}
 
 TEST_F(FilesTest, AreReadHoweverTheyWereSaved) {
   ASSERT_EQ(Cql("CREATE TABLE f.people (id int PRIMARY KEY, name text, amount double, seen "
