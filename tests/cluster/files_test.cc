@@ -79,16 +79,17 @@ TEST_F(FilesTest, TheLastRowOfAKeyWinsAndARefusedRowIsLeftOutAlone) {
   std::map<std::pair<int, int>, int> of_row;
   std::map<int, int> of_partition;
   for (int i = 0; i < 6000; ++i) {
-    if (i == 4000) text += "1,,1\n";
-    const int k = i % 101;
-    const int c = i % 7;
+    if (i == 4000) text += ",1,1\n";
+    // Each partition comes twice, 300 rows apart, and every second one with the same clustering key.
+    const int k = i / 600 * 300 + i % 300;
+    const int c = k % 2 == 0 ? 0 : i % 600 / 300;
     absl::StrAppend(&text, k, ",", c, ",", 9999 - i, "\n");
     of_partition[k] = of_row[{k, c}] = 9999 - i;
   }
   for (const std::string table : {"plain", "shared"}) {
     const std::string path = Write(table + ".csv", text);
     EXPECT_THAT(Load(table, path).output, HasSubstr("1 row was not loaded"));
-    EXPECT_THAT(Read(path + ".bad"), HasSubstr("1,,1,\"line 4002: "));
+    EXPECT_THAT(Read(path + ".bad"), HasSubstr(",1,1,\"line 4002: "));
     std::vector<std::string> expected;
     expected.reserve(of_row.size());
     for (const auto& [key, value] : of_row) {
