@@ -49,7 +49,8 @@ namespace tholos::cluster {
 //      full list): until all know it, TRUNCATE is refused
 //   7  index files have the terms of analyzers and of full ASCII folding: until all know it, queries do not use them
 //   8  backups, restores and bulk loads: until all know it, they are refused
-inline constexpr uint32_t kFormatLevel = 8;
+//   9  replicas filter and aggregate (the verb SCAN): until all know it, coordinators read all rows
+inline constexpr uint32_t kFormatLevel = 9;
 inline constexpr uint32_t kRingChangesLevel = 2;
 inline constexpr uint32_t kTurnsLevel = 3;
 inline constexpr uint32_t kSideBySideLevel = 4;

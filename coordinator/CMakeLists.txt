@@ -65,10 +65,11 @@ tholos_module(coordinator
     write/forward.cc
     write/send.cc
     write/write.cc
+    read/scanner.cc
   SEEDED coordinator_impl.cc count/count.cc count/incarnation.cc count/leader.cc decide/decider.cc decide/proposer.cc decide/serial_read.cc
     hints/hint_replayer.cc hints/hint_store.cc read/place_finder.cc read/read_indexed.cc read/read_repair.cc read/read_replicas.cc
     read/read_sharing.cc read/resolve.cc replica_plan.cc write/batch.cc write/batchlog.cc write/send.cc write/write.cc
-    transfer/transfer_client.cc transfer/transfer_service.cc
+    transfer/transfer_client.cc transfer/transfer_service.cc read/scanner.cc
   DEPS base data gossip replica ring rpc storage
   TESTS
     ../data/testing/random_data.cc

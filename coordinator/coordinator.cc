@@ -31,6 +31,11 @@ base::Task<absl::StatusOr<ReadPage>> Coordinator::Find(IndexCondition /*conditio
   return Read(std::move(command), std::move(options));
 }
 
+base::Task<absl::StatusOr<bool>> Coordinator::Scan(const ScanRequest& /*request*/,
+                                                   RequestOptions /*options*/, ScanPage* /*page*/) {
+  co_return false;
+}
+
 TraceHandle Coordinator::BeginTrace(TraceRequest /*request*/) { return nullptr; }
 
 void Coordinator::EndTrace(TraceHandle /*trace*/) {}

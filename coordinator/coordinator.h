@@ -29,6 +29,8 @@ class Trace;
 using TraceHandle = std::shared_ptr<Trace>;
 
 struct TraceRequest;  // trace.h
+struct ScanRequest;   // read/scan_request.h
+struct ScanPage;
 
 struct RequestOptions {
   ConsistencyLevel consistency = ConsistencyLevel::kQuorum;
@@ -145,6 +147,12 @@ class Coordinator {
   virtual base::Task<absl::StatusOr<ReadPage>> Find(IndexCondition condition,
                                                     data::ReadCommand command,
                                                     RequestOptions options);
+
+  // Has the replicas filter and aggregate a token range, and fills `*page` with what the same
+  // computation gives over the rows of Read. Errors are those of Read. False: this is not possible now,
+  // and the caller reads the rows. By default it never is. `request` and `page` outlive the task.
+  virtual base::Task<absl::StatusOr<bool>> Scan(const ScanRequest& request, RequestOptions options,
+                                                ScanPage* page);
 
   // The indexes that this node's replica cannot answer queries from yet. By default there are none.
   virtual base::Task<std::vector<IndexName>> UnbuiltIndexes();

@@ -140,7 +140,8 @@ ClusterCoordinator::Shard::Shard(ClusterCoordinator& owner, HintStore& hints, in
       cuts(context, owner.incarnation_),
       folder(context, owner, cuts),
       counts({context, writer, decider, cuts, folder},
-             owner.deps_.random.Stream(base::StrCat("counts ", index))) {}
+             owner.deps_.random.Stream(base::StrCat("counts ", index))),
+      scanner({context, reader, owner.deps_.metrics, index, owner.deps_.executor.shard_count()}) {}
 
 void ClusterCoordinator::Start() {
   for (size_t i = 0; i < replayers_.size(); ++i) {
@@ -224,6 +225,11 @@ base::Task<absl::StatusOr<ReadPage>> ClusterCoordinator::Find(IndexCondition con
         !FollowTruncation(shard.cluster, &command.table))
       co_return page;
   }
+}
+
+base::Task<absl::StatusOr<bool>> ClusterCoordinator::Scan(const ScanRequest& request,
+                                                          RequestOptions options, ScanPage* page) {
+  return Here().scanner.Scan(request, std::move(options), page);
 }
 
 base::Task<std::vector<IndexName>> ClusterCoordinator::UnbuiltIndexes() {

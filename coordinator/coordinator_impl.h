@@ -22,6 +22,7 @@
 #include "coordinator/hints/hint_store.h"
 #include "coordinator/options.h"
 #include "coordinator/read/read.h"
+#include "coordinator/read/scanner.h"
 #include "coordinator/shard_context.h"
 #include "coordinator/timestamp_ceiling.h"
 #include "coordinator/trace_store.h"
@@ -102,6 +103,8 @@ class ClusterCoordinator final : public Coordinator {
                                             RequestOptions options) override;
   base::Task<absl::StatusOr<ReadPage>> Find(IndexCondition condition, data::ReadCommand command,
                                             RequestOptions options) override;
+  base::Task<absl::StatusOr<bool>> Scan(const ScanRequest& request, RequestOptions options,
+                                        ScanPage* page) override;
   base::Task<std::vector<IndexName>> UnbuiltIndexes() override;
 
  private:
@@ -116,6 +119,7 @@ class ClusterCoordinator final : public Coordinator {
     CounterCuts cuts;
     CounterFolder folder;
     CountWriter counts;
+    Scanner scanner;
   };
 
   ClusterCoordinator(CoordinatorOptions options, CoordinatorDeps deps,

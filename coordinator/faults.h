@@ -39,6 +39,11 @@ struct Faults {
   Bug indexed_read_by_one;  // what it finds is read at ONE
   Bug index_ends_ignored;   // places behind the end of some answer are taken for all there are
 
+  // Scans that replicas compute.
+  Bug scan_of_one;            // one replica scans, whatever the consistency level
+  Bug scan_results_compared;  // replicas count as equal if their aggregates are
+  Bug scan_resumes_late;      // after a mismatch the scan resumes where the furthest replica ended
+
   // Hints.
   Bug hints_dropped;               // counted as written, and forgotten
   Bug hints_for_dead_only;         // a replica that does not answer gets none

@@ -123,6 +123,7 @@ tholos_module(cql
     text.cc
     time_uuid.cc
     token_cursor.cc
+    statements/select_scan.cc
   DEPS base data ring coordinator cluster
   LIBS
     absl::statusor absl::status absl::strings absl::str_format absl::inlined_vector

@@ -68,6 +68,9 @@ tholos_module(data
     types/varint.cc
     types/vint.cc
     vector_source.cc
+    scan/aggregator.cc
+    scan/exact_sum.cc
+    scan/scan.cc
   DEPS base
   LIBS PkgConfig::utf8proc
   TESTS

@@ -11,6 +11,7 @@
 #include "replica/digest.h"
 #include "replica/generation.h"
 #include "replica/repair_state.h"
+#include "storage/scan/scanning.h"
 
 namespace tholos::replica {
 namespace {
@@ -128,6 +129,20 @@ base::Task<absl::StatusOr<data::IndexMatches>> Replica::Find(data::IndexQuery qu
   const data::TableId table = query.table;
   co_return co_await Access(deps_.engine.Find(std::move(query), request.deadline), table,
                             request.deadline);
+}
+
+// A step may wait in the engine. The second check finds a range that was cleaned up or lost meanwhile.
+base::Task<absl::StatusOr<data::ScanResult>> Replica::Scan(const data::ScanCommand& command,
+                                                           Request request) {
+  storage::Scanning* engine = storage::ScanningOf(deps_.engine);
+  if (engine == nullptr) co_return absl::UnimplementedError("this engine does not scan");
+  if (!PassesAtOnce(request))
+    THOLOS_CO_RETURN_IF_ERROR(co_await Pass(command.table, command.range, Use::kRead, request));
+  auto result =
+      co_await Access(engine->Scan(command, request.deadline), command.table, request.deadline);
+  if (result.ok() && !PassesAtOnce(request))
+    THOLOS_CO_RETURN_IF_ERROR(co_await Pass(command.table, command.range, Use::kRead, request));
+  co_return result;
 }
 
 base::Task<absl::StatusOr<storage::Updated>> Replica::Update(data::ReadCommand command,

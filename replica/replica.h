@@ -40,6 +40,11 @@
 #include "ring/cluster_state.h"
 #include "storage/engine.h"
 
+namespace tholos::data {
+struct ScanCommand;  // data/scan/scan.h
+struct ScanResult;
+}  // namespace tholos::data
+
 namespace tholos::replica {
 
 class RepairState;
@@ -87,6 +92,9 @@ class Replica {
   base::Task<absl::StatusOr<data::ReadResult>> Read(data::ReadCommand command, Request request);
   // storage::Engine::Find.
   base::Task<absl::StatusOr<data::IndexMatches>> Find(data::IndexQuery query, Request request);
+  // storage::Scanning::Scan. `command` outlives the task.
+  base::Task<absl::StatusOr<data::ScanResult>> Scan(const data::ScanCommand& command,
+                                                    Request request);
   // storage::Engine::Update: reads a partition, or rows of it, and writes what `function` makes of
   // them, with no other write of the partition in between. `use`: kWrite if a node that does not have
   // all of the range yet may do it, too.

@@ -6,6 +6,7 @@
 #include "base/errors.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
+#include "data/scan/scan.h"
 #include "replica/answer_room.h"
 #include "replica/digest.h"
 
@@ -40,7 +41,7 @@ void Service::RegisterWith(rpc::Transport& transport) {
   for (rpc::Verb verb :
        {rpc::Verb::kWrite, rpc::Verb::kRepairWrite, rpc::Verb::kHint, rpc::Verb::kReplayWrite,
         rpc::Verb::kRepairRead, rpc::Verb::kRepairDigest, rpc::Verb::kReadData,
-        rpc::Verb::kReadDigest, rpc::Verb::kFind, rpc::Verb::kForwardWrite}) {
+        rpc::Verb::kReadDigest, rpc::Verb::kFind, rpc::Verb::kScan, rpc::Verb::kForwardWrite}) {
     transport.Handle(verb,
                      [this](rpc::Incoming message) { return Answer(std::move(message), nullptr); });
   }
@@ -66,6 +67,8 @@ Answered Service::Answer(rpc::Incoming message, StepNotes* notes) {
       return ReadDigest(std::move(message), notes);
     case rpc::Verb::kFind:
       return Find(std::move(message), notes);
+    case rpc::Verb::kScan:
+      return Scan(std::move(message), notes);
     case rpc::Verb::kForwardWrite:
       if (forward_ != nullptr) return forward_(std::move(message), notes);
       [[fallthrough]];
@@ -121,6 +124,15 @@ Answered Service::Find(rpc::Incoming message, StepNotes* notes) {
                           : base::StrCat("not found: ", base::ToStd(found.status().message())));
   if (!found.ok()) co_return found.status();
   co_return data::EncodeIndexMatches(*found);
+}
+
+Answered Service::Scan(rpc::Incoming message, StepNotes* notes) {
+  THOLOS_CO_ASSIGN_OR_RETURN(const data::ScanCommand command,
+                             data::DecodeScanCommand(message.body));
+  THOLOS_CO_ASSIGN_OR_RETURN(const data::ScanResult result,
+                             co_await deps_.replica.Scan(command, RequestOf(message)));
+  if (notes != nullptr) notes->Add(base::StrCat(result.groups.size(), " groups aggregated"));
+  co_return data::EncodeScanResult(result);
 }
 
 base::Task<absl::StatusOr<data::ReadResult>> Service::Read(rpc::Incoming message, StepNotes* notes,

@@ -1,6 +1,6 @@
 // Service: the doors of this node's replica (replica.h) to the coordinators of other nodes. Answers
-// kWrite, kRepairWrite, kHint, kReplayWrite, kReadData, kReadDigest and those of repair, kFind, kForwardWrite
-// through the forwarder (coordinator/write/forward.h), and kTraced around them.
+// kWrite, kRepairWrite, kHint, kReplayWrite, kReadData, kReadDigest and those of repair, kFind, kScan,
+// kForwardWrite through the forwarder (coordinator/write/forward.h), and kTraced around them.
 //
 // Before the replica's own gates there is one here, for memory: writes in progress are bounded, and
 // refused beyond that; reads with large answers wait in turn.
@@ -72,6 +72,7 @@ class Service {
   base::Task<absl::StatusOr<std::string>> ReadData(rpc::Incoming message, StepNotes* notes);
   base::Task<absl::StatusOr<std::string>> ReadDigest(rpc::Incoming message, StepNotes* notes);
   base::Task<absl::StatusOr<std::string>> Find(rpc::Incoming message, StepNotes* notes);
+  base::Task<absl::StatusOr<std::string>> Scan(rpc::Incoming message, StepNotes* notes);
   // `room`: for the result and its encoded form.
   base::Task<absl::StatusOr<data::ReadResult>> Read(rpc::Incoming message, StepNotes* notes,
                                                     base::Semaphore::Units* room);

@@ -85,6 +85,8 @@ std::string_view VerbName(Verb verb) {
       return "ACCEPT";
     case Verb::kFind:
       return "FIND";
+    case Verb::kScan:
+      return "SCAN";
   }
   return "UNKNOWN";
 }
@@ -118,6 +120,7 @@ VerbClass ClassOf(Verb verb) {
     case Verb::kPrepare:
     case Verb::kAccept:
     case Verb::kFind:
+    case Verb::kScan:
       return VerbClass::kBulk;
     case Verb::kHint:
     case Verb::kReplayWrite:

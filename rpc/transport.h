@@ -55,6 +55,7 @@ enum class Verb : uint16_t {
   kPrepare = 45,        // data: a ballot for a partition -> a promise, and what is there
   kAccept = 46,         // data: a proposal to accept
   kFind = 47,           // data: terms of a secondary index -> places of rows
+  kScan = 48,           // data: a scan command -> partial aggregates or rows, and a digest
   kCounterCut = 60,     // data: a cut of counter shards to respect -> the node's cut and state
   kTransfer = 61,       // data: hints, batches and repair needs of a node that is decommissioned
   kRepair = 62,         // data: one step of a repair session (repair/messages.h)

@@ -56,6 +56,9 @@ tholos_module(storage
     table_transfer.cc
     write_moments.cc
     write_pressure.cc
+    scan/engine_scan.cc
+    scan/scan_cursor.cc
+    scan/scan_step.cc
   SEEDED commitlog/commit_log.cc index/table_indexes.cc
   DEPS base data sstable
   TEST_DEPS base_sim

@@ -38,6 +38,8 @@
 
 namespace tholos::storage {
 
+class ScanStep;
+
 // The files of the tables of a schema.
 using FilesOfTables = std::map<data::TableId, std::shared_ptr<TableFiles>>;
 
@@ -75,6 +77,8 @@ class ShardEngine final : public ReplaySink {
                                                     base::Deadline deadline);
   base::Task<absl::StatusOr<data::IndexMatches>> Find(data::IndexQuery query,
                                                       base::Deadline deadline);
+  // This shard's part of a step (scan/scanning.h).
+  base::Task<absl::Status> Scan(ScanStep* step);
   // Opens what is new and lets go of what is gone; directories are left to the engine.
   base::Task<absl::Status> SetSchema(data::Schema::Ptr schema, FilesOfTables files);
   // Discards the table's memtables and leaves its files alone. OK if it is not open.
@@ -225,6 +229,8 @@ class ShardEngine final : public ReplaySink {
   base::Event stop_;
   base::Gate gate_;  // requests other than writes
   base::Semaphore schema_change_{1};
+  // Each step that runs takes a turn of the loop, and 512 KiB of read-ahead for each SSTable.
+  base::Semaphore scans_{2};
   base::Scope scope_;
 };
 

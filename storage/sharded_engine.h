@@ -21,11 +21,12 @@
 #include "base/async/when_all.h"
 #include "storage/engine.h"
 #include "storage/range_sharing.h"
+#include "storage/scan/scanning.h"
 #include "storage/shard_engine.h"
 
 namespace tholos::storage {
 
-class ShardedEngine final : public Engine, public RangeSharing, public Upkeep {
+class ShardedEngine final : public Engine, public RangeSharing, public Upkeep, public Scanning {
  public:
   ShardedEngine(EngineOptions options, EngineDeps deps)
       : options_(std::move(options)),
@@ -44,6 +45,8 @@ class ShardedEngine final : public Engine, public RangeSharing, public Upkeep {
                                                     base::Deadline deadline) override;
   base::Task<absl::StatusOr<data::IndexMatches>> Find(data::IndexQuery query,
                                                       base::Deadline deadline) override;
+  base::Task<absl::StatusOr<data::ScanResult>> Scan(const data::ScanCommand& command,
+                                                    base::Deadline deadline) override;
   base::Task<absl::StatusOr<Updated>> Update(data::ReadCommand command, UpdateFunction function,
                                              base::Deadline deadline) override;
   base::Task<absl::Status> Flush(std::optional<data::TableId> table) override;

@@ -61,6 +61,8 @@
 
 namespace tholos::storage {
 
+class ScanCursor;
+
 struct TableOptions {
   uint32_t shard = 0;
   bool incremental_backups = false;
@@ -110,6 +112,9 @@ class Table : public std::enable_shared_from_this<Table> {
   // Everything selected, merged. kDataLoss if the table is damaged. The caller holds the table
   // (shared_ptr) for longer than the source.
   absl::StatusOr<std::unique_ptr<data::PartitionSource>> NewSource(data::Selection selection) const;
+
+  // The same for a scan (scan/scanning.h): a cursor for each memtable and SSTable.
+  absl::Status AddScanCursors(const data::TokenRange& range, std::deque<ScanCursor>* cursors) const;
 
   // The clustering key if `command` asks for one row by its full primary key.
   std::optional<std::string_view> RowOf(const data::ReadCommand& command) const;

@@ -21,6 +21,7 @@ class Grouping {
                                           const data::TableSchema& table, const Restrictions& where,
                                           bool distinct, AnalysisContext* context);
 
+  bool is_by_partition() const { return clustering_columns_ == 0 && !function_; }
   // For one execution.
   absl::StatusOr<Evaluation> Bind(Request& request) const;
   // Equal for two rows of a partition that belong together. kInvalid if the function fails.

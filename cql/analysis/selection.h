@@ -22,6 +22,8 @@ class Selection {
 
   bool has_aggregates() const { return !aggregates_.empty(); }
   const std::vector<AggregateCall>& aggregates() const { return aggregates_; }
+  // One element for each use of a column, also inside aggregates.
+  const std::vector<ColumnRef>& columns() const { return columns_; }
   // With JSON, one: "[json]".
   std::vector<ResultColumn> ResultColumns() const;
   // The first column used, anywhere, that is of neither kind; nullptr if there is none.

@@ -191,6 +191,7 @@ SelectorAnalysis::Drafted SelectorAnalysis::Call(Position position, std::string_
   Draft draft;
   std::vector<RowExpressionPtr> expressions;
   std::vector<std::string> names;
+  std::optional<ColumnRef> only_column;
   for (size_t i = 0; i < arguments.size(); ++i) {
     THOLOS_ASSIGN_OR_RETURN(AnalyzedSelector argument,
                             Finish(std::move(arguments[i]), &(*function)->arguments[i]));
@@ -199,13 +200,14 @@ SelectorAnalysis::Drafted SelectorAnalysis::Call(Position position, std::string_
                      "aggregate functions cannot be used as arguments of aggregate functions");
     }
     draft.analyzed.aggregate = draft.analyzed.aggregate || argument.aggregate;
+    if (arguments.size() == 1) only_column = argument.column;
     names.push_back(std::move(argument.name));
     expressions.push_back(std::move(argument.expression));
   }
   draft.analyzed.name = ResultName(**function, names);
   draft.analyzed.type = (*function)->result;
   if ((*function)->is_aggregate()) {
-    aggregates_.push_back({*function, std::move(expressions)});
+    aggregates_.push_back({*function, std::move(expressions), only_column});
     draft.analyzed.aggregate = true;
     draft.analyzed.expression = MakeSlot(aggregates_.size() - 1);
   } else {

@@ -21,6 +21,7 @@ namespace tholos::cql {
 struct AggregateCall {
   FunctionPtr function;
   std::vector<RowExpressionPtr> arguments;
+  std::optional<ColumnRef> column;  // If the only argument is just this column.
 };
 
 struct AnalyzedSelector {

@@ -1,10 +1,9 @@
 #include "cql/functions/aggregates.h"
 
-#include <cmath>
-
 #include "base/status_macros.h"
 #include "cql/functions/function_set.h"
 #include "cql/functions/numbers.h"
+#include "data/scan/exact_sum.h"
 
 namespace tholos::cql {
 namespace {
@@ -90,23 +89,12 @@ class FloatAccumulator final : public Accumulator {
     const Number number = DecodeNumber(type_, *arguments[0]);
     const auto* single = std::get_if<float>(&number);
     const double v = single != nullptr ? *single : std::get<double>(number);
-    simple_ += v;
-    wide_ += v;
-    const double corrected = v - error_;
-    const double next = sum_ + corrected;
-    error_ = (next - sum_) - corrected;
-    sum_ = next;
+    sum_.Add(v);
     ++count_;
     return absl::OkStatus();
   }
   absl::StatusOr<data::Value> Finish() override {
-    // Compensation makes a NaN of an infinite sum.
-    double sum = std::isnan(sum_) && std::isinf(simple_) ? simple_ : sum_;
-    if (average_ && count_ > 0) {
-      const auto count = static_cast<double>(count_);
-      const bool overflowed = !std::isfinite(sum) && std::isfinite(wide_);
-      sum = overflowed ? static_cast<double>(wide_ / count) : sum / count;
-    }
+    const double sum = average_ && count_ > 0 ? sum_.Average(count_) : sum_.Sum();
     if (type_ == TypeId::kFloat) return data::Value(data::EncodeFloat(static_cast<float>(sum)));
     return data::Value(data::EncodeDouble(sum));
   }
@@ -114,10 +102,7 @@ class FloatAccumulator final : public Accumulator {
  private:
   const TypeId type_;
   const bool average_;
-  double sum_ = 0;
-  double error_ = 0;
-  double simple_ = 0;
-  long double wide_ = 0;  // has room for any number of doubles
+  data::ExactSum sum_;
   int64_t count_ = 0;
 };
 

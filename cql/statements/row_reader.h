@@ -75,6 +75,7 @@ class RowReader {
   uint64_t considered() const { return considered_; }
   // Tombstones that were read beside them (coordinator::ReadPage).
   uint64_t tombstones() const { return tombstones_; }
+  void AddTombstones(uint64_t count) { tombstones_ += count; }
   const PagingState& state() const { return state_; }
   PagingState& state() { return state_; }
 

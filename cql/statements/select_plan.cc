@@ -62,7 +62,10 @@ base::Task<absl::Status> SelectPlan::Execute(Request& request) const {
   if (!reading.ok()) return base::Task<absl::Status>::Ready(reading.status());
   if (*reading == nullptr) return base::Task<absl::Status>::Ready(absl::OkStatus());
   if (spec_.nearest) return ReadNearest(*std::move(reading));
-  return makes_groups() ? ReadGroups(*std::move(reading)) : ReadRows(*std::move(reading));
+  if (!makes_groups()) return ReadRows(*std::move(reading));
+  data::ScanCommand scan;
+  if (PlanScan(**reading, &scan)) return ScanGroups(*std::move(reading), std::move(scan));
+  return ReadGroups(*std::move(reading));
 }
 
 absl::StatusOr<SelectPlan::ReadingPtr> SelectPlan::Begin(Request& request) const {

@@ -12,6 +12,7 @@
 #include "cql/plan.h"
 #include "cql/statements/answer.h"
 #include "cql/statements/row_reader.h"
+#include "data/scan/scan.h"
 #include "data/similarity.h"
 
 namespace tholos::cql {
@@ -76,6 +77,10 @@ class SelectPlan final : public Plan {
   base::Task<absl::Status> ReadRows(ReadingPtr reading) const;
   base::Task<absl::Status> ReadNearest(ReadingPtr reading) const;
   base::Task<absl::Status> ReadGroups(ReadingPtr reading) const;
+  // select_scan.cc. PlanScan returns false if replicas cannot compute this execution.
+  bool PlanScan(Reading& reading, data::ScanCommand* command) const;
+  base::Task<absl::Status> ScanGroups(ReadingPtr reading, data::ScanCommand command) const;
+  absl::Status AppendScanGroup(Reading& reading, const data::ScanGroup& group) const;
   void SetPagingState(Reading& reading) const;
   void WarnOfTombstones(const Reading& reading) const;
 

@@ -1,0 +1,168 @@
+// SELECT with aggregates that the replicas compute (docs/internals/scans.md).
+#include <algorithm>
+#include <utility>
+
+#include "base/status_macros.h"
+#include "coordinator/read/scan_request.h"
+#include "cql/functions/numbers.h"
+#include "cql/functions/registry.h"
+#include "cql/statements/select_plan.h"
+#include "cql/system_tables.h"
+
+namespace tholos::cql {
+namespace {
+
+using ScanKind = data::ScanAggregate::Kind;
+
+std::optional<data::ScanColumn> ScanColumnOf(const ColumnRef& column) {
+  if (column.kind != data::ColumnKind::kRegular || column.multi_cell) return std::nullopt;
+  return data::ScanColumn{column.index, column.column->type};
+}
+
+std::optional<data::ScanAggregate> ScanAggregateOf(const AggregateCall& call) {
+  const std::string& name = call.function->name;
+  if (name == kCountRows) return data::ScanAggregate();
+  const auto column = call.column.has_value() ? ScanColumnOf(*call.column) : std::nullopt;
+  if (!column.has_value()) return std::nullopt;
+  data::ScanAggregate aggregate{ScanKind::kCount, *column};
+  if (name == "sum" || name == "avg") {
+    if (call.function->result.id() != column->type.id()) return std::nullopt;
+    aggregate.kind = ScanKind::kSum;
+  } else if (name == "min" || name == "max") {
+    aggregate.kind = name == "min" ? ScanKind::kMin : ScanKind::kMax;
+  } else if (name != "count") {
+    return std::nullopt;
+  }
+  return aggregate.IsSupported() ? std::optional(aggregate) : std::nullopt;
+}
+
+std::optional<data::ScanFilter> ScanFilterOf(const BoundFilter& bound) {
+  using enum Operator;
+  static constexpr Operator kComparisons[] = {kEqual,       kIn,      kNotEqual,      kLess,
+                                              kLessOrEqual, kGreater, kGreaterOrEqual};
+  const bool plain = bound.columns.size() == 1 && !bound.element && !bound.like && !bound.as_ipv6 &&
+                     bound.analysis.changes_nothing() &&
+                     std::ranges::count(kComparisons, bound.op) != 0;
+  const auto column = plain ? ScanColumnOf(bound.columns[0]) : std::nullopt;
+  if (!column.has_value() || bound.alternatives.size() > data::kScanTermsMax) return std::nullopt;
+  data::ScanFilter filter{.column = *column, .accepted = 0};
+  if (IsInOrder(bound.op, -1)) filter.accepted |= data::ScanFilter::kLess;
+  if (IsInOrder(bound.op, 0)) filter.accepted |= data::ScanFilter::kEqual;
+  if (IsInOrder(bound.op, 1)) filter.accepted |= data::ScanFilter::kGreater;
+  for (const auto& alternative : bound.alternatives) filter.values.push_back(alternative[0]);
+  return filter;
+}
+
+// The same value that the function's accumulator gives (functions/aggregates.h).
+data::Value ValueOfPartial(const Function& function, const data::PartialAggregate& partial) {
+  if (function.name == "min" || function.name == "max") return partial.extreme;
+  if (function.name != "sum" && function.name != "avg") return data::EncodeBigint(partial.count);
+  const bool divides = function.name == "avg" && partial.count > 0;
+  const data::TypeId type = function.result.id();
+  if (type != data::TypeId::kFloat && type != data::TypeId::kDouble) {
+    const __int128 integer = divides ? partial.integer_sum / partial.count : partial.integer_sum;
+    return EncodeNumber(type, static_cast<int64_t>(integer));
+  }
+  const double sum = divides ? partial.float_sum.Average(partial.count) : partial.float_sum.Sum();
+  return type == data::TypeId::kFloat ? data::EncodeFloat(static_cast<float>(sum))
+                                      : data::EncodeDouble(sum);
+}
+
+}  // namespace
+
+bool SelectPlan::PlanScan(Reading& reading, data::ScanCommand* command) const {
+  const RowReaderOptions& options = reading.reader.options();
+  const std::vector<AggregateCall>& calls = spec_.selection.aggregates();
+  if (options.by_key || options.index || options.per_partition_limit || spec_.distinct ||
+      spec_.where.restricts_clustering() || IsSystemTable(*spec_.table) ||
+      (spec_.grouping && !spec_.grouping->is_by_partition()) ||
+      std::max(calls.size(), options.filters.size()) > data::kScanTermsMax) {
+    return false;
+  }
+  *command = {.table = spec_.table->id,
+              .range = options.range,
+              .now_seconds = reading.request.wall_seconds(),
+              .by_partition = spec_.grouping.has_value()};
+  command->rows_max =
+      std::min(command->rows_max, reading.request.services->limits.filtered_rows_max);
+  for (const BoundFilter& bound : options.filters) {
+    std::optional<data::ScanFilter> filter = ScanFilterOf(bound);
+    if (!filter.has_value()) return false;
+    command->filters.push_back(*std::move(filter));
+  }
+  for (const AggregateCall& call : calls) {
+    std::optional<data::ScanAggregate> aggregate = ScanAggregateOf(call);
+    if (!aggregate.has_value()) return false;
+    command->aggregates.push_back(*std::move(aggregate));
+  }
+  // Any other use of a column would need the group's first row.
+  const auto uses = std::ranges::count_if(spec_.selection.columns(), [&](const ColumnRef& column) {
+    return !command->by_partition || column.kind != data::ColumnKind::kPartitionKey;
+  });
+  return uses == std::ranges::count_if(calls, [](const auto& call) { return !!call.column; });
+}
+
+absl::Status SelectPlan::AppendScanGroup(Reading& reading, const data::ScanGroup& group) const {
+  std::vector<std::string> key;
+  RowView view{.token = group.key.token, .now_seconds = reading.request.wall_seconds()};
+  if (spec_.grouping) {
+    THOLOS_ASSIGN_OR_RETURN(key, data::DecodePartitionKey(*spec_.table, group.key.key));
+    view.partition = &key;
+  }
+  Evaluation& evaluation = reading.evaluation;
+  evaluation.slots.clear();
+  for (size_t i = 0; i < group.aggregates.size(); ++i) {
+    evaluation.slots.push_back(
+        ValueOfPartial(*spec_.selection.aggregates()[i].function, group.aggregates[i]));
+  }
+  evaluation.view = &view;
+  absl::Status appended = spec_.selection.AppendRow(evaluation, reading.answer.next());
+  evaluation.view = nullptr;
+  reading.answer.Added(nullptr);
+  PagingState& state = reading.reader.state();
+  state.after = data::Position{group.key, std::nullopt};
+  state.partition_rows = 0;
+  if (state.remaining) --*state.remaining;
+  return appended;
+}
+
+base::Task<absl::Status> SelectPlan::ScanGroups(ReadingPtr reading,
+                                                data::ScanCommand command) const {
+  Answer& answer = reading->answer;
+  PagingState& state = reading->reader.state();
+  coordinator::ScanRequest scan{.command = std::move(command),
+                                .paged = spec_.grouping && !answer.is_whole()};
+  const auto limit_reached = [&state] { return state.remaining == uint64_t{0}; };
+  for (bool more = true, stopped = false; more && !limit_reached();) {
+    if (stopped || (answer.rows() > 0 && !answer.InTime())) {
+      SetPagingState(*reading);
+      break;
+    }
+    // One group beyond the page shows whether another page follows.
+    const uint64_t wanted = uint64_t{answer.RowsWanted()} + 1;
+    scan.command.groups_max = std::min(wanted, state.remaining.value_or(wanted));
+    scan.after = state.after;
+    coordinator::ScanPage page;
+    THOLOS_CO_ASSIGN_OR_RETURN(const bool scanned,
+                               co_await reading->request.services->coordinator.Scan(
+                                   scan, reading->request.routing, &page));
+    if (!scanned) co_return co_await ReadGroups(std::move(reading));
+    reading->reader.AddTombstones(page.tombstones);
+    if (!spec_.grouping && page.groups.empty())
+      page.groups.emplace_back().aggregates.resize(scan.command.aggregates.size());
+    for (const data::ScanGroup& group : page.groups) {
+      if (answer.IsFull() && !limit_reached()) {
+        THOLOS_CO_ASSIGN_OR_RETURN(const bool grows, co_await answer.MayGrow());
+        stopped = !grows;
+      }
+      if (stopped || limit_reached()) break;
+      THOLOS_CO_RETURN_IF_ERROR(AppendScanGroup(*reading, group));
+    }
+    more = stopped || page.next.has_value();
+    if (!stopped) state.after = std::move(page.next);
+  }
+  WarnOfTombstones(*reading);
+  co_return absl::OkStatus();
+}
+
+}  // namespace tholos::cql

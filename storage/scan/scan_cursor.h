@@ -1,0 +1,65 @@
+// ScanCursor: the entries of an SSTable or of a memtable within an interval of tokens, in the form
+// that data blocks have (sstable/entry.h). It is used like sstable::TableScan.
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "base/coding.h"
+#include "sstable/table_scan.h"
+#include "storage/memtable/memtable.h"
+
+namespace tholos::storage {
+
+// Confined to its shard. A memtable's entries are copied in batches, so writes may go on meanwhile.
+class ScanCursor {
+ public:
+  ScanCursor(std::shared_ptr<const sstable::SSTable> table, sstable::TokenInterval interval)
+      : file_(std::in_place, std::move(table), interval) {}
+  ScanCursor(std::shared_ptr<const Memtable> memtable, sstable::TokenInterval interval)
+      : memtable_(std::move(memtable)), last_(interval.last), partition_{interval.first, ""} {}
+  ScanCursor(const ScanCursor&) = delete;
+  ScanCursor& operator=(const ScanCursor&) = delete;
+
+  // False: Load must be awaited, and TryNext called again.
+  bool TryNext() {
+    if (!file_.has_value()) return NextInMemtable();
+    if (!file_->TryNext()) return false;
+    valid_ = file_->valid();
+    key_ = file_->key();
+    value_ = file_->value();
+    return true;
+  }
+  base::Task<absl::Status> Load() { return file_->Load(); }
+
+  bool valid() const { return valid_; }
+  std::string_view key() const { return key_; }
+  std::string_view value() const { return value_; }
+  // Adds file and block to an error about the present entry.
+  absl::Status Locate(const absl::Status& error) const;
+
+ private:
+  bool NextInMemtable();
+  void FillBatch();
+  void CopyHeader(const Memtable::Partition& partition);
+  // False if the batch is full before the partition's end.
+  bool CopyRows(const Memtable::Partition& partition);
+  void CopyEntry(std::string_view clustering, const data::Deletion* change, std::string_view body);
+
+  std::optional<sstable::TableScan> file_;
+  bool valid_ = false;
+  std::string_view key_;
+  std::string_view value_;
+
+  std::shared_ptr<const Memtable> memtable_;
+  data::Token last_ = 0;
+  data::DecoratedKey partition_;          // The next batch begins here or behind it.
+  std::optional<std::string> resume_at_;  // The clustering key, if partition_ was begun.
+  std::string prefix_;                    // Of the entry keys of partition_.
+  std::string batch_;                     // Keys and values, each with its length.
+  base::Reader unread_{{}};
+};
+
+}  // namespace tholos::storage

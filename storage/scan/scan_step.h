@@ -1,0 +1,75 @@
+// ScanStep: merges cursors by their entry keys, and gives the rows to an aggregator.
+//
+// A row that one cursor alone has, and in which everything is live, is never decoded. All others are
+// decoded and reconciled as a read does it. Both ways add the same bytes to the digest for the same
+// data, because a row has one encoding.
+#pragma once
+
+#include <deque>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/clock.h"
+#include "data/scan/aggregator.h"
+#include "storage/scan/scan_cursor.h"
+
+namespace tholos::storage {
+
+// Used by one shard after another, in token order.
+class ScanStep {
+ public:
+  // `command` and `clock` outlive the step.
+  ScanStep(const data::ScanCommand& command, const base::Clock& clock, base::Deadline deadline)
+      : command_(command), clock_(clock), deadline_(deadline), aggregator_(command) {}
+
+  const data::ScanCommand& command() const { return command_; }
+  base::Deadline deadline() const { return deadline_; }
+  // Scans one shard's data, and yields to the shard's other work in between.
+  base::Task<absl::Status> Run(std::deque<ScanCursor>* cursors);
+  // A limit was reached.
+  bool ended() const { return result_.end.has_value(); }
+  data::ScanResult Finish();
+
+ private:
+  struct Input {
+    ScanCursor* cursor = nullptr;
+    data::Deletion range_deletion;
+  };
+
+  absl::Status RunUntilBlocked();
+  void PlaceFirst();
+  absl::Status TakeFirstEntry();
+  absl::Status TakeHeader(size_t inputs);
+  absl::Status TakeRow(size_t inputs);
+  absl::Status TakeDecodedRow(std::string_view clustering, size_t inputs);
+  void UpdateCovering(std::string_view clustering);
+  void EndPartition();
+  void Expire(data::Row* row);
+  void Count(char kind, std::string_view key, std::string_view value);
+  void FoldDigest();
+
+  const data::ScanCommand& command_;
+  const base::Clock& clock_;
+  const base::Deadline deadline_;
+  data::ScanAggregator aggregator_;
+  data::ScanResult result_;
+  uint64_t entries_ = 0;  // Entries and bytes of the merged data, which limit the step.
+  uint64_t bytes_ = 0;
+  uint64_t turn_bytes_ = 0;
+  std::string undigested_;
+
+  // The first `unplaced_` inputs must advance. The others are sorted by their keys.
+  std::vector<Input> inputs_;
+  size_t unplaced_ = 0;
+  bool may_tie_ = true;  // False: the first input's key is less than the second's.
+
+  std::string prefix_;  // Of the present partition's row keys; empty between partitions.
+  data::PartitionHeader header_;
+  data::Deletion ended_deletion_;  // The greatest range tombstone of exhausted inputs.
+  data::Deletion covering_;        // Of the partition or the present range, whichever is greater.
+  data::Row row_;
+  std::string encoded_;
+};
+
+}  // namespace tholos::storage

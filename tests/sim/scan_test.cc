@@ -1,0 +1,207 @@
+// Aggregates that replicas compute equal those over the rows of an ordinary read, also where the
+// replicas differ.
+#include <string>
+#include <vector>
+
+#include "base/strings.h"
+#include "gmock/gmock.h"
+#include "tests/sim/workload_base.h"
+
+namespace tholos::sim {
+namespace {
+
+using base::StrCat;
+using ScanRows = std::vector<std::vector<data::Value>>;
+
+// Three replicas without hints, of which each misses a third of the writes.
+class DivergedScans {
+ public:
+  DivergedScans(uint64_t seed, node::Faults faults)
+      : cluster_(OptionsOf(seed, faults)), random_(cluster_.simulation().Stream("scans")) {
+    for (int n = 0; n < 3; ++n) cluster_.Boot(n);
+    AwaitAllUp();
+    const char* repair = seed % 2 == 0 ? "'BLOCKING'" : "'NONE'";
+    Run(0,
+        "CREATE KEYSPACE t WITH replication = {'class': 'SimpleStrategy', 'replication_factor': "
+        "3}");
+    Run(0, StrCat("CREATE TABLE t.r (k int, c int, s int static, v bigint, d double, x text, "
+                  "m set<int>, PRIMARY KEY (k, c)) WITH read_repair = ",
+                  repair));
+    Run(0, StrCat("CREATE TABLE t.n (k int, c int, v counter, PRIMARY KEY (k, c)) "
+                  "WITH read_repair = ",
+                  repair));
+  }
+
+  void Run(int n, const std::string& statement) {
+    const auto result = cluster_.QueryAndWait(n, statement, AtLevel(kQuorum));
+    EXPECT_TRUE(result.ok()) << statement << ": " << result.status();
+  }
+
+  template <typename Writes>
+  void Without(int down, Writes writes) {
+    cluster_.Kill(down);
+    cluster_.simulation().RunFor(absl::Seconds(20));
+    writes((down + 1) % 3);
+    cluster_.Boot(down);
+    AwaitAllUp();
+  }
+
+  void WriteAtRandom(int n, int count, int partitions) {
+    for (int i = 0; i < count; ++i) {
+      Run(n, RandomWrite(Below(partitions)));
+      if (Below(25) == 0) cluster_.FlushAndCompact(Below(3), Below(4) == 0, [] {});
+    }
+  }
+
+  // The number of statements whose two results differ. An aggregate of a key column keeps a statement
+  // from being computed by the replicas.
+  int Differences(int statements) {
+    int differences = 0;
+    for (int i = 0; i < statements; ++i) {
+      const auto [selectors, rest] = RandomSelect();
+      differences += Differs(selectors, rest) ? 1 : 0;
+    }
+    return differences;
+  }
+
+  bool Differs(const std::string& selectors, const std::string& rest) {
+    cql::QueryOptions options = AtLevel(kQuorum);
+    options.page_size = static_cast<uint32_t>(1 + Below(30));
+    options.unpaged = Below(5) == 0;
+    options.now_seconds = cluster_.machine(0).clock().WallSeconds() + Below(3) * 400;
+    const ScanRows scanned = AllPages(StrCat("SELECT ", selectors, rest), options);
+    ScanRows read = AllPages(StrCat("SELECT ", selectors, ", max(k)", rest), options);
+    for (auto& row : read) row.pop_back();
+    return scanned != read;
+  }
+
+  uint64_t Counted(const std::string& what) const {
+    const std::string name = StrCat("tholos_coordinator_scan_", what, "_total");
+    return cluster_.Counter(0, name) + cluster_.Counter(1, name) + cluster_.Counter(2, name);
+  }
+
+ private:
+  static constexpr auto kQuorum = coordinator::ConsistencyLevel::kQuorum;
+
+  // The seed chooses the number of shards and the length of steps.
+  static ClusterOptions OptionsOf(uint64_t seed, node::Faults faults) {
+    faults.coordinator.hints_dropped = true;
+    return {.seed = seed,
+            .shards = static_cast<int>(1 + seed % 3),
+            .faults = faults,
+            .configure = [seed](int, node::NodeOptions& options) {
+              options.query_limits.filtered_rows_max = seed % 4 == 0 ? 1000 : 3 + seed % 4 * 4;
+            }};
+  }
+
+  int Below(int bound) { return static_cast<int>(random_.Below(static_cast<uint64_t>(bound))); }
+
+  void AwaitAllUp() {
+    EXPECT_EQ(cluster_.simulation().RunUntil([&] { return cluster_.AllUp(); }, absl::Minutes(2)),
+              base::sim::Simulation::Outcome::kReached);
+  }
+
+  std::string RandomWrite(int k) {
+    const int c = Below(8);
+    const std::string partition = StrCat(" WHERE k = ", k);
+    const std::string row = StrCat(partition, " AND c = ", c);
+    const std::string ttl = StrCat(" USING TTL ", Below(3) == 0 ? 200 + Below(700) : 0);
+    const std::string number = StrCat(Below(100) - 20);
+    // Long texts make partitions span blocks and batches.
+    const std::string text(Below(6) == 0 ? 9000 : 1, 'a');
+    const std::vector<std::string> writes = {
+        StrCat("DELETE FROM t.r", Below(3) == 0 ? partition : row),
+        StrCat("DELETE FROM t.r", partition, " AND c >= ", c, " AND c < ", c + 1 + Below(4)),
+        StrCat("DELETE FROM t.r", partition, Below(2) == 0 ? " AND c > " : " AND c < ", c),
+        StrCat("DELETE v FROM t.r", row),
+        StrCat("UPDATE t.r", ttl, " SET s = ", Below(3) == 0 ? "null" : "1", partition),
+        StrCat("UPDATE t.r", ttl, " SET v = ", number, row),
+        StrCat("UPDATE t.r", ttl, " SET m = {1}", row),
+        StrCat("UPDATE t.n SET v = v + ", Below(100), row),
+        Below(4) == 0 ? StrCat("DELETE FROM t.n", row) : StrCat("UPDATE t.n SET v = v - 1", row)};
+    const auto which = static_cast<size_t>(Below(18));
+    if (which < writes.size()) return writes[which];
+    return StrCat("INSERT INTO t.r (k, c, v, d, x) VALUES (", k, ", ", c, ", ", number, ", ",
+                  number, ".1e", Below(20), ", '", text, "')", ttl);
+  }
+
+  std::pair<std::string, std::string> RandomSelect() {
+    const bool counters = Below(5) == 0;
+    const bool grouped = Below(2) == 0;
+    const std::vector<std::string> conditions = {"",
+                                                 "",
+                                                 " WHERE v > 30",
+                                                 " WHERE token(k) > -4000000000000000000",
+                                                 " WHERE v <= 60 AND v >= 5",
+                                                 " WHERE x = 'a' AND d < 1e9"};
+    return {StrCat(grouped ? "k, " : "", "count(*), count(v), sum(v), avg(v), max(v)",
+                   counters ? "" : ", sum(d), avg(d), min(d), count(x)"),
+            StrCat(counters ? " FROM t.n" : " FROM t.r",
+                   conditions[static_cast<size_t>(Below(counters ? 4 : 6))],
+                   grouped ? " GROUP BY k" : "",
+                   Below(3) == 0 ? StrCat(" LIMIT ", 1 + Below(20)) : "", " ALLOW FILTERING")};
+  }
+
+  ScanRows AllPages(const std::string& select, cql::QueryOptions options) {
+    ScanRows all;
+    do {
+      const auto result = cluster_.QueryAndWait(Below(3), select, options);
+      EXPECT_TRUE(result.ok()) << select << ": " << result.status();
+      const Rows page = result.ok() ? RowsOf(*result) : Rows();
+      all.insert(all.end(), page.rows.begin(), page.rows.end());
+      options.paging_state = page.paging_state;
+    } while (!options.paging_state.empty());
+    return all;
+  }
+
+  SimCluster cluster_;
+  base::RandomStream random_;
+};
+
+int WrongScansOfSeed(uint64_t seed, const node::Faults& faults = {}) {
+  DivergedScans scans(seed, faults);
+  scans.WriteAtRandom(0, 300, 30);
+  int wrong = scans.Differences(15);
+  // Equal data have equal digests, however they are spread over memtables and SSTables.
+  EXPECT_GT(scans.Counted("steps"), 4 * scans.Counted("fallbacks"));
+  for (int down = 0; down < 3; ++down)
+    scans.Without(down, [&](int n) { scans.WriteAtRandom(n, 15, 40); });
+  wrong += scans.Differences(25);
+  EXPECT_GT(scans.Counted("steps"), 0);
+  if (!faults.coordinator.scan_of_one) EXPECT_GT(scans.Counted("fallbacks"), 0);
+  return wrong;
+}
+
+// Each replica lacks another row, so all have the same count.
+bool MiscountsEqualCounts(const node::Faults& faults) {
+  DivergedScans scans(1, faults);
+  for (int down = 0; down < 3; ++down) {
+    scans.Without(down, [&](int n) {
+      scans.Run(n, StrCat("INSERT INTO t.r (k, c) VALUES (1, ", down, ")"));
+    });
+  }
+  return scans.Differs("count(*)", " FROM t.r");
+}
+
+TEST(ReplicaScans, EqualOrdinaryReadsWhereReplicasDiffer) {
+  for (uint64_t seed = 1; seed <= 8; ++seed)
+    EXPECT_EQ(WrongScansOfSeed(seed), 0) << "seed " << seed;
+}
+
+TEST(ReplicaScans, CompareDataAndNotResults) {
+  EXPECT_FALSE(MiscountsEqualCounts({}));
+  EXPECT_TRUE(MiscountsEqualCounts({.coordinator = {.scan_results_compared = true}}));
+}
+
+TEST(ReplicaScans, SeededBugsAreFound) {
+  for (const coordinator::Faults& bug :
+       {coordinator::Faults{.scan_of_one = true}, coordinator::Faults{.scan_resumes_late = true}}) {
+    bool found = false;
+    for (uint64_t seed = 1; seed <= 8 && !found; ++seed)
+      found = WrongScansOfSeed(seed, {.coordinator = bug}) > 0;
+    EXPECT_TRUE(found);
+  }
+}
+
+}  // namespace
+}  // namespace tholos::sim
