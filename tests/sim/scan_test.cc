@@ -76,7 +76,7 @@ class DivergedScans {
   }
 
   uint64_t Counted(const std::string& what) const {
-    const std::string name = StrCat("tholos_coordinator_scan_", what, "_total");
+    const std::string name = StrCat("tholos_coordinator_", what, "_total");
     return cluster_.Counter(0, name) + cluster_.Counter(1, name) + cluster_.Counter(2, name);
   }
 
@@ -163,12 +163,12 @@ int WrongScansOfSeed(uint64_t seed, const node::Faults& faults = {}) {
   scans.WriteAtRandom(0, 300, 30);
   int wrong = scans.Differences(15);
   // Equal data have equal digests, however they are spread over memtables and SSTables.
-  EXPECT_GT(scans.Counted("steps"), 4 * scans.Counted("fallbacks"));
+  EXPECT_EQ(scans.Counted("digest_mismatches"), 0);
   for (int down = 0; down < 3; ++down)
     scans.Without(down, [&](int n) { scans.WriteAtRandom(n, 15, 40); });
   wrong += scans.Differences(25);
-  EXPECT_GT(scans.Counted("steps"), 0);
-  if (!faults.coordinator.scan_of_one) EXPECT_GT(scans.Counted("fallbacks"), 0);
+  EXPECT_GT(scans.Counted("scan_steps"), 0);
+  if (!faults.coordinator.scan_of_one) EXPECT_GT(scans.Counted("digest_mismatches"), 0);
   return wrong;
 }
 
