@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <string_view>
+#include <unordered_map>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -43,6 +44,19 @@ void AddValuesOfRaw(std::string_view raw, v1::ExecuteRequest* request) {
     value->set_cql(raw.data(), static_cast<size_t>(length));
     raw.remove_prefix(static_cast<size_t>(length));
   }
+}
+
+// Round n has the n-th row of each key. Requests in flight together can overtake each other, and so can
+// retries, so a round must be settled before the next one starts.
+std::vector<std::vector<LoadRow*>> RoundsOfDistinctKeys(const std::vector<LoadRow*>& rows) {
+  std::vector<std::vector<LoadRow*>> rounds;
+  std::unordered_map<std::string_view, size_t> seen;
+  for (LoadRow* row : rows) {
+    const size_t round = row->key.empty() ? 0 : seen[row->key]++;
+    if (round == rounds.size()) rounds.emplace_back();
+    rounds[round].push_back(row);
+  }
+  return rounds;
 }
 
 }  // namespace
@@ -92,12 +106,15 @@ void RowSender::Send(LoadRow row) {
 void RowSender::Write(std::vector<LoadRow>& window) {
   if (GivesUp()) return;
   const BatchBounds bounds = window.size() > kRowsNotWorthBatching ? bounds_ : BatchBounds();
-  for (LoadRow* row : WriteBatches(PlanBatches(window, statement_.columns, bounds))) {
-    LimitRetries();
-    if (GivesUp()) break;
-    Send(std::move(*row));
+  const BatchPlan plan = PlanBatches(window, statement_.columns, bounds);
+  for (const std::vector<LoadRow*>& round : RoundsOfDistinctKeys(WriteBatches(plan))) {
+    for (LoadRow* row : round) {
+      LimitRetries();
+      if (GivesUp()) break;
+      Send(std::move(*row));
+    }
+    Settle();
   }
-  Settle();
   if (!options_.interrupted()) saw_transient_error_ = false;
 }
 

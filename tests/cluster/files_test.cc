@@ -101,6 +101,15 @@ TEST_F(FilesTest, TheLastRowOfAKeyWinsAndARefusedRowIsLeftOutAlone) {
   }
 }
 
+TEST_F(FilesTest, AdjacentRowsOfAKeyDoNotOvertakeEachOther) {
+  ASSERT_EQ(Cql("CREATE TABLE f.repeats (k int PRIMARY KEY, v int)").exit_code, 0);
+  std::string text = "k,v\n";
+  for (int i = 0; i < 40'000; ++i) absl::StrAppend(&text, i / 4, ",", 3 - i % 4, "\n");
+  ASSERT_EQ(Load("repeats", Write("repeats.csv", text)).exit_code, 0);
+  EXPECT_THAT(Cql("SELECT count(*) + 7 FROM f.repeats WHERE v = 0 ALLOW FILTERING").output,
+              HasSubstr("10007"));
+}
+
 TEST_F(FilesTest, AreReadHoweverTheyWereSaved) {
   ASSERT_EQ(Cql("CREATE TABLE f.people (id int PRIMARY KEY, name text, amount double, seen "
                 "timestamp, tags set<text>, ref uuid, ok boolean);")

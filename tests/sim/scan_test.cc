@@ -1,10 +1,13 @@
 // Aggregates that replicas compute equal those over the rows of an ordinary read, also where the
 // replicas differ.
+#include <functional>
+#include <map>
 #include <string>
 #include <vector>
 
 #include "base/strings.h"
 #include "gmock/gmock.h"
+#include "tests/sim/backup_story.h"
 #include "tests/sim/workload_base.h"
 
 namespace tholos::sim {
@@ -191,6 +194,37 @@ TEST(ReplicaScans, EqualOrdinaryReadsWhereReplicasDiffer) {
 TEST(ReplicaScans, CompareDataAndNotResults) {
   EXPECT_FALSE(MiscountsEqualCounts({}));
   EXPECT_TRUE(MiscountsEqualCounts({.coordinator = {.scan_results_compared = true}}));
+}
+
+TEST(ReplicaScans, CountAllRowsOrNoneDuringABootstrapADeathAndATruncate) {
+  backup::MemoryStores stores(1);
+  std::map<int64_t, int> counts;  // how often each was the result
+  bool counting = true;
+  std::function<void()> count;
+  BackupStory story(stores, 3);
+  story.CreateRows(3);
+  story.Insert(0, 200);
+  count = [&] {
+    story.cluster().Query(0, "SELECT count(*) FROM t.rows",
+                          AtLevel(coordinator::ConsistencyLevel::kQuorum), absl::Seconds(5),
+                          [&](const auto& result) {
+                            if (result.ok())
+                              ++counts[data::DecodeBigint(*RowsOf(*result).rows[0][0])];
+                            if (counting) count();
+                          });
+  };
+  count();
+  story.Join(3);
+  story.cluster().Kill(1);
+  story.Pass(absl::Seconds(2));
+  story.Boot(1);
+  story.Run("TRUNCATE t.rows");
+  story.Pass(absl::Milliseconds(500));
+  counting = false;
+  story.Pass(absl::Seconds(10));
+  using ::testing::Gt;
+  using ::testing::Pair;
+  EXPECT_THAT(counts, ::testing::ElementsAre(Pair(0, Gt(0)), Pair(200, Gt(10))));
 }
 
 TEST(ReplicaScans, SeededBugsAreFound) {
