@@ -1,5 +1,6 @@
 #include "cli/load_progress.h"
 
+#include <algorithm>
 #include <filesystem>
 #include <fstream>
 
@@ -20,7 +21,16 @@ LoadProgress LoadProgress::Read(const std::string& path) {
   if (CounterProgress counters; in >> counters.seed >> counters.sent >> counters.sent_since) {
     progress.counters = counters;
   }
+  in.clear();
+  if (std::string word; in >> word && word == "nodes") {
+    while (in >> word) progress.nodes.push_back(word);
+  }
   return whole && magic == kMagic ? progress : LoadProgress();
+}
+
+bool LoadProgress::IsOfOtherCluster(const LoadProgress& other) const {
+  return !nodes.empty() && !other.nodes.empty() &&
+         std::ranges::find_first_of(nodes, other.nodes) == nodes.end();
 }
 
 bool LoadProgress::Write(const std::string& path) const {
@@ -30,6 +40,8 @@ bool LoadProgress::Write(const std::string& path) const {
   if (counters.has_value()) {
     out << ' ' << counters->seed << ' ' << counters->sent << ' ' << counters->sent_since;
   }
+  if (!nodes.empty()) out << " nodes";
+  for (const std::string& node : nodes) out << ' ' << node;
   out << '\n';
   out.close();
   std::error_code error;

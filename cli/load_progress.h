@@ -6,6 +6,7 @@
 #include <optional>
 #include <span>
 #include <string>
+#include <vector>
 
 #include "absl/base/thread_annotations.h"
 #include "absl/synchronization/mutex.h"
@@ -20,7 +21,7 @@ struct CounterProgress {
 };
 
 // A text of one line: "tholos-load-2 <table id> <layout> <bytes of the file> <records> <0|1>", and for
-// counters " <seed> <sent> <sent since>".
+// counters " <seed> <sent> <sent since>", and then " nodes <host id>...".
 struct LoadProgress {
   std::string table_id;     // a table made anew starts anew
   uint64_t layout = 0;      // of columns and format: read otherwise, it is another load
@@ -28,12 +29,15 @@ struct LoadProgress {
   uint64_t records = 0;     // the first so many are settled: written, or reported as bad
   bool complete = false;    // they are all of the file, and were written
   std::optional<CounterProgress> counters;
+  // The cluster's host ids. Equal tables of two clusters have equal ids. Empty if they are not known.
+  std::vector<std::string> nodes = {};
 
   // Nothing settled, if there is no such file, or it is damaged.
   static LoadProgress Read(const std::string& path);
   // Replaces the file. Without it the load merely cannot be resumed, so errors are not told; the result
   // says whether it was written.
   bool Write(const std::string& path) const;
+  bool IsOfOtherCluster(const LoadProgress& other) const;
   bool IsOf(const LoadProgress& other) const {
     return table_id == other.table_id && layout == other.layout && file_bytes == other.file_bytes;
   }

@@ -53,9 +53,12 @@ class Loader {
     THOLOS_RETURN_IF_ERROR(Prepare());
     row_keys_ = KeysOfRows(table);
     progress_.layout = Layout();
-    const LoadProgress before = options_.progress_file.empty() || options_.again
-                                    ? LoadProgress()
-                                    : LoadProgress::Read(options_.progress_file);
+    LoadProgress before;
+    if (!options_.progress_file.empty()) {
+      progress_.nodes = HostIds();
+      if (!options_.again) before = LoadProgress::Read(options_.progress_file);
+      if (before.IsOfOtherCluster(progress_)) before = LoadProgress();
+    }
     if (before.IsOf(progress_)) {
       if (before.complete && options_.once) {
         return LoadReport{.resumed_after = before.records, .loaded_before = true};
@@ -98,6 +101,16 @@ class Loader {
     }
     return absl::NotFoundError(
         absl::StrCat("there is no table ", options_.table.keyspace, ".", options_.table.table));
+  }
+
+  std::vector<std::string> HostIds() {
+    grpc::ClientContext context;
+    connection_.SetDeadline(&context);
+    pb::GetStatusResponse status;
+    std::vector<std::string> ids;
+    if (!connection_.admin().GetStatus(&context, {}, &status).ok()) return ids;
+    for (const auto& node : status.nodes()) ids.push_back(node.host_id());
+    return ids;
   }
 
   absl::Status CannotResume(const absl::Status& why) const {

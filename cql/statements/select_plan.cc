@@ -174,7 +174,9 @@ base::Task<absl::Status> SelectPlan::ReadRows(ReadingPtr reading) const {
            (reader.considered() >= limits.filtered_rows_max ||
             reader.tombstones() >= limits.tombstones_max);
   };
-  while (!exhausted() && !costs_enough() && answer.InTime()) {
+  // The first read reports a deadline that has passed. Empty pages would go on for ever.
+  for (bool first = true; !exhausted() && !costs_enough() && (first || answer.InTime());
+       first = false) {
     if (answer.IsFull()) {
       THOLOS_CO_ASSIGN_OR_RETURN(const bool grows, co_await answer.MayGrow());
       if (!grows) break;

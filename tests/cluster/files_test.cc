@@ -110,6 +110,26 @@ TEST_F(FilesTest, AdjacentRowsOfAKeyDoNotOvertakeEachOther) {
               HasSubstr("10007"));
 }
 
+TEST_F(FilesTest, ALoadIntoOneClusterDoesNotCountForAnother) {
+  const std::string table = "CREATE TABLE f.twice (k int PRIMARY KEY)";
+  ASSERT_EQ(Cql(table).exit_code, 0);
+  const std::string path = Write("twice.csv", "k\n41\n");
+  ASSERT_EQ(Load("twice", path).exit_code, 0);
+  ProcessCluster other(1);
+  other.StartAll();
+  ASSERT_TRUE(other.WaitUp(1));
+  const auto tool = [&other](std::vector<std::string> words) {
+    words.insert(words.begin(), {BinaryPath("tholos"), "--host", other.host(0)});
+    return RunProcess(words).output;
+  };
+  tool({"cql", "-e",
+        "CREATE KEYSPACE f WITH replication = {'class': 'SimpleStrategy', 'replication_factor': "
+        "1};" +
+            table});
+  tool({"load", "--table", "f.twice", path});
+  EXPECT_THAT(tool({"cql", "-e", "SELECT k + 1000 FROM f.twice"}), HasSubstr("1041"));
+}
+
 TEST_F(FilesTest, AreReadHoweverTheyWereSaved) {
   ASSERT_EQ(Cql("CREATE TABLE f.people (id int PRIMARY KEY, name text, amount double, seen "
                 "timestamp, tags set<text>, ref uuid, ok boolean);")
