@@ -325,7 +325,7 @@ base::Task<absl::StatusOr<bool>> Scanner::Scan(const ScanRequest& request, Reque
     if (!FollowTruncation(shard.cluster, &table)) break;
   }
   // A failure was counted by the read that reported it.
-  THOLOS_CO_RETURN_IF_ERROR(result.status());
+  if (!result.ok()) co_return result.status();
   const absl::Duration took = shard.clock.Now() - start;
   shard.metrics.range_reads.Count(options.consistency, took, absl::OkStatus());
   NoteIfSlow(shard, {"range read", table, options.consistency, took, options.statement},

@@ -22,8 +22,10 @@ bool IsFloatingPoint(const DataType& type) {
 }
 
 int64_t IntegerOfAnySize(std::string_view value) {
+  // NOLINTBEGIN(bugprone-suspicious-stringview-data-usage): the size is compared first.
   if (value.size() == 8) return static_cast<int64_t>(base::LoadBigEndian64(value.data()));
   if (value.size() == 4) return static_cast<int32_t>(base::LoadBigEndian32(value.data()));
+  // NOLINTEND(bugprone-suspicious-stringview-data-usage)
   return value.size() == 2 ? DecodeSmallint(value) : DecodeTinyint(value);
 }
 

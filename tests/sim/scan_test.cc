@@ -54,6 +54,8 @@ class DivergedScans {
       Run(n, RandomWrite(Below(partitions)));
       if (Below(25) == 0) cluster_.FlushAndCompact(Below(3), Below(4) == 0, [] {});
     }
+    // A QUORUM write is acknowledged before the third replica has it.
+    cluster_.simulation().RunFor(absl::Seconds(2));
   }
 
   // The number of statements whose two results differ. An aggregate of a key column keeps a statement
@@ -71,7 +73,7 @@ class DivergedScans {
     cql::QueryOptions options = AtLevel(kQuorum);
     options.page_size = static_cast<uint32_t>(1 + Below(30));
     options.unpaged = Below(5) == 0;
-    options.now_seconds = cluster_.machine(0).clock().WallSeconds() + Below(3) * 400;
+    options.now_seconds = cluster_.machine(0).clock().WallSeconds() + int64_t{Below(3)} * 400;
     const ScanRows scanned = AllPages(StrCat("SELECT ", selectors, rest), options);
     ScanRows read = AllPages(StrCat("SELECT ", selectors, ", max(k)", rest), options);
     for (auto& row : read) row.pop_back();
