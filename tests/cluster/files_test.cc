@@ -298,7 +298,8 @@ TEST_F(FilesTest, AResumedLoadOfCountersCountsEachRowOnce) {
   const std::string progress = Read(path + ".tholos-load");
   const std::string killed = absl::StrReplaceAll(progress, {{" 3 0 ", " 1 0 "}});
   ASSERT_NE(killed, progress);
-  Write("c.csv.tholos-load", killed.substr(0, killed.rfind(' ')) + " 1000\n");
+  Write("c.csv.tholos-load",
+        killed.substr(0, killed.rfind(' ', killed.find(" nodes") - 1)) + " 1000\n");
   EXPECT_THAT(Load("c", path).output, HasSubstr("more than an hour ago"));
   Write("c.csv.tholos-load", killed);
   EXPECT_THAT(Load("c", path, "NULL = '-'").output, HasSubstr("the options have changed"));
