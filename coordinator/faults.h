@@ -29,6 +29,7 @@ struct Faults {
   Bug first_answer_wins;     // answers that differ are not merged
   Bug short_reads_trusted;   // rows behind a replica's limit are taken as they are
   Bug shared_with_older;     // a read shares the answer of one that began before it
+  Bug own_row_suffices;      // the short path for point reads serves every consistency level
   Bug repairs_never_expire;  // values are written back without their TTL
   Bug earlier_expiry_wins;   // of two values of one timestamp, where answers are merged
 
@@ -79,6 +80,8 @@ struct Faults {
   Bug serial_read_unchecked;  // a SERIAL read does not check for writes that overtook it
   Bug doubts_as_refusals;  // an error that means "not applied" is returned for a proposal in doubt
   Bug old_proposals_ignored;  // a proposal that has been open for 12 hours is treated as absent
+  Bug own_promise_skipped;    // a proposer that skips the prepare round makes no promise itself
+  Bug one_accept_suffices;    // or takes its promise for an acceptance
 
   // While the ring changes.
   Bug pending_not_written;  // nodes that will keep a range get no writes of it yet

@@ -13,6 +13,8 @@ struct Faults {
   Bug promises_forgotten;     // of ballots: they are given, and not kept
   Bug older_accepted;         // proposals of older ballots than the one it promised
   Bug promise_after_rows;     // the rows are read before it is given
+  Bug rows_not_compared;      // a proposal without a prepare round is accepted on other rows
+  Bug state_not_compared;     // or after a proposal that its proposer has not seen
   Bug truncated_writes_kept;  // a write of an earlier storage generation enters the current one
 };
 

@@ -56,6 +56,7 @@ enum class Verb : uint16_t {
   kAccept = 46,         // data: a proposal to accept
   kFind = 47,           // data: terms of a secondary index -> places of rows
   kScan = 48,           // data: a scan command -> partial aggregates or rows, and a digest
+  kPrepareAccept = 49,  // data: a proposal to accept if the state and rows are as expected
   kCounterCut = 60,     // data: a cut of counter shards to respect -> the node's cut and state
   kTransfer = 61,       // data: hints, batches and repair needs of a node that is decommissioned
   kRepair = 62,         // data: one step of a repair session (repair/messages.h)
