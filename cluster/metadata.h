@@ -50,7 +50,8 @@ namespace tholos::cluster {
 //   7  index files have the terms of analyzers and of full ASCII folding: until all know it, queries do not use them
 //   8  backups, restores and bulk loads: until all know it, they are refused
 //   9  replicas filter and aggregate (the verb SCAN): until all know it, coordinators read all rows
-inline constexpr uint32_t kFormatLevel = 9;
+//  10  Paxos has the verb PREPARE_ACCEPT: until all know it, every transaction has a prepare round
+inline constexpr uint32_t kFormatLevel = 10;
 inline constexpr uint32_t kRingChangesLevel = 2;
 inline constexpr uint32_t kTurnsLevel = 3;
 inline constexpr uint32_t kSideBySideLevel = 4;

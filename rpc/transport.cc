@@ -83,6 +83,8 @@ std::string_view VerbName(Verb verb) {
       return "PREPARE";
     case Verb::kAccept:
       return "ACCEPT";
+    case Verb::kPrepareAccept:
+      return "PREPARE_ACCEPT";
     case Verb::kFind:
       return "FIND";
     case Verb::kScan:
@@ -119,6 +121,7 @@ VerbClass ClassOf(Verb verb) {
     case Verb::kCount:
     case Verb::kPrepare:
     case Verb::kAccept:
+    case Verb::kPrepareAccept:
     case Verb::kFind:
     case Verb::kScan:
       return VerbClass::kBulk;
