@@ -135,9 +135,11 @@ Task<void> Year::DamageFile() {
 
 Task<void> Year::CheckReplicasBecomeEqual() {
   co_await world_.PauseClients();
-  // A hint that arrives after the pass would be a new write.
+  // A hint that arrives after the pass would be a new write. So would a fold of counter shards, which
+  // begins with a read of all replicas.
   const Links::Handle held =
-      world_.links().Add({.verbs = {rpc::Verb::kHint, rpc::Verb::kReplayWrite}});
+      world_.links().Add({.verbs = {rpc::Verb::kHint, rpc::Verb::kReplayWrite, rpc::Verb::kReadData,
+                                    rpc::Verb::kReadDigest}});
   co_await base::SleepFor(absl::Seconds(2));
   if (world_.Has(Feature::kScheduledRepair)) {
     co_await Leap(absl::Microseconds(kGrace / 2));
