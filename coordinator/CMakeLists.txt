@@ -66,10 +66,11 @@ tholos_module(coordinator
     write/send.cc
     write/write.cc
     read/scanner.cc
+    decide/fast_ballot.cc
   SEEDED coordinator_impl.cc count/count.cc count/incarnation.cc count/leader.cc decide/decider.cc decide/proposer.cc decide/serial_read.cc
     hints/hint_replayer.cc hints/hint_store.cc read/place_finder.cc read/read_indexed.cc read/read_repair.cc read/read_replicas.cc
     read/read_sharing.cc read/resolve.cc replica_plan.cc write/batch.cc write/batchlog.cc write/send.cc write/write.cc
-    transfer/transfer_client.cc transfer/transfer_service.cc read/scanner.cc
+    transfer/transfer_client.cc transfer/transfer_service.cc read/scanner.cc decide/fast_ballot.cc own_replica.cc
   DEPS base data gossip replica ring rpc storage
   TESTS
     ../data/testing/random_data.cc
@@ -80,6 +81,7 @@ tholos_module(coordinator
     decide/decider_test.cc
     decide/proposal_test.cc
     decide/recovery_test.cc
+    decide/fast_ballot_test.cc
     hints/hint_format_test.cc
     hints/hint_replayer_test.cc
     hints/hint_store_test.cc

@@ -96,8 +96,10 @@ base::Task<bool> PeekOwnRow(ShardContext& shard, Coordinator::RowPeek peek, data
       shard.room.partitions.RateOf(PartitionRates::Kind::kRead) != 0 ||
       shard.reads.policies.Of(peek.table).speculative_retry.kind() ==
           SpeculativeRetry::Kind::kAlways ||
-      !OwnReplicaIsEnough(shard.cluster, state, table.keyspace, peek.partition.token,
-                          peek.consistency, /*only=*/false) ||
+      !OwnReplicaIsEnough(
+          shard.cluster, state, table.keyspace, peek.partition.token,
+          shard.options.faults.own_row_suffices ? ConsistencyLevel::kOne : peek.consistency,
+          /*only=*/false) ||
       shard.reads.sizes.Expected(table.id, ReadSizes::Kind::kPartition) > kOwnReadBytesMax) {
     return Answer::Ready(false);
   }

@@ -20,6 +20,7 @@ tholos_module(replica
     token_set.cc
     write.cc
     stored_data.cc
+    prepare_accept.cc
   SEEDED acceptor.cc digest.cc replica.cc
   DEPS base data ring rpc sstable storage
   TESTS
@@ -29,4 +30,5 @@ tholos_module(replica
     request_notes_test.cc
     timestamp_source_test.cc
     write_test.cc
+    prepare_accept_test.cc
   TEST_DEPS base_sim)

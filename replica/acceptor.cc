@@ -6,6 +6,7 @@
 #include "base/errors.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
+#include "replica/prepare_accept.h"
 
 namespace tholos::replica {
 namespace {
@@ -29,6 +30,8 @@ void Acceptor::RegisterWith(rpc::Transport& transport) {
                    [this](rpc::Incoming incoming) { return OnPrepare(std::move(incoming)); });
   transport.Handle(rpc::Verb::kAccept,
                    [this](rpc::Incoming incoming) { return OnAccept(std::move(incoming)); });
+  transport.Handle(rpc::Verb::kPrepareAccept,
+                   [this](rpc::Incoming incoming) { return OnPrepareAccept(std::move(incoming)); });
 }
 
 base::Task<absl::StatusOr<PrepareAnswer>> Acceptor::Prepare(const PrepareMessage& message,
@@ -98,6 +101,62 @@ base::Task<absl::StatusOr<AcceptAnswer>> Acceptor::Accept(const AcceptMessage& m
   co_return answer;
 }
 
+// The proposer saw the expected proposal as committed before it sent the message. These rows are therefore
+// read after that commit reached a quorum, like the rows of a promise.
+base::Task<absl::StatusOr<AcceptAnswer>> Acceptor::PrepareAccept(
+    const PrepareAcceptMessage& message, Request request) {
+  THOLOS_CO_ASSIGN_OR_RETURN(const data::ReadResult rows,
+                             co_await deps_.replica.Read(message.prepare.read, request));
+  const bool same = !rows.more && deps_.replica.DigestOf(rows) == message.expected_rows;
+  if (!same && !deps_.faults.rows_not_compared) co_return AcceptAnswer{};
+  co_return co_await GrantIfUnchanged(message, Grant::kAccept, request);
+}
+
+// The state is read first, so that the rows are not older than it.
+base::Task<absl::StatusOr<PrepareAnswer>> Acceptor::Peek(const PrepareMessage& message,
+                                                         Request request) {
+  const int64_t now_seconds = deps_.clock.WallSeconds();
+  THOLOS_CO_ASSIGN_OR_RETURN(
+      const data::ReadResult found,
+      co_await deps_.replica.Read(ReadDecision(message.place, message.requests, now_seconds),
+                                  request));
+  DecisionState state = DecisionOf(message.place, found, now_seconds);
+  PrepareAnswer answer{.latest = state.latest(),
+                       .proposed = state.proposed,
+                       .proposal = std::move(state.proposal),
+                       .applied = AppliedOf(message.place, found, message.requests, now_seconds)};
+  THOLOS_CO_ASSIGN_OR_RETURN(answer.rows, co_await deps_.replica.Read(message.read, request));
+  co_return answer;
+}
+
+// An accepted proposal refuses older ballots as a promise does, so it needs no promise beside it.
+base::Task<absl::StatusOr<AcceptAnswer>> Acceptor::GrantIfUnchanged(
+    const PrepareAcceptMessage& message, Grant grant, Request request) {
+  const DecisionPlace& place = message.prepare.place;
+  const Ballot& ballot = message.prepare.ballot;
+  const std::vector<base::Uuid>& requests = message.prepare.requests;
+  deps_.timestamps.ObserveBallot(place.table, place.key.token, ballot.moment);
+  const int64_t now_seconds = deps_.clock.WallSeconds();
+  AcceptAnswer answer;
+  const auto update =
+      [&](const data::ReadResult& found) -> absl::StatusOr<std::optional<data::Mutation>> {
+    const DecisionState state = DecisionOf(place, found, now_seconds);
+    const bool unchanged = deps_.faults.state_not_compared ? ballot.moment > state.latest()
+                                                           : IsAsExpected(state, message);
+    answer = {.accepted = unchanged && !OutlivedItsPromise(state, ballot, now_seconds) &&
+                          AppliedOf(place, found, requests, now_seconds).empty(),
+              .latest = state.latest()};
+    if (!answer.accepted) return std::nullopt;
+    if (grant == Grant::kPromise) return MakePromise(place, ballot, now_seconds);
+    return MakeLastingProposal(place, ballot.moment, message.proposal);
+  };
+  THOLOS_CO_RETURN_IF_ERROR(
+      (co_await deps_.replica.Update(ReadDecision(place, requests, now_seconds), update, request))
+          .status());
+  THOLOS_CO_RETURN_IF_ERROR(CheckRingUnchanged(request));
+  co_return answer;
+}
+
 // An update can wait in the engine after it has passed the replica's epoch check. If the ring changed
 // meanwhile, the range may have been streamed without it, so it must not count for the old quorum.
 absl::Status Acceptor::CheckRingUnchanged(const Request& request) const {
@@ -123,6 +182,14 @@ base::Task<absl::StatusOr<std::string>> Acceptor::OnAccept(rpc::Incoming incomin
   THOLOS_CO_ASSIGN_OR_RETURN(const AcceptMessage message, DecodeAcceptMessage(incoming.body));
   THOLOS_CO_ASSIGN_OR_RETURN(const AcceptAnswer answer,
                              co_await Accept(message, RequestOf(incoming)));
+  co_return Encode(answer);
+}
+
+base::Task<absl::StatusOr<std::string>> Acceptor::OnPrepareAccept(rpc::Incoming incoming) {
+  THOLOS_CO_ASSIGN_OR_RETURN(const PrepareAcceptMessage message,
+                             DecodePrepareAcceptMessage(incoming.body));
+  THOLOS_CO_ASSIGN_OR_RETURN(const AcceptAnswer answer,
+                             co_await PrepareAccept(message, RequestOf(incoming)));
   co_return Encode(answer);
 }
 

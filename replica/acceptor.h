@@ -14,6 +14,8 @@
 
 namespace tholos::replica {
 
+struct PrepareAcceptMessage;
+
 // Usable from every shard. Lives until the transport has stopped; it has no work of its own.
 class Acceptor {
  public:
@@ -31,11 +33,23 @@ class Acceptor {
   // These serve this node's own proposers. The message must outlive the task.
   base::Task<absl::StatusOr<PrepareAnswer>> Prepare(const PrepareMessage& message, Request request);
   base::Task<absl::StatusOr<AcceptAnswer>> Accept(const AcceptMessage& message, Request request);
+  // Accepts the proposal if the Paxos state and the rows are as expected, and writes nothing otherwise.
+  base::Task<absl::StatusOr<AcceptAnswer>> PrepareAccept(const PrepareAcceptMessage& message,
+                                                         Request request);
+
+  // What Prepare would report, without a promise. The message's ballot is not used.
+  base::Task<absl::StatusOr<PrepareAnswer>> Peek(const PrepareMessage& message, Request request);
+  enum class Grant : uint8_t { kPromise, kAccept };
+  // Promises the ballot, or accepts the proposal, if the Paxos state is still as expected. The caller has
+  // checked the rows.
+  base::Task<absl::StatusOr<AcceptAnswer>> GrantIfUnchanged(const PrepareAcceptMessage& message,
+                                                            Grant grant, Request request);
 
  private:
   absl::Status CheckRingUnchanged(const Request& request) const;
   base::Task<absl::StatusOr<std::string>> OnPrepare(rpc::Incoming incoming);
   base::Task<absl::StatusOr<std::string>> OnAccept(rpc::Incoming incoming);
+  base::Task<absl::StatusOr<std::string>> OnPrepareAccept(rpc::Incoming incoming);
 
   const Deps deps_;
 };

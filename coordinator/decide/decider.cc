@@ -223,6 +223,7 @@ base::Task<void> Decider::DecideTogether(const Place& place, Group group,
                     .trace = group[0]->options.trace};
   for (const auto& asked : group) {
     reads.push_back(&asked->conditional.read);
+    deciding.may_write |= asked->conditional.decide != nullptr;
     if (asked->conditional.request.has_value())
       deciding.requests.push_back(*asked->conditional.request);
     deciding.deadline = std::max(deciding.deadline, asked->options.deadline);

@@ -3,13 +3,16 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/async/when_all.h"
 #include "base/errors.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
+#include "coordinator/decide/fast_ballot.h"
 #include "coordinator/decide/settled_note.h"
 #include "coordinator/decide/stale_proposal.h"
 #include "coordinator/trace.h"
 #include "data/codec.h"
+#include "replica/digest.h"
 #include "replica/repair_state.h"
 #include "replica/request_notes.h"
 
@@ -67,6 +70,17 @@ absl::StatusOr<replica::WritePtr> MakeWrite(const Deciding& deciding,
   if (!made.has_value()) return replica::WritePtr();
   THOLOS_ASSIGN_OR_RETURN(replica::Write write, replica::Write::Of(*made, bytes_max));
   return std::make_shared<const replica::Write>(std::move(write));
+}
+
+data::Timestamp FirstTimestampOf(const Deciding& deciding, const replica::Ballot& ballot) {
+  return ballot.moment - static_cast<data::Timestamp>(deciding.timestamps) + 1;
+}
+
+Proposal MakeProposal(const Deciding& deciding, const replica::Ballot& ballot,
+                      const Standing& standing, const replica::Write& write) {
+  Proposal proposal{.recent = RecentWith(ballot.moment, standing.newest), .write = write.body};
+  if (!deciding.requests.empty()) proposal.requests = deciding.applied();
+  return proposal;
 }
 
 // A repair pass may have run since the proposal was made (replica::RenewDeletions).
@@ -186,6 +200,54 @@ base::Task<absl::StatusOr<data::Timestamp>> Proposer::Decide(Deciding deciding,
   co_return Unknown(deciding, attempts, outcome.status());
 }
 
+base::Task<absl::StatusOr<std::optional<replica::Ballot>>> Proposer::TryFastBallot(
+    const Deciding& deciding, Attempts* attempts) {
+  absl::StatusOr<Rows> rows = Plan(deciding);
+  if (!rows.ok() || !AllowsFastBallot(shard_, rows->plan)) co_return std::nullopt;
+  replica::PrepareAcceptMessage message{{deciding.place, {}, deciding.requests, deciding.read}};
+  absl::StatusOr<replica::PrepareAnswer> peeked = co_await acceptor_.Peek(
+      message.prepare, {.deadline = deciding.deadline, .epoch = rows->plan.epoch});
+  if (!peeked.ok() || !peeked->applied.empty()) co_return std::nullopt;
+  std::vector<replica::PrepareAnswer> own;
+  own.push_back(*std::move(peeked));
+  const absl::StatusOr<Standing> standing = StandingOf(own);
+  if (!standing.ok() || standing->open()) co_return std::nullopt;
+
+  THOLOS_CO_ASSIGN_OR_RETURN(const replica::Ballot ballot,
+                             co_await NextBallot(deciding, own[0].latest));
+  absl::StatusOr<data::Partition> found =
+      MergeRows(deciding.place.key, own, deciding.read.now_seconds);
+  const data::Timestamp first = FirstTimestampOf(deciding, ballot);
+  // One replica's rows do not justify "not applied", or an error.
+  const absl::StatusOr<replica::WritePtr> write =
+      MakeWrite(deciding, found, first, shard_.options.mutation_bytes_max);
+  if (!write.ok() || *write == nullptr) co_return std::nullopt;
+
+  Proposal proposal = MakeProposal(deciding, ballot, *standing, **write);
+  message.prepare.ballot = ballot;
+  message.expected_latest = own[0].latest;
+  message.expected_ballot = own[0].proposed;
+  message.expected_proposal = std::move(own[0].proposal);
+  if (rows->plan.targets.size() > 1) message.expected_rows = replica::AnswerDigest(*own[0].rows);
+  message.proposal = Encode(proposal);
+  attempts->progress = Progress(rows->plan.needs);
+  attempts->progress.Already();
+  const FastBallotResult result = co_await RunFastBallot(shard_, acceptor_, std::move(rows->plan),
+                                                         std::move(message), deciding.deadline);
+  attempts->latest = result.latest;
+  if (result.outcome == FastBallotResult::Outcome::kNotProposed) co_return std::nullopt;
+  attempts->may_be_applied = true;
+  if (result.outcome == FastBallotResult::Outcome::kInDoubt) {
+    if (!shard_.options.faults.doubts_forgotten)
+      attempts->doubts.push_back(
+          {ballot.moment, deciding.remember(), *std::move(found), first, *write});
+    co_return std::nullopt;
+  }
+  if (deciding.trace != nullptr) NoteStep(deciding.trace, "decided without a prepare round");
+  THOLOS_CO_RETURN_IF_ERROR(co_await Write(deciding, ballot, std::move(proposal), deciding.levels));
+  co_return ballot;
+}
+
 base::Task<absl::StatusOr<data::Timestamp>> Proposer::RunBallots(const Deciding& deciding,
                                                                  Attempts* attempts,
                                                                  replica::Ballot* written) {
@@ -194,6 +256,14 @@ base::Task<absl::StatusOr<data::Timestamp>> Proposer::RunBallots(const Deciding&
   absl::Duration took;                           // by the last round
   data::Timestamp settled = data::kNoTimestamp;  // known before the round began
   const auto back_off = [&] { return Pause(++attempts->lost, took, deciding.deadline); };
+  if (deciding.may_write) {
+    THOLOS_CO_ASSIGN_OR_RETURN(const std::optional<replica::Ballot> chosen,
+                               co_await TryFastBallot(deciding, attempts));
+    if (chosen.has_value()) {
+      *written = *chosen;
+      co_return chosen->moment;
+    }
+  }
   while (shard_.clock.Now() < deciding.deadline) {
     // 1. A promise of a quorum, and what is there.
     const absl::StatusOr<Rows> rows = Plan(deciding);
@@ -264,8 +334,7 @@ base::Task<absl::StatusOr<data::Timestamp>> Proposer::RunBallots(const Deciding&
     }
     absl::StatusOr<data::Partition> found =
         MergeRows(deciding.place.key, round->granted(), deciding.read.now_seconds);
-    const data::Timestamp first =
-        ballot.moment - static_cast<data::Timestamp>(deciding.timestamps) + 1;
+    const data::Timestamp first = FirstTimestampOf(deciding, ballot);
     const absl::StatusOr<replica::WritePtr> write =
         MakeWrite(deciding, found, first, shard_.options.mutation_bytes_max);
     if (!write.ok() || *write == nullptr) {
@@ -280,9 +349,7 @@ base::Task<absl::StatusOr<data::Timestamp>> Proposer::RunBallots(const Deciding&
     }
 
     // 4. A quorum accepts it: it is decided.
-    Proposal proposal{.recent = RecentWith(ballot.moment, standing.newest),
-                      .write = (*write)->body};
-    if (!deciding.requests.empty()) proposal.requests = deciding.applied();
+    Proposal proposal = MakeProposal(deciding, ballot, standing, **write);
     attempts->may_be_applied = true;
     if (!co_await Accept(deciding, ballot, proposal, &attempts->latest)) {
       if (!faults.doubts_forgotten)
@@ -403,19 +470,32 @@ base::Task<absl::Status> Proposer::Write(const Deciding& deciding, const replica
                              replica::Write::Parse(std::move(proposal.write)));
   const auto write = std::make_shared<const replica::Write>(std::move(parsed));
   if (shard_.options.faults.settled_unwritten) levels = {ConsistencyLevel::kOne};
-  if (!proposal.requests.empty()) {
-    // First: who finds it settled has to find them.
-    const data::Mutation applied =
-        replica::MakeRequestNotes(*shard_.cluster.state.Get(), deciding.place, proposal.requests,
-                                  ballot.moment, shard_.clock.WallSeconds());
-    THOLOS_CO_RETURN_IF_ERROR(co_await WriteAt(
-        std::make_shared<const replica::Write>(replica::Write::Again(applied)),
-        LevelsToWriteAt(deciding.serial, ConsistencyLevel::kAny, *shard_.cluster.state.Get())[0],
-        deciding));
+  if (proposal.requests.empty() && levels.size() == 1) {
+    THOLOS_CO_RETURN_IF_ERROR(co_await WriteAt(write, levels[0], deciding));
+  } else {
+    THOLOS_CO_RETURN_IF_ERROR(
+        co_await WriteAll(deciding, ballot, write, proposal.requests, levels));
   }
-  for (const ConsistencyLevel level : levels)
-    THOLOS_CO_RETURN_IF_ERROR(co_await WriteAt(write, level, deciding));
   NoteSettled(deciding, ballot, std::move(proposal.recent));
+  co_return absl::OkStatus();
+}
+
+// The notes of the requests need not precede the rows, only the note that the proposal is settled.
+base::Task<absl::Status> Proposer::WriteAll(const Deciding& deciding, const replica::Ballot& ballot,
+                                            const replica::WritePtr& write,
+                                            const std::vector<base::Uuid>& requests,
+                                            const std::vector<ConsistencyLevel>& levels) {
+  std::vector<base::Task<absl::Status>> writes;
+  if (!requests.empty()) {
+    const data::Mutation applied =
+        replica::MakeRequestNotes(*shard_.cluster.state.Get(), deciding.place, requests,
+                                  ballot.moment, shard_.clock.WallSeconds());
+    writes.push_back(WriteAt(std::make_shared<const replica::Write>(replica::Write::Again(applied)),
+                             QuorumLevelOf(deciding.serial), deciding));
+  }
+  for (const ConsistencyLevel level : levels) writes.push_back(WriteAt(write, level, deciding));
+  for (const absl::Status& status : co_await base::WhenAll(std::move(writes)))
+    THOLOS_CO_RETURN_IF_ERROR(status);
   co_return absl::OkStatus();
 }
 

@@ -10,6 +10,8 @@
 //      │
 //   write, at the request's level and a quorum at least; then a note that it is settled
 //
+// The first ballot of a write skips the prepare round where fast_ballot.h allows it.
+//
 // A decision to write nothing needs no second round if no replica has anything open. Otherwise
 // an empty proposal makes sure that what a minority may still have is never finished: once somebody was
 // told "not applied", or has read, nothing older appears.
@@ -51,6 +53,7 @@ struct Deciding {
   std::vector<ConsistencyLevel> levels;  // what is written has to meet all of them
   base::Deadline deadline;
   TraceHandle trace = nullptr;
+  bool may_write = false;  // false of a SERIAL read
 };
 
 // Confined to its shard.
@@ -101,6 +104,9 @@ class Proposer {
   base::Task<absl::StatusOr<data::Timestamp>> RunBallots(const Deciding& deciding,
                                                          Attempts* attempts,
                                                          replica::Ballot* written);
+  // The ballot of a write that is chosen and committed, or nothing if ordinary ballots must follow.
+  base::Task<absl::StatusOr<std::optional<replica::Ballot>>> TryFastBallot(const Deciding& deciding,
+                                                                           Attempts* attempts);
   // Null, without an error: the ballot was lost, or too few replicas answered.
   base::Task<absl::StatusOr<std::shared_ptr<PrepareRound>>> Prepare(const Deciding& deciding,
                                                                     const Rows& rows,
@@ -124,6 +130,10 @@ class Proposer {
                           Proposal proposal, data::Timestamp* latest);
   base::Task<absl::Status> Write(const Deciding& deciding, const replica::Ballot& ballot,
                                  Proposal proposal, std::vector<ConsistencyLevel> levels);
+  base::Task<absl::Status> WriteAll(const Deciding& deciding, const replica::Ballot& ballot,
+                                    const replica::WritePtr& write,
+                                    const std::vector<base::Uuid>& requests,
+                                    const std::vector<ConsistencyLevel>& levels);
   base::Task<absl::Status> WriteAt(replica::WritePtr write, ConsistencyLevel level,
                                    const Deciding& deciding);
   void NoteSettled(const Deciding& deciding, const replica::Ballot& ballot,

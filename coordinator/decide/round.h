@@ -18,6 +18,7 @@
 #include "coordinator/requests.h"
 #include "coordinator/shard_context.h"
 #include "replica/acceptor.h"
+#include "replica/prepare_accept.h"
 
 namespace tholos::coordinator {
 
@@ -33,6 +34,7 @@ struct PrepareKind {
   static auto Ask(replica::Acceptor& own, const Message& message, replica::Request request) {
     return own.Prepare(message, request);
   }
+  static data::Token TokenOf(const Message& message) { return message.place.key.token; }
   // It does not have all rows yet.
   static void OfPending(Answer* answer) { answer->rows.reset(); }
 };
@@ -51,7 +53,16 @@ struct AcceptKind {
   static auto Ask(replica::Acceptor& own, const Message& message, replica::Request request) {
     return own.Accept(message, request);
   }
+  static data::Token TokenOf(const Message& message) { return message.place.key.token; }
   static void OfPending(Answer* /*answer*/) {}
+};
+struct PrepareAcceptKind : AcceptKind {
+  using Message = replica::PrepareAcceptMessage;
+  static constexpr rpc::Verb kVerb = rpc::Verb::kPrepareAccept;
+  static auto Ask(replica::Acceptor& own, const Message& message, replica::Request request) {
+    return own.PrepareAccept(message, request);
+  }
+  static data::Token TokenOf(const Message& message) { return message.prepare.place.key.token; }
 };
 
 // Confined to its shard.
@@ -73,6 +84,8 @@ class Round final : public rpc::AnswerSink, public std::enable_shared_from_this<
 
   // Set once the verdict is no longer pending, or a replica is none any more.
   base::Event& decided() { return decided_; }
+  // Set by the first answer, refusal or error.
+  base::Event& heard() { return heard_; }
   // Every replica has granted it, and none is believed dead.
   base::Event& complete() { return complete_; }
   Verdict verdict() const { return progress_.verdict(); }
@@ -106,7 +119,7 @@ class Round final : public rpc::AnswerSink, public std::enable_shared_from_this<
       shard_.replicas.Ask(*shard_.cluster.state.Get(),
                           {.to = plan_.targets[i].node,
                            .verb = Kind::kVerb,
-                           .token = message_.place.key.token,
+                           .token = Kind::TokenOf(message_),
                            .body = body_,
                            .epoch = plan_.epoch},
                           deadline_, this->shared_from_this(), static_cast<uint32_t>(i));
@@ -139,6 +152,7 @@ class Round final : public rpc::AnswerSink, public std::enable_shared_from_this<
       progress_.Failed(absl::AbortedError("a newer ballot is there"), from.group, from.other_group);
       latest_ = std::max(latest_, answer->latest);
     }
+    heard_.Set();
     if (progress_.verdict() != Verdict::kPending) decided_.Set();
     if (granted_.size() == plan_.targets.size() && plan_.dead.empty()) complete_.Set();
   }
@@ -153,6 +167,7 @@ class Round final : public rpc::AnswerSink, public std::enable_shared_from_this<
   std::vector<Answer> granted_;
   std::vector<FailedReplica> failed_;
   data::Timestamp latest_ = data::kNoTimestamp;
+  base::Event heard_;
   base::Event decided_;
   base::Event complete_;
   const base::Gate::Holder background_;
@@ -161,5 +176,6 @@ class Round final : public rpc::AnswerSink, public std::enable_shared_from_this<
 using PrepareRound = Round<PrepareKind>;
 using InspectRound = Round<InspectKind>;
 using AcceptRound = Round<AcceptKind>;
+using PrepareAcceptRound = Round<PrepareAcceptKind>;
 
 }  // namespace tholos::coordinator

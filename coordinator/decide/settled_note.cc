@@ -29,7 +29,8 @@ base::Task<bool> ApplyOnAcceptors(ShardContext& shard, const ReplicaPlan& plan,
 
 base::Task<void> SendSettledNote(ShardContext& shard, ReplicaPlan plan, SettledNote note,
                                  base::Deadline deadline) {
-  if (shard.cluster.state.Get()->transition().format_level >= ring::kGenerationsLevel) {
+  const bool single = plan.targets.size() == 1 && plan.dead.empty();
+  if (!single && shard.cluster.state.Get()->transition().format_level >= ring::kGenerationsLevel) {
     const bool all_have_it = co_await ApplyOnAcceptors(
         shard, plan, replica::MakeLastingProposal(note.place, note.ballot, note.proposal),
         deadline);

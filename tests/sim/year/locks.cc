@@ -102,6 +102,14 @@ Task<void> Locks::CutRoundShort(size_t key, int n, NodeSet promisers, bool write
   co_await base::SleepFor(absl::Milliseconds(1));
 }
 
+// Only `acceptor` accepts a write that `n` proposes without a prepare round, and its answer is lost.
+Task<void> Locks::CutFastBallotShort(size_t key, int n, int acceptor) {
+  const Links::Handle others = world_.links().Add(
+      {.from = Only(n), .to = ~Only(acceptor), .verbs = {rpc::Verb::kPrepareAccept}});
+  const Links::Handle answers = world_.links().Add({.from = Only(acceptor), .to = Only(n)});
+  co_await CutRoundShort(key, n, Only(n), true);
+}
+
 // With replicas a, b and c the hardest course is this one (CASSANDRA-12126 has the first, third and
 // last step):
 //
@@ -120,7 +128,13 @@ Task<void> Locks::CutRoundsShort() {
     NodeSet promisers = 0;
     for (size_t j = 0; j <= replicas.size() / 2; ++j)
       promisers |= Only(replicas[(i + j) % replicas.size()]);
-    co_await CutRoundShort(key, replicas[i], promisers, i == 0 || world_.Chance(0.2));
+    const bool writes = i == 0 || world_.Chance(0.2);
+    // Three replicas skip the prepare round of a write, unless their range is moving.
+    if (writes && replicas.size() == 3 && world_.Chance(0.9)) {
+      co_await CutFastBallotShort(key, replicas[(i + 1) % 3], replicas[i]);
+    } else {
+      co_await CutRoundShort(key, replicas[i], promisers, writes);
+    }
   }
   // The proposals of some keys stay open until an audit, a ring change or a leap has passed.
   if (world_.Chance(0.15)) co_return;
@@ -133,7 +147,8 @@ Task<void> Locks::CutRoundsShort() {
     Links::Handle cut;
     if (away >= 0)
       cut = world_.links().Add(
-          {.to = Only(away), .verbs = {rpc::Verb::kPrepare, rpc::Verb::kAccept}});
+          {.to = Only(away),
+           .verbs = {rpc::Verb::kPrepare, rpc::Verb::kAccept, rpc::Verb::kPrepareAccept}});
     (void)co_await Step(key, world_.Pick(others), world_.Chance(0.1), absl::Seconds(1));
     co_await base::SleepFor(absl::Milliseconds(1));
   }

@@ -37,6 +37,7 @@ class Locks {
   int CoordinatorFor(const Key& key);
   Task<absl::Status> Step(size_t key, int n, bool writes, absl::Duration timeout);
   Task<void> CutRoundShort(size_t key, int n, NodeSet promisers, bool writes);
+  Task<void> CutFastBallotShort(size_t key, int n, int acceptor);
   Task<void> AuditKey(size_t key);
 
   World& world_;

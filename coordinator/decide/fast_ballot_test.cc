@@ -1,0 +1,199 @@
+// Transactions without a prepare round. Node 0 coordinates unless a test says otherwise.
+#include "coordinator/decide/fast_ballot.h"
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "coordinator/decide/proposal.h"
+#include "coordinator/testing/test_cluster.h"
+#include "gmock/gmock.h"
+#include "gtest/gtest.h"
+
+namespace tholos::coordinator {
+namespace {
+
+using Applied = absl::StatusOr<bool>;
+
+class FastBallotCluster : public TestCluster {
+ public:
+  using TestCluster::TestCluster;
+
+  // Inserts the row p/`row` if the partition has `rows` rows, and lets the background work end.
+  Applied InsertIfRows(size_t rows, const std::string& row, int node = 0,
+                       std::optional<base::Uuid> request = std::nullopt) {
+    const Conditional insert{
+        .read = ReadAll("p"),
+        .decide = [rows, row](const data::Partition& found, data::Timestamp timestamp)
+            -> absl::StatusOr<std::optional<data::Mutation>> {
+          if (found.rows.size() != rows) return std::nullopt;
+          return PutRow("p", row, timestamp, "v");
+        },
+        .request = request};
+    const RequestOptions options{ConsistencyLevel::kQuorum,
+                                 sim_node(node).clock().Now() + absl::Seconds(2)};
+    const Applied applied = Run(node, [&] { return coordinator(node).Decide(insert, options); });
+    RunFor(absl::Milliseconds(100));
+    return applied;
+  }
+
+  uint64_t Sent(rpc::Verb verb) {
+    const auto found = network().traffic().find(verb);
+    return found == network().traffic().end() ? 0 : found->second.messages;
+  }
+  data::Timestamp SecondAgo() { return sim_node(0).clock().WallMicros() - 1'000'000; }
+  replica::DecisionPlace Place() const {
+    const auto decisions = state()->schema().FindTable(kKeyspace, replica::kDecisionsTable);
+    return {decisions->id, kTable, data::DecoratedKey::Of("p")};
+  }
+  replica::DecisionState StateOn(int node) {
+    const int64_t now = now_seconds(node);
+    return replica::DecisionOf(Place(), ReadReplica(node, replica::ReadDecision(Place(), {}, now)),
+                               now);
+  }
+  // Loses the messages for which `lost` is true.
+  template <typename Predicate>
+  void Lose(Predicate lost) {
+    network().SetFilter([lost](const rpc::SimNetwork::Sent& sent) {
+      return lost(sent) ? absl::InfiniteDuration() : absl::ZeroDuration();
+    });
+  }
+};
+
+TEST(FastBallot, UncontendedTransactionsSendNoPrepareAndNoAccept) {
+  FastBallotCluster cluster;
+  for (int i = 0; i < 6; ++i)
+    EXPECT_EQ(cluster.InsertIfRows(i, std::to_string(i), i % 3), Applied(true));
+  EXPECT_EQ(cluster.Sent(rpc::Verb::kPrepare) + cluster.Sent(rpc::Verb::kAccept), 0);
+  EXPECT_GT(cluster.Sent(rpc::Verb::kPrepareAccept), 0);
+  EXPECT_EQ(Show(cluster.Read(1, ReadAll("p"), ConsistencyLevel::kQuorum)).size(), 6);
+}
+
+TEST(FastBallot, TakesTwoRoundTripsAlsoWithARequestId) {
+  constexpr absl::Duration kTrip = absl::Milliseconds(100);
+  for (const auto& request : {std::optional<base::Uuid>(), std::optional(base::Uuid{{1}})}) {
+    FastBallotCluster cluster;
+    cluster.network().SetFilter([=](const rpc::SimNetwork::Sent&) { return kTrip / 2; });
+    const base::MonotonicTime began = cluster.sim_node(0).clock().Now();
+    EXPECT_EQ(cluster.InsertIfRows(0, "a", 0, request), Applied(true));
+    const absl::Duration took = cluster.sim_node(0).clock().Now() - began - absl::Milliseconds(100);
+    EXPECT_EQ(took / kTrip, 2) << took;
+  }
+}
+
+TEST(FastBallot, ASingleReplicaStoresNoPromise) {
+  FastBallotCluster cluster({.nodes = 1, .replication_factor = 1});
+  EXPECT_EQ(cluster.InsertIfRows(0, "a"), Applied(true));
+  EXPECT_EQ(cluster.InsertIfRows(1, "b"), Applied(true));
+  EXPECT_EQ(cluster.StateOn(0).promised.moment, data::kNoTimestamp);
+  EXPECT_EQ(cluster.InsertIfRows(1, "c"), Applied(false));
+}
+
+TEST(FastBallot, TheRowsOfAQuorumDecideAndNotThoseOfTheCoordinator) {
+  const auto insert = [](size_t rows, const replica::Faults& faults) {
+    FastBallotCluster cluster({.replica_faults = faults});
+    for (const int node : {1, 2}) cluster.Apply(node, PutRow("p", "a", cluster.SecondAgo(), "v"));
+    return cluster.InsertIfRows(rows, "b");
+  };
+  EXPECT_EQ(insert(0, {}), Applied(false));
+  EXPECT_EQ(insert(1, {}), Applied(true));
+  EXPECT_EQ(insert(0, {.rows_not_compared = true}), Applied(true));
+}
+
+TEST(FastBallot, AChosenProposalThatTheCoordinatorMissedComesFirst) {
+  const auto insert = [](const replica::Faults& faults) {
+    FastBallotCluster cluster({.replica_faults = faults});
+    const data::Timestamp ballot = cluster.SecondAgo();
+    const Proposal open{.recent = {ballot},
+                        .write = replica::Write::Again(PutRow("p", "a", ballot, "v")).body};
+    for (const int node : {1, 2})
+      cluster.Apply(node, replica::MakeLastingProposal(cluster.Place(), ballot, Encode(open)));
+    return cluster.InsertIfRows(0, "b");
+  };
+  EXPECT_EQ(insert({}), Applied(false));
+  EXPECT_EQ(insert({.state_not_compared = true}), Applied(true));
+}
+
+TEST(FastBallot, TheCoordinatorCompletesTheQuorumIfOneReplicaIsSilent) {
+  const auto acceptors = [](const Faults& faults) {
+    FastBallotCluster cluster({.coordinator = {.faults = faults}});
+    // The commit reaches only node 0, so the proposal stays open.
+    cluster.Lose(
+        [](const auto& sent) { return sent.to == "n2" || sent.verb == rpc::Verb::kWrite; });
+    EXPECT_FALSE(cluster.InsertIfRows(0, "a").ok());
+    EXPECT_EQ(cluster.Sent(rpc::Verb::kPrepare), 0);
+    std::vector<int> nodes = {0, 1, 2};
+    std::erase_if(nodes, [&](int node) { return cluster.StateOn(node).proposal.empty(); });
+    return nodes;
+  };
+  EXPECT_EQ(acceptors({}), (std::vector{0, 1}));
+  EXPECT_EQ(acceptors({.one_accept_suffices = true}), std::vector{1});
+}
+
+TEST(FastBallot, ARefusalAndASilentReplicaDoNotHoldItUp) {
+  FastBallotCluster cluster;
+  cluster.Apply(1, PutRow("p", "a", cluster.SecondAgo(), "v"));
+  cluster.Lose([](const auto& sent) { return sent.to == "n2"; });
+  EXPECT_EQ(cluster.InsertIfRows(0, "b"), Applied(false));
+}
+
+TEST(FastBallot, AProposalOnOneReplicaIsRecoveredAndCountsOnce) {
+  FastBallotCluster cluster;
+  cluster.Apply(2, DeleteRow("p", "z", cluster.SecondAgo()));
+  // Node 1 accepts, but the coordinator only hears the refusal of node 2.
+  cluster.Lose([](const auto& sent) {
+    return (sent.from == "n1" && sent.verb == rpc::Verb::kPrepareAccept) ||
+           (sent.to == "n2" && sent.verb == rpc::Verb::kPrepare);
+  });
+  EXPECT_EQ(cluster.InsertIfRows(0, "a"), Applied(true));
+  EXPECT_GT(cluster.Sent(rpc::Verb::kAccept), 0);
+}
+
+TEST(FastBallot, ThePromiseSurvivesAPowerLossOnceAProposalHasLeft) {
+  const auto promised = [](const Faults& faults) {
+    FastBallotCluster cluster({.coordinator = {.faults = faults}});
+    const Conditional insert{
+        .read = ReadAll("p"),
+        .decide = [](const data::Partition&,
+                     data::Timestamp timestamp) -> absl::StatusOr<std::optional<data::Mutation>> {
+          return PutRow("p", "a", timestamp, "v");
+        }};
+    const RequestOptions options{ConsistencyLevel::kQuorum,
+                                 cluster.sim_node(0).clock().Now() + absl::Seconds(2)};
+    const auto result = std::make_shared<std::optional<Applied>>();
+    base::Loop& shard = cluster.sim_node(0).executor().shard(0);
+    shard.Post([&] {
+      base::SpawnDetached(shard, internal::AwaitInto<Applied>(
+                                     cluster.coordinator(0).Decide(insert, options), result));
+    });
+    EXPECT_TRUE(cluster.RunUntil([&] { return cluster.Sent(rpc::Verb::kPrepareAccept) > 0; },
+                                 absl::Seconds(1)));
+    cluster.PowerLoss(0);
+    cluster.Boot(0);
+    return cluster.StateOn(0).promised.moment != data::kNoTimestamp;
+  };
+  EXPECT_TRUE(promised({}));
+  EXPECT_FALSE(promised({.own_promise_skipped = true}));
+}
+
+TEST(FastBallot, IsNotUsedWithFiveReplicasADeadOneOrAnOlderNode) {
+  FastBallotCluster five({.nodes = 5, .replication_factor = 5});
+  FastBallotCluster dead;
+  dead.SetAlive({0, 1});
+  FastBallotCluster older;
+  std::vector<ring::NodeInfo> nodes;
+  const ring::ClusterState::Ptr state = older.state();
+  for (const auto& [id, node] : state->nodes()) nodes.push_back(node);
+  older.Become(ring::ClusterState::Make(2, std::move(nodes), state->schema_ptr(),
+                                        {.format_level = replica::kPrepareAcceptLevel - 1}),
+               {0, 1, 2});
+  for (FastBallotCluster* cluster : {&five, &dead, &older}) {
+    EXPECT_EQ(cluster->InsertIfRows(0, "a"), Applied(true));
+    EXPECT_EQ(cluster->Sent(rpc::Verb::kPrepareAccept), 0);
+  }
+}
+
+}  // namespace
+}  // namespace tholos::coordinator
