@@ -16,10 +16,9 @@
 //
 // Connections. The client learns the nodes, and which of them keep which tokens, from the first
 // contact point that answers, and asks again every Options::topology_interval, after a change of
-// schema and when a node was lost. It keeps one stream a node (tholos.v1 Session), opened when it
-// is first used; calls share it and are answered in any order. A node that cannot be reached is
-// left out for 0.1 s, then 0.2 s and so on up to 5 s; so is one that does not answer pings for 15
-// s.
+// schema and when a node was lost. It keeps one stream (tholos.v1 Session) for each shard of a node, opened
+// when it is first used; calls share it and are answered in any order. A node that cannot be reached is
+// left out for 0.1 s, then 0.2 s and so on up to 5 s; so is one that does not answer pings for 15 s.
 //
 // Routing. A statement with values is prepared (once for all nodes; a node that does not know it is
 // told it when it says so), and the values tell its partition: it goes to the replica in the own

@@ -4,7 +4,9 @@
 #include <atomic>
 
 #include "base/errors.h"
+#include "base/executor.h"
 #include "client/testing/scripted_server.h"
+#include "data/key.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 
@@ -95,6 +97,17 @@ TEST(Statements, WithValuesArePreparedOnceAndRaw) {
   EXPECT_EQ(wrong.status().code(), absl::StatusCode::kInvalidArgument);
   EXPECT_EQ(server.calls().size(), 5u);
   EXPECT_TRUE(server.calls()[4].has_prepare());
+}
+
+TEST(Statements, GoToTheShardOfTheirPartition) {
+  ScriptedServer server("127.7.1.31", Answer);
+  server.SetShards(4);
+  const auto client = Connected({server.address()});
+  for (char key = 0; key < 30; ++key) {
+    ASSERT_TRUE(client->Execute({"w", {int{key}}}).Get().ok());
+    const data::Token token = data::DecoratedKey::Of(std::string(3, '\0') + key).token;
+    EXPECT_EQ(server.shards_of_calls().back(), base::ShardOfToken(token, 4)) << int{key};
+  }
 }
 
 TEST(Statements, PagesWithoutRowsAreNoEnd) {

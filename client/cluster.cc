@@ -200,7 +200,7 @@ std::optional<Cluster::Target> Cluster::Pick(
   }
   const uint64_t turn = turn_.fetch_add(1, std::memory_order_relaxed);
   while (const auto chosen = Choose(candidates, turn)) {
-    auto session = view->connections[*chosen]->UseSession(now);
+    auto session = view->connections[*chosen]->UseSession(now, token);
     if (session != nullptr)
       return Target{view->connections[*chosen], std::move(session), candidates[*chosen].replica};
     candidates[*chosen].usable = false;

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/executor.h"
+
 namespace tholos::client {
 
 namespace {
@@ -17,37 +19,62 @@ Connection::Connection(std::string address, std::shared_ptr<tholos::v1::Tholos::
     : address_(std::move(address)), stub_(std::move(stub)), lost_(std::move(lost)) {}
 
 Connection::~Connection() {
+  for (const auto& session : OpenSessions()) session->Cancel();
+}
+
+std::vector<std::shared_ptr<Session>> Connection::OpenSessions() const {
   base::MutexLock lock(&mutex_);
-  if (session_ != nullptr) session_->Cancel();
+  std::vector<std::shared_ptr<Session>> sessions = sessions_;
+  std::erase(sessions, nullptr);
+  return sessions;
 }
 
 size_t Connection::open() const {
   base::MutexLock lock(&mutex_);
-  return session_ == nullptr ? 0 : session_->open();
+  size_t calls = 0;
+  for (const auto& session : sessions_) calls += session == nullptr ? 0 : session->open();
+  return calls;
+}
+
+bool Connection::IsAvailable(base::MonotonicTime now) const {
+  return !closed_ && now >= back_at_ && (sessions_[0] == nullptr || sessions_[0]->alive());
 }
 
 bool Connection::available(base::MonotonicTime now) const {
   base::MutexLock lock(&mutex_);
-  return !closed_ && (session_ != nullptr ? session_->alive() : now >= back_at_);
+  return IsAvailable(now);
 }
 
-std::shared_ptr<Session> Connection::UseSession(base::MonotonicTime now) {
+std::shared_ptr<Session> Connection::UseSession(base::MonotonicTime now,
+                                                std::optional<data::Token> token) {
   base::MutexLock lock(&mutex_);
-  if (session_ != nullptr) return session_->alive() ? session_ : nullptr;
-  if (closed_ || now < back_at_) return nullptr;
-  session_ = Session::Start(stub_, address_,
-                            [weak = weak_from_this()](bool connected, const absl::Status& why) {
-                              if (const auto self = weak.lock()) self->OnEnded(connected, why);
-                            });
-  return session_;
+  if (!IsAvailable(now)) return nullptr;
+  std::optional<int> shard;
+  if (token.has_value() && sessions_[0] != nullptr) {
+    const Session::Shard first = sessions_[0]->shard();
+    const int owner = base::ShardOfToken(*token, first.count);
+    if (owner != first.index) shard = owner;
+  }
+  const size_t slot = shard.has_value() ? static_cast<size_t>(*shard) + 1 : 0;
+  if (sessions_.size() <= slot) sessions_.resize(slot + 1);
+  std::shared_ptr<Session>& session = sessions_[slot];
+  if (session != nullptr) return session->alive() ? session : nullptr;
+  session = Session::Start(
+      stub_, address_,
+      [weak = weak_from_this(), slot](bool connected, const absl::Status& why) {
+        if (const auto self = weak.lock()) self->OnEnded(slot, connected, why);
+      },
+      shard);
+  return session;
 }
 
-void Connection::OnEnded(bool connected, const absl::Status& why) {
+void Connection::OnEnded(size_t slot, bool connected, const absl::Status& why) {
   {
     base::MutexLock lock(&mutex_);
-    session_.reset();
+    sessions_[slot].reset();
     if (closed_) return;
-    failures_ = connected ? 1 : failures_ + 1;
+    // Only the first stream counts failures, because the others fail together with it.
+    failures_ = connected || slot != 0 ? 1 : failures_ + 1;
     const absl::Duration pause =
         std::min(kFirstPause * (1 << std::min(failures_ - 1, 6)), kLongestPause);
     back_at_ = clock_.Now() + pause;
@@ -57,12 +84,7 @@ void Connection::OnEnded(bool connected, const absl::Status& why) {
 }
 
 void Connection::Sweep(base::MonotonicTime now) {
-  std::shared_ptr<Session> session;
-  {
-    base::MutexLock lock(&mutex_);
-    session = session_;
-  }
-  if (session != nullptr) session->Sweep(now);
+  for (const auto& session : OpenSessions()) session->Sweep(now);
 }
 
 absl::Status Connection::last_end() const {
@@ -71,15 +93,13 @@ absl::Status Connection::last_end() const {
 }
 
 void Connection::Close() {
-  std::shared_ptr<Session> session;
   {
     base::MutexLock lock(&mutex_);
     closed_ = true;
-    session = session_;
   }
-  if (session == nullptr) return;
-  session->Cancel();
-  session->WaitEnded();
+  const std::vector<std::shared_ptr<Session>> sessions = OpenSessions();
+  for (const auto& session : sessions) session->Cancel();
+  for (const auto& session : sessions) session->WaitEnded();
 }
 
 }  // namespace tholos::client

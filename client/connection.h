@@ -1,8 +1,12 @@
-// One node as a client reaches it: its channel, the stream that is open, and how long it is left
+// One node as a client reaches it: its channel, the streams that are open, and how long it is left
 // out after it could not be reached.
+//
+// The first stream runs on a shard of the node's choice, and tells how many shards there are. Calls for
+// the tokens of another shard then open a stream to that shard, on the same channel.
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -11,6 +15,7 @@
 #include "base/mutex.h"
 #include "base/real/real_clock.h"
 #include "client/session.h"
+#include "data/key.h"
 
 namespace tholos::client {
 
@@ -20,7 +25,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   // `lost` is called on a thread of gRPC's when a stream has ended that was not cancelled.
   Connection(std::string address, std::shared_ptr<tholos::v1::Tholos::Stub> stub,
              absl::AnyInvocable<void()> lost);
-  // Cancels the stream.
+  // Cancels the streams.
   ~Connection();
 
   const std::string& address() const { return address_; }
@@ -29,8 +34,8 @@ class Connection : public std::enable_shared_from_this<Connection> {
   size_t open() const;
   // Whether UseSession would give a stream.
   bool available(base::MonotonicTime now) const;
-  // The stream that is open, or a new one; null while the node is left out.
-  std::shared_ptr<Session> UseSession(base::MonotonicTime now);
+  // The stream for the token's shard, open or new; null while the node is left out.
+  std::shared_ptr<Session> UseSession(base::MonotonicTime now, std::optional<data::Token> token);
   void Sweep(base::MonotonicTime now);
   // Why the last stream ended; OK if it did not.
   absl::Status last_end() const;
@@ -38,15 +43,18 @@ class Connection : public std::enable_shared_from_this<Connection> {
   void Close();
 
  private:
-  void OnEnded(bool connected, const absl::Status& why);
+  bool IsAvailable(base::MonotonicTime now) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  std::vector<std::shared_ptr<Session>> OpenSessions() const;
+  void OnEnded(size_t slot, bool connected, const absl::Status& why);
 
   const std::string address_;
   const std::shared_ptr<tholos::v1::Tholos::Stub> stub_;
   absl::AnyInvocable<void()> lost_;
   const base::RealClock clock_;
   mutable base::Mutex mutex_;
-  std::shared_ptr<Session> session_ ABSL_GUARDED_BY(mutex_);  // until it has ended
-  int failures_ ABSL_GUARDED_BY(mutex_) = 0;                  // in a row
+  // Slot 0 has the first stream, and slot 1 + n that of shard n. A slot is null once its stream has ended.
+  std::vector<std::shared_ptr<Session>> sessions_ ABSL_GUARDED_BY(mutex_) = {nullptr};
+  int failures_ ABSL_GUARDED_BY(mutex_) = 0;  // in a row
   base::MonotonicTime back_at_ ABSL_GUARDED_BY(mutex_);
   absl::Status last_end_ ABSL_GUARDED_BY(mutex_);
   bool closed_ ABSL_GUARDED_BY(mutex_) = false;

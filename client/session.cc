@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "base/strings.h"
+#include "proto/session_shards.h"
 
 namespace tholos::client {
 
@@ -13,10 +14,11 @@ Session::Session(std::shared_ptr<pb::Tholos::Stub> stub, std::string address, En
     : stub_(std::move(stub)), address_(std::move(address)), ended_(std::move(ended)) {}
 
 std::shared_ptr<Session> Session::Start(std::shared_ptr<pb::Tholos::Stub> stub, std::string address,
-                                        Ended ended) {
+                                        Ended ended, std::optional<int> shard) {
   std::shared_ptr<Session> session(
       new Session(std::move(stub), std::move(address), std::move(ended)));
   session->self_ = session;
+  if (shard.has_value()) session->context_.AddMetadata(kShardHeader, std::to_string(*shard));
   session->stub_->async()->Session(&session->context_, session.get());
   // Submit starts writes from any thread.
   session->AddHold();
@@ -74,6 +76,14 @@ void Session::Sweep(base::MonotonicTime now) {
 }
 
 void Session::OnReadInitialMetadataDone(bool ok) {
+  if (ok) {
+    // The count bounds the streams of a connection.
+    constexpr int kShardsMax = 1024;
+    const auto& metadata = context_.GetServerInitialMetadata();
+    const int count = NumberInMetadata(metadata, kShardCountHeader, kShardsMax).value_or(0);
+    if (const std::optional<int> index = NumberInMetadata(metadata, kShardHeader, count - 1))
+      shard_.store({*index, count}, std::memory_order_relaxed);
+  }
   bool write = false;
   {
     base::MutexLock lock(&mutex_);

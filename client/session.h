@@ -17,6 +17,7 @@
 #include <cstdint>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <string>
 
 #include "absl/base/thread_annotations.h"
@@ -40,9 +41,17 @@ class Session
   // ended.
   using Ended = absl::AnyInvocable<void(bool, const absl::Status&)>;
 
-  // `address` is what messages name the node by.
+  // `address` is what messages name the node by. Without a `shard`, the node chooses one.
   static std::shared_ptr<Session> Start(std::shared_ptr<tholos::v1::Tholos::Stub> stub,
-                                        std::string address, Ended ended);
+                                        std::string address, Ended ended,
+                                        std::optional<int> shard = std::nullopt);
+
+  // The node's shard that runs this stream. Until the node has reported it, this is 0 of 1.
+  struct alignas(8) Shard {
+    int index;
+    int count;
+  };
+  Shard shard() const { return shard_.load(std::memory_order_relaxed); }
 
   void Submit(tholos::v1::SessionCall call, base::MonotonicTime give_up, Done done);
   // Fails the calls whose time to give up has come: kDeadlineExceeded.
@@ -81,6 +90,7 @@ class Session
   tholos::v1::SessionResponse response_;  // gRPC's while a read is under way
   std::atomic<size_t> open_count_{0};
   std::atomic<bool> alive_{true};
+  std::atomic<Shard> shard_{Shard{0, 1}};
   base::Mutex mutex_;
   Calls open_ ABSL_GUARDED_BY(mutex_);
   tholos::v1::SessionRequest queued_ ABSL_GUARDED_BY(mutex_);

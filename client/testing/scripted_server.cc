@@ -3,6 +3,7 @@
 #include <chrono>
 
 #include "base/check.h"
+#include "proto/session_shards.h"
 
 namespace tholos::client {
 
@@ -57,6 +58,16 @@ void ScriptedServer::SetNodes(std::vector<std::string> addresses) {
   nodes_ = std::move(addresses);
 }
 
+void ScriptedServer::SetShards(int count) {
+  std::lock_guard lock(mutex_);
+  shards_ = count;
+}
+
+std::vector<int> ScriptedServer::shards_of_calls() const {
+  std::lock_guard lock(mutex_);
+  return shards_of_calls_;
+}
+
 std::vector<pb::SessionCall> ScriptedServer::calls() const {
   std::lock_guard lock(mutex_);
   return calls_;
@@ -77,7 +88,13 @@ grpc::Status ScriptedServer::GetTopology(grpc::ServerContext*, const pb::Topolog
   return grpc::Status::OK;
 }
 
-grpc::Status ScriptedServer::Session(grpc::ServerContext*, Stream* stream) {
+grpc::Status ScriptedServer::Session(grpc::ServerContext* context, Stream* stream) {
+  int shard = 0;
+  if (std::lock_guard lock(mutex_); shards_ > 0) {
+    shard = NumberInMetadata(context->client_metadata(), kShardHeader, shards_ - 1).value_or(1);
+    context->AddInitialMetadata(kShardHeader, std::to_string(shard));
+    context->AddInitialMetadata(kShardCountHeader, std::to_string(shards_));
+  }
   stream->SendInitialMetadata();
   pb::SessionRequest request;
   while (stream->Read(&request)) {
@@ -88,6 +105,7 @@ grpc::Status ScriptedServer::Session(grpc::ServerContext*, Stream* stream) {
         std::lock_guard lock(mutex_);
         n = static_cast<int>(calls_.size());
         calls_.push_back(call);
+        shards_of_calls_.push_back(shard);
       }
       Answer answer = script_(call, n);
       if (!answer.has_value()) continue;

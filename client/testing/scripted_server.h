@@ -39,6 +39,10 @@ class ScriptedServer final : public tholos::v1::Tholos::Service {
   const std::string& address() const { return address_; }
   // What GetTopology tells; all of them are up. By default this server alone.
   void SetNodes(std::vector<std::string> addresses);
+  // New streams report this number of shards. By default they report none, as in release 4c14128.
+  void SetShards(int count);
+  // The shard of the stream on which each call came.
+  std::vector<int> shards_of_calls() const;
   // The calls that came.
   std::vector<tholos::v1::SessionCall> calls() const;
 
@@ -53,6 +57,8 @@ class ScriptedServer final : public tholos::v1::Tholos::Service {
   mutable std::mutex mutex_;
   std::vector<std::string> nodes_;
   std::vector<tholos::v1::SessionCall> calls_;
+  int shards_ = 0;
+  std::vector<int> shards_of_calls_;
   std::unique_ptr<grpc::Server> server_;
 };
 

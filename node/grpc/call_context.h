@@ -47,11 +47,12 @@ class CallContext {
   const Node& node() const { return deps_.node; }
   Logins& logins() { return deps_.logins; }
   base::Loop& shard(int index) { return deps_.executor.shard(index); }
+  int shard_count() const { return deps_.executor.shard_count(); }
 
-  base::Loop& NextShard() {
-    const uint32_t turn = next_shard_.fetch_add(1, std::memory_order_relaxed);
-    return deps_.executor.shard(static_cast<int>(turn % deps_.executor.shard_count()));
+  int NextShardIndex() {
+    return static_cast<int>(next_shard_.fetch_add(1, std::memory_order_relaxed) % shard_count());
   }
+  base::Loop& NextShard() { return shard(NextShardIndex()); }
 
   base::MonotonicTime Now() const { return deps_.clock.Now(); }
   base::Deadline DeadlineIn(absl::Duration timeout) const {

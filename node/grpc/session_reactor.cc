@@ -17,6 +17,7 @@
 #include "base/errors.h"
 #include "node/grpc/convert.h"
 #include "node/grpc/status.h"
+#include "proto/session_shards.h"
 #include "proto/tholos/v1/tholos.pb.h"
 
 namespace tholos::node {
@@ -72,8 +73,10 @@ grpc::ByteBuffer MessageOf(std::string encoded) {
 // answered.
 class Session : public SessionReactor {
  public:
-  Session(CallContext& context, grpc::CallbackServerContext* call)
-      : context_(context), call_(call), shard_(context.NextShard()), claim_(Claim::Of(*call)) {
+  Session(CallContext& context, grpc::CallbackServerContext* call, int shard)
+      : context_(context), call_(call), shard_(context.shard(shard)), claim_(Claim::Of(*call)) {
+    call->AddInitialMetadata(kShardHeader, std::to_string(shard));
+    call->AddInitialMetadata(kShardCountHeader, std::to_string(context.shard_count()));
     StartSendInitialMetadata();
     StartRead(&request_);
   }
@@ -324,7 +327,10 @@ class Session : public SessionReactor {
 }  // namespace
 
 SessionReactor* StartSession(CallContext& context, grpc::CallbackServerContext* call) {
-  return new Session(context, call);
+  // A client may ask for a shard that the node had before a restart.
+  const std::optional<int> wanted =
+      NumberInMetadata(call->client_metadata(), kShardHeader, context.shard_count() - 1);
+  return new Session(context, call, wanted.has_value() ? *wanted : context.NextShardIndex());
 }
 
 }  // namespace tholos::node

@@ -1,4 +1,5 @@
 // The client library on three real processes.
+#include <grpcpp/create_channel.h>
 #include <signal.h>
 
 #include <atomic>
@@ -8,6 +9,8 @@
 #include "client/client.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "proto/session_shards.h"
+#include "proto/tholos/v1/tholos.grpc.pb.h"
 #include "tests/cluster/process_cluster.h"
 
 namespace tholos::cluster_test {
@@ -63,6 +66,25 @@ class ClientOnProcesses : public testing::Test {
 
   ProcessCluster cluster_;
 };
+
+TEST_F(ClientOnProcesses, ASessionRunsOnTheShardThatItAsksFor) {
+  const auto stub = v1::Tholos::NewStub(
+      grpc::CreateChannel("ipv4:" + cluster_.host(0), grpc::InsecureChannelCredentials()));
+  const auto open = [&](const std::string& wanted) {
+    grpc::ClientContext context;
+    context.AddMetadata(kShardHeader, wanted);
+    const auto stream = stub->Session(&context);
+    stream->WritesDone();
+    stream->WaitForInitialMetadata();
+    EXPECT_TRUE(stream->Finish().ok()) << wanted;
+    const auto& metadata = context.GetServerInitialMetadata();
+    const int count = NumberInMetadata(metadata, kShardCountHeader, 1024).value_or(0);
+    return std::pair(NumberInMetadata(metadata, kShardHeader, count - 1), count);
+  };
+  ASSERT_GE(open("0").second, 2);
+  for (const int shard : {1, 1, 0, 0}) EXPECT_EQ(open(std::to_string(shard)).first, shard);
+  for (const char* bad : {"-1", "5000", "1x", ""}) EXPECT_TRUE(open(bad).first.has_value()) << bad;
+}
 
 // One start of the processes for what leaves them as they were.
 TEST_F(ClientOnProcesses, ValuesPagesBatchesAndSchemaChanges) {

@@ -1,0 +1,27 @@
+// The gRPC metadata by which a client binds a Session to one shard of a node (docs/reference/grpc-api.md).
+#pragma once
+
+#include <charconv>
+#include <optional>
+#include <system_error>
+
+namespace tholos {
+
+// In a request, the shard that the client wants. In a response, the shard that runs the session.
+inline constexpr char kShardHeader[] = "tholos-shard";
+// In a response, the node's number of shards.
+inline constexpr char kShardCountHeader[] = "tholos-shard-count";
+
+// The header's value, if it is present and a number from 0 to `max`. `metadata` is a multimap of gRPC.
+template <typename Metadata>
+std::optional<int> NumberInMetadata(const Metadata& metadata, const char* header, int max) {
+  const auto found = metadata.find(header);
+  if (found == metadata.end()) return std::nullopt;
+  int number = 0;
+  const auto [end, error] = std::from_chars(found->second.begin(), found->second.end(), number);
+  if (error != std::errc() || end != found->second.end() || number < 0 || number > max)
+    return std::nullopt;
+  return number;
+}
+
+}  // namespace tholos
