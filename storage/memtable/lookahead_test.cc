@@ -1,5 +1,6 @@
 #include "storage/memtable/lookahead.h"
 
+#include <cstdlib>
 #include <memory>
 #include <string>
 #include <vector>
@@ -27,14 +28,17 @@ std::vector<Partition> ReadAll(TestWorld& world, std::shared_ptr<const Memtable>
 TEST(Lookahead, ChangesNothingButTime) {
   TestWorld world;
   base::RandomStream random(base::sim::SeedFromEnvironment(31));
-  for (int round = 0; round < 40; ++round) {
+  // The gate has each shape twice, and `./tests/run long model` asks for more.
+  const char* asked = std::getenv("THOLOS_PROPERTY_ROUNDS");
+  const int rounds = asked == nullptr ? 8 : std::atoi(asked);
+  for (int round = 0; round < rounds; ++round) {
     std::shared_ptr<Memtable> plain[] = {std::make_shared<Memtable>(),
                                          std::make_shared<Memtable>()};
     std::shared_ptr<Memtable> ahead[] = {std::make_shared<Memtable>(),
                                          std::make_shared<Memtable>()};
     // The shapes have few partitions with many rows, or many partitions, so that trees get several levels.
-    const data::WorldShape shape{.partitions = random.Chance(0.5) ? 3u : 3000u,
-                                 .rows = random.Chance(0.5) ? 2u : 20u};
+    const data::WorldShape shape{.partitions = round % 2 == 0 ? 3u : 3000u,
+                                 .rows = round % 4 < 2 ? 2u : 20u};
     uint64_t position = 0;
     for (int group = 0; group < 4; ++group) {
       std::vector<std::string> bytes;
