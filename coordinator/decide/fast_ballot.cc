@@ -11,6 +11,9 @@ namespace {
 
 // The proposer waits at least this long for the second acceptor, which saves it a sync of its own.
 constexpr absl::Duration kSecondAcceptorWait = absl::Milliseconds(1);
+// In microseconds. It leaves room for the ordinary ballots that follow a refused fast one, and is much less
+// than a transaction takes, so that ballots do not run away from the clocks.
+constexpr data::Timestamp kFastBallotSpacing = 16;
 
 }  // namespace
 
@@ -23,6 +26,13 @@ bool AllowsFastBallot(ShardContext& shard, const ReplicaPlan& plan) {
          plan.dead.empty() && plan.needs.size() == 1 && plan.needs.front() == (acceptors / 2) + 1 &&
          std::ranges::all_of(plan.targets, is_steady) &&
          shard.cluster.state.Get()->transition().format_level >= replica::kPrepareAcceptLevel;
+}
+
+data::Timestamp FastBallotOffset(const ReplicaPlan& plan) {
+  const ring::NodeId self = plan.targets.front().node;
+  return kFastBallotSpacing *
+         std::ranges::count_if(
+             plan.targets, [&](const ReplicaPlan::Target& target) { return target.node <= self; });
 }
 
 base::Task<FastBallotResult> RunFastBallot(ShardContext& shard, replica::Acceptor& own,
@@ -66,7 +76,8 @@ base::Task<FastBallotResult> RunFastBallot(ShardContext& shard, replica::Accepto
   // A refusal proves nothing, because the acceptor may have accepted a duplicate of the message.
   if (AnyRefused(round->failed()))
     co_await CatchUpWithRefusals(shard.cluster, round->failed(), deadline);
-  co_return FastBallotResult{Outcome::kInDoubt, round->latest()};
+  co_return FastBallotResult{Outcome::kInDoubt, round->latest(),
+                             [round] { return !round->granted().empty(); }};
 }
 
 }  // namespace tholos::coordinator

@@ -17,6 +17,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 
 #include "base/async/task.h"
 #include "coordinator/replica_plan.h"
@@ -29,6 +30,10 @@ namespace tholos::coordinator {
 // `plan` comes from PlanDecision. All acceptors must be alive, and the range must not be moving.
 bool AllowsFastBallot(ShardContext& shard, const ReplicaPlan& plan);
 
+// What a proposer adds to the newest ballot that it knows. It differs between the acceptors, so that they
+// seldom choose the same ballot when that one is ahead of their clocks.
+data::Timestamp FastBallotOffset(const ReplicaPlan& plan);
+
 struct FastBallotResult {
   enum class Outcome : uint8_t {
     kNotProposed,  // No acceptor has the proposal.
@@ -37,6 +42,10 @@ struct FastBallotResult {
   };
   Outcome outcome = Outcome::kNotProposed;
   data::Timestamp latest = data::kNoTimestamp;  // The next ballot must be above it.
+  // For kInDoubt. Until another acceptor has accepted the proposal, no quorum has promised its ballot, and
+  // another proposer may have chosen a write with the same timestamp. A later proposal that names the ballot
+  // then proves nothing. This returns true once such an answer has arrived.
+  std::function<bool()> is_unique = [] { return false; };
 };
 
 // The expectations in `message` come from Acceptor::Peek, and its last proposal is not open.

@@ -21,9 +21,11 @@ class FastBallotCluster : public TestCluster {
  public:
   using TestCluster::TestCluster;
 
-  // Inserts the row p/`row` if the partition has `rows` rows, and lets the background work end.
-  Applied InsertIfRows(size_t rows, const std::string& row, int node = 0,
-                       std::optional<base::Uuid> request = std::nullopt) {
+  using Outcome = std::shared_ptr<std::optional<Applied>>;
+
+  // Inserts the row p/`row` if the partition has `rows` rows.
+  Outcome StartInsertIfRows(size_t rows, const std::string& row, int node = 0,
+                            std::optional<base::Uuid> request = std::nullopt) {
     const Conditional insert{
         .read = ReadAll("p"),
         .decide = [rows, row](const data::Partition& found, data::Timestamp timestamp)
@@ -34,9 +36,31 @@ class FastBallotCluster : public TestCluster {
         .request = request};
     const RequestOptions options{ConsistencyLevel::kQuorum,
                                  sim_node(node).clock().Now() + absl::Seconds(2)};
-    const Applied applied = Run(node, [&] { return coordinator(node).Decide(insert, options); });
+    auto outcome = std::make_shared<std::optional<Applied>>();
+    base::Loop& shard = sim_node(node).executor().shard(0);
+    shard.Post([this, &shard, node, insert, options, outcome] {
+      base::SpawnDetached(
+          shard, internal::AwaitInto<Applied>(coordinator(node).Decide(insert, options), outcome));
+    });
+    return outcome;
+  }
+  Applied Await(const Outcome& outcome) {
+    EXPECT_TRUE(RunUntil([&] { return outcome->has_value(); }, absl::Minutes(1)));
+    return outcome->value_or(absl::UnknownError("it has not ended"));
+  }
+  // Also lets the background work end.
+  Applied InsertIfRows(size_t rows, const std::string& row, int node = 0) {
+    Applied applied = Await(StartInsertIfRows(rows, row, node));
     RunFor(absl::Milliseconds(100));
     return applied;
+  }
+  // Nodes 1 and 2 have accepted the row p/a, which is not committed.
+  void LeaveProposalOpen() {
+    const data::Timestamp ballot = SecondAgo();
+    const Proposal open{.recent = {ballot},
+                        .write = replica::Write::Again(PutRow("p", "a", ballot, "v")).body};
+    for (const int node : {1, 2})
+      Apply(node, replica::MakeLastingProposal(Place(), ballot, Encode(open)));
   }
 
   uint64_t Sent(rpc::Verb verb) {
@@ -71,16 +95,17 @@ TEST(FastBallot, UncontendedTransactionsSendNoPrepareAndNoAccept) {
   EXPECT_EQ(Show(cluster.Read(1, ReadAll("p"), ConsistencyLevel::kQuorum)).size(), 6);
 }
 
-TEST(FastBallot, TakesTwoRoundTripsAlsoWithARequestId) {
-  constexpr absl::Duration kTrip = absl::Milliseconds(100);
-  for (const auto& request : {std::optional<base::Uuid>(), std::optional(base::Uuid{{1}})}) {
+TEST(FastBallot, TakesTwoRoundTripsAndOneMoreWithARequestId) {
+  const auto round_trips = [](std::optional<base::Uuid> request) {
+    constexpr absl::Duration kTrip = absl::Milliseconds(100);
     FastBallotCluster cluster;
     cluster.network().SetFilter([=](const rpc::SimNetwork::Sent&) { return kTrip / 2; });
     const base::MonotonicTime began = cluster.sim_node(0).clock().Now();
-    EXPECT_EQ(cluster.InsertIfRows(0, "a", 0, request), Applied(true));
-    const absl::Duration took = cluster.sim_node(0).clock().Now() - began - absl::Milliseconds(100);
-    EXPECT_EQ(took / kTrip, 2) << took;
-  }
+    EXPECT_EQ(cluster.Await(cluster.StartInsertIfRows(0, "a", 0, request)), Applied(true));
+    return (cluster.sim_node(0).clock().Now() - began) / kTrip;
+  };
+  EXPECT_EQ(round_trips(std::nullopt), 2);
+  EXPECT_EQ(round_trips(base::Uuid{{1}}), 3);
 }
 
 TEST(FastBallot, ASingleReplicaStoresNoPromise) {
@@ -105,11 +130,7 @@ TEST(FastBallot, TheRowsOfAQuorumDecideAndNotThoseOfTheCoordinator) {
 TEST(FastBallot, AChosenProposalThatTheCoordinatorMissedComesFirst) {
   const auto insert = [](const replica::Faults& faults) {
     FastBallotCluster cluster({.replica_faults = faults});
-    const data::Timestamp ballot = cluster.SecondAgo();
-    const Proposal open{.recent = {ballot},
-                        .write = replica::Write::Again(PutRow("p", "a", ballot, "v")).body};
-    for (const int node : {1, 2})
-      cluster.Apply(node, replica::MakeLastingProposal(cluster.Place(), ballot, Encode(open)));
+    cluster.LeaveProposalOpen();
     return cluster.InsertIfRows(0, "b");
   };
   EXPECT_EQ(insert({}), Applied(false));
@@ -142,32 +163,56 @@ TEST(FastBallot, ARefusalAndASilentReplicaDoNotHoldItUp) {
 TEST(FastBallot, AProposalOnOneReplicaIsRecoveredAndCountsOnce) {
   FastBallotCluster cluster;
   cluster.Apply(2, DeleteRow("p", "z", cluster.SecondAgo()));
-  // Node 1 accepts, but the coordinator only hears the refusal of node 2.
-  cluster.Lose([](const auto& sent) {
-    return (sent.from == "n1" && sent.verb == rpc::Verb::kPrepareAccept) ||
-           (sent.to == "n2" && sent.verb == rpc::Verb::kPrepare);
+  // Node 1 accepts, but the refusal of node 2 comes first.
+  cluster.network().SetFilter([](const rpc::SimNetwork::Sent& sent) {
+    if (sent.to == "n2" && sent.verb == rpc::Verb::kPrepare) return absl::InfiniteDuration();
+    return sent.from == "n1" ? absl::Milliseconds(50) : absl::ZeroDuration();
   });
   EXPECT_EQ(cluster.InsertIfRows(0, "a"), Applied(true));
   EXPECT_GT(cluster.Sent(rpc::Verb::kAccept), 0);
 }
 
+// The row may have been committed and deleted, and its tombstone purged.
+TEST(FastBallot, ARefusedBallotDoesNotCommitAStaleProposal) {
+  FastBallotCluster cluster;
+  cluster.LeaveProposalOpen();
+  for (const int node : {0, 1, 2}) cluster.sim_node(node).clock().StepWall(absl::Hours(11 * 24));
+  EXPECT_EQ(cluster.InsertIfRows(0, "b"), Applied(true));
+  EXPECT_EQ(Show(cluster.Read(1, ReadAll("p"), ConsistencyLevel::kAll)),
+            std::vector<std::string>{"p/b=v"});
+}
+
+TEST(FastBallot, AnotherProposersBallotOfTheSameTimestampIsNotTakenForItsOwn) {
+  FastBallotCluster cluster;
+  const data::Timestamp ahead = cluster.SecondAgo() + 5'000'000;
+  cluster.Apply(0, replica::MakePromise(cluster.Place(), {ahead}, cluster.now_seconds(0)));
+  Proposal settled{.settled = true};
+  for (int later = 60; later > 0; --later) settled.recent.push_back(ahead + later);
+  for (const int node : {1, 2}) {
+    cluster.Apply(node, PutRow("p", "a", ahead + 1, "v"));
+    cluster.Apply(node, replica::MakeLastingProposal(cluster.Place(), ahead + 60, Encode(settled)));
+  }
+  EXPECT_TRUE(absl::IsDeadlineExceeded(cluster.InsertIfRows(0, "b").status()));
+}
+
+TEST(FastBallot, OneOfTwoRacingTransactionsAppliesBehindAFastClock) {
+  for (uint64_t seed = 1; seed <= 20; ++seed) {
+    FastBallotCluster cluster({.seed = seed});
+    cluster.sim_node(2).clock().StepWall(absl::Seconds(1));
+    ASSERT_EQ(cluster.InsertIfRows(0, "a", 2), Applied(true));
+    const auto first = cluster.StartInsertIfRows(1, "b", 0);
+    const auto second = cluster.StartInsertIfRows(1, "c", 1);
+    EXPECT_THAT((std::vector{cluster.Await(first), cluster.Await(second)}),
+                testing::UnorderedElementsAre(Applied(true), Applied(false)))
+        << "seed " << seed << ": " << cluster.Await(first).status() << ", "
+        << cluster.Await(second).status();
+  }
+}
+
 TEST(FastBallot, ThePromiseSurvivesAPowerLossOnceAProposalHasLeft) {
   const auto promised = [](const Faults& faults) {
     FastBallotCluster cluster({.coordinator = {.faults = faults}});
-    const Conditional insert{
-        .read = ReadAll("p"),
-        .decide = [](const data::Partition&,
-                     data::Timestamp timestamp) -> absl::StatusOr<std::optional<data::Mutation>> {
-          return PutRow("p", "a", timestamp, "v");
-        }};
-    const RequestOptions options{ConsistencyLevel::kQuorum,
-                                 cluster.sim_node(0).clock().Now() + absl::Seconds(2)};
-    const auto result = std::make_shared<std::optional<Applied>>();
-    base::Loop& shard = cluster.sim_node(0).executor().shard(0);
-    shard.Post([&] {
-      base::SpawnDetached(shard, internal::AwaitInto<Applied>(
-                                     cluster.coordinator(0).Decide(insert, options), result));
-    });
+    cluster.StartInsertIfRows(0, "a");
     EXPECT_TRUE(cluster.RunUntil([&] { return cluster.Sent(rpc::Verb::kPrepareAccept) > 0; },
                                  absl::Seconds(1)));
     cluster.PowerLoss(0);

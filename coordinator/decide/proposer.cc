@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/async/when_all.h"
 #include "base/errors.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
@@ -27,6 +26,8 @@ constexpr int kDoublingsMax = 3;
 constexpr absl::Duration kLateAnswers = absl::Milliseconds(1);
 // A proposer waits this long for more answers with rows, if there are too few among the first.
 constexpr absl::Duration kMoreRows = absl::Milliseconds(100);
+// The acceptance of a fast ballot may arrive after another proposer has already committed it.
+constexpr int kPausesForAcceptance = 6;
 
 absl::StatusOr<data::Partition> MergeRows(const data::DecoratedKey& key,
                                           const std::vector<replica::PrepareAnswer>& answers,
@@ -213,8 +214,11 @@ base::Task<absl::StatusOr<std::optional<replica::Ballot>>> Proposer::TryFastBall
   const absl::StatusOr<Standing> standing = StandingOf(own);
   if (!standing.ok() || standing->open()) co_return std::nullopt;
 
+  const data::Timestamp latest =
+      std::max(own[0].latest,
+               shard_.time.source.LatestBallot(deciding.place.table, deciding.place.key.token));
   THOLOS_CO_ASSIGN_OR_RETURN(const replica::Ballot ballot,
-                             co_await NextBallot(deciding, own[0].latest));
+                             co_await NextBallot(deciding, latest + FastBallotOffset(rows->plan)));
   absl::StatusOr<data::Partition> found =
       MergeRows(deciding.place.key, own, deciding.read.now_seconds);
   const data::Timestamp first = FirstTimestampOf(deciding, ballot);
@@ -232,15 +236,16 @@ base::Task<absl::StatusOr<std::optional<replica::Ballot>>> Proposer::TryFastBall
   message.proposal = Encode(proposal);
   attempts->progress = Progress(rows->plan.needs);
   attempts->progress.Already();
-  const FastBallotResult result = co_await RunFastBallot(shard_, acceptor_, std::move(rows->plan),
-                                                         std::move(message), deciding.deadline);
-  attempts->latest = result.latest;
+  FastBallotResult result = co_await RunFastBallot(shard_, acceptor_, std::move(rows->plan),
+                                                   std::move(message), deciding.deadline);
+  attempts->latest = std::max(result.latest, ballot.moment);
   if (result.outcome == FastBallotResult::Outcome::kNotProposed) co_return std::nullopt;
   attempts->may_be_applied = true;
   if (result.outcome == FastBallotResult::Outcome::kInDoubt) {
     if (!shard_.options.faults.doubts_forgotten)
-      attempts->doubts.push_back(
-          {ballot.moment, deciding.remember(), *std::move(found), first, *write});
+      attempts->doubts.push_back({ballot.moment, deciding.remember(), *std::move(found), first,
+                                  *write, std::move(result.is_unique)});
+    NoteStep(deciding.trace, "the replicas did not accept the proposal without a prepare round");
     co_return std::nullopt;
   }
   if (deciding.trace != nullptr) NoteStep(deciding.trace, "decided without a prepare round");
@@ -294,11 +299,17 @@ base::Task<absl::StatusOr<data::Timestamp>> Proposer::RunBallots(const Deciding&
     // 2. What is open is finished, and what was in doubt is known by now.
     const auto mine = std::ranges::find_if(
         doubts, [&](const Doubt& doubt) { return standing.newest.Names(doubt.moment); });
+    if (mine != doubts.end()) {
+      for (int i = 0; i < kPausesForAcceptance && !mine->IsUnique(); ++i)
+        co_await Pause(i, took, deciding.deadline);
+      if (!mine->IsUnique()) break;
+    }
     const bool truncated = truncations_.Covers(deciding.place.table, standing.moment);
     if (standing.open() && standing.moment != written->moment && !truncated &&
         !faults.open_ignored) {
-      THOLOS_CO_ASSIGN_OR_RETURN(const bool recovered,
-                                 co_await Recover(deciding, ballot, standing, attempts));
+      THOLOS_CO_ASSIGN_OR_RETURN(
+          const bool recovered,
+          co_await Recover(deciding, ballot, standing, mine != doubts.end(), attempts));
       if (!recovered) {
         co_await back_off();
         continue;
@@ -399,8 +410,9 @@ base::Task<absl::StatusOr<std::shared_ptr<PrepareRound>>> Proposer::Prepare(
 
 base::Task<absl::StatusOr<bool>> Proposer::Recover(const Deciding& deciding,
                                                    const replica::Ballot& ballot,
-                                                   const Standing& standing, Attempts* attempts) {
-  if (attempts->doubts.empty() && IsStale(shard_, deciding.place.table, standing.moment)) {
+                                                   const Standing& standing, bool is_own,
+                                                   Attempts* attempts) {
+  if (!is_own && IsStale(shard_, deciding.place.table, standing.moment)) {
     NoteStep(deciding.trace, "the open proposal is too old to be committed: repairing its rows");
     THOLOS_CO_RETURN_IF_ERROR(
         co_await RepairRowsOf(shard_, standing.newest.write, deciding.deadline));
@@ -470,32 +482,19 @@ base::Task<absl::Status> Proposer::Write(const Deciding& deciding, const replica
                              replica::Write::Parse(std::move(proposal.write)));
   const auto write = std::make_shared<const replica::Write>(std::move(parsed));
   if (shard_.options.faults.settled_unwritten) levels = {ConsistencyLevel::kOne};
-  if (proposal.requests.empty() && levels.size() == 1) {
-    THOLOS_CO_RETURN_IF_ERROR(co_await WriteAt(write, levels[0], deciding));
-  } else {
-    THOLOS_CO_RETURN_IF_ERROR(
-        co_await WriteAll(deciding, ballot, write, proposal.requests, levels));
-  }
-  NoteSettled(deciding, ballot, std::move(proposal.recent));
-  co_return absl::OkStatus();
-}
-
-// The notes of the requests need not precede the rows, only the note that the proposal is settled.
-base::Task<absl::Status> Proposer::WriteAll(const Deciding& deciding, const replica::Ballot& ballot,
-                                            const replica::WritePtr& write,
-                                            const std::vector<base::Uuid>& requests,
-                                            const std::vector<ConsistencyLevel>& levels) {
-  std::vector<base::Task<absl::Status>> writes;
-  if (!requests.empty()) {
+  if (!proposal.requests.empty()) {
+    // First: who finds it settled has to find them. So has who repairs the rows of a stale proposal.
     const data::Mutation applied =
-        replica::MakeRequestNotes(*shard_.cluster.state.Get(), deciding.place, requests,
+        replica::MakeRequestNotes(*shard_.cluster.state.Get(), deciding.place, proposal.requests,
                                   ballot.moment, shard_.clock.WallSeconds());
-    writes.push_back(WriteAt(std::make_shared<const replica::Write>(replica::Write::Again(applied)),
-                             QuorumLevelOf(deciding.serial), deciding));
+    THOLOS_CO_RETURN_IF_ERROR(co_await WriteAt(
+        std::make_shared<const replica::Write>(replica::Write::Again(applied)),
+        LevelsToWriteAt(deciding.serial, ConsistencyLevel::kAny, *shard_.cluster.state.Get())[0],
+        deciding));
   }
-  for (const ConsistencyLevel level : levels) writes.push_back(WriteAt(write, level, deciding));
-  for (const absl::Status& status : co_await base::WhenAll(std::move(writes)))
-    THOLOS_CO_RETURN_IF_ERROR(status);
+  for (const ConsistencyLevel level : levels)
+    THOLOS_CO_RETURN_IF_ERROR(co_await WriteAt(write, level, deciding));
+  NoteSettled(deciding, ballot, std::move(proposal.recent));
   co_return absl::OkStatus();
 }
 

@@ -86,6 +86,10 @@ class Proposer {
     data::Partition found;
     data::Timestamp first;
     replica::WritePtr write;
+    // Empty if a quorum promised the ballot. See FastBallotResult::is_unique.
+    std::function<bool()> is_unique = nullptr;
+
+    bool IsUnique() const { return is_unique == nullptr || is_unique(); }
   };
   // What one call of Decide has learnt from its ballots so far.
   struct Attempts {
@@ -113,8 +117,10 @@ class Proposer {
                                                                     const replica::Ballot& ballot,
                                                                     Attempts* attempts);
   // Commits or supersedes the open proposal that a prepare round has found. False: the ballot was lost.
+  // `is_own`: it is, or follows, a proposal of this call.
   base::Task<absl::StatusOr<bool>> Recover(const Deciding& deciding, const replica::Ballot& ballot,
-                                           const Standing& standing, Attempts* attempts);
+                                           const Standing& standing, bool is_own,
+                                           Attempts* attempts);
   // Has a quorum accept an empty proposal, which supersedes all older ones. False: the ballot was lost.
   base::Task<bool> Supersede(const Deciding& deciding, const replica::Ballot& ballot,
                              const Standing& standing, Attempts* attempts);
@@ -130,10 +136,6 @@ class Proposer {
                           Proposal proposal, data::Timestamp* latest);
   base::Task<absl::Status> Write(const Deciding& deciding, const replica::Ballot& ballot,
                                  Proposal proposal, std::vector<ConsistencyLevel> levels);
-  base::Task<absl::Status> WriteAll(const Deciding& deciding, const replica::Ballot& ballot,
-                                    const replica::WritePtr& write,
-                                    const std::vector<base::Uuid>& requests,
-                                    const std::vector<ConsistencyLevel>& levels);
   base::Task<absl::Status> WriteAt(replica::WritePtr write, ConsistencyLevel level,
                                    const Deciding& deciding);
   void NoteSettled(const Deciding& deciding, const replica::Ballot& ballot,
