@@ -11,10 +11,6 @@
 namespace tholos::sstable {
 namespace {
 
-constexpr uint64_t kReadAheadBytes = 512 << 10;
-// A token, an escaped empty key, and the kind.
-constexpr size_t kKeyBytesMin = 8 + 2 + 1;
-
 // Nullptr if it does not end before `end`, or is longer than a length can be.
 const char* TakeLength(const char* p, const char* end, uint64_t* length) {
   if (p == end) return nullptr;
@@ -38,27 +34,28 @@ const char* TakeLength(const char* p, const char* end, uint64_t* length) {
 
 }  // namespace
 
-TableScan::TableScan(std::shared_ptr<const SSTable> table, TokenInterval interval)
+TableScan::TableScan(std::shared_ptr<const SSTable> table, TokenInterval interval,
+                     uint64_t read_ahead_bytes)
     : table_(std::move(table)),
-      interval_(interval),
+      last_head_(static_cast<uint64_t>(interval.last) ^ (uint64_t{1} << 63)),
+      read_ahead_bytes_(read_ahead_bytes),
       start_(TokenStart(interval.first)),
       ended_(table_->metadata().statistics.partitions == 0),
-      root_(table_->root_) {
+      root_(table_->root_),
+      key_(0x80 + 2 * kSlackBytes, '\0') {
   root_.SeekAtOrBefore(start_);
   if (root_.valid()) root_.Previous();  // the first NextPage goes to it
 }
 
-bool TableScan::TryNext() {
+bool TableScan::TryAnyEntry() {
   if (ended_) {
     valid_ = false;
     return true;
   }
   while (next_ != entries_end_) {
     if (!TakeEntry()) return false;
-    if (!begun_ && key_ < start_) continue;
-    begun_ = true;
-    const auto token = static_cast<data::Token>(head_ ^ (uint64_t{1} << 63));
-    valid_ = token <= interval_.last;
+    if (!valid_ && key() < start_) continue;
+    valid_ = head_ <= last_head_;
     ended_ = !valid_;
     return true;
   }
@@ -72,13 +69,14 @@ bool TableScan::TakeEntry() {
   const char* p = TakeLength(next_, entries_end_, &shared);
   if (p != nullptr) p = TakeLength(p, entries_end_, &unshared);
   if (p != nullptr) p = TakeLength(p, entries_end_, &value_size);
-  if (p == nullptr || shared > key_.size() ||
+  if (p == nullptr || shared > key_size_ ||
       unshared + value_size > static_cast<uint64_t>(entries_end_ - p) ||
       shared + unshared < kKeyBytesMin) {
     return Fail("malformed block: entry");
   }
-  key_.resize(shared);
-  key_.append(p, unshared);
+  key_size_ = shared + unshared;
+  if (key_.size() < key_size_ + kSlackBytes) key_.resize(key_size_ + kSlackBytes);
+  std::memcpy(key_.data() + shared, p, unshared);
   value_ = {p + unshared, value_size};
   next_ = p + unshared + value_size;
   head_ = base::LoadBigEndian64(key_.data());
@@ -114,11 +112,21 @@ base::Task<absl::Status> TableScan::NextBlock() {
   if (!entry.ok()) co_return table_->Corrupt("index", 0, base::ToStd(entry.status().message()));
   block_ = entry->handle;
   THOLOS_CO_ASSIGN_OR_RETURN(const std::string_view stored, co_await ReadStored(block_));
-  absl::StatusOr<std::string> payload =
-      UnsealBlock(stored, table_->footer_.file_id, block_.offset, &table_->decompressor_);
-  if (!payload.ok()) co_return Corrupt(base::ToStd(payload.status().message()));
-  payload_ = *std::move(payload);
-  co_return StartBlock();
+  co_return Unseal(stored);
+}
+
+// Blocks share one buffer, but a very large one does not keep it large.
+absl::Status TableScan::Unseal(std::string_view stored) {
+  const absl::StatusOr<SealedBlock> block =
+      CheckSeal(stored, table_->footer_.file_id, block_.offset);
+  if (!block.ok()) return Corrupt(base::ToStd(block.status().message()));
+  const size_t needed = size_t{block->raw_size} + kSlackBytes;
+  if (payload_.size() < needed || payload_.size() > 4 * needed)
+    std::string(needed + needed / 16, '\0').swap(payload_);
+  const absl::Status decompressed = table_->decompressor_.DecompressTo(
+      block->compression, block->data, block->raw_size, payload_.data());
+  if (!decompressed.ok()) return Corrupt(base::ToStd(decompressed.message()));
+  return StartBlock(block->raw_size);
 }
 
 base::Task<absl::Status> TableScan::NextPage() {
@@ -147,15 +155,15 @@ base::Task<absl::Status> TableScan::NextPage() {
   co_return absl::OkStatus();
 }
 
-absl::Status TableScan::StartBlock() {
-  if (payload_.size() < kBlockHeaderBytes) return Corrupt("malformed block: too short");
+absl::Status TableScan::StartBlock(size_t payload_bytes) {
+  if (payload_bytes < kBlockHeaderBytes) return Corrupt("malformed block: too short");
   const uint64_t restarts = base::LoadFixed32(payload_.data());
-  if (restarts == 0 || restarts >= (payload_.size() - kBlockHeaderBytes) / kRestartBytes) {
+  if (restarts == 0 || restarts >= (payload_bytes - kBlockHeaderBytes) / kRestartBytes) {
     return Corrupt("malformed block: count of restarts");
   }
   next_ = payload_.data() + kBlockHeaderBytes + restarts * kRestartBytes;
-  entries_end_ = payload_.data() + payload_.size();
-  key_.clear();
+  entries_end_ = payload_.data() + payload_bytes;
+  key_size_ = 0;
   return absl::OkStatus();
 }
 
@@ -170,7 +178,7 @@ base::Task<absl::StatusOr<std::string_view>> TableScan::ReadStored(BlockHandle h
   if (!ahead) {
     const uint64_t rest = body_bytes - handle.offset;
     const uint64_t length =
-        std::max<uint64_t>(handle.stored_bytes, std::min(rest, kReadAheadBytes));
+        std::max<uint64_t>(handle.stored_bytes, std::min(rest, read_ahead_bytes_));
     THOLOS_CO_ASSIGN_OR_RETURN(ahead_, co_await table_->file_->Read(handle.offset, length));
     ahead_offset_ = handle.offset;
   }
