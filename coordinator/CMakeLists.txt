@@ -66,6 +66,7 @@ tholos_module(coordinator
     write/send.cc
     write/write.cc
     read/scanner.cc
+    read/scan_lane.cc
     decide/fast_ballot.cc
   SEEDED coordinator_impl.cc count/count.cc count/incarnation.cc count/leader.cc decide/decider.cc decide/proposer.cc decide/serial_read.cc
     hints/hint_replayer.cc hints/hint_store.cc read/place_finder.cc read/read_indexed.cc read/read_repair.cc read/read_replicas.cc

@@ -125,6 +125,9 @@ tholos_module(cql
     time_uuid.cc
     token_cursor.cc
     statements/select_scan.cc
+    statements/filtered_read.cc
+    statements/select_by_value.cc
+    statements/value_groups.cc
   DEPS base data ring coordinator cluster
   LIBS
     absl::statusor absl::status absl::strings absl::str_format absl::inlined_vector

@@ -10,6 +10,7 @@ namespace tholos::cql {
 namespace {
 
 constexpr uint8_t kVersion = 1;
+constexpr uint8_t kGroupStateVersion = 2;
 constexpr uint8_t kHasPartition = 1;
 constexpr uint8_t kHasClustering = 2;
 constexpr uint8_t kHasRemaining = 4;
@@ -83,6 +84,26 @@ absl::StatusOr<PagingState> DecodePagingState(std::string_view bytes, uint64_t s
     state.after = data::Position{{static_cast<data::Token>(in.Fixed64()), ""}, {}};
   if (!in.AtEnd()) return bad;
   return state;
+}
+
+std::string EncodeGroupPagingState(const GroupPagingState& state, uint64_t seed) {
+  std::string out;
+  base::PutU8(&out, kGroupStateVersion);
+  base::PutVarint(&out, state.remaining.value_or(0));
+  base::PutBytes(&out, state.after);
+  base::PutFixed64(&out, base::Checksum64(out, seed));
+  return out;
+}
+
+absl::StatusOr<GroupPagingState> DecodeGroupPagingState(std::string_view bytes, uint64_t seed) {
+  base::Reader in(bytes);
+  GroupPagingState state;
+  if (in.U8() != kGroupStateVersion) in.Fail();
+  if (const uint64_t remaining = in.Varint(); remaining > 0) state.remaining = remaining;
+  state.after = ReadKey(in);
+  const uint64_t checksum = base::Checksum64(bytes.substr(0, bytes.size() - in.remaining()), seed);
+  if (in.Fixed64() == checksum && in.AtEnd()) return state;
+  return base::InvalidRequest("the paging state is damaged or belongs to another statement");
 }
 
 }  // namespace tholos::cql

@@ -52,4 +52,17 @@ std::string EncodePagingState(const PagingState& state, uint64_t seed);
 // kInvalid "the paging state is damaged or belongs to another table".
 absl::StatusOr<PagingState> DecodePagingState(std::string_view bytes, uint64_t seed);
 
+// The paging state of a GROUP BY by value (analysis/grouping.h). Its seed is the hash of the
+// statement's text, because the key means nothing to another statement.
+//
+//   version (1 byte): 2 | groups that LIMIT still allows (varint; 0: no limit) |
+//   key (varint length, bytes) | XXH3 of all before it (fixed 64)
+struct GroupPagingState {
+  std::optional<uint64_t> remaining;  // Positive.
+  std::string after;                  // The key of the last group; at most data::kKeyBytesMax.
+};
+std::string EncodeGroupPagingState(const GroupPagingState& state, uint64_t seed);
+// kInvalid "the paging state is damaged or belongs to another statement".
+absl::StatusOr<GroupPagingState> DecodeGroupPagingState(std::string_view bytes, uint64_t seed);
+
 }  // namespace tholos::cql

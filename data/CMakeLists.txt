@@ -71,6 +71,8 @@ tholos_module(data
     scan/aggregator.cc
     scan/exact_sum.cc
     scan/scan.cc
+    scan/group_key.cc
+    scan/partial.cc
   DEPS base
   LIBS PkgConfig::utf8proc
   TESTS

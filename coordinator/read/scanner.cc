@@ -12,27 +12,29 @@
 #include "coordinator/generations.h"
 #include "coordinator/plan_again.h"
 #include "coordinator/read/range_plan.h"
+#include "coordinator/read/scan_lane.h"
 #include "coordinator/read/scan_request.h"
 #include "coordinator/requests.h"
 #include "data/scan/aggregator.h"
+#include "data/scan/partial.h"
 
 namespace tholos::coordinator {
 namespace {
 
 constexpr size_t kScanLanesMax = 64;
-// A lane holds its groups, and those of a step from each replica.
-constexpr int64_t kGroupedLaneBytes = 4 * data::kScanGroupBytes;
-constexpr int64_t kUngroupedLaneBytes = 256 << 10;
+// Lanes whose results are in token order cover about this many steps together. That bounds the work that
+// is lost when the page ends before them.
+constexpr int64_t kScanPageStepsMax = 64;
 // A replica that a spare could replace gets this long for a step.
 constexpr absl::Duration kScanStepPatience = absl::Milliseconds(500);
 constexpr data::Token kLastScanToken = std::numeric_limits<data::Token>::max();
 
-// The tokens in (done, last] are still to be scanned.
-struct ScanLane {
-  data::Token done = 0;
-  data::Token last = 0;
-  std::vector<data::ScanGroup> groups = {};
-};
+// A lane holds its own result, and that of a step from each replica.
+int64_t ScanLaneBytes(data::ScanOutput output) {
+  if (output == data::ScanOutput::kTotal) return 256 << 10;
+  return 4 * (output == data::ScanOutput::kByPartition ? data::kScanGroupBytes
+                                                       : data::kScanResultBytesMax);
+}
 
 uint64_t TokensBetween(data::Token from, data::Token to) {
   return static_cast<uint64_t>(to) - static_cast<uint64_t>(from);
@@ -59,7 +61,7 @@ class Scanner::Run {
   }
 
   // The first step runs alone, because it often completes the page. It also shows how dense groups are.
-  base::Task<absl::StatusOr<ScanPage>> Page(int64_t lane_bytes) {
+  base::Task<absl::StatusOr<ScanPage>> Page() {
     const data::TokenRange& range = command_.range;
     ScanLane all{range.start == range.end ? data::kMinToken : range.start, LastTokenOf(range)};
     if (const std::optional<data::Position>& after = request_.after; after.has_value()) {
@@ -68,38 +70,46 @@ class Scanner::Run {
         THOLOS_CO_RETURN_IF_ERROR(co_await ReadRows(&all, all.done + 1, after));
     }
     const data::Token start = all.done;
+    const base::MonotonicTime began = shard_.clock.Now();
     if (all.done < all.last) THOLOS_CO_RETURN_IF_ERROR(co_await Step(&all));
-    if (all.done < all.last && !IsFull(all))
-      THOLOS_CO_RETURN_IF_ERROR(co_await RunLanes(&all, WidthForPage(all, start), lane_bytes));
-    ScanPage page{.groups = std::move(all.groups), .tombstones = tombstones_};
-    if (all.done < all.last) page.next = StartOfToken(all.done + 1);
-    co_return page;
+    if (MayGoOn(all)) THOLOS_CO_RETURN_IF_ERROR(co_await RunLanes(&all, Width(all, start, began)));
+    if (all.done < all.last) all.page.next = StartOfToken(all.done + 1);
+    co_return std::move(all.page);
   }
+
+  // Groups by value have passed kScanResultBytesMax, so the page is incomplete.
+  bool too_large() const { return too_large_; }
 
  private:
   using Answer = absl::StatusOr<data::ScanResult>;
 
-  bool IsFull(const ScanLane& lane) const {
-    size_t key_bytes = 0;
-    for (const data::ScanGroup& group : lane.groups) key_bytes += group.key.key.size();
-    return data::AreScanGroupsFull(command_, lane.groups, key_bytes);
+  bool wants_rows() const { return command_.output == data::ScanOutput::kRows; }
+  bool MayGoOn(const ScanLane& lane) const {
+    return lane.done < lane.last && !lane.IsFull(command_) && !lane.page.read_until && !too_large_;
   }
 
-  // The number of tokens that probably hold the page's remaining groups, and a quarter more.
-  uint64_t WidthForPage(const ScanLane& all, data::Token start) const {
+  // The number of tokens for the lanes, judging by the first step, which began at `start` and `began`.
+  // In token order they are those that probably hold the rest of the page and a quarter more, as far as
+  // they can be scanned well within the time.
+  uint64_t Width(const ScanLane& all, data::Token start, base::MonotonicTime began) const {
     const uint64_t rest = TokensBetween(all.done, all.last);
-    if (!command_.by_partition || all.groups.empty()) return rest;
-    const __uint128_t each = TokensBetween(start, all.done) / all.groups.size() + 1;
-    const __uint128_t width = each * (command_.groups_max - all.groups.size()) * 5 / 4;
+    if (!command_.is_in_token_order()) return rest;
+    const base::MonotonicTime now = shard_.clock.Now();
+    const int64_t steps = (half_ - now) / std::max(now - began, absl::Microseconds(1));
+    const __uint128_t step = TokensBetween(start, all.done);
+    __uint128_t width =
+        step * static_cast<uint64_t>(std::clamp<int64_t>(steps, 1, kScanPageStepsMax));
+    if (const uint64_t found = all.Found(); found > 0)
+      width = std::min(width, (step / found + 1) * (command_.groups_max - found) * 5 / 4);
     return static_cast<uint64_t>(std::min<__uint128_t>(width, rest));
   }
 
   // Scans equal parts of the next `width` tokens at once. `all` gets them up to the first gap.
-  base::Task<absl::Status> RunLanes(ScanLane* all, uint64_t width, int64_t lane_bytes) {
+  base::Task<absl::Status> RunLanes(ScanLane* all, uint64_t width) {
     const size_t shards = static_cast<size_t>(owner_.deps_.shard_count) * nodes_;
     std::vector<base::Semaphore::Units> memory(1);
     while (memory.size() < std::min<uint64_t>({2 * shards, kScanLanesMax, width})) {
-      base::Semaphore::Units units = owner_.memory_.TryAcquire(lane_bytes);
+      base::Semaphore::Units units = owner_.memory_.TryAcquire(ScanLaneBytes(command_.output));
       if (!units) break;
       memory.push_back(std::move(units));
     }
@@ -107,7 +117,7 @@ class Scanner::Run {
     const auto border = [&](size_t i) {
       return static_cast<data::Token>(all->done + __int128{width} * i / lanes.size());
     };
-    has_answer_ = !all->groups.empty();
+    has_answer_ = wants_rows() || !all->page.groups.empty();
     std::vector<base::Task<absl::Status>> running;
     for (size_t i = 0; i < lanes.size(); ++i) {
       lanes[i] = {border(i), border(i + 1)};
@@ -116,20 +126,20 @@ class Scanner::Run {
     co_await base::WhenAll(std::move(running));
     THOLOS_CO_RETURN_IF_ERROR(error_);
     for (ScanLane& lane : lanes) {
-      data::AppendScanGroups(command_, std::move(lane.groups), &all->groups);
-      all->done = lane.done;
+      all->Append(command_, std::move(lane.page), lane.done);
       if (lane.done < lane.last) break;
     }
     co_return absl::OkStatus();
   }
 
   base::Task<absl::Status> RunLane(ScanLane* lane, bool first) {
-    while (lane->done < lane->last && error_.ok() && !IsFull(*lane)) {
-      has_answer_ |= first && !lane->groups.empty();
+    while (MayGoOn(*lane) && error_.ok() && lane->last <= useful_until_) {
+      has_answer_ |= first && !lane->page.groups.empty();
       if (request_.paged && has_answer_ && shard_.clock.Now() >= half_) break;
       const absl::Status stepped = co_await Step(lane);
       error_.Update(stepped);
     }
+    if (lane->done < lane->last) useful_until_ = std::min(useful_until_, lane->last);
     co_return error_;
   }
 
@@ -140,12 +150,20 @@ class Scanner::Run {
     const absl::StatusOr<ReplicaPlan> plan = PlanStep(&command.range);
     std::vector<data::ScanResult> results;
     if (plan.ok()) results = co_await AskEnough(*plan, &command);
-    if (results.empty()) co_return co_await ReadRows(lane, std::nullopt, std::nullopt);
+    if (results.empty()) {
+      if (!wants_rows()) co_return co_await ReadRows(lane, std::nullopt, std::nullopt);
+      co_return LeaveToCaller(lane, command.range.end);
+    }
     const auto end_of = [&](const auto& result) { return result.end.value_or(command.range.end); };
+    const data::Token nearest = end_of(*std::ranges::min_element(results, {}, end_of));
+    if (std::ranges::any_of(results, &data::ScanResult::too_large)) {
+      too_large_ |= !wants_rows();
+      co_return LeaveToCaller(lane, nearest);
+    }
     const auto agrees = [&](const auto& result) { return Agree(result, results[0]); };
     if (!std::ranges::all_of(results, agrees)) {
       shard_.metrics.digest_mismatches.Add();
-      const data::Token nearest = end_of(*std::ranges::min_element(results, {}, end_of));
+      if (wants_rows()) co_return LeaveToCaller(lane, nearest);
       const data::Token furthest = end_of(*std::ranges::max_element(results, {}, end_of));
       results.clear();
       THOLOS_CO_RETURN_IF_ERROR(co_await ReadRows(lane, nearest, std::nullopt));
@@ -153,10 +171,27 @@ class Scanner::Run {
       co_return absl::OkStatus();
     }
     owner_.steps_.Add();
-    tombstones_ += results[0].tombstones;
-    lane->done = end_of(results[0]);
-    data::AppendScanGroups(command_, std::move(results[0].groups), &lane->groups);
+    data::ScanResult& result = results[0];
+    Append(lane,
+           {.groups = std::move(result.groups),
+            .partitions = std::move(result.partitions),
+            .scanned_rows = result.scanned_rows,
+            .tombstones = result.tombstones},
+           nearest);
     co_return absl::OkStatus();
+  }
+
+  void Append(ScanLane* lane, ScanPage part, data::Token done) {
+    lane->Append(command_, std::move(part), done);
+    too_large_ |= command_.output == data::ScanOutput::kByValue &&
+                  data::ScanGroupsBytes(command_, lane->page.groups) > data::kScanResultBytesMax;
+  }
+
+  // The caller's own reads can end a page inside a partition, so their memory and time are bounded.
+  absl::Status LeaveToCaller(ScanLane* lane, data::Token last) {
+    owner_.fallbacks_.Add();
+    lane->page.read_until = last;
+    return absl::OkStatus();
   }
 
   // Equal aggregates prove nothing: two replicas that each lack another row have the same count.
@@ -210,6 +245,8 @@ class Scanner::Run {
       }
       if (chosen.size() < plan.required()) break;
       Asking asking{.deadline = options_.deadline, .epoch = plan.epoch, .trace = options_.trace};
+      // Half of the time is left for the ordinary reads of the caller.
+      if (wants_rows()) asking.deadline = std::min<base::Deadline>(asking.deadline, half_);
       if (has_spare)
         asking.deadline = std::min(asking.deadline, shard_.clock.Now() + kScanStepPatience);
       std::vector<base::Task<Answer>> calls;
@@ -250,13 +287,14 @@ class Scanner::Run {
                            .after = std::move(after),
                            .now_seconds = command_.now_seconds};
     // Each row of a page may become a group.
-    if (command_.by_partition) read.row_limit /= 1 + command_.aggregates.size();
+    if (command_.output != data::ScanOutput::kTotal)
+      read.row_limit /= 1 + command_.aggregates.size();
     while (true) {
       THOLOS_CO_ASSIGN_OR_RETURN(ReadPage page, co_await owner_.deps_.reader.Read(read, options_));
       THOLOS_CO_RETURN_IF_ERROR(Aggregate(page, read.after, lane));
-      if (!page.next.has_value()) break;
+      if (!page.next.has_value() || too_large_) break;
       read.after = std::move(page.next);
-      if (!last.has_value() || IsFull(*lane))
+      if (!last.has_value() || lane->IsFull(command_))
         read.range.end = std::clamp(read.after->key.token, read.range.start + 1, read.range.end);
     }
     lane->done = read.range.end;
@@ -266,18 +304,15 @@ class Scanner::Run {
   absl::Status Aggregate(const ReadPage& page, const std::optional<data::Position>& after,
                          ScanLane* lane) {
     data::ScanAggregator aggregator(command_);
-    const auto is_live = [&](const data::Cell& cell) { return cell.LiveAt(command_.now_seconds); };
     for (const data::Partition& partition : page.partitions) {
-      aggregator.BeginPartition(partition.key);
-      for (const data::Row& row : partition.rows) THOLOS_RETURN_IF_ERROR(aggregator.AddRow(row));
+      aggregator.BeginPartition(partition.key, partition.static_row);
+      for (const data::Row& row : partition.rows)
+        THOLOS_RETURN_IF_ERROR(aggregator.AddRow(row.clustering, row));
       const bool resumed = after && after->clustering && after->key == partition.key;
-      if (partition.rows.empty() && !resumed && partition.static_row.has_value() &&
-          std::ranges::any_of(partition.static_row->cells, is_live)) {
-        aggregator.AddStaticRowAlone();
-      }
+      if (!resumed) aggregator.EndPartition();
     }
-    tombstones_ += page.tombstones;
-    data::AppendScanGroups(command_, aggregator.TakeGroups(), &lane->groups);
+    too_large_ |= aggregator.IsTooLarge();
+    Append(lane, {.groups = aggregator.TakeGroups(), .tombstones = page.tombstones}, lane->done);
     return absl::OkStatus();
   }
 
@@ -291,7 +326,9 @@ class Scanner::Run {
   std::vector<ring::RangeReplicas> ranges_;  // Of state_.
   size_t nodes_ = 1;
   std::set<ring::NodeId> failed_;
-  uint64_t tombstones_ = 0;
+  // The page ends in the lane with this last token, if not before. Later lanes stop.
+  data::Token useful_until_ = kLastScanToken;
+  bool too_large_ = false;
   bool has_answer_ = false;  // The page will have a group, wherever the lanes stop.
   absl::Status error_;       // The first of any lane.
 };
@@ -300,7 +337,7 @@ Scanner::Scanner(Deps deps)
     : deps_(deps),
       memory_(deps.shard.options.read_bytes_max),
       steps_(deps.metrics.AddCounter("tholos_coordinator_scan_steps_total",
-                                     "Token ranges that replicas aggregated",
+                                     "Token ranges that replicas filtered or aggregated",
                                      {{"shard", base::StrCat(deps.shard_index)}})),
       fallbacks_(deps.metrics.AddCounter("tholos_coordinator_scan_fallbacks_total",
                                          "Token ranges of such scans that were read row by row",
@@ -310,8 +347,7 @@ base::Task<absl::StatusOr<bool>> Scanner::Scan(const ScanRequest& request, Reque
                                                ScanPage* page) {
   ShardContext& shard = deps_.shard;
   const base::Gate::Holder inside = shard.work.requests.Enter();
-  const int64_t lane_bytes = request.command.by_partition ? kGroupedLaneBytes : kUngroupedLaneBytes;
-  const base::Semaphore::Units memory = memory_.TryAcquire(lane_bytes);
+  const base::Semaphore::Units memory = memory_.TryAcquire(ScanLaneBytes(request.command.output));
   const bool known = shard.cluster.holder.Get()->transition().format_level >= data::kScanLevel;
   if (!inside || !memory || !known || IsSerial(options.consistency)) co_return false;
   options.deadline = EffectiveDeadline(shard, options.deadline);
@@ -321,7 +357,8 @@ base::Task<absl::StatusOr<bool>> Scanner::Scan(const ScanRequest& request, Reque
   // A page that overlaps a TRUNCATE begins again, so it never adds old rows to new ones.
   for (int followed = 0; followed <= kTruncationsFollowedMax; ++followed) {
     Run run(*this, request, table, options);
-    result = co_await run.Page(lane_bytes);
+    result = co_await run.Page();
+    if (run.too_large()) co_return false;
     if (!FollowTruncation(shard.cluster, &table)) break;
   }
   // A failure was counted by the read that reported it.

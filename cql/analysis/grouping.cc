@@ -4,6 +4,7 @@
 
 #include "base/coding.h"
 #include "base/status_macros.h"
+#include "data/scan/group_key.h"
 
 namespace tholos::cql {
 namespace {
@@ -97,6 +98,27 @@ absl::StatusOr<Grouping> Grouping::Analyze(const std::vector<Selector>& terms,
   return grouping;
 }
 
+absl::StatusOr<Grouping> Grouping::AnalyzeByValue(const std::vector<Selector>& terms,
+                                                  const data::TableSchema& table,
+                                                  AnalysisContext* context) {
+  Grouping grouping;
+  SelectorAnalysis analysis(table, context);
+  for (const Selector& term : terms) {
+    if (const auto* call = std::get_if<FunctionCall>(&term.value)) {
+      THOLOS_RETURN_IF_ERROR(ColumnOf(*call).status());
+    } else if (!std::holds_alternative<Identifier>(term.value)) {
+      return ErrorAt(term.position(), "GROUP BY takes columns and floor() of a column, got ",
+                     ToCql(term));
+    }
+    THOLOS_ASSIGN_OR_RETURN(AnalyzedSelector value, analysis.Analyze(term));
+    if (value.aggregate) return ErrorAt(term.position(), "GROUP BY takes no aggregates");
+    grouping.values_.push_back(std::move(value));
+  }
+  grouping.value_columns_ = analysis.columns();
+  grouping.operands_ = analysis.TakeOperands();
+  return grouping;
+}
+
 absl::StatusOr<Evaluation> Grouping::Bind(Request& request) const {
   Evaluation evaluation{
       .functions = {request.wall_micros, request.services->random, request.services->time_uuids}};
@@ -121,6 +143,15 @@ absl::StatusOr<std::string> Grouping::KeyOf(Evaluation& evaluation) const {
   base::PutU8(&key, value->has_value() ? 1 : 0);
   if (*value) base::PutBytes(&key, **value);
   return key;
+}
+
+absl::Status Grouping::ValueKeyOf(Evaluation& evaluation, std::string* key) const {
+  key->clear();
+  for (const AnalyzedSelector& term : values_) {
+    THOLOS_ASSIGN_OR_RETURN(const data::Value value, term.expression->Evaluate(evaluation));
+    data::AppendGroupKeyPart(term.type, value, key);
+  }
+  return absl::OkStatus();
 }
 
 }  // namespace tholos::cql

@@ -1,6 +1,7 @@
 #include "cql/analysis/selection.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "base/status_macros.h"
@@ -54,6 +55,11 @@ absl::StatusOr<Selection> Selection::Analyze(const SelectStatement& statement,
   selection.operands_ = analysis.TakeOperands();
   selection.aggregates_ = analysis.TakeAggregates();
   selection.columns_ = analysis.columns();
+  std::set<data::ColumnId> ids;
+  for (const ColumnRef& column : selection.columns_) {
+    if (!column.column->is_key()) ids.insert(column.index);
+  }
+  selection.cell_columns_.assign(ids.begin(), ids.end());
   return selection;
 }
 
@@ -73,11 +79,11 @@ const ColumnRef* Selection::FirstOutside(ColumnKind a, ColumnKind b) const {
   return found == columns_.end() ? nullptr : &*found;
 }
 
-bool Selection::Selects(ColumnKind kind, uint32_t index) const {
-  return std::any_of(items_.begin(), items_.end(), [&](const Item& item) {
+size_t Selection::TimesSelected(ColumnKind kind, uint32_t index) const {
+  return static_cast<size_t>(std::ranges::count_if(items_, [&](const Item& item) {
     const std::optional<ColumnRef>& column = item.selector.column;
     return column && column->kind == kind && column->index == index;
-  });
+  }));
 }
 
 std::vector<ColumnRef> Selection::PlainColumns() const {
@@ -139,6 +145,7 @@ Group::Group(const Selection& selection) : selection_(selection) { Reset(); }
 
 void Group::Reset() {
   rows_ = 0;
+  first_bytes_ = 0;
   first_ = RowView();
   accumulators_.clear();
   for (const AggregateCall& call : selection_.aggregates()) {
@@ -148,19 +155,33 @@ void Group::Reset() {
 
 void Group::KeepFirst(const RowView& view) {
   first_ = view;
-  const auto keep = [](auto* copy, const auto*& pointer) {
-    if (pointer == nullptr) return;
-    *copy = *pointer;
-    if constexpr (requires { copy->value(); }) {
-      pointer = &copy->value();
-    } else {
-      pointer = copy;
-    }
+  const auto keep_key = [this](auto* copy, const std::vector<std::string>*& values) {
+    if (values == nullptr) return;
+    *copy = *values;
+    values = copy;
+    for (const std::string& value : *copy) first_bytes_ += sizeof(value) + value.size();
   };
-  keep(&partition_, first_.partition);
-  keep(&clustering_, first_.clustering);
-  keep(&static_row_, first_.static_row);
-  keep(&row_, first_.row);
+  const auto keep_row = [this](std::optional<data::Row>* copy, const data::Row*& row) {
+    if (row == nullptr) return;
+    std::vector<data::Cell>& cells = copy->emplace().cells;
+    for (const data::Cell& cell : row->cells) {
+      if (std::ranges::binary_search(selection_.cell_columns(), cell.column)) cells.push_back(cell);
+    }
+    row = &**copy;
+    first_bytes_ += data::ApproximateBytes(*row) - sizeof(data::Row);
+  };
+  keep_key(&partition_, first_.partition);
+  keep_key(&clustering_, first_.clustering);
+  keep_row(&static_row_, first_.static_row);
+  keep_row(&row_, first_.row);
+}
+
+size_t Group::bytes() const {
+  // The largest accumulator, with the pointer to it.
+  constexpr size_t kAccumulatorBytes = 96;
+  size_t bytes = sizeof(Group) + first_bytes_;
+  for (const auto& each : accumulators_) bytes += kAccumulatorBytes + each->HeapBytes();
+  return bytes;
 }
 
 absl::Status Group::Add(Evaluation& evaluation) {

@@ -24,12 +24,17 @@ class Selection {
   const std::vector<AggregateCall>& aggregates() const { return aggregates_; }
   // One element for each use of a column, also inside aggregates.
   const std::vector<ColumnRef>& columns() const { return columns_; }
+  // The static and regular columns among them, each once and in ascending order.
+  const std::vector<data::ColumnId>& cell_columns() const { return cell_columns_; }
   // With JSON, one: "[json]".
   std::vector<ResultColumn> ResultColumns() const;
   // The first column used, anywhere, that is of neither kind; nullptr if there is none.
   const ColumnRef* FirstOutside(data::ColumnKind a, data::ColumnKind b) const;
   // The column is selected as it is.
-  bool Selects(data::ColumnKind kind, uint32_t index) const;
+  bool Selects(data::ColumnKind kind, uint32_t index) const {
+    return TimesSelected(kind, index) > 0;
+  }
+  size_t TimesSelected(data::ColumnKind kind, uint32_t index) const;
 
   // The selected columns, if each is selected as it is; otherwise empty.
   std::vector<ColumnRef> PlainColumns() const;
@@ -54,6 +59,7 @@ class Selection {
   std::vector<Operand> operands_;
   std::vector<AggregateCall> aggregates_;
   std::vector<ColumnRef> columns_;
+  std::vector<data::ColumnId> cell_columns_;
 };
 
 // One group of rows on its way to one row of the result. Columns beside aggregates are those of the
@@ -63,6 +69,8 @@ class Group {
   explicit Group(const Selection& selection);
 
   bool empty() const { return rows_ == 0; }
+  // An estimate of its memory.
+  size_t bytes() const;
   // The row of evaluation.view.
   absl::Status Add(Evaluation& evaluation);
   // Then it is empty again.
@@ -75,7 +83,8 @@ class Group {
   const Selection& selection_;
   std::vector<std::unique_ptr<Accumulator>> accumulators_;
   uint64_t rows_ = 0;
-  // The first row, copied.
+  // The first row, with the cells that the selection uses.
+  size_t first_bytes_ = 0;
   RowView first_;
   std::vector<std::string> partition_;
   std::vector<std::string> clustering_;

@@ -47,6 +47,7 @@ class ExtremeAccumulator final : public Accumulator {
     return absl::OkStatus();
   }
   absl::StatusOr<data::Value> Finish() override { return best_; }
+  size_t HeapBytes() const override { return best_ ? best_->capacity() : 0; }
 
  private:
   const DataType type_;
@@ -98,6 +99,7 @@ class FloatAccumulator final : public Accumulator {
     if (type_ == TypeId::kFloat) return data::Value(data::EncodeFloat(static_cast<float>(sum)));
     return data::Value(data::EncodeDouble(sum));
   }
+  size_t HeapBytes() const override { return data::ExactSum::kHeapBytes; }
 
  private:
   const TypeId type_;
@@ -133,6 +135,7 @@ class BigAccumulator final : public Accumulator {
     }
     return data::Value(EncodeNumber(type_, result));
   }
+  size_t HeapBytes() const override { return sum_.unscaled.ToTwosComplement().size(); }
 
  private:
   const TypeId type_;

@@ -28,6 +28,8 @@ class Accumulator {
   virtual ~Accumulator() = default;
   virtual absl::Status Add(std::span<const data::Value> arguments) = 0;
   virtual absl::StatusOr<data::Value> Finish() = 0;
+  // The memory that it holds outside the object itself.
+  virtual size_t HeapBytes() const { return 0; }
 };
 
 // One overload. Immutable.

@@ -64,16 +64,19 @@ base::Task<absl::StatusOr<bool>> Answer::MayGrow() {
     if (sorts()) co_return CannotPage();
     co_return false;
   }
-  if (room_ == nullptr) {
-    room_ = std::make_shared<UnpagedRoom::Share>(request_.services->unpaged_room);
-    out_->room = room_;
-  }
   // For what is there already, and for as much as a page has.
   const size_t more = std::max(bytes(), bytes_max_) - bytes_max_ +  // one row may be large
                       request_.services->limits.page_bytes_max;
-  THOLOS_CO_RETURN_IF_ERROR(co_await room_->Take(more, request_.routing.deadline));
+  THOLOS_CO_RETURN_IF_ERROR(co_await Reserve(more));
+  out_->room = room_;
   bytes_max_ += more;
   co_return true;
+}
+
+base::Task<absl::Status> Answer::Reserve(size_t bytes) {
+  if (room_ == nullptr)
+    room_ = std::make_shared<UnpagedRoom::Share>(request_.services->unpaged_room);
+  return room_->Take(bytes, request_.routing.deadline);
 }
 
 bool Answer::IsBefore(const Row& a, const Row& b) const {

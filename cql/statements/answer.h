@@ -47,6 +47,8 @@ class Answer {
   // This tells whether a full answer goes on all the same. kInvalid or kOverloaded means that it
   // has to, and cannot.
   base::Task<absl::StatusOr<bool>> MayGrow();
+  // Counts other memory of the statement with that of unpaged results, as UnpagedRoom::Share::Take.
+  base::Task<absl::Status> Reserve(size_t bytes);
   // How many rows to ask for, where there are so many.
   uint32_t RowsWanted() const;
   // It ends with the last row only.

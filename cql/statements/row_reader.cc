@@ -75,6 +75,13 @@ base::Task<absl::StatusOr<coordinator::ReadPage>> RowReader::Find(data::ReadComm
   co_return co_await coordinator.Read(std::move(command), request_.routing);
 }
 
+base::Task<absl::StatusOr<coordinator::ReadPage>> RowReader::FetchFiltered(uint32_t rows) {
+  data::ReadCommand command = NextCommand(rows);
+  const bool all_match = options_.at_replicas->filter_count() == options_.filters.size();
+  const uint32_t wanted = all_match ? rows : command.row_limit;
+  return options_.at_replicas->Fetch(request_, std::move(command), wanted, &considered_);
+}
+
 base::Task<absl::StatusOr<bool>> RowReader::Read(uint32_t rows, Taker take) {
   if (options_.by_key && state_.key_index >= options_.keys.size()) done_ = true;
   if (done_) co_return false;
@@ -104,7 +111,8 @@ base::Task<absl::StatusOr<bool>> RowReader::Read(uint32_t rows, Taker take) {
     if (!taken.ok()) co_return taken;
     co_return !done_;
   }
-  absl::StatusOr<coordinator::ReadPage> page = co_await Fetch(NextCommand(rows));
+  absl::StatusOr<coordinator::ReadPage> page =
+      co_await (options_.at_replicas ? FetchFiltered(rows) : Fetch(NextCommand(rows)));
   if (IsTimeout(page.status())) co_return TooLate(page.status());
   if (!page.ok()) co_return page.status();
   const absl::StatusOr<bool> whole = TakePage(*std::move(page), take);

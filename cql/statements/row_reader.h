@@ -22,6 +22,7 @@
 #include "cql/analysis/restrictions.h"
 #include "cql/paging.h"
 #include "cql/plan.h"
+#include "cql/statements/filtered_read.h"
 #include "data/read.h"
 
 namespace tholos::cql {
@@ -36,6 +37,8 @@ struct RowReaderOptions {
   std::vector<BoundFilter> filters;
   // Only what this finds; of a range whatever the slices are.
   std::optional<coordinator::IndexCondition> index;
+  // If set, the replicas apply filters to the range and return only some columns.
+  std::optional<FilteredRead> at_replicas;
   // Everything may be read instead, while the index is not there yet.
   bool may_scan = false;
   std::optional<uint32_t> per_partition_limit;
@@ -88,6 +91,7 @@ class RowReader {
   base::Task<absl::StatusOr<coordinator::ReadPage>> Fetch(data::ReadCommand command,
                                                           bool ahead = false);
   base::Task<absl::StatusOr<coordinator::ReadPage>> Find(data::ReadCommand command);
+  base::Task<absl::StatusOr<coordinator::ReadPage>> FetchFiltered(uint32_t rows);
   absl::StatusOr<bool> TakePage(coordinator::ReadPage page, Taker take);
   absl::Status TakeAhead(std::vector<absl::StatusOr<coordinator::ReadPage>> pages, Taker take);
   absl::StatusOr<Taken> TakePartition(const data::Partition& partition, Taker take);

@@ -29,11 +29,7 @@ class SelectAnalysis {
     THOLOS_RETURN_IF_ERROR(AnalyzeLimits());
     THOLOS_RETURN_IF_ERROR(CheckDistinct());
     THOLOS_RETURN_IF_ERROR(AnalyzeOrder());
-    if (!statement_.group_by.empty()) {
-      THOLOS_ASSIGN_OR_RETURN(spec_.grouping,
-                              Grouping::Analyze(statement_.group_by, *table_, spec_.where,
-                                                statement_.distinct, context_));
-    }
+    THOLOS_RETURN_IF_ERROR(AnalyzeGrouping());
     const bool may_filter = statement_.allow_filtering || IsSystemTable(*table_);
     spec_.may_filter = may_filter;
     if (!may_filter) THOLOS_RETURN_IF_ERROR(spec_.where.needs_filtering());
@@ -69,6 +65,21 @@ class SelectAnalysis {
     THOLOS_ASSIGN_OR_RETURN(*out,
                             AnalyzeInteger(term, name, data::TypeId::kInt, *table_, context_));
     return absl::OkStatus();
+  }
+
+  absl::Status AnalyzeGrouping() {
+    const std::vector<Selector>& terms = statement_.group_by;
+    if (terms.empty()) return absl::OkStatus();
+    absl::StatusOr<Grouping> grouping =
+        Grouping::Analyze(terms, *table_, spec_.where, statement_.distinct, context_);
+    if (!grouping.ok() && statement_.allow_filtering && !statement_.distinct)
+      grouping = Grouping::AnalyzeByValue(terms, *table_, context_);
+    THOLOS_ASSIGN_OR_RETURN(spec_.grouping, std::move(grouping));
+    const bool ordered = !statement_.order_by.empty();
+    if (!spec_.grouping->is_by_value() || !(ordered || statement_.per_partition_limit))
+      return absl::OkStatus();
+    return ErrorAt(terms[0].position(), ordered ? "ORDER BY" : "PER PARTITION LIMIT",
+                   " is only supported with a GROUP BY on a prefix of the PRIMARY KEY");
   }
 
   absl::Status CheckDistinct() {

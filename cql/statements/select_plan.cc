@@ -63,6 +63,7 @@ base::Task<absl::Status> SelectPlan::Execute(Request& request) const {
   if (*reading == nullptr) return base::Task<absl::Status>::Ready(absl::OkStatus());
   if (spec_.nearest) return ReadNearest(*std::move(reading));
   if (!makes_groups()) return ReadRows(*std::move(reading));
+  if (groups_by_value()) return GroupByValue(*std::move(reading));
   data::ScanCommand scan;
   if (PlanScan(**reading, &scan)) return ScanGroups(*std::move(reading), std::move(scan));
   return ReadGroups(*std::move(reading));
@@ -84,7 +85,7 @@ absl::StatusOr<SelectPlan::ReadingPtr> SelectPlan::Begin(Request& request) const
     options.keys.clear();
     return reading;
   }
-  if (request.paging_state.empty() || makes_one_row()) return reading;
+  if (request.paging_state.empty() || makes_one_row() || groups_by_value()) return reading;
   THOLOS_ASSIGN_OR_RETURN(const bool rows_left, FitToStatement(options, &start));
   return rows_left ? std::move(reading) : ReadingPtr();
 }
@@ -94,7 +95,7 @@ absl::Status SelectPlan::Start(Request& request, PagingState* start) const {
   THOLOS_ASSIGN_OR_RETURN(const std::optional<uint32_t> limit,
                           Limit(spec_.limit, "LIMIT", request));
   if (makes_one_row()) return absl::OkStatus();
-  if (!request.paging_state.empty()) {
+  if (!request.paging_state.empty() && !groups_by_value()) {
     auto state = DecodePagingState(request.paging_state, PagingSeed(*spec_.table));
     if (!state.ok()) state = DecodePagingState(request.paging_state, spec_.statement_hash);
     THOLOS_ASSIGN_OR_RETURN(*start, std::move(state));
@@ -152,6 +153,7 @@ absl::StatusOr<bool> SelectPlan::SetReaderOptions(Request& request,
 }
 
 base::Task<absl::Status> SelectPlan::ReadRows(ReadingPtr reading) const {
+  PlanFilteredRead(*reading);
   RowReader& reader = reading->reader;
   Evaluation& evaluation = reading->evaluation;
   Answer& answer = reading->answer;
@@ -195,6 +197,7 @@ base::Task<absl::Status> SelectPlan::ReadRows(ReadingPtr reading) const {
 }
 
 base::Task<absl::Status> SelectPlan::ReadGroups(ReadingPtr reading) const {
+  PlanFilteredRead(*reading);
   RowReader& reader = reading->reader;
   Answer& answer = reading->answer;
   std::optional<uint64_t> limit;

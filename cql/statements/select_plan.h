@@ -17,6 +17,8 @@
 
 namespace tholos::cql {
 
+class ValueGroups;
+
 class SelectPlan final : public Plan {
  public:
   // ORDER BY v ANN OF: select_nearest.cc.
@@ -50,6 +52,7 @@ class SelectPlan final : public Plan {
 
  private:
   bool makes_groups() const { return spec_.grouping || spec_.selection.has_aggregates(); }
+  bool groups_by_value() const { return spec_.grouping && spec_.grouping->is_by_value(); }
   // One row over everything: there are no pages of it.
   bool makes_one_row() const { return !spec_.grouping && spec_.selection.has_aggregates(); }
 
@@ -81,6 +84,14 @@ class SelectPlan final : public Plan {
   bool PlanScan(Reading& reading, data::ScanCommand* command) const;
   base::Task<absl::Status> ScanGroups(ReadingPtr reading, data::ScanCommand command) const;
   absl::Status AppendScanGroup(Reading& reading, const data::ScanGroup& group) const;
+  absl::Status AppendValueGroup(Reading& reading, const data::ScanCommand& command,
+                                const data::ScanGroup& group) const;
+  // Has the replicas apply those filters of the reader that they can.
+  void PlanFilteredRead(Reading& reading) const;
+  // select_by_value.cc.
+  base::Task<absl::Status> GroupByValue(ReadingPtr reading) const;
+  base::Task<absl::Status> ReadValueGroups(Reading& reading, ValueGroups* groups) const;
+  absl::Status SetGroupPagingState(Reading& reading, const GroupPagingState& state) const;
   void SetPagingState(Reading& reading) const;
   void WarnOfTombstones(const Reading& reading) const;
 

@@ -1,5 +1,6 @@
-// SELECT with aggregates that the replicas compute (docs/internals/scans.md).
+// SELECT with filters and aggregates that the replicas compute (docs/internals/scans.md).
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "base/status_macros.h"
@@ -8,6 +9,7 @@
 #include "cql/functions/registry.h"
 #include "cql/statements/select_plan.h"
 #include "cql/system_tables.h"
+#include "data/scan/group_key.h"
 
 namespace tholos::cql {
 namespace {
@@ -68,23 +70,80 @@ data::Value ValueOfPartial(const Function& function, const data::PartialAggregat
                                       : data::EncodeDouble(sum);
 }
 
+// Replicas return a group's values only as its key, which does not keep the form of equal numbers.
+bool SetScanGroupBy(const Grouping& grouping, data::ScanCommand* command) {
+  using enum data::TypeId;
+  for (const AnalyzedSelector& term : grouping.values()) {
+    const auto column = term.column.has_value() ? ScanColumnOf(*term.column) : std::nullopt;
+    const data::TypeId type = term.type.id();
+    if (!column || !term.type.is_simple() || type == kCounter || type == kDecimal ||
+        type == kVarint)
+      return false;
+    // A repeated column changes neither the groups nor their order, but it would change their keys.
+    if (std::ranges::count(command->group_by, column->id, &data::ScanColumn::id) != 0) return false;
+    command->group_by.push_back(*column);
+  }
+  return command->group_by.size() <= data::kScanTermsMax;
+}
+
+// Any other use of a column would need the group's first row.
+bool UsesOnlyAggregatesAndGroupKey(const Selection& selection, const data::ScanCommand& command) {
+  size_t allowed = 0;
+  for (const AggregateCall& call : selection.aggregates()) allowed += call.column ? 1 : 0;
+  for (const data::ScanColumn& column : command.group_by)
+    allowed += selection.TimesSelected(data::ColumnKind::kRegular, column.id);
+  if (command.output == data::ScanOutput::kByPartition) {
+    allowed += static_cast<size_t>(
+        std::ranges::count(selection.columns(), data::ColumnKind::kPartitionKey, &ColumnRef::kind));
+  }
+  return selection.columns().size() == allowed;
+}
+
+// A command without filters and aggregates, if the statement reads whole partitions of a token range.
+std::optional<data::ScanCommand> RangeScanOf(const SelectPlan::Spec& spec,
+                                             const RowReaderOptions& options,
+                                             const Request& request) {
+  if (options.by_key || options.index || spec.where.restricts_clustering() ||
+      IsSystemTable(*spec.table)) {
+    return std::nullopt;
+  }
+  data::ScanCommand command{
+      .table = spec.table->id, .range = options.range, .now_seconds = request.wall_seconds()};
+  command.rows_max = std::min(command.rows_max, request.services->limits.filtered_rows_max);
+  return command;
+}
+
+absl::Status AppendScanRow(const Selection& selection, const data::ScanGroup& group,
+                           const RowView& view, Evaluation& evaluation, RowsResult* out) {
+  evaluation.slots.clear();
+  for (size_t i = 0; i < group.aggregates.size(); ++i) {
+    evaluation.slots.push_back(
+        ValueOfPartial(*selection.aggregates()[i].function, group.aggregates[i]));
+  }
+  evaluation.view = &view;
+  absl::Status appended = selection.AppendRow(evaluation, out);
+  evaluation.view = nullptr;
+  return appended;
+}
+
 }  // namespace
 
 bool SelectPlan::PlanScan(Reading& reading, data::ScanCommand* command) const {
   const RowReaderOptions& options = reading.reader.options();
   const std::vector<AggregateCall>& calls = spec_.selection.aggregates();
-  if (options.by_key || options.index || options.per_partition_limit || spec_.distinct ||
-      spec_.where.restricts_clustering() || IsSystemTable(*spec_.table) ||
-      (spec_.grouping && !spec_.grouping->is_by_partition()) ||
+  std::optional<data::ScanCommand> scan = RangeScanOf(spec_, options, reading.request);
+  if (!scan || options.per_partition_limit || spec_.distinct ||
       std::max(calls.size(), options.filters.size()) > data::kScanTermsMax) {
     return false;
   }
-  *command = {.table = spec_.table->id,
-              .range = options.range,
-              .now_seconds = reading.request.wall_seconds(),
-              .by_partition = spec_.grouping.has_value()};
-  command->rows_max =
-      std::min(command->rows_max, reading.request.services->limits.filtered_rows_max);
+  *command = *std::move(scan);
+  if (spec_.grouping) {
+    command->output =
+        groups_by_value() ? data::ScanOutput::kByValue : data::ScanOutput::kByPartition;
+    const bool supported = groups_by_value() ? SetScanGroupBy(*spec_.grouping, command)
+                                             : spec_.grouping->is_by_partition();
+    if (!supported) return false;
+  }
   for (const BoundFilter& bound : options.filters) {
     std::optional<data::ScanFilter> filter = ScanFilterOf(bound);
     if (!filter.has_value()) return false;
@@ -95,11 +154,45 @@ bool SelectPlan::PlanScan(Reading& reading, data::ScanCommand* command) const {
     if (!aggregate.has_value()) return false;
     command->aggregates.push_back(*std::move(aggregate));
   }
-  // Any other use of a column would need the group's first row.
-  const auto uses = std::ranges::count_if(spec_.selection.columns(), [&](const ColumnRef& column) {
-    return !command->by_partition || column.kind != data::ColumnKind::kPartitionKey;
-  });
-  return uses == std::ranges::count_if(calls, [](const auto& call) { return !!call.column; });
+  return UsesOnlyAggregatesAndGroupKey(spec_.selection, *command);
+}
+
+void SelectPlan::PlanFilteredRead(Reading& reading) const {
+  RowReaderOptions& options = reading.reader.options();
+  if (options.filters.empty()) return;
+  std::optional<data::ScanCommand> command = RangeScanOf(spec_, options, reading.request);
+  if (!command.has_value()) return;
+  const std::vector<data::ColumnId>& selected = spec_.selection.cell_columns();
+  std::set<data::ColumnId> projection(selected.begin(), selected.end());
+  const auto project = [&projection](const std::vector<ColumnRef>& columns) {
+    for (const ColumnRef& column : columns) {
+      if (!column.column->is_key()) projection.insert(column.index);
+    }
+  };
+  if (spec_.grouping) project(spec_.grouping->value_columns());
+  for (const BoundFilter& bound : options.filters) {
+    project(bound.columns);
+    std::optional<data::ScanFilter> filter = ScanFilterOf(bound);
+    if (filter.has_value() && command->filters.size() < data::kScanTermsMax)
+      command->filters.push_back(*std::move(filter));
+  }
+  if (command->filters.empty()) return;
+  command->output = data::ScanOutput::kRows;
+  command->projection.assign(projection.begin(), projection.end());
+  options.at_replicas.emplace(*std::move(command));
+}
+
+absl::Status SelectPlan::AppendValueGroup(Reading& reading, const data::ScanCommand& command,
+                                          const data::ScanGroup& group) const {
+  data::Row row;
+  std::string_view key = group.key.key;
+  for (const data::ScanColumn& column : command.group_by) {
+    THOLOS_ASSIGN_OR_RETURN(data::Value value, data::TakeGroupKeyPart(column.type, &key));
+    if (value) row.cells.push_back(data::Cell::Value(column.id, 0, *std::move(value)));
+  }
+  std::ranges::sort(row.cells, {}, &data::Cell::column);
+  return AppendScanRow(spec_.selection, group, {.row = &row, .now_seconds = command.now_seconds},
+                       reading.evaluation, reading.answer.next());
 }
 
 absl::Status SelectPlan::AppendScanGroup(Reading& reading, const data::ScanGroup& group) const {
@@ -109,21 +202,14 @@ absl::Status SelectPlan::AppendScanGroup(Reading& reading, const data::ScanGroup
     THOLOS_ASSIGN_OR_RETURN(key, data::DecodePartitionKey(*spec_.table, group.key.key));
     view.partition = &key;
   }
-  Evaluation& evaluation = reading.evaluation;
-  evaluation.slots.clear();
-  for (size_t i = 0; i < group.aggregates.size(); ++i) {
-    evaluation.slots.push_back(
-        ValueOfPartial(*spec_.selection.aggregates()[i].function, group.aggregates[i]));
-  }
-  evaluation.view = &view;
-  absl::Status appended = spec_.selection.AppendRow(evaluation, reading.answer.next());
-  evaluation.view = nullptr;
+  THOLOS_RETURN_IF_ERROR(
+      AppendScanRow(spec_.selection, group, view, reading.evaluation, reading.answer.next()));
   reading.answer.Added(nullptr);
   PagingState& state = reading.reader.state();
   state.after = data::Position{group.key, std::nullopt};
   state.partition_rows = 0;
   if (state.remaining) --*state.remaining;
-  return appended;
+  return absl::OkStatus();
 }
 
 base::Task<absl::Status> SelectPlan::ScanGroups(ReadingPtr reading,

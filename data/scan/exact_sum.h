@@ -15,6 +15,9 @@ namespace tholos::data {
 
 class ExactSum {
  public:
+  // The memory of the digits, with the allocator's overhead.
+  static constexpr size_t kHeapBytes = 576;
+
   void Add(double term);
   void Add(const ExactSum& other);
   // The sum, rounded once to the nearest double. NaN if a term was NaN or both infinities were added.

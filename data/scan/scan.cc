@@ -4,11 +4,20 @@
 #include <limits>
 
 #include "base/coding.h"
+#include "data/codec.h"
 
 namespace tholos::data {
 namespace {
 
 constexpr uint8_t kScanCodecVersion = 1;
+constexpr uint8_t kScanVersionWithRows = 2;  // Of results.
+
+// The first nodes of format level 9 know only the first two flags, and reject commands with others.
+constexpr uint8_t kScanByPartitionFlag = 0x01;
+constexpr uint8_t kScanDigestFlag = 0x02;
+constexpr uint8_t kScanByValueFlag = 0x04;
+constexpr uint8_t kScanRowsFlag = 0x08;
+constexpr uint8_t kScanOutputFlags[] = {0, kScanByPartitionFlag, kScanByValueFlag, kScanRowsFlag};
 
 void PutScanColumn(const ScanColumn& column, std::string* out) {
   base::PutVarint(out, column.id);
@@ -45,6 +54,50 @@ PartialAggregate TakePartialAggregate(const DataType& type, base::Reader* in) {
   return partial;
 }
 
+void PutScanOutput(const ScanCommand& command, std::string* out) {
+  if (command.output == ScanOutput::kByValue) {
+    base::PutVarint(out, command.group_by.size());
+    for (const ScanColumn& column : command.group_by) PutScanColumn(column, out);
+    base::PutBytes(out, command.groups_after);
+  } else if (command.output == ScanOutput::kRows) {
+    base::PutVarint(out, command.projection.size());
+    for (const ColumnId id : command.projection) base::PutVarint(out, id);
+  }
+}
+
+void TakeScanOutput(uint8_t flags, base::Reader* in, ScanCommand* command) {
+  const auto* flag = std::ranges::find(kScanOutputFlags, flags & ~kScanDigestFlag);
+  if (flag == std::end(kScanOutputFlags)) return in->Fail();
+  command->output = static_cast<ScanOutput>(flag - kScanOutputFlags);
+  if (command->output == ScanOutput::kByValue) {
+    command->group_by.resize(TakeScanTermCount(in));
+    for (ScanColumn& column : command->group_by) column = TakeScanColumn(in);
+    command->groups_after = in->Bytes();
+    if (command->group_by.empty() || command->groups_max == 0) in->Fail();
+  } else if (command->output == ScanOutput::kRows) {
+    command->projection.resize(in->Count(1));
+    for (ColumnId& id : command->projection) id = static_cast<ColumnId>(in->Varint());
+    const bool sorted = std::ranges::is_sorted(command->projection);
+    if (!sorted || command->filters.empty() || !command->aggregates.empty()) in->Fail();
+  }
+}
+
+void TakeScanRows(const ScanCommand& command, base::Reader* in, ScanResult* result) {
+  result->too_large = in->U8() != 0;
+  result->scanned_rows = in->Varint();
+  const bool has_rows = command.output == ScanOutput::kRows;
+  if (!has_rows && command.output != ScanOutput::kByValue) in->Fail();
+  for (size_t left = in->Count(1); left > 0 && in->ok(); --left) {
+    Partition partition;
+    if (!has_rows || !DecodePartition(in, &partition).ok() || partition.rows.empty() ||
+        !command.range.Contains(partition.key.token) ||
+        (!result->partitions.empty() && partition.key <= result->partitions.back().key)) {
+      return in->Fail();
+    }
+    result->partitions.push_back(std::move(partition));
+  }
+}
+
 }  // namespace
 
 bool ScanAggregate::IsSupported() const {
@@ -64,7 +117,8 @@ std::string EncodeScanCommand(const ScanCommand& command) {
   base::PutSignedVarint(&out, command.range.start);
   base::PutSignedVarint(&out, command.range.end);
   base::PutSignedVarint(&out, command.now_seconds);
-  base::PutU8(&out, (command.by_partition ? 1 : 0) | (command.wants_digest ? 2 : 0));
+  base::PutU8(&out, kScanOutputFlags[static_cast<size_t>(command.output)] |
+                        (command.wants_digest ? kScanDigestFlag : 0));
   base::PutVarint(&out, command.rows_max);
   base::PutVarint(&out, command.groups_max);
   base::PutVarint(&out, command.filters.size());
@@ -79,6 +133,7 @@ std::string EncodeScanCommand(const ScanCommand& command) {
     base::PutU8(&out, static_cast<uint8_t>(aggregate.kind));
     PutScanColumn(aggregate.column, &out);
   }
+  PutScanOutput(command, &out);
   return out;
 }
 
@@ -90,8 +145,7 @@ absl::StatusOr<ScanCommand> DecodeScanCommand(std::string_view bytes) {
   command.range = {in.SignedVarint(), in.SignedVarint()};
   command.now_seconds = in.SignedVarint();
   const uint8_t flags = in.U8();
-  command.by_partition = (flags & 1) != 0;
-  command.wants_digest = (flags & 2) != 0;
+  command.wants_digest = (flags & kScanDigestFlag) != 0;
   command.rows_max = in.Varint();
   command.groups_max = in.Varint();
   command.filters.resize(TakeScanTermCount(&in));
@@ -106,16 +160,18 @@ absl::StatusOr<ScanCommand> DecodeScanCommand(std::string_view bytes) {
     aggregate = {static_cast<ScanAggregate::Kind>(in.U8()), TakeScanColumn(&in)};
     if (!aggregate.IsSupported()) in.Fail();
   }
+  TakeScanOutput(flags, &in, &command);
   const bool wraps = command.range.end != kMinToken && command.range.end <= command.range.start;
   const bool empty = command.range.start == std::numeric_limits<Token>::max();
-  if (flags > 3 || wraps || empty || !in.AtEnd()) in.Fail();
+  if (wraps || empty || !in.AtEnd()) in.Fail();
   if (!in.ok()) return in.status("scan command");
   return command;
 }
 
 std::string EncodeScanResult(const ScanResult& result) {
   std::string out;
-  base::PutU8(&out, kScanCodecVersion);
+  const bool with_rows = result.too_large || result.scanned_rows > 0;
+  base::PutU8(&out, with_rows ? kScanVersionWithRows : kScanCodecVersion);
   base::PutSignedVarint(&out, result.end.value_or(kMinToken));
   base::PutFixed64(&out, result.digest.high);
   base::PutFixed64(&out, result.digest.low);
@@ -133,13 +189,19 @@ std::string EncodeScanResult(const ScanResult& result) {
       if (partial.extreme.has_value()) base::PutBytes(&out, *partial.extreme);
     }
   }
+  if (!with_rows) return out;
+  base::PutU8(&out, result.too_large ? 1 : 0);
+  base::PutVarint(&out, result.scanned_rows);
+  base::PutVarint(&out, result.partitions.size());
+  for (const Partition& partition : result.partitions) EncodePartition(partition, &out);
   return out;
 }
 
 absl::StatusOr<ScanResult> DecodeScanResult(const ScanCommand& command, std::string_view bytes) {
   base::Reader in(bytes);
   ScanResult result;
-  if (in.U8() != kScanCodecVersion) in.Fail();
+  const uint8_t version = in.U8();
+  if (version != kScanCodecVersion && version != kScanVersionWithRows) in.Fail();
   if (const Token end = in.SignedVarint(); end != kMinToken) {
     if (!command.range.Contains(end)) in.Fail();
     result.end = end;
@@ -153,7 +215,8 @@ absl::StatusOr<ScanResult> DecodeScanResult(const ScanCommand& command, std::str
     for (const ScanAggregate& aggregate : command.aggregates)
       group.aggregates.push_back(TakePartialAggregate(aggregate.column.type, &in));
   }
-  if (!in.AtEnd()) in.Fail();
+  if (version == kScanVersionWithRows) TakeScanRows(command, &in, &result);
+  if (!std::ranges::is_sorted(result.groups, {}, &ScanGroup::key) || !in.AtEnd()) in.Fail();
   if (!in.ok()) return in.status("scan result");
   return result;
 }

@@ -15,11 +15,14 @@ namespace tholos::data {
 
 // From this format level on (cluster/metadata.h), every node knows the verb SCAN.
 inline constexpr uint32_t kScanLevel = 9;
-// A command has at most this many filters, and as many aggregates.
+// A command has at most this many filters, and as many aggregates and GROUP BY columns.
 inline constexpr size_t kScanTermsMax = 64;
-// A step ends with the token at which it has scanned this many bytes, or has groups of that many.
+// A step ends with the token at which it has scanned this many bytes, or has groups or rows of
+// that many.
 inline constexpr uint64_t kScanStepBytes = 8 << 20;
 inline constexpr uint64_t kScanGroupBytes = 1 << 20;
+// Groups by value and rows take at most this much memory. Beyond it, ordinary reads take over.
+inline constexpr uint64_t kScanResultBytesMax = 2 << 20;
 
 // A regular column that has one cell, or a counter.
 struct ScanColumn {
@@ -44,15 +47,33 @@ struct ScanAggregate {
   bool IsSupported() const;
 };
 
+enum class ScanOutput : uint8_t {
+  kTotal,        // All rows are one group.
+  kByPartition,  // Each partition is a group.
+  kByValue,      // Rows with equal values in the `group_by` columns are a group.
+  kRows,         // The rows themselves. The command has a filter and no aggregate.
+};
+
 struct ScanCommand {
+  // The result of a later token range follows that of an earlier one, so a page can end between them.
+  bool is_in_token_order() const {
+    return output == ScanOutput::kByPartition || output == ScanOutput::kRows;
+  }
+
   TableId table;
   TokenRange range;
   int64_t now_seconds = 0;
   std::vector<ScanFilter> filters;
   std::vector<ScanAggregate> aggregates;
-  bool by_partition = false;  // Each partition is a group. Otherwise all rows are one.
+  ScanOutput output = ScanOutput::kTotal;
+  // For kByValue. Only groups whose keys (group_key.h) are greater than `groups_after` are wanted.
+  std::vector<ScanColumn> group_by;
+  std::string groups_after;
+  // For kRows: the static and regular columns to return, in ascending order.
+  std::vector<ColumnId> projection;
   bool wants_digest = false;
-  // A step ends with the token at which it reaches one of these.
+  // A step ends with the token at which it reaches one of these. With kRows, each returned row counts
+  // as a group. With kByValue, the step goes on and keeps the groups with the smallest keys.
   uint64_t rows_max = 1 << 16;
   uint64_t groups_max = 1 << 16;
 };
@@ -67,17 +88,22 @@ struct PartialAggregate {
 
 // A group has at least one row.
 struct ScanGroup {
-  DecoratedKey key;  // Only if by_partition.
+  DecoratedKey key;  // The partition's key, or with kByValue the group's key and token 0.
   std::vector<PartialAggregate> aggregates;
 };
 
 struct ScanResult {
-  std::vector<ScanGroup> groups;  // In token order.
+  std::vector<ScanGroup> groups;  // In the order of their keys.
   // The last token that the result covers, if that is before the end of the range.
   std::optional<Token> end;
   // Covers all scanned data, with tombstones and rows that fail a filter. 0 if not wanted.
   base::Hash128 digest;
   uint64_t tombstones = 0;
+  // For kRows: the partitions that have a matching row, and the number of rows that were scanned.
+  std::vector<Partition> partitions;
+  uint64_t scanned_rows = 0;
+  // The step gave up at `end` and has neither groups nor rows. Only with kByValue and kRows.
+  bool too_large = false;
 };
 
 // The layouts are in docs/format-internode.md. Decoders return kDataLoss for malformed bytes, and for

@@ -7,7 +7,6 @@
 #include <string>
 #include <string_view>
 
-#include "base/coding.h"
 #include "sstable/table_scan.h"
 #include "storage/memtable/memtable.h"
 
@@ -16,15 +15,17 @@ namespace tholos::storage {
 // Confined to its shard. A memtable's entries are copied in batches, so writes may go on meanwhile.
 class ScanCursor {
  public:
-  ScanCursor(std::shared_ptr<const sstable::SSTable> table, sstable::TokenInterval interval)
-      : file_(std::in_place, std::move(table), interval) {}
-  ScanCursor(std::shared_ptr<const Memtable> memtable, sstable::TokenInterval interval)
-      : memtable_(std::move(memtable)), last_(interval.last), partition_{interval.first, ""} {}
+  // This many bytes behind the end of key() are readable.
+  static constexpr size_t kSlackBytes = 8;
+  static_assert(kSlackBytes <= sstable::TableScan::kSlackBytes);
+
+  ScanCursor(std::shared_ptr<const sstable::SSTable> table, sstable::TokenInterval interval);
+  ScanCursor(std::shared_ptr<const Memtable> memtable, sstable::TokenInterval interval);
   ScanCursor(const ScanCursor&) = delete;
   ScanCursor& operator=(const ScanCursor&) = delete;
 
   // False: Load must be awaited, and TryNext called again.
-  bool TryNext() {
+  [[gnu::always_inline]] bool TryNext() {
     if (!file_.has_value()) return NextInMemtable();
     if (!file_->TryNext()) return false;
     valid_ = file_->valid();
@@ -33,7 +34,11 @@ class ScanCursor {
     return true;
   }
   base::Task<absl::Status> Load() { return file_->Load(); }
+  // Frees the buffers of a cursor that has reached its end.
+  void Close();
 
+  // No entry has a smaller token.
+  data::Token first_token() const { return first_token_; }
   bool valid() const { return valid_; }
   std::string_view key() const { return key_; }
   std::string_view value() const { return value_; }
@@ -44,10 +49,11 @@ class ScanCursor {
   bool NextInMemtable();
   void FillBatch();
   void CopyHeader(const Memtable::Partition& partition);
-  // False if the batch is full before the partition's end.
+  // False if the partition is so large that the batch ends inside it.
   bool CopyRows(const Memtable::Partition& partition);
-  void CopyEntry(std::string_view clustering, const data::Deletion* change, std::string_view body);
+  void CopyEntry(std::string_view suffix, std::string_view value);
 
+  const data::Token first_token_;
   std::optional<sstable::TableScan> file_;
   bool valid_ = false;
   std::string_view key_;
@@ -58,8 +64,10 @@ class ScanCursor {
   data::DecoratedKey partition_;          // The next batch begins here or behind it.
   std::optional<std::string> resume_at_;  // The clustering key, if partition_ was begun.
   std::string prefix_;                    // Of the entry keys of partition_.
-  std::string batch_;                     // Keys and values, each with its length.
-  base::Reader unread_{{}};
+  // Entries up to `filled_`: the lengths of key and value (4 bytes each), the key, and the value.
+  std::string batch_;
+  size_t filled_ = 0;
+  size_t read_ = 0;
 };
 
 }  // namespace tholos::storage

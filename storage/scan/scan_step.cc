@@ -1,10 +1,12 @@
 #include "storage/scan/scan_step.h"
 
 #include <algorithm>
+#include <functional>
 #include <utility>
 
 #include "base/async/loop.h"
 #include "base/checksum.h"
+#include "base/coding.h"
 #include "base/status_macros.h"
 #include "data/codec.h"
 #include "sstable/entry.h"
@@ -15,15 +17,30 @@ namespace {
 // A turn of the shard takes this many bytes of entries, which is some hundred rows.
 constexpr uint64_t kScanTurnBytes = 64 << 10;
 constexpr size_t kScanDigestBytes = 8 << 10;
+// A step for rows gives up at this multiple of its limits, which only a very large partition reaches.
+// Ordinary reads can end a page inside it.
+constexpr uint64_t kScanOverrunMax = 4;
+
+// `prefix` has at least 8 bytes. Prefixes are short, so this avoids a call of memcmp for each row.
+inline bool StartsWithWords(std::string_view key, std::string_view prefix) {
+  if (key.size() < prefix.size()) return false;
+  const auto differ = [&](size_t at) {
+    return base::LoadFixed64(key.begin() + at) ^ base::LoadFixed64(prefix.begin() + at);
+  };
+  uint64_t difference = differ(prefix.size() - 8);
+#pragma clang loop vectorize(disable) unroll(disable)
+  for (size_t at = 0; at + 8 < prefix.size(); at += 8) difference |= differ(at);
+  return difference == 0;
+}
 
 }  // namespace
 
 base::Task<absl::Status> ScanStep::Run(std::deque<ScanCursor>* cursors) {
-  inputs_.clear();
-  for (ScanCursor& cursor : *cursors) inputs_.push_back({.cursor = &cursor});
-  unplaced_ = inputs_.size();
-  while (!inputs_.empty() && !ended()) {
+  for (ScanCursor& cursor : *cursors) unopened_.push_back(&cursor);
+  std::ranges::sort(unopened_, std::greater(), &ScanCursor::first_token);
+  while (!(inputs_.empty() && unopened_.empty()) && !ended()) {
     THOLOS_CO_RETURN_IF_ERROR(RunUntilBlocked());
+    EndIfTooLarge();
     if (turn_bytes_ >= kScanTurnBytes) {
       turn_bytes_ = 0;
       co_await base::Yield();
@@ -34,7 +51,47 @@ base::Task<absl::Status> ScanStep::Run(std::deque<ScanCursor>* cursors) {
     }
   }
   EndPartition();
+  EndIfTooLarge();
   co_return absl::OkStatus();
+}
+
+// Adds an entry of the merged data to the limits and to the digest.
+[[gnu::always_inline]] inline void ScanStep::Count(char kind, std::string_view key,
+                                                   std::string_view value) {
+  ++entries_;
+  rows_ += kind == 'r' ? 1 : 0;
+  bytes_ += key.size() + value.size();
+  if (command_.wants_digest) Digest(kind, key, value);
+}
+
+[[gnu::always_inline]] inline __uint128_t ScanStep::RankOf(std::string_view key) const {
+  const __uint128_t token = base::LoadBigEndian64(key.begin());
+  if (prefix_.empty() || !StartsWithWords(key, prefix_)) return token << 64 | kOutside;
+  const size_t size = key.size() - prefix_.size();
+  const uint64_t behind_key = size < 8 ? ~uint64_t{0} >> 8 * size : 0;
+  const uint64_t bytes = base::LoadBigEndian64(key.begin() + prefix_.size()) & ~behind_key;
+  return token << 64 | std::min(bytes, kOutside - 1);
+}
+
+// Sorts in the input that has just advanced.
+[[gnu::always_inline]] inline void ScanStep::PlaceFirst() {
+  auto input = inputs_.begin() + static_cast<ptrdiff_t>(--unplaced_);
+  if (!input->cursor->valid()) return DropExhausted(unplaced_);
+  Input placed = *input;
+  placed.rank = RankOf(placed.cursor->key());
+  for (auto next = input + 1; next != inputs_.end(); input = next++) {
+    if (placed.rank < next->rank) break;
+    if (placed.rank == next->rank && placed.cursor->key() <= next->cursor->key()) break;
+    *input = *next;
+  }
+  *input = placed;
+}
+
+// The range tombstone of an exhausted input reaches to the end of the partition.
+void ScanStep::DropExhausted(size_t input) {
+  ended_deletion_ = data::Reconcile(ended_deletion_, inputs_[input].range_deletion);
+  inputs_[input].cursor->Close();
+  inputs_.erase(inputs_.begin() + static_cast<ptrdiff_t>(input));
 }
 
 // Returns at the end, when the turn is over, or when the last unplaced input must load a block.
@@ -44,43 +101,64 @@ absl::Status ScanStep::RunUntilBlocked() {
       if (!inputs_[unplaced_ - 1].cursor->TryNext()) return absl::OkStatus();
       PlaceFirst();
     }
+    TakePlainRows();
+    if (unplaced_ > 0 || turn_bytes_ >= kScanTurnBytes) break;
+    if (OpenNextCursor()) continue;
     if (inputs_.empty()) break;
     THOLOS_RETURN_IF_ERROR(TakeFirstEntry());
   }
   return absl::OkStatus();
 }
 
-// Sorts in the input that has just advanced. The range tombstone of an exhausted input reaches to
-// the end of the partition.
-inline void ScanStep::PlaceFirst() {
-  size_t i = --unplaced_;
-  const ScanCursor& cursor = *inputs_[i].cursor;
-  if (!cursor.valid()) {
-    ended_deletion_ = data::Reconcile(ended_deletion_, inputs_[i].range_deletion);
-    may_tie_ = true;
-    inputs_.erase(inputs_.begin() + static_cast<ptrdiff_t>(i));
-    return;
-  }
-  for (; i + 1 < inputs_.size(); ++i) {
-    const int order = cursor.key().compare(inputs_[i + 1].cursor->key());
-    may_tie_ |= order == 0;
-    if (order <= 0) break;
-    std::swap(inputs_[i], inputs_[i + 1]);
-    may_tie_ = true;
+// The inner loop: rows that one input alone has and that need no decoding. It leaves an input unplaced
+// only if that must load a block.
+void ScanStep::TakePlainRows() {
+  while (turn_bytes_ < kScanTurnBytes && !inputs_.empty() && inputs_[0].is_row()) {
+    ScanCursor& first = *inputs_[0].cursor;
+    const std::string_view key = first.key();
+    if (inputs_.size() > 1 && inputs_[1].rank == inputs_[0].rank && inputs_[1].cursor->key() == key)
+      return;
+    const std::string_view clustering = key.substr(prefix_.size());
+    if (!aggregator_.TryAddEncoded(clustering, first.value(), covering_)) return;
+    Count('r', clustering, first.value());
+    turn_bytes_ += key.size() + first.value().size();
+    unplaced_ = 1;
+    if (!first.TryNext()) return;
+    PlaceFirst();
   }
 }
 
-inline absl::Status ScanStep::TakeFirstEntry() {
-  const ScanCursor& first = *inputs_[0].cursor;
-  const std::string_view key = first.key();
+// An SSTable is not read before the merge has reached its first token.
+bool ScanStep::OpenNextCursor() {
+  if (unopened_.empty()) return false;
+  const __uint128_t token = Memtable::KeyOf(unopened_.back()->first_token(), "").prefix;
+  if (!inputs_.empty() && inputs_[0].rank >> 64 < token) return false;
+  inputs_.insert(inputs_.begin(), {.cursor = unopened_.back()});
+  unopened_.pop_back();
+  unplaced_ = 1;
+  return true;
+}
+
+absl::Status ScanStep::TakeFirstEntry() {
+  const Input& first = inputs_[0];
+  const std::string_view key = first.cursor->key();
   size_t inputs = 1;
-  if (std::exchange(may_tie_, false)) {
-    while (inputs < inputs_.size() && inputs_[inputs].cursor->key() == key) ++inputs;
-    may_tie_ = inputs > 1;
+  while (inputs < inputs_.size() && inputs_[inputs].rank == first.rank &&
+         inputs_[inputs].cursor->key() == key) {
+    ++inputs;
   }
-  turn_bytes_ += inputs * (key.size() + first.value().size());
+  turn_bytes_ += inputs * (key.size() + first.cursor->value().size());
   unplaced_ = inputs;
-  return !prefix_.empty() && key.starts_with(prefix_) ? TakeRow(inputs) : TakeHeader(inputs);
+  return first.is_row() ? TakeDecodedRow(key.substr(prefix_.size()), inputs) : TakeHeader(inputs);
+}
+
+void ScanStep::EndIfTooLarge() {
+  const bool overrun = entries_ / kScanOverrunMax > command_.rows_max ||
+                       bytes_ / kScanOverrunMax > data::kScanStepBytes;
+  if (!aggregator_.IsTooLarge() && !(overrun && command_.output == data::ScanOutput::kRows)) return;
+  result_.too_large = true;
+  result_.end = header_.key.token;
+  unplaced_ = 0;
 }
 
 absl::Status ScanStep::TakeHeader(size_t inputs) {
@@ -99,6 +177,7 @@ absl::Status ScanStep::TakeHeader(size_t inputs) {
   }
   header_ = {.key = *std::move(key)};
   for (size_t i = 0; i < inputs; ++i) {
+    if (inputs_[i].cursor->value() == std::string_view(&sstable::kBareHeader, 1)) continue;
     data::PartitionHeader one;
     const absl::Status decoded = sstable::DecodeHeader(inputs_[i].cursor->value(), &one);
     if (!decoded.ok()) return inputs_[i].cursor->Locate(decoded);
@@ -120,26 +199,13 @@ absl::Status ScanStep::TakeHeader(size_t inputs) {
   encoded_.clear();
   sstable::EncodeHeader(header_, &encoded_);
   Count('p', prefix, encoded_);
-  aggregator_.BeginPartition(header_.key);
+  aggregator_.BeginPartition(header_.key, header_.static_row);
   return absl::OkStatus();
 }
 
 void ScanStep::EndPartition() {
-  if (prefix_.empty()) return;
+  if (!prefix_.empty()) aggregator_.EndPartition();
   prefix_.clear();
-  const std::optional<data::Row>& row = header_.static_row;
-  if (aggregator_.partition_has_rows() || !row.has_value()) return;
-  const auto is_live = [&](const data::Cell& cell) { return cell.LiveAt(command_.now_seconds); };
-  if (std::ranges::any_of(row->cells, is_live)) aggregator_.AddStaticRowAlone();
-}
-
-inline absl::Status ScanStep::TakeRow(size_t inputs) {
-  const ScanCursor& first = *inputs_[0].cursor;
-  const std::string_view clustering = first.key().substr(prefix_.size());
-  if (inputs > 1 || !aggregator_.TryAddEncoded(first.value(), covering_))
-    return TakeDecodedRow(clustering, inputs);
-  Count('r', clustering, first.value());
-  return absl::OkStatus();
 }
 
 absl::Status ScanStep::TakeDecodedRow(std::string_view clustering, size_t inputs) {
@@ -167,7 +233,7 @@ absl::Status ScanStep::TakeDecodedRow(std::string_view clustering, size_t inputs
   encoded_.clear();
   data::EncodeRowBody(row_, &encoded_);
   Count('r', clustering, encoded_);
-  return aggregator_.AddRow(row_);
+  return aggregator_.AddRow(clustering, row_);
 }
 
 void ScanStep::UpdateCovering(std::string_view clustering) {
@@ -188,11 +254,7 @@ void ScanStep::Expire(data::Row* row) {
   for (const data::Cell& cell : row->cells) result_.tombstones += cell.tombstone ? 1 : 0;
 }
 
-// Adds an entry of the merged data to the limits and to the digest.
-inline void ScanStep::Count(char kind, std::string_view key, std::string_view value) {
-  ++entries_;
-  bytes_ += key.size() + value.size();
-  if (!command_.wants_digest) return;
+void ScanStep::Digest(char kind, std::string_view key, std::string_view value) {
   undigested_.push_back(kind);
   base::PutBytes(&undigested_, key);
   base::PutBytes(&undigested_, value);
@@ -208,7 +270,10 @@ void ScanStep::FoldDigest() {
 
 data::ScanResult ScanStep::Finish() {
   if (command_.wants_digest) FoldDigest();
+  if (result_.too_large) return std::move(result_);
   result_.groups = aggregator_.TakeGroups();
+  result_.partitions = aggregator_.TakePartitions();
+  if (command_.output == data::ScanOutput::kRows) result_.scanned_rows = rows_;
   return std::move(result_);
 }
 

@@ -32,22 +32,32 @@ class ScanStep {
   data::ScanResult Finish();
 
  private:
+  // Most keys are ordered by a number: the token, then the first 8 bytes of the clustering key. Keys
+  // outside the present partition have kOutside instead of those bytes. Equal ranks say nothing.
+  static constexpr uint64_t kOutside = ~uint64_t{0};
   struct Input {
+    bool is_row() const { return static_cast<uint64_t>(rank) != kOutside; }
+    __uint128_t rank = 0;
     ScanCursor* cursor = nullptr;
     data::Deletion range_deletion;
   };
 
   absl::Status RunUntilBlocked();
+  bool OpenNextCursor();
+  __uint128_t RankOf(std::string_view key) const;
   void PlaceFirst();
+  void DropExhausted(size_t input);
+  void TakePlainRows();
   absl::Status TakeFirstEntry();
   absl::Status TakeHeader(size_t inputs);
-  absl::Status TakeRow(size_t inputs);
   absl::Status TakeDecodedRow(std::string_view clustering, size_t inputs);
   void UpdateCovering(std::string_view clustering);
   void EndPartition();
   void Expire(data::Row* row);
   void Count(char kind, std::string_view key, std::string_view value);
+  void Digest(char kind, std::string_view key, std::string_view value);
   void FoldDigest();
+  void EndIfTooLarge();
 
   const data::ScanCommand& command_;
   const base::Clock& clock_;
@@ -56,13 +66,15 @@ class ScanStep {
   data::ScanResult result_;
   uint64_t entries_ = 0;  // Entries and bytes of the merged data, which limit the step.
   uint64_t bytes_ = 0;
+  uint64_t rows_ = 0;
   uint64_t turn_bytes_ = 0;
   std::string undigested_;
 
   // The first `unplaced_` inputs must advance. The others are sorted by their keys.
   std::vector<Input> inputs_;
   size_t unplaced_ = 0;
-  bool may_tie_ = true;  // False: the first input's key is less than the second's.
+  // Cursors that have read nothing yet, by descending first token.
+  std::vector<ScanCursor*> unopened_;
 
   std::string prefix_;  // Of the present partition's row keys; empty between partitions.
   data::PartitionHeader header_;

@@ -1,7 +1,8 @@
-// Aggregates that replicas compute equal those over the rows of an ordinary read, also where the
-// replicas differ.
+// Filters, groups and aggregates that replicas compute equal those over the rows of an ordinary read,
+// also where the replicas differ.
 #include <functional>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -42,6 +43,7 @@ class DivergedScans {
 
   template <typename Writes>
   void Without(int down, Writes writes) {
+    diverged_ = true;
     cluster_.Kill(down);
     cluster_.simulation().RunFor(absl::Seconds(20));
     writes((down + 1) % 3);
@@ -58,24 +60,24 @@ class DivergedScans {
     cluster_.simulation().RunFor(absl::Seconds(2));
   }
 
-  // The number of statements whose two results differ. An aggregate of a key column keeps a statement
-  // from being computed by the replicas.
+  // The number of statements whose two results differ.
   int Differences(int statements) {
     int differences = 0;
     for (int i = 0; i < statements; ++i) {
-      const auto [selectors, rest] = RandomSelect();
-      differences += Differs(selectors, rest) ? 1 : 0;
+      const int kind = Below(4);
+      const bool differs = kind == 0   ? RowsDiffer()
+                           : kind == 1 ? ValueGroupsDiffer()
+                                       : RandomAggregatesDiffer();
+      differences += differs ? 1 : 0;
     }
     return differences;
   }
 
+  // An aggregate of a key column keeps a statement from being computed by the replicas.
   bool Differs(const std::string& selectors, const std::string& rest) {
-    cql::QueryOptions options = AtLevel(kQuorum);
-    options.page_size = static_cast<uint32_t>(1 + Below(30));
-    options.unpaged = Below(5) == 0;
-    options.now_seconds = cluster_.machine(0).clock().WallSeconds() + int64_t{Below(3)} * 400;
+    const cql::QueryOptions options = RandomOptions();
     const ScanRows scanned = AllPages(StrCat("SELECT ", selectors, rest), options);
-    ScanRows read = AllPages(StrCat("SELECT ", selectors, ", max(k)", rest), options);
+    ScanRows read = AllPages(StrCat("SELECT ", selectors, ", max(k)", Unfiltered(rest)), options);
     for (auto& row : read) row.pop_back();
     return scanned != read;
   }
@@ -130,21 +132,106 @@ class DivergedScans {
                   number, ".1e", Below(20), ", '", text, "')", ttl);
   }
 
-  std::pair<std::string, std::string> RandomSelect() {
+  cql::QueryOptions RandomOptions() {
+    // A step for one replica has no digest, which lets it skip more.
+    const bool one = !diverged_ && Below(2) == 0;
+    cql::QueryOptions options = AtLevel(one ? coordinator::ConsistencyLevel::kOne : kQuorum);
+    options.page_size = static_cast<uint32_t>(1 + Below(30));
+    options.unpaged = Below(5) == 0;
+    options.now_seconds = cluster_.machine(0).clock().WallSeconds() + int64_t{Below(3)} * 400;
+    return options;
+  }
+
+  // The first two have no filter.
+  std::string RandomFrom(bool counters, int first = 0) {
+    const std::vector<std::string> conditions = {"",
+                                                 " WHERE token(k) > -4000000000000000000",
+                                                 " WHERE v > 30",
+                                                 " WHERE v <= 60 AND v >= 5",
+                                                 " WHERE v > 0 AND token(k) < 5000000000000000000",
+                                                 " WHERE x = 'a' AND d < 1e9",
+                                                 " WHERE v IN (1, 2, 3, 5, 8, 13, 21, 34, 55)",
+                                                 " WHERE v < 70 AND s = 1"};
+    const int which = first == 0 && Below(3) == 0 ? 0 : first + Below((counters ? 5 : 8) - first);
+    return StrCat(counters ? " FROM t.n" : " FROM t.r", conditions[static_cast<size_t>(which)]);
+  }
+
+  // A condition on the clustering column keeps replicas from filtering. Each row that passes a filter
+  // fulfils this one.
+  static std::string Unfiltered(std::string rest) {
+    for (const std::string filter : {" WHERE v", " WHERE x"}) {
+      const size_t where = rest.find(filter);
+      if (where != std::string::npos) return rest.insert(where + 7, "c >= 0 AND ");
+    }
+    return rest;
+  }
+
+  std::string RandomLimit(const char* limit) {
+    return Below(3) == 0 ? StrCat(limit, 1 + Below(20)) : "";
+  }
+
+  bool RandomAggregatesDiffer() {
     const bool counters = Below(5) == 0;
     const bool grouped = Below(2) == 0;
-    const std::vector<std::string> conditions = {"",
-                                                 "",
-                                                 " WHERE v > 30",
-                                                 " WHERE token(k) > -4000000000000000000",
-                                                 " WHERE v <= 60 AND v >= 5",
-                                                 " WHERE x = 'a' AND d < 1e9"};
-    return {StrCat(grouped ? "k, " : "", "count(*), count(v), sum(v), avg(v), max(v)",
-                   counters ? "" : ", sum(d), avg(d), min(d), count(x)"),
-            StrCat(counters ? " FROM t.n" : " FROM t.r",
-                   conditions[static_cast<size_t>(Below(counters ? 4 : 6))],
-                   grouped ? " GROUP BY k" : "",
-                   Below(3) == 0 ? StrCat(" LIMIT ", 1 + Below(20)) : "", " ALLOW FILTERING")};
+    std::string rest = RandomFrom(counters) + (grouped ? " GROUP BY k" : "");
+    rest += RandomLimit(" LIMIT ") + " ALLOW FILTERING";
+    return Differs(StrCat(grouped ? "k, " : "", "count(*), count(v), sum(v), avg(v), max(v)",
+                          counters ? "" : ", sum(d), avg(d), min(d), count(x)"),
+                   rest);
+  }
+
+  bool RowsDiffer() {
+    const bool counters = Below(5) == 0;
+    const std::vector<std::string> selectors = {"SELECT *", "SELECT c", "SELECT s, m, ttl(d)",
+                                                "SELECT k, writetime(x), d"};
+    const std::string& select = selectors[static_cast<size_t>(Below(counters ? 2 : 4))];
+    std::string rest = RandomFrom(counters, /*first=*/2);
+    if (Below(4) == 0) rest += StrCat(" PER PARTITION LIMIT ", 1 + Below(2));
+    rest += RandomLimit(" LIMIT ") + " ALLOW FILTERING";
+    const cql::QueryOptions options = RandomOptions();
+    const ScanRows scanned = AllPages(select + rest, options);
+    return scanned != AllPages(select + Unfiltered(rest), options);
+  }
+
+  // Groups the rows of an ordinary read here. The texts are all "aa...", so their sizes order them.
+  bool ValueGroupsDiffer() {
+    const std::vector<std::string> lists = {"v", "v", "x", "x, v", "s", "c, k", "s, x"};
+    const std::string& columns = lists[static_cast<size_t>(Below(7))];
+    const std::string from = RandomFrom(/*counters=*/false);
+    const size_t limit = Below(3) == 0 ? 1 + static_cast<size_t>(Below(20)) : 1000;
+    const cql::QueryOptions options = RandomOptions();
+    const ScanRows grouped =
+        AllPages(StrCat("SELECT ", columns, ", count(*), sum(v)", from, " GROUP BY ", columns,
+                        " LIMIT ", limit, " ALLOW FILTERING"),
+                 options);
+    const auto number = [](const std::string& value) -> int64_t {
+      if (value.size() == 4) return data::DecodeInt(value);
+      return value.size() == 8 ? data::DecodeBigint(value) : std::ssize(value);
+    };
+    struct Totals {
+      std::vector<data::Value> values;
+      int64_t count = 0;
+      int64_t sum = 0;
+    };
+    std::map<std::vector<std::optional<int64_t>>, Totals> model;
+    for (std::vector<data::Value>& row : AllPages(
+             StrCat("SELECT ", columns, ", v", Unfiltered(from), " ALLOW FILTERING"), options)) {
+      const int64_t summand = number(row.back().value_or(""));
+      row.pop_back();
+      std::vector<std::optional<int64_t>> key;
+      key.reserve(row.size());
+      for (const data::Value& value : row)
+        key.push_back(value ? std::optional(number(*value)) : std::nullopt);
+      Totals& totals = model[key];
+      totals = {row, totals.count + 1, totals.sum + summand};
+    }
+    ScanRows expected;
+    for (auto& [key, totals] : model) {
+      totals.values.insert(totals.values.end(),
+                           {data::EncodeBigint(totals.count), data::EncodeBigint(totals.sum)});
+      if (expected.size() < limit) expected.push_back(totals.values);
+    }
+    return grouped != expected;
   }
 
   ScanRows AllPages(const std::string& select, cql::QueryOptions options) {
@@ -161,17 +248,18 @@ class DivergedScans {
 
   SimCluster cluster_;
   base::RandomStream random_;
+  bool diverged_ = false;
 };
 
 int WrongScansOfSeed(uint64_t seed, const node::Faults& faults = {}) {
   DivergedScans scans(seed, faults);
   scans.WriteAtRandom(0, 300, 30);
-  int wrong = scans.Differences(15);
+  int wrong = scans.Differences(20);
   // Equal data have equal digests, however they are spread over memtables and SSTables.
   EXPECT_EQ(scans.Counted("digest_mismatches"), 0);
   for (int down = 0; down < 3; ++down)
     scans.Without(down, [&](int n) { scans.WriteAtRandom(n, 15, 40); });
-  wrong += scans.Differences(25);
+  wrong += scans.Differences(30);
   EXPECT_GT(scans.Counted("scan_steps"), 0);
   if (!faults.coordinator.scan_of_one) EXPECT_GT(scans.Counted("digest_mismatches"), 0);
   return wrong;
