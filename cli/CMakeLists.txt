@@ -69,7 +69,7 @@ target_link_libraries(tholos_cli PUBLIC tholos_backup tholos_client tholos_cql t
 
 add_executable(tholos main.cc backup.cc backup_offline.cc bench.cc certificates.cc cql.cc maintenance.cc metadata.cc repair.cc repair_control.cc ring_changes.cc snapshot.cc sstable.cc status.cc)
 target_compile_definitions(tholos PRIVATE THOLOS_VERSION="${PROJECT_VERSION}")
-target_link_libraries(tholos PRIVATE tholos_cli tholos_backup_s3 tholos_sstable tholos_allocator CLI11::CLI11)
+target_link_libraries(tholos PRIVATE tholos_cli tholos_backup_s3 tholos_migrate tholos_sstable tholos_allocator CLI11::CLI11)
 
 if(THOLOS_TESTS)
   tholos_test(cli_test SOURCES 

@@ -11,6 +11,8 @@
 #include "base/status_macros.h"
 #include "base/strings.h"
 #include "cli/options.h"
+#include "migrate/file_name.h"
+#include "migrate/json_dump.h"
 #include "sstable/json_dump.h"
 #include "sstable/scrub.h"
 #include "sstable/verifier.h"
@@ -25,10 +27,14 @@ using Paths = std::vector<std::string>;
 using Outcome = absl::StatusOr<int>;
 
 Task<Outcome> Dump(base::FileSystem& fs, Paths paths) {
+  const auto print = [](const std::string& line) { std::cout << line << "\n"; };
   for (const std::string& path : paths) {
+    if (migrate::IsDataFile(path)) {
+      THOLOS_CO_RETURN_IF_ERROR(co_await migrate::DumpJson(fs, path, print));
+      continue;
+    }
     THOLOS_CO_ASSIGN_OR_RETURN(auto table, co_await sstable::OpenFile(fs, path));
-    THOLOS_CO_RETURN_IF_ERROR(co_await sstable::DumpJson(
-        std::move(table), [](const std::string& line) { std::cout << line << "\n"; }));
+    THOLOS_CO_RETURN_IF_ERROR(co_await sstable::DumpJson(std::move(table), print));
   }
   co_return 0;
 }
@@ -90,7 +96,7 @@ void AddSSTable(CLI::App& app) {
       RunOffline([&](base::FileSystem& fs) { return command(fs, *paths); });
     });
   };
-  add("dump", "Prints partitions and rows as JSON lines", &Dump);
+  add("dump", "Prints partitions and rows as JSON lines, also of Cassandra's *-Data.db", &Dump);
   add("verify", "Checks every byte: checksums, order, index, filter, statistics", &Verify);
   add("stats", "Prints what files say of themselves, a JSON line each", &PrintStats);
 

@@ -1,0 +1,138 @@
+"""A real Cassandra that writes SSTables, and a CQL connection that returns values as their bytes."""
+from __future__ import annotations
+
+import contextlib
+import os
+import pathlib
+import select
+import shutil
+import signal
+import socket
+import struct
+import subprocess
+import tempfile
+import zlib
+from collections.abc import Iterator
+
+HERE = pathlib.Path(__file__).resolve().parent
+FORMATS = ("nb", "oa", "da")
+Rows = list[list[bytes | None]]
+
+
+class CqlError(Exception):
+    """The server has refused a statement."""
+
+
+class Body:
+    """Reads the body of a response."""
+
+    def __init__(self, raw: bytes) -> None:
+        self.raw, self.at = raw, 0
+
+    def take(self, size: int) -> bytes:
+        self.at += size
+        return self.raw[self.at - size:self.at]
+
+    def number(self, size: int) -> int:
+        return int.from_bytes(self.take(size), "big", signed=size == 4)
+
+    def string(self) -> str:
+        return self.take(self.number(2)).decode()
+
+    def value(self) -> bytes | None:
+        size = self.number(4)
+        return None if size < 0 else self.take(size)
+
+    def skip_type(self) -> None:
+        kind = self.number(2)
+        for _ in range({0x00: 1, 0x30: 2}.get(kind, 0)):
+            self.string()
+        for _ in range(self.number(2) if kind in (0x30, 0x31) else {0x20: 1, 0x21: 2, 0x22: 1}.get(kind, 0)):
+            if kind == 0x30:
+                self.string()
+            self.skip_type()
+
+    def rows(self) -> Rows:
+        one_table, columns = self.number(4) & 1, self.number(4)
+        for column in range(columns):
+            for _ in range(1 if one_table and column > 0 else 3):
+                self.string()
+            self.skip_type()
+        return [[self.value() for _ in range(columns)] for _ in range(self.number(4))]
+
+
+class Connection:
+    """Uses version 5 of the native protocol, in which a request can set the server's time for TTLs."""
+
+    def __init__(self, host: str) -> None:
+        self.socket = socket.create_connection((host, 9042), 300)
+        self.input = self.socket.makefile("rb")
+        self.socket.sendall(struct.pack(">BBHBiHH11sH5s", 5, 0, 0, 1, 22, 1, 11, b"CQL_VERSION", 5, b"3.0.0"))
+        self.input.read(int.from_bytes(self.input.read(9)[5:], "big"))
+
+    def run(self, statement: str, now_seconds: int) -> Rows:
+        text = statement.encode()
+        request = struct.pack(">i", len(text)) + text + struct.pack(">Hii", 1, 0x100, now_seconds)
+        self._send(struct.pack(">BBHBi", 5, 0, 1, 7, len(request)) + request)
+        response = self._receive()
+        while len(response) < 9 + int.from_bytes(response[5:9], "big"):
+            response += self._receive()
+        body = Body(response[9:])
+        for _ in range(body.number(2) if response[1] & 8 else 0):
+            body.string()
+        kind = body.number(4)
+        if response[4] == 0:
+            raise CqlError(f"{body.string()}: {statement[:300]}")
+        return body.rows() if kind == 2 else []
+
+    def _send(self, envelope: bytes) -> None:
+        header = (len(envelope) | 1 << 17).to_bytes(3, "little")
+        crc24 = 0x875060
+        for byte in header:
+            crc24 ^= byte << 16
+            for _ in range(8):
+                crc24 = crc24 << 1 ^ (0x1974F0B if crc24 & 0x800000 else 0)
+        crc32 = zlib.crc32(b"\xfa\x2d\x55\xca" + envelope)
+        self.socket.sendall(header + crc24.to_bytes(3, "little") + envelope + crc32.to_bytes(4, "little"))
+
+    def _receive(self) -> bytes:
+        header = self.input.read(6)
+        if not header:
+            raise ConnectionError("the server has closed the connection")
+        return self.input.read((int.from_bytes(header[:3], "little") & 0x1FFFF) + 4)[:-4]
+
+
+class Cassandra:
+    """A running node."""
+
+    def __init__(self, address: str, jmx_port: int, directory: pathlib.Path) -> None:
+        self.cql = Connection(address)
+        self.jmx_port, self.directory = jmx_port, directory
+
+    def nodetool(self, *arguments: str) -> None:
+        subprocess.run([HERE / "nodetool", str(self.jmx_port), *arguments], check=True, stdout=subprocess.DEVNULL)
+
+    def create_keyspace(self, name: str) -> None:
+        self.cql.run(f"CREATE KEYSPACE {name} WITH replication = "
+                     "{'class': 'SimpleStrategy', 'replication_factor': 1} AND durable_writes = false", 0)
+        self.cql.run(f"USE {name}", 0)
+
+    def copy_snapshot(self, keyspace: str, to: pathlib.Path) -> None:
+        """Takes a snapshot, and copies each table's part to `to`/TABLE."""
+        self.nodetool("snapshot", "-t", "copy", keyspace)
+        for snapshot in self.directory.glob(f"data/{keyspace}/*/snapshots/copy"):
+            shutil.copytree(snapshot, to / snapshot.parent.parent.name.rsplit("-", 1)[0])
+
+
+@contextlib.contextmanager
+def cassandra(address: str, jmx_port: int, sstable_format: str) -> Iterator[Cassandra]:
+    with tempfile.TemporaryDirectory() as directory:
+        pid = int(subprocess.check_output([HERE / "start", address, directory, "--heap", "1G", "--jmx", str(jmx_port),
+                                           "--format", sstable_format]))
+        ended = os.pidfd_open(pid)
+        try:
+            yield Cassandra(address, jmx_port, pathlib.Path(directory))
+        finally:
+            os.kill(pid, signal.SIGKILL)
+            select.select([ended], [], [])
+            os.close(ended)
