@@ -28,12 +28,15 @@ constexpr absl::Duration kRestartWait = absl::Minutes(15);
 // Prints each line once, and the progress: in place on a terminal, and otherwise only when the job waits.
 class JobPrinter {
  public:
+  explicit JobPrinter(JobLines lines) : lines_(lines) {}
   ~JobPrinter() { Clear(); }
 
   void Print(const v1::BackupJob& job) {
     Clear();
-    for (const std::string& line : job.lines())
+    for (const std::string& line : job.lines()) {
+      if (lines_ == JobLines::kWarnings && !line.starts_with("warning")) continue;
       if (printed_.insert(line).second) std::cout << line << '\n' << std::flush;
+    }
     if (job.done()) return;
     if (job.phase().starts_with("waiting")) return Note(job.phase());
     if (!terminal_) return;
@@ -52,6 +55,7 @@ class JobPrinter {
     if (terminal_) std::cerr << "\r\x1b[K";
   }
 
+  const JobLines lines_;
   const bool terminal_ = isatty(STDERR_FILENO) != 0;
   std::set<std::string> printed_;
   std::string last_note_;
@@ -169,12 +173,12 @@ std::string AskForBackups(Connection& connection) {
                                                                         : "";
 }
 
-absl::Status FollowJob(const GlobalOptions& global, const StartJob& start) {
+absl::Status FollowJob(const GlobalOptions& global, const StartJob& start, JobLines lines) {
   Connection connection(global);
   base::RandomStream random = base::RealRandom().Stream("job");
   v1::GetBackupJobRequest poll;
   poll.set_job_id(base::Uuid::Random(random).ToString());
-  JobPrinter printer;
+  JobPrinter printer(lines);
   std::optional<absl::Time> last_answer;
   for (bool running = false;;) {
     grpc::ClientContext context;

@@ -35,7 +35,9 @@ std::string AskForBackups(Connection& connection);
 // the job is started again there, and continues.
 using StartJob = std::function<grpc::Status(v1::Admin::Stub&, grpc::ClientContext*,
                                             const std::string& id, v1::BackupJob*)>;
-absl::Status FollowJob(const GlobalOptions& global, const StartJob& start);
+enum class JobLines : uint8_t { kAll, kWarnings };
+absl::Status FollowJob(const GlobalOptions& global, const StartJob& start,
+                       JobLines lines = JobLines::kAll);
 
 template <typename Request>
 using JobMethod = grpc::Status (v1::Admin::Stub::*)(grpc::ClientContext*, const Request&,

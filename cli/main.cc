@@ -9,6 +9,7 @@
 
 #include "absl/synchronization/mutex.h"
 
+#include "cli/import.h"
 #include "cli/nodetool/nodetool.h"
 #include "cli/options.h"
 
@@ -59,6 +60,7 @@ int main(int argc, char** argv) {
   tholos::cli::AddRing(app, global);
   tholos::cli::AddCql(app, global);
   tholos::cli::AddLoad(app, global);
+  tholos::cli::AddImport(app, global);
   tholos::cli::AddBench(app, global);
   tholos::cli::AddMaintenance(app, global);
   tholos::cli::AddMetadata(app, global);

@@ -1,17 +1,28 @@
 tholos_module(migrate
   SOURCES
     chunk_codec.cc
+    column_mapping.cc
+    convert_file.cc
+    convert_table.cc
     counter_context.cc
     data_stream.cc
     entry_decoder.cc
     file_name.cc
     json_dump.cc
     marshal_type.cc
+    missing_types.cc
+    row_converter.cc
+    run_writer.cc
+    schema_script.cc
+    source_tables.cc
     sstable_reader.cc
     statistics.cc
-  DEPS base data
+    target_table.cc
+  DEPS base data sstable backup cql
   LIBS PkgConfig::lz4 PkgConfig::snappy PkgConfig::zlib PkgConfig::zstd
   TESTS
+    convert_test.cc
+    sources_test.cc
     sstable_reader_test.cc
   TEST_DEPS base_sim migrate_testing)
 

@@ -1,26 +1,29 @@
-// Arbitrary bytes as one component of an SSTable that Cassandra wrote. Dumping it must
+// Arbitrary bytes as one component of an SSTable that Cassandra wrote. Dumping and converting it must
 // end in data or an error.
 //
 // The first byte chooses the sample, and the second what the other bytes replace: 0 the uncompressed
 // data, under correct checksums; 1 Statistics.db, in the version without checksums; 2 CompressionInfo.db;
-// 3 a chunk, under a correct checksum.
+// 3 a chunk, under a correct checksum; 4 schema.cql.
 #include <cstdint>
 #include <string>
 #include <vector>
 
+#include "base/check.h"
 #include "base/coding.h"
 #include "migrate/chunk_codec.h"
 #include "migrate/json_dump.h"
+#include "migrate/schema_script.h"
 #include "migrate/testing/samples.h"
 
 namespace tholos::migrate {
 namespace {
 
-enum Part : uint8_t { kPlainData, kStatistics, kCompressionInfo, kChunk, kParts };
+enum Part : uint8_t { kPlainData, kStatistics, kCompressionInfo, kChunk, kSchema, kParts };
 
 struct FuzzSample {
   std::string name;
   SampleFiles files;
+  ImportTarget target;
   std::string data;
 };
 
@@ -36,7 +39,8 @@ const std::vector<FuzzSample>& FuzzSamples() {
                                       {"nb/compact_dense", "nb-1-big"},
                                       {"nb/sessions", "nb-1-big"}}) {
       const SampleFiles files = ReadSample(table);
-      all->push_back({name, files, PlainDataOf(files, name)});
+      all->push_back(
+          {name, files, TargetOfScript(files.at("schema.cql")), PlainDataOf(files, name)});
     }
     return all;
   }();
@@ -58,10 +62,19 @@ SampleFiles FuzzedFiles(const FuzzSample& sample, Part part, const std::string& 
 }
 
 void ReadFuzzed(const FuzzSample& sample, Part part, const std::string& input) {
+  if (part == kSchema) {
+    if (const auto script = ParseSchemaScript(input); script.ok())
+      TableOfScript(AdaptedScript(*script, {"a", "b"}), {}).IgnoreError();
+    return;
+  }
   base::sim::TestWorld world(/*seed=*/1);
   PutFiles(world, "/in", FuzzedFiles(sample, part, input));
   const std::string path = "/in/" + (part == kStatistics ? "me-1-big" : sample.name) + "-Data.db";
   world.Run(DumpJson(world.files(), path, [](const std::string&) {})).IgnoreError();
+  base::RandomStream random(1);
+  const auto converted = world.Run(ConvertTable(world.files(), random, sample.target,
+                                                {.data_files = {path}, .directory = "/out"}));
+  THOLOS_CHECK(converted.ok() || absl::IsFailedPrecondition(converted.status()));
 }
 
 }  // namespace
@@ -83,7 +96,7 @@ std::vector<std::string> FuzzSeeds() {
     char part = 0;
     for (const std::string& bytes :
          {sample.data, statistics, sample.files.at(sample.name + "-CompressionInfo.db"),
-          chunk.substr(0, chunk.size() - 4)})
+          chunk.substr(0, chunk.size() - 4), sample.files.at("schema.cql")})
       seeds.push_back(std::string{static_cast<char>(i), part++} + bytes);
   }
   return seeds;

@@ -112,6 +112,10 @@ tholos_test(login_process_test SOURCES cluster/closed_test.cc cluster/login_test
   LIBS tholos_process_cluster tholos_client)
 add_dependencies(login_process_test tholosd tholos)
 
+tholos_test(import_process_test SOURCES cluster/import_test.cc LIBS tholos_process_cluster)
+target_compile_definitions(import_process_test PRIVATE THOLOS_SOURCE_DIR="${tholos_SOURCE_DIR}")
+add_dependencies(import_process_test tholosd tholos)
+
 # Run by hand and in short by tests/run.
 add_executable(chaos cluster/bulk_load.cc cluster/chaos.cc cluster/chaos_batches.cc cluster/chaos_conditions.cc cluster/chaos_counters.cc cluster/chaos_overload.cc
                cluster/chaos_ring.cc cluster/chaos_upgrade.cc cluster/load.cc cluster/repeats.cc)

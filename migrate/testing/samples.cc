@@ -9,6 +9,7 @@
 #include "base/strings.h"
 #include "data/types/vint.h"
 #include "migrate/data_stream.h"
+#include "migrate/schema_script.h"
 
 namespace tholos::migrate {
 namespace {
@@ -78,6 +79,23 @@ std::string OldStatistics(const SampleHeader& header) {
     PutWithVintLength(&out, type);
   }
   return out;
+}
+
+ImportTarget TargetOfScript(const std::string& script) {
+  const data::DataType text(data::TypeId::kText);
+  data::UserType address{"shop",
+                         "address",
+                         {"street", "zip", "city"},
+                         {text, data::DataType(data::TypeId::kInt), text}};
+  const auto parsed = ParseSchemaScript(script);
+  THOLOS_CHECK(parsed.ok()) << parsed.status();
+  const auto table =
+      TableOfScript(*parsed, [&](std::string_view, std::string_view) { return address; });
+  THOLOS_CHECK(table.ok()) << table.status();
+  ImportTarget target{.table = *table};
+  target.table.id.bytes.fill(1);
+  AddDropTimes(*parsed, &target.dropped);
+  return target;
 }
 
 }  // namespace tholos::migrate

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "base/sim/test_world.h"
+#include "migrate/convert_table.h"
 
 namespace tholos::migrate {
 
@@ -29,5 +30,8 @@ struct SampleHeader {
   std::map<std::string, std::string> regular_columns;
 };
 std::string OldStatistics(const SampleHeader& header);
+
+// The table that these statements create. They may use the user type of the samples.
+ImportTarget TargetOfScript(const std::string& script);
 
 }  // namespace tholos::migrate

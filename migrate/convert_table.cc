@@ -1,0 +1,188 @@
+#include "migrate/convert_table.h"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
+#include "backup/restore_schema.h"
+#include "base/checksum.h"
+#include "base/status_macros.h"
+
+namespace tholos::migrate {
+namespace {
+
+using base::Task;
+
+absl::StatusOr<std::string> EncodeDefinition(const data::TableSchema& table) {
+  constexpr int64_t kAnyTime = 1;
+  THOLOS_ASSIGN_OR_RETURN(
+      data::Schema schema,
+      data::Schema().WithKeyspace(
+          {table.keyspace, {{"class", "SimpleStrategy"}, {"replication_factor", "1"}}}, kAnyTime));
+  for (const data::ColumnSchema& column : table.columns) {
+    THOLOS_ASSIGN_OR_RETURN(schema, backup::WithTypeOf(column.type, schema, kAnyTime));
+  }
+  THOLOS_ASSIGN_OR_RETURN(schema, schema.WithTable(table, kAnyTime));
+  return schema.Encode();
+}
+
+// Markers go first, so that none outlasts its files.
+Task<absl::Status> RemoveConvertedExcept(base::FileSystem& fs, std::string directory,
+                                         const std::set<std::string>& kept) {
+  THOLOS_CO_ASSIGN_OR_RETURN(const auto entries, co_await fs.List(directory));
+  for (const char* suffix : {".done", ".sst", ".tmp", "schema"}) {
+    for (const base::DirectoryEntry& entry : entries) {
+      if (entry.name.ends_with(suffix) && !kept.contains(entry.name))
+        THOLOS_CO_RETURN_IF_ERROR(co_await fs.Remove(directory + "/" + entry.name));
+    }
+    THOLOS_CO_RETURN_IF_ERROR(co_await fs.SyncDirectory(directory));
+  }
+  co_return absl::OkStatus();
+}
+
+class TableConverter {
+ public:
+  TableConverter(base::FileSystem& fs, base::RandomStream& random, const ImportTarget& target,
+                 TableConversion conversion)
+      : fs_(fs), random_(random), target_(target), conversion_(std::move(conversion)) {}
+
+  Task<absl::StatusOr<ConvertedTable>> Run() {
+    THOLOS_CO_ASSIGN_OR_RETURN(definition_, EncodeDefinition(target_.table));
+    for (const std::string& path : conversion_.data_files)
+      THOLOS_CO_RETURN_IF_ERROR(co_await Survey(path));
+    THOLOS_CO_RETURN_IF_ERROR(co_await fs_.MakeDirectories(conversion_.directory));
+    THOLOS_CO_RETURN_IF_ERROR(co_await RemoveConvertedExcept(fs_, conversion_.directory, kept_));
+    for (const Input& input : inputs_) THOLOS_CO_RETURN_IF_ERROR(co_await Convert(input));
+    THOLOS_CO_RETURN_IF_ERROR(
+        co_await base::WriteFileAtomically(fs_, PathOf("schema"), definition_));
+    co_return result_;
+  }
+
+ private:
+  struct Input {
+    std::string path;
+    std::string marker;
+  };
+
+  std::string PathOf(std::string_view name) const {
+    return base::StrCat(conversion_.directory, "/", name);
+  }
+
+  std::string MarkerOf(const SSTableReader& reader) const {
+    const base::Hash128 hash = base::ContentHash128(
+        base::StrCat(reader.path(), " ", reader.data_bytes(), " ", reader.header().checksum, " ",
+                     absl::StrJoin(target_.dropped, " ", absl::PairFormatter(" ")), definition_));
+    return base::StrCat(absl::Hex(hash.high, absl::kZeroPad16),
+                        absl::Hex(hash.low, absl::kZeroPad16), ".done");
+  }
+
+  Task<absl::Status> Survey(std::string path) {
+    const auto reader = co_await SSTableReader::Open(fs_, path);
+    if (!reader.ok()) {
+      result_.left_out.push_back(reader.status());
+      co_return absl::OkStatus();
+    }
+    if (const auto mapping = MapColumns((*reader)->header(), target_); !mapping.ok())
+      co_return absl::FailedPreconditionError(base::StrCat(path, ": ", mapping.status().message()));
+    std::string marker = MarkerOf(**reader);
+    if (!co_await Resume(marker)) {
+      total_bytes_ += (*reader)->data_bytes();
+      inputs_.push_back({std::move(path), std::move(marker)});
+    }
+    co_return absl::OkStatus();
+  }
+
+  // Returns whether an earlier run has converted the input, and all its files are still there.
+  Task<bool> Resume(std::string marker) {
+    const auto text = co_await base::ReadFile(fs_, PathOf(marker), 64);
+    const std::pair<std::string, std::string> words = absl::StrSplit(text.value_or(""), ' ');
+    uint64_t first = 0;
+    uint64_t end = 0;
+    if (!absl::SimpleAtoi(words.first, &first) || !absl::SimpleAtoi(words.second, &end))
+      co_return false;
+    std::set<std::string> names = {std::move(marker)};
+    for (uint64_t generation = first; generation < end; ++generation) {
+      if (!(co_await fs_.Exists(PathOf(sstable::FileName(generation)))).value_or(false))
+        co_return false;
+      names.insert(sstable::FileName(generation));
+    }
+    kept_.merge(names);
+    next_generation_ = std::max(next_generation_, end);
+    result_.has_output = result_.has_output || first < end;
+    ++result_.resumed_files;
+    co_return true;
+  }
+
+  ConvertOptions OptionsOfNextFile() {
+    return {.import_seconds = conversion_.import_seconds,
+            .output = {.file = {.directory = conversion_.directory,
+                                .generation = next_generation_,
+                                .table = target_.table.id}},
+            .progress = [this](uint64_t bytes, uint64_t rows) {
+              conversion_.progress(done_bytes_ += bytes, total_bytes_, done_rows_ += rows);
+            }};
+  }
+
+  Task<absl::Status> Convert(Input input) {
+    const auto reader = co_await SSTableReader::Open(fs_, input.path);
+    if (!reader.ok()) {
+      result_.left_out.push_back(reader.status());
+      co_return absl::OkStatus();
+    }
+    const ConvertResult file =
+        co_await ConvertFile(fs_, random_, **reader, target_, OptionsOfNextFile());
+    const uint64_t first = std::exchange(next_generation_, file.next_generation);
+    if (!file.output.ok()) co_return file.output;
+    if (!file.input.ok()) {
+      result_.left_out.push_back(file.input);
+      for (uint64_t generation = first; generation < next_generation_; ++generation) {
+        const absl::Status removed = co_await fs_.Remove(PathOf(sstable::FileName(generation)));
+        if (!removed.ok() && !absl::IsNotFound(removed)) co_return removed;
+      }
+      co_return absl::OkStatus();
+    }
+    if (file.has_local_shards) {
+      result_.warnings.push_back(input.path +
+                                 " has counters with local shards. They are exact only if the "
+                                 "table was compacted into one SSTable on each node");
+    }
+    ++result_.converted_files;
+    result_.rows += file.rows;
+    result_.bytes += (*reader)->data_bytes();
+    result_.has_output = result_.has_output || first < next_generation_;
+    co_return co_await base::WriteFileAtomically(fs_, PathOf(input.marker),
+                                                 base::StrCat(first, " ", next_generation_));
+  }
+
+  base::FileSystem& fs_;
+  base::RandomStream& random_;
+  const ImportTarget& target_;
+  const TableConversion conversion_;
+  std::string definition_;
+  std::vector<Input> inputs_;  // that are still to be converted
+  std::set<std::string> kept_;
+  uint64_t next_generation_ = 1;
+  uint64_t total_bytes_ = 0;
+  uint64_t done_bytes_ = 0;
+  uint64_t done_rows_ = 0;
+  ConvertedTable result_;
+};
+
+}  // namespace
+
+Task<absl::StatusOr<ConvertedTable>> ConvertTable(base::FileSystem& fs, base::RandomStream& random,
+                                                  const ImportTarget& target,
+                                                  TableConversion conversion) {
+  TableConverter converter(fs, random, target, std::move(conversion));
+  co_return co_await converter.Run();
+}
+
+Task<absl::Status> RemoveConverted(base::FileSystem& fs, std::string directory) {
+  const std::set<std::string> nothing;
+  co_return co_await RemoveConvertedExcept(fs, std::move(directory), nothing);
+}
+
+}  // namespace tholos::migrate

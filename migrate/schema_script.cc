@@ -1,0 +1,163 @@
+#include "migrate/schema_script.h"
+
+#include <algorithm>
+#include <map>
+#include <utility>
+
+#include "absl/strings/numbers.h"
+#include "base/status_macros.h"
+#include "base/strings.h"
+#include "cql/parser.h"
+#include "cql/script.h"
+#include "cql/statements/options.h"
+#include "data/schema/compact.h"
+
+namespace tholos::migrate {
+namespace {
+
+using AlterKind = cql::AlterTableStatement::Kind;
+
+// Blanks the warning and the comment marks, so that errors still name the right line.
+std::string WithoutLegacyComment(std::string text) {
+  const size_t begin = text.find("/*\nWarning: Table ");
+  const size_t create = text.find("\nCREATE TABLE", begin);
+  const size_t end = text.find("\n*/", create);
+  if (end == std::string::npos) return text;
+  for (size_t i = begin; i < create; ++i)
+    if (text[i] != '\n') text[i] = ' ';
+  return text.erase(end + 1, 2);
+}
+
+void AddScriptStatement(const cql::Statement& statement, SchemaScript* script, size_t* tables) {
+  const auto* alter = std::get_if<cql::AlterTableStatement>(&statement);
+  if (const auto* type = std::get_if<cql::CreateTypeStatement>(&statement)) {
+    script->types.push_back(*type);
+  } else if (const auto* table = std::get_if<cql::CreateTableStatement>(&statement)) {
+    script->table = *table;
+    ++*tables;
+  } else if (const auto* index = std::get_if<cql::CreateIndexStatement>(&statement)) {
+    script->indexes.push_back(*index);
+  } else if (alter != nullptr &&
+             (alter->kind == AlterKind::kAdd || alter->kind == AlterKind::kDrop)) {
+    script->alterations.push_back(*alter);
+  } else {
+    script->ignored.emplace_back("a statement that defines no type, column or index");
+  }
+}
+
+absl::StatusOr<data::ColumnSchema> ColumnOfDefinition(const cql::ColumnDefinition& definition,
+                                                      const data::UserTypeResolver& types) {
+  THOLOS_ASSIGN_OR_RETURN(const data::DataType type,
+                          data::ParseType(cql::ToCql(definition.type), types));
+  return data::ColumnSchema{
+      .name = definition.name.name,
+      .type = type,
+      .kind = definition.is_static ? data::ColumnKind::kStatic : data::ColumnKind::kRegular};
+}
+
+using ColumnsByName = std::map<std::string, data::ColumnSchema>;
+
+absl::Status MoveKeyColumns(const cql::CreateTableStatement& create, data::ColumnKind kind,
+                            ColumnsByName* others, data::TableSchema* table) {
+  const cql::PrimaryKey& key = create.primary_key;
+  for (const cql::Identifier& name :
+       kind == data::ColumnKind::kClustering ? key.clustering : key.partition) {
+    auto found = others->extract(name.name);
+    if (found.empty()) return absl::InvalidArgumentError("unknown key column " + name.name);
+    data::ColumnSchema& column = table->columns.emplace_back(std::move(found.mapped()));
+    column.kind = kind;
+    for (const cql::Ordering& ordering : create.clustering_order)
+      if (ordering.column.name == name.name) column.descending = ordering.descending;
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+absl::StatusOr<SchemaScript> ParseSchemaScript(std::string_view text) {
+  const std::string plain = WithoutLegacyComment(std::string(text));
+  cql::Script split = cql::SplitScript(plain);
+  if (!split.tail.text.empty()) split.statements.push_back(split.tail);
+  SchemaScript script;
+  size_t tables = 0;
+  for (const cql::ScriptStatement& each : split.statements) {
+    const auto parsed = cql::Parse(each.text, {.start = each.start});
+    if (parsed.ok()) {
+      AddScriptStatement(parsed->statement, &script, &tables);
+    } else if (absl::IsUnimplemented(parsed.status()) && tables > 0) {
+      script.ignored.emplace_back(parsed.status().message());
+    } else {
+      return absl::InvalidArgumentError(parsed.status().message());
+    }
+  }
+  if (tables != 1 || script.name().keyspace.empty())
+    return absl::InvalidArgumentError("it must have exactly one CREATE TABLE KEYSPACE.TABLE");
+  return script;
+}
+
+void AddDropTimes(const SchemaScript& script, DropTimes* dropped) {
+  for (const cql::AlterTableStatement& alter : script.alterations) {
+    const auto* literal =
+        alter.timestamp.has_value() ? std::get_if<cql::Literal>(&alter.timestamp->value) : nullptr;
+    data::Timestamp time = 0;
+    if (literal == nullptr || !absl::SimpleAtoi(literal->text, &time)) continue;
+    for (const cql::Identifier& column : alter.names) {
+      data::Timestamp& known = dropped->try_emplace(column.name, time).first->second;
+      known = std::max(known, time);
+    }
+  }
+}
+
+SchemaScript AdaptedScript(SchemaScript script, const TableName& name) {
+  cql::CreateTableStatement& create = script.table;
+  const bool renamed = create.table.name != name.table;
+  create.if_not_exists = true;
+  create.table.keyspace = name.keyspace;
+  create.table.name = name.table;
+  // Cassandra names the hidden clustering column of a compact table here.
+  if (create.primary_key.clustering.empty()) create.clustering_order.clear();
+  std::erase_if(create.options, [&script](const cql::Option& option) {
+    data::TableSchema trial;
+    const absl::Status taken = cql::ApplyTableOption(option, &trial);
+    if (!taken.ok())
+      script.ignored.push_back(base::StrCat("option ", option.name, ": ", taken.message()));
+    return !taken.ok() || option.name == "id";
+  });
+  for (cql::CreateTypeStatement& type : script.types) {
+    type.if_not_exists = true;
+    type.type.keyspace = name.keyspace;
+  }
+  for (cql::AlterTableStatement& alter : script.alterations) alter.table = create.table;
+  for (cql::CreateIndexStatement& index : script.indexes) {
+    index.table = create.table;
+    if (renamed) index.name.reset();
+  }
+  return script;
+}
+
+absl::StatusOr<data::TableSchema> TableOfScript(const SchemaScript& script,
+                                                const data::UserTypeResolver& types) {
+  const cql::CreateTableStatement& create = script.table;
+  data::TableSchema table{.keyspace = create.table.keyspace, .name = create.table.name};
+  for (const cql::Option& option : create.options)
+    if (option.name == "id") THOLOS_RETURN_IF_ERROR(cql::ApplyTableOption(option, &table));
+  data::SetCompact(create.compact_storage, &table);
+  ColumnsByName others;
+  for (const cql::ColumnDefinition& definition : create.columns) {
+    THOLOS_ASSIGN_OR_RETURN(others[definition.name.name], ColumnOfDefinition(definition, types));
+  }
+  THOLOS_RETURN_IF_ERROR(MoveKeyColumns(create, data::ColumnKind::kPartitionKey, &others, &table));
+  THOLOS_RETURN_IF_ERROR(MoveKeyColumns(create, data::ColumnKind::kClustering, &others, &table));
+  for (auto& [name, column] : others) column.id = table.next_column_id++;
+  for (const cql::AlterTableStatement& alter : script.alterations) {
+    for (const cql::Identifier& dropped : alter.names) others.erase(dropped.name);
+    for (const cql::ColumnDefinition& added : alter.columns) {
+      THOLOS_ASSIGN_OR_RETURN(others[added.name.name], ColumnOfDefinition(added, types));
+      others[added.name.name].id = table.next_column_id++;
+    }
+  }
+  for (auto& [name, column] : others) table.columns.push_back(std::move(column));
+  return table;
+}
+
+}  // namespace tholos::migrate

@@ -1,0 +1,41 @@
+// Finds the SSTables below some paths, and groups them by table.
+//
+//   KEYSPACE/TABLE[-ID]/                   live files
+//   KEYSPACE/TABLE[-ID]/snapshots/NAME/    with schema.cql
+//   KEYSPACE/TABLE[-ID]/backups/           incremental backups
+//
+// A search does not enter `snapshots` and `backups` by itself. They may hold rows that were truncated,
+// or whose tombstones the live files have purged.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "base/file_system.h"
+#include "migrate/schema_script.h"
+
+namespace tholos::migrate {
+
+struct SourceSearch {
+  std::vector<std::string> paths;  // absolute; directories or Data.db files
+  std::string snapshot;            // if not empty, only the files of snapshots of this name
+  std::optional<TableName> into;   // otherwise schema.cql or the directory names the table
+};
+
+struct SourceTable {
+  std::set<std::string> data_files;
+  std::vector<SchemaScript> scripts;  // the different ones
+};
+
+struct SourceTables {
+  std::map<TableName, SourceTable> tables;  // without system tables
+  std::vector<absl::Status> left_out;       // for each path that cannot be used, why
+  std::vector<std::string> warnings;
+};
+
+base::Task<SourceTables> FindSourceTables(base::FileSystem& fs, SourceSearch search);
+
+}  // namespace tholos::migrate

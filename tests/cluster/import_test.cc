@@ -1,0 +1,146 @@
+// `tholos import` of files that Cassandra wrote, into real nodes.
+#include <filesystem>
+#include <fstream>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "gmock/gmock.h"
+#include "gtest/gtest.h"
+#include "tests/cluster/process_cluster.h"
+
+namespace tholos::cluster_test {
+namespace {
+
+using ::testing::HasSubstr;
+using JsonRows = std::vector<std::string>;
+
+const std::string kSamples = THOLOS_SOURCE_DIR "/migrate/testdata/";
+
+// What Cassandra answered, by query.
+std::map<std::string, JsonRows> RecordedAnswers(const std::string& format) {
+  std::map<std::string, JsonRows> answers;
+  std::ifstream in(kSamples + format + "/answers");
+  JsonRows* rows = nullptr;
+  for (std::string line; std::getline(in, line);) {
+    if (line.starts_with("SELECT")) {
+      rows = &answers[line];
+    } else if (rows != nullptr) {
+      rows->push_back(line);
+    }
+  }
+  return answers;
+}
+
+class ImportTest : public testing::Test {
+ protected:
+  void Start(int nodes) {
+    cluster_.emplace(nodes);
+    cluster_->StartAll();
+    ASSERT_TRUE(cluster_->WaitUp(nodes));
+  }
+
+  ProcessResult Import(std::vector<std::string> arguments) {
+    arguments.insert(arguments.begin(), {BinaryPath("tholos"), "--host", cluster_->host(0),
+                                         "import", "--work", work_.path()});
+    return RunProcess(arguments);
+  }
+
+  JsonRows Select(int node, const std::string& query) {
+    v1::ExecuteResponse response;
+    const grpc::Status status = cluster_->Execute(node, query, v1::CONSISTENCY_ONE, &response);
+    EXPECT_TRUE(status.ok()) << status.error_message();
+    JsonRows rows;
+    for (const v1::Row& row : response.rows().rows()) rows.push_back(row.values(0).text());
+    return rows;
+  }
+
+  void ExpectAnswersOf(const std::string& format, int node) {
+    const auto answers = RecordedAnswers(format);
+    ASSERT_FALSE(answers.empty());
+    for (const auto& [query, rows] : answers) EXPECT_EQ(Select(node, query), rows) << query;
+  }
+
+  TemporaryDirectory work_;
+  std::optional<ProcessCluster> cluster_;
+};
+
+TEST_F(ImportTest, EveryReplicaAnswersAsCassandraDid) {
+  Start(2);
+  const ProcessResult first = Import({kSamples + "nb"});
+  ASSERT_EQ(first.exit_code, 0) << first.output;
+  EXPECT_THAT(first.output, HasSubstr("Created keyspace shop with replication factor 2"));
+  EXPECT_TRUE(std::filesystem::is_empty(work_.path()));
+  ExpectAnswersOf("nb", 0);
+  ExpectAnswersOf("nb", 1);
+
+  ASSERT_TRUE(
+      cluster_->Execute(1, "UPDATE shop.visits SET hits = hits + 10 WHERE page = 'a'").ok());
+  ASSERT_EQ(Import({kSamples + "nb/visits"}).exit_code, 0);
+  EXPECT_EQ(
+      cluster_->Number(1, "SELECT hits FROM shop.visits WHERE page = 'a'", v1::CONSISTENCY_ALL),
+      17);
+}
+
+TEST_F(ImportTest, OldTombstonesOutlastACompactionBetweenTwoImports) {
+  Start(1);
+  ASSERT_EQ(Import({kSamples + "da/orders/da-2-bti-Data.db"}).exit_code, 0);
+  for (const char* command : {"repair", "compact"}) {
+    ASSERT_EQ(
+        RunProcess({BinaryPath("tholos"), "--host", cluster_->host(0), command, "shop.orders"})
+            .exit_code,
+        0);
+  }
+  // The table itself knows which columns were dropped.
+  const std::string copy = cluster_->root() + "/copy";
+  std::filesystem::copy(kSamples + "da/orders", copy);
+  std::filesystem::remove(copy + "/schema.cql");
+  ASSERT_EQ(Import({"--table", "shop.orders", copy + "/da-1-bti-Data.db"}).exit_code, 0);
+  ExpectAnswersOf("da", 0);
+}
+
+TEST_F(ImportTest, NamesWhatItLeavesOutAndLoadsTheRest) {
+  Start(1);
+  const std::string copy = cluster_->root() + "/copy";
+  std::filesystem::copy(kSamples + "oa", copy, std::filesystem::copy_options::recursive);
+  std::ofstream(copy + "/orders/oa-2-big-Data.db", std::ios::in) << "damage";
+  std::ofstream(copy + "/orders/ka-1-Data.db") << "old";
+  std::ofstream(copy + "/orders/schema.cql", std::ios::app)
+      << "CREATE INDEX ON shop.orders (total);";
+  ASSERT_TRUE(cluster_
+                  ->Execute(0,
+                            "CREATE KEYSPACE shop WITH replication = {'class': 'SimpleStrategy', "
+                            "'replication_factor': 1}")
+                  .ok());
+  ASSERT_TRUE(
+      cluster_->Execute(0, "CREATE TABLE shop.lz4 (k int, c int, v text, PRIMARY KEY (k, c))")
+          .ok());
+  ASSERT_TRUE(
+      cluster_->Execute(0, "CREATE TABLE shop.zstd (k int, c int, v blob, PRIMARY KEY (c, k))")
+          .ok());
+  const ProcessResult partial = Import({copy + "/lz4", copy + "/orders", copy + "/zstd"});
+  EXPECT_EQ(partial.exit_code, 1);
+  for (const char* part :
+       {"oa-2-big-Data.db: offset 0: checksum mismatch", "ka-1-Data.db: unknown SSTable version",
+        "column v is blob in the file, but text in shop.lz4",
+        "column k is number 1 of the primary key", "shop.orders: imported 14 rows"})
+    EXPECT_THAT(partial.output, HasSubstr(part));
+  EXPECT_TRUE(Eventually(absl::Seconds(30), [this] {
+    return cluster_->Number(0, "SELECT count(*) FROM shop.orders WHERE total = 24.80",
+                            v1::CONSISTENCY_ONE) == 1;
+  }));
+
+  // The column ids of this table are not those of a new one.
+  for (const char* statement :
+       {"DROP TABLE shop.zstd", "DROP TABLE shop.lz4",
+        "CREATE TABLE shop.lz4 (k int, c int, a int, z int, PRIMARY KEY (k, c))",
+        "ALTER TABLE shop.lz4 DROP a", "ALTER TABLE shop.lz4 ADD v blob", "TRUNCATE shop.lz4"})
+    ASSERT_TRUE(cluster_->Execute(0, statement).ok()) << statement;
+  const ProcessResult whole = Import({kSamples + "oa"});
+  ASSERT_EQ(whole.exit_code, 0) << whole.output;
+  ExpectAnswersOf("oa", 0);
+}
+
+}  // namespace
+}  // namespace tholos::cluster_test
