@@ -1,9 +1,10 @@
 #include "data/similarity.h"
 
+#include <bit>
 #include <cmath>
 
 #include "absl/strings/ascii.h"
-#include "data/types/data_type.h"
+#include "base/coding.h"
 
 namespace tholos::data {
 namespace {
@@ -27,8 +28,17 @@ Similarity SimilarityOf(const IndexSchema& index) {
 float SimilarityOf(Similarity function, std::span<const float> a, std::span<const float> b) {
   if (function == Similarity::kDotProduct) return (1 + Dot(a, b)) / 2;
   if (function == Similarity::kCosine) {
-    const float norms = Dot(a, a) * Dot(b, b);
-    return (1 + static_cast<float>(Dot(a, b) / std::sqrt(static_cast<double>(norms)))) / 2;
+    // Three sums in one loop take the time of one, because each waits for its own additions.
+    float product = 0;
+    float a_square = 0;
+    float b_square = 0;
+    for (size_t i = 0; i < a.size(); ++i) {
+      product += a[i] * b[i];
+      a_square += a[i] * a[i];
+      b_square += b[i] * b[i];
+    }
+    const float norms = a_square * b_square;
+    return (1 + static_cast<float>(product / std::sqrt(static_cast<double>(norms)))) / 2;
   }
   float square = 0;
   for (size_t i = 0; i < a.size(); ++i) square += (a[i] - b[i]) * (a[i] - b[i]);
@@ -37,7 +47,8 @@ float SimilarityOf(Similarity function, std::span<const float> a, std::span<cons
 
 std::vector<float> FloatsOf(std::string_view value) {
   std::vector<float> floats(value.size() / 4);
-  for (size_t i = 0; i < floats.size(); ++i) floats[i] = DecodeFloat(value.substr(4 * i, 4));
+  for (size_t i = 0; i < floats.size(); ++i)
+    floats[i] = std::bit_cast<float>(base::LoadBigEndian32(value.data() + 4 * i));
   return floats;
 }
 

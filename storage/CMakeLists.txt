@@ -24,10 +24,13 @@ tholos_module(storage
     index/index_file.cc
     index/nearest_places.cc
     index/places.cc
+    index/sign_sums.cc
     index/table_indexes.cc
     index/term_set.cc
     index/vector_file.cc
+    index/vector_scan.cc
     index/vector_set.cc
+    index/vector_sketches.cc
     manifest.cc
     memory_budget.cc
     memtable/arena.cc
@@ -88,6 +91,7 @@ tholos_module(storage
     index/table_indexes_test.cc
     index/vector_edges_test.cc
     index/vector_file_test.cc
+    index/vector_sketches_test.cc
     manifest_test.cc
     memory_budget_test.cc
     memtable/lookahead_test.cc

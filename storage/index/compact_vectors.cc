@@ -27,7 +27,24 @@ float FloatAt(const void* floats, size_t i) {
   return value;
 }
 
+// Rounds as std::lround does, but the compiler can vectorize it. A subnormal scale is inexact, so `scaled` may be out of
+// range.
+int8_t RoundedComponent(float scaled) {
+  constexpr float kBelowHalf = 0.49999997F;
+  const float bounded = std::isnan(scaled) ? 0 : std::min(kLargest, std::max(-kLargest, scaled));
+  return static_cast<int8_t>(bounded + std::copysign(kBelowHalf, bounded));
+}
+
+template <typename T>
+std::string_view BytesOfAll(const std::vector<T>& values) {
+  return {reinterpret_cast<const char*>(values.data()), values.size() * sizeof(T)};
+}
+
 }  // namespace
+
+CompactVectors::View CompactVectors::view() const {
+  return {dimension_, size(), BytesOfAll(scales_), BytesOfAll(norms_), BytesOfAll(components_)};
+}
 
 void CompactVectors::Add(std::span<const float> vector) {
   float largest = 0;
@@ -37,9 +54,12 @@ void CompactVectors::Add(std::span<const float> vector) {
     square += component * component;
   }
   const float scale = std::isfinite(largest) ? largest / kLargest : 0;
-  for (const float component : vector) {
-    components_.push_back(scale == 0 ? int8_t{0}
-                                     : static_cast<int8_t>(std::lround(component / scale)));
+  const size_t before = components_.size();
+  components_.resize(before + vector.size());
+  if (scale != 0) {
+    std::ranges::transform(vector, components_.data() + before, [scale](float component) {
+      return RoundedComponent(component / scale);
+    });
   }
   scales_.push_back(scale);
   norms_.push_back(std::isfinite(square) ? std::sqrt(square) : 0);
@@ -74,6 +94,12 @@ void CompactVectors::Compare(data::Similarity function, size_t i, const CompactV
               others.norms_.data() + first, similarities);
 }
 
+void CompactVectors::Compare(data::Similarity function, size_t i, const View& others,
+                             std::span<float> similarities) const {
+  CompareWith(function, i, others.components.data(), others.scales.data(), others.norms.data(),
+              similarities);
+}
+
 std::vector<float> CompactVectors::Floats(size_t i) const {
   std::vector<float> floats(dimension_);
   for (size_t d = 0; d < dimension_; ++d) floats[d] = static_cast<float>(At(i)[d]) * scales_[i];
@@ -88,8 +114,8 @@ void CompactVectors::AppendTo(std::string* out) const {
   out->append(reinterpret_cast<const char*>(components_.data()), components_.size());
 }
 
-absl::StatusOr<CompactVectors::Encoded> CompactVectors::Decode(base::Reader* in) {
-  Encoded encoded{.dimension = in->Varint()};
+absl::StatusOr<CompactVectors::View> CompactVectors::Decode(base::Reader* in) {
+  View encoded{.dimension = in->Varint()};
   if (encoded.dimension == 0 || encoded.dimension > data::kVectorDimensionMax) in->Fail();
   encoded.count = in->Count(encoded.dimension + 8);
   encoded.scales = in->Raw(4 * encoded.count);
@@ -100,7 +126,7 @@ absl::StatusOr<CompactVectors::Encoded> CompactVectors::Decode(base::Reader* in)
 }
 
 absl::Status CompactVectors::TakeFrom(base::Reader* in) {
-  THOLOS_ASSIGN_OR_RETURN(const Encoded encoded, Decode(in));
+  THOLOS_ASSIGN_OR_RETURN(const View encoded, Decode(in));
   dimension_ = encoded.dimension;
   scales_.resize(encoded.count);
   norms_.resize(encoded.count);
@@ -108,17 +134,6 @@ absl::Status CompactVectors::TakeFrom(base::Reader* in) {
   std::memcpy(scales_.data(), encoded.scales.data(), encoded.scales.size());
   std::memcpy(norms_.data(), encoded.norms.data(), encoded.norms.size());
   std::memcpy(components_.data(), encoded.components.data(), encoded.components.size());
-  return absl::OkStatus();
-}
-
-absl::Status CompactVectors::CompareEncoded(data::Similarity function, std::string_view encoded,
-                                            std::vector<float>* similarities) const {
-  base::Reader in(encoded);
-  THOLOS_ASSIGN_OR_RETURN(const Encoded others, Decode(&in));
-  if (others.dimension != dimension_) return absl::DataLossError("vectors of another dimension");
-  similarities->resize(others.count);
-  CompareWith(function, 0, others.components.data(), others.scales.data(), others.norms.data(),
-              *similarities);
   return absl::OkStatus();
 }
 

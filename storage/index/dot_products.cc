@@ -25,6 +25,23 @@ __attribute__((target("avx2"))) inline __m256i LanesAt(const int8_t* bytes) {
   return _mm256_loadu_si256(reinterpret_cast<const __m256i*>(bytes));
 }
 
+// One vector alone, by the method of the next function.
+__attribute__((target("avx2"))) int32_t SumOfProductsOfAvx2(const int8_t* a, const int8_t* b,
+                                                            size_t count) {
+  const size_t whole = count - count % kLanes;
+  __m256i sums = _mm256_setzero_si256();
+  for (size_t at = 0; at < whole; at += kLanes) {
+    const __m256i signs = LanesAt(a + at);
+    const __m256i pairs =
+        _mm256_maddubs_epi16(_mm256_abs_epi8(signs), _mm256_sign_epi8(LanesAt(b + at), signs));
+    sums = _mm256_add_epi32(sums, _mm256_madd_epi16(pairs, _mm256_set1_epi16(1)));
+  }
+  __m128i sum = _mm_add_epi32(_mm256_castsi256_si128(sums), _mm256_extracti128_si256(sums, 1));
+  sum = _mm_hadd_epi32(sum, sum);
+  return _mm_cvtsi128_si32(_mm_hadd_epi32(sum, sum)) +
+         SumOfProducts(a + whole, b + whole, count - whole);
+}
+
 // AVX2 multiplies unsigned bytes with signed ones, so a * b is |a| * (b with the sign of a). The sum of two such
 // products is at most 2 * 127 * 127, which fits the 16 bits that it gets.
 __attribute__((target("avx2"))) void DotProductsOfAvx2(const int8_t* one, const int8_t* many,
@@ -56,7 +73,8 @@ __attribute__((target("avx2"))) void DotProductsOfAvx2(const int8_t* one, const 
       products[i + k] +=
           SumOfProducts(one + whole, many + k * dimension + whole, dimension - whole);
   }
-  DotProductsPlainly(one, many, dimension, products.subspan(i));
+  for (; i < products.size(); ++i, many += dimension)
+    products[i] = SumOfProductsOfAvx2(one, many, dimension);
 }
 #elif defined(__aarch64__)
 constexpr size_t kLanes = 16;

@@ -9,6 +9,7 @@
 #include "base/async/loop.h"
 #include "base/clock.h"
 #include "base/status_macros.h"
+#include "data/types/data_type.h"
 #include "storage/index/nearest_places.h"
 
 namespace tholos::storage {
@@ -17,11 +18,14 @@ namespace {
 using base::Task;
 
 constexpr size_t kVectorsBetweenYields = 16384;
+// The bound by which sketches are filtered is renewed after so many vectors.
+constexpr size_t kVectorsOfRun = 256;
 constexpr size_t kClustersBetweenYields = 32;
 // A search ends when so many clusters in a row gave nothing better: some for each file, and a third of all that it
-// has read. So the further out it has found something, the longer it goes on. Among a million vectors a seventh finds
-// 0.90 of the ten nearest, a third 0.97, and three fifths 0.997 at more than twice the cost.
-constexpr size_t kPatienceOfFile = 6;
+// has read. So the further out it has found something, the longer it goes on. Among a million random vectors a
+// seventh finds 0.90 of the ten nearest, a third 0.97, and three fifths 0.997 at more than twice the cost. Embeddings of
+// texts end a search early, so the first term counts: with 6 their recall is 0.945, and with 12 it is 0.964.
+constexpr size_t kPatienceOfFile = 10;
 constexpr size_t kPatiencePart = 3;
 
 struct ClusterOfFile {
@@ -33,29 +37,30 @@ struct ClusterOfFile {
   }
 };
 
-Task<void> SearchMemory(const VectorSet& set, data::Similarity function,
-                        const CompactVectors& vector, NearestPlaces* nearest) {
-  if (set.vectors().dimension() != vector.dimension()) co_return;
-  std::vector<float> similarities;
-  for (size_t first = 0; first < set.size(); first += similarities.size()) {
-    if (first > 0) co_await base::Yield();
-    similarities.resize(std::min(kVectorsBetweenYields, set.size() - first));
-    vector.Compare(function, 0, set.vectors(), first, similarities);
-    for (size_t i = 0; i < similarities.size(); ++i)
-      if (nearest->Wants(similarities[i])) nearest->Add(similarities[i], set.PlaceOf(first + i));
+Task<void> SearchMemory(const VectorSet& set, VectorScan& scan, NearestPlaces* nearest) {
+  if (set.size() == 0 || set.vectors().dimension() != scan.query().dimension()) co_return;
+  scan.SetCentre(set.vectors().components(0));
+  for (size_t first = 0; first < set.size(); first += kVectorsOfRun) {
+    if (first > 0 && first % kVectorsBetweenYields == 0) co_await base::Yield();
+    const size_t count = std::min(kVectorsOfRun, set.size() - first);
+    const CompactVectors::View run = set.vectors().view().Part(first, count);
+    for (const auto& match : scan.Compare(run, set.SketchesOf(first, count), nearest->least()))
+      nearest->Add(match.similarity, set.PlaceOf(first + match.vector));
   }
 }
 
 // `*file` says where it was when it failed.
 Task<absl::Status> SearchFiles(const std::vector<std::shared_ptr<VectorFile>>& files,
-                               data::Similarity function, const CompactVectors& vector,
-                               base::Deadline deadline, NearestPlaces* nearest, size_t* file) {
+                               VectorScan& scan, base::Deadline deadline, NearestPlaces* nearest,
+                               size_t* file) {
   std::vector<ClusterOfFile> clusters;
   std::deque<ClusterReader> readers;
   for (*file = 0; *file < files.size(); ++*file) {
-    THOLOS_CO_ASSIGN_OR_RETURN(const auto its, co_await files[*file]->ClustersBy(function, vector));
+    THOLOS_CO_ASSIGN_OR_RETURN(const auto its,
+                               co_await files[*file]->ClustersBy(scan.function(), scan.query()));
+    if (clusters.empty()) clusters.reserve(its.size());
     for (const VectorFile::Cluster& cluster : its) clusters.push_back({cluster, *file});
-    readers.emplace_back(*files[*file], function, vector);
+    readers.emplace_back(*files[*file], scan);
   }
   const size_t all = clusters.size();
   const auto patience = [&] {
@@ -64,6 +69,7 @@ Task<absl::Status> SearchFiles(const std::vector<std::shared_ptr<VectorFile>>& f
   std::make_heap(clusters.begin(), clusters.end());
   for (size_t in_vain = 0; !clusters.empty() && in_vain < patience(); clusters.pop_back()) {
     std::pop_heap(clusters.begin(), clusters.end());
+    readers[clusters.front().file].Prefetch(clusters.front().cluster.name);
     *file = clusters.back().file;
     THOLOS_CO_ASSIGN_OR_RETURN(const bool useful,
                                co_await readers[*file].Read(clusters.back().cluster.name, nearest));
@@ -84,15 +90,16 @@ Task<absl::StatusOr<data::IndexMatches>> FindNearest(
     std::vector<std::shared_ptr<const VectorSet>> memory,
     std::vector<std::shared_ptr<VectorFile>> files, std::optional<uint64_t>* damaged) {
   const std::vector<float> floats = data::FloatsOf(search.query.near);
+  if (floats.empty() || floats.size() > data::kVectorDimensionMax) co_return data::IndexMatches();
   CompactVectors vector(floats.size());
   vector.Add(floats);
+  VectorScan scan(function, vector);
   NearestPlaces nearest(search.query);
   for (const std::shared_ptr<const VectorSet>& set : memory)
-    co_await SearchMemory(*set, function, vector, &nearest);
+    co_await SearchMemory(*set, scan, &nearest);
   memory.clear();
   size_t file = 0;
-  const absl::Status looked =
-      co_await SearchFiles(files, function, vector, search.deadline, &nearest, &file);
+  const absl::Status looked = co_await SearchFiles(files, scan, search.deadline, &nearest, &file);
   if (absl::IsDataLoss(looked)) *damaged = files[file]->table().generation();
   if (!looked.ok()) co_return looked;
   co_return nearest.Take();

@@ -154,7 +154,7 @@ class Build {
     co_await base::Yield();
     if (!IsFull()) co_return absl::OkStatus();
     if (segments != nullptr) {
-      auto next = std::make_shared<VectorSet>(terms_.dimension());
+      auto next = std::make_shared<VectorSet>(terms_.dimension(), VectorSet::Use::kBuild);
       co_return co_await segments->Add(std::exchange(vectors_, std::move(next)), options_.stop);
     }
     if (parts_ == 0) THOLOS_CO_RETURN_IF_ERROR(co_await fs_.MakeDirectories(parts_directory_));
@@ -215,8 +215,8 @@ class Build {
   const data::IndexTerms terms_;
   const std::string parts_directory_;
   std::shared_ptr<TermSet> sorted_ = std::make_shared<TermSet>();
-  std::shared_ptr<VectorSet> vectors_ =
-      std::make_shared<VectorSet>(terms_.is_vector() ? terms_.dimension() : 0);
+  std::shared_ptr<VectorSet> vectors_ = std::make_shared<VectorSet>(
+      terms_.is_vector() ? terms_.dimension() : 0, VectorSet::Use::kBuild);
   uint64_t parts_ = 0;
   uint64_t rows_ = 0;
   uint64_t rows_read_ = 0;

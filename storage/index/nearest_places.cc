@@ -1,8 +1,8 @@
 #include "storage/index/nearest_places.h"
 
 #include <algorithm>
-#include <set>
 
+#include "absl/container/flat_hash_set.h"
 #include "base/status_macros.h"
 #include "sstable/compaction/token_interval.h"
 #include "storage/index/places.h"
@@ -28,9 +28,11 @@ bool NearestPlaces::Add(float similarity, std::string_view place) {
   if (behind == selected_.begin() || !std::prev(behind)->Contains(place)) return false;
   if (full()) {
     std::pop_heap(best_.begin(), best_.end(), std::greater<>());
-    best_.pop_back();
+    best_.back().first = similarity;
+    best_.back().second.assign(place);
+  } else {
+    best_.emplace_back(similarity, place);
   }
-  best_.emplace_back(similarity, place);
   std::push_heap(best_.begin(), best_.end(), std::greater<>());
   least_ = best_.front().first;
   return true;
@@ -39,7 +41,10 @@ bool NearestPlaces::Add(float similarity, std::string_view place) {
 absl::StatusOr<data::IndexMatches> NearestPlaces::Take() {
   data::IndexMatches matches{.more = full()};
   std::sort(best_.begin(), best_.end(), std::greater<>());
-  std::set<std::string_view> taken;  // a row may have had several vectors
+  absl::flat_hash_set<std::string_view> taken;  // a row may have had several vectors
+  taken.reserve(best_.size());
+  matches.places.reserve(best_.size());
+  matches.similarities.reserve(best_.size());
   for (const auto& [similarity, place] : best_) {
     if (!taken.insert(place).second) continue;
     THOLOS_ASSIGN_OR_RETURN(data::Position position, DecodePlace(place));

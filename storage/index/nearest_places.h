@@ -2,6 +2,7 @@
 #pragma once
 
 #include <limits>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -19,6 +20,8 @@ class NearestPlaces {
 
   bool full() const { return best_.size() == count_; }
   bool Wants(float similarity) const { return similarity > least_ || !full(); }
+  // What a similarity has to exceed to be wanted, once it is full.
+  std::optional<float> least() const { return full() ? std::optional(least_) : std::nullopt; }
   // Whether it is one of them now.
   bool Add(float similarity, std::string_view place);
 
