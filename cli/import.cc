@@ -8,7 +8,9 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 
+#include "absl/strings/str_join.h"
 #include "base/real/block_on.h"
 #include "base/real/real_clock.h"
 #include "base/real/real_executor.h"
@@ -111,15 +113,20 @@ class ImportCommand {
         .report = [](const std::string& line) { std::cout << line << "\n"
                                                           << std::flush; },
         .replication_factor = ReplicationFactorFor(connection_)};
+    for (const auto& [name, source] : sources.tables) remaining_.insert(name.ToString());
     for (const auto& [name, source] : sources.tables) {
+      remaining_.erase(name.ToString());
       const auto target = migrate::PrepareTarget(cluster, name, source.scripts);
       const absl::Status status = target.ok() ? ImportTable(*target, source) : target.status();
       if (!status.ok()) LeaveOut(absl::StrCat("table ", name.ToString(), ": ", status.message()));
     }
-    if (left_out_ == 0) return;
-    Fail(
-        "the import is incomplete. Rows that the missing files delete may be visible until those "
-        "are imported too");
+    if (left_out_ > 0) {
+      Fail(
+          "the import is incomplete. If files were left out, rows that they delete may be visible "
+          "until they are imported too");
+    }
+    if (!sources.warnings.empty())
+      Fail("all files are imported, but deleted rows may have come back. See the first warnings");
   }
 
  private:
@@ -163,6 +170,8 @@ class ImportCommand {
     };
     const absl::Status loaded = FollowJob(global_, start, JobLines::kWarnings);
     if (loaded.ok()) return;
+    if (!remaining_.empty())
+      LeaveOut("the tables after " + table + ": " + absl::StrJoin(remaining_, ", "));
     Fail(absl::StrCat(
         connection_.target(), " could not load ", table, ": ", loaded.message(),
         "\nThe converted files stay in ", directory,
@@ -172,10 +181,10 @@ class ImportCommand {
   absl::Status ImportTable(const migrate::ImportTarget& target,
                            const migrate::SourceTable& source) {
     const std::string table = target.table.QualifiedName();
-    const std::string created = arguments_.work + "/" + table + ".import";
-    THOLOS_RETURN_IF_ERROR(Await(files_.MakeDirectories(created)));
-    const std::string directory = RealPathOf(created);
-    THOLOS_ASSIGN_OR_RETURN(const auto lock, Await(files_.LockFile(directory + "/lock")));
+    THOLOS_RETURN_IF_ERROR(Await(files_.MakeDirectories(arguments_.work)));
+    const std::string directory =
+        std::filesystem::path(RealPathOf(arguments_.work)) / (table + ".import");
+    THOLOS_ASSIGN_OR_RETURN(const auto lock, Await(migrate::LockWorkDirectory(files_, directory)));
     const auto converted = Convert(target, source, directory);
     if (converted.ok()) {
       for (const std::string& warning : converted->warnings)
@@ -186,18 +195,17 @@ class ImportCommand {
       (void)Await(migrate::RemoveConverted(files_, directory));
     }
     // The directory stays if it has files to resume from.
-    (void)Await(files_.Remove(directory + "/lock"));
-    (void)Await(files_.Remove(directory));
+    (void)Await(migrate::RemoveEmptyWorkDirectory(files_, directory));
     return converted.status();
   }
 
   static void PrintImported(const std::string& table, const migrate::ConvertedTable& converted) {
+    const size_t files = converted.converted_files + converted.resumed_files;
     std::cout << table << ": imported " << FormatCount(converted.rows) << " rows ("
-              << FormatBytes(static_cast<double>(converted.bytes)) << ") from "
-              << converted.converted_files
-              << (converted.converted_files == 1 ? " SSTable" : " SSTables");
+              << FormatBytes(static_cast<double>(converted.bytes)) << ") from " << files
+              << (files == 1 ? " SSTable" : " SSTables");
     if (converted.resumed_files > 0)
-      std::cout << ", and " << converted.resumed_files << " that an earlier run had converted";
+      std::cout << ", of which an earlier run had converted " << converted.resumed_files;
     std::cout << "\n" << std::flush;
   }
 
@@ -208,6 +216,7 @@ class ImportCommand {
   const std::unique_ptr<base::RealExecutor> executor_;
   base::RealFileSystem files_;
   base::RandomStream file_ids_ = base::RealRandom().Stream("import");
+  std::set<std::string> remaining_;  // tables that are not begun
   int left_out_ = 0;
 };
 

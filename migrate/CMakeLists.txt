@@ -10,6 +10,7 @@ tholos_module(migrate
     file_name.cc
     json_dump.cc
     marshal_type.cc
+    missing_files.cc
     missing_types.cc
     row_converter.cc
     run_writer.cc
@@ -24,6 +25,7 @@ tholos_module(migrate
     convert_test.cc
     sources_test.cc
     sstable_reader_test.cc
+    target_table_test.cc
   TEST_DEPS base_sim migrate_testing)
 
 if(THOLOS_TESTS)

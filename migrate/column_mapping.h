@@ -2,6 +2,7 @@
 // position, the others by name.
 #pragma once
 
+#include <cstdint>
 #include <map>
 #include <optional>
 #include <string>
@@ -16,9 +17,13 @@ namespace tholos::migrate {
 // When columns were last dropped. Cells up to that timestamp are left out.
 using DropTimes = std::map<std::string, data::Timestamp>;
 
+// What schema.cql has of a column whose cells are left out although the source did not drop them.
+enum class LocalDrop : uint8_t { kUnknownInSource, kLiveInSource };
+
 struct ImportTarget {
   data::TableSchema table;
   DropTimes dropped;
+  std::map<std::string, LocalDrop> local_drops;  // some of the columns in `dropped`
 };
 
 struct MappedColumn {

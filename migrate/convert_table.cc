@@ -16,6 +16,8 @@ namespace {
 
 using base::Task;
 
+constexpr const char* kWorkLockName = "tholos-import.lock";
+
 absl::StatusOr<std::string> EncodeDefinition(const data::TableSchema& table) {
   constexpr int64_t kAnyTime = 1;
   THOLOS_ASSIGN_OR_RETURN(
@@ -29,18 +31,35 @@ absl::StatusOr<std::string> EncodeDefinition(const data::TableSchema& table) {
   return schema.Encode();
 }
 
+bool IsInputMarker(std::string_view name) {
+  return name.find_first_not_of("0123456789abcdef") == 32 && name.substr(32) == ".done";
+}
+
+// The temporary files of an interrupted run count too.
+bool IsConversionOutput(std::string_view name) {
+  if (!name.ends_with(".tmp")) return name == "schema" || sstable::ParseFileName(name).has_value();
+  const std::string stem(name.substr(0, name.rfind('.')));
+  return stem == "schema" || IsInputMarker(stem) ||
+         sstable::ParseFileName(stem + ".sst").has_value();
+}
+
 // Markers go first, so that none outlasts its files.
 Task<absl::Status> RemoveConvertedExcept(base::FileSystem& fs, std::string directory,
                                          const std::set<std::string>& kept) {
   THOLOS_CO_ASSIGN_OR_RETURN(const auto entries, co_await fs.List(directory));
-  for (const char* suffix : {".done", ".sst", ".tmp", "schema"}) {
+  for (const auto matches : {IsInputMarker, IsConversionOutput}) {
     for (const base::DirectoryEntry& entry : entries) {
-      if (entry.name.ends_with(suffix) && !kept.contains(entry.name))
+      if (matches(entry.name) && !kept.contains(entry.name))
         THOLOS_CO_RETURN_IF_ERROR(co_await fs.Remove(directory + "/" + entry.name));
     }
     THOLOS_CO_RETURN_IF_ERROR(co_await fs.SyncDirectory(directory));
   }
   co_return absl::OkStatus();
+}
+
+absl::Status RefuseWorkDirectory(const std::string& directory, const std::string& why) {
+  return absl::FailedPreconditionError(
+      base::StrCat(directory, " ", why, ". Move it away, or choose another --work"));
 }
 
 class TableConverter {
@@ -53,6 +72,7 @@ class TableConverter {
     THOLOS_CO_ASSIGN_OR_RETURN(definition_, EncodeDefinition(target_.table));
     for (const std::string& path : conversion_.data_files)
       THOLOS_CO_RETURN_IF_ERROR(co_await Survey(path));
+    ReportLocalDrops();
     THOLOS_CO_RETURN_IF_ERROR(co_await fs_.MakeDirectories(conversion_.directory));
     THOLOS_CO_RETURN_IF_ERROR(co_await RemoveConvertedExcept(fs_, conversion_.directory, kept_));
     for (const Input& input : inputs_) THOLOS_CO_RETURN_IF_ERROR(co_await Convert(input));
@@ -87,21 +107,51 @@ class TableConverter {
     }
     if (const auto mapping = MapColumns((*reader)->header(), target_); !mapping.ok())
       co_return absl::FailedPreconditionError(base::StrCat(path, ": ", mapping.status().message()));
+    for (const HeaderColumn& column : (*reader)->header().columns) columns_.insert(column.name);
     std::string marker = MarkerOf(**reader);
-    if (!co_await Resume(marker)) {
+    if (!co_await Resume(**reader, marker)) {
       total_bytes_ += (*reader)->data_bytes();
       inputs_.push_back({std::move(path), std::move(marker)});
     }
     co_return absl::OkStatus();
   }
 
+  void ReportLocalDrops() {
+    for (const auto& [column, drop] : target_.local_drops) {
+      if (!columns_.contains(column)) continue;
+      const std::string what =
+          base::StrCat("column ", column, " of ", target_.table.QualifiedName());
+      if (drop == LocalDrop::kUnknownInSource) {
+        result_.warnings.push_back(what + " was dropped in Tholos, so its cells are left out");
+      } else {
+        result_.left_out.push_back(absl::FailedPreconditionError(
+            what +
+            " is live in schema.cql, but was dropped or is missing in Tholos. To keep its "
+            "cells, import into a new table"));
+      }
+    }
+  }
+
+  void Count(const SSTableReader& reader, uint64_t rows, bool has_local_shards) {
+    result_.rows += rows;
+    result_.bytes += reader.data_bytes();
+    if (!has_local_shards) return;
+    result_.warnings.push_back(
+        base::StrCat(reader.path(),
+                     " has counters with local shards. They are exact only if the "
+                     "table was compacted into one SSTable on each node"));
+  }
+
   // Returns whether an earlier run has converted the input, and all its files are still there.
-  Task<bool> Resume(std::string marker) {
-    const auto text = co_await base::ReadFile(fs_, PathOf(marker), 64);
-    const std::pair<std::string, std::string> words = absl::StrSplit(text.value_or(""), ' ');
+  Task<bool> Resume(const SSTableReader& reader, std::string marker) {
+    const auto text = co_await base::ReadFile(fs_, PathOf(marker), 128);
+    const std::string line = text.value_or("");
+    const std::vector<std::string> words = absl::StrSplit(line, ' ');
     uint64_t first = 0;
     uint64_t end = 0;
-    if (!absl::SimpleAtoi(words.first, &first) || !absl::SimpleAtoi(words.second, &end))
+    uint64_t rows = 0;
+    if (words.size() != 4 || !absl::SimpleAtoi(words[0], &first) ||
+        !absl::SimpleAtoi(words[1], &end) || !absl::SimpleAtoi(words[2], &rows))
       co_return false;
     std::set<std::string> names = {std::move(marker)};
     for (uint64_t generation = first; generation < end; ++generation) {
@@ -113,6 +163,7 @@ class TableConverter {
     next_generation_ = std::max(next_generation_, end);
     result_.has_output = result_.has_output || first < end;
     ++result_.resumed_files;
+    Count(reader, rows, words[3] == "1");
     co_return true;
   }
 
@@ -144,17 +195,12 @@ class TableConverter {
       }
       co_return absl::OkStatus();
     }
-    if (file.has_local_shards) {
-      result_.warnings.push_back(input.path +
-                                 " has counters with local shards. They are exact only if the "
-                                 "table was compacted into one SSTable on each node");
-    }
     ++result_.converted_files;
-    result_.rows += file.rows;
-    result_.bytes += (*reader)->data_bytes();
+    Count(**reader, file.rows, file.has_local_shards);
     result_.has_output = result_.has_output || first < next_generation_;
-    co_return co_await base::WriteFileAtomically(fs_, PathOf(input.marker),
-                                                 base::StrCat(first, " ", next_generation_));
+    const std::string line = base::StrCat(first, " ", next_generation_, " ", file.rows,
+                                          file.has_local_shards ? " 1" : " 0");
+    co_return co_await base::WriteFileAtomically(fs_, PathOf(input.marker), line);
   }
 
   base::FileSystem& fs_;
@@ -164,6 +210,7 @@ class TableConverter {
   std::string definition_;
   std::vector<Input> inputs_;  // that are still to be converted
   std::set<std::string> kept_;
+  std::set<std::string> columns_;  // of all inputs
   uint64_t next_generation_ = 1;
   uint64_t total_bytes_ = 0;
   uint64_t done_bytes_ = 0;
@@ -183,6 +230,34 @@ Task<absl::StatusOr<ConvertedTable>> ConvertTable(base::FileSystem& fs, base::Ra
 Task<absl::Status> RemoveConverted(base::FileSystem& fs, std::string directory) {
   const std::set<std::string> nothing;
   co_return co_await RemoveConvertedExcept(fs, std::move(directory), nothing);
+}
+
+Task<absl::StatusOr<std::unique_ptr<base::FileSystem::Lock>>> LockWorkDirectory(
+    base::FileSystem& fs, std::string directory) {
+  const size_t slash = directory.rfind('/');
+  const std::string parent = directory.substr(0, std::max<size_t>(slash, 1));
+  // Only a listing distinguishes a link from the directory that it leads to.
+  THOLOS_CO_ASSIGN_OR_RETURN(const auto siblings, co_await fs.List(parent));
+  for (const base::DirectoryEntry& entry : siblings) {
+    if (!entry.is_directory && entry.name == directory.substr(slash + 1))
+      co_return RefuseWorkDirectory(directory, "is a symbolic link or a file");
+  }
+  THOLOS_CO_RETURN_IF_ERROR(co_await fs.MakeDirectories(directory));
+  THOLOS_CO_ASSIGN_OR_RETURN(const auto entries, co_await fs.List(directory));
+  const bool marked = std::ranges::count(entries, kWorkLockName, &base::DirectoryEntry::name) > 0;
+  for (const base::DirectoryEntry& entry : entries) {
+    // The node would load every *.sst.
+    if (marked && (!entry.name.ends_with(".sst") || IsConversionOutput(entry.name))) continue;
+    co_return RefuseWorkDirectory(directory, "holds " + entry.name + ", which no import wrote");
+  }
+  co_return co_await fs.LockFile(directory + "/" + kWorkLockName);
+}
+
+Task<absl::Status> RemoveEmptyWorkDirectory(base::FileSystem& fs, std::string directory) {
+  THOLOS_CO_ASSIGN_OR_RETURN(const auto entries, co_await fs.List(directory));
+  if (entries.size() > 1) co_return absl::OkStatus();
+  THOLOS_CO_RETURN_IF_ERROR(co_await fs.Remove(directory + "/" + kWorkLockName));
+  co_return co_await fs.Remove(directory);
 }
 
 }  // namespace tholos::migrate

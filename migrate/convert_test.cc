@@ -148,6 +148,58 @@ TEST_F(ConvertTest, LeavesOutADamagedFileAndResumes) {
   EXPECT_EQ(Convert({"nb-1-big", "nb-2-big"})->resumed_files, 0);
 }
 
+TEST_F(ConvertTest, AResumedRunReportsTheSameRowsAndLocalShards) {
+  target_ = TargetOfScript("CREATE TABLE k.t (k int PRIMARY KEY, n counter)");
+  const std::string statistics = OldStatistics({.regular_columns = {{"n", "CounterColumnType"}}});
+  PutFiles(world_, "/in",
+           WithPlainData({{"me-1-big-Statistics.db", statistics}}, "me-1-big",
+                         base::BytesOfHex("0004000000017fffffff8000000000000000"
+                                          "242800000824"
+                                          "00010000a0953f1001e911f2abe577a1cc4d54f2"
+                                          "00000000000000010000000000000005"
+                                          "01")));
+  for (const size_t resumed : {0, 1}) {
+    const ConvertedTable table = Convert({"me-1-big"}).value();
+    EXPECT_EQ(table.resumed_files, resumed);
+    EXPECT_EQ(table.rows, 1);
+    EXPECT_EQ(table.bytes, 61);
+    EXPECT_THAT(table.warnings, testing::ElementsAre(testing::HasSubstr("local shards")));
+  }
+}
+
+TEST_F(ConvertTest, NamesColumnsOfTheFilesThatOnlyTholosDropped) {
+  Use("nb/orders");
+  target_.local_drops = {{"note", LocalDrop::kLiveInSource},
+                         {"total", LocalDrop::kUnknownInSource},
+                         {"in_no_file", LocalDrop::kLiveInSource}};
+  const ConvertedTable table = Convert({"nb-1-big", "nb-2-big"}).value();
+  EXPECT_THAT(table.warnings, testing::ElementsAre(testing::HasSubstr("column total")));
+  ASSERT_EQ(table.left_out.size(), 1);
+  EXPECT_THAT(table.left_out[0].ToString(), testing::HasSubstr("column note"));
+}
+
+TEST_F(ConvertTest, RemovesOnlyItsOwnFilesFromItsOwnDirectory) {
+  const auto lock = [this](const std::string& directory) {
+    return world_.Run(LockWorkDirectory(world_.files(), directory)).status();
+  };
+  Use("nb/orders");
+  EXPECT_TRUE(absl::IsFailedPrecondition(lock("/in")));
+  ASSERT_TRUE(lock("/out").ok());
+  PutFiles(world_, "/out", {{"my.done", ""}, {"my.schema", ""}, {"my.sst", ""}, {"my.tmp", ""}});
+  EXPECT_THAT(lock("/out").ToString(), testing::HasSubstr("holds my.sst"));
+  ASSERT_TRUE(Convert({"nb-1-big"}).ok());
+  PutFiles(world_, "/out", {{sstable::TemporaryFileName(7), ""}});
+  ASSERT_TRUE(world_.Run(RemoveConverted(world_.files(), "/out")).ok());
+  ASSERT_TRUE(world_.Run(RemoveEmptyWorkDirectory(world_.files(), "/out")).ok());
+  const auto entries = world_.Run(world_.files().List("/out"));
+  std::vector<std::string> names;
+  for (const base::DirectoryEntry& entry : *entries) names.push_back(entry.name);
+  EXPECT_THAT(names, testing::ElementsAre("my.done", "my.schema", "my.sst", "my.tmp",
+                                          "tholos-import.lock"));
+  ASSERT_TRUE(world_.Run(world_.files().Remove("/out/my.sst")).ok());
+  EXPECT_TRUE(lock("/out").ok());
+}
+
 TEST_F(ConvertTest, RefusesRowsOutOfOrder) {
   target_ = TargetOfScript("CREATE TABLE k.t (k int, c int, PRIMARY KEY (k, c))");
   PutFiles(world_, "/in",

@@ -80,16 +80,22 @@ absl::StatusOr<SchemaScript> ParseSchemaScript(std::string_view text) {
   if (!split.tail.text.empty()) split.statements.push_back(split.tail);
   SchemaScript script;
   size_t tables = 0;
+  bool ends_with_drop = false;
   for (const cql::ScriptStatement& each : split.statements) {
     const auto parsed = cql::Parse(each.text, {.start = each.start});
     if (parsed.ok()) {
       AddScriptStatement(parsed->statement, &script, &tables);
+      const auto* alter = std::get_if<cql::AlterTableStatement>(&parsed->statement);
+      ends_with_drop = alter != nullptr && alter->kind == AlterKind::kDrop;
     } else if (absl::IsUnimplemented(parsed.status()) && tables > 0) {
       script.ignored.emplace_back(parsed.status().message());
     } else {
       return absl::InvalidArgumentError(parsed.status().message());
     }
   }
+  // The digits of the timestamp may be cut off, and then the dropped values would come back.
+  if (!split.tail.text.empty() && ends_with_drop)
+    return absl::InvalidArgumentError("its last ALTER TABLE ... DROP has no semicolon");
   if (tables != 1 || script.name().keyspace.empty())
     return absl::InvalidArgumentError("it must have exactly one CREATE TABLE KEYSPACE.TABLE");
   return script;

@@ -4,11 +4,15 @@
 #include <utility>
 
 #include "absl/strings/match.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
+#include "cql/statements/options.h"
 #include "data/schema/validate.h"
 #include "migrate/file_name.h"
+#include "migrate/missing_files.h"
 #include "migrate/missing_types.h"
 
 namespace tholos::migrate {
@@ -26,23 +30,48 @@ bool IsSourceSystemKeyspace(std::string_view name) {
   return false;
 }
 
+std::string ParentOfPath(const std::string& path) { return path.substr(0, path.rfind('/')); }
+
+// Returns the 32 digits at the end of TABLE-ID, or an empty string.
+std::string TableIdInPath(const std::string& path) {
+  const size_t dash = path.find_last_not_of("0123456789abcdef");
+  const bool has_id = dash != std::string::npos && path[dash] == '-' && path.size() - dash == 33;
+  return has_id ? path.substr(dash + 1) : "";
+}
+
+// The result has the same form as that of TableIdInPath.
+std::string TableIdInScript(const SchemaScript& script) {
+  for (const cql::Option& option : script.table.options) {
+    data::TableSchema table;
+    if (option.name == "id" && cql::ApplyTableOption(option, &table).ok())
+      return absl::StrReplaceAll(table.id.ToString(), {{"-", ""}});
+  }
+  return "";
+}
+
 // An SSTable's directory, split at the parts that Cassandra's layout gives a meaning.
 struct SourceDirectory {
   TableName name;
   std::string snapshot;
+  std::string table_path;  // without `snapshots/NAME` or `backups`
 };
 
 SourceDirectory SplitSourceDirectory(const std::string& path) {
-  std::vector<std::string> parts = absl::StrSplit("//" + path, '/');
-  SourceDirectory split;
-  if (parts[parts.size() - 2] == "snapshots") {
-    split.snapshot = parts.back();
-    parts.resize(parts.size() - 2);
-  } else if (parts.back() == "backups") {
-    parts.pop_back();
+  SourceDirectory split{.table_path = path};
+  if (ParentOfPath(path).ends_with("/snapshots")) {
+    split.snapshot = path.substr(path.rfind('/') + 1);
+    split.table_path = ParentOfPath(ParentOfPath(path));
+  } else if (path.ends_with("/backups")) {
+    split.table_path = ParentOfPath(path);
   }
+  const std::vector<std::string> parts = absl::StrSplit("//" + split.table_path, '/');
   split.name = {parts[parts.size() - 2], parts.back().substr(0, parts.back().find('-'))};
   return split;
+}
+
+// The snapshot of an empty table has no SSTables.
+bool IsFileOfTable(const base::DirectoryEntry& entry) {
+  return IsSignOfSSTable(entry.name) || entry.name == "schema.cql" || entry.name == "manifest.json";
 }
 
 class SourceFinder {
@@ -52,105 +81,214 @@ class SourceFinder {
   Task<SourceTables> Run() {
     for (const std::string& path : search_.paths) {
       const size_t before = directories_ + found_.left_out.size();
-      if (IsDataFile(path)) {
-        Note(co_await AddFiles(path.substr(0, path.rfind('/')), {path}));
-      } else {
-        Note(co_await Walk(path, kSearchDepthMax));
-      }
+      Note(co_await Search(path));
       if (directories_ + found_.left_out.size() > before) continue;
       Note(absl::NotFoundError(base::StrCat(
           path, " has no SSTables of user tables ",
           search_.snapshot.empty() ? "outside of snapshots. Choose a snapshot with --snapshot NAME"
                                    : "in a snapshot " + search_.snapshot)));
     }
+    if (!search_.into.has_value()) RefuseMixedIncarnations();
     co_await AddMissingTypes(fs_, &found_);
     co_return std::move(found_);
   }
 
  private:
+  struct Candidate {
+    std::string path;
+    std::vector<base::DirectoryEntry> entries;
+    bool is_named = false;  // The user gave its path, or that of its one entry.
+  };
+
   void Note(const absl::Status& status) {
     if (!status.ok()) found_.left_out.push_back(status);
   }
 
-  bool Enters(const std::string& parent, const std::string& name,
-              const std::vector<base::DirectoryEntry>& siblings) const {
-    // Hidden directories hold secondary indexes.
-    if (name.starts_with('.') || name == "lost+found") return false;
-    if (parent.ends_with("/snapshots") && IsTableDirectory(parent.substr(0, parent.rfind('/')), {}))
-      return name == search_.snapshot;
-    if (!IsTableDirectory(parent, siblings)) return true;
-    return name == "snapshots" && !search_.snapshot.empty();
-  }
-
-  // By its files, or by the 32 digits of a table id at the end of its name.
-  static bool IsTableDirectory(std::string_view path,
-                               const std::vector<base::DirectoryEntry>& entries) {
-    const size_t dash = path.find_last_not_of("0123456789abcdef");
-    return (dash != std::string_view::npos && path[dash] == '-' && path.size() - dash == 33) ||
-           std::ranges::any_of(entries, IsDataFile, &base::DirectoryEntry::name);
-  }
-
-  Task<absl::Status> Walk(std::string directory, int depth_left) {
-    if (depth_left == 0) co_return absl::InvalidArgumentError(directory + " is nested too deeply");
-    THOLOS_CO_ASSIGN_OR_RETURN(const auto entries, co_await fs_.List(directory));
-    std::vector<std::string> files;
-    bool has_schema = false;  // The snapshot of an empty table has nothing else.
-    for (const base::DirectoryEntry& entry : entries) {
-      const std::string path = directory + "/" + entry.name;
-      if (IsDataFile(entry.name)) {
-        files.push_back(path);
-      } else if (entry.name == "schema.cql") {
-        has_schema = true;
-      } else if (entry.is_directory && Enters(directory, entry.name, entries)) {
-        Note(co_await Walk(path, depth_left - 1));
-      } else if (search_.snapshot.empty() && absl::StrContains(entry.name, "_txn_")) {
-        found_.warnings.push_back(
-            path + " shows an unfinished compaction, whose files may be incomplete or obsolete");
-      }
+  // Nothing is taken before the walk has ended, because a cycle of links shows the same files under
+  // the names of other tables.
+  Task<absl::Status> Search(std::string path) {
+    candidates_.clear();
+    if (IsDataFile(path)) {
+      const base::DirectoryEntry file{.name = path.substr(path.rfind('/') + 1)};
+      candidates_.push_back({.path = ParentOfPath(path), .entries = {file}, .is_named = true});
+    } else {
+      const absl::Status walked = co_await Walk(path, 0);
+      if (!walked.ok())
+        co_return absl::InvalidArgumentError(base::StrCat("all of ", path, ": ", walked.message()));
     }
-    if ((files.empty() && !has_schema) ||
-        (!search_.snapshot.empty() && SplitSourceDirectory(directory).snapshot != search_.snapshot))
-      co_return absl::OkStatus();
-    co_return co_await AddFiles(std::move(directory), std::move(files));
+    for (const Candidate& candidate : candidates_) Note(co_await Take(candidate));
+    co_return absl::OkStatus();
   }
 
-  Task<absl::Status> AddFiles(std::string directory, std::vector<std::string> files) {
-    auto [name, snapshot] = SplitSourceDirectory(directory);
-    if (IsSourceSystemKeyspace(name.keyspace)) co_return absl::OkStatus();
+  bool IsTableDirectory(const std::string& path) const {
+    return !TableIdInPath(path).empty() || with_sstables_.contains(path);
+  }
+
+  // Fails only at the depth limit. Other errors are noted, and the walk continues.
+  Task<absl::Status> Walk(std::string directory, int depth) {
+    if (depth == kSearchDepthMax) {
+      co_return absl::InvalidArgumentError(
+          directory + " is nested too deeply. Check for a cycle of symbolic links");
+    }
+    const auto entries = co_await fs_.List(directory);
+    Note(entries.status());
+    if (!entries.ok()) co_return absl::OkStatus();
+    if (std::ranges::any_of(*entries, IsSignOfSSTable, &base::DirectoryEntry::name))
+      with_sstables_.insert(directory);
+    if (std::ranges::any_of(*entries, IsFileOfTable)) {
+      const bool is_named = std::ranges::count(search_.paths, directory) > 0;
+      if (!is_named && SkipsSnapshotOrBackups(directory)) co_return absl::OkStatus();
+      if (IsInChosenSnapshot(directory)) candidates_.push_back({directory, *entries, is_named});
+    }
+    for (const base::DirectoryEntry& entry : *entries) {
+      // Hidden directories hold secondary indexes.
+      if (entry.name.starts_with('.') || IsSignOfSSTable(entry.name) ||
+          (entry.name == "lost+found" && !IsTableDirectory(directory)))
+        continue;
+      const std::string path = directory + "/" + entry.name;
+      bool enters = entry.is_directory;
+      if (!enters) enters = co_await IsLinkToDirectory(path);
+      if (!enters) continue;
+      THOLOS_CO_RETURN_IF_ERROR(co_await Walk(path, depth + 1));
+    }
+    co_return absl::OkStatus();
+  }
+
+  // A broken link is noted, because it may stand for a disk that is not mounted.
+  Task<bool> IsLinkToDirectory(std::string path) {
+    const auto exists = co_await fs_.Exists(path);
+    if (!exists.value_or(false)) {
+      Note(exists.ok() ? absl::NotFoundError(path + " is a broken symbolic link")
+                       : exists.status());
+      co_return false;
+    }
+    // Only a directory has this entry.
+    const auto is_directory = co_await fs_.Exists(path + "/..");
+    Note(is_directory.status());
+    co_return is_directory.value_or(false);
+  }
+
+  // A skipped directory is noted unless it clearly belongs to a table. A table may itself be named
+  // `backups`, and a keyspace `snapshots`.
+  bool SkipsSnapshotOrBackups(const std::string& directory) {
+    const SourceDirectory split = SplitSourceDirectory(directory);
+    if (split.table_path == directory || !search_.snapshot.empty()) return false;
+    if (IsTableDirectory(split.table_path) || IsSourceSystemKeyspace(split.name.keyspace))
+      return true;
+    Note(absl::FailedPreconditionError(
+        base::StrCat(directory, " seems to hold ",
+                     split.snapshot.empty() ? "incremental backups. To import it,"
+                                            : "a snapshot. To import it, use --snapshot NAME or",
+                     " give its path")));
+    return true;
+  }
+
+  // A subdirectory of the snapshot counts too, so that Take reports its files.
+  bool IsInChosenSnapshot(const std::string& directory) const {
+    const std::string suffix = "/snapshots/" + search_.snapshot;
+    const std::string parent = ParentOfPath(directory);
+    return search_.snapshot.empty() || directory.ends_with(suffix) ||
+           (parent.ends_with(suffix) && with_sstables_.contains(parent));
+  }
+
+  // Files in a subdirectory of a table, such as ScyllaDB's `upload`, may be obsolete. The parent is no
+  // table if the subdirectory has an id, or a schema.cql of another table.
+  bool IsInsideTable(const Candidate& candidate, const std::optional<SchemaScript>& script) const {
+    const std::string parent = ParentOfPath(candidate.path);
+    return !candidate.is_named && IsTableDirectory(parent) &&
+           TableIdInPath(candidate.path).empty() &&
+           (!script.has_value() || script->name() == SplitSourceDirectory(parent).name);
+  }
+
+  Task<absl::Status> Take(const Candidate& candidate) {
+    const std::string& directory = candidate.path;
+    TableName name = SplitSourceDirectory(directory).name;
     const std::string path = directory + "/schema.cql";
     const auto text = co_await base::ReadFile(fs_, path, kSchemaFileBytesMax);
     if (!text.ok() && !absl::IsNotFound(text.status())) co_return text.status();
-    const auto script = text.ok() ? ParseSchemaScript(*text) : text.status();
-    if (files.empty() && !script.ok()) co_return absl::OkStatus();
-    if (script.ok()) {
-      name = script->name();
-    } else if (text.ok()) {
-      found_.warnings.push_back(base::StrCat(path, " is ignored: ", script.status().message()));
+    std::optional<SchemaScript> script;
+    if (text.ok()) {
+      auto parsed = ParseSchemaScript(*text);
+      if (parsed.ok()) {
+        script = *std::move(parsed);
+        name = script->name();
+      } else if (!IsSourceSystemKeyspace(name.keyspace) ||
+                 !absl::StrContains(*text, " " + name.keyspace + ".")) {
+        co_return absl::DataLossError(base::StrCat("the files in ", directory, ": ", path, ": ",
+                                                   parsed.status().message(),
+                                                   ". Repair or remove that file"));
+      }
+    }
+    if (IsSourceSystemKeyspace(name.keyspace)) co_return absl::OkStatus();
+    const auto missing = co_await FindMissingFiles(fs_, directory, candidate.entries);
+    for (const absl::Status& why : missing) Note(why);
+    if (!script.has_value() &&
+        std::ranges::none_of(candidate.entries, IsDataFile, &base::DirectoryEntry::name))
+      co_return absl::OkStatus();
+    THOLOS_CO_RETURN_IF_ERROR(AddFiles(candidate, name, script));
+    if (script.has_value() && seen_scripts_.insert(*text).second)
+      found_.tables[search_.into.value_or(name)].scripts.push_back(*script);
+    co_return absl::OkStatus();
+  }
+
+  absl::Status AddFiles(const Candidate& candidate, const TableName& name,
+                        const std::optional<SchemaScript>& script) {
+    const std::string& directory = candidate.path;
+    if (IsInsideTable(candidate, script)) {
+      return absl::FailedPreconditionError(
+          directory + " seems to be inside a table's directory. To import it, give its path");
     }
     if (!search_.into.has_value() &&
         (!data::CheckKeyspaceName(name.keyspace).ok() || !data::CheckTableName(name.table).ok())) {
-      co_return absl::InvalidArgumentError(
+      return absl::InvalidArgumentError(
           directory + " is not named KEYSPACE/TABLE and has no schema.cql. Give --table");
     }
-    SourceTable& table = found_.tables[search_.into.value_or(name)];
+    const SourceDirectory split = SplitSourceDirectory(directory);
+    std::string id = split.name.table == name.table ? TableIdInPath(split.table_path) : "";
+    if (id.empty() && script.has_value()) id = TableIdInScript(*script);
+    if (!id.empty()) incarnations_[name].try_emplace(id, directory);
     if (!directory.ends_with("/backups") &&
-        snapshots_.try_emplace(name, snapshot).first->second != snapshot) {
+        snapshots_.try_emplace(name, split.snapshot).first->second != split.snapshot) {
       found_.warnings.push_back(directory +
                                 " is not of the same snapshot as other files of its table. "
                                 "Rows that were deleted in between may come back");
     }
     ++directories_;
-    table.data_files.insert(files.begin(), files.end());
-    if (script.ok() && seen_scripts_.insert(*text).second) table.scripts.push_back(*script);
-    co_return absl::OkStatus();
+    SourceTable& table = found_.tables[search_.into.value_or(name)];
+    for (const base::DirectoryEntry& entry : candidate.entries) {
+      const std::string path = directory + "/" + entry.name;
+      if (IsDataFile(entry.name)) table.data_files.insert(path);
+      if (!absl::StrContains(entry.name, "_txn_") || !entry.name.ends_with(".log")) continue;
+      found_.warnings.push_back(
+          path + " shows an unfinished compaction, whose files may be incomplete or obsolete");
+    }
+    return absl::OkStatus();
+  }
+
+  // A table that was dropped and created again has a new id. The old one's rows must not come back.
+  void RefuseMixedIncarnations() {
+    for (const auto& [name, directories] : incarnations_) {
+      if (directories.size() == 1) continue;
+      found_.tables.erase(name);
+      std::vector<std::string> paths;
+      for (const auto& [id, path] : directories) paths.push_back(path);
+      Note(absl::FailedPreconditionError(base::StrCat(
+          "table ", name.ToString(), " has different ids in ", absl::StrJoin(paths, " and "),
+          ", so it may have been dropped and created again. Give only the paths of the current "
+          "table, or merge them with --table")));
+    }
   }
 
   base::FileSystem& fs_;
   const SourceSearch search_;
   SourceTables found_;
+  std::vector<Candidate> candidates_;  // below the current path
+  std::set<std::string> with_sstables_;
   std::set<std::string> seen_scripts_;
   std::map<TableName, std::string> snapshots_;  // the first of each table; empty for live files
-  size_t directories_ = 0;                      // that were taken
+  // The first directory of each table id.
+  std::map<TableName, std::map<std::string, std::string>> incarnations_;
+  size_t directories_ = 0;  // that were taken
 };
 
 }  // namespace

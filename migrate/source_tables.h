@@ -4,8 +4,9 @@
 //   KEYSPACE/TABLE[-ID]/snapshots/NAME/    with schema.cql
 //   KEYSPACE/TABLE[-ID]/backups/           incremental backups
 //
-// A search does not enter `snapshots` and `backups` by itself. They may hold rows that were truncated,
-// or whose tombstones the live files have purged.
+// A search does not take `snapshots/NAME` and `backups` by itself. They may hold rows that were truncated,
+// or whose tombstones the live files have purged. It follows symbolic links. If a directory's role is
+// unclear, the search reports it and does not take its files.
 #pragma once
 
 #include <map>
@@ -33,7 +34,7 @@ struct SourceTable {
 struct SourceTables {
   std::map<TableName, SourceTable> tables;  // without system tables
   std::vector<absl::Status> left_out;       // for each path that cannot be used, why
-  std::vector<std::string> warnings;
+  std::vector<std::string> warnings;  // why the files that were taken may bring deleted rows back
 };
 
 base::Task<SourceTables> FindSourceTables(base::FileSystem& fs, SourceSearch search);

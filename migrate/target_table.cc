@@ -1,7 +1,10 @@
 #include "migrate/target_table.h"
 
 #include <algorithm>
+#include <map>
 #include <optional>
+#include <set>
+#include <utility>
 
 #include "base/status_macros.h"
 #include "base/strings.h"
@@ -118,6 +121,85 @@ absl::Status CheckKeyNames(const SchemaScript& script, const data::TableSchema& 
   return absl::OkStatus();
 }
 
+// Returns for each column of the scripts whether it is live. If they disagree, those that have the
+// column's latest drop decide.
+std::map<std::string, bool> LiveInSource(const std::vector<SchemaScript>& scripts) {
+  std::map<std::string, std::pair<data::Timestamp, bool>> latest;
+  for (const SchemaScript& script : scripts) {
+    std::map<std::string, bool> live;
+    for (const cql::ColumnDefinition& column : script.table.columns) live[column.name.name] = true;
+    for (const cql::AlterTableStatement& alter : script.alterations) {
+      for (const cql::Identifier& column : alter.names) live[column.name] = false;
+      for (const cql::ColumnDefinition& column : alter.columns) live[column.name.name] = true;
+    }
+    DropTimes dropped;
+    AddDropTimes(script, &dropped);
+    for (const auto& [column, is_live] : live) {
+      const std::pair version(dropped.try_emplace(column, data::kNoTimestamp).first->second,
+                              is_live);
+      auto& known = latest.try_emplace(column, version).first->second;
+      known = std::max(known, version);
+    }
+  }
+  std::map<std::string, bool> live;
+  for (const auto& [column, version] : latest) live[column] = version.second;
+  return live;
+}
+
+void FindLocalDrops(const std::vector<SchemaScript>& scripts, ImportTarget* target) {
+  const std::map<std::string, bool> live = LiveInSource(scripts);
+  DropTimes in_source;
+  for (const SchemaScript& script : scripts) AddDropTimes(script, &in_source);
+  for (const auto& [column, time] : target->dropped) {
+    const auto known = live.find(column);
+    const auto source = in_source.find(column);
+    const bool dropped_later = source == in_source.end() || source->second < time;
+    if (known == live.end()) {
+      target->local_drops[column] = LocalDrop::kUnknownInSource;
+    } else if (known->second && (dropped_later || target->table.Find(column) == nullptr)) {
+      target->local_drops[column] = LocalDrop::kLiveInSource;
+    }
+  }
+}
+
+// Indexes are compared by what they index, because their names may differ.
+std::pair<std::string, cql::CreateIndexStatement::Part> IndexedPart(
+    const cql::CreateIndexStatement& index) {
+  using Part = cql::CreateIndexStatement::Part;
+  return {index.column.name, index.part == Part::kValues ? Part::kColumn : index.part};
+}
+
+// An earlier run may have failed between CREATE TABLE and the statements that follow it.
+absl::Status WarnOfUnfinishedTable(const TargetCluster& cluster, const TableName& name,
+                                   const std::vector<SchemaScript>& scripts,
+                                   const data::TableSchema& table) {
+  for (const auto& [column, is_live] : LiveInSource(scripts)) {
+    if (is_live || table.Find(column) == nullptr) continue;
+    cluster.report(base::StrCat("warning: ", name.ToString(), " still has column ", column,
+                                ", which schema.cql drops"));
+  }
+  THOLOS_ASSIGN_OR_RETURN(const auto rows,
+                          cluster.run(base::StrCat("DESCRIBE TABLE ", QuoteName(name.keyspace), ".",
+                                                   QuoteName(name.table))));
+  std::set<std::pair<std::string, cql::CreateIndexStatement::Part>> seen;
+  for (const std::vector<std::string>& row : rows) {
+    if (row.empty()) continue;
+    const auto parsed = cql::Parse(row.back());
+    const auto* index =
+        parsed.ok() ? std::get_if<cql::CreateIndexStatement>(&parsed->statement) : nullptr;
+    if (index != nullptr) seen.insert(IndexedPart(*index));
+  }
+  for (const SchemaScript& script : scripts) {
+    const SchemaScript adapted = AdaptedScript(script, name);
+    for (const cql::CreateIndexStatement& index : adapted.indexes) {
+      if (!seen.insert(IndexedPart(index)).second) continue;
+      cluster.report(base::StrCat("warning: ", name.ToString(),
+                                  " lacks an index of schema.cql: ", cql::ToCql(index)));
+    }
+  }
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 absl::StatusOr<ImportTarget> PrepareTarget(const TargetCluster& cluster, const TableName& name,
@@ -138,6 +220,9 @@ absl::StatusOr<ImportTarget> PrepareTarget(const TargetCluster& cluster, const T
     THOLOS_RETURN_IF_ERROR(CheckKeyNames(script, target.table));
     AddDropTimes(script, &target.dropped);
   }
+  FindLocalDrops(scripts, &target);
+  if (!present.empty())
+    THOLOS_RETURN_IF_ERROR(WarnOfUnfinishedTable(cluster, name, scripts, target.table));
   return target;
 }
 

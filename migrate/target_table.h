@@ -19,6 +19,7 @@ struct TargetCluster {
 };
 
 // Creates a missing table from the first of `scripts`, and changes nothing in one that exists. Blocks.
+// Warns if an existing table lacks an index of the scripts, or has a column that they drop.
 // kFailedPrecondition if there is neither a table nor a script, or if their primary keys differ.
 absl::StatusOr<ImportTarget> PrepareTarget(const TargetCluster& cluster, const TableName& name,
                                            const std::vector<SchemaScript>& scripts);
