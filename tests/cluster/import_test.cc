@@ -62,6 +62,9 @@ class ImportTest : public testing::Test {
     for (const auto& [query, rows] : answers) EXPECT_EQ(Select(node, query), rows) << query;
   }
 
+  void CheckOldTombstonesOutlastACompactionBetweenTwoImports();
+  void CheckItNamesWhatItLeavesOutAndLoadsTheRest();
+
   TemporaryDirectory work_;
   std::optional<ProcessCluster> cluster_;
 };
@@ -83,8 +86,7 @@ TEST_F(ImportTest, EveryReplicaAnswersAsCassandraDid) {
       17);
 }
 
-TEST_F(ImportTest, OldTombstonesOutlastACompactionBetweenTwoImports) {
-  Start(1);
+void ImportTest::CheckOldTombstonesOutlastACompactionBetweenTwoImports() {
   ASSERT_EQ(Import({kSamples + "da/orders/da-2-bti-Data.db"}).exit_code, 0);
   for (const char* command : {"repair", "compact"}) {
     ASSERT_EQ(
@@ -100,9 +102,8 @@ TEST_F(ImportTest, OldTombstonesOutlastACompactionBetweenTwoImports) {
   ExpectAnswersOf("da", 0);
 }
 
-TEST_F(ImportTest, NamesWhatItLeavesOutAndLoadsTheRest) {
-  Start(1);
-  const std::string copy = cluster_->root() + "/copy";
+void ImportTest::CheckItNamesWhatItLeavesOutAndLoadsTheRest() {
+  const std::string copy = cluster_->root() + "/damaged";
   std::filesystem::copy(kSamples + "oa", copy, std::filesystem::copy_options::recursive);
   std::ofstream(copy + "/orders/oa-2-big-Data.db", std::ios::in) << "damage";
   std::ofstream(copy + "/orders/ka-1-Data.db") << "old";
@@ -140,6 +141,14 @@ TEST_F(ImportTest, NamesWhatItLeavesOutAndLoadsTheRest) {
   const ProcessResult whole = Import({kSamples + "oa"});
   ASSERT_EQ(whole.exit_code, 0) << whole.output;
   ExpectAnswersOf("oa", 0);
+}
+
+// The checks share a node, because its start can take seconds.
+TEST_F(ImportTest, KeepsOldTombstonesAndNamesWhatItLeavesOut) {
+  Start(1);
+  CheckOldTombstonesOutlastACompactionBetweenTwoImports();
+  ASSERT_TRUE(cluster_->Execute(0, "DROP KEYSPACE shop").ok());
+  CheckItNamesWhatItLeavesOutAndLoadsTheRest();
 }
 
 }  // namespace
