@@ -59,6 +59,28 @@ Task<void> Year::EndLoss() {
   co_await Audit();
 }
 
+// Peers learn a node's progress only twice a second, so this node leads counters again as if it had lost nothing.
+Task<void> Year::RollBackUnnoticed(int n) {
+  SimCluster& cluster = world_.cluster();
+  base::sim::DiskImage& disk = cluster.machine(n).files().image();
+  co_await world_.PauseClients();
+  co_await AwaitRest();
+  co_await RepairAll();
+  co_await base::SleepFor(absl::Seconds(3));
+  const DirectoryCopy copy = CopyDirectory(disk, cluster.DataDirectory(n));
+  co_await tables_.IncrementOnAllReplicas(n);
+  world_.timeline().damages.push_back({world_.now(), kNever});
+  ++world_.report().faults;
+  co_await storm_.Kill(n, false);
+  world_.Note(base::StrCat("n", n, " is rolled back by its last increments"));
+  ReplaceDirectory(disk, cluster.DataDirectory(n), copy);
+  storm_.BootIfDown(n);
+  co_await AwaitRest();
+  co_await tables_.IncrementOnAllReplicas(n);
+  co_await RepairAll();
+  co_await EndLoss();
+}
+
 // The node must not count for any quorum until it has everything again. In particular, it must not
 // erase counter increments when it leads again, nor bring back rows whose tombstones are purged.
 Task<void> Year::LoseRecentWrites(bool rollback) {
@@ -66,6 +88,8 @@ Task<void> Year::LoseRecentWrites(bool rollback) {
   SimCluster& cluster = world_.cluster();
   if (Replication::Of(world_).total() < 2) co_return;
   const int n = world_.AnyNode();
+  if (rollback && world_.Has(kQuickRollback) && world_.Has(kCounters))
+    co_return co_await RollBackUnnoticed(n);
   base::sim::DiskImage& disk = cluster.machine(n).files().image();
   const auto count = [this, n]() -> Task<void> {
     for (int i = 0; i < 6 && world_.Has(kCounters); ++i) co_await tables_.Increment(n);

@@ -73,6 +73,7 @@ constexpr FeatureInfo kFeatureTable[] = {
     {kLoseUnrepaired, "lose_unrepaired", 0.7, "A node loses writes that some other replicas have missed."},
     {kPaxosAfterLoss, "paxos_after_loss", 0.8, "Lock keys stay in use after a node has lost its promises."},
     {kTrustDamagedNode, "trust_damaged_node", 0.8, "The operator does not repair after a node has lost data."},
+    {kQuickRollback, "quick_rollback", 0.15, "A rollback loses increments before the node's peers know of them."},
 };
 // clang-format on
 

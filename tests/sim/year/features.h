@@ -75,6 +75,7 @@ enum class Feature : uint8_t {
   kLoseUnrepaired,
   kPaxosAfterLoss,
   kTrustDamagedNode,
+  kQuickRollback,
   kCount,
 };
 

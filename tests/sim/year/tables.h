@@ -51,6 +51,8 @@ class Tables {
 
   // tables_counters.cc
   Task<void> Increment(int n);
+  // Increments each hot counter at ALL, without a request id.
+  Task<void> IncrementOnAllReplicas(int n);
   Task<void> UseCounters();
 
   // tables.cc

@@ -63,6 +63,17 @@ Task<void> Tables::Increment(int n) {
   co_await Modify(last, std::move(erase), {});
 }
 
+Task<void> Tables::IncrementOnAllReplicas(int n) {
+  for (const size_t partition : hot_counters_) {
+    // The last digit is left to Increment, which then turns to a new partition.
+    if (counters_[partition].increments[0] + 1 >= kCounterDigits) continue;
+    std::vector<Modification> parts = {NextIncrement(partition, 0)};
+    const RequestPtr request = world_.NewRequest(n, Level::kAll, parts[0].text);
+    counters_[partition].requests.push_back(request);
+    co_await Modify(request, std::move(parts), {});
+  }
+}
+
 Task<absl::Status> Tables::ReadCounters(size_t partition, Level level) {
   const std::string text = base::StrCat("SELECT p, c, n FROM y.counters WHERE p = ", partition);
   return ReadPartition(world_.NewRequest(world_.AnyNode(), level, text),

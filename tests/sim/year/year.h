@@ -109,6 +109,7 @@ class Year {
 
   // episodes_loss.cc
   Task<void> LoseRecentWrites(bool rollback);
+  Task<void> RollBackUnnoticed(int n);
   Task<void> DamageFile();
   // Pauses the clients, and kills the node when its peers know how far it has come.
   Task<void> BeginLoss(int n);
