@@ -4,6 +4,7 @@
 #include "backup/text.h"
 #include "base/disk_error.h"
 #include "base/status_macros.h"
+#include "rpc/verbs/backup.h"
 
 namespace tholos::backup {
 namespace {
@@ -47,7 +48,7 @@ Peers::Answer Peers::Send(Request request) {
     const ring::NodeInfo* node = state->Find(request.receiver);
     if (node == nullptr) co_return absl::UnavailableError("a node has left the cluster");
     auto answer = co_await context_.transport.Call(
-        {.to = node->internode, .verb = rpc::Verb::kBackup, .body = EncodeRecord(request)},
+        {.to = node->internode, .verb = rpc::kBackupVerb, .body = EncodeRecord(request)},
         context_.clock.Now() + kCallTimeout);
     if (answer.ok()) co_return answer;
     if (call == kCallsMax || !MayPass(answer.status()) ||

@@ -8,6 +8,7 @@
 #include "backup/text.h"
 #include "base/status_macros.h"
 #include "data/schema/staging.h"
+#include "rpc/verbs/backup.h"
 #include "sstable/format.h"
 #include "storage/directories.h"
 
@@ -41,7 +42,7 @@ void Service::Attach(storage::Engine& engine, replica::RangeFetcher& fetcher,
   context_->engine = &engine;
   context_->fetcher = &fetcher;
   context_->request_cleanup = std::move(request_cleanup);
-  context_->transport.Handle(rpc::Verb::kBackup, [this](rpc::Incoming message) {
+  context_->transport.Handle(rpc::kBackupVerb, [this](rpc::Incoming message) {
     return worker_.OnMessage(std::move(message));
   });
 }

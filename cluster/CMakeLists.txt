@@ -4,6 +4,7 @@ tholos_module(cluster
     cluster.cc
     first_release.cc
     follower.cc
+    format_level.cc
     foreign_cluster.cc
     fresh_start.cc
     hello.cc

@@ -4,6 +4,7 @@
 #include "base/clock.h"
 #include "base/strings.h"
 #include "gossip/endpoint_state.h"
+#include "rpc/verbs/progress.h"
 
 namespace tholos::cluster {
 namespace {
@@ -16,7 +17,7 @@ bool IsFenced(rpc::Verb verb) {
     case Verb::kHello:
     case Verb::kEcho:
     case Verb::kMissedWrites:
-    case Verb::kProgress:
+    case rpc::kProgressVerb:
     // Gossip checks the sender's host id, and the metadata log checks its log id.
     case Verb::kGossipSyn:
     case Verb::kGossipAck:

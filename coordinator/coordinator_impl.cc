@@ -12,6 +12,7 @@
 #include "coordinator/repair/missed_writes.h"
 #include "coordinator/requests.h"
 #include "coordinator/system_schema.h"
+#include "rpc/verbs/counter_cut.h"
 
 namespace tholos::coordinator {
 
@@ -106,7 +107,7 @@ void ClusterCoordinator::RegisterWith(rpc::Transport& transport, replica::Servic
   transport.Handle(rpc::Verb::kCount, [this](rpc::Incoming message) {
     return Here().counts.Answer(std::move(message));
   });
-  transport.Handle(rpc::Verb::kCounterCut, [this](rpc::Incoming message) {
+  transport.Handle(rpc::kCounterCutVerb, [this](rpc::Incoming message) {
     return Here().cuts.Answer(std::move(message));
   });
 }

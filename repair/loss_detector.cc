@@ -12,6 +12,7 @@
 #include "base/uuid_coding.h"
 #include "cluster/sealed_file.h"
 #include "coordinator/system_schema.h"
+#include "rpc/verbs/progress.h"
 
 namespace tholos::repair {
 namespace {
@@ -123,7 +124,7 @@ base::Task<void> LossDetector::Tell(ring::NodeId node, base::Endpoint address,
   body += node.AsBytes();
   base::PutFixed64(&body, static_cast<uint64_t>(mark));
   const auto answer = co_await context_.transport.Call(
-      {.to = address, .verb = rpc::Verb::kProgress, .body = std::move(body)},
+      {.to = address, .verb = rpc::kProgressVerb, .body = std::move(body)},
       context_.clock.Now() + time);
   witness.answered = answer.ok() && answer->size() == 16;
   was_answered_ |= witness.answered;

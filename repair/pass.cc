@@ -14,6 +14,7 @@
 #include "data/schema/tombstone_gc.h"
 #include "repair/sketch.h"
 #include "replica/decisions.h"
+#include "rpc/verbs/repair.h"
 
 namespace tholos::repair {
 namespace {
@@ -369,7 +370,7 @@ base::Task<absl::StatusOr<Reply>> Initiator::Ask(ring::NodeId node, Step step, T
   std::string body = Encode(step);
   uint64_t bytes = body.size();
   const absl::StatusOr<std::string> answer = co_await context_.transport.Call(
-      {.to = info->internode, .verb = rpc::Verb::kRepair, .body = std::move(body)},
+      {.to = info->internode, .verb = rpc::kRepairVerb, .body = std::move(body)},
       context_.clock.Now() + time);
   if (!answer.ok()) {
     co_return absl::Status(answer.status().code(),

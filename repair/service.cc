@@ -3,6 +3,8 @@
 #include <utility>
 
 #include "base/status_macros.h"
+#include "rpc/verbs/progress.h"
+#include "rpc/verbs/repair.h"
 
 namespace tholos::repair {
 
@@ -26,10 +28,10 @@ base::Task<absl::Status> Service::Open(storage::Engine& engine, replica::CatchUp
   crashed_ = !loaded.stopped_cleanly;
   detector_ = std::make_unique<LossDetector>(*context_, ledger_, std::move(catch_up));
   THOLOS_CO_RETURN_IF_ERROR(co_await detector_->Load(loaded.damaged));
-  context_->transport.Handle(rpc::Verb::kRepair, [this](rpc::Incoming message) {
+  context_->transport.Handle(rpc::kRepairVerb, [this](rpc::Incoming message) {
     return initiator_.Answer(std::move(message));
   });
-  context_->transport.Handle(rpc::Verb::kProgress, [this](rpc::Incoming message) {
+  context_->transport.Handle(rpc::kProgressVerb, [this](rpc::Incoming message) {
     return detector_->Answer(std::move(message));
   });
   opened_ = true;

@@ -7,6 +7,7 @@
 #include "base/status_macros.h"
 #include "base/strings.h"
 #include "replica/prepare_accept.h"
+#include "rpc/verbs/prepare_accept.h"
 
 namespace tholos::replica {
 namespace {
@@ -30,7 +31,7 @@ void Acceptor::RegisterWith(rpc::Transport& transport) {
                    [this](rpc::Incoming incoming) { return OnPrepare(std::move(incoming)); });
   transport.Handle(rpc::Verb::kAccept,
                    [this](rpc::Incoming incoming) { return OnAccept(std::move(incoming)); });
-  transport.Handle(rpc::Verb::kPrepareAccept,
+  transport.Handle(rpc::kPrepareAcceptVerb,
                    [this](rpc::Incoming incoming) { return OnPrepareAccept(std::move(incoming)); });
 }
 

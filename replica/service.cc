@@ -9,6 +9,7 @@
 #include "data/scan/scan.h"
 #include "replica/answer_room.h"
 #include "replica/digest.h"
+#include "rpc/verbs/scan.h"
 
 namespace tholos::replica {
 namespace {
@@ -41,7 +42,7 @@ void Service::RegisterWith(rpc::Transport& transport) {
   for (rpc::Verb verb :
        {rpc::Verb::kWrite, rpc::Verb::kRepairWrite, rpc::Verb::kHint, rpc::Verb::kReplayWrite,
         rpc::Verb::kRepairRead, rpc::Verb::kRepairDigest, rpc::Verb::kReadData,
-        rpc::Verb::kReadDigest, rpc::Verb::kFind, rpc::Verb::kScan, rpc::Verb::kForwardWrite}) {
+        rpc::Verb::kReadDigest, rpc::Verb::kFind, rpc::kScanVerb, rpc::Verb::kForwardWrite}) {
     transport.Handle(verb,
                      [this](rpc::Incoming message) { return Answer(std::move(message), nullptr); });
   }
@@ -67,7 +68,7 @@ Answered Service::Answer(rpc::Incoming message, StepNotes* notes) {
       return ReadDigest(std::move(message), notes);
     case rpc::Verb::kFind:
       return Find(std::move(message), notes);
-    case rpc::Verb::kScan:
+    case rpc::kScanVerb:
       return Scan(std::move(message), notes);
     case rpc::Verb::kForwardWrite:
       if (forward_ != nullptr) return forward_(std::move(message), notes);

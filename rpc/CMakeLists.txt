@@ -19,6 +19,7 @@ tholos_module(rpc
     tls/tls.cc
     tls/token.cc
     transport.cc
+    verbs/table.cc
   DEPS base proto
   LIBS PkgConfig::nghttp2 PkgConfig::ssl PkgConfig::crypto
   TESTS

@@ -156,6 +156,9 @@ TEST(Frame, MalformedFramesAreNamed) {
 TEST(Verbs, HaveNamesAndClasses) {
   EXPECT_EQ(VerbName(Verb::kReadDigest), "READ_DIGEST");
   EXPECT_EQ(VerbName(static_cast<Verb>(9999)), "UNKNOWN");
+  for (const int number : {0, 20, 9999}) EXPECT_FALSE(IsKnown(static_cast<Verb>(number)));
+  EXPECT_EQ(VerbName(static_cast<Verb>(64)), "BACKUP");
+  EXPECT_EQ(ClassOf(static_cast<Verb>(9999)), VerbClass::kBulk);
   EXPECT_EQ(ClassOf(Verb::kGossipSyn), VerbClass::kUrgent);
   EXPECT_EQ(ClassOf(Verb::kWrite), VerbClass::kBulk);
   EXPECT_EQ(ClassOf(Verb::kRepairWrite), VerbClass::kBulk) << "a read waits for it";

@@ -46,6 +46,7 @@ class GrpcTransport::Impl {
 
   void Handle(Verb verb, Handler handler) {
     THOLOS_CHECK(!running_) << "Handle() after Start()";
+    THOLOS_CHECK(IsKnown(verb)) << "the verb has no row in rpc/verbs/table.cc";
     THOLOS_CHECK(handlers_.emplace(verb, std::move(handler)).second)
         << "two handlers for " << VerbName(verb);
   }

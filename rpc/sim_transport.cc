@@ -47,6 +47,7 @@ const std::string& SimTransport::node_name() const { return node_.name(); }
 
 void SimTransport::Handle(Verb verb, Handler handler) {
   THOLOS_CHECK(!started_) << "handlers are set before the start";
+  THOLOS_CHECK(IsKnown(verb)) << "the verb has no row in rpc/verbs/table.cc";
   const bool added = handlers_.emplace(verb, std::move(handler)).second;
   THOLOS_CHECK(added) << "two handlers for " << VerbName(verb);
 }

@@ -22,6 +22,9 @@ namespace tholos::rpc {
 using base::Endpoint;  // where a node listens for other nodes
 
 // What is asked of a peer. The number is on the wire: never reuse one (20, 21 and 25 belong to earlier releases).
+//
+// Add no verb here, because half of the tree includes this file. Each further verb is a constant with a
+// header of its own in rpc/verbs/, where table.cc lists all verbs.
 enum class Verb : uint16_t {
   kEcho = 1,
   kGossipSyn = 2,       // gossip: digests -> deltas and requests
@@ -55,14 +58,9 @@ enum class Verb : uint16_t {
   kPrepare = 45,        // data: a ballot for a partition -> a promise, and what is there
   kAccept = 46,         // data: a proposal to accept
   kFind = 47,           // data: terms of a secondary index -> places of rows
-  kScan = 48,           // data: a scan command -> partial aggregates or rows, and a digest
-  kPrepareAccept = 49,  // data: a proposal to accept if the state and rows are as expected
-  kCounterCut = 60,     // data: a cut of counter shards to respect -> the node's cut and state
-  kTransfer = 61,       // data: hints, batches and repair needs of a node that is decommissioned
-  kRepair = 62,         // data: one step of a repair session (repair/messages.h)
-  kProgress = 63,       // data: a node's progress mark -> the highest one that was known before
-  kBackup = 64,         // data: one step of a backup or of a bulk load (backup/messages.h)
 };
+// Whether this release has the verb. Only such a verb can have a handler.
+bool IsKnown(Verb verb);
 std::string_view VerbName(Verb verb);
 
 // Streams are kept apart so that one class never waits behind another. The number is on the wire.

@@ -10,6 +10,7 @@
 #include "base/status_macros.h"
 #include "base/strings.h"
 #include "coordinator/requests.h"
+#include "rpc/verbs/counter_cut.h"
 
 namespace tholos::coordinator {
 namespace {
@@ -158,7 +159,7 @@ base::Task<absl::StatusOr<CutReport>> CounterCuts::Announce(ring::NodeId node,
                                                             data::Timestamp cut) {
   const base::Deadline deadline = shard_.clock.Now() + kCutAnswerTime;
   if (node == shard_.options.self) co_return co_await Respect(cut, deadline);
-  ReplicaClient::Message message{.verb = rpc::Verb::kCounterCut};
+  ReplicaClient::Message message{.verb = rpc::kCounterCutVerb};
   base::PutFixed64(&message.body, static_cast<uint64_t>(cut));
   THOLOS_CO_ASSIGN_OR_RETURN(
       const std::string answer,

@@ -11,6 +11,7 @@
 #include "coordinator/testing/test_cluster.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "rpc/verbs/prepare_accept.h"
 
 namespace tholos::coordinator {
 namespace {
@@ -91,7 +92,7 @@ TEST(FastBallot, UncontendedTransactionsSendNoPrepareAndNoAccept) {
   for (int i = 0; i < 6; ++i)
     EXPECT_EQ(cluster.InsertIfRows(i, std::to_string(i), i % 3), Applied(true));
   EXPECT_EQ(cluster.Sent(rpc::Verb::kPrepare) + cluster.Sent(rpc::Verb::kAccept), 0);
-  EXPECT_GT(cluster.Sent(rpc::Verb::kPrepareAccept), 0);
+  EXPECT_GT(cluster.Sent(rpc::kPrepareAcceptVerb), 0);
   EXPECT_EQ(Show(cluster.Read(1, ReadAll("p"), ConsistencyLevel::kQuorum)).size(), 6);
 }
 
@@ -213,7 +214,7 @@ TEST(FastBallot, ThePromiseSurvivesAPowerLossOnceAProposalHasLeft) {
   const auto promised = [](const Faults& faults) {
     FastBallotCluster cluster({.coordinator = {.faults = faults}});
     cluster.StartInsertIfRows(0, "a");
-    EXPECT_TRUE(cluster.RunUntil([&] { return cluster.Sent(rpc::Verb::kPrepareAccept) > 0; },
+    EXPECT_TRUE(cluster.RunUntil([&] { return cluster.Sent(rpc::kPrepareAcceptVerb) > 0; },
                                  absl::Seconds(1)));
     cluster.PowerLoss(0);
     cluster.Boot(0);
@@ -236,7 +237,7 @@ TEST(FastBallot, IsNotUsedWithFiveReplicasADeadOneOrAnOlderNode) {
                {0, 1, 2});
   for (FastBallotCluster* cluster : {&five, &dead, &older}) {
     EXPECT_EQ(cluster->InsertIfRows(0, "a"), Applied(true));
-    EXPECT_EQ(cluster->Sent(rpc::Verb::kPrepareAccept), 0);
+    EXPECT_EQ(cluster->Sent(rpc::kPrepareAcceptVerb), 0);
   }
 }
 

@@ -19,6 +19,7 @@
 #include "coordinator/shard_context.h"
 #include "replica/acceptor.h"
 #include "replica/prepare_accept.h"
+#include "rpc/verbs/prepare_accept.h"
 
 namespace tholos::coordinator {
 
@@ -58,7 +59,7 @@ struct AcceptKind {
 };
 struct PrepareAcceptKind : AcceptKind {
   using Message = replica::PrepareAcceptMessage;
-  static constexpr rpc::Verb kVerb = rpc::Verb::kPrepareAccept;
+  static constexpr rpc::Verb kVerb = rpc::kPrepareAcceptVerb;
   static auto Ask(replica::Acceptor& own, const Message& message, replica::Request request) {
     return own.PrepareAccept(message, request);
   }

@@ -17,6 +17,7 @@
 #include "coordinator/requests.h"
 #include "data/scan/aggregator.h"
 #include "data/scan/partial.h"
+#include "rpc/verbs/scan.h"
 
 namespace tholos::coordinator {
 namespace {
@@ -272,7 +273,7 @@ class Scanner::Run {
     THOLOS_CO_ASSIGN_OR_RETURN(
         const std::string bytes,
         co_await shard_.replicas.AskForAnswer(
-            node, {rpc::Verb::kScan, command.range.start + 1, data::EncodeScanCommand(command)},
+            node, {rpc::kScanVerb, command.range.start + 1, data::EncodeScanCommand(command)},
             std::move(asking)));
     co_return data::DecodeScanResult(command, bytes);
   }

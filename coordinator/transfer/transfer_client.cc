@@ -7,6 +7,7 @@
 #include "base/status_macros.h"
 #include "base/uuid_coding.h"
 #include "coordinator/write/batchlog.h"
+#include "rpc/verbs/transfer.h"
 
 namespace tholos::coordinator {
 namespace {
@@ -47,7 +48,7 @@ base::Task<absl::StatusOr<std::string>> TransferClient::Send(std::string body,
   absl::StatusOr<std::string> answer = absl::UnavailableError("no node that stays is alive");
   for (const ring::NodeInfo* peer : peers) {
     answer = co_await deps_.transport.Call({.to = peer->internode,
-                                            .verb = rpc::Verb::kTransfer,
+                                            .verb = rpc::kTransferVerb,
                                             .token = token,
                                             .body = body,
                                             .epoch = state->epoch()},
@@ -88,7 +89,7 @@ base::Task<absl::Status> TransferClient::SendRepairNeeds(std::vector<RepairNeed>
 
 base::Task<bool> TransferClient::IsDone(base::Endpoint leaving) const {
   const auto answer = co_await deps_.transport.Call({.to = std::move(leaving),
-                                                     .verb = rpc::Verb::kTransfer,
+                                                     .verb = rpc::kTransferVerb,
                                                      .body = BeginTransfer(TransferKind::kIsDone)},
                                                     deps_.clock.Now() + 2 * kTransferTime);
   co_return answer.ok() && *answer == "\1";

@@ -6,11 +6,12 @@
 #include "base/coding.h"
 #include "base/status_macros.h"
 #include "base/uuid_coding.h"
+#include "rpc/verbs/transfer.h"
 
 namespace tholos::coordinator {
 
 void TransferService::RegisterWith(rpc::Transport& transport) {
-  transport.Handle(rpc::Verb::kTransfer,
+  transport.Handle(rpc::kTransferVerb,
                    [this](rpc::Incoming message) { return Handle(std::move(message)); });
 }
 

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/strings.h"
+#include "rpc/verbs/repair.h"
 #include "tests/sim/year/disks.h"
 #include "tests/sim/year/year.h"
 
@@ -113,7 +114,7 @@ Task<void> Year::LoseRecentWrites(bool rollback) {
   if (!rollback) CutCommitLog(disk, cluster.DataDirectory(n), world_.random());
   // The node stays incomplete for a while, and requests meet it.
   Links::Handle slow =
-      world_.links().Add({.verbs = {rpc::Verb::kRepair}, .delay = world_.Millis(0, 150)});
+      world_.links().Add({.verbs = {rpc::kRepairVerb}, .delay = world_.Millis(0, 150)});
   const size_t errors = cluster.errors().size();
   storm_.BootIfDown(n);
   co_await world_.Await("a start or its refusal",

@@ -5,6 +5,7 @@
 
 #include "base/async/when_all.h"
 #include "base/strings.h"
+#include "rpc/verbs/prepare_accept.h"
 #include "tests/sim/year/tables.h"
 
 namespace tholos::sim::year {
@@ -105,7 +106,7 @@ Task<void> Locks::CutRoundShort(size_t key, int n, NodeSet promisers, bool write
 // Only `acceptor` accepts a write that `n` proposes without a prepare round, and its answer is lost.
 Task<void> Locks::CutFastBallotShort(size_t key, int n, int acceptor) {
   const Links::Handle others = world_.links().Add(
-      {.from = Only(n), .to = ~Only(acceptor), .verbs = {rpc::Verb::kPrepareAccept}});
+      {.from = Only(n), .to = ~Only(acceptor), .verbs = {rpc::kPrepareAcceptVerb}});
   const Links::Handle answers = world_.links().Add({.from = Only(acceptor), .to = Only(n)});
   co_await CutRoundShort(key, n, Only(n), true);
 }
@@ -148,7 +149,7 @@ Task<void> Locks::CutRoundsShort() {
     if (away >= 0)
       cut = world_.links().Add(
           {.to = Only(away),
-           .verbs = {rpc::Verb::kPrepare, rpc::Verb::kAccept, rpc::Verb::kPrepareAccept}});
+           .verbs = {rpc::Verb::kPrepare, rpc::Verb::kAccept, rpc::kPrepareAcceptVerb}});
     (void)co_await Step(key, world_.Pick(others), world_.Chance(0.1), absl::Seconds(1));
     co_await base::SleepFor(absl::Milliseconds(1));
   }

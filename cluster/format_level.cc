@@ -1,0 +1,23 @@
+#include <cstdint>
+
+#include "cluster/metadata.h"
+
+namespace tholos::cluster {
+
+// The levels, and what a cluster does until all of its nodes know each:
+//
+//   1  the first
+//   2  changes of the ring that move data: until all know it, a node that joins has its place at once
+//   3  nodes that wait for their turn, and then join and leave together: until all know it, there is one
+//      node in a change, and whoever comes meanwhile is refused
+//   4  changes that move different data go side by side: until all know it, each waits for the one before
+//   5  nodes move to other tokens and are rebuilt, and shares are evened out: until all know it, that is refused
+//   6  TRUNCATE is an entry, and a decommissioned node transfers its hints (docs/format-metadata-log.md has the
+//      full list): until all know it, TRUNCATE is refused
+//   7  index files have the terms of analyzers and of full ASCII folding: until all know it, queries do not use them
+//   8  backups, restores and bulk loads: until all know it, they are refused
+//   9  replicas filter and aggregate (the verb SCAN): until all know it, coordinators read all rows
+//  10  Paxos has the verb PREPARE_ACCEPT: until all know it, every transaction has a prepare round
+constinit const uint32_t kFormatLevel = 10;
+
+}  // namespace tholos::cluster
