@@ -140,7 +140,7 @@ class Loader {
     THOLOS_CO_ASSIGN_OR_RETURN(auto files,
                                DecodeRecord<std::vector<SourceFile>>(answer, "a piece"));
     std::vector<ring::NodeId> takers(piece.replicas.begin(), piece.replicas.end());
-    if (context_.faults.one_replica_loaded) takers.resize(1);
+    if (context_.faults.Has("one_replica_loaded")) takers.resize(1);
     if (files.empty()) takers.clear();
     const TakeStep take{name, load_.table, {piece.tokens}, ring_epoch, std::move(files)};
     absl::Status status;

@@ -7,12 +7,12 @@
 #include <string>
 #include <vector>
 
-#include "backup/faults.h"
 #include "backup/options.h"
 #include "backup/schedule.h"
 #include "backup/store.h"
 #include "base/async/event.h"
 #include "base/metrics.h"
+#include "base/seeded_bugs.h"
 #include "cluster/cluster.h"
 #include "gossip/skew_view.h"
 #include "replica/move_pace.h"
@@ -23,7 +23,7 @@ namespace tholos::backup {
 
 struct Context {
   const Options options;
-  const Faults faults;
+  const base::SeededBugs faults;
   const std::string directory;  // the node's data directory
   const ring::NodeId self;
   const base::Clock& clock;

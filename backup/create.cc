@@ -74,7 +74,7 @@ class ClusterSnapshot {
   TokenSet Uncovered(size_t table) const {
     std::map<ring::NodeId, TokenSet> copies;
     for (const auto& [node, result] : results) copies[node] = result.copies[table].note.complete;
-    return context_.faults.coverage_unchecked
+    return context_.faults.Has("coverage_unchecked")
                ? TokenSet()
                : UncoveredTokens(*state_, tables[table]->keyspace, copies);
   }
@@ -117,7 +117,7 @@ class ClusterSnapshot {
   }
 
   absl::Status CheckLiveNodes() const {
-    if (absent.empty() || context_.faults.coverage_unchecked) return absl::OkStatus();
+    if (absent.empty() || context_.faults.Has("coverage_unchecked")) return absl::OkStatus();
     std::map<ring::NodeId, TokenSet> copies;
     for (const ring::NodeId& node : peers_.LiveMembers())
       copies[node] = {sstable::TokenInterval::All()};
@@ -319,12 +319,13 @@ class BackupAttempt {
       TokenSet taken;
       for (const auto& [node, result] : snapshot_.results) {
         for (SourceFile& file : FilesOf(result.copies[i], uncovered)) {
-          if (context_.faults.one_copy_restored) file.tokens = replica::Minus(file.tokens, taken);
+          if (context_.faults.Has("one_copy_restored"))
+            file.tokens = replica::Minus(file.tokens, taken);
           file.key = KeyOf(file);
           file.node = {};
           table.files.push_back(std::move(file));
         }
-        if (context_.faults.one_copy_restored)
+        if (context_.faults.Has("one_copy_restored"))
           taken = replica::Union(taken, result.copies[i].note.complete);
       }
     }

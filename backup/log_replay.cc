@@ -50,8 +50,8 @@ struct Replayer {
     size_t count = 0;
     for (const LogRecord& record : part.records) {
       if (++count % kRecordsBetweenYields == 0) co_await base::Yield();
-      const bool late =
-          record.accepted_micros > replay.until_micros && !context.faults.log_replayed_too_far;
+      const bool late = record.accepted_micros > replay.until_micros &&
+                        !context.faults.Has("log_replayed_too_far");
       if (late || record.accepted_micros < replay.from_micros) continue;
       const auto mutation = data::MutationView::Parse(record.mutation);
       if (!mutation.ok())

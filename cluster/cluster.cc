@@ -14,16 +14,18 @@ constexpr absl::Duration kGossipNeeds = absl::Seconds(5);
 }  // namespace
 
 base::Task<absl::StatusOr<std::unique_ptr<Cluster>>> Cluster::Open(MembershipOptions options,
-                                                                   Faults faults, ClusterDeps deps,
+                                                                   base::SeededBugs faults,
+                                                                   ClusterDeps deps,
                                                                    LocalNode local,
                                                                    InForce::Install install) {
   THOLOS_CO_RETURN_IF_ERROR(co_await CheckNoMistakeMarker(deps.fs, options.directory));
+  if (faults.Has("racks_unknown")) options.rack_shown = "rack";
   std::unique_ptr<Cluster> cluster(new Cluster(faults, deps));
   Cluster* self = cluster.get();
   raft::LogOptions log_options;
   log_options.directory = options.directory;
   log_options.self = local.id;
-  log_options.faults = faults.log;
+  log_options.faults = faults;
   log_options.entries_kept = options.log_entries_kept;
   raft::LogDeps log_deps{deps.random,
                          deps.fs,
@@ -73,7 +75,7 @@ base::Task<absl::StatusOr<Metadata::Ptr>> Cluster::Load(MembershipOptions* optio
     *now = options->first_release;
     now->schema = std::make_shared<const data::Schema>(now->schema->Merge(*in_log));
   }
-  if (faults_.schema_not_restored) now->schema = std::make_shared<const data::Schema>();
+  if (faults_.Has("schema_not_restored")) now->schema = std::make_shared<const data::Schema>();
   now->schema = std::make_shared<const data::Schema>(now->schema->Merge(options->system_schema));
   co_return now;
 }

@@ -19,7 +19,7 @@
 #include "base/log.h"
 #include "base/metrics.h"
 #include "base/random.h"
-#include "cluster/faults.h"
+#include "base/seeded_bugs.h"
 #include "cluster/follower.h"
 #include "cluster/in_force.h"
 #include "cluster/local_node.h"
@@ -50,7 +50,8 @@ class Cluster {
  public:
   // Before the transport starts, with the directory locked. `install` (InForce) is not called before Start.
   static base::Task<absl::StatusOr<std::unique_ptr<Cluster>>> Open(MembershipOptions options,
-                                                                   Faults faults, ClusterDeps deps,
+                                                                   base::SeededBugs faults,
+                                                                   ClusterDeps deps,
                                                                    LocalNode local,
                                                                    InForce::Install install);
 
@@ -68,13 +69,14 @@ class Cluster {
   MetadataLog& log() { return *log_; }
 
  private:
-  Cluster(Faults faults, ClusterDeps deps) : faults_(faults), deps_(deps), publisher_(deps.state) {}
+  Cluster(base::SeededBugs faults, ClusterDeps deps)
+      : faults_(faults), deps_(deps), publisher_(deps.state) {}
   base::Task<absl::StatusOr<Metadata::Ptr>> Load(MembershipOptions* options,
                                                  const LocalNode& local);
   std::optional<base::Endpoint> AddressOf(const ring::NodeId& id) const;
   bool MayBeAlive(const ring::NodeId& id) const;
 
-  const Faults faults_;
+  const base::SeededBugs faults_;
   const ClusterDeps deps_;
   StatePublisher publisher_;
   std::optional<base::MonotonicTime> judged_from_;  // until then nobody is taken for dead

@@ -89,7 +89,7 @@ void Follower::OnEvent(const gossip::PeerEvent& event) {
 
 void Follower::Heard(uint64_t epoch, const base::Endpoint& from) {
   heard_ = std::max(heard_, epoch);
-  if (!started_ || stopping_ || following_ || deps_.faults.newer_epochs_ignored ||
+  if (!started_ || stopping_ || following_ || deps_.faults.Has("newer_epochs_ignored") ||
       !deps_.log.metadata()->founded() || epoch <= deps_.log.metadata()->epoch) {
     return;
   }

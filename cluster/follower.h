@@ -12,7 +12,7 @@
 #include "base/async/scope.h"
 #include "base/async/task.h"
 #include "base/executor.h"
-#include "cluster/faults.h"
+#include "base/seeded_bugs.h"
 #include "cluster/in_force.h"
 #include "cluster/metadata_log.h"
 #include "gossip/gossiper.h"
@@ -31,7 +31,7 @@ class Follower {
     gossip::Gossiper& gossiper;
     MetadataLog& log;
     InForce& in_force;
-    const Faults& faults;
+    const base::SeededBugs& faults;
   };
   explicit Follower(Deps deps);
   ~Follower();

@@ -127,7 +127,7 @@ TEST_F(TwoClusters, AWipedOnlySeedStopsAndIsReplaced) {
 }
 
 TEST_F(TwoClusters, WithTheSeededBugTheyMix) {
-  cluster_.faults.foreign_nodes_accepted = true;
+  cluster_.faults = {"foreign_nodes_accepted"};
   ASSERT_NO_FATAL_FAILURE(FoundOldCluster(3, {1}));
   BootOn(1, "/wiped");
   RunFor(absl::Seconds(30));

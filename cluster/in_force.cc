@@ -12,7 +12,7 @@ constexpr absl::Duration kRetry = absl::Seconds(1);
 }  // namespace
 
 InForce::InForce(base::Executor& executor, base::Log& log, StatePublisher& publisher,
-                 Metadata::Ptr now, Install install, const Faults& faults)
+                 Metadata::Ptr now, Install install, const base::SeededBugs& faults)
     : executor_(executor),
       log_(log),
       publisher_(publisher),
@@ -50,7 +50,7 @@ base::Task<void> InForce::Run() {
     if (stopping_) co_return;
     taken_.Reset();
     const Metadata::Ptr next = newest_;
-    if (faults_.epoch_before_schema) {
+    if (faults_.Has("epoch_before_schema")) {
       auto early = std::make_shared<Metadata>(*now_);
       early->epoch = next->epoch;
       publisher_.SetMetadata(std::move(early));

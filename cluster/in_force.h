@@ -16,7 +16,7 @@
 #include "base/async/task.h"
 #include "base/executor.h"
 #include "base/log.h"
-#include "cluster/faults.h"
+#include "base/seeded_bugs.h"
 #include "cluster/metadata.h"
 #include "cluster/state_publisher.h"
 
@@ -34,7 +34,7 @@ class InForce {
 
   // `now` is installed already.
   InForce(base::Executor& executor, base::Log& log, StatePublisher& publisher, Metadata::Ptr now,
-          Install install, const Faults& faults = kNoFaults);
+          Install install, const base::SeededBugs& faults = base::kNoSeededBugs);
   ~InForce();
   void Observe(Observer observer) { observers_.push_back(std::move(observer)); }
   void SetPrepare(Prepare prepare) { prepare_ = std::move(prepare); }
@@ -58,7 +58,7 @@ class InForce {
   StatePublisher& publisher_;
   const Install install_;
   Prepare prepare_;
-  const Faults& faults_;
+  const base::SeededBugs& faults_;
   Metadata::Ptr now_;
   Metadata::Ptr newest_;
   absl::Status failure_;  // of the last installation

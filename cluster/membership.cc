@@ -254,7 +254,7 @@ std::vector<base::Endpoint> Membership::SilentSeeds(const Answers& answers) cons
 
 bool Membership::AwaitsSeeds(const std::vector<base::Endpoint>& silent,
                              absl::Duration waited) const {
-  if (deps_.faults.named_seeds_not_awaited) return false;
+  if (deps_.faults.Has("named_seeds_not_awaited")) return false;
   // Old peers need a few seconds to contact a node that is its own only seed.
   if (options_.auto_replace && OtherSeeds().empty() && waited < kSeedPatience) return true;
   return !seeds_.unresolved().empty() || (seeds_.has_names() && !silent.empty());

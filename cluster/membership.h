@@ -78,7 +78,7 @@ struct MembershipDeps {
   StatePublisher& publisher;
   MetadataLog& metadata;
   InForce& in_force;
-  const Faults& faults;
+  const base::SeededBugs& faults;
 };
 
 class Membership {

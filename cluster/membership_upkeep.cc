@@ -62,7 +62,7 @@ void Membership::RefreshMoments() {
 }
 
 void Membership::PublishAddresses() {
-  if (deps_.faults.old_addresses_trusted) return;
+  if (deps_.faults.Has("old_addresses_trusted")) return;
   absl::btree_map<ring::NodeId, base::Endpoint> addresses;
   for (const auto& [id, member] : deps_.in_force.metadata()->members)
     addresses.emplace(id, member.node.internode);

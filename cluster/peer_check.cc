@@ -33,7 +33,7 @@ PeerCheck::PeerCheck(Options options, Deps deps)
 // --- one peer -------------------------------------------------------------------------------------
 
 base::Task<absl::Status> PeerCheck::CheckGossip(ring::NodeId id, base::Endpoint from) {
-  if (deps_.faults.foreign_nodes_accepted) co_return absl::OkStatus();
+  if (deps_.faults.Has("foreign_nodes_accepted")) co_return absl::OkStatus();
   if (deps_.in_force.metadata()->members.contains(id)) Accept(id, from);
   if (const auto it = accepted_.find(from); it != accepted_.end() && it->second == id) {
     co_return absl::OkStatus();
@@ -53,10 +53,10 @@ base::Task<PeerFence::Verdict> PeerCheck::CheckRequest(base::Endpoint from) {
   const auto& members = deps_.in_force.metadata()->members;
   if (const auto self = members.find(options_.self().id);
       self != members.end() && self->second.node.internode != deps_.transport.self() &&
-      !deps_.faults.old_addresses_trusted) {
+      !deps_.faults.Has("old_addresses_trusted")) {
     co_return Verdict::kMoved;
   }
-  if (deps_.faults.foreign_nodes_accepted || from == deps_.transport.self() ||
+  if (deps_.faults.Has("foreign_nodes_accepted") || from == deps_.transport.self() ||
       accepted_.contains(from)) {
     co_return Verdict::kOwnCluster;
   }

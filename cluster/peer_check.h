@@ -25,8 +25,8 @@
 #include "base/async/task.h"
 #include "base/file_system.h"
 #include "base/log.h"
+#include "base/seeded_bugs.h"
 #include "base/seldom_log.h"
-#include "cluster/faults.h"
 #include "cluster/hello.h"
 #include "cluster/in_force.h"
 #include "cluster/metadata_log.h"
@@ -51,7 +51,7 @@ class PeerCheck {
     rpc::Transport& transport;
     MetadataLog& metadata;
     InForce& in_force;
-    const Faults& faults;
+    const base::SeededBugs& faults;
   };
   PeerCheck(Options options, Deps deps);
 

@@ -119,7 +119,7 @@ base::Task<absl::Status> RangeCleanup::DropAcquired(const Metadata& next,
                                                     const std::string& keyspace,
                                                     const NodeTokens& own,
                                                     const TokenIntervals& acquired) {
-  if (deps_.faults.leftovers_kept) co_return absl::OkStatus();
+  if (deps_.faults.Has("leftovers_kept")) co_return absl::OkStatus();
   // If a change went on without this node, its data is a leftover even where no other copy exists.
   const bool excused = next.unstreamed.contains({self_, keyspace});
   TokenIntervals stale = Common(acquired, own.held);
@@ -154,10 +154,10 @@ base::Task<absl::Status> RangeCleanup::DropUnowned(Metadata::Ptr now) {
   const absl::Status aborted = absl::AbortedError("the ring has changed");
   if (overtaken()) co_return aborted;
   const Ownership ownership = ownership_;
-  if (ownership.empty() || deps_.faults.leftovers_kept) co_return absl::OkStatus();
+  if (ownership.empty() || deps_.faults.Has("leftovers_kept")) co_return absl::OkStatus();
   for (const auto& [keyspace, own] : ownership) {
     const TokenIntervals unowned =
-        deps_.faults.kept_ranges_dropped ? own.held : Difference(own.elsewhere, own.held);
+        deps_.faults.Has("kept_ranges_dropped") ? own.held : Difference(own.elsewhere, own.held);
     for (const auto& table : now->schema->tables(keyspace)) {
       const base::Semaphore::Units lock = co_await dropping_.Acquire(1);
       if (overtaken()) co_return aborted;

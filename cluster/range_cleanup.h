@@ -31,8 +31,8 @@
 #include "base/async/task.h"
 #include "base/file_system.h"
 #include "base/log.h"
+#include "base/seeded_bugs.h"
 #include "cluster/acquisitions.h"
-#include "cluster/faults.h"
 #include "cluster/metadata.h"
 #include "cluster/moved_ranges.h"
 #include "replica/range_fetch.h"
@@ -48,7 +48,7 @@ class RangeCleanup {
     storage::Engine& engine;
     replica::RangeFetcher& fetcher;
     MovedRanges& moved;
-    const Faults& faults;
+    const base::SeededBugs& faults;
   };
   RangeCleanup(std::string directory, const ring::NodeId& self, Deps deps)
       : directory_(std::move(directory)), self_(self), deps_(deps) {}

@@ -206,8 +206,8 @@ base::Task<void> RingMover::Receive() {
   absl::Status status = co_await FetchAll(*change);
   uint64_t plan = change->plan;
   const std::optional<RingChange> newest = deps_.cluster.log().metadata()->ring_change;
-  if (options_.faults.replanned_as_done && newest.has_value() && newest->began == change->began &&
-      !GoesOn(plan)) {
+  if (options_.faults.Has("replanned_as_done") && newest.has_value() &&
+      newest->began == change->began && !GoesOn(plan)) {
     plan = newest->plan;
     status = absl::OkStatus();
   }
@@ -294,11 +294,11 @@ absl::StatusOr<std::vector<ring::NodeId>> RingMover::SourcesOf(const Metadata& n
                                                                const ring::ClusterState& state,
                                                                const ring::Transfer& transfer,
                                                                const Outages& outages) const {
-  if (options_.faults.stayer_for_all && !transfer.others.empty() &&
+  if (options_.faults.Has("stayer_for_all") && !transfer.others.empty() &&
       !outages.down.contains(transfer.others.back()))
     return std::vector{transfer.others.back()};
   StreamSources sources = ChooseSources(now, state, transfer, outages);
-  if (options_.faults.one_source_enough && !sources.nodes.empty())
+  if (options_.faults.Has("one_source_enough") && !sources.nodes.empty())
     return std::vector{sources.nodes[0]};
   if (sources.missing.empty()) {
     std::erase(sources.nodes, self());
@@ -322,7 +322,7 @@ base::Task<absl::StatusOr<std::vector<RingMover::Piece>>> RingMover::PlanPieces(
     for (const auto& table : state->schema().tables(transfer.keyspace)) {
       for (const ring::NodeId& source : sources)
         ranges[{source, table->id}].push_back(transfer.range);
-      if (options_.faults.later_tables_skipped) break;
+      if (options_.faults.Has("later_tables_skipped")) break;
     }
   }
   std::vector<Piece> pieces;
@@ -355,10 +355,10 @@ base::Task<absl::Status> RingMover::FetchAll(const RingChange& change) {
   work.plan = change.plan;
   if (!GoesOn(work.plan)) co_return absl::CancelledError("the change is over, or another one now");
   THOLOS_CO_ASSIGN_OR_RETURN(work.pieces, co_await PlanPieces(deps_.cluster.metadata()));
-  const bool resumed = options_.faults.resumed_as_done && !moved_.empty();
-  const bool moves = options_.faults.moved_unfetched && !change.tokens_after.empty();
-  if (options_.faults.received_unfetched || resumed || moves) work.pieces.clear();
-  if (options_.faults.last_piece_skipped && !work.pieces.empty()) {
+  const bool resumed = options_.faults.Has("resumed_as_done") && !moved_.empty();
+  const bool moves = options_.faults.Has("moved_unfetched") && !change.tokens_after.empty();
+  if (options_.faults.Has("received_unfetched") || resumed || moves) work.pieces.clear();
+  if (options_.faults.Has("last_piece_skipped") && !work.pieces.empty()) {
     work.pieces.erase(
         std::max_element(work.pieces.begin(), work.pieces.end(),
                          [](const Piece& a, const Piece& b) { return a.bytes < b.bytes; }));

@@ -55,7 +55,7 @@ struct RingMoverOptions {
   std::function<void()> on_left;
   // Whether the leaving node at this address has transferred its hints and its batchlog.
   std::function<base::Task<bool>(base::Endpoint)> has_transferred;
-  Faults faults;
+  base::SeededBugs faults;
 };
 
 class RingMover {

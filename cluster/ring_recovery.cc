@@ -115,7 +115,7 @@ void RingMover::LogWaits(const Metadata& now) {
 }
 
 base::Task<void> RingMover::GoOnWithoutTheDead(Metadata::Ptr now) {
-  if (options_.faults.dead_nodes_awaited || !now->ring_change.has_value()) co_return;
+  if (options_.faults.Has("dead_nodes_awaited") || !now->ring_change.has_value()) co_return;
   const RingChange& change = *now->ring_change;
   const Diagnosis diagnosis = Diagnose(*now);
   std::optional<Preempt> preempt = PreemptionOf(*now, diagnosis.obstacles.blockers, diagnosis.down);

@@ -23,7 +23,7 @@ constexpr absl::Duration kAwayMax = absl::Seconds(30);
 // no harm as long as such nodes are no quorum of a range that moves: one that knows better refuses. Where they
 // are, they are waited for, but not for ever: most are dead.
 bool RingMover::NobodyReadsByTheOldRing() {
-  if (options_.faults.settled_at_once) return true;
+  if (options_.faults.Has("settled_at_once")) return true;
   const Metadata& now = metadata();
   absl::flat_hash_set<ring::NodeId> behind;
   for (const auto& [id, member] : now.members) {

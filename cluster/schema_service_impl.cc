@@ -28,7 +28,7 @@ absl::Status Timeout(const Follower::Reached& reached, std::string_view what) {
 
 absl::Status SchemaServiceImpl::ErrorOf(const absl::Status& status) const {
   const std::string_view why = base::ToStd(status.message());
-  if (absl::IsUnavailable(status) || deps_.faults.unknown_is_unavailable) {
+  if (absl::IsUnavailable(status) || deps_.faults.Has("unknown_is_unavailable")) {
     return absl::UnavailableError(base::StrCat("the schema cannot be changed now: ", why));
   }
   if (absl::IsDeadlineExceeded(status)) return Timeout({}, why);
@@ -51,7 +51,8 @@ base::Task<absl::StatusOr<SchemaServiceImpl::Warnings>> SchemaServiceImpl::Apply
   if (!epoch.ok()) co_return epoch.status();
   const absl::Status here = co_await deps_.in_force.Wait(*epoch, deadline);
   Follower::Reached reached;
-  if (!deps_.faults.others_not_told) reached = co_await deps_.follower.TellAll(*epoch, deadline);
+  if (!deps_.faults.Has("others_not_told"))
+    reached = co_await deps_.follower.TellAll(*epoch, deadline);
   if (!here.ok()) {
     co_return Timeout(reached,
                       base::StrCat("the schema change is accepted, but not yet in force here: ",
@@ -97,7 +98,7 @@ absl::flat_hash_set<ring::NodeId> SchemaServiceImpl::NodesDown(const Metadata& n
 base::Task<absl::StatusOr<uint64_t>> SchemaServiceImpl::ChangeLog(
     Change change, base::Deadline deadline, std::vector<std::string>* truncated) {
   const base::Semaphore::Units turn = co_await one_change_.Acquire(1);
-  bool newest = deps_.faults.refused_by_old_schema;
+  bool newest = deps_.faults.Has("refused_by_old_schema");
   while (true) {
     const Metadata::Ptr now = deps_.log.metadata();
     auto next = change(*now->schema, deps_.clock.WallMicros());
@@ -127,12 +128,12 @@ base::Task<absl::StatusOr<uint64_t>> SchemaServiceImpl::ChangeLog(
       }
     }
     auto epoch = co_await deps_.log.Propose(changes, deadline);
-    while (deps_.faults.overtaken_change_kept && absl::IsAborted(epoch.status())) {
+    while (deps_.faults.Has("overtaken_change_kept") && absl::IsAborted(epoch.status())) {
       changes.schema_epoch = deps_.log.metadata()->schema_epoch;
       epoch = co_await deps_.log.Propose(changes, deadline);
     }
     if (epoch.ok()) co_return *epoch;
-    if (deps_.faults.overtaken_is_done && absl::IsAborted(epoch.status()))
+    if (deps_.faults.Has("overtaken_is_done") && absl::IsAborted(epoch.status()))
       co_return deps_.log.metadata()->epoch;
     if (!absl::IsAborted(epoch.status())) co_return ErrorOf(epoch.status());
     newest = false;

@@ -18,7 +18,7 @@
 #include "base/async/semaphore.h"
 #include "base/clock.h"
 #include "base/executor.h"
-#include "cluster/faults.h"
+#include "base/seeded_bugs.h"
 #include "cluster/follower.h"
 #include "cluster/in_force.h"
 #include "cluster/metadata_log.h"
@@ -37,7 +37,7 @@ class SchemaServiceImpl final : public SchemaService {
     InForce& in_force;
     Follower& follower;
     const ring::ClusterStateHolder& state;
-    const Faults& faults;
+    const base::SeededBugs& faults;
     const gossip::LivenessView& liveness;
     ring::NodeId self;
   };

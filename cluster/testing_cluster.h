@@ -173,7 +173,7 @@ class TestingCluster {
   std::string replace;
   uint64_t log_entries_kept = MembershipOptions().log_entries_kept;
   std::vector<base::Endpoint> seeds = {Address(1), Address(2), Address(3)};
-  Faults faults;
+  base::SeededBugs faults;
   std::map<int, Process*> processes;
 
  private:

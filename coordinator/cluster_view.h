@@ -20,7 +20,7 @@ namespace tholos::coordinator {
 // Confined to its shard, except for what it refers to.
 struct ClusterView {
   const ring::NodeId self;
-  const Faults& faults;
+  const base::SeededBugs& faults;
   const base::Clock& clock;
   const ring::ClusterStateHolder& holder;
   const gossip::LivenessView& liveness;

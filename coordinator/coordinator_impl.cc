@@ -46,7 +46,7 @@ base::Task<absl::StatusOr<std::unique_ptr<ClusterCoordinator>>> ClusterCoordinat
           deps.executor, deps.metrics));
   std::unique_ptr<ClusterCoordinator> coordinator(new ClusterCoordinator(
       std::move(options), deps, std::move(repairs), std::move(transfer), std::move(hints)));
-  if (!coordinator->options_.faults.timestamps_forgotten)
+  if (!coordinator->options_.faults.Has("timestamps_forgotten"))
     THOLOS_CO_RETURN_IF_ERROR(co_await coordinator->ceiling_.Load());
   THOLOS_CO_RETURN_IF_ERROR(co_await coordinator->incarnation_.Load());
   THOLOS_CO_RETURN_IF_ERROR(
@@ -72,8 +72,7 @@ ClusterCoordinator::ClusterCoordinator(CoordinatorOptions options, CoordinatorDe
           {deps_.clock, deps_.executor, deps_.log, deps_.engine, deps_.timestamps, &deps_.skew}),
       incarnation_({deps_.clock, deps_.engine, options_.self, options_.faults},
                    deps_.random.Stream("counter incarnations")),
-      acceptor_(
-          {deps_.clock, deps_.replica, deps_.timestamps, deps_.replica_faults, deps_.cluster}) {
+      acceptor_({deps_.clock, deps_.replica, deps_.timestamps, options_.faults, deps_.cluster}) {
   for (int i = 0; i < deps_.executor.shard_count(); ++i) {
     shards_.push_back(std::make_unique<Shard>(*this, *hints_, i));
     Shard* shard = shards_.back().get();

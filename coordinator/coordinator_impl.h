@@ -59,7 +59,6 @@ struct CoordinatorDeps {
   // The node's one: the replica service follows with it what peers write.
   replica::TimestampSource& timestamps;
   MakeDecisionsTable make_decisions_table;
-  replica::Faults replica_faults = {};
 };
 
 // Write and Read are called on shards.

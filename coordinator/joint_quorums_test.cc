@@ -182,7 +182,7 @@ struct Operation {
 
 // The smallest sets of replicas whose answers complete the operation; none if it is unavailable.
 std::vector<NodeMask> QuorumsOf(const ring::ClusterState& state, Operation operation,
-                                const std::string& datacenter, const Faults& faults) {
+                                const std::string& datacenter, const base::SeededBugs& faults) {
   gossip::LivenessView::Set alive;
   for (const auto& [id, node] : state.nodes()) alive.insert(id);
   const std::vector<std::string>& names = state.datacenters();
@@ -280,7 +280,7 @@ bool AllIntersect(const std::vector<NodeMask>& writes, const std::vector<NodeMas
 // Adds a line to `broken` for each pair of phases in which a read can miss a write.
 void CheckPromise(const RingChange& change, const Phases& phases, const Streams& streams,
                   const VisibilityPromise& promise, const std::string& datacenter,
-                  const Faults& faults, std::vector<std::string>* broken) {
+                  const base::SeededBugs& faults, std::vector<std::string>* broken) {
   std::array<std::vector<NodeMask>, 4> reads;
   for (size_t phase = kBefore; phase <= kAfter; ++phase)
     reads[phase] = QuorumsOf(*phases[phase], promise.read, datacenter, faults);
@@ -310,7 +310,7 @@ void CheckPromise(const RingChange& change, const Phases& phases, const Streams&
   for (const size_t read : {kSwitched, kAfter}) check(earlier, kBefore, read);
 }
 
-std::vector<std::string> BrokenPromises(const RingChange& change, const Faults& faults) {
+std::vector<std::string> BrokenPromises(const RingChange& change, const base::SeededBugs& faults) {
   const Phases phases = PhasesOf(change);
   const Streams streams = StreamsOf(*phases[kStreaming]);
   std::vector<std::string> broken;
@@ -325,7 +325,8 @@ TEST(JointQuorumsTest, QuorumsIntersectThroughEverySmallChange) {
   const std::vector<RingChange> changes = DistinctChanges(replications);
   EXPECT_GT(changes.size(), 1000);
   for (const RingChange& change : changes) {
-    for (const std::string& broken : BrokenPromises(change, kNoFaults)) ADD_FAILURE() << broken;
+    for (const std::string& broken : BrokenPromises(change, base::kNoSeededBugs))
+      ADD_FAILURE() << broken;
   }
 }
 
@@ -340,8 +341,8 @@ TEST(JointQuorumsTest, OneCountForBothReplicaSetsLosesWrites) {
                             .datacenter = i < 3 ? "dc1" : "dc2",
                             .tokens = {kExaminedToken * static_cast<data::Token>(i + 1)}});
   }
-  EXPECT_TRUE(BrokenPromises(change, kNoFaults).empty());
-  EXPECT_FALSE(BrokenPromises(change, {.quorums_merged = true}).empty());
+  EXPECT_TRUE(BrokenPromises(change, base::kNoSeededBugs).empty());
+  EXPECT_FALSE(BrokenPromises(change, {"quorums_merged"}).empty());
 }
 
 }  // namespace

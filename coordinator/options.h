@@ -5,7 +5,7 @@
 #include <string>
 
 #include "absl/time/time.h"
-#include "coordinator/faults.h"
+#include "base/seeded_bugs.h"
 #include "coordinator/hints/hint_options.h"
 #include "coordinator/partition_rates.h"
 #include "ring/cluster_state.h"
@@ -35,7 +35,7 @@ struct CoordinatorOptions {
   // These limits hold for each partition, and count the requests that this shard coordinates.
   PartitionRateLimits partition_rates;
   HintOptions hints;
-  Faults faults;
+  base::SeededBugs faults;
 };
 
 // What a read is charged: about what its frames and a small answer take (kSmallRead,

@@ -98,7 +98,7 @@ base::Task<bool> PeekOwnRow(ShardContext& shard, Coordinator::RowPeek peek, data
           SpeculativeRetry::Kind::kAlways ||
       !OwnReplicaIsEnough(
           shard.cluster, state, table.keyspace, peek.partition.token,
-          shard.options.faults.own_row_suffices ? ConsistencyLevel::kOne : peek.consistency,
+          shard.options.faults.Has("own_row_suffices") ? ConsistencyLevel::kOne : peek.consistency,
           /*only=*/false) ||
       shard.reads.sizes.Expected(table.id, ReadSizes::Kind::kPartition) > kOwnReadBytesMax) {
     return Answer::Ready(false);

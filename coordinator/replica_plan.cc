@@ -43,16 +43,16 @@ class Planner {
   Planner(const PlanInput& input, Side side) : input_(input), side_(side) {}
 
   absl::StatusOr<ReplicaPlan> Make() {
-    const Faults& faults = input_.faults;
+    const base::SeededBugs& faults = input_.faults;
     plan_.own_datacenter = input_.own_datacenter;
     List(input_.replicas.natural, 0, /*pending=*/false);
-    const bool both_sets = side_ != Side::kRead && !faults.pending_not_written;
+    const bool both_sets = side_ != Side::kRead && !faults.Has("pending_not_written");
     if (both_sets) List(input_.replicas.pending, input_.replicas.natural.size(), /*pending=*/true);
     AddGroups(Set::kNatural, input_.strategy);
-    if (both_sets && faults.quorums_merged) {
+    if (both_sets && faults.Has("quorums_merged")) {
       AddPending();
     } else if (both_sets && input_.replicas.other_strategy != nullptr &&
-               !faults.pending_not_counted) {
+               !faults.Has("pending_not_counted")) {
       AddGroups(Set::kOther, *input_.replicas.other_strategy);
     }
     if (absl::Status lacking = CheckAlive(); !lacking.ok()) return lacking;
@@ -86,7 +86,7 @@ class Planner {
       std::optional<Datacenter> own = Datacenter{input_.own_datacenter};
       if (known) own->name = input_.datacenters[input_.own_datacenter];
       const uint32_t need = Required(known ? strategy.FactorIn(own->name) : strategy.factor);
-      if (input_.faults.local_counts_remote) own.reset();
+      if (input_.faults.Has("local_counts_remote")) own.reset();
       if (set == Set::kNatural || CountMembers(set, own) >= need) return AddGroup(set, own, need);
     }
     AddGroup(set, std::nullopt, Required(strategy.factor));
@@ -119,7 +119,8 @@ class Planner {
                 const std::optional<Datacenter>& datacenter) const {
     if (datacenter.has_value() && replica.target.datacenter != datacenter->id) return false;
     if (set == Set::kOther) return replica.in_other_set;
-    return !replica.pending || input_.faults.quorums_merged || input_.faults.pending_not_counted;
+    return !replica.pending || input_.faults.Has("quorums_merged") ||
+           input_.faults.Has("pending_not_counted");
   }
 
   uint32_t CountMembers(Set set, const std::optional<Datacenter>& datacenter) const {
@@ -128,12 +129,14 @@ class Planner {
   }
 
   uint32_t Required(uint32_t factor) const {
-    const bool one = input_.level == ConsistencyLevel::kQuorum && input_.faults.quorum_of_one;
+    const bool one =
+        input_.level == ConsistencyLevel::kQuorum && input_.faults.Has("quorum_of_one");
     return one ? 1 : RequiredAnswers(input_.level, factor);
   }
 
   bool IsGroupedByDatacenter(const ring::ReplicationStrategy& strategy) const {
-    return input_.level == ConsistencyLevel::kEachQuorum && !input_.faults.each_quorum_is_quorum &&
+    return input_.level == ConsistencyLevel::kEachQuorum &&
+           !input_.faults.Has("each_quorum_is_quorum") &&
            strategy.kind == ring::ReplicationStrategy::Kind::kNetworkTopology;
   }
 

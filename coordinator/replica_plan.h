@@ -36,8 +36,8 @@
 #include "absl/container/inlined_vector.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
+#include "base/seeded_bugs.h"
 #include "coordinator/consistency.h"
-#include "coordinator/faults.h"
 #include "gossip/liveness.h"
 #include "ring/cluster_state.h"
 
@@ -55,7 +55,7 @@ struct PlanInput {
   ring::NodeId self;  // counts as alive
   ring::DatacenterId own_datacenter = ring::kNoDatacenter;
   const LatencyMap* latencies = nullptr;  // nullptr: all alike
-  const Faults& faults = kNoFaults;
+  const base::SeededBugs& faults = base::kNoSeededBugs;
 };
 
 struct ReplicaPlan {

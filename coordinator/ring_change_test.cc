@@ -14,7 +14,7 @@ namespace {
 
 constexpr int kNewReplica = 3;
 
-TestClusterOptions MovingKeyspace(const Faults& faults = {}) {
+TestClusterOptions MovingKeyspace(const base::SeededBugs& faults = {}) {
   return {.nodes = 4,
           .datacenters = {"dc1", "dc1", "dc1", "dc2"},
           .replication = {{"class", "NetworkTopologyStrategy"}, {"dc2", "1"}},
@@ -113,7 +113,7 @@ TEST(RingChangeTest, AWriteNeedsBothReplicaSets) {
 
 TEST(RingChangeTest, OneCountForBothSetsIsMetWithoutTheNewReplica) {
   for (const KindOfWrite& kind : KindsOfWrites()) {
-    TestCluster cluster(MovingKeyspace({.quorums_merged = true}));
+    TestCluster cluster(MovingKeyspace({"quorums_merged"}));
     BeginTheMove(cluster, /*switched=*/false);
     cluster.SetAlive({0, 1, 2});
     EXPECT_TRUE(RunWrite(cluster, 0, kind, ConsistencyLevel::kQuorum).ok()) << kind.name;

@@ -75,7 +75,7 @@ class ServerTimestamps {
   int keys_ = 0;
 };
 
-bool SurvivesAClientThatIsAhead(Faults faults) {
+bool SurvivesAClientThatIsAhead(base::SeededBugs faults) {
   ServerTimestamps test({.coordinator = {.faults = faults}});
   // The write reaches node 1 as a hint, and another one reaches node 0 by read repair.
   test.cluster.SetAlive({0, 2});
@@ -95,7 +95,7 @@ bool SurvivesAClientThatIsAhead(Faults faults) {
 
 TEST(TimestampsTest, AClientsTimestampMovesNoClock) {
   EXPECT_TRUE(SurvivesAClientThatIsAhead({}));
-  EXPECT_FALSE(SurvivesAClientThatIsAhead({.clients_move_clock = true}));
+  EXPECT_FALSE(SurvivesAClientThatIsAhead({"clients_move_clock"}));
 }
 
 TEST(TimestampsTest, AClientsTimestampStaysInItsRow) {

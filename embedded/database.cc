@@ -16,6 +16,7 @@
 #include "embedded/convert.h"
 #include "node/memory.h"
 #include "node/node.h"
+#include "node/node_options.h"
 
 namespace tholos::embedded {
 namespace {

@@ -4,13 +4,9 @@ tholos_module(node
     memory.cc
     node.cc
     raw_values.cc
-  SEEDED node.cc
   DEPS backup cql repair cluster coordinator replica gossip storage rpc ring sstable data base)
 
 target_compile_definitions(tholos_node PRIVATE THOLOS_VERSION="${PROJECT_VERSION}")
-if(THOLOS_TESTS)
-  target_compile_definitions(tholos_node_seeded PRIVATE THOLOS_VERSION="${PROJECT_VERSION}")
-endif()
 
 # The server program: the node on real doors, and the gRPC server in front of it.
 add_library(tholos_server STATIC
@@ -65,10 +61,15 @@ add_library(tholos_server STATIC
 target_link_libraries(tholos_server PRIVATE absl::failure_signal_handler absl::stacktrace absl::symbolize)
 target_link_libraries(tholos_server PUBLIC tholos_node tholos_proto PkgConfig::ssl yaml-cpp spdlog::spdlog grpc++_reflection)
 
-add_executable(tholosd main.cc)
-target_compile_definitions(tholosd PRIVATE THOLOS_VERSION="${PROJECT_VERSION}")
-target_link_libraries(tholosd PRIVATE tholos_server tholos_backup_s3 CLI11::CLI11)
-target_link_libraries(tholosd PRIVATE tholos_allocator)
+# A new setting rebuilds these, so they share no translation unit with other sources.
+tholos_compile_apart(settings addresses.cc config.cc config_keys.cc door_options.cc addresses_test.cc config_test.cc memory_test.cc)
+
+add_library(tholos_server_main OBJECT main.cc)
+target_compile_definitions(tholos_server_main PRIVATE THOLOS_VERSION="${PROJECT_VERSION}")
+target_link_libraries(tholos_server_main PUBLIC tholos_server tholos_backup_s3 CLI11::CLI11)
+
+add_executable(tholosd no_seeded_faults.cc)
+target_link_libraries(tholosd PRIVATE tholos_server_main tholos_allocator)
 
 if(THOLOS_TESTS)
   tholos_test(server_test

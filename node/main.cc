@@ -43,18 +43,15 @@
 #include "node/log.h"
 #include "node/memory.h"
 #include "node/node.h"
+#include "node/node_options.h"
 #include "node/process_stats.h"
 #include "node/pulse.h"
+#include "node/seeded_faults.h"
 #include "node/service_manager.h"
 #include "rpc/dns.h"
 #include "rpc/grpc_transport.h"
 
 namespace tholos::node {
-
-#ifdef THOLOS_SEEDED_BUGS
-// Only the test program tholosd-mutants has this (tests/linearizability/seeded_faults.cc).
-Faults SeededFaults();
-#endif
 
 namespace {
 
@@ -137,9 +134,7 @@ NodeOptions ToNodeOptions(const Config& config) {
   options.partition_rates = {.reads_per_second = config.partition_reads_per_second,
                              .writes_per_second = config.partition_writes_per_second};
   options.slow_request = config.slow_request;
-#ifdef THOLOS_SEEDED_BUGS
   options.faults = SeededFaults();
-#endif
   return options;
 }
 

@@ -21,6 +21,7 @@
 #include "coordinator/system_schema.h"
 #include "cql/processor.h"
 #include "gossip/gossiper.h"
+#include "node/node_options.h"
 #include "repair/service.h"
 #include "replica/decisions.h"
 #include "replica/range_fetch.h"
@@ -84,7 +85,8 @@ class NodeImpl final : public Node {
   const gossip::LivenessView& liveness() const override { return liveness_; }
   const gossip::SkewView& skew() const override { return skew_; }
   const ring::NodeId& id() const override { return id_; }
-  const NodeOptions& options() const override { return options_; }
+  const std::string& cluster_name() const override { return options_.cluster_name; }
+  uint64_t commitlog_segment_bytes() const override { return options_.commitlog_segment_bytes; }
   const gossip::GossipState& gossip() const override { return gossiper_->state(); }
   absl::Duration uptime() const override { return deps_.clock.Now() - started_; }
   std::atomic<double>& trace_probability() override { return trace_probability_; }
@@ -228,13 +230,11 @@ base::Task<absl::Status> NodeImpl::OpenStorage() {
   options.commitlog_archive_directory = options_.commitlog_archive_directory;
   options.incremental_backups = options_.incremental_backups;
   options.mutation_bytes_max = options_.mutation_bytes_max;
-  options.mutant_skip_sync = options_.faults.sync_skipped;
+  options.faults = options_.faults;
   // Tombstones wait as long, too: not for ever where the clock has no bound.
   options.clock_ahead_max = options_.clock_skew_max == absl::InfiniteDuration()
                                 ? absl::Seconds(10)
                                 : std::min(options_.clock_skew_max, absl::Hours(1));
-  options.mutant_purge_expired = options_.faults.expired_purged_at_once;
-  options.index_faults = options_.faults.indexes;
   const storage::EngineDeps deps{deps_.clock,
                                  deps_.random,
                                  deps_.executor,
@@ -274,7 +274,6 @@ base::Task<absl::Status> NodeImpl::OpenCluster(cluster::LocalNode local) {
   options.auto_replace = options_.auto_replace;
   options.resolver = options_.resolver;
   options.on_fatal_error = options_.on_fatal_error;
-  if (options_.faults.racks_unknown) options.rack_shown = "rack";
   options.release = THOLOS_VERSION;
   options.system_schema = coordinator::WithSystemTables(data::Schema());
   options.log_entries_kept = options_.metadata_entries_kept;
@@ -282,7 +281,7 @@ base::Task<absl::Status> NodeImpl::OpenCluster(cluster::LocalNode local) {
                                   deps_.log,   deps_.metrics, deps_.transport, *gossiper_,
                                   liveness_,   state_};
   THOLOS_CO_ASSIGN_OR_RETURN(
-      cluster_, co_await cluster::Cluster::Open(std::move(options), options_.faults.cluster, deps,
+      cluster_, co_await cluster::Cluster::Open(std::move(options), options_.faults, deps,
                                                 std::move(local), [this](data::Schema::Ptr schema) {
                                                   return engine_->SetSchema(std::move(schema));
                                                 }));
@@ -292,7 +291,7 @@ base::Task<absl::Status> NodeImpl::OpenCluster(cluster::LocalNode local) {
 void NodeImpl::BuildRepair() {
   repair_ = std::make_unique<repair::Service>(std::unique_ptr<repair::Context>(new repair::Context{
       .options = options_.repair,
-      .faults = options_.faults.repair,
+      .faults = options_.faults,
       .directory = options_.data_directory,
       .self = id_,
       .mutation_bytes_max = options_.mutation_bytes_max,
@@ -318,7 +317,7 @@ void NodeImpl::BuildRepair() {
 base::Task<absl::Status> NodeImpl::OpenBackups() {
   backup_ = std::make_unique<backup::Service>(
       std::unique_ptr<backup::Context>(new backup::Context{.options = options_.backup,
-                                                           .faults = options_.faults.backup,
+                                                           .faults = options_.faults,
                                                            .directory = options_.data_directory,
                                                            .self = id_,
                                                            .clock = deps_.clock,
@@ -338,7 +337,7 @@ base::Task<absl::Status> NodeImpl::OpenBackups() {
 
 void NodeImpl::BuildReplica() {
   replica_ = std::make_unique<replica::Replica>(
-      replica::ReplicaOptions{.self = id_, .faults = options_.faults.replica},
+      replica::ReplicaOptions{.self = id_, .faults = options_.faults},
       replica::Replica::Deps{.clock = deps_.clock,
                              .executor = deps_.executor,
                              .engine = *engine_,
@@ -358,25 +357,24 @@ base::Task<absl::Status> NodeImpl::OpenCoordinator() {
   options.slow_request = options_.slow_request;
   options.timestamp_ahead_max = options_.timestamp_ahead_max;
   options.page_tombstones_max = options_.query_limits.tombstones_max;
-  options.faults = options_.faults.coordinator;
-  THOLOS_CO_ASSIGN_OR_RETURN(coordinator_,
-                             co_await coordinator::ClusterCoordinator::Open(
-                                 std::move(options), {.clock = deps_.clock,
-                                                      .random = deps_.random,
-                                                      .executor = deps_.executor,
-                                                      .fs = deps_.fs,
-                                                      .metrics = deps_.metrics,
-                                                      .log = deps_.log,
-                                                      .transport = deps_.transport,
-                                                      .engine = *engine_,
-                                                      .replica = *replica_,
-                                                      .cluster = state_,
-                                                      .liveness = liveness_,
-                                                      .skew = skew_,
-                                                      .catch_up = CatchUp(),
-                                                      .timestamps = timestamps_,
-                                                      .make_decisions_table = MakeDecisionsTable(),
-                                                      .replica_faults = options_.faults.replica}));
+  options.faults = options_.faults;
+  THOLOS_CO_ASSIGN_OR_RETURN(
+      coordinator_, co_await coordinator::ClusterCoordinator::Open(
+                        std::move(options), {.clock = deps_.clock,
+                                             .random = deps_.random,
+                                             .executor = deps_.executor,
+                                             .fs = deps_.fs,
+                                             .metrics = deps_.metrics,
+                                             .log = deps_.log,
+                                             .transport = deps_.transport,
+                                             .engine = *engine_,
+                                             .replica = *replica_,
+                                             .cluster = state_,
+                                             .liveness = liveness_,
+                                             .skew = skew_,
+                                             .catch_up = CatchUp(),
+                                             .timestamps = timestamps_,
+                                             .make_decisions_table = MakeDecisionsTable()}));
   co_return absl::OkStatus();
 }
 
@@ -426,7 +424,7 @@ void NodeImpl::BuildRingMover() {
           .on_left = [this] { scope_.Spawn(ReportLeft()); },
           .has_transferred =
               [this](base::Endpoint node) { return coordinator_->HasTransferred(std::move(node)); },
-          .faults = options_.faults.cluster},
+          .faults = options_.faults},
       cluster::RingMover::Deps{deps_.clock, deps_.executor, deps_.fs, deps_.log, deps_.metrics,
                                *engine_, *range_fetcher_, *gossiper_, *cluster_});
 }

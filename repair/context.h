@@ -12,8 +12,8 @@
 #include "base/log.h"
 #include "base/metrics.h"
 #include "base/random.h"
+#include "base/seeded_bugs.h"
 #include "gossip/liveness.h"
-#include "repair/faults.h"
 #include "repair/options.h"
 #include "replica/repair_state.h"
 #include "ring/cluster_state.h"
@@ -26,7 +26,7 @@ using replica::TokenSet;
 
 struct Context {
   Options options;
-  Faults faults;
+  base::SeededBugs faults;
   std::string directory;  // The node's data directory.
   ring::NodeId self;
   uint64_t mutation_bytes_max = 0;

@@ -86,7 +86,7 @@ int64_t Ledger::HorizonOf(int64_t pass_began_seconds) const {
 
 int64_t Ledger::ReconciledUpTo(const data::TableId& table, data::Token first,
                                data::Token last) const {
-  if (context_.faults.purge_by_timer) return kUnlimited;
+  if (context_.faults.Has("purge_by_timer")) return kUnlimited;
   const ring::ClusterState::Ptr state = context_.cluster.Get();
   const auto schema = state->schema().FindTable(table);
   if (schema == nullptr) return kNever;

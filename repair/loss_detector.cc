@@ -128,7 +128,7 @@ base::Task<void> LossDetector::Tell(ring::NodeId node, base::Endpoint address,
       context_.clock.Now() + time);
   witness.answered = answer.ok() && answer->size() == 16;
   was_answered_ |= witness.answered;
-  if (!witness.answered || context_.faults.loss_unnoticed) co_return;
+  if (!witness.answered || context_.faults.Has("loss_unnoticed")) co_return;
   const auto remembered = static_cast<int64_t>(base::LoadFixed64(answer->data()));
   // A message may arrive twice, and the second answer then has its own mark.
   witness.confirmed = std::max(remembered, mark);

@@ -167,7 +167,7 @@ class Initiator::Pass {
 
   // Tombstones from before this second are on all replicas or purged, and are not compared.
   int64_t CutOff() const {
-    if (context_.faults.tombstones_not_compared) return std::numeric_limits<int64_t>::max();
+    if (context_.faults.Has("tombstones_not_compared")) return std::numeric_limits<int64_t>::max();
     if (care_ != Care::kFull) return began_seconds_ - grace_seconds_;
     return std::min(std::ranges::min(begun_, {}, &Reply::horizon_min_seconds).horizon_min_seconds,
                     began_seconds_ - grace_seconds_);
@@ -175,7 +175,7 @@ class Initiator::Pass {
 
   // Where every replica has lost data, none has a better copy, and all are merged.
   base::Task<absl::Status> DiscardStaleCopies() {
-    if (context_.faults.stale_copy_merged) co_return absl::OkStatus();
+    if (context_.faults.Has("stale_copy_merged")) co_return absl::OkStatus();
     TokenSet intact;
     for (size_t i = 0; i < begun_.size(); ++i) {
       if (!context_.is_unstreamed(replicas_[i], keyspace_))
@@ -196,7 +196,7 @@ class Initiator::Pass {
     TokenSet tokens;
     uint64_t table_bytes = 1;
     for (size_t i = 0; i < begun_.size(); ++i) {
-      if (i == own_ || !context_.faults.peers_marks_ignored)
+      if (i == own_ || !context_.faults.Has("peers_marks_ignored"))
         tokens = replica::Union(tokens, begun_[i].tokens);
       table_bytes = std::max(table_bytes, begun_[i].bytes);
     }
@@ -388,7 +388,7 @@ absl::Status Initiator::CheckReplicas(const ring::ClusterState& state, const Gro
     return absl::FailedPreconditionError("nodes of an older release are in the cluster");
   for (const ring::NodeId& node : group.replicas) {
     if (node == context_.self || context_.liveness.IsAlive(node) || context_.is_lost(node) ||
-        context_.faults.horizon_early) {
+        context_.faults.Has("horizon_early")) {
       continue;
     }
     return absl::UnavailableError(base::StrCat("repair needs all replicas, and node ",
@@ -435,7 +435,7 @@ base::Task<absl::Status> Initiator::RepairSome(data::TableId table, Mode mode, T
                                                static_cast<double>(table_bytes + 1));
   const Care care = CareOf(*state, *schema);
   const bool all_take_part =
-      replicas.size() == group->replicas.size() || context_.faults.horizon_early;
+      replicas.size() == group->replicas.size() || context_.faults.Has("horizon_early");
   const bool advances = care == Care::kFull && !group->changing && all_take_part;
   Pass pass(*this, *schema, care, std::move(replicas), begin, totals);
   const absl::Status status = co_await pass.Run(advances);

@@ -59,7 +59,7 @@ base::Task<absl::StatusOr<Finding>> Scrubber::Handle(data::TableId table, storag
 
   // No pass may close the gap before the file has lost its tokens.
   const auto held = ledger_.held.insert(table);
-  if (CareOf(*state, *schema) != Care::kNone && !context_.faults.damage_forgotten) {
+  if (CareOf(*state, *schema) != Care::kNone && !context_.faults.Has("damage_forgotten")) {
     ledger_.OpenGap(table,
                     {.tokens = replica::Common(finding.lost, SharedTokens(*groups, context_.self)),
                      .complete_before_seconds = std::max(kNever, damage.oldest_tombstone_seconds),

@@ -50,11 +50,12 @@ base::Task<absl::StatusOr<PrepareAnswer>> Acceptor::Prepare(const PrepareMessage
               .proposed = state.proposed,
               .proposal = std::move(state.proposal),
               .applied = AppliedOf(message.place, found, message.requests, now_seconds)};
-    if (verdict != Verdict::kGranted || deps_.faults.promises_forgotten) return std::nullopt;
+    if (verdict != Verdict::kGranted || deps_.faults.Has("promises_forgotten")) return std::nullopt;
     return MakePromise(message.place, message.ballot, now_seconds);
   };
   absl::StatusOr<data::ReadResult> early;
-  if (deps_.faults.promise_after_rows) early = co_await deps_.replica.Read(message.read, request);
+  if (deps_.faults.Has("promise_after_rows"))
+    early = co_await deps_.replica.Read(message.read, request);
   THOLOS_CO_RETURN_IF_ERROR(
       (co_await deps_.replica.Update(ReadDecision(message.place, message.requests, now_seconds),
                                      promise, request, Use::kWrite))
@@ -63,8 +64,9 @@ base::Task<absl::StatusOr<PrepareAnswer>> Acceptor::Prepare(const PrepareMessage
   if (!answer.promised) co_return answer;
   // After the promise: whatever an older ballot has written by now is among the rows of a quorum, and
   // it can write nothing new.
-  auto rows = deps_.faults.promise_after_rows ? std::move(early)
-                                              : co_await deps_.replica.Read(message.read, request);
+  auto rows = deps_.faults.Has("promise_after_rows")
+                  ? std::move(early)
+                  : co_await deps_.replica.Read(message.read, request);
   if (rows.ok()) {
     answer.rows = *std::move(rows);
   } else if (!IsRefusalOfPendingReplica(rows.status(), request)) {
@@ -88,7 +90,7 @@ base::Task<absl::StatusOr<AcceptAnswer>> Acceptor::Accept(const AcceptMessage& m
     const bool is_another = verdict == Verdict::kAlready && state.proposal != message.proposal;
     if (is_another || OutlivedItsPromise(state, message.ballot, now_seconds))
       verdict = Verdict::kRefused;
-    if (deps_.faults.older_accepted) verdict = Verdict::kGranted;
+    if (deps_.faults.Has("older_accepted")) verdict = Verdict::kGranted;
     answer = {.accepted = verdict != Verdict::kRefused, .latest = state.latest()};
     if (verdict != Verdict::kGranted) return std::nullopt;
     if (lasting) return MakeLastingProposal(message.place, message.ballot.moment, message.proposal);
@@ -109,7 +111,7 @@ base::Task<absl::StatusOr<AcceptAnswer>> Acceptor::PrepareAccept(
   THOLOS_CO_ASSIGN_OR_RETURN(const data::ReadResult rows,
                              co_await deps_.replica.Read(message.prepare.read, request));
   const bool same = !rows.more && deps_.replica.DigestOf(rows) == message.expected_rows;
-  if (!same && !deps_.faults.rows_not_compared) co_return AcceptAnswer{};
+  if (!same && !deps_.faults.Has("rows_not_compared")) co_return AcceptAnswer{};
   co_return co_await GrantIfUnchanged(message, Grant::kAccept, request);
 }
 
@@ -142,8 +144,8 @@ base::Task<absl::StatusOr<AcceptAnswer>> Acceptor::GrantIfUnchanged(
   const auto update =
       [&](const data::ReadResult& found) -> absl::StatusOr<std::optional<data::Mutation>> {
     const DecisionState state = DecisionOf(place, found, now_seconds);
-    const bool unchanged = deps_.faults.state_not_compared ? ballot.moment > state.latest()
-                                                           : IsAsExpected(state, message);
+    const bool unchanged = deps_.faults.Has("state_not_compared") ? ballot.moment > state.latest()
+                                                                  : IsAsExpected(state, message);
     answer = {.accepted = unchanged && !OutlivedItsPromise(state, ballot, now_seconds) &&
                           AppliedOf(place, found, requests, now_seconds).empty(),
               .latest = state.latest()};
@@ -163,7 +165,7 @@ base::Task<absl::StatusOr<AcceptAnswer>> Acceptor::GrantIfUnchanged(
 absl::Status Acceptor::CheckRingUnchanged(const Request& request) const {
   const ring::ClusterState::Ptr state = deps_.cluster.Get();
   if (request.epoch == 0 || request.epoch >= state->transition().epoch ||
-      deps_.faults.old_plans_taken) {
+      deps_.faults.Has("old_plans_taken")) {
     return absl::OkStatus();
   }
   return base::MakeRequestError(

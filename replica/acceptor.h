@@ -23,7 +23,7 @@ class Acceptor {
     const base::Clock& clock;
     Replica& replica;
     TimestampSource& timestamps;  // follows the ballots
-    Faults faults;
+    base::SeededBugs faults;
     const ring::ClusterStateHolder& cluster;
   };
   explicit Acceptor(Deps deps) : deps_(deps) {}

@@ -5,10 +5,11 @@
 
 namespace tholos::replica {
 
-base::Hash128 AnswerDigest(const data::ReadResult& result, const Faults& faults) {
-  if (!faults.digest_ignores_column && !faults.digest_ignores_expiry) return data::DigestOf(result);
+base::Hash128 AnswerDigest(const data::ReadResult& result, const base::SeededBugs& faults) {
+  if (!faults.Has("digest_ignores_column") && !faults.Has("digest_ignores_expiry"))
+    return data::DigestOf(result);
   data::ReadResult less = result;
-  if (faults.digest_ignores_expiry) {
+  if (faults.Has("digest_ignores_expiry")) {
     ForgetExpiry(&less);
     return data::DigestOf(less);
   }

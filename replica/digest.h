@@ -8,12 +8,13 @@
 
 #include "absl/status/statusor.h"
 #include "base/checksum.h"
+#include "base/seeded_bugs.h"
 #include "data/read.h"
-#include "replica/faults.h"
 
 namespace tholos::replica {
 
-base::Hash128 AnswerDigest(const data::ReadResult& result, const Faults& faults = kNoFaults);
+base::Hash128 AnswerDigest(const data::ReadResult& result,
+                           const base::SeededBugs& faults = base::kNoSeededBugs);
 
 std::string EncodeDigest(const base::Hash128& digest);
 absl::StatusOr<base::Hash128> DecodeDigest(std::string_view bytes);

@@ -1,4 +1,4 @@
-// What the seeded bugs about expiry (faults.h) do to data. Nothing else calls this.
+// What the seeded bugs about expiry (tests/seeded_bugs.txt) do to data. Nothing else calls this.
 #pragma once
 
 #include <cstdint>

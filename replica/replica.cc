@@ -157,7 +157,7 @@ base::Task<absl::StatusOr<storage::Updated>> Replica::Update(data::ReadCommand c
 }
 
 base::Task<absl::Status> Replica::ApplyLater(const Write& write, Request request) {
-  if (options_.faults.truncated_writes_kept) {
+  if (options_.faults.Has("truncated_writes_kept")) {
     if (const auto table = Here().state.Get()->schema().FindTruncatedTable(write.table)) {
       const Write kept = Readdressed(write, table->id);
       co_return co_await deps_.engine.ApplyKept(kept.mutation(), request.deadline);
@@ -259,7 +259,7 @@ absl::Status Replica::CheckRange(const data::TableId& table, const data::TokenRa
   // Planned by an older ring: where it was to go may no longer be all that keep, or will keep, the range.
   const bool outdated = request.planned && request.epoch != 0 &&
                         request.epoch < state.transition().epoch &&
-                        !options_.faults.old_plans_taken;
+                        !options_.faults.Has("old_plans_taken");
   if (!outdated && Holds(state, options_.self, schema->keyspace, range, use))
     return absl::OkStatus();
   return base::MakeRequestError(

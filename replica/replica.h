@@ -32,9 +32,9 @@
 #include "base/clock.h"
 #include "base/endpoint.h"
 #include "base/executor.h"
+#include "base/seeded_bugs.h"
 #include "data/index_query.h"
 #include "data/read.h"
-#include "replica/faults.h"
 #include "replica/holding.h"
 #include "replica/write.h"
 #include "ring/cluster_state.h"
@@ -52,7 +52,7 @@ class WriteMarks;
 
 struct ReplicaOptions {
   ring::NodeId self;
-  Faults faults;
+  base::SeededBugs faults;
 };
 
 // What a gate needs to know of a request.

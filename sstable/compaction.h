@@ -18,6 +18,7 @@
 #include "base/async/task.h"
 #include "base/file_system.h"
 #include "base/seeded_bug.h"
+#include "base/seeded_bugs.h"
 #include "data/partition.h"
 #include "sstable/compaction/token_interval.h"
 #include "sstable/format.h"
@@ -82,7 +83,7 @@ struct CompactionOptions {
   // allows.
   int64_t now_seconds = 0;
   int64_t gc_before_seconds = std::numeric_limits<int64_t>::min();
-  base::SeededBug mutant_purge_expired;  // tests only: what has expired goes at once
+  base::SeededBug mutant_purge_expired;  // has no effect
   PurgeableBefore purgeable_before;      // called on the background loop; none: nothing is purged
   // Set by the owner to end early (kCancelled). May be nullptr; must outlive the task.
   const std::atomic<bool>* stop = nullptr;
@@ -91,6 +92,7 @@ struct CompactionOptions {
   Compression compression = Compression::kLz4;
   int compression_level = 3;
   size_t dictionary_bytes = 0;  // WriterOptions::dictionary_bytes
+  base::SeededBugs faults = {};
 };
 
 struct CompactionResult {

@@ -36,7 +36,7 @@ class Life {
     w_.schema = TestSchema(2, plan.purge ? 5 : 864000, kCachedRows[plan.seed % 4]);
     // A third of them has secondary indexes, which come and go.
     if (plan.seed % 3 == 1) w_.schema = WithIndexes(*w_.schema, false);
-    w_.options.mutant_skip_sync = plan.mutant_skip_sync;
+    if (plan.mutant_skip_sync) w_.options.faults = {"sync_skipped"};
     w_.options.memtable_bytes_max = 24 << 10;
     w_.options.commitlog_bytes_max = 48 << 10;
   }
@@ -488,11 +488,12 @@ TEST(EngineModel, AgreesThroughPurgesAndCrashes) {
 }
 
 TEST(EngineModel, FindsAMissingSync) {
-  int found = 0;
   for (uint64_t seed = 1; seed <= 20; ++seed) {
-    found += !Life({.seed = seed, .mutant_skip_sync = true}).Run().empty();
+    if (Life({.seed = seed, .mutant_skip_sync = true}).Run().empty()) continue;
+    EXPECT_EQ(Life({.seed = seed}).Run(), "") << "seed " << seed << " fails without the bug, too";
+    return;
   }
-  EXPECT_GT(found, 0);
+  FAIL() << "no seed finds the bug";
 }
 
 }  // namespace

@@ -7,6 +7,7 @@
 
 #include "absl/time/time.h"
 #include "base/seeded_bug.h"
+#include "base/seeded_bugs.h"
 #include "storage/compaction_throttle.h"
 #include "storage/index/faults.h"
 #include "storage/request_memory.h"
@@ -55,11 +56,11 @@ struct EngineOptions {
   // This node's clock may be so far ahead of the cluster's: compactions leave a value as it is until
   // it has expired for so long, for by other clocks it may be alive.
   absl::Duration clock_ahead_max;
-  // Tests only: acknowledge before the sync (a mutant that the simulator must find).
+  // These three have no effect (base/seeded_bug.h).
   base::SeededBug mutant_skip_sync;
-  // Tests only: compactions purge what has expired without waiting for gc_grace_seconds.
   base::SeededBug mutant_purge_expired;
   IndexFaults index_faults = {};
+  base::SeededBugs faults = {};
 };
 
 }  // namespace tholos::storage

@@ -93,8 +93,7 @@ base::Task<absl::Status> ShardEngine::OpenTable(std::shared_ptr<const data::Tabl
                              .incremental_backups = options_.incremental_backups,
                              .clock_ahead_seconds = absl::ToInt64Seconds(
                                  absl::Ceil(options_.clock_ahead_max, absl::Seconds(1))),
-                             .mutant_purge_expired = options_.mutant_purge_expired,
-                             .index_faults = options_.index_faults,
+                             .faults = options_.faults,
                              .index_build_bytes_max = build_bytes};
   THOLOS_CO_ASSIGN_OR_RETURN(TablePtr table,
                              co_await Table::Open(options, deps, files.at(schema->id), schema));
@@ -122,7 +121,7 @@ base::Task<absl::Status> ShardEngine::OpenLog() {
         base::StrCat(deps_.shipping->spool_directory(), "/", layout_.number, "-", shard_);
     options.last_segment_known = deps_.shipping->ReachedSegment(shard_);
   }
-  options.mutant_skip_sync = options_.mutant_skip_sync;
+  options.faults = options_.faults;
   for (const auto& [id, table] : tables_) {
     options.last_segment_known =
         std::max(options.last_segment_known, table->flushed_before().segment);

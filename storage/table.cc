@@ -35,7 +35,7 @@ void Table::SetSchema(std::shared_ptr<const data::TableSchema> schema) {
             .table_directory = files_->directory(),
             .prefix = base::StrCat(files_->layout().number, "-", options_.shard, "-"),
             .table = schema_->id,
-            .faults = options_.index_faults,
+            .faults = options_.faults,
             .build_bytes_max = options_.index_build_bytes_max},
         TableIndexes::Deps{deps_.executor, deps_.fs, deps_.random, deps_.cache});
   }

@@ -39,7 +39,7 @@
 #include "base/file_system.h"
 #include "base/log.h"
 #include "base/random.h"
-#include "base/seeded_bug.h"
+#include "base/seeded_bugs.h"
 #include "data/row_state.h"
 #include "data/schema/schema.h"
 #include "data/source.h"
@@ -66,9 +66,8 @@ class ScanCursor;
 struct TableOptions {
   uint32_t shard = 0;
   bool incremental_backups = false;
-  int64_t clock_ahead_seconds = 0;       // EngineOptions::clock_ahead_max
-  base::SeededBug mutant_purge_expired;  // EngineOptions
-  IndexFaults index_faults = {};
+  int64_t clock_ahead_seconds = 0;  // EngineOptions::clock_ahead_max
+  base::SeededBugs faults = {};
   uint64_t index_build_bytes_max = kIndexBuildBytesMin;
 };
 

@@ -302,7 +302,7 @@ sstable::CompactionOptions Table::CompactionOptionsFor(const std::vector<uint64_
   }
   options.now_seconds = deps_.clock.WallSeconds() - options_.clock_ahead_seconds;
   options.gc_before_seconds = GcBeforeSeconds();
-  options.mutant_purge_expired = options_.mutant_purge_expired;
+  options.faults = options_.faults;
   options.stop = &cancel_compactions_;
   return options;
 }

@@ -63,18 +63,25 @@ add_library(tholos_year_sim STATIC
 target_link_libraries(tholos_year_sim PUBLIC tholos_cluster_sim tholos_server)
 tholos_test(year_sim_test SOURCES sim/year/coverage_test.cc sim/year/model_test.cc LIBS tholos_year_sim)
 
+# A new setting rebuilds these (node/node_options.h), so they share no translation unit with other sources.
+tholos_compile_apart(settings sim/sim_cluster.cc sim/year/world.cc)
+
 # The tables of all workloads and of all mutants.
 add_library(tholos_sim_tables STATIC sim/mutants.cc sim/workload.cc)
-target_link_libraries(tholos_sim_tables PUBLIC tholos_year_sim)
+target_link_libraries(tholos_sim_tables PUBLIC tholos_mutant_search tholos_year_sim)
+
+add_library(tholos_mutant_search STATIC sim/mutant_search.cc)
+target_link_libraries(tholos_mutant_search PUBLIC tholos_base)
+tholos_test(mutant_search_test SOURCES sim/mutant_search_test.cc LIBS tholos_mutant_search)
+target_compile_definitions(mutant_search_test PRIVATE THOLOS_SEEDED_BUGS)
 
 add_executable(tholos-sim sim/main.cc)
 target_link_libraries(tholos-sim PRIVATE tholos_sim_tables CLI11::CLI11)
 # The same with the seeded bugs, which the first one does not have, like the programs that people run.
 add_executable(tholos-mutants sim/main.cc)
 target_link_libraries(tholos-mutants PRIVATE
-  tholos_backup_seeded tholos_cluster_seeded tholos_coordinator_seeded tholos_node_seeded tholos_repair_seeded tholos_replica_seeded tholos_sstable_seeded tholos_storage_seeded
+  tholos_backup_seeded tholos_cluster_seeded tholos_coordinator_seeded tholos_repair_seeded tholos_replica_seeded tholos_sstable_seeded tholos_storage_seeded
   tholos_sim_tables CLI11::CLI11)
-add_dependencies(tholos-sim tholos-mutants)
 # A sixth of their time otherwise goes into the C library's malloc.
 target_link_libraries(tholos-sim PRIVATE tholos_allocator)
 target_link_libraries(tholos-mutants PRIVATE tholos_allocator)

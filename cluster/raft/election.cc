@@ -47,7 +47,7 @@ void Raft::OnVote(const Message& message) {
   const bool disturbs = !message.transfer && HearsLeader() && message.from != leader_;
   bool granted = false;
   if (!disturbs && message.term >= state_.term) {
-    const bool complete = message.last >= log_.last() || options_.faults.vote_for_older_log;
+    const bool complete = message.last >= log_.last() || options_.faults.Has("vote_for_older_log");
     if (message.pre) {
       granted = complete && message.term > state_.term;
     } else {
@@ -62,7 +62,7 @@ void Raft::OnVote(const Message& message) {
   if (granted && !message.pre) {
     SetTerm(state_.term, message.from);
     SetTimer();
-    if (options_.faults.vote_not_synced) return SendNow(std::move(answer));
+    if (options_.faults.Has("vote_not_synced")) return SendNow(std::move(answer));
   }
   Send(std::move(answer), Needs::kState);
 }

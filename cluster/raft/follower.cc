@@ -37,7 +37,7 @@ void Raft::OnAppend(const Message& message) {
     const std::optional<uint64_t> term = log_.TermAt(entry->index);
     if (term == entry->term) continue;
     if (term.has_value()) {
-      if (options_.faults.conflict_not_truncated) continue;
+      if (options_.faults.Has("conflict_not_truncated")) continue;
       TruncateFrom(entry->index);
     }
     // No leader's log is like that.
@@ -46,7 +46,7 @@ void Raft::OnAppend(const Message& message) {
   }
   // What may stand behind them here is not known to be the leader's.
   const uint64_t last = message.last.index + message.entries.size();
-  const uint64_t same = options_.faults.commit_beyond_match ? log_.last_index() : last;
+  const uint64_t same = options_.faults.Has("commit_beyond_match") ? log_.last_index() : last;
   SetCommit(std::min(message.commit, same));
 
   answer.granted = true;
@@ -55,7 +55,7 @@ void Raft::OnAppend(const Message& message) {
     return Send(std::move(answer), Needs::kState);
   }
   answer.match = last;
-  if (options_.faults.entries_not_synced) return SendNow(std::move(answer));
+  if (options_.faults.Has("entries_not_synced")) return SendNow(std::move(answer));
   Send(std::move(answer), Needs::kEntries);
 }
 

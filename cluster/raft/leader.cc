@@ -43,8 +43,8 @@ std::optional<Position> Raft::ChangeVoters(std::vector<NodeId> voters) {
   if (!IsOneStep(log_.voters(), voters)) return std::nullopt;
   // Two sets that differ in one node have a node in common in any two majorities; sets that are two
   // steps apart need not. An entry of its own term shows that this leader knows the last step.
-  if (!voters_settled() && !options_.faults.two_changes_of_voters) return std::nullopt;
-  if (!has_begun() && !options_.faults.voters_changed_at_once) return std::nullopt;
+  if (!voters_settled() && !options_.faults.Has("two_changes_of_voters")) return std::nullopt;
+  if (!has_begun() && !options_.faults.Has("voters_changed_at_once")) return std::nullopt;
   AppendEntry(EntryKind::kVoters, EncodeVoters(voters));
   FollowVoters();
   SendEntriesToAll(/*even_if_none=*/false);
@@ -143,7 +143,7 @@ void Raft::AdvanceCommit() {
   }
   const uint64_t reached = ReachedBy(std::move(matches), Majority());
   if (reached > state_.commit &&
-      (log_.TermAt(reached) == state_.term || options_.faults.commit_of_older_term)) {
+      (log_.TermAt(reached) == state_.term || options_.faults.Has("commit_of_older_term"))) {
     SetCommit(reached);
     SendEntriesToAll(/*even_if_none=*/true);
   }
@@ -190,7 +190,7 @@ std::optional<uint64_t> Raft::AskRead() {
   const uint64_t number = ++reads_asked_;
   // With this leader's first entry everything is committed that was before it led.
   const uint64_t index = std::max(state_.commit, begin_index_);
-  if (options_.faults.read_without_quorum) {
+  if (options_.faults.Has("read_without_quorum")) {
     answered_reads_.push_back({number, state_.commit});
     return number;
   }

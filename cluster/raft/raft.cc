@@ -54,7 +54,7 @@ bool Raft::OnlyVoter() const {
 }
 
 uint64_t Raft::applicable() const {
-  return options_.faults.commit_not_noted ? state_.commit : durable_commit_;
+  return options_.faults.Has("commit_not_noted") ? state_.commit : durable_commit_;
 }
 
 // What the only voter has on disk is committed: nobody else can have put anything there. But as long
@@ -224,7 +224,7 @@ void Raft::TruncateFrom(uint64_t index) {
 }
 
 SnapshotInfo Raft::Describe(uint64_t index) const {
-  const bool one_more = options_.faults.snapshot_drops_entry && log_.Has(index + 1);
+  const bool one_more = options_.faults.Has("snapshot_drops_entry") && log_.Has(index + 1);
   return log_.InfoAt(one_more ? index + 1 : index);
 }
 

@@ -45,9 +45,9 @@
 #include "absl/status/status.h"
 #include "absl/time/time.h"
 #include "base/random.h"
+#include "base/seeded_bugs.h"
 #include "base/time.h"
 #include "cluster/raft/entry_log.h"
-#include "cluster/raft/faults.h"
 #include "cluster/raft/message.h"
 #include "cluster/raft/types.h"
 
@@ -58,7 +58,7 @@ struct RaftOptions {
   absl::Duration heartbeat = absl::Milliseconds(200);
   absl::Duration election_timeout = absl::Seconds(1);  // up to twice that, at random
   uint64_t append_bytes_max = 1 << 20;                 // of entries in a message; or a single one
-  Faults faults;
+  base::SeededBugs faults;
 };
 
 class Raft {

@@ -15,7 +15,7 @@ namespace {
 using base::sim::SeedCountFromEnvironment;
 using base::sim::SeedFromEnvironment;
 
-PoolOptions OptionsFor(uint64_t seed, Faults faults) {
+PoolOptions OptionsFor(uint64_t seed, base::SeededBugs faults) {
   return {.seed = seed, .nodes = 3 + static_cast<int>(seed % 4), .faults = faults};
 }
 
@@ -47,16 +47,10 @@ TEST(RaftPool, KeepsItsPromises) {
 }
 
 // Two more need a story that chance hardly ever tells: raft_test.cc.
-struct Mutant {
-  const char* name;
-  base::SeededBug Faults::* fault;
-};
-
-class RaftMutant : public testing::TestWithParam<Mutant> {};
+class RaftMutant : public testing::TestWithParam<const char*> {};
 
 TEST_P(RaftMutant, IsFound) {
-  Faults faults;
-  faults.*GetParam().fault = true;
+  const base::SeededBugs faults(GetParam());
   constexpr uint64_t kSeedsMax = 50000;
   for (uint64_t seed = 1; seed <= kSeedsMax; ++seed) {
     PoolOptions options = OptionsFor(seed, faults);
@@ -64,25 +58,22 @@ TEST_P(RaftMutant, IsFound) {
     TestingPool pool(options);
     const std::string violation = pool.Run();
     if (violation.empty()) continue;
-    std::printf("%-24s %6llu  %s\n", GetParam().name, static_cast<unsigned long long>(seed),
+    options.faults = {};
+    EXPECT_EQ(TestingPool(options).Run(), "") << "seed " << seed << " fails without the bug, too";
+    std::printf("%-24s %6llu  %s\n", GetParam(), static_cast<unsigned long long>(seed),
                 violation.c_str());
     return;
   }
-  FAIL() << GetParam().name << " survived " << kSeedsMax << " seeds";
+  FAIL() << GetParam() << " survived " << kSeedsMax << " seeds";
 }
 
-INSTANTIATE_TEST_SUITE_P(
-    All, RaftMutant,
-    testing::Values(Mutant{"vote_not_synced", &Faults::vote_not_synced},
-                    Mutant{"entries_not_synced", &Faults::entries_not_synced},
-                    Mutant{"commit_not_noted", &Faults::commit_not_noted},
-                    Mutant{"vote_for_older_log", &Faults::vote_for_older_log},
-                    Mutant{"two_changes_of_voters", &Faults::two_changes_of_voters},
-                    Mutant{"read_without_quorum", &Faults::read_without_quorum},
-                    Mutant{"conflict_not_truncated", &Faults::conflict_not_truncated},
-                    Mutant{"snapshot_drops_entry", &Faults::snapshot_drops_entry},
-                    Mutant{"commit_beyond_match", &Faults::commit_beyond_match}),
-    [](const auto& info) { return std::string(info.param.name); });
+INSTANTIATE_TEST_SUITE_P(All, RaftMutant,
+                         testing::Values("vote_not_synced", "entries_not_synced",
+                                         "commit_not_noted", "vote_for_older_log",
+                                         "two_changes_of_voters", "read_without_quorum",
+                                         "conflict_not_truncated", "snapshot_drops_entry",
+                                         "commit_beyond_match"),
+                         [](const auto& info) { return std::string(info.param); });
 
 }  // namespace
 }  // namespace tholos::cluster::raft

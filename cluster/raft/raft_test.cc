@@ -31,7 +31,7 @@ class Story {
  public:
   using Passes = std::function<bool(const Message&)>;
 
-  Story(int nodes, std::vector<int> voters, Faults faults = {}) {
+  Story(int nodes, std::vector<int> voters, base::SeededBugs faults = {}) {
     for (int n = 1; n <= nodes; ++n) {
       RaftOptions options{.self = Id(n), .append_bytes_max = 1, .faults = faults};
       nodes_[n] =
@@ -96,7 +96,7 @@ bool LostCommitted(Story& story, int by, int leader) {
 
 // Figure 8 of the paper, with three nodes: an entry of term 1 reaches a majority in term 3, and a
 // leader of term 4 that has another one, of term 2, replaces it.
-bool FigureEight(Faults faults) {
+bool FigureEight(base::SeededBugs faults) {
   Story story(3, {1, 2, 3}, faults);
   story.Elect(1, {1, 2, 3});
   story.Talk({1, 2, 3});
@@ -115,12 +115,12 @@ bool FigureEight(Faults faults) {
 
 TEST(Raft, AMajorityCommitsNoEntryOfAnOlderTerm) {
   EXPECT_FALSE(FigureEight({}));
-  EXPECT_TRUE(FigureEight({.commit_of_older_term = true})) << "the story does not test it";
+  EXPECT_TRUE(FigureEight({"commit_of_older_term"})) << "the story does not test it";
 }
 
 // Two leaders that change the voters in turn, each by one node, neither knowing of the other's step:
 // {1, 2, 3, 4, 5} and {1, 2, 3} have majorities without a common node.
-bool TwoFirstSteps(Faults faults) {
+bool TwoFirstSteps(base::SeededBugs faults) {
   Story story(5, {1, 2, 3, 4}, faults);
   story.Elect(1, {1, 2, 3, 4});
   story.Talk({1, 2, 3, 4});
@@ -135,7 +135,7 @@ bool TwoFirstSteps(Faults faults) {
 
 TEST(Raft, ANewLeaderChangesNoVotersBeforeItHasCommitted) {
   EXPECT_FALSE(TwoFirstSteps({}));
-  EXPECT_TRUE(TwoFirstSteps({.voters_changed_at_once = true})) << "the story does not test it";
+  EXPECT_TRUE(TwoFirstSteps({"voters_changed_at_once"})) << "the story does not test it";
 }
 
 TEST(Raft, ANodeThatWasCutOffDisturbsNobody) {

@@ -44,8 +44,8 @@
 #include "base/log.h"
 #include "base/metrics.h"
 #include "base/random.h"
+#include "base/seeded_bugs.h"
 #include "base/time.h"
-#include "cluster/raft/faults.h"
 #include "cluster/raft/fetch.h"
 #include "cluster/raft/log_store.h"
 #include "cluster/raft/proposal.h"
@@ -76,7 +76,7 @@ struct LogOptions {
   absl::Duration election_timeout = absl::Seconds(1);  // up to twice that, at random
   // Behind the snapshot, for nodes that are a little behind. There is a new snapshot after as many.
   uint64_t entries_kept = 1000;
-  Faults faults;  // seeded bugs for the tests
+  base::SeededBugs faults;  // seeded bugs for the tests
 };
 
 struct LogDeps {

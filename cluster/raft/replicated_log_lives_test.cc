@@ -33,7 +33,7 @@ class Life {
     absl::Duration well_after;
   };
 
-  Life(uint64_t seed, Faults faults)
+  Life(uint64_t seed, base::SeededBugs faults)
       : cluster_(seed), random_(cluster_.simulation.Stream("life")), nodes_(3 + seed % 3) {
     cluster_.faults = faults;
     cluster_.entries_kept = 3 + random_.Below(60);
@@ -282,31 +282,25 @@ TEST(ReplicatedLogLives, NothingThatWasAcknowledgedIsLost) {
 }
 
 // These lives can fail, too. All seeded bugs meet the pool of raft_pool_test.cc.
-struct Mutant {
-  const char* name;
-  base::SeededBug Faults::* fault;
-};
-
-class LifeMutant : public testing::TestWithParam<Mutant> {};
+class LifeMutant : public testing::TestWithParam<const char*> {};
 
 TEST_P(LifeMutant, IsFound) {
-  Faults faults;
-  faults.*GetParam().fault = true;
+  const base::SeededBugs faults(GetParam());
   for (uint64_t seed = 1; seed <= 500; ++seed) {
     const std::string violation = Life(seed, faults).Run(absl::Seconds(60));
     if (violation.empty()) continue;
-    std::printf("%-24s %6llu  %s\n", GetParam().name, static_cast<unsigned long long>(seed),
+    EXPECT_EQ(Life(seed, {}).Run(absl::Seconds(60)), "")
+        << "seed " << seed << " fails without the bug, too";
+    std::printf("%-24s %6llu  %s\n", GetParam(), static_cast<unsigned long long>(seed),
                 violation.c_str());
     return;
   }
-  FAIL() << GetParam().name << " survived";
+  FAIL() << GetParam() << " survived";
 }
 
 INSTANTIATE_TEST_SUITE_P(All, LifeMutant,
-                         testing::Values(Mutant{"vote_for_older_log", &Faults::vote_for_older_log},
-                                         Mutant{"read_without_quorum",
-                                                &Faults::read_without_quorum}),
-                         [](const auto& info) { return std::string(info.param.name); });
+                         testing::Values("vote_for_older_log", "read_without_quorum"),
+                         [](const auto& info) { return std::string(info.param); });
 
 TEST(ReplicatedLogLives, ASeedIsOneHistory) {
   const auto run = [] {

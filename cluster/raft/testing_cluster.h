@@ -233,7 +233,7 @@ class TestingLogs {
   }
 
   uint64_t entries_kept = 1000;
-  Faults faults;
+  base::SeededBugs faults;
   // Called for each new process, before it starts.
   std::function<void(Process&)> on_boot;
   base::sim::Simulation simulation;

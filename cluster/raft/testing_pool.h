@@ -27,7 +27,7 @@ struct PoolOptions {
   int nodes = 5;
   int steps = 1500;
   bool mend = true;  // in the end, and see that it goes on
-  Faults faults;
+  base::SeededBugs faults;
 };
 
 class TestingPool {

@@ -87,7 +87,7 @@ base::Task<absl::Status> CountWriter::Perform(data::Mutation mutation,
     THOLOS_CO_RETURN_IF_ERROR(co_await writer_.Write(std::move(parts.others), options));
   if (parts.increments.update.IsEmpty()) co_return absl::OkStatus();
   absl::Status counted;
-  if (request.has_value() && !shard_.options.faults.ids_ignored) {
+  if (request.has_value() && !shard_.options.faults.Has("ids_ignored")) {
     counted = co_await CountOnce(std::move(parts.increments), *request, options);
   } else {
     counted = AdmitPartition(shard_, PartitionRates::Kind::kWrite, parts.increments.table,
@@ -180,7 +180,7 @@ base::Task<absl::Status> CountWriter::CountSomewhere(data::Mutation increments,
       if (!IsIn(replicas->natural, target.node) || target.node == self) continue;
       refusal = co_await CountAt(target.node, message, token, plan.epoch, options);
       if (IsUnanswered(refusal) && !base::GetRequestError(refusal).has_value()) {
-        if (shard_.options.faults.silent_leader_replaced) continue;
+        if (shard_.options.faults.Has("silent_leader_replaced")) continue;
         co_return UnknownCount(options.consistency, plan.required(), refusal);
       }
       if (EpochOfRefusal(refusal) != 0) {

@@ -90,7 +90,7 @@ class FoldedCounter {
   ring::ClusterState::Ptr state_;
 };
 
-std::optional<int64_t> CountAfterLosingFifty(Faults faults, bool restart) {
+std::optional<int64_t> CountAfterLosingFifty(base::SeededBugs faults, bool restart) {
   FoldedCounter counter({.coordinator = {.faults = faults}});
   EXPECT_TRUE(counter.Add(2, 10).ok());
   const data::Partition old = counter.Stored(2);
@@ -107,12 +107,12 @@ std::optional<int64_t> CountAfterLosingFifty(Faults faults, bool restart) {
 
 TEST(FolderTest, ALeaderWithAnOldDiskErasesNothing) {
   EXPECT_EQ(CountAfterLosingFifty({}, /*restart=*/true), 61);
-  EXPECT_EQ(CountAfterLosingFifty({.shards_outlive_restart = true}, /*restart=*/true), 11);
+  EXPECT_EQ(CountAfterLosingFifty({"shards_outlive_restart"}, /*restart=*/true), 11);
 }
 
 TEST(FolderTest, ALeaderThatGetsItsRangeBackErasesNothing) {
   EXPECT_EQ(CountAfterLosingFifty({}, /*restart=*/false), 61);
-  EXPECT_EQ(CountAfterLosingFifty({.shards_outlive_ring = true}, /*restart=*/false), 11);
+  EXPECT_EQ(CountAfterLosingFifty({"shards_outlive_ring"}, /*restart=*/false), 11);
 }
 
 TEST(FolderTest, ALeaderThatIsResumedWithItsMemoryErasesNothing) {

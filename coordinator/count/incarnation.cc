@@ -38,16 +38,16 @@ base::Task<absl::Status> CounterIncarnation::Load() {
 CounterIncarnation::Lease CounterIncarnation::Acquire(uint64_t ring_epoch) {
   const base::MutexLock lock(&mutex_);
   CheckClock();
-  if (ring_epoch > ring_epoch_ && !deps_.faults.shards_outlive_ring) Retire();
+  if (ring_epoch > ring_epoch_ && !deps_.faults.Has("shards_outlive_ring")) Retire();
   ring_epoch_ = std::max(ring_epoch_, ring_epoch);
   // The clock makes the birth safe even if no peer could confirm the cut.
   const data::Timestamp birth = std::max(cut_ + 1, wall_micros_);
   // A birth from a clock that was since set back would keep every shard's clock ahead.
-  if (current_ != nullptr && current_->birth > birth && !deps_.faults.counted_by_wall_clock)
+  if (current_ != nullptr && current_->birth > birth && !deps_.faults.Has("counted_by_wall_clock"))
     Retire();
   if (current_ == nullptr) {
     ShardOwner owner{base::Uuid::Random(random_), birth};
-    if (deps_.faults.shards_outlive_restart) {
+    if (deps_.faults.Has("shards_outlive_restart")) {
       owner = {deps_.self, cut_ + 1};
       owner.id.bytes[0] ^= deps_.self.bytes.back();
       owner.id.bytes[1] ^= static_cast<uint8_t>(ring_epoch_);
@@ -106,7 +106,8 @@ void CounterIncarnation::CheckClock() {
   const absl::Duration elapsed = monotonic - std::exchange(monotonic_, monotonic);
   const absl::Duration shown =
       absl::Microseconds(wall_micros - std::exchange(wall_micros_, wall_micros));
-  if (shown - elapsed <= kJumpMin + elapsed / 1000 || deps_.faults.counted_by_wall_clock) return;
+  if (shown - elapsed <= kJumpMin + elapsed / 1000 || deps_.faults.Has("counted_by_wall_clock"))
+    return;
   Retire();
   cut_confirmed_ = false;
 }

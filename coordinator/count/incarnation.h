@@ -23,8 +23,8 @@
 #include "base/clock.h"
 #include "base/mutex.h"
 #include "base/random.h"
+#include "base/seeded_bugs.h"
 #include "coordinator/count/increments.h"
-#include "coordinator/faults.h"
 #include "replica/own_table.h"
 #include "ring/cluster_state.h"
 #include "storage/engine.h"
@@ -38,7 +38,7 @@ class CounterIncarnation {
     const base::Clock& clock;
     storage::Engine& engine;  // keeps the cut in system_local.clock
     ring::NodeId self;
-    const Faults& faults;
+    const base::SeededBugs& faults;
   };
   CounterIncarnation(const Deps& deps, base::RandomStream random);
 

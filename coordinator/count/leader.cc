@@ -19,7 +19,7 @@ namespace {
 // About what a counter takes in a write.
 constexpr size_t kCounterBytes = 64;
 
-// The cells of all rows get this clock, whatever they had (Faults::counted_by_wall_clock).
+// The cells of all rows get this clock, whatever they had (seeded bug counted_by_wall_clock).
 void SetClocks(data::Timestamp clock, data::Mutation* shards) {
   for (data::Row& row : shards->update.rows) {
     for (data::Cell& cell : row.cells) cell.timestamp = clock;
@@ -136,9 +136,9 @@ base::Task<absl::StatusOr<Writer::Prepared>> CountLeader::CountHere(RoundPtr rou
     THOLOS_CO_RETURN_IF_ERROR(co_await writer_.Cover(clock.now, deadline));
 
   // 3. From what this replica has counted to the next.
-  const Faults& faults = shard_.options.faults;
+  const base::SeededBugs& faults = shard_.options.faults;
   std::optional<data::ReadResult> before;
-  if (faults.shards_read_before) {
+  if (faults.Has("shards_read_before")) {
     THOLOS_CO_ASSIGN_OR_RETURN(
         before, co_await shard_.replicas.own().Read(increments.Read(shard_.clock.WallSeconds()),
                                                     {.deadline = deadline}));
@@ -152,7 +152,7 @@ base::Task<absl::StatusOr<Writer::Prepared>> CountLeader::CountHere(RoundPtr rou
     const data::Partition& old = there.empty() ? nothing : there.front();
     THOLOS_ASSIGN_OR_RETURN(data::Mutation next, increments.Count(old, owner, clock));
     THOLOS_ASSIGN_OR_RETURN(crowded, FindCrowdedRows(old, next.update, replicas));
-    if (faults.counted_by_wall_clock) SetClocks(shard_.clock.WallMicros(), &next);
+    if (faults.Has("counted_by_wall_clock")) SetClocks(shard_.clock.WallMicros(), &next);
     may_have_counted = true;
     return std::optional(std::move(next));
   };

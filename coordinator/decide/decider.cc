@@ -199,7 +199,7 @@ absl::StatusOr<std::optional<data::Mutation>> Decider::DecideInOrder(
     asked.applied = writes || asked.repeated;
     if (group.size() > 1) made->push_back(writes ? *one : std::nullopt);
     if (!writes) continue;
-    if (i + 1 < group.size() && !shard_.options.faults.group_decides_blindly) {
+    if (i + 1 < group.size() && !shard_.options.faults.Has("group_decides_blindly")) {
       if (rows == &found) changed = found;
       data::MergeInto(&changed, (*one)->update);
       rows = &changed;

@@ -48,7 +48,7 @@ base::Task<FastBallotResult> RunFastBallot(ShardContext& shard, replica::Accepto
                                answer->latest};
   }
 
-  if (!shard.options.faults.own_promise_skipped) {
+  if (!shard.options.faults.Has("own_promise_skipped")) {
     const auto promise = co_await own.GrantIfUnchanged(message, Grant::kPromise, request);
     if (!promise.ok()) co_return FastBallotResult{};
     if (!promise->accepted) co_return FastBallotResult{Outcome::kNotProposed, promise->latest};
@@ -67,7 +67,8 @@ base::Task<FastBallotResult> RunFastBallot(ShardContext& shard, replica::Accepto
   if (round->complete().is_set()) co_return FastBallotResult{Outcome::kChosen};
 
   if (!round->granted().empty()) {
-    if (shard.options.faults.one_accept_suffices) co_return FastBallotResult{Outcome::kChosen};
+    if (shard.options.faults.Has("one_accept_suffices"))
+      co_return FastBallotResult{Outcome::kChosen};
     const replica::AcceptMessage accept{message.prepare.place, message.prepare.ballot,
                                         std::move(message.proposal)};
     const auto answer = co_await own.Accept(accept, request);

@@ -118,28 +118,28 @@ TEST(FastBallot, ASingleReplicaStoresNoPromise) {
 }
 
 TEST(FastBallot, TheRowsOfAQuorumDecideAndNotThoseOfTheCoordinator) {
-  const auto insert = [](size_t rows, const replica::Faults& faults) {
-    FastBallotCluster cluster({.replica_faults = faults});
+  const auto insert = [](size_t rows, const base::SeededBugs& faults) {
+    FastBallotCluster cluster({.coordinator = {.faults = faults}});
     for (const int node : {1, 2}) cluster.Apply(node, PutRow("p", "a", cluster.SecondAgo(), "v"));
     return cluster.InsertIfRows(rows, "b");
   };
   EXPECT_EQ(insert(0, {}), Applied(false));
   EXPECT_EQ(insert(1, {}), Applied(true));
-  EXPECT_EQ(insert(0, {.rows_not_compared = true}), Applied(true));
+  EXPECT_EQ(insert(0, {"rows_not_compared"}), Applied(true));
 }
 
 TEST(FastBallot, AChosenProposalThatTheCoordinatorMissedComesFirst) {
-  const auto insert = [](const replica::Faults& faults) {
-    FastBallotCluster cluster({.replica_faults = faults});
+  const auto insert = [](const base::SeededBugs& faults) {
+    FastBallotCluster cluster({.coordinator = {.faults = faults}});
     cluster.LeaveProposalOpen();
     return cluster.InsertIfRows(0, "b");
   };
   EXPECT_EQ(insert({}), Applied(false));
-  EXPECT_EQ(insert({.state_not_compared = true}), Applied(true));
+  EXPECT_EQ(insert({"state_not_compared"}), Applied(true));
 }
 
 TEST(FastBallot, TheCoordinatorCompletesTheQuorumIfOneReplicaIsSilent) {
-  const auto acceptors = [](const Faults& faults) {
+  const auto acceptors = [](const base::SeededBugs& faults) {
     FastBallotCluster cluster({.coordinator = {.faults = faults}});
     // The commit reaches only node 0, so the proposal stays open.
     cluster.Lose(
@@ -151,7 +151,7 @@ TEST(FastBallot, TheCoordinatorCompletesTheQuorumIfOneReplicaIsSilent) {
     return nodes;
   };
   EXPECT_EQ(acceptors({}), (std::vector{0, 1}));
-  EXPECT_EQ(acceptors({.one_accept_suffices = true}), std::vector{1});
+  EXPECT_EQ(acceptors({"one_accept_suffices"}), std::vector{1});
 }
 
 TEST(FastBallot, ARefusalAndASilentReplicaDoNotHoldItUp) {
@@ -211,7 +211,7 @@ TEST(FastBallot, OneOfTwoRacingTransactionsAppliesBehindAFastClock) {
 }
 
 TEST(FastBallot, ThePromiseSurvivesAPowerLossOnceAProposalHasLeft) {
-  const auto promised = [](const Faults& faults) {
+  const auto promised = [](const base::SeededBugs& faults) {
     FastBallotCluster cluster({.coordinator = {.faults = faults}});
     cluster.StartInsertIfRows(0, "a");
     EXPECT_TRUE(cluster.RunUntil([&] { return cluster.Sent(rpc::kPrepareAcceptVerb) > 0; },
@@ -221,7 +221,7 @@ TEST(FastBallot, ThePromiseSurvivesAPowerLossOnceAProposalHasLeft) {
     return cluster.StateOn(0).promised.moment != data::kNoTimestamp;
   };
   EXPECT_TRUE(promised({}));
-  EXPECT_FALSE(promised({.own_promise_skipped = true}));
+  EXPECT_FALSE(promised({"own_promise_skipped"}));
 }
 
 TEST(FastBallot, IsNotUsedWithFiveReplicasADeadOneOrAnOlderNode) {

@@ -154,7 +154,7 @@ base::Task<absl::StatusOr<replica::Ballot>> Proposer::NextBallot(const Deciding&
   shard_.time.source.ObserveBallot(table, token, moment);
   if (!shard_.time.ceiling.Covers(now))
     THOLOS_CO_RETURN_IF_ERROR(co_await writer_.Cover(now, deciding.deadline));
-  if (shard_.options.faults.ballots_repeated)
+  if (shard_.options.faults.Has("ballots_repeated"))
     co_return replica::Ballot{moment - moment % 100'000, id_};
   // The clock may repeat a moment. An acceptor promises a moment to one proposer id only, so a new
   // id for each ballot keeps two ballots of one moment from both getting a quorum.
@@ -195,7 +195,7 @@ base::Task<absl::StatusOr<data::Timestamp>> Proposer::Decide(Deciding deciding,
   Attempts attempts;
   absl::StatusOr<data::Timestamp> outcome = co_await RunBallots(deciding, &attempts, written);
   if (outcome.ok() || !attempts.may_be_applied || IsCasTimeout(outcome.status()) ||
-      shard_.options.faults.doubts_as_refusals) {
+      shard_.options.faults.Has("doubts_as_refusals")) {
     co_return outcome;
   }
   co_return Unknown(deciding, attempts, outcome.status());
@@ -242,7 +242,7 @@ base::Task<absl::StatusOr<std::optional<replica::Ballot>>> Proposer::TryFastBall
   if (result.outcome == FastBallotResult::Outcome::kNotProposed) co_return std::nullopt;
   attempts->may_be_applied = true;
   if (result.outcome == FastBallotResult::Outcome::kInDoubt) {
-    if (!shard_.options.faults.doubts_forgotten)
+    if (!shard_.options.faults.Has("doubts_forgotten"))
       attempts->doubts.push_back({ballot.moment, deciding.remember(), *std::move(found), first,
                                   *write, std::move(result.is_unique)});
     NoteStep(deciding.trace, "the replicas did not accept the proposal without a prepare round");
@@ -256,7 +256,7 @@ base::Task<absl::StatusOr<std::optional<replica::Ballot>>> Proposer::TryFastBall
 base::Task<absl::StatusOr<data::Timestamp>> Proposer::RunBallots(const Deciding& deciding,
                                                                  Attempts* attempts,
                                                                  replica::Ballot* written) {
-  const Faults& faults = shard_.options.faults;
+  const base::SeededBugs& faults = shard_.options.faults;
   std::vector<Doubt>& doubts = attempts->doubts;
   absl::Duration took;                           // by the last round
   data::Timestamp settled = data::kNoTimestamp;  // known before the round began
@@ -288,7 +288,7 @@ base::Task<absl::StatusOr<data::Timestamp>> Proposer::RunBallots(const Deciding&
       continue;
     }
     THOLOS_CO_ASSIGN_OR_RETURN(Standing standing, StandingOf(round->granted()));
-    if (faults.old_proposals_ignored &&
+    if (faults.Has("old_proposals_ignored") &&
         standing.moment < ballot.moment - absl::ToInt64Microseconds(replica::kOpenMax)) {
       standing = {};
     }
@@ -306,7 +306,7 @@ base::Task<absl::StatusOr<data::Timestamp>> Proposer::RunBallots(const Deciding&
     }
     const bool truncated = truncations_.Covers(deciding.place.table, standing.moment);
     if (standing.open() && standing.moment != written->moment && !truncated &&
-        !faults.open_ignored) {
+        !faults.Has("open_ignored")) {
       THOLOS_CO_ASSIGN_OR_RETURN(
           const bool recovered,
           co_await Recover(deciding, ballot, standing, mine != doubts.end(), attempts));
@@ -363,7 +363,7 @@ base::Task<absl::StatusOr<data::Timestamp>> Proposer::RunBallots(const Deciding&
     Proposal proposal = MakeProposal(deciding, ballot, standing, **write);
     attempts->may_be_applied = true;
     if (!co_await Accept(deciding, ballot, proposal, &attempts->latest)) {
-      if (!faults.doubts_forgotten)
+      if (!faults.Has("doubts_forgotten"))
         doubts.push_back({ballot.moment, deciding.remember(), *std::move(found), first, *write});
       co_await back_off();
       continue;
@@ -436,9 +436,9 @@ base::Task<bool> Proposer::Supersede(const Deciding& deciding, const replica::Ba
 base::Task<bool> Proposer::MaySkipAccept(PrepareRound& round, const Standing& standing,
                                          const replica::Ballot& written) {
   co_await round.complete().WaitUntil(shard_.clock.Now() + kLateAnswers);
-  if (shard_.options.faults.old_proposals_left) co_return true;
+  if (shard_.options.faults.Has("old_proposals_left")) co_return true;
   if (!round.complete().is_set()) co_return false;
-  if (shard_.options.faults.serial_read_unsettled) {
+  if (shard_.options.faults.Has("serial_read_unsettled")) {
     const absl::StatusOr<Standing> all = StandingOf(round.granted());
     co_return all.ok() && (!all->open() || all->moment == written.moment);
   }
@@ -470,7 +470,7 @@ base::Task<bool> Proposer::Accept(const Deciding& deciding, const replica::Ballo
   *latest = std::max(*latest, round->latest());
   if (AnyRefused(round->failed()))
     co_await CatchUpWithRefusals(shard_.cluster, round->failed(), deciding.deadline);
-  if (shard_.options.faults.accepted_by_one && !round->granted().empty()) co_return true;
+  if (shard_.options.faults.Has("accepted_by_one") && !round->granted().empty()) co_return true;
   co_return round->verdict() == Verdict::kEnough;
 }
 
@@ -481,7 +481,7 @@ base::Task<absl::Status> Proposer::Write(const Deciding& deciding, const replica
   THOLOS_CO_ASSIGN_OR_RETURN(replica::Write parsed,
                              replica::Write::Parse(std::move(proposal.write)));
   const auto write = std::make_shared<const replica::Write>(std::move(parsed));
-  if (shard_.options.faults.settled_unwritten) levels = {ConsistencyLevel::kOne};
+  if (shard_.options.faults.Has("settled_unwritten")) levels = {ConsistencyLevel::kOne};
   if (!proposal.requests.empty()) {
     // First: who finds it settled has to find them. So has who repairs the rows of a stale proposal.
     const data::Mutation applied =

@@ -18,7 +18,7 @@ using ShownRows = std::vector<std::string>;
 // Three replicas, and the partition "p".
 class PaxosCluster : public TestCluster {
  public:
-  explicit PaxosCluster(const Faults& faults = {}, uint64_t seed = 1)
+  explicit PaxosCluster(const base::SeededBugs& faults = {}, uint64_t seed = 1)
       : TestCluster({.seed = seed, .coordinator = {.faults = faults}}) {}
   explicit PaxosCluster(TestClusterOptions options) : TestCluster(std::move(options)) {}
 
@@ -99,7 +99,7 @@ bool IsTimeoutOfCas(const absl::Status& status) {
 
 // A variant of CASSANDRA-12126: a minority's empty proposal hides another minority's open one.
 TEST(PaxosRecoveryTest, WhatASerialReadDidNotSeeNeverAppears) {
-  const auto appearances = [](const Faults& faults) {
+  const auto appearances = [](const base::SeededBugs& faults) {
     int count = 0;
     for (uint64_t seed = 1; seed <= 20; ++seed) {
       PaxosCluster cluster(faults, seed);
@@ -112,11 +112,11 @@ TEST(PaxosRecoveryTest, WhatASerialReadDidNotSeeNeverAppears) {
     return count;
   };
   EXPECT_EQ(appearances({}), 0);
-  EXPECT_GT(appearances({.serial_read_unsettled = true}), 0);
+  EXPECT_GT(appearances({"serial_read_unsettled"}), 0);
 }
 
 TEST(PaxosRecoveryTest, ASerialReadShowsAStateThatThePartitionHad) {
-  const auto read_during_two_writes = [](const Faults& faults) {
+  const auto read_during_two_writes = [](const base::SeededBugs& faults) {
     PaxosCluster cluster(faults);
     cluster.SetAlive({0, 1});
     cluster.faults(1).read_delay = absl::Milliseconds(500);
@@ -139,7 +139,7 @@ TEST(PaxosRecoveryTest, ASerialReadShowsAStateThatThePartitionHad) {
     return Show(cluster.Await(page));
   };
   EXPECT_EQ(read_during_two_writes({}), (ShownRows{"p/x=1", "p/y=2"}));
-  EXPECT_EQ(read_during_two_writes({.serial_read_unchecked = true}), ShownRows{"p/y=2"});
+  EXPECT_EQ(read_during_two_writes({"serial_read_unchecked"}), ShownRows{"p/y=2"});
 }
 
 TEST(PaxosRecoveryTest, ASerialReadTimesOutAsARead) {
@@ -152,7 +152,7 @@ TEST(PaxosRecoveryTest, ASerialReadTimesOutAsARead) {
 
 // The proposer died when one replica had committed.
 TEST(PaxosRecoveryTest, AnOldProposalIsStillCommitted) {
-  const auto reads = [](const Faults& faults) {
+  const auto reads = [](const base::SeededBugs& faults) {
     PaxosCluster cluster(faults);
     const data::Timestamp ballot = cluster.Now();
     for (const int node : {0, 2}) cluster.AcceptWrite(node, ballot, PutRow("p", "c", ballot, "v"));
@@ -163,7 +163,7 @@ TEST(PaxosRecoveryTest, AnOldProposalIsStillCommitted) {
   };
   const ShownRows row{"p/c=v"};
   EXPECT_EQ(reads({}), std::pair(row, row));
-  EXPECT_EQ(reads({.old_proposals_ignored = true}), std::pair(ShownRows(), row));
+  EXPECT_EQ(reads({"old_proposals_ignored"}), std::pair(ShownRows(), row));
 }
 
 // If no replica has the row, it may have been deleted, and the tombstone purged.
@@ -212,7 +212,7 @@ TEST(PaxosRecoveryTest, StateExpiresOnlyWhenAllReplicasHaveIt) {
 
 // The table is truncated or dropped at any moment of a conditional write.
 TEST(PaxosRecoveryTest, AProposalThatMayBeAcceptedEndsAsATimeout) {
-  const auto false_refusals = [](const Faults& faults, bool drop) {
+  const auto false_refusals = [](const base::SeededBugs& faults, bool drop) {
     int count = 0;
     for (int step = 0; step < 40; ++step) {
       PaxosCluster cluster(faults);
@@ -231,7 +231,7 @@ TEST(PaxosRecoveryTest, AProposalThatMayBeAcceptedEndsAsATimeout) {
     return count;
   };
   for (const bool drop : {false, true}) EXPECT_EQ(false_refusals({}, drop), 0);
-  EXPECT_GT(false_refusals({.doubts_as_refusals = true}, /*drop=*/true), 0);
+  EXPECT_GT(false_refusals({"doubts_as_refusals"}, /*drop=*/true), 0);
 }
 
 // The proposer alone accepts, and then cannot record the timestamp of its next ballot.

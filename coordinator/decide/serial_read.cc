@@ -52,7 +52,7 @@ base::Task<absl::StatusOr<ReadPage>> ReadSerial(ShardContext& shard, Decider& de
     THOLOS_CO_ASSIGN_OR_RETURN(ReadPage page, co_await reader.Read(command, at_quorum));
     if (truncated()) continue;
     if (!settled.has_value() || PredatesLaterWrites(page, settled->ballot) ||
-        shard.options.faults.serial_read_unchecked) {
+        shard.options.faults.Has("serial_read_unchecked")) {
       co_return page;
     }
     const absl::StatusOr<bool> unchanged = co_await decider.NothingChosenAfter(*settled, options);

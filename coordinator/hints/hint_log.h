@@ -18,7 +18,7 @@
 #include "base/clock.h"
 #include "base/file_system.h"
 #include "base/log.h"
-#include "coordinator/faults.h"
+#include "base/seeded_bugs.h"
 #include "coordinator/hints/hint_format.h"
 #include "coordinator/hints/hint_metrics.h"
 #include "coordinator/hints/hint_options.h"
@@ -34,7 +34,7 @@ struct HintDeps {
   const base::Clock& clock;
   base::FileSystem& fs;
   base::Log& log;
-  Faults faults;
+  base::SeededBugs faults;
   RepairNeeds* repairs = nullptr;            // told of hints that are dropped; null: nobody is
   const TransferClient* transfer = nullptr;  // takes new hints while this node leaves
 };

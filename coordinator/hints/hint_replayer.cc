@@ -145,7 +145,7 @@ base::Task<absl::Status> HintReplayer::Deliver(ring::NodeId target, const Hint& 
                                             " refuses a hint: ", base::ToStd(applied.message())));
     co_return absl::OkStatus();
   }
-  if (deps_.faults.hints_not_awaited) co_return absl::OkStatus();
+  if (deps_.faults.Has("hints_not_awaited")) co_return absl::OkStatus();
   co_return applied;
 }
 
@@ -187,14 +187,14 @@ replica::WritePtr HintReplayer::ToDeliver(const ring::NodeId& target, const Hint
   }
   const absl::Duration age = absl::Microseconds(deps_.clock.WallMicros() - hint.created_micros);
   const bool late =
-      age > absl::Seconds(data::GraceSeconds(*table)) && !deps_.faults.hints_outlive_grace;
-  if (late || deps_.faults.hints_expire_anew) {
+      age > absl::Seconds(data::GraceSeconds(*table)) && !deps_.faults.Has("hints_outlive_grace");
+  if (late || deps_.faults.Has("hints_expire_anew")) {
     absl::StatusOr<data::Mutation> mutation = data::DecodeMutation(write->mutation());
     if (!mutation.ok()) {
       metrics.dropped_refused.Add();
       return nullptr;
     }
-    if (deps_.faults.hints_expire_anew)
+    if (deps_.faults.Has("hints_expire_anew"))
       replica::RestartTtls(&mutation->update, deps_.clock.WallSeconds());
     if (late && RemoveLiveValues(&mutation->update, deps_.clock.WallSeconds(),
                                  data::IsCounterTable(*table))) {

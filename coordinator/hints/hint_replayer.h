@@ -38,7 +38,7 @@ class HintReplayer {
     const TransferClient& transfer;
     // To all replicas that a write has now: where its target is none any more.
     std::function<base::Task<absl::Status>(replica::WritePtr, RequestOptions)> write_again;
-    const Faults& faults = kNoFaults;
+    const base::SeededBugs& faults = base::kNoSeededBugs;
   };
   explicit HintReplayer(Deps deps) : deps_(std::move(deps)) {}
 

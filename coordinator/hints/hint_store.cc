@@ -77,8 +77,8 @@ base::Task<absl::Status> HintStore::RecoverFile(HintFileId id) {
   const absl::StatusOr<int64_t> created = DecodeHintHeader(id, found->header);
   if (created.ok()) {
     HintLog& log = LogFor(*shards_[0], id.target);
-    deps_.faults.hints_forgotten_at_restart ? log.Reserve(id.sequence)
-                                            : log.Adopt(id.sequence, found->size, *created);
+    deps_.faults.Has("hints_forgotten_at_restart") ? log.Reserve(id.sequence)
+                                                   : log.Adopt(id.sequence, found->size, *created);
     co_return absl::OkStatus();
   }
   // A later version's hints would be lost by this one.
@@ -91,7 +91,7 @@ base::Task<absl::Status> HintStore::RecoverFile(HintFileId id) {
 
 base::Task<absl::Status> HintStore::Add(ring::NodeId target, replica::WritePtr write,
                                         int64_t created_micros) {
-  if (deps_.faults.hints_dropped) co_return absl::OkStatus();
+  if (deps_.faults.Has("hints_dropped")) co_return absl::OkStatus();
   if (executor_.current_shard() >= 0) {
     co_return co_await AddHere(target, std::move(write), created_micros);
   }

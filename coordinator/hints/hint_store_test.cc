@@ -103,7 +103,7 @@ class HintStoreTest : public testing::Test {
   }
 
   HintOptions options_;
-  Faults faults_;
+  base::SeededBugs faults_;
   base::Metrics metrics_;
   TestWorld world_;
   HintStore* store_ = nullptr;
@@ -441,7 +441,7 @@ TEST_F(HintStoreTest, AfterStopHintsAreRefused) {
 }
 
 TEST_F(HintStoreTest, TheMutantLosesHints) {
-  faults_.hints_dropped = true;
+  faults_ = {"hints_dropped"};
   Open();
   EXPECT_TRUE(AddNow(1, "x").ok());
   EXPECT_TRUE(Take(1).empty());

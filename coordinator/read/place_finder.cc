@@ -41,8 +41,8 @@ std::vector<ReplicaPlan::Target> TakeLacking(std::vector<ReplicaPlan::Target>* l
   return asked;
 }
 
-data::IndexMatches Unite(std::vector<data::IndexMatches> answers, const Faults& faults) {
-  if (!faults.index_ends_ignored) return data::Together(std::move(answers));
+data::IndexMatches Unite(std::vector<data::IndexMatches> answers, const base::SeededBugs& faults) {
+  if (!faults.Has("index_ends_ignored")) return data::Together(std::move(answers));
   bool more = false;
   for (data::IndexMatches& answer : answers) more |= std::exchange(answer.more, false);
   data::IndexMatches all = data::Together(std::move(answers));
@@ -272,7 +272,7 @@ Task<PlaceFinder::Found> PlaceFinder::Ask(const ring::ClusterState& state,
                                           const data::IndexQuery& query) {
   THOLOS_CO_ASSIGN_OR_RETURN(const ReplicaPlan plan, Plan(state, piece));
   const std::string body = data::EncodeIndexQuery(query);
-  Progress progress(shard_.options.faults.index_of_one ? Progress::Needs{1} : plan.needs);
+  Progress progress(shard_.options.faults.Has("index_of_one") ? Progress::Needs{1} : plan.needs);
   std::vector<data::IndexMatches> answers;
   std::vector<FailedReplica> failed;
   std::vector<ReplicaPlan::Target> left = plan.targets;
@@ -293,7 +293,8 @@ Task<PlaceFinder::Found> PlaceFinder::Ask(const ring::ClusterState& state,
     for (size_t i = 0; i < found.size(); ++i) {
       if (found[i].ok()) {
         progress.Answered(asked[i].group);
-        if (shard_.options.faults.index_sieved_apart) SieveApart(asked[i].node, query, &*found[i]);
+        if (shard_.options.faults.Has("index_sieved_apart"))
+          SieveApart(asked[i].node, query, &*found[i]);
         answers.push_back(*std::move(found[i]));
       } else {
         progress.Failed(found[i].status(), asked[i].group);

@@ -165,7 +165,8 @@ class IndexedRead {
   Task<std::vector<absl::StatusOr<ReadPage>>> ReadSideBySide(const std::vector<Part>& parts,
                                                              size_t first, size_t count) {
     RequestOptions options = options_;
-    if (shard_.options.faults.indexed_read_by_one) options.consistency = ConsistencyLevel::kOne;
+    if (shard_.options.faults.Has("indexed_read_by_one"))
+      options.consistency = ConsistencyLevel::kOne;
     options.ahead = count > 1;
     const int shards = shards_.executor.shard_count();
     std::vector<std::vector<size_t>> chosen(static_cast<size_t>(shards));

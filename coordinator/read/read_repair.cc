@@ -74,7 +74,7 @@ class Repairing {
   base::Task<absl::Status> WriteOne(ring::NodeId replica, data::Mutation mutation) {
     const auto turn = co_await shard_.reads.repairs.Acquire(
         static_cast<int64_t>(data::ApproximateBytes(mutation.update)));
-    if (shard_.options.faults.repairs_never_expire) replica::ForgetTtls(&mutation.update);
+    if (shard_.options.faults.Has("repairs_never_expire")) replica::ForgetTtls(&mutation.update);
     auto write = std::make_shared<const replica::Write>(replica::Write::Again(mutation));
     mutation = {};
     co_return co_await shard_.replicas.Apply(

@@ -161,10 +161,10 @@ class ReplicaSetRead {
       answer_bytes_ = std::max(answer_bytes_, data::CountBytes(*answer.data, command_->reversed));
       results.push_back(*answer.data);
     }
-    const Faults& faults = shard_.options.faults;
-    if (faults.first_answer_wins) results.resize(1);
+    const base::SeededBugs& faults = shard_.options.faults;
+    if (faults.Has("first_answer_wins")) results.resize(1);
     Resolution resolution = Resolve(*command_, std::move(results), faults);
-    if (faults.repairs_skipped || resolution.needed != 0) co_return resolution;
+    if (faults.Has("repairs_skipped") || resolution.needed != 0) co_return resolution;
 
     ReadRepair repair{.table = command_->table,
                       .level = options_.consistency,

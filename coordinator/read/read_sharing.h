@@ -20,8 +20,8 @@
 #include "absl/status/statusor.h"
 #include "base/async/event.h"
 #include "base/async/task.h"
+#include "base/seeded_bugs.h"
 #include "coordinator/coordinator.h"
-#include "coordinator/faults.h"
 
 namespace tholos::coordinator {
 
@@ -31,7 +31,7 @@ class ReadSharing {
   static constexpr int kAlone = 4;
 
   // `faults` outlive it.
-  explicit ReadSharing(const Faults& faults) : faults_(faults) {}
+  explicit ReadSharing(const base::SeededBugs& faults) : faults_(faults) {}
 
   // What a read of `key` (everything that decides its answer) is to do.
   class Turn {
@@ -61,7 +61,7 @@ class ReadSharing {
     int running = 0;
     std::shared_ptr<SharedRead> next;  // did not begin yet
   };
-  const Faults& faults_;
+  const base::SeededBugs& faults_;
   absl::flat_hash_map<std::string, Entry> entries_;
 };
 

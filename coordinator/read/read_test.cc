@@ -184,7 +184,7 @@ TEST(ReadTest, QuorumReadsAreMonotonic) {
 
 TEST(ReadTest, TheMutantDigestHidesADifference) {
   for (const bool mutant : {false, true}) {
-    TestCluster cluster({.replica_faults = {.digest_ignores_column = mutant}});
+    TestCluster cluster({.coordinator = {.faults = {mutant ? "digest_ignores_column" : ""}}});
     for (int node = 0; node < 3; ++node) cluster.Apply(node, PutRow("p", "c", 1, "old"));
     // The same row by the same liveness, one column newer.
     data::Mutation newer = PutRow("p", "c", 1, "new");

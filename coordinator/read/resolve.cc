@@ -51,7 +51,7 @@ std::optional<Position> BoundOf(const ReadCommand& command,
 
 // A k-way merge by key; there are few answers.
 std::vector<Partition> MergeAnswers(const ReadCommand& command, std::vector<ReadResult> answers,
-                                    const Faults& faults) {
+                                    const base::SeededBugs& faults) {
   if (answers.size() == 1) return std::move(answers[0].partitions);
   std::vector<Partition> merged;
   std::vector<size_t> at(answers.size(), 0);
@@ -69,7 +69,7 @@ std::vector<Partition> MergeAnswers(const ReadCommand& command, std::vector<Read
         continue;
       Partition& version = answers[i].partitions[at[i]++];
       Turn(command, &version);
-      if (faults.earlier_expiry_wins) replica::PreferEarlierExpiry(&one, &version);
+      if (faults.Has("earlier_expiry_wins")) replica::PreferEarlierExpiry(&one, &version);
       data::MergeInto(&one, std::move(version));
     }
     Turn(command, &one);
@@ -198,13 +198,13 @@ absl::Status CheckRows(const ReadCommand& command, const Partition& partition) {
 }  // namespace
 
 Resolution Resolve(const ReadCommand& command, std::vector<ReadResult> answers,
-                   const Faults& faults) {
+                   const base::SeededBugs& faults) {
   Resolution page;
   for (const ReadResult& answer : answers) page.needed = std::max(page.needed, answer.needed);
   if (page.needed != 0) return page;
   const uint64_t bytes_max = answers.size() > 1 ? std::min(command.bytes_limit, command.bytes_max)
                                                 : std::numeric_limits<uint64_t>::max();
-  if (!faults.short_reads_trusted) page.next = BoundOf(command, answers);
+  if (!faults.Has("short_reads_trusted")) page.next = BoundOf(command, answers);
   page.merged = MergeAnswers(command, std::move(answers), faults);
   if (page.next.has_value()) CutAtBound(command, *page.next, &page.merged);
   LimitCut(command, bytes_max, &page).Apply();

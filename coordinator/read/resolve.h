@@ -28,7 +28,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "coordinator/faults.h"
+#include "base/seeded_bugs.h"
 #include "data/read.h"
 
 namespace tholos::coordinator {
@@ -47,7 +47,7 @@ struct Resolution {
 // per_partition_limit (of this page); of several answers bytes_limit, too, as each of them has up to
 // so many: the page ends with the row that passes it.
 Resolution Resolve(const data::ReadCommand& command, std::vector<data::ReadResult> answers,
-                   const Faults& faults = kNoFaults);
+                   const base::SeededBugs& faults = base::kNoSeededBugs);
 
 // What `answer` lacks of `merged`, by partition, as mutations' updates (rows ascending).
 std::vector<data::Partition> Lacking(const data::ReadCommand& command,

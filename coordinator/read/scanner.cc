@@ -168,7 +168,7 @@ class Scanner::Run {
       const data::Token furthest = end_of(*std::ranges::max_element(results, {}, end_of));
       results.clear();
       THOLOS_CO_RETURN_IF_ERROR(co_await ReadRows(lane, nearest, std::nullopt));
-      if (shard_.options.faults.scan_resumes_late) lane->done = furthest;
+      if (shard_.options.faults.Has("scan_resumes_late")) lane->done = furthest;
       co_return absl::OkStatus();
     }
     owner_.steps_.Add();
@@ -197,7 +197,7 @@ class Scanner::Run {
 
   // Equal aggregates prove nothing: two replicas that each lack another row have the same count.
   bool Agree(const data::ScanResult& a, const data::ScanResult& b) const {
-    if (shard_.options.faults.scan_results_compared) {
+    if (shard_.options.faults.Has("scan_results_compared")) {
       return data::EncodeScanResult({a.groups, a.end}) == data::EncodeScanResult({b.groups, b.end});
     }
     return a.digest == b.digest && a.end == b.end;
@@ -222,7 +222,7 @@ class Scanner::Run {
       replicas.datacenters.push_back(state->DatacenterOf(node));
     THOLOS_ASSIGN_OR_RETURN(const auto* strategy, state->StrategyOf(keyspace));
     const ConsistencyLevel level =
-        shard_.options.faults.scan_of_one ? ConsistencyLevel::kOne : options_.consistency;
+        shard_.options.faults.Has("scan_of_one") ? ConsistencyLevel::kOne : options_.consistency;
     return PlanReplicas(shard_.cluster, *state, *strategy, replicas, level, PlanRead);
   }
 

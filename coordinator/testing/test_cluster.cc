@@ -269,7 +269,7 @@ Task<void> TestCluster::StartProcess(int node, bool* started) {
     co_return absl::OkStatus();
   };
   const replica::ReplicaOptions replica_options{.self = Id(node),
-                                                .faults = options_.replica_faults};
+                                                .faults = options_.coordinator.faults};
   process.replica = std::make_unique<replica::Replica>(replica_options, deps);
   CoordinatorOptions options = options_.coordinator;
   options.self = Id(node);
@@ -278,7 +278,7 @@ Task<void> TestCluster::StartProcess(int node, bool* started) {
       options, {sim.clock(), sim.random(), sim.executor(), sim.files(), *process.metrics, sim.log(),
                 *process.transport, *process.engine, *process.replica, process.cluster,
                 process.liveness, process.skew, deps.catch_up, *process.timestamps,
-                /*make_decisions_table=*/nullptr, options_.replica_faults});
+                /*make_decisions_table=*/nullptr});
   THOLOS_CHECK(coordinator.ok()) << coordinator.status();
   process.coordinator = *std::move(coordinator);
   process.service = std::make_unique<replica::Service>(

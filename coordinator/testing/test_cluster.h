@@ -46,7 +46,6 @@ struct TestClusterOptions {
   // The regular column by "by_v", the static one by "by_s"; and another regular one, 2, by "by_w".
   bool indexed = false;
   CoordinatorOptions coordinator;
-  replica::Faults replica_faults;
   // These two configure the storage engines.
   uint64_t commitlog_segment_bytes = 1 << 20;
   uint64_t mutation_bytes_max = 512 << 10;

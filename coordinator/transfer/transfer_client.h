@@ -24,7 +24,7 @@
 #include "absl/status/statusor.h"
 #include "base/async/task.h"
 #include "base/clock.h"
-#include "coordinator/faults.h"
+#include "base/seeded_bugs.h"
 #include "coordinator/hints/repair_needs.h"
 #include "gossip/liveness.h"
 #include "replica/write.h"
@@ -44,7 +44,7 @@ class TransferClient {
     const ring::ClusterStateHolder& cluster;
     const gossip::LivenessView& liveness;
     ring::NodeId self;
-    Faults faults;
+    base::SeededBugs faults;
   };
   explicit TransferClient(Deps deps) : deps_(deps) {}
 

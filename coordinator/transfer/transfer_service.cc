@@ -76,7 +76,7 @@ base::Task<bool> TransferService::ShardIsEmpty() {
 }
 
 base::Task<bool> TransferService::Finish() {
-  if (deps_.faults.hints_left_behind) co_return true;
+  if (deps_.faults.Has("hints_left_behind")) co_return true;
   if (!deps_.client.IsLeaving()) co_return false;
   for (int shard = 0; shard < deps_.executor.shard_count(); ++shard) {
     if (!co_await base::RunOn(deps_.executor.shard(shard), ShardIsEmpty())) co_return false;

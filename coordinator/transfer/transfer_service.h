@@ -25,7 +25,7 @@ class TransferService {
     HintStore& hints;
     Batchlog& batchlog;
     RepairNeeds& repairs;
-    const Faults& faults;
+    const base::SeededBugs& faults;
   };
   explicit TransferService(Deps deps) : deps_(std::move(deps)) {}
 

@@ -145,7 +145,7 @@ base::Task<absl::Status> BatchWriter::PerformLogged(std::vector<Writer::Prepared
     options.trace->Add(base::StrCat("batch ", batch->id.ToString(), " is safe with ", guards.size(),
                                     guards.size() == 1 ? " guard" : " guards"));
 
-  const bool forgotten = shard_.options.faults.batch_forgotten_early;
+  const bool forgotten = shard_.options.faults.Has("batch_forgotten_early");
   for (size_t i = 0; forgotten && i < guards.size(); ++i)
     shard_.work.background.Spawn(RemoveFrom(guards[i], batch->id));
 

@@ -230,7 +230,7 @@ base::Task<absl::Status> Batchlog::Replay(int shard, base::Uuid id) {
     co_return co_await table_.Remove(std::string(id.AsBytes()), kRemoveTimestamp,
                                      deps_.clock.WallSeconds());
   }
-  if (deps_.faults.batch_replayed_in_part) batch->mutations.resize(1);
+  if (deps_.faults.Has("batch_replayed_in_part")) batch->mutations.resize(1);
   std::vector<base::Task<absl::Status>> writes;
   Writer* writer = writers_[static_cast<size_t>(shard)];
   std::vector<data::Mutation> mutations = DecodeParts(*batch);
@@ -293,8 +293,9 @@ base::Task<absl::Status> Batchlog::ReplayMutation(Writer* writer, data::Mutation
   const auto table = deps_.cluster.Get()->schema().FindTable(mutation.table);
   if (table == nullptr || deps_.truncations.Covers(table->id, created_micros))
     co_return absl::OkStatus();
-  if (deps_.faults.batch_replayed_as_new) Restamp(deps_.clock.WallMicros(), &mutation.update);
-  if (deps_.faults.batch_expires_anew)
+  if (deps_.faults.Has("batch_replayed_as_new"))
+    Restamp(deps_.clock.WallMicros(), &mutation.update);
+  if (deps_.faults.Has("batch_expires_anew"))
     replica::RestartTtls(&mutation.update, deps_.clock.WallSeconds());
   const absl::Status written = co_await writer->WriteAgain(
       std::make_shared<const replica::Write>(replica::Write::Again(mutation)),

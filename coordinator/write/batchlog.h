@@ -37,7 +37,7 @@
 #include "base/executor.h"
 #include "base/log.h"
 #include "base/metrics.h"
-#include "coordinator/faults.h"
+#include "base/seeded_bugs.h"
 #include "coordinator/transfer/transfer_client.h"
 #include "coordinator/truncations.h"
 #include "coordinator/write/write.h"
@@ -81,7 +81,7 @@ class Batchlog {
     const Truncations& truncations;
     const TransferClient& transfer;
     replica::CatchUp catch_up;
-    const Faults& faults = kNoFaults;
+    const base::SeededBugs& faults = base::kNoSeededBugs;
   };
   // `writers`: of the shards, in their order.
   Batchlog(BatchlogOptions options, Deps deps, std::vector<Writer*> writers);

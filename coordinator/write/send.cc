@@ -25,7 +25,7 @@ base::Task<absl::Status> Writer::Send(Prepared write, WriteType type, RequestOpt
 base::Task<absl::Status> Writer::SendFor(Prepared write, WriteType type,
                                          const RequestOptions& options) {
   shard_.time.source.Observe(write.write->timestamp);
-  const Faults& faults = shard_.options.faults;
+  const base::SeededBugs& faults = shard_.options.faults;
   for (int plans = 1;; ++plans) {
     // 1. To all live replicas; a hint for each dead one.
     const std::shared_ptr<Request> request = Begin(std::move(write), options);
@@ -53,7 +53,7 @@ base::Task<absl::Status> Writer::SendFor(Prepared write, WriteType type,
     }
     if (request->progress.verdict() == Verdict::kEnough) co_return absl::OkStatus();
     const absl::Status error = request->progress.Error(type);
-    if (faults.timeouts_succeed &&
+    if (faults.Has("timeouts_succeed") &&
         base::GetRequestError(error)->kind == base::RequestErrorKind::kTimeout)
       co_return absl::OkStatus();
     co_return WithReasons(*shard_.cluster.state.Get(), error, request->failed);
@@ -67,7 +67,7 @@ std::shared_ptr<Writer::Request> Writer::Begin(Prepared write, const RequestOpti
   if (options.background) request->verb = rpc::Verb::kReplayWrite;
   request->room = std::move(write.room);
   request->applied_here = write.applied_here;
-  const bool endless = shard_.options.faults.deadlines_ignored;
+  const bool endless = shard_.options.faults.Has("deadlines_ignored");
   request->deadline = endless ? base::Deadline::Infinite() : options.deadline;
   request->trace = options.trace;
   if (request->trace != nullptr) request->trace->Add("write needs " + request->plan.ToString());
@@ -157,7 +157,8 @@ base::Task<void> Writer::SendToRelay(ReplicaPlan::Target relay, std::string body
   under_way.Ended(applied);
   *heard = true;
   for (size_t i = 0;
-       shard_.options.faults.relay_answers_for_all && applied.ok() && i < expected->size(); ++i)
+       shard_.options.faults.Has("relay_answers_for_all") && applied.ok() && i < expected->size();
+       ++i)
     expected->answer_of(i)->Set(absl::OkStatus());
   // Not reached, or lost since: the others are on their own.
   if (absl::IsUnavailable(applied)) expected->GiveUp();
@@ -229,14 +230,14 @@ bool Writer::Took(const ReplicaPlan::Target& replica, const absl::Status& applie
     if (EpochOfRefusal(applied) != 0) request.decided.Set();
   }
   request.Changed();
-  return applied.ok() || shard_.options.faults.hints_for_dead_only;
+  return applied.ok() || shard_.options.faults.Has("hints_for_dead_only");
 }
 
 base::Task<void> Writer::HintFor(ring::NodeId replica, std::shared_ptr<Request> request) {
   const absl::Status kept =
       co_await shard_.writes.hints.Add(replica, request->write, request->created_micros);
   request->progress.Hinted(kept.ok());
-  if (shard_.options.faults.hints_count && kept.ok()) request->progress.HintCounts();
+  if (shard_.options.faults.Has("hints_count") && kept.ok()) request->progress.HintCounts();
   if (request->trace != nullptr)
     request->trace->Add(base::StrCat(kept.ok() ? "kept a hint for " : "could not keep a hint for ",
                                      replica.ToString()));

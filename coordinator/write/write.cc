@@ -44,7 +44,7 @@ absl::StatusOr<replica::WritePtr> Writer::Accept(const data::Mutation& mutation,
                                         mutation.update.key.token, now));
   const data::Timestamp largest = replica::LargestTimestamp(mutation.update);
   const data::Timestamp clock =
-      shard_.options.faults.clients_move_clock ? largest : shard_.time.source.last();
+      shard_.options.faults.Has("clients_move_clock") ? largest : shard_.time.source.last();
   THOLOS_ASSIGN_OR_RETURN(replica::Write write,
                           replica::Write::Of(mutation, shard_.options.mutation_bytes_max, clock));
   THOLOS_RETURN_IF_ERROR(CheckTimestamp(shard_.time, largest));
@@ -143,7 +143,7 @@ base::Task<absl::Status> Writer::PerformLater(const replica::WritePtr& write,
   if (!prepared.ok()) {
     // Its errors say that nothing was sent.
     if (alone != nullptr) co_return Unanswered(options.consistency);
-    if (shard_.options.faults.unavailable_after_sending) {
+    if (shard_.options.faults.Has("unavailable_after_sending")) {
       options.consistency = ConsistencyLevel::kAny;
       if (auto anyway = Prepare(write, options); anyway.ok())
         (void)co_await Send(*std::move(anyway), WriteType::kSimple, std::move(options));

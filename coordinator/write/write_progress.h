@@ -29,7 +29,7 @@ class WriteProgress {
     hint_durable_ |= durable;
   }
 
-  // Never true: Faults::hints_count.
+  // Never true: the seeded bug hints_count.
   void HintCounts() { answers_.Already(0); }
 
   Verdict verdict() const {

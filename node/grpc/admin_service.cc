@@ -338,7 +338,7 @@ class AdminService : public pb::Admin::CallbackService {
     for (const data::KeyspaceSchema* each : cluster->schema().keyspaces()) {
       if (keyspace.empty() && !coordinator::IsBuiltInKeyspace(each->name)) keyspace = each->name;
     }
-    response.set_cluster_name(deps_.node.options().cluster_name);
+    response.set_cluster_name(deps_.node.cluster_name());
     response.set_epoch(cluster->epoch());
     response.set_host_id(deps_.node.id().ToString());
     response.set_keyspace(keyspace);

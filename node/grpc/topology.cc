@@ -72,7 +72,7 @@ void FillTopology(const Node& node, const pb::TopologyRequest& request, pb::Topo
   const ring::ClusterState::Ptr cluster = node.cluster();
   out->set_version(VersionOf(node, *cluster));
   if (request.known_version() == out->version()) return;
-  out->set_cluster_name(node.options().cluster_name);
+  out->set_cluster_name(node.cluster_name());
   out->set_host_id(std::string(node.id().AsBytes()));
   const NodeIndexes indexes = AddNodes(node, *cluster, out);
   // Keyspaces of one strategy have one placement.

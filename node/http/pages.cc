@@ -54,7 +54,7 @@ Page Pages::Readiness() {
   base::MutexLock lock(&mutex_);
   if (drivers_ == nullptr) return {.status = 503, .text = why_not_ + "\n"};
   if (!drivers_->is_open()) return {.status = 503, .text = "the drivers' port is shut\n"};
-  if (free_bytes.has_value() && *free_bytes < node_->options().commitlog_segment_bytes)
+  if (free_bytes.has_value() && *free_bytes < node_->commitlog_segment_bytes())
     return {.status = 503, .text = "the disk is full: it has no room for a commit log segment\n"};
   if (IsCutOff(*node_)) return {.status = 503, .text = "no other node of the cluster responds\n"};
   return {.text = "ok\n"};

@@ -330,7 +330,7 @@ data::Timestamp EntryMerge::PurgeableBeforeHere() {
 // Expires and purges; false if nothing is left.
 bool EntryMerge::Keep(data::Row* row) {
   data::ExpireRow(row, options_.now_seconds);
-  if (options_.mutant_purge_expired) PurgeExpired(options_.now_seconds, row);
+  if (options_.faults.Has("expired_purged_at_once")) PurgeExpired(options_.now_seconds, row);
   const data::Timestamp before = PurgeableBeforeHere();
   newest_purged_ =
       std::max(newest_purged_, NewestPurgeable(*row, options_.gc_before_seconds, before));

@@ -199,7 +199,7 @@ base::Task<void> CommitLog::WriteNextGroup() {
   FinishGroup(place, synced_, &group.bytes);
   const SectorEncoder::Blocks blocks = active_->sectors.Append(group.bytes);
   absl::Status written;
-  if (periodic() || options_.mutant_skip_sync) {
+  if (periodic() || options_.faults.Has("sync_skipped")) {
     written = co_await active_->file->Write(blocks.offset, blocks.bytes);
   } else {
     const base::MonotonicTime begun = deps_.clock.Now();
@@ -300,7 +300,7 @@ base::Task<absl::Status> CommitLog::SyncActive() {
   if (place <= synced_) co_return absl::OkStatus();
   const uint64_t covered = unsynced_bytes_;
   absl::Status synced =
-      options_.mutant_skip_sync ? absl::OkStatus() : co_await active_->file->Sync();
+      options_.faults.Has("sync_skipped") ? absl::OkStatus() : co_await active_->file->Sync();
   instruments_.syncs.Add();
   if (!synced.ok()) {
     Poison(synced);

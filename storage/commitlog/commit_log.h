@@ -46,6 +46,7 @@
 #include "base/log.h"
 #include "base/metrics.h"
 #include "base/seeded_bug.h"
+#include "base/seeded_bugs.h"
 #include "storage/commitlog/log_position.h"
 #include "storage/commitlog/recovery.h"
 #include "storage/commitlog/segment_pool.h"
@@ -76,8 +77,8 @@ struct CommitLogOptions {
   CommitLogSync sync = CommitLogSync::kBatch;
   absl::Duration sync_period = absl::Milliseconds(500);
   uint64_t unsynced_bytes_max = 8 << 20;
-  // Acknowledges before the sync: a mutant for the simulator to find.
-  base::SeededBug mutant_skip_sync;
+  base::SeededBug mutant_skip_sync;  // has no effect
+  base::SeededBugs faults = {};
 };
 
 struct CommitLogDeps {

@@ -394,7 +394,7 @@ TEST(CommitLog, WhatARestartReadsStays) {
 Task<void> WriteLife(Harness* h, int life, std::vector<std::string>* acknowledged, int* lost) {
   Collected sink;
   auto log = co_await h->Open(&sink);
-  EXPECT_TRUE(log.ok() || h->options.mutant_skip_sync) << log.status();
+  EXPECT_TRUE(log.ok() || h->options.faults.Has("sync_skipped")) << log.status();
   if (!log.ok()) {
     *lost += static_cast<int>(acknowledged->size());
     co_return;
@@ -415,7 +415,7 @@ int LostOver(uint64_t seeds, bool mutant) {
   int lost = 0;
   for (uint64_t seed = 1; seed <= seeds; ++seed) {
     Harness h(seed);
-    h.options.mutant_skip_sync = mutant;
+    if (mutant) h.options.faults = {"sync_skipped"};
     base::RandomStream random(seed);
     std::vector<std::string> acknowledged;
     for (int life = 0; life < 5; ++life) {

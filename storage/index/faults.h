@@ -1,4 +1,4 @@
-// Seeded bugs of secondary indexes, one a flag, as coordinator/faults.h has them for coordinators.
+// The type of EngineOptions::index_faults, which has no effect (base/seeded_bug.h).
 #pragma once
 
 #include "base/seeded_bug.h"
@@ -7,9 +7,9 @@ namespace tholos::storage {
 
 struct IndexFaults {
   using Bug = base::SeededBug;
-  Bug old_data_skipped;   // an index is used before it has what was there before it
-  Bug compacted_skipped;  // what a compaction writes is not indexed
-  Bug memory_skipped;     // only files are looked into
+  Bug old_data_skipped;
+  Bug compacted_skipped;
+  Bug memory_skipped;
 };
 
 }  // namespace tholos::storage

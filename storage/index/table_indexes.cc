@@ -49,7 +49,7 @@ void TableIndexes::SetSchema(const data::TableSchema& schema, size_t frozen, boo
     const std::string directory = DirectoryOf(terms);
     IndexPtr& index = kept[directory];
     if (index == nullptr) {
-      const bool skipped = options_.faults.old_data_skipped;
+      const bool skipped = options_.faults.Has("index_old_data_skipped");
       index = std::make_shared<Index>(Index{
           .terms = terms, .directory = directory, .active = Memory::For(terms, is_new || skipped)});
       for (size_t i = 0; i < frozen; ++i) index->frozen.push_back(Memory::For(terms, skipped));
@@ -243,7 +243,7 @@ Task<absl::Status> TableIndexes::BuildOne(IndexPtr index, LiveTable table,
                         .memory_bytes_max = options_.build_bytes_max,
                         .rows_read = &making->rows_read};
   const IndexFileOptions options = FileOptions(*index, table.generation, stop);
-  if (options_.faults.compacted_skipped) {
+  if (options_.faults.Has("index_compacted_skipped")) {
     THOLOS_CO_RETURN_IF_ERROR(
         co_await WriteIndexFile(deps_.fs, options, std::make_shared<TermSet>()));
     co_return co_await OpenFile(index, table.generation);
@@ -333,7 +333,7 @@ bool TableIndexes::LacksMemtables(const Index& index) {
 
 std::optional<LiveTable> TableIndexes::FirstWithoutFiles(
     const std::vector<LiveTable>& tables) const {
-  if (options_.faults.old_data_skipped) return std::nullopt;
+  if (options_.faults.Has("index_old_data_skipped")) return std::nullopt;
   for (const LiveTable& table : tables) {
     for (const IndexPtr& index : indexes_) {
       if (!index->files.contains(table.generation)) return table;
@@ -350,7 +350,7 @@ absl::StatusOr<bool> TableIndexes::IsComplete(std::string_view name,
   if (found == by_name_.end()) {
     return absl::NotFoundError(base::StrCat("there is no index ", name, " here"));
   }
-  if (options_.faults.old_data_skipped) return true;
+  if (options_.faults.Has("index_old_data_skipped")) return true;
   const Index& index = *found->second;
   const auto complete = [](const Memory& memory) { return memory.complete; };
   return complete(index.active) &&
@@ -369,7 +369,7 @@ Task<absl::StatusOr<data::IndexMatches>> TableIndexes::Find(data::IndexQuery que
   const IndexPtr index = by_name_.find(query.index)->second;
   std::vector<Memory> memory = {index->active};
   memory.insert(memory.end(), index->frozen.begin(), index->frozen.end());
-  if (options_.faults.memory_skipped) memory.clear();
+  if (options_.faults.Has("index_memory_skipped")) memory.clear();
   std::optional<uint64_t> damaged;
   absl::StatusOr<data::IndexMatches> found = data::IndexMatches();
   if (index->terms.is_vector()) {

@@ -29,12 +29,12 @@
 #include "base/executor.h"
 #include "base/file_system.h"
 #include "base/random.h"
+#include "base/seeded_bugs.h"
 #include "data/index_query.h"
 #include "data/index_terms.h"
 #include "data/mutation_view.h"
 #include "sstable/block_cache.h"
 #include "sstable/reader.h"
-#include "storage/index/faults.h"
 #include "storage/index/index_file.h"
 #include "storage/index/term_set.h"
 #include "storage/index/vector_file.h"
@@ -52,7 +52,7 @@ class TableIndexes {
     std::string table_directory;
     std::string prefix;  // of the directories of this shard: "<layout>-<shard>-"
     data::TableId table;
-    IndexFaults faults = {};
+    base::SeededBugs faults = {};
     uint64_t build_bytes_max = kIndexBuildBytesMin;
   };
   struct Deps {

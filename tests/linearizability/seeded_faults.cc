@@ -3,36 +3,25 @@
 #include <cstdlib>
 #include <string_view>
 
-#include "node/node.h"
+#include "node/seeded_faults.h"
 
 namespace tholos::node {
 namespace {
 
-struct Mutant {
-  const char* name;
-  Faults faults;
-};
-
-const Mutant kMutants[] = {
-    {"accepted_by_one", {.coordinator = {.accepted_by_one = true}}},
-    {"doubts_forgotten", {.coordinator = {.doubts_forgotten = true}}},
-    {"group_decides_blindly", {.coordinator = {.group_decides_blindly = true}}},
-    {"open_ignored", {.coordinator = {.open_ignored = true}}},
-    {"serial_read_unchecked", {.coordinator = {.serial_read_unchecked = true}}},
-    {"serial_read_unsettled", {.coordinator = {.serial_read_unsettled = true}}},
-    {"older_accepted", {.replica = {.older_accepted = true}}},
-    {"promises_forgotten", {.replica = {.promises_forgotten = true}}},
+constexpr const char* kMutants[] = {
+    "accepted_by_one",       "doubts_forgotten",      "group_decides_blindly", "open_ignored",
+    "serial_read_unchecked", "serial_read_unsettled", "older_accepted",        "promises_forgotten",
 };
 
 }  // namespace
 
-Faults SeededFaults() {
+base::SeededBugs SeededFaults() {
   const char* const name = std::getenv("THOLOS_MUTANT");
-  for (const Mutant& mutant : kMutants) {
-    if (name != nullptr && std::string_view(name) == mutant.name) return mutant.faults;
+  for (const char* mutant : kMutants) {
+    if (name != nullptr && std::string_view(name) == mutant) return {mutant};
   }
   std::fputs("tholosd-mutants: set THOLOS_MUTANT to one of", stderr);
-  for (const Mutant& mutant : kMutants) std::fprintf(stderr, " %s", mutant.name);
+  for (const char* mutant : kMutants) std::fprintf(stderr, " %s", mutant);
   std::fputs("\n", stderr);
   std::_Exit(2);
 }

@@ -4,6 +4,7 @@
 
 #include "base/strings.h"
 #include "gmock/gmock.h"
+#include "node/node_options.h"
 #include "rpc/resolver.h"
 #include "tests/sim/workload_base.h"
 
@@ -15,9 +16,9 @@ using AddressLevel = coordinator::ConsistencyLevel;
 // Three machines. The seeds are their names, and `dns` says what the names mean.
 class NamedNodes final : public rpc::Resolver {
  public:
-  explicit NamedNodes(uint64_t seed, const cluster::Faults& faults = {})
+  explicit NamedNodes(uint64_t seed, const base::SeededBugs& faults = {})
       : cluster({.seed = seed,
-                 .faults = {.cluster = faults},
+                 .faults = faults,
                  .configure = [this](int n, node::NodeOptions& options) { Configure(n, options); },
                  .address = [this](int n) { return base::Endpoint{HostOf(n), 7000}; }}) {}
 
@@ -78,7 +79,7 @@ class NamedNodes final : public rpc::Resolver {
 
 // Returns how many acknowledged writes are lost. With one replica, each needs to be on the right node.
 size_t LostWhenTwoNodesSwapAddresses(uint64_t seed, bool bug) {
-  NamedNodes nodes(seed, {.old_addresses_trusted = bug});
+  NamedNodes nodes(seed, {bug ? "old_addresses_trusted" : ""});
   EXPECT_TRUE(nodes.StartWithTable(1));
   // The metadata log records one move long before the other.
   const base::MonotonicTime begin = nodes.cluster.simulation().now();
@@ -136,7 +137,7 @@ TEST(AddressesTest, ASeedThatLostItsDiskFoundsNoClusterWhileDnsHasOnlyItself) {
     NamedNodes nodes(1);
     ASSERT_TRUE(nodes.StartWithTable(3));
     nodes.more_options = [bug](int, node::NodeOptions& options) {
-      options.faults.cluster.named_seeds_not_awaited = bug;
+      if (bug) options.faults = {"named_seeds_not_awaited"};
     };
     nodes.cluster.Retire(0);
     nodes.addresses[0] = 11;

@@ -15,6 +15,7 @@
 #include "cluster/metadata_log.h"
 #include "cql/rows.h"
 #include "gtest/gtest.h"
+#include "node/node_options.h"
 #include "tests/sim/sim_cluster.h"
 
 namespace tholos::sim {

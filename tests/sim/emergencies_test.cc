@@ -48,7 +48,7 @@ const std::vector<std::string> kFiveNodes(5, "dc1");
 
 TEST(EmergencyTest, TwoDeadNodesAreRemovedOneAfterTheOther) {
   for (const bool bug : {false, true}) {
-    Emergency story(kFiveNodes, Emergency::Simple(3), {.dead_nodes_awaited = bug});
+    Emergency story(kFiveNodes, Emergency::Simple(3), {bug ? "dead_nodes_awaited" : ""});
     story.Lose({3, 4});
     story.Remove(3);
     const std::string command = "tholos remove 10.0.0.4:7000 10.0.0.5:7000 --force";

@@ -47,7 +47,7 @@ base::Task<absl::Status> TakeSnapshot(node::Node* node, data::TableId table) {
 class Leftovers : public RingStory {
  public:
   static constexpr int kFar = 3;
-  explicit Leftovers(const cluster::Faults& faults = {})
+  explicit Leftovers(const base::SeededBugs& faults = {})
       : RingStory({"dc1", "dc1", "dc1", "dc2"}, Spread(3, 1), faults) {}
 
   void Lose() {
@@ -89,7 +89,7 @@ class Leftovers : public RingStory {
 
 TEST(LeftoversTest, ADatacenterIsDroppedAndAddedAgain) {
   for (const bool bug : {false, true}) {
-    Leftovers story({.leftovers_kept = bug});
+    Leftovers story(base::SeededBugs(bug ? "leftovers_kept" : ""));
     story.Lose();
     story.DeleteAndPurge();
     EXPECT_EQ(story.Stored(Leftovers::kFar), bug ? Leftovers::kRows : 0);

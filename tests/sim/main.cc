@@ -14,7 +14,6 @@
 
 #include "absl/strings/str_join.h"
 #include "base/check.h"
-#include "base/seeded_bug.h"
 #include "tests/sim/mutants.h"
 #include "tests/sim/scale.h"
 #include "tests/sim/workload.h"
@@ -198,12 +197,19 @@ std::vector<std::string> WorkloadNames() {
   return names;
 }
 
+#ifdef THOLOS_SEEDED_BUGS
+constexpr bool kHasSeededBugs = true;
+#else
+constexpr bool kHasSeededBugs = false;
+#endif
+
 // This program has no seeded bugs; the one beside it has.
 int RunWithSeededBugs(char** argv) {
   const std::string program =
       std::filesystem::read_symlink("/proc/self/exe").parent_path() / "tholos-mutants";
   execv(program.c_str(), argv);
-  std::fprintf(stderr, "cannot run %s: %s\n", program.c_str(), std::strerror(errno));
+  std::fprintf(stderr, "cannot run %s: %s; ./tests/run mutants builds it\n", program.c_str(),
+               std::strerror(errno));
   return 2;
 }
 
@@ -252,7 +258,7 @@ int main(int argc, char** argv) {
   if (options.list_features) return tholos::sim::PrintFeatures();
   if (!options.scale.empty()) return tholos::sim::PrintScale(options.scale, options.first);
   if (options.mutants || !options.only_mutants.empty()) {
-    if (!tholos::base::SeededBug(true)) return tholos::sim::RunWithSeededBugs(argv);
+    if (!tholos::sim::kHasSeededBugs) return tholos::sim::RunWithSeededBugs(argv);
     return tholos::sim::RunMutants({options.first, options.mutant_seeds_max,
                                     static_cast<int>(options.jobs), options.only_mutants,
                                     options.known_seeds, options.with, options.without,

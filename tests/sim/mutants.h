@@ -18,11 +18,11 @@ struct MutantsOptions {
   bool all = false;  // also those that need hundreds of seeds
 };
 
-// Those that there are: mostly the flags of node::Faults.
+// Those that there are: mostly the names of their bugs (tests/seeded_bugs.txt).
 std::vector<std::string> MutantNames();
 
 // Prints the table of mutants: after how many seeds each was found, by which seed and by what. Returns
-// the exit code: 0 if all were found.
+// the exit code: 0 if all were found, and no seed failed without its mutant.
 int RunMutants(const MutantsOptions& options);
 
 }  // namespace tholos::sim

@@ -5,6 +5,7 @@
 
 #include "base/strings.h"
 #include "gmock/gmock.h"
+#include "node/node_options.h"
 #include "tests/sim/backup_story.h"
 #include "tests/sim/workload_base.h"
 #include "tests/sim/year/disks.h"

@@ -8,6 +8,7 @@
 
 #include "base/strings.h"
 #include "gmock/gmock.h"
+#include "node/node_options.h"
 #include "tests/sim/backup_story.h"
 #include "tests/sim/workload_base.h"
 
@@ -20,8 +21,8 @@ using ScanRows = std::vector<std::vector<data::Value>>;
 // Three replicas without hints, of which each misses a third of the writes.
 class DivergedScans {
  public:
-  DivergedScans(uint64_t seed, node::Faults faults)
-      : cluster_(OptionsOf(seed, faults)), random_(cluster_.simulation().Stream("scans")) {
+  DivergedScans(uint64_t seed, std::string_view bug)
+      : cluster_(OptionsOf(seed, bug)), random_(cluster_.simulation().Stream("scans")) {
     for (int n = 0; n < 3; ++n) cluster_.Boot(n);
     AwaitAllUp();
     const char* repair = seed % 2 == 0 ? "'BLOCKING'" : "'NONE'";
@@ -91,11 +92,10 @@ class DivergedScans {
   static constexpr auto kQuorum = coordinator::ConsistencyLevel::kQuorum;
 
   // The seed chooses the number of shards and the length of steps.
-  static ClusterOptions OptionsOf(uint64_t seed, node::Faults faults) {
-    faults.coordinator.hints_dropped = true;
+  static ClusterOptions OptionsOf(uint64_t seed, std::string_view bug) {
     return {.seed = seed,
             .shards = static_cast<int>(1 + seed % 3),
-            .faults = faults,
+            .faults = {"hints_dropped", bug},
             .configure = [seed](int, node::NodeOptions& options) {
               options.query_limits.filtered_rows_max = seed % 4 == 0 ? 1000 : 3 + seed % 4 * 4;
             }};
@@ -251,8 +251,8 @@ class DivergedScans {
   bool diverged_ = false;
 };
 
-int WrongScansOfSeed(uint64_t seed, const node::Faults& faults = {}) {
-  DivergedScans scans(seed, faults);
+int WrongScansOfSeed(uint64_t seed, std::string_view bug = {}) {
+  DivergedScans scans(seed, bug);
   scans.WriteAtRandom(0, 300, 30);
   int wrong = scans.Differences(20);
   // Equal data have equal digests, however they are spread over memtables and SSTables.
@@ -261,13 +261,13 @@ int WrongScansOfSeed(uint64_t seed, const node::Faults& faults = {}) {
     scans.Without(down, [&](int n) { scans.WriteAtRandom(n, 15, 40); });
   wrong += scans.Differences(30);
   EXPECT_GT(scans.Counted("scan_steps"), 0);
-  if (!faults.coordinator.scan_of_one) EXPECT_GT(scans.Counted("digest_mismatches"), 0);
+  if (bug != "scan_of_one") EXPECT_GT(scans.Counted("digest_mismatches"), 0);
   return wrong;
 }
 
 // Each replica lacks another row, so all have the same count.
-bool MiscountsEqualCounts(const node::Faults& faults) {
-  DivergedScans scans(1, faults);
+bool MiscountsEqualCounts(std::string_view bug) {
+  DivergedScans scans(1, bug);
   for (int down = 0; down < 3; ++down) {
     scans.Without(down, [&](int n) {
       scans.Run(n, StrCat("INSERT INTO t.r (k, c) VALUES (1, ", down, ")"));
@@ -283,7 +283,7 @@ TEST(ReplicaScans, EqualOrdinaryReadsWhereReplicasDiffer) {
 
 TEST(ReplicaScans, CompareDataAndNotResults) {
   EXPECT_FALSE(MiscountsEqualCounts({}));
-  EXPECT_TRUE(MiscountsEqualCounts({.coordinator = {.scan_results_compared = true}}));
+  EXPECT_TRUE(MiscountsEqualCounts("scan_results_compared"));
 }
 
 TEST(ReplicaScans, CountAllRowsOrNoneDuringABootstrapADeathAndATruncate) {
@@ -318,11 +318,9 @@ TEST(ReplicaScans, CountAllRowsOrNoneDuringABootstrapADeathAndATruncate) {
 }
 
 TEST(ReplicaScans, SeededBugsAreFound) {
-  for (const coordinator::Faults& bug :
-       {coordinator::Faults{.scan_of_one = true}, coordinator::Faults{.scan_resumes_late = true}}) {
+  for (const char* bug : {"scan_of_one", "scan_resumes_late"}) {
     bool found = false;
-    for (uint64_t seed = 1; seed <= 8 && !found; ++seed)
-      found = WrongScansOfSeed(seed, {.coordinator = bug}) > 0;
+    for (uint64_t seed = 1; seed <= 8 && !found; ++seed) found = WrongScansOfSeed(seed, bug) > 0;
     EXPECT_TRUE(found);
   }
 }

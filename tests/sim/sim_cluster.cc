@@ -8,6 +8,7 @@
 #include "absl/strings/match.h"
 #include "base/strings.h"
 #include "data/read.h"
+#include "node/node_options.h"
 
 namespace tholos::sim {
 namespace {

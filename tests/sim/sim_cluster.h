@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "base/metrics.h"
+#include "base/seeded_bugs.h"
 #include "base/sim/sim_node.h"
 #include "base/sim/simulation.h"
 #include "node/node.h"
@@ -28,7 +29,7 @@ struct ClusterOptions {
   std::vector<Place> places = std::vector<Place>(3);  // of the nodes
   int first = 0;  // so many of them are the cluster at first, the others are spare; 0: all
   int shards = 2;
-  node::Faults faults;
+  base::SeededBugs faults;
   // Has the last word on the options of machine n, at each of its starts.
   std::function<void(int n, node::NodeOptions& options)> configure = nullptr;
   // Where machine n listens at this start, if its address can change.

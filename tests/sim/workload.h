@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-#include "node/node.h"
+#include "base/seeded_bugs.h"
 
 namespace tholos::sim {
 
@@ -15,7 +15,7 @@ struct Topology;
 
 struct RunOptions {
   uint64_t seed = 1;
-  node::Faults faults;
+  base::SeededBugs faults;
   bool print_trace = false;
   // These are for RunYear: features (year/features.h) that are on or off whatever the seed says,
   // and whether every request and every action is printed.

@@ -12,6 +12,7 @@
 #include "cluster/metadata_log.h"
 #include "cluster/ring_mover.h"
 #include "cql/rows.h"
+#include "node/node_options.h"
 #include "tests/sim/ring_operator.h"
 
 namespace tholos::sim::year {

@@ -1,0 +1,81 @@
+// What a node is started with. Only the sources that fill in or read these options include this file, so that
+// a new setting rebuilds little.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/time/time.h"
+#include "backup/options.h"
+#include "base/endpoint.h"
+#include "base/seeded_bugs.h"
+#include "coordinator/partition_rates.h"
+#include "cql/audit.h"
+#include "cql/limits.h"
+#include "repair/options.h"
+#include "storage/engine_options.h"
+
+namespace tholos::rpc {
+class Resolver;
+}
+
+namespace tholos::node {
+
+struct NodeOptions {
+  std::string cluster_name = "tholos";
+  std::string data_directory = ".";
+  base::Endpoint client;  // where clients reach the servers; told to the peers
+  base::Endpoint native;
+  std::vector<base::Endpoint> seeds;
+  std::string datacenter;  // empty: cluster/local_node.h
+  std::string rack;
+  // A dead member whose place a new node takes (cluster/membership.h).
+  std::string replace;
+  bool replace_forced = false;
+  bool auto_replace = false;
+  // The node empties a data directory that nobody needs (cluster/fresh_start.h).
+  bool may_start_fresh = false;
+  rpc::Resolver* resolver = nullptr;  // outlives the node; null: all seeds are addresses
+  // For so long the ring rests before uneven shares are evened out. Infinite: only when somebody asks.
+  absl::Duration balance_after = absl::Minutes(1);
+  // The cluster goes on without this node: it is to be stopped. On shard 0.
+  std::function<void()> on_left;
+  // The node is in the wrong cluster (cluster/peer_check.h): it is to be stopped. On shard 0.
+  std::function<void(const absl::Status&)> on_fatal_error;
+  uint64_t memtable_bytes_max = 256u << 20;
+  uint64_t cache_bytes_max = 256u << 20;
+  // Memtables may have what the cache does not need.
+  bool memory_shared = false;
+  std::shared_ptr<storage::RequestMemory> request_memory;  // null: drivers' requests may not
+  uint64_t commitlog_segment_bytes = 32u << 20;
+  uint64_t commitlog_bytes_max = 512u << 20;
+  storage::CommitLogSync commitlog_sync = storage::CommitLogSync::kBatch;
+  absl::Duration commitlog_sync_period = absl::Milliseconds(500);
+  std::string commitlog_archive_directory;  // empty: none
+  bool incremental_backups = false;
+  bool hinted_handoff = true;  // false: no new hints are stored; existing ones are delivered
+  // Hints older than this are dropped.
+  absl::Duration hints_window = absl::Hours(3);
+  uint64_t metadata_entries_kept = 1000;  // of the metadata log, behind its snapshot
+  // A cell of 16 MiB and what goes with it; must fit a commit log segment.
+  uint64_t mutation_bytes_max = 17u << 20;
+  cql::QueryLimits query_limits;
+  bool enforce_permissions = false;  // clients may do only what their roles are allowed
+  cql::AuditLog* audit = nullptr;    // outlives the node; null: none
+  coordinator::PartitionRateLimits partition_rates;
+  // Slower requests are counted and logged.
+  absl::Duration slow_request = absl::Milliseconds(500);
+  // Beyond it this node's clock gives no timestamps and TTLs. Infinite: it always does.
+  absl::Duration clock_skew_max = absl::Seconds(10);
+  // Clients' timestamps that are further ahead of this node's clock are refused.
+  absl::Duration timestamp_ahead_max = absl::InfiniteDuration();
+  base::SeededBugs faults;
+  repair::Options repair;
+  backup::Options backup;
+};
+
+}  // namespace tholos::node

@@ -1,0 +1,50 @@
+#include "tests/sim/mutant_search.h"
+
+#include <algorithm>
+
+namespace tholos::sim {
+
+MutantSearch::Result MutantSearch::Find(const Mutant& mutant) {
+  constexpr size_t kFailuresWithoutBugMax = 3;
+  const uint64_t known = options_.known_seeds ? mutant.known_seed : 0;
+  std::vector<uint64_t> seeds;
+  if (known != 0) seeds.push_back(known);
+  for (uint64_t seed = options_.first_seed; seed < options_.first_seed + options_.seeds_max; ++seed)
+    if (known == 0 || seed != known) seeds.push_back(seed);
+
+  Result result;
+  for (const uint64_t seed : seeds) {
+    ++result.seeds_tried;
+    std::optional<Failure> with_bug = Run(mutant, seed, {mutant.bug});
+    if (!with_bug.has_value()) continue;
+    std::optional<Failure> without_bug = RunWithoutBug(mutant, seed);
+    if (!without_bug.has_value()) {
+      result.found = std::move(with_bug);
+      break;
+    }
+    result.fail_without_bug.push_back(*std::move(without_bug));
+    if (result.fail_without_bug.size() == kFailuresWithoutBugMax) break;
+  }
+  return result;
+}
+
+std::optional<MutantSearch::Failure> MutantSearch::Run(const Mutant& mutant, uint64_t seed,
+                                                       base::SeededBugs bugs) const {
+  std::vector<std::string> with = mutant.with;
+  with.insert(with.end(), options_.with.begin(), options_.with.end());
+  const RunReport report =
+      mutant.run({.seed = seed, .faults = bugs, .with = with, .without = options_.without});
+  if (report.violations.empty()) return std::nullopt;
+  return Failure{seed, report.violations[0].substr(0, report.violations[0].find('\n'))};
+}
+
+std::optional<MutantSearch::Failure> MutantSearch::RunWithoutBug(const Mutant& mutant,
+                                                                 uint64_t seed) {
+  ControlRun control{mutant.run, seed, mutant.with};
+  if (std::ranges::find(passed_controls_, control) != passed_controls_.end()) return std::nullopt;
+  std::optional<Failure> failure = Run(mutant, seed, base::kNoSeededBugs);
+  if (!failure.has_value()) passed_controls_.push_back(std::move(control));
+  return failure;
+}
+
+}  // namespace tholos::sim
