@@ -2,12 +2,30 @@
 # do not go together, nor do two of which one has a name in its unnamed namespace that the other one, or a header that it
 # includes, uses for anything at all: the compiler could take the one for the other. Macros and `using namespace` reach
 # the sources behind, too.
-BEGIN { if (!together_max) together_max = 16 }
+#
+# With `-v recorded=FILE -v target=NAME`, a source stays in the group that FILE ("TARGET GROUP SOURCE...") gives it as long
+# as it fits there. The others form new groups. So a source that comes or goes changes no recorded group but its own.
+BEGIN {
+  if (!together_max) together_max = 16
+  while (recorded != "" && (getline line < recorded) > 0) {
+    n = split(line, part, " ")
+    if (part[1] != target) continue
+    for (; n > 2; --n) recorded_group[part[n]] = part[2] + 0
+    if (part[2] + 0 > groups) groups = part[2] + 0
+  }
+  first_new_group = groups + 1
+}
 
 {
   sources[++count] = $2
   kinds[count] = $1
   read_file(directory "/" $2, count)
+  if (count in alone) kinds[count] = "alone " count
+  # A recorded group has the kind of most of its sources: the one whose kind has changed is the one that leaves.
+  if ($2 in recorded_group) {
+    group = recorded_group[$2]
+    if (++of_kind[group, kinds[count]] > of_kind[group, kind_of[group]]) kind_of[group] = kinds[count]
+  }
 }
 
 END {
@@ -15,10 +33,10 @@ END {
     delete words
     delete visited
     add_words(directory "/" sources[i])
-    group = i in alone ? 0 : first_group(kinds[i], i)
+    group = first_group(i)
     if (group == 0) {
       group = ++groups
-      kind_of[group] = i in alone ? "alone" : kinds[i]
+      kind_of[group] = kinds[i]
     }
     ++size[group]
     for (word in words) words_of[group, word] = 1
@@ -28,15 +46,18 @@ END {
   }
 }
 
-function first_group(kind, source,    group, word, fits, part, n) {
-  for (group = 1; group <= groups; ++group) {
-    if (kind_of[group] != kind || size[group] >= together_max) continue
-    fits = 1
-    for (word in words) if ((group, word) in names_of) { fits = 0; break }
-    for (n = split(names[source], part, " "); fits && n > 0; --n) if ((group, part[n]) in words_of) fits = 0
-    if (fits) return group
-  }
+function first_group(source,    group) {
+  if (sources[source] in recorded_group && fits(source, recorded_group[sources[source]])) return recorded_group[sources[source]]
+  for (group = first_new_group; group <= groups; ++group) if (fits(source, group)) return group
   return 0
+}
+
+function fits(source, group,    word, part, n) {
+  # Sources with seeded bugs are compiled twice, so their groups are half as large.
+  if (kind_of[group] != kinds[source] || size[group] >= together_max / (kinds[source] == "seeded" ? 2 : 1)) return 0
+  for (word in words) if ((group, word) in names_of) return 0
+  for (n = split(names[source], part, " "); n > 0; --n) if ((group, part[n]) in words_of) return 0
+  return 1
 }
 
 # Those of a file and of all that it includes which are names of some source.
