@@ -3,7 +3,7 @@
 #   here and nowhere else; a link test and tests/tidy hold the folder to them.
 #   LIBS are third-party libraries. TESTS are foo_test.cc files beside their sources; they form one
 #   program NAME_test.
-#   SEEDED are the sources in which bugs are seeded (base/seeded_bug.h). The library has them without; tests that set
+#   SEEDED are the sources in which bugs are seeded (base/seeded_bugs.h). The library has them without; tests that set
 #   the bugs link tholos_NAME_seeded, the same sources with them, which then stands in for that part of the library.
 function(tholos_module NAME)
   cmake_parse_arguments(M "" "" "SOURCES;DEPS;LIBS;SEEDED;TESTS;TEST_DEPS" ${ARGN})
@@ -35,6 +35,8 @@ function(tholos_module NAME)
   endif()
 endfunction()
 
+file(REMOVE_RECURSE ${tholos_BINARY_DIR}/test_sources)
+
 # tholos_test(NAME SOURCES ... LIBS ...): a GoogleTest program, found by ctest and tests/run.
 function(tholos_test NAME)
   cmake_parse_arguments(T "" "" "SOURCES;LIBS" ${ARGN})
@@ -44,8 +46,15 @@ function(tholos_test NAME)
   target_link_libraries(${NAME} PRIVATE tholos_allocator)
   set_property(GLOBAL APPEND PROPERTY THOLOS_TEST_PROGRAMS ${NAME})
   set_target_properties(${NAME} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${tholos_BINARY_DIR}/bin/tests)
+  # tests/programs-for-filter reads this.
+  file(GENERATE OUTPUT ${tholos_BINARY_DIR}/test_sources/${NAME}
+    CONTENT "${CMAKE_CURRENT_SOURCE_DIR};$<TARGET_PROPERTY:${NAME},SOURCES>")
   add_test(NAME ${NAME} COMMAND ${NAME} --gtest_brief=1)
 endfunction()
+
+if(THOLOS_FUZZERS)
+  add_custom_target(fuzzers)
+endif()
 
 # tholos_fuzzer(NAME SOURCES ... LIBS ...): a libFuzzer program where THOLOS_FUZZERS is on; elsewhere, with the tests, one
 # that mutates at random (tests/fuzz/driver.cc).
@@ -56,6 +65,7 @@ function(tholos_fuzzer NAME)
     target_link_libraries(${NAME} PRIVATE ${F_LIBS})
     target_link_options(${NAME} PRIVATE -fsanitize=fuzzer)
     set_target_properties(${NAME} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${tholos_BINARY_DIR}/bin/fuzz)
+    add_dependencies(fuzzers ${NAME})
   elseif(THOLOS_TESTS)
     add_executable(${NAME} ${F_SOURCES})
     target_link_libraries(${NAME} PRIVATE ${F_LIBS} tholos_fuzz_driver)
