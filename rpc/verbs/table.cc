@@ -15,8 +15,10 @@
 namespace tholos::rpc {
 namespace {
 
+constexpr auto kNoVerb = static_cast<Verb>(0);
+
 struct VerbRow {
-  Verb verb = {};
+  Verb verb = kNoVerb;
   std::string_view name = "UNKNOWN";
   VerbClass stream_class = VerbClass::kBulk;
 };
@@ -90,7 +92,7 @@ const VerbRow& RowOfVerb(Verb verb) {
 
 }  // namespace
 
-bool IsKnown(Verb verb) { return RowOfVerb(verb).verb != Verb{}; }
+bool IsKnown(Verb verb) { return RowOfVerb(verb).verb != kNoVerb; }
 std::string_view VerbName(Verb verb) { return RowOfVerb(verb).name; }
 VerbClass ClassOf(Verb verb) { return RowOfVerb(verb).stream_class; }
 

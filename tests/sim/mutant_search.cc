@@ -5,7 +5,6 @@
 namespace tholos::sim {
 
 MutantSearch::Result MutantSearch::Find(const Mutant& mutant) {
-  constexpr size_t kFailuresWithoutBugMax = 3;
   const uint64_t known = options_.known_seeds ? mutant.known_seed : 0;
   std::vector<uint64_t> seeds;
   if (known != 0) seeds.push_back(known);
@@ -17,13 +16,9 @@ MutantSearch::Result MutantSearch::Find(const Mutant& mutant) {
     ++result.seeds_tried;
     std::optional<Failure> with_bug = Run(mutant, seed, {mutant.bug});
     if (!with_bug.has_value()) continue;
-    std::optional<Failure> without_bug = RunWithoutBug(mutant, seed);
-    if (!without_bug.has_value()) {
-      result.found = std::move(with_bug);
-      break;
-    }
-    result.fail_without_bug.push_back(*std::move(without_bug));
-    if (result.fail_without_bug.size() == kFailuresWithoutBugMax) break;
+    result.fails_without_bug = RunWithoutBug(mutant, seed);
+    if (!result.fails_without_bug.has_value()) result.found = std::move(with_bug);
+    break;
   }
   return result;
 }

@@ -34,10 +34,8 @@ class MutantSearch {
   struct Result {
     uint64_t seeds_tried = 0;
     std::optional<Failure> found;
-    // Each is a real bug or a false alarm, and says nothing about the mutant. The search ends at the third.
-    std::vector<Failure> fail_without_bug;
-
-    bool passed() const { return found.has_value() && fail_without_bug.empty(); }
+    // A real bug or a false alarm. It says nothing about the mutant, and ends the search.
+    std::optional<Failure> fails_without_bug;
   };
 
   explicit MutantSearch(MutantsOptions options) : options_(std::move(options)) {}

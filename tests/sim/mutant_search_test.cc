@@ -17,34 +17,27 @@ Mutant HintsMutant() { return {.name = "hints_dropped", .what = "", .run = RunWi
 
 TEST(MutantSearch, FindsASeedThatFailsOnlyWithTheBug) {
   const auto result = MutantSearch({.first_seed = 3}).Find(HintsMutant());
-  ASSERT_TRUE(result.passed());
+  ASSERT_TRUE(result.found.has_value());
   EXPECT_EQ(result.found->seed, 4);
   EXPECT_EQ(result.found->violation, "lost");
   EXPECT_EQ(result.seeds_tried, 2);
 }
 
 TEST(MutantSearch, ASeedThatFailsAnywayFindsNothing) {
-  const auto result = MutantSearch({.seeds_max = 3}).Find(HintsMutant());
-  EXPECT_FALSE(result.found.has_value());
-  ASSERT_EQ(result.fail_without_bug.size(), 1);
-  EXPECT_EQ(result.fail_without_bug[0].seed, 2);
-}
-
-TEST(MutantSearch, ALaterFindDoesNotHideASeedThatFailsAnyway) {
   const auto result = MutantSearch({}).Find(HintsMutant());
-  ASSERT_TRUE(result.found.has_value());
-  EXPECT_EQ(result.found->seed, 4);
-  EXPECT_FALSE(result.passed());
+  EXPECT_FALSE(result.found.has_value());
+  ASSERT_TRUE(result.fails_without_bug.has_value());
+  EXPECT_EQ(result.fails_without_bug->seed, 2);
 }
 
 TEST(MutantSearch, TheRunWithoutTheBugHasTheSameFeatures) {
   MutantSearch search({.first_seed = 4});
   Mutant mutant = HintsMutant();
-  ASSERT_TRUE(search.Find(mutant).passed());
+  ASSERT_TRUE(search.Find(mutant).found.has_value());
   mutant.with = {"backups"};
   const auto result = search.Find(mutant);
   EXPECT_FALSE(result.found.has_value());
-  EXPECT_EQ(result.seeds_tried, 3);
+  EXPECT_TRUE(result.fails_without_bug.has_value());
 }
 
 }  // namespace

@@ -405,18 +405,16 @@ bool IsChosen(const Mutant& mutant, const MutantsOptions& options) {
   return std::find(options.only.begin(), options.only.end(), mutant.name) != options.only.end();
 }
 
-// Prints the mutant's row, and one for each seed that fails without it. False if there is such a seed, too.
 bool IsFound(const Mutant& mutant, MutantSearch& search) {
   const MutantSearch::Result result = search.Find(mutant);
-  for (const MutantSearch::Failure& failure : result.fail_without_bug) {
-    std::printf(kRow, mutant.name, "FAILS WITHOUT THE MUTANT", "",
-                std::to_string(failure.seed).c_str(), failure.violation.c_str());
-  }
-  std::printf(kRow, mutant.name, mutant.what, std::to_string(result.seeds_tried).c_str(),
-              result.found ? std::to_string(result.found->seed).c_str() : "",
-              result.found ? result.found->violation.c_str() : "NOT FOUND");
+  const auto& failure = result.found ? result.found : result.fails_without_bug;
+  std::printf(kRow, mutant.name,
+              result.fails_without_bug ? "FAILS WITHOUT THE MUTANT" : mutant.what,
+              std::to_string(result.seeds_tried).c_str(),
+              failure ? std::to_string(failure->seed).c_str() : "",
+              failure ? failure->violation.c_str() : "NOT FOUND");
   std::fflush(stdout);
-  return result.passed();
+  return result.found.has_value();
 }
 
 // The processes take them in turn: some mutants need a hundred times as long as others.
