@@ -37,6 +37,8 @@ bool Connects(const std::string& address, uint16_t port) {
 class NodetoolTest : public testing::Test {
  protected:
   NodetoolTest() : cluster_(2) {
+    // A scheduled repair can copy a row that is still in flight, which counts as another write.
+    cluster_.set_extra_arguments({"--shards", "2", "--set", "repair_interval=0"});
     cluster_.StartAll();
     EXPECT_TRUE(cluster_.WaitUp(2));
     for (const char* statement :
