@@ -25,9 +25,9 @@ set(CMAKE_CXX_FLAGS_RELEASE "-O2 -gline-tables-only")
 set(CMAKE_CXX_FLAGS_DEBUG "-O0 -gline-tables-only")
 
 set(THOLOS_SANITIZE "" CACHE STRING "Sanitizers to build with, comma separated")
+# With sanitizers, -O1 takes more than twice as long to compile as -O0. It pays only where tests spend their time.
+set(THOLOS_OPTIMISED_TARGETS "" CACHE STRING "Targets that a Debug build compiles with -O1, as a regular expression")
 if(THOLOS_SANITIZE)
-  # -O1: at -O0 a sanitised simulation is ten times slower and finds nothing more.
-  set(CMAKE_CXX_FLAGS_DEBUG "-O1 -gline-tables-only")
   add_compile_options(-fsanitize=${THOLOS_SANITIZE} -fno-sanitize-recover=all)
   add_link_options(-fsanitize=${THOLOS_SANITIZE})
 endif()

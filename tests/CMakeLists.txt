@@ -130,9 +130,18 @@ set_target_properties(chaos PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${tholos_BINARY_
 target_link_libraries(chaos PRIVATE tholos_process_cluster tholos_cli tholos_client CLI11::CLI11)
 add_dependencies(chaos tholosd)
 
+if(THOLOS_SANITIZE)
+  add_executable(sanitizer_canary sanitizers/canary.cc)
+  target_link_libraries(sanitizer_canary PRIVATE absl::synchronization Threads::Threads)
+endif()
+if(THOLOS_SANITIZE MATCHES thread)
+  add_library(tholos_library_ordering OBJECT sanitizers/library_ordering.cc)
+  get_property(programs GLOBAL PROPERTY THOLOS_TEST_PROGRAMS)
+  foreach(program sanitizer_canary tholosd ${programs})
+    target_link_libraries(${program} PRIVATE tholos_library_ordering)
+  endforeach()
+endif()
+
 add_subdirectory(cql)
 add_subdirectory(linearizability)
-# Debian's gRPC is not instrumented: under ThreadSanitizer what it orders looks like races.
-if(NOT THOLOS_SANITIZE MATCHES thread)
-  add_subdirectory(grpc)
-endif()
+add_subdirectory(grpc)

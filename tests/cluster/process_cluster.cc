@@ -57,6 +57,8 @@ bool Eventually(absl::Duration max, const std::function<bool()>& condition) {
 }
 
 std::string BinaryPath(const std::string& name) {
+  const char* const server = std::getenv("THOLOS_TEST_SERVER");
+  if (name == "tholosd" && server != nullptr) return server;
   // This program is build/bin/tests/NAME.
   return std::filesystem::canonical("/proc/self/exe").parent_path().parent_path() / name;
 }

@@ -27,6 +27,7 @@ struct ProcessResult {
 // Runs a program to its end.
 ProcessResult RunProcess(const std::vector<std::string>& arguments);
 // The path of a program of this build: "tholosd", "tholos".
+// THOLOS_TEST_SERVER names another tholosd, such as one with a sanitizer.
 std::string BinaryPath(const std::string& name);
 
 // A directory that is removed with what is in it.
