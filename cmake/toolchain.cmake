@@ -25,7 +25,7 @@ set(CMAKE_CXX_FLAGS_RELEASE "-O2 -gline-tables-only")
 set(CMAKE_CXX_FLAGS_DEBUG "-O0 -gline-tables-only")
 
 set(THOLOS_SANITIZE "" CACHE STRING "Sanitizers to build with, comma separated")
-# With sanitizers, -O1 takes more than twice as long to compile as -O0. It pays only where tests spend their time.
+# With sanitizers, -O1 takes about twice as long to compile as -O0. It pays only where tests spend their time.
 set(THOLOS_OPTIMISED_TARGETS "" CACHE STRING "Targets that a Debug build compiles with -O1, as a regular expression")
 if(THOLOS_SANITIZE)
   add_compile_options(-fsanitize=${THOLOS_SANITIZE} -fno-sanitize-recover=all)
