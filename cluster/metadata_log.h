@@ -30,6 +30,9 @@ class MetadataLog final : private raft::StateMachine {
   raft::ReplicatedLog& log() { return *log_; }
   // The metadata has epoch 0 while this node has not heard of a cluster.
   const Metadata::Ptr& metadata() const { return metadata_; }
+  // Returns a hash of the log up to `epoch`: of the metadata, the term and the voters there. Returns
+  // nothing if this node has not reached that epoch, or no longer has its entry.
+  std::optional<uint64_t> HashAt(uint64_t epoch) const;
   // Called for every new value, until this object is destroyed.
   using Observer = std::function<void(const Metadata::Ptr&)>;
   void Observe(Observer observer) { observers_.push_back(std::move(observer)); }
@@ -58,6 +61,7 @@ class MetadataLog final : private raft::StateMachine {
   Metadata::Ptr metadata_ = std::make_shared<const Metadata>();
   absl::btree_map<base::Uuid, std::optional<Outcome>> proposed_;
   std::vector<Observer> observers_;
+  absl::btree_map<uint64_t, uint64_t> value_hashes_;  // of the latest epochs
   std::unique_ptr<raft::ReplicatedLog> log_;
 };
 

@@ -35,6 +35,7 @@ enum class StateKey : uint8_t {
   kEpoch = 13,     // of the metadata that are in force there, decimal
   kMoving =
       14,  // how far it is with what it fetches while the ring changes (cluster/ring_progress.h)
+  kRepair = 15,  // cluster/repair_notice.h
 };
 std::string_view StateKeyName(StateKey key);  // "INTERNODE", ...; "?" for one not known here
 

@@ -78,6 +78,7 @@ class NodeImpl final : public Node {
   cluster::MetadataLog& metadata() override { return cluster_->log(); }
   cluster::RingMover& ring() override { return *ring_mover_; }
   repair::Service& repair() override { return *repair_; }
+  bool restoring() const override { return repair_->state().has_gaps(); }
   backup::Service& backup() override {
     THOLOS_CHECK(backup_ != nullptr);
     return *backup_;
@@ -99,6 +100,8 @@ class NodeImpl final : public Node {
   void BuildGossip(int64_t generation);
   base::Task<absl::Status> OpenCluster(cluster::LocalNode local);
   void BuildRepair();
+  base::Task<absl::Status> TakeExpiringSnapshot(data::TableId table, std::string name,
+                                                absl::Duration kept);
   base::Task<absl::Status> OpenBackups();
   void BuildReplica();
   void BuildReplicaService();
@@ -160,6 +163,7 @@ base::Task<absl::Status> NodeImpl::Build() {
   BuildGossip(local.generation);
   THOLOS_CO_RETURN_IF_ERROR(co_await OpenCluster(std::move(local)));
   BuildRepair();
+  THOLOS_CO_RETURN_IF_ERROR(co_await repair_->Load());
   if (options_.backup.stores != nullptr) THOLOS_CO_RETURN_IF_ERROR(co_await OpenBackups());
   THOLOS_CO_RETURN_IF_ERROR(co_await OpenStorage());
   BuildReplica();
@@ -311,7 +315,15 @@ void NodeImpl::BuildRepair() {
           [this](const ring::NodeId& node, const std::string& keyspace) {
             return cluster_->metadata()->unstreamed.contains({node, keyspace}) ||
                    state_.Get()->transition().rebuilds.contains(node);
-          }}));
+          },
+      .snapshot = std::bind_front(&NodeImpl::TakeExpiringSnapshot, this)}));
+}
+
+base::Task<absl::Status> NodeImpl::TakeExpiringSnapshot(data::TableId table, std::string name,
+                                                        absl::Duration kept) {
+  if (backup_ == nullptr) co_return (co_await engine_->Snapshot(table, std::move(name))).status();
+  co_return co_await backup_->snapshots().Take(
+      table, std::move(name), deps_.clock.WallMicros() + absl::ToInt64Microseconds(kept));
 }
 
 base::Task<absl::Status> NodeImpl::OpenBackups() {

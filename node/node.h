@@ -74,6 +74,7 @@ struct PeerView {
   std::string schema_version;
   std::string release;
   std::optional<absl::Duration> clock_offset;  // its clock minus this node's, if it was measured
+  bool restoring = false;
 };
 
 class Node {
@@ -111,6 +112,8 @@ class Node {
   virtual cluster::MetadataLog& metadata() = 0;
   virtual cluster::RingMover& ring() = 0;
   virtual repair::Service& repair() = 0;
+  // Whether it has lost data that repair has not restored yet. From any thread.
+  virtual bool restoring() const = 0;
   // Only for a node whose options have stores for backups.
   virtual backup::Service& backup() = 0;
   virtual const gossip::LivenessView& liveness() const = 0;

@@ -8,10 +8,13 @@ tholos_module(repair
     page.cc
     participant.cc
     pass.cc
+    plan.cc
+    records.cc
     scheduler.cc
     scrubber.cc
     service.cc
     sketch.cc
+    stale.cc
   SEEDED ledger.cc loss_detector.cc pass.cc scrubber.cc
   DEPS base data sstable ring rpc storage gossip replica coordinator cluster
   TESTS

@@ -45,6 +45,8 @@ struct Context {
   std::function<bool(const ring::NodeId&)> is_lost;
   // Whether the node is a replica of the keyspace that has not streamed its data yet. On shard 0.
   std::function<bool(const ring::NodeId&, const std::string& keyspace)> is_unstreamed;
+  // Takes a snapshot that expires after some time. On shard 0.
+  std::function<base::Task<absl::Status>(data::TableId, std::string name, absl::Duration)> snapshot;
 
   // The engine needs the horizon, so it is opened after this is made, and set before anything runs.
   storage::Engine* engine = nullptr;

@@ -1,9 +1,8 @@
 #include "repair/ledger.h"
 
 #include <algorithm>
-#include <iterator>
 
-#include "base/checksum.h"
+#include "base/check.h"
 #include "base/disk_error.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
@@ -14,10 +13,9 @@
 namespace tholos::repair {
 namespace {
 
-constexpr int64_t kUnlimited = std::numeric_limits<int64_t>::max();
-
 cluster::SealedFile LedgerFile(const Context& context) {
-  return {.path = context.directory + "/repair.ledger", .magic = "THOLREPL"};
+  return {
+      .path = context.directory + "/repair.ledger", .magic = "THOLREPL", .version = kLedgerVersion};
 }
 
 // A table has at most 2^16 marked intervals of 16 bytes.
@@ -25,57 +23,7 @@ cluster::SealedFile MarksFile(const Context& context) {
   return {.path = context.directory + "/repair.marks", .magic = "THOLREPM"};
 }
 
-// Calls `visit(interval, seconds)` for each stretch of `tokens` that has one time.
-template <typename Visit>
-void ForEachStretch(const PassTimes& times, const TokenSet& tokens, Visit visit) {
-  for (sstable::TokenInterval rest : tokens) {
-    for (auto step = std::prev(times.steps.upper_bound(rest.first));; ++step) {
-      const auto next = std::next(step);
-      const bool is_last = next == times.steps.end() || next->first > rest.last;
-      visit({rest.first, is_last ? rest.last : next->first - 1}, step->second);
-      if (is_last) break;
-      rest.first = next->first;
-    }
-  }
-}
-
 }  // namespace
-
-void PassTimes::Set(const TokenSet& tokens, int64_t seconds) {
-  for (const sstable::TokenInterval& interval : tokens) {
-    if (interval.last != std::numeric_limits<data::Token>::max())
-      steps.emplace(interval.last + 1, std::prev(steps.upper_bound(interval.last))->second);
-    steps.erase(steps.lower_bound(interval.first), steps.upper_bound(interval.last));
-    steps[interval.first] = seconds;
-  }
-  for (auto step = std::next(steps.begin()); step != steps.end();)
-    step = step->second == std::prev(step)->second ? steps.erase(step) : std::next(step);
-}
-
-std::pair<int64_t, int64_t> PassTimes::Span(const TokenSet& tokens) const {
-  std::pair<int64_t, int64_t> span(tokens.empty() ? kNever : kUnlimited, kNever);
-  ForEachStretch(*this, tokens, [&span](sstable::TokenInterval, int64_t seconds) {
-    span = {std::min(span.first, seconds), std::max(span.second, seconds)};
-  });
-  return span;
-}
-
-TokenSet PassTimes::Outside(const TokenSet& tokens, int64_t from, int64_t to) const {
-  sstable::TokenIntervals outside;
-  ForEachStretch(*this, tokens, [&](sstable::TokenInterval interval, int64_t seconds) {
-    if (seconds < from || seconds > to) outside.push_back(interval);
-  });
-  return replica::Normalized(std::move(outside));
-}
-
-uint64_t PassTimes::Digest(const TokenSet& tokens) const {
-  std::string bytes;
-  ForEachStretch(*this, tokens, [&bytes](sstable::TokenInterval interval, int64_t seconds) {
-    base::PutFixed64(&bytes, static_cast<uint64_t>(interval.first));
-    base::PutSignedVarint(&bytes, seconds);
-  });
-  return base::Checksum64(bytes);
-}
 
 // A write that was under way when the pass began has a time from its coordinator's clock.
 int64_t Ledger::HorizonOf(int64_t pass_began_seconds) const {
@@ -138,6 +86,8 @@ void Ledger::Change(const data::TableId& table, const std::function<void(TableRe
   TableRecord& record = records_[table];
   change(record);
   if (record.gap.tokens.empty()) record.gap = {.version = record.gap.version};
+  record.gap.filled = replica::Common(record.gap.filled, record.gap.tokens);
+  THOLOS_CHECK(record.passes.steps.begin()->first == data::kMinToken) << "every token has a time";
   context_.state.SetGap(table, record.gap.tokens);
   horizons_.erase(table);
   ++changes_;
@@ -149,10 +99,11 @@ void Ledger::OpenGap(const data::TableId& table, const Gap& more) {
     gap = {.tokens = replica::Union(gap.tokens, more.tokens),
            .complete_before_seconds =
                std::min(gap.complete_before_seconds, more.complete_before_seconds),
-           .wants_snapshot = gap.wants_snapshot || more.wants_snapshot,
-           .version = gap.version + 1,
-           .discarded = replica::Minus(gap.discarded, more.tokens),
+           .lost_until_seconds = std::max(gap.lost_until_seconds, more.lost_until_seconds),
+           .copy_mark = std::min(gap.copy_mark, more.copy_mark),
            .filled = replica::Minus(gap.filled, more.tokens),
+           .version = gap.version + 1,
+           .epoch = std::max(gap.epoch, more.epoch),
            .quiet = context_.clock.Now() + context_.options.request_time_max};
   });
 }
@@ -172,45 +123,25 @@ void Ledger::KeepOnlyTablesOf(const data::Schema& schema) {
                 [&schema](const auto& of) { return schema.FindTable(of.first) == nullptr; });
 }
 
-std::string Ledger::EncodeRecords() const {
-  const base::MutexLock lock(&mutex_);
-  std::string out;
-  for (const auto& [table, record] : records_) {
-    out += table.AsBytes();
-    base::PutVarint(&out, record.passes.steps.size());
-    for (const auto& [token, seconds] : record.passes.steps) {
-      base::PutFixed64(&out, static_cast<uint64_t>(token));
-      base::PutSignedVarint(&out, seconds);
+base::Task<absl::Status> Ledger::RecordArrival(data::TableId table, replica::Arrival arrival) {
+  arrival.mark = node_.mark;
+  replica::Arrivals recorded;
+  Change(table, [&](TableRecord& record) {
+    replica::AddArrival(arrival, &record.arrivals);
+    for (replica::Arrival& each : record.arrivals) {
+      if (each.after_seconds != arrival.after_seconds) continue;
+      each.mark = std::max(each.mark, arrival.mark);
+      recorded.push_back(each);
     }
-    replica::PutTokenSet(&out, record.gap.tokens);
-    base::PutSignedVarint(&out, record.gap.complete_before_seconds);
-    base::PutU8(&out, record.gap.wants_snapshot ? 1 : 0);
-    base::PutSignedVarint(&out, record.pushed_micros);
-    base::PutSignedVarint(&out, record.scrubbed_seconds);
-    replica::PutTokenSet(&out, record.unrecoverable);
-  }
-  return out;
+  });
+  THOLOS_CO_RETURN_IF_ERROR(co_await Save());
+  context_.state.SetRecorded(table, std::move(recorded));
+  co_return absl::OkStatus();
 }
 
-bool Ledger::DecodeRecords(std::string_view bytes) {
-  base::Reader in(bytes);
-  while (in.ok() && !in.AtEnd()) {
-    const data::TableId table = base::TakeUuid(&in);
-    TableRecord record;
-    for (size_t count = in.Count(9); count > 0; --count) {
-      const auto token = static_cast<data::Token>(in.Fixed64());
-      record.passes.steps[token] = std::max(kNever, in.SignedVarint());
-    }
-    record.gap = {replica::TakeTokenSet(&in), in.SignedVarint(), in.U8() != 0};
-    record.gap.quiet = context_.clock.Now() + context_.options.request_time_max;
-    record.pushed_micros = in.SignedVarint();
-    record.scrubbed_seconds = in.SignedVarint();
-    record.unrecoverable = replica::TakeTokenSet(&in);
-    if (!in.ok()) break;
-    context_.state.NotePass(table, record.passes.Span({sstable::TokenInterval::All()}).second);
-    Change(table, [&record](TableRecord& stored) { stored = record; });
-  }
-  return in.ok();
+std::string Ledger::Encode() const {
+  const base::MutexLock lock(&mutex_);
+  return EncodeRecords({node_, records_});
 }
 
 base::Task<absl::Status> Ledger::Save() {
@@ -218,21 +149,40 @@ base::Task<absl::Status> Ledger::Save() {
   const auto turn = co_await saving_.Acquire(1);
   if (changes_saved_ >= wanted) co_return absl::OkStatus();
   const uint64_t changes = changes_;
-  THOLOS_CO_RETURN_IF_ERROR(
-      co_await cluster::WriteSealed(context_.fs, LedgerFile(context_), EncodeRecords()));
-  changes_saved_ = changes;
-  co_return absl::OkStatus();
+  const absl::Status saved =
+      co_await cluster::WriteSealed(context_.fs, LedgerFile(context_), Encode());
+  if (saved.ok()) changes_saved_ = changes;
+  const bool failed_before = !std::exchange(save_error_, saved).ok();
+  if (failed_before && saved.ok()) context_.log.Info("repair", "repair.ledger is saved again");
+  if (!failed_before && !saved.ok()) {
+    context_.log.Error("repair",
+                       base::StrCat("repair.ledger could not be saved, and the node keeps trying: ",
+                                    saved.message()));
+  }
+  co_return saved;
 }
 
-base::Task<absl::StatusOr<Ledger::Loaded>> Ledger::Load() {
-  Loaded loaded;
-  const auto body = co_await cluster::ReadSealed(context_.fs, LedgerFile(context_));
+base::Task<absl::StatusOr<bool>> Ledger::Load() {
+  uint32_t version = 1;
+  const auto body = co_await cluster::ReadSealed(context_.fs, LedgerFile(context_), &version);
   if (!body.ok() && (!absl::IsDataLoss(body.status()) || base::IsDiskError(body.status())))
     co_return body.status();
-  loaded.damaged = !body.ok() || !DecodeRecords(body->value_or(""));
+  std::optional<Records> records =
+      body.ok() ? DecodeRecords(body->value_or(""), version) : std::nullopt;
+  if (!records.has_value()) co_return false;
+  node_ = records->node;
+  for (auto& [table, loaded] : records->tables) {
+    loaded.gap.quiet = context_.clock.Now() + context_.options.request_time_max;
+    context_.state.NotePass(table, loaded.passes.Span({sstable::TokenInterval::All()}).second);
+    Change(table, [&loaded](TableRecord& record) { record = std::move(loaded); });
+  }
   changes_saved_ = changes_;
-  THOLOS_CO_ASSIGN_OR_RETURN(loaded.stopped_cleanly, co_await LoadMarks());
-  if (loaded.stopped_cleanly) co_return loaded;
+  co_return true;
+}
+
+base::Task<absl::StatusOr<bool>> Ledger::LoadMarks() {
+  THOLOS_CO_ASSIGN_OR_RETURN(const bool stopped_cleanly, co_await TakeMarksFile());
+  if (stopped_cleanly) co_return true;
   const ring::ClusterState::Ptr state = context_.cluster.Get();
   for (const auto& table : state->schema().tables()) {
     if (CareOf(*state, *table) != Care::kFull) continue;
@@ -240,11 +190,11 @@ base::Task<absl::StatusOr<Ledger::Loaded>> Ledger::Load() {
     if (!stats.ok() || stats->sstables > 0 || stats->memtable_bytes > 0)
       context_.state.MarksOf(table->id)->Add({sstable::TokenInterval::All()});
   }
-  co_return loaded;
+  co_return false;
 }
 
 // The file must be gone before the next write, because it would not have that write's mark after a crash.
-base::Task<absl::StatusOr<bool>> Ledger::LoadMarks() {
+base::Task<absl::StatusOr<bool>> Ledger::TakeMarksFile() {
   const cluster::SealedFile file = MarksFile(context_);
   const auto body = co_await cluster::ReadSealed(context_.fs, file);
   if (body.ok() && !body->has_value()) co_return false;
@@ -270,7 +220,11 @@ base::Task<void> Ledger::SaveMarks() {
   }
   // Without the file, the next passes compare everything.
   if (out.size() > MarksFile(context_).bytes_max / 2) co_return;
-  (co_await cluster::WriteSealed(context_.fs, MarksFile(context_), std::move(out))).IgnoreError();
+  const absl::Status saved =
+      co_await cluster::WriteSealed(context_.fs, MarksFile(context_), std::move(out));
+  if (saved.ok()) co_return;
+  context_.log.Warning("repair",
+                       base::StrCat("the next passes will compare everything: ", saved.message()));
 }
 
 }  // namespace tholos::repair

@@ -6,7 +6,7 @@
 //
 // The files are sealed (cluster/sealed_file.h); docs/internals/repair.md has their layout:
 //
-//   repair.ledger   passes, gaps and scrubs of each table
+//   repair.ledger   the records (records.h)
 //   repair.marks    the marks of unrepaired writes. It exists only between a clean stop and the next start.
 //                   Without it, everything counts as written.
 //
@@ -26,68 +26,24 @@
 #include "base/mutex.h"
 #include "repair/context.h"
 #include "repair/groups.h"
+#include "repair/records.h"
 #include "storage/reconciled.h"
 
 namespace tholos::repair {
-
-// A wall second before all others, from which durations can still be subtracted.
-inline constexpr int64_t kNever = std::numeric_limits<int64_t>::min() / 2;
-
-// For each token, the wall second at which its latest completed pass began.
-class PassTimes {
- public:
-  void Set(const TokenSet& tokens, int64_t seconds);
-  // Returns the smallest and the largest time of these tokens. Without tokens both are kNever.
-  std::pair<int64_t, int64_t> Span(const TokenSet& tokens) const;
-  // Returns those of `tokens` whose time is not in [from, to].
-  TokenSet Outside(const TokenSet& tokens, int64_t from, int64_t to) const;
-
-  // Is equal on two replicas that have seen the same passes over these tokens.
-  uint64_t Digest(const TokenSet& tokens) const;
-
-  // Each entry holds from its token up to the next one.
-  std::map<data::Token, int64_t> steps = {{data::kMinToken, kNever}};
-};
-
-struct Gap {
-  TokenSet tokens;
-  // The node still has every tombstone from before this wall second.
-  int64_t complete_before_seconds = std::numeric_limits<int64_t>::max();
-  // The gap is large, so a snapshot is taken before any of it is discarded.
-  bool wants_snapshot = false;
-  uint64_t version = 0;  // It grows with each new loss.
-
-  // These are not stored. A restart begins the restoring anew.
-  TokenSet discarded = {};
-  TokenSet filled = {};  // A pass has compared these since the loss.
-  // A write or a Paxos round that this node acknowledged and lost may still be on its way to the other
-  // replicas. Only a pass that begins after this time sees all of them, and closes the gap.
-  base::MonotonicTime quiet = {};
-};
-
-struct TableRecord {
-  PassTimes passes;
-  Gap gap;
-  // Every replica has lost data here. It stays until the operator has taken note.
-  TokenSet unrecoverable;
-  int64_t pushed_micros = 0;  // The wall time at which repair last wrote to the table here.
-  int64_t scrubbed_seconds = kNever;
-};
 
 class Ledger final : public storage::ReconciledHorizon {
  public:
   explicit Ledger(Context& context) : context_(context) {}
 
-  // What the files said about the last process.
-  struct Loaded {
-    bool stopped_cleanly = false;
-    bool damaged = false;  // The ledger was unreadable, so gaps may have been forgotten.
-  };
-  // After the engine has opened, and before the first write.
-  base::Task<absl::StatusOr<Loaded>> Load();
+  // Before the engine opens. Returns false if the ledger is damaged, so that gaps may have been forgotten.
+  base::Task<absl::StatusOr<bool>> Load();
+  // After the engine has opened, and before the first write. Returns whether the last stop was clean.
+  base::Task<absl::StatusOr<bool>> LoadMarks();
   // After the last write.
   base::Task<void> SaveMarks();
+  // Makes all changes so far durable. A failure is logged and stays in save_error() until a save succeeds.
   base::Task<absl::Status> Save();
+  const absl::Status& save_error() const { return save_error_; }
 
   int64_t ReconciledUpTo(const data::TableId& table, data::Token first,
                          data::Token last) const override;
@@ -101,6 +57,14 @@ class Ledger final : public storage::ReconciledHorizon {
   // Changes the record in memory, and tells the replica of its gap.
   void Change(const data::TableId& table, const std::function<void(TableRecord&)>& change);
   void OpenGap(const data::TableId& table, const Gap& more);
+  base::Task<absl::Status> RecordArrival(data::TableId table, replica::Arrival arrival);
+  const NodeRecord& node() const { return node_; }
+  NodeRecord& ChangeNode() {
+    ++changes_;
+    return node_;
+  }
+  // The mark is saved with the next change.
+  void NoteMark(int64_t mark) { node_.mark = mark; }
   std::set<data::TableId> TablesWithUnrecoverableTokens() const;
   void KeepOnlyTablesOf(const data::Schema& schema);
 
@@ -108,9 +72,8 @@ class Ledger final : public storage::ReconciledHorizon {
   std::multiset<data::TableId> held;
 
  private:
-  std::string EncodeRecords() const;
-  bool DecodeRecords(std::string_view bytes);
-  base::Task<absl::StatusOr<bool>> LoadMarks();
+  std::string Encode() const;
+  base::Task<absl::StatusOr<bool>> TakeMarksFile();
   std::shared_ptr<const std::vector<Group>> GroupsLocked(const ring::ClusterState& state,
                                                          const std::string& keyspace) const
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
@@ -119,6 +82,8 @@ class Ledger final : public storage::ReconciledHorizon {
   base::Semaphore saving_{1};
   uint64_t changes_ = 0;
   uint64_t changes_saved_ = 0;
+  absl::Status save_error_;
+  NodeRecord node_;
 
   mutable base::Mutex mutex_;
   std::map<data::TableId, TableRecord> records_ ABSL_GUARDED_BY(mutex_);

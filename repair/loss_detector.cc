@@ -68,6 +68,7 @@ base::Task<absl::Status> LossDetector::Load(bool assume_loss) {
   for (const auto& [shards, marks] : by_shards)
     if (marks.size() == shards) mark_ = std::max(mark_, std::ranges::min(marks));
   unsent_from_ = mark_;
+  ledger_.NoteMark(mark_);
   if (assume_loss) loss_ = Loss();
 
   const auto body = co_await cluster::ReadSealed(context_.fs, PeersFile(context_));
@@ -171,6 +172,7 @@ base::Task<absl::Status> LossDetector::WriteMark() {
   for (const absl::Status& written : co_await base::WhenAll(std::move(writes)))
     if (!written.ok()) co_return written;
   mark_ = mark;
+  ledger_.NoteMark(mark);
   co_return absl::OkStatus();
 }
 
@@ -187,14 +189,17 @@ base::Task<absl::Status> LossDetector::OpenGaps() {
   for (const auto& table : state->schema().tables()) {
     const Care care = CareOf(*state, *table);
     if (care == Care::kNone) continue;
-    const TableRecord record = ledger_.Get(table->id);
-    Gap gap{.tokens = SharedTokens(*ledger_.Groups(*state, table->keyspace), context_.self),
-            .complete_before_seconds = kept_seconds,
-            .wants_snapshot = care == Care::kFull};
+    const Gap gap{
+        .tokens = SharedTokens(*ledger_.Groups(*state, table->keyspace), context_.self),
+        .complete_before_seconds = kNever,
+        .lost_until_seconds = loss_->remembered == 0 ? kUnlimited : loss_->remembered / 1'000'000,
+        .copy_mark = loss_->kept_until};
     if (care == Care::kFull) {
-      // What repair wrote after the last mark may be lost too, and it can be of any age.
-      gap.complete_before_seconds =
-          record.pushed_micros <= loss_->kept_until ? ledger_.HorizonOf(kept_seconds) : kNever;
+      if (loss_->remembered == 0) {
+        ledger_.Change(table->id, [this](TableRecord& record) {
+          replica::AddArrival(UnknownArrivals(context_.clock.WallSeconds()), &record.arrivals);
+        });
+      }
       TokenSet sole;
       const auto groups = ledger_.Groups(*state, table->keyspace);
       for (const Group& group : *groups)

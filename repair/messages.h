@@ -1,7 +1,6 @@
 // The steps of a repair session, as the bodies of the verb kRepair (format level 6).
 //
 //   kBegin    tokens              -> tokens to compare, gaps, clock, horizons, size of the table
-//   kDiscard  tokens, cut-off     ->                      drops a copy that is too old to be merged
 //   kScan     tokens, after, end  -> end, count, checksum reads the next page
 //   kTrim     end                 -> the same             another replica's page ended earlier
 //   kSketch   cells               -> sketch
@@ -11,6 +10,9 @@
 //   kAbort                        ->
 //
 //   kRun      tokens              -> the tokens that are left, totals
+//
+// In a healing pass, the replies to kBegin and kScan also have the replica's standing (stale.h).
+// Only release 41cbcee sends kDiscard, which is refused.
 //
 // kRun is no part of a session. It asks a replica to run one for a node that does not hold the tokens.
 //
@@ -79,7 +81,8 @@ struct Step {
   PageEnd end = {};
   int64_t began_seconds = 0;
   int64_t cut_off_seconds = 0;
-  // kScan: bytes to read. kSketch: cells. kCommit: 1 if the horizon advances.
+  // kScan: bytes to read. kSketch: cells. kPush: 1 if it drops stale values.
+  // kCommit: 1 if the horizon advances.
   uint64_t amount = 0;
   std::vector<uint64_t> hashes = {};
   std::string items = {};  // data::EncodePartitions
@@ -96,7 +99,7 @@ struct Reply {
   PageEnd end = {};
   uint64_t count = 0;
   uint64_t checksum = 0;     // kBegin: of the passes that the replica has seen. kScan: of the page.
-  std::string payload = {};  // A sketch, or items.
+  std::string payload = {};  // A sketch, items or a standing.
   Totals totals = {};
 };
 

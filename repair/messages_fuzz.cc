@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "repair/messages.h"
 #include "repair/sketch.h"
+#include "repair/stale.h"
 
 std::vector<std::string> FuzzSeeds() {
   namespace repair = tholos::repair;
@@ -26,6 +27,13 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
     THOLOS_CHECK(repair::DecodeStep(repair::Encode(*step)).ok());
   if (const auto reply = repair::DecodeReply(bytes); reply.ok())
     THOLOS_CHECK(repair::DecodeReply(repair::Encode(*reply)).ok());
+  if (const auto standing = repair::DecodeStanding(bytes); standing.ok())
+    THOLOS_CHECK(repair::DecodeStanding(repair::Encode(*standing)).ok());
+  for (const uint32_t version : {1U, repair::kLedgerVersion}) {
+    if (const auto records = repair::DecodeRecords(bytes, version))
+      THOLOS_CHECK(repair::DecodeRecords(repair::EncodeRecords(*records), repair::kLedgerVersion)
+                       .has_value());
+  }
   const std::vector<uint64_t> own = {1, 2, 3};
   (void)repair::DifferenceOf(own, bytes, size / repair::kSketchCellBytes);
   (void)repair::DifferenceOf(own, bytes, 0);

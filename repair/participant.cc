@@ -6,10 +6,12 @@
 #include <vector>
 
 #include "base/async/when_all.h"
+#include "base/check.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
 #include "data/codec.h"
 #include "repair/sketch.h"
+#include "repair/stale.h"
 #include "storage/upkeep.h"
 
 namespace tholos::repair {
@@ -21,6 +23,7 @@ constexpr absl::Duration kSessionIdleMax = absl::Seconds(30);
 // So many mutations share one sync of the commit log.
 constexpr size_t kMutationsAtOnce = 128;
 constexpr absl::Duration kApplyTime = absl::Seconds(15);
+constexpr absl::Duration kSnapshotKept = absl::Hours(7 * 24);
 
 // These run on a background loop.
 base::Task<void> PreparePage(Page* page, std::optional<int64_t> cut_off, PageEnd end,
@@ -149,6 +152,7 @@ Participant::Replied Participant::Begin(Step step) {
                                                          .used = context_.clock.Now()});
   THOLOS_CO_RETURN_IF_ERROR(CheckStillValid(*session));
   sessions_[step.session] = session;
+  THOLOS_CHECK(sessions_.size() <= kSessionsMax);
   recent_.push_back(step.session);
   if (recent_.size() > kRecentSessions) recent_.pop_front();
 
@@ -164,7 +168,8 @@ Participant::Replied Participant::Begin(Step step) {
                   .horizon_min_seconds = ledger_.HorizonOf(oldest),
                   .horizon_max_seconds = ledger_.HorizonOf(newest),
                   .bytes = bytes,
-                  .checksum = record.passes.Digest(step.tokens)};
+                  .checksum = record.passes.Digest(step.tokens),
+                  .payload = step.mode.heals ? Encode(StandingOf(record, step.tokens)) : ""};
 }
 
 Participant::Replied Participant::Handle(Step step) {
@@ -196,7 +201,7 @@ Participant::Replied Participant::Perform(SessionPtr session, Step step) {
   base::Loop& background = context_.executor.background();
   switch (step.kind) {
     case Step::Kind::kDiscard:
-      co_return co_await Discard(session, std::move(step));
+      co_return absl::AbortedError("a replica of a newer release restores these tokens itself");
     case Step::Kind::kScan:
       co_return co_await Scan(session, std::move(step));
     case Step::Kind::kTrim:
@@ -223,39 +228,19 @@ Page Participant::TakePage(uint64_t session) {
   return found == sessions_.end() ? Page() : std::exchange(found->second->page, {});
 }
 
-// This node may lack tombstones that the others have purged. Its rows cannot be told from rows that the
-// others have missed, so it gives up its copy.
-Participant::Replied Participant::Discard(SessionPtr session, Step step) {
-  const data::TableId table = session->begin.table;
-  const Gap gap = ledger_.Get(table).gap;
-  const TokenSet tokens = replica::Minus(
-      replica::Common(replica::Common(gap.tokens, step.tokens), session->begin.tokens),
-      replica::Union(gap.discarded, gap.filled));
-  if (tokens.empty() || gap.complete_before_seconds >= step.cut_off_seconds) co_return Reply();
-  const auto stats = co_await context_.engine->Stats(table);
+base::Task<absl::Status> Participant::TakeSnapshotOnce(data::TableId table) {
   const auto schema = context_.cluster.Get()->schema().FindTable(table);
-  if (gap.wants_snapshot && schema != nullptr && stats.ok() &&
-      stats->sstables + stats->memtable_bytes > 0) {
-    const std::string name = base::StrCat("before-repair-", context_.clock.WallSeconds());
-    THOLOS_CO_RETURN_IF_ERROR((co_await context_.engine->Snapshot(table, name)).status());
-    ledger_.Change(table, [](TableRecord& record) { record.gap.wants_snapshot = false; });
-    context_.log.Warning("repair",
-                         base::StrCat("this node's copy of ", schema->QualifiedName(),
-                                      " may lack tombstones that the other replicas have purged, "
-                                      "and is fetched anew. Its old files are in the snapshot ",
-                                      name));
-  }
-  THOLOS_CO_RETURN_IF_ERROR(CheckStillValid(*session));
-  std::vector<data::TokenRange> ranges;
-  for (const sstable::TokenInterval& interval : tokens)
-    ranges.push_back(sstable::RangeOf(interval));
-  THOLOS_CO_RETURN_IF_ERROR(co_await context_.engine->DropRanges(table, std::move(ranges)));
-  ledger_.Change(table, [&](TableRecord& record) {
-    record.gap.quiet = context_.clock.Now() + context_.options.request_time_max;
-    if (record.gap.version == session->gap_version)
-      record.gap.discarded = replica::Union(record.gap.discarded, tokens);
-  });
-  co_return Reply();
+  if (schema == nullptr || ledger_.Get(table).gap.has_snapshot) co_return absl::OkStatus();
+  const std::string name = base::StrCat("before-repair-", context_.clock.WallSeconds());
+  const absl::Status taken = co_await context_.snapshot(table, name, kSnapshotKept);
+  if (!taken.ok()) co_return absl::IsAlreadyExists(taken) ? absl::OkStatus() : taken;
+  ledger_.Change(table, [](TableRecord& record) { record.gap.has_snapshot = true; });
+  context_.log.Warning(
+      "repair",
+      base::StrCat("this node has lost the tombstones of deleted rows of ", schema->QualifiedName(),
+                   ", and deletes these rows again. The snapshot ", name,
+                   " keeps them for seven days"));
+  co_return absl::OkStatus();
 }
 
 Participant::Replied Participant::Scan(SessionPtr session, Step step) {
@@ -285,7 +270,11 @@ Participant::Replied Participant::Scan(SessionPtr session, Step step) {
   read_bytes_.Add(bytes);
   co_await base::RunOn(context_.executor.background(),
                        PreparePage(&page, step.cut_off_seconds, step.end, step.session));
-  co_return SummaryOf(page, bytes);
+  Reply reply = SummaryOf(page, bytes);
+  // An arrival is recorded before it is readable, so this has all that the page has.
+  if (session->begin.mode.heals && context_.state.has_gaps())
+    reply.payload = Encode(StandingOf(ledger_.Get(session->begin.table), session->begin.tokens));
+  co_return reply;
 }
 
 // These writes are not marked: the session gives the same rows to every replica.
@@ -293,6 +282,7 @@ Participant::Replied Participant::Push(SessionPtr session, Step step) {
   const data::TableId table = session->begin.table;
   THOLOS_CO_ASSIGN_OR_RETURN(std::vector<data::Partition> updates,
                              data::DecodePartitions(step.items));
+  if (step.amount != 0) THOLOS_CO_RETURN_IF_ERROR(co_await TakeSnapshotOnce(table));
   for (size_t next = 0; next < updates.size();) {
     THOLOS_CO_RETURN_IF_ERROR(CheckStillValid(*session));
     std::vector<std::string> mutations;
@@ -305,8 +295,6 @@ Participant::Replied Participant::Push(SessionPtr session, Step step) {
           context_.engine->Apply(std::move(mutation), context_.clock.Now() + kApplyTime));
     const std::vector<absl::Status> written = co_await base::WhenAll(std::move(writes));
     context_.state.NoteWrite();
-    ledger_.Change(
-        table, [this](TableRecord& record) { record.pushed_micros = context_.clock.WallMicros(); });
     for (const absl::Status& status : written)
       if (!status.ok()) co_return status;
   }
@@ -321,9 +309,12 @@ Participant::Replied Participant::Commit(SessionPtr session, Step step) {
   bool healed = false;
   TokenSet lost;
   ledger_.Change(session->begin.table, [&](TableRecord& record) {
+    THOLOS_CHECK(record.gap.version == session->gap_version) << "a loss ends the session";
+    THOLOS_CHECK(session->begin.mode.heals || replica::Common(record.gap.tokens, tokens).empty())
+        << "only a healing pass covers a gap";
     if (advances) record.passes.Set(tokens, step.began_seconds);
     if (record.gap.tokens.empty()) return;
-    lost = replica::Common(step.tokens, replica::Minus(record.gap.tokens, record.gap.filled));
+    lost = replica::Common(step.tokens, record.gap.Unfilled());
     record.unrecoverable = replica::Union(record.unrecoverable, lost);
     record.gap.filled = replica::Union(record.gap.filled, tokens);
     if (session->began < record.gap.quiet) return;
@@ -333,13 +324,13 @@ Participant::Replied Participant::Commit(SessionPtr session, Step step) {
   const auto schema = context_.cluster.Get()->schema().FindTable(session->begin.table);
   if (!lost.empty()) {
     context_.log.Error(
-        "repair", base::StrCat("all replicas of ", schema->QualifiedName(),
+        "repair", base::StrCat("too many replicas of ", schema->QualifiedName(),
                                " have lost data in the token ranges ",
                                replica::DescribeTokens(lost, 100), ". Rows may be missing there"));
   }
   if (healed)
     context_.log.Info("repair", schema->QualifiedName() + " is complete again on this node");
-  // A full disk must not keep tombstones from being purged. The next commit saves this one too.
+  // A full disk must not keep tombstones from being purged. The failure is logged, and the scheduler retries.
   (co_await ledger_.Save()).IgnoreError();
   co_return Reply();
 }

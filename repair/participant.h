@@ -54,7 +54,7 @@ class Participant {
   absl::Status Admit(const Step& step);
   absl::Status CheckStillValid(const Session& session) const;
   Replied Perform(SessionPtr session, Step step);
-  Replied Discard(SessionPtr session, Step step);
+  base::Task<absl::Status> TakeSnapshotOnce(data::TableId table);
   Replied Scan(SessionPtr session, Step step);
   Replied Push(SessionPtr session, Step step);
   Replied Commit(SessionPtr session, Step step);

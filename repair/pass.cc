@@ -2,16 +2,19 @@
 
 #include <algorithm>
 #include <limits>
+#include <map>
 #include <optional>
 #include <utility>
 #include <vector>
 
 #include "absl/container/flat_hash_set.h"
 #include "base/async/when_all.h"
+#include "base/check.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
 #include "data/codec.h"
 #include "data/schema/tombstone_gc.h"
+#include "repair/plan.h"
 #include "repair/sketch.h"
 #include "replica/decisions.h"
 #include "rpc/verbs/repair.h"
@@ -22,10 +25,12 @@ namespace {
 constexpr absl::Duration kStepTime = absl::Seconds(20);
 constexpr absl::Duration kAbortTime = absl::Seconds(2);
 constexpr absl::Duration kRunTime = absl::Hours(1);
+// Automatic work must not wait that long for a replica that has died. A longer session still ends there.
+constexpr absl::Duration kAutomaticRunTime = absl::Seconds(45);
+// A restart costs a throttled pass no more than this.
+constexpr uint64_t kSessionSeconds = 8;
 constexpr size_t kIntervalsPerPage = 256;
 constexpr data::Token kLastToken = std::numeric_limits<data::Token>::max();
-
-using Hashes = std::vector<uint64_t>;
 
 // Joins intervals that have less than `share` of all tokens between them.
 TokenSet JoinNeighbours(const TokenSet& tokens, double share) {
@@ -40,36 +45,12 @@ TokenSet JoinNeighbours(const TokenSet& tokens, double share) {
   return joined;
 }
 
-struct Pushes {
-  std::vector<std::string> items;  // for each replica; empty: it lacks nothing
-  Totals totals;
-};
-
-// `differences[i]` has the hashes that only one of the initiator and replica i has. On a background loop.
-base::Task<Pushes> PlanPushes(Page page, std::vector<data::Partition> fetched,
-                              std::vector<Hashes> differences, PageEnd after, Step scan) {
-  Pushes pushes{.items = std::vector<std::string>(differences.size())};
-  if (!std::ranges::all_of(differences, &Hashes::empty)) {
-    const absl::flat_hash_set<uint64_t> own(page.hashes.begin(), page.hashes.end());
-    if (!fetched.empty()) {
-      page.Merge(std::move(fetched));
-      page.Hash(scan.session);
-    }
-    for (size_t i = 0; i < differences.size(); ++i) {
-      const std::vector<data::Partition> lacking = page.Select([&](uint64_t hash) {
-        return own.contains(hash) == std::ranges::binary_search(differences[i], hash);
-      });
-      pushes.totals.repaired += lacking.size();
-      if (!lacking.empty()) pushes.items[i] = data::EncodePartitions(lacking);
-    }
-  }
-  for (const data::Partition& partition : page.partitions) {
-    const auto rows = std::ranges::count_if(
-        partition.rows, [&scan](const data::Row& row) { return row.LiveAt(scan.began_seconds); });
-    pushes.totals.rows += static_cast<uint64_t>(rows);
-    if (rows > 0 && (!after.has_value() || after->key != partition.key)) ++pushes.totals.partitions;
-  }
-  co_return pushes;
+// These run on a background loop.
+base::Task<Plan> PlanAndEncode(Comparison comparison, std::vector<std::string>* items) {
+  Plan plan = PlanPushes(std::move(comparison));
+  for (const std::vector<data::Partition>& lacking : std::exchange(plan.lacking, {}))
+    items->push_back(lacking.empty() ? "" : data::EncodePartitions(lacking));
+  co_return plan;
 }
 
 base::Task<std::optional<Hashes>> Peel(const Page* page, std::string sketch, size_t cells) {
@@ -90,9 +71,12 @@ class Initiator::Pass {
         replicas_(std::move(replicas)),
         own_(static_cast<size_t>(std::ranges::find(replicas_, context_.self) - replicas_.begin())),
         begin_(std::move(begin)),
-        totals_(totals) {}
+        totals_(totals) {
+    THOLOS_CHECK(own_ < replicas_.size() && std::ranges::is_sorted(replicas_))
+        << "a replica initiates, and all sessions begin in one order";
+  }
 
-  base::Task<absl::Status> Run(bool advances) {
+  base::Task<absl::Status> Run(const Group& group, bool advances) {
     absl::Status status = co_await Begin();
     // A clock that is far behind would take the horizon back with it.
     if (status.ok() && owner_.ledger_.HorizonOf(latest_clock_) > began_seconds_) {
@@ -101,12 +85,11 @@ class Initiator::Pass {
         status = absl::FailedPreconditionError(
             "the clocks of the replicas differ by more than clock_skew_max");
     }
-    if (status.ok() && !begin_.mode.preview) status = co_await DiscardStaleCopies();
     if (status.ok()) status = co_await CompareAll();
     const bool commits = status.ok() && !begin_.mode.preview;
     if (commits) {
       status = (co_await AskAll({.kind = Step::Kind::kCommit,
-                                 .tokens = unrecoverable_,
+                                 .tokens = Unrecoverable(group),
                                  .began_seconds = began_seconds_,
                                  .amount = advances ? 1U : 0U}))
                    .status();
@@ -149,20 +132,24 @@ class Initiator::Pass {
       THOLOS_CO_ASSIGN_OR_RETURN(Reply reply, co_await Ask(asked_++, begin_));
       began_seconds_ = std::min(began_seconds_, reply.now_seconds);
       latest_clock_ = std::max(latest_clock_, reply.now_seconds);
+      THOLOS_CO_ASSIGN_OR_RETURN(Standing standing, StandingIn(reply));
+      if (context_.is_unstreamed(replica, keyspace_)) standing.intact_since = {};
+      standings_.push_back(std::move(standing));
       begun_.push_back(std::move(reply));
     }
     co_return absl::OkStatus();
   }
 
-  // Returns the wall second before which the other replicas may have purged tombstones that replica i
-  // lacks. If they have seen other passes than it has, those may have brought it tombstones of any age.
-  int64_t PurgedBefore(size_t i) const {
-    if (care_ != Care::kFull) return latest_clock_ - absl::ToInt64Seconds(replica::kOpenMax);
-    const auto has_same_passes = [&](const Reply& other) {
-      return other.checksum == begun_[i].checksum;
-    };
-    if (!std::ranges::all_of(begun_, has_same_passes)) return std::numeric_limits<int64_t>::max();
-    return begun_[i].horizon_max_seconds;
+  // Release 41cbcee tells only its gaps and its horizons. Outside a healing pass no replica has a gap.
+  absl::StatusOr<Standing> StandingIn(const Reply& begun) const {
+    if (!begun.payload.empty()) return DecodeStanding(begun.payload);
+    // It records no arrivals, so nothing can be proven stale there.
+    if (!begun.gaps.empty() && !context_.state.has_gaps())
+      return absl::AbortedError("a replica of an older release restores these tokens itself");
+    Standing standing{.suspect = begun.gaps, .arrivals = {UnknownArrivals(kUnlimited)}};
+    standing.intact_since.Set(replica::Minus(begin_.tokens, begun.gaps),
+                              begun.horizon_min_seconds + context_.state.lag_seconds());
+    return standing;
   }
 
   // Tombstones from before this second are on all replicas or purged, and are not compared.
@@ -173,22 +160,55 @@ class Initiator::Pass {
                     began_seconds_ - grace_seconds_);
   }
 
-  // Where every replica has lost data, none has a better copy, and all are merged.
-  base::Task<absl::Status> DiscardStaleCopies() {
-    if (context_.faults.Has("stale_copy_merged")) co_return absl::OkStatus();
+  TokenSet IntactTokens() const {
     TokenSet intact;
-    for (size_t i = 0; i < begun_.size(); ++i) {
+    for (size_t i = 0; i < standings_.size(); ++i) {
       if (!context_.is_unstreamed(replicas_[i], keyspace_))
-        intact = replica::Union(intact, replica::Minus(begin_.tokens, begun_[i].gaps));
+        intact = replica::Union(intact, replica::Minus(begin_.tokens, standings_[i].suspect));
     }
-    if (care_ == Care::kFull) unrecoverable_ = replica::Minus(begin_.tokens, intact);
-    std::vector<std::optional<Step>> steps(replicas_.size());
-    for (size_t i = 0; i < steps.size(); ++i) {
-      if (begun_[i].gaps.empty()) continue;
-      steps[i] = {
-          .kind = Step::Kind::kDiscard, .tokens = intact, .cut_off_seconds = PurgedBefore(i)};
+    return intact;
+  }
+
+  // Rows may be lost where no replica is intact, and where a quorum has lost writes that no pass had spread.
+  TokenSet Unrecoverable(const Group& group) const {
+    if (care_ != Care::kFull || !begin_.mode.heals) return {};
+    const ring::ClusterState::Ptr state = context_.cluster.Get();
+    std::map<std::string, std::vector<TokenSet>> losses;  // by datacenter; "": in all of them
+    for (const ring::NodeId& node : group.replicas) {
+      const auto i = static_cast<size_t>(std::ranges::find(replicas_, node) - replicas_.begin());
+      TokenSet lost = begin_.tokens;
+      if (i < replicas_.size()) {
+        lost = standings_[i].suspect;
+        for (const Standing& other : standings_)
+          lost = replica::Minus(
+              lost, other.intact_since.Outside(lost, kNever, standings_[i].lost_until_seconds));
+      }
+      losses[""].push_back(lost);
+      if (const ring::NodeInfo* info = state->Find(node)) losses[info->datacenter].push_back(lost);
     }
-    co_return (co_await AskEach(std::move(steps))).status();
+    TokenSet tokens = replica::Minus(begin_.tokens, IntactTokens());
+    for (const auto& [datacenter, sets] : losses)
+      if (sets.size() > 1)
+        tokens = replica::Union(tokens, replica::InAtLeast(sets.size() / 2 + 1, sets));
+    return tokens;
+  }
+
+  std::optional<StaleRule> RuleForStaleValues() const {
+    if (std::ranges::all_of(standings_, &TokenSet::empty, &Standing::suspect) ||
+        context_.faults.Has("stale_copy_merged")) {
+      return std::nullopt;
+    }
+    const auto was_on_intact_replica = [this, intact = IntactTokens()](data::Token token,
+                                                                       data::Timestamp timestamp) {
+      if (!replica::Contains(intact, token)) return false;
+      // Paxos state has no passes. Its timestamps are ballots, and no proposer uses one of this age.
+      if (care_ != Care::kFull)
+        return replica::IsBefore(timestamp,
+                                 began_seconds_ - absl::ToInt64Seconds(replica::kOpenMax));
+      return context_.faults.Has("unshared_rows_dropped") ||
+             WasOnIntactReplica(standings_, context_.state.lag_seconds(), token, timestamp);
+    };
+    return StaleRule{was_on_intact_replica, began_seconds_, care_ == Care::kFull};
   }
 
   TokenSet TokensToCompare() const {
@@ -222,7 +242,7 @@ class Initiator::Pass {
     Step scan{.kind = Step::Kind::kScan,
               .session = begin_.session,
               .began_seconds = began_seconds_,
-              .cut_off_seconds = CutOff()};
+              .cut_off_seconds = std::max(CutOff(), kLongAgoSeconds + 1)};
     std::optional<absl::Duration> fastest_page;
     for (TokenSet left = TokensToCompare(); !left.empty();) {
       const base::MonotonicTime start = context_.clock.Now();
@@ -259,6 +279,10 @@ class Initiator::Pass {
 
     const PageEnd end = std::ranges::min(pages, EndsBefore, &Reply::end).end;
     for (size_t i = 0; i < pages.size(); ++i) {
+      if (!pages[i].payload.empty()) {
+        THOLOS_CO_ASSIGN_OR_RETURN(Standing now, DecodeStanding(pages[i].payload));
+        standings_[i].arrivals = std::move(now.arrivals);
+      }
       if (pages[i].end == end) continue;
       const uint64_t bytes = pages[i].bytes;
       THOLOS_CO_ASSIGN_OR_RETURN(pages[i],
@@ -314,14 +338,20 @@ class Initiator::Pass {
       std::ranges::move(items, std::back_inserter(fetched));
     }
 
-    Pushes pushes = co_await base::RunOn(
-        context_.executor.background(),
-        PlanPushes(std::move(page), std::move(fetched), std::move(differences), scan.after, scan));
-    *totals_ += pushes.totals;
+    Comparison comparison{
+        std::move(scan),     std::move(page), std::move(fetched), std::move(differences), {},
+        RuleForStaleValues()};
+    for (const Standing& standing : standings_) comparison.suspect.push_back(standing.suspect);
+    std::vector<std::string> items;
+    const Plan plan = co_await base::RunOn(context_.executor.background(),
+                                           PlanAndEncode(std::move(comparison), &items));
+    *totals_ += plan.totals;
     std::vector<std::optional<Step>> steps(replicas_.size());
     for (size_t i = 0; i < steps.size() && !begin_.mode.preview; ++i) {
-      if (pushes.items[i].empty() || (care_ != Care::kFull && begun_[i].gaps.empty())) continue;
-      steps[i] = {.kind = Step::Kind::kPush, .items = std::move(pushes.items[i])};
+      if (items[i].empty() || (care_ != Care::kFull && begun_[i].gaps.empty())) continue;
+      const bool drops = plan.drops && care_ == Care::kFull && !standings_[i].suspect.empty();
+      steps[i] = {
+          .kind = Step::Kind::kPush, .amount = drops ? 1U : 0U, .items = std::move(items[i])};
     }
     co_return (co_await AskEach(std::move(steps))).status();
   }
@@ -339,7 +369,7 @@ class Initiator::Pass {
   size_t asked_ = 0;  // So many replicas may have begun the session.
   uint64_t steps_ = 0;
   std::vector<Reply> begun_;
-  TokenSet unrecoverable_;  // No replica is intact there.
+  std::vector<Standing> standings_;
   // The earliest of the replicas' clocks. One that is ahead would put the horizon into the future.
   int64_t began_seconds_ = std::numeric_limits<int64_t>::max();
   int64_t latest_clock_ = kNever;
@@ -364,7 +394,9 @@ base::Task<absl::StatusOr<Reply>> Initiator::Ask(ring::NodeId node, Step step, T
   const ring::ClusterState::Ptr state = context_.cluster.Get();
   const ring::NodeInfo* const info = state->Find(node);
   if (info == nullptr) co_return absl::AbortedError("the ring has changed");
-  const absl::Duration time = step.kind == Step::Kind::kRun     ? kRunTime
+  const absl::Duration run_time =
+      step.mode.scheduled || step.mode.heals ? kAutomaticRunTime : kRunTime;
+  const absl::Duration time = step.kind == Step::Kind::kRun     ? run_time
                               : step.kind == Step::Kind::kAbort ? kAbortTime
                                                                 : kStepTime;
   std::string body = Encode(step);
@@ -431,14 +463,18 @@ base::Task<absl::Status> Initiator::RepairSome(data::TableId table, Mode mode, T
     *tokens = replica::Minus(*tokens, replica::Minus(begin.tokens, reply.tokens));
     co_return absl::OkStatus();
   }
-  begin.tokens = FirstTokens(begin.tokens, static_cast<double>(context_.options.session_bytes) /
-                                               static_cast<double>(table_bytes + 1));
+  uint64_t session_bytes = context_.options.session_bytes;
+  if (mode.bytes_per_second != 0)
+    session_bytes =
+        std::min(session_bytes / kSessionSeconds, mode.bytes_per_second) * kSessionSeconds;
+  begin.tokens = FirstTokens(
+      begin.tokens, static_cast<double>(session_bytes) / static_cast<double>(table_bytes + 1));
   const Care care = CareOf(*state, *schema);
   const bool all_take_part =
       replicas.size() == group->replicas.size() || context_.faults.Has("horizon_early");
   const bool advances = care == Care::kFull && !group->changing && all_take_part;
   Pass pass(*this, *schema, care, std::move(replicas), begin, totals);
-  const absl::Status status = co_await pass.Run(advances);
+  const absl::Status status = co_await pass.Run(*group, advances);
   if (status.ok()) {
     passes_.Add();
     *tokens = replica::Minus(*tokens, begin.tokens);

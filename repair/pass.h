@@ -1,13 +1,13 @@
 // A pass: one replica makes all replicas of some tokens equal.
 //
 //   1. Begin a session on each replica, in the order of their ids, so that of two initiators one wins.
-//   2. A replica whose copy is too old to be merged discards it.
-//   3. For each page of the tokens that are marked on some replica:
+//   2. For each page of the tokens that are marked on some replica:
 //        all scan it, and agree on its end
 //        equal checksums: go on
 //        sketches tell which items differ; the initiator fetches those that it lacks
 //        it merges them, and pushes to each replica the items that it lacks
-//   4. Commit: the horizon advances to the time of step 1.
+//        a replica that has lost data also gets tombstones for its stale values (stale.h)
+//   3. Commit: the horizon advances to the time of step 1.
 //
 // Confined to shard 0.
 #pragma once

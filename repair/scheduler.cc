@@ -173,6 +173,7 @@ base::Task<void> Scheduler::Run(bool crashed) {
     if (context_.clock.Now() < next_report) continue;
     next_report = context_.clock.Now() + kReportInterval;
     Report();
+    (co_await ledger_.Save()).IgnoreError();  // It logs its failures.
     std::erase_if(resting_, [this](const auto& of) { return of.second < context_.clock.Now(); });
   }
 }

@@ -34,7 +34,7 @@ std::string Scrubber::LossOf(const data::TableId& table) const {
   if (found != losses_.end()) return found->second;
   const TokenSet lost = ledger_.Get(table).unrecoverable;
   if (lost.empty()) return "";
-  return "rows may be lost: no intact replica had the token ranges " +
+  return "rows may be lost: too few intact replicas had the token ranges " +
          replica::DescribeTokens(lost);
 }
 
@@ -60,10 +60,11 @@ base::Task<absl::StatusOr<Finding>> Scrubber::Handle(data::TableId table, storag
   // No pass may close the gap before the file has lost its tokens.
   const auto held = ledger_.held.insert(table);
   if (CareOf(*state, *schema) != Care::kNone && !context_.faults.Has("damage_forgotten")) {
+    const bool has_unrepaired = !context_.state.MarksOf(table)->Peek(finding.lost).empty();
     ledger_.OpenGap(table,
                     {.tokens = replica::Common(finding.lost, SharedTokens(*groups, context_.self)),
                      .complete_before_seconds = std::max(kNever, damage.oldest_tombstone_seconds),
-                     .wants_snapshot = damage.oldest_tombstone_seconds < kNever});
+                     .lost_until_seconds = has_unrepaired ? kUnlimited : kNever});
   }
   absl::Status status = co_await ledger_.Save();
   if (status.ok())

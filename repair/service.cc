@@ -1,5 +1,6 @@
 #include "repair/service.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "base/status_macros.h"
@@ -7,6 +8,11 @@
 #include "rpc/verbs/repair.h"
 
 namespace tholos::repair {
+namespace {
+
+constexpr int64_t kAdoptionSeconds = 5;
+
+}  // namespace
 
 Service::Service(std::unique_ptr<Context> context)
     : context_(std::move(context)),
@@ -17,6 +23,16 @@ Service::Service(std::unique_ptr<Context> context)
       jobs_(*context_, ledger_, initiator_, scope_),
       scrubber_(*context_, ledger_) {}
 
+base::Task<absl::Status> Service::Load() {
+  context_->state.Start(context_->clock.WallSeconds(), -ledger_.HorizonOf(0),
+                        [this](data::TableId table, replica::Arrival arrival) {
+                          return base::RunOn(context_->executor.shard(0),
+                                             ledger_.RecordArrival(table, arrival));
+                        });
+  THOLOS_CO_ASSIGN_OR_RETURN(ledger_intact_, co_await ledger_.Load());
+  co_return absl::OkStatus();
+}
+
 base::Task<absl::Status> Service::Open(storage::Engine& engine, replica::CatchUp catch_up) {
   context_->engine = &engine;
   storage::UpkeepOf(engine).OnAdoption(
@@ -24,10 +40,16 @@ base::Task<absl::Status> Service::Open(storage::Engine& engine, replica::CatchUp
         context_->state.MarksOf(table)->Add({tokens});
         context_->state.NoteWrite();
       });
-  THOLOS_CO_ASSIGN_OR_RETURN(const Ledger::Loaded loaded, co_await ledger_.Load());
-  crashed_ = !loaded.stopped_cleanly;
+  storage::UpkeepOf(engine).BeforeAdoption([this](data::TableId table, storage::IncomingFile file) {
+    // A pass that begins before the file is readable does not see it.
+    const int64_t soon = context_->clock.WallSeconds() + kAdoptionSeconds;
+    return ledger_.RecordArrival(table, {file.tokens, file.oldest, file.newest,
+                                         std::max(soon, context_->state.LatestPass(table))});
+  });
+  THOLOS_CO_ASSIGN_OR_RETURN(const bool stopped_cleanly, co_await ledger_.LoadMarks());
+  crashed_ = !stopped_cleanly;
   detector_ = std::make_unique<LossDetector>(*context_, ledger_, std::move(catch_up));
-  THOLOS_CO_RETURN_IF_ERROR(co_await detector_->Load(loaded.damaged));
+  THOLOS_CO_RETURN_IF_ERROR(co_await detector_->Load(!ledger_intact_));
   context_->transport.Handle(rpc::kRepairVerb, [this](rpc::Incoming message) {
     return initiator_.Answer(std::move(message));
   });

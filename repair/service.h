@@ -4,9 +4,9 @@
 //   ledger.h          the horizon and the gaps         pass.h, participant.h   one session, both sides
 //   scheduler.h       what is repaired when            page.h, sketch.h        hashes and differences
 //   jobs.h            the operator's repairs           loss_detector.h         rolled-back directories
-//                                                      scrubber.h              damaged files
+//   stale.h           what a restored node drops       scrubber.h              damaged files
 //
-// Order in a node: construct, open the engine with horizon(), Open, start the transport, Start. To stop:
+// Order in a node: construct, Load, open the engine with horizon(), Open, start the transport, Start. To stop:
 // BeginStop, stop the transport, StopWork, stop the coordinator, Close, stop the engine.
 //
 // Confined to shard 0, except for horizon() and state().
@@ -46,7 +46,8 @@ class Service {
   const storage::ReconciledHorizon& horizon() const { return ledger_; }
   replica::RepairState& state() { return context_->state; }
 
-  // Loads the files, and registers the verbs.
+  base::Task<absl::Status> Load();
+  // Loads the marks, and registers the verbs.
   base::Task<absl::Status> Open(storage::Engine& engine, replica::CatchUp catch_up);
   // Returns when the node knows whether it has lost data. `needs` outlives StopWork.
   base::Task<void> Start(coordinator::RepairNeeds& needs);
@@ -78,6 +79,7 @@ class Service {
   Jobs jobs_;
   Scrubber scrubber_;
   std::unique_ptr<LossDetector> detector_;
+  bool ledger_intact_ = true;
   bool crashed_ = false;
   bool opened_ = false;
 };

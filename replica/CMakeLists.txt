@@ -1,6 +1,7 @@
 tholos_module(replica
   SOURCES
     acceptor.cc
+    backdated.cc
     decisions.cc
     digest.cc
     expiry_faults.cc

@@ -4,6 +4,7 @@
 #include <bit>
 #include <utility>
 
+#include "base/check.h"
 #include "base/strings.h"
 
 namespace tholos::replica {
@@ -62,7 +63,10 @@ TokenSet WriteMarks::Take(const TokenSet& within) {
 std::shared_ptr<WriteMarks> RepairState::MarksOf(const data::TableId& table) {
   const base::MutexLock lock(&mutex_);
   std::shared_ptr<WriteMarks>& marks = marks_[table];
-  if (marks == nullptr) marks = std::make_shared<WriteMarks>();
+  if (marks == nullptr) {
+    marks = std::make_shared<WriteMarks>();
+    marks->floor_seconds = PassOrStart(table) - lag_seconds_;
+  }
   return marks;
 }
 
@@ -76,12 +80,43 @@ void RepairState::NotePass(const data::TableId& table, int64_t seconds) {
   const base::MutexLock lock(&mutex_);
   int64_t& latest = passes_[table];
   latest = std::max(latest, seconds);
+  if (const auto marks = marks_.find(table); marks != marks_.end())
+    marks->second->floor_seconds = PassOrStart(table) - lag_seconds_;
+}
+
+int64_t RepairState::PassOrStart(const data::TableId& table) const {
+  const auto pass = passes_.find(table);
+  return pass == passes_.end() ? started_seconds_ : std::max(started_seconds_, pass->second);
+}
+
+void RepairState::Start(int64_t now_seconds, int64_t lag_seconds, Record record) {
+  const base::MutexLock lock(&mutex_);
+  THOLOS_CHECK(marks_.empty()) << "a write came before the start";
+  started_seconds_ = now_seconds;
+  lag_seconds_ = lag_seconds;
+  record_ = std::move(record);
+}
+
+base::Task<absl::Status> RepairState::RecordArrival(data::TableId table, Arrival arrival) {
+  {
+    const base::MutexLock lock(&mutex_);
+    arrival.after_seconds = PassOrStart(table);
+    if (std::ranges::any_of(recorded_[table],
+                            [&](const auto& each) { return each.Covers(arrival); }))
+      return base::Task<absl::Status>::Ready(absl::OkStatus());
+  }
+  return record_(table, arrival);
+}
+
+void RepairState::SetRecorded(const data::TableId& table, Arrivals arrivals) {
+  const base::MutexLock lock(&mutex_);
+  recorded_[table] = std::move(arrivals);
 }
 
 int64_t RepairState::LatestPass(const data::TableId& table) const {
   const base::MutexLock lock(&mutex_);
   const auto found = passes_.find(table);
-  return found == passes_.end() ? std::numeric_limits<int64_t>::min() : found->second;
+  return found == passes_.end() ? 0 : found->second;
 }
 
 void RepairState::UpdateHasGaps() { has_gaps_ = unverified_ || !gaps_.empty(); }
@@ -115,30 +150,9 @@ void RepairState::KeepOnlyTablesOf(const data::Schema& schema) {
   const auto is_gone = [&schema](const auto& of) { return schema.FindTable(of.first) == nullptr; };
   std::erase_if(marks_, is_gone);
   std::erase_if(passes_, is_gone);
+  std::erase_if(recorded_, is_gone);
   std::erase_if(gaps_, is_gone);
   UpdateHasGaps();
-}
-
-bool RenewDeletions(int64_t before_seconds, int64_t now_seconds, data::Partition* update) {
-  bool renewed = false;
-  const auto renew = [&](bool is_deletion, int64_t* seconds) {
-    if (!is_deletion || *seconds >= std::min(before_seconds, now_seconds)) return;
-    *seconds = now_seconds;
-    renewed = true;
-  };
-  const auto renew_row = [&](data::Row* row) {
-    renew(!row->deletion.live(), &row->deletion.local_seconds);
-    for (data::ComplexDeletion& each : row->complex_deletions)
-      renew(true, &each.deletion.local_seconds);
-    for (data::Cell& cell : row->cells)
-      renew(cell.tombstone && !cell.expiring(), &cell.local_seconds);
-  };
-  renew(!update->deletion.live(), &update->deletion.local_seconds);
-  for (data::RangeTombstone& range : update->range_tombstones)
-    renew(true, &range.deletion.local_seconds);
-  if (update->static_row.has_value()) renew_row(&*update->static_row);
-  for (data::Row& row : update->rows) renew_row(&row);
-  return renewed;
 }
 
 }  // namespace tholos::replica

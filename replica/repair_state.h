@@ -4,6 +4,7 @@
 //           tokens, so a pass costs in proportion to what was written since the last one.
 //   gaps    Repair names the tokens in which this node has lost data. The replica serves no reads, Paxos
 //           rounds, counter increments or streams there until repair has filled them.
+//   passes  Repair tells when they begin. The replica has it record writes that look older (backdated.h).
 //
 // Everything here is thread-safe and in memory. Repair stores it (repair/ledger.h).
 #pragma once
@@ -11,14 +12,17 @@
 #include <array>
 #include <atomic>
 #include <cstdint>
+#include <functional>
 #include <limits>
 #include <map>
 #include <memory>
 #include <optional>
 
 #include "absl/status/status.h"
+#include "base/async/task.h"
 #include "base/mutex.h"
 #include "data/partition.h"
+#include "replica/backdated.h"
 #include "replica/token_set.h"
 
 namespace tholos::replica {
@@ -39,6 +43,9 @@ class WriteMarks {
   TokenSet Peek(const TokenSet& within) const;
   // The same, and it clears the buckets that lie wholly in `within`.
   TokenSet Take(const TokenSet& within);
+
+  // A write with a time from before this wall second is backdated. RepairState sets it.
+  std::atomic<int64_t> floor_seconds = 0;
 
  private:
   static constexpr int kBits = 17;
@@ -66,6 +73,15 @@ class RepairState {
   void NotePass(const data::TableId& table, int64_t seconds);
   int64_t LatestPass(const data::TableId& table) const;
 
+  // Before the first write. A pass proves nothing about the `lag_seconds` before it. A rolled-back node
+  // does not know its latest passes, so its start counts like one. `record` makes an arrival durable.
+  using Record = std::function<base::Task<absl::Status>(data::TableId, Arrival)>;
+  void Start(int64_t now_seconds, int64_t lag_seconds, Record record);
+  int64_t lag_seconds() const { return lag_seconds_; }
+  // Returns when a durable entry covers the arrival, whose time it sets.
+  base::Task<absl::Status> RecordArrival(data::TableId table, Arrival arrival);
+  void SetRecorded(const data::TableId& table, Arrivals arrivals);
+
   // Until the node has asked its peers whether it has lost data, every table counts as a gap.
   void SetUnverified(bool unverified);
   void SetGap(const data::TableId& table, TokenSet tokens);
@@ -77,19 +93,19 @@ class RepairState {
 
  private:
   void UpdateHasGaps() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  int64_t PassOrStart(const data::TableId& table) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
+  int64_t lag_seconds_ = 0;
+  Record record_;
   std::atomic<bool> written_ = false;
   std::atomic<bool> has_gaps_ = false;
   mutable base::Mutex mutex_;
   bool unverified_ ABSL_GUARDED_BY(mutex_) = false;
   std::map<data::TableId, std::shared_ptr<WriteMarks>> marks_ ABSL_GUARDED_BY(mutex_);
   std::map<data::TableId, int64_t> passes_ ABSL_GUARDED_BY(mutex_);
+  int64_t started_seconds_ ABSL_GUARDED_BY(mutex_) = 0;
+  std::map<data::TableId, Arrivals> recorded_ ABSL_GUARDED_BY(mutex_);
   std::map<data::TableId, TokenSet> gaps_ ABSL_GUARDED_BY(mutex_);
 };
-
-// A deletion from a hint or a batchlog may be older than the latest pass, which has not seen it. It would
-// count as repaired, and could be purged before any other replica has it. This gives the deletions that
-// were made before `before_seconds` the time `now_seconds`. Their timestamps stay. False: there are none.
-bool RenewDeletions(int64_t before_seconds, int64_t now_seconds, data::Partition* update);
 
 }  // namespace tholos::replica

@@ -64,8 +64,7 @@ base::Task<absl::Status> Replica::CheckClosedTable(data::TableId table, base::De
   co_return CheckGeneration(*Here().state.Get(), table);
 }
 
-void Replica::MarkForRepair(const data::TableId& table, data::Token token) {
-  if (deps_.repair == nullptr) return;
+WriteMarks& Replica::MarksOf(const data::TableId& table) {
   Shard& here = Here();
   if (const uint64_t epoch = here.state.Get()->epoch(); epoch != here.marks_epoch) {
     here.marks.clear();
@@ -73,7 +72,12 @@ void Replica::MarkForRepair(const data::TableId& table, data::Token token) {
   }
   std::shared_ptr<WriteMarks>& marks = here.marks[table];
   if (marks == nullptr) marks = deps_.repair->MarksOf(table);
-  marks->Add(token);
+  return *marks;
+}
+
+void Replica::MarkForRepair(const data::TableId& table, data::Token token) {
+  if (deps_.repair == nullptr) return;
+  MarksOf(table).Add(token);
   deps_.repair->NoteWrite();
 }
 
@@ -84,26 +88,57 @@ absl::Status Replica::CheckComplete(const data::TableId& table,
 }
 
 // A pass that begins while the write is on its way to the memtable may miss it, so this repeats.
-base::Task<absl::Status> Replica::ApplyRenewed(const Write& write, base::Deadline deadline) {
+base::Task<absl::Status> Replica::ApplyRenewed(const Write& write, Request request) {
   for (std::optional<int64_t> checked;;) {
     const int64_t pass = deps_.repair->LatestPass(write.table);
     if (checked == pass) co_return absl::OkStatus();
     THOLOS_CO_ASSIGN_OR_RETURN(data::Mutation mutation, data::DecodeMutation(write.mutation()));
-    const bool renewed = RenewDeletions(pass, deps_.clock.WallSeconds(), &mutation.update);
+    const auto arrival = ArrivalOf(mutation.update, MarksOf(write.table).floor_seconds);
+    if (arrival.has_value() && !options_.faults.Has("arrivals_forgotten"))
+      THOLOS_CO_RETURN_IF_ERROR(co_await deps_.repair->RecordArrival(write.table, *arrival));
+    const bool renewed =
+        RenewDeletions(request.late ? pass : 0, deps_.clock.WallSeconds(), &mutation.update);
     if (!renewed && checked.has_value()) co_return absl::OkStatus();
     std::string encoded = renewed ? data::EncodeMutation(mutation) : std::string(write.mutation());
-    THOLOS_CO_RETURN_IF_ERROR(co_await Access(deps_.engine.Apply(std::move(encoded), deadline),
-                                              write.table, deadline, write.token));
+    // The ring may have changed while the arrival was recorded.
+    if (!checked.has_value() && arrival.has_value())
+      THOLOS_CO_RETURN_IF_ERROR(
+          co_await Pass(write.table, RangeOf(write.token), Use::kWrite, request));
+    THOLOS_CO_RETURN_IF_ERROR(
+        co_await Access(deps_.engine.Apply(std::move(encoded), request.deadline), write.table,
+                        request.deadline, write.token));
     checked = pass;
   }
+}
+
+base::Task<absl::Status> Replica::FinishApply(base::Task<absl::Status> applying, const Write& write,
+                                              Request request, int64_t oldest_seconds) {
+  absl::Status status = co_await std::move(applying);
+  if (!status.ok()) {
+    co_return co_await Access(base::Task<absl::Status>::Ready(std::move(status)), write.table,
+                              request.deadline, write.token);
+  }
+  WriteMarks& marks = MarksOf(write.table);
+  marks.Add(write.token);
+  deps_.repair->NoteWrite();
+  if (oldest_seconds >= marks.floor_seconds) co_return status;
+  // A refusal would tell the coordinator that nothing was applied.
+  status = co_await ApplyLater(write, request);
+  co_return status.ok() ? status : absl::InternalError(status.message());
 }
 
 // No coroutines: all that a node reads and writes goes through here.
 
 base::Task<absl::Status> Replica::Apply(const Write& write, Request request) {
   if (request.late || !PassesAtOnce(request)) return ApplyLater(write, request);
-  return Access(deps_.engine.ApplyKept(write.mutation(), request.deadline), write.table,
-                request.deadline, write.token);
+  if (deps_.repair == nullptr) {
+    return Access(deps_.engine.ApplyKept(write.mutation(), request.deadline), write.table,
+                  request.deadline);
+  }
+  const int64_t oldest = OldestSecondsOf(write.mutation());
+  if (oldest < MarksOf(write.table).floor_seconds) return ApplyLater(write, request);
+  return FinishApply(deps_.engine.ApplyKept(write.mutation(), request.deadline), write, request,
+                     oldest);
 }
 
 base::Task<absl::StatusOr<data::ReadResult>> Replica::Read(data::ReadCommand command,
@@ -164,8 +199,7 @@ base::Task<absl::Status> Replica::ApplyLater(const Write& write, Request request
     }
   }
   THOLOS_CO_RETURN_IF_ERROR(co_await Pass(write.table, RangeOf(write.token), Use::kWrite, request));
-  if (request.late && deps_.repair != nullptr)
-    co_return co_await ApplyRenewed(write, request.deadline);
+  if (deps_.repair != nullptr) co_return co_await ApplyRenewed(write, request);
   co_return co_await Access(deps_.engine.ApplyKept(write.mutation(), request.deadline), write.table,
                             request.deadline, write.token);
 }

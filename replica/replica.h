@@ -146,7 +146,11 @@ class Replica {
   base::Task<absl::Status> CheckClosedTable(data::TableId table, base::Deadline deadline);
 
   void MarkForRepair(const data::TableId& table, data::Token token);
-  base::Task<absl::Status> ApplyRenewed(const Write& write, base::Deadline deadline);
+  base::Task<absl::Status> ApplyRenewed(const Write& write, Request request);
+  // `oldest_seconds` is the earliest time in the write (backdated.h).
+  base::Task<absl::Status> FinishApply(base::Task<absl::Status> applying, const Write& write,
+                                       Request request, int64_t oldest_seconds);
+  WriteMarks& MarksOf(const data::TableId& table);
   base::Task<absl::Status> ApplyLater(const Write& write, Request request);
   base::Task<absl::StatusOr<data::ReadResult>> ReadLater(data::ReadCommand command,
                                                          Request request);

@@ -51,6 +51,19 @@ TokenSet Common(const TokenSet& a, const TokenSet& b) {
 
 TokenSet Minus(const TokenSet& a, const TokenSet& b) { return Common(a, ComplementOf(b)); }
 
+bool Contains(const TokenSet& tokens, data::Token token) {
+  const auto found = std::ranges::lower_bound(tokens, token, {}, &sstable::TokenInterval::last);
+  return found != tokens.end() && found->first <= token;
+}
+
+TokenSet InAtLeast(size_t count, const std::vector<TokenSet>& sets) {
+  std::vector<TokenSet> in(count + 1);
+  in[0] = {sstable::TokenInterval::All()};
+  for (const TokenSet& set : sets)
+    for (size_t n = count; n > 0; --n) in[n] = Union(in[n], Common(in[n - 1], set));
+  return in[count];
+}
+
 double ShareOf(const TokenSet& tokens) {
   double width = 0;
   for (const sstable::TokenInterval& interval : tokens) width += interval.width();

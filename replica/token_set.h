@@ -2,6 +2,7 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 #include "base/coding.h"
 #include "sstable/compaction/token_interval.h"
@@ -15,6 +16,9 @@ TokenSet Normalized(sstable::TokenIntervals intervals);
 TokenSet Union(const TokenSet& a, const TokenSet& b);
 TokenSet Common(const TokenSet& a, const TokenSet& b);
 TokenSet Minus(const TokenSet& a, const TokenSet& b);
+bool Contains(const TokenSet& tokens, data::Token token);
+// Returns the tokens that are in at least `count` of the sets.
+TokenSet InAtLeast(size_t count, const std::vector<TokenSet>& sets);
 // Returns the share of all tokens, from 0 to 1.
 double ShareOf(const TokenSet& tokens);
 

@@ -170,6 +170,13 @@ Task<absl::Status> ShardedEngine::AdoptLinked(FilesPtr files, data::TableId tabl
                                               std::vector<LiveTable> linked) {
   THOLOS_CO_RETURN_IF_ERROR(co_await TryOnEveryShard(
       [table, &linked](ShardEngine& shard) { return shard.BeginAdopt(table, linked); }));
+  if (before_adoption_ != nullptr) {
+    for (const std::vector<IncomingFile>& incoming : co_await OnEveryShard(
+             [table](ShardEngine& shard) { return shard.IncomingFiles(table); })) {
+      for (const IncomingFile& file : incoming)
+        THOLOS_CO_RETURN_IF_ERROR(co_await before_adoption_(table, file));
+    }
+  }
   co_return co_await files->InstallLinked(std::move(linked));
 }
 

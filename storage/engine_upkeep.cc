@@ -108,6 +108,23 @@ base::Task<absl::Status> ShardedEngine::SetAside(data::TableId table, Damage dam
   return base::RunOn(LoopOf(shard), shards_[shard]->SetAside(table, std::move(damage)));
 }
 
+base::Task<std::vector<IncomingFile>> ShardEngine::IncomingFiles(data::TableId id) {
+  const auto table = FindTable(id);
+  co_return table.ok() ? (*table)->IncomingFiles() : std::vector<IncomingFile>();
+}
+
+base::Task<Upkeep::FileNumbers> ShardedEngine::NewestFiles() {
+  FileNumbers numbers;
+  const FilesOfTables tables = files_;
+  for (const auto& [id, files] : tables) {
+    for (uint32_t shard = 0; shard < layout_.shards; ++shard) {
+      const TableFiles::Part part = co_await files->PartOf(shard);
+      if (!part.tables.empty()) numbers[id] = std::max(numbers[id], part.tables.back().generation);
+    }
+  }
+  co_return numbers;
+}
+
 base::Task<LogPosition> ShardEngine::EndOfLog() { co_return log_->next_position(); }
 
 base::Task<LogEnds> ShardedEngine::EndsOfLogs() {

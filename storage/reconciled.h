@@ -18,6 +18,9 @@ class ReconciledHorizon {
   // replicas.
   virtual int64_t ReconciledUpTo(const data::TableId& table, data::Token first,
                                  data::Token last) const = 0;
+  // Returns a wall second that has certainly passed, when the clock shows `wall_seconds`. Compaction
+  // expires and purges by it.
+  virtual int64_t TrustedSeconds(int64_t wall_seconds) const { return wall_seconds; }
 };
 
 }  // namespace tholos::storage

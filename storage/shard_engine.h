@@ -95,6 +95,7 @@ class ShardEngine final : public ReplaySink {
                                          const std::atomic<bool>* stop);
   base::Task<void> ForgetIncoming(data::TableId table, std::vector<uint64_t> generations);
   base::Task<absl::Status> BeginAdopt(data::TableId table, std::vector<LiveTable> tables);
+  base::Task<std::vector<IncomingFile>> IncomingFiles(data::TableId table);
   // Returns the tokens of what was adopted.
   base::Task<std::vector<sstable::TokenInterval>> EndAdopt(data::TableId table, bool adopted);
   // Dropping token ranges: when FreezeForDrop returns, all that came before `moment` is apart from

@@ -83,6 +83,8 @@ class ShardedEngine final : public Engine, public RangeSharing, public Upkeep, p
       data::TableId table, bool all_files, const std::atomic<bool>* stop) override;
   base::Task<absl::Status> SetAside(data::TableId table, Damage damage) override;
   void OnAdoption(AdoptionListener listener) override { on_adoption_ = std::move(listener); }
+  void BeforeAdoption(const AdoptionCheck& check) override { before_adoption_ = check; }
+  base::Task<FileNumbers> NewestFiles() override;
   base::Task<LogEnds> EndsOfLogs() override;
   base::Task<void> Stop() override;
 
@@ -204,6 +206,7 @@ class ShardedEngine final : public Engine, public RangeSharing, public Upkeep, p
   data::Schema::Ptr schema_;  // under maintenance_, as files_ is
   FilesOfTables files_;       // with those of dropped tables whose removal failed
   AdoptionListener on_adoption_;
+  AdoptionCheck before_adoption_;
   bool stopped_ = false;
   // Schema changes, truncation, snapshots and stopping, one at a time. All on shard 0.
   base::Semaphore maintenance_{1};

@@ -178,6 +178,7 @@ class Table : public std::enable_shared_from_this<Table> {
   base::Task<void> EndAdopt(bool adopted);
   // The tokens of the files between the two. They may overlap.
   std::vector<sstable::TokenInterval> IncomingTokens() const;
+  std::vector<IncomingFile> IncomingFiles() const;
 
   // Dropping token ranges, over all shards at once (table_ranges.cc).
   //

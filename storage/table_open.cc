@@ -171,6 +171,16 @@ std::vector<sstable::TokenInterval> Table::IncomingTokens() const {
   return tokens;
 }
 
+std::vector<IncomingFile> Table::IncomingFiles() const {
+  std::vector<IncomingFile> files;
+  for (const Part& part : incoming_) {
+    const sstable::TableMetadata& file = part.table->metadata();
+    files.push_back(
+        {sstable::ContentsOf(file), file.statistics.min_timestamp, file.statistics.max_timestamp});
+  }
+  return files;
+}
+
 Task<void> Table::EndAdopt(bool adopted) {
   std::vector<uint64_t> generations;
   if (adopted && !incoming_.empty()) {

@@ -11,6 +11,7 @@
 #include <cstdint>
 #include <functional>
 #include <limits>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -30,6 +31,13 @@ struct Damage {
   // No tombstone in the file is older than this wall second.
   int64_t oldest_tombstone_seconds = std::numeric_limits<int64_t>::min();
   std::string error;  // The first one. It names the file.
+};
+
+// The bounds of what a streamed or restored file holds.
+struct IncomingFile {
+  sstable::TokenInterval tokens;
+  data::Timestamp oldest = 0;
+  data::Timestamp newest = 0;
 };
 
 // Where the commit logs of all shards end. Every acknowledged write lies before these positions.
@@ -61,6 +69,14 @@ class Upkeep {
   // any are added.
   using AdoptionListener = std::function<void(const data::TableId&, sstable::TokenInterval)>;
   virtual void OnAdoption(AdoptionListener listener) = 0;
+
+  // `check` is awaited on shard 0 before such files are added, and an error keeps them out.
+  using AdoptionCheck = std::function<base::Task<absl::Status>(data::TableId, IncomingFile)>;
+  virtual void BeforeAdoption(const AdoptionCheck& /*check*/) {}
+
+  // Returns the highest SSTable number in the manifest of each table that has an SSTable. On shard 0.
+  using FileNumbers = std::map<data::TableId, uint64_t>;
+  virtual base::Task<FileNumbers> NewestFiles() { return base::Task<FileNumbers>::Ready({}); }
 
   // For log shipping (commitlog/shipping.h).
   virtual base::Task<LogEnds> EndsOfLogs() = 0;

@@ -1,0 +1,106 @@
+// What the ledger (ledger.h) holds, and its encoding. docs/internals/repair.md has the layout.
+#pragma once
+
+#include <cstdint>
+#include <iterator>
+#include <limits>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "base/time.h"
+#include "replica/backdated.h"
+#include "replica/token_set.h"
+#include "ring/cluster_state.h"
+
+namespace tholos::repair {
+
+using replica::TokenSet;
+
+inline constexpr int64_t kUnlimited = std::numeric_limits<int64_t>::max();
+// A wall second before all others, from which durations can still be subtracted.
+inline constexpr int64_t kNever = std::numeric_limits<int64_t>::min() / 2;
+
+// For each token, the wall second at which its latest completed pass began.
+class PassTimes {
+ public:
+  void Set(const TokenSet& tokens, int64_t seconds);
+  // Returns the smallest and the largest time of these tokens. Without tokens both are kNever.
+  std::pair<int64_t, int64_t> Span(const TokenSet& tokens) const;
+  int64_t At(data::Token token) const { return std::prev(steps.upper_bound(token))->second; }
+  // Returns those of `tokens` whose time is not in [from, to].
+  TokenSet Outside(const TokenSet& tokens, int64_t from, int64_t to) const;
+
+  // Is equal on two replicas that have seen the same passes over these tokens.
+  uint64_t Digest(const TokenSet& tokens) const;
+
+  // Each entry holds from its token up to the next one.
+  std::map<data::Token, int64_t> steps = {{data::kMinToken, kNever}};
+};
+
+void PutPassTimes(std::string* out, const PassTimes& times);
+PassTimes TakePassTimes(base::Reader* in);
+
+// Tokens in which this node has lost data.
+struct Gap {
+  TokenSet tokens;
+  // The node still has every tombstone from before this wall second.
+  int64_t complete_before_seconds = kUnlimited;
+  // All that was lost had arrived by this wall second.
+  int64_t lost_until_seconds = kNever;
+  // After a rollback, this is the progress mark of the copy. No pass has seen what arrived since.
+  int64_t copy_mark = kUnlimited;
+  bool has_snapshot = false;
+  TokenSet filled = {};  // A pass has compared these since the loss.
+
+  // These are not stored.
+  uint64_t version = 0;  // It grows with each new loss.
+  uint64_t epoch = 0;    // Before this epoch the node may not know the table or hold the tokens.
+  // A write or a Paxos round that this node acknowledged and lost may still be on its way to the other
+  // replicas. Only a pass that begins after this time sees all of them, and closes the gap.
+  base::MonotonicTime quiet = {};
+
+  TokenSet Unfilled() const { return replica::Minus(tokens, filled); }
+};
+
+struct TableRecord {
+  PassTimes passes;
+  PassTimes full_passes;  // These did not rely on marks.
+  Gap gap;
+  // Too many replicas have lost data here. It stays until the operator has taken note.
+  TokenSet unrecoverable;
+  replica::Arrivals arrivals;
+  uint64_t newest_file = 0;  // The table's manifest has listed an SSTable with this number.
+  int64_t scrubbed_seconds = kNever;
+};
+
+// A peer that may remember this node's progress, and has not answered since one of its starts.
+struct SilentWitness {
+  int64_t mark = 0;     // The node had this progress mark at that start.
+  bool needed = false;  // No other peer could vouch for that start.
+  friend bool operator==(const SilentWitness&, const SilentWitness&) = default;
+};
+
+struct NodeRecord {
+  int64_t mark = 0;  // The commit log had this progress mark before the ledger was saved.
+  // A node has crashed or was lost at this wall second, and its hints may be missing.
+  int64_t crash_seconds = kNever;
+  std::map<ring::NodeId, SilentWitness> silent;
+};
+
+struct Records {
+  NodeRecord node;
+  std::map<data::TableId, TableRecord> tables;
+};
+
+inline constexpr uint32_t kLedgerVersion = 2;
+std::string EncodeRecords(const Records& records);
+// Returns nothing if the bytes are malformed.
+std::optional<Records> DecodeRecords(std::string_view bytes, uint32_t version);
+
+// Anything may have arrived after the passes that began up to this wall second.
+replica::Arrival UnknownArrivals(int64_t after_seconds);
+
+}  // namespace tholos::repair

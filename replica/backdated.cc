@@ -1,0 +1,177 @@
+#include "replica/backdated.h"
+
+#include <algorithm>
+#include <limits>
+
+#include "absl/numeric/int128.h"
+#include "data/mutation_view.h"
+
+namespace tholos::replica {
+namespace {
+
+constexpr int64_t kMicrosPerSecond = 1'000'000;
+constexpr int64_t kEarliest = std::numeric_limits<int64_t>::min();
+constexpr int64_t kLatest = std::numeric_limits<int64_t>::max();
+constexpr data::Timestamp kYear2200 = 7'258'118'400 * kMicrosPerSecond;
+// A smaller lead is the usual difference between clocks. A larger one is a mistake, and its tombstone
+// would hide all writes for that long.
+constexpr int64_t kLeadSecondsMin = 3;
+constexpr int64_t kLeadSecondsMax = 86400;
+// So many arrivals between two sessions are recorded exactly.
+constexpr int kExactArrivals = 8;
+// Hints come in ascending order from each node. Their entry must not grow into older timestamps.
+constexpr int kExactLowerings = 16;
+
+int64_t SecondsOf(data::Timestamp timestamp) {
+  return timestamp >= kYear2200 ? kEarliest : timestamp / kMicrosPerSecond;
+}
+
+bool LeadsLocalTime(data::Timestamp timestamp, int64_t local_seconds) {
+  const int64_t seconds = timestamp / kMicrosPerSecond;
+  return local_seconds <= seconds - kLeadSecondsMin && local_seconds >= seconds - kLeadSecondsMax;
+}
+
+data::Timestamp Clamped(absl::int128 value) {
+  return static_cast<int64_t>(std::clamp<absl::int128>(value, kEarliest, kLatest));
+}
+
+absl::int128 DistanceOf(const Arrival& a, const Arrival& b) {
+  return absl::int128(std::max(a.oldest, b.oldest)) - std::min(a.newest, b.newest);
+}
+
+void Include(const Arrival& other, Arrival* into) {
+  into->tokens = {std::min(into->tokens.first, other.tokens.first),
+                  std::max(into->tokens.last, other.tokens.last)};
+  // Single writes scatter over all tokens, and files do not.
+  if (other.tokens.first == other.tokens.last) into->tokens = sstable::TokenInterval::All();
+  into->oldest = std::min(into->oldest, other.oldest);
+  into->newest = std::max(into->newest, other.newest);
+  into->after_seconds = std::max(into->after_seconds, other.after_seconds);
+  into->mark = std::max(into->mark, other.mark);
+}
+
+}  // namespace
+
+bool IsBefore(data::Timestamp timestamp, int64_t seconds) { return SecondsOf(timestamp) < seconds; }
+
+int64_t OldestSecondsOf(std::string_view mutation) {
+  const auto view = data::MutationView::Parse(mutation);
+  if (!view.ok()) return kLatest;  // The engine refuses it.
+  int64_t oldest = SecondsOf(view->min_timestamp());
+  const auto note = [&oldest](data::Timestamp newest, int64_t local_seconds) {
+    oldest = std::min({oldest, SecondsOf(newest),
+                       LeadsLocalTime(newest, local_seconds) ? kEarliest : local_seconds});
+  };
+  const auto note_row = [&note](const data::RowView& row) {
+    if (!row.empty) note(row.max_timestamp, row.min_local_seconds);
+  };
+  if (!view->deletion().live()) note(view->deletion().timestamp, view->deletion().local_seconds);
+  if (view->has_range_tombstones()) {
+    for (const data::RangeTombstone& range : view->range_tombstones())
+      note(range.deletion.timestamp, range.deletion.local_seconds);
+  }
+  if (const auto& row = view->static_row(); row.has_value()) note_row(*row);
+  view->ForEachRow(note_row);
+  return oldest;
+}
+
+bool RenewDeletions(int64_t before_seconds, int64_t now_seconds, data::Partition* update) {
+  bool renewed = false;
+  const auto renew = [&](data::Timestamp timestamp, int64_t* seconds) {
+    if (timestamp == data::kNoTimestamp) return;
+    const int64_t given = *seconds;
+    if (LeadsLocalTime(timestamp, given)) *seconds = timestamp / kMicrosPerSecond;
+    if (*seconds < std::min(before_seconds, now_seconds)) *seconds = now_seconds;
+    renewed |= *seconds != given;
+  };
+  const auto renew_row = [&](data::Row* row) {
+    renew(row->deletion.timestamp, &row->deletion.local_seconds);
+    for (data::ComplexDeletion& each : row->complex_deletions)
+      renew(each.deletion.timestamp, &each.deletion.local_seconds);
+    for (data::Cell& cell : row->cells)
+      if (cell.tombstone && !cell.expiring()) renew(cell.timestamp, &cell.local_seconds);
+  };
+  renew(update->deletion.timestamp, &update->deletion.local_seconds);
+  for (data::RangeTombstone& range : update->range_tombstones)
+    renew(range.deletion.timestamp, &range.deletion.local_seconds);
+  if (update->static_row.has_value()) renew_row(&*update->static_row);
+  for (data::Row& row : update->rows) renew_row(&row);
+  return renewed;
+}
+
+bool Arrival::Covers(const Arrival& other) const {
+  return tokens.Contains(other.tokens) && oldest <= other.oldest && other.newest <= newest &&
+         after_seconds >= other.after_seconds;
+}
+
+std::optional<Arrival> ArrivalOf(const data::Partition& update, int64_t before_seconds) {
+  Arrival arrival{{update.key.token, update.key.token}, kLatest, kEarliest};
+  const auto note = [&](data::Timestamp timestamp) {
+    if (!IsBefore(timestamp, before_seconds)) return;
+    arrival.oldest = std::min(arrival.oldest, timestamp);
+    arrival.newest = std::max(arrival.newest, timestamp);
+  };
+  const auto note_row = [&note](const data::Row& row) {
+    if (!row.liveness.empty()) note(row.liveness.timestamp);
+    for (const data::Cell& cell : row.cells)
+      if (!cell.tombstone) note(cell.timestamp);
+  };
+  if (update.static_row.has_value()) note_row(*update.static_row);
+  for (const data::Row& row : update.rows) note_row(row);
+  return arrival.oldest <= arrival.newest ? std::optional(arrival) : std::nullopt;
+}
+
+void AddArrival(const Arrival& arrival, Arrivals* arrivals) {
+  Arrival* nearest = nullptr;
+  int current = 0;
+  for (Arrival& each : *arrivals) {
+    if (each.after_seconds != arrival.after_seconds) continue;
+    if (each.Covers(arrival)) {
+      each.mark = std::max(each.mark, arrival.mark);
+      return;
+    }
+    ++current;
+    if (nearest == nullptr || DistanceOf(each, arrival) < DistanceOf(*nearest, arrival))
+      nearest = &each;
+  }
+  // Timestamps of different ages stay apart for longer. One entry for both would cover all between them.
+  const bool near = nearest != nullptr && DistanceOf(*nearest, arrival) < 3600 * kMicrosPerSecond;
+  if (nearest != nullptr && current >= (near ? kExactArrivals : 2 * kExactArrivals)) {
+    const bool raises = arrival.newest > nearest->newest;
+    const bool lowers = arrival.oldest < nearest->oldest && ++nearest->lowerings > kExactLowerings;
+    Include(arrival, nearest);
+    const absl::int128 width = absl::int128(nearest->newest) - nearest->oldest;
+    if (raises) nearest->newest = Clamped(nearest->newest + width);
+    if (lowers) nearest->oldest = Clamped(nearest->oldest - width);
+    return;
+  }
+  arrivals->push_back(arrival);
+  if (arrivals->size() <= kArrivalsMax) return;
+  const Arrival first = arrivals->front();
+  arrivals->erase(arrivals->begin());
+  const auto distance = [&first](const Arrival& each) { return DistanceOf(each, first); };
+  Include(first, &*std::ranges::min_element(*arrivals, {}, distance));
+}
+
+void PutArrivals(std::string* out, const Arrivals& arrivals) {
+  base::PutVarint(out, arrivals.size());
+  for (const Arrival& each : arrivals) {
+    for (const int64_t number : {each.tokens.first, each.tokens.last, each.oldest, each.newest,
+                                 each.after_seconds, each.mark}) {
+      base::PutSignedVarint(out, number);
+    }
+  }
+}
+
+Arrivals TakeArrivals(base::Reader* in) {
+  Arrivals arrivals(in->Count(6));
+  for (Arrival& each : arrivals) {
+    for (int64_t* number : {&each.tokens.first, &each.tokens.last, &each.oldest, &each.newest,
+                            &each.after_seconds, &each.mark}) {
+      *number = in->SignedVarint();
+    }
+  }
+  return arrivals;
+}
+
+}  // namespace tholos::replica
