@@ -18,6 +18,8 @@ namespace tholos::cluster {
 //   8  backups, restores and bulk loads: until all know it, they are refused
 //   9  replicas filter and aggregate (the verb SCAN): until all know it, coordinators read all rows
 //  10  Paxos has the verb PREPARE_ACCEPT: until all know it, every transaction has a prepare round
-constinit const uint32_t kFormatLevel = 10;
+//  11  a range that loses replicas is streamed to all that stay, and nodes compare their metadata logs: until all know
+//      it, only replicas that may lack a quorum's writes are streamed to, and a fork goes unnoticed
+constinit const uint32_t kFormatLevel = 11;
 
 }  // namespace tholos::cluster

@@ -133,14 +133,16 @@ base::Task<absl::Status> RangeCleanup::DropAcquired(const Metadata& next,
   for (const auto& table : tables) {
     co_await deps_.fetcher.AwaitAdoptions(table->id, stale);
     const bool incomplete = co_await replica::HasStoredData(deps_.engine, table->id, served);
+    if (!served.empty() && !excused && deps_.on_loss != nullptr)
+      THOLOS_CO_RETURN_IF_ERROR(co_await deps_.on_loss(next, *table, served));
     if (incomplete && !excused) {
       deps_.log.Warning(
           "ring",
           base::StrCat("this data directory is older than a ring change that gave this node "
                        "ranges of ",
                        table->QualifiedName(),
-                       ". Its rows of these ranges are out of date and are dropped. Run "
-                       "`tholos rebuild` on this node"));
+                       ". Its rows of these ranges are out of date and are dropped. Repair "
+                       "restores the ranges"));
     }
     THOLOS_CO_RETURN_IF_ERROR(co_await Drop(*table, stale, inherited_ || incomplete));
   }

@@ -42,6 +42,9 @@ namespace tholos::cluster {
 
 class RangeCleanup {
  public:
+  // Records durably that this node lacks data of tokens that it serves at this epoch.
+  using OnLoss = std::function<base::Task<absl::Status>(const Metadata&, const data::TableSchema&,
+                                                        sstable::TokenIntervals)>;
   struct Deps {
     base::FileSystem& fs;
     base::Log& log;
@@ -49,9 +52,10 @@ class RangeCleanup {
     replica::RangeFetcher& fetcher;
     MovedRanges& moved;
     const base::SeededBugs& faults;
+    OnLoss on_loss = nullptr;
   };
   RangeCleanup(std::string directory, const ring::NodeId& self, Deps deps)
-      : directory_(std::move(directory)), self_(self), deps_(deps) {}
+      : directory_(std::move(directory)), self_(self), deps_(std::move(deps)) {}
 
   // Reads ring.epoch and prepares `now`, the value that the node starts with. No request may be served yet.
   base::Task<absl::Status> Open(Metadata::Ptr now);

@@ -11,6 +11,8 @@
 #include "base/status_macros.h"
 #include "base/strings.h"
 #include "cluster/proposal_time.h"
+#include "cluster/repair_notice.h"
+#include "cluster/system_replication.h"
 #include "sstable/compaction/token_interval.h"
 
 namespace tholos::cluster {
@@ -61,6 +63,18 @@ std::string WithRemedy(const absl::Status& error) {
   return base::StrCat(base::ToStd(error.message()), ". Put that right, or run `tholos cancel`");
 }
 
+// Returns the replicas that drop the range afterwards, and whose place no other receiver takes.
+ring::ReplicaSet LeavingSources(const Metadata& now, const ring::ClusterState& state,
+                                const ring::Transfer& transfer) {
+  if (transfer.keyspace == kExpendableKeyspace) return {};
+  const ring::TokenReplicas& replicas = ring::ReplicasOf(state, transfer);
+  ring::ReplicaSet leaving = replicas.leaving;
+  if (transfer.replaced.has_value() && replicas.pending.size() >= leaving.size())
+    leaving = {*transfer.replaced};
+  std::erase_if(leaving, [&now](const ring::NodeId& node) { return now.RemovesAsDead(node); });
+  return leaving;
+}
+
 using PrepareReport = std::function<void(uint64_t epoch, const absl::Status&)>;
 
 base::Task<absl::Status> PrepareAndReport(RangeCleanup* cleanup,
@@ -81,6 +95,7 @@ struct RingMover::Work {
   int fetching = 0;  // tasks
   base::Event done;
   absl::Status status;
+  const Piece* failed = nullptr;
 };
 
 RingMover::RingMover(RingMoverOptions options, Deps deps)
@@ -88,7 +103,8 @@ RingMover::RingMover(RingMoverOptions options, Deps deps)
       deps_(deps),
       moved_(deps.fs, options_.directory),
       cleanup_(options_.directory, self(),
-               {deps.fs, deps.log, deps.engine, deps.fetcher, moved_, options_.faults}),
+               {deps.fs, deps.log, deps.engine, deps.fetcher, moved_, options_.faults,
+                options_.on_loss}),
       bytes_left_(deps.metrics.AddGauge("tholos_ring_bytes_left",
                                         "Of the ranges that move to this node, estimated.")),
       bytes_received_(deps.metrics.AddCounter("tholos_ring_received_bytes_total",
@@ -267,7 +283,8 @@ std::vector<RingMover::Part> RingMover::Parts() const {
     if (state != nullptr)
       part.progress = RingProgress::Decode(state->Get(gossip::StateKey::kMoving));
     // What a dead receiver last told by gossip is out of date.
-    if (part.done || deps_.gossiper.IsAlive(node)) continue;
+    if (part.done || (deps_.gossiper.IsAlive(node) && !RepairNotice::Of(state).holds_ring_change))
+      continue;
     auto wait = waits.extract(node);
     part.progress.waits_for = wait.empty() ? "it cannot be reached" : std::move(wait.mapped());
   }
@@ -301,6 +318,16 @@ absl::StatusOr<std::vector<ring::NodeId>> RingMover::SourcesOf(const Metadata& n
   if (options_.faults.Has("one_source_enough") && !sources.nodes.empty())
     return std::vector{sources.nodes[0]};
   if (sources.missing.empty()) {
+    // Beyond a quorum's writes, a leaving replica may have the last copy of others.
+    for (const ring::NodeId& node : LeavingSources(now, state, transfer)) {
+      if (options_.faults.Has("restoring_ignored")) break;
+      if (!deps_.gossiper.IsAlive(node) && !outages.lasting.contains(node)) {
+        return absl::UnavailableError(base::StrCat(
+            "node ", now.members.at(node).node.internode.ToString(), " cannot be reached"));
+      }
+      if (!outages.down.contains(node) && std::ranges::count(sources.nodes, node) == 0)
+        sources.nodes.push_back(node);
+    }
     std::erase(sources.nodes, self());
     return std::move(sources.nodes);
   }
@@ -320,7 +347,12 @@ base::Task<absl::StatusOr<std::vector<RingMover::Piece>>> RingMover::PlanPieces(
   for (const ring::Transfer& transfer : ring::TransfersTo(*state, self())) {
     THOLOS_CO_ASSIGN_OR_RETURN(const auto sources, SourcesOf(*now, *state, transfer, outages));
     for (const auto& table : state->schema().tables(transfer.keyspace)) {
+      Outages damaged = outages;
       for (const ring::NodeId& source : sources)
+        if (avoided_.contains({source, table->id})) damaged.down.insert(source);
+      const bool avoids = damaged.down.size() > outages.down.size();
+      for (const ring::NodeId& source :
+           avoids ? SourcesOf(*now, *state, transfer, damaged).value_or(sources) : sources)
         ranges[{source, table->id}].push_back(transfer.range);
       if (options_.faults.Has("later_tables_skipped")) break;
     }
@@ -354,6 +386,9 @@ base::Task<absl::Status> RingMover::FetchAll(const RingChange& change) {
   Work work;
   work.plan = change.plan;
   if (!GoesOn(work.plan)) co_return absl::CancelledError("the change is over, or another one now");
+  if (std::exchange(avoided_plan_, work.plan) != work.plan) avoided_.clear();
+  if (options_.is_restoring() && !options_.faults.Has("restoring_ignored"))
+    co_return absl::UnavailableError("it is restoring data that it has lost");
   THOLOS_CO_ASSIGN_OR_RETURN(work.pieces, co_await PlanPieces(deps_.cluster.metadata()));
   const bool resumed = options_.faults.Has("resumed_as_done") && !moved_.empty();
   const bool moves = options_.faults.Has("moved_unfetched") && !change.tokens_after.empty();
@@ -389,7 +424,27 @@ base::Task<absl::Status> RingMover::FetchAll(const RingChange& change) {
   for (int i = 0; i < work.fetching; ++i) fetching.push_back(FetchPieces(&work));
   fetching.push_back(TellWhileFetching(&work));
   co_await base::WhenAll(std::move(fetching));
+  if (work.failed != nullptr && GoesOn(work.plan)) co_await AvoidDamagedSource(work);
   co_return work.status;
+}
+
+// The repair also makes the source find damage that only this node has noticed.
+base::Task<void> RingMover::AvoidDamagedSource(const Work& work) {
+  const std::pair from(work.failed->source, work.failed->table);
+  const bool restoring = RepairNotice::Of(deps_.gossiper.state().Find(from.first)).restoring;
+  if (options_.repair == nullptr ||
+      !(absl::IsDataLoss(work.status) || (restoring && !avoided_.contains(from))))
+    co_return;
+  std::vector<data::TokenRange> ranges;
+  for (const Piece& piece : work.pieces) {
+    if (std::pair(piece.source, piece.table) == from)
+      ranges.insert(ranges.end(), piece.ranges.begin(), piece.ranges.end());
+  }
+  // If this fails, the change reports the error of the fetch, and tries both again.
+  if ((co_await options_.repair(from.second, std::move(ranges), [&] {
+        return !GoesOn(work.plan);
+      })).ok())
+    avoided_.insert(from);
 }
 
 base::Task<void> RingMover::FetchPieces(Work* work) {
@@ -426,6 +481,7 @@ base::Task<void> RingMover::FetchPieces(Work* work) {
       TellProgress();
     } else if (work->status.ok()) {
       work->status = std::move(status);
+      work->failed = &piece;
     }
   }
   if (--work->fetching == 0) work->done.Set();

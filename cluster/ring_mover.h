@@ -10,6 +10,9 @@
 //   while nodes are down          see ring_recovery.cc
 //   a node that is no member      has left: `on_left`, once
 //
+// A node that has lost data restores it before it fetches, and the change does not settle meanwhile. If a source
+// is damaged, its replicas are repaired, so that it has nothing alone. Others then take its place.
+//
 // What was fetched is noted in ring.moved, so a node that restarts goes on where it was. An error (a
 // source that is away, a full disk) is tried again until it passes or somebody cancels the change.
 //
@@ -18,6 +21,7 @@
 
 #include <functional>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -55,6 +59,13 @@ struct RingMoverOptions {
   std::function<void()> on_left;
   // Whether the leaving node at this address has transferred its hints and its batchlog.
   std::function<base::Task<bool>(base::Endpoint)> has_transferred;
+  // Whether this node is restoring a keyspace whose ranges move.
+  std::function<bool()> is_restoring = [] { return false; };
+  // Makes the present replicas of these ranges equal, and ends early if `stop` returns true.
+  std::function<base::Task<absl::Status>(data::TableId, std::vector<data::TokenRange>,
+                                         std::function<bool()> stop)>
+      repair;
+  RangeCleanup::OnLoss on_loss;
   base::SeededBugs faults;
 };
 
@@ -134,6 +145,7 @@ class RingMover {
                                                       const ring::Transfer& transfer,
                                                       const Outages& outages) const;
   base::Task<absl::StatusOr<std::vector<Piece>>> PlanPieces(Metadata::Ptr now);
+  base::Task<void> AvoidDamagedSource(const Work& work);
   base::Task<void> FetchPieces(Work* work);
   void TellProgress();
   base::Task<void> TellWhileFetching(Work* work);
@@ -166,6 +178,8 @@ class RingMover {
   base::Task<void> Settle();
   bool NobodyReadsByTheOldRing();
   bool VotersAreReady() const;
+  // Returns the live members for whose restoring the running change waits.
+  std::vector<ring::NodeId> RestoringNodes(const Metadata& now) const;
   base::Task<bool> LeavingNodesHaveTransferred();
 
   const RingMoverOptions options_;
@@ -183,6 +197,8 @@ class RingMover {
   uint64_t counted_ = 0;  // bytes of it, in the metrics
   base::MonotonicTime fetching_since_;
   absl::flat_hash_map<ring::NodeId, base::MonotonicTime> away_since_;
+  uint64_t avoided_plan_ = 0;
+  std::set<std::pair<ring::NodeId, data::TableId>> avoided_;  // damaged sources of that plan
   uint64_t names_ = 0;
   uint64_t tidied_ = 0;  // the epoch of the members when what others keep was last dropped
   absl::Duration retry_;

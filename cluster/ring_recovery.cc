@@ -77,6 +77,8 @@ absl::btree_map<ring::NodeId, std::string> RingMover::Waits(const Metadata& now)
   for (const auto& [id, wait] : diagnosis.turns) waits[id] = TextOf(now, wait);
   for (const auto& [id, misses_user_data] : diagnosis.obstacles.excusable)
     waits[id] = "it cannot be reached, and the change will go on without it";
+  for (const ring::NodeId& id : RestoringNodes(now))
+    waits[id] = "it is restoring data that it has lost; see `tholos repair status`";
   // A decommissioned node is needed to the end, even where other replicas stream in its place.
   for (const ring::NodeId& id : diagnosis.down) {
     if (now.members.at(id).node.status != ring::NodeStatus::kLeaving || now.RemovesAsDead(id))

@@ -5,6 +5,7 @@
 #include "absl/container/flat_hash_set.h"
 #include "base/strings.h"
 #include "cluster/proposal_time.h"
+#include "cluster/repair_notice.h"
 #include "cluster/ring_mover.h"
 #include "cluster/system_replication.h"
 #include "cluster/voters.h"
@@ -67,6 +68,17 @@ bool RingMover::VotersAreReady() const {
   return all_stay && voters.size() >= VoterCount(alive);
 }
 
+std::vector<ring::NodeId> RingMover::RestoringNodes(const Metadata& now) const {
+  std::vector<ring::NodeId> nodes;
+  if (!now.ring_change.has_value() || options_.faults.Has("restoring_ignored")) return nodes;
+  for (const auto& [id, member] : now.members) {
+    if (deps_.gossiper.IsAlive(id) &&
+        RepairNotice::Of(deps_.gossiper.state().Find(id)).holds_ring_change)
+      nodes.push_back(id);
+  }
+  return nodes;
+}
+
 // A leaving node that is down is not waited for: its hints are lost, as those of any dead machine are.
 base::Task<bool> RingMover::LeavingNodesHaveTransferred() {
   const Metadata::Ptr now = deps_.cluster.metadata();
@@ -95,6 +107,7 @@ base::Task<void> RingMover::Settle() {
       continue;
     }
     if (!VotersAreReady() || !co_await LeavingNodesHaveTransferred()) continue;
+    if (!RestoringNodes(metadata()).empty()) continue;
     const auto settled = co_await deps_.cluster.log().Propose(cluster::Settle{change->plan},
                                                               deps_.clock.Now() + kProposal);
     if (settled.ok()) deps_.log.Info("ring", base::StrCat(change->what, ": done"));

@@ -15,6 +15,8 @@ std::string_view StateKeyName(StateKey key) {
       return "SERVING";
     case StateKey::kMoving:
       return "MOVING";
+    case StateKey::kRepair:
+      return "REPAIR";
     case StateKey::kEpoch:
       return "EPOCH";
   }

@@ -50,6 +50,13 @@ absl::Duration FollowedAhead(absl::Duration skew_max) {
   return std::min(skew_max, absl::Hours(24));
 }
 
+// The removal may wait for a ring change, which in turn waits for a node that is restoring.
+bool IsGivenUp(const cluster::Metadata& now, const ring::NodeId& node) {
+  return now.RemovesAsDead(node) || std::ranges::any_of(now.turns, [&node](const auto& turn) {
+           return turn.second.dead && turn.second.replaces.value_or(turn.first) == node;
+         });
+}
+
 class NodeImpl final : public Node {
  public:
   NodeImpl(NodeOptions options, NodeDeps deps)
@@ -108,6 +115,7 @@ class NodeImpl final : public Node {
   void BuildRingMover();
   replica::CatchUp CatchUp();
   coordinator::MakeDecisionsTable MakeDecisionsTable();
+  void TellRepair();
   base::Task<void> TellLoad();
   base::Task<void> ReportLeft();
   base::Task<void> Leave();
@@ -198,6 +206,8 @@ base::Task<absl::Status> NodeImpl::Build() {
         co_await coordinator::CheckMissedWrites(deps_.transport, deps_.clock, state_.Get(), id_));
   }
   co_await repair_->Start(coordinator_->repair_needs());
+  TellRepair();
+  cluster_->in_force().Observe([this](uint64_t) { TellRepair(); });
   gossiper_->Start();
   gossip_started_ = true;
   coordinator_->Start();
@@ -310,7 +320,7 @@ void NodeImpl::BuildRepair() {
       .cluster = state_,
       .liveness = liveness_,
       .is_lost =
-          [this](const ring::NodeId& node) { return cluster_->metadata()->RemovesAsDead(node); },
+          [this](const ring::NodeId& node) { return IsGivenUp(*cluster_->metadata(), node); },
       .is_unstreamed =
           [this](const ring::NodeId& node, const std::string& keyspace) {
             return cluster_->metadata()->unstreamed.contains({node, keyspace}) ||
@@ -436,6 +446,13 @@ void NodeImpl::BuildRingMover() {
           .on_left = [this] { scope_.Spawn(ReportLeft()); },
           .has_transferred =
               [this](base::Endpoint node) { return coordinator_->HasTransferred(std::move(node)); },
+          .is_restoring = [this] { return repair_->Notice().holds_ring_change; },
+          .repair = std::bind_front(&repair::Service::RepairSources, repair_.get()),
+          .on_loss =
+              [this](const cluster::Metadata& next, const data::TableSchema& table,
+                     sstable::TokenIntervals tokens) {
+                return repair_->RecordLoss(next.State(), table, std::move(tokens));
+              },
           .faults = options_.faults},
       cluster::RingMover::Deps{deps_.clock, deps_.executor, deps_.fs, deps_.log, deps_.metrics,
                                *engine_, *range_fetcher_, *gossiper_, *cluster_});
@@ -447,10 +464,17 @@ replica::CatchUp NodeImpl::CatchUp() {
   };
 }
 
+void NodeImpl::TellRepair() {
+  std::string notice = repair_->Notice().Encode();
+  if (gossiper_->state().own().Get(gossip::StateKey::kRepair) != notice)
+    gossiper_->SetOwn(gossip::StateKey::kRepair, std::move(notice));
+}
+
 base::Task<void> NodeImpl::TellLoad() {
   uint64_t told = 0;
   base::MonotonicTime next = deps_.clock.Now();
   while (!stopping_.is_set()) {
+    TellRepair();
     const uint64_t bytes = engine_->LiveBytes();
     const uint64_t change = std::max(bytes, told) - std::min(bytes, told);
     if (deps_.clock.Now() >= next || change > told / 10) {

@@ -41,7 +41,7 @@ struct Context {
   rpc::Transport& transport;
   const ring::ClusterStateHolder& cluster;
   const gossip::LivenessView& liveness;
-  // Whether the running ring change removes or replaces the node as dead. On shard 0.
+  // Whether the operator removes or replaces the node as dead. On shard 0.
   std::function<bool(const ring::NodeId&)> is_lost;
   // Whether the node is a replica of the keyspace that has not streamed its data yet. On shard 0.
   std::function<bool(const ring::NodeId&, const std::string& keyspace)> is_unstreamed;

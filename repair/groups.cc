@@ -53,6 +53,19 @@ replica::TokenSet SharedTokens(const std::vector<Group>& groups, const ring::Nod
   return replica::Normalized(std::move(shared));
 }
 
+replica::TokenSet ServedTokens(const std::vector<Group>& groups, const ring::NodeId& node) {
+  sstable::TokenIntervals served;
+  for (const Group& group : groups)
+    if (group.Has(node)) served.insert(served.end(), group.tokens.begin(), group.tokens.end());
+  return replica::Normalized(std::move(served));
+}
+
+bool TakesPartInChange(const std::vector<Group>& groups, const ring::NodeId& node) {
+  return std::ranges::any_of(groups, [&node](const Group& group) {
+    return group.changing && (group.Has(node) || std::ranges::binary_search(group.pending, node));
+  });
+}
+
 replica::TokenSet FirstTokens(const replica::TokenSet& tokens, double share) {
   // A cut at the end of a bucket of marks lets both sessions clear their marks.
   constexpr uint64_t kBucketMask = ~uint64_t{0} >> 17;

@@ -32,6 +32,10 @@ std::vector<Group> GroupsOf(const ring::ClusterState& state, std::string_view ke
 // Returns the tokens that `node` holds or is about to hold, and that another node has too.
 replica::TokenSet SharedTokens(const std::vector<Group>& groups, const ring::NodeId& node);
 
+// Returns the tokens for which reads go to `node`.
+replica::TokenSet ServedTokens(const std::vector<Group>& groups, const ring::NodeId& node);
+bool TakesPartInChange(const std::vector<Group>& groups, const ring::NodeId& node);
+
 // Returns the first tokens, up to about `share` of all tokens.
 replica::TokenSet FirstTokens(const replica::TokenSet& tokens, double share);
 

@@ -116,11 +116,45 @@ std::set<data::TableId> Ledger::TablesWithUnrecoverableTokens() const {
   return tables;
 }
 
-void Ledger::KeepOnlyTablesOf(const data::Schema& schema) {
-  context_.state.KeepOnlyTablesOf(schema);
+void Ledger::KeepOnlyTablesOf(const ring::ClusterState& state) {
   const base::MutexLock lock(&mutex_);
+  const auto is_early = [&state](const auto& of) { return of.second.gap.epoch > state.epoch(); };
+  if (std::ranges::any_of(records_, is_early)) return;
+  context_.state.KeepOnlyTablesOf(state.schema());
   std::erase_if(records_,
-                [&schema](const auto& of) { return schema.FindTable(of.first) == nullptr; });
+                [&state](const auto& of) { return state.schema().FindTable(of.first) == nullptr; });
+}
+
+void Ledger::FitToRing(const ring::ClusterState& state, const data::TableSchema& table) {
+  const TableRecord before = Get(table.id);
+  if (before.gap.epoch > state.epoch()) return;
+  const auto groups = Groups(state, table.keyspace);
+  const TokenSet shared = SharedTokens(*groups, context_.self);
+  const TokenSet unshared = replica::Minus({sstable::TokenInterval::All()}, shared);
+  const int64_t oldest_pass = before.passes.Span(shared).first;
+  const auto was_seen = [oldest_pass](const replica::Arrival& each) {
+    return each.after_seconds < oldest_pass;
+  };
+  if (replica::Common(before.gap.tokens, unshared).empty() &&
+      before.passes.Span(unshared).second == kNever &&
+      std::ranges::none_of(before.arrivals, was_seen)) {
+    return;
+  }
+  TokenSet lost = replica::Common(replica::Common(before.gap.Unfilled(), unshared),
+                                  ServedTokens(*groups, context_.self));
+  if (CareOf(state, table) != Care::kFull) lost.clear();
+  Change(table.id, [&](TableRecord& record) {
+    record.gap.tokens = replica::Common(record.gap.tokens, shared);
+    record.unrecoverable = replica::Union(record.unrecoverable, lost);
+    record.passes.Set(unshared, kNever);
+    record.full_passes.Set(unshared, kNever);
+    std::erase_if(record.arrivals, was_seen);
+  });
+  if (lost.empty()) return;
+  context_.log.Error("repair",
+                     base::StrCat("this node has lost data of ", table.QualifiedName(),
+                                  " in the token ranges ", replica::DescribeTokens(lost, 100),
+                                  ", and no other replica has them. Rows may be missing there"));
 }
 
 base::Task<absl::Status> Ledger::RecordArrival(data::TableId table, replica::Arrival arrival) {

@@ -66,7 +66,9 @@ class Ledger final : public storage::ReconciledHorizon {
   // The mark is saved with the next change.
   void NoteMark(int64_t mark) { node_.mark = mark; }
   std::set<data::TableId> TablesWithUnrecoverableTokens() const;
-  void KeepOnlyTablesOf(const data::Schema& schema);
+  void KeepOnlyTablesOf(const ring::ClusterState& state);
+  // Forgets what is recorded of tokens that this node shares with no other. A gap there cannot be filled.
+  void FitToRing(const ring::ClusterState& state, const data::TableSchema& table);
 
   // Files of these tables are being set aside. No session may begin on them.
   std::multiset<data::TableId> held;

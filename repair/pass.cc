@@ -415,11 +415,13 @@ base::Task<absl::StatusOr<Reply>> Initiator::Ask(ring::NodeId node, Step step, T
   co_return DecodeReply(*answer);
 }
 
-absl::Status Initiator::CheckReplicas(const ring::ClusterState& state, const Group& group) const {
+absl::Status Initiator::CheckReplicas(const ring::ClusterState& state, const Group& group,
+                                      bool heals) const {
   if (state.transition().format_level < ring::kGenerationsLevel)
     return absl::FailedPreconditionError("nodes of an older release are in the cluster");
   for (const ring::NodeId& node : group.replicas) {
-    if (node == context_.self || context_.liveness.IsAlive(node) || context_.is_lost(node) ||
+    if (node == context_.self || context_.liveness.IsAlive(node) ||
+        ((heals || group.changing) && context_.is_lost(node)) ||
         context_.faults.Has("horizon_early")) {
       continue;
     }
@@ -440,7 +442,13 @@ base::Task<absl::Status> Initiator::RepairSome(data::TableId table, Mode mode, T
     return !replica::Common(each.tokens, *tokens).empty();
   });
   ring::ReplicaSet replicas = group == groups->end() ? ring::ReplicaSet() : group->replicas;
-  if (!replicas.empty()) THOLOS_CO_RETURN_IF_ERROR(CheckReplicas(*state, *group));
+  if (!replicas.empty()) THOLOS_CO_RETURN_IF_ERROR(CheckReplicas(*state, *group, mode.heals));
+  // After the switch of a ring change, the pending replicas are the old ones, which still have everything.
+  if (!replicas.empty() && mode.heals && state->transition().switched &&
+      group->Has(context_.self)) {
+    replicas.insert(replicas.end(), group->pending.begin(), group->pending.end());
+    std::ranges::sort(replicas);
+  }
   std::erase_if(replicas, [this](const ring::NodeId& node) {
     return node != context_.self && !context_.liveness.IsAlive(node);
   });

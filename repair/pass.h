@@ -34,7 +34,7 @@ class Initiator {
                                       Totals* totals);
 
   // Returns why a pass over the group cannot begin, or OK.
-  absl::Status CheckReplicas(const ring::ClusterState& state, const Group& group) const;
+  absl::Status CheckReplicas(const ring::ClusterState& state, const Group& group, bool heals) const;
 
   // Answers the verb kRepair.
   base::Task<absl::StatusOr<std::string>> Answer(rpc::Incoming message);

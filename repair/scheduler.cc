@@ -43,21 +43,12 @@ Scheduler::Scheduler(Context& context, Ledger& ledger, Participant& participant,
           "tholos_repair_incomplete_tables",
           "Tables of which this node has lost data that repair has not restored yet")) {}
 
-// No other node can fill a gap in tokens that this node holds alone, or holds no more.
-void Scheduler::ForgetForeignGaps(const std::vector<Group>& groups, const data::TableId& table) {
-  const TokenSet gap = ledger_.Get(table).gap.tokens;
-  const TokenSet kept =
-      gap.empty() ? gap : replica::Common(gap, SharedTokens(groups, context_.self));
-  if (kept != gap)
-    ledger_.Change(table, [&kept](TableRecord& record) { record.gap.tokens = kept; });
-}
-
 std::optional<Scheduler::Work> Scheduler::WorkOn(const ring::ClusterState& state,
                                                  const data::TableSchema& table, bool heal_only) {
   const Care care = CareOf(state, table);
   if (care == Care::kNone) return std::nullopt;
   const auto groups = ledger_.Groups(state, table.keyspace);
-  ForgetForeignGaps(*groups, table.id);
+  ledger_.FitToRing(state, table);
   const TableRecord record = ledger_.Get(table.id);
   const absl::Duration interval = IntervalOf(context_.options, table);
   const bool scheduled = !heal_only && care == Care::kFull && !participant_.paused &&
@@ -98,7 +89,8 @@ std::optional<Scheduler::Work> Scheduler::WorkOn(const ring::ClusterState& state
     }
     if (work.tokens.empty()) continue;
     work.group = group.tokens.front().first;
-    if (!waits && initiator_.CheckReplicas(state, group).ok()) return work;
+    work.urgent = work.heals && TakesPartInChange(*groups, context_.self);
+    if (!waits && initiator_.CheckReplicas(state, group, work.heals).ok()) return work;
     due_at(now + kBlockedSeconds);
   }
   return std::nullopt;
@@ -107,7 +99,8 @@ std::optional<Scheduler::Work> Scheduler::WorkOn(const ring::ClusterState& state
 base::Task<void> Scheduler::Perform(data::TableId table, Work work) {
   // Requests depend on lost data coming back soon.
   const Mode mode{.scheduled = !work.heals,
-                  .bytes_per_second = context_.options.bytes_per_second * (work.heals ? 4 : 1),
+                  .bytes_per_second =
+                      work.urgent ? 0 : context_.options.bytes_per_second * (work.heals ? 4 : 1),
                   .heals = work.heals};
   Totals totals;
   const absl::Status status = co_await initiator_.RepairSome(table, mode, &work.tokens, &totals);
@@ -155,7 +148,7 @@ base::Task<void> Scheduler::Run(bool crashed) {
     participant_.EndStaleSessions();
     const ring::ClusterState::Ptr state = context_.cluster.Get();
     if (std::exchange(epoch, state->epoch()) != state->epoch()) {
-      ledger_.KeepOnlyTablesOf(state->schema());
+      ledger_.KeepOnlyTablesOf(*state);
       std::erase_if(failures_, [&state](const auto& of) {
         return state->schema().FindTable(of.first) == nullptr;
       });
@@ -199,7 +192,7 @@ std::string Scheduler::ProblemOf(const ring::ClusterState& state,
   const auto groups = ledger_.Groups(state, table.keyspace);
   for (const Group& group : *groups) {
     if (!group.Has(context_.self) || group.replicas.size() < 2) continue;
-    const absl::Status replicas = initiator_.CheckReplicas(state, group);
+    const absl::Status replicas = initiator_.CheckReplicas(state, group, /*heals=*/false);
     if (!replicas.ok()) return std::string(replicas.message());
     changing |= group.changing;
     replicated = true;

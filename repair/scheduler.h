@@ -42,6 +42,7 @@ class Scheduler {
     TokenSet tokens;
     bool heals = false;
     data::Token group = 0;  // Its first token.
+    bool urgent = false;    // A ring change waits for it.
   };
   struct Failure {
     std::string text;
@@ -52,7 +53,6 @@ class Scheduler {
   // Lowers `next_due_seconds_` to the time at which the table needs another look.
   std::optional<Work> WorkOn(const ring::ClusterState& state, const data::TableSchema& table,
                              bool heal_only);
-  void ForgetForeignGaps(const std::vector<Group>& groups, const data::TableId& table);
   base::Task<bool> RunRound(bool heal_only);
   base::Task<void> Perform(data::TableId table, Work work);
   base::Task<absl::Status> RepairNeed(coordinator::RepairNeed need, TokenSet tokens);

@@ -74,6 +74,45 @@ base::Task<void> Service::Close() {
   if (opened_) co_await ledger_.SaveMarks();
 }
 
+cluster::RepairNotice Service::Notice() const {
+  cluster::RepairNotice notice{.restoring = context_->state.has_gaps()};
+  if (!notice.restoring) return notice;
+  const ring::ClusterState::Ptr state = context_->cluster.Get();
+  for (const auto& table : state->schema().tables()) {
+    const auto groups = ledger_.Groups(*state, table->keyspace);
+    if (!TakesPartInChange(*groups, context_->self)) continue;
+    const TokenSet lacking = replica::Common(ledger_.Get(table->id).gap.Unfilled(),
+                                             ServedTokens(*groups, context_->self));
+    notice.holds_ring_change |= !context_->state.CheckComplete(table->id, lacking).ok();
+  }
+  return notice;
+}
+
+base::Task<absl::Status> Service::RepairSources(data::TableId table,
+                                                std::vector<data::TokenRange> ranges,
+                                                std::function<bool()> stop) {
+  sstable::TokenIntervals tokens(ranges.size());
+  std::ranges::transform(ranges, tokens.begin(), sstable::IntervalOf);
+  const JobRequest request{
+      table, replica::Normalized(std::move(tokens)), {}, {.full = true, .heals = true}};
+  for (JobProgress progress; !stop();) {
+    THOLOS_CO_ASSIGN_OR_RETURN(progress, co_await jobs_.Poll(request, progress.job));
+    if (progress.job == 0) co_return absl::OkStatus();
+  }
+  co_return absl::CancelledError("the ring change is over");
+}
+
+// The caller drops all that the node has of these tokens, so none of its rows can be stale.
+base::Task<absl::Status> Service::RecordLoss(ring::ClusterState::Ptr state,
+                                             const data::TableSchema& table, TokenSet tokens) {
+  if (CareOf(*state, table) == Care::kNone ||
+      state->transition().format_level < ring::kGenerationsLevel)
+    co_return absl::OkStatus();
+  ledger_.OpenGap(table.id,
+                  {.tokens = replica::Normalized(std::move(tokens)), .epoch = state->epoch()});
+  co_return co_await ledger_.Save();
+}
+
 base::Task<std::vector<TableStatus>> Service::Status() {
   std::vector<TableStatus> all;
   const ring::ClusterState::Ptr state = context_->cluster.Get();

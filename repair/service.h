@@ -12,11 +12,13 @@
 // Confined to shard 0, except for horizon() and state().
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <string>
 #include <vector>
 
 #include "base/async/scope.h"
+#include "cluster/repair_notice.h"
 #include "repair/context.h"
 #include "repair/jobs.h"
 #include "repair/ledger.h"
@@ -62,6 +64,13 @@ class Service {
   Jobs& jobs() { return jobs_; }
   Scrubber& scrubber() { return scrubber_; }
   base::Task<std::vector<TableStatus>> Status();
+  cluster::RepairNotice Notice() const;
+
+  // These serve ring changes (cluster/ring_mover.h).
+  base::Task<absl::Status> RepairSources(data::TableId table, std::vector<data::TokenRange> ranges,
+                                         std::function<bool()> stop);
+  base::Task<absl::Status> RecordLoss(ring::ClusterState::Ptr state, const data::TableSchema& table,
+                                      TokenSet tokens);
 
   // Both hold until the node restarts. Lost data is restored even while repair is paused.
   void SetPaused(bool paused) { participant_.paused = paused; }

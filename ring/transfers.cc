@@ -8,6 +8,8 @@
 namespace tholos::ring {
 namespace {
 
+constexpr uint32_t kStayersReceiveLevel = 11;
+
 bool Has(const ReplicaSet& set, const NodeId& node) {
   return std::find(set.begin(), set.end(), node) != set.end();
 }
@@ -60,6 +62,10 @@ class Keyspace {
       return true;
     if (range.leaving.empty() || !Has(range.replicas, node) || Has(range.leaving, node))
       return false;
+    // A replica that stays may have lost data, so the change must hear from it before other copies go.
+    if (state_->transition().format_level >= kStayersReceiveLevel &&
+        range.pending.size() < range.leaving.size())
+      return true;
     return StayersLack(GroupOf(range, state_->DatacenterOf(node))) || OthersShrink(range);
   }
 

@@ -139,6 +139,10 @@ base::Task<absl::Status> Table::SetAside(Damage damage) {
   LiveTable left = *live;
   for (const sstable::TokenInterval& lost : damage.lost)
     left.held = sstable::Without(left.held, lost);
+  // A compaction or a stream would seek tokens beyond the file's contents in its first or last block.
+  if (const auto open = std::ranges::find(parts_, damage.generation, &Part::generation);
+      open != parts_.end())
+    left.held = sstable::Intersection(left.held, sstable::ContentsOf(open->table->metadata()));
 
   // The link is a courtesy. A missing file or a full disk must not keep the table damaged.
   const std::string name = "/" + sstable::FileName(damage.generation);

@@ -147,8 +147,7 @@ TEST(LeftoversTest, AnOldCopyOfTheDataDirectoryIsFromBeforeTheRangesWereLostAndR
   story.WhileStopped([&copy](auto* fs) { return PutBack(fs, &copy); });
   EXPECT_EQ(story.Count("t.rows"), 0);
   EXPECT_THAT(story.cluster().machine(Leftovers::kFar).log().lines(),
-              testing::Contains(testing::HasSubstr("Run `tholos rebuild` on this node")));
-  ASSERT_TRUE(story.Propose(cluster::Rebuild{story.IdOf(Leftovers::kFar)}).ok());
+              testing::Contains(testing::HasSubstr("Repair restores the ranges")));
   EXPECT_EQ(story.RowsThatAreBack(), 0);
 }
 
