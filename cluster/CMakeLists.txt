@@ -6,6 +6,7 @@ tholos_module(cluster
     follower.cc
     format_level.cc
     foreign_cluster.cc
+    fork_check.cc
     fresh_start.cc
     hello.cc
     in_force.cc
@@ -54,7 +55,7 @@ tholos_module(cluster
     upgrade.cc
     voters.cc
   SEEDED cluster.cc follower.cc in_force.cc membership.cc membership_upkeep.cc peer_check.cc raft/election.cc raft/follower.cc raft/leader.cc raft/raft.cc
-    range_cleanup.cc ring_mover.cc ring_recovery.cc ring_settler.cc schema_service_impl.cc
+    fork_check.cc range_cleanup.cc ring_mover.cc ring_recovery.cc ring_settler.cc schema_service_impl.cc
   DEPS base data ring rpc sstable storage gossip replica
   TESTS
     acquisitions_test.cc

@@ -28,6 +28,10 @@ SealedFile DecommissionedMarker(const std::string& directory) {
   return {.path = directory + "/decommissioned", .magic = "THOLDECO"};
 }
 
+SealedFile ForkedMarker(const std::string& directory) {
+  return {.path = directory + "/forked", .magic = "THOLFORK"};
+}
+
 base::Task<absl::Status> RemoveIfThere(base::FileSystem& fs, std::string path) {
   const absl::Status removed = co_await fs.Remove(std::move(path));
   co_return absl::IsNotFound(removed) ? absl::OkStatus() : removed;
@@ -122,6 +126,41 @@ bool HasStreamedOut(const Metadata& now, const ring::NodeId& self) {
 
 base::Task<absl::Status> MarkDecommissioned(base::FileSystem& fs, const std::string& directory) {
   return WriteSealed(fs, DecommissionedMarker(directory), "");
+}
+
+base::Task<absl::Status> MarkForked(base::FileSystem& fs, std::string directory,
+                                    std::string message) {
+  co_return co_await WriteSealed(fs, ForkedMarker(directory), std::move(message));
+}
+
+std::string ForkedDirectory(const std::string& directory, const ring::NodeId& self) {
+  return base::StrCat(directory, "/forked-", self.ToString());
+}
+
+// The marker goes last, so the same command finishes a move that was interrupted.
+base::Task<absl::Status> SetAsideIfForked(base::FileSystem& fs, std::string directory,
+                                          std::string replace) {
+  THOLOS_CO_ASSIGN_OR_RETURN(const auto message, co_await ReadSealed(fs, ForkedMarker(directory)));
+  if (!message.has_value()) co_return absl::OkStatus();
+  const auto id = base::Uuid::Parse(replace);
+  if (!id.ok() || message->find("--replace " + id->ToString()) == std::string::npos) {
+    if (message->find(kForkUndecided) == std::string::npos)
+      co_return absl::FailedPreconditionError(*message);
+    co_return co_await fs.Remove(ForkedMarker(directory).path);
+  }
+  const std::string aside = ForkedDirectory(directory, *id);
+  THOLOS_CO_RETURN_IF_ERROR(co_await storage::MakeDirectoriesDurably(fs, aside));
+  std::vector<std::string_view> names(std::begin(kNodeDirectories), std::end(kNodeDirectories));
+  names.insert(names.end(), std::begin(kNodeFiles), std::end(kNodeFiles));
+  for (const std::string_view name : names) {
+    const absl::Status moved =
+        co_await fs.Rename(base::StrCat(directory, "/", name), base::StrCat(aside, "/", name));
+    if (!moved.ok() && !absl::IsNotFound(moved)) co_return moved;
+  }
+  THOLOS_CO_RETURN_IF_ERROR(co_await fs.SyncDirectory(aside));
+  THOLOS_CO_RETURN_IF_ERROR(co_await fs.SyncDirectory(directory));
+  THOLOS_CO_RETURN_IF_ERROR(co_await fs.Remove(ForkedMarker(directory).path));
+  co_return co_await fs.SyncDirectory(directory);
 }
 
 base::Task<absl::Status> DiscardIfUnneeded(StartSettings settings, raft::LogDeps deps) {

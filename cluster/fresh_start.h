@@ -41,4 +41,17 @@ base::Task<absl::Status> MarkDecommissioned(base::FileSystem& fs, const std::str
 // nothing is deleted, and the start reports that later. Errors are those of deleting.
 base::Task<absl::Status> DiscardIfUnneeded(StartSettings settings, raft::LogDeps deps);
 
+// A node whose metadata log has forked (fork_check.h) writes the file `forked`, and starts no more. If it is
+// told to replace its own host id, it moves its files to ForkedDirectory, and deletes nothing.
+base::Task<absl::Status> MarkForked(base::FileSystem& fs, std::string directory,
+                                    std::string message);
+// With this in the message, a plain start is allowed, and compares the logs again.
+inline constexpr char kForkUndecided[] =
+    "No majority has the other history, so first start all nodes, and this one again. If it stops "
+    "again: ";
+std::string ForkedDirectory(const std::string& directory, const ring::NodeId& self);
+// Runs before DiscardIfUnneeded. kFailedPrecondition has the message of MarkForked.
+base::Task<absl::Status> SetAsideIfForked(base::FileSystem& fs, std::string directory,
+                                          std::string replace);
+
 }  // namespace tholos::cluster

@@ -5,6 +5,7 @@
 
 #include "absl/cleanup/cleanup.h"
 #include "base/check.h"
+#include "base/checksum.h"
 #include "base/clock.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
@@ -15,6 +16,26 @@ namespace {
 // One round trip to the leader may take this long: what was lost with a leader is sent to the next one.
 constexpr absl::Duration kAttempt = absl::Seconds(5);
 constexpr absl::Duration kPause = absl::Milliseconds(50);
+// The log keeps fewer entries than this.
+constexpr size_t kValueHashesMax = 4096;
+
+// Every release must compute the same hash of the same value, so this does not use its encoding.
+uint64_t HashOfValue(const Metadata& value) {
+  std::string bytes;
+  for (const uint64_t number : {value.schema_epoch, value.members_epoch, value.schema->digest()})
+    base::PutFixed64(&bytes, number);
+  for (const auto& [id, member] : value.members) {
+    bytes += id.AsBytes();
+    base::PutU8(&bytes, static_cast<uint8_t>(member.node.status));
+    base::PutU8(&bytes, value.turns.contains(id) ? 1 : 0);
+    for (const data::Token token : member.node.tokens) base::PutSignedVarint(&bytes, token);
+  }
+  if (value.ring_change.has_value()) {
+    base::PutVarint(&bytes, value.ring_change->plan);
+    for (const ring::NodeId& id : value.ring_change->received) bytes += id.AsBytes();
+  }
+  return base::Checksum64(bytes + value.backups);
+}
 
 }  // namespace
 
@@ -83,8 +104,20 @@ absl::Status MetadataLog::Restore(uint64_t index, std::string_view snapshot) {
   return absl::OkStatus();
 }
 
+std::optional<uint64_t> MetadataLog::HashAt(uint64_t epoch) const {
+  const raft::EntryLog& entries = log_->raft().log();
+  const auto value = value_hashes_.find(epoch);
+  if (!entries.TermAt(epoch).has_value() || value == value_hashes_.end()) return std::nullopt;
+  std::vector<ring::NodeId> voters = entries.VotersAt(epoch);
+  std::ranges::sort(voters);
+  return base::Checksum64(raft::EncodeVoters(voters), value->second);
+}
+
 void MetadataLog::Take(Metadata::Ptr next) {
   metadata_ = std::move(next);
+  if (metadata_->epoch == 0) value_hashes_.clear();
+  if (value_hashes_.size() >= kValueHashesMax) value_hashes_.erase(value_hashes_.begin());
+  value_hashes_[metadata_->epoch] = HashOfValue(*metadata_);
   for (const Observer& observer : observers_) observer(metadata_);
 }
 

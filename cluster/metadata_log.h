@@ -30,7 +30,7 @@ class MetadataLog final : private raft::StateMachine {
   raft::ReplicatedLog& log() { return *log_; }
   // The metadata has epoch 0 while this node has not heard of a cluster.
   const Metadata::Ptr& metadata() const { return metadata_; }
-  // Returns a hash of the log up to `epoch`: of the metadata, the term and the voters there. Returns
+  // Returns a hash of the log up to `epoch`: of the metadata and the voters there. Returns
   // nothing if this node has not reached that epoch, or no longer has its entry.
   std::optional<uint64_t> HashAt(uint64_t epoch) const;
   // Called for every new value, until this object is destroyed.

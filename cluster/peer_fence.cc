@@ -4,6 +4,7 @@
 #include "base/clock.h"
 #include "base/strings.h"
 #include "gossip/endpoint_state.h"
+#include "rpc/verbs/log_hash.h"
 #include "rpc/verbs/progress.h"
 
 namespace tholos::cluster {
@@ -26,6 +27,7 @@ bool IsFenced(rpc::Verb verb) {
     case Verb::kLogRead:
     case Verb::kLogFetch:
     case Verb::kLogFollow:
+    case rpc::kLogHashVerb:
       return false;
     default:
       return true;

@@ -12,6 +12,7 @@
 #include "base/status_macros.h"
 #include "base/strings.h"
 #include "cluster/cluster.h"
+#include "cluster/fork_check.h"
 #include "cluster/fresh_start.h"
 #include "cluster/local_node.h"
 #include "cluster/peer_fence.h"
@@ -136,6 +137,7 @@ class NodeImpl final : public Node {
   std::unique_ptr<base::FileSystem::Lock> lock_;  // of the directory
   std::unique_ptr<gossip::Gossiper> gossiper_;
   std::unique_ptr<cluster::Cluster> cluster_;
+  std::unique_ptr<cluster::ForkCheck> fork_check_;
   std::unique_ptr<repair::Service> repair_;  // The engine purges by its horizon.
   std::unique_ptr<backup::Service> backup_;  // The engine calls it. It may be null.
   std::unique_ptr<storage::Engine> engine_;
@@ -161,6 +163,8 @@ base::Task<absl::Status> NodeImpl::Build() {
   const std::string& directory = options_.data_directory;
   THOLOS_CO_RETURN_IF_ERROR(co_await storage::MakeDirectoriesDurably(deps_.fs, directory));
   THOLOS_CO_ASSIGN_OR_RETURN(lock_, co_await deps_.fs.LockFile(directory + "/node.lock"));
+  THOLOS_CO_RETURN_IF_ERROR(
+      co_await cluster::SetAsideIfForked(deps_.fs, directory, options_.replace));
   if (options_.may_start_fresh) THOLOS_CO_RETURN_IF_ERROR(co_await DiscardIfUnneeded());
   THOLOS_CO_ASSIGN_OR_RETURN(
       cluster::LocalNode local,
@@ -199,6 +203,7 @@ base::Task<absl::Status> NodeImpl::Build() {
                                       .table_size = std::bind_front(SizeOf, engine_.get())});
   THOLOS_CO_RETURN_IF_ERROR(co_await deps_.transport.Start());
   transport_started_ = true;
+  THOLOS_CO_RETURN_IF_ERROR(co_await fork_check_->CheckAtStart());
   THOLOS_CO_RETURN_IF_ERROR(co_await cluster_->Start());
   // Nodes of an earlier release purge tombstones that this one may have missed.
   if (state_.Get()->transition().format_level < ring::kGenerationsLevel) {
@@ -214,6 +219,7 @@ base::Task<absl::Status> NodeImpl::Build() {
   range_source_->Start();
   ring_mover_->Start();
   scope_.Spawn(TellLoad());
+  scope_.Spawn(fork_check_->Run(stopping_));
   if (backup_ != nullptr) co_await backup_->Start();
   co_return co_await ring_mover_->WaitUntilIn();
 }
@@ -272,6 +278,8 @@ void NodeImpl::BuildGossip(int64_t generation) {
       gossip::GossiperDeps{deps_.random, deps_.transport, deps_.log, deps_.metrics, liveness_,
                            skew_},
       id_, generation);
+  // Peers gossip to this node while it compares its metadata log, before it joins.
+  gossiper_->SetOwn(gossip::StateKey::kInternode, deps_.transport.self().ToString());
   gossiper_->RegisterHandlers();
 }
 
@@ -299,6 +307,10 @@ base::Task<absl::Status> NodeImpl::OpenCluster(cluster::LocalNode local) {
                                                 std::move(local), [this](data::Schema::Ptr schema) {
                                                   return engine_->SetSchema(std::move(schema));
                                                 }));
+  fork_check_ = std::make_unique<cluster::ForkCheck>(
+      cluster::ForkCheck::Options{options_.data_directory, id_, options_.on_fatal_error,
+                                  options_.faults},
+      cluster::ForkCheck::Deps{deps_.clock, deps_.fs, deps_.log, deps_.transport, cluster_->log()});
   co_return absl::OkStatus();
 }
 

@@ -13,6 +13,9 @@
 namespace tholos::repair {
 namespace {
 
+// It stands in for the progress mark until the gaps are recorded, so that no earlier save hides the damage.
+constexpr int64_t kLedgerWasDamaged = -1;
+
 cluster::SealedFile LedgerFile(const Context& context) {
   return {
       .path = context.directory + "/repair.ledger", .magic = "THOLREPL", .version = kLedgerVersion};
@@ -203,7 +206,10 @@ base::Task<absl::StatusOr<bool>> Ledger::Load() {
     co_return body.status();
   std::optional<Records> records =
       body.ok() ? DecodeRecords(body->value_or(""), version) : std::nullopt;
-  if (!records.has_value()) co_return false;
+  if (!records.has_value()) {
+    node_.mark = kLedgerWasDamaged;
+    co_return false;
+  }
   node_ = records->node;
   for (auto& [table, loaded] : records->tables) {
     loaded.gap.quiet = context_.clock.Now() + context_.options.request_time_max;
@@ -211,7 +217,7 @@ base::Task<absl::StatusOr<bool>> Ledger::Load() {
     Change(table, [&loaded](TableRecord& record) { record = std::move(loaded); });
   }
   changes_saved_ = changes_;
-  co_return true;
+  co_return node_.mark != kLedgerWasDamaged;
 }
 
 base::Task<absl::StatusOr<bool>> Ledger::LoadMarks() {

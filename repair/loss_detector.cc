@@ -20,7 +20,13 @@ namespace {
 constexpr size_t kWitnessesMax = 6;
 constexpr absl::Duration kMarkInterval = absl::Milliseconds(500);
 constexpr absl::Duration kVerifyTime = absl::Seconds(2);
-constexpr absl::Duration kPeersSaveInterval = absl::Seconds(10);
+constexpr absl::Duration kPeersSaveInterval = absl::Seconds(3);
+// An unchanged mark is repeated, for a peer that has paused.
+constexpr absl::Duration kRepeatInterval = absl::Seconds(10);
+// A process that does nothing for so long was frozen, and may have missed marks.
+constexpr absl::Duration kPauseMin = absl::Seconds(3);
+constexpr int kCatchUpAttemptsMax = 30;
+constexpr int64_t kAskIfAwake = -1;
 constexpr char kMarkPrefix[] = "progress/";
 
 cluster::SealedFile PeersFile(const Context& context) {
@@ -53,11 +59,13 @@ base::Task<absl::Status> LossDetector::Load(bool assume_loss) {
   context_.state.SetUnverified(true);
   // The node may have run with other numbers of shards. A mark counts if all shards of its time have it.
   std::map<size_t, std::vector<int64_t>> by_shards;
-  absl::Status read = (co_await table_.ForEach([&by_shards](const replica::OwnTable::Entry& entry) {
+  std::map<int64_t, int64_t> previous;
+  absl::Status read = (co_await table_.ForEach([&](const replica::OwnTable::Entry& entry) {
     const std::vector<std::string> parts = absl::StrSplit(entry.key, '/');
     size_t shards = 0;
-    if (entry.key.starts_with(kMarkPrefix) && absl::SimpleAtoi(parts[1], &shards))
-      by_shards[shards].push_back(entry.timestamp);
+    if (!entry.key.starts_with(kMarkPrefix) || !absl::SimpleAtoi(parts[1], &shards)) return;
+    by_shards[shards].push_back(entry.timestamp);
+    if (entry.value.size() == 8) previous[entry.timestamp] = data::DecodeBigint(entry.value);
   }));
   // Without its marks the node counts as having lost data, if a peer remembers any.
   if (absl::IsDataLoss(read) && !base::IsDiskError(read)) {
@@ -68,8 +76,23 @@ base::Task<absl::Status> LossDetector::Load(bool assume_loss) {
   for (const auto& [shards, marks] : by_shards)
     if (marks.size() == shards) mark_ = std::max(mark_, std::ranges::min(marks));
   unsent_from_ = mark_;
-  ledger_.NoteMark(mark_);
-  if (assume_loss) loss_ = Loss();
+  told_mark_ = previous[mark_];
+  if (ledger_.node().mark > mark_ && !context_.faults.Has("loss_unnoticed")) {
+    loss_ = Loss{.kept_until = mark_, .remembered = ledger_.node().mark};
+  } else if (!assume_loss) {
+    ledger_.NoteMark(mark_);
+  }
+  if (assume_loss) loss_ = Loss{.of_ledger = true};
+  for (const auto& [node, silent] : ledger_.node().silent) {
+    witnesses_[node] = {.sent = std::min(silent.mark, mark_)};
+    unanswered_.insert(node);
+    if (silent.needed) needed_from_before_.insert(node);
+  }
+  const ring::ClusterState::Ptr state = context_.cluster.Get();
+  for (const ring::NodeInfo* node : WitnessesIn(*state)) {
+    witnesses_.try_emplace(node->id, Witness{mark_});
+    unanswered_.insert(node->id);
+  }
 
   const auto body = co_await cluster::ReadSealed(context_.fs, PeersFile(context_));
   const std::string bytes = body.ok() ? body->value_or("") : "";
@@ -94,6 +117,11 @@ base::Task<void> LossDetector::SavePeers() {
   peers_changed_ |= !saved.ok();
 }
 
+void LossDetector::NoticePause() {
+  const base::MonotonicTime now = context_.clock.Now();
+  if (now - std::exchange(awake_, now) > kPauseMin) heard_.clear();
+}
+
 base::Task<absl::StatusOr<std::string>> LossDetector::Answer(rpc::Incoming message) {
   base::Reader in(message.body);
   const ring::NodeId node = base::TakeUuid(&in);
@@ -109,6 +137,12 @@ base::Task<absl::StatusOr<std::string>> LossDetector::Answer(rpc::Incoming messa
   std::string answer;
   base::PutFixed64(&answer, static_cast<uint64_t>(highest));
   base::PutFixed64(&answer, state->epoch());
+  NoticePause();
+  if (mark == kAskIfAwake) base::PutU8(&answer, heard_.contains(node) ? 1 : 0);
+  if (mark > 0) heard_.insert(node);
+  // A peer that only asks may have restarted, and cannot vouch for this node until it is told again.
+  if (const auto witness = witnesses_.find(node); mark <= 0 && witness != witnesses_.end())
+    witness->second.confirmed = 0;
   peers_changed_ |= mark > highest;
   highest = std::max(highest, mark);
   co_return answer;
@@ -117,9 +151,12 @@ base::Task<absl::StatusOr<std::string>> LossDetector::Answer(rpc::Incoming messa
 base::Task<void> LossDetector::Tell(ring::NodeId node, base::Endpoint address,
                                     absl::Duration time) {
   Witness& witness = witnesses_.try_emplace(node, Witness{unsent_from_}).first->second;
-  if (witness.answered && witness.confirmed >= mark_) co_return;
+  const bool is_current =
+      witness.confirmed >= mark_ && context_.clock.Now() < witness.told + kRepeatInterval;
+  // While the ledger lists the witness as silent, the next start would take a new mark there for a lost one.
+  if (witness.answered && (is_current || silent_unsaved_ || mark_ == 0)) co_return;
   const int64_t sent_before = witness.sent;
-  const int64_t mark = witness.answered ? mark_ : 0;
+  const int64_t mark = witness.answered ? mark_ : kAskIfAwake;
   witness.sent = std::max(witness.sent, mark);
   std::string body(context_.self.AsBytes());
   body += node.AsBytes();
@@ -127,44 +164,83 @@ base::Task<void> LossDetector::Tell(ring::NodeId node, base::Endpoint address,
   const auto answer = co_await context_.transport.Call(
       {.to = address, .verb = rpc::kProgressVerb, .body = std::move(body)},
       context_.clock.Now() + time);
-  witness.answered = answer.ok() && answer->size() == 16;
-  was_answered_ |= witness.answered;
-  if (!witness.answered || context_.faults.Has("loss_unnoticed")) co_return;
+  witness.answered = answer.ok() && answer->size() >= 16;
+  if (!witness.answered) co_return;
   const auto remembered = static_cast<int64_t>(base::LoadFixed64(answer->data()));
+  witness.confirmed = mark;
+  witness.told = context_.clock.Now();
   // A message may arrive twice, and the second answer then has its own mark.
-  witness.confirmed = std::max(remembered, mark);
-  if (remembered <= sent_before || remembered == mark) co_return;
+  if (remembered <= sent_before || remembered == mark || context_.faults.Has("loss_unnoticed")) {
+    // Release 41cbcee does not tell whether it was awake.
+    const bool awake = answer->size() == 16 || (*answer)[16] != 0;
+    if (unanswered_.erase(node) > 0 && awake && remembered >= told_mark_) vouched_ = true;
+    co_return;
+  }
   context_.state.SetUnverified(true);
-  if (!loss_.has_value() || loss_->remembered < remembered) {
-    loss_ = Loss{std::min(sent_before, loss_.has_value() ? loss_->kept_until : sent_before),
-                 remembered, base::LoadFixed64(answer->data() + 8), std::move(address)};
+  Loss& loss = loss_.has_value() ? *loss_ : loss_.emplace(Loss{.kept_until = sent_before});
+  loss.kept_until = std::min(loss.kept_until, sent_before);
+  loss.remembered = std::max(loss.remembered, remembered);
+  if (const uint64_t epoch = base::LoadFixed64(answer->data() + 8); epoch >= loss.epoch) {
+    loss.epoch = epoch;
+    loss.witness = std::move(address);
   }
 }
 
-// The witnesses are the members that follow this node in the order of their ids.
+// The witnesses are the members that follow this node in the order of their ids, and earlier ones that are silent.
+std::vector<const ring::NodeInfo*> LossDetector::WitnessesIn(
+    const ring::ClusterState& state) const {
+  std::vector<const ring::NodeInfo*> nodes;
+  auto next = state.nodes().find(context_.self);
+  if (state.transition().format_level < ring::kGenerationsLevel || next == state.nodes().end())
+    return nodes;
+  for (size_t i = 0; i + 1 < state.nodes().size(); ++i) {
+    if (++next == state.nodes().end()) next = state.nodes().begin();
+    if (i < kWitnessesMax || unanswered_.contains(next->first)) nodes.push_back(&next->second);
+  }
+  return nodes;
+}
+
 base::Task<void> LossDetector::Exchange(absl::Duration time) {
   const ring::ClusterState::Ptr state = context_.cluster.Get();
   std::erase_if(witnesses_, [&state](const auto& of) { return state->Find(of.first) == nullptr; });
-  if (state->transition().format_level < ring::kGenerationsLevel ||
-      state->Find(context_.self) == nullptr)
-    co_return;
+  std::erase_if(unanswered_,
+                [this](const ring::NodeId& node) { return !witnesses_.contains(node); });
   std::vector<base::Task<void>> calls;
-  auto next = state->nodes().find(context_.self);
-  while (calls.size() < std::min(kWitnessesMax, state->nodes().size() - 1)) {
-    if (++next == state->nodes().end()) next = state->nodes().begin();
+  for (const ring::NodeInfo* node : WitnessesIn(*state)) {
     // A silent peer must not delay the marks for the others.
-    const bool asked = time == kVerifyTime || context_.liveness.IsAlive(next->first);
-    calls.push_back(asked ? Tell(next->first, next->second.internode, time)
-                          : base::SleepFor(absl::ZeroDuration()));
+    if (time == kVerifyTime || context_.liveness.IsAlive(node->id))
+      calls.push_back(Tell(node->id, node->internode, time));
   }
   co_await base::WhenAll(std::move(calls));
+  NoteSilentWitnesses();
+}
+
+void LossDetector::NoteSilentWitnesses() {
+  std::map<ring::NodeId, SilentWitness> silent;
+  ring::ReplicaSet awaited;
+  for (const ring::NodeId& node : unanswered_) {
+    const bool needed = !vouched_ || needed_from_before_.contains(node);
+    silent[node] = {witnesses_.at(node).sent, needed};
+    if (needed && !context_.is_lost(node) && !context_.faults.Has("stale_witness_trusted"))
+      awaited.push_back(node);
+  }
+  context_.state.SetAwaited(std::move(awaited));
+  if (silent == ledger_.node().silent) return;
+  ledger_.ChangeNode().silent = std::move(silent);
+  silent_unsaved_ = true;
+}
+
+base::Task<absl::Status> LossDetector::SaveSilentWitnesses() {
+  if (silent_unsaved_) THOLOS_CO_RETURN_IF_ERROR(co_await ledger_.Save());
+  silent_unsaved_ = false;
+  co_return absl::OkStatus();
 }
 
 base::Task<absl::Status> LossDetector::WriteMark() {
   const int64_t mark = std::max(
       {context_.clock.WallMicros(), mark_ + 1, loss_.has_value() ? loss_->remembered + 1 : 0});
   std::string value;
-  base::PutBigEndian64(&value, static_cast<uint64_t>(mark));
+  base::PutBigEndian64(&value, static_cast<uint64_t>(mark_));
   std::vector<base::Task<absl::Status>> writes;
   writes.reserve(keys_.size());
   for (const std::string& key : keys_)
@@ -180,8 +256,10 @@ base::Task<absl::Status> LossDetector::WriteMark() {
 base::Task<absl::Status> LossDetector::OpenGaps() {
   // The node may have lost whole tables and ranges, of which its old metadata knows nothing.
   if (context_.cluster.Get()->epoch() < loss_->epoch) {
-    THOLOS_CO_RETURN_IF_ERROR(
-        co_await catch_up_(loss_->epoch, loss_->witness, context_.clock.Now() + kVerifyTime));
+    const absl::Status caught_up =
+        co_await catch_up_(loss_->epoch, loss_->witness, context_.clock.Now() + kVerifyTime);
+    // A witness that is gone may have had the only copy of that epoch.
+    if (!caught_up.ok() && ++loss_->attempts < kCatchUpAttemptsMax) co_return caught_up;
   }
   const ring::ClusterState::Ptr state = context_.cluster.Get();
   const int64_t kept_seconds = loss_->kept_until / 1'000'000;
@@ -195,7 +273,7 @@ base::Task<absl::Status> LossDetector::OpenGaps() {
         .lost_until_seconds = loss_->remembered == 0 ? kUnlimited : loss_->remembered / 1'000'000,
         .copy_mark = loss_->kept_until};
     if (care == Care::kFull) {
-      if (loss_->remembered == 0) {
+      if (loss_->of_ledger) {
         ledger_.Change(table->id, [this](TableRecord& record) {
           replica::AddArrival(UnknownArrivals(context_.clock.WallSeconds()), &record.arrivals);
         });
@@ -230,8 +308,10 @@ base::Task<absl::Status> LossDetector::OpenGaps() {
                                       ", cannot be restored, and are served as they are")));
   unsent_from_ = mark_;
   witnesses_.clear();
+  unanswered_.clear();
   loss_.reset();
-  co_return absl::OkStatus();
+  NoteSilentWitnesses();
+  co_return co_await SaveSilentWitnesses();
 }
 
 base::Task<void> LossDetector::Verify() {
@@ -245,10 +325,13 @@ base::Task<void> LossDetector::Verify() {
 
 base::Task<void> LossDetector::Run() {
   base::MonotonicTime next_save = context_.clock.Now();
+  // A peer can vouch only for a node that has a mark.
+  if (mark_ == 0) context_.state.NoteWrite();
   while (co_await context_.Sleep(kMarkInterval)) {
-    // A new mark would hide an earlier loss from the next start, so a witness must have answered first.
-    if (!loss_.has_value() && was_answered_ && context_.state.TakeWritten() &&
-        !(co_await WriteMark()).ok())
+    NoticePause();
+    // A new mark would hide an earlier loss from the next start, so the silent witnesses are saved first.
+    if (!loss_.has_value() && (co_await SaveSilentWitnesses()).ok() && !witnesses_.empty() &&
+        context_.state.TakeWritten() && !(co_await WriteMark()).ok())
       context_.state.NoteWrite();
     if (!loss_.has_value()) co_await Exchange(kMarkInterval);
     if (loss_.has_value()) (co_await OpenGaps()).IgnoreError();

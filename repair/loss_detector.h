@@ -8,11 +8,16 @@
 //   node   write, mark 5 | write, mark 9 | rolled back | starts with mark 5: "what is my highest?"
 //   peer           5               9                      "9"  ─> every table becomes a gap
 //
-// The node serves no reads until its peers have answered or two seconds have passed, and it keeps asking
-// those that were silent. The loss of only the last second's writes can go unnoticed. The full pass that
-// follows every crash (ledger.h) then restores them.
+// The node serves no reads until its peers have answered or two seconds have passed. It keeps asking those
+// that were silent, also after further restarts. Until they answer it does not vote in Paxos, unless another
+// peer vouches for it: one that knows its last mark, and has run without a pause since it heard that mark.
 //
-//   kProgress   sender (16) | receiver (16) | mark (8; 0: only asking)  ->  highest mark before (8) | epoch (8)
+// The ledger has a recent mark too, which shows a cut commit log without any peer. The loss of only the last
+// second's writes can go unnoticed. The full pass that follows every crash (ledger.h) then restores them.
+//
+//   kProgress   sender (16) | receiver (16) | mark (8)  ->  highest mark before (8) | epoch (8) | [awake (1)]
+//
+// The marks 0 and -1 only ask. The answer to -1 tells whether the peer has run since it heard the mark.
 //
 // Confined to shard 0.
 #pragma once
@@ -20,6 +25,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -48,16 +54,23 @@ class LossDetector {
     int64_t sent = 0;       // No higher mark can have reached it from what this node knows of.
     int64_t confirmed = 0;  // It has this one.
     bool answered = false;  // If false, it is only asked, so that no new mark hides an old one.
+    base::MonotonicTime told = {};
   };
   struct Loss {
     int64_t kept_until = 0;  // The node has all that it wrote before this mark.
     int64_t remembered = 0;
     uint64_t epoch = 0;
     base::Endpoint witness;
+    bool of_ledger = false;
+    int attempts = 0;  // to reach `epoch`
   };
 
   base::Task<void> Exchange(absl::Duration time);
   base::Task<void> Tell(ring::NodeId node, base::Endpoint address, absl::Duration time);
+  std::vector<const ring::NodeInfo*> WitnessesIn(const ring::ClusterState& state) const;
+  void NoteSilentWitnesses();
+  base::Task<absl::Status> SaveSilentWitnesses();
+  void NoticePause();
   base::Task<absl::Status> WriteMark();
   base::Task<absl::Status> OpenGaps();
   base::Task<void> SavePeers();
@@ -71,10 +84,18 @@ class LossDetector {
   int64_t mark_ = 0;         // durable on all shards
   int64_t unsent_from_ = 0;  // what a witness that this process has not met may know
   std::map<ring::NodeId, Witness> witnesses_;
-  bool was_answered_ = false;
+  // The last mark but one before this start. A crash may have kept the last one from the peers.
+  int64_t told_mark_ = 0;
+  bool vouched_ = false;
+  std::set<ring::NodeId> unanswered_;  // These have not answered this process.
+  std::set<ring::NodeId>
+      needed_from_before_;  // Nobody has vouched for an earlier start in their place.
+  bool silent_unsaved_ = false;
   std::optional<Loss> loss_;  // found, and not yet in the ledger
 
   std::map<ring::NodeId, int64_t> peers_;  // their highest marks
+  std::set<ring::NodeId> heard_;           // These have told a mark since this process last paused.
+  base::MonotonicTime awake_;
   bool peers_changed_ = false;
 };
 

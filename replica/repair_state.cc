@@ -6,6 +6,7 @@
 
 #include "base/check.h"
 #include "base/strings.h"
+#include "replica/decisions.h"
 
 namespace tholos::replica {
 
@@ -143,6 +144,37 @@ absl::Status RepairState::CheckComplete(const data::TableId& table, const TokenS
   return absl::DataLossError(base::StrCat("the replica has lost data in the token ranges ",
                                           DescribeTokens(lacking, 2),
                                           ", and repair has not restored it yet"));
+}
+
+void RepairState::SetAwaited(ring::ReplicaSet peers) {
+  const base::MutexLock lock(&mutex_);
+  awaited_ = std::move(peers);
+  awaits_peers_ = !awaited_.empty();
+}
+
+absl::Status RepairState::CheckMayVote(const ring::ClusterState& state, const ring::NodeId& self,
+                                       const data::TableId& table, data::Token token) const {
+  const auto schema = state.schema().FindTable(table);
+  if (schema == nullptr || schema->name != kDecisionsTable) return absl::OkStatus();
+  const ring::ReplicaSet all =
+      state.ReplicasOf(schema->keyspace, token).value_or(ring::ReplicaSet());
+  ring::ReplicaSet local = all;
+  std::erase_if(local, [&](const ring::NodeId& node) {
+    return state.DatacenterOf(node) != state.DatacenterOf(self);
+  });
+  const base::MutexLock lock(&mutex_);
+  for (ring::ReplicaSet silent : {all, local}) {
+    const size_t quorum = silent.size() / 2 + 1;
+    std::erase_if(silent, [&awaited = awaited_](const ring::NodeId& node) {
+      return std::ranges::count(awaited, node) == 0;
+    });
+    if (silent.empty() || silent.size() + 1 < quorum) continue;
+    return absl::DataLossError(
+        base::StrCat("the replica takes no part in lightweight transactions until node ",
+                     state.Find(silent.front())->internode.ToString(),
+                     " confirms that it was not rolled back. Start that node, or remove it"));
+  }
+  return absl::OkStatus();
 }
 
 void RepairState::KeepOnlyTablesOf(const data::Schema& schema) {

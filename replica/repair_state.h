@@ -24,6 +24,7 @@
 #include "data/partition.h"
 #include "replica/backdated.h"
 #include "replica/token_set.h"
+#include "ring/cluster_state.h"
 
 namespace tholos::replica {
 
@@ -89,6 +90,13 @@ class RepairState {
   // kDataLoss names the part of `tokens` that is in a gap.
   absl::Status CheckComplete(const data::TableId& table, const TokenSet& tokens) const;
 
+  // Only these peers could know that this node was rolled back, and they have not answered.
+  void SetAwaited(ring::ReplicaSet peers);
+  bool awaits_peers() const { return awaits_peers_.load(); }
+  // kDataLoss if `table` has Paxos state, and this node may have formed a quorum with such peers alone.
+  absl::Status CheckMayVote(const ring::ClusterState& state, const ring::NodeId& self,
+                            const data::TableId& table, data::Token token) const;
+
   void KeepOnlyTablesOf(const data::Schema& schema);
 
  private:
@@ -99,7 +107,9 @@ class RepairState {
   Record record_;
   std::atomic<bool> written_ = false;
   std::atomic<bool> has_gaps_ = false;
+  std::atomic<bool> awaits_peers_ = false;
   mutable base::Mutex mutex_;
+  ring::ReplicaSet awaited_ ABSL_GUARDED_BY(mutex_);
   bool unverified_ ABSL_GUARDED_BY(mutex_) = false;
   std::map<data::TableId, std::shared_ptr<WriteMarks>> marks_ ABSL_GUARDED_BY(mutex_);
   std::map<data::TableId, int64_t> passes_ ABSL_GUARDED_BY(mutex_);

@@ -183,7 +183,7 @@ base::Task<absl::StatusOr<data::ScanResult>> Replica::Scan(const data::ScanComma
 base::Task<absl::StatusOr<storage::Updated>> Replica::Update(data::ReadCommand command,
                                                              storage::UpdateFunction function,
                                                              Request request, Use use) {
-  if (!PassesAtOnce(request))
+  if (!PassesAtOnce(request) || (deps_.repair != nullptr && deps_.repair->awaits_peers()))
     return UpdateLater(std::move(command), std::move(function), request, use);
   const data::TableId table = command.table;
   const data::Token token = command.key->token;
@@ -222,6 +222,9 @@ base::Task<absl::StatusOr<storage::Updated>> Replica::UpdateLater(data::ReadComm
   const data::TableId table = command.table;
   const data::Token token = command.key->token;
   THOLOS_CO_RETURN_IF_ERROR(CheckComplete(table, RangeOf(token)));
+  if (deps_.repair != nullptr && deps_.repair->awaits_peers())
+    THOLOS_CO_RETURN_IF_ERROR(
+        deps_.repair->CheckMayVote(*Here().state.Get(), options_.self, table, token));
   co_return co_await Access(
       deps_.engine.Update(std::move(command), std::move(function), request.deadline), table,
       request.deadline, token);

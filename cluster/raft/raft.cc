@@ -287,6 +287,8 @@ absl::Status Raft::TakeCommitted(const std::vector<EntryPtr>& entries) {
       return absl::InvalidArgumentError("committed entries that do not follow this node's");
     }
     const std::optional<uint64_t> term = log_.TermAt(entry->index);
+    // A leader lacks a committed entry only if a majority was rolled back. No fork has begun yet.
+    if (!term.has_value() && is_leader()) Resign();
     if (term != entry->term) {
       if (entry->index <= state_.commit || (is_leader() && entry->term <= state_.term)) {
         return absl::DataLossError("what another node has committed contradicts this node's log");

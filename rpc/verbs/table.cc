@@ -6,6 +6,7 @@
 #include "rpc/transport.h"
 #include "rpc/verbs/backup.h"
 #include "rpc/verbs/counter_cut.h"
+#include "rpc/verbs/log_hash.h"
 #include "rpc/verbs/prepare_accept.h"
 #include "rpc/verbs/progress.h"
 #include "rpc/verbs/repair.h"
@@ -64,6 +65,7 @@ constexpr VerbRow kVerbRows[] = {
     {kRepairVerb, "REPAIR", VerbClass::kRepair},
     {kProgressVerb, "PROGRESS", VerbClass::kUrgent},
     {kBackupVerb, "BACKUP", VerbClass::kStreaming},
+    {kLogHashVerb, "LOG_HASH", VerbClass::kUrgent},
 };
 
 constexpr bool VerbNumbersAreUnique() {
