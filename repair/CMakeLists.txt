@@ -15,7 +15,7 @@ tholos_module(repair
     service.cc
     sketch.cc
     stale.cc
-  SEEDED ledger.cc loss_detector.cc pass.cc scrubber.cc
+  SEEDED ledger.cc loss_detector.cc participant.cc pass.cc scheduler.cc scrubber.cc
   DEPS base data sstable ring rpc storage gossip replica coordinator cluster
   TESTS
     ../data/testing/random_data.cc

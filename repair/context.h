@@ -54,6 +54,9 @@ struct Context {
   base::Event stopping = {};            // on shard 0
   std::atomic<bool> stop_flag = false;  // The same for background loops.
 
+  int64_t NowSeconds() const { return clock.WallSeconds(); }
+  int64_t MonotonicMillis() const { return clock.Now().nanos / 1'000'000; }
+
   // Returns false if the node stops meanwhile.
   base::Task<bool> Sleep(absl::Duration time) {
     co_return !co_await stopping.WaitUntil(clock.Now() + time);

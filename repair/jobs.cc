@@ -4,6 +4,8 @@
 
 #include "base/errors.h"
 #include "base/status_macros.h"
+#include "base/strings.h"
+#include "repair/bisection.h"
 
 namespace tholos::repair {
 namespace {
@@ -31,17 +33,33 @@ bool Jobs::IsAbandoned(const Job& job) const {
 base::Task<void> Jobs::Run(std::shared_ptr<Job> job) {
   JobRequest& request = job->request;
   base::MonotonicTime progressed = context_.clock.Now();
+  Bisection bisection;
+  TokenSet skipped;
+  absl::Status first_error;
   while (!request.tokens.empty() && job->status.ok()) {
+    const TokenSet tried = bisection.Next(request.tokens);
+    TokenSet left = tried;
     const absl::Status status =
-        co_await initiator_.RepairSome(request.table, request.mode, &request.tokens, &job->totals);
+        co_await initiator_.RepairSome(request.table, request.mode, &left, &job->totals);
     if (status.ok()) {
+      request.tokens = replica::Minus(request.tokens, replica::Minus(tried, left));
+      if (left.empty()) bisection.Succeeded();
       progressed = context_.clock.Now();
+    } else if (Bisection::MayBeLocal(status) && !request.mode.heals) {
+      first_error.Update(status);
+      skipped = replica::Union(skipped, bisection.Failed(request.tokens));
+      request.tokens = replica::Minus(request.tokens, skipped);
     } else if (!absl::IsAborted(status) || context_.clock.Now() > progressed + kJobPatience ||
                !co_await context_.Sleep(kJobRetryPause * (0.5 + random_.Unit()))) {
       job->status = status;
     }
     if (IsAbandoned(*job) && !request.tokens.empty())
       job->status.Update(absl::DeadlineExceededError("nobody has asked for the repair's progress"));
+  }
+  if (!skipped.empty()) {
+    job->status.Update(absl::Status(
+        first_error.code(), base::StrCat("the token ranges ", replica::DescribeTokens(skipped),
+                                         " were not repaired: ", first_error.message())));
   }
   job->done.Set();
 }

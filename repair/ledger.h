@@ -63,6 +63,10 @@ class Ledger final : public storage::ReconciledHorizon {
     ++changes_;
     return node_;
   }
+  // Every range gets a pass that begins after this wall second.
+  void NoteCrash(int64_t seconds) {
+    if (seconds > node_.crash_seconds) ChangeNode().crash_seconds = seconds;
+  }
   // The mark is saved with the next change.
   void NoteMark(int64_t mark) { node_.mark = mark; }
   std::set<data::TableId> TablesWithUnrecoverableTokens() const;

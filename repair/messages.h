@@ -32,6 +32,9 @@
 
 namespace tholos::repair {
 
+// One row can be larger than a message. Items beyond this size travel in several.
+inline constexpr size_t kItemBytesMax = 16 << 20;
+
 // How a pass is run.
 struct Mode {
   bool full = false;              // Unmarked tokens are compared too.
@@ -82,6 +85,7 @@ struct Step {
   int64_t began_seconds = 0;
   int64_t cut_off_seconds = 0;
   // kScan: bytes to read. kSketch: cells. kPush: 1 if it drops stale values.
+  // kFetch: 1 + the offset of the wanted bytes; the reply's count is their total. 0: all at once.
   // kCommit: 1 if the horizon advances.
   uint64_t amount = 0;
   std::vector<uint64_t> hashes = {};

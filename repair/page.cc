@@ -175,4 +175,20 @@ void AppendMutations(const data::TableId& table, data::Partition update, uint64_
   }
 }
 
+std::vector<std::string> EncodeInParts(std::vector<data::Partition> items, uint64_t bytes_max) {
+  std::vector<data::Partition> small;
+  std::vector<std::string> parts;
+  for (data::Partition& item : items) {
+    if (data::ApproximateBytes(item) <= bytes_max) {
+      small.push_back(std::move(item));
+    } else {
+      AppendMutations({}, std::move(item), bytes_max, &parts);
+    }
+  }
+  for (std::string& part : parts)
+    part = data::EncodePartitions({data::DecodeMutation(part).value().update});
+  if (!small.empty()) parts.push_back(data::EncodePartitions(small));
+  return parts;
+}
+
 }  // namespace tholos::repair

@@ -45,4 +45,7 @@ struct Page {
 void AppendMutations(const data::TableId& table, data::Partition update, uint64_t bytes_max,
                      std::vector<std::string>* mutations);
 
+// Encodes `items` as lists of partitions. A partition of more than `bytes_max` is divided among further lists.
+std::vector<std::string> EncodeInParts(std::vector<data::Partition> items, uint64_t bytes_max);
+
 }  // namespace tholos::repair

@@ -5,6 +5,9 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/escaping.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_replace.h"
 #include "base/async/when_all.h"
 #include "base/check.h"
 #include "base/status_macros.h"
@@ -23,6 +26,8 @@ constexpr absl::Duration kSessionIdleMax = absl::Seconds(30);
 // So many mutations share one sync of the commit log.
 constexpr size_t kMutationsAtOnce = 128;
 constexpr absl::Duration kApplyTime = absl::Seconds(15);
+// A short grace period makes repair read no more of a table than this, on average.
+constexpr double kAffordableBytesPerSecond = 320 << 10;
 constexpr absl::Duration kSnapshotKept = absl::Hours(7 * 24);
 
 // These run on a background loop.
@@ -34,11 +39,29 @@ base::Task<void> PreparePage(Page* page, std::optional<int64_t> cut_off, PageEnd
   co_return;
 }
 
-base::Task<std::string> PayloadFor(const Page* page, Step step) {
-  if (step.kind == Step::Kind::kSketch) co_return MakeSketch(page->hashes, step.amount);
+base::Task<Reply> PayloadFor(const Page* page, Step step) {
+  if (step.kind == Step::Kind::kSketch)
+    co_return Reply{.payload = MakeSketch(page->hashes, step.amount)};
   std::ranges::sort(step.hashes);
-  co_return data::EncodePartitions(page->Select(
+  std::string items = data::EncodePartitions(page->Select(
       [&step](uint64_t hash) { return std::ranges::binary_search(step.hashes, hash); }));
+  if (step.amount == 0 || step.amount > items.size()) co_return Reply{.payload = std::move(items)};
+  co_return Reply{.count = items.size(), .payload = items.substr(step.amount - 1, kItemBytesMax)};
+}
+
+// Adds the partition's key to an error.
+absl::Status AboutPartition(const data::TableSchema* table, const data::DecoratedKey& key,
+                            const absl::Status& error) {
+  constexpr size_t kShownMax = 100;
+  if (table == nullptr) return error;
+  std::vector<std::string> parts =
+      data::DecodePartitionKey(*table, key.key).value_or(std::vector<std::string>());
+  for (size_t i = 0; i < parts.size(); ++i)
+    parts[i] = absl::CHexEscape(table->columns[i].type.ToCqlLiteral(parts[i]).substr(0, kShownMax));
+  return {
+      error.code(),
+      base::StrCat("partition (", absl::StrReplaceAll(absl::StrJoin(parts, ", "), {{"\\'", "'"}}),
+                   "): ", error.message())};
 }
 
 Reply SummaryOf(const Page& page, uint64_t bytes) {
@@ -149,7 +172,8 @@ Participant::Replied Participant::Begin(Step step) {
                                                          .gap_version = record.gap.version,
                                                          .number = step.number,
                                                          .began = context_.clock.Now(),
-                                                         .used = context_.clock.Now()});
+                                                         .used = context_.clock.Now(),
+                                                         .table_bytes = bytes});
   THOLOS_CO_RETURN_IF_ERROR(CheckStillValid(*session));
   sessions_[step.session] = session;
   THOLOS_CHECK(sessions_.size() <= kSessionsMax);
@@ -211,8 +235,7 @@ Participant::Replied Participant::Perform(SessionPtr session, Step step) {
       if (step.amount > session->page.hashes.size()) break;
       [[fallthrough]];
     case Step::Kind::kFetch:
-      co_return Reply{
-          .payload = co_await base::RunOn(background, PayloadFor(&session->page, std::move(step)))};
+      co_return co_await base::RunOn(background, PayloadFor(&session->page, std::move(step)));
     case Step::Kind::kPush:
       co_return co_await Push(session, std::move(step));
     case Step::Kind::kCommit:
@@ -268,6 +291,7 @@ Participant::Replied Participant::Scan(SessionPtr session, Step step) {
     if (page.end.has_value()) break;
   }
   read_bytes_.Add(bytes);
+  session->bytes_read += bytes;
   co_await base::RunOn(context_.executor.background(),
                        PreparePage(&page, step.cut_off_seconds, step.end, step.session));
   Reply reply = SummaryOf(page, bytes);
@@ -286,8 +310,12 @@ Participant::Replied Participant::Push(SessionPtr session, Step step) {
   for (size_t next = 0; next < updates.size();) {
     THOLOS_CO_RETURN_IF_ERROR(CheckStillValid(*session));
     std::vector<std::string> mutations;
-    for (; next < updates.size() && mutations.size() < kMutationsAtOnce; ++next)
+    std::vector<data::DecoratedKey> keys;
+    for (; next < updates.size() && mutations.size() < kMutationsAtOnce; ++next) {
+      const data::DecoratedKey key = updates[next].key;
       AppendMutations(table, std::move(updates[next]), context_.mutation_bytes_max, &mutations);
+      keys.resize(mutations.size(), key);
+    }
     std::vector<base::Task<absl::Status>> writes;
     writes.reserve(mutations.size());
     for (std::string& mutation : mutations)
@@ -295,11 +323,24 @@ Participant::Replied Participant::Push(SessionPtr session, Step step) {
           context_.engine->Apply(std::move(mutation), context_.clock.Now() + kApplyTime));
     const std::vector<absl::Status> written = co_await base::WhenAll(std::move(writes));
     context_.state.NoteWrite();
-    for (const absl::Status& status : written)
-      if (!status.ok()) co_return status;
+    for (size_t i = 0; i < written.size(); ++i) {
+      if (!written[i].ok())
+        co_return AboutPartition(context_.cluster.Get()->schema().FindTable(table).get(), keys[i],
+                                 written[i]);
+    }
   }
   repaired_.Add(updates.size());
   co_return Reply();
+}
+
+absl::Duration Participant::RestAfter(const Session& session) const {
+  if (!session.begin.mode.scheduled) return absl::ZeroDuration();
+  const auto read = static_cast<double>(session.bytes_read);
+  const double of_all_tokens =
+      std::min(read / std::max(replica::ShareOf(session.begin.tokens), 1e-9),
+               static_cast<double>(session.table_bytes));
+  return std::min(absl::Seconds(std::max(read, of_all_tokens) / kAffordableBytesPerSecond),
+                  context_.options.interval / 2);
 }
 
 Participant::Replied Participant::Commit(SessionPtr session, Step step) {
@@ -312,7 +353,10 @@ Participant::Replied Participant::Commit(SessionPtr session, Step step) {
     THOLOS_CHECK(record.gap.version == session->gap_version) << "a loss ends the session";
     THOLOS_CHECK(session->begin.mode.heals || replica::Common(record.gap.tokens, tokens).empty())
         << "only a healing pass covers a gap";
-    if (advances) record.passes.Set(tokens, step.began_seconds);
+    if (advances) {
+      record.passes.Set(tokens, step.began_seconds);
+      record.affordable.Set(tokens, (session->began + RestAfter(*session)).nanos / 1'000'000);
+    }
     if (record.gap.tokens.empty()) return;
     lost = replica::Common(step.tokens, record.gap.Unfilled());
     record.unrecoverable = replica::Union(record.unrecoverable, lost);

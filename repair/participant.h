@@ -43,6 +43,8 @@ class Participant {
     uint64_t number = 0;  // of the latest step
     base::MonotonicTime began;
     base::MonotonicTime used;
+    uint64_t table_bytes = 0;  // as BytesOfAllTokens
+    uint64_t bytes_read = 0;
     bool busy = false;
     bool ended = false;
     Page page;
@@ -58,6 +60,7 @@ class Participant {
   Replied Scan(SessionPtr session, Step step);
   Replied Push(SessionPtr session, Step step);
   Replied Commit(SessionPtr session, Step step);
+  absl::Duration RestAfter(const Session& session) const;
   void End(const SessionPtr& session);
 
   Context& context_;

@@ -45,11 +45,13 @@ TokenSet JoinNeighbours(const TokenSet& tokens, double share) {
   return joined;
 }
 
+using Pushes = std::vector<std::vector<std::string>>;  // the messages for each replica
+
 // These run on a background loop.
-base::Task<Plan> PlanAndEncode(Comparison comparison, std::vector<std::string>* items) {
+base::Task<Plan> PlanAndEncode(Comparison comparison, Pushes* items) {
   Plan plan = PlanPushes(std::move(comparison));
-  for (const std::vector<data::Partition>& lacking : std::exchange(plan.lacking, {}))
-    items->push_back(lacking.empty() ? "" : data::EncodePartitions(lacking));
+  for (std::vector<data::Partition>& lacking : std::exchange(plan.lacking, {}))
+    items->push_back(EncodeInParts(std::move(lacking), kItemBytesMax));
   co_return plan;
 }
 
@@ -333,8 +335,7 @@ class Initiator::Pass {
       for (const uint64_t hash : differences[i])
         if (known.insert(hash).second) fetch.hashes.push_back(hash);
       if (fetch.hashes.empty()) continue;
-      THOLOS_CO_ASSIGN_OR_RETURN(const Reply reply, co_await Ask(i, std::move(fetch)));
-      THOLOS_CO_ASSIGN_OR_RETURN(auto items, data::DecodePartitions(reply.payload));
+      THOLOS_CO_ASSIGN_OR_RETURN(auto items, co_await Fetch(i, std::move(fetch)));
       std::ranges::move(items, std::back_inserter(fetched));
     }
 
@@ -342,18 +343,40 @@ class Initiator::Pass {
         std::move(scan),     std::move(page), std::move(fetched), std::move(differences), {},
         RuleForStaleValues()};
     for (const Standing& standing : standings_) comparison.suspect.push_back(standing.suspect);
-    std::vector<std::string> items;
+    Pushes items;
     const Plan plan = co_await base::RunOn(context_.executor.background(),
                                            PlanAndEncode(std::move(comparison), &items));
     *totals_ += plan.totals;
-    std::vector<std::optional<Step>> steps(replicas_.size());
-    for (size_t i = 0; i < steps.size() && !begin_.mode.preview; ++i) {
-      if (items[i].empty() || (care_ != Care::kFull && begun_[i].gaps.empty())) continue;
-      const bool drops = plan.drops && care_ == Care::kFull && !standings_[i].suspect.empty();
-      steps[i] = {
-          .kind = Step::Kind::kPush, .amount = drops ? 1U : 0U, .items = std::move(items[i])};
+    if (begin_.mode.preview) co_return absl::OkStatus();
+    co_return (co_await Push(std::move(items), plan.drops)).status();
+  }
+
+  base::Task<absl::StatusOr<std::vector<data::Partition>>> Fetch(size_t replica, Step fetch) {
+    for (std::string bytes;;) {
+      fetch.amount = bytes.size() + 1;
+      THOLOS_CO_ASSIGN_OR_RETURN(const Reply reply, co_await Ask(replica, fetch));
+      bytes += reply.payload;
+      if (reply.payload.empty() || bytes.size() >= reply.count)
+        co_return data::DecodePartitions(bytes);
     }
-    co_return (co_await AskEach(std::move(steps))).status();
+  }
+
+  base::Task<Replies> Push(Pushes items, bool drops) {
+    std::vector<Reply> all;
+    for (size_t round = 0;; ++round) {
+      std::vector<std::optional<Step>> steps(replicas_.size());
+      for (size_t i = 0; i < steps.size(); ++i) {
+        if (round >= items[i].size() || (care_ != Care::kFull && begun_[i].gaps.empty())) continue;
+        const bool drops_here = drops && care_ == Care::kFull && !standings_[i].suspect.empty();
+        steps[i] = {.kind = Step::Kind::kPush,
+                    .amount = drops_here ? 1U : 0U,
+                    .items = std::move(items[i][round])};
+      }
+      if (std::ranges::none_of(steps, [](const auto& step) { return step.has_value(); }))
+        co_return all;
+      THOLOS_CO_ASSIGN_OR_RETURN(std::vector<Reply> replies, co_await AskEach(std::move(steps)));
+      std::ranges::move(replies, std::back_inserter(all));
+    }
   }
 
   Initiator& owner_;

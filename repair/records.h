@@ -30,6 +30,10 @@ class PassTimes {
   // Returns the smallest and the largest time of these tokens. Without tokens both are kNever.
   std::pair<int64_t, int64_t> Span(const TokenSet& tokens) const;
   int64_t At(data::Token token) const { return std::prev(steps.upper_bound(token))->second; }
+  // Returns those of `tokens` whose time is `time` or earlier.
+  TokenSet UpTo(const TokenSet& tokens, int64_t time) const {
+    return Outside(tokens, time + 1, kUnlimited);
+  }
   // Returns those of `tokens` whose time is not in [from, to].
   TokenSet Outside(const TokenSet& tokens, int64_t from, int64_t to) const;
 
@@ -67,6 +71,8 @@ struct Gap {
 
 struct TableRecord {
   PassTimes passes;
+  PassTimes
+      affordable;  // No interval calls for a pass before this monotonic millisecond. Not stored.
   PassTimes full_passes;  // These did not rely on marks.
   Gap gap;
   // Too many replicas have lost data here. It stays until the operator has taken note.

@@ -1,6 +1,7 @@
 #include "repair/scheduler.h"
 
 #include <algorithm>
+#include <cstdlib>
 #include <limits>
 #include <utility>
 
@@ -16,8 +17,10 @@ constexpr absl::Duration kIntervalMin = absl::Seconds(20);
 constexpr absl::Duration kNeedsInterval = absl::Seconds(3);
 constexpr absl::Duration kReportInterval = absl::Seconds(10);
 constexpr absl::Duration kFailurePauseMax = absl::Minutes(1);
-constexpr absl::Duration kRest = absl::Seconds(8);
-constexpr int64_t kBlockedSeconds = 3;
+constexpr absl::Duration kRest = absl::Seconds(4);
+constexpr absl::Duration kBlockedPause = absl::Seconds(2);
+constexpr absl::Duration kLookIntervalMax = absl::Minutes(10);
+constexpr absl::Duration kFailureKept = absl::Seconds(30);
 // Hints get a head start after a crash, because they are cheaper than a pass.
 constexpr int64_t kAfterCrashSeconds = 3;
 
@@ -43,6 +46,45 @@ Scheduler::Scheduler(Context& context, Ledger& ledger, Participant& participant,
           "tholos_repair_incomplete_tables",
           "Tables of which this node has lost data that repair has not restored yet")) {}
 
+void Scheduler::LookAgainIn(absl::Duration time) {
+  next_look_ = std::min(
+      next_look_, context_.clock.Now() + std::clamp(time, absl::ZeroDuration(), kLookIntervalMax));
+}
+
+TokenSet Scheduler::Unproven(const TableRecord& record, const TokenSet& tokens) const {
+  return record.passes.Outside(tokens, ledger_.node().crash_seconds + 1,
+                               context_.NowSeconds() + context_.state.lag_seconds());
+}
+
+TokenSet Scheduler::Due(const data::TableSchema& table, const TableRecord& record,
+                        const TokenSet& tokens) {
+  const int64_t now = context_.NowSeconds();
+  if (TokenSet unproven = Unproven(record, tokens); !unproven.empty()) {
+    // The older half goes first, or frequent crashes would starve the end of a large table.
+    const int64_t first = record.passes.Span(unproven).first;
+    if (now >= ledger_.node().crash_seconds + kAfterCrashSeconds)
+      return record.passes.UpTo(unproven, first + std::max<int64_t>(0, now - first) / 2);
+    LookAgainIn(kTick);
+    return {};
+  }
+  const TokenSet affordable = record.affordable.UpTo(tokens, context_.MonotonicMillis());
+  if (affordable != tokens) {
+    const int64_t next = record.affordable.Span(replica::Minus(tokens, affordable)).first;
+    LookAgainIn(absl::Milliseconds(next - context_.MonotonicMillis()));
+  }
+  if (affordable.empty()) return {};
+  const int64_t half = absl::ToInt64Seconds(IntervalOf(context_.options, table)) / 2;
+  const int64_t oldest = record.passes.Span(affordable).first;
+  if (oldest + half > now) {
+    LookAgainIn(absl::Seconds(oldest + half - now));
+    return {};
+  }
+  // Ranges that have waited almost as long go along, so that a group does not fall apart into slivers.
+  return context_.faults.Has("first_range_first")
+             ? affordable
+             : record.passes.UpTo(affordable, oldest + half / 2);
+}
+
 std::optional<Scheduler::Work> Scheduler::WorkOn(const ring::ClusterState& state,
                                                  const data::TableSchema& table, bool heal_only) {
   const Care care = CareOf(state, table);
@@ -50,50 +92,36 @@ std::optional<Scheduler::Work> Scheduler::WorkOn(const ring::ClusterState& state
   const auto groups = ledger_.Groups(state, table.keyspace);
   ledger_.FitToRing(state, table);
   const TableRecord record = ledger_.Get(table.id);
-  const absl::Duration interval = IntervalOf(context_.options, table);
   const bool scheduled = !heal_only && care == Care::kFull && !participant_.paused &&
-                         interval != absl::InfiniteDuration();
-  const int64_t now = context_.clock.WallSeconds();
-  const int64_t half = scheduled ? absl::ToInt64Seconds(interval) / 2 : 0;
-  const auto failure = failures_.find(table.id);
-  const bool waits = failure != failures_.end() && context_.clock.Now() < failure->second.retry;
-  const auto due_at = [this](int64_t seconds) {
-    next_due_seconds_ = std::min(next_due_seconds_, seconds);
-  };
+                         context_.options.interval != absl::InfiniteDuration();
+  const int64_t millis = context_.MonotonicMillis();
+  const Pace& pace = paces_.try_emplace(table.id, Pace{.first_seen = millis}).first->second;
 
-  // A group that keeps failing must not starve the others.
-  const size_t first = failure == failures_.end() ? 0 : random_.Below(groups->size() + 1);
-  for (size_t i = 0; i < groups->size(); ++i) {
-    const Group& group = (*groups)[(first + i) % groups->size()];
+  std::optional<Work> longest_waiting;
+  int64_t oldest = kUnlimited;
+  for (const Group& group : *groups) {
     if (!group.Has(context_.self)) continue;
-    const TokenSet gap = replica::Common(record.gap.tokens, group.tokens);
-    Work work{replica::Minus(gap, record.gap.filled), /*heals=*/true};
-    if (work.tokens.empty() && context_.clock.Now() >= record.gap.quiet) work.tokens = gap;
-    const auto rest = resting_.find({table.id, group.tokens.front().first});
-    const bool rests = rest != resting_.end() && context_.clock.Now() < rest->second;
-    if (rests || !gap.empty()) due_at(now + kBlockedSeconds);
-    if (gap.empty() && !rests && scheduled && !group.changing && group.replicas.size() > 1) {
-      const auto [oldest, newest] = record.passes.Span(group.tokens);
-      const int64_t valid_from = crashed_ ? std::min(started_seconds_ - 1, now) : kNever + 1;
-      // A time in the future comes from clocks that were wrong.
-      const int64_t valid_to = now + 7200;
-      const int64_t due = oldest < valid_from || newest > valid_to
-                              ? std::min(now + kAfterCrashSeconds,
-                                         started_seconds_ + (crashed_ ? kAfterCrashSeconds : 0))
-                              : oldest + half;
-      if (due > now) due_at(due);
-      // Ranges that will be due soon go along, so that a group does not fall apart into slivers.
-      if (due <= now)
-        work = {
-            record.passes.Outside(group.tokens, std::max(valid_from, now - half / 2), valid_to)};
-    }
+    const TokenSet ready = pace.retries.UpTo(group.tokens, millis);
+    const TokenSet rested = replica::Minus(pace.rests.UpTo(ready, millis), record.gap.tokens);
+    if (rested != group.tokens) LookAgainIn(kTick);
+    Work work{replica::Common(record.gap.Unfilled(), ready), /*heals=*/true};
+    if (work.tokens.empty() && context_.clock.Now() >= record.gap.quiet)
+      work.tokens = replica::Common(record.gap.tokens, ready);
+    if (work.tokens.empty() && scheduled && !group.changing && group.replicas.size() > 1)
+      work = {Due(table, record, rested)};
     if (work.tokens.empty()) continue;
-    work.group = group.tokens.front().first;
+    if (!initiator_.CheckReplicas(state, group, work.heals).ok()) {
+      LookAgainIn(kBlockedPause);
+      continue;
+    }
     work.urgent = work.heals && TakesPartInChange(*groups, context_.self);
-    if (!waits && initiator_.CheckReplicas(state, group, work.heals).ok()) return work;
-    due_at(now + kBlockedSeconds);
+    if (work.heals || context_.faults.Has("first_range_first")) return work;
+    if (const int64_t last = record.passes.Span(work.tokens).first; last < oldest) {
+      oldest = last;
+      longest_waiting = std::move(work);
+    }
   }
-  return std::nullopt;
+  return longest_waiting;
 }
 
 base::Task<void> Scheduler::Perform(data::TableId table, Work work) {
@@ -102,21 +130,39 @@ base::Task<void> Scheduler::Perform(data::TableId table, Work work) {
                   .bytes_per_second =
                       work.urgent ? 0 : context_.options.bytes_per_second * (work.heals ? 4 : 1),
                   .heals = work.heals};
+  const bool has_failed = failures_.contains(table);
+  const TokenSet tried = has_failed ? failures_[table].bisection.Next(work.tokens) : work.tokens;
+  TokenSet left = tried;
   Totals totals;
-  const absl::Status status = co_await initiator_.RepairSome(table, mode, &work.tokens, &totals);
-  if (status.ok()) {
-    failures_.erase(table);
-    if (!work.heals && work.tokens.empty())
-      resting_[{table, work.group}] = context_.clock.Now() + kRest;
-    co_return;
-  }
-  Failure& failure = failures_[table];
+  const absl::Status status = co_await initiator_.RepairSome(table, mode, &left, &totals);
+  if (!status.ok()) co_return NoteFailure(table, work, status);
+  if (has_failed && left.empty()) failures_[table].bisection.Succeeded();
+  paces_[table].rests.Set(replica::Minus(tried, left),
+                          context_.MonotonicMillis() + absl::ToInt64Milliseconds(kRest));
+}
+
+void Scheduler::NoteFailure(const data::TableId& table, const Work& work,
+                            const absl::Status& error) {
+  TokenSet waiting = work.tokens;
+  absl::Duration pause = kTick * (0.5 + random_.Unit());
   // Meeting another session is no problem that an operator could act on.
-  failure.text = absl::IsAborted(status) ? "" : std::string(status.message());
-  failure.pause = absl::IsAborted(status) ? kTick
-                                          : std::clamp(2 * failure.pause, kTick,
-                                                       work.heals ? 4 * kTick : kFailurePauseMax);
-  failure.retry = context_.clock.Now() + failure.pause * (0.5 + random_.Unit());
+  if (!absl::IsAborted(error)) {
+    Failure& failure = failures_[table];
+    failure.text = std::string(error.message());
+    if (Bisection::MayBeLocal(error)) waiting = failure.bisection.Failed(work.tokens);
+    if (!waiting.empty()) {
+      failure.pause =
+          std::clamp(2 * failure.pause, kTick,
+                     work.heals || absl::IsUnavailable(error) || absl::IsFailedPrecondition(error)
+                         ? 4 * kTick
+                         : kFailurePauseMax);
+      pause = failure.pause * (0.5 + random_.Unit());
+      failure.tokens = replica::Union(failure.tokens, waiting);
+      failure.seconds = context_.NowSeconds();
+    }
+    failure.retry = std::max(failure.retry, context_.clock.Now() + pause);
+  }
+  paces_[table].retries.Set(waiting, context_.MonotonicMillis() + absl::ToInt64Milliseconds(pause));
 }
 
 // One session for each table that needs one, so that a large table does not hold up the others.
@@ -136,38 +182,57 @@ base::Task<bool> Scheduler::RunRound(bool heal_only) {
   co_return worked;
 }
 
-base::Task<void> Scheduler::Run(bool crashed) {
-  crashed_ = crashed;
-  started_seconds_ = context_.clock.WallSeconds();
-  uint64_t epoch = 0;
-  bool paused = false;
+void Scheduler::NoticeChanges() {
+  const ring::ClusterState::Ptr state = context_.cluster.Get();
+  const ring::ClusterState::Ptr before = std::exchange(seen_, state);
+  bool changed = before == nullptr || before->epoch() != state->epoch();
+  if (changed) {
+    ledger_.KeepOnlyTablesOf(*state);
+    const auto is_gone = [&state](const auto& of) {
+      return state->schema().FindTable(of.first) == nullptr;
+    };
+    std::erase_if(failures_, is_gone);
+    std::erase_if(paces_, is_gone);
+    // A node that was removed has taken its hints with it, and streamed ranges are not compared yet.
+    if (before != nullptr && before->transition().epoch != state->transition().epoch)
+      ledger_.NoteCrash(context_.NowSeconds());
+  }
+  const int64_t now = context_.NowSeconds();
+  if (ledger_.node().crash_seconds > now + context_.state.lag_seconds())
+    ledger_.ChangeNode().crash_seconds = now;
+  changed |= std::exchange(seen_crash_seconds_, ledger_.node().crash_seconds) !=
+             ledger_.node().crash_seconds;
+  changed |= std::exchange(was_paused_, participant_.paused) != participant_.paused;
+  const int64_t offset = now - context_.MonotonicMillis() / 1000;
+  changed |= std::abs(std::exchange(clock_offset_seconds_, offset) - offset) > 2;
+  if (changed) LookAgainIn(absl::ZeroDuration());
+}
+
+base::Task<void> Scheduler::Run() {
   base::MonotonicTime next_report = context_.clock.Now();
   bool worked = false;
   while (worked ? !context_.stopping.is_set()
                 : co_await context_.Sleep(kTick * (0.5 + random_.Unit()))) {
     participant_.EndStaleSessions();
-    const ring::ClusterState::Ptr state = context_.cluster.Get();
-    if (std::exchange(epoch, state->epoch()) != state->epoch()) {
-      ledger_.KeepOnlyTablesOf(*state);
-      std::erase_if(failures_, [&state](const auto& of) {
-        return state->schema().FindTable(of.first) == nullptr;
-      });
-      next_due_seconds_ = kNever;
-    }
-    if (std::exchange(paused, participant_.paused) != participant_.paused)
-      next_due_seconds_ = kNever;
+    NoticeChanges();
     worked = context_.state.has_gaps() && co_await RunRound(/*heal_only=*/true);
-    if (!worked && context_.clock.WallSeconds() >= next_due_seconds_) {
-      // The bound covers a wall clock that is set back.
-      next_due_seconds_ = context_.clock.WallSeconds() + 600;
+    if (!worked && context_.clock.Now() >= next_look_) {
+      next_look_ = context_.clock.Now() + kLookIntervalMax;
       worked = co_await RunRound(/*heal_only=*/false);
-      if (worked) next_due_seconds_ = kNever;
     }
+    if (worked) LookAgainIn(absl::ZeroDuration());
     if (context_.clock.Now() < next_report) continue;
     next_report = context_.clock.Now() + kReportInterval;
     Report();
     (co_await ledger_.Save()).IgnoreError();  // It logs its failures.
-    std::erase_if(resting_, [this](const auto& of) { return of.second < context_.clock.Now(); });
+    std::erase_if(failures_, [this](const auto& of) {
+      return of.second.retry + kFailureKept < context_.clock.Now();
+    });
+    for (auto& [table, pace] : paces_) {
+      for (PassTimes* times : {&pace.retries, &pace.rests})
+        times->Set(times->UpTo({sstable::TokenInterval::All()}, context_.MonotonicMillis()),
+                   kNever);
+    }
   }
 }
 
@@ -175,14 +240,19 @@ bool Scheduler::IsOverdue(const ring::ClusterState& state, const data::TableSche
   if (CareOf(state, table) != Care::kFull) return false;
   const TokenSet shared = SharedTokens(*ledger_.Groups(state, table.keyspace), context_.self);
   if (shared.empty()) return false;
-  const int64_t oldest = ledger_.Get(table.id).passes.Span(shared).first;
+  const TableRecord record = ledger_.Get(table.id);
   // Without a schedule, the operator is expected to repair once in a grace period.
   const absl::Duration interval =
       std::min(IntervalOf(context_.options, table),
                std::max(kIntervalMin, absl::Seconds(data::GraceSeconds(table))));
-  const absl::Duration age =
-      absl::Seconds(context_.clock.WallSeconds() - (oldest == kNever ? started_seconds_ : oldest));
-  return age > interval && (oldest != kNever || !ProblemOf(state, table).empty());
+  const int64_t long_ago = context_.MonotonicMillis() - absl::ToInt64Milliseconds(interval);
+  const TokenSet expected =
+      record.affordable.UpTo(shared, long_ago + absl::ToInt64Milliseconds(interval) / 2);
+  if (expected.empty()) return false;
+  const int64_t oldest = record.passes.Span(expected).first;
+  if (oldest != kNever) return absl::Seconds(context_.NowSeconds() - oldest) > interval;
+  const auto pace = paces_.find(table.id);
+  return pace != paces_.end() && pace->second.first_seen < long_ago;
 }
 
 std::string Scheduler::ProblemOf(const ring::ClusterState& state,
@@ -203,9 +273,11 @@ std::string Scheduler::ProblemOf(const ring::ClusterState& state,
   if (context_.options.interval == absl::InfiniteDuration()) return "repair_interval is 0";
   // Another replica may have repaired the table since this node's attempt failed.
   const auto failure = failures_.find(table.id);
-  const bool recent =
-      failure != failures_.end() && context_.clock.Now() < failure->second.retry + 10 * kTick;
-  return recent ? failure->second.text : "";
+  const TableRecord record = ledger_.Get(table.id);
+  if (failure != failures_.end() &&
+      !record.passes.UpTo(failure->second.tokens, failure->second.seconds - 1).empty())
+    return failure->second.text;
+  return "";
 }
 
 void Scheduler::Report() {

@@ -1,7 +1,8 @@
 // Scheduler: keeps every range of this node repaired, without a command.
 //
 //   first    gaps: tokens in which this node has lost data
-//   then     tokens whose last pass is older than half their table's interval, or older than a crash
+//   then     tokens whose last pass is older than half their table's interval, or older than a crash;
+//            those that have waited longest go first
 //   beside   ranges for which this node had to drop hints (coordinator/hints/repair_needs.h)
 //
 // Every replica of a range runs this. Whoever comes first repairs the range, and its commit tells the others
@@ -17,6 +18,7 @@
 #include <vector>
 
 #include "coordinator/hints/repair_needs.h"
+#include "repair/bisection.h"
 #include "repair/pass.h"
 
 namespace tholos::repair {
@@ -28,8 +30,8 @@ class Scheduler {
  public:
   Scheduler(Context& context, Ledger& ledger, Participant& participant, Initiator& initiator);
 
-  // These run until the node stops. After a crash, every range is due soon.
-  base::Task<void> Run(bool crashed);
+  // These run until the node stops.
+  base::Task<void> Run();
   base::Task<void> RepairNeededRanges(coordinator::RepairNeeds& needs);
 
   // Returns why the table's ranges cannot be repaired at present, or nothing.
@@ -41,18 +43,35 @@ class Scheduler {
   struct Work {
     TokenSet tokens;
     bool heals = false;
-    data::Token group = 0;  // Its first token.
-    bool urgent = false;    // A ring change waits for it.
+    bool urgent = false;  // A ring change waits for it.
   };
   struct Failure {
     std::string text;
     absl::Duration pause;
     base::MonotonicTime retry;
+    TokenSet tokens;      // These have failed,
+    int64_t seconds = 0;  // the last of them at this wall second.
+    Bisection bisection;
+  };
+  // The times are monotonic milliseconds.
+  struct Pace {
+    int64_t first_seen = 0;
+    PassTimes retries;  // Tokens that have failed wait until then.
+    // By the clock of another replica, tokens that were just repaired can look due again.
+    PassTimes rests;
   };
 
-  // Lowers `next_due_seconds_` to the time at which the table needs another look.
+  // Lowers `next_look_` to the time at which the table needs another look.
   std::optional<Work> WorkOn(const ring::ClusterState& state, const data::TableSchema& table,
                              bool heal_only);
+  // Returns those of `tokens` whose last pass proves nothing: there was none, a node has crashed since, or its
+  // time lies in the future.
+  TokenSet Unproven(const TableRecord& record, const TokenSet& tokens) const;
+  // Returns those of `tokens` whose pass is due.
+  TokenSet Due(const data::TableSchema& table, const TableRecord& record, const TokenSet& tokens);
+  void LookAgainIn(absl::Duration time);
+  void NoteFailure(const data::TableId& table, const Work& work, const absl::Status& error);
+  void NoticeChanges();
   base::Task<bool> RunRound(bool heal_only);
   base::Task<void> Perform(data::TableId table, Work work);
   base::Task<absl::Status> RepairNeed(coordinator::RepairNeed need, TokenSet tokens);
@@ -64,12 +83,13 @@ class Scheduler {
   Initiator& initiator_;
   base::RandomStream random_;
 
-  int64_t started_seconds_ = 0;
-  bool crashed_ = false;
-  int64_t next_due_seconds_ = kNever;
+  base::MonotonicTime next_look_;
+  ring::ClusterState::Ptr seen_;
+  bool was_paused_ = false;
+  int64_t seen_crash_seconds_ = kNever;
+  int64_t clock_offset_seconds_ = 0;  // wall time less monotonic time
   std::map<data::TableId, Failure> failures_;
-  // By the clock of another replica, a group that was just repaired can look due again.
-  std::map<std::pair<data::TableId, data::Token>, base::MonotonicTime> resting_;
+  std::map<data::TableId, Pace> paces_;
   std::string reported_;
   base::Gauge& overdue_tables_;
   base::Gauge& incomplete_tables_;

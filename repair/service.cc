@@ -63,7 +63,8 @@ base::Task<absl::Status> Service::Open(storage::Engine& engine, replica::CatchUp
 base::Task<void> Service::Start(coordinator::RepairNeeds& needs) {
   co_await detector_->Verify();
   scope_.Spawn(detector_->Run());
-  scope_.Spawn(scheduler_.Run(crashed_));
+  if (crashed_) ledger_.NoteCrash(context_->NowSeconds());
+  scope_.Spawn(scheduler_.Run());
   scope_.Spawn(scheduler_.RepairNeededRanges(needs));
   scope_.Spawn(scrubber_.WatchSuspects());
   scope_.Spawn(scrubber_.ScrubSlowly());
