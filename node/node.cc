@@ -515,6 +515,7 @@ base::Task<absl::Status> NodeImpl::Drain() {
   life_ = Life::kDraining;
   co_await Leave();
   absl::Status flushed = co_await engine_->Flush(std::nullopt);
+  co_await repair_->NoteFlushed();
   if (flushed.ok()) life_ = Life::kDrained;
   co_return flushed;
 }

@@ -4,6 +4,7 @@ tholos_module(repair
     jobs.cc
     ledger.cc
     loss_detector.cc
+    manifests.cc
     messages.cc
     page.cc
     participant.cc

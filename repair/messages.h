@@ -5,7 +5,7 @@
 //   kTrim     end                 -> the same             another replica's page ended earlier
 //   kSketch   cells               -> sketch
 //   kFetch    hashes              -> items
-//   kPush     items               ->
+//   kPush     items               -> tombstones that shadow them, and were not compared
 //   kCommit   time, lost tokens   ->                      advances the horizon and closes gaps
 //   kAbort                        ->
 //

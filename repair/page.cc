@@ -17,6 +17,23 @@ bool HasHead(const data::Partition& partition) {
   return !partition.deletion.live() || partition.static_row.has_value();
 }
 
+bool HasTombstonesBefore(const data::Partition& partition, int64_t seconds) {
+  const auto is_old = [seconds](const auto& each) {
+    return !each.deletion.live() && each.deletion.local_seconds < seconds;
+  };
+  const auto has_old = [&](const data::Row& row) {
+    return is_old(row) || row.liveness.expires_at < seconds ||
+           std::ranges::any_of(row.complex_deletions, is_old) ||
+           std::ranges::any_of(
+               row.cells,
+               [seconds](const data::Cell& cell) { return cell.local_seconds < seconds; });
+  };
+  return is_old(partition) ||
+         (partition.static_row.has_value() && has_old(*partition.static_row)) ||
+         std::ranges::any_of(partition.range_tombstones, is_old) ||
+         std::ranges::any_of(partition.rows, has_old);
+}
+
 template <typename T>
 std::vector<T> TakeSecondHalf(std::vector<T>* items) {
   const auto middle = items->begin() + static_cast<ptrdiff_t>(items->size() / 2);
@@ -54,12 +71,15 @@ bool EndsBefore(const PageEnd& a, const PageEnd& b) {
          (!b->clustering.has_value() || *a->clustering < *b->clustering);
 }
 
-void Page::Purge(int64_t cut_off_seconds) {
+std::vector<data::Partition> Page::Purge(int64_t cut_off_seconds) {
   constexpr data::Timestamp kAny = std::numeric_limits<data::Timestamp>::max();
   const auto is_purged = [cut_off_seconds](data::Row& row) {
     return !data::PurgeRow(&row, cut_off_seconds, kAny);
   };
+  std::vector<data::Partition> removed;
   for (data::Partition& partition : partitions) {
+    if (!HasTombstonesBefore(partition, cut_off_seconds)) continue;
+    const data::Partition whole = partition;
     data::PurgeDeletion(&partition.deletion, cut_off_seconds, kAny);
     if (partition.static_row.has_value() && is_purged(*partition.static_row))
       partition.static_row.reset();
@@ -68,8 +88,24 @@ void Page::Purge(int64_t cut_off_seconds) {
     });
     for (data::Row& row : partition.rows) is_purged(row);
     std::erase_if(partition.rows, [](const data::Row& row) { return row.IsEmpty(); });
+    if (auto difference = data::Difference(whole, partition))
+      removed.push_back(*std::move(difference));
   }
   std::erase_if(partitions, [](const data::Partition& each) { return each.IsEmpty(); });
+  return removed;
+}
+
+std::vector<data::Partition> Shadowing(const std::vector<data::Partition>& tombstones,
+                                       const std::vector<data::Partition>& updates) {
+  std::vector<data::Partition> shadowing;
+  for (const data::Partition& update : updates) {
+    const auto found = std::ranges::lower_bound(tombstones, update.key, {}, &data::Partition::key);
+    if (found == tombstones.end() || found->key != update.key) continue;
+    data::Partition merged = update;
+    data::MergeInto(&merged, *found);
+    if (data::Difference(update, merged).has_value()) shadowing.push_back(*found);
+  }
+  return shadowing;
 }
 
 void Page::Trim(const PageEnd& new_end) {

@@ -29,8 +29,8 @@ struct Page {
   std::vector<uint64_t> hashes;  // of the items, in their order; set by Hash
   uint64_t checksum = 0;         // of the hashes
 
-  // Removes the tombstones and expired values from before this wall second.
-  void Purge(int64_t cut_off_seconds);
+  // Removes the tombstones and expired values from before this wall second, and returns them.
+  std::vector<data::Partition> Purge(int64_t cut_off_seconds);
   // Removes what lies beyond `new_end`.
   void Trim(const PageEnd& new_end);
   // Merges the items of another replica into the page.
@@ -40,6 +40,10 @@ struct Page {
   // Returns the items whose hash is wanted.
   std::vector<data::Partition> Select(const std::function<bool(uint64_t)>& wanted) const;
 };
+
+// Returns those of `tombstones` that shadow something in `updates`. Both are in the order of their keys.
+std::vector<data::Partition> Shadowing(const std::vector<data::Partition>& tombstones,
+                                       const std::vector<data::Partition>& updates);
 
 // Encodes `update` as mutations of at most `bytes_max` each, as far as single cells allow.
 void AppendMutations(const data::TableId& table, data::Partition update, uint64_t bytes_max,

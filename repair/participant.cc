@@ -31,12 +31,13 @@ constexpr double kAffordableBytesPerSecond = 320 << 10;
 constexpr absl::Duration kSnapshotKept = absl::Hours(7 * 24);
 
 // These run on a background loop.
-base::Task<void> PreparePage(Page* page, std::optional<int64_t> cut_off, PageEnd end,
-                             uint64_t seed) {
+base::Task<std::vector<data::Partition>> PreparePage(Page* page, std::optional<int64_t> cut_off,
+                                                     PageEnd end, uint64_t seed) {
   page->Trim(end);
-  if (cut_off.has_value()) page->Purge(*cut_off);
+  std::vector<data::Partition> uncompared;
+  if (cut_off.has_value()) uncompared = page->Purge(*cut_off);
   page->Hash(seed);
-  co_return;
+  co_return uncompared;
 }
 
 base::Task<Reply> PayloadFor(const Page* page, Step step) {
@@ -47,6 +48,21 @@ base::Task<Reply> PayloadFor(const Page* page, Step step) {
       [&step](uint64_t hash) { return std::ranges::binary_search(step.hashes, hash); }));
   if (step.amount == 0 || step.amount > items.size()) co_return Reply{.payload = std::move(items)};
   co_return Reply{.count = items.size(), .payload = items.substr(step.amount - 1, kItemBytesMax)};
+}
+
+// The session may end before all replicas have a backdated write. What fills a gap needs no record, because the
+// intact replicas have it.
+base::Task<absl::Status> RecordArrivals(Context& context, const Ledger& ledger, data::TableId table,
+                                        const std::vector<data::Partition>& updates) {
+  const TableRecord record = ledger.Get(table);
+  for (const data::Partition& update : updates) {
+    if (replica::Contains(record.gap.tokens, update.key.token)) continue;
+    const auto arrival =
+        replica::ArrivalOf(update, ledger.HorizonOf(record.passes.At(update.key.token)));
+    if (arrival.has_value())
+      THOLOS_CO_RETURN_IF_ERROR(co_await context.state.RecordArrival(table, *arrival));
+  }
+  co_return absl::OkStatus();
 }
 
 // Adds the partition's key to an error.
@@ -164,6 +180,21 @@ absl::Status Participant::Admit(const Step& step) {
   return absl::OkStatus();
 }
 
+// Marks know only of writes. A full comparison finds every difference, whatever has caused it.
+TokenSet Participant::DueForFullPass(const Session& session, const TableRecord& record) const {
+  constexpr int kIntervalsPerFullPass = 7;
+  const Step& begin = session.begin;
+  if (begin.mode.full) return begin.tokens;
+  if (!begin.mode.scheduled || context_.faults.Has("marks_trusted")) return {};
+  if (session.table_bytes > 0 && session.table_bytes < 8 * context_.options.skip_bytes_min)
+    return begin.tokens;
+  const int64_t now = context_.NowSeconds();
+  const absl::Duration age_max =
+      kIntervalsPerFullPass * std::min(context_.options.interval, absl::Hours(24 * 365));
+  return record.full_passes.Outside(begin.tokens, now - absl::ToInt64Seconds(age_max),
+                                    now + context_.state.lag_seconds());
+}
+
 Participant::Replied Participant::Begin(Step step) {
   const uint64_t bytes = co_await BytesOfAllTokens(step.table);
   THOLOS_CO_RETURN_IF_ERROR(Admit(step));
@@ -186,7 +217,9 @@ Participant::Replied Participant::Begin(Step step) {
     session->marks = marks->Take(step.tokens);
   const auto [oldest, newest] = record.passes.Span(step.tokens);
   const TokenSet gaps = replica::Common(record.gap.tokens, step.tokens);
-  co_return Reply{.tokens = replica::Union(session->marks, replica::Minus(gaps, record.gap.filled)),
+  session->full =
+      replica::Union(DueForFullPass(*session, record), replica::Minus(gaps, record.gap.filled));
+  co_return Reply{.tokens = replica::Union(session->marks, session->full),
                   .gaps = gaps,
                   .now_seconds = now,
                   .horizon_min_seconds = ledger_.HorizonOf(oldest),
@@ -292,8 +325,9 @@ Participant::Replied Participant::Scan(SessionPtr session, Step step) {
   }
   read_bytes_.Add(bytes);
   session->bytes_read += bytes;
-  co_await base::RunOn(context_.executor.background(),
-                       PreparePage(&page, step.cut_off_seconds, step.end, step.session));
+  session->uncompared =
+      co_await base::RunOn(context_.executor.background(),
+                           PreparePage(&page, step.cut_off_seconds, step.end, step.session));
   Reply reply = SummaryOf(page, bytes);
   // An arrival is recorded before it is readable, so this has all that the page has.
   if (session->begin.mode.heals && context_.state.has_gaps())
@@ -307,6 +341,11 @@ Participant::Replied Participant::Push(SessionPtr session, Step step) {
   THOLOS_CO_ASSIGN_OR_RETURN(std::vector<data::Partition> updates,
                              data::DecodePartitions(step.items));
   if (step.amount != 0) THOLOS_CO_RETURN_IF_ERROR(co_await TakeSnapshotOnce(table));
+  THOLOS_CO_RETURN_IF_ERROR(co_await RecordArrivals(context_, ledger_, table, updates));
+  Reply reply;
+  if (const auto shadowing = Shadowing(session->uncompared, updates);
+      !shadowing.empty() && !context_.faults.Has("old_tombstones_unshared"))
+    reply.payload = data::EncodePartitions(shadowing);
   for (size_t next = 0; next < updates.size();) {
     THOLOS_CO_RETURN_IF_ERROR(CheckStillValid(*session));
     std::vector<std::string> mutations;
@@ -330,7 +369,7 @@ Participant::Replied Participant::Push(SessionPtr session, Step step) {
     }
   }
   repaired_.Add(updates.size());
-  co_return Reply();
+  co_return reply;
 }
 
 absl::Duration Participant::RestAfter(const Session& session) const {
@@ -355,6 +394,7 @@ Participant::Replied Participant::Commit(SessionPtr session, Step step) {
         << "only a healing pass covers a gap";
     if (advances) {
       record.passes.Set(tokens, step.began_seconds);
+      record.full_passes.Set(session->full, step.began_seconds);
       record.affordable.Set(tokens, (session->began + RestAfter(*session)).nanos / 1'000'000);
     }
     if (record.gap.tokens.empty()) return;

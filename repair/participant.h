@@ -48,6 +48,8 @@ class Participant {
     bool busy = false;
     bool ended = false;
     Page page;
+    std::vector<data::Partition> uncompared;  // the old tombstones that the page leaves out
+    TokenSet full;                            // These tokens are compared whatever the marks say.
   };
   using SessionPtr = std::shared_ptr<Session>;
   using Replied = base::Task<absl::StatusOr<Reply>>;
@@ -61,6 +63,7 @@ class Participant {
   Replied Push(SessionPtr session, Step step);
   Replied Commit(SessionPtr session, Step step);
   absl::Duration RestAfter(const Session& session) const;
+  TokenSet DueForFullPass(const Session& session, const TableRecord& record) const;
   void End(const SessionPtr& session);
 
   Context& context_;

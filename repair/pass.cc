@@ -214,7 +214,12 @@ class Initiator::Pass {
   }
 
   TokenSet TokensToCompare() const {
-    if (begin_.mode.full) return begin_.tokens;
+    // Marks count from a replica's last pass, so they suffice only if all have seen the same passes.
+    const bool same_passes =
+        std::ranges::count(begun_, begun_[own_].checksum, &Reply::checksum) == std::ssize(begun_);
+    if (begin_.mode.full ||
+        (!same_passes && !begin_.mode.heals && !context_.faults.Has("marks_trusted")))
+      return begin_.tokens;
     TokenSet tokens;
     uint64_t table_bytes = 1;
     for (size_t i = 0; i < begun_.size(); ++i) {
@@ -348,7 +353,13 @@ class Initiator::Pass {
                                            PlanAndEncode(std::move(comparison), &items));
     *totals_ += plan.totals;
     if (begin_.mode.preview) co_return absl::OkStatus();
-    co_return (co_await Push(std::move(items), plan.drops)).status();
+    THOLOS_CO_ASSIGN_OR_RETURN(const std::vector<Reply> pushed,
+                               co_await Push(std::move(items), plan.drops));
+    // A tombstone that was too old to be compared shadows what was pushed, so all replicas need it again.
+    std::vector<std::string> tombstones;
+    for (const Reply& reply : pushed)
+      if (!reply.payload.empty()) tombstones.push_back(reply.payload);
+    co_return (co_await Push(Pushes(replicas_.size(), tombstones), /*drops=*/false)).status();
   }
 
   base::Task<absl::StatusOr<std::vector<data::Partition>>> Fetch(size_t replica, Step fetch) {

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/status_macros.h"
+#include "repair/manifests.h"
 #include "rpc/verbs/progress.h"
 #include "rpc/verbs/repair.h"
 
@@ -11,6 +12,7 @@ namespace tholos::repair {
 namespace {
 
 constexpr int64_t kAdoptionSeconds = 5;
+constexpr absl::Duration kWatchInterval = absl::Milliseconds(500);
 
 }  // namespace
 
@@ -30,6 +32,7 @@ base::Task<absl::Status> Service::Load() {
                                              ledger_.RecordArrival(table, arrival));
                         });
   THOLOS_CO_ASSIGN_OR_RETURN(ledger_intact_, co_await ledger_.Load());
+  THOLOS_CO_ASSIGN_OR_RETURN(lost_directories_, co_await CheckManifests(*context_, ledger_));
   co_return absl::OkStatus();
 }
 
@@ -64,14 +67,26 @@ base::Task<void> Service::Start(coordinator::RepairNeeds& needs) {
   co_await detector_->Verify();
   scope_.Spawn(detector_->Run());
   if (crashed_) ledger_.NoteCrash(context_->NowSeconds());
+  scope_.Spawn(Watch());
   scope_.Spawn(scheduler_.Run());
   scope_.Spawn(scheduler_.RepairNeededRanges(needs));
   scope_.Spawn(scrubber_.WatchSuspects());
   scope_.Spawn(scrubber_.ScrubSlowly());
 }
 
+base::Task<void> Service::Watch() {
+  while (co_await context_->Sleep(kWatchInterval)) {
+    co_await RememberManifests(*context_, ledger_);
+  }
+}
+
+base::Task<void> Service::NoteFlushed() {
+  if (opened_) co_await RememberManifests(*context_, ledger_);
+}
+
 base::Task<void> Service::Close() {
   participant_.EndStaleSessions();
+  co_await NoteFlushed();
   if (opened_) co_await ledger_.SaveMarks();
 }
 

@@ -14,6 +14,7 @@
 
 #include <functional>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -60,6 +61,8 @@ class Service {
   base::Task<void> StopWork() { return scope_.Stop(); }
   // After the last write.
   base::Task<void> Close();
+  // After a flush that follows Close.
+  base::Task<void> NoteFlushed();
 
   Jobs& jobs() { return jobs_; }
   Scrubber& scrubber() { return scrubber_; }
@@ -79,6 +82,8 @@ class Service {
   uint64_t rate() const { return context_->options.bytes_per_second; }
 
  private:
+  base::Task<void> Watch();
+
   const std::unique_ptr<Context> context_;
   base::Scope scope_;
   Ledger ledger_;
@@ -88,6 +93,7 @@ class Service {
   Jobs jobs_;
   Scrubber scrubber_;
   std::unique_ptr<LossDetector> detector_;
+  std::set<data::TableId> lost_directories_;
   bool ledger_intact_ = true;
   bool crashed_ = false;
   bool opened_ = false;
