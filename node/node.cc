@@ -116,6 +116,7 @@ class NodeImpl final : public Node {
   void BuildRingMover();
   replica::CatchUp CatchUp();
   coordinator::MakeDecisionsTable MakeDecisionsTable();
+  std::vector<cluster::RepairNotice> PeerNotices() const;
   void TellRepair();
   base::Task<void> TellLoad();
   base::Task<void> ReportLeft();
@@ -338,7 +339,16 @@ void NodeImpl::BuildRepair() {
             return cluster_->metadata()->unstreamed.contains({node, keyspace}) ||
                    state_.Get()->transition().rebuilds.contains(node);
           },
-      .snapshot = std::bind_front(&NodeImpl::TakeExpiringSnapshot, this)}));
+      .snapshot = std::bind_front(&NodeImpl::TakeExpiringSnapshot, this),
+      .notices = [this] { return PeerNotices(); },
+      .time = repair::TrustedClock(deps_.clock, skew_, deps_.log)}));
+}
+
+std::vector<cluster::RepairNotice> NodeImpl::PeerNotices() const {
+  std::vector<cluster::RepairNotice> notices;
+  for (const auto& [id, state] : gossiper_->state().endpoints())
+    if (id != id_ && gossiper_->IsAlive(id)) notices.push_back(cluster::RepairNotice::Of(&state));
+  return notices;
 }
 
 base::Task<absl::Status> NodeImpl::TakeExpiringSnapshot(data::TableId table, std::string name,

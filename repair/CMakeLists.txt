@@ -16,6 +16,7 @@ tholos_module(repair
     service.cc
     sketch.cc
     stale.cc
+    trusted_clock.cc
   SEEDED ledger.cc loss_detector.cc participant.cc pass.cc scheduler.cc scrubber.cc
   DEPS base data sstable ring rpc storage gossip replica coordinator cluster
   TESTS

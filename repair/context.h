@@ -4,6 +4,7 @@
 #include <atomic>
 #include <functional>
 #include <string>
+#include <vector>
 
 #include "base/async/event.h"
 #include "base/clock.h"
@@ -13,8 +14,10 @@
 #include "base/metrics.h"
 #include "base/random.h"
 #include "base/seeded_bugs.h"
+#include "cluster/repair_notice.h"
 #include "gossip/liveness.h"
 #include "repair/options.h"
+#include "repair/trusted_clock.h"
 #include "replica/repair_state.h"
 #include "ring/cluster_state.h"
 #include "rpc/transport.h"
@@ -47,6 +50,9 @@ struct Context {
   std::function<bool(const ring::NodeId&, const std::string& keyspace)> is_unstreamed;
   // Takes a snapshot that expires after some time. On shard 0.
   std::function<base::Task<absl::Status>(data::TableId, std::string name, absl::Duration)> snapshot;
+  // What the live peers gossip. On shard 0.
+  std::function<std::vector<cluster::RepairNotice>()> notices;
+  TrustedClock time;
 
   // The engine needs the horizon, so it is opened after this is made, and set before anything runs.
   storage::Engine* engine = nullptr;
@@ -54,7 +60,7 @@ struct Context {
   base::Event stopping = {};            // on shard 0
   std::atomic<bool> stop_flag = false;  // The same for background loops.
 
-  int64_t NowSeconds() const { return clock.WallSeconds(); }
+  int64_t NowSeconds() const { return time.Seconds(); }
   int64_t MonotonicMillis() const { return clock.Now().nanos / 1'000'000; }
 
   // Returns false if the node stops meanwhile.

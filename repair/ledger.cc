@@ -35,6 +35,11 @@ int64_t Ledger::HorizonOf(int64_t pass_began_seconds) const {
                               2 * std::min(context_.clock_skew_max, absl::Hours(1)));
 }
 
+int64_t Ledger::TrustedSeconds(int64_t wall_seconds) const {
+  if (context_.faults.Has("wall_clock_trusted")) return wall_seconds;
+  return context_.time.MayExpire() ? std::min(wall_seconds, context_.NowSeconds()) : 0;
+}
+
 int64_t Ledger::ReconciledUpTo(const data::TableId& table, data::Token first,
                                data::Token last) const {
   if (context_.faults.Has("purge_by_timer")) return kUnlimited;
@@ -51,14 +56,18 @@ int64_t Ledger::ReconciledUpTo(const data::TableId& table, data::Token first,
   }
   const auto groups = GroupsLocked(*state, schema->keyspace);
   const auto [known, is_new] = horizons_[table].emplace(first, kNever);
-  if (!is_new) return known->second;
+  // A horizon in the future comes from clocks that were wrong.
+  const auto unless_future = [this](int64_t horizon) {
+    return horizon != kUnlimited && horizon > context_.NowSeconds() ? kNever : horizon;
+  };
+  if (!is_new) return unless_future(known->second);
   const TokenSet shared = replica::Common(SharedTokens(*groups, context_.self), {{first, last}});
   if (shared.empty()) {
     known->second = kUnlimited;
   } else if (record != records_.end()) {
     known->second = HorizonOf(record->second.passes.Span(shared).first);
   }
-  return known->second;
+  return unless_future(known->second);
 }
 
 std::shared_ptr<const std::vector<Group>> Ledger::GroupsLocked(const ring::ClusterState& state,
@@ -126,6 +135,18 @@ void Ledger::KeepOnlyTablesOf(const ring::ClusterState& state) {
   context_.state.KeepOnlyTablesOf(state.schema());
   std::erase_if(records_,
                 [&state](const auto& of) { return state.schema().FindTable(of.first) == nullptr; });
+}
+
+void Ledger::ForgetFuture(const data::TableId& table) {
+  const int64_t now = context_.NowSeconds();
+  const int64_t future = now + context_.state.lag_seconds();
+  if (Get(table).passes.Span({sstable::TokenInterval::All()}).second > future ||
+      !context_.state.ReturnToPresent(table, now))
+    return;
+  Change(table, [future](TableRecord& record) {
+    for (replica::Arrival& each : record.arrivals)
+      each.after_seconds = std::min(each.after_seconds, future);
+  });
 }
 
 void Ledger::FitToRing(const ring::ClusterState& state, const data::TableSchema& table) {

@@ -47,6 +47,7 @@ class Ledger final : public storage::ReconciledHorizon {
 
   int64_t ReconciledUpTo(const data::TableId& table, data::Token first,
                          data::Token last) const override;
+  int64_t TrustedSeconds(int64_t wall_seconds) const override;
   int64_t HorizonOf(int64_t pass_began_seconds) const;
 
   // The groups are kept until the epoch changes.
@@ -71,6 +72,8 @@ class Ledger final : public storage::ReconciledHorizon {
   void NoteMark(int64_t mark) { node_.mark = mark; }
   std::set<data::TableId> TablesWithUnrecoverableTokens() const;
   void KeepOnlyTablesOf(const ring::ClusterState& state);
+  // Once no pass lies in the future any more, writes stop counting as backdated. No session may be open.
+  void ForgetFuture(const data::TableId& table);
   // Forgets what is recorded of tokens that this node shares with no other. A gap there cannot be filled.
   void FitToRing(const ring::ClusterState& state, const data::TableSchema& table);
 

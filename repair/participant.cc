@@ -211,7 +211,7 @@ Participant::Replied Participant::Begin(Step step) {
   recent_.push_back(step.session);
   if (recent_.size() > kRecentSessions) recent_.pop_front();
 
-  const int64_t now = context_.clock.WallSeconds();
+  const int64_t now = context_.NowSeconds();
   context_.state.NotePass(step.table, now);
   if (const auto marks = context_.state.FindMarks(step.table))
     session->marks = marks->Take(step.tokens);
@@ -414,6 +414,7 @@ Participant::Replied Participant::Commit(SessionPtr session, Step step) {
   }
   if (healed)
     context_.log.Info("repair", schema->QualifiedName() + " is complete again on this node");
+  if (advances && sessions_.size() == 1) ledger_.ForgetFuture(session->begin.table);
   // A full disk must not keep tombstones from being purged. The failure is logged, and the scheduler retries.
   (co_await ledger_.Save()).IgnoreError();
   co_return Reply();

@@ -67,6 +67,7 @@ base::Task<void> Service::Start(coordinator::RepairNeeds& needs) {
   co_await detector_->Verify();
   scope_.Spawn(detector_->Run());
   if (crashed_) ledger_.NoteCrash(context_->NowSeconds());
+  ListenToPeers();
   scope_.Spawn(Watch());
   scope_.Spawn(scheduler_.Run());
   scope_.Spawn(scheduler_.RepairNeededRanges(needs));
@@ -76,8 +77,17 @@ base::Task<void> Service::Start(coordinator::RepairNeeds& needs) {
 
 base::Task<void> Service::Watch() {
   while (co_await context_->Sleep(kWatchInterval)) {
+    ListenToPeers();
     co_await RememberManifests(*context_, ledger_);
   }
+}
+
+void Service::ListenToPeers() {
+  std::vector<int64_t> leads;
+  for (const cluster::RepairNotice& notice : context_->notices()) {
+    leads.push_back(notice.clock_lead_seconds);
+  }
+  context_->time.Observe(context_->cluster.Get()->nodes().size() > 1, std::move(leads));
 }
 
 base::Task<void> Service::NoteFlushed() {
@@ -91,7 +101,8 @@ base::Task<void> Service::Close() {
 }
 
 cluster::RepairNotice Service::Notice() const {
-  cluster::RepairNotice notice{.restoring = context_->state.has_gaps()};
+  cluster::RepairNotice notice{.restoring = context_->state.has_gaps(),
+                               .clock_lead_seconds = context_->time.LeadSeconds()};
   if (!notice.restoring) return notice;
   const ring::ClusterState::Ptr state = context_->cluster.Get();
   for (const auto& table : state->schema().tables()) {

@@ -83,6 +83,7 @@ class Service {
 
  private:
   base::Task<void> Watch();
+  void ListenToPeers();
 
   const std::unique_ptr<Context> context_;
   base::Scope scope_;

@@ -85,6 +85,16 @@ void RepairState::NotePass(const data::TableId& table, int64_t seconds) {
     marks->second->floor_seconds = PassOrStart(table) - lag_seconds_;
 }
 
+bool RepairState::ReturnToPresent(const data::TableId& table, int64_t now_seconds) {
+  const base::MutexLock lock(&mutex_);
+  if (PassOrStart(table) <= now_seconds + lag_seconds_) return false;
+  started_seconds_ = std::min(started_seconds_, now_seconds);
+  passes_[table] = now_seconds;
+  recorded_.erase(table);
+  for (const auto& [id, marks] : marks_) marks->floor_seconds = PassOrStart(id) - lag_seconds_;
+  return true;
+}
+
 int64_t RepairState::PassOrStart(const data::TableId& table) const {
   const auto pass = passes_.find(table);
   return pass == passes_.end() ? started_seconds_ : std::max(started_seconds_, pass->second);

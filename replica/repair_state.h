@@ -73,6 +73,8 @@ class RepairState {
   // The wall second at which the table's latest pass began.
   void NotePass(const data::TableId& table, int64_t seconds);
   int64_t LatestPass(const data::TableId& table) const;
+  // Takes that time and the node's start back to the present. Returns false if neither was in the future.
+  bool ReturnToPresent(const data::TableId& table, int64_t now_seconds);
 
   // Before the first write. A pass proves nothing about the `lag_seconds` before it. A rolled-back node
   // does not know its latest passes, so its start counts like one. `record` makes an arrival durable.

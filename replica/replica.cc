@@ -96,8 +96,14 @@ base::Task<absl::Status> Replica::ApplyRenewed(const Write& write, Request reque
     const auto arrival = ArrivalOf(mutation.update, MarksOf(write.table).floor_seconds);
     if (arrival.has_value() && !options_.faults.Has("arrivals_forgotten"))
       THOLOS_CO_RETURN_IF_ERROR(co_await deps_.repair->RecordArrival(write.table, *arrival));
+    // A read repair has no timestamp in its trailer. It copies tombstones that a pass may have seen.
+    const bool is_new =
+        write.timestamp != data::kNoTimestamp && !options_.faults.Has("slow_deletions_kept");
+    const int64_t unseen_before = request.late ? pass
+                                  : is_new     ? pass - deps_.repair->lag_seconds()
+                                               : 0;
     const bool renewed =
-        RenewDeletions(request.late ? pass : 0, deps_.clock.WallSeconds(), &mutation.update);
+        RenewDeletions(unseen_before, std::max(pass, deps_.clock.WallSeconds()), &mutation.update);
     if (!renewed && checked.has_value()) co_return absl::OkStatus();
     std::string encoded = renewed ? data::EncodeMutation(mutation) : std::string(write.mutation());
     // The ring may have changed while the arrival was recorded.

@@ -300,6 +300,7 @@ class Table : public std::enable_shared_from_this<Table> {
   // table_compaction.cc
   sstable::PickerState PickerStateNow() const;
   sstable::CompactionCandidate CandidateOf(const Part& part) const;
+  int64_t TrustedSeconds() const;
   int64_t GraceEndSeconds() const;
   int64_t GcBeforeSeconds() const;
   bool ExpiresWithoutRepair(const Part& part) const;

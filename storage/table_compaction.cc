@@ -36,9 +36,13 @@ data::Timestamp Table::MemtableMinTimestamp() const {
   return oldest;
 }
 
+int64_t Table::TrustedSeconds() const {
+  const int64_t wall = deps_.clock.WallSeconds();
+  return deps_.reconciled == nullptr ? wall : deps_.reconciled->TrustedSeconds(wall);
+}
+
 int64_t Table::GraceEndSeconds() const {
-  return deps_.clock.WallSeconds() -
-         std::max(data::GraceSeconds(*schema_), options_.clock_ahead_seconds);
+  return TrustedSeconds() - std::max(data::GraceSeconds(*schema_), options_.clock_ahead_seconds);
 }
 
 int64_t Table::GcBeforeSeconds() const {
@@ -300,7 +304,7 @@ sstable::CompactionOptions Table::CompactionOptionsFor(const std::vector<uint64_
                               .written_as = part.live.written_as,
                               .held = part.whole ? sstable::TokenIntervals() : part.live.held});
   }
-  options.now_seconds = deps_.clock.WallSeconds() - options_.clock_ahead_seconds;
+  options.now_seconds = TrustedSeconds() - options_.clock_ahead_seconds;
   options.gc_before_seconds = GcBeforeSeconds();
   options.faults = options_.faults;
   options.stop = &cancel_compactions_;
