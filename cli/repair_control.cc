@@ -68,12 +68,13 @@ struct TableRepairs {
                             absl::LocalTimeZone());
   }
 
-  std::string State() const {
+  std::string State(bool all_answered) const {
     const std::string state = !incomplete.empty() ? "restoring " + incomplete
                               : overdue           ? "overdue"
                               : !replicated       ? "not replicated"
                               : problem.empty()   ? "ok"
                                                   : "waiting";
+    if (state == "ok" && !all_answered) return "unknown: a node did not answer";
     if (problem.starts_with("rows ")) return problem;
     return problem.empty() ? state : absl::StrCat(state, ": ", problem);
   }
@@ -81,21 +82,22 @@ struct TableRepairs {
 
 void ShowRepairStatus(const GlobalOptions& global) {
   std::map<std::string, TableRepairs> tables;
-  OnEveryNode(global, [&tables](Connection& connection, grpc::ClientContext* context,
-                                const std::string& node) {
-    v1::GetRepairStatusResponse response;
-    grpc::Status status = connection.admin().GetRepairStatus(context, {}, &response);
-    for (const v1::TableRepairStatus& table : response.tables())
-      tables[table.keyspace() + "." + table.table()].Add(table, node);
-    return status;
-  });
+  const bool all_answered = OnEveryNode(
+      global,
+      [&tables](Connection& connection, grpc::ClientContext* context, const std::string& node) {
+        v1::GetRepairStatusResponse response;
+        grpc::Status status = connection.admin().GetRepairStatus(context, {}, &response);
+        for (const v1::TableRepairStatus& table : response.tables())
+          tables[table.keyspace() + "." + table.table()].Add(table, node);
+        return status;
+      });
   std::vector<std::vector<std::string>> rows;
   rows.reserve(tables.size());
   for (const auto& [name, table] : tables) {
     rows.push_back({name, table.TimeText(table.last_pass_seconds),
                     table.TimeText(table.horizon_seconds),
                     table.replicated ? FormatBytes(static_cast<double>(table.debt_bytes)) : "-",
-                    table.State()});
+                    table.State(all_answered)});
   }
   std::cout << (rows.empty()
                     ? "There are no tables.\n"

@@ -23,17 +23,19 @@ namespace pb = ::tholos::v1;
 struct StatusOptions {
   std::string keyspace;
   int wait_up = 0;
+  bool restored = false;
   double timeout_seconds = 60;
 };
 
-// "UN": up or down, then normal, joining or leaving.
+// "UN": up or down, then normal, joining, leaving or restoring.
 std::string StateLetters(bool up, const std::string& state) {
   return absl::StrCat(up ? "U" : "D", state.substr(0, 1));
 }
 
-int CountUp(const pb::GetStatusResponse& status) {
+int CountUp(const pb::GetStatusResponse& status, bool restored) {
   int up = 0;
-  for (const auto& node : status.nodes()) up += node.up() && node.state() == "NORMAL";
+  for (const auto& node : status.nodes())
+    up += node.up() && node.state() == "NORMAL" && !(restored && node.restoring());
   return up;
 }
 
@@ -55,8 +57,9 @@ void PrintStatus(const pb::GetStatusResponse& status) {
   std::sort(nodes.begin(), nodes.end(),
             [](const auto& a, const auto& b) { return a.client_address() < b.client_address(); });
   for (const auto& node : nodes) {
-    rows.push_back({StateLetters(node.up(), node.state()), node.client_address(),
-                    FormatBytes(static_cast<double>(node.load_bytes())),
+    const bool restoring = node.up() && node.restoring() && node.state() == "NORMAL";
+    rows.push_back({StateLetters(node.up(), restoring ? "RESTORING" : node.state()),
+                    node.client_address(), FormatBytes(static_cast<double>(node.load_bytes())),
                     absl::StrCat(node.tokens()), absl::StrFormat("%.1f%%", node.owns() * 100),
                     ClockOffset(node), node.host_id(), node.datacenter(), node.rack()});
     if (node.up()) versions.push_back(node.schema_version());
@@ -73,6 +76,12 @@ void PrintStatus(const pb::GetStatusResponse& status) {
                              rows);
   if (!status.keyspace().empty()) {
     std::cout << "(Owns: share of keyspace '" << status.keyspace() << "', replicas included)\n";
+  }
+  for (const auto& node : nodes) {
+    if (!node.up() || !node.restoring()) continue;
+    std::cout << "Node " << node.client_address()
+              << " is restoring lost data, and serves no reads of it. Stop no other node "
+                 "meanwhile; see `tholos repair status`.\n";
   }
   std::vector<std::string> open(status.open().begin(), status.open().end());
   if (std::erase(open, "DROP ROLE anonymous") > 0) {
@@ -117,7 +126,7 @@ void Status(const GlobalOptions& global, const StatusOptions& options) {
     pb::GetStatusResponse response;
     const grpc::Status status = connection.admin().GetStatus(&context, request, &response);
     if (options.wait_up == 0 && !status.ok()) Fail(connection.Explain(status));
-    if (status.ok() && CountUp(response) >= options.wait_up) {
+    if (status.ok() && CountUp(response, options.restored) >= options.wait_up) {
       PrintStatus(response);
       std::cout << AskForRingChange(connection) << AskForIndexBuilds(connection)
                 << AskForBackups(connection);
@@ -126,7 +135,7 @@ void Status(const GlobalOptions& global, const StatusOptions& options) {
     if (absl::Now() > give_up) {
       if (status.ok()) PrintStatus(response);
       Fail(status.ok()
-               ? absl::StrCat(CountUp(response), " of ", options.wait_up,
+               ? absl::StrCat(CountUp(response, options.restored), " of ", options.wait_up,
                               " nodes are up and normal after ", options.timeout_seconds, " s")
                : connection.Explain(status));
     }
@@ -163,6 +172,10 @@ void AddStatus(CLI::App& app, GlobalOptions& global) {
                       "Counts ownership with this keyspace's replication");
   command->add_option("--wait-up", options->wait_up,
                       "Waits until this many nodes are up and normal");
+  command
+      ->add_flag("--restored", options->restored,
+                 "With --wait-up, a node counts only when it has restored its lost data")
+      ->needs("--wait-up");
   command->add_option("--timeout", options->timeout_seconds, "Seconds to wait")
       ->capture_default_str();
   command->callback([&global, options] { Status(global, *options); });

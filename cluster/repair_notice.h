@@ -15,7 +15,7 @@ namespace tholos::cluster {
 struct RepairNotice {
   bool restoring = false;
   bool holds_ring_change = false;  // It is restoring a keyspace whose ranges move.
-  int64_t crash_seconds = 0;       // It last started after a crash or a loss at this wall second.
+  int64_t crash_seconds = 0;       // The latest crash, loss or ring change that it knows of.
   int64_t clock_lead_seconds = 0;  // Its clock has jumped this far ahead, and is not trusted yet.
 
   // The fields as decimal numbers, with spaces between them.

@@ -8,6 +8,7 @@
 #include "base/status_macros.h"
 #include "base/strings.h"
 #include "coordinator/system_schema.h"
+#include "coordinator/timestamp_reset.h"
 
 namespace tholos::coordinator {
 namespace {
@@ -15,6 +16,20 @@ namespace {
 constexpr char kKey[] = "ceiling";
 
 }  // namespace
+
+base::Task<absl::Status> ResetTimestampsIfAsked(base::FileSystem& fs, std::string directory,
+                                                storage::Engine& engine) {
+  const std::string path = directory + "/reset-timestamps";
+  THOLOS_CO_ASSIGN_OR_RETURN(const bool asked, co_await fs.Exists(path));
+  if (!asked) co_return absl::OkStatus();
+  replica::OwnTable table(engine, ClockTable());
+  THOLOS_CO_ASSIGN_OR_RETURN(const auto entry, co_await table.Get(kKey));
+  if (entry.has_value())
+    THOLOS_CO_RETURN_IF_ERROR(
+        co_await table.Put({kKey, data::EncodeBigint(0), entry->timestamp + 1}));
+  THOLOS_CO_RETURN_IF_ERROR(co_await fs.Remove(path));
+  co_return co_await fs.SyncDirectory(directory);
+}
 
 TimestampCeiling::TimestampCeiling(Deps deps) : deps_(deps), table_(deps.engine, ClockTable()) {}
 
@@ -88,8 +103,8 @@ void TimestampCeiling::ReportLead() {
       base::StrCat("the clock was set back: this node's timestamps are ",
                    absl::FormatDuration(absl::Trunc(lead, absl::Seconds(1))),
                    " ahead of it, and win over later writes from drivers. If the clock is right "
-                   "now and you cannot wait, stop the node and move the directory of ",
-                   kLocalKeyspace, ".", ClockTable().name, " out of the data directory"));
+                   "now and you cannot wait, create the file reset-timestamps in the data "
+                   "directory, and restart the node"));
 }
 
 bool TimestampCeiling::HasWrongDate() {

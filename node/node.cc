@@ -18,8 +18,10 @@
 #include "cluster/peer_fence.h"
 #include "cluster/ring_mover.h"
 #include "coordinator/coordinator_impl.h"
+#include "coordinator/hints/hint_metrics.h"
 #include "coordinator/repair/missed_writes.h"
 #include "coordinator/system_schema.h"
+#include "coordinator/timestamp_reset.h"
 #include "cql/processor.h"
 #include "gossip/gossiper.h"
 #include "node/node_options.h"
@@ -179,6 +181,8 @@ base::Task<absl::Status> NodeImpl::Build() {
   THOLOS_CO_RETURN_IF_ERROR(co_await repair_->Load());
   if (options_.backup.stores != nullptr) THOLOS_CO_RETURN_IF_ERROR(co_await OpenBackups());
   THOLOS_CO_RETURN_IF_ERROR(co_await OpenStorage());
+  THOLOS_CO_RETURN_IF_ERROR(
+      co_await coordinator::ResetTimestampsIfAsked(deps_.fs, directory, *engine_));
   BuildReplica();
   THOLOS_CO_RETURN_IF_ERROR(co_await OpenCoordinator());
   THOLOS_CO_RETURN_IF_ERROR(co_await repair_->Open(*engine_, CatchUp()));
@@ -341,13 +345,16 @@ void NodeImpl::BuildRepair() {
           },
       .snapshot = std::bind_front(&NodeImpl::TakeExpiringSnapshot, this),
       .notices = [this] { return PeerNotices(); },
+      .hint_bytes = [&bytes =
+                         coordinator::HintMetrics(deps_.metrics).bytes] { return bytes.value(); },
       .time = repair::TrustedClock(deps_.clock, skew_, deps_.log)}));
 }
 
 std::vector<cluster::RepairNotice> NodeImpl::PeerNotices() const {
   std::vector<cluster::RepairNotice> notices;
   for (const auto& [id, state] : gossiper_->state().endpoints())
-    if (id != id_ && gossiper_->IsAlive(id)) notices.push_back(cluster::RepairNotice::Of(&state));
+    if (id != id_ && gossiper_->IsAlive(id) && !state.Get(gossip::StateKey::kRepair).empty())
+      notices.push_back(cluster::RepairNotice::Of(&state));
   return notices;
 }
 
@@ -570,6 +577,7 @@ std::vector<PeerView> NodeImpl::Peers() const {
       peer.release = member->second.release;
     }
     const gossip::EndpointState* state = gossiper_->state().Find(id);
+    peer.restoring = id == id_ ? restoring() : cluster::RepairNotice::Of(state).restoring;
     if (state == nullptr) continue;
     peer.load_bytes =
         std::strtoull(std::string(state->Get(gossip::StateKey::kLoad)).c_str(), nullptr, 10);

@@ -23,6 +23,7 @@ tholos_module(repair
     ../data/testing/random_data.cc
     page_test.cc
     sketch_test.cc
+    stale_test.cc
     tokens_test.cc)
 
 tholos_fuzzer(repair_messages_fuzz SOURCES messages_fuzz.cc LIBS tholos_repair)

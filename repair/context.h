@@ -52,6 +52,7 @@ struct Context {
   std::function<base::Task<absl::Status>(data::TableId, std::string name, absl::Duration)> snapshot;
   // What the live peers gossip. On shard 0.
   std::function<std::vector<cluster::RepairNotice>()> notices;
+  std::function<int64_t()> hint_bytes;  // of the hints that this node holds
   TrustedClock time;
 
   // The engine needs the horizon, so it is opened after this is made, and set before anything runs.

@@ -55,7 +55,7 @@ LossDetector::LossDetector(Context& context, Ledger& ledger, replica::CatchUp ca
       table_(*context.engine, coordinator::ClockTable()),
       keys_(KeysOfShards(context.executor.shard_count())) {}
 
-base::Task<absl::Status> LossDetector::Load(bool assume_loss) {
+base::Task<absl::Status> LossDetector::Load(bool assume_loss, bool marks_were_removed) {
   context_.state.SetUnverified(true);
   // The node may have run with other numbers of shards. A mark counts if all shards of its time have it.
   std::map<size_t, std::vector<int64_t>> by_shards;
@@ -75,6 +75,10 @@ base::Task<absl::Status> LossDetector::Load(bool assume_loss) {
   if (!read.ok()) co_return read;
   for (const auto& [shards, marks] : by_shards)
     if (marks.size() == shards) mark_ = std::max(mark_, std::ranges::min(marks));
+  if (marks_were_removed && ledger_.node().mark > mark_) {
+    mark_ = ledger_.node().mark;
+    context_.state.NoteWrite();
+  }
   unsent_from_ = mark_;
   told_mark_ = previous[mark_];
   if (ledger_.node().mark > mark_ && !context_.faults.Has("loss_unnoticed")) {
@@ -290,6 +294,7 @@ base::Task<absl::Status> LossDetector::OpenGaps() {
     }
     ledger_.OpenGap(table->id, gap);
   }
+  ledger_.NoteCrash(context_.NowSeconds());
   context_.state.SetUnverified(false);
   THOLOS_CO_RETURN_IF_ERROR(co_await ledger_.Save());
   THOLOS_CO_RETURN_IF_ERROR(co_await WriteMark());
@@ -340,6 +345,7 @@ base::Task<void> LossDetector::Run() {
     co_await SavePeers();
   }
   co_await SavePeers();
+  ledger_.ChangeNode();  // A clean stop saves the last mark.
 }
 
 }  // namespace tholos::repair

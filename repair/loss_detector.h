@@ -41,7 +41,8 @@ class LossDetector {
   LossDetector(Context& context, Ledger& ledger, replica::CatchUp catch_up);
 
   // Before the transport starts. With `assume_loss` the node does not trust any of its data.
-  base::Task<absl::Status> Load(bool assume_loss);
+  // `marks_were_removed`: the directory of their table was taken away after a clean stop.
+  base::Task<absl::Status> Load(bool assume_loss, bool marks_were_removed);
   // After the node has caught up with its cluster, and before it serves.
   base::Task<void> Verify();
   // Runs until the node stops.

@@ -277,7 +277,10 @@ std::string Scheduler::ProblemOf(const ring::ClusterState& state,
   if (failure != failures_.end() &&
       !record.passes.UpTo(failure->second.tokens, failure->second.seconds - 1).empty())
     return failure->second.text;
-  return "";
+  const bool is_proven = Unproven(record, SharedTokens(*groups, context_.self)).empty();
+  // A table that was never written here has nothing that the others could lack.
+  const bool is_unused = record.newest_file == 0 && context_.state.FindMarks(table.id) == nullptr;
+  return is_proven || is_unused || CareOf(state, table) != Care::kFull ? "" : "a pass is due";
 }
 
 void Scheduler::Report() {

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/status_macros.h"
+#include "coordinator/system_schema.h"
 #include "repair/manifests.h"
 #include "rpc/verbs/progress.h"
 #include "rpc/verbs/repair.h"
@@ -12,6 +13,7 @@ namespace tholos::repair {
 namespace {
 
 constexpr int64_t kAdoptionSeconds = 5;
+constexpr absl::Duration kGossipTime = absl::Seconds(4);
 constexpr absl::Duration kWatchInterval = absl::Milliseconds(500);
 
 }  // namespace
@@ -52,7 +54,9 @@ base::Task<absl::Status> Service::Open(storage::Engine& engine, replica::CatchUp
   THOLOS_CO_ASSIGN_OR_RETURN(const bool stopped_cleanly, co_await ledger_.LoadMarks());
   crashed_ = !stopped_cleanly;
   detector_ = std::make_unique<LossDetector>(*context_, ledger_, std::move(catch_up));
-  THOLOS_CO_RETURN_IF_ERROR(co_await detector_->Load(!ledger_intact_));
+  THOLOS_CO_RETURN_IF_ERROR(co_await detector_->Load(
+      !ledger_intact_,
+      stopped_cleanly && lost_directories_.contains(coordinator::ClockTable().id)));
   context_->transport.Handle(rpc::kRepairVerb, [this](rpc::Incoming message) {
     return initiator_.Answer(std::move(message));
   });
@@ -64,6 +68,7 @@ base::Task<absl::Status> Service::Open(storage::Engine& engine, replica::CatchUp
 }
 
 base::Task<void> Service::Start(coordinator::RepairNeeds& needs) {
+  needs_ = &needs;
   co_await detector_->Verify();
   scope_.Spawn(detector_->Run());
   if (crashed_) ledger_.NoteCrash(context_->NowSeconds());
@@ -78,14 +83,27 @@ base::Task<void> Service::Start(coordinator::RepairNeeds& needs) {
 base::Task<void> Service::Watch() {
   while (co_await context_->Sleep(kWatchInterval)) {
     ListenToPeers();
+    WatchHints();
     co_await RememberManifests(*context_, ledger_);
   }
+}
+
+// A hint from before a loss can be the last copy of its write, and it reaches only one replica.
+void Service::WatchHints() {
+  const bool has_hints = context_->hint_bytes() > 0;
+  if (!has_hints && std::exchange(has_old_hints_, false)) ledger_.NoteCrash(context_->NowSeconds());
+  const int64_t crash = ledger_.node().crash_seconds;
+  has_old_hints_ |= std::exchange(seen_crash_seconds_, crash) != crash && has_hints;
+  if (has_old_hints_) peers_told_ = context_->clock.Now() + kGossipTime;
 }
 
 void Service::ListenToPeers() {
   std::vector<int64_t> leads;
   for (const cluster::RepairNotice& notice : context_->notices()) {
     leads.push_back(notice.clock_lead_seconds);
+    if (notice.crash_seconds != 0 &&
+        notice.crash_seconds <= context_->NowSeconds() + context_->state.lag_seconds())
+      ledger_.NoteCrash(notice.crash_seconds);
   }
   context_->time.Observe(context_->cluster.Get()->nodes().size() > 1, std::move(leads));
 }
@@ -102,6 +120,7 @@ base::Task<void> Service::Close() {
 
 cluster::RepairNotice Service::Notice() const {
   cluster::RepairNotice notice{.restoring = context_->state.has_gaps(),
+                               .crash_seconds = std::max<int64_t>(0, ledger_.node().crash_seconds),
                                .clock_lead_seconds = context_->time.LeadSeconds()};
   if (!notice.restoring) return notice;
   const ring::ClusterState::Ptr state = context_->cluster.Get();
@@ -142,6 +161,21 @@ base::Task<absl::Status> Service::RecordLoss(ring::ClusterState::Ptr state,
 
 base::Task<std::vector<TableStatus>> Service::Status() {
   std::vector<TableStatus> all;
+  const std::vector<data::TableId> suspects =
+      co_await storage::UpkeepOf(*context_->engine).SuspectTables();
+  std::set<data::TableId> lacking_hints;  // The nil id stands for all tables.
+  if (needs_ != nullptr)
+    for (const coordinator::RepairNeed& need : needs_->List()) lacking_hints.insert(need.table);
+  const auto doubt_about = [&](const data::TableId& table) -> std::string {
+    if (!context_->state.CheckComplete(table, {}).ok()) return "a replica is verifying its data";
+    if (std::ranges::count(suspects, table) > 0)
+      return "a file could not be read, and is being checked";
+    if (!ledger_.save_error().ok())
+      return base::StrCat("repair.ledger cannot be saved: ", ledger_.save_error().message());
+    if (lacking_hints.contains(table) || lacking_hints.contains({}))
+      return "hints were dropped, and a pass is due";
+    return context_->clock.Now() < peers_told_ ? "hints are being delivered" : "";
+  };
   const ring::ClusterState::Ptr state = context_->cluster.Get();
   for (const auto& table : state->schema().tables()) {
     const TableRecord record = ledger_.Get(table->id);
@@ -156,6 +190,7 @@ base::Task<std::vector<TableStatus>> Service::Status() {
                        .gaps = record.gap.tokens,
                        .overdue = scheduler_.IsOverdue(*state, *table),
                        .problem = loss.empty() ? scheduler_.ProblemOf(*state, *table) : loss};
+    if (status.problem.empty()) status.problem = doubt_about(table->id);
     if (status.last_pass_seconds != kNever)
       status.horizon_seconds = ledger_.HorizonOf(status.last_pass_seconds);
     if (const auto marks = context_->state.FindMarks(table->id)) {

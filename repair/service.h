@@ -83,6 +83,7 @@ class Service {
 
  private:
   base::Task<void> Watch();
+  void WatchHints();
   void ListenToPeers();
 
   const std::unique_ptr<Context> context_;
@@ -95,6 +96,10 @@ class Service {
   Scrubber scrubber_;
   std::unique_ptr<LossDetector> detector_;
   std::set<data::TableId> lost_directories_;
+  const coordinator::RepairNeeds* needs_ = nullptr;
+  int64_t seen_crash_seconds_ = kNever;
+  bool has_old_hints_ = false;
+  base::MonotonicTime peers_told_;  // By then they know that a pass is due after these hints.
   bool ledger_intact_ = true;
   bool crashed_ = false;
   bool opened_ = false;

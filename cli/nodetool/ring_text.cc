@@ -109,11 +109,12 @@ std::string StatusText(const pb::GetStatusResponse& status, bool owns, const Sho
   for (const auto& [name, nodes] : datacenters) {
     rows.push_back(header);
     for (const pb::NodeStatus* node : nodes) {
-      rows.push_back({absl::StrCat(node->up() ? "U" : "D", node->state().substr(0, 1)),
-                      show(node->address()), FileSize(node->load_bytes()),
-                      absl::StrCat(node->tokens()),
-                      owns ? absl::StrFormat("%.1f%%", 100 * node->owns()) : "?", node->host_id(),
-                      node->rack()});
+      const bool restoring = node->up() && node->restoring() && node->state() == "NORMAL";
+      rows.push_back(
+          {absl::StrCat(node->up() ? "U" : "D", restoring ? "R" : node->state().substr(0, 1)),
+           show(node->address()), FileSize(node->load_bytes()), absl::StrCat(node->tokens()),
+           owns ? absl::StrFormat("%.1f%%", 100 * node->owns()) : "?", node->host_id(),
+           node->rack()});
     }
   }
   const std::string table = Columns(rows, "  ");

@@ -355,6 +355,7 @@ class AdminService : public pb::Admin::CallbackService {
       node->set_datacenter(peer.info.datacenter);
       node->set_rack(peer.info.rack);
       node->set_up(peer.alive);
+      node->set_restoring(peer.restoring);
       node->set_state(std::string(StateOf(*deps_.node.metadata().metadata(), peer.info)));
       node->set_load_bytes(peer.load_bytes);
       node->set_tokens(static_cast<uint32_t>(peer.info.tokens.size()));

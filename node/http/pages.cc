@@ -57,6 +57,8 @@ Page Pages::Readiness() {
   if (free_bytes.has_value() && *free_bytes < node_->commitlog_segment_bytes())
     return {.status = 503, .text = "the disk is full: it has no room for a commit log segment\n"};
   if (IsCutOff(*node_)) return {.status = 503, .text = "no other node of the cluster responds\n"};
+  if (node_->restoring())
+    return {.status = 503, .text = "the node is restoring data that it has lost\n"};
   return {.text = "ok\n"};
 }
 

@@ -1,0 +1,79 @@
+#include "repair/stale.h"
+
+#include "base/random.h"
+#include "gtest/gtest.h"
+#include "repair/bisection.h"
+
+namespace tholos::repair {
+namespace {
+
+TEST(Stale, OnlyWhatAnIntactReplicaOnceHadCanBeStale) {
+  constexpr int64_t kMicros = 1'000'000;
+  const TokenSet all = {sstable::TokenInterval::All()};
+  std::vector<Standing> replicas = {{.suspect = all}, {}};
+  const auto had = [&replicas](int64_t seconds) {
+    return WasOnIntactReplica(replicas, 50, 7, seconds * kMicros);
+  };
+  EXPECT_FALSE(had(100)) << "there was no pass";
+  replicas[1].intact_since.Set(all, 1000);
+  EXPECT_TRUE(had(949));
+  EXPECT_FALSE(had(950));
+  replicas[0].arrivals = {{{7, 7}, 100 * kMicros, 100 * kMicros, 1000}};
+  EXPECT_FALSE(had(100));
+  EXPECT_TRUE(had(101));
+  replicas[1].intact_since.Set(all, 1001);
+  EXPECT_TRUE(had(100)) << "a later pass has seen it";
+  replicas[0].complete_before_seconds = 2000;
+  EXPECT_FALSE(had(100)) << "no old tombstone was lost";
+}
+
+TEST(Stale, ANewCellOfAStaleRowStays) {
+  const data::Row row{.liveness = data::Liveness::Expiring(5, 1000, 50),
+                      .cells = {data::Cell::Value(1, 5, "old"), data::Cell::Value(2, 20, "new")}};
+  data::Partition partition{.key = data::DecoratedKey::Of("k"), .rows = {row}};
+  const StaleRule rule{[](data::Token, data::Timestamp timestamp) { return timestamp < 10; }, 60};
+  EXPECT_TRUE(TombstonesForStale({partition}, {partition}, rule).empty());
+  data::MergeInto(&partition, TombstonesForStale({partition}, {}, rule).at(0));
+  EXPECT_FALSE(partition.rows[0].liveness.LiveAt(60));
+  EXPECT_TRUE(partition.rows[0].cells[0].tombstone);
+  EXPECT_EQ(partition.rows[0].cells[1].value, "new");
+}
+
+TEST(Arrivals, ALongBackfillChangesThemSeldom) {
+  base::RandomStream random(1);
+  for (const int64_t direction : {1, -1, 0}) {
+    replica::Arrivals arrivals;
+    int changes = 0;
+    for (int64_t i = 0; i < 100'000; ++i) {
+      const int64_t timestamp =
+          direction == 0 ? random.Between(0, int64_t{1} << 50) : direction * i;
+      const replica::Arrival one{{i, i}, timestamp, timestamp};
+      const auto covers = [&one](const replica::Arrival& each) { return each.Covers(one); };
+      if (std::ranges::any_of(arrivals, covers)) continue;
+      ++changes;
+      replica::AddArrival(one, &arrivals);
+      ASSERT_TRUE(std::ranges::any_of(arrivals, covers));
+    }
+    EXPECT_LT(changes, 200);
+  }
+}
+
+TEST(Bisection, SkipsLittleMoreThanTheFailingTokens) {
+  const TokenSet failing = {{-5, -5}, {int64_t{1} << 61, int64_t{1} << 61}};
+  Bisection bisection;
+  TokenSet skipped;
+  int sessions = 0;
+  for (TokenSet left = {sstable::TokenInterval::All()}; !left.empty() && ++sessions < 200;) {
+    const TokenSet tried = bisection.Next(left);
+    const bool fails = !replica::Common(tried, failing).empty();
+    if (fails) skipped = replica::Union(skipped, bisection.Failed(left));
+    if (!fails) bisection.Succeeded();
+    left = replica::Minus(left, fails ? skipped : tried);
+  }
+  EXPECT_LT(sessions, 200);
+  EXPECT_EQ(replica::Common(skipped, failing), failing);
+  EXPECT_LT(replica::ShareOf(skipped), 1e-4);
+}
+
+}  // namespace
+}  // namespace tholos::repair
