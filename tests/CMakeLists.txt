@@ -42,8 +42,10 @@ add_library(tholos_year_sim STATIC
   sim/year/backups.cc
   sim/year/catalog.cc
   sim/year/cell_model.cc
+  sim/year/census.cc
   sim/year/disks.cc
   sim/year/episodes_deaths.cc
+  sim/year/episodes_havoc.cc
   sim/year/episodes_loss.cc
   sim/year/episodes_ring.cc
   sim/year/episodes_upkeep.cc
@@ -58,12 +60,14 @@ add_library(tholos_year_sim STATIC
   sim/year/tables_cells.cc
   sim/year/tables_counters.cc
   sim/year/tables_ledger.cc
+  sim/year/vault.cc
   sim/year/world.cc
   sim/year/year.cc)
 target_link_libraries(tholos_year_sim PUBLIC tholos_cluster_sim tholos_server)
 tholos_test(year_sim_test SOURCES sim/year/coverage_test.cc sim/year/model_test.cc LIBS tholos_year_sim)
 
 # A new setting rebuilds these (node/node_options.h), so they share no translation unit with other sources.
+tholos_compile_apart(havoc sim/year/census.cc sim/year/episodes_havoc.cc sim/year/vault.cc)
 tholos_compile_apart(settings sim/sim_cluster.cc sim/year/world.cc)
 
 # The tables of all workloads and of all mutants.
@@ -86,7 +90,7 @@ target_link_libraries(tholos-mutants PRIVATE
 target_link_libraries(tholos-sim PRIVATE tholos_allocator)
 target_link_libraries(tholos-mutants PRIVATE tholos_allocator)
 
-tholos_test(cluster_sim_test SOURCES sim/chain_checker_test.cc sim/checker_test.cc sim/counter_checker_test.cc sim/schema_checker_test.cc sim/stories_test.cc sim/ttl_checker_test.cc LIBS tholos_cluster_sim)
+tholos_test(cluster_sim_test SOURCES sim/chain_checker_test.cc sim/checker_test.cc sim/counter_checker_test.cc sim/schema_checker_test.cc sim/stories_test.cc sim/ttl_checker_test.cc LIBS tholos_repair_seeded tholos_cluster_sim)
 tholos_test(ring_sim_test SOURCES sim/addresses_test.cc sim/leftovers_test.cc sim/emergencies_test.cc LIBS tholos_cluster_seeded tholos_cluster_sim)
 tholos_test(scan_sim_test SOURCES sim/scan_test.cc sim/scan_limits_test.cc ../data/scan/scan_test.cc LIBS tholos_coordinator_seeded tholos_year_sim)
 

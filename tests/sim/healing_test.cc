@@ -2,6 +2,7 @@
 #include <memory>
 #include <optional>
 
+#include "cluster/fresh_start.h"
 #include "gmock/gmock.h"
 #include "repair/service.h"
 #include "tests/sim/story.h"
@@ -16,8 +17,9 @@ using enum coordinator::ConsistencyLevel;
 // The seed sets the nodes' options (sim_cluster.cc): 30 has scheduled repair, and 3 and 15 do not.
 class HealingStory : public CqlStory {
  public:
-  explicit HealingStory(uint64_t seed = 3, size_t nodes = 3, int factor = 3)
-      : CqlStory(nodes, factor, {.seed = seed}) {
+  explicit HealingStory(uint64_t seed = 3, size_t nodes = 3, int factor = 3,
+                        base::SeededBugs faults = {})
+      : CqlStory(nodes, factor, {.seed = seed, .faults = faults}) {
     cluster().network().SetFilter([](const rpc::SimNetwork::Sent& sent) {
       return sent.verb == rpc::Verb::kHint ? absl::InfiniteDuration() : absl::ZeroDuration();
     });
@@ -177,6 +179,65 @@ TEST(Healing, AnEmptyLedgerMakesANodeRestoreATableWhoseDirectoryIsGone) {
   story.simulation().RunFor(absl::Seconds(45));
   story.cluster().network().Isolate("n2");
   EXPECT_EQ(story.Numbers(2, "SELECT p FROM t.rows", kOne).size(), 20);
+}
+
+// Node 2 is down from before the copy, so only node 1 can know that node 0 was rolled back.
+TEST(Healing, ANodeVotesOnlyWhenAPeerCanVouchForItsDisk) {
+  const auto grants_twice = [](base::SeededBugs faults) {
+    HealingStory story(3, 3, 3, faults);
+    const std::string lock = "INSERT INTO t.rows (p, c) VALUES (1, 1) IF NOT EXISTS";
+    EXPECT_TRUE(story.Create());
+    EXPECT_TRUE(story.Run(0, "DELETE FROM t.rows WHERE p = 2 AND c = 2 IF EXISTS").ok());
+    story.Kill(2);
+    story.Kill(0);
+    base::sim::DiskImage& disk = story.cluster().machine(0).files().image();
+    const year::DirectoryCopy copy = year::CopyDirectory(disk, story.cluster().DataDirectory(0));
+    story.cluster().Boot(0);
+    story.simulation().RunFor(absl::Seconds(10));
+    EXPECT_EQ(story.Run(0, lock), absl::OkStatus()) << "node 1 has run all the time";
+    story.simulation().RunFor(absl::Seconds(5));
+    story.Kill(0);
+    story.Kill(1);
+    year::ReplaceDirectory(disk, story.cluster().DataDirectory(0), copy);
+    for (const int n : {0, 2}) story.cluster().Boot(n);
+    story.simulation().RunFor(absl::Seconds(10));
+    return story.Run(0, lock).ok();
+  };
+  EXPECT_FALSE(grants_twice({}));
+  EXPECT_TRUE(grants_twice({"stale_witness_trusted"}));
+}
+
+TEST(Healing, AForkedNodeMovesItsFilesOnlyToReplaceItself) {
+  HealingStory story;
+  base::sim::SimFileSystem& fs = story.cluster().machine(0).files();
+  ASSERT_TRUE(story.Start());
+  const ring::NodeId id = story.cluster().node(0)->id();
+  const std::string message = "--replace " + id.ToString();
+  ASSERT_TRUE(fs.image().MakeDirectories("/old/tables").ok());
+  ASSERT_TRUE(story.On(0, cluster::MarkForked(fs, "/old", message)).ok());
+  for (const std::string& other : {std::string(), story.cluster().node(1)->id().ToString()})
+    EXPECT_EQ(story.On(0, cluster::SetAsideIfForked(fs, "/old", other)).message(), message);
+  EXPECT_TRUE(story.On(0, cluster::SetAsideIfForked(fs, "/old", id.ToString())).ok());
+  EXPECT_TRUE(fs.image().Exists(cluster::ForkedDirectory("/old", id) + "/tables"));
+  EXPECT_FALSE(fs.image().Exists("/old/forked"));
+}
+
+TEST(Healing, TimestampsReturnToTheClockOnRequest) {
+  HealingStory story(3, 1, 1);
+  ASSERT_TRUE(story.Create());
+  story.cluster().wall_clocks().Step(0, absl::Hours(1));
+  story.Insert(1, 1);
+  story.cluster().wall_clocks().Step(0, -absl::Hours(1));
+  const std::string path = story.cluster().DataDirectory(0) + "/reset-timestamps";
+  ASSERT_TRUE(
+      story.On(0, base::WriteFileAtomically(story.cluster().machine(0).files(), path, "")).ok());
+  story.Kill(0);
+  ASSERT_TRUE(story.Boot(0));
+  story.Insert(1, 2);
+  const std::vector<uint64_t> times =
+      story.Numbers(0, "SELECT writetime(v) FROM t.rows WHERE p = 1");
+  EXPECT_GT(times.at(0), times.at(1));
+  EXPECT_EQ(story.Status(0).problem, "");
 }
 
 TEST(Healing, AFactorOfOneWaitsForNothing) {

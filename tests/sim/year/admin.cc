@@ -124,15 +124,16 @@ Task<absl::Status> Admin::PauseRepair(int n, bool paused) {
                          [&](node::Node& node) { return RunSetRepair(node, request); });
 }
 
-Task<absl::Status> Admin::Scrub(int n) {
-  return Run(n, "Scrub", [](node::Node& node) -> Task<absl::Status> {
+Task<absl::Status> Admin::Scrub(int n, bool discard) {
+  return Run(n, "Scrub", [discard](node::Node& node) -> Task<absl::Status> {
     const ring::ClusterState::Ptr state = node.cluster();
-    for (const auto& table : state->schema().tables(kKeyspace)) {
+    for (const auto& table : state->schema().tables()) {
+      if (!discard && table->keyspace != kKeyspace) continue;
       v1::ScrubRequest request;
       v1::ScrubResponse response;
-      request.set_keyspace(kKeyspace);
+      request.set_keyspace(table->keyspace);
       request.set_table(table->name);
-      request.set_action(v1::ScrubRequest::HEAL);
+      request.set_action(discard ? v1::ScrubRequest::DISCARD : v1::ScrubRequest::HEAL);
       THOLOS_CO_RETURN_IF_ERROR(co_await RunScrub(node, request, response));
     }
     co_return absl::OkStatus();

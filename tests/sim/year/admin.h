@@ -29,8 +29,8 @@ class Admin {
   // Repairs one table over the whole ring.
   Task<absl::Status> Repair(std::string table);
   Task<absl::Status> PauseRepair(int n, bool paused);
-  // Checks and heals all tables of the keyspace on one node.
-  Task<absl::Status> Scrub(int n);
+  // Checks and heals all tables of the keyspace on one node. `discard` gives up lost rows, in all keyspaces.
+  Task<absl::Status> Scrub(int n, bool discard = false);
   // OK if no node lacks data, and every range of the keyspace had a pass that began after `since`.
   Task<absl::Status> CheckRepaired(Micros since);
   // Takes the ranges off the nodes' lists that have lacked writes since before that time.

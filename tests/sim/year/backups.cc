@@ -204,6 +204,7 @@ Task<void> Backups::Finish() {
   co_await Audit();
   co_await world_.Insist(
       "cancelling", [this] { return world_.Call(world_.AnyNode(), node::RunCancelBackupJobs); });
+  world_.NoteCommand("CancelBackupJobs");
   BeginBackup();
   job_->may_fail = false;
   co_await AwaitJob();

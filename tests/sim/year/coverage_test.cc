@@ -87,6 +87,7 @@ TEST(YearCoverageTest, EveryStatementAndEveryCommandThatChangesANodeIsSent) {
     if (!missing && (turn != 0 || statements.empty())) continue;
     RunOptions options{.seed = seed, .with = sets[turn].features, .without = FeatureNames()};
     for (const std::string& name : options.with) std::erase(options.without, name);
+    std::erase(options.without, "episodes");
     Coverage coverage;
     if (sets[turn].commands.size() == 1) coverage.last_command = sets[turn].commands[0];
     Year(options, &coverage).Run();

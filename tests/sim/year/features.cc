@@ -74,6 +74,14 @@ constexpr FeatureInfo kFeatureTable[] = {
     {kPaxosAfterLoss, "paxos_after_loss", 0.8, "Lock keys stay in use after a node has lost its promises."},
     {kTrustDamagedNode, "trust_damaged_node", 0.8, "The operator does not repair after a node has lost data."},
     {kQuickRollback, "quick_rollback", 0.15, "A rollback loses increments before the node's peers know of them."},
+
+    {kEpisodes, "episodes", 1, "The run has episodes in which no acknowledged write may be lost."},
+    {kHavoc, "havoc", 0.8, "At the end several nodes lose data at once, while others are down."},
+    {kHavocInChange, "havoc_in_change", 0.4, "The ring changes while nodes are restoring, and they lose more."},
+    {kClockSteps, "clock_steps", 0.4, "In havoc some or all clocks step by minutes or days, in either direction."},
+    {kForks, "forks", 0.15, "In havoc all running nodes are rolled back, to copies with different schemas."},
+    {kBusyTable, "busy_table", 0.15, "In havoc a pass takes longer than the table's repair interval."},
+    {kSilentLoss, "silent_loss", 0.15, "In havoc a node loses rows in a way that it cannot notice."},
 };
 // clang-format on
 

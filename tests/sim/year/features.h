@@ -76,6 +76,14 @@ enum class Feature : uint8_t {
   kPaxosAfterLoss,
   kTrustDamagedNode,
   kQuickRollback,
+  // The two parts of a run, and what havoc may contain.
+  kEpisodes,
+  kHavoc,
+  kHavocInChange,
+  kClockSteps,
+  kForks,
+  kBusyTable,
+  kSilentLoss,
   kCount,
 };
 

@@ -70,7 +70,7 @@ World::World(const RunOptions& options, Coverage* coverage)
       stores_(options.seed),
       cluster_(MakeClusterOptions(options)),
       links_(cluster_.network(), cluster_.simulation().Stream("links")),
-      driver_(cluster_.simulation().AddNode("driver", {.shards = 1, .background_loops = 0})),
+      driver_(cluster_.simulation().AddNode("driver", {.shards = 1, .background_loops = 1})),
       requests_open_(static_cast<size_t>(cluster_.size())),
       closed_incarnations_(static_cast<size_t>(cluster_.size())) {
   if (options.print_trace) {
@@ -101,12 +101,19 @@ ClusterOptions World::MakeClusterOptions(const RunOptions& options) {
             node.clock_skew_max = node::NodeOptions().clock_skew_max;
             // The timeline must know of every ring change, so the operator balances the ring.
             node.balance_after = absl::InfiniteDuration();
-            node.repair.interval = Has(Feature::kScheduledRepair)
+            node.repair.interval = havoc_ || Has(Feature::kScheduledRepair)
                                        ? node::NodeOptions().repair.interval
                                        : absl::InfiniteDuration();
             // No request of this workload has a longer timeout.
             node.repair.request_time_max = absl::Seconds(5);
             node.replace_forced = (replace_forced_ & Only(n)) != 0;
+            node.hinted_handoff = hints_;
+            node.on_fatal_error = [this, n](const absl::Status& why) {
+              Note(base::StrCat("n", n, " stops for good: ", why.message().substr(0, 80)));
+              if (!havoc_) Violation(why.ToString());
+              cluster_.simulation().After(absl::ZeroDuration(), "halt",
+                                          [this, n] { cluster_.Retire(n); });
+            };
             if (!Has(Feature::kBackups)) return;
             node.backup = {.stores = &stores_,
                            .free_bytes_min = 1,

@@ -59,6 +59,7 @@ class World {
 
   SimCluster& cluster() { return cluster_; }
   backup::MemoryStores& stores() { return stores_; }
+  base::sim::SimNode& driver() { return driver_; }
   Links& links() { return links_; }
   Timeline& timeline() { return timeline_; }
   RunReport& report() { return report_; }
@@ -113,6 +114,11 @@ class World {
   void SetReplaceForced(int n, bool forced) {
     replace_forced_ = forced ? replace_forced_ | Only(n) : replace_forced_ & ~Only(n);
   }
+  // From their next start on, all nodes repair by themselves.
+  void UseHavocSettings(bool hints) {
+    havoc_ = true;
+    hints_ = hints;
+  }
   // The newest metadata that a serving node has.
   cluster::Metadata::Ptr Metadata();
   std::optional<ring::NodeId> IdOf(int n);
@@ -149,6 +155,8 @@ class World {
   Coverage* const coverage_;
   base::RandomStream random_;
   NodeSet replace_forced_ = 0;
+  bool havoc_ = false;
+  bool hints_ = true;
   backup::MemoryStores stores_;
   SimCluster cluster_;
   Links links_;

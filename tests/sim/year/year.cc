@@ -9,15 +9,20 @@ namespace tholos::sim {
 namespace year {
 namespace {
 
-constexpr int kEpisodes = 4;
+constexpr int kEpisodesMax = 4;
 constexpr int kEpisodeDrawsMax = 12;
 constexpr const char* kTableNames[] = {"cells", "ledger", "counters", "locks"};
 
 }  // namespace
 
 Task<void> Year::Script() {
-  using enum Feature;
   co_await SetUp();
+  if (world_.Has(Feature::kEpisodes)) co_await RunEpisodes();
+  if (world_.Has(Feature::kHavoc)) co_await Havoc();
+}
+
+Task<void> Year::RunEpisodes() {
+  using enum Feature;
   StartClients();
   world_.ResumeClients();
   // kCrashes stands for a day with nothing but background faults, which every seed may have.
@@ -28,7 +33,7 @@ Task<void> Year::Script() {
         kRollback, kCutCommitLog, kDamagedFile, kPaxosCuts}) {
     if (world_.Has(kind)) kinds.push_back(kind);
   }
-  for (int draw = 0, episodes = 0; draw < kEpisodeDrawsMax && episodes < kEpisodes; ++draw) {
+  for (int draw = 0, episodes = 0; draw < kEpisodeDrawsMax && episodes < kEpisodesMax; ++draw) {
     world_.Sometimes(kStalledHints, 0.8) ? StallHints() : stalled_hints_.reset();
     const Micros began = world_.now();
     co_await RunEpisode(world_.Pick(kinds));

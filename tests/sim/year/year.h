@@ -8,10 +8,12 @@
 //   tables.h, locks.h    the clients; also catalog.h
 //   admin.h              the operator's commands; also backups.h
 //   storm.h              background faults; links.h and disks.h have the means
+//   vault.h              the checkers of havoc, which hold under any number of faults
 //   episodes_*.cc        the episodes, with the faults that are aimed at them
 #pragma once
 
 #include <functional>
+#include <map>
 #include <optional>
 #include <vector>
 
@@ -21,6 +23,7 @@
 #include "tests/sim/year/replication.h"
 #include "tests/sim/year/storm.h"
 #include "tests/sim/year/tables.h"
+#include "tests/sim/year/vault.h"
 #include "tests/sim/year/world.h"
 
 namespace tholos::sim::year {
@@ -34,7 +37,8 @@ class Year {
         tables_(world_),
         locks_(world_),
         backups_(world_, tables_),
-        storm_(world_) {}
+        storm_(world_),
+        vault_(world_) {}
 
   RunReport Run() { return world_.Run(Script()); }
 
@@ -45,6 +49,7 @@ class Year {
   // year.cc
   Task<void> Script();
   Task<void> SetUp();
+  Task<void> RunEpisodes();
   void StartClients();
   Task<void> RunEpisode(Feature kind);
   Task<void> Maintain();
@@ -117,12 +122,37 @@ class Year {
   // The clients are paused and the cluster is at rest.
   Task<void> CheckReplicasBecomeEqual();
 
+  // episodes_havoc.cc
+  struct HavocState {
+    absl::Duration grace;
+    std::map<int, DirectoryCopy> copies;
+    std::map<int, absl::Duration> steps;  // of the clocks that are wrong
+    NodeSet away = 0;
+    bool has_death = false;
+  };
+  Task<void> Havoc();
+  Task<void> PrepareHavoc();
+  Task<void> WreakHavoc();
+  Task<void> Strike(bool may_roll_back);
+  Task<void> BeginAnyRingChange();
+  Task<void> StepClocks();
+  void CorrectClocks();
+  Task<void> FlushSome(double compacting);
+  // Stops the node cleanly, or kills it.
+  Task<void> StopNode(int n);
+  Task<void> ReplaceLostNodes();
+  Task<void> Recover();
+  Task<void> KeepTableBusy();
+  Task<void> LoseRowsSilently();
+
   World world_;
   Admin admin_;
   Tables tables_;
   Locks locks_;
   Backups backups_;
   Storm storm_;
+  Vault vault_;
+  HavocState havoc_;
   Links::Handle stalled_hints_;
   bool ledger_burst_ = false;  // more clients write to the ledger
   bool tables_stay_ = false;   // no table is emptied
