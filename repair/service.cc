@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/status_macros.h"
+#include "base/strings.h"
 #include "coordinator/system_schema.h"
 #include "repair/manifests.h"
 #include "rpc/verbs/progress.h"
