@@ -25,7 +25,6 @@ constexpr absl::Duration kPeersSaveInterval = absl::Seconds(3);
 constexpr absl::Duration kRepeatInterval = absl::Seconds(10);
 // A process that does nothing for so long was frozen, and may have missed marks.
 constexpr absl::Duration kPauseMin = absl::Seconds(3);
-constexpr int kCatchUpAttemptsMax = 30;
 constexpr int64_t kAskIfAwake = -1;
 constexpr char kMarkPrefix[] = "progress/";
 
@@ -260,10 +259,8 @@ base::Task<absl::Status> LossDetector::WriteMark() {
 base::Task<absl::Status> LossDetector::OpenGaps() {
   // The node may have lost whole tables and ranges, of which its old metadata knows nothing.
   if (context_.cluster.Get()->epoch() < loss_->epoch) {
-    const absl::Status caught_up =
-        co_await catch_up_(loss_->epoch, loss_->witness, context_.clock.Now() + kVerifyTime);
-    // A witness that is gone may have had the only copy of that epoch.
-    if (!caught_up.ok() && ++loss_->attempts < kCatchUpAttemptsMax) co_return caught_up;
+    THOLOS_CO_RETURN_IF_ERROR(
+        co_await catch_up_(loss_->epoch, loss_->witness, context_.clock.Now() + kVerifyTime));
   }
   const ring::ClusterState::Ptr state = context_.cluster.Get();
   const int64_t kept_seconds = loss_->kept_until / 1'000'000;

@@ -63,7 +63,6 @@ class LossDetector {
     uint64_t epoch = 0;
     base::Endpoint witness;
     bool of_ledger = false;
-    int attempts = 0;  // to reach `epoch`
   };
 
   base::Task<void> Exchange(absl::Duration time);
