@@ -10,6 +10,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/check.h"
 #include "base/clock.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
@@ -43,6 +44,7 @@ base::Task<void> Membership::Upgrade() {
     }
     if (!co_await Pause(kRetry)) co_return;
   }
+  THOLOS_CHECK(goes_by_log_ && !local_.of_first_release) << "the upgrade is not complete";
   deps_.log.Info("cluster",
                  base::StrCat("upgraded: schema and ring are in the cluster's log, at epoch ",
                               metadata().epoch));
@@ -66,7 +68,9 @@ base::Task<absl::Status> Membership::UpgradeStep() {
   for (const auto& [other, hello] : answers.hellos) {
     // Any other log was founded by a seed that has lost its data.
     if (hello.state != Hello::State::kMember || hello.log != log_id) continue;
-    co_return co_await deps_.metadata.log().CatchUp(hello.epoch, other, clock.Now() + kProposal);
+    THOLOS_CO_RETURN_IF_ERROR(
+        co_await deps_.metadata.log().CatchUp(hello.epoch, other, clock.Now() + kProposal));
+    co_return co_await BringWhatItHad();
   }
   raft::ReplicatedLog& log = deps_.metadata.log();
   if (!log.exists()) {

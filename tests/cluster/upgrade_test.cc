@@ -49,8 +49,7 @@ std::string Expected(const std::string& release) {
 
 // Three nodes of the first release, killed without warning, one of them down while the others wrote. They
 // also come back at other addresses, as containers do.
-TEST(Upgrade, ThreeNodesOfTheFirstReleaseMoveIntoTheLog) {
-  ProcessCluster cluster(3);
+void UnpackFirstRelease(ProcessCluster& cluster) {
   const std::string unpacked = cluster.root() + "/unpacked";
   fs::create_directories(unpacked);
   const ProcessResult tar =
@@ -61,6 +60,25 @@ TEST(Upgrade, ThreeNodesOfTheFirstReleaseMoveIntoTheLog) {
     fs::rename(absl::StrCat(unpacked, "/node", n + 1), cluster.directory(n));
   }
   cluster.set_extra_arguments({"--shards", "2", "--cluster-name", "kept"});
+}
+
+TEST(Upgrade, ALateNodeOfTheFirstReleaseTakesTheLogFromItsPeers) {
+  ProcessCluster cluster(3);
+  ASSERT_NO_FATAL_FAILURE(UnpackFirstRelease(cluster));
+  const auto upgraded = [&cluster](int n) {
+    return !fs::exists(cluster.directory(n) + "/schema.bin");
+  };
+  cluster.Start(0);
+  cluster.Start(1);
+  ASSERT_TRUE(Eventually(absl::Seconds(60), [&] { return upgraded(0) && upgraded(1); }));
+  cluster.Start(2);
+  ASSERT_TRUE(Eventually(absl::Seconds(30), [&] { return upgraded(2); }));
+  EXPECT_TRUE(cluster.WaitUp(3));
+}
+
+TEST(Upgrade, ThreeNodesOfTheFirstReleaseMoveIntoTheLog) {
+  ProcessCluster cluster(3);
+  ASSERT_NO_FATAL_FAILURE(UnpackFirstRelease(cluster));
   cluster.StartAll();
   ASSERT_TRUE(cluster.WaitUp(3));
   const std::string expected = Expected("04d0da0");
