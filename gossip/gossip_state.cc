@@ -38,6 +38,11 @@ void GossipState::SetOwn(StateKey key, std::string value) {
   it->second = {next_version_++, std::move(value)};
 }
 
+void GossipState::Supersede(int64_t generation) {
+  THOLOS_CHECK(generation >= own().generation) << "generations only grow";
+  endpoints_[self_].generation = generation + 1;
+}
+
 void GossipState::Remember(const NodeId& id, const absl::btree_map<StateKey, std::string>& values) {
   if (endpoints_.size() >= kEndpointsMax) return;
   const auto [it, fresh] = endpoints_.try_emplace(id);

@@ -43,6 +43,8 @@ class GossipState {
   // This node's own part. Setting an equal value changes nothing.
   void Beat();
   void SetOwn(StateKey key, std::string value);
+  // Begins a life that is newer than one of `generation`, with the same values.
+  void Supersede(int64_t generation);
   // A node known from an earlier life: it is not gossiped about, and anything heard of it replaces
   // it.
   void Remember(const NodeId& id, const absl::btree_map<StateKey, std::string>& values);

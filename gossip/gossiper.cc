@@ -200,6 +200,7 @@ base::Task<void> Gossiper::GossipTo(base::Endpoint to, base::Deadline deadline) 
     co_return;
   }
   if (!(co_await CheckPeer(ack->sender.id, to)).ok()) co_return;
+  for (const Delta& delta : ack->deltas) SupersedeForgottenLife(delta);
   ApplyDeltas(ack->deltas);
   Answered(ack->sender);
   Measure(ack->sender, before, after);

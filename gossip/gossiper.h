@@ -29,6 +29,7 @@
 #include <memory>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/container/btree_set.h"
@@ -161,6 +162,7 @@ class Gossiper {
   absl::Status CheckSyn(const Syn& syn, const base::Endpoint& from);
   base::Task<absl::Status> CheckPeer(const NodeId& id, const base::Endpoint& address);
   Syn MakeSyn() const;
+  void SupersedeForgottenLife(const Delta& delta);
   void ApplyDeltas(const std::vector<Delta>& deltas);
   void ApplyChange(const StateChange& change);
   void Answered(const Sender& sender);
@@ -192,6 +194,9 @@ class Gossiper {
   absl::btree_set<base::Endpoint> exchanging_;  // one exchange at a time with each
   absl::btree_set<NodeId> probing_;
   std::set<std::string> warned_;
+  // The newest state that peers have under this node's id and that is not its own, and since when.
+  std::pair<int64_t, uint64_t> claim_;
+  base::MonotonicTime claim_since_;
   bool started_ = false;
   bool stopping_ = false;
   base::Event stop_;

@@ -1,5 +1,6 @@
 // The passive half of the gossiper: what arrives, and what it changes.
 #include <algorithm>
+#include <limits>
 #include <utility>
 
 #include "base/clock.h"
@@ -12,6 +13,8 @@ namespace {
 
 constexpr std::string_view kPart = "gossip";
 constexpr size_t kWarningsMax = 100;
+// A life whose heartbeat stands still for so long has ended.
+constexpr absl::Duration kLifeEnded = absl::Seconds(30);
 
 }  // namespace
 
@@ -90,6 +93,33 @@ base::Task<absl::StatusOr<std::string>> Gossiper::HandleEcho(rpc::Incoming incom
   const auto echo = DecodeEcho(incoming.body);
   if (!echo.ok()) co_return Malformed(incoming.from, echo.status());
   co_return Encode(Echo{Self()});
+}
+
+// A node that was rolled back and whose clock is behind starts with a generation that it has used before. `delta`
+// comes from a peer that has accepted this node's Syn, so a life of the same generation had this address too.
+void Gossiper::SupersedeForgottenLife(const Delta& delta) {
+  const std::pair claim(delta.generation, delta.heartbeat);
+  if (delta.id != self_ || claim <= std::pair(state_.own().generation, state_.own().MaxVersion()) ||
+      delta.generation == std::numeric_limits<int64_t>::max())
+    return;
+  if (claim > claim_) {
+    claim_ = claim;
+    claim_since_ = Now();
+  }
+  const base::Endpoint& address = deps_.transport.self();
+  const bool was_here =
+      delta.generation == state_.own().generation ||
+      std::ranges::any_of(delta.values, [&address](const auto& value) {
+        return value.first == StateKey::kInternode && value.second.value == address.ToString();
+      });
+  const auto recorded = recorded_.find(self_);
+  const bool has_moved_here = recorded != recorded_.end() && recorded->second == address &&
+                              Now() - claim_since_ > kLifeEnded;
+  if (!was_here && !has_moved_here) return;
+  state_.Supersede(delta.generation);
+  deps_.log.Warning(kPart,
+                    "the peers remember a later start of this node than its data directory and its "
+                    "clock show. It takes a new generation");
 }
 
 void Gossiper::ApplyDeltas(const std::vector<Delta>& deltas) {

@@ -241,6 +241,22 @@ TEST(Gossiper, CopiesStartedInTheSameSecondAreComplainedOf) {
                                  " is taken by the node at ")));
 }
 
+TEST(Gossiper, ANodeThatHasForgottenItsGenerationComesBack) {
+  for (const auto& [forgotten, address] : {std::pair(1, 3), {5, 3}, {5, 4}}) {
+    TestingCluster cluster(SeedFromEnvironment());
+    cluster.generations[3] = 10;
+    BootAll(&cluster, 3);
+    cluster.simulation.RunFor(absl::Minutes(5));
+    cluster.Stop(3);
+    cluster.generations[3] -= forgotten;
+    cluster.Boot(3, TestingCluster::Address(address), "test", Id(3))
+        .gossiper.SetRecordedAddresses({{Id(3), TestingCluster::Address(address)}});
+    cluster.simulation.RunFor(absl::Seconds(address == 3 ? 10 : 60));
+    EXPECT_TRUE(cluster[1].liveness.IsAlive(Id(3))) << forgotten << " " << address;
+    EXPECT_EQ(cluster[3].gossiper.state().own().generation, 12);
+  }
+}
+
 TEST(Gossiper, RememberedPeersAreContactedWithoutSeeds) {
   TestingCluster cluster(SeedFromEnvironment());
   // n1 and n2 are the seeds; they are down.
