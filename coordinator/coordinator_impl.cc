@@ -42,7 +42,7 @@ base::Task<absl::StatusOr<std::unique_ptr<ClusterCoordinator>>> ClusterCoordinat
       std::unique_ptr<HintStore> hints,
       co_await HintStore::Open(
           options.hints,
-          {deps.clock, deps.fs, deps.log, options.faults, repairs.get(), transfer.get()},
+          {deps.expiry_clock, deps.fs, deps.log, options.faults, repairs.get(), transfer.get()},
           deps.executor, deps.metrics));
   std::unique_ptr<ClusterCoordinator> coordinator(new ClusterCoordinator(
       std::move(options), deps, std::move(repairs), std::move(transfer), std::move(hints)));
@@ -77,8 +77,8 @@ ClusterCoordinator::ClusterCoordinator(CoordinatorOptions options, CoordinatorDe
     shards_.push_back(std::make_unique<Shard>(*this, *hints_, i));
     Shard* shard = shards_.back().get();
     replayers_.push_back(std::make_unique<HintReplayer>(HintReplayer::Deps{
-        deps_.clock, deps_.log, *hints_, replicas_, deps_.cluster, deps_.liveness, truncations_,
-        options_.self, [this, shard] { return IsBusy(*shard); }, *transfer_,
+        deps_.expiry_clock, deps_.log, *hints_, replicas_, deps_.cluster, deps_.liveness,
+        truncations_, options_.self, [this, shard] { return IsBusy(*shard); }, *transfer_,
         [shard](replica::WritePtr write, RequestOptions how) {
           return shard->writer.WriteAgain(std::move(write), std::move(how));
         },
@@ -88,7 +88,7 @@ ClusterCoordinator::ClusterCoordinator(CoordinatorOptions options, CoordinatorDe
   for (const auto& shard : shards_) writers.push_back(&shard->writer);
   batchlog_ = std::make_unique<Batchlog>(
       BatchlogOptions{.request_time_max = options_.request_time_max},
-      Batchlog::Deps{deps_.clock, deps_.executor, deps_.metrics, deps_.log, deps_.engine,
+      Batchlog::Deps{deps_.expiry_clock, deps_.executor, deps_.metrics, deps_.log, deps_.engine,
                      deps_.cluster, truncations_, *transfer_, deps_.catch_up, options_.faults},
       std::move(writers));
   for (const auto& shard : shards_) shard->batch_writer.SetBatchlog(batchlog_.get());

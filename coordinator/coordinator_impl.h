@@ -59,6 +59,7 @@ struct CoordinatorDeps {
   // The node's one: the replica service follows with it what peers write.
   replica::TimestampSource& timestamps;
   MakeDecisionsTable make_decisions_table;
+  const base::Clock& expiry_clock = clock;  // gossip/expiry_clock.h
 };
 
 // Write and Read are called on shards.

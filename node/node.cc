@@ -23,6 +23,7 @@
 #include "coordinator/system_schema.h"
 #include "coordinator/timestamp_reset.h"
 #include "cql/processor.h"
+#include "gossip/expiry_clock.h"
 #include "gossip/gossiper.h"
 #include "node/node_options.h"
 #include "repair/service.h"
@@ -132,6 +133,7 @@ class NodeImpl final : public Node {
   ring::ClusterStateHolder state_;
   gossip::LivenessView liveness_;
   gossip::SkewView skew_;
+  const gossip::ExpiryClock expiry_clock_{deps_.clock, skew_};
   cql::ClientList clients_;
   std::atomic<double> trace_probability_ = 0;
   replica::TimestampSource timestamps_;
@@ -191,7 +193,7 @@ base::Task<absl::Status> NodeImpl::Build() {
   THOLOS_CO_RETURN_IF_ERROR(co_await ring_mover_->Open());
   if (backup_ != nullptr)
     backup_->Attach(*engine_, *range_fetcher_, [this] { ring_mover_->RequestCleanup(); });
-  queries_ = cql::MakeQueryProcessor({.clock = deps_.clock,
+  queries_ = cql::MakeQueryProcessor({.clock = expiry_clock_,
                                       .random = deps_.random,
                                       .executor = deps_.executor,
                                       .state = state_,
@@ -409,23 +411,24 @@ base::Task<absl::Status> NodeImpl::OpenCoordinator() {
   options.timestamp_ahead_max = options_.timestamp_ahead_max;
   options.page_tombstones_max = options_.query_limits.tombstones_max;
   options.faults = options_.faults;
-  THOLOS_CO_ASSIGN_OR_RETURN(
-      coordinator_, co_await coordinator::ClusterCoordinator::Open(
-                        std::move(options), {.clock = deps_.clock,
-                                             .random = deps_.random,
-                                             .executor = deps_.executor,
-                                             .fs = deps_.fs,
-                                             .metrics = deps_.metrics,
-                                             .log = deps_.log,
-                                             .transport = deps_.transport,
-                                             .engine = *engine_,
-                                             .replica = *replica_,
-                                             .cluster = state_,
-                                             .liveness = liveness_,
-                                             .skew = skew_,
-                                             .catch_up = CatchUp(),
-                                             .timestamps = timestamps_,
-                                             .make_decisions_table = MakeDecisionsTable()}));
+  THOLOS_CO_ASSIGN_OR_RETURN(coordinator_,
+                             co_await coordinator::ClusterCoordinator::Open(
+                                 std::move(options), {.clock = deps_.clock,
+                                                      .random = deps_.random,
+                                                      .executor = deps_.executor,
+                                                      .fs = deps_.fs,
+                                                      .metrics = deps_.metrics,
+                                                      .log = deps_.log,
+                                                      .transport = deps_.transport,
+                                                      .engine = *engine_,
+                                                      .replica = *replica_,
+                                                      .cluster = state_,
+                                                      .liveness = liveness_,
+                                                      .skew = skew_,
+                                                      .catch_up = CatchUp(),
+                                                      .timestamps = timestamps_,
+                                                      .make_decisions_table = MakeDecisionsTable(),
+                                                      .expiry_clock = expiry_clock_}));
   co_return absl::OkStatus();
 }
 

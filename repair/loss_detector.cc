@@ -332,8 +332,9 @@ base::Task<void> LossDetector::Run() {
   while (co_await context_.Sleep(kMarkInterval)) {
     NoticePause();
     // A new mark would hide an earlier loss from the next start, so the silent witnesses are saved first.
-    if (!loss_.has_value() && (co_await SaveSilentWitnesses()).ok() && !witnesses_.empty() &&
-        context_.state.TakeWritten() && !(co_await WriteMark()).ok())
+    if (!loss_.has_value() && (co_await SaveSilentWitnesses()).ok() &&
+        (!witnesses_.empty() || mark_ != 0) && context_.state.TakeWritten() &&
+        !(co_await WriteMark()).ok())
       context_.state.NoteWrite();
     if (!loss_.has_value()) co_await Exchange(kMarkInterval);
     if (loss_.has_value()) (co_await OpenGaps()).IgnoreError();

@@ -65,6 +65,23 @@ base::Task<absl::Status> RecordArrivals(Context& context, const Ledger& ledger, 
   co_return absl::OkStatus();
 }
 
+// Such a replica may know that this node was rolled back. The pass would take this node for intact, and give its
+// deleted rows to that replica. A manual pass can leave out a replica that is down.
+bool AwaitsWitnessAmongReplicas(Context& context, Ledger& ledger, const Step& begin) {
+  const ring::ClusterState::Ptr state = context.cluster.Get();
+  const auto table = state->schema().FindTable(begin.table);
+  if (table == nullptr) return false;
+  const auto groups = ledger.Groups(*state, table->keyspace);
+  for (const auto& [node, silent] : ledger.node().silent) {
+    const bool takes_part =
+        begin.mode.heals || begin.mode.scheduled || context.liveness.IsAlive(node);
+    if (!takes_part || context.is_lost(node)) continue;
+    for (const Group& group : *groups)
+      if (group.Has(node) && !replica::Common(group.tokens, begin.tokens).empty()) return true;
+  }
+  return false;
+}
+
 // Adds the partition's key to an error.
 absl::Status AboutPartition(const data::TableSchema* table, const data::DecoratedKey& key,
                             const absl::Status& error) {
@@ -161,7 +178,8 @@ absl::Status Participant::Admit(const Step& step) {
   if (paused && step.mode.scheduled) return absl::FailedPreconditionError("repair is paused");
   if (std::ranges::find(recent_, step.session) != recent_.end())
     return absl::AbortedError("the repair session has begun before");
-  if (ledger_.held.contains(step.table) || !context_.state.CheckComplete(step.table, {}).ok())
+  if (ledger_.held.contains(step.table) || !context_.state.CheckComplete(step.table, {}).ok() ||
+      AwaitsWitnessAmongReplicas(context_, ledger_, step))
     return absl::AbortedError("a replica is checking its data");
   if (!step.mode.heals && !context_.state.CheckComplete(step.table, step.tokens).ok())
     return absl::AbortedError("a replica is restoring data that it has lost");

@@ -316,6 +316,16 @@ class Initiator::Pass {
     }
   }
 
+  void WarnOfDoubt() {
+    const auto table = context_.cluster.Get()->schema().FindTable(begin_.table);
+    if (care_ != Care::kFull || table == nullptr || std::exchange(warned_of_doubt_, true)) return;
+    context_.log.Warning(
+        "repair",
+        base::StrCat("only replicas that have lost data have some rows of ", table->QualifiedName(),
+                     " in the token ranges ", replica::DescribeTokens(begin_.tokens),
+                     ". These rows are kept, although they may have been deleted"));
+  }
+
   base::Task<absl::Status> Reconcile(Step scan, std::vector<Reply> pages) {
     Page page = owner_.participant_.TakePage(begin_.session);
     if (page.checksum != pages[own_].checksum || page.hashes.size() != pages[own_].count)
@@ -353,6 +363,7 @@ class Initiator::Pass {
                                            PlanAndEncode(std::move(comparison), &items));
     *totals_ += plan.totals;
     if (begin_.mode.preview) co_return absl::OkStatus();
+    if (plan.kept_in_doubt > 0) WarnOfDoubt();
     THOLOS_CO_ASSIGN_OR_RETURN(const std::vector<Reply> pushed,
                                co_await Push(std::move(items), plan.drops));
     // A tombstone that was too old to be compared shadows what was pushed, so all replicas need it again.
@@ -399,6 +410,7 @@ class Initiator::Pass {
   const size_t own_;  // This node's index in `replicas_`.
   Step begin_;
   Totals* const totals_;
+  bool warned_of_doubt_ = false;
 
   size_t asked_ = 0;  // So many replicas may have begun the session.
   uint64_t steps_ = 0;

@@ -9,6 +9,8 @@
 namespace tholos::repair {
 namespace {
 
+constexpr int64_t kDaySeconds = 86400;
+
 // Tells which replica has which item.
 class Holdings {
  public:
@@ -49,7 +51,16 @@ void FindLacking(Comparison* comparison, Plan* plan) {
   const bool grows = !comparison->fetched.empty();
   if (grows) page.Merge(std::move(comparison->fetched));
   if (rule.has_value()) {
-    auto tombstones = TombstonesForStale(page.partitions, intact.partitions, *rule);
+    StaleRule counting = *rule;
+    counting.was_on_intact_replica = [&](data::Token token, data::Timestamp timestamp) {
+      const bool is_stale = rule->was_on_intact_replica(token, timestamp);
+      const int64_t seconds = timestamp / 1'000'000;
+      if (!is_stale &&
+          (seconds < comparison->scan.cut_off_seconds || seconds > rule->now_seconds + kDaySeconds))
+        ++plan->kept_in_doubt;
+      return is_stale;
+    };
+    auto tombstones = TombstonesForStale(page.partitions, intact.partitions, counting);
     for (const data::Partition& partition : tombstones) {
       const auto is_suspect = [&partition](const TokenSet& tokens) {
         return replica::Contains(tokens, partition.key.token);

@@ -25,6 +25,8 @@ struct Comparison {
 struct Plan {
   std::vector<std::vector<data::Partition>> lacking;  // for each replica
   bool drops = false;  // Suspect replicas get tombstones for stale values.
+  // Values that only suspect replicas have, and that stay although their tombstones may have been purged.
+  uint64_t kept_in_doubt = 0;
   Totals totals;
 };
 Plan PlanPushes(Comparison comparison);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/disk_error.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
 #include "cluster/system_replication.h"
@@ -33,7 +34,7 @@ std::string Scrubber::LossOf(const data::TableId& table) const {
   const auto found = losses_.find(table);
   if (found != losses_.end()) return found->second;
   const TokenSet lost = ledger_.Get(table).unrecoverable;
-  if (lost.empty()) return "";
+  if (lost.empty()) return disk_errors_.contains(table) ? disk_errors_.at(table) : "";
   return "rows may be lost: too few intact replicas had the token ranges " +
          replica::DescribeTokens(lost);
 }
@@ -106,6 +107,7 @@ base::Task<absl::StatusOr<std::vector<Finding>>> Scrubber::Scrub(data::TableId t
                      schema->QualifiedName(), " --discard`"));
   }
   if (loss.empty() && all_files) losses_.erase(table);
+  if (all_files) disk_errors_.erase(table);
   if (action == Action::kDiscard) {
     ledger_.Change(table, [](TableRecord& record) { record.unrecoverable.clear(); });
     THOLOS_CO_RETURN_IF_ERROR(co_await ledger_.Save());
@@ -137,7 +139,13 @@ base::Task<void> Scrubber::WatchSuspects() {
 
 base::Task<void> Scrubber::ScrubOrRetry(data::TableId table, bool all_files) {
   const auto findings = co_await Scrub(table, all_files, Action::kHeal);
+  if (base::IsDiskError(findings.status())) {
+    disk_errors_[table] =
+        base::StrCat("the disk fails during a scrub: ", findings.status().message());
+    context_.log.Error("repair", disk_errors_[table]);
+  }
   if (findings.ok() || absl::IsNotFound(findings.status())) {
+    disk_errors_.erase(table);
     retries_.erase(table);
     if (findings.ok() && !std::ranges::all_of(*findings, &Finding::set_aside))
       next_checks_[table] = context_.clock.Now() + kLossRecheck;

@@ -60,6 +60,7 @@ class Scrubber {
   std::map<data::TableId, absl::Duration> retries_;
   std::map<data::TableId, base::MonotonicTime> next_checks_;
   std::map<data::TableId, std::string> losses_;
+  std::map<data::TableId, std::string> disk_errors_;  // These tables could not be checked.
   base::Counter& damaged_files_;
   base::Gauge& lost_tables_;
 };

@@ -2,9 +2,12 @@
 #include <memory>
 #include <optional>
 
+#include "backup/testing/memory_stores.h"
 #include "cluster/fresh_start.h"
 #include "gmock/gmock.h"
+#include "node/node_options.h"
 #include "repair/service.h"
+#include "rpc/verbs/progress.h"
 #include "tests/sim/story.h"
 #include "tests/sim/year/disks.h"
 
@@ -71,6 +74,18 @@ class HealingStory : public CqlStory {
     return On(n, cluster().node(n)->engine().Stats(Rows()))->sstable_bytes;
   }
   repair::TableStatus Status(int n) { return On(n, cluster().node(n)->repair().Status()).back(); }
+  bool Logged(int n, const std::string& text) {
+    return testing::Value(cluster().machine(n).log().lines(), testing::Contains(HasSubstr(text)));
+  }
+  year::DirectoryCopy Copy(int n) {
+    return year::CopyDirectory(cluster().machine(n).files().image(), cluster().DataDirectory(n));
+  }
+  bool RollBack(int n, const year::DirectoryCopy& copy) {
+    Kill(n);
+    year::ReplaceDirectory(cluster().machine(n).files().image(), cluster().DataDirectory(n), copy);
+    return Boot(n);
+  }
+  size_t Snapshots(int n) { return On(n, cluster().node(n)->engine().ListSnapshots())->size(); }
 };
 
 TEST(Healing, OnlyTheRowsThatDifferTravelAlsoInsideAPartition) {
@@ -205,6 +220,109 @@ TEST(Healing, ANodeVotesOnlyWhenAPeerCanVouchForItsDisk) {
   };
   EXPECT_FALSE(grants_twice({}));
   EXPECT_TRUE(grants_twice({"stale_witness_trusted"}));
+}
+
+TEST(Healing, RestoringResumesAfterARestartAndItsSnapshotExpires) {
+  backup::MemoryStores stores(/*seed=*/1);
+  HealingStory story(/*seed=*/30);
+  story.cluster().Configure(
+      [&stores](int, node::NodeOptions& options) { options.backup.stores = &stores; });
+  ASSERT_TRUE(story.Create());
+  story.Insert(1, 1, kAll);
+  const year::DirectoryCopy copy = story.Copy(2);
+  story.Insert(2, 1, kAll);
+  ASSERT_TRUE(story.Run(0, "DELETE FROM t.rows WHERE p = 1", kAll).ok());
+  story.simulation().RunFor(absl::Minutes(3));
+  for (const int n : {0, 1}) story.CompactedBytes(n);
+  ASSERT_TRUE(story.RollBack(2, copy));
+  story.Kill(2);
+  ASSERT_TRUE(story.Boot(2));
+  EXPECT_FALSE(story.Status(2).gaps.empty());
+  story.simulation().RunFor(absl::Minutes(1));
+  EXPECT_THAT(story.Numbers(2, "SELECT p FROM t.rows"), testing::ElementsAre(2));
+  EXPECT_EQ(story.Snapshots(2), 1);
+  for (const int n : {0, 1, 2}) story.cluster().wall_clocks().Step(n, absl::Hours(8 * 24));
+  story.simulation().RunFor(absl::Minutes(5));
+  EXPECT_EQ(story.Snapshots(2), 0);
+}
+
+TEST(Healing, NoPassRunsBeforeAReturningReplicaHasToldOfARollback) {
+  HealingStory story(/*seed=*/30, 2, 2);
+  ASSERT_TRUE(story.Create());
+  story.Insert(1, 1, kAll);
+  const year::DirectoryCopy copy = story.Copy(1);
+  ASSERT_TRUE(story.Run(0, "DELETE FROM t.rows WHERE p = 1", kAll).ok());
+  story.simulation().RunFor(absl::Minutes(3));
+  story.CompactedBytes(0);
+  story.cluster().network().SetFilter([](const rpc::SimNetwork::Sent& sent) {
+    return sent.verb == rpc::kProgressVerb ? absl::InfiniteDuration() : absl::ZeroDuration();
+  });
+  ASSERT_TRUE(story.RollBack(1, copy));
+  story.simulation().RunFor(absl::Seconds(30));
+  story.cluster().network().SetFilter(nullptr);
+  story.simulation().RunFor(absl::Minutes(2));
+  EXPECT_THAT(story.Numbers(0, "SELECT p FROM t.rows"), testing::IsEmpty());
+}
+
+TEST(Healing, ARowThatIsKeptInDoubtIsReported) {
+  HealingStory story(/*seed=*/30);
+  ASSERT_TRUE(story.Create());
+  story.simulation().RunFor(absl::Minutes(1));
+  ASSERT_TRUE(story.Run(0, "INSERT INTO t.rows (p, c) VALUES (1, 1) USING TIMESTAMP 5", kAll).ok());
+  const year::DirectoryCopy copy = story.Copy(2);
+  ASSERT_TRUE(story.Run(0, "DELETE FROM t.rows WHERE p = 1", kAll).ok());
+  story.simulation().RunFor(absl::Minutes(3));
+  for (const int n : {0, 1}) story.CompactedBytes(n);
+  ASSERT_TRUE(story.RollBack(2, copy));
+  story.simulation().RunFor(absl::Minutes(1));
+  EXPECT_EQ(story.Numbers(2, "SELECT p FROM t.rows").size(), 1);
+  EXPECT_TRUE(story.Logged(2, "they may have been deleted"));
+}
+
+TEST(Healing, ATableThatWasNeverRepairedBecomesOverdue) {
+  HealingStory story(/*seed=*/30);
+  ASSERT_TRUE(story.Start());
+  story.simulation().RunFor(absl::Seconds(10));
+  story.Kill(2);
+  ASSERT_TRUE(story.Run(0, "CREATE TABLE t.rows (p bigint PRIMARY KEY)").ok());
+  EXPECT_FALSE(story.Status(0).overdue);
+  story.simulation().RunFor(absl::Minutes(3));
+  EXPECT_TRUE(story.Status(0).overdue);
+}
+
+TEST(Healing, AFailedSaveOfTheLedgerIsLoggedAndRetried) {
+  HealingStory story;
+  ASSERT_TRUE(story.Create());
+  story.cluster().machine(1).files().FailNext({base::sim::DiskOp::kWrite, "repair.ledger"});
+  ASSERT_TRUE(story.Repair(0).ok());
+  EXPECT_TRUE(story.Logged(1, "repair.ledger could not be saved"));
+  story.simulation().RunFor(absl::Minutes(1));
+  EXPECT_THAT(story.Status(1).problem, testing::Not(HasSubstr("repair.ledger")));
+}
+
+TEST(Healing, AScrubThatTheDiskDefeatsIsNotOk) {
+  HealingStory story;
+  ASSERT_TRUE(story.Create());
+  story.Insert(1, 1, kAll);
+  story.CompactedBytes(0);
+  story.simulation().RunFor(absl::Seconds(70));
+  story.cluster().machine(0).files().faults().read_errors = 1;
+  for (const int n : {0, 1, 2}) story.cluster().wall_clocks().Step(n, absl::Hours(8 * 24));
+  story.simulation().RunFor(absl::Seconds(70));
+  EXPECT_THAT(story.Status(0).problem, HasSubstr("the disk fails"));
+  story.cluster().machine(0).files().faults().read_errors = 0;
+  story.simulation().RunFor(absl::Minutes(2));
+  EXPECT_THAT(story.Status(0).problem, testing::Not(HasSubstr("the disk fails")));
+}
+
+TEST(Healing, ANodeWhoseClockIsKnownToBeAheadExpiresNoValue) {
+  HealingStory story(/*seed=*/15);
+  ASSERT_TRUE(story.Create("default_time_to_live = 3600"));
+  story.Insert(1, 1, kAll);
+  story.cluster().wall_clocks().Step(2, absl::Hours(48));
+  story.simulation().RunFor(absl::Seconds(10));
+  EXPECT_EQ(story.Numbers(2, "SELECT p FROM t.rows").size(), 1);
+  EXPECT_EQ(story.Numbers(2, "SELECT p FROM t.rows WHERE p = 1 AND c = 1", kOne).size(), 1);
 }
 
 TEST(Healing, AForkedNodeMovesItsFilesOnlyToReplaceItself) {

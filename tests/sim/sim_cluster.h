@@ -68,6 +68,10 @@ class SimCluster {
   int lives(int n) const { return members_[n].lives; }
   std::string DataDirectory(int n) const;
 
+  // Sets ClusterOptions::configure for the boots from now on.
+  void Configure(decltype(ClusterOptions::configure) configure) {
+    options_.configure = std::move(configure);
+  }
   // Boots the machine's process; it serves some time later (serving()). If its start fails the
   // error is in errors(), and it is booted again a second later.
   void Boot(int n);
@@ -135,7 +139,7 @@ class SimCluster {
   void Ended(int n);
   void Finish(int n, uint64_t id, absl::StatusOr<cql::QueryResult> result);
 
-  const ClusterOptions options_;
+  ClusterOptions options_;
   std::vector<Member> members_;
   std::vector<std::string> errors_;
   std::vector<std::string> late_;

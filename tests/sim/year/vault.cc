@@ -195,6 +195,12 @@ Task<absl::Status> Vault::CheckIfOk() {
       co_return absl::OkStatus();
     }));
   }
+  const Answer answer = co_await world_.Send(
+      world_.NewRequest(world_.AnyNode(), Level::kOne, "SELECT c, v FROM y.vault"));
+  THOLOS_CO_RETURN_IF_ERROR(answer.status);
+  Rows read;
+  for (const auto& row : answer.rows)
+    if (row[1].has_value()) read.insert(NumberOf(row[0].value_or("")));
   const cluster::Metadata::Ptr metadata = world_.Metadata();
   const ring::ClusterState::Ptr state = metadata->State();
   for (const auto& [number, row] : rows_) {
@@ -206,6 +212,8 @@ Task<absl::Status> Vault::CheckIfOk() {
     if (copies > 0 && copies < replicas.size())
       Fail("all nodes report ok, and the replicas of a row differ", number, nodes);
     if (copies > 0 && deleted_.contains(number)) Fail("a deleted row is back", number, nodes);
+    if (read.contains(number) ? deleted_.contains(number) : kept_.contains(number))
+      Fail("all nodes report ok, and a read at ONE is wrong about a row", number, nodes);
   }
   settled_ = kept_;
   struck_ = 0;
