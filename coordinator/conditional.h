@@ -6,6 +6,7 @@
 
 #include <functional>
 #include <optional>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "base/uuid.h"
@@ -19,10 +20,13 @@ namespace tholos::coordinator {
 // An error ends the request with it.
 //
 // `found` has at least the rows that were asked for, and the static row, merged from the replicas and
-// expired as of the command's time; dead rows and tombstones may be among them. Rows that others asked
+// expired as of the command's time at most; dead rows and tombstones may be among them. Rows that others asked
 // for may be there, too. Every timestamp of what is written is `timestamp` (or, of a deletion, one
 // less); the caller raises it in rows that have newer data (overwrite.h). An update that changes nothing
 // is not one.
+//
+// `timestamp` is also the present time of the write: it grows with the order of the partition's writes, whatever
+// the clocks show. `found` may have values that have expired by then.
 //
 // Until Decide has answered, and not later, it may be called several times, for others may be faster.
 // It keeps nothing between two calls but what the last one found.
@@ -38,6 +42,8 @@ struct Conditional {
   std::optional<base::Uuid> request = std::nullopt;
   // kSerial, or kLocalSerial: decided by the replicas of this datacenter alone.
   ConsistencyLevel serial = ConsistencyLevel::kSerial;
+  // With `request`: the rows beside those of `read` that it may write, in any order.
+  std::vector<data::Slice> written = {};
 };
 
 }  // namespace tholos::coordinator

@@ -40,4 +40,10 @@ TraceHandle Coordinator::BeginTrace(TraceRequest /*request*/) { return nullptr; 
 
 void Coordinator::EndTrace(TraceHandle /*trace*/) {}
 
+base::Task<absl::Status> Coordinator::ReadOneState(data::TableId /*table*/,
+                                                   data::DecoratedKey /*key*/,
+                                                   RequestOptions /*options*/, StateRead read) {
+  co_return (co_await read(std::nullopt)).status();
+}
+
 }  // namespace tholos::coordinator

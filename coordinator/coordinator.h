@@ -7,6 +7,7 @@
 // its node: state that changes per request is confined to the calling shard.
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -141,6 +142,14 @@ class Coordinator {
   // kOverloaded also: no memory for its result (read/read_memory.h).
   virtual base::Task<absl::StatusOr<ReadPage>> Read(data::ReadCommand command,
                                                     RequestOptions options) = 0;
+
+  // Makes several reads of one partition one read at the options' serial level. `read` does them at the matching
+  // quorum level with `now` as the present time, and returns the largest ReadPage::newest, or nothing if a page had
+  // none. It is called again whenever a conditional write has overtaken it. By default it is called once, without a time.
+  using StateRead = std::function<base::Task<absl::StatusOr<std::optional<data::Timestamp>>>(
+      std::optional<data::Timestamp> now)>;
+  virtual base::Task<absl::Status> ReadOneState(data::TableId table, data::DecoratedKey key,
+                                                RequestOptions options, StateRead read);
 
   // Reads one row from this node's replica, if that alone satisfies `consistency` and needs no disk
   // wait. `table` is of the cluster state with `epoch`. The task is ready on the shard that owns the

@@ -72,7 +72,8 @@ ClusterCoordinator::ClusterCoordinator(CoordinatorOptions options, CoordinatorDe
           {deps_.clock, deps_.executor, deps_.log, deps_.engine, deps_.timestamps, &deps_.skew}),
       incarnation_({deps_.clock, deps_.engine, options_.self, options_.faults},
                    deps_.random.Stream("counter incarnations")),
-      acceptor_({deps_.clock, deps_.replica, deps_.timestamps, options_.faults, deps_.cluster}) {
+      acceptor_({options_.faults.Has("forgotten_means_unchosen") ? deps_.clock : deps_.expiry_clock,
+                 deps_.replica, deps_.timestamps, options_.faults, deps_.cluster}) {
   for (int i = 0; i < deps_.executor.shard_count(); ++i) {
     shards_.push_back(std::make_unique<Shard>(*this, *hints_, i));
     Shard* shard = shards_.back().get();
@@ -211,6 +212,13 @@ base::Task<absl::StatusOr<ReadPage>> ClusterCoordinator::Read(data::ReadCommand 
   if (IsSerial(options.consistency) && command.key.has_value())
     return ReadSerial(Here().context, Here().decider, std::move(command), std::move(options));
   return Here().reader.Read(std::move(command), options);
+}
+
+base::Task<absl::Status> ClusterCoordinator::ReadOneState(data::TableId table,
+                                                          data::DecoratedKey key,
+                                                          RequestOptions options, StateRead read) {
+  return ReadSerial(Here().context, Here().decider, table, std::move(key), std::move(options),
+                    std::move(read));
 }
 
 base::Task<bool> ClusterCoordinator::PeekRow(RowPeek peek, data::RowState* state) {

@@ -65,9 +65,13 @@ struct Request {
   // Given by the client, which repeats it with the request when it did not hear the outcome.
   std::optional<base::Uuid> id;
   uint32_t increments = 0;             // of counters, made so far
-  int64_t wall_micros = 0;             // of the start of the execution
+  int64_t wall_micros = 0;             // of the start of the execution, or of its Paxos ballot
   std::optional<int64_t> now_seconds;  // the client's own, for TTL and expiry
-  QueryResult result;                  // the plan fills it in
+  // In a conditional write: how many list elements it has added so far.
+  std::optional<uint32_t> list_elements;
+  // The largest ReadPage::newest so far. Nothing: it is not known.
+  std::optional<data::Timestamp> newest_read;
+  QueryResult result;  // the plan fills it in
   int64_t wall_seconds() const { return now_seconds.value_or(wall_micros / 1'000'000); }
 };
 

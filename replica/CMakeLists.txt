@@ -14,6 +14,7 @@ tholos_module(replica
     range_source.cc
     repair_state.cc
     replica.cc
+    read_holds.cc
     request_notes.cc
     service.cc
     steps.cc
@@ -32,4 +33,5 @@ tholos_module(replica
     timestamp_source_test.cc
     write_test.cc
     prepare_accept_test.cc
+    read_holds_test.cc
   TEST_DEPS base_sim)

@@ -1,5 +1,6 @@
 #include "replica/acceptor.h"
 
+#include <algorithm>
 #include <optional>
 #include <utility>
 
@@ -7,6 +8,7 @@
 #include "base/status_macros.h"
 #include "base/strings.h"
 #include "replica/prepare_accept.h"
+#include "rpc/verbs/hold.h"
 #include "rpc/verbs/prepare_accept.h"
 
 namespace tholos::replica {
@@ -33,13 +35,35 @@ void Acceptor::RegisterWith(rpc::Transport& transport) {
                    [this](rpc::Incoming incoming) { return OnAccept(std::move(incoming)); });
   transport.Handle(rpc::kPrepareAcceptVerb,
                    [this](rpc::Incoming incoming) { return OnPrepareAccept(std::move(incoming)); });
+  transport.Handle(rpc::kHoldVerb,
+                   [this](rpc::Incoming incoming) { return OnHold(std::move(incoming)); });
+}
+
+int64_t Acceptor::ReadingSeconds(const Ballot& ballot) const {
+  if (deps_.faults.Has("forgotten_means_unchosen")) return deps_.clock.WallSeconds();
+  return std::max<int64_t>(1, std::min(deps_.clock.WallSeconds(), ballot.moment / 1'000'000));
+}
+
+int64_t Acceptor::WritingSeconds(const Ballot& ballot) const {
+  return std::max(deps_.clock.WallSeconds(), ballot.moment / 1'000'000);
+}
+
+base::Task<absl::StatusOr<AcceptAnswer>> Acceptor::Hold(HoldMessage message) {
+  const absl::Duration wait = holds_.Apply(message, deps_.clock.Now());
+  if (wait > absl::ZeroDuration()) {
+    co_await base::SleepFor(wait);
+    holds_.Apply(message, deps_.clock.Now());
+  }
+  co_return AcceptAnswer{.accepted = true};
 }
 
 base::Task<absl::StatusOr<PrepareAnswer>> Acceptor::Prepare(const PrepareMessage& message,
                                                             Request request) {
   deps_.timestamps.ObserveBallot(message.place.table, message.place.key.token,
                                  message.ballot.moment);
-  const int64_t now_seconds = deps_.clock.WallSeconds();
+  if (!IsReaders(message.ballot) && holds_.RefusesWriter(message.place, deps_.clock.Now()))
+    co_return PrepareAnswer{.latest = message.ballot.moment};
+  const int64_t now_seconds = ReadingSeconds(message.ballot);
   PrepareAnswer answer;
   const auto promise =
       [&](const data::ReadResult& found) -> absl::StatusOr<std::optional<data::Mutation>> {
@@ -51,7 +75,7 @@ base::Task<absl::StatusOr<PrepareAnswer>> Acceptor::Prepare(const PrepareMessage
               .proposal = std::move(state.proposal),
               .applied = AppliedOf(message.place, found, message.requests, now_seconds)};
     if (verdict != Verdict::kGranted || deps_.faults.Has("promises_forgotten")) return std::nullopt;
-    return MakePromise(message.place, message.ballot, now_seconds);
+    return MakePromise(message.place, message.ballot, WritingSeconds(message.ballot));
   };
   absl::StatusOr<data::ReadResult> early;
   if (deps_.faults.Has("promise_after_rows"))
@@ -79,7 +103,7 @@ base::Task<absl::StatusOr<AcceptAnswer>> Acceptor::Accept(const AcceptMessage& m
                                                           Request request) {
   deps_.timestamps.ObserveBallot(message.place.table, message.place.key.token,
                                  message.ballot.moment);
-  const int64_t now_seconds = deps_.clock.WallSeconds();
+  const int64_t now_seconds = ReadingSeconds(message.ballot);
   const bool lasting = deps_.cluster.Get()->transition().format_level >= ring::kGenerationsLevel;
   AcceptAnswer answer;
   const auto accept =
@@ -88,13 +112,14 @@ base::Task<absl::StatusOr<AcceptAnswer>> Acceptor::Accept(const AcceptMessage& m
     Verdict verdict = JudgeAccept(state, message.ballot);
     // Streaming may have brought another proposer's proposal with the same timestamp.
     const bool is_another = verdict == Verdict::kAlready && state.proposal != message.proposal;
-    if (is_another || OutlivedItsPromise(state, message.ballot, now_seconds))
+    if (is_another || OutlivedItsPromise(state, message.ballot, deps_.clock.WallSeconds()))
       verdict = Verdict::kRefused;
     if (deps_.faults.Has("older_accepted")) verdict = Verdict::kGranted;
     answer = {.accepted = verdict != Verdict::kRefused, .latest = state.latest()};
     if (verdict != Verdict::kGranted) return std::nullopt;
     if (lasting) return MakeLastingProposal(message.place, message.ballot.moment, message.proposal);
-    return MakeProposal(message.place, message.ballot.moment, message.proposal, now_seconds);
+    return MakeProposal(message.place, message.ballot.moment, message.proposal,
+                        WritingSeconds(message.ballot));
   };
   THOLOS_CO_RETURN_IF_ERROR(
       (co_await deps_.replica.Update(ReadDecision(message.place, {}, now_seconds), accept, request,
@@ -118,6 +143,8 @@ base::Task<absl::StatusOr<AcceptAnswer>> Acceptor::PrepareAccept(
 // The state is read first, so that the rows are not older than it.
 base::Task<absl::StatusOr<PrepareAnswer>> Acceptor::Peek(const PrepareMessage& message,
                                                          Request request) {
+  if (holds_.RefusesWriter(message.place, deps_.clock.Now()))
+    co_return absl::AbortedError("a SERIAL read holds the partition");
   const int64_t now_seconds = deps_.clock.WallSeconds();
   THOLOS_CO_ASSIGN_OR_RETURN(
       const data::ReadResult found,
@@ -139,18 +166,19 @@ base::Task<absl::StatusOr<AcceptAnswer>> Acceptor::GrantIfUnchanged(
   const Ballot& ballot = message.prepare.ballot;
   const std::vector<base::Uuid>& requests = message.prepare.requests;
   deps_.timestamps.ObserveBallot(place.table, place.key.token, ballot.moment);
-  const int64_t now_seconds = deps_.clock.WallSeconds();
+  const int64_t now_seconds = ReadingSeconds(ballot);
   AcceptAnswer answer;
   const auto update =
       [&](const data::ReadResult& found) -> absl::StatusOr<std::optional<data::Mutation>> {
     const DecisionState state = DecisionOf(place, found, now_seconds);
     const bool unchanged = deps_.faults.Has("state_not_compared") ? ballot.moment > state.latest()
                                                                   : IsAsExpected(state, message);
-    answer = {.accepted = unchanged && !OutlivedItsPromise(state, ballot, now_seconds) &&
+    answer = {.accepted = unchanged &&
+                          !OutlivedItsPromise(state, ballot, deps_.clock.WallSeconds()) &&
                           AppliedOf(place, found, requests, now_seconds).empty(),
               .latest = state.latest()};
     if (!answer.accepted) return std::nullopt;
-    if (grant == Grant::kPromise) return MakePromise(place, ballot, now_seconds);
+    if (grant == Grant::kPromise) return MakePromise(place, ballot, WritingSeconds(ballot));
     return MakeLastingProposal(place, ballot.moment, message.proposal);
   };
   THOLOS_CO_RETURN_IF_ERROR(
@@ -193,6 +221,12 @@ base::Task<absl::StatusOr<std::string>> Acceptor::OnPrepareAccept(rpc::Incoming 
                              DecodePrepareAcceptMessage(incoming.body));
   THOLOS_CO_ASSIGN_OR_RETURN(const AcceptAnswer answer,
                              co_await PrepareAccept(message, RequestOf(incoming)));
+  co_return Encode(answer);
+}
+
+base::Task<absl::StatusOr<std::string>> Acceptor::OnHold(rpc::Incoming incoming) {
+  THOLOS_CO_ASSIGN_OR_RETURN(const HoldMessage message, DecodeHoldMessage(incoming.body));
+  THOLOS_CO_ASSIGN_OR_RETURN(const AcceptAnswer answer, co_await Hold(message));
   co_return Encode(answer);
 }
 

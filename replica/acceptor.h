@@ -8,6 +8,7 @@
 #include "base/async/task.h"
 #include "base/clock.h"
 #include "replica/decisions.h"
+#include "replica/read_holds.h"
 #include "replica/replica.h"
 #include "replica/timestamp_source.h"
 #include "rpc/transport.h"
@@ -45,13 +46,21 @@ class Acceptor {
   base::Task<absl::StatusOr<AcceptAnswer>> GrantIfUnchanged(const PrepareAcceptMessage& message,
                                                             Grant grant, Request request);
 
+  base::Task<absl::StatusOr<AcceptAnswer>> Hold(HoldMessage message);
+
  private:
+  // Paxos state expires only when this node's clock and the ballot agree that it has. So it is read by the earlier
+  // of the two, and written by the later.
+  int64_t ReadingSeconds(const Ballot& ballot) const;
+  int64_t WritingSeconds(const Ballot& ballot) const;
   absl::Status CheckRingUnchanged(const Request& request) const;
   base::Task<absl::StatusOr<std::string>> OnPrepare(rpc::Incoming incoming);
   base::Task<absl::StatusOr<std::string>> OnAccept(rpc::Incoming incoming);
   base::Task<absl::StatusOr<std::string>> OnPrepareAccept(rpc::Incoming incoming);
+  base::Task<absl::StatusOr<std::string>> OnHold(rpc::Incoming incoming);
 
   const Deps deps_;
+  ReadHolds holds_;
 };
 
 }  // namespace tholos::replica

@@ -28,6 +28,13 @@ data::Mutation MakeRequestNotes(const ring::ClusterState& state, const DecisionP
   return notes;
 }
 
+base::Uuid DiscardedRequest(const base::Uuid& request) {
+  constexpr std::string_view kMask = "tholos:discarded";
+  base::Uuid id = request;
+  for (size_t i = 0; i < id.bytes.size(); ++i) id.bytes[i] ^= static_cast<uint8_t>(kMask[i]);
+  return id;
+}
+
 bool IsRequestRemembered(const data::Row& row, int64_t now_seconds) {
   return std::ranges::any_of(row.cells, [now_seconds](const data::Cell& cell) {
     return cell.expiring() ? cell.LiveAt(now_seconds) : now_seconds < EndOfNote(cell);

@@ -28,6 +28,10 @@ data::Mutation MakeRequestNotes(const ring::ClusterState& state, const DecisionP
                                 const std::vector<base::Uuid>& requests, data::Timestamp ballot,
                                 int64_t now_seconds);
 
+// A note under this id says that the request's proposal was discarded, and that no replica had its rows. The request's
+// own note then proves nothing: the rows were either never written, or deleted and purged.
+base::Uuid DiscardedRequest(const base::Uuid& request);
+
 // `row` is the row of a request, with a note in either form.
 bool IsRequestRemembered(const data::Row& row, int64_t now_seconds);
 

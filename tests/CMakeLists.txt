@@ -9,6 +9,7 @@ add_library(tholos_cluster_sim STATIC
   sim/checker.cc
   sim/counter_checker.cc
   sim/counters.cc
+  sim/bank.cc
   sim/decisions.cc
   sim/deletes.cc
   sim/epochs.cc

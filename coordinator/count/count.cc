@@ -9,7 +9,6 @@
 #include "base/status_macros.h"
 #include "base/strings.h"
 #include "coordinator/count/outcome.h"
-#include "coordinator/decide/stale_proposal.h"
 #include "coordinator/plan_again.h"
 #include "coordinator/progress.h"
 #include "coordinator/requests.h"
@@ -128,16 +127,9 @@ base::Task<absl::Status> CountWriter::CountOnce(data::Mutation mutation, base::U
     return std::optional(std::move(next));
   };
   const ConsistencyLevel level = options.consistency;
-  const base::Deadline deadline = options.deadline;
   const absl::Status counted =
       (co_await decider_.Decide(std::move(once), std::move(options))).status();
   if (counted.ok()) {
-    // A retry that finds its id writes nothing, and the attempt that counted may have reached only a quorum.
-    if (level == ConsistencyLevel::kAll) {
-      const absl::Status repaired =
-          co_await RepairRowsOf(shard_, replica::Write::Again(mutation).body, deadline);
-      if (!repaired.ok()) co_return UnknownCount(level, static_cast<uint32_t>(replicas), repaired);
-    }
     folder_.Request(mutation.table, increments.key(), crowded);
   } else if (proposed &&
              (absl::IsNotFound(counted) || EpochOfRefusal(counted) != 0 ||

@@ -3,26 +3,49 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/check.h"
 #include "base/errors.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
 #include "coordinator/overwrite.h"
 #include "coordinator/requests.h"
+#include "replica/request_notes.h"
 
 namespace tholos::coordinator {
 namespace {
 
 // What a decision reads in all. A proposer holds it for each replica that answers.
 constexpr uint64_t kReadBytesMax = 16 << 20;
+// The same for a group, and for the copies of a row that its statements may keep for their answers.
+constexpr uint64_t kGroupBytesMax = 2 << 20;
+// The answers of three replicas, their merge, and what is made of it, in units of ReadMemory::ChargeOf.
+constexpr int64_t kRowCopies = 3;
+// What a proposal adds to its write, beside the partition key.
+constexpr uint64_t kProposalOverhead = 2 << 10;
+
+// Whether a commit at the quorum of `serial` can fall short of `level`.
+bool ExceedsQuorum(ConsistencyLevel serial, ConsistencyLevel level,
+                   const ring::ClusterState& state) {
+  using enum ConsistencyLevel;
+  if (level == kQuorum || level == kLocalQuorum || level == kEachQuorum)
+    return level != QuorumLevelOf(serial) && state.datacenters().size() > 1;
+  return level == kTwo || level == kThree || level == kAll;
+}
+
+size_t LargestRowOf(const data::Partition& found) {
+  size_t largest = 0;
+  for (const data::Row& row : found.rows) largest = std::max(largest, data::ApproximateBytes(row));
+  return largest + (found.static_row.has_value() ? data::ApproximateBytes(*found.static_row) : 0);
+}
 
 // Everything that one of them reads.
 data::ReadCommand ReadOfAll(const std::vector<const data::ReadCommand*>& reads) {
   data::ReadCommand all{.table = reads[0]->table, .key = reads[0]->key};
   all.row_limit = all.per_partition_limit = std::numeric_limits<uint32_t>::max();
   all.bytes_limit = kReadBytesMax;
+  all.now_seconds = std::ranges::min(reads, {}, &data::ReadCommand::now_seconds)->now_seconds;
   std::vector<data::Slice> slices;
   for (const data::ReadCommand* read : reads) {
-    all.now_seconds = std::max(all.now_seconds, read->now_seconds);
     if (read->slices.empty()) return all;
     slices.insert(slices.end(), read->slices.begin(), read->slices.end());
   }
@@ -48,13 +71,13 @@ data::ReadCommand ReadNothing(data::TableId table, data::DecoratedKey key, int64
   return read;
 }
 
-absl::Status NotBegun(ConsistencyLevel serial) {
+absl::Status OutcomeUnknown(ConsistencyLevel serial, std::string_view why) {
   return base::MakeRequestError({.kind = base::RequestErrorKind::kTimeout,
                                  .write = true,
                                  .consistency = std::string(ConsistencyName(serial)),
                                  .required = 1,
                                  .write_type = std::string(WriteTypeName(WriteType::kCas))},
-                                "too many wait for decisions about this partition");
+                                why);
 }
 
 }  // namespace
@@ -97,7 +120,11 @@ base::Task<absl::StatusOr<bool>> Decider::Decide(Conditional conditional, Reques
   const ConsistencyLevel serial = conditional.serial;
   asked->conditional = std::move(conditional);
   asked->options = options;
+  asked->needs_more = ExceedsQuorum(serial, options.consistency, *shard_.cluster.state.Get());
   absl::StatusOr<bool> applied = co_await Ask(asked);
+  if (applied.value_or(false) && asked->needs_more) {
+    if (absl::Status met = co_await MeetLevel(asked); !met.ok()) applied = std::move(met);
+  }
   const absl::Duration took = shard_.clock.Now() - start;
   shard_.metrics.decisions.Count(serial, took, applied.status());
   NoteIfSlow(shard_, {"conditional write", table, serial, took, options.statement},
@@ -105,8 +132,51 @@ base::Task<absl::StatusOr<bool>> Decider::Decide(Conditional conditional, Reques
   co_return applied;
 }
 
-base::Task<absl::StatusOr<std::optional<Decider::Settled>>> Decider::Settle(
-    data::TableId table, data::DecoratedKey key, RequestOptions options) {
+absl::Status Decider::CheckAvailable(const Asked& asked) {
+  if (!asked.needs_more) return absl::OkStatus();
+  const ring::ClusterState& state = *shard_.cluster.state.Get();
+  const data::ReadCommand& read = asked.conditional.read;
+  THOLOS_ASSIGN_OR_RETURN(const std::string keyspace, KeyspaceOf(state, read.table));
+  THOLOS_RETURN_IF_ERROR(PlanKey(shard_.cluster, state, keyspace, read.key->token,
+                                 asked.conditional.serial, PlanDecision)
+                             .status());
+  return PlanKey(shard_.cluster, state, keyspace, read.key->token, asked.options.consistency,
+                 PlanWrite)
+      .status();
+}
+
+// A retry does not know what its first attempt wrote. It writes what a quorum has of those rows, tombstones included.
+base::Task<absl::Status> Decider::MeetLevel(std::shared_ptr<Asked> asked) {
+  const Conditional& conditional = asked->conditional;
+  if (asked->repeated) {
+    if (shard_.options.faults.Has("retry_skips_its_level")) co_return absl::OkStatus();
+    const auto look = std::make_shared<Asked>();
+    look->options = asked->options;
+    look->decisions = asked->decisions;
+    look->conditional = {.read = conditional.read, .serial = conditional.serial};
+    std::vector<data::Slice>& slices = look->conditional.read.slices;
+    if (!slices.empty())
+      slices.insert(slices.end(), conditional.written.begin(), conditional.written.end());
+    look->conditional.decide = [&](const data::Partition& found, data::Timestamp) {
+      asked->write = {conditional.read.table, found};
+      return std::optional<data::Mutation>();
+    };
+    if (const absl::Status read = (co_await Ask(look)).status(); !read.ok())
+      co_return OutcomeUnknown(
+          conditional.serial,
+          base::StrCat(
+              "the request was applied before, but its consistency level is not confirmed: ",
+              read.message()));
+  }
+  THOLOS_CHECK(asked->write.has_value());
+  co_return co_await proposer_.WriteChosen(*std::move(asked->write), conditional.serial,
+                                           asked->options);
+}
+
+base::Task<absl::StatusOr<std::optional<Decider::Settled>>> Decider::Settle(data::TableId table,
+                                                                            data::DecoratedKey key,
+                                                                            RequestOptions options,
+                                                                            bool holds_writers) {
   // That this node knows no Paxos table proves nothing, because its schema may be behind.
   const absl::StatusOr<data::TableId> decisions =
       co_await FindDecisionsTable(table, options.deadline);
@@ -114,6 +184,7 @@ base::Task<absl::StatusOr<std::optional<Decider::Settled>>> Decider::Settle(
   if (!decisions.ok()) co_return decisions.status();
   const auto asked = std::make_shared<Asked>();
   asked->decisions = *decisions;
+  asked->holds_writers = holds_writers;
   asked->conditional.read = ReadNothing(table, key, shard_.clock.WallSeconds());
   asked->conditional.serial = options.consistency;
   asked->options = std::move(options);
@@ -134,7 +205,7 @@ base::Task<absl::StatusOr<bool>> Decider::NothingChosenAfter(const Settled& sett
 
 base::Task<absl::StatusOr<bool>> Decider::Ask(std::shared_ptr<Asked> asked) {
   const Place place{asked->conditional.read.table, *asked->conditional.read.key,
-                    asked->conditional.serial};
+                    asked->conditional.serial, asked->holds_writers};
   const auto [queue, is_new] = queues_.try_emplace(place);
   if (is_new) queue->second = std::make_unique<Queue>();
   if (queue->second->waiting.size() >= kWaitingMax)
@@ -146,7 +217,8 @@ base::Task<absl::StatusOr<bool>> Decider::Ask(std::shared_ptr<Asked> asked) {
   }
   if (!co_await asked->done.WaitUntil(asked->options.deadline)) {
     asked->given_up = true;
-    co_return NotBegun(asked->conditional.serial);
+    co_return OutcomeUnknown(asked->conditional.serial,
+                             "too many wait for decisions about this partition");
   }
   if (!asked->status.ok()) co_return asked->status;
   co_return asked->applied;
@@ -164,14 +236,69 @@ base::Task<void> Decider::DecideAll(Place place) {
   Queue& queue = *queues_.at(place);
   while (!queue.waiting.empty()) {
     Group group;
-    while (!queue.waiting.empty() && group.size() < kGroupMax) {
+    while (!queue.waiting.empty() && group.size() < queue.group_max) {
       if (IsAmong(group, *queue.waiting.front())) break;
-      if (!queue.waiting.front()->given_up) group.push_back(std::move(queue.waiting.front()));
+      std::shared_ptr<Asked> asked = std::move(queue.waiting.front());
       queue.waiting.pop_front();
+      if (asked->given_up) continue;
+      asked->status = CheckAvailable(*asked);
+      if (asked->status.ok()) {
+        group.push_back(std::move(asked));
+      } else {
+        asked->done.Set();
+      }
     }
-    if (!group.empty()) co_await DecideTogether(place, std::move(group), &queue.written);
+    if (group.empty()) continue;
+    const bool shares_fate = shard_.options.faults.Has("group_shares_its_fate");
+    const absl::StatusOr<data::Timestamp> decided =
+        co_await DecideInRoom(place, group, &queue.written);
+    if (absl::IsInvalidArgument(decided.status()) && group.size() > 1 && !shares_fate) {
+      queue.group_max = group.size() / 2;
+      queue.waiting.insert(queue.waiting.begin(), group.begin(), group.end());
+      continue;
+    }
+    queue.group_max = std::min(queue.group_max + 1, kGroupMax);
+    for (const auto& asked : group) {
+      // The error of a function holds only if its ballot succeeded: an earlier one may be in doubt.
+      if (decided.ok()) {
+        asked->ballot = *decided;
+      } else {
+        asked->status = decided.status();
+      }
+      asked->done.Set();
+    }
   }
   queues_.erase(place);
+}
+
+base::Deadline Decider::LastDeadlineOf(const Group& group) {
+  return std::ranges::max(group, {}, [](const auto& asked) { return asked->options.deadline; })
+      ->options.deadline;
+}
+
+base::Task<absl::StatusOr<data::Timestamp>> Decider::DecideInRoom(const Place& place,
+                                                                  const Group& group,
+                                                                  replica::Ballot* written) {
+  const bool alone = group.size() == 1;
+  const uint64_t most = alone ? kReadBytesMax : kGroupBytesMax;
+  const int64_t expected = sizes_.Expected(std::get<0>(place), ReadSizes::Kind::kPartition);
+  uint64_t limit =
+      group.size() * static_cast<uint64_t>(ReadSizes::LimitFor(expected, kGroupBytesMax));
+  while (alone || limit <= most) {
+    ReadMemory::Room room;
+    if (limit > group.size() * kSmallRead) {
+      THOLOS_CO_ASSIGN_OR_RETURN(
+          room, co_await shard_.reads.memory.Wait(kRowCopies * ReadMemory::ChargeOf(limit),
+                                                  LastDeadlineOf(group)));
+    }
+    uint64_t needed = 0;
+    absl::StatusOr<data::Timestamp> decided =
+        co_await DecideTogether(place, group, limit, &needed, written);
+    if (!absl::IsOutOfRange(decided.status())) co_return decided;
+    if ((limit >= most && needed <= limit) || needed > kRowBytesMax) break;
+    limit = std::max(needed + (needed / 8), std::min(4 * limit, most));
+  }
+  co_return base::InvalidRequest("a condition looks at more rows than a decision can read");
 }
 
 // Each by what the one before it has left.
@@ -184,10 +311,17 @@ absl::StatusOr<std::optional<data::Mutation>> Decider::DecideInOrder(
   made->clear();
   for (size_t i = 0; i < group.size(); ++i) {
     Asked& asked = *group[i];
-    const data::Timestamp timestamp = first++;
+    data::Timestamp timestamp = first++;
+    if (shard_.options.faults.Has("evaluated_at_arrival")) timestamp = shard_.clock.WallMicros();
     absl::StatusOr<std::optional<data::Mutation>> one = std::nullopt;
     if (asked.repeated) {
-      asked.status = absl::OkStatus();
+      asked.status =
+          !asked.discarded
+              ? absl::OkStatus()
+              : OutcomeUnknown(
+                    asked.conditional.serial,
+                    "an earlier attempt of this request was left unfinished for longer than "
+                    "gc_grace_seconds. It will not be applied any more: read the row at SERIAL");
     } else if (asked.given_up) {
       if (before != nullptr && i < before->size()) one = (*before)[i];
     } else if (asked.conditional.decide != nullptr) {
@@ -199,6 +333,7 @@ absl::StatusOr<std::optional<data::Mutation>> Decider::DecideInOrder(
     asked.applied = writes || asked.repeated;
     if (group.size() > 1) made->push_back(writes ? *one : std::nullopt);
     if (!writes) continue;
+    if (asked.needs_more) asked.write = *one;
     if (i + 1 < group.size() && !shard_.options.faults.Has("group_decides_blindly")) {
       if (rows == &found) changed = found;
       data::MergeInto(&changed, (*one)->update);
@@ -213,34 +348,41 @@ absl::StatusOr<std::optional<data::Mutation>> Decider::DecideInOrder(
   return all;
 }
 
-base::Task<void> Decider::DecideTogether(const Place& place, Group group,
-                                         replica::Ballot* written) {
+base::Task<absl::StatusOr<data::Timestamp>> Decider::DecideTogether(const Place& place,
+                                                                    const Group& group,
+                                                                    uint64_t bytes_max,
+                                                                    uint64_t* needed,
+                                                                    replica::Ballot* written) {
   std::vector<const data::ReadCommand*> reads;
-  Deciding deciding{.place = {group[0]->decisions, std::get<0>(place), std::get<1>(place)},
-                    .timestamps = group.size(),
-                    .serial = std::get<2>(place),
-                    .deadline = group[0]->options.deadline,
-                    .trace = group[0]->options.trace};
+  const uint64_t mutation_max = shard_.options.mutation_bytes_max;
+  Deciding deciding{
+      .place = {group[0]->decisions, std::get<0>(place), std::get<1>(place)},
+      .timestamps = group.size(),
+      .serial = std::get<2>(place),
+      .deadline = LastDeadlineOf(group),
+      .trace = group[0]->options.trace,
+      .not_before = PresentTime(shard_.time),
+      .write_bytes_max = mutation_max - std::min(mutation_max / 2,
+                                                 kProposalOverhead + std::get<1>(place).key.size()),
+      .needed = needed};
+  if (group.size() > 1)
+    deciding.write_bytes_max = std::min(deciding.write_bytes_max, kGroupBytesMax);
   for (const auto& asked : group) {
     reads.push_back(&asked->conditional.read);
     deciding.may_write |= asked->conditional.decide != nullptr;
-    if (asked->conditional.request.has_value())
-      deciding.requests.push_back(*asked->conditional.request);
-    deciding.deadline = std::max(deciding.deadline, asked->options.deadline);
-    for (const ConsistencyLevel level : LevelsToWriteAt(deciding.serial, asked->options.consistency,
-                                                        *shard_.cluster.state.Get())) {
-      if (std::find(deciding.levels.begin(), deciding.levels.end(), level) ==
-          deciding.levels.end()) {
-        deciding.levels.push_back(level);
-      }
-    }
+    if (const auto& request = asked->conditional.request)
+      deciding.requests.insert(deciding.requests.end(),
+                               {*request, replica::DiscardedRequest(*request)});
   }
   deciding.read = ReadOfAll(reads);
+  deciding.read.bytes_max = bytes_max;
+  deciding.read.now_seconds = std::min(deciding.read.now_seconds, deciding.not_before / 1'000'000);
   deciding.repeated = [&](const std::vector<base::Uuid>& before) {
     for (const auto& asked : group) {
       const auto& request = asked->conditional.request;
-      asked->repeated =
-          request.has_value() && std::find(before.begin(), before.end(), *request) != before.end();
+      asked->repeated = request.has_value() && std::ranges::count(before, *request) > 0;
+      asked->discarded =
+          asked->repeated && std::ranges::count(before, replica::DiscardedRequest(*request)) > 0;
     }
   };
   deciding.applied = [&] {
@@ -253,7 +395,12 @@ base::Task<void> Decider::DecideTogether(const Place& place, Group group,
   };
   Made made;
   std::vector<Made> remembered;
-  deciding.decide = [&](const data::Partition& found, data::Timestamp first) {
+  deciding.decide = [&](const data::Partition& found,
+                        data::Timestamp first) -> absl::StatusOr<std::optional<data::Mutation>> {
+    const size_t each = std::max(LargestRowOf(found), data::ApproximateBytes(found) / group.size());
+    sizes_.Observe(std::get<0>(place), ReadSizes::Kind::kPartition, static_cast<int64_t>(each));
+    if (group.size() > 1 && each * group.size() > kGroupBytesMax)
+      return base::InvalidRequest("the rows are too large for a group");
     return DecideInOrder(place, group, found, first, nullptr, &made);
   };
   deciding.remember = [&] {
@@ -264,17 +411,7 @@ base::Task<void> Decider::DecideTogether(const Place& place, Group group,
   deciding.confirm = [&](size_t number, const data::Partition& found, data::Timestamp first) {
     (void)DecideInOrder(place, group, found, first, &remembered[number], &made);
   };
-  const absl::StatusOr<data::Timestamp> decided =
-      co_await proposer_.Decide(std::move(deciding), written);
-  for (const auto& asked : group) {
-    // The error of a function holds only if its ballot succeeded: an earlier one may be in doubt.
-    if (decided.ok()) {
-      asked->ballot = *decided;
-    } else {
-      asked->status = decided.status();
-    }
-    asked->done.Set();
-  }
+  co_return co_await proposer_.Decide(std::move(deciding), written);
 }
 
 }  // namespace tholos::coordinator

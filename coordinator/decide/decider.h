@@ -8,6 +8,9 @@
 //   asked     a  b  c         d  e
 //   group     [a]──────────>[b c]───────────>[d e]          prepare, accept, write: one after the other
 //
+// A group is committed at a quorum. A statement that asks for more meets its level afterwards, by itself. A group
+// that exceeds a limit is split, so that only a statement that exceeds it alone gets the error.
+//
 // What an answer means: true or false, it is decided, and every later decision sees it. kTimeout: it is
 // not known. Nothing else leaves that open.
 #pragma once
@@ -54,22 +57,29 @@ class Decider {
     data::Timestamp ballot = data::kNoTimestamp;
   };
   // Finishes or supersedes what is open, at the options' serial level. The result is empty if the
-  // table's keyspace cannot have conditional writes.
+  // table's keyspace cannot have conditional writes. A read that holds writers back must not queue behind them.
   base::Task<absl::StatusOr<std::optional<Settled>>> Settle(data::TableId table,
                                                             data::DecoratedKey key,
-                                                            RequestOptions options);
+                                                            RequestOptions options,
+                                                            bool holds_writers);
   // Proposer::NothingChosenAfter.
   base::Task<absl::StatusOr<bool>> NothingChosenAfter(const Settled& settled,
                                                       const RequestOptions& options);
+
+  Proposer& proposer() { return proposer_; }
 
  private:
   struct Asked {
     Conditional conditional;  // Settle: without a function
     RequestOptions options;
     data::TableId decisions;
+    bool holds_writers = false;
+    bool needs_more = false;              // Its level asks for more than the group's commit gives.
+    std::optional<data::Mutation> write;  // only with `needs_more`
     bool given_up = false;  // nobody waits, and what its function refers to may be gone
     bool applied = false;
     bool repeated = false;                        // it was applied before, as the same request
+    bool discarded = false;                       // replica::DiscardedRequest
     data::Timestamp ballot = data::kNoTimestamp;  // Settled::ballot
     absl::Status status;
     base::Event done;
@@ -78,12 +88,16 @@ class Decider {
   struct Queue {
     std::deque<std::shared_ptr<Asked>> waiting;
     replica::Ballot written;
+    size_t group_max = kGroupMax;
   };
-  using Place = std::tuple<data::TableId, data::DecoratedKey, ConsistencyLevel>;
+  using Place =
+      std::tuple<data::TableId, data::DecoratedKey, ConsistencyLevel, bool /*holds_writers*/>;
 
   base::Task<absl::StatusOr<data::TableId>> FindDecisionsTable(data::TableId table,
                                                                base::Deadline deadline);
   base::Task<absl::StatusOr<bool>> Ask(std::shared_ptr<Asked> asked);
+  absl::Status CheckAvailable(const Asked& asked);
+  base::Task<absl::Status> MeetLevel(std::shared_ptr<Asked> asked);
   static bool IsAmong(const Group& group, const Asked& repeated);
   base::Task<void> DecideAll(Place place);
   // What each of a group writes, in their order; kept where there are several.
@@ -94,11 +108,18 @@ class Decider {
                                                               const data::Partition& found,
                                                               data::Timestamp first,
                                                               const Made* before, Made* made);
-  base::Task<void> DecideTogether(const Place& place, Group group, replica::Ballot* written);
+  // These return as Proposer::Decide does. The first takes the memory for the rows, and the second reads at most `bytes_max`.
+  base::Task<absl::StatusOr<data::Timestamp>> DecideInRoom(const Place& place, const Group& group,
+                                                           replica::Ballot* written);
+  base::Task<absl::StatusOr<data::Timestamp>> DecideTogether(const Place& place, const Group& group,
+                                                             uint64_t bytes_max, uint64_t* needed,
+                                                             replica::Ballot* written);
+  static base::Deadline LastDeadlineOf(const Group& group);
 
   ShardContext& shard_;
   Proposer proposer_;
   const MakeDecisionsTable& make_table_;
+  ReadSizes sizes_;                                        // of what one statement reads
   absl::btree_map<Place, std::unique_ptr<Queue>> queues_;  // with a running DecideAll each
 };
 

@@ -175,25 +175,63 @@ TEST(FastBallot, AProposalOnOneReplicaIsRecoveredAndCountsOnce) {
 
 // The row may have been committed and deleted, and its tombstone purged.
 TEST(FastBallot, ARefusedBallotDoesNotCommitAStaleProposal) {
-  FastBallotCluster cluster;
-  cluster.LeaveProposalOpen();
-  for (const int node : {0, 1, 2}) cluster.sim_node(node).clock().StepWall(absl::Hours(11 * 24));
-  EXPECT_EQ(cluster.InsertIfRows(0, "b"), Applied(true));
-  EXPECT_EQ(Show(cluster.Read(1, ReadAll("p"), ConsistencyLevel::kAll)),
-            std::vector<std::string>{"p/b=v"});
+  const auto rows = [](const base::SeededBugs& faults) {
+    FastBallotCluster cluster({.coordinator = {.faults = faults}});
+    cluster.LeaveProposalOpen();
+    for (const int node : {0, 1, 2}) cluster.sim_node(node).clock().StepWall(absl::Hours(11 * 24));
+    EXPECT_TRUE(cluster.InsertIfRows(0, "b").ok());
+    return Show(cluster.Read(1, ReadAll("p"), ConsistencyLevel::kAll));
+  };
+  EXPECT_EQ(rows({}), std::vector<std::string>{"p/b=v"});
+  EXPECT_EQ(rows({"doubts_commit_stale_proposals"}), std::vector<std::string>{"p/a=v"});
+}
+
+// The proposer dies between the notes and the rows, and its proposal goes stale within the hour of the request id.
+Applied RetryAfterStaleProposal(const base::SeededBugs& faults, size_t* rows) {
+  FastBallotCluster cluster(
+      {.table_options = {{"gc_grace_seconds", "60"}}, .coordinator = {.faults = faults}});
+  cluster.Lose([writes = std::make_shared<int>(0)](const auto& sent) {
+    return sent.from == "n0" && sent.verb == rpc::Verb::kWrite && ++*writes > 2;
+  });
+  const base::Uuid request{{1}};
+  cluster.StartInsertIfRows(0, "a", 0, request);
+  EXPECT_TRUE(
+      cluster.RunUntil([&] { return cluster.Sent(rpc::Verb::kWrite) >= 2; }, absl::Seconds(1)));
+  cluster.Kill(0);
+  cluster.RunFor(absl::Seconds(1));
+  cluster.Lose([](const auto&) { return false; });
+  cluster.Boot(0);
+  for (const int node : {0, 1, 2}) cluster.sim_node(node).clock().StepWall(absl::Minutes(10));
+  Applied applied = cluster.Await(cluster.StartInsertIfRows(0, "a", 1, request));
+  *rows = Show(cluster.Read(1, ReadAll("p"), ConsistencyLevel::kAll)).size();
+  return applied;
+}
+
+TEST(FastBallot, ARetryNeverMisreportsADiscardedProposal) {
+  size_t rows = 0;
+  EXPECT_TRUE(absl::IsDeadlineExceeded(RetryAfterStaleProposal({}, &rows).status()));
+  EXPECT_EQ(RetryAfterStaleProposal({"discarded_counts_as_applied"}, &rows), Applied(true));
+  EXPECT_EQ(rows, 0);
+  EXPECT_EQ(RetryAfterStaleProposal({"request_notes_last"}, &rows), Applied(false));
+  EXPECT_EQ(rows, 1);
 }
 
 TEST(FastBallot, AnotherProposersBallotOfTheSameTimestampIsNotTakenForItsOwn) {
-  FastBallotCluster cluster;
-  const data::Timestamp ahead = cluster.SecondAgo() + 5'000'000;
-  cluster.Apply(0, replica::MakePromise(cluster.Place(), {ahead}, cluster.now_seconds(0)));
-  Proposal settled{.settled = true};
-  for (int later = 60; later > 0; --later) settled.recent.push_back(ahead + later);
-  for (const int node : {1, 2}) {
-    cluster.Apply(node, PutRow("p", "a", ahead + 1, "v"));
-    cluster.Apply(node, replica::MakeLastingProposal(cluster.Place(), ahead + 60, Encode(settled)));
-  }
-  EXPECT_TRUE(absl::IsDeadlineExceeded(cluster.InsertIfRows(0, "b").status()));
+  const auto insert = [](const base::SeededBugs& faults) {
+    FastBallotCluster cluster({.coordinator = {.faults = faults}});
+    const data::Timestamp ahead = cluster.SecondAgo() + 5'000'000;
+    cluster.Apply(0, replica::MakePromise(cluster.Place(), {ahead}, cluster.now_seconds(0)));
+    Proposal settled{.settled = true};
+    for (int later = 60; later > 0; --later) settled.recent.push_back(ahead + later);
+    for (const int node : {1, 2}) {
+      cluster.Apply(node, PutRow("p", "a", ahead + 1, "v"));
+      cluster.Apply(node,
+                    replica::MakeLastingProposal(cluster.Place(), ahead + 60, Encode(settled)));
+    }
+    return cluster.InsertIfRows(0, "b");
+  };
+  EXPECT_TRUE(absl::IsDeadlineExceeded(insert({}).status()));
+  EXPECT_EQ(insert({"equal_ballot_taken_for_own"}), Applied(true));
 }
 
 TEST(FastBallot, OneOfTwoRacingTransactionsAppliesBehindAFastClock) {

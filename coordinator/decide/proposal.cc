@@ -78,8 +78,19 @@ absl::StatusOr<Standing> StandingOf(const std::vector<replica::PrepareAnswer>& a
     const bool same = answer.proposed == newest->proposed && answer.proposal == newest->proposal;
     if (answer.rows.has_value() && !same) standing.known_to_all = false;
   }
-  if (newest->proposal.empty()) return standing;
-  THOLOS_ASSIGN_OR_RETURN(standing.newest, DecodeProposal(newest->proposal));
+  if (standing.moment == data::kNoTimestamp) return standing;
+  if (!newest->proposal.empty()) {
+    THOLOS_ASSIGN_OR_RETURN(standing.newest, DecodeProposal(newest->proposal));
+    return standing;
+  }
+  standing.expired = true;
+  // To all releases, a full list says that older ballots may have dropped out of it.
+  standing.newest.recent.assign(Proposal::kRecentMax, standing.moment);
+  for (const replica::PrepareAnswer& answer : answers) {
+    if (answer.proposed != standing.moment || answer.proposal.empty()) continue;
+    THOLOS_ASSIGN_OR_RETURN(Proposal remembered, DecodeProposal(answer.proposal));
+    standing.newest.recent = std::move(remembered.recent);
+  }
   return standing;
 }
 

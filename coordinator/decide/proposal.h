@@ -52,11 +52,14 @@ struct Standing {
   // Every replica whose rows there are knew that. What is settled is at a quorum, so the rows of a quorum
   // that knew it before they were read have it; those of one that did not may be older.
   bool known_to_all = true;
+  // The newest proposal has expired on some replica.
+  bool expired = false;
 
   // To be finished before anything else is proposed.
   bool open() const { return !newest.settled; }
 };
-// A proposal that has expired counts as settled, and still supersedes older ones.
+// A proposal that has expired counts as settled, and still supersedes older ones. If no replica knows any more what
+// it named, every earlier ballot counts as forgotten, also in the proposals that follow it.
 absl::StatusOr<Standing> StandingOf(const std::vector<replica::PrepareAnswer>& answers);
 
 // Whether a proposer that writes nothing may answer without an accept round. `all` has the promises of

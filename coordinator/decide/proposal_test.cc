@@ -87,5 +87,17 @@ TEST(Proposal, SaysWhatItMayHaveForgotten) {
   EXPECT_FALSE(later.MayHaveForgotten(14 * minute));
 }
 
+TEST(Proposal, WhatAnExpiredOneNamedStaysUnknown) {
+  const replica::PrepareAnswer expired{.proposed = 100};
+  const Proposal forgotten = StandingOf({expired, expired})->newest;
+  EXPECT_TRUE(forgotten.MayHaveForgotten(99));
+  const Proposal next =
+      *DecodeProposal(Encode(Proposal{.settled = true, .recent = RecentWith(200, forgotten)}));
+  EXPECT_TRUE(next.MayHaveForgotten(99));
+  EXPECT_FALSE(next.MayHaveForgotten(150));
+  const Proposal kept{.settled = true, .recent = {100, 99}};
+  EXPECT_EQ(StandingOf({expired, {.proposed = 100, .proposal = Encode(kept)}})->newest, kept);
+}
+
 }  // namespace
 }  // namespace tholos::coordinator

@@ -9,6 +9,7 @@
 #include "coordinator/decide/fast_ballot.h"
 #include "coordinator/decide/settled_note.h"
 #include "coordinator/decide/stale_proposal.h"
+#include "coordinator/read/split_update.h"
 #include "coordinator/trace.h"
 #include "data/codec.h"
 #include "replica/digest.h"
@@ -29,18 +30,18 @@ constexpr absl::Duration kMoreRows = absl::Milliseconds(100);
 // The acceptance of a fast ballot may arrive after another proposer has already committed it.
 constexpr int kPausesForAcceptance = 6;
 
-absl::StatusOr<data::Partition> MergeRows(const data::DecoratedKey& key,
-                                          const std::vector<replica::PrepareAnswer>& answers,
-                                          int64_t now_seconds) {
-  data::Partition found{.key = key};
+absl::StatusOr<data::Partition> MergeRows(const Deciding& deciding,
+                                          const std::vector<replica::PrepareAnswer>& answers) {
+  data::Partition found{.key = deciding.place.key};
   for (const replica::PrepareAnswer& answer : answers) {
     if (!answer.rows.has_value()) continue;
     if (answer.rows->more) {
-      return base::InvalidRequest("a condition looks at more rows than a decision can read");
+      *deciding.needed = std::max(*deciding.needed, answer.rows->needed);
+      return absl::OutOfRangeError("the rows are larger than expected");
     }
     if (!answer.rows->partitions.empty()) data::MergeInto(&found, answer.rows->partitions[0]);
   }
-  data::ExpirePartition(&found, now_seconds);
+  data::ExpirePartition(&found, deciding.read.now_seconds);
   return found;
 }
 
@@ -65,11 +66,12 @@ bool AnyLacksTheTable(const std::vector<FailedReplica>& failed) {
 // Evaluates the conditions on the rows of a prepare round. Null: there is nothing to write.
 absl::StatusOr<replica::WritePtr> MakeWrite(const Deciding& deciding,
                                             const absl::StatusOr<data::Partition>& found,
-                                            data::Timestamp first, uint64_t bytes_max) {
+                                            data::Timestamp first) {
   if (!found.ok()) return found.status();
   THOLOS_ASSIGN_OR_RETURN(const std::optional<data::Mutation> made, deciding.decide(*found, first));
   if (!made.has_value()) return replica::WritePtr();
-  THOLOS_ASSIGN_OR_RETURN(replica::Write write, replica::Write::Of(*made, bytes_max));
+  THOLOS_ASSIGN_OR_RETURN(replica::Write write,
+                          replica::Write::Of(*made, deciding.write_bytes_max));
   return std::make_shared<const replica::Write>(std::move(write));
 }
 
@@ -100,32 +102,6 @@ void NoteStep(const TraceHandle& trace, std::string what) {
 
 }  // namespace
 
-std::vector<ConsistencyLevel> LevelsToWriteAt(ConsistencyLevel serial, ConsistencyLevel level,
-                                              const ring::ClusterState& state) {
-  const bool local = serial == ConsistencyLevel::kLocalSerial;
-  const ConsistencyLevel base = local ? ConsistencyLevel::kLocalQuorum : ConsistencyLevel::kQuorum;
-  const bool one_datacenter = state.datacenters().size() == 1;
-  switch (level) {
-    case ConsistencyLevel::kAny:
-    case ConsistencyLevel::kOne:
-    case ConsistencyLevel::kLocalOne:
-    case ConsistencyLevel::kSerial:
-    case ConsistencyLevel::kLocalSerial:
-      return {base};
-    case ConsistencyLevel::kQuorum:
-    case ConsistencyLevel::kLocalQuorum:
-      if (level == base || one_datacenter) return {base};
-      return {base, level};
-    case ConsistencyLevel::kEachQuorum:
-    case ConsistencyLevel::kAll:
-      return {level};
-    case ConsistencyLevel::kTwo:
-    case ConsistencyLevel::kThree:
-      break;
-  }
-  return {base, level};
-}
-
 absl::StatusOr<Proposer::Rows> Proposer::Plan(const Deciding& deciding) {
   const ring::ClusterState& state = *shard_.cluster.state.Get();
   THOLOS_ASSIGN_OR_RETURN(const std::string keyspace, KeyspaceOf(state, deciding.place.table));
@@ -149,7 +125,8 @@ base::Task<absl::StatusOr<replica::Ballot>> Proposer::NextBallot(const Deciding&
   const data::TableId& table = deciding.place.table;
   const data::Token token = deciding.place.key.token;
   const data::Timestamp now = PresentTime(shard_.time);
-  after = std::max({after, now - 1, shard_.time.source.LatestBallot(table, token)});
+  after = std::max(
+      {after, now - 1, deciding.not_before - 1, shard_.time.source.LatestBallot(table, token)});
   const data::Timestamp moment = after + static_cast<data::Timestamp>(deciding.timestamps);
   shard_.time.source.ObserveBallot(table, token, moment);
   if (!shard_.time.ceiling.Covers(now))
@@ -158,7 +135,9 @@ base::Task<absl::StatusOr<replica::Ballot>> Proposer::NextBallot(const Deciding&
     co_return replica::Ballot{moment - moment % 100'000, id_};
   // The clock may repeat a moment. An acceptor promises a moment to one proposer id only, so a new
   // id for each ballot keeps two ballots of one moment from both getting a quorum.
-  co_return replica::Ballot{moment, base::Uuid::Random(random_)};
+  replica::Ballot ballot{moment, base::Uuid::Random(random_)};
+  if (!deciding.may_write) replica::MarkAsReaders(&ballot);
+  co_return ballot;
 }
 
 base::Task<void> Proposer::Pause(int lost, absl::Duration round, base::Deadline deadline) {
@@ -219,12 +198,10 @@ base::Task<absl::StatusOr<std::optional<replica::Ballot>>> Proposer::TryFastBall
                shard_.time.source.LatestBallot(deciding.place.table, deciding.place.key.token));
   THOLOS_CO_ASSIGN_OR_RETURN(const replica::Ballot ballot,
                              co_await NextBallot(deciding, latest + FastBallotOffset(rows->plan)));
-  absl::StatusOr<data::Partition> found =
-      MergeRows(deciding.place.key, own, deciding.read.now_seconds);
+  absl::StatusOr<data::Partition> found = MergeRows(deciding, own);
   const data::Timestamp first = FirstTimestampOf(deciding, ballot);
   // One replica's rows do not justify "not applied", or an error.
-  const absl::StatusOr<replica::WritePtr> write =
-      MakeWrite(deciding, found, first, shard_.options.mutation_bytes_max);
+  const absl::StatusOr<replica::WritePtr> write = MakeWrite(deciding, found, first);
   if (!write.ok() || *write == nullptr) co_return std::nullopt;
 
   Proposal proposal = MakeProposal(deciding, ballot, *standing, **write);
@@ -244,12 +221,12 @@ base::Task<absl::StatusOr<std::optional<replica::Ballot>>> Proposer::TryFastBall
   if (result.outcome == FastBallotResult::Outcome::kInDoubt) {
     if (!shard_.options.faults.Has("doubts_forgotten"))
       attempts->doubts.push_back({ballot.moment, deciding.remember(), *std::move(found), first,
-                                  *write, std::move(result.is_unique)});
+                                  std::move(result.is_unique)});
     NoteStep(deciding.trace, "the replicas did not accept the proposal without a prepare round");
     co_return std::nullopt;
   }
   if (deciding.trace != nullptr) NoteStep(deciding.trace, "decided without a prepare round");
-  THOLOS_CO_RETURN_IF_ERROR(co_await Write(deciding, ballot, std::move(proposal), deciding.levels));
+  THOLOS_CO_RETURN_IF_ERROR(co_await Write(deciding, ballot, std::move(proposal)));
   co_return ballot;
 }
 
@@ -292,6 +269,7 @@ base::Task<absl::StatusOr<data::Timestamp>> Proposer::RunBallots(const Deciding&
         standing.moment < ballot.moment - absl::ToInt64Microseconds(replica::kOpenMax)) {
       standing = {};
     }
+    if (standing.expired && faults.Has("forgotten_means_unchosen")) standing.newest.recent.clear();
     NoteStep(deciding.trace,
              base::StrCat("promised ", ballot.moment, "; ",
                           standing.open() ? "an open proposal is there" : "nothing is open"));
@@ -299,7 +277,7 @@ base::Task<absl::StatusOr<data::Timestamp>> Proposer::RunBallots(const Deciding&
     // 2. What is open is finished, and what was in doubt is known by now.
     const auto mine = std::ranges::find_if(
         doubts, [&](const Doubt& doubt) { return standing.newest.Names(doubt.moment); });
-    if (mine != doubts.end()) {
+    if (mine != doubts.end() && !faults.Has("equal_ballot_taken_for_own")) {
       for (int i = 0; i < kPausesForAcceptance && !mine->IsUnique(); ++i)
         co_await Pause(i, took, deciding.deadline);
       if (!mine->IsUnique()) break;
@@ -318,11 +296,6 @@ base::Task<absl::StatusOr<data::Timestamp>> Proposer::RunBallots(const Deciding&
       if (mine == doubts.end()) continue;
     }
     if (mine != doubts.end()) {
-      // Recovery has committed it at a quorum, which may be less than the client asked for.
-      for (const ConsistencyLevel level : deciding.levels) {
-        if (level != QuorumLevelOf(deciding.serial))
-          THOLOS_CO_RETURN_IF_ERROR(co_await WriteAt(mine->write, level, deciding));
-      }
       deciding.confirm(mine->number, mine->found, mine->first);
       co_return standing.newest.last_write();
     }
@@ -336,18 +309,23 @@ base::Task<absl::StatusOr<data::Timestamp>> Proposer::RunBallots(const Deciding&
       continue;
     }
 
-    // 3. The decision.
+    // 3. The decision. A group's timestamps lie below its ballot, and must still follow all earlier ballots.
+    const data::Timestamp first = FirstTimestampOf(deciding, ballot);
+    if (standing.moment >= first ||
+        std::ranges::any_of(round->granted(), [&](const replica::PrepareAnswer& answer) {
+          return answer.latest >= first && answer.latest < ballot.moment;
+        })) {
+      attempts->latest = ballot.moment;
+      continue;
+    }
     if (!deciding.requests.empty()) {
       std::vector<base::Uuid> before;
       for (const replica::PrepareAnswer& answer : round->granted())
         before.insert(before.end(), answer.applied.begin(), answer.applied.end());
       deciding.repeated(std::move(before));
     }
-    absl::StatusOr<data::Partition> found =
-        MergeRows(deciding.place.key, round->granted(), deciding.read.now_seconds);
-    const data::Timestamp first = FirstTimestampOf(deciding, ballot);
-    const absl::StatusOr<replica::WritePtr> write =
-        MakeWrite(deciding, found, first, shard_.options.mutation_bytes_max);
+    absl::StatusOr<data::Partition> found = MergeRows(deciding, round->granted());
+    const absl::StatusOr<replica::WritePtr> write = MakeWrite(deciding, found, first);
     if (!write.ok() || *write == nullptr) {
       const bool quiet = doubts.empty() && co_await MaySkipAccept(*round, standing, *written);
       if (!quiet && !co_await Supersede(deciding, ballot, standing, attempts)) {
@@ -364,15 +342,14 @@ base::Task<absl::StatusOr<data::Timestamp>> Proposer::RunBallots(const Deciding&
     attempts->may_be_applied = true;
     if (!co_await Accept(deciding, ballot, proposal, &attempts->latest)) {
       if (!faults.Has("doubts_forgotten"))
-        doubts.push_back({ballot.moment, deciding.remember(), *std::move(found), first, *write});
+        doubts.push_back({ballot.moment, deciding.remember(), *std::move(found), first});
       co_await back_off();
       continue;
     }
     NoteStep(deciding.trace, "decided");
 
     // 5. And written.
-    THOLOS_CO_RETURN_IF_ERROR(
-        co_await Write(deciding, ballot, std::move(proposal), deciding.levels));
+    THOLOS_CO_RETURN_IF_ERROR(co_await Write(deciding, ballot, std::move(proposal)));
     *written = ballot;
     co_return ballot.moment;
   }
@@ -412,16 +389,22 @@ base::Task<absl::StatusOr<bool>> Proposer::Recover(const Deciding& deciding,
                                                    const replica::Ballot& ballot,
                                                    const Standing& standing, bool is_own,
                                                    Attempts* attempts) {
+  is_own |= !attempts->doubts.empty() && shard_.options.faults.Has("doubts_commit_stale_proposals");
   if (!is_own && IsStale(shard_, deciding.place.table, standing.moment)) {
     NoteStep(deciding.trace, "the open proposal is too old to be committed: repairing its rows");
-    THOLOS_CO_RETURN_IF_ERROR(
+    THOLOS_CO_ASSIGN_OR_RETURN(
+        const bool committed,
         co_await RepairRowsOf(shard_, standing.newest.write, deciding.deadline));
+    std::vector<base::Uuid> discarded = standing.newest.requests;
+    for (base::Uuid& request : discarded) request = replica::DiscardedRequest(request);
+    if (!committed && !discarded.empty() &&
+        !shard_.options.faults.Has("discarded_counts_as_applied"))
+      THOLOS_CO_RETURN_IF_ERROR(co_await NoteRequests(deciding, ballot, discarded));
     co_return co_await Supersede(deciding, ballot, standing, attempts);
   }
   if (!co_await Accept(deciding, ballot, standing.newest, &attempts->latest)) co_return false;
   THOLOS_CO_ASSIGN_OR_RETURN(Proposal late, WithRenewedDeletions(shard_, standing.newest));
-  THOLOS_CO_RETURN_IF_ERROR(
-      co_await Write(deciding, ballot, std::move(late), {QuorumLevelOf(deciding.serial)}));
+  THOLOS_CO_RETURN_IF_ERROR(co_await Write(deciding, ballot, std::move(late)));
   co_return true;
 }
 
@@ -477,25 +460,62 @@ base::Task<bool> Proposer::Accept(const Deciding& deciding, const replica::Ballo
 // What is decided reaches its replicas whatever becomes of this request: who does not answer gets a
 // hint, and the next one about this partition finds the proposal open until it has.
 base::Task<absl::Status> Proposer::Write(const Deciding& deciding, const replica::Ballot& ballot,
-                                         Proposal proposal, std::vector<ConsistencyLevel> levels) {
+                                         Proposal proposal) {
   THOLOS_CO_ASSIGN_OR_RETURN(replica::Write parsed,
                              replica::Write::Parse(std::move(proposal.write)));
   const auto write = std::make_shared<const replica::Write>(std::move(parsed));
-  if (shard_.options.faults.Has("settled_unwritten")) levels = {ConsistencyLevel::kOne};
-  if (!proposal.requests.empty()) {
-    // First: who finds it settled has to find them. So has who repairs the rows of a stale proposal.
-    const data::Mutation applied =
-        replica::MakeRequestNotes(*shard_.cluster.state.Get(), deciding.place, proposal.requests,
-                                  ballot.moment, shard_.clock.WallSeconds());
-    THOLOS_CO_RETURN_IF_ERROR(co_await WriteAt(
-        std::make_shared<const replica::Write>(replica::Write::Again(applied)),
-        LevelsToWriteAt(deciding.serial, ConsistencyLevel::kAny, *shard_.cluster.state.Get())[0],
-        deciding));
-  }
-  for (const ConsistencyLevel level : levels)
-    THOLOS_CO_RETURN_IF_ERROR(co_await WriteAt(write, level, deciding));
+  const base::SeededBugs& faults = shard_.options.faults;
+  const bool notes_last = faults.Has("request_notes_last");
+  // The notes come first, so that a request whose rows are on any replica is never applied again.
+  if (!proposal.requests.empty() && !notes_last)
+    THOLOS_CO_RETURN_IF_ERROR(co_await NoteRequests(deciding, ballot, proposal.requests));
+  const ConsistencyLevel level =
+      faults.Has("settled_unwritten") ? ConsistencyLevel::kOne : QuorumLevelOf(deciding.serial);
+  THOLOS_CO_RETURN_IF_ERROR(co_await WriteAt(write, level, deciding));
+  if (!proposal.requests.empty() && notes_last)
+    THOLOS_CO_RETURN_IF_ERROR(co_await NoteRequests(deciding, ballot, proposal.requests));
   NoteSettled(deciding, ballot, std::move(proposal.recent));
   co_return absl::OkStatus();
+}
+
+base::Task<absl::Status> Proposer::NoteRequests(const Deciding& deciding,
+                                                const replica::Ballot& ballot,
+                                                const std::vector<base::Uuid>& requests) {
+  const data::Mutation notes =
+      replica::MakeRequestNotes(*shard_.cluster.state.Get(), deciding.place, requests,
+                                ballot.moment, shard_.clock.WallSeconds());
+  return WriteAt(std::make_shared<const replica::Write>(replica::Write::Again(notes)),
+                 QuorumLevelOf(deciding.serial), deciding);
+}
+
+base::Task<absl::Status> Proposer::WriteChosen(data::Mutation chosen, ConsistencyLevel serial,
+                                               RequestOptions options) {
+  const Deciding deciding{.place = {.table = chosen.table},
+                          .serial = serial,
+                          .deadline = options.deadline,
+                          .trace = options.trace};
+  if (chosen.update.IsEmpty()) co_return absl::OkStatus();
+  for (data::Partition& part :
+       SplitUpdate(std::move(chosen.update), shard_.options.mutation_bytes_max)) {
+    const auto write = std::make_shared<const replica::Write>(
+        replica::Write::Again({chosen.table, std::move(part)}));
+    const absl::Status written = co_await WriteAt(write, options.consistency, deciding);
+    if (!written.ok())
+      co_return IsCasTimeout(written) ? written : Unknown(deciding, Attempts(), written);
+  }
+  co_return absl::OkStatus();
+}
+
+base::Task<void> Proposer::Hold(Deciding deciding, uint64_t reader, absl::Duration time) {
+  absl::StatusOr<Rows> rows = Plan(deciding);
+  if (!rows.ok() || shard_.cluster.state.Get()->transition().format_level < replica::kHoldLevel)
+    co_return;
+  const auto round =
+      HoldRound::Begin(shard_, acceptor_, std::move(rows->plan),
+                       {deciding.place.table, deciding.place.key.token, reader, time},
+                       shard_.clock.Now() + 2 * replica::kHoldMax);
+  if (round != nullptr && time > absl::ZeroDuration())
+    co_await round->decided().WaitUntil(deciding.deadline);
 }
 
 base::Task<absl::Status> Proposer::WriteAt(replica::WritePtr write, ConsistencyLevel level,

@@ -8,7 +8,7 @@
 //      │
 //   accept  ──refused, or too few answers: in doubt──> prepare again, and look what became of it
 //      │
-//   write, at the request's level and a quorum at least; then a note that it is settled
+//   write at a quorum; then a note that it is settled
 //
 // The first ballot of a write skips the prepare round where fast_ballot.h allows it.
 //
@@ -50,10 +50,13 @@ struct Deciding {
   std::function<void(std::vector<base::Uuid> before)> repeated;
   std::function<std::vector<base::Uuid>()> applied;
   ConsistencyLevel serial = ConsistencyLevel::kSerial;
-  std::vector<ConsistencyLevel> levels;  // what is written has to meet all of them
   base::Deadline deadline;
   TraceHandle trace = nullptr;
-  bool may_write = false;  // false of a SERIAL read
+  bool may_write = false;          // false of a SERIAL read
+  data::Timestamp not_before = 0;  // The rows are read as of this time, so no timestamp is earlier.
+  uint64_t write_bytes_max = 0;
+  // If the rows do not fit the read's limits, the error is kOutOfRange, and this gets ReadResult::needed.
+  uint64_t* needed = nullptr;
 };
 
 // Confined to its shard.
@@ -78,6 +81,15 @@ class Proposer {
   // Of `deciding` only the place, the read, the serial level and the deadline are used.
   base::Task<absl::StatusOr<bool>> NothingChosenAfter(Deciding deciding, data::Timestamp ballot);
 
+  // Writes what was chosen once more, at the options' level. Every error is kTimeout of the type CAS.
+  base::Task<absl::Status> WriteChosen(data::Mutation chosen, ConsistencyLevel serial,
+                                       RequestOptions options);
+
+  // Asks the acceptors to hold writers back for `time`, or with zero to stop that (replica/read_holds.h). It may
+  // fail silently. Of `deciding` only the place, the serial level and the deadline are used.
+  base::Task<void> Hold(Deciding deciding, uint64_t reader, absl::Duration time);
+  uint64_t NewReader() { return random_.Next(); }
+
  private:
   // What was proposed, and may be decided or not.
   struct Doubt {
@@ -85,7 +97,6 @@ class Proposer {
     size_t number;           // of the decision
     data::Partition found;
     data::Timestamp first;
-    replica::WritePtr write;
     // Empty if a quorum promised the ballot. See FastBallotResult::is_unique.
     std::function<bool()> is_unique = nullptr;
 
@@ -135,7 +146,9 @@ class Proposer {
   base::Task<bool> Accept(const Deciding& deciding, const replica::Ballot& ballot,
                           Proposal proposal, data::Timestamp* latest);
   base::Task<absl::Status> Write(const Deciding& deciding, const replica::Ballot& ballot,
-                                 Proposal proposal, std::vector<ConsistencyLevel> levels);
+                                 Proposal proposal);
+  base::Task<absl::Status> NoteRequests(const Deciding& deciding, const replica::Ballot& ballot,
+                                        const std::vector<base::Uuid>& requests);
   base::Task<absl::Status> WriteAt(replica::WritePtr write, ConsistencyLevel level,
                                    const Deciding& deciding);
   void NoteSettled(const Deciding& deciding, const replica::Ballot& ballot,
@@ -150,10 +163,5 @@ class Proposer {
   base::RandomStream random_;
   const base::Uuid id_;  // of its ballots
 };
-
-// The levels at which a decision taken at `serial` is written, for a request at `level`: a quorum that
-// every later one of the same kind meets, and what the client asked for where that does not imply it.
-std::vector<ConsistencyLevel> LevelsToWriteAt(ConsistencyLevel serial, ConsistencyLevel level,
-                                              const ring::ClusterState& state);
 
 }  // namespace tholos::coordinator

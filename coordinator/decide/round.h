@@ -19,6 +19,7 @@
 #include "coordinator/shard_context.h"
 #include "replica/acceptor.h"
 #include "replica/prepare_accept.h"
+#include "rpc/verbs/hold.h"
 #include "rpc/verbs/prepare_accept.h"
 
 namespace tholos::coordinator {
@@ -64,6 +65,15 @@ struct PrepareAcceptKind : AcceptKind {
     return own.PrepareAccept(message, request);
   }
   static data::Token TokenOf(const Message& message) { return message.prepare.place.key.token; }
+};
+
+struct HoldKind : AcceptKind {
+  using Message = replica::HoldMessage;
+  static constexpr rpc::Verb kVerb = rpc::kHoldVerb;
+  static auto Ask(replica::Acceptor& own, const Message& message, replica::Request /*request*/) {
+    return own.Hold(message);
+  }
+  static data::Token TokenOf(const Message& message) { return message.token; }
 };
 
 // Confined to its shard.
@@ -176,6 +186,7 @@ class Round final : public rpc::AnswerSink, public std::enable_shared_from_this<
 
 using PrepareRound = Round<PrepareKind>;
 using InspectRound = Round<InspectKind>;
+using HoldRound = Round<HoldKind>;
 using AcceptRound = Round<AcceptKind>;
 using PrepareAcceptRound = Round<PrepareAcceptKind>;
 

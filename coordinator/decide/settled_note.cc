@@ -38,7 +38,8 @@ base::Task<void> SendSettledNote(ShardContext& shard, ReplicaPlan plan, SettledN
   }
   co_await ApplyOnAcceptors(
       shard, plan,
-      replica::MakeProposal(note.place, note.ballot, note.proposal, shard.clock.WallSeconds()),
+      replica::MakeProposal(note.place, note.ballot, note.proposal,
+                            std::max(shard.clock.WallSeconds(), note.ballot / 1'000'000)),
       deadline);
 }
 

@@ -15,7 +15,8 @@ namespace tholos::coordinator {
 namespace {
 
 base::Task<absl::Status> RepairSlices(ShardContext& shard, const data::Mutation& mutation,
-                                      std::vector<data::Slice> slices, base::Deadline deadline) {
+                                      std::vector<data::Slice> slices, base::Deadline deadline,
+                                      data::Timestamp* newest) {
   Reader reader(shard);
   data::ReadCommand command{
       .table = mutation.table, .key = mutation.update.key, .slices = std::move(slices)};
@@ -23,6 +24,7 @@ base::Task<absl::Status> RepairSlices(ShardContext& shard, const data::Mutation&
       .consistency = ConsistencyLevel::kAll, .deadline = deadline, .repair = true};
   do {
     THOLOS_CO_ASSIGN_OR_RETURN(ReadPage page, co_await reader.Read(command, options));
+    *newest = std::max(*newest, page.newest.value_or(data::kNoTimestamp));
     command.after = std::move(page.next);
   } while (command.after.has_value());
   co_return absl::OkStatus();
@@ -41,20 +43,24 @@ bool IsStale(ShardContext& shard, const data::TableId& table, data::Timestamp ba
   return age > std::max(proposer_gone, absl::Seconds(data::GraceSeconds(*schema)));
 }
 
-base::Task<absl::Status> RepairRowsOf(ShardContext& shard, std::string write,
-                                      base::Deadline deadline) {
+base::Task<absl::StatusOr<bool>> RepairRowsOf(ShardContext& shard, std::string write,
+                                              base::Deadline deadline) {
   THOLOS_CO_ASSIGN_OR_RETURN(const replica::Write parsed, replica::Write::Parse(std::move(write)));
   THOLOS_CO_ASSIGN_OR_RETURN(const data::Mutation mutation,
                              data::DecodeMutation(parsed.mutation()));
+  data::Timestamp newest = data::kNoTimestamp;
   for (const data::RangeTombstone& range : mutation.update.range_tombstones)
-    THOLOS_CO_RETURN_IF_ERROR(co_await RepairSlices(shard, mutation, {range.range}, deadline));
+    THOLOS_CO_RETURN_IF_ERROR(
+        co_await RepairSlices(shard, mutation, {range.range}, deadline, &newest));
   std::vector<data::Slice> rows;
   rows.reserve(mutation.update.rows.size());
   for (const data::Row& row : mutation.update.rows)
     rows.push_back({row.clustering, data::Behind(row.clustering)});
   // Any read has the static row and the partition's tombstone. This slice adds no row to them.
   if (rows.empty()) rows.push_back({"", std::string(1, '\0')});
-  co_return co_await RepairSlices(shard, mutation, std::move(rows), deadline);
+  THOLOS_CO_RETURN_IF_ERROR(
+      co_await RepairSlices(shard, mutation, std::move(rows), deadline, &newest));
+  co_return newest == replica::LargestTimestamp(mutation.update);
 }
 
 }  // namespace tholos::coordinator

@@ -13,7 +13,7 @@
 
 #include <string>
 
-#include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "base/async/task.h"
 #include "coordinator/shard_context.h"
 
@@ -25,8 +25,8 @@ namespace tholos::coordinator {
 bool IsStale(ShardContext& shard, const data::TableId& table, data::Timestamp ballot);
 
 // Makes all replicas agree on what `write` (replica::Write::body) would change. Errors are those of a
-// read at ALL.
-base::Task<absl::Status> RepairRowsOf(ShardContext& shard, std::string write,
-                                      base::Deadline deadline);
+// read at ALL. Returns true if the write is the newest that these rows have, which proves that it was committed.
+base::Task<absl::StatusOr<bool>> RepairRowsOf(ShardContext& shard, std::string write,
+                                              base::Deadline deadline);
 
 }  // namespace tholos::coordinator

@@ -33,6 +33,19 @@ std::string PathOf(const base::Uuid& uuid) {
   return PathOf(data::DataType(TypeId::kTimeuuid), uuid.AsBytes());
 }
 
+// A conditional write takes the time from its ballot and numbers its elements, so that lists follow the Paxos order.
+base::Uuid NextListUuid(Request& request, bool descending) {
+  if (!request.list_elements) return request.services->time_uuids.Next(request.wall_micros);
+  uint64_t number = (*request.list_elements)++;
+  if (descending) number = ~number;
+  // These bytes compare as signed ones, so each takes seven bits.
+  uint64_t clock_and_node = uint64_t{1} << 63;
+  for (int byte = 0; byte < 5; ++byte)
+    clock_and_node |= ((number >> (7 * byte)) & 0x7F) << (8 * byte);
+  const auto micros = static_cast<uint64_t>(request.wall_micros + (kUuidEpochToUnixMillis * 1000));
+  return MakeTimeUuid(micros * (kUuidTicksPerMilli / 1000), clock_and_node);
+}
+
 std::string FieldPath(size_t field) {
   return {static_cast<char>(field >> 8), static_cast<char>(field & 0xFF)};
 }
@@ -288,7 +301,7 @@ absl::Status BoundOperation::AddElements(data::Row* row, const WriteStamp& stamp
 void BoundOperation::AddListElements(data::Row* row, const WriteStamp& stamp,
                                      Request& request) const {
   for (const std::string_view element : data::ElementsOf(operation_->type, *value_.value)) {
-    const base::Uuid uuid = request.services->time_uuids.Next(request.wall_micros);
+    const base::Uuid uuid = NextListUuid(request, /*descending=*/false);
     row->cells.push_back(Live(std::string(element), stamp).At(PathOf(uuid)));
   }
 }
@@ -301,7 +314,7 @@ void BoundOperation::PrependElements(data::Row* row, const WriteStamp& stamp,
       static_cast<uint64_t>(kPrependReferenceMillis + kUuidEpochToUnixMillis) * kUuidTicksPerMilli;
   const std::vector<std::string_view> elements = data::ElementsOf(operation_->type, *value_.value);
   for (auto element = elements.rbegin(); element != elements.rend(); ++element) {
-    const base::Uuid now = request.services->time_uuids.Next(request.wall_micros);
+    const base::Uuid now = NextListUuid(request, /*descending=*/true);
     const uint64_t ticks = 2 * kReferenceTicks - TimeUuidTicks(now);
     const uint64_t clock_and_node = base::LoadBigEndian64(now.AsBytes().data() + 8);
     row->cells.push_back(

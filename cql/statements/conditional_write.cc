@@ -113,6 +113,16 @@ data::ReadCommand ConditionalWrite::Command(const Request& request) const {
   return command;
 }
 
+std::vector<data::Slice> ConditionalWrite::WrittenRows() const {
+  std::vector<data::Slice> slices;
+  for (const Statement& statement : statements_) {
+    slices.insert(slices.end(), statement.bound.ranges.begin(), statement.bound.ranges.end());
+    for (const std::string& row : statement.bound.targets.rows)
+      slices.push_back({row, data::Behind(row)});
+  }
+  return slices;
+}
+
 bool ConditionalWrite::Hold(const data::Partition& found, int64_t now_seconds) const {
   return std::ranges::all_of(conditions_, [&](const auto& entry) {
     const auto& [clustering, conditions] = entry;
@@ -138,8 +148,13 @@ absl::StatusOr<std::optional<data::Mutation>> ConditionalWrite::Decide(const dat
                                                                        data::Timestamp timestamp,
                                                                        Request& request) {
   changes_nothing_ = false;
+  request.wall_micros = timestamp;
+  request.list_elements = 0;
   if (!Hold(found, request.wall_seconds())) {
-    found_ = found;
+    // `found` also has the rows of the other statements of the round.
+    found_ = {.static_row = found.static_row};
+    for (const data::Row& row : found.rows)
+      if (conditions_.contains(row.clustering)) found_.rows.push_back(row);
     return std::optional<data::Mutation>();
   }
   data::Mutation mutation;
@@ -190,6 +205,7 @@ base::Task<absl::Status> ConditionalWrite::Run(Request& request) {
   conditional.read = Command(request);
   conditional.serial = request.serial_consistency;
   conditional.request = request.id;
+  if (request.id) conditional.written = WrittenRows();
   conditional.decide = [this, &request](const data::Partition& found, data::Timestamp timestamp) {
     return Decide(found, timestamp, request);
   };

@@ -151,6 +151,8 @@ absl::Status RowReader::TakeAhead(std::vector<absl::StatusOr<coordinator::ReadPa
 // True if the page was taken to its end, and was the last of its partition or range.
 absl::StatusOr<bool> RowReader::TakePage(coordinator::ReadPage page, Taker take) {
   tombstones_ += page.tombstones;
+  std::optional<data::Timestamp>& newest = request_.newest_read;
+  newest = newest && page.newest ? std::max(newest, page.newest) : std::nullopt;
   for (const data::Partition& partition : page.partitions) {
     THOLOS_ASSIGN_OR_RETURN(const Taken taken, TakePartition(partition, take));
     if (taken == Taken::kToTheEnd) continue;

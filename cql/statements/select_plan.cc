@@ -8,6 +8,7 @@
 #include "base/status_macros.h"
 #include "cql/paging.h"
 #include "cql/statements/grouper.h"
+#include "cql/system_tables.h"
 
 namespace tholos::cql {
 namespace {
@@ -58,15 +59,44 @@ SelectPlan::SelectPlan(Spec spec)
 
 // No coroutine: what waits are the reads.
 base::Task<absl::Status> SelectPlan::Execute(Request& request) const {
+  if (coordinator::IsSerial(request.routing.consistency) && spec_.where.has_partition_keys() &&
+      !IsSystemTable(*spec_.table))
+    return ReadSerially(request);
   absl::StatusOr<ReadingPtr> reading = Begin(request);
   if (!reading.ok()) return base::Task<absl::Status>::Ready(reading.status());
   if (*reading == nullptr) return base::Task<absl::Status>::Ready(absl::OkStatus());
-  if (spec_.nearest) return ReadNearest(*std::move(reading));
-  if (!makes_groups()) return ReadRows(*std::move(reading));
-  if (groups_by_value()) return GroupByValue(*std::move(reading));
+  return Read(*std::move(reading));
+}
+
+base::Task<absl::Status> SelectPlan::Read(ReadingPtr reading) const {
+  if (spec_.nearest) return ReadNearest(std::move(reading));
+  if (!makes_groups()) return ReadRows(std::move(reading));
+  if (groups_by_value()) return GroupByValue(std::move(reading));
   data::ScanCommand scan;
-  if (PlanScan(**reading, &scan)) return ScanGroups(*std::move(reading), std::move(scan));
-  return ReadGroups(*std::move(reading));
+  if (PlanScan(*reading, &scan)) return ScanGroups(std::move(reading), std::move(scan));
+  return ReadGroups(std::move(reading));
+}
+
+// An execution consumes its request, so each attempt gets a copy.
+base::Task<absl::Status> SelectPlan::ReadSerially(Request& request) const {
+  const Request original = request;
+  THOLOS_CO_ASSIGN_OR_RETURN(ReadingPtr probe, Begin(request));
+  if (probe == nullptr) co_return absl::OkStatus();
+  if (probe->reader.options().keys.empty()) co_return co_await Read(std::move(probe));
+  const data::DecoratedKey key = std::exchange(probe, nullptr)->reader.options().keys.front();
+  const auto read = [&](std::optional<data::Timestamp> now)
+      -> base::Task<absl::StatusOr<std::optional<data::Timestamp>>> {
+    Request attempt = original;
+    THOLOS_CO_ASSIGN_OR_RETURN(ReadingPtr reading, Begin(attempt));
+    attempt.wall_micros = now.value_or(original.wall_micros);
+    attempt.routing.consistency = coordinator::QuorumLevelOf(original.routing.consistency);
+    if (!spec_.nearest) attempt.newest_read = data::kNoTimestamp;
+    if (reading != nullptr) THOLOS_CO_RETURN_IF_ERROR(co_await Read(std::move(reading)));
+    request.result = std::move(attempt.result);
+    co_return attempt.newest_read;
+  };
+  co_return co_await request.services->coordinator.ReadOneState(spec_.table->id, key,
+                                                                request.routing, read);
 }
 
 absl::StatusOr<SelectPlan::ReadingPtr> SelectPlan::Begin(Request& request) const {

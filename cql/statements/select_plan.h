@@ -77,6 +77,8 @@ class SelectPlan final : public Plan {
   absl::StatusOr<bool> SetReaderOptions(Request& request, RowReaderOptions* options) const;
   // Null, if there is nothing to read.
   absl::StatusOr<ReadingPtr> Begin(Request& request) const;
+  base::Task<absl::Status> Read(ReadingPtr reading) const;
+  base::Task<absl::Status> ReadSerially(Request& request) const;
   base::Task<absl::Status> ReadRows(ReadingPtr reading) const;
   base::Task<absl::Status> ReadNearest(ReadingPtr reading) const;
   base::Task<absl::Status> ReadGroups(ReadingPtr reading) const;

@@ -309,6 +309,7 @@ absl::StatusOr<data::Partition> WritePlan::MakeUpdate(Bound* bound, const data::
                                                       data::Timestamp timestamp,
                                                       Request& request) const {
   bound->stamp.timestamp = timestamp;
+  bound->stamp.now_seconds = request.wall_seconds();
   const data::DecoratedKey& key = bound->targets.partitions.front();
   Before before;
   if (needs_read_) {

@@ -6,6 +6,7 @@
 #include "rpc/transport.h"
 #include "rpc/verbs/backup.h"
 #include "rpc/verbs/counter_cut.h"
+#include "rpc/verbs/hold.h"
 #include "rpc/verbs/log_hash.h"
 #include "rpc/verbs/prepare_accept.h"
 #include "rpc/verbs/progress.h"
@@ -66,6 +67,7 @@ constexpr VerbRow kVerbRows[] = {
     {kProgressVerb, "PROGRESS", VerbClass::kUrgent},
     {kBackupVerb, "BACKUP", VerbClass::kStreaming},
     {kLogHashVerb, "LOG_HASH", VerbClass::kUrgent},
+    {kHoldVerb, "HOLD", VerbClass::kBulk},
 };
 
 constexpr bool VerbNumbersAreUnique() {

@@ -6,6 +6,7 @@
 #include "base/strings.h"
 #include "coordinator/conditional.h"
 #include "coordinator/coordinator_impl.h"
+#include "tests/sim/bank.h"
 #include "tests/sim/chain_checker.h"
 #include "tests/sim/clients.h"
 #include "tests/sim/nemesis.h"
@@ -18,6 +19,8 @@ using coordinator::ConsistencyLevel;
 using Outcome = ChainChecker::Outcome;
 
 constexpr int kClients = 10;
+constexpr int kBankClients = 6;
+constexpr int kFastNode = 2;
 constexpr uint64_t kRegisters = 3;
 constexpr absl::Duration kLoad = absl::Seconds(15);
 constexpr absl::Duration kLoadOfRings = absl::Seconds(45);
@@ -36,12 +39,32 @@ class Decisions : public Workload {
   Decisions(const RunOptions& options, const Topology& topology, ConsistencyLevel serial)
       : Workload(options, topology),
         serial_(serial),
+        has_fast_node_(options.seed % 3 == 0),
         nemesis_(cluster()),
-        clients_(simulation(), random()) {}
+        clients_(simulation(), random()),
+        // Without clock_skew_max (sim_cluster.cc), the fast node purges the notes of request ids.
+        bank_(cluster(), random(),
+              {.serial = serial,
+               .request_ids = !has_fast_node_ || options.seed % 5 == 0,
+               .ring_changes = topology.first > 0,
+               .pick_node = [this] { return NodeFor("bank"); },
+               .violation = [this](std::string what) { Violation(std::move(what)); }}) {}
 
   RunReport Run() {
     if (!Start() || !CreateTable("chains", "p text PRIMARY KEY, v text")) return Finish();
+    if (!CreateTable("bank", Bank::kColumns)) return Finish();
+    if (const auto opened =
+            cluster().QueryAndWait(0, Bank::Opening(), AtLevel(ConsistencyLevel::kAll));
+        !opened.ok()) {
+      Violation("the bank did not open: " + opened.status().ToString());
+      return Finish();
+    }
+    if (has_fast_node_) cluster().wall_clocks().Step(kFastNode, absl::Hours(48));
     nemesis_.Start();
+    for (int c = 0; c < kBankClients; ++c)
+      clients_.Start([this](Clients::Next next) {
+        bank_.Act([next = std::move(next)](const absl::Status&) { next(); });
+      });
     for (int c = 0; c < kClients; ++c)
       clients_.Start([this](Clients::Next next) { Act(std::move(next)); });
     StartRingChanges();
@@ -53,6 +76,7 @@ class Decisions : public Workload {
     report().faults = nemesis_.faults();
     if (AwaitHealed([&] { return clients_.running() == 0; })) {
       std::vector<FinalRead> reads;
+      reads.push_back({"the bank", [this](ReadEnded ended) { bank_.Audit(std::move(ended)); }});
       for (const std::string& key : checker_.keys()) {
         reads.push_back(
             {"a register", [=, this](ReadEnded ended) { Read(key, serial_, std::move(ended)); }});
@@ -87,12 +111,14 @@ class Decisions : public Workload {
     Change(key, random().Chance(0.5) ? Kind::kReplace : Kind::kCompare, std::move(next));
   }
 
-  // LOCAL_SERIAL orders the operations of one datacenter, so each key is used through one.
+  // LOCAL_SERIAL orders the operations of one datacenter, so each key is used through one. The fast node coordinates nothing.
   int NodeFor(const std::string& key) {
-    if (serial_ == ConsistencyLevel::kSerial) return AnyNode();
     const int home = key.back() % cluster().datacenters();
     std::vector<int> nodes = cluster().InUse();
-    std::erase_if(nodes, [&](int n) { return cluster().datacenter(n) != home; });
+    std::erase_if(nodes, [&](int n) {
+      return (serial_ == ConsistencyLevel::kLocalSerial && cluster().datacenter(n) != home) ||
+             (has_fast_node_ && n == kFastNode);
+    });
     return nodes[random().Below(nodes.size())];
   }
 
@@ -190,8 +216,10 @@ class Decisions : public Workload {
   absl::Duration Now() { return simulation().now() - base::MonotonicTime(); }
 
   const ConsistencyLevel serial_;
+  const bool has_fast_node_;  // Its clock is two days ahead.
   Nemesis nemesis_;
   Clients clients_;
+  Bank bank_;
   ChainChecker checker_;
   std::map<std::string, std::string> last_seen_;
   int names_ = 0;
