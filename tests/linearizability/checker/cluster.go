@@ -41,6 +41,11 @@ func (c *cluster) nodes() []*node {
 	return slices.Clone(c.members)
 }
 
+// coordinators returns the nodes that clients may connect to.
+func (c *cluster) coordinators() []*node {
+	return slices.DeleteFunc(c.nodes(), func(each *node) bool { return c.clockOffset(each.number) == farAhead })
+}
+
 // add starts a node on an empty directory.
 func (c *cluster) add() (*node, error) {
 	c.created++
@@ -74,13 +79,17 @@ func (c *cluster) start(n *node) error {
 		return err
 	}
 	defer log.Close()
+	clock, err := clockEnvironment(c.clockOffset(n.number))
+	if err != nil {
+		return err
+	}
 	program := "tholosd"
 	if c.mutant != "" {
 		program = "tholosd-mutants"
 	}
 	command := n.space.command(filepath.Join(c.bin, program), "--data", path, "--listen", n.space.address,
 		"--seeds", subnet+".1", "--shards", "2", "--set", "open_network=true", "--set", "balance_after=0")
-	command.Env = append(os.Environ(), "THOLOS_MUTANT="+c.mutant)
+	command.Env = slices.Concat(os.Environ(), clock, []string{"THOLOS_MUTANT=" + c.mutant})
 	command.Stdout, command.Stderr = log, log
 	if err := command.Start(); err != nil {
 		return err
@@ -163,7 +172,7 @@ func (c *cluster) execute(statement string) error {
 		if err != nil {
 			return err
 		}
-		defer session.Close()
+		defer disconnect(session)
 		return session.Query(statement).Exec()
 	})
 }

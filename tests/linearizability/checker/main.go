@@ -1,6 +1,6 @@
-// The checker runs a cluster of tholosd processes under faults and ring changes, records the histories of
-// conditional writes and SERIAL reads, and has Porcupine decide whether they are linearizable. It needs a
-// network namespace of its own, which tests/linearizability/run creates.
+// The checker runs a cluster of tholosd processes under faults, wrong clocks and ring changes, records the histories
+// of conditional writes and SERIAL reads, and has Porcupine decide whether they are linearizable. It needs
+// namespaces of its own, which tests/linearizability/run creates.
 package main
 
 import (
@@ -40,14 +40,14 @@ func setUp(c *cluster) error {
 	if err := c.execute("CREATE KEYSPACE IF NOT EXISTS linear WITH " + replication(3)); err != nil {
 		return err
 	}
-	return c.execute("CREATE TABLE IF NOT EXISTS linear.rows (p int, c int, v bigint, PRIMARY KEY (p, c))")
+	return c.execute(createTable)
 }
 
 // record runs the clients, the faults and the ring changes side by side.
 func record(c *cluster, length time.Duration) (*recorder, error) {
 	running, stop := context.WithTimeout(context.Background(), length)
 	defer stop()
-	r := newRecorder()
+	r := newRecorder(length)
 	struck, changed := map[string]int{}, map[string]int{}
 	var faultError, ringError error
 	var all sync.WaitGroup
@@ -60,6 +60,7 @@ func record(c *cluster, length time.Duration) (*recorder, error) {
 	}
 	spawn(func() { faultError = injectFaults(running, c, struck) })
 	spawn(func() { ringError = changeRing(running, c, changed) })
+	spawn(func() { r.supplyLargePartitions(running, c) })
 	for client := range clientCount {
 		spawn(func() { r.runClient(running, c, client) })
 	}
@@ -74,11 +75,11 @@ func record(c *cluster, length time.Duration) (*recorder, error) {
 	for outcome, name := range outcomeNames {
 		fmt.Printf(", %d %s", r.outcomes[outcome], name)
 	}
-	fmt.Println()
+	fmt.Printf("\n%d reads of large partitions, %d applied batches\n", r.largeReads, r.batches)
 	if c.mutant != "" {
 		return r, nil
 	}
-	if len(changed) == 0 || (length >= allFaultsWithin && len(struck) < len(faults)) ||
+	if len(changed) == 0 || (length >= allFaultsWithin && (len(struck) < len(faults) || min(r.largeReads, r.batches) == 0)) ||
 		min(r.reads, r.outcomes[applied]) < perSecondMin*int(length.Seconds()) {
 		return nil, errors.New("the run had too few faults, ring changes or answered requests to show anything")
 	}
@@ -89,7 +90,8 @@ func record(c *cluster, length time.Duration) (*recorder, error) {
 func check(r *recorder, directory string) (violation string, err error) {
 	model := partitionModel()
 	end := int64(time.Since(r.start))
-	for key, partition := range r.partitions {
+	for _, partition := range r.partitions {
+		key := partition.key
 		for i := range partition.operations {
 			if partition.operations[i].Return == math.MaxInt64 {
 				partition.operations[i].Return = end

@@ -135,7 +135,7 @@ func decommission(c *cluster) error {
 		if err != nil {
 			return err
 		}
-		defer session.Close()
+		defer disconnect(session)
 		peers, err := session.Query("SELECT peer FROM system.peers").Iter().SliceMap()
 		if err != nil {
 			return err
