@@ -116,6 +116,9 @@ std::string AskForRingChange(Connection& connection) {
 void Status(const GlobalOptions& global, const StatusOptions& options) {
   Connection connection(global);
   const absl::Time give_up = absl::Now() + absl::Seconds(options.timeout_seconds);
+  // Gossip needs some seconds to show that another node has crashed, and come back with less data.
+  const absl::Duration lasting = options.restored ? absl::Seconds(5) : absl::ZeroDuration();
+  absl::Time up_since = absl::InfiniteFuture();
   while (true) {
     grpc::ClientContext context;
     connection.SetDeadline(&context);
@@ -126,13 +129,15 @@ void Status(const GlobalOptions& global, const StatusOptions& options) {
     pb::GetStatusResponse response;
     const grpc::Status status = connection.admin().GetStatus(&context, request, &response);
     if (options.wait_up == 0 && !status.ok()) Fail(connection.Explain(status));
-    if (status.ok() && CountUp(response, options.restored) >= options.wait_up) {
+    const bool up = status.ok() && CountUp(response, options.restored) >= options.wait_up;
+    up_since = up ? std::min(up_since, absl::Now()) : absl::InfiniteFuture();
+    if (up && absl::Now() - up_since >= lasting) {
       PrintStatus(response);
       std::cout << AskForRingChange(connection) << AskForIndexBuilds(connection)
                 << AskForBackups(connection);
       return;
     }
-    if (absl::Now() > give_up) {
+    if (!up && absl::Now() > give_up) {
       if (status.ok()) PrintStatus(response);
       Fail(status.ok()
                ? absl::StrCat(CountUp(response, options.restored), " of ", options.wait_up,

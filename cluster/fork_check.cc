@@ -146,7 +146,8 @@ base::Task<absl::Status> ForkCheck::Judge(const std::vector<LogComparison>& peer
                             : base::StrCat("That history does not have this node. Start it on an "
                                            "empty data directory with `--seeds ",
                                            address, "`"),
-      " (docs/runbooks/forked-metadata.md)");
+      ". Keep the old files: they may have the last copy of acknowledged writes "
+      "(docs/runbooks/forked-metadata.md)");
   if (const absl::Status marked = co_await MarkForked(deps_.fs, options_.directory, message);
       !marked.ok())
     deps_.log.Warning("cluster",

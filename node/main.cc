@@ -111,6 +111,7 @@ NodeOptions ToNodeOptions(const Config& config) {
   options.on_left = [] { (void)kill(getpid(), SIGTERM); };
   options.memtable_bytes_max = config.memtable_memory;
   options.cache_bytes_max = config.cache_memory;
+  options.read_bytes_max = config.memory / 8;
   options.memory_shared = config.memory_shared;
   options.commitlog_bytes_max = config.commitlog_memory;
   options.commitlog_sync = config.commitlog_sync == "periodic" ? storage::CommitLogSync::kPeriodic
@@ -450,7 +451,8 @@ int Main(int argc, char** argv) {
   app.add_option("--listen", arguments.keys["listen"], "Address that all ports bind");
   app.add_option("--advertise", arguments.keys["advertise"],
                  "HOST[:PORT] at which other nodes reach this one; default: --listen");
-  app.add_option("--seeds", arguments.keys["seeds"], "HOST[:PORT],... to learn the cluster from");
+  app.add_option("--seeds", arguments.keys["seeds"], "HOST[:PORT],... to learn the cluster from")
+      ->join(',');
   app.add_option("--cluster-name", arguments.keys["cluster_name"],
                  "Nodes of another cluster are refused");
   app.add_option("--replace", arguments.keys["replace"],

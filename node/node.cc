@@ -116,6 +116,11 @@ class NodeImpl final : public Node {
   base::Task<absl::Status> OpenBackups();
   void BuildReplica();
   void BuildReplicaService();
+  int64_t ReadBytesOfShard(int64_t most) const {
+    const int64_t share =
+        static_cast<int64_t>(options_.read_bytes_max) / deps_.executor.shard_count();
+    return share == 0 ? most : std::min(share, most);
+  }
   void BuildRingMover();
   replica::CatchUp CatchUp();
   coordinator::MakeDecisionsTable MakeDecisionsTable();
@@ -210,7 +215,10 @@ base::Task<absl::Status> NodeImpl::Build() {
                                       .table_size = std::bind_front(SizeOf, engine_.get())});
   THOLOS_CO_RETURN_IF_ERROR(co_await deps_.transport.Start());
   transport_started_ = true;
-  THOLOS_CO_RETURN_IF_ERROR(co_await fork_check_->CheckAtStart());
+  if (const absl::Status checked = co_await fork_check_->CheckAtStart(); !checked.ok()) {
+    co_await repair_->TellPeersTheirMarks();
+    co_return checked;
+  }
   THOLOS_CO_RETURN_IF_ERROR(co_await cluster_->Start());
   // Nodes of an earlier release purge tombstones that this one may have missed.
   if (state_.Get()->transition().format_level < ring::kGenerationsLevel) {
@@ -403,6 +411,7 @@ base::Task<absl::Status> NodeImpl::OpenCoordinator() {
   coordinator::CoordinatorOptions options;
   options.self = id_;
   options.mutation_bytes_max = options_.mutation_bytes_max;
+  options.read_bytes_max = ReadBytesOfShard(options.read_bytes_max);
   options.hints.directory = base::StrCat(options_.data_directory, "/hints");
   options.hints.age_max = options_.hints_window;
   if (!options_.hinted_handoff) options.hints.target_bytes_max = 0;
@@ -448,7 +457,8 @@ coordinator::MakeDecisionsTable NodeImpl::MakeDecisionsTable() {
 
 void NodeImpl::BuildReplicaService() {
   replica_service_ = std::make_unique<replica::Service>(
-      replica::ServiceOptions(),
+      replica::ServiceOptions{.answer_bytes_max =
+                                  ReadBytesOfShard(replica::ServiceOptions().answer_bytes_max)},
       replica::Service::Deps{deps_.clock, deps_.executor, *replica_, timestamps_});
   replica_service_->RegisterWith(deps_.transport);
   coordinator_->RegisterWith(deps_.transport, *replica_service_);

@@ -48,6 +48,8 @@ struct NodeOptions {
   std::function<void(const absl::Status&)> on_fatal_error;
   uint64_t memtable_bytes_max = 256u << 20;
   uint64_t cache_bytes_max = 256u << 20;
+  // What the reads that this node coordinates may hold on all shards, and its answers to peers as well. 0: the defaults.
+  uint64_t read_bytes_max = 0;
   // Memtables may have what the cache does not need.
   bool memory_shared = false;
   std::shared_ptr<storage::RequestMemory> request_memory;  // null: drivers' requests may not

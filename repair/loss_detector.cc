@@ -26,6 +26,7 @@ constexpr absl::Duration kRepeatInterval = absl::Seconds(10);
 // A process that does nothing for so long was frozen, and may have missed marks.
 constexpr absl::Duration kPauseMin = absl::Seconds(3);
 constexpr int64_t kAskIfAwake = -1;
+constexpr int64_t kLastWord = -2;
 constexpr char kMarkPrefix[] = "progress/";
 
 cluster::SealedFile PeersFile(const Context& context) {
@@ -130,12 +131,15 @@ base::Task<absl::StatusOr<std::string>> LossDetector::Answer(rpc::Incoming messa
   const ring::NodeId node = base::TakeUuid(&in);
   const ring::NodeId target = base::TakeUuid(&in);
   const auto mark = static_cast<int64_t>(in.Fixed64());
+  const int64_t remembered = mark == kLastWord ? static_cast<int64_t>(in.Fixed64()) : 0;
   if (!in.AtEnd()) co_return absl::DataLossError("malformed progress mark");
   const ring::ClusterState::Ptr state = context_.cluster.Get();
   if (state->Find(node) == nullptr) co_return absl::NotFoundError("the sender is no member");
   // A replacement that kept the marks for the dead node at its address would seem to remember too much.
   if (target != context_.self)
     co_return absl::NotFoundError("another node listens at this address");
+  if (mark == kLastWord && unanswered_.contains(node) && remembered > witnesses_.at(node).sent)
+    THOLOS_CO_RETURN_IF_ERROR(co_await ReportLossBeyondRepair(node));
   int64_t& highest = peers_[node];
   std::string answer;
   base::PutFixed64(&answer, static_cast<uint64_t>(highest));
@@ -149,6 +153,41 @@ base::Task<absl::StatusOr<std::string>> LossDetector::Answer(rpc::Incoming messa
   peers_changed_ |= mark > highest;
   highest = std::max(highest, mark);
   co_return answer;
+}
+
+base::Task<void> LossDetector::TellPeersTheirMarks() {
+  const ring::ClusterState::Ptr state = context_.cluster.Get();
+  std::vector<base::Task<absl::StatusOr<std::string>>> calls;
+  for (const auto& [node, mark] : peers_) {
+    if (state->Find(node) == nullptr) continue;
+    std::string body = base::StrCat(context_.self.AsBytes(), node.AsBytes());
+    base::PutFixed64(&body, static_cast<uint64_t>(kLastWord));
+    base::PutFixed64(&body, static_cast<uint64_t>(mark));
+    calls.push_back(context_.transport.Call(
+        {.to = state->Find(node)->internode, .verb = rpc::kProgressVerb, .body = std::move(body)},
+        context_.clock.Now() + kVerifyTime));
+  }
+  for (const absl::StatusOr<std::string>& answer : co_await base::WhenAll(std::move(calls))) {
+    if (!answer.ok())
+      context_.log.Warning("repair", base::StrCat("a peer was not told how far it had written: ",
+                                                  answer.status().message()));
+  }
+}
+
+// No running peer knows of the lost writes, so none can have them.
+base::Task<absl::Status> LossDetector::ReportLossBeyondRepair(ring::NodeId witness) {
+  const ring::ClusterState::Ptr state = context_.cluster.Get();
+  for (const auto& table : state->schema().tables()) {
+    if (CareOf(*state, *table) != Care::kFull) continue;
+    const TokenSet served = ServedTokens(*ledger_.Groups(*state, table->keyspace), context_.self);
+    ledger_.Change(table->id, [&served](TableRecord& record) { record.unrecoverable = served; });
+  }
+  context_.log.Error("repair",
+                     base::StrCat("rows may be lost: this node was rolled back, and only node ",
+                                  witness.ToString(),
+                                  " knows of its later writes. That node's metadata log has "
+                                  "forked. Keep its files (docs/runbooks/forked-metadata.md)"));
+  co_return co_await ledger_.Save();
 }
 
 base::Task<void> LossDetector::Tell(ring::NodeId node, base::Endpoint address,

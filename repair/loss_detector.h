@@ -18,6 +18,7 @@
 //   kProgress   sender (16) | receiver (16) | mark (8)  ->  highest mark before (8) | epoch (8) | [awake (1)]
 //
 // The marks 0 and -1 only ask. The answer to -1 tells whether the peer has run since it heard the mark.
+// The mark -2 is followed by the receiver's highest mark (8). A node sends it before it stops with a forked metadata log.
 //
 // Confined to shard 0.
 #pragma once
@@ -47,6 +48,8 @@ class LossDetector {
   base::Task<void> Verify();
   // Runs until the node stops.
   base::Task<void> Run();
+  // This node will not join its peers, which may have been rolled back. They could never ask it.
+  base::Task<void> TellPeersTheirMarks();
 
   base::Task<absl::StatusOr<std::string>> Answer(rpc::Incoming message);
 
@@ -73,6 +76,7 @@ class LossDetector {
   void NoticePause();
   base::Task<absl::Status> WriteMark();
   base::Task<absl::Status> OpenGaps();
+  base::Task<absl::Status> ReportLossBeyondRepair(ring::NodeId witness);
   base::Task<void> SavePeers();
 
   Context& context_;

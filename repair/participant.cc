@@ -359,6 +359,7 @@ Participant::Replied Participant::Push(SessionPtr session, Step step) {
   THOLOS_CO_ASSIGN_OR_RETURN(std::vector<data::Partition> updates,
                              data::DecodePartitions(step.items));
   if (step.amount != 0) THOLOS_CO_RETURN_IF_ERROR(co_await TakeSnapshotOnce(table));
+  session->dropped_stale_values |= step.amount != 0;
   THOLOS_CO_RETURN_IF_ERROR(co_await RecordArrivals(context_, ledger_, table, updates));
   Reply reply;
   if (const auto shadowing = Shadowing(session->uncompared, updates);
@@ -401,6 +402,11 @@ absl::Duration Participant::RestAfter(const Session& session) const {
 }
 
 Participant::Replied Participant::Commit(SessionPtr session, Step step) {
+  // No other replica has these tombstones, and a later stream voids their proof. A cut commit log must not lose them.
+  if (session->dropped_stale_values) {
+    THOLOS_CO_RETURN_IF_ERROR(co_await context_.engine->Flush(session->begin.table));
+    THOLOS_CO_RETURN_IF_ERROR(CheckStillValid(*session));
+  }
   const TokenSet& tokens = session->begin.tokens;
   const bool advances = step.amount != 0;
   if (advances) session->marks.clear();

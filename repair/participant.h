@@ -47,6 +47,7 @@ class Participant {
     uint64_t bytes_read = 0;
     bool busy = false;
     bool ended = false;
+    bool dropped_stale_values = false;
     Page page;
     std::vector<data::Partition> uncompared;  // the old tombstones that the page leaves out
     TokenSet full;                            // These tokens are compared whatever the marks say.

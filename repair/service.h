@@ -52,6 +52,8 @@ class Service {
   base::Task<absl::Status> Load();
   // Loads the marks, and registers the verbs.
   base::Task<absl::Status> Open(storage::Engine& engine, replica::CatchUp catch_up);
+  // Instead of Start, if the metadata log has forked.
+  base::Task<void> TellPeersTheirMarks() { return detector_->TellPeersTheirMarks(); }
   // Returns when the node knows whether it has lost data. `needs` outlives StopWork.
   base::Task<void> Start(coordinator::RepairNeeds& needs);
   void BeginStop() {

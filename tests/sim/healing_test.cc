@@ -325,6 +325,41 @@ TEST(Healing, ANodeWhoseClockIsKnownToBeAheadExpiresNoValue) {
   EXPECT_EQ(story.Numbers(2, "SELECT p FROM t.rows WHERE p = 1 AND c = 1", kOne).size(), 1);
 }
 
+TEST(Healing, RolledBackNodesReportTheWritesThatOnlyAForkedNodeHas) {
+  HealingStory story;
+  ASSERT_TRUE(story.Create());
+  story.simulation().RunFor(absl::Seconds(10));
+  const std::vector<year::DirectoryCopy> copies = {story.Copy(0), story.Copy(1)};
+  ASSERT_TRUE(story.Execute("ALTER TABLE t.rows ADD lost int"));
+  story.Insert(1, 1, kAll);
+  story.simulation().RunFor(absl::Seconds(10));
+  for (const int n : {2, 1, 0}) story.Kill(n);
+  for (const int n : {0, 1}) {
+    year::ReplaceDirectory(story.cluster().machine(n).files().image(),
+                           story.cluster().DataDirectory(n), copies[n]);
+    story.cluster().Boot(n);
+  }
+  story.simulation().RunFor(absl::Seconds(20));
+  ASSERT_EQ(story.Run(0, "ALTER TABLE t.rows ADD other int"), absl::OkStatus());
+  story.cluster().Boot(2);
+  story.simulation().RunFor(absl::Seconds(10));
+  EXPECT_FALSE(story.cluster().serving(2));
+  EXPECT_THAT(story.Status(0).problem, HasSubstr("rows may be lost"));
+}
+
+TEST(Healing, ARowThatAReplicaCannotStoreIsNamed) {
+  HealingStory story;
+  ASSERT_TRUE(story.Create());
+  story.Kill(2);
+  ASSERT_TRUE(
+      story.Run(0, "INSERT INTO t.rows (p, c, v) VALUES (77, 1, '" + std::string(9000, 'v') + "')")
+          .ok());
+  story.cluster().Configure(
+      [](int, node::NodeOptions& options) { options.mutation_bytes_max = 8000; });
+  ASSERT_TRUE(story.Boot(2));
+  EXPECT_THAT(story.Repair(0).status().message(), HasSubstr("partition (77)"));
+}
+
 TEST(Healing, AForkedNodeMovesItsFilesOnlyToReplaceItself) {
   HealingStory story;
   base::sim::SimFileSystem& fs = story.cluster().machine(0).files();
