@@ -24,9 +24,18 @@ constexpr int64_t kRowCopies = 3;
 constexpr uint64_t kProposalOverhead = 2 << 10;
 
 // Whether a commit at the quorum of `serial` can fall short of `level`.
-bool ExceedsQuorum(ConsistencyLevel serial, ConsistencyLevel level,
-                   const ring::ClusterState& state) {
+bool ExceedsQuorum(ConsistencyLevel serial, ConsistencyLevel level, ClusterView& cluster,
+                   const data::TableId& table) {
   using enum ConsistencyLevel;
+  const ring::ClusterState& state = *cluster.state.Get();
+  if (level == kLocalOne && serial == kSerial && state.datacenters().size() > 1) {
+    const auto strategy = state.StrategyOf(KeyspaceOf(state, table).value_or(""));
+    const ring::DatacenterId own = state.DatacenterOf(cluster.self);
+    if (!strategy.ok() || own >= state.datacenters().size()) return false;
+    const uint32_t local = (*strategy)->FactorIn(state.datacenters()[own]);
+    return local > 0 &&
+           (*strategy)->factor >= local + RequiredAnswers(kQuorum, (*strategy)->factor);
+  }
   if (level == kQuorum || level == kLocalQuorum || level == kEachQuorum)
     return level != QuorumLevelOf(serial) && state.datacenters().size() > 1;
   return level == kTwo || level == kThree || level == kAll;
@@ -120,7 +129,7 @@ base::Task<absl::StatusOr<bool>> Decider::Decide(Conditional conditional, Reques
   const ConsistencyLevel serial = conditional.serial;
   asked->conditional = std::move(conditional);
   asked->options = options;
-  asked->needs_more = ExceedsQuorum(serial, options.consistency, *shard_.cluster.state.Get());
+  asked->needs_more = ExceedsQuorum(serial, options.consistency, shard_.cluster, table);
   absl::StatusOr<bool> applied = co_await Ask(asked);
   if (applied.value_or(false) && asked->needs_more) {
     if (absl::Status met = co_await MeetLevel(asked); !met.ok()) applied = std::move(met);
@@ -148,6 +157,7 @@ absl::Status Decider::CheckAvailable(const Asked& asked) {
 // A retry does not know what its first attempt wrote. It writes what a quorum has of those rows, tombstones included.
 base::Task<absl::Status> Decider::MeetLevel(std::shared_ptr<Asked> asked) {
   const Conditional& conditional = asked->conditional;
+  ReadMemory::Room room;
   if (asked->repeated) {
     if (shard_.options.faults.Has("retry_skips_its_level")) co_return absl::OkStatus();
     const auto look = std::make_shared<Asked>();
@@ -159,6 +169,7 @@ base::Task<absl::Status> Decider::MeetLevel(std::shared_ptr<Asked> asked) {
       slices.insert(slices.end(), conditional.written.begin(), conditional.written.end());
     look->conditional.decide = [&](const data::Partition& found, data::Timestamp) {
       asked->write = {conditional.read.table, found};
+      room = shard_.reads.memory.Take(ReadMemory::ChargeOf(data::ApproximateBytes(found)));
       return std::optional<data::Mutation>();
     };
     if (const absl::Status read = (co_await Ask(look)).status(); !read.ok())

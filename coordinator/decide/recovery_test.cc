@@ -257,6 +257,24 @@ TEST(PaxosRecoveryTest, ARecoveredProposalIsCommittedAtTheRequestedLevel) {
   EXPECT_TRUE(cluster.HasRow(2, "p", "c"));
 }
 
+TEST(PaxosRecoveryTest, ALevelThatCannotBeMetIsUnavailableBeforeAnyProposal) {
+  for (const ConsistencyLevel level : {ConsistencyLevel::kAll, ConsistencyLevel::kThree}) {
+    PaxosCluster cluster;
+    cluster.SetAlive({0, 1});
+    EXPECT_TRUE(absl::IsUnavailable(cluster.Await(cluster.StartInsert(level)).status()));
+    for (const int node : {0, 1}) EXPECT_EQ(cluster.ProposalOn(node), "");
+  }
+}
+
+TEST(PaxosRecoveryTest, LocalOneWaitsForALocalReplica) {
+  PaxosCluster cluster(TestClusterOptions{
+      .datacenters = {"dc1", "dc2", "dc2"},
+      .replication = {{"class", "NetworkTopologyStrategy"}, {"dc1", "1"}, {"dc2", "2"}}});
+  cluster.faults(0).apply_delay = absl::Milliseconds(300);
+  EXPECT_TRUE(cluster.Await(cluster.StartInsert(ConsistencyLevel::kLocalOne)).ok());
+  EXPECT_TRUE(cluster.HasRow(0, "p", "c"));
+}
+
 TEST(PaxosRecoveryTest, LocalSerialLeavesOtherDatacentersProposalsAlone) {
   PaxosCluster cluster(TestClusterOptions{
       .datacenters = {"dc1", "dc2", "dc2"},

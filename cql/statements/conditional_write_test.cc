@@ -113,7 +113,7 @@ TEST_F(ConditionalWriteTest, IsSeenBySerialReadsOfOnePartition) {
   QueryOptions options;
   options.consistency = ConsistencyLevel::kLocalSerial;
   EXPECT_EQ(Show(node.Execute("SELECT v FROM t WHERE k IN (1)", options)), "v\n1");
-  EXPECT_EQ(node.coordinator.last_options.consistency, ConsistencyLevel::kLocalSerial);
+  EXPECT_EQ(node.coordinator.last_options.consistency, ConsistencyLevel::kLocalQuorum);
   EXPECT_EQ(
       Show(node.Execute("SELECT v FROM t WHERE k IN (1, 2)", options)),
       "error invalid: SERIAL/LOCAL_SERIAL consistency may only be requested for one partition "

@@ -86,6 +86,7 @@ base::Task<absl::Status> SelectPlan::ReadSerially(Request& request) const {
   const data::DecoratedKey key = std::exchange(probe, nullptr)->reader.options().keys.front();
   const auto read = [&](std::optional<data::Timestamp> now)
       -> base::Task<absl::StatusOr<std::optional<data::Timestamp>>> {
+    request.result = {};  // An overtaken result may hold the memory that this attempt needs.
     Request attempt = original;
     THOLOS_CO_ASSIGN_OR_RETURN(ReadingPtr reading, Begin(attempt));
     attempt.wall_micros = now.value_or(original.wall_micros);

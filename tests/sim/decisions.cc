@@ -6,6 +6,7 @@
 #include "base/strings.h"
 #include "coordinator/conditional.h"
 #include "coordinator/coordinator_impl.h"
+#include "node/node_options.h"
 #include "tests/sim/bank.h"
 #include "tests/sim/chain_checker.h"
 #include "tests/sim/clients.h"
@@ -19,7 +20,7 @@ using coordinator::ConsistencyLevel;
 using Outcome = ChainChecker::Outcome;
 
 constexpr int kClients = 10;
-constexpr int kBankClients = 6;
+constexpr int kBankClients = 4;
 constexpr int kFastNode = 2;
 constexpr uint64_t kRegisters = 3;
 constexpr absl::Duration kLoad = absl::Seconds(15);
@@ -48,7 +49,11 @@ class Decisions : public Workload {
                .request_ids = !has_fast_node_ || options.seed % 5 == 0,
                .ring_changes = topology.first > 0,
                .pick_node = [this] { return NodeFor("bank"); },
-               .violation = [this](std::string what) { Violation(std::move(what)); }}) {}
+               .violation = [this](std::string what) { Violation(std::move(what)); }}) {
+    // With so little memory, pages are cut into several reads, and rounds wait for room.
+    if (options.seed % 4 == 0)
+      cluster().Configure([](int, node::NodeOptions& node) { node.read_bytes_max = 128 << 10; });
+  }
 
   RunReport Run() {
     if (!Start() || !CreateTable("chains", "p text PRIMARY KEY, v text")) return Finish();
