@@ -19,7 +19,8 @@ namespace tholos::cluster {
 //   9  replicas filter and aggregate (the verb SCAN): until all know it, coordinators read all rows
 //  10  Paxos has the verb PREPARE_ACCEPT: until all know it, every transaction has a prepare round
 //  11  a range that loses replicas is streamed to all that stay, and nodes compare their metadata logs: until all know
-//      it, only replicas that may lack a quorum's writes are streamed to, and a fork goes unnoticed
+//      it, only replicas that may lack a quorum's writes are streamed to, and a fork goes unnoticed. Also the verb
+//      HOLD, and the removal of dropped columns' cells
 constinit const uint32_t kFormatLevel = 11;
 
 }  // namespace tholos::cluster

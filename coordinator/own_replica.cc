@@ -25,15 +25,18 @@ uint32_t FactorOf(const ClusterView& cluster, const ring::ClusterState& state,
 }
 
 // A large row is left to Read, which charges it to the shard's memory for reads.
-bool CountPeek(ShardContext& shard, bool found, const data::RowState& row, ConsistencyLevel level,
+bool CountPeek(ShardContext& shard, bool found, data::RowState& row, ConsistencyLevel level,
                base::MonotonicTime start) {
-  if (!found || data::ApproximateBytes(row) > kOwnReadBytesMax) return false;
+  if (!found || data::ApproximateBytes(row) > kOwnReadBytesMax) {
+    row = {};
+    return false;
+  }
   shard.metrics.reads.Count(level, shard.clock.Now() - start, absl::OkStatus());
   return true;
 }
 
 base::Task<bool> AwaitPeek(ShardContext& shard, base::Gate::Holder, base::Semaphore::Units,
-                           base::Task<bool> peek, const data::RowState* row, ConsistencyLevel level,
+                           base::Task<bool> peek, data::RowState* row, ConsistencyLevel level,
                            base::MonotonicTime start) {
   const bool found = co_await std::move(peek);
   co_return CountPeek(shard, found, *row, level, start);

@@ -16,6 +16,7 @@ tholos_module(data
     range_tombstones.cc
     read.cc
     read_codec.cc
+    dropped_cells.cc
     row_state.cc
     reconcile.cc
     schema/alter.cc

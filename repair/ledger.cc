@@ -35,6 +35,11 @@ int64_t Ledger::HorizonOf(int64_t pass_began_seconds) const {
                               2 * std::min(context_.clock_skew_max, absl::Hours(1)));
 }
 
+bool Ledger::AllHideDroppedCells() const {
+  constexpr uint32_t kDroppedCellsLevel = 11;
+  return context_.cluster.Get()->transition().format_level >= kDroppedCellsLevel;
+}
+
 int64_t Ledger::TrustedSeconds(int64_t wall_seconds) const {
   if (context_.faults.Has("wall_clock_trusted")) return wall_seconds;
   return context_.time.MayExpire() ? std::min(wall_seconds, context_.NowSeconds()) : 0;

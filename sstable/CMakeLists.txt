@@ -7,6 +7,7 @@ tholos_module(sstable
     compaction.cc
     compaction/entry_merge.cc
     compaction/option_map.cc
+    compaction/garbage.cc
     compaction/picker.cc
     compaction/strategy.cc
     compaction/token_interval.cc

@@ -9,6 +9,7 @@
 #include "base/metrics.h"
 #include "sstable/block.h"
 #include "sstable/fifo_cache.h"
+#include "sstable/large_reads.h"
 
 namespace tholos::sstable {
 
@@ -27,6 +28,11 @@ class BlockCache {
   // The result says whether a block is worth decoding for a Put. The block is one that was read for
   // one row and can be searched without being decoded.
   virtual bool Admits(uint64_t file_id, uint64_t offset, uint64_t bytes) = 0;
+
+  LargeReads& large_reads() { return *large_reads_; }
+
+ private:
+  std::shared_ptr<LargeReads> large_reads_ = std::make_shared<LargeReads>();
 };
 
 // What a cache tells of itself; each may be null.

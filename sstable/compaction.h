@@ -19,6 +19,7 @@
 #include "base/file_system.h"
 #include "base/seeded_bug.h"
 #include "base/seeded_bugs.h"
+#include "data/dropped_cells.h"
 #include "data/partition.h"
 #include "sstable/compaction/token_interval.h"
 #include "sstable/format.h"
@@ -93,6 +94,7 @@ struct CompactionOptions {
   int compression_level = 3;
   size_t dictionary_bytes = 0;  // WriterOptions::dictionary_bytes
   base::SeededBugs faults = {};
+  data::DroppedCells dropped = {};  // Unless it is empty, every row is decoded.
 };
 
 struct CompactionResult {

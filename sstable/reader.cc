@@ -135,6 +135,12 @@ Task<absl::StatusOr<std::string>> SSTable::ReadSection(BlockHandle handle, const
   co_return payload;
 }
 
+Task<absl::StatusOr<std::string>> SSTable::ReadFrom(BlockHandle block, uint64_t length) const {
+  if (block.stored_bytes > LargeReads::kBlockBytesMin && options_.cache != nullptr)
+    return options_.cache->large_reads().Read(*file_, block.offset, length);
+  return file_->Read(block.offset, length);
+}
+
 absl::Status SSTable::Damaged(std::string_view section, BlockHandle handle,
                               const absl::Status& why) const {
   return Corrupt(section, handle.offset, base::ToStd(why.message()));

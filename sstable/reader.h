@@ -95,6 +95,9 @@ class SSTable : public std::enable_shared_from_this<SSTable> {
   void OnLastRelease(absl::AnyInvocable<void(uint64_t generation)> release);
 
  private:
+  // Reads `length` bytes from the start of a block on.
+  base::Task<absl::StatusOr<std::string>> ReadFrom(BlockHandle block, uint64_t length) const;
+
   friend class TableCursor;
   friend class TableScan;
   friend class RowLookup;

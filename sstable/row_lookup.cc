@@ -211,7 +211,7 @@ base::Task<absl::StatusOr<std::string>> RowLookup::Read() const {
     return base::Task<absl::StatusOr<std::string>>::Ready(table_->Corrupt(
         NameOf(missing_kind_), missing_.offset, "the index points outside of the body"));
   }
-  return table_->file_->Read(missing_.offset, missing_.stored_bytes);
+  return table_->ReadFrom(missing_, missing_.stored_bytes);
 }
 
 absl::Status RowLookup::Take(absl::StatusOr<std::string> stored) {

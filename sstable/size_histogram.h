@@ -27,6 +27,7 @@ class SizeHistogram {
 
   bool empty() const { return buckets_.empty(); }
   uint64_t count() const;
+  uint64_t zeros() const { return empty() ? 0 : buckets_[0]; }
   // The bound of the bucket that has it: of 0.99 the size that 99 % do not pass. 0 if nothing was added.
   uint64_t Percentile(double part) const;
   // The bounds of the first and the last bucket that have something.

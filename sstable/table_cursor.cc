@@ -214,7 +214,7 @@ base::Task<absl::StatusOr<std::string_view>> TableCursor::ReadStored() {
           std::clamp<uint64_t>(2 * ahead_.size(), kReadAheadBytesMin, kReadAheadBytesMax);
       length = std::max(length, std::min(rest, wanted));
     }
-    THOLOS_CO_ASSIGN_OR_RETURN(ahead_, co_await table_->file_->Read(missing_.offset, length));
+    THOLOS_CO_ASSIGN_OR_RETURN(ahead_, co_await table_->ReadFrom(missing_, length));
     ahead_offset_ = missing_.offset;
   }
   co_return std::string_view(ahead_).substr(missing_.offset - ahead_offset_, missing_.stored_bytes);

@@ -84,6 +84,7 @@ tholos_module(storage
     engine_ranges_test.cc
     engine_real_test.cc
     engine_share_test.cc
+    engine_space_test.cc
     engine_test.cc
     engine_update_test.cc
     example_test.cc

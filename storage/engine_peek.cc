@@ -11,7 +11,10 @@ base::Task<bool> PeekOnOwner(base::Loop* owner, ShardEngine* shard, data::RowKey
                              data::RowState* state) {
   base::Loop& home = base::Loop::Current();
   co_await base::SwitchTo(*owner);
-  const bool found = shard->PeekRow(key, state);
+  // Nothing bounds the number of rows that are on their way between shards, so a large one is left to Read.
+  constexpr size_t kPeekBytesMax = 64 << 10;
+  const bool found = shard->PeekRow(key, state) && data::ApproximateBytes(*state) <= kPeekBytesMax;
+  if (!found) *state = {};
   co_await base::SwitchTo(home);
   co_return found;
 }

@@ -21,6 +21,8 @@ class ReconciledHorizon {
   // Returns a wall second that has certainly passed, when the clock shows `wall_seconds`. Compaction
   // expires and purges by it.
   virtual int64_t TrustedSeconds(int64_t wall_seconds) const { return wall_seconds; }
+  // False while some replica still returns the cells of dropped columns. Replicas could never agree otherwise.
+  virtual bool AllHideDroppedCells() const { return true; }
 };
 
 }  // namespace tholos::storage

@@ -212,11 +212,12 @@ base::Deadline ShardEngine::StartCompactions() {
   using Reason = sstable::CompactionPick::Reason;
   uint64_t backlog = 0;
   // Files expire, and the horizon advances, also while nothing is written.
-  base::Deadline again =
-      deps_.reconciled == nullptr ? base::Deadline::Infinite() : deps_.clock.Now() + kExpiryLook;
+  base::Deadline again = base::Deadline::Infinite();
   std::vector<std::pair<TablePtr, sstable::CompactionPick>> due;
   for (const auto& [id, table] : tables_) {
     backlog += table->CompactionBacklog();
+    if (deps_.reconciled != nullptr || table->HasTombstonesOrTtls())
+      again = std::min<base::Deadline>(again, deps_.clock.Now() + kExpiryLook);
     if (const auto retry = table->compaction_retry(); retry.has_value()) {
       again = std::min(again, base::Deadline(*retry));
     }
@@ -228,7 +229,7 @@ base::Deadline ShardEngine::StartCompactions() {
   const auto urgency = [](const auto& of) {
     const sstable::CompactionPick& pick = of.second;
     const bool can_wait = pick.reason == Reason::kSplit || pick.reason == Reason::kDropped ||
-                          pick.reason == Reason::kJoin;
+                          pick.reason == Reason::kJoin || pick.reason == Reason::kGarbage;
     return std::tuple(pick.reason != Reason::kExpired, can_wait, pick.level, pick.bytes,
                       of.first->schema().id, pick.generations.front());
   };
@@ -236,6 +237,7 @@ base::Deadline ShardEngine::StartCompactions() {
             [&urgency](const auto& a, const auto& b) { return urgency(a) < urgency(b); });
   for (auto& [table, pick] : due) {
     if (compactions_running_ >= options_.compactions_per_shard) break;
+    if (pick.reason == Reason::kGarbage && std::exchange(frees_garbage_, true)) continue;
     metrics_.compactions_running.Set(++compactions_running_);
     table->Claim(pick);
     scope_.Spawn(RunCompaction(table, std::move(pick)));
@@ -244,7 +246,9 @@ base::Deadline ShardEngine::StartCompactions() {
 }
 
 base::Task<void> ShardEngine::RunCompaction(TablePtr table, sstable::CompactionPick pick) {
+  const bool for_garbage = pick.reason == sstable::CompactionPick::Reason::kGarbage;
   (void)co_await table->Compact(std::move(pick));
+  if (for_garbage) frees_garbage_ = false;
   metrics_.compactions_running.Set(--compactions_running_);
   NoteFlushed();
 }

@@ -221,6 +221,8 @@ class ShardEngine final : public ReplaySink {
   // What is older is flushed, so that the next start is a short one.
   LogPosition flush_before_;
   uint32_t compactions_running_ = 0;
+  bool frees_garbage_ =
+      false;  // One such compaction runs at a time, so that the others never wait for them.
   std::atomic<uint64_t> live_bytes_ = 0;
 
   bool stopping_ = false;

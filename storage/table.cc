@@ -1,10 +1,12 @@
 #include "storage/table.h"
 
 #include <algorithm>
+#include <cmath>
 #include <utility>
 
 #include "base/status_macros.h"
 #include "base/strings.h"
+#include "sstable/compaction/garbage.h"
 
 namespace tholos::storage {
 
@@ -25,6 +27,7 @@ Table::~Table() = default;
 void Table::SetSchema(std::shared_ptr<const data::TableSchema> schema) {
   if (schema == schema_) return;
   schema_ = std::move(schema);
+  dropped_ = data::DroppedCells(*schema_);
   const data::TableOptions& options = schema_->options;
   strategy_ = sstable::ParseCompactionStrategy(options.compaction);
   compression_ = sstable::ParseCompression(options.compression);
@@ -106,8 +109,8 @@ absl::StatusOr<std::unique_ptr<data::PartitionSource>> Table::NewSource(
   }
   if (selection.key.has_value()) sstables_per_read_.Add(looked_at);
   // Memtables and SSTables are canonical: what one alone has is as a merge would give it.
-  if (sources.size() == 1) return std::move(sources.front());
-  return data::MergeSources(std::move(sources), selection.reversed);
+  if (sources.size() == 1) return dropped_cells().Filter(std::move(sources.front()));
+  return dropped_cells().Filter(data::MergeSources(std::move(sources), selection.reversed));
 }
 
 std::optional<LogPosition> Table::first_unflushed() const {
@@ -147,7 +150,9 @@ TableStats Table::Stats() const {
     stats.raw_data_bytes += held(statistics.raw_data_bytes);
     stats.partitions += held(statistics.partitions);
     stats.cells += held(statistics.cells);
-    stats.droppable_tombstones += held(statistics.drop_times.Before(GcBeforeSeconds()));
+    stats.droppable_tombstones += held(static_cast<uint64_t>(
+        std::llround(sstable::DeadShare(statistics, GcBeforeSeconds()) *
+                     static_cast<double>(std::max(statistics.cells, statistics.tombstones)))));
     stats.partition_bytes.Merge(statistics.partition_bytes);
     stats.partition_cells.Merge(statistics.partition_cells);
     stats.filter_bytes += part.table->filter_bytes();

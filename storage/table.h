@@ -40,6 +40,7 @@
 #include "base/log.h"
 #include "base/random.h"
 #include "base/seeded_bugs.h"
+#include "data/dropped_cells.h"
 #include "data/row_state.h"
 #include "data/schema/schema.h"
 #include "data/source.h"
@@ -96,6 +97,12 @@ class Table : public std::enable_shared_from_this<Table> {
   Table& operator=(const Table&) = delete;
 
   const data::TableSchema& schema() const { return *schema_; }
+  const data::DroppedCells& dropped_cells() const {
+    return dropped_.empty() || deps_.reconciled == nullptr ||
+                   deps_.reconciled->AllHideDroppedCells()
+               ? dropped_
+               : none_dropped_;
+  }
   void SetSchema(std::shared_ptr<const data::TableSchema> schema);
 
   // Every write holds a PurgeGuard::Writing from before the log to Apply.
@@ -154,6 +161,8 @@ class Table : public std::enable_shared_from_this<Table> {
   void AddRunningCompactions(std::vector<RunningCompaction>* out) const;
   // Compactions that are due and share no SSTable with each other or with one that runs.
   std::vector<sstable::CompactionPick> DueCompactions() const;
+  // Whether time alone can make a compaction due.
+  bool HasTombstonesOrTtls() const;
   // What compactions have yet to read, roughly.
   uint64_t CompactionBacklog() const;
   // A compaction failed: its inputs are left alone until then. Others are compacted meanwhile.
@@ -241,6 +250,11 @@ class Table : public std::enable_shared_from_this<Table> {
     LogPosition end;
   };
   using SSTablePtr = std::shared_ptr<sstable::SSTable>;
+  // What is known of an SSTable that a compaction of this process wrote.
+  struct Rewritten {
+    int64_t seconds = 0;  // It has no value that had expired by then.
+    int in_vain = 0;      // So many rewrites for garbage in a row have freed little.
+  };
   // The shard's part of an SSTable.
   struct Part {
     SSTablePtr table;
@@ -248,6 +262,7 @@ class Table : public std::enable_shared_from_this<Table> {
     bool whole = true;           // everything in the file is held
     uint64_t bytes = 0;          // of what is held, estimated
     uint64_t dropped_bytes = 0;  // of the shard's tokens, what is not
+    std::optional<Rewritten> rewritten = {};
     uint64_t generation() const { return live.generation; }
   };
   // Background work that is kept from beginning.
@@ -267,6 +282,7 @@ class Table : public std::enable_shared_from_this<Table> {
 
   // table_lookup.cc
   using FoundRow = absl::StatusOr<data::RowState>;
+  base::Task<FoundRow> FindStoredRow(const data::DecoratedKey& key, std::string_view clustering);
   base::Task<FoundRow> FindRowInSources(const data::DecoratedKey& key, std::string_view clustering);
   base::Task<FoundRow> CacheRow(base::Task<FoundRow> found, CachedRows::Ticket ticket,
                                 data::DecoratedKey key, std::string clustering);
@@ -300,7 +316,15 @@ class Table : public std::enable_shared_from_this<Table> {
   // table_compaction.cc
   sstable::PickerState PickerStateNow() const;
   sstable::CompactionCandidate CandidateOf(const Part& part) const;
+  void DescribeGarbage(const Part& part, const sstable::PickerState& state,
+                       sstable::CompactionCandidate* candidate) const;
+  void NoteRewritten(const sstable::CompactionPick& pick, const sstable::CompactionResult& result,
+                     Rewritten before);
+  bool MayHaveDroppedCells(const Part& part) const {
+    return dropped_cells().MayBeIn(part.table->metadata().file_id, part.live.written_as);
+  }
   int64_t TrustedSeconds() const;
+  int64_t ExpiredBeforeSeconds() const { return TrustedSeconds() - options_.clock_ahead_seconds; }
   int64_t GraceEndSeconds() const;
   int64_t GcBeforeSeconds() const;
   bool ExpiresWithoutRepair(const Part& part) const;
@@ -326,6 +350,8 @@ class Table : public std::enable_shared_from_this<Table> {
   const std::shared_ptr<TableFiles> files_;
   const sstable::TokenInterval slice_;
   std::shared_ptr<const data::TableSchema> schema_;
+  data::DroppedCells dropped_;
+  const data::DroppedCells none_dropped_;
   sstable::CompactionStrategy strategy_;
   sstable::CompressionOptions compression_;
 

@@ -10,6 +10,7 @@
 #include "base/status_macros.h"
 #include "base/strings.h"
 #include "data/schema/tombstone_gc.h"
+#include "sstable/compaction/garbage.h"
 #include "storage/table.h"
 
 namespace tholos::storage {
@@ -84,13 +85,70 @@ sstable::CompactionCandidate Table::CandidateOf(const Part& part) const {
   return candidate;
 }
 
+void Table::DescribeGarbage(const Part& part, const sstable::PickerState& state,
+                            sstable::CompactionCandidate* candidate) const {
+  const sstable::TableStatistics& statistics = part.table->metadata().statistics;
+  const int64_t now = state.expired_before_seconds;
+  const int64_t interval = strategy_.tombstone_interval_seconds;
+  candidate->rows = statistics.rows;
+  candidate->largest_partition = static_cast<double>(statistics.partition_bytes.max()) /
+                                 static_cast<double>(statistics.raw_data_bytes + 1);
+  candidate->has_dropped_columns = MayHaveDroppedCells(part);
+  // A file does not record when it was written. Its newest timestamp stands in for that.
+  const Rewritten written =
+      part.rewritten.value_or(Rewritten{statistics.max_timestamp / 1'000'000});
+  candidate->recently_written = std::abs(now - written.seconds) < interval << written.in_vain;
+  if (statistics.min_local_deletion_seconds >= now) return;
+
+  candidate->droppable = sstable::DeadShare(statistics, state.gc_before_seconds);
+  const uint64_t expiring = statistics.drop_times.total() -
+                            std::min(statistics.drop_times.total(), statistics.tombstones);
+  // Values that have expired count as tombstones too, and must not make windows merge.
+  if (expiring == 0 || strategy_.window_micros == 0) {
+    candidate->deletions =
+        std::min(statistics.tombstones, statistics.drop_times.Before(state.gc_before_seconds));
+    candidate->partitions_without_cells = statistics.partition_cells.zeros();
+  }
+  // A rewrite would leave tombstones, which wait for repair.
+  const bool goes_soon = statistics.tombstones == 0 &&
+                         (schema_->default_ttl_seconds > 0 || strategy_.window_micros > 0) &&
+                         statistics.max_local_deletion_seconds >= GraceEndSeconds() &&
+                         statistics.max_local_deletion_seconds < GraceEndSeconds() + interval;
+  const double dead = sstable::DeadShare(statistics, now);
+  const double emptied =
+      part.rewritten ? sstable::DeadShare(statistics, part.rewritten->seconds) : 0;
+  if (expiring > 0 && dead > emptied && !goes_soon)
+    candidate->expired_values = sstable::ValueShare(statistics) * (dead - emptied) / (1 - emptied);
+}
+
+// The estimates can be wrong for the same file again and again, so each rewrite in vain doubles the wait.
+void Table::NoteRewritten(const sstable::CompactionPick& pick,
+                          const sstable::CompactionResult& result, Rewritten before) {
+  constexpr int kInVainMax = 12;
+  const bool in_vain = pick.reason == sstable::CompactionPick::Reason::kGarbage &&
+                       result.output_bytes > pick.bytes - (pick.bytes / 10);
+  for (Part& part : parts_) {
+    if (std::ranges::count(result.outputs, part.generation(), &sstable::TableMetadata::generation) >
+        0)
+      part.rewritten = {before.seconds, in_vain ? std::min(before.in_vain + 1, kInVainMax) : 0};
+  }
+}
+
+bool Table::HasTombstonesOrTtls() const {
+  return std::ranges::any_of(parts_, [](const Part& part) {
+    return part.table->metadata().statistics.min_local_deletion_seconds != data::kNoExpiry;
+  });
+}
+
 sstable::PickerState Table::PickerStateNow() const {
   sstable::PickerState state{.slice = slice_,
                              .flush_bytes = flush_bytes_average_,
                              .now_micros = deps_.clock.WallMicros(),
                              .gc_before_seconds = GcBeforeSeconds(),
-                             .memtable_min_timestamp = MemtableMinTimestamp()};
-  for (const Part& part : parts_) state.tables.push_back(CandidateOf(part));
+                             .memtable_min_timestamp = MemtableMinTimestamp(),
+                             .expired_before_seconds = ExpiredBeforeSeconds()};
+  for (const Part& part : parts_)
+    DescribeGarbage(part, state, &state.tables.emplace_back(CandidateOf(part)));
   state.replacing = [this](const auto& newer, const auto& largest) {
     return rows_replaced_ * PartitionsReplaced(newer, largest);
   };
@@ -175,6 +233,8 @@ sstable::PurgeableBefore Table::PurgeableBeforeOutside(const std::vector<uint64_
   others.push_back({.min_timestamp = MemtableMinTimestamp()});
   for (const Part& part : parts_) {
     if (absl::c_linear_search(inputs, part.generation())) continue;
+    if (part.table->metadata().statistics.max_local_deletion_seconds < ExpiredBeforeSeconds())
+      continue;
     others.push_back(sstable::OverlapOf(part.table->metadata()));
   }
   return sstable::PurgeableBeforeFor(std::move(others));
@@ -212,7 +272,7 @@ Task<absl::Status> Table::CompactAll() {
     everything.generations.push_back(part.generation());
     everything.bytes += part.bytes;
     candidates.push_back(CandidateOf(part));
-    worthwhile |= !part.whole ||
+    worthwhile |= !part.whole || MayHaveDroppedCells(part) ||
                   part.table->metadata().statistics.min_local_deletion_seconds != data::kNoExpiry;
   }
   if (!worthwhile) co_return absl::OkStatus();
@@ -252,22 +312,15 @@ data::Timestamp Table::NewestOf(const std::vector<uint64_t>& generations) const 
   return newest;
 }
 
-// Nothing else is as old: not what was there when they were picked, nor what came since.
+// The picker has asked the same, but something may have been written since.
 bool Table::MayDrop(const std::vector<uint64_t>& generations) const {
-  const data::Timestamp written =
-      std::min(MemtableMinTimestamp(), purge_guard_.min_timestamp_under_way());
-  for (const Part& part : parts_) {
-    if (!absl::c_linear_search(generations, part.generation())) continue;
-    const data::Timestamp newest = part.table->metadata().statistics.max_timestamp;
-    const sstable::TokenInterval tokens = CandidateOf(part).tokens;
-    if (written <= newest) return false;
-    for (const Part& other : parts_) {
-      if (absl::c_linear_search(generations, other.generation())) continue;
-      const data::Timestamp oldest = other.table->metadata().statistics.min_timestamp;
-      if (oldest <= newest && CandidateOf(other).tokens.Overlaps(tokens)) return false;
-    }
-  }
-  return true;
+  sstable::PickerState state = PickerStateNow();
+  state.memtable_min_timestamp =
+      std::min(state.memtable_min_timestamp, purge_guard_.min_timestamp_under_way());
+  return std::ranges::all_of(state.tables, [&](const sstable::CompactionCandidate& table) {
+    return !absl::c_linear_search(generations, table.generation) ||
+           sstable::MayDropUnread(table, state);
+  });
 }
 
 Task<absl::Status> Table::DropExpired(std::vector<uint64_t> generations) {
@@ -298,13 +351,20 @@ sstable::CompactionOptions Table::OutputOptions() {
 sstable::CompactionOptions Table::CompactionOptionsFor(const std::vector<uint64_t>& inputs) {
   sstable::CompactionOptions options = OutputOptions();
   options.purgeable_before = PurgeableBeforeOutside(inputs);
+  const data::DroppedCells& dropped = dropped_cells();
   for (const Part& part : parts_) {
     if (!absl::c_linear_search(inputs, part.generation())) continue;
+    if (dropped.MayBeIn(part.table->metadata().file_id, part.live.written_as))
+      options.dropped = dropped;
     options.inputs.push_back({.generation = part.generation(),
                               .written_as = part.live.written_as,
                               .held = part.whole ? sstable::TokenIntervals() : part.live.held});
   }
-  options.now_seconds = TrustedSeconds() - options_.clock_ahead_seconds;
+  options.next_output = [next = std::move(options.next_output), dropped] {
+    const sstable::OutputId id = next();
+    return sstable::OutputId{id.generation, dropped.MarkFileId(id.file_id, id.generation)};
+  };
+  options.now_seconds = ExpiredBeforeSeconds();
   options.gc_before_seconds = GcBeforeSeconds();
   options.faults = options_.faults;
   options.stop = &cancel_compactions_;
@@ -327,6 +387,11 @@ Task<absl::StatusOr<bool>> Table::MergeOnce(const sstable::CompactionPick& pick,
   const auto throttled =
       ThrottledFileSystem(deps_.fs, deps_.throttle, deps_.clock, &merging->read_bytes);
   sstable::CompactionOptions options = CompactionOptionsFor(inputs);
+  Rewritten rewritten{.seconds = options.now_seconds};
+  for (const Part& part : parts_) {
+    if (part.rewritten && absl::c_linear_search(inputs, part.generation()))
+      rewritten.in_vain = std::max(rewritten.in_vain, part.rewritten->in_vain);
+  }
   if (!purge) options.purgeable_before = nullptr;
   if (pick.bytes / (pick.split_points.size() + 1) >= kDictionaryFromBytes) {
     options.dictionary_bytes = kDictionaryBytes;
@@ -368,6 +433,7 @@ Task<absl::StatusOr<bool>> Table::MergeOnce(const sstable::CompactionPick& pick,
   }
   THOLOS_CO_RETURN_IF_ERROR(co_await InstallOutputs(inputs, result->outputs));
   NoteReplaced(pick, *result);
+  NoteRewritten(pick, *result, rewritten);
   deps_.metrics.compactions.Add();
   deps_.metrics.compaction_read_bytes.Add(result->input_bytes);
   deps_.metrics.compaction_written_bytes.Add(result->output_bytes);

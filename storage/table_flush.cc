@@ -11,6 +11,27 @@ namespace tholos::storage {
 
 using base::Task;
 
+namespace {
+
+Task<absl::StatusOr<bool>> HasDroppedCells(std::shared_ptr<const Memtable> memtable,
+                                           const data::DroppedCells& dropped) {
+  constexpr uint64_t kItemsBetweenYields = 512;
+  const auto source = MemtableSource(std::move(memtable), data::Selection::Everything());
+  for (uint64_t items = 0;;) {
+    THOLOS_CO_ASSIGN_OR_RETURN(const bool more, co_await source->NextPartition());
+    if (!more) co_return false;
+    if (const auto& row = source->partition().static_row; row.has_value() && dropped.AreIn(*row))
+      co_return true;
+    for (data::Item item = data::Item::kRow; item != data::Item::kEnd;) {
+      THOLOS_CO_ASSIGN_OR_RETURN(item, co_await source->NextItem());
+      if (item == data::Item::kRow && dropped.AreIn(source->row())) co_return true;
+      if (++items % kItemsBetweenYields == 0) co_await base::Yield();
+    }
+  }
+}
+
+}  // namespace
+
 void Table::Freeze(LogPosition end) {
   if (active_->empty()) return;
   frozen_.push_back({std::exchange(active_, std::make_shared<Memtable>()), end});
@@ -34,6 +55,12 @@ Task<absl::Status> Table::FlushOldest() {
   options.directory = files_->directory();
   options.generation = files_->NextGeneration();
   options.file_id = deps_.random.Next();
+  // A file without the mark is rewritten at once.
+  if (const data::DroppedCells dropped = dropped_; !dropped.empty()) {
+    THOLOS_CO_ASSIGN_OR_RETURN(const bool has_any,
+                               co_await HasDroppedCells(frozen.memtable, dropped));
+    if (!has_any) options.file_id = dropped.MarkFileId(options.file_id, options.generation);
+  }
   options.table = schema_->id;
   options.block_bytes = compression_.block_bytes;
   // Memory is waiting: the slow algorithm is for what a compaction has sorted out.

@@ -41,6 +41,17 @@ Task<Answer> FindInRest(Waiting rest) {
   co_return std::move(rest.state);
 }
 
+Answer WithoutDropped(const data::DroppedCells& dropped, Answer found) {
+  if (!found.ok()) return found;
+  dropped.RemoveFrom(&found->static_row);
+  dropped.RemoveFrom(&found->row);
+  return found;
+}
+
+Task<Answer> AwaitWithoutDropped(const data::DroppedCells& dropped, Task<Answer> task) {
+  co_return WithoutDropped(dropped, co_await std::move(task));
+}
+
 }  // namespace
 
 std::optional<std::string_view> Table::RowOf(const data::ReadCommand& command) const {
@@ -56,6 +67,14 @@ std::optional<std::string_view> Table::RowOf(const data::ReadCommand& command) c
 }
 
 Task<Answer> Table::FindRow(const data::DecoratedKey& key, std::string_view clustering) {
+  Task<Answer> task = FindStoredRow(key, clustering);
+  if (dropped_cells().empty()) return task;
+  if (auto found = task.TakeReady())
+    return Task<Answer>::Ready(WithoutDropped(dropped_cells(), *std::move(found)));
+  return AwaitWithoutDropped(dropped_cells(), std::move(task));
+}
+
+Task<Answer> Table::FindStoredRow(const data::DecoratedKey& key, std::string_view clustering) {
   if (!damage_.ok()) return Task<Answer>::Ready(damage_);
   if (cached_rows_ == nullptr) return FindRowInSources(key, clustering);
   if (auto cached = cached_rows_->Find(key, clustering, PurgedBefore())) {

@@ -61,8 +61,9 @@ Figures FiguresOf(const pb::TableStats& table, bool human_readable) {
   const std::string compression = absl::StrFormat(
       "%.5f",
       table.raw_data_bytes() == 0 ? -1 : Ratio(table.sstable_bytes(), table.raw_data_bytes()));
-  const std::string droppable =
-      absl::StrFormat("%.5f", Ratio(table.droppable_tombstones(), table.cells()));
+  const std::string droppable = absl::StrFormat(
+      "%.5f",
+      Ratio(table.droppable_tombstones(), std::max(table.cells(), table.droppable_tombstones())));
   const std::string read_share =
       absl::StrFormat("%.5f", Ratio(table.reads().count(), table.writes().count()));
   return {

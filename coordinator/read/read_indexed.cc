@@ -167,7 +167,7 @@ class IndexedRead {
     RequestOptions options = options_;
     if (shard_.options.faults.Has("indexed_read_by_one"))
       options.consistency = ConsistencyLevel::kOne;
-    options.ahead = count > 1;
+    options.ahead = true;
     const int shards = shards_.executor.shard_count();
     std::vector<std::vector<size_t>> chosen(static_cast<size_t>(shards));
     for (size_t i = first; i < first + count; ++i) {
@@ -180,7 +180,8 @@ class IndexedRead {
       std::vector<data::ReadCommand> commands;
       for (const size_t i : chosen[shard]) {
         data::ReadCommand command = CommandFor(parts[i]);
-        if (count > 1) command.bytes_limit = command.bytes_max = command_.bytes_limit / count;
+        command.bytes_limit = command.bytes_max =
+            std::min<uint64_t>(command_.bytes_limit / count, kRangeReadCost);
         commands.push_back(std::move(command));
       }
       const int there = static_cast<int>(shard);

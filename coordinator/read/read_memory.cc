@@ -38,8 +38,10 @@ base::Task<absl::StatusOr<ReadMemory::Room>> ReadMemory::Wait(int64_t bytes,
   if (waiting_.size() >= kWaitingMax) {
     co_return base::Overloaded("too many reads wait for memory on this node");
   }
-  Waiter waiter{bytes, {}};
-  waiting_.push_back(&waiter);
+  Waiter waiter{bytes, deadline, {}};
+  const auto is_earlier = [deadline](const Waiter* other) { return other->deadline < deadline; };
+  waiting_.insert(std::ranges::partition_point(waiting_, is_earlier), &waiter);
+  Grant();
   co_await waiter.granted.WaitUntil(deadline);
   if (waiter.has) co_return Room(this, bytes);
   waiting_.erase(std::find(waiting_.begin(), waiting_.end(), &waiter));

@@ -97,7 +97,8 @@ class ReadMemory {
   // In any case.
   Room Take(int64_t bytes);
   // In turn; more than all there is, once everything else is free. kOverloaded: not by the deadline,
-  // or too many wait.
+  // or too many wait. The earliest deadline goes first, and of equal ones the last to come. A statement that needs a
+  // further read thus keeps its turn. Otherwise every waiting statement would hold half a page.
   base::Task<absl::StatusOr<Room>> Wait(int64_t bytes, base::Deadline deadline);
 
   int64_t held() const { return held_; }
@@ -106,6 +107,7 @@ class ReadMemory {
  private:
   struct Waiter {
     int64_t bytes;
+    base::Deadline deadline;
     base::Event granted;
     bool has = false;
   };

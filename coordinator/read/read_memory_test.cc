@@ -42,12 +42,12 @@ class ReadMemoryTest : public testing::Test {
   ReadMemory memory_{100, held_, held_max_};
 };
 
-TEST_F(ReadMemoryTest, TurnsComeInOrderAndWhoIsLateIsRefused) {
+TEST_F(ReadMemoryTest, TurnsComeByDeadlineAndWhoIsLateIsRefused) {
   ReadMemory::Room first;
   On([&] { first = memory_.TryTake(60); });
   EXPECT_TRUE(first);
-  const Waited large = Wait(80, absl::Seconds(10));
   const Waited late = Wait(90, absl::Seconds(2));
+  const Waited large = Wait(80, absl::Seconds(1));
   const Waited small = Wait(10, absl::Seconds(10));
   EXPECT_FALSE(large->has_value());
   On([&] { EXPECT_FALSE(memory_.TryTake(10)) << "others wait"; });

@@ -21,6 +21,10 @@ base::Task<std::optional<absl::StatusOr<ReadPage>>> ReadSharing::Turn::Wait(
     ++shared->followers;
     if (!co_await shared->done.WaitUntil(deadline))
       co_return absl::StatusOr<ReadPage>(absl::DeadlineExceededError("waited for an equal read"));
+    // A copy is charged to nobody, so each follower reads a large page with room of its own.
+    constexpr uint64_t kSharedBytesMax = 64 << 10;
+    if (shared->page->ok() && (*shared->page)->answer_bytes > kSharedBytesMax)
+      co_return std::nullopt;
     if (!absl::IsDeadlineExceeded(shared->page->status())) co_return *shared->page;
   }
   const std::shared_ptr<SharedRead> own = led_;

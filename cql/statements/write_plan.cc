@@ -340,6 +340,16 @@ base::Task<absl::StatusOr<WritePlan::Before>> WritePlan::Read(const Targets& tar
     co_return base::InvalidRequest(
         "Write operation require a read but consistency ANY is not supported on reads");
   }
+  // The rows outlive the memory that their pages were charged, so only the columns that are needed stay.
+  const auto needed_of = [this](const data::Row& row) {
+    data::Row kept;
+    for (const data::Cell& cell : row.cells)
+      if (std::ranges::any_of(operations(), [&cell](const ColumnOperation& each) {
+            return each.needs_read() && each.column == cell.column;
+          }))
+        kept.cells.push_back(cell);
+    return kept;
+  };
   Before before;
   for (const data::DecoratedKey& key : targets.partitions) {
     data::ReadCommand command;
@@ -356,11 +366,10 @@ base::Task<absl::StatusOr<WritePlan::Before>> WritePlan::Read(const Targets& tar
           co_await request.services->coordinator.Read(command, request.routing));
       for (data::Partition& partition : page.partitions) {
         if (partition.static_row) {
-          before.insert_or_assign({key, std::nullopt}, *std::move(partition.static_row));
+          before.insert_or_assign({key, std::nullopt}, needed_of(*partition.static_row));
         }
-        for (data::Row& row : partition.rows) {
-          std::string clustering = row.clustering;
-          before.insert_or_assign({key, std::move(clustering)}, std::move(row));
+        for (const data::Row& row : partition.rows) {
+          before.insert_or_assign({key, row.clustering}, needed_of(row));
         }
       }
       more = page.next.has_value() && !targets.rows.empty();

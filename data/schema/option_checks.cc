@@ -53,9 +53,9 @@ constexpr SubOption kAllStrategies[] = {
     {"log_all", SubOption::kBoolean, 0, "false"},
     {"only_purge_repaired_tombstones", SubOption::kBoolean, 0, "false"},
     {"provide_overlapping_tombstones", SubOption::kText, 0, "NONE"},
-    {"tombstone_compaction_interval", SubOption::kInteger, 1, "86400"},
-    {"tombstone_threshold", SubOption::kFloat, 0, "0.2"},
-    {"unchecked_tombstone_compaction", SubOption::kBoolean, 0, "false"}};
+    {"tombstone_compaction_interval", SubOption::kInteger, 1},
+    {"tombstone_threshold", SubOption::kFloat},
+    {"unchecked_tombstone_compaction", SubOption::kBoolean}};
 constexpr SubOption kSizeTiered[] = {{"bucket_high", SubOption::kFloat, 0, "1.5"},
                                      {"bucket_low", SubOption::kFloat, 0, "0.5"},
                                      {"max_threshold", SubOption::kInteger, 2},

@@ -94,9 +94,9 @@ TEST(TableOptions, WhatDoesNothingIsNamed) {
   EXPECT_THAT(idle("read_repair_chance", "0.1"), ElementsAre("read_repair_chance"));
   EXPECT_THAT(idle("compaction", OptionMap{{"class", "LeveledCompactionStrategy"},
                                            {"min_threshold", "4"},
-                                           {"tombstone_threshold", "0.2"},
-                                           {"unchecked_tombstone_compaction", "TRUE"}}),
-              ElementsAre("compaction.unchecked_tombstone_compaction"));
+                                           {"tombstone_threshold", "0.5"},
+                                           {"log_all", "TRUE"}}),
+              ElementsAre("compaction.log_all"));
 }
 
 TEST(TableOptions, WhatIsRefused) {

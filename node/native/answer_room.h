@@ -61,6 +61,11 @@ class ShardBytes {
   // What an expected answer is charged with while it is made: it lies in the message from a
   // replica, in its decoded form and in the result at once.
   int64_t ChargeOf(int64_t expected) const { return std::min(expected * kCopies, large_max_ / 2); }
+  // What a request counts as. The largest frame can exceed the share of a small node. It counts as so much that it fits,
+  // and a second one does not.
+  int64_t ChargeOfRequest(size_t bytes) const {
+    return std::min(static_cast<int64_t>(bytes), large_max_ / 3 * 2);
+  }
 
  private:
   static constexpr int64_t kCopies = 3;

@@ -98,8 +98,11 @@ void Connection::OnFdReady(base::FdReadiness ready) {
 }
 
 bool Connection::ReadingPaused() const {
-  return draining_ || bytes_in_work_ > server_.options().connection_bytes_max || OutputIsFull() ||
-         !waiting_.empty();
+  // The rest of a large frame waits in the socket until this connection's earlier requests have made room.
+  const bool awaits_room =
+      counted_frame_ > kSmallBytes && in_flight_ > 0 && server_.budget().crowded();
+  return awaits_room || draining_ || bytes_in_work_ > server_.options().connection_bytes_max ||
+         OutputIsFull() || !waiting_.empty();
 }
 
 void Connection::Read() {

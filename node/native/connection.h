@@ -198,6 +198,7 @@ class Connection final : public base::FdHandler {
   int64_t typical_bytes_ = 0;  // of a request, lately
   int64_t expected_ = 0;       // of the answers of what runs
   int64_t counted_ = 0;        // by CountBytes
+  int64_t counted_frame_ = 0;  // the part of it that is for an unfinished frame
   std::deque<Waiting*> waiting_;
   bool waits_for_shard_ = false;  // the shard will call OnRoom
   bool waits_for_slot_ = false;   // and OnSlot

@@ -91,7 +91,10 @@ bool Connection::Admit(const FrameHeader& header, size_t bytes, Ticket* ticket) 
   ticket->stream = header.stream;
   ticket->version = header.version;
   ticket->tracing = (header.flags & cql::protocol::kFlagTracing) != 0;
-  ticket->bytes = static_cast<int64_t>(bytes) + kRequestOverhead;
+  ticket->bytes = server_.budget().ChargeOfRequest(bytes) + kRequestOverhead;
+  // The request takes the place of its frame.
+  counted_ -= counted_frame_;
+  server_.budget().Give(std::exchange(counted_frame_, 0));
   // Time waited for room for the answer counts.
   ticket->deadline = last_read_ + server_options_.request_timeout;
   ticket->expected = AnswerSizes::kUnknownWrite;

@@ -33,7 +33,9 @@ bool Connection::TakeRoom(Ticket* ticket) {
   // Asked for again when one of this connection's requests ends.
   if (!fits_here) return false;
   ShardBytes& budget = server_.budget();
-  const int64_t charge = std::max<int64_t>(budget.ChargeOf(ticket->expected), 1);
+  // A large request could otherwise wait for the room that it holds itself.
+  const int64_t held = ticket->bytes > kSmallBytes ? ticket->bytes : 0;
+  const int64_t charge = std::max<int64_t>(budget.ChargeOf(ticket->expected) - held, 1);
   const bool small = charge <= kSmallBytes && !write_blocked_;
   if (!budget.Fits(charge, small ? ShardBytes::Part::kAll : ShardBytes::Part::kShared)) {
     if (!waits_for_shard_) server_.WaitForRoom(id_);
@@ -90,9 +92,11 @@ bool Connection::HasRoom(const Ticket& ticket, int64_t bytes) const {
 }
 
 void Connection::CountBytes() {
-  const int64_t now = closed() ? 0
-                               : static_cast<int64_t>(ahead_bytes_ + frames_.size() + wire_.size() +
-                                                      stream_.unfinished_bytes());
+  counted_frame_ = closed() ? 0 : server_.budget().ChargeOfRequest(stream_.unfinished_bytes());
+  const int64_t now =
+      closed()
+          ? 0
+          : static_cast<int64_t>(ahead_bytes_ + frames_.size() + wire_.size()) + counted_frame_;
   const int64_t more = now - counted_;
   if (more == 0) return;
   counted_ = now;

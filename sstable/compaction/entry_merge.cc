@@ -279,7 +279,7 @@ absl::Status EntryMerge::WriteRow(SSTableWriter& writer) {
 // Nothing in effect shadows anything in it, and nothing in it expires or is purged.
 bool EntryMerge::IsToBeCopied(const data::RowView& row) const {
   const data::Deletion& covering = in_effect_.live() ? partition_deletion_ : in_effect_;
-  if (covering.Covers(row.min_timestamp)) return false;
+  if (covering.Covers(row.min_timestamp) || !options_.dropped.empty()) return false;
   return row.timeless || (row.min_local_seconds > options_.now_seconds &&
                           row.min_local_seconds >= options_.gc_before_seconds);
 }
@@ -329,6 +329,7 @@ data::Timestamp EntryMerge::PurgeableBeforeHere() {
 
 // Expires and purges; false if nothing is left.
 bool EntryMerge::Keep(data::Row* row) {
+  options_.dropped.RemoveFrom(row);
   data::ExpireRow(row, options_.now_seconds);
   if (options_.faults.Has("expired_purged_at_once")) PurgeExpired(options_.now_seconds, row);
   const data::Timestamp before = PurgeableBeforeHere();

@@ -6,6 +6,7 @@
 #include <map>
 
 #include "base/strings.h"
+#include "sstable/compaction/garbage.h"
 
 namespace tholos::sstable {
 namespace {
@@ -40,38 +41,6 @@ CompactionPick MakePick(CompactionPick::Reason reason, int level, const Candidat
   }
   std::sort(pick.generations.begin(), pick.generations.end());
   return pick;
-}
-
-// The smallest timestamp among what overlaps `table` and is not itself in `expired`.
-data::Timestamp OldestBeside(const CompactionCandidate& table, const PickerState& state,
-                             const std::vector<bool>& expired) {
-  data::Timestamp oldest = state.memtable_min_timestamp;
-  for (size_t i = 0; i < state.tables.size(); ++i) {
-    const CompactionCandidate& other = state.tables[i];
-    if (expired[i] || other.generation == table.generation) continue;
-    if (other.tokens.Overlaps(table.tokens)) oldest = std::min(oldest, other.min_timestamp);
-  }
-  return oldest;
-}
-
-// What shadows nothing that stays. Whether a table may go depends on the others that go with it, so
-// candidates are struck off until none has to be.
-std::vector<bool> FindExpired(const PickerState& state) {
-  std::vector<bool> expired(state.tables.size());
-  for (size_t i = 0; i < state.tables.size(); ++i) {
-    const CompactionCandidate& table = state.tables[i];
-    expired[i] = !table.busy && table.max_local_deletion_seconds < state.gc_before_seconds;
-  }
-  for (bool changed = true; changed;) {
-    changed = false;
-    for (size_t i = 0; i < state.tables.size(); ++i) {
-      if (!expired[i]) continue;
-      if (state.tables[i].max_timestamp < OldestBeside(state.tables[i], state, expired)) continue;
-      expired[i] = false;
-      changed = true;
-    }
-  }
-  return expired;
 }
 
 // Tables that are connected by overlap; ascending by first token.
@@ -151,12 +120,10 @@ class Picker {
       : state_(state), strategy_(strategy) {}
 
   std::vector<CompactionPick> Pick() {
-    const std::vector<bool> expired = FindExpired(state_);
     Candidates dropped;
     Candidates rest;
-    for (size_t i = 0; i < state_.tables.size(); ++i) {
-      (expired[i] ? dropped : rest).push_back(state_.tables[i]);
-    }
+    for (const CompactionCandidate& table : state_.tables)
+      (!table.busy && MayDropUnread(table, state_) ? dropped : rest).push_back(table);
     if (!dropped.empty()) picks_.push_back(MakePick(CompactionPick::Reason::kExpired, 0, dropped));
     if (strategy_.window_micros > 0) {
       PickWindows(rest);
@@ -166,6 +133,7 @@ class Picker {
     }
     PickParts(rest);
     if (strategy_.by_density && strategy_.window_micros == 0) PickJoins(rest);
+    PickGarbage();
     return std::move(picks_);
   }
 
@@ -339,6 +307,18 @@ class Picker {
     }
   }
 
+  void PickGarbage() {
+    const auto is_taken = [this](const CompactionCandidate& table) {
+      return table.busy || IsPicked(table.generation);
+    };
+    for (const CompactionCandidate& table : state_.tables) {
+      const Candidates inputs = InputsToFreeGarbageOf(table, state_, strategy_);
+      // A shard runs one of these at a time.
+      if (!inputs.empty() && std::ranges::none_of(inputs, is_taken))
+        return AddPick(CompactionPick::Reason::kGarbage, 0, inputs);
+    }
+  }
+
   void PickJoins(const Candidates& tables) {
     std::vector<uint64_t> picked;
     for (const CompactionPick& pick : picks_) {
@@ -458,7 +438,12 @@ std::vector<CompactionPick> PickCompactions(const PickerState& state,
 
 uint64_t CompactionBacklog(const PickerState& state, const CompactionStrategy& strategy) {
   PickerState future = state;
-  for (CompactionCandidate& table : future.tables) table.busy = false;
+  for (CompactionCandidate& table : future.tables) {
+    table.busy = false;
+    // Garbage can wait, so it must not slow writes down.
+    table.recently_written = true;
+    table.has_dropped_columns = false;
+  }
   uint64_t backlog = 0;
   uint64_t next_generation = std::numeric_limits<uint64_t>::max();
   // Each round replaces at least two tables by one.
@@ -520,6 +505,9 @@ std::string CompactionPick::ToString() const {
       break;
     case Reason::kJoin:
       out = "join:";
+      break;
+    case Reason::kGarbage:
+      out = "garbage:";
       break;
   }
   for (const uint64_t generation : generations) base::StrAppend(&out, " ", generation);

@@ -65,6 +65,16 @@ struct CompactionCandidate {
   uint64_t dropped_bytes = 0;
   bool spans_shards = false;  // a compaction would split it
   bool busy = false;          // a compaction has it
+  // What a rewrite could free (garbage.h), as shares of the bytes: all that is past its grace period, and the values
+  // that have expired.
+  double droppable = 0;
+  double expired_values = 0;
+  uint64_t rows = 0;
+  uint64_t deletions = 0;  // past their grace period
+  uint64_t partitions_without_cells = 0;
+  double largest_partition = 0;   // as a share of the bytes
+  bool recently_written = false;  // within the strategy's tombstone_interval_seconds
+  bool has_dropped_columns = false;
 };
 
 struct PickerState {
@@ -81,6 +91,8 @@ struct PickerState {
   // This is the smallest timestamp in memtables: nothing in an SSTable may be dropped that could
   // shadow what they have.
   data::Timestamp memtable_min_timestamp = std::numeric_limits<data::Timestamp>::max();
+  // What expires before this second has expired on all clocks.
+  int64_t expired_before_seconds = std::numeric_limits<int64_t>::min();
 };
 
 struct CompactionPick {
@@ -92,6 +104,7 @@ struct CompactionPick {
     kSplit,    // spans shards
     kDropped,  // much of it is not held any more
     kJoin,     // many small ones side by side
+    kGarbage,  // much of it has expired or is deleted, or it has dropped columns
   };
   Reason reason = Reason::kLevel;
   int level = 0;

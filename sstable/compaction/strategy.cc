@@ -131,6 +131,12 @@ CompactionStrategy ParseCompactionStrategy(const std::map<std::string, std::stri
   CompactionStrategy out;
   const OptionReader in(options);
   out.enabled = !absl::EqualsIgnoreCase(in.Text("enabled", "true"), "false");
+  if (double share = 0; absl::SimpleAtod(in.Text("tombstone_threshold", ""), &share))
+    out.tombstone_threshold = share;
+  in.TakeInteger("tombstone_compaction_interval", 1, std::numeric_limits<int32_t>::max(),
+                 &out.tombstone_interval_seconds);
+  out.tombstones_unchecked =
+      absl::EqualsIgnoreCase(in.Text("unchecked_tombstone_compaction", ""), "true");
   const std::string name = in.Text("class", "");
   if (name.ends_with("SizeTieredCompactionStrategy")) {
     TakeThresholds(in, &out);

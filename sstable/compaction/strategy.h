@@ -61,6 +61,11 @@ struct CompactionStrategy {
   double space_amplification_max = 0;
   // Time windows in the unit of write times, microseconds as a rule; 0: none.
   int64_t window_micros = 0;
+  // An SSTable is rewritten when that frees this share of it, but not while it is younger than the interval (garbage.h).
+  double tombstone_threshold = 0.2;
+  int64_t tombstone_interval_seconds = 86400;
+  // It is rewritten even if other SSTables seem to prevent the purge.
+  bool tombstones_unchecked = false;
 
   // "class=Unified scaling=T4,L10 target=1073741824 ..."
   std::string ToString() const;

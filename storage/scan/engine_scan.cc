@@ -19,14 +19,16 @@ absl::Status Table::AddScanCursors(const data::TokenRange& range,
   const sstable::TokenInterval wanted = sstable::IntervalOf(range);
   if (!active_->empty()) cursors->emplace_back(active_, wanted);
   for (const Frozen& frozen : frozen_) cursors->emplace_back(frozen.memtable, wanted);
+  for (ScanCursor& cursor : *cursors) cursor.may_have_dropped_cells = !dropped_cells().empty();
   for (const Part& part : parts_) {
     if (!part.table->MayContain(data::Selection{.range = range})) continue;
     if (part.whole) {
-      cursors->emplace_back(part.table, wanted);
+      cursors->emplace_back(part.table, wanted).may_have_dropped_cells = MayHaveDroppedCells(part);
       continue;
     }
     for (const auto& interval : sstable::Intersection(part.live.held, wanted))
-      cursors->emplace_back(part.table, interval);
+      cursors->emplace_back(part.table, interval).may_have_dropped_cells =
+          MayHaveDroppedCells(part);
   }
   return absl::OkStatus();
 }
@@ -41,6 +43,7 @@ base::Task<absl::Status> ShardEngine::Scan(ScanStep* step) {
   metrics_.reads.Add();
   const CompactionThrottle::Reading reading(*throttle_);
   std::deque<ScanCursor> cursors;
+  step->set_dropped(table->dropped_cells());
   absl::Status status = table->AddScanCursors(step->command().range, &cursors);
   if (status.ok()) status = co_await step->Run(&cursors);
   NoteCorruptRead(*table, status);

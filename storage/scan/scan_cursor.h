@@ -45,6 +45,9 @@ class ScanCursor {
   // Adds file and block to an error about the present entry.
   absl::Status Locate(const absl::Status& error) const;
 
+  // Its rows must be decoded.
+  bool may_have_dropped_cells = false;
+
  private:
   bool NextInMemtable();
   void FillBatch();

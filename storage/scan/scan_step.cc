@@ -119,7 +119,9 @@ void ScanStep::TakePlainRows() {
     if (inputs_.size() > 1 && inputs_[1].rank == inputs_[0].rank && inputs_[1].cursor->key() == key)
       return;
     const std::string_view clustering = key.substr(prefix_.size());
-    if (!aggregator_.TryAddEncoded(clustering, first.value(), covering_)) return;
+    if (first.may_have_dropped_cells ||
+        !aggregator_.TryAddEncoded(clustering, first.value(), covering_))
+      return;
     Count('r', clustering, first.value());
     turn_bytes_ += key.size() + first.value().size();
     unplaced_ = 1;
@@ -249,6 +251,7 @@ void ScanStep::UpdateCovering(std::string_view clustering) {
 }
 
 void ScanStep::Expire(data::Row* row) {
+  dropped_.RemoveFrom(row);
   data::ExpireRow(row, command_.now_seconds);
   result_.tombstones += (row->deletion.live() ? 0 : 1) + row->complex_deletions.size();
   for (const data::Cell& cell : row->cells) result_.tombstones += cell.tombstone ? 1 : 0;

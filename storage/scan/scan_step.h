@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "base/clock.h"
+#include "data/dropped_cells.h"
 #include "data/scan/aggregator.h"
 #include "storage/scan/scan_cursor.h"
 
@@ -25,6 +26,7 @@ class ScanStep {
 
   const data::ScanCommand& command() const { return command_; }
   base::Deadline deadline() const { return deadline_; }
+  void set_dropped(data::DroppedCells dropped) { dropped_ = std::move(dropped); }
   // Scans one shard's data, and yields to the shard's other work in between.
   base::Task<absl::Status> Run(std::deque<ScanCursor>* cursors);
   // A limit was reached.
@@ -63,6 +65,7 @@ class ScanStep {
   const base::Clock& clock_;
   const base::Deadline deadline_;
   data::ScanAggregator aggregator_;
+  data::DroppedCells dropped_;
   data::ScanResult result_;
   uint64_t entries_ = 0;  // Entries and bytes of the merged data, which limit the step.
   uint64_t bytes_ = 0;
