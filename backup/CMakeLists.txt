@@ -1,10 +1,13 @@
 tholos_module(backup
   SOURCES
     bulk_load.cc
+    choice.cc
+    clock_guard.cc
     context.cc
     coverage.cc
     create.cc
     directory_store.cc
+    location.cc
     log_index.cc
     log_replay.cc
     log_shipper.cc
@@ -13,17 +16,20 @@ tholos_module(backup
     peers.cc
     pieces.cc
     prune.cc
+    reach.cc
     repository.cc
     restore.cc
     restore_schema.cc
+    retention.cc
     scheduler.cc
     service.cc
     snapshots.cc
     sources_backup.cc
     sources_local.cc
     store.cc
+    window.cc
     worker.cc
-  SEEDED bulk_load.cc create.cc log_replay.cc
+  SEEDED bulk_load.cc create.cc log_replay.cc retention.cc scheduler.cc sources_backup.cc
   DEPS base data sstable ring rpc storage gossip replica coordinator cluster
   TESTS
     plans_test.cc
@@ -31,7 +37,7 @@ tholos_module(backup
   TEST_DEPS base_sim)
 
 # The stores of real programs. The node itself, which the embedded database has too, does not need libcurl.
-add_library(tholos_backup_s3 STATIC s3/client.cc s3/real_stores.cc s3/s3_store.cc)
-target_link_libraries(tholos_backup_s3 PUBLIC tholos_backup PRIVATE PkgConfig::curl PkgConfig::pugixml PkgConfig::crypto)
+add_library(tholos_backup_s3 STATIC s3/client.cc s3/credentials.cc s3/http.cc s3/real_stores.cc s3/s3_store.cc)
+target_link_libraries(tholos_backup_s3 PUBLIC tholos_backup PRIVATE PkgConfig::curl PkgConfig::pugixml PkgConfig::crypto yaml-cpp)
 
 tholos_fuzzer(backup_files_fuzz SOURCES files_fuzz.cc LIBS tholos_backup)

@@ -4,6 +4,7 @@
 #include <cmath>
 #include <utility>
 
+#include "backup/objects.h"
 #include "backup/text.h"
 #include "base/status_macros.h"
 
@@ -49,7 +50,8 @@ class Loader {
       const absl::Status status = co_await RunRound();
       co_await Save();
       if (status.ok()) co_return status;
-      if (!SkipDamaged(status)) THOLOS_CO_RETURN_IF_ERROR(co_await patience_.After(status));
+      if (!co_await SkipDamaged(status))
+        THOLOS_CO_RETURN_IF_ERROR(co_await patience_.After(status));
     }
   }
 
@@ -63,22 +65,82 @@ class Loader {
     const auto turn = saving_.TryAcquire(1);
     if (!load_.resumable || !turn) co_return;
     save_at_ = context_.clock.Now() + kSaveInterval;
-    (co_await context_.fs.MakeDirectories(ProgressDirectory(context_))).IgnoreError();
-    (co_await base::WriteFileAtomically(context_.fs, ProgressPath(), EncodeFile(progress_)))
-        .IgnoreError();
+    context_.WarnIfFailed("save the progress of a restore",
+                          co_await context_.fs.MakeDirectories(ProgressDirectory(context_)));
+    context_.WarnIfFailed(
+        "save the progress of a restore",
+        co_await base::WriteFileAtomically(context_.fs, ProgressPath(), EncodeFile(progress_)));
   }
 
-  bool SkipDamaged(const absl::Status& error) {
-    if (!load_.skip_damaged || (!absl::IsDataLoss(error) && !absl::IsNotFound(error))) return false;
+  Task<bool> SkipDamaged(absl::Status error) {
+    if (!IsDamage(error)) co_return false;
     const std::string message = MessageOf(error);
     // The replicas' files have the same keys.
     const auto is_named = [&](const SourceFile& file) {
       const std::string place = file.node.IsNil() ? "/" : context_.AddressOf(file.node) + ":";
       return message.find(place + file.key) != std::string::npos;
     };
-    if (std::erase_if(load_.files, is_named) == 0) return false;
-    job_.Say("warning: a file is left out: " + message);
-    return true;
+    const size_t known = damaged_.size();
+    std::ranges::copy_if(intact_, std::back_inserter(damaged_), is_named);
+    if (damaged_.size() == known) co_return false;
+    std::erase_if(intact_, is_named);
+    if (co_await LeaveOutDamagedReplicas()) {
+      job_.Say(
+          "warning: a file is left out. Other replicas have its QUORUM writes, but may lack those "
+          "at ONE: " +
+          message);
+      co_return true;
+    }
+    if (!load_.skip_damaged) co_return false;
+    job_.SayLeftOut("a file is left out, so rows may be missing and deleted ones may be back: " +
+                    message);
+    // A job that continued from here would not know of the loss.
+    load_.resumable = false;
+    co_return true;
+  }
+
+  // A damaged file may have had the tombstones for its replica's other files, so the old ones go too where the other replicas
+  // suffice. Returns whether they do everywhere.
+  Task<bool> LeaveOutDamagedReplicas() {
+    load_.files = intact_;
+    Redundancy left = load_.redundancy;
+    if (left.ring == nullptr) co_return false;
+    std::map<ring::NodeId, TokenSet> lost;
+    for (const SourceFile& file : damaged_)
+      lost[file.replica] = replica::Union(lost[file.replica], file.tokens);
+    if (lost.contains({})) co_return false;
+    for (const auto& [node, tokens] : lost)
+      left.copies[node] = replica::Minus(left.copies[node], tokens);
+    const TokenSet uncovered = UncoveredTokens(*left.ring, left.keyspace, left.copies);
+    for (SourceFile& file : load_.files) {
+      const TokenSet in_doubt =
+          replica::Common(file.tokens, replica::Minus(lost[file.replica], uncovered));
+      if (in_doubt.empty() ||
+          !co_await base::RunOn(context_.executor.background(), MayHaveDeletedRows(file)))
+        continue;
+      file.tokens = replica::Minus(file.tokens, in_doubt);
+      job_.Say(
+          "warning: the old files of a replica with a damaged file are left out too, because they "
+          "may have deleted rows");
+    }
+    co_return uncovered.empty();
+  }
+
+  // Whether it has values so old that the other replicas may have purged their tombstones. An error counts as yes.
+  Task<bool> MayHaveDeletedRows(SourceFile source) {
+    std::unique_ptr<Store> store;
+    if (source.node.IsNil())
+      store = context_.OpenStore(load_.location, job_.stop).value_or(nullptr);
+    const auto get = [&](uint64_t offset, uint64_t length) {
+      return store->Get(source.key, offset, length);
+    };
+    absl::StatusOr<std::unique_ptr<base::File>> file =
+        MakeReadOnlyFile(source.key, source.bytes, get);
+    if (store == nullptr) file = co_await peers_.Open(source);
+    if (!file.ok()) co_return true;
+    const auto oldest = co_await OldestTimestampOf(*std::move(file));
+    co_return !oldest.ok() ||
+        *oldest <= load_.redundancy.taken_micros - (load_.redundancy.grace_seconds * 1'000'000);
   }
 
   // Loads all that is left by the present ring.
@@ -155,6 +217,8 @@ class Loader {
   Peers& peers_;
   Job& job_;
   BulkLoad load_;
+  std::vector<SourceFile> intact_ = load_.files;
+  std::vector<SourceFile> damaged_;
   Patience patience_;
   LoadProgress progress_;
   base::Semaphore saving_{1};

@@ -14,6 +14,7 @@
 #include <string>
 #include <vector>
 
+#include "backup/coverage.h"
 #include "backup/peers.h"
 
 namespace tholos::backup {
@@ -25,7 +26,9 @@ struct BulkLoad {
   bool only_here = false;  // Only this node can read the location.
   bool resumable =
       false;  // The table is loaded only from these files, so progress is kept on disk.
-  bool skip_damaged = false;  // Damaged and missing files are left out, with a warning.
+  bool skip_damaged =
+      false;  // Damaged and missing files are left out, also if no other replicas cover them.
+  Redundancy redundancy = {};
 };
 
 struct Piece {

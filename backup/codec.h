@@ -2,7 +2,8 @@
 //
 // A record lists its members in `Fields`, and they are written in that order without tags. Numbers are
 // varints, strings and vectors begin with their length, and a UUID has 16 bytes. A file is a record in an
-// envelope: magic (8) | version (4) | record | XXH3-64 of all that (8).
+// envelope: magic (8) | version (4) | record | XXH3-64 of all that (8). A file has version 2 if its record has
+// a member `extension` with a value, which then follows the record.
 #pragma once
 
 #include <cstdint>
@@ -22,7 +23,8 @@ namespace tholos::backup {
 
 using replica::TokenSet;
 
-inline constexpr uint32_t kFileVersion = 1;
+template <typename T>
+concept Extensible = requires(T record) { record.extension.has_value(); };
 
 template <typename T>
 void PutField(std::string* out, const T& value) {
@@ -85,8 +87,13 @@ template <typename T>
 std::string EncodeFile(const T& record) {
   static_assert(T::kMagic.size() == 8);
   std::string out(T::kMagic);
-  base::PutFixed32(&out, kFileVersion);
+  std::string extension;
+  if constexpr (Extensible<T>) {
+    if (record.extension.has_value()) PutField(&extension, *record.extension);
+  }
+  base::PutFixed32(&out, extension.empty() ? 1 : 2);
   PutField(&out, record);
+  out += extension;
   base::PutFixed64(&out, base::Checksum64(out));
   return out;
 }
@@ -100,11 +107,20 @@ absl::StatusOr<T> DecodeFile(std::string_view bytes, std::string_view name) {
   const std::string_view checked = bytes.substr(0, whole ? bytes.size() - kChecksumBytes : 0);
   if (!whole || base::LoadFixed64(bytes.data() + checked.size()) != base::Checksum64(checked))
     return absl::DataLossError(base::StrCat(name, " is damaged: its checksum is wrong"));
-  if (const uint32_t version = base::LoadFixed32(bytes.data() + 8); version != kFileVersion) {
+  constexpr uint32_t kNewest = Extensible<T> ? 2 : 1;
+  const uint32_t version = base::LoadFixed32(bytes.data() + 8);
+  if (version == 0 || version > kNewest) {
     return absl::FailedPreconditionError(base::StrCat(
-        name, " has format version ", version, "; this release reads version ", kFileVersion));
+        name, " has format version ", version, "; this release reads up to version ", kNewest));
   }
-  return DecodeRecord<T>(checked.substr(kHeaderBytes), name);
+  base::Reader in(checked.substr(kHeaderBytes));
+  T record{};
+  TakeField(&in, record);
+  if constexpr (Extensible<T>) {
+    if (version == 2) TakeField(&in, record.extension.emplace());
+  }
+  if (!in.AtEnd()) return absl::DataLossError(base::StrCat(name, " is malformed"));
+  return record;
 }
 
 }  // namespace tholos::backup

@@ -56,10 +56,16 @@ Task<absl::Status> Context::ChangeSchedule(std::function<void(Schedule&)> change
   }
 }
 
-Task<absl::Status> Context::RequestBackup() {
-  if (Schedule::Of(*cluster.metadata()).log_stream.IsNil()) co_return absl::OkStatus();
-  co_return co_await ChangeSchedule(
-      [this](Schedule& schedule) { schedule.wanted_micros = NowMicros(); });
+Task<void> Context::RequestBackup() {
+  if (Schedule::Of(*cluster.metadata()).log_stream.IsNil()) co_return;
+  const auto request = [this](Schedule& schedule) { schedule.wanted_micros = NowMicros(); };
+  WarnIfFailed("request a backup", co_await ChangeSchedule(request));
+}
+
+void Context::WarnIfFailed(std::string_view what, const absl::Status& status) {
+  if (status.ok() || absl::IsNotFound(status)) return;
+  const std::string warning = base::StrCat("could not ", what, ": ", status.message());
+  if (std::exchange(last_warning, warning) != warning) log.Warning("backup", warning);
 }
 
 void Job::Say(std::string line) {

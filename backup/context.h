@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "backup/clock_guard.h"
 #include "backup/options.h"
 #include "backup/schedule.h"
 #include "backup/store.h"
@@ -20,6 +21,9 @@
 #include "replica/repair_state.h"
 
 namespace tholos::backup {
+
+// Adds what is missing from the staged tables of system_auth to the cluster's roles, and reports each change.
+using RestoreRoles = std::function<Task<absl::Status>(std::function<void(std::string)> report)>;
 
 struct Context {
   const Options options;
@@ -43,11 +47,18 @@ struct Context {
   storage::Engine* engine = nullptr;
   replica::RangeFetcher* fetcher = nullptr;
   std::function<void()> request_cleanup = nullptr;
+  RestoreRoles restore_roles = nullptr;
 
   bool started = false;
   base::Event stopping = {};
   replica::MovePace pace = {};
   base::RandomStream names = random.Stream("backup");
+  ClockGuard clock_guard{clock};
+  std::string window_error = {};  // Why a restore cannot reach the present (window.h).
+  std::string last_warning = {};
+
+  // Logs the error of a step that the caller can do without. kNotFound and repetitions are not logged.
+  void WarnIfFailed(std::string_view what, const absl::Status& status);
 
   // Returns false if the node is stopping.
   Task<bool> Sleep(absl::Duration time) {
@@ -73,8 +84,8 @@ struct Context {
   // kFailedPrecondition during a rolling upgrade.
   absl::Status CheckAvailable() const;
   Task<absl::Status> ChangeSchedule(std::function<void(Schedule&)> change);
-  // The shipped logs lack some data, so restores to later times need a new backup.
-  Task<absl::Status> RequestBackup();
+  // Data has bypassed the commit log. This only starts the next backup sooner than the scheduler would.
+  Task<void> RequestBackup();
 };
 
 // An operator's long command, on the node that coordinates it.
@@ -86,11 +97,16 @@ struct Job {
   uint64_t total_bytes = 0;
   std::vector<std::string> lines;  // the plan, warnings and the result
   std::string result;              // the id of the backup that was made
+  bool partial = false;            // It has left something out, as it was allowed to.
   std::atomic<bool> stop = false;
   base::Event done;
   absl::Status status;  // once it is done
 
   void Say(std::string line);
+  void SayLeftOut(const std::string& what) {
+    partial = true;
+    Say("warning: " + what);
+  }
 };
 
 // Whether a step that failed in this way may succeed when it is tried again.

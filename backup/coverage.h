@@ -21,4 +21,13 @@ replica::TokenSet OwnedTokens(const ring::ClusterState& state, const std::string
 replica::TokenSet UncoveredTokens(const ring::ClusterState& state, const std::string& keyspace,
                                   const std::map<ring::NodeId, replica::TokenSet>& copies);
 
+// The replicas that a table's files are from.
+struct Redundancy {
+  ring::ClusterState::Ptr ring;  // Null: they are not known.
+  std::string keyspace;
+  std::map<ring::NodeId, replica::TokenSet> copies;
+  int64_t taken_micros = 0;
+  int64_t grace_seconds = 0;
+};
+
 }  // namespace tholos::backup

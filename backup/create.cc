@@ -7,8 +7,10 @@
 
 #include "absl/strings/str_join.h"
 #include "backup/coverage.h"
+#include "backup/location.h"
 #include "backup/repository.h"
 #include "backup/text.h"
+#include "base/check.h"
 #include "base/status_macros.h"
 #include "coordinator/system_schema.h"
 
@@ -40,6 +42,13 @@ class ClusterSnapshot {
       : context_(context), peers_(peers), job_(job), name_(std::move(name)) {}
 
   Task<absl::Status> Take(std::vector<std::string> names, bool partial, int64_t expires_micros) {
+    began_micros = context_.NowMicros();
+    const base::MonotonicTime asked_at = context_.clock.Now();
+    // Without a majority of the metadata log, every change of the tables means a new attempt.
+    cluster::MetadataLog& log = context_.cluster.log();
+    if (name_.starts_with(kBackupSnapshotPrefix) &&
+        (co_await log.log().ReadBarrier(asked_at + absl::Seconds(1))).ok())
+      at_start_ = log.metadata();
     metadata = context_.cluster.metadata();
     state_ = metadata->State();
     THOLOS_CO_ASSIGN_OR_RETURN(tables, SelectTables(*metadata->schema, names));
@@ -47,8 +56,6 @@ class ClusterSnapshot {
     for (const auto& table : tables) step.tables.push_back(table->id);
     for (const auto& [node, member] : metadata->members) LeaveOut(node, peers_.CheckUp(node));
     if (!partial) THOLOS_CO_RETURN_IF_ERROR(CheckLiveNodes());
-    began_micros = context_.NowMicros();
-    const base::MonotonicTime asked_at = context_.clock.Now();
     asked_ = peers_.LiveMembers();
     const auto answers =
         co_await peers_.RunOnAll(asked_, Step::kSnapshot, EncodeRecord(step), job_);
@@ -96,6 +103,8 @@ class ClusterSnapshot {
 
   cluster::Metadata::Ptr metadata;
   Tables tables;
+  Tables
+      new_tables;  // They were created or truncated after the backup began, so it has them empty.
   std::map<ring::NodeId, SnapshotResult> results;
   std::map<ring::NodeId, absl::Status> absent;
   int64_t began_micros = 0;
@@ -146,6 +155,24 @@ class ClusterSnapshot {
       if (is_wrong(result.began_micros)) result.began_micros = began_micros;
   }
 
+  // Returns false if a table without a snapshot may have writes from before the backup.
+  bool FollowSchema(const Tables& now) {
+    if (at_start_ == nullptr || metadata->epoch < at_start_->epoch) return false;
+    for (const auto& table : now) {
+      if (std::ranges::count(tables, table->id, &data::TableSchema::id) > 0) continue;
+      if (at_start_->schema->FindTable(table->id) != nullptr || IsRestoredId(table->id))
+        return false;
+      new_tables.push_back(table);
+    }
+    for (auto i = std::ssize(tables); i-- > 0;) {
+      if (std::ranges::count(now, tables[i]->id, &data::TableSchema::id) > 0) continue;
+      tables.erase(tables.begin() + i);
+      for (auto& [node, result] : results) result.copies.erase(result.copies.begin() + i);
+    }
+    THOLOS_CHECK(tables.size() + new_tables.size() == now.size());
+    return true;
+  }
+
   // The definitions are those from after the snapshots, so that they know every column in the files.
   Task<absl::Status> CatchUpWithNodes(std::vector<std::string> names) {
     const base::Deadline deadline = context_.clock.Now() + absl::Seconds(10);
@@ -159,7 +186,7 @@ class ClusterSnapshot {
     THOLOS_CO_ASSIGN_OR_RETURN(const Tables now, SelectTables(*metadata->schema, names));
     const auto id_of = [](const auto& table) { return table->id; };
     if (metadata->members_epoch == before->members_epoch &&
-        std::ranges::equal(tables, now, {}, id_of, id_of))
+        (std::ranges::equal(tables, now, {}, id_of, id_of) || FollowSchema(now)))
       co_return absl::OkStatus();
     co_return absl::AbortedError("the ring or the schema has changed");
   }
@@ -169,6 +196,7 @@ class ClusterSnapshot {
   Job& job_;
   const std::string name_;
   ring::ClusterState::Ptr state_;
+  cluster::Metadata::Ptr at_start_;
   std::vector<ring::NodeId> asked_;
 };
 
@@ -199,7 +227,9 @@ class BackupAttempt {
   Task<absl::StatusOr<BackupManifest>> RunSteps() {
     job_.phase = "taking snapshots";
     const Schedule schedule = Schedule::Of(*context_.cluster.metadata());
+    THOLOS_CO_RETURN_IF_ERROR(co_await InspectLocation(schedule));
     THOLOS_CO_RETURN_IF_ERROR(co_await snapshot_.Take(request_.names, request_.partial, 0));
+    if (context_.clock_guard.InDoubt()) log_stream_ = {};
     if (!request_.partial) THOLOS_CO_RETURN_IF_ERROR(snapshot_.CheckCoverage());
     job_.phase = "sending files";
     THOLOS_CO_RETURN_IF_ERROR(co_await FindReusable());
@@ -209,7 +239,6 @@ class BackupAttempt {
     if (!covered.ok() && (!request_.partial || snapshot_.results.empty())) co_return covered;
     BackupManifest manifest = MakeManifest();
     manifest.partial = !covered.ok();
-    if (schedule.location == request_.location) manifest.log_stream = schedule.log_stream;
     THOLOS_CO_RETURN_IF_ERROR(co_await Commit(manifest));
     for (const auto& [node, why] : snapshot_.absent)
       job_.Say("note: one node's files are left out: " + MessageOf(why));
@@ -217,6 +246,32 @@ class BackupAttempt {
       job_.Say("warning: the backup is partial, and may lack acknowledged writes: " +
                MessageOf(covered));
     co_return manifest;
+  }
+
+  // The marker also identifies the schedule's location under another path. Earlier releases kept it only for logs.
+  Task<absl::Status> InspectLocation(Schedule schedule) {
+    THOLOS_CO_ASSIGN_OR_RETURN(const auto ids, co_await ListBackupIds(store_));
+    const absl::Status marked = co_await CheckScheduleMarker(store_, schedule);
+    if (marked.ok()) log_stream_ = schedule.log_stream;
+    if (MayPass(marked)) co_return marked;
+    const bool had_backups = schedule.last_location == request_.location;
+    const bool needs_marker =
+        schedule.location == request_.location &&
+        (had_backups || schedule.scheduled_micros != 0 || !schedule.log_stream.IsNil());
+    if (ids.empty() && needs_marker) THOLOS_CO_RETURN_IF_ERROR(marked);
+    if (ids.empty() && had_backups && !marked.ok()) {
+      job_.Say(base::StrCat("warning: ", request_.location, " had the backup ", schedule.last_id,
+                            ", and has none now. Check that its file system is mounted"));
+    } else if (ids.empty()) {
+      job_.Say("note: this is the first backup in " + request_.location);
+    }
+    for (const std::string& id : ids) {
+      const auto other = co_await ReadBackup(store_, id);
+      if (MayPass(other.status())) co_return other.status();
+      // A manifest that cannot be read is never chosen, so its number does not matter.
+      if (other.ok()) sequence_ = std::max(sequence_, other->sequence() + 1);
+    }
+    co_return absl::OkStatus();
   }
 
   // The tokens of a copy that go into the backup. Where too few replicas are complete, all that is there does.
@@ -238,13 +293,26 @@ class BackupAttempt {
         for (const SourceFile& file : copy.files) sizes[file.identity + ".sst"] = file.bytes;
     THOLOS_CO_ASSIGN_OR_RETURN(const auto objects, co_await store_.List(kDataPrefix));
     PendingBackup pending;
-    for (const auto& [key, bytes] : objects) {
+    for (const auto& [key, bytes, archived] : objects) {
       const auto size = sizes.find(key.substr(key.rfind('/') + 1));
       const bool allowed = !request_.full || key.starts_with(kDataPrefix + TagOf(job_));
-      if (allowed && size != sizes.end() && size->second == bytes) pending.keys.push_back(key);
+      if (!allowed || size == sizes.end() || size->second != bytes ||
+          archived == StoredObject::Archived::kYes)
+        continue;
+      if (archived == StoredObject::Archived::kNo || (co_await store_.Get(key, 0, 1)).ok())
+        pending.keys.push_back(key);
     }
     const std::string marker = EncodeFile(pending);
     THOLOS_CO_RETURN_IF_ERROR(co_await store_.Put(marker_, marker));
+    const auto inside =
+        co_await IsInDataDirectory(context_, request_.location, marker_, /*with_logs=*/false);
+    if (!inside.ok()) {
+      context_.WarnIfFailed("remove a marker", co_await store_.Remove(marker_));
+      co_return inside.status();
+    }
+    if (*inside)
+      job_.Say(
+          "warning: the location is within the node's data directory, and would be lost with it");
     THOLOS_CO_ASSIGN_OR_RETURN(
         const auto safe, co_await SafeToReuse(store_, {pending.keys.begin(), pending.keys.end()}));
     // Of several objects for one file, the last one that was sent is taken: a full backup may have
@@ -311,14 +379,18 @@ class BackupAttempt {
                             .ended_micros = snapshot_.ended_micros,
                             .names = request_.names,
                             .scheduled = request_.scheduled,
+                            .log_stream = log_stream_,
                             .metadata = snapshot_.metadata->Encode(),
                             .sent_bytes = job_.done_bytes};
+    ManifestExtension extension{.sequence = sequence_};
     for (size_t i = 0; i < snapshot_.tables.size(); ++i) {
       TableBackup& table = manifest.tables.emplace_back(TableBackup{snapshot_.tables[i]->id, {}});
       const TokenSet uncovered = snapshot_.Uncovered(i);
       TokenSet taken;
       for (const auto& [node, result] : snapshot_.results) {
+        extension.replicas.push_back({table.id, node, result.copies[i].note.complete});
         for (SourceFile& file : FilesOf(result.copies[i], uncovered)) {
+          ++extension.replicas.back().files;
           if (context_.faults.Has("one_copy_restored"))
             file.tokens = replica::Minus(file.tokens, taken);
           file.key = KeyOf(file);
@@ -331,6 +403,9 @@ class BackupAttempt {
     }
     for (const auto& [node, result] : snapshot_.results)
       manifest.snapshots.push_back({node, result.began_micros});
+    for (const auto& table : snapshot_.new_tables) manifest.tables.push_back({table->id, {}});
+    if (snapshot_.metadata->FormatLevel() >= kManifestExtensionLevel)
+      manifest.extension = std::move(extension);
     return manifest;
   }
 
@@ -360,6 +435,8 @@ class BackupAttempt {
   const std::string marker_;
   const std::string snapshot_name_;
   ClusterSnapshot snapshot_;
+  base::Uuid log_stream_;
+  uint64_t sequence_ = 1;
   std::map<std::string, std::vector<std::string>>
       reusable_;  // by file name, the preferred key first
 };
@@ -373,12 +450,13 @@ Task<absl::StatusOr<BackupManifest>> FindOrCreate(Context& context, Peers& peers
   co_return co_await attempt.Run();
 }
 
-Task<void> RemoveMarkers(Store& store, std::string tag) {
+Task<void> RemoveMarkers(Context& context, Store& store, std::string tag) {
   const auto markers = co_await store.List(kPendingPrefix);
+  context.WarnIfFailed("remove a marker", markers.status());
   for (const StoredObject& marker : markers.value_or(std::vector<StoredObject>())) {
     const auto attempt = ParsePendingKey(marker.key);
     if (attempt.has_value() && attempt->second.starts_with(kDataPrefix + tag))
-      (co_await store.Remove(marker.key)).IgnoreError();
+      context.WarnIfFailed("remove a marker", co_await store.Remove(marker.key));
   }
 }
 
@@ -389,7 +467,8 @@ Task<absl::Status> CreateBackup(Context& context, Peers& peers, Job& job, Backup
                              context.OpenStore(request.location, job.stop, /*brief=*/true));
   // A backup must be possible without a majority of the metadata log.
   if (Schedule::Of(*context.cluster.metadata()).cluster_id.IsNil())
-    (co_await context.ChangeSchedule([](Schedule&) {})).IgnoreError();
+    context.WarnIfFailed("give the cluster an id",
+                         co_await context.ChangeSchedule([](Schedule&) {}));
   Patience patience(context, job);
   absl::StatusOr<BackupManifest> backup;
   // New files keep coming, so sending some does not prove that an attempt will ever succeed.
@@ -398,14 +477,19 @@ Task<absl::Status> CreateBackup(Context& context, Peers& peers, Job& job, Backup
     if (std::exchange(job.done_bytes, 0) > 0 && renewals_left-- > 0) patience.NoteProgress();
     THOLOS_CO_RETURN_IF_ERROR(co_await patience.After(backup.status()));
   }
-  co_await RemoveMarkers(*store, BackupAttempt::TagOf(job));
+  co_await RemoveMarkers(context, *store, BackupAttempt::TagOf(job));
   job.result = backup->id;
   job.Say(base::StrCat("Backup ", backup->id, " is complete: ", backup->tables.size(), " tables, ",
                        ShowBytes(backup->bytes()), " on all replicas, of which ",
                        ShowBytes(backup->sent_bytes), " were sent to ", request.location));
   if (!request.names.empty() || backup->partial) co_return absl::OkStatus();
+  THOLOS_CO_ASSIGN_OR_RETURN(const auto metadata, cluster::Metadata::Decode(backup->metadata));
+  const Schedule then = Schedule::Of(metadata);
   const absl::Status recorded = co_await context.ChangeSchedule([&](Schedule& schedule) {
-    if (request.scheduled) schedule.scheduled_micros = backup->began_micros;
+    if (request.scheduled && !then.FollowsRestore(backup->began_micros))
+      schedule.scheduled_micros = backup->began_micros;
+    if (request.scheduled && schedule.wanted_micros == request.wanted_micros)
+      schedule.wanted_micros = 0;
     schedule.last_id = backup->id;
     schedule.last_location = request.location;
     schedule.last_micros = backup->began_micros;

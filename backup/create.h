@@ -14,6 +14,7 @@ struct BackupRequest {
   bool partial = false;            // It goes on although too many replicas are missing.
   bool full = false;               // It sends all files, also those that the location has.
   bool scheduled = false;
+  int64_t wanted_micros = 0;  // The Schedule::wanted_micros that it satisfies.
 };
 
 // A job with the same id continues with the files that have been sent, and only reports a backup that is

@@ -20,6 +20,7 @@ class DirectoryStore final : public Store {
     THOLOS_CO_ASSIGN_OR_RETURN(const MultipartUpload upload, co_await BeginParts(std::move(key)));
     absl::Status status = (co_await PutPart(upload, 1, 0, bytes)).status();
     if (status.ok()) status = co_await FinishParts(upload, {});
+    // The first error is the one to report. No reader takes the temporary file for an object.
     if (!status.ok()) (co_await AbortParts(upload)).IgnoreError();
     co_return status;
   }
@@ -45,7 +46,7 @@ class DirectoryStore final : public Store {
     const absl::Status removed = co_await fs_.Remove(NameOf(key));
     if (!removed.ok()) co_return absl::IsNotFound(removed) ? absl::OkStatus() : removed;
     THOLOS_CO_RETURN_IF_ERROR(co_await fs_.SyncDirectory(DirectoryOf(key)));
-    // The directory of a backup's files goes with the last of them.
+    // The directory of a backup's files goes with the last of them. Until then, removing it fails.
     if (key.starts_with("data/")) (co_await fs_.Remove(DirectoryOf(key))).IgnoreError();
     co_return absl::OkStatus();
   }

@@ -43,6 +43,8 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   backup::RoundTrip<backup::CutStep>(bytes);
   backup::RoundTrip<backup::SnapshotResult>(bytes);
   backup::RoundTrip<backup::LogPart>(bytes);
+  backup::RoundTrip<backup::RoundLink>(bytes);
+  backup::RoundTrip<backup::ManifestExtension>(bytes);
   backup::RoundTrip<backup::Schedule>(bytes);
   (void)backup::DecodeFile<backup::BackupManifest>(bytes, "");
   (void)backup::LogIndex::Of({{std::string(bytes)}});

@@ -1,17 +1,14 @@
 #include "backup/log_index.h"
 
 #include <algorithm>
-#include <functional>
-#include <limits>
-#include <set>
 #include <utility>
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_split.h"
 #include "backup/text.h"
+#include "base/check.h"
 #include "base/status_macros.h"
-#include "ring/quorums.h"
 
 namespace tholos::backup {
 namespace {
@@ -47,78 +44,17 @@ std::optional<std::pair<int64_t, uint32_t>> ParseRoundKey(const LogKey& key) {
   return parsed;
 }
 
-Task<absl::StatusOr<cluster::Metadata>> ReadState(Store& store, std::string key) {
-  THOLOS_CO_ASSIGN_OR_RETURN(const std::string bytes, co_await GetWhole(store, key));
-  THOLOS_CO_ASSIGN_OR_RETURN(const LogState state, DecodeFile<LogState>(bytes, store.NameOf(key)));
-  co_return cluster::Metadata::Decode(state.metadata);
-}
-
-// An epoch began when the first node had it: a node that catches up reports it late. Where three nodes have
-// reported it, the first does not count if it is far ahead of the second, because its clock may have jumped.
-std::vector<LogIndex::State> DateStates(
-    std::vector<std::pair<LogIndex::State, ring::NodeId>> notes) {
-  std::ranges::stable_sort(notes, std::greater(),
-                           [](const auto& note) { return note.first.epoch; });
-  std::vector<LogIndex::State> states;
-  std::map<ring::NodeId, int64_t> reached;  // when each node had this epoch or a later one
-  for (size_t i = 0; i < notes.size(); ++i) {
-    auto& [state, node] = notes[i];
-    int64_t& micros = reached.try_emplace(node, state.micros).first->second;
-    micros = std::min(micros, state.micros);
-    if (i + 1 < notes.size() && notes[i + 1].first.epoch == state.epoch) continue;
-    std::vector<int64_t> times;
-    times.reserve(reached.size());
-    for (const auto& [each, time] : reached) times.push_back(time);
-    std::ranges::sort(times);
-    const bool alone = times.size() >= 3 && times[0] < times[1] - kClockErrorMicros;
-    state.micros = times[alone ? 1 : 0];
-    if (states.empty() || state.micros < states.back().micros) states.push_back(std::move(state));
-  }
-  std::ranges::reverse(states);
-  return states;
-}
-
-// A set of microseconds has the form of a set of tokens.
-using Times = TokenSet;
-
-std::map<ring::NodeId, Times> CoveredTimes(const LogIndex& index, const BackupManifest& backup) {
-  std::map<ring::NodeId, Times> covered;
-  for (const NodeTime& snapshot : backup.snapshots)
-    covered[snapshot.node].push_back({.last = snapshot.micros});
-  for (const LogIndex::Round& round : index.rounds)
-    covered[round.node].push_back({round.from_micros + 1, round.to_micros});
-  for (auto& [node, times] : covered) times = replica::Normalized(std::move(times));
-  return covered;
-}
-
-// Returns the first microsecond of `span` that lacks the logs of a quorum.
-std::optional<int64_t> FirstHole(const cluster::Metadata& metadata,
-                                 const std::vector<std::string>& names,
-                                 std::map<ring::NodeId, Times>& covered,
-                                 sstable::TokenInterval span) {
-  std::set<std::string> keyspaces;
-  for (const auto& table : metadata.schema->tables())
-    if (IsBackedUp(*table) && Selects(names, *table)) keyspaces.insert(table->keyspace);
-  std::set<int64_t> beginnings;
-  for (const auto& [node, member] : metadata.members) {
-    for (const sstable::TokenInterval& hole : replica::Minus({span}, covered[node]))
-      beginnings.insert(hole.first);
-  }
-  const ring::ClusterState::Ptr state = beginnings.empty() ? nullptr : metadata.State();
-  for (const int64_t time : beginnings) {
-    absl::flat_hash_set<ring::NodeId> absent;
-    for (const auto& [node, member] : metadata.members)
-      if (sstable::Intersection(covered[node], {time, time}).empty()) absent.insert(node);
-    const auto lacks = [&](const std::string& name) {
-      return ring::AreAQuorum(*state, name, absent);
-    };
-    if (absent.size() == metadata.members.size() || std::ranges::any_of(keyspaces, lacks))
-      return time;
-  }
-  return std::nullopt;
-}
-
 }  // namespace
+
+void LogPart::SetLink(const RoundLink& link) {
+  THOLOS_CHECK(records.empty());
+  if (link.begins_chain || !link.notes.empty()) records.push_back({0, EncodeRecord(link)});
+}
+
+absl::StatusOr<RoundLink> LogPart::Link() const {
+  if (records.empty() || records.front().accepted_micros != 0) return RoundLink();
+  return DecodeRecord<RoundLink>(records.front().mutation, "the link of a shipped log");
+}
 
 std::string StreamPrefix(const base::Uuid& stream) {
   return base::StrCat("log/", stream.ToString(), "/");
@@ -139,6 +75,11 @@ std::string LoadName(int64_t micros, const data::TableId& table) {
   return absl::StrFormat("%017d-%s.load", micros, table.ToString());
 }
 
+std::string PrunedKey(std::string_view stream_prefix, int64_t micros) {
+  return base::StrCat(stream_prefix, base::Uuid().ToString(),
+                      absl::StrFormat("/%017d-0.pruned", micros));
+}
+
 std::optional<int64_t> TimeOfLogKey(std::string_view key) {
   const std::optional<LogKey> parsed = ParseLogKey(key);
   if (!parsed.has_value()) return std::nullopt;
@@ -146,39 +87,114 @@ std::optional<int64_t> TimeOfLogKey(std::string_view key) {
   return round.has_value() ? round->first : parsed->micros;
 }
 
-bool LogIndex::Load::IsAfter(const BackupManifest& backup) const {
-  const auto own = std::ranges::find(backup.snapshots, node, &NodeTime::node);
-  return micros >= (own == backup.snapshots.end() ? backup.began_micros : own->micros);
-}
-
-int64_t LogIndex::LastTimeWithoutLoad(const BackupManifest& backup) const {
-  int64_t last = std::numeric_limits<int64_t>::max();
-  for (const Load& load : loads)
-    if (load.IsAfter(backup)) last = std::min(last, load.micros - 1);
-  return last;
+bool LogIndex::Round::empty() const {
+  static const uint64_t kEmptyBytes = EncodeFile(LogPart()).size();
+  return parts.size() == 1 && parts.front().bytes == kEmptyBytes;
 }
 
 LogIndex LogIndex::Of(const std::vector<StoredObject>& objects) {
   LogIndex index;
   std::map<std::tuple<int64_t, int64_t, ring::NodeId>, std::vector<StoredObject>> parts;
-  std::vector<std::pair<State, ring::NodeId>> states;
   for (const StoredObject& object : objects) {
     const std::optional<LogKey> key = ParseLogKey(object.key);
     if (!key.has_value()) continue;
     if (uint64_t epoch = 0; key->kind == "state" && absl::SimpleAtoi(key->rest, &epoch))
-      states.emplace_back(State{key->micros, epoch, object.key}, key->node);
+      index.states.push_back({key->node, key->micros, epoch, object.key});
     if (const auto table = base::Uuid::Parse(key->rest); key->kind == "load" && table.ok())
       index.loads.push_back({key->node, key->micros, *table});
+    if (key->kind == "pruned") index.pruned_micros = std::max(index.pruned_micros, key->micros);
     const auto round = ParseRoundKey(*key);
-    if (!round.has_value()) continue;
+    if (!round.has_value()) {
+      index.note_keys.insert(object.key);
+      continue;
+    }
     std::vector<StoredObject>& so_far = parts[{key->micros, round->first, key->node}];
     so_far.push_back(object);
-    if (key->kind == "last" && so_far.size() == size_t{round->second} + 1)
-      index.rounds.push_back({key->node, key->micros, round->first, so_far});
+    index.nodes.insert(key->node);
+    if (key->kind != "last") continue;
+    (so_far.size() == size_t{round->second} + 1 ? index.rounds : index.broken)
+        .push_back({key->node, key->micros, round->first, so_far});
   }
   std::ranges::stable_sort(index.rounds, {}, &Round::from_micros);
-  index.states = DateStates(std::move(states));
   return index;
+}
+
+std::map<ring::NodeId, TokenSet> LogIndex::CoveredTimes() const {
+  std::map<ring::NodeId, TokenSet> covered;
+  for (const Round& round : rounds)
+    covered[round.node].push_back({round.from_micros + 1, round.to_micros});
+  for (auto& [node, times] : covered) times = replica::Normalized(std::move(times));
+  return covered;
+}
+
+LogIndex LogIndex::Since(const BackupManifest& backup) const {
+  std::map<ring::NodeId, int64_t> chain_began;
+  for (const auto& [node, chains] : CoveredTimes()) {
+    const int64_t snapshot = backup.MicrosOf(node);
+    for (const sstable::TokenInterval& chain : chains)
+      if (chain.first <= snapshot && snapshot <= chain.last) chain_began[node] = chain.first;
+  }
+  const auto is_early = [&](const ring::NodeId& node, int64_t micros) {
+    return micros < chain_began.try_emplace(node, backup.MicrosOf(node)).first->second;
+  };
+  const auto is_early_round = [&](const Round& round) {
+    return is_early(round.node, round.to_micros);
+  };
+  LogIndex later = *this;
+  std::erase_if(later.rounds, is_early_round);
+  std::erase_if(later.broken, is_early_round);
+  std::erase_if(later.states,
+                [&](const State& state) { return is_early(state.node, state.micros); });
+  return later;
+}
+
+// An epoch began when the first node had it: a node that catches up reports it late. Where three nodes have
+// reported it, the first does not count if it is far ahead of a second whose log has no hole: its clock may have jumped.
+// The earliest note of an epoch is taken, because epochs are used again after a rollback.
+std::vector<LogIndex::State> LogIndex::DatedStates() const {
+  std::vector<State> notes = states;
+  std::ranges::stable_sort(notes, std::greater(),
+                           [](const State& note) { return std::pair(note.epoch, note.micros); });
+  std::vector<State> dated;
+  std::map<ring::NodeId, TokenSet> covered = CoveredTimes();
+  std::map<ring::NodeId, int64_t> reached;  // when each node had this epoch or a later one
+  for (size_t i = 0; i < notes.size(); ++i) {
+    State& state = notes[i];
+    int64_t& micros = reached.try_emplace(state.node, state.micros).first->second;
+    micros = std::min(micros, state.micros);
+    if (i + 1 < notes.size() && notes[i + 1].epoch == state.epoch) continue;
+    std::vector<int64_t> times;
+    times.reserve(reached.size());
+    for (const auto& [each, time] : reached) times.push_back(time);
+    std::ranges::sort(times);
+    const bool alone =
+        times.size() >= 3 && times[0] < times[1] - kClockErrorMicros &&
+        std::ranges::any_of(
+            reached,
+            [&](const auto& second) {
+              return second.second == times[1] &&
+                     replica::Minus({{times[0], times[1]}}, covered[second.first]).empty();
+            });
+    state.micros = times[alone ? 1 : 0];
+    if (dated.empty() || state.micros < dated.back().micros) dated.push_back(std::move(state));
+  }
+  std::ranges::reverse(dated);
+  return dated;
+}
+
+void LogIndex::Lose(const std::string& key, const absl::Status& why) {
+  const std::optional<LogKey> lost = ParseLogKey(key);
+  THOLOS_CHECK(lost.has_value());
+  const bool is_note = note_keys.erase(key) > 0;
+  std::erase_if(states, [&key](const State& state) { return state.key == key; });
+  std::erase_if(rounds, [&](const Round& round) {
+    const bool needs = is_note ? round.node == lost->node && round.from_micros < lost->micros &&
+                                     lost->micros <= round.to_micros
+                               : std::ranges::count(round.parts, key, &StoredObject::key) > 0;
+    if (needs) broken.push_back(round);
+    return needs;
+  });
+  damage.push_back(MessageOf(why));
 }
 
 Task<absl::StatusOr<LogIndex>> ReadLogIndex(Store& store, base::Uuid stream) {
@@ -186,36 +202,23 @@ Task<absl::StatusOr<LogIndex>> ReadLogIndex(Store& store, base::Uuid stream) {
   co_return LogIndex::Of(objects);
 }
 
-Task<absl::StatusOr<cluster::Metadata>> MetadataAt(Store& store, const LogIndex& index,
-                                                   const BackupManifest& backup, int64_t micros) {
-  THOLOS_CO_ASSIGN_OR_RETURN(cluster::Metadata metadata,
-                             cluster::Metadata::Decode(backup.metadata));
-  const LogIndex::State* newest = nullptr;
-  for (const LogIndex::State& state : index.states)
-    if (state.micros <= micros && state.epoch > metadata.epoch) newest = &state;
-  if (newest == nullptr) co_return metadata;
-  co_return co_await ReadState(store, newest->key);
+Task<absl::StatusOr<LogPart>> ReadLogPart(Store& store, const LogIndex& index, std::string key,
+                                          int64_t from_micros) {
+  THOLOS_CO_ASSIGN_OR_RETURN(const std::string bytes, co_await GetWhole(store, key));
+  THOLOS_CO_ASSIGN_OR_RETURN(LogPart part, DecodeFile<LogPart>(bytes, store.NameOf(key)));
+  THOLOS_CO_ASSIGN_OR_RETURN(const RoundLink link, part.Link());
+  for (const std::string& name : link.notes) {
+    const std::string note = key.substr(0, key.rfind('/') + 1) + name;
+    if (!index.note_keys.contains(note) && TimeOfLogKey(note) > from_micros)
+      co_return absl::DataLossError(store.NameOf(note) + " is missing");
+  }
+  co_return part;
 }
 
-Task<absl::StatusOr<int64_t>> ReachOf(Store& store, const LogIndex& index,
-                                      const BackupManifest& backup, std::vector<std::string> names,
-                                      int64_t until_micros) {
-  THOLOS_CO_ASSIGN_OR_RETURN(cluster::Metadata metadata,
-                             cluster::Metadata::Decode(backup.metadata));
-  std::map<ring::NodeId, Times> covered = CoveredTimes(index, backup);
-  int64_t from = backup.began_micros;
-  for (const LogIndex::State& state : index.states) {
-    if (state.epoch <= metadata.epoch || state.micros > until_micros) continue;
-    if (state.micros > from) {
-      if (const auto hole = FirstHole(metadata, names, covered, {from, state.micros - 1}))
-        co_return *hole - 1;
-      from = state.micros;
-    }
-    THOLOS_CO_ASSIGN_OR_RETURN(metadata, co_await ReadState(store, state.key));
-  }
-  if (from > until_micros) co_return until_micros;
-  const auto hole = FirstHole(metadata, names, covered, {from, until_micros});
-  co_return hole.has_value() ? *hole - 1 : until_micros;
+Task<absl::StatusOr<cluster::Metadata>> ReadLogState(Store& store, std::string key) {
+  THOLOS_CO_ASSIGN_OR_RETURN(const std::string bytes, co_await GetWhole(store, key));
+  THOLOS_CO_ASSIGN_OR_RETURN(const LogState state, DecodeFile<LogState>(bytes, store.NameOf(key)));
+  co_return cluster::Metadata::Decode(state.metadata);
 }
 
 }  // namespace tholos::backup

@@ -18,6 +18,7 @@ namespace {
 struct Replayer {
   Context& context;
   Store& store;
+  LogIndex& index;
   const LogReplay& replay;
   const std::string directory;
   base::RandomStream file_ids;
@@ -42,13 +43,17 @@ struct Replayer {
     co_return absl::OkStatus();
   }
 
-  Task<absl::Status> Apply(std::string key) {
+  Task<absl::Status> Apply(StoredObject object, bool empty) {
     constexpr size_t kRecordsBetweenYields = 1024;
-    THOLOS_CO_ASSIGN_OR_RETURN(const std::string bytes, co_await GetWhole(store, key));
-    co_await context.YieldToRequests(bytes.size());
-    THOLOS_CO_ASSIGN_OR_RETURN(const LogPart part, DecodeFile<LogPart>(bytes, store.NameOf(key)));
+    const std::string& key = object.key;
+    co_await context.YieldToRequests(object.bytes);
+    const auto part = co_await ReadLogPart(store, index, key, replay.from_micros);
+    // The node may have replaced an empty round with a longer one by now.
+    if (empty && absl::IsNotFound(part.status())) co_return absl::OkStatus();
+    if (IsDamage(part.status())) index.Lose(key, part.status());
+    if (!part.ok()) co_return IsDamage(part.status()) ? absl::OkStatus() : part.status();
     size_t count = 0;
-    for (const LogRecord& record : part.records) {
+    for (const LogRecord& record : part->records) {
       if (++count % kRecordsBetweenYields == 0) co_await base::Yield();
       const bool late = record.accepted_micros > replay.until_micros &&
                         !context.faults.Has("log_replayed_too_far");
@@ -66,13 +71,11 @@ struct Replayer {
     co_return memory >= context.options.piece_bytes / 2 ? co_await Flush() : absl::OkStatus();
   }
 
-  // An empty part is not read. Its node may have replaced it with a longer one by now.
   Task<absl::StatusOr<FilesByTable>> Run() {
-    const uint64_t empty_bytes = EncodeFile(LogPart()).size();
-    for (const LogIndex::Round& round : replay.rounds) {
+    for (const LogIndex::Round& round : std::vector(index.rounds)) {
       if (round.to_micros < replay.from_micros || round.from_micros > replay.until_micros) continue;
       for (const StoredObject& part : round.parts)
-        if (part.bytes != empty_bytes) THOLOS_CO_RETURN_IF_ERROR(co_await Apply(part.key));
+        THOLOS_CO_RETURN_IF_ERROR(co_await Apply(part, round.empty()));
     }
     THOLOS_CO_RETURN_IF_ERROR(co_await Flush());
     co_return std::move(files);
@@ -81,12 +84,16 @@ struct Replayer {
 
 }  // namespace
 
-Task<absl::StatusOr<FilesByTable>> ReplayLogs(Context& context, Store& store,
+Task<absl::StatusOr<FilesByTable>> ReplayLogs(Context& context, Store& store, LogIndex& index,
                                               const LogReplay& replay, std::string directory) {
   const std::string path = base::StrCat(context.WorkDirectory(), "/", directory);
   THOLOS_CO_RETURN_IF_ERROR(co_await storage::RemoveTree(context.fs, path));
   THOLOS_CO_RETURN_IF_ERROR(co_await context.fs.MakeDirectories(path));
-  Replayer replayer{context, store, replay, std::move(directory),
+  Replayer replayer{context,
+                    store,
+                    index,
+                    replay,
+                    std::move(directory),
                     base::RandomStream(context.names.Next())};
   co_return co_await base::RunOn(context.executor.background(), replayer.Run());
 }

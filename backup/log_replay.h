@@ -12,7 +12,6 @@
 namespace tholos::backup {
 
 struct LogReplay {
-  std::vector<LogIndex::Round> rounds;
   // The writes that were accepted between these times are taken, whatever their timestamps are.
   int64_t from_micros = 0;
   int64_t until_micros = 0;
@@ -21,9 +20,9 @@ struct LogReplay {
 
 using FilesByTable = std::map<data::TableId, std::vector<SourceFile>>;
 
-// Writes into `directory` below the node's work directory, which the caller removes. kNotFound and
-// kDataLoss name an object.
-Task<absl::StatusOr<FilesByTable>> ReplayLogs(Context& context, Store& store,
+// Writes into `directory` below the node's work directory, which the caller removes. The index loses
+// the rounds that are damaged, so the caller checks its reach again.
+Task<absl::StatusOr<FilesByTable>> ReplayLogs(Context& context, Store& store, LogIndex& index,
                                               const LogReplay& replay, std::string directory);
 
 }  // namespace tholos::backup

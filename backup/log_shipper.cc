@@ -3,8 +3,10 @@
 #include <algorithm>
 #include <set>
 
+#include "backup/location.h"
 #include "backup/text.h"
 #include "base/async/when_all.h"
+#include "base/check.h"
 #include "base/disk_error.h"
 #include "base/status_macros.h"
 #include "data/codec.h"
@@ -21,8 +23,6 @@ constexpr absl::Duration kStoreWait = absl::Seconds(5);
 constexpr size_t kUnwrittenStatesMax = 256;
 // The end of the active segment is read while it is written to, so one failure proves nothing.
 constexpr int kDamagedRoundsMax = 3;
-// Gossip finds out within this time whether the clock is wrong.
-constexpr absl::Duration kClockVerdict = absl::Seconds(30);
 
 }  // namespace
 
@@ -61,6 +61,9 @@ Task<absl::Status> LogShipper::Open() {
   if (!bytes.ok() && !absl::IsNotFound(bytes.status())) co_return bytes.status();
   if (auto cursor = DecodeFile<Cursor>(bytes.value_or(""), ""); cursor.ok())
     cursor_ = *std::move(cursor);
+  // Without this file, the worst that happens is a needless hole.
+  const auto chain = co_await base::ReadFile(context_.fs, Directory() + "/chain", 1 << 20);
+  chain_ = DecodeFile<Chain>(chain.value_or(""), "").value_or(Chain());
   shipping_.Switch(cursor_.has_value());
   if (cursor_.has_value()) PublishCursor();
   context_.cluster.log().Observe(
@@ -74,13 +77,18 @@ std::string LogShipper::NotesDirectory(const base::Uuid& stream) const {
   return base::StrCat(Directory(), "/", stream.ToString());
 }
 
+int64_t LogShipper::NoteMicros() {
+  return context_.clock_guard.InDoubt() ? context_.clock_guard.SteadyMicros()
+                                        : context_.NowMicros();
+}
+
 void LogShipper::OnMetadata(const cluster::Metadata::Ptr& metadata) {
   const uint64_t changed = std::max(metadata->schema_epoch, metadata->members_epoch);
   if (changed == noted_epoch_ || states_.size() >= kUnwrittenStatesMax ||
       Schedule::Of(*metadata).log_stream.IsNil())
     return;
   noted_epoch_ = changed;
-  states_.emplace_back(context_.NowMicros(), metadata);
+  states_.emplace_back(NoteMicros(), metadata);
 }
 
 Task<absl::Status> LogShipper::WriteNote(std::string name, std::string contents) {
@@ -95,7 +103,7 @@ Task<absl::Status> LogShipper::WriteNote(std::string name, std::string contents)
 
 Task<absl::Status> LogShipper::NoteLoad(data::TableId table) {
   const auto turn = co_await noting_.Acquire(1);
-  co_return co_await WriteNote(LoadName(context_.NowMicros(), table), "");
+  co_return co_await WriteNote(LoadName(NoteMicros(), table), "");
 }
 
 Task<absl::Status> LogShipper::WriteStates() {
@@ -109,21 +117,24 @@ Task<absl::Status> LogShipper::WriteStates() {
   co_return absl::OkStatus();
 }
 
-Task<absl::Status> LogShipper::ShipNotes(Store& store, std::string prefix) {
+// Returns their names. They stay on the disk until a round has named them.
+Task<absl::StatusOr<std::vector<std::string>>> LogShipper::ShipNotes(Store& store,
+                                                                     std::string prefix) {
   THOLOS_CO_RETURN_IF_ERROR(co_await WriteStates());
   const std::string directory = NotesDirectory(cursor_->stream);
   const auto entries = co_await context_.fs.List(directory);
-  if (!entries.ok())
-    co_return absl::IsNotFound(entries.status()) ? absl::OkStatus() : entries.status();
+  std::vector<std::string> names;
+  if (absl::IsNotFound(entries.status())) co_return names;
+  if (!entries.ok()) co_return entries.status();
   for (const base::DirectoryEntry& entry : *entries) {
-    if (entry.name.ends_with(".tmp")) continue;
-    const std::string path = directory + "/" + entry.name;
-    THOLOS_CO_ASSIGN_OR_RETURN(const std::string bytes,
-                               co_await base::ReadFile(context_.fs, path, 1 << 30));
+    if (!entry.name.ends_with(".state") && !entry.name.ends_with(".load")) continue;
+    THOLOS_CO_ASSIGN_OR_RETURN(
+        const std::string bytes,
+        co_await base::ReadFile(context_.fs, directory + "/" + entry.name, 1 << 30));
     THOLOS_CO_RETURN_IF_ERROR(co_await store.Put(prefix + entry.name, bytes));
-    THOLOS_CO_RETURN_IF_ERROR(co_await context_.fs.Remove(path));
+    names.push_back(entry.name);
   }
-  co_return absl::OkStatus();
+  co_return names;
 }
 
 // The chain --------------------------------------------------------------------------------------
@@ -146,14 +157,19 @@ void LogShipper::PublishCursor() {
   shipping_.SetShipped(std::move(shipped));
 }
 
+Task<absl::Status> LogShipper::Save(std::string name, std::string contents) {
+  if (!(co_await context_.fs.Exists(Directory())).value_or(false))
+    THOLOS_CO_RETURN_IF_ERROR(co_await storage::MakeDirectoriesDurably(context_.fs, Directory()));
+  co_return co_await base::WriteFileAtomically(context_.fs, Directory() + "/" + name,
+                                               std::move(contents));
+}
+
 // A cursor that could not be saved costs a hole after the next start, which finds its segments gone.
 Task<void> LogShipper::Advance(Cursor cursor) {
   cursor_ = cursor;
   advanced_at_ = context_.clock.Now();
-  if (!(co_await context_.fs.Exists(Directory())).value_or(false))
-    (co_await storage::MakeDirectoriesDurably(context_.fs, Directory())).IgnoreError();
-  (co_await base::WriteFileAtomically(context_.fs, Directory() + "/cursor", EncodeFile(cursor)))
-      .IgnoreError();
+  context_.WarnIfFailed("save the position of log shipping",
+                        co_await Save("cursor", EncodeFile(cursor)));
   PublishCursor();
   const auto spools = co_await context_.fs.List(shipping_.spool_directory());
   for (const base::DirectoryEntry& spool : spools.value_or(std::vector<base::DirectoryEntry>())) {
@@ -166,7 +182,8 @@ Task<void> LogShipper::Advance(Cursor cursor) {
     for (const base::DirectoryEntry& segment :
          segments.value_or(std::vector<base::DirectoryEntry>())) {
       if (storage::ParseSegmentFileName(segment.name).value_or(UINT64_MAX) < needed_from)
-        (co_await context_.fs.Remove(path + "/" + segment.name)).IgnoreError();
+        context_.WarnIfFailed("remove files of log shipping",
+                              co_await context_.fs.Remove(path + "/" + segment.name));
     }
   }
 }
@@ -178,19 +195,27 @@ Task<void> LogShipper::FollowSchedule() {
   if (cursor_.has_value()) {
     shipping_.Switch(false);
     shipped_seconds_.Set(0);
-    (co_await context_.fs.Remove(Directory() + "/cursor")).IgnoreError();
-    (co_await storage::RemoveTree(context_.fs, NotesDirectory(cursor_->stream))).IgnoreError();
-    (co_await storage::RemoveTree(context_.fs, shipping_.spool_directory())).IgnoreError();
+    context_.WarnIfFailed("remove files of log shipping",
+                          co_await context_.fs.Remove(Directory() + "/cursor"));
+    context_.WarnIfFailed(
+        "remove files of log shipping",
+        co_await storage::RemoveTree(context_.fs, NotesDirectory(cursor_->stream)));
+    context_.WarnIfFailed("remove files of log shipping",
+                          co_await storage::RemoveTree(context_.fs, shipping_.spool_directory()));
     cursor_.reset();
   }
   if (stream.IsNil()) co_return;
   gap_.clear();
+  behind_cursor_since_.reset();
   shipping_.SetShipped({});
   shipping_.Switch(true);
   Cursor cursor = co_await CursorOfNow(stream);
   // A beginning is the other way round: the chain has only what lies behind the positions.
   cursor.micros = context_.clock.WallMicros();
   idle_.reset();
+  chain_ = {cursor.micros, cursor.micros};
+  context_.WarnIfFailed("save the position of log shipping",
+                        co_await Save("chain", EncodeFile(chain_)));
   compared_with_store_ = true;
   shipped_seconds_.Set(cursor.micros / 1'000'000);
   co_await Advance(std::move(cursor));
@@ -209,41 +234,51 @@ Task<void> LogShipper::BreakChain(std::string why) {
                                               ShowTime(cursor_->micros), " until now: ", why,
                                               ". A restore to a time after that needs the logs of "
                                               "the other replicas, or a newer backup"));
-  (co_await context_.fs.Remove(Directory() + "/cursor")).IgnoreError();
+  context_.WarnIfFailed("remove files of log shipping",
+                        co_await context_.fs.Remove(Directory() + "/cursor"));
   cursor_.reset();
   damaged_rounds_ = 0;
-  wants_backup_ = true;
   co_await FollowSchedule();
 }
 
 // Rounds -----------------------------------------------------------------------------------------
 
-// A crash may come between a round and the saving of its cursor, but two rounds mean an old disk.
+absl::Status LogShipper::CheckClock() {
+  const bool stepped = context_.clock_guard.InDoubt();
+  if (!stepped && !context_.skew.TooWrong()) return absl::OkStatus();
+  gap_ = stepped ? "its clock has jumped" : "its clock was wrong";
+  return absl::FailedPreconditionError(stepped ? "this node's clock has just jumped"
+                                               : "this node's clock is wrong");
+}
+
 Task<absl::Status> LogShipper::CheckNotRolledBack(Store& store, std::string prefix) {
   if (compared_with_store_) co_return absl::OkStatus();
   THOLOS_CO_ASSIGN_OR_RETURN(const auto objects, co_await store.List(std::move(prefix)));
   const LogIndex index = LogIndex::Of(objects);
-  if (!index.rounds.empty() && index.rounds.back().from_micros > cursor_->micros)
+  const int64_t sent = std::max(cursor_->micros, chain_.sent_micros);
+  if (std::ranges::any_of(index.rounds,
+                          [sent](const auto& round) { return round.to_micros > sent; }))
     co_await BreakChain("its data directory is older than what it has shipped");
   compared_with_store_ = true;
   co_return absl::OkStatus();
 }
 
 // The clock is behind the last round. If it is right now, rounds have claimed times that are still to come.
-Task<absl::Status> LogShipper::RecoverFromClockJump(Store& store, std::string prefix) {
+Task<absl::Status> LogShipper::RecoverFromClockJump(Store& store) {
   const base::MonotonicTime now = context_.clock.Now();
   if (!behind_cursor_since_.has_value()) behind_cursor_since_ = now;
-  if (now < *behind_cursor_since_ + kClockVerdict)
-    co_return absl::UnavailableError("the clock has gone back");
-  THOLOS_CO_ASSIGN_OR_RETURN(const auto objects, co_await store.List(std::move(prefix)));
-  for (const StoredObject& object : objects) {
-    const bool is_round = object.key.ends_with(".part") || object.key.ends_with(".last");
-    if (is_round && context_.skew.confirmed() &&
-        TimeOfLogKey(object.key) > context_.clock.WallMicros())
-      THOLOS_CO_RETURN_IF_ERROR(co_await store.Remove(object.key));
+  if (now >= *behind_cursor_since_ + ClockGuard::kDoubt ||
+      context_.clock_guard.SteppedWithin(2 * ClockGuard::kDoubt)) {
+    const base::Uuid stream = base::Uuid::Random(context_.names);
+    const auto renew = [old = cursor_->stream, stream](Schedule& schedule) {
+      if (schedule.log_stream != old) return;
+      schedule.log_stream = stream;
+      schedule.scheduled_micros = schedule.wanted_micros = 0;
+    };
+    THOLOS_CO_RETURN_IF_ERROR(co_await store.Put(StreamMarkerKey(stream), "tholos"));
+    THOLOS_CO_RETURN_IF_ERROR(co_await context_.ChangeSchedule(renew));
   }
-  co_await BreakChain("its clock has gone back");
-  co_return absl::OkStatus();
+  co_return absl::UnavailableError("the clock has gone back");
 }
 
 // On a background loop.
@@ -272,7 +307,14 @@ Task<absl::Status> LogShipper::ReadShard(Round& round, uint32_t shard, Position 
 }
 
 Task<absl::Status> LogShipper::SendRound(Store& store, std::string prefix, Cursor next) {
+  THOLOS_CHECK(cursor_->stream == next.stream && cursor_->micros < next.micros);
+  chain_.sent_micros = next.micros;
+  // A full disk must not stop the shipping that frees it. A crash then costs a hole.
+  context_.WarnIfFailed("save the position of log shipping",
+                        co_await Save("chain", EncodeFile(chain_)));
+  THOLOS_CO_ASSIGN_OR_RETURN(const auto notes, co_await ShipNotes(store, prefix));
   Round round{store, std::move(prefix), cursor_->micros, next.micros, {}};
+  round.part.SetLink({cursor_->micros == chain_.began_micros, notes});
   for (const auto& table : context_.ring.Get()->schema().tables())
     if (!IsBackedUp(*table) && !data::IsStagingName(table->name)) round.unshipped.insert(table->id);
   base::Loop& background = context_.executor.background();
@@ -285,7 +327,12 @@ Task<absl::Status> LogShipper::SendRound(Store& store, std::string prefix, Curso
   THOLOS_CO_RETURN_IF_ERROR(co_await base::RunOn(background, round.SendPart(/*last=*/true)));
   shipped_seconds_.Set(next.micros / 1'000'000);
   co_await Advance(std::move(next));
-  if (empty && idle_.has_value()) (co_await store.Remove(idle_->second)).IgnoreError();
+  for (const std::string& name : notes)
+    context_.WarnIfFailed(
+        "remove a shipped file",
+        co_await context_.fs.Remove(NotesDirectory(cursor_->stream) + "/" + name));
+  if (empty && idle_.has_value())
+    context_.WarnIfFailed("remove a replaced log object", co_await store.Remove(idle_->second));
   idle_ = empty ? std::optional(std::pair(round.from_micros, round.KeyOfPart(true))) : std::nullopt;
   co_return absl::OkStatus();
 }
@@ -295,25 +342,24 @@ Task<absl::Status> LogShipper::ShipRound(const std::atomic<bool>& stop) {
   co_await FollowSchedule();
   const Schedule schedule = CurrentSchedule();
   if (!cursor_.has_value() || cursor_->stream != schedule.log_stream) co_return absl::OkStatus();
-  if (context_.skew.TooWrong()) co_return absl::UnavailableError("this node's clock is wrong");
-  // A cursor in the future is left to RecoverFromClockJump, which also removes its rounds.
+  THOLOS_CO_RETURN_IF_ERROR(CheckClock());
+  // A cursor in the future is left to RecoverFromClockJump.
   if (!gap_.empty() && cursor_->micros < context_.clock.WallMicros()) co_await BreakChain(gap_);
   THOLOS_CO_ASSIGN_OR_RETURN(const auto store, OpenPatiently(*context_.options.stores,
                                                              schedule.location, stop, kStoreWait));
-  // A directory whose file system is not mounted would take the round without complaint.
-  THOLOS_CO_RETURN_IF_ERROR(co_await store->Get(StreamMarkerKey(schedule.log_stream), 0, 1));
+  THOLOS_CO_RETURN_IF_ERROR(co_await CheckScheduleMarker(*store, schedule));
   const std::string prefix =
       base::StrCat(StreamPrefix(schedule.log_stream), context_.self.ToString(), "/");
   if (cursor_.has_value()) THOLOS_CO_RETURN_IF_ERROR(co_await CheckNotRolledBack(*store, prefix));
   Cursor next = co_await CursorOfNow(schedule.log_stream);
   if (!cursor_.has_value() || cursor_->stream != next.stream) co_return absl::OkStatus();
+  THOLOS_CO_RETURN_IF_ERROR(CheckClock());
   if (next.layout != cursor_->layout || next.shards.size() != cursor_->shards.size()) {
     co_await BreakChain("its number of shards has changed");
-    co_return absl::OkStatus();
+    co_return absl::UnavailableError("the number of shards has changed");
   }
-  if (next.micros <= cursor_->micros) co_return co_await RecoverFromClockJump(*store, prefix);
+  if (next.micros <= cursor_->micros) co_return co_await RecoverFromClockJump(*store);
   behind_cursor_since_.reset();
-  THOLOS_CO_RETURN_IF_ERROR(co_await ShipNotes(*store, prefix));
   const absl::Status sent = co_await SendRound(*store, prefix, std::move(next));
   const bool damaged = absl::IsDataLoss(sent) && !base::IsDiskError(sent);
   damaged_rounds_ = damaged ? damaged_rounds_ + 1 : 0;
@@ -331,7 +377,8 @@ Task<void> LogShipper::FreeDisk() {
   if (!free.ok() || *free >= context_.options.free_bytes_min / 2) co_return;
   gap_ = "the disk is nearly full";
   shipping_.Switch(false);
-  (co_await storage::RemoveTree(context_.fs, shipping_.spool_directory())).IgnoreError();
+  context_.WarnIfFailed("remove files of log shipping",
+                        co_await storage::RemoveTree(context_.fs, shipping_.spool_directory()));
 }
 
 // This goes on while a round waits for the store.
@@ -340,10 +387,11 @@ Task<void> LogShipper::Watch() {
   do {
     const bool has_gaps = context_.repair.has_gaps();
     if (has_gaps && !had_gaps) gap_ = "it has lost data";
-    if (context_.skew.TooWrong()) gap_ = "its clock was wrong";
+    CheckClock().IgnoreError();  // It has noted the gap, and the next round reports the error.
     had_gaps = has_gaps;
     OnMetadata(context_.cluster.log().metadata());
-    if (!states_.empty()) (co_await WriteStates()).IgnoreError();
+    if (!states_.empty())
+      context_.WarnIfFailed("record a schema change for log shipping", co_await WriteStates());
     co_await FreeDisk();
   } while (co_await context_.Sleep(kTick));
   stop_ = true;
@@ -353,16 +401,15 @@ Task<void> LogShipper::ShipRegularly() {
   base::MonotonicTime due = context_.clock.Now();
   do {
     const Schedule schedule = CurrentSchedule();
+    const absl::Duration interval = absl::Seconds(schedule.log_every_seconds);
+    due = std::min(due, context_.clock.Now() + interval);
     const bool changed =
         cursor_.has_value() ? cursor_->stream != schedule.log_stream : !schedule.log_stream.IsNil();
     if (!changed && (!cursor_.has_value() || context_.clock.Now() < due)) continue;
     const absl::Status status = co_await Ship();
-    const absl::Duration interval = absl::Seconds(schedule.log_every_seconds);
     due = context_.clock.Now() + (status.ok() ? interval : std::min(interval, kStoreWait));
     if (status.ok() || context_.stopping.is_set()) {
       last_error_.clear();
-      if (wants_backup_ && !context_.stopping.is_set())
-        wants_backup_ = !(co_await context_.RequestBackup()).ok();
       continue;
     }
     if (std::exchange(last_error_, MessageOf(status)).empty())
@@ -382,7 +429,7 @@ Task<void> LogShipper::ShipTheRest() {
   std::atomic<bool> late = false;
   base::Timer limit;
   limit.Start(context_.clock.Now() + kStoreWait, [&late] { late = true; });
-  (co_await ShipRound(late)).IgnoreError();
+  context_.WarnIfFailed("ship the end of the commit log", co_await ShipRound(late));
 }
 
 }  // namespace tholos::backup

@@ -3,7 +3,8 @@
 // A round claims to hold every write that the node accepted between two times, and each round begins where
 // the last one ended, also across restarts and outages of the store. Where the node cannot make that claim,
 // because it has lost part of its log, had a wrong clock or had to free the disk, it begins a new chain of rounds at the present
-// time. The hole is then visible in the store, and the other replicas' logs may cover it.
+// time. The hole is then visible in the store, and the other replicas' logs may cover it. If the clock has gone
+// back, the stream has rounds for times that are still to come, so the cluster begins a new stream.
 //
 // Confined to shard 0, except for shipping().
 #pragma once
@@ -58,6 +59,14 @@ class LogShipper {
 
     static auto Fields(auto& m) { return std::tie(m.stream, m.layout, m.shards, m.micros); }
   };
+  // It is saved before a round is sent, and the cursor afterwards.
+  struct Chain {
+    static constexpr std::string_view kMagic = "THOLCHAI";
+    int64_t began_micros = 0;
+    int64_t sent_micros = 0;  // No round from this data directory ends later.
+
+    static auto Fields(auto& m) { return std::tie(m.began_micros, m.sent_micros); }
+  };
   struct Round;
 
   Schedule CurrentSchedule() const { return Schedule::Of(*context_.cluster.log().metadata()); }
@@ -66,7 +75,10 @@ class LogShipper {
   void OnMetadata(const cluster::Metadata::Ptr& metadata);
   Task<absl::Status> WriteNote(std::string name, std::string contents);
   Task<absl::Status> WriteStates();
-  Task<absl::Status> ShipNotes(Store& store, std::string prefix);
+  Task<absl::StatusOr<std::vector<std::string>>> ShipNotes(Store& store, std::string prefix);
+  int64_t NoteMicros();
+  absl::Status CheckClock();
+  Task<absl::Status> Save(std::string name, std::string contents);
   Task<Cursor> CursorOfNow(base::Uuid stream);
   Task<void> Advance(Cursor cursor);
   Task<void> FollowSchedule();
@@ -77,7 +89,7 @@ class LogShipper {
   Task<void> ShipRegularly();
   Task<absl::Status> ShipRound(const std::atomic<bool>& stop);
   Task<absl::Status> CheckNotRolledBack(Store& store, std::string prefix);
-  Task<absl::Status> RecoverFromClockJump(Store& store, std::string prefix);
+  Task<absl::Status> RecoverFromClockJump(Store& store);
   Task<absl::Status> SendRound(Store& store, std::string prefix, Cursor next);
   Task<absl::Status> ReadShard(Round& round, uint32_t shard, Position from, Cursor next);
 
@@ -88,10 +100,10 @@ class LogShipper {
   base::Semaphore noting_{1};
   std::atomic<bool> stop_ = false;
   std::optional<Cursor> cursor_;
+  Chain chain_;
   bool compared_with_store_ = false;
   std::string gap_;  // If not empty, why the next round cannot continue the chain.
   std::string last_error_;
-  bool wants_backup_ = false;
   base::MonotonicTime advanced_at_ = context_.clock.Now();
   std::optional<base::MonotonicTime> behind_cursor_since_;
   int damaged_rounds_ = 0;

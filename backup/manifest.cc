@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_split.h"
 #include "base/status_macros.h"
@@ -18,6 +19,33 @@ uint64_t BackupManifest::bytes() const {
     for (const SourceFile& file : table.files) sum += seen.insert(file.key).second ? file.bytes : 0;
   }
   return sum;
+}
+
+bool BackupManifest::Includes(const std::vector<std::string>& wanted) const {
+  return names.empty() ||
+         (!wanted.empty() && std::ranges::all_of(wanted, [this](const std::string& name) {
+           return absl::c_linear_search(names, name) ||
+                  absl::c_linear_search(names, name.substr(0, name.find('.')));
+         }));
+}
+
+int64_t BackupManifest::MicrosOf(const ring::NodeId& node) const {
+  const auto own = std::ranges::find(snapshots, node, &NodeTime::node);
+  return own == snapshots.end() ? began_micros : own->micros;
+}
+
+void BackupManifest::DropContents() {
+  tables = std::vector<TableBackup>();
+  std::string().swap(metadata);
+  if (extension.has_value()) extension->replicas = std::vector<ReplicaFiles>();
+}
+
+data::TableId AsRestoredId(data::TableId id) {
+  constexpr size_t kOwnBytes = 12;
+  uint64_t hash = base::Checksum64(id.AsBytes().substr(0, kOwnBytes));
+  for (size_t i = kOwnBytes; i < id.bytes.size(); ++i, hash >>= 8)
+    id.bytes[i] = static_cast<uint8_t>(hash);
+  return id;
 }
 
 std::string PendingKey(int64_t micros, std::string_view attempt) {

@@ -7,6 +7,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -24,6 +25,7 @@ struct SourceFile {
   uint64_t bytes = 0;
   TokenSet contents;  // from its first to its last partition
   TokenSet tokens;
+  ring::NodeId replica = {};  // Whose file it was, if that is known. It is not encoded.
 
   static auto Fields(auto& m) {
     return std::tie(m.node, m.key, m.identity, m.bytes, m.contents, m.tokens);
@@ -44,6 +46,26 @@ struct NodeTime {
   static auto Fields(auto& m) { return std::tie(m.node, m.micros); }
 };
 
+// One replica's part of a TableBackup.
+struct ReplicaFiles {
+  data::TableId table;
+  ring::NodeId node;
+  TokenSet complete;
+  uint64_t files = 0;  // They follow those of the table's earlier replicas.
+
+  static auto Fields(auto& m) { return std::tie(m.table, m.node, m.complete, m.files); }
+};
+
+// It is written once all nodes have this format level.
+inline constexpr uint32_t kManifestExtensionLevel = 11;
+struct ManifestExtension {
+  // It exceeds those of the backups that the location had before, whatever the clocks showed.
+  uint64_t sequence = 0;
+  std::vector<ReplicaFiles> replicas;
+
+  static auto Fields(auto& m) { return std::tie(m.sequence, m.replicas); }
+};
+
 struct BackupManifest {
   static constexpr std::string_view kMagic = "THOLBKUP";
 
@@ -59,6 +81,7 @@ struct BackupManifest {
   std::vector<NodeTime> snapshots;  // when each node began its snapshot, by its own clock
   std::vector<TableBackup> tables;
   uint64_t sent_bytes = 0;
+  std::optional<ManifestExtension> extension = {};
 
   static auto Fields(auto& m) {
     return std::tie(m.id, m.began_micros, m.ended_micros, m.names, m.scheduled, m.partial,
@@ -66,6 +89,17 @@ struct BackupManifest {
   }
   // Each object counts once.
   uint64_t bytes() const;
+  bool whole() const { return names.empty() && !partial; }
+  // Whether it was taken of all that `wanted` selects.
+  bool Includes(const std::vector<std::string>& wanted) const;
+  uint64_t sequence() const { return extension.has_value() ? extension->sequence : 0; }
+  bool IsNewerThan(const BackupManifest& other) const {
+    return sequence() != other.sequence() ? sequence() > other.sequence() : id > other.id;
+  }
+  // When the node began its snapshot, or else when the backup began.
+  int64_t MicrosOf(const ring::NodeId& node) const;
+  // Frees the lists of files and the metadata.
+  void DropContents();
 };
 
 // The objects of earlier attempts that an attempt may refer to.
@@ -96,6 +130,9 @@ Task<absl::StatusOr<BackupManifest>> ReadBackup(Store& store, std::string id);
 bool Selects(const std::vector<std::string>& names, const data::TableSchema& table);
 // False for the tables that nodes keep for themselves. The roles are backed up.
 bool IsBackedUp(const data::TableSchema& table);
+// The id of a table that a restore has created ends with a checksum of its other bytes.
+data::TableId AsRestoredId(data::TableId id);
+inline bool IsRestoredId(const data::TableId& id) { return AsRestoredId(id) == id; }
 inline constexpr char kRolesKeyspace[] = "system_auth";
 
 }  // namespace tholos::backup

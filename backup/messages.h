@@ -24,6 +24,7 @@ enum class Step : uint8_t {
   kRead = 8,            // ReadStep -> the bytes, without a Reply around them
   kShipLog = 9,
   kCancel = 10,  // ends the node's jobs
+  kWindow = 11,  // -> Context::window_error
 };
 
 struct Request {

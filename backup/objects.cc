@@ -146,6 +146,16 @@ Task<absl::StatusOr<SourceFile>> DescribeSSTable(base::FileSystem& fs, std::stri
   co_return described;
 }
 
+Task<absl::StatusOr<data::Timestamp>> OldestTimestampOf(std::unique_ptr<base::File> file) {
+  THOLOS_CO_ASSIGN_OR_RETURN(const sstable::Footer footer, co_await sstable::ReadFooter(*file));
+  THOLOS_CO_ASSIGN_OR_RETURN(
+      const auto opened,
+      co_await sstable::SSTable::Open(
+          std::move(file),
+          {.generation = footer.generation, .table = footer.table, .load_filter = false}));
+  co_return opened->metadata().statistics.min_timestamp;
+}
+
 uint64_t PartBytesFor(uint64_t object_bytes, uint64_t wanted_part_bytes) {
   return std::max(wanted_part_bytes, (object_bytes + Store::kPartsMax - 1) / Store::kPartsMax);
 }
@@ -164,6 +174,7 @@ Task<absl::Status> UploadSSTable(base::File& file, Store& store, std::string key
   THOLOS_CO_ASSIGN_OR_RETURN(const MultipartUpload upload,
                              co_await store.BeginParts(std::move(key)));
   const absl::Status sent = co_await SendParts(reader, store, upload, part_bytes, pace);
+  // A prune aborts the uploads that are left.
   if (!sent.ok()) (co_await store.AbortParts(upload)).IgnoreError();
   // A server forgets an upload when it restarts, and when the answer to its completion was lost.
   co_return absl::IsNotFound(sent) ? absl::AbortedError(sent.message()) : sent;

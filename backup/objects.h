@@ -30,6 +30,8 @@ Task<absl::StatusOr<std::unique_ptr<base::File>>> Relabelled(std::unique_ptr<bas
 Task<absl::StatusOr<SourceFile>> DescribeSSTable(base::FileSystem& fs, std::string path,
                                                  data::TableId* table = nullptr);
 
+Task<absl::StatusOr<data::Timestamp>> OldestTimestampOf(std::unique_ptr<base::File> file);
+
 uint64_t PartBytesFor(uint64_t object_bytes, uint64_t wanted_part_bytes);
 // Checks the file against its digest on the way. A damaged one (kDataLoss) does not become an object.
 Task<absl::Status> UploadSSTable(base::File& file, Store& store, std::string key,

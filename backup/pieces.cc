@@ -131,7 +131,7 @@ Task<absl::StatusOr<std::vector<SourceFile>>> Pieces::Cut(CutStep step,
                 base::RandomStream(context_.names.Next())};
   auto files = co_await base::RunOn(context_.executor.background(), cutter.Run());
   cut_at_[step.piece] = context_.clock.Now();
-  if (!files.ok()) (co_await Forget(step.piece)).IgnoreError();
+  if (!files.ok()) context_.WarnIfFailed("remove work files", co_await Forget(step.piece));
   co_return files;
 }
 
@@ -179,7 +179,10 @@ Task<absl::Status> Pieces::Take(TakeStep step, const std::atomic<bool>& stop) {
   if (status.ok()) status = co_await context_.fetcher->Adopt(adoption);
   context_.repair.NoteWrite();
   if (status.ok()) status = co_await shipper_.NoteLoad(step.table);
-  if (!status.ok()) (co_await context_.engine->MakeIncoming(step.table, step.piece)).IgnoreError();
+  if (!status.ok())
+    context_.WarnIfFailed(
+        "remove work files",
+        (co_await context_.engine->MakeIncoming(step.table, step.piece)).status());
   if (ring_changed()) {
     context_.request_cleanup();
     co_return absl::AbortedError("the ring has changed");
@@ -199,7 +202,7 @@ Task<absl::Status> Pieces::Forget(std::string piece) {
 Task<void> Pieces::ForgetAbandoned() {
   for (const auto& [piece, time] : std::map(cut_at_))
     if (context_.clock.Now() > time + 2 * context_.options.patience)
-      (co_await Forget(piece)).IgnoreError();
+      context_.WarnIfFailed("remove work files", co_await Forget(piece));
 }
 
 }  // namespace tholos::backup

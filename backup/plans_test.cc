@@ -80,8 +80,9 @@ TEST(LogIndexTest, ARoundCountsOnlyWithAllItsParts) {
   ASSERT_EQ(index.rounds.size(), 1);
   EXPECT_EQ(index.rounds[0].to_micros, 30);
   EXPECT_EQ(index.rounds[0].parts.size(), 2);
-  ASSERT_EQ(index.states.size(), 1);
-  EXPECT_EQ(index.states[0].epoch, 9);
+  EXPECT_EQ(index.broken.size(), 1);
+  ASSERT_EQ(index.DatedStates().size(), 1);
+  EXPECT_EQ(index.DatedStates()[0].epoch, 9);
 }
 
 TEST(FilesTest, EveryFlippedBitOfAManifestIsFound) {

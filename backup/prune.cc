@@ -18,8 +18,10 @@
 #include <utility>
 
 #include "absl/algorithm/container.h"
+#include "absl/strings/str_join.h"
 #include "backup/log_index.h"
 #include "backup/repository.h"
+#include "backup/retention.h"
 #include "backup/schedule.h"
 #include "backup/text.h"
 #include "base/status_macros.h"
@@ -31,12 +33,17 @@ constexpr int64_t kMicrosPerDay = int64_t{86'400} * 1'000'000;
 // An attempt that runs for longer than this fails.
 constexpr int64_t kAbandonedAfterMicros = 7 * kMicrosPerDay;
 
+std::string StreamPrefixOf(const std::string& key) {
+  return key.substr(0, key.find('/', key.find('/') + 1) + 1);
+}
+
 struct References {
   std::set<std::string> ids;  // of the manifests
   std::set<std::string> keys;
   std::set<std::string> prefixes;  // of pending attempts
   // The logs of a stream are needed from this time on.
   std::map<std::string, int64_t> logs_from;
+  std::set<std::string> outdated;  // These backups need no logs.
 
   bool IsPending(const std::string& key) const {
     return prefixes.contains(key.substr(0, key.rfind('/') + 1));
@@ -46,39 +53,58 @@ struct References {
     ids.insert(backup.id);
     for (const TableBackup& table : backup.tables)
       for (const SourceFile& file : table.files) keys.insert(file.key);
+    if (outdated.contains(backup.id)) return;
     int64_t& from =
         logs_from.try_emplace(StreamPrefix(backup.log_stream), backup.began_micros).first->second;
     from = std::min(from, backup.began_micros);
   }
 };
 
-Task<absl::StatusOr<std::vector<std::string>>> ChooseExpired(Store& store,
-                                                             const PruneOptions& options) {
+Task<absl::StatusOr<Retention>> ChooseExpired(Store& store, const PruneOptions& options) {
   THOLOS_CO_ASSIGN_OR_RETURN(const auto ids, co_await ListBackupIds(store));
   for (const std::string& id : options.ids) {
     if (!absl::c_linear_search(ids, id))
       co_return absl::NotFoundError(
           base::StrCat("there is no backup ", id, " in ", store.NameOf("")));
   }
-  std::vector<std::string> expired;
-  std::set<std::string> clusters_with_a_backup;
-  for (auto id = ids.rbegin(); id != ids.rend(); ++id) {
-    if (absl::c_linear_search(options.ids, *id)) {
-      expired.push_back(*id);
-      continue;
-    }
-    const auto backup = co_await ReadBackup(store, *id);
+  std::vector<BackupSummary> backups;
+  for (const std::string& id : ids) {
+    if (absl::c_linear_search(options.ids, id)) continue;
+    auto backup = co_await ReadBackup(store, id);
     if (absl::IsNotFound(backup.status())) continue;
     if (!backup.ok()) co_return Prefixed("nothing was pruned", backup.status());
     THOLOS_CO_ASSIGN_OR_RETURN(const auto metadata, cluster::Metadata::Decode(backup->metadata));
-    const bool whole = backup->names.empty() && !backup->partial;
-    if (whole && clusters_with_a_backup.insert(ClusterKey(metadata)).second) continue;
-    const bool ours = options.scheduled_by.empty() ||
-                      (backup->scheduled && ClusterKey(metadata) == options.scheduled_by);
-    if (ours && backup->began_micros < options.before_micros) expired.push_back(*id);
+    BackupSummary& summary =
+        backups.emplace_back(BackupSummary{*std::move(backup), ClusterKey(metadata)});
+    for (const TableBackup& each : summary.manifest.tables)
+      if (const auto table = metadata.schema->FindTable(each.id))
+        summary.has_data[table->QualifiedName()] = !each.files.empty();
+    summary.manifest.DropContents();
   }
-  std::ranges::reverse(expired);
-  co_return expired;
+  THOLOS_CO_ASSIGN_OR_RETURN(const auto logs, co_await store.List("log/"));
+  std::set<std::string> streams_in_span;
+  for (const StoredObject& object : logs) {
+    if (object.key.ends_with(".last") && TimeOfLogKey(object.key) >= options.before_micros)
+      streams_in_span.insert(StreamPrefixOf(object.key));
+  }
+  co_return PlanRetention(std::move(backups), std::move(streams_in_span), options);
+}
+
+// The reduced manifests are written before the whole ones go.
+Task<absl::Status> KeepLastTables(Store& store, const Retention& retention, bool plan_only,
+                                  References* references, Pruned* pruned) {
+  for (const auto& [id, tables] : retention.last_of) {
+    THOLOS_CO_ASSIGN_OR_RETURN(BackupManifest backup, co_await ReadBackup(store, id));
+    THOLOS_CO_ASSIGN_OR_RETURN(backup, ReducedTo(tables, std::move(backup)));
+    const std::string bytes = EncodeFile(backup);
+    if (!plan_only)
+      THOLOS_CO_RETURN_IF_ERROR(co_await store.Put(kManifestPrefix + backup.id, bytes));
+    references->Add(backup);
+    pruned->notes.push_back(
+        base::StrCat("note: the last backup of the dropped ", absl::StrJoin(backup.names, ", "),
+                     " stays. `tholos backup prune ", backup.id, "` removes it"));
+  }
+  co_return absl::OkStatus();
 }
 
 bool IsAbandoned(const std::string& marker, const PruneOptions& options) {
@@ -155,13 +181,26 @@ Task<absl::Status> PruneLogs(Store& store, const PruneOptions& options,
                              const References& references, int64_t pending_micros, Pruned* pruned) {
   constexpr int64_t kMarginMicros = int64_t{600} * 1'000'000;
   THOLOS_CO_ASSIGN_OR_RETURN(const auto objects, co_await store.List("log/"));
+  std::map<std::string, std::vector<StoredObject>> old;  // by stream
   for (const StoredObject& object : objects) {
     int64_t needed_from = std::min(pending_micros, options.now_micros - kMicrosPerDay);
     for (const auto& [prefix, from] : references.logs_from)
       if (object.key.starts_with(prefix)) needed_from = std::min(needed_from, from);
     const std::optional<int64_t> time = TimeOfLogKey(object.key);
     if (time.has_value() && *time < needed_from - kMarginMicros)
-      THOLOS_CO_RETURN_IF_ERROR(co_await RemoveObject(store, object, options, pruned));
+      old[StreamPrefixOf(object.key)].push_back(object);
+  }
+  for (const auto& [prefix, expired] : old) {
+    int64_t last = 0;
+    for (const StoredObject& object : expired)
+      last = std::max(last, TimeOfLogKey(object.key).value_or(0));
+    // The mark comes first, so that nobody takes what a prune has left for a complete log.
+    const std::string mark = PrunedKey(prefix, last);
+    if (!options.plan_only && expired.back().key != mark)
+      THOLOS_CO_RETURN_IF_ERROR(co_await store.Put(mark, ""));
+    for (const StoredObject& object : expired)
+      if (object.key != mark)
+        THOLOS_CO_RETURN_IF_ERROR(co_await RemoveObject(store, object, options, pruned));
   }
   co_return absl::OkStatus();
 }
@@ -179,11 +218,14 @@ Task<absl::StatusOr<Pruned>> PruneBackups(Store& store, PruneOptions options) {
   THOLOS_CO_ASSIGN_OR_RETURN(const auto objects, co_await store.List(kDataPrefix));
   THOLOS_CO_ASSIGN_OR_RETURN(const auto uploads, co_await store.ListParts(kDataPrefix));
   Pruned pruned;
-  THOLOS_CO_ASSIGN_OR_RETURN(pruned.ids, co_await ChooseExpired(store, options));
+  THOLOS_CO_ASSIGN_OR_RETURN(const Retention retention, co_await ChooseExpired(store, options));
+  pruned.ids = {retention.removed.begin(), retention.removed.end()};
+  References references{.outdated = retention.outdated};
+  THOLOS_CO_RETURN_IF_ERROR(
+      co_await KeepLastTables(store, retention, options.plan_only, &references, &pruned));
   for (const std::string& id : pruned.ids)
     if (!options.plan_only) THOLOS_CO_RETURN_IF_ERROR(co_await store.Remove(kManifestPrefix + id));
   if (!options.plan_only) THOLOS_CO_RETURN_IF_ERROR(co_await RemoveAbandoned(store, options));
-  References references;
   int64_t pending_micros = std::numeric_limits<int64_t>::max();
   THOLOS_CO_RETURN_IF_ERROR(
       co_await AddAll(store, options, options.plan_only ? pruned.ids : std::vector<std::string>(),
@@ -192,6 +234,7 @@ Task<absl::StatusOr<Pruned>> PruneBackups(Store& store, PruneOptions options) {
     if (IsOurDataKey(object.key) && !references.Has(object.key))
       THOLOS_CO_RETURN_IF_ERROR(co_await RemoveObject(store, object, options, &pruned));
   }
+  // A policy may not allow this. Such parts are in no backup, and the next prune tries again.
   for (const MultipartUpload& upload : uploads) {
     if (!options.plan_only && IsOurDataKey(upload.key) && !references.IsPending(upload.key))
       (co_await store.AbortParts(upload)).IgnoreError();

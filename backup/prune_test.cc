@@ -1,6 +1,7 @@
 #include "backup/directory_store.h"
 #include "backup/log_index.h"
 #include "backup/repository.h"
+#include "backup/schedule.h"
 #include "backup/testing/memory_stores.h"
 #include "base/sim/test_world.h"
 #include "gmock/gmock.h"
@@ -47,11 +48,13 @@ class PruneTest : public ::testing::Test {
       MakeDirectoryStore(world_.files(), "/backups", base::RandomStream(1));
 };
 
-TEST_F(PruneTest, KeepsWhatLaterBackupsShareAndTheNewestWholeOneOfEachCluster) {
+TEST_F(PruneTest, KeepsWhatLaterBackupsShareAndTheNewestOneOfEachTable) {
   PutBackup(10, {DataKey('a', "old"), DataKey('a', "shared")});
   PutBackup(11, {DataKey('b', "foreign")}, "other");
   PutBackup(20, {DataKey('a', "shared")});
-  PutBackup(30, {DataKey('c', "table")}, "shop", {"t"});
+  PutBackup(30, {DataKey('c', "table")}, "shop", {"t.a"});
+  PutBackup(31, {}, "shop", {"t", "u"});
+  PutBackup(32, {}, "shop", {"t"});
   Put("data/notes.txt");
   EXPECT_EQ(Prune(99, /*plan_only=*/true)->objects, 2);
   EXPECT_TRUE(Has(DataKey('a', "old")));
@@ -103,6 +106,32 @@ TEST_F(PruneTest, RemovesNothingWhileAManifestCannotBeRead) {
   EXPECT_THAT(Prune(99).status().ToString(),
               ::testing::HasSubstr("/backups/backups/day20 is damaged"));
   EXPECT_TRUE(Has(DataKey('a', "old")) && Has(DataKey('b', "new")) && Has("backups/day10"));
+}
+
+TEST_F(PruneTest, KeepsTheBaseOfItsSpanAndNoLogsForAnOldManualBackup) {
+  base::RandomStream random(1);
+  const base::Uuid stream = base::Uuid::Random(random);
+  const auto round = [&](int day) {
+    return base::StrCat(StreamPrefix(stream), stream.ToString(), "/",
+                        RoundName(day * kDay, (day + 9) * kDay, 0, true));
+  };
+  for (const int day : {10, 20, 30, 40}) {
+    const BackupManifest backup{.id = base::StrCat("day", day),
+                                .began_micros = day * kDay,
+                                .ended_micros = day * kDay,
+                                .scheduled = day > 10,
+                                .log_stream = stream,
+                                .metadata = cluster::Metadata().Encode()};
+    Put(kManifestPrefix + backup.id, EncodeFile(backup));
+    Put(round(day));
+  }
+  const PruneOptions options{
+      .now_micros = kNow, .before_micros = 35 * kDay, .scheduled_by = ClusterKey({})};
+  EXPECT_THAT(world_.Run(PruneBackups(*store_, options))->ids, ::testing::ElementsAre("day20"));
+  EXPECT_FALSE(Has(round(10)) || Has(round(20)));
+  EXPECT_TRUE(Has(round(30)));
+  EXPECT_EQ(world_.Run(PruneBackups(*store_, options))->objects, 0);
+  EXPECT_EQ(world_.Run(ReadLogIndex(*store_, stream))->pruned_micros, 29 * kDay);
 }
 
 TEST_F(PruneTest, KeepsTheLogsFromTheOldestBackupOn) {

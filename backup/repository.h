@@ -2,11 +2,13 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <set>
 #include <string>
 #include <vector>
 
 #include "backup/manifest.h"
+#include "base/seeded_bugs.h"
 
 namespace tholos::backup {
 
@@ -15,14 +17,17 @@ struct BackupSummary {
   std::string cluster;      // its ClusterKey
   uint64_t tables = 0;
   uint64_t bytes = 0;
+  std::map<std::string, bool> has_data = {};  // by table; only for retention
 };
 
 struct Listing {
-  // A span of time to each microsecond of which the whole cluster can be restored.
+  // A span of time to each microsecond of which the cluster can be restored.
   struct Window {
     int64_t first_micros = 0;
     int64_t last_micros = 0;
     std::string cluster;
+    // These tables cannot, at these times: they were restored or imported, and the next backup was still to come.
+    std::map<std::string, TokenSet> except = {};
   };
   std::vector<BackupSummary> backups;  // the oldest first
   std::vector<Window> windows;
@@ -34,22 +39,25 @@ struct Verification {
   uint64_t backups = 0;
   uint64_t objects = 0;
   uint64_t bytes = 0;
-  std::vector<std::string> problems;  // Each names an object.
+  std::vector<std::string> problems;  // Each names an object or a time.
+  std::vector<std::string> notes;     // gaps that nodes have left on purpose
 };
-// Without ids it reads all backups and all shipped logs.
+// Without ids it reads all backups and all shipped logs, and checks the logs' chains.
 Task<absl::StatusOr<Verification>> VerifyBackups(Store& store, std::vector<std::string> ids);
 
 struct PruneOptions {
   int64_t now_micros = 0;
-  // Backups that began earlier are removed. The newest whole backup of each cluster stays.
+  // Backups that began earlier are removed, unless a later point in time needs them or no newer one has their tables.
   int64_t before_micros = 0;
   // If not empty, only the backups that the schedule of the cluster with this ClusterKey has taken are removed.
   std::string scheduled_by;
   std::vector<std::string> ids;  // These are removed whatever their age.
   bool plan_only = false;
+  base::SeededBugs faults = {};
 };
 struct Pruned {
   std::vector<std::string> ids;
+  std::vector<std::string> notes;  // about the dropped tables that stay
   uint64_t objects = 0;
   uint64_t bytes = 0;
 };

@@ -35,12 +35,14 @@ class Restore {
     // A node that stops leaves the staging tables for the job's next start.
     if (context_.stopping.is_set() && !status.ok())
       co_return absl::UnavailableError("the node is stopping");
-    (co_await storage::RemoveTree(context_.fs, context_.WorkDirectory() + "/" + replay_directory_))
-        .IgnoreError();
+    context_.WarnIfFailed("remove work files",
+                          co_await storage::RemoveTree(
+                              context_.fs, context_.WorkDirectory() + "/" + replay_directory_));
     if (!status.ok() && staged_) co_await Undo();
     for (const Target& target : targets_)
-      (co_await context_.fs.Remove(ProgressDirectory(context_) + "/" + target.table.id.ToString()))
-          .IgnoreError();
+      context_.WarnIfFailed("remove work files",
+                            co_await context_.fs.Remove(ProgressDirectory(context_) + "/" +
+                                                        target.table.id.ToString()));
     if (merged_ && !status.ok())
       job_.Say(
           "warning: part of the data may have been merged. Once the cause is removed, running the "
@@ -53,6 +55,7 @@ class Restore {
     TableSource source;
     data::TableSchema table;  // as it will be; when merging, the table that exists
     bool merge = false;
+    bool of_roles = false;  // The staging table is only read.
   };
 
   Task<absl::Status> RunSteps() {
@@ -60,7 +63,7 @@ class Restore {
     THOLOS_CO_RETURN_IF_ERROR(
         co_await Insist([this] { return context_.cluster.log().log().ReadBarrier(Soon()); }));
     if (IsInPlace()) {
-      job_.Say("The restore is complete");
+      job_.Say(request_.partial ? "The restore has ended" : "The restore is complete");
       co_return absl::OkStatus();
     }
     if (request_.from == From::kBackup) {
@@ -74,14 +77,19 @@ class Restore {
       co_return Staged(*context_.cluster.log().metadata()->schema, context_.NowMicros()).status();
     staged_ = true;
     THOLOS_CO_RETURN_IF_ERROR(co_await Insist([this] { return Change(&Restore::Staged); }));
-    job_.phase = "reading the logs";
-    if (sources_.replay.has_value())
-      THOLOS_CO_RETURN_IF_ERROR(co_await Insist([this] { return Replay(); }));
     THOLOS_CO_RETURN_IF_ERROR(co_await Load());
+    if (std::ranges::any_of(targets_, &Target::of_roles)) {
+      job_.phase = "restoring the roles";
+      merged_ = true;
+      const auto report = [this](std::string line) { job_.Say(std::move(line)); };
+      THOLOS_CO_RETURN_IF_ERROR(co_await Insist([&] { return context_.restore_roles(report); }));
+    }
     job_.phase = "putting the tables in place";
     THOLOS_CO_RETURN_IF_ERROR(co_await Insist([this] { return Change(&Restore::InPlace); }));
-    job_.Say(base::StrCat("The ", job_.what, " is complete"));
-    (co_await context_.RequestBackup()).IgnoreError();
+    job_.Say(base::StrCat(
+        "The ", job_.what,
+        job_.partial ? " has ended, and is PARTIAL: see the warnings" : " is complete"));
+    co_await context_.RequestBackup();
     co_return absl::OkStatus();
   }
 
@@ -107,8 +115,15 @@ class Restore {
 
   Task<absl::Status> FindSources() {
     if (request_.from == From::kBackup) {
+      const LogWork work{
+          replay_directory_, [this](const Sources& sources) {
+            absl::Status status;
+            for (const TableSource& source : sources.tables)
+              status.Update(PlanTable(*context_.cluster.log().metadata()->schema, source).status());
+            return status;
+          }};
       THOLOS_CO_ASSIGN_OR_RETURN(
-          sources_, co_await SourcesOfBackup(context_, peers_, job_, *store_, request_));
+          sources_, co_await SourcesOfBackup(context_, peers_, job_, *store_, request_, work));
     } else if (request_.from == From::kSnapshots) {
       THOLOS_CO_ASSIGN_OR_RETURN(sources_,
                                  co_await SourcesOfSnapshots(context_, peers_, job_, request_));
@@ -120,11 +135,13 @@ class Restore {
 
   data::TableId NewId(const data::TableSchema& table) const {
     data::TableId id = base::Uuid::Random(context_.names);
+    const std::string staged =
+        data::IsStagingName(table.name) ? table.name : data::StagingName(table.name);
     uint64_t hash = base::Checksum64(
-        base::StrCat(job_.id.AsBytes(), table.keyspace, ".", data::FinalName(table.name)));
+        base::StrCat(job_.id.AsBytes(), table.keyspace, ".", data::FinalName(staged)));
     for (size_t i = 0; i < kJobBytesOfId; ++i, hash >>= 8) id.bytes[i] = static_cast<uint8_t>(hash);
     id.bytes[6] = static_cast<uint8_t>((id.bytes[6] & 0x0F) | 0x80);  // UUID version 8
-    return id;
+    return AsRestoredId(id);
   }
 
   bool IsOfThisJob(const data::TableSchema& table) const {
@@ -172,8 +189,10 @@ class Restore {
     if (const size_t dot = request_.as.find('.'); dot != std::string::npos && !of_roles)
       target.table.name = request_.as.substr(dot + 1);
     const auto present = schema.FindTable(target.table.keyspace, target.table.name);
-    // Roles are always merged, so that those which the backup does not know stay.
-    const Mode mode = of_roles                          ? Mode::kMerge
+    // --roles stages the roles, because a merge of their files also merges tombstones. Their tables are never replaced.
+    target.of_roles = of_roles && request_.roles;
+    const Mode mode = target.of_roles                   ? Mode::kReplace
+                      : of_roles                        ? Mode::kMerge
                       : request_.mode != Mode::kDefault ? request_.mode
                       : request_.as.empty()             ? source.default_mode
                                                         : Mode::kDefault;
@@ -200,22 +219,37 @@ class Restore {
       target.table.id = resumes ? staged->id : NewId(target.table);
       AvoidIndexNames(schema, &target.table);
     }
-    const char* action = target.merge         ? " gets the rows of "
-                         : present != nullptr ? " is replaced by "
-                                              : " is created from ";
+    target.source = std::move(source);
+    return target;
+  }
+
+  absl::Status Announce(const data::Schema& schema, const Target& target) {
+    const TableSource& source = target.source;
+    std::vector<std::string> renamed;
+    for (const data::TableSchema moved = MovedTable(source.table, target.table.keyspace);
+         const data::ColumnSchema& column : moved.columns)
+      THOLOS_RETURN_IF_ERROR(
+          CheckFieldNames(column.type, schema, sources_.of_other_cluster ? nullptr : &renamed));
+    for (const std::string& line : renamed) job_.Say("warning: " + line);
+    const char* action = target.merge || target.of_roles ? " gets the rows of "
+                         : schema.FindTable(target.table.keyspace, target.table.name) != nullptr
+                             ? " is replaced by "
+                             : " is created from ";
     job_.Say(base::StrCat(
         target.table.QualifiedName(), action, source.table.QualifiedName(), " in ", source.origin,
         " (", ShowBytes(EstimateBytes(source.files, {sstable::TokenInterval::All()})), ")"));
-    target.source = std::move(source);
-    return target;
+    return absl::OkStatus();
   }
 
   absl::Status Plan(const data::Schema& schema) {
     THOLOS_RETURN_IF_ERROR(PlanKeyspaces(schema));
     for (TableSource& source : sources_.tables) {
       THOLOS_ASSIGN_OR_RETURN(Target target, PlanTable(schema, std::move(source)));
+      THOLOS_RETURN_IF_ERROR(Announce(schema, target));
       targets_.push_back(std::move(target));
     }
+    if (sources_.as_of_micros.has_value())
+      job_.Say("The data is as of " + ShowTime(*sources_.as_of_micros));
     std::ranges::stable_sort(targets_, {}, &Target::merge);
     return absl::OkStatus();
   }
@@ -241,16 +275,6 @@ class Restore {
     return schema;
   }
 
-  Task<absl::Status> Replay() {
-    THOLOS_CO_ASSIGN_OR_RETURN(
-        FilesByTable files,
-        co_await ReplayLogs(context_, *store_, *sources_.replay, replay_directory_));
-    for (Target& target : targets_)
-      for (SourceFile& file : files[target.source.table.id])
-        target.source.files.push_back(std::move(file));
-    co_return absl::OkStatus();
-  }
-
   Task<absl::Status> Load() {
     for (const Target& target : targets_)
       job_.total_bytes += EstimateBytes(target.source.files, {sstable::TokenInterval::All()});
@@ -262,7 +286,8 @@ class Restore {
                     .files = std::move(target.source.files),
                     .only_here = request_.from == From::kDirectory,
                     .resumable = !target.merge,
-                    .skip_damaged = request_.partial};
+                    .skip_damaged = request_.partial,
+                    .redundancy = target.source.redundancy};
       THOLOS_CO_RETURN_IF_ERROR(
           Prefixed(target.table.QualifiedName(),
                    co_await RunBulkLoad(context_, peers_, job_, std::move(load))));
@@ -272,7 +297,11 @@ class Restore {
 
   absl::StatusOr<data::Schema> InPlace(data::Schema schema, int64_t now) const {
     for (const Target& target : targets_) {
-      if (target.merge) continue;
+      if (const auto staged = schema.FindTable(target.table.id);
+          target.of_roles && staged != nullptr) {
+        THOLOS_ASSIGN_OR_RETURN(schema, schema.WithoutTable(staged->keyspace, staged->name, now));
+      }
+      if (target.merge || target.of_roles) continue;
       THOLOS_ASSIGN_OR_RETURN(schema, WithStagedTableInPlace(target.table, schema, now));
     }
     return schema;

@@ -4,6 +4,7 @@
 #include <limits>
 #include <utility>
 
+#include "absl/strings/str_join.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
 #include "data/schema/indexes.h"
@@ -50,11 +51,24 @@ bool HaveOneKey(const data::TableSchema& a, const data::TableSchema& b) {
   return true;
 }
 
+// Values store their fields by position, so a name at another position would show another field's value.
+bool HasMovedField(const data::UserType& target, const data::UserType& source) {
+  for (size_t i = 0; i < source.field_names.size(); ++i) {
+    const auto same = std::ranges::find(target.field_names, source.field_names[i]);
+    if (same != target.field_names.end() &&
+        static_cast<size_t>(same - target.field_names.begin()) != i)
+      return true;
+  }
+  return false;
+}
+
 // Whether the user types in `target` have all the fields of those in `source`.
 bool CanHold(const DataType& target, const DataType& source) {
   const auto& have = target.arguments();
   const auto& need = source.arguments();
   return target.id() == source.id() && have.size() >= need.size() &&
+         (source.id() != data::TypeId::kUdt ||
+          !HasMovedField(target.user_type(), source.user_type())) &&
          std::equal(need.begin(), need.end(), have.begin(),
                     [](const DataType& one, const DataType& other) { return CanHold(other, one); });
 }
@@ -77,7 +91,7 @@ data::TableSchema MovedTable(data::TableSchema table, const std::string& keyspac
 void AvoidIndexNames(const data::Schema& schema, data::TableSchema* table) {
   const auto is_taken = [&](const std::string& name) {
     return std::ranges::any_of(schema.tables(table->keyspace), [&](const auto& other) {
-      return data::FinalName(other->name) != table->name &&
+      return other->name != table->name && other->name != data::StagingName(table->name) &&
              data::FindIndex(*other, name).has_value();
     });
   };
@@ -145,6 +159,29 @@ absl::Status CheckMergeable(const data::TableSchema& source, const data::TableSc
   }
   if (source.next_column_id > target.next_column_id)
     return differs("the data has values of dropped columns");
+  return absl::OkStatus();
+}
+
+absl::Status CheckFieldNames(const DataType& type, const data::Schema& schema,
+                             std::vector<std::string>* renamed) {
+  for (const DataType& argument : type.arguments())
+    THOLOS_RETURN_IF_ERROR(CheckFieldNames(argument, schema, renamed));
+  if (type.id() != data::TypeId::kUdt) return absl::OkStatus();
+  const data::UserType& stored = type.user_type();
+  const auto present = schema.FindType(stored.keyspace, stored.name);
+  if (present == nullptr || std::ranges::mismatch(stored.field_names, present->field_names).in1 ==
+                                stored.field_names.end())
+    return absl::OkStatus();
+  const std::string difference =
+      base::StrCat("the type ", stored.keyspace, ".", stored.name,
+                   " exists with other fields: it has (", absl::StrJoin(present->field_names, ", "),
+                   "), and the data has (", absl::StrJoin(stored.field_names, ", "), ")");
+  if (renamed == nullptr || HasMovedField(*present, stored) || !data::Extends(*present, stored)) {
+    return absl::FailedPreconditionError(
+        difference +
+        ". Create it with the fields in that order, or restore into another keyspace, with --as");
+  }
+  renamed->push_back(difference + ". The fields are taken to have been renamed");
   return absl::OkStatus();
 }
 

@@ -25,6 +25,11 @@ absl::StatusOr<std::map<std::string, std::string>> FitReplication(
 // SSTables name columns by number. kFailedPrecondition says why files of `source` would be misread in `target`.
 absl::Status CheckMergeable(const data::TableSchema& source, const data::TableSchema& target);
 
+// kFailedPrecondition if the schema's user types would show the values of `type` under other names. Unless `renamed` is
+// null, it takes the differences that ALTER TYPE RENAME explains instead.
+absl::Status CheckFieldNames(const data::DataType& type, const data::Schema& schema,
+                             std::vector<std::string>* renamed);
+
 // Adds the type and those that it consists of. kFailedPrecondition if one exists and cannot hold its values.
 absl::StatusOr<data::Schema> WithTypeOf(const data::DataType& type, data::Schema schema,
                                         int64_t now_micros);

@@ -17,7 +17,7 @@ struct Schedule {
   base::Uuid log_stream;
   int64_t log_every_seconds = 0;
   int64_t wanted_micros = 0;     // A backup that began after this time is due.
-  int64_t scheduled_micros = 0;  // when the last scheduled backup began
+  int64_t scheduled_micros = 0;  // when the last scheduled backup began that no restore has caused
 
   // The last backup of the whole cluster that was not partial, scheduled or not.
   std::string last_id;
@@ -37,11 +37,19 @@ struct Schedule {
     return DecodeRecord<Schedule>(metadata.backups, "the schedule").value_or(Schedule());
   }
   // A time far ahead comes from a clock that was wrong, and must not hold up the next backup.
-  bool IsDue(int64_t now_micros) const {
+  bool IsIntervalOver(int64_t now_micros) const {
     const int64_t every = every_seconds * 1'000'000;
-    const bool wanted = wanted_micros >= scheduled_micros && wanted_micros < now_micros;
-    return !location.empty() && (wanted || now_micros >= scheduled_micros + every ||
-                                 now_micros < scheduled_micros - every);
+    return now_micros >= scheduled_micros + every || now_micros < scheduled_micros - every;
+  }
+  bool IsWanted(int64_t now_micros) const {
+    return wanted_micros >= scheduled_micros && wanted_micros < now_micros;
+  }
+  bool IsDue(int64_t now_micros) const {
+    return !location.empty() && (IsWanted(now_micros) || IsIntervalOver(now_micros));
+  }
+  // Whether a scheduled backup at that time is due only because of a restore or an import.
+  bool FollowsRestore(int64_t micros) const {
+    return wanted_micros >= scheduled_micros && !IsIntervalOver(micros);
   }
 };
 

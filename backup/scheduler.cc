@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "backup/location.h"
 #include "backup/repository.h"
 #include "backup/service.h"
 #include "backup/text.h"
@@ -11,6 +12,7 @@ namespace tholos::backup {
 namespace {
 
 constexpr absl::Duration kScheduleTick = absl::Seconds(1);
+constexpr absl::Duration kFirstRetry = absl::Seconds(10);
 constexpr absl::Duration kRetryAfter = absl::Minutes(5);
 // A node that has just started does not know yet who is up.
 constexpr absl::Duration kStandInAfter = absl::Seconds(30);
@@ -30,10 +32,10 @@ absl::Status CheckSchedule(const Service::NewSchedule& wanted) {
 
 }  // namespace
 
-// The marker is written also without log shipping, to find out at once whether the location can be written.
 Task<absl::Status> Service::SetSchedule(NewSchedule wanted) {
   THOLOS_CO_RETURN_IF_ERROR(context_->CheckAvailable());
   base::Uuid stream;
+  bool is_new = false;
   if (!wanted.location.empty()) {
     THOLOS_CO_RETURN_IF_ERROR(CheckSchedule(wanted));
     THOLOS_CO_ASSIGN_OR_RETURN(wanted.location, CheckLocation(wanted.location));
@@ -47,11 +49,21 @@ Task<absl::Status> Service::SetSchedule(NewSchedule wanted) {
     THOLOS_CO_ASSIGN_OR_RETURN(
         const auto store,
         OpenPatiently(*context_->options.stores, wanted.location, never, absl::Seconds(2)));
-    THOLOS_CO_RETURN_IF_ERROR(co_await store->Put(StreamMarkerKey(stream), "tholos"));
-    if (stream.IsNil()) THOLOS_CO_RETURN_IF_ERROR(co_await store->Remove(StreamMarkerKey(stream)));
+    if (wanted.same_location && present.scheduled_micros != 0) {
+      THOLOS_CO_ASSIGN_OR_RETURN(const auto ids, co_await ListBackupIds(*store));
+      if (ids.empty()) THOLOS_CO_RETURN_IF_ERROR(co_await CheckScheduleMarker(*store, present));
+    }
+    const std::string marker = StreamMarkerKey(stream);
+    is_new = absl::IsNotFound((co_await store->Get(marker, 0, 1)).status());
+    THOLOS_CO_RETURN_IF_ERROR(co_await store->Put(marker, "tholos"));
+    const auto inside =
+        co_await IsInDataDirectory(*context_, wanted.location, marker, !stream.IsNil());
+    if (!inside.ok() && is_new)
+      context_->WarnIfFailed("remove a marker", co_await store->Remove(marker));
+    if (!inside.ok()) co_return inside.status();
   }
   co_return co_await context_->ChangeSchedule([&](Schedule& schedule) {
-    if (schedule.location != wanted.location || schedule.log_stream != stream)
+    if (is_new || schedule.location != wanted.location || schedule.log_stream != stream)
       schedule.scheduled_micros = 0;
     schedule.location = wanted.location;
     schedule.every_seconds = wanted.location.empty() ? 0 : absl::ToInt64Seconds(wanted.every);
@@ -61,19 +73,87 @@ Task<absl::Status> Service::SetSchedule(NewSchedule wanted) {
   });
 }
 
-// Two nodes that both think so only take one backup too many.
-bool Service::TakesScheduledBackups(base::MonotonicTime started) const {
+// Two nodes that both name themselves only take one backup too many.
+ring::NodeId Service::SchedulingNode() const {
   for (const auto& [node, member] : context_->cluster.metadata()->members) {
-    if (node == context_->self) return true;
-    if (context_->liveness.IsAlive(node) || context_->clock.Now() < started + kStandInAfter)
-      return false;
+    if (node == context_->self || context_->liveness.IsAlive(node) ||
+        context_->clock.Now() < started_ + kStandInAfter)
+      return node;
   }
-  return false;
+  return {};
+}
+
+// Only the scheduling node reads the location, unless its release is too old. If it does not answer, its last verdict stands.
+Task<WindowCheck> Service::CheckWindowOrAsk() {
+  const cluster::Metadata::Ptr metadata = context_->cluster.metadata();
+  const Schedule schedule = Schedule::Of(*metadata);
+  if (schedule.log_stream.IsNil() || context_->faults.Has("window_unchecked"))
+    co_return WindowCheck();
+  if (const ring::NodeId node = SchedulingNode(); node != context_->self) {
+    Job asking;
+    const auto answer = co_await worker_.peers().Run(node, Step::kWindow, "", asking);
+    if (!absl::IsUnimplemented(answer.status()))
+      co_return WindowCheck{answer.value_or(context_->window_error)};
+  }
+  if (context_->clock_guard.InDoubt()) co_return WindowCheck{"a node's clock has just jumped"};
+  const auto store = context_->OpenStore(schedule.location, stop_checks_, /*brief=*/true);
+  if (!store.ok()) co_return WindowCheck{MessageOf(store.status())};
+  const auto check = co_await base::RunOn(context_->executor.background(),
+                                          CheckWindow(**store, metadata, context_->NowMicros()));
+  co_return check.value_or(WindowCheck{MessageOf(check.status())});
+}
+
+// The checks take at most a fiftieth of the time. Backups that do not mend the window become rarer.
+Task<void> Service::WatchWindow() {
+  constexpr absl::Duration kShortest = absl::Seconds(5);
+  base::Gauge& behind = context_->metrics.AddGauge(
+      "tholos_backup_window_behind",
+      "1 if commit logs are shipped, but the location cannot restore the cluster to the present");
+  base::MonotonicTime check_at = started_;
+  base::MonotonicTime request_at = started_;
+  absl::Duration backoff = kShortest;
+  std::string checked;
+  std::optional<std::string> requested_after;
+  while (co_await context_->Sleep(kScheduleTick)) {
+    const Schedule schedule = Schedule::Of(*context_->cluster.metadata());
+    const base::MonotonicTime began = context_->clock.Now();
+    const std::string encoded = EncodeRecord(schedule);
+    if (std::exchange(checked, encoded) == encoded && began < check_at &&
+        !schedule.log_stream.IsNil())
+      continue;
+    const WindowCheck check = co_await CheckWindowOrAsk();
+    const base::MonotonicTime now = context_->clock.Now();
+    const absl::Duration interval =
+        absl::Seconds(SchedulingNode() == context_->self ? schedule.log_every_seconds : 0);
+    check_at = now + std::clamp(std::max(interval, 50 * (now - began)), kShortest,
+                                check.error.empty() ? kRetryAfter : kStandInAfter);
+    if (context_->stopping.is_set()) break;
+    if (std::exchange(context_->window_error, check.error).empty() && !check.error.empty())
+      context_->log.Warning("backup", "a restore cannot reach the present: " + check.error);
+    behind.Set(check.error.empty() ? 0 : 1);
+    if (!check.wants_backup) gap_after_.reset();
+    if (now > request_at + backoff + (2 * interval) + kRetryAfter && !check.wants_backup)
+      backoff = kShortest;
+    const Schedule present = Schedule::Of(*context_->cluster.metadata());
+    if (!check.wants_backup || now < request_at || present.last_id != schedule.last_id ||
+        present.IsDue(context_->NowMicros()))
+      continue;
+    if (std::exchange(requested_after, schedule.last_id) != schedule.last_id)
+      backoff = std::min(1.5 * backoff, absl::Hours(1));
+    request_at = now + backoff;
+    if (check.for_load || SchedulingNode() != context_->self) co_await context_->RequestBackup();
+    gap_after_ = schedule.last_id;
+  }
 }
 
 Task<absl::Status> Service::BackUpAndPrune(Job& job, Schedule schedule) {
   THOLOS_CO_RETURN_IF_ERROR(co_await CreateBackup(
-      *context_, worker_.peers(), job, {.location = schedule.location, .scheduled = true}));
+      *context_, worker_.peers(), job,
+      {.location = schedule.location, .scheduled = true, .wanted_micros = schedule.wanted_micros}));
+  if (context_->clock_guard.SteppedWithin(absl::Hours(24))) {
+    job.Say("note: nothing is pruned for a day after the clock has jumped");
+    co_return absl::OkStatus();
+  }
   job.phase = "pruning";
   THOLOS_CO_ASSIGN_OR_RETURN(const auto store, context_->OpenStore(schedule.location, job.stop));
   const Schedule present = Schedule::Of(*context_->cluster.metadata());
@@ -88,6 +168,7 @@ Task<absl::Status> Service::BackUpAndPrune(Job& job, Schedule schedule) {
       co_await base::RunOn(context_->executor.background(), PruneBackups(*store, options));
   if (!pruned.ok())
     co_return Prefixed("the backup is complete, but old ones were not pruned", pruned.status());
+  for (const std::string& note : pruned->notes) job.Say(note);
   if (pruned->objects > 0)
     job.Say(base::StrCat("Pruned ", pruned->ids.size(), " backups, ", ShowBytes(pruned->bytes)));
   co_return absl::OkStatus();
@@ -99,10 +180,10 @@ Task<void> Service::RunSchedule() {
       "When the last complete backup of the whole cluster began; 0 if there is none");
   base::Gauge& interval = context_->metrics.AddGauge(
       "tholos_backup_interval_seconds", "Time between scheduled backups; 0 without a schedule");
-  const base::MonotonicTime started = context_->clock.Now();
   JobPtr job;
   Schedule tried;
-  base::MonotonicTime retry_at = started;
+  base::MonotonicTime retry_at = started_;
+  absl::Duration backoff = kFirstRetry;
   do {
     const Schedule schedule = Schedule::Of(*context_->cluster.metadata());
     last.Set(schedule.last_micros / 1'000'000);
@@ -111,20 +192,23 @@ Task<void> Service::RunSchedule() {
         schedule.location != tried.location || schedule.log_stream != tried.log_stream;
     if (job != nullptr && !job->done.is_set()) {
       if (moved) job->stop = true;
-      retry_at =
-          context_->clock.Now() + std::min(kRetryAfter, absl::Seconds(schedule.every_seconds));
+      retry_at = context_->clock.Now() + std::min(backoff, absl::Seconds(schedule.every_seconds));
       continue;
     }
-    const bool repeats = !moved && schedule.scheduled_micros == tried.scheduled_micros;
-    if (!schedule.IsDue(context_->NowMicros()) || !TakesScheduledBackups(started) ||
+    const bool repeats = !moved && schedule.scheduled_micros == tried.scheduled_micros &&
+                         schedule.last_id == tried.last_id;
+    const bool due = schedule.IsDue(context_->NowMicros()) ||
+                     (gap_after_ == schedule.last_id && !schedule.log_stream.IsNil());
+    if (!due || SchedulingNode() != context_->self || context_->clock_guard.InDoubt() ||
         (repeats && context_->clock.Now() < retry_at))
       continue;
-    // A node that has been away may not know of the last backup yet.
+    // A node that has been away may not know of the last backup yet. Without a majority, it takes one too many.
     cluster::MetadataLog& log = context_->cluster.log();
     (co_await log.log().ReadBarrier(context_->clock.Now() + absl::Seconds(5))).IgnoreError();
-    if (Schedule::Of(*log.metadata()).scheduled_micros != schedule.scheduled_micros) continue;
+    if (Schedule::Of(*log.metadata()).last_id != schedule.last_id) continue;
+    backoff = repeats ? std::min(2 * backoff, kRetryAfter) : kFirstRetry;
     tried = schedule;
-    retry_at = context_->clock.Now() + std::min(kRetryAfter, absl::Seconds(schedule.every_seconds));
+    retry_at = context_->clock.Now() + std::min(backoff, absl::Seconds(schedule.every_seconds));
     const auto run = [this, schedule](Job& own) { return BackUpAndPrune(own, schedule); };
     job = StartJob(base::Uuid::Random(context_->names), "backup", run).value_or(nullptr);
   } while (co_await context_->Sleep(kScheduleTick));

@@ -38,7 +38,8 @@ Service::Service(std::unique_ptr<Context> context)
           "tholos_backup_failures_total", "Backups that this node coordinated and that failed")) {}
 
 void Service::Attach(storage::Engine& engine, replica::RangeFetcher& fetcher,
-                     std::function<void()> request_cleanup) {
+                     std::function<void()> request_cleanup, RestoreRoles restore_roles) {
+  context_->restore_roles = std::move(restore_roles);
   context_->engine = &engine;
   context_->fetcher = &fetcher;
   context_->request_cleanup = std::move(request_cleanup);
@@ -48,19 +49,24 @@ void Service::Attach(storage::Engine& engine, replica::RangeFetcher& fetcher,
 }
 
 Task<void> Service::Start() {
-  (co_await storage::RemoveTree(context_->fs, context_->WorkDirectory())).IgnoreError();
+  context_->WarnIfFailed("remove work files",
+                         co_await storage::RemoveTree(context_->fs, context_->WorkDirectory()));
   const auto has_staging = [](const auto& table) { return data::IsStagingName(table->name); };
   if (std::ranges::none_of(context_->cluster.metadata()->schema->tables(), has_staging))
-    (co_await storage::RemoveTree(context_->fs, ProgressDirectory(*context_))).IgnoreError();
+    context_->WarnIfFailed("remove work files", co_await storage::RemoveTree(
+                                                    context_->fs, ProgressDirectory(*context_)));
   context_->started = true;
   scope_.Spawn(shipper_.Run());
   scope_.Spawn(worker_.Run());
   scope_.Spawn(snapshots_.Run());
+  started_ = context_->clock.Now();
   scope_.Spawn(RunSchedule());
+  scope_.Spawn(WatchWindow());
 }
 
 void Service::BeginStop() {
   context_->stopping.Set();
+  stop_checks_ = true;
   StopJobs();
 }
 
@@ -249,7 +255,7 @@ Task<absl::StatusOr<std::vector<std::string>>> Service::RestoreOwnSnapshot(data:
   THOLOS_CO_RETURN_IF_ERROR(co_await context_->engine->RestoreSnapshot(table.id, name));
   context_->request_cleanup();
   THOLOS_CO_RETURN_IF_ERROR(co_await shipper_.NoteLoad(table.id));
-  (co_await context_->RequestBackup()).IgnoreError();
+  co_await context_->RequestBackup();
   if (why.empty()) co_return std::vector<std::string>();
   co_return std::vector<std::string>{
       base::StrCat("warning: ", why,

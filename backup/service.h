@@ -4,6 +4,7 @@
 //   worker.h       a node's side of both       bulk_load.h, pieces.h  how data reaches today's replicas
 //   snapshots.h    notes and expiry            log_shipper.h          commit logs, for points in time
 //   store.h        directories and S3          repository.h           list, verify and prune
+//   reach.h        the times that logs cover   window.h               whether they reach the present
 //
 // Order in a node: construct, Open, open the engine with snapshots() and shipping(), Attach, start the
 // transport and repair, Start. To stop: BeginStop, stop the transport, Stop, stop the engine.
@@ -18,6 +19,7 @@
 
 #include "backup/create.h"
 #include "backup/restore.h"
+#include "backup/window.h"
 #include "backup/worker.h"
 
 namespace tholos::backup {
@@ -30,7 +32,8 @@ class Service {
     std::string location;  // Empty: no more backups are scheduled.
     absl::Duration every;
     absl::Duration keep;
-    absl::Duration log_every;  // Zero: the commit logs are not shipped.
+    absl::Duration log_every;    // Zero: the commit logs are not shipped.
+    bool same_location = false;  // It is refused if it has lost its contents.
   };
 
   explicit Service(std::unique_ptr<Context> context);
@@ -39,8 +42,9 @@ class Service {
   Snapshots& snapshots() { return snapshots_; }
   storage::LogShipping& shipping() { return shipper_.shipping(); }
   const std::string& log_shipping_error() const { return shipper_.last_error(); }
+  const std::string& window_error() const { return context_->window_error; }
   void Attach(storage::Engine& engine, replica::RangeFetcher& fetcher,
-              std::function<void()> request_cleanup);
+              std::function<void()> request_cleanup, RestoreRoles restore_roles);
   Task<void> Start();
   void BeginStop();
   Task<void> Stop();
@@ -77,7 +81,9 @@ class Service {
 
   // scheduler.cc
   Task<void> RunSchedule();
-  bool TakesScheduledBackups(base::MonotonicTime started) const;
+  Task<void> WatchWindow();
+  Task<WindowCheck> CheckWindowOrAsk();
+  ring::NodeId SchedulingNode() const;
   Task<absl::Status> BackUpAndPrune(Job& job, Schedule schedule);
 
   const std::unique_ptr<Context> context_;
@@ -86,6 +92,10 @@ class Service {
   Worker worker_;
   base::Counter& failures_;
   std::deque<JobPtr> jobs_;
+  base::MonotonicTime started_;
+  std::atomic<bool> stop_checks_ = false;
+  // The last check of the window wants a backup after the one with this id.
+  std::optional<std::string> gap_after_;
   base::Scope scope_;
 };
 

@@ -102,12 +102,14 @@ std::string Snapshots::LastSnapshotName(const data::TableSchema& table, const da
 
 // It is not synced, so that emptying empty tables stays quick. A lost note only makes undrop more careful.
 Task<void> Snapshots::OnEmpty(data::TableId table, std::string note) {
-  if (!(co_await context_.fs.MakeDirectories(EmptyDirectory())).ok()) co_return;
+  context_.WarnIfFailed("record a table without a snapshot",
+                        co_await context_.fs.MakeDirectories(EmptyDirectory()));
   const auto file = co_await context_.fs.Open(base::StrCat(EmptyDirectory(), "/", table.ToString()),
                                               base::OpenMode::kCreate);
+  context_.WarnIfFailed("record a table without a snapshot", file.status());
   if (!file.ok()) co_return;
-  (co_await (*file)->Write(0, note)).IgnoreError();
-  (co_await (*file)->Close()).IgnoreError();
+  context_.WarnIfFailed("record a table without a snapshot", co_await (*file)->Write(0, note));
+  context_.WarnIfFailed("record a table without a snapshot", co_await (*file)->Close());
   next_scan_micros_ = std::min(
       next_scan_micros_, ExpiryOf({.created_micros = context_.NowMicros(), .automatic = true}));
 }
@@ -161,6 +163,12 @@ Task<absl::StatusOr<LocalSnapshot>> Snapshots::Read(std::string table_directory,
       context_.fs, base::StrCat(snapshot.path, "/", storage::kSnapshotNoteFile), kNoteBytesMax);
   if (!note.ok() && !absl::IsNotFound(note.status())) co_return note.status();
   snapshot.note = DecodeFile<SnapshotNote>(note.value_or(""), "").value_or(SnapshotNote());
+  // The staging name of a table with a long name is shortened.
+  if (data::IsStagingName(names.second)) {
+    const auto noted = cluster::Metadata::Decode(snapshot.note.metadata);
+    if (noted.ok() && noted->schema->tables().size() == 1)
+      snapshot.table = data::FinalName(noted->schema->tables().front()->name);
+  }
   co_return snapshot;
 }
 
@@ -182,15 +190,19 @@ Task<absl::StatusOr<std::vector<LocalSnapshot>>> Snapshots::List() {
     std::string parent = SnapshotPath(context_, directory, dropped, "");
     parent.pop_back();
     THOLOS_CO_ASSIGN_OR_RETURN(const auto entries, co_await EntriesOf(context_.fs, parent));
+    // An empty directory that stays does no harm.
     if (dropped && entries.empty()) (co_await context_.fs.Remove(parent)).IgnoreError();
     for (const base::DirectoryEntry& entry : entries) {
       if (entry.name.ends_with(".tmp")) {
         if (dropped)
-          (co_await storage::RemoveTree(context_.fs, parent + "/" + entry.name)).IgnoreError();
+          context_.WarnIfFailed(
+              "remove an unfinished snapshot",
+              co_await storage::RemoveTree(context_.fs, parent + "/" + entry.name));
         continue;
       }
       auto snapshot = co_await Read(directory, dropped, entry.name);
       if (MayPass(snapshot.status())) co_return snapshot.status();
+      context_.WarnIfFailed("read a snapshot", snapshot.status());
       if (snapshot.ok()) snapshots.push_back(*std::move(snapshot));
     }
   }
@@ -210,6 +222,7 @@ Task<absl::Status> Snapshots::Remove(LocalSnapshot snapshot) {
   THOLOS_CO_RETURN_IF_ERROR(co_await context_.fs.Rename(snapshot.path, torn));
   THOLOS_CO_RETURN_IF_ERROR(co_await context_.fs.SyncDirectory(parent));
   const absl::Status removed = co_await storage::RemoveTree(context_.fs, torn);
+  // This fails while the table has other snapshots.
   (co_await context_.fs.Remove(parent)).IgnoreError();
   co_return absl::IsNotFound(removed) ? absl::OkStatus() : removed;
 }
@@ -245,7 +258,7 @@ Task<absl::StatusOr<std::vector<Copy>>> Snapshots::EmptyCopies() {
   co_return copies;
 }
 
-// A copy with a damaged file is left out, like that of a node that is down.
+// A copy with a damaged file has no files and no complete tokens, so that undrop misses it.
 Task<absl::StatusOr<std::vector<Copy>>> Snapshots::FindCopies(std::vector<std::string> names,
                                                               std::string name) {
   std::vector<Copy> copies;
@@ -260,7 +273,11 @@ Task<absl::StatusOr<std::vector<Copy>>> Snapshots::FindCopies(std::vector<std::s
     Touch(snapshot.name);
     auto copy = co_await Describe(snapshot);
     if (MayPass(copy.status())) co_return copy.status();
-    if (copy.ok()) copies.push_back(*std::move(copy));
+    context_.WarnIfFailed("use a snapshot", copy.status());
+    SnapshotNote incomplete = snapshot.note;
+    incomplete.complete.clear();
+    copies.push_back(
+        copy.value_or(Copy{context_.self, snapshot.manifest.table, snapshot.name, incomplete, {}}));
   }
   co_return copies;
 }
@@ -339,7 +356,9 @@ Task<void> Snapshots::Run() {
   while (co_await context_.Sleep(kJanitorInterval)) {
     const bool due = context_.NowMicros() >= next_scan_micros_;
     if (!due && !(has_automatic_ && co_await IsSpaceShort())) continue;
-    if (!(co_await RemoveExpired()).ok()) next_scan_micros_ = 0;
+    const absl::Status removed = co_await RemoveExpired();
+    context_.WarnIfFailed("remove expired snapshots", removed);
+    if (!removed.ok()) next_scan_micros_ = 0;
   }
 }
 

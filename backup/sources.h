@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "backup/coverage.h"
 #include "backup/log_replay.h"
 #include "backup/peers.h"
 
@@ -27,9 +28,16 @@ struct RestoreRequest {
   std::vector<std::string> names;  // of keyspaces and tables; none: all
   std::string as;                  // another name for the only one of `names`
   Mode mode = Mode::kDefault;
-  bool roles = false;    // Roles and permissions are merged in too.
+  bool roles = false;    // Missing roles and permissions come back too.
   bool partial = false;  // It takes what there is, although that may not be all.
   bool plan_only = false;
+
+  bool HasFixedTime() const { return at_micros.has_value() && *at_micros != kLatest; }
+  std::vector<std::string> NamesWithRoles() const {
+    std::vector<std::string> all = names;
+    if (roles && !all.empty()) all.emplace_back(kRolesKeyspace);
+    return all;
+  }
 };
 
 struct TableSource {
@@ -37,17 +45,24 @@ struct TableSource {
   std::vector<SourceFile> files;
   RestoreRequest::Mode default_mode = RestoreRequest::Mode::kReplace;
   std::string origin;  // Equal origins have equal data. It is shown to people.
+  Redundancy redundancy = {};
 };
 
 struct Sources {
   std::vector<data::KeyspaceSchema> keyspaces;  // of the tables, and those that were asked for
   std::vector<data::UserType> types;            // of the keyspaces that were asked for as a whole
   std::vector<TableSource> tables;
-  std::optional<LogReplay> replay;
+  std::optional<int64_t> as_of_micros = {};
+  bool of_other_cluster = false;
 };
 
+// The logs become files in `directory` (log_replay.h). That takes long, so `check` may refuse the tables first.
+struct LogWork {
+  std::string directory;
+  std::function<absl::Status(const Sources&)> check;
+};
 Task<absl::StatusOr<Sources>> SourcesOfBackup(Context& context, Peers& peers, Job& job,
-                                              Store& store, RestoreRequest request);
+                                              Store& store, RestoreRequest request, LogWork work);
 // Of a TableSource::origin that SourcesOfBackup has returned.
 std::string BackupIdOf(const std::string& origin);
 Task<absl::StatusOr<Sources>> SourcesOfSnapshots(Context& context, Peers& peers, Job& job,

@@ -1,13 +1,17 @@
-// Chooses the backup of a restore, and the logs that roll it forward.
+// The tables of a backup, and the logs that roll them forward.
 #include <algorithm>
 #include <map>
 #include <utility>
 
 #include "absl/algorithm/container.h"
+#include "backup/choice.h"
+#include "backup/reach.h"
 #include "backup/sources.h"
 #include "backup/text.h"
+#include "base/check.h"
 #include "base/status_macros.h"
 #include "coordinator/system_schema.h"
+#include "data/schema/tombstone_gc.h"
 
 namespace tholos::backup {
 namespace {
@@ -17,74 +21,21 @@ struct Chosen {
   cluster::Metadata metadata;
 };
 
-bool HasName(const data::Schema& schema, const std::string& name) {
-  return schema.FindKeyspace(name) != nullptr ||
-         std::ranges::any_of(schema.tables(),
-                             [&name](const auto& table) { return table->QualifiedName() == name; });
-}
-
-// Whether the backup was taken of all that `names` select.
-bool Includes(const BackupManifest& backup, const std::vector<std::string>& names) {
-  return backup.names.empty() ||
-         (!names.empty() && std::ranges::all_of(names, [&backup](const std::string& name) {
-           return absl::c_linear_search(backup.names, name) ||
-                  absl::c_linear_search(backup.names, name.substr(0, name.find('.')));
-         }));
-}
-
-bool HasFixedTime(const RestoreRequest& request) {
-  return request.at_micros.has_value() && *request.at_micros != RestoreRequest::kLatest;
-}
-
-bool Suits(const Chosen& backup, const RestoreRequest& request) {
-  if (!Includes(backup.manifest, request.names) || (backup.manifest.partial && !request.partial))
-    return false;
-  if (request.at_micros.has_value())
-    return !HasFixedTime(request) || (!backup.manifest.log_stream.IsNil() &&
-                                      backup.manifest.ended_micros <= *request.at_micros);
-  return std::ranges::all_of(request.names, [&backup](const std::string& name) {
-    return HasName(*backup.metadata.schema, name);
-  });
-}
-
-Task<absl::StatusOr<Chosen>> ReadChosen(Store& store, std::string id) {
-  THOLOS_CO_ASSIGN_OR_RETURN(BackupManifest manifest, co_await ReadBackup(store, std::move(id)));
-  THOLOS_CO_ASSIGN_OR_RETURN(cluster::Metadata metadata,
-                             cluster::Metadata::Decode(manifest.metadata));
-  co_return Chosen{std::move(manifest), std::move(metadata)};
-}
-
-// Takes the newest that suits. It does not prefer the own cluster's: one that replaces a lost cluster may
-// already have backed up its empty tables.
-Task<absl::StatusOr<Chosen>> Choose(Store& store, const RestoreRequest& request) {
-  if (!request.id.empty()) co_return co_await ReadChosen(store, request.id);
-  THOLOS_CO_ASSIGN_OR_RETURN(const auto ids, co_await ListBackupIds(store));
-  std::map<std::string, Chosen> newest;  // by cluster
-  bool has_partial = false;
-  for (auto id = ids.rbegin(); id != ids.rend(); ++id) {
-    auto backup = co_await ReadChosen(store, *id);
-    if (absl::IsNotFound(backup.status()) || (absl::IsDataLoss(backup.status()) && !newest.empty()))
-      continue;
-    if (!backup.ok()) co_return backup.status();
-    has_partial = has_partial || backup->manifest.partial;
-    const std::string cluster = ClusterKey(backup->metadata);
-    if (Suits(*backup, request)) newest.try_emplace(cluster, *std::move(backup));
+void AttributeFiles(const BackupManifest& backup, ring::ClusterState::Ptr ring,
+                    TableSource* source) {
+  if (!backup.extension.has_value()) return;
+  source->redundancy = {std::move(ring),
+                        source->table.keyspace,
+                        {},
+                        backup.ended_micros,
+                        data::GraceSeconds(source->table)};
+  auto file = source->files.begin();
+  for (const ReplicaFiles& replica : backup.extension->replicas) {
+    if (replica.table != source->table.id) continue;
+    source->redundancy.copies[replica.node] = replica.complete;
+    for (uint64_t i = 0; i < replica.files && file != source->files.end(); ++i, ++file)
+      file->replica = replica.node;
   }
-  if (newest.size() == 1) co_return std::move(newest.begin()->second);
-  if (newest.size() > 1) {
-    std::string message = "the location has backups of several clusters. Choose one:";
-    for (const auto& [cluster, backup] : newest)
-      base::StrAppend(&message, "\n  --backup ", backup.manifest.id, "   the newest of ", cluster,
-                      ", ", ShowBytes(backup.manifest.bytes()));
-    co_return absl::FailedPreconditionError(message);
-  }
-  co_return absl::NotFoundError(base::StrCat(
-      "none of the ", ids.size(), " backups in ", store.NameOf(""),
-      HasFixedTime(request)
-          ? base::StrCat(" has shipped logs and ended before ", ShowTime(*request.at_micros))
-          : " has all that was asked for",
-      has_partial && !request.partial ? ", not counting partial ones without --partial" : "",
-      "; `tholos backup list` shows what can be restored"));
 }
 
 Sources Select(const data::Schema& schema, const Chosen& backup, const RestoreRequest& request,
@@ -96,6 +47,7 @@ Sources Select(const data::Schema& schema, const Chosen& backup, const RestoreRe
   }
   std::erase(names, kRolesKeyspace);
   if (request.roles) names.emplace_back(kRolesKeyspace);
+  const ring::ClusterState::Ptr ring = backup.metadata.State();
   Sources sources;
   for (const data::KeyspaceSchema* keyspace : schema.keyspaces()) {
     const size_t before = sources.tables.size();
@@ -105,6 +57,7 @@ Sources Select(const data::Schema& schema, const Chosen& backup, const RestoreRe
           sources.tables.emplace_back(TableSource{.table = *table, .origin = origin});
       const auto files = std::ranges::find(backup.manifest.tables, table->id, &TableBackup::id);
       if (files != backup.manifest.tables.end()) source.files = files->files;
+      AttributeFiles(backup.manifest, ring, &source);
     }
     const bool whole = absl::c_linear_search(names, keyspace->name);
     if (whole || sources.tables.size() > before) sources.keyspaces.push_back(*keyspace);
@@ -114,45 +67,180 @@ Sources Select(const data::Schema& schema, const Chosen& backup, const RestoreRe
   return sources;
 }
 
-// A table that is newer than the backup began empty, so the logs have all of it unless it was loaded.
-absl::Status CheckLogsSuffice(const TableSource& source, const Chosen& backup,
-                              const LogIndex& index, int64_t at_micros) {
-  const data::TableId& id = source.table.id;
-  const bool in_backup = std::ranges::find(backup.manifest.tables, id, &TableBackup::id) !=
-                         backup.manifest.tables.end();
-  bool loaded = !in_backup && backup.metadata.schema->FindTable(id) != nullptr;
-  for (const LogIndex::Load& load : index.loads) {
-    loaded = loaded || (load.table == id && load.micros <= at_micros &&
-                        (!in_backup || load.IsAfter(backup.manifest)));
-  }
-  if (!loaded) return absl::OkStatus();
-  return absl::FailedPreconditionError(base::StrCat(
-      source.table.QualifiedName(), " was restored or imported between the backup ",
-      backup.manifest.id, " and ", ShowTime(at_micros),
-      ", and the logs do not have that data. Choose a time before that, or after the next backup"));
-}
+class BackupSources {
+ public:
+  BackupSources(Context& context, Job& job, Store& store, RestoreRequest request, Chosen backup)
+      : context_(context),
+        job_(job),
+        store_(store),
+        request_(std::move(request)),
+        backup_(std::move(backup)),
+        name_("backup " + backup_.manifest.id),
+        is_own_(ClusterKey(backup_.metadata) == ClusterKey(*context.cluster.metadata())) {}
 
-// Settles the time of a request for the latest one. Where the logs add nothing, it has none afterwards.
-Task<absl::Status> CheckReach(Job& job, Store& store, const LogIndex& index, const Chosen& backup,
-                              RestoreRequest& request) {
-  const bool fixed = HasFixedTime(request);
-  const int64_t at = fixed ? *request.at_micros : index.LastTimeWithoutLoad(backup.manifest);
-  std::vector<std::string> names = request.names;
-  if (request.roles && !names.empty()) names.emplace_back(kRolesKeyspace);
-  THOLOS_CO_ASSIGN_OR_RETURN(const int64_t reach,
-                             co_await ReachOf(store, index, backup.manifest, names, at));
-  if (fixed && reach < at && !request.partial) {
-    co_return absl::FailedPreconditionError(
-        base::StrCat("the shipped logs after backup ", backup.manifest.id,
-                     " are complete only until ", ShowTime(reach), ", not until ", ShowTime(at)));
+  Task<absl::StatusOr<Sources>> Find(Peers& peers, LogWork work) {
+    THOLOS_CO_RETURN_IF_ERROR(CheckBackup());
+    if (request_.at_micros.has_value()) {
+      THOLOS_CO_RETURN_IF_ERROR(co_await ReadIndex(peers));
+      co_return co_await RollForward(std::move(work));
+    }
+    if (!backup_.manifest.log_stream.IsNil())
+      job_.Say(
+          "note: this leaves out the logs that were shipped after the backup; `--at latest` adds "
+          "them");
+    co_return co_await TablesAt(std::nullopt);
   }
-  if (fixed) co_return absl::OkStatus();
-  request.at_micros = reach;
-  if (reach >= backup.manifest.ended_micros) co_return absl::OkStatus();
-  job.Say("warning: there are no complete logs after backup " + backup.manifest.id);
-  request.at_micros.reset();
-  co_return absl::OkStatus();
-}
+
+ private:
+  struct Goal {
+    std::optional<int64_t> micros;  // Nothing: the logs add nothing to the backup.
+    std::string shortfall;          // Empty: this is what was asked for.
+  };
+
+  absl::Status CheckBackup() {
+    const BackupManifest& manifest = backup_.manifest;
+    if (manifest.partial && !request_.partial)
+      return absl::FailedPreconditionError(name_ +
+                                           " is partial; --partial restores it all the same");
+    if ((!request_.names.empty() && !manifest.Includes(request_.names)) ||
+        (request_.roles && !manifest.Includes({kRolesKeyspace})))
+      return absl::FailedPreconditionError(name_ + " was not taken of all that is asked for");
+    if (request_.HasFixedTime() &&
+        (manifest.log_stream.IsNil() || manifest.ended_micros > request_.at_micros))
+      return absl::FailedPreconditionError(name_ +
+                                           " has no shipped logs, or ended after that time");
+    if (manifest.partial) job_.SayLeftOut(name_ + " is partial, and may lack acknowledged writes");
+    return absl::OkStatus();
+  }
+
+  // For the cluster that ships to this location, the latest time is the present. Each node tells it by its own clock.
+  Task<absl::Status> ReadIndex(Peers& peers) {
+    const Schedule schedule = Schedule::Of(*context_.cluster.metadata());
+    const bool ships = is_own_ && !schedule.log_stream.IsNil();
+    std::vector<ring::NodeId> nodes;
+    if (ships && schedule.log_stream == backup_.manifest.log_stream) nodes = peers.LiveMembers();
+    const auto answers = co_await peers.RunOnAll(nodes, Step::kShipLog, "", job_);
+    THOLOS_CO_ASSIGN_OR_RETURN(index_, co_await ReadLogIndex(store_, backup_.manifest.log_stream));
+    if (!context_.faults.Has("abandoned_history_followed")) index_ = index_.Since(backup_.manifest);
+    if (!ships || schedule.location != request_.location) co_return absl::OkStatus();
+    present_micros_ = kEndOfTime;
+    std::map<ring::NodeId, TokenSet> covered = index_.CoveredTimes();
+    for (size_t i = 0; i < nodes.size(); ++i) {
+      if (!answers[i].ok())
+        job_.Say("note: one node cannot ship its log: " + MessageOf(answers[i].status()));
+      if (answers[i].ok() && !covered[nodes[i]].empty())
+        present_micros_ = std::min(present_micros_, covered[nodes[i]].back().last);
+    }
+    co_return absl::OkStatus();
+  }
+
+  std::string ShortfallOf(const Reach& reach) const {
+    const std::string until = base::StrCat(
+        "the shipped logs after ", name_, " are complete only until ", ShowTime(reach.last_micros));
+    if (request_.HasFixedTime() && reach.last_micros < wanted_micros())
+      return until + ", not until " + ShowTime(wanted_micros());
+    if (!request_.HasFixedTime() && !context_.faults.Has("later_logs_ignored")) {
+      if (reach.leaves_logs) return until + ", although there are later logs";
+      if (reach.last_micros < present_micros_) return until + ", not until now";
+    }
+    const std::optional<std::string> table = reach.LoadedAtEnd();
+    if (!table.has_value()) return "";
+    return base::StrCat(*table, " was restored or imported after ", name_,
+                        ", and the logs do not have that data. Restore the other tables by name, "
+                        "or choose a time after the next backup");
+  }
+
+  Task<absl::StatusOr<Goal>> FindGoal() {
+    const auto names = request_.names.empty() ? backup_.manifest.names : request_.NamesWithRoles();
+    THOLOS_CO_ASSIGN_OR_RETURN(const Reach reach, co_await ReachOf(store_, index_, backup_.manifest,
+                                                                   names, wanted_micros()));
+    for (const std::string& damage : index_.damage)
+      job_.Say("note: a log object is left out: " + damage);
+    Goal goal{reach.LastRestorable(), ShortfallOf(reach)};
+    THOLOS_CHECK(!goal.shortfall.empty() || !request_.HasFixedTime() ||
+                 goal.micros == request_.at_micros);
+    if (goal.shortfall.empty() || request_.partial) co_return goal;
+    co_return absl::FailedPreconditionError(
+        base::StrCat(goal.shortfall, ". The last time that can be restored is ",
+                     ShowTime(goal.micros.value_or(backup_.manifest.began_micros)),
+                     "; --partial restores that"));
+  }
+
+  Task<absl::StatusOr<Sources>> TablesAt(std::optional<int64_t> micros) {
+    cluster::Metadata metadata = backup_.metadata;
+    std::string origin = base::StrCat(name_, " of cluster ", metadata.cluster_name);
+    if (micros.has_value()) {
+      THOLOS_CO_ASSIGN_OR_RETURN(metadata,
+                                 co_await MetadataAt(store_, index_, backup_.manifest, *micros));
+      base::StrAppend(&origin, " and its logs until ", ShowTime(*micros));
+    }
+    for (const std::string& each : request_.names)
+      if (!HasName(*metadata.schema, each))
+        co_return absl::NotFoundError(base::StrCat("there is no ", each, " in ", origin));
+    Sources sources = Select(*metadata.schema, backup_, request_, origin);
+    if (sources.keyspaces.empty())
+      co_return absl::NotFoundError("there is nothing to restore in " + origin);
+    sources.as_of_micros = micros.value_or(backup_.manifest.began_micros);
+    sources.of_other_cluster = !is_own_;
+    co_return sources;
+  }
+
+  Task<absl::Status> Replay(int64_t until_micros, std::string directory, Sources* sources) {
+    job_.phase = "reading the logs";
+    // The replay begins early, for a node whose clock is behind and that gave no files.
+    LogReplay replay{backup_.manifest.began_micros - kClockErrorMicros, until_micros, {}};
+    for (const TableSource& source : sources->tables) replay.tables.insert(source.table.id);
+    THOLOS_CO_ASSIGN_OR_RETURN(
+        FilesByTable files,
+        co_await ReplayLogs(context_, store_, index_, replay, std::move(directory)));
+    for (TableSource& source : sources->tables)
+      std::ranges::move(files[source.table.id], std::back_inserter(source.files));
+    co_return absl::OkStatus();
+  }
+
+  // Only the replay finds damaged rounds. The reach may then be shorter, and everything is planned again.
+  Task<absl::StatusOr<Sources>> RollForward(LogWork work) {
+    while (true) {
+      THOLOS_CO_ASSIGN_OR_RETURN(const Goal goal, co_await FindGoal());
+      THOLOS_CO_ASSIGN_OR_RETURN(Sources sources, co_await TablesAt(goal.micros));
+      THOLOS_CO_RETURN_IF_ERROR(work.check(sources));
+      // A merge is no state of one time anyway, so it takes every write that is left.
+      const bool salvages = request_.partial &&
+                            (!goal.shortfall.empty() || !request_.HasFixedTime()) &&
+                            request_.mode == RestoreRequest::Mode::kMerge;
+      const std::optional<int64_t> until = salvages ? wanted_micros() : goal.micros;
+      const size_t damaged = index_.damage.size();
+      if (until.has_value() && !request_.plan_only)
+        THOLOS_CO_RETURN_IF_ERROR(co_await Replay(*until, work.directory, &sources));
+      if (index_.damage.size() > damaged) continue;
+      if (!goal.shortfall.empty()) job_.SayLeftOut(goal.shortfall);
+      if (salvages)
+        job_.Say("warning: the merge also takes the later writes that the logs still have");
+      const auto is_later = [&](const LogIndex::Round& round) {
+        return !round.empty() && round.to_micros > sources.as_of_micros;
+      };
+      if (!salvages && !request_.HasFixedTime() && present_micros_ == 0 &&
+          std::ranges::any_of(index_.rounds, is_later))
+        job_.Say(
+            "note: too few replicas have shipped their logs beyond the time of this restore. "
+            "`--partial --merge` adds their writes");
+      if (!goal.micros.has_value()) job_.Say("warning: there are no complete logs after " + name_);
+      co_return sources;
+    }
+  }
+
+  int64_t wanted_micros() const { return request_.at_micros.value_or(kEndOfTime); }
+
+  Context& context_;
+  Job& job_;
+  Store& store_;
+  const RestoreRequest request_;
+  const Chosen backup_;
+  const std::string name_;
+  const bool is_own_;
+  LogIndex index_;
+  int64_t present_micros_ = 0;
+};
 
 }  // namespace
 
@@ -162,59 +250,14 @@ std::string BackupIdOf(const std::string& origin) {
 }
 
 Task<absl::StatusOr<Sources>> SourcesOfBackup(Context& context, Peers& peers, Job& job,
-                                              Store& store, RestoreRequest request) {
-  THOLOS_CO_ASSIGN_OR_RETURN(const Chosen backup, co_await Choose(store, request));
-  const std::string name = "backup " + backup.manifest.id;
-  if (backup.manifest.partial && !request.partial)
-    co_return absl::FailedPreconditionError(name +
-                                            " is partial; --partial restores it all the same");
-  if ((!request.names.empty() && !Includes(backup.manifest, request.names)) ||
-      (request.roles && !Includes(backup.manifest, {kRolesKeyspace})))
-    co_return absl::FailedPreconditionError(name + " was not taken of all that is asked for");
-  if (HasFixedTime(request) &&
-      (backup.manifest.log_stream.IsNil() || backup.manifest.ended_micros > *request.at_micros))
-    co_return absl::FailedPreconditionError(name +
-                                            " has no shipped logs, or ended after that time");
-  cluster::Metadata metadata = backup.metadata;
-  LogIndex index;
-  std::string origin = base::StrCat(name, " of cluster ", metadata.cluster_name);
-  if (request.at_micros.has_value()) {
-    if (Schedule::Of(*context.cluster.metadata()).log_stream == backup.manifest.log_stream)
-      co_await peers.RunOnAll(peers.LiveMembers(), Step::kShipLog, "", job);
-    THOLOS_CO_ASSIGN_OR_RETURN(index, co_await ReadLogIndex(store, backup.manifest.log_stream));
-    THOLOS_CO_RETURN_IF_ERROR(co_await CheckReach(job, store, index, backup, request));
-  } else if (!backup.manifest.log_stream.IsNil()) {
-    job.Say(
-        "note: this leaves out the logs that were shipped after the backup; `--at latest` adds "
-        "them");
-  }
-  if (request.at_micros.has_value()) {
-    THOLOS_CO_ASSIGN_OR_RETURN(
-        metadata, co_await MetadataAt(store, index, backup.manifest, *request.at_micros));
-    base::StrAppend(&origin, " and its logs until ", ShowTime(*request.at_micros));
-  }
-  for (const std::string& each : request.names)
-    if (!HasName(*metadata.schema, each))
-      co_return absl::NotFoundError(base::StrCat("there is no ", each, " in ", origin));
-  Sources sources = Select(*metadata.schema, backup, request, origin);
-  if (sources.keyspaces.empty())
-    co_return absl::NotFoundError("there is nothing to restore in " + origin);
-  if (request.roles)
-    job.Say("note: roles that exist may get the passwords that they have in the backup");
-  if (!request.at_micros.has_value() && request.id.empty() &&
-      !Schedule::Of(*context.cluster.metadata()).log_stream.IsNil())
-    job.Say("note: a new backup follows a restore. To restore this state again, give --backup " +
-            backup.manifest.id);
-  if (!request.at_micros.has_value()) co_return sources;
-  // The replay begins early, for a node whose clock is behind and that gave no files.
-  sources.replay = LogReplay{
-      index.rounds, backup.manifest.began_micros - kClockErrorMicros, *request.at_micros, {}};
-  for (const TableSource& source : sources.tables) {
-    if (!request.partial)
-      THOLOS_CO_RETURN_IF_ERROR(CheckLogsSuffice(source, backup, index, *request.at_micros));
-    sources.replay->tables.insert(source.table.id);
-  }
-  co_return sources;
+                                              Store& store, RestoreRequest request, LogWork work) {
+  THOLOS_CO_ASSIGN_OR_RETURN(const std::string id, co_await ChooseBackup(store, job, request));
+  THOLOS_CO_ASSIGN_OR_RETURN(BackupManifest manifest, co_await ReadBackup(store, id));
+  THOLOS_CO_ASSIGN_OR_RETURN(cluster::Metadata metadata,
+                             cluster::Metadata::Decode(manifest.metadata));
+  BackupSources sources(context, job, store, std::move(request),
+                        {std::move(manifest), std::move(metadata)});
+  co_return co_await sources.Find(peers, std::move(work));
 }
 
 }  // namespace tholos::backup

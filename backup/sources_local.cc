@@ -11,6 +11,7 @@
 #include "backup/text.h"
 #include "base/status_macros.h"
 #include "data/schema/generation.h"
+#include "data/schema/tombstone_gc.h"
 #include "sstable/format.h"
 
 namespace tholos::backup {
@@ -47,11 +48,17 @@ struct SnapshotGroup {
     return together && ring_epoch == metadata.members_epoch ? copy.note.complete : TokenSet();
   }
 
-  TokenSet Uncovered() const {
+  Redundancy Replicas() const {
     std::map<ring::NodeId, TokenSet> complete;
     for (const auto& [copy, ring_epoch] : copies)
       complete[copy.node] = replica::Union(complete[copy.node], TrustedTokens(copy, ring_epoch));
-    return UncoveredTokens(*metadata.State(), table().keyspace, complete);
+    return {metadata.State(), table().keyspace, std::move(complete), created_micros,
+            data::GraceSeconds(table())};
+  }
+
+  TokenSet Uncovered() const {
+    const Redundancy replicas = Replicas();
+    return UncoveredTokens(*replicas.ring, replicas.keyspace, replicas.copies);
   }
 
   std::vector<SourceFile> Files() const {
@@ -62,6 +69,7 @@ struct SnapshotGroup {
                                              replica::Common(copy.note.owned, uncovered));
       for (SourceFile file : copy.files) {
         file.tokens = replica::Common(file.tokens, wanted);
+        file.replica = copy.node;
         if (!file.tokens.empty()) files.push_back(std::move(file));
       }
     }
@@ -102,6 +110,30 @@ Task<absl::StatusOr<std::map<data::TableId, SnapshotGroup>>> FindGroups(
   co_return groups;
 }
 
+// Of a keyspace, undrop brings back the tables that were dropped, also if they have been created again.
+bool IsWanted(const SnapshotGroup& group, const data::Schema& schema, const RestoreRequest& request,
+              Job& job) {
+  const std::string name = group.table().QualifiedName();
+  const auto present = schema.FindTable(group.table().keyspace, group.table().name);
+  if (present == nullptr || !request.id.empty() || absl::c_linear_search(request.names, name))
+    return true;
+  if (group.name.empty() && group.Uncovered().empty()) return false;
+  const bool truncated = schema.FindTruncatedTable(group.table().id) != nullptr;
+  const bool restored =
+      IsRestoredId(present->declared_id()) || group.name.starts_with(kReplacedPrefix);
+  const std::string advice =
+      base::StrCat(", and stays as it is. `tholos undrop ", name, "` restores its snapshot");
+  if (truncated || restored) {
+    job.Say(
+        base::StrCat("note: ", name, truncated ? " was truncated" : " has been restored", advice));
+    return false;
+  }
+  if (!request.partial || request.mode != RestoreRequest::Mode::kDefault || !request.as.empty())
+    return true;
+  job.SayLeftOut(name + " exists again" + advice);
+  return false;
+}
+
 // A directory with a `schema` file is a snapshot. Without one, the files must be of this very table.
 Task<absl::Status> CheckImportable(base::FileSystem& fs, std::string directory,
                                    const data::TableSchema& table,
@@ -136,12 +168,7 @@ Task<absl::StatusOr<Sources>> SourcesOfSnapshots(Context& context, Peers& peers,
   std::map<std::string, const SnapshotGroup*> chosen;
   for (const auto& [id, group] : groups) {
     const data::TableSchema& table = group.table();
-    // Of a keyspace, undrop brings back only the tables that are missing.
-    const bool exists =
-        context.cluster.metadata()->schema->FindTable(table.keyspace, table.name) != nullptr;
-    if (request.id.empty() && exists &&
-        !absl::c_linear_search(request.names, table.QualifiedName()))
-      continue;
+    if (!IsWanted(group, *context.cluster.metadata()->schema, request, job)) continue;
     const SnapshotGroup*& best = chosen[table.QualifiedName()];
     if (best == nullptr || best->Rank() < group.Rank()) best = &group;
   }
@@ -149,6 +176,9 @@ Task<absl::StatusOr<Sources>> SourcesOfSnapshots(Context& context, Peers& peers,
     if (std::ranges::any_of(
             chosen, [&name](const auto& each) { return Selects({name}, each.second->table()); }))
       continue;
+    if (std::ranges::any_of(
+            groups, [&name](const auto& each) { return Selects({name}, each.second.table()); }))
+      co_return absl::NotFoundError("no dropped table of " + name + " is left to bring back");
     co_return absl::NotFoundError(
         base::StrCat("no node that is up has ",
                      request.id.empty() ? "an automatic snapshot" : "a snapshot " + request.id,
@@ -166,7 +196,7 @@ Task<absl::StatusOr<Sources>> SourcesOfSnapshots(Context& context, Peers& peers,
         const std::string why = name + " had allow_auto_snapshot = false, so it left no snapshot";
         if (absl::c_linear_search(request.names, name))
           co_return absl::FailedPreconditionError(why);
-        job.Say("warning: " + why);
+        job.SayLeftOut(why);
         continue;
       }
     }
@@ -179,7 +209,7 @@ Task<absl::StatusOr<Sources>> SourcesOfSnapshots(Context& context, Peers& peers,
         co_return absl::FailedPreconditionError(
             problem + ". Start the nodes that are down, or restore what there is with --partial");
       }
-      job.Say("warning: " + problem);
+      job.SayLeftOut(problem);
     }
     const data::KeyspaceSchema& keyspace = *group->metadata.schema->keyspaces().front();
     if (std::ranges::find(sources.keyspaces, keyspace.name, &data::KeyspaceSchema::name) ==
@@ -192,7 +222,7 @@ Task<absl::StatusOr<Sources>> SourcesOfSnapshots(Context& context, Peers& peers,
     sources.tables.push_back(
         {group->table(), group->Files(),
          undoes_truncate ? RestoreRequest::Mode::kMerge : RestoreRequest::Mode::kDefault,
-         base::StrCat(what, " of ", ShowSecond(group->created_micros))});
+         base::StrCat(what, " of ", ShowSecond(group->created_micros)), group->Replicas()});
   }
   co_return sources;
 }

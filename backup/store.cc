@@ -106,6 +106,10 @@ absl::StatusOr<std::unique_ptr<Store>> OpenPatiently(Stores& stores, const std::
   return std::make_unique<PatientStore>(std::move(store), stop, patience);
 }
 
+bool IsDamage(const absl::Status& status) {
+  return absl::IsDataLoss(status) || absl::IsNotFound(status);
+}
+
 Task<absl::StatusOr<std::string>> GetWhole(Store& store, std::string key) {
   return store.Get(std::move(key), 0, uint64_t{1} << 30);
 }

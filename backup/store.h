@@ -24,6 +24,9 @@ using base::Task;
 struct StoredObject {
   std::string key;
   uint64_t bytes = 0;
+  // An archived object is listed, but cannot be read. For some storage classes only a read can tell.
+  enum class Archived : uint8_t { kNo, kYes, kPerhaps };
+  Archived archived = Archived::kNo;
 };
 
 // An object that is written in parts.
@@ -80,6 +83,9 @@ absl::StatusOr<std::string> CheckLocation(std::string_view location);
 absl::StatusOr<std::unique_ptr<Store>> OpenPatiently(Stores& stores, const std::string& location,
                                                      const std::atomic<bool>& stop,
                                                      absl::Duration patience);
+
+// The object is missing or damaged, and trying again will not help.
+bool IsDamage(const absl::Status& status);
 
 // Reads a whole object of at most 1 GiB.
 Task<absl::StatusOr<std::string>> GetWhole(Store& store, std::string key);

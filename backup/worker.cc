@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "backup/location.h"
 #include "backup/objects.h"
 #include "backup/text.h"
 #include "base/status_macros.h"
@@ -115,6 +116,8 @@ Peers::Answer Worker::Dispatch(Work& work, Step step, std::string body) {
       co_return Empty(co_await pieces_.Forget(std::move(body)));
     case Step::kShipLog:
       co_return Empty(co_await shipper_.Ship());
+    case Step::kWindow:
+      co_return context_.window_error;
     case Step::kCancel:
       cancel_jobs_();
       co_return std::string();
@@ -155,12 +158,17 @@ Peers::Answer Worker::TakeSnapshots(SnapshotStep step) {
   };
   const bool for_backup = step.name.starts_with(kBackupSnapshotPrefix);
   THOLOS_CO_RETURN_IF_ERROR(check_ring());
+  // A backup goes on without a table that was dropped or truncated meanwhile.
+  const auto is_gone = [&](const data::TableId& id) {
+    return for_backup && context_.cluster.log().metadata()->schema->FindTable(id) == nullptr;
+  };
   if (for_backup) co_await shipper_.BeginChain();
   SnapshotResult result{.began_micros = context_.NowMicros()};
   const ring::ClusterState::Ptr state = context_.ring.Get();
   for (const data::TableId& table : step.tables) {
     if (for_backup) snapshots_.Touch(step.name);
     const absl::Status taken = co_await snapshots_.Take(table, step.name, step.expires_micros);
+    if (!taken.ok() && is_gone(table)) continue;
     // A backup's snapshot exists only if this node has restarted during the step.
     if (absl::IsNotFound(taken) || (for_backup && absl::IsAlreadyExists(taken)))
       co_return absl::AbortedError(taken.message());
@@ -173,11 +181,18 @@ Peers::Answer Worker::TakeSnapshots(SnapshotStep step) {
     const auto table = state->schema().FindTable(id);
     auto snapshot = table == nullptr ? absl::NotFoundError("")
                                      : co_await snapshots_.FindLive(*table, step.name);
+    absl::StatusOr<Copy> copy = Copy();
+    if (snapshot.ok()) copy = co_await snapshots_.Describe(*snapshot);
+    if (is_gone(id)) {
+      result.epoch = context_.cluster.log().metadata()->epoch;
+      result.copies.emplace_back();
+      continue;
+    }
     if (absl::IsNotFound(snapshot.status())) co_return absl::AbortedError("the schema has changed");
     if (!snapshot.ok()) co_return snapshot.status();
-    THOLOS_CO_ASSIGN_OR_RETURN(Copy copy, co_await snapshots_.Describe(*std::move(snapshot)));
-    copy.note.metadata.clear();
-    result.copies.push_back(std::move(copy));
+    if (!copy.ok()) co_return copy.status();
+    copy->note.metadata.clear();
+    result.copies.push_back(*std::move(copy));
   }
   co_return EncodeRecord(result);
 }
@@ -206,6 +221,8 @@ Task<absl::Status> Worker::Upload(UploadStep step, Work& work) {
                      ". A backup directory must be the same shared mount on all nodes"));
   }
   if (!seen.ok()) co_return seen;
+  THOLOS_CO_RETURN_IF_ERROR(
+      co_await IsInDataDirectory(context_, step.location, step.marker, /*with_logs=*/false));
   std::vector<Task<absl::Status>> uploads;
   uploads.reserve(kUploadsAtOnce);
   for (int i = 0; i < kUploadsAtOnce; ++i) uploads.push_back(UploadEach(step, *store, work));

@@ -139,6 +139,7 @@ void SetSchedule(const GlobalOptions& global, const BackupArguments& arguments,
   if (!arguments.ship_logs.empty())
     schedule.set_ship_logs_every_seconds(
         arguments.ship_logs == "off" ? 0 : SecondsOf("--ship-logs", arguments.ship_logs));
+  schedule.set_same_location(arguments.location.empty());
   if (arguments.off) schedule.Clear();
   PrintSchedule(CallAdmin(global, &v1::Admin::Stub::SetBackupSchedule, schedule));
 }
@@ -177,7 +178,7 @@ void AddRestoreOptions(CLI::App& command, BackupArguments& arguments) {
   command.add_flag("--replace", arguments.replace, "Replaces a table that exists, in one step")
       ->excludes(merge);
   command.add_flag("--partial", arguments.partial,
-                   "Restores what there is, although files or replicas are missing");
+                   "Restores what there is, although files, logs or replicas are missing");
   command.add_flag("--plan", arguments.plan, "Only says what would happen");
 }
 
@@ -202,7 +203,7 @@ void AddJobCommands(CLI::App& backup, GlobalOptions& global, const BackupArgumen
   restore->add_option(
       "--at", arguments->at,
       "A point in time, such as 2026-12-24T18:30:05Z, '10m ago' or latest; UTC without a zone");
-  restore->add_flag("--roles", arguments->roles, "Merges the roles and permissions in too");
+  restore->add_flag("--roles", arguments->roles, "Also brings back missing roles and permissions");
   AddRestoreOptions(*restore, *arguments);
   restore->callback([&global, arguments] {
     RestoreTables(global, *arguments, v1::RestoreTablesRequest::BACKUP);
@@ -212,7 +213,7 @@ void AddJobCommands(CLI::App& backup, GlobalOptions& global, const BackupArgumen
       backup, "schedule", "Sets or shows when the cluster backs itself up", *arguments);
   schedule->add_option("--every", arguments->every, "Time between backups; for a new schedule 1d");
   schedule->add_option("--keep", arguments->keep,
-                       "Scheduled backups are pruned after this time; for a new schedule 7d");
+                       "How far back the cluster can be restored; for a new schedule 7d");
   schedule->add_option(
       "--ship-logs", arguments->ship_logs,
       "Ships the commit logs at this interval, such as 30s, for restore --at; or off");
@@ -235,8 +236,8 @@ void AddOfflineCommands(CLI::App& backup, GlobalOptions& global,
                   *arguments)
       ->callback([&global, arguments] { PrintBackups(LocationOrScheduled(global, *arguments)); });
 
-  CLI::App* verify =
-      AddWithLocation(backup, "verify", "Reads every object and checks its checksum", *arguments);
+  CLI::App* verify = AddWithLocation(
+      backup, "verify", "Checks every object's checksum, and that no log is missing", *arguments);
   verify->add_option("ids", arguments->ids, "Backups; default: all, and the shipped logs");
   verify->callback([&global, arguments] {
     VerifyLocation(LocationOrScheduled(global, *arguments), arguments->ids);
@@ -245,9 +246,9 @@ void AddOfflineCommands(CLI::App& backup, GlobalOptions& global,
   CLI::App* prune = AddWithLocation(
       backup, "prune", "Removes backups, and the objects that no other backup needs", *arguments);
   prune->add_option("ids", arguments->ids, "Backups to remove, whatever their age");
-  prune->add_option(
-      "--keep", arguments->keep,
-      "Removes those older than this, such as 30d, except the newest of each cluster");
+  prune->add_option("--keep", arguments->keep,
+                    "Removes those older than this, such as 30d, unless a later time needs them or "
+                    "no newer one has their tables");
   prune->add_flag("--plan", arguments->plan, "Only says what would be removed");
   prune->callback([&global, arguments] {
     const uint32_t keep_seconds =

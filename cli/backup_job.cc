@@ -157,6 +157,8 @@ std::string BackupStatusText(const v1::GetBackupStatusResponse& status) {
   if (!status.log_shipping_error().empty())
     absl::StrAppend(&text, "This node CANNOT SHIP its commit log: ", status.log_shipping_error(),
                     "\n");
+  if (!status.window_error().empty())
+    absl::StrAppend(&text, "A restore CANNOT REACH the present: ", status.window_error(), "\n");
   if (!status.restoring().empty()) {
     absl::StrAppend(&text,
                     "Restore under way or interrupted: ", absl::StrJoin(status.restoring(), ", "),

@@ -70,10 +70,16 @@ void PrintBackups(const std::string& location) {
   const bool several = std::ranges::any_of(listing.backups, [&listing](const auto& each) {
     return each.cluster != listing.backups.front().cluster;
   });
-  for (const auto& [first, last, cluster] : listing.windows)
+  for (const auto& [first, last, cluster, except] : listing.windows) {
     std::cout << (several ? "Cluster " + cluster + " can" : "Can")
               << " be restored to any time from " << backup::ShowTime(first) << " to "
               << backup::ShowTime(last) << "\n";
+    for (const auto& [table, times] : except) {
+      for (const sstable::TokenInterval& span : times)
+        std::cout << "  except " << table << " between " << backup::ShowTime(span.first) << " and "
+                  << backup::ShowTime(span.last) << ", after it was restored or imported\n";
+    }
+  }
   if (!listing.problems.empty()) Fail(absl::StrJoin(listing.problems, "\n"));
 }
 
@@ -81,6 +87,7 @@ void VerifyLocation(const std::string& location, const std::vector<std::string>&
   const backup::Verification result = WithStore(
       location, [&ids](backup::Store& store) { return backup::VerifyBackups(store, ids); });
   if (result.backups == 0) Fail("there are no backups in " + location);
+  for (const std::string& note : result.notes) std::cout << "note: " << note << "\n";
   for (const std::string& problem : result.problems) std::cout << problem << "\n";
   const std::string read = absl::StrCat(result.backups, " backups, ", result.objects, " objects, ",
                                         backup::ShowBytes(result.bytes));
@@ -103,6 +110,7 @@ void PruneLocation(const std::string& location, uint32_t keep_seconds,
   const backup::Pruned pruned = WithStore(
       location, [&options](backup::Store& store) { return backup::PruneBackups(store, options); });
   const char* verb = plan_only ? "Would remove " : "Removed ";
+  for (const std::string& note : pruned.notes) std::cout << note << "\n";
   for (const std::string& id : pruned.ids) std::cout << verb << id << "\n";
   std::cout << verb << pruned.ids.size() << " backups and " << pruned.objects << " objects, "
             << backup::ShowBytes(pruned.bytes) << "\n";

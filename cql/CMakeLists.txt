@@ -28,6 +28,7 @@ tholos_module(cql
     auth/password_authenticator.cc
     auth/password_hash.cc
     auth/permission.cc
+    auth/role_restore.cc
     auth/role_store.cc
     auth/roles.cc
     binding.cc

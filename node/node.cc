@@ -22,6 +22,7 @@
 #include "coordinator/repair/missed_writes.h"
 #include "coordinator/system_schema.h"
 #include "coordinator/timestamp_reset.h"
+#include "cql/auth/role_restore.h"
 #include "cql/processor.h"
 #include "gossip/expiry_clock.h"
 #include "gossip/gossiper.h"
@@ -197,7 +198,11 @@ base::Task<absl::Status> NodeImpl::Build() {
   BuildRingMover();
   THOLOS_CO_RETURN_IF_ERROR(co_await ring_mover_->Open());
   if (backup_ != nullptr)
-    backup_->Attach(*engine_, *range_fetcher_, [this] { ring_mover_->RequestCleanup(); });
+    backup_->Attach(
+        *engine_, *range_fetcher_, [this] { ring_mover_->RequestCleanup(); },
+        [this](auto report) {
+          return cql::auth::RestoreStagedRoles(*queries_, state_.Get(), std::move(report));
+        });
   queries_ = cql::MakeQueryProcessor({.clock = expiry_clock_,
                                       .random = deps_.random,
                                       .executor = deps_.executor,

@@ -45,6 +45,8 @@ add_library(tholos_year_sim STATIC
   sim/year/cell_model.cc
   sim/year/census.cc
   sim/year/disks.cc
+  sim/year/drill.cc
+  sim/year/drill_faults.cc
   sim/year/episodes_deaths.cc
   sim/year/episodes_havoc.cc
   sim/year/episodes_loss.cc

@@ -1,21 +1,17 @@
 #include "backup/s3/client.h"
 
 #include <curl/curl.h>
-#include <openssl/sha.h>
+#include <openssl/evp.h>
+#include <openssl/hmac.h>
 
 #include <array>
-#include <cstdlib>
-#include <fstream>
-#include <memory>
 #include <mutex>
 #include <utility>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
-#include "absl/strings/str_format.h"
-#include "absl/strings/str_split.h"
-#include "absl/strings/strip.h"
+#include "absl/time/clock.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
 
@@ -23,188 +19,120 @@ namespace tholos::backup {
 namespace {
 
 constexpr int kThreadsMax = 8;
-constexpr long kConnectSeconds = 5;
-constexpr long kSilenceSeconds = 60;
 
-// The value of the first variable that is set.
-std::string Variable(std::initializer_list<const char*> names, std::string otherwise = "") {
-  for (const char* name : names)
-    if (const char* value = std::getenv(name); value != nullptr && *value != '\0') return value;
-  return otherwise;
+// Empty if OpenSSL does not offer the algorithm, as with MD5 in FIPS mode.
+std::string DigestOf(const EVP_MD* algorithm, std::string_view bytes) {
+  std::array<unsigned char, EVP_MAX_MD_SIZE> digest = {};
+  unsigned size = 0;
+  if (EVP_Digest(bytes.data(), bytes.size(), digest.data(), &size, algorithm, nullptr) != 1)
+    return "";
+  return {digest.begin(), digest.begin() + size};
 }
 
-struct Credentials {
-  std::string key_id;
-  std::string secret;
-  std::string token;
-};
+std::string Sha256Hex(std::string_view bytes) {
+  return absl::BytesToHexString(DigestOf(EVP_sha256(), bytes));
+}
 
-Credentials ReadProfile(const std::string& path, const std::string& profile) {
-  constexpr absl::string_view kByteOrderMark = "\xEF\xBB\xBF";
-  std::map<std::string, std::string> values;
-  std::ifstream file(path);
-  bool inside = false;
-  for (std::string text; std::getline(file, text);) {
-    const absl::string_view line =
-        absl::StripAsciiWhitespace(absl::StripPrefix(text, kByteOrderMark));
-    if (absl::StartsWith(line, "[")) inside = line == "[" + profile + "]";
-    const std::pair<std::string, std::string> entry = absl::StrSplit(line, absl::MaxSplits('=', 1));
-    if (inside)
-      values[absl::AsciiStrToLower(absl::StripAsciiWhitespace(entry.first))] =
-          std::string(absl::StripAsciiWhitespace(entry.second));
+std::string HmacOf(const std::string& key, const std::string& text) {
+  std::array<unsigned char, EVP_MAX_MD_SIZE> digest = {};
+  unsigned size = 0;
+  HMAC(EVP_sha256(), key.data(), static_cast<int>(key.size()),
+       reinterpret_cast<const unsigned char*>(text.data()), text.size(), digest.data(), &size);
+  return {digest.begin(), digest.begin() + size};
+}
+
+// Signature version 4. libcurl 7.88 can sign too, but it misorders headers of which one name begins with the other, as
+// those of server-side encryption do.
+void Sign(const Credentials& credentials, const std::string& path, const std::string& query,
+          HttpRequest* request) {
+  const std::string time = absl::FormatTime("%Y%m%dT%H%M%SZ", absl::Now(), absl::UTCTimeZone());
+  // TLS protects the body already.
+  const std::string payload =
+      request->url.starts_with("https://") ? "UNSIGNED-PAYLOAD" : Sha256Hex(request->body);
+  request->headers["x-amz-date"] = time;
+  request->headers["x-amz-content-sha256"] = payload;
+  request->headers["x-amz-security-token"] = credentials.token;
+  for (auto& [name, value] : request->headers) absl::RemoveExtraAsciiWhitespace(&value);
+  std::erase_if(request->headers, [](const auto& header) { return header.second.empty(); });
+  std::string canonical = base::StrCat(request->method, "\n", path, "\n", query, "\n");
+  std::string names;
+  for (const auto& [name, value] : request->headers) {
+    base::StrAppend(&canonical, name, ":", value, "\n");
+    base::StrAppend(&names, names.empty() ? "" : ";", name);
   }
-  return {values["aws_access_key_id"], values["aws_secret_access_key"],
-          values["aws_session_token"]};
-}
-
-absl::StatusOr<Credentials> FindCredentials() {
-  Credentials found{Variable({"AWS_ACCESS_KEY_ID"}), Variable({"AWS_SECRET_ACCESS_KEY"}),
-                    Variable({"AWS_SESSION_TOKEN"})};
-  const std::string path =
-      Variable({"AWS_SHARED_CREDENTIALS_FILE"}, Variable({"HOME"}) + "/.aws/credentials");
-  const std::string profile = Variable({"AWS_PROFILE"}, "default");
-  if (found.key_id.empty()) found = ReadProfile(path, profile);
-  if (!found.key_id.empty() && !found.secret.empty()) return found;
-  return absl::PermissionDeniedError(base::StrCat(
-      "there are no S3 credentials: AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY are not set, and ",
-      path, " has no profile ", profile));
-}
-
-// Signature version 4 signs this form. libcurl 7.88 takes the URL as it is, so the query is sorted too.
-std::string Escaped(std::string_view text, bool is_path) {
-  std::string escaped;
-  for (const char c : text) {
-    const auto byte = static_cast<unsigned char>(c);
-    const bool plain = absl::ascii_isalnum(byte) || c == '-' || c == '_' || c == '.' || c == '~' ||
-                       (is_path && c == '/');
-    escaped += plain ? std::string(1, c) : absl::StrFormat("%%%02X", byte);
+  base::StrAppend(&canonical, "\n", names, "\n", payload);
+  std::string key = "AWS4" + credentials.secret;
+  std::string scope;
+  for (const std::string& step :
+       std::array<std::string, 4>{time.substr(0, 8), Region(), "s3", "aws4_request"}) {
+    key = HmacOf(key, step);
+    base::StrAppend(&scope, scope.empty() ? "" : "/", step);
   }
-  return escaped;
+  const std::string signature = HmacOf(
+      key, base::StrCat("AWS4-HMAC-SHA256\n", time, "\n", scope, "\n", Sha256Hex(canonical)));
+  request->headers["authorization"] =
+      base::StrCat("AWS4-HMAC-SHA256 Credential=", credentials.key_id, "/", scope,
+                   ", SignedHeaders=", names, ", Signature=", absl::BytesToHexString(signature));
 }
 
-std::string UrlOf(const S3Request& request, const std::string& region) {
-  std::string url(absl::StripSuffix(Variable({"AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL"}), "/"));
+absl::StatusOr<Endpoint> EndpointOf(const S3Request& request) {
+  const std::string url = Variable({"AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL"});
+  const std::string style = absl::AsciiStrToLower(Variable({"AWS_S3_ADDRESSING_STYLE"}, "auto"));
+  if (style != "auto" && style != "path" && style != "virtual")
+    return absl::FailedPreconditionError("AWS_S3_ADDRESSING_STYLE is auto, path or virtual");
+  THOLOS_ASSIGN_OR_RETURN(Endpoint endpoint,
+                          ParseEndpoint(url.empty() ? AmazonHost("s3") : url, "AWS_ENDPOINT_URL"));
   // Amazon's certificates do not cover a bucket with dots as a host name.
-  const bool as_host = url.empty() && !absl::StrContains(request.bucket, ".");
-  if (url.empty())
-    url = base::StrCat("https://", as_host ? request.bucket + "." : "", "s3.", region,
-                       ".amazonaws.com");
-  if (!absl::StrContains(url, "://")) url = "https://" + url;
-  if (!as_host) base::StrAppend(&url, "/", request.bucket);
+  const bool as_host = style == "virtual" ||
+                       (style == "auto" && url.empty() && !absl::StrContains(request.bucket, "."));
+  if (as_host) endpoint.host = request.bucket + "." + endpoint.host;
+  if (!as_host) base::StrAppend(&endpoint.path, "/", request.bucket);
   if (as_host || !request.key.empty())
-    base::StrAppend(&url, "/", Escaped(request.key, /*is_path=*/true));
-  const char* separator = "?";
+    base::StrAppend(&endpoint.path, "/", Escaped(request.key, /*is_path=*/true));
+  return endpoint;
+}
+
+absl::StatusOr<HttpRequest> SignedRequest(const S3Request& request,
+                                          const Credentials& credentials) {
+  THOLOS_ASSIGN_OR_RETURN(const Endpoint at, EndpointOf(request));
+  std::string query;
   for (const auto& [name, value] : request.query)
-    base::StrAppend(&url, std::exchange(separator, "&"), name, "=",
-                    Escaped(value, /*is_path=*/false));
-  return url;
+    base::StrAppend(&query, query.empty() ? "" : "&", name, "=", Escaped(value, /*is_path=*/false));
+  HttpRequest http{.server = "S3",
+                   .method = request.method,
+                   .url = base::StrCat(at.scheme, "://", at.host, at.port, at.path,
+                                       query.empty() ? "" : "?", query),
+                   .headers = {{"host", at.host + at.port}, {"range", request.range}},
+                   .body = request.body,
+                   .answer_bytes_max = request.answer_bytes_max};
+  const bool writes = request.method == "PUT" || request.method == "POST";
+  if (writes) http.headers["content-type"] = "application/octet-stream";
+  // Object Lock requires a checksum, and all compatible servers know this one.
+  if (request.method == "PUT")
+    http.headers["content-md5"] = absl::Base64Escape(DigestOf(EVP_md5(), request.body));
+  // Only the request that creates an object may name its encryption.
+  if (writes && !request.query.contains("uploadId")) {
+    const std::string key = Variable({"AWS_S3_SSE_KMS_KEY_ID"});
+    http.headers["x-amz-server-side-encryption"] =
+        Variable({"AWS_S3_SERVER_SIDE_ENCRYPTION"}, key.empty() ? "" : "aws:kms");
+    http.headers["x-amz-server-side-encryption-aws-kms-key-id"] = key;
+  }
+  Sign(credentials, at.path, query, &http);
+  return http;
 }
 
-// TLS protects the body already.
-std::string PayloadHash(const std::string& url, std::string_view body) {
-  if (url.starts_with("https://")) return "UNSIGNED-PAYLOAD";
-  std::array<unsigned char, SHA256_DIGEST_LENGTH> hash = {};
-  SHA256(reinterpret_cast<const unsigned char*>(body.data()), body.size(), hash.data());
-  return absl::BytesToHexString({reinterpret_cast<const char*>(hash.data()), hash.size()});
-}
-
-struct Transfer {
-  const S3Request& request;
-  const std::atomic<bool>& stop;
-  S3Answer answer = {};
-
-  static size_t OnBody(char* bytes, size_t, size_t count, void* self) {
-    Transfer& transfer = *static_cast<Transfer*>(self);
-    if (transfer.answer.body.size() + count > transfer.request.answer_bytes_max) return 0;
-    transfer.answer.body.append(bytes, count);
-    return count;
-  }
-  static size_t OnHeader(char* bytes, size_t, size_t count, void* self) {
-    constexpr absl::string_view kName = "etag:";
-    if (const absl::string_view line(bytes, count); absl::StartsWithIgnoreCase(line, kName))
-      static_cast<Transfer*>(self)->answer.etag =
-          std::string(absl::StripAsciiWhitespace(line.substr(kName.size())));
-    return count;
-  }
-  static int OnProgress(void* self, curl_off_t, curl_off_t, curl_off_t, curl_off_t) {
-    return static_cast<Transfer*>(self)->stop ? 1 : 0;
-  }
-};
-
-absl::Status StatusOfCurl(CURLcode code) {
-  const std::string message = base::StrCat("S3 did not answer: ", curl_easy_strerror(code));
-  switch (code) {
-    case CURLE_ABORTED_BY_CALLBACK:
-      return absl::CancelledError("the request to S3 was stopped");
-    case CURLE_UNSUPPORTED_PROTOCOL:
-    case CURLE_URL_MALFORMAT:
-      return absl::FailedPreconditionError("AWS_ENDPOINT_URL is not an http or https URL");
-    case CURLE_PEER_FAILED_VERIFICATION:
-    case CURLE_SSL_CACERT_BADFILE:
-      return absl::FailedPreconditionError(message +
-                                           ". AWS_CA_BUNDLE names a file of trusted authorities");
-    case CURLE_WRITE_ERROR:
-      return absl::FailedPreconditionError("S3 sent more than was asked for");
-    default:
-      return absl::UnavailableError(message);
-  }
-}
-
-absl::StatusOr<S3Answer> PerformOn(CURL* curl, const S3Request& request,
+absl::StatusOr<S3Answer> PerformOn(CURL* curl, CredentialSource& source, const S3Request& request,
                                    const std::atomic<bool>& stop) {
-  THOLOS_ASSIGN_OR_RETURN(const Credentials credentials, FindCredentials());
-  const std::string region = Variable({"AWS_REGION", "AWS_DEFAULT_REGION"}, "us-east-1");
-  const std::string url = UrlOf(request, region);
-  std::unique_ptr<curl_slist, decltype(&curl_slist_free_all)> headers(nullptr, curl_slist_free_all);
-  const auto add_header = [&headers](const char* name, const std::string& value) {
-    if (!value.empty())
-      headers.reset(curl_slist_append(headers.release(), base::StrCat(name, ": ", value).c_str()));
-  };
-  add_header("x-amz-content-sha256", PayloadHash(url, request.body));
-  add_header("x-amz-security-token", credentials.token);
-  add_header("range", request.range);
-  curl_easy_reset(curl);
-  if (request.method == "PUT" || request.method == "POST") {
-    add_header("content-type", "application/octet-stream");
-    curl_easy_setopt(curl, CURLOPT_POSTFIELDSIZE_LARGE,
-                     static_cast<curl_off_t>(request.body.size()));
-    curl_easy_setopt(
-        curl, CURLOPT_POSTFIELDS,
-        request.body.empty()
-            ? ""
-            : request.body
-                  .data());  // NOLINT(bugprone-suspicious-stringview-data-usage): the size is given
-  }
-  Transfer transfer{request, stop};
-  curl_easy_setopt(curl, CURLOPT_CUSTOMREQUEST, request.method.c_str());
-  curl_easy_setopt(curl, CURLOPT_URL, url.c_str());
-  curl_easy_setopt(curl, CURLOPT_PROTOCOLS_STR, "http,https");
-  curl_easy_setopt(curl, CURLOPT_HTTPHEADER, headers.get());
-  curl_easy_setopt(curl, CURLOPT_AWS_SIGV4, base::StrCat("aws:amz:", region, ":s3").c_str());
-  curl_easy_setopt(curl, CURLOPT_USERNAME, credentials.key_id.c_str());
-  curl_easy_setopt(curl, CURLOPT_PASSWORD, credentials.secret.c_str());
-  if (const std::string bundle = Variable({"AWS_CA_BUNDLE"}); !bundle.empty())
-    curl_easy_setopt(curl, CURLOPT_CAINFO, bundle.c_str());
-  curl_easy_setopt(curl, CURLOPT_NOSIGNAL, 1L);
-  curl_easy_setopt(curl, CURLOPT_BUFFERSIZE, 512L << 10);
-  curl_easy_setopt(curl, CURLOPT_UPLOAD_BUFFERSIZE, 512L << 10);
-  curl_easy_setopt(curl, CURLOPT_CONNECTTIMEOUT, kConnectSeconds);
-  curl_easy_setopt(curl, CURLOPT_LOW_SPEED_LIMIT, 1L);
-  curl_easy_setopt(curl, CURLOPT_LOW_SPEED_TIME, kSilenceSeconds);
-  curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, &Transfer::OnBody);
-  curl_easy_setopt(curl, CURLOPT_WRITEDATA, &transfer);
-  curl_easy_setopt(curl, CURLOPT_HEADERFUNCTION, &Transfer::OnHeader);
-  curl_easy_setopt(curl, CURLOPT_HEADERDATA, &transfer);
-  curl_easy_setopt(curl, CURLOPT_XFERINFOFUNCTION, &Transfer::OnProgress);
-  curl_easy_setopt(curl, CURLOPT_XFERINFODATA, &transfer);
-  curl_easy_setopt(curl, CURLOPT_NOPROGRESS, 0L);
-  const CURLcode code = curl_easy_perform(curl);
-  long http_status = 0;
-  curl_easy_getinfo(curl, CURLINFO_RESPONSE_CODE, &http_status);
-  curl_easy_reset(curl);
-  if (code != CURLE_OK) return StatusOfCurl(code);
-  transfer.answer.http_status = http_status;
-  return std::move(transfer.answer);
+  THOLOS_ASSIGN_OR_RETURN(const Credentials credentials, source.Get(curl, stop));
+  THOLOS_ASSIGN_OR_RETURN(const HttpRequest http, SignedRequest(request, credentials));
+  THOLOS_ASSIGN_OR_RETURN(HttpAnswer plain, PerformHttp(curl, http, stop));
+  S3Answer answer{std::move(plain), {}};
+  if (answer.http_status / 100 != 2 || request.method == "POST")
+    answer.error =
+        ParseServerError(answer.body, {http.headers.at("authorization"), credentials.token,
+                                       credentials.secret, credentials.key_id});
+  if (answer.error.code == "ExpiredToken") source.Forget();
+  return answer;
 }
 
 }  // namespace
@@ -236,7 +164,7 @@ absl::StatusOr<S3Answer> S3Client::Perform(const S3Request& request,
   }
   if (curl == nullptr) curl = curl_easy_init();
   if (curl == nullptr) return absl::UnavailableError("libcurl could not be started");
-  absl::StatusOr<S3Answer> answer = PerformOn(curl, request, stop);
+  absl::StatusOr<S3Answer> answer = PerformOn(curl, credentials_, request, stop);
   const base::MutexLock lock(&mutex_);
   idle_.push_back(curl);
   return answer;

@@ -1,7 +1,6 @@
 // Signed requests to an S3-compatible server, by libcurl on threads of their own.
 //
-// The endpoint and the credentials come from the variables and the file that the AWS tools use. They are
-// read for each request, so that rotated credentials take effect without a restart. Errors never contain them.
+// The endpoint comes from the variables that the AWS tools use. Errors never contain credentials.
 #pragma once
 
 #include <atomic>
@@ -12,6 +11,8 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "backup/s3/credentials.h"
+#include "backup/s3/http.h"
 #include "base/async/task.h"
 #include "base/mutex.h"
 #include "base/real/blocking_pool.h"
@@ -28,10 +29,8 @@ struct S3Request {
   uint64_t answer_bytes_max = 16 << 20;
 };
 
-struct S3Answer {
-  int64_t http_status = 0;
-  std::string etag;
-  std::string body;
+struct S3Answer : HttpAnswer {
+  ServerError error;
 };
 
 // Thread-safe.
@@ -48,6 +47,7 @@ class S3Client {
  private:
   absl::StatusOr<S3Answer> Perform(const S3Request& request, const std::atomic<bool>& stop);
 
+  CredentialSource credentials_;
   base::BlockingPool threads_;
   base::Mutex mutex_;
   std::vector<void*> idle_ ABSL_GUARDED_BY(mutex_);  // libcurl handles, with their connections

@@ -5,7 +5,6 @@
 #include <sstream>
 #include <utility>
 
-#include "absl/strings/ascii.h"
 #include "absl/strings/str_split.h"
 #include "backup/text.h"
 #include "base/status_macros.h"
@@ -13,17 +12,19 @@
 namespace tholos::backup {
 namespace {
 
-// Only the code of an error is shown. The rest of its body may repeat the credentials.
-std::string ErrorCodeOf(const std::string& body) {
-  pugi::xml_document document;
-  document.load_buffer(body.data(), body.size());
-  std::string code = document.child("Error").child_value("Code");
-  std::erase_if(code, [](unsigned char c) { return !absl::ascii_isalnum(c); });
-  return code.substr(0, 64);
+StoredObject::Archived ArchivedBy(std::string_view storage_class) {
+  using enum StoredObject::Archived;
+  if (storage_class == "GLACIER" || storage_class == "DEEP_ARCHIVE") return kYes;
+  return storage_class == "INTELLIGENT_TIERING" ? kPerhaps : kNo;
 }
 
-absl::Status StatusOfAnswer(int64_t http, const std::string& code) {
-  const std::string message = base::StrCat("S3 answered ", http, code.empty() ? "" : " ", code);
+absl::Status StatusOfAnswer(int64_t http, const ServerError& error) {
+  const std::string& code = error.code;
+  const std::string message = base::StrCat("S3 answered ", http, code.empty() ? "" : " ", code,
+                                           error.message.empty() ? "" : ": ", error.message);
+  if (code == "InvalidObjectState")
+    return absl::FailedPreconditionError("the object is archived, so retrieve it in S3 first (" +
+                                         message + ")");
   if (code == "NoSuchBucket") return absl::FailedPreconditionError(message);
   if (http == 404 && code != "NoSuchUpload")
     return absl::NotFoundError(base::StrCat("the object is missing (", message, ")"));
@@ -31,7 +32,7 @@ absl::Status StatusOfAnswer(int64_t http, const std::string& code) {
   // Throttling is 503 SlowDown, or 429 on some servers. Temporary credentials may be renewed in time.
   if (http >= 500 || http == 429 || http == 408 || http == 200 || code == "RequestTimeout" ||
       code == "OperationAborted" || code == "ExpiredToken" || code == "IncompleteBody" ||
-      code == "XAmzContentSHA256Mismatch") {
+      code == "BadDigest" || code == "XAmzContentSHA256Mismatch") {
     return absl::UnavailableError(message);
   }
   if (http == 401 || http == 403) return absl::PermissionDeniedError(message);
@@ -78,7 +79,8 @@ class S3Store final : public Store {
       for (const pugi::xml_node object : page.children("Contents")) {
         const std::string key = object.child_value("Key");
         if (key.starts_with(prefix_ + prefix) && !key.ends_with('/'))
-          objects.push_back({key.substr(prefix_.size()), object.child("Size").text().as_ullong()});
+          objects.push_back({key.substr(prefix_.size()), object.child("Size").text().as_ullong(),
+                             ArchivedBy(object.child_value("StorageClass"))});
       }
       if (!page.child("IsTruncated").text().as_bool()) break;
       const std::string next = page.child_value("NextContinuationToken");
@@ -167,7 +169,7 @@ class S3Store final : public Store {
     if (answer->http_status / 100 == 2 || (ranged && answer->http_status == kBeyondTheEnd))
       co_return answer;
     co_return Prefixed(NameOf(key.value_or("")),
-                       StatusOfAnswer(answer->http_status, ErrorCodeOf(answer->body)));
+                       StatusOfAnswer(answer->http_status, answer->error));
   }
 
   // S3 may send "200 OK" and then an error, or break off.
@@ -176,7 +178,7 @@ class S3Store final : public Store {
     THOLOS_CO_ASSIGN_OR_RETURN(const S3Answer answer, co_await Send(std::move(request), key));
     const bool parsed = document->load_buffer(answer.body.data(), answer.body.size());
     if (parsed && !document->child(root).empty()) co_return document->child(root);
-    co_return Prefixed(NameOf(key.value_or("")), StatusOfAnswer(200, ErrorCodeOf(answer.body)));
+    co_return Prefixed(NameOf(key.value_or("")), StatusOfAnswer(200, answer.error));
   }
 
   S3Client& client_;

@@ -7,6 +7,7 @@
 
 #include "cql/system_tables.h"
 #include "cql/text.h"
+#include "data/schema/staging.h"
 
 namespace tholos::cql {
 
@@ -70,8 +71,10 @@ absl::StatusOr<TablePtr> ResolveTable(const QualifiedName& name, const AnalysisC
                    " is what each node keeps for its own work: it can be described, but neither "
                    "read nor written");
   }
+  // A restore reads the roles that it has staged. The keyspace's permissions protect them.
+  const bool staged_roles = *keyspace == "system_auth" && data::IsStagingName(name.name);
   if (TablePtr table = context.state->schema().FindTable(*keyspace, name.name);
-      table != nullptr && !coordinator::IsHiddenTable(name.name)) {
+      table != nullptr && (staged_roles || !coordinator::IsHiddenTable(name.name))) {
     return table;
   }
   if (TablePtr table = FindSystemTable(*keyspace, name.name)) return table;

@@ -78,12 +78,13 @@ class RoleStore {
   // What anybody may do with the resource and all below it.
   base::Task<absl::Status> RevokeAllOn(Resource resource, base::Deadline deadline);
 
- private:
   using Rows = std::vector<std::vector<data::Value>>;
   // All pages of a SELECT.
   base::Task<absl::StatusOr<Rows>> Read(std::string query, std::vector<std::string> values,
                                         base::Deadline deadline);
   base::Task<absl::Status> Write(std::vector<BatchItem> items, base::Deadline deadline);
+
+ private:
   base::Task<absl::StatusOr<std::vector<BatchItem>>> RevocationsOn(Resource resource,
                                                                    base::Deadline deadline);
 

@@ -5,17 +5,22 @@
 #include <string>
 #include <string_view>
 
+#include "base/checksum.h"
 #include "data/schema/validate.h"
 
 namespace tholos::data {
 
 inline constexpr std::string_view kStagingPrefix = "tholos_restoring__";
 
+// A name that would be too long ends with a hash instead.
 inline std::string StagingName(std::string_view table) {
-  return std::string(kStagingPrefix).append(table).substr(0, kTableNameBytesMax);
+  std::string name = std::string(kStagingPrefix).append(table);
+  if (name.size() <= kTableNameBytesMax) return name;
+  const std::string hash = std::to_string(base::Checksum64(table));
+  return name.substr(0, kTableNameBytesMax - hash.size()) + hash;
 }
 inline bool IsStagingName(std::string_view name) { return name.starts_with(kStagingPrefix); }
-// The name that a staging table will get. Any other name is returned as it is.
+// The name that a staging table will get, unless it is that long. Any other name is returned as it is.
 inline std::string_view FinalName(std::string_view name) {
   return name.substr(IsStagingName(name) ? kStagingPrefix.size() : 0);
 }

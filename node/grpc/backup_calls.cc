@@ -232,7 +232,8 @@ base::Task<absl::Status> RunSetBackupSchedule(Node& node, const v1::BackupSchedu
                                               v1::BackupSchedule& response) {
   THOLOS_CO_RETURN_IF_ERROR(co_await node.backup().SetSchedule(
       {request.location(), absl::Seconds(request.every_seconds()),
-       absl::Seconds(request.keep_seconds()), absl::Seconds(request.ship_logs_every_seconds())}));
+       absl::Seconds(request.keep_seconds()), absl::Seconds(request.ship_logs_every_seconds()),
+       request.same_location()}));
   FillSchedule(backup::Schedule::Of(*node.metadata().metadata()), &response);
   co_return absl::OkStatus();
 }
@@ -248,6 +249,7 @@ base::Task<absl::Status> FillBackupStatus(Node& node, v1::GetBackupStatusRespons
         std::max<int64_t>(0, base::Loop::Current().clock().WallMicros() - schedule.last_micros) /
         1'000'000);
   response.set_log_shipping_error(node.backup().log_shipping_error());
+  response.set_window_error(node.backup().window_error());
   for (const JobPtr& job : node.backup().jobs()) {
     v1::BackupJob* out = response.add_jobs();
     FillJob(*job, out);

@@ -1,5 +1,6 @@
 // Backups and restores of whole clusters.
 #include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "backup/repository.h"
 #include "data/schema/staging.h"
 #include "gmock/gmock.h"
@@ -173,7 +174,7 @@ TEST(BackupTest, RolesComeBackOnlyWhenAskedFor) {
 TEST(BackupTest, ADamagedOrMissingObjectIsNamedAndNothingIsHalfRestored) {
   backup::MemoryStores stores(1);
   BackupStory story(stores, 3);
-  story.CreateRows(3);
+  story.CreateRows(1);
   story.Run("CREATE TABLE t.first (k int PRIMARY KEY, v int)");
   story.Run("INSERT INTO t.first (k, v) VALUES (1, 1)");
   story.Insert(0, 100);
@@ -197,8 +198,122 @@ TEST(BackupTest, ADamagedOrMissingObjectIsNamedAndNothingIsHalfRestored) {
     EXPECT_FALSE(HasStagingTable(story));
     EXPECT_EQ(story.cluster().node(0)->cluster()->schema().FindKeyspace("u"), nullptr);
   }
-  EXPECT_THAT(story.RestoreTables({.partial = true}).lines, HasSubstr("a file is left out"));
-  EXPECT_EQ(story.Totals(), "100,100") << "the other replicas' files have all rows";
+  EXPECT_THAT(story.RestoreTables({.partial = true}).lines, HasSubstr("is PARTIAL"));
+  EXPECT_EQ(story.Totals("t.first"), "1,1");
+}
+
+TEST(BackupTest, OtherReplicasCoverADamagedFileUntilAQuorumIsLost) {
+  backup::MemoryStores stores(1);
+  BackupStory story(stores, 3);
+  story.CreateRows(3);
+  story.Insert(0, 20);
+  ExpectOk(story.BackUp());
+  const std::vector<std::string> keys = KeysBelow(stores, "data/");
+  stores.objects[keys.front()][20] ^= 1;
+  EXPECT_THAT(story.RestoreTables({}).lines,
+              ::testing::AllOf(HasSubstr(keys.front()), HasSubstr("is complete")));
+  EXPECT_EQ(story.Totals(), "20,20");
+  for (size_t i = 1; i < keys.size(); ++i) stores.objects.erase(keys[i - 1]);
+  EXPECT_THAT(story.RestoreTables({}).status.ToString(), HasSubstr("is missing"));
+}
+
+TEST(BackupTest, ADamagedFileTakesOnlyTheOldFilesOfItsReplicaWithIt) {
+  for (const bool old : {false, true}) {
+    backup::MemoryStores stores(1);
+    BackupStory story(stores, 3);
+    story.CreateRows(3);
+    story.Insert(0, 20);
+    ExpectOk(story.BackUp());
+    const std::string first = KeysBelow(stores, "data/").front();
+    story.Insert(20, 20);
+    if (old) story.Run("ALTER TABLE t.rows WITH gc_grace_seconds = 0");
+    ExpectOk(story.BackUp());
+    stores.objects.erase(first);
+    EXPECT_EQ(absl::StrContains(story.RestoreTables({}).lines, "left out too"), old);
+    EXPECT_EQ(story.Totals(), "40,40");
+  }
+}
+
+TEST(BackupTest, OnlyTheDroppedTablesOfAnExpiredBackupStay) {
+  backup::MemoryStores stores(1);
+  BackupStory story(stores, 1);
+  story.CreateRows(1);
+  story.Insert(0, 5);
+  story.Run("CREATE ROLE other_data");
+  ExpectOk(story.SetSchedule(absl::Minutes(1), absl::Minutes(1), absl::ZeroDuration()));
+  story.Pass(absl::Seconds(90));
+  story.Run("DROP KEYSPACE t");
+  story.Pass(absl::Minutes(6));
+  const auto store = stores.Open();
+  const auto listing = story.On(0, [&](node::Node&) { return backup::ListBackups(*store); });
+  EXPECT_THAT(listing->backups.at(0).manifest.names, ::testing::ElementsAre("t"));
+  EXPECT_EQ(listing->backups.at(0).tables, 1);
+  EXPECT_TRUE(listing->backups.at(1).manifest.whole());
+  ExpectOk(story.RestoreTables({.names = {"t"}}));
+  EXPECT_EQ(story.Totals(), "5,5");
+}
+
+TEST(BackupTest, DroppedRolesComeBackAndNoneIsRemoved) {
+  backup::MemoryStores stores(1);
+  BackupStory story(stores, 3);
+  story.CreateRows(3);
+  for (const char* statement :
+       {"CREATE ROLE team", "CREATE ROLE ada", "GRANT team TO ada",
+        "GRANT SELECT ON t.rows TO team", "CREATE ROLE gone", "DROP ROLE gone"})
+    story.Run(statement);
+  ExpectOk(story.BackUp());
+  story.Run("DROP ROLE team");
+  story.Run("ALTER ROLE ada WITH LOGIN = true");
+  EXPECT_THAT(story.RestoreTables({.roles = true}).lines, HasSubstr("Role team is back"));
+  EXPECT_EQ(story.Rows("SELECT role, member_of FROM system_auth.roles"), "ada,{'team'} team,null");
+  EXPECT_EQ(story.Rows("SELECT resource FROM system_auth.role_permissions WHERE role = 'team'"),
+            "data/t/rows");
+  EXPECT_FALSE(HasStagingTable(story));
+
+  auto later = stores.objects;
+  ExpectOk(story.BackUp());
+  later.swap(stores.objects);
+  BackupStory other(stores, 1, 7);
+  other.Pass(absl::Minutes(1));
+  other.Run("CREATE ROLE own");
+  other.Run("INSERT INTO system_auth.roles (role) VALUES ('gone') USING TIMESTAMP 1", Level::kOne);
+  ExpectOk(other.RestoreTables({.roles = true}));
+  EXPECT_EQ(other.Rows("SELECT role FROM system_auth.roles", Level::kOne), "ada gone own team");
+  stores.objects.merge(later);
+  EXPECT_THAT(other.RestoreTables({.roles = true}).lines, HasSubstr("Role ada gets the can_login"));
+}
+
+TEST(BackupTest, AValueNeverMovesToAnotherFieldOfItsType) {
+  backup::MemoryStores stores(1);
+  BackupStory story(stores, 1);
+  story.CreateRows(1);
+  story.Run("CREATE TYPE t.account (payee text, payer text)");
+  story.Run("ALTER TABLE t.rows ADD a list<frozen<account>>");
+  ExpectOk(story.BackUp());
+  story.Run("ALTER TYPE t.account RENAME payee TO receiver");
+  EXPECT_THAT(story.RestoreTables({}).lines, HasSubstr("taken to have been renamed"));
+  story.Run("ALTER TYPE t.account RENAME payer TO payee");
+  EXPECT_THAT(story.RestoreTables({}).status.ToString(), HasSubstr("the data has (payee, payer)"));
+  EXPECT_THAT(story.RestoreTables({.mode = Mode::kMerge}).status.ToString(),
+              HasSubstr("another type"));
+}
+
+TEST(BackupTest, EndsBesideTruncatesAndRestoresLongNames) {
+  backup::MemoryStores stores(1);
+  BackupStory story(stores, 3);
+  story.CreateRows(3);
+  const std::string stem = "t." + std::string(210, 'x');
+  for (int i = 0; i < 20; ++i)
+    story.Run(base::StrCat("CREATE TABLE ", stem, i, " (k int PRIMARY KEY, v int)"));
+  story.Run("INSERT INTO " + stem + "7 (k, v) VALUES (1, 5)");
+  const auto job = story.BeginBackup(story.NewId());
+  for (int i = 0; i < 200 && !(*job)->done.is_set(); ++i) {
+    story.Pass(absl::Milliseconds(50));
+    story.Run("TRUNCATE t.rows");
+  }
+  ASSERT_TRUE((*job)->done.is_set());
+  ExpectOk(story.RestoreTables({}));
+  EXPECT_EQ(story.Totals(stem + "7"), "1,5");
 }
 
 TEST(BackupTest, FilesAreSentOnceUnlessTheBackupIsFull) {
@@ -265,7 +380,7 @@ TEST(BackupTest, TheScheduleSurvivesItsNodeAndPrunes) {
     story.Boot(n);
   }
   const std::vector<std::string> kept = KeysBelow(stores, "backups/");
-  EXPECT_THAT(kept, ::testing::SizeIs(4));
+  EXPECT_THAT(kept, ::testing::SizeIs(5));
   EXPECT_THAT(kept, ::testing::Contains("backups/" + by_hand));
 }
 

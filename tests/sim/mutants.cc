@@ -22,14 +22,21 @@ namespace {
 // Each runs one of the two parts of `year`.
 RunReport RunEpisodes(const RunOptions& options) {
   RunOptions part = options;
-  part.without.emplace_back("havoc");
+  part.without.insert(part.without.end(), {"drill", "havoc"});
   return RunYear(part);
 }
 
 RunReport RunHavoc(const RunOptions& options) {
   RunOptions part = options;
   part.with.emplace_back("havoc");
-  part.without.emplace_back("episodes");
+  part.without.insert(part.without.end(), {"episodes", "drill"});
+  return RunYear(part);
+}
+
+RunReport RunDrill(const RunOptions& options) {
+  RunOptions part = options;
+  part.with.insert(part.with.end(), {"backups", "drill"});
+  part.without.insert(part.without.end(), {"episodes", "havoc"});
   return RunYear(part);
 }
 
@@ -429,6 +436,22 @@ const Mutant kMutants[] = {
      .run = RunEpisodes,
      .known_seed = 2,
      .with = {"backups"}},
+    {.name = "later_logs_ignored",
+     .what = "the latest time ends at a hole in the logs",
+     .run = RunDrill,
+     .known_seed = 3},
+    {.name = "window_unchecked",
+     .what = "no backup follows a gap in the logs",
+     .run = RunDrill,
+     .known_seed = 3},
+    {.name = "abandoned_history_followed",
+     .what = "a restore reads logs from before a rollback",
+     .run = RunDrill,
+     .known_seed = 1},
+    {.name = "base_of_span_pruned",
+     .what = "a prune removes the backup that its span begins from",
+     .run = RunDrill,
+     .known_seed = 1},
     {.name = "damage_forgotten",
      .what = "a damaged block is not restored",
      .run = RunEpisodes,

@@ -34,6 +34,31 @@ class PointInTimeTest : public ::testing::Test {
     return status.ok() ? story_->Totals("t.then") : status.ToString();
   }
 
+  // Returns the keys of the objects of a kind that appear after `change`, the largest first.
+  std::vector<std::string> ShippedBy(const std::function<void()>& change, const std::string& kind) {
+    const auto before = stores_.objects;
+    change();
+    story_->Pass(absl::Seconds(13));
+    std::vector<std::string> keys;
+    for (const auto& [key, bytes] : stores_.objects)
+      if (!before.contains(key) && key.ends_with(kind)) keys.push_back(key);
+    std::ranges::sort(keys, std::greater(),
+                      [this](const std::string& key) { return stores_.objects[key].size(); });
+    return keys;
+  }
+  std::string Problems() {
+    const auto store = stores_.Open();
+    return absl::StrJoin(
+        story_->On(0, [&](node::Node&) { return backup::VerifyBackups(*store, {}); })->problems,
+        "\n");
+  }
+  void HoldBackups() {
+    stores_.holds = [](std::string_view call, const std::string& key) {
+      return call == "put" && key.starts_with("backups/");
+    };
+  }
+
+  static constexpr int64_t kLatest = backup::RestoreRequest::kLatest;
   backup::MemoryStores stores_{1};
   std::optional<BackupStory> story_;
 };
@@ -125,9 +150,7 @@ TEST_F(PointInTimeTest, TheWindowEndsWhereAQuorumsLogsEnd) {
 TEST_F(PointInTimeTest, DataThatWasRestoredNeedsTheBackupThatFollows) {
   Start(3);
   story_->Run("TRUNCATE t.rows");
-  stores_.holds = [](std::string_view call, const std::string& key) {
-    return call == "put" && key.starts_with("backups/");
-  };
+  HoldBackups();
   ExpectOk(
       story_->RestoreTables({.names = {"t.rows"}, .mode = backup::RestoreRequest::Mode::kMerge}));
   const int64_t at_once = story_->Now();
@@ -149,6 +172,109 @@ TEST_F(PointInTimeTest, ANodeWhoseClockIsBehindDoesNotMoveAMistakeIntoThePast) {
   story_->Run("TRUNCATE t.rows");
   story_->Pass(absl::Seconds(10));
   EXPECT_EQ(TotalsAt(before), "11,11");
+}
+
+TEST_F(PointInTimeTest, AMissingRoundIsReportedAndNotRestoredAcross) {
+  Start(1);
+  const auto keys = ShippedBy([this] { story_->Insert(10, 1); }, ".last");
+  ShippedBy([this] { story_->Insert(20, 5); }, ".last");
+  EXPECT_EQ(Problems(), "");
+  stores_.objects.erase(keys.at(0));
+  EXPECT_THAT(Problems(), ::testing::HasSubstr("is missing, from"));
+  story_.emplace(stores_, 1, /*seed=*/7);
+  EXPECT_THAT(TotalsAt(kLatest), ::testing::HasSubstr("The last time that can be restored is"));
+  EXPECT_THAT(story_->RestoreTables({.at_micros = kLatest, .partial = true}).lines,
+              ::testing::HasSubstr("is PARTIAL"));
+  EXPECT_EQ(story_->Totals(), "10,10");
+  ExpectOk(story_->RestoreTables(
+      {.at_micros = kLatest, .mode = backup::RestoreRequest::Mode::kMerge, .partial = true}));
+  EXPECT_EQ(story_->Totals(), "15,15");
+}
+
+TEST_F(PointInTimeTest, AMissingSchemaChangeIsAHole) {
+  Start(1);
+  const std::string key = ShippedBy([this] { story_->Run("TRUNCATE t.rows"); }, ".state").at(0);
+  stores_.objects.erase(key);
+  EXPECT_THAT(Problems(), ::testing::HasSubstr(key + " is missing"));
+  EXPECT_THAT(TotalsAt(kLatest), ::testing::HasSubstr("complete only until"));
+}
+
+TEST_F(PointInTimeTest, OtherReplicasCoverADamagedLog) {
+  Start(3);
+  stores_.objects[ShippedBy([this] { story_->Run("TRUNCATE t.rows"); }, ".state").at(0)][20] ^= 1;
+  stores_.objects[ShippedBy([this] { story_->Insert(0, 3); }, ".last").at(0)][20] ^= 1;
+  EXPECT_EQ(TotalsAt(kLatest), "3,3");
+}
+
+TEST_F(PointInTimeTest, EveryNodeReportsAHoleUntilTheScheduleHasMendedIt) {
+  Start(3);
+  HoldBackups();
+  for (const std::string& key : ShippedBy([this] { story_->Insert(10, 1); }, ".last"))
+    stores_.objects.erase(key);
+  for (const bool behind : {true, false}) {
+    story_->Pass(absl::Seconds(30));
+    for (const int n : story_->cluster().InUse()) {
+      EXPECT_EQ(story_->cluster().Counter(n, "tholos_backup_window_behind"), behind ? 1 : 0);
+      EXPECT_NE(story_->cluster().node(n)->backup().window_error().empty(), behind);
+    }
+    stores_.holds = nullptr;
+  }
+  EXPECT_EQ(TotalsAt(kLatest), "11,11");
+}
+
+TEST_F(PointInTimeTest, ARestoreLeavesTheWindowOfOtherTablesOpen) {
+  Start(1);
+  HoldBackups();
+  EXPECT_EQ(TotalsAt(kLatest), "10,10");
+  story_->Insert(10, 1);
+  EXPECT_EQ(TotalsAt(kLatest), "11,11");
+  EXPECT_THAT(TotalsAt(kLatest, "t.then"), ::testing::HasSubstr("t.then was restored or imported"));
+}
+
+TEST_F(PointInTimeTest, ASecondRestoreDoesNotTakeTheBackupThatTheFirstHasCaused) {
+  Start(1);
+  story_->Run("TRUNCATE t.rows");
+  ExpectOk(story_->RestoreTables({.names = {"t.rows"}, .as = "t.trial"}));
+  story_->Pass(absl::Seconds(30));
+  EXPECT_THAT(story_->RestoreTables({.names = {"t.rows"}}).lines,
+              ::testing::HasSubstr("because of an earlier restore"));
+  EXPECT_EQ(story_->Totals(), "10,10");
+}
+
+TEST_F(PointInTimeTest, AnEmptiedLocationIsRefusedUntilTheScheduleIsSetAgain) {
+  Start(1);
+  stores_.objects.clear();
+  EXPECT_THAT(story_->BackUp().status.ToString(), ::testing::HasSubstr("tholos backup schedule"));
+  ExpectOk(story_->SetSchedule(absl::Hours(24), absl::Hours(48), absl::Seconds(5)));
+  story_->Pass(absl::Seconds(20));
+  story_->Insert(10, 1);
+  EXPECT_EQ(TotalsAt(kLatest), "11,11");
+  EXPECT_EQ(Problems(), "");
+}
+
+TEST_F(PointInTimeTest, MissingSSTablesAndWholeLogsAreNoticed) {
+  Start(3);
+  std::erase_if(stores_.objects,
+                [](const auto& object) { return object.first.starts_with("data/"); });
+  story_->Pass(absl::Seconds(30));
+  EXPECT_EQ(TotalsAt(kLatest), "10,10");
+  const std::string node = story_->cluster().node(2)->id().ToString();
+  story_->Kill(2);
+  std::erase_if(stores_.objects,
+                [&](const auto& object) { return object.first.find(node) != std::string::npos; });
+  EXPECT_THAT(Problems(), ::testing::HasSubstr("there is no log of node " + node));
+}
+
+TEST_F(PointInTimeTest, TheLatestTimeIsNotBeforeTheLogsOfALaterStream) {
+  Start(1);
+  HoldBackups();
+  for (const int seconds : {0, 3600, 1}) {
+    ExpectOk(story_->SetSchedule(absl::Hours(24), absl::Hours(48), absl::Seconds(seconds)));
+    story_->Pass(absl::Seconds(5));
+  }
+  EXPECT_FALSE(ShippedBy([this] { story_->Insert(10, 1); }, ".last").empty());
+  story_.emplace(stores_, 1, /*seed=*/7);
+  EXPECT_THAT(TotalsAt(kLatest), ::testing::HasSubstr("have no backup to start from"));
 }
 
 TEST_F(PointInTimeTest, ShippingGoesOnAfterAClockWasAhead) {

@@ -50,6 +50,17 @@ TEST_F(UndropTest, BringsAKeyspaceBackAfterTheRingHasGrown) {
   EXPECT_EQ(story_.Rows("SELECT count(*) FROM t.empty"), "0");
 }
 
+TEST_F(UndropTest, ATableThatExistsAgainIsNotSkipped) {
+  story_.CreateRows(3);
+  story_.Insert(0, 10);
+  story_.Run("DROP KEYSPACE t");
+  story_.CreateRows(3);
+  story_.Insert(10, 1);
+  EXPECT_THAT(Undrop({.names = {"t"}}).status.ToString(), ::testing::HasSubstr("t.rows exists"));
+  ExpectOk(Undrop({.names = {"t"}, .mode = backup::RestoreRequest::Mode::kMerge}));
+  EXPECT_EQ(story_.Totals(), "11,11");
+}
+
 TEST_F(UndropTest, KeepsEveryWriteThatWasAcknowledgedUntilTheDrop) {
   story_.CreateRows(1);
   int sent = 0;

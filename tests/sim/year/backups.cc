@@ -99,8 +99,11 @@ Task<std::optional<Backups::Moment>> Backups::AnyPointInTime() {
   const auto store = world_.stores().Open();
   const auto listing = co_await backup::ListBackups(*store);
   if (!listing.ok() || listing->windows.empty()) co_return std::nullopt;
-  const auto& [first, last, cluster] = listing->windows.back();
+  const auto& [first, last, cluster, except] = listing->windows.back();
   const Micros at = world_.random().Between(std::max(first, last - 20 * kSecond), last);
+  for (const auto& [table, times] : except)
+    if (table != "y.copy" && !sstable::Intersection(times, {at, at}).empty())
+      co_return std::nullopt;
   const Micros error = world_.timeline().clock_error;
   Moment moment{.span = {at - error, at + error}};
   moment.restore.set_at_micros(at);

@@ -76,6 +76,7 @@ constexpr FeatureInfo kFeatureTable[] = {
     {kQuickRollback, "quick_rollback", 0.15, "A rollback loses increments before the node's peers know of them."},
 
     {kEpisodes, "episodes", 1, "The run has episodes in which no acknowledged write may be lost."},
+    {kDrill, "drill", 0.7, "With backups: restores in place, merges, undrops and prunes meet gaps, bad objects, rollbacks and clock jumps."},
     {kHavoc, "havoc", 0.8, "At the end several nodes lose data at once, while others are down."},
     {kHavocInChange, "havoc_in_change", 0.4, "The ring changes while nodes are restoring, and they lose more."},
     {kClockSteps, "clock_steps", 0.4, "In havoc some or all clocks step by minutes or days, in either direction."},

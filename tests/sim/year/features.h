@@ -76,8 +76,9 @@ enum class Feature : uint8_t {
   kPaxosAfterLoss,
   kTrustDamagedNode,
   kQuickRollback,
-  // The two parts of a run, and what havoc may contain.
+  // The three parts of a run, and what havoc may contain.
   kEpisodes,
+  kDrill,
   kHavoc,
   kHavocInChange,
   kClockSteps,

@@ -64,6 +64,7 @@ Task<void> RunCommand(node::Node* node, World::Command command, base::Loop* driv
 
 World::World(const RunOptions& options, Coverage* coverage)
     : features_(options.seed, options.with, options.without),
+      faults_(options.faults),
       print_history_(options.print_history),
       coverage_(coverage),
       random_(base::Checksum64("year", options.seed)),

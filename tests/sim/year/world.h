@@ -64,6 +64,7 @@ class World {
   Timeline& timeline() { return timeline_; }
   RunReport& report() { return report_; }
   bool Has(Feature feature) const { return features_.Has(feature); }
+  base::SeededBugs faults() const { return faults_; }
   Micros now() { return kNewYear + cluster_.simulation().now().nanos / 1000; }
 
   base::RandomStream& random() { return random_; }
@@ -151,6 +152,7 @@ class World {
   std::string DescribeCluster();
 
   const Features features_;
+  const base::SeededBugs faults_;
   const bool print_history_;
   Coverage* const coverage_;
   base::RandomStream random_;

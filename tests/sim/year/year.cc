@@ -4,6 +4,7 @@
 
 #include "base/strings.h"
 #include "tests/sim/year/catalog.h"
+#include "tests/sim/year/drill.h"
 
 namespace tholos::sim {
 namespace year {
@@ -18,6 +19,11 @@ constexpr const char* kTableNames[] = {"cells", "ledger", "counters", "locks"};
 Task<void> Year::Script() {
   co_await SetUp();
   if (world_.Has(Feature::kEpisodes)) co_await RunEpisodes();
+  if (world_.Has(Feature::kBackups) && world_.Has(Feature::kDrill)) {
+    co_await world_.PauseClients();
+    Drill drill(world_, [this] { return AwaitRest(); });
+    co_await drill.Run();
+  }
   if (world_.Has(Feature::kHavoc)) co_await Havoc();
 }
 

@@ -8,6 +8,7 @@
 //   tables.h, locks.h    the clients; also catalog.h
 //   admin.h              the operator's commands; also backups.h
 //   storm.h              background faults; links.h and disks.h have the means
+//   drill.h              the recovery drill, with a model of its own
 //   vault.h              the checkers of havoc, which hold under any number of faults
 //   episodes_*.cc        the episodes, with the faults that are aimed at them
 #pragma once

@@ -1,0 +1,17 @@
+// Chooses the backup that a restore starts from.
+#pragma once
+
+#include <string>
+
+#include "backup/sources.h"
+
+namespace tholos::backup {
+
+// Returns the id of the newest backup that suits the request. It does not prefer the own cluster's: one that replaces a
+// lost cluster may already have backed up its empty tables. kFailedPrecondition lists the choices if it would have to guess.
+Task<absl::StatusOr<std::string>> ChooseBackup(Store& store, Job& job, RestoreRequest request);
+
+// Whether there is such a keyspace or table.
+bool HasName(const data::Schema& schema, const std::string& name);
+
+}  // namespace tholos::backup
