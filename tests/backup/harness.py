@@ -16,7 +16,8 @@ def use_s3(endpoint):
     """Points all processes that start from now on at a test server."""
     for name in [name for name in os.environ if name.startswith("AWS_") or name.lower().endswith("_proxy")]:
         del os.environ[name]
-    os.environ.update(AWS_ENDPOINT_URL=endpoint, AWS_ACCESS_KEY_ID=KEY_ID, AWS_SECRET_ACCESS_KEY=SECRET)
+    os.environ.update(AWS_ENDPOINT_URL=endpoint, AWS_ENDPOINT_URL_STS=endpoint, AWS_ACCESS_KEY_ID=KEY_ID, AWS_SECRET_ACCESS_KEY=SECRET,
+                      AWS_SHARED_CREDENTIALS_FILE=os.devnull)
 
 
 def wait_for(what, condition, seconds=120):
@@ -35,9 +36,9 @@ def tool(*words, fails=False, env=None):
 
 
 class Cluster:
-    def __init__(self, directory, prefix, size, *flags):
+    def __init__(self, directory, prefix, size, *flags, env=None):
         self.directory, self.prefix, self.size, self.flags = directory, prefix, size, flags
-        self.nodes = {}
+        self.nodes, self.env = {}, env or {}
         directory.mkdir()
 
     def __enter__(self):
@@ -61,7 +62,7 @@ class Cluster:
         with open(self.directory / f"{number}.log", "ab") as log:
             self.nodes[number] = subprocess.Popen(
                 [BIN / "tholosd", "--data", self.directory / str(number), "--listen", self.address(number), "--seeds",
-                 self.address(), *self.flags], stdout=log, stderr=log)
+                 self.address(), *self.flags], stdout=log, stderr=log, env={**os.environ, **self.env})
 
     def kill(self, number):
         node = self.nodes.pop(number)

@@ -1,33 +1,122 @@
 """An S3 server in memory that enforces Amazon's limits, and misbehaves in the ways that its documentation describes."""
+import base64
+import collections
 import hashlib
+import hmac
 import re
 import threading
 import uuid
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
-from urllib.parse import parse_qsl, unquote, urlsplit
+from urllib.parse import parse_qsl, quote, unquote, urlsplit
+
+from harness import KEY_ID, SECRET
 
 PART_BYTES_MIN = 5 << 20
-KEYS_PER_PAGE = 2
+ENCRYPTION_HEADERS = ("x-amz-server-side-encryption", "x-amz-server-side-encryption-aws-kms-key-id")
+AUTHORIZATION = re.compile(r"AWS4-HMAC-SHA256 Credential=([^/]+)/([^,]+), ?SignedHeaders=([^,]+), ?Signature=(\w+)")
+
+Request = collections.namedtuple("Request", "method path query headers body")
 
 
 def error(status, code, message=""):
     return status, f"<Error><Code>{code}</Code><Message>{message}</Message></Error>".encode()
 
 
-class MockS3(ThreadingHTTPServer):
-    """`fault(method, key, query)` returns an answer, "hang up", "hang up afterwards", or None for the right answer."""
+def signature_of(request, secret, scope, names):
+    """Signature version 4. Like S3, it encodes and sorts the decoded request itself, whatever the client has sent."""
+    query = "&".join(f"{quote(name, safe='')}={quote(value, safe='')}" for name, value in sorted(request.query.items()))
+    headers = "".join(f"{name}:{' '.join(request.headers.get(name, '').split())}\n" for name in sorted(names))
+    canonical = "\n".join((request.method, quote(request.path), query, headers, ";".join(sorted(names)),
+                           request.headers.get("x-amz-content-sha256", "")))
+    text = f"AWS4-HMAC-SHA256\n{request.headers['x-amz-date']}\n{scope}\n{hashlib.sha256(canonical.encode()).hexdigest()}"
+    key = f"AWS4{secret}".encode()
+    for step in (*scope.split("/"), text):
+        key = hmac.digest(key, step.encode(), "sha256")
+    return key.hex()
 
-    def __init__(self, address):
+
+class MockServer(ThreadingHTTPServer):
+    """Calls `respond(request)` for one request at a time. That returns a status and a body, or None to hang up."""
+    request_queue_size = 64
+
+    def __init__(self, address, tls=None):
         super().__init__((address, 0), Handler)
-        self.url = f"http://{address}:{self.server_port}"
+        self.tls = tls
+        if tls:
+            self.socket = tls.wrap_socket(self.socket, server_side=True, do_handshake_on_connect=False)
+        self.url = f"{'https' if tls else 'http'}://{address}:{self.server_port}"
         self.lock = threading.Lock()
-        self.objects, self.uploads = {}, {}
-        self.fault = lambda *_: None
-        self.later_pages = self.multipart_objects = 0
         threading.Thread(target=self.serve_forever, daemon=True).start()
 
     def handle_error(self, request, client_address):
         """Clients are killed while they are connected."""
+
+
+class MockS3(MockServer):
+    """One bucket, named `bucket`. It verifies every signature, and demands checksums as a bucket with Object Lock does.
+
+    `fault(method, key, query)` returns an answer, "hang up", "hang up afterwards", or None for the right answer.
+    """
+
+    def __init__(self, address, tls=None, keys_per_page=2):
+        self.keys_per_page = keys_per_page
+        self.region = "us-east-1"
+        self.virtual_hosts = False
+        self.encryption = None, None                    # the ENCRYPTION_HEADERS that the bucket's policy demands
+        self.credentials = {KEY_ID: (SECRET, None)}     # the secret and the session token of each key id
+        self.expired, self.last_key_id = set(), None
+        self.objects, self.uploads = {}, {}
+        self.storage_classes, self.archived = {}, set()
+        self.fault = lambda *_: None
+        self.later_pages = self.multipart_objects = 0
+        super().__init__(address, tls)
+
+    def respond(self, request):
+        bucket, _, key = request.path[1:].partition("/")
+        if self.virtual_hosts:
+            bucket, key = request.headers["host"].partition(".")[0], request.path[1:]
+        if bucket != "bucket":
+            return error(404, "NoSuchBucket", "The specified bucket does not exist")
+        fault = (self.check_signature(request) or self.check_body(request) or self.check_encryption(request)
+                 or self.fault(request.method, key, request.query))
+        answer = fault
+        if fault in (None, "hang up afterwards"):
+            answer = self.answer(request.method, key, request.query, request.body, request.headers["range"])
+        return None if isinstance(fault, str) else answer
+
+    def check_signature(self, request):
+        found = AUTHORIZATION.fullmatch(request.headers.get("authorization", ""))
+        if not found or found[2] != f"{request.headers.get('x-amz-date', '')[:8]}/{self.region}/s3/aws4_request":
+            return error(400, "AuthorizationHeaderMalformed", f"The authorization header is malformed; expecting '{self.region}'")
+        key_id, scope, names = found[1], found[2], found[3].split(";")
+        secret, token = self.credentials.get(key_id, (None, None))
+        if secret is None or token != request.headers["x-amz-security-token"]:
+            return error(403, "InvalidAccessKeyId")
+        if any(name not in names for name in map(str.lower, request.headers) if name.startswith(("host", "content-md5", "x-amz-"))):
+            return error(403, "AccessDenied", "There were headers present in the request which were not signed")
+        if found[4] != signature_of(request, secret, scope, names):
+            return error(403, "SignatureDoesNotMatch")
+        self.last_key_id = key_id
+        return error(400, "ExpiredToken", "The provided token has expired.") if key_id in self.expired else None
+
+    def check_body(self, request):
+        sha256, md5 = request.headers["x-amz-content-sha256"], request.headers["content-md5"]
+        if not (self.tls and sha256 == "UNSIGNED-PAYLOAD") and sha256 != hashlib.sha256(request.body).hexdigest():
+            return error(400, "XAmzContentSHA256Mismatch")
+        if md5 is None and request.method == "PUT":
+            return error(400, "InvalidRequest", "Content-MD5 is required for requests with Object Lock parameters")
+        return None if md5 in (None, base64.b64encode(hashlib.md5(request.body).digest()).decode()) else error(400, "BadDigest")
+
+    def check_encryption(self, request):
+        named = tuple(request.headers[name] for name in ENCRYPTION_HEADERS)
+        if request.method in ("PUT", "POST") and "uploadId" not in request.query:
+            return None if named == self.encryption else error(403, "AccessDenied", "The bucket's policy demands another encryption")
+        return error(400, "InvalidArgument", "The encryption header is not supported for this operation") if any(named) else None
+
+    def store(self, key, contents):
+        self.objects[key] = contents
+        self.storage_classes.pop(key, None)
+        self.archived.discard(key)
 
     def answer(self, method, key, query, body, wanted_range):
         if not key:
@@ -39,13 +128,15 @@ class MockS3(ThreadingHTTPServer):
         if "uploadId" in query:
             return self.continue_upload(method, query, body)
         if method == "PUT":
-            self.objects[key] = body
+            self.store(key, body)
             return 200, b""
         if method == "DELETE":
             self.objects.pop(key, None)
             return 204, b""
         if key not in self.objects:
             return error(404, "NoSuchKey")
+        if key in self.archived:
+            return error(403, "InvalidObjectState", "The operation is not valid for the object's storage class")
         first, last = map(int, wanted_range.removeprefix("bytes=").split("-"))
         return (206, self.objects[key][first:last + 1]) if first < len(self.objects[key]) else error(416, "InvalidRange")
 
@@ -53,9 +144,11 @@ class MockS3(ThreadingHTTPServer):
         after = query.get("continuation-token", "").removeprefix("+/= ")
         self.later_pages += bool(after)
         keys = sorted(key for key in self.objects if key.startswith(query["prefix"]) and key > after)
-        page = "".join(f"<Contents><Key>{key}</Key><Size>{len(self.objects[key])}</Size></Contents>" for key in keys[:KEYS_PER_PAGE])
-        if len(keys) > KEYS_PER_PAGE:
-            page += f"<IsTruncated>true</IsTruncated><NextContinuationToken>+/= {keys[KEYS_PER_PAGE - 1]}</NextContinuationToken>"
+        page = "".join(f"<Contents><Key>{key}</Key><Size>{len(self.objects[key])}</Size>"
+                       f"<StorageClass>{self.storage_classes.get(key, 'STANDARD')}</StorageClass></Contents>"
+                       for key in keys[:self.keys_per_page])
+        if len(keys) > self.keys_per_page:
+            page += f"<IsTruncated>true</IsTruncated><NextContinuationToken>+/= {keys[self.keys_per_page - 1]}</NextContinuationToken>"
         return 200, f"<ListBucketResult>{page}</ListBucketResult>".encode()
 
     def list_uploads(self, query):
@@ -78,7 +171,7 @@ class MockS3(ThreadingHTTPServer):
                 return error(400, "InvalidPart")
             if any(len(parts[number]) < PART_BYTES_MIN for number, _ in listed[:-1]):
                 return error(400, "EntityTooSmall")
-            self.objects[key] = b"".join(parts[number] for number, _ in listed)
+            self.store(key, b"".join(parts[number] for number, _ in listed))
             self.multipart_objects += 1
         del self.uploads[query["uploadId"]]
         return (200, b"<CompleteMultipartUploadResult/>") if method == "POST" else (204, b"")
@@ -94,19 +187,11 @@ class Handler(BaseHTTPRequestHandler):
 
     def serve(self):
         url = urlsplit(self.path)
-        bucket, _, key = unquote(url.path)[1:].partition("/")
         query = dict(parse_qsl(url.query, keep_blank_values=True))
         body = self.rfile.read(int(self.headers.get("content-length", 0)))
         with self.server.lock:
-            fault = self.server.fault(self.command, key, query)
-            if bucket != "bucket":
-                fault = error(404, "NoSuchBucket")
-            if self.headers["x-amz-content-sha256"] != hashlib.sha256(body).hexdigest():
-                fault = error(400, "XAmzContentSHA256Mismatch")
-            answer = fault
-            if fault in (None, "hang up afterwards"):
-                answer = self.server.answer(self.command, key, query, body, self.headers["range"])
-        if isinstance(fault, str):
+            answer = self.server.respond(Request(self.command, unquote(url.path), query, self.headers, body))
+        if answer is None:
             self.close_connection = True
             return
         self.send_response(answer[0])
