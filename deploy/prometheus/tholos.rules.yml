@@ -149,6 +149,13 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has not shipped its commit log for two hours"
           description: "Its log says why. Unshipped segments take disk space, and their writes are in no backup."
+      - alert: TholosRestoreWindowBehind
+        expr: tholos_backup_window_behind == 1
+        for: 30m
+        labels: {severity: ticket}
+        annotations:
+          summary: "The backups and shipped logs cannot restore the cluster to the present"
+          description: "`tholos backup list` shows the last time that can be restored. Check `tholos backup status`, then take a backup."
       - alert: TholosClockWrong
         expr: abs(tholos_gossip_clock_ahead_microseconds) > 500000
         for: 5m

@@ -53,3 +53,12 @@ tests:
         exp_samples:
           - {labels: '{alertname="TholosBackupOverdue", namespace="stopped"}', value: 1}
           - {labels: '{alertname="TholosLogShippingBehind", namespace="stopped"}', value: 1}
+  - name: the restore window stays behind in one cluster, and a backup mends it in another
+    interval: 1m
+    input_series:
+      - {series: 'tholos_backup_window_behind{namespace="behind"}', values: 1x40}
+      - {series: 'tholos_backup_window_behind{namespace="mended"}', values: 1x28 0x11}
+    promql_expr_test:
+      - expr: count by (alertname, namespace) (count_over_time(ALERTS{alertstate="firing"}[1h]))
+        eval_time: 31m
+        exp_samples: [{labels: '{alertname="TholosRestoreWindowBehind", namespace="behind"}', value: 1}]

@@ -27,6 +27,11 @@ storage:
   size: 100Gi
   class: ""  # the cluster's default
 
+# The pods' service account has the name of the StatefulSet. For backups to S3 with a web identity (IRSA), annotate it
+# with eks.amazonaws.com/role-arn.
+serviceAccount:
+  annotations: {}
+
 # More for the pods, as in a pod's specification.
 extraEnv: []
 extraVolumes: []

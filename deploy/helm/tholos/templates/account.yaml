@@ -4,6 +4,13 @@ kind: ServiceAccount
 metadata:
   name: {{ include "tholos.name" . }}
   labels: {{- include "tholos.labels" . | nindent 4 }}
+  {{- /* After --reuse-values from an older chart, serviceAccount is missing. */}}
+  {{- with (.Values.serviceAccount).annotations }}
+  annotations:
+    {{- range $key, $value := . }}
+    {{ $key | quote }}: {{ $value | quote }}
+    {{- end }}
+  {{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
