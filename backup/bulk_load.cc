@@ -123,7 +123,8 @@ class Loader {
           "warning: the old files of a replica with a damaged file are left out too, because they "
           "may have deleted rows");
     }
-    co_return uncovered.empty();
+    const bool covered = uncovered.empty();
+    co_return covered;
   }
 
   // Whether it has values so old that the other replicas may have purged their tombstones. An error counts as yes.

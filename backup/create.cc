@@ -258,7 +258,7 @@ class BackupAttempt {
     const bool needs_marker =
         schedule.location == request_.location &&
         (had_backups || schedule.scheduled_micros != 0 || !schedule.log_stream.IsNil());
-    if (ids.empty() && needs_marker) THOLOS_CO_RETURN_IF_ERROR(marked);
+    if (ids.empty() && needs_marker && !marked.ok()) co_return marked;
     if (ids.empty() && had_backups && !marked.ok()) {
       job_.Say(base::StrCat("warning: ", request_.location, " had the backup ", schedule.last_id,
                             ", and has none now. Check that its file system is mounted"));

@@ -187,7 +187,7 @@ Task<void> Drill::BackUp(bool full) {
 }
 
 Task<absl::Status> Drill::RestoreAndCheck(Restore request) {
-  const std::string table = request.names(0);
+  const std::string& table = request.names(0);
   const bool in_place = request.new_name().empty();
   const bool merges = request.mode() == Restore::MERGE;
   const Micros began = Clock();
