@@ -181,6 +181,22 @@ TEST(PaxosRecoveryTest, BeyondTheGracePeriodTheRowsOfAllReplicasDecide) {
   }
 }
 
+TEST(PaxosRecoveryTest, ACommitLeavesHintsOnlyIfAReplicaHasIt) {
+  for (const bool applied_here : {false, true}) {
+    PaxosCluster cluster;
+    cluster.network().SetFilter([](const rpc::SimNetwork::Sent& sent) {
+      return sent.verb == rpc::Verb::kWrite ? absl::InfiniteDuration() : absl::ZeroDuration();
+    });
+    const auto fail_here = [&] {
+      if (!applied_here) cluster.faults(0).apply_error = absl::UnavailableError("disk");
+    };
+    EXPECT_FALSE(cluster.Await(cluster.StartInsert(ConsistencyLevel::kQuorum, fail_here)).ok());
+    ASSERT_FALSE(cluster.ProposalOn(2).empty());
+    cluster.RunFor(absl::Minutes(2));
+    EXPECT_EQ(cluster.HasRow(2, "p", "c"), applied_here);
+  }
+}
+
 // The row was committed and deleted, its tombstone is purged, and no acceptor has learned of the commit.
 TEST(PaxosRecoveryTest, AShortGracePeriodEndsAProposalOnceItsProposerIsGone) {
   const auto read_after = [](absl::Duration age) {

@@ -37,6 +37,8 @@ struct Writer::Request final : rpc::AnswerSink, std::enable_shared_from_this<Req
   base::Semaphore::Units room;
   // The level is met, or cannot be any more; or a replica refused because it is none.
   base::Event decided;
+  bool is_commit = false;    // of a Paxos proposal
+  base::Event on_a_replica;  // set only for a commit
 
   Asking asking() const { return {.deadline = deadline, .epoch = plan.epoch, .trace = trace}; }
 

@@ -30,6 +30,10 @@ base::Task<absl::Status> Writer::SendFor(Prepared write, WriteType type,
     // 1. To all live replicas; a hint for each dead one.
     const std::shared_ptr<Request> request = Begin(std::move(write), options);
     if (request == nullptr) co_return Stopping();
+    request->is_commit = type == WriteType::kCas;
+    SendAll(request);
+    for (const ring::NodeId& replica : request->plan.dead)
+      shard_.work.background.Spawn(HintFor(replica, request));
 
     // 2. Until the level is met, or cannot be any more, or time is up.
     co_await request->decided.WaitUntil(request->deadline);
@@ -73,9 +77,6 @@ std::shared_ptr<Writer::Request> Writer::Begin(Prepared write, const RequestOpti
   if (request->trace != nullptr) request->trace->Add("write needs " + request->plan.ToString());
   request->created_micros =
       options.created_micros != 0 ? options.created_micros : shard_.clock.WallMicros();
-  SendAll(request);
-  for (const ring::NodeId& replica : request->plan.dead)
-    shard_.work.background.Spawn(HintFor(replica, request));
   return request;
 }
 
@@ -224,6 +225,7 @@ bool Writer::Took(const ReplicaPlan::Target& replica, const absl::Status& applie
                   Request& request) const {
   if (applied.ok()) {
     request.progress.Acknowledged(replica.group, replica.other_group);
+    if (request.is_commit) request.on_a_replica.Set();
   } else {
     request.progress.Failed(applied, replica.group, replica.other_group);
     request.failed.push_back({replica.node, applied});
@@ -234,6 +236,13 @@ bool Writer::Took(const ReplicaPlan::Target& replica, const absl::Status& applie
 }
 
 base::Task<void> Writer::HintFor(ring::NodeId replica, std::shared_ptr<Request> request) {
+  // A proposal that no replica has committed may be discarded (stale_proposal.h), and a hint must not commit it afterwards.
+  if (request->is_commit && !request->on_a_replica.is_set() &&
+      !co_await request->on_a_replica.WaitUntil(request->deadline)) {
+    request->progress.Hinted(false);
+    request->Changed();
+    co_return;
+  }
   const absl::Status kept =
       co_await shard_.writes.hints.Add(replica, request->write, request->created_micros);
   request->progress.Hinted(kept.ok());
