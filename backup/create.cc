@@ -8,6 +8,7 @@
 #include "absl/strings/str_join.h"
 #include "backup/coverage.h"
 #include "backup/location.h"
+#include "backup/log_index.h"
 #include "backup/repository.h"
 #include "backup/text.h"
 #include "base/check.h"
@@ -228,8 +229,12 @@ class BackupAttempt {
     job_.phase = "taking snapshots";
     const Schedule schedule = Schedule::Of(*context_.cluster.metadata());
     THOLOS_CO_RETURN_IF_ERROR(co_await InspectLocation(schedule));
+    LogIndex shipped;
+    if (!log_stream_.IsNil()) {
+      THOLOS_CO_ASSIGN_OR_RETURN(shipped, co_await ReadLogIndex(store_, log_stream_));
+    }
     THOLOS_CO_RETURN_IF_ERROR(co_await snapshot_.Take(request_.names, request_.partial, 0));
-    if (context_.clock_guard.InDoubt()) log_stream_ = {};
+    if (context_.clock_guard.InDoubt() || SeemsOlderThan(shipped)) log_stream_ = {};
     if (!request_.partial) THOLOS_CO_RETURN_IF_ERROR(snapshot_.CheckCoverage());
     job_.phase = "sending files";
     THOLOS_CO_RETURN_IF_ERROR(co_await FindReusable());
@@ -246,6 +251,14 @@ class BackupAttempt {
       job_.Say("warning: the backup is partial, and may lack acknowledged writes: " +
                MessageOf(covered));
     co_return manifest;
+  }
+
+  // After the clocks have gone back, logs that were shipped before a snapshot would be replayed on top of it.
+  bool SeemsOlderThan(const LogIndex& shipped) const {
+    return std::ranges::any_of(shipped.rounds, [this](const LogIndex::Round& round) {
+      const auto result = snapshot_.results.find(round.node);
+      return result != snapshot_.results.end() && result->second.began_micros < round.to_micros;
+    });
   }
 
   // The marker also identifies the schedule's location under another path. Earlier releases kept it only for logs.

@@ -277,6 +277,23 @@ TEST_F(PointInTimeTest, TheLatestTimeIsNotBeforeTheLogsOfALaterStream) {
   EXPECT_THAT(TotalsAt(kLatest), ::testing::HasSubstr("have no backup to start from"));
 }
 
+TEST_F(PointInTimeTest, ABackupAfterTheClockWentBackIsNotCombinedWithEarlierLogs) {
+  Start(1);
+  story_->Pass(absl::Seconds(100));
+  const int64_t before = Mark();
+  story_->Insert(10, 1);
+  story_->Pass(absl::Seconds(10));
+  story_->Kill(0);
+  story_->cluster().wall_clocks().Step(0, -absl::Seconds(90));
+  story_->Boot(0);
+  ExpectOk(story_->BackUp());
+  story_->Kill(0);
+  story_.emplace(stores_, 1, /*seed=*/7);
+  story_->Pass(absl::Seconds(200));
+  ExpectOk(story_->RestoreTables({.at_micros = before}));
+  EXPECT_EQ(story_->Totals(), "10,10");
+}
+
 TEST_F(PointInTimeTest, ShippingGoesOnAfterAClockWasAhead) {
   Start(1);
   story_->cluster().wall_clocks().Step(0, absl::Hours(5));
