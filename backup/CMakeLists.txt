@@ -27,6 +27,7 @@ tholos_module(backup
     sources_backup.cc
     sources_local.cc
     store.cc
+    uploads.cc
     window.cc
     worker.cc
   SEEDED bulk_load.cc create.cc log_replay.cc retention.cc scheduler.cc sources_backup.cc

@@ -185,6 +185,7 @@ Task<void> Service::RunSchedule() {
   base::MonotonicTime retry_at = started_;
   absl::Duration backoff = kFirstRetry;
   do {
+    if (!uploads_.empty()) co_await uploads_.RemoveAbandoned();
     const Schedule schedule = Schedule::Of(*context_->cluster.metadata());
     last.Set(schedule.last_micros / 1'000'000);
     interval.Set(schedule.every_seconds);

@@ -145,6 +145,23 @@ absl::StatusOr<Service::JobPtr> Service::StartRestore(base::Uuid id, RestoreRequ
   });
 }
 
+absl::StatusOr<Service::JobPtr> Service::StartImport(base::Uuid id, base::Uuid upload,
+                                                     RestoreRequest request) {
+  if (request.from != RestoreRequest::From::kDirectory)
+    return absl::InvalidArgumentError("an upload is restored as a directory");
+  return StartJob(id, "import", [this, upload, request = std::move(request)](Job& job) {
+    return RunImport(job, upload, request);
+  });
+}
+
+Task<absl::Status> Service::RunImport(Job& job, base::Uuid upload, RestoreRequest request) {
+  THOLOS_CO_ASSIGN_OR_RETURN(request.location, uploads_.Take(upload));
+  absl::Status status = CheckRestoreRequest(request);
+  if (status.ok()) status = co_await RunRestore(*context_, worker_.peers(), job, request);
+  co_await uploads_.Remove(upload);
+  co_return status;
+}
+
 absl::StatusOr<Service::JobPtr> Service::StartSnapshot(base::Uuid id,
                                                        std::vector<std::string> names,
                                                        std::string name, absl::Duration ttl) {

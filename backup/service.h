@@ -19,6 +19,7 @@
 
 #include "backup/create.h"
 #include "backup/restore.h"
+#include "backup/uploads.h"
 #include "backup/window.h"
 #include "backup/worker.h"
 
@@ -40,6 +41,7 @@ class Service {
 
   Task<absl::Status> Open() { return shipper_.Open(); }
   Snapshots& snapshots() { return snapshots_; }
+  Uploads& uploads() { return uploads_; }
   storage::LogShipping& shipping() { return shipper_.shipping(); }
   const std::string& log_shipping_error() const { return shipper_.last_error(); }
   const std::string& window_error() const { return context_->window_error; }
@@ -52,6 +54,8 @@ class Service {
   // These return the job with this id if there is one. An empty location is the schedule's.
   absl::StatusOr<JobPtr> StartBackup(base::Uuid id, BackupRequest request);
   absl::StatusOr<JobPtr> StartRestore(base::Uuid id, RestoreRequest request);
+  // Imports an upload. The request has no location.
+  absl::StatusOr<JobPtr> StartImport(base::Uuid id, base::Uuid upload, RestoreRequest request);
   // `ttl` zero: the snapshot stays.
   absl::StatusOr<JobPtr> StartSnapshot(base::Uuid id, std::vector<std::string> names,
                                        std::string name, absl::Duration ttl);
@@ -74,6 +78,7 @@ class Service {
                                   std::function<Task<absl::Status>(Job&)> run);
   Task<void> RunJob(JobPtr job, std::function<Task<absl::Status>(Job&)> run);
   void StopJobs();
+  Task<absl::Status> RunImport(Job& job, base::Uuid upload, RestoreRequest request);
   absl::StatusOr<std::string> LocationOrScheduled(const std::string& location) const;
   Task<absl::Status> RemoveClusterSnapshot(Job& job, FindStep step);
   Task<absl::StatusOr<std::string>> WhyNotByLinks(const data::TableSchema& table,
@@ -92,6 +97,7 @@ class Service {
   Worker worker_;
   base::Counter& failures_;
   std::deque<JobPtr> jobs_;
+  Uploads uploads_{*context_};
   base::MonotonicTime started_;
   std::atomic<bool> stop_checks_ = false;
   // The last check of the window wants a backup after the one with this id.

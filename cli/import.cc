@@ -1,9 +1,10 @@
-// tholos import: converts SSTables of Cassandra or ScyllaDB here, and has the node load the result in bulk.
+// tholos import: converts SSTables of Cassandra or ScyllaDB here, and sends the result to a node, which loads it in bulk.
 #include "cli/import.h"
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
 #include <filesystem>
+#include <fstream>
 #include <iostream>
 #include <map>
 #include <memory>
@@ -11,6 +12,7 @@
 #include <set>
 
 #include "absl/strings/str_join.h"
+#include "absl/time/clock.h"
 #include "base/real/block_on.h"
 #include "base/real/real_clock.h"
 #include "base/real/real_executor.h"
@@ -105,6 +107,7 @@ class ImportCommand {
     const migrate::SourceTables sources =
         Await(migrate::FindSourceTables(files_, SearchOf(arguments_)));
     for (const std::string& warning : sources.warnings) std::cerr << "warning: " << warning << "\n";
+    for (const std::string& note : sources.notes) std::cout << "note: " << note << "\n";
     for (const absl::Status& why : sources.left_out) LeaveOut(why.message());
     if (sources.tables.empty()) throw CLI::RuntimeError(1);
     const migrate::TargetCluster cluster{
@@ -116,14 +119,15 @@ class ImportCommand {
     for (const auto& [name, source] : sources.tables) remaining_.insert(name.ToString());
     for (const auto& [name, source] : sources.tables) {
       remaining_.erase(name.ToString());
-      const auto target = migrate::PrepareTarget(cluster, name, source.scripts);
+      auto target = migrate::PrepareTarget(cluster, name, source.scripts);
+      if (target.ok()) LeaveOutUnlistedColumns(source, &*target);
       const absl::Status status = target.ok() ? ImportTable(*target, source) : target.status();
       if (!status.ok()) LeaveOut(absl::StrCat("table ", name.ToString(), ": ", status.message()));
     }
     if (left_out_ > 0) {
       Fail(
-          "the import is incomplete. If files were left out, rows that they delete may be visible "
-          "until they are imported too");
+          "the import is incomplete. Older rows and values may be visible in place of what was "
+          "left out");
     }
     if (!sources.warnings.empty())
       Fail("all files are imported, but deleted rows may have come back. See the first warnings");
@@ -157,25 +161,68 @@ class ImportCommand {
     return converted;
   }
 
+  static void LeaveOutUnlistedColumns(const migrate::SourceTable& source,
+                                      migrate::ImportTarget* target) {
+    for (const std::string& column : source.unlisted_columns) {
+      if (target->table.Find(column) == nullptr && target->dropped.try_emplace(column, 0).second)
+        std::cerr << "warning: schema.cql lacks column " << column << " of "
+                  << target->table.QualifiedName() << ", so it counts as dropped\n";
+    }
+  }
+
+  absl::Status Upload(const std::string& id, const std::string& directory,
+                      std::vector<std::string> names) {
+    constexpr uint64_t kPartBytes = 4 << 20;
+    constexpr absl::Duration kPartTime = absl::Minutes(5);
+    v1::UploadRequest part;
+    part.set_upload_id(id);
+    names.emplace_back("schema");
+    for (const std::string& name : names) {
+      part.set_file(name);
+      std::ifstream file(std::filesystem::path(directory) / name, std::ios::binary);
+      for (std::string& data = *part.mutable_data(); !file.eof();) {
+        data.resize(kPartBytes);
+        data.resize(static_cast<size_t>(file.read(data.data(), kPartBytes).gcount()));
+        if (!file && !file.eof())
+          return absl::DataLossError(absl::StrCat("cannot read ", directory, "/", name));
+        grpc::ClientContext context;
+        context.set_deadline(absl::ToChronoTime(absl::Now() + kPartTime));
+        v1::UploadResponse response;
+        const grpc::Status sent = connection_.admin().Upload(&context, part, &response);
+        if (!sent.ok())
+          return {static_cast<absl::StatusCode>(sent.error_code()), connection_.Explain(sent)};
+        part.set_bytes_before(part.bytes_before() + data.size());
+      }
+    }
+    return absl::OkStatus();
+  }
+
   // Ends the command if it fails, because the next table would most likely fail too, and fill the disk.
-  void Load(const std::string& table, const std::string& directory) {
+  void Load(const std::string& table, const std::string& directory,
+            const std::vector<std::string>& files) {
     v1::RestoreTablesRequest request;
     request.set_source(v1::RestoreTablesRequest::DIRECTORY);
     request.add_names(table);
-    request.set_location(directory);
+    request.set_upload_id(base::Uuid::Random(file_ids_).ToString());
+    absl::Status loaded = Upload(request.upload_id(), directory, files);
+    if (absl::IsUnimplemented(loaded)) {
+      std::cerr << "warning: the node runs an earlier release, and must be able to read "
+                << directory << "\n";
+      request.set_location(directory);
+      loaded = absl::OkStatus();
+    }
     const auto start = [&request](v1::Admin::Stub& admin, grpc::ClientContext* context,
                                   const std::string& id, v1::BackupJob* job) {
       request.set_job_id(id);
       return admin.RestoreTables(context, request, job);
     };
-    const absl::Status loaded = FollowJob(global_, start, JobLines::kWarnings);
+    if (loaded.ok()) loaded = FollowJob(global_, start, JobLines::kWarnings);
     if (loaded.ok()) return;
     if (!remaining_.empty())
       LeaveOut("the tables after " + table + ": " + absl::StrJoin(remaining_, ", "));
-    Fail(absl::StrCat(
-        connection_.target(), " could not load ", table, ": ", loaded.message(),
-        "\nThe converted files stay in ", directory,
-        ", which that node must be able to read (--work). Run the command again to resume"));
+    Fail(absl::StrCat(connection_.target(), " could not load ", table, ": ", loaded.message(),
+                      "\nThe converted files stay in ", directory,
+                      ". Run the command again to resume"));
   }
 
   absl::Status ImportTable(const migrate::ImportTarget& target,
@@ -190,7 +237,7 @@ class ImportCommand {
       for (const std::string& warning : converted->warnings)
         std::cerr << "warning: " << warning << "\n";
       for (const absl::Status& why : converted->left_out) LeaveOut(why.message());
-      if (converted->has_output) Load(table, directory);
+      if (converted->has_output) Load(table, directory, converted->files);
       PrintImported(table, *converted);
       (void)Await(migrate::RemoveConverted(files_, directory));
     }
@@ -240,9 +287,7 @@ void AddImport(CLI::App& app, GlobalOptions& global) {
       ->add_option("--table", arguments->table,
                    "KEYSPACE.TABLE for all files; default: as schema.cql or the directory says")
       ->check(not_empty);
-  command
-      ->add_option("--work", arguments->work,
-                   "Directory for converted files, which the node of --host can read")
+  command->add_option("--work", arguments->work, "Directory for converted files")
       ->check(not_empty)
       ->capture_default_str();
   command->callback([&global, arguments] { ImportCommand(global, *arguments).Run(); });

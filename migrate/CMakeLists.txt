@@ -4,6 +4,7 @@ tholos_module(migrate
     column_mapping.cc
     convert_file.cc
     convert_table.cc
+    counted_shards.cc
     counter_context.cc
     data_stream.cc
     entry_decoder.cc

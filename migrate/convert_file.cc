@@ -1,8 +1,11 @@
 #include "migrate/convert_file.h"
 
+#include <algorithm>
 #include <optional>
 #include <utility>
 
+#include "absl/strings/escaping.h"
+#include "absl/strings/str_join.h"
 #include "base/status_macros.h"
 #include "migrate/row_converter.h"
 
@@ -18,8 +21,8 @@ constexpr uint64_t kProgressStepBytes = 1 << 20;
 class FileConversion {
  public:
   FileConversion(SSTableReader& reader, RowConverter& converter, RunWriter& writer,
-                 const ConvertOptions& options)
-      : reader_(reader), converter_(converter), writer_(writer), options_(options) {}
+                 const data::TableSchema& table, const ConvertOptions& options)
+      : table_(table), reader_(reader), converter_(converter), writer_(writer), options_(options) {}
 
   Task<void> Run(ConvertResult* result) {
     while (result->input.ok() && result->output.ok()) {
@@ -27,7 +30,21 @@ class FileConversion {
       if (!entry.ok()) result->input = entry.status();
       if (!entry.ok() || *entry == nullptr) break;
       const Entry::Kind kind = KindOf(**entry);
-      if (const absl::Status converted = Convert(kind, **entry); !converted.ok()) {
+      if (kind == Entry::Kind::kPartition) skips_partition_ = false;
+      if (skips_partition_) continue;
+      const absl::Status converted = Convert(kind, **entry);
+      if (absl::IsInvalidArgument(converted) && kind != Entry::Kind::kMarker) {
+        skips_partition_ = kind == Entry::Kind::kPartition;
+        SetAside(**entry,
+                 base::StrCat("the whole ",
+                              skips_partition_ ? "partition: " : "row: ", converted.message()),
+                 result);
+        continue;
+      }
+      if (kind == Entry::Kind::kRow || kind == Entry::Kind::kStaticRow) {
+        for (const std::string& why : converter_.invalid_values()) SetAside(**entry, why, result);
+      }
+      if (!converted.ok()) {
         result->input = reader_.ErrorHere(base::ToStd(converted.message()));
         break;
       }
@@ -49,6 +66,24 @@ class FileConversion {
   Entry::Kind KindOf(const Entry& entry) const {
     return entry.kind == Entry::Kind::kStaticRow && converter_.static_is_row() ? Entry::Kind::kRow
                                                                                : entry.kind;
+  }
+
+  void SetAside(const Entry& entry, const std::string& why, ConvertResult* result) const {
+    constexpr uint64_t kReasonsMax = 100;
+    if (++result->set_aside > kReasonsMax) return;
+    const std::string partition(skips_partition_ ? entry.key : header_.key.key);
+    std::vector<std::string> key =
+        data::DecodePartitionKey(table_, partition).value_or(std::vector{partition});
+    if (entry.kind == Entry::Kind::kRow)
+      key.insert(key.end(), entry.clustering.begin(), entry.clustering.end());
+    for (size_t i = 0; i < std::min(key.size(), table_.columns.size()); ++i) {
+      const data::DataType& type = table_.columns[i].type;
+      const bool valid = !skips_partition_ && type.Validate(key[i]).ok();
+      key[i] = valid ? absl::Utf8SafeCEscape(type.ToDisplay(key[i]))
+                     : "0x" + absl::BytesToHexString(key[i]);
+    }
+    result->reasons.push_back(
+        base::StrCat(reader_.path(), ": key (", absl::StrJoin(key, ", "), "), ", why));
   }
 
   absl::Status Convert(Entry::Kind kind, const Entry& entry) {
@@ -103,6 +138,7 @@ class FileConversion {
     reported_rows_ = rows_;
   }
 
+  const data::TableSchema& table_;
   SSTableReader& reader_;
   RowConverter& converter_;
   RunWriter& writer_;
@@ -110,6 +146,7 @@ class FileConversion {
   data::DecoratedKey previous_key_;
   data::PartitionHeader header_;
   bool header_pending_ = false;  // It waits for a static row that may follow.
+  bool skips_partition_ = false;
   data::Row row_;
   data::DeletionChange change_;  // the last one of the partition
   std::string position_;         // The next row or change is at or behind it.
@@ -134,7 +171,7 @@ Task<ConvertResult> ConvertFile(base::FileSystem& fs, base::RandomStream& random
   RowConverter converter(reader.header(), target.table, *std::move(mapping),
                          options.import_seconds);
   RunWriter writer(fs, random, options.output);
-  FileConversion conversion(reader, converter, writer, options);
+  FileConversion conversion(reader, converter, writer, target.table, options);
   co_await conversion.Run(&result);
   if (result.input.ok() && result.output.ok()) result.output = co_await writer.Finish();
   co_await writer.Abandon();

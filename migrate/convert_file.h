@@ -3,6 +3,8 @@
 
 #include <cstdint>
 #include <functional>
+#include <string>
+#include <vector>
 
 #include "migrate/column_mapping.h"
 #include "migrate/run_writer.h"
@@ -26,6 +28,9 @@ struct ConvertResult {
   uint64_t next_generation = 0;  // After an error, the files below it are left for the caller.
   uint64_t rows = 0;
   bool has_local_shards = false;  // RowConverter::saw_local_shards
+  // The values, rows and partitions that are invalid. The first hundred are named with their keys.
+  uint64_t set_aside = 0;
+  std::vector<std::string> reasons = {};
 };
 
 // `reader` is at its beginning.

@@ -10,6 +10,7 @@
 #include "backup/restore_schema.h"
 #include "base/checksum.h"
 #include "base/status_macros.h"
+#include "migrate/counted_shards.h"
 
 namespace tholos::migrate {
 namespace {
@@ -76,6 +77,8 @@ class TableConverter {
     THOLOS_CO_RETURN_IF_ERROR(co_await fs_.MakeDirectories(conversion_.directory));
     THOLOS_CO_RETURN_IF_ERROR(co_await RemoveConvertedExcept(fs_, conversion_.directory, kept_));
     for (const Input& input : inputs_) THOLOS_CO_RETURN_IF_ERROR(co_await Convert(input));
+    if (result_.has_output && data::IsCounterTable(target_.table))
+      THOLOS_CO_RETURN_IF_ERROR(co_await MergeCounters());
     THOLOS_CO_RETURN_IF_ERROR(
         co_await base::WriteFileAtomically(fs_, PathOf("schema"), definition_));
     co_return result_;
@@ -92,9 +95,9 @@ class TableConverter {
   }
 
   std::string MarkerOf(const SSTableReader& reader) const {
-    const base::Hash128 hash = base::ContentHash128(
-        base::StrCat(reader.path(), " ", reader.data_bytes(), " ", reader.header().checksum, " ",
-                     absl::StrJoin(target_.dropped, " ", absl::PairFormatter(" ")), definition_));
+    const base::Hash128 hash = base::ContentHash128(base::StrCat(
+        "2 ", reader.path(), " ", reader.data_bytes(), " ", reader.header().checksum, " ",
+        absl::StrJoin(target_.dropped, " ", absl::PairFormatter(" ")), definition_));
     return base::StrCat(absl::Hex(hash.high, absl::kZeroPad16),
                         absl::Hex(hash.low, absl::kZeroPad16), ".done");
   }
@@ -161,10 +164,29 @@ class TableConverter {
     }
     kept_.merge(names);
     next_generation_ = std::max(next_generation_, end);
-    result_.has_output = result_.has_output || first < end;
+    AddOutput(first, end);
     ++result_.resumed_files;
     Count(reader, rows, words[3] == "1");
     co_return true;
+  }
+
+  void AddOutput(uint64_t first, uint64_t end) {
+    for (; first < end; ++first) result_.files.push_back(sstable::FileName(first));
+    result_.has_output = !result_.files.empty();
+  }
+
+  // The merged files take the place of the others, which no node could read.
+  Task<absl::Status> MergeCounters() {
+    std::vector<std::string> paths = std::exchange(result_.files, {});
+    for (std::string& path : paths) path = PathOf(path);
+    RunWriter writer(fs_, random_, OptionsOfNextFile().output);
+    absl::Status status = co_await MergeCounterFiles(fs_, std::move(paths), writer);
+    if (status.ok()) status = co_await writer.Finish();
+    co_await writer.Abandon();
+    if (!status.ok()) co_return status;
+    AddOutput(next_generation_, writer.next_generation());
+    const std::set<std::string> merged(result_.files.begin(), result_.files.end());
+    co_return co_await RemoveConvertedExcept(fs_, conversion_.directory, merged);
   }
 
   ConvertOptions OptionsOfNextFile() {
@@ -197,7 +219,14 @@ class TableConverter {
     }
     ++result_.converted_files;
     Count(**reader, file.rows, file.has_local_shards);
-    result_.has_output = result_.has_output || first < next_generation_;
+    AddOutput(first, next_generation_);
+    for (const std::string& why : file.reasons)
+      result_.left_out.push_back(absl::InvalidArgumentError(why));
+    if (file.set_aside > file.reasons.size())
+      result_.left_out.push_back(absl::InvalidArgumentError(base::StrCat(
+          input.path, ": ", file.set_aside - file.reasons.size(), " more invalid values")));
+    // Without a marker, a run that resumes reports them too.
+    if (file.set_aside > 0) co_return absl::OkStatus();
     const std::string line = base::StrCat(first, " ", next_generation_, " ", file.rows,
                                           file.has_local_shards ? " 1" : " 0");
     co_return co_await base::WriteFileAtomically(fs_, PathOf(input.marker), line);

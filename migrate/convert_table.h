@@ -43,6 +43,7 @@ struct ConvertedTable {
   uint64_t rows = 0;         // in both kinds of files; each version of a row counts
   uint64_t bytes = 0;
   bool has_output = false;
+  std::vector<std::string> files;  // the names of the SSTables to load
 };
 
 // kFailedPrecondition, before anything is converted, if a file does not match the table. Other errors

@@ -8,7 +8,10 @@
 #include "data/vector_source.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "migrate/chunk_codec.h"
 #include "migrate/convert_table.h"
+#include "migrate/counted_shards.h"
+#include "migrate/row_converter.h"
 #include "migrate/testing/samples.h"
 #include "sstable/json_dump.h"
 
@@ -102,6 +105,43 @@ TEST_F(ConvertTest, CountersCountOnceWhicheverVersionsAreGiven) {
   EXPECT_EQ(hits, (std::map<std::string, int64_t>{{"a", 7}, {"b", 5}}));
 }
 
+TEST_F(ConvertTest, AShardThatCountsFromOneMeetsDeletionsByItsCellsTimestamp) {
+  const base::Uuid host = base::Uuid::Random(random_);
+  const data::Deletion deletion{5000, 1};
+  // The version with the clock 9 was deleted. Of the later ones, the outdated one is in the newer cell.
+  data::Row row{.cells = {CellOfShard(0, {host, 1, 7}, 7000), CellOfShard(0, {host, 2, 8}, 6000),
+                          CellOfShard(0, {host, 9, 99}, 4000)}};
+  data::ApplyDeletion(&row, deletion);
+  SettleShards(deletion, &row);
+  data::ApplyDeletion(&row, deletion);
+  EXPECT_EQ(*data::CounterValue(row.cells), 8);
+}
+
+TEST_F(ConvertTest, AnInvalidValueIsLeftOutAlone) {
+  Use("nb/sessions");
+  const auto reader = world_.Run(SSTableReader::Open(world_.files(), "/in/nb-1-big-Data.db"));
+  const Header& header = (*reader)->header();
+  Entry entry;
+  while (entry.kind != Entry::Kind::kRow) entry = **world_.Run((*reader)->Next());
+  for (EntryCell& cell : entry.cells)
+    if (header.columns[cell.column].name == "name") cell.value = "\xED\xA0\xBD";
+  RowConverter converter(header, target_.table, *MapColumns(header, target_), 0);
+  data::Row row;
+  ASSERT_TRUE(converter.ConvertRow(entry, &row).ok());
+  EXPECT_EQ(row.cells.size(), entry.cells.size() - 1);
+  EXPECT_THAT(converter.invalid_values(), testing::ElementsAre(testing::HasSubstr("column name")));
+}
+
+TEST(ChunkTest, MayBeEmptyOrReferToADictionary) {
+  EXPECT_TRUE(DecompressChunk(Compressor::kDeflate, "", {}));
+  // The size, a match of 8 bytes from 8 bytes back, and 12 literals.
+  const std::string chunk = std::string("\x14\0\0\0\x04\x08\0\xC0", 8) + " and so more";
+  std::string out(20, ' ');
+  EXPECT_FALSE(DecompressChunk(Compressor::kLz4, chunk, out));
+  ASSERT_TRUE(DecompressChunk(Compressor::kLz4, chunk, out, "a shared textbook"));
+  EXPECT_EQ(out, "textbook and so more");
+}
+
 TEST_F(ConvertTest, AMismatchNamesTheColumn) {
   Use("nb/orders");
   for (const auto& [from, to, message] : {
@@ -148,7 +188,7 @@ TEST_F(ConvertTest, LeavesOutADamagedFileAndResumes) {
   EXPECT_EQ(Convert({"nb-1-big", "nb-2-big"})->resumed_files, 0);
 }
 
-TEST_F(ConvertTest, AResumedRunReportsTheSameRowsAndLocalShards) {
+TEST_F(ConvertTest, CountersAreConvertedAgainWithTheSameRowsAndWarnings) {
   target_ = TargetOfScript("CREATE TABLE k.t (k int PRIMARY KEY, n counter)");
   const std::string statistics = OldStatistics({.regular_columns = {{"n", "CounterColumnType"}}});
   PutFiles(world_, "/in",
@@ -158,9 +198,9 @@ TEST_F(ConvertTest, AResumedRunReportsTheSameRowsAndLocalShards) {
                                           "00010000a0953f1001e911f2abe577a1cc4d54f2"
                                           "00000000000000010000000000000005"
                                           "01")));
-  for (const size_t resumed : {0, 1}) {
+  for (int run = 0; run < 2; ++run) {
     const ConvertedTable table = Convert({"me-1-big"}).value();
-    EXPECT_EQ(table.resumed_files, resumed);
+    EXPECT_EQ(table.converted_files, 1);
     EXPECT_EQ(table.rows, 1);
     EXPECT_EQ(table.bytes, 61);
     EXPECT_THAT(table.warnings, testing::ElementsAre(testing::HasSubstr("local shards")));

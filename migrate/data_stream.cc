@@ -1,6 +1,7 @@
 #include "migrate/data_stream.h"
 
 #include <algorithm>
+#include <map>
 #include <utility>
 #include <vector>
 
@@ -55,10 +56,14 @@ Task<absl::Status> DataStream::ReadCompressionInfo(Version version) {
       co_await index_->Read(0, std::min<uint64_t>(size, kCompressionHeaderBytesMax)));
   Cursor in(head);
   const std::string_view name = in.WithShortLength();
+  // ScyllaDB cuts a dictionary into options whose names end in numbers of equal width.
+  std::map<std::string_view, std::string_view> dictionary_parts;
   for (auto options = in.Fixed<uint32_t>(); options > 0 && in.ok(); --options) {
-    in.WithShortLength();
-    in.WithShortLength();
+    const std::string_view option = in.WithShortLength();
+    const std::string_view value = in.WithShortLength();
+    if (option.starts_with(".dictionary.")) dictionary_parts[option] = value;
   }
+  for (const auto& [option, part] : dictionary_parts) dictionary_ += part;
   chunk_bytes_ = in.Fixed<uint32_t>();
   if (version.has_raw_chunks()) raw_from_bytes_ = in.Fixed<uint32_t>();
   data_bytes_ = in.Fixed<uint64_t>();
@@ -188,7 +193,8 @@ absl::Status DataStream::AppendChunk(std::string_view stored, uint64_t offset, s
   // A short last chunk is padded, so that it is recognized as raw.
   if (raw) chunk = chunk.substr(0, size);
   out->resize(out->size() + size);
-  if (DecompressChunk(raw ? Compressor::kNone : compressor_, chunk, std::span(*out).last(size)))
+  if (DecompressChunk(raw ? Compressor::kNone : compressor_, chunk, std::span(*out).last(size),
+                      dictionary_))
     return absl::OkStatus();
   return DamagedAt(path(), offset, base::StrCat("the chunk does not hold ", size, " bytes"));
 }

@@ -55,6 +55,7 @@ class DataStream {
   uint32_t digest_ = 0;                // if index_ is null
   bool compressed_ = false;
   Compressor compressor_ = Compressor::kNone;
+  std::string dictionary_;
   uint64_t file_bytes_ = 0;
   uint64_t data_bytes_ = 0;
   uint64_t chunk_bytes_ = 0;

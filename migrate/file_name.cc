@@ -14,6 +14,8 @@ constexpr auto kReleaseOfVersion = std::to_array<std::pair<std::string_view, int
                                                                                     {"mc", 3},
                                                                                     {"md", 3},
                                                                                     {"me", 3},
+                                                                                    {"ms", 3},
+                                                                                    {"mt", 3},
                                                                                     {"na", 4},
                                                                                     {"nb", 4},
                                                                                     {"oa", 5},
@@ -30,7 +32,8 @@ absl::StatusOr<Version> VersionOf(std::string_view data_path) {
       return Version{std::string(version), release};
   }
   return absl::UnimplementedError(base::StrCat(
-      data_path, ": unknown SSTable version. The name must begin with ma to me, na, nb, oa or da"));
+      data_path,
+      ": unknown SSTable version. The name must begin with ma to me, ms, mt, na, nb, oa or da"));
 }
 
 std::string ComponentPath(std::string_view data_path, std::string_view component) {

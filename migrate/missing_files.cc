@@ -22,6 +22,20 @@ std::optional<std::string> DataFileOfComponent(std::string_view name) {
   return std::nullopt;
 }
 
+// ScyllaDB lists objects, each with the name of a TOC.txt.
+void AddDataFilesOf(const cql::JsonValue& sstables, std::vector<std::string>* names) {
+  const auto* list = std::get_if<cql::JsonArray>(&sstables.value);
+  for (size_t i = 0; list != nullptr && i < list->size(); ++i) {
+    const auto* sstable = std::get_if<cql::JsonObject>(&(*list)[i].value);
+    if (sstable == nullptr) continue;
+    for (const auto& [name, value] : *sstable) {
+      const auto* toc = std::get_if<std::string>(&value.value);
+      if (name == "toc_name" && toc != nullptr)
+        names->push_back(DataFileOfComponent(*toc).value_or(*toc));
+    }
+  }
+}
+
 // The result has no files of secondary indexes, whose paths begin with a dot.
 absl::StatusOr<std::vector<std::string>> FilesOfManifest(std::string_view text) {
   THOLOS_ASSIGN_OR_RETURN(const cql::JsonValue manifest, cql::ParseJson(text));
@@ -29,6 +43,7 @@ absl::StatusOr<std::vector<std::string>> FilesOfManifest(std::string_view text) 
   if (members == nullptr) return absl::DataLossError("it is not a JSON object");
   std::vector<std::string> names;
   for (const cql::JsonMember& member : *members) {
+    if (member.name == "sstables") AddDataFilesOf(member.value, &names);
     if (member.name != "files") continue;
     const auto* files = std::get_if<cql::JsonArray>(&member.value.value);
     if (files == nullptr) return absl::DataLossError("`files` is not an array");
@@ -46,7 +61,8 @@ absl::StatusOr<std::vector<std::string>> FilesOfManifest(std::string_view text) 
 bool IsSignOfSSTable(std::string_view name) { return DataFileOfComponent(name).has_value(); }
 
 base::Task<std::vector<absl::Status>> FindMissingFiles(base::FileSystem& fs, std::string directory,
-                                                       std::vector<base::DirectoryEntry> entries) {
+                                                       std::vector<base::DirectoryEntry> entries,
+                                                       std::multiset<std::string>* elsewhere) {
   std::set<std::string> present;
   std::map<std::string, std::string> expected;  // by file name, with the reason
   for (const base::DirectoryEntry& entry : entries) {
@@ -60,7 +76,12 @@ base::Task<std::vector<absl::Status>> FindMissingFiles(base::FileSystem& fs, std
     const auto text = co_await base::ReadFile(fs, path, kSnapshotManifestBytesMax);
     const auto listed = text.ok() ? FilesOfManifest(*text) : text.status();
     if (listed.ok()) {
-      for (const std::string& name : *listed) expected.try_emplace(name, "manifest.json lists it");
+      for (const std::string& name : *listed) {
+        if (!expected.contains(name) && !present.contains(name) &&
+            !elsewhere->extract(name).empty())
+          present.insert(name);
+        expected.try_emplace(name, "manifest.json lists it");
+      }
     } else {
       errors.push_back(absl::DataLossError(
           base::StrCat("the files that only ", path, " lists, if any: ", listed.status().message(),

@@ -1,10 +1,14 @@
 #include "migrate/missing_types.h"
 
+#include <algorithm>
 #include <map>
 #include <set>
 #include <utility>
 
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "cql/parser.h"
+#include "migrate/file_name.h"
 #include "migrate/sstable_reader.h"
 
 namespace tholos::migrate {
@@ -31,6 +35,34 @@ void CatalogTypesIn(const Header& header, TypeCatalog* catalog) {
   for (const MarshalType& column : header.partition_key) CatalogTypesIn(column.type, catalog);
   for (const MarshalType& column : header.clustering) CatalogTypesIn(column.type, catalog);
   for (const MarshalType& column : header.columns) CatalogTypesIn(column.type, catalog);
+}
+
+// A script has the newest names, but may lack their letter case, and the fields that were added after it.
+void MergeType(const cql::CreateTypeStatement& scripted, cql::CreateTypeStatement* known) {
+  std::vector<cql::FieldDefinition> fields = std::exchange(*known, scripted).fields;
+  for (size_t i = 0; i < fields.size(); ++i) {
+    if (i == known->fields.size()) known->fields.push_back(fields[i]);
+    std::string& name = known->fields[i].name.name;
+    if (name == absl::AsciiStrToLower(fields[i].name.name)) name = fields[i].name.name;
+  }
+}
+
+// ScyllaDB's schema.cql does not mention dropped columns. It is as new as the files beside it.
+base::Task<void> NoteUnlistedColumns(base::FileSystem& fs, const SSTableReader& reader,
+                                     SourceTable* table) {
+  const std::string& path = reader.path();
+  const bool of_scylla = (co_await fs.Exists(ComponentPath(path, "Scylla.db"))).value_or(false);
+  if (!of_scylla ||
+      !(co_await fs.Exists(path.substr(0, path.rfind('/')) + "/schema.cql")).value_or(false))
+    co_return;
+  for (const HeaderColumn& column : reader.header().columns) {
+    const auto lists = [&column](const SchemaScript& script) {
+      return std::ranges::any_of(script.table.columns, [&](const auto& each) {
+        return absl::EqualsIgnoreCase(each.name.name, column.name);
+      });
+    };
+    if (std::ranges::none_of(table->scripts, lists)) table->unlisted_columns.insert(column.name);
+  }
 }
 
 // Appends the types of one script, each behind those that it consists of.
@@ -60,17 +92,19 @@ struct TypeOrdering {
 
 base::Task<void> AddMissingTypes(base::FileSystem& fs, SourceTables* sources) {
   TypeCatalog catalog;
-  for (const auto& [name, table] : sources->tables) {
+  for (auto& [name, table] : sources->tables) {
     for (const std::string& path : table.data_files) {
       // The conversion reports a file that cannot be opened.
       const auto reader = co_await SSTableReader::Open(fs, path);
-      if (reader.ok()) CatalogTypesIn((*reader)->header(), &catalog);
+      if (!reader.ok()) continue;
+      CatalogTypesIn((*reader)->header(), &catalog);
+      co_await NoteUnlistedColumns(fs, **reader, &table);
     }
   }
   for (const auto& [name, table] : sources->tables) {
     for (const SchemaScript& script : table.scripts)
       for (const cql::CreateTypeStatement& type : script.types)
-        catalog[{script.name().keyspace, type.type.name}] = type;
+        MergeType(type, &catalog[{script.name().keyspace, type.type.name}]);
   }
   for (auto& [name, table] : sources->tables)
     for (SchemaScript& script : table.scripts) TypeOrdering{catalog, script}.AddAll();

@@ -6,6 +6,7 @@
 
 #include "base/status_macros.h"
 #include "data/schema/compact.h"
+#include "migrate/counted_shards.h"
 #include "migrate/counter_context.h"
 #include "migrate/cursor.h"
 
@@ -89,7 +90,8 @@ data::Liveness RowConverter::Renewed(data::Liveness liveness) const {
 
 absl::Status RowConverter::ConvertPartition(const Entry& entry,
                                             data::PartitionHeader* header) const {
-  THOLOS_RETURN_IF_ERROR(data::DecodePartitionKey(table_, entry.key).status());
+  if (const auto key = data::DecodePartitionKey(table_, entry.key); !key.ok())
+    return absl::InvalidArgumentError(key.status().message());
   header->key.key = entry.key;
   header->key.token = data::TokenOf(entry.key);
   header->deletion = Renewed(entry.deletion);
@@ -115,6 +117,7 @@ absl::Status RowConverter::ConvertMarker(const Entry& entry, data::DeletionChang
 }
 
 absl::Status RowConverter::ConvertRow(const Entry& entry, data::Row* row) {
+  invalid_values_.clear();
   if (!entry.shadowable_deletion.live())
     return absl::DataLossError("the file belongs to a materialized view");
   const bool is_static = entry.kind == Entry::Kind::kStaticRow;
@@ -172,7 +175,12 @@ absl::Status RowConverter::ConvertCell(const EntryCell& source, data::Row* row) 
   cell.local_seconds = cell.tombstone || cell.expiring()
                            ? std::max(source.local_seconds, import_seconds_)
                            : data::kNoExpiry;
-  return ConvertContents(column.target->type, source, &cell);
+  absl::Status converted = ConvertContents(column.target->type, source, &cell);
+  if (!absl::IsInvalidArgument(converted)) return converted;
+  --cells_;
+  invalid_values_.push_back(
+      base::StrCat("column ", column.target->name, ": ", converted.message()));
+  return absl::OkStatus();
 }
 
 absl::Status RowConverter::ConvertCounter(const EntryCell& source, data::ColumnId column,
@@ -191,7 +199,7 @@ absl::Status RowConverter::ConvertCounter(const EntryCell& source, data::ColumnI
   for (const data::CounterShard& shard : context->shards) {
     if (shard.clock == data::kNoTimestamp || data::BirthOf(shard.host) != 0)
       return absl::DataLossError("malformed counter shard");
-    NextCell(row) = data::EncodeCounterShard(column, shard);
+    NextCell(row) = CellOfShard(column, shard, source.timestamp);
   }
   return absl::OkStatus();
 }

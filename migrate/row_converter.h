@@ -9,7 +9,8 @@
 //   import of node B   r itself, which B has not compacted yet: r is back
 //
 // A counter's shards become cells (data/counter.h) with the shard's clock as their timestamp, so the
-// newest version of each shard wins, however often and from whichever replica it is imported.
+// newest version of each shard wins, however often and from whichever replica it is imported. Clocks that are no
+// times take a second step (counted_shards.h).
 #pragma once
 
 #include <cstdint>
@@ -24,7 +25,7 @@
 
 namespace tholos::migrate {
 
-// Every key and value is validated. An error says what is wrong, but not where.
+// Every key and value is validated. An error says what is wrong, but not where. kInvalidArgument: only a key is wrong.
 class RowConverter {
  public:
   // `header` and `table` outlive it.
@@ -41,6 +42,8 @@ class RowConverter {
   // Overwrites `row`, and reuses its memory.
   absl::Status ConvertRow(const Entry& entry, data::Row* row);
   absl::Status ConvertMarker(const Entry& entry, data::DeletionChange* change);
+  // Why values of the last row were left out. Cassandra accepts some that drivers cannot decode.
+  const std::vector<std::string>& invalid_values() const { return invalid_values_; }
 
  private:
   absl::Status ConvertClustering(const Entry& entry, std::string* key);
@@ -55,6 +58,7 @@ class RowConverter {
   const ColumnMapping mapping_;
   const int64_t import_seconds_;
   std::vector<std::string> components_;
+  std::vector<std::string> invalid_values_;
   bool saw_local_shards_ = false;
   size_t cells_ = 0;  // that the current row has so far
 };

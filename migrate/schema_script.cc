@@ -7,6 +7,7 @@
 #include "absl/strings/numbers.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
+#include "cql/lexer.h"
 #include "cql/parser.h"
 #include "cql/script.h"
 #include "cql/statements/options.h"
@@ -26,6 +27,45 @@ std::string WithoutLegacyComment(std::string text) {
   for (size_t i = begin; i < create; ++i)
     if (text[i] != '\n') text[i] = ' ';
   return text.erase(end + 1, 2);
+}
+
+// The word after CREATE, or kNone.
+cql::Keyword WhatIsCreated(std::string_view statement) {
+  cql::Lexer lexer(statement);
+  if (lexer.Next().keyword != cql::Keyword::kCreate) return cql::Keyword::kNone;
+  const cql::Keyword what = lexer.Next().keyword;
+  return what == cql::Keyword::kCustom ? cql::Keyword::kIndex : what;
+}
+
+// Cassandra writes one column on each line, but can omit the comma after a dropped one. Masks are taken out.
+std::string WithColumnsMended(std::string_view statement, std::vector<std::string>* ignored) {
+  using Kind = cql::TokenKind;
+  std::vector<cql::Token> tokens;
+  for (cql::Lexer lexer(statement); tokens.empty() || tokens.back().kind != Kind::kEnd;)
+    tokens.push_back(lexer.Next());
+  std::string text;
+  int depth = 0;
+  int mask_depth = -1;
+  for (size_t i = 0; i + 1 < tokens.size(); ++i) {
+    const cql::Token& token = tokens[i];
+    const bool begins_line = i > 0 && token.position.line > tokens[i - 1].position.line;
+    const bool ends_column = begins_line || token.kind == Kind::kComma ||
+                             token.kind == Kind::kRightParen ||
+                             token.keyword == cql::Keyword::kPrimary;
+    if (depth == mask_depth && ends_column) mask_depth = -1;
+    if (token.keyword == cql::Keyword::kMasked && tokens[i + 1].keyword == cql::Keyword::kWith) {
+      mask_depth = depth;
+      ignored->push_back(base::StrCat("the mask on line ", token.position.line,
+                                      " of its definition, so all readers see that column"));
+    }
+    const bool lacks_comma = depth == 1 && begins_line && token.kind != Kind::kRightParen &&
+                             tokens[i - 1].kind != Kind::kComma &&
+                             tokens[i - 1].kind != Kind::kLeftParen;
+    if (token.kind == Kind::kLeftParen) ++depth;
+    if (token.kind == Kind::kRightParen) --depth;
+    if (mask_depth < 0) base::StrAppend(&text, lacks_comma ? ", " : " ", token.text);
+  }
+  return text;
 }
 
 void AddScriptStatement(const cql::Statement& statement, SchemaScript* script, size_t* tables) {
@@ -82,11 +122,22 @@ absl::StatusOr<SchemaScript> ParseSchemaScript(std::string_view text) {
   size_t tables = 0;
   bool ends_with_drop = false;
   for (const cql::ScriptStatement& each : split.statements) {
-    const auto parsed = cql::Parse(each.text, {.start = each.start});
+    auto parsed = cql::Parse(each.text, {.start = each.start});
+    const cql::Keyword created = WhatIsCreated(each.text);
+    if (!parsed.ok()) {
+      if (auto mended = cql::Parse(WithColumnsMended(each.text, &script.ignored)); mended.ok())
+        parsed = std::move(mended);
+    }
+    // A statement that is cut off may have been followed by others.
+    const bool is_whole = split.tail.text.empty() || &each != &split.statements.back();
+    // Some releases do not quote the names of fields. The SSTables have the type too (missing_types.h).
+    if (!parsed.ok() && created == cql::Keyword::kType && is_whole) continue;
     if (parsed.ok()) {
       AddScriptStatement(parsed->statement, &script, &tables);
       const auto* alter = std::get_if<cql::AlterTableStatement>(&parsed->statement);
       ends_with_drop = alter != nullptr && alter->kind == AlterKind::kDrop;
+    } else if (created == cql::Keyword::kIndex && is_whole) {
+      script.ignored.push_back(base::StrCat("an index: ", parsed.status().message()));
     } else if (absl::IsUnimplemented(parsed.status()) && tables > 0) {
       script.ignored.emplace_back(parsed.status().message());
     } else {
@@ -99,6 +150,18 @@ absl::StatusOr<SchemaScript> ParseSchemaScript(std::string_view text) {
   if (tables != 1 || script.name().keyspace.empty())
     return absl::InvalidArgumentError("it must have exactly one CREATE TABLE KEYSPACE.TABLE");
   return script;
+}
+
+bool DefinesOnlyViewOrIndex(std::string_view text) {
+  bool found = false;
+  const cql::Script split = cql::SplitScript(text);
+  for (const cql::ScriptStatement& each : split.statements) {
+    const cql::Keyword created = WhatIsCreated(each.text);
+    if (created == cql::Keyword::kTable) return false;
+    found = found || created == cql::Keyword::kMaterialized || created == cql::Keyword::kIndex;
+    if (!found && created != cql::Keyword::kType) return false;
+  }
+  return found && text.find("CREATE TABLE") == std::string_view::npos;
 }
 
 void AddDropTimes(const SchemaScript& script, DropTimes* dropped) {

@@ -35,6 +35,9 @@ struct SchemaScript {
 // kinds are never run. kInvalidArgument unless the text creates exactly one table.
 absl::StatusOr<SchemaScript> ParseSchemaScript(std::string_view text);
 
+// Whether it is the schema.cql of a materialized view, or of an index of ScyllaDB.
+bool DefinesOnlyViewOrIndex(std::string_view text);
+
 // Raises the times in `dropped` to those of the script's ALTER TABLE ... DROP ... USING TIMESTAMP.
 void AddDropTimes(const SchemaScript& script, DropTimes* dropped);
 

@@ -79,9 +79,18 @@ class SourceFinder {
   SourceFinder(base::FileSystem& fs, SourceSearch search) : fs_(fs), search_(std::move(search)) {}
 
   Task<SourceTables> Run() {
+    std::map<std::string, std::vector<Candidate>> below;
     for (const std::string& path : search_.paths) {
-      const size_t before = directories_ + found_.left_out.size();
+      const size_t before = found_.left_out.size();
       Note(co_await Search(path));
+      for (const Candidate& candidate : candidates_) co_await Survey(candidate);
+      if (!candidates_.empty() || found_.left_out.size() == before)
+        below[path] = std::exchange(candidates_, {});
+    }
+    for (const std::string& path : search_.paths) {
+      if (!below.contains(path)) continue;
+      const size_t before = directories_ + found_.left_out.size();
+      for (const Candidate& candidate : below[path]) Note(co_await Take(candidate));
       if (directories_ + found_.left_out.size() > before) continue;
       Note(absl::NotFoundError(base::StrCat(
           path, " has no SSTables of user tables ",
@@ -113,11 +122,33 @@ class SourceFinder {
       candidates_.push_back({.path = ParentOfPath(path), .entries = {file}, .is_named = true});
     } else {
       const absl::Status walked = co_await Walk(path, 0);
+      if (!walked.ok()) candidates_.clear();
       if (!walked.ok())
         co_return absl::InvalidArgumentError(base::StrCat("all of ", path, ": ", walked.message()));
     }
-    for (const Candidate& candidate : candidates_) Note(co_await Take(candidate));
     co_return absl::OkStatus();
+  }
+
+  // It is equal for the directories of one snapshot of a table, on all disks and nodes.
+  static std::string SnapshotKeyOf(const std::string& directory) {
+    const SourceDirectory split = SplitSourceDirectory(directory);
+    const std::string id = TableIdInPath(split.table_path);
+    return id.empty() ? directory : base::StrCat(id, "/", split.snapshot);
+  }
+
+  // Only one of a node's data directories has schema.cql and manifest.json. Take reports a file that cannot be read.
+  Task<void> Survey(const Candidate& candidate) {
+    const std::string key = SnapshotKeyOf(candidate.path);
+    const auto text =
+        co_await base::ReadFile(fs_, candidate.path + "/schema.cql", kSchemaFileBytesMax);
+    if (text.ok() && DefinesOnlyViewOrIndex(*text) && views_.insert(key).second)
+      found_.notes.push_back(SplitSourceDirectory(candidate.path).name.ToString() +
+                             " is a materialized view or an index, and is skipped");
+    if (std::ranges::count(candidate.entries, "manifest.json", &base::DirectoryEntry::name) > 0 ||
+        !surveyed_.insert(candidate.path).second)
+      co_return;
+    for (const base::DirectoryEntry& entry : candidate.entries)
+      without_manifest_[key].insert(entry.name);
   }
 
   bool IsTableDirectory(const std::string& path) const {
@@ -202,6 +233,10 @@ class SourceFinder {
 
   Task<absl::Status> Take(const Candidate& candidate) {
     const std::string& directory = candidate.path;
+    if (views_.contains(SnapshotKeyOf(directory))) {
+      ++directories_;
+      co_return absl::OkStatus();
+    }
     TableName name = SplitSourceDirectory(directory).name;
     const std::string path = directory + "/schema.cql";
     const auto text = co_await base::ReadFile(fs_, path, kSchemaFileBytesMax);
@@ -220,7 +255,8 @@ class SourceFinder {
       }
     }
     if (IsSourceSystemKeyspace(name.keyspace)) co_return absl::OkStatus();
-    const auto missing = co_await FindMissingFiles(fs_, directory, candidate.entries);
+    const auto missing = co_await FindMissingFiles(fs_, directory, candidate.entries,
+                                                   &without_manifest_[SnapshotKeyOf(directory)]);
     for (const absl::Status& why : missing) Note(why);
     if (!script.has_value() &&
         std::ranges::none_of(candidate.entries, IsDataFile, &base::DirectoryEntry::name))
@@ -285,6 +321,9 @@ class SourceFinder {
   std::vector<Candidate> candidates_;  // below the current path
   std::set<std::string> with_sstables_;
   std::set<std::string> seen_scripts_;
+  std::set<std::string> surveyed_;
+  std::set<std::string> views_;                                         // by SnapshotKeyOf
+  std::map<std::string, std::multiset<std::string>> without_manifest_;  // file names, likewise
   std::map<TableName, std::string> snapshots_;  // the first of each table; empty for live files
   // The first directory of each table id.
   std::map<TableName, std::map<std::string, std::string>> incarnations_;

@@ -29,12 +29,15 @@ struct SourceSearch {
 struct SourceTable {
   std::set<std::string> data_files;
   std::vector<SchemaScript> scripts;  // the different ones
+  std::set<std::string> unlisted_columns =
+      {};  // They were dropped in ScyllaDB before the snapshot.
 };
 
 struct SourceTables {
   std::map<TableName, SourceTable> tables;  // without system tables
   std::vector<absl::Status> left_out;       // for each path that cannot be used, why
-  std::vector<std::string> warnings;  // why the files that were taken may bring deleted rows back
+  std::vector<std::string> warnings;    // why the files that were taken may bring deleted rows back
+  std::vector<std::string> notes = {};  // of the views and indexes that were skipped
 };
 
 base::Task<SourceTables> FindSourceTables(base::FileSystem& fs, SourceSearch search);

@@ -65,6 +65,31 @@ TEST_F(SourceTablesTest, TakesWhatIsNamedAndWarnsOfMixedSnapshots) {
               testing::Contains(HasSubstr("not of the same snapshot")));
 }
 
+TEST_F(SourceTablesTest, JoinsTheDisksOfANodeAndSkipsViews) {
+  const std::string table = "/k/t" + kOtherId + "/snapshots/s";
+  const std::string view = "/k/v-c0953f1001e911f2abe577a1cc4d54f2/snapshots/s";
+  const SampleFiles manifest = {
+      {"manifest.json", R"({"sstables": [{"toc_name": "nb-1-big-TOC.txt"}]})"}};
+  PutFiles(world_, "/d1" + table, manifest);
+  PutFiles(world_, "/d1" + view,
+           {{"schema.cql", "CREATE MATERIALIZED VIEW k.v AS SELECT * FROM k.t;"}});
+  for (const std::string& path : {table, view}) PutFiles(world_, "/d2" + path, kOneSSTable);
+  EXPECT_THAT(Found({.paths = {"/d1", "/d2"}, .snapshot = "s"}), ElementsAre("k.t /d2" + table));
+  PutFiles(world_, "/other" + table, manifest);
+  EXPECT_THAT(Found({.paths = {"/d1", "/d2", "/other"}, .snapshot = "s"}),
+              testing::Contains(HasSubstr("is missing")));
+}
+
+TEST(SchemaScriptTest, MendsWhatRealReleasesWrite) {
+  const auto script = ParseSchemaScript(
+      "CREATE TABLE k.t (\n k int PRIMARY KEY,\n n text MASKED WITH system.mask_inner(1, null),\n "
+      "a int\n m map<int, int>\n);\n"
+      "CREATE CUSTOM INDEX ON k.t (n) USING 'x' WITH OPTIONS { 'mode': 'CONTAINS' };");
+  ASSERT_TRUE(script.ok()) << script.status();
+  EXPECT_EQ(script->table.columns.size(), 4);
+  EXPECT_THAT(script->ignored, ElementsAre(HasSubstr("the mask on line 3"), HasSubstr("an index")));
+}
+
 TEST_F(SourceTablesTest, ReportsMissingDataFiles) {
   PutFiles(world_, "/k/t",
            {{"nb-1-big-Data.db", ""},

@@ -114,6 +114,10 @@ class AdminService : public pb::Admin::CallbackService {
                                           pb::BackupJob* response) override {
     return Run(call, *request, RunRestoreTables(deps_.node, *request, *response));
   }
+  grpc::ServerUnaryReactor* Upload(grpc::CallbackServerContext* call,
+                                   const pb::UploadRequest* request, pb::UploadResponse*) override {
+    return Run(call, *request, RunUpload(deps_.node, *request));
+  }
   grpc::ServerUnaryReactor* SnapshotCluster(grpc::CallbackServerContext* call,
                                             const pb::SnapshotClusterRequest* request,
                                             pb::BackupJob* response) override {
@@ -300,12 +304,13 @@ class AdminService : public pb::Admin::CallbackService {
   }
 
   // With the call as the audit log has it, unless it only asks, as its name says, or is one of the many
-  // that make up a repair. No request has a secret, unless it was put into a location by mistake.
+  // that make up a repair or an upload. No request has a secret, unless it was put into a location by mistake.
   static Claim ClaimOf(const grpc::CallbackServerContext& call,
                        const google::protobuf::Message& request) {
     Claim claim = Claim::Of(call);
     const std::string& name = request.GetDescriptor()->name();
-    if (!name.starts_with("Get") && !name.starts_with("List") && name != "RepairRangeRequest")
+    if (!name.starts_with("Get") && !name.starts_with("List") && name != "RepairRangeRequest" &&
+        name != "UploadRequest")
       claim.call = base::StrCat(name, " { ", DescribeWithoutSecrets(request), " }");
     return claim;
   }

@@ -188,7 +188,8 @@ base::Task<absl::Status> RunRestoreTables(Node& node, const v1::RestoreTablesReq
   THOLOS_CO_ASSIGN_OR_RETURN(const base::Uuid id, JobIdOf(request.job_id()));
   if (!Request::Source_IsValid(request.source()) || !Request::Mode_IsValid(request.mode()))
     co_return absl::InvalidArgumentError("this release does not know that source or mode");
-  if (request.source() == Request::DIRECTORY && !request.location().starts_with('/'))
+  if (request.source() == Request::DIRECTORY && request.upload_id().empty() &&
+      !request.location().starts_with('/'))
     co_return absl::InvalidArgumentError(
         "the directory of an import is an absolute path on the node");
   backup::RestoreRequest restore{
@@ -202,6 +203,11 @@ base::Task<absl::Status> RunRestoreTables(Node& node, const v1::RestoreTablesReq
       .partial = request.partial(),
       .plan_only = request.plan_only()};
   if (request.has_at_micros()) restore.at_micros = request.at_micros();
+  if (!request.upload_id().empty()) {
+    THOLOS_CO_ASSIGN_OR_RETURN(const base::Uuid upload, base::Uuid::Parse(request.upload_id()));
+    co_return co_await AwaitJob(node.backup().StartImport(id, upload, std::move(restore)),
+                                response);
+  }
   co_return co_await AwaitJob(node.backup().StartRestore(id, std::move(restore)), response);
 }
 
@@ -222,6 +228,12 @@ base::Task<absl::Status> FillBackupJob(Node& node, const v1::GetBackupJobRequest
   const auto job = std::ranges::find(node.backup().jobs(), id, &backup::Job::id);
   if (job == node.backup().jobs().end()) co_return absl::NotFoundError("this node has no such job");
   co_return co_await AwaitJob(*job, response);
+}
+
+base::Task<absl::Status> RunUpload(Node& node, const v1::UploadRequest& request) {
+  THOLOS_CO_ASSIGN_OR_RETURN(const base::Uuid id, base::Uuid::Parse(request.upload_id()));
+  co_return co_await node.backup().uploads().Append(id, request.file(), request.bytes_before(),
+                                                    request.data());
 }
 
 base::Task<absl::Status> RunCancelBackupJobs(Node& node) {

@@ -25,6 +25,7 @@ base::Task<absl::Status> RunSnapshotCluster(Node& node, const v1::SnapshotCluste
                                             v1::BackupJob& response);
 base::Task<absl::Status> FillBackupJob(Node& node, const v1::GetBackupJobRequest& request,
                                        v1::BackupJob& response);
+base::Task<absl::Status> RunUpload(Node& node, const v1::UploadRequest& request);
 base::Task<absl::Status> RunCancelBackupJobs(Node& node);
 base::Task<absl::Status> RunSetBackupSchedule(Node& node, const v1::BackupSchedule& request,
                                               v1::BackupSchedule& response);

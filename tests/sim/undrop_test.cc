@@ -61,6 +61,30 @@ TEST_F(UndropTest, ATableThatExistsAgainIsNotSkipped) {
   EXPECT_EQ(story_.Totals(), "11,11");
 }
 
+TEST_F(UndropTest, AnUploadThatHasLostPartsIsRefused) {
+  story_.CreateRows(3);
+  for (const bool restarts : {true, false}) {
+    const base::Uuid id = story_.NewId();
+    const auto append = [&](const std::string& file, uint64_t before) {
+      return story_.On(0, [&](node::Node& node) {
+        return node.backup().uploads().Append(id, file, before, "abc");
+      });
+    };
+    EXPECT_TRUE(absl::IsInvalidArgument(append("../schema", 0)));
+    ExpectOk(append("schema", 0));
+    ExpectOk(append("schema", 3));
+    restarts ? story_.Kill(0) : story_.Pass(absl::Minutes(5));
+    if (restarts) story_.Boot(0);
+    EXPECT_TRUE(absl::IsAborted(append("schema", 6)));
+    const auto job = story_.Begin(0, [&](backup::Service& service) {
+      return service.StartImport(
+          id, id, {.from = backup::RestoreRequest::From::kDirectory, .names = {"t.rows"}});
+    });
+    EXPECT_THAT(story_.Finish(job).status.ToString(),
+                ::testing::HasSubstr("lacks files that were sent"));
+  }
+}
+
 TEST_F(UndropTest, KeepsEveryWriteThatWasAcknowledgedUntilTheDrop) {
   story_.CreateRows(1);
   int sent = 0;

@@ -33,9 +33,9 @@ const std::set<std::string>& ReadOnlyCommands() {
 }
 
 // These change the process around the node, which the simulator does not have: its listener and
-// its log. tests/cluster/nodetool_test.cc runs them on real processes.
+// its log. tests/cluster/nodetool_test.cc runs them on real processes. Upload only fills a work directory; undrop_test.cc simulates it.
 const std::set<std::string>& ProcessCommands() {
-  static const std::set<std::string> kCommands = {"SetNativeServer", "SetLogLevel"};
+  static const std::set<std::string> kCommands = {"SetNativeServer", "SetLogLevel", "Upload"};
   return kCommands;
 }
 
