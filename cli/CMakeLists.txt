@@ -1,6 +1,7 @@
 add_library(tholos_cli STATIC
   backup_job.cc
   bad_records.cc
+  cell_times.cc
   bench_cql.cc
   bench_keys.cc
   character_width.cc
@@ -100,3 +101,5 @@ if(THOLOS_TESTS)
     value_text_test.cc
     LIBS tholos_cli)
 endif()
+
+tholos_fuzzer(load_rows_fuzz SOURCES rows_fuzz.cc LIBS tholos_cli)

@@ -1,22 +1,26 @@
 #include "cli/copy.h"
 
 #include <glob.h>
+#include <sys/stat.h>
 
 #include <algorithm>
 #include <filesystem>
 #include <fstream>
 #include <iostream>
 #include <memory>
+#include <set>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
+#include "base/digest.h"
 #include "base/status_macros.h"
 #include "cli/compression.h"
 #include "cli/copy_options.h"
 #include "cli/interrupt.h"
+#include "cli/load_progress.h"
 #include "cli/table.h"
 
 namespace tholos::cli {
@@ -133,6 +137,7 @@ absl::Status CopyFrom(const GlobalOptions& global, Connection& connection,
   std::vector<std::string> paths;
   if (command.file) {
     THOLOS_ASSIGN_OR_RETURN(paths, FindFiles(*command.file));
+    LeaveOutOwnFiles(&paths);
     inputs.assign(paths.begin(), paths.end());
   }
   if (inputs.size() > 1) {
@@ -141,6 +146,7 @@ absl::Status CopyFrom(const GlobalOptions& global, Connection& connection,
   }
   const bool own_bad_files =
       command.file && options.bad_file == BadFileOf(command.file, command.table);
+  SetOptionsOfParts(paths, !own_bad_files, &options);
   uint64_t bad = 0;
   std::vector<std::string> kept;
   for (const std::optional<std::string>& path : inputs) {
@@ -172,12 +178,20 @@ absl::Status CopyFrom(const GlobalOptions& global, Connection& connection,
                                                  absl::StrJoin(kept, ", "), " with the reasons"));
 }
 
+// Unlike the modification time, this is not kept by `mv` and `cp -p`.
+absl::Time ChangeTimeOf(const std::string& path) {
+  struct stat status{};
+  return stat(path.c_str(), &status) == 0 ? absl::TimeFromTimespec(status.st_ctim)
+                                          : absl::InfinitePast();
+}
+
 }  // namespace
 
 absl::StatusOr<LoadReport> LoadPath(const GlobalOptions& global, Connection& connection,
                                     const std::string& path, LoadOptions options) {
   std::ifstream file(path, std::ios::binary);
   if (!file) return absl::InvalidArgumentError(CannotOpen("read", path));
+  options.may_be_empty &= !IsStream(path);  // An empty pipe comes from a command that has failed.
   if (!IsStream(path)) {
     std::error_code error;
     options.file_bytes = std::filesystem::file_size(path, error);
@@ -185,6 +199,20 @@ absl::StatusOr<LoadReport> LoadPath(const GlobalOptions& global, Connection& con
       return absl::InvalidArgumentError(absl::StrCat("cannot read ", path, ": ", error.message()));
     }
     options.progress_file = ProgressFileOf(path);
+    options.file_changed = ChangeTimeOf(path) > ChangeTimeOf(options.progress_file);
+    base::Digest64 digest;
+    for (std::string part(1 << 20, '\0'); file;) {
+      if (options.interrupted()) return LoadReport{.interrupted = true};
+      const bool is_first = file.tellg() == 0;
+      const auto bytes = static_cast<size_t>(file.read(part.data(), std::ssize(part)).gcount());
+      // The time in a gzip header is not part of the contents.
+      if (is_first && part.starts_with("\x1f\x8b")) part.replace(4, 4, 4, '\0');
+      digest.Add({part.data(), bytes});
+    }
+    if (!file.eof()) return absl::InvalidArgumentError(CannotOpen("read", path));
+    options.file_hash = digest.value();
+    file.clear();
+    file.seekg(0);
   }
   absl::StatusOr<LoadReport> report = LoadRows(global, connection, file, options);
   if (report.ok()) return report;
@@ -209,6 +237,25 @@ absl::StatusOr<std::vector<std::string>> FindFiles(const std::string& names) {
   }
   if (files.empty()) return absl::InvalidArgumentError("no file is named");
   return files;
+}
+
+void LeaveOutOwnFiles(std::vector<std::string>* paths) {
+  if (paths->size() < 2) return;
+  const std::set<std::string> all(paths->begin(), paths->end());
+  std::erase_if(*paths, [&all](const std::string& path) {
+    return path.ends_with(ProgressFileOf("")) || path.ends_with(ProgressFileOf("") + ".tmp") ||
+           (path.ends_with(".bad") && all.contains(path.substr(0, path.rfind('.'))));
+  });
+}
+
+void SetOptionsOfParts(const std::vector<std::string>& paths, bool share_bad_file,
+                       LoadOptions* options) {
+  if (paths.size() < 2) return;
+  for (const std::string& path : paths) {
+    std::error_code ignored;  // LoadPath reports it
+    options->may_be_empty |= std::filesystem::file_size(path, ignored) != 0;
+    options->keeps_bad_file |= share_bad_file && LoadProgress::Read(ProgressFileOf(path)).bad > 0;
+  }
 }
 
 absl::Status RunCopy(const GlobalOptions& global, Connection& connection,

@@ -27,6 +27,11 @@ absl::StatusOr<LoadReport> LoadPath(const GlobalOptions& global, Connection& con
 // Files by their names or patterns ("orders-*.csv"), several of them between commas. kInvalidArgument
 // names what is not there.
 absl::StatusOr<std::vector<std::string>> FindFiles(const std::string& names);
+// A pattern also matches the progress files and the bad rows of an earlier load.
+void LeaveOutOwnFiles(std::vector<std::string>* paths);
+// Some of several files may be empty, and none may remove the bad rows that another has left in an earlier run.
+void SetOptionsOfParts(const std::vector<std::string>& paths, bool share_bad_file,
+                       LoadOptions* options);
 
 // "1,000 rows in 2.0 s, 500 rows/s"
 std::string RowsPerSecond(uint64_t rows, double seconds);

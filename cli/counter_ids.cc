@@ -17,7 +17,7 @@ absl::StatusOr<CounterIds> CounterIds::For(const LoadProgress& before, const Loa
   CounterIds fresh({.seed = seed});
   if (before.table_id != load.table_id) return fresh;
   // A finished file that was replaced, or that is loaded again in the same way, is a new load.
-  if (before.complete && (before.file_bytes != load.file_bytes || before.IsOf(load))) return fresh;
+  if (before.complete && (!before.IsOfSameFile(load) || before.IsOf(load))) return fresh;
   if (before.counters.has_value() && before.counters->sent == 0) return fresh;
   if (!before.IsOf(load)) {
     return absl::FailedPreconditionError(

@@ -110,8 +110,36 @@ class JsonRows final : public RowSource {
   }
 
  private:
-  static absl::StatusOr<cql::JsonObject> ParseObject(std::string_view line) {
+  // Outside floating-point columns, NaN probably stands for a missing value, and must not become a text.
+  absl::Status CheckNumberWords(std::string_view line, const cql::JsonValue& quoted) const {
+    const cql::JsonValue nulls =
+        cql::ParseJson(WithoutBareNumberWords(line, /*as_null=*/true)).value_or(cql::JsonValue());
+    const auto* with = std::get_if<cql::JsonObject>(&quoted.value);
+    const auto* without = std::get_if<cql::JsonObject>(&nulls.value);
+    if (with == nullptr || without == nullptr)
+      return absl::InvalidArgumentError("expected a JSON object");
+    for (size_t i = 0; i < std::min(with->size(), without->size()); ++i) {
+      const std::optional<size_t> index = FindColumn((*with)[i].name);
+      if (!index.has_value() || (*with)[i] == (*without)[i] ||
+          types_[*index].References(data::TypeId::kDouble) ||
+          types_[*index].References(data::TypeId::kFloat))
+        continue;
+      return absl::InvalidArgumentError(absl::StrCat(
+          "column ", look_.columns[*index],
+          ": NaN is only for float and double, as is Infinity; write null for a missing value"));
+    }
+    return absl::OkStatus();
+  }
+
+  absl::StatusOr<cql::JsonObject> ParseObject(std::string_view line) const {
     absl::StatusOr<cql::JsonValue> json = cql::ParseJson(line);
+    if (!json.ok()) {
+      if (auto quoted = cql::ParseJson(WithoutBareNumberWords(line, /*as_null=*/false));
+          quoted.ok()) {
+        THOLOS_RETURN_IF_ERROR(CheckNumberWords(line, *quoted));
+        json = std::move(quoted);
+      }
+    }
     if (!json.ok()) {
       return absl::InvalidArgumentError(absl::StrCat("invalid JSON: ", json.status().message()));
     }
@@ -188,6 +216,21 @@ class JsonRows final : public RowSource {
 };
 
 }  // namespace
+
+std::string WithoutBareNumberWords(std::string_view line, bool as_null) {
+  constexpr std::string_view kWords[] = {"NaN", "Infinity", "-Infinity"};
+  std::string out;
+  for (bool in_string = false; !line.empty();) {
+    const auto* word =
+        std::ranges::find_if(kWords, [&](std::string_view each) { return line.starts_with(each); });
+    const bool is_bare = !in_string && word != std::end(kWords);
+    const std::string_view next = is_bare ? *word : line.substr(0, line[0] == '\\' ? 2 : 1);
+    in_string = in_string != (next == "\"");
+    out += !is_bare ? std::string(next) : as_null ? "null" : cql::QuoteJson(next);
+    line.remove_prefix(next.size());
+  }
+  return out;
+}
 
 absl::StatusOr<std::unique_ptr<RowSource>> OpenJsonRows(std::unique_ptr<RecordInput> input,
                                                         const LoadOptions& options,

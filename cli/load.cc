@@ -67,7 +67,7 @@ std::string LoadFile(const GlobalOptions& global, Connection& connection,
               << FormatCount(report->resumed_after) << " rows); --again loads it once more\n";
     return "";
   }
-  std::cout << (arguments.files.size() > 1 ? path + ": " : "")
+  std::cout << (options.may_be_empty ? path + ": " : "")
             << RowsPerSecond(report->loaded, report->seconds) << "\n";
   const std::string resume =
       IsStream(path) ? ""
@@ -88,15 +88,20 @@ void Load(const GlobalOptions& global, const Arguments& arguments) {
   Connection connection(global);
   CatchInterrupts();
   std::vector<std::string> complaints;
+  std::vector<std::string> paths;
   for (const std::string& names : arguments.files) {
     const absl::StatusOr<std::vector<std::string>> files =
         FindFiles(names == "-" ? "/dev/stdin" : names);
     if (!files.ok()) Fail(std::string(files.status().message()));
-    for (const std::string& file : *files) {
-      std::string complaint = LoadFile(global, connection, arguments, file, options);
-      options.keeps_bad_file = !options.bad_file.empty();
-      if (!complaint.empty()) complaints.push_back(std::move(complaint));
-    }
+    paths.insert(paths.end(), files->begin(), files->end());
+  }
+  LeaveOutOwnFiles(&paths);
+  if (paths.empty()) Fail("these are only the progress files of an earlier load");
+  SetOptionsOfParts(paths, !options.bad_file.empty(), &options);
+  for (const std::string& file : paths) {
+    std::string complaint = LoadFile(global, connection, arguments, file, options);
+    options.keeps_bad_file = !options.bad_file.empty();
+    if (!complaint.empty()) complaints.push_back(std::move(complaint));
   }
   if (!complaints.empty()) Fail(absl::StrJoin(complaints, "\n"));
 }

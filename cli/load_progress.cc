@@ -4,6 +4,9 @@
 #include <filesystem>
 #include <fstream>
 
+#include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
+
 namespace tholos::cli {
 namespace {
 
@@ -22,8 +25,12 @@ LoadProgress LoadProgress::Read(const std::string& path) {
     progress.counters = counters;
   }
   in.clear();
-  if (std::string word; in >> word && word == "nodes") {
-    while (in >> word) progress.nodes.push_back(word);
+  for (std::string word; in >> word;) {
+    const auto takes = [&word](absl::string_view name, uint64_t* number) {
+      return absl::StartsWith(word, name) && absl::SimpleAtoi(word.substr(name.size()), number);
+    };
+    if (word != "nodes" && !takes("contents=", &progress.contents) && !takes("bad=", &progress.bad))
+      progress.nodes.push_back(word);
   }
   return whole && magic == kMagic ? progress : LoadProgress();
 }
@@ -42,6 +49,8 @@ bool LoadProgress::Write(const std::string& path) const {
   }
   if (!nodes.empty()) out << " nodes";
   for (const std::string& node : nodes) out << ' ' << node;
+  if (contents != 0) out << " contents=" << contents;
+  if (bad != 0) out << " bad=" << bad;
   out << '\n';
   out.close();
   std::error_code error;

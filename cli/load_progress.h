@@ -21,7 +21,7 @@ struct CounterProgress {
 };
 
 // A text of one line: "tholos-load-2 <table id> <layout> <bytes of the file> <records> <0|1>", and for
-// counters " <seed> <sent> <sent since>", and then " nodes <host id>...".
+// counters " <seed> <sent> <sent since>", and then " nodes <host id>...". Words "contents=N" and "bad=N" follow.
 struct LoadProgress {
   std::string table_id;     // a table made anew starts anew
   uint64_t layout = 0;      // of columns and format: read otherwise, it is another load
@@ -31,6 +31,8 @@ struct LoadProgress {
   std::optional<CounterProgress> counters;
   // The cluster's host ids. Equal tables of two clusters have equal ids. Empty if they are not known.
   std::vector<std::string> nodes = {};
+  uint64_t contents = 0;  // a hash of the file; 0 from an earlier release
+  uint64_t bad = 0;       // records that all runs have reported
 
   // Nothing settled, if there is no such file, or it is damaged.
   static LoadProgress Read(const std::string& path);
@@ -39,7 +41,10 @@ struct LoadProgress {
   bool Write(const std::string& path) const;
   bool IsOfOtherCluster(const LoadProgress& other) const;
   bool IsOf(const LoadProgress& other) const {
-    return table_id == other.table_id && layout == other.layout && file_bytes == other.file_bytes;
+    return table_id == other.table_id && layout == other.layout && IsOfSameFile(other);
+  }
+  bool IsOfSameFile(const LoadProgress& other) const {
+    return file_bytes == other.file_bytes && contents == other.contents;
   }
 };
 

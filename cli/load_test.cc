@@ -204,7 +204,7 @@ TEST_F(LoadTest, ACopyOfSeveralFilesGoesOnWhereItStopped) {
         errors.empty() ? " WITH MAXERRORS=1" : " WITH MAXERRORS=1 AND ERRFILE='" + errors + "'";
     EXPECT_THAT(Copy("*.csv", with), HasSubstr("more than 1 bad rows"));
     EXPECT_THAT(node_.TakeIds(), ElementsAre(1, 2));
-    EXPECT_EQ(Copy("*.csv", with), "");
+    EXPECT_THAT(Copy("*.csv", with), HasSubstr("3 rows were not loaded"));
     EXPECT_THAT(node_.TakeIds(), ElementsAre(3, 4));
     const std::string kept =
         errors.empty() ? Read("a.csv.bad") + Read("b.csv.bad") : Read("errors");
@@ -222,7 +222,7 @@ TEST_F(LoadTest, ACopyOfSeveralFilesCountsTheRowsOfEarlierRuns) {
   const std::string with = " WITH SKIPROWS=1 AND MAXROWS=5 AND MAXERRORS=0";
   EXPECT_THAT(Copy("*.csv", with), HasSubstr("more than 0 bad rows"));
   EXPECT_THAT(node_.TakeIds(), ElementsAre(1, 2));
-  EXPECT_EQ(Copy("*.csv", with), "");
+  EXPECT_THAT(Copy("*.csv", with), HasSubstr("1 row was not loaded"));
   EXPECT_THAT(node_.TakeIds(), ElementsAre(3, 4));
 }
 
@@ -316,9 +316,31 @@ TEST_F(LoadTest, ALoadThatStopsBetweenBatchesResumesWithoutGapOrRepeat) {
   Write("a.csv", NumberedRows(0, 5000, "a") + "x,a\n" + NumberedRows(5000, 9000, "a"));
   EXPECT_THAT(Copy("a.csv", " WITH MAXERRORS=0"), HasSubstr("more than 0 bad rows"));
   EXPECT_EQ(node_.TakeIds().size(), 5000u);
-  EXPECT_EQ(Copy("a.csv", " WITH MAXERRORS=0"), "");
+  EXPECT_THAT(Copy("a.csv", " WITH MAXERRORS=0"), HasSubstr("1 row was not loaded"));
   EXPECT_EQ(node_.TakeIds().size(), 4000u);
   EXPECT_EQ(node_.names().size(), 9000u);
+}
+
+TEST_F(LoadTest, ARowThatTheClusterFailsIsNoBadRow) {
+  Write("a.csv", "1,busy\n");
+  EXPECT_THAT(Copy("a.csv", " WITH MAXATTEMPTS=1"), HasSubstr("again to resume"));
+  EXPECT_FALSE(std::filesystem::exists(Path("a.csv.bad")));
+  EXPECT_EQ(Copy("a.csv", " WITH MAXATTEMPTS=1"), "");
+  EXPECT_THAT(node_.TakeIds(), ElementsAre(1));
+}
+
+TEST_F(LoadTest, AFolderIsLoadedAgainWhereItsContentsHaveChanged) {
+  Write("a.csv", "id,name\n1,a\nx,b\n");
+  Write("b.csv", "id,name\n2,a\n");
+  Write("empty.csv", "");
+  EXPECT_FALSE(Load({"*"}, "NULL = '-'"));
+  EXPECT_THAT(node_.TakeIds(), ElementsAre(1, 2));
+  Write("b.csv", "id,name\n3,a\n");
+  EXPECT_FALSE(Load({"*"}, "NULL = '-'")) << "a row is still missing";
+  EXPECT_THAT(node_.TakeIds(), ElementsAre(3));
+  Write("a.csv", "id,name\n1,a\n4,b\n");
+  EXPECT_TRUE(Load({"*"}, "NULL = '-'"));
+  EXPECT_THAT(node_.TakeIds(), ElementsAre(1, 4));
 }
 
 TEST_F(LoadTest, ALoadOfRefusedRowsStopsEarly) {

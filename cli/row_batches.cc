@@ -2,9 +2,11 @@
 
 #include <algorithm>
 #include <optional>
+#include <unordered_map>
 #include <utility>
 
 #include "absl/status/statusor.h"
+#include "base/checksum.h"
 
 namespace tholos::cli {
 namespace {
@@ -15,6 +17,21 @@ data::Value NormalKeyValue(const RowKeys::Column& column, const std::vector<data
   if (!value.has_value() || column.type.is_simple()) return value;
   absl::StatusOr<std::string> normal = column.type.Normalize(*value);
   return normal.ok() ? data::Value(*std::move(normal)) : std::nullopt;
+}
+
+// Rows with different static values overwrite each other throughout their partition, so they all get one key.
+void JoinRowsWithDifferentStatics(std::vector<LoadRow>& window) {
+  std::unordered_map<std::string_view, uint64_t> statics;  // 0: they differ
+  for (const LoadRow& row : window) {
+    if (row.statics == 0) continue;
+    uint64_t& known = statics.try_emplace(row.partition, row.statics).first->second;
+    if (known != row.statics) known = 0;
+  }
+  if (statics.empty()) return;
+  for (LoadRow& row : window)
+    if (const auto known = statics.find(row.partition);
+        known != statics.end() && known->second == 0)
+      row.key = row.partition;
 }
 
 // The token is copied so that most comparisons of a sort do not follow the pointer.
@@ -48,13 +65,18 @@ void RowKeys::Set(const std::vector<data::Value>& values, LoadRow* row) const {
   }
   if (key.empty()) return;
   const data::Token token = data::TokenOf(key);
+  row->token = token;
+  for (const Column& column : statics_) {
+    const data::Value& value = values[column.index];
+    if (value.has_value()) row->statics = base::Checksum64(*value, row->statics + column.index) | 1;
+  }
+  if (!statics_.empty()) row->partition = key;
   for (const Column& column : clustering_) {
     const data::Value value = NormalKeyValue(column, values);
     if (!value.has_value() || !column.type.Validate(*value).ok()) return;
     // Different bytes can be one clustering key, as with the decimals 1.0 and 1.00.
     if (!value->empty()) column.type.AppendComparable(*value, /*descending=*/false, &key);
   }
-  row->token = token;
   row->key = std::move(key);
 }
 
@@ -65,6 +87,7 @@ size_t BatchedBytes(const LoadRow& row, size_t columns) {
 }
 
 BatchPlan PlanBatches(std::vector<LoadRow>& window, size_t columns, BatchBounds bounds) {
+  JoinRowsWithDifferentStatics(window);
   std::vector<RowByToken> sorted;
   sorted.reserve(window.size());
   for (LoadRow& row : window) sorted.push_back({row.token, &row});

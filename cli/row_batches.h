@@ -33,6 +33,9 @@ struct LoadRow {
   // key column has no valid value.
   data::Token token = 0;
   std::string key;
+  // Only if the file has static columns: a hash of their values, or 0 if all are null, and the partition's key.
+  uint64_t statics = 0;
+  std::string partition = {};
 };
 
 // Computes the token and the key of a row from its values.
@@ -42,15 +45,18 @@ class RowKeys {
     size_t index = 0;  // among the values
     data::DataType type;
   };
-  // Rows with static columns overwrite each other throughout a partition, so pass no `clustering` for them.
-  RowKeys(std::vector<Column> partition, std::vector<Column> clustering)
-      : partition_(std::move(partition)), clustering_(std::move(clustering)) {}
+  RowKeys(std::vector<Column> partition, std::vector<Column> clustering,
+          std::vector<Column> statics = {})
+      : partition_(std::move(partition)),
+        clustering_(std::move(clustering)),
+        statics_(std::move(statics)) {}
 
   void Set(const std::vector<data::Value>& values, LoadRow* row) const;
 
  private:
   std::vector<Column> partition_;
   std::vector<Column> clustering_;
+  std::vector<Column> statics_;
 };
 
 struct BatchBounds {

@@ -13,6 +13,7 @@
 #include "base/checksum.h"
 #include "base/status_macros.h"
 #include "cli/bad_records.h"
+#include "cli/cell_times.h"
 #include "cli/counter_ids.h"
 #include "cli/load_progress.h"
 #include "cli/progress.h"
@@ -40,6 +41,7 @@ class Loader {
 
   absl::StatusOr<LoadReport> Run() {
     progress_.file_bytes = options_.file_bytes;
+    progress_.contents = options_.file_hash;
     THOLOS_ASSIGN_OR_RETURN(progress_.table_id, FindTable());
     THOLOS_ASSIGN_OR_RETURN(const std::vector<ColumnOfTable> table, ListColumns());
     for (const ColumnOfTable& column : table) {
@@ -48,9 +50,10 @@ class Loader {
     auto opened = RowSource::Open(in_, options_, table);
     // What an earlier run left stays as it is.
     if (absl::IsCancelled(opened.status())) return LoadReport{.interrupted = true};
+    if (absl::IsOutOfRange(opened.status())) return LoadReport();
     THOLOS_ASSIGN_OR_RETURN(rows_, std::move(opened));
     bad_.set_format(rows_->look().format);
-    THOLOS_RETURN_IF_ERROR(Prepare());
+    THOLOS_RETURN_IF_ERROR(Prepare(table));
     row_keys_ = KeysOfRows(table);
     progress_.layout = Layout();
     LoadProgress before;
@@ -58,12 +61,18 @@ class Loader {
       progress_.nodes = HostIds();
       if (!options_.again) before = LoadProgress::Read(options_.progress_file);
       if (before.IsOfOtherCluster(progress_)) before = LoadProgress();
+      // An earlier release recorded no hash. In doubt, counters must not count twice.
+      if (before.contents == 0 && (!options_.file_changed || !counters_.empty()))
+        before.contents = progress_.contents;
     }
     if (before.IsOf(progress_)) {
       if (before.complete && options_.once) {
         return LoadReport{.resumed_after = before.records, .loaded_before = true};
       }
       if (!before.complete) progress_.records = before.records;
+      if (std::error_code ignored;
+          progress_.records > 0 && std::filesystem::exists(options_.bad_file, ignored))
+        bad_before_ = before.bad;
     }
     if (!counters_.empty()) {
       std::random_device random;
@@ -141,21 +150,52 @@ class Loader {
     return columns;
   }
 
-  absl::Status Prepare() {
+  absl::Status Prepare(const std::vector<ColumnOfTable>& table) {
     std::vector<std::string> names;
     for (const std::string& column : rows_->look().columns) {
       if (column.empty()) continue;
       columns_.push_back(column);
       names.push_back(QuoteName(column));
     }
-    const std::string query = counters_.empty() ? InsertOf(names) : IncrementOf(names);
-    auto prepared = PrepareText(query);
-    if (!prepared.ok()) return OfColumns(prepared.status());
-    prepared_ = *std::move(prepared);
-    markers_.resize(places_.size());
-    for (size_t column = 0; column < places_.size(); ++column) markers_[places_[column]] = column;
     for (const std::string& column : columns_)
       is_key_.push_back(std::ranges::count(keys_, column) > 0);
+    const CellTimes times(columns_, {kinds_.begin(), kinds_.end()});
+    if (!times.empty() && counters_.empty()) THOLOS_RETURN_IF_ERROR(KeepTimes(times, table));
+    query_ = times_.has_value()  ? times_->Statement(QualifiedTable(), &markers_)
+             : counters_.empty() ? InsertOf(names)
+                                 : IncrementOf(names);
+    auto prepared = PrepareText(query_);
+    for (size_t i = 0; i < columns_.size(); ++i) {
+      if ((times_.has_value() && times.Has(i)) ||
+          std::ranges::count(table, columns_[i], &ColumnOfTable::name) > 0)
+        continue;
+      return OfColumns(absl::InvalidArgumentError(
+          absl::StrCat(prepared.ok() ? "there is no column " + columns_[i]
+                                     : std::string(prepared.status().message()),
+                       "; SKIPCOLS = '", columns_[i], "' leaves that field out")));
+    }
+    if (!prepared.ok()) return OfColumns(prepared.status());
+    prepared_ = *std::move(prepared);
+    if (!times_.has_value()) markers_.resize(places_.size());
+    for (size_t column = 0; column < places_.size(); ++column) markers_[places_[column]] = column;
+    return absl::OkStatus();
+  }
+
+  absl::Status KeepTimes(const CellTimes& times, const std::vector<ColumnOfTable>& table) {
+    for (const ColumnOfTable& column : table) {
+      if (column.type.id() != data::TypeId::kList || column.type.frozen() ||
+          std::ranges::count(columns_, column.name) == 0)
+        continue;
+      return absl::InvalidArgumentError(
+          absl::StrCat("the list ", column.name,
+                       " cannot be loaded with write times, because a row that is sent twice would "
+                       "have its elements twice. Use `tholos import`, or leave out the list or the "
+                       "time fields with SKIPCOLS"));
+    }
+    if (const auto untimed = times.Untimed(); !untimed.empty())
+      std::cerr << "note: the file has no write times or TTLs for " << absl::StrJoin(untimed, ", ")
+                << ", so these values do not expire with the others\n";
+    times_ = times;
     return absl::OkStatus();
   }
 
@@ -169,8 +209,7 @@ class Loader {
       }
       return found;
     };
-    if (!loaded("static").empty()) return {loaded("partition_key"), {}};
-    return {loaded("partition_key"), loaded("clustering")};
+    return {loaded("partition_key"), loaded("clustering"), loaded("static")};
   }
 
   std::string Ttl() const {
@@ -250,8 +289,10 @@ class Loader {
     }
     settled_.emplace(std::max(progress_.records, options_.skip_rows));
     started_ = saved_ = absl::Now();
-    sender_.emplace(global_, connection_.target(), options_,
-                    RowSender::Statement{prepared_.id(), columns_.size()}, bad_, *settled_);
+    sender_.emplace(
+        global_, connection_.target(), options_,
+        RowSender::Statement{prepared_.id(), columns_.size(), query_, times_.has_value()}, bad_,
+        *settled_);
     // A counter's row has its own request id, which a batch could not keep.
     if (!ids_.has_value()) windows_.emplace([this](auto& window) { return Write(window); });
     const absl::StatusOr<bool> ended = SendRecords(&report);
@@ -260,7 +301,7 @@ class Loader {
     bar_.Clear();
     report.interrupted = options_.interrupted();
     report.too_many_errors = report.too_many_errors || HasTooManyErrors(&report);
-    report.bad = bad_.count();
+    report.bad = bad_before_ + bad_.count();
     report.loaded = sender_->written();
     report.seconds = absl::ToDoubleSeconds(absl::Now() - started_);
     const absl::Status failure = ended.ok() ? sender_->failure() : ended.status();
@@ -341,6 +382,7 @@ class Loader {
   bool Save() {
     saved_ = absl::Now();
     progress_.records = settled_->prefix();
+    progress_.bad = bad_before_ + bad_.count();
     if (ids_.has_value()) progress_.counters = ids_->ProgressAt(progress_.records);
     return options_.progress_file.empty() || progress_.Write(options_.progress_file);
   }
@@ -364,9 +406,11 @@ class Loader {
   }
 
   absl::StatusOr<LoadRow> MakeRow(uint64_t number) {
-    THOLOS_ASSIGN_OR_RETURN(const std::vector<data::Value> values, rows_->Values());
+    THOLOS_ASSIGN_OR_RETURN(std::vector<data::Value> values, rows_->Values());
+    if (times_.has_value()) THOLOS_RETURN_IF_ERROR(times_->Append(options_.ttl_seconds, &values));
     size_t bytes = 0;
-    for (const data::Value& value : values) bytes += 4 + (value.has_value() ? value->size() : 0);
+    for (const size_t column : markers_)
+      bytes += 4 + (values[column].has_value() ? values[column]->size() : 0);
     if (bytes > kLoadBytesInFlightMax)
       return absl::InvalidArgumentError("a row of more than 48 MiB");
     LoadRow row{.record = std::string(rows_->reader().raw()),
@@ -377,7 +421,8 @@ class Loader {
     for (const size_t column : markers_) {
       const data::Value& value = values[column];
       // A null would be a tombstone, which every later read has to go over.
-      const int32_t missing = is_key_[column] ? kNullLength : kUnsetLength;
+      const int32_t missing =
+          column < is_key_.size() && is_key_[column] ? kNullLength : kUnsetLength;
       const auto length = static_cast<uint32_t>(value.has_value() ? value->size() : missing);
       for (int shift = 24; shift >= 0; shift -= 8) *out++ = static_cast<char>(length >> shift);
       if (value.has_value()) out += value->copy(out, value->size());
@@ -405,6 +450,9 @@ class Loader {
   std::vector<size_t> markers_;     // the inverse of places_
   std::vector<std::pair<std::string, std::string>> kinds_;  // of the table's columns, by name
   std::optional<RowKeys> row_keys_;
+  std::optional<CellTimes> times_;
+  std::string query_;
+  uint64_t bad_before_ = 0;
   pb::PrepareResponse prepared_;
   LoadProgress progress_;
   std::optional<SettledRecords> settled_;

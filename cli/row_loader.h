@@ -52,7 +52,10 @@ struct LoadOptions {
   uint64_t max_parse_errors = std::numeric_limits<uint64_t>::max();
   uint64_t max_insert_errors = std::numeric_limits<uint64_t>::max();
 
-  uint64_t file_bytes = 0;    // 0: not known
+  uint64_t file_bytes = 0;  // 0: not known
+  uint64_t file_hash = 0;
+  bool file_changed = false;  // after its progress file was written
+  bool may_be_empty = false;  // It is one part among several.
   std::string progress_file;  // empty: an interrupted load cannot go on
   bool again = false;         // starts from the first record, whatever the progress file says
   bool once = false;          // what is loaded already is not loaded again
@@ -67,7 +70,7 @@ struct LoadReport {
   uint64_t resumed_after = 0;  // records that an earlier run settled
   uint64_t read = 0;           // by this run
   uint64_t loaded = 0;
-  uint64_t bad = 0;
+  uint64_t bad = 0;  // with those of the runs that this one resumes, while their file is there
   double seconds = 0;
   bool loaded_before = false;  // with `once`
   bool interrupted = false;

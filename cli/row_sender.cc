@@ -105,7 +105,8 @@ void RowSender::Send(LoadRow row) {
 
 void RowSender::Write(std::vector<LoadRow>& window) {
   if (GivesUp()) return;
-  const BatchBounds bounds = window.size() > kRowsNotWorthBatching ? bounds_ : BatchBounds();
+  const BatchBounds bounds =
+      window.size() > kRowsNotWorthBatching && !statement_.is_batch ? bounds_ : BatchBounds();
   const BatchPlan plan = PlanBatches(window, statement_.columns, bounds);
   for (const std::vector<LoadRow*>& round : RoundsOfDistinctKeys(WriteBatches(plan))) {
     for (LoadRow* row : round) {
@@ -173,7 +174,10 @@ void RowSender::SubmitBatch(SessionClient& session, const std::vector<LoadRow*>&
 }
 
 void RowSender::HandleError(LoadRow row, const v1::Error& error) {
-  const bool transient = IsRetriable(error.code());
+  const auto code = static_cast<absl::StatusCode>(error.code());
+  const bool unprepared = code == absl::StatusCode::kNotFound;
+  const bool transient = IsRetriable(error.code()) || unprepared;
+  if (unprepared || code == absl::StatusCode::kUnavailable) may_have_restarted_ = true;
   if (transient) saw_transient_error_ = true;
   if (transient && row.attempts < options_.attempts_max) {
     const absl::MutexLock lock(&mutex_);
@@ -182,19 +186,35 @@ void RowSender::HandleError(LoadRow row, const v1::Error& error) {
   }
   std::string reason =
       absl::StrCat(CodeName(static_cast<int>(error.code())), ": ", error.message());
-  if (transient && !row.request_id.empty()) {
-    reason += "; the row may have been counted";
-    // Loaded from the file of bad rows it would get another id, so it stays unsettled if it can.
-    if (!options_.progress_file.empty()) {
-      const absl::MutexLock lock(&mutex_);
-      failure_.Update(absl::UnavailableError(
-          absl::StrCat("line ", row.line, ": ", reason,
-                       ". Run the same command again within an hour, and each row counts once")));
-      return;
-    }
+  if (code != absl::StatusCode::kInvalidArgument) {
+    if (!row.request_id.empty()) reason += "; the row may have been counted";
+    const char* advice =
+        options_.progress_file.empty() ? "This row and others are not loaded"
+        : row.request_id.empty()
+            ? "Run the same command again to resume"
+            : "Run the same command again within an hour, and each row counts once";
+    const absl::MutexLock lock(&mutex_);
+    failure_.Update(
+        absl::UnavailableError(absl::StrCat("line ", row.line, ": ", reason, ". ", advice,
+                                            options_.again ? "; leave out --again" : "")));
+    return;
   }
   bad_.Add(BadRecords::Kind::kRefused, row.line, row.record, reason);
   settled_.Add(row.number);
+}
+
+// A node that has restarted does not know the statement. If this fails, so do the retries, which report it.
+void RowSender::Reconnect() {
+  sessions_.clear();
+  Connection connection(global_);
+  grpc::ClientContext context;
+  connection.SetDeadline(&context);
+  v1::PrepareRequest request;
+  request.set_query(statement_.query);
+  v1::PrepareResponse response;
+  if (connection.cql().Prepare(&context, request, &response).ok())
+    statement_.prepared_id = response.id();
+  sessions_.emplace_back(global_, target_);
 }
 
 void RowSender::Settle() {
@@ -208,6 +228,7 @@ void RowSender::Settle() {
     // An interrupted load leaves them for the next one.
     if (retries.empty() || options_.interrupted()) return;
     absl::SleepFor(absl::Milliseconds(100) * (1 << std::min(round, 6)));
+    if (may_have_restarted_.exchange(false)) Reconnect();
     for (LoadRow& row : retries) Send(std::move(row));
   }
 }

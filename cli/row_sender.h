@@ -23,12 +23,15 @@ namespace tholos::cli {
 inline constexpr size_t kLoadBytesInFlightMax = 48 << 20;
 
 // One thread sends. Any thread may call failure() and written(). A row ends in `settled` when it is written, or
-// reported to `bad`. It stays unsettled if the load is interrupted while it waits for a retry.
+// reported to `bad`. It stays unsettled if the load is interrupted while it waits for a retry, or if the
+// cluster is at fault.
 class RowSender {
  public:
   struct Statement {
     std::string prepared_id;
     size_t columns = 0;
+    std::string query;
+    bool is_batch = false;  // It cannot be part of another.
   };
   // All references outlive the sender.
   RowSender(const GlobalOptions& global, const std::string& target, const LoadOptions& options,
@@ -56,13 +59,16 @@ class RowSender {
   std::vector<LoadRow*> WriteBatches(const BatchPlan& plan);
   void HandleError(LoadRow row, const tholos::v1::Error& error);
   size_t RetriesWaiting() const;
+  void Reconnect();
   // An interrupted load sends what it has read, unless that means waiting for a node in trouble.
-  bool GivesUp() const { return saw_transient_error_ && options_.interrupted(); }
+  bool GivesUp() const {
+    return (saw_transient_error_ && options_.interrupted()) || !failure().ok();
+  }
 
   const GlobalOptions& global_;
   const std::string target_;
   const LoadOptions& options_;
-  const Statement statement_;
+  Statement statement_;
   const tholos::v1::Consistency consistency_;
   const int singles_in_flight_;
   BatchBounds bounds_;
@@ -72,6 +78,7 @@ class RowSender {
   std::atomic<size_t> bytes_in_flight_ = 0;
   std::atomic<uint64_t> written_ = 0;
   std::atomic<bool> saw_transient_error_ = false;  // since the last window was settled
+  std::atomic<bool> may_have_restarted_ = false;
   mutable absl::Mutex mutex_;
   std::vector<LoadRow> retries_ ABSL_GUARDED_BY(mutex_);
   absl::Status failure_ ABSL_GUARDED_BY(mutex_);

@@ -10,6 +10,7 @@
 #include "absl/strings/str_split.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
+#include "cli/cell_times.h"
 #include "cql/json/json.h"
 
 namespace tholos::cli {
@@ -22,7 +23,8 @@ constexpr int kLinesTriedAsJson = 10;
 bool IsJsonObject(absl::string_view line) {
   // An empty object can also be a line inside a quoted CSV field.
   if (!absl::StartsWith(line, "{") || !absl::StrContains(line, '"')) return false;
-  const absl::StatusOr<cql::JsonValue> json = cql::ParseJson(base::ToStd(line));
+  const absl::StatusOr<cql::JsonValue> json =
+      cql::ParseJson(WithoutBareNumberWords(base::ToStd(line), /*as_null=*/true));
   return json.ok() && std::holds_alternative<cql::JsonObject>(json->value);
 }
 
@@ -103,6 +105,9 @@ absl::StatusOr<std::unique_ptr<RowSource>> RowSource::Open(
     std::istream& in, const LoadOptions& options, const std::vector<ColumnOfTable>& table) {
   auto input = std::make_unique<RecordInput>(in, options.encoding);
   THOLOS_RETURN_IF_ERROR(input->Open());
+  if (options.may_be_empty && input->sample_is_all() &&
+      absl::StripAsciiWhitespace(input->sample()).empty())
+    return absl::OutOfRangeError("empty");
   // With another delimiter or a single column, a CSV record can be a JSON object.
   const size_t columns = options.columns.empty() ? table.size() : options.columns.size();
   const bool may_be_json = options.finds_delimiter && (columns > 1 || options.header == true);
@@ -110,8 +115,10 @@ absl::StatusOr<std::unique_ptr<RowSource>> RowSource::Open(
   if (may_be_json) {
     THOLOS_ASSIGN_OR_RETURN(is_json, IsJsonLines(input->sample(), columns > 1));
   }
-  return is_json ? OpenJsonRows(std::move(input), options, table)
-                 : OpenCsvRows(std::move(input), options, table);
+  const auto fields =
+      is_json || options.header == true ? WithTimeFields(table, input->sample(), is_json) : table;
+  return is_json ? OpenJsonRows(std::move(input), options, fields)
+                 : OpenCsvRows(std::move(input), options, fields);
 }
 
 std::vector<data::DataType> TypesOfColumns(const std::vector<std::string>& columns,

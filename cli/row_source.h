@@ -63,7 +63,8 @@ class RecordInput {
 // One thread uses it. Notes about the format go to standard error.
 class RowSource {
  public:
-  // `in` and `options` outlive the result. kCancelled: the load was interrupted. Other errors name what is
+  // `in` and `options` outlive the result. kCancelled: the load was interrupted. kOutOfRange: the text is
+  // empty, and may be. Other errors name what is
   // wrong with the text as a whole.
   static absl::StatusOr<std::unique_ptr<RowSource>> Open(std::istream& in,
                                                          const LoadOptions& options,
@@ -96,6 +97,9 @@ absl::StatusOr<std::unique_ptr<RowSource>> OpenCsvRows(std::unique_ptr<RecordInp
 absl::StatusOr<std::unique_ptr<RowSource>> OpenJsonRows(std::unique_ptr<RecordInput> input,
                                                         const LoadOptions& options,
                                                         const std::vector<ColumnOfTable>& table);
+
+// Python writes NaN and Infinity without quotes. Returns the line with each of them as a string, or as null.
+std::string WithoutBareNumberWords(std::string_view line, bool as_null);
 
 // The type of each of `columns`; text for a name that the table lacks.
 std::vector<data::DataType> TypesOfColumns(const std::vector<std::string>& columns,

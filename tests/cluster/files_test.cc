@@ -1,6 +1,7 @@
 // Files of other programs, loaded by COPY FROM and by the load command: both read them alike.
 #include <algorithm>
 #include <fstream>
+#include <future>
 #include <map>
 #include <sstream>
 
@@ -305,6 +306,63 @@ TEST_F(FilesTest, AResumedLoadOfCountersCountsEachRowOnce) {
   EXPECT_THAT(Load("c", path, "NULL = '-'").output, HasSubstr("the options have changed"));
   EXPECT_THAT(Load("c", path).output, HasSubstr("going on after 1 rows"));
   EXPECT_EQ(Rows("c"), "1,1011\n2,100\n");
+}
+
+TEST_F(FilesTest, KeepsWriteTimesTtlsStaticValuesAndNaN) {
+  ASSERT_EQ(Cql("CREATE TABLE f.t (k int PRIMARY KEY, a text, b double); CREATE TABLE f.s (p int, "
+                "c int, s text STATIC, PRIMARY KEY (p, c));")
+                .exit_code,
+            0);
+  const std::string times =
+      "k,a,writetime(a),ttl(a),b,writetime(b),ttl(b)\n1,x,2025-01-31T10:00:00.123456Z,,2,2025-01-"
+      "31T10:00:01Z,\n2,y,2025-01-31T10:00:00Z,1,,,\n";
+  EXPECT_EQ(Load("t", Write("t.csv", times)).exit_code, 0);
+  EXPECT_THAT(Cql("SELECT writetime(a), writetime(b) FROM f.t WHERE k = 1").output,
+              HasSubstr("1738317600123456 | 1738317601000000"));
+  EXPECT_THAT(Load("t", Write("t.json", "{\"k\": 3, \"b\": NaN}\n{\"k\": 4, \"a\": NaN}\n")).output,
+              HasSubstr("NaN is only for float"));
+  EXPECT_TRUE(Eventually(absl::Seconds(30), [this] { return Rows("t") == "1,x,2\n3,,NaN\n"; }))
+      << Rows("t");
+  EXPECT_THAT(Load("t", Write("u.csv", "k,a,z\n5,a,b\n")).output, HasSubstr("SKIPCOLS = 'z'"));
+  std::string rows = "p,c,s\n";
+  for (int c = 0; c < 2000; ++c)
+    absl::StrAppend(&rows, c % 20, ",", c, c == 1999 ? ",last\n" : ",usual\n");
+  EXPECT_EQ(Load("s", Write("s.csv", rows)).exit_code, 0);
+  EXPECT_THAT(Cql("SELECT s, count(*) FROM f.s WHERE p = 19").output, HasSubstr("last |   100"));
+}
+
+TEST_F(FilesTest, StaticValuesExpireApartFromRowsAndListsTakeNoWriteTime) {
+  ASSERT_EQ(
+      Cql("CREATE TABLE f.t (p int, c int, s int STATIC, v int, l list<int>, PRIMARY KEY (p, c));")
+          .exit_code,
+      0);
+  EXPECT_EQ(Load("t", Write("t.csv", "p,c,s,ttl(s),v,ttl(v)\n1,1,5,1,,\n2,1,5,,6,1\n")).exit_code,
+            0);
+  EXPECT_TRUE(Eventually(absl::Seconds(30), [this] { return Rows("t") == "1,1,,,\n2,,5,,\n"; }))
+      << Rows("t");
+  EXPECT_THAT(
+      Load("t", Write("l.csv", "p,c,v,writetime(v),l\n3,1,1,1735689600000000,[1]\n")).output,
+      HasSubstr("the list l cannot"));
+  EXPECT_THAT(Load("t", Write("n.csv", "p,c,v,writetime(v)\n3,1,1,1735689600000000000\n")).output,
+              HasSubstr("microseconds since 1970"));
+}
+
+TEST_F(FilesTest, ALoadOutlastsARestartOfItsNode) {
+  ASSERT_EQ(Cql("CREATE TABLE f.t (k int PRIMARY KEY);").exit_code, 0);
+  std::string rows = "k\n";
+  for (int k = 0; k < 3000; ++k) absl::StrAppend(&rows, k, "\n");
+  const auto count = [this] {
+    return cluster_.Number(0, "SELECT count(*) FROM f.t", v1::CONSISTENCY_ONE);
+  };
+  auto load = std::async(std::launch::async, [&] {
+    return Load("t", Write("t.csv", rows), "INGESTRATE = 1000 AND MAXATTEMPTS = 20");
+  });
+  EXPECT_TRUE(Eventually(absl::Seconds(30), [&] { return count() > 0; }));
+  cluster_.Kill(0);
+  cluster_.StartAll();
+  ASSERT_TRUE(cluster_.WaitUp(1));
+  EXPECT_EQ(load.get().exit_code, 0);
+  EXPECT_TRUE(Eventually(absl::Seconds(30), [&] { return count() == 3000; }));
 }
 
 TEST_F(FilesTest, ALoadStartsOverAfterATruncation) {
