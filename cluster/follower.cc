@@ -176,10 +176,14 @@ base::Task<Follower::Reached> Follower::TellAll(uint64_t epoch, base::Deadline d
     others.push_back(id);
     telling.push_back(Tell(id, epoch, deadline));
   }
-  const std::vector<bool> there = co_await base::WhenAll(std::move(telling));
+  std::vector<bool> there = co_await base::WhenAll(std::move(telling));
   co_await deps_.gossiper.SpreadNow(deadline);
   Reached reached;
   for (size_t i = 0; i < others.size(); ++i) {
+    // A peer may have come back while the others were told.
+    if (!there[i] && deps_.gossiper.IsAlive(others[i]) &&
+        base::Loop::Current().clock().Now() + kRetry < deadline)
+      there[i] = co_await Tell(others[i], epoch, deadline);
     if (!there[i] && !deps_.gossiper.IsAlive(others[i])) {
       reached.away.push_back(others[i]);
       continue;
