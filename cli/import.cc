@@ -119,7 +119,7 @@ class ImportCommand {
     for (const auto& [name, source] : sources.tables) remaining_.insert(name.ToString());
     for (const auto& [name, source] : sources.tables) {
       remaining_.erase(name.ToString());
-      auto target = migrate::PrepareTarget(cluster, name, source.scripts);
+      auto target = migrate::PrepareTarget(cluster, name, source.scripts, source.dropped);
       if (target.ok()) LeaveOutUnlistedColumns(source, &*target);
       const absl::Status status = target.ok() ? ImportTable(*target, source) : target.status();
       if (!status.ok()) LeaveOut(absl::StrCat("table ", name.ToString(), ": ", status.message()));
@@ -277,11 +277,14 @@ void AddImport(CLI::App& app, GlobalOptions& global) {
   CLI::App* command = app.add_subcommand(
       "import",
       "Loads SSTables of Cassandra or ScyllaDB, with their timestamps, TTLs and tombstones");
-  command->add_option("paths", arguments->paths, "Snapshots, data directories or Data.db files")
+  command
+      ->add_option(
+          "paths", arguments->paths,
+          "Snapshots, data directories, Data.db files, or backups of Medusa or ScyllaDB Manager")
       ->required();
   command
       ->add_option("--snapshot", arguments->snapshot,
-                   "Takes the snapshots of this name below the paths")
+                   "Takes the snapshots or backups of this name below the paths")
       ->check(not_empty);
   command
       ->add_option("--table", arguments->table,

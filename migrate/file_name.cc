@@ -41,4 +41,13 @@ std::string ComponentPath(std::string_view data_path, std::string_view component
   return base::StrCat(data_path, component);
 }
 
+bool IsSourceSystemKeyspace(std::string_view name) {
+  for (const char* suffix : {"", "_auth", "_auth_v2", "_distributed", "_distributed_everywhere",
+                             "_replicated_keys", "_schema", "_traces"})
+    if (name == base::StrCat("system", suffix)) return true;
+  return false;
+}
+
+std::string ParentOfPath(const std::string& path) { return path.substr(0, path.rfind('/')); }
+
 }  // namespace tholos::migrate

@@ -29,4 +29,7 @@ absl::StatusOr<Version> VersionOf(std::string_view data_path);
 // For example, the path of "Statistics.db". Requires IsDataFile(data_path).
 std::string ComponentPath(std::string_view data_path, std::string_view component);
 
+std::string ParentOfPath(const std::string& path);
+bool IsSourceSystemKeyspace(std::string_view name);
+
 }  // namespace tholos::migrate

@@ -52,16 +52,16 @@ base::Task<void> NoteUnlistedColumns(base::FileSystem& fs, const SSTableReader& 
                                      SourceTable* table) {
   const std::string& path = reader.path();
   const bool of_scylla = (co_await fs.Exists(ComponentPath(path, "Scylla.db"))).value_or(false);
-  if (!of_scylla ||
-      !(co_await fs.Exists(path.substr(0, path.rfind('/')) + "/schema.cql")).value_or(false))
-    co_return;
+  const bool has_script = (co_await fs.Exists(ParentOfPath(path) + "/schema.cql")).value_or(false);
+  if (!table->scripts_omit_drops && (!of_scylla || !has_script)) co_return;
   for (const HeaderColumn& column : reader.header().columns) {
     const auto lists = [&column](const SchemaScript& script) {
       return std::ranges::any_of(script.table.columns, [&](const auto& each) {
         return absl::EqualsIgnoreCase(each.name.name, column.name);
       });
     };
-    if (std::ranges::none_of(table->scripts, lists)) table->unlisted_columns.insert(column.name);
+    if (!column.valueless && std::ranges::none_of(table->scripts, lists))
+      table->unlisted_columns.insert(column.name);
   }
 }
 

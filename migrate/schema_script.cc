@@ -37,6 +37,28 @@ cql::Keyword WhatIsCreated(std::string_view statement) {
   return what == cql::Keyword::kCustom ? cql::Keyword::kIndex : what;
 }
 
+// The first qualified name of a statement is that of its table, view or type.
+struct StatementSubject {
+  TableName name;
+  std::string index;
+};
+
+StatementSubject SubjectOf(std::string_view statement) {
+  StatementSubject subject;
+  cql::Lexer lexer(statement);
+  const auto name_of = [](const cql::Token& token) {
+    return cql::IsName(token) ? cql::NameOf(token) : "";
+  };
+  for (cql::Token last, token = lexer.Next(); token.kind != cql::TokenKind::kEnd;
+       last = std::exchange(token, lexer.Next())) {
+    if (token.keyword == cql::Keyword::kOn) subject.index = name_of(last);
+    if (token.kind != cql::TokenKind::kDot) continue;
+    subject.name = {name_of(last), name_of(lexer.Next())};
+    break;
+  }
+  return subject;
+}
+
 // Cassandra writes one column on each line, but can omit the comma after a dropped one. Masks are taken out.
 std::string WithColumnsMended(std::string_view statement, std::vector<std::string>* ignored) {
   using Kind = cql::TokenKind;
@@ -150,6 +172,29 @@ absl::StatusOr<SchemaScript> ParseSchemaScript(std::string_view text) {
   if (tables != 1 || script.name().keyspace.empty())
     return absl::InvalidArgumentError("it must have exactly one CREATE TABLE KEYSPACE.TABLE");
   return script;
+}
+
+std::map<TableName, std::string> SplitClusterSchema(std::string_view text) {
+  std::map<std::string, std::string> types;  // by keyspace
+  std::map<TableName, std::string> scripts;
+  std::map<TableName, std::string> indexes;
+  const cql::Script split = cql::SplitScript(text);
+  for (const cql::ScriptStatement& each : split.statements) {
+    const auto [name, index] = SubjectOf(each.text);
+    const std::string statement =
+        base::StrCat(each.text, each.text.ends_with(';') ? "\n" : "\n;\n");
+    const cql::Keyword created = WhatIsCreated(each.text);
+    const bool alters = cql::Lexer(each.text).Next().keyword == cql::Keyword::kAlter;
+    if (created == cql::Keyword::kType) types[name.keyspace] += statement;
+    if (created == cql::Keyword::kTable || created == cql::Keyword::kMaterialized)
+      scripts[name] = statement;
+    if ((alters || created == cql::Keyword::kIndex) && scripts.contains(name))
+      scripts[name] += statement;
+    if (created == cql::Keyword::kIndex) indexes[{name.keyspace, index + "_index"}] = statement;
+  }
+  for (auto& [name, script] : scripts) script.insert(0, types[name.keyspace]);
+  scripts.merge(indexes);
+  return scripts;
 }
 
 bool DefinesOnlyViewOrIndex(std::string_view text) {

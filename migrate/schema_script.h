@@ -6,6 +6,7 @@
 #include <string_view>
 #include <vector>
 
+#include <map>
 #include "absl/status/statusor.h"
 #include "cql/ast.h"
 #include "data/types/type_parser.h"
@@ -34,6 +35,9 @@ struct SchemaScript {
 // Also finds the definition of a compact table, which Cassandra puts into a comment. Statements of other
 // kinds are never run. kInvalidArgument unless the text creates exactly one table.
 absl::StatusOr<SchemaScript> ParseSchemaScript(std::string_view text);
+
+// Splits the schema of a whole cluster into what a snapshot has as schema.cql, for each table, view and index of ScyllaDB.
+std::map<TableName, std::string> SplitClusterSchema(std::string_view text);
 
 // Whether it is the schema.cql of a materialized view, or of an index of ScyllaDB.
 bool DefinesOnlyViewOrIndex(std::string_view text);

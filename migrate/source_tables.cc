@@ -11,7 +11,9 @@
 #include "base/strings.h"
 #include "cql/statements/options.h"
 #include "data/schema/validate.h"
+#include "migrate/dropped_columns.h"
 #include "migrate/file_name.h"
+#include "migrate/managed_backups.h"
 #include "migrate/missing_files.h"
 #include "migrate/missing_types.h"
 
@@ -22,15 +24,6 @@ using base::Task;
 
 constexpr int kSearchDepthMax = 16;
 constexpr uint64_t kSchemaFileBytesMax = 16 << 20;
-
-bool IsSourceSystemKeyspace(std::string_view name) {
-  for (const char* suffix : {"", "_auth", "_auth_v2", "_distributed", "_distributed_everywhere",
-                             "_replicated_keys", "_schema", "_traces"})
-    if (name == base::StrCat("system", suffix)) return true;
-  return false;
-}
-
-std::string ParentOfPath(const std::string& path) { return path.substr(0, path.rfind('/')); }
 
 // Returns the 32 digits at the end of TABLE-ID, or an empty string.
 std::string TableIdInPath(const std::string& path) {
@@ -82,9 +75,10 @@ class SourceFinder {
     std::map<std::string, std::vector<Candidate>> below;
     for (const std::string& path : search_.paths) {
       const size_t before = found_.left_out.size();
+      has_backups_ = false;
       Note(co_await Search(path));
       for (const Candidate& candidate : candidates_) co_await Survey(candidate);
-      if (!candidates_.empty() || found_.left_out.size() == before)
+      if (!candidates_.empty() || (found_.left_out.size() == before && !has_backups_))
         below[path] = std::exchange(candidates_, {});
     }
     for (const std::string& path : search_.paths) {
@@ -97,6 +91,9 @@ class SourceFinder {
           search_.snapshot.empty() ? "outside of snapshots. Choose a snapshot with --snapshot NAME"
                                    : "in a snapshot " + search_.snapshot)));
     }
+    const std::vector<BackupTable> managed = co_await backups_.Tables(search_.snapshot);
+    for (const BackupTable& table : managed) Note(TakeFromBackup(table));
+    Note(co_await AddDroppedColumns());
     if (!search_.into.has_value()) RefuseMixedIncarnations();
     co_await AddMissingTypes(fs_, &found_);
     co_return std::move(found_);
@@ -121,6 +118,11 @@ class SourceFinder {
       const base::DirectoryEntry file{.name = path.substr(path.rfind('/') + 1)};
       candidates_.push_back({.path = ParentOfPath(path), .entries = {file}, .is_named = true});
     } else {
+      for (size_t end = path.find('/', 1); end != std::string::npos;
+           end = path.find('/', end + 1)) {
+        has_backups_ = co_await backups_.Claim(path.substr(0, end), path);
+        if (has_backups_) co_return absl::OkStatus();
+      }
       const absl::Status walked = co_await Walk(path, 0);
       if (!walked.ok()) candidates_.clear();
       if (!walked.ok())
@@ -160,6 +162,10 @@ class SourceFinder {
     if (depth == kSearchDepthMax) {
       co_return absl::InvalidArgumentError(
           directory + " is nested too deeply. Check for a cycle of symbolic links");
+    }
+    if (co_await backups_.Claim(directory, directory)) {
+      has_backups_ = true;
+      co_return absl::OkStatus();
     }
     const auto entries = co_await fs_.List(directory);
     Note(entries.status());
@@ -254,6 +260,11 @@ class SourceFinder {
                                                    ". Repair or remove that file"));
       }
     }
+    if (IsDroppedColumnsTable(name)) {
+      has_dropped_columns_ = true;
+      for (const base::DirectoryEntry& entry : candidate.entries)
+        if (IsDataFile(entry.name)) dropped_columns_.insert(directory + "/" + entry.name);
+    }
     if (IsSourceSystemKeyspace(name.keyspace)) co_return absl::OkStatus();
     const auto missing = co_await FindMissingFiles(fs_, directory, candidate.entries,
                                                    &without_manifest_[SnapshotKeyOf(directory)]);
@@ -263,8 +274,68 @@ class SourceFinder {
       co_return absl::OkStatus();
     THOLOS_CO_RETURN_IF_ERROR(AddFiles(candidate, name, script));
     if (script.has_value() && seen_scripts_.insert(*text).second)
-      found_.tables[search_.into.value_or(name)].scripts.push_back(*script);
+      TargetOf(name).scripts.push_back(*script);
     co_return absl::OkStatus();
+  }
+
+  absl::Status TakeFromBackup(const BackupTable& source) {
+    const TableName& name = source.name;
+    if (IsDroppedColumnsTable(name)) {
+      has_dropped_columns_ = true;
+      dropped_columns_.insert(source.data_files.begin(), source.data_files.end());
+      return absl::OkStatus();
+    }
+    if (DefinesOnlyViewOrIndex(source.schema) || name.table.ends_with("_scylla_cdc_log") ||
+        name.table.ends_with("$paxos")) {
+      if (views_.insert(name.ToString()).second)
+        found_.notes.push_back(name.ToString() +
+                               " is a view, an index or an internal log, and is skipped");
+      return absl::OkStatus();
+    }
+    if (!source.schema.empty() && !seen_scripts_.contains(source.schema)) {
+      const auto script = ParseSchemaScript(source.schema);
+      if (!script.ok())
+        return absl::DataLossError(base::StrCat("the files in ", source.directory,
+                                                ": the backup's definition of ", name.ToString(),
+                                                ": ", script.status().message()));
+      seen_scripts_.insert(source.schema);
+      TargetOf(name).scripts.push_back(*script);
+      TargetOf(name).scripts_omit_drops = true;
+    }
+    NoteOrigin(name, source.id, source.backup, source.directory);
+    TargetOf(name).data_files.insert(source.data_files.begin(), source.data_files.end());
+    return absl::OkStatus();
+  }
+
+  SourceTable& TargetOf(const TableName& name) {
+    taken_.insert(name);
+    return found_.tables[search_.into.value_or(name)];
+  }
+
+  Task<absl::Status> AddDroppedColumns() {
+    if (!has_dropped_columns_ && std::ranges::any_of(found_.tables, [](const auto& each) {
+          return each.second.scripts_omit_drops;
+        })) {
+      found_.notes.emplace_back(
+          "the backup lacks system_schema.dropped_columns, so a column that was dropped and added "
+          "again may show its old values");
+    }
+    THOLOS_CO_ASSIGN_OR_RETURN(const auto dropped,
+                               co_await ReadDroppedColumns(fs_, dropped_columns_));
+    for (const auto& [name, times] : dropped)
+      if (taken_.contains(name)) TargetOf(name).dropped.insert(times.begin(), times.end());
+    co_return absl::OkStatus();
+  }
+
+  void NoteOrigin(const TableName& name, const std::string& id, const std::string& snapshot,
+                  const std::string& directory) {
+    if (!id.empty()) incarnations_[name].try_emplace(id, directory);
+    if (!directory.ends_with("/backups") &&
+        snapshots_.try_emplace(name, snapshot).first->second != snapshot) {
+      found_.warnings.push_back(directory +
+                                " is not of the same snapshot as other files of its table. "
+                                "Rows that were deleted in between may come back");
+    }
   }
 
   absl::Status AddFiles(const Candidate& candidate, const TableName& name,
@@ -282,15 +353,9 @@ class SourceFinder {
     const SourceDirectory split = SplitSourceDirectory(directory);
     std::string id = split.name.table == name.table ? TableIdInPath(split.table_path) : "";
     if (id.empty() && script.has_value()) id = TableIdInScript(*script);
-    if (!id.empty()) incarnations_[name].try_emplace(id, directory);
-    if (!directory.ends_with("/backups") &&
-        snapshots_.try_emplace(name, split.snapshot).first->second != split.snapshot) {
-      found_.warnings.push_back(directory +
-                                " is not of the same snapshot as other files of its table. "
-                                "Rows that were deleted in between may come back");
-    }
+    NoteOrigin(name, id, split.snapshot, directory);
     ++directories_;
-    SourceTable& table = found_.tables[search_.into.value_or(name)];
+    SourceTable& table = TargetOf(name);
     for (const base::DirectoryEntry& entry : candidate.entries) {
       const std::string path = directory + "/" + entry.name;
       if (IsDataFile(entry.name)) table.data_files.insert(path);
@@ -318,6 +383,11 @@ class SourceFinder {
   base::FileSystem& fs_;
   const SourceSearch search_;
   SourceTables found_;
+  ManagedBackups backups_{fs_, found_};
+  bool has_backups_ = false;  // below the current path
+  bool has_dropped_columns_ = false;
+  std::set<std::string> dropped_columns_;  // the data files of that table
+  std::set<TableName> taken_;
   std::vector<Candidate> candidates_;  // below the current path
   std::set<std::string> with_sstables_;
   std::set<std::string> seen_scripts_;

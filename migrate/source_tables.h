@@ -6,7 +6,7 @@
 //
 // A search does not take `snapshots/NAME` and `backups` by itself. They may hold rows that were truncated,
 // or whose tombstones the live files have purged. It follows symbolic links. If a directory's role is
-// unclear, the search reports it and does not take its files.
+// unclear, the search reports it and does not take its files. For Medusa and ScyllaDB Manager, see managed_backups.h.
 #pragma once
 
 #include <map>
@@ -29,8 +29,10 @@ struct SourceSearch {
 struct SourceTable {
   std::set<std::string> data_files;
   std::vector<SchemaScript> scripts;  // the different ones
-  std::set<std::string> unlisted_columns =
-      {};  // They were dropped in ScyllaDB before the snapshot.
+  bool scripts_omit_drops = false;
+  DropTimes dropped = {};  // from the source's system_schema, if its files were found
+  // The files have these columns, but scripts that omit drops do not.
+  std::set<std::string> unlisted_columns = {};
 };
 
 struct SourceTables {

@@ -203,7 +203,8 @@ absl::Status WarnOfUnfinishedTable(const TargetCluster& cluster, const TableName
 }  // namespace
 
 absl::StatusOr<ImportTarget> PrepareTarget(const TargetCluster& cluster, const TableName& name,
-                                           const std::vector<SchemaScript>& scripts) {
+                                           const std::vector<SchemaScript>& scripts,
+                                           const DropTimes& dropped) {
   THOLOS_ASSIGN_OR_RETURN(
       const auto present,
       cluster.run("SELECT table_name FROM system_schema.tables" + WhereTable(name)));
@@ -221,6 +222,10 @@ absl::StatusOr<ImportTarget> PrepareTarget(const TargetCluster& cluster, const T
     AddDropTimes(script, &target.dropped);
   }
   FindLocalDrops(scripts, &target);
+  for (const auto& [column, time] : dropped) {
+    data::Timestamp& known = target.dropped.try_emplace(column, time).first->second;
+    known = std::max(known, time);
+  }
   if (!present.empty())
     THOLOS_RETURN_IF_ERROR(WarnOfUnfinishedTable(cluster, name, scripts, target.table));
   return target;

@@ -22,6 +22,7 @@ struct TargetCluster {
 // Warns if an existing table lacks an index of the scripts, or has a column that they drop.
 // kFailedPrecondition if there is neither a table nor a script, or if their primary keys differ.
 absl::StatusOr<ImportTarget> PrepareTarget(const TargetCluster& cluster, const TableName& name,
-                                           const std::vector<SchemaScript>& scripts);
+                                           const std::vector<SchemaScript>& scripts,
+                                           const DropTimes& dropped = {});
 
 }  // namespace tholos::migrate
