@@ -57,7 +57,8 @@ std::vector<ColumnOfTable> WithTimeFields(std::vector<ColumnOfTable> table,
 }
 
 CellTimes::CellTimes(std::vector<std::string> fields,
-                     const std::map<std::string, std::string>& kinds)
+                     const std::map<std::string, std::string>& kinds,
+                     const std::vector<std::string>& lists)
     : fields_(std::move(fields)) {
   const auto take = [&](const char* function, const std::string& column) -> std::optional<size_t> {
     const auto found = std::ranges::find_first_of(fields_, NamesOfTimeField(function, column));
@@ -73,10 +74,14 @@ CellTimes::CellTimes(std::vector<std::string> fields,
       keys_.push_back(i);
       continue;
     }
-    const Insert own{
-        {i}, take("writetime", fields_[i]), take("ttl", fields_[i]), kind->second == "static"};
-    own.writetime.has_value() || own.ttl.has_value() || own.is_static ? inserts_.push_back(own)
-                                                                      : rest.columns.push_back(i);
+    const Insert own{{i},
+                     take("writetime", fields_[i]),
+                     take("ttl", fields_[i]),
+                     kind->second == "static",
+                     std::ranges::count(lists, fields_[i]) > 0};
+    own.writetime.has_value() || own.ttl.has_value() || own.is_static || own.is_list
+        ? inserts_.push_back(own)
+        : rest.columns.push_back(i);
   }
   const bool needs_marker =
       keys_ != partition_keys_ && std::ranges::all_of(inserts_, &Insert::is_static);
@@ -122,7 +127,7 @@ absl::Status CellTimes::Append(std::optional<int32_t> ttl_seconds,
   std::optional<Times> of_row;
   for (const Insert& insert : inserts_) {
     Times times = {std::nullopt, ttl_seconds};
-    if (insert.writetime.has_value()) {
+    if (insert.writetime.has_value() && !insert.is_list) {
       THOLOS_ASSIGN_OR_RETURN(
           times.first,
           MicrosOfField(fields_[*insert.writetime], (*values)[*insert.writetime].value_or("")));
@@ -138,9 +143,9 @@ absl::Status CellTimes::Append(std::optional<int32_t> ttl_seconds,
     if (!insert.is_static) of_row = std::max(of_row, all.back());
   }
   const Times newest = of_row.value_or(Times(std::nullopt, ttl_seconds));
-  for (const std::optional<Times>& own : all) {
-    auto [micros, ttl] = own.value_or(newest);
-    if (!micros.has_value()) micros = newest.first;
+  for (size_t i = 0; i < all.size(); ++i) {
+    auto [micros, ttl] = all[i].value_or(newest);
+    if (!micros.has_value() && !inserts_[i].is_list) micros = newest.first;
     values->push_back(micros.has_value() ? data::Value(data::EncodeBigint(*micros)) : std::nullopt);
     values->push_back(ttl.has_value() ? data::Value(data::EncodeInt(*ttl)) : std::nullopt);
   }

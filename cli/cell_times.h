@@ -21,7 +21,9 @@ std::vector<ColumnOfTable> WithTimeFields(std::vector<ColumnOfTable> table,
 class CellTimes {
  public:
   // `fields` are those of a record. `kinds` maps a column to its kind, as in system_schema.columns.
-  CellTimes(std::vector<std::string> fields, const std::map<std::string, std::string>& kinds);
+  // `lists` are the non-frozen ones. They get the time of the load, because a repeated write with one timestamp repeats the elements.
+  CellTimes(std::vector<std::string> fields, const std::map<std::string, std::string>& kinds,
+            const std::vector<std::string>& lists);
 
   bool empty() const { return time_fields_.empty(); }
   bool Has(size_t field) const;
@@ -38,6 +40,7 @@ class CellTimes {
     std::optional<size_t> writetime;
     std::optional<size_t> ttl;
     bool is_static = false;
+    bool is_list = false;
   };
 
   std::vector<std::string> fields_;

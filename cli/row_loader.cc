@@ -70,9 +70,12 @@ class Loader {
         return LoadReport{.resumed_after = before.records, .loaded_before = true};
       }
       if (!before.complete) progress_.records = before.records;
+      if (progress_.records > 0) bad_before_ = before.bad;
       if (std::error_code ignored;
-          progress_.records > 0 && std::filesystem::exists(options_.bad_file, ignored))
-        bad_before_ = before.bad;
+          bad_before_ > 0 && !std::filesystem::exists(options_.bad_file, ignored))
+        std::cerr << "warning: the " << bad_before_ << " bad rows of an earlier run are not in "
+                  << options_.bad_file << ". Remove " << options_.progress_file
+                  << " to load the whole file again\n";
     }
     if (!counters_.empty()) {
       std::random_device random;
@@ -159,14 +162,13 @@ class Loader {
     }
     for (const std::string& column : columns_)
       is_key_.push_back(std::ranges::count(keys_, column) > 0);
-    const CellTimes times(columns_, {kinds_.begin(), kinds_.end()});
-    if (!times.empty() && counters_.empty()) THOLOS_RETURN_IF_ERROR(KeepTimes(times, table));
+    if (counters_.empty()) KeepTimes(table);
     query_ = times_.has_value()  ? times_->Statement(QualifiedTable(), &markers_)
              : counters_.empty() ? InsertOf(names)
                                  : IncrementOf(names);
     auto prepared = PrepareText(query_);
     for (size_t i = 0; i < columns_.size(); ++i) {
-      if ((times_.has_value() && times.Has(i)) ||
+      if ((times_.has_value() && times_->Has(i)) ||
           std::ranges::count(table, columns_[i], &ColumnOfTable::name) > 0)
         continue;
       return OfColumns(absl::InvalidArgumentError(
@@ -181,22 +183,22 @@ class Loader {
     return absl::OkStatus();
   }
 
-  absl::Status KeepTimes(const CellTimes& times, const std::vector<ColumnOfTable>& table) {
+  void KeepTimes(const std::vector<ColumnOfTable>& table) {
+    std::vector<std::string> lists;
     for (const ColumnOfTable& column : table) {
-      if (column.type.id() != data::TypeId::kList || column.type.frozen() ||
-          std::ranges::count(columns_, column.name) == 0)
-        continue;
-      return absl::InvalidArgumentError(
-          absl::StrCat("the list ", column.name,
-                       " cannot be loaded with write times, because a row that is sent twice would "
-                       "have its elements twice. Use `tholos import`, or leave out the list or the "
-                       "time fields with SKIPCOLS"));
+      if (column.type.id() == data::TypeId::kList && !column.type.frozen() &&
+          std::ranges::count(columns_, column.name) > 0)
+        lists.push_back(column.name);
     }
+    const CellTimes times(columns_, {kinds_.begin(), kinds_.end()}, lists);
+    if (times.empty()) return;
+    if (!lists.empty())
+      std::cerr << "note: lists (" << absl::StrJoin(lists, ", ")
+                << ") get the time of this load, so they win over earlier writes and deletions\n";
     if (const auto untimed = times.Untimed(); !untimed.empty())
       std::cerr << "note: the file has no write times or TTLs for " << absl::StrJoin(untimed, ", ")
                 << ", so these values do not expire with the others\n";
     times_ = times;
-    return absl::OkStatus();
   }
 
   RowKeys KeysOfRows(const std::vector<ColumnOfTable>& table) const {

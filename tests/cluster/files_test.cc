@@ -340,11 +340,21 @@ TEST_F(FilesTest, StaticValuesExpireApartFromRowsAndListsTakeNoWriteTime) {
             0);
   EXPECT_TRUE(Eventually(absl::Seconds(30), [this] { return Rows("t") == "1,1,,,\n2,,5,,\n"; }))
       << Rows("t");
-  EXPECT_THAT(
-      Load("t", Write("l.csv", "p,c,v,writetime(v),l\n3,1,1,1735689600000000,[1]\n")).output,
-      HasSubstr("the list l cannot"));
+  for (const char* name : {"l.csv", "again.csv"}) {
+    EXPECT_THAT(Load("t", Write(name, "p,c,v,writetime(v),l\n3,1,1,1735689600000000,[1]\n")).output,
+                HasSubstr("lists (l) get the time of this load"));
+  }
+  EXPECT_THAT(Cql("SELECT l, writetime(v) FROM f.t WHERE p = 3").output,
+              HasSubstr("[1] | 1735689600000000"));
   EXPECT_THAT(Load("t", Write("n.csv", "p,c,v,writetime(v)\n3,1,1,1735689600000000000\n")).output,
               HasSubstr("microseconds since 1970"));
+}
+
+TEST_F(FilesTest, ARerunWithAnotherErrorFileStillReportsBadRows) {
+  ASSERT_EQ(Cql("CREATE TABLE f.t (k int PRIMARY KEY);").exit_code, 0);
+  const std::string path = Write("t.csv", "k\n1\nx\n2\n");
+  EXPECT_EQ(Load("t", path).exit_code, 1);
+  EXPECT_EQ(Load("t", path, "ERRFILE = '" + path + ".other'").exit_code, 1);
 }
 
 TEST_F(FilesTest, ALoadOutlastsARestartOfItsNode) {
