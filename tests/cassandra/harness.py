@@ -1,4 +1,4 @@
-"""A real Cassandra that writes SSTables, and a CQL connection that returns values as their bytes."""
+"""A real Cassandra that writes SSTables, a Tholos node, and a CQL connection that returns values as their bytes."""
 from __future__ import annotations
 
 import contextlib
@@ -15,6 +15,7 @@ import zlib
 from collections.abc import Iterator
 
 HERE = pathlib.Path(__file__).resolve().parent
+BIN = pathlib.Path(os.environ.get("THOLOS_BIN", HERE.parent.parent / "build/bin")).resolve()
 FORMATS = ("nb", "oa", "da")
 Rows = list[list[bytes | None]]
 
@@ -105,9 +106,9 @@ class Connection:
 class Cassandra:
     """A running node."""
 
-    def __init__(self, address: str, jmx_port: int, directory: pathlib.Path) -> None:
+    def __init__(self, address: str, jmx_port: int, directory: pathlib.Path, pid: int) -> None:
         self.cql = Connection(address)
-        self.jmx_port, self.directory = jmx_port, directory
+        self.jmx_port, self.directory, self.pid = jmx_port, directory, pid
 
     def nodetool(self, *arguments: str) -> None:
         subprocess.run([HERE / "nodetool", str(self.jmx_port), *arguments], check=True, stdout=subprocess.DEVNULL)
@@ -125,14 +126,37 @@ class Cassandra:
 
 
 @contextlib.contextmanager
-def cassandra(address: str, jmx_port: int, sstable_format: str) -> Iterator[Cassandra]:
+def cassandra(address: str, jmx_port: int, sstable_format: str, heap: str = "1G") -> Iterator[Cassandra]:
     with tempfile.TemporaryDirectory() as directory:
-        pid = int(subprocess.check_output([HERE / "start", address, directory, "--heap", "1G", "--jmx", str(jmx_port),
+        pid = int(subprocess.check_output([HERE / "start", address, directory, "--heap", heap, "--jmx", str(jmx_port),
                                            "--format", sstable_format]))
         ended = os.pidfd_open(pid)
         try:
-            yield Cassandra(address, jmx_port, pathlib.Path(directory))
+            yield Cassandra(address, jmx_port, pathlib.Path(directory), pid)
         finally:
             os.kill(pid, signal.SIGKILL)
             select.select([ended], [], [])
             os.close(ended)
+
+
+def tholos(address: str, *arguments: str | pathlib.Path) -> None:
+    subprocess.run([BIN / "tholos", "--host", address, *arguments], check=True, stdout=subprocess.DEVNULL)
+
+
+@contextlib.contextmanager
+def tholosd(address: str, user: int | None = None) -> Iterator[int]:
+    """Runs a node, and yields its process id. Only root can give `user`, the node's user and group id."""
+    with tempfile.TemporaryDirectory() as name, open(f"{name}/log", "w") as log:
+        program = str(BIN / "tholosd")
+        if user is not None:
+            os.chown(name, user, user)
+            program = shutil.copy(program, name)  # The user may have no access to the checkout.
+        node = subprocess.Popen([program, "--data", f"{name}/data", "--listen", address, "--shards", "2"],
+                                stdout=log, stderr=log, cwd=name,
+                                user=user, group=user, extra_groups=None if user is None else [])
+        try:
+            tholos(address, "status", "--wait-up", "1")
+            yield node.pid
+        finally:
+            node.kill()
+            node.wait()
