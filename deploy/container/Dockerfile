@@ -18,7 +18,13 @@ RUN groupadd --system --gid 7000 tholos \
 RUN apt-get update \
  && apt-get install -y --no-install-recommends /packages/*.deb curl ca-certificates \
  && rm -rf /packages /var/lib/apt/lists/*
-COPY deploy/container/tholos-node deploy/container/tholos-before-stop /usr/bin/
+COPY deploy/container/tholos-* /usr/bin/
+# The commands and mount points of Cassandra's images. A new named volume gets the owner of its mount point.
+RUN ln -s /usr/bin/tholos-cassandra-tool /usr/local/bin/nodetool \
+ && ln -s /usr/bin/tholos-cassandra-tool /usr/local/bin/cqlsh \
+ && ln -s /usr/bin/tholos-node /usr/local/bin/cassandra \
+ && ln -s /usr/bin/tholos-node /usr/local/bin/docker-entrypoint.sh \
+ && install -d -o 7000 -g 7000 /var/lib/cassandra /var/lib/cassandra/data /bitnami /bitnami/cassandra /bitnami/cassandra/data
 USER 7000
 WORKDIR /var/lib/tholos
 VOLUME /var/lib/tholos
