@@ -35,7 +35,7 @@ absl::StatusOr<const T*> JsonField(const cql::JsonValue& object, std::string_vie
 }
 
 absl::StatusOr<std::string> AsFileName(const absl::StatusOr<const std::string*>& text) {
-  THOLOS_RETURN_IF_ERROR(text.status());
+  if (!text.ok()) return text.status();
   const std::string& name = **text;
   if (name.empty() || name.starts_with('.') || absl::StrContains(name, '/'))
     return absl::DataLossError(cql::QuoteJson(name) + " is not the name of a file");

@@ -109,6 +109,12 @@ base::Task<bool> ManagedBackups::ClaimManager(std::string root, std::string scop
 }
 
 base::Task<bool> ManagedBackups::Claim(std::string directory, std::string scope) {
+  const bool found = co_await FindManifests(directory, scope);
+  if (found && scope != directory) unused_.insert(scope);
+  co_return found;
+}
+
+base::Task<bool> ManagedBackups::FindManifests(std::string directory, std::string scope) {
   if (directory.ends_with("/meta") || directory.ends_with("/sst")) {
     if (co_await ClaimManager(ParentOfPath(directory), scope)) co_return true;
   }
@@ -171,7 +177,7 @@ base::Task<absl::Status> ManagedBackups::ReadNode(std::string path, const NodeBa
   const auto text = co_await ReadText(path);
   if (absl::IsNotFound(text.status()))
     co_return absl::NotFoundError("it is missing, so the backup or its copy is unfinished");
-  THOLOS_CO_RETURN_IF_ERROR(text.status());
+  if (!text.ok()) co_return text.status();
   THOLOS_CO_ASSIGN_OR_RETURN(
       const BackupManifest manifest,
       backup.of_medusa ? ParseMedusaManifest(*text, backup.name) : ParseManagerManifest(*text));
@@ -187,14 +193,22 @@ base::Task<absl::Status> ManagedBackups::ReadNode(std::string path, const NodeBa
   bool has_selected = false;
   for (const ManifestTable& table : manifest.tables) {
     const std::string directory = base::StrCat(data, "/", table.directory);
-    bool is_selected = !IsSourceSystemKeyspace(table.name.keyspace) &&
-                       std::ranges::any_of(backup.scopes, [&](const std::string& scope) {
-                         return IsAtOrBelow(directory, scope);
-                       });
+    const bool is_selected = !IsSourceSystemKeyspace(table.name.keyspace) &&
+                             std::ranges::any_of(backup.scopes, [&](const std::string& scope) {
+                               return IsAtOrBelow(directory, scope);
+                             });
     has_selected = has_selected || is_selected;
-    if (IsDroppedColumnsTable(table.name))
-      is_selected = table.data_files.empty() || (co_await fs_.Exists(directory)).value_or(true);
-    if (!is_selected) continue;
+    std::erase_if(unused_, [&](const std::string& scope) {
+      return IsAtOrBelow(directory, scope) || IsAtOrBelow(path, scope);
+    });
+    if (!is_selected && !IsDroppedColumnsTable(table.name)) continue;
+    if (!is_selected && !table.data_files.empty() &&
+        !(co_await fs_.Exists(directory)).value_or(true)) {
+      report_.warnings.push_back(
+          directory +
+          " is missing, so a column that was dropped and added again shows its old values");
+      continue;
+    }
     auto files = co_await PresentFiles(directory, table, backup);
     tables_.push_back(
         {table.name, table.id, backup.name, directory, std::move(files), scripts[table.name]});
@@ -226,9 +240,14 @@ base::Task<void> ManagedBackups::CheckNodes(std::string name, std::vector<std::s
         base::StrCat("the rest of the backup: the paths have ", manifests.size(), " of its ",
                      nodes.size(), " nodes (", absl::StrJoin(nodes, ", "), ")")));
   }
-  for (const std::string& node : others)
-    report_.notes.push_back(base::StrCat(node, " has no backup ", name,
-                                         ", and is skipped. Check that it was not a member then"));
+  if (!nodes.empty() && manifests.size() > nodes.size())
+    report_.warnings.emplace_back(
+        "the paths have more manifests than the cluster had nodes, so they mix different backups");
+  for (const std::string& node : others) {
+    report_.left_out.push_back(absl::NotFoundError(base::StrCat(
+        node, " has no backup ", name,
+        ". If it was not a member then, give only the directories of the other nodes")));
+  }
 }
 
 base::Task<std::vector<BackupTable>> ManagedBackups::Tables(std::string name) {
@@ -251,6 +270,9 @@ base::Task<std::vector<BackupTable>> ManagedBackups::Tables(std::string name) {
                                     base::StrCat("the files of ", path, ": ", read.message()));
   }
   co_await CheckNodes(name, std::move(manifests));
+  for (const std::string& path : unused_)
+    report_.left_out.push_back(
+        absl::NotFoundError(path + " is not a keyspace or table of the chosen backup"));
   co_return std::move(tables_);
 }
 

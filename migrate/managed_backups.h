@@ -56,6 +56,7 @@ class ManagedBackups {
   base::Task<bool> HasMedusaManifest(std::string directory);
   base::Task<bool> IsMedusaBackup(std::string directory);
   void AddMedusa(const std::string& directory, const std::string& scope);
+  base::Task<bool> FindManifests(std::string directory, std::string scope);
   base::Task<bool> ClaimManager(std::string root, std::string scope);
   base::Task<absl::StatusOr<std::string>> ReadText(std::string path);
   base::Task<absl::Status> ReadNode(std::string path, const NodeBackup& backup);
@@ -68,6 +69,7 @@ class ManagedBackups {
   SourceTables& report_;
   std::map<std::string, NodeBackup> backups_;  // by the path of the manifest, which may be missing
   std::vector<BackupTable> tables_;
+  std::set<std::string> unused_;  // paths inside backups that have selected nothing so far
 };
 
 }  // namespace tholos::migrate

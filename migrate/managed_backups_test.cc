@@ -111,6 +111,13 @@ TEST_F(ManagedBackupsTest, TakesFullBackupsAndDownloads) {
     PutFiles(world_, directory + kId, {{"me-3-big-Data.db", "x"}});
   EXPECT_THAT(Found("/m", "full"), ElementsAre("me-3"));
   EXPECT_THAT(Found("/download"), ElementsAre("me-3"));
+  EXPECT_THAT(Found("/m/n/data/k/t-" + kId + "/me-1-big-Data.db", "new"),
+              testing::Contains(HasSubstr("not a keyspace or table")));
+  EXPECT_THAT(
+      world_.Run(FindSourceTables(world_.files(), {.paths = {"/download", "/m/n/old"}})).warnings,
+      testing::Contains(HasSubstr("mix different")));
+  PutMedusa("/m/other/old/meta", "other", 1);
+  EXPECT_THAT(Found("/m", "full"), ElementsAre("me-3", HasSubstr("/m/other has no backup full")));
 }
 
 TEST_F(ManagedBackupsTest, ReportsWhatMedusaLacks) {

@@ -114,15 +114,17 @@ class SourceFinder {
   // the names of other tables.
   Task<absl::Status> Search(std::string path) {
     candidates_.clear();
-    if (IsDataFile(path)) {
-      const base::DirectoryEntry file{.name = path.substr(path.rfind('/') + 1)};
-      candidates_.push_back({.path = ParentOfPath(path), .entries = {file}, .is_named = true});
-    } else {
+    if (!IsDataFile(path) || !search_.snapshot.empty()) {
       for (size_t end = path.find('/', 1); end != std::string::npos;
            end = path.find('/', end + 1)) {
         has_backups_ = co_await backups_.Claim(path.substr(0, end), path);
         if (has_backups_) co_return absl::OkStatus();
       }
+    }
+    if (IsDataFile(path)) {
+      const base::DirectoryEntry file{.name = path.substr(path.rfind('/') + 1)};
+      candidates_.push_back({.path = ParentOfPath(path), .entries = {file}, .is_named = true});
+    } else {
       const absl::Status walked = co_await Walk(path, 0);
       if (!walked.ok()) candidates_.clear();
       if (!walked.ok())
@@ -322,8 +324,17 @@ class SourceFinder {
     }
     THOLOS_CO_ASSIGN_OR_RETURN(const auto dropped,
                                co_await ReadDroppedColumns(fs_, dropped_columns_));
-    for (const auto& [name, times] : dropped)
-      if (taken_.contains(name)) TargetOf(name).dropped.insert(times.begin(), times.end());
+    // A column that neither the schema nor this table has was added while the backup ran.
+    for (auto& [name, table] : found_.tables) table.scripts_omit_drops &= !has_dropped_columns_;
+    for (const auto& [name, times] : dropped) {
+      if (!taken_.contains(name)) continue;
+      TargetOf(name).dropped = times;
+      if (!search_.into.has_value() || taken_.size() == 1) continue;
+      found_.tables.clear();
+      co_return absl::FailedPreconditionError(
+          name.ToString() +
+          " has dropped columns, so --table cannot merge it with others. Import it alone");
+    }
     co_return absl::OkStatus();
   }
 
