@@ -138,7 +138,12 @@ Task<absl::Status> Snapshots::Take(data::TableId id, std::string name, int64_t e
   if (table == nullptr) co_return absl::NotFoundError("the table was dropped or truncated");
   THOLOS_CO_RETURN_IF_ERROR(co_await context_.engine->Snapshot(id, name));
   if (expires_micros == 0) co_return absl::OkStatus();
-  THOLOS_CO_ASSIGN_OR_RETURN(LocalSnapshot snapshot, co_await FindLive(*table, name));
+  co_return co_await SetExpiry(*table, name, expires_micros);
+}
+
+Task<absl::Status> Snapshots::SetExpiry(const data::TableSchema& table, std::string name,
+                                        int64_t expires_micros) {
+  THOLOS_CO_ASSIGN_OR_RETURN(LocalSnapshot snapshot, co_await FindLive(table, name));
   snapshot.note.expires_micros = expires_micros;
   THOLOS_CO_RETURN_IF_ERROR(co_await base::WriteFileAtomically(
       context_.fs, base::StrCat(snapshot.path, "/", storage::kSnapshotNoteFile),

@@ -78,6 +78,8 @@ class Snapshots final : public storage::SnapshotKeeper {
 
   // `expires_micros` 0: never. kAlreadyExists if the table has a snapshot of that name.
   Task<absl::Status> Take(data::TableId table, std::string name, int64_t expires_micros);
+  Task<absl::Status> SetExpiry(const data::TableSchema& table, std::string name,
+                               int64_t expires_micros);
   Task<absl::StatusOr<LocalSnapshot>> FindLive(const data::TableSchema& table, std::string name);
   // Snapshots whose manifests cannot be read are left out.
   Task<absl::StatusOr<std::vector<LocalSnapshot>>> List();

@@ -19,6 +19,7 @@ tholos_module(base
     file_system.cc
     host.cc
     huge_block.cc
+    metric_sums.cc
     metrics.cc
     random.cc
     real/blocking_pool.cc

@@ -32,6 +32,7 @@ add_library(tholos_cli STATIC
   nodetool/node_client.cc
   nodetool/node_verbs.cc
   nodetool/nodetool.cc
+  nodetool/repair_scope.cc
   nodetool/ring_text.cc
   nodetool/ring_verbs.cc
   nodetool/snapshot_verbs.cc
@@ -90,6 +91,7 @@ if(THOLOS_TESTS)
     load_test.cc
     nodetool/change_text_test.cc
     nodetool/nodetool_test.cc
+    nodetool/repair_scope_test.cc
     nodetool/ring_text_test.cc
     nodetool/stats_text_test.cc
     row_batches_test.cc

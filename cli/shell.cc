@@ -22,6 +22,7 @@
 #include "cli/result_printer.h"
 #include "cli/table.h"
 #include "cli/text_source.h"
+#include "cql/limits.h"
 
 namespace tholos::cli {
 namespace {
@@ -145,6 +146,8 @@ bool Shell::Execute(const cql::ScriptStatement& statement, const std::string& na
     return false;
   }
   for (const std::string& warning : response.warnings()) {
+    if (warning.starts_with(cql::kShortPageWarning)) continue;  // The shell reads all pages.
+
     std::cerr << "warning: " << warning << "\n";
   }
   if (response.has_set_keyspace()) options_.keyspace = response.set_keyspace();

@@ -10,6 +10,7 @@ tholos_module(cql
     analysis/grouping.cc
     analysis/literal_match.cc
     analysis/operand.cc
+    analysis/call_analysis.cc
     analysis/class_type.cc
     analysis/resolve_type.cc
     analysis/restrictions.cc
@@ -18,6 +19,7 @@ tholos_module(cql
     analysis/row_view.cc
     analysis/selection.cc
     analysis/selector_analysis.cc
+    analysis/wildcard_pattern.cc
     ast_print.cc
     ast_print_roles.cc
     auth/anonymous_role.cc
@@ -125,6 +127,7 @@ tholos_module(cql
     text.cc
     time_uuid.cc
     token_cursor.cc
+    statements/select_report.cc
     statements/select_scan.cc
     statements/filtered_read.cc
     statements/select_by_value.cc
@@ -161,6 +164,7 @@ tholos_module(cql
     statements/options_test.cc
     statements/row_reader_test.cc
     statements/unpaged_room_test.cc
+    analysis/wildcard_pattern_test.cc
     select_property_test.cc
     testing/memory_node.cc
   TEST_DEPS base_sim)

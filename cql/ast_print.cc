@@ -89,7 +89,13 @@ class Printer {
     }
   }
 
-  void Print(const FunctionCall& node) { PrintCall(node); }
+  void Print(const FunctionCall& node) {
+    const std::string& name = node.function.name;
+    const bool of_cells = name == "writetime" || name == "maxwritetime" || name == "ttl";
+    if (style_ == Style::kColumnName && node.function.keyspace.empty() && !of_cells)
+      Append("system.");
+    PrintCall(node);
+  }
   void Print(const ListLiteral& node) { PrintList("[", node.elements, "]"); }
   void Print(const SetLiteral& node) { PrintList("{", node.elements, "}"); }
   void Print(const MapLiteral& node) { PrintList("{", node.entries, "}"); }
@@ -110,13 +116,13 @@ class Printer {
   void Print(const TypeHint& node) {
     Append("(");
     Print(node.type);
-    Append(") ");
+    Append(style_ == Style::kColumnName ? ")" : ") ");
     Print(node.operand.front());
   }
   void Print(const Cast& node) {
-    Append("CAST(");
+    Append(style_ == Style::kColumnName ? "cast(" : "CAST(");
     Print(node.operand.front());
-    Append(" AS ");
+    Append(style_ == Style::kColumnName ? " as " : " AS ");
     Print(node.type);
     Append(")");
   }

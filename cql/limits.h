@@ -46,6 +46,8 @@ struct QueryLimits {
   // ... and after this many bytes (with at least one row): below the 4 MiB that gRPC takes by
   // default.
   size_t page_bytes_max = 2 << 20;
+  // A page of the native protocol may grow to this size, unless page_bytes_max is below its default.
+  size_t native_page_bytes_max = 16 << 20;
   // A result that is not paged: of one, and of all that a shard makes at a time.
   size_t unpaged_bytes_max = 64 << 20;
   // Rows that ALLOW FILTERING looks at for one page; then the page ends, if it has a row.
@@ -61,6 +63,9 @@ struct QueryLimits {
 
 // Rows of a page whose size the client leaves open.
 inline constexpr uint32_t kPageRowsDefault = 5000;
+
+// The warning of a page that has fewer rows than its page size, and is not the last one, begins with this.
+inline constexpr char kShortPageWarning[] = "The page is short: ";
 
 // USING TTL and default_time_to_live may be at most 20 years, as in Cassandra.
 inline constexpr int32_t kTtlSecondsMax = 630'720'000;

@@ -17,6 +17,7 @@
 #include "coordinator/coordinator.h"
 #include "cql/clients.h"
 #include "cql/limits.h"
+#include "cql/node_views.h"
 #include "cql/query_processor.h"
 #include "cql/statements/unpaged_room.h"
 #include "cql/table_size.h"
@@ -43,6 +44,7 @@ struct Services {
   UnpagedRoom unpaged_room{limits.unpaged_bytes_max};
   auth::Roles* roles = nullptr;  // set before any plan runs
   TableSizeSource table_size;    // may be empty
+  NodeViewSource node_views;     // may be empty
 };
 
 // One execution of a plan: what is asked, and the answer. A marker's value is taken once, so it may
@@ -58,6 +60,7 @@ struct Request {
   std::vector<BoundValue> json_values;  // of INSERT JSON, by column of the table
   uint32_t page_size = 0;
   bool unpaged = false;
+  PageMemory page_memory;
   std::string paging_state;
   std::optional<int64_t> timestamp;
   // In a batch, the timestamp that one statement is given is that of the later ones, too.

@@ -83,6 +83,7 @@ struct Shard {
         holder(deps.state) {
     services.roles = &roles;
     services.table_size = deps.table_size;
+    services.node_views = deps.node_views;
     const std::string label = base::StrCat(index);
     for (const std::string_view kind : kKinds) {
       statements.emplace_back(
@@ -370,6 +371,7 @@ class QueryProcessorImpl final : public QueryProcessor {
     request->routing.trace = std::move(trace);
     request->page_size = options.page_size;
     request->unpaged = options.unpaged;
+    request->page_memory = std::move(options.page_memory);
     request->paging_state = std::move(options.paging_state);
     request->timestamp = options.timestamp;
     request->id = options.request_id;
@@ -391,6 +393,8 @@ class QueryProcessorImpl final : public QueryProcessor {
     request->state = state;
     THOLOS_RETURN_IF_ERROR(Begin(options, std::move(trace), request));
     request->routing.statement = plan.text();
+    if (request->routing.trace != nullptr)
+      request->routing.trace->Add(base::StrCat("executing ", plan.kind()));
     if (const auto timeout = plan.timeout()) {
       base::Deadline& deadline = request->routing.deadline;
       deadline = std::min(deadline, base::Deadline(deps_.clock.Now() + *timeout));

@@ -24,6 +24,7 @@
 #include "cql/audit.h"
 #include "cql/clients.h"
 #include "cql/limits.h"
+#include "cql/node_views.h"
 #include "cql/query_processor.h"
 #include "cql/table_size.h"
 #include "ring/cluster_state.h"
@@ -53,6 +54,7 @@ struct QueryProcessorDeps {
   AuditLog* audit = nullptr;  // null: none
   // Without it, system.size_estimates is empty.
   TableSizeSource table_size;
+  NodeViewSource node_views = nullptr;
 };
 
 std::unique_ptr<QueryProcessor> MakeQueryProcessor(QueryProcessorDeps deps);

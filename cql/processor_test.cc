@@ -314,6 +314,37 @@ TEST_F(ProcessorTest, PagingStatesOfOtherValuesDoNoHarm) {
   EXPECT_EQ(KindOf(ExecutePrepared(prepared->id, options).status()), RequestErrorKind::kInvalid);
 }
 
+TEST(ProcessorLimits, APageGrowsWhileItGetsMemoryAndWarnsIfItIsShort) {
+  MemoryNode node({.native_page_bytes_max = 6 << 20});
+  node.Run(kKeyspace);
+  node.Run("CREATE TABLE ks.t (k int PRIMARY KEY, v text)");
+  for (int k = 0; k < 8; ++k)
+    node.Run(base::StrCat("INSERT INTO ks.t (k, v) VALUES (", k, ", '", std::string(1 << 20, 'v'),
+                          "')"));
+  const auto page = [&node](uint32_t size, PageMemory memory) {
+    const QueryResult result =
+        node.Execute("SELECT v FROM ks.t", {.page_size = size, .page_memory = std::move(memory)})
+            .value();
+    return base::StrCat(std::get<RowsResult>(result.result).row_count,
+                        result.warnings.empty() ? "" : result.warnings[0]);
+  };
+  const auto plenty = [](size_t) { return true; };
+  EXPECT_EQ(page(5, plenty), "5");
+  EXPECT_THAT(page(100, plenty), testing::ContainsRegex("^6.* native_page_bytes_max"));
+  EXPECT_THAT(page(100, [](size_t bytes) { return bytes < (5 << 20); }),
+              testing::ContainsRegex("^4.* client_memory"));
+  EXPECT_THAT(page(100, nullptr), testing::ContainsRegex("^2.* page_bytes_max"));
+}
+
+TEST(ProcessorWarnings, NameWildcardsThatAnIndexTakesLiterally) {
+  MemoryNode node;
+  node.Run(kKeyspace);
+  node.Run("CREATE TABLE ks.t (k text, c int, v text, PRIMARY KEY (k, c))");
+  node.Run("CREATE INDEX ON ks.t (v)");
+  EXPECT_THAT(node.Execute("SELECT c FROM ks.t WHERE v LIKE 'a%b'").value().warnings,
+              testing::ElementsAre(testing::HasSubstr("only a first and a last %")));
+}
+
 TEST(ProcessorLimits, AreKept) {
   MemoryNode node({.statement_bytes_max = 300,
                    .value_bytes_max = 10,

@@ -12,6 +12,7 @@
 #include <variant>
 #include <vector>
 
+#include <functional>
 #include "absl/status/statusor.h"
 #include "base/async/task.h"
 #include "base/time.h"
@@ -40,6 +41,9 @@ struct BoundValue {
   GivenKind kind = {};  // of typed values; raw ones have none
 };
 
+// Reserves memory for a page of this many bytes, and returns false if there is none.
+using PageMemory = std::function<bool(size_t)>;
+
 struct QueryOptions {
   coordinator::ConsistencyLevel consistency = coordinator::ConsistencyLevel::kQuorum;
   base::Deadline deadline;
@@ -56,9 +60,10 @@ struct QueryOptions {
   // The client chooses this id: a request that is repeated with its id changes nothing twice (for
   // counters see docs/cql-write.md).
   std::optional<base::Uuid> request_id;
-  bool tracing = false;  // every step goes to system_traces (coordinator/trace.h)
-  std::string client;    // the client's address, for the trace and the audit log
-  auth::Identity who;    // not given: nobody
+  bool tracing = false;              // every step goes to system_traces (coordinator/trace.h)
+  std::string client;                // the client's address, for the trace and the audit log
+  auth::Identity who;                // not given: nobody
+  PageMemory page_memory = nullptr;  // If set, a page may grow to native_page_bytes_max.
 };
 
 struct VoidResult {};

@@ -13,9 +13,8 @@
 namespace tholos::cql {
 namespace {
 
-base::Task<std::vector<data::Partition>> RowsOf(const data::TableSchema& table,
-                                                const Request& request,
-                                                std::optional<data::DecoratedKey> key) {
+base::Task<absl::StatusOr<std::vector<data::Partition>>> RowsOf(
+    const data::TableSchema& table, const Request& request, std::optional<data::DecoratedKey> key) {
   RowCollector rows(table);
   if (IsEstimateTable(table)) {
     co_await AddEstimateRows(request, std::move(key), &rows);
@@ -26,6 +25,8 @@ base::Task<std::vector<data::Partition>> RowsOf(const data::TableSchema& table,
     AddClusterRows(request, &rows);
   } else if (table.keyspace == "system_views") {
     AddViewRows(request, &rows);
+    if (request.services->node_views)
+      THOLOS_CO_RETURN_IF_ERROR(co_await request.services->node_views(&rows));
   } else if (IsSystemKeyspace(table.keyspace)) {
     const data::Schema& schema = request.state->schema();
     AddSchemaRows(schema, SystemTables(schema), &rows);
@@ -96,7 +97,8 @@ std::shared_ptr<const data::TableSchema> FindSystemTable(std::string_view keyspa
 base::Task<absl::StatusOr<coordinator::ReadPage>> ReadSystemTable(const data::TableSchema& table,
                                                                   const Request& request,
                                                                   data::ReadCommand command) {
-  std::vector<data::Partition> rows = co_await RowsOf(table, request, command.key);
+  THOLOS_CO_ASSIGN_OR_RETURN(std::vector<data::Partition> rows,
+                             co_await RowsOf(table, request, command.key));
   auto source = data::VectorSource(std::move(rows), data::Selection::Of(command));
   THOLOS_CO_ASSIGN_OR_RETURN(data::ReadResult result,
                              co_await data::Collect(std::move(source), std::move(command)));

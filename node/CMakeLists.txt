@@ -4,6 +4,7 @@ tholos_module(node
     memory.cc
     node.cc
     raw_values.cc
+    system_views.cc
   DEPS backup cql repair cluster coordinator replica gossip storage rpc ring sstable data base)
 
 target_compile_definitions(tholos_node PRIVATE THOLOS_VERSION="${PROJECT_VERSION}")

@@ -275,6 +275,7 @@ std::vector<ConfigKey> LimitKeys() {
       Number("table_columns_max", &Limits::table_columns_max, 1, 10'000),
       Number("page_rows_max", &Limits::page_rows_max, 1, kMillion),
       ByteLimit("page_bytes_max", &Limits::page_bytes_max, kKiB, 8 * kMiB),
+      ByteLimit("native_page_bytes_max", &Limits::native_page_bytes_max, 2 * kMiB, 128 * kMiB),
       ByteLimit("unpaged_bytes_max", &Limits::unpaged_bytes_max, kMiB, 240 * kMiB),
       Number("filtered_rows_max", &Limits::filtered_rows_max, 1, 1000 * kMillion),
       Number("tombstones_warn", &Limits::tombstones_warn, 1, 1000 * kMillion),

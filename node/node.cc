@@ -27,6 +27,7 @@
 #include "gossip/expiry_clock.h"
 #include "gossip/gossiper.h"
 #include "node/node_options.h"
+#include "node/system_views.h"
 #include "repair/service.h"
 #include "replica/decisions.h"
 #include "replica/range_fetch.h"
@@ -203,21 +204,24 @@ base::Task<absl::Status> NodeImpl::Build() {
         [this](auto report) {
           return cql::auth::RestoreStagedRoles(*queries_, state_.Get(), std::move(report));
         });
-  queries_ = cql::MakeQueryProcessor({.clock = expiry_clock_,
-                                      .random = deps_.random,
-                                      .executor = deps_.executor,
-                                      .state = state_,
-                                      .coordinator = *coordinator_,
-                                      .schema = cluster_->schema(),
-                                      .metrics = deps_.metrics,
-                                      .limits = options_.query_limits,
-                                      .local_node = id_,
-                                      .cluster_name = options_.cluster_name,
-                                      .clients = &clients_,
-                                      .trace_probability = &trace_probability_,
-                                      .enforce_permissions = options_.enforce_permissions,
-                                      .audit = options_.audit,
-                                      .table_size = std::bind_front(SizeOf, engine_.get())});
+  queries_ = cql::MakeQueryProcessor(
+      {.clock = expiry_clock_,
+       .random = deps_.random,
+       .executor = deps_.executor,
+       .state = state_,
+       .coordinator = *coordinator_,
+       .schema = cluster_->schema(),
+       .metrics = deps_.metrics,
+       .limits = options_.query_limits,
+       .local_node = id_,
+       .cluster_name = options_.cluster_name,
+       .clients = &clients_,
+       .trace_probability = &trace_probability_,
+       .enforce_permissions = options_.enforce_permissions,
+       .audit = options_.audit,
+       .table_size = std::bind_front(SizeOf, engine_.get()),
+       .node_views = MakeSystemViews({deps_.executor, deps_.metrics, state_, *engine_,
+                                      backup_ == nullptr ? nullptr : &backup_->snapshots()})});
   THOLOS_CO_RETURN_IF_ERROR(co_await deps_.transport.Start());
   transport_started_ = true;
   if (const absl::Status checked = co_await fork_check_->CheckAtStart(); !checked.ok()) {

@@ -5,6 +5,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 
 namespace tholos::cli::nodetool {
@@ -30,6 +31,12 @@ std::optional<std::string> Arguments::Value(std::string_view option) const {
   const auto found = options_.find(option);
   if (found == options_.end()) return std::nullopt;
   return found->second.back();
+}
+
+std::vector<std::string> Arguments::Values(std::string_view option) const {
+  const auto found = options_.find(option);
+  if (found == options_.end()) return {};
+  return absl::StrSplit(absl::StrJoin(found->second, ","), ',');
 }
 
 std::optional<int64_t> Arguments::Number(std::string_view option) const {

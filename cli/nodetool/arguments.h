@@ -31,6 +31,8 @@ class Arguments {
   bool Has(std::string_view option) const { return options_.contains(option); }
   // If the option was given more than once, the last value counts.
   std::optional<std::string> Value(std::string_view option) const;
+  // All values of the option, split at commas.
+  std::vector<std::string> Values(std::string_view option) const;
   // A number; UsageError names the option.
   std::optional<int64_t> Number(std::string_view option) const;
 

@@ -89,7 +89,7 @@ void Move(NodeClient& node, const Arguments& arguments) {
   for (const absl::string_view word :
        absl::StrSplit(words, absl::ByAnyChar(",\\"), absl::SkipWhitespace())) {
     int64_t token = 0;
-    if (!absl::SimpleAtoi(word, &token)) throw UsageError(std::string(word) + " is no token");
+    if (!absl::SimpleAtoi(word, &token)) throw UsageError(std::string(word) + " is not a token");
     request.add_tokens(token);
   }
   ChangeAndWait(node, request);

@@ -36,7 +36,12 @@ constexpr Logger kLoggers[] = {{"org.apache.cassandra", "ROOT"},
                                {"org.apache.cassandra.transport", "native"},
                                {"bootstrap", "cluster"},
                                {"compaction", "storage"},
-                               {"ring", "cluster"}};
+                               {"ring", "cluster"},
+                               {"streaming", "cluster"},
+                               {"cql", "native"},
+                               {"org.apache.cassandra.cql3", "native"},
+                               {"org.apache.cassandra.repair", "repair"},
+                               {"org.apache.cassandra.streaming", "cluster"}};
 
 // A class belongs to the part of the nearest known package above it, not counting the package that
 // is above all of them. Any other name is taken for the name of a part.

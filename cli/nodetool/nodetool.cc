@@ -19,11 +19,10 @@ constexpr char kSeeHelp[] = "See 'nodetool help' or 'nodetool help <command>'.\n
 
 const std::vector<Option>& GlobalOptionsOfNodetool() {
   static const auto* options = new std::vector<Option>{
-      {"-h --host", "<host>", "The node; without it 127.0.0.1, or THOLOS_HOST"},
+      {"-h --host", "<host>", "The node; default: THOLOS_HOST, or else 127.0.0.1"},
       {"-p --port", "<port>",
-       "The node's gRPC port (client_port), without it 9043. 7199 means the same: it is the port "
-       "of "
-       "Cassandra's JMX, which Tholos does not have, and stands in every runbook"},
+       "The node's gRPC port (client_port); default: 9043. 7199 means the same, because it is "
+       "Cassandra's JMX port"},
       {"-pp --print-port", "", "Shows addresses with their ports"},
       {"-u --username", "<name>", "The role to log in as; without it THOLOS_USER"},
       {"-pw --password", "<password>", "Its password; without it THOLOS_PASSWORD"},

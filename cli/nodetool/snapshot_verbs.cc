@@ -3,6 +3,8 @@
 #include <filesystem>
 #include <iostream>
 
+#include <set>
+#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
@@ -46,16 +48,43 @@ std::string TimeOf(int64_t millis) {
                           absl::UTCTimeZone());
 }
 
+// Zero if the option is not given.
+absl::Duration SpanOfOption(const Arguments& arguments, const char* option) {
+  const std::string text = arguments.Value(option).value_or("0s");
+  if (text.size() == 2 && text[0] == '0' && absl::ascii_isalpha(text[1]))
+    return absl::ZeroDuration();
+  const auto span = ParseSpan(text);
+  if (!span.ok()) throw UsageError(absl::StrCat(option, ": ", span.status().message()));
+  return *span;
+}
+
+// Only snapshots that were taken before this time are cleared.
+std::optional<absl::Time> ClearedBefore(const Arguments& arguments) {
+  const auto timestamp = arguments.Value("--older-than-timestamp");
+  if (!timestamp.has_value() && !arguments.Has("--older-than")) return std::nullopt;
+  if (arguments.Has("-t") || (timestamp.has_value() && arguments.Has("--older-than")))
+    throw UsageError("Specify only one of -t, --older-than and --older-than-timestamp");
+  if (!timestamp.has_value()) return absl::Now() - SpanOfOption(arguments, "--older-than");
+  const auto time = ParseMoment(*timestamp, absl::Now());
+  if (!time.ok())
+    throw UsageError(absl::StrCat("--older-than-timestamp: ", time.status().message()));
+  return *time;
+}
+
 }  // namespace
 
 void Snapshot(NodeClient& node, const Arguments& arguments) {
+  const int64_t ttl_seconds = absl::ToInt64Seconds(SpanOfOption(arguments, "--ttl"));
+  if (arguments.Has("--ttl") && ttl_seconds == 0) throw UsageError("--ttl must be at least 1s");
   const std::vector<TableName> tables = TablesToKeep(
       SchemaForNames(node, !arguments.positional.empty() || arguments.Has("-kt")), arguments);
   const std::string name =
       arguments.Value("-t").value_or(absl::StrCat(absl::ToUnixMillis(absl::Now())));
   std::cout << "Requested creating snapshot(s) for ["
             << arguments.Value("-kt").value_or(AllOr(arguments.positional))
-            << "] with snapshot name [" << name << "] and options {skipFlush=false}" << std::endl;
+            << "] with snapshot name [" << name << "] and options {skipFlush=false"
+            << (ttl_seconds > 0 ? ", ttl=" : "") << arguments.Value("--ttl").value_or("") << "}"
+            << std::endl;
   // Looked at before anything is made.
   for (const auto answer = node.Call(&pb::Admin::Stub::ListSnapshots);
        const auto& each : answer.snapshots()) {
@@ -70,7 +99,13 @@ void Snapshot(NodeClient& node, const Arguments& arguments) {
     request.set_keyspace(table.keyspace);
     request.set_table(table.table);
     request.set_name(name);
-    node.CallLong(&pb::Admin::Stub::Snapshot, request);
+    request.set_ttl_seconds(static_cast<uint32_t>(ttl_seconds));
+    if (node.CallLong(&pb::Admin::Stub::Snapshot, request).snapshot().expires_millis() == 0 &&
+        ttl_seconds > 0)
+      throw Failure(2,
+                    "error: the node runs an earlier release, which ignores --ttl. Clear the "
+                    "incomplete snapshot " +
+                        name);
   }
   std::cout << "Snapshot directory: " << name << "\n";
 }
@@ -89,7 +124,7 @@ void Import(NodeClient& node, const Arguments& arguments) {
   }
 }
 
-void ListSnapshots(NodeClient& node, const Arguments&) {
+void ListSnapshots(NodeClient& node, const Arguments& arguments) {
   const pb::ListSnapshotsResponse listed = node.Call(&pb::Admin::Stub::ListSnapshots);
   std::cout << "Snapshot Details: \n";
   if (listed.snapshots().empty()) {
@@ -100,6 +135,7 @@ void ListSnapshots(NodeClient& node, const Arguments&) {
                 "Creation time", "Expiration time"}};
   uint64_t own_bytes = 0;
   for (const pb::SnapshotInfo& each : listed.snapshots()) {
+    if (arguments.Has("-nt") && each.expires_millis() != 0) continue;
     own_bytes += each.own_bytes();
     rows.push_back({each.name(), each.keyspace(), each.table(), FileSize(each.own_bytes()),
                     FileSize(each.bytes()), TimeOf(each.created_millis()),
@@ -114,9 +150,11 @@ void ClearSnapshot(NodeClient& node, const Arguments& arguments) {
   if (name.has_value() == arguments.Has("--all"))
     throw UsageError(name.has_value() ? "Specify only one of snapshot name or --all"
                                       : "Specify snapshot name or --all");
+  const std::optional<absl::Time> before = ClearedBefore(arguments);
   std::cout << "Requested clearing snapshot(s) for [" << AllOr(arguments.positional) << "] with "
             << (name.has_value() ? absl::StrCat("snapshot name [", *name, "]") : "[all snapshots]")
             << std::endl;
+  std::set<std::vector<std::string>> kept;
   const std::vector<std::string>& keyspaces = arguments.positional;
   for (const auto answer = node.Call(&pb::Admin::Stub::ListSnapshots);
        const pb::SnapshotInfo& each : answer.snapshots()) {
@@ -124,6 +162,17 @@ void ClearSnapshot(NodeClient& node, const Arguments& arguments) {
     if (!keyspaces.empty() &&
         std::find(keyspaces.begin(), keyspaces.end(), each.keyspace()) == keyspaces.end())
       continue;
+    if (before.has_value() &&
+        (each.created_millis() == 0 || absl::FromUnixMillis(each.created_millis()) >= *before)) {
+      kept.insert({each.keyspace(), each.table(), each.name()});
+      continue;
+    }
+    // The request would remove the newer snapshot of that name, which a table that was created again has.
+    if (kept.contains({each.keyspace(), each.table(), each.name()})) {
+      std::cerr << "warning: kept " << each.name() << " of a dropped " << each.keyspace() << "."
+                << each.table() << ", because a newer snapshot has that name\n";
+      continue;
+    }
     pb::RemoveSnapshotRequest request;
     request.set_keyspace(each.keyspace());
     request.set_table(each.table());

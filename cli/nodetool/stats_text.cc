@@ -5,10 +5,13 @@
 #include <optional>
 #include <vector>
 
+#include <map>
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
+#include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
+#include "cli/nodetool/arguments.h"
 #include "cli/nodetool/text.h"
 
 namespace tholos::cli::nodetool {
@@ -104,6 +107,25 @@ Figures FiguresOf(const pb::TableStats& table, bool human_readable) {
   };
 }
 
+std::pair<double, std::string> SortKeyOf(const pb::TableStats& table, const std::string& key) {
+  const std::string name = table.keyspace() + "." + table.table();
+  if (key == "full_name" || key == "table_name")
+    return {0, key == "full_name" ? name : table.table()};
+  const std::string count = key == "reads"    ? "local_read_count"
+                            : key == "writes" ? "local_write_count"
+                                              : key;
+  std::string known = "full_name, table_name, reads, writes";
+  for (const Figure& figure : FiguresOf(table, false)) {
+    absl::StrAppend(&known, ", ", figure.key);
+    if (figure.key != count && figure.key != "local_" + key + "_ms") continue;
+    double value = 0;
+    const bool is_number = absl::SimpleAtod(
+        absl::StrReplaceAll(figure.json.empty() ? figure.text : figure.json, {{"\"", ""}}), &value);
+    return {is_number && !std::isnan(value) ? -value : 0, name};
+  }
+  throw UsageError("argument for sort must be one of: " + known);
+}
+
 // These figures are summed over all tables of a keyspace.
 struct KeyspaceSums {
   uint64_t reads = 0, writes = 0, pending_flushes = 0;
@@ -195,22 +217,6 @@ uint64_t PendingCompactions(const pb::GetTableStatsResponse& tables) {
 
 }  // namespace
 
-MetricSums::MetricSums(const std::string& prometheus_text) {
-  const std::vector<std::string> lines = absl::StrSplit(prometheus_text, '\n');
-  for (const std::string& line : lines) {
-    const size_t space = line.rfind(' ');
-    if (line.starts_with('#') || space == std::string::npos) continue;
-    double value = 0;
-    if (!absl::SimpleAtod(line.substr(space + 1), &value)) continue;
-    sums_[line.substr(0, line.find_first_of("{ "))] += value;
-  }
-}
-
-uint64_t MetricSums::Of(std::string_view name) const {
-  const auto found = sums_.find(name);
-  return found == sums_.end() ? 0 : static_cast<uint64_t>(std::max(0.0, found->second));
-}
-
 std::string TableStatsText(const pb::GetTableStatsResponse& stats, const TableStatsView& view) {
   std::vector<std::pair<std::string, KeyspaceView>> keyspaces;
   for (const pb::TableStats& table : stats.tables()) {
@@ -251,6 +257,31 @@ std::string TableStatsText(const pb::GetTableStatsResponse& stats, const TableSt
     text += "----------------\n";
   }
   return text;
+}
+
+std::string SortedTableStatsText(const pb::GetTableStatsResponse& stats, const TableStatsView& view,
+                                 const std::string& key, size_t top) {
+  std::multimap<std::pair<double, std::string>, const pb::TableStats*> sorted;
+  for (const pb::TableStats& table : stats.tables()) sorted.emplace(SortKeyOf(table, key), &table);
+  while (top > 0 && sorted.size() > top) sorted.erase(std::prev(sorted.end()));
+  TreeWriter tree(view.format);
+  tree.Add({"", "total_number_of_tables", absl::StrCat(stats.tables_size())});
+  std::string text =
+      absl::StrCat("Total number of tables: ", stats.tables_size(),
+                   top > 0 ? absl::StrCat(" (showing top ", sorted.size(), " by ", key, ")") : "",
+                   "\n----------------\n");
+  for (const auto& [order, table] : sorted) {
+    const std::string name = table->keyspace() + "." + table->table();
+    tree.Begin(name);
+    absl::StrAppend(&text, "\tTable: ", name, "\n");
+    for (const Figure& figure : FiguresOf(*table, view.human_readable)) {
+      tree.Add(figure);
+      absl::StrAppend(&text, "\t", figure.label, ": ", figure.text, "\n");
+    }
+    tree.End();
+    text += "\n";
+  }
+  return view.format == Format::kText ? text + "----------------\n" : tree.Finish();
 }
 
 std::string TableHistogramsText(const pb::TableStats& table) {

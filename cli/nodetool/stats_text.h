@@ -5,21 +5,14 @@
 #include <string>
 #include <string_view>
 
+#include "base/metric_sums.h"
 #include "proto/tholos/v1/admin.pb.h"
 
 namespace tholos::cli::nodetool {
 
 namespace pb = ::tholos::v1;
 
-// The sums of a node's metrics over their labels, from Prometheus text.
-class MetricSums {
- public:
-  explicit MetricSums(const std::string& prometheus_text);
-  uint64_t Of(std::string_view name) const;  // 0 if there is none
-
- private:
-  std::map<std::string, double, std::less<>> sums_;
-};
+using base::MetricSums;
 
 enum class Format { kText, kJson, kYaml };
 
@@ -29,6 +22,10 @@ struct TableStatsView {
 };
 // Tables in the order that they are given in, those of one keyspace beside each other.
 std::string TableStatsText(const pb::GetTableStatsResponse& stats, const TableStatsView& view);
+
+// The first `top` tables (0: all), by descending figure or ascending name. UsageError lists the keys.
+std::string SortedTableStatsText(const pb::GetTableStatsResponse& stats, const TableStatsView& view,
+                                 const std::string& key, size_t top);
 
 // What is not known is NaN, as Cassandra has it for tables without data.
 std::string TableHistogramsText(const pb::TableStats& table);

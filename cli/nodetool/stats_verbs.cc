@@ -93,7 +93,12 @@ void TableStats(NodeClient& node, const Arguments& arguments) {
                                  }),
                   tables->end());
   }
-  std::cout << TableStatsText(all, view);
+  const std::optional<std::string> key = arguments.Value("-s");
+  const int64_t top = arguments.Number("-t").value_or(0);
+  if (top < 0 || (top > 0 && !key.has_value()))
+    throw UsageError("-t takes a positive number, and needs a sort key (-s)");
+  std::cout << (key.has_value() ? SortedTableStatsText(all, view, *key, top)
+                                : TableStatsText(all, view));
 }
 
 void TableHistograms(NodeClient& node, const Arguments& arguments) {
@@ -103,15 +108,15 @@ void TableHistograms(NodeClient& node, const Arguments& arguments) {
   } else if (arguments.positional.size() == 1) {
     named = NamedBy(arguments.positional[0]);
   }
-  if (named.table.empty())
+  if (named.table.empty() && !arguments.positional.empty())
     throw UsageError("tablehistograms requires <keyspace> <table> or <keyspace.table>");
   for (const auto answer = node.Call(&pb::Admin::Stub::GetTableStats);
        const pb::TableStats& table : answer.tables()) {
-    if (!named.Has(table)) continue;
-    std::cout << TableHistogramsText(table);
-    return;
+    if (named.table.empty() || named.Has(table)) std::cout << TableHistogramsText(table);
+    if (named.Has(table)) return;
   }
-  throw UsageError(absl::StrCat("Unknown table ", named.keyspace, ".", named.table));
+  if (!named.table.empty())
+    throw UsageError(absl::StrCat("Unknown table ", named.keyspace, ".", named.table));
 }
 
 }  // namespace tholos::cli::nodetool

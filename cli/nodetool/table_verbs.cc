@@ -2,21 +2,19 @@
 #include <CLI/Error.hpp>
 #include <algorithm>
 #include <iostream>
-#include <limits>
 #include <map>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/time/clock.h"
 #include "cli/interrupt.h"
+#include "cli/nodetool/repair_scope.h"
 #include "cli/nodetool/tables.h"
 #include "cli/nodetool/verbs.h"
 #include "cli/repairer.h"
 
 namespace tholos::cli::nodetool {
 namespace {
-
-constexpr int64_t kMinToken = std::numeric_limits<int64_t>::min();
 
 template <typename Request>
 Request RequestFor(const TableName& table) {
@@ -47,35 +45,6 @@ void Say(const std::string& line) {
             << absl::StrFormat(",%03d] ", absl::ToUnixMillis(now) % 1000) << line << std::endl;
 }
 
-// The ranges of a keyspace that the node is to repair; each with the replicas that it is for.
-std::vector<pb::RepairRangeRequest> RangesToRepair(NodeClient& node, const Arguments& arguments,
-                                                   const pb::GetRingResponse& ring) {
-  const std::string self = node.Call(&pb::Admin::Stub::GetNode).host_id();
-  std::vector<pb::RepairRangeRequest> ranges;
-  if (!arguments.Has("-pr")) {
-    pb::RepairRangeRequest& range = ranges.emplace_back();
-    range.set_start(arguments.Number("-st").value_or(arguments.Has("-et") ? kMinToken : 0));
-    range.set_end(arguments.Number("-et").value_or(arguments.Has("-st") ? kMinToken : 0));
-    range.set_host_id(self);
-    return ranges;
-  }
-  const auto add = [&ranges](int64_t start, int64_t end) {
-    ranges.emplace_back().set_start(start);
-    ranges.back().set_end(end);
-  };
-  const auto& entries = ring.entries();
-  for (int i = 0; i < entries.size(); ++i) {
-    if (entries[i].host_id() != self) continue;
-    if (i > 0) {
-      add(entries[i - 1].token(), entries[i].token());
-    } else {
-      add(entries[entries.size() - 1].token(), kMinToken);
-      add(kMinToken, entries[0].token());
-    }
-  }
-  return ranges;
-}
-
 void RepairTables(NodeClient& node, const std::vector<TableName>& tables,
                   const std::vector<pb::RepairRangeRequest>& ranges, bool preview) {
   // What is noted from here on is not taken off the list.
@@ -97,7 +66,7 @@ void RepairTables(NodeClient& node, const std::vector<TableName>& tables,
     }
     Say(absl::StrCat(preview ? "Compared " : "Repaired ", table.keyspace, ".", table.table, ": ",
                      totals.partitions, " partitions were read, ", totals.repaired,
-                     preview ? " differ" : " mended"));
+                     preview ? " differ" : " repaired"));
   }
   if (!preview) ClearRepairNeeds(node.options(), covered);
 }
@@ -182,6 +151,8 @@ void Repair(NodeClient& node, const Arguments& arguments) {
     const pb::GetRingResponse ring = keyspace == kLocalKeyspace
                                          ? pb::GetRingResponse()
                                          : node.Call(&pb::Admin::Stub::GetRing, request);
+    const auto ranges =
+        RangesToRepair(node.Call(&pb::Admin::Stub::GetNode).host_id(), arguments, ring);
     const auto& entries = ring.entries();
     if (std::all_of(entries.begin(), entries.end(),
                     [](const auto& entry) { return entry.replicas_size() <= 1; })) {
@@ -193,7 +164,7 @@ void Repair(NodeClient& node, const Arguments& arguments) {
     const absl::Time began = absl::Now();
     Say(absl::StrCat("Starting repair ", command, ", repairing keyspace ", keyspace));
     try {
-      RepairTables(node, tables, RangesToRepair(node, arguments, ring), arguments.Has("-prv"));
+      RepairTables(node, tables, ranges, arguments.Has("-prv") || arguments.Has("-vd"));
     } catch (const CLI::RuntimeError&) {  // the reason was printed
       Say(absl::StrCat("Repair ", command, " failed"));
       throw Failure(2, "error: Repair job has failed");

@@ -15,6 +15,7 @@
 #include "coordinator/read/scan_lane.h"
 #include "coordinator/read/scan_request.h"
 #include "coordinator/requests.h"
+#include "coordinator/trace.h"
 #include "data/scan/aggregator.h"
 #include "data/scan/partial.h"
 #include "rpc/verbs/scan.h"
@@ -164,6 +165,8 @@ class Scanner::Run {
     const auto agrees = [&](const auto& result) { return Agree(result, results[0]); };
     if (!std::ranges::all_of(results, agrees)) {
       shard_.metrics.digest_mismatches.Add();
+      if (options_.trace != nullptr)
+        options_.trace->Add("the replicas disagree: scanning row by row");
       if (wants_rows()) co_return LeaveToCaller(lane, nearest);
       const data::Token furthest = end_of(*std::ranges::max_element(results, {}, end_of));
       results.clear();
@@ -173,6 +176,13 @@ class Scanner::Run {
     }
     owner_.steps_.Add();
     data::ScanResult& result = results[0];
+    if (options_.trace != nullptr) {
+      options_.trace->Add(
+          base::StrCat(wants_rows() ? base::StrCat("filtered ", result.scanned_rows, " rows")
+                                    : "aggregated the rows",
+                       " and met ", result.tombstones, " tombstones in the tokens (", lane->done,
+                       ", ", nearest, "]"));
+    }
     Append(lane,
            {.groups = std::move(result.groups),
             .partitions = std::move(result.partitions),

@@ -4,6 +4,7 @@
 #include <optional>
 
 #include "base/check.h"
+#include "cql/analysis/wildcard_pattern.h"
 #include "data/index_terms.h"
 #include "data/types/elements.h"
 
@@ -75,6 +76,7 @@ bool BoundFilter::Matches(const RowView& view) const {
   for (const ColumnRef& column : columns) {
     const std::optional<std::string_view> value = column.ValueIn(view, &scratch);
     if (!value) return false;
+    if (wildcards) return wildcards->Matches(*value);
     if (like) return like->Matches(*value);
     values.push_back(analysis.changes_nothing() || columns[0].column->type.is_collection()
                          ? std::string(*value)

@@ -6,12 +6,15 @@
 #include <string>
 #include <vector>
 
+#include <memory>
 #include "cql/analysis/row_view.h"
 #include "cql/ast.h"
 #include "data/text/like_pattern.h"
 #include "data/text_analysis.h"
 
 namespace tholos::cql {
+
+class WildcardPattern;
 
 // This tells whether a comparison holds for values in this order: below 0, the first is less. The
 // operator is =, IN, != or that of a range.
@@ -36,6 +39,8 @@ struct BoundFilter {
   // An index orders addresses by data::AsIpv6, which `alternatives` have been through as well.
   bool as_ipv6 = false;
   std::optional<data::LikePattern> like;
+  // If set, it decides, and `like` only tells an index where to search.
+  std::shared_ptr<const WildcardPattern> wildcards;
   // The alternatives before the analysis, which need not give the same text when it is applied twice.
   std::vector<std::string> written;
 

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include <algorithm>
 #include "base/coding.h"
 #include "base/status_macros.h"
 #include "data/scan/group_key.h"
@@ -9,25 +10,27 @@
 namespace tholos::cql {
 namespace {
 
+// These never decrease when their first argument grows, so the rows of a group are adjacent.
+constexpr std::string_view kMonotonicFunctions[] = {
+    "floor",           "to_date",     "todate",
+    "to_timestamp",    "totimestamp", "to_unix_timestamp",
+    "tounixtimestamp", "dateof",      "unixtimestampof"};
+
 // The clustering column that a function in GROUP BY is of.
 absl::StatusOr<const Identifier*> ColumnOf(const FunctionCall& call) {
-  const Identifier* column = nullptr;
-  for (const Term& argument : call.arguments) {
-    const auto* name = std::get_if<Identifier>(&argument.value);
-    if (name == nullptr) continue;
-    if (column != nullptr) column = nullptr;
-    column = name;
-  }
-  if (column == nullptr) {
+  const Term* first = call.arguments.empty() ? nullptr : &call.arguments.front();
+  const auto* inner = first == nullptr ? nullptr : std::get_if<FunctionCall>(&first->value);
+  const auto* column = first == nullptr ? nullptr : std::get_if<Identifier>(&first->value);
+  if (column == nullptr && inner == nullptr) {
     return ErrorAt(call.position,
                    "GROUP BY functions must have one clustering column name as parameter");
   }
-  if (call.function.name != "floor") {
+  if (std::ranges::count(kMonotonicFunctions, call.function.name) == 0) {
     return ErrorAt(
         call.position,
         "Only monotonic functions are supported in the GROUP BY clause. Got: ", call.function.name);
   }
-  return column;
+  return inner == nullptr ? column : ColumnOf(*inner);
 }
 
 }  // namespace
@@ -84,6 +87,9 @@ absl::StatusOr<Grouping> Grouping::Analyze(const std::vector<Selector>& terms,
                        column->name);
       }
       THOLOS_ASSIGN_OR_RETURN(const AnalyzedSelector function, analysis.Analyze(term));
+      if (analysis.columns().size() != 1 || function.aggregate)
+        return ErrorAt(position,
+                       "GROUP BY functions accept only one clustering column as parameter");
       grouping.function_ = function.expression;
     }
     next = place + 1;
@@ -107,7 +113,7 @@ absl::StatusOr<Grouping> Grouping::AnalyzeByValue(const std::vector<Selector>& t
     if (const auto* call = std::get_if<FunctionCall>(&term.value)) {
       THOLOS_RETURN_IF_ERROR(ColumnOf(*call).status());
     } else if (!std::holds_alternative<Identifier>(term.value)) {
-      return ErrorAt(term.position(), "GROUP BY takes columns and floor() of a column, got ",
+      return ErrorAt(term.position(), "GROUP BY takes columns and time functions of a column, got ",
                      ToCql(term));
     }
     THOLOS_ASSIGN_OR_RETURN(AnalyzedSelector value, analysis.Analyze(term));

@@ -6,6 +6,7 @@
 
 #include "base/check.h"
 #include "base/status_macros.h"
+#include "cql/analysis/wildcard_pattern.h"
 #include "cql/functions/token.h"
 #include "data/key.h"
 
@@ -276,10 +277,16 @@ const data::IndexTerms& Restrictions::IndexUse::TermsFor(const Request& request)
 absl::Status Restrictions::BindPattern(size_t place, bool may_filter, BoundFilter* filter) const {
   const auto use = std::ranges::find(index_uses_, place, &IndexUse::filter);
   const bool indexed = use != index_uses_.end();
-  THOLOS_ASSIGN_OR_RETURN(
-      filter->like,
-      data::LikePattern::Parse(filter->alternatives[0][0],
-                               indexed ? use->terms.like_analysis() : data::TextAnalysis()));
+  const data::TextAnalysis analysis = indexed ? use->terms.like_analysis() : data::TextAnalysis();
+  std::string pattern = filter->alternatives[0][0];
+  if ((may_filter || !indexed) && !analysis.tokenizes() && !WildcardPattern::IsSimple(pattern)) {
+    THOLOS_ASSIGN_OR_RETURN(WildcardPattern parsed, WildcardPattern::Parse(pattern, analysis));
+    filter->wildcards = std::make_shared<const WildcardPattern>(std::move(parsed));
+    pattern =
+        pattern.substr(0, pattern.find_first_of("%_\\", pattern.starts_with('%') ? 1 : 0)) + "%";
+    if (!WildcardPattern::IsSimple(pattern)) return absl::OkStatus();
+  }
+  THOLOS_ASSIGN_OR_RETURN(filter->like, data::LikePattern::Parse(pattern, analysis));
   if (may_filter || !indexed || use->terms.CanFind(filter->like->kind())) return absl::OkStatus();
   return base::InvalidRequest(
       base::StrCat("index ", use->index,
@@ -310,7 +317,7 @@ absl::StatusOr<std::vector<BoundFilter>> Restrictions::Filters(Request& request,
   }
   for (const IndexUse& use : index_uses_) {
     BoundFilter& filter = bound[use.filter];
-    if (filter.like) continue;
+    if (filter.op == Operator::kLike) continue;
     filter.analysis = use.TermsFor(request).analysis();
     filter.as_ipv6 = filter.columns[0].column->type.id() == data::TypeId::kInet;
     for (std::vector<std::string>& alternative : filter.alternatives) {
@@ -388,6 +395,7 @@ std::optional<coordinator::IndexCondition> Restrictions::Indexed(
   for (const IndexUse& use : index_uses_) {
     if (only_rows && is_static(use)) continue;
     const BoundFilter& filter = filters[use.filter];
+    if (filter.wildcards && !filter.like) continue;
     if (filter.like) {
       for (Slices& terms : use.TermsFor(request).Like(*filter.like))
         patterns.push_back({use.index, std::move(terms)});

@@ -490,8 +490,15 @@ SelectorAnalysis::Drafted SelectorAnalysis::OfLiteral(const Term& term) {
 
 absl::StatusOr<RowExpressionPtr> SelectorAnalysis::BuildPart(const Term& term,
                                                              const DataType& type) {
-  THOLOS_ASSIGN_OR_RETURN(Draft draft, Drafting(term));
-  if (draft.pending == nullptr && ProbeOf(draft).MatchWith(type) == Match::kNone) {
+  Drafted drafted = Drafting(term);
+  const bool fits = drafted.ok() && (drafted->pending != nullptr ||
+                                     ProbeOf(*drafted).MatchWith(type) != Match::kNone);
+  // A call without columns can take its overload from `type`.
+  if (!fits) {
+    if (auto operand = OperandOf(term, type); operand.ok()) return operand;
+  }
+  THOLOS_ASSIGN_OR_RETURN(Draft draft, std::move(drafted));
+  if (!fits) {
     return ErrorAt(term.position(), "expected ", type.name(), ", found ", draft.analyzed.name,
                    " of type ", draft.analyzed.type.name());
   }

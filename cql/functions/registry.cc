@@ -103,6 +103,13 @@ absl::StatusOr<FunctionPtr> ChooseAmong(const CallSite& site,
     }
     if (all) return function;
   }
+  // A counter fits wherever a bigint does, which alone is no ambiguity.
+  if (compatible.size() == 2) {
+    for (const size_t i : {0, 1})
+      if (compatible[i]->result.id() == TypeId::kBigint &&
+          compatible[1 - i]->result.id() == TypeId::kCounter)
+        return compatible[i];
+  }
   if (site.name == kNegate) return Invalid("Ambiguous negation: use type casts to disambiguate");
   if (symbol != 0) {
     return Invalid("Ambiguous '", std::string(1, symbol), "' operation with args ",

@@ -6,6 +6,7 @@
 
 #include "base/errors.h"
 #include "base/status_macros.h"
+#include "base/strings.h"
 
 namespace tholos::cql {
 namespace {
@@ -59,8 +60,36 @@ uint32_t Answer::RowsWanted() const {
       std::min<size_t>(rows_max_ - rows(), request_.services->limits.page_rows_max));
 }
 
+size_t Answer::PageBytesMax() const {
+  const QueryLimits& limits = request_.services->limits;
+  const bool grows = request_.page_memory && limits.page_bytes_max >= QueryLimits().page_bytes_max;
+  return std::max(limits.page_bytes_max, grows ? limits.native_page_bytes_max : 0);
+}
+
+bool Answer::GrowPage() {
+  const size_t grown = std::min(PageBytesMax(), bytes() + request_.services->limits.page_bytes_max);
+  if (rows() >= rows_max_ || grown <= bytes() || !request_.page_memory ||
+      !request_.page_memory(grown))
+    return false;
+  bytes_max_ = grown;
+  return true;
+}
+
+std::string Answer::WhyShort() const {
+  if (rows() >= (request_.page_size == 0 ? kPageRowsDefault : request_.page_size)) return "";
+  if (rows() >= rows_max_) return "it has reached page_rows_max";
+  if (bytes() >= PageBytesMax())
+    return base::StrCat("it has reached ",
+                        PageBytesMax() > request_.services->limits.page_bytes_max ? "native_" : "",
+                        "page_bytes_max");
+  if (!InTime()) return "half of the timeout has passed";
+  return IsFull() ? "other requests hold the node's client_memory"
+                  : "it has reached filtered_rows_max or tombstones_max";
+}
+
 base::Task<absl::StatusOr<bool>> Answer::MayGrow() {
   if (!unpaged_) {
+    if (GrowPage()) co_return true;
     if (sorts()) co_return CannotPage();
     co_return false;
   }

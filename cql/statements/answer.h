@@ -55,6 +55,9 @@ class Answer {
   bool is_whole() const { return unpaged_ || sorts(); }
   bool InTime() const { return is_whole() || request_.services->clock.Now() < half_time_; }
 
+  // What ended a page that has fewer rows than its page size; empty if it has them all.
+  std::string WhyShort() const;
+
   // After the last row. `limit`: of a sorted answer.
   absl::Status Finish(std::optional<uint64_t> limit);
 
@@ -67,6 +70,8 @@ class Answer {
   bool sorts() const { return !order_.columns.empty(); }
   size_t bytes() const { return sorts() ? sorted_bytes_ : out_->rows.size(); }
   bool IsBefore(const Row& a, const Row& b) const;
+  size_t PageBytesMax() const;
+  bool GrowPage();
 
   const Request& request_;
   const data::TableSchema& table_;

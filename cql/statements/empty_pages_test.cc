@@ -91,7 +91,8 @@ TEST_F(EmptyPagesTest, DeletedDataIsPassedOver) {
   ASSERT_EQ(pages.size(), 1u);
   EXPECT_EQ(pages[0].rows, std::vector<int>{7});
   EXPECT_EQ(pages[0].warnings,
-            std::vector<std::string>{"the page of ks.t met 2000 tombstones and has 1 rows"});
+            std::vector<std::string>{
+                "the page of ks.t met 2000 tombstones and has 1 rows; statement: SELECT k FROM t"});
 }
 
 TEST_F(EmptyPagesTest, APageThatTakesLongEndsWithWhatIsInIt) {

@@ -151,6 +151,8 @@ absl::Status RowReader::TakeAhead(std::vector<absl::StatusOr<coordinator::ReadPa
 // True if the page was taken to its end, and was the last of its partition or range.
 absl::StatusOr<bool> RowReader::TakePage(coordinator::ReadPage page, Taker take) {
   tombstones_ += page.tombstones;
+  key_tombstones_ += page.tombstones;
+  most_tombstones_ = std::max(most_tombstones_, {key_tombstones_, state_.key_index});
   std::optional<data::Timestamp>& newest = request_.newest_read;
   newest = newest && page.newest ? std::max(newest, page.newest) : std::nullopt;
   for (const data::Partition& partition : page.partitions) {
@@ -179,6 +181,7 @@ absl::StatusOr<bool> RowReader::TakePage(coordinator::ReadPage page, Taker take)
 }
 
 void RowReader::EndOfTarget() {
+  key_tombstones_ = 0;
   state_.after.reset();
   state_.partition_rows = 0;
   if (!options_.by_key || ++state_.key_index >= options_.keys.size()) done_ = true;

@@ -78,6 +78,8 @@ class RowReader {
   uint64_t considered() const { return considered_; }
   // Tombstones that were read beside them (coordinator::ReadPage).
   uint64_t tombstones() const { return tombstones_; }
+  // The index in `keys` of the partition that had the most of them.
+  size_t key_of_most_tombstones() const { return most_tombstones_.second; }
   void AddTombstones(uint64_t count) { tombstones_ += count; }
   const PagingState& state() const { return state_; }
   PagingState& state() { return state_; }
@@ -110,6 +112,8 @@ class RowReader {
   PagingState state_;
   uint64_t considered_ = 0;
   uint64_t tombstones_ = 0;
+  uint64_t key_tombstones_ = 0;  // of the current key
+  std::pair<uint64_t, size_t> most_tombstones_;
   bool done_ = false;
   // For an IN list these say how many partitions are read side by side, and whether the present one
   // must first be read on alone.

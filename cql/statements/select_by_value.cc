@@ -69,7 +69,7 @@ base::Task<absl::Status> SelectPlan::GroupByValue(ReadingPtr reading) const {
     }
     if (state.remaining) --*state.remaining;
   }
-  WarnOfTombstones(*reading);
+  Report(*reading);
   co_return absl::OkStatus();
 }
 

@@ -223,7 +223,7 @@ base::Task<absl::Status> SelectPlan::ReadRows(ReadingPtr reading) const {
   }
   if (!exhausted()) SetPagingState(*reading);
   THOLOS_CO_RETURN_IF_ERROR(answer.Finish(limit));
-  WarnOfTombstones(*reading);
+  Report(*reading);
   co_return absl::OkStatus();
 }
 
@@ -256,7 +256,7 @@ base::Task<absl::Status> SelectPlan::ReadGroups(ReadingPtr reading) const {
   if (!stopped) THOLOS_CO_RETURN_IF_ERROR(grouper.Finish());
   if (stopped && !LimitReached(reader) && !reader.done()) SetPagingState(*reading);
   THOLOS_CO_RETURN_IF_ERROR(answer.Finish(limit));
-  WarnOfTombstones(*reading);
+  Report(*reading);
   co_return absl::OkStatus();
 }
 
@@ -264,16 +264,6 @@ void SelectPlan::SetPagingState(Reading& reading) const {
   const bool has_old_nodes = reading.request.state->transition().format_level < kPagingSeedLevel;
   reading.out->paging_state = EncodePagingState(
       reading.reader.state(), has_old_nodes ? spec_.statement_hash : PagingSeed(*spec_.table));
-}
-
-// After the rows: what it cost to find them.
-void SelectPlan::WarnOfTombstones(const Reading& reading) const {
-  const uint64_t met = reading.reader.tombstones();
-  Request& request = reading.request;
-  if (met < request.services->limits.tombstones_warn) return;
-  request.result.warnings.push_back(base::StrCat("the page of ", spec_.table->QualifiedName(),
-                                                 " met ", met, " tombstones and has ",
-                                                 reading.out->row_count, " rows"));
 }
 
 }  // namespace tholos::cql

@@ -95,7 +95,8 @@ class SelectPlan final : public Plan {
   base::Task<absl::Status> ReadValueGroups(Reading& reading, ValueGroups* groups) const;
   absl::Status SetGroupPagingState(Reading& reading, const GroupPagingState& state) const;
   void SetPagingState(Reading& reading) const;
-  void WarnOfTombstones(const Reading& reading) const;
+  // select_report.cc. Adds the warnings and the last trace step of a finished page.
+  void Report(Reading& reading) const;
 
   const Spec spec_;
   const auth::Needs needs_;

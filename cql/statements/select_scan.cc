@@ -247,7 +247,7 @@ base::Task<absl::Status> SelectPlan::ScanGroups(ReadingPtr reading,
     more = stopped || page.next.has_value();
     if (!stopped) state.after = std::move(page.next);
   }
-  WarnOfTombstones(*reading);
+  Report(*reading);
   co_return absl::OkStatus();
 }
 

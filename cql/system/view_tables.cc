@@ -57,10 +57,74 @@ void AddSettings(const Request& request, RowCollector* out) {
   for (auto& [name, value] : settings) out->Add({{"name", name}, {"value", value}});
 }
 
+SystemTablePtr SizeView(std::string_view name) {
+  return MakeSystemTable(
+      "system_views", name, {.partition = 2},
+      {{"keyspace_name", "text"}, {"table_name", "text"}, {"mebibytes", "bigint"}});
+}
+
+SystemTablePtr LatencyView(std::string_view name) {
+  return MakeSystemTable("system_views", name, {.partition = 2},
+                         {{"keyspace_name", "text"},
+                          {"table_name", "text"},
+                          {"count", "bigint"},
+                          {"max_ms", "double"},
+                          {"p50th_ms", "double"},
+                          {"p99th_ms", "double"},
+                          {"per_second", "double"}});
+}
+
 }  // namespace
 
 std::vector<SystemTablePtr> ViewTables() {
   return {
+      SizeView("disk_usage"),
+      SizeView("max_partition_size"),
+      SizeView("max_sstable_size"),
+      LatencyView("local_read_latency"),
+      LatencyView("local_write_latency"),
+      MakeSystemTable("system_views", "caches", {.partition = 1},
+                      {{"name", "text"},
+                       {"capacity_bytes", "bigint"},
+                       {"entry_count", "int"},
+                       {"hit_count", "bigint"},
+                       {"hit_ratio", "double"},
+                       {"recent_hit_rate_per_second", "bigint"},
+                       {"recent_request_rate_per_second", "bigint"},
+                       {"request_count", "bigint"},
+                       {"size_bytes", "bigint"}},
+                      "system caches"),
+      MakeSystemTable("system_views", "snapshots", {.partition = 1, .clustering = 2},
+                      {{"name", "text"},
+                       {"keyspace_name", "text"},
+                       {"table_name", "text"},
+                       {"created_at", "timestamp"},
+                       {"ephemeral", "boolean"},
+                       {"expires_at", "timestamp"},
+                       {"size_on_disk", "bigint"},
+                       {"true_size", "bigint"}},
+                      "available snapshots"),
+      MakeSystemTable("system_views", "sstable_tasks", {.partition = 1, .clustering = 2},
+                      {{"keyspace_name", "text"},
+                       {"table_name", "text"},
+                       {"task_id", "timeuuid"},
+                       {"completion_ratio", "double"},
+                       {"kind", "text"},
+                       {"progress", "bigint"},
+                       {"sstables", "int"},
+                       {"target_directory", "text"},
+                       {"total", "bigint"},
+                       {"unit", "text"}},
+                      "current sstable tasks"),
+      MakeSystemTable("system_views", "thread_pools", {.partition = 1},
+                      {{"name", "text"},
+                       {"active_tasks", "int"},
+                       {"active_tasks_limit", "int"},
+                       {"blocked_tasks", "bigint"},
+                       {"blocked_tasks_all_time", "bigint"},
+                       {"completed_tasks", "bigint"},
+                       {"pending_tasks", "int"}}),
+
       MakeSystemTable("system_views", "clients", {.partition = 1, .clustering = 1},
                       {{"address", "inet"},
                        {"port", "int"},
@@ -84,7 +148,7 @@ std::vector<SystemTablePtr> ViewTables() {
 
 void AddViewRows(const Request& request, RowCollector* out) {
   if (out->table().name == "settings") return AddSettings(request, out);
-  if (request.services->clients == nullptr) return;
+  if (out->table().name != "clients" || request.services->clients == nullptr) return;
   for (const auto& client : request.services->clients->All()) AddClient(*client, out);
 }
 

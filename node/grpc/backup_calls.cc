@@ -118,6 +118,12 @@ base::Task<absl::Status> RunSnapshot(Node& node, const v1::SnapshotRequest& requ
         "names that begin with tholos-backup- are for the snapshots of running backups");
   THOLOS_CO_ASSIGN_OR_RETURN(const auto snapshot,
                              co_await node.engine().Snapshot(table.id, request.name()));
+  if (request.ttl_seconds() > 0) {
+    const int64_t expiry =
+        base::Loop::Current().clock().WallMicros() + (request.ttl_seconds() * int64_t{1'000'000});
+    THOLOS_CO_RETURN_IF_ERROR(
+        co_await node.backup().snapshots().SetExpiry(table, request.name(), expiry));
+  }
   co_await FillLiveSnapshot(node, table, snapshot, response.mutable_snapshot());
   co_return absl::OkStatus();
 }

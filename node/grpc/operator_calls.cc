@@ -149,6 +149,8 @@ Task<absl::Status> FillReplicas(Node& node, const v1::GetReplicasRequest& reques
     const data::ColumnSchema& column =
         table->columns[std::min(components.size(), table->partition_key_size() - 1)];
     auto value = column.type.FromText(text);
+    if (!value.ok() && column.type.id() == data::TypeId::kBlob)
+      value = column.type.FromText("0x" + text);
     if (!value.ok()) {
       co_return base::InvalidRequest(
           base::StrCat(column.name, ": ", base::ToStd(value.status().message())));

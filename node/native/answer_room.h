@@ -61,6 +61,11 @@ class ShardBytes {
   // What an expected answer is charged with while it is made: it lies in the message from a
   // replica, in its decoded form and in the result at once.
   int64_t ChargeOf(int64_t expected) const { return std::min(expected * kCopies, large_max_ / 2); }
+  // What a page of `bytes` needs in addition to `charge`. It lies in the result and in its frame. A page that exceeds
+  // the share counts as a request does, so there is only one such page at a time.
+  int64_t GrowthOfPage(int64_t bytes, int64_t charge) const {
+    return std::max<int64_t>(ChargeOfRequest(2 * bytes) - charge, 0);
+  }
   // What a request counts as. The largest frame can exceed the share of a small node. It counts as so much that it fits,
   // and a second one does not.
   int64_t ChargeOfRequest(size_t bytes) const {

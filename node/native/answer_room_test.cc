@@ -175,8 +175,10 @@ TEST_F(AnswerRoom, WhoWaitsTooLongIsToldSoAndNothingIsDone) {
     ASSERT_TRUE(answer.has_value());
     if (answer->header.opcode == Opcode::kError) {
       EXPECT_EQ(answer->error(), ErrorCode::kOverloaded);
-      EXPECT_NE(answer->body.find("no room on this node for the answer within the request's time"),
-                std::string::npos);
+      EXPECT_NE(
+          answer->body.find(
+              "not enough client_memory on this node for the answer within the request's time"),
+          std::string::npos);
       ++refusals;
     } else {
       ++answers;
@@ -220,8 +222,9 @@ TEST_F(AnswerRoom, AnAnswerThatIsLargerThanExpectedAndDoesNotFitIsDropped) {
       ++answers;
     } else {
       EXPECT_EQ(answer->error(), ErrorCode::kOverloaded);
-      EXPECT_NE(answer->body.find("no room on this node for an answer of 3145732 bytes"),
-                std::string::npos);
+      EXPECT_NE(
+          answer->body.find("not enough client_memory on this node for an answer of 3145732 bytes"),
+          std::string::npos);
     }
   }
   EXPECT_GT(answers, 0);

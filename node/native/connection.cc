@@ -33,6 +33,10 @@ constexpr size_t kAheadPieceBytes = 256 << 10;
 // Smaller requests are not read ahead: a socket takes as many of them as a connection can have under way.
 constexpr int64_t kAheadRequestBytes = 1 << 10;
 
+// How long a connection stays open after its protocol version was refused. A proxy that sees it close at once may drop
+// its client before it has forwarded the error, by which drivers choose a version.
+constexpr absl::Duration kLingerTime = absl::Milliseconds(500);
+
 // The peer is gone, not merely at the end of what it sends.
 bool IsBroken(int fd) {
   int error = 0;
@@ -94,6 +98,7 @@ void Connection::OnFdReady(base::FdReadiness ready) {
   }
   if (ready.readable) readable_ = true;
   if (ready.ended) peer_ended_ = true;
+  if (ready.ended && lingers_) Drain();
   Read();
 }
 
@@ -247,6 +252,7 @@ void Connection::OnBroken(const FrameStream::Result& result) {
   AnswerError(result.header.version, result.header.stream, absl::DataLossError(result.message));
   readable_ = false;
   Drain();
+  lingers_ = state_ == State::kNew && !peer_ended_;
 }
 
 void Connection::AnswerError(uint8_t version, int16_t stream, const absl::Status& status) {
@@ -315,7 +321,7 @@ void Connection::Flush() {
       wire_.clear();
     }
     wire_sent_ = 0;
-    if (draining_ && in_flight_ == 0) return Close();
+    if (draining_ && in_flight_ == 0 && !lingers_) return Close();
   } else if (wire_sent_ > wire_.size() / 2) {
     wire_.erase(0, wire_sent_);
     wire_sent_ = 0;
@@ -329,11 +335,13 @@ void Connection::Flush() {
 void Connection::Drain() {
   if (closed()) return;
   draining_ = true;
+  lingers_ = false;
   if (in_flight_ == 0) ScheduleFlush();
 }
 
 void Connection::CheckTimeouts(base::MonotonicTime now) {
   if (closed()) return;
+  if (lingers_ && now > last_read_ + kLingerTime) Drain();
   const ServerOptions& options = server_.options();
   const absl::Duration timeout =
       server_.budget().crowded() ? std::min(options.stall_timeout, options.crowded_stall_timeout)

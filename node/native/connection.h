@@ -75,6 +75,7 @@ class Connection final : public base::FdHandler {
     uint64_t statement = 0;
     int64_t expected = 0;
     int64_t charge = 0;
+    bool waited = false;
   };
   // A request that has not begun: there is no room for its answer.
   struct Waiting {
@@ -119,8 +120,8 @@ class Connection final : public base::FdHandler {
   base::Task<void> Run(Ticket ticket, cql::protocol::QueryRequest request);
   base::Task<void> Run(Ticket ticket, cql::protocol::ExecuteRequest request);
   base::Task<void> Run(Ticket ticket, cql::protocol::BatchRequest request);
-  absl::StatusOr<cql::QueryOptions> ToOptions(const Ticket& ticket,
-                                              cql::protocol::QueryParameters parameters) const;
+  absl::StatusOr<cql::QueryOptions> ToOptions(Ticket& ticket,
+                                              cql::protocol::QueryParameters parameters);
   // Room for an answer (waiting.cc).
   void Expect(const std::string& prepared_id, Ticket* ticket);
   void ExpectOfText(std::string_view statement, Ticket* ticket);
@@ -133,6 +134,7 @@ class Connection final : public base::FdHandler {
   void Learn(const Ticket& ticket, const absl::StatusOr<cql::QueryResult>& result);
   // For an answer that is there.
   bool HasRoom(const Ticket& ticket, int64_t bytes) const;
+  bool GrowPage(Ticket* ticket, int64_t bytes);
   // Tells the shard what this connection holds beside its requests.
   void CountBytes();
   // Answers with `result`. `execute`: the request, if it was of a prepared statement.
@@ -191,6 +193,7 @@ class Connection final : public base::FdHandler {
   bool readable_ = false;          // the socket may have more, or `ahead_` has
   bool peer_ended_ = false;        // its end is in the socket
   bool draining_ = false;          // close when all is answered and sent
+  bool lingers_ = false;           // It is draining, but stays open for a moment.
   bool write_blocked_ = false;
   bool flush_scheduled_ = false;
   int in_flight_ = 0;

@@ -150,8 +150,8 @@ void Connection::Start(Ticket ticket, cql::protocol::Request request) {
   }
 }
 
-absl::StatusOr<cql::QueryOptions> Connection::ToOptions(
-    const Ticket& ticket, cql::protocol::QueryParameters parameters) const {
+absl::StatusOr<cql::QueryOptions> Connection::ToOptions(Ticket& ticket,
+                                                        cql::protocol::QueryParameters parameters) {
   cql::QueryOptions options;
   auto consistency = coordinator::ConsistencyFromNumber(parameters.consistency);
   if (!consistency.ok()) return UnknownLevel(parameters.consistency);
@@ -172,6 +172,9 @@ absl::StatusOr<cql::QueryOptions> Connection::ToOptions(
   const int32_t page_size = parameters.page_size.value_or(0);
   // A client that names no page size wants all rows at once.
   options.unpaged = page_size <= 0;
+  options.page_memory = [this, &ticket](size_t bytes) {
+    return GrowPage(&ticket, static_cast<int64_t>(bytes));
+  };
   if (page_size > 0) options.page_size = static_cast<uint32_t>(page_size);
   options.paging_state = std::move(parameters.paging_state);
   options.timestamp = parameters.timestamp;
@@ -270,9 +273,10 @@ void Connection::Answer(const Ticket& ticket, absl::StatusOr<cql::QueryResult> r
   if (const auto* rows = std::get_if<cql::RowsResult>(&result->result);
       rows != nullptr && !HasRoom(ticket, static_cast<int64_t>(rows->rows.size()))) {
     server_.metrics().overloaded->Add();
-    return AnswerError(ticket.version, ticket.stream,
-                       base::Overloaded(base::StrCat("no room on this node for an answer of ",
-                                                     rows->rows.size(), " bytes")));
+    return AnswerError(
+        ticket.version, ticket.stream,
+        base::Overloaded(base::StrCat("not enough client_memory on this node for an answer of ",
+                                      rows->rows.size(), " bytes")));
   }
   if (execute != nullptr && MustPrepareAgain(ticket, *result, *execute)) {
     return AnswerError(

@@ -64,6 +64,7 @@ TEST_F(NativeServer, OtherVersionsHearWhichAreSpoken) {
     std::string frame(cql::protocol::kFrameHeaderBytes, '\0');
     cql::protocol::EncodeFrameHeader({.version = version, .opcode = Opcode::kStartup},
                                      frame.data());
+    const base::MonotonicTime sent = clock_.Now();
     client.SendRaw(frame);
     const auto answer = client.Receive();
     ASSERT_TRUE(answer.has_value());
@@ -71,6 +72,8 @@ TEST_F(NativeServer, OtherVersionsHearWhichAreSpoken) {
     EXPECT_EQ(answer->error(), ErrorCode::kProtocolError);
     EXPECT_NE(answer->body.find("supported versions are (3/v3, 4/v4, 5/v5)"), std::string::npos);
     EXPECT_FALSE(client.Receive().has_value()) << "closed";
+    EXPECT_GT(clock_.Now() - sent, absl::Milliseconds(400))
+        << "a proxy needs time to forward the error";
   }
 }
 

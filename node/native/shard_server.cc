@@ -44,14 +44,14 @@ ShardMetrics::ShardMetrics(base::Metrics& metrics, int shard) {
         "tholos_native_handshakes_total", "Connections that chose a protocol version.",
         {{"shard", base::StrCat(shard)}, {"version", base::StrCat(int{version})}});
   }
-  requests = &metrics.AddCounter("tholos_native_requests_total", "Requests taken in work.", labels);
+  requests = &metrics.AddCounter("tholos_native_requests_total", "Requests started.", labels);
   answered_at_once = &metrics.AddCounter(
       "tholos_native_answered_at_once_total",
       "Reads of one row that the connection's shard answered without waiting.", labels);
   overloaded = &metrics.AddCounter("tholos_native_overloaded_total",
                                    "Requests refused: too many bytes are held.", labels);
   running_requests =
-      &metrics.AddGauge("tholos_native_running_requests", "Requests in work.", labels);
+      &metrics.AddGauge("tholos_native_running_requests", "Requests in progress.", labels);
   waiting_connections =
       &metrics.AddGauge("tholos_native_waiting_connections",
                         "Connections whose next request waits until others are answered.", labels);
@@ -61,8 +61,8 @@ ShardMetrics::ShardMetrics(base::Metrics& metrics, int shard) {
                                  "Bytes of requests in work and answers not yet sent.", labels);
   protocol_errors = &metrics.AddCounter("tholos_native_protocol_errors_total",
                                         "Frames that could not be understood.", labels);
-  auth_failures = &metrics.AddCounter("tholos_native_auth_failures_total",
-                                      "Clients that did not prove who they are.", labels);
+  auth_failures =
+      &metrics.AddCounter("tholos_native_auth_failures_total", "Failed logins.", labels);
   timeouts =
       &metrics.AddCounter("tholos_native_timeouts_total",
                           "Connections closed: slow handshake, idle, or not reading.", labels);

@@ -50,6 +50,7 @@ bool Connection::TakeRoom(Ticket* ticket) {
 
 base::Task<bool> Connection::WaitForRoom(Ticket* ticket) {
   server_.metrics().waits->Add();
+  ticket->waited = true;
   Waiting waiting{ticket};
   waiting_.push_back(&waiting);
   // Whoever waits for a client to read must not hold up others.
@@ -59,8 +60,10 @@ base::Task<bool> Connection::WaitForRoom(Ticket* ticket) {
   if (!closed() && !waiting.begins) {
     std::erase(waiting_, &waiting);
     server_.metrics().overloaded->Add();
-    AnswerError(ticket->version, ticket->stream,
-                base::Overloaded("no room on this node for the answer within the request's time"));
+    AnswerError(
+        ticket->version, ticket->stream,
+        base::Overloaded(
+            "not enough client_memory on this node for the answer within the request's time"));
   }
   co_return !closed() && waiting.begins;
 }
@@ -89,6 +92,22 @@ void Connection::Learn(const Ticket& ticket, const absl::StatusOr<cql::QueryResu
 
 bool Connection::HasRoom(const Ticket& ticket, int64_t bytes) const {
   return bytes <= kSmallBytes || server_.budget().FitsInstead(bytes, ticket.charge);
+}
+
+// After a refusal, later requests of the statement wait for more memory before they begin.
+bool Connection::GrowPage(Ticket* ticket, int64_t bytes) {
+  // Small pages clear a backlog before the requests in it time out.
+  const absl::Duration left = ticket->deadline - server_.deps().clock.Now();
+  if (ticket->waited && left < server_options_.request_timeout * 3 / 4) return false;
+  ShardBytes& budget = server_.budget();
+  const int64_t more = budget.GrowthOfPage(bytes, ticket->charge);
+  if (more > 0 && !budget.Fits(more, ShardBytes::Part::kShared)) {
+    server_.answer_sizes().Answered(ticket->statement, 2 * bytes);
+    return false;
+  }
+  budget.Take(more);
+  ticket->charge += more;
+  return true;
 }
 
 void Connection::CountBytes() {

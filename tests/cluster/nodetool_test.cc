@@ -155,6 +155,46 @@ TEST_F(NodetoolTest, KeepsSnapshots) {
               HasSubstr(" " + version + "\n"));
 }
 
+TEST_F(NodetoolTest, TakesTheOptionsOfScripts) {
+  Output({"snapshot", "-t", "brief", "--ttl", "24h", "shop"});
+  Output({"snapshot", "-t", "lasting", "shop"});
+  EXPECT_THAT(Output({"listsnapshots", "-nt"}),
+              testing::AllOf(HasSubstr("lasting"), testing::Not(HasSubstr("brief"))));
+  Output({"clearsnapshot", "--all", "--older-than", "7d"});
+  EXPECT_THAT(Output({"listsnapshots"}), HasSubstr("brief"));
+  EXPECT_EQ(Nodetool({"clearsnapshot", "--all", "--older-than", "soon"}).exit_code, 1);
+  Output({"clearsnapshot", "--all", "--older-than-timestamp", "2200-01-01T00:00:00Z"});
+  EXPECT_THAT(Output({"listsnapshots"}), HasSubstr("There are no snapshots"));
+  EXPECT_THAT(Output({"repair", "-pr", "-local", "shop"}), HasSubstr("Repaired shop.items"));
+  EXPECT_THAT(Output({"tablestats", "-s", "writes", "-t", "1", "shop"}),
+              testing::AllOf(HasSubstr("Table: shop.items"), testing::Not(HasSubstr("orders"))));
+  EXPECT_THAT(Output({"tablehistograms"}), HasSubstr("shop/orders"));
+  ASSERT_TRUE(cluster_.Execute(0, "CREATE TABLE shop.blobs (k blob PRIMARY KEY)").ok());
+  EXPECT_EQ(Output({"getendpoints", "shop", "blobs", "00ff"}),
+            Output({"getendpoints", "shop", "blobs", "0x00ff"}));
+}
+
+TEST_F(NodetoolTest, ViewsHaveTheSameFiguresAndScansAreTraced) {
+  Output({"snapshot", "-t", "s", "--ttl", "1h", "shop"});
+  const auto number = [this](const char* what, const char* view,
+                             const char* where = "table_name = 'items'") {
+    return cluster_.Number(
+        0, absl::StrCat("SELECT ", what, " FROM system_views.", view, " WHERE ", where),
+        v1::CONSISTENCY_ONE);
+  };
+  for (const char* view : {"disk_usage", "max_partition_size", "max_sstable_size"})
+    EXPECT_EQ(number("mebibytes", view), 1) << view;
+  EXPECT_EQ(number("count", "local_write_latency"), 20);
+  EXPECT_EQ(number("count(expires_at) + count(size_on_disk)", "snapshots"), 2);
+  EXPECT_EQ(number("count(*)", "sstable_tasks"), 0);
+  EXPECT_GE(number("completed_tasks", "thread_pools", "name = 'MutationStage'"), 20);
+  EXPECT_EQ(number("count(size_bytes)", "caches", "name = 'rows'"), 1);
+  EXPECT_THAT(RunProcess({BinaryPath("tholos"), "--host", cluster_.host(0), "cql", "-e",
+                          "TRACING ON; SELECT count(*) FROM shop.items;"})
+                  .output,
+              HasSubstr("tombstones in the tokens"));
+}
+
 TEST_F(NodetoolTest, ChangesWhatTheNodeDoes) {
   Output({"disableautocompaction", "shop", "items"});
   EXPECT_EQ(Output({"statusautocompaction", "shop", "items"}), "not running\n");
@@ -223,7 +263,7 @@ TEST_F(NodetoolTest, SaysWhatIsWrong) {
   fails({"compact", "shop", "nosuch"}, 1, "(shop.nosuch)");
   fails({"getendpoints", "shop", "items", "abc"}, 2, "id: ");
   fails({"getendpoints", "shop", "orders", "5"}, 2, "error: ");
-  fails({"repair", "-local", "shop"}, 1, "a repair reads from all replicas");
+  fails({"repair", "-hosts", cluster_.address(0), "shop"}, 1, "-hosts leaves out the replica");
   fails({"settraceprobability", "2"}, 1, "between 0 and 1");
 
   const std::string link = cluster_.root() + "/nodetool";
@@ -236,7 +276,7 @@ TEST_F(NodetoolTest, SaysWhatIsWrong) {
   EXPECT_EQ(through_host.output, "running\n");
   EXPECT_THAT(RunProcess({link}).output, HasSubstr("tablestats"));
   EXPECT_THAT(RunProcess({BinaryPath("tholos"), "nodetool", "--help"}).output,
-              HasSubstr("the port of Cassandra's JMX"));
+              HasSubstr("Cassandra's JMX port"));
   EXPECT_THAT(RunProcess({link, "status", "--help"}).output, HasSubstr("usage: nodetool"));
   cluster_.Kill(1);
   const ProcessResult nobody = Nodetool({"status"}, 1);

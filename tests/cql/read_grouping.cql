@@ -858,7 +858,10 @@ SELECT count(*) FROM t GROUP BY floor(k, 1d);
 SELECT count(*) FROM t GROUP BY k, floor(ts, 1d), d;
 -- error invalid: line 1:51 Functions are only supported on the last element of the GROUP BY clause
 SELECT count(*) FROM t GROUP BY k, to_date(ts);
--- error invalid: line 1:36 Only monotonic functions are supported in the GROUP BY clause. Got: to_date
+-- count
+-- 3
+-- 1
+-- 1
 SELECT count(*) FROM t GROUP BY k, floor(d, 1d);
 -- error invalid: line 1:36 Group by currently only support groups of columns following their declared order in the PRIMARY KEY
 

@@ -110,7 +110,7 @@ SELECT c, count(*) FROM t GROUP BY c LIMIT 3 ALLOW FILTERING;
 SELECT count(*) FROM t GROUP BY nope ALLOW FILTERING;
 -- error invalid: line 1:33 Undefined column name nope in table ks.t
 SELECT count(*) FROM t GROUP BY v + 1 ALLOW FILTERING;
--- error invalid: line 1:33 GROUP BY takes columns and floor() of a column, got v + 1
+-- error invalid: line 1:33 GROUP BY takes columns and time functions of a column, got v + 1
 SELECT count(*) FROM t GROUP BY abs(v) ALLOW FILTERING;
 -- error invalid: line 1:33 Only monotonic functions are supported in the GROUP BY clause. Got: abs
 SELECT count(*) FROM t GROUP BY v PER PARTITION LIMIT 1 ALLOW FILTERING;

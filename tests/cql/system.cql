@@ -139,9 +139,18 @@ SELECT * FROM system_virtual_schema.keyspaces;
 -- 'system_views'
 SELECT keyspace_name, table_name, comment FROM system_virtual_schema.tables WHERE keyspace_name = 'system_views';
 -- keyspace_name | table_name | comment
+-- 'system_views' | 'caches' | 'system caches'
 -- 'system_views' | 'clients' | 'currently connected clients'
+-- 'system_views' | 'disk_usage' | ''
+-- 'system_views' | 'local_read_latency' | ''
+-- 'system_views' | 'local_write_latency' | ''
+-- 'system_views' | 'max_partition_size' | ''
+-- 'system_views' | 'max_sstable_size' | ''
 -- 'system_views' | 'sai_column_indexes' | 'the state of storage-attached indexes'
 -- 'system_views' | 'settings' | 'current settings'
+-- 'system_views' | 'snapshots' | 'available snapshots'
+-- 'system_views' | 'sstable_tasks' | 'current sstable tasks'
+-- 'system_views' | 'thread_pools' | ''
 SELECT value FROM system_views.settings WHERE name = 'cluster_name';
 -- value
 -- 'test'

@@ -28,7 +28,22 @@ INSERT INTO t (k, c, plain, prefix, parts, lower, tags, words, bio, n) VALUES (1
 INSERT INTO t (k, c) VALUES (1, 5);
 -- OK
 
-# Without an index. Only a first and a last % are wildcards.
+# With an index, % and _ are wildcards anywhere only with ALLOW FILTERING.
+SELECT c FROM t WHERE lower LIKE 'PA_%L%' ALLOW FILTERING;
+-- c
+-- 1
+-- 2
+SELECT c FROM t WHERE prefix LIKE '_o_ %l' ALLOW FILTERING;
+-- c
+-- 4
+SELECT c FROM t WHERE parts LIKE '%\% \_%' ALLOW FILTERING;
+-- c
+-- 3
+SELECT c FROM t WHERE prefix LIKE 'P%l';
+-- c
+-- (no rows)
+
+# Without an index.
 SELECT c FROM t WHERE plain LIKE 'Pav%';
 -- error invalid: line 1:23 LIKE restriction is only supported on properly indexed columns. plain LIKE 'Pav%' is not valid. Make an index, or use ALLOW FILTERING.
 SELECT c FROM t WHERE plain LIKE 'Pav%' ALLOW FILTERING;
@@ -51,16 +66,25 @@ SELECT c FROM t WHERE plain LIKE '50% _%' ALLOW FILTERING;
 -- 3
 SELECT c FROM t WHERE plain LIKE 'P_vel' ALLOW FILTERING;
 -- c
--- (no rows)
+-- 1
 SELECT c FROM t WHERE plain LIKE 'P%l' ALLOW FILTERING;
 -- c
--- (no rows)
+-- 1
 SELECT c FROM t WHERE plain LIKE '%' ALLOW FILTERING;
--- error invalid: LIKE value can't be empty.
+-- c
+-- 1
+-- 2
+-- 3
+-- 4
 SELECT c FROM t WHERE plain LIKE '%%' ALLOW FILTERING;
--- error invalid: LIKE value can't be empty.
+-- c
+-- 1
+-- 2
+-- 3
+-- 4
 SELECT c FROM t WHERE plain LIKE '' ALLOW FILTERING;
--- error invalid: LIKE value can't be empty.
+-- c
+-- (no rows)
 SELECT c FROM t WHERE n LIKE 1 ALLOW FILTERING;
 -- error invalid: line 1:23 LIKE restriction is only supported on properly indexed columns. n LIKE 1 is not valid.
 DELETE FROM t WHERE k = 1 AND plain LIKE 'a%';

@@ -1,0 +1,69 @@
+// What a SELECT reports beside its rows.
+#include "absl/strings/match.h"
+#include "base/strings.h"
+#include "coordinator/trace.h"
+#include "cql/statements/select_plan.h"
+#include "cql/text.h"
+
+namespace tholos::cql {
+namespace {
+
+std::string ShownPartition(const data::TableSchema& table, const data::DecoratedKey& key) {
+  constexpr size_t kValueBytesShown = 100;
+  std::string text;
+  const auto values = data::DecodePartitionKey(table, key.key);
+  for (size_t i = 0; values.ok() && i < values->size(); ++i) {
+    const data::ColumnSchema& column = table.columns[i];
+    base::StrAppend(&text, i == 0 ? "" : " AND ", Abbreviate(column.name), " = ",
+                    Abbreviate(column.type.ToCqlLiteral((*values)[i]), kValueBytesShown));
+  }
+  return base::StrCat(Abbreviate(text, 10 * kValueBytesShown), " (token ", key.token, ")");
+}
+
+std::string WhereTombstonesAre(RowReader& reader) {
+  const RowReaderOptions& options = reader.options();
+  if (options.by_key)
+    return "; most are in the partition " +
+           ShownPartition(*options.table, options.keys[reader.key_of_most_tombstones()]);
+  const std::optional<data::Position>& end = reader.state().after;
+  return end.has_value() ? base::StrCat("; it scanned up to token ", end->key.token) : "";
+}
+
+// Underscores are common in the values that people search for, so they are suspect only if nothing is found.
+bool HasLiteralWildcard(const BoundFilter& filter, bool found_rows) {
+  if (filter.op != Operator::kLike || filter.wildcards != nullptr) return false;
+  const std::string& pattern = filter.alternatives[0][0];
+  return pattern.find('%', 1) < pattern.size() - 1 ||
+         (!found_rows && absl::StrContains(pattern, '_'));
+}
+
+}  // namespace
+
+void SelectPlan::Report(Reading& reading) const {
+  Request& request = reading.request;
+  RowReader& reader = reading.reader;
+  std::vector<std::string>& warnings = request.result.warnings;
+  const uint32_t rows = reading.out->row_count;
+  if (reader.tombstones() >= request.services->limits.tombstones_warn) {
+    warnings.push_back(base::StrCat("the page of ", spec_.table->QualifiedName(), " met ",
+                                    reader.tombstones(), " tombstones and has ", rows, " rows",
+                                    WhereTombstonesAre(reader),
+                                    "; statement: ", request.routing.statement));
+  }
+  if (const std::string why = reading.out->paging_state.empty() ? "" : reading.answer.WhyShort();
+      !why.empty())
+    warnings.push_back(
+        base::StrCat(kShortPageWarning, why, ". Fetch the next pages for the remaining rows"));
+  for (const BoundFilter& filter : reader.options().filters) {
+    if (!request.paging_state.empty() || !HasLiteralWildcard(filter, rows > 0)) continue;
+    warnings.push_back(base::StrCat("LIKE uses the index on ",
+                                    Abbreviate(filter.columns[0].column->name),
+                                    ", so only a first and a last % are wildcards. Other wildcards "
+                                    "need ALLOW FILTERING, and no index that tokenizes"));
+  }
+  if (request.routing.trace != nullptr)
+    request.routing.trace->Add(
+        base::StrCat("returning ", rows, " rows; ", reader.tombstones(), " tombstones were read"));
+}
+
+}  // namespace tholos::cql
