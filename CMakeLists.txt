@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
-project(tholos VERSION 0.1.0 LANGUAGES CXX)
+project(tholos VERSION 0.4.0 LANGUAGES CXX)
 
 set(CMAKE_CXX_STANDARD 20)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
@@ -23,8 +23,9 @@ include(dependencies)
 include(tholos)
 include(precompiled)
 include(together)
+include(release)
 
-# Bottom up; the row of each module is in docs/architecture.md.
+# Bottom up; the row of each module is in docs/internals/architecture.md.
 add_subdirectory(base)
 add_subdirectory(data)
 add_subdirectory(proto)

@@ -13,6 +13,7 @@
 #include "backup/text.h"
 #include "base/check.h"
 #include "base/status_macros.h"
+#include "base/words.h"
 #include "coordinator/system_schema.h"
 
 namespace tholos::backup {
@@ -492,8 +493,10 @@ Task<absl::Status> CreateBackup(Context& context, Peers& peers, Job& job, Backup
   }
   co_await RemoveMarkers(context, *store, BackupAttempt::TagOf(job));
   job.result = backup->id;
-  job.Say(base::StrCat("Backup ", backup->id, " is complete: ", backup->tables.size(), " tables, ",
-                       ShowBytes(backup->bytes()), " on all replicas, of which ",
+  job.Say(base::StrCat("Backup ", backup->id,
+                       " is complete: ", base::Counted(backup->tables.size(), "table"), ", ",
+                       ShowBytes(backup->bytes()), " on all replicas, ",
+                       backup->sent_bytes > backup->bytes() ? "for which " : "of which ",
                        ShowBytes(backup->sent_bytes), " were sent to ", request.location));
   if (!request.names.empty() || backup->partial) co_return absl::OkStatus();
   THOLOS_CO_ASSIGN_OR_RETURN(const auto metadata, cluster::Metadata::Decode(backup->metadata));
@@ -530,8 +533,8 @@ Task<absl::Status> SnapshotCluster(Context& context, Peers& peers, Job& job,
   }
   for (const auto& [node, why] : taken.absent)
     job.Say("note: one node has no such snapshot: " + MessageOf(why));
-  job.Say(base::StrCat("Snapshot ", snapshot, " of ", taken.tables.size(), " tables is on ",
-                       taken.results.size(), " nodes"));
+  job.Say(base::StrCat("Snapshot ", snapshot, " of ", base::Counted(taken.tables.size(), "table"),
+                       " is on ", base::Counted(taken.results.size(), "node")));
   co_return absl::OkStatus();
 }
 

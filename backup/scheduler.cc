@@ -7,6 +7,7 @@
 #include "backup/service.h"
 #include "backup/text.h"
 #include "base/status_macros.h"
+#include "base/words.h"
 
 namespace tholos::backup {
 namespace {
@@ -170,7 +171,8 @@ Task<absl::Status> Service::BackUpAndPrune(Job& job, Schedule schedule) {
     co_return Prefixed("the backup is complete, but old ones were not pruned", pruned.status());
   for (const std::string& note : pruned->notes) job.Say(note);
   if (pruned->objects > 0)
-    job.Say(base::StrCat("Pruned ", pruned->ids.size(), " backups, ", ShowBytes(pruned->bytes)));
+    job.Say(base::StrCat("Pruned ", base::Counted(pruned->ids.size(), "backup"), ", ",
+                         ShowBytes(pruned->bytes)));
   co_return absl::OkStatus();
 }
 

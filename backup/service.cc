@@ -7,6 +7,7 @@
 #include "backup/coverage.h"
 #include "backup/text.h"
 #include "base/status_macros.h"
+#include "base/words.h"
 #include "data/schema/staging.h"
 #include "rpc/verbs/backup.h"
 #include "sstable/format.h"
@@ -192,7 +193,8 @@ Task<absl::Status> Service::RemoveClusterSnapshot(Job& job, FindStep step) {
   }
   if (removed == 0 && status.ok())
     co_return absl::NotFoundError("no node has a snapshot " + step.snapshot + " of these tables");
-  job.Say(base::StrCat("Snapshot ", step.snapshot, " was removed from ", removed, " nodes"));
+  job.Say(base::StrCat("Snapshot ", step.snapshot, " was removed from ",
+                       base::Counted(removed, "node")));
   co_return status;
 }
 

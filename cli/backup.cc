@@ -163,9 +163,9 @@ void PrintBackupStatus(const GlobalOptions& global) {
 CLI::App* AddWithLocation(CLI::App& backup, const char* name, const char* what,
                           BackupArguments& arguments) {
   CLI::App* command = backup.add_subcommand(name, what);
-  command->add_option(
-      "--location", arguments.location,
-      "A directory that all nodes share, or s3://BUCKET/PREFIX; default: that of the schedule");
+  command->add_option("--location", arguments.location,
+                      "An existing directory that all nodes share, or s3://BUCKET/PREFIX; default: "
+                      "that of the schedule");
   return command;
 }
 
@@ -178,8 +178,8 @@ void AddRestoreOptions(CLI::App& command, BackupArguments& arguments) {
   command.add_flag("--replace", arguments.replace, "Replaces a table that exists, in one step")
       ->excludes(merge);
   command.add_flag("--partial", arguments.partial,
-                   "Restores what there is, although files, logs or replicas are missing");
-  command.add_flag("--plan", arguments.plan, "Only says what would happen");
+                   "Restores as much as possible, even if files, logs or replicas are missing");
+  command.add_flag("--plan", arguments.plan, "Shows the plan, and changes nothing");
 }
 
 void AddJobCommands(CLI::App& backup, GlobalOptions& global, const BackupArgumentsPtr& arguments) {
@@ -188,8 +188,9 @@ void AddJobCommands(CLI::App& backup, GlobalOptions& global, const BackupArgumen
   create->add_option("names", arguments->names,
                      "KEYSPACE or KEYSPACE.TABLE; default: all, with the roles");
   create->add_flag("--partial", arguments->partial,
-                   "Goes on although a quorum of some replicas is down");
-  create->add_flag("--full", arguments->full, "Sends also the files that the location has already");
+                   "Continues even if some ranges lack a quorum of live replicas");
+  create->add_flag("--full", arguments->full,
+                   "Uploads all files, including those that the location already has");
   create->callback([&global, arguments] { CreateBackup(global, *arguments); });
 
   CLI::App* restore = AddWithLocation(backup, "restore",
@@ -202,18 +203,19 @@ void AddJobCommands(CLI::App& backup, GlobalOptions& global, const BackupArgumen
                       "The backup's id; default: the newest that has them");
   restore->add_option(
       "--at", arguments->at,
-      "A point in time, such as 2026-12-24T18:30:05Z, '10m ago' or latest; UTC without a zone");
+      "A point in time, such as 2026-12-24T18:30:05Z, '10m ago' or latest; UTC if it has no zone");
   restore->add_flag("--roles", arguments->roles, "Also brings back missing roles and permissions");
   AddRestoreOptions(*restore, *arguments);
   restore->callback([&global, arguments] {
     RestoreTables(global, *arguments, v1::RestoreTablesRequest::BACKUP);
   });
 
-  CLI::App* schedule = AddWithLocation(
-      backup, "schedule", "Sets or shows when the cluster backs itself up", *arguments);
-  schedule->add_option("--every", arguments->every, "Time between backups; for a new schedule 1d");
+  CLI::App* schedule =
+      AddWithLocation(backup, "schedule", "Sets or shows the backup schedule", *arguments);
+  schedule->add_option("--every", arguments->every,
+                       "Time between backups; default for a new schedule: 1d");
   schedule->add_option("--keep", arguments->keep,
-                       "How far back the cluster can be restored; for a new schedule 7d");
+                       "How far back the cluster can be restored; default for a new schedule: 7d");
   schedule->add_option(
       "--ship-logs", arguments->ship_logs,
       "Ships the commit logs at this interval, such as 30s, for restore --at; or off");
@@ -226,7 +228,7 @@ void AddJobCommands(CLI::App& backup, GlobalOptions& global, const BackupArgumen
   backup.add_subcommand("cancel", "Ends all running backups, restores and imports")
       ->callback([&global] {
         CallAdmin(global, &v1::Admin::Stub::CancelBackupJobs);
-        std::cout << "All jobs are told to stop, and unfinished restores are removed\n";
+        std::cout << "All jobs are stopping, and unfinished restores are removed\n";
       });
 }
 
@@ -247,9 +249,9 @@ void AddOfflineCommands(CLI::App& backup, GlobalOptions& global,
       backup, "prune", "Removes backups, and the objects that no other backup needs", *arguments);
   prune->add_option("ids", arguments->ids, "Backups to remove, whatever their age");
   prune->add_option("--keep", arguments->keep,
-                    "Removes those older than this, such as 30d, unless a later time needs them or "
-                    "no newer one has their tables");
-  prune->add_flag("--plan", arguments->plan, "Only says what would be removed");
+                    "Removes those older than this, such as 30d, except those that a point-in-time "
+                    "restore needs, and the last backup of each table");
+  prune->add_flag("--plan", arguments->plan, "Shows what would be removed, and changes nothing");
   prune->callback([&global, arguments] {
     const uint32_t keep_seconds =
         arguments->keep.empty() ? 0 : SecondsOf("--keep", arguments->keep);
@@ -262,17 +264,19 @@ void AddOfflineCommands(CLI::App& backup, GlobalOptions& global,
 
 void AddBackup(CLI::App& app, GlobalOptions& global) {
   const auto arguments = std::make_shared<BackupArguments>();
-  CLI::App* backup =
-      app.add_subcommand("backup", "Backups of the whole cluster, in a directory or in S3");
+  CLI::App* backup = app.add_subcommand(
+      "backup", "Creates, schedules and restores backups, in a directory or in S3");
   backup->require_subcommand(1);
   AddJobCommands(*backup, global, arguments);
   AddOfflineCommands(*backup, global, arguments);
 
-  CLI::App* undrop = app.add_subcommand(
-      "undrop", "Undoes a DROP, a TRUNCATE or a restore, from the snapshots of all nodes");
+  CLI::App* undrop = app.add_subcommand("undrop",
+                                        "Undoes a DROP or TRUNCATE; with --replace, undoes a "
+                                        "restore or returns to a cluster snapshot");
   undrop
-      ->add_option("names", arguments->names,
-                   "KEYSPACE.TABLE, or KEYSPACE for all its dropped tables")
+      ->add_option(
+          "names", arguments->names,
+          "KEYSPACE.TABLE, or KEYSPACE for its dropped tables, or for all that --snapshot has")
       ->required();
   undrop->add_option("--snapshot", arguments->id,
                      "The snapshot's name; default: the newest automatic one");

@@ -15,6 +15,7 @@
 #include "base/real/real_executor.h"
 #include "base/real/real_file_system.h"
 #include "base/real/real_random.h"
+#include "base/words.h"
 #include "cli/backup_job.h"
 #include "cli/table.h"
 
@@ -89,11 +90,12 @@ void VerifyLocation(const std::string& location, const std::vector<std::string>&
   if (result.backups == 0) Fail("there are no backups in " + location);
   for (const std::string& note : result.notes) std::cout << "note: " << note << "\n";
   for (const std::string& problem : result.problems) std::cout << problem << "\n";
-  const std::string read = absl::StrCat(result.backups, " backups, ", result.objects, " objects, ",
-                                        backup::ShowBytes(result.bytes));
+  const std::string read =
+      absl::StrCat(base::Counted(result.backups, "backup"), ", ",
+                   base::Counted(result.objects, "object"), ", ", backup::ShowBytes(result.bytes));
   if (!result.problems.empty())
     Fail(absl::StrCat(
-        result.problems.size(), " problems in ", read,
+        base::Counted(result.problems.size(), "problem"), " in ", read,
         ". `tholos backup create --full` takes a backup that needs none of these objects"));
   std::cout << "All checksums are right: " << read << "\n";
 }
@@ -112,8 +114,9 @@ void PruneLocation(const std::string& location, uint32_t keep_seconds,
   const char* verb = plan_only ? "Would remove " : "Removed ";
   for (const std::string& note : pruned.notes) std::cout << note << "\n";
   for (const std::string& id : pruned.ids) std::cout << verb << id << "\n";
-  std::cout << verb << pruned.ids.size() << " backups and " << pruned.objects << " objects, "
-            << backup::ShowBytes(pruned.bytes) << "\n";
+  std::cout << verb << base::Counted(pruned.ids.size(), "backup") << " and "
+            << base::Counted(pruned.objects, "object") << ", " << backup::ShowBytes(pruned.bytes)
+            << "\n";
   if (ids.empty() && keep_seconds == 0)
     std::cout << "To remove backups, name them or give --keep\n";
 }

@@ -12,6 +12,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/time/clock.h"
+#include "base/words.h"
 #include "cli/bench_cql.h"
 #include "cli/connection.h"
 #include "cli/consistency.h"
@@ -87,9 +88,10 @@ class Bench {
       for (const std::string& kind : options_.kinds) PrintJson(MeasureAny(kind));
       return;
     }
-    std::cout << std::max(nodes_.size(), options_.native.size()) << " nodes, replication factor "
-              << options_.replication_factor << ", " << options_.consistency << ", "
-              << FormatCount(options_.rows) << " rows of " << options_.value_bytes << " bytes, "
+    std::cout << base::Counted(std::max(nodes_.size(), options_.native.size()), "node")
+              << ", replication factor " << options_.replication_factor << ", "
+              << options_.consistency << ", " << FormatCount(options_.rows) << " rows of "
+              << options_.value_bytes << " bytes, "
               << (options_.rate > 0 ? absl::StrFormat("%.0f operations/s offered", options_.rate)
                                     : absl::StrCat(options_.in_flight, " in flight"))
               << "\n";
@@ -165,7 +167,8 @@ class Bench {
         prepared.push_back(std::move(response));
         reached.push_back(std::move(node));
       } else {
-        std::cerr << "going on without " << node->target() << ": " << node->Explain(status) << "\n";
+        std::cerr << "continuing without " << node->target() << ": " << node->Explain(status)
+                  << "\n";
       }
     }
     nodes_ = std::move(reached);
@@ -361,23 +364,20 @@ class Bench {
 
 void AddBench(CLI::App& app, GlobalOptions& global) {
   auto options = std::make_shared<BenchOptions>();
-  CLI::App* command = app.add_subcommand("bench",
-                                         "Measures writes, reads, conditional writes and counters "
-                                         "(keyspace tholos_bench) through all nodes that are up");
+  CLI::App* command = app.add_subcommand("bench", "Runs a benchmark in the keyspace tholos_bench");
   command
       ->add_option(
           "kinds", options->kinds,
           "write, read, take (INSERT ... IF NOT EXISTS), count, write-indexed, find (10 rows by an "
           "index), find-range (1,000); with --protocol cql also fill (each key once) and the "
-          "Zipfian "
-          "mixes ycsb-a, ycsb-b, ycsb-c, ycsb-e: in this order")
+          "Zipfian mixes ycsb-a, ycsb-b, ycsb-c, ycsb-e. They run in the given order")
       ->check(CLI::IsMember({"write", "read", "take", "count", "write-indexed", "find",
                              "find-range", "fill", "ycsb-a", "ycsb-b", "ycsb-c", "ycsb-e"}))
       ->capture_default_str();
   command->add_option("--rows", options->rows, "Distinct keys")
       ->check(CLI::PositiveNumber)
       ->capture_default_str();
-  command->add_option("--seconds", options->seconds, "Duration of each kind")
+  command->add_option("--seconds", options->seconds, "Duration of each workload")
       ->check(CLI::PositiveNumber)
       ->capture_default_str();
   command
@@ -385,36 +385,38 @@ void AddBench(CLI::App& app, GlobalOptions& global) {
                    "Operations offered per second (open loop); 0: as fast as answers come")
       ->check(CLI::NonNegativeNumber)
       ->capture_default_str();
-  command->add_option("--in-flight", options->in_flight, "Operations under way at most")
+  command->add_option("--in-flight", options->in_flight, "Maximum number of concurrent operations")
       ->check(CLI::Range(1, 100000))
       ->capture_default_str();
-  command->add_option("--connections", options->connections, "Sessions; 0: one a node")
+  command
+      ->add_option("--connections", options->connections,
+                   "Number of connections; 0: one for each node")
       ->capture_default_str();
-  command->add_option("--value-bytes", options->value_bytes, "Size of the value")
+  command->add_option("--value-bytes", options->value_bytes, "Size of each value in bytes")
       ->check(CLI::Range(0, 1 << 20))
       ->capture_default_str();
   command
       ->add_option("--replication-factor", options->replication_factor,
-                   "Of the keyspace, when it is created")
+                   "Replication factor, if the keyspace is new")
       ->capture_default_str();
   command->add_option("--consistency", options->consistency, "Consistency level")
       ->capture_default_str();
   command->add_option("--protocol", options->protocol, "grpc, or cql: Cassandra's native protocol")
       ->check(CLI::IsMember({"grpc", "cql"}))
       ->capture_default_str();
-  command->add_option("--protocol-version", options->version, "Of the native protocol")
+  command->add_option("--protocol-version", options->version, "Version of the native protocol")
       ->check(CLI::Range(3, 5))
       ->capture_default_str();
-  command->add_option("--native-port", options->native_port, "Of the nodes' native protocol")
+  command->add_option("--native-port", options->native_port, "Port of the native protocol")
       ->capture_default_str();
   command->add_option("--native", options->native,
-                      "HOST:PORT of native doors, instead of those of the cluster's nodes");
+                      "HOST:PORT of CQL servers to use instead of the cluster's nodes");
   command->add_option("--server-pid", options->server_pid,
                       "Process whose CPU time is counted, with --native");
   command->add_flag("--any-shard", options->any_shard,
                     "Ignore the node's shards, as Apache Cassandra's drivers do (--protocol cql)");
   command->add_flag("--json", options->json, "Print one JSON object for each kind");
-  command->add_option("--seed", options->seed, "Of the keys")->capture_default_str();
+  command->add_option("--seed", options->seed, "Random seed of the keys")->capture_default_str();
   command->callback([&global, options] { Bench(global, *options).Run(); });
 }
 

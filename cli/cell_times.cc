@@ -99,18 +99,20 @@ std::vector<std::string> CellTimes::Untimed() const {
 
 bool CellTimes::Has(size_t field) const { return std::ranges::count(time_fields_, field) > 0; }
 
-std::string CellTimes::Statement(const std::string& table, std::vector<size_t>* markers) const {
+std::string CellTimes::Statement(const std::string& table, std::vector<size_t>* markers,
+                                 bool only_statics) const {
   std::string text = "BEGIN UNLOGGED BATCH ";
   size_t appended = fields_.size();
   for (const Insert& insert : inserts_) {
+    appended += 2;
+    if (only_statics && !insert.is_static) continue;
     std::vector<std::string> names;
     for (const std::vector<size_t>* part :
          {insert.is_static ? &partition_keys_ : &keys_, &insert.columns}) {
       for (const size_t field : *part) names.push_back(QuoteName(fields_[field]));
       markers->insert(markers->end(), part->begin(), part->end());
     }
-    markers->insert(markers->end(), {appended, appended + 1});
-    appended += 2;
+    markers->insert(markers->end(), {appended - 2, appended - 1});
     absl::StrAppend(&text, "INSERT INTO ", table, " (", absl::StrJoin(names, ", "), ") VALUES (",
                     absl::StrJoin(std::vector<std::string>(names.size(), "?"), ", "),
                     ") USING TIMESTAMP ? AND TTL ?; ");

@@ -30,7 +30,8 @@ class CellTimes {
   // The columns that have no time field.
   std::vector<std::string> Untimed() const;
   // `markers` gets, for each marker, the index of its value after Append.
-  std::string Statement(const std::string& table, std::vector<size_t>* markers) const;
+  std::string Statement(const std::string& table, std::vector<size_t>* markers,
+                        bool only_statics = false) const;
   // Appends the timestamp and the TTL of each INSERT to a record's values. `ttl_seconds` is for values without a TTL field.
   absl::Status Append(std::optional<int32_t> ttl_seconds, std::vector<data::Value>* values) const;
 

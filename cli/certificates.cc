@@ -79,7 +79,9 @@ rpc::Certificate Make(const Order& order, rpc::CertificateUse use,
 void MakeAuthority(const Order& order) {
   const std::string key = order.directory + "/ca.key";
   if (std::filesystem::exists(key)) {
-    Fail(absl::StrCat(key, " is there: whoever makes it anew locks out all that it has signed"));
+    Fail(absl::StrCat(key,
+                      " already exists. A new authority would invalidate all certificates that "
+                      "this one has signed"));
   }
   MakeDirectory(order.directory);
   const rpc::Certificate made = Make(order, rpc::CertificateUse::kAuthority, nullptr);
@@ -117,7 +119,7 @@ void Sign(Order order, rpc::CertificateUse use, const std::string& kind) {
   WriteAll(absl::StrCat(to, "/", kind, ".crt"), made.certificate, 0644);
   std::cout << "made " << to << " for "
             << (order.hosts.empty() ? order.name : absl::StrJoin(order.hosts, ", "))
-            << ", good for " << order.days << " days\n";
+            << ", valid for " << order.days << " days\n";
 }
 
 void PrintToken(const Order& order) {
@@ -141,14 +143,15 @@ void ShowCertificates(const std::vector<std::string>& files) {
 }  // namespace
 
 void AddCertificates(CLI::App& app) {
-  CLI::App* all = app.add_subcommand(
-      "certificates", "Makes the certificates by which nodes and clients know each other");
+  CLI::App* all =
+      app.add_subcommand("certificates", "Creates TLS certificates for nodes and clients");
   all->require_subcommand(1);
   const auto add = [&](const char* name, const char* what, int days,
                        const std::shared_ptr<Order>& order) {
     CLI::App* command = all->add_subcommand(name, what);
-    command->add_option("directory", order->directory, "Of the authority")->required();
-    command->add_option("--days", order->days, "How long it is good")
+    command->add_option("directory", order->directory, "Directory of the certificate authority")
+        ->required();
+    command->add_option("--days", order->days, "Validity in days")
         ->check(CLI::Range(1, 36500))
         ->default_val(days);
     return command;
@@ -156,35 +159,39 @@ void AddCertificates(CLI::App& app) {
 
   const auto own = std::make_shared<Order>();
   CLI::App* authority =
-      add("authority", "Makes the authority of a cluster: ca.crt and ca.key", 3650, own);
-  authority->add_option("--name", own->name, "What it is called")->default_val("tholos");
+      add("authority", "Creates the cluster's certificate authority: ca.crt and ca.key", 3650, own);
+  authority->add_option("--name", own->name, "Common name of the authority")->default_val("tholos");
   authority->callback([own] { MakeAuthority(*own); });
 
   const auto order = std::make_shared<Order>();
   CLI::App* node =
-      add("node", "Signs for a node: the directory for its setting `certificates`", 365, order);
+      add("node", "Creates a node's certificate, as a directory for its setting `certificates`",
+          365, order);
   node->add_option("hosts", order->hosts,
-                   "The address that it advertises, and other names and addresses of it")
+                   "The node's advertised address, and then its other names and addresses")
       ->required();
-  node->add_option("--out", order->out, "Where to, if not to nodes/HOST beside the authority");
+  node->add_option("--out", order->out, "Output directory; default: DIRECTORY/nodes/HOST");
   node->callback([order] {
     order->name = order->hosts.front();
     Sign(*order, rpc::CertificateUse::kNode, "node");
   });
 
   const auto role = std::make_shared<Order>();
-  CLI::App* client = add("client", "Signs for a client", 365, role);
-  client->add_option("role", role->name, "Who it is, where certificates are roles")->required();
-  client->add_option("--out", role->out, "Where to, if not to clients/ROLE beside the authority");
+  CLI::App* client = add("client", "Creates a client certificate", 365, role);
+  client
+      ->add_option("role", role->name,
+                   "Common name, which is the client's role if certificate_roles is on")
+      ->required();
+  client->add_option("--out", role->out, "Output directory; default: DIRECTORY/clients/ROLE");
   client->callback([role] { Sign(*role, rpc::CertificateUse::kClient, "client"); });
 
   const auto bearer = std::make_shared<Order>();
-  CLI::App* token =
-      add("token", "Prints a token, by which a program is a role over gRPC", 30, bearer);
-  token->add_option("role", bearer->name, "Who it is")->required();
+  CLI::App* token = add("token", "Prints a bearer token for gRPC logins", 30, bearer);
+  token->add_option("role", bearer->name, "The role that the token logs in as")->required();
   token->callback([bearer] { PrintToken(*bearer); });
 
-  CLI::App* show = all->add_subcommand("show", "Says what a certificate is for, and until when");
+  CLI::App* show =
+      all->add_subcommand("show", "Shows a certificate's names, issuer and expiry date");
   const auto files = std::make_shared<std::vector<std::string>>();
   show->add_option("files", *files)->required();
   show->callback([files] { ShowCertificates(*files); });

@@ -158,7 +158,7 @@ absl::Status CopyFrom(const GlobalOptions& global, Connection& connection,
               << (report.loaded_before ? "loaded before"
                                        : RowsPerSecond(report.loaded, report.seconds))
               << "\n";
-    const std::string resume = path && !IsStream(*path) ? "; the same COPY goes on from there" : "";
+    const std::string resume = path && !IsStream(*path) ? "; the same COPY resumes from there" : "";
     if (report.interrupted) return absl::CancelledError("interrupted" + resume);
     if (report.too_many_errors) {
       return absl::InvalidArgumentError(absl::StrCat("more than ", report.errors_max,

@@ -38,12 +38,11 @@ void Cql(const GlobalOptions& global, CqlOptions options) {
 void AddCql(CLI::App& app, GlobalOptions& global) {
   auto options = std::make_shared<CqlOptions>();
   CLI::App* command =
-      app.add_subcommand("cql", "The query shell; with -e or -f, or from a pipe, without a prompt");
+      app.add_subcommand("cql", "Starts the CQL shell, or runs statements from -e, -f or a pipe");
   command->add_option("-e,--execute", options->statements, "Runs these statements");
   command->add_option("-f,--file", options->files, "Runs the statements of a file");
-  command->add_option(
-      "--encoding", options->shell.encoding,
-      "Encoding of scripts, as windows-1252; UTF-8 and UTF-16 are told by themselves");
+  command->add_option("--encoding", options->shell.encoding,
+                      "Encoding of scripts, such as windows-1252; UTF-8 and UTF-16 are detected");
   command->add_option("-k,--keyspace", options->shell.keyspace, "The keyspace to start in");
   command->add_option("--consistency", options->shell.consistency, "Consistency level")
       ->capture_default_str();

@@ -23,6 +23,10 @@ Departure::Departure(const pb::GetStatusResponse& status, const std::string& nam
       host_id_ = node.host_id();
     }
   }
+  // `tholos status` shows client addresses. Nodes behind a load balancer share theirs.
+  if (host_id_.empty() &&
+      std::ranges::count(status.nodes(), name, &pb::NodeStatus::client_address) == 1)
+    host_id_ = std::ranges::find(status.nodes(), name, &pb::NodeStatus::client_address)->host_id();
   if (host_id_ != status.host_id()) return;
   for (const pb::NodeStatus& node : status.nodes()) {
     if (node.up() && node.host_id() != host_id_) watched_from_ = node.client_address();

@@ -19,6 +19,7 @@
 #include "base/real/real_file_system.h"
 #include "base/real/real_random.h"
 #include "base/status_macros.h"
+#include "base/words.h"
 #include "cli/backup_job.h"
 #include "cli/progress.h"
 #include "cli/table.h"
@@ -170,6 +171,21 @@ class ImportCommand {
     }
   }
 
+  // Each cluster gives a list's elements ids of its own, so equal writes do not merge.
+  void WarnOfLists(const data::TableSchema& table) {
+    const auto list = std::ranges::find_if(table.columns, [](const data::ColumnSchema& column) {
+      return column.type.id() == data::TypeId::kList && column.type.multi_cell();
+    });
+    if (list == table.columns.end()) return;
+    const auto rows =
+        RunForRawRows(connection_, absl::StrCat("SELECT ", data::QuoteName(table.columns[0].name),
+                                                " FROM ", data::QuoteName(table.keyspace), ".",
+                                                data::QuoteName(table.name), " LIMIT 1"));
+    if (rows.ok() && rows->empty()) return;
+    std::cerr << "warning: " << table.QualifiedName() << " is not empty. Elements of the list "
+              << list->name << " that an application wrote to both clusters will appear twice\n";
+  }
+
   absl::Status Upload(const std::string& id, const std::string& directory,
                       std::vector<std::string> names) {
     constexpr uint64_t kPartBytes = 4 << 20;
@@ -232,6 +248,7 @@ class ImportCommand {
     const std::string directory =
         std::filesystem::path(RealPathOf(arguments_.work)) / (table + ".import");
     THOLOS_ASSIGN_OR_RETURN(const auto lock, Await(migrate::LockWorkDirectory(files_, directory)));
+    WarnOfLists(target.table);
     const auto converted = Convert(target, source, directory);
     if (converted.ok()) {
       for (const std::string& warning : converted->warnings)
@@ -249,8 +266,8 @@ class ImportCommand {
   static void PrintImported(const std::string& table, const migrate::ConvertedTable& converted) {
     const size_t files = converted.converted_files + converted.resumed_files;
     std::cout << table << ": imported " << FormatCount(converted.rows) << " rows ("
-              << FormatBytes(static_cast<double>(converted.bytes)) << ") from " << files
-              << (files == 1 ? " SSTable" : " SSTables");
+              << FormatBytes(static_cast<double>(converted.bytes)) << ") from "
+              << base::Counted(files, "SSTable");
     if (converted.resumed_files > 0)
       std::cout << ", of which an earlier run had converted " << converted.resumed_files;
     std::cout << "\n" << std::flush;
@@ -284,7 +301,7 @@ void AddImport(CLI::App& app, GlobalOptions& global) {
       ->required();
   command
       ->add_option("--snapshot", arguments->snapshot,
-                   "Takes the snapshots or backups of this name below the paths")
+                   "Imports only the snapshots or backups of this name")
       ->check(not_empty);
   command
       ->add_option("--table", arguments->table,

@@ -16,7 +16,7 @@ std::string IndexBuildsText(const v1::GetActivityResponse& activity) {
     const auto done = static_cast<double>(build.done_bytes());
     const auto total = static_cast<double>(build.total_bytes());
     absl::StrAppend(&text, "index ", build.index(), " of ", build.keyspace(), ".", build.table(),
-                    " is being built on the node asked: ", FormatBytes(done), " of ",
+                    " is being built on this node: ", FormatBytes(done), " of ",
                     FormatBytes(total));
     if (total > 0) absl::StrAppendFormat(&text, " (%d%%)", static_cast<int>(100 * done / total));
     if (build.has_seconds_left()) {

@@ -13,13 +13,13 @@ TEST(IndexBuilds, SayHowFarTheyAre) {
   build->set_table("orders");
   build->set_index("by_state");
   EXPECT_EQ(IndexBuildsText(activity),
-            "index by_state of shop.orders is being built on the node asked: 0 B of 0 B\n");
+            "index by_state of shop.orders is being built on this node: 0 B of 0 B\n");
   build->set_done_bytes(uint64_t{3} << 30);
   build->set_total_bytes(uint64_t{4} << 30);
   build->set_seconds_left(199.2);
   EXPECT_EQ(IndexBuildsText(activity),
-            "index by_state of shop.orders is being built on the node asked: 3.0 GiB of 4.0 GiB "
-            "(75%), 3m20s left\n");
+            "index by_state of shop.orders is being built on this node: 3.0 GiB of 4.0 GiB (75%), "
+            "3m20s left\n");
 }
 
 }  // namespace

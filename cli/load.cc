@@ -72,7 +72,7 @@ std::string LoadFile(const GlobalOptions& global, Connection& connection,
   const std::string resume =
       IsStream(path) ? ""
                      : absl::StrCat("; the same command", options.again ? " without --again" : "",
-                                    " goes on from there");
+                                    " resumes from there");
   if (report->interrupted) Fail("interrupted" + resume);
   if (report->too_many_errors) {
     Fail(absl::StrCat("more than ", report->errors_max, " bad rows, kept in ", options.bad_file,
@@ -123,7 +123,7 @@ void AddLoad(CLI::App& app, GlobalOptions& global) {
       ->capture_default_str();
   command
       ->add_option("--in-flight", options->in_flight,
-                   "Rows under way at once (4096 in batches, or 512 single ones)")
+                   "Maximum number of rows in flight (4096 in batches, or 512 single ones)")
       ->check(CLI::Range(1, 100000));
   command->add_flag("--again", options->again,
                     "Starts from the first row, whatever was loaded before");

@@ -124,6 +124,7 @@ class Node : public pb::Tholos::Service, public pb::Admin::Service {
     } else if (rows.size() > batch_rows_max_) {
       answer->mutable_error()->set_code(grpc::StatusCode::INVALID_ARGUMENT);
       answer->mutable_error()->set_message("Batch too large");
+      answer->mutable_error()->mutable_detail()->set_kind(v1::ErrorDetail::INVALID);
     } else {
       answer->mutable_execute();
       // The rows of a call have one timestamp, so of two with one key the larger value wins.

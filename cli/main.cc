@@ -9,6 +9,8 @@
 
 #include "absl/synchronization/mutex.h"
 
+#include "base/release.h"
+#include "cli/command_help.h"
 #include "cli/import.h"
 #include "cli/nodetool/nodetool.h"
 #include "cli/options.h"
@@ -19,6 +21,10 @@ constexpr int kExitWrongUsage = 2;
 
 // Help that was asked for is no error.
 int WrongUsage(const CLI::App& app, const CLI::ParseError& error) {
+  if (const std::string unknown = tholos::cli::UnknownCommandText(app); !unknown.empty()) {
+    std::cerr << "tholos: " << unknown << "\n";
+    return kExitWrongUsage;
+  }
   return app.exit(error) == 0 ? 0 : kExitWrongUsage;
 }
 
@@ -27,8 +33,8 @@ int WrongUsage(const CLI::App& app, const CLI::ParseError& error) {
 int main(int argc, char** argv) {
   // Debian's library looks for cycles at every lock of a mutex otherwise.
   absl::SetMutexDeadlockDetectionMode(absl::OnDeadlockCycle::kIgnore);
-  CLI::App app{"The command line of a Tholos cluster"};
-  app.set_version_flag("--version", THOLOS_VERSION);
+  CLI::App app{"Queries and manages a Tholos cluster", "tholos"};
+  app.set_version_flag("--version", tholos::base::Release());
   app.require_subcommand(1);
   app.fallthrough();
   tholos::cli::GlobalOptions global;
@@ -36,26 +42,25 @@ int main(int argc, char** argv) {
                  "HOST[:PORT] of any node (gRPC), or the path of tholos.sock in its data directory")
       ->envname("THOLOS_HOST")
       ->capture_default_str();
-  app.add_option("--request-timeout", global.timeout_seconds, "Seconds that one request may take")
+  app.add_option("--request-timeout", global.timeout_seconds, "Timeout of each request, in seconds")
       ->check(CLI::PositiveNumber)
       ->capture_default_str();
-  app.add_option("--user", global.user, "A role, where nodes ask who one is")
-      ->envname("THOLOS_USER");
+  app.add_option("--user", global.user, "The role to log in as")->envname("THOLOS_USER");
   app.add_option_function<std::string>(
          "--password-file",
          [&global](const std::string& path) {
            global.password = tholos::cli::ReadPasswordFile(path);
          },
-         "File of its password, which nobody else can read; or the variable THOLOS_PASSWORD")
+         "File with the password, with mode 600; or set THOLOS_PASSWORD")
       ->envname("THOLOS_PASSWORD_FILE");
   if (const char* password = std::getenv("THOLOS_PASSWORD"); password != nullptr)
     global.password = password;
-  app.add_option("--ca", global.tls.authority,
-                 "PEM file of who signed the nodes' certificates: with TLS")
+  app.add_option("--ca", global.tls.authority, "CA certificate (PEM); turns TLS on")
       ->envname("THOLOS_CA");
-  app.add_option("--certificate", global.tls.certificate, "PEM file: a certificate of your own")
+  app.add_option("--certificate", global.tls.certificate, "Client certificate (PEM)")
       ->envname("THOLOS_CERTIFICATE");
-  app.add_option("--key", global.tls.key, "PEM file: its key")->envname("THOLOS_KEY");
+  app.add_option("--key", global.tls.key, "Private key of the client certificate (PEM)")
+      ->envname("THOLOS_KEY");
   tholos::cli::AddStatus(app, global);
   tholos::cli::AddRing(app, global);
   tholos::cli::AddCql(app, global);
@@ -89,15 +94,20 @@ int main(int argc, char** argv) {
     const int code = tholos::cli::nodetool::Run(global, nodetool->remaining());
     if (code != 0) throw CLI::RuntimeError(code);
   });
+  tholos::cli::AddCommandHelp(app);
+  // The scripts in deploy/completion call this.
+  if (argc > 1 && std::string(argv[1]) == "--complete") {
+    std::cout << tholos::cli::CompletionsOf(app, {argv + 2, argv + argc});
+    return 0;
+  }
+  if (argc == 1) {
+    std::cerr << app.help();
+    return kExitWrongUsage;
+  }
   try {
     app.parse(argc, argv);
   } catch (const CLI::RuntimeError& failed) {
     return failed.get_exit_code();
-  } catch (const CLI::RequiredError& error) {
-    const std::vector<std::string> unknown = app.remaining();
-    if (unknown.empty()) return WrongUsage(app, error);
-    std::cerr << "tholos: there is no command '" << unknown[0] << "'; --help shows all\n";
-    return kExitWrongUsage;
   } catch (const CLI::ParseError& error) {
     return WrongUsage(app, error);
   }

@@ -2,48 +2,42 @@
 #include <CLI/CLI.hpp>
 #include <iostream>
 
+#include "base/words.h"
 #include "cli/connection.h"
 #include "cli/options.h"
+#include "cli/table_names.h"
 
 namespace tholos::cli {
 namespace {
 
 namespace pb = ::tholos::v1;
 
-// KEYSPACE.TABLE
-std::pair<std::string, std::string> SplitTable(const std::string& name) {
-  const size_t dot = name.find('.');
-  if (dot == std::string::npos) Fail("'" + name + "' is not KEYSPACE.TABLE");
-  return {name.substr(0, dot), name.substr(dot + 1)};
-}
-
 // Housekeeping takes as long as there is data: no deadline.
-void Flush(const GlobalOptions& global, const std::string& table) {
+void Flush(const GlobalOptions& global, const std::string& name) {
   Connection connection(global);
-  grpc::ClientContext context;
-  pb::FlushRequest request;
-  if (!table.empty()) {
-    const auto [keyspace, name] = SplitTable(table);
-    request.set_keyspace(keyspace);
-    request.set_table(name);
+  // A request without a table flushes the system tables too.
+  for (const NamedTable& table :
+       name.empty() ? std::vector<NamedTable>(1) : ResolveTables(connection, name)) {
+    grpc::ClientContext context;
+    pb::FlushResponse response;
+    const grpc::Status status =
+        connection.admin().Flush(&context, table.As<pb::FlushRequest>(), &response);
+    if (!status.ok()) Fail(connection.Explain(status));
   }
-  pb::FlushResponse response;
-  const grpc::Status status = connection.admin().Flush(&context, request, &response);
-  if (!status.ok()) Fail(connection.Explain(status));
 }
 
-void Compact(const GlobalOptions& global, const std::string& table) {
+void Compact(const GlobalOptions& global, const std::string& name) {
   Connection connection(global);
-  grpc::ClientContext context;
-  pb::CompactRequest request;
-  const auto [keyspace, name] = SplitTable(table);
-  request.set_keyspace(keyspace);
-  request.set_table(name);
-  pb::CompactResponse response;
-  const grpc::Status status = connection.admin().Compact(&context, request, &response);
-  if (!status.ok()) Fail(connection.Explain(status));
-  std::cout << response.sstables_before() << " SSTables became " << response.sstables_after()
-            << "\n";
+  for (const NamedTable& table : ResolveTables(connection, name)) {
+    grpc::ClientContext context;
+    pb::CompactResponse response;
+    const grpc::Status status =
+        connection.admin().Compact(&context, table.As<pb::CompactRequest>(), &response);
+    if (!status.ok()) Fail(connection.Explain(status));
+    if (table.ToString() != name) std::cout << table.ToString() << ": ";
+    std::cout << base::Counted(response.sstables_before(), "SSTable") << " became "
+              << response.sstables_after() << std::endl;
+  }
 }
 
 void Metrics(const GlobalOptions& global) {
@@ -60,13 +54,17 @@ void Metrics(const GlobalOptions& global) {
 
 void AddMaintenance(CLI::App& app, GlobalOptions& global) {
   auto table = std::make_shared<std::string>();
-  CLI::App* flush = app.add_subcommand("flush", "Writes a node's memtables to SSTables");
-  flush->add_option("table", *table, "KEYSPACE.TABLE; without it all tables");
+  CLI::App* flush = app.add_subcommand("flush", "Flushes this node's memtables to SSTables");
+  flush->add_option("table", *table, "KEYSPACE or KEYSPACE.TABLE; default: all tables");
   flush->callback([&global, table] { Flush(global, *table); });
-  CLI::App* compact = app.add_subcommand("compact", "Merges the SSTables of a table on a node");
-  compact->add_option("table", *table, "KEYSPACE.TABLE")->required();
-  compact->callback([&global, table] { Compact(global, *table); });
-  CLI::App* metrics = app.add_subcommand("metrics", "Prints a node's metrics (Prometheus text)");
+  CLI::App* compact = app.add_subcommand("compact", "Runs a major compaction on this node");
+  compact->add_option("table", *table, "KEYSPACE or KEYSPACE.TABLE")->required();
+  compact->callback([&global, table] {
+    if (table->empty()) Fail("the name is empty");
+    Compact(global, *table);
+  });
+  CLI::App* metrics =
+      app.add_subcommand("metrics", "Prints this node's metrics in the Prometheus format");
   metrics->callback([&global] { Metrics(global); });
 }
 

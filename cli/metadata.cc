@@ -38,7 +38,7 @@ void TakeOver(const GlobalOptions& global, bool lost) {
   pb::GetMetadataLogResponse response;
   const grpc::Status status = connection.admin().TakeOverMetadataLog(&context, request, &response);
   if (!status.ok()) Fail(connection.Explain(status));
-  std::cout << "this node keeps the metadata log now; others join it as voters by themselves\n";
+  std::cout << "this node keeps the metadata log now; other nodes become voters automatically\n";
   Print(response);
 }
 
@@ -46,15 +46,16 @@ void TakeOver(const GlobalOptions& global, bool lost) {
 
 void AddMetadata(CLI::App& app, GlobalOptions& global) {
   CLI::App* metadata = app.add_subcommand(
-      "metadata", "Shows who keeps the log of schema and nodes: its voters, one a line");
+      "metadata", "Shows the Raft voters of the metadata log, which holds the schema and the ring");
   metadata->require_subcommand(0, 1);
   auto lost = std::make_shared<bool>(false);
   CLI::App* take_over = metadata->add_subcommand(
-      "take-over", "Lets the node go on alone when a majority of the voters is lost for good");
+      "take-over",
+      "Makes this node the only voter, after a majority of the voters is permanently lost");
   take_over
       ->add_flag("--voters-are-lost", *lost,
-                 "They never come back with their data; the node checks only "
-                 "that no majority is alive")
+                 "Confirms that they will never return with their data; the node checks only that "
+                 "no majority is up")
       ->required();
   take_over->callback([&global, lost] { TakeOver(global, *lost); });
   metadata->callback([metadata, &global] {

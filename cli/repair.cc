@@ -14,6 +14,7 @@
 #include "cli/options.h"
 #include "cli/repairer.h"
 #include "cli/table.h"
+#include "cli/table_names.h"
 
 namespace tholos::cli {
 namespace {
@@ -35,6 +36,8 @@ std::string AddressOf(const std::map<std::string, RepairNode>& nodes, const std:
 }
 
 void ListRepairs(const GlobalOptions& global) {
+  std::cerr << "note: this lists only ranges with dropped hints. `tholos repair status` shows all "
+               "tables\n";
   const auto nodes = RepairNodes(global);
   std::vector<std::vector<std::string>> rows;
   for (const RepairNeeded& each : ListRepairNeeds(global, nodes)) {
@@ -60,27 +63,19 @@ void RunAndPrint(RangeRepairer& repairer, const RepairOptions& options,
   const RepairTotals totals = repairer.Run(request);
   std::cout << request.keyspace() << "." << request.table() << " "
             << TokenRangeText(request.start(), request.end()) << ": "
-            << FormatCount(totals.partitions) << " partitions, " << FormatCount(totals.rows)
-            << " rows; " << FormatCount(totals.repaired)
-            << (options.preview ? " would be mended" : " were mended") << std::endl;
+            << FormatCount(totals.partitions)
+            << (totals.partitions == 1 ? " partition, " : " partitions, ")
+            << FormatCount(totals.rows) << (totals.rows == 1 ? " row; " : " rows; ")
+            << FormatCount(totals.repaired) << (options.preview ? " to repair" : " repaired")
+            << std::endl;
 }
 
-std::vector<pb::RepairRangeRequest> AllTables(const GlobalOptions& global) {
+std::vector<pb::RepairRangeRequest> RequestsFor(const GlobalOptions& global,
+                                                const std::string& name) {
   Connection connection(global);
-  grpc::ClientContext context;
-  connection.SetDeadline(&context);
-  pb::GetSchemaResponse schema;
-  const grpc::Status status = connection.admin().GetSchema(&context, {}, &schema);
-  if (!status.ok()) Fail(connection.Explain(status));
   std::vector<pb::RepairRangeRequest> requests;
-  for (const pb::SchemaKeyspace& keyspace : schema.keyspaces()) {
-    for (const pb::SchemaTable& table : keyspace.tables()) {
-      pb::RepairRangeRequest request;
-      request.set_keyspace(keyspace.name());
-      request.set_table(table.name());
-      requests.push_back(std::move(request));
-    }
-  }
+  for (const NamedTable& table : ResolveTables(connection, name))
+    requests.push_back(table.As<pb::RepairRangeRequest>());
   return requests;
 }
 
@@ -93,14 +88,16 @@ void RepairNeeds(const GlobalOptions& global, const RepairOptions& options) {
     by_range[{each.need.host_id(), each.need.table_id(), each.need.start(), each.need.end()}]
         .push_back(each);
   }
-  if (by_range.empty()) std::cout << "No range needs repair.\n";
+  std::cout << (by_range.empty() ? "Nothing was compared: no range is known to have lost hints."
+                                 : "Only the ranges that have lost hints are compared.")
+            << " To compare all data, run `tholos repair` without this option.\n";
   RangeRepairer repairer(global, options.rate_mib);
   bool cleared = true;
   for (const auto& [range, needs] : by_range) {
     const pb::RepairNeed& need = needs[0].need;
     std::vector<pb::RepairRangeRequest> requests;
     if (need.table_id().empty()) {
-      requests = AllTables(global);
+      requests = RequestsFor(global, "*");
     } else if (!need.table().empty()) {
       requests.emplace_back();
       requests.back().set_keyspace(need.keyspace());
@@ -117,12 +114,8 @@ void RepairNeeds(const GlobalOptions& global, const RepairOptions& options) {
   if (!cleared) Fail("run it again for what still needs repair");
 }
 
-void RepairTable(const GlobalOptions& global, const RepairOptions& options) {
-  pb::RepairRangeRequest request;
-  const std::vector<std::string> name = absl::StrSplit(options.table, absl::MaxSplits('.', 1));
-  if (name.size() != 2) Fail("'" + options.table + "' is not KEYSPACE.TABLE");
-  request.set_keyspace(name[0]);
-  request.set_table(name[1]);
+void RepairTable(const GlobalOptions& global, const RepairOptions& options,
+                 pb::RepairRangeRequest request) {
   if (!options.range.empty()) {
     const std::vector<std::string> ends = absl::StrSplit(options.range, ':');
     int64_t start = 0, end = 0;
@@ -141,39 +134,42 @@ void RepairTable(const GlobalOptions& global, const RepairOptions& options) {
     Fail("run it again for what still needs repair");
 }
 
-void RepairEverything(const GlobalOptions& global, RepairOptions options) {
-  for (const pb::RepairRangeRequest& table : AllTables(global)) {
-    if (table.keyspace() == "system_local" || table.keyspace() == "system_traces") continue;
-    options.table = table.keyspace() + "." + table.table();
-    RepairTable(global, options);
-  }
-}
-
 void Repair(const GlobalOptions& global, const RepairOptions& options) {
-  if (options.all && !options.table.empty()) Fail("repair takes either KEYSPACE.TABLE or --all");
-  if (options.table.empty() && !options.range.empty()) Fail("--range is of a table");
+  if (options.all && !options.table.empty())
+    Fail("--dropped-hints (--all) takes no keyspace or table");
+  if (options.table.empty() && !options.range.empty()) Fail("--range needs a keyspace or a table");
   if (std::isnan(options.rate_mib)) Fail("--rate takes a number");
   CatchInterrupts();
   if (options.all) return RepairNeeds(global, options);
-  options.table.empty() ? RepairEverything(global, options) : RepairTable(global, options);
+  for (const auto& request : RequestsFor(global, options.table))
+    RepairTable(global, options, request);
 }
 
 }  // namespace
 
 void AddRepair(CLI::App& app, GlobalOptions& global) {
-  CLI::App* list =
-      app.add_subcommand("repairs", "Lists the ranges of nodes that lack writes, of all nodes");
+  CLI::App* list = app.add_subcommand(
+      "repairs",
+      "Lists the ranges whose hints were dropped. Its successor is `tholos repair status`");
   list->callback([&global] { ListRepairs(global); });
   auto options = std::make_shared<RepairOptions>();
   CLI::App* repair = app.add_subcommand(
-      "repair", "Makes replicas equal now; all must be up. Nodes also do so by themselves");
-  repair->add_option("table", options->table, "KEYSPACE.TABLE; without it, all tables");
+      "repair", "Runs a full repair on all replicas now, or controls scheduled repair");
+  repair->add_option("table", options->table, "KEYSPACE or KEYSPACE.TABLE; default: all tables");
   repair->add_flag("--incremental", options->incremental,
                    "Compares only what was written since the last repair");
+  repair->add_flag("--full")
+      ->description("Compares all data, which is the default")
+      ->excludes("--incremental");
   repair->add_flag("--preview", options->preview, "Counts the differences and changes nothing");
-  repair->add_flag("--all", options->all, "What `tholos repairs` lists, instead of a table");
-  repair->add_option("--range", options->range, "START:END, tokens; without it the whole ring");
-  repair->add_option("--rate", options->rate_mib, "MiB a second that are read; 0: no limit")
+  repair
+      ->add_flag("--dropped-hints,--all", options->all,
+                 "Repairs ONLY the ranges whose hints were dropped; --all is its older name")
+      ->excludes("--full");
+  repair->add_option("--range", options->range, "Token range START:END; default: the whole ring");
+  repair
+      ->add_option("--rate", options->rate_mib,
+                   "MiB per second that each replica reads; 0: no limit")
       ->check(CLI::Range(0.0, 1e6))
       ->capture_default_str();
   AddRepairControl(*repair, global);

@@ -9,10 +9,10 @@
 #include <memory>
 
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_split.h"
 #include "absl/time/time.h"
 #include "cli/repairer.h"
 #include "cli/table.h"
+#include "cli/table_names.h"
 
 namespace tholos::cli {
 namespace {
@@ -45,13 +45,17 @@ struct TableRepairs {
   int64_t horizon_seconds = std::numeric_limits<int64_t>::max();
   uint64_t debt_bytes = 0;
   bool overdue = false;
+  bool rows_lost = false;
   std::string incomplete;
   std::string problem;
 
   void Add(const v1::TableRepairStatus& status, const std::string& node) {
     overdue |= status.overdue();
     // A loss of rows matters more than what another node waits for.
-    if (problem.empty() || status.problem().starts_with("rows ")) problem = status.problem();
+    const bool lost =
+        status.has_rows_lost() ? status.rows_lost() : status.problem().starts_with("rows ");
+    rows_lost |= lost;
+    if (problem.empty() || lost) problem = status.problem();
     if (!status.incomplete().empty())
       absl::StrAppend(&incomplete, incomplete.empty() ? "" : ", ", node);
     if (!status.replicated()) return;
@@ -75,7 +79,7 @@ struct TableRepairs {
                               : problem.empty()   ? "ok"
                                                   : "waiting";
     if (state == "ok" && !all_answered) return "unknown: a node did not answer";
-    if (problem.starts_with("rows ")) return problem;
+    if (rows_lost) return problem;
     return problem.empty() ? state : absl::StrCat(state, ": ", problem);
   }
 };
@@ -115,21 +119,21 @@ void SetRepairEverywhere(const GlobalOptions& global, const v1::SetRepairRequest
   if (!all) Fail("the setting has changed only on the other nodes");
 }
 
-void ScrubTable(const GlobalOptions& global, const std::string& table, bool discard) {
-  const std::vector<std::string> name = absl::StrSplit(table, absl::MaxSplits('.', 1));
-  if (name.size() != 2) Fail("'" + table + "' is not KEYSPACE.TABLE");
-  v1::ScrubRequest request;
-  request.set_keyspace(name[0]);
-  request.set_table(name[1]);
-  request.set_action(discard ? v1::ScrubRequest::DISCARD : v1::ScrubRequest::HEAL);
+void ScrubTable(const GlobalOptions& global, const std::string& name, bool discard) {
+  if (name.empty()) Fail("the name is empty");
   Connection connection(global);
-  grpc::ClientContext context;
-  v1::ScrubResponse response;
-  const grpc::Status status = connection.admin().Scrub(&context, request, &response);
-  if (!status.ok()) Fail(connection.Explain(status));
-  if (response.findings().empty()) std::cout << table << ": no damage\n";
-  if (!PrintScrub(table, response))
-    Fail("damage is left. Restore a backup, or give the rows up with --discard");
+  bool intact = true;
+  for (const NamedTable& table : ResolveTables(connection, name)) {
+    auto request = table.As<v1::ScrubRequest>();
+    request.set_action(discard ? v1::ScrubRequest::DISCARD : v1::ScrubRequest::HEAL);
+    grpc::ClientContext context;
+    v1::ScrubResponse response;
+    const grpc::Status status = connection.admin().Scrub(&context, request, &response);
+    if (!status.ok()) Fail(connection.Explain(status));
+    if (response.findings().empty()) std::cout << table.ToString() << ": no damage\n";
+    intact &= PrintScrub(table.ToString(), response);
+  }
+  if (!intact) Fail("damage is left. Restore a backup, or give the rows up with --discard");
 }
 
 }  // namespace
@@ -146,7 +150,8 @@ void AddRepairControl(CLI::App& repair, GlobalOptions& global) {
           v1::SetRepairRequest request;
           request.set_paused(paused);
           SetRepairEverywhere(global, request);
-          std::cout << (paused ? "Scheduled repair is paused.\n" : "Scheduled repair runs.\n");
+          std::cout << (paused ? "Scheduled repair is paused.\n"
+                               : "Scheduled repair has resumed.\n");
         });
   }
 
@@ -168,8 +173,8 @@ void AddRepairControl(CLI::App& repair, GlobalOptions& global) {
   const auto discard = std::make_shared<bool>();
   CLI::App* const scrub = repair.add_subcommand(
       "scrub", "Checks a table's SSTables on this node now, and heals damage");
-  scrub->add_option("table", *table, "KEYSPACE.TABLE")->required();
-  scrub->add_flag("--discard", *discard, "Also gives up unreadable rows that no other replica has");
+  scrub->add_option("table", *table, "KEYSPACE or KEYSPACE.TABLE")->required();
+  scrub->add_flag("--discard", *discard, "Also discards unreadable rows that no other replica has");
   scrub->callback([&global, table, discard] { ScrubTable(global, *table, *discard); });
 }
 

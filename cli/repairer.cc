@@ -47,7 +47,7 @@ std::vector<RepairNeeded> ListRepairNeeds(const GlobalOptions& global,
   std::vector<RepairNeeded> needs;
   for (const auto& [id, node] : nodes) {
     if (!node.up) {
-      std::cerr << "tholos: " << node.address << " is down: what it has noted is not known\n";
+      std::cerr << "tholos: " << node.address << " is down, so its dropped hints are not known\n";
       continue;
     }
     Connection connection = ConnectToNode(global, node.address);
@@ -140,7 +140,7 @@ RepairTotals RangeRepairer::Run(pb::RepairRangeRequest request) {
       absl::SleepFor(start + absl::Seconds(static_cast<double>(step.bytes()) / bytes_per_second_) -
                      absl::Now());
     }
-    if (Interrupted()) Fail("interrupted; what was repaired so far is");
+    if (Interrupted()) Fail("interrupted; only part of the range is repaired");
   } while (!request.cursor().empty());
   return totals;
 }

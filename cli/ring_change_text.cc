@@ -34,17 +34,17 @@ std::string ProgressOf(const v1::RingReceiver& receiver) {
 std::string PlanText(const v1::ChangeRingResponse& plan) {
   std::vector<std::vector<std::string>> rows;
   for (const auto& move : plan.moves()) {
-    rows.push_back({move.to(), move.from().empty() ? "nobody has it" : move.from(), move.keyspace(),
+    rows.push_back({move.to(), move.from().empty() ? "no replica" : move.from(), move.keyspace(),
                     absl::StrFormat("%.1f%%", move.share() * 100)});
   }
-  if (rows.empty()) return "no data move\n";
+  if (rows.empty()) return "no data moves\n";
   return RenderListing({{"To"}, {"From"}, {"Keyspace"}, {"Of its tokens", true}}, rows);
 }
 
 std::string ChangeText(const v1::GetRingChangeResponse& change) {
   if (change.what().empty()) return "";
-  std::string text =
-      absl::StrCat(change.what(), change.switched() ? ": all data are there, ending\n" : "\n");
+  std::string text = absl::StrCat(
+      change.what(), change.switched() ? ": streaming is complete, finishing\n" : "\n");
   for (const auto& receiver : change.receivers())
     absl::StrAppend(&text, "  ", receiver.address(), "  ", ProgressOf(receiver), "\n");
   return text;

@@ -47,7 +47,7 @@ pb::ChangeRingRequest RequestOf(Action action, const ChangeOptions& options) {
     const size_t equals = copies.rfind('=');
     const bool simple = equals == std::string::npos;
     if (simple && options.copies.size() > 1)
-      Fail(absl::StrCat("'", copies, "' names no datacenter: write DATACENTER=COPIES"));
+      Fail(absl::StrCat("'", copies, "' names no datacenter: write DATACENTER=FACTOR"));
     replication["class"] = simple ? "SimpleStrategy" : "NetworkTopologyStrategy";
     replication[simple ? "replication_factor" : copies.substr(0, equals)] =
         simple ? copies : copies.substr(equals + 1);
@@ -79,7 +79,7 @@ void Follow(Connection& connection, const Look& look) {
     grpc::Status status = GetChange(connection, &change);
     if (status.ok()) status = GetNodes(connection, &nodes);
     if (!status.ok())
-      Fail(absl::StrCat(connection.Explain(status), "\nThe change goes on: see `tholos tasks`"));
+      Fail(absl::StrCat(connection.Explain(status), "\nThe change continues: see `tholos tasks`"));
     const MoveState state = look(change, nodes);
     if (state == MoveState::kCancelled) Fail("the change was cancelled");
     if (state == MoveState::kDone) break;
@@ -111,9 +111,9 @@ void Change(const GlobalOptions& global, Action action, const ChangeOptions& opt
     status = connection.admin().ChangeRing(&context, RequestOf(action, options), &response);
   if (!status.ok()) Fail(connection.Explain(status));
   if (action == pb::ChangeRingRequest::CANCEL) {
-    std::cout << (options.node.empty()
-                      ? "cancelled: all is as it was before\n"
-                      : "cancelled for " + options.node + "; what other nodes do goes on\n");
+    std::cout << (options.node.empty() ? "cancelled: all is as it was before\n"
+                                       : "cancelled for " + options.node +
+                                             "; the changes of other nodes continue\n");
     return;
   }
   const bool leaves =
@@ -191,8 +191,7 @@ struct Command {
   std::shared_ptr<ChangeOptions> options;
 
   CLI::Option* AddNode() const {
-    return app->add_option("node", options->node,
-                           "Its host id, or its address for other nodes (HOST[:PORT])");
+    return app->add_option("node", options->node, "Host id or address (HOST[:PORT])");
   }
   void AddForce(const std::string& help) const { app->add_flag("--force", options->force, help); }
 };
@@ -209,49 +208,48 @@ Command AddChange(CLI::App& app, const GlobalOptions& global, const std::string&
                   const std::string& help, Action action) {
   const Command command = AddCommand(app, global, name, help, action);
   command.app->add_flag("--plan", command.options->plan,
-                        "Says what would move, and changes nothing");
+                        "Shows what would be streamed, and changes nothing");
   command.app->add_flag("--no-wait", command.options->no_wait,
-                        "Returns at once; `tholos tasks` shows the rest");
+                        "Returns at once; `tholos tasks` shows the progress");
   return command;
 }
 
 void AddDepartures(CLI::App& app, const GlobalOptions& global) {
   const std::string forced =
-      "Also if a keyspace then has fewer copies than it wants, or data are lost that nobody else "
-      "has";
-  const Command decommission = AddChange(
-      app, global, "decommission",
-      "Lets a node hand over its data and leave the cluster; without NODE the one that is asked",
-      pb::ChangeRingRequest::DECOMMISSION);
+      "Proceeds even if fewer nodes remain than a replication factor, or if the last replica of "
+      "some data is lost";
+  const Command decommission =
+      AddChange(app, global, "decommission",
+                "Streams a live node's data to the others and removes it; default: this node",
+                pb::ChangeRingRequest::DECOMMISSION);
   decommission.AddNode();
   decommission.AddForce(forced);
   const Command remove =
-      AddChange(app, global, "remove", "Gives up dead nodes: the others make up for their data",
+      AddChange(app, global, "remove", "Removes dead nodes, and re-replicates their data",
                 pb::ChangeRingRequest::REMOVE);
-  remove.app
-      ->add_option("node", remove.options->dead_nodes,
-                   "Their host ids, or their addresses for other nodes (HOST[:PORT])")
+  remove.app->add_option("node", remove.options->dead_nodes, "Host ids or addresses (HOST[:PORT])")
       ->required();
   remove.app->callback([&global, options = remove.options] { Remove(global, *options); });
   remove.AddForce(forced);
 }
 
 void AddMoves(CLI::App& app, const GlobalOptions& global) {
-  const Command move = AddChange(app, global, "move",
-                                 "Gives a node other tokens; without NODE the one that is asked",
-                                 pb::ChangeRingRequest::MOVE);
+  const Command move =
+      AddChange(app, global, "move", "Assigns new tokens to a node; default: this node",
+                pb::ChangeRingRequest::MOVE);
   move.AddNode();
-  move.app->add_option("--tokens", move.options->tokens, "All that it shall have, with commas")
+  move.app
+      ->add_option("--tokens", move.options->tokens,
+                   "All new tokens of the node, separated by commas")
       ->delimiter(',')
       ->allow_extra_args(false)
       ->required();
-  move.AddForce("Also if they are more or fewer than it has");
-  AddChange(app, global, "balance", "Shifts tokens until all nodes own about the same",
+  move.AddForce("Allows the number of tokens to change");
+  AddChange(app, global, "balance", "Moves tokens until all nodes own about the same share",
             pb::ChangeRingRequest::BALANCE);
-  const Command rebuild =
-      AddChange(app, global, "rebuild",
-                "Lets a node fetch anew all that it keeps; without NODE the one that is asked",
-                pb::ChangeRingRequest::REBUILD);
+  const Command rebuild = AddChange(
+      app, global, "rebuild", "Streams a node's data again from other replicas; default: this node",
+      pb::ChangeRingRequest::REBUILD);
   rebuild.AddNode();
   rebuild.app->add_option("--from", rebuild.options->datacenter, "Only from this datacenter");
   rebuild.app->add_option("--keyspace", rebuild.options->keyspace, "Only this keyspace");
@@ -259,27 +257,31 @@ void AddMoves(CLI::App& app, const GlobalOptions& global) {
 
 void AddPlans(CLI::App& app, const GlobalOptions& global) {
   CLI::App& plans = *app.add_subcommand(
-      "plan", "Says what new nodes or another replication would move, and changes nothing");
+      "plan",
+      "Shows what a join, a replacement or a new replication would stream; the others have --plan");
   plans.require_subcommand(1);
   const auto add = [&](const std::string& name, const std::string& help, Action action) {
     const Command command = AddCommand(plans, global, name, help, action);
     command.options->plan = true;
     return command;
   };
-  const Command join = add("join", "If nodes joined", pb::ChangeRingRequest::JOIN);
-  join.app->add_option("--nodes", join.options->count, "So many")->check(CLI::PositiveNumber);
+  const Command join = add("join", "Plans the bootstrap of new nodes", pb::ChangeRingRequest::JOIN);
+  join.app->add_option("--nodes", join.options->count, "Number of new nodes")
+      ->check(CLI::PositiveNumber);
   join.app->add_option("--datacenter", join.options->datacenter,
-                       "Theirs; by default that of the node that is asked");
-  join.app->add_option("--rack", join.options->racks, "Theirs, in turn; by default all there are");
-  add("replace", "If a new node took the place of a dead one", pb::ChangeRingRequest::REPLACE)
+                       "Their datacenter; default: that of this node");
+  join.app->add_option("--rack", join.options->racks,
+                       "Their racks, assigned in turn; default: all existing racks");
+  add("replace", "Plans the replacement of a dead node", pb::ChangeRingRequest::REPLACE)
       .AddNode()
       ->required();
   const Command replication =
-      add("replication", "If a keyspace had other copies", pb::ChangeRingRequest::REPLICATE);
+      add("replication", "Plans a change of a keyspace's replication factor",
+          pb::ChangeRingRequest::REPLICATE);
   replication.app->add_option("keyspace", replication.options->keyspace)->required();
   replication.app
-      ->add_option("copies", replication.options->copies,
-                   "A number for SimpleStrategy, or DATACENTER=COPIES for each datacenter")
+      ->add_option("replication", replication.options->copies,
+                   "A number for SimpleStrategy, or DATACENTER=FACTOR for each datacenter")
       ->required();
 }
 
@@ -289,17 +291,15 @@ void AddRingChanges(CLI::App& app, GlobalOptions& global) {
   AddDepartures(app, global);
   AddMoves(app, global);
   AddPlans(app, global);
-  CLI::App* tasks = app.add_subcommand(
-      "tasks",
-      "Shows the change of the ring that is under way, who waits for the next one, and indexes "
-      "being built");
+  CLI::App* tasks =
+      app.add_subcommand("tasks", "Shows running and waiting ring changes, and index builds");
   auto wait = std::make_shared<bool>(false);
-  tasks->add_flag("--wait", *wait, "Returns when nothing is under way any more");
+  tasks->add_flag("--wait", *wait, "Waits until all of them are done");
   tasks->callback([&global, wait] { Tasks(global, *wait); });
-  AddCommand(app, global, "cancel", "Cancels the change of the ring that is under way",
+  AddCommand(app, global, "cancel", "Cancels the running ring change",
              pb::ChangeRingRequest::CANCEL)
       .AddNode()
-      ->description("Cancels only what this node has in it");
+      ->description("Cancels the change only for the node with this host id or address");
 }
 
 }  // namespace tholos::cli

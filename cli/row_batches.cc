@@ -108,7 +108,7 @@ BatchPlan PlanBatches(std::vector<LoadRow>& window, size_t columns, BatchBounds 
         previous != nullptr && previous->token == token && previous->key == row->key;
     previous = row;
     const size_t bytes = BatchedBytes(*row, columns);
-    if (repeats || row->key.empty() || bytes > bounds.bytes_max) {
+    if (repeats || row->key.empty() || row->only_statics || bytes > bounds.bytes_max) {
       plan.singles.push_back(row);
       continue;
     }

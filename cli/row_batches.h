@@ -36,6 +36,7 @@ struct LoadRow {
   // Only if the file has static columns: a hash of their values, or 0 if all are null, and the partition's key.
   uint64_t statics = 0;
   std::string partition = {};
+  bool only_statics = false;  // It has no clustering key, and needs a statement of its own.
 };
 
 // Computes the token and the key of a row from its values.

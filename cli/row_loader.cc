@@ -166,6 +166,7 @@ class Loader {
     query_ = times_.has_value()  ? times_->Statement(QualifiedTable(), &markers_)
              : counters_.empty() ? InsertOf(names)
                                  : IncrementOf(names);
+    if (counters_.empty()) PrepareStatics();
     auto prepared = PrepareText(query_);
     for (size_t i = 0; i < columns_.size(); ++i) {
       if ((times_.has_value() && times_->Has(i)) ||
@@ -181,6 +182,23 @@ class Loader {
     if (!times_.has_value()) markers_.resize(places_.size());
     for (size_t column = 0; column < places_.size(); ++column) markers_[places_[column]] = column;
     return absl::OkStatus();
+  }
+
+  // An export has a record with a null clustering key for each partition that has only static values.
+  void PrepareStatics() {
+    std::vector<std::string> names;
+    std::vector<size_t> fields;
+    for (const auto& [name, kind] : kinds_) {
+      const size_t field = std::ranges::find(columns_, name) - columns_.begin();
+      if (field == columns_.size()) continue;
+      const bool of_row = kind == "clustering" || kind == "regular";
+      (of_row ? row_fields_ : fields).push_back(field);
+      if (!of_row) names.push_back(QuoteName(name));
+    }
+    if (!times_.has_value()) statics_markers_ = fields;
+    statics_query_ = times_.has_value() ? times_->Statement(QualifiedTable(), &statics_markers_,
+                                                            /*only_statics=*/true)
+                                        : InsertText(names);
   }
 
   void KeepTimes(const std::vector<ColumnOfTable>& table) {
@@ -220,6 +238,10 @@ class Loader {
 
   std::string InsertOf(const std::vector<std::string>& names) {
     for (size_t i = 0; i < names.size(); ++i) places_.push_back(static_cast<int>(i));
+    return InsertText(names);
+  }
+
+  std::string InsertText(const std::vector<std::string>& names) const {
     return absl::StrCat(
         "INSERT INTO ", QualifiedTable(), " (", absl::StrJoin(names, ", "), ") VALUES (",
         absl::StrJoin(std::vector<std::string>(names.size(), "?"), ", "), ")", Ttl());
@@ -291,10 +313,10 @@ class Loader {
     }
     settled_.emplace(std::max(progress_.records, options_.skip_rows));
     started_ = saved_ = absl::Now();
-    sender_.emplace(
-        global_, connection_.target(), options_,
-        RowSender::Statement{prepared_.id(), columns_.size(), query_, times_.has_value()}, bad_,
-        *settled_);
+    sender_.emplace(global_, connection_.target(), options_,
+                    RowSender::Statement{prepared_.id(), columns_.size(), query_,
+                                         times_.has_value(), statics_query_},
+                    bad_, *settled_);
     // A counter's row has its own request id, which a batch could not keep.
     if (!ids_.has_value()) windows_.emplace([this](auto& window) { return Write(window); });
     const absl::StatusOr<bool> ended = SendRecords(&report);
@@ -410,17 +432,28 @@ class Loader {
   absl::StatusOr<LoadRow> MakeRow(uint64_t number) {
     THOLOS_ASSIGN_OR_RETURN(std::vector<data::Value> values, rows_->Values());
     if (times_.has_value()) THOLOS_RETURN_IF_ERROR(times_->Append(options_.ttl_seconds, &values));
-    size_t bytes = 0;
-    for (const size_t column : markers_)
-      bytes += 4 + (values[column].has_value() ? values[column]->size() : 0);
-    if (bytes > kLoadBytesInFlightMax)
-      return absl::InvalidArgumentError("a row of more than 48 MiB");
     LoadRow row{.record = std::string(rows_->reader().raw()),
                 .number = number,
                 .line = rows_->reader().line()};
+    if (ids_.has_value()) {
+      row.request_id = ids_->IdOf(number);
+    } else {
+      row_keys_->Set(values, &row);
+    }
+    row.only_statics = row.statics != 0 && !row_fields_.empty() &&
+                       std::ranges::none_of(row_fields_, [&values](size_t field) {
+                         return values[field].has_value();
+                       });
+    const std::vector<size_t>& markers = row.only_statics ? statics_markers_ : markers_;
+    size_t bytes = 0;
+    for (const size_t column : markers)
+      bytes += 4 + (values[column].has_value() ? values[column]->size() : 0);
+    if (bytes > kLoadBytesInFlightMax)
+      return absl::InvalidArgumentError("a row of more than 48 MiB");
+
     row.values.resize(bytes);
     char* out = row.values.data();
-    for (const size_t column : markers_) {
+    for (const size_t column : markers) {
       const data::Value& value = values[column];
       // A null would be a tombstone, which every later read has to go over.
       const int32_t missing =
@@ -429,11 +462,7 @@ class Loader {
       for (int shift = 24; shift >= 0; shift -= 8) *out++ = static_cast<char>(length >> shift);
       if (value.has_value()) out += value->copy(out, value->size());
     }
-    if (ids_.has_value()) {
-      row.request_id = ids_->IdOf(number);
-    } else {
-      row_keys_->Set(values, &row);
-    }
+
     return row;
   }
 
@@ -454,6 +483,9 @@ class Loader {
   std::optional<RowKeys> row_keys_;
   std::optional<CellTimes> times_;
   std::string query_;
+  std::string statics_query_;
+  std::vector<size_t> statics_markers_;
+  std::vector<size_t> row_fields_;  // those of clustering and regular columns
   uint64_t bad_before_ = 0;
   pb::PrepareResponse prepared_;
   LoadProgress progress_;

@@ -7,8 +7,10 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
+#include "base/error_cause.h"
 #include "cli/connection.h"
 #include "cli/consistency.h"
+#include "client/messages.h"
 #include "data/types/data_type.h"
 
 namespace tholos::cli {
@@ -85,7 +87,8 @@ void RowSender::LimitRetries() {
 void RowSender::Send(LoadRow row) {
   v1::SessionCall call;
   v1::ExecuteRequest* request = call.mutable_execute();
-  request->set_prepared_id(statement_.prepared_id);
+  row.only_statics ? request->set_query(statement_.statics_query)
+                   : request->set_prepared_id(statement_.prepared_id);
   request->set_consistency(consistency_);
   if (!row.request_id.empty()) request->set_request_id(row.request_id);
   AddValuesOfRaw(row.values, request);
@@ -167,7 +170,7 @@ void RowSender::SubmitBatch(SessionClient& session, const std::vector<LoadRow*>&
     *outcome = static_cast<absl::StatusCode>(answer.error().code());
     if (!answer.has_error()) return;
     if (IsRetriable(answer.error().code())) saw_transient_error_ = true;
-    if (answer.error().message().starts_with("Batch too large")) {
+    if (base::CauseOf(client::StatusFrom(answer.error())) == base::ErrorCause::kBatchTooLarge) {
       *outcome = absl::StatusCode::kOutOfRange;
     }
   });

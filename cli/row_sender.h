@@ -31,7 +31,8 @@ class RowSender {
     std::string prepared_id;
     size_t columns = 0;
     std::string query;
-    bool is_batch = false;  // It cannot be part of another.
+    bool is_batch = false;           // It cannot be part of another.
+    std::string statics_query = {};  // for LoadRow::only_statics
   };
   // All references outlive the sender.
   RowSender(const GlobalOptions& global, const std::string& target, const LoadOptions& options,

@@ -186,7 +186,7 @@ bool Shell::PrintPages(pb::ExecuteRequest request, pb::ExecuteResponse response)
 }
 
 bool Shell::PauseBetweenPages() {
-  std::cout << "--- Enter: more, q: enough ---" << std::flush;
+  std::cout << "--- Enter: more, q: quit ---" << std::flush;
   std::string line;
   // Ctrl-C is enough, too: it leaves the line unread.
   if (!std::getline(std::cin, line)) {
@@ -295,7 +295,7 @@ void Shell::Interact() {
                                         },
                                     .is_complete = IsComplete});
   std::cout << "Connected to " << connection_.target()
-            << ". HELP lists the shell's words; Tab completes.\n";
+            << ". HELP lists the commands; Tab completes.\n";
   while (!exit_) {
     const auto input = editor.Read(
         options_.keyspace.empty() ? "cql> " : absl::StrCat("cql:", options_.keyspace, "> "));

@@ -49,9 +49,9 @@ bool Shell::RunCommand(const Words& words) {
   if (command.Is("CONSISTENCY")) return Consistency(words);
   if (command.Is("SERIAL")) return SerialConsistency(words);
   if (command.Is("LOGIN")) {
-    return Fail("LOGIN: the shell stays who it was started as; start another one with --user");
+    return Fail("LOGIN: the shell cannot change its role; start another one with --user");
   }
-  if (words.size() > 1) return Fail(absl::StrCat(command.text, " takes nothing behind it"));
+  if (words.size() > 1) return Fail(absl::StrCat(command.text, " takes no arguments"));
   if (command.Is("CLEAR") || command.Is("CLS")) {
     if (isatty(STDOUT_FILENO) == 1) std::cout << "\x1b[H\x1b[2J" << std::flush;
     return true;
@@ -163,7 +163,7 @@ bool Shell::Show(const Words& words) {
       Ask("SELECT cluster_name, release_version, cql_version, native_protocol_version FROM "
           "system.local");
   if (!local.ok()) return Fail(std::string(local.status().message()));
-  if (local->empty()) return Fail("the node does not say who it is");
+  if (local->empty()) return Fail("the node returned no row of system.local");
   const std::vector<std::string>& row = (*local)[0];
   if (words[1].Is("HOST")) {
     out() << "Connected to " << row[0] << " at " << connection_.target() << ".\n";
@@ -217,7 +217,7 @@ bool Shell::ShowSession(const std::string& id) {
 absl::Status Shell::PrintSession(const std::string& id) {
   const auto session = base::Uuid::Parse(id);
   if (!session.ok())
-    return absl::InvalidArgumentError(absl::StrCat("SHOW SESSION: '", id, "' is no UUID"));
+    return absl::InvalidArgumentError(absl::StrCat("SHOW SESSION: '", id, "' is not a UUID"));
   const std::string where = absl::StrCat(" WHERE session_id = ", session->ToString());
   const auto sessions =
       Ask(absl::StrCat("SELECT request, started_at, coordinator, duration, client, parameters FROM "

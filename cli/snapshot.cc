@@ -2,9 +2,11 @@
 #include <CLI/CLI.hpp>
 #include <iostream>
 
+#include "base/words.h"
 #include "cli/backup_job.h"
 #include "cli/connection.h"
 #include "cli/options.h"
+#include "cli/table_names.h"
 
 namespace tholos::cli {
 namespace {
@@ -32,7 +34,8 @@ Request RequestFor(const Arguments& arguments) {
 
 void Print(const pb::SnapshotInfo& snapshot) {
   std::cout << snapshot.keyspace() << "." << snapshot.table() << " " << snapshot.name() << ": "
-            << snapshot.sstables() << " SSTables, " << snapshot.bytes() << " bytes";
+            << base::Counted(snapshot.sstables(), "SSTable") << ", " << snapshot.bytes()
+            << " bytes";
   if (snapshot.dropped()) std::cout << ", of a dropped table";
   if (snapshot.expires_millis() != 0)
     std::cout << ", until " << ShowSecond(snapshot.expires_millis() * 1000);
@@ -50,21 +53,31 @@ void SnapshotCluster(const GlobalOptions& global, const Arguments& arguments) {
 
 // A flush comes first, and restoring waits for compactions to stop: no deadline.
 void Snapshot(const GlobalOptions& global, const Arguments& arguments) {
+  if (arguments.table.empty()) Fail("the name of the keyspace or table is empty");
   if (arguments.cluster) return SnapshotCluster(global, arguments);
   Connection connection(global);
-  grpc::ClientContext context;
-  if (arguments.remove) {
-    const auto request = RequestFor<pb::RemoveSnapshotRequest>(arguments);
-    pb::RemoveSnapshotResponse response;
-    const grpc::Status status = connection.admin().RemoveSnapshot(&context, request, &response);
+  grpc::Status missing;
+  bool done = false;
+  for (const NamedTable& table : ResolveTables(connection, arguments.table)) {
+    const Arguments one = {.table = table.ToString(), .name = arguments.name};
+    grpc::ClientContext context;
+    pb::RemoveSnapshotResponse removed;
+    pb::SnapshotResponse taken;
+    const grpc::Status status =
+        arguments.remove
+            ? connection.admin().RemoveSnapshot(
+                  &context, RequestFor<pb::RemoveSnapshotRequest>(one), &removed)
+            : connection.admin().Snapshot(&context, RequestFor<pb::SnapshotRequest>(one), &taken);
+    // A table may be newer than the snapshot of its keyspace.
+    if (arguments.remove && status.error_code() == grpc::StatusCode::NOT_FOUND) {
+      missing = status;
+      continue;
+    }
     if (!status.ok()) Fail(connection.Explain(status));
-    return;
+    if (taken.has_snapshot()) Print(taken.snapshot());
+    done = true;
   }
-  const auto request = RequestFor<pb::SnapshotRequest>(arguments);
-  pb::SnapshotResponse response;
-  const grpc::Status status = connection.admin().Snapshot(&context, request, &response);
-  if (!status.ok()) Fail(connection.Explain(status));
-  Print(response.snapshot());
+  if (!done && !missing.ok()) Fail(connection.Explain(missing));
 }
 
 pb::ListSnapshotsResponse ListSnapshots(Connection& connection) {
@@ -83,6 +96,8 @@ void PrintSnapshots(const GlobalOptions& global) {
 }
 
 void Restore(const GlobalOptions& global, const Arguments& arguments) {
+  std::cerr << "note: this restores one node. `tholos undrop` restores a cluster snapshot on all "
+               "replicas\n";
   Connection connection(global);
   grpc::ClientContext context;
   const auto request = RequestFor<pb::RestoreRequest>(arguments);
@@ -98,34 +113,37 @@ void Restore(const GlobalOptions& global, const Arguments& arguments) {
   }
   for (const std::string& note : response.notes()) std::cout << note << "\n";
   std::cout << "What was written or deleted after the snapshot is newer and stays as it is: rows "
-               "deleted since then do not come back.\nTo go back to exactly the snapshot, "
-               "TRUNCATE "
-            << arguments.table << " and restore again.\n";
+               "deleted since then do not come back.\nTo return to exactly a cluster snapshot, run "
+               "`tholos undrop "
+            << arguments.table << " --snapshot NAME --replace`.\n";
 }
 
 }  // namespace
 
 void AddSnapshot(CLI::App& app, GlobalOptions& global) {
   auto arguments = std::make_shared<Arguments>();
-  CLI::App* snapshot =
-      app.add_subcommand("snapshot", "Keeps a node's SSTables of a table under a name");
-  snapshot->add_option("table", arguments->table, "KEYSPACE.TABLE")->required();
-  snapshot->add_option("name", arguments->name, "NAME")->required();
+  CLI::App* snapshot = app.add_subcommand(
+      "snapshot", "Takes a snapshot on this node, or with --cluster on all nodes");
+  snapshot->add_option("table", arguments->table, "KEYSPACE, KEYSPACE.TABLE, or '*' for all")
+      ->required();
+  snapshot->add_option("name", arguments->name, "Name of the snapshot")->required();
   snapshot->add_flag("--remove", arguments->remove, "Removes the snapshot instead");
-  CLI::Option* cluster =
-      snapshot->add_flag("--cluster", arguments->cluster,
-                         "On all nodes at once; the table may then be a KEYSPACE, or '*' for all");
+  CLI::Option* cluster = snapshot->add_flag(
+      "--cluster", arguments->cluster,
+      "On all nodes at once; `tholos undrop KEYSPACE --snapshot NAME --replace` restores it");
   snapshot
       ->add_option("--ttl", arguments->ttl,
                    "The snapshot is removed after this time, such as 12h or 7d")
       ->needs(cluster);
   snapshot->callback([&global, arguments] { Snapshot(global, *arguments); });
-  CLI::App* list = app.add_subcommand("snapshots", "Lists a node's snapshots");
+  CLI::App* list = app.add_subcommand("snapshots", "Lists this node's snapshots");
   list->callback([&global] { PrintSnapshots(global); });
   CLI::App* restore =
-      app.add_subcommand("restore", "Adds a snapshot's data to the table, on a node");
+      app.add_subcommand("restore",
+                         "Merges a snapshot into a table on this node. Its successor is `tholos "
+                         "undrop TABLE --snapshot NAME --merge`");
   restore->add_option("table", arguments->table, "KEYSPACE.TABLE")->required();
-  restore->add_option("name", arguments->name, "NAME")->required();
+  restore->add_option("name", arguments->name, "Name of the snapshot")->required();
   restore->callback([&global, arguments] { Restore(global, *arguments); });
 }
 

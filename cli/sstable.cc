@@ -85,27 +85,27 @@ struct ScrubArguments {
 }  // namespace
 
 void AddSSTable(CLI::App& app) {
-  CLI::App* sstable = app.add_subcommand("sstable", "Looks into SSTable files, without a server");
+  CLI::App* sstable = app.add_subcommand("sstable", "Inspects and scrubs SSTable files offline");
   sstable->require_subcommand(1);
   const auto add = [sstable](const char* name, const char* help,
                              Task<Outcome> (*command)(base::FileSystem&, Paths)) {
     auto paths = std::make_shared<Paths>();
     CLI::App* sub = sstable->add_subcommand(name, help);
-    sub->add_option("files", *paths, "FILE...")->required();
+    sub->add_option("files", *paths, "SSTable files")->required();
     sub->callback([paths, command] {
       RunOffline([&](base::FileSystem& fs) { return command(fs, *paths); });
     });
   };
   add("dump", "Prints partitions and rows as JSON lines, also of Cassandra's *-Data.db", &Dump);
   add("verify", "Checks every byte: checksums, order, index, filter, statistics", &Verify);
-  add("stats", "Prints what files say of themselves, a JSON line each", &PrintStats);
+  add("stats", "Prints each file's statistics as a line of JSON", &PrintStats);
 
   auto arguments = std::make_shared<ScrubArguments>();
   CLI::App* scrub = sstable->add_subcommand("scrub", "Rewrites what is readable into a new file");
   scrub->add_option("file", arguments->path, "FILE")->required();
   scrub
       ->add_option("--to", arguments->directory,
-                   "Directory of the new file, made if it is not there")
+                   "Directory of the new file, which is created if needed")
       ->capture_default_str();
   scrub->add_option("--generation", arguments->generation, "Number in the new file's name")
       ->capture_default_str();

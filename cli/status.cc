@@ -61,7 +61,8 @@ void PrintStatus(const pb::GetStatusResponse& status) {
     rows.push_back({StateLetters(node.up(), restoring ? "RESTORING" : node.state()),
                     node.client_address(), FormatBytes(static_cast<double>(node.load_bytes())),
                     absl::StrCat(node.tokens()), absl::StrFormat("%.1f%%", node.owns() * 100),
-                    ClockOffset(node), node.host_id(), node.datacenter(), node.rack()});
+                    ClockOffset(node), node.host_id(), node.datacenter(), node.rack(),
+                    node.release()});
     if (node.up()) versions.push_back(node.schema_version());
   }
   std::cout << RenderListing({{"--"},
@@ -72,7 +73,8 @@ void PrintStatus(const pb::GetStatusResponse& status) {
                               {"Clock", true},
                               {"Host ID"},
                               {"DC"},
-                              {"Rack"}},
+                              {"Rack"},
+                              {"Version"}},
                              rows);
   if (!status.keyspace().empty()) {
     std::cout << "(Owns: share of keyspace '" << status.keyspace() << "', replicas included)\n";
@@ -89,19 +91,19 @@ void PrintStatus(const pb::GetStatusResponse& status) {
                  "each client a role and a password, then close the port: DROP ROLE anonymous\n";
   }
   if (!open.empty()) {
-    std::cout
-        << "The network is open (open_network: true): whoever reaches this node is let in. What "
-           "would keep strangers out: "
-        << absl::StrJoin(open, ", ") << "\n";
+    std::cout << "The network is open (open_network: true): anyone who reaches this node has "
+                 "access. To secure it, set "
+              << absl::StrJoin(open, ", ") << "\n";
   }
   if (status.clock_refused()) {
-    std::cout << "The clock of the node asked is "
+    std::cout << "The clock of this node is "
               << base::AheadOfClusters(absl::Microseconds(status.clock_ahead_micros()))
               << ": it refuses writes that need it.\n";
   }
   std::sort(versions.begin(), versions.end());
   if (std::unique(versions.begin(), versions.end()) - versions.begin() > 1) {
-    std::cout << "Schema versions differ between the nodes that are up: they are still agreeing.\n";
+    std::cout
+        << "Schema versions differ between the nodes that are up: a change is still spreading.\n";
   }
 }
 
@@ -172,7 +174,8 @@ void Ring(const GlobalOptions& global, const std::string& keyspace) {
 
 void AddStatus(CLI::App& app, GlobalOptions& global) {
   auto options = std::make_shared<StatusOptions>();
-  CLI::App* command = app.add_subcommand("status", "Shows the nodes of the cluster");
+  CLI::App* command = app.add_subcommand(
+      "status", "Shows each node's state (UN: up and normal), load, ownership and version");
   command->add_option("--keyspace", options->keyspace,
                       "Counts ownership with this keyspace's replication");
   command->add_option("--wait-up", options->wait_up,

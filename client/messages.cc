@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "base/error_cause.h"
 #include "base/errors.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
@@ -53,7 +54,11 @@ absl::Status StatusFrom(const pb::Error& error) {
   request.keyspace = detail.keyspace();
   request.name =
       request.kind == base::RequestErrorKind::kUnprepared ? detail.prepared_id() : detail.table();
-  return base::MakeRequestError(request, error.message());
+  auto cause = static_cast<base::ErrorCause>(detail.cause());
+  // Nodes before release 0.4 send only these texts.
+  if (error.message().ends_with("the node is stopping")) cause = base::ErrorCause::kStopping;
+  if (error.message().starts_with("Batch too large")) cause = base::ErrorCause::kBatchTooLarge;
+  return base::WithCause(cause, base::MakeRequestError(request, error.message()));
 }
 
 namespace {

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "absl/strings/match.h"
+#include "base/error_cause.h"
 #include "base/errors.h"
 
 namespace tholos::client {
@@ -18,8 +18,8 @@ Decision Decide(const Failure& failure, bool idempotent) {
       case base::RequestErrorKind::kUnavailable:
         return {Next::kOther, true};
       case base::RequestErrorKind::kOverloaded:
-        // A node that stops refuses all it gets, which would use up the budget while the others have room. Only its words tell it from a busy one.
-        if (absl::StrContains(failure.status.message(), "the node is stopping"))
+        // A node that stops refuses all it gets, which would use up the budget while the others have room.
+        if (base::CauseOf(failure.status) == base::ErrorCause::kStopping)
           return {Next::kOther, false};
         return {Next::kOtherLater, true};
       case base::RequestErrorKind::kTimeout:

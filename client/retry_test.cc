@@ -1,5 +1,6 @@
 #include "client/retry.h"
 
+#include "base/error_cause.h"
 #include "base/errors.h"
 #include "gtest/gtest.h"
 
@@ -22,7 +23,10 @@ TEST(Decisions, FollowTheTable) {
       {Answered(RequestErrorKind::kUnprepared), Next::kPrepare, Next::kPrepare, false},
       {Answered(RequestErrorKind::kUnavailable), Next::kOther, Next::kOther, true},
       {Answered(RequestErrorKind::kOverloaded), Next::kOtherLater, Next::kOtherLater, true},
-      {{base::Overloaded("the node is stopping"), false, true}, Next::kOther, Next::kOther, false},
+      {{base::WithCause(base::ErrorCause::kStopping, base::Overloaded("any text")), false, true},
+       Next::kOther,
+       Next::kOther,
+       false},
       {Answered(RequestErrorKind::kTimeout), Next::kFail, Next::kOther, true},
       {Answered(RequestErrorKind::kFailure), Next::kFail, Next::kOther, true},
       {Answered(RequestErrorKind::kInvalid), Next::kFail, Next::kFail, false},

@@ -220,9 +220,10 @@ base::Task<absl::Status> Membership::Join() {
   if (seeds_.needs_lookups()) scope_.Spawn(FollowSeeds());
   const bool upgrades = local_.of_first_release;
   if (!upgrades && !IsMember() && metadata().founded() && !local_.tokens.empty()) {
-    co_return absl::FailedPreconditionError(base::StrCat(
-        "this node has left the cluster. To join it anew start with an empty directory instead of ",
-        options_.directory));
+    co_return absl::FailedPreconditionError(
+        base::StrCat("this node has left the cluster. To join it again, start with an empty "
+                     "directory instead of ",
+                     options_.directory));
   }
   if (!upgrades && !IsMember()) THOLOS_CO_RETURN_IF_ERROR(co_await JoinAnew());
   joined_ = true;

@@ -131,7 +131,7 @@ base::Task<absl::Status> Membership::TellChanges() {
   const Member self = SelfAsMember();
   const auto known = metadata().members.find(local_.id);
   if (known == metadata().members.end()) {
-    co_return absl::FailedPreconditionError("it is no member any more");
+    co_return absl::FailedPreconditionError("it is not a member any more");
   }
   const bool same = HasAddresses(known->second.node, options_) &&
                     known->second.release == self.release &&

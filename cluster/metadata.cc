@@ -68,7 +68,7 @@ absl::Status Put(const SetBackups& set, Metadata* next) {
 absl::Status Put(const Return& back, Metadata* next) {
   const auto it = next->members.find(back.member.node.id);
   if (it == next->members.end()) {
-    return Refused(base::StrCat("node ", back.member.node.id.ToString(), " is no member"));
+    return Refused(base::StrCat("node ", back.member.node.id.ToString(), " is not a member"));
   }
   if (absl::Status status = CheckProgram(*next, back.member); !status.ok()) return status;
   Member& member = it->second;

@@ -18,7 +18,7 @@ absl::Status CheckMayMove(const Metadata& now, const ring::NodeId& id) {
     return Refused("nodes of an older release are in the cluster");
   const auto member = now.members.find(id);
   if (member == now.members.end())
-    return Refused(base::StrCat("node ", id.ToString(), " is no member"));
+    return Refused(base::StrCat("node ", id.ToString(), " is not a member"));
   return CheckStays(now, member->second.node);
 }
 
@@ -33,7 +33,7 @@ absl::Status CheckTokens(const Metadata& now, const ring::TokensByNode& tokens) 
     if (those.empty() || those.size() > kTokensMax)
       return Refused(base::StrCat(NameOf(node), " needs 1 to ", kTokensMax, " tokens"));
     for (const data::Token token : those) {
-      if (token == data::kMinToken) return Refused(base::StrCat(token, " is no token"));
+      if (token == data::kMinToken) return Refused(base::StrCat(token, " is not a token"));
       const auto [owner, free] = owners.emplace(token, &node);
       if (free) continue;
       return Refused(base::StrCat(
@@ -56,10 +56,10 @@ absl::Status CheckSources(const Metadata& next, const Rebuild& rebuild) {
   const std::string name = NameOf(next.members.at(rebuild.node).node);
   const std::vector<ring::Transfer> transfers = ring::TransfersTo(*state, rebuild.node);
   if (transfers.empty())
-    return Refused(base::StrCat("no other node has a copy of what ", name, " would fetch"));
+    return Refused(base::StrCat("no other node has a replica of what ", name, " would fetch"));
   for (const ring::Transfer& transfer : transfers) {
     if (!transfer.others.empty()) continue;
-    return Refused(base::StrCat("datacenter ", datacenter, " has no copy of keyspace ",
+    return Refused(base::StrCat("datacenter ", datacenter, " has no replica of keyspace ",
                                 transfer.keyspace, " for ", name,
                                 ". Name another one, or a keyspace"));
   }
@@ -72,7 +72,7 @@ absl::Status PutMove(const Move& move, Metadata* next) {
   if (absl::Status status = CheckQuiet(*next); !status.ok() && !next->TakesNodes()) return status;
   if (move.members_epoch != next->members_epoch)
     return absl::AbortedError("the ring has changed since the tokens were chosen");
-  if (move.tokens.empty()) return Refused("nobody is named");
+  if (move.tokens.empty()) return Refused("no node is named");
   for (const auto& [id, tokens] : move.tokens) THOLOS_RETURN_IF_ERROR(CheckMayMove(*next, id));
   THOLOS_RETURN_IF_ERROR(CheckTokens(*next, move.tokens));
   const Metadata before = *next;

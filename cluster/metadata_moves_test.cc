@@ -44,13 +44,13 @@ TEST(MetadataMoves, WhichTokensAreRefused) {
   Turns ring(4);
   EXPECT_EQ(WhyNot(ring, MoveOf(ring, 1, {200})), "token 200 belongs to node n2:7000");
   EXPECT_EQ(WhyNot(ring, MoveOf(ring, 1, {7, 7})), "token 7 is given twice");
-  EXPECT_THAT(WhyNot(ring, MoveOf(ring, 1, {data::kMinToken})), HasSubstr("is no token"));
+  EXPECT_THAT(WhyNot(ring, MoveOf(ring, 1, {data::kMinToken})), HasSubstr("is not a token"));
   EXPECT_THAT(WhyNot(ring, MoveOf(ring, 1, {})), HasSubstr("needs 1 to 1024 tokens"));
-  EXPECT_THAT(WhyNot(ring, MoveOf(ring, 9, {7})), HasSubstr("is no member"));
+  EXPECT_THAT(WhyNot(ring, MoveOf(ring, 9, {7})), HasSubstr("is not a member"));
   const Move late = MoveOf(ring, 1, {7});
   ring.Leaves(2);
   EXPECT_THAT(WhyNot(ring, late), HasSubstr("the ring has changed since"));
-  EXPECT_THAT(WhyNot(ring, MoveOf(ring, 2, {7})), HasSubstr("leaves already"));
+  EXPECT_THAT(WhyNot(ring, MoveOf(ring, 2, {7})), HasSubstr("is already leaving"));
   ASSERT_TRUE(ring.LetGo({2}).ok());
   EXPECT_THAT(WhyNot(ring, MoveOf(ring, 1, {7})), HasSubstr("another change of the ring"));
 }
@@ -120,7 +120,7 @@ TEST(MetadataMoves, ARebuildNeedsSources) {
   ASSERT_TRUE(ring.AlterFar(2).ok());
   ring.Finish();
   EXPECT_THAT(WhyNot(ring, Rebuild{Id(21), {.datacenter = "dc1"}}),
-              HasSubstr("datacenter dc1 has no copy of keyspace far"));
+              HasSubstr("datacenter dc1 has no replica of keyspace far"));
   EXPECT_FALSE(ring->ring_change.has_value());
   EXPECT_TRUE(ring.Put(Rebuild{Id(21), {.datacenter = "dc1", .keyspace = "ks"}}).ok());
 }

@@ -181,7 +181,7 @@ absl::Status PutJoin(const Join& join, Metadata* next) {
     const auto dead = next->members.find(*join.replaces);
     if (dead == next->members.end()) {
       return Refused(base::StrCat("node ", join.replaces->ToString(),
-                                  ", which is to be replaced, is no member"));
+                                  ", which is to be replaced, is not a member"));
     }
     member.node.tokens = dead->second.node.tokens;
     dead->second.node.status = NodeStatus::kLeaving;
@@ -197,7 +197,7 @@ absl::Status PutLeave(const Leave& leave, Metadata* next) {
   if (absl::Status status = CheckQuiet(*next); !status.ok() && !leave.in_turn) return status;
   const auto member = next->members.find(leave.node);
   if (member == next->members.end())
-    return Refused(base::StrCat("node ", leave.node.ToString(), " is no member"));
+    return Refused(base::StrCat("node ", leave.node.ToString(), " is not a member"));
   ring::NodeInfo& node = member->second.node;
   if (absl::Status status = CheckStays(*next, node); !status.ok()) {
     const bool repeatable = leave.in_turn && next->FormatLevel() >= kRecoveryLevel;

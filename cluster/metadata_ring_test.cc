@@ -124,8 +124,8 @@ TEST(MetadataRing, WhoMayNotLeave) {
   Ring ring(WithTable(3));
   const absl::Status too_few = ring.Put(Leave{Id(1)});
   EXPECT_TRUE(absl::IsFailedPrecondition(too_few));
-  EXPECT_THAT(std::string(too_few.message()), HasSubstr("fewer nodes than keyspace ks wants"));
-  EXPECT_THAT(std::string(ring.Put(Leave{Id(9)}).message()), HasSubstr("is no member"));
+  EXPECT_THAT(std::string(too_few.message()), HasSubstr("fewer nodes than keyspace ks has"));
+  EXPECT_THAT(std::string(ring.Put(Leave{Id(9)}).message()), HasSubstr("is not a member"));
   EXPECT_TRUE(ring.Put(Leave{.node = Id(1), .forced = true}).ok());
   Ring one(WithTable(1), {MemberAt(1)});
   EXPECT_THAT(std::string(one.Put(Leave{.node = Id(1), .forced = true}).message()),

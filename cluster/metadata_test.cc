@@ -69,7 +69,7 @@ TEST(Metadata, TheVerdictsOnChanges) {
       {"an old program", Join{old_program, 1}, absl::StatusCode::kFailedPrecondition, "too old"},
       {"a member at a new address", Return{MemberAt(1, "c")}, absl::StatusCode::kOk, ""},
       {"a stranger comes back", Return{MemberAt(9, "c")}, absl::StatusCode::kFailedPrecondition,
-       "is no member"},
+       "is not a member"},
       {"a new keyspace", ChangeSchema{changes, 1}, absl::StatusCode::kOk, ""},
       {"by an old schema", ChangeSchema{changes, 0}, absl::StatusCode::kAborted,
        "has changed since"},

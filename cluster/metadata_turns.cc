@@ -37,13 +37,13 @@ Member* With(NodeStatus status, const std::vector<data::Token>& tokens, Metadata
 
 absl::Status CheckStays(const Metadata& now, const ring::NodeInfo& node) {
   if (node.status == NodeStatus::kJoining)
-    return Refused(base::StrCat(NameOf(node), " joins just now. Cancel that instead"));
+    return Refused(base::StrCat(NameOf(node), " is bootstrapping. Cancel that instead"));
   const bool replaced = std::any_of(now.turns.begin(), now.turns.end(), [&node](const auto& turn) {
     return turn.second.replaces == node.id;
   });
   if (node.status == NodeStatus::kNormal && !now.turns.contains(node.id) && !replaced)
     return absl::OkStatus();
-  return absl::AbortedError(base::StrCat(NameOf(node), " leaves already"));
+  return absl::AbortedError(base::StrCat(NameOf(node), " is already leaving"));
 }
 
 absl::Status PutTurn(const ring::NodeId& node, Turn turn, Metadata* next) {
@@ -58,7 +58,7 @@ absl::Status PutJoinInTurn(const Join& join, Metadata* next) {
     const auto dead = next->members.find(*join.replaces);
     if (dead == next->members.end()) {
       return Refused(base::StrCat("node ", join.replaces->ToString(),
-                                  ", which is to be replaced, is no member"));
+                                  ", which is to be replaced, is not a member"));
     }
     if (absl::Status status = CheckStays(*next, dead->second.node); !status.ok()) return status;
   }
@@ -98,7 +98,7 @@ absl::Status PutAdmit(const Admit& admit, Metadata* next) {
     const bool leaves = !joins || turn.replaces.has_value();
     if (forced.value_or(turn.forced) != turn.forced ||
         (leaves && dead.value_or(turn.dead) != turn.dead)) {
-      return Refused("nodes that are dead or forced do not go with others");
+      return Refused("a removal of dead nodes or a forced change cannot run together with others");
     }
     forced = turn.forced;
     if (leaves) {
@@ -112,16 +112,16 @@ absl::Status PutAdmit(const Admit& admit, Metadata* next) {
     if (node.tokens.empty()) return Refused(base::StrCat(NameOf(node), " got no tokens"));
     next->turns.erase(found);
   }
-  if (!forced.has_value()) return Refused("nobody is named");
+  if (!forced.has_value()) return Refused("no node is named");
   next->tokens_pinned = false;
   if (const std::string lacks = KeyspaceThatLacks(*next); !lacks.empty() && !*forced)
     return Refused(
-        base::StrCat("there would be fewer nodes than keyspace ", lacks, " wants copies"));
+        base::StrCat("there would be fewer nodes than keyspace ", lacks, " has replicas"));
   if (!next->ring_change.has_value()) {
     BeginRingChange({.forced = *forced, .dead = dead.value_or(false)}, next);
     return absl::OkStatus();
   }
-  if (*forced) return Refused("what is forced goes alone");
+  if (*forced) return Refused("a forced change cannot run together with others");
   next->ring_change->dead = dead.value_or(false);
   return WidenRingChange(before, next);
 }
@@ -129,7 +129,7 @@ absl::Status PutAdmit(const Admit& admit, Metadata* next) {
 absl::Status PutWithdraw(const Withdraw& withdraw, Metadata* next) {
   const auto found = next->members.find(withdraw.node);
   if (found == next->members.end())
-    return Refused(base::StrCat("node ", withdraw.node.ToString(), " is no member"));
+    return Refused(base::StrCat("node ", withdraw.node.ToString(), " is not a member"));
   ring::NodeInfo& node = found->second.node;
   if (next->turns.contains(withdraw.node)) {
     if (next->IsToJoin(withdraw.node)) next->members.erase(found);

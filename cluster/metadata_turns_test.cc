@@ -98,9 +98,9 @@ TEST(MetadataTurns, NotMoreLeaveThanCopiesAllow) {
   ring.Leaves(1);
   ring.Leaves(2);
   const absl::Status third = ring.Put(Leave{.node = Id(3), .in_turn = true});
-  EXPECT_THAT(std::string(third.message()), HasSubstr("fewer nodes than keyspace ks wants"));
+  EXPECT_THAT(std::string(third.message()), HasSubstr("fewer nodes than keyspace ks has"));
   EXPECT_THAT(std::string(ring.Put(Leave{.node = Id(1), .in_turn = true}).message()),
-              HasSubstr("leaves already"));
+              HasSubstr("is already leaving"));
 }
 
 TEST(MetadataTurns, ANodeIsWithdrawnAndTheOthersGoOn) {

@@ -28,7 +28,7 @@ inline absl::Status CancelTheWhole(const ring::NodeInfo& node) {
 inline absl::Status TooFewNodes(const ring::NodeInfo& node, const std::string& keyspace) {
   return Refused(base::StrCat("without ", NameOf(node), " there are fewer nodes than keyspace ",
                               keyspace,
-                              " wants copies. Lower its replication first, or add --force"));
+                              " has replicas. Lower its replication first, or add --force"));
 }
 
 // "node a joins", "nodes a, b join".

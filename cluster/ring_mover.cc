@@ -105,10 +105,11 @@ RingMover::RingMover(RingMoverOptions options, Deps deps)
       cleanup_(options_.directory, self(),
                {deps.fs, deps.log, deps.engine, deps.fetcher, moved_, options_.faults,
                 options_.on_loss}),
-      bytes_left_(deps.metrics.AddGauge("tholos_ring_bytes_left",
-                                        "Of the ranges that move to this node, estimated.")),
+      bytes_left_(
+          deps.metrics.AddGauge("tholos_ring_bytes_left",
+                                "Estimated bytes of the ranges that are streamed to this node.")),
       bytes_received_(deps.metrics.AddCounter("tholos_ring_received_bytes_total",
-                                              "Of ranges that moved to this node.")) {
+                                              "Bytes that were streamed to this node.")) {
   // What this node knew when it stopped: who was in and is no more has left, however soon it hears so.
   const auto member = metadata().members.find(self());
   entering_ =
@@ -172,7 +173,7 @@ base::Task<absl::Status> RingMover::WaitUntilIn() {
       if (!entering_) co_return absl::OkStatus();
       co_return absl::FailedPreconditionError(
           base::StrCat("this node was not let in: the change of the ring was cancelled. To join "
-                       "anew start with an empty directory instead of ",
+                       "again, start with an empty directory instead of ",
                        options_.directory));
     }
     if (member->second.node.status != NodeStatus::kJoining) {
@@ -193,7 +194,7 @@ base::Task<void> RingMover::Run() {
                            deps_.cluster.log().metadata()->members.contains(self());
       if (!left_ && !entering_ && !rejoins) {
         left_ = true;
-        deps_.log.Info("ring", "this node has left the cluster; its data are of no more use");
+        deps_.log.Info("ring", "this node has left the cluster; its data is no longer needed");
         if (options_.on_left != nullptr) options_.on_left();
       }
     } else if (metadata().IsToJoin(self())) {
@@ -217,7 +218,7 @@ base::Task<void> RingMover::Receive() {
     progress_ = {.began = change->began};
     retry_ = kRetryFirst;
     fetching_since_ = deps_.clock.Now();
-    deps_.log.Info("ring", base::StrCat(change->what, ": fetching what this node will keep"));
+    deps_.log.Info("ring", base::StrCat(change->what, ": streaming this node's new ranges"));
   }
   absl::Status status = co_await FetchAll(*change);
   uint64_t plan = change->plan;
@@ -242,7 +243,7 @@ base::Task<void> RingMover::Receive() {
     const bool passes = !absl::IsResourceExhausted(status) && !absl::IsDataLoss(status);
     std::string why = passes ? std::string(status.message()) : WithRemedy(status);
     if (why != progress_.waits_for)
-      deps_.log.Warning("ring", base::StrCat("fetching waits: ", why));
+      deps_.log.Warning("ring", base::StrCat("streaming waits: ", why));
     progress_.waits_for = std::move(why);
     TellProgress();
     co_await Pause(retry_);
@@ -502,10 +503,8 @@ base::Task<void> RingMover::DropWhatOthersKeep() {
     tidied_ = now->members_epoch;
     co_return;
   }
-  deps_.log.Warning("ring",
-                    base::StrCat("what other nodes keep now could not be dropped here, and is "
-                                 "tried again: ",
-                                 base::ToStd(status.message())));
+  deps_.log.Warning(
+      "ring", base::StrCat("cleanup failed, and is retried: ", base::ToStd(status.message())));
   co_await Pause(kRetry);
 }
 
@@ -517,9 +516,9 @@ base::Task<void> RingMover::GetReadyToJoin() {
   if (status.ok()) status = co_await cleanup_.DropUnowned(now);
   if (absl::IsAborted(status)) co_return;
   if (!status.ok()) {
-    deps_.log.Warning("ring",
-                      base::StrCat("what this node had could not be dropped, and is tried again: ",
-                                   base::ToStd(status.message())));
+    deps_.log.Warning(
+        "ring", base::StrCat("the cleanup of this node's former ranges failed, and is retried: ",
+                             base::ToStd(status.message())));
     co_return co_await Pause(kRetry);
   }
   fetching_since_ = deps_.clock.Now();

@@ -202,7 +202,7 @@ absl::btree_map<ring::NodeId, TurnWait> ExplainTurns(const Metadata& now, const 
   for (const auto& [id, turn] : now.turns) {
     const Remedy cancel{.verb = Verb::kCancel, .nodes = {id}};
     if (turn.dead && !down.contains(turn.replaces.value_or(id))) {
-      waits[id] = {"the node that was given up is there again. Stop it for good", cancel};
+      waits[id] = {"the node that is being removed is up again. Stop it permanently", cancel};
     } else if (now.IsToJoin(id) && down.contains(id)) {
       waits[id] = {"it cannot be reached. Start it again", cancel};
     } else {
@@ -221,7 +221,7 @@ absl::btree_map<ring::NodeId, TurnWait> ExplainTurns(const Metadata& now, const 
     if (now.FormatLevel() >= kRecoveryLevel)
       remedy = {down.contains(id) ? Verb::kRemove : Verb::kDecommission, {id}, /*forced=*/true};
     waits[id] = {base::StrCat("there would be fewer nodes than keyspace ", keyspace,
-                              " wants copies. Lower its replication"),
+                              " has replicas. Lower its replication"),
                  std::move(remedy)};
   }
   return waits;

@@ -134,7 +134,9 @@ absl::StatusOr<ring::NodeId> FindMember(const Metadata& now, std::string_view na
   for (const auto& [id, member] : now.members) {
     const base::Endpoint& address = member.node.internode;
     if (name == id.ToString()) return id;
-    if (named != address && (named.port != 0 || named.host != address.host)) continue;
+    const bool is_client_address = named.port != 0 && named == member.node.client;
+    if (!is_client_address && named != address && (named.port != 0 || named.host != address.host))
+      continue;
     found.push_back(id);
     base::StrAppend(&listed, listed.empty() ? "" : ", ", id.ToString(), " (",
                     ring::NodeStatusName(member.node.status), ")");

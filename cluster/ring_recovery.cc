@@ -126,7 +126,7 @@ base::Task<void> RingMover::GoOnWithoutTheDead(Metadata::Ptr now) {
         co_await deps_.cluster.log().Propose(*std::move(preempt), deps_.clock.Now() + kProposal);
     const Metadata::Ptr next = deps_.cluster.log().metadata();
     if (done.ok() && next->ring_change.has_value())
-      deps_.log.Info("ring", base::StrCat(next->ring_change->what, ": begins anew"));
+      deps_.log.Info("ring", base::StrCat(next->ring_change->what, ": starts again"));
     co_return;
   }
   // While the change waits anyway, a receiver has time to come back.

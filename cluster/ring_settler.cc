@@ -48,7 +48,7 @@ bool RingMover::NobodyReadsByTheOldRing() {
       "ring", base::StrCat(now.ring_change->what, ": ends without ", behind.size(),
                            " nodes that cannot be reached. If they run, they may answer reads of "
                            "keyspace ",
-                           keyspace, " by the ring of before until they hear of it"));
+                           keyspace, " by the old ring until they learn of the change"));
   return true;
 }
 

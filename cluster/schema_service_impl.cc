@@ -76,11 +76,10 @@ base::Task<absl::StatusOr<SchemaServiceImpl::Warnings>> SchemaServiceImpl::Apply
   }
   if (const std::string keyspace = ring::KeyspaceWithAQuorum(*deps_.state.Get(), away);
       !keyspace.empty()) {
-    warnings.push_back(base::StrCat(
-        "the change is in force on all nodes but ", away.size(),
-        " that cannot be reached. If they run, they still take writes by the schema of before, for "
-        "parts of keyspace ",
-        keyspace, " without asking any other node"));
+    warnings.push_back(base::StrCat("the change is in force on all nodes but ", away.size(),
+                                    " that cannot be reached. If they run, they still take writes "
+                                    "by the old schema, for parts of keyspace ",
+                                    keyspace, " without asking any other node"));
   }
   co_return warnings;
 }

@@ -27,6 +27,6 @@ set(package ${CMAKE_INSTALL_LIBDIR}/cmake/tholos)
 install(TARGETS ${libraries} EXPORT tholos
   ARCHIVE DESTINATION ${CMAKE_INSTALL_LIBDIR}/tholos COMPONENT development)
 install(EXPORT tholos NAMESPACE tholos:: FILE tholosTargets.cmake DESTINATION ${package} COMPONENT development)
-write_basic_package_version_file(${tholos_BINARY_DIR}/tholosConfigVersion.cmake COMPATIBILITY SameMinorVersion)
+write_basic_package_version_file(${tholos_BINARY_DIR}/tholosConfigVersion.cmake COMPATIBILITY SameMajorVersion)
 install(FILES cmake/tholosConfig.cmake ${tholos_BINARY_DIR}/tholosConfigVersion.cmake
   DESTINATION ${package} COMPONENT development)

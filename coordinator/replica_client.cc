@@ -95,7 +95,7 @@ base::Task<absl::StatusOr<data::IndexMatches>> ReplicaClient::Find(ring::NodeId 
     auto found = co_await deps_.own.Find(std::move(query),
                                          {.deadline = asking.deadline, .epoch = asking.epoch});
     if (asking.trace != nullptr && found.ok())
-      asking.trace->Add(base::StrCat(found->places.size(), " places found here"));
+      asking.trace->Add(base::StrCat(found->places.size(), " postings found here"));
     co_return found;
   }
   THOLOS_CO_ASSIGN_OR_RETURN(

@@ -122,9 +122,9 @@ absl::Status ReplicaQueues::Admit(Kind kind, base::Deadline deadline, ReplicaPla
         std::count_if(plan->targets.begin(), plan->targets.begin() + with_room, in_group));
     const auto first = std::find_if(full.begin(), full.end(), in_group);
     if (have >= plan->needs[group] || first == full.end()) continue;
-    absl::Status refusal = base::Overloaded(base::StrCat(
-        "the replicas are slow and have enough to do: ", have, " of ", plan->needs[group],
-        " that are needed could take this ", kind == Kind::kRead ? "read" : "write"));
+    absl::Status refusal = base::Overloaded(
+        base::StrCat("the queues of the replicas are full: ", have, " of ", plan->needs[group],
+                     " that are needed could take this ", kind == Kind::kRead ? "read" : "write"));
     const std::string where =
         base::StrCat(std::string(1, static_cast<char>(kind)), first->node.AsBytes());
     refusal.SetPayload(kNoRoomUrl, absl::Cord(base::ToAbsl(where)));

@@ -29,7 +29,7 @@ OperationMetrics::OperationMetrics(base::Metrics& metrics, std::string_view oper
                                    "Requests that too many replicas answered with an error",
                                    OperationLabels(operation, shard))),
       overloaded_(metrics.AddCounter("tholos_coordinator_overloaded_total",
-                                     "Requests refused at the door",
+                                     "Requests refused by admission control",
                                      OperationLabels(operation, shard))) {
   for (uint32_t number = 0; number < kLevels; ++number) {
     const auto level = ConsistencyFromNumber(number);

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/clock_words.h"
+#include "base/error_cause.h"
 #include "base/errors.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
@@ -128,6 +129,8 @@ base::Deadline EffectiveDeadline(const ShardContext& shard, base::Deadline deadl
   return std::min(deadline, now + shard.options.request_time_max);
 }
 
-absl::Status Stopping() { return base::Overloaded("the node is stopping"); }
+absl::Status Stopping() {
+  return base::WithCause(base::ErrorCause::kStopping, base::Overloaded("the node is stopping"));
+}
 
 }  // namespace tholos::coordinator

@@ -66,8 +66,7 @@ target_link_libraries(tholos_server PUBLIC tholos_node tholos_proto PkgConfig::s
 tholos_compile_apart(settings addresses.cc config.cc config_keys.cc door_options.cc addresses_test.cc config_test.cc memory_test.cc)
 
 add_library(tholos_server_main OBJECT main.cc)
-target_compile_definitions(tholos_server_main PRIVATE THOLOS_VERSION="${PROJECT_VERSION}")
-target_link_libraries(tholos_server_main PUBLIC tholos_server tholos_backup_s3 CLI11::CLI11)
+target_link_libraries(tholos_server_main PUBLIC tholos_server tholos_backup_s3 tholos_release CLI11::CLI11)
 
 add_executable(tholosd no_seeded_faults.cc)
 target_link_libraries(tholosd PRIVATE tholos_server_main tholos_allocator)

@@ -10,27 +10,12 @@
 #include "base/host.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
+#include "base/words.h"
 #include "node/cassandra_keys.h"
 #include "node/config_keys.h"
 
 namespace tholos::node {
 namespace {
-
-// Levenshtein's distance; keys are short.
-size_t EditDistance(std::string_view a, std::string_view b) {
-  std::vector<size_t> row(b.size() + 1);
-  for (size_t j = 0; j <= b.size(); ++j) row[j] = j;
-  for (size_t i = 1; i <= a.size(); ++i) {
-    size_t diagonal = row[0];
-    row[0] = i;
-    for (size_t j = 1; j <= b.size(); ++j) {
-      const size_t above = row[j];
-      row[j] = std::min({above + 1, row[j - 1] + 1, diagonal + (a[i - 1] != b[j - 1])});
-      diagonal = above;
-    }
-  }
-  return row[b.size()];
-}
 
 absl::Status UnknownKey(std::string_view key) {
   if (const std::string advice = AdviceOnCassandraKey(key); !advice.empty()) {
@@ -39,7 +24,7 @@ absl::Status UnknownKey(std::string_view key) {
   std::string_view nearest;
   size_t distance = std::numeric_limits<size_t>::max();
   for (const ConfigKey& known : ConfigKeys()) {
-    const size_t d = EditDistance(key.substr(0, 64), known.name);
+    const size_t d = base::EditDistance(key.substr(0, 64), known.name);
     if (d < distance) {
       distance = d;
       nearest = known.name;
@@ -182,20 +167,21 @@ absl::Status ValidateConfig(const Config& config) {
   if (!IsLoopback(config.listen) && !config.open_network && !open.empty()) {
     return absl::InvalidArgumentError(base::StrCat(
         "listen: ", config.listen,
-        " is not an address of this machine alone (127.x.y.z, [::1], localhost), and the node is "
-        "open to whoever reaches it; set ",
-        absl::StrJoin(open, ", "), "; or open_network: true if the network keeps strangers out"));
+        " is not a loopback address (127.x.y.z, [::1], localhost), and the node is open to whoever "
+        "reaches it; set ",
+        absl::StrJoin(open, ", "), "; or open_network: true if the network is trusted"));
   }
   if (!IsLoopback(config.http().host) && !config.open_network && !open.empty()) {
     return absl::InvalidArgumentError(
         base::StrCat("http_listen: ", config.http_listen,
-                     " is not an address of this machine alone; set open_network: true if the "
-                     "network keeps strangers out, or secure the node with ",
+                     " is not a loopback address; set open_network: true if the network is "
+                     "trusted, or secure the node with ",
                      absl::StrJoin(open, ", ")));
   }
   if (config.authorizer == "roles" && config.authenticator != "password") {
     return absl::InvalidArgumentError(
-        "authorizer: roles needs authenticator: password; without it nobody says who he is");
+        "authorizer: roles needs authenticator: password, because clients have no role without a "
+        "login");
   }
   THOLOS_RETURN_IF_ERROR(ValidateTls(config));
   std::vector<std::pair<std::string_view, uint16_t>> ports = {

@@ -24,7 +24,7 @@ absl::Status DriverDoor::Open() {
   absl::MutexLock lock(&mutex_);
   if (for_good_) {
     return absl::FailedPreconditionError(
-        "the native protocol's port was shut for good: the node was drained or is stopping");
+        "the native protocol's port is permanently closed: the node was drained or is stopping");
   }
   if (server_ != nullptr) return absl::OkStatus();
   if (authenticator_ == nullptr) {

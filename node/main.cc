@@ -26,6 +26,7 @@
 #include "base/real/real_executor.h"
 #include "base/real/real_file_system.h"
 #include "base/real/real_random.h"
+#include "base/release.h"
 #include "base/strings.h"
 #include "cql/auth/anonymous_role.h"
 #include "cql/auth/password_authenticator.h"
@@ -98,6 +99,7 @@ absl::StatusOr<Config> ReadConfig(const Arguments& arguments) {
 NodeOptions ToNodeOptions(const Config& config) {
   NodeOptions options;
   options.cluster_name = config.cluster_name;
+  options.release = base::Release();
   options.data_directory = config.data_directory;
   options.client = config.advertise_client;
   options.native = config.advertise_native;
@@ -274,8 +276,8 @@ std::vector<std::string> OpenToOthers(const Config& config, base::Log& log) {
   std::vector<std::string> open = WhatIsOpen(config);
   if (!open.empty()) {
     log.Warning("node", base::StrCat("open_network: true: whoever reaches ", config.listen,
-                                     " is let in. What would keep strangers out: ",
-                                     absl::StrJoin(open, ", "), " (docs/security.md)"));
+                                     " has access. To secure it, set ", absl::StrJoin(open, ", "),
+                                     " (docs/security.md)"));
   }
   return open;
 }
@@ -320,7 +322,7 @@ absl::StatusOr<std::unique_ptr<http::Server>> OpenHttp(const Config& config,
   auto server = http::Server::Start(config.http(), clock,
                                     [&pages](std::string_view path) { return pages.Make(path); });
   if (server.ok() || config.http_port.has_value()) return server;
-  log.Warning("node", base::StrCat(server.status().message(), "; going on without (http_port)"));
+  log.Warning("node", base::StrCat(server.status().message(), "; continuing without (http_port)"));
   return nullptr;
 }
 
@@ -370,7 +372,7 @@ absl::Status Serve(const Config& config, ProcessLog& log, const sigset_t& signal
   auto executor = StartExecutor(config, clock, log);
   const ServiceManager manager;
   manager.Tell("STATUS=Starting");
-  ProcessMetrics process_metrics(metrics, config.data_directory, THOLOS_VERSION,
+  ProcessMetrics process_metrics(metrics, config.data_directory, base::Release(),
                                  clock.WallSeconds());
   process_metrics.WatchCertificates(CertificateFiles(config));
   const Pulse pulse(*executor, clock, [&manager] { manager.Tell("WATCHDOG=1"); });
@@ -442,26 +444,25 @@ int Main(int argc, char** argv) {
   CLI::App app{
       "A node of a Tholos cluster. Without arguments: a single node on 127.0.0.1, its data in the "
       "current directory."};
-  app.set_version_flag("--version", THOLOS_VERSION);
+  app.set_version_flag("--version", base::Release());
+  app.footer("Example:\n  tholosd --data node2 --listen 127.0.0.2 --seeds 127.0.0.1");
   Arguments arguments;
   app.add_option("--config", arguments.config_file,
                  "YAML file of settings (docs/reference/settings.md)");
-  app.add_option("--data", arguments.keys["data_directory"],
-                 "Directory of everything the node keeps");
+  app.add_option("--data", arguments.keys["data_directory"], "Data directory");
   app.add_option("--listen", arguments.keys["listen"], "Address that all ports bind");
   app.add_option("--advertise", arguments.keys["advertise"],
                  "HOST[:PORT] at which other nodes reach this one; default: --listen");
-  app.add_option("--seeds", arguments.keys["seeds"], "HOST[:PORT],... to learn the cluster from")
-      ->join(',');
+  app.add_option("--seeds", arguments.keys["seeds"], "Seed nodes: HOST[:PORT],...")->join(',');
   app.add_option("--cluster-name", arguments.keys["cluster_name"],
-                 "Nodes of another cluster are refused");
+                 "Name of the cluster; nodes with another one are refused");
   app.add_option("--replace", arguments.keys["replace"],
-                 "A new node takes the place of this dead one: its address, or its host id");
-  app.add_option("--shards", arguments.keys["shards"], "Threads that own data; 0: one a core");
+                 "Address or host id of the dead node that this new node replaces");
+  app.add_option("--shards", arguments.keys["shards"],
+                 "Number of shards (threads); 0: one for each core");
   app.add_option("--set", arguments.settings, "KEY=VALUE: any setting of the file");
   bool shows_settings = false;
-  app.add_flag("--settings", shows_settings,
-               "Prints the settings that would be in force, and ends");
+  app.add_flag("--settings", shows_settings, "Prints the effective settings, and exits");
   CLI11_PARSE(app, argc, argv);
 
   const sigset_t signals = BlockSignals();
@@ -470,6 +471,11 @@ int Main(int argc, char** argv) {
     std::fprintf(stderr, "tholosd: %s\n", std::string(config.status().message()).c_str());
     return 2;
   }
+  if (!config->commitlog_archive.empty() || config->incremental_backups)
+    std::fputs(
+        "tholosd: commitlog_archive and incremental_backups still work, but `tholos backup "
+        "schedule --ship-logs 30s` replaces them\n",
+        stderr);
   if (shows_settings) {
     std::fputs(ShowConfig(*config).c_str(), stdout);
     return 0;

@@ -63,6 +63,13 @@ bool IsGivenUp(const cluster::Metadata& now, const ring::NodeId& node) {
          });
 }
 
+// Releases 0.2 and 0.3 call themselves 0.1.0, but their format levels differ.
+std::string ReleaseOf(const cluster::Member& member) {
+  if (member.release == "0.1.0" && member.format_level == 5) return "0.2.0";
+  if (member.release == "0.1.0" && member.format_level == 10) return "0.3.0";
+  return member.release;
+}
+
 class NodeImpl final : public Node {
  public:
   NodeImpl(NodeOptions options, NodeDeps deps)
@@ -320,7 +327,7 @@ base::Task<absl::Status> NodeImpl::OpenCluster(cluster::LocalNode local) {
   options.auto_replace = options_.auto_replace;
   options.resolver = options_.resolver;
   options.on_fatal_error = options_.on_fatal_error;
-  options.release = THOLOS_VERSION;
+  options.release = options_.release.empty() ? THOLOS_VERSION : options_.release;
   options.system_schema = coordinator::WithSystemTables(data::Schema());
   options.log_entries_kept = options_.metadata_entries_kept;
   const cluster::ClusterDeps deps{deps_.clock, deps_.random,  deps_.executor,  deps_.fs,
@@ -596,7 +603,7 @@ std::vector<PeerView> NodeImpl::Peers() const {
     if (digest != 0) peer.schema_version = absl::StrCat(absl::Hex(digest, absl::kZeroPad16));
     const auto& members = cluster_->metadata()->members;
     if (const auto member = members.find(id); member != members.end()) {
-      peer.release = member->second.release;
+      peer.release = ReleaseOf(member->second);
     }
     const gossip::EndpointState* state = gossiper_->state().Find(id);
     peer.restoring = id == id_ ? restoring() : cluster::RepairNotice::Of(state).restoring;

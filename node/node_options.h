@@ -27,6 +27,7 @@ namespace tholos::node {
 
 struct NodeOptions {
   std::string cluster_name = "tholos";
+  std::string release = {};  // as peers show it; empty: the version without a commit
   std::string data_directory = ".";
   base::Endpoint client;  // where clients reach the servers; told to the peers
   base::Endpoint native;

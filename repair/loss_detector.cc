@@ -134,7 +134,7 @@ base::Task<absl::StatusOr<std::string>> LossDetector::Answer(rpc::Incoming messa
   const int64_t remembered = mark == kLastWord ? static_cast<int64_t>(in.Fixed64()) : 0;
   if (!in.AtEnd()) co_return absl::DataLossError("malformed progress mark");
   const ring::ClusterState::Ptr state = context_.cluster.Get();
-  if (state->Find(node) == nullptr) co_return absl::NotFoundError("the sender is no member");
+  if (state->Find(node) == nullptr) co_return absl::NotFoundError("the sender is not a member");
   // A replacement that kept the marks for the dead node at its address would seem to remember too much.
   if (target != context_.self)
     co_return absl::NotFoundError("another node listens at this address");

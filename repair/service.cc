@@ -190,7 +190,8 @@ base::Task<std::vector<TableStatus>> Service::Status() {
                        .last_pass_seconds = record.passes.Span(shared).first,
                        .gaps = record.gap.tokens,
                        .overdue = scheduler_.IsOverdue(*state, *table),
-                       .problem = loss.empty() ? scheduler_.ProblemOf(*state, *table) : loss};
+                       .problem = loss.empty() ? scheduler_.ProblemOf(*state, *table) : loss,
+                       .rows_lost = !loss.empty()};
     if (status.problem.empty()) status.problem = doubt_about(table->id);
     if (status.last_pass_seconds != kNever)
       status.horizon_seconds = ledger_.HorizonOf(status.last_pass_seconds);

@@ -40,6 +40,7 @@ struct TableStatus {
   TokenSet gaps;
   bool overdue = false;
   std::string problem;
+  bool rows_lost = false;  // `problem` reports it
 };
 
 class Service {

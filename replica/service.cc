@@ -121,7 +121,7 @@ Answered Service::Find(rpc::Incoming message, StepNotes* notes) {
   THOLOS_CO_ASSIGN_OR_RETURN(data::IndexQuery query, data::DecodeIndexQuery(message.body));
   const auto found = co_await deps_.replica.Find(std::move(query), RequestOf(message));
   if (notes != nullptr)
-    notes->Add(found.ok() ? base::StrCat(found->places.size(), " places found")
+    notes->Add(found.ok() ? base::StrCat(found->places.size(), " postings found")
                           : base::StrCat("not found: ", base::ToStd(found.status().message())));
   if (!found.ok()) co_return found.status();
   co_return data::EncodeIndexMatches(*found);

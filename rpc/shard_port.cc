@@ -78,7 +78,7 @@ absl::Status ShardPort::TooManyCalls() {
   refused_.Add();
   return WithCode(
       absl::StatusCode::kResourceExhausted,
-      base::StrCat("as many calls to other nodes are under way as can be (", pending_.size(), ")"));
+      base::StrCat("too many requests to other nodes are in flight (", pending_.size(), ")"));
 }
 
 base::Task<absl::StatusOr<std::string>> ShardPort::Call(Outgoing message, base::Deadline deadline) {

@@ -117,7 +117,7 @@ target_compile_definitions(cluster_process_test PRIVATE THOLOS_SOURCE_DIR="${tho
 add_dependencies(cluster_process_test tholosd tholos)
 
 tholos_test(http_process_test SOURCES cluster/crash_test.cc cluster/estimates_test.cc cluster/http_test.cc
-          cluster/limits_test.cc
+          cluster/commands_test.cc cluster/limits_test.cc
   LIBS tholos_process_cluster tholos_rpc)
 target_compile_definitions(http_process_test PRIVATE THOLOS_SOURCE_DIR="${tholos_SOURCE_DIR}")
 add_dependencies(http_process_test tholosd tholos)

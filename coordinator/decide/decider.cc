@@ -220,7 +220,7 @@ base::Task<absl::StatusOr<bool>> Decider::Ask(std::shared_ptr<Asked> asked) {
   const auto [queue, is_new] = queues_.try_emplace(place);
   if (is_new) queue->second = std::make_unique<Queue>();
   if (queue->second->waiting.size() >= kWaitingMax)
-    co_return base::Overloaded("too many wait for decisions about one partition");
+    co_return base::Overloaded("too many lightweight transactions wait for one partition");
   queue->second->waiting.push_back(asked);
   if (is_new && !shard_.work.background.SpawnNow(DecideAll(place))) {
     queues_.erase(place);
@@ -229,7 +229,7 @@ base::Task<absl::StatusOr<bool>> Decider::Ask(std::shared_ptr<Asked> asked) {
   if (!co_await asked->done.WaitUntil(asked->options.deadline)) {
     asked->given_up = true;
     co_return OutcomeUnknown(asked->conditional.serial,
-                             "too many wait for decisions about this partition");
+                             "too many lightweight transactions wait for this partition");
   }
   if (!asked->status.ok()) co_return asked->status;
   co_return asked->applied;
@@ -309,7 +309,8 @@ base::Task<absl::StatusOr<data::Timestamp>> Decider::DecideInRoom(const Place& p
     if ((limit >= most && needed <= limit) || needed > kRowBytesMax) break;
     limit = std::max(needed + (needed / 8), std::min(4 * limit, most));
   }
-  co_return base::InvalidRequest("a condition looks at more rows than a decision can read");
+  co_return base::InvalidRequest(
+      "the conditions cover more rows than one lightweight transaction can read");
 }
 
 // Each by what the one before it has left.

@@ -158,7 +158,7 @@ absl::Status Proposer::Unknown(const Deciding& deciding, const Attempts& attempt
        .received = progress.answered(),
        .write_type = std::string(WriteTypeName(WriteType::kCas)),
        .contentions = static_cast<uint32_t>(attempts.lost)},
-      base::StrCat("the decision was not reached in time, or its outcome is not known: ",
+      base::StrCat("the lightweight transaction timed out, and its outcome is not known: ",
                    progress.answered(), " of ", progress.required(), " replicas answered, ",
                    attempts.lost, attempts.lost == 1 ? " ballot was lost" : " ballots were lost",
                    cause.ok() ? "" : "; ", base::ToStd(cause.message())));

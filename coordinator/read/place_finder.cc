@@ -246,7 +246,7 @@ void PlaceFinder::Sieve(std::vector<data::Position>* places) {
     const size_t before = places->size();
     const size_t dropped = data::KeepCommon(found, places);
     Note(base::StrCat("index ", other.condition->index, " leaves ", places->size(), " of ", before,
-                      " places"));
+                      " postings"));
     if (kPlacesForARow * dropped < found.places.size()) other.condition = nullptr;
   }
   std::erase_if(others_, [](const Other& other) { return other.condition == nullptr; });
@@ -305,7 +305,7 @@ Task<PlaceFinder::Found> PlaceFinder::Ask(const ring::ClusterState& state,
   if (progress.verdict() == Verdict::kEnough) {
     data::IndexMatches all = query.near.empty() ? Unite(std::move(answers), shard_.options.faults)
                                                 : data::Nearest(std::move(answers), query.limit);
-    Note(base::StrCat("index ", query.index, " has ", all.places.size(), " places"));
+    Note(base::StrCat("index ", query.index, " has ", all.places.size(), " postings"));
     co_return all;
   }
   absl::Status error = WithReasons(state, progress.Error(options_.consistency, {}), failed);

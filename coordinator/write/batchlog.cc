@@ -73,7 +73,7 @@ Batchlog::Batchlog(BatchlogOptions options, Deps deps, std::vector<Writer*> writ
       table_(deps.engine, BatchesTable()),
       writers_(std::move(writers)),
       stored_(deps.metrics.AddCounter("tholos_batchlog_stored_total",
-                                      "Logged batches that this node guarded")),
+                                      "Logged batches that this node stored in its batchlog")),
       replayed_(deps.metrics.AddCounter(
           "tholos_batchlog_replayed_total",
           "Logged batches that this node completed in place of their coordinators")) {

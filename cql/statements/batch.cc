@@ -6,6 +6,7 @@
 #include "absl/container/flat_hash_set.h"
 #include "absl/strings/str_format.h"
 #include "base/async/when_all.h"
+#include "base/error_cause.h"
 #include "base/status_macros.h"
 #include "coordinator/count/outcome.h"
 #include "cql/statements/options.h"
@@ -208,7 +209,9 @@ absl::Status BatchWrite::CheckSize(const QueryLimits& limits,
                         Kilobytes(bytes - threshold), ".");
   };
   if (bytes > limits.batch_bytes_max) {
-    return base::InvalidRequest(base::StrCat("Batch too large: ", exceeds(limits.batch_bytes_max)));
+    return base::WithCause(
+        base::ErrorCause::kBatchTooLarge,
+        base::InvalidRequest(base::StrCat("Batch too large: ", exceeds(limits.batch_bytes_max))));
   }
   if (bytes > limits.batch_bytes_warn) warnings->push_back(exceeds(limits.batch_bytes_warn));
   if (type_ != BatchType::kUnlogged) return absl::OkStatus();

@@ -241,8 +241,8 @@ class AdminService : public pb::Admin::CallbackService {
       const absl::Status opened = running ? deps_.drivers.Open() : absl::OkStatus();
       if (!running) deps_.drivers.Shut();
       if (opened.ok()) {
-        deps_.log.Info("node", running ? "the port for drivers is open, as an operator asked"
-                                       : "the port for drivers is shut, as an operator asked");
+        deps_.log.Info("node", running ? "an operator has opened the native protocol port"
+                                       : "an operator has closed the native protocol port");
       }
       return opened;
     });

@@ -14,6 +14,7 @@
 #include "absl/status/status.h"
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
+#include "base/error_cause.h"
 #include "base/errors.h"
 #include "base/strings.h"
 #include "node/grpc/call_line.h"
@@ -98,8 +99,8 @@ class CallContext {
       const bool alone = before == bytes_;
       if (more > kSmallBytes && !alone && before + more > owner_->options_.answer_bytes_max()) {
         owner_->bytes_in_work_.fetch_sub(more, std::memory_order_relaxed);
-        return base::Overloaded(
-            base::StrCat("no room on this node for an answer of ", more, " bytes"));
+        return base::Overloaded(base::StrCat(
+            "not enough client_memory on this node for an answer of ", more, " bytes"));
       }
       bytes_ += more;
       answer_bytes_ += more;
@@ -138,9 +139,9 @@ class CallContext {
   }
   // Why Admit refused.
   absl::Status Refusal() const {
-    return base::Overloaded(draining_.load(std::memory_order_relaxed)
-                                ? "the node is stopping"
-                                : "too many bytes of requests and answers in work");
+    if (draining_.load(std::memory_order_relaxed))
+      return base::WithCause(base::ErrorCause::kStopping, base::Overloaded("the node is stopping"));
+    return base::Overloaded("too many bytes of requests and responses in progress");
   }
 
   // See ClientService::Drain.

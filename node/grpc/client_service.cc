@@ -168,7 +168,7 @@ class ClientServiceImpl final : public ClientService, public Service {
 
 absl::Status NoTurn() {
   return base::Overloaded(
-      "the node has more requests than it can work on within this one's time: nothing was done");
+      "the node has more requests than it can start before this one's deadline: nothing was done");
 }
 
 }  // namespace

@@ -29,8 +29,7 @@ base::Task<absl::Status> RunTakeOverMetadataLog(Node& node,
   if (!request.voters_are_lost()) {
     co_return base::InvalidRequest(
         "the request must say that the voters are lost: if they came back with their data, they "
-        "would go "
-        "on by the old log");
+        "would form a second cluster on the old log");
   }
   THOLOS_CO_RETURN_IF_ERROR(co_await node.metadata().log().TakeOverAlone());
   co_return co_await FillMetadataLog(node, response);

@@ -21,7 +21,7 @@ constexpr absl::Duration kStepTime = absl::Seconds(8);
 
 absl::StatusOr<base::Uuid> ParseId(std::string_view what, const std::string& text) {
   const auto id = base::Uuid::Parse(text);
-  if (!id.ok()) return base::InvalidRequest(base::StrCat(what, " '", text, "' is no UUID"));
+  if (!id.ok()) return base::InvalidRequest(base::StrCat(what, " '", text, "' is not a UUID"));
   return *id;
 }
 
@@ -150,6 +150,7 @@ base::Task<absl::Status> FillRepairStatus(Node& node, v1::GetRepairStatusRespons
     table->set_incomplete(replica::DescribeTokens(status.gaps, 2));
     table->set_overdue(status.overdue);
     table->set_problem(status.problem);
+    table->set_rows_lost(status.rows_lost);
   }
   response.set_paused(node.repair().paused());
   response.set_bytes_per_second(node.repair().rate());

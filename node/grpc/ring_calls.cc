@@ -51,7 +51,7 @@ absl::StatusOr<cluster::Change> MoveOf(const Node& node, const cluster::Metadata
   if (tokens.size() > cluster::kTokensMax || (tokens.size() != count && !request.forced())) {
     return absl::FailedPreconditionError(base::StrCat(
         "node ", AddressIn(now, id), " has ", count, " tokens, and would have ", tokens.size(),
-        ". Name all that it shall have; with --force 1 to ", cluster::kTokensMax));
+        ". List all of its tokens, or use --force for 1 to ", cluster::kTokensMax));
   }
   return cluster::Move{now.members_epoch, {{id, std::move(tokens)}}};
 }
@@ -99,9 +99,8 @@ absl::StatusOr<cluster::Change> LeaveOf(const Node& node, const cluster::Metadat
   THOLOS_ASSIGN_OR_RETURN(const ring::NodeId id, NodeOf(node, now, request));
   const bool alive = id == node.id() || node.liveness().IsAlive(id);
   if (removes && alive) {
-    return absl::FailedPreconditionError(
-        base::StrCat("node ", AddressIn(now, id),
-                     " is alive. Let it hand over its data (decommission), or stop it for good"));
+    return absl::FailedPreconditionError(base::StrCat(
+        "node ", AddressIn(now, id), " is alive. Decommission it, or stop it permanently"));
   }
   if (!removes && !alive) {
     return absl::FailedPreconditionError(

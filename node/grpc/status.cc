@@ -3,6 +3,7 @@
 #include <string>
 #include <utility>
 
+#include "base/error_cause.h"
 #include "base/errors.h"
 #include "base/strings.h"
 #include "cql/position.h"
@@ -68,6 +69,7 @@ void ToErrorDetail(const absl::Status& status, pb::ErrorDetail* out) {
   out->set_kind(error->kind == base::RequestErrorKind::kFunction
                     ? pb::ErrorDetail::INVALID
                     : static_cast<pb::ErrorDetail::Kind>(error->kind));
+  out->set_cause(static_cast<pb::ErrorDetail::Cause>(base::CauseOf(status)));
   out->set_write(error->write);
   out->set_consistency(std::move(error->consistency));
   out->set_required(error->required);

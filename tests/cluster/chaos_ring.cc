@@ -257,7 +257,7 @@ int StreamAlone(const ChaosSettings& settings, double megabytes) {
                       [&] { return absl::StrContains(cluster.LogOf(kChaosNodes), words); });
   };
   cluster.Start(kChaosNodes);
-  bool joined = logged("fetching what this node will keep");
+  bool joined = logged("streaming this node's new ranges");
   const absl::Time start = absl::Now();
   const double cpu_before = cpu();
   joined &= logged("ring: fetched");

@@ -350,6 +350,18 @@ TEST_F(FilesTest, StaticValuesExpireApartFromRowsAndListsTakeNoWriteTime) {
               HasSubstr("microseconds since 1970"));
 }
 
+TEST_F(FilesTest, LoadsPartitionsThatHaveOnlyStaticValues) {
+  ASSERT_EQ(
+      Cql("CREATE TABLE f.t (p int, c int, s int STATIC, v int, PRIMARY KEY (p, c));").exit_code,
+      0);
+  EXPECT_EQ(Load("t", Write("a.csv", "p,c,v,s\n1,,,5\n")).exit_code, 0);
+  EXPECT_EQ(
+      Load("t", Write("b.csv", "p,c,v,ttl(v),s,writetime(s)\n2,,,,6,1735689600000000\n")).exit_code,
+      0);
+  EXPECT_EQ(Load("t", Write("c.csv", "p,c,v,s\n3,,1,5\n")).exit_code, 1);
+  EXPECT_EQ(Rows("t"), "1,,5,\n2,,6,\n");
+}
+
 TEST_F(FilesTest, ARerunWithAnotherErrorFileStillReportsBadRows) {
   ASSERT_EQ(Cql("CREATE TABLE f.t (k int PRIMARY KEY);").exit_code, 0);
   const std::string path = Write("t.csv", "k\n1\nx\n2\n");

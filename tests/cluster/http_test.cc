@@ -124,7 +124,7 @@ TEST(Http, ATakenPortIsNoReasonNotToStart) {
   until_ready.insert(until_ready.end(), second.begin(), second.end());
   const ProcessResult goes_on = RunProcess(until_ready);
   EXPECT_EQ(goes_on.exit_code, 0) << goes_on.output;
-  EXPECT_THAT(goes_on.output, HasSubstr("going on without (http_port)"));
+  EXPECT_THAT(goes_on.output, HasSubstr("continuing without (http_port)"));
   EXPECT_THAT(goes_on.output, HasSubstr("ready: drivers on"));
 }
 

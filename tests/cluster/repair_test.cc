@@ -147,8 +147,7 @@ TEST_F(RepairTest, WhatIsListedIsRepairedAndForgotten) {
 
   const ProcessResult repaired = Tholos({"repair", "--all"});
   EXPECT_EQ(repaired.exit_code, 0) << repaired.output;
-  EXPECT_THAT(repaired.output,
-              HasSubstr("t.rows whole ring: 1 partitions, 30 rows; 1 were mended"));
+  EXPECT_THAT(repaired.output, HasSubstr("t.rows whole ring: 1 partition, 30 rows; 1 repaired"));
   EXPECT_THAT(Tholos({"repairs"}).output, HasSubstr("No range needs repair."));
   EXPECT_EQ(RowsOfNode2(), 30);
   ASSERT_TRUE(cluster_.WaitUp(3));
@@ -166,20 +165,20 @@ TEST_F(RepairTest, ATableOrARangeOfItByName) {
   const ProcessResult elsewhere =
       Tholos({"repair", "t.rows", "--range=0:9000000000000000000", "--rate", "0"});
   EXPECT_EQ(elsewhere.exit_code, 0) << elsewhere.output;
-  EXPECT_THAT(elsewhere.output, HasSubstr("0 partitions, 0 rows; 0 were mended"));
+  EXPECT_THAT(elsewhere.output, HasSubstr("0 partitions, 0 rows; 0 repaired"));
   EXPECT_THAT(Tholos({"repair", "--preview"}).output,
-              HasSubstr("t.rows whole ring: 1 partitions, 30 rows; 1 would be mended"));
+              HasSubstr("t.rows whole ring: 1 partition, 30 rows; 1 to repair"));
   const ProcessResult repaired = Tholos({"repair", "t.rows"});
   EXPECT_EQ(repaired.exit_code, 0) << repaired.output;
-  EXPECT_THAT(repaired.output, HasSubstr("30 rows; 1 were mended"));
+  EXPECT_THAT(repaired.output, HasSubstr("30 rows; 1 repaired"));
   EXPECT_THAT(Tholos({"repairs"}).output, HasSubstr("all tables"))
       << "one table does not clear what is of all";
 
   for (const auto& [arguments, message] :
        std::vector<std::pair<std::vector<std::string>, std::string>>{
-           {{"repair", "--range=1:2"}, "--range is of a table"},
-           {{"repair", "t.rows", "--all"}, "either KEYSPACE.TABLE or --all"},
-           {{"repair", "rows"}, "'rows' is not KEYSPACE.TABLE"},
+           {{"repair", "--range=1:2"}, "--range needs a keyspace or a table"},
+           {{"repair", "t.rows", "--all"}, "takes no keyspace or table"},
+           {{"repair", "rows"}, "there is no keyspace rows"},
            {{"repair", "t.none"}, "there is no table t.none"},
            {{"repair", "t.rows", "--range=9:2"}, "'9:2' is not START:END"}}) {
     const ProcessResult result = Tholos(arguments);
@@ -206,7 +205,7 @@ TEST_F(RepairTest, ADamagedBlockHealsWithoutACommand) {
                 .exit_code,
             0);
   EXPECT_THAT(Tholos({"repair", "t.rows", "--preview"}).output,
-              HasSubstr("3,000 rows; 0 would be mended"));
+              HasSubstr("3,000 rows; 0 to repair"));
 
   EXPECT_EQ(Tholos({"repair", "pause"}).exit_code, 0);
   EXPECT_THAT(Tholos({"repair", "status"}).output, HasSubstr("waiting: repair is paused"));

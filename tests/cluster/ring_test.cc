@@ -173,8 +173,8 @@ TEST_F(RingTest, NodesJoinAndLeave) {
 
   cluster_.Start(3);
   EXPECT_EQ(cluster_.AwaitEnd(3), 1);
-  EXPECT_THAT(cluster_.LogOf(3), HasSubstr("this node has left the cluster. To join it anew start "
-                                           "with an empty directory instead of " +
+  EXPECT_THAT(cluster_.LogOf(3), HasSubstr("this node has left the cluster. To join it again, "
+                                           "start with an empty directory instead of " +
                                            cluster_.directory(3)));
 }
 
@@ -192,7 +192,7 @@ TEST_F(RingTest, WhatIsPlannedChangesNothing) {
   EXPECT_THAT(replaced, AllOf(HasSubstr(cluster_.address(0) + ":7000"), HasSubstr("100.0%")));
   EXPECT_THAT(replaced, testing::Not(HasSubstr(cluster_.address(2) + ":7000")));
   EXPECT_THAT(plan({"replication", "copied", "1"}), HasSubstr("copied"));
-  EXPECT_EQ(plan({"replication", "copied", "datacenter1=3"}), "no data move\n");
+  EXPECT_EQ(plan({"replication", "copied", "datacenter1=3"}), "no data moves\n");
   Refuses({"plan", "replication", "nothing", "1"}, "there is no keyspace nothing");
   Refuses({"plan", "replication", "copied", "elsewhere=1"}, "elsewhere");
   Refuses({"plan", "join", "--nodes", "1000"}, "at most 100 new nodes");
@@ -213,7 +213,7 @@ TEST_F(RingTest, ANodeMovesAndTheRingIsEvenedOutAgain) {
         std::ranges::minmax_element(status.nodes(), {}, &pb::NodeStatus::owns);
     return most->owns() / least->owns() - 1;
   };
-  EXPECT_EQ(Tholos({"balance"}).output, "no data move\n");
+  EXPECT_EQ(Tholos({"balance"}).output, "no data moves\n");
   const std::string node = cluster_.address(2);
   Refuses({"move", node, "--tokens", "-5"}, "has 16 tokens, and would have 1");
   // All in one half of the ring.
@@ -316,14 +316,14 @@ TEST_F(RingTest, OneOfThoseThatJoinTogetherIsGivenUp) {
   cluster_.Kill(4);
   Refuses({"cancel", cluster_.address(1)}, "neither joins nor leaves");
   const ProcessResult given_up = Tholos({"cancel", cluster_.address(4)});
-  EXPECT_EQ(given_up.output,
-            absl::StrCat("cancelled for ", cluster_.address(4), "; what other nodes do goes on\n"));
+  EXPECT_EQ(given_up.output, absl::StrCat("cancelled for ", cluster_.address(4),
+                                          "; the changes of other nodes continue\n"));
   EXPECT_THAT(Tholos({"tasks"}).output,
               HasSubstr(absl::StrCat("node ", cluster_.address(3), ":7000 joins\n")));
   // Who wants to leave meanwhile waits.
   EXPECT_THAT(Tholos({"decommission", cluster_.address(1), "--no-wait"}).output,
               HasSubstr("it waits for its turn"));
-  Refuses({"decommission", cluster_.address(1)}, "leaves already");
+  Refuses({"decommission", cluster_.address(1)}, "is already leaving");
   EXPECT_THAT(Tholos({"tasks"}).output,
               HasSubstr(absl::StrCat(cluster_.address(1), ":7000  waits: its turn\n")));
   EXPECT_EQ(Tholos({"cancel", cluster_.address(1)}).exit_code, 0);
@@ -433,7 +433,7 @@ TEST_F(RingTest, ADeadNodeIsGivenUp) {
   ASSERT_TRUE(Settled(3));
   EXPECT_EQ(CheckOwnRows(1), kRows);
   ASSERT_TRUE(cluster_.WaitUp(3));
-  Refuses({"decommission", cluster_.address(1)}, "fewer nodes than keyspace copied wants copies");
+  Refuses({"decommission", cluster_.address(1)}, "fewer nodes than keyspace copied has replicas");
 }
 
 }  // namespace

@@ -45,7 +45,7 @@ Task<absl::Status> Admin::ChangeRing(RingCommand command) {
   std::string what = base::StrCat(action, command.force ? " --force" : "");
   if (command.machine.has_value()) {
     const std::optional<ring::NodeId> id = world_.IdOf(*command.machine);
-    if (!id.has_value()) co_return absl::NotFoundError("the node is no member");
+    if (!id.has_value()) co_return absl::NotFoundError("the node is not a member");
     request.set_node(id->ToString());
     base::StrAppend(&what, " n", *command.machine);
   }
