@@ -1,12 +1,13 @@
 # The image of a Tholos node with the tholos tool in it:
 #
-#   docker build -f deploy/container/Dockerfile -t tholos .
+#   docker build -f deploy/container/Dockerfile --build-arg THOLOS_COMMIT="$(git rev-parse HEAD)" -t tholos .
 #   docker run -p 9042:9042 tholos
 FROM debian:12 AS build
 WORKDIR /tholos
 COPY deploy/install-dependencies deploy/install-dependencies
 RUN deploy/install-dependencies
 COPY . .
+ARG THOLOS_COMMIT
 RUN cmake --preset release -DTHOLOS_TESTS=OFF && ninja -C build --quiet tholosd tholos
 RUN deploy/debian/build /packages --programs
 
