@@ -11,6 +11,7 @@
 #include "base/status_macros.h"
 #include "base/strings.h"
 #include "base/uuid_coding.h"
+#include "replica/decisions.h"
 
 namespace tholos::coordinator {
 namespace {
@@ -59,6 +60,8 @@ base::Task<MissedSince> AskForMissed(rpc::Transport& transport, const base::Cloc
 
 absl::Status Check(const ring::ClusterState& state, const data::TableSchema& table,
                    int64_t missed_since, int64_t now_micros, const ring::NodeId& self) {
+  // In the releases that purge without repair, Paxos state expires before its tombstones do. So none can come back.
+  if (table.name == replica::kDecisionsTable) return absl::OkStatus();
   const bool replicated = state.StrategyOf(table.keyspace).ok();
   const absl::Duration away = absl::Microseconds(now_micros - missed_since);
   if (!replicated || away <= absl::Seconds(table.gc_grace_seconds)) return absl::OkStatus();

@@ -27,5 +27,16 @@ TEST(MissedWritesTest, ANodeThatLacksWritesForLongerThanGcGraceIsRefused) {
   EXPECT_TRUE(check(2).ok()) << "it lacks nothing";
 }
 
+TEST(MissedWritesTest, ExpiredPaxosStateIsNoReasonToRefuseANode) {
+  TestCluster cluster({.nodes = 3});
+  cluster.coordinator(0).repair_needs().NoteAll(TestCluster::Id(1), "its hints were too old");
+  cluster.RunFor(absl::Hours(49));
+  const auto check = [&] {
+    return CheckMissedWrites(cluster.transport(1), cluster.sim_node(1).clock(), cluster.state(),
+                             TestCluster::Id(1));
+  };
+  EXPECT_EQ(cluster.Run(1, check), absl::OkStatus());
+}
+
 }  // namespace
 }  // namespace tholos::coordinator
