@@ -75,7 +75,9 @@ class Loader {
           bad_before_ > 0 && !std::filesystem::exists(options_.bad_file, ignored))
         std::cerr << "warning: the " << bad_before_ << " bad rows of an earlier run are not in "
                   << options_.bad_file << ". Remove " << options_.progress_file
-                  << " to load the whole file again\n";
+                  << " to load the whole file again"
+                  << (counters_.empty() ? "\n"
+                                        : ". Truncate the table first, or its rows count twice\n");
     }
     if (!counters_.empty()) {
       std::random_device random;
