@@ -14,6 +14,7 @@
 #include "cli/import.h"
 #include "cli/nodetool/nodetool.h"
 #include "cli/options.h"
+#include "cli/watch.h"
 
 namespace {
 
@@ -66,6 +67,7 @@ int main(int argc, char** argv) {
   tholos::cli::AddCql(app, global);
   tholos::cli::AddLoad(app, global);
   tholos::cli::AddImport(app, global);
+  tholos::cli::AddWatch(app, global);
   tholos::cli::AddBench(app, global);
   tholos::cli::AddMaintenance(app, global);
   tholos::cli::AddMetadata(app, global);

@@ -14,6 +14,7 @@ tholos_module(client
     login.cc
     messages.cc
     prepared.cc
+    remote_watcher.cc
     result.cc
     retry.cc
     rows.cc

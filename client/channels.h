@@ -27,6 +27,7 @@ class Channels {
 
   // On a channel of its own. Does not connect yet.
   std::shared_ptr<tholos::v1::Tholos::Stub> Open(const std::string& address);
+  const Login& login() const { return login_; }
   // Destroys what came back. Not on a thread of gRPC's, as Close.
   void Bury();
   // The same, when everything has come back.

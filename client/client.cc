@@ -2,6 +2,7 @@
 
 #include <strings.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "absl/strings/ascii.h"
@@ -10,6 +11,7 @@
 #include "base/status_macros.h"
 #include "base/strings.h"
 #include "client/impl.h"
+#include "client/remote_watcher.h"
 
 namespace tholos::client {
 
@@ -157,6 +159,28 @@ Future<absl::Status> Client::Impl::Prepare(std::string text) {
   return promise.future();
 }
 
+absl::StatusOr<std::unique_ptr<Watcher>> Client::Impl::Watch(Statement statement,
+                                                             WatchOptions options) {
+  THOLOS_RETURN_IF_ERROR(Enter());
+  std::vector<Node> nodes = cluster_->view()->topology.nodes();
+  Leave();
+  std::erase_if(nodes,
+                [this](const Node& node) { return node.datacenter != cluster_->datacenter(); });
+  if (!nodes.empty())
+    std::ranges::rotate(nodes, nodes.begin() + static_cast<ptrdiff_t>(count_++ % nodes.size()));
+  std::ranges::stable_partition(nodes, &Node::up);
+  std::vector<std::string> targets(nodes.size());
+  std::ranges::transform(nodes, targets.begin(), &Node::address);
+  const bool local = options_.consistency == Consistency::kLocalQuorum ||
+                     options_.consistency == Consistency::kLocalOne;
+  statement.consistency =
+      statement.consistency.value_or(local ? Consistency::kLocalQuorum : Consistency::kQuorum);
+  statement.keyspace = statement.keyspace.value_or(options_.keyspace);
+  statement.timeout = statement.timeout.value_or(options_.timeout);
+  return WatchRemotely(std::move(targets), channels_.login(), std::move(statement),
+                       std::move(options));
+}
+
 void Client::Impl::Close() {
   {
     std::unique_lock lock(mutex_);
@@ -198,6 +222,9 @@ Future<absl::StatusOr<Result>> Client::Execute(Batch batch) {
 }
 Rows Client::Query(Statement statement) { return Rows(impl_, std::move(statement)); }
 Future<absl::Status> Client::Prepare(std::string text) { return impl_->Prepare(std::move(text)); }
+absl::StatusOr<std::unique_ptr<Watcher>> Client::Watch(Statement statement, WatchOptions options) {
+  return impl_->Watch(std::move(statement), std::move(options));
+}
 void Client::Close() { impl_->Close(); }
 Stats Client::stats() const { return impl_->stats(); }
 

@@ -70,6 +70,7 @@
 #include "client/result.h"
 #include "client/statement.h"
 #include "client/value.h"
+#include "client/watch.h"
 
 namespace tholos::client {
 
@@ -130,6 +131,10 @@ class Client {
   Rows Query(Statement statement);
   // Prepares a statement now, so that what is wrong with it is known before it is used.
   Future<absl::Status> Prepare(std::string text);
+  // The changes of what a SELECT names (client/watch.h). Blocks until the watch has its starting position. The
+  // watcher has its own connection, and may outlive the client. It reads at QUORUM, or at LOCAL_QUORUM if
+  // the client's level is a local one.
+  absl::StatusOr<std::unique_ptr<Watcher>> Watch(Statement statement, WatchOptions options = {});
 
   // New calls end with kCancelled; waits for those that are open (each has its deadline). When it
   // returns every callback has been called, and nothing of the client is left on any thread. Not

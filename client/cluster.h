@@ -70,6 +70,7 @@ class Cluster : public std::enable_shared_from_this<Cluster> {
   // Asks for the topology now rather than at its turn.
   void LookSoon();
   std::shared_ptr<const View> view() const;
+  const std::string& datacenter() const { return options_.datacenter; }
 
  private:
   struct Look;

@@ -23,6 +23,7 @@ class Client::Impl : public std::enable_shared_from_this<Client::Impl> {
   Future<absl::StatusOr<Result>> Execute(Statement statement);
   Future<absl::StatusOr<Result>> Execute(Batch batch);
   Future<absl::Status> Prepare(std::string text);
+  absl::StatusOr<std::unique_ptr<Watcher>> Watch(Statement statement, WatchOptions options);
   void Close();
   Stats stats() const;
 

@@ -14,6 +14,7 @@
 #include "cluster/repair_notice.h"
 #include "cluster/system_replication.h"
 #include "sstable/compaction/token_interval.h"
+#include "storage/changes/change_logs.h"
 
 namespace tholos::cluster {
 namespace {
@@ -347,7 +348,16 @@ base::Task<absl::StatusOr<std::vector<RingMover::Piece>>> RingMover::PlanPieces(
   std::map<std::pair<ring::NodeId, data::TableId>, std::vector<data::TokenRange>> ranges;
   for (const ring::Transfer& transfer : ring::TransfersTo(*state, self())) {
     THOLOS_CO_ASSIGN_OR_RETURN(const auto sources, SourcesOf(*now, *state, transfer, outages));
+    const ring::ReplicaSet& replicas = ring::ReplicasOf(*state, transfer).natural;
+    const auto dead = std::ranges::count_if(replicas, [&](const auto& node) {
+      return outages.down.contains(node) || now->RemovesAsDead(node);
+    });
     for (const auto& table : state->schema().tables(transfer.keyspace)) {
+      // Rows that watchers have received may be gone with a majority.
+      if (2 * dead > std::ssize(replicas))
+        THOLOS_CO_RETURN_IF_ERROR(
+            co_await storage::ChangeLogsOf(deps_.engine)
+                .Mark(table->id, {.tokens = {sstable::IntervalOf(transfer.range)}}));
       Outages damaged = outages;
       for (const ring::NodeId& source : sources)
         if (avoided_.contains({source, table->id})) damaged.down.insert(source);
@@ -469,7 +479,8 @@ base::Task<void> RingMover::FetchPieces(Work* work) {
                                              .epoch = metadata().epoch,
                                              .stop = stop,
                                              .received = &progress_.bytes,
-                                             .rows = &progress_.rows});
+                                             .rows = &progress_.rows,
+                                             .source = piece.source});
     }
     // A table that was dropped or truncated meanwhile needs nothing.
     if (deps_.cluster.log().metadata()->schema->FindTable(piece.table) == nullptr)

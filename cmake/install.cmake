@@ -18,7 +18,7 @@ foreach(folder base data client embedded sstable storage)
     PATTERN sim EXCLUDE PATTERN testing EXCLUDE PATTERN bench EXCLUDE PATTERN example EXCLUDE)
 endforeach()
 
-set(modules base data proto client sstable ring rpc storage gossip replica coordinator cluster repair backup cql node embedded)
+set(modules base data proto client sstable ring rpc storage gossip replica coordinator cluster repair backup cql watch node embedded)
 foreach(module ${modules})
   set_target_properties(tholos_${module} PROPERTIES EXPORT_NAME ${module})
 endforeach()

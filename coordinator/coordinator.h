@@ -10,6 +10,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -52,6 +53,9 @@ struct RequestOptions {
   bool ahead = false;
   // When a write that is sent again was first sent, in wall microseconds; 0: now. Its hints are that old.
   int64_t created_micros = 0;
+  // A read at QUORUM or LOCAL_QUORUM also needs the response of each of these nodes that is a natural
+  // replica. Valid until the answer.
+  std::span<const base::Uuid> including;
 };
 
 // One page: live rows only, reconciled over the replicas that the level asked for.

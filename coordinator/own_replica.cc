@@ -61,7 +61,7 @@ bool OwnReplicaIsEnough(const ClusterView& cluster, const ring::ClusterState& st
 std::optional<ReadPage> ReadOwnReplica(ShardContext& shard, const data::ReadCommand& command,
                                        const RequestOptions& options) {
   if (!command.key.has_value() || command.after.has_value() || options.trace != nullptr ||
-      command.row_limit == 0 || command.per_partition_limit == 0) {
+      command.row_limit == 0 || command.per_partition_limit == 0 || !options.including.empty()) {
     return std::nullopt;
   }
   const ring::ClusterState& state = *shard.cluster.state.Get();

@@ -129,6 +129,7 @@ tholos_module(cql
     token_cursor.cc
     statements/select_report.cc
     statements/select_scan.cc
+    statements/select_watch.cc
     statements/filtered_read.cc
     statements/select_by_value.cc
     statements/value_groups.cc

@@ -23,6 +23,7 @@
 #include "cql/statements/point_read.h"
 #include "cql/statements/statements.h"
 #include "cql/text.h"
+#include "cql/watchable.h"
 
 namespace tholos::cql {
 namespace {
@@ -126,7 +127,7 @@ struct Shard {
   base::Counter* analyses = nullptr;
 };
 
-class QueryProcessorImpl final : public QueryProcessor {
+class QueryProcessorImpl final : public QueryProcessor, public Watchable {
  public:
   explicit QueryProcessorImpl(QueryProcessorDeps deps)
       : deps_(std::move(deps)),
@@ -267,6 +268,28 @@ class QueryProcessorImpl final : public QueryProcessor {
     if (!status.ok()) co_return Failed(shard, std::move(status), trace, options.tracing);
     request.result.tracing_id = EndTrace(trace, options.tracing);
     co_return std::move(request.result);
+  }
+
+  base::Task<absl::StatusOr<WatchedRows>> ResolveWatch(std::string query,
+                                                       QueryOptions options) override {
+    Shard& shard = CurrentShard();
+    const ring::ClusterState::Ptr state = shard.State();
+    THOLOS_CO_ASSIGN_OR_RETURN(const PlanPtr plan, MakePlan(shard, query, options.keyspace, state));
+    const auto* select = plan->point_read() == nullptr ? dynamic_cast<const SelectPlan*>(plan.get())
+                                                       : &plan->point_read()->general();
+    if (select == nullptr) co_return base::InvalidRequest("Watch takes a SELECT statement");
+    Request request;
+    const AuditHandle audited = BeginAudit(*plan, options);
+    absl::Status status = co_await roles_.Check(options.who, plan->needs(), options.deadline);
+    if (status.ok()) status = Bind(shard, *plan, state, options, nullptr, &request);
+    if (audited != nullptr) EndAudit(*audited, "WATCH " + query, status);
+    if (!status.ok()) co_return status;
+    co_return select->Watched(request);
+  }
+
+  base::Task<absl::Status> CheckNeeds(auth::Identity who, auth::Needs needs,
+                                      base::Deadline deadline) override {
+    co_return co_await roles_.Check(who, needs, deadline);
   }
 
  private:

@@ -20,6 +20,7 @@ tholos_module(data
     row_state.cc
     reconcile.cc
     schema/alter.cc
+    schema/cdc.cc
     schema/changes.cc
     schema/compact.cc
     schema/describe.cc

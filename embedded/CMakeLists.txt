@@ -2,7 +2,8 @@ tholos_module(embedded
   SOURCES
     convert.cc
     database.cc
-  DEPS node client cql coordinator rpc base
+    watchers.cc
+  DEPS node watch client cql coordinator rpc base
   TESTS
     database_test.cc)
 

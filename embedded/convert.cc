@@ -51,4 +51,25 @@ client::Result ToResult(cql::QueryResult result) {
   return out;
 }
 
+client::ChangeBatch ToChangeBatch(watch::Batch batch) {
+  const client::Columns columns = ToColumns(batch.columns->all);
+  client::ChangeBatch out{{},
+                          std::move(batch.cursor),
+                          batch.caught_up,
+                          batch.columns->partition_key_size,
+                          batch.columns->clustering_key_size};
+  for (const watch::Change& change : batch.changes) {
+    out.changes.push_back({static_cast<client::Change::Kind>(change.kind),
+                           change.id,
+                           change.row == nullptr ? client::Result(columns, "", 0)
+                                                 : client::Result(columns, *change.row, 1),
+                           change.timestamp,
+                           change.first_expiry,
+                           change.row_expiry,
+                           {change.start.values, change.start.inclusive},
+                           {change.end.values, change.end.inclusive}});
+  }
+  return out;
+}
+
 }  // namespace tholos::embedded

@@ -8,7 +8,9 @@
 #include "client/prepared.h"
 #include "client/result.h"
 #include "client/statement.h"
+#include "client/watch.h"
 #include "cql/query_processor.h"
+#include "watch/change.h"
 
 namespace tholos::embedded {
 
@@ -17,5 +19,7 @@ std::shared_ptr<const client::Prepared> ToPrepared(const cql::PreparedStatementI
 absl::StatusOr<std::vector<cql::BoundValue>> ToBoundValues(const client::Prepared& prepared,
                                                            const client::Statement& statement);
 client::Result ToResult(cql::QueryResult result);
+
+client::ChangeBatch ToChangeBatch(watch::Batch batch);
 
 }  // namespace tholos::embedded

@@ -14,6 +14,7 @@
 #include "base/status_macros.h"
 #include "embedded/alone.h"
 #include "embedded/convert.h"
+#include "embedded/watchers.h"
 #include "node/memory.h"
 #include "node/node.h"
 #include "node/node_options.h"
@@ -42,6 +43,10 @@ class Database::Impl {
 
   absl::Status Open();
   void Close();
+  absl::StatusOr<std::unique_ptr<client::Watcher>> Watch(client::Statement statement,
+                                                         client::WatchOptions options) {
+    return watchers_->Open(ToWatchRequest(std::move(statement), std::move(options)));
+  }
 
   template <typename What>
   client::Future<Answer> Start(What what) {
@@ -75,6 +80,8 @@ class Database::Impl {
                                                            cql::QueryOptions options);
   base::Task<absl::StatusOr<std::shared_ptr<const client::Prepared>>> Prepare(std::string text,
                                                                               std::string keyspace);
+  base::Task<absl::StatusOr<watch::Request>> ToWatchRequest(client::Statement statement,
+                                                            client::WatchOptions options);
   cql::QueryOptions ToOptions(const client::CallOptions& call) const;
   // Its markers may have other types now.
   void ForgetPrepared() {
@@ -95,6 +102,7 @@ class Database::Impl {
   base::Log& log_;
   Alone transport_;
   std::unique_ptr<node::Node> node_;
+  std::shared_ptr<Watchers> watchers_;
   std::atomic<uint32_t> next_shard_ = 0;
 
   std::mutex mutex_;
@@ -123,6 +131,7 @@ absl::Status Database::Impl::Open() {
                         {clock_, random_, *executor_, files_, transport_, metrics_, log_}));
   if (!node.ok()) return node.status();
   node_ = *std::move(node);
+  watchers_ = std::make_shared<Watchers>(executor_->shard(0), node_->watch());
   closed_ = false;
   return absl::OkStatus();
 }
@@ -134,6 +143,7 @@ void Database::Impl::Close() {
     none_open_.wait(lock, [this] { return open_ == 0; });
   }
   if (node_ == nullptr) return;
+  watchers_->Close();
   // Destroyed on the loop that its parts belong to.
   base::BlockOn(executor_->shard(0), [](std::unique_ptr<node::Node> last) -> base::Task<void> {
     co_await last->Stop();
@@ -206,6 +216,19 @@ base::Task<Answer> Database::Impl::Run(client::Batch batch) {
   co_return ToResult(*std::move(result));
 }
 
+base::Task<absl::StatusOr<watch::Request>> Database::Impl::ToWatchRequest(
+    client::Statement statement, client::WatchOptions options) {
+  watch::Request request{.query = statement.text,
+                         .options = ToOptions(statement),
+                         .cursor = std::move(options.cursor),
+                         .snapshot = options.snapshot,
+                         .standalone = true};
+  THOLOS_CO_ASSIGN_OR_RETURN(const auto prepared,
+                             co_await Prepare(statement.text, request.options.keyspace));
+  THOLOS_CO_ASSIGN_OR_RETURN(request.options.values, ToBoundValues(*prepared, statement));
+  co_return request;
+}
+
 absl::StatusOr<std::unique_ptr<Database>> Database::Open(Options options) {
   if (options.directory.empty()) return absl::InvalidArgumentError("no directory is given");
   auto impl = std::make_unique<Impl>(std::move(options));
@@ -222,6 +245,10 @@ client::Future<Answer> Database::Execute(client::Statement statement) {
 }
 client::Future<Answer> Database::Execute(client::Batch batch) {
   return impl_->Start(std::move(batch));
+}
+absl::StatusOr<std::unique_ptr<client::Watcher>> Database::Watch(client::Statement statement,
+                                                                 client::WatchOptions options) {
+  return impl_->Watch(std::move(statement), std::move(options));
 }
 void Database::Close() { impl_->Close(); }
 

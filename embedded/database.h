@@ -26,6 +26,7 @@
 #include "client/future.h"
 #include "client/result.h"
 #include "client/statement.h"
+#include "client/watch.h"
 
 namespace tholos::embedded {
 
@@ -54,6 +55,10 @@ class Database {
   client::Future<absl::StatusOr<client::Result>> Execute(client::Statement statement);
   // All of them or none.
   client::Future<absl::StatusOr<client::Result>> Execute(client::Batch batch);
+  // The changes of what a SELECT names (client/watch.h). Blocks until the watch has its starting position.
+  // After Close, the watcher returns kCancelled.
+  absl::StatusOr<std::unique_ptr<client::Watcher>> Watch(client::Statement statement,
+                                                         client::WatchOptions options = {});
 
   // Waits for what is under way and closes the files. Nothing is lost without it: the next Open
   // recovers. New calls end with kCancelled.

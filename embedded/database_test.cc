@@ -2,6 +2,7 @@
 
 #include <cstdlib>
 #include <filesystem>
+#include <thread>
 
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
@@ -142,5 +143,35 @@ TEST_F(EmbeddedDatabase, TakesNothingWhenItIsClosed) {
   EXPECT_EQ(Run("SELECT * FROM system.local").status().code(), absl::StatusCode::kCancelled);
 }
 
+TEST_F(EmbeddedDatabase, AWatchResumesAfterReopening) {
+  MakeTable();
+  ASSERT_TRUE(Run("ALTER TABLE goods WITH cdc = true").ok());
+  const client::Statement select("SELECT name FROM goods WHERE shelf = ?", {1});
+  std::string cursor;
+  const auto next_name = [&cursor](client::Watcher& watcher) {
+    while (true) {
+      const auto batch = watcher.Next();
+      if (!batch.ok()) return batch.status().ToString();
+      cursor = batch->cursor;
+      if (!batch->changes.empty()) return batch->changes[0].row().At<std::string>("name");
+    }
+  };
+  const auto first = database_->Watch(select);
+  ASSERT_TRUE(first.ok()) << first.status();
+  ASSERT_TRUE(Run("INSERT INTO goods (shelf, id, name) VALUES (1, 1, 'tea')").ok());
+  EXPECT_EQ(next_name(**first), "tea");
+  ASSERT_TRUE(Run("INSERT INTO goods (shelf, id, name) VALUES (1, 2, 'rice')").ok());
+  database_.reset();
+  EXPECT_EQ(next_name(**first), "CANCELLED: the database is closed");
+
+  Open();
+  const auto second = database_->Watch(select, {.cursor = cursor});
+  ASSERT_TRUE(second.ok()) << second.status();
+  EXPECT_EQ(next_name(**second), "rice");
+  const std::jthread canceller([&second] { (*second)->Cancel(); });
+  EXPECT_EQ(next_name(**second), "CANCELLED: the watch was cancelled");
+}
+
 }  // namespace
+
 }  // namespace tholos::embedded

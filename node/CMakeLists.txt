@@ -5,7 +5,7 @@ tholos_module(node
     node.cc
     raw_values.cc
     system_views.cc
-  DEPS backup cql repair cluster coordinator replica gossip storage rpc ring sstable data base)
+  DEPS watch backup cql repair cluster coordinator replica gossip storage rpc ring sstable data base)
 
 target_compile_definitions(tholos_node PRIVATE THOLOS_VERSION="${PROJECT_VERSION}")
 
@@ -37,6 +37,7 @@ add_library(tholos_server STATIC
   grpc/status.cc
   grpc/topology.cc
   grpc/values.cc
+  grpc/watch_calls.cc
   http/pages.cc
   http/request.cc
   http/server.cc

@@ -34,6 +34,8 @@
 #include "replica/range_source.h"
 #include "replica/service.h"
 #include "storage/directories.h"
+#include "watch/context.h"
+#include "watch/service.h"
 
 namespace tholos::node {
 namespace {
@@ -42,6 +44,12 @@ base::Task<cql::LocalTableSize> SizeOf(storage::Engine* engine, data::TableId ta
   const auto stats = co_await engine->Stats(table);
   if (!stats.ok()) co_return cql::LocalTableSize();
   co_return cql::LocalTableSize{stats->partitions, stats->raw_data_bytes, stats->memtable_bytes};
+}
+
+base::Task<absl::StatusOr<uint64_t>> CommittedEpoch(cluster::MetadataLog* log,
+                                                    base::Deadline deadline) {
+  THOLOS_CO_RETURN_IF_ERROR(co_await log->log().ReadBarrier(deadline));
+  co_return log->metadata()->epoch;
 }
 
 // How often the peers are told how much data there is; sooner when it is a tenth more or less than
@@ -90,6 +98,7 @@ class NodeImpl final : public Node {
   void SetServing(bool serving) override { cluster_->membership().SetServing(serving); }
 
   cql::QueryProcessor& queries() override { return *queries_; }
+  watch::Service& watch() override { return *watch_; }
   cluster::SchemaService& schema() override { return cluster_->schema(); }
   cql::ClientList& clients() override { return clients_; }
   storage::Engine& engine() override { return *engine_; }
@@ -167,6 +176,7 @@ class NodeImpl final : public Node {
   std::unique_ptr<replica::RangeFetcher> range_fetcher_;
   std::unique_ptr<cluster::RingMover> ring_mover_;
   std::unique_ptr<cql::QueryProcessor> queries_;
+  std::unique_ptr<watch::Service> watch_;
 
   bool transport_started_ = false;
   bool gossip_started_ = false;
@@ -229,6 +239,10 @@ base::Task<absl::Status> NodeImpl::Build() {
        .table_size = std::bind_front(SizeOf, engine_.get()),
        .node_views = MakeSystemViews({deps_.executor, deps_.metrics, state_, *engine_,
                                       backup_ == nullptr ? nullptr : &backup_->snapshots()})});
+  watch_ = watch::Service::Make({id_, options_.faults, expiry_clock_, deps_.random, deps_.executor,
+                                 deps_.metrics, deps_.transport, state_, *engine_, repair_->state(),
+                                 *coordinator_, *queries_, CatchUp(),
+                                 std::bind_front(CommittedEpoch, &cluster_->log())});
   THOLOS_CO_RETURN_IF_ERROR(co_await deps_.transport.Start());
   transport_started_ = true;
   if (const absl::Status checked = co_await fork_check_->CheckAtStart(); !checked.ok()) {
@@ -533,6 +547,7 @@ base::Task<void> NodeImpl::TellLoad() {
   base::MonotonicTime next = deps_.clock.Now();
   while (!stopping_.is_set()) {
     TellRepair();
+    watch_->Tick();
     const uint64_t bytes = engine_->LiveBytes();
     const uint64_t change = std::max(bytes, told) - std::min(bytes, told);
     if (deps_.clock.Now() >= next || change > told / 10) {
@@ -584,7 +599,9 @@ base::Task<void> NodeImpl::Leave() {
   if (cluster_ != nullptr) co_await cluster_->Stop();
   if (gossip_started_) co_await gossiper_->Stop();
   if (range_source_ != nullptr) co_await range_source_->Stop();
+  if (watch_ != nullptr) co_await watch_->StopPublishing();
   if (transport_started_) co_await deps_.transport.Stop();
+  if (watch_ != nullptr) co_await watch_->Stop();
   if (repair_ != nullptr) co_await repair_->StopWork();
   if (coordinator_ != nullptr) co_await coordinator_->Stop();
   if (backup_ != nullptr) co_await backup_->Stop();

@@ -47,6 +47,10 @@ namespace tholos::repair {
 class Service;
 }
 
+namespace tholos::watch {
+class Service;
+}
+
 namespace tholos::gossip {
 class GossipState;
 }
@@ -103,6 +107,7 @@ class Node {
 
   // Usable from every shard.
   virtual cql::QueryProcessor& queries() = 0;
+  virtual watch::Service& watch() = 0;
   virtual cluster::SchemaService& schema() = 0;
   virtual cql::ClientList& clients() = 0;  // of the native server
   virtual storage::Engine& engine() = 0;

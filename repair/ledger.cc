@@ -9,6 +9,7 @@
 #include "base/uuid_coding.h"
 #include "cluster/sealed_file.h"
 #include "data/schema/tombstone_gc.h"
+#include "storage/changes/change_logs.h"
 
 namespace tholos::repair {
 namespace {
@@ -101,7 +102,14 @@ TableRecord Ledger::Get(const data::TableId& table) const {
 void Ledger::Change(const data::TableId& table, const std::function<void(TableRecord&)>& change) {
   const base::MutexLock lock(&mutex_);
   TableRecord& record = records_[table];
+  const TokenSet lost_before = record.unrecoverable;
   change(record);
+  // Watchers may have received rows that no replica has any more.
+  if (TokenSet lost = replica::Minus(record.unrecoverable, lost_before);
+      !lost.empty() && context_.engine != nullptr) {
+    if (const auto log = storage::ChangeLogsOf(*context_.engine).Find(table))
+      log->Mark({.tokens = std::move(lost)});
+  }
   if (record.gap.tokens.empty()) record.gap = {.version = record.gap.version};
   record.gap.filled = replica::Common(record.gap.filled, record.gap.tokens);
   THOLOS_CHECK(record.passes.steps.begin()->first == data::kMinToken) << "every token has a time";

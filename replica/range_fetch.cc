@@ -10,6 +10,7 @@
 #include "sstable/compaction.h"
 #include "sstable/reader.h"
 #include "sstable/slice_copy.h"
+#include "storage/changes/change_logs.h"
 
 namespace tholos::replica {
 namespace {
@@ -33,6 +34,12 @@ absl::Status Stopped() { return absl::CancelledError("the transfer was stopped")
 
 Task<absl::Status> ReadOnly() {
   return Task<absl::Status>::Ready(absl::FailedPreconditionError("a file of another node"));
+}
+
+sstable::TokenIntervals TokensOfExport(const RangeExport& what) {
+  sstable::TokenIntervals tokens(what.ranges.size());
+  std::ranges::transform(what.ranges, tokens.begin(), sstable::IntervalOf);
+  return tokens;
 }
 
 }  // namespace
@@ -108,7 +115,13 @@ Task<absl::StatusOr<uint64_t>> RangeFetcher::SizeOf(base::Endpoint from,
 Task<absl::Status> RangeFetcher::Fetch(Request request) {
   auto files = co_await FilesFor(request);
   absl::Status status = files.status();
-  if (files.ok() && !files->empty()) status = co_await CopyAll(request, *std::move(files));
+  // Watchers learn whose change log covers the data, also if all of it was deleted and purged.
+  if (status.ok())
+    status = co_await storage::ChangeLogsOf(deps_.engine)
+                 .Mark(request.what.name.table,
+                       {storage::ChangeType::kStreamed, TokensOfExport(request.what),
+                        request.source, request.epoch});
+  if (status.ok() && !files->empty()) status = co_await CopyAll(request, *std::move(files));
   // If that is lost, the files go by themselves after a while.
   (co_await Ask(request, rpc::Verb::kRangeRelease, Encode(request.what.name), kShortTimeout))
       .status()
@@ -167,7 +180,11 @@ Task<absl::Status> RangeFetcher::CopyAll(const Request& request, std::vector<Exp
 Task<absl::Status> RangeFetcher::Adopt(const Request& request) {
   if (request.stop()) co_return Stopped();
   const auto entry = adopting_.insert(adopting_.end(), request.what);
-  absl::Status status = co_await sharing_.AdoptChecked(entry->name.table, entry->name.name);
+  Task<absl::Status> adoption = sharing_.AdoptChecked(entry->name.table, entry->name.name);
+  if (request.source.IsNil())
+    adoption = storage::ChangeLogsOf(deps_.engine)
+                   .Load(entry->name.table, TokensOfExport(*entry), std::move(adoption));
+  absl::Status status = co_await std::move(adoption);
   adopting_.erase(entry);
   adopted_.Pulse();
   co_return status;

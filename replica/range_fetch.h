@@ -58,6 +58,7 @@ class RangeFetcher {
     std::function<bool()> stop = [] { return false; };
     uint64_t* received = nullptr;  // counts bytes as they come
     uint64_t* rows = nullptr;      // and rows, file by file
+    base::Uuid source;  // The host id of `from`. It is nil for restored and imported files.
   };
   // OK: durable. kNotFound: there is no such table, there or here; kResourceExhausted: no room here;
   // other errors pass, or not: try again.

@@ -1,6 +1,12 @@
 tholos_module(storage
   SOURCES
     cache/row_cache.cc
+    changes/change_log.cc
+    changes/change_log_scan.cc
+    changes/change_logs.cc
+    changes/entry.cc
+    changes/log_state.cc
+    changes/shard_changes.cc
     commitlog/commit_log.cc
     commitlog/recovery.cc
     commitlog/segment_format.cc
@@ -63,13 +69,14 @@ tholos_module(storage
     scan/engine_scan.cc
     scan/scan_cursor.cc
     scan/scan_step.cc
-  SEEDED commitlog/commit_log.cc index/table_indexes.cc
+  SEEDED changes/change_log.cc commitlog/commit_log.cc index/table_indexes.cc
   DEPS base data sstable
   TEST_DEPS base_sim
   TESTS
     ../data/testing/random_data.cc
     ../data/testing/sources.cc
     cache/row_cache_test.cc
+    changes/change_log_test.cc
     commitlog/commit_log_test.cc
     commitlog/segment_format_test.cc
     compaction_throttle_test.cc

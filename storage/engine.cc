@@ -48,6 +48,7 @@ base::Task<void> ShardedEngine::Stop() {
     stopping.push_back(base::RunOn(LoopOf(i), shards_[i]->Stop()));
   }
   co_await base::WhenAll(std::move(stopping));
+  co_await change_logs_.Stop();
   for (auto& [id, files] : files_) co_await files->Stop();
   lock_.reset();
 }

@@ -84,6 +84,11 @@ Task<absl::Status> ShardedEngine::RemoveSnapshot(data::TableId table, std::strin
 }
 
 Task<absl::Status> ShardedEngine::RestoreSnapshot(data::TableId table, std::string name) {
+  return base::RunOn(LoopOf(0), change_logs_.Load(table, {sstable::TokenInterval::All()},
+                                                  AddSnapshotFiles(table, std::move(name))));
+}
+
+Task<absl::Status> ShardedEngine::AddSnapshotFiles(data::TableId table, std::string name) {
   auto lock = co_await maintenance_.Acquire(1);
   THOLOS_CO_ASSIGN_OR_RETURN(const FilesPtr files, FindFiles(table));
   const auto definition = schema_->FindTable(table);

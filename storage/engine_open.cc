@@ -74,6 +74,7 @@ Task<absl::Status> ShardedEngine::OpenAll(data::Schema::Ptr schema, uint32_t com
   absl::Status opened = co_await OpenFiles(*schema);
   if (opened.ok()) opened = co_await OpenShards(std::move(schema), compactions);
   if (!opened.ok()) co_await StopAll();
+  change_logs_.Publish();
   co_return opened;
 }
 
@@ -85,7 +86,8 @@ Task<absl::Status> ShardedEngine::OpenShards(data::Schema::Ptr schema, uint32_t 
       throttle_,
       std::make_shared<MemoryBudget>(options_.memtable_bytes_max, layout_.shards),
       moments_,
-      pressure_};
+      pressure_,
+      change_logs_.opened()};
   environment.options.compactions_per_shard = compactions;
   std::vector<Task<absl::StatusOr<ShardPtr>>> opening;
   for (uint32_t i = 0; i < layout_.shards; ++i) {
@@ -106,6 +108,7 @@ Task<void> ShardedEngine::StopAll() {
     stopping.push_back(base::RunOn(LoopOf(i), shards_[i]->Stop()));
   }
   co_await base::WhenAll(std::move(stopping));
+  co_await change_logs_.Stop();
   for (auto& [id, files] : files_) co_await files->Stop();
   files_.clear();
   shards_.clear();

@@ -32,7 +32,7 @@ Task<absl::Status> ShardedEngine::OpenFiles(const data::Schema& schema) {
         co_await TableFiles::Open({DirectoryOf(*table), layout_}, deps_.fs, deps_.log, table));
     files_[table->id] = std::move(files);
   }
-  co_return absl::OkStatus();
+  co_return co_await change_logs_.Follow(schema, layout_);
 }
 
 Task<absl::Status> ShardedEngine::CloseTruncated(const data::Schema& next) {
@@ -58,8 +58,10 @@ Task<absl::Status> ShardedEngine::SetSchema(data::Schema::Ptr schema) {
   THOLOS_CO_RETURN_IF_ERROR(co_await CloseTruncated(*schema));
   THOLOS_CO_RETURN_IF_ERROR(co_await OpenFiles(*schema));
   schema_ = schema;
-  THOLOS_CO_RETURN_IF_ERROR(co_await TryOnEveryShard(
-      [this, schema](ShardEngine& shard) { return shard.SetSchema(schema, files_); }));
+  THOLOS_CO_RETURN_IF_ERROR(co_await TryOnEveryShard([this, schema](ShardEngine& shard) {
+    return shard.SetSchema(schema, files_, change_logs_.opened());
+  }));
+  change_logs_.Publish();
   for (auto it = files_.begin(); it != files_.end();) {
     if (schema->FindTable(it->first) == nullptr) {
       THOLOS_CO_RETURN_IF_ERROR(co_await RemoveDropped(it->second));

@@ -69,6 +69,10 @@ base::Task<absl::Status> ShardEngine::SetAside(data::TableId id, Damage damage) 
   const base::Gate::Holder holder = gate_.Enter();
   if (!holder) co_return UpkeepStopped();
   THOLOS_CO_ASSIGN_OR_RETURN(const TablePtr table, FindTable(id));
+  if (const auto changes = table->change_log()) {
+    changes->Mark({.type = ChangeType::kUnlogged, .tokens = damage.lost});
+    THOLOS_CO_RETURN_IF_ERROR(co_await changes->Sync());
+  }
   const absl::Status done = co_await table->SetAside(std::move(damage));
   NoteFlushed();
   indexes_wanted_.Set();

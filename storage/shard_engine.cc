@@ -10,6 +10,7 @@
 #include "base/strings.h"
 #include "data/codec.h"
 #include "data/source.h"
+#include "storage/changes/change_log.h"
 #include "storage/directories.h"
 #include "storage/replay_order.h"
 
@@ -48,8 +49,10 @@ ShardEngine::~ShardEngine() = default;
 
 base::Task<absl::StatusOr<std::unique_ptr<ShardEngine>>> ShardEngine::Open(
     ShardEnvironment environment, uint32_t shard, data::Schema::Ptr schema, FilesOfTables files) {
+  const ChangeLogsOfTables change_logs = environment.change_logs;
   std::unique_ptr<ShardEngine> engine(new ShardEngine(std::move(environment), shard));
   absl::Status opened = co_await engine->OpenTables(*schema, files);
+  engine->AttachChangeLogs(change_logs);
   if (opened.ok()) opened = co_await engine->OpenLog();
   if (!opened.ok()) {
     co_await engine->Stop();
@@ -125,6 +128,9 @@ base::Task<absl::Status> ShardEngine::OpenLog() {
   for (const auto& [id, table] : tables_) {
     options.last_segment_known =
         std::max(options.last_segment_known, table->flushed_before().segment);
+    if (const auto& changes = table->change_log())
+      options.last_segment_known =
+          std::max(options.last_segment_known, changes->covered_at_open(shard_).segment);
   }
   THOLOS_CO_RETURN_IF_ERROR(co_await MakeDirectoriesDurably(deps_.fs, options.directory));
   THOLOS_CO_ASSIGN_OR_RETURN(
@@ -152,6 +158,7 @@ absl::Status ShardEngine::Replay(std::span<ReplayRecord> records) {
     }
     THOLOS_RETURN_IF_ERROR(ReplayOne(&records[order[i]]));
   }
+  if (has_change_logs_) ReplayChanges(records);
   return absl::OkStatus();
 }
 
@@ -322,6 +329,7 @@ void ShardEngine::ApplyDurable(LogPosition position) {
     }
     AddMemtableBytes(ApplyTogether(all.subspan(done, next), position));
   }
+  if (has_change_logs_) LogChanges(position, all);
   durable_.clear();
   if (log_is_long()) flush_wanted_.Set();
 }
@@ -454,7 +462,8 @@ base::Task<absl::StatusOr<data::IndexMatches>> ShardEngine::Find(data::IndexQuer
   co_return found;
 }
 
-base::Task<absl::Status> ShardEngine::SetSchema(data::Schema::Ptr schema, FilesOfTables files) {
+base::Task<absl::Status> ShardEngine::SetSchema(data::Schema::Ptr schema, FilesOfTables files,
+                                                ChangeLogsOfTables change_logs) {
   const base::Gate::Holder holder = gate_.Enter();
   if (!holder) co_return Stopping();
   auto lock = co_await schema_change_.Acquire(1);
@@ -466,6 +475,7 @@ base::Task<absl::Status> ShardEngine::SetSchema(data::Schema::Ptr schema, FilesO
       THOLOS_CO_RETURN_IF_ERROR(co_await OpenTable(table, files));
     }
   }
+  AttachChangeLogs(change_logs);
   std::vector<TablePtr> dropped = AllTables();
   std::erase_if(dropped, [&](const TablePtr& table) {
     return schema->FindTable(table->schema().id) != nullptr;

@@ -42,6 +42,7 @@ class ScanStep;
 
 // The files of the tables of a schema.
 using FilesOfTables = std::map<data::TableId, std::shared_ptr<TableFiles>>;
+using ChangeLogsOfTables = std::map<data::TableId, std::shared_ptr<ChangeLog>>;
 
 // What the shards of an engine share.
 struct ShardEnvironment {
@@ -52,6 +53,7 @@ struct ShardEnvironment {
   std::shared_ptr<MemoryBudget> budget;
   std::shared_ptr<WriteMoments> moments;
   std::shared_ptr<WritePressure> pressure;
+  ChangeLogsOfTables change_logs;
 };
 
 class ShardEngine final : public ReplaySink {
@@ -81,7 +83,8 @@ class ShardEngine final : public ReplaySink {
   // This shard's part of a step (scan/scanning.h).
   base::Task<absl::Status> Scan(ScanStep* step);
   // Opens what is new and lets go of what is gone; directories are left to the engine.
-  base::Task<absl::Status> SetSchema(data::Schema::Ptr schema, FilesOfTables files);
+  base::Task<absl::Status> SetSchema(data::Schema::Ptr schema, FilesOfTables files,
+                                     ChangeLogsOfTables change_logs = {});
   // Discards the table's memtables and leaves its files alone. OK if it is not open.
   base::Task<absl::Status> CloseTable(data::TableId id);
   // Returns when the table has all the writes that it will ever accept.
@@ -165,6 +168,11 @@ class ShardEngine final : public ReplaySink {
   void AddMemtableBytes(int64_t delta);
   void TellBudget();
 
+  // changes/shard_changes.cc
+  void AttachChangeLogs(const ChangeLogsOfTables& logs);
+  void LogChanges(LogPosition group, std::span<const data::MutationView* const> writes);
+  void ReplayChanges(std::span<const ReplayRecord> records);
+
   // shard_background.cc: background work.
   base::Task<void> FlushLoop();
   base::Task<void> WaitForFlushWanted();
@@ -201,6 +209,7 @@ class ShardEngine final : public ReplaySink {
   RowCache row_cache_;
 
   std::map<data::TableId, TablePtr> tables_;
+  bool has_change_logs_ = false;
   std::unique_ptr<CommitLog> log_;
   WritesUnderWay writes_;
   base::Event writes_released_;

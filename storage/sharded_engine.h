@@ -19,6 +19,7 @@
 
 #include "base/async/semaphore.h"
 #include "base/async/when_all.h"
+#include "storage/changes/change_logs.h"
 #include "storage/engine.h"
 #include "storage/range_sharing.h"
 #include "storage/scan/scanning.h"
@@ -86,6 +87,7 @@ class ShardedEngine final : public Engine, public RangeSharing, public Upkeep, p
   void BeforeAdoption(const AdoptionCheck& check) override { before_adoption_ = check; }
   base::Task<FileNumbers> NewestFiles() override;
   base::Task<LogEnds> EndsOfLogs() override;
+  ChangeLogs& change_logs() { return change_logs_; }
   base::Task<void> Stop() override;
 
  private:
@@ -187,6 +189,7 @@ class ShardedEngine final : public Engine, public RangeSharing, public Upkeep, p
                                             data::TableId table, bool checked);
   base::Task<absl::Status> AdoptLinks(TableFiles::TransferPtr transfer, FilesPtr files,
                                       data::TableId table, std::vector<LiveTable> tables);
+  base::Task<absl::Status> AddSnapshotFiles(data::TableId table, std::string name);
   // engine_maintenance.cc: a snapshot of another table.
   base::Task<absl::Status> RestoreCopies(FilesPtr files, data::TableId table, std::string name,
                                          std::vector<LiveTable> tables);
@@ -202,6 +205,7 @@ class ShardedEngine final : public Engine, public RangeSharing, public Upkeep, p
   const std::shared_ptr<WritePressure> pressure_;
   std::unique_ptr<base::FileSystem::Lock> lock_;
   Layout layout_;
+  ChangeLogs change_logs_{options_, deps_};
   std::vector<ShardPtr> shards_;
   data::Schema::Ptr schema_;  // under maintenance_, as files_ is
   FilesOfTables files_;       // with those of dropped tables whose removal failed

@@ -62,6 +62,8 @@
 
 namespace tholos::storage {
 
+class ChangeLog;
+
 class ScanCursor;
 
 struct TableOptions {
@@ -238,6 +240,9 @@ class Table : public std::enable_shared_from_this<Table> {
   // The table is about to be dropped or truncated, and its last snapshot is being taken.
   void RefuseWrites() { refuses_writes_ = true; }
   bool refuses_writes() const { return refuses_writes_; }
+  // Null unless the table has the option `cdc`. A flush syncs it before it updates the manifest.
+  const std::shared_ptr<ChangeLog>& change_log() const { return change_log_; }
+  void SetChangeLog(std::shared_ptr<ChangeLog> log) { change_log_ = std::move(log); }
   // The same for a table that was dropped or truncated. A flush that runs skips its index files, too.
   void BeginDiscard();
   // Waits for background work to end; afterwards nothing is written. Memtables are forgotten (the
@@ -377,6 +382,7 @@ class Table : public std::enable_shared_from_this<Table> {
 
   PurgeGuard purge_guard_;
   bool refuses_writes_ = false;
+  std::shared_ptr<ChangeLog> change_log_;
   // Each compaction that runs has an element: the smallest timestamp of the SSTables that came meanwhile.
   std::list<data::Timestamp> came_meanwhile_;
 

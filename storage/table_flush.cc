@@ -4,6 +4,7 @@
 
 #include "base/status_macros.h"
 #include "base/strings.h"
+#include "storage/changes/change_log.h"
 #include "storage/flush.h"
 #include "storage/table.h"
 
@@ -50,6 +51,7 @@ Task<absl::Status> Table::Flush(std::function<LogPosition()> log_end) {
 
 Task<absl::Status> Table::FlushOldest() {
   THOLOS_CO_RETURN_IF_ERROR(co_await files_->EnsureDirectory());
+  if (const auto changes = change_log_) THOLOS_CO_RETURN_IF_ERROR(co_await changes->Sync());
   const Frozen frozen = frozen_.front();
   sstable::WriterOptions options;
   options.directory = files_->directory();

@@ -34,6 +34,7 @@ add_library(tholos_cluster_sim STATIC
   sim/ttl_checker.cc
   sim/ttl_writes.cc
   sim/wall_clocks.cc
+  sim/watch_consumer.cc
   sim/workload_base.cc)
 target_link_libraries(tholos_cluster_sim PUBLIC tholos_node tholos_base_sim tholos_rpc_sim)
 
@@ -64,6 +65,7 @@ add_library(tholos_year_sim STATIC
   sim/year/tables_counters.cc
   sim/year/tables_ledger.cc
   sim/year/vault.cc
+  sim/year/watchers.cc
   sim/year/world.cc
   sim/year/year.cc)
 target_link_libraries(tholos_year_sim PUBLIC tholos_cluster_sim tholos_server)
@@ -88,6 +90,7 @@ target_link_libraries(tholos-sim PRIVATE tholos_sim_tables CLI11::CLI11)
 add_executable(tholos-mutants sim/main.cc)
 target_link_libraries(tholos-mutants PRIVATE
   tholos_backup_seeded tholos_cluster_seeded tholos_coordinator_seeded tholos_repair_seeded tholos_replica_seeded tholos_sstable_seeded tholos_storage_seeded
+  tholos_watch_seeded
   tholos_sim_tables CLI11::CLI11)
 # A sixth of their time otherwise goes into the C library's malloc.
 target_link_libraries(tholos-sim PRIVATE tholos_allocator)
@@ -97,6 +100,7 @@ tholos_test(cluster_sim_test SOURCES sim/chain_checker_test.cc sim/checker_test.
 tholos_test(ring_sim_test SOURCES sim/addresses_test.cc sim/leftovers_test.cc sim/emergencies_test.cc LIBS tholos_cluster_seeded tholos_cluster_sim)
 tholos_test(scan_sim_test SOURCES sim/scan_test.cc sim/scan_limits_test.cc ../data/scan/scan_test.cc LIBS tholos_coordinator_seeded tholos_year_sim)
 
+tholos_test(watch_sim_test SOURCES sim/watch_test.cc LIBS tholos_storage_seeded tholos_watch_seeded tholos_year_sim)
 tholos_test(backup_sim_test SOURCES sim/backup_test.cc sim/point_in_time_test.cc sim/undrop_test.cc LIBS tholos_year_sim)
 
 target_sources(cluster_sim_test PRIVATE sim/healing_test.cc sim/hint_lifetime_test.cc sim/truncate_test.cc)

@@ -9,6 +9,7 @@
 #include "coordinator/own_replica.h"
 #include "coordinator/plan_again.h"
 #include "coordinator/progress.h"
+#include "coordinator/read/including.h"
 #include "coordinator/read/read_replicas.h"
 #include "coordinator/requests.h"
 
@@ -69,6 +70,7 @@ base::Task<absl::StatusOr<ReadPage>> Reader::ReadPartition(data::ReadCommand& co
   std::string key = data::EncodeReadCommand(command);
   key.push_back(static_cast<char>(options.consistency));
   key.push_back(static_cast<char>((options.repair ? 1 : 0) + (options.background ? 2 : 0)));
+  for (const ring::NodeId& node : options.including) key.append(node.AsBytes());
   ReadSharing::Turn turn(&shard_.reads.sharing, std::move(key));
   std::optional<absl::StatusOr<ReadPage>> shared = co_await turn.Wait(options.deadline);
   if (shared.has_value()) {
@@ -197,6 +199,9 @@ absl::StatusOr<Reader::KeyPlan> Reader::Plan(const data::ReadCommand& command,
   THOLOS_ASSIGN_OR_RETURN(ReplicaPlan plan,
                           PlanKey(shard_.cluster, state, table->keyspace, command.key->token,
                                   options.consistency, PlanRead));
+  if (!options.including.empty())
+    IncludeReplicas(options.including, state,
+                    **state.FindReplicas(table->keyspace, command.key->token), &plan);
   THOLOS_RETURN_IF_ERROR(AdmitPlan(shard_, ReplicaQueues::Kind::kRead, options.deadline, &plan));
   return KeyPlan{std::move(plan), shard_.reads.policies.Of(table)};
 }

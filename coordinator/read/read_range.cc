@@ -6,6 +6,7 @@
 
 #include "base/async/when_all.h"
 #include "base/status_macros.h"
+#include "coordinator/read/including.h"
 #include "coordinator/read/range_plan.h"
 #include "coordinator/read/read.h"
 #include "coordinator/read/read_replicas.h"
@@ -143,6 +144,7 @@ class RangeRead {
     auto plan =
         PlanReplicas(shard_.cluster, *state_, *strategy_, replicas, options_.consistency, PlanRead);
     if (!plan.ok()) return plan;
+    IncludeReplicas(options_.including, *state_, nodes, &*plan);
     THOLOS_RETURN_IF_ERROR(
         AdmitPlan(shard_, ReplicaQueues::Kind::kRead, options_.deadline, &*plan));
     return plan;

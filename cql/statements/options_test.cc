@@ -28,7 +28,7 @@ class OptionWarningsTest : public testing::Test {
 TEST_F(OptionWarningsTest, WhatDoesNothingIsSaidWhenItIsSet) {
   EXPECT_THAT(Warnings("CREATE TABLE ks.t (k int PRIMARY KEY) WITH cdc = true AND "
                        "gc_grace_seconds = 5 AND read_repair_chance = 0.1"),
-              ElementsAre("ks.t: these options do nothing here: cdc, read_repair_chance"));
+              ElementsAre("ks.t: these options do nothing here: read_repair_chance"));
   EXPECT_THAT(Warnings("ALTER TABLE ks.t WITH min_index_interval = 256"),
               ElementsAre("ks.t: these options do nothing here: min_index_interval"));
   EXPECT_THAT(Warnings("ALTER TABLE ks.t WITH gc_grace_seconds = 6"), IsEmpty());

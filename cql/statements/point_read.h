@@ -40,6 +40,7 @@ class PointReadPlan final : public Plan {
   const PointReadPlan* point_read() const override { return this; }
   std::string_view kind() const override { return general_.kind(); }
   const auth::Needs& needs() const override { return general_.needs(); }
+  const SelectPlan& general() const { return general_; }
 
   // Fills `*out` if this shard can answer without waiting. The values have not been validated yet.
   bool TryAtOnce(const PointQuery& query, Services& services, const ring::ClusterState& state,

@@ -21,6 +21,7 @@ class SelectAnalysis {
 
   absl::StatusOr<PlanPtr> Run() {
     spec_.table = table_;
+    spec_.all_columns = statement_.items.empty();
     spec_.distinct = statement_.distinct;
     spec_.statement_hash = context_->statement_hash;
     THOLOS_ASSIGN_OR_RETURN(spec_.selection, Selection::Analyze(statement_, *table_, context_));

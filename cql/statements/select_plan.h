@@ -18,6 +18,7 @@
 namespace tholos::cql {
 
 class ValueGroups;
+struct WatchedRows;
 
 class SelectPlan final : public Plan {
  public:
@@ -34,6 +35,7 @@ class SelectPlan final : public Plan {
     TablePtr table;
     Selection selection;
     Restrictions where;
+    bool all_columns = false;
     bool distinct = false;
     bool may_filter = false;
     bool reversed = false;
@@ -49,6 +51,8 @@ class SelectPlan final : public Plan {
   base::Task<absl::Status> Execute(Request& request) const override;
   std::string_view kind() const override { return "select"; }
   const auth::Needs& needs() const override { return needs_; }
+  // select_watch.cc. Returns the rows that this execution selects, if their changes can be watched.
+  absl::StatusOr<WatchedRows> Watched(Request& request) const;
 
  private:
   bool makes_groups() const { return spec_.grouping || spec_.selection.has_aggregates(); }

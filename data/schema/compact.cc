@@ -4,6 +4,7 @@
 
 #include "base/errors.h"
 #include "base/strings.h"
+#include "data/schema/cdc.h"
 #include "data/schema/indexes.h"
 
 namespace tholos::data {
@@ -61,6 +62,7 @@ OptionMap ExtensionsOfUsers(const TableSchema& table) {
   OptionMap extensions = table.options.extensions;
   extensions.erase(kExtension);
   extensions.erase("tombstone_gc");
+  extensions.erase(kCdcExtension);
   std::erase_if(extensions, [](const auto& one) { return IsIndexExtension(one.first); });
   return extensions;
 }

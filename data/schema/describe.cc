@@ -5,6 +5,7 @@
 #include "absl/strings/str_join.h"
 #include "base/strings.h"
 #include "data/counter.h"
+#include "data/schema/cdc.h"
 #include "data/schema/compact.h"
 #include "data/schema/schema.h"
 #include "data/schema/tombstone_gc.h"
@@ -88,7 +89,8 @@ std::vector<std::string> OptionsOf(const TableSchema& table) {
   add("allow_auto_snapshot", BoolText(o.allow_auto_snapshot));
   add("bloom_filter_fp_chance", DoubleText(o.bloom_filter_fp_chance));
   add("caching", MapText(o.caching, false));
-  add("cdc", BoolText(o.cdc));
+  add("cdc", CdcLimitsOf(table) == CdcLimits() ? std::string(BoolText(o.cdc))
+                                               : MapText(CdcOptionsOf(table), false));
   add("comment", QuoteString(table.comment));
   add("compaction", MapText(o.compaction, false));
   add("compression", MapText(o.compression, false));

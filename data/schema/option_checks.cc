@@ -497,7 +497,6 @@ std::vector<std::string> OptionsWithoutEffect(std::string_view name, const Table
   add("additional_write_policy", options.additional_write_policy != usual.additional_write_policy);
   // Filters are as good as this, whatever is asked.
   add("bloom_filter_fp_chance", options.bloom_filter_fp_chance < usual.bloom_filter_fp_chance);
-  add("cdc", options.cdc);
   add("crc_check_chance", options.crc_check_chance != usual.crc_check_chance);
   add("max_index_interval", options.max_index_interval != usual.max_index_interval);
   add("memtable", options.memtable != usual.memtable);

@@ -27,7 +27,7 @@ absl::Status ValidateEachOption(const TableSchema& table);
 bool IsOptionOfOldCassandra(std::string_view name);
 
 // What does nothing here of the option `name` that the table has got, unless it is as it would be
-// anyway: "cdc", "compaction.log_all".
+// anyway: "memtable", "compaction.log_all".
 std::vector<std::string> OptionsWithoutEffect(std::string_view name, const TableSchema& table);
 
 }  // namespace tholos::data

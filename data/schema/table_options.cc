@@ -10,6 +10,7 @@
 #include "base/errors.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
+#include "data/schema/cdc.h"
 #include "data/schema/compact.h"
 #include "data/schema/indexes.h"
 #include "data/schema/option_checks.h"
@@ -105,7 +106,10 @@ absl::Status Assign(std::string_view name, const OptionValue& value, TableSchema
   if (name == "allow_auto_snapshot") return set.Boolean(&options.allow_auto_snapshot);
   if (name == "bloom_filter_fp_chance") return set.Double(&options.bloom_filter_fp_chance);
   if (name == "caching") return set.Map(&options.caching);
-  if (name == "cdc") return set.Boolean(&options.cdc);
+  if (name == "cdc") {
+    const auto* map = std::get_if<OptionMap>(&value);
+    return map == nullptr ? set.Boolean(&options.cdc) : SetCdc(*map, table);
+  }
   if (name == "compaction") return set.Map(&options.compaction);
   if (name == "compression") return set.Map(&options.compression);
   if (name == "memtable") return set.Text(&options.memtable);
@@ -142,6 +146,7 @@ absl::Status SetTableOption(std::string_view name, const OptionValue& value, Tab
   if (name == "extensions") {
     SetCompact(IsCompact(*table), &changed);
     KeepIndexes(*table, &changed);
+    SetCdcLimits(CdcLimitsOf(*table), &changed);
     if (const auto gc = TombstoneGcOf(*table))
       THOLOS_RETURN_IF_ERROR(SetTombstoneGc(gc->ToOptions(), &changed));
   }

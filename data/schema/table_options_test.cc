@@ -86,7 +86,7 @@ TEST(TableOptions, WhatDoesNothingIsNamed) {
     EXPECT_TRUE(SetTableOption(name, value, &table).ok()) << name;
     return OptionsWithoutEffect(name, table);
   };
-  EXPECT_THAT(idle("cdc", "true"), ElementsAre("cdc"));
+  EXPECT_THAT(idle("cdc", "true"), ElementsAre());
   EXPECT_THAT(idle("cdc", "false"), ElementsAre());
   EXPECT_THAT(idle("gc_grace_seconds", "1"), ElementsAre());
   EXPECT_THAT(idle("bloom_filter_fp_chance", "0.1"), ElementsAre());

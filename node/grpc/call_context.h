@@ -46,6 +46,7 @@ class CallContext {
   // Each shard has its own line; this is the current shard's.
   CallLine& line() { return *lines_[static_cast<size_t>(deps_.executor.current_shard())]; }
   const Node& node() const { return deps_.node; }
+  watch::Service& watch() { return deps_.node.watch(); }
   Logins& logins() { return deps_.logins; }
   base::Loop& shard(int index) { return deps_.executor.shard(index); }
   int shard_count() const { return deps_.executor.shard_count(); }

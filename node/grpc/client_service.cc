@@ -11,7 +11,9 @@
 #include "node/grpc/session_reactor.h"
 #include "node/grpc/status.h"
 #include "node/grpc/topology.h"
+#include "node/grpc/watch_calls.h"
 #include "proto/tholos/v1/tholos.grpc.pb.h"
+#include "watch/service.h"
 
 namespace tholos::node {
 namespace {
@@ -23,7 +25,8 @@ namespace pb = ::tholos::v1;
 using Service = pb::Tholos::WithCallbackMethod_Prepare<
     pb::Tholos::WithCallbackMethod_Execute<pb::Tholos::WithCallbackMethod_Batch<
         pb::Tholos::WithCallbackMethod_Query<pb::Tholos::WithRawCallbackMethod_Session<
-            pb::Tholos::WithCallbackMethod_GetTopology<pb::Tholos::Service>>>>>>;
+            pb::Tholos::WithCallbackMethod_GetTopology<pb::Tholos::WithCallbackMethod_Watch<
+                pb::Tholos::WithCallbackMethod_WatchMany<pb::Tholos::Service>>>>>>>>;
 
 // An Execute call. What it holds is held until the client has the answer.
 struct Execution final : grpc::ServerUnaryReactor {
@@ -37,7 +40,10 @@ class ClientServiceImpl final : public ClientService, public Service {
       : context_(options, deps) {}
 
   grpc::Service& service() override { return *this; }
-  bool Drain(absl::Duration max) override { return context_.Drain(max); }
+  bool Drain(absl::Duration max) override {
+    context_.watch().EndStreams();
+    return context_.Drain(max);
+  }
 
   grpc::ServerUnaryReactor* Prepare(grpc::CallbackServerContext* call,
                                     const pb::PrepareRequest* request,
@@ -76,6 +82,14 @@ class ClientServiceImpl final : public ClientService, public Service {
   grpc::ServerBidiReactor<grpc::ByteBuffer, grpc::ByteBuffer>* Session(
       grpc::CallbackServerContext* call) override {
     return StartSession(context_, call);
+  }
+
+  WatchReactor* Watch(grpc::CallbackServerContext* call, const pb::WatchRequest* request) override {
+    return StartWatch(context_, *request, call);
+  }
+
+  WatchManyReactor* WatchMany(grpc::CallbackServerContext* call) override {
+    return StartWatchMany(context_, call);
   }
 
   // On shard 0, where what the node knows of its peers is.

@@ -42,7 +42,7 @@ struct ClientServiceOptions {
 struct ClientServiceDeps {
   const base::Clock& clock;
   base::Executor& executor;
-  const Node& node;
+  Node& node;
   cql::QueryProcessor& queries;
   Logins& logins;
 };

@@ -13,6 +13,7 @@
 #include "rpc/verbs/repair.h"
 #include "rpc/verbs/scan.h"
 #include "rpc/verbs/transfer.h"
+#include "rpc/verbs/watch.h"
 
 namespace tholos::rpc {
 namespace {
@@ -68,6 +69,8 @@ constexpr VerbRow kVerbRows[] = {
     {kBackupVerb, "BACKUP", VerbClass::kStreaming},
     {kLogHashVerb, "LOG_HASH", VerbClass::kUrgent},
     {kHoldVerb, "HOLD", VerbClass::kBulk},
+    {kPollChangesVerb, "POLL_CHANGES", VerbClass::kBulk},
+    {kAwaitChangesVerb, "AWAIT_CHANGES", VerbClass::kBulk},
 };
 
 constexpr bool VerbNumbersAreUnique() {

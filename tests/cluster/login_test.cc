@@ -120,6 +120,21 @@ TEST_F(Logins, StatementsAreThoseOfTheRole) {
   ASSERT_TRUE(roles.ok()) << roles.status();
   EXPECT_EQ(std::distance(roles->begin(), roles->end()), 1);
   EXPECT_TRUE(absl::IsPermissionDenied((*clerk)->Execute({"DROP KEYSPACE k"}).Get().status()));
+
+  const auto as_root = [this](const char* text) {
+    EXPECT_EQ(Cql({"root", "of root"}, text).exit_code, 0);
+  };
+  as_root("CREATE TABLE k.t (p int PRIMARY KEY, v text) WITH cdc = true");
+  const client::Statement select("SELECT * FROM k.t WHERE p = ?", {1});
+  EXPECT_TRUE(absl::IsPermissionDenied((*clerk)->Watch(select).status()));
+  as_root("GRANT SELECT ON k.t TO clerk");
+  const auto watcher = (*clerk)->Watch(select);
+  ASSERT_TRUE(watcher.ok()) << watcher.status();
+  as_root("INSERT INTO k.t (p, v) VALUES (1, 'new')");
+  auto batch = (*watcher)->Next();
+  while (batch.ok() && batch->changes.empty()) batch = (*watcher)->Next();
+  ASSERT_TRUE(batch.ok()) << batch.status();
+  EXPECT_EQ(batch->changes[0].row().At<std::string>("v"), "new");
 }
 
 TEST_F(Logins, NodetoolLogsIn) {

@@ -26,6 +26,12 @@ RunReport RunEpisodes(const RunOptions& options) {
   return RunYear(part);
 }
 
+RunReport RunWatch(const RunOptions& options) {
+  RunOptions part = options;
+  part.with.emplace_back("watch");
+  return RunEpisodes(part);
+}
+
 RunReport RunHavoc(const RunOptions& options) {
   RunOptions part = options;
   part.with.emplace_back("havoc");
@@ -498,6 +504,26 @@ const Mutant kMutants[] = {
      .run = RunHavoc,
      .known_seed = 222,
      .with = {"clock_steps"}},
+    {.name = "one_log_followed",
+     .what = "a watch follows one replica",
+     .run = RunWatch,
+     .known_seed = 1},
+    {.name = "cursor_passes_backlog",
+     .what = "a cursor passes writes that were not delivered yet",
+     .run = RunWatch,
+     .known_seed = 1},
+    {.name = "range_survivors_lost",
+     .what = "rows that survive a range deletion are not sent again",
+     .run = RunWatch,
+     .known_seed = 1},
+    {.name = "reporter_not_read",
+     .what = "a watch reads a quorum that may lack the reported write",
+     .run = RunWatch,
+     .known_seed = 1},
+    {.name = "reset_not_sent",
+     .what = "a watch does not report a TRUNCATE or a restore",
+     .run = RunWatch,
+     .known_seed = 1},
 };
 
 constexpr char kRow[] = "%-26s  %-34s  %5s  %5s  %.240s\n";

@@ -11,6 +11,7 @@
 #include "base/strings.h"
 #include "node/grpc/backup_calls.h"
 #include "tests/sim/year/replication.h"
+#include "tests/sim/year/watchers.h"
 
 namespace tholos::sim::year {
 namespace {
@@ -67,9 +68,11 @@ Task<void> Drill::Run() {
   const std::string replication = world_.Pick(Replication::Choices(world_)).ToCql();
   world_.Note(replication);
   (void)co_await world_.Execute("CREATE KEYSPACE IF NOT EXISTS d WITH " + replication);
+  Watchers watchers(world_);
   for (const char* table : {"d.a", "d.b"}) {
     history_[table] = {{{}, {Clock(), kLatestTime}}};
-    (void)co_await world_.Execute(DrillTable(table));
+    (void)co_await world_.Execute(DrillTable(table) + ChangeLogOption(world_));
+    watchers.Add(table);
   }
   co_await Write(5);
   co_await BackUp(/*full=*/false);
@@ -81,7 +84,9 @@ Task<void> Drill::Run() {
     if (world_.Chance(0.4)) co_await Undrop();
     if (world_.Chance(0.5)) co_await Prune();
     co_await RestoreAnyhow();
+    co_await watchers.CheckCopies();
   }
+  watchers.Stop();
   (void)co_await world_.Execute("DROP KEYSPACE IF EXISTS d");
 }
 
@@ -240,7 +245,7 @@ Task<void> Drill::Undrop() {
   if (const Micros began = Clock(); world_.Chance(0.5)) {
     world_.Note("DROP TABLE " + table);
     (void)co_await world_.Execute("DROP TABLE IF EXISTS " + table);
-    (void)co_await world_.Execute(DrillTable(table));
+    (void)co_await world_.Execute(DrillTable(table) + ChangeLogOption(world_));
     Record(table, {}, began);
   } else {
     co_await Truncate(table);

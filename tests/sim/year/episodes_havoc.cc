@@ -37,6 +37,7 @@ Task<void> Year::Havoc() {
   world_.Note(base::StrCat(replication, ", grace ", absl::FormatDuration(havoc_.grace)));
   (void)co_await world_.Execute("CREATE KEYSPACE IF NOT EXISTS y WITH " + replication);
   co_await vault_.Create(havoc_.grace);
+  watchers_.Add("y.vault");
   world_.UseHavocSettings(/*hints=*/world_.Chance(0.3));
   for (const int n : world_.cluster().InUse()) world_.cluster().Kill(n);
   co_await base::SleepFor(absl::Milliseconds(10));
@@ -49,6 +50,7 @@ Task<void> Year::Havoc() {
   co_await PrepareHavoc();
   co_await WreakHavoc();
   co_await Recover();
+  co_await watchers_.CheckCopies();
 }
 
 Task<void> Year::FlushSome(double compacting) {

@@ -28,6 +28,7 @@ constexpr FeatureInfo kFeatureTable[] = {
     {kFutureTimestamps, "future_timestamps", 0.3, "One client's clock is up to five minutes ahead."},
     {kOtherLevels, "other_levels", 0.5, "Clients use all consistency levels, not only QUORUM."},
     {kCatalog, "catalog", 0.2, "Keyspaces, types, columns and roles are created, changed and dropped."},
+    {kWatch, "watch", 0.3, "The tables have change logs, and consumers of Watch keep copies of them."},
 
     {kJoin, "join", 0.5, "One or two nodes bootstrap."},
     {kDecommission, "decommission", 0.5, "One or two nodes are decommissioned."},

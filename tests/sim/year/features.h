@@ -30,6 +30,7 @@ enum class Feature : uint8_t {
   kFutureTimestamps,
   kOtherLevels,
   kCatalog,
+  kWatch,
   // The operator's actions.
   kJoin,
   kDecommission,

@@ -6,6 +6,7 @@
 #include "base/async/when_all.h"
 #include "base/errors.h"
 #include "base/strings.h"
+#include "tests/sim/year/watchers.h"
 
 namespace tholos::sim::year {
 namespace {
@@ -158,7 +159,7 @@ Task<void> Tables::EmptyTable() {
     co_return;
   }
   if (!answer.status.ok()) answer = co_await world_.Execute(text);
-  if (drops) answer = co_await world_.Execute(DefinitionOf(table));
+  if (drops) answer = co_await world_.Execute(DefinitionOf(table) + ChangeLogOption(world_));
   wipes.back().ended = world_.now();
   wipes.back().epoch = answer.epoch;
 }
@@ -172,7 +173,7 @@ void Tables::CheckCopy(const std::string& table, const Request& read, const Answ
     const CellModel& model = table == "cells"    ? cells_[p]
                              : table == "ledger" ? ledger_[p]
                                                  : counters_[p].model;
-    Report(base::StrCat("the restored copy of ", table, ", partition ", p),
+    Report(base::StrCat("the copy of ", table, ", partition ", p),
            model.Check(read, {}, found[static_cast<int64_t>(p)]));
   }
 }

@@ -11,6 +11,7 @@
 #include "proto/tholos/v1/admin.pb.h"
 #include "tests/sim/ring_operator.h"
 #include "tests/sim/year/tables.h"
+#include "tests/sim/year/watchers.h"
 
 namespace tholos::sim::year {
 namespace {
@@ -26,7 +27,7 @@ Task<void> Vault::Create(absl::Duration grace) {
   (void)co_await world_.Execute(base::StrCat(
       "CREATE TABLE IF NOT EXISTS y.vault (p bigint, c bigint, v text, PRIMARY KEY (p, c)) WITH "
       "compression = {'class': 'LZ4Compressor', 'chunk_length_in_kb': 1} AND gc_grace_seconds = ",
-      absl::ToInt64Seconds(grace)));
+      absl::ToInt64Seconds(grace), ChangeLogOption(world_)));
   schema_ = world_.Metadata()->schema;
   table_ = schema_->FindTable(kKeyspace, kTable)->id;
 }

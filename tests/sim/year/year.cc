@@ -56,6 +56,8 @@ Task<void> Year::RunEpisodes() {
   co_await Audit();
   if (world_.Has(kBackups)) co_await backups_.Finish();
   co_await CheckReplicasBecomeEqual();
+  co_await watchers_.CheckCopies();
+  watchers_.Stop();
 }
 
 Task<void> Year::SetUp() {
@@ -73,7 +75,8 @@ Task<void> Year::SetUp() {
   const std::string replication = world_.Pick(choices).ToCql();
   world_.Note(base::StrCat(cluster.InUse().size(), " nodes, ", replication));
   (void)co_await world_.Execute("CREATE KEYSPACE IF NOT EXISTS y WITH " + replication);
-  for (const char* table : kTableNames) (void)co_await world_.Execute(DefinitionOf(table));
+  for (const char* table : kTableNames)
+    (void)co_await world_.Execute(DefinitionOf(table) + ChangeLogOption(world_));
   if (world_.Has(Feature::kBackups)) co_await backups_.SetUp();
   co_await AwaitRest();
 }
@@ -102,6 +105,10 @@ void Year::StartClients() {
       if (!tables_stay_) co_await tables_.EmptyTable();
     });
   }
+  for (const std::string table : kTableNames) watchers_.Add("y." + table);
+  watchers_.Add("y.cells", " WHERE p = 0");
+  watchers_.Add("y.ledger", " WHERE p = 1");
+  watchers_.Add("y.ledger", " WHERE token(p) > 0");
   start(1, 8000, [this] { return Maintain(); });
   if (world_.Has(kBackups)) start(1, 1500, [this] { return backups_.Step(); });
 }
@@ -183,8 +190,10 @@ Task<void> Year::Audit() {
   co_await world_.PauseClients();
   co_await AwaitRest();
   world_.Note("audit");
+  co_await watchers_.CheckAcknowledged(tables_);
   co_await tables_.Audit();
   co_await locks_.Audit();
+  co_await watchers_.CheckCopies();
   if (world_.Has(Feature::kBackups)) co_await backups_.Audit();
   world_.ResumeClients();
 }

@@ -25,6 +25,7 @@
 #include "tests/sim/year/storm.h"
 #include "tests/sim/year/tables.h"
 #include "tests/sim/year/vault.h"
+#include "tests/sim/year/watchers.h"
 #include "tests/sim/year/world.h"
 
 namespace tholos::sim::year {
@@ -153,6 +154,7 @@ class Year {
   Backups backups_;
   Storm storm_;
   Vault vault_;
+  Watchers watchers_{world_};
   HavocState havoc_;
   Links::Handle stalled_hints_;
   bool ledger_burst_ = false;  // more clients write to the ledger

@@ -1,0 +1,212 @@
+#include "client/remote_watcher.h"
+
+#include <algorithm>
+#include <condition_variable>
+#include <mutex>
+#include <utility>
+
+#include "base/real/real_clock.h"
+#include "base/status_macros.h"
+#include "client/channels.h"
+#include "client/messages.h"
+
+namespace tholos::client {
+namespace {
+
+namespace pb = ::tholos::v1;
+
+absl::Status StatusOfCall(const grpc::Status& status) {
+  return {static_cast<absl::StatusCode>(status.error_code()),
+          WithTlsAdvice(status.error_message())};
+}
+
+bool MayResumeAfter(const absl::Status& status) {
+  return absl::IsUnavailable(status) || absl::IsCancelled(status) ||
+         absl::IsDeadlineExceeded(status) || absl::IsResourceExhausted(status) ||
+         absl::IsInternal(status) || absl::IsUnknown(status);
+}
+
+Change::Bound BoundFrom(const pb::RangeBound& message) {
+  Change::Bound bound{.inclusive = message.inclusive()};
+  for (const pb::Value& value : message.values()) bound.values.push_back(value.cql());
+  return bound;
+}
+
+class RemoteWatcher final : public Watcher {
+ public:
+  RemoteWatcher(std::vector<std::string> targets, Login login, Statement statement,
+                WatchOptions options)
+      : channels_(std::move(login)),
+        targets_(std::move(targets)),
+        statement_(std::move(statement)),
+        options_(std::move(options)) {}
+  ~RemoteWatcher() override { Disconnect(); }
+
+  absl::Status Start() {
+    first_ = ReadWithin(absl::ZeroDuration());
+    return first_->status();
+  }
+
+  absl::StatusOr<ChangeBatch> Next() override {
+    if (first_.has_value()) return *std::exchange(first_, std::nullopt);
+    THOLOS_RETURN_IF_ERROR(ended_);
+    auto batch = ReadWithin(options_.outage_max);
+    ended_ = batch.status();
+    return batch;
+  }
+
+  void Cancel() override {
+    const std::lock_guard lock(mutex_);
+    cancelled_ = true;
+    if (context_ != nullptr) context_->TryCancel();
+    changed_.notify_all();
+  }
+
+ private:
+  // It tries each node at least once.
+  absl::StatusOr<ChangeBatch> ReadWithin(absl::Duration outage_max) {
+    base::MonotonicTime first_failure;
+    for (size_t failures = 1;; ++failures) {
+      absl::StatusOr<ChangeBatch> batch = Read();
+      if (batch.ok()) return batch;
+      Disconnect();
+      if (failures == 1) first_failure = clock_.Now();
+      const bool all_tried = failures >= targets_.size();
+      const bool gives_up = !MayResumeAfter(batch.status()) ||
+                            (all_tried && clock_.Now() >= first_failure + outage_max);
+      std::unique_lock lock(mutex_);
+      if (changed_.wait_for(lock, std::chrono::milliseconds(all_tried && !gives_up ? 500 : 0),
+                            [this] { return cancelled_; }))
+        return absl::CancelledError("the watch was cancelled");
+      if (gives_up)
+        return MayResumeAfter(batch.status()) ? absl::UnavailableError(batch.status().message())
+                                              : batch.status();
+      ++turn_;
+    }
+  }
+
+  grpc::ClientContext* NewContext(bool unary) {
+    const std::lock_guard lock(mutex_);
+    context_ = std::make_unique<grpc::ClientContext>();
+    if (unary)
+      context_->set_deadline(std::chrono::system_clock::now() +
+                             absl::ToChronoMilliseconds(*statement_.timeout));
+    if (cancelled_) context_->TryCancel();
+    return context_.get();
+  }
+
+  // LOCAL_QUORUM must keep its meaning, so the watch stays in the datacenter where it began.
+  absl::Status LearnNodes() {
+    pb::Topology topology;
+    THOLOS_RETURN_IF_ERROR(StatusOfCall(stub_->GetTopology(NewContext(true), {}, &topology)));
+    const auto self =
+        std::ranges::find(topology.nodes(), topology.host_id(), &pb::TopologyNode::host_id);
+    for (const pb::TopologyNode& node : topology.nodes()) {
+      if (self != topology.nodes().end() && node.datacenter() == self->datacenter() &&
+          std::ranges::count(targets_, node.address()) == 0)
+        targets_.push_back(node.address());
+    }
+    return absl::OkStatus();
+  }
+
+  absl::StatusOr<std::string> EncodeValues() {
+    if (statement_.values.empty() && statement_.named.empty()) return "";
+    pb::PrepareRequest request;
+    request.set_query(statement_.text);
+    request.set_keyspace(*statement_.keyspace);
+    pb::PrepareResponse response;
+    THOLOS_RETURN_IF_ERROR(StatusOfCall(stub_->Prepare(NewContext(true), request, &response)));
+    THOLOS_ASSIGN_OR_RETURN(const auto prepared, PreparedFrom(response));
+    THOLOS_ASSIGN_OR_RETURN(BoundStatement bound, BindValues(*prepared, statement_));
+    return std::move(bound.raw_values);
+  }
+
+  absl::Status Connect() {
+    turn_ %= targets_.size();
+    stub_ = channels_.Open(targets_[turn_]);
+    // The login of a socket file holds nowhere else.
+    if (!targets_[turn_].starts_with("unix:")) THOLOS_RETURN_IF_ERROR(LearnNodes());
+    pb::WatchRequest request;
+    THOLOS_ASSIGN_OR_RETURN(*request.mutable_raw_values(), EncodeValues());
+    request.set_query(statement_.text);
+    request.set_keyspace(*statement_.keyspace);
+    request.set_consistency(ToMessage(*statement_.consistency));
+    request.set_cursor(options_.cursor);
+    request.set_snapshot(options_.snapshot);
+    request.set_row_format(pb::ROW_FORMAT_RAW);
+    request.set_heartbeat_seconds(30);
+    reader_ = stub_->Watch(NewContext(false), request);
+    return absl::OkStatus();
+  }
+
+  void Disconnect() {
+    const std::lock_guard lock(mutex_);
+    if (context_ != nullptr) context_->TryCancel();
+    reader_.reset();
+    context_.reset();
+    stub_.reset();
+    channels_.Bury();
+  }
+
+  absl::StatusOr<ChangeBatch> Read() {
+    if (reader_ == nullptr) THOLOS_RETURN_IF_ERROR(Connect());
+    pb::WatchResponse response;
+    if (!reader_->Read(&response)) {
+      THOLOS_RETURN_IF_ERROR(StatusOfCall(reader_->Finish()));
+      return absl::UnavailableError("the node has ended the watch");
+    }
+    if (columns_ == nullptr || !response.columns().empty()) {
+      THOLOS_ASSIGN_OR_RETURN(columns_, ColumnsFrom(response.columns()));
+      key_sizes_ = {response.partition_key_size(), response.clustering_key_size()};
+    }
+    ChangeBatch batch{
+        {}, response.cursor(), response.caught_up(), key_sizes_.first, key_sizes_.second};
+    for (pb::Change& change : *response.mutable_changes()) {
+      const uint32_t rows = change.kind() == pb::Change::RESET ? 0 : 1;
+      THOLOS_RETURN_IF_ERROR(CheckRows(change.raw_row(), columns_->size(), rows));
+      const size_t bound_size = std::max(change.start().values_size(), change.end().values_size());
+      if (change.kind() < pb::Change::INSERT || change.kind() > pb::Change::RESET ||
+          bound_size > key_sizes_.second || key_sizes_.first + key_sizes_.second > columns_->size())
+        return absl::DataLossError(
+            "the node has sent a change that this client does not understand");
+      batch.changes.push_back({static_cast<Change::Kind>(change.kind()), change.id(),
+                               Result(columns_, std::move(*change.mutable_raw_row()), rows),
+                               change.timestamp(), change.first_expiry(), change.row_expiry(),
+                               BoundFrom(change.start()), BoundFrom(change.end())});
+    }
+    if (!batch.cursor.empty()) options_.cursor = batch.cursor;
+    return batch;
+  }
+
+  Channels channels_;
+  std::vector<std::string> targets_;
+  size_t turn_ = 0;
+  const Statement statement_;
+  WatchOptions options_;
+  const base::RealClock clock_;
+  std::optional<absl::StatusOr<ChangeBatch>> first_;
+  absl::Status ended_;
+  Columns columns_;
+  std::pair<size_t, size_t> key_sizes_;
+  std::shared_ptr<pb::Tholos::Stub> stub_;
+  std::unique_ptr<grpc::ClientReader<pb::WatchResponse>> reader_;
+
+  std::mutex mutex_;
+  std::condition_variable changed_;
+  std::unique_ptr<grpc::ClientContext> context_;  // under mutex_, as cancelled_ is
+  bool cancelled_ = false;
+};
+
+}  // namespace
+
+absl::StatusOr<std::unique_ptr<Watcher>> WatchRemotely(std::vector<std::string> targets,
+                                                       Login login, Statement statement,
+                                                       WatchOptions options) {
+  if (targets.empty()) return absl::UnavailableError("no node is known");
+  auto watcher = std::make_unique<RemoteWatcher>(std::move(targets), std::move(login),
+                                                 std::move(statement), std::move(options));
+  THOLOS_RETURN_IF_ERROR(watcher->Start());
+  return watcher;
+}
+
+}  // namespace tholos::client

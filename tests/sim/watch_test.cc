@@ -1,0 +1,217 @@
+// Watch in fixed courses of events. The workload `year` has the random ones.
+#include "absl/strings/str_join.h"
+#include "gmock/gmock.h"
+#include "tests/sim/ring_story.h"
+#include "tests/sim/watch_consumer.h"
+#include "tests/sim/year/links.h"
+
+namespace tholos::sim {
+namespace {
+
+using ::testing::HasSubstr;
+
+// The consumer has started on the empty table t.w, through node 0.
+class WatchStory : public RingStory {
+ public:
+  WatchStory(size_t nodes, int factor, base::SeededBugs faults = {}, const std::string& where = "")
+      : RingStory(std::vector<std::string>(nodes, "dc1"), Simple(factor), faults),
+        consumer(cluster(), "SELECT * FROM t.w" + where) {
+    Run("CREATE TABLE t.w (p int, c int, s int STATIC, v text, PRIMARY KEY (p, c)) WITH cdc = "
+        "true");
+    consumer.on_change = [this](const watch::Change& change, const WatchConsumer::Values& values) {
+      constexpr const char* kKinds[] = {"",          "insert", "update",  "delete", "range",
+                                        "partition", "static", "current", "reset"};
+      std::string& line = changes.emplace_back(kKinds[static_cast<int>(change.kind)]);
+      for (size_t i = 0; i < values.size(); ++i)
+        base::StrAppend(&line, " ",
+                        values[i] ? consumer.columns->all[i].type.ToDisplay(*values[i]) : "-");
+    };
+    EXPECT_EQ(Resume(), absl::OkStatus());
+    EXPECT_EQ(Changes(), "reset");
+  }
+
+  absl::Status Resume(int n = 0) {
+    consumer.Connect(n);
+    EXPECT_TRUE(Until([this] { return consumer.caught_up || !consumer.connected(); }));
+    return consumer.status;
+  }
+  std::string Changes() {
+    Pass(absl::Seconds(3));
+    return absl::StrJoin(std::exchange(changes, {}), ", ");
+  }
+  std::string ChangesOf(const std::string& statement) {
+    Run(statement, Level::kQuorum);
+    return Changes();
+  }
+  void Insert(int first, int count) {
+    for (int p = first; p < first + count; ++p)
+      Run(base::StrCat("INSERT INTO t.w (p, c) VALUES (", p, ", 0)"), Level::kQuorum);
+  }
+  void Decommission(int n) {
+    EXPECT_EQ(Propose(cluster::Leave{.node = IdOf(n), .in_turn = true}), absl::OkStatus());
+    EXPECT_TRUE(Rests());
+  }
+  size_t Copied() {
+    Pass(absl::Seconds(3));
+    return consumer.Rows().size();
+  }
+
+  WatchConsumer consumer;
+  std::vector<std::string> changes;
+};
+
+TEST(WatchTest, EachWriteIsOneChangeWithThePresentRow) {
+  WatchStory story(3, 3, {}, " WHERE p = 1");
+  EXPECT_EQ(story.ChangesOf("INSERT INTO t.w (p, c, v) VALUES (1, 1, 'a')"), "insert 1 1 - a");
+  EXPECT_EQ(story.ChangesOf("INSERT INTO t.w (p, c, v) VALUES (2, 1, 'a')"), "");
+  EXPECT_EQ(story.ChangesOf("UPDATE t.w USING TIMESTAMP 5 SET v = 'old' WHERE p = 1 AND c = 1"),
+            "update 1 1 - a");
+  EXPECT_EQ(story.ChangesOf("UPDATE t.w SET v = 'b' WHERE p = 1 AND c = 1 IF v = 'a'"),
+            "update 1 1 - b");
+  EXPECT_EQ(story.ChangesOf("UPDATE t.w SET s = 7 WHERE p = 1"), "static 1 - 7 -");
+  EXPECT_EQ(story.ChangesOf("DELETE FROM t.w USING TIMESTAMP 5 WHERE p = 1"),
+            "partition 1 - - -, static 1 - 7 -, current 1 1 7 b");
+  EXPECT_EQ(story.ChangesOf("DELETE FROM t.w WHERE p = 1 AND c > 1"), "range 1 - - -");
+  EXPECT_EQ(story.ChangesOf("ALTER TABLE t.w DROP v"), "reset, static 1 - 7, current 1 1 7");
+  EXPECT_EQ(story.ChangesOf("DELETE FROM t.w WHERE p = 1 AND c = 1"), "delete 1 1 -");
+  EXPECT_EQ(story.Resume(1), absl::OkStatus());
+  EXPECT_EQ(story.ChangesOf("TRUNCATE t.w"), "reset");
+  EXPECT_EQ(story.ChangesOf("DROP TABLE t.w"), "");
+  EXPECT_THAT(story.consumer.status.ToString(), HasSubstr("t.w was dropped"));
+}
+
+TEST(WatchTest, RefusesWhatItCannotFollow) {
+  WatchStory story(1, 1);
+  const auto refusal = [&](const std::string& query) {
+    story.consumer.request.query = query;
+    EXPECT_TRUE(absl::IsInvalidArgument(story.Resume())) << query;
+    return story.consumer.status.ToString();
+  };
+  EXPECT_THAT(refusal("SELECT * FROM t.w WHERE p = 1"), HasSubstr("another table, partition"));
+  story.consumer.request.cursor.clear();
+  EXPECT_THAT(refusal("SELECT * FROM t.rows WHERE k = 1"),
+              HasSubstr("ALTER TABLE t.rows WITH cdc = true"));
+  EXPECT_THAT(refusal("SELECT * FROM system.local"), HasSubstr("cannot be watched"));
+  EXPECT_THAT(refusal("SELECT * FROM t.w WHERE p = 1 AND c = 1"), HasSubstr("whole partition"));
+  EXPECT_THAT(refusal("SELECT * FROM t.w WHERE p IN (1, 2)"), HasSubstr("whole partition"));
+  EXPECT_THAT(refusal("SELECT * FROM t.w WHERE v = 'a' ALLOW FILTERING"),
+              HasSubstr("whole partition"));
+  EXPECT_THAT(refusal("SELECT count(*) FROM t.w"), HasSubstr("plain columns"));
+  EXPECT_THAT(refusal("SELECT * FROM t.w LIMIT 1"), HasSubstr("LIMIT"));
+  EXPECT_THAT(refusal("TRUNCATE t.w"), HasSubstr("SELECT"));
+}
+
+TEST(WatchTest, AnEntryIsAsDurableAsItsWrite) {
+  const auto copied = [](base::SeededBugs faults) {
+    WatchStory story(1, 1, faults);
+    story.consumer.Disconnect();
+    for (int round = 0; round < 6; ++round) {
+      story.Insert(10 * round, 10);
+      if (round % 2 == 1)
+        EXPECT_EQ(story.On(0, story.cluster().node(0)->engine().Flush(std::nullopt)),
+                  absl::OkStatus());
+      story.cluster().PowerLoss(0);
+      story.Pass(absl::Seconds(1));
+      story.cluster().Boot(0);
+      EXPECT_TRUE(story.AllUpAndResting());
+    }
+    EXPECT_EQ(story.Resume(), absl::OkStatus());
+    EXPECT_EQ(story.consumer.resets, 1);
+    return story.Copied();
+  };
+  EXPECT_EQ(copied({}), 60u);
+  EXPECT_LT(copied({"changes_not_replayed"}), 60u);
+}
+
+TEST(WatchTest, ACursorOutlivesAJoinAndADecommission) {
+  WatchStory story(4, 3);
+  story.consumer.Disconnect();
+  story.Insert(0, 30);
+  story.cluster().Join(4);
+  ASSERT_TRUE(story.AllUpAndResting());
+  story.Insert(30, 30);
+  story.Decommission(1);
+  story.Insert(60, 30);
+  EXPECT_EQ(story.Resume(4), absl::OkStatus());
+  EXPECT_EQ(story.Copied(), 90u);
+  EXPECT_EQ(story.changes.size(), 90u);
+}
+
+TEST(WatchTest, AnOpenStreamFollowsTheOnlyReplica) {
+  WatchStory story(3, 1);
+  story.Insert(0, 30);
+  story.Decommission(1);
+  story.Insert(30, 30);
+  EXPECT_EQ(story.Copied(), 60u);
+  EXPECT_EQ(story.changes.size(), 60u);
+}
+
+TEST(WatchTest, ACursorIsRefusedIfTheOnlyLogHasLeft) {
+  const auto resumed = [](base::SeededBugs faults) {
+    WatchStory story(3, 1, faults);
+    story.consumer.Disconnect();
+    story.Insert(0, 30);
+    story.Decommission(1);
+    return story.Resume().code();
+  };
+  EXPECT_EQ(resumed({}), absl::StatusCode::kOutOfRange);
+  EXPECT_EQ(resumed({"log_gaps_ignored"}), absl::StatusCode::kOk);
+}
+
+TEST(WatchTest, OnlyUnreadEntriesThatExpireInvalidateACursor) {
+  WatchStory story(3, 3);
+  story.Run("ALTER TABLE t.w WITH cdc = {'enabled': true, 'ttl': 10}");
+  story.Insert(0, 5);
+  EXPECT_EQ(story.Copied(), 5u);
+  story.consumer.Disconnect();
+  story.Pass(absl::Seconds(20));
+  EXPECT_EQ(story.cluster().Counter(0, "tholos_change_log_bytes"), 0u);
+  EXPECT_EQ(story.Resume(), absl::OkStatus());
+  story.consumer.Disconnect();
+  story.Insert(5, 1);
+  story.Pass(absl::Seconds(20));
+  EXPECT_EQ(story.Resume().code(), absl::StatusCode::kOutOfRange);
+}
+
+TEST(WatchTest, LargeRowsAreReadInPages) {
+  WatchStory story(3, 3);
+  story.consumer.Disconnect();
+  for (int c = 0; c < 60; ++c)
+    story.Run(base::StrCat("INSERT INTO t.w (p, c, v) VALUES (1, ", c, ", '",
+                           std::string(15000, 'x'), "')"));
+  story.Run("DELETE FROM t.w WHERE p = 1 AND c = 40");
+  EXPECT_EQ(story.Resume(), absl::OkStatus());
+  EXPECT_EQ(story.Copied(), 59u);
+  story.Run("DELETE FROM t.w USING TIMESTAMP 5 WHERE p = 1 AND c >= 10");
+  EXPECT_EQ(story.Copied(), 59u);
+  EXPECT_EQ(story.changes.size(), 61u + 1 + 49);
+}
+
+// The writes reach only the old replica, after it has exported its data.
+TEST(WatchTest, AFailedWriteThatARingChangeUndoesIsUndoneInTheCopy) {
+  const auto surplus = [](base::SeededBugs faults) {
+    WatchStory story(2, 1, faults);
+    year::Links links(story.cluster().network(), story.simulation().Stream("links"));
+
+    auto slow = links.Add({.verbs = {rpc::Verb::kRangeRelease}, .delay = absl::Seconds(4)});
+    story.Run("DROP TABLE t.rows");
+    story.cluster().Join(2);
+    const auto unheard =
+        links.Add({.to = year::Only(2), .verbs = {rpc::Verb::kWrite, rpc::Verb::kHint}});
+    EXPECT_TRUE(story.Until([&] { return story.Now()->ring_change.has_value(); }));
+    for (int p = 0; story.Now()->ring_change.has_value(); ++p) {
+      story.cluster().Query(0, base::StrCat("INSERT INTO t.w (p, c) VALUES (", p, ", 0)"), {},
+                            absl::Milliseconds(100), [](const auto&) {});
+      story.Pass(absl::Milliseconds(200));
+    }
+    EXPECT_TRUE(story.AllUpAndResting());
+    const size_t copied = story.Copied();
+    return copied - story.Count("t.w");
+  };
+  EXPECT_EQ(surplus({}), 0u);
+  EXPECT_GT(surplus({"undone_writes_kept"}), 0u);
+}
+
+}  // namespace
+
+}  // namespace tholos::sim

@@ -1,0 +1,59 @@
+// Consumers of Watch that are slow, go offline and change nodes at will. The checks are:
+//
+//   - A consumer that has caught up has every acknowledged write, as a QUORUM read must.
+//   - Its copy becomes exactly what a read at ALL returns.
+//   - Within a stream, no row gets a value back that was overwritten or deleted, and no counter decreases.
+//   - A cursor is refused only after a ring change or a loss of data.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "tests/sim/watch_consumer.h"
+#include "tests/sim/year/tables.h"
+
+namespace tholos::sim::year {
+
+// " AND cdc = ..." for a CREATE TABLE, if the seed has the feature.
+std::string ChangeLogOption(const World& world);
+
+class Watchers {
+ public:
+  explicit Watchers(World& world) : world_(world) {}
+
+  // Adds a consumer, if the seed has the feature. `where` may be empty.
+  void Add(const std::string& table, const std::string& where = "");
+  void Stop();
+  // For both, the cluster is at rest and the clients are paused. The first comes before reads repair any replica.
+  Task<void> CheckAcknowledged(Tables& tables);
+  Task<void> CheckCopies();
+
+ private:
+  struct Consumer {
+    Consumer(SimCluster& cluster, std::string query) : watch(cluster, std::move(query)) {}
+    WatchConsumer watch;
+    std::string table;
+    bool whole = false;
+    bool stopped = false;
+    bool audited = false;
+    Micros current_at = 0;  // when it was last caught up
+    // In the present stream: the values that each row has had in `v` or `n`, and since when.
+    std::map<std::pair<int64_t, int64_t>, std::vector<std::pair<data::Value, Micros>>> values;
+  };
+
+  static Task<void> Roam(Watchers* self, std::shared_ptr<Consumer> consumer);
+  void Reconnect(Consumer& consumer);
+  bool MayHaveLostSince(const Consumer& consumer, Micros since);
+  void CheckMonotonic(Consumer& consumer, const watch::Change& change,
+                      const WatchConsumer::Values& values);
+  Task<void> CatchUp(Consumer& consumer);
+  Task<absl::Status> Compare(Consumer& consumer);
+
+  World& world_;
+  std::vector<std::shared_ptr<Consumer>> consumers_;
+};
+
+}  // namespace tholos::sim::year

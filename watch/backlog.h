@@ -1,0 +1,71 @@
+// Backlog: the writes that a stream has read from the logs and not yet delivered. It merges the reports of the
+// replicas of each write. A cursor never passes a write in here.
+#pragma once
+
+#include <map>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/container/flat_hash_map.h"
+#include "absl/container/flat_hash_set.h"
+#include "base/time.h"
+#include "storage/changes/entry.h"
+#include "watch/cursor.h"
+
+namespace tholos::watch {
+
+class Backlog {
+ public:
+  using Id = std::pair<uint64_t, uint64_t>;
+  struct Write {
+    Id id;
+    data::Token token = 0;
+    std::string body;
+    // The replicas that have it, and where in their logs.
+    struct Report {
+      ring::NodeId node;
+      uint64_t order = 0;
+    };
+    std::vector<Report> reports;
+    base::MonotonicTime since;  // its first report, or its last failed read
+    int failures = 0;
+    bool predates_ring = true;  // All its reports are older than the present ring.
+    bool provisional = false;   // It was delivered, and a ring change may still undo it.
+  };
+  // By the order of their first reports.
+  using Writes = std::map<uint64_t, Write>;
+
+  void Add(const ring::NodeId& node, storage::ChangePosition position,
+           const storage::ChangeEntry& entry, bool predates_ring, base::MonotonicTime now);
+  // With `remember`, later reports of the write are dropped.
+  void Remove(uint64_t order, bool remember);
+  // Ids are remembered for one to two minutes, and at most 65,536 of them.
+  void ForgetOldIds(base::MonotonicTime now);
+
+  Writes& writes() { return writes_; }
+  uint64_t last_order() const { return last_order_; }
+  // Where the first undelivered write of a node's log is.
+  std::optional<storage::ChangePosition> FirstOf(const ring::NodeId& node) const;
+  // The tokens of the writes that each node has reported up to this order.
+  TokensByNode TokensUpTo(uint64_t order) const;
+  // No more of this node's log should be read.
+  bool IsFull(const ring::NodeId& node) const;
+  size_t bytes() const;
+
+ private:
+  struct Reported {
+    std::map<uint64_t, storage::ChangePosition> positions;
+    size_t bytes = 0;
+  };
+
+  Writes writes_;
+  absl::flat_hash_map<Id, uint64_t> orders_;
+  std::map<ring::NodeId, Reported> by_node_;
+  uint64_t last_order_ = 0;
+  absl::flat_hash_set<Id> delivered_;
+  absl::flat_hash_set<Id> delivered_earlier_;
+  base::MonotonicTime rotated_;
+};
+
+}  // namespace tholos::watch

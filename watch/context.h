@@ -1,0 +1,31 @@
+// What the parts of Watch use of their node.
+#pragma once
+
+#include "coordinator/coordinator.h"
+#include "cql/query_processor.h"
+#include "replica/repair_state.h"
+#include "replica/replica.h"
+#include "rpc/transport.h"
+
+namespace tholos::watch {
+
+// All references outlive the service.
+struct Context {
+  ring::NodeId self;
+  base::SeededBugs faults;
+  const base::Clock& clock;  // Its wall time decides which values have expired.
+  base::Random& random;
+  base::Executor& executor;
+  base::Metrics& metrics;
+  rpc::Transport& transport;
+  const ring::ClusterStateHolder& cluster;
+  storage::Engine& engine;
+  const replica::RepairState& repair;
+  coordinator::Coordinator& coordinator;
+  cql::QueryProcessor& queries;
+  replica::CatchUp catch_up;
+  // Returns an epoch that is at least as late as all that the cluster has committed. It runs on shard 0.
+  std::function<base::Task<absl::StatusOr<uint64_t>>(base::Deadline)> committed_epoch;
+};
+
+}  // namespace tholos::watch

@@ -1,0 +1,61 @@
+// Cursor: all that a stream needs to resume on another node. It holds no time, so no clock can cause a gap.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "replica/token_set.h"
+#include "ring/cluster_state.h"
+#include "storage/changes/log_state.h"
+
+namespace tholos::watch {
+
+using replica::TokenSet;
+using TokensByNode = std::map<ring::NodeId, TokenSet>;
+
+// Where reading one node's log goes on.
+struct ReadFrom {
+  enum class Kind : uint8_t {
+    kPosition,
+    kEnd,        // The node has not responded since the stream started.
+    kRingEpoch,  // The node was no replica at Cursor::ring_epoch. Its log counts from then on.
+  };
+  Kind kind = Kind::kEnd;
+  storage::ChangePosition position;
+  friend bool operator==(const ReadFrom&, const ReadFrom&) = default;
+};
+void PutReadFrom(std::string* out, const ReadFrom& from);
+ReadFrom TakeReadFrom(base::Reader* in);
+
+// How a node got data that its log has no entries for (coverage.h).
+struct Origin {
+  uint64_t epoch = 0;  // of the streaming; 0 without a source
+  ring::NodeId node;
+  ring::NodeId source;  // nil if it is not known
+  friend auto operator<=>(const Origin&, const Origin&) = default;
+};
+using UnloggedData = std::map<Origin, TokenSet>;
+
+struct Cursor {
+  uint64_t subject = 0;        // a hash of the table's name and of the watched tokens
+  uint64_t table_version = 0;  // a hash of its storage generation and its dropped columns
+  uint64_t epoch = 0;          // A node must have reached it to serve the cursor.
+  uint64_t ring_epoch = 0;     // `logs` has all replicas of this ring.
+  std::map<ring::NodeId, ReadFrom> logs;
+  UnloggedData unlogged;
+  bool late_start =
+      false;  // Some of `unlogged` is of nodes that were down when the stream started.
+  TokensByNode
+      inexact;  // These may have writes that no quorum acknowledged and no followed log has.
+  bool in_snapshot = false;
+  std::optional<data::Position> snapshot_after;
+
+  std::string Encode() const;
+  // kInvalid (base/errors.h): these bytes are no cursor.
+  static absl::StatusOr<Cursor> Decode(std::string_view bytes);
+  friend bool operator==(const Cursor&, const Cursor&) = default;
+};
+
+}  // namespace tholos::watch

@@ -1,0 +1,232 @@
+#include "watch/hub.h"
+
+#include <algorithm>
+
+#include "base/errors.h"
+#include "base/status_macros.h"
+#include "base/strings.h"
+#include "cql/watchable.h"
+#include "rpc/verbs/watch.h"
+#include "watch/publisher.h"
+
+namespace tholos::watch {
+namespace {
+
+constexpr size_t kStreamsMax = 100'000;
+constexpr size_t kHeldBytesMax = 64 << 20;
+constexpr absl::Duration kPollTimeout = absl::Seconds(2);
+constexpr absl::Duration kReconnectPause = absl::Milliseconds(250);
+constexpr absl::Duration kSupervisePeriod = absl::Milliseconds(500);
+
+absl::Status NodeStops() { return absl::UnavailableError("the node is stopping"); }
+
+}  // namespace
+
+Hub::Hub(const Context& context, Publisher& publisher)
+    : context_(context),
+      publisher_(publisher),
+      random_(context.random.Stream("watch")),
+      open_(
+          context.metrics.AddGauge("tholos_watch_streams", "Open watches that this node serves.")),
+      delivered_(context.metrics.AddCounter("tholos_watch_changes_total",
+                                            "Changes and snapshot rows sent to watchers.")) {}
+
+absl::Status Hub::Add(Mailbox* mailbox, Access access) {
+  if (stopping_.is_set()) return NodeStops();
+  if (streams_.size() >= kStreamsMax)
+    return absl::UnavailableError(base::StrCat("a shard serves at most ", kStreamsMax, " watches"));
+  auto& shared = accesses_[base::StrCat(access.needs_role, access.who.is_node, access.keyspace, "/",
+                                        access.table, "/", access.who.role)];
+  mailbox->access = shared.lock();
+  if (mailbox->access == nullptr)
+    shared = mailbox->access = std::make_shared<Access>(std::move(access));
+  mailbox->id = ++last_number_;
+  streams_[mailbox->id] = mailbox;
+  open_.Add(1);
+  if (!std::exchange(supervising_, true)) scope_.Spawn(Supervise());
+  return absl::OkStatus();
+}
+
+void Hub::Remove(Mailbox* mailbox) {
+  if (streams_.erase(mailbox->id) == 0) return;
+  open_.Add(-1);
+  Hold(mailbox, 0);
+  for (const auto& [node, channel] : channels_) {
+    if (channel->streams.erase(mailbox->id) > 0) channel->closed.push_back(mailbox->id);
+  }
+}
+
+void Hub::Hold(Mailbox* mailbox, size_t bytes) {
+  held_bytes_ += bytes - std::exchange(mailbox->held_bytes, bytes);
+  mailbox->held_since = context_.clock.Now();
+}
+
+bool Hub::is_full() const { return held_bytes_ > kHeldBytesMax; }
+
+bool Hub::IsConnected(const ring::NodeId& node) const {
+  const auto found = channels_.find(node);
+  return found == channels_.end() || found->second->status.ok();
+}
+
+uint64_t Hub::Poll(const ring::NodeId& node, PollRequest request) {
+  ChannelPtr& channel = channels_[node];
+  if (channel == nullptr) {
+    channel = std::make_shared<Channel>();
+    channel->node = node;
+    scope_.Spawn(RunChannel(channel));
+  }
+  channel->streams.insert(request.stream);
+  request.serial = ++last_number_;
+  scope_.Spawn(RunPoll(channel, request));
+  return request.serial;
+}
+
+base::Task<void> Hub::RunPoll(ChannelPtr channel, PollRequest request) {
+  co_await channel->tried.Wait();
+  const auto turn = co_await channel->polls.Acquire(1);
+  if (stopping_.is_set() || !streams_.contains(request.stream)) co_return;
+  request.channel = channel->id;
+  Mailbox::Reply reply{channel->node, request.serial, PollResponse()};
+  if (channel->status.ok()) {
+    reply.response = co_await SendPoll(channel->node, request);
+  } else {
+    reply.response = channel->status;
+  }
+  const auto found = streams_.find(request.stream);
+  if (found == streams_.end()) {
+    channel->closed.push_back(request.stream);
+    co_return;
+  }
+  found->second->replies.push_back(std::move(reply));
+  found->second->changed.Set();
+}
+
+// The request names its receiver, because a replacement may have taken over the address.
+base::Task<absl::StatusOr<std::string>> Hub::Call(ring::NodeId node, rpc::Verb verb,
+                                                  std::string body, absl::Duration timeout) {
+  const ring::ClusterState::Ptr state = context_.cluster.Get();
+  const ring::NodeInfo* peer = state->Find(node);
+  if (peer == nullptr)
+    return base::Task<absl::StatusOr<std::string>>::Ready(
+        absl::UnavailableError("the replica has left"));
+  body.insert(0, node.AsBytes());
+  return context_.transport.Call(
+      {.to = peer->internode, .verb = verb, .body = std::move(body), .epoch = state->epoch()},
+      context_.clock.Now() + timeout);
+}
+
+// The entries may stem from a ring that this node does not know yet.
+base::Task<absl::StatusOr<PollResponse>> Hub::SendPoll(ring::NodeId node, PollRequest request) {
+  if (node == context_.self)
+    co_return co_await base::RunOn(context_.executor.shard(0), publisher_.Poll(request));
+  THOLOS_CO_ASSIGN_OR_RETURN(
+      const std::string bytes,
+      co_await Call(node, rpc::kPollChangesVerb, request.Encode(), kPollTimeout));
+  THOLOS_CO_ASSIGN_OR_RETURN(PollResponse response, PollResponse::Decode(bytes));
+  const ring::ClusterState::Ptr state = context_.cluster.Get();
+  if (const ring::NodeInfo* peer = state->Find(node);
+      peer != nullptr && response.epoch > state->epoch())
+    THOLOS_CO_RETURN_IF_ERROR(co_await context_.catch_up(response.epoch, peer->internode,
+                                                         context_.clock.Now() + kPollTimeout));
+  if (response.epoch > context_.cluster.Get()->epoch())
+    co_return absl::UnavailableError("this node is behind the replica");
+  co_return response;
+}
+
+base::Task<absl::StatusOr<AwaitResponse>> Hub::SendAwait(ring::NodeId node, AwaitRequest request) {
+  if (node == context_.self)
+    co_return co_await base::RunOn(context_.executor.shard(0),
+                                   publisher_.Await(std::move(request)));
+  const absl::Duration timeout = request.open ? kPollTimeout : kAwaitTime + kPollTimeout;
+  THOLOS_CO_ASSIGN_OR_RETURN(const std::string bytes, co_await Call(node, rpc::kAwaitChangesVerb,
+                                                                    request.Encode(), timeout));
+  co_return AwaitResponse::Decode(bytes);
+}
+
+base::Task<void> Hub::RunChannel(ChannelPtr channel) {
+  AwaitRequest request{.open = true};
+  do {
+    if (request.open) request = {.channel = channel->id = random_.Next(), .open = true};
+    request.closed = std::exchange(channel->closed, {});
+    const auto response = co_await SendAwait(channel->node, request);
+    if (std::exchange(channel->status, response.status()).ok() != response.ok()) {
+      for (const uint64_t stream : channel->streams) Notify(*channel, stream);
+    }
+    channel->tried.Set();
+    request.open = !response.ok();
+    if (response.ok()) {
+      request.received += response->notified.size();
+      for (const uint64_t stream : response->notified) Notify(*channel, stream);
+    } else {
+      co_await stopping_.WaitUntil(context_.clock.Now() + kReconnectPause);
+    }
+  } while (!stopping_.is_set() && !channel->streams.empty() &&
+           context_.cluster.Get()->Find(channel->node) != nullptr);
+  channels_.erase(channel->node);
+}
+
+void Hub::Notify(Channel& channel, uint64_t stream) {
+  const auto found = streams_.find(stream);
+  if (found == streams_.end()) return channel.closed.push_back(stream);
+  Mailbox& mailbox = *found->second;
+  if (std::ranges::count(mailbox.notified, channel.node) == 0)
+    mailbox.notified.push_back(channel.node);
+  mailbox.changed.Set();
+}
+
+base::Task<void> Hub::Supervise() {
+  uint64_t epoch = 0;
+  while (!streams_.empty() &&
+         !co_await stopping_.WaitUntil(context_.clock.Now() + kSupervisePeriod)) {
+    if (const uint64_t now = context_.cluster.Get()->epoch(); std::exchange(epoch, now) != now) {
+      for (const auto& [id, mailbox] : streams_) mailbox->changed.Set();
+    }
+    if (is_full()) EndSlowest();
+    std::erase_if(accesses_, [](const auto& each) { return each.second.expired(); });
+    for (const auto& [key, weak] : accesses_) {
+      if (auto access = weak.lock()) co_await CheckAccess(std::move(access));
+    }
+  }
+  supervising_ = false;
+}
+
+// While roles cannot be read, what is known of them stays in force, as it does for statements.
+base::Task<void> Hub::CheckAccess(std::shared_ptr<Access> access) {
+  const base::Deadline deadline = context_.clock.Now() + kPollTimeout;
+  absl::Status allowed =
+      co_await cql::WatchableOf(context_.queries)
+          .CheckNeeds(access->who, cql::auth::ToRead(access->keyspace, access->table), deadline);
+  if (allowed.ok() && access->needs_role)
+    allowed = co_await context_.queries.CheckLogin(access->who, deadline);
+  if (!absl::IsPermissionDenied(allowed)) co_return;
+  for (const auto& [id, mailbox] : streams_) {
+    if (mailbox->access == access) mailbox->End(allowed);
+  }
+}
+
+void Hub::EndSlowest() {
+  std::vector<Mailbox*> holding;
+  for (const auto& [id, mailbox] : streams_) {
+    if (mailbox->held_bytes > 0 && mailbox->held_since + kSupervisePeriod < context_.clock.Now())
+      holding.push_back(mailbox);
+  }
+  std::ranges::stable_sort(holding, {}, &Mailbox::held_since);
+  size_t left = held_bytes_;
+  for (size_t i = 0; i < holding.size() && left > kHeldBytesMax / 2; ++i) {
+    left -= holding[i]->held_bytes;
+    holding[i]->End(absl::UnavailableError(
+        "the consumer was slow, and the node needed its memory: resume from the last cursor"));
+  }
+}
+
+void Hub::BeginStop() {
+  stopping_.Set();
+  for (const auto& [id, mailbox] : streams_) mailbox->End(NodeStops());
+}
+
+base::Task<void> Hub::Stop() {
+  BeginStop();
+  co_await scope_.Stop();
+}
+
+}  // namespace tholos::watch

@@ -1,0 +1,120 @@
+// Hub: what the streams of one shard share. It keeps a channel to each replica that they follow (messages.h),
+// checks their permissions again, and bounds their memory. Without streams it does nothing.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "absl/container/btree_map.h"
+#include "absl/container/btree_set.h"
+#include "base/async/scope.h"
+#include "base/async/semaphore.h"
+#include "watch/context.h"
+#include "watch/messages.h"
+
+namespace tholos::watch {
+
+class Publisher;
+
+// Streams that have equal values here need one permission check.
+struct Access {
+  cql::auth::Identity who;
+  bool needs_role = false;  // The role must exist, also where permissions are not enforced.
+  std::string keyspace;
+  std::string table;
+};
+
+// A stream, as its hub sees it.
+struct Mailbox {
+  struct Reply {
+    ring::NodeId node;
+    uint64_t serial = 0;
+    absl::StatusOr<PollResponse> response;
+  };
+  uint64_t id = 0;
+  std::shared_ptr<Access> access;
+  std::vector<Reply> replies;
+  std::vector<ring::NodeId> notified;  // The stream has to poll these.
+  absl::Status ended;
+  base::Event changed;
+  size_t held_bytes = 0;
+  base::MonotonicTime held_since;
+
+  void End(const absl::Status& why) {
+    ended.Update(why);
+    changed.Set();
+  }
+};
+
+// Confined to its shard.
+class Hub {
+ public:
+  Hub(const Context& context, Publisher& publisher);
+
+  const Context& context() const { return context_; }
+  base::RandomStream& random() { return random_; }
+  base::Counter& delivered() { return delivered_; }
+  // One unit for each read of a partition or a page.
+  base::Semaphore& reads() { return reads_; }
+  // Stop waits for the holder.
+  base::Gate::Holder Enter() { return scope_.Enter(); }
+
+  // kUnavailable: the shard has too many streams, or is stopping.
+  absl::Status Add(Mailbox* mailbox, Access access);
+  void Remove(Mailbox* mailbox);
+  // Returns the serial of the reply that the request's stream will get.
+  uint64_t Poll(const ring::NodeId& node, PollRequest request);
+  // If false, the streams that have polled the node are notified when it is back.
+  bool IsConnected(const ring::NodeId& node) const;
+
+  // Sets what a stream holds while it waits for its consumer. Above the shard's budget no stream
+  // reads, and those that have waited longest are ended.
+  void Hold(Mailbox* mailbox, size_t bytes);
+  bool is_full() const;
+
+  // Ends all streams, and refuses new ones.
+  void BeginStop();
+  base::Task<void> Stop();
+
+ private:
+  struct Channel {
+    ring::NodeId node;
+    uint64_t id = 0;
+    absl::Status status;
+    base::Event tried;
+    absl::btree_set<uint64_t> streams;
+    std::vector<uint64_t> closed;
+    base::Semaphore polls{64};
+  };
+  using ChannelPtr = std::shared_ptr<Channel>;
+
+  base::Task<absl::StatusOr<std::string>> Call(ring::NodeId node, rpc::Verb verb, std::string body,
+                                               absl::Duration timeout);
+  base::Task<void> RunPoll(ChannelPtr channel, PollRequest request);
+  base::Task<absl::StatusOr<PollResponse>> SendPoll(ring::NodeId node, PollRequest request);
+  base::Task<void> RunChannel(ChannelPtr channel);
+  base::Task<absl::StatusOr<AwaitResponse>> SendAwait(ring::NodeId node, AwaitRequest request);
+  void Notify(Channel& channel, uint64_t stream);
+  base::Task<void> Supervise();
+  base::Task<void> CheckAccess(std::shared_ptr<Access> access);
+  void EndSlowest();
+
+  const Context& context_;
+  Publisher& publisher_;
+  base::RandomStream random_;
+  base::Gauge& open_;
+  base::Counter& delivered_;
+  absl::btree_map<uint64_t, Mailbox*> streams_;
+  std::map<std::string, std::weak_ptr<Access>> accesses_;
+  std::map<ring::NodeId, ChannelPtr> channels_;
+  uint64_t last_number_ = 0;
+  size_t held_bytes_ = 0;
+  bool supervising_ = false;
+  base::Semaphore reads_{128};
+  base::Event stopping_;
+  base::Scope scope_;
+};
+
+}  // namespace tholos::watch

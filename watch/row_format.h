@@ -1,0 +1,33 @@
+// RowFormat: turns stored rows into changes, for one version of a table and one choice of columns.
+#pragma once
+
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "cql/analysis/row_view.h"
+#include "watch/change.h"
+
+namespace tholos::watch {
+
+class RowFormat {
+ public:
+  // No names means all columns. kInvalid: the table no longer has one of them.
+  static absl::StatusOr<RowFormat> Of(std::shared_ptr<const data::TableSchema> table,
+                                      const std::vector<std::string>& names);
+
+  const data::TableSchema& table() const { return *table_; }
+  const std::shared_ptr<const Columns>& columns() const { return columns_; }
+  // Returns a change with the row and its expiry. `row` may be null, and `partition` may have only its key.
+  absl::StatusOr<Change> Render(Change::Kind kind, const data::Partition& partition,
+                                const data::Row* row, int64_t now_seconds) const;
+  // Sets the bounds of a change. Returns false if `rows` cannot be told by clustering values.
+  bool SetBounds(const data::Slice& rows, Change* change) const;
+
+ private:
+  std::shared_ptr<const data::TableSchema> table_;
+  std::vector<cql::ColumnRef> sources_;
+  std::shared_ptr<const Columns> columns_;
+};
+
+}  // namespace tholos::watch

@@ -1,0 +1,217 @@
+// How a stream reads the rows of logged writes, and the pages of a snapshot.
+#include <algorithm>
+
+#include "base/async/when_all.h"
+#include "base/status_macros.h"
+#include "watch/stream.h"
+
+namespace tholos::watch {
+namespace {
+
+// A read that overtakes a write on its way to a quorum would repair it, and so write it twice.
+constexpr absl::Duration kQuorumWait = absl::Milliseconds(50);
+constexpr absl::Duration kReadTimeout = absl::Seconds(5);
+constexpr absl::Duration kReadRetryPause = absl::Milliseconds(250);
+constexpr int kReadFailuresMax = 8;
+constexpr size_t kPartitionsAtOnce = 32;
+constexpr size_t kWritesAtOnce = 512;
+
+bool IsBeforeSwitch(const ring::ClusterState& state, const ring::TokenReplicas& replicas) {
+  return !replicas.other.empty() && !state.transition().switched;
+}
+
+}  // namespace
+
+// Streaming takes earlier writes to the future replicas. A later one that failed may be lost at the switch.
+Standing LogStream::StandingOf(const Backlog::Write& write,
+                               const ring::TokenReplicas& replicas) const {
+  const auto reports_in = [&write](const ring::ReplicaSet& nodes) {
+    return std::ranges::count_if(write.reports, [&nodes](const auto& report) {
+      return std::ranges::count(nodes, report.node) > 0;
+    });
+  };
+  if (reports_in(replicas.natural) + reports_in(replicas.pending) == 0) return Standing::kOrphaned;
+  const bool is_final = !IsBeforeSwitch(*state_, replicas) || write.predates_ring ||
+                        2 * reports_in(replicas.other) > std::ssize(replicas.other);
+  return is_final || context().faults.Has("undone_writes_kept") ? Standing::kFinal
+                                                                : Standing::kProvisional;
+}
+
+std::optional<ring::ReplicaSet> LogStream::WitnessesOf(const Backlog::Write& write,
+                                                       const ring::TokenReplicas& replicas,
+                                                       Standing standing) {
+  ring::ReplicaSet readable;
+  ring::ReplicaSet quorum;
+  for (const Backlog::Write::Report& report : write.reports) {
+    if (std::ranges::count(replicas.natural, report.node) == 0 ||
+        !follower_->IsReadable(report.node))
+      continue;
+    readable.push_back(report.node);
+    if (follower_->Counts(report.node) && quorum.size() < follower_->quorum())
+      quorum.push_back(report.node);
+  }
+  if (standing == Standing::kFinal && write.failures == 0 && quorum.size() == follower_->quorum())
+    return quorum;
+  // Its replicas are pending, down or restoring. It waits for one of them, or for another report.
+  if (readable.empty() && standing != Standing::kOrphaned) return std::nullopt;
+  if (const base::Deadline due =
+          write.since + (write.failures == 0 ? kQuorumWait : kReadRetryPause);
+      Now() < due) {
+    wake_at_ = std::min(wake_at_, due);
+    writes_wait_ = true;
+    return std::nullopt;
+  }
+  if (!readable.empty()) return ring::ReplicaSet{readable[write.failures % readable.size()]};
+  for (const ring::NodeId& node : replicas.natural) {
+    if (follower_->IsReadable(node)) readable.push_back(node);
+  }
+  return readable;
+}
+
+absl::Status LogStream::PlanReads() {
+  size_t planned = 0;
+  std::vector<uint64_t> needless;
+  for (const auto& [order, write] : follower_->backlog().writes()) {
+    THOLOS_ASSIGN_OR_RETURN(const ring::TokenReplicas* replicas,
+                            state_->FindTokenReplicas(watched_.table->keyspace, write.token));
+    const Standing standing = StandingOf(write, *replicas);
+    if (write.provisional && standing != Standing::kOrphaned &&
+        IsBeforeSwitch(*state_, *replicas)) {
+      if (standing == Standing::kFinal) needless.push_back(order);
+      continue;
+    }
+    const auto witnesses = WitnessesOf(write, *replicas, standing);
+    if (!witnesses.has_value()) continue;
+    THOLOS_ASSIGN_OR_RETURN(storage::LoggedWrite logged, storage::DecodeLoggedWrite(write.body));
+    data::DecoratedKey key = data::DecoratedKey::Of(std::move(logged.key));
+    if (key.token != write.token || (watched_.key.has_value() && key != *watched_.key)) {
+      needless.push_back(order);
+      continue;
+    }
+    auto read = std::ranges::find(reads_, key, &PartitionRead::key);
+    if (++planned > kWritesAtOnce || (read == reads_.end() && reads_.size() == kPartitionsAtOnce)) {
+      writes_wait_ = true;
+      break;
+    }
+    if (read == reads_.end()) read = reads_.emplace(read, format_, std::move(key));
+    read->Add({order, standing, write.reports.size()}, std::move(logged.parts));
+    if (context().faults.Has("reporter_not_read")) continue;
+    for (const ring::NodeId& node : *witnesses) {
+      if (std::ranges::count(read->including, node) == 0) read->including.push_back(node);
+    }
+  }
+  for (const uint64_t order : needless) follower_->backlog().Remove(order, /*remember=*/true);
+  planned_ring_ = state_->transition().epoch;
+  return absl::OkStatus();
+}
+
+// Under another ring, the read may have left out a replica that it had to include.
+base::Task<absl::StatusOr<coordinator::ReadPage>> LogStream::Read(
+    data::ReadCommand command, const std::vector<ring::NodeId>& including) {
+  auto page =
+      co_await context().coordinator.Read(std::move(command), {.consistency = consistency_,
+                                                               .deadline = Now() + kReadTimeout,
+                                                               .statement = "WATCH",
+                                                               .repair = true,
+                                                               .including = including});
+  const ring::ClusterState::Ptr now = context().cluster.Get();
+  if (now->transition().epoch != planned_ring_ ||
+      now->schema().FindTable(watched_.table->id) == nullptr)
+    co_return absl::AbortedError("the ring or the table has changed during a read");
+  // Other reads of this stream may be waiting for the coordinator's memory.
+  if (page.ok()) page->room.reset();
+  co_return page;
+}
+
+base::Task<absl::Status> LogStream::ReadChanges() {
+  const auto turn = co_await hub_.reads().Acquire(std::ssize(reads_));
+  wake_at_ = Now();
+  if (ended() || hub_.is_full()) co_return absl::OkStatus();
+  const int64_t now_seconds = context().clock.WallSeconds();
+  std::vector<base::Task<absl::StatusOr<coordinator::ReadPage>>> reading;
+  reading.reserve(reads_.size());
+  for (const PartitionRead& read : reads_)
+    reading.push_back(Read(read.NextCommand(now_seconds), read.including));
+  const auto pages = co_await base::WhenAll(std::move(reading));
+
+  Backlog& backlog = follower_->backlog();
+  std::vector<OrderedChange> changes;
+  std::vector<PartitionRead> unfinished;
+  for (size_t i = 0; i < pages.size(); ++i) {
+    PartitionRead& read = reads_[i];
+    if (!pages[i].ok()) {
+      // The consumer may have half of a range deletion, so no cursor must follow.
+      if (read.begun()) co_return absl::UnavailableError(pages[i].status().message());
+      for (const PartitionRead::Write& each : read.writes()) {
+        Backlog::Write& write = backlog.writes().at(each.order);
+        write.since = Now();
+        if (++write.failures == kReadFailuresMax)
+          co_return absl::UnavailableError(pages[i].status().message());
+      }
+      writes_wait_ = true;
+      continue;
+    }
+    THOLOS_CO_RETURN_IF_ERROR(read.TakePage(*pages[i], now_seconds, context().faults, &changes));
+    if (read.done()) {
+      FinishWrites(read);
+    } else {
+      unfinished.push_back(std::move(read));
+    }
+  }
+  reads_ = std::move(unfinished);
+  std::ranges::stable_sort(changes, {}, &OrderedChange::first);
+  for (OrderedChange& change : changes) changes_.push_back(std::move(change.second));
+  co_return absl::OkStatus();
+}
+
+void LogStream::FinishWrites(const PartitionRead& read) {
+  Backlog& backlog = follower_->backlog();
+  for (const PartitionRead::Write& planned : read.writes()) {
+    Backlog::Write& write = backlog.writes().at(planned.order);
+    write.provisional = planned.standing == Standing::kProvisional;
+    const bool is_final = planned.standing == Standing::kFinal;
+    // A present replica may have reported an orphaned write since the read was planned.
+    if (is_final || (!write.provisional && write.reports.size() == planned.reports))
+      backlog.Remove(planned.order, /*remember=*/is_final);
+  }
+}
+
+base::Task<absl::Status> LogStream::ReadSnapshot() {
+  const auto turn = co_await hub_.reads().Acquire(4);
+  wake_at_ = std::min(wake_at_, Now() + kReadRetryPause);
+  if (ended() || hub_.is_full()) co_return absl::OkStatus();
+  const int64_t now_seconds = context().clock.WallSeconds();
+  const std::vector<ring::NodeId> replicas = follower_->ReadableNodes();
+  planned_ring_ = state_->transition().epoch;
+  const auto page = co_await Read({.table = watched_.table->id,
+                                   .key = watched_.key,
+                                   .range = watched_.range,
+                                   .after = snapshot_after_,
+                                   .row_limit = 1000,
+                                   .bytes_limit = 512 << 10,
+                                   .now_seconds = now_seconds},
+                                  replicas);
+  THOLOS_CO_RETURN_IF_ERROR(CheckProgress(page.status(), &snapshot_failing_since_));
+  if (!page.ok()) co_return absl::OkStatus();
+  for (const data::Partition& partition : page->partitions) {
+    if (partition.static_row.has_value()) {
+      THOLOS_CO_ASSIGN_OR_RETURN(
+          changes_.emplace_back(),
+          format_.Render(Change::Kind::kStatic, partition, nullptr, now_seconds));
+    }
+    for (const data::Row& row : partition.rows) {
+      THOLOS_CO_ASSIGN_OR_RETURN(
+          changes_.emplace_back(),
+          format_.Render(Change::Kind::kCurrent, partition, &row, now_seconds));
+    }
+  }
+  in_snapshot_ = page->next.has_value();
+  follower_->NoteSnapshotPage(
+      replicas, {snapshot_after_.has_value() ? snapshot_after_->key.token : tokens_.first,
+                 in_snapshot_ ? page->next->key.token : tokens_.last});
+  snapshot_after_ = page->next;
+  wake_at_ = Now();
+  co_return absl::OkStatus();
+}
+
+}  // namespace tholos::watch
