@@ -7,7 +7,9 @@
 #include <string.h>
 #include <sys/eventfd.h>
 #include <sys/signalfd.h>
+#include <sys/stat.h>
 #include <unistd.h>
+#include <filesystem>
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
@@ -96,6 +98,24 @@ absl::StatusOr<Config> ReadConfig(const Arguments& arguments) {
   return config;
 }
 
+// Every compaction rewrites a file in its table's directory. After an error the time is unknown.
+std::optional<int64_t> LastChangeOfTables(const std::string& data_directory) {
+  int64_t latest = 0;
+  std::error_code error;
+  for (std::filesystem::recursive_directory_iterator
+           entry(data_directory + "/tables",
+                 std::filesystem::directory_options::follow_directory_symlink, error),
+       end;
+       !error && entry != end; entry.increment(error)) {
+    if (entry.depth() > 0) entry.disable_recursion_pending();
+    struct stat file = {};
+    if (stat(entry->path().c_str(), &file) != 0) return std::nullopt;
+    if (S_ISREG(file.st_mode)) latest = std::max<int64_t>(latest, file.st_mtime + 1);
+  }
+  if (error) return std::nullopt;
+  return latest * 1'000'000;
+}
+
 NodeOptions ToNodeOptions(const Config& config) {
   NodeOptions options;
   options.cluster_name = config.cluster_name;
@@ -110,6 +130,7 @@ NodeOptions ToNodeOptions(const Config& config) {
   options.replace_forced = config.replace_forced;
   options.auto_replace = config.auto_replace;
   options.may_start_fresh = true;
+  options.tables_changed_micros = LastChangeOfTables(config.data_directory);
   options.on_left = [] { (void)kill(getpid(), SIGTERM); };
   options.memtable_bytes_max = config.memtable_memory;
   options.cache_bytes_max = config.cache_memory;

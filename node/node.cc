@@ -243,6 +243,7 @@ base::Task<absl::Status> NodeImpl::Build() {
                                  deps_.metrics, deps_.transport, state_, *engine_, repair_->state(),
                                  *coordinator_, *queries_, CatchUp(),
                                  std::bind_front(CommittedEpoch, &cluster_->log())});
+  coordinator_->repair_needs().set_last_purge_micros(options_.tables_changed_micros);
   THOLOS_CO_RETURN_IF_ERROR(co_await deps_.transport.Start());
   transport_started_ = true;
   if (const absl::Status checked = co_await fork_check_->CheckAtStart(); !checked.ok()) {

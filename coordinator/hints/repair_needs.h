@@ -80,6 +80,10 @@ class RepairNeeds {
 
   size_t ranges() const { return count_; }
 
+  // The latest wall time at which an earlier release can have purged tombstones here, if that is known.
+  std::optional<int64_t> last_purge_micros() const { return last_purge_micros_; }
+  void set_last_purge_micros(std::optional<int64_t> micros) { last_purge_micros_ = micros; }
+
   std::vector<RepairNeed> List() const;
   // What List showed was repaired since. OK: it is forgotten, also on disk. kNotFound: there is no
   // such need; kAborted: writes of it were dropped since (it was `noted` again), so that it stays.
@@ -108,6 +112,7 @@ class RepairNeeds {
   data::TokenRange RangeOf(const data::TableId& table, data::Token token) const;
 
   const Deps deps_;
+  std::optional<int64_t> last_purge_micros_;
   replica::OwnTable table_;
   absl::btree_map<std::pair<ring::NodeId, data::TableId>, Ranges> known_;
   size_t count_ = 0;

@@ -4,6 +4,8 @@
 // (hints/repair_needs.h). Once that is longer than a table's gc_grace_seconds, others may have purged
 // tombstones that this node never got: what they deleted would come back from its copy, and a repair would
 // spread it. Such a node has to be replaced.
+//
+// Only earlier releases purge like that, so the time ends when the last of the others stopped running one.
 #pragma once
 
 #include "absl/status/status.h"

@@ -27,6 +27,26 @@ TEST(MissedWritesTest, ANodeThatLacksWritesForLongerThanGcGraceIsRefused) {
   EXPECT_TRUE(check(2).ok()) << "it lacks nothing";
 }
 
+TEST(MissedWritesTest, TimeInWhichNoOtherNodeCouldPurgeDoesNotCount) {
+  TestCluster cluster({.nodes = 3, .table_options = {{"gc_grace_seconds", "600"}}});
+  const auto stop_purging = [&](int node) {
+    cluster.coordinator(node).repair_needs().set_last_purge_micros(
+        cluster.sim_node(node).clock().WallMicros());
+  };
+  const auto check = [&] {
+    return CheckMissedWrites(cluster.transport(1), cluster.sim_node(1).clock(), cluster.state(),
+                             TestCluster::Id(1));
+  };
+  cluster.coordinator(0).repair_needs().NoteAll(TestCluster::Id(1), "its hints were too old");
+  cluster.RunFor(absl::Minutes(9));
+  stop_purging(0);
+  stop_purging(2);
+  cluster.RunFor(absl::Hours(1));
+  EXPECT_EQ(cluster.Run(1, check), absl::OkStatus());
+  stop_purging(2);
+  EXPECT_TRUE(absl::IsFailedPrecondition(cluster.Run(1, check)));
+}
+
 TEST(MissedWritesTest, ExpiredPaxosStateIsNoReasonToRefuseANode) {
   TestCluster cluster({.nodes = 3});
   cluster.coordinator(0).repair_needs().NoteAll(TestCluster::Id(1), "its hints were too old");
