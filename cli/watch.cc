@@ -116,6 +116,8 @@ void PrintChanges(client::Watcher& watcher, const WatchArguments& arguments) {
 }
 
 void RunWatch(const GlobalOptions& global, const WatchArguments& arguments) {
+  if (arguments.table.find('.') == std::string::npos)
+    Fail("name the table with its keyspace, as in KEYSPACE." + arguments.table);
   const std::string where =
       arguments.part.empty() ? arguments.where : ConditionOfPart(global, arguments);
   client::Statement select(base::StrCat("SELECT ", arguments.columns, " FROM ", arguments.table,
@@ -127,7 +129,10 @@ void RunWatch(const GlobalOptions& global, const WatchArguments& arguments) {
   const auto watcher = client::WatchRemotely(
       {CompleteTarget(global.host)}, LoginOf(global), std::move(select),
       {.cursor = arguments.cursor_file.empty() ? "" : ReadCursorFile(arguments.cursor_file),
-       .snapshot = arguments.snapshot});
+       .snapshot = arguments.snapshot},
+      [](const absl::Status& why) {
+        std::fputs(base::StrCat("resuming after: ", why.message(), "\n").c_str(), stderr);
+      });
   if (!watcher.ok()) FailWatch(watcher.status(), arguments);
 
   // The first signal ends the output after a whole batch. A second one has its usual effect.

@@ -15,6 +15,8 @@ namespace {
 
 namespace pb = ::tholos::v1;
 
+constexpr absl::Duration kTopologyInterval = absl::Seconds(3);
+
 absl::Status StatusOfCall(const grpc::Status& status) {
   return {static_cast<absl::StatusCode>(status.error_code()),
           WithTlsAdvice(status.error_message())};
@@ -42,8 +44,9 @@ class RemoteWatcher final : public Watcher {
         options_(std::move(options)) {}
   ~RemoteWatcher() override { Disconnect(); }
 
-  absl::Status Start() {
+  absl::Status Start(std::function<void(const absl::Status&)> on_interruption) {
     first_ = ReadWithin(absl::ZeroDuration());
+    on_interruption_ = std::move(on_interruption);
     return first_->status();
   }
 
@@ -81,6 +84,8 @@ class RemoteWatcher final : public Watcher {
       if (gives_up)
         return MayResumeAfter(batch.status()) ? absl::UnavailableError(batch.status().message())
                                               : batch.status();
+      lock.unlock();
+      if (failures == 1 && on_interruption_ != nullptr) on_interruption_(batch.status());
       ++turn_;
     }
   }
@@ -96,9 +101,12 @@ class RemoteWatcher final : public Watcher {
   }
 
   // LOCAL_QUORUM must keep its meaning, so the watch stays in the datacenter where it began.
-  absl::Status LearnNodes() {
+  absl::Status LearnNodes(grpc::ClientContext* context) {
+    learned_at_ = clock_.Now();
+    // The login of a socket file holds nowhere else.
+    if (targets_[turn_].starts_with("unix:")) return absl::OkStatus();
     pb::Topology topology;
-    THOLOS_RETURN_IF_ERROR(StatusOfCall(stub_->GetTopology(NewContext(true), {}, &topology)));
+    THOLOS_RETURN_IF_ERROR(StatusOfCall(stub_->GetTopology(context, {}, &topology)));
     const auto self =
         std::ranges::find(topology.nodes(), topology.host_id(), &pb::TopologyNode::host_id);
     for (const pb::TopologyNode& node : topology.nodes()) {
@@ -124,8 +132,7 @@ class RemoteWatcher final : public Watcher {
   absl::Status Connect() {
     turn_ %= targets_.size();
     stub_ = channels_.Open(targets_[turn_]);
-    // The login of a socket file holds nowhere else.
-    if (!targets_[turn_].starts_with("unix:")) THOLOS_RETURN_IF_ERROR(LearnNodes());
+    THOLOS_RETURN_IF_ERROR(LearnNodes(NewContext(true)));
     pb::WatchRequest request;
     THOLOS_ASSIGN_OR_RETURN(*request.mutable_raw_values(), EncodeValues());
     request.set_query(statement_.text);
@@ -150,6 +157,11 @@ class RemoteWatcher final : public Watcher {
 
   absl::StatusOr<ChangeBatch> Read() {
     if (reader_ == nullptr) THOLOS_RETURN_IF_ERROR(Connect());
+    if (clock_.Now() >= learned_at_ + kTopologyInterval) {
+      grpc::ClientContext context;
+      context.set_deadline(std::chrono::system_clock::now() + std::chrono::seconds(1));
+      LearnNodes(&context).IgnoreError();  // The stream reports a failure of its node.
+    }
     pb::WatchResponse response;
     if (!reader_->Read(&response)) {
       THOLOS_RETURN_IF_ERROR(StatusOfCall(reader_->Finish()));
@@ -184,6 +196,8 @@ class RemoteWatcher final : public Watcher {
   const Statement statement_;
   WatchOptions options_;
   const base::RealClock clock_;
+  base::MonotonicTime learned_at_;
+  std::function<void(const absl::Status&)> on_interruption_;
   std::optional<absl::StatusOr<ChangeBatch>> first_;
   absl::Status ended_;
   Columns columns_;
@@ -199,13 +213,13 @@ class RemoteWatcher final : public Watcher {
 
 }  // namespace
 
-absl::StatusOr<std::unique_ptr<Watcher>> WatchRemotely(std::vector<std::string> targets,
-                                                       Login login, Statement statement,
-                                                       WatchOptions options) {
+absl::StatusOr<std::unique_ptr<Watcher>> WatchRemotely(
+    std::vector<std::string> targets, Login login, Statement statement, WatchOptions options,
+    std::function<void(const absl::Status&)> on_interruption) {
   if (targets.empty()) return absl::UnavailableError("no node is known");
   auto watcher = std::make_unique<RemoteWatcher>(std::move(targets), std::move(login),
                                                  std::move(statement), std::move(options));
-  THOLOS_RETURN_IF_ERROR(watcher->Start());
+  THOLOS_RETURN_IF_ERROR(watcher->Start(std::move(on_interruption)));
   return watcher;
 }
 

@@ -273,6 +273,17 @@ absl::Status Follower::CheckAvailable() const {
   return absl::OkStatus();
 }
 
+absl::Status Follower::CheckDecidable() const {
+  if (cursor_.unlogged.empty() || !AllRead() || !backlog_.empty()) return absl::OkStatus();
+  for (const auto& [node, log] : logs_) {
+    if (!log.error.ok())
+      return absl::UnavailableError(base::StrCat(
+          "the watch cannot rule out a gap until ", state_->Find(node)->internode.ToString(),
+          " responds. Resume it, or start again with a snapshot"));
+  }
+  return absl::OkStatus();
+}
+
 std::vector<ring::NodeId> Follower::ReadableNodes() const {
   std::vector<ring::NodeId> readable;
   for (const auto& [node, log] : logs_) {

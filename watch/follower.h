@@ -42,6 +42,8 @@ class Follower {
   bool TakeProgress() { return std::exchange(progressed_, false); }
   // kUnavailable: the logs of too few replicas of some token can be read.
   absl::Status CheckAvailable() const;
+  // kUnavailable: whether there is a gap depends on a log that cannot be read.
+  absl::Status CheckDecidable() const;
 
   bool IsReadable(const ring::NodeId& node) const;
   bool Counts(const ring::NodeId& node) const;  // towards the consistency level

@@ -62,7 +62,7 @@ absl::StatusOr<RowFormat> RowFormat::Of(std::shared_ptr<const data::TableSchema>
     if (column == nullptr)
       return base::InvalidRequest(
           base::StrCat(table->QualifiedName(), " no longer has the column ", name));
-    if (!column->is_key()) add(*column);
+    if (std::ranges::count(columns->all, name, &cql::ResultColumn::name) == 0) add(*column);
   }
   columns->partition_key_size = table->partition_key_size();
   columns->clustering_key_size = table->clustering_size();
@@ -88,6 +88,24 @@ absl::StatusOr<Change> RowFormat::Render(Change::Kind kind, const data::Partitio
   Change change{.kind = kind, .row = std::make_shared<const std::string>(std::move(values))};
   if (const data::Row* own = row == nullptr ? statics : row) SetExpiry(*own, now_seconds, &change);
   return change;
+}
+
+absl::Status RowFormat::Shorten(int64_t now_seconds, coordinator::ReadPage* page) const {
+  size_t left = 512 << 10;
+  for (auto partition = page->partitions.begin(); partition != page->partitions.end();
+       ++partition) {
+    if (partition->rows.size() <= 1) continue;
+    THOLOS_ASSIGN_OR_RETURN(const Change shared,
+                            Render(Change::Kind::kStatic, *partition, nullptr, now_seconds));
+    if (const size_t fitting = 1 + left / shared.row->size(); fitting < partition->rows.size()) {
+      partition->rows.resize(fitting);
+      page->next = data::Position{partition->key, partition->rows.back().clustering};
+      page->partitions.erase(partition + 1, page->partitions.end());
+      break;
+    }
+    left -= (partition->rows.size() - 1) * shared.row->size();
+  }
+  return absl::OkStatus();
 }
 
 bool RowFormat::SetBounds(const data::Slice& rows, Change* change) const {

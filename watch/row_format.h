@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "coordinator/coordinator.h"
 #include "cql/analysis/row_view.h"
 #include "watch/change.h"
 
@@ -23,6 +24,10 @@ class RowFormat {
                                 const data::Row* row, int64_t now_seconds) const;
   // Sets the bounds of a change. Returns false if `rows` cannot be told by clustering values.
   bool SetBounds(const data::Slice& rows, Change* change) const;
+
+  // Each rendered row repeats its partition's key and static values, which a page counts once. This ends the page
+  // early where the repeats pass 512 KiB.
+  absl::Status Shorten(int64_t now_seconds, coordinator::ReadPage* page) const;
 
  private:
   std::shared_ptr<const data::TableSchema> table_;

@@ -14,7 +14,7 @@ namespace {
 constexpr absl::Duration kHeartbeatMax = absl::Minutes(5);
 // The last replica reports a write after its delivery. A cursor from before that would repeat the write.
 constexpr absl::Duration kCursorDelay = absl::Milliseconds(200);
-constexpr absl::Duration kOutageMax = absl::Seconds(5);
+constexpr absl::Duration kUndecidedMax = absl::Seconds(30);
 constexpr absl::Duration kResetInterval = absl::Seconds(2);  // A bulk load leaves many markers.
 constexpr size_t kBatchBytes = 512 << 10;
 
@@ -164,7 +164,9 @@ base::Task<absl::Status> LogStream::Step() {
   if (follower_->needs_snapshot()) co_return absl::OkStatus();
   if (follower_->TakeProgress()) cursor_due_ = std::min(cursor_due_, Now() + kCursorDelay);
   const absl::Status available = follower_->CheckAvailable();
-  THOLOS_CO_RETURN_IF_ERROR(CheckProgress(available, &unavailable_since_));
+  THOLOS_CO_RETURN_IF_ERROR(CheckProgress(available, kOutageMax, &unavailable_since_));
+  THOLOS_CO_RETURN_IF_ERROR(
+      CheckProgress(follower_->CheckDecidable(), kUndecidedMax, &undecided_since_));
   const bool may_read = follower_->started() && available.ok() && !hub_.is_full();
   if (may_read && resumable_ && reads_.empty()) THOLOS_CO_RETURN_IF_ERROR(PlanReads());
   // The logs are read no faster than their writes are delivered.
@@ -182,7 +184,7 @@ base::Task<absl::Status> LogStream::Step() {
 }
 
 // Another node may be able to serve the stream, so a lasting failure ends it.
-absl::Status LogStream::CheckProgress(const absl::Status& status,
+absl::Status LogStream::CheckProgress(const absl::Status& status, absl::Duration patience,
                                       std::optional<base::MonotonicTime>* failing_since) {
   if (status.ok()) {
     failing_since->reset();
@@ -190,8 +192,8 @@ absl::Status LogStream::CheckProgress(const absl::Status& status,
   }
   if (!failing_since->has_value()) *failing_since = Now();
   wake_at_ = std::min(wake_at_, Now() + absl::Milliseconds(250));
-  return Now() < **failing_since + kOutageMax ? absl::OkStatus()
-                                              : absl::UnavailableError(status.message());
+  return Now() < **failing_since + patience ? absl::OkStatus()
+                                            : absl::UnavailableError(status.message());
 }
 
 bool LogStream::HasBatch() const {

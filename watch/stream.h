@@ -26,6 +26,8 @@ class LogStream final : public Stream {
   bool ended() const override { return !mailbox_.ended.ok(); }
 
  private:
+  static constexpr absl::Duration kOutageMax = absl::Seconds(5);
+
   const Context& context() const { return hub_.context(); }
   base::MonotonicTime Now() const { return context().clock.Now(); }
   uint64_t Subject() const;
@@ -35,7 +37,7 @@ class LogStream final : public Stream {
   void Reset();
   // One round of work. It sets `wake_at_` to when the next one is due without news.
   base::Task<absl::Status> Step();
-  absl::Status CheckProgress(const absl::Status& status,
+  absl::Status CheckProgress(const absl::Status& status, absl::Duration patience,
                              std::optional<base::MonotonicTime>* failing_since);
   bool HasBatch() const;
   Batch TakeBatch();
@@ -66,6 +68,7 @@ class LogStream final : public Stream {
   std::vector<PartitionRead> reads_;  // under way
   std::vector<Change> changes_;       // The first `sent_` are delivered.
   size_t sent_ = 0;
+  size_t round_writes_ = 4;    // the most writes in the next round of reads
   uint64_t planned_ring_ = 0;  // the ring epoch by which the replicas of the reads were chosen
 
   bool resumable_ = false;  // If the consumer starts again now, it misses nothing.
@@ -80,6 +83,7 @@ class LogStream final : public Stream {
   base::Deadline heartbeat_at_;
   base::Deadline next_reset_;
   std::optional<base::MonotonicTime> unavailable_since_;
+  std::optional<base::MonotonicTime> undecided_since_;
   std::optional<base::MonotonicTime> snapshot_failing_since_;
 };
 

@@ -15,6 +15,8 @@ constexpr absl::Duration kReadRetryPause = absl::Milliseconds(250);
 constexpr int kReadFailuresMax = 8;
 constexpr size_t kPartitionsAtOnce = 32;
 constexpr size_t kWritesAtOnce = 512;
+// A cursor follows each round of reads, and a stream holds one round for its consumer.
+constexpr size_t kRoundBytes = 1 << 20;
 
 bool IsBeforeSwitch(const ring::ClusterState& state, const ring::TokenReplicas& replicas) {
   return !replicas.other.empty() && !state.transition().switched;
@@ -89,7 +91,7 @@ absl::Status LogStream::PlanReads() {
       continue;
     }
     auto read = std::ranges::find(reads_, key, &PartitionRead::key);
-    if (++planned > kWritesAtOnce || (read == reads_.end() && reads_.size() == kPartitionsAtOnce)) {
+    if (++planned > round_writes_ || (read == reads_.end() && reads_.size() == kPartitionsAtOnce)) {
       writes_wait_ = true;
       break;
     }
@@ -120,6 +122,7 @@ base::Task<absl::StatusOr<coordinator::ReadPage>> LogStream::Read(
     co_return absl::AbortedError("the ring or the table has changed during a read");
   // Other reads of this stream may be waiting for the coordinator's memory.
   if (page.ok()) page->room.reset();
+  if (page.ok()) THOLOS_CO_RETURN_IF_ERROR(format_.Shorten(context().clock.WallSeconds(), &*page));
   co_return page;
 }
 
@@ -137,6 +140,8 @@ base::Task<absl::Status> LogStream::ReadChanges() {
   Backlog& backlog = follower_->backlog();
   std::vector<OrderedChange> changes;
   std::vector<PartitionRead> unfinished;
+  size_t writes = 0;
+  size_t bytes = 0;
   for (size_t i = 0; i < pages.size(); ++i) {
     PartitionRead& read = reads_[i];
     if (!pages[i].ok()) {
@@ -151,7 +156,16 @@ base::Task<absl::Status> LogStream::ReadChanges() {
       writes_wait_ = true;
       continue;
     }
+    if (bytes >= kRoundBytes) {
+      writes_wait_ = true;
+      if (read.begun()) unfinished.push_back(std::move(read));
+      continue;
+    }
+    const size_t before = changes.size();
     THOLOS_CO_RETURN_IF_ERROR(read.TakePage(*pages[i], now_seconds, context().faults, &changes));
+    for (size_t added = before; added < changes.size(); ++added)
+      bytes += changes[added].second.row->size();
+    writes += std::min(read.writes().size(), changes.size() - before);
     if (read.done()) {
       FinishWrites(read);
     } else {
@@ -159,6 +173,7 @@ base::Task<absl::Status> LogStream::ReadChanges() {
     }
   }
   reads_ = std::move(unfinished);
+  if (bytes > 0) round_writes_ = std::clamp<size_t>(writes * kRoundBytes / bytes, 1, kWritesAtOnce);
   std::ranges::stable_sort(changes, {}, &OrderedChange::first);
   for (OrderedChange& change : changes) changes_.push_back(std::move(change.second));
   co_return absl::OkStatus();
@@ -191,7 +206,7 @@ base::Task<absl::Status> LogStream::ReadSnapshot() {
                                    .bytes_limit = 512 << 10,
                                    .now_seconds = now_seconds},
                                   replicas);
-  THOLOS_CO_RETURN_IF_ERROR(CheckProgress(page.status(), &snapshot_failing_since_));
+  THOLOS_CO_RETURN_IF_ERROR(CheckProgress(page.status(), kOutageMax, &snapshot_failing_since_));
   if (!page.ok()) co_return absl::OkStatus();
   for (const data::Partition& partition : page->partitions) {
     if (partition.static_row.has_value()) {

@@ -48,7 +48,7 @@ class ChangeLogTest : public ::testing::Test {
     return offset.has_value() && w_.world.Run(log().Scan(*offset, tokens, visit)).ok() ? count : -1;
   }
   void Overwrite(const std::string& path) {
-    ASSERT_EQ(w_.world.Run(base::WriteFileAtomically(w_.world.fs(), path, "damaged")),
+    ASSERT_EQ(w_.world.Run(base::WriteFileAtomically(w_.world.files(), path, "damaged")),
               absl::OkStatus());
   }
 
@@ -71,7 +71,7 @@ TEST_F(ChangeLogTest, TheOldestFilesGoAtTheSizeLimit) {
   Write(7000);
   w_.world.Run(base::SleepFor(absl::Seconds(2)));
   EXPECT_EQ(Count(), -1);
-  EXPECT_LE(w_.world.Run(w_.world.fs().List(log().directory()))->size(), 5u);
+  EXPECT_LE(w_.world.Run(w_.world.files().List(log().directory()))->size(), 5u);
 }
 
 TEST_F(ChangeLogTest, DamageIsNeverASilentGap) {

@@ -16,6 +16,16 @@ bool IsWithinBound(const WatchConsumer::Values& key, const watch::RangeBound& bo
   return bound.values.empty() || bound.inclusive;
 }
 
+// A column that was added is null in the stored rows.
+void Rearrange(const watch::Columns& from, const watch::Columns& to, WatchConsumer::Values* row) {
+  if (row->empty()) return;
+  const WatchConsumer::Values before = std::exchange(*row, {});
+  for (const cql::ResultColumn& column : to.all) {
+    const auto found = std::ranges::find(from.all, column.name, &cql::ResultColumn::name);
+    row->push_back(found == from.all.end() ? std::nullopt : before[found - from.all.begin()]);
+  }
+}
+
 }  // namespace
 
 void WatchConsumer::Connect(int n) {
@@ -61,6 +71,13 @@ base::Task<void> WatchConsumer::Run(watch::Service* service, watch::Request requ
 }
 
 void WatchConsumer::Take(const watch::Batch& batch) {
+  if (columns != nullptr && columns != batch.columns) {
+    for (auto& [key, partition] : partitions_) {
+      Rearrange(*columns, *batch.columns, &partition.statics.values);
+      for (auto& [clustering, row] : partition.rows)
+        Rearrange(*columns, *batch.columns, &row.values);
+    }
+  }
   columns = batch.columns;
   for (const watch::Change& change : batch.changes) {
     Values values;

@@ -1,4 +1,5 @@
 // Watch in fixed courses of events. The workload `year` has the random ones.
+#include "rpc/verbs/watch.h"
 #include "absl/strings/str_join.h"
 #include "gmock/gmock.h"
 #include "tests/sim/ring_story.h"
@@ -185,6 +186,58 @@ TEST(WatchTest, LargeRowsAreReadInPages) {
   story.Run("DELETE FROM t.w USING TIMESTAMP 5 WHERE p = 1 AND c >= 10");
   EXPECT_EQ(story.Copied(), 59u);
   EXPECT_EQ(story.changes.size(), 61u + 1 + 49);
+}
+
+TEST(WatchTest, ACursorFollowsEachMegabyte) {
+  WatchStory story(1, 1);
+  story.consumer.Disconnect();
+  for (int p = 0; p < 20; ++p)
+    story.Run(base::StrCat("INSERT INTO t.w (p, c, v) VALUES (", p, ", 0, '",
+                           std::string(15000, 'x'), "')"));
+  for (int i = 0; i < 200; ++i) story.Insert(0, 1);
+  size_t all = 0;
+  story.consumer.on_cursor = [&] {
+    EXPECT_LE(story.changes.size(), 70u);
+    all += std::exchange(story.changes, {}).size();
+  };
+  EXPECT_EQ(story.Resume(), absl::OkStatus());
+  EXPECT_EQ(all, 220u);
+}
+
+TEST(WatchTest, ALargeStaticValueIsNotCopiedIntoAWholePageOfRows) {
+  WatchStory story(1, 1);
+  story.Run("ALTER TABLE t.w ADD large text STATIC");
+  for (int c = 0; c < 100; ++c)
+    story.Run(base::StrCat("INSERT INTO t.w (p, c) VALUES (1, ", c, ")"));
+  story.ChangesOf("UPDATE t.w SET large = '" + std::string(15000, 'x') + "' WHERE p = 1");
+  story.ChangesOf("DELETE FROM t.w USING TIMESTAMP 5 WHERE p = 1");
+  EXPECT_EQ(story.Copied(), 100u);
+  story.consumer.request.cursor.clear();
+  story.consumer.on_cursor = [&] { EXPECT_LE(std::exchange(story.changes, {}).size(), 40u); };
+  EXPECT_EQ(story.Resume(), absl::OkStatus());
+  EXPECT_EQ(story.Copied(), 100u);
+}
+
+// A write may have reached only nodes 1 and 2, and the cursor has no position in the log of node 2.
+TEST(WatchTest, NamesTheReplicaWithoutWhichItCannotRuleOutAGap) {
+  WatchStory story(3, 3);
+  year::Links links(story.cluster().network(), story.simulation().Stream("links"));
+  story.consumer.Disconnect();
+  story.consumer.request.cursor.clear();
+  {
+    const auto down = links.Add({.to = year::Only(2), .verbs = {rpc::kPollChangesVerb}});
+    EXPECT_EQ(story.Resume(), absl::OkStatus());
+    story.consumer.Disconnect();
+  }
+  {
+    const auto down = links.Add({.to = year::Only(1), .verbs = {rpc::kPollChangesVerb}});
+    story.Insert(0, 1);
+    EXPECT_THAT(
+        story.Resume().ToString(),
+        HasSubstr(story.cluster().node(0)->cluster()->Find(story.IdOf(1))->internode.ToString()));
+    EXPECT_EQ(story.Copied(), 1u);
+  }
+  EXPECT_EQ(story.Resume(), absl::OkStatus());
 }
 
 // The writes reach only the old replica, after it has exported its data.
