@@ -152,7 +152,7 @@ class WatchCall : public Reactor, public std::enable_shared_from_this<WatchCall<
  private:
   base::Task<void> Run(std::shared_ptr<WatchCall> /*self*/) {
     auto caller = co_await context_.logins().Identify(Claim::Of(*call_));
-    if (caller.ok()) co_await Serve(*std::move(caller));
+    if (caller.ok()) co_await Serve(*caller);
     watches_.clear();
     this->Finish(ToGrpcStatus(caller.ok() ? ended_ : caller.status()));
   }

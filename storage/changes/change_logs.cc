@@ -42,7 +42,7 @@ base::Task<absl::Status> ChangeLogs::Remove(std::string directory) {
   THOLOS_CO_ASSIGN_OR_RETURN(const bool exists, co_await deps_.fs.Exists(directory));
   if (!exists) co_return absl::OkStatus();
   const absl::Status removed = co_await deps_.fs.Remove(directory + "/state");
-  if (!absl::IsNotFound(removed)) THOLOS_CO_RETURN_IF_ERROR(removed);
+  if (!removed.ok() && !absl::IsNotFound(removed)) co_return removed;
   THOLOS_CO_RETURN_IF_ERROR(co_await deps_.fs.SyncDirectory(directory));
   co_return co_await RemoveTree(deps_.fs, directory);
 }

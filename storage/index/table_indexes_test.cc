@@ -88,16 +88,17 @@ void KeepFilesApart(EngineWorld* w) {
 }
 
 // Several SSTables, so that a build has steps.
-void WriteFiles(EngineWorld* w, const std::function<void()>& write) {
+void WriteFiles(EngineWorld* w, const std::function<void()>& write, int files = 4) {
   KeepFilesApart(w);
-  for (int i = 0; i < 4; ++i) {
+  for (int i = 0; i < files; ++i) {
     write();
     ASSERT_EQ(w->world.Run(w->engine->Flush(std::nullopt)), absl::OkStatus());
   }
 }
 
 TEST_F(TableIndexesTest, ABuildThatIsKilledGoesOn) {
-  WriteFiles(&w_, [this] { Write(500); });
+  // With four files, a compaction could begin between a start and KeepFilesApart.
+  WriteFiles(&w_, [this] { Write(500); }, 3);
   size_t finished_before = 0;
   for (int steps = 0; steps < 40; ++steps) {
     SCOPED_TRACE(steps);

@@ -129,6 +129,8 @@ TEST(AddressesTest, AllNodesRestartElsewhereAndDnsIsLate) {
   EXPECT_FALSE(nodes.cluster.AllUp());
   nodes.Publish();
   ASSERT_TRUE(nodes.AllUp());
+  // A node refuses reads at its new address until the metadata log has that.
+  nodes.Pass(absl::Seconds(10));
   EXPECT_EQ(nodes.Count(1, AddressLevel::kAll), 1);
 }
 
