@@ -30,6 +30,8 @@ std::vector<CommandGroup> CommandGroups() {
         {"watch", "watch shop.orders --snapshot --cursor orders.cursor"}}},
       {"Inspect the cluster",
        {{"status", "status --keyspace shop"},
+        {"doctor", "doctor --bundle report.tar.gz"},
+        {"statements", "statements --by p99th_ms"},
         {"ring", "ring --keyspace shop"},
         {"tasks", "tasks --wait"},
         {"metrics", "--host 10.0.0.2 metrics"},

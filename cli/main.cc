@@ -11,6 +11,7 @@
 
 #include "base/release.h"
 #include "cli/command_help.h"
+#include "cli/doctor/commands.h"
 #include "cli/import.h"
 #include "cli/nodetool/nodetool.h"
 #include "cli/options.h"
@@ -64,6 +65,8 @@ int main(int argc, char** argv) {
       ->envname("THOLOS_KEY");
   tholos::cli::AddStatus(app, global);
   tholos::cli::AddRing(app, global);
+  tholos::cli::AddDoctor(app, global);
+  tholos::cli::AddStatements(app, global);
   tholos::cli::AddCql(app, global);
   tholos::cli::AddLoad(app, global);
   tholos::cli::AddImport(app, global);

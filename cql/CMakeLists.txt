@@ -133,6 +133,11 @@ tholos_module(cql
     statements/filtered_read.cc
     statements/select_by_value.cc
     statements/value_groups.cc
+    statistics/hot_partitions.cc
+    statistics/normalize.cc
+    statistics/records.cc
+    statistics/shard_statistics.cc
+    system/cluster_views.cc
   DEPS base data ring coordinator cluster
   LIBS
     absl::statusor absl::status absl::strings absl::str_format absl::inlined_vector

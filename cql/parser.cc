@@ -26,6 +26,7 @@ bool StatementParser::ParseAll(ParsedStatement* out) {
   while (At(TokenKind::kSemicolon)) Take();
   if (!At(TokenKind::kEnd)) return Unexpected("end of statement");
   out->markers = std::move(markers_);
+  out->fingerprint = fingerprint();
   return true;
 }
 

@@ -56,6 +56,7 @@ struct ParseOptions {
 struct ParsedStatement {
   Statement statement;
   std::vector<BindMarker> markers;  // all of the statement's; markers[i].index == i
+  uint64_t fingerprint = 0;         // Equal for statements that differ only in their values.
 };
 
 // Parses one statement. It may be followed by semicolons, blanks and comments, by nothing else.

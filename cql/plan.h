@@ -30,6 +30,8 @@ namespace auth {
 class Roles;
 }
 
+class ShardStatistics;
+
 // What running plans use. Lives as long as the processor, one for each shard.
 struct Services {
   const base::Clock& clock;
@@ -42,9 +44,19 @@ struct Services {
   base::RandomStream random;  // of the shard
   TimeUuidSource time_uuids{random};
   UnpagedRoom unpaged_room{limits.unpaged_bytes_max};
-  auth::Roles* roles = nullptr;  // set before any plan runs
-  TableSizeSource table_size;    // may be empty
-  NodeViewSource node_views;     // may be empty
+  auth::Roles* roles = nullptr;           // set before any plan runs
+  TableSizeSource table_size;             // may be empty
+  NodeViewSource node_views;              // may be empty
+  ClusterViewSource cluster_views;        // may be empty
+  ShardStatistics* statistics = nullptr;  // null: none are kept
+};
+
+// What one execution has read.
+struct ReadWork {
+  uint64_t rows = 0;
+  uint64_t tombstones = 0;
+  // If it filtered a token range without an index: the first filter's column, owned by the plan.
+  const data::ColumnSchema* scanned_for = nullptr;
 };
 
 // One execution of a plan: what is asked, and the answer. A marker's value is taken once, so it may
@@ -75,6 +87,7 @@ struct Request {
   // The largest ReadPage::newest so far. Nothing: it is not known.
   std::optional<data::Timestamp> newest_read;
   QueryResult result;  // the plan fills it in
+  ReadWork work;
   int64_t wall_seconds() const { return now_seconds.value_or(wall_micros / 1'000'000); }
 };
 
@@ -110,6 +123,9 @@ class Plan {
   // What it does depends on the session's keyspace: not if the statement names its own.
   bool uses_session_keyspace() const { return uses_session_keyspace_; }
   void set_uses_session_keyspace(bool uses) { uses_session_keyspace_ = uses; }
+  // The key of its statement statistics. 0: it has none.
+  uint64_t fingerprint() const { return fingerprint_; }
+  void set_fingerprint(uint64_t fingerprint) { fingerprint_ = fingerprint; }
   // USING TIMEOUT. It can only shorten the request's deadline.
   std::optional<absl::Duration> timeout() const { return timeout_; }
   void set_timeout(std::optional<absl::Duration> timeout) { timeout_ = timeout; }
@@ -127,6 +143,7 @@ class Plan {
 
  private:
   std::string text_;
+  uint64_t fingerprint_ = 0;
   std::optional<absl::Duration> timeout_;
   bool uses_session_keyspace_ = true;
   std::vector<ResultColumn> parameters_;

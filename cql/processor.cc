@@ -22,6 +22,7 @@
 #include "cql/statements/batch.h"
 #include "cql/statements/point_read.h"
 #include "cql/statements/statements.h"
+#include "cql/statistics/shard_statistics.h"
 #include "cql/text.h"
 #include "cql/watchable.h"
 
@@ -85,6 +86,8 @@ struct Shard {
     services.roles = &roles;
     services.table_size = deps.table_size;
     services.node_views = deps.node_views;
+    services.cluster_views = deps.cluster_views;
+    if (!deps.statistics.empty()) services.statistics = deps.statistics[index];
     const std::string label = base::StrCat(index);
     for (const std::string_view kind : kKinds) {
       statements.emplace_back(
@@ -102,6 +105,11 @@ struct Shard {
     for (const auto& [known, counter] : statements) {
       if (known == kind) return counter->Add();
     }
+  }
+
+  // When a request begins, if the statistics need that.
+  base::MonotonicTime StartTime() const {
+    return services.statistics == nullptr ? base::MonotonicTime() : services.clock.Now();
   }
 
   // The current cluster state. Copies of it count references on this shard alone, so requests on
@@ -188,6 +196,7 @@ class QueryProcessorImpl final : public QueryProcessor, public Watchable {
   base::Task<absl::StatusOr<QueryResult>> ExecutePrepared(PreparedId id,
                                                           QueryOptions options) override {
     Shard& shard = CurrentShard();
+    const base::MonotonicTime began = shard.StartTime();
     const ring::ClusterState::Ptr state = shard.State();
     coordinator::TraceHandle trace;
     if (IsTraced(shard, options.tracing)) {
@@ -202,6 +211,9 @@ class QueryProcessorImpl final : public QueryProcessor, public Watchable {
     absl::Status status = co_await roles_.Check(options.who, (*plan)->needs(), options.deadline);
     if (status.ok()) status = Bind(shard, **plan, state, options, trace, &request);
     if (status.ok()) status = co_await (*plan)->Execute(request);
+    if (ShardStatistics* statistics = shard.services.statistics)
+      statistics->Record(
+          {&*plan, 1}, [&](size_t) { return PreparedTextOf(id); }, began, request, status);
     if (audited != nullptr) {
       const std::optional<PreparedText> text = texts_.Find(id);
       EndAudit(*audited, text.has_value() ? text->text : std::string((*plan)->text()), status);
@@ -221,18 +233,29 @@ class QueryProcessorImpl final : public QueryProcessor, public Watchable {
                            deps_.trace_probability->load(std::memory_order_relaxed) > 0) ||
                           (deps_.audit != nullptr && deps_.audit->Wants(plan->needs(), who.role));
     if (observed || known->schema.get() != &state.schema()) return nullptr;
+    ShardStatistics::Entry* entry = nullptr;
+    if (plan->fingerprint() != 0) {
+      entry = shard.services.statistics->Find(plan->fingerprint());
+      if (entry == nullptr) return nullptr;  // ExecutePrepared creates it.
+    }
+    const bool timed = entry != nullptr && entry->WantsTiming();
+    const int64_t began_nanos = timed ? deps_.clock.Now().nanos : 0;
     const auto allowed = roles_.Check(who, plan->needs(), base::Deadline::Infinite()).TakeReady();
     if (!allowed.has_value() || !allowed->ok() ||
         !plan->TryAtOnce(query, shard.services, state, &shard.point_buffers, &shard.point_result)) {
       return nullptr;
     }
     shard.Count(plan->kind());
+    if (timed) entry->at_once_nanos = deps_.clock.Now().nanos - began_nanos;
+    const uint32_t rows = shard.point_result.row_count;
+    if (entry != nullptr) entry->Count(entry->at_once_nanos, rows, rows);
     return &shard.point_result;
   }
 
   base::Task<absl::StatusOr<QueryResult>> Execute(std::string query,
                                                   QueryOptions options) override {
     Shard& shard = CurrentShard();
+    const base::MonotonicTime began = shard.StartTime();
     const ring::ClusterState::Ptr state = shard.State();
     coordinator::TraceHandle trace;
     if (IsTraced(shard, options.tracing)) trace = BeginTrace(options, "Execute CQL3 query", query);
@@ -243,6 +266,8 @@ class QueryProcessorImpl final : public QueryProcessor, public Watchable {
     absl::Status status = co_await roles_.Check(options.who, (*plan)->needs(), options.deadline);
     if (status.ok()) status = Bind(shard, **plan, state, options, trace, &request);
     if (status.ok()) status = co_await (*plan)->Execute(request);
+    if (ShardStatistics* statistics = shard.services.statistics)
+      statistics->Record({&*plan, 1}, [&](size_t) { return query; }, began, request, status);
     if (audited != nullptr) EndAudit(*audited, query, status);
     if (!status.ok()) co_return Failed(shard, std::move(status), trace, options.tracing);
     request.result.tracing_id = EndTrace(trace, options.tracing);
@@ -252,6 +277,7 @@ class QueryProcessorImpl final : public QueryProcessor, public Watchable {
   base::Task<absl::StatusOr<QueryResult>> ExecuteBatch(BatchType type, std::vector<BatchItem> items,
                                                        QueryOptions options) override {
     Shard& shard = CurrentShard();
+    const base::MonotonicTime began = shard.StartTime();
     shard.Count("batch");
     Request request;
     request.services = &shard.services;
@@ -262,7 +288,14 @@ class QueryProcessorImpl final : public QueryProcessor, public Watchable {
     absl::Status status = Begin(options, trace, &request);
     if (status.ok()) {
       std::vector<PlanPtr> plans;
-      status = co_await RunBatch(shard, type, std::move(items), options.keyspace, plans, request);
+      status = co_await RunBatch(shard, type, items, options.keyspace, plans, request);
+      const auto text_of = [&](size_t i) {
+        const auto& statement = items[i].statement;
+        return statement.index() == 0 ? std::get<0>(statement)
+                                      : PreparedTextOf(std::get<1>(statement));
+      };
+      if (ShardStatistics* statistics = shard.services.statistics)
+        statistics->Record(plans, text_of, began, request, status);
       AuditBatch(plans, request.who, options.client, status);
     }
     if (!status.ok()) co_return Failed(shard, std::move(status), trace, options.tracing);
@@ -297,6 +330,12 @@ class QueryProcessorImpl final : public QueryProcessor, public Watchable {
     const int index = deps_.executor.current_shard();
     THOLOS_CHECK(index >= 0) << "the query processor was called on no shard";
     return *shards_[index];
+  }
+
+  // A shard can keep a plan for longer than the node keeps its text.
+  std::string PreparedTextOf(const PreparedId& id) {
+    const std::optional<PreparedText> text = texts_.Find(id);
+    return text.has_value() ? text->text : "(evicted prepared statement)";
   }
 
   // A statement for the audit log, until it has ended.
@@ -359,6 +398,8 @@ class QueryProcessorImpl final : public QueryProcessor, public Watchable {
     THOLOS_ASSIGN_OR_RETURN(PlanPtr plan, AnalyzeStatement(parsed->statement, &context));
     plan->set_text(Abbreviate(HidePassword(text), kTextShown));
     plan->set_uses_session_keyspace(!own_keyspace.has_value());
+    if (shard.services.statistics != nullptr)
+      plan->set_fingerprint(ShardStatistics::FingerprintOf(*plan, parsed->fingerprint));
     return plan;
   }
 
@@ -450,7 +491,7 @@ class QueryProcessorImpl final : public QueryProcessor, public Watchable {
     return status;
   }
 
-  base::Task<absl::Status> RunBatch(Shard& shard, BatchType type, std::vector<BatchItem> items,
+  base::Task<absl::Status> RunBatch(Shard& shard, BatchType type, std::vector<BatchItem>& items,
                                     std::string keyspace, std::vector<PlanPtr>& plans,
                                     Request& request) {
     if (items.size() > deps_.limits.batch_statements_max) {

@@ -14,6 +14,7 @@
 #include <atomic>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "base/clock.h"
 #include "base/executor.h"
@@ -30,6 +31,8 @@
 #include "ring/cluster_state.h"
 
 namespace tholos::cql {
+
+class ShardStatistics;
 
 // All references outlive the processor.
 struct QueryProcessorDeps {
@@ -55,6 +58,8 @@ struct QueryProcessorDeps {
   // Without it, system.size_estimates is empty.
   TableSizeSource table_size;
   NodeViewSource node_views = nullptr;
+  ClusterViewSource cluster_views = nullptr;
+  std::vector<ShardStatistics*> statistics = {};  // by shard; empty: none are kept
 };
 
 std::unique_ptr<QueryProcessor> MakeQueryProcessor(QueryProcessorDeps deps);

@@ -5,6 +5,7 @@
 
 #include "base/status_macros.h"
 #include "coordinator/system_schema.h"
+#include "cql/system/cluster_views.h"
 #include "cql/system/index_tables.h"
 #include "cql/system/row_collector.h"
 #include "cql/system/size_estimates.h"
@@ -14,7 +15,7 @@ namespace tholos::cql {
 namespace {
 
 base::Task<absl::StatusOr<std::vector<data::Partition>>> RowsOf(
-    const data::TableSchema& table, const Request& request, std::optional<data::DecoratedKey> key) {
+    const data::TableSchema& table, Request& request, std::optional<data::DecoratedKey> key) {
   RowCollector rows(table);
   if (IsEstimateTable(table)) {
     co_await AddEstimateRows(request, std::move(key), &rows);
@@ -23,6 +24,8 @@ base::Task<absl::StatusOr<std::vector<data::Partition>>> RowsOf(
     AddIndexRows(request.state->schema(), unbuilt, &rows);
   } else if (table.keyspace == "system") {
     AddClusterRows(request, &rows);
+  } else if (IsClusterView(table)) {
+    THOLOS_CO_RETURN_IF_ERROR(co_await AddClusterViewRows(&request, &rows));
   } else if (table.keyspace == "system_views") {
     AddViewRows(request, &rows);
     if (request.services->node_views)
@@ -59,7 +62,7 @@ const std::vector<std::shared_ptr<const data::TableSchema>>& SystemTables() {
   static const auto* tables = [] {
     auto* all = new std::vector<SystemTablePtr>;
     for (auto& some : {ClusterTables(), EmptyTables(), EstimateTables(), IndexTables(),
-                       SchemaTables(), ViewTables()}) {
+                       SchemaTables(), ViewTables(), ClusterViews()}) {
       all->insert(all->end(), some.begin(), some.end());
     }
     // By keyspace and name, as they are described.
@@ -95,7 +98,7 @@ std::shared_ptr<const data::TableSchema> FindSystemTable(std::string_view keyspa
 }
 
 base::Task<absl::StatusOr<coordinator::ReadPage>> ReadSystemTable(const data::TableSchema& table,
-                                                                  const Request& request,
+                                                                  Request& request,
                                                                   data::ReadCommand command) {
   THOLOS_CO_ASSIGN_OR_RETURN(std::vector<data::Partition> rows,
                              co_await RowsOf(table, request, command.key));

@@ -5,6 +5,7 @@
 //   system_schema.*                   the schema, these tables included (system/schema_tables.cc)
 //   system_virtual_schema.*           the same of system_views and itself, as drivers want it
 //   system_views.clients, .settings   this node (system/view_tables.cc)
+//   system_views.statements, ...      all nodes (system/cluster_views.h)
 //   system, system_auth, system_distributed
 //                                     what tools look for, without rows (system/empty_tables.cc)
 //
@@ -49,7 +50,7 @@ bool IsSystemTable(const data::TableSchema& table);
 
 // `table` is one of them.
 base::Task<absl::StatusOr<coordinator::ReadPage>> ReadSystemTable(const data::TableSchema& table,
-                                                                  const Request& request,
+                                                                  Request& request,
                                                                   data::ReadCommand command);
 
 }  // namespace tholos::cql

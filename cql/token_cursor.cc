@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/strings.h"
+#include "cql/statistics/normalize.h"
 #include "cql/text.h"
 
 namespace tholos::cql {
@@ -23,6 +24,7 @@ Token TokenCursor::Take() {
 void TokenCursor::Advance(Token* last) {
   if (last->kind == TokenKind::kInvalid) return;
   *last = lexer_.Next();
+  fingerprint_ = AddToFingerprint(fingerprint_, *last);
   if (last->kind == TokenKind::kInvalid) lexical_error_ = lexer_.error();
   if (last->kind == TokenKind::kEnd || ++tokens_ <= kTokensMax) return;
   last->kind = TokenKind::kInvalid;

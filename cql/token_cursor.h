@@ -78,6 +78,8 @@ class TokenCursor {
   bool Unsupported(Position position, std::string_view feature);
 
   const absl::Status& status() const { return status_; }
+  // Of the tokens so far (statistics/normalize.h).
+  uint64_t fingerprint() const { return fingerprint_; }
 
  private:
   void Advance(Token* last);
@@ -86,6 +88,7 @@ class TokenCursor {
 
   Lexer lexer_;
   size_t tokens_ = 0;
+  uint64_t fingerprint_ = 0;
   // The lexer is ahead of the current token; what it says of an invalid one is copied with it. One
   // invalid token is enough: the parser never gets past it.
   LexicalError lexical_error_;

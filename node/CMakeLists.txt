@@ -5,6 +5,15 @@ tholos_module(node
     node.cc
     raw_values.cc
     system_views.cc
+    monitor/cluster_checks.cc
+    monitor/doctor.cc
+    monitor/local_reports.cc
+    monitor/monitor.cc
+    monitor/node_checks.cc
+    monitor/report.cc
+    monitor/table_checks.cc
+    monitor/view_rows.cc
+  SEEDED monitor/monitor.cc
   DEPS watch backup cql repair cluster coordinator replica gossip storage rpc ring sstable data base)
 
 target_compile_definitions(tholos_node PRIVATE THOLOS_VERSION="${PROJECT_VERSION}")

@@ -34,6 +34,9 @@ struct Config {
   // 0: none. Not given: the default port, and none if that is taken.
   std::optional<uint16_t> http_port;
   std::string http_listen;  // empty: `listen` if that is loopback, else 127.0.0.1
+  bool console = true;
+  std::string console_hosts;  // further names in the Host header, with commas between them
+  bool statement_statistics = true;
   std::vector<base::Endpoint> seeds;
   std::string datacenter;  // empty: where the node has joined
   std::string rack;

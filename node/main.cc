@@ -45,6 +45,7 @@
 #include "node/http/server.h"
 #include "node/log.h"
 #include "node/memory.h"
+#include "node/monitor/host_facts.h"
 #include "node/node.h"
 #include "node/node_options.h"
 #include "node/process_stats.h"
@@ -158,6 +159,7 @@ NodeOptions ToNodeOptions(const Config& config) {
   options.partition_rates = {.reads_per_second = config.partition_reads_per_second,
                              .writes_per_second = config.partition_writes_per_second};
   options.slow_request = config.slow_request;
+  options.statement_statistics = config.statement_statistics;
   options.faults = SeededFaults();
   return options;
 }
@@ -386,7 +388,8 @@ std::unique_ptr<base::RealExecutor> StartExecutor(const Config& config, const ba
   return executor;
 }
 
-absl::Status Serve(const Config& config, ProcessLog& log, const sigset_t& signals) {
+absl::Status Serve(const Config& config, const std::string& config_file, ProcessLog& log,
+                   const sigset_t& signals) {
   base::RealClock clock;
   base::RealRandom random;
   base::Metrics metrics;
@@ -415,6 +418,15 @@ absl::Status Serve(const Config& config, ProcessLog& log, const sigset_t& signal
   options.backup.stores = stores.get();
   options.on_fatal_error = [&fatal](const absl::Status& why) { fatal.StopProcess(why); };
   options.audit = audit->get();
+  options.host_facts = [&](HostFacts* facts) {
+    process_metrics.Describe(facts);
+    facts->open = open;
+    facts->loopback = IsLoopback(config.listen);
+    facts->asks_for_passwords = config.authenticator == "password";
+    std::error_code error;  // It leaves the default path.
+    if (const auto path = std::filesystem::absolute(config_file, error); !error)
+      facts->config_file = path;
+  };
   std::shared_ptr<storage::RequestMemory> request_memory;
   if (config.requests_share) {
     request_memory = std::make_shared<storage::RequestMemory>(executor->shard_count());
@@ -503,7 +515,7 @@ int Main(int argc, char** argv) {
   }
   const auto log = MakeProcessLog(config->log_level);
   absl::Status status = CompleteAddresses(&*config);
-  if (status.ok()) status = Serve(*config, *log, signals);
+  if (status.ok()) status = Serve(*config, arguments.config_file, *log, signals);
   if (status.ok()) return 0;
   log->Error("node", base::ToStd(status.message()));
   return 1;

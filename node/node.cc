@@ -26,6 +26,7 @@
 #include "cql/processor.h"
 #include "gossip/expiry_clock.h"
 #include "gossip/gossiper.h"
+#include "node/monitor/monitor.h"
 #include "node/node_options.h"
 #include "node/system_views.h"
 #include "repair/service.h"
@@ -175,6 +176,7 @@ class NodeImpl final : public Node {
   std::unique_ptr<replica::RangeSource> range_source_;
   std::unique_ptr<replica::RangeFetcher> range_fetcher_;
   std::unique_ptr<cluster::RingMover> ring_mover_;
+  std::unique_ptr<monitor::Monitor> monitor_;
   std::unique_ptr<cql::QueryProcessor> queries_;
   std::unique_ptr<watch::Service> watch_;
 
@@ -221,6 +223,7 @@ base::Task<absl::Status> NodeImpl::Build() {
         [this](auto report) {
           return cql::auth::RestoreStagedRoles(*queries_, state_.Get(), std::move(report));
         });
+  monitor_ = std::make_unique<monitor::Monitor>(*this, options_, deps_);
   queries_ = cql::MakeQueryProcessor(
       {.clock = expiry_clock_,
        .random = deps_.random,
@@ -238,7 +241,9 @@ base::Task<absl::Status> NodeImpl::Build() {
        .audit = options_.audit,
        .table_size = std::bind_front(SizeOf, engine_.get()),
        .node_views = MakeSystemViews({deps_.executor, deps_.metrics, state_, *engine_,
-                                      backup_ == nullptr ? nullptr : &backup_->snapshots()})});
+                                      backup_ == nullptr ? nullptr : &backup_->snapshots()}),
+       .cluster_views = monitor_->views(),
+       .statistics = monitor_->statistics()});
   watch_ = watch::Service::Make({id_, options_.faults, expiry_clock_, deps_.random, deps_.executor,
                                  deps_.metrics, deps_.transport, state_, *engine_, repair_->state(),
                                  *coordinator_, *queries_, CatchUp(),
@@ -267,6 +272,7 @@ base::Task<absl::Status> NodeImpl::Build() {
   scope_.Spawn(TellLoad());
   scope_.Spawn(fork_check_->Run(stopping_));
   if (backup_ != nullptr) co_await backup_->Start();
+  monitor_->Start();
   co_return co_await ring_mover_->WaitUntilIn();
 }
 
@@ -603,6 +609,7 @@ base::Task<void> NodeImpl::Leave() {
   if (watch_ != nullptr) co_await watch_->StopPublishing();
   if (transport_started_) co_await deps_.transport.Stop();
   if (watch_ != nullptr) co_await watch_->Stop();
+  if (monitor_ != nullptr) co_await monitor_->Stop();
   if (repair_ != nullptr) co_await repair_->StopWork();
   if (coordinator_ != nullptr) co_await coordinator_->Stop();
   if (backup_ != nullptr) co_await backup_->Stop();

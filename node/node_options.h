@@ -25,6 +25,8 @@ class Resolver;
 
 namespace tholos::node {
 
+struct HostFacts;
+
 struct NodeOptions {
   std::string cluster_name = "tholos";
   std::string release = {};  // as peers show it; empty: the version without a commit
@@ -81,6 +83,9 @@ struct NodeOptions {
   base::SeededBugs faults;
   repair::Options repair;
   backup::Options backup;
+  bool statement_statistics = false;
+  // It may block, and is called on a background loop. Null: the doctor does not check the host.
+  std::function<void(HostFacts*)> host_facts;
 };
 
 }  // namespace tholos::node

@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "absl/strings/str_format.h"
+#include "node/monitor/host_facts.h"
 #include "rpc/tls/certificate.h"
 
 namespace tholos::node {
@@ -83,7 +84,7 @@ std::optional<uint64_t> ProcessMetrics::FreeDiskBytes() const {
   return disk.f_bavail * disk.f_frsize;
 }
 
-std::string ProcessMetrics::RenderText() const {
+void ProcessMetrics::ReadHost() const {
   struct statvfs disk{};
   if (statvfs(data_directory_.c_str(), &disk) == 0) {
     disk_bytes_.Set(static_cast<int64_t>(disk.f_blocks * disk.f_frsize));
@@ -96,6 +97,18 @@ std::string ProcessMetrics::RenderText() const {
     const absl::Time expiry = rpc::EarliestExpiry(pem.str());
     if (expiry != absl::InfiniteFuture()) gauge->Set(absl::ToUnixSeconds(expiry));
   }
+}
+
+void ProcessMetrics::Describe(HostFacts* facts) const {
+  ReadHost();
+  facts->disk_bytes = disk_bytes_.value();
+  facts->disk_free_bytes = disk_free_bytes_.value();
+  for (const auto& [path, gauge] : expiries_)
+    facts->certificate_expiry_seconds[path] = gauge->value();
+}
+
+std::string ProcessMetrics::RenderText() const {
+  ReadHost();
   std::string text = metrics_.RenderText();
   const ProcessStats stats = ReadProcessStats();
   Append(&text, "process_cpu_seconds_total", "counter", "User and system time", stats.cpu_seconds);

@@ -11,6 +11,8 @@
 
 namespace tholos::node {
 
+struct HostFacts;
+
 struct ProcessStats {
   double cpu_seconds = 0;  // user and system, all threads
   uint64_t resident_bytes = 0;
@@ -31,8 +33,12 @@ class ProcessMetrics {
   std::string RenderText() const;
   // What the node may still write to the file system of its data directory; nothing if unknown.
   std::optional<uint64_t> FreeDiskBytes() const;
+  // Fills in the disk and the certificates.
+  void Describe(HostFacts* facts) const;
 
  private:
+  void ReadHost() const;
+
   base::Metrics& metrics_;
   const std::string data_directory_;
   const int64_t started_wall_seconds_;

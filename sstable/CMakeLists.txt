@@ -4,6 +4,7 @@ tholos_module(sstable
     block_builder.cc
     block_cache.cc
     block_prefix.cc
+    large_partitions.cc
     compaction.cc
     compaction/entry_merge.cc
     compaction/option_map.cc

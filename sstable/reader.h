@@ -9,6 +9,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -48,6 +49,11 @@ base::Task<absl::StatusOr<Footer>> ReadFooter(base::File& file);
 // Footer::digest.
 base::Task<absl::StatusOr<uint64_t>> DigestOfBody(base::File& file, uint64_t bytes);
 
+struct PartitionSize {
+  data::DecoratedKey key;
+  uint64_t bytes = 0;  // before compression, estimated
+};
+
 class SSTable : public std::enable_shared_from_this<SSTable> {
  public:
   // kNotFound; kDataLoss and kFailedPrecondition (another format version) name file and section.
@@ -83,6 +89,9 @@ class SSTable : public std::enable_shared_from_this<SSTable> {
   // Some partition keys that are in here, at equal distances: those that index pages begin with.
   // Without I/O.
   std::vector<data::DecoratedKey> SampleKeys(size_t keys_max) const;
+  // Up to 20 of the largest partitions of 1 MiB and more. The first call reads all index pages, if the
+  // statistics show such a partition. Only blocks that a partition fills alone are counted.
+  base::Task<absl::StatusOr<std::vector<PartitionSize>>> LargePartitions() const;
 
   // What is selected. The source keeps the table alive. Where the blocks are in memory it never
   // suspends.
@@ -122,6 +131,7 @@ class SSTable : public std::enable_shared_from_this<SSTable> {
   TableMetadata metadata_;
   Filter filter_;
   std::shared_ptr<const Block> root_;
+  mutable std::optional<std::vector<PartitionSize>> large_partitions_;
   absl::AnyInvocable<void(uint64_t)> release_;
 };
 

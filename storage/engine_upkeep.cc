@@ -136,6 +136,40 @@ base::Task<LogEnds> ShardedEngine::EndsOfLogs() {
                     co_await OnEveryShard([](ShardEngine& shard) { return shard.EndOfLog(); })};
 }
 
+base::Task<absl::Status> Table::AddLargePartitions(base::Deadline deadline,
+                                                   Upkeep::PartitionSizes* sizes) const {
+  const std::vector<Part> parts = parts_;
+  for (const Part& part : parts) {
+    if (base::Loop::Current().clock().Now() >= deadline)
+      co_return absl::DeadlineExceededError(
+          "not all SSTable indexes have been read yet; try again");
+    THOLOS_CO_ASSIGN_OR_RETURN(const auto large, co_await part.table->LargePartitions());
+    for (const auto& [key, bytes] : large) {
+      if (!sstable::Intersection(part.live.held, {key.token, key.token}).empty())
+        (*sizes)[key] += bytes;
+    }
+  }
+  co_return absl::OkStatus();
+}
+
+base::Task<absl::Status> ShardEngine::AddLargePartitions(data::TableId id, base::Deadline deadline,
+                                                         Upkeep::PartitionSizes* sizes) {
+  const base::Gate::Holder holder = gate_.Enter();
+  if (!holder) co_return UpkeepStopped();
+  THOLOS_CO_ASSIGN_OR_RETURN(const TablePtr table, FindTable(id));
+  co_return co_await table->AddLargePartitions(deadline, sizes);
+}
+
+base::Task<absl::StatusOr<Upkeep::PartitionSizes>> ShardedEngine::LargePartitions(
+    data::TableId table, base::Deadline deadline) {
+  PartitionSizes sizes;
+  for (size_t i = 0; i < shards_.size(); ++i) {
+    THOLOS_CO_RETURN_IF_ERROR(
+        co_await base::RunOn(LoopOf(i), shards_[i]->AddLargePartitions(table, deadline, &sizes)));
+  }
+  co_return sizes;
+}
+
 Upkeep& UpkeepOf(Engine& engine) { return dynamic_cast<Upkeep&>(engine); }
 
 }  // namespace tholos::storage

@@ -122,6 +122,8 @@ class ShardEngine final : public ReplaySink {
                                                              const std::atomic<bool>* stop);
   base::Task<absl::Status> SetAside(data::TableId table, Damage damage);
   base::Task<LogPosition> EndOfLog();
+  base::Task<absl::Status> AddLargePartitions(data::TableId id, base::Deadline deadline,
+                                              Upkeep::PartitionSizes* sizes);
   // All but the reads.
   base::Task<EngineActivity> Activity();
   // SSTables and memtables. From any thread.

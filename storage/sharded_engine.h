@@ -87,6 +87,8 @@ class ShardedEngine final : public Engine, public RangeSharing, public Upkeep, p
   void BeforeAdoption(const AdoptionCheck& check) override { before_adoption_ = check; }
   base::Task<FileNumbers> NewestFiles() override;
   base::Task<LogEnds> EndsOfLogs() override;
+  base::Task<absl::StatusOr<PartitionSizes>> LargePartitions(data::TableId table,
+                                                             base::Deadline deadline) override;
   ChangeLogs& change_logs() { return change_logs_; }
   base::Task<void> Stop() override;
 

@@ -150,6 +150,8 @@ TableStats Table::Stats() const {
     stats.raw_data_bytes += held(statistics.raw_data_bytes);
     stats.partitions += held(statistics.partitions);
     stats.cells += held(statistics.cells);
+    stats.rows += held(statistics.rows);
+    stats.tombstones += held(statistics.tombstones);
     stats.droppable_tombstones += held(static_cast<uint64_t>(
         std::llround(sstable::DeadShare(statistics, GcBeforeSeconds()) *
                      static_cast<double>(std::max(statistics.cells, statistics.tombstones)))));

@@ -223,6 +223,8 @@ class Table : public std::enable_shared_from_this<Table> {
   // Marked (base/disk_error.h) if the disk did not give a file; then it names that one.
   const absl::Status& damage() const { return damage_; }
   TableStats Stats() const;
+  base::Task<absl::Status> AddLargePartitions(base::Deadline deadline,
+                                              Upkeep::PartitionSizes* sizes) const;
   RequestTimes& read_times() { return read_times_; }
   RequestTimes& write_times() { return write_times_; }
   // Opens what could not be opened before: if all of it can, the table is damaged no more.

@@ -30,6 +30,8 @@ void TableStats::Merge(const TableStats& other) {
   raw_data_bytes += other.raw_data_bytes;
   partitions += other.partitions;
   cells += other.cells;
+  rows += other.rows;
+  tombstones += other.tombstones;
   droppable_tombstones += other.droppable_tombstones;
   filter_bytes += other.filter_bytes;
   index_bytes += other.index_bytes;

@@ -70,6 +70,8 @@ struct TableStats {
   RequestTimes reads;
   RequestTimes writes;
   SizeHistogram sstables_per_read;
+  uint64_t rows = 0;  // in SSTables, as `cells`
+  uint64_t tombstones = 0;
 
   void Merge(const TableStats& other);
 };

@@ -78,6 +78,14 @@ class Upkeep {
   using FileNumbers = std::map<data::TableId, uint64_t>;
   virtual base::Task<FileNumbers> NewestFiles() { return base::Task<FileNumbers>::Ready({}); }
 
+  // Returns the sums of SSTable::LargePartitions. After kDeadlineExceeded the next call continues the work.
+  using PartitionSizes = std::map<data::DecoratedKey, uint64_t>;
+  virtual base::Task<absl::StatusOr<PartitionSizes>> LargePartitions(data::TableId /*table*/,
+                                                                     base::Deadline /*deadline*/) {
+    return base::Task<absl::StatusOr<PartitionSizes>>::Ready(
+        absl::UnimplementedError("no partition sizes"));
+  }
+
   // For log shipping (commitlog/shipping.h).
   virtual base::Task<LogEnds> EndsOfLogs() = 0;
 };

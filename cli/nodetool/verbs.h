@@ -71,6 +71,9 @@ void ThreadPoolStats(NodeClient& node, const Arguments& arguments);
 void TableStats(NodeClient& node, const Arguments& arguments);
 void TableHistograms(NodeClient& node, const Arguments& arguments);
 
+// top_partitions.cc
+void TopPartitions(NodeClient& node, const Arguments& arguments);
+
 // node_verbs.cc
 void Drain(NodeClient& node, const Arguments& arguments);
 void EnableBinary(NodeClient& node, const Arguments& arguments);

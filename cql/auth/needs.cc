@@ -14,6 +14,11 @@ bool IsOpen(std::string_view keyspace, std::string_view table) {
   constexpr std::string_view kOfSystem[] = {"local", "peers", "peers_v2", "size_estimates",
                                             "table_estimates"};
   if (keyspace == "system") return std::ranges::find(kOfSystem, table) != std::end(kOfSystem);
+  // These views have no rows about tables, or only those that the role may read (system/cluster_views.h).
+  constexpr std::string_view kViews[] = {"statements",       "slow_queries",    "hot_partitions",
+                                         "large_partitions", "metrics_history", "nodes",
+                                         "table_status"};
+  if (keyspace == "system_views") return std::ranges::count(kViews, table) > 0;
   return keyspace == "system_schema" || keyspace == "system_virtual_schema" ||
          keyspace == "system_traces";
 }

@@ -12,6 +12,7 @@
 #include "cql/statements/options.h"
 #include "cql/statements/statements.h"
 #include "cql/statements/write_plan.h"
+#include "cql/statistics/shard_statistics.h"
 
 namespace tholos::cql {
 namespace {
@@ -241,6 +242,8 @@ base::Task<absl::Status> BatchWrite::Write(Request& request) {
   THOLOS_CO_RETURN_IF_ERROR(CheckSize(request.services->limits, &request.result.warnings));
   coordinator::Coordinator& coordinator = request.services->coordinator;
   if (mutations_.empty()) co_return absl::OkStatus();
+  for (const data::Mutation& mutation : mutations_)
+    NotePartitionWrite(*request.services, mutation.table, mutation.update.key);
   if (kinds_.counters) co_return co_await Count(request);
   if (mutations_.size() == 1) {
     co_return co_await coordinator.Write(std::move(mutations_[0]), request.routing);

@@ -7,6 +7,7 @@
 #include "base/errors.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
+#include "cql/statistics/shard_statistics.h"
 
 namespace tholos::cql {
 namespace {
@@ -203,6 +204,7 @@ base::Task<absl::Status> ConditionalWrite::Run(Request& request) {
   }
   coordinator::Conditional conditional;
   conditional.read = Command(request);
+  NotePartitionWrite(*request.services, conditional.read.table, *conditional.read.key);
   conditional.serial = request.serial_consistency;
   conditional.request = request.id;
   if (request.id) conditional.written = WrittenRows();

@@ -6,6 +6,7 @@
 
 #include "absl/container/inlined_vector.h"
 #include "cql/rows.h"
+#include "cql/statistics/shard_statistics.h"
 #include "cql/system_tables.h"
 #include "data/key.h"
 #include "data/schema/compact.h"
@@ -135,8 +136,10 @@ bool PointReadPlan::TryAtOnce(const PointQuery& query, Services& services,
   if (!EncodeKey(query.values, limits, buffers)) return false;
   const coordinator::Coordinator::RowPeek peek{table_, buffers->partition, buffers->clustering,
                                                query.consistency, state.epoch()};
-  return services.coordinator.PeekRow(peek, &buffers->row).TakeReady().value_or(false) &&
-         Project(services.clock.WallSeconds(), limits, buffers, out);
+  const bool done = services.coordinator.PeekRow(peek, &buffers->row).TakeReady().value_or(false) &&
+                    Project(services.clock.WallSeconds(), limits, buffers, out);
+  if (done) NotePartitionRead(services, table_->id, buffers->partition);
+  return done;
 }
 
 base::Task<absl::Status> PointReadPlan::Execute(Request& request) const {
@@ -161,6 +164,8 @@ base::Task<absl::Status> PointReadPlan::Read(Request* request) const {
     if (co_await request->services->coordinator.PeekRow(peek, &buffers.row) &&
         Project(request->wall_seconds(), limits, &buffers,
                 &request->result.result.emplace<RowsResult>())) {
+      NotePartitionRead(*request->services, table_->id, buffers.partition);
+      request->work.rows = std::get<RowsResult>(request->result.result).row_count;
       co_return absl::OkStatus();
     }
   }

@@ -7,6 +7,7 @@
 #include "base/errors.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
+#include "cql/statistics/shard_statistics.h"
 #include "cql/system_tables.h"
 
 namespace tholos::cql {
@@ -248,6 +249,19 @@ RowReader::Next RowReader::TakeRow(const RowView& view, Taker take) {
   if (state_.remaining) --*state_.remaining;
   const Next next = take(view);
   return state_.remaining == uint64_t{0} ? Next::kStop : next;
+}
+
+RowReader::~RowReader() {
+  ReadWork& work = request_.work;
+  work.rows += considered_;
+  work.tombstones += tombstones_;
+  for (size_t i = 0; i < options_.keys.size() && i <= state_.key_index; ++i)
+    NotePartitionRead(*request_.services, options_.table->id, options_.keys[i]);
+  if (options_.by_key || options_.index) return;
+  for (const BoundFilter& filter : options_.filters) {
+    if (work.scanned_for == nullptr && !filter.columns.empty())
+      work.scanned_for = filter.columns[0].column;
+  }
 }
 
 }  // namespace tholos::cql

@@ -54,6 +54,9 @@ struct RowReaderOptions {
 class RowReader {
  public:
   explicit RowReader(Request& request) : request_(request) {}
+  RowReader(const RowReader&) = delete;
+  // Adds to Request::work, also after an error.
+  ~RowReader();
 
   // To be set before the first Read; `state` is where it starts.
   RowReaderOptions& options() { return options_; }

@@ -9,6 +9,7 @@
 #include "base/status_macros.h"
 #include "cql/statements/conditional_write.h"
 #include "cql/statements/insert_json.h"
+#include "cql/statistics/shard_statistics.h"
 #include "data/counter.h"
 #include "data/range_tombstones.h"
 #include "data/read.h"
@@ -401,6 +402,7 @@ base::Task<absl::Status> WritePlan::Decide(Request& request) const {
 
 base::Task<absl::Status> WritePlan::Write(data::Mutation mutation, Request& request) const {
   coordinator::Coordinator& coordinator = request.services->coordinator;
+  NotePartitionWrite(*request.services, mutation.table, mutation.update.key);
   return counts_ ? coordinator.Count(std::move(mutation), request.id, request.routing)
                  : coordinator.Write(std::move(mutation), request.routing);
 }

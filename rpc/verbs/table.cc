@@ -11,6 +11,7 @@
 #include "rpc/verbs/prepare_accept.h"
 #include "rpc/verbs/progress.h"
 #include "rpc/verbs/repair.h"
+#include "rpc/verbs/report.h"
 #include "rpc/verbs/scan.h"
 #include "rpc/verbs/transfer.h"
 #include "rpc/verbs/watch.h"
@@ -71,6 +72,7 @@ constexpr VerbRow kVerbRows[] = {
     {kHoldVerb, "HOLD", VerbClass::kBulk},
     {kPollChangesVerb, "POLL_CHANGES", VerbClass::kBulk},
     {kAwaitChangesVerb, "AWAIT_CHANGES", VerbClass::kBulk},
+    {kReportVerb, "REPORT", VerbClass::kBulk},
 };
 
 constexpr bool VerbNumbersAreUnique() {

@@ -235,6 +235,10 @@ void CommitLog::Poison(const absl::Status& why) {
       base::StrCat("commit log: no writes are accepted after a failure of ", active_->file->path(),
                    ": ", base::ToStd(why.message())));
   deps_.log.Error("storage", base::ToStd(poison_.message()));
+  deps_.metrics
+      .AddGauge("tholos_commitlog_failed", "1 once a write or sync has failed",
+                {{"shard", base::StrCat(options_.shard)}})
+      .Set(1);
 }
 
 void CommitLog::Complete(Group group, const absl::Status& status, LogPosition place) {

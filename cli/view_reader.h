@@ -1,0 +1,23 @@
+// Reads a virtual table for a command of the tool.
+#pragma once
+
+#include <map>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "cli/connection.h"
+
+namespace tholos::cli {
+
+struct ViewContents {
+  using Row = std::map<std::string, v1::Value>;  // by column
+  std::vector<Row> rows;
+  std::vector<std::string> warnings;  // what the rows lack
+};
+
+// Reads all pages of SELECT `columns` FROM system_views.`view`.
+absl::StatusOr<ViewContents> ReadView(Connection& connection, const std::string& view,
+                                      const std::string& columns = "*");
+
+}  // namespace tholos::cli

@@ -1,0 +1,162 @@
+#include "cql/system/cluster_views.h"
+
+#include <algorithm>
+
+#include "base/status_macros.h"
+#include "cql/auth/roles.h"
+
+namespace tholos::cql {
+namespace {
+
+// An empty name stands for several tables or keyspaces, and needs the permission on all of them.
+auth::Needs NeedsToSee(const RowCollector::Fields& row) {
+  if (!row.contains("keyspace_name")) return {};
+  const std::string& keyspace = row.at("keyspace_name");
+  const std::string& table = row.at("table_name");
+  auth::Resource resource = auth::Resource::Table(keyspace, table);
+  if (table.empty()) resource = auth::Resource::AllTables(keyspace);
+  if (keyspace.empty()) resource = auth::Resource::AllKeyspaces();
+  return auth::To(auth::Permission::kSelect, resource);
+}
+
+}  // namespace
+
+const std::vector<SystemTablePtr>& ClusterViews() {
+  static const auto* views = new std::vector<SystemTablePtr>{
+      MakeSystemTable("system_views", "statements", {.partition = 2, .clustering = 1},
+                      {{"keyspace_name", "text"},
+                       {"table_name", "text"},
+                       {"query", "text"},
+                       {"calls", "bigint"},
+                       {"errors", "bigint"},
+                       {"max_ms", "double"},
+                       {"mean_ms", "double"},
+                       {"p50th_ms", "double"},
+                       {"p99th_ms", "double"},
+                       {"rows_read", "bigint"},
+                       {"rows_returned", "bigint"},
+                       {"scans", "bigint"},
+                       {"tombstones_read", "bigint"},
+                       {"total_ms", "double"}},
+                      "statistics by normalized statement"),
+      MakeSystemTable("system_views", "slow_queries", {.partition = 2, .clustering = 3},
+                      {{"keyspace_name", "text"},
+                       {"table_name", "text"},
+                       {"timestamp", "timestamp"},
+                       {"node", "text"},
+                       {"id", "bigint"},
+                       {"duration_ms", "double"},
+                       {"error", "text"},
+                       {"query", "text"},
+                       {"rows_read", "bigint"},
+                       {"tombstones_read", "bigint"}},
+                      "recent slow statements"),
+      MakeSystemTable("system_views", "hot_partitions", {.partition = 2, .clustering = 1},
+                      {{"keyspace_name", "text"},
+                       {"table_name", "text"},
+                       {"partition_key", "text"},
+                       {"reads", "bigint"},
+                       {"reads_by_second", "frozen<list<bigint>>"},
+                       {"writes", "bigint"},
+                       {"writes_by_second", "frozen<list<bigint>>"}},
+                      "the most requested partitions of the last minute"),
+      MakeSystemTable("system_views", "large_partitions", {.partition = 2, .clustering = 1},
+                      {{"keyspace_name", "text"},
+                       {"table_name", "text"},
+                       {"partition_key", "text"},
+                       {"node", "text"},
+                       {"size_bytes", "bigint"}},
+                      "the largest partitions in SSTables"),
+      MakeSystemTable("system_views", "metrics_history", {.partition = 1, .clustering = 1},
+                      {{"cluster_name", "text"},
+                       {"timestamp", "timestamp"},
+                       {"errors_per_second", "double"},
+                       {"load_bytes", "bigint"},
+                       {"nodes", "bigint"},
+                       {"read_p50th_ms", "double"},
+                       {"read_p99th_ms", "double"},
+                       {"reads_per_second", "double"},
+                       {"write_p50th_ms", "double"},
+                       {"write_p99th_ms", "double"},
+                       {"writes_per_second", "double"}},
+                      "requests of the last hour"),
+      MakeSystemTable("system_views", "nodes", {.partition = 1, .clustering = 0},
+                      {{"host_id", "text"},
+                       {"address", "text"},
+                       {"datacenter", "text"},
+                       {"disk_bytes", "bigint"},
+                       {"disk_free_bytes", "bigint"},
+                       {"expected_bytes", "bigint"},
+                       {"load_bytes", "bigint"},
+                       {"owns", "double"},
+                       {"owns_keyspace", "text"},
+                       {"rack", "text"},
+                       {"release", "text"},
+                       {"responded", "boolean"},
+                       {"restoring", "boolean"},
+                       {"ring_change", "text"},
+                       {"state", "text"},
+                       {"streamed_bytes", "bigint"},
+                       {"tokens", "frozen<list<text>>"},
+                       {"up", "boolean"},
+                       {"uptime_seconds", "bigint"},
+                       {"waits_for", "text"}},
+                      "the members of the cluster"),
+      MakeSystemTable("system_views", "table_status", {.partition = 1, .clustering = 1},
+                      {{"keyspace_name", "text"},
+                       {"table_name", "text"},
+                       {"disk_bytes", "bigint"},
+                       {"last_cluster_backup", "timestamp"},
+                       {"max_partition_bytes", "bigint"},
+                       {"memtable_bytes", "bigint"},
+                       {"pending_compactions", "bigint"},
+                       {"repair_horizon", "timestamp"},
+                       {"repair_overdue", "boolean"},
+                       {"replicated", "boolean"},
+                       {"sstables", "bigint"},
+                       {"tombstones", "bigint"}},
+                      "size and upkeep of each table"),
+      MakeSystemTable("system_views", "findings", {.partition = 1, .clustering = 2},
+                      {{"check_name", "text"},
+                       {"subject", "text"},
+                       {"partition_key", "text"},
+                       {"advice", "text"},
+                       {"commands", "frozen<list<text>>"},
+                       {"evidence", "text"},
+                       {"keyspace_name", "text"},
+                       {"nodes", "frozen<list<text>>"},
+                       {"severity", "text"},
+                       {"table_name", "text"}},
+                      "the findings of the doctor"),
+  };
+  return *views;
+}
+
+bool IsClusterView(const data::TableSchema& table) {
+  return std::ranges::any_of(ClusterViews(),
+                             [&table](const auto& view) { return view->id == table.id; });
+}
+
+base::Task<absl::Status> AddClusterViewRows(Request* request, RowCollector* out) {
+  const Services& services = *request->services;
+  if (!services.cluster_views) co_return absl::OkStatus();
+  const base::Deadline deadline = request->routing.deadline;
+  THOLOS_CO_ASSIGN_OR_RETURN(ClusterViewRows view,
+                             co_await services.cluster_views(out->table().name, deadline));
+  bool has_hidden = false;
+  for (const RowCollector::Fields& row : view.rows) {
+    const auth::Needs needs = NeedsToSee(row);
+    const absl::Status allowed = co_await services.roles->Check(request->who, needs, deadline);
+    if (!allowed.ok() && !absl::IsPermissionDenied(allowed)) co_return allowed;
+    if (allowed.ok()) out->Add(row);
+    has_hidden |= !allowed.ok();
+  }
+  if (has_hidden && out->table().name == "findings")
+    view.warnings.emplace_back("findings about tables that this role may not read are hidden");
+  std::vector<std::string>& warnings = request->result.warnings;
+  for (std::string& warning : view.warnings)
+    if (std::ranges::count(warnings, warning) == 0) warnings.push_back(std::move(warning));
+  co_return absl::OkStatus();
+}
+
+}  // namespace tholos::cql

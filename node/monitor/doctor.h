@@ -1,0 +1,47 @@
+// The doctor's checks (docs/reference/doctor.md). A check that cannot run is a finding too.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "node/monitor/local_reports.h"
+
+namespace tholos::node::monitor {
+
+// One run of the checks, on shard 0.
+struct Examination {
+  LocalReports& local;
+  HostFacts host;
+  base::Deadline deadline;
+  Node& node = local.node();
+  ring::ClusterState::Ptr state = node.cluster();
+  base::Endpoint self = local.deps().transport.self();
+  int64_t now_seconds = local.deps().clock.WallSeconds();
+  std::vector<Finding> findings;
+
+  void Add(Finding finding);
+  void Add(const data::TableSchema& table, Finding finding);
+  void NotChecked(std::string_view what, const absl::Status& why);
+  // The command of the tool, addressed to this node.
+  std::string Tool(std::string_view arguments) const;
+  // The commands that give this node these settings, each as "key: value".
+  std::vector<std::string> Configure(const std::vector<std::string>& settings) const;
+  // Restarts a node that is up, and waits until it is safe to stop the next one.
+  std::vector<std::string> RollingRestart(const base::Endpoint& address) const;
+  std::string AddNodeCommand(std::string_view where) const;
+};
+
+// Every node runs these two.
+base::Task<void> CheckNode(Examination* exam);
+base::Task<void> CheckTables(Examination* exam);
+// Only the coordinator runs this one, on what all nodes agree on.
+void CheckCluster(Examination* exam);
+
+std::string ShellWord(std::string_view text);
+std::string CqlCommand(std::string_view statement);
+// The command is commented out, so that pasting a finding destroys nothing.
+std::string Destructive(std::string_view command, std::string_view warning);
+std::string OnHost(const base::Endpoint& node, std::string_view command);
+std::string RestartCommand(const base::Endpoint& node);
+
+}  // namespace tholos::node::monitor

@@ -1,0 +1,163 @@
+#include "node/monitor/local_reports.h"
+
+#include "base/status_macros.h"
+#include "base/strings.h"
+#include "coordinator/system_schema.h"
+#include "cql/text.h"
+#include "data/types/quote_name.h"
+#include "node/node_options.h"
+#include "repair/service.h"
+#include "storage/upkeep.h"
+
+namespace tholos::node::monitor {
+namespace {
+
+base::Task<cql::RequestTotals> TotalsOfShard(const cql::ShardStatistics* shard) {
+  co_return shard->Totals();
+}
+
+base::Task<HostFacts> ReadHostFacts(const NodeOptions* options) {
+  HostFacts facts;
+  if (options->host_facts) options->host_facts(&facts);
+  co_return facts;
+}
+
+}  // namespace
+
+bool IsUserTable(const data::TableSchema* table) {
+  return table != nullptr && !cql::auth::IsKeyspaceOfNodes(table->keyspace) &&
+         !coordinator::IsHiddenTable(table->name);
+}
+
+std::string KeyCondition(const data::TableSchema& table, const cql::PartitionName& name) {
+  const auto values = data::DecodePartitionKey(table, name.key);
+  if (name.key.empty() || !values.ok()) return "";
+  std::string text;
+  for (size_t i = 0; i < values->size(); ++i) {
+    const data::ColumnSchema& column = table.columns[i];
+    if (!column.type.Validate((*values)[i]).ok()) return "";
+    base::StrAppend(&text, i == 0 ? "" : " AND ", data::QuoteName(column.name), " = ",
+                    column.type.ToCqlLiteral((*values)[i]));
+  }
+  return cql::Abbreviate(text, 1000) == text ? text : "";
+}
+
+std::string ShownKey(const data::TableSchema& table, const cql::PartitionName& name) {
+  const std::string condition = KeyCondition(table, name);
+  return condition.empty() ? base::StrCat("token ", name.token) : condition;
+}
+
+LocalReports::LocalReports(Node& node, const NodeOptions& options, const NodeDeps& deps)
+    : node_(node), options_(options), deps_(deps) {
+  for (int i = 0; options.statement_statistics && i < deps.executor.shard_count(); ++i)
+    shards_.push_back(std::make_unique<cql::ShardStatistics>(
+        deps.clock, deps.random.Stream(base::StrCat("statistics-", i)), options.slow_request));
+}
+
+std::vector<cql::ShardStatistics*> LocalReports::statistics() const {
+  std::vector<cql::ShardStatistics*> all;
+  all.reserve(shards_.size());
+  for (const auto& shard : shards_) all.push_back(shard.get());
+  return all;
+}
+
+base::Task<HostFacts> LocalReports::Host() const {
+  return base::RunOn(deps_.executor.background(), ReadHostFacts(&options_));
+}
+
+// All nodes sample at the same wall times, so that their samples can be added.
+base::Task<void> LocalReports::RecordHistory(base::Event* stopping) {
+  constexpr int64_t kMicros = HistorySample::kSeconds * 1'000'000;
+  cql::RequestTotals before;
+  for (;;) {
+    // The timer can fire slightly before the wall time that it was set for.
+    const int64_t now = deps_.clock.WallMicros();
+    const int64_t end = (((now + (kMicros / 10)) / kMicros) + 1) * kMicros;
+    if (co_await stopping->WaitUntil(deps_.clock.Now() + absl::Microseconds(end - now))) co_return;
+    cql::RequestTotals totals;
+    for (int i = 0; i < std::ssize(shards_); ++i)
+      totals.Merge(co_await base::RunOn(deps_.executor.shard(i), TotalsOfShard(shards_[i].get())));
+    // The clock may have been set back.
+    while (!history_.empty() && history_.back().end_seconds >= end / 1'000'000) history_.pop_back();
+    if (history_.size() == HistorySample::kKept) history_.pop_front();
+    history_.push_back(
+        {.end_seconds = end / 1'000'000,
+         .requests = {totals.reads.Since(before.reads), totals.writes.Since(before.writes),
+                      totals.errors - before.errors},
+         .load_bytes = node_.engine().LiveBytes()});
+    before = std::move(totals);
+  }
+}
+
+base::Task<Report> LocalReports::OfShard(int index, View view) {
+  cql::ShardStatistics& shard = *shards_[index];
+  Report report;
+  if (view == View::kStatements) report.statements = shard.Statements();
+  if (view == View::kHotPartitions) report.hot = shard.hot().Read();
+  if (view == View::kSlowQueries) report.slow.assign(shard.slow().begin(), shard.slow().end());
+  for (cql::SlowStatement& slow : report.slow) {
+    slow.node = deps_.transport.self().ToString();
+    slow.id = (slow.id * shards_.size()) + index;
+  }
+  co_return report;
+}
+
+base::Task<absl::StatusOr<Report>> LocalReports::Tables() {
+  const ring::ClusterState::Ptr state = node_.cluster();
+  Report report;
+  for (const auto& table : state->schema().tables()) {
+    if (!IsUserTable(table.get())) continue;
+    const auto stats = co_await node_.engine().Stats(table->id);
+    if (absl::IsNotFound(stats.status())) continue;  // It was dropped meanwhile.
+    if (!stats.ok()) co_return stats.status();
+    report.tables.push_back({table->id, stats->sstable_bytes, stats->memtable_bytes,
+                             stats->sstables, stats->pending_compactions,
+                             stats->partition_bytes.max(), stats->tombstones});
+  }
+  Report repairs;
+  for (const repair::TableStatus& status : co_await node_.repair().Status()) {
+    const auto table = state->schema().FindTable(status.keyspace, status.table);
+    if (IsUserTable(table.get()) && status.replicated)
+      repairs.tables.push_back(
+          {.id = table->id,
+           .horizon_seconds = status.horizon_seconds == repair::kNever ? 0 : status.horizon_seconds,
+           .overdue = status.overdue});
+  }
+  report.Merge(std::move(repairs));
+  co_return report;
+}
+
+base::Task<absl::StatusOr<Report>> LocalReports::LargePartitions(base::Deadline deadline) {
+  const ring::ClusterState::Ptr state = node_.cluster();
+  Report report;
+  for (const auto& table : state->schema().tables()) {
+    if (!IsUserTable(table.get())) continue;
+    const auto sizes =
+        co_await storage::UpkeepOf(node_.engine()).LargePartitions(table->id, deadline);
+    if (absl::IsNotFound(sizes.status())) continue;  // It was dropped meanwhile.
+    if (!sizes.ok()) co_return sizes.status();
+    Report of_table;
+    for (const auto& [key, bytes] : *sizes)
+      of_table.large.push_back({{table->id, key.token,
+                                 key.key.size() <= cql::PartitionName::kKeyBytesMax ? key.key : ""},
+                                bytes,
+                                deps_.transport.self().ToString()});
+    report.Merge(std::move(of_table));
+  }
+  co_return report;
+}
+
+base::Task<absl::StatusOr<Report>> LocalReports::Make(View view, base::Deadline deadline) {
+  Report report;
+  if (view == View::kNodes) co_return report;
+  if (view == View::kTableStatus) co_return co_await Tables();
+  if (view == View::kLargePartitions) co_return co_await LargePartitions(deadline);
+  if (shards_.empty()) co_return absl::FailedPreconditionError("statement_statistics is false");
+  if (view == View::kMetricsHistory)
+    co_return Report{.history = {history_.begin(), history_.end()}};
+  for (int i = 0; i < std::ssize(shards_); ++i)
+    report.Merge(co_await base::RunOn(deps_.executor.shard(i), OfShard(i, view)));
+  co_return report;
+}
+
+}  // namespace tholos::node::monitor

@@ -1,0 +1,43 @@
+// Serves the views that cover the cluster. For each read the coordinator requests a report from every node, 16 at a time,
+// and merges them. A node that gave none is named in a warning, or for the doctor in a finding.
+#pragma once
+
+#include <string>
+
+#include "base/async/scope.h"
+#include "base/async/semaphore.h"
+#include "cql/node_views.h"
+#include "node/monitor/local_reports.h"
+
+namespace tholos::node::monitor {
+
+// On shard 0. The constructor's arguments outlive it.
+class Monitor {
+ public:
+  // Before the transport starts.
+  Monitor(Node& node, const NodeOptions& options, const NodeDeps& deps);
+  // When all other parts of the node have started.
+  void Start();
+  // After the transport has stopped.
+  base::Task<void> Stop();
+
+  std::vector<cql::ShardStatistics*> statistics() const { return local_.statistics(); }
+  cql::ClusterViewSource views();
+
+ private:
+  struct Survey;
+  base::Task<absl::StatusOr<cql::ClusterViewRows>> Read(std::string name, base::Deadline deadline);
+  base::Task<void> AskWaitingNodes(Survey* survey);
+  base::Task<absl::StatusOr<Report>> Ask(ring::NodeInfo node, View view, base::Deadline deadline);
+  base::Task<absl::StatusOr<std::string>> Respond(rpc::Incoming request);
+  base::Task<absl::StatusOr<Report>> OwnReport(View view, base::Deadline deadline);
+  base::Task<void> AddClusterFindings(Survey* survey);
+
+  LocalReports local_;
+  bool started_ = false;
+  base::Semaphore surveys_{16};  // Further reads fail with OVERLOADED.
+  base::Event stopping_;
+  base::Gate gate_;
+};
+
+}  // namespace tholos::node::monitor

@@ -1,0 +1,180 @@
+// The doctor's checks of a node's peers, machine and settings.
+
+#include "absl/strings/str_join.h"
+#include "backup/schedule.h"
+#include "backup/service.h"
+#include "backup/text.h"
+#include "base/metric_sums.h"
+#include "cluster/metadata_log.h"
+#include "node/monitor/doctor.h"
+#include "node/node_options.h"
+
+namespace tholos::node::monitor {
+namespace {
+
+void CheckPeersAreUp(Examination& exam) {
+  for (const PeerView& peer : exam.node.Peers()) {
+    if (peer.alive || peer.info.id == exam.node.id()) continue;
+    // No read depends on a node that is joining.
+    exam.Add(
+        {peer.info.status == ring::NodeStatus::kJoining ? Finding::kWarning : Finding::kCritical,
+         "node_down",
+         peer.info.internode.ToString(),
+         "it sends no heartbeats",
+         "Start it, or check the network if it is running. If it is lost, replace it "
+         "(docs/runbooks/dead-node.md).",
+         {RestartCommand(peer.info.internode)}});
+  }
+}
+
+void CheckWallClock(Examination& exam) {
+  absl::Duration ahead = exam.node.skew().ahead();
+  std::vector<absl::Duration> offsets;
+  for (const PeerView& peer : exam.node.Peers())
+    if (peer.alive && peer.clock_offset && peer.info.id != exam.node.id())
+      offsets.push_back(*peer.clock_offset);
+  // Two nodes have no majority, so both report their difference.
+  if (offsets.size() == 1) ahead = -offsets[0];
+  if (absl::AbsDuration(ahead) < absl::Seconds(1)) return;
+  exam.Add(
+      {exam.node.skew().TooWrong() ? Finding::kCritical : Finding::kWarning,
+       "clock_skew",
+       "",
+       base::StrCat(
+           "its clock is ",
+           absl::FormatDuration(absl::Trunc(absl::AbsDuration(ahead), absl::Milliseconds(100))),
+           ahead > absl::ZeroDuration() ? " ahead of" : " behind", " that of its peers"),
+       "Timestamps decide which write wins. Synchronize the clock (docs/runbooks/clock-skew.md).",
+       {OnHost(exam.self, "sudo chronyc makestep")}});
+}
+
+// A low percentage alone is no danger while the data could still double.
+base::Task<void> CheckDiskSpace(Examination* exam) {
+  const uint64_t size = exam->host.disk_bytes;
+  const uint64_t free = exam->host.disk_free_bytes;
+  if (size == 0 && exam->local.options().host_facts)
+    exam->NotChecked("disk space", absl::UnavailableError("the file system reports no size"));
+  const bool has_room = free > std::max(exam->node.engine().LiveBytes(), uint64_t{10} << 30);
+  if (free >= size / (has_room ? 10 : 4)) co_return;
+  Finding finding{
+      free < size / 20 ? Finding::kCritical : Finding::kWarning, "disk_space", "",
+      base::StrCat(backup::ShowBytes(free), " of ", backup::ShowBytes(size), " are free"),
+      "A node with a full disk refuses writes. Free some space, or add nodes "
+      "(docs/runbooks/disk-full.md)."};
+  if (has_room) finding.severity = Finding::kNotice;
+  const auto snapshots = co_await exam->node.engine().ListSnapshots();
+  if (!snapshots.ok()) exam->NotChecked("snapshots", snapshots.status());
+  for (const auto& [id, snapshot] : snapshots.value_or(std::vector<storage::SnapshotInfo>())) {
+    const auto table = exam->state->schema().FindTable(id);
+    if (!IsUserTable(table.get()) || snapshot.own_bytes < size / 100 ||
+        snapshot.name.starts_with(backup::kBackupSnapshotPrefix))
+      continue;
+    finding.commands.push_back(
+        Destructive(exam->Tool(base::StrCat("snapshot ", ShellWord(table->QualifiedName()), " ",
+                                            ShellWord(snapshot.name), " --remove")),
+                    "DELETES a snapshot of " + backup::ShowBytes(snapshot.own_bytes)));
+  }
+  if (finding.commands.empty()) finding.commands = {exam->AddNodeCommand("a new machine")};
+  exam->Add(std::move(finding));
+}
+
+void CheckCertificateExpiry(Examination& exam) {
+  for (const auto& [file, expiry] : exam.host.certificate_expiry_seconds) {
+    if (expiry == 0) {
+      exam.NotChecked(file, absl::UnavailableError("the certificate cannot be read"));
+      continue;
+    }
+    const absl::Duration left = absl::Seconds(expiry - exam.now_seconds);
+    if (left > absl::Hours(30 * 24)) continue;
+    const std::string command =
+        file.ends_with("/node.crt")
+            ? base::StrCat("tholos certificates node \"$CA_DIRECTORY\" ", ShellWord(exam.self.host),
+                           " --out ", ShellWord(file.substr(0, file.rfind('/'))))
+            : "tholos certificates show " + ShellWord(file);
+    exam.Add({left < absl::Hours(3 * 24) ? Finding::kCritical : Finding::kWarning,
+              "certificate_expiry",
+              base::StrCat(file, " on ", exam.self.ToString()),
+              (left > absl::ZeroDuration() ? "it expires at " : "it expired at ") +
+                  backup::ShowTime(expiry * 1'000'000),
+              "Replace it, with all names that clients use. The node needs no restart "
+              "(docs/security.md).",
+              {OnHost(exam.self, command)}});
+  }
+}
+
+base::Task<void> CheckAccess(Examination* exam) {
+  std::vector<std::string> settings = exam->host.open;
+  if (!settings.empty()) {
+    const std::string& file = exam->host.config_file;
+    const std::string evidence =
+        "it listens beyond loopback without " + absl::StrJoin(settings, ", ");
+    std::ranges::replace(
+        settings, std::string("certificates"),
+        base::StrCat("certificates: ", file.substr(0, file.rfind('/') + 1), "certificates"));
+    exam->Add(
+        {exam->host.asks_for_passwords ? Finding::kWarning : Finding::kCritical, "open_ports", "",
+         evidence,
+         "Create the certificates and a superuser password first. These commands cut off clients "
+         "and nodes without them; docs/security.md has the steps for a cluster in use.",
+         exam->Configure(settings)});
+    exam->findings.back()
+        .commands.pop_back();  // The nodes cannot reach each other until all have TLS.
+  }
+  if (!exam->host.asks_for_passwords) co_return;
+  using Identity = cql::auth::Identity;
+  const absl::Status admitted = co_await exam->node.queries().CheckLogin(
+      Identity::Role(Identity::kAnonymous), exam->deadline);
+  if (admitted.ok()) {
+    exam->Add({Finding::kWarning,
+               "anonymous_role",
+               exam->node.cluster_name(),
+               "clients without a login are admitted as the role anonymous",
+               "Give every client a login, and then drop the role.",
+               {CqlCommand("DROP ROLE anonymous")}});
+  } else if (!absl::IsPermissionDenied(admitted)) {
+    exam->NotChecked("roles", admitted);
+  }
+}
+
+void CheckCommitLogs(Examination& exam) {
+  const uint64_t failed =
+      base::MetricSums(exam.local.deps().metrics.RenderText()).Of("tholos_commitlog_failed");
+  if (failed == 0) return;
+  exam.Add({Finding::kCritical,
+            "commitlog_failed",
+            "",
+            base::StrCat(failed, " of its shards refuse writes after a disk error"),
+            "Check the disk, and restart the node if it is healthy (docs/runbooks/sync-failed.md).",
+            {RestartCommand(exam.self)}});
+}
+
+void CheckLogShipping(Examination& exam) {
+  if (exam.local.options().backup.stores == nullptr) return;
+  // The window begins with the first backup, whose absence is a finding of its own.
+  if (backup::Schedule::Of(*exam.node.metadata().metadata()).last_id.empty()) return;
+  const backup::Service& backups = exam.node.backup();
+  for (const std::string& error : {backups.window_error(), backups.log_shipping_error()}) {
+    if (error.empty()) continue;
+    exam.Add({Finding::kWarning,
+              "backup_window",
+              exam.node.cluster_name(),
+              "a point-in-time restore cannot reach the present: " + error,
+              "Make the location writable for all nodes. A new backup begins a new window "
+              "(docs/runbooks/backups-fail.md).",
+              {"tholos backup create"}});
+  }
+}
+
+}  // namespace
+
+base::Task<void> CheckNode(Examination* exam) {
+  CheckPeersAreUp(*exam);
+  CheckWallClock(*exam);
+  CheckCertificateExpiry(*exam);
+  CheckCommitLogs(*exam);
+  CheckLogShipping(*exam);
+  co_await CheckDiskSpace(exam);
+  co_await CheckAccess(exam);
+}
+
+}  // namespace tholos::node::monitor

@@ -1,0 +1,94 @@
+#include "node/monitor/report.h"
+
+#include <algorithm>
+#include <functional>
+#include <iterator>
+#include <utility>
+
+namespace tholos::node::monitor {
+namespace {
+
+template <typename Record, typename Key>
+void MergeByKey(std::vector<Record> more, Key key, std::vector<Record>* all) {
+  if (more.empty()) return;
+  more.insert(more.begin(), std::move_iterator(all->begin()), std::move_iterator(all->end()));
+  all->clear();
+  std::ranges::stable_sort(more, std::less(), key);
+  for (Record& record : more) {
+    if (!all->empty() && std::invoke(key, all->back()) == std::invoke(key, record)) {
+      all->back().Merge(record);
+    } else {
+      all->push_back(std::move(record));
+    }
+  }
+}
+
+// Returns the records that were cut.
+template <typename Record, typename Weight>
+std::vector<Record> KeepHeaviest(size_t count, Weight weight, std::vector<Record>* all) {
+  std::vector<Record> cut;
+  if (all->size() > count) std::ranges::stable_sort(*all, std::greater(), weight);
+  for (; all->size() > count; all->pop_back()) cut.push_back(std::move(all->back()));
+  return cut;
+}
+
+void AppendMissing(const std::vector<std::string>& from, std::vector<std::string>* to) {
+  for (const std::string& text : from)
+    if (std::ranges::count(*to, text) == 0) to->push_back(text);
+}
+
+}  // namespace
+
+void Finding::Merge(const Finding& other) {
+  if (other.severity > severity) {
+    severity = other.severity;
+    evidence = other.evidence;
+  }
+  AppendMissing(other.commands, &commands);
+  AppendMissing(other.nodes, &nodes);
+}
+
+void LargePartition::Merge(const LargePartition& other) {
+  if (other.bytes > bytes) *this = other;
+}
+
+void HistorySample::Merge(const HistorySample& other) {
+  requests.Merge(other.requests);
+  load_bytes += other.load_bytes;
+  nodes += other.nodes;
+}
+
+void TableSummary::Merge(const TableSummary& other) {
+  disk_bytes += other.disk_bytes;
+  memtable_bytes += other.memtable_bytes;
+  sstables += other.sstables;
+  pending_compactions += other.pending_compactions;
+  partition_bytes_max = std::max(partition_bytes_max, other.partition_bytes_max);
+  tombstones += other.tombstones;
+  horizon_seconds = std::min(horizon_seconds, other.horizon_seconds);
+  overdue |= other.overdue;
+}
+
+void Report::Merge(Report other) {
+  std::ranges::copy(other.responders, std::back_inserter(responders));
+  MergeByKey(std::move(other.statements), &cql::StatementStats::name, &statements);
+  auto cut = KeepHeaviest(1000, &cql::StatementStats::total_nanos, &statements);
+  for (cql::StatementStats& stats : cut)
+    stats.name = cql::StatementStats::Others(stats.is_read).name;
+  MergeByKey(std::move(cut), &cql::StatementStats::name, &statements);
+  std::ranges::move(other.slow, std::back_inserter(slow));
+  KeepHeaviest(500, &cql::SlowStatement::began_micros, &slow);
+  MergeByKey(std::move(other.hot), &cql::HotPartition::name, &hot);
+  KeepHeaviest(
+      500, [](const auto& p) { return cql::SumOfCounts(p.reads) + cql::SumOfCounts(p.writes); },
+      &hot);
+  MergeByKey(std::move(other.large), &LargePartition::name, &large);
+  KeepHeaviest(500, &LargePartition::bytes, &large);
+  MergeByKey(std::move(other.history), &HistorySample::end_seconds, &history);
+  MergeByKey(std::move(other.tables), &TableSummary::id, &tables);
+  MergeByKey(
+      std::move(other.findings),
+      [](const Finding& f) { return std::tie(f.check, f.subject, f.partition); }, &findings);
+}
+
+}  // namespace tholos::node::monitor

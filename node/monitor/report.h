@@ -1,0 +1,115 @@
+// What a shard, a node or the whole cluster reports for a view. Nodes send it as a record of backup/codec.h.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <tuple>
+#include <vector>
+
+#include "cql/statistics/records.h"
+
+namespace tholos::node::monitor {
+
+// The number is the request. A changed layout needs new numbers.
+enum class View : uint8_t {
+  kStatements = 1,
+  kSlowQueries,
+  kHotPartitions,
+  kLargePartitions,
+  kMetricsHistory,
+  kNodes,
+  kTableStatus,
+  kFindings
+};
+
+struct Finding {
+  static constexpr uint8_t kNotice = 0;
+  static constexpr uint8_t kWarning = 1;
+  static constexpr uint8_t kCritical = 2;
+
+  uint8_t severity = kWarning;
+  std::string check;
+  std::string subject;
+  std::string evidence;
+  std::string advice;
+  std::vector<std::string> commands;  // for a shell
+  std::string keyspace;               // If set, a role needs SELECT to see the finding.
+  std::string table;
+  std::string partition;           // Only this and `commands` may have users' data.
+  std::vector<std::string> nodes;  // that report it
+
+  void Merge(const Finding& other);
+  static auto Fields(auto& m) {
+    return std::tie(m.severity, m.check, m.subject, m.evidence, m.advice, m.commands, m.keyspace,
+                    m.table, m.partition, m.nodes);
+  }
+};
+
+struct LargePartition {
+  cql::PartitionName name;
+  uint64_t bytes = 0;
+  std::string node;  // with the largest replica
+  void Merge(const LargePartition& other);
+  static auto Fields(auto& m) { return std::tie(m.name, m.bytes, m.node); }
+};
+
+// The requests that ended in the kSeconds before a wall time.
+struct HistorySample {
+  static constexpr int64_t kSeconds = 5;
+  static constexpr size_t kKept = 3600 / kSeconds;
+  int64_t end_seconds = 0;  // a multiple of kSeconds
+  cql::RequestTotals requests;
+  uint64_t load_bytes = 0;
+  uint64_t nodes = 1;
+  void Merge(const HistorySample& other);
+  static auto Fields(auto& m) { return std::tie(m.end_seconds, m.requests, m.load_bytes, m.nodes); }
+};
+
+struct TableSummary {
+  base::Uuid id;
+  uint64_t disk_bytes = 0;
+  uint64_t memtable_bytes = 0;
+  uint64_t sstables = 0;
+  uint64_t pending_compactions = 0;
+  uint64_t partition_bytes_max = 0;
+  uint64_t tombstones = 0;
+  int64_t horizon_seconds =
+      INT64_MAX;  // 0: never repaired; INT64_MAX: no other node has the ranges
+  bool overdue = false;
+  void Merge(const TableSummary& other);
+  static auto Fields(auto& m) {
+    return std::tie(m.id, m.disk_bytes, m.memtable_bytes, m.sstables, m.pending_compactions,
+                    m.partition_bytes_max, m.tombstones, m.horizon_seconds, m.overdue);
+  }
+};
+
+struct Responder {
+  base::Uuid id;
+  uint64_t uptime_seconds = 0;
+  uint64_t disk_bytes = 0;
+  uint64_t disk_free_bytes = 0;
+  static auto Fields(auto& m) {
+    return std::tie(m.id, m.uptime_seconds, m.disk_bytes, m.disk_free_bytes);
+  }
+};
+
+// Only `responders` and the member for the requested view are filled in.
+struct Report {
+  std::vector<Responder> responders;
+  std::vector<cql::StatementStats> statements;
+  std::vector<cql::SlowStatement> slow;
+  std::vector<cql::HotPartition> hot;
+  std::vector<LargePartition> large;
+  std::vector<HistorySample> history;
+  std::vector<TableSummary> tables;
+  std::vector<Finding> findings;
+
+  // Combines the records with equal keys, and cuts each ranking to its bound.
+  void Merge(Report other);
+  static auto Fields(auto& m) {
+    return std::tie(m.responders, m.statements, m.slow, m.hot, m.large, m.history, m.tables,
+                    m.findings);
+  }
+};
+
+}  // namespace tholos::node::monitor

@@ -1,0 +1,334 @@
+"""Each check causes a condition, sees the doctor report it, runs the printed commands, and sees the finding gone."""
+import os
+import re
+import resource
+import shutil
+import signal
+import subprocess
+
+from nodes import BIN, PASSWORD, PASSWORDS, ROOT, eventually
+
+
+def the_quickstart_gets_no_warning(cluster):
+    cluster.start(3, seeds=f"[{', '.join(cluster.addresses[:3])}]", shards=0)
+    cluster.tool("cql", "-f", ROOT / "deploy/debian-packages.cql")
+    cluster.cql("INSERT INTO debian.packages (section, name, version) VALUES ('a', 'b', 'c'); SELECT count(*) FROM debian.packages")
+    alarms = {finding["check"] for finding in cluster.findings("--request-timeout", 60) if finding["severity"] != "notice"}
+    assert alarms <= {"disk_space"}, alarms  # The machine's disk may really be full.
+    assert alarms or "The cluster is healthy" in cluster.tool("doctor")
+
+
+def node_down_and_metadata_majority(cluster):
+    _, second, third = cluster.start(3)
+    cluster.create_table(3)
+    third.kill()
+    cluster.fix(cluster.reported("node_down", "critical", third.address))
+    second.kill()
+    third.kill()
+    cluster.fix(cluster.reported("metadata_majority", "critical"))
+
+
+def not_checked_without_a_node(cluster):
+    assert [(f["check"], f["severity"]) for f in cluster.findings("--request-timeout", 1)] == [("not_checked", "critical")]
+    assert cluster.run("doctor", "--no-such-option").returncode == 2
+
+
+def not_checked_for_a_silent_node(cluster):
+    _, silent = cluster.start(2)
+    silent.process.send_signal(signal.SIGSTOP)
+    os.waitpid(silent.process.pid, os.WUNTRACED)
+    (finding,) = [f for f in cluster.findings("--request-timeout", 8) if silent.address in f["subject"]]
+    assert finding["check"] in ("not_checked", "node_down") and finding["severity"] != "notice", finding
+    ran = cluster.run("statements")
+    assert ran.returncode != 0 and silent.address in ran.stderr, ran
+    cluster.fix(finding)
+
+
+def not_checked_without_statistics(cluster):
+    cluster.start(1, statement_statistics="false")
+    assert cluster.run("statements").returncode != 0
+    cluster.fix(cluster.reported("not_checked", "notice"))
+
+
+def mixed_versions(cluster):
+    release = re.search(rb"\d+\.\d+\.\d+\S*", subprocess.check_output([BIN / "tholosd", "--version"]))[0]
+    cluster.add()
+    old = cluster.add()
+    old.program = cluster.directory / "old-tholosd"
+    old.program.write_bytes((BIN / "tholosd").read_bytes().replace(release, re.sub(rb"\d", b"0", release, count=3)))
+    old.program.chmod(0o755)
+    cluster.start()
+    cluster.fix(cluster.reported("mixed_versions", subject=old.address))
+
+
+def clock_skew(cluster):
+    *_, wrong = [cluster.add() for _ in range(3)]
+    wrong.fake_clock(0)
+    cluster.start()
+    wrong.fake_clock(4)
+    assert "ahead" in cluster.reported("clock_skew", subject=wrong.address)["evidence"]
+    wrong.fake_clock(20)
+    cluster.fix(cluster.reported("clock_skew", "critical", wrong.address))
+
+
+def ring_change_waits(cluster):
+    *_, dead = cluster.start(4)
+    cluster.create_table(2)
+    cluster.load("k, v", (f"{i},v" for i in range(100)))
+    dead.kill()
+    cluster.reported("node_down", "critical")
+    cluster.cql("ALTER KEYSPACE k WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 3}")
+    cluster.fix(eventually(lambda: cluster.reported("ring_change_waits"), lambda finding: finding["commands"] != ["tholos tasks"]))
+
+
+def replication(cluster):
+    cluster.start(1)
+    cluster.create_table(1)
+    cluster.apply(cluster.reported("replication", "notice")["commands"])
+    cluster.apply(cluster.reported("replication")["commands"])
+    assert len(cluster.nodes) == 3
+    cluster.fix(cluster.reported("replication"))
+
+
+def replication_with_too_few_nodes(cluster):
+    cluster.start(1)
+    cluster.create_table(3)
+    cluster.apply(cluster.reported("replication", "critical")["commands"])
+    cluster.fix(cluster.reported("replication"))
+
+
+def rack_replication(cluster):
+    for rack in "aab":
+        cluster.add(rack=rack)
+    cluster.start()
+    cluster.create_table(3)
+    cluster.apply(cluster.reported("rack_replication")["commands"])
+    cluster.fix(cluster.reported("rack_replication"))
+
+
+def repair_overdue(cluster):
+    cluster.start(2, repair_interval="10s")
+    cluster.tool("repair", "pause")
+    cluster.create_table(2)
+    cluster.fix(cluster.reported("repair_overdue"))
+
+
+def flush_rows(cluster, node):
+    """Returns the largest file of the table."""
+    cluster.load("k, v", (f"{i},{os.urandom(500).hex()}" for i in range(1000)))
+    cluster.tool("--host", node.address, "flush", "k.t")
+    return max(node.data.rglob("*.sst"), key=lambda path: path.stat().st_size)
+
+
+def damage(cluster, node, sstable):
+    with open(sstable, "r+b") as file:
+        file.seek(sstable.stat().st_size // 2)
+        file.write(bytes(64))
+    cluster.run("--host", node.address, "repair", "scrub", "k.t")
+
+
+def node_restoring(cluster):
+    *_, node = cluster.start(3)
+    cluster.create_table(3)
+    damage(cluster, node, flush_rows(cluster, node))
+    cluster.fix(cluster.reported("node_restoring", subject=node.address))
+
+
+def rows_lost(cluster):
+    (node,) = cluster.start(1)
+    cluster.create_table()
+    sstable = flush_rows(cluster, node)
+    cluster.fix(cluster.reported("no_backup", "notice"))
+    damage(cluster, node, sstable)
+    cluster.fix(cluster.reported("rows_lost", "critical", "k.t"))
+    assert cluster.connect().execute("SELECT count(*) FROM k.t").one()[0] == 1000
+
+
+def unreadable_sstable(cluster):
+    (node,) = cluster.start(1)
+    cluster.create_table()
+    sstable = flush_rows(cluster, node)
+    intact = sstable.read_bytes()
+    damage(cluster, node, sstable)
+
+    def after_a_failed_read():
+        assert cluster.run("cql", "-e", "SELECT count(v) FROM k.t").returncode != 0
+        return [finding for finding in cluster.findings() if finding["check"] == "unreadable_sstable"]
+    (finding,) = eventually(after_a_failed_read)
+    with open(sstable, "r+b") as file:  # The disk's fault passes.
+        file.write(intact)
+    cluster.fix(finding)
+
+
+def commitlog_failed(cluster):
+    (node,) = cluster.start(1)
+    cluster.create_table()
+    insert = "INSERT INTO k.t (k) VALUES ('a')"
+    cluster.cql(insert)
+    # The node ignores SIGXFSZ like its parent, so its writes fail with EFBIG.
+    resource.prlimit(node.process.pid, resource.RLIMIT_FSIZE, (0, 0))
+    assert cluster.run("cql", "-e", insert).returncode != 0
+    cluster.fix(cluster.reported("commitlog_failed", "critical"))
+    cluster.cql(insert)
+
+
+def no_backup(cluster):
+    cluster.start(1)
+    cluster.gone("no_backup")
+    cluster.create_table()
+    cluster.fix(cluster.reported("no_backup", "notice"))
+
+
+def old_backup(cluster):
+    node = cluster.add()
+    node.fake_clock(-3 * 86400)
+    cluster.start()
+    cluster.create_table()
+    cluster.tool("backup", "create", "--location", cluster.location)
+    cluster.gone("old_backup")
+    node.kill()
+    node.env = {}
+    cluster.start()
+    cluster.fix(cluster.reported("old_backup"))
+
+
+def backup_window(cluster):
+    cluster.start(1)
+    cluster.create_table()
+    cluster.tool("backup", "schedule", "--location", cluster.location, "--ship-logs", "1s")
+    cluster.gone("no_backup")
+    cluster.gone("backup_window")
+    unmounted = cluster.location.rename(cluster.directory / "unmounted")
+    cluster.cql("INSERT INTO k.t (k) VALUES ('a')")
+    finding = cluster.reported("backup_window")
+    unmounted.rename(cluster.location)
+    cluster.fix(finding)
+
+
+def disk_space(cluster):
+    node = cluster.add(shards=1, auto_snapshot_ttl=0)
+    subprocess.run(["mount", "-t", "tmpfs", "-o", "size=400m", "tmpfs", node.data], check=True)
+    cluster.callback(subprocess.run, ["umount", "--lazy", node.data], check=True)
+    cluster.start()
+    cluster.create_table()
+    cluster.load("k, v", (f"{i},{os.urandom(10_000).hex()}" for i in range(1500)))
+    cluster.tool("snapshot", "k.t", "forgotten")
+    cluster.cql("TRUNCATE k.t")
+    cluster.gone("disk_space")
+    with open(node.data / "ballast", "wb") as ballast:
+        size = shutil.disk_usage(node.data).free
+        os.posix_fallocate(ballast.fileno(), 0, size - (10 << 20))
+        cluster.reported("disk_space", "critical")
+        ballast.truncate(size - (95 << 20))
+    cluster.fix(cluster.reported("disk_space"))
+
+
+def issue_certificate(cluster, days):
+    if not cluster.authority.exists():
+        cluster.tool("certificates", "authority", cluster.authority)
+    directory = cluster.directory / cluster.addresses[0] / "certificates"
+    cluster.tool("certificates", "node", cluster.authority, cluster.addresses[0], "--days", days, "--out", directory)
+    cluster.env["THOLOS_CA"] = cluster.authority / "ca.crt"
+    return directory
+
+
+def certificate_expiry(cluster):
+    cluster.start(1, certificates=issue_certificate(cluster, 20))
+    cluster.reported("certificate_expiry")
+    issue_certificate(cluster, 2)
+    cluster.fix(cluster.reported("certificate_expiry", "critical"))
+
+
+def open_ports(cluster):
+    cluster.addresses[0] = cluster.env["THOLOS_HOST"] = "192.0.2.1"
+    subprocess.run(["ip", "address", "add", "192.0.2.1/32", "dev", "lo"], check=True)
+    cluster.add(open_network="true").env = {"THOLOS_SUPERUSER_PASSWORD": PASSWORD}
+    cluster.start()
+    cluster.create_table()
+    cluster.reported("no_backup", "warning")
+    cluster.reported("replication", "warning")
+    finding = cluster.reported("open_ports", "critical")
+    issue_certificate(cluster, 365)
+    cluster.env.update(THOLOS_USER="tholos", THOLOS_PASSWORD=PASSWORD)
+    cluster.fix(finding)
+
+
+def anonymous_role(cluster):
+    cluster.start(1, **PASSWORDS)
+    cluster.gone("anonymous_role")
+    cluster.cql("CREATE ROLE anonymous WITH LOGIN = true")
+    cluster.fix(cluster.reported("anonymous_role"))
+
+
+def tombstones(cluster):
+    (node,) = cluster.start(1)
+    cluster.create_table(columns="k int, c int, v int, PRIMARY KEY (k, c)")
+    cluster.cql(";".join(f"DELETE FROM k.t WHERE k = {k} AND c IN {tuple(range(1000))}" for k in range(10)))
+    cluster.tool("flush", "k.t")
+    cluster.gone("tombstones")
+    session = cluster.connect()
+    for k in range(10, 120):
+        session.execute(f"DELETE FROM k.t WHERE k = {k} AND c IN {tuple(range(1000))}")
+    cluster.tool("flush", "k.t")
+    finding = cluster.reported("tombstones", subject="k.t")
+    cluster.apply(finding["commands"][:1])
+    node.kill()
+    node.fake_clock(2 * 3600)  # The new grace period passes.
+    cluster.start()
+    cluster.apply(finding["commands"][1:])
+    cluster.gone("tombstones")
+
+
+def large_partition(cluster):
+    cluster.start(1)
+    cluster.create_table(columns="k text, c int, v blob, PRIMARY KEY (k, c)")
+    session = cluster.connect()
+    insert = session.prepare("INSERT INTO k.t (k, c, v) VALUES (?, ?, ?)")
+    session.execute(insert, ("small", 0, b""))
+    for c in range(240):
+        session.execute(insert, ("""it's a "secret" for $5; `true` \\ é""", c, bytes(512 << 10)))
+    cluster.tool("flush", "k.t")
+    finding = cluster.reported("large_partition", subject="k.t")
+    assert "secret" in finding["partition_key"], finding
+    assert "large_partition" in read_bundle(cluster)["findings.json"]
+    cluster.fix(finding)
+    assert [row.k for row in session.execute("SELECT k FROM k.t")] == ["small"]
+
+
+def read_bundle(cluster):
+    """Returns the text of each file, and checks that none has the word that marks the tests' passwords and values."""
+    path = cluster.directory / "bundle.tar.gz"
+    ran = cluster.run("doctor", "--bundle", path)
+    assert "wrote" in ran.stderr, ran
+    subprocess.run(["tar", "-xzf", path, "-C", cluster.directory], check=True)
+    root = cluster.directory / "tholos-doctor"
+    files = {str(file.relative_to(root)): file.read_text() for file in root.rglob("*") if file.is_file()}
+    for name, text in files.items():
+        assert "secret" not in text and b"secret".hex() not in text.lower(), f"{name}: {text}"
+    return files
+
+
+def hot_partition(cluster):
+    cluster.start(1)
+    bench = ("bench", "read", "--rows", 1, "--replication-factor", 1, "--protocol", "cql", "--rate", 20_000, "--seconds", 1)
+
+    def hot_findings():
+        cluster.tool(*bench)
+        return [finding for finding in cluster.findings() if finding["check"] == "hot_partition"]
+    cluster.fix(eventually(hot_findings)[0])
+    cluster.run(*bench)
+    assert "hot_partition" not in [finding["check"] for finding in cluster.findings()]
+
+
+def scanning_statement(cluster):
+    cluster.start(1)
+    cluster.create_table(columns='k int PRIMARY KEY, "Value" text')
+    cluster.load('k, "Value"', (f"{i},secret{i}" for i in range(1500)))
+    scan = """SELECT k FROM k.t WHERE "Value" = 'secret7' ALLOW FILTERING;"""
+    cluster.cql(9 * scan)
+    cluster.gone("scanning_statement")
+    cluster.cql(scan)
+    finding = cluster.reported("scanning_statement")
+    assert "secret" not in str(finding), finding
+    cluster.fix(finding)
+    eventually(lambda: cluster.run("cql", "-e", scan.replace(" ALLOW FILTERING", "")), lambda ran: ran.returncode == 0)
