@@ -47,7 +47,10 @@ add_library(tholos_server STATIC
   grpc/topology.cc
   grpc/values.cc
   grpc/watch_calls.cc
+  http/console.cc
+  http/console_access.cc
   http/pages.cc
+  http/query_json.cc
   http/request.cc
   http/server.cc
   listen.cc
@@ -69,11 +72,11 @@ add_library(tholos_server STATIC
   pulse.cc
   service_manager.cc
   crash_report.cc)
-target_link_libraries(tholos_server PRIVATE absl::failure_signal_handler absl::stacktrace absl::symbolize)
+target_link_libraries(tholos_server PRIVATE tholos_console absl::failure_signal_handler absl::stacktrace absl::symbolize)
 target_link_libraries(tholos_server PUBLIC tholos_node tholos_proto PkgConfig::ssl yaml-cpp spdlog::spdlog grpc++_reflection)
 
 # A new setting rebuilds these, so they share no translation unit with other sources.
-tholos_compile_apart(settings addresses.cc config.cc config_keys.cc door_options.cc addresses_test.cc config_test.cc memory_test.cc)
+tholos_compile_apart(settings addresses.cc config.cc config_keys.cc door_options.cc http/console.cc http/console_access.cc addresses_test.cc config_test.cc memory_test.cc)
 
 add_library(tholos_server_main OBJECT main.cc)
 target_link_libraries(tholos_server_main PUBLIC tholos_server tholos_backup_s3 tholos_release CLI11::CLI11)
@@ -89,6 +92,7 @@ if(THOLOS_TESTS)
       config_test.cc
       grpc/convert_test.cc
       grpc/values_test.cc
+      http/console_access_test.cc
       http/server_test.cc
       log_throttle_test.cc
       memory_test.cc
@@ -102,6 +106,8 @@ if(THOLOS_TESTS)
     LIBS tholos_server)
   target_compile_definitions(server_test PRIVATE THOLOS_SOURCE_DIR="${tholos_SOURCE_DIR}")
 endif()
+
+tholos_fuzzer(http_request_fuzz SOURCES http/request_fuzz.cc LIBS tholos_server)
 
 # Measured by hand, not run with the tests: what a native request costs at the least.
 add_executable(native_floor EXCLUDE_FROM_ALL native/floor_server.cc)

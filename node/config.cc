@@ -7,6 +7,7 @@
 #include <tuple>
 
 #include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
 #include "base/host.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
@@ -154,6 +155,18 @@ absl::Status ParseConfig(const std::string& text, const std::string& file, Confi
 }
 
 absl::Status ValidateConfig(const Config& config) {
+  if (!config.console_hosts.empty() && !config.open_network && !WhatIsOpen(config).empty()) {
+    return absl::InvalidArgumentError(
+        base::StrCat("console_hosts opens the console to other machines: set ",
+                     absl::StrJoin(WhatIsOpen(config), ", "), ", or else open_network: true"));
+  }
+  for (const absl::string_view host :
+       absl::StrSplit(config.console_hosts, absl::ByAnyChar(", "), absl::SkipEmpty())) {
+    if (host.find_first_of(host.back() == ']' ? "/*" : "/*:") != std::string::npos)
+      return absl::InvalidArgumentError(base::StrCat(
+          "console_hosts: expected a name or an address without scheme, port or wildcard, found '",
+          host, "'"));
+  }
   const cql::QueryLimits& limits = config.limits;
   const std::tuple<std::string_view, size_t, size_t> thresholds[] = {
       {"collection_elements", limits.collection_elements_warn, limits.collection_elements_max},

@@ -306,6 +306,8 @@ std::vector<ConfigKey> NodeKeys() {
        },
        [](const Config& config) { return base::StrCat(config.http().port); }},
       BoundHost("http_listen", &Config::http_listen),
+      Switch("console", &Config::console),
+      Text("console_hosts", &Config::console_hosts),
       {"seeds", [](auto& value, Config* config) { return SetSeeds(value, &config->seeds); },
        [](const Config& config) {
          return ShowAddress(absl::StrJoin(

@@ -41,6 +41,7 @@
 #include "node/door_options.h"
 #include "node/driver_door.h"
 #include "node/grpc/server.h"
+#include "node/http/console.h"
 #include "node/http/pages.h"
 #include "node/http/server.h"
 #include "node/log.h"
@@ -340,10 +341,11 @@ struct Watchers {
 // Null where no port was asked for and the usual one is taken, or none is wanted.
 absl::StatusOr<std::unique_ptr<http::Server>> OpenHttp(const Config& config,
                                                        const base::Clock& clock, base::Log& log,
-                                                       http::Pages& pages) {
+                                                       http::Pages& pages, http::Console& console) {
   if (config.http().port == 0) return nullptr;
-  auto server = http::Server::Start(config.http(), clock,
-                                    [&pages](std::string_view path) { return pages.Make(path); });
+  auto server = http::Server::Start(
+      config.http(), clock, [&pages](std::string_view path) { return pages.Make(path); },
+      config.console ? console.route() : http::ConsoleRoute());
   if (server.ok() || config.http_port.has_value()) return server;
   log.Warning("node", base::StrCat(server.status().message(), "; continuing without (http_port)"));
   return nullptr;
@@ -401,7 +403,9 @@ absl::Status Serve(const Config& config, const std::string& config_file, Process
   process_metrics.WatchCertificates(CertificateFiles(config));
   const Pulse pulse(*executor, clock, [&manager] { manager.Tell("WATCHDOG=1"); });
   http::Pages pages(process_metrics, pulse);
-  const auto http = OpenHttp(config, clock, log, pages);
+  const auto console = http::Console::Open(config, executor->shard(0));
+  if (!console.ok()) return console.status();
+  const auto http = OpenHttp(config, clock, log, pages, **console);
   if (!http.ok()) return http.status();
   base::RealFileSystem files(*executor);
   base::Loop& shard = executor->shard(0);
@@ -460,8 +464,10 @@ absl::Status Serve(const Config& config, const std::string& config_file, Process
       GrpcOptions(config), {clock, *executor, **node, (*node)->queries(), logins},
       {*executor, clock, process_metrics, **node, log, drivers, logins, open});
   absl::Status status = server.status();
+  (*console)->Attach(**node, logins);
   if (status.ok()) status = ServeDrivers(config, doors, drivers, signals, {manager, pages});
   drivers.ShutForGood();
+  (*console)->Detach();
   if (server.ok()) server->reset();
   base::BlockOn(shard, anonymous.Stop());
   base::BlockOn(shard, (*node)->Stop());

@@ -1,5 +1,7 @@
 #include "node/http/request.h"
 
+#include <charconv>
+#include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/strip.h"
 #include "base/strings.h"
@@ -32,8 +34,9 @@ Request ReadLine(std::string_view line) {
   std::string_view target = line.substr(first + 1, last - first - 1);
   if (!version.starts_with("HTTP/1.")) return Refused(505);
   if (target.empty() || target.front() != '/') return Refused(400);
-  if (method != "GET" && method != "HEAD") return Refused(405);
   Request request;
+  request.post = method == "POST" && target == kQueryPath;
+  if (method != "GET" && method != "HEAD" && !request.post) return Refused(405);
   request.head = method == "HEAD";
   request.keep_alive = version != "HTTP/1.0";
   request.path = std::string(target.substr(0, target.find('?')));
@@ -45,7 +48,7 @@ Request ReadLine(std::string_view line) {
 Request ReadRequest(std::string_view received) {
   const size_t end = received.find("\r\n\r\n");
   if (end == std::string_view::npos) {
-    return received.size() > kRequestBytesMax ? Refused(431) : Request();
+    return received.size() > kRequestBytesMax + 3 ? Refused(431) : Request();
   }
   if (end > kRequestBytesMax) return Refused(431);
   std::string_view rest = received.substr(0, end + 2);
@@ -61,11 +64,20 @@ Request ReadRequest(std::string_view received) {
       if (absl::EqualsIgnoreCase(value, "close")) request.keep_alive = false;
       if (absl::EqualsIgnoreCase(value, "keep-alive")) request.keep_alive = true;
     }
-    const bool has_body = absl::EqualsIgnoreCase(name, "transfer-encoding") ||
-                          (absl::EqualsIgnoreCase(name, "content-length") && value != "0");
-    if (has_body) return Refused(413);
+    const auto [field, is_new] = request.headers.try_emplace(absl::AsciiStrToLower(name));
+    base::StrAppend(&field->second, is_new ? "" : ",", value);
   }
-  request.bytes = end + 4;
+  size_t length = 0;
+  if (request.headers.contains("content-length")) {
+    const std::string& text = request.headers["content-length"];
+    const auto [last, error] = std::from_chars(text.data(), text.data() + text.size(), length);
+    if (error != std::errc() || last != text.data() + text.size()) return Refused(400);
+  }
+  if (length > (request.post ? kBodyBytesMax : 0) || request.headers.contains("transfer-encoding"))
+    return Refused(413);
+  if (received.size() < end + 4 + length) return Request();
+  request.body = received.substr(end + 4, length);
+  request.bytes = end + 4 + length;
   return request;
 }
 

@@ -1,0 +1,10 @@
+# Writes OUTPUT, the source of files.h, with the contents of FILES.
+set(source "#include \"console/files.h\"\n\nusing namespace std::literals;\n\n")
+string(APPEND source "std::optional<std::string_view> tholos::console::FindFile(std::string_view name) {\n")
+foreach(path IN LISTS FILES)
+  get_filename_component(name "${path}" NAME)
+  file(READ "${path}" bytes HEX)
+  string(REGEX REPLACE "(..)" "\\\\x\\1" bytes "${bytes}")
+  string(APPEND source "  if (name == \"${name}\") return \"${bytes}\"sv;\n")
+endforeach()
+file(WRITE "${OUTPUT}" "${source}  return std::nullopt;\n}\n")

@@ -1,0 +1,23 @@
+// The login form.
+import {setCredentials} from "./api.js";
+import {h} from "./dom.js";
+import {banner} from "./widgets.js";
+
+/** @param {string} error @param {() => unknown} connect Called when the credentials are set. */
+export function loginForm(error, connect) {
+  /** @param {SubmitEvent & {target: HTMLFormElement}} event */
+  function onsubmit(event) {
+    event.preventDefault();
+    const form = new FormData(event.target);
+    setCredentials(String(form.get("username")), String(form.get("password")));
+    connect();
+  }
+
+  return h("form.card.login", {onsubmit},
+    h("h1", {}, "Log in"),
+    error && banner("critical", error),
+    h("label", {}, "Role", h("input", {id: "role", name: "username", autocomplete: "username", autocapitalize: "off", required: true})),
+    h("label", {}, "Password", h("input", {name: "password", type: "password", autocomplete: "current-password"})),
+    h("button.primary", {}, "Log in"),
+    h("small", {}, "Use a role of the database. The console forgets the password when you reload or close this page."));
+}

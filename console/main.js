@@ -1,0 +1,124 @@
+// The frame around the pages: the session, routing by the URL's fragment, and polling.
+import {execute, hasCredentials, QueryError} from "./api.js";
+import {byId, h, patch} from "./dom.js";
+import {clock} from "./format.js";
+import {loginForm} from "./login.js";
+import {NodesPage} from "./nodes.js";
+import {OverviewPage} from "./overview.js";
+import {QueryPage} from "./query.js";
+import {StatementsPage} from "./statements.js";
+import {TablesPage} from "./tables.js";
+import {themeButton} from "./theme.js";
+import {badge, banner, button, empty} from "./widgets.js";
+
+/**
+ * @typedef {object} Page
+ * @property {string} title In lower case, it is also the URL's fragment.
+ * @property {() => import("./source.js").Source[]} sources What is polled while the page is visible.
+ * @property {() => import("./dom.js").Child[]} render
+ * @property {(parameters: URLSearchParams) => void} [open]
+ * @property {() => void} [afterRender]
+ * @property {boolean} [isStatic] Its results do not refresh themselves.
+ */
+
+/**
+ * The pages hold all that a role has read, so nothing of it outlives the session.
+ * @type {{role: string, cluster: string, pages: Page[], page: Page} | undefined}
+ */
+let session;
+let needsLogin = false;
+let connectError = "";
+let renderedFreshness = "";
+
+async function connect() {
+  try {
+    const {role, rows} = await execute({query: "SELECT cluster_name FROM system.local", consistency: "ONE"});
+    const pages = [new OverviewPage(), new NodesPage(), new TablesPage(), new StatementsPage(), new QueryPage()];
+    session = {role, cluster: rows?.[0][0], pages, page: pages[0]};
+  } catch (error) {
+    const {status, message} = QueryError.from(error);
+    if (status !== 401) connectError = message;
+    if (!needsLogin) setTimeout(connect, 5000);
+  }
+  route();
+}
+
+/** @param {string} error */
+function showLogin(error) {
+  session = undefined;
+  needsLogin = true;
+  connectError = error;
+  render();
+  byId("role").focus();
+}
+
+function route() {
+  if (session) {
+    const [name, parameters] = location.hash.slice(1).split("?");
+    session.page = session.pages.find(page => page.title.toLowerCase() === name) ?? session.pages[0];
+    session.page.open?.(new URLSearchParams(parameters));
+  }
+  render();
+  poll();
+}
+
+function freshness() {
+  return String(session?.page.sources().map(source => Boolean(source.current)));
+}
+
+function poll() {
+  if (!session || document.hidden) return;
+  for (const source of session.page.sources()) source.poll();
+  if (freshness() !== renderedFreshness) render();
+}
+
+function bar() {
+  return [
+    h("div.brand", {}, h("img", {src: "icon.svg", alt: ""}), h("b", {}, "Tholos"),
+      session && badge("unknown", `Cluster ${session.cluster}`)),
+    session && h("nav", {"aria-label": "Pages"}, session.pages.map(page =>
+      h("a", {href: `#${page.title.toLowerCase()}`, "aria-current": page === session?.page && "page"}, page.title))),
+    h("div.toolbar.end", {},
+      session && session.role !== "anonymous" && h("span.note", {title: "Role"}, session.role),
+      themeButton(),
+      session && hasCredentials() && button("Log out", () => location.reload()),
+      session && !hasCredentials() && session.page.sources().some(source => source.denied) && button("Log in", () => showLogin(""))),
+  ];
+}
+
+/** @param {Page} page */
+function framed(page) {
+  const sources = page.sources().filter(source => !source.denied);
+  const errors = new Set(sources.flatMap(source => source.error?.message ?? []));
+  const warnings = new Set(sources.flatMap(source => source.warnings));
+  const isCurrent = sources.length > 0 && sources.every(source => source.current);
+  return h("div.stack", {"data-key": page.title},
+    h("div.toolbar.spread", {}, h("h1", {}, page.title),
+      errors.size > 0 && badge("critical", "Retrying"),
+      isCurrent && !page.isStatic && h("small", {}, `Updated ${clock(Math.max(...sources.map(source => source.loadedAt)))}`)),
+    [...errors].map(error => banner("critical", error)),
+    [...warnings].map(warning => banner("warning", warning)),
+    page.render());
+}
+
+function render() {
+  renderedFreshness = freshness();
+  document.title = session ? `${session.page.title} · ${session.cluster} · Tholos` : "Tholos";
+  patch(byId("bar"), bar());
+  if (session) patch(byId("page"), framed(session.page));
+  else if (needsLogin) patch(byId("page"), loginForm(connectError, connect));
+  else patch(byId("page"), connectError && banner("critical", connectError), empty("Connecting…"));
+  session?.page.afterRender?.();
+}
+
+addEventListener("redraw", render);
+addEventListener("unauthenticated", event => showLogin(/** @type {CustomEvent<string>} */ (event).detail));
+addEventListener("hashchange", () => {
+  route();
+  scrollTo(0, 0);
+  if (document.activeElement === document.body) byId("page").focus({preventScroll: true});
+});
+document.addEventListener("visibilitychange", poll);
+setInterval(poll, 250);
+render();
+connect();

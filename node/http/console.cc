@@ -1,0 +1,121 @@
+#include "node/http/console.h"
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_split.h"
+#include "base/async/scope.h"
+#include "base/errors.h"
+#include "base/status_macros.h"
+#include "console/files.h"
+#include "node/door_options.h"
+#include "node/http/query_json.h"
+
+namespace tholos::node::http {
+namespace {
+
+constexpr int kConsoleQueriesMax = 32;
+constexpr absl::Duration kConsoleQueryTimeout = absl::Seconds(10);
+
+Page WithSecurityHeaders(Page page) {
+  page.headers +=
+      "Content-Security-Policy: default-src 'none'; script-src 'self'; style-src 'self'; img-src "
+      "'self'; "
+      "connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'\r\n"
+      "X-Content-Type-Options: nosniff\r\n"
+      "Cross-Origin-Resource-Policy: same-origin\r\n"
+      "Referrer-Policy: same-origin\r\n";
+  return page;
+}
+
+Page ConsoleFile(std::string_view path) {
+  constexpr std::string_view kRoot = "/console/";
+  if (!path.starts_with(kRoot)) return {.status = 307, .headers = "Location: /console/\r\n"};
+  const std::string_view name = path == kRoot ? "index.html" : path.substr(kRoot.size());
+  const std::optional<std::string_view> contents = console::FindFile(name);
+  for (const auto& [suffix, type] : {std::pair(".html", "text/html; charset=utf-8"),
+                                     {".css", "text/css; charset=utf-8"},
+                                     {".js", "text/javascript; charset=utf-8"},
+                                     {".svg", "image/svg+xml"}}) {
+    if (contents && name.ends_with(suffix)) return {200, std::string(*contents), type};
+  }
+  return {404, "The console has no such file.\n"};
+}
+
+int HttpStatusOf(const absl::Status& error) {
+  if (absl::IsPermissionDenied(error)) return 403;
+  return absl::IsInvalidArgument(error) || absl::IsAlreadyExists(error) ? 400 : 503;
+}
+
+}  // namespace
+
+absl::StatusOr<std::unique_ptr<Console>> Console::Open(const Config& config,
+                                                       base::Loop& first_shard) {
+  std::unique_ptr<Console> console(new Console(first_shard));
+  console->access_.hosts = absl::StrSplit(absl::AsciiStrToLower(config.console_hosts),
+                                          absl::ByAnyChar(", "), absl::SkipEmpty());
+  if (const ClientServer::Options grpc = GrpcOptions(config); !grpc.tls.certificate.empty()) {
+    THOLOS_ASSIGN_OR_RETURN(console->tls_, rpc::TlsContext::Load(grpc.tls, grpc.certificates));
+    console->access_.requires_tls = true;
+  }
+  return console;
+}
+
+ConsoleRoute Console::route() { return {std::bind_front(&Console::Handle, this), tls_.get()}; }
+
+void Console::Attach(Node& node, Logins& logins) {
+  const absl::MutexLock lock(&mutex_);
+  backend_ = {&node, &logins};
+}
+
+void Console::Detach() {
+  const absl::MutexLock lock(&mutex_);
+  backend_ = {};
+  mutex_.Await(absl::Condition(this, &Console::IsIdle));
+}
+
+void Console::Handle(Request request, Peer peer, const ConsoleRoute::Reply& reply) {
+  std::optional<Page> page = access_.Refusal(request, peer);
+  if (!page && !request.post) page = ConsoleFile(request.path);
+  const absl::MutexLock lock(&mutex_);
+  if (!page && backend_.node == nullptr)
+    page = ErrorPage(503, absl::UnavailableError("the node is starting or stopping"));
+  if (!page && running_ == kConsoleQueriesMax)
+    page = ErrorPage(503, base::Overloaded("the console is running too many statements"));
+  if (page) {
+    reply(WithSecurityHeaders(*std::move(page)));
+    return;
+  }
+  ++running_;
+  base::SpawnDetached(shard_,
+                      ReplyWith(Execute(backend_, std::move(request), std::move(peer)), reply));
+}
+
+base::Task<void> Console::ReplyWith(base::Task<Page> page, ConsoleRoute::Reply reply) {
+  reply(WithSecurityHeaders(co_await std::move(page)));
+  const absl::MutexLock lock(&mutex_);
+  --running_;
+}
+
+base::Task<Page> Console::Execute(Backend backend, Request request, Peer peer) {
+  if (backend.node->life() != Node::Life::kServing)
+    co_return ErrorPage(503, absl::UnavailableError("the node is drained"));
+  const auto caller =
+      co_await backend.logins->Identify({.peer = "http:" + peer.host + ":0",
+                                         .authorization = request.Header("authorization"),
+                                         .certificate = peer.certificate});
+  if (!caller.ok()) {
+    const bool needs_login =
+        absl::IsUnauthenticated(caller.status()) || absl::IsPermissionDenied(caller.status());
+    co_return ErrorPage(needs_login ? 401 : 503, caller.status());
+  }
+  absl::StatusOr<ConsoleQuery> query = ParseConsoleQuery(request.body);
+  if (!query.ok()) co_return ErrorPage(400, query.status());
+  query->options.who = caller->who;
+  query->options.client = caller->host;
+  query->options.deadline = shard_.clock().Now() + kConsoleQueryTimeout;
+  const auto result =
+      co_await backend.node->queries().Execute(std::move(query->text), std::move(query->options));
+  co_return result.ok() ? ResultPage(*result, query->as_text, caller->who.role)
+                        : ErrorPage(HttpStatusOf(result.status()), result.status());
+}
+
+}  // namespace tholos::node::http

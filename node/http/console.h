@@ -1,0 +1,49 @@
+// The console's server side: its files, and one route that executes CQL. The pages get all their data through that
+// route, so logins, permissions and the audit log are those of the gRPC port.
+#pragma once
+
+#include <memory>
+
+#include "absl/synchronization/mutex.h"
+#include "node/http/console_access.h"
+#include "node/node.h"
+
+namespace tholos::node {
+struct Config;
+class Logins;
+}  // namespace tholos::node
+
+namespace tholos::node::http {
+
+// Thread-safe. It outlives the server that has its route.
+class Console {
+ public:
+  // An error names the certificate file that is wrong.
+  static absl::StatusOr<std::unique_ptr<Console>> Open(const Config& config,
+                                                       base::Loop& first_shard);
+
+  ConsoleRoute route();
+  // Statements are served between these two calls. Detach waits for those that are running.
+  void Attach(Node& node, Logins& logins);
+  void Detach();
+
+ private:
+  struct Backend {
+    Node* node = nullptr;
+    Logins* logins = nullptr;
+  };
+  explicit Console(base::Loop& shard) : shard_(shard) {}
+  void Handle(Request request, Peer peer, const ConsoleRoute::Reply& reply);
+  base::Task<void> ReplyWith(base::Task<Page> page, ConsoleRoute::Reply reply);
+  base::Task<Page> Execute(Backend backend, Request request, Peer peer);
+  bool IsIdle() const ABSL_SHARED_LOCKS_REQUIRED(mutex_) { return running_ == 0; }
+
+  base::Loop& shard_;
+  ConsoleAccess access_;
+  std::unique_ptr<rpc::TlsContext> tls_;
+  absl::Mutex mutex_;
+  Backend backend_ ABSL_GUARDED_BY(mutex_);
+  int running_ ABSL_GUARDED_BY(mutex_) = 0;
+};
+
+}  // namespace tholos::node::http

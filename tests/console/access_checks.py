@@ -1,0 +1,106 @@
+"""Roles, the audit log, Host and Origin, TLS, and the settings."""
+import ssl
+
+from fixture import PASSWORD, PORT, request, responds
+from harness import tool, wait_for
+from playwright.sync_api import expect
+
+READ = "SELECT cluster_name FROM system.local"
+
+
+def a_login_is_needed_and_not_stored(console, page):
+    assert request(console.cluster.address(), "/console/query", READ, Authorization=None).status == 401
+    console.open("nodes", role=None)
+    console.log_in("admin", "wrong")
+    expect(page.get_by_role("alert")).to_contain_text("password")
+    console.check_layout("login")
+    console.log_in("admin")
+    expect(page.locator("h1")).to_have_text("Nodes")
+    assert page.evaluate("Object.keys({...localStorage, ...sessionStorage})") in ([], ["theme"])
+    assert not console.context.cookies()
+    console.press("Log out")
+    expect(page.locator("h1")).to_have_text("Log in")
+
+
+def a_role_sees_only_what_it_may_and_is_audited(console, page):
+    console.open("overview", role="clerk")
+    expect(console.card("Findings")).to_contain_text("This role may not see")
+    expect(console.tile("Nodes up")).to_have_text("3 of 3")
+    expect(console.tile("Health")).to_have_text("Unknown")
+    console.check_layout("overview-clerk")
+    console.follow("Tables")
+    expect(page.locator("td a")).to_have_text(["shop.orders"])
+    console.follow("Query")
+    expect(console.run("SELECT * FROM shop.salaries")).to_contain_text("no SELECT permission")
+    expect(console.run("TRUNCATE shop.orders").locator(".banner")).to_contain_text("no MODIFY permission")
+    expect(console.run("SELECT item FROM shop.orders LIMIT 1")).to_contain_text("Item 0")
+    console.follow("Statements")
+    expect(page.locator("table")).to_contain_text("shop.orders")
+    assert "salaries" not in page.content()
+    log = console.cluster.directory / "1/audit.log"
+    for event, what in (("login", ""), ("refused", "salaries"), ("statement", "SELECT item")):
+        start = f'"event":"{event}","role":"clerk","client":"127.'
+        wait_for(f"the audit event {event}", lambda start=start, what=what: any(
+            start in line and what in line for line in log.read_text().splitlines()), seconds=30)
+    assert PASSWORD not in log.read_text()
+
+
+def foreign_origins_and_hosts_are_refused(console, _):
+    host = console.cluster.address()
+    write = "INSERT INTO shop.salaries (name) VALUES ('foreign')"
+    for origin in ("http://other.invalid", "null", f"http://{host}:8080", f"http://{host}:{PORT}.other.invalid"):
+        assert request(host, "/console/query", write, Origin=origin).status == 403, origin
+    for name in (f"other.invalid:{PORT}", f"{host}.other.invalid"):
+        assert request(host, "/console/query", write, Host=name, Origin=f"http://{name}").status == 403, name
+        assert request(host, "/console/", Host=name).status == 403, name
+    assert request(host, "/console/query", write, **{"Content-Type": "text/plain"}).status == 400
+    assert console.cluster.rows("SELECT * FROM shop.salaries WHERE name = 'foreign'") == []
+    assert responds(host, "/console/query", write, Origin=f"http://{host}:{PORT}")
+    policy = request(host, "/console/").getheader("Content-Security-Policy")
+    assert "default-src 'none'" in policy and "frame-ancestors 'none'" in policy and "unsafe" not in policy, policy
+    for path in ("/metrics", "/healthz", "/readyz"):
+        assert responds(host, path, Host="other.invalid", Authorization=None), path
+
+
+def another_page_cannot_use_an_open_node(console, page):
+    create = "CREATE KEYSPACE foreign_page WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1}"
+    with console.cluster.separate_node(13) as host, console.context.new_page() as foreign:
+        # This page has another origin, and no policy of its own that would stop the request.
+        foreign.goto(f"http://{console.cluster.address()}:{PORT}/healthz")
+        outcomes = foreign.evaluate("""([url, query]) => Promise.allSettled(["cors", "no-cors"].map(mode => fetch(url,
+            {method: "POST", mode, headers: {"Content-Type": "application/json"}, body: JSON.stringify({query})})))""",
+                                    [f"http://{host}:{PORT}/console/query", create])
+        assert [outcome["status"] for outcome in outcomes] == ["rejected"] * 2, outcomes
+        console.open("query", role=None, host=host)
+        expect(console.run(create)).to_contain_text("Done")
+
+
+def tls_covers_the_console_and_metrics_stay_plain(console, page):
+    directory, host = console.cluster.directory / "certificates", console.cluster.address(11)
+    tool("certificates", "authority", directory, "--name", "test")
+    tool("certificates", "node", directory, host)
+    tls = ssl.create_default_context(cafile=directory / "ca.crt")
+    with console.cluster.separate_node(11, certificates=directory / "nodes" / host, console_hosts="db.invalid",
+                                       open_network="true"):
+        wait_for("the console", lambda: responds(host, "/console/query", READ, tls))
+        assert responds(host, "/console/query", READ, tls, Host="db.invalid")
+        assert request(host, "/console/query", READ, tls, Host="other.invalid").status == 403
+        assert request(host, "/console/query", READ).status == 403
+        assert request(host, "/console/").getheader("Location") == f"https://{host}:{PORT}/console/"
+        assert "# TYPE" in request(host, "/metrics").text
+        console.open("tables", role=None, host=host, scheme="https")
+        expect(console.card("All tables")).to_contain_text("There are no tables")
+        console.check_layout("tables-empty")
+
+
+def the_console_can_be_turned_off(console, _):
+    with console.cluster.separate_node(12, console="false") as host:
+        assert request(host, "/console/").status == 404
+        assert request(host, "/console/query", READ).status in (404, 405)
+        assert responds(host, "/metrics")
+
+
+QUICK = [a_login_is_needed_and_not_stored, a_role_sees_only_what_it_may_and_is_audited,
+         foreign_origins_and_hosts_are_refused, tls_covers_the_console_and_metrics_stay_plain,
+         the_console_can_be_turned_off]
+LONG = [another_page_cannot_use_an_open_node]
