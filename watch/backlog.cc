@@ -18,7 +18,13 @@ void Backlog::Add(const ring::NodeId& node, storage::ChangePosition position,
                   const storage::ChangeEntry& entry, bool predates_ring, base::MonotonicTime now) {
   const base::Hash128 hash = base::ContentHash128(entry.body);
   const Id id(hash.high, hash.low);
-  if (delivered_.contains(id) || delivered_earlier_.contains(id)) return;
+  for (auto* delivered : {&delivered_, &delivered_earlier_}) {
+    const auto known = delivered->find(id);
+    if (known == delivered->end()) continue;
+    const uint64_t reporters = known->second | BitOf(node);
+    if (std::exchange(known->second, reporters) != reporters) return;
+    delivered->erase(known);
+  }
   const auto [order, is_new] = orders_.try_emplace(id, ++last_order_);
   Write& write = writes_[order->second];
   if (is_new)
@@ -31,15 +37,22 @@ void Backlog::Add(const ring::NodeId& node, storage::ChangePosition position,
   reported.bytes += write.body.size() + kReportOverheadBytes;
 }
 
+uint64_t Backlog::BitOf(const ring::NodeId& node) {
+  const size_t number = std::ranges::find(numbered_, node) - numbered_.begin();
+  if (number == numbered_.size()) numbered_.push_back(node);
+  return uint64_t{1} << (number % 64);
+}
+
 void Backlog::Remove(uint64_t order, bool remember) {
   const Write& write = writes_.at(order);
   for (const Write::Report& report : write.reports) {
     Reported& reported = by_node_.at(report.node);
+    if (remember) delivered_[write.id] |= BitOf(report.node);
     reported.positions.erase(report.order);
     reported.bytes -= write.body.size() + kReportOverheadBytes;
     if (reported.positions.empty()) by_node_.erase(report.node);
   }
-  if (remember) delivered_.insert(write.id);
+
   orders_.erase(write.id);
   writes_.erase(order);
 }
@@ -75,7 +88,8 @@ bool Backlog::IsFull(const ring::NodeId& node) const {
 }
 
 size_t Backlog::bytes() const {
-  size_t sum = (delivered_.capacity() + delivered_earlier_.capacity()) * sizeof(Id);
+  size_t sum =
+      (delivered_.capacity() + delivered_earlier_.capacity()) * (sizeof(Id) + sizeof(uint64_t));
   for (const auto& [node, reported] : by_node_) sum += reported.bytes;
   return sum;
 }

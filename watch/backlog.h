@@ -8,7 +8,6 @@
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
-#include "absl/container/flat_hash_set.h"
 #include "base/time.h"
 #include "storage/changes/entry.h"
 #include "watch/cursor.h"
@@ -38,7 +37,8 @@ class Backlog {
 
   void Add(const ring::NodeId& node, storage::ChangePosition position,
            const storage::ChangeEntry& entry, bool predates_ring, base::MonotonicTime now);
-  // With `remember`, later reports of the write are dropped.
+  // With `remember`, the first reports of other replicas are dropped. A second report of one replica
+  // is not: the same write has an effect again after a tombstone was purged, or after a cleanup.
   void Remove(uint64_t order, bool remember);
   // Ids are remembered for one to two minutes, and at most 65,536 of them.
   void ForgetOldIds(base::MonotonicTime now);
@@ -60,12 +60,17 @@ class Backlog {
     size_t bytes = 0;
   };
 
+  // Nodes that share a bit only cause repeats.
+  uint64_t BitOf(const ring::NodeId& node);
+
   Writes writes_;
   absl::flat_hash_map<Id, uint64_t> orders_;
   std::map<ring::NodeId, Reported> by_node_;
   uint64_t last_order_ = 0;
-  absl::flat_hash_set<Id> delivered_;
-  absl::flat_hash_set<Id> delivered_earlier_;
+  // The values are the bits of the nodes that have reported the write.
+  absl::flat_hash_map<Id, uint64_t> delivered_;
+  absl::flat_hash_map<Id, uint64_t> delivered_earlier_;
+  std::vector<ring::NodeId> numbered_;
   base::MonotonicTime rotated_;
 };
 

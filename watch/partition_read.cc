@@ -44,6 +44,8 @@ OrderedChange PartitionRead::Identified(Change change, const Part& part) const {
   base::PutBytes(&all, part.changed.rows.upper);
   base::PutU8(&all, static_cast<uint8_t>(part.changed.kind));
   base::PutU8(&all, static_cast<uint8_t>(part.write.standing));
+  // Hints can bring a failed write back, so each ring change may show it and undo it anew.
+  if (part.write.standing != Standing::kFinal) base::PutVarint(&all, part.write.ring_epoch);
   base::PutSignedVarint(&all, part.changed.timestamp);
   base::PutFixed64(&all, part.changed.content_hash);
   const base::Hash128 id = base::ContentHash128(all);

@@ -31,6 +31,7 @@ class PartitionRead {
     uint64_t order = 0;
     Standing standing = Standing::kFinal;
     size_t reports = 0;
+    uint64_t ring_epoch = 0;
   };
 
   // `format` outlives it.

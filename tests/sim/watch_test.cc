@@ -81,6 +81,18 @@ TEST(WatchTest, EachWriteIsOneChangeWithThePresentRow) {
   EXPECT_THAT(story.consumer.status.ToString(), HasSubstr("t.w was dropped"));
 }
 
+TEST(WatchTest, AWriteThatIsRepeatedAfterItsTombstoneWasPurgedIsDelivered) {
+  WatchStory story(1, 1);
+  story.Run("ALTER TABLE t.w WITH gc_grace_seconds = 0");
+  const std::string insert = "INSERT INTO t.w (p, c) VALUES (1, 1) USING TIMESTAMP 5";
+  EXPECT_EQ(story.ChangesOf(insert), "insert 1 1 - -");
+  EXPECT_EQ(story.ChangesOf("DELETE FROM t.w WHERE p = 1 AND c = 1"), "delete 1 1 - -");
+  story.Pass(absl::Seconds(30));
+  story.cluster().FlushAndCompact(0, true, [] {});
+  story.Pass(absl::Seconds(3));
+  EXPECT_EQ(story.ChangesOf(insert), "insert 1 1 - -");
+}
+
 TEST(WatchTest, RefusesWhatItCannotFollow) {
   WatchStory story(1, 1);
   const auto refusal = [&](const std::string& query) {
