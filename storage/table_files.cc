@@ -10,6 +10,7 @@
 #include "data/schema/generation.h"
 #include "sstable/directory.h"
 #include "sstable/format.h"
+#include "storage/changes/change_logs.h"
 
 namespace tholos::storage {
 
@@ -64,6 +65,10 @@ Task<absl::Status> TableFiles::Recover(const data::TableSchema& schema) {
     if (!manifest.ok()) co_return manifest.status();
     THOLOS_CO_RETURN_IF_ERROR(co_await AdoptManifest(*std::move(manifest)));
   }
+  // A change log that a crash has left would have a gap when the option is set again.
+  if (!schema.options.cdc &&
+      std::ranges::count(*entries, std::string("changes"), &base::DirectoryEntry::name) > 0)
+    THOLOS_CO_RETURN_IF_ERROR(co_await RemoveChangeLog(fs_, options_.directory + "/changes"));
   co_await RemoveLeftovers(*std::move(entries));
   co_await RemoveTornSnapshots();
   co_await RemoveTransfers();

@@ -14,17 +14,14 @@ base::Task<absl::Status> ChangeLogs::Follow(const data::Schema& schema, Layout l
     if (table != nullptr && table->options.cdc && !log->closed()) continue;
     complete_.erase(id);
     co_await log->Close();
-    THOLOS_CO_RETURN_IF_ERROR(co_await Remove(log->directory()));
+    THOLOS_CO_RETURN_IF_ERROR(co_await RemoveChangeLog(deps_.fs, log->directory()));
     opened_.erase(id);
   }
   for (const auto& table : schema.tables()) {
-    if (!table->options.cdc && started_) continue;
+    if (!table->options.cdc) continue;
     const std::string directory = base::StrCat(TablesDirectory(options_.directory), "/",
                                                TableDirectoryName(*table), "/changes");
-    if (!table->options.cdc) {
-      // A log that a crash has left would have a gap when the option is set again.
-      THOLOS_CO_RETURN_IF_ERROR(co_await Remove(directory));
-    } else if (opened_.contains(table->id)) {
+    if (opened_.contains(table->id)) {
       opened_[table->id]->SetLimits(data::CdcLimitsOf(*table));
     } else {
       THOLOS_CO_ASSIGN_OR_RETURN(
@@ -34,17 +31,16 @@ base::Task<absl::Status> ChangeLogs::Follow(const data::Schema& schema, Layout l
       opened_[table->id] = std::move(log);
     }
   }
-  started_ = true;
   co_return absl::OkStatus();
 }
 
-base::Task<absl::Status> ChangeLogs::Remove(std::string directory) {
-  THOLOS_CO_ASSIGN_OR_RETURN(const bool exists, co_await deps_.fs.Exists(directory));
+base::Task<absl::Status> RemoveChangeLog(base::FileSystem& fs, std::string directory) {
+  THOLOS_CO_ASSIGN_OR_RETURN(const bool exists, co_await fs.Exists(directory));
   if (!exists) co_return absl::OkStatus();
-  const absl::Status removed = co_await deps_.fs.Remove(directory + "/state");
+  const absl::Status removed = co_await fs.Remove(directory + "/state");
   if (!removed.ok() && !absl::IsNotFound(removed)) co_return removed;
-  THOLOS_CO_RETURN_IF_ERROR(co_await deps_.fs.SyncDirectory(directory));
-  co_return co_await RemoveTree(deps_.fs, directory);
+  THOLOS_CO_RETURN_IF_ERROR(co_await fs.SyncDirectory(directory));
+  co_return co_await RemoveTree(fs, directory);
 }
 
 void ChangeLogs::Publish() {

@@ -33,16 +33,16 @@ class ChangeLogs {
                                 base::Task<absl::Status> load);
 
  private:
-  base::Task<absl::Status> Remove(std::string directory);
-
   const EngineOptions& options_;
   const EngineDeps deps_;
   ByTable opened_;
   ByTable complete_;
-  bool started_ = false;
 };
 
 // `engine` must be one that Engine::Open has given.
 ChangeLogs& ChangeLogsOf(Engine& engine);
+
+// The log must not be in use. A crash leaves it whole or invalid.
+base::Task<absl::Status> RemoveChangeLog(base::FileSystem& fs, std::string directory);
 
 }  // namespace tholos::storage

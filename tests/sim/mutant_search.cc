@@ -27,8 +27,11 @@ std::optional<MutantSearch::Failure> MutantSearch::Run(const Mutant& mutant, uin
                                                        base::SeededBugs bugs) const {
   std::vector<std::string> with = mutant.with;
   with.insert(with.end(), options_.with.begin(), options_.with.end());
+  // Watchers take time, and help to find only the bugs of Watch.
+  std::vector<std::string> without = options_.without;
+  if (std::ranges::count(with, std::string("watch")) == 0) without.emplace_back("watch");
   const RunReport report =
-      mutant.run({.seed = seed, .faults = bugs, .with = with, .without = options_.without});
+      mutant.run({.seed = seed, .faults = bugs, .with = with, .without = without});
   if (report.violations.empty()) return std::nullopt;
   return Failure{seed, report.violations[0].substr(0, report.violations[0].find('\n'))};
 }

@@ -29,6 +29,7 @@ RunReport RunEpisodes(const RunOptions& options) {
 RunReport RunWatch(const RunOptions& options) {
   RunOptions part = options;
   part.with.emplace_back("watch");
+  std::erase(part.without, "watch");
   return RunEpisodes(part);
 }
 
@@ -319,7 +320,7 @@ const Mutant kMutants[] = {
     {.name = "pending_not_counted",
      .what = "nobody waits for new owners",
      .run = RunRing,
-     .known_seed = 1},
+     .known_seed = 2},
     {.name = "received_unfetched",
      .what = "a node that joins fetches nothing",
      .run = RunRing,
@@ -425,7 +426,7 @@ const Mutant kMutants[] = {
     {.name = "coverage_unchecked",
      .what = "a backup lacks a quorum",
      .run = RunEpisodes,
-     .known_seed = 67,
+     .known_seed = 104,
      .with = {"backups", "partitions", "lossy_writes", "stalled_hints", "two_datacenters"}},
     {.name = "one_replica_loaded",
      .what = "a restore reaches one replica",
@@ -511,7 +512,7 @@ const Mutant kMutants[] = {
     {.name = "cursor_passes_backlog",
      .what = "a cursor passes writes that were not delivered yet",
      .run = RunWatch,
-     .known_seed = 1},
+     .known_seed = 7},
     {.name = "range_survivors_lost",
      .what = "rows that survive a range deletion are not sent again",
      .run = RunWatch,
