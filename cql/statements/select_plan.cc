@@ -83,7 +83,8 @@ base::Task<absl::Status> SelectPlan::ReadSerially(Request& request) const {
   THOLOS_CO_ASSIGN_OR_RETURN(ReadingPtr probe, Begin(request));
   if (probe == nullptr) co_return absl::OkStatus();
   if (probe->reader.options().keys.empty()) co_return co_await Read(std::move(probe));
-  const data::DecoratedKey key = std::exchange(probe, nullptr)->reader.options().keys.front();
+  const data::DecoratedKey key = std::exchange(probe->reader.options().keys, {}).front();
+  probe = nullptr;
   const auto read = [&](std::optional<data::Timestamp> now)
       -> base::Task<absl::StatusOr<std::optional<data::Timestamp>>> {
     request.result = {};  // An overtaken result may hold the memory that this attempt needs.
@@ -94,6 +95,7 @@ base::Task<absl::Status> SelectPlan::ReadSerially(Request& request) const {
     if (!spec_.nearest) attempt.newest_read = data::kNoTimestamp;
     if (reading != nullptr) THOLOS_CO_RETURN_IF_ERROR(co_await Read(std::move(reading)));
     request.result = std::move(attempt.result);
+    request.work = attempt.work;
     co_return attempt.newest_read;
   };
   co_return co_await request.services->coordinator.ReadOneState(spec_.table->id, key,
