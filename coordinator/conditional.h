@@ -44,6 +44,8 @@ struct Conditional {
   ConsistencyLevel serial = ConsistencyLevel::kSerial;
   // With `request`: the rows beside those of `read` that it may write, in any order.
   std::vector<data::Slice> written = {};
+  // With `request`: called before the answer if the write was applied earlier. What `decide` saw is then void.
+  std::function<void()> on_repeated = nullptr;
 };
 
 }  // namespace tholos::coordinator

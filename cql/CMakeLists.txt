@@ -138,6 +138,13 @@ tholos_module(cql
     statistics/records.cc
     statistics/shard_statistics.cc
     system/cluster_views.cc
+    ast_print_transaction.cc
+    parser_transaction.cc
+    transaction/analysis.cc
+    transaction/condition.cc
+    transaction/execution.cc
+    transaction/read.cc
+    transaction/row_references.cc
   DEPS base data ring coordinator cluster
   LIBS
     absl::statusor absl::status absl::strings absl::str_format absl::inlined_vector
@@ -172,6 +179,7 @@ tholos_module(cql
     statements/unpaged_room_test.cc
     analysis/wildcard_pattern_test.cc
     select_property_test.cc
+    transaction/transaction_test.cc
     testing/memory_node.cc
   TEST_DEPS base_sim)
 

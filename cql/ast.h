@@ -384,6 +384,39 @@ struct DescribeStatement : Node {
   friend bool operator==(const DescribeStatement&, const DescribeStatement&) = default;
 };
 
+// What follows IF in a transaction.
+struct Predicate : Node {
+  enum class Kind : uint8_t { kComparison, kIsNull, kIsNotNull, kAnd, kOr };
+  Kind kind = Kind::kComparison;
+  Operator op = Operator::kEqual;
+  std::vector<Term> terms;  // two for a comparison; one for IS, where an Identifier is a whole row
+  std::vector<Predicate> parts;  // of kAnd and kOr: at least two
+
+  friend bool operator==(const Predicate&, const Predicate&) = default;
+};
+
+// In its terms, `row.column` is a Path of an Identifier and one field.
+struct TransactionStatement : Node {
+  struct Let {
+    Identifier name;
+    SelectStatement select;
+    friend bool operator==(const Let&, const Let&) = default;
+  };
+  struct Branch {
+    std::optional<Predicate> condition;  // nothing: ELSE
+    std::vector<BatchStatement::Modification> writes;
+    friend bool operator==(const Branch&, const Branch&) = default;
+  };
+  std::vector<Let> lets;
+  std::optional<SelectStatement> select;  // SELECT ... FROM
+  std::vector<SelectItem> returned;       // SELECT row.column, ...
+  std::vector<Branch> branches;
+  std::vector<BatchStatement::Modification> writes;  // unconditional, after the branches
+
+  friend bool operator==(const TransactionStatement&, const TransactionStatement&) = default;
+};
+std::string TransactionToCql(const TransactionStatement& transaction);
+
 using Statement =
     std::variant<SelectStatement, InsertStatement, UpdateStatement, DeleteStatement, BatchStatement,
                  UseStatement, CreateKeyspaceStatement, AlterKeyspaceStatement,
@@ -391,7 +424,8 @@ using Statement =
                  DropTableStatement, CreateIndexStatement, DropIndexStatement, CreateTypeStatement,
                  AlterTypeStatement, DropTypeStatement, TruncateStatement, DescribeStatement,
                  CreateRoleStatement, AlterRoleStatement, DropRoleStatement, GrantRoleStatement,
-                 GrantPermissionsStatement, ListRolesStatement, ListPermissionsStatement>;
+                 GrantPermissionsStatement, ListRolesStatement, ListPermissionsStatement,
+                 TransactionStatement>;
 
 // ---- printing ----
 

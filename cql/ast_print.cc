@@ -211,6 +211,12 @@ class Printer {
   }
 
   void Print(const Assignment& node) {
+    if (node.kind == Assignment::Kind::kRemove &&
+        std::holds_alternative<Arithmetic>(node.value.value)) {
+      Print(node.column);
+      Append(" -= ");
+      return Print(node.value);
+    }
     using Kind = Assignment::Kind;
     Print(node.column);
     if (node.kind == Kind::kElement) PrintElement(*node.key);
@@ -471,6 +477,8 @@ class Printer {
     if (node.allow_filtering) Append(" ALLOW FILTERING");
     if (node.timeout_nanos) Append(" USING TIMEOUT " + std::to_string(*node.timeout_nanos) + "ns");
   }
+
+  void Print(const TransactionStatement& node) { Append(TransactionToCql(node)); }
 
   void Print(const BatchStatement& node) {
     Append(node.type == BatchType::kUnlogged  ? "BEGIN UNLOGGED BATCH"

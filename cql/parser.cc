@@ -41,6 +41,7 @@ bool StatementParser::AnyStatement(Statement* out) {
     case Keyword::kDelete:
       return Delete(&out->emplace<DeleteStatement>());
     case Keyword::kBegin:
+      if (At(Keyword::kTransaction, 1)) return Transaction(&out->emplace<TransactionStatement>());
       return Batch(&out->emplace<BatchStatement>());
     case Keyword::kUse:
       return Use(&out->emplace<UseStatement>());

@@ -90,7 +90,15 @@ bool StatementParser::AssignedValue(Assignment* out) {
                   "Only expressions of the form X = X + <value> or X = X - <value> are supported.");
     }
     out->kind = op == ArithmeticOperator::kAdd ? Kind::kAppend : Kind::kRemove;
-    return AnyTerm(&out->value);
+    if (!AnyTerm(&out->value)) return false;
+    auto* chain = std::get_if<Arithmetic>(&out->value.value);
+    if (out->kind != Kind::kRemove || chain == nullptr) return true;
+    // c - a - b subtracts a + b.
+    for (ArithmeticOperator& each : chain->operators) {
+      using enum ArithmeticOperator;
+      if (each == kAdd || each == kSubtract) each = each == kAdd ? kSubtract : kAdd;
+    }
+    return true;
   }
   before_column_ = true;
   const bool ok = AnyTerm(&out->value);

@@ -431,7 +431,7 @@ bool IsNativeTypeName(std::string_view name) {
 //   (c) - 1, (c) -1, (c) AS x, (c)[1]   are columns in parentheses
 //   (int) :m, {(c): m}                  a colon behind a type of the language starts a marker
 bool StatementParser::AtTypeHint() const {
-  if (!AtTypeName(1)) return false;
+  if (!AtTypeName(1) || AtReference(1)) return false;
   if (At(TokenKind::kLess, 2)) return true;
   size_t close = 2;
   if (At(TokenKind::kDot, 2)) {
@@ -495,6 +495,7 @@ bool StatementParser::WordTerm(Term* out) {
     out->value.emplace<NullLiteral>().position = start;
     return true;
   }
+  if (AtReference()) return Reference(out);
   if (At(Keyword::kCast) && At(TokenKind::kLeftParen, 1)) return CastTerm(out);
   if (columns_ && At(Keyword::kCount) && At(TokenKind::kLeftParen, 1) && At(TokenKind::kStar, 2)) {
     for (int i = 0; i < 3; ++i) Take();

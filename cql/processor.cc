@@ -31,11 +31,11 @@ namespace {
 
 // The labels of tholos_cql_statements_total, as Plan::kind gives them.
 constexpr std::string_view kKinds[] = {
-    "select",       "insert",     "update",          "delete",          "use",
-    "create_table", "drop_table", "create_keyspace", "drop_keyspace",   "describe",
-    "batch",        "truncate",   "alter_keyspace",  "alter_table",     "create_type",
-    "alter_type",   "drop_type",  "create_role",     "alter_role",      "drop_role",
-    "grant",        "revoke",     "list_roles",      "list_permissions"};
+    "select",       "insert",     "update",          "delete",           "use",
+    "create_table", "drop_table", "create_keyspace", "drop_keyspace",    "describe",
+    "batch",        "truncate",   "alter_keyspace",  "alter_table",      "create_type",
+    "alter_type",   "drop_type",  "create_role",     "alter_role",       "drop_role",
+    "grant",        "revoke",     "list_roles",      "list_permissions", "transaction"};
 
 // The log of slow requests shows this much of a statement's text.
 constexpr size_t kTextShown = 200;

@@ -1,47 +1,38 @@
 #include "cql/script.h"
 
 #include <optional>
+#include <utility>
 
 #include "cql/lexer.h"
 
 namespace tholos::cql {
 namespace {
 
-// Whether the tokens seen so far of a statement leave it inside a batch.
-//
-//   kStart --BEGIN--> kBegin --BATCH--> kInside --APPLY--> kApply --BATCH--> kOther
-//                     kBegin stays on one other word (UNLOGGED, COUNTER), kApply falls back to
-//                     kInside
+// Whether the tokens seen so far of a statement leave it inside a batch or a transaction. A transaction with a faulty
+// beginning counts too, because its conditional writes must never run by themselves.
 class BatchTracker {
  public:
   void See(Keyword keyword) {
-    switch (state_) {
-      case State::kStart:
-        state_ = keyword == Keyword::kBegin ? State::kBegin : State::kOther;
-        break;
-      case State::kBegin:
-        if (keyword == Keyword::kBatch) {
-          state_ = State::kInside;
-        } else if (keyword != Keyword::kUnlogged && keyword != Keyword::kCounter) {
-          state_ = State::kOther;
-        }
-        break;
-      case State::kInside:
-        if (keyword == Keyword::kApply) state_ = State::kApply;
-        break;
-      case State::kApply:
-        state_ = keyword == Keyword::kBatch ? State::kOther : State::kInside;
-        break;
-      case State::kOther:
-        break;
+    using enum Keyword;
+    const Keyword before = std::exchange(last_, keyword);
+    if (tokens_++ == 0) first_ = keyword;
+    if ((before == kApply && keyword == kBatch) || (before == kCommit && keyword == kTransaction)) {
+      inside_ = false;
+      return;
     }
+    const bool is_opening = tokens_ == 1 || (first_ == kBegin && tokens_ <= 3);
+    inside_ |= is_opening &&
+               (keyword == kLet || keyword == kIf || (keyword == kBatch && first_ == kBegin));
+    inside_ |= keyword == kTransaction && before == kBegin;
   }
 
-  bool inside() const { return state_ == State::kInside || state_ == State::kApply; }
+  bool inside() const { return inside_; }
 
  private:
-  enum class State : uint8_t { kStart, kBegin, kInside, kApply, kOther };
-  State state_ = State::kStart;
+  size_t tokens_ = 0;
+  Keyword first_ = Keyword::kNone;
+  Keyword last_ = Keyword::kNone;
+  bool inside_ = false;
 };
 
 // A statement whose semicolon has not come yet.

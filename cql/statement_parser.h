@@ -11,6 +11,7 @@
 //   parser_relations.cc       what WHERE and IF hold
 //   parser_select.cc          SELECT
 //   parser_modifications.cc   INSERT, UPDATE, DELETE, BATCH
+//   parser_transaction.cc     BEGIN TRANSACTION
 //   parser_definitions.cc     CREATE and DROP of keyspaces and tables, TRUNCATE, USE
 //   parser_alterations.cc     ALTER TABLE; CREATE, ALTER and DROP TYPE
 //   parser_indexes.cc         CREATE and DROP INDEX
@@ -139,6 +140,18 @@ class StatementParser : private TokenCursor {
   bool ElementKey(std::optional<Term>* out);
   bool Conditions(bool* if_exists, std::vector<Relation>* out);
 
+  // ---- parser_transaction.cc
+
+  bool Transaction(TransactionStatement* out);
+  bool Let(TransactionStatement::Let* out);
+  bool Returned(TransactionStatement* out);
+  bool Branches(std::vector<TransactionStatement::Branch>* out);
+  bool Writes(std::vector<BatchStatement::Modification>* out);
+  bool Junction(Predicate::Kind kind, Predicate* out);
+  bool SimplePredicate(Predicate* out);
+  bool AtReference(size_t ahead = 0) const;  // row.column, for a row that LET has named
+  bool Reference(Term* out);
+
   // ---- parser_definitions.cc
 
   bool CreateKeyspace(CreateKeyspaceStatement* out);
@@ -230,6 +243,7 @@ class StatementParser : private TokenCursor {
   bool before_column_ = false;  // the term may be followed by `+ column`
   std::vector<BindMarker> markers_;
   absl::flat_hash_set<std::string> option_names_;  // given so far
+  absl::flat_hash_set<std::string> row_names_;     // of LET
 };
 
 }  // namespace tholos::cql

@@ -131,6 +131,7 @@ base::Task<absl::StatusOr<bool>> Decider::Decide(Conditional conditional, Reques
   asked->options = options;
   asked->needs_more = ExceedsQuorum(serial, options.consistency, shard_.cluster, table);
   absl::StatusOr<bool> applied = co_await Ask(asked);
+  if (asked->repeated && asked->conditional.on_repeated) asked->conditional.on_repeated();
   if (applied.value_or(false) && asked->needs_more) {
     if (absl::Status met = co_await MeetLevel(asked); !met.ok()) applied = std::move(met);
   }

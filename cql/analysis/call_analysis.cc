@@ -14,6 +14,7 @@
 #include "cql/analysis/expression.h"
 #include "cql/analysis/literal_match.h"
 #include "cql/text.h"
+#include "cql/transaction/row_references.h"
 
 namespace tholos::cql {
 namespace {
@@ -131,9 +132,9 @@ class CallAnalysis {
   CallAnalysis(const Receiver& receiver, AnalysisContext* context)
       : receiver_(receiver), context_(context) {}
 
-  absl::StatusOr<TypedOperand> Run(const Term& term) {
+  absl::StatusOr<TypedOperand> Run(const Term& term, const WantedType& wanted) {
     THOLOS_ASSIGN_OR_RETURN(CallNode root, NodeOf(term, receiver_.name));
-    return Build(root, receiver_.type);
+    return Build(root, wanted);
   }
 
  private:
@@ -160,6 +161,11 @@ class CallAnalysis {
       THOLOS_ASSIGN_OR_RETURN(node.typed, OfCast(*cast));
     } else if (const auto* hint = std::get_if<TypeHint>(&term.value)) {
       THOLOS_ASSIGN_OR_RETURN(node.typed, OfHint(*hint, marker_name));
+    } else if (const auto* path = std::get_if<Path>(&term.value)) {
+      if (context_->references == nullptr)
+        return ErrorAt(path->position, "a key or a read cannot depend on ",
+                       Abbreviate(ToCql(term)));
+      THOLOS_ASSIGN_OR_RETURN(node.typed, context_->references->Resolve(*path, context_));
     } else if (HasOwnType(term)) {
       THOLOS_ASSIGN_OR_RETURN(
           node, NodeOf(std::get<TupleLiteral>(term.value).elements.front(), marker_name));
@@ -248,7 +254,12 @@ class CallAnalysis {
 
 absl::StatusOr<TypedOperand> AnalyzeTyped(const Term& term, const Receiver& receiver,
                                           AnalysisContext* context) {
-  return CallAnalysis(receiver, context).Run(term);
+  return CallAnalysis(receiver, context).Run(term, receiver.type);
+}
+
+absl::StatusOr<TypedOperand> AnalyzeByOwnType(const Term& term, const Receiver& receiver,
+                                              AnalysisContext* context) {
+  return CallAnalysis(receiver, context).Run(term, std::nullopt);
 }
 
 }  // namespace tholos::cql

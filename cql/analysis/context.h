@@ -18,6 +18,8 @@
 
 namespace tholos::cql {
 
+class RowReferences;
+
 struct AnalysisContext {
   ring::ClusterState::Ptr state;
   std::string keyspace;  // of names without one; may be empty
@@ -25,6 +27,8 @@ struct AnalysisContext {
   uint64_t statement_hash = 0;  // of keyspace and text: binds a paging state to its statement
   std::vector<std::optional<ResultColumn>>
       parameters;  // by marker; set where its type becomes known
+  RowReferences* references =
+      nullptr;  // Only where a transaction may use the rows that it has read.
 };
 
 // kInvalid "line 1:8 <message>".

@@ -26,7 +26,7 @@ bool HasOwnType(const Term& term) {
   return std::holds_alternative<FunctionCall>(term.value) ||
          std::holds_alternative<Cast>(term.value) || std::holds_alternative<TypeHint>(term.value) ||
          std::holds_alternative<Arithmetic>(term.value) ||
-         std::holds_alternative<Negation>(term.value);
+         std::holds_alternative<Negation>(term.value) || std::holds_alternative<Path>(term.value);
 }
 
 std::string Compose(const Expression& expression, const std::vector<data::Value>& parts) {

@@ -45,4 +45,8 @@ struct TypedOperand {
 absl::StatusOr<TypedOperand> AnalyzeTyped(const Term& term, const Receiver& receiver,
                                           AnalysisContext* context);
 
+// The same, but the receiver's type is ignored.
+absl::StatusOr<TypedOperand> AnalyzeByOwnType(const Term& term, const Receiver& receiver,
+                                              AnalysisContext* context);
+
 }  // namespace tholos::cql

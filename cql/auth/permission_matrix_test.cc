@@ -41,6 +41,11 @@ const std::vector<Case>& Cases() {
       {"INSERT INTO ks.t (k) VALUES (1) IF NOT EXISTS", {{kModify, kTable}, {kSelect, kTable}}},
       {"BEGIN BATCH INSERT INTO ks.t (k) VALUES (1); DELETE FROM ks.u WHERE k = 1; APPLY BATCH",
        {{kModify, kTable}, {kModify, "TABLE ks.u"}}},
+      {"BEGIN TRANSACTION SELECT v FROM ks.t WHERE k = 1; COMMIT TRANSACTION", {{kSelect, kTable}}},
+      {"BEGIN TRANSACTION DELETE FROM ks.t WHERE k = 1; COMMIT TRANSACTION", {{kModify, kTable}}},
+      {"BEGIN TRANSACTION LET a = (SELECT v FROM ks.t WHERE k = 1); DELETE FROM ks.t WHERE k = 1; "
+       "COMMIT TRANSACTION",
+       {{kModify, kTable}, {kSelect, kTable}}},
       {"TRUNCATE ks.t", {{kModify, kTable}}},
       {"USE ks", {}},
       {"DESCRIBE KEYSPACE ks", {}},

@@ -121,7 +121,7 @@ class AssignmentAnalysis {
     }
     if (!type.is_collection()) {
       const bool sum = conditional_ && assignment_.kind == Assignment::Kind::kAppend;
-      return sum ? Increased() : Refused("non counter");
+      return sum || context_->references != nullptr ? Increased() : Refused("non counter");
     }
     if (!type.multi_cell()) return Refused("frozen collection");
     if (assignment_.kind == Assignment::Kind::kAppend) return Valued(OperationKind::kAppend, type);
@@ -134,7 +134,8 @@ class AssignmentAnalysis {
   absl::StatusOr<ColumnOperation> Increased() const {
     const data::DataType& type = column_.type;
     CallSite site;
-    site.name = OperatorFunction('+');
+    const bool adds = assignment_.kind == Assignment::Kind::kAppend;
+    site.name = OperatorFunction(adds ? '+' : '-');
     site.arguments.assign(2, ArgumentProbe{.text = column_.name, .type = type});
     absl::StatusOr<FunctionPtr> sum = ResolveFunction(site);
     if (!sum.ok() || (*sum)->result != type) {
@@ -143,6 +144,7 @@ class AssignmentAnalysis {
     }
     THOLOS_ASSIGN_OR_RETURN(ColumnOperation operation, Valued(OperationKind::kIncrease, type));
     operation.sum = *std::move(sum);
+    if (context_->references != nullptr) operation.checked_sign = adds ? 1 : -1;
     return operation;
   }
 

@@ -58,7 +58,9 @@ struct ColumnOperation {
   Operand key;       // of an element
   size_t field = 0;  // of kSetField and kDeleteField
   Operand value;     // unless it deletes
-  FunctionPtr sum;   // of kIncrease: the operator +
+  FunctionPtr sum;   // of kIncrease: the operator + or -
+  // In a transaction, kIncrease has the sign 1 or -1, and fails on null and on overflow.
+  int checked_sign = 0;
 
   static ColumnOperation Assign(const data::ColumnSchema& column, Operand value);
   // kInvalid, in Cassandra's words, where the column's type does not take the operation, or the

@@ -111,6 +111,9 @@ class WritePlan final : public Plan {
   Rows rows() const { return spec_.rows; }
   bool restricts_clustering() const { return spec_.keys.restricts_clustering(); }
   absl::StatusOr<Bound> Bind(Request& request) const;
+  // The same in two steps.
+  absl::StatusOr<Targets> TakeTargets(Request& request) const;
+  absl::StatusOr<Bound> Bind(Targets targets, Request& request) const;
   // The update is for the only partition of `bound`; `found` is what is there.
   absl::StatusOr<data::Partition> MakeUpdate(Bound* bound, const data::Partition& found,
                                              data::Timestamp timestamp, Request& request) const;
@@ -123,11 +126,9 @@ class WritePlan final : public Plan {
   base::Task<absl::Status> WriteOne(Request& request) const;
   base::Task<absl::Status> WriteAll(Request& request) const;
   base::Task<absl::Status> Decide(Request& request) const;
-  absl::StatusOr<Targets> TakeTargets(Request& request) const;
   base::Task<absl::StatusOr<Before>> Read(const Targets& targets, Request& request) const;
   absl::StatusOr<std::vector<data::Mutation>> Make(Targets targets, const Before& before,
                                                    Request& request) const;
-  absl::StatusOr<Bound> Bind(Targets targets, Request& request) const;
   // All of it but the timestamp.
   absl::StatusOr<WriteStamp> MakeStamp(Request& request) const;
   absl::StatusOr<data::Timestamp> MakeTimestamp(Request& request) const;

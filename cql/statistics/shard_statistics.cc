@@ -50,8 +50,8 @@ StatementName NameOfPlans(std::span<const PlanPtr> plans,
 
 uint64_t ShardStatistics::FingerprintOf(const Plan& plan, uint64_t of_text) {
   const std::vector<auth::Need>& needs = plan.needs().all;
-  if (needs.empty() ||
-      (plan.write_plan() == nullptr && plan.kind() != "select" && plan.kind() != "batch"))
+  if (needs.empty() || (plan.write_plan() == nullptr && plan.kind() != "select" &&
+                        plan.kind() != "batch" && plan.kind() != "transaction"))
     return 0;
   for (const auth::Need& need : needs) {
     const std::string& table = need.granted_on[0];

@@ -24,6 +24,12 @@ std::string LockStatement(size_t key, const LockStep& step) {
   }
   if (step.next == kFree)
     return base::StrCat("DELETE FROM y.locks", where, " IF v = ", *step.expected);
+  if (step.next % 2 == 0) {
+    return base::StrCat("BEGIN TRANSACTION LET l = (SELECT v FROM y.locks", where,
+                        "); SELECT l.v AS v; IF l.v = ", *step.expected,
+                        " THEN UPDATE y.locks SET v = ", step.next, where,
+                        "; END IF COMMIT TRANSACTION");
+  }
   return base::StrCat("UPDATE y.locks SET v = ", step.next, where, " IF v = ", *step.expected);
 }
 
@@ -32,7 +38,7 @@ int64_t FoundIn(const Answer& answer, const LockStep& step) {
   const auto& row = answer.rows[0];
   if (step.expected.has_value() && NumberOf(row[0].value_or("")) != 0) return *step.expected;
   for (size_t i = 0; i < row.size(); ++i)
-    if (answer.columns[i] == "v") return NumberOf(row[i].value_or(""));
+    if (answer.columns[i] == "v" && row[i].has_value()) return NumberOf(row[i].value_or(""));
   return kFree;
 }
 

@@ -1,0 +1,93 @@
+// Transactions on one partition in a simulated cluster.
+#include <map>
+#include <set>
+
+#include "base/strings.h"
+#include "gmock/gmock.h"
+#include "tests/sim/workload_base.h"
+
+namespace tholos::sim {
+namespace {
+
+constexpr uint64_t kItems = 30;
+
+// Each order stores the stock that its buyer saw. A buyer retries with its request id until it has a result.
+class Sale {
+ public:
+  explicit Sale(uint64_t seed) : cluster({.seed = seed}), random(seed) {}
+
+  bool Until(absl::FunctionRef<bool()> condition) {
+    return cluster.simulation().RunUntil(condition, absl::Minutes(10)) ==
+           base::sim::Simulation::Outcome::kReached;
+  }
+  Rows Run(const std::string& statement) {
+    const auto result =
+        cluster.QueryAndWait(0, statement, AtLevel(coordinator::ConsistencyLevel::kQuorum));
+    EXPECT_TRUE(result.ok()) << result.status();
+    return result.ok() && std::holds_alternative<cql::RowsResult>(result->result) ? RowsOf(*result)
+                                                                                  : Rows();
+  }
+  void Buy(uint64_t buyer) {
+    const int n = static_cast<int>(random.Below(3));
+    if (results.contains(buyer) || !cluster.serving(n)) return;
+    base::RandomStream id(buyer);
+    cql::QueryOptions options = AtLevel(coordinator::ConsistencyLevel::kQuorum);
+    options.request_id = base::Uuid::Random(id);
+    cluster.Query(n,
+                  base::StrCat("BEGIN TRANSACTION LET item = (SELECT stock FROM s.t WHERE k = 1); "
+                               "SELECT item.stock; IF item.stock > 0 THEN UPDATE s.t SET stock -= "
+                               "1 WHERE k = 1; INSERT INTO s.t (k, buyer, saw) VALUES (1, ",
+                               buyer, ", item.stock); END IF COMMIT TRANSACTION"),
+                  options, absl::Seconds(1), [this, buyer](const auto& result) {
+                    if (result.ok()) results.emplace(buyer, RowsOf(*result));
+                  });
+  }
+
+  std::multimap<uint64_t, Rows> results;
+  SimCluster cluster;
+  base::RandomStream random;
+};
+
+void CheckSale(uint64_t seed) {
+  Sale sale(seed);
+  for (int n = 0; n < 3; ++n) sale.cluster.Boot(n);
+  ASSERT_TRUE(sale.Until([&] { return sale.cluster.AllUp(); }));
+  sale.Run(
+      "CREATE KEYSPACE s WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 3}");
+  sale.Run(
+      "CREATE TABLE s.t (k int, buyer bigint, saw bigint, stock bigint STATIC, PRIMARY KEY (k, "
+      "buyer))");
+  sale.Run(base::StrCat("BEGIN TRANSACTION UPDATE s.t SET stock = ", kItems,
+                        " WHERE k = 1; COMMIT TRANSACTION"));
+  for (uint64_t step = 0; step < 200; ++step) {
+    if (step == seed % 20) sale.cluster.PowerLoss(2);
+    if (step == 25) sale.cluster.Boot(2);
+    for (uint64_t buyer = 0; buyer < std::min<uint64_t>(2 * step, 50); ++buyer) sale.Buy(buyer);
+    sale.cluster.simulation().RunFor(absl::Milliseconds(step < 20 ? 3 : 200));
+  }
+  const Rows orders =
+      sale.Run("BEGIN TRANSACTION SELECT buyer, saw FROM s.t WHERE k = 1; COMMIT TRANSACTION");
+  std::map<uint64_t, uint64_t> saw;
+  std::set<uint64_t> items;
+  for (size_t i = 0; i < orders.rows.size(); ++i)
+    items.insert(saw[BigintAt(orders, i, 0).value_or(0)] = BigintAt(orders, i, 1).value_or(0));
+  EXPECT_EQ(saw.size(), kItems);
+  EXPECT_EQ(items.size(), kItems);
+  EXPECT_GE(sale.results.size(), 50);
+  for (const auto& [buyer, result] : sale.results) {
+    EXPECT_EQ(result.rows[0][0], data::EncodeBoolean(saw.contains(buyer))) << buyer;
+    if (const auto stock = BigintAt(result, 0, 1))
+      EXPECT_EQ(*stock, saw.contains(buyer) ? saw[buyer] : 0) << buyer;
+  }
+}
+
+TEST(Transactions, EachItemIsSoldOnceThroughRetriesAndAPowerLoss) {
+  for (uint64_t seed = 1; seed <= 20; ++seed) {
+    SCOPED_TRACE(seed);
+    CheckSale(seed);
+  }
+}
+
+}  // namespace
+
+}  // namespace tholos::sim
