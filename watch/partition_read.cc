@@ -5,6 +5,7 @@
 #include "base/checksum.h"
 #include "base/status_macros.h"
 #include "cql/analysis/clustering.h"
+#include "replica/timestamp_source.h"
 
 namespace tholos::watch {
 
@@ -37,7 +38,7 @@ data::ReadCommand PartitionRead::NextCommand(int64_t now_seconds) const {
           .now_seconds = now_seconds};
 }
 
-OrderedChange PartitionRead::Identified(Change change, const Part& part) const {
+OrderedChange PartitionRead::Identified(Change change, const Part& part, bool shows_write) const {
   std::string all(format_->table().id.AsBytes());
   base::PutBytes(&all, key_.key);
   base::PutBytes(&all, part.changed.rows.lower);
@@ -45,7 +46,9 @@ OrderedChange PartitionRead::Identified(Change change, const Part& part) const {
   base::PutU8(&all, static_cast<uint8_t>(part.changed.kind));
   base::PutU8(&all, static_cast<uint8_t>(part.write.standing));
   // Hints can bring a failed write back, so each ring change may show it and undo it anew.
-  if (part.write.standing != Standing::kFinal) base::PutVarint(&all, part.write.ring_epoch);
+  // A replica may also have lost and regained its range since it reported the write.
+  if (part.write.standing != Standing::kFinal || (part.write.predates_ring && !shows_write))
+    base::PutVarint(&all, part.write.ring_epoch);
   base::PutSignedVarint(&all, part.changed.timestamp);
   base::PutFixed64(&all, part.changed.content_hash);
   const base::Hash128 id = base::ContentHash128(all);
@@ -95,7 +98,8 @@ absl::Status PartitionRead::TakePage(const coordinator::ReadPage& page, int64_t 
     }
     const auto row = std::ranges::lower_bound(found.rows, clustering, {}, &data::Row::clustering);
     Change change;
-    if (row != found.rows.end() && row->clustering == clustering) {
+    const bool exists = row != found.rows.end() && row->clustering == clustering;
+    if (exists) {
       change = current[row - found.rows.begin()];
       change.kind =
           part.changed.kind == PartKind::kInsert ? Change::Kind::kInsert : Change::Kind::kUpdate;
@@ -104,7 +108,8 @@ absl::Status PartitionRead::TakePage(const coordinator::ReadPage& page, int64_t 
       THOLOS_ASSIGN_OR_RETURN(
           change, format_->Render(Change::Kind::kDelete, nothing, &absent, now_seconds));
     }
-    out->push_back(Identified(std::move(change), part));
+    out->push_back(Identified(std::move(change), part,
+                              exists && replica::LargestTimestamp(*row) == part.changed.timestamp));
   }
   done_ |= rows_.empty() && deleted_.empty();
   if (faults.Has("range_survivors_lost")) return absl::OkStatus();

@@ -32,6 +32,7 @@ class PartitionRead {
     Standing standing = Standing::kFinal;
     size_t reports = 0;
     uint64_t ring_epoch = 0;
+    bool predates_ring = false;
   };
 
   // `format` outlives it.
@@ -56,7 +57,7 @@ class PartitionRead {
     storage::ChangedPart changed;
     Write write;
   };
-  OrderedChange Identified(Change change, const Part& part) const;
+  OrderedChange Identified(Change change, const Part& part, bool shows_write = false) const;
   absl::Status AddDeletions(const data::Partition& found, int64_t now_seconds,
                             std::vector<OrderedChange>* out);
 

@@ -12,6 +12,8 @@ namespace tholos::watch {
 namespace {
 
 constexpr absl::Duration kHeartbeatMax = absl::Minutes(5);
+// Heartbeats fall on common ticks, so that idle streams share their messages and wake-ups.
+constexpr absl::Duration kHeartbeatTick = absl::Seconds(5);
 // The last replica reports a write after its delivery. A cursor from before that would repeat the write.
 constexpr absl::Duration kCursorDelay = absl::Milliseconds(200);
 constexpr absl::Duration kUndecidedMax = absl::Seconds(30);
@@ -156,6 +158,8 @@ base::Task<absl::Status> LogStream::Step() {
     const absl::Duration period =
         ttl == 0 ? heartbeat_ : std::min(heartbeat_, absl::Seconds(ttl) / 4);
     heartbeat_at_ = Now() + period * (0.5 + 0.3 * hub_.random().Unit());
+    if (period > 10 * kHeartbeatTick)
+      heartbeat_at_ = heartbeat_at_ - (heartbeat_at_ - base::MonotonicTime()) % kHeartbeatTick;
     cursor_due_ = std::min(cursor_due_, Now() + kCursorDelay);
     follower_->PollAll();
   }

@@ -96,8 +96,9 @@ absl::Status LogStream::PlanReads() {
       break;
     }
     if (read == reads_.end()) read = reads_.emplace(read, format_, std::move(key));
-    read->Add({order, standing, write.reports.size(), state_->transition().epoch},
-              std::move(logged.parts));
+    read->Add(
+        {order, standing, write.reports.size(), state_->transition().epoch, write.predates_ring},
+        std::move(logged.parts));
     if (context().faults.Has("reporter_not_read")) continue;
     for (const ring::NodeId& node : *witnesses) {
       if (std::ranges::count(read->including, node) == 0) read->including.push_back(node);
