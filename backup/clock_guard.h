@@ -8,6 +8,7 @@
 #include <optional>
 
 #include "base/clock.h"
+#include "gossip/skew_view.h"
 
 namespace tholos::backup {
 
@@ -17,18 +18,22 @@ class ClockGuard {
   // Gossip finds out within this time whether the clock is wrong.
   static constexpr absl::Duration kDoubt = absl::Seconds(30);
 
-  explicit ClockGuard(const base::Clock& clock)
-      : clock_(clock), offset_micros_(Offset()), trusted_offset_micros_(offset_micros_) {}
+  ClockGuard(const base::Clock& clock, const gossip::SkewView& skew)
+      : clock_(clock),
+        skew_(skew),
+        offset_micros_(Offset()),
+        trusted_offset_micros_(offset_micros_) {}
 
   bool SteppedWithin(absl::Duration time);
   bool InDoubt() { return SteppedWithin(kDoubt); }
-  // The wall time, without the steps that are in doubt.
+  // The wall time, without the steps that are in doubt or that gossip has found wrong.
   int64_t SteadyMicros() const { return (clock_.Now().nanos / 1000) + trusted_offset_micros_; }
 
  private:
   int64_t Offset() const { return clock_.WallMicros() - (clock_.Now().nanos / 1000); }
 
   const base::Clock& clock_;
+  const gossip::SkewView& skew_;
   int64_t offset_micros_;
   int64_t trusted_offset_micros_;
   std::optional<base::MonotonicTime> stepped_at_;

@@ -53,7 +53,7 @@ struct Context {
   base::Event stopping = {};
   replica::MovePace pace = {};
   base::RandomStream names = random.Stream("backup");
-  ClockGuard clock_guard{clock};
+  ClockGuard clock_guard{clock, skew};
   std::string window_error = {};  // Why a restore cannot reach the present (window.h).
   std::string last_warning = {};
 

@@ -7,6 +7,7 @@
 #include "backup/schedule.h"
 #include "base/check.h"
 #include "base/status_macros.h"
+#include "data/schema/staging.h"
 #include "ring/quorums.h"
 
 namespace tholos::backup {
@@ -38,6 +39,9 @@ class ReachFinder {
 
   // `metadata` was in force from the present reach until that time. Returns false if the window has ended.
   bool Extend(const cluster::Metadata& metadata, int64_t until_micros) {
+    // A restored table is loaded before it gets its name, even if the nodes' clocks say otherwise.
+    for (const auto& table : metadata.schema->tables())
+      if (data::IsStagingName(table->name)) loaded_from_[table->id] = 0;
     if (until_micros <= reach.last_micros) return true;
     const int64_t from = reach.last_micros + 1;
     std::vector<std::shared_ptr<const data::TableSchema>> tables = metadata.schema->tables();

@@ -126,8 +126,10 @@ Task<void> Service::WatchWindow() {
     const base::MonotonicTime now = context_->clock.Now();
     const absl::Duration interval =
         absl::Seconds(SchedulingNode() == context_->self ? schedule.log_every_seconds : 0);
+    // A hole that a restart has left shows only when the nodes have shipped again.
+    const bool is_early = now < started_ + kStandInAfter;
     check_at = now + std::clamp(std::max(interval, 50 * (now - began)), kShortest,
-                                check.error.empty() ? kRetryAfter : kStandInAfter);
+                                check.error.empty() && !is_early ? kRetryAfter : kStandInAfter);
     if (context_->stopping.is_set()) break;
     if (std::exchange(context_->window_error, check.error).empty() && !check.error.empty())
       context_->log.Warning("backup", "a restore cannot reach the present: " + check.error);
