@@ -30,6 +30,7 @@ tholos_module(backup
     uploads.cc
     window.cc
     worker.cc
+    transaction_replay.cc
   SEEDED bulk_load.cc create.cc log_replay.cc retention.cc scheduler.cc sources_backup.cc
   DEPS base data sstable ring rpc storage gossip replica coordinator cluster
   TESTS

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "backup/snapshots.h"
+#include "backup/transaction_replay.h"
 #include "base/status_macros.h"
 #include "data/mutation_view.h"
 #include "sstable/compaction.h"
@@ -25,6 +26,7 @@ struct Replayer {
   std::map<data::TableId, std::shared_ptr<storage::Memtable>> memtables = {};
   FilesByTable files = {};
   uint64_t last_generation = 0;
+  TransactionReplay transactions{replay};
 
   Task<absl::Status> Flush() {
     for (const auto& [table, memtable] : std::exchange(memtables, {})) {
@@ -43,7 +45,30 @@ struct Replayer {
     co_return absl::OkStatus();
   }
 
-  Task<absl::Status> Apply(StoredObject object, bool empty) {
+  void Add(const data::MutationView& mutation) {
+    std::shared_ptr<storage::Memtable>& memtable = memtables[mutation.table()];
+    if (memtable == nullptr) memtable = std::make_shared<storage::Memtable>();
+    memtable->Apply(mutation, {});
+  }
+
+  Task<absl::Status> FlushIfFull() {
+    uint64_t memory = 0;
+    for (const auto& [table, memtable] : memtables) memory += memtable->bytes();
+    co_return memory >= context.options.piece_bytes / 2 ? co_await Flush() : absl::OkStatus();
+  }
+
+  absl::Status Take(const LogRecord& record, const data::MutationView& mutation) {
+    if (mutation.table().IsNil()) return transactions.TakePaxosWrite(record);
+    const bool late =
+        record.accepted_micros > replay.until_micros && !context.faults.Has("log_replayed_too_far");
+    if (!late && record.accepted_micros >= replay.from_micros &&
+        replay.tables.contains(mutation.table()))
+      Add(mutation);
+    return absl::OkStatus();
+  }
+
+  using Visit = std::function<absl::Status(const LogRecord&, const data::MutationView&)>;
+  Task<absl::Status> ReadPart(StoredObject object, bool empty, const Visit& visit) {
     constexpr size_t kRecordsBetweenYields = 1024;
     const std::string& key = object.key;
     co_await context.YieldToRequests(object.bytes);
@@ -55,27 +80,40 @@ struct Replayer {
     size_t count = 0;
     for (const LogRecord& record : part->records) {
       if (++count % kRecordsBetweenYields == 0) co_await base::Yield();
-      const bool late = record.accepted_micros > replay.until_micros &&
-                        !context.faults.Has("log_replayed_too_far");
-      if (late || record.accepted_micros < replay.from_micros) continue;
+      if (record.accepted_micros == 0) continue;  // LogPart::Link
       const auto mutation = data::MutationView::Parse(record.mutation);
       if (!mutation.ok())
         co_return absl::DataLossError(store.NameOf(key) + " has a malformed write");
-      if (!replay.tables.contains(mutation->table())) continue;
-      std::shared_ptr<storage::Memtable>& memtable = memtables[mutation->table()];
-      if (memtable == nullptr) memtable = std::make_shared<storage::Memtable>();
-      memtable->Apply(*mutation, {});
+      THOLOS_CO_RETURN_IF_ERROR(visit(record, *mutation));
     }
-    uint64_t memory = 0;
-    for (const auto& [table, memtable] : memtables) memory += memtable->bytes();
-    co_return memory >= context.options.piece_bytes / 2 ? co_await Flush() : absl::OkStatus();
+    co_return co_await FlushIfFull();
+  }
+
+  // The rounds beyond the replay's times matter only for transactions.
+  Task<absl::Status> ReadRounds(int64_t from_micros, const Visit& visit) {
+    for (const LogIndex::Round& round : std::vector(index.rounds)) {
+      if (round.to_micros < from_micros ||
+          round.from_micros - kClockErrorMicros > replay.until_micros)
+        continue;
+      for (const StoredObject& part : round.parts)
+        THOLOS_CO_RETURN_IF_ERROR(co_await ReadPart(part, round.empty(), visit));
+    }
+    co_return absl::OkStatus();
   }
 
   Task<absl::StatusOr<FilesByTable>> Run() {
-    for (const LogIndex::Round& round : std::vector(index.rounds)) {
-      if (round.to_micros < replay.from_micros || round.from_micros > replay.until_micros) continue;
-      for (const StoredObject& part : round.parts)
-        THOLOS_CO_RETURN_IF_ERROR(co_await Apply(part, round.empty()));
+    // A transaction's guards repeat its commit at least this often until it ends.
+    constexpr int64_t kGuardMicros = 60'000'000;
+    const Visit first = std::bind_front(&Replayer::Take, this);
+    THOLOS_CO_RETURN_IF_ERROR(co_await ReadRounds(replay.from_micros - kGuardMicros, first));
+    if (const auto from = transactions.BeginSecondPass()) {
+      const Visit second = std::bind_front(&TransactionReplay::TakeWrite, &transactions);
+      THOLOS_CO_RETURN_IF_ERROR(co_await ReadRounds(*from, second));
+    }
+    for (const std::string& write : transactions.TakeWritesToAdd()) {
+      THOLOS_CO_ASSIGN_OR_RETURN(const auto mutation, data::MutationView::Parse(write));
+      Add(mutation);
+      THOLOS_CO_RETURN_IF_ERROR(co_await FlushIfFull());
     }
     THOLOS_CO_RETURN_IF_ERROR(co_await Flush());
     co_return std::move(files);

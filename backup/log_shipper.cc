@@ -5,12 +5,14 @@
 
 #include "backup/location.h"
 #include "backup/text.h"
+#include "backup/transaction_replay.h"
 #include "base/async/when_all.h"
 #include "base/check.h"
 #include "base/disk_error.h"
 #include "base/status_macros.h"
 #include "data/codec.h"
 #include "data/schema/staging.h"
+#include "replica/decisions.h"
 #include "storage/commitlog/segment_format.h"
 #include "storage/directories.h"
 #include "storage/upkeep.h"
@@ -33,6 +35,7 @@ struct LogShipper::Round {
   int64_t from_micros = 0;
   int64_t to_micros = 0;
   std::set<data::TableId> unshipped;  // the tables that are not backed up
+  std::set<data::TableId> paxos_tables = {};
   LogPart part = {};
   uint64_t part_bytes = 0;
   uint32_t parts_sent = 0;
@@ -293,6 +296,12 @@ Task<absl::Status> LogShipper::ReadShard(Round& round, uint32_t shard, Position 
   const auto visit = [&](int64_t marked_micros, std::string_view mutation) {
     if (marked_micros != 0) micros = std::max(marked_micros, round.from_micros);
     const auto header = data::PeekMutation(mutation);
+    if (header.ok() && round.paxos_tables.contains(header->table)) {
+      if (auto shipped = ShippedPaxosWrite(mutation)) {
+        round.part_bytes += shipped->size();
+        round.part.records.push_back({micros, *std::move(shipped)});
+      }
+    }
     if (!header.ok() || round.unshipped.contains(header->table)) return;
     round.part.records.push_back({micros, std::string(mutation)});
     round.part_bytes += mutation.size();
@@ -315,8 +324,10 @@ Task<absl::Status> LogShipper::SendRound(Store& store, std::string prefix, Curso
   THOLOS_CO_ASSIGN_OR_RETURN(const auto notes, co_await ShipNotes(store, prefix));
   Round round{store, std::move(prefix), cursor_->micros, next.micros, {}};
   round.part.SetLink({cursor_->micros == chain_.began_micros, notes});
-  for (const auto& table : context_.ring.Get()->schema().tables())
+  for (const auto& table : context_.ring.Get()->schema().tables()) {
     if (!IsBackedUp(*table) && !data::IsStagingName(table->name)) round.unshipped.insert(table->id);
+    if (table->name == replica::kDecisionsTable) round.paxos_tables.insert(table->id);
+  }
   base::Loop& background = context_.executor.background();
   for (uint32_t shard = 0; shard < next.shards.size(); ++shard)
     THOLOS_CO_RETURN_IF_ERROR(

@@ -68,10 +68,15 @@ tholos_module(coordinator
     read/scanner.cc
     read/scan_lane.cc
     decide/fast_ballot.cc
+    decide/common.cc
+    transaction/record.cc
+    transaction/resolver.cc
+    transaction/transactor.cc
   SEEDED coordinator_impl.cc count/count.cc count/incarnation.cc count/leader.cc decide/decider.cc decide/proposer.cc decide/serial_read.cc
     hints/hint_replayer.cc hints/hint_store.cc read/place_finder.cc read/read_indexed.cc read/read_repair.cc read/read_replicas.cc
     read/read_sharing.cc read/resolve.cc replica_plan.cc write/batch.cc write/batchlog.cc write/send.cc write/write.cc
     transfer/transfer_client.cc transfer/transfer_service.cc read/scanner.cc decide/fast_ballot.cc own_replica.cc
+    transaction/resolver.cc
   DEPS base data gossip replica ring rpc storage
   TESTS
     ../data/testing/random_data.cc
@@ -119,3 +124,4 @@ tholos_module(coordinator
   TEST_DEPS replica_seeded base_sim rpc_sim)
 
 tholos_fuzzer(hint_format_fuzz SOURCES hints/hint_format_fuzz.cc LIBS tholos_coordinator)
+tholos_fuzzer(transaction_record_fuzz SOURCES transaction/record_fuzz.cc LIBS tholos_coordinator)

@@ -3,7 +3,9 @@
 #include <utility>
 
 #include "base/errors.h"
+#include "base/status_macros.h"
 #include "coordinator/trace.h"
+#include "coordinator/transaction/transaction.h"
 
 namespace tholos::coordinator {
 
@@ -12,6 +14,24 @@ absl::Status Coordinator::CheckClock() { return absl::OkStatus(); }
 base::Task<absl::StatusOr<bool>> Coordinator::Decide(Conditional /*conditional*/,
                                                      RequestOptions /*options*/) {
   co_return base::InvalidRequest("conditional statements are not possible here");
+}
+
+base::Task<absl::Status> Coordinator::Transact(Transaction transaction, RequestOptions options) {
+  if (transaction.reads.size() != 1)
+    co_return base::InvalidRequest("a transaction over several partitions is not possible here");
+  Conditional conditional{.read = std::move(transaction.reads[0]),
+                          .request = transaction.request,
+                          .serial = transaction.serial,
+                          .on_repeated = std::move(transaction.on_repeated)};
+  conditional.decide =
+      [&transaction, table = conditional.read.table](
+          const data::Partition& found,
+          data::Timestamp timestamp) -> absl::StatusOr<std::optional<data::Mutation>> {
+    THOLOS_ASSIGN_OR_RETURN(auto updates, transaction.decide({found}, timestamp));
+    if (updates[0].IsEmpty()) return std::nullopt;
+    return data::Mutation{table, std::move(updates[0])};
+  };
+  co_return (co_await Decide(std::move(conditional), std::move(options))).status();
 }
 
 base::Task<absl::Status> Coordinator::Count(data::Mutation /*mutation*/,

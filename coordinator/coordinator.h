@@ -34,6 +34,7 @@ using TraceHandle = std::shared_ptr<Trace>;
 struct TraceRequest;  // trace.h
 struct ScanRequest;   // read/scan_request.h
 struct ScanPage;
+struct Transaction;  // transaction/transaction.h
 
 struct RequestOptions {
   ConsistencyLevel consistency = ConsistencyLevel::kQuorum;
@@ -134,6 +135,10 @@ class Coordinator {
   // the condition does not hold, and nothing was written. After kTimeout or kFailure of the write type
   // CAS it may have been, or will be; after kUnavailable not.
   virtual base::Task<absl::StatusOr<bool>> Decide(Conditional conditional, RequestOptions options);
+
+  // OK: the last call of its function has taken effect, at the options' level. Errors are those of Decide.
+  // By default only one partition is possible.
+  virtual base::Task<absl::Status> Transact(Transaction transaction, RequestOptions options);
 
   // Begins to trace a request: the handle goes into its RequestOptions, on this shard, and to
   // EndTrace when it was answered, which stores it (trace.h). The session's id is the handle's.

@@ -12,6 +12,7 @@
 #include "coordinator/repair/missed_writes.h"
 #include "coordinator/requests.h"
 #include "coordinator/system_schema.h"
+#include "coordinator/transaction/transaction.h"
 #include "rpc/verbs/counter_cut.h"
 
 namespace tholos::coordinator {
@@ -90,7 +91,10 @@ ClusterCoordinator::ClusterCoordinator(CoordinatorOptions options, CoordinatorDe
   batchlog_ = std::make_unique<Batchlog>(
       BatchlogOptions{.request_time_max = options_.request_time_max},
       Batchlog::Deps{deps_.expiry_clock, deps_.executor, deps_.metrics, deps_.log, deps_.engine,
-                     deps_.cluster, truncations_, *transfer_, deps_.catch_up, options_.faults},
+                     deps_.cluster, truncations_, *transfer_, deps_.catch_up, options_.faults,
+                     [this](std::string record, base::Deadline deadline) {
+                       return Here().transactor.Finish(std::move(record), deadline);
+                     }},
       std::move(writers));
   for (const auto& shard : shards_) shard->batch_writer.SetBatchlog(batchlog_.get());
   transfer_service_ = std::make_unique<TransferService>(
@@ -143,7 +147,9 @@ ClusterCoordinator::Shard::Shard(ClusterCoordinator& owner, HintStore& hints, in
       folder(context, owner, cuts),
       counts({context, writer, decider, cuts, folder},
              owner.deps_.random.Stream(base::StrCat("counts ", index))),
-      scanner({context, reader, owner.deps_.metrics, index, owner.deps_.executor.shard_count()}) {}
+      scanner({context, reader, owner.deps_.metrics, index, owner.deps_.executor.shard_count()}),
+      transactor(context, decider, batch_writer,
+                 owner.deps_.random.Stream(base::StrCat("transactions ", index))) {}
 
 void ClusterCoordinator::Start() {
   for (size_t i = 0; i < replayers_.size(); ++i) {
@@ -270,6 +276,13 @@ base::Task<absl::StatusOr<bool>> ClusterCoordinator::Decide(Conditional conditio
       return decided;
     };
   }
+}
+
+base::Task<absl::Status> ClusterCoordinator::Transact(Transaction transaction,
+                                                      RequestOptions options) {
+  if (transaction.reads.size() == 1)
+    return Coordinator::Transact(std::move(transaction), std::move(options));
+  return Here().transactor.Run(std::move(transaction), std::move(options));
 }
 
 TraceHandle ClusterCoordinator::BeginTrace(TraceRequest request) {

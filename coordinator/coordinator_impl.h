@@ -26,6 +26,7 @@
 #include "coordinator/shard_context.h"
 #include "coordinator/timestamp_ceiling.h"
 #include "coordinator/trace_store.h"
+#include "coordinator/transaction/transactor.h"
 #include "coordinator/transfer/transfer_service.h"
 #include "coordinator/truncations.h"
 #include "coordinator/write/batch.h"
@@ -97,6 +98,7 @@ class ClusterCoordinator final : public Coordinator {
   base::Task<absl::Status> Count(data::Mutation mutation, std::optional<base::Uuid> request,
                                  RequestOptions options) override;
   base::Task<absl::StatusOr<bool>> Decide(Conditional conditional, RequestOptions options) override;
+  base::Task<absl::Status> Transact(Transaction transaction, RequestOptions options) override;
   TraceHandle BeginTrace(TraceRequest request) override;
   void EndTrace(TraceHandle trace) override;
   base::Task<absl::StatusOr<ReadPage>> Read(data::ReadCommand command,
@@ -123,6 +125,7 @@ class ClusterCoordinator final : public Coordinator {
     CounterFolder folder;
     CountWriter counts;
     Scanner scanner;
+    Transactor transactor;
   };
 
   ClusterCoordinator(CoordinatorOptions options, CoordinatorDeps deps,

@@ -145,6 +145,8 @@ tholos_module(cql
     transaction/execution.cc
     transaction/read.cc
     transaction/row_references.cc
+    transaction/footprint.cc
+    transaction/ordered_write.cc
   DEPS base data ring coordinator cluster
   LIBS
     absl::statusor absl::status absl::strings absl::str_format absl::inlined_vector

@@ -515,7 +515,7 @@ class QueryProcessorImpl final : public QueryProcessor, public Watchable {
     if (!plans.empty()) request.routing.statement = plans.front()->text();
     THOLOS_CO_ASSIGN_OR_RETURN(const std::optional<ConditionalAnswer> answer,
                                AnswerOfBatch(plans, /*has_timestamp=*/false));
-    BatchWrite write(type, answer ? &*answer : nullptr);
+    BatchWrite write(type, plans, answer ? &*answer : nullptr);
     for (size_t i = 0; i < items.size(); ++i) {
       request.values = std::move(items[i].values);
       THOLOS_CO_RETURN_IF_ERROR(BindValues(plans[i]->parameters(), deps_.limits, &request.values));

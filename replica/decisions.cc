@@ -74,20 +74,6 @@ data::Mutation With(const DecisionPlace& place, Cell cell) {
   return mutation;
 }
 
-void PutPlace(std::string* out, const DecisionPlace& place) {
-  base::PutUuid(out, place.decisions);
-  base::PutUuid(out, place.table);
-  base::PutBytes(out, place.key.key);
-}
-
-DecisionPlace ReadPlace(base::Reader* in) {
-  DecisionPlace place{.decisions = base::TakeUuid(in), .table = base::TakeUuid(in)};
-  const std::string_view key = in->Bytes();
-  if (key.size() > data::kKeyBytesMax) in->Fail();
-  if (in->ok()) place.key = data::DecoratedKey::Of(std::string(key));
-  return place;
-}
-
 void PutBallot(std::string* out, const Ballot& ballot) {
   base::PutFixed64(out, static_cast<uint64_t>(ballot.moment));
   base::PutUuid(out, ballot.proposer);
@@ -137,15 +123,18 @@ data::ReadCommand ReadDecision(const DecisionPlace& place, const std::vector<bas
 
 DecisionState DecisionOf(const DecisionPlace& place, const data::ReadResult& found,
                          int64_t now_seconds) {
-  DecisionState state;
   const data::Row* row = FindRow(found, RowOf(place.table));
-  if (row == nullptr) return state;
-  if (const Cell* promised = row->Find(kPromised); promised != nullptr) {
+  return row == nullptr ? DecisionState() : DecisionOf(*row, now_seconds);
+}
+
+DecisionState DecisionOf(const data::Row& row, int64_t now_seconds) {
+  DecisionState state;
+  if (const Cell* promised = row.Find(kPromised); promised != nullptr) {
     state.promised.moment = promised->timestamp;
     const auto proposer = base::Uuid::FromBytes(promised->value);
     if (proposer.ok()) state.promised.proposer = *proposer;
   }
-  if (const Cell* proposal = row->Find(kProposal); proposal != nullptr) {
+  if (const Cell* proposal = row.Find(kProposal); proposal != nullptr) {
     state.proposed = proposal->timestamp;
     if (proposal->LiveAt(now_seconds)) state.proposal = proposal->value;
   }
@@ -213,6 +202,20 @@ data::Mutation MakeApplied(const DecisionPlace& place, const std::vector<base::U
   return mutation;
 }
 
+void PutPlace(std::string* out, const DecisionPlace& place) {
+  base::PutUuid(out, place.decisions);
+  base::PutUuid(out, place.table);
+  base::PutBytes(out, place.key.key);
+}
+
+DecisionPlace ReadPlace(base::Reader* in) {
+  DecisionPlace place{.decisions = base::TakeUuid(in), .table = base::TakeUuid(in)};
+  const std::string_view key = in->Bytes();
+  if (key.size() > data::kKeyBytesMax) in->Fail();
+  if (in->ok()) place.key = data::DecoratedKey::Of(std::string(key));
+  return place;
+}
+
 std::string Encode(const PrepareMessage& message) {
   std::string out;
   PutPlace(&out, message.place);
@@ -228,7 +231,8 @@ absl::StatusOr<PrepareMessage> DecodePrepareMessage(std::string_view bytes) {
       .place = ReadPlace(&in), .ballot = ReadBallot(&in), .requests = ReadIds(&in)};
   THOLOS_RETURN_IF_ERROR(in.status("prepare message"));
   THOLOS_ASSIGN_OR_RETURN(message.read, data::DecodeReadCommand(in.rest()));
-  if (message.read.key != message.place.key || message.read.table != message.place.table)
+  if (message.read.key != message.place.key ||
+      (message.read.table != message.place.table && message.read.table != message.place.decisions))
     return absl::DataLossError("malformed prepare message: it reads something else");
   return message;
 }

@@ -42,6 +42,7 @@
 #include <vector>
 
 #include "absl/time/time.h"
+#include "base/coding.h"
 #include "base/uuid.h"
 #include "data/partition.h"
 #include "data/read.h"
@@ -72,6 +73,9 @@ struct DecisionPlace {
   data::DecoratedKey key;
 };
 
+void PutPlace(std::string* out, const DecisionPlace& place);
+DecisionPlace ReadPlace(base::Reader* in);
+
 struct DecisionState {
   Ballot promised;
   data::Timestamp proposed = data::kNoTimestamp;
@@ -86,6 +90,7 @@ data::ReadCommand ReadDecision(const DecisionPlace& place, const std::vector<bas
                                int64_t now_seconds);
 DecisionState DecisionOf(const DecisionPlace& place, const data::ReadResult& found,
                          int64_t now_seconds);
+DecisionState DecisionOf(const data::Row& row, int64_t now_seconds);
 // The result has those of `requests` that were applied.
 std::vector<base::Uuid> AppliedOf(const DecisionPlace& place, const data::ReadResult& found,
                                   const std::vector<base::Uuid>& requests, int64_t now_seconds);
@@ -116,7 +121,7 @@ struct PrepareMessage {
   DecisionPlace place;
   Ballot ballot;
   std::vector<base::Uuid> requests = {};  // that may have been applied before
-  data::ReadCommand read;                 // of the place's partition
+  data::ReadCommand read;                 // of the place's key, in either of its tables
 };
 struct PrepareAnswer {
   bool promised = false;

@@ -34,6 +34,9 @@ add_library(tholos_cluster_sim STATIC
   sim/ttl_checker.cc
   sim/ttl_writes.cc
   sim/wall_clocks.cc
+  sim/serial_checker.cc
+  sim/transactions.cc
+  sim/transfers.cc
   sim/watch_consumer.cc
   sim/workload_base.cc)
 target_link_libraries(tholos_cluster_sim PUBLIC tholos_node tholos_base_sim tholos_rpc_sim)
@@ -58,6 +61,7 @@ add_library(tholos_year_sim STATIC
   sim/year/links.cc
   sim/year/lock_model.cc
   sim/year/locks.cc
+  sim/year/banks.cc
   sim/year/replication.cc
   sim/year/storm.cc
   sim/year/tables.cc
@@ -101,6 +105,7 @@ tholos_test(ring_sim_test SOURCES sim/addresses_test.cc sim/leftovers_test.cc si
 tholos_test(scan_sim_test SOURCES sim/scan_test.cc sim/scan_limits_test.cc ../data/scan/scan_test.cc LIBS tholos_coordinator_seeded tholos_year_sim)
 
 tholos_test(watch_sim_test SOURCES sim/watch_test.cc LIBS tholos_storage_seeded tholos_watch_seeded tholos_year_sim)
+tholos_test(transaction_sim_test SOURCES sim/serial_checker_test.cc sim/transaction_recovery_test.cc LIBS tholos_year_sim)
 tholos_test(monitor_sim_test SOURCES sim/monitor_test.cc LIBS tholos_node_seeded tholos_cluster_sim)
 tholos_test(backup_sim_test SOURCES sim/backup_test.cc sim/point_in_time_test.cc sim/undrop_test.cc LIBS tholos_year_sim)
 

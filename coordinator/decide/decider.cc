@@ -7,86 +7,22 @@
 #include "base/errors.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
+#include "coordinator/decide/common.h"
 #include "coordinator/overwrite.h"
 #include "coordinator/requests.h"
+#include "data/schema/transactional.h"
 #include "replica/request_notes.h"
 
 namespace tholos::coordinator {
 namespace {
 
-// What a decision reads in all. A proposer holds it for each replica that answers.
-constexpr uint64_t kReadBytesMax = 16 << 20;
-// The same for a group, and for the copies of a row that its statements may keep for their answers.
+// What a group reads in all, and the copies of a row that its statements may keep for their answers.
 constexpr uint64_t kGroupBytesMax = 2 << 20;
-// The answers of three replicas, their merge, and what is made of it, in units of ReadMemory::ChargeOf.
-constexpr int64_t kRowCopies = 3;
-// What a proposal adds to its write, beside the partition key.
-constexpr uint64_t kProposalOverhead = 2 << 10;
-
-// Whether a commit at the quorum of `serial` can fall short of `level`.
-bool ExceedsQuorum(ConsistencyLevel serial, ConsistencyLevel level, ClusterView& cluster,
-                   const data::TableId& table) {
-  using enum ConsistencyLevel;
-  const ring::ClusterState& state = *cluster.state.Get();
-  if (level == kLocalOne && serial == kSerial && state.datacenters().size() > 1) {
-    const auto strategy = state.StrategyOf(KeyspaceOf(state, table).value_or(""));
-    const ring::DatacenterId own = state.DatacenterOf(cluster.self);
-    if (!strategy.ok() || own >= state.datacenters().size()) return false;
-    const uint32_t local = (*strategy)->FactorIn(state.datacenters()[own]);
-    return local > 0 &&
-           (*strategy)->factor >= local + RequiredAnswers(kQuorum, (*strategy)->factor);
-  }
-  if (level == kQuorum || level == kLocalQuorum || level == kEachQuorum)
-    return level != QuorumLevelOf(serial) && state.datacenters().size() > 1;
-  return level == kTwo || level == kThree || level == kAll;
-}
 
 size_t LargestRowOf(const data::Partition& found) {
   size_t largest = 0;
   for (const data::Row& row : found.rows) largest = std::max(largest, data::ApproximateBytes(row));
   return largest + (found.static_row.has_value() ? data::ApproximateBytes(*found.static_row) : 0);
-}
-
-// Everything that one of them reads.
-data::ReadCommand ReadOfAll(const std::vector<const data::ReadCommand*>& reads) {
-  data::ReadCommand all{.table = reads[0]->table, .key = reads[0]->key};
-  all.row_limit = all.per_partition_limit = std::numeric_limits<uint32_t>::max();
-  all.bytes_limit = kReadBytesMax;
-  all.now_seconds = std::ranges::min(reads, {}, &data::ReadCommand::now_seconds)->now_seconds;
-  std::vector<data::Slice> slices;
-  for (const data::ReadCommand* read : reads) {
-    if (read->slices.empty()) return all;
-    slices.insert(slices.end(), read->slices.begin(), read->slices.end());
-  }
-  std::sort(slices.begin(), slices.end(),
-            [](const data::Slice& a, const data::Slice& b) { return a.lower < b.lower; });
-  for (data::Slice& slice : slices) {
-    if (all.slices.empty() ||
-        (!all.slices.back().upper.empty() && all.slices.back().upper < slice.lower)) {
-      all.slices.push_back(std::move(slice));
-    } else if (slice.upper.empty() ||
-               (!all.slices.back().upper.empty() && all.slices.back().upper < slice.upper)) {
-      all.slices.back().upper = std::move(slice.upper);
-    }
-  }
-  return all;
-}
-
-// This command finds no row. It serves a decision that has nothing to read.
-data::ReadCommand ReadNothing(data::TableId table, data::DecoratedKey key, int64_t now_seconds) {
-  data::ReadCommand read{.table = table, .key = std::move(key)};
-  read.slices.push_back({"", std::string(1, '\0')});
-  read.now_seconds = now_seconds;
-  return read;
-}
-
-absl::Status OutcomeUnknown(ConsistencyLevel serial, std::string_view why) {
-  return base::MakeRequestError({.kind = base::RequestErrorKind::kTimeout,
-                                 .write = true,
-                                 .consistency = std::string(ConsistencyName(serial)),
-                                 .required = 1,
-                                 .write_type = std::string(WriteTypeName(WriteType::kCas))},
-                                why);
 }
 
 }  // namespace
@@ -216,6 +152,14 @@ base::Task<absl::StatusOr<bool>> Decider::NothingChosenAfter(const Settled& sett
 }
 
 base::Task<absl::StatusOr<bool>> Decider::Ask(std::shared_ptr<Asked> asked) {
+  if (asked->conditional.serial == ConsistencyLevel::kLocalSerial) {
+    const ring::ClusterState& state = *shard_.cluster.state.Get();
+    const auto table = state.schema().FindTable(asked->conditional.read.table);
+    if (state.datacenters().size() > 1 && table != nullptr && data::IsTransactional(*table))
+      co_return base::InvalidRequest(
+          base::StrCat(table->QualifiedName(),
+                       " has transactional_mode = 'full': use SERIAL, not LOCAL_SERIAL"));
+  }
   const Place place{asked->conditional.read.table, *asked->conditional.read.key,
                     asked->conditional.serial, asked->holds_writers};
   const auto [queue, is_new] = queues_.try_emplace(place);

@@ -67,6 +67,9 @@ class Decider {
                                                       const RequestOptions& options);
 
   Proposer& proposer() { return proposer_; }
+  // Creates it if the keyspace has none.
+  base::Task<absl::StatusOr<data::TableId>> FindDecisionsTable(data::TableId table,
+                                                               base::Deadline deadline);
 
  private:
   struct Asked {
@@ -93,8 +96,6 @@ class Decider {
   using Place =
       std::tuple<data::TableId, data::DecoratedKey, ConsistencyLevel, bool /*holds_writers*/>;
 
-  base::Task<absl::StatusOr<data::TableId>> FindDecisionsTable(data::TableId table,
-                                                               base::Deadline deadline);
   base::Task<absl::StatusOr<bool>> Ask(std::shared_ptr<Asked> asked);
   absl::Status CheckAvailable(const Asked& asked);
   base::Task<absl::Status> MeetLevel(std::shared_ptr<Asked> asked);

@@ -6,14 +6,14 @@
 #include "base/errors.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
+#include "coordinator/decide/common.h"
 #include "coordinator/decide/fast_ballot.h"
 #include "coordinator/decide/settled_note.h"
 #include "coordinator/decide/stale_proposal.h"
 #include "coordinator/read/split_update.h"
 #include "coordinator/trace.h"
-#include "data/codec.h"
+#include "coordinator/transaction/resolver.h"
 #include "replica/digest.h"
-#include "replica/repair_state.h"
 #include "replica/request_notes.h"
 
 namespace tholos::coordinator {
@@ -69,6 +69,9 @@ absl::StatusOr<replica::WritePtr> MakeWrite(const Deciding& deciding,
                                             data::Timestamp first) {
   if (!found.ok()) return found.status();
   THOLOS_ASSIGN_OR_RETURN(const std::optional<data::Mutation> made, deciding.decide(*found, first));
+  if (!deciding.lock.empty())
+    return std::make_shared<const replica::Write>(
+        replica::Write{.body = deciding.lock, .table = deciding.place.table});
   if (!made.has_value()) return replica::WritePtr();
   THOLOS_ASSIGN_OR_RETURN(replica::Write write,
                           replica::Write::Of(*made, deciding.write_bytes_max));
@@ -82,17 +85,7 @@ data::Timestamp FirstTimestampOf(const Deciding& deciding, const replica::Ballot
 Proposal MakeProposal(const Deciding& deciding, const replica::Ballot& ballot,
                       const Standing& standing, const replica::Write& write) {
   Proposal proposal{.recent = RecentWith(ballot.moment, standing.newest), .write = write.body};
-  if (!deciding.requests.empty()) proposal.requests = deciding.applied();
-  return proposal;
-}
-
-// A repair pass may have run since the proposal was made (replica::RenewDeletions).
-absl::StatusOr<Proposal> WithRenewedDeletions(ShardContext& shard, Proposal proposal) {
-  THOLOS_ASSIGN_OR_RETURN(const replica::Write write, replica::Write::Parse(proposal.write));
-  THOLOS_ASSIGN_OR_RETURN(data::Mutation mutation, data::DecodeMutation(write.mutation()));
-  const int64_t now = shard.clock.WallSeconds();
-  if (replica::RenewDeletions(now - 1, now, &mutation.update))
-    proposal.write = replica::Write::Again(mutation).body;
+  if (!deciding.requests.empty() && deciding.lock.empty()) proposal.requests = deciding.applied();
   return proposal;
 }
 
@@ -104,7 +97,9 @@ void NoteStep(const TraceHandle& trace, std::string what) {
 
 absl::StatusOr<Proposer::Rows> Proposer::Plan(const Deciding& deciding) {
   const ring::ClusterState& state = *shard_.cluster.state.Get();
-  THOLOS_ASSIGN_OR_RETURN(const std::string keyspace, KeyspaceOf(state, deciding.place.table));
+  THOLOS_ASSIGN_OR_RETURN(
+      const std::string keyspace,
+      KeyspaceOf(state, deciding.outlives_table ? deciding.place.decisions : deciding.place.table));
   THOLOS_ASSIGN_OR_RETURN(const ring::ReplicationStrategy* strategy, state.StrategyOf(keyspace));
   Rows rows;
   THOLOS_ASSIGN_OR_RETURN(
@@ -173,8 +168,8 @@ base::Task<absl::StatusOr<data::Timestamp>> Proposer::Decide(Deciding deciding,
                                                              replica::Ballot* written) {
   Attempts attempts;
   absl::StatusOr<data::Timestamp> outcome = co_await RunBallots(deciding, &attempts, written);
-  if (outcome.ok() || !attempts.may_be_applied || IsCasTimeout(outcome.status()) ||
-      shard_.options.faults.Has("doubts_as_refusals")) {
+  if (outcome.ok() || !attempts.may_be_applied || !deciding.lock.empty() ||
+      IsCasTimeout(outcome.status()) || shard_.options.faults.Has("doubts_as_refusals")) {
     co_return outcome;
   }
   co_return Unknown(deciding, attempts, outcome.status());
@@ -219,7 +214,7 @@ base::Task<absl::StatusOr<std::optional<replica::Ballot>>> Proposer::TryFastBall
   if (result.outcome == FastBallotResult::Outcome::kNotProposed) co_return std::nullopt;
   attempts->may_be_applied = true;
   if (result.outcome == FastBallotResult::Outcome::kInDoubt) {
-    if (!shard_.options.faults.Has("doubts_forgotten"))
+    if (deciding.lock.empty() && !shard_.options.faults.Has("doubts_forgotten"))
       attempts->doubts.push_back({ballot.moment, deciding.remember(), *std::move(found), first,
                                   std::move(result.is_unique)});
     NoteStep(deciding.trace, "the replicas did not accept the proposal without a prepare round");
@@ -283,8 +278,17 @@ base::Task<absl::StatusOr<data::Timestamp>> Proposer::RunBallots(const Deciding&
       if (!mine->IsUnique()) break;
     }
     const bool truncated = truncations_.Covers(deciding.place.table, standing.moment);
-    if (standing.open() && standing.moment != written->moment && !truncated &&
-        !faults.Has("open_ignored")) {
+    if (IsTransactionRecord(standing.newest.write)) {
+      if (mine != doubts.end()) {
+        deciding.confirm(mine->number, mine->found, mine->first);
+        co_return mine->moment;
+      }
+      Resolver resolver(*this, deciding.deadline);
+      THOLOS_CO_ASSIGN_OR_RETURN(const bool passes,
+                                 co_await resolver.Pass(deciding, standing, attempts));
+      if (!passes) continue;
+    } else if (standing.open() && standing.moment != written->moment && !truncated &&
+               !faults.Has("open_ignored")) {
       THOLOS_CO_ASSIGN_OR_RETURN(
           const bool recovered,
           co_await Recover(deciding, ballot, standing, mine != doubts.end(), attempts));
@@ -341,7 +345,7 @@ base::Task<absl::StatusOr<data::Timestamp>> Proposer::RunBallots(const Deciding&
     Proposal proposal = MakeProposal(deciding, ballot, standing, **write);
     attempts->may_be_applied = true;
     if (!co_await Accept(deciding, ballot, proposal, &attempts->latest)) {
-      if (!faults.Has("doubts_forgotten"))
+      if (deciding.lock.empty() && !faults.Has("doubts_forgotten"))
         doubts.push_back({ballot.moment, deciding.remember(), *std::move(found), first});
       co_await back_off();
       continue;
@@ -403,7 +407,9 @@ base::Task<absl::StatusOr<bool>> Proposer::Recover(const Deciding& deciding,
     co_return co_await Supersede(deciding, ballot, standing, attempts);
   }
   if (!co_await Accept(deciding, ballot, standing.newest, &attempts->latest)) co_return false;
-  THOLOS_CO_ASSIGN_OR_RETURN(Proposal late, WithRenewedDeletions(shard_, standing.newest));
+  Proposal late = standing.newest;
+  THOLOS_CO_ASSIGN_OR_RETURN(
+      late.write, WithRenewedDeletions(std::move(late.write), shard_.clock.WallSeconds()));
   THOLOS_CO_RETURN_IF_ERROR(co_await Write(deciding, ballot, std::move(late)));
   co_return true;
 }
@@ -461,6 +467,10 @@ base::Task<bool> Proposer::Accept(const Deciding& deciding, const replica::Ballo
 // hint, and the next one about this partition finds the proposal open until it has.
 base::Task<absl::Status> Proposer::Write(const Deciding& deciding, const replica::Ballot& ballot,
                                          Proposal proposal) {
+  if (IsTransactionRecord(proposal.write)) {
+    *deciding.lock_names = std::move(proposal.recent);
+    co_return absl::OkStatus();
+  }
   THOLOS_CO_ASSIGN_OR_RETURN(replica::Write parsed,
                              replica::Write::Parse(std::move(proposal.write)));
   const auto write = std::make_shared<const replica::Write>(std::move(parsed));

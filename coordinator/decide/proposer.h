@@ -57,6 +57,12 @@ struct Deciding {
   uint64_t write_bytes_max = 0;
   // If the rows do not fit the read's limits, the error is kOutOfRange, and this gets ReadResult::needed.
   uint64_t* needed = nullptr;
+  // A transaction proposes this lock (transaction/record.h), whatever `decide` returns, and leaves it open.
+  std::string lock = {};
+  base::Uuid transaction = {};
+  std::vector<data::Timestamp>* lock_names = nullptr;  // gets Proposal::recent of the chosen lock
+  // The rounds read no rows, and work after a DROP or TRUNCATE of the place's table.
+  bool outlives_table = false;
 };
 
 // Confined to its shard.
@@ -91,6 +97,8 @@ class Proposer {
   uint64_t NewReader() { return random_.Next(); }
 
  private:
+  friend class Resolver;  // It runs the rounds that end a transaction.
+
   // What was proposed, and may be decided or not.
   struct Doubt {
     data::Timestamp moment;  // of the ballot
@@ -110,6 +118,10 @@ class Proposer {
     data::Timestamp latest = data::kNoTimestamp;  // The next ballot must be above it.
     Progress progress = Progress({1});            // of the last prepare round
     int lost = 0;
+    // The last transaction that held the partition, and when its lease ends.
+    base::Uuid holder;
+    base::Deadline lease_end;
+    bool holder_finished = false;
   };
   struct Rows {
     ReplicaPlan plan;

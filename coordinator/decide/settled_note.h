@@ -9,6 +9,8 @@
 // proposal of a round in another datacenter.
 #pragma once
 
+#include <functional>
+#include <optional>
 #include <string>
 
 #include "base/async/task.h"
@@ -22,6 +24,10 @@ struct SettledNote {
   replica::DecisionPlace place;
   data::Timestamp ballot = data::kNoTimestamp;
   std::string proposal;  // encoded, and settled
+  // The end of a transaction: its timestamp and id are stored as a promise, so that later ballots follow its writes.
+  std::optional<replica::Ballot> promise = std::nullopt;
+  // Called once, when a quorum has the note or cannot get it.
+  std::function<void(bool)> on_quorum = nullptr;
 };
 
 // `plan` comes from PlanDecision. A note that is lost costs the next proposer another round.

@@ -207,6 +207,38 @@ base::Task<absl::Status> BatchWriter::StoreWith(ring::NodeId guard, std::string 
       {.deadline = patience});
 }
 
+std::shared_ptr<BatchWriter::Guarded> BatchWriter::Guard(const LoggedBatch& entry,
+                                                         base::Deadline deadline) {
+  auto guarded = std::make_shared<Guarded>();
+  guarded->id = entry.id;
+  guarded->asked =
+      GuardCandidates(*shard_.cluster.holder.Get(), *shard_.cluster.liveness.Snapshot(),
+                      shard_.options.self, random_.Next());
+  guarded->asked.resize(std::min(kGuards, guarded->asked.size()));
+  for (const ring::NodeId& guard : guarded->asked)
+    shard_.work.background.Spawn(AskGuard(guarded, guard, EncodeBatch(entry), deadline));
+  return guarded;
+}
+
+// If both peers fail, this node is the guard.
+base::Task<void> BatchWriter::AskGuard(std::shared_ptr<Guarded> guarded, ring::NodeId guard,
+                                       std::string encoded, base::Deadline deadline) {
+  const RequestOptions options{.deadline = deadline};
+  absl::Status status = co_await StoreWith(guard, encoded, options);
+  if (!status.ok() && ++guarded->failed < guarded->asked.size()) co_return;
+  if (!status.ok()) {
+    guarded->asked.push_back(shard_.options.self);
+    status = co_await StoreWith(shard_.options.self, encoded, options);
+  }
+  guarded->stored = status.ok();
+  guarded->decided.Set();
+}
+
+void BatchWriter::Dismiss(const Guarded& guarded) {
+  for (const ring::NodeId& guard : guarded.asked)
+    shard_.work.background.Spawn(RemoveFrom(guard, guarded.id));
+}
+
 base::Task<void> BatchWriter::RemoveFrom(ring::NodeId guard, base::Uuid id) {
   const base::Deadline deadline = shard_.clock.Now() + kRemoveTime;
   if (guard == shard_.options.self) {

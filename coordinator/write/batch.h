@@ -38,7 +38,21 @@ class BatchWriter {
   base::Task<absl::Status> Write(std::vector<data::Mutation> mutations, bool logged,
                                  RequestOptions options);
 
+  // An entry of the batchlog that is stored in the background, and is safe with its first guard.
+  struct Guarded {
+    base::Uuid id;
+    std::vector<ring::NodeId> asked;
+    size_t failed = 0;
+    bool stored = false;
+    base::Event decided;  // It is stored, or all have failed.
+  };
+  // The caller is inside the shard's gate.
+  std::shared_ptr<Guarded> Guard(const LoggedBatch& entry, base::Deadline deadline);
+  void Dismiss(const Guarded& guarded);
+
  private:
+  base::Task<void> AskGuard(std::shared_ptr<Guarded> guarded, ring::NodeId guard,
+                            std::string encoded, base::Deadline deadline);
   base::Task<absl::Status> Perform(std::vector<data::Mutation> mutations, bool logged,
                                    RequestOptions options);
   // `parts` outlive the task.

@@ -11,6 +11,7 @@
 #include "base/status_macros.h"
 #include "base/strings.h"
 #include "coordinator/system_schema.h"
+#include "coordinator/transaction/record.h"
 #include "data/codec.h"
 #include "data/schema/tombstone_gc.h"
 #include "replica/expiry_faults.h"
@@ -229,6 +230,12 @@ base::Task<absl::Status> Batchlog::Replay(int shard, base::Uuid id) {
     THOLOS_CO_RETURN_IF_ERROR(co_await deps_.transfer.SendBatch(EncodeBatch(*batch)));
     co_return co_await table_.Remove(std::string(id.AsBytes()), kRemoveTimestamp,
                                      deps_.clock.WallSeconds());
+  }
+  if (batch->mutations.size() == 1 && IsTransactionRecord(batch->mutations[0])) {
+    THOLOS_CO_RETURN_IF_ERROR(co_await deps_.finish_transaction(
+        batch->mutations[0], deps_.clock.Now() + options_.replay_time_max));
+    replayed_.Add();
+    batch->mutations.clear();
   }
   if (deps_.faults.Has("batch_replayed_in_part")) batch->mutations.resize(1);
   std::vector<base::Task<absl::Status>> writes;

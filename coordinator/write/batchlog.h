@@ -24,6 +24,7 @@
 // The body of kBatchRemove: id (16).
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -82,6 +83,8 @@ class Batchlog {
     const TransferClient& transfer;
     replica::CatchUp catch_up;
     const base::SeededBugs& faults = base::kNoSeededBugs;
+    // An entry may hold a transaction record instead of mutations. Its replay is Transactor::Finish.
+    std::function<base::Task<absl::Status>(std::string, base::Deadline)> finish_transaction;
   };
   // `writers`: of the shards, in their order.
   Batchlog(BatchlogOptions options, Deps deps, std::vector<Writer*> writers);

@@ -11,6 +11,7 @@
 #include "cql/statements/statements.h"
 #include "cql/system_tables.h"
 #include "cql/text.h"
+#include "cql/transaction/mode.h"
 #include "data/schema/alter.h"
 #include "data/schema/compact.h"
 
@@ -114,6 +115,7 @@ absl::StatusOr<PlanPtr> Analyze(const AlterTableStatement& statement, AnalysisCo
   if (coordinator::IsHiddenTable(name)) {
     return ErrorAt(statement.table.position, "the name ", name, " is reserved");
   }
+  THOLOS_RETURN_IF_ERROR(CheckTransactionalMode(statement.options, *context));
   TableChange change;
   change.statement = statement;
   change.columns_max = context->limits.table_columns_max;

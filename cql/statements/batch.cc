@@ -52,7 +52,7 @@ class BatchPlan final : public Plan {
       if (given) request.timestamp = given;
     }
     request.one_timestamp = true;
-    BatchWrite write(type_, answer_ ? &*answer_ : nullptr);
+    BatchWrite write(type_, plans_, answer_ ? &*answer_ : nullptr);
     for (const PlanPtr& plan : plans_) {
       THOLOS_CO_RETURN_IF_ERROR(co_await write.Add(*plan, request));
     }
@@ -94,21 +94,6 @@ bool HasOnlyRows(const data::Partition& update) {
   return update.deletion.live() && !update.static_row && update.range_tombstones.empty();
 }
 
-// MergeInto visits every row of the partition, which is quadratic for a batch of many rows. A new row that no
-// tombstone can cover only needs its position.
-void AddToPartition(data::Partition* into, data::Partition from) {
-  if (from.rows.size() == 1 && HasOnlyRows(from) && HasOnlyRows(*into)) {
-    data::Row& row = from.rows[0];
-    const auto at =
-        std::ranges::lower_bound(into->rows, row.clustering, {}, &data::Row::clustering);
-    if (at == into->rows.end() || at->clustering != row.clustering) {
-      into->rows.insert(at, std::move(row));
-      return;
-    }
-  }
-  data::MergeInto(into, std::move(from));
-}
-
 std::string Kilobytes(size_t bytes) {
   return absl::StrFormat("%.3fKiB", static_cast<double>(bytes) / 1024);
 }
@@ -134,6 +119,31 @@ absl::StatusOr<std::optional<ConditionalAnswer>> AnswerOfBatch(const std::vector
     return base::InvalidRequest("Batch with conditions cannot span multiple tables");
   }
   return std::optional<ConditionalAnswer>(std::in_place, writes, /*in_batch=*/true);
+}
+
+// MergeInto visits every row of the partition, which is quadratic for a batch of many rows. A new row that no
+// tombstone can cover only needs its position.
+void AddToPartition(data::Partition* into, data::Partition from) {
+  if (from.rows.size() == 1 && HasOnlyRows(from) && HasOnlyRows(*into)) {
+    data::Row& row = from.rows[0];
+    const auto at =
+        std::ranges::lower_bound(into->rows, row.clustering, {}, &data::Row::clustering);
+    if (at == into->rows.end() || at->clustering != row.clustering) {
+      into->rows.insert(at, std::move(row));
+      return;
+    }
+  }
+  data::MergeInto(into, std::move(from));
+}
+
+BatchWrite::BatchWrite(BatchType type, const std::vector<PlanPtr>& plans,
+                       const ConditionalAnswer* answer)
+    : type_(type) {
+  if (answer != nullptr) conditional_.emplace(*answer);
+  if (answer == nullptr && std::ranges::any_of(plans, [](const PlanPtr& plan) {
+        return plan->write_plan() != nullptr && plan->write_plan()->is_ordered();
+      }))
+    ordered_.emplace();
 }
 
 void BatchKinds::Add(const Plan& plan) {
@@ -163,6 +173,7 @@ base::Task<absl::Status> BatchWrite::Add(const Plan& plan, Request& request) {
   kinds_.Add(plan);
   THOLOS_CO_RETURN_IF_ERROR(kinds_.Check(type_));
   if (conditional_) co_return conditional_->Add(*write, request);
+  if (ordered_) co_return ordered_->Add(*write, request);
   if (write->counts() && mutations_.empty()) request.timestamp.reset();
   const uint32_t increments = request.increments;
   std::vector<data::Mutation> mutations;
@@ -239,6 +250,7 @@ base::Task<absl::Status> BatchWrite::Count(Request& request) {
 
 base::Task<absl::Status> BatchWrite::Write(Request& request) {
   if (conditional_) co_return co_await conditional_->Run(request);
+  if (ordered_) co_return co_await ordered_->Run(request);
   THOLOS_CO_RETURN_IF_ERROR(CheckSize(request.services->limits, &request.result.warnings));
   coordinator::Coordinator& coordinator = request.services->coordinator;
   if (mutations_.empty()) co_return absl::OkStatus();
@@ -278,6 +290,8 @@ absl::StatusOr<PlanPtr> Analyze(const BatchStatement& statement, AnalysisContext
       return ErrorAt(statement.position,
                      "Timestamp must be set either on BATCH or individual statements");
     }
+    if (timestamp && plan->write_plan()->is_ordered())
+      return ErrorAt(statement.position, OrderedWrite::kNoTimestamp);
     kinds.Add(*plan);
     plans.push_back(std::move(plan));
   }

@@ -15,6 +15,7 @@
 #include "cql/batch_type.h"
 #include "cql/plan.h"
 #include "cql/statements/conditional_write.h"
+#include "cql/transaction/ordered_write.h"
 #include "data/partition.h"
 
 namespace tholos::cql {
@@ -33,14 +34,15 @@ struct BatchKinds {
 absl::StatusOr<std::optional<ConditionalAnswer>> AnswerOfBatch(const std::vector<PlanPtr>& plans,
                                                                bool has_timestamp);
 
+// Like data::MergeInto, but fast for a single new row.
+void AddToPartition(data::Partition* into, data::Partition from);
+
 // One execution. Every Add first, then Write, once. The request's `one_timestamp` is set before, and
 // the plans outlive this.
 class BatchWrite {
  public:
   // `answer`: of AnswerOfBatch, outlives this; null: without conditions.
-  BatchWrite(BatchType type, const ConditionalAnswer* answer) : type_(type) {
-    if (answer != nullptr) conditional_.emplace(*answer);
-  }
+  BatchWrite(BatchType type, const std::vector<PlanPtr>& plans, const ConditionalAnswer* answer);
 
   // The statement's mutations, with the values and the timestamp of `request`. kInvalid if it is no
   // INSERT, UPDATE or DELETE.
@@ -58,6 +60,7 @@ class BatchWrite {
   const BatchType type_;
   BatchKinds kinds_;
   std::optional<ConditionalWrite> conditional_;  // then what is below is not used
+  std::optional<OrderedWrite> ordered_;          // likewise
   std::vector<data::Mutation> mutations_;        // one for each partition of each table
   std::map<std::pair<data::TableId, data::DecoratedKey>, size_t> places_;  // in mutations_
   std::map<data::TableId, std::string> tables_;

@@ -11,6 +11,7 @@
 #include "cql/statements/statements.h"
 #include "cql/system_tables.h"
 #include "cql/text.h"
+#include "cql/transaction/mode.h"
 #include "data/schema/compact.h"
 #include "data/schema/validate.h"
 
@@ -26,6 +27,7 @@ class TableBuilder {
       : statement_(statement), context_(context), limits_(context.limits) {}
 
   absl::Status TakeOptions() {
+    THOLOS_RETURN_IF_ERROR(CheckTransactionalMode(statement_.options, context_));
     for (const Option& option : statement_.options) {
       THOLOS_RETURN_IF_ERROR(ApplyTableOption(option, &table_));
     }

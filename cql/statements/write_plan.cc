@@ -10,10 +10,12 @@
 #include "cql/statements/conditional_write.h"
 #include "cql/statements/insert_json.h"
 #include "cql/statistics/shard_statistics.h"
+#include "cql/transaction/ordered_write.h"
 #include "data/counter.h"
 #include "data/range_tombstones.h"
 #include "data/read.h"
 #include "data/schema/compact.h"
+#include "data/schema/transactional.h"
 
 namespace tholos::cql {
 namespace {
@@ -121,7 +123,8 @@ absl::Status CheckConditional(const data::TableSchema& table, const UpdateParame
 WritePlan::WritePlan(Spec spec)
     : spec_(std::move(spec)),
       needs_(auth::ToWrite(spec_.table->keyspace, spec_.table->name, !spec_.conditions.empty())),
-      counts_(data::IsCounterTable(*spec_.table)) {
+      counts_(data::IsCounterTable(*spec_.table)),
+      ordered_(data::IsTransactional(*spec_.table)) {
   key_markers_ = spec_.keys.PartitionKeyMarkers();
   // By column; those of one column in the order of the text.
   std::vector<std::pair<data::ColumnId, size_t>> order;
@@ -390,8 +393,15 @@ base::Task<absl::StatusOr<std::vector<data::Mutation>>> WritePlan::ReadAndMakeMu
 
 base::Task<absl::Status> WritePlan::Execute(Request& request) const {
   if (!spec_.conditions.empty()) return Decide(request);
+  if (ordered_) return WriteOrdered(request);
   if (counts_) request.timestamp.reset();
   return writes_one_row_ ? WriteOne(request) : WriteAll(request);
+}
+
+base::Task<absl::Status> WritePlan::WriteOrdered(Request& request) const {
+  OrderedWrite write;
+  THOLOS_CO_RETURN_IF_ERROR(write.Add(*this, request));
+  co_return co_await write.Run(request);
 }
 
 base::Task<absl::Status> WritePlan::Decide(Request& request) const {

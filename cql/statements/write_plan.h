@@ -103,6 +103,7 @@ class WritePlan final : public Plan {
   bool needs_read() const { return needs_read_; }
   bool has_timestamp() const { return spec_.parameters.timestamp.has_value(); }
   bool counts() const { return counts_; }
+  bool is_ordered() const { return ordered_; }  // transaction/ordered_write.h
   const data::TableSchema& table() const { return *spec_.table; }
 
   // ---- for conditional writes ----
@@ -126,6 +127,7 @@ class WritePlan final : public Plan {
   base::Task<absl::Status> WriteOne(Request& request) const;
   base::Task<absl::Status> WriteAll(Request& request) const;
   base::Task<absl::Status> Decide(Request& request) const;
+  base::Task<absl::Status> WriteOrdered(Request& request) const;
   base::Task<absl::StatusOr<Before>> Read(const Targets& targets, Request& request) const;
   absl::StatusOr<std::vector<data::Mutation>> Make(Targets targets, const Before& before,
                                                    Request& request) const;
@@ -141,6 +143,7 @@ class WritePlan final : public Plan {
   Spec spec_;
   const auth::Needs needs_;
   bool counts_ = false;  // a table of counters
+  bool ordered_ = false;
   bool needs_read_ = false;
   bool writes_one_row_ = false;
   bool sorts_parts_ = false;                 // there may be more cells of a column than one

@@ -14,14 +14,16 @@ namespace {
 class TransactionPlan final : public Plan {
  public:
   explicit TransactionPlan(TransactionProgram program) : program_(std::move(program)) {
-    const data::TableSchema& table = *program_.table;
-    // The errors of += reveal something about the value.
-    const bool reads =
-        !program_.reads.empty() || std::ranges::any_of(program_.writes, [](const auto& write) {
-          return write.plan->write_plan()->needs_read();
-        });
-    needs_ = program_.writes.empty() ? auth::ToRead(table.keyspace, table.name)
-                                     : auth::ToWrite(table.keyspace, table.name, reads);
+    const auto add = [this](const auth::Needs& more) {
+      needs_.all.insert(needs_.all.end(), more.all.begin(), more.all.end());
+    };
+    for (const TransactionRead& read : program_.reads)
+      add(auth::ToRead(read.table()->keyspace, read.table()->name));
+    for (const TransactionProgram::Write& write : program_.writes) {
+      const WritePlan& plan = *write.plan->write_plan();
+      // The errors of += reveal something about the value.
+      add(auth::ToWrite(plan.table().keyspace, plan.table().name, plan.needs_read()));
+    }
     key_markers_ = program_.reads.empty() ? program_.writes[0].plan->key_markers()
                                           : program_.reads[0].key_markers();
     set_result_columns(*program_.columns);
@@ -85,8 +87,7 @@ class TransactionAnalysis {
     if (auth::IsKeyspaceOfNodes(table->keyspace) || data::IsCounterTable(*table) ||
         data::IsCompact(*table))
       return ErrorAt(name.position, "a transaction cannot use a system, counter or compact table");
-    if (program_.table != nullptr && program_.table->id != table->id)
-      return ErrorAt(name.position, kOnePartitionOnly);
+
     program_.table = std::move(table);
     return absl::OkStatus();
   }

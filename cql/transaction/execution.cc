@@ -1,4 +1,4 @@
-// Executes a transaction on one partition: Paxos reads its rows, and proposes what the program makes of them.
+// Executes a transaction: the coordinator reads its rows, and commits what the program makes of them.
 #include <map>
 #include <set>
 
@@ -7,7 +7,7 @@
 #include "base/status_macros.h"
 #include "cql/rows.h"
 #include "cql/statements/write_plan.h"
-#include "cql/statistics/shard_statistics.h"
+#include "cql/transaction/footprint.h"
 #include "cql/transaction/program.h"
 #include "data/codec.h"
 
@@ -58,53 +58,47 @@ class TransactionRun {
   TransactionRun(const TransactionProgram& program, Request& request)
       : program_(program), request_(request) {}
 
-  // Evaluates all keys, and returns the read of every row that some statement names.
-  absl::StatusOr<data::ReadCommand> TakeTargets() {
+  // Evaluates all keys.
+  absl::StatusOr<Footprint> TakeTargets() {
     size_t bytes = 0;
     for (const BoundValue& bound : request_.values) bytes += bound.value ? bound.value->size() : 0;
     if (bytes > TransactionProgram::kBytesMax) return BeyondTransactionLimit("bound values");
-    std::set<data::DecoratedKey> keys;
-    data::ReadCommand command{.table = program_.table->id};
+    Footprint footprint;
     for (const TransactionRead& read : program_.reads) {
-      THOLOS_ASSIGN_OR_RETURN(reads_.emplace_back(), read.TakeTarget(request_));
-      keys.insert(reads_.back().key);
-      std::ranges::copy(reads_.back().slices, std::back_inserter(command.slices));
-      if (command.slices.size() > TransactionProgram::kRowsMax) return TooManyRows();
+      auto& [target, partition] = reads_.emplace_back();
+      THOLOS_ASSIGN_OR_RETURN(target, read.TakeTarget(request_));
+      THOLOS_ASSIGN_OR_RETURN(partition,
+                              footprint.Add(read.table()->id, target.key, {}, target.slices));
+      if (footprint.slices() > TransactionProgram::kRowsMax) return TooManyRows();
     }
     for (const TransactionProgram::Write& write : program_.writes) {
-      THOLOS_ASSIGN_OR_RETURN(WritePlan::Targets targets,
-                              write.plan->write_plan()->TakeTargets(request_));
-      if (targets.partitions.empty())
+      const WritePlan& plan = *write.plan->write_plan();
+      WriteTarget& target = writes_.emplace_back();
+      THOLOS_ASSIGN_OR_RETURN(target.targets, plan.TakeTargets(request_));
+      target.json_values = std::exchange(request_.json_values, {});
+      if (target.targets.partitions.empty())
         return base::InvalidRequest("each statement of a transaction must name a partition");
-      keys.insert(targets.partitions.begin(), targets.partitions.end());
-      for (const std::string& row : targets.rows)
-        command.slices.push_back({row, data::Behind(row)});
-      if (command.slices.size() > TransactionProgram::kRowsMax) return TooManyRows();
-      if (keys.size() > 1) break;
-      writes_.push_back({std::move(targets), std::exchange(request_.json_values, {})});
+      for (const data::DecoratedKey& key : target.targets.partitions) {
+        THOLOS_ASSIGN_OR_RETURN(target.partitions.emplace_back(),
+                                footprint.Add(plan.table().id, key, target.targets.rows));
+        if (footprint.slices() > TransactionProgram::kRowsMax) return TooManyRows();
+      }
     }
-    if (keys.size() > 1) return base::InvalidRequest(kOnePartitionOnly);
-    // No slices would mean all rows. This one has only the row of a table without clustering columns.
-    if (command.slices.empty()) command.slices.push_back({"", data::Behind("")});
-    command.key = *keys.begin();
-    command.now_seconds = request_.wall_seconds();
     values_ = std::move(request_.values);
-    return command;
+    return footprint;
   }
 
   // Paxos repeats an earlier call if that call's proposal turns out to be chosen. The outcome must then be the same,
   // although now() and uuid() would give new values.
-  absl::StatusOr<std::optional<data::Mutation>> Decide(const data::Partition& found,
-                                                       data::Timestamp timestamp) {
-    const std::pair call(timestamp, base::Checksum64(data::EncodePartitions({found})));
+  absl::StatusOr<std::vector<data::Partition>> Decide(const std::vector<data::Partition>& found,
+                                                      data::Timestamp timestamp) {
+    const std::pair call(timestamp, base::Checksum64(data::EncodePartitions(found)));
     if (!outcomes_.contains(call)) {
       THOLOS_ASSIGN_OR_RETURN(Outcome outcome, Evaluate(found, timestamp));
       outcomes_.emplace(call, std::move(outcome));
     }
     last_ = &outcomes_.at(call);
-    return last_->update.IsEmpty()
-               ? std::nullopt
-               : std::optional(data::Mutation{program_.table->id, last_->update});
+    return last_->updates;
   }
 
   void Finish(bool repeated) {
@@ -128,13 +122,14 @@ class TransactionRun {
  private:
   struct Outcome {
     bool applied = false;
-    data::Partition update;
+    std::vector<data::Partition> updates;
     std::vector<std::vector<data::Value>> rows;
     std::vector<std::string> warnings;
   };
   struct WriteTarget {
     WritePlan::Targets targets;
     std::vector<BoundValue> json_values;
+    std::vector<size_t> partitions;  // in the footprint
   };
 
   static absl::Status TooManyRows() {
@@ -142,7 +137,8 @@ class TransactionRun {
         base::StrCat("a transaction may name ", TransactionProgram::kRowsMax, " rows"));
   }
 
-  absl::StatusOr<Outcome> Evaluate(const data::Partition& found, data::Timestamp timestamp) {
+  absl::StatusOr<Outcome> Evaluate(const std::vector<data::Partition>& found,
+                                   data::Timestamp timestamp) {
     request_.values = values_;
     request_.wall_micros = timestamp;
     request_.list_elements = 0;
@@ -153,28 +149,36 @@ class TransactionRun {
       THOLOS_ASSIGN_OR_RETURN(const bool holds, program_.conditions[branch].Holds(request_));
       if (holds) break;
     }
-    WrittenColumns written;
+    std::vector<WrittenColumns> written(found.size());
+    outcome.updates.resize(found.size());
+    size_t bytes = 0;
     for (size_t i = 0; i < writes_.size(); ++i) {
       if (program_.writes[i].branch.value_or(branch) != branch) continue;
       const WritePlan& plan = *program_.writes[i].plan->write_plan();
-      THOLOS_ASSIGN_OR_RETURN(data::Partition update, MakeUpdate(plan, writes_[i], found));
-      THOLOS_RETURN_IF_ERROR(written.Add(plan, update));
-      outcome.update.key = update.key;
-      data::MergeInto(&outcome.update, std::move(update));
-      if (data::ApproximateBytes(outcome.update) > TransactionProgram::kBytesMax)
-        return BeyondTransactionLimit("writes");
       outcome.applied = true;
+      if (writes_[i].targets.rows.empty() && plan.rows() == WritePlan::Rows::kCells)
+        continue;  // IN ()
+      request_.json_values = writes_[i].json_values;
+      THOLOS_ASSIGN_OR_RETURN(WritePlan::Bound bound, plan.Bind(writes_[i].targets, request_));
+      for (const size_t partition : writes_[i].partitions) {
+        THOLOS_ASSIGN_OR_RETURN(data::Partition update, MakeUpdate(plan, bound, found[partition]));
+        THOLOS_RETURN_IF_ERROR(written[partition].Add(plan, update));
+        bytes += data::ApproximateBytes(update);
+        if (bytes > TransactionProgram::kBytesMax) return BeyondTransactionLimit("writes");
+        outcome.updates[partition].key = update.key;
+        data::MergeInto(&outcome.updates[partition], std::move(update));
+      }
     }
     outcome.warnings = std::exchange(request_.result.warnings, {});
     return outcome;
   }
 
-  absl::Status Read(const data::Partition& found, Outcome* outcome) {
+  absl::Status Read(const std::vector<data::Partition>& found, Outcome* outcome) {
     std::vector<LetRow> lets(program_.lets);
     for (size_t i = 0; i < reads_.size(); ++i) {
-      THOLOS_ASSIGN_OR_RETURN(
-          const RowsResult selected,
-          program_.reads[i].Select(reads_[i], found, TransactionProgram::kBytesMax, request_));
+      THOLOS_ASSIGN_OR_RETURN(const RowsResult selected,
+                              program_.reads[i].Select(reads_[i].first, found[reads_[i].second],
+                                                       TransactionProgram::kBytesMax, request_));
       request_.work.rows += selected.row_count;
       if (i == lets.size()) outcome->rows = DecodeRows(selected);
       if (i < lets.size() && selected.row_count > 0) lets[i] = std::move(DecodeRows(selected)[0]);
@@ -189,14 +193,11 @@ class TransactionRun {
     return absl::OkStatus();
   }
 
-  absl::StatusOr<data::Partition> MakeUpdate(const WritePlan& plan, const WriteTarget& target,
+  absl::StatusOr<data::Partition> MakeUpdate(const WritePlan& plan, WritePlan::Bound& bound,
                                              const data::Partition& found) {
-    const std::vector<std::string>& rows = target.targets.rows;
-    if (rows.empty() && plan.rows() == WritePlan::Rows::kCells)
-      return data::Partition{.key = target.targets.partitions[0]};  // IN ()
-    request_.json_values = target.json_values;
-    THOLOS_ASSIGN_OR_RETURN(WritePlan::Bound bound, plan.Bind(target.targets, request_));
-    if (rows.size() > 1) {
+    bound.targets.partitions = {found.key};
+    if (bound.targets.rows.size() > 1) {
+      const std::vector<std::string> rows = bound.targets.rows;
       // IN multiplies the values, so one row is measured before all are built.
       bound.targets.rows.resize(1);
       THOLOS_ASSIGN_OR_RETURN(const data::Partition one,
@@ -212,7 +213,7 @@ class TransactionRun {
   const TransactionProgram& program_;
   Request& request_;
   std::vector<BoundValue> values_;  // without those of the keys
-  std::vector<TransactionRead::Target> reads_;
+  std::vector<std::pair<TransactionRead::Target, size_t /*partition*/>> reads_;
   std::vector<WriteTarget> writes_;
   std::map<std::pair<data::Timestamp, uint64_t>, Outcome>
       outcomes_;  // one for each ballot until the deadline
@@ -224,21 +225,14 @@ class TransactionRun {
 base::Task<absl::Status> RunTransaction(const TransactionProgram* program, Request* request) {
   TransactionRun run(*program, *request);
   bool repeated = false;
-  coordinator::Conditional conditional{.decide = std::bind_front(&TransactionRun::Decide, &run),
+  THOLOS_CO_ASSIGN_OR_RETURN(Footprint footprint, run.TakeTargets());
+  coordinator::Transaction transaction{.decide = std::bind_front(&TransactionRun::Decide, &run),
+                                       .may_write = !program->writes.empty(),
                                        .serial = request->serial_consistency,
                                        .on_repeated = [&repeated] { repeated = true; }};
-  THOLOS_CO_ASSIGN_OR_RETURN(conditional.read, run.TakeTargets());
-  coordinator::RequestOptions options = request->routing;
-  if (coordinator::IsSerial(options.consistency)) conditional.serial = options.consistency;
-  if (coordinator::IsSerial(options.consistency) || program->writes.empty())
-    options.consistency = coordinator::QuorumLevelOf(conditional.serial);
-  if (!program->writes.empty()) conditional.request = request->id;
-  (program->writes.empty() ? NotePartitionRead : NotePartitionWrite)(
-      *request->services, conditional.read.table, *conditional.read.key);
-  const absl::StatusOr<bool> decided =
-      co_await request->services->coordinator.Decide(std::move(conditional), std::move(options));
-  if (decided.ok()) run.Finish(repeated);
-  co_return decided.status();
+  THOLOS_CO_RETURN_IF_ERROR(co_await footprint.Run(std::move(transaction), *request));
+  run.Finish(repeated);
+  co_return absl::OkStatus();
 }
 
 }  // namespace tholos::cql

@@ -22,7 +22,7 @@ struct TransactionProgram {
     std::optional<size_t> branch;  // nothing: it is unconditional
   };
 
-  TablePtr table;
+  TablePtr table;  // of the last statement; columns and markers without a table get its name
   std::vector<TransactionRead> reads;  // those of LET, and then perhaps one for the result
   size_t lets = 0;
   RowReferences references;
@@ -34,10 +34,7 @@ struct TransactionProgram {
       columns;  // [applied] comes first if there are writes
 };
 
-inline constexpr char kOnePartitionOnly[] =
-    "A transaction over several tables or partitions is not supported yet";
-
-// Runs the program as one lightweight transaction. Both arguments outlive the task.
+// Both arguments outlive the task.
 base::Task<absl::Status> RunTransaction(const TransactionProgram* program, Request* request);
 
 }  // namespace tholos::cql

@@ -126,8 +126,6 @@ TEST_F(TransactionTest, AnErrorAppliesNothing) {
            {"UPDATE t SET v += none.v WHERE k = 1 AND c = 2;", "null value"},
            {"UPDATE t SET v += 2147483647 WHERE k = 1 AND c = 2;", "overflow"},
            {"UPDATE t SET v -= -2147483648 WHERE k = 1 AND c = 2;", "overflow"},
-           {"UPDATE t SET v = 1 WHERE k = 2 AND c = 1;", "not supported yet"},
-           {"DELETE FROM p WHERE k = 1;", "not supported yet"},
            {"DELETE FROM t WHERE k = 1;", "whole primary key"},
            {"DELETE FROM t WHERE k = 1 AND c = a.v;", "cannot depend on a.v"},
            {"INSERT INTO t (k, c) VALUES (1, a.v + 1);", "cannot depend on a.v"},

@@ -6,6 +6,7 @@
 #include "base/strings.h"
 #include "data/schema/cdc.h"
 #include "data/schema/indexes.h"
+#include "data/schema/transactional.h"
 
 namespace tholos::data {
 namespace {
@@ -63,6 +64,7 @@ OptionMap ExtensionsOfUsers(const TableSchema& table) {
   extensions.erase(kExtension);
   extensions.erase("tombstone_gc");
   extensions.erase(kCdcExtension);
+  extensions.erase(kTransactionalMode);
   std::erase_if(extensions, [](const auto& one) { return IsIndexExtension(one.first); });
   return extensions;
 }

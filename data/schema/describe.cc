@@ -9,6 +9,7 @@
 #include "data/schema/compact.h"
 #include "data/schema/schema.h"
 #include "data/schema/tombstone_gc.h"
+#include "data/schema/transactional.h"
 
 namespace tholos::data {
 namespace {
@@ -106,6 +107,7 @@ std::vector<std::string> OptionsOf(const TableSchema& table) {
   add("read_repair", QuoteString(o.read_repair));
   add("speculative_retry", QuoteString(o.speculative_retry));
   if (const auto gc = TombstoneGcOf(table)) add("tombstone_gc", MapText(gc->ToOptions(), false));
+  if (IsTransactional(table)) add(kTransactionalMode, "'full'");
   return options;
 }
 

@@ -10,12 +10,14 @@
 #include "base/errors.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
+#include "data/counter.h"
 #include "data/schema/cdc.h"
 #include "data/schema/compact.h"
 #include "data/schema/indexes.h"
 #include "data/schema/option_checks.h"
 #include "data/schema/schema.h"
 #include "data/schema/tombstone_gc.h"
+#include "data/schema/transactional.h"
 #include "data/types/shown.h"
 
 namespace tholos::data {
@@ -128,6 +130,15 @@ absl::Status Assign(std::string_view name, const OptionValue& value, TableSchema
     THOLOS_RETURN_IF_ERROR(set.Map(&gc));
     return SetTombstoneGc(gc, table);
   }
+  if (name == kTransactionalMode) {
+    std::string mode;
+    THOLOS_RETURN_IF_ERROR(set.Text(&mode));
+    absl::AsciiStrToLower(&mode);
+    if (mode != "full" && mode != "off")
+      return base::ConfigError("transactional_mode must be 'full' or 'off'");
+    SetTransactional(mode == "full", table);
+    return absl::OkStatus();
+  }
   if (IsOptionOfOldCassandra(name)) return absl::OkStatus();
   return Malformed("Unknown property '", name, "'");
 }
@@ -146,6 +157,7 @@ absl::Status SetTableOption(std::string_view name, const OptionValue& value, Tab
   if (name == "extensions") {
     SetCompact(IsCompact(*table), &changed);
     KeepIndexes(*table, &changed);
+    SetTransactional(IsTransactional(*table), &changed);
     SetCdcLimits(CdcLimitsOf(*table), &changed);
     if (const auto gc = TombstoneGcOf(*table))
       THOLOS_RETURN_IF_ERROR(SetTombstoneGc(gc->ToOptions(), &changed));
@@ -170,6 +182,8 @@ absl::Status SetTableOption(std::string_view name, const OptionValue& value, Tab
 absl::Status ValidateOptions(const TableSchema& table) {
   THOLOS_RETURN_IF_ERROR(ValidateEachOption(table));
   const TableOptions& options = table.options;
+  if (IsTransactional(table) && (IsCounterTable(table) || IsCompact(table)))
+    return base::ConfigError("a counter or compact table cannot have transactional_mode = 'full'");
   if (options.max_index_interval < options.min_index_interval) {
     return base::ConfigError(
         base::StrCat("max_index_interval must be greater than or equal to min_index_interval (",

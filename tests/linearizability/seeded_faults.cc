@@ -11,6 +11,7 @@ namespace {
 constexpr const char* kMutants[] = {
     "accepted_by_one",       "doubts_forgotten",      "group_decides_blindly", "open_ignored",
     "serial_read_unchecked", "serial_read_unsettled", "older_accepted",        "promises_forgotten",
+    "lock_forgotten",        "commit_without_lock",   "commit_half_applied",
 };
 
 }  // namespace

@@ -27,9 +27,10 @@ std::optional<MutantSearch::Failure> MutantSearch::Run(const Mutant& mutant, uin
                                                        base::SeededBugs bugs) const {
   std::vector<std::string> with = mutant.with;
   with.insert(with.end(), options_.with.begin(), options_.with.end());
-  // Watchers take time, and help to find only the bugs of Watch.
+  // These clients take time, and help to find only the bugs of their own features.
   std::vector<std::string> without = options_.without;
-  if (std::ranges::count(with, std::string("watch")) == 0) without.emplace_back("watch");
+  for (const std::string feature : {"watch", "transactions"})
+    if (std::ranges::count(with, feature) == 0) without.push_back(feature);
   const RunReport report =
       mutant.run({.seed = seed, .faults = bugs, .with = with, .without = without});
   if (report.violations.empty()) return std::nullopt;

@@ -4,21 +4,14 @@ namespace tholos::sim {
 namespace {
 
 constexpr NamedWorkload kWorkloads[] = {
-    {"mixed", RunMixed},
-    {"datacenters", RunDatacenters},
-    {"deletes", RunDeletes},
-    {"batches", RunBatches},
-    {"hints", RunHints},
-    {"outage", RunOutage},
-    {"repair", RunRepair},
-    {"ttl", RunTtl},
-    {"schema", RunSchema},
-    {"ring", RunRing},
-    {"decisions", RunDecisions},
-    {"counters", RunCounters},
-    {"counters-ring", RunCountersOfRing},
-    {"indexes", RunIndexes},
-    {"index-answers", RunIndexAnswers},
+    {"mixed", RunMixed},         {"datacenters", RunDatacenters},
+    {"deletes", RunDeletes},     {"batches", RunBatches},
+    {"hints", RunHints},         {"outage", RunOutage},
+    {"repair", RunRepair},       {"ttl", RunTtl},
+    {"schema", RunSchema},       {"ring", RunRing},
+    {"decisions", RunDecisions}, {"transactions", RunTransactions},
+    {"counters", RunCounters},   {"counters-ring", RunCountersOfRing},
+    {"indexes", RunIndexes},     {"index-answers", RunIndexAnswers},
     {"year", RunYear},
 };
 

@@ -50,6 +50,7 @@ Task<void> Year::PrepareForLoss() {
   co_await AwaitRest();
   co_await RepairAll();
   locks_.RetireKeys(/*local_only=*/false);
+  banks_.Retire();
 }
 
 Task<void> Year::TakeOverIfVotersAreLost() {

@@ -45,6 +45,7 @@ Task<void> Year::BeginLoss(int n) {
   co_await base::SleepFor(absl::Seconds(3));
   const bool has_only_acceptor =
       world_.cluster().datacenter(n) == 0 && Replication::Of(world_).HasOneReplicaIn(0);
+  if (!world_.Has(Feature::kPaxosAfterLoss)) banks_.Retire();
   if (!world_.Has(Feature::kPaxosAfterLoss) || has_only_acceptor)
     locks_.RetireKeys(/*local_only=*/world_.Has(Feature::kPaxosAfterLoss));
   world_.timeline().damages.push_back({world_.now(), kNever});

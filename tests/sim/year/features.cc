@@ -29,6 +29,7 @@ constexpr FeatureInfo kFeatureTable[] = {
     {kOtherLevels, "other_levels", 0.5, "Clients use all consistency levels, not only QUORUM."},
     {kCatalog, "catalog", 0.2, "Keyspaces, types, columns and roles are created, changed and dropped."},
     {kWatch, "watch", 0.3, "The tables have change logs, and consumers of Watch keep copies of them."},
+    {kTransactions, "transactions", 0.3, "Clients transfer money and append to lists in transactions over several partitions."},
 
     {kJoin, "join", 0.5, "One or two nodes bootstrap."},
     {kDecommission, "decommission", 0.5, "One or two nodes are decommissioned."},

@@ -31,6 +31,7 @@ enum class Feature : uint8_t {
   kOtherLevels,
   kCatalog,
   kWatch,
+  kTransactions,
   // The operator's actions.
   kJoin,
   kDecommission,

@@ -138,15 +138,18 @@ class World {
   using Command = std::function<Task<absl::Status>(node::Node&)>;
   Task<absl::Status> Call(int n, Command command);
 
- private:
   struct Page {
     absl::StatusOr<cql::QueryResult> result;
     uint64_t epoch = 0;
   };
+  // For clients that keep their own history.
+  Task<Page> SendPage(int n, std::string text, cql::QueryOptions options, absl::Duration timeout);
+
+ private:
   ClusterOptions MakeClusterOptions(const RunOptions& options);
   Task<void> RunScript(Task<void> script);
   Task<void> RunClient(std::function<Task<void>()> step, absl::Duration pause_max);
-  Task<Page> SendPage(int n, std::string text, cql::QueryOptions options, absl::Duration timeout);
+
   uint64_t EpochOf(int n);
   bool IsOpen(int n);
   std::string DescribeCluster();

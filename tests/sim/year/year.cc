@@ -77,6 +77,7 @@ Task<void> Year::SetUp() {
   (void)co_await world_.Execute("CREATE KEYSPACE IF NOT EXISTS y WITH " + replication);
   for (const char* table : kTableNames)
     (void)co_await world_.Execute(DefinitionOf(table) + ChangeLogOption(world_));
+  if (world_.Has(Feature::kTransactions)) co_await banks_.SetUp();
   if (world_.Has(Feature::kBackups)) co_await backups_.SetUp();
   co_await AwaitRest();
 }
@@ -98,6 +99,7 @@ void Year::StartClients() {
   });
   if (world_.Has(kCounters)) start(2, 600, [this] { return tables_.UseCounters(); });
   if (world_.Has(kLwt)) start(2, 800, [this] { return locks_.Use(); });
+  if (world_.Has(kTransactions)) start(3, 900, [this] { return banks_.Use(); });
   if (world_.Has(kIndexes)) start(1, 3000, [this] { return tables_.SearchCells(); });
   if (world_.Has(kCatalog)) start(1, 15000, [this] { return UseCatalog(world_); });
   if (world_.Has(kTruncate) || world_.Has(kRecreate)) {
@@ -193,6 +195,7 @@ Task<void> Year::Audit() {
   co_await watchers_.CheckAcknowledged(tables_);
   co_await tables_.Audit();
   co_await locks_.Audit();
+  co_await banks_.Audit();
   co_await watchers_.CheckCopies();
   if (world_.Has(Feature::kBackups)) co_await backups_.Audit();
   world_.ResumeClients();

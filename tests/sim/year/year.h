@@ -20,6 +20,7 @@
 
 #include "tests/sim/year/admin.h"
 #include "tests/sim/year/backups.h"
+#include "tests/sim/year/banks.h"
 #include "tests/sim/year/locks.h"
 #include "tests/sim/year/replication.h"
 #include "tests/sim/year/storm.h"
@@ -155,6 +156,7 @@ class Year {
   Storm storm_;
   Vault vault_;
   Watchers watchers_{world_};
+  Banks banks_{world_};
   HavocState havoc_;
   Links::Handle stalled_hints_;
   bool ledger_burst_ = false;  // more clients write to the ledger

@@ -1,0 +1,36 @@
+// A transaction's lock or commit. It stands in an open Paxos proposal in place of the write, and in the batchlog in place
+// of the mutations. docs/internals/transactions.md has the layout.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "coordinator/decide/proposal.h"
+
+namespace tholos::coordinator {
+
+inline constexpr uint32_t kTransactionsLevel = 11;
+
+struct TransactionRecord {
+  base::Uuid id;         // of one attempt
+  uint64_t epoch = 0;    // A node of this epoch knows all the tables.
+  absl::Duration lease;  // Others wait this long before they finish or abort it.
+  // The first partition of each keyspace, in lock order. The first whose keyspace exists decides the outcome.
+  std::vector<replica::DecisionPlace> anchors = {};
+  // Only a commit has these. The writes are replica::Write::body, and include the notes of a request id.
+  data::Timestamp timestamp = 0;
+  std::vector<std::string> writes = {};
+
+  bool is_commit() const { return !writes.empty(); }
+};
+
+// Tells a record from an encoded mutation.
+bool IsTransactionRecord(std::string_view bytes);
+std::string Encode(const TransactionRecord& record);
+absl::StatusOr<TransactionRecord> DecodeTransactionRecord(std::string_view bytes);
+// Nothing if the proposal is settled, or is that of a lightweight transaction.
+absl::StatusOr<std::optional<TransactionRecord>> RecordOf(const Proposal& proposal);
+
+}  // namespace tholos::coordinator

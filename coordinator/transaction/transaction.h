@@ -1,0 +1,29 @@
+// A transaction: a conditional write over several partitions (Coordinator::Transact). Transactions, conditional writes
+// and SERIAL reads together are strictly serializable. docs/internals/transactions.md has the protocol.
+#pragma once
+
+#include <functional>
+#include <optional>
+#include <vector>
+
+#include "coordinator/conditional.h"
+
+namespace tholos::coordinator {
+
+struct Transaction {
+  static constexpr size_t kPartitionsMax = 64;
+
+  // One for each partition that it reads or may write. Each is like Conditional::read, and covers the rows that may be written.
+  std::vector<data::ReadCommand> reads;
+  // Like DecideFunction, with one element of `found` and of the result for each read. An update may be empty.
+  std::function<absl::StatusOr<std::vector<data::Partition>>(
+      const std::vector<data::Partition>& found, data::Timestamp timestamp)>
+      decide;
+  bool may_write = true;
+  // These are as in Conditional.
+  std::optional<base::Uuid> request = std::nullopt;
+  ConsistencyLevel serial = ConsistencyLevel::kSerial;
+  std::function<void()> on_repeated = nullptr;
+};
+
+}  // namespace tholos::coordinator

@@ -1,0 +1,314 @@
+#include "coordinator/transaction/transactor.h"
+
+#include <algorithm>
+#include <tuple>
+
+#include "base/async/when_all.h"
+#include "base/check.h"
+#include "base/status_macros.h"
+#include "base/strings.h"
+#include "coordinator/decide/common.h"
+#include "coordinator/generations.h"
+#include "coordinator/overwrite.h"
+#include "coordinator/trace.h"
+#include "coordinator/transaction/resolver.h"
+#include "coordinator/transaction/transaction.h"
+#include "replica/request_notes.h"
+
+namespace tholos::coordinator {
+namespace {
+
+constexpr absl::Duration kFirstLease = absl::Milliseconds(300);
+constexpr absl::Duration kLeaseMax = absl::Seconds(5);
+constexpr absl::Duration kReleaseTime = absl::Seconds(1);
+// A queue pauses now and then, so that those who poll for its partition from elsewhere get the lock too.
+constexpr double kPauseShare = 0.2;
+constexpr absl::Duration kPauseForPollers = absl::Milliseconds(4);
+
+}  // namespace
+
+struct Transactor::Attempt {
+  RequestOptions options;
+  Resolver resolver;
+  TransactionRecord record;
+  // These have the order of Transaction::reads.
+  std::vector<replica::DecisionPlace> places = {};
+  std::vector<data::Partition> found = {};
+  std::vector<data::Partition> updates = {};
+
+  std::vector<size_t> lock_order = {};
+  size_t turns = 0;  // It has the turns of so many partitions.
+  absl::Duration lock_time = {};
+  uint64_t read_bytes = 0;
+  bool repeated = false;
+  std::shared_ptr<BatchWriter::Guarded> guarded = nullptr;
+  std::vector<base::Semaphore::Units> memory = {};
+};
+
+base::Task<absl::Status> Transactor::Run(Transaction transaction, RequestOptions options) {
+  THOLOS_CHECK(transaction.reads.size() > 1 &&
+               transaction.reads.size() <= Transaction::kPartitionsMax);
+  const base::MonotonicTime start = shard_.clock.Now();
+  const ring::ClusterState& state = *shard_.cluster.state.Get();
+  if (state.transition().format_level < kTransactionsLevel)
+    co_return base::InvalidRequest(
+        "a transaction over several partitions needs all nodes upgraded to release 0.4");
+  if (transaction.serial != ConsistencyLevel::kSerial && state.datacenters().size() > 1)
+    co_return base::InvalidRequest(
+        "with several datacenters, a transaction over several partitions needs SERIAL, not "
+        "LOCAL_SERIAL");
+  if (shard_.time.skew.TooWrong()) co_return RefuseClock(shard_.time);
+  for (const data::ReadCommand& read : transaction.reads)
+    THOLOS_CO_RETURN_IF_ERROR(
+        AdmitPartition(shard_, PartitionRates::Kind::kWrite, read.table, read.key->token, start));
+  options.deadline = EffectiveDeadline(shard_, options.deadline);
+  const absl::Status status = co_await RunAttempts(transaction, options);
+  const absl::Duration took = shard_.clock.Now() - start;
+  shard_.metrics.decisions.Count(transaction.serial, took, status);
+  NoteIfSlow(
+      shard_,
+      {"transaction", transaction.reads[0].table, transaction.serial, took, options.statement},
+      status);
+  co_return status;
+}
+
+base::Task<absl::Status> Transactor::RunAttempts(Transaction& transaction,
+                                                 const RequestOptions& options) {
+  const base::Gate::Holder inside = shard_.work.requests.Enter();
+  if (!inside) co_return Stopping();
+  absl::Duration lease = kFirstLease;
+  do {
+    const auto attempt = std::make_shared<Attempt>(
+        options, Resolver(decider_.proposer(), options.deadline),
+        TransactionRecord{.id = base::Uuid::Random(random_), .lease = lease});
+    const base::MonotonicTime began = shard_.clock.Now();
+    const absl::StatusOr<bool> done = co_await Try(transaction, *attempt);
+    // The background scope stops only after the last request has left.
+    THOLOS_CHECK(shard_.work.background.Spawn(End(attempt, inside.Another())));
+    if (done.value_or(false)) co_return co_await MeetLevel(*attempt);
+    if (attempt->record.is_commit() && MayBeApplied(done.status())) co_return done.status();
+    bool truncated = false;
+    for (data::ReadCommand& read : transaction.reads)
+      truncated |= FollowTruncation(shard_.cluster, &read.table);
+    if (!done.ok() && !truncated) co_return done.status();
+    lease = std::min(kLeaseMax, 2 * std::max(lease, shard_.clock.Now() - began));
+  } while (shard_.clock.Now() < options.deadline);
+  co_return base::Overloaded(
+      "the transaction was not applied: it lost its locks to other requests");
+}
+
+base::Task<absl::StatusOr<bool>> Transactor::Try(const Transaction& transaction, Attempt& attempt) {
+  THOLOS_CO_RETURN_IF_ERROR(Charge(kReadCost * transaction.reads.size(), attempt));
+  THOLOS_CO_RETURN_IF_ERROR(co_await Plan(transaction, attempt));
+  THOLOS_CO_RETURN_IF_ERROR(co_await TakeTurns(attempt));
+  for (const size_t partition : attempt.lock_order) {
+    THOLOS_CO_RETURN_IF_ERROR(co_await Lock(transaction, partition, attempt));
+    // The anchor is locked first. A guard that came before the lock would take the transaction for over.
+    if (transaction.may_write && attempt.guarded == nullptr)
+      attempt.guarded =
+          batches_.Guard({attempt.record.id, shard_.clock.WallMicros(), {Encode(attempt.record)}},
+                         attempt.options.deadline);
+  }
+  if (attempt.repeated) {
+    if (transaction.on_repeated != nullptr) transaction.on_repeated();
+    attempt.updates = std::move(attempt.found);
+    co_return true;
+  }
+  // An error of the function counts only if the rows were of one moment.
+  const absl::Status made = MakeCommit(transaction, attempt);
+  if (attempt.record.is_commit()) {
+    co_await attempt.guarded->decided.WaitUntil(attempt.options.deadline);
+    if (!attempt.guarded->stored)
+      co_return base::Overloaded(
+          "the transaction was not applied: no node could store it in its batchlog");
+  }
+  for (const replica::DecisionPlace& place : attempt.places)
+    THOLOS_CO_RETURN_IF_ERROR(KeyspaceOf(*shard_.cluster.state.Get(), place.table).status());
+  THOLOS_CO_ASSIGN_OR_RETURN(const bool committed,
+                             co_await attempt.resolver.Commit(attempt.record));
+  if (attempt.options.trace != nullptr)
+    attempt.options.trace->Add(committed ? "the transaction has committed"
+                                         : "another request has aborted the transaction");
+  if (committed && !made.ok()) co_return made;
+  co_return committed;
+}
+
+base::Task<absl::Status> Transactor::Plan(const Transaction& transaction, Attempt& attempt) {
+  for (const data::ReadCommand& read : transaction.reads) {
+    THOLOS_CO_ASSIGN_OR_RETURN(
+        const data::TableId decisions,
+        co_await decider_.FindDecisionsTable(read.table, attempt.options.deadline));
+    const ring::ClusterState& state = *shard_.cluster.state.Get();
+    THOLOS_CO_ASSIGN_OR_RETURN(const std::string keyspace, KeyspaceOf(state, read.table));
+    THOLOS_CO_RETURN_IF_ERROR(PlanKey(shard_.cluster, state, keyspace, read.key->token,
+                                      ConsistencyLevel::kSerial, PlanDecision)
+                                  .status());
+    if (ExceedsQuorum(ConsistencyLevel::kSerial, attempt.options.consistency, shard_.cluster,
+                      read.table))
+      THOLOS_CO_RETURN_IF_ERROR(PlanKey(shard_.cluster, state, keyspace, read.key->token,
+                                        attempt.options.consistency, PlanWrite)
+                                    .status());
+    attempt.record.epoch = state.epoch();
+    attempt.lock_order.push_back(attempt.places.size());
+    attempt.places.push_back({decisions, read.table, *read.key});
+  }
+  std::ranges::sort(attempt.lock_order, {}, [&attempt](size_t i) {
+    const replica::DecisionPlace& place = attempt.places[i];
+    return std::tie(place.decisions, place.key, place.table);
+  });
+  std::vector<replica::DecisionPlace>& anchors = attempt.record.anchors;
+  for (const size_t i : attempt.lock_order)
+    if (anchors.empty() || anchors.back().decisions != attempt.places[i].decisions)
+      anchors.push_back(attempt.places[i]);
+  attempt.found.resize(attempt.places.size());
+  co_return absl::OkStatus();
+}
+
+// It waits for half of its time at most. Under overload, each would otherwise begin just before its deadline, and none would end.
+base::Task<absl::Status> Transactor::TakeTurns(Attempt& attempt) {
+  const base::MonotonicTime now = shard_.clock.Now();
+  for (; attempt.turns < attempt.lock_order.size(); ++attempt.turns) {
+    if (!co_await turns_.Take(attempt.places[attempt.lock_order[attempt.turns]],
+                              now + (attempt.options.deadline - now) / 2))
+      co_return base::Overloaded(
+          "the transaction was not applied: too many wait for one of its partitions");
+  }
+  co_return absl::OkStatus();
+}
+
+absl::Status Transactor::Charge(size_t bytes, Attempt& attempt) {
+  attempt.memory.push_back(shard_.room.in_flight.TryAcquire(static_cast<int64_t>(bytes)));
+  return attempt.memory.back() ? absl::OkStatus()
+                               : base::Overloaded("too many bytes of requests in flight");
+}
+
+base::Task<absl::Status> Transactor::Lock(const Transaction& transaction, size_t partition,
+                                          Attempt& attempt) {
+  const replica::DecisionPlace& place = attempt.places[partition];
+  uint64_t needed = 0;
+  std::vector<data::Timestamp> recent;
+  Deciding deciding{.place = place,
+                    .read = ReadOfAll({&transaction.reads[partition]}),
+                    .deadline = attempt.options.deadline,
+                    .trace = attempt.options.trace,
+                    .may_write = true,
+                    .not_before = PresentTime(shard_.time),
+                    .needed = &needed,
+                    .lock = Encode(attempt.record),
+                    .transaction = attempt.record.id,
+                    .lock_names = &recent};
+  deciding.read.now_seconds = std::min(deciding.read.now_seconds, deciding.not_before / 1'000'000);
+  base::MonotonicTime proposed;
+  deciding.decide = [&](const data::Partition& found, data::Timestamp) {
+    attempt.found[partition] = found;
+    proposed = shard_.clock.Now();
+    return std::optional<data::Mutation>();
+  };
+  if (transaction.request.has_value()) deciding.requests = {*transaction.request};
+  deciding.repeated = [&](const std::vector<base::Uuid>& before) {
+    attempt.repeated |= !before.empty();
+  };
+
+  uint64_t& limit = deciding.read.bytes_max;
+  limit = ReadSizes::LimitFor(sizes_.Expected(place.table, ReadSizes::Kind::kPartition), 1 << 20);
+  while (true) {
+    ReadMemory::Room room;
+    if (limit > kSmallRead) {
+      THOLOS_CO_ASSIGN_OR_RETURN(
+          room, co_await shard_.reads.memory.Wait(kRowCopies * ReadMemory::ChargeOf(limit),
+                                                  deciding.deadline));
+    }
+    replica::Ballot written;
+    const absl::StatusOr<data::Timestamp> ballot =
+        co_await decider_.proposer().Decide(deciding, &written);
+    if (ballot.ok()) {
+      attempt.resolver.AddLock(place, *ballot, recent);
+      attempt.lock_time = shard_.clock.Now() - proposed;
+      const size_t bytes = data::ApproximateBytes(attempt.found[partition]);
+      sizes_.Observe(place.table, ReadSizes::Kind::kPartition, static_cast<int64_t>(bytes));
+      attempt.read_bytes += bytes;
+      if (attempt.read_bytes > kReadBytesMax) break;
+      co_return Charge(bytes, attempt);
+    }
+    if (absl::IsDeadlineExceeded(ballot.status()))
+      co_return OutcomeUnknown(
+          ConsistencyLevel::kSerial,
+          "the transaction timed out while it waited for a lock, and was not applied");
+    if (!absl::IsOutOfRange(ballot.status())) co_return ballot.status();
+    if (limit >= kReadBytesMax) break;
+    limit = std::min(kReadBytesMax, std::max(needed + (needed / 8), 4 * limit));
+  }
+  co_return base::InvalidRequest(base::StrCat("a transaction may read ", kReadBytesMax, " bytes"));
+}
+
+// Each written partition gets the note of the request id, because a TRUNCATE removes a table's notes.
+absl::Status Transactor::MakeCommit(const Transaction& transaction, Attempt& attempt) {
+  const data::Timestamp timestamp = attempt.resolver.latest();
+  THOLOS_ASSIGN_OR_RETURN(attempt.updates, transaction.decide(attempt.found, timestamp));
+  THOLOS_CHECK(attempt.updates.size() == attempt.places.size());
+  const uint64_t bytes_max = shard_.options.mutation_bytes_max;
+  TransactionRecord commit = attempt.record;
+  commit.timestamp = timestamp;
+  for (size_t i = 0; i < attempt.updates.size(); ++i) {
+    if (attempt.updates[i].IsEmpty()) continue;
+    const replica::DecisionPlace& place = attempt.places[i];
+    THOLOS_CHECK(transaction.may_write && attempt.updates[i].key == place.key);
+    RaiseAboveExisting(attempt.found[i], timestamp, &attempt.updates[i]);
+    THOLOS_ASSIGN_OR_RETURN(replica::Write write,
+                            replica::Write::Of({place.table, attempt.updates[i]}, bytes_max));
+    commit.writes.push_back(std::move(write.body));
+    if (transaction.request.has_value())
+      commit.writes.push_back(
+          replica::Write::Again(replica::MakeRequestNotes(*shard_.cluster.state.Get(), place,
+                                                          {*transaction.request}, timestamp,
+                                                          shard_.clock.WallSeconds()))
+              .body);
+  }
+  const size_t bytes = Encode(commit).size();
+  THOLOS_RETURN_IF_ERROR(replica::CheckWriteSize(bytes + kProposalOverhead, bytes_max / 2));
+  THOLOS_RETURN_IF_ERROR(Charge(bytes, attempt));
+  attempt.record = std::move(commit);
+  return absl::OkStatus();
+}
+
+// A retry does not know what its first attempt wrote, so its updates are the rows that it has found.
+base::Task<absl::Status> Transactor::MeetLevel(Attempt& attempt) {
+  std::vector<base::Task<absl::Status>> writes;
+  for (size_t i = 0; i < attempt.updates.size(); ++i) {
+    const data::TableId& table = attempt.places[i].table;
+    if (ExceedsQuorum(ConsistencyLevel::kSerial, attempt.options.consistency, shard_.cluster,
+                      table))
+      writes.push_back(decider_.proposer().WriteChosen({table, std::move(attempt.updates[i])},
+                                                       ConsistencyLevel::kSerial, attempt.options));
+  }
+  const std::vector<absl::Status> written = co_await base::WhenAll(std::move(writes));
+  for (const absl::Status& status : written) THOLOS_CO_RETURN_IF_ERROR(status);
+  co_return absl::OkStatus();
+}
+
+// What fails here is left to the guards, and to the next request for each partition.
+base::Task<void> Transactor::End(std::shared_ptr<Attempt> attempt, base::Gate::Holder /*inside*/) {
+  Resolver& resolver = attempt->resolver;
+  resolver.set_deadline(shard_.clock.Now() + kReleaseTime);
+  if (resolver.in_doubt()) (co_await resolver.Finish(attempt->record)).IgnoreError();
+  if (!resolver.in_doubt()) {
+    const bool released = co_await resolver.Release(attempt->record.id);
+    if (released && attempt->guarded != nullptr) batches_.Dismiss(*attempt->guarded);
+  }
+  const bool has_queue = std::ranges::any_of(
+      attempt->places, [this](const auto& place) { return turns_.HasWaiters(place); });
+  if (has_queue && random_.Chance(kPauseShare))
+    co_await base::SleepFor(std::min(kFirstLease, kPauseForPollers + attempt->lock_time));
+  for (size_t i = 0; i < attempt->turns; ++i) turns_.Leave(attempt->places[attempt->lock_order[i]]);
+}
+
+base::Task<absl::Status> Transactor::Finish(std::string record, base::Deadline deadline) {
+  THOLOS_CO_ASSIGN_OR_RETURN(const TransactionRecord decoded, DecodeTransactionRecord(record));
+  Resolver resolver(decider_.proposer(), deadline);
+  THOLOS_CO_RETURN_IF_ERROR(co_await resolver.Finish(decoded));
+  const bool released = co_await resolver.Release(decoded.id);
+  co_return released ? absl::OkStatus()
+                     : absl::UnavailableError("no quorum has noted the end of its transaction");
+}
+
+}  // namespace tholos::coordinator

@@ -1,0 +1,49 @@
+// Transactor: coordinates transactions over several partitions (docs/internals/transactions.md).
+//
+// An attempt locks the partitions in one global order, evaluates the transaction on the rows that the locks return, and
+// commits (resolver.h). The locks are released after the answer. An attempt that another request aborts is repeated.
+#pragma once
+
+#include <memory>
+#include <vector>
+
+#include "coordinator/decide/decider.h"
+#include "coordinator/transaction/turns.h"
+#include "coordinator/write/batch.h"
+
+namespace tholos::coordinator {
+
+// Confined to its shard.
+class Transactor {
+ public:
+  Transactor(ShardContext& shard, Decider& decider, BatchWriter& batches, base::RandomStream random)
+      : shard_(shard), decider_(decider), batches_(batches), random_(random) {}
+
+  // Coordinator::Transact.
+  base::Task<absl::Status> Run(Transaction transaction, RequestOptions options);
+  // Ends the transaction of an encoded record that the batchlog has kept.
+  base::Task<absl::Status> Finish(std::string record, base::Deadline deadline);
+
+ private:
+  struct Attempt;
+
+  base::Task<absl::Status> RunAttempts(Transaction& transaction, const RequestOptions& options);
+  // False: another request has aborted it.
+  base::Task<absl::StatusOr<bool>> Try(const Transaction& transaction, Attempt& attempt);
+  base::Task<absl::Status> Plan(const Transaction& transaction, Attempt& attempt);
+  base::Task<absl::Status> TakeTurns(Attempt& attempt);
+  base::Task<absl::Status> Lock(const Transaction& transaction, size_t partition, Attempt& attempt);
+  absl::Status MakeCommit(const Transaction& transaction, Attempt& attempt);
+  base::Task<absl::Status> MeetLevel(Attempt& attempt);
+  base::Task<void> End(std::shared_ptr<Attempt> attempt, base::Gate::Holder inside);
+  absl::Status Charge(size_t bytes, Attempt& attempt);
+
+  ShardContext& shard_;
+  Decider& decider_;
+  BatchWriter& batches_;
+  base::RandomStream random_;
+  PartitionTurns turns_;
+  ReadSizes sizes_;
+};
+
+}  // namespace tholos::coordinator

@@ -1,0 +1,28 @@
+// The partitions and rows that the statements of a transaction name.
+#pragma once
+
+#include <vector>
+
+#include "coordinator/transaction/transaction.h"
+#include "cql/plan.h"
+
+namespace tholos::cql {
+
+class Footprint {
+ public:
+  // Returns the partition's index. kInvalid: there are too many.
+  absl::StatusOr<size_t> Add(const data::TableId& table, const data::DecoratedKey& key,
+                             const std::vector<std::string>& rows,
+                             const std::vector<data::Slice>& ranges = {});
+  bool empty() const { return reads_.empty(); }
+  size_t slices() const { return slices_; }
+
+  // Runs the transaction on these partitions, with the request's id and level. Once.
+  base::Task<absl::Status> Run(coordinator::Transaction transaction, Request& request);
+
+ private:
+  std::vector<data::ReadCommand> reads_;
+  size_t slices_ = 0;
+};
+
+}  // namespace tholos::cql

@@ -1,0 +1,162 @@
+// Transactions over several partitions that meet a dead coordinator, a TRUNCATE, a DROP or a restore.
+
+#include "gmock/gmock.h"
+#include "tests/sim/backup_story.h"
+
+namespace tholos::sim {
+namespace {
+
+// Six nodes, and one row in each of four tables of two keyspaces.
+class InterruptedTransaction : public ::testing::Test {
+ protected:
+  void Start(uint64_t seed = 3) {
+    story.emplace(stores, 6, seed);
+    CreateTables();
+  }
+  void CreateTables() {
+    for (const std::string& table : tables) {
+      story->Run("CREATE KEYSPACE IF NOT EXISTS " + table.substr(0, 1) +
+                 " WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 3}");
+      story->Run("CREATE TABLE IF NOT EXISTS " + table + " (k int PRIMARY KEY, v int)");
+    }
+    story->Run(ToAll("v = 0"));
+    story->Pass(absl::Seconds(1));
+  }
+  std::string ToAll(const std::string& assignment) {
+    std::string text = "BEGIN TRANSACTION ";
+    for (size_t i = 0; i < tables.size(); ++i)
+      base::StrAppend(&text, "UPDATE ", tables[i], " SET ", assignment, " WHERE k = ", i, "; ");
+    return text + "COMMIT TRANSACTION";
+  }
+  // The coordinator dies when it has sent so many requests that match `counts`.
+  void Interrupt(int requests, const std::function<bool(rpc::Verb)>& counts) {
+    SimCluster& cluster = story->cluster();
+    cluster.network().SetFilter([&](const rpc::SimNetwork::Sent& sent) {
+      if (sent.from != cluster.name(kCoordinator) || sent.answer || !counts(sent.verb))
+        return absl::ZeroDuration();
+      return requests-- > 0 ? absl::ZeroDuration() : absl::InfiniteDuration();
+    });
+    cluster.Query(kCoordinator, ToAll("v += 1"), {}, absl::Seconds(10), [](const auto&) {});
+    story->Pass(absl::Milliseconds(200));
+    cluster.Kill(kCoordinator);
+    cluster.network().SetFilter(nullptr);
+  }
+  void ApplyHalf() {
+    Interrupt(5, [](rpc::Verb verb) { return verb == rpc::Verb::kWrite; });
+    story->cluster().Boot(kCoordinator);
+    story->Await([this] { return story->cluster().AllUp(); });
+    ASSERT_EQ(Values().size(), 2);
+  }
+  // The different values of the tables whose names do not begin with `except`.
+  std::set<std::string> Values(BackupStory::Level level = BackupStory::Level::kQuorum,
+                               const std::string& except = "-") {
+    std::set<std::string> values;
+    for (size_t i = tables.size(); i-- > 0;)
+      if (!tables[i].starts_with(except))
+        values.insert(
+            story->Rows(base::StrCat("SELECT v FROM ", tables[i], " WHERE k = ", i), level));
+    return values;
+  }
+  void ShipLogs() {
+    ExpectOk(story->SetSchedule(absl::Hours(24), absl::Hours(48), absl::Seconds(5)));
+    story->Pass(absl::Seconds(15));
+  }
+  std::set<std::string> ValuesAt(int64_t micros) {
+    ExpectOk(story->RestoreTables(
+        {.at_micros = micros, .names = {"s", "t"}, .mode = BackupStory::Restore::Mode::kReplace}));
+    return Values();
+  }
+
+  static constexpr int kCoordinator = 5;
+  const std::vector<std::string> tables = {"s.a", "s.b", "t.a", "t.b"};
+  const std::set<std::string> applied = {"1"};
+  backup::MemoryStores stores{1};
+  std::optional<BackupStory> story;
+};
+
+TEST_F(InterruptedTransaction, IsWholeAndBlocksNobodyForLongWhereverItStops) {
+  Start();
+  std::set<std::string> outcomes;
+  for (int requests = 0; requests < 60; requests += 2) {
+    SCOPED_TRACE(requests);
+    Interrupt(requests, [](rpc::Verb) { return true; });
+    const int64_t began = story->Now();
+    std::set<std::string> values = Values(BackupStory::Level::kSerial);
+    EXPECT_LT(story->Now() - began, 1'500'000);
+    EXPECT_EQ(values.size(), 1);
+    outcomes.merge(values);
+    story->Boot(kCoordinator);
+    story->Run(ToAll("v = 0"));
+  }
+  EXPECT_THAT(outcomes, ::testing::ElementsAre("0", "1"));
+}
+
+TEST_F(InterruptedTransaction, IsCompletedByItsGuardsAlsoAfterAPowerLoss) {
+  Start();
+  ApplyHalf();
+  for (const int n : story->cluster().InUse()) story->cluster().PowerLoss(n);
+  for (const int n : story->cluster().InUse()) story->cluster().Boot(n);
+  story->Pass(absl::Seconds(20));
+  EXPECT_EQ(Values(), applied);
+}
+
+TEST_F(InterruptedTransaction, StaysWholeInTheTablesThatRemain) {
+  std::vector<std::string> statements = {"DROP KEYSPACE s", "DROP KEYSPACE t"};
+  for (const std::string& table : tables)
+    statements.insert(statements.end(), {"TRUNCATE " + table, "DROP TABLE " + table});
+  for (const std::string& statement : statements) {
+    SCOPED_TRACE(statement);
+    Start();
+    ApplyHalf();
+    story->Run(statement);
+    const std::string name = statement.substr(statement.rfind(' ') + 1);
+    EXPECT_EQ(Values(BackupStory::Level::kSerial, name), applied);
+    if (statement.starts_with("TRUNCATE")) EXPECT_EQ(story->Rows("SELECT * FROM " + name), "");
+  }
+}
+
+TEST_F(InterruptedTransaction, IsNotRepeatedAfterATruncate) {
+  Start();
+  for (const std::string& table : tables) {
+    cql::QueryOptions options;
+    options.request_id = story->NewId();
+    story->Run(ToAll("v = 0"));
+    ExpectOk(story->cluster().QueryAndWait(1, ToAll("v += 1"), options).status());
+    story->Run("TRUNCATE " + table);
+    ExpectOk(story->cluster().QueryAndWait(2, ToAll("v += 1"), options).status());
+    EXPECT_EQ(Values(BackupStory::Level::kSerial, table), applied);
+  }
+}
+
+TEST_F(InterruptedTransaction, IsRestoredWholeOrNotAtAll) {
+  Start();
+  ShipLogs();
+  const int64_t before = story->Now();
+  ApplyHalf();
+  const int64_t half = story->Now();
+  story->Pass(absl::Minutes(1));
+  EXPECT_EQ(ValuesAt(half), applied);
+  EXPECT_THAT(ValuesAt(before), ::testing::ElementsAre("0"));
+}
+
+TEST_F(InterruptedTransaction, IsNotSplitByARestoreWhenClocksDiffer) {
+  Start();
+  for (const int n : story->cluster().InUse())
+    story->cluster().wall_clocks().Step(n, absl::Milliseconds(40 * n));
+  ShipLogs();
+  const int64_t began = story->Now();
+  for (int i = 0; i < 20; ++i) story->Run(ToAll("v += 1"));
+  const int64_t ended = story->Now();
+  story->Pass(absl::Seconds(15));
+  std::set<std::string> seen;
+  for (int64_t micros = began; micros < ended; micros += (ended - began) / 8) {
+    std::set<std::string> values = ValuesAt(micros);
+    EXPECT_EQ(values.size(), 1) << micros - began;
+    seen.merge(values);
+  }
+  EXPECT_GT(seen.size(), 4);
+}
+
+}  // namespace
+
+}  // namespace tholos::sim
