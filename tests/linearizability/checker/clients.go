@@ -139,8 +139,38 @@ func (r *recorder) count(partition *history, asked request, result outcome) {
 	}
 }
 
+func (r *recorder) performNext(session *gocql.Session, client int) error {
+	partition, asked := r.next(client)
+	return r.perform(session, client, partition, asked)
+}
+
+type workers struct{ sync.WaitGroup }
+
+func (w *workers) spawn(work func()) {
+	w.Add(1)
+	go func() {
+		defer w.Done()
+		work()
+	}()
+}
+
+// A clientStep sends and records a client's next request, and returns the error of the driver.
+type clientStep func(session *gocql.Session, client int) error
+
+// runClients runs all clients beside `nemesis`, whose error it returns.
+func runClients(c *cluster, length time.Duration, step clientStep, nemesis func(context.Context) error) error {
+	running, stop := context.WithTimeout(context.Background(), length)
+	defer stop()
+	var clients workers
+	defer clients.Wait()
+	for client := range clientCount {
+		clients.spawn(func() { runClient(running, c, client, step) })
+	}
+	return nemesis(running)
+}
+
 // runClient stays with one node until its connection fails or a few seconds have passed.
-func (r *recorder) runClient(running context.Context, c *cluster, client int) {
+func runClient(running context.Context, c *cluster, client int, step clientStep) {
 	for running.Err() == nil {
 		session, err := connect(pick(c.coordinators()))
 		if err != nil {
@@ -148,8 +178,7 @@ func (r *recorder) runClient(running context.Context, c *cluster, client int) {
 			continue
 		}
 		for until := time.Now().Add(3*time.Second + rand.N(5*time.Second)); running.Err() == nil && time.Now().Before(until); {
-			partition, asked := r.next(client)
-			err := r.perform(session, client, partition, asked)
+			err := step(session, client)
 			var fromNode gocql.RequestError
 			if err != nil && !errors.As(err, &fromNode) {
 				break
@@ -165,6 +194,13 @@ func (r *recorder) runClient(running context.Context, c *cluster, client int) {
 
 // readEverything ends each history with a read, which shows a write that was lost or that came late.
 func (r *recorder) readEverything(c *cluster) error {
+	return finalReads(c, r.partitions, func(session *gocql.Session, partition *history) error {
+		return r.perform(session, clientCount, partition, request{kind: filteredRead})
+	})
+}
+
+// finalReads repeats `read` for each history until it succeeds.
+func finalReads[T any](c *cluster, histories []T, read func(*gocql.Session, T) error) error {
 	done := 0
 	return c.retry("the final reads", func() error {
 		session, err := connect(pick(c.coordinators()))
@@ -172,8 +208,8 @@ func (r *recorder) readEverything(c *cluster) error {
 			return err
 		}
 		defer disconnect(session)
-		for ; done < len(r.partitions); done++ {
-			if err := r.perform(session, clientCount, r.partitions[done], request{kind: filteredRead}); err != nil {
+		for ; done < len(histories); done++ {
+			if err := read(session, histories[done]); err != nil {
 				return err
 			}
 		}

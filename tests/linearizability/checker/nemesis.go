@@ -81,13 +81,13 @@ func pause(running context.Context, least, most time.Duration) {
 
 // injectFaults strikes with each kind of fault in turn until `running` ends, and leaves the cluster healed.
 // A third of the faults coincide with the freeze of a second node, which takes the quorum away.
-func injectFaults(running context.Context, c *cluster, counts map[string]int) error {
+func injectFaults(running context.Context, c *cluster, kinds []fault, counts map[string]int) error {
 	for turn := 0; ; turn++ {
 		pause(running, 500*time.Millisecond, 2*time.Second)
 		if running.Err() != nil {
 			return nil
 		}
-		kind, victim := faults[turn%len(faults)], pick(c.nodes())
+		kind, victim := kinds[turn%len(kinds)], pick(c.nodes())
 		heal, err := kind.strike(c, victim)
 		if err != nil {
 			return err
@@ -98,8 +98,8 @@ func injectFaults(running context.Context, c *cluster, counts map[string]int) er
 			pause(running, 200*time.Millisecond, 1500*time.Millisecond)
 			_ = thaw()
 		}
-		// Now and then a fault outlasts the ten seconds that a node gives a request.
-		if turn%5 == 4 {
+		// Now and then a fault outlasts the ten seconds that a node gives a request. Each kind does so in turn.
+		if turn%(len(kinds)+1) == len(kinds) {
 			pause(running, 11*time.Second, 13*time.Second)
 		} else {
 			pause(running, 500*time.Millisecond, 3*time.Second)
@@ -178,4 +178,32 @@ func changeRing(running context.Context, c *cluster, counts map[string]int) erro
 		counts[change.name]++
 	}
 	return nil
+}
+
+// A nemesis injects faults and changes the ring side by side, and counts both by name.
+type nemesis struct {
+	cluster         *cluster
+	kinds           []fault
+	struck, changed map[string]int
+}
+
+func newNemesis(c *cluster, kinds []fault) *nemesis {
+	return &nemesis{c, kinds, map[string]int{}, map[string]int{}}
+}
+
+func (n *nemesis) run(running context.Context) error {
+	var faultError, ringError error
+	var both workers
+	both.spawn(func() { faultError = injectFaults(running, n.cluster, n.kinds, n.struck) })
+	both.spawn(func() { ringError = changeRing(running, n.cluster, n.changed) })
+	both.Wait()
+	return errors.Join(faultError, ringError)
+}
+
+func (n *nemesis) didEnough(length time.Duration) bool {
+	return len(n.changed) > 0 && (length < allFaultsWithin || len(n.struck) == len(n.kinds))
+}
+
+func (n *nemesis) String() string {
+	return fmt.Sprintf("faults: %v; ring changes: %v", n.struck, n.changed)
 }
