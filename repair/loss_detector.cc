@@ -211,10 +211,10 @@ base::Task<void> LossDetector::Tell(ring::NodeId node, base::Endpoint address,
   const auto remembered = static_cast<int64_t>(base::LoadFixed64(answer->data()));
   witness.confirmed = mark;
   witness.told = context_.clock.Now();
+  // Release 41cbcee does not tell whether it was awake.
+  const bool awake = answer->size() == 16 || (*answer)[16] != 0;
   // A message may arrive twice, and the second answer then has its own mark.
   if (remembered <= sent_before || remembered == mark || context_.faults.Has("loss_unnoticed")) {
-    // Release 41cbcee does not tell whether it was awake.
-    const bool awake = answer->size() == 16 || (*answer)[16] != 0;
     if (unanswered_.erase(node) > 0 && awake && remembered >= told_mark_) vouched_ = true;
     co_return;
   }
@@ -222,6 +222,7 @@ base::Task<void> LossDetector::Tell(ring::NodeId node, base::Endpoint address,
   Loss& loss = loss_.has_value() ? *loss_ : loss_.emplace(Loss{.kept_until = sent_before});
   loss.kept_until = std::min(loss.kept_until, sent_before);
   loss.remembered = std::max(loss.remembered, remembered);
+  loss.end_is_known |= awake;
   if (const uint64_t epoch = base::LoadFixed64(answer->data() + 8); epoch >= loss.epoch) {
     loss.epoch = epoch;
     loss.witness = std::move(address);
@@ -310,7 +311,7 @@ base::Task<absl::Status> LossDetector::OpenGaps() {
     const Gap gap{
         .tokens = SharedTokens(*ledger_.Groups(*state, table->keyspace), context_.self),
         .complete_before_seconds = kNever,
-        .lost_until_seconds = loss_->remembered == 0 ? kUnlimited : loss_->remembered / 1'000'000,
+        .lost_until_seconds = loss_->end_is_known ? loss_->remembered / 1'000'000 : kUnlimited,
         .copy_mark = loss_->kept_until};
     if (care == Care::kFull) {
       if (loss_->of_ledger) {

@@ -66,6 +66,7 @@ class LossDetector {
     uint64_t epoch = 0;
     base::Endpoint witness;
     bool of_ledger = false;
+    bool end_is_known = false;  // Only a witness that has run without a pause knows the last mark.
   };
 
   base::Task<void> Exchange(absl::Duration time);

@@ -15,6 +15,7 @@
 #include "data/codec.h"
 #include "repair/sketch.h"
 #include "repair/stale.h"
+#include "storage/changes/change_logs.h"
 #include "storage/upkeep.h"
 
 namespace tholos::repair {
@@ -439,6 +440,12 @@ Participant::Replied Participant::Commit(SessionPtr session, Step step) {
   if (healed)
     context_.log.Info("repair", schema->QualifiedName() + " is complete again on this node");
   if (advances && sessions_.size() == 1) ledger_.ForgetFuture(session->begin.table);
+  // Watchers may have rows that the table has lost. The change log reports a failed sync, and retries it.
+  if (!lost.empty() && schema->options.cdc) {
+    storage::ChangeMarker marker{.tokens = lost};
+    (co_await storage::ChangeLogsOf(*context_.engine).Mark(schema->id, std::move(marker)))
+        .IgnoreError();
+  }
   // A full disk must not keep tombstones from being purged. The failure is logged, and the scheduler retries.
   (co_await ledger_.Save()).IgnoreError();
   co_return Reply();
