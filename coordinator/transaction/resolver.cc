@@ -43,13 +43,13 @@ base::Task<absl::StatusOr<Standing>> Resolver::Inspect(const Deciding& deciding)
 base::Task<absl::StatusOr<bool>> Resolver::Pass(const Deciding& deciding, const Standing& standing,
                                                 Proposer::Attempts* attempts) {
   THOLOS_CO_ASSIGN_OR_RETURN(std::optional<TransactionRecord> record, RecordOf(standing.newest));
-  // Finish clears the anchors. A record there is new: its coordinator was still trying to get that lock.
-  const bool at_anchor =
-      !shard_.options.faults.Has("lock_forgotten") &&
-      !shard_.options.faults.Has("relocked_anchor_passed") &&
-      std::ranges::any_of(record->anchors, [&](const replica::DecisionPlace& anchor) {
-        return anchor.table == deciding.place.table && anchor.key == deciding.place.key;
-      });
+  // Finish clears the deciding anchor. A record there is new: its coordinator was still trying to get that lock.
+  const auto anchor = std::ranges::find_if(
+      record->anchors, [this](const auto& each) { return Exists(each.decisions); });
+  const base::SeededBugs& faults = shard_.options.faults;
+  const bool at_anchor = anchor != record->anchors.end() && anchor->table == deciding.place.table &&
+                         anchor->key == deciding.place.key && !faults.Has("lock_forgotten") &&
+                         !faults.Has("relocked_anchor_passed");
   if (record->id == deciding.transaction ||
       (record->id == attempts->holder && attempts->holder_finished && !at_anchor))
     co_return true;
@@ -64,8 +64,7 @@ base::Task<absl::StatusOr<bool>> Resolver::Pass(const Deciding& deciding, const 
     const absl::Duration age =
         absl::Microseconds(PresentTime(shard_.time)) - absl::Microseconds(proposed);
     if (shard_.clock.Now() >= attempts->lease_end || age > record->lease + kLeaseClockSlack) {
-      if (!shard_.options.faults.Has("lock_forgotten"))
-        THOLOS_CO_RETURN_IF_ERROR(co_await Finish(*record));
+      if (!faults.Has("lock_forgotten")) THOLOS_CO_RETURN_IF_ERROR(co_await Finish(*record));
       co_await Release(record->id);
       attempts->holder_finished = true;
       attempts->latest = std::max(attempts->latest, latest_);
@@ -93,7 +92,8 @@ base::Task<absl::Status> Resolver::Finish(TransactionRecord record) {
   helps_ = true;
   for (size_t i = 0; i < record.anchors.size(); ++i) {
     THOLOS_CO_ASSIGN_OR_RETURN(const auto outcome, co_await ConcludeFrom(record, i, Aim::kAbort));
-    if (outcome == Outcome::kWritten) break;
+    // A dropped anchor may have chosen the commit, which a further DROP would let reach a later one.
+    if (outcome == Outcome::kWritten || Exists(record.anchors[0].decisions)) break;
   }
   in_doubt_ = false;
   co_return absl::OkStatus();

@@ -1,9 +1,10 @@
-// Transactions on one partition in a simulated cluster.
+// Transactions in a simulated cluster.
 #include <map>
 #include <set>
 
 #include "base/strings.h"
 #include "gmock/gmock.h"
+#include "tests/sim/story.h"
 #include "tests/sim/workload_base.h"
 
 namespace tholos::sim {
@@ -79,6 +80,49 @@ void CheckSale(uint64_t seed) {
     if (const auto stock = BigintAt(result, 0, 1))
       EXPECT_EQ(*stock, saw.contains(buyer) ? saw[buyer] : 0) << buyer;
   }
+}
+
+// Node 0 gets its first lock on one replica only, and node 1 supersedes it. Node 0 then locks again and commits, and node 1
+// comes back before the writes arrive. Returns whether both increments have counted, on each of several pairs of keys.
+bool SurvivesARelockedAnchor(base::SeededBugs faults) {
+  CqlStory story(6, 3, {.seed = 3, .faults = faults});
+  EXPECT_TRUE(story.Start() && story.CreateTable("a", "k int PRIMARY KEY, v bigint"));
+  for (int k = 0; k < 40; k += 2) {
+    const std::string where = base::StrCat(" WHERE k IN (", k, ", ", k + 1, ")");
+    const std::string increment =
+        "BEGIN TRANSACTION UPDATE t.a SET v += 1" + where + "; COMMIT TRANSACTION";
+    story.Execute("UPDATE t.a SET v = 0" + where);
+    std::vector<std::string> acceptors;
+    bool superseded = false;
+    story.cluster().network().SetFilter([&](const rpc::SimNetwork::Sent& sent) {
+      const auto is = [&](int n, rpc::Verb verb) {
+        return !sent.answer && sent.from == story.cluster().name(n) && sent.verb == verb;
+      };
+      if (is(0, rpc::Verb::kAccept) && acceptors.size() < 3) {
+        acceptors.push_back(sent.to);
+        return absl::Milliseconds(acceptors.size() == 1 ? 0 : 400);
+      }
+      superseded |= is(1, rpc::Verb::kAccept);
+      if (is(1, rpc::Verb::kPrepare) &&
+          (superseded || (!acceptors.empty() && sent.to == acceptors.back())))
+        return absl::Milliseconds(200);
+      return absl::Seconds(is(0, rpc::Verb::kWrite) ? 2 : 0);
+    });
+    uint64_t applied = 0;
+    for (const int n : {0, 1}) {
+      story.cluster().Query(n, increment, {}, absl::Seconds(5),
+                            [&](const auto& result) { applied += result.ok() ? 1 : 0; });
+      story.simulation().RunFor(absl::Milliseconds(n == 0 ? 20 : 6000));
+    }
+    story.cluster().network().SetFilter(nullptr);
+    if (std::ranges::min(story.Numbers(2, "SELECT v FROM t.a" + where)) < applied) return false;
+  }
+  return true;
+}
+
+TEST(Transactions, AWaiterDoesNotPassAnAnchorThatWasLockedAgain) {
+  EXPECT_FALSE(SurvivesARelockedAnchor({"relocked_anchor_passed"}));
+  EXPECT_TRUE(SurvivesARelockedAnchor({}));
 }
 
 TEST(Transactions, EachItemIsSoldOnceThroughRetriesAndAPowerLoss) {
