@@ -44,6 +44,7 @@ class Backlog {
   void ForgetOldIds(base::MonotonicTime now);
 
   Writes& writes() { return writes_; }
+  const Writes& writes() const { return writes_; }
   bool empty() const { return writes_.empty(); }
   uint64_t last_order() const { return last_order_; }
   // Where the first undelivered write of a node's log is.

@@ -8,7 +8,13 @@ namespace tholos::watch {
 namespace {
 
 constexpr uint8_t kCursorVersion = 1;
-enum CursorFlags : uint8_t { kLateStart = 1, kInSnapshot = 2, kAfterKey = 4, kAfterRow = 8 };
+enum CursorFlags : uint8_t {
+  kLateStart = 1,
+  kInSnapshot = 2,
+  kAfterKey = 4,
+  kAfterRow = 8,
+  kHasProvisional = 16
+};
 
 }  // namespace
 
@@ -29,7 +35,8 @@ std::string Cursor::Encode() const {
   const bool after_row = snapshot_after.has_value() && snapshot_after->clustering.has_value();
   base::PutU8(&out, kCursorVersion);
   base::PutU8(&out, (late_start ? kLateStart : 0) | (in_snapshot ? kInSnapshot : 0) |
-                        (snapshot_after.has_value() ? kAfterKey : 0) | (after_row ? kAfterRow : 0));
+                        (snapshot_after.has_value() ? kAfterKey : 0) | (after_row ? kAfterRow : 0) |
+                        (has_provisional ? kHasProvisional : 0));
   base::PutFixed64(&out, subject);
   base::PutFixed64(&out, table_version);
   base::PutVarint(&out, epoch);
@@ -68,6 +75,7 @@ absl::StatusOr<Cursor> Cursor::Decode(std::string_view bytes) {
   Cursor cursor{in.Fixed64(), in.Fixed64(), in.Varint(), in.Varint()};
   cursor.late_start = (flags & kLateStart) != 0;
   cursor.in_snapshot = (flags & kInSnapshot) != 0;
+  cursor.has_provisional = (flags & kHasProvisional) != 0;
   for (size_t left = in.Count(base::kUuidBytes); left > 0; --left) {
     const ring::NodeId node = base::TakeUuid(&in);
     cursor.logs[node] = TakeReadFrom(&in);

@@ -51,6 +51,8 @@ struct Cursor {
       inexact;  // These may have writes that no quorum acknowledged and no followed log has.
   bool in_snapshot = false;
   std::optional<data::Position> snapshot_after;
+  // A write was delivered that a ring change may undo. It is found again only in its reporters' logs.
+  bool has_provisional = false;
 
   std::string Encode() const;
   // kInvalid (base/errors.h): these bytes are no cursor.

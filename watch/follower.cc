@@ -32,6 +32,10 @@ absl::Status Follower::Advance(ring::ClusterState::Ptr state) {
     started_ = started_ || CheckAvailable().ok();
     if (!cursor_.unlogged.empty()) THOLOS_RETURN_IF_ERROR(JudgeCoverage());
     if (cursor_.unlogged.empty()) DropFormerReplicas();
+    if (backlog_.empty() && std::ranges::none_of(logs_, [](const auto& log) {
+          return log.second.stale_until.has_value();
+        }))
+      cursor_.has_provisional = false;
     if (!cursor_.inexact.empty()) needs_snapshot_ |= HasAllReplicas(placements_, cursor_.inexact);
   }
   return absl::OkStatus();
@@ -43,7 +47,7 @@ void Follower::FollowRing() {
   placements_ = PlacementsOf(*state_, keyspace(), options_.tokens);
   const auto has_left = [this](const auto& each) { return state_->Find(each.first) == nullptr; };
   std::erase_if(logs_, has_left);
-  std::erase_if(cursor_.logs, has_left);
+  if (std::erase_if(cursor_.logs, has_left) > 0 && MayBeUndone()) needs_snapshot_ = true;
   std::erase_if(cursor_.inexact, has_left);
   for (const Placement& placement : placements_) {
     for (const ring::NodeId& node : placement.natural) Follow(node);
@@ -306,8 +310,15 @@ void Follower::NoteSnapshotPage(const std::vector<ring::NodeId>& replicas,
   }
 }
 
+bool Follower::MayBeUndone() const {
+  return cursor_.has_provisional || std::ranges::any_of(backlog_.writes(), [](const auto& write) {
+           return write.second.provisional;
+         });
+}
+
 Cursor Follower::MakeCursor() const {
   Cursor cursor = cursor_;
+  cursor.has_provisional = MayBeUndone();
   if (hub_.context().faults.Has("cursor_passes_backlog")) return cursor;
   for (auto& [node, from] : cursor.logs)
     from.position = backlog_.FirstOf(node).value_or(from.position);

@@ -82,6 +82,7 @@ class Follower {
   bool AllRead() const;
   absl::Status JudgeCoverage();
   void DropFormerReplicas();
+  bool MayBeUndone() const;
 
   Hub& hub_;
   Mailbox& mailbox_;
