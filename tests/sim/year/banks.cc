@@ -29,9 +29,9 @@ Banks::Banks(World& world)
                   .now = [this] { return world_.now(); }}) {}
 
 Task<void> Banks::SetUp() {
-  (void)co_await world_.Execute(base::StrCat("CREATE TABLE IF NOT EXISTS y.cash (",
-                                             Transfers::kColumns,
-                                             ") WITH transactional_mode = 'full'"));
+  (void)co_await world_.Execute(
+      base::StrCat("CREATE TABLE IF NOT EXISTS y.cash (", Transfers::kColumns,
+                   ") WITH transactional_mode = 'full' AND gc_grace_seconds = ", kGrace / kSecond));
   (void)co_await world_.Execute(base::StrCat("CREATE TABLE IF NOT EXISTS y.savings (",
                                              Transfers::kColumns,
                                              ") WITH gc_grace_seconds = ", kGrace / kSecond));
