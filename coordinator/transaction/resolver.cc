@@ -58,7 +58,8 @@ base::Task<absl::StatusOr<bool>> Resolver::Pass(const Deciding& deciding, const 
   for (int polls = 0; record.has_value() && record->id != deciding.transaction && HasTime();
        ++polls) {
     if (std::exchange(attempts->holder, record->id) != record->id) {
-      attempts->lease_end = shard_.clock.Now() + record->lease;
+      attempts->lease_end =
+          shard_.clock.Now() + std::min(record->lease, (deadline_ - shard_.clock.Now()) / 2);
       attempts->holder_finished = false;
     }
     const absl::Duration age =

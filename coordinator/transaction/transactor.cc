@@ -25,6 +25,37 @@ constexpr absl::Duration kReleaseTime = absl::Seconds(1);
 constexpr double kPauseShare = 0.2;
 constexpr absl::Duration kPauseForPollers = absl::Milliseconds(4);
 
+// The ballots for one lock. They can outlast their request, because a stalled disk of this node knows no deadline.
+struct LockRound {
+  Deciding deciding;
+  ReadMemory::Room room;
+  base::Event done;
+  absl::StatusOr<data::Timestamp> ballot = absl::DeadlineExceededError("");
+  data::Partition found;
+  base::MonotonicTime proposed;
+  std::vector<data::Timestamp> recent;
+  uint64_t needed = 0;
+  bool repeated = false;
+};
+
+base::Task<void> RunLockRound(Proposer& proposer, const base::Clock& clock,
+                              std::shared_ptr<LockRound> round) {
+  Deciding& deciding = round->deciding;
+  deciding.needed = &round->needed;
+  deciding.lock_names = &round->recent;
+  deciding.decide = [&](const data::Partition& found, data::Timestamp) {
+    round->found = found;
+    round->proposed = clock.Now();
+    return std::optional<data::Mutation>();
+  };
+  deciding.repeated = [&](const std::vector<base::Uuid>& before) {
+    round->repeated |= !before.empty();
+  };
+  replica::Ballot written;
+  round->ballot = co_await proposer.Decide(std::move(deciding), &written);
+  round->done.Set();
+}
+
 }  // namespace
 
 struct Transactor::Attempt {
@@ -185,45 +216,37 @@ absl::Status Transactor::Charge(size_t bytes, Attempt& attempt) {
 base::Task<absl::Status> Transactor::Lock(const Transaction& transaction, size_t partition,
                                           Attempt& attempt) {
   const replica::DecisionPlace& place = attempt.places[partition];
-  uint64_t needed = 0;
-  std::vector<data::Timestamp> recent;
   Deciding deciding{.place = place,
                     .read = ReadOfAll({&transaction.reads[partition]}),
                     .deadline = attempt.options.deadline,
                     .trace = attempt.options.trace,
                     .may_write = true,
                     .not_before = PresentTime(shard_.time),
-                    .needed = &needed,
+
                     .lock = Encode(attempt.record),
-                    .transaction = attempt.record.id,
-                    .lock_names = &recent};
+                    .transaction = attempt.record.id};
   deciding.read.now_seconds = std::min(deciding.read.now_seconds, deciding.not_before / 1'000'000);
-  base::MonotonicTime proposed;
-  deciding.decide = [&](const data::Partition& found, data::Timestamp) {
-    attempt.found[partition] = found;
-    proposed = shard_.clock.Now();
-    return std::optional<data::Mutation>();
-  };
+
   if (transaction.request.has_value()) deciding.requests = {*transaction.request};
-  deciding.repeated = [&](const std::vector<base::Uuid>& before) {
-    attempt.repeated |= !before.empty();
-  };
 
   uint64_t& limit = deciding.read.bytes_max;
   limit = ReadSizes::LimitFor(sizes_.Expected(place.table, ReadSizes::Kind::kPartition), 1 << 20);
   while (true) {
-    ReadMemory::Room room;
+    const auto round = std::make_shared<LockRound>();
+    round->deciding = deciding;
     if (limit > kSmallRead) {
       THOLOS_CO_ASSIGN_OR_RETURN(
-          room, co_await shard_.reads.memory.Wait(kRowCopies * ReadMemory::ChargeOf(limit),
-                                                  deciding.deadline));
+          round->room, co_await shard_.reads.memory.Wait(kRowCopies * ReadMemory::ChargeOf(limit),
+                                                         deciding.deadline));
     }
-    replica::Ballot written;
-    const absl::StatusOr<data::Timestamp> ballot =
-        co_await decider_.proposer().Decide(deciding, &written);
+    shard_.work.background.SpawnNow(RunLockRound(decider_.proposer(), shard_.clock, round));
+    co_await round->done.WaitUntil(deciding.deadline);
+    const absl::StatusOr<data::Timestamp>& ballot = round->ballot;
     if (ballot.ok()) {
-      attempt.resolver.AddLock(place, *ballot, recent);
-      attempt.lock_time = shard_.clock.Now() - proposed;
+      attempt.resolver.AddLock(place, *ballot, std::move(round->recent));
+      attempt.found[partition] = std::move(round->found);
+      attempt.repeated |= round->repeated;
+      attempt.lock_time = shard_.clock.Now() - round->proposed;
       const size_t bytes = data::ApproximateBytes(attempt.found[partition]);
       sizes_.Observe(place.table, ReadSizes::Kind::kPartition, static_cast<int64_t>(bytes));
       attempt.read_bytes += bytes;
@@ -236,7 +259,7 @@ base::Task<absl::Status> Transactor::Lock(const Transaction& transaction, size_t
           "the transaction timed out while it waited for a lock, and was not applied");
     if (!absl::IsOutOfRange(ballot.status())) co_return ballot.status();
     if (limit >= kReadBytesMax) break;
-    limit = std::min(kReadBytesMax, std::max(needed + (needed / 8), 4 * limit));
+    limit = std::min(kReadBytesMax, std::max(round->needed + (round->needed / 8), 4 * limit));
   }
   co_return base::InvalidRequest(base::StrCat("a transaction may read ", kReadBytesMax, " bytes"));
 }
