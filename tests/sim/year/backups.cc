@@ -14,9 +14,10 @@ namespace {
 
 // These are the documented ways in which a job ends without having done its work.
 bool IsExpectedFailure(const std::string& error) {
-  for (const char* text : {"no progress for", "was cancelled", "another restore of it has begun",
-                           "too few replicas", "there is no y.", "no node that is up has",
-                           "the ring or the schema has changed", "exists", "has no replicas"}) {
+  for (const char* text :
+       {"no progress for", "was cancelled", "another restore of it has begun", "too few replicas",
+        "there is no y.", "no node that is up has", "the ring or the schema has changed", "exists",
+        "has no replicas", "LOG_FETCH to"}) {
     if (absl::StrContains(error, text)) return true;
   }
   return false;

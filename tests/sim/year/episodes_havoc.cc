@@ -116,6 +116,8 @@ Task<void> Year::StepClocks() {
   } else if (nodes.size() > 1) {
     // The nodes restart while most clocks may agree on the wrong time.
     vault_.ForgetRowsWithTtl();
+    // Such rows may expire and come back with the clocks, and neither sends a change.
+    watchers_.Stop();
   }
 }
 
