@@ -186,7 +186,8 @@ Resolver::Step Resolver::ChooseCommit(Ballots* run, replica::Ballot ballot, Prop
     for (const std::string& write : commit.writes) writes.push_back(Apply(write));
     if (helps_ && shard_.options.faults.Has("commit_half_applied")) writes.pop_back();
     const std::vector<absl::Status> written = co_await base::WhenAll(std::move(writes));
-    for (const absl::Status& status : written) THOLOS_CO_RETURN_IF_ERROR(status);
+    for (const absl::Status& status : written)
+      if (!status.ok()) co_return status;
   }
   AddLock(run->deciding.place, ballot.moment, std::move(recent));
   co_return next.value_or(Outcome::kWritten) == Outcome::kWritten ? Outcome::kWritten
@@ -211,7 +212,7 @@ Resolver::Step Resolver::ConfirmGone(Ballots* run, replica::Ballot ballot,
   } else if (standing.open() && Exists(deciding.place.table)) {
     const absl::StatusOr<bool> recovered =
         co_await proposer_.Recover(deciding, ballot, standing, /*is_own=*/false, &run->attempts);
-    if (Exists(deciding.place.table)) THOLOS_CO_RETURN_IF_ERROR(recovered.status());
+    if (!recovered.ok() && Exists(deciding.place.table)) co_return recovered.status();
     chosen = recovered.value_or(false);
   } else {
     chosen = co_await proposer_.Supersede(deciding, ballot, standing, &run->attempts);

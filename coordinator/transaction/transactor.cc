@@ -305,7 +305,8 @@ base::Task<absl::Status> Transactor::MeetLevel(Attempt& attempt) {
                                                        ConsistencyLevel::kSerial, attempt.options));
   }
   const std::vector<absl::Status> written = co_await base::WhenAll(std::move(writes));
-  for (const absl::Status& status : written) THOLOS_CO_RETURN_IF_ERROR(status);
+  for (const absl::Status& status : written)
+    if (!status.ok()) co_return status;
   co_return absl::OkStatus();
 }
 

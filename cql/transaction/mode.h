@@ -6,6 +6,7 @@
 
 #include "coordinator/transaction/record.h"
 #include "cql/plan.h"
+#include "cql/statements/statements.h"
 #include "data/schema/transactional.h"
 
 namespace tholos::cql {
