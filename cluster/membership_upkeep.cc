@@ -201,7 +201,12 @@ base::Task<void> Membership::ChooseVoters() {
         });
     // Once the leaving nodes have given up their votes, the live voters must still be a majority.
     const auto alive = [this](const ring::NodeId& id) { return deps_.gossiper.IsAlive(id); };
-    if (moved && 2 * static_cast<size_t>(std::ranges::count_if(wanted, alive)) <= wanted.size()) {
+    // If no voter leaves, none is dropped: after a restart, gossip does not know yet who is alive.
+    const bool voter_leaves = std::ranges::any_of(voters, [&members](const ring::NodeId& id) {
+      return std::ranges::count(members, id, &ring::NodeInfo::id) == 0;
+    });
+    if (moved && voter_leaves &&
+        2 * static_cast<size_t>(std::ranges::count_if(wanted, alive)) <= wanted.size()) {
       std::erase_if(members, [&alive](const ring::NodeInfo& node) { return !alive(node.id); });
       if (members.empty()) continue;
       wanted = cluster::ChooseVoters(members, voters, alive);
