@@ -30,6 +30,9 @@ using DecompressDictionary = std::unique_ptr<ZSTD_DDict, Freer<ZSTD_freeDDict>>;
 
 // Fewer samples give no useful dictionary.
 constexpr size_t kSamplesMin = 8;
+// A full-sized block is poor if compression saves less than a sixteenth of it.
+constexpr size_t kPoorBlockBytesMin = 4 << 10;
+constexpr size_t kPoorBlocksPerTry = 16;
 
 // 0 if it does not fit.
 size_t CompressLz4(std::string_view payload, char* out, size_t bound) {
@@ -120,7 +123,9 @@ void BlockCompressor::SetDictionary(std::string_view dictionary) {
 
 Compression BlockCompressor::Append(std::string_view payload, std::string* out) {
   const bool possible = algorithm_ != Compression::kNone && payload.size() <= LZ4_MAX_INPUT_SIZE;
-  if (!possible) {
+  const bool skipped = poor_blocks_ > kPoorBlocksPerTry && poor_blocks_ % kPoorBlocksPerTry != 0;
+  ++poor_blocks_;
+  if (!possible || skipped) {
     out->append(payload);
     return Compression::kNone;
   }
@@ -144,6 +149,8 @@ Compression BlockCompressor::Append(std::string_view payload, std::string* out) 
     }
     if (ZSTD_isError(written)) written = 0;
   }
+  if (payload.size() < kPoorBlockBytesMin || written < payload.size() - (payload.size() / 16))
+    poor_blocks_ = 0;
   if (written > 0 && written < payload.size()) {
     out->resize(start + written);
     return done;

@@ -47,12 +47,14 @@ class BlockCompressor {
   // Blocks from now on; only for kZstd.
   void SetDictionary(std::string_view dictionary);
   // Appends the payload, compressed, or as it is where that is not smaller. What was done.
+  // After a run of blocks that hardly shrink, only every sixteenth is tried.
   Compression Append(std::string_view payload, std::string* out);
 
  private:
   struct Zstd;
   const Compression algorithm_;
   const int level_;
+  size_t poor_blocks_ = 0;  // in a row, including those that were not tried
   std::unique_ptr<Zstd> zstd_;
 };
 

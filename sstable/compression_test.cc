@@ -20,6 +20,20 @@ std::string Text(base::RandomStream& random, size_t words) {
   return text;
 }
 
+TEST(Compression, IsSkippedAfterNoiseAndResumesWithinSixteenBlocks) {
+  base::RandomStream random(1);
+  std::string noise(8 << 10, 0);
+  for (char& byte : noise) byte = static_cast<char>(random.Next());
+  BlockCompressor compressor(Compression::kLz4, 0);
+  std::string stored;
+  for (int i = 0; i < 100; ++i) compressor.Append(noise, &stored);
+  int skipped = 0;
+  for (int i = 0; i < 100; ++i)
+    skipped += compressor.Append(Text(random, 1000), &stored) == Compression::kNone ? 1 : 0;
+  EXPECT_GT(skipped, 0);
+  EXPECT_LT(skipped, 16);
+}
+
 TEST(Compression, WhatIsCompressedComesBack) {
   base::RandomStream random(1);
   std::vector<std::string> samples;
