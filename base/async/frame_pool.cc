@@ -56,6 +56,9 @@ void* FramePool::Allocate(size_t bytes) {
   if (FreeFrame* frame = lists.first[list]; frame != nullptr) [[likely]] {
     lists.first[list] = frame->next;
     --lists.count[list];
+    // With many requests in flight, the next frame has left the cache, or lies in another shard's.
+    for (size_t line = 0; frame->next != nullptr && line <= list; ++line)
+      __builtin_prefetch(reinterpret_cast<char*>(frame->next) + (line * kStep), 1);
     return frame;
   }
   [[maybe_unused]] volatile const Emptier* registered = &emptier;

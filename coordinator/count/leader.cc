@@ -72,7 +72,7 @@ absl::StatusOr<CountLeader::RoundPtr> CountLeader::Join(const data::Mutation& in
   const data::DecoratedKey& key = increments.update.key;
   Place place{increments.table, key, options.consistency};
   const auto [found, is_first] = counting_.try_emplace(place);
-  std::deque<RoundPtr>& waiting = found->second;
+  std::list<RoundPtr>& waiting = found->second;
   RoundPtr round;
   if (!waiting.empty() && waiting.back()->increments.size() < kCountersMax) {
     round = waiting.back();
@@ -97,7 +97,7 @@ absl::StatusOr<CountLeader::RoundPtr> CountLeader::Join(const data::Mutation& in
 }
 
 base::Task<void> CountLeader::Run(base::Gate::Holder inside, Place place, RoundPtr round) {
-  std::deque<RoundPtr>& waiting = counting_.find(place)->second;
+  std::list<RoundPtr>& waiting = counting_.find(place)->second;
   while (true) {
     absl::StatusOr<Writer::Prepared> shards = co_await CountHere(round);
     const bool last = waiting.empty();

@@ -16,7 +16,7 @@
 // the gates before it says that nothing was counted; later ones leave it open.
 #pragma once
 
-#include <deque>
+#include <list>
 #include <map>
 #include <memory>
 #include <tuple>
@@ -75,7 +75,7 @@ class CountLeader {
   Writer& writer_;
   CounterCuts& cuts_;
   CounterFolder& folder_;
-  std::map<Place, std::deque<RoundPtr>> counting_;
+  std::map<Place, std::list<RoundPtr>> counting_;
 };
 
 }  // namespace tholos::coordinator

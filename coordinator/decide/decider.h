@@ -15,8 +15,8 @@
 // not known. Nothing else leaves that open.
 #pragma once
 
-#include <deque>
 #include <functional>
+#include <list>
 #include <memory>
 #include <optional>
 #include <string>
@@ -89,7 +89,7 @@ class Decider {
   };
   using Group = std::vector<std::shared_ptr<Asked>>;
   struct Queue {
-    std::deque<std::shared_ptr<Asked>> waiting;
+    std::list<std::shared_ptr<Asked>> waiting;
     replica::Ballot written;
     size_t group_max = kGroupMax;
   };
