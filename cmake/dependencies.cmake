@@ -9,10 +9,13 @@ find_package(yaml-cpp REQUIRED)
 find_package(CLI11 REQUIRED)
 find_package(mimalloc REQUIRED)
 # The allocator of the server, the simulator and the tests. Sanitizers bring their own. mimalloc 3.0 (Debian 13) is a
-# pre-release that crashes in the simulator, so the C library's malloc is used instead.
+# pre-release that crashes in the simulator, so jemalloc is used instead.
 add_library(tholos_allocator INTERFACE)
 if(NOT THOLOS_SANITIZE AND NOT mimalloc_VERSION MATCHES "^3\\.0($|\\.)")
   target_link_libraries(tholos_allocator INTERFACE mimalloc)
+elseif(NOT THOLOS_SANITIZE)
+  find_library(THOLOS_JEMALLOC jemalloc REQUIRED)
+  target_link_libraries(tholos_allocator INTERFACE ${THOLOS_JEMALLOC})
 endif()
 find_package(spdlog REQUIRED)
 find_package(PkgConfig REQUIRED)
