@@ -61,6 +61,7 @@ struct Measured {
   double server_cpu_seconds = 0;
   double client_cpu_seconds = 0;
   uint64_t resident_bytes = 0;
+  uint64_t empty_results = 0;  // only over the native protocol
 };
 
 double OwnCpuSeconds() {
@@ -264,7 +265,8 @@ class Bench {
             result.errors,
             after.cpu_seconds - before.cpu_seconds,
             result.client_cpu_seconds,
-            after.resident_bytes};
+            after.resident_bytes,
+            result.empty_results};
   }
 
   static void PrintJson(const Measured& measured) {
@@ -274,16 +276,16 @@ class Bench {
     std::cout << absl::StrFormat(
                      R"({"kind": "%s", "operations": %d, "errors": %d, "seconds": %.6f, )"
                      R"("p50_us": %d, "p99_us": %d, "server_cpu_seconds": %.3f, )"
-                     R"("client_cpu_seconds": %.3f})",
+                     R"("client_cpu_seconds": %.3f, "empty_results": %d})",
                      measured.kind, measured.latencies->count(), measured.errors, measured.seconds,
                      micros(0.5), micros(0.99), measured.server_cpu_seconds,
-                     measured.client_cpu_seconds)
+                     measured.client_cpu_seconds, measured.empty_results)
               << std::endl;
   }
 
   static std::vector<std::string> Row(const Measured& measured) {
     const auto& [kind, histogram, seconds, errors, server_cpu_seconds, client_cpu_seconds,
-                 resident_bytes] = measured;
+                 resident_bytes, empty_results] = measured;
     const LatencyHistogram& latencies = *histogram;
     const double done = static_cast<double>(latencies.count());
     const double micros_per_op = 1e6 / std::max(done, 1.0);

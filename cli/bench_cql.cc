@@ -221,6 +221,13 @@ std::pair<std::string, std::string> PreparedIds(uint8_t version, std::string_vie
   return {std::move(id), std::move(metadata)};
 }
 
+// A result without metadata and rows is its kind, flags, column count and a row count of zero.
+bool HasNoRows(std::string_view body) {
+  constexpr int32_t kRowsKind = 2;
+  base::Reader in(body);
+  return body.size() == 16 && cql::protocol::ReadInt(in) == kRowsKind;
+}
+
 class Load {
  public:
   Load(const CqlBenchOptions& options, const BenchKind& kind, LatencyHistogram* latencies)
@@ -422,6 +429,8 @@ class Load {
       if (answer.header.opcode == Opcode::kError && result_.errors++ == 0) {
         result_.first_error = NativeConnection::ErrorText(answer.body);
       }
+      if (answer.header.opcode == Opcode::kResult && HasNoRows(answer.body))
+        ++result_.empty_results;
       const auto stream = static_cast<size_t>(answer.header.stream);
       if (stream >= slot.due.size()) Fail("an answer to no request");
       latencies_.Record(now - slot.due[stream]);

@@ -40,6 +40,7 @@ struct CqlBenchOptions {
 struct CqlBenchResult {
   uint64_t done = 0;
   uint64_t errors = 0;
+  uint64_t empty_results = 0;
   std::string first_error;
   double seconds = 0;
   double client_cpu_seconds = 0;
