@@ -13,6 +13,7 @@ tholos_module(backup
     log_shipper.cc
     manifest.cc
     objects.cc
+    open_transactions.cc
     peers.cc
     pieces.cc
     prune.cc

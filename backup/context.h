@@ -25,6 +25,9 @@ namespace tholos::backup {
 // Adds what is missing from the staged tables of system_auth to the cluster's roles, and reports each change.
 using RestoreRoles = std::function<Task<absl::Status>(std::function<void(std::string)> report)>;
 
+// Completes or aborts the transaction of an encoded record.
+using FinishTransaction = std::function<Task<absl::Status>(std::string record, base::Deadline)>;
+
 struct Context {
   const Options options;
   const base::SeededBugs faults;
@@ -48,6 +51,7 @@ struct Context {
   replica::RangeFetcher* fetcher = nullptr;
   std::function<void()> request_cleanup = nullptr;
   RestoreRoles restore_roles = nullptr;
+  FinishTransaction finish_transaction = nullptr;
 
   bool started = false;
   base::Event stopping = {};

@@ -9,6 +9,7 @@
 #include "backup/coverage.h"
 #include "backup/location.h"
 #include "backup/log_index.h"
+#include "backup/open_transactions.h"
 #include "backup/repository.h"
 #include "backup/text.h"
 #include "base/check.h"
@@ -43,7 +44,8 @@ class ClusterSnapshot {
   ClusterSnapshot(Context& context, Peers& peers, Job& job, std::string name)
       : context_(context), peers_(peers), job_(job), name_(std::move(name)) {}
 
-  Task<absl::Status> Take(std::vector<std::string> names, bool partial, int64_t expires_micros) {
+  Task<absl::Status> Take(std::vector<std::string> names, bool partial, int64_t expires_micros,
+                          bool with_logs = false) {
     began_micros = context_.NowMicros();
     const base::MonotonicTime asked_at = context_.clock.Now();
     // Without a majority of the metadata log, every change of the tables means a new attempt.
@@ -70,6 +72,7 @@ class ClusterSnapshot {
     }
     for (const auto& [node, why] : absent)
       if (absl::IsAlreadyExists(why)) co_return why;
+    if (with_logs) co_await FinishTransactions(partial);
     SettleTimes(context_.clock.Now() - asked_at);
     co_return co_await CatchUpWithNodes(std::move(names));
   }
@@ -91,7 +94,7 @@ class ClusterSnapshot {
   absl::Status CheckCoverage() const {
     for (size_t i = 0; i < tables.size(); ++i)
       if (!Uncovered(i).empty()) return TooFewReplicas(*tables[i]);
-    return absl::OkStatus();
+    return unfinished_;
   }
 
   // A node that had a snapshot of that name already keeps it.
@@ -135,6 +138,34 @@ class ClusterSnapshot {
     for (const auto& table : tables)
       if (!UncoveredTokens(*state_, table->keyspace, copies).empty()) return TooFewReplicas(*table);
     return absl::OkStatus();
+  }
+
+  // The second round reads the clocks when all nodes have finished (open_transactions.h).
+  Task<void> FinishTransactions(bool partial) {
+    SnapshotStep step{.name = name_};
+    for (const auto& paxos : TablesWithCommits(*context_.ring.Get()))
+      if (std::ranges::count(tables, paxos->keyspace, &data::TableSchema::keyspace) > 0)
+        step.tables.push_back(paxos->id);
+    if (step.tables.empty()) co_return;
+    job_.phase = "completing open transactions";
+    for (int round = 0; round < 2; ++round, step.tables.clear()) {
+      std::vector<ring::NodeId> nodes;
+      nodes.reserve(results.size());
+      for (const auto& [node, result] : results) nodes.push_back(node);
+      const auto answers =
+          co_await peers_.RunOnAll(nodes, Step::kFinishTransactions, EncodeRecord(step), job_);
+      for (size_t i = 0; i < nodes.size(); ++i) {
+        const auto micros =
+            answers[i].ok() ? DecodeRecord<int64_t>(*answers[i], "a time") : answers[i].status();
+        if (micros.ok()) {
+          results[nodes[i]].ended_micros = *micros;
+        } else if (partial) {
+          unfinished_.Update(micros.status());
+        } else {
+          LeaveOut(nodes[i], micros.status());
+        }
+      }
+    }
   }
 
   // A clock may have jumped before gossip could tell, so times far from the median do not count.
@@ -200,6 +231,7 @@ class ClusterSnapshot {
   ring::ClusterState::Ptr state_;
   cluster::Metadata::Ptr at_start_;
   std::vector<ring::NodeId> asked_;
+  absl::Status unfinished_;
 };
 
 // One attempt at a backup. The steps are those of prune.cc.
@@ -234,7 +266,8 @@ class BackupAttempt {
     if (!log_stream_.IsNil()) {
       THOLOS_CO_ASSIGN_OR_RETURN(shipped, co_await ReadLogIndex(store_, log_stream_));
     }
-    THOLOS_CO_RETURN_IF_ERROR(co_await snapshot_.Take(request_.names, request_.partial, 0));
+    THOLOS_CO_RETURN_IF_ERROR(
+        co_await snapshot_.Take(request_.names, request_.partial, 0, !log_stream_.IsNil()));
     if (context_.clock_guard.InDoubt() || SeemsOlderThan(shipped)) log_stream_ = {};
     if (!request_.partial) THOLOS_CO_RETURN_IF_ERROR(snapshot_.CheckCoverage());
     job_.phase = "sending files";

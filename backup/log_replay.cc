@@ -102,10 +102,8 @@ struct Replayer {
   }
 
   Task<absl::StatusOr<FilesByTable>> Run() {
-    // A transaction's guards repeat its commit at least this often until it ends.
-    constexpr int64_t kGuardMicros = 60'000'000;
     const Visit first = std::bind_front(&Replayer::Take, this);
-    THOLOS_CO_RETURN_IF_ERROR(co_await ReadRounds(replay.from_micros - kGuardMicros, first));
+    THOLOS_CO_RETURN_IF_ERROR(co_await ReadRounds(replay.from_micros, first));
     if (const auto from = transactions.BeginSecondPass()) {
       const Visit second = std::bind_front(&TransactionReplay::TakeWrite, &transactions);
       THOLOS_CO_RETURN_IF_ERROR(co_await ReadRounds(*from, second));

@@ -4,6 +4,7 @@
 #include <set>
 
 #include "backup/location.h"
+#include "backup/open_transactions.h"
 #include "backup/text.h"
 #include "backup/transaction_replay.h"
 #include "base/async/when_all.h"
@@ -142,9 +143,19 @@ Task<absl::StatusOr<std::vector<std::string>>> LogShipper::ShipNotes(Store& stor
 
 // The chain --------------------------------------------------------------------------------------
 
+// A node with a slow clock can date a transaction's write before the end of this node's round, although this node accepted
+// the commit after that end. A round therefore also has the records until all clocks have passed its end.
+absl::Duration LogShipper::CommitWait() const {
+  // Half of ClockSkew::kRoundTripMax, and the drift within ClockSkew::kSampleAgeMax.
+  constexpr absl::Duration kMeasuringError = absl::Milliseconds(300);
+  if (TablesWithCommits(*context_.ring.Get()).empty()) return absl::ZeroDuration();
+  return std::min(context_.skew.spread() + kMeasuringError, absl::Microseconds(kClockErrorMicros));
+}
+
 // The time comes first: what was acknowledged by then lies before the positions.
-Task<LogShipper::Cursor> LogShipper::CursorOfNow(base::Uuid stream) {
+Task<LogShipper::Cursor> LogShipper::CursorOfNow(base::Uuid stream, absl::Duration wait) {
   Cursor cursor{.stream = stream, .micros = context_.clock.WallMicros()};
+  if (wait > absl::ZeroDuration()) co_await context_.Sleep(wait);
   const storage::LogEnds ends = co_await storage::UpkeepOf(*context_.engine).EndsOfLogs();
   cursor.layout = ends.layout;
   for (const storage::LogPosition& end : ends.shards)
@@ -362,7 +373,7 @@ Task<absl::Status> LogShipper::ShipRound(const std::atomic<bool>& stop) {
   const std::string prefix =
       base::StrCat(StreamPrefix(schedule.log_stream), context_.self.ToString(), "/");
   if (cursor_.has_value()) THOLOS_CO_RETURN_IF_ERROR(co_await CheckNotRolledBack(*store, prefix));
-  Cursor next = co_await CursorOfNow(schedule.log_stream);
+  Cursor next = co_await CursorOfNow(schedule.log_stream, CommitWait());
   if (!cursor_.has_value() || cursor_->stream != next.stream) co_return absl::OkStatus();
   THOLOS_CO_RETURN_IF_ERROR(CheckClock());
   if (next.layout != cursor_->layout || next.shards.size() != cursor_->shards.size()) {
@@ -418,7 +429,8 @@ Task<void> LogShipper::ShipRegularly() {
         cursor_.has_value() ? cursor_->stream != schedule.log_stream : !schedule.log_stream.IsNil();
     if (!changed && (!cursor_.has_value() || context_.clock.Now() < due)) continue;
     const absl::Status status = co_await Ship();
-    due = context_.clock.Now() + (status.ok() ? interval : std::min(interval, kStoreWait));
+    due = context_.clock.Now() +
+          (status.ok() ? interval - CommitWait() : std::min(interval, kStoreWait));
     if (status.ok() || context_.stopping.is_set()) {
       last_error_.clear();
       continue;

@@ -79,7 +79,8 @@ class LogShipper {
   int64_t NoteMicros();
   absl::Status CheckClock();
   Task<absl::Status> Save(std::string name, std::string contents);
-  Task<Cursor> CursorOfNow(base::Uuid stream);
+  absl::Duration CommitWait() const;
+  Task<Cursor> CursorOfNow(base::Uuid stream, absl::Duration wait = {});
   Task<void> Advance(Cursor cursor);
   Task<void> FollowSchedule();
   Task<void> BreakChain(std::string why);

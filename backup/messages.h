@@ -23,8 +23,9 @@ enum class Step : uint8_t {
   kForget = 7,          // the name of a piece
   kRead = 8,            // ReadStep -> the bytes, without a Reply around them
   kShipLog = 9,
-  kCancel = 10,  // ends the node's jobs
-  kWindow = 11,  // -> Context::window_error
+  kCancel = 10,              // ends the node's jobs
+  kWindow = 11,              // -> Context::window_error
+  kFinishTransactions = 12,  // SnapshotStep with Paxos tables -> the time at its end
 };
 
 struct Request {

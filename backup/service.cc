@@ -39,7 +39,9 @@ Service::Service(std::unique_ptr<Context> context)
           "tholos_backup_failures_total", "Backups that this node coordinated and that failed")) {}
 
 void Service::Attach(storage::Engine& engine, replica::RangeFetcher& fetcher,
-                     std::function<void()> request_cleanup, RestoreRoles restore_roles) {
+                     std::function<void()> request_cleanup, RestoreRoles restore_roles,
+                     FinishTransaction finish_transaction) {
+  context_->finish_transaction = std::move(finish_transaction);
   context_->restore_roles = std::move(restore_roles);
   context_->engine = &engine;
   context_->fetcher = &fetcher;

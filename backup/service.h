@@ -46,7 +46,8 @@ class Service {
   const std::string& log_shipping_error() const { return shipper_.last_error(); }
   const std::string& window_error() const { return context_->window_error; }
   void Attach(storage::Engine& engine, replica::RangeFetcher& fetcher,
-              std::function<void()> request_cleanup, RestoreRoles restore_roles);
+              std::function<void()> request_cleanup, RestoreRoles restore_roles,
+              FinishTransaction finish_transaction);
   Task<void> Start();
   void BeginStop();
   Task<void> Stop();

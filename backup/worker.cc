@@ -4,6 +4,7 @@
 
 #include "backup/location.h"
 #include "backup/objects.h"
+#include "backup/open_transactions.h"
 #include "backup/text.h"
 #include "base/status_macros.h"
 
@@ -91,6 +92,13 @@ Peers::Answer Worker::Dispatch(Work& work, Step step, std::string body) {
     case Step::kSnapshot: {
       THOLOS_CO_ASSIGN_OR_RETURN(auto snapshot, DecodeRecord<SnapshotStep>(body, kWhat));
       co_return co_await TakeSnapshots(std::move(snapshot));
+    }
+    case Step::kFinishTransactions: {
+      THOLOS_CO_ASSIGN_OR_RETURN(auto snapshot, DecodeRecord<SnapshotStep>(body, kWhat));
+      work.snapshot = snapshot.name;
+      THOLOS_CO_RETURN_IF_ERROR(
+          co_await FinishOpenTransactions(context_, std::move(snapshot.tables), work.stop));
+      co_return EncodeRecord(context_.NowMicros());
     }
     case Step::kRemoveSnapshot: {
       THOLOS_CO_ASSIGN_OR_RETURN(auto find, DecodeRecord<FindStep>(body, kWhat));

@@ -92,9 +92,7 @@ ClusterCoordinator::ClusterCoordinator(CoordinatorOptions options, CoordinatorDe
       BatchlogOptions{.request_time_max = options_.request_time_max},
       Batchlog::Deps{deps_.expiry_clock, deps_.executor, deps_.metrics, deps_.log, deps_.engine,
                      deps_.cluster, truncations_, *transfer_, deps_.catch_up, options_.faults,
-                     [this](std::string record, base::Deadline deadline) {
-                       return Here().transactor.Finish(std::move(record), deadline);
-                     }},
+                     std::bind_front(&ClusterCoordinator::FinishTransaction, this)},
       std::move(writers));
   for (const auto& shard : shards_) shard->batch_writer.SetBatchlog(batchlog_.get());
   transfer_service_ = std::make_unique<TransferService>(
@@ -149,7 +147,8 @@ ClusterCoordinator::Shard::Shard(ClusterCoordinator& owner, HintStore& hints, in
              owner.deps_.random.Stream(base::StrCat("counts ", index))),
       scanner({context, reader, owner.deps_.metrics, index, owner.deps_.executor.shard_count()}),
       transactor(context, decider, batch_writer,
-                 owner.deps_.random.Stream(base::StrCat("transactions ", index))) {}
+                 owner.deps_.random.Stream(base::StrCat("transactions ", index)),
+                 owner.deps_.metrics, index) {}
 
 void ClusterCoordinator::Start() {
   for (size_t i = 0; i < replayers_.size(); ++i) {

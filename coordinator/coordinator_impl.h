@@ -89,6 +89,10 @@ class ClusterCoordinator final : public Coordinator {
     return transfer_->IsDone(std::move(node));
   }
   base::Task<bool> HasTransferred() { return transfer_service_->Finish(); }
+  // Transactor::Finish, on any shard.
+  base::Task<absl::Status> FinishTransaction(std::string record, base::Deadline deadline) {
+    return Here().transactor.Finish(std::move(record), deadline);
+  }
 
   absl::StatusOr<data::Timestamp> NextTimestamp() override;
   absl::Status CheckClock() override;

@@ -48,6 +48,7 @@ void Gossiper::ForgetClock(const NodeId& id) { skew_.Forget(id); }
 void Gossiper::PublishSkew() {
   const ClockSkew::Estimate estimate = skew_.Look(*deps_.liveness.Snapshot(), Now());
   deps_.skew.Publish(estimate.ahead, estimate.confirmed);
+  deps_.skew.PublishSpread(absl::AbsDuration(estimate.largest_offset));
   clock_ahead_gauge_.Set(absl::ToInt64Microseconds(estimate.ahead));
   clock_offset_gauge_.Set(absl::ToInt64Microseconds(estimate.largest_offset));
   LogSkew(estimate);

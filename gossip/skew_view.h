@@ -36,7 +36,15 @@ class SkewView {
   // peers cannot confirm its clock.
   bool confirmed() const { return confirmed_.load(std::memory_order_relaxed); }
 
+  // The largest measured difference between this node's clock and a live peer's.
+  absl::Duration spread() const {
+    return absl::Microseconds(spread_micros_.load(std::memory_order_relaxed));
+  }
+
   // For the gossiper.
+  void PublishSpread(absl::Duration spread) {
+    spread_micros_.store(absl::ToInt64Microseconds(spread), std::memory_order_relaxed);
+  }
   void Publish(absl::Duration ahead, bool confirmed = false) {
     confirmed_.store(confirmed, std::memory_order_relaxed);
     ahead_micros_.store(std::clamp(absl::ToInt64Microseconds(ahead), -kNoBound, kNoBound),
@@ -47,6 +55,7 @@ class SkewView {
   static constexpr int64_t kNoBound = std::numeric_limits<int64_t>::max();
   const int64_t max_micros_;
   std::atomic<int64_t> ahead_micros_ = 0;
+  std::atomic<int64_t> spread_micros_ = 0;
   std::atomic<bool> confirmed_ = false;
 };
 

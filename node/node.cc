@@ -222,7 +222,8 @@ base::Task<absl::Status> NodeImpl::Build() {
         *engine_, *range_fetcher_, [this] { ring_mover_->RequestCleanup(); },
         [this](auto report) {
           return cql::auth::RestoreStagedRoles(*queries_, state_.Get(), std::move(report));
-        });
+        },
+        std::bind_front(&coordinator::ClusterCoordinator::FinishTransaction, coordinator_.get()));
   monitor_ = std::make_unique<monitor::Monitor>(*this, options_, deps_);
   queries_ = cql::MakeQueryProcessor(
       {.clock = expiry_clock_,

@@ -76,6 +76,19 @@ struct Transactor::Attempt {
   std::vector<base::Semaphore::Units> memory = {};
 };
 
+Transactor::Transactor(ShardContext& shard, Decider& decider, BatchWriter& batches,
+                       base::RandomStream random, base::Metrics& metrics, int index)
+    : shard_(shard),
+      decider_(decider),
+      batches_(batches),
+      random_(random),
+      aborts_(metrics.AddCounter("tholos_transaction_aborts_total",
+                                 "Attempts of transactions that lost their locks to other requests",
+                                 {{"shard", base::StrCat(index)}})),
+      lock_micros_(metrics.AddCounter("tholos_transaction_lock_microseconds_total",
+                                      "Time that transactions spent getting their locks",
+                                      {{"shard", base::StrCat(index)}})) {}
+
 base::Task<absl::Status> Transactor::Run(Transaction transaction, RequestOptions options) {
   THOLOS_CHECK(transaction.reads.size() > 1 &&
                transaction.reads.size() <= Transaction::kPartitionsMax);
@@ -118,6 +131,7 @@ base::Task<absl::Status> Transactor::RunAttempts(Transaction& transaction,
     THOLOS_CHECK(shard_.work.background.Spawn(End(attempt, inside.Another())));
     if (done.value_or(false)) co_return co_await MeetLevel(*attempt);
     if (attempt->record.is_commit() && MayBeApplied(done.status())) co_return done.status();
+    if (done.ok()) aborts_.Add();
     bool truncated = false;
     for (data::ReadCommand& read : transaction.reads)
       truncated |= FollowTruncation(shard_.cluster, &read.table);
@@ -131,15 +145,10 @@ base::Task<absl::Status> Transactor::RunAttempts(Transaction& transaction,
 base::Task<absl::StatusOr<bool>> Transactor::Try(const Transaction& transaction, Attempt& attempt) {
   THOLOS_CO_RETURN_IF_ERROR(Charge(kReadCost * transaction.reads.size(), attempt));
   THOLOS_CO_RETURN_IF_ERROR(co_await Plan(transaction, attempt));
-  THOLOS_CO_RETURN_IF_ERROR(co_await TakeTurns(attempt));
-  for (const size_t partition : attempt.lock_order) {
-    THOLOS_CO_RETURN_IF_ERROR(co_await Lock(transaction, partition, attempt));
-    // The anchor is locked first. A guard that came before the lock would take the transaction for over.
-    if (transaction.may_write && attempt.guarded == nullptr)
-      attempt.guarded =
-          batches_.Guard({attempt.record.id, shard_.clock.WallMicros(), {Encode(attempt.record)}},
-                         attempt.options.deadline);
-  }
+  const base::MonotonicTime began = shard_.clock.Now();
+  const absl::Status locked = co_await LockAll(transaction, attempt);
+  lock_micros_.Add(static_cast<uint64_t>(absl::ToInt64Microseconds(shard_.clock.Now() - began)));
+  THOLOS_CO_RETURN_IF_ERROR(locked);
   if (attempt.repeated) {
     if (transaction.on_repeated != nullptr) transaction.on_repeated();
     attempt.updates = std::move(attempt.found);
@@ -192,6 +201,19 @@ base::Task<absl::Status> Transactor::Plan(const Transaction& transaction, Attemp
     if (anchors.empty() || anchors.back().decisions != attempt.places[i].decisions)
       anchors.push_back(attempt.places[i]);
   attempt.found.resize(attempt.places.size());
+  co_return absl::OkStatus();
+}
+
+base::Task<absl::Status> Transactor::LockAll(const Transaction& transaction, Attempt& attempt) {
+  THOLOS_CO_RETURN_IF_ERROR(co_await TakeTurns(attempt));
+  for (const size_t partition : attempt.lock_order) {
+    THOLOS_CO_RETURN_IF_ERROR(co_await Lock(transaction, partition, attempt));
+    // The anchor is locked first. A guard that came before the lock would take the transaction for over.
+    if (transaction.may_write && attempt.guarded == nullptr)
+      attempt.guarded =
+          batches_.Guard({attempt.record.id, shard_.clock.WallMicros(), {Encode(attempt.record)}},
+                         attempt.options.deadline);
+  }
   co_return absl::OkStatus();
 }
 

@@ -16,8 +16,8 @@ namespace tholos::coordinator {
 // Confined to its shard.
 class Transactor {
  public:
-  Transactor(ShardContext& shard, Decider& decider, BatchWriter& batches, base::RandomStream random)
-      : shard_(shard), decider_(decider), batches_(batches), random_(random) {}
+  Transactor(ShardContext& shard, Decider& decider, BatchWriter& batches, base::RandomStream random,
+             base::Metrics& metrics, int index);
 
   // Coordinator::Transact.
   base::Task<absl::Status> Run(Transaction transaction, RequestOptions options);
@@ -31,6 +31,7 @@ class Transactor {
   // False: another request has aborted it.
   base::Task<absl::StatusOr<bool>> Try(const Transaction& transaction, Attempt& attempt);
   base::Task<absl::Status> Plan(const Transaction& transaction, Attempt& attempt);
+  base::Task<absl::Status> LockAll(const Transaction& transaction, Attempt& attempt);
   base::Task<absl::Status> TakeTurns(Attempt& attempt);
   base::Task<absl::Status> Lock(const Transaction& transaction, size_t partition, Attempt& attempt);
   absl::Status MakeCommit(const Transaction& transaction, Attempt& attempt);
@@ -44,6 +45,8 @@ class Transactor {
   base::RandomStream random_;
   PartitionTurns turns_;
   ReadSizes sizes_;
+  base::Counter& aborts_;
+  base::Counter& lock_micros_;
 };
 
 }  // namespace tholos::coordinator

@@ -1,5 +1,6 @@
 // Transactions over several partitions that meet a dead coordinator, a TRUNCATE, a DROP or a restore.
 
+#include "backup/reach.h"
 #include "gmock/gmock.h"
 #include "tests/sim/backup_story.h"
 
@@ -128,6 +129,22 @@ TEST_F(InterruptedTransaction, IsNotRepeatedAfterATruncate) {
   }
 }
 
+TEST_F(InterruptedTransaction, IsRepeatedAndCountedAfterAnAbort) {
+  Start();
+  SimCluster& cluster = story->cluster();
+  cluster.network().SetFilter([](const rpc::SimNetwork::Sent& sent) {
+    return sent.verb == rpc::Verb::kBatchStore ? absl::Milliseconds(700) : absl::ZeroDuration();
+  });
+  cluster.Query(kCoordinator, ToAll("v += 1"), {}, absl::Seconds(10), [](const auto&) {});
+  story->Pass(absl::Milliseconds(100));
+  cluster.network().SetFilter(nullptr);
+  EXPECT_THAT(Values(BackupStory::Level::kSerial), ::testing::ElementsAre("0"));
+  story->Pass(absl::Seconds(3));
+  EXPECT_EQ(Values(), applied);
+  EXPECT_EQ(cluster.Counter(kCoordinator, "tholos_transaction_aborts_total"), 1);
+  EXPECT_GT(cluster.Counter(kCoordinator, "tholos_transaction_lock_microseconds_total"), 0);
+}
+
 TEST_F(InterruptedTransaction, IsRestoredWholeOrNotAtAll) {
   Start();
   ShipLogs();
@@ -155,6 +172,52 @@ TEST_F(InterruptedTransaction, IsNotSplitByARestoreWhenClocksDiffer) {
     seen.merge(values);
   }
   EXPECT_GT(seen.size(), 4);
+}
+
+TEST_F(InterruptedTransaction, IsRestoredWholeIfItsCommitIsOlderThanTheLogs) {
+  Start();
+  ApplyHalf();
+  ExpectOk(story->SetSchedule(absl::Hours(24), absl::Hours(48), absl::Seconds(5)));
+  story->Pass(absl::Seconds(3));
+  const int64_t before_the_guards = story->Now();
+  story->Pass(absl::Minutes(1));
+  EXPECT_EQ(ValuesAt(before_the_guards), applied);
+}
+
+TEST_F(InterruptedTransaction, FailsABackupWithLogsWhileItCannotBeCompleted) {
+  Start();
+  ShipLogs();
+  ApplyHalf();
+  story->cluster().network().SetFilter([](const rpc::SimNetwork::Sent& sent) {
+    return sent.verb == rpc::Verb::kWrite ? absl::InfiniteDuration() : absl::ZeroDuration();
+  });
+  EXPECT_THAT(story->BackUp().status.ToString(), ::testing::HasSubstr("an open transaction"));
+  EXPECT_THAT(story->BackUp({.partial = true}).lines,
+              ::testing::ContainsRegex("is partial.*an open transaction"));
+}
+
+// The node with the slow clock ships last, and dates writes before the end of the logs that lack their commits.
+TEST_F(InterruptedTransaction, IsNotSplitAtTheEndOfALostClustersLogs) {
+  for (const auto& [seed, slow] : {std::pair(11, 5), {12, 5}, {13, 3}}) {
+    SCOPED_TRACE(seed);
+    backup::MemoryStores location{1};
+    story.emplace(location, 6, seed);
+    CreateTables();
+    story->cluster().wall_clocks().Step(slow, absl::Milliseconds(-900));
+    ExpectOk(story->SetSchedule(absl::Hours(24), absl::Hours(48), absl::Seconds(2)));
+    story->Pass(absl::Seconds(15));
+    for (int i = 0; i < 30; ++i) {
+      story->Pass(absl::Milliseconds(150));
+      story->Run(ToAll("v += 1"));
+    }
+    for (const int n : story->cluster().InUse())
+      if (n != slow) story->cluster().Kill(n);
+    story->Pass(absl::Seconds(6));
+    story.emplace(location, 3, 4);
+    ExpectOk(story->RestoreTables({.at_micros = backup::kEndOfTime}));
+    EXPECT_THAT(Values(), ::testing::ElementsAre(::testing::Ne("0")));
+    story.reset();
+  }
 }
 
 }  // namespace

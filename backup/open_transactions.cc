@@ -1,0 +1,77 @@
+#include "backup/open_transactions.h"
+
+#include <string>
+#include <utility>
+
+#include "backup/text.h"
+#include "base/status_macros.h"
+#include "coordinator/transaction/record.h"
+
+namespace tholos::backup {
+namespace {
+
+constexpr size_t kCollectedCommitsMax = 1024;
+// A live coordinator gets this long to end its transaction undisturbed.
+constexpr absl::Duration kCoordinatorTime = absl::Seconds(1);
+constexpr absl::Duration kFinishTime = absl::Seconds(10);
+
+absl::Status CollectCommits(const data::ReadResult& page, std::vector<std::string>* commits) {
+  for (const data::Partition& partition : page.partitions) {
+    for (const data::Row& row : partition.rows) {
+      const auto proposal = coordinator::DecodeProposal(replica::DecisionOf(row, 0).proposal);
+      if (!proposal.ok()) continue;  // a promise, or the note of a request id
+      THOLOS_ASSIGN_OR_RETURN(auto record, coordinator::RecordOf(*proposal));
+      if (!record.has_value() || !record->is_commit()) continue;
+      record->writes.clear();  // The anchor's quorum has them.
+      commits->push_back(Encode(*record));
+    }
+  }
+  return absl::OkStatus();
+}
+
+Task<absl::Status> FinishCommits(Context& context, std::vector<std::string> commits,
+                                 const std::atomic<bool>& stop) {
+  if (!commits.empty()) co_await context.Sleep(kCoordinatorTime);
+  for (std::string& commit : commits) {
+    if (stop) co_return absl::CancelledError("the backup was stopped");
+    const absl::Status status =
+        co_await context.finish_transaction(std::move(commit), context.clock.Now() + kFinishTime);
+    if (!status.ok())
+      co_return absl::UnavailableError("an open transaction cannot be completed: " +
+                                       MessageOf(status));
+  }
+  co_return absl::OkStatus();
+}
+
+}  // namespace
+
+std::vector<std::shared_ptr<const data::TableSchema>> TablesWithCommits(
+    const ring::ClusterState& state) {
+  if (state.transition().format_level < coordinator::kTransactionsLevel) return {};
+  auto tables = state.schema().tables();
+  std::erase_if(tables, [](const auto& table) { return table->name != replica::kDecisionsTable; });
+  return tables;
+}
+
+Task<absl::Status> FinishOpenTransactions(Context& context, std::vector<data::TableId> tables,
+                                          const std::atomic<bool>& stop) {
+  std::vector<std::string> commits;
+  for (const data::TableId& table : tables) {
+    data::ReadCommand command{.table = table, .row_limit = 500};
+    do {
+      if (stop) co_return absl::CancelledError("the backup was stopped");
+      const auto page = co_await context.engine->Read(command, base::Deadline::Infinite());
+      if (absl::IsNotFound(page.status())) break;  // Each remaining keyspace has the commit too.
+      THOLOS_CO_RETURN_IF_ERROR(page.status());
+      THOLOS_CO_RETURN_IF_ERROR(CollectCommits(*page, &commits));
+      if (commits.size() >= kCollectedCommitsMax)
+        THOLOS_CO_RETURN_IF_ERROR(
+            co_await FinishCommits(context, std::exchange(commits, {}), stop));
+      command.after = page->more ? data::LastPosition(*page) : std::optional<data::Position>();
+      co_await base::Yield();
+    } while (command.after.has_value());
+  }
+  co_return co_await FinishCommits(context, std::move(commits), stop);
+}
+
+}  // namespace tholos::backup

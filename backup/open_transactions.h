@@ -1,0 +1,20 @@
+// A snapshot can have part of a transaction whose commit is in no shipped log. A backup with logs therefore ends only after
+// the transactions that were open at its snapshots, so that every time that it can restore has all their writes.
+#pragma once
+
+#include <atomic>
+#include <vector>
+
+#include "backup/context.h"
+
+namespace tholos::backup {
+
+// The Paxos tables, which hold the commits of transactions. Empty during an upgrade, when there are no transactions.
+std::vector<std::shared_ptr<const data::TableSchema>> TablesWithCommits(
+    const ring::ClusterState& state);
+
+// Ends each transaction whose commit this node has in one of the Paxos tables. kUnavailable: one cannot be completed now.
+Task<absl::Status> FinishOpenTransactions(Context& context, std::vector<data::TableId> tables,
+                                          const std::atomic<bool>& stop);
+
+}  // namespace tholos::backup
