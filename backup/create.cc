@@ -85,7 +85,8 @@ class ClusterSnapshot {
 
   TokenSet Uncovered(size_t table) const {
     std::map<ring::NodeId, TokenSet> copies;
-    for (const auto& [node, result] : results) copies[node] = result.copies[table].note.complete;
+    for (const auto& [node, result] : results)
+      if (!absent.contains(node)) copies[node] = result.copies[table].note.complete;
     return context_.faults.Has("coverage_unchecked")
                ? TokenSet()
                : UncoveredTokens(*state_, tables[table]->keyspace, copies);
@@ -94,7 +95,7 @@ class ClusterSnapshot {
   absl::Status CheckCoverage() const {
     for (size_t i = 0; i < tables.size(); ++i)
       if (!Uncovered(i).empty()) return TooFewReplicas(*tables[i]);
-    return unfinished_;
+    return absl::OkStatus();
   }
 
   // A node that had a snapshot of that name already keeps it.
@@ -114,6 +115,7 @@ class ClusterSnapshot {
   std::map<ring::NodeId, absl::Status> absent;
   int64_t began_micros = 0;
   int64_t ended_micros = 0;
+  bool may_have_transactions = false;
 
  private:
   absl::Status TooFewReplicas(const data::TableSchema& table) const {
@@ -147,6 +149,7 @@ class ClusterSnapshot {
       if (std::ranges::count(tables, paxos->keyspace, &data::TableSchema::keyspace) > 0)
         step.tables.push_back(paxos->id);
     if (step.tables.empty()) co_return;
+    may_have_transactions = true;
     job_.phase = "completing open transactions";
     for (int round = 0; round < 2; ++round, step.tables.clear()) {
       std::vector<ring::NodeId> nodes;
@@ -160,7 +163,7 @@ class ClusterSnapshot {
         if (micros.ok()) {
           results[nodes[i]].ended_micros = *micros;
         } else if (partial) {
-          unfinished_.Update(micros.status());
+          absent[nodes[i]] = micros.status();  // Its files are kept, but do not count as a replica.
         } else {
           LeaveOut(nodes[i], micros.status());
         }
@@ -231,7 +234,6 @@ class ClusterSnapshot {
   ring::ClusterState::Ptr state_;
   cluster::Metadata::Ptr at_start_;
   std::vector<ring::NodeId> asked_;
-  absl::Status unfinished_;
 };
 
 // One attempt at a backup. The steps are those of prune.cc.
@@ -273,6 +275,7 @@ class BackupAttempt {
     job_.phase = "sending files";
     THOLOS_CO_RETURN_IF_ERROR(co_await FindReusable());
     THOLOS_CO_RETURN_IF_ERROR(co_await Upload());
+    if (snapshot_.may_have_transactions) co_await ShipLogs();
     const absl::Status covered = snapshot_.CheckCoverage();
     if (job_.stop) co_return absl::CancelledError("the backup was stopped");
     if (!covered.ok() && (!request_.partial || snapshot_.results.empty())) co_return covered;
@@ -280,11 +283,23 @@ class BackupAttempt {
     manifest.partial = !covered.ok();
     THOLOS_CO_RETURN_IF_ERROR(co_await Commit(manifest));
     for (const auto& [node, why] : snapshot_.absent)
-      job_.Say("note: one node's files are left out: " + MessageOf(why));
+      job_.Say((snapshot_.results.contains(node) ? "note: one node does not count as a replica: "
+                                                 : "note: one node's files are left out: ") +
+               MessageOf(why));
     if (manifest.partial)
       job_.Say("warning: the backup is partial, and may lack acknowledged writes: " +
                MessageOf(covered));
     co_return manifest;
+  }
+
+  // Only the logs up to the backup's end make its transactions whole. A restore checks that they are there.
+  Task<void> ShipLogs() {
+    co_await context_.Sleep(std::min((2 * context_.skew.spread()) + kSkewMeasuringError,
+                                     absl::Microseconds(kClockErrorMicros)));
+    for (const auto& shipped :
+         co_await peers_.RunOnAll(peers_.LiveMembers(), Step::kShipLog, "", job_))
+      if (!shipped.ok())
+        job_.Say("note: one node cannot ship its log: " + MessageOf(shipped.status()));
   }
 
   // After the clocks have gone back, logs that were shipped before a snapshot would be replayed on top of it.
@@ -435,7 +450,9 @@ class BackupAttempt {
       const TokenSet uncovered = snapshot_.Uncovered(i);
       TokenSet taken;
       for (const auto& [node, result] : snapshot_.results) {
-        extension.replicas.push_back({table.id, node, result.copies[i].note.complete});
+        extension.replicas.push_back(
+            {table.id, node,
+             snapshot_.absent.contains(node) ? TokenSet() : result.copies[i].note.complete});
         for (SourceFile& file : FilesOf(result.copies[i], uncovered)) {
           ++extension.replicas.back().files;
           if (context_.faults.Has("one_copy_restored"))

@@ -106,7 +106,8 @@ struct Replayer {
     THOLOS_CO_RETURN_IF_ERROR(co_await ReadRounds(replay.from_micros, first));
     if (const auto from = transactions.BeginSecondPass()) {
       const Visit second = std::bind_front(&TransactionReplay::TakeWrite, &transactions);
-      THOLOS_CO_RETURN_IF_ERROR(co_await ReadRounds(*from, second));
+      // A round has records beyond its end (LogShipper::CommitWait).
+      THOLOS_CO_RETURN_IF_ERROR(co_await ReadRounds(*from - kClockErrorMicros, second));
     }
     for (const std::string& write : transactions.TakeWritesToAdd()) {
       THOLOS_CO_ASSIGN_OR_RETURN(const auto mutation, data::MutationView::Parse(write));

@@ -144,18 +144,17 @@ Task<absl::StatusOr<std::vector<std::string>>> LogShipper::ShipNotes(Store& stor
 // The chain --------------------------------------------------------------------------------------
 
 // A node with a slow clock can date a transaction's write before the end of this node's round, although this node accepted
-// the commit after that end. A round therefore also has the records until all clocks have passed its end.
+// the commit after that end. A round therefore also has the records until all clocks have passed its end. The next round
+// repeats them, so it does not depend on this one.
 absl::Duration LogShipper::CommitWait() const {
-  // Half of ClockSkew::kRoundTripMax, and the drift within ClockSkew::kSampleAgeMax.
-  constexpr absl::Duration kMeasuringError = absl::Milliseconds(300);
   if (TablesWithCommits(*context_.ring.Get()).empty()) return absl::ZeroDuration();
-  return std::min(context_.skew.spread() + kMeasuringError, absl::Microseconds(kClockErrorMicros));
+  return std::min(context_.skew.spread() + kSkewMeasuringError,
+                  absl::Microseconds(kClockErrorMicros));
 }
 
 // The time comes first: what was acknowledged by then lies before the positions.
-Task<LogShipper::Cursor> LogShipper::CursorOfNow(base::Uuid stream, absl::Duration wait) {
+Task<LogShipper::Cursor> LogShipper::CursorOfNow(base::Uuid stream) {
   Cursor cursor{.stream = stream, .micros = context_.clock.WallMicros()};
-  if (wait > absl::ZeroDuration()) co_await context_.Sleep(wait);
   const storage::LogEnds ends = co_await storage::UpkeepOf(*context_.engine).EndsOfLogs();
   cursor.layout = ends.layout;
   for (const storage::LogPosition& end : ends.shards)
@@ -328,6 +327,12 @@ Task<absl::Status> LogShipper::ReadShard(Round& round, uint32_t shard, Position 
 
 Task<absl::Status> LogShipper::SendRound(Store& store, std::string prefix, Cursor next) {
   THOLOS_CHECK(cursor_->stream == next.stream && cursor_->micros < next.micros);
+  Cursor end = next;
+  if (const absl::Duration wait = CommitWait(); wait > absl::ZeroDuration()) {
+    co_await context_.Sleep(wait);
+    end = co_await CursorOfNow(next.stream);
+    THOLOS_CO_RETURN_IF_ERROR(CheckClock());
+  }
   chain_.sent_micros = next.micros;
   // A full disk must not stop the shipping that frees it. A crash then costs a hole.
   context_.WarnIfFailed("save the position of log shipping",
@@ -342,7 +347,7 @@ Task<absl::Status> LogShipper::SendRound(Store& store, std::string prefix, Curso
   base::Loop& background = context_.executor.background();
   for (uint32_t shard = 0; shard < next.shards.size(); ++shard)
     THOLOS_CO_RETURN_IF_ERROR(
-        co_await base::RunOn(background, ReadShard(round, shard, cursor_->shards[shard], next)));
+        co_await base::RunOn(background, ReadShard(round, shard, cursor_->shards[shard], end)));
   if (!gap_.empty()) co_return absl::UnavailableError(gap_);
   const bool empty = round.parts_sent == 0 && round.part.records.empty();
   if (empty && idle_.has_value()) round.from_micros = idle_->first;
@@ -373,7 +378,7 @@ Task<absl::Status> LogShipper::ShipRound(const std::atomic<bool>& stop) {
   const std::string prefix =
       base::StrCat(StreamPrefix(schedule.log_stream), context_.self.ToString(), "/");
   if (cursor_.has_value()) THOLOS_CO_RETURN_IF_ERROR(co_await CheckNotRolledBack(*store, prefix));
-  Cursor next = co_await CursorOfNow(schedule.log_stream, CommitWait());
+  Cursor next = co_await CursorOfNow(schedule.log_stream);
   if (!cursor_.has_value() || cursor_->stream != next.stream) co_return absl::OkStatus();
   THOLOS_CO_RETURN_IF_ERROR(CheckClock());
   if (next.layout != cursor_->layout || next.shards.size() != cursor_->shards.size()) {

@@ -80,7 +80,7 @@ class LogShipper {
   absl::Status CheckClock();
   Task<absl::Status> Save(std::string name, std::string contents);
   absl::Duration CommitWait() const;
-  Task<Cursor> CursorOfNow(base::Uuid stream, absl::Duration wait = {});
+  Task<Cursor> CursorOfNow(base::Uuid stream);
   Task<void> Advance(Cursor cursor);
   Task<void> FollowSchedule();
   Task<void> BreakChain(std::string why);

@@ -62,7 +62,7 @@ Task<absl::Status> FinishOpenTransactions(Context& context, std::vector<data::Ta
       if (stop) co_return absl::CancelledError("the backup was stopped");
       const auto page = co_await context.engine->Read(command, base::Deadline::Infinite());
       if (absl::IsNotFound(page.status())) break;  // Each remaining keyspace has the commit too.
-      THOLOS_CO_RETURN_IF_ERROR(page.status());
+      if (!page.ok()) co_return page.status();
       THOLOS_CO_RETURN_IF_ERROR(CollectCommits(*page, &commits));
       if (commits.size() >= kCollectedCommitsMax)
         THOLOS_CO_RETURN_IF_ERROR(

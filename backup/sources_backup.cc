@@ -5,6 +5,7 @@
 
 #include "absl/algorithm/container.h"
 #include "backup/choice.h"
+#include "backup/open_transactions.h"
 #include "backup/reach.h"
 #include "backup/sources.h"
 #include "backup/text.h"
@@ -134,6 +135,14 @@ class BackupSources {
     co_return absl::OkStatus();
   }
 
+  bool MayHaveTransactions() const {
+    const auto& names = request_.names.empty() ? backup_.manifest.names : request_.names;
+    for (const auto& paxos : TablesWithCommits(*backup_.metadata.State()))
+      for (const auto& table : backup_.metadata.schema->tables(paxos->keyspace))
+        if (IsBackedUp(*table) && Selects(names, *table)) return true;
+    return false;
+  }
+
   std::string ShortfallOf(const Reach& reach) const {
     const std::string until = base::StrCat(
         "the shipped logs after ", name_, " are complete only until ", ShowTime(reach.last_micros));
@@ -143,6 +152,11 @@ class BackupSources {
       if (reach.leaves_logs) return until + ", although there are later logs";
       if (reach.last_micros < present_micros_) return until + ", not until now";
     }
+    if (reach.last_micros < reach.first_micros && !backup_.manifest.log_stream.IsNil() &&
+        MayHaveTransactions())
+      return until +
+             ", so it may have only part of a transaction. Without --at, the backup alone is "
+             "restored";
     const std::optional<std::string> table = reach.LoadedAtEnd();
     if (!table.has_value()) return "";
     return base::StrCat(*table, " was restored or imported after ", name_,

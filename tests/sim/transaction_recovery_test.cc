@@ -196,6 +196,18 @@ TEST_F(InterruptedTransaction, FailsABackupWithLogsWhileItCannotBeCompleted) {
               ::testing::ContainsRegex("is partial.*an open transaction"));
 }
 
+TEST_F(InterruptedTransaction, IsRestoredWholeIfTheClusterIsLostRightAfterABackup) {
+  Start();
+  ExpectOk(story->SetSchedule(absl::Hours(24), absl::Hours(48), absl::Minutes(5)));
+  story->Pass(absl::Seconds(15));
+  ApplyHalf();
+  ExpectOk(story->BackUp());
+  for (const int n : story->cluster().InUse()) story->cluster().Kill(n);
+  story.emplace(stores, 3, 4);
+  ExpectOk(story->RestoreTables({.at_micros = backup::kEndOfTime}));
+  EXPECT_EQ(Values(), applied);
+}
+
 // The node with the slow clock ships last, and dates writes before the end of the logs that lack their commits.
 TEST_F(InterruptedTransaction, IsNotSplitAtTheEndOfALostClustersLogs) {
   for (const auto& [seed, slow] : {std::pair(11, 5), {12, 5}, {13, 3}}) {
