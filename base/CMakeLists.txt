@@ -58,3 +58,9 @@ tholos_module(base
     uuid_test.cc)
 
 add_subdirectory(sim)
+
+# The absolute path keeps it out of the unity groups.
+if(CMAKE_SYSTEM_PROCESSOR MATCHES "x86_64")
+  target_sources(tholos_base PRIVATE ${CMAKE_CURRENT_SOURCE_DIR}/checksum_avx2.cc)
+  set_source_files_properties(checksum_avx2.cc PROPERTIES COMPILE_OPTIONS -mavx2 SKIP_PRECOMPILE_HEADERS ON)
+endif()

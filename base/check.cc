@@ -5,12 +5,13 @@
 
 namespace tholos::base {
 
-CheckFailure::CheckFailure(const char* file, int line, const char* condition) {
-  message_ << file << ':' << line << ": check failed: " << condition << ' ';
+CheckFailure::CheckFailure(const char* file, int line, const char* condition) noexcept
+    : message_(new std::ostringstream) {
+  *message_ << file << ':' << line << ": check failed: " << condition << ' ';
 }
 
 CheckFailure::~CheckFailure() {
-  std::string text = message_.str();
+  std::string text = message_->str();
   text += '\n';
   std::fwrite(text.data(), 1, text.size(), stderr);
   std::fflush(stderr);

@@ -11,12 +11,13 @@ namespace tholos::base {
 // Collects the message of a failed check and aborts when destroyed.
 class CheckFailure {
  public:
-  CheckFailure(const char* file, int line, const char* condition);
+  [[gnu::cold]] CheckFailure(const char* file, int line, const char* condition) noexcept;
   [[noreturn]] ~CheckFailure();
-  std::ostream& stream() { return message_; }
+  std::ostream& stream() { return *message_; }
 
  private:
-  std::ostringstream message_;
+  // The stream itself would take 376 bytes in the frame of every coroutine that awaits a task.
+  std::ostringstream* const message_;
 };
 
 // Turns the stream of a failed check into void, so that CHECK is a statement of either branch.

@@ -4,11 +4,17 @@
 
 #include <bit>
 
+#include "base/checksum_avx2.h"
 #include "base/coding.h"
 
 namespace tholos::base {
 
 uint64_t Checksum64(std::string_view data, uint64_t seed) {
+#ifdef __x86_64__
+  constexpr size_t kScalarBytesMax = 240;  // XXH3 uses no vectors up to here.
+  if (data.size() > kScalarBytesMax && __builtin_cpu_supports("avx2"))
+    return Checksum64Avx2(data.data(), data.size(), seed);
+#endif
   return XXH3_64bits_withSeed(data.data(), data.size(), seed);
 }
 

@@ -1,5 +1,6 @@
 #include "base/checksum.h"
 
+#include <xxhash.h>
 #include <string>
 
 #include "gtest/gtest.h"
@@ -57,6 +58,16 @@ TEST(Checksum64, IsXxh3AndBoundToItsSeed) {
 TEST(ContentHash128, IsXxh3) {
   EXPECT_EQ(ContentHash128(""), (Hash128{.high = 0x99aa06d3014798d8u, .low = 0x6001c324468d497fu}));
   EXPECT_NE(ContentHash128("a"), ContentHash128("b"));
+}
+
+TEST(ChecksumOfAnyLength, IsThatOfThePackagedLibrary) {
+  std::string bytes;
+  for (uint64_t length = 0; length < 5000; ++length) {
+    for (const uint64_t seed : {uint64_t{0}, length * 0x9E3779B97F4A7C15})
+      ASSERT_EQ(Checksum64(bytes, seed), XXH3_64bits_withSeed(bytes.data(), length, seed))
+          << length;
+    bytes.push_back(static_cast<char>(Checksum64(bytes)));
+  }
 }
 
 }  // namespace

@@ -1,6 +1,7 @@
 #include "base/coding.h"
 
 #include <algorithm>
+#include <bit>
 
 #include "base/strings.h"
 
@@ -61,6 +62,17 @@ uint64_t Reader::Fixed64() {
 
 uint64_t Reader::LongVarint() {
   if (!ok_) return 0;
+  // Timestamps take eight bytes. Their groups of seven bits are joined in three steps, without a branch for each.
+  if (data_.size() >= 8) {
+    uint64_t word = LoadFixed64(data_.data());
+    if (const uint64_t ends = ~word & 0x8080808080808080; ends != 0) {
+      data_.remove_prefix((static_cast<size_t>(std::countr_zero(ends)) / 8) + 1);
+      word &= ends ^ (ends - 1);
+      word = (word & 0x007f007f007f007f) | (word & 0x7f007f007f007f00) >> 1;
+      word = (word & 0x00003fff00003fff) | (word & 0x3fff00003fff0000) >> 2;
+      return (word & 0x0fffffff) | (word & 0x0fffffff00000000) >> 4;
+    }
+  }
   uint64_t value = 0;
   const size_t bytes_max = std::min<size_t>(data_.size(), kVarintBytesMax);
   for (size_t i = 0; i < bytes_max; ++i) {
@@ -79,7 +91,9 @@ uint64_t Reader::LongVarint() {
 
 size_t Reader::Count(size_t bytes_each) {
   const uint64_t count = Varint();
-  if (ok_ && count <= data_.size() / bytes_each) return count;
+  uint64_t bytes = 0;
+  if (ok_ && !__builtin_mul_overflow(count, bytes_each, &bytes) && bytes <= data_.size())
+    return count;
   ok_ = false;
   return 0;
 }

@@ -113,5 +113,21 @@ TEST(Reader, MalformedInputFailsAndStaysFailed) {
   EXPECT_TRUE(fits.AtEnd());
 }
 
+TEST(VarintOfAnyLength, IsReadAlikeWhateverFollows) {
+  for (int shift = 0; shift < 64; ++shift) {
+    for (const uint64_t bits : {~uint64_t{0}, uint64_t{1} << 63, uint64_t{0x9E3779B97F4A7C15}}) {
+      for (const std::string& rest :
+           {std::string(), std::string(9, '\xff'), std::string(9, '\x7f')}) {
+        std::string bytes;
+        PutVarint(&bytes, bits >> shift);
+        bytes += rest;
+        Reader in(bytes);
+        EXPECT_EQ(in.Varint(), bits >> shift);
+        EXPECT_EQ(in.remaining(), rest.size());
+      }
+    }
+  }
+}
+
 }  // namespace
 }  // namespace tholos::base

@@ -5,8 +5,7 @@ if(NOT CMAKE_CXX_COMPILER_ID STREQUAL "Clang" OR CMAKE_CXX_COMPILER_VERSION VERS
     "Use a preset: cmake --preset release")
 endif()
 
-# A section for each function: what nobody calls is left out, and what runs all the time can lie together
-# (node/hot_functions).
+# A section for each function: what nobody calls is left out.
 add_link_options(-fuse-ld=lld -Wl,--gc-sections)
 add_compile_options(-Wall -Wextra -Wthread-safety -Wno-missing-field-initializers
                     -fno-omit-frame-pointer -ffunction-sections)

@@ -68,7 +68,9 @@ void* FramePool::Allocate(size_t bytes) {
 void FramePool::Free(void* frame, size_t bytes) {
   if (!kPooled || bytes > kFrameBytesMax) return ::operator delete(frame);
   const size_t list = ListOf(bytes);
-  if (lists.count[list] == kKeptMax || lists.ended) return ::operator delete(frame);
+  // A request has several small frames of one size.
+  if (lists.count[list] == (bytes <= 512 ? 4 * kKeptMax : kKeptMax) || lists.ended)
+    return ::operator delete(frame);
   lists.first[list] = new (frame) FreeFrame{lists.first[list]};
   ++lists.count[list];
 }

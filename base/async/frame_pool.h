@@ -4,8 +4,8 @@
 //
 //   thread -> free lists by size: 1..64, 65..128, ... 1985..2048 bytes (larger ones: operator new)
 //
-// A frame goes to the list of the thread that frees it; a list holds kKeptMax frames, so at most
-// 32 * 256 frames of 1 KiB on average, 8 MiB a thread. Under a sanitizer there are no lists: it
+// A frame goes to the list of the thread that frees it; a list holds kKeptMax frames, or four times as many of up to
+// 512 bytes, so at most 10 MiB a thread. Under a sanitizer there are no lists: it
 // must see every use of a frame that is gone.
 #pragma once
 

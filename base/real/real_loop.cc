@@ -48,13 +48,8 @@ void RealLoop::Run() {
     RunReadyWork();
     FireDueTimers();
     SendOutbox();
-    if (ring_ != nullptr) {
-      ring_->Turn(*this);
-    } else if (epoll_.size() > 0 && HasReadyWork()) {
-      epoll_.Wait(absl::ZeroDuration());
-    }
-    SendOutbox();
-    if (!HasReadyWork()) Sleep();
+    // Sleeping submits too, in the same system call.
+    if (HasReadyWork() || !Sleep()) Poll();
     SendOutbox();
   }
   ring_.reset();
@@ -137,12 +132,20 @@ void RealLoop::FireDueTimers() {
   if (NextTimer() != MonotonicTime::Infinite()) FireTimers(clock_.Now());
 }
 
-void RealLoop::Sleep() {
+void RealLoop::Poll() {
+  if (ring_ != nullptr) {
+    ring_->Turn(*this);
+  } else if (epoll_.size() > 0) {
+    epoll_.Wait(absl::ZeroDuration());
+  }
+}
+
+bool RealLoop::Sleep() {
   if (stop_requested_.load(std::memory_order_acquire) &&
       (ring_ == nullptr || ring_->pending() == 0)) {
-    return;
+    return false;
   }
-  if (!mailbox_.TryFallAsleep()) return;
+  if (!mailbox_.TryFallAsleep()) return false;
   const MonotonicTime next = NextTimer();
   absl::Duration timeout = absl::InfiniteDuration();
   if (next != MonotonicTime::Infinite()) {
@@ -154,6 +157,7 @@ void RealLoop::Sleep() {
     epoll_.Wait(timeout);
   }
   mailbox_.Awake();
+  return true;
 }
 
 void RealLoop::Wake() {

@@ -75,7 +75,9 @@ class RealLoop final : public Loop {
   void FireDueTimers();
   bool HasReadyWork() const { return next_running_ < running_.size() || !ready_.empty(); }
   bool Finished();
-  void Sleep();
+  void Poll();
+  // False: there is mail, or the loop is stopping.
+  bool Sleep();
   void Wake();
 
   const std::string name_;
