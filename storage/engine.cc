@@ -24,6 +24,17 @@ base::Task<absl::StatusOr<data::ReadResult>> ReadThere(ShardEngine& shard,
   co_return co_await shard.Read(std::move(command), deadline);
 }
 
+// Unlike base::RunOn, it makes the write's frame on the shard that uses it, so that frame stays in one core's cache.
+template <typename Bytes>
+base::Task<absl::Status> ApplyOn(base::Loop& loop, ShardEngine& shard, Bytes mutation,
+                                 base::Deadline deadline, uint64_t moment) {
+  base::Loop& home = base::Loop::Current();
+  co_await base::SwitchTo(loop);
+  absl::Status status = co_await shard.Apply(std::move(mutation), deadline, moment);
+  co_await base::SwitchTo(home);
+  co_return status;
+}
+
 // Shards build side by side: it ends when the last of them does.
 void AddBuild(const IndexBuild& build, std::vector<IndexBuild>* all) {
   const auto name = [](const IndexBuild& one) { return std::tie(one.table, one.index); };
@@ -75,9 +86,9 @@ base::Task<absl::Status> ShardedEngine::ApplyThere(Bytes encoded_mutation,
   if (!token.ok()) return base::Task<absl::Status>::Ready(token.status());
   const int shard = ShardOf(*token);
   base::Loop& loop = deps_.executor.shard(shard);
-  auto apply = shards_[shard]->Apply(std::move(encoded_mutation), deadline, moments_->last());
-  if (base::Loop::CurrentOrNull() == &loop) return apply;
-  return base::RunOn(loop, std::move(apply));
+  if (base::Loop::CurrentOrNull() == &loop)
+    return shards_[shard]->Apply(std::move(encoded_mutation), deadline, moments_->last());
+  return ApplyOn(loop, *shards_[shard], std::move(encoded_mutation), deadline, moments_->last());
 }
 
 base::Task<absl::StatusOr<data::ReadResult>> ShardedEngine::Read(data::ReadCommand command,
@@ -170,9 +181,11 @@ base::Task<absl::StatusOr<Updated>> ShardedEngine::Update(data::ReadCommand comm
                                                           base::Deadline deadline) {
   THOLOS_CHECK(command.key.has_value()) << "an update is of one partition";
   const int shard = ShardOf(command.key->token);
-  return base::RunOn(deps_.executor.shard(shard),
-                     shards_[static_cast<size_t>(shard)]->Update(
-                         std::move(command), std::move(function), deadline, moments_->last()));
+  base::Loop& loop = deps_.executor.shard(shard);
+  auto update = shards_[static_cast<size_t>(shard)]->Update(std::move(command), std::move(function),
+                                                            deadline, moments_->last());
+  if (base::Loop::CurrentOrNull() == &loop) return update;
+  return base::RunOn(loop, std::move(update));
 }
 
 base::Task<absl::Status> ShardedEngine::Flush(std::optional<data::TableId> table) {

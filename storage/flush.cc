@@ -46,6 +46,8 @@ class MemtableFlush {
   // A partition and its row lie anywhere in memory; the first names the second.
   static constexpr uint32_t kPartitionAhead = 12;
   static constexpr uint32_t kRowAhead = 6;
+  static constexpr uint32_t kBodyAhead = 2;
+  static constexpr size_t kBodyBytesAhead = 2048;
 
   static void Prefetch(const Memtable::Partitions& partitions,
                        const Memtable::Partitions::Place& place) {
@@ -54,6 +56,11 @@ class MemtableFlush {
     }
     if (auto* partition = partitions.Ahead(place, kRowAhead); partition != nullptr) {
       PrefetchRow(partition->only_row());
+    }
+    if (auto* partition = partitions.Ahead(place, kBodyAhead);
+        partition != nullptr && partition->only_row() != nullptr) {
+      const std::string_view body = partition->only_row()->body().substr(0, kBodyBytesAhead);
+      for (size_t at = 128; at < body.size(); at += 64) __builtin_prefetch(body.data() + at);
     }
   }
   static void PrefetchRow(const Memtable::Row* row) {

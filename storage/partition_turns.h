@@ -20,7 +20,7 @@
 #include <memory>
 #include <utility>
 
-#include "absl/container/btree_map.h"
+#include "absl/container/flat_hash_map.h"
 #include "base/async/event.h"
 #include "base/async/loop.h"
 #include "base/async/semaphore.h"
@@ -92,8 +92,8 @@ class PartitionTurns {
   base::Task<Turn> Take(uint32_t slot, int64_t units);
   void NoteIdle(uint32_t slot);
 
-  std::array<uint32_t, kSlots> writes_{};  // under way
-  absl::btree_map<uint32_t, std::unique_ptr<Queue>> updated_;
+  std::array<uint32_t, kSlots> writes_{};                          // under way
+  absl::flat_hash_map<uint32_t, std::unique_ptr<Queue>> updated_;  // never iterated
   size_t updates_ = 0;
 };
 

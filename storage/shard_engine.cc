@@ -25,6 +25,24 @@ constexpr size_t kTogether = 16;
 absl::Status Stopping() { return absl::UnavailableError("storage: the node is stopping"); }
 absl::Status Closing() { return absl::NotFoundError("storage: the table is being emptied"); }
 
+// It is not inlined, so that the mutation is no part of a frame that waits for the disk.
+[[gnu::noinline]] absl::Status EncodeUpdate(const data::ReadCommand& command,
+                                            UpdateFunction& function, uint64_t bytes_max,
+                                            Updated* updated) {
+  if (updated->found.more)
+    return absl::FailedPreconditionError(
+        "storage: an update has to read more than its limits allow");
+  THOLOS_ASSIGN_OR_RETURN(const std::optional<data::Mutation> mutation, function(updated->found));
+  if (!mutation.has_value()) return absl::OkStatus();
+  if (mutation->table != command.table || mutation->update.key != *command.key)
+    return absl::InvalidArgumentError("storage: an update writes what it has read");
+  updated->mutation = data::EncodeMutation(*mutation);
+  if (updated->mutation.size() <= bytes_max) return absl::OkStatus();
+  return absl::InvalidArgumentError(base::StrCat("storage: an update writes ",
+                                                 updated->mutation.size(), " bytes; at most ",
+                                                 bytes_max, " are allowed"));
+}
+
 }  // namespace
 
 ShardEngine::ShardEngine(ShardEnvironment environment, uint32_t shard)
@@ -238,8 +256,9 @@ base::Task<absl::Status> ShardEngine::Apply(Bytes encoded_mutation, base::Deadli
   const base::Gate::Holder holder = writes_.Enter(moment);
   if (!holder) co_return Stopping();
   THOLOS_CO_RETURN_IF_ERROR(CheckDeadline(deadline));
-  THOLOS_CO_ASSIGN_OR_RETURN(const data::MutationView mutation,
-                             data::MutationView::Parse(encoded_mutation));
+  const absl::StatusOr<data::MutationView> parsed = data::MutationView::Parse(encoded_mutation);
+  if (!parsed.ok()) co_return parsed.status();
+  const data::MutationView& mutation = *parsed;
   THOLOS_CO_ASSIGN_OR_RETURN(const TablePtr table, FindTable(mutation.table()));
   if (moments_->holding() && !in_turn) {
     THOLOS_CO_RETURN_IF_ERROR(co_await WaitForRelease(
@@ -295,23 +314,14 @@ base::Task<absl::StatusOr<Updated>> ShardEngine::Update(data::ReadCommand comman
   }
   if (turns_.full()) co_return base::Overloaded("storage: too many updates wait for their turns");
   const PartitionTurns::Turn turn = co_await turns_.ForUpdate(command.key->token);
-  THOLOS_CO_ASSIGN_OR_RETURN(data::ReadResult found, co_await Read(command, deadline));
-  if (found.more) {
-    co_return absl::FailedPreconditionError(
-        "storage: an update has to read more than its limits allow");
+  Updated updated;
+  {
+    absl::StatusOr<data::ReadResult> found = co_await Read(command, deadline);
+    if (!found.ok()) co_return found.status();
+    updated.found = *std::move(found);
   }
-  THOLOS_CO_ASSIGN_OR_RETURN(const std::optional<data::Mutation> mutation, function(found));
-  Updated updated{.found = std::move(found)};
-  if (!mutation.has_value()) co_return updated;
-  if (mutation->table != command.table || mutation->update.key != *command.key) {
-    co_return absl::InvalidArgumentError("storage: an update writes what it has read");
-  }
-  updated.mutation = data::EncodeMutation(*mutation);
-  if (updated.mutation.size() > options_.mutation_bytes_max) {
-    co_return absl::InvalidArgumentError(base::StrCat("storage: an update writes ",
-                                                      updated.mutation.size(), " bytes; at most ",
-                                                      options_.mutation_bytes_max, " are allowed"));
-  }
+  THOLOS_CO_RETURN_IF_ERROR(EncodeUpdate(command, function, options_.mutation_bytes_max, &updated));
+  if (updated.mutation.empty()) co_return updated;
   THOLOS_CO_RETURN_IF_ERROR(
       co_await Apply(std::string_view(updated.mutation), deadline, moment, /*in_turn=*/true));
   co_return updated;

@@ -7,6 +7,7 @@
 namespace tholos::storage {
 namespace {
 constexpr size_t kPowers = 16;
+constexpr size_t kAheadBytes = 1024;
 }  // namespace
 
 size_t Arena::PieceBytes(size_t bytes) {
@@ -54,6 +55,9 @@ char* Arena::TakeFromBlock(size_t bytes) {
   char* piece = next_;
   next_ += bytes;
   left_ -= bytes;
+  // A block's memory is cold, and the next pieces are probably of this size.
+  for (size_t at = 0; at < std::min(bytes, kExactBytesMax) && at + kAheadBytes < left_; at += 64)
+    __builtin_prefetch(next_ + kAheadBytes + at, 1);
   bytes_ += bytes;
   return piece;
 }
