@@ -30,7 +30,7 @@ std::shared_ptr<const gossip::LivenessView::Set> AliveIn(const ring::ClusterStat
 
 absl::StatusOr<std::string> KeyspaceOf(const ring::ClusterState& state,
                                        const data::TableId& table) {
-  const auto schema = state.schema().FindTable(table);
+  const data::TableSchema* schema = state.schema().PeekTable(table);
   if (schema == nullptr) {
     THOLOS_RETURN_IF_ERROR(replica::CheckGeneration(state, table));
     return base::InvalidRequest(absl::StrCat("there is no table with id ", table.ToString()));

@@ -140,7 +140,7 @@ ClusterCoordinator::Shard::Shard(ClusterCoordinator& owner, HintStore& hints, in
       decider(context,
               Proposer(context, writer, owner.acceptor_, owner.truncations_,
                        owner.deps_.random.Stream(base::StrCat("decisions ", index))),
-              owner.deps_.make_decisions_table),
+              owner.deps_.make_decisions_table, owner.deps_.executor.shard_count()),
       cuts(context, owner.incarnation_),
       folder(context, owner, cuts),
       counts({context, writer, decider, cuts, folder},

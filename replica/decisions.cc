@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/container/inlined_vector.h"
 #include "base/check.h"
 #include "base/checksum.h"
 #include "base/coding.h"
@@ -27,8 +28,12 @@ const auto kRequestKeptSeconds = static_cast<int32_t>(kRequestNoteLife / absl::S
 // The table's one clustering column is a table's id.
 std::string RowOf(const data::TableId& table) {
   static const data::TableSchema& schema = *new data::TableSchema(DecisionsTable("any"));
+  // A lightweight transaction needs the same key six times.
+  thread_local std::pair<data::TableId, std::string> last;
+  if (last.first == table && !last.second.empty()) return last.second;
   const auto clustering = data::EncodeClustering(schema, {std::string(table.AsBytes())});
   THOLOS_CHECK(clustering.ok()) << clustering.status();
+  last = {table, *clustering};
   return *clustering;
 }
 
@@ -108,7 +113,8 @@ data::TableSchema DecisionsTable(std::string keyspace) {
 data::ReadCommand ReadDecision(const DecisionPlace& place, const std::vector<base::Uuid>& requests,
                                int64_t now_seconds) {
   data::ReadCommand command{.table = place.decisions, .key = place.key};
-  std::vector<std::string> rows{RowOf(place.table)};
+  absl::InlinedVector<std::string, 3> rows;
+  rows.push_back(RowOf(place.table));
   for (const base::Uuid& request : requests) rows.push_back(RowOfRequest(place.table, request));
   std::sort(rows.begin(), rows.end());
   rows.erase(std::unique(rows.begin(), rows.end()), rows.end());

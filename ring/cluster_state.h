@@ -241,7 +241,9 @@ class ClusterStateCache {
   const ClusterState::Ptr& Get() {
     if (const uint64_t version = holder_.version(); version != version_) {
       version_ = version;
-      current_ = holder_.Get();
+      // Copies then count references on this shard alone.
+      const auto own = std::make_shared<ClusterState::Ptr>(holder_.Get());
+      current_ = ClusterState::Ptr(own, own->get());
     }
     return current_;
   }

@@ -14,6 +14,7 @@
 #include "coordinator/requests.h"
 #include "coordinator/trace.h"
 #include "data/codec.h"
+#include "data/counter.h"
 #include "replica/write.h"
 
 namespace tholos::coordinator {
@@ -26,6 +27,15 @@ constexpr absl::Duration kCatchUpTime = absl::Seconds(2);
 
 bool IsIn(const ring::ReplicaSet& set, const ring::NodeId& node) {
   return std::find(set.begin(), set.end(), node) != set.end();
+}
+
+bool IsOneRowOfIncrements(const data::Partition& update) {
+  if (!update.deletion.live() || update.static_row || !update.range_tombstones.empty() ||
+      update.rows.size() != 1)
+    return false;
+  const data::Row& row = update.rows.front();
+  return row.liveness.empty() && row.deletion.live() && row.complex_deletions.empty() &&
+         !row.cells.empty() && std::ranges::all_of(row.cells, data::IsIncrement);
 }
 
 // Whether a leader that ended so has counted nothing, and another may be asked.
@@ -56,7 +66,7 @@ absl::StatusOr<CountMessage> DecodeCount(std::string_view bytes) {
   return message;
 }
 
-base::Task<absl::Status> CountWriter::Count(data::Mutation mutation,
+base::Task<absl::Status> CountWriter::Count(const data::Mutation& mutation,
                                             std::optional<base::Uuid> request,
                                             RequestOptions options) {
   const base::Gate::Holder inside = shard_.work.requests.Enter();
@@ -66,33 +76,45 @@ base::Task<absl::Status> CountWriter::Count(data::Mutation mutation,
   const ConsistencyLevel level = options.consistency;
   const std::string_view statement = options.statement;
   const data::TableId table = mutation.table;
-  const absl::Status outcome = co_await Perform(std::move(mutation), request, std::move(options));
+  const absl::Status outcome = co_await Perform(mutation, request, options);
   const absl::Duration took = shard_.clock.Now() - start;
   shard_.metrics.counts.Count(level, took, outcome);
   NoteIfSlow(shard_, {"count", table, level, took, statement}, outcome);
   co_return outcome;
 }
 
-base::Task<absl::Status> CountWriter::Perform(data::Mutation mutation,
+base::Task<absl::Status> CountWriter::Perform(const data::Mutation& mutation,
                                               std::optional<base::Uuid> request,
-                                              RequestOptions options) {
+                                              const RequestOptions& options) {
   // A hint would have to be counted by somebody, who might do it twice.
   if (options.consistency == ConsistencyLevel::kAny) {
-    co_return base::InvalidRequest("Consistency level ANY is not supported for counters");
+    return base::Task<absl::Status>::Ready(
+        base::InvalidRequest("Consistency level ANY is not supported for counters"));
   }
-  CountedParts parts = SplitCounted(std::move(mutation));
+  return IsOneRowOfIncrements(mutation.update) ? Increment(mutation, request, options)
+                                               : PerformParts(mutation, request, options);
+}
+
+base::Task<absl::Status> CountWriter::Increment(const data::Mutation& increments,
+                                                std::optional<base::Uuid> request,
+                                                const RequestOptions& options) {
+  if (request.has_value() && !shard_.options.faults.Has("ids_ignored"))
+    return CountOnce(increments, *request, options);
+  absl::Status admitted = AdmitPartition(shard_, PartitionRates::Kind::kWrite, increments.table,
+                                         increments.update.key.token, shard_.clock.Now());
+  return admitted.ok() ? CountSomewhere(increments, options)
+                       : base::Task<absl::Status>::Ready(std::move(admitted));
+}
+
+base::Task<absl::Status> CountWriter::PerformParts(const data::Mutation& mutation,
+                                                   std::optional<base::Uuid> request,
+                                                   const RequestOptions& options) {
+  CountedParts parts = SplitCounted(mutation);
   const bool has_others = !parts.others.update.IsEmpty();
   if (has_others)
     THOLOS_CO_RETURN_IF_ERROR(co_await writer_.Write(std::move(parts.others), options));
   if (parts.increments.update.IsEmpty()) co_return absl::OkStatus();
-  absl::Status counted;
-  if (request.has_value() && !shard_.options.faults.Has("ids_ignored")) {
-    counted = co_await CountOnce(std::move(parts.increments), *request, options);
-  } else {
-    counted = AdmitPartition(shard_, PartitionRates::Kind::kWrite, parts.increments.table,
-                             parts.increments.update.key.token, shard_.clock.Now());
-    if (counted.ok()) counted = co_await CountSomewhere(std::move(parts.increments), options);
-  }
+  absl::Status counted = co_await Increment(parts.increments, request, options);
   if (!has_others) co_return counted;
   const absl::Status ended[] = {absl::OkStatus(), std::move(counted)};
   co_return JoinCounts(options.consistency, ended);
@@ -127,8 +149,7 @@ base::Task<absl::Status> CountWriter::CountOnce(data::Mutation mutation, base::U
     return std::optional(std::move(next));
   };
   const ConsistencyLevel level = options.consistency;
-  const absl::Status counted =
-      (co_await decider_.Decide(std::move(once), std::move(options))).status();
+  const absl::Status counted = (co_await decider_.Decide(once, std::move(options))).status();
   if (counted.ok()) {
     folder_.Request(mutation.table, increments.key(), crowded);
   } else if (proposed &&
@@ -143,8 +164,8 @@ base::Task<absl::Status> CountWriter::CountOnce(data::Mutation mutation, base::U
   co_return base::MakeRequestError(*std::move(error), base::ToStd(counted.message()));
 }
 
-base::Task<absl::Status> CountWriter::CountSomewhere(data::Mutation increments,
-                                                     RequestOptions options) {
+base::Task<absl::Status> CountWriter::CountSomewhere(const data::Mutation& increments,
+                                                     const RequestOptions& options) {
   const data::Token token = increments.update.key.token;
   const ring::NodeId self = shard_.options.self;
   std::string message;
@@ -224,7 +245,7 @@ Answered CountWriter::Answer(rpc::Incoming message) {
   }
   std::shared_ptr<Led> led;
   if (Remember({message.from, request.number}, now, deadline, &led)) {
-    led->outcome = co_await leader_.Count(std::move(request.increments),
+    led->outcome = co_await leader_.Count(request.increments,
                                           {.consistency = request.level, .deadline = deadline});
     led->done.Set();
   } else if (!co_await led->done.WaitUntil(deadline)) {

@@ -67,18 +67,26 @@ class CountWriter {
         random_(random),
         leader_(deps.shard, deps.writer, deps.cuts, deps.folder) {}
 
-  // Coordinator::Count.
-  base::Task<absl::Status> Count(data::Mutation mutation, std::optional<base::Uuid> request,
+  // Coordinator::Count. `mutation` outlives the task.
+  base::Task<absl::Status> Count(const data::Mutation& mutation, std::optional<base::Uuid> request,
                                  RequestOptions options);
   // Answers kCount.
   base::Task<absl::StatusOr<std::string>> Answer(rpc::Incoming message);
 
  private:
-  base::Task<absl::Status> Perform(data::Mutation mutation, std::optional<base::Uuid> request,
-                                   RequestOptions options);
+  base::Task<absl::Status> Perform(const data::Mutation& mutation,
+                                   std::optional<base::Uuid> request,
+                                   const RequestOptions& options);
+  base::Task<absl::Status> PerformParts(const data::Mutation& mutation,
+                                        std::optional<base::Uuid> request,
+                                        const RequestOptions& options);
+  base::Task<absl::Status> Increment(const data::Mutation& increments,
+                                     std::optional<base::Uuid> request,
+                                     const RequestOptions& options);
   base::Task<absl::Status> CountOnce(data::Mutation mutation, base::Uuid request,
                                      RequestOptions options);
-  base::Task<absl::Status> CountSomewhere(data::Mutation increments, RequestOptions options);
+  base::Task<absl::Status> CountSomewhere(const data::Mutation& increments,
+                                          const RequestOptions& options);
   base::Task<absl::Status> CountAt(ring::NodeId leader, const std::string& message,
                                    data::Token token, uint64_t epoch,
                                    const RequestOptions& options);

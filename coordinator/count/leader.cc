@@ -29,7 +29,7 @@ void SetClocks(data::Timestamp clock, data::Mutation* shards) {
 // A table that is missing here was dropped or truncated, which the sender may not know yet.
 absl::Status CheckIsReplica(const ring::ClusterState& state, const ring::NodeId& self,
                             const Increments& increments) {
-  const auto table = state.schema().FindTable(increments.table());
+  const auto table = state.schema().PeekTable(increments.table());
   if (table != nullptr &&
       replica::Holds(state, self, table->keyspace, replica::RangeOf(increments.key().token),
                      replica::Use::kRead)) {
@@ -49,6 +49,12 @@ ShardOwner OwnerInTable(ShardOwner owner, const data::TableId& table) {
   return owner;
 }
 
+// This node's replica, which has counted, is the only one and meets the level.
+bool IsOnlyHere(const ReplicaPlan& plan, const ring::NodeId& self) {
+  return plan.targets.size() == 1 && plan.dead.empty() && plan.targets[0].node == self &&
+         plan.needs.size() == 1 && plan.needs[0] == 1 && plan.targets[0].CountsIn(0);
+}
+
 // Returns true if a replica failed because the table was dropped or truncated.
 bool LostItsTable(const absl::Status& outcome) {
   const auto error = base::GetRequestError(outcome);
@@ -59,7 +65,8 @@ bool LostItsTable(const absl::Status& outcome) {
 
 }  // namespace
 
-base::Task<absl::Status> CountLeader::Count(data::Mutation increments, RequestOptions options) {
+base::Task<absl::Status> CountLeader::Count(const data::Mutation& increments,
+                                            RequestOptions options) {
   const base::Deadline deadline = options.deadline;
   const ConsistencyLevel level = options.consistency;
   THOLOS_CO_ASSIGN_OR_RETURN(const RoundPtr round, Join(increments, options));
@@ -104,6 +111,9 @@ base::Task<void> CountLeader::Run(base::Gate::Holder inside, Place place, RoundP
     if (last) counting_.erase(place);
     if (!shards.ok()) {
       End(*round, shards.status());
+    } else if (IsOnlyHere(shards->plan, shard_.options.self) && round->options.trace == nullptr) {
+      shard_.time.source.Observe(shards->write->timestamp);
+      End(*round, absl::OkStatus());
     } else if (last) {
       co_await SendToOthers(std::move(round), *std::move(shards));
     } else {
@@ -198,10 +208,10 @@ base::Task<absl::StatusOr<Writer::Prepared>> CountLeader::Prepare(const Round& r
 base::Task<void> CountLeader::SendToOthers(RoundPtr round, Writer::Prepared shards) {
   const uint32_t required = shards.plan.required();
   absl::Status outcome =
-      co_await writer_.Send(std::move(shards), WriteType::kCounter, round->options);
+      co_await writer_.SendFor(std::move(shards), WriteType::kCounter, round->options);
   // The increments are counted here. A refusal, or an error about the table's id, would deny it.
   const bool has_table =
-      shard_.cluster.state.Get()->schema().FindTable(round->increments.table()) != nullptr;
+      shard_.cluster.state.Get()->schema().PeekTable(round->increments.table()) != nullptr;
   if (!outcome.ok() && (!MayHaveCounted(outcome) || !has_table || LostItsTable(outcome))) {
     outcome = UnknownCount(round->options.consistency, required, absl::OkStatus());
   }

@@ -17,7 +17,6 @@
 #pragma once
 
 #include <list>
-#include <map>
 #include <memory>
 #include <tuple>
 
@@ -30,6 +29,7 @@
 #include "coordinator/count/cuts.h"
 #include "coordinator/count/folder.h"
 #include "coordinator/count/increments.h"
+#include "coordinator/partition_map.h"
 #include "coordinator/shard_context.h"
 #include "coordinator/write/write.h"
 
@@ -41,10 +41,10 @@ class CountLeader {
   CountLeader(ShardContext& shard, Writer& writer, CounterCuts& cuts, CounterFolder& folder)
       : shard_(shard), writer_(writer), cuts_(cuts), folder_(folder) {}
 
-  // `increments`: as of SplitCounted. kNotReplica, kNotFound (nothing was counted): this node does not
+  // `increments`: as of SplitCounted; it outlives the task. kNotReplica, kNotFound (nothing was counted): this node does not
   // have the partition or the table. Other errors are those of Coordinator::Count. The caller is inside the shard's gate,
   // the deadline within its bounds.
-  base::Task<absl::Status> Count(data::Mutation increments, RequestOptions options);
+  base::Task<absl::Status> Count(const data::Mutation& increments, RequestOptions options);
 
  private:
   // Counters that one round takes at most: it is read and written as one.
@@ -75,7 +75,7 @@ class CountLeader {
   Writer& writer_;
   CounterCuts& cuts_;
   CounterFolder& folder_;
-  std::map<Place, std::list<RoundPtr>> counting_;
+  PartitionMap<Place, std::list<RoundPtr>> counting_;
 };
 
 }  // namespace tholos::coordinator

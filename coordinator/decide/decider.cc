@@ -39,7 +39,8 @@ base::Task<absl::StatusOr<data::TableId>> Decider::FindDecisionsTable(data::Tabl
     THOLOS_CO_RETURN_IF_ERROR(co_await make_table_(keyspace, deadline));
     decisions = find();
   }
-  if (decisions == nullptr || decisions->columns != replica::DecisionsTable(keyspace).columns) {
+  static const auto& expected = *new data::TableSchema(replica::DecisionsTable("any"));
+  if (decisions == nullptr || decisions->columns != expected.columns) {
     co_return base::InvalidRequest(
         base::StrCat("the table ", keyspace, ".", replica::kDecisionsTable,
                      " is not the one that conditional statements need: rename yours"));
@@ -47,7 +48,8 @@ base::Task<absl::StatusOr<data::TableId>> Decider::FindDecisionsTable(data::Tabl
   co_return decisions->id;
 }
 
-base::Task<absl::StatusOr<bool>> Decider::Decide(Conditional conditional, RequestOptions options) {
+base::Task<absl::StatusOr<bool>> Decider::Decide(const Conditional& conditional,
+                                                 RequestOptions options) {
   const base::Gate::Holder inside = shard_.work.requests.Enter();
   if (!inside) co_return Stopping();
   const base::MonotonicTime start = shard_.clock.Now();
@@ -58,12 +60,13 @@ base::Task<absl::StatusOr<bool>> Decider::Decide(Conditional conditional, Reques
   if (!cost) co_return base::Overloaded("too many bytes of requests in flight");
   if (shard_.time.skew.TooWrong()) co_return RefuseClock(shard_.time);
   options.deadline = EffectiveDeadline(shard_, options.deadline);
-  if (conditional.read.now_seconds == 0) conditional.read.now_seconds = shard_.clock.WallSeconds();
   const auto asked = std::make_shared<Asked>();
+  asked->conditional = conditional;
+  if (conditional.read.now_seconds == 0)
+    asked->conditional.read.now_seconds = shard_.clock.WallSeconds();
   THOLOS_CO_ASSIGN_OR_RETURN(asked->decisions,
                              co_await FindDecisionsTable(table, options.deadline));
   const ConsistencyLevel serial = conditional.serial;
-  asked->conditional = std::move(conditional);
   asked->options = options;
   asked->needs_more = ExceedsQuorum(serial, options.consistency, shard_.cluster, table);
   absl::StatusOr<bool> applied = co_await Ask(asked);
@@ -163,10 +166,9 @@ base::Task<absl::StatusOr<bool>> Decider::Ask(std::shared_ptr<Asked> asked) {
   const Place place{asked->conditional.read.table, *asked->conditional.read.key,
                     asked->conditional.serial, asked->holds_writers};
   const auto [queue, is_new] = queues_.try_emplace(place);
-  if (is_new) queue->second = std::make_unique<Queue>();
-  if (queue->second->waiting.size() >= kWaitingMax)
+  if (queue->second.waiting.size() >= waiting_max_)
     co_return base::Overloaded("too many lightweight transactions wait for one partition");
-  queue->second->waiting.push_back(asked);
+  queue->second.waiting.push_back(asked);
   if (is_new && !shard_.work.background.SpawnNow(DecideAll(place))) {
     queues_.erase(place);
     co_return Stopping();
@@ -189,7 +191,7 @@ bool Decider::IsAmong(const Group& group, const Asked& repeated) {
 }
 
 base::Task<void> Decider::DecideAll(Place place) {
-  Queue& queue = *queues_.at(place);
+  Queue& queue = queues_.at(place);
   while (!queue.waiting.empty()) {
     Group group;
     while (!queue.waiting.empty() && group.size() < queue.group_max) {
@@ -368,7 +370,7 @@ base::Task<absl::StatusOr<data::Timestamp>> Decider::DecideTogether(const Place&
   deciding.confirm = [&](size_t number, const data::Partition& found, data::Timestamp first) {
     (void)DecideInOrder(place, group, found, first, &remembered[number], &made);
   };
-  co_return co_await proposer_.Decide(std::move(deciding), written);
+  co_return co_await proposer_.Decide(deciding, written);
 }
 
 }  // namespace tholos::coordinator

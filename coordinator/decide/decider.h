@@ -24,12 +24,12 @@
 #include <utility>
 #include <vector>
 
-#include "absl/container/btree_map.h"
 #include "absl/status/statusor.h"
 #include "base/async/task.h"
 #include "coordinator/conditional.h"
 #include "coordinator/coordinator.h"
 #include "coordinator/decide/proposer.h"
+#include "coordinator/partition_map.h"
 #include "coordinator/shard_context.h"
 
 namespace tholos::coordinator {
@@ -42,13 +42,18 @@ using MakeDecisionsTable =
 class Decider {
  public:
   static constexpr size_t kGroupMax = 64;
-  static constexpr size_t kWaitingMax = 1000;  // for one partition
+  static constexpr size_t kWaitingMax =
+      1000;  // for one partition, times the shards that send it requests
 
-  Decider(ShardContext& shard, Proposer proposer, const MakeDecisionsTable& make_table)
-      : shard_(shard), proposer_(std::move(proposer)), make_table_(make_table) {}
+  Decider(ShardContext& shard, Proposer proposer, const MakeDecisionsTable& make_table,
+          int shards = 1)
+      : shard_(shard),
+        proposer_(std::move(proposer)),
+        make_table_(make_table),
+        waiting_max_(kWaitingMax * shards) {}
 
-  // Coordinator::Decide.
-  base::Task<absl::StatusOr<bool>> Decide(Conditional conditional, RequestOptions options);
+  // Coordinator::Decide. `conditional` outlives the task.
+  base::Task<absl::StatusOr<bool>> Decide(const Conditional& conditional, RequestOptions options);
 
   // A point in the order of a partition's conditional writes. Every write proposed up to `ballot` is
   // committed at a quorum, or never will be.
@@ -120,8 +125,9 @@ class Decider {
   ShardContext& shard_;
   Proposer proposer_;
   const MakeDecisionsTable& make_table_;
-  ReadSizes sizes_;                                        // of what one statement reads
-  absl::btree_map<Place, std::unique_ptr<Queue>> queues_;  // with a running DecideAll each
+  const size_t waiting_max_;
+  ReadSizes sizes_;                    // of what one statement reads
+  PartitionMap<Place, Queue> queues_;  // with a running DecideAll each
 };
 
 }  // namespace tholos::coordinator

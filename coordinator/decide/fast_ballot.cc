@@ -36,7 +36,8 @@ data::Timestamp FastBallotOffset(const ReplicaPlan& plan) {
 }
 
 base::Task<FastBallotResult> RunFastBallot(ShardContext& shard, replica::Acceptor& own,
-                                           ReplicaPlan plan, replica::PrepareAcceptMessage message,
+                                           ReplicaPlan& plan,
+                                           replica::PrepareAcceptMessage& message,
                                            base::Deadline deadline) {
   using Grant = replica::Acceptor::Grant;
   using Outcome = FastBallotResult::Outcome;

@@ -48,9 +48,11 @@ struct FastBallotResult {
   std::function<bool()> is_unique = [] { return false; };
 };
 
-// The expectations in `message` come from Acceptor::Peek, and its last proposal is not open.
+// The expectations in `message` come from Acceptor::Peek, and its last proposal is not open. `plan` and `message` outlive
+// the task, which moves from them.
 base::Task<FastBallotResult> RunFastBallot(ShardContext& shard, replica::Acceptor& own,
-                                           ReplicaPlan plan, replica::PrepareAcceptMessage message,
+                                           ReplicaPlan& plan,
+                                           replica::PrepareAcceptMessage& message,
                                            base::Deadline deadline);
 
 }  // namespace tholos::coordinator

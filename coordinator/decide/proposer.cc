@@ -164,10 +164,21 @@ bool Proposer::TableIsGone(const Deciding& deciding) const {
 }
 
 // Every error leaves through here, so that none can claim that a proposal in doubt was not applied.
-base::Task<absl::StatusOr<data::Timestamp>> Proposer::Decide(Deciding deciding,
+base::Task<absl::StatusOr<data::Timestamp>> Proposer::Decide(const Deciding& deciding,
                                                              replica::Ballot* written) {
   Attempts attempts;
-  absl::StatusOr<data::Timestamp> outcome = co_await RunBallots(deciding, &attempts, written);
+  absl::StatusOr<std::optional<replica::Ballot>> chosen = std::nullopt;
+  if (deciding.may_write) chosen = co_await TryFastBallot(deciding, &attempts);
+  if (chosen.ok() && chosen->has_value()) {
+    *written = **chosen;
+    co_return written->moment;
+  }
+  absl::StatusOr<data::Timestamp> outcome = data::kNoTimestamp;
+  if (chosen.ok()) {
+    outcome = co_await RunBallots(deciding, &attempts, written);
+  } else {
+    outcome = chosen.status();
+  }
   if (outcome.ok() || !attempts.may_be_applied || !deciding.lock.empty() ||
       IsCasTimeout(outcome.status()) || shard_.options.faults.Has("doubts_as_refusals")) {
     co_return outcome;
@@ -208,8 +219,8 @@ base::Task<absl::StatusOr<std::optional<replica::Ballot>>> Proposer::TryFastBall
   message.proposal = Encode(proposal);
   attempts->progress = Progress(rows->plan.needs);
   attempts->progress.Already();
-  FastBallotResult result = co_await RunFastBallot(shard_, acceptor_, std::move(rows->plan),
-                                                   std::move(message), deciding.deadline);
+  FastBallotResult result =
+      co_await RunFastBallot(shard_, acceptor_, rows->plan, message, deciding.deadline);
   attempts->latest = std::max(result.latest, ballot.moment);
   if (result.outcome == FastBallotResult::Outcome::kNotProposed) co_return std::nullopt;
   attempts->may_be_applied = true;
@@ -233,14 +244,6 @@ base::Task<absl::StatusOr<data::Timestamp>> Proposer::RunBallots(const Deciding&
   absl::Duration took;                           // by the last round
   data::Timestamp settled = data::kNoTimestamp;  // known before the round began
   const auto back_off = [&] { return Pause(++attempts->lost, took, deciding.deadline); };
-  if (deciding.may_write) {
-    THOLOS_CO_ASSIGN_OR_RETURN(const std::optional<replica::Ballot> chosen,
-                               co_await TryFastBallot(deciding, attempts));
-    if (chosen.has_value()) {
-      *written = *chosen;
-      co_return chosen->moment;
-    }
-  }
   while (shard_.clock.Now() < deciding.deadline) {
     // 1. A promise of a quorum, and what is there.
     const absl::StatusOr<Rows> rows = Plan(deciding);
@@ -539,7 +542,7 @@ base::Task<absl::Status> Proposer::WriteAt(replica::WritePtr write, ConsistencyL
     prepared = writer_.Prepare(write, options);
   }
   if (!prepared.ok()) co_return Unknown(deciding, Attempts(), prepared.status());
-  co_return co_await writer_.Send(*std::move(prepared), WriteType::kCas, options);
+  co_return co_await writer_.SendFor(*std::move(prepared), WriteType::kCas, options);
 }
 
 void Proposer::NoteSettled(const Deciding& deciding, const replica::Ballot& ballot,

@@ -81,7 +81,8 @@ class Proposer {
   // never be. Once a proposal has been sent, and until it is known to be superseded, the only error is
   // kTimeout of the type CAS. After any other error nothing was applied. `written`: the last ballot
   // that this node decided there and wrote; it is not looked into again.
-  base::Task<absl::StatusOr<data::Timestamp>> Decide(Deciding deciding, replica::Ballot* written);
+  base::Task<absl::StatusOr<data::Timestamp>> Decide(const Deciding& deciding,
+                                                     replica::Ballot* written);
 
   // True: a quorum has confirmed that no write first proposed after `ballot` was chosen before this call.
   // Of `deciding` only the place, the read, the serial level and the deadline are used.

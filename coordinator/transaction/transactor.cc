@@ -52,7 +52,7 @@ base::Task<void> RunLockRound(Proposer& proposer, const base::Clock& clock,
     round->repeated |= !before.empty();
   };
   replica::Ballot written;
-  round->ballot = co_await proposer.Decide(std::move(deciding), &written);
+  round->ballot = co_await proposer.Decide(deciding, &written);
   round->done.Set();
 }
 
@@ -148,7 +148,7 @@ base::Task<absl::StatusOr<bool>> Transactor::Try(const Transaction& transaction,
   const base::MonotonicTime began = shard_.clock.Now();
   const absl::Status locked = co_await LockAll(transaction, attempt);
   lock_micros_.Add(static_cast<uint64_t>(absl::ToInt64Microseconds(shard_.clock.Now() - began)));
-  THOLOS_CO_RETURN_IF_ERROR(locked);
+  if (!locked.ok()) co_return locked;
   if (attempt.repeated) {
     if (transaction.on_repeated != nullptr) transaction.on_repeated();
     attempt.updates = std::move(attempt.found);

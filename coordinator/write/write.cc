@@ -23,6 +23,13 @@ absl::Status Unanswered(ConsistencyLevel level) {
 
 }  // namespace
 
+// A write that may outlast who waits for it.
+struct Writer::Alone {
+  base::Event done;
+  absl::Status status;
+  base::Semaphore::Units room;
+};
+
 base::Task<absl::Status> Writer::Write(data::Mutation mutation, RequestOptions options) {
   base::Gate::Holder inside = shard_.work.requests.Enter();
   if (!inside) return base::Task<absl::Status>::Ready(Stopping());
@@ -56,12 +63,16 @@ base::Task<absl::Status> Writer::Measure(base::Gate::Holder, replica::WritePtr w
   const ConsistencyLevel level = options.consistency;
   const std::string_view statement = options.statement;
   const data::TableId table = write->table;
-  absl::Status outcome = co_await Perform(write, options, start);
+  options.deadline = EffectiveDeadline(shard_, options.deadline, start);
+  const std::shared_ptr<Alone> alone = ApplyAlone(write, options);
+  absl::Status outcome;
+  if (alone == nullptr || !co_await alone->done.WaitUntil(options.deadline) || !alone->status.ok())
+    outcome = co_await Perform(write, options, alone != nullptr);
   for (int followed = 0;
        !outcome.ok() && !options.background && followed < kTruncationsFollowedMax &&
        FollowTruncation(shard_.cluster, &write);
        ++followed) {
-    outcome = OutcomeOfAttempts(outcome, co_await Perform(write, options, shard_.clock.Now()));
+    outcome = OutcomeOfAttempts(outcome, co_await Perform(write, options, /*sent=*/false));
   }
   const absl::Duration took = shard_.clock.Now() - start;
   shard_.metrics.writes.Count(level, took, outcome);
@@ -69,19 +80,12 @@ base::Task<absl::Status> Writer::Measure(base::Gate::Holder, replica::WritePtr w
   co_return outcome;
 }
 
-// A write that may outlast who waits for it.
-struct Writer::Alone {
-  base::Event done;
-  absl::Status status;
-  base::Semaphore::Units room;
-};
-
 // Null: not the only replica here, or a bound is exceeded; the general way tells which.
 std::shared_ptr<Writer::Alone> Writer::ApplyAlone(const replica::WritePtr& write,
                                                   const RequestOptions& options) {
-  if (options.trace != nullptr) return nullptr;
+  if (options.trace != nullptr || !shard_.time.ceiling.Covers(write->timestamp)) return nullptr;
   const ring::ClusterState& state = *shard_.cluster.state.Get();
-  const auto table = state.schema().FindTable(write->table);
+  const data::TableSchema* table = state.schema().PeekTable(write->table);
   if (table == nullptr || !OwnReplicaIsEnough(shard_.cluster, state, table->keyspace, write->token,
                                               options.consistency, /*only=*/true)) {
     return nullptr;
@@ -111,30 +115,18 @@ base::RunningNow Writer::ApplyAlone(base::Gate::Holder, std::shared_ptr<Alone> a
 
 // No coroutine: most writes have nothing to wait for before they are sent.
 base::Task<absl::Status> Writer::Perform(const replica::WritePtr& write, RequestOptions& options,
-                                         base::MonotonicTime now) {
-  options.deadline = EffectiveDeadline(shard_, options.deadline, now);
-  std::shared_ptr<Alone> alone;
+                                         bool sent) {
   if (shard_.time.ceiling.Covers(write->timestamp)) {
-    alone = ApplyAlone(write, options);
-    if (alone == nullptr) {
-      absl::StatusOr<Prepared> prepared = Prepare(write, options);
-      if (prepared.ok()) return SendFor(*std::move(prepared), WriteType::kSimple, options);
-    }
+    absl::StatusOr<Prepared> prepared = Prepare(write, options);
+    if (prepared.ok()) return SendFor(*std::move(prepared), WriteType::kSimple, options);
   }
-  return PerformLater(write, options, std::move(alone));
+  return PerformLater(write, options, sent);
 }
 
 base::Task<absl::Status> Writer::PerformLater(const replica::WritePtr& write,
-                                              RequestOptions& options,
-                                              std::shared_ptr<Alone> alone) {
-  if (!shard_.time.ceiling.Covers(write->timestamp)) {
+                                              RequestOptions& options, bool sent) {
+  if (!shard_.time.ceiling.Covers(write->timestamp))
     THOLOS_CO_RETURN_IF_ERROR(co_await Cover(write->timestamp, options.deadline));
-    alone = ApplyAlone(write, options);
-  }
-  if (alone != nullptr) {
-    const bool done = co_await alone->done.WaitUntil(options.deadline);
-    if (done && alone->status.ok()) co_return absl::OkStatus();
-  }
   absl::StatusOr<Prepared> prepared = Prepare(write, options);
   while (ReplicaQueues::IsRefusal(prepared.status()) &&
          co_await AwaitRoom(shard_, prepared.status(), options.deadline)) {
@@ -142,7 +134,7 @@ base::Task<absl::Status> Writer::PerformLater(const replica::WritePtr& write,
   }
   if (!prepared.ok()) {
     // Its errors say that nothing was sent.
-    if (alone != nullptr) co_return Unanswered(options.consistency);
+    if (sent) co_return Unanswered(options.consistency);
     if (shard_.options.faults.Has("unavailable_after_sending")) {
       options.consistency = ConsistencyLevel::kAny;
       if (auto anyway = Prepare(write, options); anyway.ok())
@@ -163,7 +155,7 @@ base::Task<absl::Status> Writer::Cover(data::Timestamp timestamp, base::Deadline
 
 absl::StatusOr<ReplicaPlan> Writer::Plan(const Expected& write, ConsistencyLevel level) const {
   const ring::ClusterState& state = *shard_.cluster.state.Get();
-  const auto table = state.schema().FindTable(write.table);
+  const data::TableSchema* table = state.schema().PeekTable(write.table);
   if (table == nullptr) return KeyspaceOf(state, write.table).status();
   return PlanKey(shard_.cluster, state, table->keyspace, write.token, level, PlanWrite);
 }

@@ -65,11 +65,11 @@ class Writer {
 
   base::Task<absl::Status> Measure(base::Gate::Holder inside, replica::WritePtr write,
                                    RequestOptions options, base::MonotonicTime start);
-  // Both work on what Measure holds.
+  // Both work on what Measure holds. `sent`: this node's replica was given the write already.
   base::Task<absl::Status> Perform(const replica::WritePtr& write, RequestOptions& options,
-                                   base::MonotonicTime now);
+                                   bool sent);
   base::Task<absl::Status> PerformLater(const replica::WritePtr& write, RequestOptions& options,
-                                        std::shared_ptr<Alone> alone);
+                                        bool sent);
   std::shared_ptr<Alone> ApplyAlone(const replica::WritePtr& write, const RequestOptions& options);
   base::RunningNow ApplyAlone(base::Gate::Holder inside, std::shared_ptr<Alone> alone,
                               replica::WritePtr write, replica::Request how);

@@ -116,6 +116,11 @@ std::shared_ptr<const TableSchema> Schema::FindTable(const TableId& id) const {
   return it == state_->visible_by_id.end() ? nullptr : it->second;
 }
 
+const TableSchema* Schema::PeekTable(const TableId& id) const {
+  const auto it = state_->visible_by_id.find(id);
+  return it == state_->visible_by_id.end() ? nullptr : it->second.get();
+}
+
 bool Schema::HasDropped(std::string_view keyspace, std::string_view table,
                         const TableId& id) const {
   if (FindTable(id) != nullptr || FindTruncatedTable(id) != nullptr) return false;

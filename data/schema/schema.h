@@ -113,6 +113,8 @@ class Schema {
   std::shared_ptr<const TableSchema> FindTable(std::string_view keyspace,
                                                std::string_view table) const;
   std::shared_ptr<const TableSchema> FindTable(const TableId& id) const;
+  // The same without changing a reference count that all shards share. The table lives as long as this schema.
+  const TableSchema* PeekTable(const TableId& id) const;
   // The table that had this id before a TRUNCATE; nullptr if the id is current or unknown.
   std::shared_ptr<const TableSchema> FindTruncatedTable(const TableId& earlier_id) const;
   std::shared_ptr<const UserType> FindType(std::string_view keyspace, std::string_view name) const;
