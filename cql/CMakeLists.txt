@@ -109,6 +109,7 @@ tholos_module(cql
     statements/select.cc
     statements/select_nearest.cc
     statements/point_read.cc
+    statements/point_write.cc
     statements/select_plan.cc
     statements/statements.cc
     statements/truncate.cc

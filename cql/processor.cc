@@ -1,5 +1,6 @@
 #include "cql/processor.h"
 
+#include <array>
 #include <atomic>
 #include <limits>
 #include <utility>
@@ -21,6 +22,7 @@
 #include "cql/prepared_cache.h"
 #include "cql/statements/batch.h"
 #include "cql/statements/point_read.h"
+#include "cql/statements/point_write.h"
 #include "cql/statements/statements.h"
 #include "cql/statistics/shard_statistics.h"
 #include "cql/text.h"
@@ -82,7 +84,8 @@ struct Shard {
                  deps.local_node, deps.cluster_name,
                  deps.clients,    deps.random.Stream(base::StrCat("cql-", index))},
         plans(deps.limits.prepared_plan_bytes_max),
-        holder(deps.state) {
+        state(deps.state),
+        point_writer(services, deps.executor, deps.run_on_owner) {
     services.roles = &roles;
     services.table_size = deps.table_size;
     services.node_views = deps.node_views;
@@ -112,30 +115,20 @@ struct Shard {
     return services.statistics == nullptr ? base::MonotonicTime() : services.clock.Now();
   }
 
-  // The current cluster state. Copies of it count references on this shard alone, so requests on
-  // different shards share neither a lock nor a cache line.
-  const ring::ClusterState::Ptr& State() {
-    if (const uint64_t version = holder.version(); version != state_version) {
-      state_version = version;
-      const auto own = std::make_shared<ring::ClusterState::Ptr>(holder.Get());
-      state = ring::ClusterState::Ptr(own, own->get());
-    }
-    return state;
-  }
+  const ring::ClusterState::Ptr& State() { return state.Get(); }
 
   Services services;
   PreparedPlans plans;
-  const ring::ClusterStateHolder& holder;
-  uint64_t state_version = 0;
-  ring::ClusterState::Ptr state;
+  ring::ClusterStateCache state;
   PointReadBuffers point_buffers;
   RowsResult point_result;
+  PointWriter point_writer;
   std::vector<std::pair<std::string_view, base::Counter*>> statements;
   base::Counter* errors = nullptr;
   base::Counter* analyses = nullptr;
 };
 
-class QueryProcessorImpl final : public QueryProcessor, public Watchable {
+class QueryProcessorImpl final : public QueryProcessor, public Watchable, public PointWrites {
  public:
   explicit QueryProcessorImpl(QueryProcessorDeps deps)
       : deps_(std::move(deps)),
@@ -193,8 +186,23 @@ class QueryProcessorImpl final : public QueryProcessor, public Watchable {
     co_return info;
   }
 
+  // A lightweight transaction goes to its partition five times, so it runs on the shard that has it.
   base::Task<absl::StatusOr<QueryResult>> ExecutePrepared(PreparedId id,
                                                           QueryOptions options) override {
+    const PreparedPlan* known = deps_.run_on_owner ? CurrentShard().plans.Find(id) : nullptr;
+    if (const auto token =
+            known == nullptr ? std::nullopt : TokenOfConditional(*known->plan, options.values)) {
+      const int owner = base::ShardOfToken(*token, deps_.executor.shard_count());
+      if (owner != deps_.executor.current_shard()) {
+        options.page_memory = nullptr;  // It is confined to this shard.
+        return base::RunOn(deps_.executor.shard(owner),
+                           ExecuteHere(std::move(id), std::move(options)));
+      }
+    }
+    return ExecuteHere(std::move(id), std::move(options));
+  }
+
+  base::Task<absl::StatusOr<QueryResult>> ExecuteHere(PreparedId id, QueryOptions options) {
     Shard& shard = CurrentShard();
     const base::MonotonicTime began = shard.StartTime();
     const ring::ClusterState::Ptr state = shard.State();
@@ -229,10 +237,7 @@ class QueryProcessorImpl final : public QueryProcessor, public Watchable {
     const PointReadPlan* plan = known == nullptr ? nullptr : known->plan->point_read();
     if (plan == nullptr) return nullptr;
     const ring::ClusterState& state = *shard.State();
-    const bool observed = (deps_.trace_probability != nullptr &&
-                           deps_.trace_probability->load(std::memory_order_relaxed) > 0) ||
-                          (deps_.audit != nullptr && deps_.audit->Wants(plan->needs(), who.role));
-    if (observed || known->schema.get() != &state.schema()) return nullptr;
+    if (!MaySkipTheGeneralPath(*known, state, who)) return nullptr;
     ShardStatistics::Entry* entry = nullptr;
     if (plan->fingerprint() != 0) {
       entry = shard.services.statistics->Find(plan->fingerprint());
@@ -240,9 +245,7 @@ class QueryProcessorImpl final : public QueryProcessor, public Watchable {
     }
     const bool timed = entry != nullptr && entry->WantsTiming();
     const int64_t began_nanos = timed ? deps_.clock.Now().nanos : 0;
-    const auto allowed = roles_.Check(who, plan->needs(), base::Deadline::Infinite()).TakeReady();
-    if (!allowed.has_value() || !allowed->ok() ||
-        !plan->TryAtOnce(query, shard.services, state, &shard.point_buffers, &shard.point_result)) {
+    if (!plan->TryAtOnce(query, shard.services, state, &shard.point_buffers, &shard.point_result)) {
       return nullptr;
     }
     shard.Count(plan->kind());
@@ -250,6 +253,21 @@ class QueryProcessorImpl final : public QueryProcessor, public Watchable {
     const uint32_t rows = shard.point_result.row_count;
     if (entry != nullptr) entry->Count(entry->at_once_nanos, rows, rows);
     return &shard.point_result;
+  }
+
+  std::optional<base::Task<absl::Status>> StartWrite(const PointWrite& write,
+                                                     const auth::Identity& who) override {
+    Shard& shard = CurrentShard();
+    const PreparedPlan* known = shard.plans.Find(write.query.id);
+    IdBytes id;
+    if (known == nullptr || write.query.id.size() != id.size() || !IsPointWrite(*known->plan) ||
+        !MaySkipTheGeneralPath(*known, *shard.State(), who))
+      return std::nullopt;
+    const base::MonotonicTime began = shard.StartTime();
+    auto writing = shard.point_writer.Start(*known->plan->write_plan(), shard.state.last(), write);
+    if (!writing.has_value()) return std::nullopt;
+    std::ranges::copy(write.query.id, id.begin());
+    return AwaitWrite(shard, known->plan, id, began, *std::move(writing));
   }
 
   base::Task<absl::StatusOr<QueryResult>> Execute(std::string query,
@@ -326,6 +344,31 @@ class QueryProcessorImpl final : public QueryProcessor, public Watchable {
   }
 
  private:
+  using IdBytes = std::array<char, 16>;
+
+  // The plan is current, nothing traces or audits it, and its permissions are known without waiting.
+  bool MaySkipTheGeneralPath(const PreparedPlan& known, const ring::ClusterState& state,
+                             const auth::Identity& who) {
+    const auth::Needs& needs = known.plan->needs();
+    const bool observed = (deps_.trace_probability != nullptr &&
+                           deps_.trace_probability->load(std::memory_order_relaxed) > 0) ||
+                          (deps_.audit != nullptr && deps_.audit->Wants(needs, who.role));
+    if (observed || known.schema.get() != &state.schema()) return false;
+    const auto allowed = roles_.Check(who, needs, base::Deadline::Infinite()).TakeReady();
+    return allowed.has_value() && allowed->ok();
+  }
+
+  base::Task<absl::Status> AwaitWrite(Shard& shard, PlanPtr plan, IdBytes id,
+                                      base::MonotonicTime began, base::Task<absl::Status> writing) {
+    shard.Count(plan->kind());
+    absl::Status status = co_await std::move(writing);
+    const auto text_of = [&](size_t) { return PreparedTextOf({id.begin(), id.end()}); };
+    if (ShardStatistics* statistics = shard.services.statistics)
+      statistics->Record({&plan, 1}, text_of, began, no_reads_, status);
+    if (!status.ok()) shard.errors->Add();
+    co_return status;
+  }
+
   Shard& CurrentShard() {
     const int index = deps_.executor.current_shard();
     THOLOS_CHECK(index >= 0) << "the query processor was called on no shard";
@@ -525,6 +568,7 @@ class QueryProcessorImpl final : public QueryProcessor, public Watchable {
   }
 
   const QueryProcessorDeps deps_;
+  const Request no_reads_ = {};
   PreparedTexts texts_;
   base::Gauge& prepared_bytes_;
   auth::Roles roles_;

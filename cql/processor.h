@@ -60,6 +60,8 @@ struct QueryProcessorDeps {
   NodeViewSource node_views = nullptr;
   ClusterViewSource cluster_views = nullptr;
   std::vector<ShardStatistics*> statistics = {};  // by shard; empty: none are kept
+  // Prepared conditional writes and increments run on the shard that has their partition.
+  bool run_on_owner = true;
 };
 
 std::unique_ptr<QueryProcessor> MakeQueryProcessor(QueryProcessorDeps deps);

@@ -66,7 +66,7 @@ add_library(tholos_server STATIC
   native/requests.cc
   native/server.cc
   native/shard_server.cc
-  native/point_reads.cc
+  native/point_requests.cc
   native/waiting.cc
   process_stats.cc
   pulse.cc

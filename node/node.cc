@@ -244,7 +244,9 @@ base::Task<absl::Status> NodeImpl::Build() {
        .node_views = MakeSystemViews({deps_.executor, deps_.metrics, state_, *engine_,
                                       backup_ == nullptr ? nullptr : &backup_->snapshots()}),
        .cluster_views = monitor_->views(),
-       .statistics = monitor_->statistics()});
+       .statistics = monitor_->statistics(),
+       // Each shard counts that rate for the requests that it receives.
+       .run_on_owner = options_.partition_rates.writes_per_second == 0});
   watch_ = watch::Service::Make({id_, options_.faults, expiry_clock_, deps_.random, deps_.executor,
                                  deps_.metrics, deps_.transport, state_, *engine_, repair_->state(),
                                  *coordinator_, *queries_, CatchUp(),

@@ -35,6 +35,7 @@
 namespace tholos::node::native {
 
 class ShardServer;
+struct PlainExecute;
 
 class Connection final : public base::FdHandler {
  public:
@@ -110,8 +111,10 @@ class Connection final : public base::FdHandler {
                                       std::string name);
   base::Task<void> Authenticate(Ticket ticket, cql::protocol::AuthResponseRequest request);
 
-  // False: the frame is not answered (point_reads.cc).
-  bool AnswerAtOnce(const cql::protocol::FrameHeader& header, std::string_view body);
+  // point_requests.cc. False: the frame is left to the general path.
+  bool TakeShortPath(const cql::protocol::FrameHeader& header, std::string_view body);
+  bool AnswerAtOnce(const cql::protocol::FrameHeader& header, const PlainExecute& execute);
+  base::Task<void> AwaitWrite(Ticket ticket, base::Task<absl::Status> writing);
 
   // Requests.
   bool Admit(const cql::protocol::FrameHeader& header, size_t bytes, Ticket* ticket);

@@ -57,7 +57,7 @@ absl::Status UnknownLevel(uint16_t number) {
 
 void Connection::OnFrame(const FrameHeader& header, std::string_view body) {
   using namespace cql::protocol;
-  if (AnswerAtOnce(header, body)) return;
+  if (TakeShortPath(header, body)) return;
   auto request = DecodeRequest(header, body);
   if (!request.ok()) {
     server_.metrics().protocol_errors->Add();

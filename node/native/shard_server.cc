@@ -45,6 +45,9 @@ ShardMetrics::ShardMetrics(base::Metrics& metrics, int shard) {
         {{"shard", base::StrCat(shard)}, {"version", base::StrCat(int{version})}});
   }
   requests = &metrics.AddCounter("tholos_native_requests_total", "Requests started.", labels);
+  point_writes =
+      &metrics.AddCounter("tholos_native_point_writes_total",
+                          "Prepared writes of one row that took the short path.", labels);
   answered_at_once = &metrics.AddCounter(
       "tholos_native_answered_at_once_total",
       "Reads of one row that the connection's shard answered without waiting.", labels);

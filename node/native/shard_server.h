@@ -20,6 +20,7 @@
 #include "base/async/scope.h"
 #include "base/real/fd_watch.h"
 #include "base/seldom_log.h"
+#include "cql/point_writes.h"
 #include "node/native/answer_room.h"
 #include "node/native/connection.h"
 #include "node/native/metadata.h"
@@ -48,6 +49,7 @@ struct ShardMetrics {
   base::Gauge* running_requests;
   base::Gauge* waiting_connections;
   base::Counter* answered_at_once;
+  base::Counter* point_writes;
   base::Counter* overloaded;
   base::Counter* waits;
   base::Gauge* held_bytes;
@@ -76,6 +78,7 @@ class ShardServer {
   // For connections.
   const ServerOptions& options() const { return options_; }
   const ServerDeps& deps() const { return deps_; }
+  cql::PointWrites* point_writes() const { return point_writes_; }  // may be null
   ShardMetrics& metrics() { return metrics_; }
   ColumnSpecsCache& column_specs() { return column_specs_; }
   PreparedMetadata& prepared() { return shared_.prepared; }
@@ -141,6 +144,7 @@ class ShardServer {
 
   const ServerOptions& options_;
   const ServerDeps& deps_;
+  cql::PointWrites* const point_writes_ = dynamic_cast<cql::PointWrites*>(&deps_.queries);
   const rpc::TlsContext* const tls_;
   NodeShared& shared_;
   ShardMetrics metrics_;
