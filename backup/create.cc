@@ -161,7 +161,9 @@ class ClusterSnapshot {
         const auto micros =
             answers[i].ok() ? DecodeRecord<int64_t>(*answers[i], "a time") : answers[i].status();
         if (micros.ok()) {
-          results[nodes[i]].ended_micros = *micros;
+          // A clock that was set back must not date the end before the snapshot.
+          int64_t& ended = results[nodes[i]].ended_micros;
+          ended = std::max(ended, *micros);
         } else if (partial) {
           absent[nodes[i]] = micros.status();  // Its files are kept, but do not count as a replica.
         } else {
