@@ -60,7 +60,7 @@ class MemtableFlush {
     if (auto* partition = partitions.Ahead(place, kBodyAhead);
         partition != nullptr && partition->only_row() != nullptr) {
       const std::string_view body = partition->only_row()->body().substr(0, kBodyBytesAhead);
-      for (size_t at = 128; at < body.size(); at += 64) __builtin_prefetch(body.data() + at);
+      if (body.size() > 128) storage::Prefetch(body.data() + 128, body.size() - 128);
     }
   }
   static void PrefetchRow(const Memtable::Row* row) {
