@@ -164,7 +164,7 @@ class ClusterSnapshot {
           // A clock that was set back must not date the end before the snapshot.
           int64_t& ended = results[nodes[i]].ended_micros;
           ended = std::max(ended, *micros);
-        } else if (partial) {
+        } else if (partial || absl::IsDataLoss(micros.status())) {
           absent[nodes[i]] = micros.status();  // Its files are kept, but do not count as a replica.
         } else {
           LeaveOut(nodes[i], micros.status());

@@ -29,6 +29,13 @@ absl::Status CollectCommits(const data::ReadResult& page, std::vector<std::strin
   return absl::OkStatus();
 }
 
+absl::Status CheckNoCommitIsLost(const Context& context, const data::TableId& table) {
+  const absl::Status complete =
+      context.repair.CheckComplete(table, {sstable::TokenInterval::All()});
+  if (complete.ok()) return absl::OkStatus();
+  return absl::DataLossError("its open transactions are unknown: " + MessageOf(complete));
+}
+
 Task<absl::Status> FinishCommits(Context& context, std::vector<std::string> commits,
                                  const std::atomic<bool>& stop) {
   if (!commits.empty()) co_await context.Sleep(kCoordinatorTime);
@@ -56,13 +63,16 @@ std::vector<std::shared_ptr<const data::TableSchema>> TablesWithCommits(
 Task<absl::Status> FinishOpenTransactions(Context& context, std::vector<data::TableId> tables,
                                           const std::atomic<bool>& stop) {
   std::vector<std::string> commits;
+  absl::Status complete;
   for (const data::TableId& table : tables) {
+    complete.Update(CheckNoCommitIsLost(context, table));
     data::ReadCommand command{.table = table, .row_limit = 500};
     do {
       if (stop) co_return absl::CancelledError("the backup was stopped");
       const auto page = co_await context.engine->Read(command, base::Deadline::Infinite());
       if (absl::IsNotFound(page.status())) break;  // Each remaining keyspace has the commit too.
       if (!page.ok()) co_return page.status();
+      complete.Update(CheckNoCommitIsLost(context, table));
       THOLOS_CO_RETURN_IF_ERROR(CollectCommits(*page, &commits));
       if (commits.size() >= kCollectedCommitsMax)
         THOLOS_CO_RETURN_IF_ERROR(
@@ -71,7 +81,8 @@ Task<absl::Status> FinishOpenTransactions(Context& context, std::vector<data::Ta
       co_await base::Yield();
     } while (command.after.has_value());
   }
-  co_return co_await FinishCommits(context, std::move(commits), stop);
+  THOLOS_CO_RETURN_IF_ERROR(co_await FinishCommits(context, std::move(commits), stop));
+  co_return complete;
 }
 
 }  // namespace tholos::backup

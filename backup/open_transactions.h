@@ -17,6 +17,7 @@ std::vector<std::shared_ptr<const data::TableSchema>> TablesWithCommits(
     const ring::ClusterState& state);
 
 // Ends each transaction whose commit this node has in one of the Paxos tables. kUnavailable: one cannot be completed now.
+// kDataLoss: the node may have lost a commit.
 Task<absl::Status> FinishOpenTransactions(Context& context, std::vector<data::TableId> tables,
                                           const std::atomic<bool>& stop);
 

@@ -1,7 +1,9 @@
 // Transactions over several partitions that meet a dead coordinator, a TRUNCATE, a DROP or a restore.
 
+#include "backup/open_transactions.h"
 #include "backup/reach.h"
 #include "gmock/gmock.h"
+#include "repair/service.h"
 #include "tests/sim/backup_story.h"
 
 namespace tholos::sim {
@@ -194,6 +196,35 @@ TEST_F(InterruptedTransaction, FailsABackupWithLogsWhileItCannotBeCompleted) {
   EXPECT_THAT(story->BackUp().status.ToString(), ::testing::HasSubstr("an open transaction"));
   EXPECT_THAT(story->BackUp({.partial = true}).lines,
               ::testing::ContainsRegex("is partial.*an open transaction"));
+}
+
+TEST_F(InterruptedTransaction, FailsABackupWithLogsIfTooManyReplicasMayHaveLostItsCommit) {
+  Start();
+  ShipLogs();
+  const auto lose_commits = [this](int n) {
+    node::Node& node = *story->cluster().node(n);
+    for (const auto& paxos : backup::TablesWithCommits(*node.metadata().metadata()->State()))
+      node.repair().state().SetGap(paxos->id, {sstable::TokenInterval::All()});
+  };
+  lose_commits(0);
+  ExpectOk(story->BackUp());
+  for (const int n : story->cluster().InUse()) lose_commits(n);
+  EXPECT_THAT(story->BackUp().status.ToString(), ::testing::HasSubstr("open transactions"));
+}
+
+TEST_F(InterruptedTransaction, IsNotRestoredFromLogsThatStopWithinTheBackup) {
+  Start();
+  ShipLogs();
+  const auto shipped = stores.objects;
+  ApplyHalf();
+  ExpectOk(story->BackUp());
+  for (const int n : story->cluster().InUse()) story->cluster().Kill(n);
+  story.emplace(stores, 3, 4);
+  std::erase_if(stores.objects, [&](const auto& object) {
+    return object.first.starts_with("log") && !shipped.contains(object.first);
+  });
+  EXPECT_THAT(story->RestoreTables({.at_micros = backup::kEndOfTime}).status.ToString(),
+              ::testing::ContainsRegex("transaction.*--partial"));
 }
 
 TEST_F(InterruptedTransaction, IsRestoredWholeIfTheClusterIsLostRightAfterABackup) {
