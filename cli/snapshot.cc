@@ -51,6 +51,29 @@ void SnapshotCluster(const GlobalOptions& global, const Arguments& arguments) {
   RunJob(global, &pb::Admin::Stub::SnapshotCluster, request);
 }
 
+pb::ListSnapshotsResponse ListSnapshots(Connection& connection) {
+  grpc::ClientContext context;
+  connection.SetDeadline(&context);
+  pb::ListSnapshotsResponse response;
+  const grpc::Status status = connection.admin().ListSnapshots(&context, {}, &response);
+  if (!status.ok()) Fail(connection.Explain(status));
+  return response;
+}
+
+// Such a snapshot may be the table's last copy, so it is removed only by the table's name.
+void ReportKeptSnapshots(Connection& connection, const Arguments& arguments) {
+  const pb::ListSnapshotsResponse list = ListSnapshots(connection);
+  for (const pb::SnapshotInfo& each : list.snapshots()) {
+    const std::string table = each.keyspace() + "." + each.table();
+    const bool selected =
+        arguments.table == "*" || arguments.table == each.keyspace() || arguments.table == table;
+    if (!selected || !each.dropped() || each.name() != arguments.name) continue;
+    std::cerr
+        << "note: the snapshot of a dropped table is kept. To remove it, run `tholos snapshot "
+        << table << " " << each.name() << " --remove`\n";
+  }
+}
+
 // A flush comes first, and restoring waits for compactions to stop: no deadline.
 void Snapshot(const GlobalOptions& global, const Arguments& arguments) {
   if (arguments.table.empty()) Fail("the name of the keyspace or table is empty");
@@ -77,16 +100,8 @@ void Snapshot(const GlobalOptions& global, const Arguments& arguments) {
     if (taken.has_snapshot()) Print(taken.snapshot());
     done = true;
   }
+  if (arguments.remove) ReportKeptSnapshots(connection, arguments);
   if (!done && !missing.ok()) Fail(connection.Explain(missing));
-}
-
-pb::ListSnapshotsResponse ListSnapshots(Connection& connection) {
-  grpc::ClientContext context;
-  connection.SetDeadline(&context);
-  pb::ListSnapshotsResponse response;
-  const grpc::Status status = connection.admin().ListSnapshots(&context, {}, &response);
-  if (!status.ok()) Fail(connection.Explain(status));
-  return response;
 }
 
 void PrintSnapshots(const GlobalOptions& global) {

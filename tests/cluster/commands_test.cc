@@ -62,6 +62,12 @@ TEST(Commands, TakeAKeyspaceAndShowTheVersion) {
   OutputOfTool(host + "snapshot shop.a s --remove");
   OutputOfTool(host + "snapshot shop s --remove");
   OutputOfTool(host + "snapshot shop s --remove", 1);
+  OutputOfTool(host + "snapshot shop monday");
+  ASSERT_TRUE(cluster.Execute(0, "DROP TABLE shop.b").ok());
+  EXPECT_THAT(OutputOfTool(host + "snapshot shop monday --remove"),
+              HasSubstr("tholos snapshot shop.b monday --remove"));
+  OutputOfTool(host + "snapshot shop.b monday --remove");
+  EXPECT_THAT(OutputOfTool(host + "snapshots"), ::testing::Not(HasSubstr("monday")));
   EXPECT_THAT(OutputOfTool(host + "flush shoq", 1), HasSubstr("no keyspace shoq"));
   EXPECT_THAT(OutputOfTool(host + "repair --all"), HasSubstr("Nothing was compared"));
   EXPECT_THAT(OutputOfTool(host + "decommission --plan " + cluster.address(0) + ":9043", 1),
