@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdlib>
 #include <map>
+#include <set>
 #include <utility>
 
 #include "absl/strings/str_join.h"
@@ -83,10 +84,18 @@ class ClusterSnapshot {
     absent[node] = why;
   }
 
+  // The tokens in which the node's snapshot counts as a replica.
+  TokenSet CoveredBy(const ring::NodeId& node, size_t table) const {
+    const auto lacking = lack_commits_.find(tables[table]->keyspace);
+    if (absent.contains(node) || (lacking != lack_commits_.end() && lacking->second.contains(node)))
+      return {};
+    return results.at(node).copies[table].note.complete;
+  }
+
   TokenSet Uncovered(size_t table) const {
     std::map<ring::NodeId, TokenSet> copies;
     for (const auto& [node, result] : results)
-      if (!absent.contains(node)) copies[node] = result.copies[table].note.complete;
+      if (!absent.contains(node)) copies[node] = CoveredBy(node, table);
     return context_.faults.Has("coverage_unchecked")
                ? TokenSet()
                : UncoveredTokens(*state_, tables[table]->keyspace, copies);
@@ -125,6 +134,10 @@ class ClusterSnapshot {
       if (reasons.size() < 3) reasons.push_back(MessageOf(why));
       if (absl::IsDataLoss(why)) code = why.code();
     }
+    if (lack_commits_.contains(table.keyspace))
+      reasons.emplace_back(
+          "replicas do not know their open transactions until repair has restored their Paxos "
+          "data");
     if (reasons.empty())
       reasons.emplace_back("replicas have lost data that repair has not restored yet");
     return {code, base::StrCat("too few replicas of ", table.QualifiedName(),
@@ -145,7 +158,8 @@ class ClusterSnapshot {
   // The second round reads the clocks when all nodes have finished (open_transactions.h).
   Task<void> FinishTransactions(bool partial) {
     SnapshotStep step{.name = name_};
-    for (const auto& paxos : TablesWithCommits(*context_.ring.Get()))
+    const Tables with_commits = TablesWithCommits(*context_.ring.Get());
+    for (const auto& paxos : with_commits)
       if (std::ranges::count(tables, paxos->keyspace, &data::TableSchema::keyspace) > 0)
         step.tables.push_back(paxos->id);
     if (step.tables.empty()) co_return;
@@ -158,16 +172,21 @@ class ClusterSnapshot {
       const auto answers =
           co_await peers_.RunOnAll(nodes, Step::kFinishTransactions, EncodeRecord(step), job_);
       for (size_t i = 0; i < nodes.size(); ++i) {
-        const auto micros =
-            answers[i].ok() ? DecodeRecord<int64_t>(*answers[i], "a time") : answers[i].status();
-        if (micros.ok()) {
+        const auto finished = answers[i].ok() ? DecodeRecord<FinishedTransactions>(
+                                                    *answers[i], "finished transactions")
+                                              : answers[i].status();
+        if (finished.ok()) {
           // A clock that was set back must not date the end before the snapshot.
           int64_t& ended = results[nodes[i]].ended_micros;
-          ended = std::max(ended, *micros);
-        } else if (partial || absl::IsDataLoss(micros.status())) {
-          absent[nodes[i]] = micros.status();  // Its files are kept, but do not count as a replica.
+          ended = std::max(ended, finished->micros);
+          for (const auto& paxos : with_commits)
+            if (std::ranges::count(finished->incomplete, paxos->id) > 0)
+              lack_commits_[paxos->keyspace].insert(nodes[i]);
+        } else if (partial) {
+          // Its files are kept, but do not count as a replica.
+          absent[nodes[i]] = finished.status();
         } else {
-          LeaveOut(nodes[i], micros.status());
+          LeaveOut(nodes[i], finished.status());
         }
       }
     }
@@ -236,6 +255,7 @@ class ClusterSnapshot {
   ring::ClusterState::Ptr state_;
   cluster::Metadata::Ptr at_start_;
   std::vector<ring::NodeId> asked_;
+  std::map<std::string, std::set<ring::NodeId>> lack_commits_;  // by keyspace
 };
 
 // One attempt at a backup. The steps are those of prune.cc.
@@ -452,9 +472,7 @@ class BackupAttempt {
       const TokenSet uncovered = snapshot_.Uncovered(i);
       TokenSet taken;
       for (const auto& [node, result] : snapshot_.results) {
-        extension.replicas.push_back(
-            {table.id, node,
-             snapshot_.absent.contains(node) ? TokenSet() : result.copies[i].note.complete});
+        extension.replicas.push_back({table.id, node, snapshot_.CoveredBy(node, i)});
         for (SourceFile& file : FilesOf(result.copies[i], uncovered)) {
           ++extension.replicas.back().files;
           if (context_.faults.Has("one_copy_restored"))
@@ -545,11 +563,11 @@ Task<absl::Status> CreateBackup(Context& context, Peers& peers, Job& job, Backup
   }
   co_await RemoveMarkers(context, *store, BackupAttempt::TagOf(job));
   job.result = backup->id;
-  job.Say(base::StrCat("Backup ", backup->id,
-                       " is complete: ", base::Counted(backup->tables.size(), "table"), ", ",
-                       ShowBytes(backup->bytes()), " on all replicas, ",
-                       backup->sent_bytes > backup->bytes() ? "for which " : "of which ",
-                       ShowBytes(backup->sent_bytes), " were sent to ", request.location));
+  job.Say(base::StrCat(
+      "Backup ", backup->id, backup->partial ? " has ended, and is PARTIAL: " : " is complete: ",
+      base::Counted(backup->tables.size(), "table"), ", ", ShowBytes(backup->bytes()),
+      " on all replicas, ", backup->sent_bytes > backup->bytes() ? "for which " : "of which ",
+      ShowBytes(backup->sent_bytes), " were sent to ", request.location));
   if (!request.names.empty() || backup->partial) co_return absl::OkStatus();
   THOLOS_CO_ASSIGN_OR_RETURN(const auto metadata, cluster::Metadata::Decode(backup->metadata));
   const Schedule then = Schedule::Of(metadata);

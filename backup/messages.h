@@ -25,7 +25,7 @@ enum class Step : uint8_t {
   kShipLog = 9,
   kCancel = 10,              // ends the node's jobs
   kWindow = 11,              // -> Context::window_error
-  kFinishTransactions = 12,  // SnapshotStep with Paxos tables -> the time at its end
+  kFinishTransactions = 12,  // SnapshotStep with Paxos tables -> FinishedTransactions
 };
 
 struct Request {

@@ -29,11 +29,8 @@ absl::Status CollectCommits(const data::ReadResult& page, std::vector<std::strin
   return absl::OkStatus();
 }
 
-absl::Status CheckNoCommitIsLost(const Context& context, const data::TableId& table) {
-  const absl::Status complete =
-      context.repair.CheckComplete(table, {sstable::TokenInterval::All()});
-  if (complete.ok()) return absl::OkStatus();
-  return absl::DataLossError("its open transactions are unknown: " + MessageOf(complete));
+bool HasGap(const Context& context, const data::TableId& table) {
+  return !context.repair.CheckComplete(table, {sstable::TokenInterval::All()}).ok();
 }
 
 Task<absl::Status> FinishCommits(Context& context, std::vector<std::string> commits,
@@ -60,19 +57,20 @@ std::vector<std::shared_ptr<const data::TableSchema>> TablesWithCommits(
   return tables;
 }
 
-Task<absl::Status> FinishOpenTransactions(Context& context, std::vector<data::TableId> tables,
-                                          const std::atomic<bool>& stop) {
+Task<absl::StatusOr<FinishedTransactions>> FinishOpenTransactions(Context& context,
+                                                                  std::vector<data::TableId> tables,
+                                                                  const std::atomic<bool>& stop) {
   std::vector<std::string> commits;
-  absl::Status complete;
+  FinishedTransactions finished;
   for (const data::TableId& table : tables) {
-    complete.Update(CheckNoCommitIsLost(context, table));
+    bool had_gap = HasGap(context, table);
     data::ReadCommand command{.table = table, .row_limit = 500};
     do {
       if (stop) co_return absl::CancelledError("the backup was stopped");
       const auto page = co_await context.engine->Read(command, base::Deadline::Infinite());
       if (absl::IsNotFound(page.status())) break;  // Each remaining keyspace has the commit too.
       if (!page.ok()) co_return page.status();
-      complete.Update(CheckNoCommitIsLost(context, table));
+      had_gap |= HasGap(context, table);
       THOLOS_CO_RETURN_IF_ERROR(CollectCommits(*page, &commits));
       if (commits.size() >= kCollectedCommitsMax)
         THOLOS_CO_RETURN_IF_ERROR(
@@ -80,9 +78,11 @@ Task<absl::Status> FinishOpenTransactions(Context& context, std::vector<data::Ta
       command.after = page->more ? data::LastPosition(*page) : std::optional<data::Position>();
       co_await base::Yield();
     } while (command.after.has_value());
+    if (had_gap) finished.incomplete.push_back(table);
   }
   THOLOS_CO_RETURN_IF_ERROR(co_await FinishCommits(context, std::move(commits), stop));
-  co_return complete;
+  finished.micros = context.NowMicros();
+  co_return finished;
 }
 
 }  // namespace tholos::backup

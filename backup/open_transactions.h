@@ -3,6 +3,7 @@
 #pragma once
 
 #include <atomic>
+#include <tuple>
 #include <vector>
 
 #include "backup/context.h"
@@ -16,9 +17,16 @@ inline constexpr absl::Duration kSkewMeasuringError = absl::Milliseconds(300);
 std::vector<std::shared_ptr<const data::TableSchema>> TablesWithCommits(
     const ring::ClusterState& state);
 
+struct FinishedTransactions {
+  int64_t micros = 0;
+  std::vector<data::TableId> incomplete;  // The node may have lost commits in these Paxos tables.
+
+  static auto Fields(auto& m) { return std::tie(m.micros, m.incomplete); }
+};
+
 // Ends each transaction whose commit this node has in one of the Paxos tables. kUnavailable: one cannot be completed now.
-// kDataLoss: the node may have lost a commit.
-Task<absl::Status> FinishOpenTransactions(Context& context, std::vector<data::TableId> tables,
-                                          const std::atomic<bool>& stop);
+Task<absl::StatusOr<FinishedTransactions>> FinishOpenTransactions(Context& context,
+                                                                  std::vector<data::TableId> tables,
+                                                                  const std::atomic<bool>& stop);
 
 }  // namespace tholos::backup

@@ -96,9 +96,10 @@ Peers::Answer Worker::Dispatch(Work& work, Step step, std::string body) {
     case Step::kFinishTransactions: {
       THOLOS_CO_ASSIGN_OR_RETURN(auto snapshot, DecodeRecord<SnapshotStep>(body, kWhat));
       work.snapshot = snapshot.name;
-      THOLOS_CO_RETURN_IF_ERROR(
+      THOLOS_CO_ASSIGN_OR_RETURN(
+          const auto finished,
           co_await FinishOpenTransactions(context_, std::move(snapshot.tables), work.stop));
-      co_return EncodeRecord(context_.NowMicros());
+      co_return EncodeRecord(finished);
     }
     case Step::kRemoveSnapshot: {
       THOLOS_CO_ASSIGN_OR_RETURN(auto find, DecodeRecord<FindStep>(body, kWhat));

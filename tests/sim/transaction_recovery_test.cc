@@ -195,11 +195,15 @@ TEST_F(InterruptedTransaction, FailsABackupWithLogsWhileItCannotBeCompleted) {
   });
   EXPECT_THAT(story->BackUp().status.ToString(), ::testing::HasSubstr("an open transaction"));
   EXPECT_THAT(story->BackUp({.partial = true}).lines,
-              ::testing::ContainsRegex("is partial.*an open transaction"));
+              ::testing::ContainsRegex("is partial.*an open transaction.*is PARTIAL"));
 }
 
-TEST_F(InterruptedTransaction, FailsABackupWithLogsIfTooManyReplicasMayHaveLostItsCommit) {
+TEST_F(InterruptedTransaction, MakesABackupPartialIfTooManyReplicasMayHaveLostItsCommit) {
   Start();
+  story->Run(
+      "CREATE KEYSPACE alone WITH replication = {'class': 'SimpleStrategy', 'replication_factor': "
+      "1}");
+  story->Run("CREATE TABLE alone.a (k int PRIMARY KEY)");
   ShipLogs();
   const auto lose_commits = [this](int n) {
     node::Node& node = *story->cluster().node(n);
@@ -207,9 +211,10 @@ TEST_F(InterruptedTransaction, FailsABackupWithLogsIfTooManyReplicasMayHaveLostI
       node.repair().state().SetGap(paxos->id, {sstable::TokenInterval::All()});
   };
   lose_commits(0);
-  ExpectOk(story->BackUp());
+  EXPECT_THAT(story->BackUp({.partial = true}).lines, ::testing::HasSubstr("is complete"));
   for (const int n : story->cluster().InUse()) lose_commits(n);
-  EXPECT_THAT(story->BackUp().status.ToString(), ::testing::HasSubstr("open transactions"));
+  EXPECT_THAT(story->BackUp({.partial = true}).lines,
+              ::testing::ContainsRegex("is partial.*their open transactions"));
 }
 
 TEST_F(InterruptedTransaction, IsNotRestoredFromLogsThatStopWithinTheBackup) {
