@@ -60,7 +60,7 @@ pb::ListSnapshotsResponse ListSnapshots(Connection& connection) {
   return response;
 }
 
-// Such a snapshot may be the table's last copy, so it is removed only by the table's name.
+// Such a snapshot may be the table's last copy, so the name of its keyspace does not remove it.
 void ReportKeptSnapshots(Connection& connection, const Arguments& arguments) {
   const pb::ListSnapshotsResponse list = ListSnapshots(connection);
   for (const pb::SnapshotInfo& each : list.snapshots()) {
