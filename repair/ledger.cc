@@ -150,6 +150,14 @@ void Ledger::KeepOnlyTablesOf(const ring::ClusterState& state) {
                 [&state](const auto& of) { return state.schema().FindTable(of.first) == nullptr; });
 }
 
+absl::Status Ledger::CheckPassTime(const data::TableId& table, const TokenSet& tokens,
+                                   int64_t seconds) const {
+  const int64_t horizon = HorizonOf(Get(table).passes.Span(tokens).second);
+  if (seconds >= horizon || horizon > context_.time.LatestSeconds()) return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      "the time has jumped back, so repair waits for up to an hour");
+}
+
 void Ledger::ForgetFuture(const data::TableId& table) {
   const int64_t now = context_.NowSeconds();
   const int64_t future = now + context_.state.lag_seconds();
@@ -202,7 +210,7 @@ base::Task<absl::Status> Ledger::RecordArrival(data::TableId table, replica::Arr
     for (replica::Arrival& each : record.arrivals) {
       if (each.after_seconds != arrival.after_seconds) continue;
       each.mark = std::max(each.mark, arrival.mark);
-      recorded.push_back(each);
+      if (!each.IsOnlyOfFiles()) recorded.push_back(each);
     }
   });
   THOLOS_CO_RETURN_IF_ERROR(co_await Save());

@@ -210,7 +210,10 @@ class Initiator::Pass {
       return context_.faults.Has("unshared_rows_dropped") ||
              WasOnIntactReplica(standings_, context_.state.lag_seconds(), token, timestamp);
     };
-    return StaleRule{was_on_intact_replica, began_seconds_, care_ == Care::kFull};
+    StaleRule rule{was_on_intact_replica, began_seconds_, care_ == Care::kFull};
+    if (care_ == Care::kFull && !context_.faults.Has("unshared_rows_dropped"))
+      rule.may_have_arrived_late = std::bind_front(MayHaveArrivedLate, std::cref(standings_));
+    return rule;
   }
 
   TokenSet TokensToCompare() const {
@@ -358,6 +361,8 @@ class Initiator::Pass {
         std::move(scan),     std::move(page), std::move(fetched), std::move(differences), {},
         RuleForStaleValues()};
     for (const Standing& standing : standings_) comparison.suspect.push_back(standing.suspect);
+    comparison.purged_before_seconds =
+        std::min(began_seconds_ - grace_seconds_, owner_.ledger_.HorizonOf(began_seconds_));
     Pushes items;
     const Plan plan = co_await base::RunOn(context_.executor.background(),
                                            PlanAndEncode(std::move(comparison), &items));

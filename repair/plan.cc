@@ -27,40 +27,69 @@ class Holdings {
   const std::vector<Hashes>& differences_;
 };
 
-Page MergeOfIntact(const Comparison& comparison, const Holdings& holdings) {
+// What the replicas have, as far as the proof of stale.h needs it.
+struct Evidence {
+  Page intact;  // the merge of the replicas that are not suspect
+  absl::flat_hash_set<std::pair<data::Token, data::Timestamp>>
+      late;  // values that no pass may have seen
+};
+
+void NoteLateValues(const StaleRule& rule, size_t replica, const data::Partition& partition,
+                    Evidence* evidence) {
+  if (rule.may_have_arrived_late == nullptr) return;
+  const auto note = [&](data::Timestamp timestamp) {
+    if (rule.may_have_arrived_late(replica, partition.key.token, timestamp))
+      evidence->late.emplace(partition.key.token, timestamp);
+  };
+  const auto note_row = [&note](const data::Row& row) {
+    if (!row.liveness.empty()) note(row.liveness.timestamp);
+    for (const data::Cell& cell : row.cells)
+      if (!cell.tombstone) note(cell.timestamp);
+  };
+  if (partition.static_row.has_value()) note_row(*partition.static_row);
+  std::ranges::for_each(partition.rows, note_row);
+}
+
+Evidence GatherEvidence(const Comparison& comparison, const StaleRule& rule,
+                        const Holdings& holdings) {
   Page fetched{.partitions = comparison.fetched};
   fetched.Hash(comparison.scan.session);
-  Page intact;
+  Evidence evidence;
   for (size_t i = 0; i < comparison.suspect.size(); ++i) {
+    const auto is_suspect = [&](const data::Partition& partition) {
+      return replica::Contains(comparison.suspect[i], partition.key.token);
+    };
     for (const Page* source : {&comparison.page, &std::as_const(fetched)}) {
       auto items = source->Select([&](uint64_t hash) { return holdings.Has(i, hash); });
-      std::erase_if(items, [&](const data::Partition& partition) {
-        return replica::Contains(comparison.suspect[i], partition.key.token);
-      });
-      intact.Merge(std::move(items));
+      for (const data::Partition& partition : items)
+        if (is_suspect(partition)) NoteLateValues(rule, i, partition, &evidence);
+      std::erase_if(items, is_suspect);
+      evidence.intact.Merge(std::move(items));
     }
   }
-  return intact;
+  return evidence;
 }
 
 void FindLacking(Comparison* comparison, Plan* plan) {
   Page& page = comparison->page;
   const Holdings holdings(*comparison);
   const std::optional<StaleRule>& rule = comparison->rule;
-  const Page intact = rule.has_value() ? MergeOfIntact(*comparison, holdings) : Page();
+  const Evidence evidence =
+      rule.has_value() ? GatherEvidence(*comparison, *rule, holdings) : Evidence();
   const bool grows = !comparison->fetched.empty();
   if (grows) page.Merge(std::move(comparison->fetched));
   if (rule.has_value()) {
     StaleRule counting = *rule;
     counting.was_on_intact_replica = [&](data::Token token, data::Timestamp timestamp) {
-      const bool is_stale = rule->was_on_intact_replica(token, timestamp);
+      const bool is_stale = rule->was_on_intact_replica(token, timestamp) &&
+                            !evidence.late.contains({token, timestamp});
       const int64_t seconds = timestamp / 1'000'000;
-      if (!is_stale &&
-          (seconds < comparison->scan.cut_off_seconds || seconds > rule->now_seconds + kDaySeconds))
+      if (!is_stale && (seconds < comparison->purged_before_seconds ||
+                        seconds > rule->now_seconds + kDaySeconds))
         ++plan->kept_in_doubt;
       return is_stale;
     };
-    auto tombstones = TombstonesForStale(page.partitions, intact.partitions, counting);
+    auto tombstones = TombstonesForStale(page.partitions, evidence.intact.partitions, counting);
     for (const data::Partition& partition : tombstones) {
       const auto is_suspect = [&partition](const TokenSet& tokens) {
         return replica::Contains(tokens, partition.key.token);

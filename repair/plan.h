@@ -18,8 +18,9 @@ struct Comparison {
   std::vector<data::Partition> fetched;  // the items that it lacks
   // For each replica, the sorted hashes that only one of it and the initiator has.
   std::vector<Hashes> differences;
-  std::vector<TokenSet> suspect;  // for each replica (stale.h)
-  std::optional<StaleRule> rule;  // nothing: no replica is suspect
+  std::vector<TokenSet> suspect;      // for each replica (stale.h)
+  std::optional<StaleRule> rule;      // nothing: no replica is suspect
+  int64_t purged_before_seconds = 0;  // No replica has purged a later tombstone.
 };
 
 struct Plan {

@@ -271,6 +271,9 @@ std::string Scheduler::ProblemOf(const ring::ClusterState& state,
   if (changing) return "the ring is changing";
   if (participant_.paused) return "repair is paused";
   if (context_.options.interval == absl::InfiniteDuration()) return "repair_interval is 0";
+  const absl::Status time =
+      ledger_.CheckPassTime(table.id, {sstable::TokenInterval::All()}, context_.NowSeconds());
+  if (!time.ok()) return std::string(time.message());
   // Another replica may have repaired the table since this node's attempt failed.
   const auto failure = failures_.find(table.id);
   const TableRecord record = ledger_.Get(table.id);

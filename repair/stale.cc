@@ -35,6 +35,12 @@ data::Row TombstonesForRow(data::Token token, const data::Row& row, const data::
   return tombstones;
 }
 
+int64_t LatestIntactPass(const std::vector<Standing>& replicas, data::Token token) {
+  int64_t pass = kNever;
+  for (const Standing& each : replicas) pass = std::max(pass, each.intact_since.At(token));
+  return pass;
+}
+
 template <typename T, typename Key>
 const T& FindOr(const std::vector<T>& sorted, Key T::* member, const Key& key, const T& none) {
   const auto found = std::ranges::lower_bound(sorted, key, {}, member);
@@ -79,19 +85,29 @@ absl::StatusOr<Standing> DecodeStanding(std::string_view bytes) {
 
 bool WasOnIntactReplica(const std::vector<Standing>& replicas, int64_t lag_seconds,
                         data::Token token, data::Timestamp timestamp) {
-  int64_t pass = kNever;
-  for (const Standing& each : replicas) pass = std::max(pass, each.intact_since.At(token));
+  const int64_t pass = LatestIntactPass(replicas, token);
   const int64_t horizon = pass - lag_seconds;
   if (pass == kNever || !replica::IsBefore(timestamp, horizon)) return false;
   const replica::Arrival value{{token, token}, timestamp, timestamp, pass};
+  const auto was_written = [&](const auto& one) {
+    return !one.IsOnlyOfFiles() && one.Covers(value);
+  };
   bool may_lack_tombstones = false;
   for (const Standing& each : replicas) {
     if (!replica::Contains(each.suspect, token)) continue;
-    if (std::ranges::any_of(each.arrivals, [&](const auto& one) { return one.Covers(value); }))
-      return false;
+    if (std::ranges::any_of(each.arrivals, was_written)) return false;
     may_lack_tombstones |= each.complete_before_seconds < horizon;
   }
   return may_lack_tombstones;
+}
+
+bool MayHaveArrivedLate(const std::vector<Standing>& replicas, size_t replica, data::Token token,
+                        data::Timestamp timestamp) {
+  const Standing& standing = replicas[replica];
+  const replica::Arrival value{
+      {token, token}, timestamp, timestamp, LatestIntactPass(replicas, token)};
+  return replica::Contains(standing.suspect, token) &&
+         std::ranges::any_of(standing.arrivals, [&](const auto& one) { return one.Covers(value); });
 }
 
 std::vector<data::Partition> TombstonesForStale(const std::vector<data::Partition>& merged,

@@ -40,6 +40,10 @@ absl::StatusOr<Standing> DecodeStanding(std::string_view bytes);
 // The first part of the proof. A pass proves nothing about the `lag_seconds` before it.
 bool WasOnIntactReplica(const std::vector<Standing>& replicas, int64_t lag_seconds,
                         data::Token token, data::Timestamp timestamp);
+// The exception to it: this suspect replica may have received the value in a file after that pass. The bounds of a
+// file cover the rows that were deleted too, so this counts only if the replica has the value.
+bool MayHaveArrivedLate(const std::vector<Standing>& replicas, size_t replica, data::Token token,
+                        data::Timestamp timestamp);
 
 struct StaleRule {
   std::function<bool(data::Token, data::Timestamp)> was_on_intact_replica;
@@ -47,6 +51,8 @@ struct StaleRule {
   // What happens if an intact replica has an older version. In a table that version was written under the
   // purged tombstone, and all replicas drop both. Paxos state keeps the newer one.
   bool drops_older_versions = true;
+  // MayHaveArrivedLate. PlanPushes applies it, because it knows who has a value. Empty for Paxos state.
+  std::function<bool(size_t replica, data::Token, data::Timestamp)> may_have_arrived_late = nullptr;
 };
 // Returns the tombstones for the stale values of `merged`. `intact` is the merge of the replicas that are
 // not suspect. All three are in the order of their keys.

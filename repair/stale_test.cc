@@ -3,6 +3,7 @@
 #include "base/random.h"
 #include "gtest/gtest.h"
 #include "repair/bisection.h"
+#include "repair/plan.h"
 
 namespace tholos::repair {
 namespace {
@@ -25,6 +26,41 @@ TEST(Stale, OnlyWhatAnIntactReplicaOnceHadCanBeStale) {
   EXPECT_TRUE(had(100)) << "a later pass has seen it";
   replicas[0].complete_before_seconds = 2000;
   EXPECT_FALSE(had(100)) << "no old tombstone was lost";
+}
+
+TEST(Stale, OnlyTheFilesOfAReplicaThatHasTheValueKeepIt) {
+  const TokenSet all = {sstable::TokenInterval::All()};
+  const data::Row row{.cells = {data::Cell::Value(1, 5, "old")}};
+  Page page{.partitions = {{.key = data::DecoratedKey::Of("k"), .rows = {row}}}};
+  page.Hash(0);
+  // Replica 0 is the initiator, and replica 2 is intact.
+  const auto drops = [&](size_t holder, size_t with_arrivals) {
+    Comparison comparison{.suspect = {all, all, {}}};
+    comparison.rule = StaleRule{
+        .was_on_intact_replica = [](auto...) { return true; },
+        .may_have_arrived_late = [=](size_t replica, auto...) { return replica == with_arrivals; }};
+    comparison.differences = {{}, page.hashes, holder == 0 ? page.hashes : Hashes()};
+    if (holder == 0) comparison.page = page;
+    if (holder == 1) comparison.fetched = page.partitions;
+    return PlanPushes(std::move(comparison)).drops;
+  };
+  EXPECT_FALSE(drops(0, 0));
+  EXPECT_FALSE(drops(1, 1));
+  EXPECT_TRUE(drops(0, 1));
+  EXPECT_TRUE(drops(1, 0));
+}
+
+TEST(Stale, AWriteAmongStreamedFilesKeepsItsValueOnEveryReplica) {
+  const TokenSet all = {sstable::TokenInterval::All()};
+  std::vector<Standing> replicas = {{.suspect = all, .arrivals = {{{0, 9}, 1, 9, 1000}}}, {}};
+  replicas[1].intact_since.Set(all, 1000);
+  EXPECT_TRUE(WasOnIntactReplica(replicas, 50, 7, 5));
+  EXPECT_TRUE(MayHaveArrivedLate(replicas, 0, 7, 5));
+  replica::AddArrival({{7, 7}, 5, 5, 1000}, &replicas[0].arrivals);
+  for (int64_t file = 1; file < 200; ++file) {
+    ASSERT_FALSE(WasOnIntactReplica(replicas, 50, 7, 5)) << file;
+    replica::AddArrival({{file, file + 9}, 5, 5, 1000 + file}, &replicas[0].arrivals);
+  }
 }
 
 TEST(Stale, ANewCellOfAStaleRowStays) {

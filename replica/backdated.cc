@@ -40,10 +40,11 @@ absl::int128 DistanceOf(const Arrival& a, const Arrival& b) {
 }
 
 void Include(const Arrival& other, Arrival* into) {
+  const bool has_writes = !into->IsOnlyOfFiles() || !other.IsOnlyOfFiles();
   into->tokens = {std::min(into->tokens.first, other.tokens.first),
                   std::max(into->tokens.last, other.tokens.last)};
   // Single writes scatter over all tokens, and files do not.
-  if (other.tokens.first == other.tokens.last) into->tokens = sstable::TokenInterval::All();
+  if (has_writes) into->tokens = sstable::TokenInterval::All();
   into->oldest = std::min(into->oldest, other.oldest);
   into->newest = std::max(into->newest, other.newest);
   into->after_seconds = std::max(into->after_seconds, other.after_seconds);
@@ -104,6 +105,10 @@ bool Arrival::Covers(const Arrival& other) const {
          after_seconds >= other.after_seconds;
 }
 
+bool Arrival::IsOnlyOfFiles() const {
+  return tokens.first != tokens.last && !tokens.Contains(sstable::TokenInterval::All());
+}
+
 std::optional<Arrival> ArrivalOf(const data::Partition& update, int64_t before_seconds) {
   Arrival arrival{{update.key.token, update.key.token}, kLatest, kEarliest};
   const auto note = [&](data::Timestamp timestamp) {
@@ -126,7 +131,7 @@ void AddArrival(const Arrival& arrival, Arrivals* arrivals) {
   int current = 0;
   for (Arrival& each : *arrivals) {
     if (each.after_seconds != arrival.after_seconds) continue;
-    if (each.Covers(arrival)) {
+    if (each.Covers(arrival) && (arrival.IsOnlyOfFiles() || !each.IsOnlyOfFiles())) {
       each.mark = std::max(each.mark, arrival.mark);
       return;
     }

@@ -41,6 +41,8 @@ struct Arrival {
   int lowerings = 0;          // how often `oldest` has fallen; not stored
 
   bool Covers(const Arrival& other) const;
+  // An entry that stands for a write has one token or all. The others stand for files alone.
+  bool IsOnlyOfFiles() const;
 };
 using Arrivals = std::vector<Arrival>;
 inline constexpr size_t kArrivalsMax = 64;

@@ -279,6 +279,47 @@ TEST(Healing, ARowThatIsKeptInDoubtIsReported) {
   EXPECT_TRUE(story.Logged(2, "they may have been deleted"));
 }
 
+TEST(Healing, ClocksThatWereBehindForAWhileBringNoDeletedRowBack) {
+  HealingStory story(/*seed=*/30);
+  ASSERT_TRUE(story.Create());
+  story.Insert(1, 1, kAll);
+  story.simulation().RunFor(absl::Seconds(5));
+  const year::DirectoryCopy copy = story.Copy(2);
+  ASSERT_TRUE(story.Run(0, "DELETE FROM t.rows WHERE p = 1", kAll).ok());
+  story.simulation().RunFor(absl::Minutes(3));
+  for (const int n : {0, 1, 2}) ASSERT_EQ(story.CompactedBytes(n), 0);
+  for (const int n : {0, 1, 2}) story.cluster().wall_clocks().Step(n, -absl::Hours(48));
+  story.simulation().RunFor(absl::Minutes(1));
+  EXPECT_THAT(story.Status(0).problem, HasSubstr("the time has jumped back"));
+  ASSERT_TRUE(story.Repair(0).ok());
+  story.Kill(2);
+  for (const int n : {0, 1, 2}) story.cluster().wall_clocks().Step(n, absl::Hours(48));
+  year::ReplaceDirectory(story.cluster().machine(2).files().image(),
+                         story.cluster().DataDirectory(2), copy);
+  ASSERT_TRUE(story.Boot(2));
+  story.simulation().RunFor(absl::Minutes(1));
+  EXPECT_THAT(story.Numbers(2, "SELECT p FROM t.rows"), testing::IsEmpty());
+}
+
+TEST(Healing, ARowInDoubtIsReportedIfTheCopyHadNoPassSinceItsWrite) {
+  HealingStory story(/*seed=*/15);
+  ASSERT_TRUE(story.Create());
+  story.Insert(1, 1, kAll);
+  story.simulation().RunFor(absl::Minutes(1));
+  const std::string time = base::StrCat(story.Numbers(0, "SELECT writetime(v) FROM t.rows").at(0));
+  ASSERT_TRUE(story.Repair(0, {.preview = true}).ok());
+  ASSERT_TRUE(
+      story.Run(0, "INSERT INTO t.rows (p, c) VALUES (1, 2) USING TIMESTAMP " + time, kAll).ok());
+  const year::DirectoryCopy copy = story.Copy(2);
+  ASSERT_TRUE(story.Run(0, "DELETE FROM t.rows WHERE p = 1", kAll).ok());
+  story.simulation().RunFor(absl::Minutes(3));
+  ASSERT_TRUE(story.Repair(0).ok());
+  for (const int n : {0, 1}) ASSERT_EQ(story.CompactedBytes(n), 0);
+  ASSERT_TRUE(story.RollBack(2, copy));
+  story.simulation().RunFor(absl::Minutes(1));
+  EXPECT_TRUE(story.Logged(2, "they may have been deleted"));
+}
+
 TEST(Healing, ATableThatWasNeverRepairedBecomesOverdue) {
   HealingStory story(/*seed=*/30);
   ASSERT_TRUE(story.Start());
