@@ -51,6 +51,13 @@ std::optional<Position> Raft::ChangeVoters(std::vector<NodeId> voters) {
   return log_.last();
 }
 
+bool Raft::Follows(const NodeId& id) const {
+  if (id == options_.self) return true;
+  const auto found = progress_.find(id);
+  return found != progress_.end() && found->second.match > 0 &&
+         now_ - found->second.heard <= 2 * options_.heartbeat;
+}
+
 // Progress of exactly the voters, and of those that do not know yet that they are none.
 void Raft::FollowVoters() {
   for (auto& [id, progress] : progress_) progress.leaving = !IsVoter(id);

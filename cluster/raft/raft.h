@@ -145,6 +145,8 @@ class Raft {
   // A leader that heard from a majority, or a follower that heard from the leader, in the last
   // `span`.
   bool Connected(absl::Duration span) const;
+  // On the leader: whether this voter has taken its entries, and answers its heartbeats.
+  bool Follows(const NodeId& id) const;
 
  private:
   // What the leader knows of another node.

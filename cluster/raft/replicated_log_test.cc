@@ -127,6 +127,23 @@ TEST(ReplicatedLog, WhoIsFarBehindGetsASnapshot) {
   EXPECT_EQ(cluster[4].applied_at_start, last);
 }
 
+// After a restart, the leader's failure detector has not heard of anybody.
+TEST(ReplicatedLog, NoVoterIsRemovedWhomTheMajorityNeeds) {
+  TestingLogs cluster(SeedFromEnvironment());
+  cluster.BootAll(3, {1, 2, 3});
+  const int leader = cluster.WaitForLeader();
+  ASSERT_NE(leader, 0);
+  const int live = leader == 1 ? 2 : 1;
+  const int dead = 6 - leader - live;
+  cluster.Kill(dead);
+  cluster.cut_off.insert(live);
+  cluster.simulation.RunFor(absl::Seconds(2));
+  ASSERT_EQ(cluster.Step(leader, {leader, dead}).code(), absl::StatusCode::kUnavailable);
+  EXPECT_EQ(cluster.Step(leader, {leader}), absl::OkStatus());
+  EXPECT_THAT(cluster[leader].log->voters(), Contains(TestingLogs::Id(live)));
+  EXPECT_TRUE(cluster.Propose(leader, "afterwards").ok());
+}
+
 TEST(ReplicatedLog, VotersChangeStepByStep) {
   TestingLogs cluster(SeedFromEnvironment());
   cluster.BootAll(5, {1, 2, 3});

@@ -16,7 +16,7 @@ std::optional<NodeId> ReplicatedLog::NextStep(const std::vector<NodeId>& wanted)
   std::optional<NodeId> removed;
   for (const NodeId& id : raft_.log().voters()) {
     if (absl::c_linear_search(wanted, id)) continue;
-    if (id != options_.self && !deps_.is_alive(id)) return id;
+    if (!raft_.Follows(id) && !deps_.is_alive(id)) return id;
     if (!removed.has_value() || *removed == options_.self) removed = id;
   }
   for (const NodeId& id : wanted) {
@@ -45,6 +45,10 @@ base::Task<absl::Status> ReplicatedLog::StepVotersTowards(std::vector<NodeId> wa
   }
   Tick();
   if (!raft_.is_leader()) co_return absl::FailedPreconditionError("this node is not the leader");
+  // A change counts as soon as it is appended, so one without a majority could never be undone.
+  const auto follows = [&](const NodeId& id) { return id == *step || raft_.Follows(id); };
+  if (2 * absl::c_count_if(next, follows) <= std::ssize(next))
+    co_return absl::UnavailableError("too few of the next voters answer");
   const std::optional<Position> at = raft_.ChangeVoters(std::move(next));
   if (!at.has_value()) {
     co_return absl::UnavailableError("the last change of voters is not committed yet");
