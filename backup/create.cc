@@ -84,26 +84,23 @@ class ClusterSnapshot {
     absent[node] = why;
   }
 
-  // The tokens in which the node's snapshot counts as a replica.
-  TokenSet CoveredBy(const ring::NodeId& node, size_t table) const {
-    const auto lacking = lack_commits_.find(tables[table]->keyspace);
-    if (absent.contains(node) || (lacking != lack_commits_.end() && lacking->second.contains(node)))
-      return {};
-    return results.at(node).copies[table].note.complete;
-  }
-
-  TokenSet Uncovered(size_t table) const {
+  TokenSet Uncovered(size_t table, const std::set<ring::NodeId>& without = {}) const {
     std::map<ring::NodeId, TokenSet> copies;
     for (const auto& [node, result] : results)
-      if (!absent.contains(node)) copies[node] = CoveredBy(node, table);
+      if (!absent.contains(node) && !without.contains(node))
+        copies[node] = result.copies[table].note.complete;
     return context_.faults.Has("coverage_unchecked")
                ? TokenSet()
                : UncoveredTokens(*state_, tables[table]->keyspace, copies);
   }
 
   absl::Status CheckCoverage() const {
-    for (size_t i = 0; i < tables.size(); ++i)
-      if (!Uncovered(i).empty()) return TooFewReplicas(*tables[i]);
+    for (size_t i = 0; i < tables.size(); ++i) {
+      const auto lacking = lack_commits_.find(tables[i]->keyspace);
+      const TokenSet uncovered =
+          lacking == lack_commits_.end() ? Uncovered(i) : Uncovered(i, lacking->second);
+      if (!uncovered.empty()) return TooFewReplicas(*tables[i]);
+    }
     return absl::OkStatus();
   }
 
@@ -472,7 +469,9 @@ class BackupAttempt {
       const TokenSet uncovered = snapshot_.Uncovered(i);
       TokenSet taken;
       for (const auto& [node, result] : snapshot_.results) {
-        extension.replicas.push_back({table.id, node, snapshot_.CoveredBy(node, i)});
+        extension.replicas.push_back(
+            {table.id, node,
+             snapshot_.absent.contains(node) ? TokenSet() : result.copies[i].note.complete});
         for (SourceFile& file : FilesOf(result.copies[i], uncovered)) {
           ++extension.replicas.back().files;
           if (context_.faults.Has("one_copy_restored"))
