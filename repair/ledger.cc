@@ -150,14 +150,6 @@ void Ledger::KeepOnlyTablesOf(const ring::ClusterState& state) {
                 [&state](const auto& of) { return state.schema().FindTable(of.first) == nullptr; });
 }
 
-absl::Status Ledger::CheckPassTime(const data::TableId& table, const TokenSet& tokens,
-                                   int64_t seconds) const {
-  const int64_t horizon = HorizonOf(Get(table).passes.Span(tokens).second);
-  if (seconds >= horizon || horizon > context_.time.LatestSeconds()) return absl::OkStatus();
-  return absl::FailedPreconditionError(
-      "the time has jumped back, so repair waits for up to an hour");
-}
-
 void Ledger::ForgetFuture(const data::TableId& table) {
   const int64_t now = context_.NowSeconds();
   const int64_t future = now + context_.state.lag_seconds();

@@ -73,9 +73,6 @@ class Ledger final : public storage::ReconciledHorizon {
   void NoteMark(int64_t mark) { node_.mark = mark; }
   std::set<data::TableId> TablesWithUnrecoverableTokens() const;
   void KeepOnlyTablesOf(const ring::ClusterState& state);
-  // The time of a pass proves which rows were deleted (stale.h), so a clock that may be wrong must not set it back.
-  absl::Status CheckPassTime(const data::TableId& table, const TokenSet& tokens,
-                             int64_t seconds) const;
   // Once no pass lies in the future any more, writes stop counting as backdated. No session may be open.
   void ForgetFuture(const data::TableId& table);
   // Forgets what is recorded of tokens that this node shares with no other. A gap there cannot be filled.

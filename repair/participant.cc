@@ -218,9 +218,6 @@ Participant::Replied Participant::Begin(Step step) {
   const uint64_t bytes = co_await BytesOfAllTokens(step.table);
   THOLOS_CO_RETURN_IF_ERROR(Admit(step));
   const TableRecord record = ledger_.Get(step.table);
-  if (step.mode.scheduled && !step.mode.heals)
-    THOLOS_CO_RETURN_IF_ERROR(
-        ledger_.CheckPassTime(step.table, step.tokens, context_.NowSeconds()));
   const auto session = std::make_shared<Session>(Session{.begin = step,
                                                          .gap_version = record.gap.version,
                                                          .number = step.number,
@@ -412,9 +409,7 @@ Participant::Replied Participant::Commit(SessionPtr session, Step step) {
     THOLOS_CO_RETURN_IF_ERROR(CheckStillValid(*session));
   }
   const TokenSet& tokens = session->begin.tokens;
-  const bool advances =
-      step.amount != 0 &&
-      ledger_.CheckPassTime(session->begin.table, tokens, step.began_seconds).ok();
+  const bool advances = step.amount != 0;
   if (advances) session->marks.clear();
   bool healed = false;
   TokenSet lost;

@@ -1,6 +1,7 @@
 #include "repair/pass.h"
 
 #include <algorithm>
+#include <array>
 #include <limits>
 #include <map>
 #include <optional>
@@ -369,12 +370,18 @@ class Initiator::Pass {
     *totals_ += plan.totals;
     if (begin_.mode.preview) co_return absl::OkStatus();
     if (plan.kept_in_doubt > 0) WarnOfDoubt();
-    THOLOS_CO_ASSIGN_OR_RETURN(const std::vector<Reply> pushed,
-                               co_await Push(std::move(items), plan.drops));
+    // Intact replicas go first. A suspect one records no arrival for what fills its gap, because they have it.
+    std::array<Pushes, 2> stages = {Pushes(items.size()), Pushes(items.size())};
+    for (size_t i = 0; i < items.size(); ++i)
+      stages[standings_[i].suspect.empty() ? 0 : 1][i] = std::move(items[i]);
     // A tombstone that was too old to be compared shadows what was pushed, so all replicas need it again.
     std::vector<std::string> tombstones;
-    for (const Reply& reply : pushed)
-      if (!reply.payload.empty()) tombstones.push_back(reply.payload);
+    for (Pushes& stage : stages) {
+      THOLOS_CO_ASSIGN_OR_RETURN(const std::vector<Reply> pushed,
+                                 co_await Push(std::move(stage), plan.drops));
+      for (const Reply& reply : pushed)
+        if (!reply.payload.empty()) tombstones.push_back(reply.payload);
+    }
     co_return (co_await Push(Pushes(replicas_.size(), tombstones), /*drops=*/false)).status();
   }
 

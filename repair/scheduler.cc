@@ -271,9 +271,6 @@ std::string Scheduler::ProblemOf(const ring::ClusterState& state,
   if (changing) return "the ring is changing";
   if (participant_.paused) return "repair is paused";
   if (context_.options.interval == absl::InfiniteDuration()) return "repair_interval is 0";
-  const absl::Status time =
-      ledger_.CheckPassTime(table.id, {sstable::TokenInterval::All()}, context_.NowSeconds());
-  if (!time.ok()) return std::string(time.message());
   // Another replica may have repaired the table since this node's attempt failed.
   const auto failure = failures_.find(table.id);
   const TableRecord record = ledger_.Get(table.id);
@@ -325,14 +322,22 @@ base::Task<absl::Status> Scheduler::RepairNeed(coordinator::RepairNeed need, Tok
   co_return absl::OkStatus();
 }
 
+// A need is repaired at once, and again when its write can no longer be on the way to another replica.
 base::Task<void> Scheduler::RepairNeededRanges(coordinator::RepairNeeds& needs) {
+  std::map<uint64_t, base::MonotonicTime> quiet;  // by RepairNeed::noted
   while (co_await context_.Sleep(kNeedsInterval * (0.5 + random_.Unit()))) {
     if (needs.ranges() == 0 || participant_.paused ||
         context_.options.interval == absl::InfiniteDuration()) {
       continue;
     }
     std::map<std::pair<ring::NodeId, data::TableId>, std::vector<coordinator::RepairNeed>> batches;
+    const base::MonotonicTime now = context_.clock.Now();
+    const auto repaired_once = std::exchange(quiet, {});
     for (coordinator::RepairNeed& need : needs.List()) {
+      if (const auto found = repaired_once.find(need.noted); found != repaired_once.end()) {
+        quiet.insert(*found);
+        if (now < found->second) continue;
+      }
       const bool gone = context_.cluster.Get()->Find(need.node) == nullptr;
       if (gone || need.node == context_.self || context_.liveness.IsAlive(need.node))
         batches[{need.node, need.table}].push_back(std::move(need));
@@ -342,7 +347,10 @@ base::Task<void> Scheduler::RepairNeededRanges(coordinator::RepairNeeds& needs) 
       for (const auto& need : batch) tokens.push_back(sstable::IntervalOf(need.range));
       if (!(co_await RepairNeed(batch.front(), replica::Normalized(std::move(tokens)))).ok())
         continue;
-      for (const auto& need : batch) (co_await needs.Clear(need)).IgnoreError();
+      for (const auto& need : batch) {
+        quiet.try_emplace(need.noted, now + context_.options.request_time_max);
+        if (repaired_once.contains(need.noted)) (co_await needs.Clear(need)).IgnoreError();
+      }
     }
   }
 }

@@ -42,10 +42,6 @@ int64_t TrustedClock::Seconds() const {
   return now - LeadAt(now);
 }
 
-int64_t TrustedClock::LatestSeconds() const {
-  return std::max(Seconds(), MonotonicSeconds() + offset_seconds_.load());
-}
-
 void TrustedClock::Observe(bool has_peers, std::vector<int64_t> leads) {
   const base::MonotonicTime now = clock_.Now();
   const int64_t offset = ClusterSeconds() - MonotonicSeconds();

@@ -23,8 +23,6 @@ class TrustedClock {
   TrustedClock(const base::Clock& clock, const gossip::SkewView& skew, base::Log& log);
 
   int64_t Seconds() const;
-  // Like Seconds(), but after a jump back it goes on from the old time for an hour.
-  int64_t LatestSeconds() const;
   // How far the cluster's time has jumped ahead of Seconds().
   int64_t LeadSeconds() const;
   // False while the node's clock is known to be wrong, or has not been compared since the start.

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <limits>
+#include <utility>
 
 #include "absl/numeric/int128.h"
 #include "data/mutation_view.h"
@@ -130,8 +131,10 @@ void AddArrival(const Arrival& arrival, Arrivals* arrivals) {
   Arrival* nearest = nullptr;
   int current = 0;
   for (Arrival& each : *arrivals) {
-    if (each.after_seconds != arrival.after_seconds) continue;
-    if (each.Covers(arrival) && (arrival.IsOnlyOfFiles() || !each.IsOnlyOfFiles())) {
+    if (each.after_seconds != arrival.after_seconds ||
+        each.IsOnlyOfFiles() != arrival.IsOnlyOfFiles())
+      continue;
+    if (each.Covers(arrival)) {
       each.mark = std::max(each.mark, arrival.mark);
       return;
     }
@@ -154,7 +157,9 @@ void AddArrival(const Arrival& arrival, Arrivals* arrivals) {
   if (arrivals->size() <= kArrivalsMax) return;
   const Arrival first = arrivals->front();
   arrivals->erase(arrivals->begin());
-  const auto distance = [&first](const Arrival& each) { return DistanceOf(each, first); };
+  const auto distance = [&first](const Arrival& each) {
+    return std::pair(each.IsOnlyOfFiles() != first.IsOnlyOfFiles(), DistanceOf(each, first));
+  };
   Include(first, &*std::ranges::min_element(*arrivals, {}, distance));
 }
 

@@ -279,7 +279,7 @@ TEST(Healing, ARowThatIsKeptInDoubtIsReported) {
   EXPECT_TRUE(story.Logged(2, "they may have been deleted"));
 }
 
-TEST(Healing, ClocksThatWereBehindForAWhileBringNoDeletedRowBack) {
+TEST(Healing, ARowInDoubtIsReportedAfterAPassWithClocksThatWereBehind) {
   HealingStory story(/*seed=*/30);
   ASSERT_TRUE(story.Create());
   story.Insert(1, 1, kAll);
@@ -290,15 +290,13 @@ TEST(Healing, ClocksThatWereBehindForAWhileBringNoDeletedRowBack) {
   for (const int n : {0, 1, 2}) ASSERT_EQ(story.CompactedBytes(n), 0);
   for (const int n : {0, 1, 2}) story.cluster().wall_clocks().Step(n, -absl::Hours(48));
   story.simulation().RunFor(absl::Minutes(1));
-  EXPECT_THAT(story.Status(0).problem, HasSubstr("the time has jumped back"));
-  ASSERT_TRUE(story.Repair(0).ok());
   story.Kill(2);
   for (const int n : {0, 1, 2}) story.cluster().wall_clocks().Step(n, absl::Hours(48));
   year::ReplaceDirectory(story.cluster().machine(2).files().image(),
                          story.cluster().DataDirectory(2), copy);
   ASSERT_TRUE(story.Boot(2));
   story.simulation().RunFor(absl::Minutes(1));
-  EXPECT_THAT(story.Numbers(2, "SELECT p FROM t.rows"), testing::IsEmpty());
+  EXPECT_TRUE(story.Logged(2, "they may have been deleted"));
 }
 
 TEST(Healing, ARowInDoubtIsReportedIfTheCopyHadNoPassSinceItsWrite) {
@@ -318,6 +316,36 @@ TEST(Healing, ARowInDoubtIsReportedIfTheCopyHadNoPassSinceItsWrite) {
   ASSERT_TRUE(story.RollBack(2, copy));
   story.simulation().RunFor(absl::Minutes(1));
   EXPECT_TRUE(story.Logged(2, "they may have been deleted"));
+}
+
+TEST(Healing, AWriteThatArrivesAfterItsHintWasDroppedReachesAllReplicas) {
+  SimCluster cluster({.seed = 30,
+                      .places = std::vector<Place>(3),
+                      .configure = [](int, node::NodeOptions& options) {
+                        options.hinted_handoff = false;
+                        options.repair.interval = absl::Hours(24);
+                      }});
+  for (const int n : {0, 1, 2}) cluster.Boot(n);
+  cluster.simulation().RunFor(absl::Seconds(30));
+  for (const char* statement :
+       {"CREATE KEYSPACE t WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 2}",
+        "CREATE TABLE t.rows (p bigint PRIMARY KEY)"})
+    ASSERT_TRUE(cluster.QueryAndWait(0, statement, {}).ok());
+  cluster.simulation().RunFor(absl::Seconds(30));
+  cluster.network().SetFilter([](const rpc::SimNetwork::Sent& sent) {
+    if (sent.verb != rpc::Verb::kWrite) return absl::ZeroDuration();
+    return sent.to == "n1" ? absl::Seconds(20) : absl::InfiniteDuration();
+  });
+  for (int p = 0; p < 20; ++p)
+    cluster.Query(0, base::StrCat("INSERT INTO t.rows (p) VALUES (", p, ")"), {}, absl::Seconds(1),
+                  [](const auto&) {});
+  cluster.simulation().RunFor(absl::Minutes(1));
+  EXPECT_EQ(cluster.Counter(0, "tholos_repair_needed_ranges"), 0);
+  cluster.Kill(1);
+  cluster.simulation().RunFor(absl::Seconds(30));
+  const auto read = cluster.QueryAndWait(2, "SELECT p FROM t.rows", AtLevel(kOne));
+  ASSERT_TRUE(read.ok()) << read.status();
+  EXPECT_EQ(RowsOf(*read).rows.size(), 20);
 }
 
 TEST(Healing, ATableThatWasNeverRepairedBecomesOverdue) {

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "absl/strings/match.h"
 #include "base/async/when_all.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
@@ -255,7 +254,6 @@ Task<void> Year::Recover() {
   for (const int n : cluster.InUse()) storm_.BootIfDown(n);
   // Writes end, and peers exchange their marks and their gossip.
   co_await base::SleepFor(absl::Seconds(world_.Has(Feature::kForks) ? 10 : 4));
-  bool waits_for_time = false;
   const auto attempt = [&]() -> Task<absl::Status> {
     co_await ReplaceLostNodes();
     for (const int n : world_.Serving()) {
@@ -267,18 +265,9 @@ Task<void> Year::Recover() {
       if (cluster.node(n)->cluster()->schema().digest() != world_.Metadata()->schema->digest())
         co_return absl::UnavailableError("nodes at the same epoch have different schemas");
     }
-    const absl::Status ok = co_await vault_.CheckIfOk();
-    if (!waits_for_time && absl::StrContains(ok.message(), "the time has jumped back")) {
-      waits_for_time = true;
-      co_return absl::OkStatus();
-    }
-    co_return ok;
+    co_return co_await vault_.CheckIfOk();
   };
   co_await world_.Insist("the return to ok", attempt, absl::Milliseconds(700));
-  if (waits_for_time) {
-    co_await Leap(absl::Hours(1));
-    co_await world_.Insist("the return to ok after an hour", attempt, absl::Milliseconds(700));
-  }
   world_.Note("all nodes report ok");
 }
 
