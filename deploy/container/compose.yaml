@@ -3,7 +3,8 @@
 #   docker compose -f deploy/container/compose.yaml up -d
 #   docker compose -f deploy/container/compose.yaml exec node1 tholos --host /var/lib/tholos/tholos.sock cql
 #
-# The first node's ports are this machine's: drivers on 9042, metrics and health on 9180.
+# The first node's ports are this machine's: drivers on 9042, and HTTP on 9180. HTTP has metrics, health checks and,
+# for the names in console_hosts, the console, which executes CQL (docs/install.md).
 name: tholos
 
 x-node: &node
