@@ -289,7 +289,13 @@ class BackupAttempt {
     }
     THOLOS_CO_RETURN_IF_ERROR(
         co_await snapshot_.Take(request_.names, request_.partial, 0, !log_stream_.IsNil()));
-    if (context_.clock_guard.InDoubt() || SeemsOlderThan(shipped)) log_stream_ = {};
+    if (context_.clock_guard.InDoubt() || SeemsOlderThan(shipped)) {
+      if (!log_stream_.IsNil())
+        job_.Say(
+            "warning: a clock has jumped, so `restore --at` cannot add shipped logs to this "
+            "backup");
+      log_stream_ = {};
+    }
     if (!request_.partial) THOLOS_CO_RETURN_IF_ERROR(snapshot_.CheckCoverage());
     job_.phase = "sending files";
     THOLOS_CO_RETURN_IF_ERROR(co_await FindReusable());

@@ -85,10 +85,18 @@ Task<std::vector<absl::StatusOr<std::string>>> Peers::RunOnAll(std::vector<ring:
 
 Task<void> Peers::Tell(std::vector<ring::NodeId> nodes, Step step, std::string body) {
   if (context_.stopping.is_set()) co_return;
+  // What a node does not clean up now expires there.
+  (co_await Demand(std::move(nodes), step, std::move(body))).IgnoreError();
+}
+
+Task<absl::Status> Peers::Demand(std::vector<ring::NodeId> nodes, Step step, std::string body) {
   Job cleanup;
   base::Timer limit;
   limit.Start(context_.clock.Now() + kCallTimeout, [&cleanup] { cleanup.stop = true; });
-  co_await RunOnAll(std::move(nodes), step, std::move(body), cleanup);
+  const auto answers = co_await RunOnAll(std::move(nodes), step, std::move(body), cleanup);
+  absl::Status status;
+  for (const auto& answer : answers) status.Update(answer.status());
+  co_return status;
 }
 
 Peers::Answer Peers::ReadFrom(ring::NodeId node, ReadStep read) {

@@ -26,6 +26,8 @@ class Peers {
                                                           Step step, std::string body, Job& job);
   // For cleaning up, also after the job was cancelled. What fails here expires by itself.
   Task<void> Tell(std::vector<ring::NodeId> nodes, Step step, std::string body);
+  // The same, with the first error.
+  Task<absl::Status> Demand(std::vector<ring::NodeId> nodes, Step step, std::string body);
 
   bool IsUp(const ring::NodeId& node) const;
   absl::Status CheckUp(const ring::NodeId& node) const;

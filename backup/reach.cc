@@ -102,12 +102,18 @@ class ReachFinder {
         absent, [this](const ring::NodeId& node) { return index_.nodes.contains(node); });
     const int64_t spread = kClockErrorMicros +
                            (has_shipped ? Schedule::Of(metadata).log_every_seconds * 1'000'000 : 0);
-    const auto is_later = [&](const LogIndex::Round& round) {
-      return absent.contains(round.node) ? round.to_micros >= hole
-                                         : !round.empty() && round.to_micros - hole > spread;
-    };
-    return std::ranges::any_of(index_.rounds, is_later) ||
-           std::ranges::any_of(index_.broken, is_later);
+    // The other nodes may have taken their last writes soon after the hole, and shipped empty rounds from then on.
+    bool has_writes = false;
+    bool went_on = false;
+    for (const auto* rounds : {&index_.rounds, &index_.broken}) {
+      for (const LogIndex::Round& round : *rounds) {
+        if (round.to_micros < hole) continue;
+        if (absent.contains(round.node)) return true;
+        has_writes |= !round.empty();
+        went_on |= round.to_micros - hole > spread;
+      }
+    }
+    return has_writes && went_on;
   }
 
   const LogIndex& index_;

@@ -108,7 +108,10 @@ class Restore {
     const auto step = [this, change](const data::Schema& schema, int64_t now) {
       return (this->*change)(schema, now);
     };
-    co_return (co_await context_.cluster.schema().Apply(step, Soon())).status();
+    THOLOS_CO_ASSIGN_OR_RETURN(const auto warnings,
+                               co_await context_.cluster.schema().Apply(step, Soon()));
+    for (const std::string& warning : warnings) job_.Say("warning: " + warning);
+    co_return absl::OkStatus();
   }
 
   // Step 1 -----------------------------------------------------------------------------------------

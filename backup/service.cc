@@ -202,7 +202,8 @@ Task<absl::Status> Service::RemoveClusterSnapshot(Job& job, FindStep step) {
 
 Task<absl::Status> Service::Cancel() {
   THOLOS_CO_RETURN_IF_ERROR(context_->CheckAvailable());
-  co_await worker_.peers().Tell(worker_.peers().LiveMembers(), Step::kCancel, "");
+  const absl::Status told =
+      co_await worker_.peers().Demand(worker_.peers().LiveMembers(), Step::kCancel, "");
   const auto drop = [](data::Schema schema, int64_t now) -> absl::StatusOr<data::Schema> {
     for (const auto& table : schema.tables()) {
       if (!data::IsStagingName(table->name)) continue;
@@ -210,9 +211,9 @@ Task<absl::Status> Service::Cancel() {
     }
     return schema;
   };
-  co_return (
-      co_await context_->cluster.schema().Apply(drop, context_->clock.Now() + absl::Seconds(10)))
-      .status();
+  THOLOS_CO_RETURN_IF_ERROR(
+      co_await context_->cluster.schema().Apply(drop, context_->clock.Now() + absl::Seconds(10)));
+  co_return told.ok() ? told : absl::AbortedError("not all jobs are stopping: " + MessageOf(told));
 }
 
 // One node's snapshot ----------------------------------------------------------------------------
@@ -278,11 +279,11 @@ Task<absl::StatusOr<std::vector<std::string>>> Service::RestoreOwnSnapshot(data:
   THOLOS_CO_RETURN_IF_ERROR(co_await shipper_.NoteLoad(table.id));
   co_await context_->RequestBackup();
   if (why.empty()) co_return std::vector<std::string>();
-  co_return std::vector<std::string>{
-      base::StrCat("warning: ", why,
+  co_return absl::AbortedError(
+      base::StrCat(why,
                    ", and only the snapshot's own rows that this node owns in today's ring were "
                    "restored. Run the command again later, because ",
-                   can_load.message())};
+                   can_load.message()));
 }
 
 }  // namespace tholos::backup

@@ -168,6 +168,7 @@ Task<absl::StatusOr<LocalSnapshot>> Snapshots::Read(std::string table_directory,
       context_.fs, base::StrCat(snapshot.path, "/", storage::kSnapshotNoteFile), kNoteBytesMax);
   if (!note.ok() && !absl::IsNotFound(note.status())) co_return note.status();
   snapshot.note = DecodeFile<SnapshotNote>(note.value_or(""), "").value_or(SnapshotNote());
+  snapshot.note_is_damaged = note.ok() && !DecodeFile<SnapshotNote>(*note, "").ok();
   // The staging name of a table with a long name is shortened.
   if (data::IsStagingName(names.second)) {
     const auto noted = cluster::Metadata::Decode(snapshot.note.metadata);
@@ -183,7 +184,8 @@ Task<absl::StatusOr<LocalSnapshot>> Snapshots::FindLive(const data::TableSchema&
   co_return co_await Read(storage::TableDirectoryName(table), /*dropped=*/false, std::move(name));
 }
 
-Task<absl::StatusOr<std::vector<LocalSnapshot>>> Snapshots::List() {
+Task<absl::StatusOr<std::vector<LocalSnapshot>>> Snapshots::List(
+    std::vector<LocalSnapshot>* unreadable) {
   const size_t kept_prefix_bytes = storage::KeptSnapshotsName("").size();
   THOLOS_CO_ASSIGN_OR_RETURN(
       const auto tables, co_await context_.fs.List(storage::TablesDirectory(context_.directory)));
@@ -208,6 +210,9 @@ Task<absl::StatusOr<std::vector<LocalSnapshot>>> Snapshots::List() {
       auto snapshot = co_await Read(directory, dropped, entry.name);
       if (MayPass(snapshot.status())) co_return snapshot.status();
       context_.WarnIfFailed("read a snapshot", snapshot.status());
+      if (unreadable != nullptr && (!snapshot.ok() || snapshot->note_is_damaged))
+        unreadable->push_back(
+            {.name = entry.name, .table_directory = directory, .path = parent + "/" + entry.name});
       if (snapshot.ok()) snapshots.push_back(*std::move(snapshot));
     }
   }
@@ -271,7 +276,22 @@ Task<absl::StatusOr<std::vector<Copy>>> Snapshots::FindCopies(std::vector<std::s
     THOLOS_CO_ASSIGN_OR_RETURN(copies, co_await EmptyCopies());
     std::erase_if(copies, [&names](const Copy& copy) { return !IsCopyOf(copy.note, names); });
   }
-  THOLOS_CO_ASSIGN_OR_RETURN(const auto snapshots, co_await List());
+  std::vector<LocalSnapshot> unreadable;
+  THOLOS_CO_ASSIGN_OR_RETURN(const auto snapshots, co_await List(&unreadable));
+  for (const LocalSnapshot& snapshot : unreadable) {
+    const auto selects = [&snapshot](const std::string& each) {
+      return snapshot.table_directory.starts_with(each + ".") ||
+             snapshot.table_directory.starts_with(each + "-");
+    };
+    const bool wanted = name.empty() ? snapshot.name.starts_with("auto-") : snapshot.name == name;
+    if (!wanted || (!names.empty() && std::ranges::none_of(names, selects))) continue;
+    copies.push_back(
+        {context_.self,
+         storage::ParseTableDirectoryName(snapshot.table_directory).value_or(data::TableId()),
+         snapshot.path,
+         {},
+         {}});
+  }
   for (const LocalSnapshot& snapshot : snapshots) {
     const bool wanted = name.empty() ? snapshot.note.automatic : snapshot.name == name;
     if (!wanted || !IsCopyOf(snapshot.note, names)) continue;

@@ -37,7 +37,7 @@ struct SnapshotNote {
   }
 };
 
-// One node's snapshot of one table.
+// One node's snapshot of one table. Without metadata in its note it is damaged: `table` is then the declared id, and `name` its path.
 struct Copy {
   ring::NodeId node;
   data::TableId table;
@@ -58,6 +58,7 @@ struct LocalSnapshot {
   bool dropped = false;
   storage::Manifest manifest;
   SnapshotNote note;
+  bool note_is_damaged = false;
 };
 
 // Backups take snapshots with this prefix, which last only as long as they are used.
@@ -82,7 +83,9 @@ class Snapshots final : public storage::SnapshotKeeper {
                                int64_t expires_micros);
   Task<absl::StatusOr<LocalSnapshot>> FindLive(const data::TableSchema& table, std::string name);
   // Snapshots whose manifests cannot be read are left out.
-  Task<absl::StatusOr<std::vector<LocalSnapshot>>> List();
+  // `unreadable` gets their names and directories.
+  Task<absl::StatusOr<std::vector<LocalSnapshot>>> List(
+      std::vector<LocalSnapshot>* unreadable = nullptr);
   Task<absl::Status> Remove(LocalSnapshot snapshot);
   // Returns 0 if the snapshot stays.
   int64_t ExpiryOf(const SnapshotNote& note) const;

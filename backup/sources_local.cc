@@ -82,9 +82,21 @@ struct SnapshotGroup {
   }
 };
 
+// A damaged copy counts as a missing replica of its snapshot. If no snapshot lacks that node, all copies are damaged,
+// and undrop would leave the table out or take an older snapshot.
+bool IsMissedByAGroup(const Copy& damaged, const std::map<data::TableId, SnapshotGroup>& groups) {
+  return std::ranges::any_of(groups, [&](const auto& entry) {
+    const SnapshotGroup& group = entry.second;
+    return group.table().declared_id() == damaged.table &&
+           std::ranges::none_of(group.copies,
+                                [&](const auto& each) { return each.first.node == damaged.node; });
+  });
+}
+
 Task<absl::StatusOr<std::map<data::TableId, SnapshotGroup>>> FindGroups(
-    Peers& peers, Job& job, const RestoreRequest& request) {
+    Context& context, Peers& peers, Job& job, const RestoreRequest& request) {
   std::map<data::TableId, SnapshotGroup> groups;
+  std::vector<Copy> damaged;
   // The nodes' automatic snapshots of one table may have different names.
   const bool automatic = request.id.starts_with("auto-");
   const FindStep step{request.names, automatic ? "" : request.id};
@@ -94,6 +106,10 @@ Task<absl::StatusOr<std::map<data::TableId, SnapshotGroup>>> FindGroups(
     THOLOS_CO_ASSIGN_OR_RETURN(auto copies,
                                DecodeRecord<std::vector<Copy>>(*answer, "a list of snapshots"));
     for (Copy& copy : copies) {
+      if (copy.note.metadata.empty()) {
+        damaged.push_back(std::move(copy));
+        continue;
+      }
       THOLOS_CO_ASSIGN_OR_RETURN(cluster::Metadata noted,
                                  cluster::Metadata::Decode(copy.note.metadata));
       if (noted.schema->tables().size() != 1)
@@ -101,6 +117,15 @@ Task<absl::StatusOr<std::map<data::TableId, SnapshotGroup>>> FindGroups(
       SnapshotGroup& group = groups[copy.table];
       group.Add(std::move(copy), std::move(noted));
     }
+  }
+  for (const Copy& copy : damaged) {
+    if (IsMissedByAGroup(copy, groups) || (automatic && !copy.name.ends_with(request.id))) continue;
+    const std::string why = base::StrCat("the snapshot ", copy.name, " of node ",
+                                         context.AddressOf(copy.node), " is damaged");
+    if (!request.partial)
+      co_return absl::DataLossError(
+          why + ". Choose another one with --snapshot, or go on without it with --partial");
+    job.SayLeftOut(why);
   }
   std::erase_if(groups, [&](const auto& entry) {
     return automatic && std::ranges::none_of(entry.second.copies, [&](const auto& each) {
@@ -164,7 +189,7 @@ Task<absl::Status> CheckImportable(base::FileSystem& fs, std::string directory,
 
 Task<absl::StatusOr<Sources>> SourcesOfSnapshots(Context& context, Peers& peers, Job& job,
                                                  const RestoreRequest& request) {
-  THOLOS_CO_ASSIGN_OR_RETURN(const auto groups, co_await FindGroups(peers, job, request));
+  THOLOS_CO_ASSIGN_OR_RETURN(const auto groups, co_await FindGroups(context, peers, job, request));
   std::map<std::string, const SnapshotGroup*> chosen;
   for (const auto& [id, group] : groups) {
     const data::TableSchema& table = group.table();

@@ -191,6 +191,23 @@ TEST_F(PointInTimeTest, AMissingRoundIsReportedAndNotRestoredAcross) {
   EXPECT_EQ(story_->Totals(), "15,15");
 }
 
+TEST_F(PointInTimeTest, WritesJustAfterANodesDeathAreNotLeftOutSilently) {
+  Start(3);
+  story_->Run(
+      "CREATE KEYSPACE one WITH replication = {'class': 'SimpleStrategy', 'replication_factor': "
+      "1}");
+  story_->Run("CREATE TABLE one.rows (k int PRIMARY KEY)");
+  story_->Pass(absl::Seconds(10));
+  story_->cluster().Kill(2);
+  story_->Insert(10, 5);
+  story_->Pass(absl::Seconds(45));
+  story_.emplace(stores_, 3, /*seed=*/7);
+  EXPECT_THAT(
+      story_->RestoreTables({.at_micros = kLatest, .names = {"one", "t"}}).status.ToString(),
+      ::testing::HasSubstr("although there are later logs"));
+  EXPECT_EQ(TotalsAt(kLatest), "15,15");
+}
+
 TEST_F(PointInTimeTest, AMissingSchemaChangeIsAHole) {
   Start(1);
   const std::string key = ShippedBy([this] { story_->Run("TRUNCATE t.rows"); }, ".state").at(0);

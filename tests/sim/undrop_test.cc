@@ -1,5 +1,6 @@
 // Automatic snapshots, snapshots of the whole cluster, and imports.
 #include "gmock/gmock.h"
+#include "storage/snapshot_keeper.h"
 #include "tests/sim/backup_story.h"
 
 namespace tholos::sim {
@@ -33,6 +34,28 @@ class UndropTest : public ::testing::Test {
   backup::MemoryStores stores_{1};
   BackupStory story_{stores_, 3};
 };
+
+TEST_F(UndropTest, DoesNotSkipATableWhoseCopiesAreAllDamaged) {
+  story_.CreateRows(3);
+  story_.Run("CREATE TABLE t.other (k int PRIMARY KEY)");
+  story_.Run("INSERT INTO t.other (k) VALUES (1)");
+  story_.Insert(0, 10);
+  story_.Run("DROP KEYSPACE t");
+  for (const int n : story_.cluster().InUse()) {
+    for (const backup::LocalSnapshot& snapshot : SnapshotsOf(n)) {
+      if (snapshot.table != "other" && n != 0) continue;
+      ExpectOk(story_.On(n, [&](node::Node&) {
+        return base::WriteFileAtomically(
+            story_.cluster().machine(n).files(),
+            base::StrCat(snapshot.path, "/", storage::kSnapshotNoteFile), "damaged");
+      }));
+    }
+  }
+  EXPECT_THAT(Undrop({.names = {"t"}}).status.ToString(),
+              ::testing::ContainsRegex("t.other.* is damaged"));
+  ExpectOk(Undrop());
+  EXPECT_EQ(story_.Totals(), "10,10");
+}
 
 TEST_F(UndropTest, BringsAKeyspaceBackAfterTheRingHasGrown) {
   story_.CreateRows(2);
