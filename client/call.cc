@@ -79,7 +79,7 @@ bool Call::BindOrPrepare() {
   if (status.ok()) return true;
   if (!fresh_) PrepareAll();
   if (!to_prepare_.empty()) return true;
-  Finish(std::move(status));
+  Fail(std::move(status));
   return false;
 }
 
@@ -228,7 +228,7 @@ void Call::OnFailure(const Failure& failure) {
 }
 
 void Call::PrepareAgain(const absl::Status& status) {
-  if (++prepared_again_ > kPreparedAgainMax) return Finish(status);
+  if (++prepared_again_ > kPreparedAgainMax) return Fail(status);
   const auto error = base::GetRequestError(status);
   const auto is_it = [&](size_t i) {
     return parts_[i].prepared != nullptr && parts_[i].prepared->id == error->name;
@@ -238,7 +238,7 @@ void Call::PrepareAgain(const absl::Status& status) {
   }
   // The server does not say which.
   if (to_prepare_.empty()) PrepareAll();
-  if (to_prepare_.empty()) return Finish(status);
+  if (to_prepare_.empty()) return Fail(status);
   --tries_;  // nothing was done
   pinned_ = target_;
   Step();
@@ -260,7 +260,9 @@ void Call::Later() {
 }
 
 void Call::Fail(absl::Status status) {
-  const bool nothing_applied = absl::IsUnavailable(status) || absl::IsResourceExhausted(status);
+  const bool nothing_applied = absl::IsUnavailable(status) || absl::IsResourceExhausted(status) ||
+                               absl::IsNotFound(status) || absl::IsInvalidArgument(status) ||
+                               absl::IsPermissionDenied(status);
   Finish(nothing_applied && !uncertain_.ok() ? uncertain_ : status);
 }
 

@@ -1,9 +1,18 @@
+#include <algorithm>
 #include <utility>
 
 #include "client/client.h"
 #include "client/impl.h"
 
 namespace tholos::client {
+namespace {
+
+// A caller may read the values of all pages by their positions.
+bool KeepsPositions(const std::vector<Column>& before, const std::vector<Column>& after) {
+  return std::ranges::mismatch(before, after, {}, &Column::name, &Column::name).in1 == before.end();
+}
+
+}  // namespace
 
 Rows::Rows(std::shared_ptr<Client::Impl> client, Statement statement)
     : client_(std::move(client)), statement_(std::move(statement)) {}
@@ -17,6 +26,10 @@ bool Rows::TakePage() {
   FetchNext();
   absl::StatusOr<Result> page = std::move(*fetching_).Get();
   fetching_.reset();
+  if (page.ok() && page_.columns() != nullptr && page->columns() != nullptr &&
+      !KeepsPositions(*page_.columns(), *page->columns()))
+    page = absl::InvalidArgumentError(
+        "the table's columns have changed while the query ran: run it again");
   if (!page.ok()) {
     status_ = page.status();
     more_ = false;

@@ -35,10 +35,10 @@ struct CallOptions {
   std::optional<std::string> keyspace;    // of names without one
   // Whether doing it twice is as good as once, so that it may be sent again when its outcome is not
   // known. Not given: true for what begins with SELECT, false for everything else. (INSERT and
-  // UPDATE of plain values are idempotent; those with now(), uuid(), counters without a request_id, or
-  // that append to a list are not.)
+  // UPDATE of plain values are idempotent; those with now(), uuid(), counters, or that append to a
+  // list are not, unless they have a request_id.)
   std::optional<bool> idempotent;
-  // A UUID (16 bytes) of the caller's choice for increments of counters: they are idempotent then.
+  // A UUID (16 bytes) of the caller's choice that makes a write idempotent (docs/guides/retries.md).
   std::string request_id;
   std::optional<int64_t> timestamp;  // microseconds since 1970, where USING TIMESTAMP does not say
   bool tracing = false;              // Result::tracing_id

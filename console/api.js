@@ -39,7 +39,7 @@ export function hasCredentials() {
  * Executes a statement once, and returns one page. A 401 also raises the window's event "unauthenticated".
  * @param {Statement} statement @returns {Promise<Result>}
  */
-export async function execute(statement) {
+export async function execute(statement, withId = true) {
   const sent = authorization;
   // A browser resends a request by itself if a reused connection breaks.
   const requestId = btoa(String.fromCharCode(...crypto.getRandomValues(new Uint8Array(16))));
@@ -48,7 +48,7 @@ export async function execute(statement) {
     response = await fetch("query", {
       method: "POST",
       headers: {"Content-Type": "application/json", ...(sent && {Authorization: sent})},
-      body: JSON.stringify({...statement, request_id: requestId}),
+      body: JSON.stringify({...statement, ...(withId && {request_id: requestId})}),
       signal: AbortSignal.timeout(TIMEOUT_MS),
     });
     body = response.headers.get("Content-Type")?.includes("json") ? await response.json() : {error: await response.text()};
@@ -56,6 +56,9 @@ export async function execute(statement) {
     throw new QueryError(`The node at ${location.host} did not respond.`);
   }
   if (response.ok && body.error === undefined) return body;
+  // With an id, some writes need a quorum that their own level does not. The refused attempt had no effect.
+  if (withId && response.status === 503 && /SERIAL requires/.test(body.error) && /(ONE|ANY)$/.test(statement.consistency ?? ""))
+    return execute(statement, false);
   if (response.status === 401 && sent === authorization) {
     authorization = "";
     dispatchEvent(new CustomEvent("unauthenticated", {detail: sent && body.error}));

@@ -76,7 +76,7 @@ tholos_module(coordinator
     hints/hint_replayer.cc hints/hint_store.cc read/place_finder.cc read/read_indexed.cc read/read_repair.cc read/read_replicas.cc
     read/read_sharing.cc read/resolve.cc replica_plan.cc write/batch.cc write/batchlog.cc write/send.cc write/write.cc
     transfer/transfer_client.cc transfer/transfer_service.cc read/scanner.cc decide/fast_ballot.cc own_replica.cc
-    transaction/resolver.cc
+    transaction/resolver.cc transaction/transactor.cc
   DEPS base data gossip replica ring rpc storage
   TESTS
     ../data/testing/random_data.cc

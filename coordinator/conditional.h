@@ -46,6 +46,10 @@ struct Conditional {
   std::vector<data::Slice> written = {};
   // With `request`: called before the answer if the write was applied earlier. What `decide` saw is then void.
   std::function<void()> on_repeated = nullptr;
+  // Set if the node has derived `request` (decide/resend.h). It is a second id, of this request on this connection.
+  std::optional<base::Uuid> connection_note = std::nullopt;
+  // The write has the timestamps of an ordinary one, and need not win over the rows that it has read.
+  bool keeps_timestamps = false;
 };
 
 }  // namespace tholos::coordinator

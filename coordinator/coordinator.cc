@@ -22,7 +22,9 @@ base::Task<absl::Status> Coordinator::Transact(Transaction transaction, RequestO
   Conditional conditional{.read = std::move(transaction.reads[0]),
                           .request = transaction.request,
                           .serial = transaction.serial,
-                          .on_repeated = std::move(transaction.on_repeated)};
+                          .on_repeated = std::move(transaction.on_repeated),
+                          .connection_note = transaction.connection_note,
+                          .keeps_timestamps = transaction.own_timestamp.has_value()};
   conditional.decide =
       [&transaction, table = conditional.read.table](
           const data::Partition& found,

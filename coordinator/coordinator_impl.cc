@@ -97,7 +97,7 @@ ClusterCoordinator::ClusterCoordinator(CoordinatorOptions options, CoordinatorDe
   for (const auto& shard : shards_) shard->batch_writer.SetBatchlog(batchlog_.get());
   transfer_service_ = std::make_unique<TransferService>(
       TransferService::Deps{deps_.executor, deps_.cluster, deps_.catch_up, *transfer_, *hints_,
-                            *batchlog_, *repairs_, options_.faults});
+                            *batchlog_, *repairs_, options_.faults, deps_.drain_drivers});
 }
 
 void ClusterCoordinator::RegisterWith(rpc::Transport& transport, replica::Service& own) {
@@ -279,6 +279,11 @@ base::Task<absl::StatusOr<bool>> ClusterCoordinator::Decide(Conditional conditio
 
 base::Task<absl::Status> ClusterCoordinator::Transact(Transaction transaction,
                                                       RequestOptions options) {
+  if (transaction.own_timestamp.has_value()) {
+    if (absl::Status valid = CheckTimestamp(Here().context.time, *transaction.own_timestamp);
+        !valid.ok())
+      return base::Task<absl::Status>::Ready(std::move(valid));
+  }
   if (transaction.reads.size() == 1)
     return Coordinator::Transact(std::move(transaction), std::move(options));
   return Here().transactor.Run(std::move(transaction), std::move(options));

@@ -60,7 +60,8 @@ struct CoordinatorDeps {
   // The node's one: the replica service follows with it what peers write.
   replica::TimestampSource& timestamps;
   MakeDecisionsTable make_decisions_table;
-  const base::Clock& expiry_clock = clock;  // gossip/expiry_clock.h
+  const base::Clock& expiry_clock = clock;        // gossip/expiry_clock.h
+  std::function<bool()> drain_drivers = nullptr;  // as in TransferService::Deps
 };
 
 // Write and Read are called on shards.

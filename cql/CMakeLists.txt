@@ -148,7 +148,10 @@ tholos_module(cql
     transaction/row_references.cc
     transaction/footprint.cc
     transaction/ordered_write.cc
-  DEPS base data ring coordinator cluster
+    transaction/derived_id.cc
+    effects.cc
+    statements/later_values.cc
+  DEPS base data ring coordinator replica cluster
   LIBS
     absl::statusor absl::status absl::strings absl::str_format absl::inlined_vector
     absl::flat_hash_map absl::flat_hash_set absl::function_ref absl::synchronization
@@ -183,6 +186,7 @@ tholos_module(cql
     analysis/wildcard_pattern_test.cc
     select_property_test.cc
     transaction/transaction_test.cc
+    effects_test.cc
     testing/memory_node.cc
   TEST_DEPS base_sim)
 

@@ -1,5 +1,6 @@
 #include "cql/binding.h"
 
+#include <algorithm>
 #include <map>
 #include <string_view>
 #include <utility>
@@ -45,7 +46,7 @@ absl::StatusOr<std::vector<BoundValue>> BindByName(const std::vector<ResultColum
 absl::Status BindValues(const std::vector<ResultColumn>& parameters, const QueryLimits& limits,
                         std::vector<BoundValue>* given) {
   std::vector<BoundValue>& values = *given;
-  if (!values.empty() && !values[0].name.empty()) {
+  if (std::ranges::any_of(values, [](const BoundValue& value) { return !value.name.empty(); })) {
     THOLOS_ASSIGN_OR_RETURN(values, BindByName(parameters, std::move(values)));
   }
   if (values.size() != parameters.size()) {

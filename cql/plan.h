@@ -16,6 +16,7 @@
 #include "cluster/schema_service.h"
 #include "coordinator/coordinator.h"
 #include "cql/clients.h"
+#include "cql/effects.h"
 #include "cql/limits.h"
 #include "cql/node_views.h"
 #include "cql/query_processor.h"
@@ -79,6 +80,10 @@ struct Request {
   bool one_timestamp = false;
   // Given by the client, which repeats it with the request when it did not hear the outcome.
   std::optional<base::Uuid> id;
+  // Set if `id` is derived instead (transaction/derived_id.h).
+  std::optional<base::Uuid> connection_note;
+  ResultReceiver* receiver = nullptr;
+  Effects effects;
   uint32_t increments = 0;             // of counters, made so far
   int64_t wall_micros = 0;             // of the start of the execution, or of its Paxos ballot
   std::optional<int64_t> now_seconds;  // the client's own, for TTL and expiry
@@ -109,6 +114,8 @@ class Plan {
   virtual const WritePlan* write_plan() const { return nullptr; }
   // This, if it reads columns of one row by its primary key; else null.
   virtual const PointReadPlan* point_read() const { return nullptr; }
+  // It is a transaction with writes, or it writes to a table with transactional_mode = 'full'.
+  virtual bool is_transactional() const { return false; }
   // "select", "insert", ...: a metric's label.
   virtual std::string_view kind() const = 0;
   // What the client must be allowed: whoever runs a plan has it decided before (auth/roles.h).
@@ -116,7 +123,13 @@ class Plan {
 
   const std::vector<ResultColumn>& parameters() const { return parameters_; }
   const std::vector<ResultColumn>& result_columns() const { return *result_columns_; }
+  const std::shared_ptr<const std::vector<ResultColumn>>& shared_result_columns() const {
+    return result_columns_;
+  }
   const KeyMarkers& key_markers() const { return key_markers_; }
+  // A hash of its keyspace and its whole text, equal on all nodes.
+  uint64_t statement_hash() const { return statement_hash_; }
+  void set_statement_hash(uint64_t hash) { statement_hash_ = hash; }
   // The beginning of its text, for the log of slow requests.
   std::string_view text() const { return text_; }
   void set_text(std::string text) { text_ = std::move(text); }
@@ -135,15 +148,13 @@ class Plan {
   void set_result_columns(std::vector<ResultColumn> columns) {
     result_columns_ = std::make_shared<const std::vector<ResultColumn>>(std::move(columns));
   }
-  const std::shared_ptr<const std::vector<ResultColumn>>& shared_result_columns() const {
-    return result_columns_;
-  }
 
   KeyMarkers key_markers_;
 
  private:
   std::string text_;
   uint64_t fingerprint_ = 0;
+  uint64_t statement_hash_ = 0;
   std::optional<absl::Duration> timeout_;
   bool uses_session_keyspace_ = true;
   std::vector<ResultColumn> parameters_;

@@ -26,6 +26,7 @@
 #include "cql/statements/statements.h"
 #include "cql/statistics/shard_statistics.h"
 #include "cql/text.h"
+#include "cql/transaction/derived_id.h"
 #include "cql/watchable.h"
 
 namespace tholos::cql {
@@ -74,6 +75,17 @@ uint64_t ParametersDigest(const Plan& plan) {
 absl::Status Unprepared(const PreparedId& id) {
   return base::MakeRequestError({.kind = base::RequestErrorKind::kUnprepared, .name = id},
                                 "the prepared statement is not known here: prepare it again");
+}
+
+absl::Status ReserveRows(ResultReceiver* receiver, const QueryResult& result) {
+  const auto* rows = std::get_if<RowsResult>(&result.result);
+  return rows == nullptr ? absl::OkStatus() : ReserveResult(receiver, rows->rows.size());
+}
+
+// Every execution ends here. A statement with an effect has reserved its result before that effect.
+absl::Status OutcomeOf(const Request& request, absl::Status status) {
+  if (!status.ok()) return request.effects.ErrorFor(std::move(status), request.routing.consistency);
+  return request.effects.possible ? status : ReserveRows(request.receiver, request.result);
 }
 
 // What a shard has of its own.
@@ -193,13 +205,24 @@ class QueryProcessorImpl final : public QueryProcessor, public Watchable, public
     if (const auto token =
             known == nullptr ? std::nullopt : TokenOfConditional(*known->plan, options.values)) {
       const int owner = base::ShardOfToken(*token, deps_.executor.shard_count());
-      if (owner != deps_.executor.current_shard()) {
-        options.page_memory = nullptr;  // It is confined to this shard.
-        return base::RunOn(deps_.executor.shard(owner),
-                           ExecuteHere(std::move(id), std::move(options)));
-      }
+      if (owner != deps_.executor.current_shard())
+        return ExecuteOn(owner, std::move(id), std::move(options));
     }
     return ExecuteHere(std::move(id), std::move(options));
+  }
+
+  // The receiver and the page memory are confined to this shard. A conditional write announces no columns, and only
+  // one that was not applied has a result that needs a reservation.
+  base::Task<absl::StatusOr<QueryResult>> ExecuteOn(int owner, PreparedId id,
+                                                    QueryOptions options) {
+    options.page_memory = nullptr;
+    ResultReceiver* const receiver = std::exchange(options.receiver, nullptr);
+    base::Loop& home = base::Loop::Current();
+    co_await base::SwitchTo(deps_.executor.shard(owner));
+    absl::StatusOr<QueryResult> result = co_await ExecuteHere(std::move(id), std::move(options));
+    co_await base::SwitchTo(home);
+    if (result.ok()) THOLOS_CO_RETURN_IF_ERROR(ReserveRows(receiver, *result));
+    co_return result;
   }
 
   base::Task<absl::StatusOr<QueryResult>> ExecuteHere(PreparedId id, QueryOptions options) {
@@ -213,12 +236,17 @@ class QueryProcessorImpl final : public QueryProcessor, public Watchable, public
                          text.has_value() ? text->text : std::string());
     }
     absl::StatusOr<PlanPtr> plan = FindPlan(shard, id, state);
+    if (plan.ok() && options.receiver != nullptr && !(*plan)->result_columns().empty()) {
+      if (absl::Status known = options.receiver->CheckColumns((*plan)->shared_result_columns());
+          !known.ok())
+        plan = std::move(known);
+    }
     if (!plan.ok()) co_return Failed(shard, plan.status(), trace, options.tracing);
     Request request;
     const AuditHandle audited = BeginAudit(**plan, options);
     absl::Status status = co_await roles_.Check(options.who, (*plan)->needs(), options.deadline);
     if (status.ok()) status = Bind(shard, **plan, state, options, trace, &request);
-    if (status.ok()) status = co_await (*plan)->Execute(request);
+    if (status.ok()) status = OutcomeOf(request, co_await (*plan)->Execute(request));
     if (ShardStatistics* statistics = shard.services.statistics)
       statistics->Record(
           {&*plan, 1}, [&](size_t) { return PreparedTextOf(id); }, began, request, status);
@@ -267,7 +295,7 @@ class QueryProcessorImpl final : public QueryProcessor, public Watchable, public
     auto writing = shard.point_writer.Start(*known->plan->write_plan(), shard.state.last(), write);
     if (!writing.has_value()) return std::nullopt;
     std::ranges::copy(write.query.id, id.begin());
-    return AwaitWrite(shard, known->plan, id, began, *std::move(writing));
+    return AwaitWrite(shard, known->plan, id, write.query.consistency, began, *std::move(writing));
   }
 
   base::Task<absl::StatusOr<QueryResult>> Execute(std::string query,
@@ -283,7 +311,7 @@ class QueryProcessorImpl final : public QueryProcessor, public Watchable, public
     const AuditHandle audited = BeginAudit(**plan, options);
     absl::Status status = co_await roles_.Check(options.who, (*plan)->needs(), options.deadline);
     if (status.ok()) status = Bind(shard, **plan, state, options, trace, &request);
-    if (status.ok()) status = co_await (*plan)->Execute(request);
+    if (status.ok()) status = OutcomeOf(request, co_await (*plan)->Execute(request));
     if (ShardStatistics* statistics = shard.services.statistics)
       statistics->Record({&*plan, 1}, [&](size_t) { return query; }, began, request, status);
     if (audited != nullptr) EndAudit(*audited, query, status);
@@ -306,7 +334,7 @@ class QueryProcessorImpl final : public QueryProcessor, public Watchable, public
     absl::Status status = Begin(options, trace, &request);
     if (status.ok()) {
       std::vector<PlanPtr> plans;
-      status = co_await RunBatch(shard, type, items, options.keyspace, plans, request);
+      status = OutcomeOf(request, co_await RunBatch(shard, type, items, options, plans, request));
       const auto text_of = [&](size_t i) {
         const auto& statement = items[i].statement;
         return statement.index() == 0 ? std::get<0>(statement)
@@ -359,9 +387,12 @@ class QueryProcessorImpl final : public QueryProcessor, public Watchable, public
   }
 
   base::Task<absl::Status> AwaitWrite(Shard& shard, PlanPtr plan, IdBytes id,
+                                      coordinator::ConsistencyLevel level,
                                       base::MonotonicTime began, base::Task<absl::Status> writing) {
     shard.Count(plan->kind());
     absl::Status status = co_await std::move(writing);
+    if (!status.ok())
+      status = Effects{plan->write_plan()->write_type()}.ErrorFor(std::move(status), level);
     const auto text_of = [&](size_t) { return PreparedTextOf({id.begin(), id.end()}); };
     if (ShardStatistics* statistics = shard.services.statistics)
       statistics->Record({&plan, 1}, text_of, began, no_reads_, status);
@@ -441,6 +472,7 @@ class QueryProcessorImpl final : public QueryProcessor, public Watchable, public
     THOLOS_ASSIGN_OR_RETURN(PlanPtr plan, AnalyzeStatement(parsed->statement, &context));
     plan->set_text(Abbreviate(HidePassword(text), kTextShown));
     plan->set_uses_session_keyspace(!own_keyspace.has_value());
+    plan->set_statement_hash(context.statement_hash);
     if (shard.services.statistics != nullptr)
       plan->set_fingerprint(ShardStatistics::FingerprintOf(*plan, parsed->fingerprint));
     return plan;
@@ -482,6 +514,7 @@ class QueryProcessorImpl final : public QueryProcessor, public Watchable, public
     request->paging_state = std::move(options.paging_state);
     request->timestamp = options.timestamp;
     request->id = options.request_id;
+    request->receiver = options.receiver;
     request->wall_micros = deps_.clock.WallMicros();
     request->now_seconds = options.now_seconds;
     if (request->timestamp == data::kNoTimestamp) {
@@ -505,6 +538,11 @@ class QueryProcessorImpl final : public QueryProcessor, public Watchable, public
     if (const auto timeout = plan.timeout()) {
       base::Deadline& deadline = request->routing.deadline;
       deadline = std::min(deadline, base::Deadline(deps_.clock.Now() + *timeout));
+    }
+    if (DerivedId::AppliesTo(options) && plan.is_transactional()) {
+      DerivedId id;
+      id.Add(plan, options.values);
+      id.Assign(options, request);
     }
     request->values = std::move(options.values);
     return BindValues(plan.parameters(), deps_.limits, &request->values);
@@ -535,7 +573,7 @@ class QueryProcessorImpl final : public QueryProcessor, public Watchable, public
   }
 
   base::Task<absl::Status> RunBatch(Shard& shard, BatchType type, std::vector<BatchItem>& items,
-                                    std::string keyspace, std::vector<PlanPtr>& plans,
+                                    const QueryOptions& options, std::vector<PlanPtr>& plans,
                                     Request& request) {
     if (items.size() > deps_.limits.batch_statements_max) {
       co_return base::InvalidRequest(base::StrCat("a batch of ", items.size(),
@@ -547,7 +585,7 @@ class QueryProcessorImpl final : public QueryProcessor, public Watchable, public
     for (const BatchItem& item : items) {
       absl::StatusOr<PlanPtr> plan =
           item.statement.index() == 0
-              ? MakePlan(shard, std::get<0>(item.statement), keyspace, request.state)
+              ? MakePlan(shard, std::get<0>(item.statement), options.keyspace, request.state)
               : FindPlan(shard, std::get<1>(item.statement), request.state);
       if (!plan.ok()) co_return plan.status();
       plans.push_back(*std::move(plan));
@@ -558,7 +596,12 @@ class QueryProcessorImpl final : public QueryProcessor, public Watchable, public
     if (!plans.empty()) request.routing.statement = plans.front()->text();
     THOLOS_CO_ASSIGN_OR_RETURN(const std::optional<ConditionalAnswer> answer,
                                AnswerOfBatch(plans, /*has_timestamp=*/false));
-    BatchWrite write(type, plans, answer ? &*answer : nullptr);
+    if (DerivedId::AppliesTo(options) && std::ranges::any_of(plans, &Plan::is_transactional)) {
+      DerivedId id;
+      for (size_t i = 0; i < items.size(); ++i) id.Add(*plans[i], items[i].values);
+      id.Assign(options, &request);
+    }
+    BatchWrite write(type, plans, answer ? &*answer : nullptr, request);
     for (size_t i = 0; i < items.size(); ++i) {
       request.values = std::move(items[i].values);
       THOLOS_CO_RETURN_IF_ERROR(BindValues(plans[i]->parameters(), deps_.limits, &request.values));

@@ -21,6 +21,7 @@
 #include "cql/auth/needs.h"
 #include "cql/batch_type.h"
 #include "cql/given_kind.h"
+#include "cql/result_receiver.h"
 #include "data/types/data_type.h"
 
 namespace tholos::cql {
@@ -44,6 +45,12 @@ struct BoundValue {
 // Reserves memory for a page of this many bytes, and returns false if there is none.
 using PageMemory = std::function<bool(size_t)>;
 
+// The connection of a driver, which may resend a request on another one.
+struct DriverConnection {
+  uint64_t session = 0;  // Equal for all connections of one driver instance; 0: not known.
+  uint64_t number = 0;   // Unique on this node, also across restarts.
+};
+
 struct QueryOptions {
   coordinator::ConsistencyLevel consistency = coordinator::ConsistencyLevel::kQuorum;
   base::Deadline deadline;
@@ -60,10 +67,12 @@ struct QueryOptions {
   // The client chooses this id: a request that is repeated with its id changes nothing twice (for
   // counters see docs/cql-write.md).
   std::optional<base::Uuid> request_id;
-  bool tracing = false;              // every step goes to system_traces (coordinator/trace.h)
-  std::string client;                // the client's address, for the trace and the audit log
-  auth::Identity who;                // not given: nobody
-  PageMemory page_memory = nullptr;  // If set, a page may grow to native_page_bytes_max.
+  bool tracing = false;                // every step goes to system_traces (coordinator/trace.h)
+  std::string client;                  // the client's address, for the trace and the audit log
+  auth::Identity who;                  // not given: nobody
+  PageMemory page_memory = nullptr;    // If set, a page may grow to native_page_bytes_max.
+  ResultReceiver* receiver = nullptr;  // Null: every result is taken.
+  std::optional<DriverConnection> connection = std::nullopt;
 };
 
 struct VoidResult {};

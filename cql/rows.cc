@@ -1,6 +1,10 @@
 #include "cql/rows.h"
 
+#include <algorithm>
+
 #include "base/check.h"
+#include "base/errors.h"
+#include "base/strings.h"
 
 namespace tholos::cql {
 
@@ -29,6 +33,24 @@ std::vector<std::vector<data::Value>> DecodeRows(const RowsResult& result) {
     for (size_t i = 0; i < result.columns->size(); ++i) row.emplace_back(reader.Next());
   }
   return rows;
+}
+
+absl::Status KeepColumns(const ResultReceiver::Columns& first, RowsResult* page) {
+  if (first == page->columns || *first == *page->columns) return absl::OkStatus();
+  std::vector<size_t> positions;
+  for (const ResultColumn& column : *first) {
+    const auto found = std::ranges::find(*page->columns, column);
+    if (found == page->columns->end())
+      return base::InvalidRequest(base::StrCat(
+          "column ", column.name, " was dropped or changed while the query ran: run it again"));
+    positions.push_back(found - page->columns->begin());
+  }
+  std::string rows;
+  for (const std::vector<data::Value>& row : DecodeRows(*page))
+    for (const size_t position : positions) AppendValue(row[position], &rows);
+  page->rows = std::move(rows);
+  page->columns = first;
+  return absl::OkStatus();
 }
 
 }  // namespace tholos::cql

@@ -51,6 +51,9 @@ class RowsReader {
   std::string_view rest_;
 };
 
+// Gives a later page the columns of the first, which ALTER TABLE may have added to. kInvalid: one is gone or has another type.
+absl::Status KeepColumns(const ResultReceiver::Columns& first, RowsResult* page);
+
 // Every value on its own: for what looks at values rather than passing them on.
 std::vector<std::vector<data::Value>> DecodeRows(const RowsResult& result);
 

@@ -38,11 +38,14 @@ int64_t TimeUuidMillis(const base::Uuid& uuid) {
 }
 
 base::Uuid MinTimeUuid(int64_t unix_millis) {
-  return MakeTimeUuid(TicksOf(unix_millis), 0x8080808080808080);
+  if (unix_millis > kTimeUuidMillisMax) return MaxTimeUuid(kTimeUuidMillisMax);
+  return MakeTimeUuid(TicksOf(std::max(unix_millis, kTimeUuidMillisMin)), 0x8080808080808080);
 }
 
 base::Uuid MaxTimeUuid(int64_t unix_millis) {
-  return MakeTimeUuid(TicksOf(unix_millis) + kUuidTicksPerMilli - 1, 0x7F7F7F7F7F7F7F7F);
+  if (unix_millis < kTimeUuidMillisMin) return MinTimeUuid(kTimeUuidMillisMin);
+  const uint64_t last = TicksOf(std::min(unix_millis, kTimeUuidMillisMax)) + kUuidTicksPerMilli - 1;
+  return MakeTimeUuid(std::min(last, kUuidTicksMax), 0x7F7F7F7F7F7F7F7F);
 }
 
 TimeUuidSource::TimeUuidSource(base::RandomStream& random) {

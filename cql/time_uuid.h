@@ -14,6 +14,11 @@ namespace tholos::cql {
 
 inline constexpr int64_t kUuidEpochToUnixMillis = 12'219'292'800'000;
 inline constexpr uint64_t kUuidTicksPerMilli = 10'000;
+inline constexpr uint64_t kUuidTicksMax = (uint64_t{1} << 60) - 1;
+// The type's range, from 1582 to 5236, in milliseconds since 1970.
+inline constexpr int64_t kTimeUuidMillisMin = -kUuidEpochToUnixMillis;
+inline constexpr int64_t kTimeUuidMillisMax =
+    int64_t{kUuidTicksMax / kUuidTicksPerMilli} - kUuidEpochToUnixMillis;
 
 // From the ticks since 1582, and the 8 bytes behind them.
 base::Uuid MakeTimeUuid(uint64_t ticks, uint64_t clock_and_node);
@@ -22,7 +27,8 @@ uint64_t TimeUuidTicks(const base::Uuid& uuid);
 // Milliseconds since 1970, rounded down.
 int64_t TimeUuidMillis(const base::Uuid& uuid);
 // The least and the greatest timeuuid of a millisecond, in the order of the type (which compares
-// the 8 bytes behind the time as signed ones).
+// the 8 bytes behind the time as signed ones). Before the type's range both give its least value,
+// and after it its greatest.
 base::Uuid MinTimeUuid(int64_t unix_millis);
 base::Uuid MaxTimeUuid(int64_t unix_millis);
 

@@ -18,6 +18,7 @@
 #include "node/memory.h"
 #include "node/node.h"
 #include "node/node_options.h"
+#include "node/raw_values.h"
 
 namespace tholos::embedded {
 namespace {
@@ -82,7 +83,7 @@ class Database::Impl {
                                                                               std::string keyspace);
   base::Task<absl::StatusOr<watch::Request>> ToWatchRequest(client::Statement statement,
                                                             client::WatchOptions options);
-  cql::QueryOptions ToOptions(const client::CallOptions& call) const;
+  absl::StatusOr<cql::QueryOptions> ToOptions(const client::CallOptions& call) const;
   // Its markers may have other types now.
   void ForgetPrepared() {
     std::lock_guard lock(mutex_);
@@ -151,13 +152,14 @@ void Database::Impl::Close() {
   }(std::move(node_)));
 }
 
-cql::QueryOptions Database::Impl::ToOptions(const client::CallOptions& call) const {
+absl::StatusOr<cql::QueryOptions> Database::Impl::ToOptions(const client::CallOptions& call) const {
   cql::QueryOptions options;
   options.consistency = coordinator::ConsistencyLevel::kOne;
   options.deadline = clock_.Now() + call.timeout.value_or(options_.timeout);
   options.keyspace = call.keyspace.value_or(options_.keyspace);
   options.timestamp = call.timestamp;
   options.tracing = call.tracing;
+  THOLOS_ASSIGN_OR_RETURN(options.request_id, node::ToRequestId(call.request_id));
   return options;
 }
 
@@ -188,7 +190,7 @@ base::Task<absl::StatusOr<cql::QueryResult>> Database::Impl::RunPrepared(
 }
 
 base::Task<Answer> Database::Impl::Run(client::Statement statement) {
-  cql::QueryOptions options = ToOptions(statement);
+  THOLOS_CO_ASSIGN_OR_RETURN(cql::QueryOptions options, ToOptions(statement));
   if (statement.page_size != 0) options.page_size = statement.page_size;
   options.paging_state = statement.paging_state;
   const bool has_values = !statement.values.empty() || !statement.named.empty();
@@ -199,7 +201,7 @@ base::Task<Answer> Database::Impl::Run(client::Statement statement) {
 }
 
 base::Task<Answer> Database::Impl::Run(client::Batch batch) {
-  cql::QueryOptions options = ToOptions(batch);
+  THOLOS_CO_ASSIGN_OR_RETURN(cql::QueryOptions options, ToOptions(batch));
   std::vector<cql::BatchItem> items;
   for (const client::Statement& statement : batch.statements) {
     THOLOS_CO_ASSIGN_OR_RETURN(const std::shared_ptr<const client::Prepared> prepared,
@@ -219,10 +221,10 @@ base::Task<Answer> Database::Impl::Run(client::Batch batch) {
 base::Task<absl::StatusOr<watch::Request>> Database::Impl::ToWatchRequest(
     client::Statement statement, client::WatchOptions options) {
   watch::Request request{.query = statement.text,
-                         .options = ToOptions(statement),
                          .cursor = std::move(options.cursor),
                          .snapshot = options.snapshot,
                          .standalone = true};
+  THOLOS_CO_ASSIGN_OR_RETURN(request.options, ToOptions(statement));
   THOLOS_CO_ASSIGN_OR_RETURN(const auto prepared,
                              co_await Prepare(statement.text, request.options.keyspace));
   THOLOS_CO_ASSIGN_OR_RETURN(request.options.values, ToBoundValues(*prepared, statement));

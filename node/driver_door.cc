@@ -37,6 +37,7 @@ absl::Status DriverDoor::Open() {
                  deps_.log, &deps_.node.clients(), deps_.request_memory});
   if (!server.ok()) return server.status();
   server_ = *std::move(server);
+  has_server_ = true;
   events_ = std::make_unique<native::EventSource>(deps_.clock, deps_.node, *server_);
   base::BlockOn(deps_.executor.shard(0), StartEvents(events_.get(), &deps_.node));
   is_open_ = true;
@@ -46,6 +47,17 @@ absl::Status DriverDoor::Open() {
 void DriverDoor::Shut() {
   absl::MutexLock lock(&mutex_);
   ShutHere();
+}
+
+bool DriverDoor::ShutInBackground() {
+  if (!has_server_) return true;
+  if (!shut_pending_.exchange(true)) {
+    errands_.Add([this] {
+      Shut();
+      shut_pending_ = false;
+    });
+  }
+  return false;
 }
 
 void DriverDoor::ShutForGood() {
@@ -58,9 +70,11 @@ void DriverDoor::ShutForGood() {
 void DriverDoor::ShutHere() {
   if (server_ == nullptr) return;
   is_open_ = false;
+  server_->Quiesce();
   base::BlockOn(deps_.executor.shard(0), StopEvents(events_.get(), &deps_.node));
   events_.reset();
   server_.reset();
+  has_server_ = false;
 }
 
 }  // namespace tholos::node

@@ -10,6 +10,7 @@
 #include "absl/status/statusor.h"
 #include "absl/synchronization/mutex.h"
 #include "cql/auth/authenticator.h"
+#include "node/errands.h"
 #include "node/native/event_source.h"
 #include "node/native/server.h"
 #include "node/node.h"
@@ -35,9 +36,11 @@ class DriverDoor {
 
   // OK if it is open already. kFailedPrecondition: the port is in use, or the door was shut for good.
   absl::Status Open();
-  // The peers are told first: their clients go elsewhere while those that are here are answered, for a few
-  // seconds at most.
+  // The requests in progress are answered first. Only then are the peers and the drivers told, because a driver that
+  // learns of it may close its connections, and resend what has already run.
   void Shut();
+  // Begins a Shut, and returns whether the port is closed and all its requests are answered. It does not block.
+  bool ShutInBackground();
   void ShutForGood();
   bool is_open() const { return is_open_; }
 
@@ -47,11 +50,14 @@ class DriverDoor {
   const native::ServerOptions options_;
   const Deps deps_;
   std::atomic<bool> is_open_ = false;
+  std::atomic<bool> has_server_ = false;
+  std::atomic<bool> shut_pending_ = false;
   absl::Mutex mutex_;
   bool for_good_ ABSL_GUARDED_BY(mutex_) = false;
   std::unique_ptr<cql::auth::Authenticator> authenticator_ ABSL_GUARDED_BY(mutex_);
   std::unique_ptr<native::Server> server_ ABSL_GUARDED_BY(mutex_);
   std::unique_ptr<native::EventSource> events_ ABSL_GUARDED_BY(mutex_);
+  Errands errands_;  // last: it uses all others
 };
 
 }  // namespace tholos::node

@@ -422,6 +422,11 @@ absl::Status Serve(const Config& config, const std::string& config_file, Process
   options.backup.stores = stores.get();
   options.on_fatal_error = [&fatal](const absl::Status& why) { fatal.StopProcess(why); };
   options.audit = audit->get();
+  std::atomic<DriverDoor*> driver_door = nullptr;
+  options.drain_drivers = [&driver_door] {
+    DriverDoor* const door = driver_door;
+    return door == nullptr || door->ShutInBackground();
+  };
   options.host_facts = [&](HostFacts* facts) {
     process_metrics.Describe(facts);
     facts->open = open;
@@ -456,6 +461,7 @@ absl::Status Serve(const Config& config, const std::string& config_file, Process
       NativeOptions(config),
       {clock, *executor, metrics, log, **node,
        [&] { return MakeAuthenticator(config, doors, **node, anonymous); }, request_memory.get()});
+  driver_door = &drivers;
   const auto authenticator = AuthenticatorOfCalls(config, doors, **node);
   Logins logins({clock, *authenticator, (*node)->queries(), anonymous, audit->get(),
                  config.certificate_roles, &executor->background(),

@@ -477,7 +477,8 @@ base::Task<absl::Status> NodeImpl::OpenCoordinator() {
                                                       .catch_up = CatchUp(),
                                                       .timestamps = timestamps_,
                                                       .make_decisions_table = MakeDecisionsTable(),
-                                                      .expiry_clock = expiry_clock_}));
+                                                      .expiry_clock = expiry_clock_,
+                                                      .drain_drivers = options_.drain_drivers}));
   co_return absl::OkStatus();
 }
 

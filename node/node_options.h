@@ -49,6 +49,8 @@ struct NodeOptions {
   absl::Duration balance_after = absl::Minutes(1);
   // The cluster goes on without this node: it is to be stopped. On shard 0.
   std::function<void()> on_left;
+  // A decommission calls it on shard 0, and ends only after it has returned true: no driver has a request here any more.
+  std::function<bool()> drain_drivers;
   // The node is in the wrong cluster (cluster/peer_check.h): it is to be stopped. On shard 0.
   std::function<void(const absl::Status&)> on_fatal_error;
   uint64_t memtable_bytes_max = 256u << 20;

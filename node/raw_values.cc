@@ -32,4 +32,12 @@ absl::StatusOr<std::vector<cql::BoundValue>> FromRawValues(std::string_view raw)
   return base::InvalidRequest(base::StrCat("raw_values: value ", bound.size(), " is malformed"));
 }
 
+absl::StatusOr<std::optional<base::Uuid>> ToRequestId(std::string_view bytes) {
+  if (bytes.empty()) return std::optional<base::Uuid>();
+  const auto id = base::Uuid::FromBytes(bytes);
+  if (id.ok()) return std::optional(*id);
+  return base::InvalidRequest(
+      base::StrCat("request_id has ", bytes.size(), " bytes, a UUID has 16"));
+}
+
 }  // namespace tholos::node

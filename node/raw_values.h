@@ -13,4 +13,7 @@ namespace tholos::node {
 // value.
 absl::StatusOr<std::vector<cql::BoundValue>> FromRawValues(std::string_view raw);
 
+// No bytes: no id. kInvalid: they are no UUID.
+absl::StatusOr<std::optional<base::Uuid>> ToRequestId(std::string_view bytes);
+
 }  // namespace tholos::node

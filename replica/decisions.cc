@@ -152,7 +152,8 @@ std::vector<base::Uuid> AppliedOf(const DecisionPlace& place, const data::ReadRe
   std::vector<base::Uuid> applied;
   for (const base::Uuid& request : requests) {
     const data::Row* row = FindRow(found, RowOfRequest(place.table, request));
-    if (row != nullptr && IsRequestRemembered(*row, now_seconds)) applied.push_back(request);
+    if (row != nullptr && IsRequestRemembered(*row, now_seconds, request))
+      applied.push_back(request);
   }
   return applied;
 }

@@ -11,6 +11,7 @@
 #pragma once
 
 #include <cstdint>
+#include <string_view>
 #include <vector>
 
 #include "absl/time/time.h"
@@ -22,6 +23,12 @@
 namespace tholos::replica {
 
 inline constexpr absl::Duration kRequestNoteLife = absl::Hours(3);
+// A derived id can match another client's request by chance, so it lives only as long as a copy may be under way.
+inline constexpr absl::Duration kDerivedNoteLife = absl::Minutes(5);
+
+// A hash of `facts`, as a UUID of version 8 with a tag that tells it from the ids that clients choose.
+base::Uuid DeriveRequestId(std::string_view facts);
+bool IsDerivedRequest(const base::Uuid& request);
 
 // Returns the notes that `requests` were applied with `ballot`, in the form that `state` allows.
 data::Mutation MakeRequestNotes(const ring::ClusterState& state, const DecisionPlace& place,
@@ -33,6 +40,6 @@ data::Mutation MakeRequestNotes(const ring::ClusterState& state, const DecisionP
 base::Uuid DiscardedRequest(const base::Uuid& request);
 
 // `row` is the row of a request, with a note in either form.
-bool IsRequestRemembered(const data::Row& row, int64_t now_seconds);
+bool IsRequestRemembered(const data::Row& row, int64_t now_seconds, const base::Uuid& request = {});
 
 }  // namespace tholos::replica

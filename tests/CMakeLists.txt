@@ -28,6 +28,7 @@ add_library(tholos_cluster_sim STATIC
   sim/schema.cc
   sim/schema_checker.cc
   sim/schema_things.cc
+  sim/prepared_query.cc
   sim/sim_cluster.cc
   sim/topology.cc
   sim/ttl.cc
@@ -105,7 +106,7 @@ tholos_test(ring_sim_test SOURCES sim/addresses_test.cc sim/leftovers_test.cc si
 tholos_test(scan_sim_test SOURCES sim/scan_test.cc sim/scan_limits_test.cc ../data/scan/scan_test.cc LIBS tholos_coordinator_seeded tholos_year_sim)
 
 tholos_test(watch_sim_test SOURCES sim/watch_test.cc LIBS tholos_storage_seeded tholos_watch_seeded tholos_year_sim)
-tholos_test(transaction_sim_test SOURCES sim/serial_checker_test.cc sim/transaction_recovery_test.cc sim/transaction_test.cc LIBS tholos_coordinator_seeded tholos_year_sim)
+tholos_test(transaction_sim_test SOURCES sim/resend_test.cc sim/serial_checker_test.cc sim/transaction_recovery_test.cc sim/transaction_test.cc LIBS tholos_coordinator_seeded tholos_year_sim)
 tholos_test(monitor_sim_test SOURCES sim/monitor_test.cc LIBS tholos_node_seeded tholos_cluster_sim)
 tholos_test(backup_sim_test SOURCES sim/backup_test.cc sim/point_in_time_test.cc sim/undrop_test.cc LIBS tholos_year_sim)
 

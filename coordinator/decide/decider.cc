@@ -8,6 +8,7 @@
 #include "base/status_macros.h"
 #include "base/strings.h"
 #include "coordinator/decide/common.h"
+#include "coordinator/decide/resend.h"
 #include "coordinator/overwrite.h"
 #include "coordinator/requests.h"
 #include "data/schema/transactional.h"
@@ -36,7 +37,13 @@ base::Task<absl::StatusOr<data::TableId>> Decider::FindDecisionsTable(data::Tabl
   };
   auto decisions = find();
   if (decisions == nullptr) {
-    THOLOS_CO_RETURN_IF_ERROR(co_await make_table_(keyspace, deadline));
+    const absl::Status made = co_await make_table_(keyspace, deadline);
+    // Without its kind, the error would not say that nothing was proposed.
+    if (absl::IsUnavailable(made))
+      co_return base::MakeRequestError(
+          {.kind = base::RequestErrorKind::kUnavailable, .consistency = "SERIAL", .required = 1},
+          base::ToStd(made.message()));
+    if (!made.ok()) co_return made;
     decisions = find();
   }
   static const auto& expected = *new data::TableSchema(replica::DecisionsTable("any"));
@@ -273,7 +280,9 @@ absl::StatusOr<std::optional<data::Mutation>> Decider::DecideInOrder(
     data::Timestamp timestamp = first++;
     if (shard_.options.faults.Has("evaluated_at_arrival")) timestamp = shard_.clock.WallMicros();
     absl::StatusOr<std::optional<data::Mutation>> one = std::nullopt;
-    if (asked.repeated) {
+    if (asked.repeated && asked.conditional.connection_note.has_value()) {
+      asked.status = TakenForResend(asked.conditional.serial);
+    } else if (asked.repeated) {
       asked.status =
           !asked.discarded
               ? absl::OkStatus()
@@ -286,10 +295,19 @@ absl::StatusOr<std::optional<data::Mutation>> Decider::DecideInOrder(
     } else if (asked.conditional.decide != nullptr) {
       one = asked.conditional.decide(*rows, timestamp);
       asked.status = one.status();
-      if (one.ok() && one->has_value()) RaiseAboveExisting(*rows, timestamp, &(*one)->update);
+      const bool has_write = one.ok() && one->has_value();
+      if (before != nullptr && i < before->size() && has_write != (*before)[i].has_value()) {
+        one = (*before)[i];
+        asked.status = OutcomeUnknown(asked.conditional.serial,
+                                      "the result of the request could not be reproduced");
+      } else if (has_write && !asked.conditional.keeps_timestamps) {
+        RaiseAboveExisting(*rows, timestamp, &(*one)->update);
+      }
     }
     const bool writes = one.ok() && one->has_value();
     asked.applied = writes || asked.repeated;
+    asked.noted = writes || (!asked.repeated && !asked.given_up &&
+                             IsNotedUnapplied(asked.conditional, one.status()));
     if (group.size() > 1) made->push_back(writes ? *one : std::nullopt);
     if (!writes) continue;
     if (asked.needs_more) asked.write = *one;
@@ -331,7 +349,8 @@ base::Task<absl::StatusOr<data::Timestamp>> Decider::DecideTogether(const Place&
     deciding.may_write |= asked->conditional.decide != nullptr;
     if (const auto& request = asked->conditional.request)
       deciding.requests.insert(deciding.requests.end(),
-                               {*request, replica::DiscardedRequest(*request)});
+                               {*request, asked->conditional.connection_note.value_or(
+                                              replica::DiscardedRequest(*request))});
   }
   deciding.read = ReadOfAll(reads);
   deciding.read.bytes_max = bytes_max;
@@ -339,7 +358,7 @@ base::Task<absl::StatusOr<data::Timestamp>> Decider::DecideTogether(const Place&
   deciding.repeated = [&](const std::vector<base::Uuid>& before) {
     for (const auto& asked : group) {
       const auto& request = asked->conditional.request;
-      asked->repeated = request.has_value() && std::ranges::count(before, *request) > 0;
+      asked->repeated = IsRepeated(asked->conditional, before);
       asked->discarded =
           asked->repeated && std::ranges::count(before, replica::DiscardedRequest(*request)) > 0;
     }
@@ -347,8 +366,7 @@ base::Task<absl::StatusOr<data::Timestamp>> Decider::DecideTogether(const Place&
   deciding.applied = [&] {
     std::vector<base::Uuid> applied;
     for (const auto& asked : group) {
-      if (asked->conditional.request.has_value() && asked->applied && !asked->repeated)
-        applied.push_back(*asked->conditional.request);
+      if (asked->noted) std::ranges::copy(NotesOf(asked->conditional), std::back_inserter(applied));
     }
     return applied;
   };
@@ -360,7 +378,15 @@ base::Task<absl::StatusOr<data::Timestamp>> Decider::DecideTogether(const Place&
     sizes_.Observe(std::get<0>(place), ReadSizes::Kind::kPartition, static_cast<int64_t>(each));
     if (group.size() > 1 && each * group.size() > kGroupBytesMax)
       return base::InvalidRequest("the rows are too large for a group");
-    return DecideInOrder(place, group, found, first, nullptr, &made);
+    THOLOS_ASSIGN_OR_RETURN(std::optional<data::Mutation> write,
+                            DecideInOrder(place, group, found, first, nullptr, &made));
+    if (write.has_value()) return write;
+    // A proposal needs a write, so without rows the notes take their place.
+    const std::vector<base::Uuid> notes = deciding.applied();
+    if (notes.empty()) return std::nullopt;
+    for (const auto& asked : group) asked->noted = false;
+    return replica::MakeRequestNotes(*shard_.cluster.state.Get(), deciding.place, notes, first,
+                                     shard_.clock.WallSeconds());
   };
   deciding.remember = [&] {
     remembered.push_back(made);

@@ -86,6 +86,7 @@ class Decider {
     std::optional<data::Mutation> write;  // only with `needs_more`
     bool given_up = false;  // nobody waits, and what its function refers to may be gone
     bool applied = false;
+    bool noted = false;                           // The proposal has its notes.
     bool repeated = false;                        // it was applied before, as the same request
     bool discarded = false;                       // replica::DiscardedRequest
     data::Timestamp ballot = data::kNoTimestamp;  // Settled::ballot

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/async/when_all.h"
 #include "base/errors.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
@@ -479,12 +480,23 @@ base::Task<absl::Status> Proposer::Write(const Deciding& deciding, const replica
   const auto write = std::make_shared<const replica::Write>(std::move(parsed));
   const base::SeededBugs& faults = shard_.options.faults;
   const bool notes_last = faults.Has("request_notes_last");
-  // The notes come first, so that a request whose rows are on any replica is never applied again.
-  if (!proposal.requests.empty() && !notes_last)
-    THOLOS_CO_RETURN_IF_ERROR(co_await NoteRequests(deciding, ballot, proposal.requests));
   const ConsistencyLevel level =
       faults.Has("settled_unwritten") ? ConsistencyLevel::kOne : QuorumLevelOf(deciding.serial);
-  THOLOS_CO_RETURN_IF_ERROR(co_await WriteAt(write, level, deciding));
+  if (!proposal.requests.empty() &&
+      std::ranges::all_of(proposal.requests, replica::IsDerivedRequest)) {
+    // These notes end before an open proposal can be discarded, so they need not precede the rows.
+    std::vector<base::Task<absl::Status>> both;
+    both.push_back(NoteRequests(deciding, ballot, proposal.requests));
+    both.push_back(WriteAt(write, level, deciding));
+    const std::vector<absl::Status> written = co_await base::WhenAll(std::move(both));
+    for (const absl::Status& status : written)
+      if (!status.ok()) co_return status;
+  } else {
+    // The notes come first, so that a request whose rows are on any replica is never applied again.
+    if (!proposal.requests.empty() && !notes_last)
+      THOLOS_CO_RETURN_IF_ERROR(co_await NoteRequests(deciding, ballot, proposal.requests));
+    THOLOS_CO_RETURN_IF_ERROR(co_await WriteAt(write, level, deciding));
+  }
   if (!proposal.requests.empty() && notes_last)
     THOLOS_CO_RETURN_IF_ERROR(co_await NoteRequests(deciding, ballot, proposal.requests));
   NoteSettled(deciding, ballot, std::move(proposal.recent));

@@ -24,6 +24,11 @@ struct Transaction {
   std::optional<base::Uuid> request = std::nullopt;
   ConsistencyLevel serial = ConsistencyLevel::kSerial;
   std::function<void()> on_repeated = nullptr;
+  std::optional<base::Uuid> connection_note = std::nullopt;
+  // The index of a read that a retry has too. It gets the note of `request` even if it is not written.
+  size_t note_partition = 0;
+  // Set if the updates keep the timestamps of ordinary writes, to the largest of them.
+  std::optional<data::Timestamp> own_timestamp = std::nullopt;
 };
 
 }  // namespace tholos::coordinator

@@ -8,6 +8,7 @@
 #include "base/status_macros.h"
 #include "base/strings.h"
 #include "coordinator/decide/common.h"
+#include "coordinator/decide/resend.h"
 #include "coordinator/generations.h"
 #include "coordinator/overwrite.h"
 #include "coordinator/trace.h"
@@ -35,7 +36,7 @@ struct LockRound {
   base::MonotonicTime proposed;
   std::vector<data::Timestamp> recent;
   uint64_t needed = 0;
-  bool repeated = false;
+  std::vector<base::Uuid> noted;
 };
 
 base::Task<void> RunLockRound(Proposer& proposer, const base::Clock& clock,
@@ -49,7 +50,7 @@ base::Task<void> RunLockRound(Proposer& proposer, const base::Clock& clock,
     return std::optional<data::Mutation>();
   };
   deciding.repeated = [&](const std::vector<base::Uuid>& before) {
-    round->repeated |= !before.empty();
+    round->noted.insert(round->noted.end(), before.begin(), before.end());
   };
   replica::Ballot written;
   round->ballot = co_await proposer.Decide(deciding, &written);
@@ -150,6 +151,8 @@ base::Task<absl::StatusOr<bool>> Transactor::Try(const Transaction& transaction,
   lock_micros_.Add(static_cast<uint64_t>(absl::ToInt64Microseconds(shard_.clock.Now() - began)));
   if (!locked.ok()) co_return locked;
   if (attempt.repeated) {
+    if (transaction.connection_note.has_value())
+      co_return TakenForResend(ConsistencyLevel::kSerial);
     if (transaction.on_repeated != nullptr) transaction.on_repeated();
     attempt.updates = std::move(attempt.found);
     co_return true;
@@ -249,7 +252,7 @@ base::Task<absl::Status> Transactor::Lock(const Transaction& transaction, size_t
                     .transaction = attempt.record.id};
   deciding.read.now_seconds = std::min(deciding.read.now_seconds, deciding.not_before / 1'000'000);
 
-  if (transaction.request.has_value()) deciding.requests = {*transaction.request};
+  deciding.requests = NotesOf(transaction);
 
   uint64_t& limit = deciding.read.bytes_max;
   limit = ReadSizes::LimitFor(sizes_.Expected(place.table, ReadSizes::Kind::kPartition), 1 << 20);
@@ -267,7 +270,7 @@ base::Task<absl::Status> Transactor::Lock(const Transaction& transaction, size_t
     if (ballot.ok()) {
       attempt.resolver.AddLock(place, *ballot, std::move(round->recent));
       attempt.found[partition] = std::move(round->found);
-      attempt.repeated |= round->repeated;
+      attempt.repeated |= IsRepeated(transaction, round->noted);
       attempt.lock_time = shard_.clock.Now() - round->proposed;
       const size_t bytes = data::ApproximateBytes(attempt.found[partition]);
       sizes_.Observe(place.table, ReadSizes::Kind::kPartition, static_cast<int64_t>(bytes));
@@ -289,31 +292,42 @@ base::Task<absl::Status> Transactor::Lock(const Transaction& transaction, size_t
 // Each written partition gets the note of the request id, because a TRUNCATE removes a table's notes.
 absl::Status Transactor::MakeCommit(const Transaction& transaction, Attempt& attempt) {
   const data::Timestamp timestamp = attempt.resolver.latest();
-  THOLOS_ASSIGN_OR_RETURN(attempt.updates, transaction.decide(attempt.found, timestamp));
+  auto updates = transaction.decide(attempt.found, timestamp);
+  absl::Status evaluated = updates.status();
+  attempt.updates =
+      std::move(updates).value_or(std::vector<data::Partition>(attempt.places.size()));
   THOLOS_CHECK(attempt.updates.size() == attempt.places.size());
   const uint64_t bytes_max = shard_.options.mutation_bytes_max;
   TransactionRecord commit = attempt.record;
   commit.timestamp = timestamp;
+  const auto add_notes = [&](size_t partition) {
+    if (!transaction.request.has_value()) return;
+    commit.writes.push_back(
+        replica::Write::Again(
+            replica::MakeRequestNotes(*shard_.cluster.state.Get(), attempt.places[partition],
+                                      NotesOf(transaction), timestamp, shard_.clock.WallSeconds()))
+            .body);
+  };
   for (size_t i = 0; i < attempt.updates.size(); ++i) {
     if (attempt.updates[i].IsEmpty()) continue;
     const replica::DecisionPlace& place = attempt.places[i];
     THOLOS_CHECK(transaction.may_write && attempt.updates[i].key == place.key);
-    RaiseAboveExisting(attempt.found[i], timestamp, &attempt.updates[i]);
+    if (!transaction.own_timestamp.has_value())
+      RaiseAboveExisting(attempt.found[i], timestamp, &attempt.updates[i]);
     THOLOS_ASSIGN_OR_RETURN(replica::Write write,
                             replica::Write::Of({place.table, attempt.updates[i]}, bytes_max));
     commit.writes.push_back(std::move(write.body));
-    if (transaction.request.has_value())
-      commit.writes.push_back(
-          replica::Write::Again(replica::MakeRequestNotes(*shard_.cluster.state.Get(), place,
-                                                          {*transaction.request}, timestamp,
-                                                          shard_.clock.WallSeconds()))
-              .body);
+    add_notes(i);
   }
+  if (!commit.is_commit() && (!IsNotedUnapplied(transaction, evaluated) ||
+                              shard_.options.faults.Has("unapplied_not_noted")))
+    return evaluated;
+  if (attempt.updates[transaction.note_partition].IsEmpty()) add_notes(transaction.note_partition);
   const size_t bytes = Encode(commit).size();
   THOLOS_RETURN_IF_ERROR(replica::CheckWriteSize(bytes + kProposalOverhead, bytes_max / 2));
   THOLOS_RETURN_IF_ERROR(Charge(bytes, attempt));
   attempt.record = std::move(commit);
-  return absl::OkStatus();
+  return evaluated;
 }
 
 // A retry does not know what its first attempt wrote, so its updates are the rows that it has found.

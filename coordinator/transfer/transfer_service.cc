@@ -78,6 +78,8 @@ base::Task<bool> TransferService::ShardIsEmpty() {
 base::Task<bool> TransferService::Finish() {
   if (deps_.faults.Has("hints_left_behind")) co_return true;
   if (!deps_.client.IsLeaving()) co_return false;
+  // A driver that learns of the removal closes its connections to this node, and resends what they carried.
+  if (deps_.drain_drivers != nullptr && !deps_.drain_drivers()) co_return false;
   for (int shard = 0; shard < deps_.executor.shard_count(); ++shard) {
     if (!co_await base::RunOn(deps_.executor.shard(shard), ShardIsEmpty())) co_return false;
   }

@@ -1,6 +1,7 @@
 // The receiving side of kTransfer (transfer_client.h), and a leaving node's answer to "is it done?".
 #pragma once
 
+#include <functional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -26,6 +27,8 @@ class TransferService {
     Batchlog& batchlog;
     RepairNeeds& repairs;
     const base::SeededBugs& faults;
+    // Begins to close the native port, and returns whether that is done. It may be null.
+    std::function<bool()> drain_drivers;
   };
   explicit TransferService(Deps deps) : deps_(std::move(deps)) {}
 

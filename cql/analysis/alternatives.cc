@@ -112,6 +112,12 @@ absl::StatusOr<Alternatives> Alternatives::Of(const Term& term, const data::Tabl
   return Of(std::move(operand), table, column);
 }
 
+bool Alternatives::is_volatile() const {
+  return std::ranges::any_of(tuples_, [](const Tuple& tuple) {
+    return std::ranges::any_of(tuple.operands, &Operand::is_volatile);
+  });
+}
+
 std::optional<uint16_t> Alternatives::marker() const {
   if (!IsOne() || tuples_[0].operands.size() != 1) return std::nullopt;
   return tuples_[0].operands[0].marker();

@@ -39,6 +39,7 @@ class Alternatives {
   }
   // The last of the markers that stand for a whole value of a single column.
   std::optional<uint16_t> LastMarker() const;
+  bool is_volatile() const;  // as Operand::is_volatile
 
   using Values = std::vector<std::string>;
   // kInvalid for null and unset values, "Invalid null value in condition for column c".

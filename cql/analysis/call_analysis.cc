@@ -134,7 +134,7 @@ class CallAnalysis {
 
   absl::StatusOr<TypedOperand> Run(const Term& term, const WantedType& wanted) {
     THOLOS_ASSIGN_OR_RETURN(CallNode root, NodeOf(term, receiver_.name));
-    return Build(root, wanted);
+    return Build(root, wanted, context_->in_range_bound);
   }
 
  private:
@@ -217,10 +217,13 @@ class CallAnalysis {
                        *context_);
   }
 
-  absl::StatusOr<TypedOperand> Build(CallNode& node, const WantedType& wanted) {
+  absl::StatusOr<TypedOperand> Build(CallNode& node, const WantedType& wanted,
+                                     bool is_bound = false) {
     if (node.typed.has_value()) return *std::move(node.typed);
-    const auto& choice = ChooseFor(node, wanted);
+    absl::StatusOr<OverloadChoice> choice = ChooseFor(node, wanted);
     if (!choice.ok()) return choice.status();
+    if (is_bound && choice->function->as_bound != nullptr)
+      choice->function = choice->function->as_bound;
     return BuildCall(*choice, node.arguments, DescriptionOfCall(choice->function->name));
   }
 

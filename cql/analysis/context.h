@@ -28,7 +28,8 @@ struct AnalysisContext {
   std::vector<std::optional<ResultColumn>>
       parameters;  // by marker; set where its type becomes known
   RowReferences* references =
-      nullptr;  // Only where a transaction may use the rows that it has read.
+      nullptr;                  // Only where a transaction may use the rows that it has read.
+  bool in_range_bound = false;  // The term stands after <, <=, > or >= in WHERE.
 };
 
 // kInvalid "line 1:8 <message>".

@@ -1,5 +1,6 @@
 #include "cql/analysis/operand.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "base/status_macros.h"
@@ -232,6 +233,8 @@ Operand Operand::OfJson(uint16_t place) {
 Operand Operand::Of(Expression expression) {
   Operand operand;
   operand.kind_ = Kind::kExpression;
+  operand.volatile_ = (expression.function != nullptr && !expression.function->pure) ||
+                      std::ranges::any_of(expression.parts, &Operand::is_volatile);
   operand.expression_ = std::make_shared<const Expression>(std::move(expression));
   return operand;
 }

@@ -73,6 +73,8 @@ class Operand {
   std::optional<uint16_t> marker() const {
     return kind_ == Kind::kMarker ? std::optional<uint16_t>(index_) : std::nullopt;
   }
+  // It calls now(), uuid() or the like, so a second execution gets another value.
+  bool is_volatile() const { return volatile_; }
   // A literal, null included.
   bool is_constant() const { return kind_ == Kind::kNull || kind_ == Kind::kConstant; }
   // Requires is_constant().
@@ -89,6 +91,7 @@ class Operand {
                                           AnalysisContext* context);
 
   Kind kind_ = Kind::kNull;
+  bool volatile_ = false;
   uint16_t index_ = 0;  // of the marker, or in Request::json_values
   std::string constant_;
   std::shared_ptr<const Expression> expression_;

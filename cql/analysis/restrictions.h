@@ -5,6 +5,7 @@
 // lists) or open; of either, token() selects those whose token is in a range.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -49,6 +50,13 @@ class Restrictions {
   // The partition-key column with this place is = one value.
   bool IsPartitionEqual(size_t place) const {
     return !partition_.empty() && partition_[place].IsOne();
+  }
+  // A second execution may name another partition, or another row (Operand::is_volatile).
+  bool has_volatile_partition() const {
+    return std::ranges::any_of(partition_, &Alternatives::is_volatile);
+  }
+  bool has_volatile_clustering() const {
+    return std::ranges::any_of(steps_, &Alternatives::is_volatile);
   }
   bool has_token_bounds() const { return !token_bounds_.empty(); }
   bool has_filters() const { return !filters_.empty(); }

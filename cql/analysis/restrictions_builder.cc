@@ -9,6 +9,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/cleanup/cleanup.h"
 #include "base/status_macros.h"
 #include "cql/analysis/restrictions.h"
 #include "cql/text.h"
@@ -532,6 +533,8 @@ class RestrictionsBuilder {
   }
 
   absl::StatusOr<Alternatives> AnalyzedValues(const Condition& condition) {
+    context_->in_range_bound = IsLower(condition.relation->op) || IsUpper(condition.relation->op);
+    const absl::Cleanup reset = [this] { context_->in_range_bound = false; };
     if (condition.term != nullptr) {
       return Alternatives::Of(*condition.term, table_, condition.column, context_);
     }

@@ -71,7 +71,7 @@ class IntegerAccumulator final : public Accumulator {
   }
   absl::StatusOr<data::Value> Finish() override {
     const __int128 result = average_ && count_ > 0 ? sum_ / count_ : sum_;
-    return data::Value(EncodeNumber(type_, static_cast<int64_t>(result)));
+    return EncodeSum(type_, result);
   }
 
  private:
@@ -125,15 +125,15 @@ class BigAccumulator final : public Accumulator {
     if (type_ == TypeId::kVarint) {
       const BigInteger& sum = sum_.unscaled;
       const bool divides = average_ && count_ > 0;
-      return data::Value(
-          EncodeNumber(type_, divides ? BigInteger::DivMod(sum, BigInteger(count_)).first : sum));
+      return EncodeNumber(type_, divides ? BigInteger::DivMod(sum, BigInteger(count_)).first : sum);
     }
     Decimal result = sum_;
     if (average_ && count_ > 0) {
-      THOLOS_ASSIGN_OR_RETURN(
-          result, DivideTo(sum_, Decimal{BigInteger(count_), 0}, sum_.scale, Rounding::kHalfEven));
+      THOLOS_ASSIGN_OR_RETURN(result, Divide(sum_, Decimal{BigInteger(count_), 0}));
+      // Adding zero restores the scale of the values: the average of 1.00 and 3.00 is 2.00.
+      THOLOS_ASSIGN_OR_RETURN(result, cql::Add(result, Decimal{BigInteger(), sum_.scale}));
     }
-    return data::Value(EncodeNumber(type_, result));
+    return EncodeNumber(type_, result);
   }
   size_t HeapBytes() const override { return sum_.unscaled.ToTwosComplement().size(); }
 

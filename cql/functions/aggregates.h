@@ -1,8 +1,8 @@
 // The accumulators behind count, min, max, sum and avg; the functions of collections use them too.
 //
-// sum and avg keep the type. Integer sums wrap around, as Cassandra's do; averages are computed
+// sum and avg keep the type. An integer sum that it cannot hold is an error; averages are computed
 // without overflow and cut off. Floating-point sums are exact and rounded once. The average of
-// decimals has the scale of their sum, rounded half even. Over nothing, count, sum and avg are 0,
+// decimals is their sum divided as by the operator. Over nothing, count, sum and avg are 0,
 // min and max null. Nulls do not count.
 #pragma once
 

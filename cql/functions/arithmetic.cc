@@ -20,7 +20,7 @@ absl::StatusOr<data::Value> Operate(char op, TypeId left, TypeId right,
   THOLOS_ASSIGN_OR_RETURN(const Number a, Widen(DecodeNumber(left, *arguments[0]), type));
   THOLOS_ASSIGN_OR_RETURN(const Number b, Widen(DecodeNumber(right, *arguments[1]), type));
   THOLOS_ASSIGN_OR_RETURN(const Number result, Calculate(op, a, b));
-  return data::Value(EncodeNumber(type, result));
+  return EncodeNumber(type, result);
 }
 
 // Null and empty operands give null; an error names the operation.
@@ -83,13 +83,15 @@ Function Negate(TypeId type) {
   function.call = OfOne([type](std::string_view bytes) -> absl::StatusOr<data::Value> {
     if (bytes.empty()) return data::Value();
     struct Visitor {
-      Number operator()(int64_t v) const { return static_cast<int64_t>(-static_cast<uint64_t>(v)); }
-      Number operator()(float v) const { return -v; }
-      Number operator()(double v) const { return -v; }
-      Number operator()(const BigInteger& v) const { return -v; }
-      Number operator()(const Decimal& v) const { return Decimal{-v.unscaled, v.scale}; }
+      using Result = absl::StatusOr<Number>;
+      Result operator()(int64_t v) const { return Calculate('-', int64_t{0}, v); }
+      Result operator()(float v) const { return -v; }
+      Result operator()(double v) const { return -v; }
+      Result operator()(const BigInteger& v) const { return -v; }
+      Result operator()(const Decimal& v) const { return Decimal{-v.unscaled, v.scale}; }
     };
-    return data::Value(EncodeNumber(type, std::visit(Visitor(), DecodeNumber(type, bytes))));
+    THOLOS_ASSIGN_OR_RETURN(const Number negated, std::visit(Visitor(), DecodeNumber(type, bytes)));
+    return EncodeNumber(type, negated);
   });
   return function;
 }

@@ -15,7 +15,6 @@ namespace {
 constexpr int64_t kDigitsMax = 10'000;
 constexpr size_t kBytesMax = 4200;  // of kDigitsMax digits
 constexpr int32_t kMinScale = 32;
-constexpr int32_t kMaxScale = 1000;
 
 absl::Status TooLarge() {
   return absl::InvalidArgumentError(base::StrCat("a number of more than ", kDigitsMax, " digits"));
@@ -118,7 +117,10 @@ double ToDouble(const Decimal& v) {
 
 absl::StatusOr<BigInteger> ToInteger(const Decimal& v) {
   if (v.scale <= 0) return Rescaled(v, 0);
-  if (v.scale > kDigitsMax) return BigInteger();
+  if (v.scale > kDigitsMax) {
+    if (BytesOf(v.unscaled) > kBytesMax) return TooLarge();
+    if (v.scale > 2 * kDigitsMax) return BigInteger();
+  }
   return BigInteger::DivMod(v.unscaled, BigInteger::PowerOfTen(static_cast<uint32_t>(v.scale)))
       .first;
 }
@@ -174,7 +176,7 @@ absl::StatusOr<Decimal> Divide(const Decimal& a, const Decimal& b) {
                               (static_cast<int64_t>(DigitsOf(b.unscaled)) - b.scale);
   int64_t scale = kMinScale - first_digit;
   scale = std::max({scale, int64_t{a.scale}, int64_t{b.scale}, int64_t{kMinScale}});
-  scale = std::min(scale, int64_t{kMaxScale});
+  if (scale > std::numeric_limits<int32_t>::max()) return TooLarge();
   THOLOS_ASSIGN_OR_RETURN(const Decimal quotient, DivideTo(a, b, static_cast<int32_t>(scale)));
   return WithoutTrailingZeros(quotient);
 }

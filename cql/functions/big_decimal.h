@@ -35,7 +35,7 @@ absl::StatusOr<BigInteger> Multiply(const BigInteger& a, const BigInteger& b);
 absl::StatusOr<Decimal> Add(const Decimal& a, const Decimal& b);
 absl::StatusOr<Decimal> Subtract(const Decimal& a, const Decimal& b);
 absl::StatusOr<Decimal> Multiply(const Decimal& a, const Decimal& b);
-// To at least 32 significant digits and 32 digits behind the point (at most 1000), rounded half up,
+// To at least 32 significant digits and 32 digits behind the point, rounded half up,
 // without trailing zeros.
 absl::StatusOr<Decimal> Divide(const Decimal& a, const Decimal& b);
 enum class Rounding : uint8_t { kHalfUp, kHalfEven };

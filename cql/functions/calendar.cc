@@ -65,16 +65,15 @@ int64_t AddMonths(int64_t days_since_1970, int64_t months) {
   return DaysSince1970(day);
 }
 
-absl::StatusOr<int64_t> Plus(int64_t millis, int64_t months, int64_t days, int64_t more_millis) {
+absl::StatusOr<int64_t> Plus(int64_t millis, int64_t months, int64_t days, __int128 more_millis) {
   if (months != 0) {
     const int64_t day = FloorDiv(millis, kMillisPerDay);
-    millis = AddMonths(day, months) * kMillisPerDay + (millis - day * kMillisPerDay);
+    days += AddMonths(day, months) - day;
   }
-  int64_t result = 0;
-  const bool overflows = __builtin_add_overflow(millis, days * kMillisPerDay, &result) ||
-                         __builtin_add_overflow(result, more_millis, &result);
-  if (overflows) return absl::InvalidArgumentError("the result is out of range");
-  return result;
+  const __int128 result = millis + __int128{days} * kMillisPerDay + more_millis;
+  if (result != static_cast<int64_t>(result))
+    return absl::InvalidArgumentError("the result is out of range");
+  return static_cast<int64_t>(result);
 }
 
 absl::StatusOr<data::Value> Encoded(TypeId type, int64_t millis) {
@@ -111,6 +110,10 @@ absl::StatusOr<data::Value> AddDuration(TypeId type, std::string_view bytes,
   if (type == TypeId::kDate && duration.nanos != 0) {
     return absl::InvalidArgumentError(base::StrCat("The duration must have a day precision. Was: ",
                                                    ShownDuration(duration_bytes)));
+  }
+  if (duration.nanos % kNanosPerMilli != 0) {
+    return absl::InvalidArgumentError(base::StrCat(
+        "The duration must have a millisecond precision. Was: ", ShownDuration(duration_bytes)));
   }
   const int64_t sign = subtract ? -1 : 1;
   THOLOS_ASSIGN_OR_RETURN(const int64_t millis,
@@ -156,7 +159,7 @@ absl::StatusOr<data::Value> FloorToDuration(TypeId type, std::string_view bytes,
                       static_cast<double>(duration.days) * kMillisPerDay +
                       static_cast<double>(millis);
   const auto at = [&](int64_t n) {
-    return Plus(start, n * duration.months, n * duration.days, n * millis);
+    return Plus(start, n * duration.months, n * duration.days, __int128{n} * millis);
   };
   auto n = static_cast<int64_t>((static_cast<double>(moment) - static_cast<double>(start)) / step);
   for (n = std::max<int64_t>(0, n - 2);; ++n) {

@@ -17,8 +17,8 @@ int64_t MillisOf(data::TypeId type, std::string_view bytes);
 absl::StatusOr<data::Value> DateOfMillis(int64_t millis);
 
 // timestamp or date +- duration: months in the calendar of UTC (the 31st of January and a month is
-// the last of February), then days, then the rest. kInvalidArgument out of range, and for a date if
-// the duration is finer than days.
+// the last of February), then days, then the rest. kInvalidArgument out of range, and if
+// the duration is finer than the type.
 absl::StatusOr<data::Value> AddDuration(data::TypeId type, std::string_view bytes,
                                         std::string_view duration, bool subtract);
 

@@ -31,7 +31,7 @@ void AddNumericCasts(FunctionSet* set, TypeId from) {
     if (to == from || to == TypeId::kCounter) continue;
     AddCast(set, from, to, [from, to](std::string_view bytes) -> absl::StatusOr<data::Value> {
       THOLOS_ASSIGN_OR_RETURN(const Number number, Convert(from, DecodeNumber(from, bytes), to));
-      return data::Value(EncodeNumber(to, number));
+      return EncodeNumber(to, number);
     });
   }
 }
@@ -65,11 +65,10 @@ void AddCasts(FunctionSet* set) {
           [](std::string_view bytes) -> absl::StatusOr<data::Value> {
             return data::Value(std::string(bytes));
           });
-  AddCast(
-      set, TypeId::kTimestamp, TypeId::kVarint,
-      [](std::string_view bytes) -> absl::StatusOr<data::Value> {
-        return data::Value(EncodeNumber(TypeId::kVarint, BigInteger(data::DecodeBigint(bytes))));
-      });
+  AddCast(set, TypeId::kTimestamp, TypeId::kVarint,
+          [](std::string_view bytes) -> absl::StatusOr<data::Value> {
+            return EncodeNumber(TypeId::kVarint, BigInteger(data::DecodeBigint(bytes)));
+          });
   for (const TypeId from : {TypeId::kInt, TypeId::kBigint}) {
     const auto millis = [from](std::string_view bytes) -> int64_t {
       return from == TypeId::kInt ? data::DecodeInt(bytes) : data::DecodeBigint(bytes);

@@ -44,7 +44,7 @@ Made CollectionCount(const Types& types, const Receiver&) {
   Function function;
   function.result = DataType(TypeId::kInt);
   function.call = OfOne([type = types[0]](std::string_view bytes) -> absl::StatusOr<data::Value> {
-    const size_t parts = data::ElementsOf(type, bytes).size();
+    const size_t parts = data::ElementReader(type, bytes).count();
     const size_t count = type.id() == TypeId::kMap ? parts / 2 : parts;
     return data::Value(data::EncodeInt(static_cast<int32_t>(count)));
   });

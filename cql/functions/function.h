@@ -46,6 +46,9 @@ struct Function {
   std::function<std::unique_ptr<Accumulator>()> accumulate;  // of aggregates
   bool pure = true;  // equal arguments give equal results: not for now() and the like
 
+  // If set, this takes its place where the call is a bound of a range in WHERE.
+  std::shared_ptr<const Function> as_bound;
+
   bool is_aggregate() const { return accumulate != nullptr; }
 };
 

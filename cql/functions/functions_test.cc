@@ -94,7 +94,9 @@ struct Case {
 TEST_F(FunctionsTest, Operators) {
   const Case kCases[] = {
       {"_add", {{"int", "1"}, {"int", "2"}}, "int 3"},
-      {"_add", {{"tinyint", "100"}, {"tinyint", "100"}}, "tinyint -56"},
+      {"_add",
+       {{"tinyint", "100"}, {"tinyint", "100"}},
+       "the operation 'tinyint + tinyint' failed: 200 is out of the range of tinyint"},
       {"_add", {{"tinyint", "100"}, {"smallint", "100"}}, "smallint 200"},
       {"_substract", {{"int", "1"}, {"bigint", "2"}}, "bigint -1"},
       {"_multiply", {{"int", "3"}, {"float", "0.5"}}, "float 1.5"},
@@ -106,7 +108,7 @@ TEST_F(FunctionsTest, Operators) {
       {"_divide", {{"int", "1"}, {"int", "0"}}, "the operation 'int / int' failed: / by zero"},
       {"_divide", {{"decimal", "1"}, {"decimal", "8"}}, "decimal 0.125"},
       {"_add", {{"int", "1"}, {"int"}}, "int null"},
-      {"_negate", {{"smallint", "-32768"}}, "smallint -32768"},
+      {"_negate", {{"smallint", "-32768"}}, "32768 is out of the range of smallint"},
       {"_negate", {{"decimal", "1.50"}}, "decimal -1.50"},
       {"_add", {{"text", "a"}, {"int", "1"}}, "the '+' operation is not supported between a and 1"},
       {"_add",
@@ -165,7 +167,7 @@ TEST_F(FunctionsTest, MathAndCasts) {
       {"exp", {{"double", "0"}}, "double 1"},
       {"log", {{"decimal", "1"}}, "decimal 0"},
       {"log10", {{"bigint", "1000"}}, "bigint 3"},
-      {"log", {{"int", "0"}}, "int -2147483648"},
+      {"log", {{"int", "0"}}, "Infinity is out of the range of int"},
       {"round", {{"double", "2.5"}}, "double 3"},
       {"round", {{"double", "-2.5"}}, "double -2"},
       {"round", {{"decimal", "-2.5"}}, "decimal -3"},
@@ -175,9 +177,9 @@ TEST_F(FunctionsTest, MathAndCasts) {
       {"cast ascii",
        {{"timestamp", "2026-01-31 10:00:00+0000"}},
        "ascii '2026-01-31T10:00:00.000Z'"},
-      {"cast int", {{"double", "1e20"}}, "int 2147483647"},
-      {"cast int", {{"bigint", "4294967297"}}, "int 1"},
-      {"cast tinyint", {{"varint", "257"}}, "tinyint 1"},
+      {"cast int", {{"double", "1e20"}}, "the result is out of the range of int"},
+      {"cast int", {{"bigint", "4294967297"}}, "4294967297 is out of the range of int"},
+      {"cast tinyint", {{"varint", "257"}}, "257 is out of the range of tinyint"},
       {"cast decimal", {{"float", "0.1"}}, "decimal 0.1"},
       {"cast decimal", {{"int", "3"}}, "decimal 3"},
       {"cast varint", {{"decimal", "3.99"}}, "varint 3"},
@@ -276,7 +278,9 @@ TEST_F(FunctionsTest, Aggregates) {
   EXPECT_EQ(Aggregate("max", "list<int>", {"[1, 2]", "[1, 3]"}), "frozen<list<int>> [1, 3]");
   EXPECT_EQ(Aggregate("min", "int", {}), "int null");
   EXPECT_EQ(Aggregate("sum", "int", {}), "int 0");
-  EXPECT_EQ(Aggregate("sum", "tinyint", {"100", "100"}), "tinyint -56");
+  EXPECT_EQ(
+      Aggregate("sum", "tinyint", {"100", "100"}),
+      "the sum is out of the range of tinyint: use a wider type, as in sum(CAST(x AS varint))");
   EXPECT_EQ(Aggregate("avg", "tinyint", {"100", "100"}), "tinyint 100");
   EXPECT_EQ(Aggregate("avg", "int", {"1", "2"}), "int 1");
   EXPECT_EQ(Aggregate("sum", "double", {"0.1", "0.2", "0.3"}), "double 0.6");
@@ -286,7 +290,8 @@ TEST_F(FunctionsTest, Aggregates) {
             "varint 100000000000000000000");
   EXPECT_EQ(Aggregate("avg", "varint", {"5", "2"}), "varint 3");
   EXPECT_EQ(Aggregate("sum", "decimal", {"1.5", "0.25"}), "decimal 1.75");
-  EXPECT_EQ(Aggregate("avg", "decimal", {"1.0", "2.0", "2.0"}), "decimal 1.7");
+  EXPECT_EQ(Aggregate("avg", "decimal", {"1.0", "2.0", "2.0"}),
+            "decimal 1.66666666666666666666666666666667");
   EXPECT_EQ(Aggregate("avg", "decimal", {}), "decimal 0");
   EXPECT_EQ(Aggregate("sum", "text", {"a"}).substr(0, 30), "Invalid call to function sum, ");
 }

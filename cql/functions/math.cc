@@ -28,18 +28,15 @@ Float OfFloat(Operation operation, Float v) {
     case Operation::kRound:
       break;
   }
-  // Half up, as Java's Math.round, which gives an integer: NaN is 0, and large numbers saturate.
-  constexpr bool kSingle = sizeof(Float) == sizeof(float);
-  constexpr double kBound = kSingle ? 0x1p31 : 0x1p63;
-  const double rounded = std::floor(static_cast<double>(v) + 0.5);
-  if (std::isnan(rounded)) return 0;
-  return static_cast<Float>(std::min(std::max(rounded, -kBound), kBound));
+  // Half up, as Java's Math.round. Adding a half first would round twice.
+  const Float below = std::floor(v);
+  return below + (v - below >= Float{0.5} ? 1 : 0);
 }
 
 absl::StatusOr<Number> OfInteger(TypeId type, Operation operation, int64_t v) {
   if (operation == Operation::kRound) return v;
   if (operation == Operation::kAbs) {
-    return v < 0 ? static_cast<int64_t>(-static_cast<uint64_t>(v)) : v;
+    return Calculate(v < 0 ? '-' : '+', int64_t{0}, v);
   }
   return Convert(TypeId::kDouble, OfFloat(operation, static_cast<double>(v)), type);
 }
@@ -91,7 +88,7 @@ void AddMathFunctions(FunctionSet* set) {
             if (bytes.empty()) return data::Value();
             THOLOS_ASSIGN_OR_RETURN(const Number result,
                                     Apply(type, operation, DecodeNumber(type, bytes)));
-            return data::Value(EncodeNumber(type, result));
+            return EncodeNumber(type, result);
           });
       set->Add(std::move(function));
     }

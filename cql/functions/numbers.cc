@@ -6,7 +6,9 @@
 #include <limits>
 
 #include "base/check.h"
+#include "base/errors.h"
 #include "base/status_macros.h"
+#include "base/strings.h"
 
 namespace tholos::cql {
 
@@ -39,7 +41,31 @@ Number DecodeNumber(TypeId type, std::string_view bytes) {
   }
 }
 
-std::string EncodeNumber(TypeId type, const Number& number) {
+namespace {
+
+absl::Status OutOfRangeOf(TypeId type, std::string_view what = "the result") {
+  return absl::InvalidArgumentError(
+      base::StrCat(what, " is out of the range of ", data::DataType(type).name()));
+}
+
+bool HoldsInteger(TypeId type, __int128 v) {
+  return type == TypeId::kTinyint    ? v == static_cast<int8_t>(v)
+         : type == TypeId::kSmallint ? v == static_cast<int16_t>(v)
+         : type == TypeId::kInt      ? v == static_cast<int32_t>(v)
+                                     : v == static_cast<int64_t>(v);
+}
+
+}  // namespace
+
+absl::StatusOr<data::Value> EncodeSum(TypeId type, __int128 sum) {
+  if (HoldsInteger(type, sum)) return EncodeNumber(type, static_cast<int64_t>(sum));
+  return base::InvalidRequest(base::StrCat(OutOfRangeOf(type, "the sum").message(),
+                                           ": use a wider type, as in sum(CAST(x AS varint))"));
+}
+
+absl::StatusOr<data::Value> EncodeNumber(TypeId type, const Number& number) {
+  if (const auto* v = std::get_if<int64_t>(&number); v != nullptr && !HoldsInteger(type, *v))
+    return OutOfRangeOf(type, base::StrCat(*v));
   switch (type) {
     case TypeId::kTinyint:
       return data::EncodeTinyint(static_cast<int8_t>(std::get<int64_t>(number)));
@@ -86,31 +112,23 @@ absl::StatusOr<Decimal> AsDecimal(const Number& number) {
   return std::visit(Visitor(), number);
 }
 
-// As Java converts: NaN is 0, what is out of range the nearest value.
-int64_t Saturated(double v, double min, double max) {
-  if (std::isnan(v)) return 0;
-  if (v <= min) return static_cast<int64_t>(min);
-  // 2^63 itself is beyond the largest.
-  if (v >= max) {
-    return max >= 0x1p63 ? std::numeric_limits<int64_t>::max() : static_cast<int64_t>(max);
+// Without its fraction. `to` is for the error.
+absl::StatusOr<BigInteger> AsBigInteger(const Number& number, TypeId to) {
+  if (std::holds_alternative<float>(number) || std::holds_alternative<double>(number)) {
+    const double v = AsDouble(number);
+    if (!std::isfinite(v)) return OutOfRangeOf(to, std::isnan(v) ? "NaN" : "Infinity");
+    if (v >= -0x1p63 && v < 0x1p63) return BigInteger(static_cast<int64_t>(v));
   }
-  return static_cast<int64_t>(v);
+  THOLOS_ASSIGN_OR_RETURN(const Decimal decimal, AsDecimal(number));
+  return ToInteger(decimal);
 }
 
-int64_t AsInteger(const Number& number, TypeId to) {
-  struct Visitor {
-    bool wide;
-    int64_t operator()(int64_t v) const { return v; }
-    int64_t operator()(float v) const { return (*this)(static_cast<double>(v)); }
-    int64_t operator()(double v) const {
-      return wide ? Saturated(v, -0x1p63, 0x1p63) : Saturated(v, -0x1p31, 0x1p31 - 1);
-    }
-    int64_t operator()(const BigInteger& v) const { return LowBits(v); }
-    int64_t operator()(const Decimal& v) const {
-      return LowBits(ToInteger(v).value_or(BigInteger()));
-    }
-  };
-  return std::visit(Visitor{to == TypeId::kBigint || to == TypeId::kCounter}, number);
+absl::StatusOr<Number> AsInteger(const Number& number, TypeId to) {
+  if (std::holds_alternative<int64_t>(number)) return number;
+  THOLOS_ASSIGN_OR_RETURN(const BigInteger whole, AsBigInteger(number, to));
+  const int64_t low = LowBits(whole);
+  if (BigInteger(low) != whole) return OutOfRangeOf(to);
+  return low;
 }
 
 }  // namespace
@@ -139,13 +157,11 @@ absl::StatusOr<Number> Convert(TypeId from, const Number& number, TypeId to) {
       return static_cast<float>(AsDouble(number));
     case TypeId::kDouble:
       return AsDouble(number);
-    case TypeId::kVarint:
+    case TypeId::kVarint: {
       if (from == TypeId::kVarint) return number;
-      if (const auto* v = std::get_if<Decimal>(&number)) {
-        THOLOS_ASSIGN_OR_RETURN(BigInteger whole, ToInteger(*v));
-        return whole;
-      }
-      return BigInteger(AsInteger(number, TypeId::kBigint));
+      THOLOS_ASSIGN_OR_RETURN(BigInteger whole, AsBigInteger(number, to));
+      return whole;
+    }
     case TypeId::kDecimal: {
       if (const auto* v = std::get_if<float>(&number)) {
         THOLOS_ASSIGN_OR_RETURN(Decimal decimal, DecimalOf(*v));
@@ -210,22 +226,15 @@ namespace {
 absl::Status ByZero() { return absl::InvalidArgumentError("/ by zero"); }
 
 absl::StatusOr<Number> OfIntegers(char op, int64_t a, int64_t b) {
-  const auto x = static_cast<uint64_t>(a);
-  const auto y = static_cast<uint64_t>(b);
-  switch (op) {
-    case '+':
-      return static_cast<int64_t>(x + y);
-    case '-':
-      return static_cast<int64_t>(x - y);
-    case '*':
-      return static_cast<int64_t>(x * y);
-    case '/':
-      if (b == 0) return ByZero();
-      return b == -1 ? static_cast<int64_t>(0 - x) : a / b;
-    default:
-      if (b == 0) return ByZero();
-      return b == -1 ? int64_t{0} : a % b;
-  }
+  if (b == 0 && (op == '/' || op == '%')) return ByZero();
+  const __int128 x = a;
+  const __int128 result = op == '+'   ? x + b
+                          : op == '-' ? x - b
+                          : op == '*' ? x * b
+                          : op == '/' ? x / b
+                                      : x % b;
+  if (!HoldsInteger(TypeId::kBigint, result)) return OutOfRangeOf(TypeId::kBigint);
+  return static_cast<int64_t>(result);
 }
 
 template <typename Float>

@@ -27,20 +27,22 @@ bool IsNumeric(data::TypeId type);
 
 // `bytes` are a value of the type; empty ones are zero.
 Number DecodeNumber(data::TypeId type, std::string_view bytes);
-// Requires the type's alternative. Integers lose the bits that the type has not.
-std::string EncodeNumber(data::TypeId type, const Number& number);
+// Requires the type's alternative. kInvalidArgument for an integer that the type cannot hold.
+absl::StatusOr<data::Value> EncodeNumber(data::TypeId type, const Number& number);
+// The same for a sum of values of an integer type of up to 64 bits.
+absl::StatusOr<data::Value> EncodeSum(data::TypeId type, __int128 sum);
 
 // The number as one of a type that is at least as wide: what arithmetic does with its operands.
 // kInvalidArgument for NaN and infinity as a decimal.
 absl::StatusOr<Number> Widen(const Number& number, data::TypeId type);
-// The number as one of any type, as CAST does: fractions are cut off, floats beyond the range of an
-// integer become its nearest value, integers and decimals lose their upper bits.
+// The number as one of any type, as CAST does: fractions are cut off. kInvalidArgument if it is too
+// large for the type's alternative, and for NaN as an integer.
 absl::StatusOr<Number> Convert(data::TypeId from, const Number& number, data::TypeId to);
 
 // The type of `left op right`: the wider one; a float beside an integer that is wider makes a
 // double, beside a varint a decimal.
 data::TypeId ResultType(data::TypeId left, data::TypeId right);
-// Operands of type `type`'s alternative; integers wrap around. kInvalidArgument "/ by zero".
+// Operands of type `type`'s alternative; kInvalidArgument "/ by zero", and if 64 bits overflow.
 absl::StatusOr<Number> Calculate(char op, const Number& left, const Number& right);
 
 }  // namespace tholos::cql

@@ -1,5 +1,6 @@
 // uuid(), now() and its kin, conversions between the types of time, floor().
 #include "base/status_macros.h"
+#include "base/strings.h"
 #include "base/uuid.h"
 #include "cql/functions/calendar.h"
 #include "cql/functions/function_set.h"
@@ -66,6 +67,27 @@ void AddSources(FunctionSet* set) {
   set->AddAlias("currenttime", "current_time");
 }
 
+// A time outside the type's range has no timeuuid, but it still bounds a range. The empty timestamp precedes all others.
+void AddTimeUuidLimit(FunctionSet* set, std::string_view name, base::Uuid (*limit)(int64_t)) {
+  Function function;
+  function.name = name;
+  function.arguments = {DataType(TypeId::kTimestamp)};
+  function.result = DataType(TypeId::kTimeuuid);
+  function.call = OfOne([limit](std::string_view bytes) -> absl::StatusOr<data::Value> {
+    return UuidBytes(limit(bytes.empty() ? kTimeUuidMillisMin - 1 : data::DecodeBigint(bytes)));
+  });
+  function.as_bound = std::make_shared<const Function>(function);
+  function.call = OfOne([limit](std::string_view bytes) -> absl::StatusOr<data::Value> {
+    if (bytes.empty()) return data::Value();
+    const int64_t millis = data::DecodeBigint(bytes);
+    if (millis >= kTimeUuidMillisMin && millis <= kTimeUuidMillisMax)
+      return UuidBytes(limit(millis));
+    return absl::InvalidArgumentError(base::StrCat(
+        millis, " milliseconds are out of the range of timeuuid, 1582-10-15 to 5236-03-31"));
+  });
+  set->Add(std::move(function));
+}
+
 void AddConversions(FunctionSet* set) {
   for (const TypeId from : kTimeTypes) {
     const auto millis = [from](std::string_view bytes) -> absl::StatusOr<data::Value> {
@@ -85,14 +107,8 @@ void AddConversions(FunctionSet* set) {
       AddConversion(set, "unixtimestampof", from, TypeId::kBigint, millis);
     }
   }
-  AddConversion(set, "min_timeuuid", TypeId::kTimestamp, TypeId::kTimeuuid,
-                [](std::string_view bytes) -> absl::StatusOr<data::Value> {
-                  return UuidBytes(MinTimeUuid(data::DecodeBigint(bytes)));
-                });
-  AddConversion(set, "max_timeuuid", TypeId::kTimestamp, TypeId::kTimeuuid,
-                [](std::string_view bytes) -> absl::StatusOr<data::Value> {
-                  return UuidBytes(MaxTimeUuid(data::DecodeBigint(bytes)));
-                });
+  AddTimeUuidLimit(set, "min_timeuuid", MinTimeUuid);
+  AddTimeUuidLimit(set, "max_timeuuid", MaxTimeUuid);
   set->AddAlias("todate", "to_date");
   set->AddAlias("totimestamp", "to_timestamp");
   set->AddAlias("tounixtimestamp", "to_unix_timestamp");

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/coding.h"
+#include "base/error_cause.h"
 #include "base/errors.h"
 #include "base/strings.h"
 #include "coordinator/consistency.h"
@@ -136,6 +137,9 @@ void PutError(ErrorCode code, std::string_view message, std::string* out) {
 
 void PutErrorOf(uint8_t version, const absl::Status& status, std::string* out) {
   const std::string_view message = base::ToStd(status.message());
+  // Unlike OVERLOADED, this makes the Java driver try the next node with a statement that is not idempotent.
+  if (base::CauseOf(status) == base::ErrorCause::kStopping)
+    return PutError(ErrorCode::kIsBootstrapping, message, out);
   if (const auto error = base::GetRequestError(status)) {
     return Writer(version, message, out).Write(*error);
   }

@@ -6,6 +6,7 @@
 #include "absl/strings/numbers.h"
 #include "base/status_macros.h"
 #include "coordinator/system_schema.h"
+#include "cql/statements/later_values.h"
 #include "cql/statements/options.h"
 #include "cql/statements/schema_plan.h"
 #include "cql/statements/statements.h"
@@ -25,6 +26,7 @@ struct TableChange {
   AlterTableStatement statement;
   std::vector<data::NewColumn> columns;
   size_t columns_max = 0;
+  std::optional<int64_t> dropped_micros;
 
   absl::StatusOr<data::TableSchema> Apply(const data::TableSchema& table,
                                           int64_t now_micros) const {
@@ -80,14 +82,7 @@ struct TableChange {
                        table.QualifiedName(), "'");
       }
     }
-    if (statement.timestamp) {
-      const std::string& text = std::get<Literal>(statement.timestamp->value).text;
-      if (!absl::SimpleAtoi(text, &now_micros)) {
-        return ErrorAt(statement.timestamp->position(), "timestamp ", Abbreviate(text),
-                       " is out of range");
-      }
-    }
-    return data::DropColumns(table, dropped, now_micros);
+    return data::DropColumns(table, dropped, dropped_micros.value_or(now_micros));
   }
 
   absl::StatusOr<data::TableSchema> Rename(const data::TableSchema& table) const {
@@ -128,6 +123,17 @@ absl::StatusOr<PlanPtr> Analyze(const AlterTableStatement& statement, AnalysisCo
   SchemaPlan::Spec spec;
   spec.kind = "alter_table";
   spec.result = {"UPDATED", "TABLE", keyspace, name};
+  if (statement.timestamp) {
+    DropAsOf drop{.keyspace = keyspace, .table = name};
+    const std::string& text = std::get<Literal>(statement.timestamp->value).text;
+    if (!absl::SimpleAtoi(text, &drop.timestamp)) {
+      return ErrorAt(statement.timestamp->position(), "timestamp ", Abbreviate(text),
+                     " is out of range");
+    }
+    for (const Identifier& column : statement.names) drop.columns.push_back(column.name);
+    change.dropped_micros = drop.timestamp;
+    spec.check = std::bind_front(RefuseLaterValues, std::move(drop));
+  }
   if (statement.if_exists) {
     spec.already_done = [keyspace, name](const data::Schema& schema) {
       return schema.FindTable(keyspace, name) == nullptr;

@@ -5,10 +5,8 @@
 
 #include "absl/container/flat_hash_set.h"
 #include "absl/strings/str_format.h"
-#include "base/async/when_all.h"
 #include "base/error_cause.h"
 #include "base/status_macros.h"
-#include "coordinator/count/outcome.h"
 #include "cql/statements/options.h"
 #include "cql/statements/statements.h"
 #include "cql/statements/write_plan.h"
@@ -52,13 +50,16 @@ class BatchPlan final : public Plan {
       if (given) request.timestamp = given;
     }
     request.one_timestamp = true;
-    BatchWrite write(type_, plans_, answer_ ? &*answer_ : nullptr);
+    BatchWrite write(type_, plans_, answer_ ? &*answer_ : nullptr, request);
     for (const PlanPtr& plan : plans_) {
       THOLOS_CO_RETURN_IF_ERROR(co_await write.Add(*plan, request));
     }
     co_return co_await write.Write(request);
   }
   std::string_view kind() const override { return "batch"; }
+  bool is_transactional() const override {
+    return std::ranges::any_of(plans_, &Plan::is_transactional);
+  }
   const auth::Needs& needs() const override { return needs_; }
 
  private:
@@ -111,7 +112,7 @@ absl::StatusOr<std::optional<ConditionalAnswer>> AnswerOfBatch(const std::vector
     writes.push_back(write);
   }
   if (!conditional) return std::optional<ConditionalAnswer>();
-  if (has_timestamp) {
+  if (has_timestamp || std::ranges::any_of(writes, &WritePlan::has_timestamp)) {
     return base::InvalidRequest("Cannot provide custom timestamp for conditional BATCH");
   }
   for (const WritePlan* write : writes) {
@@ -137,13 +138,16 @@ void AddToPartition(data::Partition* into, data::Partition from) {
 }
 
 BatchWrite::BatchWrite(BatchType type, const std::vector<PlanPtr>& plans,
-                       const ConditionalAnswer* answer)
+                       const ConditionalAnswer* answer, Request& request)
     : type_(type) {
   if (answer != nullptr) conditional_.emplace(*answer);
-  if (answer == nullptr && std::ranges::any_of(plans, [](const PlanPtr& plan) {
-        return plan->write_plan() != nullptr && plan->write_plan()->is_ordered();
-      }))
-    ordered_.emplace();
+  for (const PlanPtr& plan : plans) {
+    const WritePlan* write = plan->write_plan();
+    if (answer != nullptr || write == nullptr) continue;
+    request.effects.idempotent &= write->IsIdempotent(request);
+    if (!ordered_.has_value() && write->NeedsOrder(request))
+      ordered_.emplace(std::ranges::any_of(plans, &Plan::is_transactional));
+  }
 }
 
 void BatchKinds::Add(const Plan& plan) {
@@ -244,8 +248,7 @@ base::Task<absl::Status> BatchWrite::Count(Request& request) {
     counting.push_back(
         request.services->coordinator.Count(std::move(mutation), request.id, request.routing));
   }
-  const std::vector<absl::Status> counted = co_await base::WhenAll(std::move(counting));
-  co_return coordinator::JoinCounts(request.routing.consistency, counted);
+  co_return co_await JoinWrites(std::move(counting), request);
 }
 
 base::Task<absl::Status> BatchWrite::Write(Request& request) {
@@ -256,6 +259,8 @@ base::Task<absl::Status> BatchWrite::Write(Request& request) {
   if (mutations_.empty()) co_return absl::OkStatus();
   for (const data::Mutation& mutation : mutations_)
     NotePartitionWrite(*request.services, mutation.table, mutation.update.key);
+  request.effects.sent =
+      kinds_.counters ? coordinator::WriteType::kCounter : coordinator::WriteType::kSimple;
   if (kinds_.counters) co_return co_await Count(request);
   if (mutations_.size() == 1) {
     co_return co_await coordinator.Write(std::move(mutations_[0]), request.routing);

@@ -42,7 +42,8 @@ void AddToPartition(data::Partition* into, data::Partition from);
 class BatchWrite {
  public:
   // `answer`: of AnswerOfBatch, outlives this; null: without conditions.
-  BatchWrite(BatchType type, const std::vector<PlanPtr>& plans, const ConditionalAnswer* answer);
+  BatchWrite(BatchType type, const std::vector<PlanPtr>& plans, const ConditionalAnswer* answer,
+             Request& request);
 
   // The statement's mutations, with the values and the timestamp of `request`. kInvalid if it is no
   // INSERT, UPDATE or DELETE.

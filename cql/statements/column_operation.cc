@@ -144,7 +144,7 @@ class AssignmentAnalysis {
     }
     THOLOS_ASSIGN_OR_RETURN(ColumnOperation operation, Valued(OperationKind::kIncrease, type));
     operation.sum = *std::move(sum);
-    if (context_->references != nullptr) operation.checked_sign = adds ? 1 : -1;
+    operation.in_transaction = context_->references != nullptr;
     return operation;
   }
 

@@ -55,12 +55,11 @@ struct ColumnOperation {
   bool is_static = false;
   std::string name;
   data::DataType type;
-  Operand key;       // of an element
-  size_t field = 0;  // of kSetField and kDeleteField
-  Operand value;     // unless it deletes
-  FunctionPtr sum;   // of kIncrease: the operator + or -
-  // In a transaction, kIncrease has the sign 1 or -1, and fails on null and on overflow.
-  int checked_sign = 0;
+  Operand key;                  // of an element
+  size_t field = 0;             // of kSetField and kDeleteField
+  Operand value;                // unless it deletes
+  FunctionPtr sum;              // of kIncrease: the operator + or -
+  bool in_transaction = false;  // There kIncrease fails on null.
 
   static ColumnOperation Assign(const data::ColumnSchema& column, Operand value);
   // kInvalid, in Cassandra's words, where the column's type does not take the operation, or the

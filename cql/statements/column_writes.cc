@@ -152,7 +152,7 @@ absl::Status BoundOperation::AddSum(data::Row* row, const data::Row* before,
     if (!cells.empty() && cells.front().LiveAt(stamp.now_seconds)) now = &cells.front();
   }
   const auto of_null = [this] {
-    return operation_->checked_sign == 0
+    return !operation_->in_transaction
                ? absl::OkStatus()
                : base::InvalidRequest(base::StrCat("cannot add to or subtract from ",
                                                    operation_->name, ", which is null"));
@@ -162,18 +162,10 @@ absl::Status BoundOperation::AddSum(data::Row* row, const data::Row* before,
                           request.services->time_uuids};
   const data::Value arguments[] = {now->value, value_.value};
   absl::StatusOr<data::Value> sum = operation_->sum->call(context, arguments);
-  if (!sum.ok()) return CallFailed(*operation_->sum, sum.status());
+  if (!sum.ok())
+    return base::InvalidRequest(base::StrCat("the ", operation_->type.name(), " column ",
+                                             operation_->name, " would overflow"));
   if (!*sum) return of_null();
-  if (const data::DataType& type = operation_->type;
-      operation_->checked_sign != 0 &&
-      (type.id() == data::TypeId::kTinyint || type.id() == data::TypeId::kSmallint ||
-       type.id() == data::TypeId::kInt || type.id() == data::TypeId::kBigint)) {
-    const bool grows = ((value_.value->front() & 0x80) == 0) == (operation_->checked_sign > 0);
-    const int order = type.Compare(**sum, now->value);
-    if (grows ? order < 0 : order > 0)
-      return base::InvalidRequest(
-          base::StrCat("the ", type.name(), " column ", operation_->name, " would overflow"));
-  }
   THOLOS_RETURN_IF_ERROR(CheckValue(*operation_, **sum, request));
   data::Cell cell = Live(**std::move(sum), stamp);
   if (made != row->cells.end()) {
@@ -226,7 +218,7 @@ data::Cell BoundOperation::Dead(const WriteStamp& stamp) const {
 
 absl::Status BoundOperation::AddTo(data::Row* row, const data::Row* before, const WriteStamp& stamp,
                                    bool consume, Request& request) {
-  if (value_.unset && operation_->checked_sign == 0) return absl::OkStatus();
+  if (value_.unset && !operation_->in_transaction) return absl::OkStatus();
   switch (operation_->kind) {
     case OperationKind::kAssign:
       return Assign(row, stamp, consume, request);

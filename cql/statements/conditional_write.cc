@@ -207,12 +207,15 @@ base::Task<absl::Status> ConditionalWrite::Run(Request& request) {
   NotePartitionWrite(*request.services, conditional.read.table, *conditional.read.key);
   conditional.serial = request.serial_consistency;
   conditional.request = request.id;
+  conditional.connection_note = request.connection_note;
+  request.effects.sent = coordinator::WriteType::kCas;
   if (request.id) conditional.written = WrittenRows();
   conditional.decide = [this, &request](const data::Partition& found, data::Timestamp timestamp) {
     return Decide(found, timestamp, request);
   };
   THOLOS_CO_ASSIGN_OR_RETURN(const bool applied, co_await request.services->coordinator.Decide(
                                                      std::move(conditional), request.routing));
+  request.effects = {.possible = applied};
   if (applied || changes_nothing_) {
     request.result.result = answer_.Applied();
     co_return absl::OkStatus();

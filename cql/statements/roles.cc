@@ -79,6 +79,7 @@ class CreateRolePlan final : public Plan {
     }
     THOLOS_CO_RETURN_IF_ERROR(co_await roles.store().Create(name, std::move(change), deadline));
     roles.Forget();
+    request.effects.possible = true;
     co_return co_await roles.Made(request.who, {Resource::Role(name)}, deadline);
   }
   std::string_view kind() const override { return "create_role"; }

@@ -56,6 +56,7 @@ base::Task<absl::Status> FollowWithPermissions(const SchemaChangeResult& change,
 }  // namespace
 
 base::Task<absl::Status> SchemaPlan::Execute(Request& request) const {
+  if (spec_.check != nullptr) THOLOS_CO_RETURN_IF_ERROR(co_await spec_.check(request));
   // This node's schema may be stale, so only the metadata log can tell that there is nothing to do.
   const bool seems_done = spec_.already_done && spec_.already_done(request.state->schema());
   if (seems_done && request.who.is_node) co_return absl::OkStatus();

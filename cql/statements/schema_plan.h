@@ -25,6 +25,8 @@ class SchemaPlan final : public Plan {
     std::function<bool(const data::Schema&)> already_done;
     // The client gets these warnings only if the change was made.
     std::vector<std::string> warnings = {};
+    // If set, it runs first, and its error refuses the change.
+    std::function<base::Task<absl::Status>(Request&)> check = nullptr;
   };
   SchemaPlan(auth::Needs needs, Spec spec) : needs_(std::move(needs)), spec_(std::move(spec)) {}
 

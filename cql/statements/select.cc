@@ -116,7 +116,9 @@ class SelectAnalysis {
   absl::Status AnalyzeOrder() {
     if (statement_.order_by.empty()) return absl::OkStatus();
     const Position position = statement_.order_by[0].position;
-    if (statement_.order_by[0].near) return AnalyzeNearest();
+    if (std::ranges::any_of(statement_.order_by,
+                            [](const Ordering& each) { return each.near.has_value(); }))
+      return AnalyzeNearest();
     if (!spec_.where.has_partition_keys()) {
       return ErrorAt(position,
                      "ORDER BY is only supported when the partition key is restricted by an EQ or "

@@ -56,14 +56,15 @@ std::optional<data::ScanFilter> ScanFilterOf(const BoundFilter& bound) {
 }
 
 // The same value that the function's accumulator gives (functions/aggregates.h).
-data::Value ValueOfPartial(const Function& function, const data::PartialAggregate& partial) {
+absl::StatusOr<data::Value> ValueOfPartial(const Function& function,
+                                           const data::PartialAggregate& partial) {
   if (function.name == "min" || function.name == "max") return partial.extreme;
   if (function.name != "sum" && function.name != "avg") return data::EncodeBigint(partial.count);
   const bool divides = function.name == "avg" && partial.count > 0;
   const data::TypeId type = function.result.id();
   if (type != data::TypeId::kFloat && type != data::TypeId::kDouble) {
     const __int128 integer = divides ? partial.integer_sum / partial.count : partial.integer_sum;
-    return EncodeNumber(type, static_cast<int64_t>(integer));
+    return EncodeSum(type, integer);
   }
   const double sum = divides ? partial.float_sum.Average(partial.count) : partial.float_sum.Sum();
   return type == data::TypeId::kFloat ? data::EncodeFloat(static_cast<float>(sum))
@@ -117,7 +118,8 @@ absl::Status AppendScanRow(const Selection& selection, const data::ScanGroup& gr
                            const RowView& view, Evaluation& evaluation, RowsResult* out) {
   evaluation.slots.clear();
   for (size_t i = 0; i < group.aggregates.size(); ++i) {
-    evaluation.slots.push_back(
+    THOLOS_ASSIGN_OR_RETURN(
+        evaluation.slots.emplace_back(),
         ValueOfPartial(*selection.aggregates()[i].function, group.aggregates[i]));
   }
   evaluation.view = &view;

@@ -52,6 +52,7 @@ absl::StatusOr<std::optional<int64_t>> TakeTimestamp(const Operand& operand, Req
   THOLOS_ASSIGN_OR_RETURN(const Argument argument, operand.Take(request));
   if (argument.unset) return std::optional<int64_t>();
   if (!argument.value) return base::InvalidRequest("Invalid null value of timestamp");
+  if (argument.value->empty()) return base::InvalidRequest("Invalid empty value of timestamp");
   const int64_t timestamp = data::DecodeBigint(*argument.value);
   if (timestamp == data::kNoTimestamp) {
     return base::InvalidRequest(base::StrCat("Out of bound timestamp, must be in [",
@@ -391,15 +392,32 @@ base::Task<absl::StatusOr<std::vector<data::Mutation>>> WritePlan::ReadAndMakeMu
   co_return Make(std::move(targets), before, request);
 }
 
+bool WritePlan::IsIdempotent(const Request& request) const {
+  using enum ColumnOperation::Kind;
+  // An assignment to a collection removes only older elements, so not those of a first execution with the same timestamp.
+  const bool same_timestamp = request.timestamp.has_value() || has_timestamp();
+  const auto accumulates = [same_timestamp](const ColumnOperation& operation) {
+    if (!operation.type.is_collection() || !operation.type.multi_cell()) return false;
+    const bool is_list = operation.type.id() == data::TypeId::kList;
+    const bool adds = operation.kind == kAppend || operation.kind == kPrepend ||
+                      (operation.kind == kAssign && same_timestamp);
+    if (adds) return is_list || operation.value.is_volatile();
+    return operation.key.is_volatile() ||
+           (is_list && (operation.kind == kDeleteElement || operation.kind == kSetElement));
+  };
+  return !has_volatile_partition() && !spec_.keys.has_volatile_clustering() &&
+         std::ranges::none_of(spec_.operations, accumulates);
+}
+
 base::Task<absl::Status> WritePlan::Execute(Request& request) const {
   if (!spec_.conditions.empty()) return Decide(request);
-  if (ordered_) return WriteOrdered(request);
+  if (NeedsOrder(request)) return WriteOrdered(request);
   if (counts_) request.timestamp.reset();
   return writes_one_row_ ? WriteOne(request) : WriteAll(request);
 }
 
 base::Task<absl::Status> WritePlan::WriteOrdered(Request& request) const {
-  OrderedWrite write;
+  OrderedWrite write(ordered_);
   THOLOS_CO_RETURN_IF_ERROR(write.Add(*this, request));
   co_return co_await write.Run(request);
 }
@@ -413,6 +431,7 @@ base::Task<absl::Status> WritePlan::Decide(Request& request) const {
 base::Task<absl::Status> WritePlan::Write(data::Mutation mutation, Request& request) const {
   coordinator::Coordinator& coordinator = request.services->coordinator;
   NotePartitionWrite(*request.services, mutation.table, mutation.update.key);
+  request.effects.sent = write_type();
   return counts_ ? coordinator.Count(std::move(mutation), request.id, request.routing)
                  : coordinator.Write(std::move(mutation), request.routing);
 }
@@ -427,6 +446,16 @@ base::Task<absl::Status> WritePlan::WriteOne(Request& request) const {
   return Write(std::move(mutation), request);
 }
 
+base::Task<absl::Status> JoinWrites(std::vector<base::Task<absl::Status>> writes,
+                                    Request& request) {
+  absl::Status outcome;
+  for (const absl::Status& status : co_await base::WhenAll(std::move(writes))) {
+    request.effects.Note(status);
+    outcome.Update(status);
+  }
+  co_return outcome;
+}
+
 base::Task<absl::Status> WritePlan::WriteAll(Request& request) const {
   std::vector<data::Mutation> mutations;
   if (needs_read_) {
@@ -439,9 +468,7 @@ base::Task<absl::Status> WritePlan::WriteAll(Request& request) const {
     for (size_t i = first; i < std::min(first + kConcurrentWrites, mutations.size()); ++i) {
       writes.push_back(Write(std::move(mutations[i]), request));
     }
-    for (const absl::Status& status : co_await base::WhenAll(std::move(writes))) {
-      if (!status.ok()) co_return status;
-    }
+    THOLOS_CO_RETURN_IF_ERROR(co_await JoinWrites(std::move(writes), request));
   }
   co_return absl::OkStatus();
 }

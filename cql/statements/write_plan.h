@@ -89,6 +89,7 @@ class WritePlan final : public Plan {
   std::string_view kind() const override { return spec_.kind; }
   const auth::Needs& needs() const override { return needs_; }
   const WritePlan* write_plan() const override { return this; }
+  bool is_transactional() const override { return ordered_; }
 
   // It writes cells of one row, or the row's deletion, whatever the values: the common case, made
   // without the detour over lists of keys and operations.
@@ -105,6 +106,18 @@ class WritePlan final : public Plan {
   bool counts() const { return counts_; }
   bool is_ordered() const { return ordered_; }  // transaction/ordered_write.h
   const data::TableSchema& table() const { return *spec_.table; }
+  coordinator::WriteType write_type() const {
+    return counts_ ? coordinator::WriteType::kCounter : coordinator::WriteType::kSimple;
+  }
+  bool has_volatile_partition() const { return spec_.keys.has_volatile_partition(); }
+  // Whether a second execution with the same request would add or remove nothing more. Not for counters.
+  bool IsIdempotent(const Request& request) const;
+  // It runs as an OrderedWrite: its table demands that, or only Paxos can honour its request id.
+  bool NeedsOrder(const Request& request) const {
+    return ordered_ || (request.id.has_value() && !counts_ && !IsIdempotent(request));
+  }
+
+  absl::StatusOr<data::Timestamp> MakeTimestamp(Request& request) const;
 
   // ---- for conditional writes ----
   const Conditions& conditions() const { return spec_.conditions; }
@@ -133,7 +146,7 @@ class WritePlan final : public Plan {
                                                    Request& request) const;
   // All of it but the timestamp.
   absl::StatusOr<WriteStamp> MakeStamp(Request& request) const;
-  absl::StatusOr<data::Timestamp> MakeTimestamp(Request& request) const;
+
   // What the statement does to a row beside its cells.
   void MarkRow(const WriteStamp& stamp, data::Row* row) const;
   void AddDeletions(const Bound& bound, data::Partition* update) const;
@@ -149,6 +162,9 @@ class WritePlan final : public Plan {
   bool sorts_parts_ = false;                 // there may be more cells of a column than one
   std::optional<ConditionalAnswer> answer_;  // with conditions
 };
+
+// Runs independent writes side by side, and notes each in the request's effects. Returns the first error.
+base::Task<absl::Status> JoinWrites(std::vector<base::Task<absl::Status>> writes, Request& request);
 
 // For UPDATE and DELETE: the whole partition key is given by = and IN, and nothing but the primary
 // key is restricted. `statement` is its name for messages.

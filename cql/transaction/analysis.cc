@@ -33,6 +33,7 @@ class TransactionPlan final : public Plan {
     return RunTransaction(&program_, &request);
   }
   std::string_view kind() const override { return "transaction"; }
+  bool is_transactional() const override { return !program_.writes.empty(); }
   const auth::Needs& needs() const override { return needs_; }
 
  private:

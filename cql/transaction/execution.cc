@@ -69,6 +69,7 @@ class TransactionRun {
       THOLOS_ASSIGN_OR_RETURN(target, read.TakeTarget(request_));
       THOLOS_ASSIGN_OR_RETURN(partition,
                               footprint.Add(read.table()->id, target.key, {}, target.slices));
+      if (!read.has_volatile_partition()) footprint.MarkStable(partition);
       if (footprint.slices() > TransactionProgram::kRowsMax) return TooManyRows();
     }
     for (const TransactionProgram::Write& write : program_.writes) {
@@ -81,6 +82,7 @@ class TransactionRun {
       for (const data::DecoratedKey& key : target.targets.partitions) {
         THOLOS_ASSIGN_OR_RETURN(target.partitions.emplace_back(),
                                 footprint.Add(plan.table().id, key, target.targets.rows));
+        if (!plan.has_volatile_partition()) footprint.MarkStable(target.partitions.back());
         if (footprint.slices() > TransactionProgram::kRowsMax) return TooManyRows();
       }
     }
@@ -89,15 +91,23 @@ class TransactionRun {
   }
 
   // Paxos repeats an earlier call if that call's proposal turns out to be chosen. The outcome must then be the same,
-  // although now() and uuid() would give new values.
+  // although now() and uuid() would give new values, and memory that was short may be free.
   absl::StatusOr<std::vector<data::Partition>> Decide(const std::vector<data::Partition>& found,
                                                       data::Timestamp timestamp) {
     const std::pair call(timestamp, base::Checksum64(data::EncodePartitions(found)));
     if (!outcomes_.contains(call)) {
-      THOLOS_ASSIGN_OR_RETURN(Outcome outcome, Evaluate(found, timestamp));
+      absl::StatusOr<Outcome> outcome = Evaluate(found, timestamp);
+      // After the commit the result can no longer be refused.
+      if (outcome.ok()) {
+        if (absl::Status reserved = ReserveResult(request_.receiver, outcome->RowBytes());
+            !reserved.ok())
+          outcome = std::move(reserved);
+      }
       outcomes_.emplace(call, std::move(outcome));
     }
-    last_ = &outcomes_.at(call);
+    absl::StatusOr<Outcome>& outcome = outcomes_.at(call);
+    if (!outcome.ok()) return outcome.status();
+    last_ = &*outcome;
     return last_->updates;
   }
 
@@ -125,6 +135,13 @@ class TransactionRun {
     std::vector<data::Partition> updates;
     std::vector<std::vector<data::Value>> rows;
     std::vector<std::string> warnings;
+
+    size_t RowBytes() const {
+      size_t bytes = 0;
+      for (const std::vector<data::Value>& row : rows)
+        for (const data::Value& value : row) bytes += sizeof(int32_t) + (value ? value->size() : 0);
+      return bytes;
+    }
   };
   struct WriteTarget {
     WritePlan::Targets targets;
@@ -215,7 +232,7 @@ class TransactionRun {
   std::vector<BoundValue> values_;  // without those of the keys
   std::vector<std::pair<TransactionRead::Target, size_t /*partition*/>> reads_;
   std::vector<WriteTarget> writes_;
-  std::map<std::pair<data::Timestamp, uint64_t>, Outcome>
+  std::map<std::pair<data::Timestamp, uint64_t>, absl::StatusOr<Outcome>>
       outcomes_;  // one for each ballot until the deadline
   Outcome* last_ = nullptr;
 };

@@ -2,10 +2,38 @@
 
 #include <algorithm>
 
+#include "base/status_macros.h"
 #include "base/strings.h"
+#include "coordinator/transaction/record.h"
 #include "cql/statistics/shard_statistics.h"
 
 namespace tholos::cql {
+namespace {
+
+// With uuid() in each partition key, a retry would meet none of the first attempt's notes. Both therefore also lock
+// a partition whose key is the request id. Nothing is written to it.
+absl::Status AddPartitionOfId(const Request& request, coordinator::Transaction* transaction) {
+  if (!request.id.has_value()) return absl::OkStatus();
+  const bool possible =
+      transaction->reads.size() < coordinator::Transaction::kPartitionsMax &&
+      request.state->transition().format_level >= coordinator::kTransactionsLevel &&
+      (transaction->serial == coordinator::ConsistencyLevel::kSerial ||
+       request.state->datacenters().size() == 1);
+  if (!possible) {
+    if (request.connection_note.has_value()) return absl::OkStatus();
+    return base::InvalidRequest(
+        "a request id cannot protect this write, because a function such as uuid() makes its "
+        "partition keys: bind the keys instead");
+  }
+  const std::string key(request.id->AsBytes());
+  data::ReadCommand read = transaction->reads.back();
+  read.key = data::DecoratedKey{data::TokenOf(key), key};
+  transaction->note_partition = transaction->reads.size();
+  transaction->reads.push_back(std::move(read));
+  return absl::OkStatus();
+}
+
+}  // namespace
 
 absl::StatusOr<size_t> Footprint::Add(const data::TableId& table, const data::DecoratedKey& key,
                                       const std::vector<std::string>& rows,
@@ -28,6 +56,10 @@ absl::StatusOr<size_t> Footprint::Add(const data::TableId& table, const data::De
 }
 
 base::Task<absl::Status> Footprint::Run(coordinator::Transaction transaction, Request& request) {
+  coordinator::RequestOptions options = request.routing;
+  if (coordinator::IsSerial(options.consistency)) transaction.serial = options.consistency;
+  if (coordinator::IsSerial(options.consistency) || !transaction.may_write)
+    options.consistency = coordinator::QuorumLevelOf(transaction.serial);
   for (data::ReadCommand& read : reads_) {
     // No slices would mean all rows. This one has only the row of a table without clustering columns.
     if (read.slices.empty()) read.slices.push_back({"", data::Behind("")});
@@ -36,12 +68,17 @@ base::Task<absl::Status> Footprint::Run(coordinator::Transaction transaction, Re
                                                                      *read.key);
   }
   transaction.reads = std::move(reads_);
-  coordinator::RequestOptions options = request.routing;
-  if (coordinator::IsSerial(options.consistency)) transaction.serial = options.consistency;
-  if (coordinator::IsSerial(options.consistency) || !transaction.may_write)
-    options.consistency = coordinator::QuorumLevelOf(transaction.serial);
-  if (transaction.may_write) transaction.request = request.id;
-  return request.services->coordinator.Transact(std::move(transaction), std::move(options));
+  if (transaction.may_write) {
+    transaction.request = request.id;
+    transaction.connection_note = request.connection_note;
+    transaction.note_partition = stable_.value_or(0);
+    if (!stable_.has_value()) THOLOS_CO_RETURN_IF_ERROR(AddPartitionOfId(request, &transaction));
+    request.effects.sent = coordinator::WriteType::kCas;
+  }
+  absl::Status outcome =
+      co_await request.services->coordinator.Transact(std::move(transaction), std::move(options));
+  request.effects.possible = outcome.ok() && request.effects.sent.has_value();
+  co_return outcome;
 }
 
 }  // namespace tholos::cql

@@ -1,6 +1,7 @@
 // The partitions and rows that the statements of a transaction name.
 #pragma once
 
+#include <optional>
 #include <vector>
 
 #include "coordinator/transaction/transaction.h"
@@ -14,6 +15,8 @@ class Footprint {
   absl::StatusOr<size_t> Add(const data::TableId& table, const data::DecoratedKey& key,
                              const std::vector<std::string>& rows,
                              const std::vector<data::Slice>& ranges = {});
+  // Every execution of the request names this partition. The last such one keeps the request id in any case.
+  void MarkStable(size_t partition) { stable_ = partition; }
   bool empty() const { return reads_.empty(); }
   size_t slices() const { return slices_; }
 
@@ -23,6 +26,7 @@ class Footprint {
  private:
   std::vector<data::ReadCommand> reads_;
   size_t slices_ = 0;
+  std::optional<size_t> stable_;
 };
 
 }  // namespace tholos::cql

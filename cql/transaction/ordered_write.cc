@@ -1,19 +1,26 @@
 #include "cql/transaction/ordered_write.h"
 
+#include <algorithm>
 #include "base/status_macros.h"
 #include "cql/statements/batch.h"
 
 namespace tholos::cql {
 
 absl::Status OrderedWrite::Add(const WritePlan& plan, Request& request) {
-  if (plan.has_timestamp()) return base::InvalidRequest(kNoTimestamp);
+  if (has_full_table_ && plan.has_timestamp()) return base::InvalidRequest(kNoTimestamp);
   THOLOS_ASSIGN_OR_RETURN(WritePlan::Bound bound, plan.Bind(request));
+  if (!has_full_table_) {
+    // With the ballot's timestamp it could win over the client's next ordinary write.
+    THOLOS_ASSIGN_OR_RETURN(bound.stamp.timestamp, plan.MakeTimestamp(request));
+    own_timestamp_ = std::max(own_timestamp_.value_or(data::kNoTimestamp), bound.stamp.timestamp);
+  }
   if (bound.targets.rows.empty() && plan.rows() == WritePlan::Rows::kCells)
     return absl::OkStatus();  // IN ()
   std::vector<size_t> partitions;
   for (const data::DecoratedKey& key : bound.targets.partitions) {
     THOLOS_ASSIGN_OR_RETURN(partitions.emplace_back(),
                             footprint_.Add(plan.table().id, key, bound.targets.rows));
+    if (!plan.has_volatile_partition()) footprint_.MarkStable(partitions.back());
   }
   statements_.push_back({&plan, std::move(bound), std::move(partitions)});
   return absl::OkStatus();
@@ -30,8 +37,10 @@ absl::StatusOr<std::vector<data::Partition>> OrderedWrite::Decide(
     for (const size_t i : partitions) {
       updates[i].key = found[i].key;
       bound.targets.partitions = {found[i].key};
-      THOLOS_ASSIGN_OR_RETURN(data::Partition update,
-                              plan->MakeUpdate(&bound, found[i], timestamp, request));
+      THOLOS_ASSIGN_OR_RETURN(
+          data::Partition update,
+          plan->MakeUpdate(&bound, found[i], has_full_table_ ? timestamp : bound.stamp.timestamp,
+                           request));
       bytes += data::ApproximateBytes(update);
       if (bytes > kUpdateBytesMax)
         return base::InvalidRequest("the write is too large for one transaction");
@@ -43,7 +52,8 @@ absl::StatusOr<std::vector<data::Partition>> OrderedWrite::Decide(
 
 base::Task<absl::Status> OrderedWrite::Run(Request& request) {
   if (footprint_.empty()) return base::Task<absl::Status>::Ready(absl::OkStatus());
-  coordinator::Transaction transaction;
+  coordinator::Transaction transaction{.own_timestamp = own_timestamp_};
+  if (!has_full_table_) transaction.serial = request.serial_consistency;
   transaction.decide = [this, &request](const auto& found, data::Timestamp timestamp) {
     return Decide(found, timestamp, request);
   };

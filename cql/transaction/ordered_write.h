@@ -1,5 +1,5 @@
-// An ordinary write or batch on a table with transactional_mode = 'full', in one execution. It runs as a transaction
-// without a condition, which gives it its timestamp.
+// One execution of an ordinary write or batch that needs Paxos (WritePlan::NeedsOrder). It runs as a transaction
+// without a condition. With a 'full' table, the ballot is its timestamp.
 #pragma once
 
 #include <vector>
@@ -14,6 +14,8 @@ class OrderedWrite {
   static constexpr char kNoTimestamp[] =
       "USING TIMESTAMP is not possible on a table with transactional_mode = 'full'";
 
+  explicit OrderedWrite(bool has_full_table) : has_full_table_(has_full_table) {}
+
   // Takes its values out of the request. The plan outlives this.
   absl::Status Add(const WritePlan& plan, Request& request);
   base::Task<absl::Status> Run(Request& request);
@@ -27,6 +29,8 @@ class OrderedWrite {
   absl::StatusOr<std::vector<data::Partition>> Decide(const std::vector<data::Partition>& found,
                                                       data::Timestamp timestamp, Request& request);
 
+  bool has_full_table_;
+  std::optional<data::Timestamp> own_timestamp_;
   Footprint footprint_;
   std::vector<Statement> statements_;
 };

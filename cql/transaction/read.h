@@ -22,6 +22,7 @@ class TransactionRead {
 
   const TablePtr& table() const { return table_; }
   std::vector<ResultColumn> columns() const { return selection_.ResultColumns(); }
+  bool has_volatile_partition() const { return where_.has_volatile_partition(); }
   KeyMarkers key_markers() const { return where_.PartitionKeyMarkers(); }
 
   absl::StatusOr<Target> TakeTarget(Request& request) const;

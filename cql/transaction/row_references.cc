@@ -43,6 +43,13 @@ absl::Status RowReferences::AppendValues(const std::vector<LetRow>& rows, size_t
     data::Value& value = values->emplace_back().value;
     if (const LetRow& row = rows[use.row])
       value = use.column ? (*row)[*use.column] : data::EncodeBoolean(true);
+    // The list of ttl() or writetime() can have nulls, which no column can store.
+    if (value.has_value() && use.column.has_value()) {
+      const ResultColumn& column = rows_[use.row].columns[*use.column];
+      if (const absl::Status valid = column.type.Validate(*value); !valid.ok())
+        return base::InvalidRequest(base::StrCat(rows_[use.row].name, ".", column.name,
+                                                 " cannot be used as a value: ", valid.message()));
+    }
     bytes += value ? value->size() : 0;
     if (bytes > bytes_max)
       return base::InvalidRequest(

@@ -160,6 +160,7 @@ bool TimeScanner::TakeZone(ZoneText* out) {
   const auto* const named =
       std::ranges::find_if(kNamedTimes, [&](const NamedTime& time) { return is(time.name, name); });
   out->region = named == std::end(kNamedTimes) ? name : named->region;
+  if (named != std::end(kNamedTimes)) out->abbreviation = named->name;
   rest_.remove_prefix(name.size());
   return true;
 }
@@ -173,7 +174,11 @@ absl::StatusOr<int64_t> ToUtc(const ZoneText& zone, int64_t local_seconds) {
   }
   if (!found.ok()) return absl::InvalidArgumentError(found.status().message());
   const absl::CivilSecond local = absl::CivilSecond(1970, 1, 1) + local_seconds;
-  return absl::ToUnixSeconds(found->At(local).pre);
+  const absl::TimeZone::TimeInfo times = found->At(local);
+  // When the clocks go back, only the abbreviation tells the two hours apart.
+  const bool is_second = found->At(times.post).zone_abbr == zone.abbreviation &&
+                         times.kind == absl::TimeZone::TimeInfo::REPEATED;
+  return absl::ToUnixSeconds(is_second ? times.post : times.pre);
 }
 
 std::optional<int64_t> DaysFromCivil(int64_t year, int64_t month, int64_t day) {

@@ -17,7 +17,8 @@ struct CalendarDay {
 // Where a local time is, as far as its text says: an offset, or a region whose offset changes.
 struct ZoneText {
   int64_t minutes_east = 0;
-  std::string region;  // "Europe/Berlin"; empty: the offset holds
+  std::string region;             // "Europe/Berlin"; empty: the offset holds
+  std::string_view abbreviation;  // "CET", if the region was named so
 };
 
 // Takes what dates and times consist of from the front of a text.

@@ -106,6 +106,8 @@ int CompareParts(const DataType& type, std::string_view a, std::string_view b) {
     const bool more = x.Next();
     if (more != y.Next()) return more ? 1 : -1;
     if (!more) return 0;
+    if (x.part().has_value() != y.part().has_value()) return x.part().has_value() ? 1 : -1;
+    if (!x.part().has_value()) continue;
     if (const int order = x.type().Compare(*x.part(), *y.part()); order != 0) return order;
   }
 }

@@ -83,7 +83,7 @@ bool ElementReader::Next() {
   int64_t length = 0;
   if (!TakeLength(&length)) return Fail();
   if (length < 0) {
-    if (!IsTuple(container_)) return Fail();
+    if (!IsTuple(container_) && container_.id() != TypeId::kList) return Fail();
     part_.reset();
     return true;
   }
@@ -106,7 +106,8 @@ std::vector<std::string_view> ElementsOf(const DataType& type, std::string_view 
   std::vector<std::string_view> elements;
   ElementReader in(type, bytes);
   elements.reserve(in.count());
-  while (in.Next()) elements.push_back(in.part().value());
+  while (in.Next())
+    if (in.part().has_value()) elements.push_back(*in.part());
   THOLOS_CHECK(in.ok()) << type.name();
   return elements;
 }

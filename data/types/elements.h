@@ -24,7 +24,8 @@ class ElementReader {
   ElementReader(const DataType& type, std::string_view bytes);
 
   bool Next();
-  // The part that Next found; nothing for a null field.
+  // The part that Next found; nothing for a null field. The list that ttl() or writetime() returns can have
+  // nulls too, although DataType::Validate refuses them.
   std::optional<std::string_view> part() const { return part_; }
   const DataType& type() const { return *part_type_; }
   bool ok() const { return ok_; }
@@ -49,7 +50,7 @@ class ElementReader {
 
 // The parts of a valid value.
 std::vector<std::optional<std::string_view>> PartsOf(const DataType& type, std::string_view bytes);
-// The same without the nulls that only tuples and UDTs have: of a valid collection or vector.
+// The same without the nulls: of a valid collection or vector.
 std::vector<std::string_view> ElementsOf(const DataType& type, std::string_view bytes);
 
 // Values from valid parts. Lists; sets, sorted and once each; maps, sorted by key and once each.

@@ -95,6 +95,7 @@ absl::StatusOr<std::vector<Value>> NormalParts(const DataType& type, std::string
   ElementReader in(type, bytes);
   while (in.Next()) {
     if (!in.part().has_value()) {
+      if (type.id() == TypeId::kList) return MalformedParts(type, parts.size());
       parts.emplace_back();
       continue;
     }
@@ -125,6 +126,7 @@ absl::Status DataType::Validate(std::string_view bytes) const {
   std::optional<std::string_view> previous;
   size_t index = 0;
   for (; !in.OnlyNullsLeft() && in.Next(); ++index) {
+    if (id_ == TypeId::kList && !in.part().has_value()) return MalformedParts(*this, index);
     THOLOS_RETURN_IF_ERROR(CheckPart(*this, in, index));
     if (!sorted || index % arguments().size() != 0) continue;
     if (previous.has_value() && in.type().Compare(*previous, *in.part()) >= 0) {

@@ -72,7 +72,7 @@ class CallContext {
 
   // Bytes admitted: of a request that is worked on, and of its answer until gRPC has taken it; given
   // back by the destructor.
-  class Admission {
+  class Admission final : public cql::ResultReceiver {
    public:
     Admission() = default;
     Admission(Admission&& other) noexcept
@@ -89,23 +89,21 @@ class CallContext {
       owner_ = nullptr;
       return std::exchange(bytes_, 0);
     }
-    // This adds the rows of an answer. kOverloaded means that there is no room, and the answer is
-    // to be dropped; nothing was written then, for only reads have large answers. The request must
-    // have been admitted.
-    absl::Status AddAnswer(const cql::QueryResult& result) {
+    // These two require that the request was admitted.
+    absl::Status Reserve(size_t bytes) override {
+      const int64_t more = static_cast<int64_t>(bytes) - answer_bytes_;
+      if (more <= 0) return absl::OkStatus();
+      const int64_t held = GrowAnswer(more);
+      const bool alone = held == bytes_;
+      if (alone || held <= owner_->options_.answer_bytes_max()) return absl::OkStatus();
+      GrowAnswer(-more);
+      return base::Overloaded(
+          base::StrCat("not enough client_memory on this node for an answer of ", bytes, " bytes"));
+    }
+    // The rows of the result take the place of what was reserved.
+    void AddAnswer(const cql::QueryResult& result) {
       const auto* rows = std::get_if<cql::RowsResult>(&result.result);
-      const int64_t more = rows == nullptr ? 0 : static_cast<int64_t>(rows->rows.size());
-      const int64_t before = owner_->bytes_in_work_.fetch_add(more, std::memory_order_relaxed);
-      // Small ones go on: their requests are counted, and bounded.
-      const bool alone = before == bytes_;
-      if (more > kSmallBytes && !alone && before + more > owner_->options_.answer_bytes_max()) {
-        owner_->bytes_in_work_.fetch_sub(more, std::memory_order_relaxed);
-        return base::Overloaded(base::StrCat(
-            "not enough client_memory on this node for an answer of ", more, " bytes"));
-      }
-      bytes_ += more;
-      answer_bytes_ += more;
-      return absl::OkStatus();
+      if (rows != nullptr) GrowAnswer(static_cast<int64_t>(rows->rows.size()) - answer_bytes_);
     }
     // The answer has been taken; there may be others.
     void DropAnswer() {
@@ -114,7 +112,13 @@ class CallContext {
     }
 
    private:
-    static constexpr int64_t kSmallBytes = 64 << 10;
+    // Returns what all calls hold afterwards.
+    int64_t GrowAnswer(int64_t more) {
+      bytes_ += more;
+      answer_bytes_ += more;
+      return owner_->bytes_in_work_.fetch_add(more, std::memory_order_relaxed) + more;
+    }
+
     friend class CallContext;
     Admission(CallContext* owner, int64_t bytes) : owner_(owner), bytes_(bytes) {}
     CallContext* owner_ = nullptr;
@@ -169,17 +173,15 @@ class CallContext {
   std::atomic<bool> draining_{false};
 };
 
-// Run one request through the query processor, when its turn has come.
-base::Task<absl::StatusOr<cql::QueryResult>> RunExecute(CallContext& context,
-                                                        const tholos::v1::ExecuteRequest& request,
-                                                        std::string paging_state,
-                                                        base::Deadline deadline,
-                                                        const Caller& caller);
+// Run one request through the query processor, when its turn has come. `admission` holds the memory of the result.
+base::Task<absl::StatusOr<cql::QueryResult>> RunExecute(
+    CallContext& context, const tholos::v1::ExecuteRequest& request, std::string paging_state,
+    base::Deadline deadline, const Caller& caller, CallContext::Admission& admission);
 
 base::Task<absl::StatusOr<cql::QueryResult>> RunBatch(CallContext& context,
                                                       const tholos::v1::BatchRequest& request,
-                                                      base::Deadline deadline,
-                                                      const Caller& caller);
+                                                      base::Deadline deadline, const Caller& caller,
+                                                      CallContext::Admission& admission);
 
 // How the answer to `request` is to look. On the shard that makes it.
 ResponseOptions ResponseOptionsOf(CallContext& context, const tholos::v1::ExecuteRequest& request);

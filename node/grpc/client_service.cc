@@ -145,9 +145,9 @@ class ClientServiceImpl final : public ClientService, public Service {
     if (!caller.ok()) {
       status = caller.status();
     } else if (admission) {
-      auto result =
-          co_await RunExecute(context_, request, request.paging_state(), deadline, *caller);
-      status = result.ok() ? admission.AddAnswer(*result) : result.status();
+      auto result = co_await RunExecute(context_, request, request.paging_state(), deadline,
+                                        *caller, admission);
+      status = result.status();
       if (status.ok()) {
         ToExecuteResponse(*std::move(result), ResponseOptionsOf(context_, request), &response);
       }
@@ -162,12 +162,12 @@ class ClientServiceImpl final : public ClientService, public Service {
                                  Claim claim) {
     absl::Status status;
     {
-      const auto admission = Admit(request);
+      auto admission = Admit(request);
       const auto caller = co_await context_.logins().Identify(std::move(claim));
       if (!caller.ok()) {
         status = caller.status();
       } else if (admission) {
-        auto result = co_await RunBatch(context_, request, deadline, *caller);
+        auto result = co_await RunBatch(context_, request, deadline, *caller, admission);
         status = result.status();
         if (result.ok()) ToExecuteResponse(*std::move(result), {}, &response);
       } else {
@@ -187,11 +187,9 @@ absl::Status NoTurn() {
 
 }  // namespace
 
-base::Task<absl::StatusOr<cql::QueryResult>> RunExecute(CallContext& context,
-                                                        const pb::ExecuteRequest& request,
-                                                        std::string paging_state,
-                                                        base::Deadline deadline,
-                                                        const Caller& caller) {
+base::Task<absl::StatusOr<cql::QueryResult>> RunExecute(
+    CallContext& context, const pb::ExecuteRequest& request, std::string paging_state,
+    base::Deadline deadline, const Caller& caller, CallContext::Admission& admission) {
   // What waits is held once: it is converted when its turn has come.
   const auto turn =
       co_await context.line().Await(static_cast<int64_t>(request.ByteSizeLong()), deadline);
@@ -202,18 +200,22 @@ base::Task<absl::StatusOr<cql::QueryResult>> RunExecute(CallContext& context,
   options->client = caller.host;
   options->who = caller.who;
   options->paging_state = std::move(paging_state);
-  if (request.has_prepared_id()) {
-    co_return co_await context.queries().ExecutePrepared(request.prepared_id(),
-                                                         *std::move(options));
-  }
-  if (!request.has_query()) co_return base::InvalidRequest("neither a query nor a prepared_id");
-  co_return co_await context.queries().Execute(request.query(), *std::move(options));
+  options->receiver = &admission;
+  if (!request.has_prepared_id() && !request.has_query())
+    co_return base::InvalidRequest("neither a query nor a prepared_id");
+  auto execution =
+      request.has_query()
+          ? context.queries().Execute(request.query(), *std::move(options))
+          : context.queries().ExecutePrepared(request.prepared_id(), *std::move(options));
+  auto result = co_await std::move(execution);
+  if (result.ok()) admission.AddAnswer(*result);
+  co_return result;
 }
 
 base::Task<absl::StatusOr<cql::QueryResult>> RunBatch(CallContext& context,
                                                       const pb::BatchRequest& request,
-                                                      base::Deadline deadline,
-                                                      const Caller& caller) {
+                                                      base::Deadline deadline, const Caller& caller,
+                                                      CallContext::Admission& admission) {
   const auto turn =
       co_await context.line().Await(static_cast<int64_t>(request.ByteSizeLong()), deadline);
   if (!turn) co_return NoTurn();
@@ -222,8 +224,11 @@ base::Task<absl::StatusOr<cql::QueryResult>> RunBatch(CallContext& context,
   batch->options.deadline = deadline;
   batch->options.client = caller.host;
   batch->options.who = caller.who;
-  co_return co_await context.queries().ExecuteBatch(batch->type, std::move(batch->items),
-                                                    std::move(batch->options));
+  batch->options.receiver = &admission;
+  auto result = co_await context.queries().ExecuteBatch(batch->type, std::move(batch->items),
+                                                        std::move(batch->options));
+  if (result.ok()) admission.AddAnswer(*result);
+  co_return result;
 }
 
 ResponseOptions ResponseOptionsOf(CallContext& context, const pb::ExecuteRequest& request) {

@@ -101,14 +101,6 @@ absl::StatusOr<std::vector<cql::BoundValue>> ToBoundValues(
   return bound;
 }
 
-absl::StatusOr<std::optional<base::Uuid>> ToRequestId(std::string_view bytes) {
-  if (bytes.empty()) return std::optional<base::Uuid>();
-  const auto id = base::Uuid::FromBytes(bytes);
-  if (id.ok()) return std::optional(*id);
-  return base::InvalidRequest(
-      base::StrCat("request_id has ", bytes.size(), " bytes, a UUID has 16"));
-}
-
 absl::StatusOr<cql::BatchItem> ToBatchItem(const pb::BatchStatement& statement) {
   THOLOS_ASSIGN_OR_RETURN(std::vector<cql::BoundValue> values,
                           ToBoundValues(statement.values(), statement.raw_values()));

@@ -5,6 +5,8 @@
 #include "base/async/event.h"
 #include "base/async/scope.h"
 #include "base/errors.h"
+#include "base/status_macros.h"
+#include "cql/rows.h"
 #include "node/grpc/status.h"
 
 namespace tholos::node {
@@ -50,14 +52,19 @@ class Query : public QueryReactor {
     if (!caller.ok()) co_return caller.status();
     std::string paging_state = request_.paging_state();
     bool first = true;
+    cql::ResultReceiver::Columns announced;
     do {
       if (!first && caller->needs_anonymous_role) {
         const absl::Status admitted = co_await context_.logins().CheckAnonymous();
         if (!admitted.ok()) co_return admitted;
       }
-      auto result = co_await RunExecute(context_, request_, paging_state, deadline_, *caller);
+      auto result =
+          co_await RunExecute(context_, request_, paging_state, deadline_, *caller, admission);
       if (!result.ok()) co_return result.status();
-      if (const absl::Status status = admission.AddAnswer(*result); !status.ok()) co_return status;
+      if (auto* rows = std::get_if<cql::RowsResult>(&result->result)) {
+        if (first) announced = rows->columns;
+        THOLOS_CO_RETURN_IF_ERROR(cql::KeepColumns(announced, rows));
+      }
       response_.Clear();
       ResponseOptions options = ResponseOptionsOf(context_, request_);
       if (!first) options.skip_columns = true;

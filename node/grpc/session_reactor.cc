@@ -144,14 +144,14 @@ class Session : public SessionReactor {
         ToError(info.status(), NewAnswer(call)->mutable_error());
       }
     } else if (call.has_batch()) {
-      auto result = co_await RunBatch(context_, call.batch(), DeadlineOf(call), **caller_);
-      AnswerResult(std::move(result), {}, &admission, NewAnswer(call));
+      auto result =
+          co_await RunBatch(context_, call.batch(), DeadlineOf(call), **caller_, admission);
+      AnswerResult(std::move(result), {}, NewAnswer(call));
     } else if (call.has_execute()) {
       const pb::ExecuteRequest& request = call.execute();
       auto result = co_await RunExecute(context_, request, request.paging_state(), DeadlineOf(call),
-                                        **caller_);
-      AnswerResult(std::move(result), ResponseOptionsOf(context_, request), &admission,
-                   NewAnswer(call));
+                                        **caller_, admission);
+      AnswerResult(std::move(result), ResponseOptionsOf(context_, request), NewAnswer(call));
     } else {
       ToError(base::InvalidRequest("a call that is neither prepare, execute nor batch"),
               NewAnswer(call)->mutable_error());
@@ -187,12 +187,11 @@ class Session : public SessionReactor {
   }
 
   static void AnswerResult(absl::StatusOr<cql::QueryResult> result, const ResponseOptions& options,
-                           CallContext::Admission* admission, pb::SessionAnswer* answer) {
-    const absl::Status status = result.ok() ? admission->AddAnswer(*result) : result.status();
-    if (status.ok()) {
+                           pb::SessionAnswer* answer) {
+    if (result.ok()) {
       ToExecuteResponse(*std::move(result), options, answer->mutable_execute());
     } else {
-      ToError(status, answer->mutable_error());
+      ToError(result.status(), answer->mutable_error());
     }
   }
 

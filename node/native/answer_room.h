@@ -6,9 +6,9 @@
 //
 //   waits ──room──> runs: kCopies times the expected answer ──> queued: the answer ──> sent: 0
 //
-// An answer that turns out larger than expected and does not fit is dropped, and OVERLOADED is said
-// in its place (nothing was written: only reads, and conditional writes that were not applied, have
-// large answers). So what is held is bounded by the share and the answers that are being made.
+// An answer that turns out larger than expected and does not fit is refused with OVERLOADED, before
+// its statement has an effect (cql/result_receiver.h). So what is held is bounded by the share and
+// the answers that are being made.
 //
 // The last eighth of the share is for small requests with small answers to clients that take them:
 // they go on while large ones wait, or while nobody reads what fills the rest.

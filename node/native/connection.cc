@@ -37,6 +37,9 @@ constexpr int64_t kAheadRequestBytes = 1 << 10;
 // its client before it has forwarded the error, by which drivers choose a version.
 constexpr absl::Duration kLingerTime = absl::Milliseconds(500);
 
+// How long a client has to close its side after this one has ended.
+constexpr absl::Duration kHalfClosedTime = absl::Seconds(2);
+
 // The peer is gone, not merely at the end of what it sends.
 bool IsBroken(int fd) {
   int error = 0;
@@ -81,7 +84,7 @@ void Connection::Close() {
 
 // TLS has an end of its own. Behind half an answer it would mean nothing.
 void Connection::SayGoodbye() {
-  if (tls_ == nullptr || wire_sent_ < wire_.size()) return;
+  if (tls_ == nullptr || wire_sent_ < wire_.size() || output_ended_.has_value()) return;
   std::string goodbye;
   tls_->End();
   tls_->TakeOutput(&goodbye);
@@ -89,8 +92,25 @@ void Connection::SayGoodbye() {
       send(fd_, goodbye.data(), goodbye.size(), MSG_NOSIGNAL | MSG_DONTWAIT);
 }
 
+void Connection::EndOutput() {
+  if (output_ended_.has_value()) return;
+  SayGoodbye();
+  output_ended_ = server_.deps().clock.Now();
+  if (shutdown(fd_, SHUT_WR) != 0) return Close();
+  CountBytes();
+  DiscardInput();
+}
+
+void Connection::DiscardInput() {
+  std::string& buffer = server_.read_buffer();
+  const ssize_t n = recv(fd_, buffer.data(), buffer.size(), 0);
+  if (n > 0 || (n < 0 && errno == EINTR)) return server_.ScheduleRead(id_);
+  if (n == 0 || (errno != EAGAIN && errno != EWOULDBLOCK)) Close();
+}
+
 void Connection::OnFdReady(base::FdReadiness ready) {
   if (closed()) return;
+  if (output_ended_.has_value()) return DiscardInput();
   if (ready.ended && IsBroken(fd_)) return Close();
   if (ready.writable && write_blocked_) {
     write_blocked_ = false;
@@ -243,7 +263,7 @@ void Connection::OnPartOfFrame() {
   AnswerError(version_, cql::protocol::kEventStream,
               base::Overloaded("too many bytes of requests and answers on this node"));
   readable_ = false;
-  Drain();
+  DrainGently();
 }
 
 // A protocol error that leaves nothing to go on with.
@@ -321,7 +341,7 @@ void Connection::Flush() {
       wire_.clear();
     }
     wire_sent_ = 0;
-    if (draining_ && in_flight_ == 0 && !lingers_) return Close();
+    if (draining_ && in_flight_ == 0 && !lingers_) return gentle_ ? EndOutput() : Close();
   } else if (wire_sent_ > wire_.size() / 2) {
     wire_.erase(0, wire_sent_);
     wire_sent_ = 0;
@@ -339,8 +359,14 @@ void Connection::Drain() {
   if (in_flight_ == 0) ScheduleFlush();
 }
 
+void Connection::DrainGently() {
+  gentle_ = state_ == State::kReady;
+  Drain();
+}
+
 void Connection::CheckTimeouts(base::MonotonicTime now) {
   if (closed()) return;
+  if (output_ended_.has_value() && now > *output_ended_ + kHalfClosedTime) return Close();
   if (lingers_ && now > last_read_ + kLingerTime) Drain();
   const ServerOptions& options = server_.options();
   const absl::Duration timeout =

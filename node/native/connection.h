@@ -17,6 +17,7 @@
 #include <cstdint>
 #include <deque>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <variant>
@@ -54,6 +55,10 @@ class Connection final : public base::FdHandler {
   void SendEvent(const cql::protocol::Event& event);
   // Takes no more requests; closes when what is in work has been answered.
   void Drain();
+  // As Drain, but it first ends only its own side, and gives the client time to read and to close. A socket that is closed
+  // while requests arrive is reset, which can destroy answers on their way.
+  void DrainGently();
+  bool has_requests() const { return in_flight_ > 0; }
   // Closes if a time limit has passed.
   void CheckTimeouts(base::MonotonicTime now);
   // The shard has room again, after ShardServer::WaitForRoom.
@@ -85,10 +90,22 @@ class Connection final : public base::FdHandler {
     base::Event decided;  // it begins, or the connection was closed
   };
 
+  // Speaks for one request. `execute`: the request, if it is of a prepared statement.
+  struct Receiver final : cql::ResultReceiver {
+    Receiver(Connection& owner, Ticket& of, const cql::protocol::ExecuteRequest* request = nullptr)
+        : connection(owner), ticket(of), execute(request) {}
+    absl::Status CheckColumns(const Columns& columns) override;
+    absl::Status Reserve(size_t bytes) override;
+    Connection& connection;
+    Ticket& ticket;
+    const cql::protocol::ExecuteRequest* const execute;
+  };
+
   // Input.
   void Read();
   void WaitForSlot();
   void ReadAhead();
+  void DiscardInput();
   // As recv, of what was read ahead first.
   ssize_t Receive(char* buffer, size_t length);
   void OnBytes(std::string_view bytes);
@@ -123,7 +140,7 @@ class Connection final : public base::FdHandler {
   base::Task<void> Run(Ticket ticket, cql::protocol::QueryRequest request);
   base::Task<void> Run(Ticket ticket, cql::protocol::ExecuteRequest request);
   base::Task<void> Run(Ticket ticket, cql::protocol::BatchRequest request);
-  absl::StatusOr<cql::QueryOptions> ToOptions(Ticket& ticket,
+  absl::StatusOr<cql::QueryOptions> ToOptions(Receiver& receiver,
                                               cql::protocol::QueryParameters parameters);
   // Room for an answer (waiting.cc).
   void Expect(const std::string& prepared_id, Ticket* ticket);
@@ -135,8 +152,6 @@ class Connection final : public base::FdHandler {
   base::Task<bool> WaitForRoom(Ticket* ticket);
   void BeginWaiting();
   void Learn(const Ticket& ticket, const absl::StatusOr<cql::QueryResult>& result);
-  // For an answer that is there.
-  bool HasRoom(const Ticket& ticket, int64_t bytes) const;
   bool GrowPage(Ticket* ticket, int64_t bytes);
   // Tells the shard what this connection holds beside its requests.
   void CountBytes();
@@ -147,7 +162,7 @@ class Connection final : public base::FdHandler {
                  const cql::protocol::ExecuteRequest* execute);
   void PutRows(const Ticket& ticket, const cql::RowsResult& rows,
                const cql::protocol::ExecuteRequest* execute);
-  bool MustPrepareAgain(const Ticket& ticket, const cql::QueryResult& result,
+  bool MustPrepareAgain(const Ticket& ticket, const Receiver::Columns& columns,
                         const cql::protocol::ExecuteRequest& execute);
   // What the client was told of a statement's columns: by a PREPARE, or that it has to send one. Until
   // then, or for a while, its executions are refused.
@@ -162,6 +177,7 @@ class Connection final : public base::FdHandler {
 
   // Output.
   void SayGoodbye();
+  void EndOutput();
   void ScheduleFlush();
   bool OutputIsFull() const { return output_bytes() > server_options_.output_bytes_max; }
   int64_t output_bytes() const {
@@ -181,6 +197,7 @@ class Connection final : public base::FdHandler {
   cql::protocol::Compression compression_ = cql::protocol::Compression::kNone;
   std::string keyspace_;  // USE
   cql::auth::Identity identity_;
+  cql::DriverConnection driver_;
   std::string host_;                             // the client's address, from STARTUP on
   std::shared_ptr<cql::ConnectedClient> shown_;  // from STARTUP on; may be null
   // Which columns the client was told of, where they are other than when the statement was first
@@ -197,6 +214,8 @@ class Connection final : public base::FdHandler {
   bool peer_ended_ = false;        // its end is in the socket
   bool draining_ = false;          // close when all is answered and sent
   bool lingers_ = false;           // It is draining, but stays open for a moment.
+  bool gentle_ = false;            // DrainGently
+  std::optional<base::MonotonicTime> output_ended_;
   bool write_blocked_ = false;
   bool flush_scheduled_ = false;
   int in_flight_ = 0;

@@ -2,6 +2,7 @@
 #include <utility>
 
 #include "absl/strings/numbers.h"
+#include "base/checksum.h"
 #include "base/errors.h"
 #include "base/strings.h"
 #include "cql/protocol/response.h"
@@ -113,6 +114,10 @@ base::Task<void> Connection::AdmitByCertificate(Ticket ticket, FrameHeader heade
 void Connection::Announce(cql::protocol::StartupRequest request) {
   base::Endpoint address = PeerOf(fd_);
   host_ = address.host;
+  if (const auto id = request.options.find("CLIENT_ID"); id != request.options.end())
+    driver_.session = base::Checksum64(id->second);
+  driver_.number = base::Checksum64(
+      base::StrCat(address.port, " ", server_.shard(), " ", id_, " ", opened_.nanos));
   if (server_.deps().clients == nullptr) return;
   cql::ConnectedClient::Facts facts;
   facts.address = std::move(address);

@@ -63,7 +63,7 @@ bool Connection::TakeShortPath(const cql::protocol::FrameHeader& header, std::st
   if (header.opcode != cql::protocol::Opcode::kExecute || header.flags != 0 ||
       state_ != State::kReady || !waiting_.empty() || write_blocked_ ||
       output_bytes() > std::min(kSmallBytes, server_options_.output_bytes_max) ||
-      server_.budget().crowded()) {
+      server_.budget().crowded() || server_.refuses_statements()) {
     return false;
   }
   PlainExecute execute;

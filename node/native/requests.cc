@@ -4,6 +4,7 @@
 
 #include "base/errors.h"
 #include "base/strings.h"
+#include "coordinator/requests.h"
 #include "cql/protocol/error.h"
 #include "cql/protocol/result.h"
 #include "node/native/connection.h"
@@ -82,6 +83,9 @@ void Connection::OnFrame(const FrameHeader& header, std::string_view body) {
   if (auto* registration = std::get_if<RegisterRequest>(&*request)) {
     return OnRegister(header, std::move(*registration));
   }
+  // Drivers turn an error of PREPARE into one of the application, and PREPARE has no effect.
+  if (server_.refuses_statements() && state_ == State::kReady && header.opcode != Opcode::kPrepare)
+    return AnswerError(header.version, header.stream, coordinator::Stopping());
   Ticket ticket;
   if (!Admit(header, body.size(), &ticket)) return;
   Start(ticket, *std::move(request));
@@ -150,9 +154,12 @@ void Connection::Start(Ticket ticket, cql::protocol::Request request) {
   }
 }
 
-absl::StatusOr<cql::QueryOptions> Connection::ToOptions(Ticket& ticket,
+absl::StatusOr<cql::QueryOptions> Connection::ToOptions(Receiver& receiver,
                                                         cql::protocol::QueryParameters parameters) {
+  Ticket& ticket = receiver.ticket;
   cql::QueryOptions options;
+  options.receiver = &receiver;
+  options.connection = driver_;
   auto consistency = coordinator::ConsistencyFromNumber(parameters.consistency);
   if (!consistency.ok()) return UnknownLevel(parameters.consistency);
   options.consistency = *consistency;
@@ -220,7 +227,8 @@ base::Task<void> Connection::Run(Ticket ticket, PrepareRequest request) {
 
 base::Task<void> Connection::Run(Ticket ticket, QueryRequest request) {
   if (!Begins(&ticket) && !co_await WaitForRoom(&ticket)) co_return Finish(ticket);
-  auto options = ToOptions(ticket, std::move(request.parameters));
+  Receiver receiver(*this, ticket);
+  auto options = ToOptions(receiver, std::move(request.parameters));
   if (options.ok()) {
     Answer(ticket,
            co_await server_.deps().queries.Execute(std::move(request.query), *std::move(options)),
@@ -233,7 +241,8 @@ base::Task<void> Connection::Run(Ticket ticket, QueryRequest request) {
 
 base::Task<void> Connection::Run(Ticket ticket, ExecuteRequest request) {
   if (!Begins(&ticket) && !co_await WaitForRoom(&ticket)) co_return Finish(ticket);
-  auto options = ToOptions(ticket, std::move(request.parameters));
+  Receiver receiver(*this, ticket, &request);
+  auto options = ToOptions(receiver, std::move(request.parameters));
   if (options.ok()) {
     Answer(ticket, co_await server_.deps().queries.ExecutePrepared(request.id, *std::move(options)),
            &request);
@@ -245,7 +254,8 @@ base::Task<void> Connection::Run(Ticket ticket, ExecuteRequest request) {
 
 base::Task<void> Connection::Run(Ticket ticket, BatchRequest request) {
   if (!Begins(&ticket) && !co_await WaitForRoom(&ticket)) co_return Finish(ticket);
-  auto options = ToOptions(ticket, std::move(request.parameters));
+  Receiver receiver(*this, ticket);
+  auto options = ToOptions(receiver, std::move(request.parameters));
   if (options.ok()) {
     std::vector<cql::BatchItem> items;
     items.reserve(request.items.size());
@@ -270,33 +280,24 @@ void Connection::Answer(const Ticket& ticket, absl::StatusOr<cql::QueryResult> r
   if (ticket.statement != 0) Learn(ticket, result);
   if (closed()) return;
   if (!result.ok()) return AnswerError(ticket.version, ticket.stream, result.status());
-  if (const auto* rows = std::get_if<cql::RowsResult>(&result->result);
-      rows != nullptr && !HasRoom(ticket, static_cast<int64_t>(rows->rows.size()))) {
-    server_.metrics().overloaded->Add();
-    return AnswerError(
-        ticket.version, ticket.stream,
-        base::Overloaded(base::StrCat("not enough client_memory on this node for an answer of ",
-                                      rows->rows.size(), " bytes")));
-  }
-  if (execute != nullptr && MustPrepareAgain(ticket, *result, *execute)) {
-    return AnswerError(
-        ticket.version, ticket.stream,
-        base::MakeRequestError(
-            {.kind = base::RequestErrorKind::kUnprepared, .name = execute->id},
-            "the columns of the statement's results have changed: prepare it again"));
-  }
   PutResult(ticket, *result, execute);
   ScheduleFlush();
+}
+
+absl::Status Connection::Receiver::CheckColumns(const Columns& columns) {
+  if (execute == nullptr || !connection.MustPrepareAgain(ticket, columns, *execute))
+    return absl::OkStatus();
+  return base::MakeRequestError(
+      {.kind = base::RequestErrorKind::kUnprepared, .name = execute->id},
+      "the columns of the statement's results have changed: prepare it again");
 }
 
 // The client knows columns that are not these any more, and has not prepared again on this connection
 // since it was told so: what it had sent by then is answered like the first, as by Cassandra.
 // An answer that names its columns could tell it; but some drivers take new ones from PREPARE alone.
-bool Connection::MustPrepareAgain(const Ticket& ticket, const cql::QueryResult& result,
+bool Connection::MustPrepareAgain(const Ticket& ticket, const Receiver::Columns& columns,
                                   const ExecuteRequest& execute) {
-  const auto* rows = std::get_if<cql::RowsResult>(&result.result);
-  if (rows == nullptr) return false;
-  const std::string& now = server_.column_specs().Get(ticket.version, rows->columns).id;
+  const std::string& now = server_.column_specs().Get(ticket.version, columns).id;
   const std::string& known =
       ticket.version < 5 ? server_.OnlyMetadataId(execute.id) : execute.result_metadata_id;
   if (known == now || known == server_.no_columns_id()) return false;

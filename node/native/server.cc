@@ -15,6 +15,8 @@ namespace tholos::node::native {
 namespace {
 
 constexpr absl::Duration kDrain = absl::Seconds(5);
+// A driver gets this time to read the last answers, before events make it close its connections.
+constexpr absl::Duration kLastAnswersTime = absl::Milliseconds(100);
 constexpr absl::Duration kCertificateCheck = absl::Seconds(5);
 
 absl::Status CannotListen(const base::Endpoint& endpoint, std::string_view why) {
@@ -85,10 +87,19 @@ base::Task<void> StartShard(ShardServer* shard, int listener, int shard_aware) {
   co_return;
 }
 
-base::Task<void> StopListening(ShardServer* shard) {
+base::Task<void> BeginStop(ShardServer* shard) {
   shard->StopListening();
+  shard->DrainConnections();
   co_return;
 }
+
+base::Task<void> BeginQuiesce(ShardServer* shard) {
+  shard->StopListening();
+  shard->RefuseStatements();
+  co_return;
+}
+
+base::Task<void> AwaitLastAnswers() { co_await base::SleepFor(kLastAnswersTime); }
 
 base::Task<void> SpawnIn(base::Scope* scope, base::Task<void> task) {
   scope->Spawn(std::move(task));
@@ -139,7 +150,7 @@ base::Task<void> Server::Impl::WatchCertificates() {
 void Server::Impl::Stop() {
   if (watcher != nullptr) base::BlockOn(*watcher, StopScope(&stopping, &scope));
   for (size_t i = 0; i < shards.size(); ++i) {
-    base::BlockOn(deps.executor.shard(static_cast<int>(i)), StopListening(shards[i].get()));
+    base::BlockOn(deps.executor.shard(static_cast<int>(i)), BeginStop(shards[i].get()));
   }
   const base::Deadline deadline = deps.clock.Now() + kDrain;
   for (size_t i = 0; i < shards.size(); ++i) {
@@ -163,6 +174,17 @@ absl::StatusOr<std::unique_ptr<Server>> Server::Start(ServerOptions options, Ser
 Server::Server(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
 
 Server::~Server() { impl_->Stop(); }
+
+void Server::Quiesce() {
+  base::Executor& executor = impl_->deps.executor;
+  for (const auto& shard : impl_->shards)
+    base::BlockOn(executor.shard(shard->shard()), BeginQuiesce(shard.get()));
+  const base::Deadline deadline =
+      impl_->deps.clock.Now() + impl_->options.request_timeout + absl::Seconds(1);
+  for (const auto& shard : impl_->shards)
+    base::BlockOn(executor.shard(shard->shard()), shard->AwaitAnswers(deadline));
+  if (impl_->shared.connections > 0) base::BlockOn(executor.shard(0), AwaitLastAnswers());
+}
 
 void Server::SendEvents(std::vector<cql::protocol::Event> events) {
   const auto shared = std::make_shared<const std::vector<cql::protocol::Event>>(std::move(events));

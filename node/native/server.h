@@ -18,6 +18,10 @@ class Server {
   // Takes no new connections and requests, answers what is in work (for a few seconds), closes.
   ~Server();
 
+  // Refuses new connections and statements, and returns when those in work are answered. No connection closes meanwhile,
+  // because a driver that loses one may close the others and resend what they carried.
+  void Quiesce();
+
   // To all connections that registered for them. From any thread.
   void SendEvents(std::vector<cql::protocol::Event> events);
 

@@ -511,5 +511,30 @@ TEST_F(NativeServer, StoppingAnswersWhatIsInWork) {
   stopping.join();
 }
 
+TEST_F(NativeServer, AnswersWhatRunsAndRefusesTheRestBeforeItCloses) {
+  Start();
+  Client client(port_, 4);
+  client.Start();
+  client.Query("INSERT wait", 1);
+  client.Query("INSERT first", 2);
+  ASSERT_TRUE(EndsWith(client.Receive(), "first"));
+  std::thread stopper([this] {
+    server_->Quiesce();
+    server_.reset();
+  });
+  std::optional<Answer> answer;
+  do {
+    client.Query("INSERT more", 2);
+    answer = client.Receive();
+  } while (EndsWith(answer, "more"));
+  EXPECT_TRUE(answer.has_value() && answer->error() == ErrorCode::kIsBootstrapping);
+  base::BlockOn(executor_->shard(0), Release());
+  EXPECT_TRUE(EndsWith(client.Receive(), "wait"));
+  EXPECT_FALSE(client.Receive().has_value());
+  EXPECT_TRUE(client.at_end());
+  client.EndSending();
+  stopper.join();
+}
+
 }  // namespace
 }  // namespace tholos::node::native

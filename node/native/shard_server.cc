@@ -323,8 +323,20 @@ void ShardServer::ShareMemory(storage::RequestMemory& memory) {
   if (!room_waiters_.empty()) Schedule();
 }
 
+base::Task<void> ShardServer::AwaitAnswers(base::Deadline deadline) {
+  const auto is_busy = [](const auto& each) { return each.second->has_requests(); };
+  while (std::any_of(connections_.begin(), connections_.end(), is_busy) &&
+         deps_.clock.Now() < deadline)
+    co_await base::SleepFor(kSlotsProbe);
+}
+
+void ShardServer::DrainConnections() {
+  for (const auto& [id, connection] : connections_)
+    refuses_statements_ ? connection->DrainGently() : connection->Drain();
+}
+
 base::Task<void> ShardServer::Stop(base::Deadline deadline) {
-  for (const auto& [id, connection] : connections_) connection->Drain();
+  DrainConnections();
   while (!connections_.empty() && deps_.clock.Now() < deadline) {
     co_await empty_.WaitUntil(deadline);
   }

@@ -69,6 +69,12 @@ class ShardServer {
   void Start(int listener, int shard_aware);
   // No new connections. On every shard before the first Stop.
   void StopListening();
+  // From now on statements are refused without running, and connections stay open.
+  void RefuseStatements() { refuses_statements_ = true; }
+  bool refuses_statements() const { return refuses_statements_; }
+  // Ends when no request is in work, or at `deadline`.
+  base::Task<void> AwaitAnswers(base::Deadline deadline);
+  void DrainConnections();
   // Connections answer what they have in work. Ends when all are gone, or at `deadline`, when the
   // rest is closed.
   base::Task<void> Stop(base::Deadline deadline);
@@ -169,6 +175,7 @@ class ShardServer {
   ShardBytes budget_;
   AnswerSizes answer_sizes_;
   bool scheduled_ = false;
+  bool refuses_statements_ = false;
   std::string read_buffer_;
   std::string plain_buffer_;
   std::string segment_buffer_;

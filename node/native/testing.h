@@ -56,7 +56,9 @@ class ScriptedProcessor final : public cql::QueryProcessor {
   }
   base::Task<absl::StatusOr<cql::QueryResult>> ExecutePrepared(cql::PreparedId id,
                                                                cql::QueryOptions options) override {
-    return Execute(std::move(id), std::move(options));
+    if (const absl::Status known = options.receiver->CheckColumns(columns_); !known.ok())
+      co_return known;
+    co_return co_await Execute(std::move(id), std::move(options));
   }
   base::Task<absl::StatusOr<cql::QueryResult>> ExecuteBatch(cql::BatchType,
                                                             std::vector<cql::BatchItem> items,
@@ -103,6 +105,9 @@ class ScriptedProcessor final : public cql::QueryProcessor {
     if (query == "keyspace") co_return cql::QueryResult{Rows(options.keyspace), {}};
     if (query == "large") {
       ++large_;
+      if (const absl::Status room = options.receiver->Reserve(sizeof(int32_t) + kLargeBytes);
+          !room.ok())
+        co_return room;
       co_return cql::QueryResult{Rows(std::string(kLargeBytes, 'x')), {}};
     }
     if (query == "deleted" && options.paging_state.empty()) {
@@ -117,6 +122,9 @@ class ScriptedProcessor final : public cql::QueryProcessor {
     if (query == "grows 1") co_return cql::QueryResult{Rows("small"), {}};
     if (query == "grows 2") {
       co_await released_.Wait();
+      if (const absl::Status room = options.receiver->Reserve(sizeof(int32_t) + kLargeBytes);
+          !room.ok())
+        co_return room;
       co_return cql::QueryResult{Rows(std::string(kLargeBytes, 'x')), {}};
     }
     co_return cql::QueryResult{Rows(query), {}};

@@ -90,8 +90,19 @@ void Connection::Learn(const Ticket& ticket, const absl::StatusOr<cql::QueryResu
                                   rows == nullptr ? 0 : static_cast<int64_t>(rows->rows.size()));
 }
 
-bool Connection::HasRoom(const Ticket& ticket, int64_t bytes) const {
-  return bytes <= kSmallBytes || server_.budget().FitsInstead(bytes, ticket.charge);
+absl::Status Connection::Receiver::Reserve(size_t bytes) {
+  ShardServer& server = connection.server_;
+  const int64_t charge = server.budget().ChargeOfRequest(bytes);
+  if (charge <= ticket.charge) return absl::OkStatus();
+  if (!server.budget().FitsInstead(charge, ticket.charge)) {
+    if (ticket.statement != 0)
+      server.answer_sizes().Answered(ticket.statement, static_cast<int64_t>(bytes));
+    server.metrics().overloaded->Add();
+    return base::Overloaded(
+        base::StrCat("not enough client_memory on this node for an answer of ", bytes, " bytes"));
+  }
+  server.budget().Take(charge - std::exchange(ticket.charge, charge));
+  return absl::OkStatus();
 }
 
 // After a refusal, later requests of the statement wait for more memory before they begin.

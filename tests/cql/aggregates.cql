@@ -77,11 +77,9 @@ SELECT count(*) FROM t LIMIT 0;
 INSERT INTO t (k, c, i, b) VALUES (1, 4, 2147483647, 9223372036854775807);
 -- OK
 SELECT sum(i) FROM t;
--- system.sum(i)
--- -2147483648
+-- error invalid: the sum is out of the range of int: use a wider type, as in sum(CAST(x AS varint))
 SELECT sum(b) FROM t;
--- system.sum(b)
--- -9223372036854775739
+-- error invalid: the sum is out of the range of bigint: use a wider type, as in sum(CAST(x AS varint))
 SELECT avg(i), avg(b) FROM t;
 -- system.avg(i) | system.avg(b)
 -- 536870912 | 3074457345618258625

@@ -398,14 +398,14 @@ BEGIN BATCH UPDATE t SET v = 7 WHERE k = 30 AND c = 2 IF EXISTS; INSERT INTO t (
 # Numbers and texts can be added to what is there: the sum is decided with the conditions.
 CREATE TABLE sums (k int, c int, s int STATIC, i int, t tinyint, h smallint, b bigint, f float, d double, m decimal, z varint, w text, a ascii, o boolean, PRIMARY KEY (k, c));
 -- CREATED TABLE ks.sums
-INSERT INTO sums (k, c, s, i, t, h, b, f, d, m, z, w, a) VALUES (1, 1, 10, 2147483647, 127, 1, 5, 1.5, 0.5, 1.50, 100000000000000000000, 'x', 'y');
+INSERT INTO sums (k, c, s, i, t, h, b, f, d, m, z, w, a) VALUES (1, 1, 10, -100, 126, 1, 5, 1.5, 0.5, 1.50, 100000000000000000000, 'x', 'y');
 -- OK
 UPDATE sums SET i = i + 1, t = t + 1, h = h + 2, b = b + -6, f = f + 1, d = d + 0.25, m = m + 1, z = z + 1, w = w + 'é', a = a + 'z' WHERE k = 1 AND c = 1 IF EXISTS;
 -- [applied]
 -- true
 SELECT i, t, h, b, f, d, m, z, w, a FROM sums;
 -- i | t | h | b | f | d | m | z | w | a
--- -2147483648 | -128 | 3 | -1 | 2.5 | 0.75 | 2.50 | 100000000000000000001 | 'xé' | 'yz'
+-- -99 | 127 | 3 | -1 | 2.5 | 0.75 | 2.50 | 100000000000000000001 | 'xé' | 'yz'
 --! bind text:!
 UPDATE sums SET i += 2, w += ? WHERE k = 1 AND c = 1 IF i < 0;
 -- [applied]
@@ -421,7 +421,7 @@ UPDATE sums USING TTL 100 SET s = s + 1, i = i + 1 WHERE k = 1 AND c = 1 IF EXIS
 -- true
 SELECT c, s, i, ttl(i), w FROM sums WHERE k = 1;
 -- c | s | i | ttl(i) | w
--- 1 | 12 | -2147483645 | 100 | 'xé!'
+-- 1 | 12 | -96 | 100 | 'xé!'
 # Null stays null.
 UPDATE sums SET i = i + 1 WHERE k = 1 AND c = 2 IF i = null;
 -- [applied]
@@ -440,17 +440,17 @@ BEGIN BATCH UPDATE sums SET i = i + 1 WHERE k = 1 AND c = 1 IF EXISTS; UPDATE su
 -- true
 SELECT i FROM sums WHERE k = 1;
 -- i
--- -2147483629
+-- -80
 # Not without conditions, and no other types.
 SELECT i FROM sums WHERE k = 1 AND c = 1;
 -- i
--- -2147483629
+-- -80
 UPDATE sums SET i = i-1 WHERE k = 1 AND c = 1 IF i < 0;
 -- [applied]
 -- true
 SELECT i FROM sums WHERE k = 1 AND c = 1;
 -- i
--- -2147483630
+-- -81
 UPDATE sums SET i = i + 1 WHERE k = 1 AND c = 1;
 -- error invalid: line 1:17 Invalid operation (i = i + 1) for non counter column i
 UPDATE sums SET i = i - 1 WHERE k = 1 AND c = 1 IF EXISTS;

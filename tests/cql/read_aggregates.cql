@@ -18,18 +18,26 @@ INSERT INTO a (k, c, t, s, i, b, f, d, v, m, x, da, l, o) VALUES (0, 4, 100, 320
 -- OK
 INSERT INTO a (k, c) VALUES (0, 9);
 -- OK
-SELECT sum(t), avg(t), min(t), max(t), count(t) FROM a;
--- system.sum(t) | system.avg(t) | system.min(t) | system.max(t) | system.count(t)
--- -6 | 62 | 25 | 100 | 4
-SELECT sum(s), avg(s), min(s), max(s), count(s) FROM a;
--- system.sum(s) | system.avg(s) | system.min(s) | system.max(s) | system.count(s)
--- 14464 | 20000 | 8000 | 32000 | 4
-SELECT sum(i), avg(i), min(i), max(i), count(i) FROM a;
--- system.sum(i) | system.avg(i) | system.min(i) | system.max(i) | system.count(i)
--- 705032704 | 1250000000 | 500000000 | 2000000000 | 4
-SELECT sum(b), avg(b), min(b), max(b), count(b) FROM a;
--- system.sum(b) | system.avg(b) | system.min(b) | system.max(b) | system.count(b)
--- 1553255926290448384 | 5000000000000000000 | 2000000000000000000 | 8000000000000000000 | 4
+SELECT sum(t) FROM a;
+-- error invalid: the sum is out of the range of tinyint: use a wider type, as in sum(CAST(x AS varint))
+SELECT sum(CAST(t AS varint)), avg(t), min(t), max(t), count(t) FROM a;
+-- system.sum(cast(t as varint)) | system.avg(t) | system.min(t) | system.max(t) | system.count(t)
+-- 250 | 62 | 25 | 100 | 4
+SELECT sum(s) FROM a;
+-- error invalid: the sum is out of the range of smallint: use a wider type, as in sum(CAST(x AS varint))
+SELECT sum(CAST(s AS varint)), avg(s), min(s), max(s), count(s) FROM a;
+-- system.sum(cast(s as varint)) | system.avg(s) | system.min(s) | system.max(s) | system.count(s)
+-- 80000 | 20000 | 8000 | 32000 | 4
+SELECT sum(i) FROM a;
+-- error invalid: the sum is out of the range of int: use a wider type, as in sum(CAST(x AS varint))
+SELECT sum(CAST(i AS varint)), avg(i), min(i), max(i), count(i) FROM a;
+-- system.sum(cast(i as varint)) | system.avg(i) | system.min(i) | system.max(i) | system.count(i)
+-- 5000000000 | 1250000000 | 500000000 | 2000000000 | 4
+SELECT sum(b) FROM a;
+-- error invalid: the sum is out of the range of bigint: use a wider type, as in sum(CAST(x AS varint))
+SELECT sum(CAST(b AS varint)), avg(b), min(b), max(b), count(b) FROM a;
+-- system.sum(cast(b as varint)) | system.avg(b) | system.min(b) | system.max(b) | system.count(b)
+-- 20000000000000000000 | 5000000000000000000 | 2000000000000000000 | 8000000000000000000 | 4
 SELECT sum(f), avg(f), min(f), max(f), count(f) FROM a;
 -- system.sum(f) | system.avg(f) | system.min(f) | system.max(f) | system.count(f)
 -- 5 | 1.25 | 0.5 | 2 | 4
@@ -41,7 +49,7 @@ SELECT sum(v), avg(v), min(v), max(v), count(v) FROM a;
 -- 1000000000000000000000 | 250000000000000000000 | 100000000000000000000 | 400000000000000000000 | 4
 SELECT sum(m), avg(m), min(m), max(m), count(m) FROM a;
 -- system.sum(m) | system.avg(m) | system.min(m) | system.max(m) | system.count(m)
--- 11.10 | 2.78 | 1.11 | 4.44 | 4
+-- 11.10 | 2.775 | 1.11 | 4.44 | 4
 SELECT min(x), max(x), count(x) FROM a;
 -- system.min(x) | system.max(x) | system.count(x)
 -- 'x1' | 'x4' | 4
@@ -144,9 +152,9 @@ SELECT max(x) FROM a WHERE k IN (0, 1);
 SELECT count(*) FROM a WHERE c > 2 ALLOW FILTERING;
 -- count
 -- 3
-SELECT sum(i) FROM a WHERE k IN (0, 1) AND c IN (1, 2, 3);
+SELECT sum(i) FROM a WHERE k IN (0, 1) AND c IN (1, 3);
 -- system.sum(i)
--- -1294967296
+-- 2000000000
 SELECT JSON count(*), max(c) AS "Max" FROM a;
 -- [json]
 -- '{"count": 5, "\"Max\"": 9}'

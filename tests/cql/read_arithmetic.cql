@@ -62,7 +62,7 @@ SELECT m / t, m / s, m / i, m / b, m / f, m / d, m / v, m / m FROM n WHERE k = 1
 -- m / t | m / s | m / i | m / b | m / f | m / d | m / v | m / m
 -- 1 | 1 | 1 | 1 | 1 | 1 | 1 | 1
 
-# Integers wrap around; the wider type wins.
+# An integer that overflows is an error; the wider type wins.
 SELECT t - i FROM n WHERE k = 2;
 -- t - i
 -- 2147483520
@@ -76,14 +76,11 @@ SELECT b - i FROM n WHERE k = 2;
 -- b - i
 -- -9223372034707292160
 SELECT t * t FROM n WHERE k = 2;
--- t * t
--- 0
+-- error function: the operation 'tinyint * tinyint' failed: 16384 is out of the range of tinyint
 SELECT i * i FROM n WHERE k = 2;
--- i * i
--- 0
+-- error function: the operation 'int * int' failed: 4611686018427387904 is out of the range of int
 SELECT b * b FROM n WHERE k = 2;
--- b * b
--- 0
+-- error function: the operation 'bigint * bigint' failed: the result is out of the range of bigint
 SELECT v * v FROM n WHERE k = 2;
 -- v * v
 -- 28948022309329048855892746252171976963317496166410141009864396001978282409984
@@ -136,8 +133,7 @@ SELECT i + 1.5 FROM n WHERE k = 2;
 -- i + 1.5
 -- -2147483646.5
 SELECT b * 2 FROM n WHERE k = 2;
--- b * 2
--- 0
+-- error function: the operation 'bigint * int' failed: the result is out of the range of bigint
 SELECT v + 1 FROM n WHERE k = 2;
 -- v + 1
 -- -170141183460469231731687303715884105727
@@ -151,17 +147,13 @@ SELECT i + (bigint) 1 FROM n WHERE k = 2;
 -- i + (bigint)1
 -- -2147483647
 SELECT -t FROM n WHERE k = 2;
--- -t
--- -128
+-- error function: 128 is out of the range of tinyint
 SELECT -s FROM n WHERE k = 2;
--- -s
--- -32768
+-- error function: 32768 is out of the range of smallint
 SELECT -i FROM n WHERE k = 2;
--- -i
--- -2147483648
+-- error function: 2147483648 is out of the range of int
 SELECT -b FROM n WHERE k = 2;
--- -b
--- -9223372036854775808
+-- error function: the result is out of the range of bigint
 SELECT -f FROM n WHERE k = 2;
 -- -f
 -- 1.5
@@ -174,22 +166,22 @@ SELECT -v FROM n WHERE k = 2;
 SELECT -m FROM n WHERE k = 2;
 -- -m
 -- 3.14159
-SELECT -(t) FROM n WHERE k = 2;
+SELECT -(t) FROM n WHERE k = 1;
 -- -(t)
--- -128
-SELECT t + s * i FROM n WHERE k = 2;
+-- -7
+SELECT t + s * i FROM n WHERE k = 1;
 -- t + s * i
--- -128
-SELECT (t + s) * i FROM n WHERE k = 2;
+-- 56
+SELECT (t + s) * i FROM n WHERE k = 1;
 -- (t + s) * i
--- 0
-SELECT t - s - i FROM n WHERE k = 2;
+-- 98
+SELECT t - s - i FROM n WHERE k = 1;
 -- t - s - i
--- -2147451008
+-- -7
 SELECT t - (s - i) FROM n WHERE k = 2;
 -- t - (s - i)
 -- -2147451008
-SELECT t * s / i % b FROM n WHERE k = 2;
+SELECT t * s / i % b FROM n WHERE k = 1;
 -- t * s / i % b
 -- 0
 

@@ -41,14 +41,11 @@ SELECT exp(t) FROM n WHERE k = 1;
 -- system.exp(t)
 -- 0
 SELECT exp(s) FROM n WHERE k = 1;
--- system.exp(s)
--- -1
+-- error invalid: the result is out of the range of smallint
 SELECT exp(i) FROM n WHERE k = 1;
--- system.exp(i)
--- 2147483647
+-- error invalid: Infinity is out of the range of int
 SELECT exp(b) FROM n WHERE k = 1;
--- system.exp(b)
--- 9223372036854775807
+-- error invalid: Infinity is out of the range of bigint
 SELECT exp(f) FROM n WHERE k = 1;
 -- system.exp(f)
 -- 12.182494
@@ -64,8 +61,7 @@ SELECT exp(i), exp(d) FROM n WHERE k = 2;
 -- system.exp(i) | system.exp(d)
 -- null | null
 SELECT log(t) FROM n WHERE k = 1;
--- system.log(t)
--- 0
+-- error invalid: NaN is out of the range of tinyint
 SELECT log(s) FROM n WHERE k = 1;
 -- system.log(s)
 -- 5
@@ -91,8 +87,7 @@ SELECT log(i), log(d) FROM n WHERE k = 2;
 -- system.log(i) | system.log(d)
 -- null | null
 SELECT log10(t) FROM n WHERE k = 1;
--- system.log10(t)
--- 0
+-- error invalid: NaN is out of the range of tinyint
 SELECT log10(s) FROM n WHERE k = 1;
 -- system.log10(s)
 -- 2
@@ -169,21 +164,27 @@ SELECT CAST(t AS tinyint), CAST(t AS smallint), CAST(t AS int), CAST(t AS bigint
 SELECT CAST(t AS text), CAST(t AS ascii) FROM n WHERE k = 1;
 -- cast(t as text) | cast(t as ascii)
 -- '-7' | '-7'
-SELECT CAST(s AS tinyint), CAST(s AS smallint), CAST(s AS int), CAST(s AS bigint), CAST(s AS float), CAST(s AS double), CAST(s AS varint), CAST(s AS decimal) FROM n WHERE k = 1;
--- cast(s as tinyint) | s | cast(s as int) | cast(s as bigint) | cast(s as float) | cast(s as double) | cast(s as varint) | cast(s as decimal)
--- 44 | 300 | 300 | 300 | 300 | 300 | 300 | 300
+SELECT CAST(s AS tinyint) FROM n WHERE k = 1;
+-- error invalid: 300 is out of the range of tinyint
+SELECT CAST(s AS smallint), CAST(s AS int), CAST(s AS bigint), CAST(s AS float), CAST(s AS double), CAST(s AS varint), CAST(s AS decimal) FROM n WHERE k = 1;
+-- s | cast(s as int) | cast(s as bigint) | cast(s as float) | cast(s as double) | cast(s as varint) | cast(s as decimal)
+-- 300 | 300 | 300 | 300 | 300 | 300 | 300
 SELECT CAST(s AS text), CAST(s AS ascii) FROM n WHERE k = 1;
 -- cast(s as text) | cast(s as ascii)
 -- '300' | '300'
-SELECT CAST(i AS tinyint), CAST(i AS smallint), CAST(i AS int), CAST(i AS bigint), CAST(i AS float), CAST(i AS double), CAST(i AS varint), CAST(i AS decimal) FROM n WHERE k = 1;
--- cast(i as tinyint) | cast(i as smallint) | i | cast(i as bigint) | cast(i as float) | cast(i as double) | cast(i as varint) | cast(i as decimal)
--- 112 | 4464 | 70000 | 70000 | 70000 | 70000 | 70000 | 70000
+SELECT CAST(i AS smallint) FROM n WHERE k = 1;
+-- error invalid: 70000 is out of the range of smallint
+SELECT CAST(i AS int), CAST(i AS bigint), CAST(i AS float), CAST(i AS double), CAST(i AS varint), CAST(i AS decimal) FROM n WHERE k = 1;
+-- i | cast(i as bigint) | cast(i as float) | cast(i as double) | cast(i as varint) | cast(i as decimal)
+-- 70000 | 70000 | 70000 | 70000 | 70000 | 70000
 SELECT CAST(i AS text), CAST(i AS ascii) FROM n WHERE k = 1;
 -- cast(i as text) | cast(i as ascii)
 -- '70000' | '70000'
-SELECT CAST(b AS tinyint), CAST(b AS smallint), CAST(b AS int), CAST(b AS bigint), CAST(b AS float), CAST(b AS double), CAST(b AS varint), CAST(b AS decimal) FROM n WHERE k = 1;
--- cast(b as tinyint) | cast(b as smallint) | cast(b as int) | b | cast(b as float) | cast(b as double) | cast(b as varint) | cast(b as decimal)
--- 0 | -3584 | 705032704 | 5000000000 | 5e+09 | 5e+09 | 5000000000 | 5000000000
+SELECT CAST(b AS int) FROM n WHERE k = 1;
+-- error invalid: 5000000000 is out of the range of int
+SELECT CAST(b AS bigint), CAST(b AS float), CAST(b AS double), CAST(b AS varint), CAST(b AS decimal) FROM n WHERE k = 1;
+-- b | cast(b as float) | cast(b as double) | cast(b as varint) | cast(b as decimal)
+-- 5000000000 | 5e+09 | 5e+09 | 5000000000 | 5000000000
 SELECT CAST(b AS text), CAST(b AS ascii) FROM n WHERE k = 1;
 -- cast(b as text) | cast(b as ascii)
 -- '5000000000' | '5000000000'
@@ -199,9 +200,11 @@ SELECT CAST(d AS tinyint), CAST(d AS smallint), CAST(d AS int), CAST(d AS bigint
 SELECT CAST(d AS text), CAST(d AS ascii) FROM n WHERE k = 1;
 -- cast(d as text) | cast(d as ascii)
 -- '-2.5' | '-2.5'
-SELECT CAST(v AS tinyint), CAST(v AS smallint), CAST(v AS int), CAST(v AS bigint), CAST(v AS float), CAST(v AS double), CAST(v AS varint), CAST(v AS decimal) FROM n WHERE k = 1;
--- cast(v as tinyint) | cast(v as smallint) | cast(v as int) | cast(v as bigint) | cast(v as float) | cast(v as double) | v | cast(v as decimal)
--- -46 | 2770 | -350287150 | -6101065172474983726 | 1.2345679e+19 | 12345678901234567168 | 12345678901234567890 | 12345678901234567890
+SELECT CAST(v AS bigint) FROM n WHERE k = 1;
+-- error invalid: the result is out of the range of bigint
+SELECT CAST(v AS float), CAST(v AS double), CAST(v AS varint), CAST(v AS decimal) FROM n WHERE k = 1;
+-- cast(v as float) | cast(v as double) | v | cast(v as decimal)
+-- 1.2345679e+19 | 12345678901234567168 | 12345678901234567890 | 12345678901234567890
 SELECT CAST(v AS text), CAST(v AS ascii) FROM n WHERE k = 1;
 -- cast(v as text) | cast(v as ascii)
 -- '12345678901234567890' | '12345678901234567890'

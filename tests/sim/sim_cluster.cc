@@ -232,8 +232,12 @@ void SimCluster::Query(int n, std::string statement, cql::QueryOptions options,
 
 base::Task<void> SimCluster::RunQuery(int n, uint64_t id, std::string statement,
                                       cql::QueryOptions options) {
-  auto result =
-      co_await members_[n].node->queries().Execute(std::move(statement), std::move(options));
+  cql::QueryProcessor& queries = members_[n].node->queries();
+  auto running =
+      options_.prepared == nullptr
+          ? queries.Execute(std::move(statement), std::move(options))
+          : RunPrepared(queries, std::move(statement), std::move(options), options_.prepared);
+  auto result = co_await std::move(running);
   Finish(n, id, std::move(result));
 }
 

@@ -15,6 +15,7 @@
 #include "node/node.h"
 #include "rpc/sim_network.h"
 #include "rpc/sim_transport.h"
+#include "tests/sim/prepared_query.h"
 #include "tests/sim/wall_clocks.h"
 
 namespace tholos::sim {
@@ -34,6 +35,8 @@ struct ClusterOptions {
   std::function<void(int n, node::NodeOptions& options)> configure = nullptr;
   // Where machine n listens at this start, if its address can change.
   std::function<base::Endpoint(int n)> address = nullptr;
+  // If set, Query runs its statements prepared, and counts them here.
+  PreparedCounts* prepared = nullptr;
 };
 
 // Nodes are numbered from 0. Confined to the simulation's thread.

@@ -22,7 +22,8 @@ class TransactionsWorkload : public Workload {
                           cluster().Query(AnyNode(), std::move(text), std::move(query), Timeout(),
                                           std::move(done));
                         },
-                    .now = [this] { return simulation().now().nanos; }}) {}
+                    .now = [this] { return simulation().now().nanos; },
+                    .resends = options.seed % 5 >= 3}) {}
 
   RunReport Run() {
     const bool ready = Start() && CreateTable("a", Transfers::kColumns) &&

@@ -109,6 +109,9 @@ void Transfers::Act(const ReadEnded& ended) {
     call.options.consistency = coordinator::ConsistencyLevel::kSerial;
   }
   if (kind < 10 && random_.Chance(0.4)) call.options.request_id = base::Uuid::Random(random_);
+  const bool is_transaction = kind < 9 && !banks_[bank].history[call.number].added.empty();
+  if (options_.resends && is_transaction && !call.options.request_id.has_value())
+    return SendTwice(std::move(call), ended);
   Send(std::move(call), ended);
 }
 
@@ -132,6 +135,26 @@ void Transfers::Send(Call call, const ReadEnded& ended) {
         }
         ended(result.status());
       });
+}
+
+// The application may get the result of either copy, so only one may have a result.
+void Transfers::SendTwice(Call call, const ReadEnded& ended) {
+  call.options.timestamp = options_.now();
+  const auto results = std::make_shared<int>(0);
+  const auto send = [this, call, results](uint64_t connection, const ReadEnded& then) {
+    cql::QueryOptions query = call.options;
+    query.connection = {.number = connection};
+    options_.send(call.text, query, [this, call, results, then](const auto& result) {
+      if (result.ok() && ++*results == 1) Record(call, *result);
+      if (*results > 1) refusal_ = "both copies have run: " + call.text;
+      if (absl::IsInvalidArgument(result.status()))
+        refusal_ = call.text + ": " + result.status().ToString();
+      then(result.status());
+    });
+  };
+  if (random_.Chance(0.5)) return send(1, [send, ended](const absl::Status&) { send(2, ended); });
+  send(1, [](const absl::Status&) {});
+  send(2, ended);
 }
 
 void Transfers::Record(const Call& call, const cql::QueryResult& result) {

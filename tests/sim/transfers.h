@@ -21,6 +21,8 @@ class Transfers {
     std::function<void(std::string statement, cql::QueryOptions options, SimCluster::Done done)>
         send;
     std::function<int64_t()> now;
+    // Transactions without a request id are sent twice, as by a driver that has lost an answer or speculates.
+    bool resends = false;
   };
   Transfers(base::RandomStream& random, RunReport& report, Options options)
       : random_(random), report_(report), options_(std::move(options)) {}
@@ -57,6 +59,7 @@ class Transfers {
   std::string Append(const Call& call, int account, int64_t amount);
   void Open(size_t bank, const ReadEnded& ended);
   void Send(Call call, const ReadEnded& ended);
+  void SendTwice(Call call, const ReadEnded& ended);
   void Record(const Call& call, const cql::QueryResult& result);
   void ReadPlainly(size_t bank, BankOperation read, const ReadEnded& ended);
 

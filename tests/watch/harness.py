@@ -117,6 +117,10 @@ class Client(contextlib.AbstractContextManager):
     def execute(self, query):
         return self._execute(api.ExecuteRequest(query=query), timeout=PATIENCE_SECONDS)
 
+    def query(self, query, **fields):
+        call = self.channel.unary_stream("/tholos.v1.Tholos/Query", api.ExecuteRequest.SerializeToString, api.ExecuteResponse.FromString)
+        return call(api.ExecuteRequest(query=query, **fields), timeout=self.stream_seconds)
+
     def prepare(self, query):
         """Returns a function that runs the statement with values of the type int."""
         prepared = self._prepare(api.PrepareRequest(query=query), timeout=PATIENCE_SECONDS).id

@@ -102,6 +102,16 @@ TEST(YearCoverageTest, EveryStatementAndEveryCommandThatChangesANodeIsSent) {
   EXPECT_THAT(commands, IsEmpty()) << "the year workload never gives these commands";
 }
 
+TEST(YearFeaturesTest, PreparedStatementsTakeTheShortWritePath) {
+  RunOptions options{
+      .seed = 1, .with = {"prepared", "counters", "episodes"}, .without = FeatureNames()};
+  for (const std::string& name : options.with) std::erase(options.without, name);
+  Coverage coverage;
+  EXPECT_THAT(Year(options, &coverage).Run().violations, IsEmpty());
+  EXPECT_GT(coverage.prepared.short_writes, 20);
+  EXPECT_GT(coverage.prepared.general, 20);
+}
+
 TEST(YearFeaturesTest, ForcingOneFeatureLeavesTheOthers) {
   for (uint64_t seed = 1; seed <= 50; ++seed) {
     const Features drawn(seed, {}, {});

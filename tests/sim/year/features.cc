@@ -21,6 +21,7 @@ constexpr FeatureInfo kFeatureTable[] = {
     {kLocalSerial, "local_serial", 0.3, "Half of the lock keys use LOCAL_SERIAL."},
     {kLwtThenDelete, "lwt_then_delete", 0.3, "Rows are inserted with IF NOT EXISTS and deleted without a condition."},
     {kCounters, "counters", 0.6, "Clients increment counters, with and without request ids."},
+    {kPrepared, "prepared", 0.5, "Clients prepare their statements, so reads and writes of one row take the short paths."},
     {kIndexes, "indexes", 0.3, "Clients search by an index that is created and dropped."},
     {kTruncate, "truncate", 0.3, "Tables in use are truncated."},
     {kRecreate, "recreate", 0.2, "Tables in use are dropped and created under the same name."},

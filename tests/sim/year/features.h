@@ -23,6 +23,7 @@ enum class Feature : uint8_t {
   kLocalSerial,
   kLwtThenDelete,
   kCounters,
+  kPrepared,
   kIndexes,
   kTruncate,
   kRecreate,

@@ -97,31 +97,33 @@ ClusterOptions World::MakeClusterOptions(const RunOptions& options) {
           .first = first,
           .shards = Chance(0.3) ? 2 : 1,
           .faults = options.faults,
-          .configure = [this, hints_window](int n, node::NodeOptions& node) {
-            node.hints_window = hints_window;
-            node.clock_skew_max = node::NodeOptions().clock_skew_max;
-            // The timeline must know of every ring change, so the operator balances the ring.
-            node.balance_after = absl::InfiniteDuration();
-            node.repair.interval = havoc_ || Has(Feature::kScheduledRepair)
-                                       ? node::NodeOptions().repair.interval
-                                       : absl::InfiniteDuration();
-            // No request of this workload has a longer timeout.
-            node.repair.request_time_max = absl::Seconds(5);
-            node.replace_forced = (replace_forced_ & Only(n)) != 0;
-            node.hinted_handoff = hints_;
-            node.on_fatal_error = [this, n](const absl::Status& why) {
-              Note(base::StrCat("n", n, " stops for good: ", why.message().substr(0, 80)));
-              if (!havoc_) Violation(why.ToString());
-              cluster_.simulation().After(absl::ZeroDuration(), "halt",
-                                          [this, n] { cluster_.Retire(n); });
-            };
-            if (!Has(Feature::kBackups)) return;
-            node.backup = {.stores = &stores_,
-                           .free_bytes_min = 1,
-                           .patience = absl::Seconds(100),
-                           .piece_bytes = 16 << 10,
-                           .part_bytes = 2 << 10};
-          }};
+          .configure =
+              [this, hints_window](int n, node::NodeOptions& node) {
+                node.hints_window = hints_window;
+                node.clock_skew_max = node::NodeOptions().clock_skew_max;
+                // The timeline must know of every ring change, so the operator balances the ring.
+                node.balance_after = absl::InfiniteDuration();
+                node.repair.interval = havoc_ || Has(Feature::kScheduledRepair)
+                                           ? node::NodeOptions().repair.interval
+                                           : absl::InfiniteDuration();
+                // No request of this workload has a longer timeout.
+                node.repair.request_time_max = absl::Seconds(5);
+                node.replace_forced = (replace_forced_ & Only(n)) != 0;
+                node.hinted_handoff = hints_;
+                node.on_fatal_error = [this, n](const absl::Status& why) {
+                  Note(base::StrCat("n", n, " stops for good: ", why.message().substr(0, 80)));
+                  if (!havoc_) Violation(why.ToString());
+                  cluster_.simulation().After(absl::ZeroDuration(), "halt",
+                                              [this, n] { cluster_.Retire(n); });
+                };
+                if (!Has(Feature::kBackups)) return;
+                node.backup = {.stores = &stores_,
+                               .free_bytes_min = 1,
+                               .patience = absl::Seconds(100),
+                               .piece_bytes = 16 << 10,
+                               .part_bytes = 2 << 10};
+              },
+          .prepared = Has(Feature::kPrepared) ? &prepared_ : nullptr};
 }
 
 RunReport World::Run(Task<void> script) {
@@ -132,6 +134,7 @@ RunReport World::Run(Task<void> script) {
   simulation.RunUntil([this] { return over_; }, absl::Hours(24 * 3650));
   if (!over_) Violation("the script did not end");
   driver_.Kill();
+  if (coverage_ != nullptr) coverage_->prepared = prepared_;
   report_.trace_hash = simulation.trace().hash();
   report_.steps = simulation.steps();
   report_.virtual_seconds = static_cast<double>(simulation.now().nanos) * 1e-9;

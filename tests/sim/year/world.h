@@ -34,6 +34,7 @@ struct Coverage {
   std::set<std::string> statements;
   std::set<std::string> commands;  // methods of the admin service, and "ChangeRing/ACTION"
   std::string last_command;        // the run ends when this one has been given
+  PreparedCounts prepared;
 };
 
 struct SendOptions {
@@ -163,6 +164,7 @@ class World {
   bool havoc_ = false;
   bool hints_ = true;
   backup::MemoryStores stores_;
+  PreparedCounts prepared_;
   SimCluster cluster_;
   Links links_;
   base::sim::SimNode& driver_;
