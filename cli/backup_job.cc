@@ -171,8 +171,9 @@ std::string AskForBackups(Connection& connection) {
   grpc::ClientContext context;
   connection.SetDeadline(&context);
   v1::GetBackupStatusResponse status;
-  return connection.admin().GetBackupStatus(&context, {}, &status).ok() ? BackupStatusText(status)
-                                                                        : "";
+  return connection.Supports(connection.admin().GetBackupStatus(&context, {}, &status))
+             ? BackupStatusText(status)
+             : "";
 }
 
 absl::Status FollowJob(const GlobalOptions& global, const StartJob& start, JobLines lines) {

@@ -124,7 +124,9 @@ class Bench {
     for (const auto& node : status.nodes()) {
       if (!node.up()) continue;
       GlobalOptions one = global_;
-      one.host = node.client_address();
+      // The contacted node may have been reached by its socket.
+      if (node.host_id() != status.host_id() || options_.protocol == "cql")
+        one.host = node.client_address();
       nodes_.push_back(std::make_unique<Connection>(one));
     }
     if (nodes_.empty()) Fail("no node is up");
@@ -216,7 +218,10 @@ class Bench {
   }
 
   Measured MeasureAny(const std::string& kind) {
-    return options_.protocol == "cql" ? MeasureNative(kind) : Measure(kind);
+    Measured measured = options_.protocol == "cql" ? MeasureNative(kind) : Measure(kind);
+    if (measured.errors > 0 && measured.errors >= measured.latencies->count())
+      Fail("every request of '" + kind + "' has failed");
+    return measured;
   }
 
   Measured MeasureNative(const std::string& kind) {

@@ -46,6 +46,13 @@ void Connection::SetDeadline(grpc::ClientContext* context) const {
   context->set_deadline(std::chrono::system_clock::now() + absl::ToChronoMilliseconds(timeout_));
 }
 
+bool Connection::Supports(const grpc::Status& status) const {
+  const bool lacks = status.error_code() == grpc::StatusCode::UNIMPLEMENTED ||
+                     status.error_code() == grpc::StatusCode::FAILED_PRECONDITION;
+  if (!status.ok() && !lacks) Fail(Explain(status));
+  return status.ok();
+}
+
 std::string CodeName(int grpc_code) {
   return absl::StatusCodeToString(static_cast<absl::StatusCode>(grpc_code));
 }

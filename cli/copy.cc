@@ -62,6 +62,11 @@ class OutputFiles {
             absl::StrCat("cannot rename ", path, suffix_, ": ", error.message()));
       }
     }
+    const std::string next = absl::StrCat(path_, ".", partial_.size());
+    if (std::error_code error; std::filesystem::exists(next, error))
+      std::cerr << "warning: " << next
+                << " is not part of this export. Remove it and those after it before you load the "
+                   "files by a pattern\n";
     return absl::OkStatus();
   }
   std::string Names() const { return absl::StrJoin(partial_, ", "); }
@@ -117,11 +122,6 @@ std::string HowMany(uint64_t rows) {
 }
 
 std::string ProgressFileOf(const std::string& path) { return path + ".tholos-load"; }
-
-// How many of the MAXROWS an input took, in this run and those before it.
-uint64_t RowsTaken(const LoadReport& report, const LoadOptions& options) {
-  return report.resumed_after - std::min(report.resumed_after, options.skip_rows) + report.read;
-}
 
 // Each input keeps its progress until all are loaded, so that an interrupted COPY goes on in the middle:
 // rows of the first inputs must not come again, over newer ones.

@@ -33,7 +33,7 @@ std::string AskForIndexBuilds(Connection& connection) {
   connection.SetDeadline(&context);
   v1::GetActivityResponse activity;
   const grpc::Status status = connection.admin().GetActivity(&context, {}, &activity);
-  return status.ok() ? IndexBuildsText(activity) : "";
+  return connection.Supports(status) ? IndexBuildsText(activity) : "";
 }
 
 }  // namespace tholos::cli

@@ -58,10 +58,13 @@ LoadOptions OptionsOf(const Arguments& arguments) {
 
 // What to say of rows that were not loaded, or nothing.
 std::string LoadFile(const GlobalOptions& global, Connection& connection,
-                     const Arguments& arguments, const std::string& path, LoadOptions options) {
+                     const Arguments& arguments, const std::string& path, LoadOptions options,
+                     uint64_t* rows_left) {
   if (options.bad_file.empty()) options.bad_file = BadFileOf(path, options.table);
   const absl::StatusOr<LoadReport> report = LoadPath(global, connection, path, options);
   if (!report.ok()) Fail(std::string(report.status().message()));
+  if (*rows_left != LoadOptions().max_rows)
+    *rows_left -= std::min(*rows_left, RowsTaken(*report, options));
   if (report->loaded_before) {
     std::cout << path << " is loaded into " << arguments.table << " already ("
               << FormatCount(report->resumed_after) << " rows); --again loads it once more\n";
@@ -99,9 +102,11 @@ void Load(const GlobalOptions& global, const Arguments& arguments) {
   if (paths.empty()) Fail("these are only the progress files of an earlier load");
   SetOptionsOfParts(paths, !options.bad_file.empty(), &options);
   for (const std::string& file : paths) {
-    std::string complaint = LoadFile(global, connection, arguments, file, options);
+    std::string complaint =
+        LoadFile(global, connection, arguments, file, options, &options.max_rows);
     options.keeps_bad_file = !options.bad_file.empty();
     if (!complaint.empty()) complaints.push_back(std::move(complaint));
+    if (options.max_rows == 0) break;
   }
   if (!complaints.empty()) Fail(absl::StrJoin(complaints, "\n"));
 }

@@ -1,5 +1,6 @@
 // tholos: the command line of a Tholos cluster.
 #include <CLI/CLI.hpp>
+#include <cstdio>
 #include <cstdlib>
 #include <filesystem>
 #include <iostream>
@@ -30,9 +31,7 @@ int WrongUsage(const CLI::App& app, const CLI::ParseError& error) {
   return app.exit(error) == 0 ? 0 : kExitWrongUsage;
 }
 
-}  // namespace
-
-int main(int argc, char** argv) {
+int RunTool(int argc, char** argv) {
   // Debian's library looks for cycles at every lock of a mutex otherwise.
   absl::SetMutexDeadlockDetectionMode(absl::OnDeadlockCycle::kIgnore);
   CLI::App app{"Queries and manages a Tholos cluster", "tholos"};
@@ -117,4 +116,14 @@ int main(int argc, char** argv) {
     return WrongUsage(app, error);
   }
   return 0;
+}
+
+}  // namespace
+
+int main(int argc, char** argv) {
+  const int code = RunTool(argc, argv);
+  if (code != 0 || (std::cout.flush() && std::fflush(stdout) == 0 && std::ferror(stdout) == 0))
+    return code;
+  std::cerr << "tholos: cannot write to standard output, so the output is incomplete\n";
+  return 1;
 }

@@ -40,20 +40,24 @@ void ListRepairs(const GlobalOptions& global) {
                "tables\n";
   const auto nodes = RepairNodes(global);
   std::vector<std::vector<std::string>> rows;
-  for (const RepairNeeded& each : ListRepairNeeds(global, nodes)) {
+  NodeResponses responses;
+  for (const RepairNeeded& each : ListRepairNeeds(global, nodes, &responses)) {
     const absl::Time since = absl::FromUnixMicros(each.need.since_micros());
     rows.push_back({AddressOf(nodes, each.need.host_id()), RepairTableText(each.need),
                     TokenRangeText(each.need.start(), each.need.end()),
                     absl::FormatTime("%Y-%m-%d %H:%M:%S", since, absl::LocalTimeZone()),
-                    each.noted_by, each.need.why()});
+                    each.noted_by.address, each.need.why()});
   }
   if (rows.empty()) {
-    std::cout << "No range needs repair.\n";
+    CheckReport(responses);
+    std::cout << (responses.all() ? "No range needs repair.\n"
+                                  : "The nodes that are up have dropped no hints.\n");
     return;
   }
   std::sort(rows.begin(), rows.end());
   std::cout << RenderListing(
       {{"Lacks writes"}, {"Table"}, {"Range"}, {"Since"}, {"Noted by"}, {"Why"}}, rows);
+  CheckReport(responses);
 }
 
 void RunAndPrint(RangeRepairer& repairer, const RepairOptions& options,
@@ -84,7 +88,8 @@ void RepairNeeds(const GlobalOptions& global, const RepairOptions& options) {
   // Several nodes may have noted the same.
   std::map<std::tuple<std::string, std::string, int64_t, int64_t>, std::vector<RepairNeeded>>
       by_range;
-  for (const RepairNeeded& each : ListRepairNeeds(global, nodes)) {
+  NodeResponses responses;
+  for (const RepairNeeded& each : ListRepairNeeds(global, nodes, &responses)) {
     by_range[{each.need.host_id(), each.need.table_id(), each.need.start(), each.need.end()}]
         .push_back(each);
   }
@@ -112,6 +117,8 @@ void RepairNeeds(const GlobalOptions& global, const RepairOptions& options) {
     cleared &= options.preview || ClearRepairNeeds(global, needs);
   }
   if (!cleared) Fail("run it again for what still needs repair");
+  if (!responses.all())
+    Fail("the hints that those nodes have dropped are not known: run it again when they answer");
 }
 
 void RepairTable(const GlobalOptions& global, const RepairOptions& options,

@@ -2,7 +2,6 @@
 #include <CLI/CLI.hpp>
 #include <algorithm>
 #include <cmath>
-#include <functional>
 #include <iostream>
 #include <limits>
 #include <map>
@@ -16,27 +15,6 @@
 
 namespace tholos::cli {
 namespace {
-
-using NodeCall = std::function<grpc::Status(Connection&, grpc::ClientContext*, const std::string&)>;
-
-// Returns false if a node could not be asked. Each such node is named on standard error.
-bool OnEveryNode(const GlobalOptions& global, const NodeCall& call) {
-  bool all = true;
-  for (const auto& [id, node] : RepairNodes(global)) {
-    std::string error = node.address + " is down";
-    if (node.up) {
-      Connection connection = ConnectToNode(global, node.address);
-      grpc::ClientContext context;
-      connection.SetDeadline(&context);
-      const grpc::Status status = call(connection, &context, node.address);
-      if (status.ok()) continue;
-      error = connection.Explain(status);
-    }
-    std::cerr << "tholos: " << error << "\n";
-    all = false;
-  }
-  return all;
-}
 
 // A table on all nodes together.
 struct TableRepairs {
@@ -86,13 +64,13 @@ struct TableRepairs {
 
 void ShowRepairStatus(const GlobalOptions& global) {
   std::map<std::string, TableRepairs> tables;
-  const bool all_answered = OnEveryNode(
-      global,
-      [&tables](Connection& connection, grpc::ClientContext* context, const std::string& node) {
+  const NodeResponses responses = OnEveryNode(
+      global, RepairNodes(global),
+      [&tables](Connection& connection, grpc::ClientContext* context, const RepairNode& node) {
         v1::GetRepairStatusResponse response;
         grpc::Status status = connection.admin().GetRepairStatus(context, {}, &response);
         for (const v1::TableRepairStatus& table : response.tables())
-          tables[table.keyspace() + "." + table.table()].Add(table, node);
+          tables[table.keyspace() + "." + table.table()].Add(table, node.address);
         return status;
       });
   std::vector<std::vector<std::string>> rows;
@@ -101,22 +79,26 @@ void ShowRepairStatus(const GlobalOptions& global) {
     rows.push_back({name, table.TimeText(table.last_pass_seconds),
                     table.TimeText(table.horizon_seconds),
                     table.replicated ? FormatBytes(static_cast<double>(table.debt_bytes)) : "-",
-                    table.State(all_answered)});
+                    table.State(responses.all())});
   }
+  if (rows.empty()) CheckReport(responses);
   std::cout << (rows.empty()
                     ? "There are no tables.\n"
                     : RenderListing(
                           {{"Table"}, {"Last pass"}, {"Horizon"}, {"Debt", true}, {"State"}},
                           rows));
+  CheckReport(responses);
 }
 
 void SetRepairEverywhere(const GlobalOptions& global, const v1::SetRepairRequest& request) {
-  const bool all = OnEveryNode(
-      global, [&request](Connection& connection, grpc::ClientContext* context, const std::string&) {
+  const NodeResponses responses = OnEveryNode(
+      global, RepairNodes(global),
+      [&request](Connection& connection, grpc::ClientContext* context, const RepairNode&) {
         v1::SetRepairResponse response;
         return connection.admin().SetRepair(context, request, &response);
       });
-  if (!all) Fail("the setting has changed only on the other nodes");
+  if (responses.answered == 0) Fail("no node has confirmed the setting");
+  if (!responses.all()) Fail("the setting has changed only on the nodes that answered");
 }
 
 void ScrubTable(const GlobalOptions& global, const std::string& name, bool discard) {

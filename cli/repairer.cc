@@ -38,29 +38,56 @@ std::map<std::string, RepairNode> RepairNodes(const GlobalOptions& global) {
   if (!status.ok()) Fail(connection.Explain(status));
   std::map<std::string, RepairNode> nodes;
   for (const pb::NodeStatus& node : response.nodes())
-    nodes[node.host_id()] = {node.client_address(), node.up()};
+    nodes[node.host_id()] = {
+        node.client_address(), node.up(),
+        node.host_id() == response.host_id() ? global.host : node.client_address()};
   return nodes;
 }
 
-std::vector<RepairNeeded> ListRepairNeeds(const GlobalOptions& global,
-                                          const std::map<std::string, RepairNode>& nodes) {
-  std::vector<RepairNeeded> needs;
+NodeResponses OnEveryNode(const GlobalOptions& global,
+                          const std::map<std::string, RepairNode>& nodes, const NodeCall& call) {
+  NodeResponses responses;
   for (const auto& [id, node] : nodes) {
     if (!node.up) {
-      std::cerr << "tholos: " << node.address << " is down, so its dropped hints are not known\n";
+      std::cerr << "tholos: " << node.address << " is down\n";
+      ++responses.down;
       continue;
     }
-    Connection connection = ConnectToNode(global, node.address);
+    Connection connection = ConnectToNode(global, node.host);
     grpc::ClientContext context;
     connection.SetDeadline(&context);
-    pb::ListRepairNeedsResponse response;
-    const grpc::Status status = connection.admin().ListRepairNeeds(&context, {}, &response);
-    if (!status.ok()) {
-      std::cerr << "tholos: " << connection.Explain(status) << "\n";
+    const grpc::Status status = call(connection, &context, node);
+    if (status.ok()) {
+      ++responses.answered;
       continue;
     }
-    for (const pb::RepairNeed& need : response.needs()) needs.push_back({need, node.address});
+    std::cerr << "tholos: " << node.address << ": " << connection.Explain(status) << "\n";
+    ++responses.failed;
   }
+  if (responses.failed > 0 && global.host.find('/') != std::string::npos)
+    std::cerr << "tholos: the socket admits you only to its own node. The others may need --user, "
+                 "--password-file and --ca\n";
+  return responses;
+}
+
+void CheckReport(const NodeResponses& responses) {
+  if (responses.failed > 0 || responses.answered == 0)
+    Fail("not all nodes that are up have answered, so this report is incomplete");
+}
+
+std::vector<RepairNeeded> ListRepairNeeds(const GlobalOptions& global,
+                                          const std::map<std::string, RepairNode>& nodes,
+                                          NodeResponses* responses) {
+  std::vector<RepairNeeded> needs;
+  const NodeResponses asked = OnEveryNode(
+      global, nodes,
+      [&needs](Connection& connection, grpc::ClientContext* context, const RepairNode& node) {
+        pb::ListRepairNeedsResponse response;
+        grpc::Status status = connection.admin().ListRepairNeeds(context, {}, &response);
+        for (const pb::RepairNeed& need : response.needs()) needs.push_back({need, node});
+        return status;
+      });
+  if (responses != nullptr) *responses = asked;
   return needs;
 }
 
@@ -78,7 +105,7 @@ std::string TokenRangeText(int64_t start, int64_t end) {
 bool ClearRepairNeeds(const GlobalOptions& global, const std::vector<RepairNeeded>& repaired) {
   bool all = true;
   for (const RepairNeeded& each : repaired) {
-    Connection connection = ConnectToNode(global, each.noted_by);
+    Connection connection = ConnectToNode(global, each.noted_by.host);
     grpc::ClientContext context;
     connection.SetDeadline(&context);
     pb::ClearRepairNeedResponse response;

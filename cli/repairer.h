@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <string>
 #include <vector>
@@ -17,20 +18,36 @@ constexpr double kRepairMibPerSecond = 16;  // that are read, if nothing is said
 struct RepairNode {
   std::string address;  // gRPC
   bool up = false;
+  std::string
+      host;  // for --host: the contacted node keeps the one it was reached by, which may be its socket
 };
 // By their host ids.
 std::map<std::string, RepairNode> RepairNodes(const GlobalOptions& global);
 
 Connection ConnectToNode(const GlobalOptions& global, const std::string& address);
 
+struct NodeResponses {
+  int answered = 0;
+  int down = 0;
+  int failed = 0;  // They are up, but refused or were not reached.
+  bool all() const { return down + failed == 0; }
+};
+using NodeCall = std::function<grpc::Status(Connection&, grpc::ClientContext*, const RepairNode&)>;
+// Each node that does not answer is named on standard error.
+NodeResponses OnEveryNode(const GlobalOptions& global,
+                          const std::map<std::string, RepairNode>& nodes, const NodeCall& call);
+// A report can say that a node is down. After a failure, or without any answer, this ends the command.
+void CheckReport(const NodeResponses& responses);
+
 // What one node has noted.
 struct RepairNeeded {
   v1::RepairNeed need;
-  std::string noted_by;
+  RepairNode noted_by;
 };
 // All nodes are asked; those that do not answer are named on standard error.
 std::vector<RepairNeeded> ListRepairNeeds(const GlobalOptions& global,
-                                          const std::map<std::string, RepairNode>& nodes);
+                                          const std::map<std::string, RepairNode>& nodes,
+                                          NodeResponses* responses = nullptr);
 // Those that are repaired now are forgotten. False if one of them was noted again.
 bool ClearRepairNeeds(const GlobalOptions& global, const std::vector<RepairNeeded>& repaired);
 // Whether all that `need` lacks is repaired with `request`.

@@ -7,9 +7,20 @@
 #include "cli/table.h"
 #include "cli/value_text.h"
 #include "client/column_type.h"
+#include "data/types/elements.h"
 
 namespace tholos::cli {
 namespace {
+
+// Unlike a stored list, that of ttl() or writetime() can have nulls.
+absl::Status ValidateResult(const data::DataType& type, std::string_view bytes) {
+  if (bytes.empty() || (!type.is_collection() && type.id() != data::TypeId::kTuple))
+    return type.Validate(bytes);
+  data::ElementReader in(type, bytes);
+  while (in.Next())
+    if (in.part().has_value()) THOLOS_RETURN_IF_ERROR(ValidateResult(in.type(), *in.part()));
+  return in.ok() ? absl::OkStatus() : type.Validate(bytes);
+}
 
 bool IsDescription(const std::vector<TableColumn>& columns) {
   return !columns.empty() && columns.back().name == "create_statement";
@@ -48,7 +59,7 @@ absl::StatusOr<std::vector<std::vector<std::string>>> TextRows(const tholos::v1:
       }
       const std::string_view bytes = reader.Raw(static_cast<size_t>(length));
       if (!reader.ok()) return reader.status("rows");
-      THOLOS_RETURN_IF_ERROR(type.Validate(bytes));
+      THOLOS_RETURN_IF_ERROR(ValidateResult(type, bytes));
       row.push_back(type.ToDisplay(bytes));
     }
   }

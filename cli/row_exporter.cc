@@ -40,6 +40,9 @@ class Exporter {
     const absl::Time started = absl::Now();
     const int64_t first = options_.begin_token.value_or(data::kMinToken);
     const int64_t last = options_.end_token.value_or(std::numeric_limits<int64_t>::max());
+    if (first > last)
+      return absl::InvalidArgumentError(
+          "BEGINTOKEN is above ENDTOKEN: export the two ends of the ring one by one");
     ranges_ = CutTokens(first, last, kRanges);
     ProgressBar bar(ranges_.size());
     {
@@ -112,11 +115,17 @@ class Exporter {
     THOLOS_ASSIGN_OR_RETURN(const std::vector<std::string> key, PartitionKey());
     std::vector<std::string> selected;
     for (const std::string& column : options_.columns) selected.push_back(QuoteName(column));
+    if (selected.empty()) {
+      // With its columns named, the statement keeps them if the table gains one.
+      THOLOS_ASSIGN_OR_RETURN(const pb::PrepareResponse all,
+                              PrepareText("SELECT * FROM " + QualifiedTable()));
+      for (const auto& column : all.result_columns()) selected.push_back(QuoteName(column.name()));
+    }
     const std::string token = absl::StrCat("token(", absl::StrJoin(key, ", "), ")");
     THOLOS_ASSIGN_OR_RETURN(
-        prepared_, PrepareText(absl::StrCat(
-                       "SELECT ", selected.empty() ? "*" : absl::StrJoin(selected, ", "), " FROM ",
-                       QualifiedTable(), " WHERE ", token, " > ? AND ", token, " <= ?")));
+        prepared_,
+        PrepareText(absl::StrCat("SELECT ", absl::StrJoin(selected, ", "), " FROM ",
+                                 QualifiedTable(), " WHERE ", token, " > ? AND ", token, " <= ?")));
     for (const auto& column : prepared_.result_columns()) {
       THOLOS_ASSIGN_OR_RETURN(data::DataType type, client::ColumnType(column));
       types_.push_back(std::move(type));
@@ -174,7 +183,7 @@ class Exporter {
     request->set_page_size(options_.page_rows);
     request->set_paging_state(reading->paging_state);
     request->set_row_format(pb::ROW_FORMAT_RAW);
-    request->set_skip_columns(true);
+    request->set_result_id(prepared_.result_id());
     session_->Submit(std::move(call),
                      [this, reading = std::move(reading)](const pb::SessionAnswer& answer) {
                        Take(reading, answer);
@@ -193,6 +202,9 @@ class Exporter {
     }
     reading->attempts = 0;
     const pb::RowsPage& page = answer.execute().rows();
+    if (!page.columns().empty())
+      return End(
+          absl::AbortedError("a column has changed its type during the export: run it again"));
     absl::StatusOr<std::vector<std::string>> lines = Lines(page);
     if (!lines.ok()) return End(lines.status());
     Write(*lines);

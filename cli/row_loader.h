@@ -9,6 +9,7 @@
 // is, and the same load goes on from there after an interruption.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <functional>
 #include <istream>
@@ -83,5 +84,10 @@ struct LoadReport {
 // seekable.
 absl::StatusOr<LoadReport> LoadRows(const GlobalOptions& global, Connection& connection,
                                     std::istream& in, const LoadOptions& options);
+
+// How many of the MAXROWS an input took, in this run and those before it.
+inline uint64_t RowsTaken(const LoadReport& report, const LoadOptions& options) {
+  return report.resumed_after - std::min(report.resumed_after, options.skip_rows) + report.read;
+}
 
 }  // namespace tholos::cli

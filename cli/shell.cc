@@ -172,7 +172,7 @@ bool Shell::PrintPages(pb::ExecuteRequest request, pb::ExecuteResponse response)
     rows += page.row_count();
     const std::string next = page.paging_state();
     if (page.row_count() > 0 || (rows == 0 && next.empty())) out() << *text;
-    if (next.empty()) break;
+    if (next.empty() || !out()) break;
     // A page may be empty without being the last.
     const bool pauses = options_.interactive && pauses_ && !capture_.is_open();
     if (pauses && page.row_count() > 0 && !PauseBetweenPages()) break;
@@ -182,7 +182,7 @@ bool Shell::PrintPages(pb::ExecuteRequest request, pb::ExecuteResponse response)
     if (!status.ok()) return Fail(connection_.Explain(status));
   }
   if (counts) out() << "(" << FormatCount(rows) << (rows == 1 ? " row)" : " rows)") << "\n";
-  return true;
+  return out().flush() || Fail("cannot write the result, so the output is incomplete");
 }
 
 bool Shell::PauseBetweenPages() {

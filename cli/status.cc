@@ -112,7 +112,9 @@ std::string AskForRingChange(Connection& connection) {
   grpc::ClientContext context;
   connection.SetDeadline(&context);
   pb::GetRingChangeResponse change;
-  return connection.admin().GetRingChange(&context, {}, &change).ok() ? ChangeText(change) : "";
+  return connection.Supports(connection.admin().GetRingChange(&context, {}, &change))
+             ? ChangeText(change)
+             : "";
 }
 
 void Status(const GlobalOptions& global, const StatusOptions& options) {

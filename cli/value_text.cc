@@ -1,6 +1,7 @@
 #include "cli/value_text.h"
 
 #include <algorithm>
+#include <array>
 #include <optional>
 
 #include "absl/strings/ascii.h"
@@ -124,7 +125,11 @@ absl::StatusOr<std::string> PlainNumber(TypeId type, std::string_view text,
     if (marks.decimal != '.' && text.find('.') != text.npos && marks.group != '.') {
       return Refused(text, "has a point, which is neither DECIMALSEP nor THOUSANDSSEP");
     }
-    return Plain(Cut(text, text.find(marks.decimal)), marks.group);
+    const Digits digits = Cut(text, text.find(marks.decimal));
+    const size_t last = digits.whole.rfind(marks.group);
+    if (last != text.npos && digits.whole.size() - last - 1 != kGroupDigits)
+      return Refused(text, "does not have three digits after its last THOUSANDSSEP");
+    return Plain(digits, marks.group);
   }
   if (text.find(',') == text.npos && (marks.decimal == '.' || text.find('.') == text.npos)) {
     // 1.234.567 has no decimal point. 1.000 need not have one where only whole numbers are.
@@ -236,11 +241,16 @@ std::string AbslFormat(const std::string& format, bool reads) {
                                       {"%Y%d", "%E4Y%d"}});
 }
 
-std::string EncodeTime(TypeId type, absl::Time time) {
-  if (type == TypeId::kTimestamp) return data::EncodeBigint(absl::ToUnixMillis(time));
-  const absl::CivilDay day = absl::ToCivilDay(time, absl::UTCTimeZone());
-  return data::EncodeDate(
-      static_cast<uint32_t>(day - absl::CivilDay(1970, 1, 1) + data::kEpochDay));
+absl::StatusOr<std::string> EncodeTime(TypeId type, absl::Time time, std::string_view text) {
+  if (type == TypeId::kTimestamp) {
+    const int64_t millis = absl::ToUnixMillis(time);
+    if (absl::AbsDuration(time - absl::FromUnixMillis(millis)) < absl::Milliseconds(1))
+      return data::EncodeBigint(millis);
+    return Refused(text, "is out of the range of timestamp");
+  }
+  const int64_t day = absl::Floor(time - absl::UnixEpoch(), absl::Hours(24)) / absl::Hours(24);
+  if (day != static_cast<int32_t>(day)) return Refused(text, "is out of the range of date");
+  return data::EncodeDate(static_cast<uint32_t>(day + data::kEpochDay));
 }
 
 // CQL reads a number as days since the year -5877641, milliseconds since 1970, or nanoseconds since
@@ -297,6 +307,28 @@ std::optional<absl::Time> ParseFormatted(const std::string& format, std::string_
   return time;
 }
 
+// Abseil skips the fields that it does not evaluate, takes 26 for the year 26, and converts a date with an offset to UTC.
+absl::StatusOr<std::string> EncodeFormatted(TypeId type, absl::Time time, const std::string& format,
+                                            std::string_view text) {
+  const auto has = [&format](std::string_view field) { return format.find(field) != format.npos; };
+  const auto shows = [text](std::string_view part) { return text.find(part) != text.npos; };
+  if ((has("%j") || has("%G") || has("%g") || has("%V")) && !has("%d"))
+    return Refused(text,
+                   "cannot be read by its day of the year or its ISO week: DATETIMEFORMAT needs a "
+                   "month and a day");
+  if (has("%Z") && !has("%z") &&
+      std::ranges::none_of(std::array{"UTC", "GMT", "Z"}, [&](const char* zone) {
+        return ParseFormatted(absl::StrReplaceAll(format, {{"%Z", zone}}), text).has_value();
+      }))
+    return Refused(text, "is not in UTC, the only zone that %Z reads; %z reads an offset");
+  if (const int64_t year = absl::ToCivilYear(time, absl::UTCTimeZone()).year();
+      has("%Y") && year > 0 && year < 100 && !shows(absl::StrCat(absl::Dec(year, absl::kZeroPad4))))
+    return Refused(text, "has a year of two digits, which is %y in DATETIMEFORMAT");
+  if (type == TypeId::kDate && has("%z"))
+    time = ParseFormatted(absl::StrReplaceAll(format, {{"%z", "%Z"}}), text).value_or(time);
+  return EncodeTime(type, time, text);
+}
+
 absl::StatusOr<std::string> ParseTime(const data::DataType& type, std::string_view text,
                                       const ValueFormat& format) {
   if (type.id() == TypeId::kTimestamp && data::IsNow(Trimmed(text))) {
@@ -304,7 +336,7 @@ absl::StatusOr<std::string> ParseTime(const data::DataType& type, std::string_vi
   }
   const bool has_day = type.id() != TypeId::kTime;
   const auto time = has_day ? ParseFormatted(format.datetime, text) : std::nullopt;
-  if (time.has_value()) return EncodeTime(type.id(), *time);
+  if (time.has_value()) return EncodeFormatted(type.id(), *time, format.datetime, text);
   if (int64_t number = 0; absl::SimpleAtoi(base::ToAbsl(text), &number)) {
     return ParseTimeNumber(type, Trimmed(text), number);
   }

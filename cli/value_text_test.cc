@@ -105,6 +105,22 @@ TEST(ValueText, Truth) {
   EXPECT_EQ(ValueToText(DataType(TypeId::kBoolean), data::EncodeBoolean(false), german), "FALSCH");
 }
 
+TEST(ValueText, AFormattedValueIsRightOrRefused) {
+  EXPECT_EQ(Read(TypeId::kDate, "2026-03-04 00:00+0100", {.datetime = "%Y-%m-%d %H:%M%z"}),
+            "'2026-03-04'");
+  EXPECT_EQ(Read(TypeId::kDate, "2026-03-04 UTC", {.datetime = "%Y-%m-%d %Z"}), "'2026-03-04'");
+  EXPECT_THAT(Read(TypeId::kTimestamp, "2026-03-04 PST", {.datetime = "%Y-%m-%d %Z"}),
+              HasSubstr("not in UTC"));
+  EXPECT_THAT(Read(TypeId::kDate, "04.03.26", {.datetime = "%d.%m.%Y"}), HasSubstr("two digits"));
+  EXPECT_THAT(Read(TypeId::kDate, "2026-063", {.datetime = "%Y-%j"}), HasSubstr("day of the year"));
+  for (const TypeId type : {TypeId::kDate, TypeId::kTimestamp})
+    EXPECT_THAT(Read(type, "1772582400000000000", {.datetime = "%s"}),
+                HasSubstr("out of the range"));
+  const ValueFormat commas{.numbers = {.decimal = '.', .group = ',', .given = true}};
+  EXPECT_THAT(Read(TypeId::kDouble, "12,5", commas), HasSubstr("three digits"));
+  EXPECT_EQ(Read(TypeId::kInt, "12,34,567", commas), "1234567");
+}
+
 TEST(ValueText, TimesByFormat) {
   const DataType type(TypeId::kTimestamp);
   const ValueFormat format{.datetime = "%d.%m.%Y %H:%M:%E3S"};

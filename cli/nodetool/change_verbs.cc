@@ -16,7 +16,14 @@ constexpr absl::Duration kLookInterval = absl::Milliseconds(500);
 
 void AwaitGone(NodeClient& asked, Departure departure) {
   while (true) {
-    switch (departure.Look(asked.Call(&pb::Admin::Stub::GetStatus), absl::Now())) {
+    pb::GetStatusResponse status;
+    try {
+      status = asked.Call(&pb::Admin::Stub::GetStatus);
+    } catch (const Failure& failure) {
+      throw Failure(failure.code,
+                    std::string(failure.what()) + "\nThe change continues: see `tholos tasks`");
+    }
+    switch (departure.Look(status, absl::Now())) {
       case MoveState::kDone:
         return;
       case MoveState::kCancelled:

@@ -68,7 +68,8 @@ void RepairTables(NodeClient& node, const std::vector<TableName>& tables,
                      totals.partitions, " partitions were read, ", totals.repaired,
                      preview ? " differ" : " repaired"));
   }
-  if (!preview) ClearRepairNeeds(node.options(), covered);
+  if (!preview && !ClearRepairNeeds(node.options(), covered))
+    throw Failure(2, "error: run it again for what still needs repair");
 }
 
 void ScrubTables(NodeClient& node, const Arguments& arguments, pb::ScrubRequest::Action action) {
