@@ -347,6 +347,7 @@ base::Task<absl::StatusOr<data::Timestamp>> Decider::DecideTogether(const Place&
   for (const auto& asked : group) {
     reads.push_back(&asked->conditional.read);
     deciding.may_write |= asked->conditional.decide != nullptr;
+    if (asked->conditional.keeps_timestamps) deciding.clock = shard_.time.source.last();
     if (const auto& request = asked->conditional.request)
       deciding.requests.insert(deciding.requests.end(),
                                {*request, asked->conditional.connection_note.value_or(

@@ -75,7 +75,7 @@ absl::StatusOr<replica::WritePtr> MakeWrite(const Deciding& deciding,
         replica::Write{.body = deciding.lock, .table = deciding.place.table});
   if (!made.has_value()) return replica::WritePtr();
   THOLOS_ASSIGN_OR_RETURN(replica::Write write,
-                          replica::Write::Of(*made, deciding.write_bytes_max));
+                          replica::Write::Of(*made, deciding.write_bytes_max, deciding.clock));
   return std::make_shared<const replica::Write>(std::move(write));
 }
 
@@ -125,8 +125,9 @@ base::Task<absl::StatusOr<replica::Ballot>> Proposer::NextBallot(const Deciding&
       {after, now - 1, deciding.not_before - 1, shard_.time.source.LatestBallot(table, token)});
   const data::Timestamp moment = after + static_cast<data::Timestamp>(deciding.timestamps);
   shard_.time.source.ObserveBallot(table, token, moment);
-  if (!shard_.time.ceiling.Covers(now))
-    THOLOS_CO_RETURN_IF_ERROR(co_await writer_.Cover(now, deciding.deadline));
+  const data::Timestamp sent = std::max(now, deciding.clock);
+  if (!shard_.time.ceiling.Covers(sent))
+    THOLOS_CO_RETURN_IF_ERROR(co_await writer_.Cover(sent, deciding.deadline));
   if (shard_.options.faults.Has("ballots_repeated"))
     co_return replica::Ballot{moment - moment % 100'000, id_};
   // The clock may repeat a moment. An acceptor promises a moment to one proposer id only, so a new

@@ -63,6 +63,8 @@ struct Deciding {
   std::vector<data::Timestamp>* lock_names = nullptr;  // gets Proposal::recent of the chosen lock
   // The rounds read no rows, and work after a DROP or TRUNCATE of the place's table.
   bool outlives_table = false;
+  // The hybrid clock, if the write may have its timestamps. Replicas follow it, as with an ordinary write.
+  data::Timestamp clock = data::kNoTimestamp;
 };
 
 // Confined to its shard.

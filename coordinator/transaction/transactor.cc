@@ -73,6 +73,7 @@ struct Transactor::Attempt {
   absl::Duration lock_time = {};
   uint64_t read_bytes = 0;
   bool repeated = false;
+  data::Timestamp clock = data::kNoTimestamp;  // as in Deciding
   std::shared_ptr<BatchWriter::Guarded> guarded = nullptr;
   std::vector<base::Semaphore::Units> memory = {};
 };
@@ -144,6 +145,7 @@ base::Task<absl::Status> Transactor::RunAttempts(Transaction& transaction,
 }
 
 base::Task<absl::StatusOr<bool>> Transactor::Try(const Transaction& transaction, Attempt& attempt) {
+  if (transaction.own_timestamp.has_value()) attempt.clock = shard_.time.source.last();
   THOLOS_CO_RETURN_IF_ERROR(Charge(kReadCost * transaction.reads.size(), attempt));
   THOLOS_CO_RETURN_IF_ERROR(co_await Plan(transaction, attempt));
   const base::MonotonicTime began = shard_.clock.Now();
@@ -249,7 +251,8 @@ base::Task<absl::Status> Transactor::Lock(const Transaction& transaction, size_t
                     .not_before = PresentTime(shard_.time),
 
                     .lock = Encode(attempt.record),
-                    .transaction = attempt.record.id};
+                    .transaction = attempt.record.id,
+                    .clock = attempt.clock};
   deciding.read.now_seconds = std::min(deciding.read.now_seconds, deciding.not_before / 1'000'000);
 
   deciding.requests = NotesOf(transaction);
@@ -314,8 +317,9 @@ absl::Status Transactor::MakeCommit(const Transaction& transaction, Attempt& att
     THOLOS_CHECK(transaction.may_write && attempt.updates[i].key == place.key);
     if (!transaction.own_timestamp.has_value())
       RaiseAboveExisting(attempt.found[i], timestamp, &attempt.updates[i]);
-    THOLOS_ASSIGN_OR_RETURN(replica::Write write,
-                            replica::Write::Of({place.table, attempt.updates[i]}, bytes_max));
+    THOLOS_ASSIGN_OR_RETURN(
+        replica::Write write,
+        replica::Write::Of({place.table, attempt.updates[i]}, bytes_max, attempt.clock));
     commit.writes.push_back(std::move(write.body));
     add_notes(i);
   }

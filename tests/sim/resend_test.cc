@@ -126,6 +126,21 @@ TEST_F(ResendTest, AWriteWithARequestIdKeepsItsTimestamp) {
   EXPECT_EQ(story.Rows("SELECT l FROM t.lists"), "[2] [2] [2]");
 }
 
+TEST_F(ResendTest, ReplicasFollowTheClockOfAWriteWithARequestId) {
+  absl::Duration lead;
+  for (const std::string where : {" WHERE k = 1", " WHERE k IN (2, 3)"}) {
+    // Only the hybrid clock of node 0 stays ahead.
+    lead += absl::Seconds(3);
+    story.cluster().wall_clocks().Step(0, lead);
+    EXPECT_EQ(Send("DELETE FROM t.lists WHERE k IN ()"), "ok");
+    story.cluster().wall_clocks().Step(0, -lead);
+    EXPECT_EQ(Send("UPDATE t.lists SET l += [1]" + where, {.request_id = story.NewId()}), "ok");
+    story.Pass(absl::Milliseconds(100));
+    EXPECT_EQ(Send("DELETE FROM t.lists" + where, {}, 1), "ok");
+    EXPECT_EQ(story.Rows("SELECT count(*) FROM t.lists" + where), "0");
+  }
+}
+
 // Under contention a proposal stays in doubt, and its requests are evaluated again when it turns out to be chosen.
 TEST_F(ResendTest, ARefusalHoldsWhenMemoryBecomesFree) {
   struct OftenFull final : cql::ResultReceiver {
