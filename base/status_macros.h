@@ -21,15 +21,16 @@ const absl::Status& ToStatus(const absl::StatusOr<T>& status) {
 #define THOLOS_CONCAT_INNER(a, b) a##b
 #define THOLOS_CONCAT(a, b) THOLOS_CONCAT_INNER(a, b)
 
-#define THOLOS_RETURN_IF_ERROR_WITH(return_word, expression)    \
-  do {                                                          \
-    if (auto tholos_status = (expression); !tholos_status.ok()) \
-      return_word ::tholos::base::ToStatus(tholos_status);      \
+#define THOLOS_RETURN_IF_ERROR_WITH(return_word, expression)                 \
+  do {                                                                       \
+    if (auto tholos_status = (expression); !tholos_status.ok()) [[unlikely]] \
+      return_word ::tholos::base::ToStatus(tholos_status);                   \
   } while (false)
 
 #define THOLOS_ASSIGN_OR_RETURN_WITH(return_word, result, lhs, expression) \
   auto result = (expression);                                              \
-  if (!result.ok()) return_word std::move(result).status();                \
+  if (!result.ok()) [[unlikely]]                                           \
+    return_word std::move(result).status();                                \
   lhs = *std::move(result)
 
 #define THOLOS_RETURN_IF_ERROR(expression) THOLOS_RETURN_IF_ERROR_WITH(return, expression)

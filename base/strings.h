@@ -25,13 +25,14 @@ decltype(auto) StrCatPiece(const T& piece) {
 }
 }  // namespace internal
 
-// absl::StrCat and absl::StrAppend that also take std::string_view.
+// absl::StrCat and absl::StrAppend that also take std::string_view. They are not inlined, because each piece takes code and
+// 48 bytes of stack.
 template <typename... Pieces>
-std::string StrCat(const Pieces&... pieces) {
+[[gnu::noinline]] std::string StrCat(const Pieces&... pieces) {
   return absl::StrCat(internal::StrCatPiece(pieces)...);
 }
 template <typename... Pieces>
-void StrAppend(std::string* out, const Pieces&... pieces) {
+[[gnu::noinline]] void StrAppend(std::string* out, const Pieces&... pieces) {
   absl::StrAppend(out, internal::StrCatPiece(pieces)...);
 }
 

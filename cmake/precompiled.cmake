@@ -1,29 +1,48 @@
-# Three precompiled headers, for sources, for those that see gRPC, and for tests, shared by the targets. The timestamp is left out of
-# them so that ccache finds the same header again.
+# Each target has a profile: compiler options, and a header that is precompiled with them. The timestamp is left out of
+# the headers so that ccache finds them again.
 option(THOLOS_PRECOMPILE "Precompile the headers that most sources include" ON)
-# What tests call is optimised; to optimise the tests themselves takes longer than they run.
-set(THOLOS_TEST_OPTIONS $<$<CONFIG:Release>:-O0>)
 if(THOLOS_PRECOMPILE)
   add_compile_options("SHELL:-Xclang -fno-pch-timestamp")
   file(CONFIGURE OUTPUT ${tholos_BINARY_DIR}/precompiled.cc CONTENT "")
-  add_library(tholos_precompiled OBJECT ${tholos_BINARY_DIR}/precompiled.cc)
-  target_include_directories(tholos_precompiled PRIVATE ${tholos_SOURCE_DIR})
-  target_precompile_headers(tholos_precompiled PRIVATE <cmake/precompiled.h>)
-  add_library(tholos_precompiled_grpc OBJECT ${tholos_BINARY_DIR}/precompiled.cc)
-  target_include_directories(tholos_precompiled_grpc PRIVATE ${tholos_SOURCE_DIR})
-  target_precompile_headers(tholos_precompiled_grpc PRIVATE <cmake/precompiled_grpc.h>)
+endif()
+
+# tholos_profile(NAME HEADER TARGETS [OPTION...]): TARGETS is a regular expression. The first profile that matches counts.
+macro(tholos_profile name header targets)
+  list(APPEND tholos_profiles ${name})
+  set(tholos_targets_of_${name} "^(${targets})(_seeded)?$")
+  set(tholos_options_of_${name} ${ARGN})
+  if(THOLOS_PRECOMPILE)
+    add_library(tholos_precompiled_${name} OBJECT EXCLUDE_FROM_ALL ${tholos_BINARY_DIR}/precompiled.cc)
+    target_include_directories(tholos_precompiled_${name} PRIVATE ${tholos_SOURCE_DIR})
+    target_compile_options(tholos_precompiled_${name} PRIVATE ${ARGN})
+    target_precompile_headers(tholos_precompiled_${name} PRIVATE <cmake/${header}>)
+  endif()
+endmacro()
+
+# The modules that report errors by status alone need no code for unwinding. Code that no read or write passes is
+# optimised for size, which compiles a quarter faster.
+set(for_size $<$<CONFIG:Release>:-Os>)
+tholos_profile(storage precompiled_core.h "tholos_(sstable|storage|ring|migrate)" -fno-exceptions)
+tholos_profile(requests precompiled_cluster.h "tholos_(gossip|replica|coordinator|repair|cql|watch)" -fno-exceptions)
+tholos_profile(control precompiled_cluster.h "tholos_(cluster|backup|node|cluster_sim|year_sim)" -fno-exceptions ${for_size})
+tholos_profile(proto precompiled_grpc.h "tholos_(proto|client)")
+tholos_profile(server precompiled_server.h "tholos_(server|cli)")
+tholos_profile(commands precompiled_commands.h "tholos|tholos_server_main" ${for_size})
+tholos_profile(plain precompiled.h ".*")
+if(THOLOS_TESTS)
+  # What tests call is optimised; to optimise the tests themselves takes longer than they run.
+  tholos_profile(test precompiled_test.h "" $<$<CONFIG:Release>:-O0>)
+endif()
+if(THOLOS_PRECOMPILE)
+  target_link_libraries(tholos_precompiled_server PRIVATE tholos_proto)
+  target_link_libraries(tholos_precompiled_commands PRIVATE tholos_proto CLI11::CLI11)
   if(THOLOS_TESTS)
-    add_library(tholos_precompiled_test OBJECT ${tholos_BINARY_DIR}/precompiled.cc)
-    target_include_directories(tholos_precompiled_test PRIVATE ${tholos_SOURCE_DIR})
     target_link_libraries(tholos_precompiled_test PRIVATE GTest::gmock)
-    target_compile_options(tholos_precompiled_test PRIVATE ${THOLOS_TEST_OPTIONS})
-    target_precompile_headers(tholos_precompiled_test PRIVATE <cmake/precompiled_test.h>)
   endif()
 endif()
 
-# tholos_compile_quickly(): every target of the project takes its header: test programs the one with GoogleTest. The
-# header names the source tree's files as its users find them: in their include directories. And its sources are compiled
-# together (together.cmake).
+# tholos_compile_quickly(): every target of the project takes its profile. The header names the source tree's files as its
+# users find them: in their include directories. And its sources are compiled together (together.cmake).
 function(tholos_compile_quickly)
   get_property(tests GLOBAL PROPERTY THOLOS_TEST_PROGRAMS)
   set(directories ${tholos_SOURCE_DIR})
@@ -38,9 +57,16 @@ function(tholos_compile_quickly)
         continue()
       endif()
       tholos_compile_together(${target})
+      set(profile "")
       if(target IN_LIST tests)
-        target_compile_options(${target} PRIVATE ${THOLOS_TEST_OPTIONS})
+        set(profile test)
       endif()
+      foreach(each ${tholos_profiles})
+        if(NOT profile AND target MATCHES "${tholos_targets_of_${each}}")
+          set(profile ${each})
+        endif()
+      endforeach()
+      target_compile_options(${target} PRIVATE ${tholos_options_of_${profile}})
       # The precompiled headers are not valid for another optimisation level.
       if(target MATCHES "^(${THOLOS_OPTIMISED_TARGETS})$")
         target_compile_options(${target} PRIVATE -O1 -include ${tholos_SOURCE_DIR}/cmake/precompiled.h)
@@ -50,13 +76,7 @@ function(tholos_compile_quickly)
         continue()
       endif()
       target_include_directories(${target} PRIVATE ${tholos_SOURCE_DIR})
-      if(target IN_LIST tests)
-        target_precompile_headers(${target} REUSE_FROM tholos_precompiled_test)
-      elseif(target MATCHES "^(tholos|tholos_cli|tholos_client|tholos_proto|tholos_server|tholos_server_main)$")
-        target_precompile_headers(${target} REUSE_FROM tholos_precompiled_grpc)
-      else()
-        target_precompile_headers(${target} REUSE_FROM tholos_precompiled)
-      endif()
+      target_precompile_headers(${target} REUSE_FROM tholos_precompiled_${profile})
     endforeach()
   endwhile()
 endfunction()

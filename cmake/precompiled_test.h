@@ -1,7 +1,7 @@
-// As precompiled.h, for programs of GoogleTest.
+// As precompiled_cluster.h, for programs of GoogleTest.
 #pragma once
 
-#include "cmake/precompiled.h"
+#include "cmake/precompiled_cluster.h"
 
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"

@@ -175,9 +175,10 @@ absl::Status RepairState::CheckMayVote(const ring::ClusterState& state, const ri
   const base::MutexLock lock(&mutex_);
   for (ring::ReplicaSet silent : {all, local}) {
     const size_t quorum = silent.size() / 2 + 1;
-    std::erase_if(silent, [&awaited = awaited_](const ring::NodeId& node) {
-      return std::ranges::count(awaited, node) == 0;
-    });
+    std::erase_if(silent,
+                  [first = awaited_.begin(), last = awaited_.end()](const ring::NodeId& node) {
+                    return std::find(first, last, node) == last;
+                  });
     if (silent.empty() || silent.size() + 1 < quorum) continue;
     return absl::DataLossError(
         base::StrCat("the replica takes no part in lightweight transactions until node ",

@@ -85,7 +85,7 @@ class TaskFrame {
   Handle handle() const { return handle_; }
 
  private:
-  void Destroy() {
+  [[gnu::noinline]] void Destroy() {
     if (!handle_) return;
     THOLOS_CHECK(!handle_.promise().started || handle_.done() || Loop::CurrentCrashed())
         << "a running task was destroyed";
@@ -123,6 +123,8 @@ class [[nodiscard]] Task {
 
   Task(Task&&) noexcept = default;
   Task& operator=(Task&&) noexcept = default;
+  // A coroutine would otherwise get a copy of this for each way out of each co_await.
+  [[gnu::noinline]] ~Task() = default;
 
   // The value, if it is there without awaiting: for plain functions on fast paths.
   std::optional<T> TakeReady() { return std::exchange(ready_, std::nullopt); }
@@ -131,8 +133,7 @@ class [[nodiscard]] Task {
     struct Awaiter : internal::TaskAwaiter<T> {
       std::optional<T>& ready;
       T await_resume() {
-        if (ready.has_value()) return *std::move(ready);
-        return *std::move(this->frame.handle().promise().value);
+        return *std::move(ready.has_value() ? ready : this->frame.handle().promise().value);
       }
     };
     return Awaiter{{frame_}, ready_};
