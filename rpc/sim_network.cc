@@ -12,7 +12,7 @@
 namespace tholos::rpc {
 
 SimNetwork::SimNetwork(base::sim::Simulation& simulation)
-    : simulation_(simulation), random_(simulation.Stream("network")) {}
+    : simulation_(simulation), random_(simulation.TimingStream("network")) {}
 
 SimNetwork::~SimNetwork() { simulation_.KillAll(); }
 

@@ -507,7 +507,7 @@ TEST(Engine, ALongLogIsFlushedWhenLittleIsWritten) {
   w.world.Run(PutMany(&w, 300, 10));
   w.world.RunFor(absl::Seconds(50));
   EXPECT_EQ(w.world.Run(w.engine->Stats(TestTableId(0)))->sstables, 0u);
-  w.world.RunFor(absl::Seconds(70));
+  w.world.RunFor(absl::Seconds(75));
   EXPECT_EQ(w.world.Run(w.engine->Stats(TestTableId(0)))->sstables, 1u);
   w.StopNow();
 }

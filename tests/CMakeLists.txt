@@ -20,6 +20,8 @@ add_library(tholos_cluster_sim STATIC
   sim/mixed.cc
   sim/nemesis.cc
   sim/outage.cc
+  sim/plan.cc
+  sim/planner.cc
   sim/random_tables.cc
   sim/repair.cc
   sim/quorum_check.cc
@@ -74,14 +76,14 @@ add_library(tholos_year_sim STATIC
   sim/year/world.cc
   sim/year/year.cc)
 target_link_libraries(tholos_year_sim PUBLIC tholos_cluster_sim tholos_server)
-tholos_test(year_sim_test SOURCES sim/year/coverage_test.cc sim/year/model_test.cc LIBS tholos_year_sim)
+tholos_test(year_sim_test SOURCES sim/plan_test.cc sim/year/coverage_test.cc sim/year/model_test.cc LIBS tholos_year_sim)
 
 # A new setting rebuilds these (node/node_options.h), so they share no translation unit with other sources.
 tholos_compile_apart(havoc sim/year/census.cc sim/year/episodes_havoc.cc sim/year/vault.cc)
 tholos_compile_apart(settings sim/sim_cluster.cc sim/year/world.cc)
 
 # The tables of all workloads and of all mutants.
-add_library(tholos_sim_tables STATIC sim/mutants.cc sim/workload.cc)
+add_library(tholos_sim_tables STATIC sim/mutants.cc sim/replay.cc sim/workload.cc)
 target_link_libraries(tholos_sim_tables PUBLIC tholos_mutant_search tholos_year_sim)
 
 add_library(tholos_mutant_search STATIC sim/mutant_search.cc)

@@ -37,7 +37,7 @@ std::string_view DiskOpName(DiskOp op) {
 }
 
 SimFileSystem::SimFileSystem(SimNode& node)
-    : node_(node), random_(node.simulation().Stream(StrCat("disk/", node.name()))) {}
+    : node_(node), random_(node.simulation().TimingStream(StrCat("disk/", node.name()))) {}
 
 void SimFileSystem::CrashAtOperation(uint64_t number, bool power_loss) {
   THOLOS_CHECK(number > operations_) << "operation " << number << " has been asked for already";

@@ -26,7 +26,7 @@ uint64_t SeedCountFromEnvironment(uint64_t otherwise) {
 }
 
 Simulation::Simulation(SimulationOptions options)
-    : options_(options), scheduler_(Stream("scheduler")) {}
+    : options_(options), scheduler_(TimingStream("scheduler")) {}
 
 Simulation::~Simulation() {
   KillAll();
@@ -55,6 +55,11 @@ SimNode* Simulation::FindNode(std::string_view name) {
 
 RandomStream Simulation::Stream(std::string_view name) const {
   return RandomStream(Checksum64(name, options_.seed));
+}
+
+RandomStream Simulation::TimingStream(std::string_view name) const {
+  return RandomStream(Checksum64(name, options_.seed) + options_.schedule +
+                      NumberFromEnvironment("THOLOS_SCHEDULE", 0));
 }
 
 void Simulation::At(MonotonicTime when, std::string what, absl::AnyInvocable<void()> act) {

@@ -48,6 +48,9 @@ struct SimulationOptions {
   uint64_t seed = 1;
   // A piece of work takes a uniform random time up to this.
   absl::Duration step_cost_max = absl::Microseconds(2);
+  // Another number gives the same seed another order of work and other delays, as a change of the code would. The environment
+  // variable THOLOS_SCHEDULE is added to it.
+  uint64_t schedule = 0;
 };
 
 // Confined to one thread. Kills its nodes when destroyed.
@@ -89,6 +92,8 @@ class Simulation {
 
   // A stream of its own for whatever draws randomly: `name` and the seed determine it.
   RandomStream Stream(std::string_view name) const;
+  // The same for the scheduler, the network and the disks: the schedule determines it too.
+  RandomStream TimingStream(std::string_view name) const;
   Trace& trace() { return trace_; }
   uint64_t steps() const { return steps_; }
   // True while a loop's work runs: nodes may not be torn down beneath it.

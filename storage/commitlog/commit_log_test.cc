@@ -469,8 +469,9 @@ TEST(CommitLogPeriodic, SyncsByTimeAndBySize) {
     const base::MonotonicTime begin = h.world.clock().Now();
     std::vector<std::string> acknowledged;
     co_await Write(log->get(), 0, 60, &acknowledged);
+    (void)co_await never.WaitUntil(h.world.clock().Now() + h.options.sync_period / 10);
     EXPECT_LT(h.world.clock().Now() - begin, h.options.sync_period);
-    EXPECT_LT(gauge(), 12000);
+    EXPECT_LT(gauge(), 4000);
     co_await (*log)->Stop();
     EXPECT_EQ(gauge(), 0);
   });

@@ -360,6 +360,7 @@ TEST(BackupTest, ARestoreGoesOnAfterItsNodeRestartsAndIsNeverDoneTwice) {
   ExpectOk(story.Finish(again));
   story.AwaitRest();
   story.Insert(2000, 1);
+  story.Pass(absl::Seconds(1));  // The last replica gets the row.
   ExpectOk(story.Finish(story.BeginRestore(id, {}, 1)));
   EXPECT_EQ(story.Totals(), "1501,1501");
 }

@@ -24,8 +24,8 @@ class Batches : public Workload {
  public:
   explicit Batches(const RunOptions& options)
       : Workload(options, options.seed / 8 % 3 == 2 ? ThreeRacks() : OneDatacenter()),
-        nemesis_(cluster()),
-        clients_(simulation(), random()) {}
+        nemesis_(cluster(), planner()),
+        clients_(simulation()) {}
 
   RunReport Run() {
     if (!Start() || !CreateTable("a", "p text, c bigint, PRIMARY KEY (p, c)") ||

@@ -16,9 +16,9 @@ class Clients {
   using Next = std::function<void()>;
   using Step = std::function<void(Next)>;
 
-  // Both outlive the clients.
-  Clients(base::sim::Simulation& simulation, base::RandomStream& random)
-      : simulation_(simulation), random_(random) {}
+  // The simulation outlives the clients.
+  explicit Clients(base::sim::Simulation& simulation)
+      : simulation_(simulation), random_(simulation.Stream("clients")) {}
 
   void Start(Step step) {
     stopping_ = false;
@@ -51,7 +51,7 @@ class Clients {
   }
 
   base::sim::Simulation& simulation_;
-  base::RandomStream& random_;
+  base::RandomStream random_;
   bool stopping_ = false;
   int running_ = 0;
 };

@@ -24,7 +24,7 @@ using coordinator::ConsistencyLevel;
 class Counters : public Workload {
  public:
   Counters(const RunOptions& options, const Topology& topology)
-      : Workload(options, topology), nemesis_(cluster()), clients_(simulation(), random()) {}
+      : Workload(options, topology), nemesis_(cluster(), planner()), clients_(simulation()) {}
 
   RunReport Run() {
     if (!Start() || !CreateTable("counts", "p text, c int, a counter, PRIMARY KEY (p, c)"))

@@ -41,8 +41,8 @@ class Decisions : public Workload {
       : Workload(options, topology),
         serial_(serial),
         has_fast_node_(options.seed % 3 == 0),
-        nemesis_(cluster()),
-        clients_(simulation(), random()),
+        nemesis_(cluster(), planner()),
+        clients_(simulation()),
         // Without clock_skew_max (sim_cluster.cc), the fast node purges the notes of request ids.
         bank_(cluster(), random(),
               {.serial = serial,

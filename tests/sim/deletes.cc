@@ -19,7 +19,7 @@ constexpr absl::Duration kTimeout = absl::Seconds(2);
 class Deletes : public Workload {
  public:
   Deletes(const RunOptions& options, const Topology& topology)
-      : Workload(options, topology), nemesis_(cluster()), clients_(simulation(), random()) {}
+      : Workload(options, topology), nemesis_(cluster(), planner()), clients_(simulation()) {}
 
   RunReport Run() {
     if (!Start()) return Finish();

@@ -17,8 +17,8 @@ class Hints : public Workload {
   explicit Hints(const RunOptions& options)
       : Workload(options, options.seed % 5 == 0 ? TwoDatacenters(2) : OneDatacenter()),
         victim_(AnyNode()),
-        nemesis_(cluster(), victim_),
-        clients_(simulation(), random()) {}
+        nemesis_(cluster(), planner(), victim_),
+        clients_(simulation()) {}
 
   RunReport Run() {
     if (!Start() || !CreateTable("sets", "p text, c bigint, v text, PRIMARY KEY (p, c)"))

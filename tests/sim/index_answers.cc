@@ -31,7 +31,7 @@ std::string With(std::string_view table, std::string_view statement) {
 class IndexAnswers : public Workload {
  public:
   IndexAnswers(const RunOptions& options, const Topology& topology)
-      : Workload(options, topology), nemesis_(cluster()), table_(random()) {}
+      : Workload(options, topology), nemesis_(cluster(), planner()), table_(random()) {}
 
   RunReport Run() {
     if (!Start() || !CreateTable("plain", table_.Definition()) ||

@@ -67,8 +67,8 @@ class Indexes : public Workload {
  public:
   explicit Indexes(const RunOptions& options)
       : Workload(options, options.seed / 8 % 2 == 0 ? ThreeRacks() : OneDatacenter()),
-        nemesis_(cluster()),
-        clients_(simulation(), random()) {}
+        nemesis_(cluster(), planner()),
+        clients_(simulation()) {}
 
   RunReport Run() {
     if (!Start() || !CreateTable("rows", "p text, c int, v int, w int, PRIMARY KEY (p, c)")) {

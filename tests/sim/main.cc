@@ -10,11 +10,14 @@
 #include <cstdio>
 #include <cstring>
 #include <filesystem>
+#include <fstream>
+#include <sstream>
 #include <string>
 
 #include "absl/strings/str_join.h"
 #include "base/check.h"
 #include "tests/sim/mutants.h"
+#include "tests/sim/replay.h"
 #include "tests/sim/scale.h"
 #include "tests/sim/workload.h"
 #include "tests/sim/year/features.h"
@@ -35,7 +38,10 @@ struct Options {
   std::vector<std::string> with;
   std::vector<std::string> without;
   bool mutants = false;
-  bool known_seeds = false;
+  bool print_plan = false;
+  std::string replay;
+  bool shrink = false;
+  uint64_t schedules = 1;
   bool all_mutants = false;
   std::vector<std::string> only_mutants;
   uint64_t mutant_seeds_max = 500;
@@ -45,10 +51,7 @@ struct Options {
 RunReport Run(const Options& options, RunOptions run) {
   run.with = options.with;
   run.without = options.without;
-  for (const NamedWorkload& workload : Workloads()) {
-    if (workload.name == options.workload) return workload.run(run);
-  }
-  return RunSeed(run);
+  return RunNamed(options.workload, run);
 }
 
 std::string FlagText(const std::string& flag, const std::vector<std::string>& values) {
@@ -82,6 +85,12 @@ bool RunAndReplay(const Options& options, uint64_t seed, RunReport* report) {
 }
 
 int RunOne(const Options& options, uint64_t seed) {
+  if (options.print_plan) {
+    const RunPlan plan{
+        .workload = options.workload, .seed = seed, .steps = Run(options, {.seed = seed}).plan};
+    std::printf("%s", plan.ToText().c_str());
+    return 0;
+  }
   RunReport report;
   const bool replayed = RunAndReplay(options, seed, &report);
   PrintViolations(report, seed);
@@ -213,6 +222,25 @@ int RunWithSeededBugs(char** argv) {
   return 2;
 }
 
+int RunPlanFile(const Options& options, char** argv) {
+  std::ostringstream text;
+  text << std::ifstream(options.replay).rdbuf();
+  absl::StatusOr<RunPlan> plan = RunPlan::Parse(text.str());
+  if (plan.ok() && std::ranges::count(WorkloadNames(), plan->workload) == 0)
+    plan = absl::InvalidArgumentError("there is no workload " + plan->workload);
+  if (plan.ok() && !plan->mutant.empty() && std::ranges::count(MutantNames(), plan->mutant) == 0)
+    plan = absl::InvalidArgumentError("there is no mutant " + plan->mutant);
+  if (!plan.ok()) {
+    std::fprintf(stderr, "%s: %s\n", options.replay.c_str(),
+                 std::string(plan.status().message()).c_str());
+    return 2;
+  }
+  if (!plan->mutant.empty() && !kHasSeededBugs) return RunWithSeededBugs(argv);
+  if (options.shrink) return PrintShrunkPlan(*plan, options.schedules);
+  return ReplayPlan(*plan, options.schedules,
+                    {.print_trace = options.trace, .print_history = options.history});
+}
+
 }  // namespace
 }  // namespace tholos::sim
 
@@ -241,12 +269,22 @@ int main(int argc, char** argv) {
                "Prints every request and action of the year workload (with --seed)");
   app.add_flag("--all", options.all_mutants,
                "Also runs the seeded bugs that take long to find (with --mutants)");
-  app.add_flag("--known-seeds", options.known_seeds,
-               "Runs the mutants that have a known seed, that seed first (with --mutants)");
+  app.add_flag("--plan", options.print_plan, "Prints the features, faults and commands of the run")
+      ->needs("--seed");
+  app.add_option("--replay", options.replay, "Runs the plan in this file")
+      ->check(CLI::ExistingFile)
+      ->excludes("--seed", "--workload", "--with", "--without");
+  app.add_flag("--shrink", options.shrink, "Prints a shorter plan with the same violation")
+      ->needs("--replay");
+  app.add_option("--schedules", options.schedules, "Tries each plan under so many schedules")
+      ->check(CLI::PositiveNumber)
+      ->needs("--replay")
+      ->capture_default_str();
   app.add_flag("--mutants", options.mutants, "Runs the seeded bugs until each is found");
   app.add_option("--mutant", options.only_mutants, "These of the seeded bugs alone")
       ->delimiter(',')
-      ->check(CLI::IsMember(tholos::sim::MutantNames()));
+      ->check(CLI::IsMember(tholos::sim::MutantNames()))
+      ->excludes("--plan", "--replay");
   app.add_option("--mutant-seeds-max", options.mutant_seeds_max,
                  "Gives a mutant up after so many seeds")
       ->capture_default_str();
@@ -256,13 +294,13 @@ int main(int argc, char** argv) {
       ->check(CLI::Range(3, 250));
   CLI11_PARSE(app, argc, argv);
   if (options.list_features) return tholos::sim::PrintFeatures();
+  if (!options.replay.empty()) return tholos::sim::RunPlanFile(options, argv);
   if (!options.scale.empty()) return tholos::sim::PrintScale(options.scale, options.first);
   if (options.mutants || !options.only_mutants.empty()) {
     if (!tholos::sim::kHasSeededBugs) return tholos::sim::RunWithSeededBugs(argv);
     return tholos::sim::RunMutants({options.first, options.mutant_seeds_max,
                                     static_cast<int>(options.jobs), options.only_mutants,
-                                    options.known_seeds, options.with, options.without,
-                                    options.all_mutants});
+                                    options.with, options.without, options.all_mutants});
   }
   int result = 0;
   for (uint64_t seed : options.only) result |= tholos::sim::RunOne(options, seed);

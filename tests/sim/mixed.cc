@@ -32,8 +32,8 @@ class Mixed : public Workload {
   Mixed(const RunOptions& options, const Topology& topology, Levels levels)
       : Workload(options, topology),
         levels_(levels),
-        nemesis_(cluster()),
-        clients_(simulation(), random()) {}
+        nemesis_(cluster(), planner()),
+        clients_(simulation()) {}
 
   RunReport Run() {
     if (!Start() ||

@@ -5,14 +5,8 @@
 namespace tholos::sim {
 
 MutantSearch::Result MutantSearch::Find(const Mutant& mutant) {
-  const uint64_t known = options_.known_seeds ? mutant.known_seed : 0;
-  std::vector<uint64_t> seeds;
-  if (known != 0) seeds.push_back(known);
-  for (uint64_t seed = options_.first_seed; seed < options_.first_seed + options_.seeds_max; ++seed)
-    if (known == 0 || seed != known) seeds.push_back(seed);
-
   Result result;
-  for (const uint64_t seed : seeds) {
+  for (uint64_t seed = options_.first_seed; result.seeds_tried < options_.seeds_max; ++seed) {
     ++result.seeds_tried;
     std::optional<Failure> with_bug = Run(mutant, seed, {mutant.bug});
     if (!with_bug.has_value()) continue;

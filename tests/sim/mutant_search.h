@@ -19,8 +19,6 @@ struct Mutant {
   RunReport (*run)(const RunOptions& options);
   const char* bug = name;
   bool rare = false;  // Hundreds of seeds may not find it, so it runs only on request.
-  // The first seed that finds it; 0: none is noted. Any change of the code may move it.
-  uint64_t known_seed = 0;
   // Features of `year` that every seed gets, for a bug that needs many of them at once.
   std::vector<std::string> with = {};
 };

@@ -12,7 +12,6 @@ struct MutantsOptions {
   uint64_t seeds_max = 500;            // a mutant that survives so many is not found
   int jobs = 1;                        // processes that share the mutants
   std::vector<std::string> only;       // of MutantNames(); empty: all
-  bool known_seeds = false;            // the seed that is known to find a mutant is tried first
   std::vector<std::string> with = {};  // as in RunOptions
   std::vector<std::string> without = {};
   bool all = false;  // also those that need hundreds of seeds

@@ -2,9 +2,12 @@
 
 #include <limits>
 
+#include "base/strings.h"
+
 namespace tholos::sim {
-Nemesis::Nemesis(SimCluster& cluster, std::optional<int> victim)
+Nemesis::Nemesis(SimCluster& cluster, Planner& planner, std::optional<int> victim)
     : cluster_(cluster),
+      planner_(planner),
       victim_(victim),
       random_(cluster.simulation().Stream("nemesis")),
       skews_(cluster.size()) {}
@@ -15,7 +18,7 @@ void Nemesis::Start() {
 }
 
 void Nemesis::Next() {
-  const absl::Duration pause = absl::Milliseconds(random_.Between(200, 4000));
+  const absl::Duration pause = absl::Milliseconds(planner_.StreamOf(Actor()).Between(200, 4000));
   cluster_.simulation().After(pause, "nemesis", [this] {
     if (!running_) return;
     Act();
@@ -24,34 +27,24 @@ void Nemesis::Next() {
 }
 
 void Nemesis::Act() {
+  const auto fault =
+      planner_.Next("fault", {"kill", "kill", "power_loss", "power_loss", "blackout", "partition",
+                              "partition", "partition", "bad_links", "bad_links", "bad_disk",
+                              "bad_disk", "clock", "clock", "flush", "flush"});
+  if (!fault.has_value()) return;
+  random_ = fault->random;
   ++faults_;
   const int any = static_cast<int>(random_.Below(cluster_.size()));
   const int n = victim_.value_or(any);
-  switch (random_.Below(16)) {
-    case 0:
-    case 1:
-      return Crash(n, false);
-    case 2:
-    case 3:
-      return Crash(n, true);
-    case 4:
-      return CrashAll();
-    case 5:
-    case 6:
-    case 7:
-      return Partition();
-    case 8:
-    case 9:
-      return BadLinks();
-    case 10:
-    case 11:
-      return BreakDisk(n);
-    case 12:
-    case 13:
-      return MoveClock(any);
-    default:
-      return Housekeeping(any);
-  }
+  const std::string_view kind = fault->kind;
+  if (kind == "blackout") return CrashAll();
+  if (kind == "partition") return Partition();
+  if (kind == "bad_links") return BadLinks();
+  planner_.Note(cluster_.name(kind == "clock" || kind == "flush" ? any : n));
+  if (kind == "clock") return MoveClock(any);
+  if (kind == "flush") return Housekeeping(any);
+  if (kind == "bad_disk") return BreakDisk(n);
+  Crash(n, kind == "power_loss");
 }
 
 void Nemesis::Crash(int n, bool power_loss) {
@@ -94,6 +87,8 @@ void Nemesis::Partition() {
       PartitionDatacenters();
   }
   const absl::Duration span = absl::Milliseconds(random_.Between(200, 6000));
+  planner_.Note(base::StrCat(kind < 3 ? cluster_.name(a) : "datacenters", " for ",
+                             absl::FormatDuration(span)));
   cluster_.simulation().After(span, "heal", [this] { HealCuts(); });
 }
 
@@ -110,6 +105,8 @@ void Nemesis::BadLinks() {
   faults.duplicates = random_.Chance(0.5) ? random_.Unit() * 0.2 : 0;
   faults.slow_messages = random_.Chance(0.5) ? random_.Unit() * 0.2 : 0;
   faults.slow = absl::Milliseconds(random_.Between(10, 1500));
+  planner_.Note(base::StrCat("loss ", faults.loss, ", duplicates ", faults.duplicates, ", slow ",
+                             faults.slow_messages));
   cluster_.SetLinkFaults(faults);
   if (random_.Chance(0.3)) {
     const auto a = static_cast<int>(random_.Below(cluster_.size()));

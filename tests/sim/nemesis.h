@@ -13,6 +13,7 @@
 
 #include "absl/time/time.h"
 #include "base/random.h"
+#include "tests/sim/planner.h"
 #include "tests/sim/sim_cluster.h"
 
 namespace tholos::sim {
@@ -22,7 +23,7 @@ class Nemesis {
   static constexpr absl::Duration kSkewMax = absl::Hours(1);
 
   // `victim`: processes and disks of this node alone.
-  explicit Nemesis(SimCluster& cluster, std::optional<int> victim = std::nullopt);
+  Nemesis(SimCluster& cluster, Planner& planner, std::optional<int> victim = std::nullopt);
   // From now on.
   void Start();
   // No further faults; everything is mended: links and disks heal, nodes that are down are booted.
@@ -51,8 +52,9 @@ class Nemesis {
   void HealCuts();
 
   SimCluster& cluster_;
+  Planner& planner_;
   const std::optional<int> victim_;
-  base::RandomStream random_;
+  base::RandomStream random_;  // of the latest fault
   bool running_ = false;
   bool victim_away_ = false;
   std::optional<int> broken_disk_;

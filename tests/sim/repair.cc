@@ -21,8 +21,8 @@ class Repair : public Workload {
   explicit Repair(const RunOptions& options)
       : Workload(options, options.seed % 5 == 0 ? TwoDatacenters(2) : OneDatacenter()),
         victim_(AnyNode()),
-        nemesis_(cluster(), victim_),
-        clients_(simulation(), random()) {
+        nemesis_(cluster(), planner(), victim_),
+        clients_(simulation()) {
     cluster().network().SetFilter([](const rpc::SimNetwork::Sent& sent) {
       return sent.verb == rpc::Verb::kHint ? absl::InfiniteDuration() : absl::ZeroDuration();
     });

@@ -42,19 +42,20 @@ std::optional<ring::NodeId> MemberOf(const cluster::Metadata& now, int n) {
   return std::nullopt;
 }
 
-RingOperator::RingOperator(SimCluster& cluster, const Topology& topology)
+RingOperator::RingOperator(SimCluster& cluster, Planner& planner, const Topology& topology)
     : cluster_(cluster),
+      planner_(planner),
       nodes_min_(topology.copies),
       replications_(topology.other_replications),
-      random_(cluster.simulation().Stream("operator")),
-      keyspaces_(cluster.simulation().Stream("operator's keyspaces")) {}
+      random_(cluster.simulation().Stream("operator")) {}
 
 void RingOperator::Start() { Next(); }
 
 void RingOperator::Next() {
+  base::RandomStream& pauses = planner_.StreamOf(Actor());
   // The data of a simulated cluster move within a second or two.
   const absl::Duration pause =
-      absl::Milliseconds(change_ != 0 ? random_.Between(100, 1000) : random_.Between(500, 5000));
+      absl::Milliseconds(change_ != 0 ? pauses.Between(100, 1000) : pauses.Between(500, 5000));
   cluster_.simulation().After(pause, "operator", [this] {
     Act();
     Next();
@@ -117,9 +118,17 @@ void RingOperator::Act() {
   if (!dead_.has_value()) dead_ = Ghost(*now);
   if (dead_.has_value()) return MendDead();
   if (finishing_) return;
-  if (change != 0 || !now->turns.empty()) return Interfere(*now);
-  if (!replications_.empty() && keyspaces_.Chance(0.2)) return ChangeFactor();
-  if (random_.Chance(0.15)) return MoveOrRebuild();
+  const bool busy = change != 0 || !now->turns.empty();
+  std::vector<std::string_view> kinds(17, "members");
+  kinds.insert(kinds.end(), 3, "move");
+  if (!replications_.empty()) kinds.insert(kinds.end(), 5, "replication");
+  const auto command =
+      busy ? planner_.Next("interference", {"any"}) : planner_.Next("command", kinds);
+  if (!command.has_value()) return;
+  random_ = command->random;
+  if (busy) return Interfere(*now);
+  if (command->kind == "replication") return ChangeFactor();
+  if (command->kind == "move") return MoveOrRebuild();
   BeginSomething();
 }
 
@@ -288,7 +297,7 @@ void RingOperator::ChangeTables() {
                                          "INSERT INTO t.passing (k) VALUES (1)",
                                          "ALTER TABLE IF EXISTS t.passing ADD IF NOT EXISTS v text",
                                          "DROP TABLE IF EXISTS t.passing"};
-  Query(kStatements[keyspaces_.Below(std::size(kStatements))]);
+  Query(kStatements[random_.Below(std::size(kStatements))]);
 }
 
 void RingOperator::ChangeFactor() {
@@ -303,7 +312,7 @@ void RingOperator::ChangeFactorBeside() {
   if (finishing_) return;
   Query("CREATE KEYSPACE IF NOT EXISTS beside WITH " + Copies(2), [this] {
     Query("CREATE TABLE IF NOT EXISTS beside.t (k int PRIMARY KEY)", [this] {
-      Query(base::StrCat("ALTER KEYSPACE beside WITH ", Copies(keyspaces_.Between(2, 3))));
+      Query(base::StrCat("ALTER KEYSPACE beside WITH ", Copies(random_.Between(2, 3))));
     });
   });
 }

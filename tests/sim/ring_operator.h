@@ -10,6 +10,7 @@
 
 #include "base/random.h"
 #include "cluster/metadata.h"
+#include "tests/sim/planner.h"
 #include "tests/sim/sim_cluster.h"
 #include "tests/sim/topology.h"
 
@@ -23,7 +24,7 @@ std::optional<ring::NodeId> MemberOf(const cluster::Metadata& now, int n);
 class RingOperator {
  public:
   // In each datacenter at least as many nodes stay as the topology has copies there.
-  RingOperator(SimCluster& cluster, const Topology& topology);
+  RingOperator(SimCluster& cluster, Planner& planner, const Topology& topology);
 
   void Start();
   // Begins nothing new, but sees to it that what is under way comes to an end.
@@ -61,10 +62,10 @@ class RingOperator {
   void Propose(cluster::Change change);
 
   SimCluster& cluster_;
+  Planner& planner_;
   const int nodes_min_;
   const std::vector<std::string> replications_;
-  base::RandomStream random_;
-  base::RandomStream keyspaces_;  // of what is done with them
+  base::RandomStream random_;  // of the latest command
   bool finishing_ = false;
   std::optional<int> dead_;  // for good, and still a member
   base::MonotonicTime change_seen_;

@@ -41,8 +41,8 @@ class SchemaChanges : public Workload {
  public:
   SchemaChanges(const RunOptions& options, const Topology& topology)
       : Workload(options, topology),
-        nemesis_(cluster()),
-        clients_(simulation(), random()),
+        nemesis_(cluster(), planner()),
+        clients_(simulation()),
         epochs_(cluster()),
         writers_(kWriters),
         owners_(kOwners) {}

@@ -22,7 +22,7 @@ base::Endpoint InternodeOf(int n) { return {base::StrCat("10.0.0.", n + 1), 7000
 
 SimCluster::SimCluster(ClusterOptions options)
     : options_(std::move(options)),
-      simulation_({.seed = options_.seed}),
+      simulation_({.seed = options_.seed, .schedule = options_.schedule}),
       network_(simulation_),
       wall_clocks_(simulation_) {
   members_.resize(options_.places.size());

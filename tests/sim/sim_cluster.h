@@ -37,6 +37,7 @@ struct ClusterOptions {
   std::function<base::Endpoint(int n)> address = nullptr;
   // If set, Query runs its statements prepared, and counts them here.
   PreparedCounts* prepared = nullptr;
+  uint64_t schedule = 0;
 };
 
 // Nodes are numbered from 0. Confined to the simulation's thread.

@@ -13,8 +13,8 @@ class TransactionsWorkload : public Workload {
   TransactionsWorkload(const RunOptions& options, const Topology& topology)
       : Workload(options, topology),
         replication_(topology.replication),
-        nemesis_(cluster()),
-        clients_(simulation(), random()),
+        nemesis_(cluster(), planner()),
+        clients_(simulation()),
         transfers_(random(), report(),
                    {.tables = {"t.a", "t.b", options.seed % 3 == 0 ? "u.c" : "t.b"},
                     .send =

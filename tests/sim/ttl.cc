@@ -28,8 +28,8 @@ class Ttl : public Workload, private TtlTable {
  public:
   Ttl(const RunOptions& options, const Topology& topology)
       : Workload(options, topology),
-        nemesis_(cluster()),
-        clients_(simulation(), random()),
+        nemesis_(cluster(), planner()),
+        clients_(simulation()),
         writes_(random()),
         checker_(cluster().wall_clocks()) {}
 
@@ -142,6 +142,7 @@ class Ttl : public Workload, private TtlTable {
     std::set<int> seen;
     int last = 0;  // row that was seen
     RingMark ring = std::nullopt;
+    int64_t known_lead = 0;  // when its last page began
   };
 
   void ReadSome(Clients::Next next) {
@@ -163,9 +164,17 @@ class Ttl : public Workload, private TtlTable {
     ReadPage(reading, "", std::move(ended));
   }
 
+  // A node that knows that it is too far ahead lets values expire by the cluster's time (gossip/expiry_clock.h).
+  int64_t KnownLeadSeconds(int n) {
+    if (!cluster().serving(n)) return 0;
+    const gossip::SkewView& skew = cluster().node(n)->skew();
+    return skew.TooWrong() ? std::max<int64_t>(0, absl::ToInt64Seconds(skew.ahead()) + 1) : 0;
+  }
+
   TtlChecker::Read SinceMark(const Reading& reading, const WallClocks::Mark& mark) {
-    return {mark.when, cluster().wall_clocks().Since(mark), reading.bound,
-            RingRestedSince(reading.ring)};
+    WallSpan now = cluster().wall_clocks().Since(mark);
+    now.first -= std::max(reading.known_lead, KnownLeadSeconds(reading.n));
+    return {mark.when, now, reading.bound, RingRestedSince(reading.ring)};
   }
 
   void ReadPage(std::shared_ptr<Reading> reading, std::string paging_state, ReadEnded ended) {
@@ -173,6 +182,7 @@ class Ttl : public Workload, private TtlTable {
     options.page_size = reading->slice.page_size;
     options.paging_state = std::move(paging_state);
     const WallClocks::Mark mark = cluster().wall_clocks().Now(reading->n);
+    reading->known_lead = KnownLeadSeconds(reading->n);
     cluster().Query(reading->n, StatementOf(reading->slice), options, kTimeout,
                     [=, this](absl::StatusOr<cql::QueryResult> result) {
                       if (!result.ok()) return ended(result.status());

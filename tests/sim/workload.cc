@@ -19,6 +19,12 @@ constexpr NamedWorkload kWorkloads[] = {
 
 std::span<const NamedWorkload> Workloads() { return kWorkloads; }
 
+RunReport RunNamed(std::string_view workload, const RunOptions& options) {
+  for (const NamedWorkload& each : kWorkloads)
+    if (each.name == workload) return each.run(options);
+  return RunSeed(options);
+}
+
 RunReport RunSeed(const RunOptions& options) {
   switch (options.seed % 8) {
     case 0:

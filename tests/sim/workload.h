@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "base/seeded_bugs.h"
+#include "tests/sim/plan.h"
 
 namespace tholos::sim {
 
@@ -22,6 +23,10 @@ struct RunOptions {
   std::vector<std::string> with = {};
   std::vector<std::string> without = {};
   bool print_history = false;
+  // If set, the run has its steps and features instead of those of the seed.
+  const RunPlan* replay = nullptr;
+
+  uint64_t schedule() const { return replay == nullptr ? 0 : replay->schedule; }
 };
 
 struct RunReport {
@@ -35,6 +40,7 @@ struct RunReport {
   uint64_t shared_reads = 0;  // answers that were another read's (coordinator/read/read_sharing.h)
   double virtual_seconds = 0;
   double healing_seconds = 0;  // from the last fault until all was seen to be well
+  std::vector<PlanStep> plan = {};
 };
 
 // Registers and sets written and read through all nodes while a nemesis kills processes, cuts the
@@ -121,5 +127,7 @@ struct NamedWorkload {
   RunReport (*run)(const RunOptions& options);
 };
 std::span<const NamedWorkload> Workloads();
+// `workload` is one of those, or "auto" for RunSeed.
+RunReport RunNamed(std::string_view workload, const RunOptions& options);
 
 }  // namespace tholos::sim

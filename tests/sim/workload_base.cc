@@ -22,9 +22,10 @@ Workload::Workload(const RunOptions& options, const Topology& topology)
       cluster_({.seed = options.seed,
                 .places = topology.places,
                 .first = topology.first,
-                .faults = options.faults}),
-      random_(cluster_.simulation().Stream("workload")) {
-  if (topology.first > 0) operator_.emplace(cluster_, topology);
+                .faults = options.faults,
+                .schedule = options.schedule()}),
+      planner_(options.seed, options.replay) {
+  if (topology.first > 0) operator_.emplace(cluster_, planner_, topology);
   if (options.print_trace) {
     simulation().trace().set_sink([](std::string_view line) {
       std::fwrite(line.data(), 1, line.size(), stdout);
@@ -110,9 +111,9 @@ bool Workload::CreateTable(const std::string& name, const std::string& columns) 
                base::StrCat("the spreading of table ", name));
 }
 
-int Workload::AnyNode() {
+int Workload::AnyNode(Actor actor) {
   const std::vector<int> nodes = cluster_.InUse();
-  return nodes[random_.Below(nodes.size())];
+  return nodes[random(actor).Below(nodes.size())];
 }
 
 void Workload::AwaitEqualReplicas(const std::string& table) {
@@ -157,6 +158,7 @@ RunReport Workload::Finish() {
   for (const std::string& late : cluster_.late()) Violation(late);
   report_.trace_hash = simulation().trace().hash();
   report_.steps = simulation().steps();
+  report_.plan = planner_.steps();
   report_.virtual_seconds = static_cast<double>(simulation().now().nanos) * 1e-9;
   if (healing_began_.has_value())
     report_.healing_seconds = absl::ToDoubleSeconds(simulation().now() - *healing_began_);

@@ -9,6 +9,7 @@
 
 #include "tests/sim/checker.h"
 #include "tests/sim/final_reads.h"
+#include "tests/sim/planner.h"
 #include "tests/sim/ring_operator.h"
 #include "tests/sim/sim_cluster.h"
 #include "tests/sim/topology.h"
@@ -27,7 +28,8 @@ class Workload {
   SimCluster& cluster() { return cluster_; }
   const SimCluster& cluster() const { return cluster_; }
   base::sim::Simulation& simulation() { return cluster_.simulation(); }
-  base::RandomStream& random() { return random_; }
+  Planner& planner() { return planner_; }
+  base::RandomStream& random(Actor actor = Actor()) { return planner_.StreamOf(actor); }
   RunReport& report() { return report_; }
 
   void Violation(std::string what) { report_.violations.push_back(std::move(what)); }
@@ -58,7 +60,7 @@ class Workload {
   // All nodes have equal replicas before healed_by(), without a read; it is a violation otherwise.
   void AwaitEqualReplicas(const std::string& table);
   // It is a node of the cluster, and may be down.
-  int AnyNode();
+  int AnyNode(Actor actor = Actor());
   // In a healed cluster every one of them succeeds, before healed_by(); a violation otherwise.
   void RunFinalReads(std::vector<FinalRead> reads);
   RunReport Finish();
@@ -72,7 +74,7 @@ class Workload {
 
   const std::string replication_;
   SimCluster cluster_;
-  base::RandomStream random_;
+  Planner planner_;
   RunReport report_;
   std::optional<RingOperator> operator_;
   std::optional<base::MonotonicTime> healing_began_;

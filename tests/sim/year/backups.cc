@@ -14,10 +14,9 @@ namespace {
 
 // These are the documented ways in which a job ends without having done its work.
 bool IsExpectedFailure(const std::string& error) {
-  for (const char* text :
-       {"no progress for", "was cancelled", "another restore of it has begun", "too few replicas",
-        "there is no y.", "no node that is up has", "the ring or the schema has changed", "exists",
-        "has no replicas", "LOG_FETCH to"}) {
+  for (const char* text : {"no progress for", "was cancelled", "another restore of it has begun",
+                           "too few replicas", "there is no y.", "no node that is up has",
+                           "the ring or the schema has changed", "exists", "has no replicas"}) {
     if (absl::StrContains(error, text)) return true;
   }
   return false;
@@ -113,9 +112,17 @@ Task<std::optional<Backups::Moment>> Backups::AnyPointInTime() {
 
 // The job stays with its node while that is in the cluster, as it does with `tholos`, or moves at once.
 Task<void> Backups::Poll() {
+  if (std::exchange(job_->polled_node, job_->node) != job_->node) {
+    world_.links().TakeUnreachable(job_->node);
+    job_->unreachable = 0;
+  }
   v1::BackupJob answer;
   const absl::Status status =
       co_await world_.Call(job_->node, [&](node::Node& node) { return job_->start(node, answer); });
+  job_->unreachable |= world_.links().TakeUnreachable(job_->node);
+  NodeSet down = kAllNodes;
+  for (const int n : world_.Serving()) down &= ~Only(n);
+  job_->unreachable |= down;
   if (!status.ok() || answer.interrupted()) {
     if (!world_.cluster().in_use(job_->node) || world_.Chance(0.3)) job_->node = world_.AnyNode();
     co_return;
@@ -132,7 +139,12 @@ Task<void> Backups::Poll() {
   // Snapshots share the fate of their node's disk.
   const bool lost_snapshot =
       !world_.timeline().damages.empty() && absl::StrContains(answer.error(), ":snapshot/");
-  if (!job.may_fail || !(IsExpectedFailure(answer.error()) || lost_snapshot)) {
+  bool lacks_metadata = false;
+  for (int n = 0; n < world_.cluster().size(); ++n)
+    lacks_metadata |=
+        (job.unreachable & (Only(n) | Only(job.node))) != 0 &&
+        absl::StrContains(answer.error(), "LOG_FETCH to " + base::StrCat("10.0.0.", n + 1, ":"));
+  if (!job.may_fail || !(IsExpectedFailure(answer.error()) || lost_snapshot || lacks_metadata)) {
     world_.Violation(base::StrCat(job.command, " has failed: ", answer.error()));
   }
 }

@@ -39,6 +39,8 @@ class Backups {
     std::function<void(const v1::BackupJob&)> on_success;
     int node = 0;
     bool may_fail = true;
+    int polled_node = -1;
+    NodeSet unreachable = 0;  // These were down or cut off from that node while it ran the job.
   };
   struct Copy {
     std::string table;

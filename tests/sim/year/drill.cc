@@ -63,6 +63,7 @@ v1::RestoreTablesRequest CopyRequest(const std::string& table, Micros at) {
 }  // namespace
 
 Task<void> Drill::Run() {
+  world_.planner().BeginPart("drill");
   world_.Note("episode: a recovery drill");
   (void)co_await world_.Execute("DROP KEYSPACE IF EXISTS y");
   const std::string replication = world_.Pick(Replication::Choices(world_)).ToCql();

@@ -8,10 +8,13 @@
 namespace tholos::sim::year {
 
 Task<void> Drill::AnyFault() {
+  const auto fault =
+      world_.planner().Next("fault", {"gap", "lost_objects", "lost_objects", "rollback", "clocks"});
+  if (!fault.has_value()) return Task<void>::Ready();
   ++world_.report().faults;
-  using Fault = Task<void> (Drill::*)();
-  return (this->*world_.Pick<Fault>({&Drill::LeaveGap, &Drill::LoseObjects, &Drill::LoseObjects,
-                                     &Drill::RollBackAll, &Drill::JumpClocks}))();
+  if (fault->kind == "gap") return LeaveGap();
+  if (fault->kind == "lost_objects") return LoseObjects();
+  return fault->kind == "rollback" ? RollBackAll() : JumpClocks();
 }
 
 Task<void> Drill::Restart(std::vector<int> nodes, std::function<void(int)> meanwhile) {

@@ -13,7 +13,11 @@
 namespace tholos::sim::year {
 namespace {
 
-enum class Blow : uint8_t { kRollback, kCutLog, kDamage, kDeleteDirectory, kDeath };
+constexpr std::string_view kBlowRollback = "rollback";
+constexpr std::string_view kBlowCutLog = "lost_commit_log";
+constexpr std::string_view kBlowDamage = "damage";
+constexpr std::string_view kBlowDeleteDirectory = "lost_directory";
+constexpr std::string_view kBlowDeath = "death";
 
 void RemoveVaultDirectory(base::sim::DiskImage& disk, const std::string& data_directory) {
   const std::string tables = data_directory + "/tables";
@@ -26,6 +30,7 @@ void RemoveVaultDirectory(base::sim::DiskImage& disk, const std::string& data_di
 }  // namespace
 
 Task<void> Year::Havoc() {
+  world_.planner().BeginPart("havoc");
   world_.Note("episode: havoc");
   co_await world_.PauseClients();
   (void)co_await world_.Execute("DROP KEYSPACE IF EXISTS y");
@@ -115,9 +120,8 @@ Task<void> Year::StepClocks() {
     CorrectClocks();
   } else if (nodes.size() > 1) {
     // The nodes restart while most clocks may agree on the wrong time.
-    vault_.ForgetRowsWithTtl();
-    // Such rows may expire and come back with the clocks, and neither sends a change.
-    watchers_.Stop();
+    // Rows with a TTL may then expire and come back with the clocks, and neither sends a change.
+    watchers_.ExcuseRows("y.vault", vault_.ForgetRowsWithTtl());
   }
 }
 
@@ -130,7 +134,7 @@ void Year::CorrectClocks() {
 Task<void> Year::WreakHavoc() {
   const bool clocks_first = world_.Chance(0.5);
   if (clocks_first && world_.Has(Feature::kClockSteps)) co_await StepClocks();
-  if (world_.Chance(0.6)) {
+  if (world_.planner().Next("absence", {"stop", "stop", "stop", "", ""}).has_value()) {
     const int away = world_.AnyNode();
     havoc_.away = Only(away);
     co_await StopNode(away);
@@ -167,27 +171,29 @@ Task<void> Year::Strike(bool may_roll_back) {
   NodeSet struck = 0;
   for (const int n : victims) struck |= Only(n);
   const auto strike = [&](int n) {
-    using enum Blow;
-    Blow blow =
-        world_.Pick<Blow>({kRollback, kRollback, kCutLog, kDamage, kDeleteDirectory, kDeath});
-    if (forks) blow = kRollback;
-    if (blow == kRollback && (!may_roll_back || !havoc_.copies.contains(n))) blow = kDamage;
-    if (blow == kDeath && (std::exchange(havoc_.has_death, true) || RingIsChanging()))
-      blow = kDamage;
+    std::vector kinds = {kBlowRollback, kBlowRollback,        kBlowCutLog,
+                         kBlowDamage,   kBlowDeleteDirectory, kBlowDeath};
+    if (forks) kinds = {kBlowRollback};
+    auto step = world_.planner().Next("blow", kinds);
+    if (!step.has_value()) return;
+    std::string_view blow = step->kind;
+    if (blow == kBlowRollback && (!may_roll_back || !havoc_.copies.contains(n))) blow = kBlowDamage;
+    if (blow == kBlowDeath && (std::exchange(havoc_.has_death, true) || RingIsChanging()))
+      blow = kBlowDamage;
     base::sim::DiskImage& disk = cluster.machine(n).files().image();
     const std::string directory = cluster.DataDirectory(n);
     ++world_.report().faults;
     std::string what = "dies for good";
-    if (blow == kDeath) cluster.Retire(n);
-    if (blow == kRollback) {
+    if (blow == kBlowDeath) cluster.Retire(n);
+    if (blow == kBlowRollback) {
       what = "is rolled back";
       ReplaceDirectory(disk, directory, havoc_.copies.at(n));
-    } else if (blow == kCutLog) {
+    } else if (blow == kBlowCutLog) {
       what = "loses its commit log";
       RemoveCommitLog(disk, directory);
-    } else if (blow == kDamage) {
-      what = "has damage in " + DamageSSTables(disk, directory, kKeyspace, world_.random());
-    } else if (blow == kDeleteDirectory) {
+    } else if (blow == kBlowDamage) {
+      what = "has damage in " + DamageSSTables(disk, directory, kKeyspace, step->random);
+    } else if (blow == kBlowDeleteDirectory) {
       what = "loses the table's directory";
       RemoveVaultDirectory(disk, directory);
     }

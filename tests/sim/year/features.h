@@ -99,6 +99,9 @@ struct FeatureInfo {
 };
 std::span<const FeatureInfo> AllFeatures();
 std::vector<std::string> FeatureNames();
+inline std::string_view NameOf(Feature feature) {
+  return AllFeatures()[static_cast<size_t>(feature)].name;
+}
 
 class Features {
  public:
@@ -108,6 +111,7 @@ class Features {
            const std::vector<std::string>& without);
 
   bool Has(Feature feature) const { return on_[static_cast<size_t>(feature)]; }
+  void Set(Feature feature, bool on) { on_[static_cast<size_t>(feature)] = on; }
   // The names of those that are on, with commas.
   std::string ToString() const;
 

@@ -36,6 +36,8 @@ absl::Duration Links::DelayOf(const rpc::SimNetwork::Sent& sent) {
       continue;
     if (rule->share >= 1 || random_.Chance(rule->share)) delay = std::max(delay, rule->delay);
   }
+  if (sent.verb == rpc::Verb::kLogFetch && delay >= absl::Seconds(1))
+    unreachable_[sent.answer ? to : from] |= sent.answer ? from : to;
   return delay;
 }
 

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <utility>
 #include <vector>
 
 #include "absl/time/time.h"
@@ -39,12 +40,15 @@ class Links {
   [[nodiscard]] Handle Add(LinkRule rule);
   // Separates `nodes` from all others, in both directions.
   [[nodiscard]] std::vector<Handle> CutOff(NodeSet nodes);
+  // The nodes whose metadata log a rule has kept from node n since the last call.
+  NodeSet TakeUnreachable(int n) { return std::exchange(unreachable_[Only(n)], 0); }
 
  private:
   absl::Duration DelayOf(const rpc::SimNetwork::Sent& sent);
 
   rpc::SimNetwork& network_;
   base::RandomStream random_;
+  std::map<NodeSet, NodeSet> unreachable_;
   std::vector<std::weak_ptr<const LinkRule>> rules_;
 };
 

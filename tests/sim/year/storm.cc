@@ -39,34 +39,40 @@ Task<void> Storm::Run(absl::Duration length) {
 
 void Storm::Strike() {
   using enum Feature;
-  const auto kind = world_.Pick<Feature>(
-      {kCrashes, kCrashes, kPartitions, kPartitions, kFreezes, kBadLinks, kBadDisks});
-  if (!world_.Has(kind)) return;
+  std::vector<std::string_view> kinds;
+  for (const Feature kind :
+       {kCrashes, kCrashes, kPartitions, kPartitions, kFreezes, kBadLinks, kBadDisks})
+    kinds.push_back(world_.Has(kind) ? NameOf(kind) : "");
+  auto step = world_.planner().Next("fault", kinds);
+  if (!step.has_value()) return;
+  auto& [name, kind, random] = *step;
   const auto start = [this](Task<void> fault) {
     ++running_;
     ++world_.report().faults;
     world_.Spawn(Counted(std::move(fault)));
   };
-  const int n = world_.Pick(world_.cluster().InUse());
-  if (kind == kCrashes && world_.Chance(0.1)) {
-    for (const int each : world_.cluster().InUse()) start(Crash(each, true));
-  } else if (kind == kCrashes) {
-    start(Crash(n, world_.Chance(0.5)));
-  } else if (kind == kPartitions) {
-    start(Partition());
-  } else if (kind == kFreezes) {
-    start(Freeze(n));
+  const int n = World::Shuffled(world_.cluster().InUse(), random).front();
+  if (kind == NameOf(kCrashes) && random.Chance(0.1)) {
+    for (const int each : world_.cluster().InUse())
+      start(Crash(each, true, base::RandomStream(random.Next())));
+  } else if (kind == NameOf(kCrashes)) {
+    const bool power_loss = random.Chance(0.5);
+    start(Crash(n, power_loss, random));
+  } else if (kind == NameOf(kPartitions)) {
+    start(Partition(random));
+  } else if (kind == NameOf(kFreezes)) {
+    start(Freeze(n, random));
   } else {
-    start(kind == kBadLinks ? BadLinks() : BadDisk(n));
+    start(kind == NameOf(kBadLinks) ? BadLinks(random) : BadDisk(n, random));
   }
 }
 
-Task<void> Storm::Kill(int n, bool power_loss) {
+Task<void> Storm::Kill(int n, bool power_loss, base::RandomStream& random) {
   world_.Note(base::StrCat("n", n, power_loss ? " loses power" : " is killed"));
   power_loss ? world_.cluster().PowerLoss(n) : world_.cluster().Kill(n);
-  co_await base::SleepFor(world_.Sometimes(Feature::kQuickRestarts, 0.6)
-                              ? world_.Millis(10, 500)
-                              : world_.Millis(2600, 3500));
+  co_await base::SleepFor(random.Chance(0.6) && world_.Has(Feature::kQuickRestarts)
+                              ? absl::Milliseconds(random.Between(10, 500))
+                              : absl::Milliseconds(random.Between(2600, 3500)));
 }
 
 void Storm::BootIfDown(int n) {
@@ -76,11 +82,11 @@ void Storm::BootIfDown(int n) {
   cluster.Boot(n);
 }
 
-Task<void> Storm::Crash(int n, bool power_loss) {
+Task<void> Storm::Crash(int n, bool power_loss, base::RandomStream random) {
   SimCluster& cluster = world_.cluster();
   if (!cluster.machine(n).running()) co_return;
-  co_await Kill(n, power_loss);
-  if (!cluster.machine(n).running() && world_.Sometimes(Feature::kLostHints, 0.7)) {
+  co_await Kill(n, power_loss, random);
+  if (!cluster.machine(n).running() && random.Chance(0.7) && world_.Has(Feature::kLostHints)) {
     world_.Note(base::StrCat("n", n, " loses its hints"));
     const std::string directory = cluster.DataDirectory(n) + "/hints";
     DirectoryCopy copy = CopyDirectory(cluster.machine(n).files().image(), directory);
@@ -90,11 +96,11 @@ Task<void> Storm::Crash(int n, bool power_loss) {
   BootIfDown(n);
 }
 
-Task<void> Storm::Partition() {
+Task<void> Storm::Partition(base::RandomStream random) {
   SimCluster& cluster = world_.cluster();
-  const std::vector<int> nodes = world_.Shuffled(cluster.InUse());
-  const bool datacenter = cluster.datacenters() > 1 && world_.Chance(0.3);
-  const size_t count = world_.Chance(0.4) ? 2 : 1;
+  const std::vector<int> nodes = World::Shuffled(cluster.InUse(), random);
+  const bool datacenter = cluster.datacenters() > 1 && random.Chance(0.3);
+  const size_t count = random.Chance(0.4) ? 2 : 1;
   NodeSet cut = 0;
   std::string names;
   for (size_t i = 0; i < nodes.size(); ++i) {
@@ -103,53 +109,54 @@ Task<void> Storm::Partition() {
     base::StrAppend(&names, " n", nodes[i]);
   }
   std::vector<Links::Handle> rules = world_.links().CutOff(cut);
-  const bool one_way = world_.Chance(0.25);
-  if (one_way) rules[world_.random().Below(2)].reset();
+  const bool one_way = random.Chance(0.25);
+  if (one_way) rules[random.Below(2)].reset();
   world_.Note(base::StrCat("cut off", one_way ? " in one direction:" : ":", names));
-  co_await Lasts(world_.Millis(200, 6000));
+  co_await Lasts(absl::Milliseconds(random.Between(200, 6000)));
   world_.Note("connected again:" + names);
 }
 
-Task<void> Storm::Freeze(int n) {
+Task<void> Storm::Freeze(int n, base::RandomStream random) {
   base::sim::SimNode& machine = world_.cluster().machine(n);
   if (machine.frozen()) co_return;
   world_.Note(base::StrCat("n", n, " is frozen"));
   machine.Freeze();
-  co_await Lasts(world_.Millis(100, 6000));
+  co_await Lasts(absl::Milliseconds(random.Between(100, 6000)));
   world_.Note(base::StrCat("n", n, " is thawed"));
   machine.Thaw();
 }
 
-Task<void> Storm::BadLinks() {
+Task<void> Storm::BadLinks(base::RandomStream random) {
   if (std::exchange(links_bad_, true)) co_return;
-  const auto share = [this] { return world_.Chance(0.5) ? world_.random().Unit() * 0.2 : 0; };
+  const auto share = [&random] { return random.Chance(0.5) ? random.Unit() * 0.2 : 0; };
   world_.Note("all links are bad");
   world_.cluster().SetLinkFaults({.slow_messages = share(),
-                                  .slow = world_.Millis(10, 1500),
+                                  .slow = absl::Milliseconds(random.Between(10, 1500)),
                                   .loss = share(),
                                   .duplicates = share()});
-  co_await Lasts(world_.Millis(500, 5000));
+  co_await Lasts(absl::Milliseconds(random.Between(500, 5000)));
   world_.cluster().SetLinkFaults({});
   links_bad_ = false;
 }
 
-Task<void> Storm::BadDisk(int n) {
+Task<void> Storm::BadDisk(int n, base::RandomStream random) {
   if (std::exchange(disk_bad_, true)) co_return;
   base::sim::SimFileSystem& files = world_.cluster().machine(n).files();
   base::sim::DiskFaults& faults = files.faults();
   const std::vector<double*> rates = {&faults.write_errors, &faults.sync_errors,
                                       &faults.read_errors, &faults.stalls, nullptr};
-  double* const rate = world_.Pick(rates);
-  if (rate != nullptr) *rate = world_.random().Unit() * 0.2;
+  double* const rate = rates[random.Below(rates.size())];
+  if (rate != nullptr) *rate = random.Unit() * 0.2;
   if (rate == nullptr) files.SetCapacity(0);
   world_.Note(base::StrCat("the disk of n", n, rate == nullptr ? " is full" : " is bad"));
-  co_await Lasts(world_.Millis(100, 4000));
+  co_await Lasts(absl::Milliseconds(random.Between(100, 4000)));
   const bool failed = faults.write_errors + faults.sync_errors > 0;
   faults = base::sim::DiskFaults();
   files.SetCapacity(std::numeric_limits<uint64_t>::max());
   disk_bad_ = false;
   // A commit log that failed acknowledges nothing until the node restarts.
-  if (failed) co_await Crash(n, world_.Chance(0.5));
+  const bool power_loss = random.Chance(0.5);
+  if (failed) co_await Crash(n, power_loss, random);
 }
 
 }  // namespace tholos::sim::year

@@ -18,7 +18,7 @@ class Storm {
   Task<void> Stop();
 
   // Kills the process, and returns when it may be booted again.
-  Task<void> Kill(int n, bool power_loss);
+  Task<void> Kill(int n, bool power_loss) { return Kill(n, power_loss, world_.random()); }
   void BootIfDown(int n);
 
  private:
@@ -26,11 +26,12 @@ class Storm {
   Task<void> Counted(Task<void> fault);
   Task<void> Lasts(absl::Duration time);
   void Strike();
-  Task<void> Crash(int n, bool power_loss);
-  Task<void> Partition();
-  Task<void> Freeze(int n);
-  Task<void> BadLinks();
-  Task<void> BadDisk(int n);
+  Task<void> Kill(int n, bool power_loss, base::RandomStream& random);
+  Task<void> Crash(int n, bool power_loss, base::RandomStream random);
+  Task<void> Partition(base::RandomStream random);
+  Task<void> Freeze(int n, base::RandomStream random);
+  Task<void> BadLinks(base::RandomStream random);
+  Task<void> BadDisk(int n, base::RandomStream random);
 
   World& world_;
   base::Event stopping_;

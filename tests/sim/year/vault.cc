@@ -85,8 +85,14 @@ Task<void> Vault::WriteDeletedRowsAgain() {
   co_await base::WhenAll(std::move(writes));
 }
 
-void Vault::ForgetRowsWithTtl() {
-  std::erase_if(kept_, [this](int64_t number) { return rows_.at(number).expires; });
+std::set<int64_t> Vault::ForgetRowsWithTtl() {
+  Rows expiring;
+  for (const auto& [number, row] : rows_) {
+    if (!row.expires) continue;
+    kept_.erase(number);
+    expiring.insert(number);
+  }
+  return expiring;
 }
 
 Vault::Rows Vault::LiveRows(const std::vector<data::Partition>& partitions) {

@@ -36,8 +36,8 @@ class Vault {
   // Calls `fault` between two censuses. It changes the disks of `victims`, and those of `lost` count no more.
   Task<void> Suffer(cluster::Metadata::Ptr metadata, NodeSet victims, NodeSet lost,
                     std::function<void()> fault);
-  // No node can know the time, so values may expire early.
-  void ForgetRowsWithTtl();
+  // No node can know the time, so values may expire early. Returns the rows that have a TTL.
+  std::set<int64_t> ForgetRowsWithTtl();
 
   // Returns an error unless all nodes report "ok". Otherwise it checks the replicas. No write is in flight.
   Task<absl::Status> CheckIfOk();

@@ -34,6 +34,11 @@ void Watchers::Stop() {
   }
 }
 
+void Watchers::ExcuseRows(const std::string& table, const std::set<int64_t>& rows) {
+  for (const auto& consumer : consumers_)
+    if (consumer->table == table) consumer->excused.insert(rows.begin(), rows.end());
+}
+
 // While all nodes stand still for hours, it checks less and less often.
 Task<void> Watchers::Roam(Watchers* self, std::shared_ptr<Consumer> consumer) {
   World& world = self->world_;
@@ -152,6 +157,8 @@ Task<absl::Status> Watchers::Compare(Consumer& consumer) {
   std::string wrong;
   for (const auto& [row, count] : surplus) {
     if (count == 0 || expired.contains({row[0], row[1]}) || wrong.size() > 500) continue;
+    if (!consumer.excused.empty() && consumer.excused.contains(NumberOf(row[1].value_or(""))))
+      continue;
     wrong += count > 0 ? "\n    only in the copy:" : "\n    only in the table:";
     for (const data::Value& value : row)
       base::StrAppend(&wrong, " ", value.has_value() ? base::StrCat(NumberOf(*value)) : "null");

@@ -27,6 +27,8 @@ class Watchers {
   // Adds a consumer, if the seed has the feature. `where` may be empty.
   void Add(const std::string& table, const std::string& where = "");
   void Stop();
+  // A copy of the table may differ in the rows with these clustering keys.
+  void ExcuseRows(const std::string& table, const std::set<int64_t>& rows);
   // For both, the cluster is at rest and the clients are paused. The first comes before reads repair any replica.
   Task<void> CheckAcknowledged(Tables& tables);
   Task<void> CheckCopies();
@@ -39,6 +41,7 @@ class Watchers {
     bool whole = false;
     bool stopped = false;
     bool audited = false;
+    std::set<int64_t> excused;
     Micros current_at = 0;  // when it was last caught up
     // In the present stream: the values that each row has had in `v` or `n`, and since when.
     std::map<std::pair<int64_t, int64_t>, std::vector<std::pair<data::Value, Micros>>> values;

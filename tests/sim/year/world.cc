@@ -6,7 +6,6 @@
 
 #include "absl/algorithm/container.h"
 #include "base/async/scope.h"
-#include "base/checksum.h"
 #include "base/errors.h"
 #include "base/strings.h"
 #include "cluster/metadata_log.h"
@@ -54,6 +53,13 @@ bool IsUnconfirmed(const std::string& warning) {
   return warning.find("the cluster has not confirmed") != std::string::npos;
 }
 
+Features PlanFeatures(const RunOptions& options, Planner& planner) {
+  Features features(options.seed, options.with, options.without);
+  for (const FeatureInfo& info : AllFeatures())
+    features.Set(info.feature, planner.HasFeature(info.name, features.Has(info.feature)));
+  return features;
+}
+
 Task<void> RunCommand(node::Node* node, World::Command command, base::Loop* driver,
                       std::shared_ptr<base::Completion<absl::Status>> completion) {
   absl::Status status = co_await command(*node);
@@ -63,14 +69,14 @@ Task<void> RunCommand(node::Node* node, World::Command command, base::Loop* driv
 }  // namespace
 
 World::World(const RunOptions& options, Coverage* coverage)
-    : features_(options.seed, options.with, options.without),
+    : planner_(options.seed, options.replay),
+      features_(PlanFeatures(options, planner_)),
       faults_(options.faults),
       print_history_(options.print_history),
       coverage_(coverage),
-      random_(base::Checksum64("year", options.seed)),
       stores_(options.seed),
       cluster_(MakeClusterOptions(options)),
-      links_(cluster_.network(), cluster_.simulation().Stream("links")),
+      links_(cluster_.network(), cluster_.simulation().TimingStream("links")),
       driver_(cluster_.simulation().AddNode("driver", {.shards = 1, .background_loops = 1})),
       requests_open_(static_cast<size_t>(cluster_.size())),
       closed_incarnations_(static_cast<size_t>(cluster_.size())) {
@@ -123,7 +129,8 @@ ClusterOptions World::MakeClusterOptions(const RunOptions& options) {
                                .piece_bytes = 16 << 10,
                                .part_bytes = 2 << 10};
               },
-          .prepared = Has(Feature::kPrepared) ? &prepared_ : nullptr};
+          .prepared = Has(Feature::kPrepared) ? &prepared_ : nullptr,
+          .schedule = options.schedule()};
 }
 
 RunReport World::Run(Task<void> script) {
@@ -137,6 +144,7 @@ RunReport World::Run(Task<void> script) {
   if (coverage_ != nullptr) coverage_->prepared = prepared_;
   report_.trace_hash = simulation.trace().hash();
   report_.steps = simulation.steps();
+  report_.plan = planner_.steps();
   report_.virtual_seconds = static_cast<double>(simulation.now().nanos) * 1e-9;
   return report_;
 }
@@ -146,13 +154,14 @@ Task<void> World::RunScript(Task<void> script) {
   over_ = true;
 }
 
-std::vector<int> World::Shuffled(std::vector<int> nodes) {
-  for (size_t i = nodes.size(); i > 1; --i) std::swap(nodes[i - 1], nodes[random_.Below(i)]);
+std::vector<int> World::Shuffled(std::vector<int> nodes, base::RandomStream& random) {
+  for (size_t i = nodes.size(); i > 1; --i) std::swap(nodes[i - 1], nodes[random.Below(i)]);
   return nodes;
 }
 
 void World::Note(const std::string& what) {
   story_.push_back(base::StrCat(TimeText(now()), " ", what));
+  planner_.Note(story_.back());
   cluster_.simulation().trace().Fold(cluster_.simulation().now(), "driver", what);
   if (print_history_) std::printf("%s\n", story_.back().c_str());
 }
@@ -233,8 +242,9 @@ void World::StartClient(std::function<Task<void>()> step, absl::Duration pause_m
 }
 
 Task<void> World::RunClient(std::function<Task<void>()> step, absl::Duration pause_max) {
+  base::RandomStream pauses(random().Next());
   while (true) {
-    co_await base::SleepFor(pause_max * random_.Unit() + absl::Milliseconds(1));
+    co_await base::SleepFor(pause_max * pauses.Unit() + absl::Milliseconds(1));
     while (!clients_run_.is_set()) co_await clients_run_.Wait();
     ++clients_busy_;
     co_await step();
@@ -259,9 +269,9 @@ std::vector<int> World::Serving() {
   return nodes;
 }
 
-int World::AnyNode() {
+int World::AnyNode(Actor actor) {
   const std::vector<int> nodes = Serving();
-  return Pick(nodes.empty() ? cluster_.InUse() : nodes);
+  return Pick(nodes.empty() ? cluster_.InUse() : nodes, actor);
 }
 
 Task<void> World::CloseToClients(int n) {

@@ -15,6 +15,7 @@
 #include "base/async/task.h"
 #include "base/uuid.h"
 #include "cluster/metadata.h"
+#include "tests/sim/planner.h"
 #include "tests/sim/sim_cluster.h"
 #include "tests/sim/workload.h"
 #include "tests/sim/year/features.h"
@@ -68,20 +69,27 @@ class World {
   base::SeededBugs faults() const { return faults_; }
   Micros now() { return kNewYear + cluster_.simulation().now().nanos / 1000; }
 
-  base::RandomStream& random() { return random_; }
-  bool Chance(double probability) { return random_.Chance(probability); }
-  // The feature is on, and chance wants it this time.
-  bool Sometimes(Feature feature, double probability) {
-    return Has(feature) && Chance(probability);
+  Planner& planner() { return planner_; }
+  // Each function that draws has its own stream.
+  base::RandomStream& random(Actor actor = Actor()) { return planner_.StreamOf(actor); }
+  bool Chance(double probability, Actor actor = Actor()) {
+    return random(actor).Chance(probability);
   }
-  absl::Duration Millis(int64_t least, int64_t most) {
-    return absl::Milliseconds(random_.Between(least, most));
+  // The feature is on, and chance wants it this time.
+  bool Sometimes(Feature feature, double probability, Actor actor = Actor()) {
+    return Chance(probability, actor) && Has(feature);
+  }
+  absl::Duration Millis(int64_t least, int64_t most, Actor actor = Actor()) {
+    return absl::Milliseconds(random(actor).Between(least, most));
   }
   template <typename T>
-  T Pick(const std::vector<T>& choices) {
-    return choices[random_.Below(choices.size())];
+  T Pick(const std::vector<T>& choices, Actor actor = Actor()) {
+    return choices[random(actor).Below(choices.size())];
   }
-  std::vector<int> Shuffled(std::vector<int> nodes);
+  std::vector<int> Shuffled(std::vector<int> nodes, Actor actor = Actor()) {
+    return Shuffled(std::move(nodes), random(actor));
+  }
+  static std::vector<int> Shuffled(std::vector<int> nodes, base::RandomStream& random);
   // A positive number that no other call returns.
   int64_t NextValue() { return ++last_value_; }
 
@@ -109,7 +117,7 @@ class World {
   // The nodes that serve and are neither frozen nor being drained.
   std::vector<int> Serving();
   // One of them; if there is none, a node that will refuse.
-  int AnyNode();
+  int AnyNode(Actor actor = Actor());
   // Returns when node n has no request left. It gets no more until it restarts.
   Task<void> CloseToClients(int n);
   // From its next start on, machine n has the setting replace_forced, or not.
@@ -155,11 +163,11 @@ class World {
   bool IsOpen(int n);
   std::string DescribeCluster();
 
+  Planner planner_;
   const Features features_;
   const base::SeededBugs faults_;
   const bool print_history_;
   Coverage* const coverage_;
-  base::RandomStream random_;
   NodeSet replace_forced_ = 0;
   bool havoc_ = false;
   bool hints_ = true;

@@ -1,5 +1,6 @@
 #include "tests/sim/year/year.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "base/strings.h"
@@ -32,20 +33,26 @@ Task<void> Year::RunEpisodes() {
   StartClients();
   world_.ResumeClients();
   // kCrashes stands for a day with nothing but background faults, which every seed may have.
-  std::vector<Feature> kinds = {kCrashes};
+  std::vector<std::string_view> kinds = {NameOf(kCrashes)};
   for (const Feature kind :
        {kJoin, kDecommission, kMove, kReplication, kEvacuate, kPurge, kRangesReturn,
         kLeaveWithHints, kMaintenance, kDeadNode, kDeathInChange, kSeveralDead, kLostDatacenter,
         kRollback, kCutCommitLog, kDamagedFile, kPaxosCuts}) {
-    if (world_.Has(kind)) kinds.push_back(kind);
+    if (world_.Has(kind)) kinds.push_back(NameOf(kind));
   }
   for (int draw = 0, episodes = 0; draw < kEpisodeDrawsMax && episodes < kEpisodesMax; ++draw) {
+    world_.planner().BeginPart("");
+    const auto episode = world_.planner().Next("episode", kinds);
+    if (!episode.has_value()) continue;
+    world_.planner().BeginPart(episode->name);
     world_.Sometimes(kStalledHints, 0.8) ? StallHints() : stalled_hints_.reset();
     const Micros began = world_.now();
-    co_await RunEpisode(world_.Pick(kinds));
+    co_await RunEpisode(
+        std::ranges::find(AllFeatures(), episode->kind, &FeatureInfo::name)->feature);
     // One that does not suit the cluster returns at once.
     if (world_.now() > began) ++episodes;
   }
+  world_.planner().BeginPart("end");
   if (world_.Has(kShrinkToOne)) co_await ShrinkToOne();
   // What the last hints bring must be right too.
   stalled_hints_.reset();
@@ -132,8 +139,7 @@ Task<void> Year::Maintain() {
 
 Task<void> Year::RunEpisode(Feature kind) {
   using enum Feature;
-  const std::string_view name = AllFeatures()[static_cast<size_t>(kind)].name;
-  world_.Note(base::StrCat("episode: ", kind == kCrashes ? "a bad day" : name));
+  world_.Note(base::StrCat("episode: ", kind == kCrashes ? "a bad day" : NameOf(kind)));
   switch (kind) {
     case kJoin:
       return Join();
