@@ -192,6 +192,7 @@ tholos_module(cql
 
 # system.local shows it.
 target_compile_definitions(tholos_cql PRIVATE THOLOS_VERSION="${PROJECT_VERSION}")
+tholos_cold_sources(tholos_cql "ast_print|system/|parser_(alterations|definitions|describe|indexes|roles)|auth/(anonymous_role|role_restore|role_store)|statements/(alter_table|create_table|describe|indexes|keyspace|options|permissions|roles|schema_plan|truncate|user_types)")
 
 # Apart from the statements' tests: built in seconds.
 if(THOLOS_TESTS)

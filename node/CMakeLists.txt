@@ -74,6 +74,7 @@ add_library(tholos_server STATIC
   crash_report.cc)
 target_link_libraries(tholos_server PRIVATE tholos_console absl::failure_signal_handler absl::stacktrace absl::symbolize)
 target_link_libraries(tholos_server PUBLIC tholos_node tholos_proto PkgConfig::ssl yaml-cpp spdlog::spdlog grpc++_reflection)
+tholos_cold_sources(tholos_server "addresses|cassandra_keys|config|door_options|http/|grpc/(admin|backup|metadata|operator|repair|ring)_")
 
 # A new setting rebuilds these, so they share no translation unit with other sources.
 tholos_compile_apart(settings addresses.cc config.cc config_keys.cc door_options.cc http/console.cc http/console_access.cc addresses_test.cc config_test.cc memory_test.cc)
