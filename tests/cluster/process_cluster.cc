@@ -47,9 +47,10 @@ std::string ReadWhole(const std::string& path) {
 }  // namespace
 
 bool Eventually(absl::Duration max, const std::function<bool()>& condition) {
-  const absl::Time give_up = absl::Now() + max;
+  // The wall clock jumps when a virtual machine was paused.
+  const auto give_up = std::chrono::steady_clock::now() + absl::ToChronoNanoseconds(max);
   while (!condition()) {
-    if (absl::Now() > give_up) return false;
+    if (std::chrono::steady_clock::now() > give_up) return false;
     // The pace of looking, not a time that something is given to happen in.
     poll(nullptr, 0, 20);
   }

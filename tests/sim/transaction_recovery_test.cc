@@ -90,6 +90,8 @@ TEST_F(InterruptedTransaction, IsWholeAndBlocksNobodyForLongWhereverItStops) {
     outcomes.merge(values);
     story->Boot(kCoordinator);
     story->Run(ToAll("v = 0"));
+    // Reads earn the speculative retries that get past the next dead replica.
+    for (int i = 0; i < 10; ++i) ASSERT_THAT(Values(), ::testing::ElementsAre("0"));
   }
   EXPECT_THAT(outcomes, ::testing::ElementsAre("0", "1"));
 }
