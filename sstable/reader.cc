@@ -185,8 +185,9 @@ std::vector<data::DecoratedKey> SSTable::SampleKeys(size_t keys_max) const {
     if (key.ok() && (keys.empty() || keys.back() != *key)) keys.push_back(*std::move(key));
   }
   const size_t step = (keys.size() + keys_max - 1) / keys_max;
+  if (step <= 1) return keys;
   for (size_t i = 1; i * step < keys.size(); ++i) keys[i] = std::move(keys[i * step]);
-  if (step > 1) keys.resize((keys.size() + step - 1) / step);
+  keys.resize((keys.size() + step - 1) / step);
   return keys;
 }
 
