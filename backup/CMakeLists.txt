@@ -20,6 +20,7 @@ tholos_module(backup
     reach.cc
     repository.cc
     restore.cc
+    restore_room.cc
     restore_schema.cc
     retention.cc
     scheduler.cc

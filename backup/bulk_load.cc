@@ -7,6 +7,7 @@
 #include "backup/objects.h"
 #include "backup/text.h"
 #include "base/status_macros.h"
+#include "storage/disk/disk_budget.h"
 
 namespace tholos::backup {
 namespace {
@@ -153,7 +154,10 @@ class Loader {
           "the table was dropped or truncated meanwhile, or another restore of it has begun");
     }
     THOLOS_CO_ASSIGN_OR_RETURN(const auto ranges, metadata->State()->Ranges(table->keyspace));
-    queue_ = PlanPieces(ranges, load_.files, progress_.done, context_.options.piece_bytes);
+    // A piece is on some disks twice for a while.
+    queue_ = PlanPieces(
+        ranges, load_.files, progress_.done,
+        std::min<uint64_t>(context_.options.piece_bytes, 2 * context_.disk.space().Unit()));
     // Neighbours have the same replicas, which should not all be busy with them at once.
     for (size_t i = queue_.size(); i > 1; --i)
       std::swap(queue_[i - 1], queue_[context_.names.Below(i)]);

@@ -45,6 +45,8 @@ struct Context {
   const ring::ClusterStateHolder& ring;
   cluster::Cluster& cluster;
   replica::RepairState& repair;
+  storage::DiskBudget& disk;
+  base::FileSystem& data_fs;  // for the SSTables of restores and imports
 
   // These are set by Service::Attach.
   storage::Engine* engine = nullptr;

@@ -35,8 +35,8 @@ struct Replayer {
           .generation = ++last_generation,
           .file_id = file_ids.Next(),
           .table = table};
-      THOLOS_CO_ASSIGN_OR_RETURN(const auto written,
-                                 co_await storage::WriteMemtable(context.fs, options, memtable));
+      THOLOS_CO_ASSIGN_OR_RETURN(
+          const auto written, co_await storage::WriteMemtable(context.data_fs, options, memtable));
       if (!written.has_value()) continue;
       const TokenSet contents = {sstable::ContentsOf(*written)};
       files[table].push_back({context.self, WorkKey(directory, options.generation), "",

@@ -16,6 +16,7 @@
 #include "replica/decisions.h"
 #include "storage/commitlog/segment_format.h"
 #include "storage/directories.h"
+#include "storage/disk/disk_budget.h"
 #include "storage/upkeep.h"
 
 namespace tholos::backup {
@@ -400,8 +401,9 @@ Task<absl::Status> LogShipper::ShipRound(const std::atomic<bool>& stop) {
 Task<void> LogShipper::FreeDisk() {
   const absl::Duration interval = absl::Seconds(CurrentSchedule().log_every_seconds);
   if (!shipping_.on() || context_.clock.Now() < advanced_at_ + interval + kStoreWait) co_return;
-  const auto free = co_await context_.fs.FreeBytes(context_.directory);
-  if (!free.ok() || *free >= context_.options.free_bytes_min / 2) co_return;
+  const storage::DiskSpace space = context_.disk.space();
+  if (!space.IsTight() && std::cmp_greater_equal(space.free, context_.options.free_bytes_min / 2))
+    co_return;
   gap_ = "the disk is nearly full";
   shipping_.Switch(false);
   context_.WarnIfFailed("remove files of log shipping",

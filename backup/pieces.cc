@@ -77,7 +77,7 @@ struct Cutter {
     for (const SourceFile& input : inputs)
       options.inputs.push_back({.generation = options.inputs.size() + 1, .held = input.tokens});
     THOLOS_CO_ASSIGN_OR_RETURN(const auto result,
-                               co_await sstable::Compact(context.fs, std::move(options)));
+                               co_await sstable::Compact(context.data_fs, std::move(options)));
     std::vector<SourceFile> outputs;
     for (const sstable::TableMetadata& output : result.outputs) {
       const TokenSet contents = {sstable::ContentsOf(output)};
@@ -153,7 +153,7 @@ Task<absl::Status> Pieces::Fetch(SourceFile file, data::TableId table, std::stri
       const auto from, co_await sstable::SSTable::Open(
                            Paced(context_, std::move(source), file.bytes, stop),
                            {.generation = *generation, .table = table, .load_filter = false}));
-  co_return co_await sstable::CopyWhole(context_.fs, from, std::move(directory));
+  co_return co_await sstable::CopyWhole(context_.data_fs, from, std::move(directory));
 }
 
 // The metadata log knows of a ring change before this node acts on it.

@@ -5,9 +5,11 @@
 
 #include "absl/strings/str_join.h"
 #include "backup/bulk_load.h"
+#include "backup/restore_room.h"
 #include "backup/restore_schema.h"
 #include "backup/text.h"
 #include "base/status_macros.h"
+#include "cluster/disk_notice.h"
 #include "coordinator/system_schema.h"
 #include "data/counter.h"
 #include "data/schema/staging.h"
@@ -73,6 +75,7 @@ class Restore {
     }
     THOLOS_CO_RETURN_IF_ERROR(co_await Insist([this] { return FindSources(); }));
     THOLOS_CO_RETURN_IF_ERROR(Plan(*context_.cluster.log().metadata()->schema));
+    THOLOS_CO_RETURN_IF_ERROR(CheckRoom());
     if (request_.plan_only)
       co_return Staged(*context_.cluster.log().metadata()->schema, context_.NowMicros()).status();
     staged_ = true;
@@ -255,6 +258,26 @@ class Restore {
       job_.Say("The data is as of " + ShowTime(*sources_.as_of_micros));
     std::ranges::stable_sort(targets_, {}, &Target::merge);
     return absl::OkStatus();
+  }
+
+  // A job that was started again has part of its data on the disks already.
+  absl::Status CheckRoom() const {
+    cluster::Metadata next = *context_.cluster.log().metadata();
+    if (request_.ignore_space ||
+        std::ranges::any_of(next.schema->tables(),
+                            [this](const auto& table) { return IsOfThisJob(*table); }))
+      return absl::OkStatus();
+    THOLOS_ASSIGN_OR_RETURN(data::Schema schema, Staged(*next.schema, context_.NowMicros()));
+    next.schema = std::make_shared<const data::Schema>(std::move(schema));
+    const ring::ClusterState::Ptr state = next.State();
+    std::map<ring::NodeId, uint64_t> incoming;
+    for (const Target& target : targets_) {
+      THOLOS_ASSIGN_OR_RETURN(const auto ranges, state->Ranges(target.table.keyspace));
+      AddIncomingBytes(target.source, ranges, &incoming);
+    }
+    absl::Status room = cluster::CheckRoom(context_.cluster.gossip(), incoming);
+    if (room.ok()) return room;
+    return absl::FailedPreconditionError(MessageOf(room) + ", or use --ignore-space");
   }
 
   // Steps 2 to 4 -----------------------------------------------------------------------------------

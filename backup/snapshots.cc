@@ -12,6 +12,7 @@
 #include "data/schema/staging.h"
 #include "sstable/format.h"
 #include "storage/directories.h"
+#include "storage/disk/disk_budget.h"
 
 namespace tholos::backup {
 namespace {
@@ -321,11 +322,12 @@ void Snapshots::TouchSources() {
     if (!name.starts_with(kBackupSnapshotPrefix)) time = context_.clock.Now();
 }
 
-// Compactions need room too, so the reserve grows with the data.
+// Automatic snapshots give way as early as hints do.
 Task<bool> Snapshots::IsSpaceShort() {
-  const auto free = co_await context_.fs.FreeBytes(context_.directory);
-  co_return free.ok() &&
-      *free < std::max(context_.options.free_bytes_min, context_.engine->LiveBytes() / 5);
+  co_await context_.disk.Refresh();
+  const storage::DiskSpace space = context_.disk.space();
+  co_return space.Room(storage::DiskUse::kHint) <= 0 ||
+      std::cmp_less(space.free, context_.options.free_bytes_min);
 }
 
 Task<absl::Status> Snapshots::RemoveExpired() {

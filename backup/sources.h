@@ -31,6 +31,7 @@ struct RestoreRequest {
   bool roles = false;    // Missing roles and permissions come back too.
   bool partial = false;  // It takes what there is, although that may not be all.
   bool plan_only = false;
+  bool ignore_space = false;  // It begins although the data seems too large for some disk.
 
   bool HasFixedTime() const { return at_micros.has_value() && *at_micros != kLatest; }
   std::vector<std::string> NamesWithRoles() const {

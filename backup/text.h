@@ -6,6 +6,7 @@
 #include "absl/status/status.h"
 #include "absl/strings/str_format.h"
 #include "absl/time/time.h"
+#include "base/byte_words.h"
 #include "base/strings.h"
 
 namespace tholos::backup {
@@ -16,14 +17,7 @@ inline std::string ShowTime(int64_t micros) {
                           absl::UTCTimeZone());
 }
 
-// For example "1.5 GiB".
-inline std::string ShowBytes(uint64_t bytes) {
-  if (bytes < 1024) return base::StrCat(bytes, " bytes");
-  double value = static_cast<double>(bytes) / 1024;
-  const char* unit = "KMGTPE";
-  for (; value >= 1024; value /= 1024) ++unit;
-  return absl::StrFormat("%.1f %ciB", value, *unit);
-}
+using base::ShowBytes;
 
 inline std::string MessageOf(const absl::Status& status) { return std::string(status.message()); }
 

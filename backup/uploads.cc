@@ -37,16 +37,12 @@ Task<absl::Status> Uploads::Append(base::Uuid id, std::string file, uint64_t byt
 }
 
 Task<absl::Status> Uploads::Write(std::string directory, std::string name, std::string_view data) {
-  THOLOS_CO_ASSIGN_OR_RETURN(const uint64_t free,
-                             co_await context_.fs.FreeBytes(context_.directory));
-  if (free < data.size() + (context_.options.free_bytes_min / 4))
-    co_return absl::ResourceExhaustedError("the node's disk is nearly full");
   co_await context_.YieldToRequests(data.size());
   THOLOS_CO_RETURN_IF_ERROR(co_await context_.fs.MakeDirectories(directory));
   const std::string path = directory + "/" + name;
   THOLOS_CO_ASSIGN_OR_RETURN(const bool exists, co_await context_.fs.Exists(path));
   THOLOS_CO_ASSIGN_OR_RETURN(
-      const auto file, co_await context_.fs.Open(
+      const auto file, co_await context_.data_fs.Open(
                            path, exists ? base::OpenMode::kReadWrite : base::OpenMode::kCreate));
   THOLOS_CO_ASSIGN_OR_RETURN(const uint64_t size, co_await file->Size());
   THOLOS_CO_RETURN_IF_ERROR(co_await file->Write(size, data));

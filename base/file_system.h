@@ -56,6 +56,9 @@ class File {
   virtual Task<absl::StatusOr<uint64_t>> Size() = 0;
   virtual Task<absl::Status> Close() = 0;
   virtual const std::string& path() const = 0;
+  // As Allocate, for a file that only holds space and is never written. kUnimplemented: the file system would not
+  // keep the space from other files.
+  virtual Task<absl::Status> HoldSpace(uint64_t length) { return Allocate(length); }
 };
 
 struct DirectoryEntry {
@@ -89,6 +92,10 @@ class FileSystem {
     virtual ~Lock() = default;
   };
   virtual Task<absl::StatusOr<std::unique_ptr<Lock>>> LockFile(std::string path) = 0;
+  // Paths with the same number share their free space.
+  virtual Task<absl::StatusOr<uint64_t>> DeviceOf(std::string /*path*/) {
+    return Task<absl::StatusOr<uint64_t>>::Ready(0);
+  }
 };
 
 // Whole small files. WriteFileAtomically: temporary name, sync, rename, directory sync; afterwards

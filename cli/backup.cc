@@ -29,6 +29,7 @@ struct BackupArguments {
   bool replace = false;
   bool roles = false;
   bool partial = false;
+  bool ignore_space = false;
   bool full = false;
   bool plan = false;
   bool off = false;
@@ -107,6 +108,7 @@ void RestoreTables(const GlobalOptions& global, const BackupArguments& arguments
   request.set_roles(arguments.roles);
   request.set_partial(arguments.partial);
   request.set_plan_only(arguments.plan);
+  request.set_ignore_space(arguments.ignore_space);
   RunJob(global, &v1::Admin::Stub::RestoreTables, request);
   if (arguments.plan) std::cout << "This was only the plan: nothing has been changed\n";
 }
@@ -179,6 +181,8 @@ void AddRestoreOptions(CLI::App& command, BackupArguments& arguments) {
       ->excludes(merge);
   command.add_flag("--partial", arguments.partial,
                    "Restores as much as possible, even if files, logs or replicas are missing");
+  command.add_flag("--ignore-space,--force", arguments.ignore_space,
+                   "Begins even if a node seems to lack disk space");
   command.add_flag("--plan", arguments.plan, "Shows the plan, and changes nothing");
 }
 

@@ -40,6 +40,7 @@ struct ImportArguments {
   std::string snapshot;
   std::string table;
   std::string work = ".";
+  bool ignore_space = false;
 };
 
 std::string RealPathOf(const std::string& path) {
@@ -219,6 +220,7 @@ class ImportCommand {
     v1::RestoreTablesRequest request;
     request.set_source(v1::RestoreTablesRequest::DIRECTORY);
     request.add_names(table);
+    request.set_ignore_space(arguments_.ignore_space);
     request.set_upload_id(base::Uuid::Random(file_ids_).ToString());
     absl::Status loaded = Upload(request.upload_id(), directory, files);
     if (absl::IsUnimplemented(loaded)) {
@@ -307,6 +309,8 @@ void AddImport(CLI::App& app, GlobalOptions& global) {
       ->add_option("--table", arguments->table,
                    "KEYSPACE.TABLE for all files; default: as schema.cql or the directory says")
       ->check(not_empty);
+  command->add_flag("--ignore-space", arguments->ignore_space,
+                    "Begins even if a node seems to lack disk space");
   command->add_option("--work", arguments->work, "Directory for converted files")
       ->check(not_empty)
       ->capture_default_str();

@@ -22,6 +22,7 @@ struct ChangeOptions {
   std::vector<std::string> dead_nodes;
   bool plan = false;
   bool force = false;
+  bool ignore_space = false;
   bool no_wait = false;
   std::vector<int64_t> tokens;
   std::string datacenter;
@@ -36,6 +37,7 @@ pb::ChangeRingRequest RequestOf(Action action, const ChangeOptions& options) {
   request.set_action(action);
   request.set_node(options.node);
   request.set_forced(options.force);
+  request.set_ignore_space(options.ignore_space);
   request.set_plan_only(options.plan);
   request.mutable_tokens()->Add(options.tokens.begin(), options.tokens.end());
   request.set_datacenter(options.datacenter);
@@ -209,6 +211,8 @@ Command AddChange(CLI::App& app, const GlobalOptions& global, const std::string&
   const Command command = AddCommand(app, global, name, help, action);
   command.app->add_flag("--plan", command.options->plan,
                         "Shows what would be streamed, and changes nothing");
+  command.app->add_flag("--ignore-space", command.options->ignore_space,
+                        "Begins even if a receiver lacks disk space; it then waits for space");
   command.app->add_flag("--no-wait", command.options->no_wait,
                         "Returns at once; `tholos tasks` shows the progress");
   return command;

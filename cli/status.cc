@@ -49,6 +49,21 @@ std::string ClockOffset(const pb::NodeStatus& node) {
   return absl::StrCat(sign, absl::FormatDuration(absl::Trunc(size, absl::Seconds(1))));
 }
 
+void PrintDiskNote(const pb::NodeStatus& node) {
+  const pb::DiskStatus& disk = node.disk();
+  const auto show = [](uint64_t bytes) { return FormatBytes(static_cast<double>(bytes)); };
+  std::string note = disk.full() ? " Its disk is full, and it refuses new data." : "";
+  if (disk.reclaimable_bytes() > std::max<uint64_t>(node.load_bytes() / 100, 1 << 20))
+    absl::StrAppend(&note, " Compaction can reclaim ", show(disk.reclaimable_bytes()),
+                    " of its load.");
+  if (disk.snapshot_bytes() > disk.room_bytes())
+    absl::StrAppend(&note, " Snapshots hold ", show(disk.snapshot_bytes()),
+                    "; see `tholos snapshots`.");
+  if (!disk.full() && (!note.empty() || disk.room_bytes() < node.load_bytes() / 4))
+    absl::StrAppend(&note, " Its disk has room for ", show(disk.room_bytes()), ".");
+  if (!note.empty()) std::cout << "Node " << node.client_address() << ":" << note << "\n";
+}
+
 void PrintStatus(const pb::GetStatusResponse& status) {
   std::cout << "Cluster: " << status.cluster_name() << "   epoch " << status.epoch() << "\n";
   std::vector<std::vector<std::string>> rows;
@@ -80,6 +95,7 @@ void PrintStatus(const pb::GetStatusResponse& status) {
     std::cout << "(Owns: share of keyspace '" << status.keyspace() << "', replicas included)\n";
   }
   for (const auto& node : nodes) {
+    if (node.up() && node.has_disk()) PrintDiskNote(node);
     if (!node.up() || !node.restoring()) continue;
     std::cout << "Node " << node.client_address()
               << " is restoring lost data, and serves no reads of it. Stop no other node "

@@ -2,6 +2,7 @@ tholos_module(cluster
   SOURCES
     acquisitions.cc
     cluster.cc
+    disk_notice.cc
     first_release.cc
     follower.cc
     format_level.cc
@@ -46,6 +47,7 @@ tholos_module(cluster
     ring_obstacles.cc
     ring_plan.cc
     ring_recovery.cc
+    ring_room.cc
     ring_settler.cc
     schema_service_impl.cc
     sealed_file.cc

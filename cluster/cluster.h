@@ -67,6 +67,7 @@ class Cluster {
   InForce& in_force() { return *in_force_; }
   SchemaServiceImpl& schema() { return *schema_; }
   MetadataLog& log() { return *log_; }
+  const gossip::GossipState& gossip() const { return deps_.gossiper.state(); }
 
  private:
   Cluster(base::SeededBugs faults, ClusterDeps deps)

@@ -83,6 +83,12 @@ base::Task<void> RingMover::KeepEven() {
       rests_since.reset();
       continue;
     }
+    if (const absl::Status room = co_await CheckRoom(now, move); !room.ok()) {
+      deps_.log.Warning("ring",
+                        absl::StrFormat("the ring stays uneven, because %s", room.message()));
+      rests_since = deps_.clock.Now();
+      continue;
+    }
     deps_.log.Info("ring", absl::StrFormat("some nodes own %.0f%% more than others: tokens of %d "
                                            "nodes are shifted",
                                            100 * spread, move.tokens.size()));

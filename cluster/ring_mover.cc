@@ -13,8 +13,10 @@
 #include "cluster/proposal_time.h"
 #include "cluster/repair_notice.h"
 #include "cluster/system_replication.h"
+#include "replica/token_set.h"
 #include "sstable/compaction/token_interval.h"
 #include "storage/changes/change_logs.h"
+#include "storage/disk/disk_budget.h"
 
 namespace tholos::cluster {
 namespace {
@@ -32,6 +34,12 @@ double WidthOf(const std::vector<data::TokenRange>& ranges) {
   double width = 0;
   for (const data::TokenRange& range : ranges) width += sstable::IntervalOf(range).width();
   return width / 0x1p64;
+}
+
+sstable::TokenIntervals TokensOfRanges(const std::vector<data::TokenRange>& ranges) {
+  sstable::TokenIntervals tokens(ranges.size());
+  std::ranges::transform(ranges, tokens.begin(), sstable::IntervalOf);
+  return replica::Normalized(std::move(tokens));
 }
 
 // Parts of about that share of all tokens each.
@@ -143,6 +151,7 @@ base::Task<absl::Status> RingMover::Open() {
 void RingMover::Start() {
   started_ = true;
   deps_.cluster.in_force().Observe([this](uint64_t) { changed_.Pulse(); });
+  deps_.cluster.schema().SetRoomCheck(std::bind_front(&RingMover::CheckRoom, this));
   scope_.Spawn(Run());
   scope_.Spawn(AdmitThoseWhoWait());
   scope_.Spawn(KeepEven());
@@ -243,6 +252,10 @@ base::Task<void> RingMover::Receive() {
   if (!status.ok() && GoesOn(change->plan)) {
     const bool passes = !absl::IsResourceExhausted(status) && !absl::IsDataLoss(status);
     std::string why = passes ? std::string(status.message()) : WithRemedy(status);
+    if (absl::IsResourceExhausted(status) && deps_.disk.StarvesStreams())
+      why =
+          "compaction to make room on its disk. If it makes no progress, free some space, or run "
+          "`tholos cancel`";
     if (why != progress_.waits_for)
       deps_.log.Warning("ring", base::StrCat("streaming waits: ", why));
     progress_.waits_for = std::move(why);
@@ -341,11 +354,14 @@ absl::StatusOr<std::vector<ring::NodeId>> RingMover::SourcesOf(const Metadata& n
       far ? ": one in another datacenter as well" : ""));
 }
 
-base::Task<absl::StatusOr<std::vector<RingMover::Piece>>> RingMover::PlanPieces(Metadata::Ptr now) {
+// A range may come from several sources. Only the first makes the table grow, because compaction merges the others into it.
+base::Task<absl::StatusOr<std::vector<RingMover::Piece>>> RingMover::PlanPieces(
+    Metadata::Ptr now, uint64_t* growth_bytes) {
   NoteWhoIsAway();
   const ring::ClusterState::Ptr state = now->State();
   const Outages outages = OutagesOf(*now);
   std::map<std::pair<ring::NodeId, data::TableId>, std::vector<data::TokenRange>> ranges;
+  std::map<data::TableId, sstable::TokenIntervals> present;
   for (const ring::Transfer& transfer : ring::TransfersTo(*state, self())) {
     THOLOS_CO_ASSIGN_OR_RETURN(const auto sources, SourcesOf(*now, *state, transfer, outages));
     const ring::ReplicaSet& replicas = ring::ReplicasOf(*state, transfer).natural;
@@ -358,6 +374,9 @@ base::Task<absl::StatusOr<std::vector<RingMover::Piece>>> RingMover::PlanPieces(
         THOLOS_CO_RETURN_IF_ERROR(
             co_await storage::ChangeLogsOf(deps_.engine)
                 .Mark(table->id, {.tokens = {sstable::IntervalOf(transfer.range)}}));
+      if (std::ranges::count(replicas, self()) > 0)
+        present[table->id] =
+            replica::Union(present[table->id], {sstable::IntervalOf(transfer.range)});
       Outages damaged = outages;
       for (const ring::NodeId& source : sources)
         if (avoided_.contains({source, table->id})) damaged.down.insert(source);
@@ -368,10 +387,19 @@ base::Task<absl::StatusOr<std::vector<RingMover::Piece>>> RingMover::PlanPieces(
       if (options_.faults.Has("later_tables_skipped")) break;
     }
   }
+  for (auto& [from, left] : ranges) {
+    const sstable::TokenIntervals all = TokensOfRanges(left);
+    left = moved_.Left(from.first, from.second, std::move(left));
+    present[from.second] =
+        replica::Union(present[from.second], replica::Minus(all, TokensOfRanges(left)));
+  }
+  // What is streamed at once must fit the room that a full disk keeps for streams.
+  const storage::DiskSpace space = deps_.disk.space();
+  const uint64_t piece_bytes = std::min<uint64_t>(
+      options_.piece_bytes, space.IsTight() ? space.Unit() / 4 : 2 * space.Unit());
   std::vector<Piece> pieces;
-  for (auto& [from, all] : ranges) {
+  for (const auto& [from, left] : ranges) {
     const auto& [source, table] = from;
-    const std::vector<data::TokenRange> left = moved_.Left(source, table, std::move(all));
     if (left.empty()) continue;
     const auto address = deps_.gossiper.AddressOf(source);
     if (!address.has_value())
@@ -384,7 +412,10 @@ base::Task<absl::StatusOr<std::vector<RingMover::Piece>>> RingMover::PlanPieces(
     const double held = std::max(state->Ownership(keyspace, source).value_or(1), 1e-9);
     const double bytes_per_share = static_cast<double>(*size) / held;
     const double share =
-        bytes_per_share < 1 ? 1 : static_cast<double>(options_.piece_bytes) / bytes_per_share;
+        bytes_per_share < 1 ? 1 : static_cast<double>(piece_bytes) / bytes_per_share;
+    const sstable::TokenIntervals fresh = replica::Minus(TokensOfRanges(left), present[table]);
+    *growth_bytes += static_cast<uint64_t>(bytes_per_share * replica::ShareOf(fresh));
+    present[table] = replica::Union(present[table], fresh);
     for (auto& part : Cut(left, std::clamp(share, 1e-6, 1.0))) {
       const auto bytes = static_cast<uint64_t>(bytes_per_share * WidthOf(part));
       pieces.push_back({source, table, std::move(part), bytes});
@@ -400,7 +431,8 @@ base::Task<absl::Status> RingMover::FetchAll(const RingChange& change) {
   if (std::exchange(avoided_plan_, work.plan) != work.plan) avoided_.clear();
   if (options_.is_restoring() && !options_.faults.Has("restoring_ignored"))
     co_return absl::UnavailableError("it is restoring data that it has lost");
-  THOLOS_CO_ASSIGN_OR_RETURN(work.pieces, co_await PlanPieces(deps_.cluster.metadata()));
+  uint64_t growth = 0;
+  THOLOS_CO_ASSIGN_OR_RETURN(work.pieces, co_await PlanPieces(deps_.cluster.metadata(), &growth));
   const bool resumed = options_.faults.Has("resumed_as_done") && !moved_.empty();
   const bool moves = options_.faults.Has("moved_unfetched") && !change.tokens_after.empty();
   if (options_.faults.Has("received_unfetched") || resumed || moves) work.pieces.clear();
@@ -413,11 +445,12 @@ base::Task<absl::Status> RingMover::FetchAll(const RingChange& change) {
   for (const Piece& piece : work.pieces) expected += piece.bytes;
   progress_.bytes_expected = progress_.bytes + expected;
   TellProgress();
-  THOLOS_CO_ASSIGN_OR_RETURN(const uint64_t free, co_await deps_.fs.FreeBytes(options_.directory));
-  if (expected > free) {
+  const storage::DiskSpace space = deps_.disk.space();
+  const int64_t room = space.LastingRoom() + space.reclaimable;
+  if (std::cmp_greater(growth, room + space.Unit())) {
     co_return absl::ResourceExhaustedError(
-        base::StrCat("about ", expected >> 20, " MiB are to come, and the disk has room for ",
-                     free >> 20, " MiB"));
+        base::StrCat("about ", growth >> 20, " MiB are to come, and the disk has room for ",
+                     room >> 20, " MiB"));
   }
   // From all sources side by side.
   std::map<ring::NodeId, size_t> places;
@@ -480,7 +513,8 @@ base::Task<void> RingMover::FetchPieces(Work* work) {
                                              .stop = stop,
                                              .received = &progress_.bytes,
                                              .rows = &progress_.rows,
-                                             .source = piece.source});
+                                             .source = piece.source,
+                                             .waits_for = &progress_.waits_for});
     }
     // A table that was dropped or truncated meanwhile needs nothing.
     if (deps_.cluster.log().metadata()->schema->FindTable(piece.table) == nullptr)
@@ -490,6 +524,7 @@ base::Task<void> RingMover::FetchPieces(Work* work) {
     if (status.ok()) status = co_await moved_.Add(piece.source, piece.table, piece.ranges);
     if (status.ok()) {
       progress_.waits_for.clear();
+      retry_ = kRetryFirst;
       TellProgress();
     } else if (work->status.ok()) {
       work->status = std::move(status);

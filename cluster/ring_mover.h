@@ -81,6 +81,7 @@ class RingMover {
     replica::RangeFetcher& fetcher;
     gossip::Gossiper& gossiper;
     Cluster& cluster;
+    storage::DiskBudget& disk;
   };
   RingMover(RingMoverOptions options, Deps deps);
   ~RingMover();
@@ -111,6 +112,12 @@ class RingMover {
   }
   // What would even out the shares under the keyspaces of users; without tokens if nothing would.
   base::Task<Move> EvenOut(Metadata::Ptr now) const;
+  // kFailedPrecondition with the figures, if the change would give a node more than its disk takes (ring_room.cc).
+  base::Task<absl::Status> CheckRoom(Metadata::Ptr now, Change change) const;
+  // Whether the tables have dropped all ranges that ring changes have taken from this node.
+  bool HasDroppedUnowned() const {
+    return !metadata().ring_change.has_value() && metadata().members_epoch == tidied_;
+  }
 
  private:
   // Token ranges of a table that come from one node together.
@@ -144,7 +151,9 @@ class RingMover {
                                                       const ring::ClusterState& state,
                                                       const ring::Transfer& transfer,
                                                       const Outages& outages) const;
-  base::Task<absl::StatusOr<std::vector<Piece>>> PlanPieces(Metadata::Ptr now);
+  base::Task<absl::StatusOr<std::vector<Piece>>> PlanPieces(Metadata::Ptr now,
+                                                            uint64_t* growth_bytes);
+  base::Task<double> BytesOfKeyspace(ring::ClusterState::Ptr state, std::string keyspace) const;
   base::Task<void> AvoidDamagedSource(const Work& work);
   base::Task<void> FetchPieces(Work* work);
   void TellProgress();

@@ -74,6 +74,8 @@ absl::StatusOr<RingPlan> PlanRingChange(const Metadata& now, const Change& chang
   std::map<std::tuple<ring::NodeId, ring::NodeId, std::string>, double> shares;
   for (const ring::NodeId& to : ring::Receivers(*state)) {
     for (const ring::Transfer& transfer : ring::TransfersTo(*state, to)) {
+      if (std::ranges::count(ring::ReplicasOf(*state, transfer).natural, to) == 0)
+        plan.gains[transfer.keyspace][to] += sstable::IntervalOf(transfer.range).width() / 0x1p64;
       const bool from_replaced =
           transfer.replaced.has_value() && !applied.next->RemovesAsDead(*transfer.replaced);
       // As the receiver will choose them while all are alive.

@@ -1,6 +1,7 @@
 // Who would take part in a change of the ring, and what it would move. Pure.
 #pragma once
 
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -22,6 +23,8 @@ struct RingPlan {
   std::string what;
   std::vector<PlannedMove> moves;  // by receiver, source and keyspace
   absl::btree_map<ring::NodeId, std::string> addresses;
+  // By keyspace and receiver: the share of all tokens of which it becomes a replica.
+  std::map<std::string, std::map<ring::NodeId, double>> gains;
 };
 
 // Those of the nodes that wait which can go together, with tokens for those that join: who leaves is chosen first, and

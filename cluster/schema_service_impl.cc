@@ -126,6 +126,10 @@ base::Task<absl::StatusOr<uint64_t>> SchemaServiceImpl::ChangeLog(
         continue;
       }
     }
+    if (check_room_ != nullptr && !ReplicationChanged(*now->schema, *next).empty()) {
+      const absl::Status room = co_await check_room_(now, changes);
+      if (!room.ok()) co_return base::InvalidRequest(base::ToStd(room.message()));
+    }
     auto epoch = co_await deps_.log.Propose(changes, deadline);
     while (deps_.faults.Has("overtaken_change_kept") && absl::IsAborted(epoch.status())) {
       changes.schema_epoch = deps_.log.metadata()->schema_epoch;

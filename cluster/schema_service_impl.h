@@ -46,6 +46,10 @@ class SchemaServiceImpl final : public SchemaService {
   // Ends changes under way; before what it uses stops.
   base::Task<void> Stop();
 
+  // A change of replication is refused if this fails.
+  using RoomCheck = std::function<base::Task<absl::Status>(Metadata::Ptr, cluster::Change)>;
+  void SetRoomCheck(RoomCheck check) { check_room_ = std::move(check); }
+
   using Warnings = std::vector<std::string>;
   base::Task<absl::StatusOr<Warnings>> Apply(Change change, base::Deadline deadline) override;
 
@@ -61,6 +65,7 @@ class SchemaServiceImpl final : public SchemaService {
   const Deps deps_;
   base::Semaphore one_change_{1};
   base::Gate gate_;
+  RoomCheck check_room_;
 };
 
 }  // namespace tholos::cluster

@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/errors.h"
+#include "base/no_space.h"
 #include "base/strings.h"
 
 namespace tholos::coordinator {
@@ -68,9 +69,9 @@ void ReplicaQueues::UnderWay::Lost() {
 void ReplicaQueues::UnderWay::Ended(const absl::Status& answer) {
   Line* line = std::exchange(line_, nullptr);
   if (!answer.ok() && (absl::IsDeadlineExceeded(answer) || absl::IsUnavailable(answer) ||
-                       absl::IsResourceExhausted(answer))) {
+                       (absl::IsResourceExhausted(answer) && !base::IsNoSpace(answer)))) {
     line->queue.Lost();
-  } else if (sent_ == base::MonotonicTime()) {
+  } else if (sent_ == base::MonotonicTime() || base::IsNoSpace(answer)) {
     line->queue.Answered();
   } else {
     owner_->Counting(kind_, line->queue, [&] {

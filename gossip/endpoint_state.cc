@@ -17,6 +17,8 @@ std::string_view StateKeyName(StateKey key) {
       return "MOVING";
     case StateKey::kRepair:
       return "REPAIR";
+    case StateKey::kDisk:
+      return "DISK";
     case StateKey::kEpoch:
       return "EPOCH";
   }

@@ -2,6 +2,8 @@ tholos_module(node
   SOURCES
     cgroup.cc
     memory.cc
+    disk_monitor.cc
+    disk_uses.cc
     node.cc
     raw_values.cc
     system_views.cc

@@ -139,6 +139,7 @@ NodeOptions ToNodeOptions(const Config& config) {
   options.read_bytes_max = config.memory / 8;
   options.memory_shared = config.memory_shared;
   options.commitlog_bytes_max = config.commitlog_memory;
+  options.keeps_reserve_file = true;
   options.commitlog_sync = config.commitlog_sync == "periodic" ? storage::CommitLogSync::kPeriodic
                                                                : storage::CommitLogSync::kBatch;
   options.commitlog_sync_period = config.commitlog_sync_period;

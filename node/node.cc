@@ -26,6 +26,8 @@
 #include "cql/processor.h"
 #include "gossip/expiry_clock.h"
 #include "gossip/gossiper.h"
+#include "node/disk_monitor.h"
+#include "node/disk_uses.h"
 #include "node/monitor/monitor.h"
 #include "node/node_options.h"
 #include "node/system_views.h"
@@ -87,7 +89,12 @@ class NodeImpl final : public Node {
                [this](base::Endpoint from) {
                  return cluster_->membership().peer_check().CheckRequest(std::move(from));
                }),
-        deps_{deps.clock, deps.random, deps.executor, deps.fs, fence_, deps.metrics, deps.log},
+        disk_(std::make_shared<storage::DiskBudget>(
+            storage::DiskBudget::Options{options_.data_directory, options_.commitlog_segment_bytes,
+                                         deps.executor.shard_count(), DiskUseOf},
+            deps.fs, deps.clock)),
+        deps_{deps.clock, deps.random,  deps.executor, disk_->files(storage::DiskUse::kState),
+              fence_,     deps.metrics, deps.log},
         started_(deps.clock.Now()),
         skew_(options_.clock_skew_max),
         timestamps_(deps.clock, FollowedAhead(options_.clock_skew_max)) {}
@@ -117,7 +124,7 @@ class NodeImpl final : public Node {
   const gossip::SkewView& skew() const override { return skew_; }
   const ring::NodeId& id() const override { return id_; }
   const std::string& cluster_name() const override { return options_.cluster_name; }
-  uint64_t commitlog_segment_bytes() const override { return options_.commitlog_segment_bytes; }
+  storage::DiskBudget& disk() const override { return *disk_; }
   const gossip::GossipState& gossip() const override { return gossiper_->state(); }
   absl::Duration uptime() const override { return deps_.clock.Now() - started_; }
   std::atomic<double>& trace_probability() override { return trace_probability_; }
@@ -150,7 +157,8 @@ class NodeImpl final : public Node {
   base::Task<void> Leave();
 
   const NodeOptions options_;
-  cluster::PeerFence fence_;  // It is the transport of all parts.
+  cluster::PeerFence fence_;                         // It is the transport of all parts.
+  const std::shared_ptr<storage::DiskBudget> disk_;  // All parts write through it.
   const NodeDeps deps_;
   const base::MonotonicTime started_;
   ring::NodeId id_;
@@ -176,6 +184,7 @@ class NodeImpl final : public Node {
   std::unique_ptr<replica::RangeSource> range_source_;
   std::unique_ptr<replica::RangeFetcher> range_fetcher_;
   std::unique_ptr<cluster::RingMover> ring_mover_;
+  std::unique_ptr<DiskMonitor> disk_monitor_;
   std::unique_ptr<monitor::Monitor> monitor_;
   std::unique_ptr<cql::QueryProcessor> queries_;
   std::unique_ptr<watch::Service> watch_;
@@ -194,6 +203,7 @@ base::Task<absl::Status> NodeImpl::Build() {
   const std::string& directory = options_.data_directory;
   THOLOS_CO_RETURN_IF_ERROR(co_await storage::MakeDirectoriesDurably(deps_.fs, directory));
   THOLOS_CO_ASSIGN_OR_RETURN(lock_, co_await deps_.fs.LockFile(directory + "/node.lock"));
+  co_await disk_->Open();
   THOLOS_CO_RETURN_IF_ERROR(
       co_await cluster::SetAsideIfForked(deps_.fs, directory, options_.replace));
   if (options_.may_start_fresh) THOLOS_CO_RETURN_IF_ERROR(co_await DiscardIfUnneeded());
@@ -273,6 +283,8 @@ base::Task<absl::Status> NodeImpl::Build() {
   range_source_->Start();
   ring_mover_->Start();
   scope_.Spawn(TellLoad());
+  disk_monitor_ = std::make_unique<DiskMonitor>(options_, deps_, *disk_, *gossiper_);
+  scope_.Spawn(disk_monitor_->Run(stopping_));
   scope_.Spawn(fork_check_->Run(stopping_));
   if (backup_ != nullptr) co_await backup_->Start();
   monitor_->Start();
@@ -318,7 +330,8 @@ base::Task<absl::Status> NodeImpl::OpenStorage() {
                                  deps_.log,
                                  &repair_->horizon(),
                                  backup_ == nullptr ? nullptr : &backup_->snapshots(),
-                                 backup_ == nullptr ? nullptr : &backup_->shipping()};
+                                 backup_ == nullptr ? nullptr : &backup_->shipping(),
+                                 disk_};
   THOLOS_CO_ASSIGN_OR_RETURN(engine_, co_await storage::Engine::Open(std::move(options), deps,
                                                                      cluster_->metadata()->schema));
   co_return absl::OkStatus();
@@ -416,23 +429,25 @@ base::Task<absl::Status> NodeImpl::TakeExpiringSnapshot(data::TableId table, std
 }
 
 base::Task<absl::Status> NodeImpl::OpenBackups() {
-  backup_ = std::make_unique<backup::Service>(
-      std::unique_ptr<backup::Context>(new backup::Context{.options = options_.backup,
-                                                           .faults = options_.faults,
-                                                           .directory = options_.data_directory,
-                                                           .self = id_,
-                                                           .clock = deps_.clock,
-                                                           .random = deps_.random,
-                                                           .executor = deps_.executor,
-                                                           .fs = deps_.fs,
-                                                           .log = deps_.log,
-                                                           .metrics = deps_.metrics,
-                                                           .transport = deps_.transport,
-                                                           .liveness = liveness_,
-                                                           .skew = skew_,
-                                                           .ring = state_,
-                                                           .cluster = *cluster_,
-                                                           .repair = repair_->state()}));
+  backup_ = std::make_unique<backup::Service>(std::unique_ptr<backup::Context>(
+      new backup::Context{.options = options_.backup,
+                          .faults = options_.faults,
+                          .directory = options_.data_directory,
+                          .self = id_,
+                          .clock = deps_.clock,
+                          .random = deps_.random,
+                          .executor = deps_.executor,
+                          .fs = deps_.fs,
+                          .log = deps_.log,
+                          .metrics = deps_.metrics,
+                          .transport = deps_.transport,
+                          .liveness = liveness_,
+                          .skew = skew_,
+                          .ring = state_,
+                          .cluster = *cluster_,
+                          .repair = repair_->state(),
+                          .disk = *disk_,
+                          .data_fs = disk_->files(storage::DiskUse::kData)}));
   return backup_->Open();
 }
 
@@ -465,7 +480,7 @@ base::Task<absl::Status> NodeImpl::OpenCoordinator() {
                                  std::move(options), {.clock = deps_.clock,
                                                       .random = deps_.random,
                                                       .executor = deps_.executor,
-                                                      .fs = deps_.fs,
+                                                      .fs = disk_->files(storage::DiskUse::kHint),
                                                       .metrics = deps_.metrics,
                                                       .log = deps_.log,
                                                       .transport = deps_.transport,
@@ -520,7 +535,8 @@ void NodeImpl::BuildRingMover() {
                                  .repair = &repair_->state()});
   range_source_->RegisterWith(deps_.transport);
   range_fetcher_ = std::make_unique<replica::RangeFetcher>(replica::RangeFetcher::Deps{
-      deps_.clock, deps_.random, deps_.executor, deps_.fs, *engine_, deps_.transport});
+      deps_.clock, deps_.random, deps_.executor, disk_->files(storage::DiskUse::kStream), *engine_,
+      deps_.transport});
   ring_mover_ = std::make_unique<cluster::RingMover>(
       cluster::RingMoverOptions{
           .directory = options_.data_directory,
@@ -538,7 +554,7 @@ void NodeImpl::BuildRingMover() {
               },
           .faults = options_.faults},
       cluster::RingMover::Deps{deps_.clock, deps_.executor, deps_.fs, deps_.log, deps_.metrics,
-                               *engine_, *range_fetcher_, *gossiper_, *cluster_});
+                               *engine_, *range_fetcher_, *gossiper_, *cluster_, *disk_});
 }
 
 replica::CatchUp NodeImpl::CatchUp() {

@@ -125,7 +125,7 @@ class Node {
   virtual const gossip::SkewView& skew() const = 0;
   virtual const ring::NodeId& id() const = 0;
   virtual const std::string& cluster_name() const = 0;
-  virtual uint64_t commitlog_segment_bytes() const = 0;
+  virtual storage::DiskBudget& disk() const = 0;  // from any thread
   // What it has heard of the others. On shard 0.
   virtual const gossip::GossipState& gossip() const = 0;
   virtual absl::Duration uptime() const = 0;

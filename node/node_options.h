@@ -66,7 +66,8 @@ struct NodeOptions {
   absl::Duration commitlog_sync_period = absl::Milliseconds(500);
   std::string commitlog_archive_directory;  // empty: none
   bool incremental_backups = false;
-  bool hinted_handoff = true;  // false: no new hints are stored; existing ones are delivered
+  bool keeps_reserve_file = false;  // storage/disk/disk_budget.h
+  bool hinted_handoff = true;       // false: no new hints are stored; existing ones are delivered
   // Hints older than this are dropped.
   absl::Duration hints_window = absl::Hours(3);
   uint64_t metadata_entries_kept = 1000;  // of the metadata log, behind its snapshot

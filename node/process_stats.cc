@@ -78,12 +78,6 @@ void ProcessMetrics::WatchCertificates(const std::vector<std::string>& paths) {
   }
 }
 
-std::optional<uint64_t> ProcessMetrics::FreeDiskBytes() const {
-  struct statvfs disk{};
-  if (statvfs(data_directory_.c_str(), &disk) != 0 || disk.f_blocks == 0) return std::nullopt;
-  return disk.f_bavail * disk.f_frsize;
-}
-
 void ProcessMetrics::ReadHost() const {
   struct statvfs disk{};
   if (statvfs(data_directory_.c_str(), &disk) == 0) {

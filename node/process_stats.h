@@ -31,8 +31,6 @@ class ProcessMetrics {
   // Before the first RenderText. Each rendering reads the files, because they can be replaced.
   void WatchCertificates(const std::vector<std::string>& paths);
   std::string RenderText() const;
-  // What the node may still write to the file system of its data directory; nothing if unknown.
-  std::optional<uint64_t> FreeDiskBytes() const;
   // Fills in the disk and the certificates.
   void Describe(HostFacts* facts) const;
 

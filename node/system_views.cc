@@ -35,7 +35,7 @@ ViewRow LatencyRow(const storage::RequestTimes& times) {
 
 // The result is empty for a view that has no row per table.
 ViewRow RowOfTable(const std::string& view, const storage::TableStats& stats) {
-  if (view == "disk_usage") return SizeRow(stats.sstable_bytes);
+  if (view == "disk_usage") return SizeRow(stats.sstable_bytes + stats.dropped_bytes);
   if (view == "max_partition_size") return SizeRow(stats.partition_bytes.max());
   if (view == "max_sstable_size") return SizeRow(stats.sstable_bytes_max);
   if (view == "local_read_latency") return LatencyRow(stats.reads);

@@ -30,6 +30,13 @@ bool MayPass(const absl::Status& error) {
          absl::IsResourceExhausted(error);
 }
 
+void NoteWait(const RangeFetcher::Request& request, const absl::Status& answer, int attempt) {
+  if (request.waits_for == nullptr || (answer.ok() && attempt == 0)) return;
+  *request.waits_for =
+      answer.ok() ? ""
+                  : base::StrCat("its source ", request.from.ToString(), ": ", answer.message());
+}
+
 absl::Status Stopped() { return absl::CancelledError("the transfer was stopped"); }
 
 Task<absl::Status> ReadOnly() {
@@ -138,6 +145,7 @@ Task<absl::StatusOr<std::string>> RangeFetcher::AskPatiently(const Request& requ
     if (request.stop()) co_return Stopped();
     if (i > 0) co_await base::SleepFor(kRetry);
     answer = co_await Ask(request, rpc::Verb::kRangeExport, Encode(what), kExportTimeout);
+    NoteWait(request, answer.status(), i);
   }
   co_return answer;
 }
@@ -238,6 +246,7 @@ Task<absl::StatusOr<std::string>> RangeFetcher::ReadPiece(const Request& request
     if (request.stop()) co_return Stopped();
     if (attempt > 0) co_await base::SleepFor(kRetry);
     bytes = co_await Ask(request, rpc::Verb::kRangeRead, Encode(piece), kReadTimeout);
+    NoteWait(request, bytes.status(), attempt);
     if (bytes.ok() || !MayPass(bytes.status())) break;
   }
   if (bytes.ok() && request.received != nullptr) *request.received += bytes->size();

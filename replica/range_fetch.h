@@ -59,6 +59,7 @@ class RangeFetcher {
     uint64_t* received = nullptr;  // counts bytes as they come
     uint64_t* rows = nullptr;      // and rows, file by file
     base::Uuid source;  // The host id of `from`. It is nil for restored and imported files.
+    std::string* waits_for = nullptr;  // It gets the reason while the source is asked again.
   };
   // OK: durable. kNotFound: there is no such table, there or here; kResourceExhausted: no room here;
   // other errors pass, or not: try again.

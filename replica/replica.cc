@@ -11,6 +11,7 @@
 #include "replica/digest.h"
 #include "replica/generation.h"
 #include "replica/repair_state.h"
+#include "replica/stored_data.h"
 #include "storage/scan/scanning.h"
 
 namespace tholos::replica {
@@ -23,6 +24,14 @@ constexpr int kAttemptsMax = 10;
 // A request waits this long for the cluster state to follow the engine's schema.
 constexpr absl::Duration kInstallTime = absl::Seconds(10);
 constexpr absl::Duration kInstallPause = absl::Milliseconds(2);
+
+// Read repairs and recovered Paxos commits have no timestamp in their trailer, and reads wait for them.
+base::Task<absl::Status> StoreWrite(storage::Engine& engine, std::string_view mutation,
+                                    const Write& write, const Request& request) {
+  if (write.timestamp == data::kNoTimestamp && !request.late)
+    return ApplyForRead(engine, mutation, request.deadline);
+  return engine.ApplyKept(mutation, request.deadline);
+}
 
 }  // namespace
 
@@ -110,9 +119,8 @@ base::Task<absl::Status> Replica::ApplyRenewed(const Write& write, Request reque
     if (!checked.has_value() && arrival.has_value())
       THOLOS_CO_RETURN_IF_ERROR(
           co_await Pass(write.table, RangeOf(write.token), Use::kWrite, request));
-    THOLOS_CO_RETURN_IF_ERROR(
-        co_await Access(deps_.engine.Apply(std::move(encoded), request.deadline), write.table,
-                        request.deadline, write.token));
+    THOLOS_CO_RETURN_IF_ERROR(co_await Access(StoreWrite(deps_.engine, encoded, write, request),
+                                              write.table, request.deadline, write.token));
     checked = pass;
   }
 }
@@ -138,12 +146,12 @@ base::Task<absl::Status> Replica::FinishApply(base::Task<absl::Status> applying,
 base::Task<absl::Status> Replica::Apply(const Write& write, Request request) {
   if (request.late || !PassesAtOnce(request)) return ApplyLater(write, request);
   if (deps_.repair == nullptr) {
-    return Access(deps_.engine.ApplyKept(write.mutation(), request.deadline), write.table,
+    return Access(StoreWrite(deps_.engine, write.mutation(), write, request), write.table,
                   request.deadline);
   }
   const int64_t oldest = OldestSecondsOf(write.mutation());
   if (oldest < MarksOf(write.table).floor_seconds) return ApplyLater(write, request);
-  return FinishApply(deps_.engine.ApplyKept(write.mutation(), request.deadline), write, request,
+  return FinishApply(StoreWrite(deps_.engine, write.mutation(), write, request), write, request,
                      oldest);
 }
 
@@ -206,7 +214,7 @@ base::Task<absl::Status> Replica::ApplyLater(const Write& write, Request request
   }
   THOLOS_CO_RETURN_IF_ERROR(co_await Pass(write.table, RangeOf(write.token), Use::kWrite, request));
   if (deps_.repair != nullptr) co_return co_await ApplyRenewed(write, request);
-  co_return co_await Access(deps_.engine.ApplyKept(write.mutation(), request.deadline), write.table,
+  co_return co_await Access(StoreWrite(deps_.engine, write.mutation(), write, request), write.table,
                             request.deadline, write.token);
 }
 

@@ -10,6 +10,7 @@ tholos_module(sstable
     compaction/option_map.cc
     compaction/garbage.cc
     compaction/picker.cc
+    compaction/steps.cc
     compaction/strategy.cc
     compaction/token_interval.cc
     compression.cc
@@ -43,6 +44,7 @@ tholos_module(sstable
     block_prefix_test.cc
     block_test.cc
     compaction/picker_test.cc
+    compaction/steps_test.cc
     compaction/strategy_test.cc
     compaction/token_interval_test.cc
     compaction_test.cc

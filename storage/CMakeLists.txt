@@ -14,6 +14,11 @@ tholos_module(storage
     commitlog/shipping.cc
     compaction_throttle.cc
     directories.cc
+    disk/budgeted_files.cc
+    disk/disk_budget.cc
+    disk/disk_space.cc
+    disk/shard_disk.cc
+    disk/snapshot_space.cc
     engine.cc
     engine_maintenance.cc
     engine_open.cc
@@ -60,6 +65,7 @@ tholos_module(storage
     table_find.cc
     table_flush.cc
     table_lookup.cc
+    table_merge.cc
     table_open.cc
     table_ranges.cc
     table_stats.cc
@@ -69,7 +75,7 @@ tholos_module(storage
     scan/engine_scan.cc
     scan/scan_cursor.cc
     scan/scan_step.cc
-  SEEDED changes/change_log.cc commitlog/commit_log.cc index/table_indexes.cc
+  SEEDED changes/change_log.cc commitlog/commit_log.cc index/table_indexes.cc table_merge.cc
   DEPS base data sstable
   TEST_DEPS base_sim
   TESTS
@@ -80,6 +86,9 @@ tholos_module(storage
     commitlog/commit_log_test.cc
     commitlog/segment_format_test.cc
     compaction_throttle_test.cc
+    disk/disk_budget_test.cc
+    disk/full_disk_test.cc
+    engine_compaction_crash_test.cc
     engine_crash_test.cc
     engine_flip_test.cc
     engine_maintenance_crash_test.cc

@@ -27,10 +27,11 @@ base::Task<absl::StatusOr<data::ReadResult>> ReadThere(ShardEngine& shard,
 // Unlike base::RunOn, it makes the write's frame on the shard that uses it, so that frame stays in one core's cache.
 template <typename Bytes>
 base::Task<absl::Status> ApplyOn(base::Loop& loop, ShardEngine& shard, Bytes mutation,
-                                 base::Deadline deadline, uint64_t moment) {
+                                 base::Deadline deadline, uint64_t moment, DiskUse use) {
   base::Loop& home = base::Loop::Current();
   co_await base::SwitchTo(loop);
-  absl::Status status = co_await shard.Apply(std::move(mutation), deadline, moment);
+  absl::Status status =
+      co_await shard.Apply(std::move(mutation), deadline, moment, /*in_turn=*/false, use);
   co_await base::SwitchTo(home);
   co_return status;
 }
@@ -74,9 +75,14 @@ base::Task<absl::Status> ShardedEngine::ApplyKept(std::string_view encoded_mutat
   return ApplyThere(encoded_mutation, deadline);
 }
 
+base::Task<absl::Status> ShardedEngine::ApplyReadRepair(std::string_view encoded_mutation,
+                                                        base::Deadline deadline) {
+  return ApplyThere(encoded_mutation, deadline, DiskUse::kReadRepair);
+}
+
 template <typename Bytes>
-base::Task<absl::Status> ShardedEngine::ApplyThere(Bytes encoded_mutation,
-                                                   base::Deadline deadline) {
+base::Task<absl::Status> ShardedEngine::ApplyThere(Bytes encoded_mutation, base::Deadline deadline,
+                                                   DiskUse use) {
   if (encoded_mutation.size() > options_.mutation_bytes_max) {
     return base::Task<absl::Status>::Ready(absl::InvalidArgumentError(
         base::StrCat("storage: a mutation of ", encoded_mutation.size(), " bytes; at most ",
@@ -87,8 +93,10 @@ base::Task<absl::Status> ShardedEngine::ApplyThere(Bytes encoded_mutation,
   const int shard = ShardOf(*token);
   base::Loop& loop = deps_.executor.shard(shard);
   if (base::Loop::CurrentOrNull() == &loop)
-    return shards_[shard]->Apply(std::move(encoded_mutation), deadline, moments_->last());
-  return ApplyOn(loop, *shards_[shard], std::move(encoded_mutation), deadline, moments_->last());
+    return shards_[shard]->Apply(std::move(encoded_mutation), deadline, moments_->last(),
+                                 /*in_turn=*/false, use);
+  return ApplyOn(loop, *shards_[shard], std::move(encoded_mutation), deadline, moments_->last(),
+                 use);
 }
 
 base::Task<absl::StatusOr<data::ReadResult>> ShardedEngine::Read(data::ReadCommand command,
@@ -195,6 +203,10 @@ base::Task<absl::Status> ShardedEngine::Flush(std::optional<data::TableId> table
 base::Task<absl::Status> ShardedEngine::CompactAll(data::TableId table) {
   co_return co_await TryOnEveryShard(
       [table](ShardEngine& shard) { return shard.CompactAll(table); });
+}
+
+base::Task<absl::Status> ShardedEngine::Cleanup(data::TableId table) {
+  co_return co_await TryOnEveryShard([table](ShardEngine& shard) { return shard.Cleanup(table); });
 }
 
 base::Task<absl::StatusOr<TableStats>> ShardedEngine::Stats(data::TableId table) {

@@ -23,7 +23,7 @@
 // arrive while a sync is in flight form the next group. After a failed sync no write is
 // acknowledged any more: every later Apply returns kFailedPrecondition until the node is restarted.
 // On a full disk Apply returns kResourceExhausted (nothing applied), and recovers when space
-// returns.
+// returns. It still takes deletes (disk/disk_space.h).
 #pragma once
 
 #include <cstdint>
@@ -55,6 +55,7 @@
 
 namespace tholos::storage {
 
+class DiskBudget;
 class LogShipping;
 class SnapshotKeeper;
 
@@ -68,6 +69,7 @@ struct EngineDeps {
   const ReconciledHorizon* reconciled = nullptr;  // none: gc_grace alone decides what is purged
   SnapshotKeeper* keeper = nullptr;               // none: DROP and TRUNCATE take no snapshot
   LogShipping* shipping = nullptr;                // none: the commit log is never shipped
+  std::shared_ptr<DiskBudget> disk = nullptr;     // none: the engine has one for itself
 };
 
 struct SnapshotInfo {
@@ -147,7 +149,7 @@ class Engine {
 
   // Writes all memtables (of one table, or of all) to SSTables.
   virtual base::Task<absl::Status> Flush(std::optional<data::TableId> table) = 0;
-  // Merges all SSTables of a table into one a shard.
+  // Merges all SSTables of a table into one run a shard.
   virtual base::Task<absl::Status> CompactAll(data::TableId table) = 0;
 
   // Removes everything that was applied before the call, on all shards at once: durable when it
@@ -218,6 +220,14 @@ class Engine {
 
   // Flushes nothing (the log has everything), ends background work, closes files.
   virtual base::Task<void> Stop() = 0;
+
+  // As ApplyKept, for a write that a read waits for. A full disk takes some of those.
+  virtual base::Task<absl::Status> ApplyReadRepair(std::string_view encoded_mutation,
+                                                   base::Deadline deadline) {
+    return ApplyKept(encoded_mutation, deadline);
+  }
+  // Frees the space of dropped ranges now, also where compaction is switched off.
+  virtual base::Task<absl::Status> Cleanup(data::TableId table) { return CompactAll(table); }
 };
 
 }  // namespace tholos::storage

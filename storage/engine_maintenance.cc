@@ -5,8 +5,10 @@
 // shards let go. What is written meanwhile goes to new memtables and stays.
 #include <utility>
 
+#include "base/byte_words.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
+#include "storage/disk/disk_budget.h"
 #include "storage/sharded_engine.h"
 #include "storage/snapshot_definition.h"
 
@@ -103,6 +105,15 @@ Task<absl::Status> ShardedEngine::AddSnapshotFiles(data::TableId table, std::str
         "snapshot ", name, " is of another table, and does not say which columns that had"));
   }
   if (!ours) {
+    THOLOS_CO_ASSIGN_OR_RETURN(const auto snapshots, co_await files->ListSnapshots());
+    co_await deps_.disk->Refresh();
+    const int64_t room = std::max<int64_t>(0, deps_.disk->space().Room(DiskUse::kData));
+    const auto copied = std::ranges::find(snapshots, name, &TableSnapshot::name);
+    if (copied != snapshots.end() && std::cmp_greater(copied->bytes, room)) {
+      co_return absl::ResourceExhaustedError(
+          base::StrCat("a copy of snapshot ", name, " needs ", base::ShowBytes(copied->bytes),
+                       ", and the disk has room for ", base::ShowBytes(room)));
+    }
     lock.Release();
     co_return co_await base::RunOn(
         LoopOf(0), RestoreCopies(files, table, std::move(name), std::move(snapshot.tables)));

@@ -11,11 +11,24 @@
 #include "base/status_macros.h"
 #include "base/strings.h"
 #include "storage/directories.h"
+#include "storage/disk/disk_budget.h"
 #include "storage/sharded_engine.h"
 
 namespace tholos::storage {
 
 using base::Task;
+
+EngineDeps ShardedEngine::WithBudget(const EngineDeps& deps, DiskUse use) const {
+  std::shared_ptr<DiskBudget> disk = deps.disk;
+  if (disk == nullptr) {
+    disk = std::make_shared<DiskBudget>(
+        DiskBudget::Options{options_.directory, options_.commitlog_segment_bytes,
+                            deps.executor.shard_count()},
+        deps.fs, deps.clock);
+  }
+  return {deps.clock, deps.random,     deps.executor, disk->files(use), deps.metrics,
+          deps.log,   deps.reconciled, deps.keeper,   deps.shipping,    disk};
+}
 
 Task<absl::Status> ShardedEngine::Start(data::Schema::Ptr schema) {
   schema_ = schema;
@@ -32,6 +45,7 @@ Task<absl::Status> ShardedEngine::PrepareDirectory() {
   const std::string& root = options_.directory;
   THOLOS_CO_RETURN_IF_ERROR(co_await MakeDirectoriesDurably(deps_.fs, root));
   THOLOS_CO_ASSIGN_OR_RETURN(lock_, co_await deps_.fs.LockFile(root + "/engine.lock"));
+  co_await deps_.disk->Open();
   THOLOS_CO_ASSIGN_OR_RETURN(
       layout_, co_await ReadOrWriteLayout(deps_.fs, root,
                                           static_cast<uint32_t>(deps_.executor.shard_count())));

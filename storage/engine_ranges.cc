@@ -23,6 +23,7 @@
 
 #include "base/status_macros.h"
 #include "base/strings.h"
+#include "storage/disk/disk_budget.h"
 #include "storage/sharded_engine.h"
 #include "storage/transferred.h"
 
@@ -131,8 +132,9 @@ Task<ShardedEngine::Exported> ShardedEngine::CopyRange(TransferPtr transfer,
   options.output_directory = transfer->path;
   options.stop = &transfer->stop;
   // Nobody reads an export after a restart. To sync it would only hold up the commit log.
-  const auto throttled = ThrottledFileSystem(deps_.fs, *throttle_, deps_.clock,
-                                             /*read_bytes=*/nullptr, /*durable=*/false);
+  const auto throttled =
+      ThrottledFileSystem(deps_.disk->files(DiskUse::kCompaction), *throttle_, deps_.clock,
+                          /*read_bytes=*/nullptr, /*durable=*/false);
   THOLOS_CO_ASSIGN_OR_RETURN(
       const sstable::CompactionResult result,
       co_await base::RunOn(deps_.executor.background(),
@@ -157,7 +159,12 @@ Task<ShardedEngine::Exported> ShardedEngine::LinkOrMerge(TransferPtr transfer, F
   const auto small = std::partition(
       all.begin(), all.end(),
       [&](const sstable::CompactionInput& input) { return input.bytes > small_bytes_max; });
-  if (all.end() - small > 1) {
+  int64_t copied_bytes = 0;
+  for (auto input = small; input != all.end(); ++input)
+    copied_bytes += static_cast<int64_t>(input->bytes);
+  // Links take no room.
+  const DiskSpace space = deps_.disk->space();
+  if (all.end() - small > 1 && !space.IsTight() && copied_bytes <= space.Unit()) {
     options.inputs.assign(std::make_move_iterator(small), std::make_move_iterator(all.end()));
     all.erase(small, all.end());
   }

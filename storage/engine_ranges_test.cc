@@ -395,11 +395,16 @@ TEST_F(EngineRanges, SpaceOfWhatWasDroppedComesBack) {
     return bytes;
   };
   const uint64_t all = bytes_on_disk();
-  // A quarter of the tokens: it is not worth a compaction by itself.
+  // Without compactions the space waits for a cleanup.
+  ASSERT_TRUE(Run(w_->engine->SetAutoCompaction(kTable, false)).ok());
   const Token quarter = Token{1} << 62;
   ASSERT_TRUE(Run(w_->engine->DropRanges(kTable, {{.start = 0, .end = quarter}})).ok());
   EXPECT_EQ(bytes_on_disk(), all);
   EXPECT_LT(Run(w_->engine->Stats(kTable))->sstable_bytes, all * 4 / 5);
+  EXPECT_NEAR(w_->engine->LiveBytes(), all, all / 100.0);
+  ASSERT_TRUE(Run(w_->engine->Cleanup(kTable)).ok());
+  EXPECT_LT(bytes_on_disk(), all * 4 / 5);
+  ASSERT_TRUE(Run(w_->engine->SetAutoCompaction(kTable, true)).ok());
   ASSERT_TRUE(
       Run(w_->engine->DropRanges(kTable, {{.start = quarter, .end = 2 * (quarter - 1)}})).ok());
   EXPECT_LT(bytes_on_disk(), all * 3 / 5);

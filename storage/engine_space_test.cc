@@ -5,6 +5,7 @@
 #include "base/strings.h"
 #include "data/schema/alter.h"
 #include "gtest/gtest.h"
+#include "sstable/reader.h"
 #include "storage/table_stats.h"
 #include "storage/testing/engine_world.h"
 
@@ -217,6 +218,30 @@ TEST(EngineSpace, ADroppedColumnLeavesTheDiskWithOneRewrite) {
   ASSERT_EQ(w.OpenNow(), absl::OkStatus());
   w.Pass(absl::Hours(48));
   EXPECT_EQ(w.Count("tholos_compactions_total"), 1);
+}
+
+// The estimate of overwritten rows rests on these keys.
+TEST(EngineSpace, SampledKeysAreKeysOfTheSSTable) {
+  EngineWorld w(1, 1);
+  w.options.memtable_bytes_max = w.options.commitlog_bytes_max = 64 << 20;
+  w.options.commitlog_segment_bytes = 1 << 20;
+  ASSERT_TRUE(w.OpenNow().ok());
+  for (uint64_t key = 0; key < 1500; ++key)
+    ASSERT_TRUE(w.world.Run(w.Apply(NoiseRow(key, 1, 8000))).ok());
+  ASSERT_TRUE(w.world.Run(w.engine->Flush(std::nullopt)).ok());
+  w.StopNow();
+  const std::vector<std::string> files = w.Files();
+  const auto path =
+      std::ranges::find_if(files, [](const std::string& file) { return file.ends_with(".sst"); });
+  const auto table = w.world.Run(sstable::SSTable::Open(
+      w.world.files(), {.path = *path, .generation = 1, .table = TestTableId(0)}));
+  ASSERT_TRUE(table.ok()) << table.status();
+  for (const size_t wanted : {2, 256}) {
+    const auto keys = (*table)->SampleKeys(wanted);
+    EXPECT_GE(keys.size(), 2);
+    for (const data::DecoratedKey& key : keys)
+      EXPECT_EQ(data::DecoratedKey::Of(key.key).token, key.token);
+  }
 }
 
 }  // namespace

@@ -5,6 +5,7 @@
 
 #include "base/status_macros.h"
 #include "base/strings.h"
+#include "storage/disk/disk_budget.h"
 #include "storage/shard_engine.h"
 
 namespace tholos::storage {
@@ -13,6 +14,8 @@ namespace {
 constexpr absl::Duration kFlushRetryDelay = absl::Seconds(1);
 constexpr absl::Duration kQuietTime = absl::Minutes(1);
 constexpr absl::Duration kExpiryLook = absl::Minutes(1);
+constexpr absl::Duration kTightDiskInterval = absl::Seconds(1);
+constexpr absl::Duration kShortDiskInterval = absl::Seconds(10);
 constexpr absl::Duration kIndexRetryDelay = absl::Seconds(5);
 constexpr absl::Duration kIndexProgressPeriod = absl::Seconds(1);
 constexpr absl::Duration kOpenAgainDelay = absl::Seconds(10);
@@ -48,6 +51,7 @@ ShardEngine::TablePtr ShardEngine::PickForFlush() const {
 
 base::Task<void> ShardEngine::FlushLoop() {
   while (!stopping_) {
+    FlushIfDiskIsFull();
     const TablePtr table = PickForFlush();
     if (table == nullptr) {
       flush_wanted_.Reset();
@@ -68,6 +72,15 @@ base::Task<void> ShardEngine::FlushLoop() {
 
 // Where little is written for a while, what would make the next start a long one is flushed.
 base::Task<void> ShardEngine::WaitForFlushWanted() {
+  if (!disk_->HasPlentyFor(0) || has_unflushed_deletes_) {
+    (void)co_await flush_wanted_.WaitUntil(deps_.clock.Now() + kTightDiskInterval);
+    // Another shard or another program may have taken the space.
+    if (deps_.clock.Now() - picked_at_ >= kTightDiskInterval) {
+      co_await disk_->Refresh(kTightDiskInterval);
+      compaction_wanted_.Set();
+    }
+    co_return;
+  }
   const uint64_t segment = log_->next_position().segment;
   if (co_await flush_wanted_.WaitUntil(deps_.clock.Now() + kQuietTime)) co_return;
   const bool quiet = log_->next_position().segment == segment;
@@ -150,7 +163,7 @@ void ShardEngine::NoteFlushed() {
   uint64_t files = 0;
   for (const auto& [id, table] : tables_) {
     memory += table->memtable_bytes();
-    files += table->sstable_bytes();
+    files += table->sstable_bytes() + table->dropped_bytes();
   }
   memtable_bytes_ = memory;
   sstable_bytes_ = files;
@@ -203,7 +216,11 @@ base::Task<void> ShardEngine::CompleteIndexes(TablePtr table) {
 base::Task<void> ShardEngine::CompactionLoop() {
   while (!stopping_) {
     compaction_wanted_.Reset();
-    (void)co_await compaction_wanted_.WaitUntil(StartCompactions());
+    const base::Deadline again = StartCompactions();
+    // Flushes of hundreds of tables must not keep the shard picking.
+    if (const absl::Duration took = deps_.clock.Now() - picked_at_; took > absl::Milliseconds(1))
+      (void)co_await stop_.WaitUntil(deps_.clock.Now() + std::min(10 * took, kTightDiskInterval));
+    (void)co_await compaction_wanted_.WaitUntil(again);
   }
 }
 
@@ -213,31 +230,64 @@ base::Deadline ShardEngine::StartCompactions() {
   uint64_t backlog = 0;
   // Files expire, and the horizon advances, also while nothing is written.
   base::Deadline again = base::Deadline::Infinite();
+  picked_at_ = deps_.clock.Now();
+  const bool is_short = disk_->space().IsShort();
+  if (is_short) again = picked_at_ + kShortDiskInterval;
+  reclaimable_bytes_ = 0;
   std::vector<std::pair<TablePtr, sstable::CompactionPick>> due;
   for (const auto& [id, table] : tables_) {
     backlog += table->CompactionBacklog();
+    reclaimable_bytes_ += table->dropped_bytes() + (is_short ? table->ReplacedBytes() : 0);
     if (deps_.reconciled != nullptr || table->HasTombstonesOrTtls())
       again = std::min<base::Deadline>(again, deps_.clock.Now() + kExpiryLook);
     if (const auto retry = table->compaction_retry(); retry.has_value()) {
       again = std::min(again, base::Deadline(*retry));
     }
     // Looking at thousands of SSTables takes milliseconds; one that ends asks again.
-    if (compactions_running_ >= options_.compactions_per_shard) continue;
-    for (auto& pick : table->DueCompactions()) due.emplace_back(table, std::move(pick));
+    if (compactions_running_ >= options_.compactions_per_shard &&
+        (!is_short || compactions_running_ == 0))
+      continue;
+    for (auto& pick : table->DueCompactionsBeside(runs_long_merge_))
+      due.emplace_back(table, std::move(pick));
   }
-  throttle_->SetBacklog(shard_, backlog);
-  const auto urgency = [](const auto& of) {
+  // Compactions must not pass the reserve on to a program that fills the disk.
+  if (const DiskSpace space = disk_->space();
+      disk_->IsContested() || (space.reserve_file > 0 && space.free < space.Unit() / 2)) {
+    const bool only_small = disk_->IsContested();
+    std::erase_if(due, [&](const auto& of) {
+      const sstable::CompactionPick& pick = of.second;
+      return std::cmp_greater(pick.room_bytes, space.Unit() / 8) &&
+             (only_small || pick.freed_bytes == 0);
+    });
+  }
+  freeing_bytes_ = running_freed_bytes_;
+  for (const auto& [table, pick] : due) freeing_bytes_ += pick.freed_bytes;
+  // A merge for space that waits for other compactions is not among those that are due.
+  if (compactions_running_ > 0 && reclaimable_bytes_ > sstable_bytes_ / 32)
+    freeing_bytes_ = std::max(freeing_bytes_, reclaimable_bytes_);
+  ReportDiskUsage();
+  // Space that is short must not wait ten minutes for the reads.
+  throttle_->SetBacklog(shard_, is_short && freeing_bytes_ > 0 ? 100 * backlog : backlog);
+  const auto urgency = [is_short](const auto& of) {
     const sstable::CompactionPick& pick = of.second;
     const bool can_wait = pick.reason == Reason::kSplit || pick.reason == Reason::kDropped ||
                           pick.reason == Reason::kJoin || pick.reason == Reason::kGarbage;
-    return std::tuple(pick.reason != Reason::kExpired, can_wait, pick.level, pick.bytes,
+    const double gain =
+        is_short ? static_cast<double>(pick.freed_bytes) / static_cast<double>(pick.bytes + 1) : 0;
+    return std::tuple(pick.reason != Reason::kExpired, -gain, can_wait, pick.level, pick.bytes,
                       of.first->schema().id, pick.generations.front());
   };
   std::sort(due.begin(), due.end(),
             [&urgency](const auto& a, const auto& b) { return urgency(a) < urgency(b); });
   for (auto& [table, pick] : due) {
     if (compactions_running_ >= options_.compactions_per_shard) break;
+    // Only one compaction of a shard waits for room.
+    if (compactions_running_ > 0 &&
+        !disk_->space().MayReserve(static_cast<int64_t>(pick.room_bytes), pick.freed_bytes > 0))
+      continue;
     if (pick.reason == Reason::kGarbage && std::exchange(frees_garbage_, true)) continue;
+    if (pick.IsLongMerge() && std::exchange(runs_long_merge_, true)) continue;
+    running_freed_bytes_ += pick.freed_bytes;
     metrics_.compactions_running.Set(++compactions_running_);
     table->Claim(pick);
     scope_.Spawn(RunCompaction(table, std::move(pick)));
@@ -246,9 +296,10 @@ base::Deadline ShardEngine::StartCompactions() {
 }
 
 base::Task<void> ShardEngine::RunCompaction(TablePtr table, sstable::CompactionPick pick) {
-  const bool for_garbage = pick.reason == sstable::CompactionPick::Reason::kGarbage;
-  (void)co_await table->Compact(std::move(pick));
-  if (for_garbage) frees_garbage_ = false;
+  (void)co_await table->Compact(pick);
+  if (pick.reason == sstable::CompactionPick::Reason::kGarbage) frees_garbage_ = false;
+  if (pick.IsLongMerge()) runs_long_merge_ = false;
+  running_freed_bytes_ -= pick.freed_bytes;
   metrics_.compactions_running.Set(--compactions_running_);
   NoteFlushed();
 }

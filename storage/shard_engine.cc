@@ -12,6 +12,7 @@
 #include "data/source.h"
 #include "storage/changes/change_log.h"
 #include "storage/directories.h"
+#include "storage/disk/disk_budget.h"
 #include "storage/replay_order.h"
 
 namespace tholos::storage {
@@ -48,6 +49,7 @@ absl::Status Closing() { return absl::NotFoundError("storage: the table is being
 ShardEngine::ShardEngine(ShardEnvironment environment, uint32_t shard)
     : options_(std::move(environment.options)),
       deps_(environment.deps),
+      disk_(DiskBudget::OrUnlimited(deps_.disk, deps_.fs, deps_.clock)),
       layout_(environment.layout),
       throttle_(std::move(environment.throttle)),
       pressure_(std::move(environment.pressure)),
@@ -87,6 +89,8 @@ base::Task<absl::StatusOr<std::unique_ptr<ShardEngine>>> ShardEngine::Open(
   engine->NoteFlushed();
   co_await engine->DiscardLog();
   if (engine->log_takes_long()) engine->flush_before_ = engine->log_->next_position();
+  // The commit log may have had some.
+  engine->has_unflushed_deletes_ = !engine->disk_->HasPlentyFor(0);
   engine->scope_.Spawn(engine->FlushLoop());
   if (engine->options_.memory_shared) engine->scope_.Spawn(engine->ShareMemoryLoop());
   engine->scope_.Spawn(engine->CompactionLoop());
@@ -103,8 +107,8 @@ base::Task<absl::Status> ShardEngine::OpenTables(const data::Schema& schema,
 
 base::Task<absl::Status> ShardEngine::OpenTable(std::shared_ptr<const data::TableSchema> schema,
                                                 const FilesOfTables& files) {
-  const TableDeps deps{deps_.clock, deps_.executor, deps_.fs, deps_.log,  random_,
-                       cache_,      row_cache_,     metrics_, *throttle_, deps_.reconciled};
+  const TableDeps deps{deps_.clock, deps_.executor, deps_.fs,   deps_.log,        random_, cache_,
+                       row_cache_,  metrics_,       *throttle_, deps_.reconciled, disk_};
   // The more vectors are divided into clusters together, the smaller is the part of them that a search reads. Two
   // builds run on a shard at most, and take no more than its memtables.
   const uint64_t build_bytes = std::clamp<uint64_t>(
@@ -128,8 +132,9 @@ base::Task<absl::Status> ShardEngine::OpenLog() {
   options.shard = shard_;
   options.segment_bytes = options_.commitlog_segment_bytes;
   // Writes that were let in before it was full are still to fit.
-  options.bytes_max =
-      log_bytes_max() + options.pending_bytes_max + 2 * options_.commitlog_segment_bytes;
+  options.bytes_max = LogBytesMaxFor(options_.commitlog_bytes_max) + options.pending_bytes_max +
+                      2 * options_.commitlog_segment_bytes;
+  options.next_segment_bytes = [this] { return NextSegmentBytes(); };
   options.sync = options_.commitlog_sync;
   options.sync_period = options_.commitlog_sync_period;
   if (!options_.commitlog_archive_directory.empty()) {
@@ -252,7 +257,7 @@ absl::Status ShardEngine::CheckDeadline(base::Deadline deadline) const {
 
 template <typename Bytes>
 base::Task<absl::Status> ShardEngine::Apply(Bytes encoded_mutation, base::Deadline deadline,
-                                            uint64_t moment, bool in_turn) {
+                                            uint64_t moment, bool in_turn, DiskUse use) {
   const base::Gate::Holder holder = writes_.Enter(moment);
   if (!holder) co_return Stopping();
   THOLOS_CO_RETURN_IF_ERROR(CheckDeadline(deadline));
@@ -270,6 +275,11 @@ base::Task<absl::Status> ShardEngine::Apply(Bytes encoded_mutation, base::Deadli
   }
   if (is_full()) {
     THOLOS_CO_RETURN_IF_ERROR(co_await WaitForFlush(deadline, encoded_mutation.size()));
+  }
+  if (!disk_->HasPlentyFor(encoded_mutation.size() + log_->pending_bytes())) {
+    THOLOS_CO_RETURN_IF_ERROR(
+        co_await WaitForDisk(std::min(use, disk_->UseOf(table->schema(), encoded_mutation)),
+                             encoded_mutation, deadline));
   }
   std::optional<PartitionTurns::Turn> turn;
   if (!in_turn && turns_.IsUpdated(mutation.token())) {
@@ -290,9 +300,10 @@ base::Task<absl::Status> ShardEngine::Apply(Bytes encoded_mutation, base::Deadli
   co_return written;
 }
 
-template base::Task<absl::Status> ShardEngine::Apply(std::string, base::Deadline, uint64_t, bool);
+template base::Task<absl::Status> ShardEngine::Apply(std::string, base::Deadline, uint64_t, bool,
+                                                     DiskUse);
 template base::Task<absl::Status> ShardEngine::Apply(std::string_view, base::Deadline, uint64_t,
-                                                     bool);
+                                                     bool, DiskUse);
 
 // Before the write holds anything that an earlier one could wait for.
 base::Task<absl::Status> ShardEngine::WaitForRelease(WriteMoments::Write write,
@@ -386,6 +397,7 @@ void ShardEngine::TellBudget() {
   const bool freed = memtable_bytes_ < told_bytes_;
   told_bytes_ = memtable_bytes_;
   budget_->Tell(shard_, usage);
+  ReportDiskUsage();
   if (freed) {
     budget_->WakeAll();
   } else if (const auto pick = budget_->ShardToFlush(); pick.has_value()) {
@@ -532,6 +544,15 @@ base::Task<absl::Status> ShardEngine::CompactAll(data::TableId id) {
   absl::Status compacted = co_await table->CompactAll();
   NoteFlushed();
   co_return compacted;
+}
+
+base::Task<absl::Status> ShardEngine::Cleanup(data::TableId id) {
+  const base::Gate::Holder holder = gate_.Enter();
+  if (!holder) co_return Stopping();
+  THOLOS_CO_ASSIGN_OR_RETURN(const TablePtr table, FindTable(id));
+  absl::Status cleaned = co_await table->Cleanup();
+  NoteFlushed();
+  co_return cleaned;
 }
 
 base::Task<absl::StatusOr<TableFiles::Change>> ShardEngine::BeginTruncate(data::TableId id,

@@ -29,6 +29,7 @@
 #include "base/async/task.h"
 #include "storage/cache/row_cache.h"
 #include "storage/commitlog/commit_log.h"
+#include "storage/disk/disk_use.h"
 #include "storage/engine.h"
 #include "storage/memory_budget.h"
 #include "storage/partition_turns.h"
@@ -71,7 +72,7 @@ class ShardEngine final : public ReplaySink {
   // that the caller has the partition for itself.
   template <typename Bytes>
   base::Task<absl::Status> Apply(Bytes encoded_mutation, base::Deadline deadline, uint64_t moment,
-                                 bool in_turn = false);
+                                 bool in_turn = false, DiskUse use = DiskUse::kData);
   base::Task<absl::StatusOr<Updated>> Update(data::ReadCommand command, UpdateFunction function,
                                              base::Deadline deadline, uint64_t moment);
   // Begins at once; the task is ready if memory has the answer to a read of one row.
@@ -91,6 +92,7 @@ class ShardEngine final : public ReplaySink {
   base::Task<void> EndWrites(data::TableId id);
   base::Task<absl::Status> Flush(std::optional<data::TableId> table);
   base::Task<absl::Status> CompactAll(data::TableId table);
+  base::Task<absl::Status> Cleanup(data::TableId table);
   // Table's calls of the same name (table.h).
   base::Task<absl::StatusOr<TableFiles::Change>> BeginTruncate(data::TableId table, bool flush);
   base::Task<void> EndTruncate(data::TableId table, bool truncated);
@@ -134,6 +136,9 @@ class ShardEngine final : public ReplaySink {
  private:
   using TablePtr = std::shared_ptr<Table>;
 
+  // Writes that wait for flushes or for disk space: as much as the commit log may have pending.
+  static constexpr uint64_t kWaitingBytesMax = 32 << 20;
+
   ShardEngine(ShardEnvironment environment, uint32_t shard);
   base::Task<absl::Status> OpenTables(const data::Schema& schema, const FilesOfTables& files);
   base::Task<absl::Status> OpenTable(std::shared_ptr<const data::TableSchema> schema,
@@ -145,6 +150,7 @@ class ShardEngine final : public ReplaySink {
   bool log_takes_long() const;
   // Where writes wait for flushes.
   uint64_t log_bytes_max() const;
+  uint64_t LogBytesMaxFor(uint64_t flushed_from) const;
   bool is_full() const;
   uint64_t batch_bytes() const override;
   absl::Status Replay(std::span<ReplayRecord> records) override;
@@ -163,12 +169,20 @@ class ShardEngine final : public ReplaySink {
   absl::Status CheckDeadline(base::Deadline deadline) const;
   base::Task<absl::Status> WaitForRelease(WriteMoments::Write write, base::Deadline deadline);
   absl::Duration DelayOf(size_t bytes) const;
+  static absl::Duration ScaledDelay(absl::Duration delay, size_t bytes);
   base::Task<absl::Status> SlowDown(absl::Duration delay, base::Deadline deadline);
   base::Task<absl::Status> WaitForFlush(base::Deadline deadline, uint64_t bytes);
   void ApplyDurable(LogPosition position);
   int64_t ApplyTogether(std::span<const data::MutationView* const> writes, LogPosition position);
   void AddMemtableBytes(int64_t delta);
   void TellBudget();
+
+  // disk/shard_disk.cc
+  base::Task<absl::Status> WaitForDisk(DiskUse use, std::string_view mutation,
+                                       base::Deadline deadline);
+  void ReportDiskUsage();
+  void FlushIfDiskIsFull();
+  base::Task<uint64_t> NextSegmentBytes();
 
   // changes/shard_changes.cc
   void AttachChangeLogs(const ChangeLogsOfTables& logs);
@@ -199,6 +213,7 @@ class ShardEngine final : public ReplaySink {
 
   const EngineOptions options_;
   const EngineDeps deps_;
+  const std::shared_ptr<DiskBudget> disk_;
   const Layout layout_;
   const std::shared_ptr<CompactionThrottle> throttle_;
   const std::shared_ptr<WritePressure> pressure_;
@@ -232,6 +247,13 @@ class ShardEngine final : public ReplaySink {
   // What is older is flushed, so that the next start is a short one.
   LogPosition flush_before_;
   uint32_t compactions_running_ = 0;
+  base::MonotonicTime picked_at_;
+  bool runs_long_merge_ = false;
+  uint64_t running_freed_bytes_ = 0;  // what those compactions are expected to free
+  uint64_t freeing_bytes_ = 0;        // with those that are due
+  uint64_t reclaimable_bytes_ = 0;
+  bool has_unflushed_deletes_ = false;  // that a full disk took
+  base::MonotonicTime flushed_for_space_at_;
   bool frees_garbage_ =
       false;  // One such compaction runs at a time, so that the others never wait for them.
   std::atomic<uint64_t> live_bytes_ = 0;

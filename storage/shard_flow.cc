@@ -4,6 +4,7 @@
 
 #include "base/errors.h"
 #include "base/strings.h"
+#include "storage/disk/disk_budget.h"
 #include "storage/shard_engine.h"
 
 namespace tholos::storage {
@@ -12,18 +13,28 @@ namespace {
 // A start takes a while to read a log that is longer than its bound divided by this, unless the log
 // is only one segment and the one that is written now.
 constexpr uint64_t kLongPart = 16;
-// Writes that wait for flushes: as much as the commit log may have pending.
-constexpr uint64_t kWaitingBytesMax = 32 << 20;
 constexpr size_t kUsualWriteBytes = 2 << 10;
 constexpr absl::Duration kDelayMax = absl::Seconds(1);
 
 }  // namespace
 
-uint64_t ShardEngine::log_bytes_max() const {
-  return std::max(2 * options_.commitlog_bytes_max, 4 * options_.commitlog_segment_bytes);
+uint64_t ShardEngine::LogBytesMaxFor(uint64_t flushed_from) const {
+  return std::max(2 * flushed_from, 4 * options_.commitlog_segment_bytes);
 }
 
-bool ShardEngine::log_is_long() const { return log_->used_bytes() > options_.commitlog_bytes_max; }
+uint64_t ShardEngine::log_bytes_max() const {
+  const uint64_t configured = LogBytesMaxFor(options_.commitlog_bytes_max);
+  // A flush cannot free the active segment, and one that fails frees nothing.
+  const uint64_t used = log_->used_bytes() * layout_.shards;
+  if (used <= disk_->log_bytes() || log_->oldest_segment() == 0 || !flush_status_.ok())
+    return configured;
+  return std::min(configured, 2 * disk_->log_bytes() / layout_.shards);
+}
+
+bool ShardEngine::log_is_long() const {
+  return log_->used_bytes() > options_.commitlog_bytes_max ||
+         (log_->used_bytes() * layout_.shards > disk_->log_bytes() && log_->oldest_segment() != 0);
+}
 
 bool ShardEngine::log_takes_long() const {
   return log_->used_bytes() >
@@ -34,10 +45,14 @@ bool ShardEngine::is_full() const {
   return budget_->is_full() || log_->used_bytes() >= log_bytes_max();
 }
 
-// As many writers of larger writes bring more, so each waits longer.
 absl::Duration ShardEngine::DelayOf(size_t bytes) const {
   absl::Duration delay = WriteDelay(budget_->bytes(), budget_->bytes_max());
   if (log_is_long()) delay = std::max(delay, WriteDelay(log_->used_bytes(), log_bytes_max() / 2));
+  return ScaledDelay(delay, bytes);
+}
+
+// As many writers of larger writes bring more, so each waits longer.
+absl::Duration ShardEngine::ScaledDelay(absl::Duration delay, size_t bytes) {
   if (delay == absl::ZeroDuration() || bytes <= kUsualWriteBytes) return delay;
   const double larger = static_cast<double>(bytes) / kUsualWriteBytes;
   return std::min(delay * larger, kDelayMax);

@@ -31,7 +31,7 @@ class ShardedEngine final : public Engine, public RangeSharing, public Upkeep, p
  public:
   ShardedEngine(EngineOptions options, EngineDeps deps)
       : options_(std::move(options)),
-        deps_(deps),
+        deps_(WithBudget(deps, DiskUse::kState)),
         throttle_(std::make_shared<CompactionThrottle>(options_.compaction_rate)),
         moments_(std::make_shared<WriteMoments>()),
         pressure_(std::make_shared<WritePressure>()) {}
@@ -53,6 +53,9 @@ class ShardedEngine final : public Engine, public RangeSharing, public Upkeep, p
                                              base::Deadline deadline) override;
   base::Task<absl::Status> Flush(std::optional<data::TableId> table) override;
   base::Task<absl::Status> CompactAll(data::TableId table) override;
+  base::Task<absl::Status> Cleanup(data::TableId table) override;
+  base::Task<absl::Status> ApplyReadRepair(std::string_view encoded_mutation,
+                                           base::Deadline deadline) override;
   base::Task<absl::Status> Truncate(data::TableId table,
                                     std::optional<std::string> snapshot) override;
   base::Task<absl::StatusOr<TableSnapshot>> Snapshot(data::TableId table,
@@ -96,6 +99,7 @@ class ShardedEngine final : public Engine, public RangeSharing, public Upkeep, p
   using ShardPtr = std::unique_ptr<ShardEngine>;
   using FilesPtr = std::shared_ptr<TableFiles>;
 
+  EngineDeps WithBudget(const EngineDeps& deps, DiskUse use) const;
   int ShardOf(data::Token token) const {
     return base::ShardOfToken(token, static_cast<int>(shards_.size()));
   }
@@ -138,7 +142,8 @@ class ShardedEngine final : public Engine, public RangeSharing, public Upkeep, p
   base::Task<void> StopAll();
 
   template <typename Bytes>
-  base::Task<absl::Status> ApplyThere(Bytes encoded_mutation, base::Deadline deadline);
+  base::Task<absl::Status> ApplyThere(Bytes encoded_mutation, base::Deadline deadline,
+                                      DiskUse use = DiskUse::kData);
   base::Task<absl::StatusOr<data::ReadResult>> ReadRange(data::ReadCommand command,
                                                          base::Deadline deadline);
   std::string DirectoryOf(const data::TableSchema& table) const;
@@ -207,7 +212,7 @@ class ShardedEngine final : public Engine, public RangeSharing, public Upkeep, p
   const std::shared_ptr<WritePressure> pressure_;
   std::unique_ptr<base::FileSystem::Lock> lock_;
   Layout layout_;
-  ChangeLogs change_logs_{options_, deps_};
+  ChangeLogs change_logs_{options_, WithBudget(deps_, DiskUse::kFlush)};
   std::vector<ShardPtr> shards_;
   data::Schema::Ptr schema_;  // under maintenance_, as files_ is
   FilesOfTables files_;       // with those of dropped tables whose removal failed

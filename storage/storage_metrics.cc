@@ -59,7 +59,9 @@ StorageMetrics::StorageMetrics(base::Metrics& m, uint32_t shard)
       memtable_bytes(
           m.AddGauge("tholos_memtable_bytes", "Bytes of all memtables", LabelsOf(shard))),
       sstables(m.AddGauge("tholos_sstables", "Live SSTables", LabelsOf(shard))),
-      sstable_bytes(m.AddGauge("tholos_sstable_bytes", "Bytes of live SSTables", LabelsOf(shard))),
+      sstable_bytes(m.AddGauge("tholos_sstable_bytes",
+                               "Bytes of live SSTables, with the ranges that wait for cleanup",
+                               LabelsOf(shard))),
       index_build_bytes(m.AddGauge(
           "tholos_index_build_bytes",
           "Bytes of SSTables that indexes which are being built still lack", LabelsOf(shard))) {}

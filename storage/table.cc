@@ -7,6 +7,7 @@
 #include "base/status_macros.h"
 #include "base/strings.h"
 #include "sstable/compaction/garbage.h"
+#include "storage/disk/disk_budget.h"
 
 namespace tholos::storage {
 
@@ -16,6 +17,7 @@ Table::Table(TableOptions options, TableDeps deps, std::shared_ptr<TableFiles> f
              std::shared_ptr<const data::TableSchema> schema)
     : options_(std::move(options)),
       deps_(deps),
+      disk_(DiskBudget::OrUnlimited(deps.disk, deps.fs, deps.clock)),
       files_(std::move(files)),
       slice_(sstable::PartOfTokens(options_.shard, files_->layout().shards)),
       active_(std::make_shared<Memtable>()) {
@@ -40,7 +42,8 @@ void Table::SetSchema(std::shared_ptr<const data::TableSchema> schema) {
             .table = schema_->id,
             .faults = options_.faults,
             .build_bytes_max = options_.index_build_bytes_max},
-        TableIndexes::Deps{deps_.executor, deps_.fs, deps_.random, deps_.cache});
+        TableIndexes::Deps{deps_.executor, disk_->files(DiskUse::kFlush), deps_.random,
+                           deps_.cache});
   }
   if (indexes_ != nullptr) {
     indexes_->SetSchema(*schema_, frozen_.size(), active_->empty());
@@ -65,7 +68,7 @@ Task<void> Table::Stop() {
   active_ = std::make_shared<Memtable>();
   frozen_.clear();
   deps_.metrics.sstables.Add(-static_cast<int64_t>(parts_.size()));
-  deps_.metrics.sstable_bytes.Add(-static_cast<int64_t>(sstable_bytes()));
+  deps_.metrics.sstable_bytes.Add(-static_cast<int64_t>(sstable_bytes() + dropped_bytes()));
   parts_.clear();
 }
 
@@ -134,7 +137,8 @@ TableStats Table::Stats() const {
                    .compacts_by_itself = compacts_by_itself_,
                    .reads = read_times_,
                    .writes = write_times_,
-                   .sstables_per_read = sstables_per_read_};
+                   .sstables_per_read = sstables_per_read_,
+                   .dropped_bytes = dropped_bytes()};
   for (const Part& part : parts_) {
     const sstable::TableMetadata& metadata = part.table->metadata();
     const sstable::TableStatistics& statistics = metadata.statistics;
@@ -161,6 +165,12 @@ TableStats Table::Stats() const {
     stats.index_bytes += part.table->memory_bytes() - part.table->filter_bytes();
   }
   return stats;
+}
+
+uint64_t Table::dropped_bytes() const {
+  uint64_t bytes = 0;
+  for (const Part& part : parts_) bytes += part.dropped_bytes;
+  return bytes;
 }
 
 uint64_t Table::sstable_bytes() const {

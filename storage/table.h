@@ -22,6 +22,7 @@
 #include <deque>
 #include <functional>
 #include <list>
+#include <map>
 #include <memory>
 #include <optional>
 #include <set>
@@ -63,6 +64,7 @@
 namespace tholos::storage {
 
 class ChangeLog;
+class DiskBudget;
 
 class ScanCursor;
 
@@ -85,7 +87,8 @@ struct TableDeps {
   RowCache& row_cache;
   StorageMetrics& metrics;
   CompactionThrottle& throttle;
-  const ReconciledHorizon* reconciled;  // nullptr: gc_grace alone decides
+  const ReconciledHorizon* reconciled;         // nullptr: gc_grace alone decides
+  std::shared_ptr<DiskBudget> disk = nullptr;  // null: no limit
 };
 
 class Table : public std::enable_shared_from_this<Table> {
@@ -162,7 +165,12 @@ class Table : public std::enable_shared_from_this<Table> {
   void SetAutoCompaction(bool enabled) { compacts_by_itself_ = enabled; }
   void AddRunningCompactions(std::vector<RunningCompaction>* out) const;
   // Compactions that are due and share no SSTable with each other or with one that runs.
-  std::vector<sstable::CompactionPick> DueCompactions() const;
+  std::vector<sstable::CompactionPick> DueCompactions() const {
+    return DueCompactionsBeside(false);
+  }
+  std::vector<sstable::CompactionPick> DueCompactionsBeside(bool long_merge) const;
+  // What merging all runs would free, estimated.
+  uint64_t ReplacedBytes() const;
   // Whether time alone can make a compaction due.
   bool HasTombstonesOrTtls() const;
   // What compactions have yet to read, roughly.
@@ -175,6 +183,8 @@ class Table : public std::enable_shared_from_this<Table> {
   base::Task<absl::Status> Compact(sstable::CompactionPick pick);
   // All SSTables into one (or as many as the strategy splits that into).
   base::Task<absl::Status> CompactAll();
+  // Rewrites the SSTables that have dropped ranges.
+  base::Task<absl::Status> Cleanup();
 
   // Truncation, over all shards at once: BeginTruncate freezes the memtable (what is written from
   // then on stays), flushes it if `flush`, and gives what is to be removed; until EndTruncate there
@@ -220,6 +230,8 @@ class Table : public std::enable_shared_from_this<Table> {
   bool needs_retry() const { return !frozen_.empty() && flushing_.available() > 0; }
   size_t sstables() const { return parts_.size() + unopened_.size(); }
   uint64_t sstable_bytes() const;
+  // The files have these bytes too, of tokens that they no longer hold.
+  uint64_t dropped_bytes() const;
   // Marked (base/disk_error.h) if the disk did not give a file; then it names that one.
   const absl::Status& damage() const { return damage_; }
   TableStats Stats() const;
@@ -270,6 +282,8 @@ class Table : public std::enable_shared_from_this<Table> {
     uint64_t bytes = 0;          // of what is held, estimated
     uint64_t dropped_bytes = 0;  // of the shard's tokens, what is not
     std::optional<Rewritten> rewritten = {};
+    sstable::TokenInterval contents = {};
+    int64_t disk_bytes() const { return static_cast<int64_t>(bytes + dropped_bytes); }
     uint64_t generation() const { return live.generation; }
   };
   // Background work that is kept from beginning.
@@ -342,18 +356,25 @@ class Table : public std::enable_shared_from_this<Table> {
   bool MayDrop(const std::vector<uint64_t>& generations) const;
   data::Timestamp NewestOf(const std::vector<uint64_t>& generations) const;
   base::Task<absl::Status> DropExpired(std::vector<uint64_t> generations);
-  base::Task<absl::Status> Merge(sstable::CompactionPick pick);
+
   bool WaitsForRetry(uint64_t generation) const;
   void NoteCompaction(const std::vector<uint64_t>& inputs, const absl::Status& status);
-  base::Task<absl::StatusOr<bool>> MergeOnce(const sstable::CompactionPick& pick, bool purge);
-  sstable::CompactionOptions CompactionOptionsFor(const std::vector<uint64_t>& inputs);
-  sstable::CompactionOptions OutputOptions();
+  // Index files are taken to be as large as their SSTables.
+  uint64_t DiskFactor() const { return indexes_ == nullptr || indexes_->empty() ? 1 : 2; }
+  base::Task<absl::StatusOr<bool>> MergeRequested(std::vector<sstable::CompactionCandidate> tables);
   sstable::PurgeableBefore PurgeableBeforeOutside(const std::vector<uint64_t>& inputs) const;
-  base::Task<absl::Status> InstallOutputs(std::vector<uint64_t> inputs,
-                                          std::vector<sstable::TableMetadata> outputs);
+
+  // table_merge.cc
+  //
+  // Where the disk has no room, a merge that is due ends with kCancelled, and others with kResourceExhausted.
+  enum class MergeKind : uint8_t { kDue, kRequested, kWithoutPurge };
+  class Merger;
+  base::Task<absl::Status> Merge(sstable::CompactionPick pick, MergeKind kind);
+  sstable::CompactionOptions OutputOptions();
 
   const TableOptions options_;
   const TableDeps deps_;
+  const std::shared_ptr<DiskBudget> disk_;
   const std::shared_ptr<TableFiles> files_;
   const sstable::TokenInterval slice_;
   std::shared_ptr<const data::TableSchema> schema_;
@@ -379,6 +400,9 @@ class Table : public std::enable_shared_from_this<Table> {
   // Where newer runs have a partition too, they have this share of its rows. It is an estimate that
   // space compactions correct.
   double rows_replaced_ = 1;
+  // Results of PartitionsReplaced since the last SSTable came, by its arguments.
+  mutable std::map<std::pair<std::vector<uint64_t>, std::vector<uint64_t>>, double>
+      partitions_replaced_;
   absl::Status damage_;
   std::set<uint64_t> suspects_;  // generations
 
@@ -409,6 +433,9 @@ class Table : public std::enable_shared_from_this<Table> {
   std::set<uint64_t> failed_inputs_;
   int compaction_failures_ = 0;
   base::MonotonicTime compaction_retry_;
+  // Snapshots hold these generations, and the disk has no room for second copies.
+  std::set<uint64_t> linked_;
+  base::MonotonicTime linked_until_;
   base::Semaphore flushing_{1};
   static constexpr int64_t kCompactionsMax = 1024;
   base::Semaphore compacting_{kCompactionsMax};

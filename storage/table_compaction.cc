@@ -1,16 +1,18 @@
-// A table's compactions: what is due, and carrying it out. The decisions are
-// sstable/compaction/picker.h's.
+// A table's compactions: what is due, and what becomes of a failure. sstable/compaction/picker.h decides, and
+// table_merge.cc merges.
 #include <algorithm>
 #include <iterator>
 #include <limits>
 #include <utility>
 
 #include "absl/algorithm/container.h"
+#include "base/byte_words.h"
 #include "base/check.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
 #include "data/schema/tombstone_gc.h"
 #include "sstable/compaction/garbage.h"
+#include "storage/disk/disk_budget.h"
 #include "storage/table.h"
 
 namespace tholos::storage {
@@ -19,9 +21,6 @@ using base::Task;
 
 namespace {
 
-// Outputs that will be larger learn a dictionary: it is 0.05 % of them.
-constexpr uint64_t kDictionaryFromBytes = 64 << 20;
-constexpr size_t kDictionaryBytes = 32 << 10;
 constexpr absl::Duration kRetryDelay = absl::Seconds(30);
 // What cannot be read (kDataLoss) most likely cannot the next time, and each attempt reads the
 // inputs up to there: it is tried after 30 s, 1 min, 2 min, ..., 4 h 16 min.
@@ -76,8 +75,11 @@ sstable::CompactionCandidate Table::CandidateOf(const Part& part) const {
       .busy = compacting_now_.contains(part.generation()) || WaitsForRetry(part.generation())};
   if (deps_.reconciled != nullptr && ExpiresWithoutRepair(part))
     candidate.max_local_deletion_seconds = std::numeric_limits<int64_t>::min();
+  const sstable::TokenInterval held{part.live.held.front().first, part.live.held.back().last};
+  // A flush holds the shard's tokens, and a streamed file those of its contents.
+  if (held != slice_ && held != part.contents)
+    candidate.fragment_share = held.width() / slice_.width();
   if (!part.whole) {
-    const sstable::TokenInterval held{part.live.held.front().first, part.live.held.back().last};
     candidate.tokens = sstable::Intersection(candidate.tokens, held).value_or(held);
     candidate.partitions =
         statistics.partitions * part.bytes / std::max<uint64_t>(1, metadata.file_bytes);
@@ -91,6 +93,10 @@ void Table::DescribeGarbage(const Part& part, const sstable::PickerState& state,
   const int64_t now = state.expired_before_seconds;
   const int64_t interval = strategy_.tombstone_interval_seconds;
   candidate->rows = statistics.rows;
+  if (state.space_bound.has_value()) {
+    candidate->tombstones = statistics.tombstones;
+    candidate->partitions_without_cells = statistics.partition_cells.zeros();
+  }
   candidate->largest_partition = static_cast<double>(statistics.partition_bytes.max()) /
                                  static_cast<double>(statistics.raw_data_bytes + 1);
   candidate->has_dropped_columns = MayHaveDroppedCells(part);
@@ -141,43 +147,72 @@ bool Table::HasTombstonesOrTtls() const {
 }
 
 sstable::PickerState Table::PickerStateNow() const {
-  sstable::PickerState state{.slice = slice_,
-                             .flush_bytes = flush_bytes_average_,
-                             .now_micros = deps_.clock.WallMicros(),
-                             .gc_before_seconds = GcBeforeSeconds(),
-                             .memtable_min_timestamp = MemtableMinTimestamp(),
-                             .expired_before_seconds = ExpiredBeforeSeconds()};
+  const DiskSpace space = disk_->space();
+  sstable::PickerState state{
+      .slice = slice_,
+      .flush_bytes = flush_bytes_average_,
+      .now_micros = deps_.clock.WallMicros(),
+      .gc_before_seconds = GcBeforeSeconds(),
+      .memtable_min_timestamp = MemtableMinTimestamp(),
+      .expired_before_seconds = ExpiredBeforeSeconds(),
+      .fragment_bytes = static_cast<uint64_t>(space.Unit()) / DiskFactor(),
+      .room_bytes = static_cast<uint64_t>(space.CompactionRoom()) / DiskFactor(),
+      .space_bound = space.SpaceBound()};
+  if (space.IsTight() && disk_->StarvesStreams()) state.space_bound = 0;
   for (const Part& part : parts_)
     DescribeGarbage(part, state, &state.tables.emplace_back(CandidateOf(part)));
-  state.replacing = [this](const auto& newer, const auto& largest) {
-    return rows_replaced_ * PartitionsReplaced(newer, largest);
+  // Writes must not be refused because the table's rows used to be new ones.
+  const bool by_partitions =
+      space.IsTight() || (space.IsShort() && schema_->clustering_size() == 0);
+  state.replacing = [this, rows = by_partitions ? 1 : rows_replaced_](const auto& newer,
+                                                                      const auto& largest) {
+    const auto [known, is_new] = partitions_replaced_.try_emplace({newer, largest});
+    if (is_new) known->second = PartitionsReplaced(newer, largest);
+    return rows * known->second;
   };
   return state;
 }
 
 // The share of partitions of `newer` that filters of `largest` know; all of them, if there are too
-// few to ask about.
+// few to ask about. While the disk is short, what they replace of each other counts too.
 double Table::PartitionsReplaced(const std::vector<uint64_t>& newer,
                                  const std::vector<uint64_t>& largest) const {
   constexpr size_t kKeysMin = 16;
   constexpr size_t kKeysMax = 256;
-  std::vector<const sstable::SSTable*> known;
-  std::vector<data::DecoratedKey> keys;
+  constexpr double kFalsePositives = 0.01;
+  const bool of_each_other = disk_->space().IsShort();
+  size_t asked = 0;
+  double bytes = 1;
+  double replaced = 0;
   for (const Part& part : parts_) {
-    const auto is_in = [&part](const std::vector<uint64_t>& generations) {
-      return std::binary_search(generations.begin(), generations.end(), part.generation());
-    };
-    if (is_in(largest)) known.push_back(part.table.get());
-    if (!is_in(newer)) continue;
-    auto some = part.table->SampleKeys(std::max<size_t>(4, kKeysMax / newer.size()));
-    std::move(some.begin(), some.end(), std::back_inserter(keys));
+    if (!std::ranges::binary_search(newer, part.generation())) continue;
+    std::vector<const Part*> older;
+    for (const Part& other : parts_) {
+      if (!other.contents.Overlaps(part.contents)) continue;
+      if (std::ranges::binary_search(largest, other.generation()) ||
+          (of_each_other && other.generation() < part.generation() &&
+           std::ranges::binary_search(newer, other.generation())))
+        older.push_back(&other);
+    }
+    const auto keys = part.table->SampleKeys(std::max<size_t>(4, kKeysMax / newer.size()));
+    double found = 0;
+    for (const data::DecoratedKey& key : keys) {
+      const auto filters = std::ranges::count_if(
+          older, [&key](const Part* of) { return of->contents.Contains(key.token); });
+      found +=
+          std::ranges::any_of(older, [&key](const Part* of) { return of->table->MayContain(key); })
+              ? 1
+              : -kFalsePositives * static_cast<double>(filters);
+    }
+    asked += keys.size();
+    bytes += static_cast<double>(part.bytes);
+    if (!keys.empty())
+      replaced += static_cast<double>(part.bytes) * found / static_cast<double>(keys.size());
   }
-  if (keys.size() < kKeysMin) return 1;
-  const auto found = std::count_if(keys.begin(), keys.end(), [&known](const auto& key) {
-    return std::any_of(known.begin(), known.end(),
-                       [&key](const auto* table) { return table->MayContain(key); });
-  });
-  return static_cast<double>(found) / static_cast<double>(keys.size());
+  if (asked < (of_each_other || largest.size() + newer.size() < parts_.size() ? 1 : kKeysMin))
+    return 1;
+  // A small sample must not let the disk fill up with rows that it has missed.
+  return std::clamp(replaced / bytes, of_each_other ? 1 / static_cast<double>(asked) : 0, 1.0);
 }
 
 // Partitions that are found in both may still have other rows: a compaction for space that found
@@ -185,22 +220,30 @@ double Table::PartitionsReplaced(const std::vector<uint64_t>& newer,
 void Table::NoteReplaced(const sstable::CompactionPick& pick,
                          const sstable::CompactionResult& result) {
   constexpr double kReplacedMin = 0.05;
-  if (result.input_rows == 0) return;
+  // A few fragments say little about the table.
+  if (result.input_rows == 0 || pick.bytes < sstable_bytes() / 16) return;
   const double gone =
       1 - static_cast<double>(result.output_rows) / static_cast<double>(result.input_rows);
   if (pick.reason == sstable::CompactionPick::Reason::kSpace && pick.replaced_bytes > 0) {
     const double found =
         gone * static_cast<double>(pick.bytes) / static_cast<double>(pick.replaced_bytes);
-    rows_replaced_ = std::clamp(rows_replaced_ * found, kReplacedMin, 1.0);
+    const bool confirmed = found > 0.5 && disk_->space().IsShort();
+    rows_replaced_ = confirmed ? 1 : std::clamp(rows_replaced_ * found, kReplacedMin, 1.0);
   } else if (gone > 0.25) {
     rows_replaced_ = 1;
   }
 }
 
-std::vector<sstable::CompactionPick> Table::DueCompactions() const {
+std::vector<sstable::CompactionPick> Table::DueCompactionsBeside(bool long_merge) const {
   if (stopping_ || pause_.has_value() || !damage_.ok() || !compacts_by_itself_) return {};
   if (compacting_.waiters() > 0) return {};
-  return sstable::PickCompactions(PickerStateNow(), strategy_);
+  sstable::PickerState state = PickerStateNow();
+  state.has_long_merge = long_merge;
+  return sstable::PickCompactions(state, strategy_);
+}
+
+uint64_t Table::ReplacedBytes() const {
+  return sstable::ReplacedBytes(PickerStateNow(), strategy_);
 }
 
 void Table::AddRunningCompactions(std::vector<RunningCompaction>* out) const {
@@ -225,6 +268,7 @@ std::optional<base::MonotonicTime> Table::compaction_retry() const {
 }
 
 bool Table::WaitsForRetry(uint64_t generation) const {
+  if (linked_.contains(generation) && deps_.clock.Now() < linked_until_) return true;
   return failed_inputs_.contains(generation) && compaction_retry().has_value();
 }
 
@@ -253,7 +297,7 @@ Task<absl::Status> Table::Compact(sstable::CompactionPick pick) {
     if (pick.reason == sstable::CompactionPick::Reason::kExpired) {
       status = co_await DropExpired(pick.generations);
     } else {
-      status = co_await Merge(pick);
+      status = co_await Merge(pick, MergeKind::kDue);
     }
     NoteCompaction(pick.generations, status);
   }
@@ -265,21 +309,50 @@ Task<absl::Status> Table::CompactAll() {
   auto alone = co_await compacting_.Acquire(kCompactionsMax);
   if (stopping_) co_return absl::OkStatus();
   if (!damage_.ok()) co_return damage_;
-  sstable::CompactionPick everything;
-  std::vector<sstable::CompactionCandidate> candidates;
-  bool worthwhile = parts_.size() > 1;
-  for (const Part& part : parts_) {
-    everything.generations.push_back(part.generation());
-    everything.bytes += part.bytes;
-    candidates.push_back(CandidateOf(part));
-    worthwhile |= !part.whole || MayHaveDroppedCells(part) ||
-                  part.table->metadata().statistics.min_local_deletion_seconds != data::kNoExpiry;
+  const auto may_shrink = [this](const Part& part) {
+    return !part.whole || MayHaveDroppedCells(part) ||
+           part.table->metadata().statistics.min_local_deletion_seconds != data::kNoExpiry;
+  };
+  // Each round that cannot take all runs leaves fewer of them.
+  for (bool done = false;
+       !done && (parts_.size() > 1 || std::ranges::any_of(parts_, may_shrink));) {
+    THOLOS_CO_ASSIGN_OR_RETURN(done, co_await MergeRequested(PickerStateNow().tables));
   }
-  if (!worthwhile) co_return absl::OkStatus();
-  everything.split_points = sstable::SplitPointsFor(candidates, slice_, strategy_);
-  absl::Status merged = co_await Merge(everything);
-  NoteCompaction(everything.generations, merged);
-  co_return merged;
+  co_return absl::OkStatus();
+}
+
+Task<absl::Status> Table::Cleanup() {
+  if (dropped_bytes() == 0) co_return absl::OkStatus();
+  const auto alone = co_await compacting_.Acquire(kCompactionsMax);
+  if (stopping_) co_return absl::UnavailableError("storage: the table is closing");
+  if (!damage_.ok()) co_return damage_;
+  // The small ones make room for the large ones.
+  std::vector<sstable::CompactionCandidate> tables = PickerStateNow().tables;
+  std::ranges::stable_sort(tables, {}, &sstable::CompactionCandidate::bytes);
+  for (const sstable::CompactionCandidate& table : tables)
+    if (table.dropped_bytes > 0)
+      THOLOS_CO_RETURN_IF_ERROR((co_await MergeRequested({table})).status());
+  co_return absl::OkStatus();
+}
+
+// Returns whether the disk had room to merge all of them.
+Task<absl::StatusOr<bool>> Table::MergeRequested(std::vector<sstable::CompactionCandidate> tables) {
+  co_await disk_->Refresh();
+  const auto reason = sstable::CompactionPick::Reason::kLevel;
+  sstable::PickerState state = PickerStateNow();
+  auto pick = sstable::PickFitting(reason, tables, state, strategy_);
+  state.room_bytes = static_cast<uint64_t>(disk_->space().CompactionRoomMax()) / DiskFactor();
+  if (!pick.has_value()) pick = sstable::PickFitting(reason, tables, state, strategy_);
+  if (!pick.has_value()) {
+    co_return absl::ResourceExhaustedError(base::StrCat(
+        "the disk has no space to compact ", schema_->QualifiedName(), ": it has room for ",
+        base::ShowBytes(state.room_bytes), ", and the largest SSTable has ",
+        base::ShowBytes(std::ranges::max(tables, {}, &sstable::CompactionCandidate::bytes).bytes)));
+  }
+  const absl::Status merged = co_await Merge(*pick, MergeKind::kRequested);
+  NoteCompaction(pick->generations, merged);
+  if (!merged.ok()) co_return merged;
+  co_return pick->generations.size() == tables.size();
 }
 
 // Which of the inputs is bad is not known; all of them wait.
@@ -296,6 +369,9 @@ void Table::NoteCompaction(const std::vector<uint64_t>& inputs, const absl::Stat
   const absl::Duration delay = kRetryDelay * (1 << doublings);
   ++compaction_failures_;
   failed_inputs_.insert(inputs.begin(), inputs.end());
+  std::erase_if(failed_inputs_, [this](uint64_t generation) {
+    return std::ranges::count(parts_, generation, &Part::generation) == 0;
+  });
   compaction_retry_ = deps_.clock.Now() + delay;
   deps_.metrics.failed_compactions.Add();
   deps_.log.Error("storage",
@@ -330,134 +406,6 @@ Task<absl::Status> Table::DropExpired(std::vector<uint64_t> generations) {
       co_await files_->Install({.shard = options_.shard, .removed = generations}));
   Remove(generations);
   deps_.metrics.expired_sstables.Add(generations.size());
-  co_return absl::OkStatus();
-}
-
-// These options describe only what is written; with them nothing is purged.
-sstable::CompactionOptions Table::OutputOptions() {
-  sstable::CompactionOptions options;
-  options.directory = files_->directory();
-  options.table = schema_->id;
-  // File ids are drawn here: the random stream belongs to the shard.
-  options.next_output = [files = files_, file_id = deps_.random.Next()]() mutable {
-    return sstable::OutputId{files->NextGeneration(), file_id++};
-  };
-  options.block_bytes = compression_.block_bytes;
-  options.compression = compression_.algorithm;
-  options.compression_level = compression_.level;
-  return options;
-}
-
-sstable::CompactionOptions Table::CompactionOptionsFor(const std::vector<uint64_t>& inputs) {
-  sstable::CompactionOptions options = OutputOptions();
-  options.purgeable_before = PurgeableBeforeOutside(inputs);
-  const data::DroppedCells& dropped = dropped_cells();
-  for (const Part& part : parts_) {
-    if (!absl::c_linear_search(inputs, part.generation())) continue;
-    if (dropped.MayBeIn(part.table->metadata().file_id, part.live.written_as))
-      options.dropped = dropped;
-    options.inputs.push_back({.generation = part.generation(),
-                              .written_as = part.live.written_as,
-                              .held = part.whole ? sstable::TokenIntervals() : part.live.held});
-  }
-  options.next_output = [next = std::move(options.next_output), dropped] {
-    const sstable::OutputId id = next();
-    return sstable::OutputId{id.generation, dropped.MarkFileId(id.file_id, id.generation)};
-  };
-  options.now_seconds = ExpiredBeforeSeconds();
-  options.gc_before_seconds = GcBeforeSeconds();
-  options.faults = options_.faults;
-  options.stop = &cancel_compactions_;
-  return options;
-}
-
-Task<absl::Status> Table::Merge(sstable::CompactionPick pick) {
-  absl::StatusOr<bool> installed = co_await MergeOnce(pick, /*purge=*/true);
-  // Something old was written meanwhile. What purges nothing can always be installed.
-  if (installed.ok() && !*installed) installed = co_await MergeOnce(pick, /*purge=*/false);
-  co_return installed.status();
-}
-
-// False: what was purged could by now shadow something, and all is as before.
-Task<absl::StatusOr<bool>> Table::MergeOnce(const sstable::CompactionPick& pick, bool purge) {
-  const std::vector<uint64_t> inputs = pick.generations;
-  const auto merging = merging_.emplace(merging_.end());
-  merging->first_input = inputs.front();
-  merging->input_bytes = pick.bytes;
-  const auto throttled =
-      ThrottledFileSystem(deps_.fs, deps_.throttle, deps_.clock, &merging->read_bytes);
-  sstable::CompactionOptions options = CompactionOptionsFor(inputs);
-  Rewritten rewritten{.seconds = options.now_seconds};
-  for (const Part& part : parts_) {
-    if (part.rewritten && absl::c_linear_search(inputs, part.generation()))
-      rewritten.in_vain = std::max(rewritten.in_vain, part.rewritten->in_vain);
-  }
-  if (!purge) options.purgeable_before = nullptr;
-  if (pick.bytes / (pick.split_points.size() + 1) >= kDictionaryFromBytes) {
-    options.dictionary_bytes = kDictionaryBytes;
-  }
-  options.split_points = pick.split_points;
-  const auto meanwhile =
-      came_meanwhile_.insert(came_meanwhile_.end(), std::numeric_limits<data::Timestamp>::max());
-  auto result = co_await base::RunOn(deps_.executor.background(),
-                                     sstable::Compact(*throttled, std::move(options)));
-  if (result.ok()) {
-    std::vector<LiveTable> outputs;
-    std::vector<uint64_t> generations;
-    for (const sstable::TableMetadata& output : result->outputs) {
-      outputs.push_back({output.generation, output.generation, {slice_}});
-      generations.push_back(output.generation);
-    }
-    if (absl::Status indexed = co_await BuildIndexesOf(std::move(outputs), &cancel_compactions_);
-        !indexed.ok()) {
-      ForgetIndexesOf(generations);
-      co_await files_->Discard(std::move(generations));
-      result = std::move(indexed);
-    }
-  }
-  const data::Timestamp came = *meanwhile;
-  came_meanwhile_.erase(meanwhile);
-  merging_.erase(merging);
-  THOLOS_CO_RETURN_IF_ERROR(result.status());
-
-  const PurgeGuard::Installing installing(purge_guard_, result->newest_purged);
-  const data::Timestamp oldest =
-      std::min({MemtableMinTimestamp(), purge_guard_.min_timestamp_under_way(), came});
-  if (result->newest_purged != data::kNoTimestamp && oldest <= result->newest_purged) {
-    std::vector<uint64_t> outputs;
-    for (const auto& output : result->outputs) outputs.push_back(output.generation);
-    ForgetIndexesOf(outputs);
-    co_await files_->Discard(std::move(outputs));
-    deps_.metrics.unsafe_purges.Add();
-    co_return false;
-  }
-  THOLOS_CO_RETURN_IF_ERROR(co_await InstallOutputs(inputs, result->outputs));
-  NoteReplaced(pick, *result);
-  NoteRewritten(pick, *result, rewritten);
-  deps_.metrics.compactions.Add();
-  deps_.metrics.compaction_read_bytes.Add(result->input_bytes);
-  deps_.metrics.compaction_written_bytes.Add(result->output_bytes);
-  co_return true;
-}
-
-Task<absl::Status> Table::InstallOutputs(std::vector<uint64_t> inputs,
-                                         std::vector<sstable::TableMetadata> outputs) {
-  TableFiles::Change change{.shard = options_.shard, .removed = inputs};
-  for (const sstable::TableMetadata& output : outputs) change.added.push_back(output.generation);
-  std::vector<Part> parts;
-  for (const uint64_t added : change.added) {
-    auto opened = co_await OpenPart({added, added, {slice_}});
-    if (!opened.ok()) {
-      parts.clear();
-      ForgetIndexesOf(change.added);
-      co_await files_->Discard(change.added);
-      co_return opened.status();
-    }
-    parts.push_back(*std::move(opened));
-  }
-  THOLOS_CO_RETURN_IF_ERROR(co_await files_->Install(std::move(change)));
-  Remove(inputs);
-  for (Part& part : parts) Adopt(std::move(part));
   co_return absl::OkStatus();
 }
 

@@ -169,7 +169,7 @@ base::Task<absl::Status> Table::SetAside(Damage damage) {
   {
     const auto turn = co_await compacting_.Acquire(1);
     if (!stopping_ && std::ranges::count(parts_, damage.generation, &Part::generation) > 0)
-      NoteCompaction(pick.generations, (co_await MergeOnce(pick, /*purge=*/false)).status());
+      NoteCompaction(pick.generations, co_await Merge(pick, MergeKind::kWithoutPurge));
   }
   compacting_now_.erase(damage.generation);
   co_return absl::OkStatus();

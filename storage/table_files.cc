@@ -204,6 +204,7 @@ Task<absl::Status> TableFiles::InstallHere(std::vector<Change> changes) {
       }
     }
     for (const uint64_t added : change.added) next.tables.push_back({added, added, {slice}});
+    next.tables.insert(next.tables.end(), change.fragments.begin(), change.fragments.end());
     if (change.flushed_before.has_value()) {
       THOLOS_CHECK(*change.flushed_before >= next.flushed_before[change.shard]);
       next.flushed_before[change.shard] = *change.flushed_before;

@@ -80,6 +80,7 @@ class TableFiles : public std::enable_shared_from_this<TableFiles> {
     std::vector<uint64_t> added;      // they hold the tokens of the shard
     std::vector<LiveTable> narrowed;  // what the shard still holds of each; nothing: as if removed
     std::optional<LogPosition> flushed_before;
+    std::vector<LiveTable> fragments = {};  // as `added`, but they hold only some tokens
   };
   // Durable, all or nothing, when it returns OK. After an error: either, until a later change
   // succeeds.

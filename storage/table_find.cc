@@ -5,6 +5,7 @@
 
 #include "base/status_macros.h"
 #include "base/strings.h"
+#include "storage/disk/disk_budget.h"
 #include "storage/table.h"
 
 namespace tholos::storage {
@@ -49,7 +50,8 @@ Task<absl::StatusOr<data::IndexMatches>> Table::Find(data::IndexQuery query,
     if (!co_await indexes_built_.WaitUntil(built_by)) {
       std::string why = base::StrCat("index ", query.index, " of ", schema_->QualifiedName(),
                                      " is still being built");
-      const absl::Status failure = indexes_->FailureOf(query.index);
+      absl::Status failure = indexes_->FailureOf(query.index);
+      if (disk_->space().full) failure.Update(disk_->Refusal(DiskUse::kData));
       if (!failure.ok())
         base::StrAppend(&why, "; the last attempt failed: ", base::ToStd(failure.message()));
       co_return absl::UnavailableError(why);
@@ -77,6 +79,9 @@ Task<absl::Status> Table::CompleteIndexes() {
     std::erase_if(tables, [&](const LiveTable& one) { return failed.contains(one.generation); });
     const std::optional<LiveTable> table = indexes_->FirstWithoutFiles(tables);
     if (stopping_ || !table.has_value()) break;
+    if (disk_->space().full) co_await disk_->Refresh();
+    if (disk_->space().full) co_return disk_->Refusal(DiskUse::kData);
+    if (std::ranges::count(parts_, table->generation, &Part::generation) == 0) continue;
     files_->Pin(table->generation);
     const absl::Status built = co_await indexes_->Complete(*table, &cancel_compactions_);
     files_->Unpin(table->generation);

@@ -5,6 +5,7 @@
 #include "base/status_macros.h"
 #include "base/strings.h"
 #include "storage/changes/change_log.h"
+#include "storage/disk/disk_budget.h"
 #include "storage/flush.h"
 #include "storage/table.h"
 
@@ -70,7 +71,7 @@ Task<absl::Status> Table::FlushOldest() {
                             ? sstable::Compression::kNone
                             : sstable::Compression::kLz4;
   const uint64_t generation = options.generation;
-  auto write = WriteMemtable(deps_.fs, options, frozen.memtable);
+  auto write = WriteMemtable(disk_->files(DiskUse::kFlush), options, frozen.memtable);
   THOLOS_CO_ASSIGN_OR_RETURN(const std::optional<sstable::TableMetadata> written,
                              co_await base::RunOn(deps_.executor.background(), std::move(write)));
   TableFiles::Change change{.shard = options_.shard, .flushed_before = frozen.end};

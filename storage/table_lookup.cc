@@ -110,10 +110,11 @@ Task<Answer> Table::FindRowInSources(const data::DecoratedKey& key, std::string_
     return Task<Answer>::Ready(std::move(state));
   }
   const LookupKey wanted(key, clustering);
-  for (const Part& part : parts_) part.table->PrefetchFilter(wanted.filter_hash());
+  for (const Part& part : parts_)
+    if (part.contents.Contains(key.token)) part.table->PrefetchFilter(wanted.filter_hash());
   look_into_memtables();
   const auto may_have = [&](const Part& part) {
-    return part.table->MayContain(key, wanted.filter_hash()) &&
+    return part.contents.Contains(key.token) && part.table->MayContain(key, wanted.filter_hash()) &&
            (part.whole || std::any_of(part.live.held.begin(), part.live.held.end(),
                                       [&](const sstable::TokenInterval& interval) {
                                         return interval.Contains(key.token);

@@ -94,18 +94,30 @@ Task<absl::StatusOr<Table::Part>> Table::OpenPart(LiveTable live) {
   co_return part;
 }
 
-// What is held of the file, by the share of its tokens.
+// What is held of the file, by the share of its tokens. A node's ranges leave gaps in a file, so a large one is divided
+// at its index pages, which have about equal bytes.
 void Table::Measure(Part* part) const {
+  constexpr size_t kSectionsMin = 8;
+  constexpr size_t kSectionsMax = 256;
   const sstable::TableMetadata& metadata = part->table->metadata();
-  const sstable::TokenInterval contents = sstable::ContentsOf(metadata);
-  const auto part_of = [&](const sstable::TokenIntervals& intervals) {
-    double width = 0;
-    for (const auto& each : sstable::Intersection(intervals, contents)) width += each.width();
-    return width / contents.width();
-  };
+  const sstable::TokenInterval contents = part->contents = sstable::ContentsOf(metadata);
   const sstable::TokenIntervals& held = part->live.held;
   part->whole = std::any_of(held.begin(), held.end(),
                             [&](const auto& interval) { return interval.Contains(contents); });
+  sstable::TokenIntervals sections = {contents};
+  for (const data::DecoratedKey& key : part->table->SampleKeys(part->whole ? 0 : kSectionsMax)) {
+    if (key.token <= sections.back().first || key.token > contents.last) continue;
+    sections.back().last = key.token - 1;
+    sections.push_back({key.token, contents.last});
+  }
+  if (sections.size() < kSectionsMin) sections = {contents};
+  const auto part_of = [&](const sstable::TokenIntervals& intervals) {
+    double sum = 0;
+    for (const sstable::TokenInterval& section : sections)
+      for (const auto& each : sstable::Intersection(intervals, section))
+        sum += each.width() / section.width();
+    return sum / static_cast<double>(sections.size());
+  };
   const auto file_bytes = static_cast<double>(metadata.file_bytes);
   const double held_part = part->whole ? 1 : part_of(held);
   const double dropped_part = part->whole ? 0 : std::max(0.0, part_of({slice_}) - held_part);
@@ -114,8 +126,9 @@ void Table::Measure(Part* part) const {
 }
 
 void Table::Adopt(Part part) {
+  partitions_replaced_.clear();
   deps_.metrics.sstables.Add(1);
-  deps_.metrics.sstable_bytes.Add(static_cast<int64_t>(part.bytes));
+  deps_.metrics.sstable_bytes.Add(part.disk_bytes());
   parts_.push_back(std::move(part));
 }
 
@@ -127,7 +140,7 @@ void Table::Remove(const std::vector<uint64_t>& generations) {
       return false;
     }
     deps_.metrics.sstables.Add(-1);
-    deps_.metrics.sstable_bytes.Add(-static_cast<int64_t>(part.bytes));
+    deps_.metrics.sstable_bytes.Add(-part.disk_bytes());
     return true;
   });
 }

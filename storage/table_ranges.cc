@@ -114,10 +114,10 @@ void Table::Narrow(LiveTable left) {
   }
   for (Part& part : parts_) {
     if (part.generation() != left.generation) continue;
-    deps_.metrics.sstable_bytes.Add(-static_cast<int64_t>(part.bytes));
+    deps_.metrics.sstable_bytes.Add(-part.disk_bytes());
     part.live = std::move(left);
     Measure(&part);
-    deps_.metrics.sstable_bytes.Add(static_cast<int64_t>(part.bytes));
+    deps_.metrics.sstable_bytes.Add(part.disk_bytes());
     return;
   }
 }

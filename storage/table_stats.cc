@@ -31,6 +31,7 @@ void TableStats::Merge(const TableStats& other) {
   partitions += other.partitions;
   cells += other.cells;
   rows += other.rows;
+  dropped_bytes += other.dropped_bytes;
   tombstones += other.tombstones;
   droppable_tombstones += other.droppable_tombstones;
   filter_bytes += other.filter_bytes;

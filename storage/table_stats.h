@@ -72,6 +72,7 @@ struct TableStats {
   SizeHistogram sstables_per_read;
   uint64_t rows = 0;  // in SSTables, as `cells`
   uint64_t tombstones = 0;
+  uint64_t dropped_bytes = 0;  // in the files beside sstable_bytes, until they are rewritten
 
   void Merge(const TableStats& other);
 };

@@ -110,7 +110,7 @@ tholos_test(scan_sim_test SOURCES sim/scan_test.cc sim/scan_limits_test.cc ../da
 tholos_test(watch_sim_test SOURCES sim/watch_test.cc LIBS tholos_storage_seeded tholos_watch_seeded tholos_year_sim)
 tholos_test(transaction_sim_test SOURCES sim/resend_test.cc sim/serial_checker_test.cc sim/transaction_recovery_test.cc sim/transaction_test.cc LIBS tholos_coordinator_seeded tholos_year_sim)
 tholos_test(monitor_sim_test SOURCES sim/monitor_test.cc LIBS tholos_node_seeded tholos_cluster_sim)
-tholos_test(backup_sim_test SOURCES sim/backup_test.cc sim/point_in_time_test.cc sim/undrop_test.cc LIBS tholos_year_sim)
+tholos_test(backup_sim_test SOURCES sim/backup_test.cc sim/full_cluster_test.cc sim/point_in_time_test.cc sim/undrop_test.cc LIBS tholos_year_sim)
 
 target_sources(cluster_sim_test PRIVATE sim/healing_test.cc sim/hint_lifetime_test.cc sim/truncate_test.cc)
 target_link_libraries(cluster_sim_test PRIVATE tholos_year_sim)

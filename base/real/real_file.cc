@@ -199,6 +199,24 @@ Task<absl::Status> RealFile::Allocate(uint64_t length) {
   co_return co_await WriteZeros(size, length);
 }
 
+// ZFS accepts fallocate and allocates nothing, so the blocks are counted.
+Task<absl::Status> RealFile::HoldSpace(uint64_t length) {
+  const int error = co_await pool_->Run([this, length] {
+    const auto is_held = [this, length] {
+      struct stat info;
+      return ::fstat(fd_, &info) == 0 && static_cast<uint64_t>(info.st_size) >= length &&
+             static_cast<uint64_t>(info.st_blocks) * 512 >= length;
+    };
+    if (is_held()) return 0;
+    if (::fallocate(fd_, 0, 0, static_cast<off_t>(length)) < 0) return errno;
+    return is_held() ? 0 : EOPNOTSUPP;
+  });
+  if (error == EOPNOTSUPP)
+    co_return absl::UnimplementedError("allocate " + path_ +
+                                       ": the file system holds no space ahead");
+  co_return error == 0 ? absl::OkStatus() : IoError("allocate", path_, error);
+}
+
 // Whole blocks of [offset, end), unless that went through the page cache. What was reserved and
 // never written is read as zeros, too, but writing there changes metadata. Each write is synced: one sync of
 // all in the end would hold up those of other files for as long.

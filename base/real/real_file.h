@@ -23,6 +23,7 @@ class RealFile final : public File {
   Task<absl::Status> WriteDurably(uint64_t offset, std::string_view data) override;
   Task<absl::Status> Sync() override;
   Task<absl::Status> Allocate(uint64_t length) override;
+  Task<absl::Status> HoldSpace(uint64_t length) override;
   Task<absl::Status> Truncate(uint64_t length) override;
   Task<absl::StatusOr<uint64_t>> Size() override;
   Task<absl::Status> Close() override;

@@ -171,7 +171,16 @@ Task<absl::StatusOr<uint64_t>> RealFileSystem::FreeBytes(std::string path) {
   struct statvfs info;
   const int result = co_await pool_->Run([&] { return OrErrno(::statvfs(path.c_str(), &info)); });
   if (result < 0) co_return IoError("statvfs", path, -result);
+  // Some file systems have no size, ramfs for example.
+  if (info.f_blocks == 0) co_return uint64_t{1} << 50;
   co_return uint64_t{info.f_bavail} * info.f_frsize;
+}
+
+Task<absl::StatusOr<uint64_t>> RealFileSystem::DeviceOf(std::string path) {
+  struct stat info;
+  const int result = co_await pool_->Run([&] { return OrErrno(::stat(path.c_str(), &info)); });
+  if (result < 0) co_return IoError("stat", path, -result);
+  co_return uint64_t{info.st_dev};
 }
 
 Task<absl::StatusOr<std::unique_ptr<FileSystem::Lock>>> RealFileSystem::LockFile(std::string path) {

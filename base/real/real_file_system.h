@@ -28,6 +28,7 @@ class RealFileSystem final : public FileSystem {
   Task<absl::StatusOr<bool>> Exists(std::string path) override;
   Task<absl::Status> SyncDirectory(std::string path) override;
   Task<absl::StatusOr<uint64_t>> FreeBytes(std::string path) override;
+  Task<absl::StatusOr<uint64_t>> DeviceOf(std::string path) override;
   Task<absl::StatusOr<std::unique_ptr<Lock>>> LockFile(std::string path) override;
 
  private:

@@ -50,7 +50,7 @@ std::vector<DiskNodePtr> DiskImage::LiveNodes() {
 DiskNodePtr DiskImage::NewNode(bool is_directory) {
   auto node = std::make_shared<DiskNode>();
   node->is_directory = is_directory;
-  if (nodes_.size() > 1000 && nodes_.size() % 1000 == 0) LiveNodes();
+  if (nodes_.size() % 128 == 127) LiveNodes();
   nodes_.push_back(node);
   return node;
 }
@@ -219,12 +219,16 @@ absl::Status DiskImage::Resize(DiskNode& file, const std::string& path, uint64_t
 
 uint64_t DiskImage::FreeBytes() const {
   if (capacity_ == std::numeric_limits<uint64_t>::max()) return uint64_t{1} << 50;
+  return capacity_ - std::min(capacity_, UsedBytes());
+}
+
+uint64_t DiskImage::UsedBytes() const {
   uint64_t used = 0;
   for (const auto& weak : nodes_) {
     const DiskNodePtr node = weak.lock();
     if (node != nullptr && node->links + node->opens > 0) used += node->content.size();
   }
-  return used >= capacity_ ? 0 : capacity_ - used;
+  return used;
 }
 
 void DiskImage::MakeDurable(DiskNode& directory, const Change& change) {

@@ -85,6 +85,7 @@ class DiskImage {
 
   void set_capacity(uint64_t bytes) { capacity_ = bytes; }
   uint64_t FreeBytes() const;
+  uint64_t UsedBytes() const;
 
  private:
   struct Place {  // a name in a directory that exists

@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/time/clock.h"
+#include "base/byte_words.h"
 #include "cli/interrupt.h"
 #include "cli/nodetool/repair_scope.h"
 #include "cli/nodetool/tables.h"
@@ -98,8 +99,20 @@ void Compact(NodeClient& node, const Arguments& arguments) {
 }
 
 void Cleanup(NodeClient& node, const Arguments& arguments) {
-  (void)Tables(node, arguments);
-  std::cout << "Nothing to do: nodes remove by themselves what does not belong to them any more.\n";
+  uint64_t freed = 0;
+  bool pending = false;
+  for (const TableName& table : Tables(node, arguments)) {
+    const auto response =
+        node.CallIfKnown(&pb::Admin::Stub::Cleanup, RequestFor<pb::CleanupRequest>(table));
+    freed += response.freed_bytes();
+    pending |= response.pending();
+  }
+  if (freed > 0) std::cout << "Removed about " << base::ShowBytes(freed) << " from the SSTables.\n";
+  if (pending)
+    std::cout << "A ring change has not ended yet. The node cleans up by itself afterwards.\n";
+  if (freed == 0 && !pending)
+    std::cout
+        << "Nothing to do: nodes remove by themselves what does not belong to them any more.\n";
 }
 
 void Scrub(NodeClient& node, const Arguments& arguments) {

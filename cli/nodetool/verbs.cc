@@ -19,7 +19,7 @@ std::vector<Verb> MakeVerbs() {
   return {
       {"cleanup",
        "",
-       "Does nothing, because nodes clean up automatically",
+       "Frees the space of ranges that the node no longer owns, which it also does by itself",
        kTables,
        kAnyNumber,
        {{"-j --jobs", "<jobs>", "Accepted, and has no effect"}},

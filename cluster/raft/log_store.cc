@@ -1,6 +1,7 @@
 #include "cluster/raft/log_store.h"
 
 #include <algorithm>
+#include <bit>
 #include <utility>
 
 #include "base/async/loop.h"
@@ -189,7 +190,13 @@ base::Task<absl::Status> LogStore::Rewrite(const Stored* stored) {
   whole.entries = stored->log.From(stored->log.first_index(), ~uint64_t{0});
   const std::string records = EncodeBatch(whole);
   const uint64_t used = (1 + SectorsFor(records.size())) * kSectorBytes;
-  const LogFileHeader header{number_ + 1, std::max(file_bytes_min_, 2 * used)};
+  // A nearly full disk gets a smaller file. The first file's directory is not there yet.
+  const auto free = co_await fs_.FreeBytes(
+      number_ == 0 ? directory_.substr(0, directory_.rfind('/')) : directory_);
+  const uint64_t affordable =
+      free.ok() ? std::bit_floor(*free / 128) / kSectorBytes * kSectorBytes : file_bytes_min_;
+  const LogFileHeader header{number_ + 1,
+                             std::max(std::min(file_bytes_min_, affordable), 2 * used)};
   std::string bytes = EncodeHeader(header);
   bytes += EncodeSectors(header.number, 1, 1, records);
 

@@ -72,9 +72,9 @@ absl::Status OutcomeUnknown(ConsistencyLevel serial, std::string_view why) {
 absl::StatusOr<std::string> WithRenewedDeletions(std::string body, int64_t now_seconds) {
   THOLOS_ASSIGN_OR_RETURN(replica::Write write, replica::Write::Parse(std::move(body)));
   THOLOS_ASSIGN_OR_RETURN(data::Mutation mutation, data::DecodeMutation(write.mutation()));
-  if (replica::RenewDeletions(now_seconds - 1, now_seconds, &mutation.update))
-    write = replica::Write::Again(mutation);
-  return std::move(write.body);
+  replica::RenewDeletions(now_seconds - 1, now_seconds, &mutation.update);
+  // Without a timestamp in its trailer, a full replica takes it too.
+  return replica::Write::Again(mutation).body;
 }
 
 }  // namespace tholos::coordinator

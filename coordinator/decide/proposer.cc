@@ -5,6 +5,7 @@
 
 #include "base/async/when_all.h"
 #include "base/errors.h"
+#include "base/no_space.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
 #include "coordinator/decide/common.h"
@@ -349,7 +350,9 @@ base::Task<absl::StatusOr<data::Timestamp>> Proposer::RunBallots(const Deciding&
     // 4. A quorum accepts it: it is decided.
     Proposal proposal = MakeProposal(deciding, ballot, standing, **write);
     attempts->may_be_applied = true;
-    if (!co_await Accept(deciding, ballot, proposal, &attempts->latest)) {
+    absl::Status no_space;
+    if (!co_await Accept(deciding, ballot, proposal, &attempts->latest, &no_space)) {
+      if (deciding.lock.empty() && !no_space.ok()) co_return no_space;
       if (deciding.lock.empty() && !faults.Has("doubts_forgotten"))
         doubts.push_back({ballot.moment, deciding.remember(), *std::move(found), first});
       co_await back_off();
@@ -454,7 +457,8 @@ base::Task<absl::StatusOr<bool>> Proposer::NothingChosenAfter(Deciding deciding,
 }
 
 base::Task<bool> Proposer::Accept(const Deciding& deciding, const replica::Ballot& ballot,
-                                  Proposal proposal, data::Timestamp* latest) {
+                                  Proposal proposal, data::Timestamp* latest,
+                                  absl::Status* no_space) {
   const absl::StatusOr<Rows> rows = Plan(deciding);
   if (!rows.ok()) co_return false;
   const auto round = AcceptRound::Begin(
@@ -464,6 +468,17 @@ base::Task<bool> Proposer::Accept(const Deciding& deciding, const replica::Ballo
   *latest = std::max(*latest, round->latest());
   if (AnyRefused(round->failed()))
     co_await CatchUpWithRefusals(shard_.cluster, round->failed(), deciding.deadline);
+  // Another ballot would meet the same full disks.
+  const auto is_full = [](const FailedReplica& replica) { return base::IsNoSpace(replica.why); };
+  if (no_space != nullptr &&
+      2 * std::ranges::count_if(round->failed(), is_full) > std::ssize(rows->plan.targets)) {
+    *no_space =
+        WithReasons(*shard_.cluster.state.Get(),
+                    round->progress().Error(
+                        deciding.serial,
+                        {.write = true, .write_type = std::string(WriteTypeName(WriteType::kCas))}),
+                    round->failed());
+  }
   if (shard_.options.faults.Has("accepted_by_one") && !round->granted().empty()) co_return true;
   co_return round->verdict() == Verdict::kEnough;
 }

@@ -159,7 +159,8 @@ class Proposer {
   // `round`: what one takes.
   base::Task<void> Pause(int lost, absl::Duration round, base::Deadline deadline);
   base::Task<bool> Accept(const Deciding& deciding, const replica::Ballot& ballot,
-                          Proposal proposal, data::Timestamp* latest);
+                          Proposal proposal, data::Timestamp* latest,
+                          absl::Status* no_space = nullptr);
   base::Task<absl::Status> Write(const Deciding& deciding, const replica::Ballot& ballot,
                                  Proposal proposal);
   base::Task<absl::Status> NoteRequests(const Deciding& deciding, const replica::Ballot& ballot,

@@ -91,20 +91,20 @@ groups:
           description: "The disk is too slow for what is written, or busy with something else."
           runbook: docs/runbooks/requests-fail.md#timeouts-and-slow-requests
       - alert: TholosDiskNearlyFull
-        expr: tholos_disk_free_bytes / tholos_disk_bytes < 0.05
+        expr: (tholos_disk_room_bytes + tholos_disk_reclaimable_bytes or tholos_disk_free_bytes) / tholos_disk_bytes < 0.025 or tholos_disk_full == 1
         for: 5m
         labels: {severity: page}
         annotations:
-          summary: "{{ $labels.instance }} has less than 5 % of its disk left"
+          summary: "{{ $labels.instance }} has almost no disk space left for new data"
           description: "Remove snapshots that you no longer need, or add nodes. A full disk refuses writes; nothing is lost."
           runbook: docs/runbooks/disk-full.md
       - alert: TholosDiskFillsUp
-        expr: tholos_disk_free_bytes / tholos_disk_bytes < 0.25
+        expr: (tholos_disk_room_bytes + tholos_disk_reclaimable_bytes or tholos_disk_free_bytes) / tholos_disk_bytes < 0.1
         for: 1h
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }} has less than a quarter of its disk left"
-          description: "A compaction may need as much room for a while as the table that it is at."
+          summary: "{{ $labels.instance }} has less than a tenth of its disk left for new data"
+          description: "Compaction writes more as the disk fills. Add nodes, or remove data or snapshots."
           runbook: docs/runbooks/disk-full.md
       - alert: TholosDataCorrupt
         expr: sum by (instance) (increase(tholos_storage_corrupt_reads_total[1h])) > 0

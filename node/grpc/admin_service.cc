@@ -8,6 +8,7 @@
 #include "base/real/block_on.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
+#include "cluster/disk_notice.h"
 #include "cluster/metadata_log.h"
 #include "cluster/ring_mover.h"
 #include "coordinator/system_schema.h"
@@ -83,6 +84,11 @@ class AdminService : public pb::Admin::CallbackService {
                                     const pb::CompactRequest* request,
                                     pb::CompactResponse* response) override {
     return Run(call, *request, RunCompact(*request, *response));
+  }
+  grpc::ServerUnaryReactor* Cleanup(grpc::CallbackServerContext* call,
+                                    const pb::CleanupRequest* request,
+                                    pb::CleanupResponse* response) override {
+    return Run(call, *request, CleanUpTable(*request, *response));
   }
   grpc::ServerUnaryReactor* Snapshot(grpc::CallbackServerContext* call,
                                      const pb::SnapshotRequest* request,
@@ -363,6 +369,12 @@ class AdminService : public pb::Admin::CallbackService {
       node->set_restoring(peer.restoring);
       node->set_state(std::string(StateOf(*deps_.node.metadata().metadata(), peer.info)));
       node->set_load_bytes(peer.load_bytes);
+      if (const auto disk = cluster::DiskNotice::Of(deps_.node.gossip(), peer.info.id)) {
+        node->mutable_disk()->set_full(disk->full);
+        node->mutable_disk()->set_room_bytes(disk->room_bytes);
+        node->mutable_disk()->set_reclaimable_bytes(disk->reclaimable_bytes);
+        node->mutable_disk()->set_snapshot_bytes(disk->snapshot_bytes);
+      }
       node->set_tokens(static_cast<uint32_t>(peer.info.tokens.size()));
       node->set_schema_version(peer.schema_version);
       node->set_release(peer.release);
@@ -445,6 +457,13 @@ class AdminService : public pb::Admin::CallbackService {
     response.set_sstables_before(before.sstables);
     response.set_sstables_after(after.sstables);
     co_return absl::OkStatus();
+  }
+
+  base::Task<absl::Status> CleanUpTable(const pb::CleanupRequest& request,
+                                        pb::CleanupResponse& response) {
+    THOLOS_CO_ASSIGN_OR_RETURN(const data::TableId table,
+                               FindTable(request.keyspace(), request.table()));
+    co_return co_await RunCleanup(deps_.node, table, response);
   }
 
   base::Task<absl::Status> FillMetrics(pb::GetMetricsResponse& response) {

@@ -89,6 +89,7 @@ void Fill(const storage::TableStats& stats, v1::TableStats* out) {
   out->set_memtable_bytes(stats.memtable_bytes);
   out->set_sstables(stats.sstables);
   out->set_sstable_bytes(stats.sstable_bytes);
+  out->set_dropped_bytes(stats.dropped_bytes);
   out->set_sstable_bytes_max(stats.sstable_bytes_max);
   out->set_raw_data_bytes(stats.raw_data_bytes);
   out->set_partitions(stats.partitions);

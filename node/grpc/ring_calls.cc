@@ -189,12 +189,32 @@ base::Task<absl::Status> RunChangeRing(Node& node, const base::Clock& clock,
   THOLOS_CO_ASSIGN_OR_RETURN(const cluster::RingPlan plan,
                              PlanOf(*now, change, request.plan_only()));
   FillPlan(plan, response);
+  if (!request.forced() && !request.ignore_space()) {
+    const absl::Status room = co_await node.ring().CheckRoom(now, change);
+    if (!room.ok()) {
+      co_return absl::FailedPreconditionError(base::StrCat(
+          room.message(), request.action() == Request::REPLICATE ? "" : ", or use --ignore-space"));
+    }
+  }
   if (request.plan_only()) co_return absl::OkStatus();
   if (const auto* move = std::get_if<cluster::Move>(&change); move != nullptr)
     response.set_host_id(move->tokens.begin()->first.ToString());
   if (const auto* rebuild = std::get_if<cluster::Rebuild>(&change); rebuild != nullptr)
     response.set_host_id(rebuild->node.ToString());
   co_return (co_await log.Propose(change, deadline)).status();
+}
+
+base::Task<absl::Status> RunCleanup(Node& node, data::TableId table,
+                                    pb::CleanupResponse& response) {
+  // The ranges are dropped a moment after a change has ended.
+  for (int i = 0; i < 100 && !node.ring().HasDroppedUnowned() &&
+                  !node.metadata().metadata()->ring_change.has_value();
+       ++i)
+    co_await base::SleepFor(absl::Milliseconds(100));
+  response.set_pending(!node.ring().HasDroppedUnowned());
+  THOLOS_CO_ASSIGN_OR_RETURN(const storage::TableStats before, co_await node.engine().Stats(table));
+  response.set_freed_bytes(before.dropped_bytes);
+  co_return co_await node.engine().Cleanup(table);
 }
 
 std::string_view StateOf(const cluster::Metadata& now, const ring::NodeInfo& node) {

@@ -9,6 +9,7 @@
 namespace tholos::v1 {
 class ChangeRingRequest;
 class ChangeRingResponse;
+class CleanupResponse;
 class GetRingChangeResponse;
 }  // namespace tholos::v1
 
@@ -22,6 +23,7 @@ base::Task<absl::Status> RunChangeRing(Node& node, const base::Clock& clock,
                                        const v1::ChangeRingRequest& request,
                                        v1::ChangeRingResponse& response);
 base::Task<absl::Status> FillRingChange(Node& node, v1::GetRingChangeResponse& response);
+base::Task<absl::Status> RunCleanup(Node& node, data::TableId table, v1::CleanupResponse& response);
 
 // As operators see it. A node whose tokens are shifted to even out the ring is NORMAL: scripts wait for that.
 std::string_view StateOf(const cluster::Metadata& now, const ring::NodeInfo& node);

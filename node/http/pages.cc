@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/strings.h"
+#include "storage/disk/disk_budget.h"
 
 namespace tholos::node::http {
 namespace {
@@ -50,12 +51,12 @@ Page Pages::Health() const {
 
 Page Pages::Readiness() {
   if (Page health = Health(); health.status != 200) return health;
-  const std::optional<uint64_t> free_bytes = metrics_.FreeDiskBytes();
   base::MutexLock lock(&mutex_);
   if (drivers_ == nullptr) return {.status = 503, .text = why_not_ + "\n"};
   if (!drivers_->is_open()) return {.status = 503, .text = "the drivers' port is shut\n"};
-  if (free_bytes.has_value() && *free_bytes < node_->commitlog_segment_bytes())
-    return {.status = 503, .text = "the disk is full: it has no room for a commit log segment\n"};
+  // A node that only refuses new data still reads and coordinates.
+  if (node_->disk().space().Room(storage::DiskUse::kFlush) <= 0)
+    return {.status = 503, .text = "the disk is full: its reserve is used up\n"};
   if (IsCutOff(*node_)) return {.status = 503, .text = "no other node of the cluster responds\n"};
   if (node_->restoring())
     return {.status = 503, .text = "the node is restoring data that it has lost\n"};

@@ -110,8 +110,8 @@ base::Task<absl::StatusOr<Report>> LocalReports::Tables() {
     const auto stats = co_await node_.engine().Stats(table->id);
     if (absl::IsNotFound(stats.status())) continue;  // It was dropped meanwhile.
     if (!stats.ok()) co_return stats.status();
-    report.tables.push_back({table->id, stats->sstable_bytes, stats->memtable_bytes,
-                             stats->sstables, stats->pending_compactions,
+    report.tables.push_back({table->id, stats->sstable_bytes + stats->dropped_bytes,
+                             stats->memtable_bytes, stats->sstables, stats->pending_compactions,
                              stats->partition_bytes.max(), stats->tombstones});
   }
   Report repairs;

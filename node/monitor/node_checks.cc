@@ -8,6 +8,7 @@
 #include "cluster/metadata_log.h"
 #include "node/monitor/doctor.h"
 #include "node/node_options.h"
+#include "storage/disk/disk_budget.h"
 
 namespace tholos::node::monitor {
 namespace {
@@ -51,16 +52,19 @@ void CheckWallClock(Examination& exam) {
 // A low percentage alone is no danger while the data could still double.
 base::Task<void> CheckDiskSpace(Examination* exam) {
   const uint64_t size = exam->host.disk_bytes;
-  const uint64_t free = exam->host.disk_free_bytes;
+  const storage::DiskSpace space = exam->node.disk().space();
+  const uint64_t free = space.LastingRoom() + space.reclaimable;
   if (size == 0 && exam->local.options().host_facts)
     exam->NotChecked("disk space", absl::UnavailableError("the file system reports no size"));
   const bool has_room = free > std::max(exam->node.engine().LiveBytes(), uint64_t{10} << 30);
-  if (free >= size / (has_room ? 10 : 4)) co_return;
-  Finding finding{
-      free < size / 20 ? Finding::kCritical : Finding::kWarning, "disk_space", "",
-      base::StrCat(backup::ShowBytes(free), " of ", backup::ShowBytes(size), " are free"),
-      "A node with a full disk refuses writes. Free some space, or add nodes "
-      "(docs/runbooks/disk-full.md)."};
+  if (free >= size / 10 && !space.full) co_return;
+  Finding finding{free < size / 40 || space.full ? Finding::kCritical : Finding::kWarning,
+                  "disk_space", "",
+                  space.full ? backup::MessageOf(exam->node.disk().Refusal(storage::DiskUse::kData))
+                             : base::StrCat(backup::ShowBytes(free), " of ",
+                                            backup::ShowBytes(size), " are left for new data"),
+                  "A node with a full disk refuses new data. Free some space, or add nodes "
+                  "(docs/runbooks/disk-full.md)."};
   if (has_room) finding.severity = Finding::kNotice;
   const auto snapshots = co_await exam->node.engine().ListSnapshots();
   if (!snapshots.ok()) exam->NotChecked("snapshots", snapshots.status());

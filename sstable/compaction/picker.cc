@@ -4,9 +4,12 @@
 #include <cmath>
 #include <iterator>
 #include <map>
+#include <ranges>
+#include <span>
 
 #include "base/strings.h"
 #include "sstable/compaction/garbage.h"
+#include "sstable/compaction/steps.h"
 
 namespace tholos::sstable {
 namespace {
@@ -19,14 +22,12 @@ constexpr double kSpanMin = 1.0 / (1 << 20);
 constexpr int kLevelMax = 40;
 constexpr uint32_t kSplitsMax = 1024;
 // An SSTable is rewritten once this part of it is data that is not held any more.
-constexpr double kDroppedPartMax = 1.0 / 3;
+constexpr double kDroppedPartMax = 0.02;
 // So many neighbours, each smaller than this part of the target, are joined, if as many as that make
 // one: outputs that are split at the same tokens again would be joined for ever.
 constexpr size_t kJoinMin = 8;
 constexpr uint64_t kJoinPart = 4;
 constexpr size_t kJoinedMin = 4;
-// Larger groups are merged for space a part of the tokens at a time.
-constexpr uint64_t kSpaceMergeBytesMax = uint64_t{16} << 30;
 
 const LevelScaling& ScalingOf(const CompactionStrategy& strategy, int level) {
   const size_t last = strategy.scaling.size() - 1;
@@ -38,7 +39,9 @@ CompactionPick MakePick(CompactionPick::Reason reason, int level, const Candidat
   for (const CompactionCandidate& table : tables) {
     pick.generations.push_back(table.generation);
     pick.bytes += table.bytes;
+    pick.freed_bytes += table.dropped_bytes;
   }
+  if (reason == CompactionPick::Reason::kExpired) pick.freed_bytes += pick.bytes;
   std::sort(pick.generations.begin(), pick.generations.end());
   return pick;
 }
@@ -84,12 +87,44 @@ size_t MaxOverlap(const Candidates& tables) {
   return static_cast<size_t>(most);
 }
 
+// Fragments that lie side by side count as one table.
+size_t RunsIn(std::span<const CompactionCandidate> tables) {
+  Candidates fragments;
+  std::ranges::copy_if(tables, std::back_inserter(fragments),
+                       [](const auto& table) { return table.fragment_share > 0; });
+  return tables.size() - fragments.size() + MaxOverlap(fragments);
+}
+
 // The oldest ones, if there are too many.
 void Limit(Candidates* tables, size_t tables_max) {
-  if (tables->size() <= tables_max) return;
+  if (RunsIn(*tables) <= tables_max) return;
   std::sort(tables->begin(), tables->end(),
             [](const auto& a, const auto& b) { return a.generation < b.generation; });
-  tables->resize(tables_max);
+  const auto counts = std::views::iota(tables_max, tables->size());
+  tables->resize(*std::ranges::partition_point(counts, [&](size_t count) {
+    return RunsIn(std::span(*tables).first(count + 1)) <= tables_max;
+  }));
+}
+
+// The strategy's parts are halved until each has at most `fragment_bytes`.
+std::vector<data::Token> SplitPointsWithin(uint64_t fragment_bytes, const Candidates& inputs,
+                                           const TokenInterval& slice,
+                                           const CompactionStrategy& strategy) {
+  if (inputs.empty()) return {};
+  CompactionCandidate whole{.tokens = inputs.front().tokens};
+  for (const CompactionCandidate& input : inputs) {
+    whole.bytes += input.bytes;
+    whole.partitions = std::max(whole.partitions, input.partitions);
+    whole.tokens.first = std::min(whole.tokens.first, input.tokens.first);
+    whole.tokens.last = std::max(whole.tokens.last, input.tokens.last);
+  }
+  std::vector<data::Token> points =
+      SplitPoints(slice, SplitsOf(DensityOf(whole, slice, strategy), strategy));
+  if (whole.bytes > fragment_bytes) points = WithStepsHalved(points, inputs, slice, fragment_bytes);
+  std::erase_if(points, [&whole](data::Token point) {
+    return point <= whole.tokens.first || point > whole.tokens.last;
+  });
+  return points;
 }
 
 // Where tables lie wholly between others.
@@ -128,13 +163,20 @@ class Picker {
     if (strategy_.window_micros > 0) {
       PickWindows(rest);
     } else {
-      if (strategy_.by_density && strategy_.space_amplification_max > 0) PickSpace(&rest);
+      if (std::isfinite(SpaceBound())) PickSpace(&rest);
       PickLevels(rest);
     }
-    PickParts(rest);
+    PickParts(state_.tables);
     if (strategy_.by_density && strategy_.window_micros == 0) PickJoins(rest);
     PickGarbage();
     return std::move(picks_);
+  }
+
+  uint64_t ReplacedBytes() const {
+    uint64_t bytes = 0;
+    for (const Candidates& group : ConnectedByOverlap(state_.tables))
+      bytes += ReplacedIn(group).bytes;
+    return bytes;
   }
 
  private:
@@ -142,40 +184,30 @@ class Picker {
     return sstable::DensityOf(table, state_.slice, strategy_);
   }
 
+  double SpaceBound() const {
+    const double of_disk = state_.space_bound.value_or(std::numeric_limits<double>::infinity());
+    const bool bounded = strategy_.by_density && strategy_.space_amplification_max > 0;
+    return bounded ? std::min(of_disk, strategy_.space_amplification_max - 1) : of_disk;
+  }
+
   // Groups that are due go from `tables`; groups that will be soon are left out of levels.
   void PickSpace(Candidates* tables) {
     Candidates others;
     for (Candidates& group : ConnectedByOverlap(*tables)) {
-      if (BytesOf(group) <= kSpaceMergeBytesMax) {
-        ConsiderSpace(std::move(group), &others);
-        continue;
-      }
-      for (Candidates& part : PartsOfLargest(std::move(group), &others)) {
-        ConsiderSpace(std::move(part), &others);
-      }
+      // In a large table, some flushes are being compacted at any time.
+      Candidates idle;
+      std::ranges::remove_copy_if(group, std::back_inserter(idle), &CompactionCandidate::busy);
+      const bool is_free = idle.size() > 1 && BytesOf(group) - BytesOf(idle) <= BytesOf(group) / 32;
+      if (is_free && ConsiderSpace(idle)) continue;
+      // On a short disk, one large compaction after another must not keep the merge from starting.
+      const bool waits =
+          !is_free && state_.space_bound.has_value() && ReplacedIn(group).share > SpaceBound();
+      const double density_max = waits ? DensityOf(LargestRun(group).front()) / 32 : 0;
+      for (const CompactionCandidate& table : group)
+        if (!IsPicked(table.generation) && (!waits || table.busy || DensityOf(table) < density_max))
+          others.push_back(table);
     }
     *tables = std::move(others);
-  }
-
-  // By the tables of the largest run: those with everything inside their tokens. The rest, which is
-  // small beside them, goes to `others`.
-  std::vector<Candidates> PartsOfLargest(Candidates group, Candidates* others) const {
-    std::vector<Candidates> parts;
-    std::map<data::Token, size_t> by_first_token;
-    for (CompactionCandidate& table : LargestRun(group)) {
-      by_first_token[table.tokens.first] = parts.size();
-      parts.push_back({std::move(table)});
-    }
-    for (CompactionCandidate& table : group) {
-      const auto next = by_first_token.upper_bound(table.tokens.first);
-      Candidates* part = next == by_first_token.begin() ? nullptr : &parts[std::prev(next)->second];
-      if (part == nullptr || !(*part)[0].tokens.Contains(table.tokens)) {
-        others->push_back(std::move(table));
-      } else if ((*part)[0].generation != table.generation) {
-        part->push_back(std::move(table));
-      }
-    }
-    return parts;
   }
 
   // The densest tables that do not overlap.
@@ -194,21 +226,45 @@ class Picker {
     return run;
   }
 
-  void ConsiderSpace(Candidates group, Candidates* others) {
+  // Returns whether the group waits for a merge that will be due soon.
+  bool ConsiderSpace(const Candidates& group) {
     const Replaced replaced = ReplacedIn(group);
-    const double bound = strategy_.space_amplification_max - 1;
-    const bool busy =
-        std::any_of(group.begin(), group.end(), [](const auto& table) { return table.busy; });
-    if (replaced.share >= bound && !busy && group.size() <= strategy_.tables_max) {
-      CompactionPick pick = MakePick(CompactionPick::Reason::kSpace, 0, group);
-      pick.replaced_bytes = replaced.bytes;
-      pick.split_points = SplitPointsFor(group, state_.slice, strategy_);
-      picks_.push_back(std::move(pick));
-      return;
+    const size_t runs = MaxOverlap(group);
+    if (replaced.share < SpaceBound()) {
+      // Flushes that wait would add to the room that the merge needs.
+      return replaced.share >= SpaceBound() / 2 && !state_.space_bound.has_value() &&
+             runs <= 2 * static_cast<size_t>(ScalingOf(strategy_, 0).threshold);
     }
-    const auto runs_max = 2 * static_cast<size_t>(ScalingOf(strategy_, 0).threshold);
-    if (replaced.share >= bound / 2 && !busy && MaxOverlap(group) <= runs_max) return;
-    std::move(group.begin(), group.end(), std::back_inserter(*others));
+    if (runs < 2 || (runs > strategy_.tables_max && !state_.space_bound.has_value())) return false;
+    std::optional<CompactionPick> pick;
+    if (runs <= strategy_.tables_max)
+      pick = PickFitting(CompactionPick::Reason::kSpace, group, state_, strategy_);
+    if (!pick.has_value() || pick->generations.size() < group.size()) {
+      if (auto first = PrepareMerge(group)) pick = std::move(first);
+    }
+    if (!pick.has_value() || (state_.has_long_merge && pick->IsLongMerge())) return false;
+    if (pick->generations.size() == group.size()) pick->replaced_bytes = replaced.bytes;
+    pick->freed_bytes += replaced.bytes;
+    picks_.push_back(*std::move(pick));
+    return false;
+  }
+
+  // A merge that does not fit would rewrite the largest run for a part of the gain. It costs less to make one run of fragments
+  // of the small runs first, or to split a large file.
+  std::optional<CompactionPick> PrepareMerge(const Candidates& group) const {
+    const double density_max = DensityOf(LargestRun(group).front()) / 8;
+    Candidates small;
+    std::ranges::copy_if(group, std::back_inserter(small),
+                         [&](const auto& table) { return DensityOf(table) < density_max; });
+    Limit(&small, strategy_.tables_max);
+    if (MaxOverlap(small) > 1) {
+      if (auto pick = PickFitting(CompactionPick::Reason::kLevel, small, state_, strategy_))
+        return pick;
+    }
+    const CompactionCandidate largest = std::ranges::max(group, {}, &CompactionCandidate::bytes);
+    if (largest.bytes <= 2 * state_.fragment_bytes) return std::nullopt;
+    auto pick = PickFitting(CompactionPick::Reason::kSplit, {largest}, state_, strategy_);
+    return pick.has_value() && !pick->split_points.empty() ? pick : std::nullopt;
   }
 
   // What newer runs replace, in bytes and as a part of the largest run.
@@ -217,16 +273,17 @@ class Picker {
     double share = 0;
   };
   Replaced ReplacedIn(const Candidates& group) const {
+    if (group.size() < 2) return {};
+    const bool is_short = state_.space_bound.has_value();
     const Candidates largest = LargestRun(group);
-    const double bound = strategy_.space_amplification_max - 1;
     const auto of_largest = static_cast<double>(BytesOf(largest));
     const double newer_bytes = static_cast<double>(BytesOf(group)) - of_largest;
-    if (newer_bytes < of_largest * bound / 2) return {};
+    if (!is_short && newer_bytes < of_largest * SpaceBound() / 2) return {};
     // Levels take care of a run that is only a few flushes.
     const double density = DensityOf(*std::max_element(
         largest.begin(), largest.end(),
         [this](const auto& a, const auto& b) { return DensityOf(a) < DensityOf(b); }));
-    if (LevelOf(density, strategy_, state_.flush_bytes) == 0) return {};
+    if (!is_short && LevelOf(density, strategy_, state_.flush_bytes) == 0) return {};
     std::vector<uint64_t> newer;
     std::vector<uint64_t> old;
     for (const CompactionCandidate& table : largest) old.push_back(table.generation);
@@ -237,8 +294,26 @@ class Picker {
       }
     }
     std::sort(newer.begin(), newer.end());
-    const double bytes = newer_bytes * (state_.replacing ? state_.replacing(newer, old) : 1);
-    return {static_cast<uint64_t>(bytes), bytes / of_largest};
+    const double replacing = state_.replacing ? state_.replacing(newer, old) : 1;
+    const double bytes =
+        std::max(newer_bytes * replacing, is_short ? DeletedBytes(group, newer, replacing) : 0);
+    return {static_cast<uint64_t>(bytes), bytes / std::max(of_largest, 1.0)};
+  }
+
+  // A merge frees what a tombstone covers, also within the grace period. A partition without cells may be deleted whole.
+  static double DeletedBytes(const Candidates& group, const std::vector<uint64_t>& newer,
+                             double replacing) {
+    double rows = 1, partitions = 1, deleted_rows = 0, deleted_partitions = 0;
+    for (const CompactionCandidate& table : group) {
+      rows += static_cast<double>(table.rows);
+      partitions += static_cast<double>(table.partitions);
+      if (!std::ranges::binary_search(newer, table.generation)) continue;
+      deleted_rows += replacing * static_cast<double>(std::min(table.tombstones, table.rows));
+      deleted_partitions +=
+          static_cast<double>(std::min(table.tombstones, table.partitions_without_cells));
+    }
+    return static_cast<double>(BytesOf(group)) *
+           std::min(1.0, std::max(deleted_rows / rows, deleted_partitions / partitions));
   }
 
   void PickLevels(const Candidates& tables) {
@@ -260,12 +335,10 @@ class Picker {
       groups.push_back(std::move(tables));
     }
     for (Candidates& group : groups) {
-      const size_t overlap = strategy_.by_density ? MaxOverlap(group) : group.size();
+      const size_t overlap = strategy_.by_density ? MaxOverlap(group) : RunsIn(group);
       if (overlap < threshold) continue;
       Limit(&group, std::max(strategy_.tables_max, threshold));
-      CompactionPick pick = MakePick(CompactionPick::Reason::kLevel, level, group);
-      pick.split_points = SplitPointsFor(group, state_.slice, strategy_);
-      picks_.push_back(std::move(pick));
+      AddPick(CompactionPick::Reason::kLevel, level, group);
     }
   }
 
@@ -285,11 +358,12 @@ class Picker {
       if (!table.busy) windows[window].push_back(table);
     }
     for (auto& [window, in_window] : windows) {
+      if (state_.space_bound.has_value()) PickSpace(&in_window);
       if (window >= newest) {
         PickLevels(in_window);
-      } else if (in_window.size() >= 2) {
+      } else if (RunsIn(in_window) >= 2) {
         Limit(&in_window, strategy_.tables_max);
-        picks_.push_back(MakePick(CompactionPick::Reason::kWindow, 0, in_window));
+        AddPick(CompactionPick::Reason::kWindow, 0, in_window);
       }
     }
   }
@@ -299,12 +373,20 @@ class Picker {
     for (const CompactionCandidate& table : tables) {
       const auto dropped = static_cast<double>(table.dropped_bytes);
       const double part = dropped / (dropped + static_cast<double>(table.bytes) + 1);
-      if (!table.spans_shards && part < kDroppedPartMax) continue;
+      const bool has_dropped = state_.space_bound.has_value() ? part > 0 : part >= kDroppedPartMax;
+      const bool splits = table.spans_shards || (!has_dropped && IsTooLarge(table));
+      if (!splits && !has_dropped) continue;
       if (table.busy || IsPicked(table.generation)) continue;
       const auto reason =
-          table.spans_shards ? CompactionPick::Reason::kSplit : CompactionPick::Reason::kDropped;
+          splits ? CompactionPick::Reason::kSplit : CompactionPick::Reason::kDropped;
       AddPick(reason, 0, {table});
     }
+  }
+
+  // It is split while the disk still has room for that.
+  bool IsTooLarge(const CompactionCandidate& table) const {
+    return table.bytes > std::max(3 * state_.fragment_bytes, state_.room_bytes / 2) &&
+           !SplitPointsWithin(state_.fragment_bytes, {table}, state_.slice, strategy_).empty();
   }
 
   void PickGarbage() {
@@ -314,8 +396,9 @@ class Picker {
     for (const CompactionCandidate& table : state_.tables) {
       const Candidates inputs = InputsToFreeGarbageOf(table, state_, strategy_);
       // A shard runs one of these at a time.
-      if (!inputs.empty() && std::ranges::none_of(inputs, is_taken))
-        return AddPick(CompactionPick::Reason::kGarbage, 0, inputs);
+      if (!inputs.empty() && std::ranges::none_of(inputs, is_taken) &&
+          AddPick(CompactionPick::Reason::kGarbage, 0, inputs))
+        return;
     }
   }
 
@@ -326,6 +409,7 @@ class Picker {
     }
     std::sort(picked.begin(), picked.end());
     const Gaps gaps(tables);
+    const uint64_t target_bytes = std::min(strategy_.target_bytes, state_.fragment_bytes);
     std::map<int, Candidates> levels;
     for (const CompactionCandidate& table : tables) {
       levels[LevelOf(DensityOf(table), strategy_, state_.flush_bytes)].push_back(table);
@@ -334,7 +418,8 @@ class Picker {
       Candidates chain;
       uint64_t bytes = 0;
       const auto end_chain = [&, level = level] {
-        const size_t outputs = 1 + SplitPointsFor(chain, state_.slice, strategy_).size();
+        const size_t outputs =
+            1 + SplitPointsWithin(state_.fragment_bytes, chain, state_.slice, strategy_).size();
         if (chain.size() >= std::max(kJoinMin, kJoinedMin * outputs)) {
           AddPick(CompactionPick::Reason::kJoin, level, chain);
         }
@@ -344,10 +429,10 @@ class Picker {
       for (const Candidates& group : ConnectedByOverlap(std::move(on_level))) {
         const CompactionCandidate& table = group.front();
         const bool joins = group.size() == 1 && !table.busy &&
-                           table.bytes < strategy_.target_bytes / kJoinPart &&
+                           table.bytes < target_bytes / kJoinPart &&
                            !std::binary_search(picked.begin(), picked.end(), table.generation);
         const bool full =
-            bytes + table.bytes > strategy_.target_bytes || chain.size() >= strategy_.tables_max;
+            bytes + table.bytes > target_bytes || chain.size() >= strategy_.tables_max;
         const bool apart =
             !chain.empty() && gaps.HaveOneBetween(chain.back().tokens.last, table.tokens.first);
         if (!joins || full || apart) end_chain();
@@ -359,10 +444,12 @@ class Picker {
     }
   }
 
-  void AddPick(CompactionPick::Reason reason, int level, const Candidates& tables) {
-    CompactionPick pick = MakePick(reason, level, tables);
-    if (strategy_.by_density) pick.split_points = SplitPointsFor(tables, state_.slice, strategy_);
-    picks_.push_back(std::move(pick));
+  bool AddPick(CompactionPick::Reason reason, int level, const Candidates& tables) {
+    std::optional<CompactionPick> pick = PickFitting(reason, tables, state_, strategy_);
+    if (!pick.has_value()) return false;
+    pick->level = level;
+    picks_.push_back(*std::move(pick));
+    return true;
   }
 
   bool IsPicked(uint64_t generation) const {
@@ -381,7 +468,9 @@ class Picker {
 double DensityOf(const CompactionCandidate& table, const TokenInterval& slice,
                  const CompactionStrategy& strategy) {
   const auto bytes = static_cast<double>(table.bytes);
-  if (!strategy.by_density || table.partitions < kPartitionsForSpan) return bytes;
+  if (!strategy.by_density || table.partitions < kPartitionsForSpan)
+    return table.fragment_share > 0 ? bytes / std::max(table.fragment_share, 1.0 / kFragmentsMax)
+                                    : bytes;
   const double span = std::clamp(table.tokens.width() / slice.width(), kSpanMin, 1.0);
   return bytes / span;
 }
@@ -414,20 +503,35 @@ uint32_t SplitsOf(double density, const CompactionStrategy& strategy) {
 std::vector<data::Token> SplitPointsFor(const std::vector<CompactionCandidate>& inputs,
                                         const TokenInterval& slice,
                                         const CompactionStrategy& strategy) {
-  if (inputs.empty() || !strategy.by_density) return {};
-  CompactionCandidate whole{.tokens = inputs.front().tokens};
-  for (const CompactionCandidate& input : inputs) {
-    whole.bytes += input.bytes;
-    whole.partitions = std::max(whole.partitions, input.partitions);
-    whole.tokens.first = std::min(whole.tokens.first, input.tokens.first);
-    whole.tokens.last = std::max(whole.tokens.last, input.tokens.last);
-  }
-  std::vector<data::Token> points =
-      SplitPoints(slice, SplitsOf(DensityOf(whole, slice, strategy), strategy));
-  std::erase_if(points, [&whole](data::Token point) {
-    return point <= whole.tokens.first || point > whole.tokens.last;
+  return SplitPointsWithin(PickerState().fragment_bytes, inputs, slice, strategy);
+}
+
+std::optional<CompactionPick> PickFitting(CompactionPick::Reason reason, Candidates tables,
+                                          const PickerState& state,
+                                          const CompactionStrategy& strategy) {
+  const std::vector<data::Token> points =
+      SplitPointsWithin(state.fragment_bytes, tables, state.slice, strategy);
+  std::ranges::stable_sort(tables, std::greater(), [&](const auto& table) {
+    return DensityOf(table, state.slice, strategy);
   });
-  return points;
+  StepRoom room(points);
+  Candidates fitting;
+  for (const CompactionCandidate& table : tables)
+    if (room.TryAdd(table, state.room_bytes)) fitting.push_back(table);
+  if (fitting.size() < tables.size()) {
+    for (const Candidates& group : ConnectedByOverlap(std::exchange(fitting, {})))
+      if (group.size() > 1) fitting.insert(fitting.end(), group.begin(), group.end());
+  }
+  if (fitting.empty()) return std::nullopt;
+  CompactionPick pick = MakePick(reason, 0, fitting);
+  pick.split_points = points;
+  pick.room_bytes = room.peak();
+  return pick;
+}
+
+uint64_t ReplacedBytes(const PickerState& state, const CompactionStrategy& strategy) {
+  // Windows are not merged with each other for space.
+  return strategy.window_micros > 0 ? 0 : Picker(state, strategy).ReplacedBytes();
 }
 
 std::vector<CompactionPick> PickCompactions(const PickerState& state,
@@ -438,6 +542,7 @@ std::vector<CompactionPick> PickCompactions(const PickerState& state,
 
 uint64_t CompactionBacklog(const PickerState& state, const CompactionStrategy& strategy) {
   PickerState future = state;
+  future.room_bytes = PickerState().room_bytes;
   for (CompactionCandidate& table : future.tables) {
     table.busy = false;
     // Garbage can wait, so it must not slow writes down.

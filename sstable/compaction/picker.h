@@ -31,7 +31,7 @@
 // merge will be merged soon with everything, unless runs become too many.
 //
 // Token ranges come and go. The bytes of ranges that were dropped stay in SSTables until these are
-// rewritten: at the latest when they are a third of one. Ranges that come from another node are
+// rewritten: once they are 2 % of one, or the disk is short. Ranges that come from another node are
 // many small SSTables side by side, which no level would ever merge: so neighbours are joined, each
 // byte once.
 //
@@ -42,6 +42,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -75,6 +76,9 @@ struct CompactionCandidate {
   double largest_partition = 0;   // as a share of the bytes
   bool recently_written = false;  // within the strategy's tombstone_interval_seconds
   bool has_dropped_columns = false;
+  // If it is a fragment of a run (steps.h): the share of the shard's tokens that its step covered. Otherwise 0.
+  double fragment_share = 0;
+  uint64_t tombstones = 0;
 };
 
 struct PickerState {
@@ -93,6 +97,13 @@ struct PickerState {
   data::Timestamp memtable_min_timestamp = std::numeric_limits<data::Timestamp>::max();
   // What expires before this second has expired on all clocks.
   int64_t expired_before_seconds = std::numeric_limits<int64_t>::min();
+  // What the disk allows: the size of an output, and the room of a compaction (steps.h).
+  uint64_t fragment_bytes = uint64_t{1} << 60;
+  uint64_t room_bytes = uint64_t{1} << 60;
+  // Set while the disk is short: runs are merged once this share of the largest is replaced or deleted.
+  std::optional<double> space_bound = std::nullopt;
+  // A long merge for space is running. A second one would leave the shard no compaction for its flushes.
+  bool has_long_merge = false;
 };
 
 struct CompactionPick {
@@ -101,8 +112,8 @@ struct CompactionPick {
     kLevel,    // enough overlap on a level
     kSpace,    // newer runs replace much of the largest one
     kWindow,   // an older time window in more than one SSTable
-    kSplit,    // spans shards
-    kDropped,  // much of it is not held any more
+    kSplit,    // spans shards, or is too large for the disk that is left
+    kDropped,  // some of it is not held any more
     kJoin,     // many small ones side by side
     kGarbage,  // much of it has expired or is deleted, or it has dropped columns
   };
@@ -113,6 +124,10 @@ struct CompactionPick {
   uint64_t replaced_bytes = 0;        // kSpace: what is expected to go
   // Outputs end before the first partition with a token at or beyond each of these.
   std::vector<data::Token> split_points;
+  uint64_t room_bytes = 0;   // the disk space that it needs at its peak
+  uint64_t freed_bytes = 0;  // what it is expected to free in the end
+
+  bool IsLongMerge() const { return reason == Reason::kSpace && bytes > uint64_t{16} << 30; }
 
   // "level 1: 3 4 5 9, 12345 bytes, 3 splits".
   std::string ToString() const;
@@ -124,6 +139,15 @@ struct CompactionPick {
 // left alone, but seen.
 std::vector<CompactionPick> PickCompactions(const PickerState& state,
                                             const CompactionStrategy& strategy);
+
+// A compaction of `tables`. If the room does not suffice, it has the densest that fit, unless merging those gains nothing.
+std::optional<CompactionPick> PickFitting(CompactionPick::Reason reason,
+                                          std::vector<CompactionCandidate> tables,
+                                          const PickerState& state,
+                                          const CompactionStrategy& strategy);
+
+// The bytes of rows that newer runs replace or delete, estimated.
+uint64_t ReplacedBytes(const PickerState& state, const CompactionStrategy& strategy);
 
 // The bytes that compactions will have to read until nothing is due, roughly: the picks that are
 // due, and for each what its result will cause further up.

@@ -183,11 +183,12 @@ TEST(Picker, WhatSpansShardsIsSplitInTheEnd) {
   EXPECT_THAT(Picked({spanning}), IsEmpty());
 }
 
-TEST(Picker, WhatWasDroppedGoesWhenItIsAThird) {
+TEST(Picker, WhatWasDroppedGoesUnlessItIsNextToNothing) {
   CompactionCandidate held = Table(1, 1000);
-  held.dropped_bytes = 490;
+  held.dropped_bytes = 19;
+  EXPECT_THAT(Picked({held}, {}, {.space_bound = 0.1}), ElementsAre("dropped: 1, 1000 bytes"));
   EXPECT_THAT(Picked({held}), IsEmpty());
-  held.dropped_bytes = 510;
+  held.dropped_bytes = 21;
   EXPECT_THAT(Picked({held}), ElementsAre("dropped: 1, 1000 bytes"));
   EXPECT_THAT(Picked({held}, Parsed("{'class': 'SizeTieredCompactionStrategy'}")),
               ElementsAre("dropped: 1, 1000 bytes"));

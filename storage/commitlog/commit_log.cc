@@ -24,7 +24,8 @@ SegmentPoolOptions PoolOptions(const CommitLogOptions& options) {
           .shard = options.shard,
           .segment_bytes = options.segment_bytes,
           .batch = options.sync == CommitLogSync::kBatch,
-          .bytes_max = options.bytes_max};
+          .bytes_max = options.bytes_max,
+          .next_bytes = options.next_segment_bytes};
 }
 
 }  // namespace
@@ -189,7 +190,7 @@ base::Task<void> CommitLog::WriteNextGroup() {
       AppendRecord(mark, &group.bytes);
   }
   if (!FitsActive(group.bytes.size())) {
-    if (absl::Status rotated = co_await Rotate(); !rotated.ok()) {
+    if (absl::Status rotated = co_await Rotate(group.bytes.size()); !rotated.ok()) {
       Complete(std::move(group), rotated, {});
       FailPending(rotated);
       co_return;
@@ -267,8 +268,8 @@ void CommitLog::FailPending(const absl::Status& status) {
 }
 
 // The next segment. What is in the old one is durable before anything is written to the new one.
-base::Task<absl::Status> CommitLog::Rotate() {
-  THOLOS_CO_RETURN_IF_ERROR(co_await pool_.Prepare());
+base::Task<absl::Status> CommitLog::Rotate(uint64_t group_bytes) {
+  THOLOS_CO_RETURN_IF_ERROR(co_await pool_.PrepareFor(kSegmentHeaderBytes + group_bytes + 7));
   if (active_.has_value()) {
     if (periodic()) {
       if (absl::Status synced = co_await SyncActive(); !synced.ok()) co_return synced;

@@ -79,6 +79,8 @@ struct CommitLogOptions {
   uint64_t unsynced_bytes_max = 8 << 20;
   base::SeededBug mutant_skip_sync;  // has no effect
   base::SeededBugs faults = {};
+  std::function<base::Task<uint64_t>()> next_segment_bytes =
+      nullptr;  // SegmentPoolOptions::next_bytes
 };
 
 struct CommitLogDeps {
@@ -162,6 +164,8 @@ class CommitLog {
   uint64_t used_bytes() const { return pool_.used_bytes(); }
   // The oldest segment that holds records; 0 if there is none but the one being written.
   uint64_t oldest_segment() const { return pool_.oldest_sealed(); }
+  // Appended, and not yet written.
+  uint64_t pending_bytes() const { return pending_bytes_; }
   const absl::Status& poison() const { return poison_; }
 
   base::Task<void> Stop();
@@ -193,7 +197,7 @@ class CommitLog {
   base::Task<void> Run();
   base::Task<void> WriteNextGroup();
   bool FitsActive(uint64_t group_bytes) const;
-  base::Task<absl::Status> Rotate();
+  base::Task<absl::Status> Rotate(uint64_t group_bytes);
   base::Task<void> PrepareSpare();
   void Poison(const absl::Status& why);
   void Complete(Group group, const absl::Status& status, LogPosition place);

@@ -1,5 +1,6 @@
 #include "storage/commitlog/segment_pool.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "base/check.h"
@@ -63,10 +64,20 @@ base::Task<void> SegmentPool::Adopt(std::map<uint64_t, uint64_t> sealed,
 
 // Preparing --------------------------------------------------------------------------------------
 
-base::Task<absl::Status> SegmentPool::Prepare() {
+base::Task<absl::Status> SegmentPool::PrepareFor(uint64_t stream_bytes) {
   auto lock = co_await directory_.Acquire(1);
-  if (spare_.has_value()) co_return absl::OkStatus();
+  const auto suffices = [&] {
+    return size_ == options_.segment_bytes || StreamBytes(size_) >= stream_bytes;
+  };
+  if (spare_.has_value() && suffices()) co_return absl::OkStatus();
   if (stopped_) co_return absl::UnavailableError("commit log: the node is stopping");
+  if (const auto small = std::exchange(spare_, std::nullopt); small.has_value()) {
+    (void)co_await small->file->Close();
+    co_await DropFile(small->id);
+  }
+  if (options_.next_bytes != nullptr) size_ = co_await options_.next_bytes();
+  while (!suffices()) size_ += base::File::kBlockBytes;
+  co_await RemoveOversized();
   absl::StatusOr<Segment> segment = co_await Make(++last_id_);
   if (!segment.ok()) {
     const std::string line =
@@ -96,19 +107,18 @@ base::Task<absl::StatusOr<Segment>> SegmentPool::Make(uint64_t id) {
     co_await DropFile(id);
     co_return prepared;
   }
-  co_return Segment{id, std::move(file), options_.segment_bytes, kSegmentHeaderBytes,
-                    std::move(sectors)};
+  co_return Segment{id, std::move(file), size_, kSegmentHeaderBytes, std::move(sectors)};
 }
 
 // The file of the new segment, counted in bytes_: a recycled one under its new name, or a new one.
 base::Task<absl::StatusOr<std::unique_ptr<base::File>>> SegmentPool::OpenFileFor(uint64_t id) {
   if (!recycled_.empty() && !removal_failed_) co_return co_await OpenRecycled(id);
-  if (bytes_ + options_.segment_bytes > options_.bytes_max) {
+  if (bytes_ + size_ > options_.bytes_max) {
     co_return absl::ResourceExhaustedError(
         base::StrCat("commit log: ", bytes_, " bytes are waiting to be flushed"));
   }
   auto file = co_await fs_.Open(PathOf(id), base::OpenMode::kCreate);
-  if (file.ok()) AddBytes(static_cast<int64_t>(options_.segment_bytes));
+  if (file.ok()) AddBytes(static_cast<int64_t>(size_));
   co_return file;
 }
 
@@ -117,7 +127,7 @@ base::Task<absl::StatusOr<std::unique_ptr<base::File>>> SegmentPool::OpenRecycle
   THOLOS_CO_RETURN_IF_ERROR(co_await fs_.Rename(PathOf(old_id), PathOf(id)));
   recycled_.erase(old_id);
   recycled_total_.Add();
-  AddBytes(static_cast<int64_t>(options_.segment_bytes) - static_cast<int64_t>(old_size));
+  AddBytes(static_cast<int64_t>(size_) - static_cast<int64_t>(old_size));
   // The name must be durable before the contents say so.
   absl::Status synced = co_await fs_.SyncDirectory(options_.directory);
   if (!synced.ok()) {
@@ -133,11 +143,11 @@ base::Task<absl::StatusOr<std::unique_ptr<base::File>>> SegmentPool::OpenRecycle
 // A segment that could not be prepared.
 base::Task<void> SegmentPool::DropFile(uint64_t id) {
   (void)co_await fs_.Remove(PathOf(id));
-  AddBytes(-static_cast<int64_t>(options_.segment_bytes));
+  AddBytes(-static_cast<int64_t>(size_));
 }
 
 base::Task<absl::Status> SegmentPool::PrepareFile(base::File& file, std::string_view header) {
-  THOLOS_CO_RETURN_IF_ERROR(co_await file.Allocate(options_.segment_bytes));
+  THOLOS_CO_RETURN_IF_ERROR(co_await file.Allocate(size_));
   THOLOS_CO_RETURN_IF_ERROR(co_await file.Write(0, header));
   THOLOS_CO_RETURN_IF_ERROR(co_await file.Sync());
   co_return co_await fs_.SyncDirectory(options_.directory);
@@ -168,7 +178,16 @@ base::Task<void> SegmentPool::Discard(uint64_t segment) {
     recycled_[id] = sealed.size;
   }
   // The archive or the spool may have the same blocks.
-  co_await RemoveBeyond(archives() || spooled ? 0 : options_.recycled_max);
+  const size_t kept = size_ < options_.segment_bytes ? std::min<size_t>(1, options_.recycled_max)
+                                                     : options_.recycled_max;
+  co_await RemoveBeyond(archives() || spooled ? 0 : kept);
+  co_await RemoveOversized();
+}
+
+// A recycled file would keep its size.
+base::Task<void> SegmentPool::RemoveOversized() {
+  if (std::ranges::any_of(recycled_, [this](const auto& file) { return file.second > size_; }))
+    co_await RemoveBeyond(0);
 }
 
 base::Task<absl::Status> SegmentPool::RemoveDurably(uint64_t id, uint64_t size) {

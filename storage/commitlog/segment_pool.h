@@ -22,6 +22,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -51,6 +52,8 @@ struct SegmentPoolOptions {
   uint64_t bytes_max = 1 << 30;
   // Files kept for recycling: what a flush frees comes back within the next memtable.
   size_t recycled_max = 4;
+  // The size of the next segment, at most segment_bytes. Null: always that.
+  std::function<base::Task<uint64_t>()> next_bytes = nullptr;
 };
 
 // An open segment that is being written.
@@ -75,7 +78,9 @@ class SegmentPool {
 
   // Makes the spare if there is none. kResourceExhausted: no space, or beyond bytes_max;
   // kUnavailable: anything else. Nothing is left behind by a failure.
-  base::Task<absl::Status> Prepare();
+  base::Task<absl::Status> Prepare() { return PrepareFor(0); }
+  // The same, for a spare whose stream has at least these bytes.
+  base::Task<absl::Status> PrepareFor(uint64_t stream_bytes);
   // The spare, which is there: Prepare() has just returned OK.
   Segment Next();
   // `segment` is synced and holds all its records.
@@ -108,6 +113,7 @@ class SegmentPool {
   base::Task<void> DropFile(uint64_t id);
   base::Task<absl::Status> RemoveDurably(uint64_t id, uint64_t size);
   base::Task<void> RemoveBeyond(size_t keep);
+  base::Task<void> RemoveOversized();
   base::Task<void> Archive(uint64_t id);
   base::Task<absl::Status> LinkOrCopy(uint64_t id, std::string directory);
   void AddBytes(int64_t delta);
@@ -123,7 +129,8 @@ class SegmentPool {
 
   std::optional<Segment> spare_;
   std::map<uint64_t, Sealed> sealed_;
-  std::map<uint64_t, uint64_t> recycled_;  // id -> size
+  std::map<uint64_t, uint64_t> recycled_;   // id -> size
+  uint64_t size_ = options_.segment_bytes;  // of the spare, or of the one that is being made
   uint64_t last_id_ = 0;
   uint64_t bytes_ = 0;
   uint64_t used_bytes_ = 0;

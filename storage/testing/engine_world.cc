@@ -10,6 +10,7 @@
 #include "data/counter.h"
 #include "sstable/format.h"
 #include "storage/directories.h"
+#include "storage/disk/disk_budget.h"
 #include "storage/manifest.h"
 
 namespace tholos::storage {
@@ -62,6 +63,23 @@ data::Schema::Ptr TestSchema(int tables, int64_t gc_grace_seconds, const std::st
   return std::make_shared<const data::Schema>(std::move(schema));
 }
 
+data::Mutation NoiseRow(uint64_t key, data::Timestamp timestamp, size_t bytes) {
+  base::RandomStream random((key << 32) + timestamp);
+  std::string value(bytes, '\0');
+  for (char& c : value) c = static_cast<char>(random.Next());
+  data::Mutation mutation{.table = TestTableId(0),
+                          .update = {.key = data::DecoratedKey::Of(base::StrCat(key))}};
+  mutation.update.rows.push_back(
+      {.clustering = "c", .cells = {data::Cell::Value(0, timestamp, std::move(value))}});
+  return mutation;
+}
+
+data::Mutation NoiseRowDeletion(uint64_t key, data::Timestamp timestamp, int64_t now_seconds) {
+  return {.table = TestTableId(0),
+          .update = {.key = data::DecoratedKey::Of(base::StrCat(key)),
+                     .deletion = {timestamp, now_seconds}}};
+}
+
 EngineWorld::EngineWorld(uint64_t seed, int shards)
     : world({.seed = seed, .node = {.shards = shards}}), schema(TestSchema(2)) {
   options.directory = kRoot;
@@ -80,8 +98,12 @@ void EngineWorld::BootWithShards(int shards) {
 
 base::Task<absl::Status> EngineWorld::Open() {
   engine = nullptr;
-  const EngineDeps deps{world.clock(), world.random(), world.executor(), world.files(),
-                        metrics,       world.log(),    reconciled};
+  disk = std::make_shared<DiskBudget>(
+      DiskBudget::Options{options.directory, options.commitlog_segment_bytes,
+                          world.executor().shard_count()},
+      world.files(), world.clock());
+  const EngineDeps deps{world.clock(), world.random(), world.executor(), world.files(), metrics,
+                        world.log(),   reconciled,     nullptr,          nullptr,       disk};
   THOLOS_CO_ASSIGN_OR_RETURN(std::unique_ptr<Engine> opened,
                              co_await Engine::Open(options, deps, schema));
   engine = &world.node().Own(std::move(opened));

@@ -56,10 +56,15 @@ class EngineWorld {
   data::Schema::Ptr schema;
   const ReconciledHorizon* reconciled = nullptr;
   Engine* engine = nullptr;
+  std::shared_ptr<DiskBudget> disk;  // of that engine
 
  private:
   base::Task<void> ListInto(std::string directory, std::vector<std::string>* files);
 };
+
+// A row of ks.t0 whose value cannot be compressed, and the deletion of its partition.
+data::Mutation NoiseRow(uint64_t key, data::Timestamp timestamp, size_t bytes);
+data::Mutation NoiseRowDeletion(uint64_t key, data::Timestamp timestamp, int64_t now_seconds);
 
 // Random mutations of few things. Timestamps: those of values are each used once.
 class MutationMaker {

@@ -10,6 +10,7 @@
 #include <random>
 
 #include "absl/strings/str_cat.h"
+#include "base/random.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "tests/cluster/process_cluster.h"
@@ -218,8 +219,6 @@ TEST_F(BadInput, DamageToTheLastAcknowledgedWriteStopsTheStart) {
 
 TEST_F(BadInput, FullDiskRefusesWritesAndRecovers) {
   ProcessCluster cluster(1);
-  // Without the ballast, each of the two shards has room for the commit log segments that it
-  // replayed, a new one and a spare one, whichever shard allocates first.
   if (mount("tmpfs", cluster.directory(0).c_str(), "tmpfs", 0, "size=288m") != 0) {
     GTEST_SKIP() << "cannot mount a small file system here; the simulated disk has this test too";
   }
@@ -231,7 +230,10 @@ TEST_F(BadInput, FullDiskRefusesWritesAndRecovers) {
     while (out.write(block.data(), static_cast<std::streamsize>(block.size())).flush()) {
     }
   }
-  const std::string value(100'000, 'v');
+  // Compression must not make room for ever.
+  std::string value(100'000, 'v');
+  base::RandomStream random(1);
+  for (char& c : value) c = static_cast<char>('a' + random.Below(26));
   grpc::Status refused;
   int acknowledged = 0;
   for (int i = 0; i < 3000 && refused.ok(); ++i) {

@@ -337,7 +337,7 @@ TEST_F(RingTest, OneOfThoseThatJoinTogetherIsGivenUp) {
 
 TEST_F(RingTest, ADiskWithoutRoomStopsAJoinBeforeItBegins) {
   const std::string directory = cluster_.directory(3);
-  if (mount("tmpfs", directory.c_str(), "tmpfs", 0, "size=96m") != 0)
+  if (mount("tmpfs", directory.c_str(), "tmpfs", 0, "size=48m") != 0)
     GTEST_SKIP() << "cannot mount a small file system here";
   const std::string megabyte(1'000'000, 'v');
   for (int k = 0; k < 100; ++k) {

@@ -217,9 +217,9 @@ def disk_space(cluster):
     cluster.gone("disk_space")
     with open(node.data / "ballast", "wb") as ballast:
         size = shutil.disk_usage(node.data).free
-        os.posix_fallocate(ballast.fileno(), 0, size - (10 << 20))
+        os.posix_fallocate(ballast.fileno(), 0, size - (2 << 20))
         cluster.reported("disk_space", "critical")
-        ballast.truncate(size - (95 << 20))
+        ballast.truncate(size - (25 << 20))
     cluster.fix(cluster.reported("disk_space"))
 
 

@@ -34,7 +34,8 @@ class BackupStory {
 
   // The first `nodes` machines are the cluster; two more are spare.
   BackupStory(backup::MemoryStores& stores, int nodes, uint64_t seed = 3,
-              const std::string& datacenter = "datacenter1")
+              const std::string& datacenter = "datacenter1",
+              uint64_t disk_bytes = ClusterOptions().disk_bytes)
       : options_{.stores = &stores,
                  .free_bytes_min = 1 << 20,
                  .patience = absl::Minutes(2),
@@ -44,10 +45,12 @@ class BackupStory {
         cluster_({.seed = seed,
                   .places = std::vector<Place>(nodes + 2, {.datacenter = datacenter}),
                   .first = nodes,
-                  .configure = [this](int, node::NodeOptions& options) {
-                    options.backup = options_;
-                    options.balance_after = absl::InfiniteDuration();
-                  }}) {
+                  .configure =
+                      [this](int, node::NodeOptions& options) {
+                        options.backup = options_;
+                        options.balance_after = absl::InfiniteDuration();
+                      },
+                  .disk_bytes = disk_bytes}) {
     for (const int n : cluster_.InUse()) cluster_.Boot(n);
     AwaitRest();
   }

@@ -33,6 +33,7 @@ SimCluster::SimCluster(ClusterOptions options)
     base::sim::NodeOptions machine;
     machine.shards = options_.shards;
     members_[n].machine = &simulation_.AddNode(name(n), machine);
+    members_[n].machine->files().SetCapacity(options_.disk_bytes);
     members_[n].machine->OnEnd([this, n] { Ended(n); });
     const auto known =
         std::find(datacenter_names_.begin(), datacenter_names_.end(), place(n).datacenter);
@@ -134,6 +135,7 @@ base::Task<void> SimCluster::RunNode(int n, uint64_t incarnation) {
   options.commitlog_bytes_max = 512 << 10;
   options.mutation_bytes_max = 16 << 10;
   options.metadata_entries_kept = 50;
+  options.keeps_reserve_file = options_.disk_bytes != ClusterOptions().disk_bytes;
   options.balance_after = options_.first > 0 ? absl::Seconds(3) : absl::InfiniteDuration();
   options.datacenter = place(n).datacenter;
   options.rack = place(n).rack;

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <functional>
+#include <limits>
 #include <map>
 #include <memory>
 #include <optional>
@@ -38,6 +39,7 @@ struct ClusterOptions {
   // If set, Query runs its statements prepared, and counts them here.
   PreparedCounts* prepared = nullptr;
   uint64_t schedule = 0;
+  uint64_t disk_bytes = std::numeric_limits<uint64_t>::max();  // of each machine
 };
 
 // Nodes are numbered from 0. Confined to the simulation's thread.
@@ -50,6 +52,7 @@ class SimCluster {
   rpc::SimNetwork& network() { return network_; }
   base::sim::SimNode& machine(int n) { return *members_[n].machine; }
   std::string name(int n) const;
+  uint64_t disk_bytes() const { return options_.disk_bytes; }
   int size() const { return static_cast<int>(members_.size()); }
   const Place& place(int n) const { return options_.places[static_cast<size_t>(n)]; }
   // Datacenters by number, in the order of the nodes.

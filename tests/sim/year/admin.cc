@@ -184,7 +184,14 @@ Task<absl::Status> Admin::Flush(int n) {
 }
 
 Task<absl::Status> Admin::Compact(int n) {
-  return Run(n, "Compact", [](node::Node& node) -> Task<absl::Status> {
+  THOLOS_CO_RETURN_IF_ERROR(co_await Run(n, "Cleanup", [](node::Node& node) -> Task<absl::Status> {
+    const ring::ClusterState::Ptr state = node.cluster();
+    absl::Status status;
+    for (const auto& table : state->schema().tables(kKeyspace))
+      status.Update(co_await node.engine().Cleanup(table->id));
+    co_return status;
+  }));
+  co_return co_await Run(n, "Compact", [](node::Node& node) -> Task<absl::Status> {
     const ring::ClusterState::Ptr state = node.cluster();
     absl::Status status;
     for (const auto& table : state->schema().tables(kKeyspace))

@@ -147,12 +147,13 @@ Task<void> Storm::BadDisk(int n, base::RandomStream random) {
                                       &faults.read_errors, &faults.stalls, nullptr};
   double* const rate = rates[random.Below(rates.size())];
   if (rate != nullptr) *rate = random.Unit() * 0.2;
-  if (rate == nullptr) files.SetCapacity(0);
+  // Another program takes the free space, or also all that becomes free.
+  if (rate == nullptr) files.SetCapacity(n % 2 == 0 ? files.image().UsedBytes() : 0);
   world_.Note(base::StrCat("the disk of n", n, rate == nullptr ? " is full" : " is bad"));
   co_await Lasts(absl::Milliseconds(random.Between(100, 4000)));
   const bool failed = faults.write_errors + faults.sync_errors > 0;
   faults = base::sim::DiskFaults();
-  files.SetCapacity(std::numeric_limits<uint64_t>::max());
+  files.SetCapacity(world_.cluster().disk_bytes());
   disk_bad_ = false;
   // A commit log that failed acknowledges nothing until the node restarts.
   const bool power_loss = random.Chance(0.5);

@@ -130,7 +130,9 @@ ClusterOptions World::MakeClusterOptions(const RunOptions& options) {
                                .part_bytes = 2 << 10};
               },
           .prepared = Has(Feature::kPrepared) ? &prepared_ : nullptr,
-          .schedule = options.schedule()};
+          .schedule = options.schedule(),
+          // The smaller the disk, the more steps a compaction has.
+          .disk_bytes = (uint64_t{4} << 20) << (options.seed % 3)};
 }
 
 RunReport World::Run(Task<void> script) {
