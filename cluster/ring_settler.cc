@@ -108,9 +108,15 @@ base::Task<void> RingMover::Settle() {
     }
     if (!VotersAreReady() || !co_await LeavingNodesHaveTransferred()) continue;
     if (!RestoringNodes(metadata()).empty()) continue;
+    const bool joins = std::ranges::any_of(metadata().members, [](const auto& member) {
+      return member.second.node.status == ring::NodeStatus::kJoining;
+    });
     const auto settled = co_await deps_.cluster.log().Propose(cluster::Settle{change->plan},
                                                               deps_.clock.Now() + kProposal);
     if (settled.ok()) deps_.log.Info("ring", base::StrCat(change->what, ": done"));
+    // New nodes are shown as normal from now on, and open their ports when they learn it.
+    if (settled.ok() && joins)
+      co_await deps_.cluster.follower().TellAll(*settled, deps_.clock.Now() + kLookInterval);
   }
 }
 
