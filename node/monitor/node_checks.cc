@@ -58,7 +58,9 @@ base::Task<void> CheckDiskSpace(Examination* exam) {
     exam->NotChecked("disk space", absl::UnavailableError("the file system reports no size"));
   const bool has_room = free > std::max(exam->node.engine().LiveBytes(), uint64_t{10} << 30);
   if (free >= size / 10 && !space.full) co_return;
-  Finding finding{free < size / 40 || space.full ? Finding::kCritical : Finding::kWarning,
+  Finding finding{free < size / 40 || space.full || exam->host.disk_free_bytes < size / 100
+                      ? Finding::kCritical
+                      : Finding::kWarning,
                   "disk_space", "",
                   space.full ? backup::MessageOf(exam->node.disk().Refusal(storage::DiskUse::kData))
                              : base::StrCat(backup::ShowBytes(free), " of ",

@@ -219,7 +219,7 @@ def disk_space(cluster):
         size = shutil.disk_usage(node.data).free
         os.posix_fallocate(ballast.fileno(), 0, size - (2 << 20))
         cluster.reported("disk_space", "critical")
-        ballast.truncate(size - (25 << 20))
+        ballast.truncate(size - (18 << 20))
     cluster.fix(cluster.reported("disk_space"))
 
 
