@@ -20,7 +20,7 @@ macro(tholos_profile name header targets)
 endmacro()
 
 # The modules that report errors by status alone need no code for unwinding. Code that no read or write passes is
-# optimised for size, which compiles a quarter faster, or a third with -Oz. Both levels take the same precompiled header.
+# optimised for size, which compiles a quarter faster. -Os and -Oz take the same precompiled header.
 set(for_size $<$<CONFIG:Release>:-Os>)
 set(tholos_smallest_targets "^(tholos|tholos_(cluster|backup|server_main|.*_cold))(_seeded)?$")
 tholos_profile(storage precompiled_core.h "tholos_(sstable|storage|ring|migrate)" -fno-exceptions)
