@@ -13,6 +13,7 @@ namespace tholos::backup {
 namespace {
 
 constexpr size_t kPiecesAtOnceMax = 64;
+constexpr uint64_t kProgressBytesMax = 64 << 20;
 constexpr absl::Duration kSaveInterval = absl::Seconds(1);
 
 struct LoadProgress {
@@ -43,7 +44,7 @@ class Loader {
 
   Task<absl::Status> Run() {
     if (load_.resumable) {
-      const auto saved = co_await base::ReadFile(context_.fs, ProgressPath(), 64 << 20);
+      const auto saved = co_await base::ReadFile(context_.fs, ProgressPath(), kProgressBytesMax);
       progress_ = DecodeFile<LoadProgress>(saved.value_or(""), "").value_or(LoadProgress());
       job_.done_bytes += EstimateBytes(load_.files, progress_.done);
     }
@@ -70,7 +71,8 @@ class Loader {
                           co_await context_.fs.MakeDirectories(ProgressDirectory(context_)));
     context_.WarnIfFailed(
         "save the progress of a restore",
-        co_await base::WriteFileAtomically(context_.fs, ProgressPath(), EncodeFile(progress_)));
+        co_await base::WriteFileAtomically(context_.fs, ProgressPath(), EncodeFile(progress_),
+                                           kProgressBytesMax));
   }
 
   Task<bool> SkipDamaged(absl::Status error) {
@@ -155,9 +157,10 @@ class Loader {
     }
     THOLOS_CO_ASSIGN_OR_RETURN(const auto ranges, metadata->State()->Ranges(table->keyspace));
     // A piece is on some disks twice for a while.
-    queue_ = PlanPieces(
-        ranges, load_.files, progress_.done,
-        std::min<uint64_t>(context_.options.piece_bytes, 2 * context_.disk.space().Unit()));
+    queue_ = PlanPieces(ranges, load_.files, progress_.done,
+                        std::min<uint64_t>(context_.options.piece_bytes *
+                                               context_.executor.sharding().TransferScale(),
+                                           2 * context_.disk.space().Unit()));
     // Neighbours have the same replicas, which should not all be busy with them at once.
     for (size_t i = queue_.size(); i > 1; --i)
       std::swap(queue_[i - 1], queue_[context_.names.Below(i)]);

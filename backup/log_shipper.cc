@@ -24,6 +24,8 @@ namespace {
 
 constexpr absl::Duration kTick = absl::Seconds(1);
 constexpr absl::Duration kStoreWait = absl::Seconds(5);
+constexpr uint64_t kPositionBytesMax = 1 << 20;
+constexpr uint64_t kStateBytesMax = 1 << 30;
 constexpr size_t kUnwrittenStatesMax = 256;
 // The end of the active segment is read while it is written to, so one failure proves nothing.
 constexpr int kDamagedRoundsMax = 3;
@@ -62,12 +64,14 @@ LogShipper::LogShipper(Context& context)
           "Time up to which this node's commit logs are shipped; 0 if they are not")) {}
 
 Task<absl::Status> LogShipper::Open() {
-  const auto bytes = co_await base::ReadFile(context_.fs, Directory() + "/cursor", 1 << 20);
+  const auto bytes =
+      co_await base::ReadFile(context_.fs, Directory() + "/cursor", kPositionBytesMax);
   if (!bytes.ok() && !absl::IsNotFound(bytes.status())) co_return bytes.status();
   if (auto cursor = DecodeFile<Cursor>(bytes.value_or(""), ""); cursor.ok())
     cursor_ = *std::move(cursor);
   // Without this file, the worst that happens is a needless hole.
-  const auto chain = co_await base::ReadFile(context_.fs, Directory() + "/chain", 1 << 20);
+  const auto chain =
+      co_await base::ReadFile(context_.fs, Directory() + "/chain", kPositionBytesMax);
   chain_ = DecodeFile<Chain>(chain.value_or(""), "").value_or(Chain());
   shipping_.Switch(cursor_.has_value());
   if (cursor_.has_value()) PublishCursor();
@@ -103,7 +107,7 @@ Task<absl::Status> LogShipper::WriteNote(std::string name, std::string contents)
   if (!(co_await context_.fs.Exists(directory)).value_or(false))
     THOLOS_CO_RETURN_IF_ERROR(co_await storage::MakeDirectoriesDurably(context_.fs, directory));
   co_return co_await base::WriteFileAtomically(context_.fs, directory + "/" + name,
-                                               std::move(contents));
+                                               std::move(contents), kStateBytesMax);
 }
 
 Task<absl::Status> LogShipper::NoteLoad(data::TableId table) {
@@ -135,7 +139,7 @@ Task<absl::StatusOr<std::vector<std::string>>> LogShipper::ShipNotes(Store& stor
     if (!entry.name.ends_with(".state") && !entry.name.ends_with(".load")) continue;
     THOLOS_CO_ASSIGN_OR_RETURN(
         const std::string bytes,
-        co_await base::ReadFile(context_.fs, directory + "/" + entry.name, 1 << 30));
+        co_await base::ReadFile(context_.fs, directory + "/" + entry.name, kStateBytesMax));
     THOLOS_CO_RETURN_IF_ERROR(co_await store.Put(prefix + entry.name, bytes));
     names.push_back(entry.name);
   }
@@ -175,7 +179,7 @@ Task<absl::Status> LogShipper::Save(std::string name, std::string contents) {
   if (!(co_await context_.fs.Exists(Directory())).value_or(false))
     THOLOS_CO_RETURN_IF_ERROR(co_await storage::MakeDirectoriesDurably(context_.fs, Directory()));
   co_return co_await base::WriteFileAtomically(context_.fs, Directory() + "/" + name,
-                                               std::move(contents));
+                                               std::move(contents), kPositionBytesMax);
 }
 
 // A cursor that could not be saved costs a hole after the next start, which finds its segments gone.

@@ -149,5 +149,11 @@ TEST_F(PruneTest, KeepsTheLogsFromTheOldestBackupOn) {
   EXPECT_TRUE(Has(round(19, 21)) && Has(StreamMarkerKey({})));
 }
 
+TEST_F(PruneTest, AnObjectIsReadWholeInSeveralRequests) {
+  Put("backups/large", "twelve bytes");
+  for (const uint64_t step : {1, 4, 5, 12, 13})
+    EXPECT_EQ(world_.Run(GetWhole(*store_, "backups/large", step)).value(), "twelve bytes");
+}
+
 }  // namespace
 }  // namespace tholos::backup

@@ -17,7 +17,6 @@
 namespace tholos::backup {
 namespace {
 
-constexpr uint64_t kNoteBytesMax = 64 << 20;
 constexpr absl::Duration kJanitorInterval = absl::Seconds(5);
 
 std::string SnapshotPath(const Context& context, std::string_view table_directory, bool dropped,
@@ -148,7 +147,7 @@ Task<absl::Status> Snapshots::SetExpiry(const data::TableSchema& table, std::str
   snapshot.note.expires_micros = expires_micros;
   THOLOS_CO_RETURN_IF_ERROR(co_await base::WriteFileAtomically(
       context_.fs, base::StrCat(snapshot.path, "/", storage::kSnapshotNoteFile),
-      EncodeFile(snapshot.note)));
+      EncodeFile(snapshot.note), storage::kSnapshotNoteBytesMax));
   next_scan_micros_ = std::min(next_scan_micros_, expires_micros);
   co_return absl::OkStatus();
 }
@@ -166,7 +165,8 @@ Task<absl::StatusOr<LocalSnapshot>> Snapshots::Read(std::string table_directory,
   snapshot.keyspace = names.first;
   snapshot.table = data::FinalName(names.second);
   const auto note = co_await base::ReadFile(
-      context_.fs, base::StrCat(snapshot.path, "/", storage::kSnapshotNoteFile), kNoteBytesMax);
+      context_.fs, base::StrCat(snapshot.path, "/", storage::kSnapshotNoteFile),
+      storage::kSnapshotNoteBytesMax);
   if (!note.ok() && !absl::IsNotFound(note.status())) co_return note.status();
   snapshot.note = DecodeFile<SnapshotNote>(note.value_or(""), "").value_or(SnapshotNote());
   snapshot.note_is_damaged = note.ok() && !DecodeFile<SnapshotNote>(*note, "").ok();
@@ -260,8 +260,8 @@ Task<absl::StatusOr<std::vector<Copy>>> Snapshots::EmptyCopies() {
   for (const base::DirectoryEntry& entry : entries) {
     const auto table = base::Uuid::Parse(entry.name);
     if (!table.ok()) continue;
-    const auto bytes =
-        co_await base::ReadFile(context_.fs, EmptyDirectory() + "/" + entry.name, kNoteBytesMax);
+    const auto bytes = co_await base::ReadFile(context_.fs, EmptyDirectory() + "/" + entry.name,
+                                               storage::kSnapshotNoteBytesMax);
     const auto note = DecodeFile<SnapshotNote>(bytes.value_or(""), "");
     copies.push_back(
         {context_.self, *table, "", note.value_or(SnapshotNote{.automatic = true}), {}});

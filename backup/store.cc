@@ -17,6 +17,9 @@ class PatientStore final : public Store {
       : inner_(std::move(inner)), stop_(stop), patience_(patience) {}
 
   Task<absl::Status> Put(std::string key, std::string_view bytes) override {
+    if (bytes.size() > kWholeObjectBytesMax)
+      return Task<absl::Status>::Ready(
+          absl::OutOfRangeError(NameOf(key) + " would have more than 5 GiB"));
     return Repeat([=, this] { return inner_->Put(key, bytes); });
   }
   Task<absl::StatusOr<std::string>> Get(std::string key, uint64_t offset,
@@ -110,8 +113,18 @@ bool IsDamage(const absl::Status& status) {
   return absl::IsDataLoss(status) || absl::IsNotFound(status);
 }
 
-Task<absl::StatusOr<std::string>> GetWhole(Store& store, std::string key) {
-  return store.Get(std::move(key), 0, uint64_t{1} << 30);
+// Each request repeats the last byte of the one before, because S3 refuses a range that begins at the end of an object.
+Task<absl::StatusOr<std::string>> GetWhole(Store& store, std::string key, uint64_t step_bytes) {
+  THOLOS_CO_ASSIGN_OR_RETURN(std::string whole, co_await store.Get(key, 0, step_bytes));
+  for (uint64_t asked = step_bytes; whole.size() == asked; asked += step_bytes) {
+    if (asked > kWholeObjectBytesMax)
+      co_return absl::DataLossError(store.NameOf(key) + " has more than 5 GiB");
+    whole.pop_back();
+    THOLOS_CO_ASSIGN_OR_RETURN(const std::string part,
+                               co_await store.Get(key, whole.size(), step_bytes + 1));
+    whole += part;
+  }
+  co_return whole;
 }
 
 }  // namespace tholos::backup

@@ -87,7 +87,10 @@ absl::StatusOr<std::unique_ptr<Store>> OpenPatiently(Stores& stores, const std::
 // The object is missing or damaged, and trying again will not help.
 bool IsDamage(const absl::Status& status);
 
-// Reads a whole object of at most 1 GiB.
-Task<absl::StatusOr<std::string>> GetWhole(Store& store, std::string key);
+// A store from OpenPatiently refuses to Put more than GetWhole reads. It is S3's limit for one request.
+inline constexpr uint64_t kWholeObjectBytesMax = uint64_t{5} << 30;
+// Reads a whole object, in requests of `step_bytes`.
+Task<absl::StatusOr<std::string>> GetWhole(Store& store, std::string key,
+                                           uint64_t step_bytes = 256 << 20);
 
 }  // namespace tholos::backup

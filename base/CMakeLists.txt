@@ -34,6 +34,7 @@ tholos_module(base
     real/real_loop.cc
     real/real_random.cc
     real/threads.cc
+    sharding.cc
     time_zone.cc
     uuid.cc
   LIBS
@@ -44,6 +45,7 @@ tholos_module(base
     async/frame_pool_test.cc
     checksum_test.cc
     coding_test.cc
+    sharding_test.cc
     endpoint_test.cc
     errors_test.cc
     huge_block_test.cc

@@ -55,4 +55,13 @@ Task<absl::Status> WriteFileAtomically(FileSystem& fs, std::string path, std::st
   co_return co_await fs.SyncDirectory(ParentDirectory(path));
 }
 
+Task<absl::Status> WriteFileAtomically(FileSystem& fs, std::string path, std::string contents,
+                                       uint64_t size_max) {
+  if (contents.size() <= size_max)
+    return WriteFileAtomically(fs, std::move(path), std::move(contents));
+  return Task<absl::Status>::Ready(
+      absl::OutOfRangeError(StrCat("write ", path, ": it would have ", contents.size(),
+                                   " bytes, and at most ", size_max, " can be read back")));
+}
+
 }  // namespace tholos::base

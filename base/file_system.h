@@ -26,7 +26,7 @@ enum class OpenMode {
   kOpenOrCreate  // read and write
 };
 
-// An open file. Used by one loop at a time; concurrent reads are fine, and so are concurrent writes
+// An open file. Any loop may read it, and one at a time do the rest; concurrent reads are fine, and so are concurrent writes
 // to disjoint ranges. Close() before destruction when written to; the destructor closes silently.
 // Errors: kNotFound, kResourceExhausted (ENOSPC, EDQUOT), kDataLoss (EIO), kPermissionDenied,
 // kInternal; every message names the operation and the path.
@@ -102,5 +102,8 @@ class FileSystem {
 // the file has either its old or its new contents, durably.
 Task<absl::StatusOr<std::string>> ReadFile(FileSystem& fs, std::string path, uint64_t size_max);
 Task<absl::Status> WriteFileAtomically(FileSystem& fs, std::string path, std::string contents);
+// The same for a file that is read with this `size_max`. Larger contents are kOutOfRange, and the old file stays.
+Task<absl::Status> WriteFileAtomically(FileSystem& fs, std::string path, std::string contents,
+                                       uint64_t size_max);
 
 }  // namespace tholos::base

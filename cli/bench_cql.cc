@@ -99,12 +99,10 @@ class NativeConnection {
   // The shard of this node that owns a bigint key.
   size_t OwnerOf(uint64_t key) const {
     if (shard_count_ == 1) return 0;
-    constexpr uint64_t kSign = uint64_t{1} << 63;
     const uint64_t bytes = __builtin_bswap64(key);
-    const auto token =
-        static_cast<uint64_t>(data::TokenOf({reinterpret_cast<const char*>(&bytes), 8}));
-    const auto shifted = static_cast<int64_t>(((token ^ kSign) << ignored_bits_) ^ kSign);
-    return static_cast<size_t>(base::ShardOfToken(shifted, static_cast<int>(shard_count_)));
+    const base::Sharding sharding{static_cast<int>(shard_count_), static_cast<int>(ignored_bits_)};
+    return static_cast<size_t>(
+        sharding.ShardOf(data::TokenOf({reinterpret_cast<const char*>(&bytes), 8})));
   }
 
   // The body of the answer; an ERROR ends the program.

@@ -52,7 +52,7 @@ std::shared_ptr<Session> Connection::UseSession(base::MonotonicTime now,
   std::optional<int> shard;
   if (token.has_value() && sessions_[0] != nullptr) {
     const Session::Shard first = sessions_[0]->shard();
-    const int owner = base::ShardOfToken(*token, first.count);
+    const int owner = base::Sharding{first.count, sessions_[0]->sharding_bits()}.ShardOf(*token);
     if (owner != first.index) shard = owner;
   }
   const size_t slot = shard.has_value() ? static_cast<size_t>(*shard) + 1 : 0;

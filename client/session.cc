@@ -81,6 +81,7 @@ void Session::OnReadInitialMetadataDone(bool ok) {
     constexpr int kShardsMax = 1024;
     const auto& metadata = context_.GetServerInitialMetadata();
     const int count = NumberInMetadata(metadata, kShardCountHeader, kShardsMax).value_or(0);
+    sharding_bits_ = NumberInMetadata(metadata, kShardingBitsHeader, 63).value_or(0);
     if (const std::optional<int> index = NumberInMetadata(metadata, kShardHeader, count - 1))
       shard_.store({*index, count}, std::memory_order_relaxed);
   }

@@ -52,6 +52,7 @@ class Session
     int count;
   };
   Shard shard() const { return shard_.load(std::memory_order_relaxed); }
+  int sharding_bits() const { return sharding_bits_; }
 
   void Submit(tholos::v1::SessionCall call, base::MonotonicTime give_up, Done done);
   // Fails the calls whose time to give up has come: kDeadlineExceeded.
@@ -91,6 +92,7 @@ class Session
   std::atomic<size_t> open_count_{0};
   std::atomic<bool> alive_{true};
   std::atomic<Shard> shard_{Shard{0, 1}};
+  std::atomic<int> sharding_bits_{0};
   base::Mutex mutex_;
   Calls open_ ABSL_GUARDED_BY(mutex_);
   tholos::v1::SessionRequest queued_ ABSL_GUARDED_BY(mutex_);

@@ -21,6 +21,8 @@ namespace tholos::cluster {
 //  11  a range that loses replicas is streamed to all that stay, and nodes compare their metadata logs: until all know
 //      it, only replicas that may lack a quorum's writes are streamed to, and a fork goes unnoticed. Also the verb
 //      HOLD, and the removal of dropped columns' cells
-constinit const uint32_t kFormatLevel = 11;
+//  12  shards own stripes of the ring, and repair has the step kDigest: until all know it, a node with data keeps its
+//      sharding, and repair compares page by page
+constinit const uint32_t kFormatLevel = 12;
 
 }  // namespace tholos::cluster

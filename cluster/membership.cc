@@ -28,6 +28,11 @@ std::string Names(const std::vector<base::Endpoint>& endpoints) {
   });
 }
 
+// A few seeds keep their equal shares.
+size_t FounderCount(size_t least, size_t seeds) {
+  return seeds <= 6 ? std::max(least, seeds) : least;
+}
+
 // Returns a user's keyspace that has a range on `node` alone, or else an empty text.
 std::string KeyspaceOnlyOn(const Metadata& now, const ring::NodeId& node,
                            const data::Schema& system) {
@@ -422,8 +427,11 @@ base::Task<absl::Status> Membership::JoinLog(absl::Duration waited) {
   const base::Clock& clock = base::Loop::Current().clock();
   const Metadata::Ptr seen = deps_.metadata.metadata();
   if (!seen->members.contains(local_.id)) {
-    // Before there are data to move, nodes have their places one by one, and at once.
-    const bool in_turn = seen->HasTurns() && seen->HasKeyspacesBeside(options_.system_schema);
+    // The founders of an empty cluster join one by one, without the wait for others.
+    const bool in_turn =
+        seen->HasTurns() &&
+        (seen->HasKeyspacesBeside(options_.system_schema) ||
+         seen->members.size() >= FounderCount(options_.founders, seeds_.addresses().size()));
     if (seen->ring_change.has_value() && !in_turn) co_return WaitsFor(seen->ring_change->what);
     THOLOS_CO_ASSIGN_OR_RETURN(const auto replaced, co_await Replaced());
     if (options_.datacenter.empty()) local_.place.datacenter = DefaultDatacenter(seen->Nodes());

@@ -64,6 +64,8 @@ struct MembershipOptions {
   rpc::Resolver* resolver = nullptr;  // for the names of seeds (seed_list.h)
   // A new node replaces the member that had its address, if there is one.
   bool auto_replace = false;
+  // Later nodes wait for a RingMover to admit them. Three replicate all of the system keyspaces, so no range changes hands.
+  size_t founders = 3;
 };
 
 // The node as a member, with the tokens that it has.

@@ -395,8 +395,9 @@ base::Task<absl::StatusOr<std::vector<RingMover::Piece>>> RingMover::PlanPieces(
   }
   // What is streamed at once must fit the room that a full disk keeps for streams.
   const storage::DiskSpace space = deps_.disk.space();
-  const uint64_t piece_bytes = std::min<uint64_t>(
-      options_.piece_bytes, space.IsTight() ? space.Unit() / 4 : 2 * space.Unit());
+  const uint64_t piece_bytes =
+      std::min<uint64_t>(options_.piece_bytes * deps_.executor.sharding().TransferScale(),
+                         space.IsTight() ? space.Unit() / 4 : 2 * space.Unit());
   std::vector<Piece> pieces;
   for (const auto& [from, left] : ranges) {
     const auto& [source, table] = from;

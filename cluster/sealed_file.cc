@@ -45,7 +45,7 @@ base::Task<absl::Status> WriteSealed(base::FileSystem& fs, SealedFile file, std:
   base::PutFixed32(&bytes, file.version);
   bytes += body;
   base::PutFixed64(&bytes, base::Checksum64(bytes));
-  co_return co_await base::WriteFileAtomically(fs, file.path, std::move(bytes));
+  co_return co_await base::WriteFileAtomically(fs, file.path, std::move(bytes), file.bytes_max);
 }
 
 base::Task<absl::StatusOr<std::optional<std::string>>> ReadSealed(base::FileSystem& fs,

@@ -26,7 +26,7 @@ struct SealedFile {
   uint64_t bytes_max = 64 << 20;
 };
 
-// Afterwards the file has its old or its new body, durably.
+// Afterwards the file has its old or its new body, durably. kOutOfRange: it would pass `bytes_max`.
 base::Task<absl::Status> WriteSealed(base::FileSystem& fs, SealedFile file, std::string body);
 // The body; nothing if there is no such file. kDataLoss, naming the file, if it is damaged;
 // kFailedPrecondition if it has a version that cannot be read. `version`: which one it has.

@@ -54,6 +54,7 @@ class TestingCluster {
                                 .release = "test",
                                 .replace = replace};
       options.log_entries_kept = testing.log_entries_kept;
+      options.founders = SIZE_MAX;  // These nodes have no RingMover.
       options.on_fatal_error = [this](const absl::Status& why) { fatal_error = why; };
       const ClusterDeps deps{node.clock(), node.random(), node.executor(), node.files(), node.log(),
                              metrics,      transport,     *gossiper,       liveness,     holder};

@@ -204,7 +204,7 @@ class QueryProcessorImpl final : public QueryProcessor, public Watchable, public
     const PreparedPlan* known = deps_.run_on_owner ? CurrentShard().plans.Find(id) : nullptr;
     if (const auto token =
             known == nullptr ? std::nullopt : TokenOfConditional(*known->plan, options.values)) {
-      const int owner = base::ShardOfToken(*token, deps_.executor.shard_count());
+      const int owner = deps_.executor.sharding().ShardOf(*token);
       if (owner != deps_.executor.current_shard())
         return ExecuteOn(owner, std::move(id), std::move(options));
     }

@@ -126,6 +126,8 @@ absl::Status Database::Impl::Open() {
   options.memtable_bytes_max = shares.memtable_memory;
   options.cache_bytes_max = shares.cache_memory;
   options.memory_shared = shares.memory_shared;
+  // It owns all tokens, so plain slices are even.
+  options.sharding_bits = 0;
   auto node = base::BlockOn(
       executor_->shard(0),
       node::Node::Start(std::move(options),

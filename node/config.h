@@ -13,6 +13,7 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "base/endpoint.h"
+#include "base/sharding.h"
 #include "cql/limits.h"
 
 namespace tholos::node {
@@ -44,6 +45,7 @@ struct Config {
   bool replace_forced = false;
   bool auto_replace = false;
   int shards = 0;  // 0: one a core
+  int sharding_ignore_msb = base::Sharding::kDefaultBits;
   // Bytes; 0: not given. DivideMemory (memory.h) fills them in.
   uint64_t memory = 0;
   uint64_t memtable_memory = 0;
@@ -68,6 +70,7 @@ struct Config {
   absl::Duration timestamp_ahead_max = absl::InfiniteDuration();  // given as 0
   absl::Duration repair_interval = absl::Hours(24);               // infinite: given as 0
   uint64_t repair_rate = 32 << 20;                                // bytes per second; 0: no limit
+  bool derives_repair_rate = true;                                // given as auto
   absl::Duration scrub_interval = absl::Hours(7 * 24);            // infinite: given as 0
   bool open_network = false;
   std::string authenticator = "allow_all";

@@ -320,6 +320,7 @@ std::vector<ConfigKey> NodeKeys() {
       Switch("replace_forced", &Config::replace_forced),
       Switch("auto_replace", &Config::auto_replace),
       Number("shards", &Config::shards, 0, 256),
+      Number("sharding_ignore_msb", &Config::sharding_ignore_msb, 0, base::Sharding::kBitsMax),
       BytesFrom("memory", &Config::memory, kMemoryMin),
       BytesFrom("memtable_memory", &Config::memtable_memory, 1 << 20),
       BytesFrom("cache_memory", &Config::cache_memory, 1 << 20),
@@ -344,8 +345,16 @@ std::vector<ConfigKey> NodeKeys() {
             absl::Hours(8760)),
       Bound("repair_interval", &Config::repair_interval, absl::Seconds(10), absl::Hours(8760)),
       {"repair_rate",
-       [](auto& value, Config* config) { return SetBytes(value, 0, &config->repair_rate); },
-       [](const Config& config) { return ShowBytes(config.repair_rate); }},
+       [](auto& value, Config* config) {
+         config->derives_repair_rate = absl::AsciiStrToLower(value) == "auto";
+         config->repair_rate = Config().repair_rate;
+         if (config->derives_repair_rate || SetBytes(value, 0, &config->repair_rate).ok())
+           return absl::OkStatus();
+         return Expected("auto, 0, or a size such as 32MiB", value);
+       },
+       [](const Config& config) {
+         return config.derives_repair_rate ? "auto" : ShowBytes(config.repair_rate);
+       }},
       Bound("scrub_interval", &Config::scrub_interval, absl::Minutes(1), absl::Hours(8760)),
       Switch("open_network", &Config::open_network),
       Choice("authenticator", &Config::authenticator, {"allow_all", "password"}),

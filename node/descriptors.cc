@@ -1,6 +1,7 @@
 #include "node/descriptors.h"
 
 #include <sys/resource.h>
+#include <algorithm>
 
 #include "rpc/grpc_address.h"
 
@@ -14,5 +15,12 @@ void RaiseDescriptorLimit() {
 }
 
 bool IsReservedDescriptor(int fd) { return rpc::IsAmongLastDescriptors(fd, kClientReserveParts); }
+
+size_t DescriptorsForSSTables() {
+  constexpr size_t kLeast = 16;
+  rlimit limit{};
+  if (getrlimit(RLIMIT_NOFILE, &limit) != 0) return kLeast;
+  return std::max<size_t>(kLeast, limit.rlim_cur / kClientReserveParts / 2);
+}
 
 }  // namespace tholos::node

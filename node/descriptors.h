@@ -5,12 +5,17 @@
 // new connection shows how many descriptors are in use, and no port has to count them.
 #pragma once
 
+#include <cstddef>
+
 namespace tholos::node {
 
 // Raises the soft limit to the hard one. Containers often start with a soft limit of 1,024.
 void RaiseDescriptorLimit();
 
 inline constexpr int kClientReserveParts = 4;
+
+// Open SSTables get half of what clients leave.
+size_t DescriptorsForSSTables();
 
 // Returns true if a client connection with this descriptor must be closed. Thread-safe.
 bool IsReservedDescriptor(int fd);

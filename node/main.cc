@@ -140,6 +140,8 @@ NodeOptions ToNodeOptions(const Config& config) {
   options.memory_shared = config.memory_shared;
   options.commitlog_bytes_max = config.commitlog_memory;
   options.keeps_reserve_file = true;
+  options.sharding_bits = config.sharding_ignore_msb;
+  options.open_sstables_max = DescriptorsForSSTables();
   options.commitlog_sync = config.commitlog_sync == "periodic" ? storage::CommitLogSync::kPeriodic
                                                                : storage::CommitLogSync::kBatch;
   options.commitlog_sync_period = config.commitlog_sync_period;
@@ -153,6 +155,7 @@ NodeOptions ToNodeOptions(const Config& config) {
   options.balance_after = config.balance_after;
   options.repair.interval = config.repair_interval;
   options.repair.bytes_per_second = config.repair_rate;
+  options.repair.derives_rate = config.derives_repair_rate;
   options.repair.scrub_interval = config.scrub_interval;
   options.query_limits = config.limits;
   options.enforce_permissions = config.authorizer == "roles";

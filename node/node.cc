@@ -304,7 +304,15 @@ base::Task<absl::Status> NodeImpl::DiscardIfUnneeded() {
 }
 
 base::Task<absl::Status> NodeImpl::OpenStorage() {
+  // A change of the sharding rewrites all data, which must not coincide with a rolling upgrade.
+  constexpr uint32_t kStripesLevel = 12;
+  const auto layout = co_await storage::ReadLayout(deps_.fs, options_.data_directory);
+  if (!layout.ok() && !absl::IsNotFound(layout.status())) co_return layout.status();
+  const bool waits = layout.ok() && cluster_->metadata()->FormatLevel() < kStripesLevel;
+  deps_.executor.SetShardingBits(waits ? layout->bits : options_.sharding_bits);
+
   storage::EngineOptions options;
+  options.open_sstables_max = options_.open_sstables_max;
   options.directory = options_.data_directory;
   options.memtable_bytes_max = options_.memtable_bytes_max;
   options.cache_bytes_max = options_.cache_bytes_max;

@@ -13,6 +13,7 @@
 #include "backup/options.h"
 #include "base/endpoint.h"
 #include "base/seeded_bugs.h"
+#include "base/sharding.h"
 #include "coordinator/partition_rates.h"
 #include "cql/audit.h"
 #include "cql/limits.h"
@@ -89,6 +90,8 @@ struct NodeOptions {
   bool statement_statistics = false;
   // It may block, and is called on a background loop. Null: the doctor does not check the host.
   std::function<void(HostFacts*)> host_facts;
+  int sharding_bits = base::Sharding::kDefaultBits;
+  size_t open_sstables_max = storage::EngineOptions().open_sstables_max;
 };
 
 }  // namespace tholos::node

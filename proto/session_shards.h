@@ -11,6 +11,8 @@ namespace tholos {
 inline constexpr char kShardHeader[] = "tholos-shard";
 // In a response, the node's number of shards.
 inline constexpr char kShardCountHeader[] = "tholos-shard-count";
+// In a response, the ignored bits of a token (base/sharding.h). Absent: 0.
+inline constexpr char kShardingBitsHeader[] = "tholos-sharding-ignore-msb";
 
 // The header's value, if it is present and a number from 0 to `max`. `metadata` is a multimap of gRPC.
 template <typename Metadata>

@@ -22,6 +22,7 @@ tholos_module(repair
   TESTS
     ../data/testing/random_data.cc
     page_test.cc
+    rate_test.cc
     sketch_test.cc
     stale_test.cc
     tokens_test.cc)

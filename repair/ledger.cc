@@ -16,10 +16,14 @@ namespace {
 
 // It stands in for the progress mark until the gaps are recorded, so that no earlier save hides the damage.
 constexpr int64_t kLedgerWasDamaged = -1;
+// SaveIfDue keeps to this rate, and always saves a smaller ledger.
+constexpr size_t kSavedBytesPerSecond = 32 << 10;
 
 cluster::SealedFile LedgerFile(const Context& context) {
-  return {
-      .path = context.directory + "/repair.ledger", .magic = "THOLREPL", .version = kLedgerVersion};
+  return {.path = context.directory + "/repair.ledger",
+          .magic = "THOLREPL",
+          .version = kLedgerVersion,
+          .bytes_max = uint64_t{1} << 30};
 }
 
 // A table has at most 2^16 marked intervals of 16 bytes.
@@ -61,7 +65,10 @@ int64_t Ledger::ReconciledUpTo(const data::TableId& table, data::Token first,
     return kUnlimited;
   }
   const auto groups = GroupsLocked(*state, schema->keyspace);
-  const auto [known, is_new] = horizons_[table].emplace(first, kNever);
+  constexpr size_t kHorizonsMax = 1 << 14;
+  if (horizons_[table].size() >= kHorizonsMax) horizons_.erase(table);
+  const auto [known, is_new] =
+      horizons_[table].emplace(sstable::TokenInterval{first, last}, kNever);
   // A horizon in the future comes from clocks that were wrong.
   const auto unless_future = [this](int64_t horizon) {
     return horizon != kUnlimited && horizon > context_.NowSeconds() ? kNever : horizon;
@@ -72,6 +79,9 @@ int64_t Ledger::ReconciledUpTo(const data::TableId& table, data::Token first,
     known->second = kUnlimited;
   } else if (record != records_.end()) {
     known->second = HorizonOf(record->second.passes.Span(shared).first);
+    if (const auto held_back = held_horizons_.find(table); held_back != held_horizons_.end())
+      known->second =
+          std::min(known->second, HorizonOf(held_back->second.passes.Span(shared).first));
   }
   return unless_future(known->second);
 }
@@ -93,10 +103,12 @@ std::shared_ptr<const std::vector<Group>> Ledger::Groups(const ring::ClusterStat
   return GroupsLocked(state, keyspace);
 }
 
-TableRecord Ledger::Get(const data::TableId& table) const {
+TableRecord Ledger::Get(const data::TableId& table) const { return Peek(table); }
+
+const TableRecord& Ledger::Peek(const data::TableId& table) const {
   const base::MutexLock lock(&mutex_);
   const auto found = records_.find(table);
-  return found == records_.end() ? TableRecord() : found->second;
+  return found == records_.end() ? no_record_ : found->second;
 }
 
 void Ledger::Change(const data::TableId& table, const std::function<void(TableRecord&)>& change) {
@@ -116,6 +128,21 @@ void Ledger::Change(const data::TableId& table, const std::function<void(TableRe
   context_.state.SetGap(table, record.gap.tokens);
   horizons_.erase(table);
   ++changes_;
+}
+
+// Healing proves by the passes that a row without a tombstone was deleted, so a crash must not forget one that allowed a purge.
+void Ledger::HoldHorizon(const data::TableId& table) {
+  const base::MutexLock lock(&mutex_);
+  const auto [entry, is_new] = held_horizons_.try_emplace(table);
+  if (is_new) entry->second.passes = records_[table].passes;
+  entry->second.until_changes = changes_ + 1;
+}
+
+void Ledger::ReleaseHorizons(uint64_t changes) {
+  const base::MutexLock lock(&mutex_);
+  for (const auto& [table, entry] : held_horizons_) horizons_.erase(table);
+  std::erase_if(held_horizons_,
+                [changes](const auto& of) { return of.second.until_changes <= changes; });
 }
 
 void Ledger::OpenGap(const data::TableId& table, const Gap& more) {
@@ -153,7 +180,7 @@ void Ledger::KeepOnlyTablesOf(const ring::ClusterState& state) {
 void Ledger::ForgetFuture(const data::TableId& table) {
   const int64_t now = context_.NowSeconds();
   const int64_t future = now + context_.state.lag_seconds();
-  if (Get(table).passes.Span({sstable::TokenInterval::All()}).second > future ||
+  if (Peek(table).passes.Span({sstable::TokenInterval::All()}).second > future ||
       !context_.state.ReturnToPresent(table, now))
     return;
   Change(table, [future](TableRecord& record) {
@@ -163,7 +190,7 @@ void Ledger::ForgetFuture(const data::TableId& table) {
 }
 
 void Ledger::FitToRing(const ring::ClusterState& state, const data::TableSchema& table) {
-  const TableRecord before = Get(table.id);
+  const TableRecord& before = Peek(table.id);
   if (before.gap.epoch > state.epoch()) return;
   const auto groups = Groups(state, table.keyspace);
   const TokenSet shared = SharedTokens(*groups, context_.self);
@@ -215,14 +242,23 @@ std::string Ledger::Encode() const {
   return EncodeRecords({node_, records_});
 }
 
+base::Task<absl::Status> Ledger::SaveIfDue() {
+  if (save_error_.ok() && context_.clock.Now() < save_due_)
+    return base::Task<absl::Status>::Ready(absl::OkStatus());
+  return Save();
+}
+
 base::Task<absl::Status> Ledger::Save() {
   const uint64_t wanted = changes_;
   const auto turn = co_await saving_.Acquire(1);
   if (changes_saved_ >= wanted) co_return absl::OkStatus();
   const uint64_t changes = changes_;
+  std::string body = Encode();
+  save_due_ = context_.clock.Now() + absl::Seconds(body.size() / kSavedBytesPerSecond);
   const absl::Status saved =
-      co_await cluster::WriteSealed(context_.fs, LedgerFile(context_), Encode());
+      co_await cluster::WriteSealed(context_.fs, LedgerFile(context_), std::move(body));
   if (saved.ok()) changes_saved_ = changes;
+  ReleaseHorizons(changes);
   const bool failed_before = !std::exchange(save_error_, saved).ok();
   if (failed_before && saved.ok()) context_.log.Info("repair", "repair.ledger is saved again");
   if (!failed_before && !saved.ok()) {
@@ -248,6 +284,9 @@ base::Task<absl::StatusOr<bool>> Ledger::Load() {
   for (auto& [table, loaded] : records->tables) {
     loaded.gap.quiet = context_.clock.Now() + context_.options.request_time_max;
     context_.state.NotePass(table, loaded.passes.Span({sstable::TokenInterval::All()}).second);
+    // A large ledger may lack the latest passes.
+    if ((*body)->size() >= kSavedBytesPerSecond)
+      context_.state.NotePass(table, context_.clock.WallSeconds());
     Change(table, [&loaded](TableRecord& record) { record = std::move(loaded); });
   }
   changes_saved_ = changes_;

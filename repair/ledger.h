@@ -43,6 +43,8 @@ class Ledger final : public storage::ReconciledHorizon {
   base::Task<void> SaveMarks();
   // Makes all changes so far durable. A failure is logged and stays in save_error() until a save succeeds.
   base::Task<absl::Status> Save();
+  // The same for changes whose loss only repeats work. It does nothing if a large ledger was saved a short time ago.
+  base::Task<absl::Status> SaveIfDue();
   const absl::Status& save_error() const { return save_error_; }
 
   int64_t ReconciledUpTo(const data::TableId& table, data::Token first,
@@ -56,8 +58,12 @@ class Ledger final : public storage::ReconciledHorizon {
                                                    const std::string& keyspace) const;
 
   TableRecord Get(const data::TableId& table) const;
+  // The same without a copy. It is valid until the next change or suspension.
+  const TableRecord& Peek(const data::TableId& table) const;
   // Changes the record in memory, and tells the replica of its gap.
   void Change(const data::TableId& table, const std::function<void(TableRecord&)>& change);
+  // It comes before a pass is recorded. Purges go by the earlier passes until a save has been tried.
+  void HoldHorizon(const data::TableId& table);
   void OpenGap(const data::TableId& table, const Gap& more);
   base::Task<absl::Status> RecordArrival(data::TableId table, replica::Arrival arrival);
   const NodeRecord& node() const { return node_; }
@@ -83,6 +89,7 @@ class Ledger final : public storage::ReconciledHorizon {
 
  private:
   std::string Encode() const;
+  void ReleaseHorizons(uint64_t changes);
   base::Task<absl::StatusOr<bool>> TakeMarksFile();
   std::shared_ptr<const std::vector<Group>> GroupsLocked(const ring::ClusterState& state,
                                                          const std::string& keyspace) const
@@ -93,15 +100,23 @@ class Ledger final : public storage::ReconciledHorizon {
   uint64_t changes_ = 0;
   uint64_t changes_saved_ = 0;
   absl::Status save_error_;
+  base::MonotonicTime save_due_;
+  const TableRecord no_record_ = {};
   NodeRecord node_;
 
   mutable base::Mutex mutex_;
   std::map<data::TableId, TableRecord> records_ ABSL_GUARDED_BY(mutex_);
+  struct HeldHorizon {
+    PassTimes passes;
+    uint64_t until_changes = 0;  // A save of so many releases it.
+  };
+  std::map<data::TableId, HeldHorizon> held_horizons_ ABSL_GUARDED_BY(mutex_);
   mutable uint64_t groups_epoch_ ABSL_GUARDED_BY(mutex_) = 0;
   mutable std::map<std::string, std::shared_ptr<const std::vector<Group>>> groups_
       ABSL_GUARDED_BY(mutex_);
-  // By table and by the first token of a shard. It is emptied with `groups_`, and when a record changes.
-  mutable std::map<data::TableId, std::map<data::Token, int64_t>> horizons_ ABSL_GUARDED_BY(mutex_);
+  // By table and by tokens. It is emptied with `groups_`, and when a record changes.
+  mutable std::map<data::TableId, std::map<sstable::TokenInterval, int64_t>> horizons_
+      ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace tholos::repair

@@ -33,12 +33,14 @@ cluster::SealedFile PeersFile(const Context& context) {
   return {.path = context.directory + "/repair.peers", .magic = "THOLREPP"};
 }
 
-// Returns keys "progress/SHARDS/N" that lie on one shard each.
-std::vector<std::string> KeysOfShards(int shards) {
+// Returns keys "progress/SHARDS/N" or "progress/SHARDS/BITS/N" that lie on one shard each.
+std::vector<std::string> KeysOfShards(base::Sharding sharding) {
+  const int shards = sharding.count;
+  const std::string bits = sharding.striped() ? base::StrCat(sharding.bits, "/") : "";
   std::vector<std::string> keys(static_cast<size_t>(shards));
   for (int n = 0, found = 0; found < shards; ++n) {
-    std::string key = base::StrCat(kMarkPrefix, shards, "/", n);
-    std::string& slot = keys[static_cast<size_t>(base::ShardOfToken(data::TokenOf(key), shards))];
+    std::string key = base::StrCat(kMarkPrefix, shards, "/", bits, n);
+    std::string& slot = keys[static_cast<size_t>(sharding.ShardOf(data::TokenOf(key)))];
     if (!slot.empty()) continue;
     slot = std::move(key);
     ++found;
@@ -53,18 +55,18 @@ LossDetector::LossDetector(Context& context, Ledger& ledger, replica::CatchUp ca
       ledger_(ledger),
       catch_up_(std::move(catch_up)),
       table_(*context.engine, coordinator::ClockTable()),
-      keys_(KeysOfShards(context.executor.shard_count())) {}
+      keys_(KeysOfShards(context.executor.sharding())) {}
 
 base::Task<absl::Status> LossDetector::Load(bool assume_loss, bool marks_were_removed) {
   context_.state.SetUnverified(true);
-  // The node may have run with other numbers of shards. A mark counts if all shards of its time have it.
-  std::map<size_t, std::vector<int64_t>> by_shards;
+  // The node may have run with other shardings. A mark counts if all shards of its time have it.
+  std::map<std::pair<size_t, std::string>, std::vector<int64_t>> by_shards;
   std::map<int64_t, int64_t> previous;
   absl::Status read = (co_await table_.ForEach([&](const replica::OwnTable::Entry& entry) {
     const std::vector<std::string> parts = absl::StrSplit(entry.key, '/');
     size_t shards = 0;
     if (!entry.key.starts_with(kMarkPrefix) || !absl::SimpleAtoi(parts[1], &shards)) return;
-    by_shards[shards].push_back(entry.timestamp);
+    by_shards[{shards, parts.size() > 3 ? parts[2] : ""}].push_back(entry.timestamp);
     if (entry.value.size() == 8) previous[entry.timestamp] = data::DecodeBigint(entry.value);
   }));
   // Without its marks the node counts as having lost data, if a peer remembers any.
@@ -74,7 +76,7 @@ base::Task<absl::Status> LossDetector::Load(bool assume_loss, bool marks_were_re
   }
   if (!read.ok()) co_return read;
   for (const auto& [shards, marks] : by_shards)
-    if (marks.size() == shards) mark_ = std::max(mark_, std::ranges::min(marks));
+    if (marks.size() == shards.first) mark_ = std::max(mark_, std::ranges::min(marks));
   if (marks_were_removed && ledger_.node().mark > mark_) {
     mark_ = ledger_.node().mark;
     context_.state.NoteWrite();

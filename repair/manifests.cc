@@ -11,7 +11,7 @@ namespace tholos::repair {
 base::Task<void> RememberManifests(Context& context, Ledger& ledger) {
   bool has_new_table = false;
   for (const auto& [table, number] : co_await storage::UpkeepOf(*context.engine).NewestFiles()) {
-    const uint64_t known = ledger.Get(table).newest_file;
+    const uint64_t known = ledger.Peek(table).newest_file;
     if (number <= known) continue;
     has_new_table |= known == 0;
     ledger.Change(table, [number](TableRecord& record) { record.newest_file = number; });
@@ -25,7 +25,7 @@ base::Task<absl::StatusOr<std::set<data::TableId>>> CheckManifests(Context& cont
   const ring::ClusterState::Ptr state = context.cluster.Get();
   std::set<data::TableId> behind;
   for (const auto& table : state->schema().tables()) {
-    const uint64_t known = ledger.Get(table->id).newest_file;
+    const uint64_t known = ledger.Peek(table->id).newest_file;
     if (known == 0) continue;
     const std::string directory = base::StrCat(storage::TablesDirectory(context.directory), "/",
                                                storage::TableDirectoryName(*table));

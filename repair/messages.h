@@ -2,6 +2,7 @@
 //
 //   kBegin    tokens              -> tokens to compare, gaps, clock, horizons, size of the table
 //   kScan     tokens, after, end  -> end, count, checksum reads the next page
+//   kDigest   tokens              -> count, checksum, totals of all their pages; an end if it gave up (level 12)
 //   kTrim     end                 -> the same             another replica's page ended earlier
 //   kSketch   cells               -> sketch
 //   kFetch    hashes              -> items
@@ -35,6 +36,8 @@ namespace tholos::repair {
 // One row can be larger than a message. Items beyond this size travel in several.
 inline constexpr size_t kItemBytesMax = 16 << 20;
 
+inline constexpr uint32_t kDigestLevel = 12;
+
 // How a pass is run.
 struct Mode {
   bool full = false;              // Unmarked tokens are compared too.
@@ -65,7 +68,8 @@ struct Step {
     kPush,
     kCommit,
     kAbort,
-    kRun
+    kRun,
+    kDigest
   };
   Kind kind = Kind::kBegin;
   // The upper half names the initiator's process. The number seeds the hashes.
@@ -98,7 +102,7 @@ struct Reply {
   int64_t now_seconds = 0;
   int64_t horizon_min_seconds = 0;
   int64_t horizon_max_seconds = 0;
-  // kBegin: the table's size if the replica had all tokens. kScan: what it has read.
+  // kBegin: the table's size if the replica had all tokens. kScan, kDigest: the stored bytes that it has read.
   uint64_t bytes = 0;
   PageEnd end = {};
   uint64_t count = 0;

@@ -11,7 +11,7 @@ struct Options {
   // Every range is repaired within this time, or within half its table's grace period if that is less.
   // Infinite: only lost data is repaired without a command.
   absl::Duration interval = absl::Hours(24);
-  // What a scheduled pass reads per second on each replica. 0: no limit.
+  // The stored bytes that a pass reads per second on each replica. 0: no limit.
   uint64_t bytes_per_second = 32 << 20;
   // Every SSTable is read within this time. Infinite: only when a read or a compaction has failed.
   absl::Duration scrub_interval = absl::Hours(7 * 24);
@@ -26,6 +26,8 @@ struct Options {
   uint64_t session_bytes = 256 << 20;
   // Reading through an unwritten stretch of less than this is cheaper than seeking in every SSTable.
   uint64_t skip_bytes_min = 128 << 10;
+  // Scheduled passes take the rate that their interval needs (rate.h), and others at least that.
+  bool derives_rate = true;
 };
 
 }  // namespace tholos::repair

@@ -144,13 +144,16 @@ void Page::Merge(std::vector<data::Partition> others) {
 
 void Page::Hash(uint64_t seed) {
   hashes.clear();
-  checksum = 0;
+  checksum = encoded_bytes = 0;
   std::string bytes;
   for (const data::Partition& partition : partitions) {
+    // A partition also has its token and a header entry.
+    encoded_bytes += partition.key.key.size() + 16;
     const uint64_t key_hash = base::Checksum64(partition.key.key, seed);
     const auto add = [&](uint64_t kind) {
       hashes.push_back(base::Checksum64(bytes, key_hash + kind));
       checksum ^= hashes.back();
+      encoded_bytes += bytes.size();
       bytes.clear();
     };
     if (HasHead(partition)) {

@@ -28,6 +28,8 @@ struct Page {
   PageEnd end;
   std::vector<uint64_t> hashes;  // of the items, in their order; set by Hash
   uint64_t checksum = 0;         // of the hashes
+  uint64_t encoded_bytes =
+      0;  // of the items, about as in an SSTable before compression; set by Hash
 
   // Removes the tombstones and expired values from before this wall second, and returns them.
   std::vector<data::Partition> Purge(int64_t cut_off_seconds);

@@ -1,6 +1,7 @@
 #include "repair/participant.h"
 
 #include <algorithm>
+#include <cmath>
 #include <limits>
 #include <utility>
 #include <vector>
@@ -13,6 +14,8 @@
 #include "base/status_macros.h"
 #include "base/strings.h"
 #include "data/codec.h"
+#include "repair/plan.h"
+#include "repair/rate.h"
 #include "repair/sketch.h"
 #include "repair/stale.h"
 #include "storage/changes/change_logs.h"
@@ -27,8 +30,6 @@ constexpr absl::Duration kSessionIdleMax = absl::Seconds(30);
 // So many mutations share one sync of the commit log.
 constexpr size_t kMutationsAtOnce = 128;
 constexpr absl::Duration kApplyTime = absl::Seconds(15);
-// A short grace period makes repair read no more of a table than this, on average.
-constexpr double kAffordableBytesPerSecond = 320 << 10;
 constexpr absl::Duration kSnapshotKept = absl::Hours(7 * 24);
 
 // These run on a background loop.
@@ -55,8 +56,8 @@ base::Task<Reply> PayloadFor(const Page* page, Step step) {
 // intact replicas have it.
 base::Task<absl::Status> RecordArrivals(Context& context, const Ledger& ledger, data::TableId table,
                                         const std::vector<data::Partition>& updates) {
-  const TableRecord record = ledger.Get(table);
   for (const data::Partition& update : updates) {
+    const TableRecord& record = ledger.Peek(table);
     if (replica::Contains(record.gap.tokens, update.key.token)) continue;
     const auto arrival =
         replica::ArrivalOf(update, ledger.HorizonOf(record.passes.At(update.key.token)));
@@ -102,15 +103,8 @@ Reply SummaryOf(const Page& page, uint64_t bytes) {
   return {.bytes = bytes, .end = page.end, .count = page.hashes.size(), .checksum = page.checksum};
 }
 
-// One read of the engine stays within a shard.
-sstable::TokenIntervals CutAtShards(const TokenSet& tokens, int shards) {
-  sstable::TokenIntervals pieces;
-  for (int shard = 0; shard < shards; ++shard) {
-    const sstable::TokenIntervals part = sstable::Intersection(
-        tokens, sstable::PartOfTokens(static_cast<uint32_t>(shard), static_cast<uint32_t>(shards)));
-    pieces.insert(pieces.end(), part.begin(), part.end());
-  }
-  return pieces;
+base::Task<Totals> CountRows(Step scan, Page page) {
+  co_return PlanPushes({.scan = std::move(scan), .page = std::move(page)}).totals;
 }
 
 }  // namespace
@@ -124,17 +118,25 @@ Participant::Participant(Context& context, Ledger& ledger)
           "tholos_repair_repaired_partitions_total",
           "Partitions in which this node lacked something that repair brought")) {}
 
-base::Task<uint64_t> Participant::BytesOfAllTokens(data::TableId table) {
-  const auto stats = co_await context_.engine->Stats(table);
+TokenSet Participant::Unrepaired(const data::TableId& table, const TokenSet& tokens) const {
+  TokenSet unrepaired = ledger_.Peek(table).gap.tokens;
+  if (const auto marks = context_.state.FindMarks(table))
+    unrepaired = replica::Union(unrepaired, marks->Peek(tokens));
+  for (const auto& [id, session] : sessions_)
+    if (session->begin.table == table) unrepaired = replica::Union(unrepaired, session->marks);
+  return replica::Common(unrepaired, tokens);
+}
+
+uint64_t Participant::BytesOfAllTokens(const data::TableId& table) const {
+  const uint64_t bytes = storage::UpkeepOf(*context_.engine).SizeOf(table).bytes;
   const ring::ClusterState::Ptr state = context_.cluster.Get();
   const auto schema = state->schema().FindTable(table);
-  if (!stats.ok() || schema == nullptr) co_return 0;
+  if (bytes == 0 || schema == nullptr) return 0;
   double held = 0;
   const auto groups = ledger_.Groups(*state, schema->keyspace);
   for (const Group& group : *groups)
     if (group.Has(context_.self)) held += replica::ShareOf(group.tokens);
-  co_return static_cast<uint64_t>(
-      static_cast<double>(stats->sstable_bytes + stats->memtable_bytes) / std::max(held, 1e-3));
+  return static_cast<uint64_t>(static_cast<double>(bytes) / std::max(held, 1e-3));
 }
 
 void Participant::End(const SessionPtr& session) {
@@ -168,7 +170,7 @@ absl::Status Participant::CheckStillValid(const Session& session) const {
   }
   if (state->schema().FindTable(session.begin.table) == nullptr)
     return absl::AbortedError("a replica does not have the table");
-  if (ledger_.Get(session.begin.table).gap.version != session.gap_version)
+  if (ledger_.Peek(session.begin.table).gap.version != session.gap_version)
     return absl::AbortedError("a replica has found that it lost data");
   return absl::OkStatus();
 }
@@ -215,15 +217,19 @@ TokenSet Participant::DueForFullPass(const Session& session, const TableRecord& 
 }
 
 Participant::Replied Participant::Begin(Step step) {
-  const uint64_t bytes = co_await BytesOfAllTokens(step.table);
+  const uint64_t bytes = BytesOfAllTokens(step.table);
+  const storage::Upkeep::StoredSize size = storage::UpkeepOf(*context_.engine).SizeOf(step.table);
   THOLOS_CO_RETURN_IF_ERROR(Admit(step));
-  const TableRecord record = ledger_.Get(step.table);
-  const auto session = std::make_shared<Session>(Session{.begin = step,
-                                                         .gap_version = record.gap.version,
-                                                         .number = step.number,
-                                                         .began = context_.clock.Now(),
-                                                         .used = context_.clock.Now(),
-                                                         .table_bytes = bytes});
+  const TableRecord& record = ledger_.Peek(step.table);
+  const auto session = std::make_shared<Session>(Session{
+      .begin = step,
+      .gap_version = record.gap.version,
+      .number = step.number,
+      .began = context_.clock.Now(),
+      .used = context_.clock.Now(),
+      .table_bytes = bytes,
+      .compression = std::min(
+          1.0, static_cast<double>(size.bytes + 1) / static_cast<double>(size.raw_bytes + 1))});
   THOLOS_CO_RETURN_IF_ERROR(CheckStillValid(*session));
   sessions_[step.session] = session;
   THOLOS_CHECK(sessions_.size() <= kSessionsMax);
@@ -280,6 +286,8 @@ Participant::Replied Participant::Perform(SessionPtr session, Step step) {
       co_return absl::AbortedError("a replica of a newer release restores these tokens itself");
     case Step::Kind::kScan:
       co_return co_await Scan(session, std::move(step));
+    case Step::Kind::kDigest:
+      co_return co_await Digest(session, std::move(step));
     case Step::Kind::kTrim:
       co_await base::RunOn(background, PreparePage(&session->page, {}, step.end, step.session));
       co_return SummaryOf(session->page, 0);
@@ -322,8 +330,7 @@ Participant::Replied Participant::Scan(SessionPtr session, Step step) {
   const uint64_t limit = std::clamp<uint64_t>(step.amount, 1, 8 << 20);
   Page& page = session->page = {};
   uint64_t bytes = 0;
-  for (const sstable::TokenInterval& piece : CutAtShards(
-           replica::Common(step.tokens, session->begin.tokens), context_.executor.shard_count())) {
+  for (const sstable::TokenInterval& piece : replica::Common(step.tokens, session->begin.tokens)) {
     if (piece.last == data::kMinToken) continue;
     data::ReadCommand command{.table = session->begin.table,
                               .range = sstable::RangeOf(piece),
@@ -342,16 +349,40 @@ Participant::Replied Participant::Scan(SessionPtr session, Step step) {
     std::ranges::move(result.partitions, std::back_inserter(page.partitions));
     if (page.end.has_value()) break;
   }
-  read_bytes_.Add(bytes);
-  session->bytes_read += bytes;
   session->uncompared =
       co_await base::RunOn(context_.executor.background(),
                            PreparePage(&page, step.cut_off_seconds, step.end, step.session));
-  Reply reply = SummaryOf(page, bytes);
+  const uint64_t encoded =
+      page.encoded_bytes +
+      (session->uncompared.empty() ? 0 : data::EncodePartitions(session->uncompared).size());
+  const auto stored =
+      static_cast<uint64_t>(std::ceil(session->compression * static_cast<double>(encoded)));
+  read_bytes_.Add(stored);
+  session->bytes_read += stored;
+  Reply reply = SummaryOf(page, stored);
   // An arrival is recorded before it is readable, so this has all that the page has.
   if (session->begin.mode.heals && context_.state.has_gaps())
-    reply.payload = Encode(StandingOf(ledger_.Get(session->begin.table), session->begin.tokens));
+    reply.payload = Encode(StandingOf(ledger_.Peek(session->begin.table), session->begin.tokens));
   co_return reply;
+}
+
+// The hashes are added, because the head of a partition appears in each of its pages, and would cancel itself in an XOR.
+Participant::Replied Participant::Digest(SessionPtr session, Step step) {
+  constexpr absl::Duration kDigestTime = absl::Seconds(5);
+  const base::Deadline deadline = context_.clock.Now() + kDigestTime;
+  Reply all;
+  while (true) {
+    THOLOS_CO_RETURN_IF_ERROR(CheckStillValid(*session));
+    THOLOS_CO_ASSIGN_OR_RETURN(const Reply page, co_await Scan(session, step));
+    for (const uint64_t hash : session->page.hashes) all.checksum += hash;
+    all.count += page.count;
+    all.bytes += page.bytes;
+    all.totals += co_await base::RunOn(context_.executor.background(),
+                                       CountRows(step, std::exchange(session->page, {})));
+    step.after = all.end = page.end;
+    if (!page.end.has_value() || context_.clock.Now() >= deadline) co_return all;
+    step.tokens = replica::Common(step.tokens, {{.first = page.end->key.token}});
+  }
 }
 
 // These writes are not marked: the session gives the same rows to every replica.
@@ -411,6 +442,7 @@ Participant::Replied Participant::Commit(SessionPtr session, Step step) {
   const TokenSet& tokens = session->begin.tokens;
   const bool advances = step.amount != 0;
   if (advances) session->marks.clear();
+  if (advances) ledger_.HoldHorizon(session->begin.table);
   bool healed = false;
   TokenSet lost;
   ledger_.Change(session->begin.table, [&](TableRecord& record) {
@@ -447,7 +479,8 @@ Participant::Replied Participant::Commit(SessionPtr session, Step step) {
         .IgnoreError();
   }
   // A full disk must not keep tombstones from being purged. The failure is logged, and the scheduler retries.
-  (co_await ledger_.Save()).IgnoreError();
+  base::Task<absl::Status> save = session->begin.mode.heals ? ledger_.Save() : ledger_.SaveIfDue();
+  (co_await std::move(save)).IgnoreError();
   co_return Reply();
 }
 

@@ -31,7 +31,9 @@ class Participant {
   void EndStaleSessions();
 
   // Returns the size that the table would have if this node held all tokens.
-  base::Task<uint64_t> BytesOfAllTokens(data::TableId table);
+  uint64_t BytesOfAllTokens(const data::TableId& table) const;
+  // Returns those of `tokens` that passes have yet to read, also where a session has taken the marks.
+  TokenSet Unrepaired(const data::TableId& table, const TokenSet& tokens) const;
 
   bool paused = false;
 
@@ -44,6 +46,7 @@ class Participant {
     base::MonotonicTime began;
     base::MonotonicTime used;
     uint64_t table_bytes = 0;  // as BytesOfAllTokens
+    double compression = 1;    // stored bytes for each encoded one
     uint64_t bytes_read = 0;
     bool busy = false;
     bool ended = false;
@@ -61,6 +64,7 @@ class Participant {
   Replied Perform(SessionPtr session, Step step);
   base::Task<absl::Status> TakeSnapshotOnce(data::TableId table);
   Replied Scan(SessionPtr session, Step step);
+  Replied Digest(SessionPtr session, Step step);
   Replied Push(SessionPtr session, Step step);
   Replied Commit(SessionPtr session, Step step);
   absl::Duration RestAfter(const Session& session) const;

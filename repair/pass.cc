@@ -30,6 +30,8 @@ constexpr absl::Duration kRunTime = absl::Hours(1);
 constexpr absl::Duration kAutomaticRunTime = absl::Seconds(45);
 // A restart costs a throttled pass no more than this.
 constexpr uint64_t kSessionSeconds = 8;
+constexpr absl::Duration kDistantFrom = absl::Milliseconds(20);
+constexpr uint64_t kPagesPerDigest = 16;
 constexpr size_t kIntervalsPerPage = 256;
 constexpr data::Token kLastToken = std::numeric_limits<data::Token>::max();
 
@@ -132,7 +134,9 @@ class Initiator::Pass {
   base::Task<absl::Status> Begin() {
     for (const ring::NodeId& replica : replicas_) {
       begin_.target = replica;
+      const base::MonotonicTime sent = context_.clock.Now();
       THOLOS_CO_ASSIGN_OR_RETURN(Reply reply, co_await Ask(asked_++, begin_));
+      has_distant_replica_ |= context_.clock.Now() - sent >= kDistantFrom;
       began_seconds_ = std::min(began_seconds_, reply.now_seconds);
       latest_clock_ = std::max(latest_clock_, reply.now_seconds);
       THOLOS_CO_ASSIGN_OR_RETURN(Standing standing, StandingIn(reply));
@@ -238,26 +242,75 @@ class Initiator::Pass {
 
   // A request may wait behind a page, so a throttled pass takes small ones. They grow where round trips
   // would keep the pass below its rate. At a very low rate they shrink, or the pauses would end the sessions.
-  uint64_t PageBytes(absl::Duration fastest_page) const {
-    const uint64_t rate = begin_.mode.bytes_per_second;
-    if (rate == 0) return context_.options.page_bytes;
+  uint64_t PageBytes() const {
+    if (begin_.mode.bytes_per_second == 0) return context_.options.page_bytes;
+    const double rate = expansion_ * static_cast<double>(begin_.mode.bytes_per_second);
     const double for_rate =
-        std::max(static_cast<double>(rate) * absl::ToDoubleSeconds(fastest_page),
+        std::max(rate * absl::ToDoubleSeconds(fastest_page_.value_or(absl::ZeroDuration())),
                  static_cast<double>(context_.options.throttled_page_bytes));
-    return static_cast<uint64_t>(std::min({for_rate, 4.0 * static_cast<double>(rate),
-                                           static_cast<double>(context_.options.page_bytes)}));
+    return static_cast<uint64_t>(
+        std::min({for_rate, 4 * rate, static_cast<double>(context_.options.page_bytes)}));
   }
 
+  Step ScanStep(Step::Kind kind) const {
+    return {.kind = kind,
+            .session = begin_.session,
+            .began_seconds = began_seconds_,
+            .cut_off_seconds = std::max(CutOff(), kLongAgoSeconds + 1)};
+  }
+
+  base::Task<void> KeepRate(uint64_t bytes, base::MonotonicTime start) {
+    if (begin_.mode.bytes_per_second == 0) co_return;
+    const absl::Duration due = absl::Seconds(static_cast<double>(bytes) /
+                                             static_cast<double>(begin_.mode.bytes_per_second));
+    co_await context_.Sleep(std::min(due, absl::Seconds(10)) - (context_.clock.Now() - start));
+  }
+
+  // A page for each round trip is too slow between datacenters. There, one round trip first compares a span of many pages. A span
+  // that differs is read twice, so the spans shrink while they do.
   base::Task<absl::Status> CompareAll() {
-    const uint64_t rate = begin_.mode.bytes_per_second;
-    Step scan{.kind = Step::Kind::kScan,
-              .session = begin_.session,
-              .began_seconds = began_seconds_,
-              .cut_off_seconds = std::max(CutOff(), kLongAgoSeconds + 1)};
-    std::optional<absl::Duration> fastest_page;
-    for (TokenSet left = TokensToCompare(); !left.empty();) {
+    TokenSet left = TokensToCompare();
+    const auto table_bytes = static_cast<double>(std::ranges::max(begun_, {}, &Reply::bytes).bytes);
+    const uint64_t span_min = context_.options.throttled_page_bytes;
+    uint64_t span_max = kPagesPerDigest * context_.options.page_bytes;
+    if (begin_.mode.bytes_per_second != 0)
+      span_max = std::min(span_max, begin_.mode.bytes_per_second);
+    const bool digests = has_distant_replica_ && !begin_.mode.heals &&
+                         context_.cluster.Get()->transition().format_level >= kDigestLevel;
+    for (uint64_t span = span_max;
+         digests && span >= span_min &&
+         replica::ShareOf(left) * table_bytes >= static_cast<double>(span_min);) {
+      const TokenSet tokens = FirstTokens(left, static_cast<double>(span) / table_bytes);
+      THOLOS_CO_ASSIGN_OR_RETURN(const bool equal, co_await CompareDigests(tokens));
+      if (!equal) THOLOS_CO_RETURN_IF_ERROR(co_await ComparePages(tokens));
+      span = equal ? std::min(2 * span, span_max) : span / 4;
+      left = replica::Minus(left, tokens);
+    }
+    co_return co_await ComparePages(std::move(left));
+  }
+
+  base::Task<absl::StatusOr<bool>> CompareDigests(TokenSet tokens) {
+    const base::MonotonicTime start = context_.clock.Now();
+    Step digest = ScanStep(Step::Kind::kDigest);
+    digest.tokens = std::move(tokens);
+    digest.amount =
+        std::min(4 * context_.options.throttled_page_bytes, context_.options.page_bytes);
+    THOLOS_CO_ASSIGN_OR_RETURN(const std::vector<Reply> replies, co_await AskAll(digest));
+    const Reply& own = replies[own_];
+    const bool equal = std::ranges::all_of(replies, [&own](const Reply& reply) {
+      return !reply.end.has_value() && reply.count == own.count && reply.checksum == own.checksum;
+    });
+    if (equal) *totals_ += own.totals;
+    const uint64_t bytes = std::ranges::max(replies, {}, &Reply::bytes).bytes;
+    totals_->bytes_read += bytes;
+    co_await KeepRate(bytes, start);
+    co_return equal;
+  }
+
+  base::Task<absl::Status> ComparePages(TokenSet left) {
+    for (Step scan = ScanStep(Step::Kind::kScan); !left.empty();) {
       const base::MonotonicTime start = context_.clock.Now();
-      scan.amount = PageBytes(fastest_page.value_or(absl::ZeroDuration()));
+      scan.amount = PageBytes();
       scan.tokens.assign(left.begin(), left.begin() + std::min(left.size(), kIntervalsPerPage));
       THOLOS_CO_ASSIGN_OR_RETURN(const std::vector<Reply> pages, co_await ScanAll(scan));
       THOLOS_CO_RETURN_IF_ERROR(co_await Reconcile(scan, pages));
@@ -266,12 +319,13 @@ class Initiator::Pass {
                                     : replica::Minus(left, scan.tokens);
       const uint64_t bytes = std::ranges::max(pages, {}, &Reply::bytes).bytes;
       totals_->bytes_read += bytes;
-      if (rate == 0 || left.empty()) continue;
+      if (left.empty()) break;
       const absl::Duration took = context_.clock.Now() - start;
-      fastest_page = std::min(took, fastest_page.value_or(took));
-      const absl::Duration due =
-          absl::Seconds(1) * (static_cast<double>(bytes) / static_cast<double>(rate));
-      co_await context_.Sleep(std::min(due, absl::Seconds(10)) - took);
+      fastest_page_ = std::min(took, fastest_page_.value_or(took));
+      if (scan.after.has_value())
+        expansion_ =
+            std::max(1.0, static_cast<double>(scan.amount) / static_cast<double>(bytes + 1));
+      co_await KeepRate(bytes, start);
     }
     co_return absl::OkStatus();
   }
@@ -423,6 +477,9 @@ class Initiator::Pass {
   Step begin_;
   Totals* const totals_;
   bool warned_of_doubt_ = false;
+  bool has_distant_replica_ = false;
+  std::optional<absl::Duration> fastest_page_;
+  double expansion_ = 1;  // the bytes of a page in memory for each stored one
 
   size_t asked_ = 0;  // So many replicas may have begun the session.
   uint64_t steps_ = 0;
@@ -491,7 +548,7 @@ absl::Status Initiator::CheckReplicas(const ring::ClusterState& state, const Gro
 
 base::Task<absl::Status> Initiator::RepairSome(data::TableId table, Mode mode, TokenSet* tokens,
                                                Totals* totals) {
-  const uint64_t table_bytes = co_await participant_.BytesOfAllTokens(table);
+  const uint64_t table_bytes = participant_.BytesOfAllTokens(table);
   const ring::ClusterState::Ptr state = context_.cluster.Get();
   const auto schema = state->schema().FindTable(table);
   if (schema == nullptr) co_return absl::NotFoundError("the table was dropped or truncated");

@@ -91,7 +91,7 @@ std::optional<Scheduler::Work> Scheduler::WorkOn(const ring::ClusterState& state
   if (care == Care::kNone) return std::nullopt;
   const auto groups = ledger_.Groups(state, table.keyspace);
   ledger_.FitToRing(state, table);
-  const TableRecord record = ledger_.Get(table.id);
+  const TableRecord& record = ledger_.Peek(table.id);
   const bool scheduled = !heal_only && care == Care::kFull && !participant_.paused &&
                          context_.options.interval != absl::InfiniteDuration();
   const int64_t millis = context_.MonotonicMillis();
@@ -124,11 +124,47 @@ std::optional<Scheduler::Work> Scheduler::WorkOn(const ring::ClusterState& state
   return longest_waiting;
 }
 
+uint64_t Scheduler::ScheduledRate() const {
+  return context_.options.derives_rate ? derived_rate_ : context_.options.bytes_per_second;
+}
+
+uint64_t Scheduler::RequestedRate() const {
+  return std::max(ScheduledRate(), context_.options.bytes_per_second);
+}
+
+// Another replica's marks are not known here, so all due tokens count. Those without marks cost no time.
+void Scheduler::UpdateRate() {
+  const Options& options = context_.options;
+  if (!options.derives_rate || options.interval == absl::InfiniteDuration() ||
+      context_.clock.Now() < derived_until_)
+    return;
+  derived_until_ = context_.clock.Now() + std::min(kReportInterval, options.interval / 16);
+  const ring::ClusterState::Ptr state = context_.cluster.Get();
+  const int64_t now = context_.NowSeconds();
+  std::vector<DueWork> due;
+  for (const auto& table : state->schema().tables()) {
+    if (CareOf(*state, *table) != Care::kFull) continue;
+    const auto bytes = static_cast<double>(participant_.BytesOfAllTokens(table->id));
+    if (bytes == 0) continue;
+    const absl::Duration interval = std::clamp(absl::Seconds(2 * bytes / kAffordableBytesPerSecond),
+                                               IntervalOf(options, *table), options.interval);
+    const PassTimes& passes = ledger_.Peek(table->id).passes;
+    const TokenSet shared = SharedTokens(*ledger_.Groups(*state, table->keyspace), context_.self);
+    const TokenSet tokens = passes.UpTo(shared, now - absl::ToInt64Seconds(interval) / 2);
+    due.push_back({static_cast<uint64_t>(bytes * replica::ShareOf(tokens)),
+                   static_cast<uint64_t>(bytes * replica::ShareOf(shared)), interval,
+                   absl::Seconds(now - passes.Span(tokens).first)});
+  }
+  derived_rate_ = DeriveRate(due);
+}
+
 base::Task<void> Scheduler::Perform(data::TableId table, Work work) {
+  UpdateRate();
   // Requests depend on lost data coming back soon.
   const Mode mode{.scheduled = !work.heals,
-                  .bytes_per_second =
-                      work.urgent ? 0 : context_.options.bytes_per_second * (work.heals ? 4 : 1),
+                  .bytes_per_second = work.urgent  ? 0
+                                      : work.heals ? 4 * RequestedRate()
+                                                   : ScheduledRate(),
                   .heals = work.heals};
   const bool has_failed = failures_.contains(table);
   const TokenSet tried = has_failed ? failures_[table].bisection.Next(work.tokens) : work.tokens;
@@ -171,9 +207,18 @@ base::Task<bool> Scheduler::RunRound(bool heal_only) {
   const data::Schema::Ptr schema = context_.cluster.Get()->schema_ptr();
   for (const auto& listed : schema->tables()) {
     if (context_.stopping.is_set()) break;
+    if (const auto idle = idle_until_.find(listed->id);
+        !heal_only && idle != idle_until_.end() && context_.clock.Now() < idle->second) {
+      next_look_ = std::min(next_look_, idle->second);
+      continue;
+    }
     const ring::ClusterState::Ptr state = context_.cluster.Get();
     const auto table = state->schema().FindTable(listed->id);
+    const base::MonotonicTime for_others =
+        std::exchange(next_look_, context_.clock.Now() + kLookIntervalMax);
     std::optional<Work> work = table == nullptr ? std::nullopt : WorkOn(*state, *table, heal_only);
+    idle_until_[listed->id] = heal_only || work.has_value() ? context_.clock.Now() : next_look_;
+    next_look_ = std::min(next_look_, for_others);
     if (!work.has_value()) continue;
     co_await Perform(table->id, *std::move(work));
     worked = true;
@@ -205,7 +250,9 @@ void Scheduler::NoticeChanges() {
   changed |= std::exchange(was_paused_, participant_.paused) != participant_.paused;
   const int64_t offset = now - context_.MonotonicMillis() / 1000;
   changed |= std::abs(std::exchange(clock_offset_seconds_, offset) - offset) > 2;
-  if (changed) LookAgainIn(absl::ZeroDuration());
+  if (!changed) return;
+  idle_until_.clear();
+  LookAgainIn(absl::ZeroDuration());
 }
 
 base::Task<void> Scheduler::Run() {
@@ -224,7 +271,7 @@ base::Task<void> Scheduler::Run() {
     if (context_.clock.Now() < next_report) continue;
     next_report = context_.clock.Now() + kReportInterval;
     Report();
-    (co_await ledger_.Save()).IgnoreError();  // It logs its failures.
+    (co_await ledger_.SaveIfDue()).IgnoreError();  // It logs its failures.
     std::erase_if(failures_, [this](const auto& of) {
       return of.second.retry + kFailureKept < context_.clock.Now();
     });
@@ -240,7 +287,7 @@ bool Scheduler::IsOverdue(const ring::ClusterState& state, const data::TableSche
   if (CareOf(state, table) != Care::kFull) return false;
   const TokenSet shared = SharedTokens(*ledger_.Groups(state, table.keyspace), context_.self);
   if (shared.empty()) return false;
-  const TableRecord record = ledger_.Get(table.id);
+  const TableRecord& record = ledger_.Peek(table.id);
   // Without a schedule, the operator is expected to repair once in a grace period.
   const absl::Duration interval =
       std::min(IntervalOf(context_.options, table),
@@ -273,7 +320,7 @@ std::string Scheduler::ProblemOf(const ring::ClusterState& state,
   if (context_.options.interval == absl::InfiniteDuration()) return "repair_interval is 0";
   // Another replica may have repaired the table since this node's attempt failed.
   const auto failure = failures_.find(table.id);
-  const TableRecord record = ledger_.Get(table.id);
+  const TableRecord& record = ledger_.Peek(table.id);
   if (failure != failures_.end() &&
       !record.passes.UpTo(failure->second.tokens, failure->second.seconds - 1).empty())
     return failure->second.text;
@@ -289,7 +336,7 @@ void Scheduler::Report() {
   int64_t incomplete = 0;
   std::string first;
   for (const auto& table : state->schema().tables()) {
-    if (context_.state.has_gaps() && !ledger_.Get(table->id).gap.tokens.empty()) ++incomplete;
+    if (context_.state.has_gaps() && !ledger_.Peek(table->id).gap.tokens.empty()) ++incomplete;
     if (!IsOverdue(*state, *table)) continue;
     ++overdue;
     const std::string problem = first.empty() ? ProblemOf(*state, *table) : "";
@@ -305,7 +352,7 @@ void Scheduler::Report() {
 
 base::Task<absl::Status> Scheduler::RepairNeed(coordinator::RepairNeed need, TokenSet tokens) {
   const ring::ClusterState::Ptr state = context_.cluster.Get();
-  const Mode mode{.scheduled = true, .bytes_per_second = context_.options.bytes_per_second};
+  const Mode mode{.scheduled = true, .bytes_per_second = RequestedRate()};
   for (const auto& table : state->schema().tables()) {
     if ((!need.table.IsNil() && need.table != table->id) || CareOf(*state, *table) != Care::kFull)
       continue;

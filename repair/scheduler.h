@@ -20,6 +20,7 @@
 #include "coordinator/hints/repair_needs.h"
 #include "repair/bisection.h"
 #include "repair/pass.h"
+#include "repair/rate.h"
 
 namespace tholos::repair {
 
@@ -38,6 +39,10 @@ class Scheduler {
   std::string ProblemOf(const ring::ClusterState& state, const data::TableSchema& table) const;
   // Whether a range of the table has not been repaired within its interval.
   bool IsOverdue(const ring::ClusterState& state, const data::TableSchema& table) const;
+
+  // These are in stored bytes per second, and 0 means no limit. Somebody waits for a pass of the second kind.
+  uint64_t ScheduledRate() const;
+  uint64_t RequestedRate() const;
 
  private:
   struct Work {
@@ -75,6 +80,7 @@ class Scheduler {
   base::Task<bool> RunRound(bool heal_only);
   base::Task<void> Perform(data::TableId table, Work work);
   base::Task<absl::Status> RepairNeed(coordinator::RepairNeed need, TokenSet tokens);
+  void UpdateRate();
   void Report();
 
   Context& context_;
@@ -84,6 +90,10 @@ class Scheduler {
   base::RandomStream random_;
 
   base::MonotonicTime next_look_;
+  std::map<data::TableId, base::MonotonicTime>
+      idle_until_;  // Nothing of these tables is due before.
+  uint64_t derived_rate_ = kDerivedRateMin;
+  base::MonotonicTime derived_until_;
   ring::ClusterState::Ptr seen_;
   bool was_paused_ = false;
   int64_t seen_crash_seconds_ = kNever;

@@ -19,6 +19,22 @@ constexpr absl::Duration kScrubLook = absl::Minutes(1);
 // The scrub of a larger table would delay the checks of suspect files, so it is left to ScrubSlowly.
 constexpr uint64_t kScrubAtOnceBytes = 1 << 30;
 
+// A shard's own file spans the stripes of all other shards, which have lost nothing.
+TokenSet WithinStripes(const TokenSet& tokens, const storage::Damage& damage,
+                       base::Sharding sharding) {
+  if (!sharding.striped() || damage.shared) return tokens;
+  const auto shard = static_cast<int>(damage.shard);
+  TokenSet stripes;
+  for (const auto& [from, last] : tokens) {
+    for (auto first = sharding.FirstTokenOf(shard, from, last); first.has_value();) {
+      const auto behind = sharding.FirstTokenOf((shard + 1) % sharding.count, *first, last);
+      stripes.push_back({*first, behind.has_value() ? *behind - 1 : last});
+      first = behind.has_value() ? sharding.FirstTokenOf(shard, *behind, last) : std::nullopt;
+    }
+  }
+  return stripes;
+}
+
 }  // namespace
 
 Scrubber::Scrubber(Context& context, Ledger& ledger)
@@ -33,7 +49,7 @@ Scrubber::Scrubber(Context& context, Ledger& ledger)
 std::string Scrubber::LossOf(const data::TableId& table) const {
   const auto found = losses_.find(table);
   if (found != losses_.end()) return found->second;
-  const TokenSet lost = ledger_.Get(table).unrecoverable;
+  const TokenSet lost = ledger_.Peek(table).unrecoverable;
   if (lost.empty()) return disk_errors_.contains(table) ? disk_errors_.at(table) : "";
   return "rows may be lost: too few intact replicas had the token ranges " +
          replica::DescribeTokens(lost);
@@ -62,10 +78,12 @@ base::Task<absl::StatusOr<Finding>> Scrubber::Handle(data::TableId table, storag
   const auto held = ledger_.held.insert(table);
   if (CareOf(*state, *schema) != Care::kNone && !context_.faults.Has("damage_forgotten")) {
     const bool has_unrepaired = !context_.state.MarksOf(table)->Peek(finding.lost).empty();
-    ledger_.OpenGap(table,
-                    {.tokens = replica::Common(finding.lost, SharedTokens(*groups, context_.self)),
-                     .complete_before_seconds = std::max(kNever, damage.oldest_tombstone_seconds),
-                     .lost_until_seconds = has_unrepaired ? kUnlimited : kNever});
+    ledger_.OpenGap(
+        table, {.tokens = WithinStripes(
+                    replica::Common(finding.lost, SharedTokens(*groups, context_.self)), damage,
+                    context_.executor.sharding()),
+                .complete_before_seconds = std::max(kNever, damage.oldest_tombstone_seconds),
+                .lost_until_seconds = has_unrepaired ? kUnlimited : kNever});
   }
   absl::Status status = co_await ledger_.Save();
   if (status.ok())
@@ -172,7 +190,7 @@ base::Task<void> Scrubber::ScrubSlowly() {
     const data::Schema::Ptr schema = context_.cluster.Get()->schema_ptr();
     for (const auto& table : schema->tables()) {
       const int64_t now = context_.clock.WallSeconds();
-      const int64_t scrubbed = ledger_.Get(table->id).scrubbed_seconds;
+      const int64_t scrubbed = ledger_.Peek(table->id).scrubbed_seconds;
       if (scrubbed != kNever) {
         if (absl::AbsDuration(absl::Seconds(now - scrubbed)) < context_.options.scrub_interval)
           continue;
@@ -181,7 +199,7 @@ base::Task<void> Scrubber::ScrubSlowly() {
       }
       ledger_.Change(table->id, [now](TableRecord& record) { record.scrubbed_seconds = now; });
     }
-    (co_await ledger_.Save()).IgnoreError();
+    (co_await ledger_.SaveIfDue()).IgnoreError();  // It logs its failures.
   }
 }
 

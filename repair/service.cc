@@ -128,7 +128,7 @@ cluster::RepairNotice Service::Notice() const {
   for (const auto& table : state->schema().tables()) {
     const auto groups = ledger_.Groups(*state, table->keyspace);
     if (!TakesPartInChange(*groups, context_->self)) continue;
-    const TokenSet lacking = replica::Common(ledger_.Get(table->id).gap.Unfilled(),
+    const TokenSet lacking = replica::Common(ledger_.Peek(table->id).gap.Unfilled(),
                                              ServedTokens(*groups, context_->self));
     notice.holds_ring_change |= !context_->state.CheckComplete(table->id, lacking).ok();
   }
@@ -179,7 +179,7 @@ base::Task<std::vector<TableStatus>> Service::Status() {
   };
   const ring::ClusterState::Ptr state = context_->cluster.Get();
   for (const auto& table : state->schema().tables()) {
-    const TableRecord record = ledger_.Get(table->id);
+    const TableRecord& record = ledger_.Peek(table->id);
     const std::string loss = scrubber_.LossOf(table->id);
     const bool repaired = CareOf(*state, *table) == Care::kFull;
     if (!repaired && record.gap.tokens.empty() && loss.empty()) continue;
@@ -195,11 +195,9 @@ base::Task<std::vector<TableStatus>> Service::Status() {
     if (status.problem.empty()) status.problem = doubt_about(table->id);
     if (status.last_pass_seconds != kNever)
       status.horizon_seconds = ledger_.HorizonOf(status.last_pass_seconds);
-    if (const auto marks = context_->state.FindMarks(table->id)) {
-      const double share = replica::ShareOf(replica::Union(marks->Peek(shared), status.gaps));
-      status.debt_bytes = static_cast<uint64_t>(
-          share * static_cast<double>(co_await participant_.BytesOfAllTokens(table->id)));
-    }
+    status.debt_bytes =
+        static_cast<uint64_t>(replica::ShareOf(participant_.Unrepaired(table->id, shared)) *
+                              static_cast<double>(participant_.BytesOfAllTokens(table->id)));
     all.push_back(std::move(status));
   }
   co_return all;

@@ -80,9 +80,13 @@ class Service {
 
   // Both hold until the node restarts. Lost data is restored even while repair is paused.
   void SetPaused(bool paused) { participant_.paused = paused; }
-  void SetRate(uint64_t bytes_per_second) { context_->options.bytes_per_second = bytes_per_second; }
+  void SetRate(uint64_t bytes_per_second) {
+    context_->options.bytes_per_second = bytes_per_second;
+    context_->options.derives_rate = false;
+  }
   bool paused() const { return participant_.paused; }
-  uint64_t rate() const { return context_->options.bytes_per_second; }
+  uint64_t rate() const { return scheduler_.ScheduledRate(); }
+  uint64_t manual_rate() const { return scheduler_.RequestedRate(); }
 
  private:
   base::Task<void> Watch();

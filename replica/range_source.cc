@@ -113,6 +113,8 @@ RangeSource::Answered RangeSource::OnRead(rpc::Incoming message) {
   from->used = deps_.clock.Now();
   File& file = from->files[request.generation];
   if (file.open == nullptr) {
+    // A receiver copies one file after another.
+    for (auto& [generation, other] : from->files) other.open.reset();
     THOLOS_CO_ASSIGN_OR_RETURN(std::shared_ptr<base::File> open,
                                co_await deps_.fs.Open(file.path, base::OpenMode::kRead));
     if (file.open == nullptr) file.open = std::move(open);

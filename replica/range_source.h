@@ -65,7 +65,7 @@ class RangeSource {
  private:
   struct File {
     std::string path;
-    std::shared_ptr<base::File> open;  // since it was first read
+    std::shared_ptr<base::File> open;  // until another file is read
   };
   struct Export {
     std::map<uint64_t, File> files;  // by generation

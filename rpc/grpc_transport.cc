@@ -111,9 +111,7 @@ class GrpcTransport::Impl {
 
  private:
   base::Loop& Shard(size_t index) { return deps_.executor.shard(static_cast<int>(index)); }
-  int OwnerOf(int64_t token) const {
-    return base::ShardOfToken(token, deps_.executor.shard_count());
-  }
+  int OwnerOf(int64_t token) const { return deps_.executor.sharding().ShardOf(token); }
   static Task<void> Refuse(ShardPort* port) {
     port->Refuse();
     co_return;

@@ -89,7 +89,7 @@ base::Task<absl::StatusOr<std::string>> SimTransport::Call(Outgoing message,
   if (deadline > node_.clock().Now()) {
     base::Executor& executor = node_.executor();
     const int here = executor.current_shard();
-    const int shard = here >= 0 ? here : base::ShardOfToken(message.token, executor.shard_count());
+    const int shard = here >= 0 ? here : executor.sharding().ShardOf(message.token);
     pending_.emplace(id, PendingCall{to, verb, shard, &base::Loop::Current(), completion});
     Transmit(to, 0,
              {.kind = EnvelopeKind::kRequest,
@@ -179,7 +179,7 @@ void SimTransport::Receive(std::string frame, const Endpoint& from, uint64_t fro
 
 int SimTransport::ShardOf(const Envelope& envelope) const {
   if (envelope.kind == EnvelopeKind::kRequest || envelope.kind == EnvelopeKind::kOneWay)
-    return base::ShardOfToken(envelope.token, node_.executor().shard_count());
+    return node_.executor().sharding().ShardOf(envelope.token);
   const auto call = pending_.find(envelope.request_id);
   return call == pending_.end() ? 0 : call->second.shard;
 }
@@ -197,7 +197,7 @@ void SimTransport::Hear(int shard, const Endpoint& from, uint64_t epoch) {
 void SimTransport::StartJob(Job job, int64_t token) {
   if (!started_ || stopped_) return;
   base::Executor& executor = node_.executor();
-  const int shard = base::ShardOfToken(token, executor.shard_count());
+  const int shard = executor.sharding().ShardOf(token);
   executor.shard(shard).Post([this, shard, alive = std::weak_ptr<bool>(alive_),
                               job = std::move(job)]() mutable {
     if (alive.expired()) return;

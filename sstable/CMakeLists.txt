@@ -19,13 +19,16 @@ tholos_module(sstable
     drop_times.cc
     dump.cc
     entry.cc
+    file_cache.cc
     filter.cc
+    filter_cache.cc
     format.cc
     json_dump.cc
     reader.cc
     row_lookup.cc
     scrub.cc
     size_histogram.cc
+    sole_owner.cc
     slice_copy.cc
     statistics.cc
     table_cursor.cc
@@ -47,6 +50,7 @@ tholos_module(sstable
     compaction/steps_test.cc
     compaction/strategy_test.cc
     compaction/token_interval_test.cc
+    caches_test.cc
     compaction_test.cc
     compression_test.cc
     corruption_test.cc

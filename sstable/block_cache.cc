@@ -36,8 +36,13 @@ void FifoBlockCache::LendToOthers(uint64_t bytes) {
   SetBytesMax();
 }
 
+void FifoBlockCache::LendToFilters(uint64_t bytes) {
+  if (std::exchange(lent_to_filters_, bytes) != bytes) SetBytesMax();
+}
+
 void FifoBlockCache::SetBytesMax() {
-  blocks_.SetBytesMax(bytes_max_ - std::min(bytes_max_, lent_to_rows_ + lent_to_others_));
+  blocks_.SetBytesMax(bytes_max_ -
+                      std::min(bytes_max_, lent_to_rows_ + lent_to_others_ + lent_to_filters_));
   if (metrics_.bytes != nullptr) metrics_.bytes->Set(static_cast<int64_t>(this->bytes()));
 }
 

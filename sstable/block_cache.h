@@ -29,7 +29,7 @@ class BlockCache {
   // one row and can be searched without being decoded.
   virtual bool Admits(uint64_t file_id, uint64_t offset, uint64_t bytes) = 0;
 
-  LargeReads& large_reads() { return *large_reads_; }
+  virtual LargeReads& large_reads() { return *large_reads_; }
 
  private:
   std::shared_ptr<LargeReads> large_reads_ = std::make_shared<LargeReads>();
@@ -57,11 +57,12 @@ class FifoBlockCache : public BlockCache {
   // now the row cache's, the second how many are no cache's.
   void LendToRows(uint64_t bytes);
   void LendToOthers(uint64_t bytes);
+  void LendToFilters(uint64_t bytes);
   // Whether it could have used more since the last call.
   bool TakeCrowded() { return blocks_.TakeCrowded(); }
   // What no cache needs, lent or not.
   uint64_t spare_bytes() const {
-    return bytes_max_ - std::min(bytes_max_, bytes() + lent_to_rows_);
+    return bytes_max_ - std::min(bytes_max_, bytes() + lent_to_rows_ + lent_to_filters_);
   }
 
   uint64_t bytes() const { return blocks_.bytes(); }
@@ -77,6 +78,7 @@ class FifoBlockCache : public BlockCache {
   const uint64_t bytes_max_;
   uint64_t lent_to_rows_ = 0;
   uint64_t lent_to_others_ = 0;
+  uint64_t lent_to_filters_ = 0;
   const BlockCacheMetrics metrics_;
   uint64_t hits_ = 0;
   uint64_t misses_ = 0;

@@ -1,6 +1,7 @@
 #include "sstable/compaction.h"
 
 #include <algorithm>
+#include <map>
 #include <memory>
 #include <utility>
 
@@ -19,6 +20,8 @@ namespace {
 
 using base::Task;
 
+constexpr uint64_t kOpenPartitionsMax = 2'000'000;
+
 class Compaction {
  public:
   Compaction(base::FileSystem& fs, CompactionOptions options)
@@ -28,6 +31,10 @@ class Compaction {
     absl::Status status = co_await OpenInputs();
     if (status.ok()) status = co_await Merge();
     if (status.ok()) status = co_await FinishLast();
+    while (status.ok() && !parked_.empty()) {
+      Unpark(parked_.begin()->first);
+      status = co_await FinishLast();
+    }
     if (merge_ != nullptr) result_.newest_purged = merge_->newest_purged();
     merge_.reset();
     if (status.ok()) co_return std::move(result_);
@@ -87,7 +94,10 @@ class Compaction {
           status = co_await Turn();
           break;
         case Pause::kPartition:
-          if (IsToBeSplit()) {
+          if (options_.sharding.count > 1) {
+            const int shard = options_.sharding.ShardOf(merge_->partition_token());
+            if (shard != shard_ || HoldsTooManyKeys()) status = co_await SwitchOutput(shard);
+          } else if (IsToBeSplit()) {
             status = co_await FinishOutput();
             if (status.ok()) status = co_await StartOutput();
           }
@@ -98,6 +108,33 @@ class Compaction {
       }
       THOLOS_CO_RETURN_IF_ERROR(status);
     }
+  }
+
+  // A writer that does not know its number of partitions keeps 8 bytes of each.
+  bool HoldsTooManyKeys() const {
+    return parked_partitions_ + writer_->partitions() >= kOpenPartitionsMax;
+  }
+
+  void Unpark(int shard) {
+    writer_ = std::move(parked_.extract(shard).mapped());
+    parked_partitions_ -= writer_->partitions();
+  }
+
+  Task<absl::Status> SwitchOutput(int shard) {
+    const bool crowded = HoldsTooManyKeys();
+    const int previous = std::exchange(shard_, shard);
+    if (previous < 0) co_return absl::OkStatus();
+    parked_partitions_ += writer_->partitions();
+    parked_[previous] = std::move(writer_);
+    if (crowded) {
+      Unpark(std::ranges::max_element(parked_, {}, [](const auto& of) {
+               return of.second->partitions();
+             })->first);
+      THOLOS_CO_RETURN_IF_ERROR(co_await FinishOutput());
+    }
+    if (!parked_.contains(shard)) co_return co_await StartOutput();
+    Unpark(shard);
+    co_return absl::OkStatus();
   }
 
   bool IsToBeSplit() {
@@ -141,7 +178,9 @@ class Compaction {
                           .dictionary_bytes = options_.dictionary_bytes,
                           .block_bytes = options_.block_bytes};
     // The bound suits a single output only: each of many small files has few of the partitions.
-    if (options_.file_bytes_max == 0) options.partitions_max = partitions_left_;
+    if (options_.file_bytes_max == 0 && options_.sharding.count == 1)
+      options.partitions_max = partitions_left_;
+    if (options_.sharding.count > 4) options.write_bytes /= 4;
     THOLOS_CO_ASSIGN_OR_RETURN(writer_, co_await SSTableWriter::Create(fs_, std::move(options)));
     co_return absl::OkStatus();
   }
@@ -165,6 +204,7 @@ class Compaction {
 
   Task<void> RemoveOutputs() {
     if (writer_ != nullptr) co_await writer_->Abandon();
+    for (const auto& [shard, writer] : parked_) co_await writer->Abandon();
     writer_.reset();
     for (const TableMetadata& output : result_.outputs) {
       (co_await RemoveTable(fs_, output_directory(), output.generation)).IgnoreError();
@@ -182,6 +222,9 @@ class Compaction {
   const CompactionOptions options_;
   std::unique_ptr<EntryMerge> merge_;
   std::unique_ptr<SSTableWriter> writer_;
+  int shard_ = -1;                                        // of writer_
+  std::map<int, std::unique_ptr<SSTableWriter>> parked_;  // the outputs of the other shards
+  uint64_t parked_partitions_ = 0;
   CompactionResult result_;
   uint64_t partitions_left_ = 0;  // of the inputs, at most
   uint64_t newest_input_ = 0;

@@ -19,6 +19,7 @@
 #include "base/file_system.h"
 #include "base/seeded_bug.h"
 #include "base/seeded_bugs.h"
+#include "base/sharding.h"
 #include "data/dropped_cells.h"
 #include "data/partition.h"
 #include "sstable/compaction/token_interval.h"
@@ -95,10 +96,12 @@ struct CompactionOptions {
   size_t dictionary_bytes = 0;  // WriterOptions::dictionary_bytes
   base::SeededBugs faults = {};
   data::DroppedCells dropped = {};  // Unless it is empty, every row is decoded.
+  // Each output has the partitions of one shard alone.
+  base::Sharding sharding = {};
 };
 
 struct CompactionResult {
-  // In key order; none if all was purged.
+  // In key order for each shard; none if all was purged.
   std::vector<TableMetadata> outputs;
   uint64_t input_bytes = 0;
   uint64_t output_bytes = 0;

@@ -163,7 +163,6 @@ Compression BlockCompressor::Append(std::string_view payload, std::string* out) 
 // Decompressing ----------------------------------------------------------------------------------
 
 struct BlockDecompressor::Zstd {
-  DecompressContext context;  // made when it is needed first
   DecompressDictionary dictionary;
 };
 
@@ -234,12 +233,13 @@ absl::Status BlockDecompressor::DecompressZstd(std::string_view stored, uint32_t
   if (with_dictionary && zstd_->dictionary == nullptr) {
     return absl::DataLossError("a block needs the dictionary, which the file does not have");
   }
-  if (zstd_->context == nullptr) zstd_->context.reset(ZSTD_createDCtx());
+  // A context has about 100 KiB, which is too much for each open SSTable.
+  thread_local const DecompressContext context(ZSTD_createDCtx());
   const size_t read =
       with_dictionary
-          ? ZSTD_decompress_usingDDict(zstd_->context.get(), to, raw_size, stored.data(),
-                                       stored.size(), zstd_->dictionary.get())
-          : ZSTD_decompressDCtx(zstd_->context.get(), to, raw_size, stored.data(), stored.size());
+          ? ZSTD_decompress_usingDDict(context.get(), to, raw_size, stored.data(), stored.size(),
+                                       zstd_->dictionary.get())
+          : ZSTD_decompressDCtx(context.get(), to, raw_size, stored.data(), stored.size());
   if (ZSTD_isError(read) || read != raw_size) {
     return absl::DataLossError("malformed Zstandard data");
   }

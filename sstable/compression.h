@@ -58,6 +58,7 @@ class BlockCompressor {
   std::unique_ptr<Zstd> zstd_;
 };
 
+// Thread-safe.
 class BlockDecompressor {
  public:
   // With the file's dictionary; empty: it has none.

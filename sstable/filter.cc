@@ -2,8 +2,10 @@
 
 #include <algorithm>
 #include <bit>
+#include <cmath>
 #include <utility>
 
+#include "base/check.h"
 #include "base/checksum.h"
 
 namespace tholos::sstable {
@@ -113,14 +115,39 @@ absl::StatusOr<Filter> Filter::Parse(std::string section) {
   return filter;
 }
 
+double FalsePositiveRate(uint64_t filter_bytes, uint64_t keys) {
+  if (filter_bytes == 0) return 1;
+  const double keys_per_bit = static_cast<double>(keys) / static_cast<double>(8 * filter_bytes);
+  return std::pow(1 - std::exp(-kProbes * keys_per_bit), kProbes);
+}
+
+Filter Filter::FoldedBy(uint32_t fold) const {
+  THOLOS_CHECK(fold_ == 1 && fold > 0);
+  Filter folded;
+  folded.fold_ = fold;
+  folded.blocks_ = blocks_;
+  folded.probes_ = probes_;
+  folded.section_.assign((size_t{blocks_} + fold - 1) / fold * kFilterBlockBytes, '\0');
+  for (size_t block = 0; block < blocks_; ++block) {
+    char* const to = folded.section_.data() + block / fold * kFilterBlockBytes;
+    const char* const from = section_.data() + block * kFilterBlockBytes;
+    for (size_t i = 0; i < kFilterBlockBytes; ++i) to[i] = static_cast<char>(to[i] | from[i]);
+  }
+  return folded;
+}
+
+inline const char* Filter::BlockFor(uint64_t hash) const {
+  return section_.data() +
+         static_cast<uint32_t>(BlockOf(hash, blocks_)) / fold_ * kFilterBlockBytes;
+}
+
 void Filter::Prefetch(uint64_t hash) const {
-  if (blocks_ != 0)
-    __builtin_prefetch(section_.data() + BlockOf(hash, blocks_) * kFilterBlockBytes);
+  if (blocks_ != 0) __builtin_prefetch(BlockFor(hash));
 }
 
 bool Filter::MayContain(uint64_t hash) const {
   if (blocks_ == 0) return true;
-  const char* block = section_.data() + BlockOf(hash, blocks_) * kFilterBlockBytes;
+  const char* block = BlockFor(hash);
   const uint64_t bits = ProbeBits(hash);
   for (int i = 0; i < probes_; ++i) {
     const size_t bit = BitOf(bits, i);

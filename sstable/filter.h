@@ -23,6 +23,8 @@
 namespace tholos::sstable {
 
 uint64_t FilterHash(std::string_view partition_key);
+// Returns the share of absent keys that a filter of this size lets pass, roughly.
+double FalsePositiveRate(uint64_t filter_bytes, uint64_t keys);
 
 class FilterBuilder {
  public:
@@ -55,9 +57,14 @@ class Filter {
   // Brings what MayContain will look at nearer: worth it where several filters are asked.
   void Prefetch(uint64_t hash) const;
   size_t bytes() const { return section_.size(); }
+  // Returns a filter in which every `fold` blocks are one. It lets more keys pass. REQUIRES: this one is not folded.
+  Filter FoldedBy(uint32_t fold) const;
 
  private:
+  const char* BlockFor(uint64_t hash) const;
+
   std::string section_;
+  uint32_t fold_ = 1;
   uint32_t blocks_ = 0;
   int probes_ = 0;
 };

@@ -6,6 +6,7 @@
 #include "base/digest.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
+#include "sstable/compaction.h"
 #include "sstable/table_source.h"
 
 namespace tholos::sstable {
@@ -17,7 +18,9 @@ Task<absl::StatusOr<std::shared_ptr<SSTable>>> SSTable::Open(base::FileSystem& f
   const std::string path = options.path.empty()
                                ? base::StrCat(options.directory, "/", FileName(options.generation))
                                : options.path;
-  THOLOS_CO_ASSIGN_OR_RETURN(auto file, co_await fs.Open(path, base::OpenMode::kRead));
+  auto opening =
+      options.files == nullptr ? fs.Open(path, base::OpenMode::kRead) : options.files->Open(path);
+  THOLOS_CO_ASSIGN_OR_RETURN(auto file, co_await std::move(opening));
   co_return co_await Open(std::move(file), std::move(options));
 }
 
@@ -43,7 +46,12 @@ void SSTable::OnLastRelease(absl::AnyInvocable<void(uint64_t generation)> releas
 
 const std::string& SSTable::path() const { return file_->path(); }
 
-size_t SSTable::memory_bytes() const { return sizeof(SSTable) + filter_.bytes() + root_->bytes(); }
+size_t SSTable::memory_bytes() const {
+  // These are its paths, its histograms, and its entries in the caches and in its table.
+  constexpr size_t kBookkeepingBytes = 2 << 10;
+  return sizeof(SSTable) + kBookkeepingBytes + filter_bytes() + root_->bytes() +
+         2 * size_t{footer_.dictionary.stored_bytes};
+}
 
 absl::Status SSTable::Corrupt(std::string_view section, uint64_t offset,
                               std::string_view what) const {
@@ -75,11 +83,17 @@ Task<absl::Status> SSTable::Load() {
   if (!block.ok()) co_return Damaged("root", footer_.root, block.status());
   root_ = *std::move(block);
 
-  if (options_.load_filter) {
+  if (options_.filters != nullptr) {
+    const double share = ContentsOf(metadata_).width() / TokenInterval::All().width();
+    THOLOS_CO_ASSIGN_OR_RETURN(
+        filter_, co_await options_.filters->Add(
+                     *file_, {path(), footer_.file_id, footer_.filter,
+                              metadata_.statistics.partitions, share, memory_bytes()}));
+  } else if (options_.load_filter) {
     THOLOS_CO_ASSIGN_OR_RETURN(std::string filter, co_await ReadSection(footer_.filter, "filter"));
     absl::StatusOr<Filter> parsed = Filter::Parse(std::move(filter));
     if (!parsed.ok()) co_return Damaged("filter", footer_.filter, parsed.status());
-    filter_ = *std::move(parsed);
+    filter_->Set(*std::move(parsed));
   }
   co_return absl::OkStatus();
 }

@@ -3,8 +3,7 @@
 // disk is checked against its checksum. A bad one is kDataLoss "<path>: data block at 12345:
 // checksum mismatch": this replica cannot answer; other blocks stay readable.
 //
-// Confined to the loop that opened it, like its File and its BlockCache; open it again for another
-// loop (compaction does). metadata() is a value for everybody.
+// It may be read on every loop that may use its BlockCache. LargePartitions is for one loop only.
 #pragma once
 
 #include <cstdint>
@@ -20,7 +19,9 @@
 #include "data/source.h"
 #include "sstable/block.h"
 #include "sstable/block_cache.h"
+#include "sstable/file_cache.h"
 #include "sstable/filter.h"
+#include "sstable/filter_cache.h"
 #include "sstable/format.h"
 #include "sstable/statistics.h"
 
@@ -33,14 +34,17 @@ struct OpenOptions {
       0;  // must be the file's own: a file that was renamed or copied over is kDataLoss
   // The generation that the file was written as, if it was linked under another one; 0: the same.
   uint64_t written_as = 0;
-  data::TableId table;          // the same
-  BlockCache* cache = nullptr;  // must outlive the table; nullptr: none
-  bool load_filter = true;      // false: MayContain lets every key in the key range pass
+  data::TableId table;             // the same
+  BlockCache* cache = nullptr;     // must outlive the table; nullptr: none
+  bool load_filter = true;         // false: MayContain lets every key in the key range pass
+  FileCache* files = nullptr;      // nullptr: the table keeps a descriptor
+  FilterCache* filters = nullptr;  // nullptr: the table keeps its whole filter
 };
 
 enum class ReadPattern {
   kRandom,      // block by block, through the cache
   kSequential,  // reads ahead 256 KiB; looks into the cache but puts nothing there
+  kPaged,  // the same, but it caches the blocks that a seek needs, and reads ahead only after them
 };
 
 // What a file says of itself. kDataLoss names the file.
@@ -70,7 +74,10 @@ class SSTable : public std::enable_shared_from_this<SSTable> {
   uint64_t generation() const { return metadata_.generation; }
   const std::string& path() const;
   size_t memory_bytes() const;
-  size_t filter_bytes() const { return filter_.bytes(); }  // of these
+  size_t filter_bytes() const { return filter_->bytes(); }  // of these
+  double false_positive_rate() const {
+    return FalsePositiveRate(filter_bytes(), metadata_.statistics.partitions);
+  }
 
   // False: the partition is not in here. By key range and filter, without I/O.
   bool MayContain(const data::DecoratedKey& key) const {
@@ -80,9 +87,9 @@ class SSTable : public std::enable_shared_from_this<SSTable> {
   bool MayContain(const data::DecoratedKey& key, uint64_t filter_hash) const {
     const TableStatistics& statistics = metadata_.statistics;
     return statistics.partitions > 0 && key.token >= statistics.first_key.token &&
-           key.token <= statistics.last_key.token && filter_.MayContain(filter_hash);
+           key.token <= statistics.last_key.token && filter_->MayContain(filter_hash);
   }
-  void PrefetchFilter(uint64_t filter_hash) const { filter_.Prefetch(filter_hash); }
+  void PrefetchFilter(uint64_t filter_hash) const { filter_->Prefetch(filter_hash); }
   // False: nothing selected is in here.
   bool MayContain(const data::Selection& selection) const;
 
@@ -129,7 +136,7 @@ class SSTable : public std::enable_shared_from_this<SSTable> {
   Footer footer_;
   mutable BlockDecompressor decompressor_;
   TableMetadata metadata_;
-  Filter filter_;
+  std::shared_ptr<FilterSlot> filter_ = std::make_shared<FilterSlot>();
   std::shared_ptr<const Block> root_;
   mutable std::optional<std::vector<PartitionSize>> large_partitions_;
   absl::AnyInvocable<void(uint64_t)> release_;

@@ -196,7 +196,7 @@ base::Task<absl::Status> TableCursor::Fetch() {
   }
   THOLOS_CO_ASSIGN_OR_RETURN(const std::string_view stored, co_await ReadStored());
   THOLOS_CO_ASSIGN_OR_RETURN(fetched_, table_->ParseBlock(stored, missing_, missing_section_));
-  if (pattern_ == ReadPattern::kRandom && table_->options_.cache != nullptr) {
+  if (ReadsAtRandom() && table_->options_.cache != nullptr) {
     table_->options_.cache->Put(table_->footer_.file_id, missing_.offset, fetched_);
   }
   co_return absl::OkStatus();
@@ -208,7 +208,7 @@ base::Task<absl::StatusOr<std::string_view>> TableCursor::ReadStored() {
       missing_.offset >= ahead_offset_ && missing_.end() <= ahead_offset_ + ahead_.size();
   if (!ahead) {
     uint64_t length = missing_.stored_bytes;
-    if (pattern_ == ReadPattern::kSequential) {
+    if (!ReadsAtRandom()) {
       const uint64_t rest = table_->footer_.body_bytes - missing_.offset;
       const uint64_t wanted =
           std::clamp<uint64_t>(2 * ahead_.size(), kReadAheadBytesMin, kReadAheadBytesMax);

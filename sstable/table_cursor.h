@@ -59,6 +59,11 @@ class TableCursor {
   // How far kNextBlock and kPreviousBlock have come.
   enum class Stage { kStep, kPage, kData };
 
+  // Whether the missing block is read alone, and cached.
+  bool ReadsAtRandom() const {
+    return pattern_ == ReadPattern::kRandom ||
+           (pattern_ == ReadPattern::kPaged && data_.cursor.block() == nullptr);
+  }
   bool SeekInBlock(std::string_view key);
   bool TryNextBlock();
   bool TryPreviousBlock();

@@ -39,6 +39,7 @@ class TableScan {
   // be loaded first, or the current one is damaged, which Load() then says.
   bool TryNext() { return TryShortEntry() || TryAnyEntry(); }
   base::Task<absl::Status> Load();
+  void set_read_ahead_bytes(uint64_t bytes) { read_ahead_bytes_ = bytes; }
 
   bool valid() const { return valid_; }
   std::string_view key() const { return {key_.data(), key_size_}; }
@@ -65,7 +66,7 @@ class TableScan {
 
   const std::shared_ptr<const SSTable> table_;
   const uint64_t last_head_;
-  const uint64_t read_ahead_bytes_;
+  uint64_t read_ahead_bytes_;
   const std::string start_;  // of entry keys
   absl::Status status_;
   bool ended_ = false;

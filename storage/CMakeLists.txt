@@ -20,6 +20,7 @@ tholos_module(storage
     disk/shard_disk.cc
     disk/snapshot_space.cc
     engine.cc
+    engine_find.cc
     engine_maintenance.cc
     engine_open.cc
     engine_peek.cc
@@ -53,8 +54,10 @@ tholos_module(storage
     partition_turns.cc
     replay_order.cc
     shard_background.cc
+    shard_compactions.cc
     shard_engine.cc
     shard_flow.cc
+    shard_reads.cc
     snapshot.cc
     snapshot_definition.cc
     storage_metrics.cc
@@ -75,7 +78,13 @@ tholos_module(storage
     scan/engine_scan.cc
     scan/scan_cursor.cc
     scan/scan_step.cc
-  SEEDED changes/change_log.cc commitlog/commit_log.cc index/table_indexes.cc table_merge.cc
+    shards/disjoint_source.cc
+    shards/index_links.cc
+    shards/range_view.cc
+    shards/split_picker.cc
+    shards/splitter.cc
+    shards/table_view.cc
+  SEEDED changes/change_log.cc commitlog/commit_log.cc index/table_indexes.cc table_merge.cc table_compaction.cc shards/splitter.cc
   DEPS base data sstable
   TEST_DEPS base_sim
   TESTS
@@ -115,6 +124,7 @@ tholos_module(storage
     memtable/memtable_test.cc
     memtable/prefix_tree_test.cc
     replay_order_test.cc
+    shards/stripes_test.cc
     snapshot_definition_test.cc
     table_stats_test.cc
     write_moments_test.cc

@@ -18,6 +18,7 @@ constexpr std::string_view kKeptSnapshots = "snapshots-of-";
 constexpr size_t kUuidText = 36;
 constexpr std::string_view kMetaMagic = "THOLOSEM";
 constexpr uint32_t kMetaVersion = 2;
+constexpr uint32_t kMetaVersionWithBits = 3;
 constexpr size_t kMetaBytes = 32;
 
 std::string SafeName(std::string_view name) {
@@ -35,27 +36,36 @@ std::string ParentOf(const std::string& path) {
 }
 
 absl::StatusOr<Layout> DecodeLayout(std::string_view bytes) {
-  if (bytes.size() != kMetaBytes || !bytes.starts_with(kMetaMagic)) {
+  if (bytes.size() < kMetaBytes || !bytes.starts_with(kMetaMagic)) {
     return absl::DataLossError("not an engine.meta");
   }
-  const std::string_view checked = bytes.substr(0, kMetaBytes - 8);
+  const std::string_view checked = bytes.substr(0, bytes.size() - 8);
   if (base::LoadFixed64(bytes.data() + checked.size()) != base::Checksum64(checked)) {
     return absl::DataLossError("checksum mismatch");
   }
-  if (const uint32_t version = base::LoadFixed32(bytes.data() + 8); version != kMetaVersion) {
-    return absl::FailedPreconditionError(
-        base::StrCat("format version ", version, "; this build reads version ", kMetaVersion));
+  const uint32_t version = base::LoadFixed32(bytes.data() + 8);
+  const bool has_bits = version == kMetaVersionWithBits;
+  if (version != kMetaVersion && !has_bits) {
+    return absl::FailedPreconditionError(base::StrCat("format version ", version,
+                                                      "; this build reads versions ", kMetaVersion,
+                                                      " and ", kMetaVersionWithBits));
   }
-  const Layout layout{base::LoadFixed64(bytes.data() + 16), base::LoadFixed32(bytes.data() + 12)};
+  if (bytes.size() != kMetaBytes + (has_bits ? 4 : 0))
+    return absl::DataLossError("not an engine.meta");
+  const uint32_t bits = has_bits ? base::LoadFixed32(bytes.data() + 24) : 0;
+  if (bits > base::Sharding::kBitsMax) return absl::DataLossError("too many ignored bits");
+  const Layout layout{base::LoadFixed64(bytes.data() + 16), base::LoadFixed32(bytes.data() + 12),
+                      static_cast<int>(bits)};
   if (layout.shards == 0) return absl::DataLossError("no shards");
   return layout;
 }
 
 std::string EncodeLayout(const Layout& layout) {
   std::string out(kMetaMagic);
-  base::PutFixed32(&out, kMetaVersion);
+  base::PutFixed32(&out, layout.bits == 0 ? kMetaVersion : kMetaVersionWithBits);
   base::PutFixed32(&out, layout.shards);
   base::PutFixed64(&out, layout.number);
+  if (layout.bits != 0) base::PutFixed32(&out, static_cast<uint32_t>(layout.bits));
   base::PutFixed64(&out, base::Checksum64(out));
   return out;
 }
@@ -153,13 +163,16 @@ base::Task<absl::Status> WriteLayout(base::FileSystem& fs, std::string root, Lay
 }
 
 base::Task<absl::StatusOr<Layout>> ReadOrWriteLayout(base::FileSystem& fs, std::string root,
-                                                     uint32_t shards_if_new) {
+                                                     uint32_t shards_if_new, int bits_if_new) {
+  const absl::StatusOr<Layout> stored = co_await ReadLayout(fs, root);
+  if (!absl::IsNotFound(stored.status())) co_return stored;
+  const Layout layout{.shards = shards_if_new, .bits = bits_if_new};
+  THOLOS_CO_RETURN_IF_ERROR(co_await WriteLayout(fs, root, layout));
+  co_return layout;
+}
+
+base::Task<absl::StatusOr<Layout>> ReadLayout(base::FileSystem& fs, std::string root) {
   auto bytes = co_await base::ReadFile(fs, MetaPath(root), 4096);
-  if (absl::IsNotFound(bytes.status())) {
-    const Layout layout{.shards = shards_if_new};
-    THOLOS_CO_RETURN_IF_ERROR(co_await WriteLayout(fs, root, layout));
-    co_return layout;
-  }
   if (!bytes.ok()) co_return bytes.status();
   auto layout = DecodeLayout(*bytes);
   if (!layout.ok()) {

@@ -10,6 +10,7 @@
 #include "absl/status/statusor.h"
 #include "base/async/task.h"
 #include "base/file_system.h"
+#include "base/sharding.h"
 #include "data/schema/schema.h"
 
 namespace tholos::storage {
@@ -17,18 +18,23 @@ namespace tholos::storage {
 // engine.meta: how the token space is divided among shards. A start with another number of shards
 // makes a new layout, whose commit logs are in directories of their own.
 //    0  8  magic "THOLOSEM"
-//    8  4  version, 2
+//    8  4  version: 2, or 3 with ignored bits
 //   12  4  shard count
 //   16  8  layout number, from 1
-//   24  8  XXH3-64 of everything before
+//   24  4  in version 3 only: ignored bits
+//    n  8  XXH3-64 of everything before
 struct Layout {
   uint64_t number = 1;
   uint32_t shards = 0;
+  int bits = 0;  // A change of these alone keeps the number, and with it the commit logs.
+  base::Sharding sharding() const { return {static_cast<int>(shards), bits}; }
   friend bool operator==(const Layout&, const Layout&) = default;
 };
 // Reads it, or writes it with `shards_if_new` if there is none. kDataLoss names the file.
 base::Task<absl::StatusOr<Layout>> ReadOrWriteLayout(base::FileSystem& fs, std::string root,
-                                                     uint32_t shards_if_new);
+                                                     uint32_t shards_if_new, int bits_if_new = 0);
+// kNotFound if there is none.
+base::Task<absl::StatusOr<Layout>> ReadLayout(base::FileSystem& fs, std::string root);
 base::Task<absl::Status> WriteLayout(base::FileSystem& fs, std::string root, Layout layout);
 
 // "<root>/commitlog".

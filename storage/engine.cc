@@ -9,7 +9,6 @@
 #include "base/check.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
-#include "data/index_places.h"
 #include "data/mutation_view.h"
 #include "storage/commitlog/commit_log.h"
 #include "storage/sharded_engine.h"
@@ -52,9 +51,12 @@ void AddBuild(const IndexBuild& build, std::vector<IndexBuild>* all) {
 }  // namespace
 
 base::Task<void> ShardedEngine::Stop() {
+  stopping_ = true;
+  split_wanted_.Set();
   co_await StopTransfers(nullptr);
+  co_await scope_.Stop();
   auto lock = co_await maintenance_.Acquire(1);
-  if (std::exchange(stopped_, true)) co_return;
+  if (stopped_.exchange(true)) co_return;
   std::vector<base::Task<void>> stopping;
   for (size_t i = 0; i < shards_.size(); ++i) {
     stopping.push_back(base::RunOn(LoopOf(i), shards_[i]->Stop()));
@@ -101,87 +103,16 @@ base::Task<absl::Status> ShardedEngine::ApplyThere(Bytes encoded_mutation, base:
 
 base::Task<absl::StatusOr<data::ReadResult>> ShardedEngine::Read(data::ReadCommand command,
                                                                  base::Deadline deadline) {
-  if (!command.key.has_value()) return ReadRange(std::move(command), deadline);
-  const int shard = ShardOf(command.key->token);
+  // A small page of a range costs less than the way to another shard.
+  constexpr uint32_t kSmallPageRows = 500;
+  int shard =
+      command.key.has_value() ? ShardOf(command.key->token) : deps_.executor.current_shard();
+  if (!command.key.has_value() && (shard < 0 || command.row_limit > kSmallPageRows))
+    shard = static_cast<int>(NextReader());
   base::Loop& loop = deps_.executor.shard(shard);
   ShardEngine& there = *shards_[static_cast<size_t>(shard)];
   if (base::Loop::CurrentOrNull() == &loop) return there.Read(std::move(command), deadline);
   return base::RunOn(loop, ReadThere(there, std::move(command), deadline));
-}
-
-std::pair<int, int> ShardedEngine::ShardsOf(const data::TokenRange& range,
-                                            const std::optional<data::Position>& after) const {
-  const bool whole = range.start == range.end;
-  int first = whole ? 0 : ShardOf(range.start);
-  if (after.has_value()) first = std::max(first, ShardOf(after->key.token));
-  const bool to_the_end = whole || range.end == data::kMinToken;
-  return {first, to_the_end ? static_cast<int>(shards_.size()) - 1 : ShardOf(range.end)};
-}
-
-// Shards hold ascending slices of the token space: one after the other gives token order. Limits
-// are passed on less what was used, so the answer does not depend on the number of shards.
-base::Task<absl::StatusOr<data::ReadResult>> ShardedEngine::ReadRange(data::ReadCommand command,
-                                                                      base::Deadline deadline) {
-  const auto [first, last] = ShardsOf(command.range, command.after);
-  data::ReadResult all;
-  for (int shard = first; shard <= last; ++shard) {
-    THOLOS_CO_ASSIGN_OR_RETURN(
-        data::ReadResult part,
-        co_await base::RunOn(deps_.executor.shard(shard),
-                             ReadThere(*shards_[static_cast<size_t>(shard)], command, deadline)));
-    const uint32_t rows = data::CountLiveRows(part, command.now_seconds);
-    command.row_limit -= std::min(command.row_limit, rows);
-    const uint64_t bytes = data::CountBytes(part, command.reversed);
-    command.bytes_limit -= std::min(command.bytes_limit, bytes);
-    if (command.bytes_max != data::ReadCommand().bytes_max)
-      command.bytes_max -= std::min(command.bytes_max, bytes);
-    std::move(part.partitions.begin(), part.partitions.end(), std::back_inserter(all.partitions));
-    all.more = part.more;
-    all.end = std::move(part.end);
-    if (!all.more) continue;
-    // Nothing of this shard fitted behind what the others gave.
-    if (part.needed != 0 && !all.partitions.empty()) {
-      all.end = data::Position{all.partitions.back().key, std::nullopt};
-    } else {
-      all.needed = part.needed;
-    }
-    break;
-  }
-  co_return all;
-}
-
-base::Task<absl::StatusOr<data::IndexMatches>> ShardedEngine::Find(data::IndexQuery query,
-                                                                   base::Deadline deadline) {
-  if (!query.near.empty()) co_return co_await FindNearest(std::move(query), deadline);
-  const auto [first, last] = ShardsOf(query.range, query.after);
-  data::IndexMatches all;
-  for (int shard = first; shard <= last && !all.more; ++shard) {
-    THOLOS_CO_ASSIGN_OR_RETURN(
-        data::IndexMatches part,
-        co_await base::RunOn(deps_.executor.shard(shard),
-                             shards_[static_cast<size_t>(shard)]->Find(query, deadline)));
-    all.more = part.more;
-    all.reversed = part.reversed;
-    query.limit -= static_cast<uint32_t>(part.places.size());
-    if (all.places.empty()) {
-      all.places = std::move(part.places);
-    } else {
-      std::ranges::move(part.places, std::back_inserter(all.places));
-    }
-  }
-  co_return all;
-}
-
-// The answer has the nearest places among those of all shards.
-base::Task<absl::StatusOr<data::IndexMatches>> ShardedEngine::FindNearest(data::IndexQuery query,
-                                                                          base::Deadline deadline) {
-  std::vector<data::IndexMatches> parts;
-  for (auto& part :
-       co_await OnEveryShard([&](ShardEngine& shard) { return shard.Find(query, deadline); })) {
-    if (!part.ok()) co_return part.status();
-    parts.push_back(*std::move(part));
-  }
-  co_return data::Nearest(std::move(parts), query.limit);
 }
 
 base::Task<absl::StatusOr<Updated>> ShardedEngine::Update(data::ReadCommand command,
@@ -200,13 +131,19 @@ base::Task<absl::Status> ShardedEngine::Flush(std::optional<data::TableId> table
   co_return co_await TryOnEveryShard([table](ShardEngine& shard) { return shard.Flush(table); });
 }
 
+// The shards' own files are compacted also where a split fails, since that may make the room for it.
 base::Task<absl::Status> ShardedEngine::CompactAll(data::TableId table) {
-  co_return co_await TryOnEveryShard(
-      [table](ShardEngine& shard) { return shard.CompactAll(table); });
+  absl::Status status = co_await base::RunOn(LoopOf(0), SplitAll(table, SplitGoal::kAll));
+  status.Update(
+      co_await TryOnEveryShard([table](ShardEngine& shard) { return shard.CompactAll(table); }));
+  co_return status;
 }
 
 base::Task<absl::Status> ShardedEngine::Cleanup(data::TableId table) {
-  co_return co_await TryOnEveryShard([table](ShardEngine& shard) { return shard.Cleanup(table); });
+  absl::Status status = co_await base::RunOn(LoopOf(0), SplitAll(table, SplitGoal::kCleanup));
+  status.Update(
+      co_await TryOnEveryShard([table](ShardEngine& shard) { return shard.Cleanup(table); }));
+  co_return status;
 }
 
 base::Task<absl::StatusOr<TableStats>> ShardedEngine::Stats(data::TableId table) {

@@ -35,8 +35,12 @@ Task<absl::Status> ShardedEngine::Truncate(data::TableId table,
   THOLOS_CO_ASSIGN_OR_RETURN(const FilesPtr files, FindFiles(table));
   const absl::Status truncated = co_await TruncateFrozen(files, table, std::move(snapshot));
   const bool done = truncated.ok();
-  co_await OnEveryShard(
-      [table, done](ShardEngine& shard) { return shard.EndTruncate(table, done); });
+  {
+    const TableViews::Change change(files->views());
+    co_await OnEveryShard(
+        [table, done](ShardEngine& shard) { return shard.EndTruncate(table, done); });
+  }
+  co_await OnEveryShard([](ShardEngine& shard) { return shard.DiscardLog(); });
   co_return truncated;
 }
 
@@ -148,6 +152,9 @@ Task<absl::Status> ShardedEngine::AdoptIndexed(FilesPtr files, data::TableId tab
                                                const std::atomic<bool>* stop) {
   std::vector<uint64_t> generations;
   for (const LiveTable& live : linked) generations.push_back(live.generation);
+  if (layout_.sharding().striped())
+    co_await base::RunOn(deps_.executor.background(), FindOwners(files, table, &linked));
+  if (stopped_) co_return StoppingNow();
   absl::Status status = co_await TryOnEveryShard([table, &linked, stop](ShardEngine& shard) {
     return shard.IndexIncoming(table, linked, stop);
   });
@@ -173,11 +180,17 @@ Task<absl::Status> ShardedEngine::Adopt(FilesPtr files, data::TableId table,
   for (const LiveTable& live : linked) generations.push_back(live.generation);
   const absl::Status adopted = co_await AdoptLinked(files, table, std::move(linked));
   const bool done = adopted.ok();
+  // Once the shards have them, a compaction may remove them.
+  if (const auto here = shards_[0]->FindTable(table); done && here.ok())
+    for (const uint64_t generation : generations) co_await (*here)->BackUp(generation);
+  std::optional<TableViews::Change> change(std::in_place, files->views());
   for (const auto& tokens : co_await OnEveryShard(
            [table, done](ShardEngine& shard) { return shard.EndAdopt(table, done); })) {
     if (!done || on_adoption_ == nullptr) continue;
     for (const sstable::TokenInterval& interval : tokens) on_adoption_(table, interval);
   }
+  change.reset();
+  split_wanted_.Set();
   if (!done) co_await files->Discard(std::move(generations));
   co_return adopted;
 }
@@ -187,11 +200,14 @@ Task<absl::Status> ShardedEngine::AdoptLinked(FilesPtr files, data::TableId tabl
   THOLOS_CO_RETURN_IF_ERROR(co_await TryOnEveryShard(
       [table, &linked](ShardEngine& shard) { return shard.BeginAdopt(table, linked); }));
   if (before_adoption_ != nullptr) {
+    // Together they share one write of the repair ledger.
+    std::vector<Task<absl::Status>> checks;
     for (const std::vector<IncomingFile>& incoming : co_await OnEveryShard(
              [table](ShardEngine& shard) { return shard.IncomingFiles(table); })) {
-      for (const IncomingFile& file : incoming)
-        THOLOS_CO_RETURN_IF_ERROR(co_await before_adoption_(table, file));
+      for (const IncomingFile& file : incoming) checks.push_back(before_adoption_(table, file));
     }
+    for (const absl::Status& checked : co_await base::WhenAll(std::move(checks)))
+      THOLOS_CO_RETURN_IF_ERROR(checked);
   }
   co_return co_await files->InstallLinked(std::move(linked));
 }

@@ -1,6 +1,6 @@
 // Random lives of an engine, against a model that keeps every mutation: all kinds of deletions and
 // TTL, counters, static rows, reads of every kind, flushes, compactions, truncations, snapshots and
-// their return, token ranges that are exported, dropped and adopted, restarts (with another number of shards, too), kills and power losses.
+// their return, token ranges that are exported, dropped and adopted, restarts (with another sharding, too), kills and power losses.
 #include <algorithm>
 
 #include "base/async/when_all.h"
@@ -39,11 +39,17 @@ class Life {
     if (plan.mutant_skip_sync) w_.options.faults = {"sync_skipped"};
     w_.options.memtable_bytes_max = 24 << 10;
     w_.options.commitlog_bytes_max = 48 << 10;
+    if (plan.seed % 5 < 2) {
+      w_.options.open_sstables_max = 2;
+      w_.options.filter_bytes_min = 0;
+    }
   }
 
   // What went wrong first, or nothing.
   std::string Run() {
     for (int life = 0; life < plan_.lives && wrong_.empty(); ++life) {
+      if (life == 0 || random().Chance(0.4))
+        w_.sharding_bits = 4 * static_cast<int>(random().Below(4));
       if (random().Chance(0.7)) {
         w_.world.files().CrashAtOperation(w_.world.files().operations() + 1 + random().Below(400),
                                           random().Chance(0.7));

@@ -5,6 +5,9 @@
 // loops as there are, and everything is flushed; then engine.meta names the new layout, in one
 // atomic step, and the old logs, whose every record is in SSTables, are removed. A crash before the
 // step starts over; one after it leaves logs to remove.
+//
+// Other ignored bits at the same number of shards keep the logs. Their records are never replayed, because every manifest has
+// them as flushed, and log shipping and change logs go on without a gap.
 #include <algorithm>
 #include <utility>
 
@@ -13,10 +16,33 @@
 #include "storage/directories.h"
 #include "storage/disk/disk_budget.h"
 #include "storage/sharded_engine.h"
+#include "storage/shards/index_links.h"
 
 namespace tholos::storage {
 
 using base::Task;
+
+namespace {
+
+template <typename T>
+Task<T> RunInTurn(base::Semaphore& turns, Task<T> task) {
+  const auto turn = co_await turns.Acquire(1);
+  co_return co_await std::move(task);
+}
+
+// A start appends the last records of a log once more. If the replay has flushed them already, no later flush covers the copies.
+Task<absl::Status> MarkAsFlushed(TableFiles& files, const LogEnds& ends) {
+  std::vector<TableFiles::Change> changes;
+  for (uint32_t shard = 0; shard < ends.shards.size(); ++shard) {
+    const LogPosition flushed = files.manifest().flushed_before[shard];
+    if (flushed != LogPosition() && flushed < ends.shards[shard])
+      changes.push_back({.shard = shard, .flushed_before = ends.shards[shard]});
+  }
+  if (changes.empty()) co_return absl::OkStatus();
+  co_return co_await files.Install(std::move(changes));
+}
+
+}  // namespace
 
 EngineDeps ShardedEngine::WithBudget(const EngineDeps& deps, DiskUse use) const {
   std::shared_ptr<DiskBudget> disk = deps.disk;
@@ -34,11 +60,13 @@ Task<absl::Status> ShardedEngine::Start(data::Schema::Ptr schema) {
   schema_ = schema;
   THOLOS_CO_RETURN_IF_ERROR(co_await PrepareDirectory());
   THOLOS_CO_RETURN_IF_ERROR(co_await TidyTableDirectories(*schema));
-  if (layout_.shards != static_cast<uint32_t>(deps_.executor.shard_count())) {
+  if (layout_.sharding() != deps_.executor.sharding()) {
     THOLOS_CO_RETURN_IF_ERROR(co_await ChangeLayout(schema));
   }
   THOLOS_CO_RETURN_IF_ERROR(co_await RemoveOldLogs());
-  co_return co_await OpenAll(std::move(schema), options_.compactions_per_shard);
+  THOLOS_CO_RETURN_IF_ERROR(co_await OpenAll(std::move(schema), options_.compactions_per_shard));
+  if (layout_.sharding().striped() && options_.compactions_per_shard > 0) scope_.Spawn(SplitLoop());
+  co_return absl::OkStatus();
 }
 
 Task<absl::Status> ShardedEngine::PrepareDirectory() {
@@ -48,26 +76,45 @@ Task<absl::Status> ShardedEngine::PrepareDirectory() {
   co_await deps_.disk->Open();
   THOLOS_CO_ASSIGN_OR_RETURN(
       layout_, co_await ReadOrWriteLayout(deps_.fs, root,
-                                          static_cast<uint32_t>(deps_.executor.shard_count())));
+                                          static_cast<uint32_t>(deps_.executor.shard_count()),
+                                          deps_.executor.sharding().bits));
   THOLOS_CO_RETURN_IF_ERROR(co_await MakeDirectoriesDurably(deps_.fs, CommitLogsDirectory(root)));
   co_return co_await MakeDirectoriesDurably(deps_.fs, TablesDirectory(root));
 }
 
 Task<absl::Status> ShardedEngine::ChangeLayout(data::Schema::Ptr schema) {
-  const Layout next{layout_.number + 1, static_cast<uint32_t>(deps_.executor.shard_count())};
-  deps_.log.Info("storage", base::StrCat("from ", layout_.shards, " to ", next.shards,
-                                         " shards: flushing what the commit logs hold"));
+  const auto shards = static_cast<uint32_t>(deps_.executor.shard_count());
+  const bool only_bits = shards == layout_.shards;
+  const Layout next{layout_.number + (only_bits ? 0 : 1), shards, deps_.executor.sharding().bits};
+  const std::string what =
+      only_bits ? base::StrCat("from ", layout_.bits, " to ", next.bits, " ignored token bits")
+                : base::StrCat("from ", layout_.shards, " to ", shards, " shards");
+  deps_.log.Info("storage", what + ": flushing what the commit logs hold");
   absl::Status changed = co_await OpenAll(std::move(schema), /*compactions=*/0);
   if (changed.ok()) {
     changed =
         co_await TryOnEveryShard([](ShardEngine& shard) { return shard.Flush(std::nullopt); });
+    const LogEnds ends = co_await EndsOfLogs();
+    for (const auto& [id, files] : files_) {
+      if (changed.ok() && only_bits) changed = co_await MarkAsFlushed(*files, ends);
+      if (changed.ok())
+        changed =
+            co_await LinkIndexFiles(deps_.fs, files->directory(), files->manifest(), layout_, next);
+    }
     co_await StopAll();
   }
   if (changed.ok()) changed = co_await WriteLayout(deps_.fs, options_.directory, next);
+  // A node with a full disk must start, and it can do so with the bits that it has.
+  if (only_bits && absl::IsResourceExhausted(changed) &&
+      (co_await ReadLayout(deps_.fs, options_.directory)).value_or(next) == layout_) {
+    deps_.log.Warning("storage", base::StrCat("the change ", what,
+                                              " waits for the next start: ", changed.message()));
+    deps_.executor.SetShardingBits(layout_.bits);
+    co_return absl::OkStatus();
+  }
   if (!changed.ok()) {
-    co_return absl::Status(
-        changed.code(), base::StrCat("storage: changing from ", layout_.shards, " to ", next.shards,
-                                     " shards: ", base::ToStd(changed.message())));
+    co_return absl::Status(changed.code(), base::StrCat("storage: changing ", what, ": ",
+                                                        base::ToStd(changed.message())));
   }
   layout_ = next;
   co_return absl::OkStatus();
@@ -101,11 +148,20 @@ Task<absl::Status> ShardedEngine::OpenShards(data::Schema::Ptr schema, uint32_t 
       std::make_shared<MemoryBudget>(options_.memtable_bytes_max, layout_.shards),
       moments_,
       pressure_,
-      change_logs_.opened()};
+      change_logs_.opened(),
+      std::make_shared<ReadCaches>(
+          CurrentBlockCache(deps_.executor, layout_.shards),
+          std::make_shared<sstable::FileCache>(deps_.fs, deps_.metrics, options_.open_sstables_max),
+          std::make_shared<sstable::FilterCache>(
+              deps_.fs, options_.filter_bytes_min + options_.cache_bytes_max / 4 * 3))};
   environment.options.compactions_per_shard = compactions;
+  // A shard that replays its log holds a whole segment. They share the part of the cache that filters cannot take.
+  base::Semaphore turns(static_cast<int64_t>(
+      std::max<uint64_t>(2, options_.cache_bytes_max / 4 / options_.commitlog_segment_bytes)));
   std::vector<Task<absl::StatusOr<ShardPtr>>> opening;
   for (uint32_t i = 0; i < layout_.shards; ++i) {
-    opening.push_back(base::RunOn(LoopOf(i), ShardEngine::Open(environment, i, schema, files_)));
+    opening.push_back(RunInTurn(
+        turns, base::RunOn(LoopOf(i), ShardEngine::Open(environment, i, schema, files_))));
   }
   absl::Status first_error;
   for (absl::StatusOr<ShardPtr>& opened : co_await base::WhenAll(std::move(opening))) {

@@ -61,6 +61,10 @@ struct EngineOptions {
   base::SeededBug mutant_purge_expired;
   IndexFaults index_faults = {};
   base::SeededBugs faults = {};
+  // Bloom filters and index roots have this much memory, and take up to three quarters of the cache beyond it.
+  uint64_t filter_bytes_min = 4 << 20;
+  // SSTables and index files that are open for reads share so many descriptors.
+  size_t open_sstables_max = 512;
 };
 
 }  // namespace tholos::storage

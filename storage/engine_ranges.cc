@@ -33,6 +33,32 @@ using base::Task;
 using Direction = TableFiles::Direction;
 using TransferPtr = TableFiles::TransferPtr;
 
+namespace {
+
+double WidthOf(const sstable::TokenIntervals& intervals) {
+  double width = 0;
+  for (const sstable::TokenInterval& interval : intervals) width += interval.width();
+  return width;
+}
+
+void AddExportInput(const ViewedFile& file, const sstable::TokenIntervals& tokens,
+                    std::vector<sstable::CompactionInput>* inputs) {
+  const sstable::TokenInterval contents = sstable::ContentsOf(file.table->metadata());
+  sstable::TokenIntervals wanted;
+  for (const sstable::TokenInterval& interval : tokens)
+    for (const auto& common : sstable::Intersection(file.live.held, interval))
+      wanted.push_back(common);
+  const double share = WidthOf(sstable::Intersection(wanted, contents)) / contents.width();
+  if (share == 0) return;
+  inputs->push_back({.generation = file.live.generation,
+                     .written_as = file.live.written_as,
+                     .held = std::move(wanted),
+                     .bytes = static_cast<uint64_t>(
+                         share * static_cast<double>(file.table->metadata().file_bytes))});
+}
+
+}  // namespace
+
 // Whatever any shard has sent to another one before has arrived there: loops keep the order of what
 // one sends to the other.
 Task<void> ShardedEngine::LetWritesArrive() {
@@ -98,29 +124,24 @@ Task<ShardedEngine::Exported> ShardedEngine::ExportInto(TransferPtr transfer, Fi
                                                         Export what) {
   THOLOS_CO_RETURN_IF_ERROR(co_await files->MakeEmpty(transfer));
   co_await LetWritesArrive();
-  auto begun = co_await OnEveryShard([&what](ShardEngine& shard) {
-    return shard.BeginExport(what.table, what.tokens, what.moment);
-  });
-  absl::Status status;
-  sstable::CompactionOptions options;
-  std::vector<sstable::CompactionInput> inputs;
-  for (auto& part : begun) {
-    status.Update(part.status());
-    if (!part.ok()) continue;
-    std::move(part->inputs.begin(), part->inputs.end(), std::back_inserter(inputs));
-    options = *std::move(part);
-  }
+  THOLOS_CO_RETURN_IF_ERROR(co_await TryOnEveryShard(
+      [&what](ShardEngine& shard) { return shard.FlushForExport(what.table, what.moment); }));
+  THOLOS_CO_ASSIGN_OR_RETURN(const auto table, shards_[0]->FindTable(what.table));
+  sstable::CompactionOptions options = table->OutputOptions();
+  options.file_bytes_max = what.file_bytes_max;
   std::vector<uint64_t> pinned;
-  for (const auto& input : inputs) pinned.push_back(input.generation);
-  Exported exported = std::vector<SharedFile>();
-  if (!status.ok()) {
-    exported = status;
-  } else {
-    options.inputs = std::move(inputs);
-    options.file_bytes_max = what.file_bytes_max;
-    exported = what.shared ? co_await LinkOrMerge(transfer, files, std::move(options))
-                           : co_await CopyRange(transfer, std::move(options));
+  {
+    const TableViews::Snapshot views = co_await table->views()->Consistent();
+    for (const TableView::Ptr& view : views.shards) {
+      THOLOS_CO_RETURN_IF_ERROR(view->damage);
+      for (const ViewedFile& file : view->files)
+        if (file.kept) AddExportInput(file, what.tokens, &options.inputs);
+    }
+    for (const auto& input : options.inputs) files->Pin(pinned.emplace_back(input.generation));
   }
+  Task<Exported> exporting = what.shared ? LinkOrMerge(transfer, files, std::move(options))
+                                         : CopyRange(transfer, std::move(options));
+  Exported exported = co_await std::move(exporting);
   for (const uint64_t generation : pinned) files->Unpin(generation);
   co_return exported;
 }
@@ -154,11 +175,15 @@ Task<ShardedEngine::Exported> ShardedEngine::CopyRange(TransferPtr transfer,
 // What a small flush writes or less costs more as a file of its own than merged with others.
 Task<ShardedEngine::Exported> ShardedEngine::LinkOrMerge(TransferPtr transfer, FilesPtr files,
                                                          sstable::CompactionOptions options) {
-  const uint64_t small_bytes_max = options_.memtable_bytes_max / 64;
+  // A merge holds all its inputs open, and with stripes the receiver has to split its output again.
+  constexpr ptrdiff_t kMergedMax = 128;
+  const uint64_t small_bytes_max =
+      options_.memtable_bytes_max / 64 / (layout_.sharding().striped() ? layout_.shards : 1);
   std::vector<sstable::CompactionInput> all = std::exchange(options.inputs, {});
-  const auto small = std::partition(
-      all.begin(), all.end(),
-      [&](const sstable::CompactionInput& input) { return input.bytes > small_bytes_max; });
+  auto small = std::partition(all.begin(), all.end(), [&](const sstable::CompactionInput& input) {
+    return input.bytes > small_bytes_max;
+  });
+  small = all.end() - std::min(all.end() - small, kMergedMax);
   int64_t copied_bytes = 0;
   for (auto input = small; input != all.end(); ++input)
     copied_bytes += static_cast<int64_t>(input->bytes);
@@ -285,7 +310,14 @@ Task<absl::Status> ShardedEngine::DropRangesHere(data::TableId table,
   co_await OnEveryShard([](ShardEngine& shard) { return shard.WritesReleased(); });
   if (dropped.ok()) dropped = co_await DropFrozen(table, std::move(tokens));
   const bool done = dropped.ok();
-  co_await OnEveryShard([table, done](ShardEngine& shard) { return shard.EndDrop(table, done); });
+  if (const auto files = FindFiles(table); files.ok()) {
+    {
+      const TableViews::Change change((*files)->views());
+      co_await OnEveryShard(
+          [table, done](ShardEngine& shard) { return shard.EndDrop(table, done); });
+    }
+    co_await OnEveryShard([](ShardEngine& shard) { return shard.DiscardLog(); });
+  }
   moments_->Release(moment);
   co_await OnEveryShard([](ShardEngine& shard) { return shard.WritesReleased(); });
   co_return dropped;

@@ -32,12 +32,14 @@ class EngineRealTest : public testing::Test {
     options_.commitlog_segment_bytes = 1 << 20;
     options_.mutation_bytes_max = 64 << 10;
     options_.memtable_bytes_max = 256 << 10;
+    options_.open_sstables_max = 3;
     Start();
   }
   ~EngineRealTest() override { std::filesystem::remove_all(options_.directory); }
 
   void Start() {
     executor_ = base::RealExecutor::Start({.shards = 2, .background = 1}, clock_);
+    executor_->SetShardingBits(base::Sharding::kDefaultBits);
     files_ = std::make_unique<base::RealFileSystem>(*executor_);
     const EngineDeps deps{clock_, random_, *executor_, *files_, metrics_, log_};
     auto opened = base::BlockOn(executor_->shard(0), Engine::Open(options_, deps, TestSchema(1)));
@@ -135,6 +137,36 @@ TEST_F(EngineRealTest, RangesMoveBesideWrites) {
   Stop();
   Start();
   EXPECT_EQ(CountRows(), static_cast<uint32_t>(kKeys * kWritesEach));
+  Stop();
+}
+
+TEST_F(EngineRealTest, ARangeReadSeesEachWriteOfAnotherThreadWhole) {
+  const auto write_versions = [this]() -> Task<void> {
+    for (int version = 1; version <= 300; ++version) {
+      data::Mutation mutation{.table = TestTableId(0)};
+      mutation.update.key = data::DecoratedKey::Of(base::StrCat("p", version % 4));
+      for (int i = 0; i < 100; ++i)
+        mutation.update.rows.push_back(
+            {.clustering = base::StrCat(100 + i), .cells = {data::Cell::Value(0, version, "v")}});
+      EXPECT_EQ(co_await engine_->Apply(data::EncodeMutation(mutation), base::Deadline::Infinite()),
+                absl::OkStatus());
+      if (version % 40 == 0) EXPECT_EQ(co_await engine_->Flush(std::nullopt), absl::OkStatus());
+    }
+  };
+  auto writer =
+      std::async(std::launch::async, [&] { base::BlockOn(executor_->shard(0), write_versions()); });
+  const auto read = [this]() -> Task<absl::StatusOr<data::ReadResult>> {
+    co_return co_await engine_->Read({.table = TestTableId(0)}, base::Deadline::Infinite());
+  };
+  int torn_rows = 0;
+  while (writer.wait_for(std::chrono::seconds(0)) != std::future_status::ready) {
+    const data::ReadResult result = base::BlockOn(executor_->shard(1), read()).value();
+    for (const data::Partition& partition : result.partitions)
+      for (const data::Row& row : partition.rows)
+        torn_rows += row.cells[0].timestamp != partition.rows[0].cells[0].timestamp ? 1 : 0;
+  }
+  EXPECT_EQ(torn_rows, 0);
+  EXPECT_EQ(CountRows(), 400u);
   Stop();
 }
 

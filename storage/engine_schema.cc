@@ -62,6 +62,7 @@ Task<absl::Status> ShardedEngine::SetSchema(data::Schema::Ptr schema) {
     return shard.SetSchema(schema, files_, change_logs_.opened());
   }));
   change_logs_.Publish();
+  split_wanted_.Set();
   for (auto it = files_.begin(); it != files_.end();) {
     if (schema->FindTable(it->first) == nullptr) {
       THOLOS_CO_RETURN_IF_ERROR(co_await RemoveDropped(it->second));

@@ -8,33 +8,6 @@
 namespace tholos::storage {
 namespace {
 
-// Lets the loop's other work run after every few entries.
-class YieldingSource final : public data::PartitionSource {
- public:
-  explicit YieldingSource(std::unique_ptr<data::PartitionSource> inner)
-      : inner_(std::move(inner)) {}
-
-  base::Task<absl::StatusOr<bool>> NextPartition() override { return inner_->NextPartition(); }
-  const data::PartitionHeader& partition() const override { return inner_->partition(); }
-  base::Task<absl::StatusOr<data::Item>> NextItem() override {
-    return ++items_ % kItemsBetweenYields == 0 ? NextItemLater() : inner_->NextItem();
-  }
-  data::Row& row() override { return inner_->row(); }
-  const data::DeletionChange& change() const override { return inner_->change(); }
-
- private:
-  // About 30 microseconds of work with rows of 1 KB.
-  static constexpr uint64_t kItemsBetweenYields = 16;
-
-  base::Task<absl::StatusOr<data::Item>> NextItemLater() {
-    co_await base::Yield();
-    co_return co_await inner_->NextItem();
-  }
-
-  const std::unique_ptr<data::PartitionSource> inner_;
-  uint64_t items_ = 0;
-};
-
 absl::Status UpkeepStopped() { return absl::UnavailableError("storage: the node is stopping"); }
 
 }  // namespace
@@ -43,17 +16,15 @@ base::Task<absl::StatusOr<data::ReadResult>> ShardEngine::ReadGently(data::ReadC
   const base::Gate::Holder holder = gate_.Enter();
   if (!holder) co_return UpkeepStopped();
   THOLOS_CO_ASSIGN_OR_RETURN(const TablePtr table, FindTable(command.table));
-  THOLOS_CO_ASSIGN_OR_RETURN(auto source, table->NewSource(data::Selection::Of(command)));
-  auto result = co_await data::Collect(std::make_unique<YieldingSource>(std::move(source)),
-                                       std::move(command));
-  NoteCorruptRead(*table, result.status());
+  auto result = co_await ReadRange(*table, std::move(command), /*gently=*/true);
+  if (!result.ok()) co_return NoteFailedRead(*table, result.status());
   co_return result;
 }
 
 base::Task<std::vector<data::TableId>> ShardEngine::SuspectTables() {
   std::vector<data::TableId> suspects;
   for (const auto& [id, table] : tables_)
-    if (table->has_suspect_files()) suspects.push_back(id);
+    if (table->CollectSuspects()) suspects.push_back(id);
   co_return suspects;
 }
 
@@ -74,13 +45,12 @@ base::Task<absl::Status> ShardEngine::SetAside(data::TableId id, Damage damage) 
     THOLOS_CO_RETURN_IF_ERROR(co_await changes->Sync());
   }
   const absl::Status done = co_await table->SetAside(std::move(damage));
-  NoteFlushed();
-  indexes_wanted_.Set();
+  NoteChanged(*table);
   co_return done;
 }
 
 base::Task<absl::StatusOr<data::ReadResult>> ShardedEngine::ReadGently(data::ReadCommand command) {
-  const auto shard = static_cast<size_t>(ShardOf(sstable::IntervalOf(command.range).last));
+  const size_t shard = NextReader();
   return base::RunOn(LoopOf(shard), shards_[shard]->ReadGently(std::move(command)));
 }
 
@@ -108,6 +78,7 @@ base::Task<absl::StatusOr<std::vector<Damage>>> ShardedEngine::FindDamage(
 }
 
 base::Task<absl::Status> ShardedEngine::SetAside(data::TableId table, Damage damage) {
+  if (damage.shared) return base::RunOn(LoopOf(0), SetAsideShared(table, std::move(damage)));
   const size_t shard = damage.shard;
   return base::RunOn(LoopOf(shard), shards_[shard]->SetAside(table, std::move(damage)));
 }
@@ -119,14 +90,28 @@ base::Task<std::vector<IncomingFile>> ShardEngine::IncomingFiles(data::TableId i
 
 base::Task<Upkeep::FileNumbers> ShardedEngine::NewestFiles() {
   FileNumbers numbers;
-  const FilesOfTables tables = files_;
-  for (const auto& [id, files] : tables) {
-    for (uint32_t shard = 0; shard < layout_.shards; ++shard) {
-      const TableFiles::Part part = co_await files->PartOf(shard);
-      if (!part.tables.empty()) numbers[id] = std::max(numbers[id], part.tables.back().generation);
-    }
+  for (const auto& [id, files] : files_) {
+    if (!files->manifest().tables.empty())
+      numbers.emplace_hint(numbers.end(), id, files->manifest().tables.back().generation);
   }
   co_return numbers;
+}
+
+Upkeep::StoredSize ShardedEngine::SizeOf(const data::TableId& table) const {
+  const auto files = FindFiles(table);
+  if (!files.ok()) return {};
+  StoredSize size;
+  const TableViews::Snapshot views = (*files)->views()->Latest();
+  for (const TableView::Ptr& view : views.shards) {
+    uint64_t unflushed = 0;
+    for (const auto& memtable : view->memtables) {
+      const base::MutexLock lock(&memtable->mutex());
+      unflushed += memtable->bytes();
+    }
+    size.bytes += view->bytes + unflushed;
+    size.raw_bytes += view->raw_bytes + unflushed;
+  }
+  return size;
 }
 
 base::Task<LogPosition> ShardEngine::EndOfLog() { co_return log_->next_position(); }

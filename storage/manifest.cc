@@ -4,6 +4,7 @@
 
 #include "base/checksum.h"
 #include "base/coding.h"
+#include "base/sharding.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
 
@@ -12,6 +13,7 @@ namespace {
 
 constexpr std::string_view kMagic = "THOLOSMF";
 constexpr uint32_t kVersion = 2;
+constexpr uint32_t kVersionWithOwners = 3;
 constexpr size_t kChecksumBytes = 8;
 constexpr uint64_t kManifestBytesMax = 256 << 20;
 constexpr size_t kNameBytesMax = 1024;
@@ -47,6 +49,11 @@ std::optional<LiveTable> DecodeTable(base::Reader* in) {
 
 }  // namespace
 
+void Manifest::ForgetOwners() {
+  bits = 0;
+  for (LiveTable& live : tables) live.owner.reset();
+}
+
 const LiveTable* Manifest::Find(uint64_t generation) const {
   const auto it = std::lower_bound(
       tables.begin(), tables.end(), generation,
@@ -56,7 +63,7 @@ const LiveTable* Manifest::Find(uint64_t generation) const {
 
 std::string EncodeManifest(const Manifest& manifest) {
   std::string out(kMagic);
-  base::PutFixed32(&out, kVersion);
+  base::PutFixed32(&out, manifest.bits == 0 ? kVersion : kVersionWithOwners);
   base::PutFixed32(&out, static_cast<uint32_t>(manifest.flushed_before.size()));
   out.append(manifest.table.AsBytes());
   base::PutFixed64(&out, manifest.layout);
@@ -69,6 +76,11 @@ std::string EncodeManifest(const Manifest& manifest) {
   }
   base::PutFixed32(&out, static_cast<uint32_t>(manifest.tables.size()));
   for (const LiveTable& table : manifest.tables) EncodeTable(table, &out);
+  if (manifest.bits != 0) {
+    base::PutFixed32(&out, static_cast<uint32_t>(manifest.bits));
+    for (const LiveTable& table : manifest.tables)
+      base::PutFixed32(&out, table.owner.has_value() ? *table.owner + 1 : 0);
+  }
   base::PutFixed64(&out, base::Checksum64(out));
   return out;
 }
@@ -82,9 +94,11 @@ absl::StatusOr<Manifest> DecodeManifest(std::string_view bytes) {
     return absl::DataLossError("checksum mismatch");
   }
   base::Reader in(checked.substr(kMagic.size()));
-  if (const uint32_t version = in.Fixed32(); version != kVersion) {
-    return absl::FailedPreconditionError(
-        base::StrCat("format version ", version, "; this build reads version ", kVersion));
+  const uint32_t version = in.Fixed32();
+  if (version != kVersion && version != kVersionWithOwners) {
+    return absl::FailedPreconditionError(base::StrCat("format version ", version,
+                                                      "; this build reads versions ", kVersion,
+                                                      " and ", kVersionWithOwners));
   }
   const absl::Status malformed = absl::DataLossError("malformed manifest");
   Manifest manifest;
@@ -111,6 +125,15 @@ absl::StatusOr<Manifest> DecodeManifest(std::string_view bytes) {
     }
     manifest.tables.push_back(*std::move(live));
   }
+  if (version == kVersionWithOwners) {
+    manifest.bits = static_cast<int>(in.Fixed32());
+    if (manifest.bits < 1 || manifest.bits > base::Sharding::kBitsMax) return malformed;
+    for (LiveTable& live : manifest.tables) {
+      const uint32_t owner = in.Fixed32();
+      if (owner > shards) return malformed;
+      if (owner > 0) live.owner = owner - 1;
+    }
+  }
   if (!in.ok() || in.remaining() != 0) return malformed;
   return manifest;
 }
@@ -129,7 +152,8 @@ base::Task<absl::StatusOr<Manifest>> ReadManifest(base::FileSystem& fs, std::str
 
 base::Task<absl::Status> WriteManifest(base::FileSystem& fs, std::string directory,
                                        Manifest manifest) {
-  return base::WriteFileAtomically(fs, PathIn(directory), EncodeManifest(manifest));
+  return base::WriteFileAtomically(fs, PathIn(directory), EncodeManifest(manifest),
+                                   kManifestBytesMax);
 }
 
 }  // namespace tholos::storage

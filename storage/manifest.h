@@ -12,10 +12,11 @@
 // An SSTable holds the tokens of the shard that wrote it. After a start with another number of
 // shards several shards may hold parts of one; each compacts its own part away, and the part that
 // was compacted is no longer held by anybody: what a compaction has purged must not come back.
+// Where shards own stripes, a file has one owner or is shared (shards/ownership.h).
 //
 // Layout, integers little-endian:
 //    0  8  magic "THOLOSMF"
-//    8  4  version, 2
+//    8  4  version: 2, or 3 where shards own stripes
 //   12  4  shard count S of the layout
 //   16 16  table id
 //   32  8  layout number (engine.meta)
@@ -28,10 +29,12 @@
 //       8  generation: the number in the file's name
 //       8  the generation in the file's footer: another one if a snapshot was restored
 //       4  count of token intervals that are held, at least 1; then each: first, last (inclusive)
+//    .  in version 3 only: 4 for the ignored bits, then 4 for each SSTable: its owner + 1, or 0
 //    n  8  XXH3-64 of everything before
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -49,6 +52,8 @@ struct LiveTable {
   uint64_t generation = 0;
   uint64_t written_as = 0;
   sstable::TokenIntervals held;  // ascending, disjoint
+  // Where shards own stripes: the shard that owns all tokens of the file, if that is known.
+  std::optional<uint32_t> owner = std::nullopt;
   friend bool operator==(const LiveTable&, const LiveTable&) = default;
 };
 
@@ -59,6 +64,9 @@ struct Manifest {
   uint64_t next_generation = 1;
   std::vector<LogPosition> flushed_before;  // of each shard
   std::vector<LiveTable> tables;            // by ascending generation
+  int bits = 0;                             // of the sharding that the owners refer to
+  // Leaves what holds under every sharding.
+  void ForgetOwners();
   // nullptr if it is not listed.
   const LiveTable* Find(uint64_t generation) const;
   friend bool operator==(const Manifest&, const Manifest&) = default;

@@ -1,4 +1,4 @@
-// What a shard does by itself: flushes, compactions, and opening again what could not be opened.
+// What a shard does by itself: flushes, index builds, dividing its memory, and opening again what could not be opened.
 #include <algorithm>
 #include <bit>
 #include <utility>
@@ -13,9 +13,8 @@ namespace {
 
 constexpr absl::Duration kFlushRetryDelay = absl::Seconds(1);
 constexpr absl::Duration kQuietTime = absl::Minutes(1);
-constexpr absl::Duration kExpiryLook = absl::Minutes(1);
 constexpr absl::Duration kTightDiskInterval = absl::Seconds(1);
-constexpr absl::Duration kShortDiskInterval = absl::Seconds(10);
+constexpr absl::Duration kRebalanceInterval = absl::Seconds(2);
 constexpr absl::Duration kIndexRetryDelay = absl::Seconds(5);
 constexpr absl::Duration kIndexProgressPeriod = absl::Seconds(1);
 constexpr absl::Duration kOpenAgainDelay = absl::Seconds(10);
@@ -52,6 +51,7 @@ ShardEngine::TablePtr ShardEngine::PickForFlush() const {
 base::Task<void> ShardEngine::FlushLoop() {
   while (!stopping_) {
     FlushIfDiskIsFull();
+    FollowFilters();
     const TablePtr table = PickForFlush();
     if (table == nullptr) {
       flush_wanted_.Reset();
@@ -75,9 +75,9 @@ base::Task<void> ShardEngine::WaitForFlushWanted() {
   if (!disk_->HasPlentyFor(0) || has_unflushed_deletes_) {
     (void)co_await flush_wanted_.WaitUntil(deps_.clock.Now() + kTightDiskInterval);
     // Another shard or another program may have taken the space.
-    if (deps_.clock.Now() - picked_at_ >= kTightDiskInterval) {
+    if (deps_.clock.Now() - planned_all_at_ >= kTightDiskInterval) {
       co_await disk_->Refresh(kTightDiskInterval);
-      compaction_wanted_.Set();
+      ReplanAll();
     }
     co_return;
   }
@@ -92,6 +92,7 @@ base::Task<void> ShardEngine::WaitForFlushWanted() {
 // that need more than their share end.
 base::Task<void> ShardEngine::ShareMemoryLoop() {
   while (!co_await stop_.WaitUntil(deps_.clock.Now() + kShareMemoryEvery)) {
+    FollowFilters();
     const uint64_t spare = cache_.TakeCrowded() ? 0 : cache_.spare_bytes();
     const uint64_t to_requests = LendToRequests(spare - std::min(spare, budget_->borrowed()));
     cache_.LendToOthers(budget_->borrowed() + to_requests);
@@ -123,8 +124,10 @@ base::Task<void> ShardEngine::OpenAgainLoop() {
   while (!co_await stop_.WaitUntil(deps_.clock.Now() + kOpenAgainDelay)) {
     const std::vector<TablePtr> damaged = DamagedTables();
     if (damaged.empty()) co_return;
-    for (const TablePtr& table : damaged) co_await table->OpenAgain();
-    indexes_wanted_.Set();
+    for (const TablePtr& table : damaged) {
+      co_await table->OpenAgain();
+      NoteChanged(*table);
+    }
   }
 }
 
@@ -141,7 +144,7 @@ base::Task<absl::Status> ShardEngine::FlushTable(TablePtr table) {
   absl::Status flushed = co_await table->Flush([this] { return log_->next_position(); });
   flush_status_ = flushed;
   budget_->TellDiskFull(shard_, absl::IsResourceExhausted(flushed));
-  NoteFlushed();
+  NoteChanged(*table);
   if (flushed.ok()) co_await DiscardLog();
   co_return flushed;
 }
@@ -157,8 +160,42 @@ base::Task<void> ShardEngine::DiscardLog() {
   memory_freed_.Set();
 }
 
+// The block caches of all shards make equal room for the filters.
+void ShardEngine::FollowFilters() {
+  const sstable::FilterCache::Usage usage = caches_->filters->usage();
+  cache_.LendToFilters((usage.bytes - std::min(usage.bytes, options_.filter_bytes_min)) /
+                       layout_.shards);
+  metrics_.filter_bytes.Set(static_cast<int64_t>(usage.bytes));
+  metrics_.filter_missing_bytes.Set(static_cast<int64_t>(usage.missing_bytes));
+  if (usage.missing_bytes > 0 && !stopping_ && !caches_->rebalancing.exchange(true))
+    scope_.Spawn(RebalanceFilters());
+}
+
+base::Task<void> ShardEngine::RebalanceFilters() {
+  sstable::FilterCache& filters = *caches_->filters;
+  do {
+    const absl::Status status =
+        co_await base::RunOn(deps_.executor.background(), filters.Rebalance());
+    if (!status.ok())
+      deps_.log.Warning("storage",
+                        base::StrCat("a Bloom filter could not be loaded: ", status.message()));
+    FollowFilters();
+    // A plan takes about a microsecond for each file.
+  } while (!co_await stop_.WaitUntil(deps_.clock.Now() + kRebalanceInterval +
+                                     absl::Microseconds(100 * filters.usage().files)) &&
+           filters.IsCrowded());
+  caches_->rebalancing = false;
+}
+
+void ShardEngine::NoteChanged(const Table& table) {
+  unplanned_.insert(table.schema().id);
+  unchecked_indexes_.insert(table.schema().id);
+  NoteUsage();
+}
+
 // Memory and disk usage have changed.
-void ShardEngine::NoteFlushed() {
+void ShardEngine::NoteUsage() {
+  FollowFilters();
   uint64_t memory = 0;
   uint64_t files = 0;
   for (const auto& [id, table] : tables_) {
@@ -178,11 +215,13 @@ base::Task<void> ShardEngine::IndexLoop() {
   while (!stopping_) {
     indexes_wanted_.Reset();
     uint64_t left = 0;
-    for (const TablePtr& table : AllTables()) {
+    unchecked_indexes_.insert(indexing_.begin(), indexing_.end());
+    for (const data::TableId& id : std::exchange(unchecked_indexes_, {})) {
+      const TablePtr table = FindTable(id).value_or(nullptr);
+      if (table == nullptr) continue;
       for (const IndexBuild& build : table->IndexBuilds()) {
         left += build.total_bytes - build.done_bytes;
       }
-      const data::TableId id = table->schema().id;
       const bool lacks = table->IndexesLackMemtables() || table->IndexesLackFiles();
       if (lacks && indexing_.insert(id).second) scope_.Spawn(CompleteIndexes(table));
       co_await table->TidyIndexes();
@@ -210,98 +249,8 @@ base::Task<void> ShardEngine::CompleteIndexes(TablePtr table) {
     (void)co_await stop_.WaitUntil(deps_.clock.Now() + kIndexRetryDelay);
   }
   indexing_.erase(table->schema().id);
+  unchecked_indexes_.insert(table->schema().id);
   indexes_wanted_.Set();
-}
-
-base::Task<void> ShardEngine::CompactionLoop() {
-  while (!stopping_) {
-    compaction_wanted_.Reset();
-    const base::Deadline again = StartCompactions();
-    // Flushes of hundreds of tables must not keep the shard picking.
-    if (const absl::Duration took = deps_.clock.Now() - picked_at_; took > absl::Milliseconds(1))
-      (void)co_await stop_.WaitUntil(deps_.clock.Now() + std::min(10 * took, kTightDiskInterval));
-    (void)co_await compaction_wanted_.WaitUntil(again);
-  }
-}
-
-// Over all tables, the most urgent first. Returns when a table that failed is to be tried again.
-base::Deadline ShardEngine::StartCompactions() {
-  using Reason = sstable::CompactionPick::Reason;
-  uint64_t backlog = 0;
-  // Files expire, and the horizon advances, also while nothing is written.
-  base::Deadline again = base::Deadline::Infinite();
-  picked_at_ = deps_.clock.Now();
-  const bool is_short = disk_->space().IsShort();
-  if (is_short) again = picked_at_ + kShortDiskInterval;
-  reclaimable_bytes_ = 0;
-  std::vector<std::pair<TablePtr, sstable::CompactionPick>> due;
-  for (const auto& [id, table] : tables_) {
-    backlog += table->CompactionBacklog();
-    reclaimable_bytes_ += table->dropped_bytes() + (is_short ? table->ReplacedBytes() : 0);
-    if (deps_.reconciled != nullptr || table->HasTombstonesOrTtls())
-      again = std::min<base::Deadline>(again, deps_.clock.Now() + kExpiryLook);
-    if (const auto retry = table->compaction_retry(); retry.has_value()) {
-      again = std::min(again, base::Deadline(*retry));
-    }
-    // Looking at thousands of SSTables takes milliseconds; one that ends asks again.
-    if (compactions_running_ >= options_.compactions_per_shard &&
-        (!is_short || compactions_running_ == 0))
-      continue;
-    for (auto& pick : table->DueCompactionsBeside(runs_long_merge_))
-      due.emplace_back(table, std::move(pick));
-  }
-  // Compactions must not pass the reserve on to a program that fills the disk.
-  if (const DiskSpace space = disk_->space();
-      disk_->IsContested() || (space.reserve_file > 0 && space.free < space.Unit() / 2)) {
-    const bool only_small = disk_->IsContested();
-    std::erase_if(due, [&](const auto& of) {
-      const sstable::CompactionPick& pick = of.second;
-      return std::cmp_greater(pick.room_bytes, space.Unit() / 8) &&
-             (only_small || pick.freed_bytes == 0);
-    });
-  }
-  freeing_bytes_ = running_freed_bytes_;
-  for (const auto& [table, pick] : due) freeing_bytes_ += pick.freed_bytes;
-  // A merge for space that waits for other compactions is not among those that are due.
-  if (compactions_running_ > 0 && reclaimable_bytes_ > sstable_bytes_ / 32)
-    freeing_bytes_ = std::max(freeing_bytes_, reclaimable_bytes_);
-  ReportDiskUsage();
-  // Space that is short must not wait ten minutes for the reads.
-  throttle_->SetBacklog(shard_, is_short && freeing_bytes_ > 0 ? 100 * backlog : backlog);
-  const auto urgency = [is_short](const auto& of) {
-    const sstable::CompactionPick& pick = of.second;
-    const bool can_wait = pick.reason == Reason::kSplit || pick.reason == Reason::kDropped ||
-                          pick.reason == Reason::kJoin || pick.reason == Reason::kGarbage;
-    const double gain =
-        is_short ? static_cast<double>(pick.freed_bytes) / static_cast<double>(pick.bytes + 1) : 0;
-    return std::tuple(pick.reason != Reason::kExpired, -gain, can_wait, pick.level, pick.bytes,
-                      of.first->schema().id, pick.generations.front());
-  };
-  std::sort(due.begin(), due.end(),
-            [&urgency](const auto& a, const auto& b) { return urgency(a) < urgency(b); });
-  for (auto& [table, pick] : due) {
-    if (compactions_running_ >= options_.compactions_per_shard) break;
-    // Only one compaction of a shard waits for room.
-    if (compactions_running_ > 0 &&
-        !disk_->space().MayReserve(static_cast<int64_t>(pick.room_bytes), pick.freed_bytes > 0))
-      continue;
-    if (pick.reason == Reason::kGarbage && std::exchange(frees_garbage_, true)) continue;
-    if (pick.IsLongMerge() && std::exchange(runs_long_merge_, true)) continue;
-    running_freed_bytes_ += pick.freed_bytes;
-    metrics_.compactions_running.Set(++compactions_running_);
-    table->Claim(pick);
-    scope_.Spawn(RunCompaction(table, std::move(pick)));
-  }
-  return again;
-}
-
-base::Task<void> ShardEngine::RunCompaction(TablePtr table, sstable::CompactionPick pick) {
-  (void)co_await table->Compact(pick);
-  if (pick.reason == sstable::CompactionPick::Reason::kGarbage) frees_garbage_ = false;
-  if (pick.IsLongMerge()) runs_long_merge_ = false;
-  running_freed_bytes_ -= pick.freed_bytes;
-  metrics_.compactions_running.Set(--compactions_running_);
-  NoteFlushed();
 }
 
 }  // namespace tholos::storage

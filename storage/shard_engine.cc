@@ -55,13 +55,16 @@ ShardEngine::ShardEngine(ShardEnvironment environment, uint32_t shard)
       pressure_(std::move(environment.pressure)),
       budget_(std::move(environment.budget)),
       moments_(std::move(environment.moments)),
+      caches_(std::move(environment.caches)),
       shard_(shard),
       metrics_(deps_.metrics, shard),
       random_(deps_.random.Stream("storage")),
       cache_(options_.cache_bytes_max / layout_.shards,
              {&metrics_.cache_hits, &metrics_.cache_misses, &metrics_.cache_bytes}),
       row_cache_(options_.cache_bytes_max / layout_.shards, cache_,
-                 {metrics_.row_cache_hits, metrics_.row_cache_misses, metrics_.row_cache_bytes}) {}
+                 {metrics_.row_cache_hits, metrics_.row_cache_misses, metrics_.row_cache_bytes}) {
+  caches_->blocks.Set(shard, &cache_);
+}
 
 ShardEngine::~ShardEngine() = default;
 
@@ -86,7 +89,7 @@ base::Task<absl::StatusOr<std::unique_ptr<ShardEngine>>> ShardEngine::Open(
       (*reached)->memory_freed_.Set();
     });
   });
-  engine->NoteFlushed();
+  engine->NoteUsage();
   co_await engine->DiscardLog();
   if (engine->log_takes_long()) engine->flush_before_ = engine->log_->next_position();
   // The commit log may have had some.
@@ -107,7 +110,7 @@ base::Task<absl::Status> ShardEngine::OpenTables(const data::Schema& schema,
 
 base::Task<absl::Status> ShardEngine::OpenTable(std::shared_ptr<const data::TableSchema> schema,
                                                 const FilesOfTables& files) {
-  const TableDeps deps{deps_.clock, deps_.executor, deps_.fs,   deps_.log,        random_, cache_,
+  const TableDeps deps{deps_.clock, deps_.executor, deps_.fs,   deps_.log,        random_, *caches_,
                        row_cache_,  metrics_,       *throttle_, deps_.reconciled, disk_};
   // The more vectors are divided into clusters together, the smaller is the part of them that a search reads. Two
   // builds run on a shard at most, and take no more than its memtables.
@@ -123,6 +126,8 @@ base::Task<absl::Status> ShardEngine::OpenTable(std::shared_ptr<const data::Tabl
   THOLOS_CO_ASSIGN_OR_RETURN(TablePtr table,
                              co_await Table::Open(options, deps, files.at(schema->id), schema));
   tables_[schema->id] = std::move(table);
+  unplanned_.insert(schema->id);
+  unchecked_indexes_.insert(schema->id);
   co_return absl::OkStatus();
 }
 
@@ -197,6 +202,13 @@ absl::Status ShardEngine::ReplayOne(ReplayRecord* record) {
   // Dropped tables, and what SSTables already have.
   record->needed = found != tables_.end() && position >= found->second->flushed_before();
   if (!record->needed) return absl::OkStatus();
+  // Reads would not find it. Records from before a change of the sharding are in SSTables, unless files were replaced.
+  if (std::cmp_not_equal(layout_.sharding().ShardOf(mutation->token()), shard_)) {
+    return absl::DataLossError(
+        base::StrCat("commit log: shard ", shard_, ", segment ", position.segment,
+                     " has a write of another shard. engine.meta or the manifest of ",
+                     found->second->schema().QualifiedName(), " does not belong to this log"));
+  }
   AddMemtableBytes(found->second->Apply(*mutation, position));
   return absl::OkStatus();
 }
@@ -212,7 +224,7 @@ base::Task<absl::Status> ShardEngine::AfterBatch(LogPosition end) {
       }
     }
     flush_status_ = co_await largest->Flush([end] { return end; });
-    NoteFlushed();
+    NoteUsage();
   }
   // A full disk must not keep the node from serving reads: what the log has is held in memory.
   if (absl::IsResourceExhausted(flush_status_)) co_return absl::OkStatus();
@@ -235,7 +247,7 @@ base::Task<void> ShardEngine::Stop() {
   co_await scope_.Stop();
   for (const TablePtr& table : AllTables()) co_await table->Stop();
   tables_.clear();
-  NoteFlushed();
+  NoteUsage();
   if (log_ != nullptr) co_await log_->Stop();
 }
 
@@ -405,85 +417,6 @@ void ShardEngine::TellBudget() {
   }
 }
 
-base::Task<absl::StatusOr<data::ReadResult>> ShardEngine::Read(data::ReadCommand command,
-                                                               base::Deadline deadline) {
-  base::Gate::Holder holder = gate_.Enter();
-  if (!holder) return base::Task<ReadAnswer>::Ready(Stopping());
-  if (absl::Status status = CheckDeadline(deadline); !status.ok()) {
-    return base::Task<ReadAnswer>::Ready(status);
-  }
-  const auto found = tables_.find(command.table);
-  if (found == tables_.end()) {
-    return base::Task<ReadAnswer>::Ready(FindTable(command.table).status());
-  }
-  metrics_.reads.Add();
-  const TablePtr& table = found->second;
-  const Began began = table->read_times().Begin(deps_.clock);
-  const std::optional<std::string_view> row = table->RowOf(command);
-  if (!row.has_value()) return ReadRows(std::move(holder), table, std::move(command), began);
-  const CompactionThrottle::Reading reading(*throttle_);
-  auto state = table->FindRow(*command.key, *row);
-  if (auto ready = state.TakeReady(); ready.has_value() && ready->ok()) {
-    table->read_times().End(began, deps_.clock);
-    return base::Task<ReadAnswer>::Ready(data::ReadOf(**std::move(ready), std::move(command)));
-  } else if (ready.has_value()) {
-    NoteCorruptRead(*table, ready->status());
-    return base::Task<ReadAnswer>::Ready(ready->status());
-  }
-  return ReadRow(std::move(holder), table, std::move(command), began, std::move(state));
-}
-
-base::Task<absl::StatusOr<data::ReadResult>> ShardEngine::ReadRow(
-    base::Gate::Holder, TablePtr table, data::ReadCommand command, Began began,
-    base::Task<absl::StatusOr<data::RowState>> state) {
-  const CompactionThrottle::Reading reading(*throttle_);
-  absl::StatusOr<data::RowState> found = co_await std::move(state);
-  table->read_times().End(began, deps_.clock);
-  NoteCorruptRead(*table, found.status());
-  if (!found.ok()) co_return found.status();
-  co_return data::ReadOf(*std::move(found), std::move(command));
-}
-
-base::Task<absl::StatusOr<data::ReadResult>> ShardEngine::ReadRows(base::Gate::Holder,
-                                                                   TablePtr table,
-                                                                   data::ReadCommand command,
-                                                                   Began began) {
-  const CompactionThrottle::Reading reading(*throttle_);
-  absl::StatusOr<data::ReadResult> result = absl::UnknownError("");
-  auto source = table->NewSource(data::Selection::Of(command));
-  if (source.ok()) {
-    result = co_await data::Collect(*std::move(source), std::move(command));
-  } else {
-    result = source.status();
-  }
-  table->read_times().End(began, deps_.clock);
-  NoteCorruptRead(*table, result.status());
-  co_return result;
-}
-
-// A damaged block may be read often: 1, 2, 4, 8, ... reads leave a line.
-void ShardEngine::NoteCorruptRead(Table& table, const absl::Status& status) {
-  if (!absl::IsDataLoss(status)) return;
-  table.NoteCorruption(status);
-  metrics_.corrupt_reads.Add();
-  if (std::has_single_bit(metrics_.corrupt_reads.value())) {
-    deps_.log.Error("storage", base::ToStd(status.message()));
-  }
-}
-
-base::Task<absl::StatusOr<data::IndexMatches>> ShardEngine::Find(data::IndexQuery query,
-                                                                 base::Deadline deadline) {
-  const base::Gate::Holder holder = gate_.Enter();
-  if (!holder) co_return Stopping();
-  THOLOS_CO_RETURN_IF_ERROR(CheckDeadline(deadline));
-  THOLOS_CO_ASSIGN_OR_RETURN(const TablePtr table, FindTable(query.table));
-  metrics_.reads.Add();
-  const CompactionThrottle::Reading reading(*throttle_);
-  auto found = co_await table->Find(std::move(query), deadline);
-  NoteCorruptRead(*table, found.status());
-  co_return found;
-}
-
 base::Task<absl::Status> ShardEngine::SetSchema(data::Schema::Ptr schema, FilesOfTables files,
                                                 ChangeLogsOfTables change_logs) {
   const base::Gate::Holder holder = gate_.Enter();
@@ -492,7 +425,10 @@ base::Task<absl::Status> ShardEngine::SetSchema(data::Schema::Ptr schema, FilesO
   for (auto& table : schema->tables()) {
     auto found = tables_.find(table->id);
     if (found != tables_.end()) {
+      if (&found->second->schema() == table.get()) continue;
       found->second->SetSchema(table);
+      unplanned_.insert(table->id);
+      unchecked_indexes_.insert(table->id);
     } else {
       THOLOS_CO_RETURN_IF_ERROR(co_await OpenTable(table, files));
     }
@@ -507,7 +443,7 @@ base::Task<absl::Status> ShardEngine::SetSchema(data::Schema::Ptr schema, FilesO
     table->BeginDiscard();
   }
   for (const TablePtr& table : dropped) co_await table->Stop();
-  NoteFlushed();
+  NoteUsage();
   co_await DiscardLog();
   co_return absl::OkStatus();
 }
@@ -542,7 +478,7 @@ base::Task<absl::Status> ShardEngine::CompactAll(data::TableId id) {
   if (!holder) co_return Stopping();
   THOLOS_CO_ASSIGN_OR_RETURN(const TablePtr table, FindTable(id));
   absl::Status compacted = co_await table->CompactAll();
-  NoteFlushed();
+  NoteChanged(*table);
   co_return compacted;
 }
 
@@ -551,7 +487,7 @@ base::Task<absl::Status> ShardEngine::Cleanup(data::TableId id) {
   if (!holder) co_return Stopping();
   THOLOS_CO_ASSIGN_OR_RETURN(const TablePtr table, FindTable(id));
   absl::Status cleaned = co_await table->Cleanup();
-  NoteFlushed();
+  NoteChanged(*table);
   co_return cleaned;
 }
 
@@ -567,8 +503,7 @@ base::Task<void> ShardEngine::EndTruncate(data::TableId id, bool truncated) {
   const auto table = FindTable(id);
   if (!table.ok()) co_return;
   (*table)->EndTruncate(truncated);
-  NoteFlushed();
-  if (truncated) co_await DiscardLog();
+  NoteChanged(**table);
 }
 
 base::Task<absl::Status> ShardEngine::IndexIncoming(data::TableId id, std::vector<LiveTable> tables,
@@ -581,6 +516,8 @@ base::Task<absl::Status> ShardEngine::IndexIncoming(data::TableId id, std::vecto
 
 base::Task<void> ShardEngine::ForgetIncoming(data::TableId id, std::vector<uint64_t> generations) {
   if (const auto table = FindTable(id); table.ok()) (*table)->ForgetIndexesOf(generations);
+  unchecked_indexes_.insert(id);
+  indexes_wanted_.Set();
   co_return;
 }
 
@@ -596,9 +533,24 @@ base::Task<std::vector<sstable::TokenInterval>> ShardEngine::EndAdopt(data::Tabl
   const auto table = FindTable(id);
   if (!table.ok()) co_return std::vector<sstable::TokenInterval>();
   std::vector<sstable::TokenInterval> tokens = (*table)->IncomingTokens();
-  co_await (*table)->EndAdopt(adopted);
-  NoteFlushed();
+  (*table)->EndAdopt(adopted);
+  NoteChanged(**table);
   co_return tokens;
+}
+
+base::Task<void> ShardEngine::EndSplit(data::TableId id, bool installed,
+                                       std::vector<uint64_t> inputs) {
+  const auto table = FindTable(id);
+  if (!table.ok()) co_return;
+  (*table)->EndSplit(installed, inputs);
+  NoteChanged(**table);
+}
+
+base::Task<void> ShardEngine::FollowKeeper(data::TableId id, LiveTable left) {
+  const auto table = FindTable(id);
+  if (!table.ok()) co_return;
+  (*table)->FollowKeeper(left);
+  NoteChanged(**table);
 }
 
 base::Task<absl::Status> ShardEngine::FreezeForDrop(data::TableId id, uint64_t moment) {
@@ -628,18 +580,15 @@ base::Task<void> ShardEngine::EndDrop(data::TableId id, bool dropped) {
   const auto table = FindTable(id);
   if (!table.ok()) co_return;
   (*table)->EndDrop(dropped);
-  NoteFlushed();
-  co_await DiscardLog();
+  NoteChanged(**table);
 }
 
-base::Task<absl::StatusOr<sstable::CompactionOptions>> ShardEngine::BeginExport(
-    data::TableId id, sstable::TokenIntervals tokens, uint64_t moment) {
+base::Task<absl::Status> ShardEngine::FlushForExport(data::TableId id, uint64_t moment) {
   const base::Gate::Holder holder = gate_.Enter();
   if (!holder) co_return Stopping();
   THOLOS_CO_ASSIGN_OR_RETURN(const TablePtr table, FindTable(id));
   co_await writes_.WaitForThoseBefore(moment);
-  THOLOS_CO_RETURN_IF_ERROR(co_await FlushTable(table));
-  co_return table->PinForExport(tokens);
+  co_return co_await FlushTable(table);
 }
 
 base::Task<absl::StatusOr<TableStats>> ShardEngine::Stats(data::TableId id) {
@@ -656,7 +605,7 @@ base::Task<absl::Status> ShardEngine::SetAutoCompaction(std::optional<data::Tabl
   } else {
     for (const TablePtr& table : AllTables()) table->SetAutoCompaction(enabled);
   }
-  compaction_wanted_.Set();
+  ReplanAll();
   co_return absl::OkStatus();
 }
 

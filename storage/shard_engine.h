@@ -55,6 +55,7 @@ struct ShardEnvironment {
   std::shared_ptr<WriteMoments> moments;
   std::shared_ptr<WritePressure> pressure;
   ChangeLogsOfTables change_logs;
+  std::shared_ptr<ReadCaches> caches;
 };
 
 class ShardEngine final : public ReplaySink {
@@ -81,7 +82,7 @@ class ShardEngine final : public ReplaySink {
   bool PeekRow(data::RowKey key, data::RowState* state);
   base::Task<absl::StatusOr<data::IndexMatches>> Find(data::IndexQuery query,
                                                       base::Deadline deadline);
-  // This shard's part of a step (scan/scanning.h).
+  // A whole step, over the data of all shards (scan/scanning.h).
   base::Task<absl::Status> Scan(ScanStep* step);
   // Opens what is new and lets go of what is gone; directories are left to the engine.
   base::Task<absl::Status> SetSchema(data::Schema::Ptr schema, FilesOfTables files,
@@ -103,6 +104,11 @@ class ShardEngine final : public ReplaySink {
   base::Task<std::vector<IncomingFile>> IncomingFiles(data::TableId table);
   // Returns the tokens of what was adopted.
   base::Task<std::vector<sstable::TokenInterval>> EndAdopt(data::TableId table, bool adopted);
+  base::Task<void> EndSplit(data::TableId table, bool installed, std::vector<uint64_t> inputs);
+  base::Task<void> FollowKeeper(data::TableId table, LiveTable left);
+  // Frees the segments that no table needs any more.
+  base::Task<void> DiscardLog();
+  absl::StatusOr<std::shared_ptr<Table>> FindTable(const data::TableId& id) const;
   // Dropping token ranges: when FreezeForDrop returns, all that came before `moment` is apart from
   // what comes later, and writes that are held may go on.
   base::Task<absl::Status> FreezeForDrop(data::TableId table, uint64_t moment);
@@ -110,11 +116,8 @@ class ShardEngine final : public ReplaySink {
   base::Task<absl::StatusOr<TableFiles::Change>> BeginDrop(data::TableId table,
                                                            sstable::TokenIntervals tokens);
   base::Task<void> EndDrop(data::TableId table, bool dropped);
-  // What a compaction reads of these tokens, with all that came before `moment`. The caller unpins
-  // its inputs.
-  base::Task<absl::StatusOr<sstable::CompactionOptions>> BeginExport(data::TableId table,
-                                                                     sstable::TokenIntervals tokens,
-                                                                     uint64_t moment);
+  // Puts all that came before `moment` into SSTables.
+  base::Task<absl::Status> FlushForExport(data::TableId table, uint64_t moment);
   base::Task<absl::Status> SetAutoCompaction(std::optional<data::TableId> table, bool enabled);
   base::Task<absl::StatusOr<TableStats>> Stats(data::TableId table);
   // Upkeep's calls of the same name (upkeep.h); engine_upkeep.cc.
@@ -164,8 +167,9 @@ class ShardEngine final : public ReplaySink {
                                  base::Task<absl::StatusOr<data::RowState>> state);
   base::Task<ReadAnswer> ReadRows(base::Gate::Holder holder, TablePtr table,
                                   data::ReadCommand command, Began began);
-  void NoteCorruptRead(Table& table, const absl::Status& status);
-  absl::StatusOr<TablePtr> FindTable(const data::TableId& id) const;
+  base::Task<ReadAnswer> ReadRange(Table& table, data::ReadCommand command, bool gently);
+  // Returns the status that the reader is to get.
+  absl::Status NoteFailedRead(Table& table, const absl::Status& status);
   absl::Status CheckDeadline(base::Deadline deadline) const;
   base::Task<absl::Status> WaitForRelease(WriteMoments::Write write, base::Deadline deadline);
   absl::Duration DelayOf(size_t bytes) const;
@@ -202,14 +206,29 @@ class ShardEngine final : public ReplaySink {
   // Secondary indexes that lack something.
   base::Task<void> IndexLoop();
   base::Task<void> CompleteIndexes(TablePtr table);
-  base::Task<void> CompactionLoop();
-  base::Deadline StartCompactions();
-  base::Task<void> RunCompaction(TablePtr table, sstable::CompactionPick pick);
+
   TablePtr PickForFlush() const;
   base::Task<absl::Status> FlushTable(TablePtr table);
-  base::Task<void> DiscardLog();
-  void NoteFlushed();
+  // The table's memtables or SSTables have changed.
+  void NoteChanged(const Table& table);
+  void NoteUsage();
+  void FollowFilters();
+  base::Task<void> RebalanceFilters();
   std::vector<TablePtr> AllTables() const;
+
+  // shard_compactions.cc
+  //
+  // What the picker has last said of a table. It is asked again when the table changes, and for all tables by a timer.
+  struct CompactionPlan {
+    uint64_t backlog_bytes = 0;
+    uint64_t reclaimable_bytes = 0;
+    std::vector<sstable::CompactionPick> due;
+  };
+  base::Task<void> CompactionLoop();
+  void ReplanAll();
+  std::set<data::TableId> UpdatePlans(bool is_short);
+  void StartCompactions();
+  base::Task<void> RunCompaction(TablePtr table, sstable::CompactionPick pick);
 
   const EngineOptions options_;
   const EngineDeps deps_;
@@ -219,6 +238,7 @@ class ShardEngine final : public ReplaySink {
   const std::shared_ptr<WritePressure> pressure_;
   const std::shared_ptr<MemoryBudget> budget_;
   const std::shared_ptr<const WriteMoments> moments_;
+  const std::shared_ptr<ReadCaches> caches_;
   const uint32_t shard_;
   StorageMetrics metrics_;
   base::RandomStream random_;
@@ -247,7 +267,11 @@ class ShardEngine final : public ReplaySink {
   // What is older is flushed, so that the next start is a short one.
   LogPosition flush_before_;
   uint32_t compactions_running_ = 0;
-  base::MonotonicTime picked_at_;
+  std::map<data::TableId, CompactionPlan> plans_;  // Tables that have nothing to do are left out.
+  std::set<data::TableId> unplanned_;
+  base::MonotonicTime planned_all_at_;
+  base::Deadline replan_at_;
+  bool planned_as_short_ = false;
   bool runs_long_merge_ = false;
   uint64_t running_freed_bytes_ = 0;  // what those compactions are expected to free
   uint64_t freeing_bytes_ = 0;        // with those that are due
@@ -262,6 +286,7 @@ class ShardEngine final : public ReplaySink {
   base::Event flush_wanted_;
   base::Event compaction_wanted_;
   base::Event indexes_wanted_;
+  std::set<data::TableId> unchecked_indexes_;
   std::set<data::TableId> indexing_;  // somebody is at the indexes of these
   base::Event stop_;
   base::Gate gate_;  // requests other than writes

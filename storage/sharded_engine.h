@@ -2,12 +2,14 @@
 // of a table at once.
 //
 //   engine.cc              reads, writes and the other calls
+//   engine_find.cc         index queries
 //   engine_open.cc         opening, and what a changed number of shards needs
 //   engine_schema.cc       created and dropped tables
 //   engine_maintenance.cc  truncation and snapshots
 //   engine_snapshots.cc    snapshots that outlive their tables
 //   engine_ranges.cc       token ranges that come and go
 //   engine_upkeep.cc       what repair needs
+//   shards/splitter.cc     SSTables that several shards share
 #pragma once
 
 #include <atomic>
@@ -92,6 +94,7 @@ class ShardedEngine final : public Engine, public RangeSharing, public Upkeep, p
   base::Task<LogEnds> EndsOfLogs() override;
   base::Task<absl::StatusOr<PartitionSizes>> LargePartitions(data::TableId table,
                                                              base::Deadline deadline) override;
+  StoredSize SizeOf(const data::TableId& table) const override;
   ChangeLogs& change_logs() { return change_logs_; }
   base::Task<void> Stop() override;
 
@@ -100,14 +103,15 @@ class ShardedEngine final : public Engine, public RangeSharing, public Upkeep, p
   using FilesPtr = std::shared_ptr<TableFiles>;
 
   EngineDeps WithBudget(const EngineDeps& deps, DiskUse use) const;
-  int ShardOf(data::Token token) const {
-    return base::ShardOfToken(token, static_cast<int>(shards_.size()));
+  int ShardOf(data::Token token) const { return layout_.sharding().ShardOf(token); }
+  // Any shard can read a token range, so they take turns.
+  size_t NextReader() {
+    return range_reads_.fetch_add(1, std::memory_order_relaxed) % shards_.size();
   }
-  base::Task<absl::StatusOr<data::IndexMatches>> FindNearest(data::IndexQuery query,
-                                                             base::Deadline deadline);
-  // The first and the last one that have tokens of a range, from `after` on.
-  std::pair<int, int> ShardsOf(const data::TokenRange& range,
-                               const std::optional<data::Position>& after) const;
+  using Found = base::Task<absl::StatusOr<data::IndexMatches>>;
+  Found FindNearest(data::IndexQuery query, base::Deadline deadline);
+  Found FindInSlices(data::IndexQuery query, std::vector<size_t> shards, base::Deadline deadline);
+  Found FindInStripes(data::IndexQuery query, std::vector<size_t> shards, base::Deadline deadline);
   // Shards of a former layout may be more than loops.
   base::Loop& LoopOf(size_t shard) {
     return deps_.executor.shard(static_cast<int>(shard) % deps_.executor.shard_count());
@@ -144,8 +148,6 @@ class ShardedEngine final : public Engine, public RangeSharing, public Upkeep, p
   template <typename Bytes>
   base::Task<absl::Status> ApplyThere(Bytes encoded_mutation, base::Deadline deadline,
                                       DiskUse use = DiskUse::kData);
-  base::Task<absl::StatusOr<data::ReadResult>> ReadRange(data::ReadCommand command,
-                                                         base::Deadline deadline);
   std::string DirectoryOf(const data::TableSchema& table) const;
   base::Task<absl::Status> OpenFiles(const data::Schema& schema);
   base::Task<absl::Status> CloseTruncated(const data::Schema& next);
@@ -205,6 +207,16 @@ class ShardedEngine final : public Engine, public RangeSharing, public Upkeep, p
   base::Task<absl::Status> FreezeForDrop(data::TableId table, uint64_t moment);
   base::Task<absl::Status> DropFrozen(data::TableId table, sstable::TokenIntervals tokens);
 
+  // shards/splitter.cc: on shard 0.
+  enum class SplitGoal : uint8_t { kDue, kAll, kCleanup };
+  class Split;
+  base::Task<void> FindOwners(FilesPtr files, data::TableId table, std::vector<LiveTable>* linked);
+  base::Task<void> SplitLoop();
+  base::Task<absl::StatusOr<bool>> SplitSome(data::TableId table, SplitGoal goal,
+                                             uint64_t generation = 0);
+  base::Task<absl::Status> SplitAll(data::TableId table, SplitGoal goal);
+  base::Task<absl::Status> SetAsideShared(data::TableId table, Damage damage);
+
   const EngineOptions options_;
   const EngineDeps deps_;
   const std::shared_ptr<CompactionThrottle> throttle_;
@@ -218,7 +230,13 @@ class ShardedEngine final : public Engine, public RangeSharing, public Upkeep, p
   FilesOfTables files_;       // with those of dropped tables whose removal failed
   AdoptionListener on_adoption_;
   AdoptionCheck before_adoption_;
-  bool stopped_ = false;
+  std::atomic<bool> stopped_ = false;
+  std::atomic<size_t> range_reads_ = 0;
+  base::Event split_wanted_;
+  base::Semaphore splitting_{1};
+  std::map<std::string, base::MonotonicTime> unreadable_until_;  // shared files, by path
+  bool stopping_ = false;
+  base::Scope scope_;
   // Schema changes, truncation, snapshots and stopping, one at a time. All on shard 0.
   base::Semaphore maintenance_{1};
 };

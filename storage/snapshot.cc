@@ -66,11 +66,11 @@ Task<absl::StatusOr<TableSnapshot>> TableFiles::SnapshotHere(std::string name,
   }
   THOLOS_CO_RETURN_IF_ERROR(co_await RemoveTree(fs_, temporary));
   THOLOS_CO_RETURN_IF_ERROR(co_await MakeDirectoriesDurably(fs_, temporary));
-  absl::Status made = co_await base::WriteFileAtomically(fs_, base::StrCat(temporary, kDefinition),
-                                                         std::move(definition));
+  absl::Status made = co_await base::WriteFileAtomically(
+      fs_, base::StrCat(temporary, kDefinition), std::move(definition), kDefinitionBytesMax);
   if (made.ok() && !note.empty()) {
     made = co_await base::WriteFileAtomically(fs_, base::StrCat(temporary, "/", kSnapshotNoteFile),
-                                              std::move(note));
+                                              std::move(note), kSnapshotNoteBytesMax);
   }
   if (made.ok()) made = co_await LinkAll(temporary);
   if (made.ok()) made = co_await fs_.Rename(temporary, path);
@@ -90,8 +90,11 @@ Task<absl::Status> TableFiles::LinkAll(std::string to) {
     THOLOS_CO_RETURN_IF_ERROR(co_await fs_.Link(
         PathOf(table.generation), base::StrCat(to, "/", sstable::FileName(table.generation))));
   }
+  // A snapshot may be restored on any node.
+  Manifest portable = manifest_;
+  portable.ForgetOwners();
   // Its directory sync covers the links.
-  co_return co_await WriteManifest(fs_, to, manifest_);
+  co_return co_await WriteManifest(fs_, to, std::move(portable));
 }
 
 Task<absl::StatusOr<TableSnapshot>> TableFiles::Measure(std::string name) {
@@ -103,10 +106,7 @@ Task<absl::StatusOr<TableSnapshot>> TableFiles::Measure(std::string name) {
         base::StrCat(SnapshotPath(name), "/", sstable::FileName(table.generation));
     THOLOS_CO_ASSIGN_OR_RETURN(const uint64_t bytes, co_await SizeOf(fs_, path));
     snapshot.bytes += bytes;
-    const bool live = std::any_of(
-        manifest_.tables.begin(), manifest_.tables.end(),
-        [&table](const LiveTable& other) { return other.generation == table.generation; });
-    if (!live) snapshot.own_bytes += bytes;
+    if (manifest_.Find(table.generation) == nullptr) snapshot.own_bytes += bytes;
   }
   co_return snapshot;
 }
@@ -195,6 +195,7 @@ Task<absl::StatusOr<std::vector<LiveTable>>> TableFiles::LinkFrom(std::string di
   for (const LiveTable& table : tables) {
     LiveTable copy = table;
     copy.generation = NextGeneration();
+    copy.owner.reset();
     status = co_await fs_.Link(base::StrCat(directory, "/", sstable::FileName(table.generation)),
                                PathOf(copy.generation));
     if (!status.ok()) break;

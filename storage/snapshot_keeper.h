@@ -2,6 +2,7 @@
 // stores a note of its own in every snapshot. The engine calls it on shard 0.
 #pragma once
 
+#include <cstdint>
 #include <functional>
 #include <string>
 
@@ -11,6 +12,7 @@
 namespace tholos::storage {
 
 inline constexpr char kSnapshotNoteFile[] = "note";
+inline constexpr uint64_t kSnapshotNoteBytesMax = 64 << 20;
 
 class SnapshotKeeper {
  public:

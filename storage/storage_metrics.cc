@@ -64,6 +64,14 @@ StorageMetrics::StorageMetrics(base::Metrics& m, uint32_t shard)
                                LabelsOf(shard))),
       index_build_bytes(m.AddGauge(
           "tholos_index_build_bytes",
-          "Bytes of SSTables that indexes which are being built still lack", LabelsOf(shard))) {}
+          "Bytes of SSTables that indexes which are being built still lack", LabelsOf(shard))),
+      shared_sstable_bytes(m.AddGauge(
+          "tholos_shared_sstable_bytes",
+          "Bytes of SSTables that are still to be split among the shards", LabelsOf(shard))),
+      filter_bytes(
+          m.AddGauge("tholos_filter_bytes",
+                     "Memory of the Bloom filters, index roots and statistics of all SSTables")),
+      filter_missing_bytes(m.AddGauge("tholos_filter_missing_bytes",
+                                      "Memory that is lacking to hold all Bloom filters whole")) {}
 
 }  // namespace tholos::storage

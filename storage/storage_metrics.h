@@ -35,6 +35,10 @@ struct StorageMetrics {
   base::Gauge& sstables;
   base::Gauge& sstable_bytes;
   base::Gauge& index_build_bytes;
+  base::Gauge& shared_sstable_bytes;
+  // These two are of the whole node.
+  base::Gauge& filter_bytes;
+  base::Gauge& filter_missing_bytes;
 };
 
 }  // namespace tholos::storage

@@ -4,10 +4,12 @@
 #include <cmath>
 #include <utility>
 
+#include "base/check.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
 #include "sstable/compaction/garbage.h"
 #include "storage/disk/disk_budget.h"
+#include "storage/shards/index_links.h"
 
 namespace tholos::storage {
 
@@ -19,7 +21,7 @@ Table::Table(TableOptions options, TableDeps deps, std::shared_ptr<TableFiles> f
       deps_(deps),
       disk_(DiskBudget::OrUnlimited(deps.disk, deps.fs, deps.clock)),
       files_(std::move(files)),
-      slice_(sstable::PartOfTokens(options_.shard, files_->layout().shards)),
+      slice_(SliceOf(files_->layout(), options_.shard)),
       active_(std::make_shared<Memtable>()) {
   SetSchema(std::move(schema));
 }
@@ -36,14 +38,14 @@ void Table::SetSchema(std::shared_ptr<const data::TableSchema> schema) {
   cached_rows_ = CachedRows::Make(deps_.row_cache, options);
   if (indexes_ == nullptr && !data::IndexesOf(*schema_).empty()) {
     indexes_ = std::make_unique<TableIndexes>(
-        TableIndexes::Options{
-            .table_directory = files_->directory(),
-            .prefix = base::StrCat(files_->layout().number, "-", options_.shard, "-"),
-            .table = schema_->id,
-            .faults = options_.faults,
-            .build_bytes_max = options_.index_build_bytes_max},
+        TableIndexes::Options{.table_directory = files_->directory(),
+                              .prefix = IndexDirectoryPrefix(files_->layout(), options_.shard),
+                              .table = schema_->id,
+                              .faults = options_.faults,
+                              .build_bytes_max = options_.index_build_bytes_max},
         TableIndexes::Deps{deps_.executor, disk_->files(DiskUse::kFlush), deps_.random,
-                           deps_.cache});
+                           deps_.caches.blocks, deps_.caches.files.get(),
+                           deps_.caches.filters.get()});
   }
   if (indexes_ != nullptr) {
     indexes_->SetSchema(*schema_, frozen_.size(), active_->empty());
@@ -52,11 +54,13 @@ void Table::SetSchema(std::shared_ptr<const data::TableSchema> schema) {
 
 void Table::BeginStop() {
   stopping_ = true;
+  closed_.Update(absl::UnavailableError("storage: the node is stopping"));
   cancel_compactions_ = true;
   indexes_built_.Pulse();
 }
 
 void Table::BeginDiscard() {
+  closed_ = absl::NotFoundError(base::StrCat("no table with id ", schema_->id.ToString()));
   BeginStop();
   if (indexes_ != nullptr) indexes_->CancelBuilds();
 }
@@ -70,6 +74,8 @@ Task<void> Table::Stop() {
   deps_.metrics.sstables.Add(-static_cast<int64_t>(parts_.size()));
   deps_.metrics.sstable_bytes.Add(-static_cast<int64_t>(sstable_bytes() + dropped_bytes()));
   parts_.clear();
+  borrowed_.clear();
+  Publish();
 }
 
 int64_t Table::Apply(const data::MutationView& update, LogPosition position,
@@ -83,6 +89,7 @@ int64_t Table::Apply(const data::MutationView& update, LogPosition position,
 
 absl::StatusOr<std::unique_ptr<data::PartitionSource>> Table::NewSource(
     data::Selection selection) const {
+  THOLOS_CHECK(selection.key.has_value());
   if (!damage_.ok()) return damage_;
   std::vector<std::unique_ptr<data::PartitionSource>> sources;
   const auto add = [&](std::unique_ptr<data::PartitionSource> source) {
@@ -90,27 +97,15 @@ absl::StatusOr<std::unique_ptr<data::PartitionSource>> Table::NewSource(
   };
   if (!active_->empty()) add(MemtableSource(active_, selection));
   for (const Frozen& frozen : frozen_) add(MemtableSource(frozen.memtable, selection));
-  const auto pattern =
-      selection.key.has_value() ? sstable::ReadPattern::kRandom : sstable::ReadPattern::kSequential;
-  size_t looked_at = 0;
-  for (const Part& part : parts_) {
-    if (!part.table->MayContain(selection)) continue;
-    ++looked_at;
-    if (part.whole) {
-      sources.push_back(part.table->NewSource(selection, pattern));
-      continue;
-    }
-    const sstable::TokenInterval wanted =
-        selection.key.has_value()
-            ? sstable::TokenInterval{selection.key->token, selection.key->token}
-            : sstable::IntervalOf(selection.range);
-    for (const auto& interval : sstable::Intersection(part.live.held, wanted)) {
-      data::Selection held = selection;
-      held.range = sstable::RangeOf(interval);
-      sources.push_back(part.table->NewSource(std::move(held), pattern));
-    }
+  const size_t memtables = sources.size();
+  const data::Token token = selection.key->token;
+  for (const SortedRun& run : view_->runs) {
+    const auto piece = FirstPieceFrom(run, token);
+    if (piece != run.end() && piece->tokens.first <= token &&
+        piece->file->table->MayContain(selection))
+      sources.push_back(piece->file->table->NewSource(selection));
   }
-  if (selection.key.has_value()) sstables_per_read_.Add(looked_at);
+  sstables_per_read_.Add(sources.size() - memtables);
   // Memtables and SSTables are canonical: what one alone has is as a merge would give it.
   if (sources.size() == 1) return dropped_cells().Filter(std::move(sources.front()));
   return dropped_cells().Filter(data::MergeSources(std::move(sources), selection.reversed));
@@ -128,17 +123,21 @@ uint64_t Table::memtable_bytes() const {
 }
 
 TableStats Table::Stats() const {
-  TableStats stats{.memtable_bytes = memtable_bytes(),
-                   .sstables = sstables(),
-                   .sstable_bytes = sstable_bytes(),
-                   .flushes = flushes_,
-                   .pending_flushes = frozen_.size(),
-                   .pending_compactions = DueCompactions().size(),
-                   .compacts_by_itself = compacts_by_itself_,
-                   .reads = read_times_,
-                   .writes = write_times_,
-                   .sstables_per_read = sstables_per_read_,
-                   .dropped_bytes = dropped_bytes()};
+  TableStats stats{
+      .memtable_bytes = memtable_bytes(),
+      .sstables = sstables(),
+      .sstable_bytes = sstable_bytes(),
+      .flushes = flushes_,
+      .pending_flushes = frozen_.size(),
+      .pending_compactions =
+          DueCompactions().size() +
+          (view_->shared_bytes > 0 && compacts_by_itself_ && strategy_.enabled ? 1 : 0),
+      .compacts_by_itself = compacts_by_itself_,
+      .reads = read_times_,
+      .writes = write_times_,
+      .sstables_per_read = sstables_per_read_,
+      .dropped_bytes = dropped_bytes()};
+  const int64_t gc_before = parts_.empty() ? 0 : GcBeforeSeconds();
   for (const Part& part : parts_) {
     const sstable::TableMetadata& metadata = part.table->metadata();
     const sstable::TableStatistics& statistics = metadata.statistics;
@@ -157,7 +156,7 @@ TableStats Table::Stats() const {
     stats.rows += held(statistics.rows);
     stats.tombstones += held(statistics.tombstones);
     stats.droppable_tombstones += held(static_cast<uint64_t>(
-        std::llround(sstable::DeadShare(statistics, GcBeforeSeconds()) *
+        std::llround(sstable::DeadShare(statistics, gc_before) *
                      static_cast<double>(std::max(statistics.cells, statistics.tombstones)))));
     stats.partition_bytes.Merge(statistics.partition_bytes);
     stats.partition_cells.Merge(statistics.partition_cells);
@@ -165,18 +164,6 @@ TableStats Table::Stats() const {
     stats.index_bytes += part.table->memory_bytes() - part.table->filter_bytes();
   }
   return stats;
-}
-
-uint64_t Table::dropped_bytes() const {
-  uint64_t bytes = 0;
-  for (const Part& part : parts_) bytes += part.dropped_bytes;
-  return bytes;
-}
-
-uint64_t Table::sstable_bytes() const {
-  uint64_t bytes = 0;
-  for (const Part& part : parts_) bytes += part.bytes;
-  return bytes;
 }
 
 }  // namespace tholos::storage

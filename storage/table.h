@@ -7,8 +7,8 @@
 // come back to install their result: first the manifest (table_files.h), then memory. One flush at
 // a time; compactions of disjoint sets of SSTables side by side.
 //
-// An SSTable may hold tokens of other shards too, after a start with another number of shards: each
-// shard sees its part, and compactions write parts of their own.
+// An SSTable may hold tokens of other shards too (shards/ownership.h). Reads of a token range go by the views that all
+// shards publish (shards/range_view.h).
 //
 // Damage. A listed SSTable that is missing or whose footer, index or statistics are damaged makes
 // the table damaged: reads answer kDataLoss naming the file (other replicas must answer), writes
@@ -56,6 +56,9 @@
 #include "storage/memtable/memtable.h"
 #include "storage/purge_guard.h"
 #include "storage/reconciled.h"
+#include "storage/shards/ownership.h"
+#include "storage/shards/read_caches.h"
+#include "storage/shards/table_view.h"
 #include "storage/storage_metrics.h"
 #include "storage/table_files.h"
 #include "storage/table_stats.h"
@@ -65,8 +68,6 @@ namespace tholos::storage {
 
 class ChangeLog;
 class DiskBudget;
-
-class ScanCursor;
 
 struct TableOptions {
   uint32_t shard = 0;
@@ -83,7 +84,7 @@ struct TableDeps {
   base::FileSystem& fs;
   base::Log& log;
   base::RandomStream& random;
-  sstable::BlockCache& cache;
+  ReadCaches& caches;
   RowCache& row_cache;
   StorageMetrics& metrics;
   CompactionThrottle& throttle;
@@ -120,12 +121,11 @@ class Table : public std::enable_shared_from_this<Table> {
   int64_t Apply(const data::MutationView& update, LogPosition position,
                 const Lookahead* ahead = nullptr);
 
-  // Everything selected, merged. kDataLoss if the table is damaged. The caller holds the table
+  // What is selected of one partition, merged. kDataLoss if the table is damaged. The caller holds the table
   // (shared_ptr) for longer than the source.
   absl::StatusOr<std::unique_ptr<data::PartitionSource>> NewSource(data::Selection selection) const;
 
-  // The same for a scan (scan/scanning.h): a cursor for each memtable and SSTable.
-  absl::Status AddScanCursors(const data::TokenRange& range, std::deque<ScanCursor>* cursors) const;
+  const std::shared_ptr<TableViews>& views() const { return views_; }
 
   // The clustering key if `command` asks for one row by its full primary key.
   std::optional<std::string_view> RowOf(const data::ReadCommand& command) const;
@@ -162,7 +162,10 @@ class Table : public std::enable_shared_from_this<Table> {
   base::Task<absl::Status> Flush(std::function<LogPosition()> log_end);
 
   // Whether compactions are due without being asked for.
-  void SetAutoCompaction(bool enabled) { compacts_by_itself_ = enabled; }
+  void SetAutoCompaction(bool enabled) {
+    compacts_by_itself_ = enabled;
+    Publish();
+  }
   void AddRunningCompactions(std::vector<RunningCompaction>* out) const;
   // Compactions that are due and share no SSTable with each other or with one that runs.
   std::vector<sstable::CompactionPick> DueCompactions() const {
@@ -171,8 +174,6 @@ class Table : public std::enable_shared_from_this<Table> {
   std::vector<sstable::CompactionPick> DueCompactionsBeside(bool long_merge) const;
   // What merging all runs would free, estimated.
   uint64_t ReplacedBytes() const;
-  // Whether time alone can make a compaction due.
-  bool HasTombstonesOrTtls() const;
   // What compactions have yet to read, roughly.
   uint64_t CompactionBacklog() const;
   // A compaction failed: its inputs are left alone until then. Others are compacted meanwhile.
@@ -196,7 +197,13 @@ class Table : public std::enable_shared_from_this<Table> {
   // them; reads see them after EndAdopt(true). To compactions that purge they are like a write that
   // is under way from the one to the other (purge_guard.h), so neither waits for the other.
   base::Task<absl::Status> BeginAdopt(std::vector<LiveTable> tables);
-  base::Task<void> EndAdopt(bool adopted);
+  void EndAdopt(bool adopted);
+  // The same for the outputs of a split, which replace its inputs.
+  void EndSplit(bool installed, const std::vector<uint64_t>& inputs);
+  // The keeper of a shared file has set a part of it aside.
+  void FollowKeeper(const LiveTable& left);
+  // Links an SSTable into backups/, if incremental backups are on.
+  base::Task<void> BackUp(uint64_t generation);
   // The tokens of the files between the two. They may overlap.
   std::vector<sstable::TokenInterval> IncomingTokens() const;
   std::vector<IncomingFile> IncomingFiles() const;
@@ -213,9 +220,8 @@ class Table : public std::enable_shared_from_this<Table> {
   base::Task<absl::StatusOr<TableFiles::Change>> BeginDrop(sstable::TokenIntervals tokens);
   void EndDrop(bool dropped);
 
-  // What a compaction would read of these tokens, of all SSTables. Pins them (TableFiles::Pin); the
-  // caller unpins. kDataLoss if the table is damaged.
-  absl::StatusOr<sstable::CompactionOptions> PinForExport(const sstable::TokenIntervals& tokens);
+  // These options describe only what is written; with them nothing is purged.
+  sstable::CompactionOptions OutputOptions();
 
   // The log is needed from there; nothing if all is flushed.
   std::optional<LogPosition> first_unflushed() const;
@@ -229,9 +235,9 @@ class Table : public std::enable_shared_from_this<Table> {
   // A flush failed and nobody is at it.
   bool needs_retry() const { return !frozen_.empty() && flushing_.available() > 0; }
   size_t sstables() const { return parts_.size() + unopened_.size(); }
-  uint64_t sstable_bytes() const;
+  uint64_t sstable_bytes() const { return view_->bytes; }
   // The files have these bytes too, of tokens that they no longer hold.
-  uint64_t dropped_bytes() const;
+  uint64_t dropped_bytes() const { return view_->dropped_bytes; }
   // Marked (base/disk_error.h) if the disk did not give a file; then it names that one.
   const absl::Status& damage() const { return damage_; }
   TableStats Stats() const;
@@ -243,14 +249,15 @@ class Table : public std::enable_shared_from_this<Table> {
   base::Task<void> OpenAgain();
 
   // Upkeep (upkeep.h); table_damage.cc. NoteCorruption makes the file that an error names a suspect.
-  void NoteCorruption(const absl::Status& status);
-  bool has_suspect_files() const { return !suspects_.empty(); }
+  void NoteCorruption(const absl::Status& status) { files_->NoteCorruption(status); }
+  bool CollectSuspects();  // Returns whether there are any.
   base::Task<absl::StatusOr<std::vector<Damage>>> FindDamage(bool all_files,
                                                              const std::atomic<bool>* stop);
   base::Task<absl::Status> SetAside(Damage damage);
 
   // Makes compactions that run end early; nothing new is begun.
   void BeginStop();
+  const absl::Status& closed() const { return closed_; }
   // The table is about to be dropped or truncated, and its last snapshot is being taken.
   void RefuseWrites() { refuses_writes_ = true; }
   bool refuses_writes() const { return refuses_writes_; }
@@ -314,6 +321,13 @@ class Table : public std::enable_shared_from_this<Table> {
   base::Task<absl::StatusOr<Part>> OpenPart(LiveTable live);
   void Measure(Part* part) const;
   void NoteDamage(const absl::Status& status);
+  // It follows every change of the memtables, the SSTables or the damage, before the next suspension.
+  void Publish();
+  bool IsShared(const Part& part) const { return storage::IsShared(files_->layout(), part.live); }
+  bool Keeps(const LiveTable& live) const {
+    return storage::Keeps(files_->layout(), options_.shard, live);
+  }
+  void TakeIncoming(bool adopted);
   void Adopt(Part part);
   void Remove(const std::vector<uint64_t>& generations);
   base::Task<void> PauseCompactions(Pause* pause);
@@ -332,7 +346,6 @@ class Table : public std::enable_shared_from_this<Table> {
   void Freeze(LogPosition end);
   base::Task<absl::Status> FlushOldest();
   void NoteForPurges(data::Timestamp min_timestamp);
-  base::Task<void> BackUp(uint64_t generation);
 
   // table_compaction.cc
   sstable::PickerState PickerStateNow() const;
@@ -347,7 +360,8 @@ class Table : public std::enable_shared_from_this<Table> {
   int64_t TrustedSeconds() const;
   int64_t ExpiredBeforeSeconds() const { return TrustedSeconds() - options_.clock_ahead_seconds; }
   int64_t GraceEndSeconds() const;
-  int64_t GcBeforeSeconds() const;
+  int64_t GcBeforeSeconds() const { return GcBeforeSeconds(slice_); }
+  int64_t GcBeforeSeconds(sstable::TokenInterval tokens) const;
   bool ExpiresWithoutRepair(const Part& part) const;
   data::Timestamp MemtableMinTimestamp() const;
   double PartitionsReplaced(const std::vector<uint64_t>& newer,
@@ -370,7 +384,6 @@ class Table : public std::enable_shared_from_this<Table> {
   enum class MergeKind : uint8_t { kDue, kRequested, kWithoutPurge };
   class Merger;
   base::Task<absl::Status> Merge(sstable::CompactionPick pick, MergeKind kind);
-  sstable::CompactionOptions OutputOptions();
 
   const TableOptions options_;
   const TableDeps deps_;
@@ -390,6 +403,9 @@ class Table : public std::enable_shared_from_this<Table> {
   std::shared_ptr<Memtable> active_;
   std::deque<Frozen> frozen_;  // oldest first
   std::vector<Part> parts_;
+  std::vector<Part> borrowed_;  // shared files that other shards keep
+  const std::shared_ptr<TableViews> views_ = files_->views();
+  TableView::Ptr view_ = std::make_shared<TableView>();
   std::vector<Part> incoming_;                   // of BeginAdopt
   std::optional<PurgeGuard::Writing> adopting_;  // between BeginAdopt and EndAdopt
   std::vector<uint64_t> unopened_;               // listed and damaged: generations
@@ -428,6 +444,7 @@ class Table : public std::enable_shared_from_this<Table> {
   // Read on background loops.
   std::atomic<bool> cancel_compactions_ = false;
   bool stopping_ = false;
+  absl::Status closed_;  // Reads get it once the table is stopping.
   // These describe failed compactions that have not been done since: the generations of their
   // inputs, the failures in a row, and when they are due again.
   std::set<uint64_t> failed_inputs_;

@@ -45,10 +45,10 @@ int64_t Table::GraceEndSeconds() const {
   return TrustedSeconds() - std::max(data::GraceSeconds(*schema_), options_.clock_ahead_seconds);
 }
 
-int64_t Table::GcBeforeSeconds() const {
+int64_t Table::GcBeforeSeconds(sstable::TokenInterval tokens) const {
   if (deps_.reconciled == nullptr) return GraceEndSeconds();
   return std::min(GraceEndSeconds(),
-                  deps_.reconciled->ReconciledUpTo(schema_->id, slice_.first, slice_.last));
+                  deps_.reconciled->ReconciledUpTo(schema_->id, tokens.first, tokens.last));
 }
 
 // In a table of expiring data, whatever an expired value shadows on another replica has expired too. What a
@@ -106,13 +106,18 @@ void Table::DescribeGarbage(const Part& part, const sstable::PickerState& state,
   candidate->recently_written = std::abs(now - written.seconds) < interval << written.in_vain;
   if (statistics.min_local_deletion_seconds >= now) return;
 
-  candidate->droppable = sstable::DeadShare(statistics, state.gc_before_seconds);
+  // The file's own ranges may be repaired further than all of the shard's.
+  const int64_t gc_before =
+      state.gc_before_seconds < GraceEndSeconds() &&
+              statistics.min_local_deletion_seconds < GraceEndSeconds()
+          ? GcBeforeSeconds({part.live.held.front().first, part.live.held.back().last})
+          : state.gc_before_seconds;
+  candidate->droppable = sstable::DeadShare(statistics, gc_before);
   const uint64_t expiring = statistics.drop_times.total() -
                             std::min(statistics.drop_times.total(), statistics.tombstones);
   // Values that have expired count as tombstones too, and must not make windows merge.
   if (expiring == 0 || strategy_.window_micros == 0) {
-    candidate->deletions =
-        std::min(statistics.tombstones, statistics.drop_times.Before(state.gc_before_seconds));
+    candidate->deletions = std::min(statistics.tombstones, statistics.drop_times.Before(gc_before));
     candidate->partitions_without_cells = statistics.partition_cells.zeros();
   }
   // A rewrite would leave tombstones, which wait for repair.
@@ -140,12 +145,6 @@ void Table::NoteRewritten(const sstable::CompactionPick& pick,
   }
 }
 
-bool Table::HasTombstonesOrTtls() const {
-  return std::ranges::any_of(parts_, [](const Part& part) {
-    return part.table->metadata().statistics.min_local_deletion_seconds != data::kNoExpiry;
-  });
-}
-
 sstable::PickerState Table::PickerStateNow() const {
   const DiskSpace space = disk_->space();
   sstable::PickerState state{
@@ -160,7 +159,15 @@ sstable::PickerState Table::PickerStateNow() const {
       .space_bound = space.SpaceBound()};
   if (space.IsTight() && disk_->StarvesStreams()) state.space_bound = 0;
   for (const Part& part : parts_)
-    DescribeGarbage(part, state, &state.tables.emplace_back(CandidateOf(part)));
+    if (!IsShared(part))
+      DescribeGarbage(part, state, &state.tables.emplace_back(CandidateOf(part)));
+  // Like a memtable, a shared file cannot be picked, and may hold what a tombstone shadows.
+  for (const ViewedFile& file : view_->files) {
+    const sstable::TableStatistics& statistics = file.table->metadata().statistics;
+    if (file.shared && statistics.max_local_deletion_seconds >= state.expired_before_seconds)
+      state.memtable_min_timestamp =
+          std::min(state.memtable_min_timestamp, statistics.min_timestamp);
+  }
   // Writes must not be refused because the table's rows used to be new ones.
   const bool by_partitions =
       space.IsTight() || (space.IsShort() && schema_->clustering_size() == 0);
@@ -179,7 +186,8 @@ double Table::PartitionsReplaced(const std::vector<uint64_t>& newer,
                                  const std::vector<uint64_t>& largest) const {
   constexpr size_t kKeysMin = 16;
   constexpr size_t kKeysMax = 256;
-  constexpr double kFalsePositives = 0.01;
+  // Filters that are folded or dropped for lack of memory may say too little about a key.
+  constexpr double kRejectedMin = 0.25;
   const bool of_each_other = disk_->space().IsShort();
   size_t asked = 0;
   double bytes = 1;
@@ -196,18 +204,23 @@ double Table::PartitionsReplaced(const std::vector<uint64_t>& newer,
     }
     const auto keys = part.table->SampleKeys(std::max<size_t>(4, kKeysMax / newer.size()));
     double found = 0;
+    size_t judged = 0;
     for (const data::DecoratedKey& key : keys) {
-      const auto filters = std::ranges::count_if(
-          older, [&key](const Part* of) { return of->contents.Contains(key.token); });
+      double rejected = 1;  // the chance for a key that none has
+      for (const Part* of : older)
+        if (of->contents.Contains(key.token))
+          rejected *= 1 - std::max(0.01, of->table->false_positive_rate());
+      if (rejected < kRejectedMin) continue;
+      ++judged;
       found +=
           std::ranges::any_of(older, [&key](const Part* of) { return of->table->MayContain(key); })
               ? 1
-              : -kFalsePositives * static_cast<double>(filters);
+              : 1 - 1 / rejected;
     }
-    asked += keys.size();
+    if (judged == 0) continue;
+    asked += judged;
     bytes += static_cast<double>(part.bytes);
-    if (!keys.empty())
-      replaced += static_cast<double>(part.bytes) * found / static_cast<double>(keys.size());
+    replaced += static_cast<double>(part.bytes) * found / static_cast<double>(judged);
   }
   if (asked < (of_each_other || largest.size() + newer.size() < parts_.size() ? 1 : kKeysMin))
     return 1;
@@ -236,7 +249,7 @@ void Table::NoteReplaced(const sstable::CompactionPick& pick,
 
 std::vector<sstable::CompactionPick> Table::DueCompactionsBeside(bool long_merge) const {
   if (stopping_ || pause_.has_value() || !damage_.ok() || !compacts_by_itself_) return {};
-  if (compacting_.waiters() > 0) return {};
+  if (parts_.empty() || compacting_.waiters() > 0) return {};
   sstable::PickerState state = PickerStateNow();
   state.has_long_merge = long_merge;
   return sstable::PickCompactions(state, strategy_);
@@ -256,10 +269,11 @@ void Table::AddRunningCompactions(std::vector<RunningCompaction>* out) const {
 }
 
 uint64_t Table::CompactionBacklog() const {
-  if (!damage_.ok()) return 0;
+  if (!damage_.ok() || parts_.empty()) return 0;
   sstable::PickerState state = PickerStateNow();
   std::erase_if(state.tables, [this](const auto& of) { return WaitsForRetry(of.generation); });
-  return sstable::CompactionBacklog(state, strategy_);
+  return sstable::CompactionBacklog(state, strategy_) +
+         (strategy_.enabled ? view_->shared_bytes : 0);
 }
 
 std::optional<base::MonotonicTime> Table::compaction_retry() const {
@@ -275,11 +289,12 @@ bool Table::WaitsForRetry(uint64_t generation) const {
 sstable::PurgeableBefore Table::PurgeableBeforeOutside(const std::vector<uint64_t>& inputs) const {
   std::vector<sstable::OverlappingSource> others;
   others.push_back({.min_timestamp = MemtableMinTimestamp()});
-  for (const Part& part : parts_) {
-    if (absl::c_linear_search(inputs, part.generation())) continue;
-    if (part.table->metadata().statistics.max_local_deletion_seconds < ExpiredBeforeSeconds())
+  for (const ViewedFile& file : view_->files) {
+    if (absl::c_linear_search(inputs, file.live.generation)) continue;
+    if (file.table->metadata().statistics.max_local_deletion_seconds < ExpiredBeforeSeconds())
       continue;
-    others.push_back(sstable::OverlapOf(part.table->metadata()));
+    if (!file.kept && options_.faults.Has("purged_above_shared_file")) continue;
+    others.push_back(sstable::OverlapOf(file.table->metadata()));
   }
   return sstable::PurgeableBeforeFor(std::move(others));
 }
@@ -316,7 +331,9 @@ Task<absl::Status> Table::CompactAll() {
   // Each round that cannot take all runs leaves fewer of them.
   for (bool done = false;
        !done && (parts_.size() > 1 || std::ranges::any_of(parts_, may_shrink));) {
-    THOLOS_CO_ASSIGN_OR_RETURN(done, co_await MergeRequested(PickerStateNow().tables));
+    std::vector<sstable::CompactionCandidate> tables = PickerStateNow().tables;
+    if (tables.empty()) break;
+    THOLOS_CO_ASSIGN_OR_RETURN(done, co_await MergeRequested(std::move(tables)));
   }
   co_return absl::OkStatus();
 }
@@ -405,6 +422,7 @@ Task<absl::Status> Table::DropExpired(std::vector<uint64_t> generations) {
   THOLOS_CO_RETURN_IF_ERROR(
       co_await files_->Install({.shard = options_.shard, .removed = generations}));
   Remove(generations);
+  Publish();
   deps_.metrics.expired_sstables.Add(generations.size());
   co_return absl::OkStatus();
 }

@@ -82,21 +82,21 @@ base::Task<absl::Status> FindLostTokens(base::FileSystem& fs, sstable::OpenOptio
 
 }  // namespace
 
-void Table::NoteCorruption(const absl::Status& status) {
-  if (!absl::IsDataLoss(status) || base::IsDiskError(status)) return;
-  for (const Part& part : parts_) {
-    if (base::ToStd(status.message()).find(part.table->path()) != std::string_view::npos)
-      suspects_.insert(part.generation());
-  }
+bool Table::CollectSuspects() {
+  for (const uint64_t generation : files_->TakeSuspects(options_.shard))
+    suspects_.insert(generation);
+  return !suspects_.empty();
 }
 
 base::Task<absl::StatusOr<std::vector<Damage>>> Table::FindDamage(bool all_files,
                                                                   const std::atomic<bool>* stop) {
+  CollectSuspects();
   std::vector<Damage> found;
   std::set<uint64_t> checked;
   absl::Status unread;
   const auto is_wanted = [&](const LiveTable& live) {
-    return !checked.contains(live.generation) && (all_files || suspects_.contains(live.generation));
+    return Keeps(live) && !checked.contains(live.generation) &&
+           (all_files || suspects_.contains(live.generation));
   };
   const std::function<bool()> cancelled = [this, stop] { return *stop || cancel_compactions_; };
   // Files that are written from now on are not checked, so this ends under any load.
@@ -108,7 +108,9 @@ base::Task<absl::StatusOr<std::vector<Damage>>> Table::FindDamage(bool all_files
     const auto live = std::ranges::find_if(listed.tables, is_wanted);
     if (live == listed.tables.end() || live->generation > newest) break;
     const auto throttled = ThrottledFileSystem(deps_.fs, deps_.throttle, deps_.clock);
-    Damage damage{.shard = options_.shard, .generation = live->generation};
+    Damage damage{.shard = options_.shard,
+                  .generation = live->generation,
+                  .shared = storage::IsShared(files_->layout(), *live)};
     files_->Pin(live->generation);
     const absl::Status read = co_await base::RunOn(deps_.executor.background(),
                                                    FindLostTokens(*throttled,
@@ -154,13 +156,14 @@ base::Task<absl::Status> Table::SetAside(Damage damage) {
       co_await files_->Install({.shard = options_.shard, .narrowed = {left}}));
   Narrow(left);
   if (unopened_.empty()) damage_ = absl::OkStatus();
+  Publish();
   if (cached_rows_ != nullptr) cached_rows_->Clear();
   failed_inputs_.erase(damage.generation);
   suspects_.erase(damage.generation);
 
   // Snapshots and streams take whole files, so the damaged one must go.
   const auto part = std::ranges::find(parts_, damage.generation, &Part::generation);
-  if (part == parts_.end()) co_return absl::OkStatus();
+  if (part == parts_.end() || IsShared(*part)) co_return absl::OkStatus();
   const sstable::CompactionPick pick{.reason = sstable::CompactionPick::Reason::kDropped,
                                      .bytes = part->bytes,
                                      .generations = {damage.generation}};

@@ -5,12 +5,15 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/disk_error.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
 #include "data/schema/generation.h"
 #include "sstable/directory.h"
 #include "sstable/format.h"
 #include "storage/changes/change_logs.h"
+#include "storage/shards/ownership.h"
+#include "storage/shards/table_view.h"
 
 namespace tholos::storage {
 
@@ -38,7 +41,8 @@ Task<absl::StatusOr<std::shared_ptr<TableFiles>>> TableFiles::Open(
   Manifest manifest{.table = schema->id,
                     .name = schema->QualifiedName(),
                     .layout = options.layout.number,
-                    .flushed_before = std::vector<LogPosition>(options.layout.shards)};
+                    .flushed_before = std::vector<LogPosition>(options.layout.shards),
+                    .bits = options.layout.bits};
   std::shared_ptr<TableFiles> files(
       new TableFiles(std::move(options), fs, log, std::move(manifest)));
   THOLOS_CO_RETURN_IF_ERROR(co_await files->Recover(*schema));
@@ -82,6 +86,8 @@ Task<absl::Status> TableFiles::AdoptManifest(Manifest manifest) {
   if (manifest.table != manifest_.table) co_return wrong("it belongs to another table");
   const Layout& layout = options_.layout;
   if (manifest.layout > layout.number) co_return wrong("it belongs to a later layout");
+  if (manifest.layout < layout.number || manifest.bits != layout.bits) manifest.ForgetOwners();
+  manifest.bits = layout.bits;
   if (manifest.layout < layout.number) {
     // All logs of the old layout were flushed before the new one was made.
     manifest.layout = layout.number;
@@ -129,12 +135,8 @@ Task<TableFiles::Part> TableFiles::PartOf(uint32_t shard) {
 Task<TableFiles::Part> TableFiles::PartOfHere(uint32_t shard) {
   auto lock = co_await changing_.Acquire(1);
   Part part{.flushed_before = manifest_.flushed_before[shard]};
-  const sstable::TokenInterval slice = sstable::PartOfTokens(shard, options_.layout.shards);
-  for (const LiveTable& table : manifest_.tables) {
-    LiveTable held = table;
-    held.held = sstable::Intersection(table.held, slice);
-    if (!held.held.empty()) part.tables.push_back(std::move(held));
-  }
+  for (const LiveTable& table : manifest_.tables)
+    if (auto held = HeldBy(options_.layout, shard, table)) part.tables.push_back(*std::move(held));
   co_return part;
 }
 
@@ -187,23 +189,20 @@ Task<absl::Status> TableFiles::InstallHere(std::vector<Change> changes) {
   THOLOS_CO_RETURN_IF_ERROR(co_await MakeDirectory());
   Manifest next = manifest_;
   for (const Change& change : changes) {
-    const sstable::TokenInterval slice =
-        sstable::PartOfTokens(change.shard, options_.layout.shards);
-    for (LiveTable& table : next.tables) {
-      if (std::find(change.removed.begin(), change.removed.end(), table.generation) !=
-          change.removed.end()) {
-        table.held = sstable::Without(table.held, slice);
-      }
-    }
-    for (const LiveTable& left : change.narrowed) {
-      for (LiveTable& table : next.tables) {
-        if (table.generation != left.generation) continue;
-        table.held = sstable::Without(table.held, slice);
-        table.held.insert(table.held.end(), left.held.begin(), left.held.end());
-        std::sort(table.held.begin(), table.held.end());
-      }
-    }
-    for (const uint64_t added : change.added) next.tables.push_back({added, added, {slice}});
+    const sstable::TokenInterval slice = SliceOf(options_.layout, change.shard);
+    const auto narrow = [&](uint64_t generation, const sstable::TokenIntervals& left) {
+      const LiveTable* const listed = manifest_.Find(generation);
+      if (listed == nullptr || !Keeps(options_.layout, change.shard, *listed)) return;
+      sstable::TokenIntervals& held =
+          next.tables[static_cast<size_t>(listed - manifest_.tables.data())].held;
+      held = sstable::Without(held, slice);
+      held.insert(held.end(), left.begin(), left.end());
+      std::sort(held.begin(), held.end());
+    };
+    for (const uint64_t removed : change.removed) narrow(removed, {});
+    for (const LiveTable& left : change.narrowed) narrow(left.generation, left.held);
+    for (const uint64_t added : change.added)
+      next.tables.push_back(WrittenBy(options_.layout, change.shard, added, slice));
     next.tables.insert(next.tables.end(), change.fragments.begin(), change.fragments.end());
     if (change.flushed_before.has_value()) {
       THOLOS_CHECK(*change.flushed_before >= next.flushed_before[change.shard]);
@@ -214,13 +213,18 @@ Task<absl::Status> TableFiles::InstallHere(std::vector<Change> changes) {
   co_return co_await Commit(std::move(next));
 }
 
-Task<absl::Status> TableFiles::InstallLinked(std::vector<LiveTable> tables) {
-  return base::RunOn(home_, InstallLinkedHere(std::move(tables)));
+Task<absl::Status> TableFiles::InstallLinked(std::vector<LiveTable> tables,
+                                             std::vector<LiveTable> replaced) {
+  return base::RunOn(home_, InstallLinkedHere(std::move(tables), std::move(replaced)));
 }
 
-Task<absl::Status> TableFiles::InstallLinkedHere(std::vector<LiveTable> tables) {
+Task<absl::Status> TableFiles::InstallLinkedHere(std::vector<LiveTable> tables,
+                                                 std::vector<LiveTable> replaced) {
   auto lock = co_await changing_.Acquire(1);
   Manifest next = manifest_;
+  for (const LiveTable& table : replaced)
+    if (std::erase(next.tables, table) == 0)
+      co_return absl::AbortedError("an SSTable has lost tokens meanwhile");
   next.tables.insert(next.tables.end(), tables.begin(), tables.end());
   co_return co_await Commit(std::move(next));
 }
@@ -267,6 +271,61 @@ void TableFiles::Resolve() {
 }
 
 // Uses -------------------------------------------------------------------------------------------
+
+Task<TableFiles::OpenedSSTable> TableFiles::OpenSSTable(sstable::OpenOptions options, bool shared) {
+  if (shared) {
+    if (auto open = FindShared(options.generation)) co_return open;
+    co_return co_await base::RunOn(home_, OpenSharedHere(std::move(options)));
+  }
+  THOLOS_CO_ASSIGN_OR_RETURN(auto table, co_await sstable::SSTable::Open(fs_, std::move(options)));
+  Pin(table->generation());
+  table->OnLastRelease(
+      [files = shared_from_this()](uint64_t generation) { files->Unpin(generation); });
+  co_return table;
+}
+
+Task<TableFiles::OpenedSSTable> TableFiles::OpenSharedHere(sstable::OpenOptions options) {
+  const auto turn = co_await opening_.Acquire(1);
+  if (auto open = FindShared(options.generation)) co_return open;
+  THOLOS_CO_ASSIGN_OR_RETURN(auto table,
+                             co_await OpenSSTable(std::move(options), /*shared=*/false));
+  const base::MutexLock lock(&mutex_);
+  uses_[table->generation()].shared = table;
+  co_return table;
+}
+
+std::shared_ptr<sstable::SSTable> TableFiles::FindShared(uint64_t generation) {
+  const base::MutexLock lock(&mutex_);
+  const auto use = uses_.find(generation);
+  return use == uses_.end() ? nullptr : use->second.shared.lock();
+}
+
+std::shared_ptr<TableViews> TableFiles::views() {
+  const base::MutexLock lock(&mutex_);
+  std::shared_ptr<TableViews> views = views_.lock();
+  if (views == nullptr) views_ = views = std::make_shared<TableViews>(options_.layout.sharding());
+  return views;
+}
+
+void TableFiles::NoteCorruption(const absl::Status& error) {
+  if (!absl::IsDataLoss(error) || base::IsDiskError(error)) return;
+  const TableViews::Snapshot latest = views()->Latest();
+  const base::MutexLock lock(&mutex_);
+  for (uint32_t shard = 0; shard < latest.shards.size(); ++shard) {
+    for (const ViewedFile& file : latest.shards[shard]->files) {
+      if (file.kept &&
+          base::ToStd(error.message()).find(file.table->path()) != std::string_view::npos)
+        suspects_[shard].insert(file.live.generation);
+    }
+  }
+}
+
+std::vector<uint64_t> TableFiles::TakeSuspects(uint32_t shard) {
+  const base::MutexLock lock(&mutex_);
+  const auto taken = suspects_.extract(shard);
+  return taken.empty() ? std::vector<uint64_t>()
+                       : std::vector(taken.mapped().begin(), taken.mapped().end());
+}
 
 void TableFiles::Pin(uint64_t generation) {
   base::MutexLock lock(&mutex_);

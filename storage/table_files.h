@@ -17,6 +17,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -29,10 +30,13 @@
 #include "base/file_system.h"
 #include "base/log.h"
 #include "base/mutex.h"
+#include "sstable/reader.h"
 #include "storage/directories.h"
 #include "storage/manifest.h"
 
 namespace tholos::storage {
+
+class TableViews;
 
 struct TableFilesOptions {
   std::string directory;
@@ -65,6 +69,17 @@ class TableFiles : public std::enable_shared_from_this<TableFiles> {
   // Says that an SSTable is open, or closed, somewhere. From any thread.
   void Pin(uint64_t generation);
   void Unpin(uint64_t generation);
+
+  // Opens and pins an SSTable. All shards get the same object for a shared one, with one filter and one descriptor.
+  using OpenedSSTable = absl::StatusOr<std::shared_ptr<sstable::SSTable>>;
+  base::Task<OpenedSSTable> OpenSSTable(sstable::OpenOptions options, bool shared);
+  // From any thread. The views pin files, so the shards own them, and not this object.
+  std::shared_ptr<TableViews> views();
+  // Any shard may meet the damage of any file. Both are for any thread.
+  void NoteCorruption(const absl::Status& error);
+  std::vector<uint64_t> TakeSuspects(uint32_t shard);
+  // Home only.
+  const Manifest& manifest() const { return manifest_; }
 
   // What a shard is to open.
   struct Part {
@@ -110,7 +125,9 @@ class TableFiles : public std::enable_shared_from_this<TableFiles> {
   // Links its SSTables under new generations, durably but not installed.
   base::Task<absl::StatusOr<std::vector<LiveTable>>> LinkSnapshot(std::string name,
                                                                   std::vector<LiveTable> tables);
-  base::Task<absl::Status> InstallLinked(std::vector<LiveTable> tables);
+  // kAborted: the manifest no longer lists one of `replaced` as it is given.
+  base::Task<absl::Status> InstallLinked(std::vector<LiveTable> tables,
+                                         std::vector<LiveTable> replaced = {});
   // Directories of files that come and go (table_transfer.cc). Leftovers are removed at open.
   //
   // Somebody's hold of one. Who wants it next sets `stop` and waits. Home only.
@@ -159,6 +176,7 @@ class TableFiles : public std::enable_shared_from_this<TableFiles> {
   struct Use {
     State state = State::kNew;
     int pins = 0;
+    std::weak_ptr<sstable::SSTable> shared;
   };
 
   TableFiles(TableFilesOptions options, base::FileSystem& fs, base::Log& log, Manifest manifest);
@@ -171,7 +189,10 @@ class TableFiles : public std::enable_shared_from_this<TableFiles> {
 
   base::Task<Part> PartOfHere(uint32_t shard);
   base::Task<absl::Status> InstallHere(std::vector<Change> changes);
-  base::Task<absl::Status> InstallLinkedHere(std::vector<LiveTable> tables);
+  base::Task<absl::Status> InstallLinkedHere(std::vector<LiveTable> tables,
+                                             std::vector<LiveTable> replaced);
+  base::Task<OpenedSSTable> OpenSharedHere(sstable::OpenOptions options);
+  std::shared_ptr<sstable::SSTable> FindShared(uint64_t generation);
   base::Task<absl::Status> EnsureDirectoryHere();
   base::Task<void> DiscardHere(std::vector<uint64_t> generations);
   base::Task<absl::StatusOr<TableSnapshot>> SnapshotHere(std::string name, std::string definition,
@@ -202,12 +223,16 @@ class TableFiles : public std::enable_shared_from_this<TableFiles> {
   bool made_ = false;  // home only
   std::atomic<uint64_t> next_generation_ = 1;
   base::Semaphore changing_{1};
+  base::Semaphore opening_{1};
   base::Scope scope_;
   std::map<std::string, TransferPtr> transfers_;  // under way, by path; home only
   bool transfers_stopped_ = false;
 
   base::Mutex mutex_;
   std::map<uint64_t, Use> uses_ ABSL_GUARDED_BY(mutex_);
+  std::weak_ptr<TableViews> views_ ABSL_GUARDED_BY(mutex_);
+  std::map<uint32_t, std::set<uint64_t>> suspects_
+      ABSL_GUARDED_BY(mutex_);  // generations, by keeper
 };
 
 }  // namespace tholos::storage

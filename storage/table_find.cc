@@ -137,7 +137,8 @@ Task<absl::Status> Table::BuildIndexesOf(std::vector<LiveTable> tables,
 Task<absl::Status> Table::IndexIncoming(std::vector<LiveTable> tables,
                                         const std::atomic<bool>* stop) {
   for (LiveTable& table : tables) table.held = sstable::Intersection(table.held, slice_);
-  std::erase_if(tables, [](const LiveTable& table) { return table.held.empty(); });
+  std::erase_if(tables,
+                [this](const LiveTable& table) { return table.held.empty() || !Keeps(table); });
   return BuildIndexesOf(std::move(tables), stop);
 }
 

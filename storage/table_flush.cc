@@ -38,6 +38,7 @@ void Table::Freeze(LogPosition end) {
   if (active_->empty()) return;
   frozen_.push_back({std::exchange(active_, std::make_shared<Memtable>()), end});
   if (indexes_ != nullptr) indexes_->Freeze();
+  Publish();
 }
 
 Task<absl::Status> Table::Flush(std::function<LogPosition()> log_end) {
@@ -77,9 +78,9 @@ Task<absl::Status> Table::FlushOldest() {
   TableFiles::Change change{.shard = options_.shard, .flushed_before = frozen.end};
   std::optional<Part> part;
   if (written.has_value()) {
-    if (indexes_ != nullptr)
-      co_await indexes_->WriteOldestFrozen({generation, generation, {slice_}});
-    auto opened = co_await OpenPart({generation, generation, {slice_}});
+    const LiveTable live = WrittenBy(files_->layout(), options_.shard, generation, slice_);
+    if (indexes_ != nullptr) co_await indexes_->WriteOldestFrozen(live);
+    auto opened = co_await OpenPart(live);
     if (!opened.ok()) {
       ForgetIndexesOf({generation});
       co_await files_->Discard({generation});
@@ -93,10 +94,11 @@ Task<absl::Status> Table::FlushOldest() {
   flushed_before_ = frozen.end;
   frozen_.pop_front();
   if (indexes_ != nullptr) indexes_->DropOldestFrozen();
+  if (part.has_value()) Adopt(*std::move(part));
+  Publish();
   if (!written.has_value()) co_return absl::OkStatus();
   NoteForPurges(written->statistics.min_timestamp);
   if (drop_.has_value() && frozen.end > drop_->end) drop_->later.push_back(generation);
-  Adopt(*std::move(part));
   flush_bytes_average_ = flush_bytes_average_ == 0
                              ? written->file_bytes
                              : (7 * flush_bytes_average_ + written->file_bytes) / 8;
@@ -148,6 +150,7 @@ void Table::EndTruncate(bool truncated) {
     std::vector<uint64_t> all;
     for (const Part& part : parts_) all.push_back(part.generation());
     Remove(all);
+    borrowed_.clear();
     if (cached_rows_ != nullptr) cached_rows_->Clear();
     // What was damaged is gone, too.
     unopened_.clear();
@@ -155,6 +158,7 @@ void Table::EndTruncate(bool truncated) {
     failed_inputs_.clear();
     compaction_failures_ = 0;
     flushed_before_ = *std::exchange(truncate_end_, std::nullopt);
+    Publish();
   }
   pause_.reset();
 }

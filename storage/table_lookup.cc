@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/container/inlined_vector.h"
 #include "base/status_macros.h"
 #include "sstable/row_lookup.h"
 #include "storage/table.h"
@@ -104,27 +105,28 @@ Task<Answer> Table::FindRowInSources(const data::DecoratedKey& key, std::string_
     active_->Find(key, clustering, &*state);
     for (const Frozen& frozen : frozen_) frozen.memtable->Find(key, clustering, &*state);
   };
-  if (parts_.empty()) {
+  if (view_->runs.empty()) {
     look_into_memtables();
     data::MakeCanonical(&*state);
     return Task<Answer>::Ready(std::move(state));
   }
   const LookupKey wanted(key, clustering);
-  for (const Part& part : parts_)
-    if (part.contents.Contains(key.token)) part.table->PrefetchFilter(wanted.filter_hash());
+  absl::InlinedVector<const ViewedFile*, 16> files;
+  for (const SortedRun& run : view_->runs) {
+    const auto piece = FirstPieceFrom(run, key.token);
+    if (piece == run.end() || piece->tokens.first > key.token) continue;
+    piece->file->table->PrefetchFilter(wanted.filter_hash());
+    files.push_back(piece->file);
+  }
   look_into_memtables();
-  const auto may_have = [&](const Part& part) {
-    return part.contents.Contains(key.token) && part.table->MayContain(key, wanted.filter_hash()) &&
-           (part.whole || std::any_of(part.live.held.begin(), part.live.held.end(),
-                                      [&](const sstable::TokenInterval& interval) {
-                                        return interval.Contains(key.token);
-                                      }));
+  const auto may_have = [&](const ViewedFile* file) {
+    return file->table->MayContain(key, wanted.filter_hash());
   };
   size_t looked_at = 0;
-  for (size_t i = 0; i < parts_.size(); ++i) {
-    if (!may_have(parts_[i])) continue;
+  for (size_t i = 0; i < files.size(); ++i) {
+    if (!may_have(files[i])) continue;
     ++looked_at;
-    RowLookup lookup(*parts_[i].table);
+    RowLookup lookup(*files[i]->table);
     while (true) {
       const absl::StatusOr<bool> done = lookup.Try(wanted, &*state);
       if (!done.ok()) return Task<Answer>::Ready(done.status());
@@ -137,9 +139,9 @@ Task<Answer> Table::FindRowInSources(const data::DecoratedKey& key, std::string_
         continue;
       }
       Waiting rest{
-          {parts_[i].table}, wanted, *std::move(state), std::move(lookup), std::move(read)};
-      for (size_t later = i + 1; later < parts_.size(); ++later) {
-        if (may_have(parts_[later])) rest.tables.push_back(parts_[later].table);
+          {files[i]->table}, wanted, *std::move(state), std::move(lookup), std::move(read)};
+      for (size_t later = i + 1; later < files.size(); ++later) {
+        if (may_have(files[later])) rest.tables.push_back(files[later]->table);
       }
       sstables_per_read_.Add(looked_at + rest.tables.size() - 1);
       return FindInRest(std::move(rest));

@@ -168,7 +168,7 @@ class Table::Merger {
       return sstable::OutputId{id.generation, dropped.MarkFileId(id.file_id, id.generation)};
     };
     options.now_seconds = table_.ExpiredBeforeSeconds();
-    options.gc_before_seconds = table_.GcBeforeSeconds();
+    options.gc_before_seconds = table_.GcBeforeSeconds(step.tokens);
     options.faults = table_.options_.faults;
     options.stop = &table_.cancel_compactions_;
     if (pick_.bytes / (pick_.split_points.size() + 1) >= kDictionaryFromBytes)
@@ -216,7 +216,8 @@ class Table::Merger {
                                       sstable::Compact(*fs_, OptionsFor(step, purge))));
     for (const sstable::TableMetadata& output : result->outputs) {
       THOLOS_CHECK(step.tokens.Contains(sstable::ContentsOf(output)));
-      const LiveTable live{output.generation, output.generation, {step.tokens}};
+      const LiveTable live =
+          WrittenBy(table_.files_->layout(), table_.options_.shard, output.generation, step.tokens);
       THOLOS_CO_RETURN_IF_ERROR(
           co_await table_.BuildIndexesOf({live}, &table_.cancel_compactions_));
       THOLOS_CO_ASSIGN_OR_RETURN(Part part, co_await table_.OpenPart(live));
@@ -235,6 +236,7 @@ class Table::Merger {
     THOLOS_CO_RETURN_IF_ERROR(co_await table_.files_->Install(std::move(change)));
     for (const LiveTable& left : step.left) table_.Narrow(left);
     for (Part& output : outputs) table_.Adopt(std::move(output));
+    table_.Publish();
     co_return absl::OkStatus();
   }
 
@@ -267,7 +269,6 @@ Task<absl::Status> Table::Merge(sstable::CompactionPick pick, MergeKind kind) {
   co_return status;
 }
 
-// These options describe only what is written; with them nothing is purged.
 sstable::CompactionOptions Table::OutputOptions() {
   sstable::CompactionOptions options;
   options.directory = files_->directory();

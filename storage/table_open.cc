@@ -38,6 +38,7 @@ Task<absl::Status> Table::Recover() {
       co_return opened.status();
     }
   }
+  Publish();
   if (indexes_ != nullptr) {
     co_await indexes_->Open(Generations());
   } else if (options_.shard == 0) {
@@ -71,25 +72,28 @@ Task<void> Table::OpenAgain() {
     opened.push_back(*std::move(one));
   }
   if (stopping_) co_return;
-  for (Part& one : opened) Adopt(std::move(one));
+  // The keeper of a shared file may have given it up meanwhile.
+  for (Part& one : opened)
+    if (std::ranges::count(unopened_, one.generation()) > 0) Adopt(std::move(one));
   unopened_.clear();
   damage_ = absl::OkStatus();
+  Publish();
   if (cached_rows_ != nullptr) cached_rows_->Clear();
   deps_.log.Info("storage", base::StrCat("table ", schema_->QualifiedName(), ", shard ",
                                          options_.shard, " can be read again"));
 }
 
 Task<absl::StatusOr<Table::Part>> Table::OpenPart(LiveTable live) {
-  auto opened = co_await sstable::SSTable::Open(deps_.fs, {.directory = files_->directory(),
-                                                           .generation = live.generation,
-                                                           .written_as = live.written_as,
-                                                           .table = schema_->id,
-                                                           .cache = &deps_.cache});
+  auto opened = co_await files_->OpenSSTable({.directory = files_->directory(),
+                                              .generation = live.generation,
+                                              .written_as = live.written_as,
+                                              .table = schema_->id,
+                                              .cache = &deps_.caches.blocks,
+                                              .files = deps_.caches.files.get(),
+                                              .filters = deps_.caches.filters.get()},
+                                             storage::IsShared(files_->layout(), live));
   if (!opened.ok()) co_return opened.status();
   Part part{.table = *std::move(opened), .live = std::move(live)};
-  files_->Pin(part.generation());
-  part.table->OnLastRelease([files = files_](uint64_t generation) { files->Unpin(generation); });
-
   Measure(&part);
   co_return part;
 }
@@ -125,7 +129,27 @@ void Table::Measure(Part* part) const {
   part->dropped_bytes = static_cast<uint64_t>(file_bytes * dropped_part);
 }
 
+void Table::Publish() {
+  std::vector<ViewedFile> files;
+  files.reserve(parts_.size() + borrowed_.size());
+  for (const std::vector<Part>* parts : {&parts_, &borrowed_})
+    for (const Part& part : *parts)
+      files.push_back({part.table, part.live, part.bytes, part.dropped_bytes, IsShared(part),
+                       parts == &parts_});
+  const auto view = std::make_shared<TableView>(std::move(files));
+  view->memtables = {active_};
+  for (const Frozen& frozen : frozen_) view->memtables.push_back(frozen.memtable);
+  // Other shards may still serve reads, which must not take a closed table for an empty one.
+  view->damage = stopping_ ? closed_ : damage_;
+  view->compacts_by_itself = compacts_by_itself_;
+  deps_.metrics.shared_sstable_bytes.Add(
+      static_cast<int64_t>(view->shared_bytes - view_->shared_bytes));
+  view_ = view;
+  views_->Publish(options_.shard, view);
+}
+
 void Table::Adopt(Part part) {
+  if (!Keeps(part.live)) return borrowed_.push_back(std::move(part));
   partitions_replaced_.clear();
   deps_.metrics.sstables.Add(1);
   deps_.metrics.sstable_bytes.Add(part.disk_bytes());
@@ -135,6 +159,9 @@ void Table::Adopt(Part part) {
 // Their files go when the last readers let go.
 void Table::Remove(const std::vector<uint64_t>& generations) {
   if (indexes_ != nullptr) indexes_->Remove(generations);
+  std::erase_if(borrowed_, [&](const Part& part) {
+    return std::ranges::count(generations, part.generation()) > 0;
+  });
   std::erase_if(parts_, [&](const Part& part) {
     if (std::find(generations.begin(), generations.end(), part.generation()) == generations.end()) {
       return false;
@@ -156,10 +183,9 @@ Task<void> Table::PauseCompactions(Pause* pause) {
 Task<absl::Status> Table::BeginAdopt(std::vector<LiveTable> tables) {
   data::Timestamp oldest = std::numeric_limits<data::Timestamp>::max();
   for (const LiveTable& table : tables) {
-    LiveTable mine = table;
-    mine.held = sstable::Intersection(table.held, slice_);
-    if (mine.held.empty()) continue;
-    auto opened = co_await OpenPart(std::move(mine));
+    std::optional<LiveTable> mine = HeldBy(files_->layout(), options_.shard, table);
+    if (!mine.has_value()) continue;
+    auto opened = co_await OpenPart(*std::move(mine));
     if (!opened.ok()) {
       incoming_.clear();
       co_return opened.status();
@@ -180,13 +206,15 @@ Task<absl::Status> Table::BeginAdopt(std::vector<LiveTable> tables) {
 
 std::vector<sstable::TokenInterval> Table::IncomingTokens() const {
   std::vector<sstable::TokenInterval> tokens;
-  for (const Part& part : incoming_) tokens.push_back(sstable::ContentsOf(part.table->metadata()));
+  for (const Part& part : incoming_)
+    if (Keeps(part.live)) tokens.push_back(sstable::ContentsOf(part.table->metadata()));
   return tokens;
 }
 
 std::vector<IncomingFile> Table::IncomingFiles() const {
   std::vector<IncomingFile> files;
   for (const Part& part : incoming_) {
+    if (!Keeps(part.live)) continue;
     const sstable::TableMetadata& file = part.table->metadata();
     files.push_back(
         {sstable::ContentsOf(file), file.statistics.min_timestamp, file.statistics.max_timestamp});
@@ -194,19 +222,32 @@ std::vector<IncomingFile> Table::IncomingFiles() const {
   return files;
 }
 
-Task<void> Table::EndAdopt(bool adopted) {
-  std::vector<uint64_t> generations;
-  if (adopted && !incoming_.empty()) {
-    for (Part& part : incoming_) {
-      NoteForPurges(part.table->metadata().statistics.min_timestamp);
-      generations.push_back(part.generation());
-      Adopt(std::move(part));
-    }
-    if (cached_rows_ != nullptr) cached_rows_->Clear();
+void Table::TakeIncoming(bool adopted) {
+  if (!adopted) incoming_.clear();
+  for (Part& part : std::exchange(incoming_, {})) {
+    NoteForPurges(part.table->metadata().statistics.min_timestamp);
+    Adopt(std::move(part));
   }
-  incoming_.clear();
   adopting_.reset();
-  for (const uint64_t generation : generations) co_await BackUp(generation);
+}
+
+void Table::EndAdopt(bool adopted) {
+  if (adopted && !incoming_.empty() && cached_rows_ != nullptr) cached_rows_->Clear();
+  TakeIncoming(adopted);
+  Publish();
+}
+
+void Table::EndSplit(bool installed, const std::vector<uint64_t>& inputs) {
+  TakeIncoming(installed);
+  if (installed) Remove(inputs);
+  Publish();
+}
+
+void Table::FollowKeeper(const LiveTable& left) {
+  Narrow(left);
+  if (unopened_.empty()) damage_ = absl::OkStatus();
+  if (cached_rows_ != nullptr) cached_rows_->Clear();
+  Publish();
 }
 
 }  // namespace tholos::storage

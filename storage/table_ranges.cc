@@ -1,4 +1,4 @@
-// Token ranges of a table that leave it, or are copied for another node.
+// Token ranges of a table that leave it.
 #include <algorithm>
 #include <utility>
 
@@ -10,12 +10,6 @@ namespace {
 
 using base::Task;
 
-double WidthOf(const sstable::TokenIntervals& intervals) {
-  double width = 0;
-  for (const sstable::TokenInterval& interval : intervals) width += interval.width();
-  return width;
-}
-
 sstable::TokenIntervals WithoutAll(sstable::TokenIntervals held,
                                    const sstable::TokenIntervals& tokens) {
   for (const sstable::TokenInterval& interval : tokens) held = sstable::Without(held, interval);
@@ -23,31 +17,6 @@ sstable::TokenIntervals WithoutAll(sstable::TokenIntervals held,
 }
 
 }  // namespace
-
-absl::StatusOr<sstable::CompactionOptions> Table::PinForExport(
-    const sstable::TokenIntervals& tokens) {
-  if (!damage_.ok()) return damage_;
-  sstable::CompactionOptions options = OutputOptions();
-  for (const Part& part : parts_) {
-    const sstable::TokenInterval contents = sstable::ContentsOf(part.table->metadata());
-    sstable::TokenIntervals wanted;
-    for (const sstable::TokenInterval& interval : tokens) {
-      for (const auto& common : sstable::Intersection(part.live.held, interval))
-        wanted.push_back(common);
-    }
-    const double share = WidthOf(sstable::Intersection(wanted, contents)) / contents.width();
-    if (share == 0) continue;
-    files_->Pin(part.generation());
-    const auto file_bytes = static_cast<double>(part.table->metadata().file_bytes);
-    options.inputs.push_back({.generation = part.generation(),
-                              .written_as = part.live.written_as,
-                              .held = std::move(wanted),
-                              .bytes = static_cast<uint64_t>(share * file_bytes)});
-  }
-  return options;
-}
-
-// Dropping ---------------------------------------------------------------------------------------
 
 Task<absl::Status> Table::PauseForDrop() {
   Pause pause;
@@ -82,6 +51,7 @@ Task<absl::StatusOr<TableFiles::Change>> Table::BeginDrop(sstable::TokenInterval
     if (std::find(later.begin(), later.end(), part.generation()) != later.end()) continue;
     narrow(part.live, sstable::ContentsOf(part.table->metadata()));
   }
+  for (const Part& part : borrowed_) narrow(part.live, part.contents);
   if (!unopened_.empty()) {
     const TableFiles::Part listed = co_await files_->PartOf(options_.shard);
     for (const LiveTable& live : listed.tables) {
@@ -100,6 +70,7 @@ void Table::EndDrop(bool dropped) {
     for (LiveTable& left : drop_->left) Narrow(std::move(left));
     if (unopened_.empty()) damage_ = absl::OkStatus();
     if (cached_rows_ != nullptr) cached_rows_->Clear();
+    Publish();
   }
   drop_.reset();
   pause_.reset();
@@ -112,6 +83,8 @@ void Table::Narrow(LiveTable left) {
     failed_inputs_.erase(left.generation);
     return;
   }
+  for (Part& part : borrowed_)
+    if (part.generation() == left.generation) part.live = left;
   for (Part& part : parts_) {
     if (part.generation() != left.generation) continue;
     deps_.metrics.sstable_bytes.Add(-part.disk_bytes());

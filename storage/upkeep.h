@@ -30,7 +30,8 @@ struct Damage {
   sstable::TokenIntervals lost;
   // No tombstone in the file is older than this wall second.
   int64_t oldest_tombstone_seconds = std::numeric_limits<int64_t>::min();
-  std::string error;  // The first one. It names the file.
+  std::string error;    // The first one. It names the file.
+  bool shared = false;  // shards/ownership.h
 };
 
 // The bounds of what a streamed or restored file holds.
@@ -51,7 +52,7 @@ class Upkeep {
  public:
   virtual ~Upkeep() = default;
 
-  // As Engine::Read of a token range that lies within one shard. It yields to the shard's other work
+  // As Engine::Read of a token range. It yields to the shard's other work
   // every few rows, and is not counted as a read.
   virtual base::Task<absl::StatusOr<data::ReadResult>> ReadGently(data::ReadCommand command) = 0;
 
@@ -85,6 +86,13 @@ class Upkeep {
     return base::Task<absl::StatusOr<PartitionSizes>>::Ready(
         absl::UnimplementedError("no partition sizes"));
   }
+
+  struct StoredSize {
+    uint64_t bytes = 0;      // of SSTables and memtables
+    uint64_t raw_bytes = 0;  // the same before compression
+  };
+  // It is zero for an unknown table. On shard 0.
+  virtual StoredSize SizeOf(const data::TableId& /*table*/) const { return {}; }
 
   // For log shipping (commitlog/shipping.h).
   virtual base::Task<LogEnds> EndsOfLogs() = 0;

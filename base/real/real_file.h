@@ -1,6 +1,7 @@
 // An open file of RealFileSystem.
 #pragma once
 
+#include <atomic>
 #include <memory>
 #include <string>
 
@@ -44,7 +45,7 @@ class RealFile final : public File {
   const std::string path_;
   const std::shared_ptr<BlockingPool> pool_;
   // Cleared once the file system says that it knows no reads that must not wait.
-  bool cached_reads_ = true;
+  std::atomic<bool> cached_reads_ = true;
 };
 
 }  // namespace tholos::base

@@ -171,12 +171,17 @@ class IndexedRead {
     const int shards = shards_.executor.shard_count();
     std::vector<std::vector<size_t>> chosen(static_cast<size_t>(shards));
     for (size_t i = first; i < first + count; ++i) {
-      const int shard = options.trace != nullptr ? shards_.executor.current_shard()
-                                                 : base::ShardOfToken(parts[i].key.token, shards);
+      const int shard = options.trace != nullptr
+                            ? shards_.executor.current_shard()
+                            : shards_.executor.sharding().ShardOf(parts[i].key.token);
       chosen[static_cast<size_t>(shard)].push_back(i);
     }
     std::vector<Task<std::vector<absl::StatusOr<ReadPage>>>> reads;
     for (size_t shard = 0; shard < chosen.size(); ++shard) {
+      if (chosen[shard].empty()) {
+        reads.push_back(Task<std::vector<absl::StatusOr<ReadPage>>>::Ready({}));
+        continue;
+      }
       std::vector<data::ReadCommand> commands;
       for (const size_t i : chosen[shard]) {
         data::ReadCommand command = CommandFor(parts[i]);

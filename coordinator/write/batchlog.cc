@@ -116,8 +116,7 @@ base::Task<absl::StatusOr<std::string>> Batchlog::HandleRemove(rpc::Incoming mes
 base::Task<absl::Status> Batchlog::Store(std::string encoded, base::Deadline deadline) {
   const data::Token token = GuardToken(encoded);
   base::Loop& caller = base::Loop::Current();
-  co_await base::SwitchTo(
-      deps_.executor.shard(base::ShardOfToken(token, deps_.executor.shard_count())));
+  co_await base::SwitchTo(deps_.executor.shard(deps_.executor.sharding().ShardOf(token)));
   absl::Status stored = co_await StoreHere(std::move(encoded), deadline);
   co_await base::SwitchTo(caller);
   co_return stored;
@@ -126,8 +125,7 @@ base::Task<absl::Status> Batchlog::Store(std::string encoded, base::Deadline dea
 base::Task<absl::Status> Batchlog::Remove(base::Uuid id, base::Deadline deadline) {
   const data::Token token = BatchKey(id).token;
   base::Loop& caller = base::Loop::Current();
-  co_await base::SwitchTo(
-      deps_.executor.shard(base::ShardOfToken(token, deps_.executor.shard_count())));
+  co_await base::SwitchTo(deps_.executor.shard(deps_.executor.sharding().ShardOf(token)));
   absl::Status removed = co_await RemoveHere(id, deadline);
   co_await base::SwitchTo(caller);
   co_return removed;

@@ -50,6 +50,7 @@ class CallContext {
   Logins& logins() { return deps_.logins; }
   base::Loop& shard(int index) { return deps_.executor.shard(index); }
   int shard_count() const { return deps_.executor.shard_count(); }
+  int sharding_bits() const { return deps_.executor.sharding().bits; }
 
   int NextShardIndex() {
     return static_cast<int>(next_shard_.fetch_add(1, std::memory_order_relaxed) % shard_count());

@@ -51,7 +51,7 @@ base::Task<absl::Status> PollRepairJob(Node& node, coordinator::RangeRepair repa
                           .preview = request.preview(),
                           .bytes_per_second = request.has_bytes_per_second()
                                                   ? request.bytes_per_second()
-                                                  : node.repair().rate()};
+                                                  : node.repair().manual_rate()};
   const auto polled = co_await node.repair().jobs().Poll(
       {repair.table, {sstable::IntervalOf(repair.range)}, repair.node, mode}, job);
   // Without its type, a client would take this error for a failure to reach this node.

@@ -77,6 +77,7 @@ class Session : public SessionReactor {
       : context_(context), call_(call), shard_(context.shard(shard)), claim_(Claim::Of(*call)) {
     call->AddInitialMetadata(kShardHeader, std::to_string(shard));
     call->AddInitialMetadata(kShardCountHeader, std::to_string(context.shard_count()));
+    call->AddInitialMetadata(kShardingBitsHeader, std::to_string(context.sharding_bits()));
     StartSendInitialMetadata();
     StartRead(&request_);
   }

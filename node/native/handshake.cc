@@ -35,23 +35,23 @@ void Connection::OnOptions(const FrameHeader& header) {
   std::map<std::string, std::vector<std::string>> options = {
       {"CQL_VERSION", {std::string(kCqlVersion)}}, {"PROTOCOL_VERSIONS", {"3/v3", "4/v4", "5/v5"}}};
   options["COMPRESSION"] = {"snappy", "lz4"};
-  // ScyllaDB's shard-awareness extension. With no ignored bits, its algorithm cuts the token space
-  // into equal slices, as base::ShardOfToken does.
+  // ScyllaDB's shard-awareness extension (base/sharding.h).
+  const base::Sharding sharding = server_.deps().executor.sharding();
   options["SCYLLA_SHARD"] = {base::StrCat(server_.shard())};
   options["SCYLLA_NR_SHARDS"] = {base::StrCat(server_.shard_count())};
   options["SCYLLA_PARTITIONER"] = {"org.apache.cassandra.dht.Murmur3Partitioner"};
   options["SCYLLA_SHARDING_ALGORITHM"] = {"biased-token-round-robin"};
-  options["SCYLLA_SHARDING_IGNORE_MSB"] = {"0"};
+  options["SCYLLA_SHARDING_IGNORE_MSB"] = {base::StrCat(sharding.bits)};
   // For clients that want a connection to every shard: one from a local port p to the shard-aware
-  // port goes to shard p modulo the number of shards; a token belongs to the shard in whose slice
-  // it lies if the token space is cut into equal ones.
+  // port goes to shard p modulo the number of shards.
   if (server_options_.shard_aware_port != 0) {
     options[tls_ != nullptr ? "SCYLLA_SHARD_AWARE_PORT_SSL" : "SCYLLA_SHARD_AWARE_PORT"] = {
         base::StrCat(server_options_.shard_aware_port)};
     options["THOLOS_SHARD"] = {base::StrCat(server_.shard())};
     options["THOLOS_SHARD_COUNT"] = {base::StrCat(server_.shard_count())};
     options["THOLOS_SHARD_AWARE_PORT"] = {base::StrCat(server_options_.shard_aware_port)};
-    options["THOLOS_SHARDING"] = {"equal-token-slices"};
+    options["THOLOS_SHARDING"] = {sharding.striped() ? "biased-token-round-robin"
+                                                     : "equal-token-slices"};
   }
   ResponseFrame frame(header.version, header.stream, &frames_);
   cql::protocol::PutSupported(options, &frames_);

@@ -41,7 +41,7 @@ TokenIntervals Without(const TokenIntervals& intervals, const TokenInterval& rem
 data::TokenRange RangeOf(const TokenInterval& interval);
 TokenInterval IntervalOf(const data::TokenRange& range);
 
-// Part `index` of `count` equal parts of all tokens: what base::ShardOfToken maps to `index`.
+// Part `index` of `count` equal parts of all tokens: a shard's, if no bits are ignored.
 TokenInterval PartOfTokens(uint32_t index, uint32_t count);
 // The first tokens of the parts 1 .. count - 1 of `whole` in equal parts, ascending.
 std::vector<data::Token> SplitPoints(const TokenInterval& whole, uint32_t count);

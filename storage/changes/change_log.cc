@@ -20,6 +20,7 @@ constexpr absl::Duration kChangeSyncPeriod = absl::Seconds(1);
 constexpr uint64_t kUnsyncedChangeBytes = 8 << 20;
 // If the disk accepts nothing, the oldest entries beyond this expire.
 constexpr uint64_t kUnsyncedChangeBytesMax = 128 << 20;
+constexpr uint64_t kChangeStateBytesMax = 16 << 20;
 constexpr size_t kChangeRunsMax = 256;
 
 }  // namespace
@@ -43,7 +44,8 @@ base::Task<absl::StatusOr<std::shared_ptr<ChangeLog>>> ChangeLog::Open(Options o
 }
 
 base::Task<absl::Status> ChangeLog::Recover() {
-  const auto bytes = co_await base::ReadFile(deps_.fs, options_.directory + "/state", 16 << 20);
+  const auto bytes =
+      co_await base::ReadFile(deps_.fs, options_.directory + "/state", kChangeStateBytesMax);
   if (!bytes.ok() && !absl::IsNotFound(bytes.status())) co_return bytes.status();
   const auto state = ChangeLogState::Decode(bytes.value_or(""));
   if (bytes.ok() && !state.ok())
@@ -227,8 +229,8 @@ base::Task<absl::Status> ChangeLog::SyncHere() {
     state.segments.push_back(segment->stored);
   }
   if (status.ok())
-    status =
-        co_await base::WriteFileAtomically(deps_.fs, options_.directory + "/state", state.Encode());
+    status = co_await base::WriteFileAtomically(deps_.fs, options_.directory + "/state",
+                                                state.Encode(), kChangeStateBytesMax);
   if (status.ok()) synced_end_ = end;
   dirty_ |= !status.ok();
   co_return status;

@@ -165,7 +165,9 @@ Task<absl::Status> TableIndexes::OpenFile(IndexPtr index, uint64_t generation) {
       const auto file, co_await sstable::SSTable::Open(deps_.fs, {.directory = index->directory,
                                                                   .generation = generation,
                                                                   .table = options_.table,
-                                                                  .cache = &deps_.cache}));
+                                                                  .cache = &deps_.cache,
+                                                                  .files = deps_.files,
+                                                                  .filters = deps_.filters}));
   file->OnLastRelease([garbage = garbage_, directory = index->directory](uint64_t released) {
     garbage->push_back({directory, released});
   });

@@ -60,6 +60,8 @@ class TableIndexes {
     base::FileSystem& fs;
     base::RandomStream& random;
     sstable::BlockCache& cache;
+    sstable::FileCache* files = nullptr;
+    sstable::FilterCache* filters = nullptr;
   };
   TableIndexes(Options options, Deps deps) : options_(std::move(options)), deps_(deps) {}
 

@@ -128,8 +128,10 @@ Memtable::Contents& Memtable::ContentsOf(Partition& partition) {
 }
 
 void Memtable::Apply(const data::MutationView& update, LogPosition position, const Hint* hint) {
+  const base::MutexLock lock(&mutex_);
   if (!first_position_.has_value() || position < *first_position_) first_position_ = position;
   Partition& partition = *FindOrMake(update, hint);
+  for (Observer* observer : observers_) observer->BeforeWrite(partition);
   if (!update.deletion().live()) ApplyDeletion(ContentsOf(partition), update.deletion());
   if (update.static_row().has_value()) ApplyStatic(ContentsOf(partition), *update.static_row());
   if (update.has_range_tombstones()) {

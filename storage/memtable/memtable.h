@@ -18,7 +18,7 @@
 //
 // Kept canonical by the merge law: what a tombstone shadows is gone. Written on its shard while it
 // is the active one; once frozen it never changes, and other loops (the flush) may read it beside
-// the shard.
+// the shard. Other shards may read the active one while they hold mutex(), which Apply takes.
 //
 // Readers hold a shared_ptr and may pause between steps while writes go on. Partitions are never
 // erased. Places in trees are good as long as `changes` stays the same; a row must be decoded
@@ -34,7 +34,9 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
+#include "base/mutex.h"
 #include "data/mutation_view.h"
 #include "data/partition.h"
 #include "data/row_state.h"
@@ -104,6 +106,18 @@ class Memtable {
   // memtable and of the update's partition.
   void Apply(const data::MutationView& update, LogPosition position, const Hint* hint = nullptr);
 
+  base::Mutex& mutex() const { return mutex_; }
+  // It is called with mutex() held, before a write changes the partition.
+  class Observer {
+   public:
+    virtual void BeforeWrite(const Partition& partition) = 0;
+
+   protected:
+    ~Observer() = default;
+  };
+  // REQUIRES: mutex() is held.
+  std::vector<Observer*>& observers() const { return observers_; }
+
   // Adds what is known of one row to `*state`.
   void Find(const data::DecoratedKey& key, std::string_view clustering,
             data::RowState* state) const;
@@ -152,6 +166,8 @@ class Memtable {
     min_timestamp_ = std::min(min_timestamp_, row.min_timestamp);
   }
 
+  mutable base::Mutex mutex_;
+  mutable std::vector<Observer*> observers_;
   Arena arena_;
   Partitions partitions_;
   std::deque<Contents> contents_;
@@ -169,5 +185,10 @@ class Memtable {
 // partition is selected and the memtable does not have it.
 std::unique_ptr<data::PartitionSource> MemtableSource(std::shared_ptr<const Memtable> memtable,
                                                       data::Selection selection);
+
+// The same for any thread. A write to a partition is seen whole or not at all, unless more than 1,024 rows or 1 MiB of the
+// partition are left to read. Null if the memtable has nothing from the start of the selection on.
+std::unique_ptr<data::PartitionSource> SharedMemtableSource(
+    std::shared_ptr<const Memtable> memtable, data::Selection selection);
 
 }  // namespace tholos::storage

@@ -37,6 +37,8 @@ class Source final : public data::PartitionSource {
   const data::DeletionChange& change() const override { return change_; }
 
  private:
+  friend class SharedSource;
+
   bool MoveToPartition() {
     if (ended_) return false;
     const Memtable::Partitions& all = memtable_->partitions();
@@ -305,6 +307,73 @@ class Source final : public data::PartitionSource {
   data::DeletionChange change_;  // the last one given
 };
 
+// Takes the lock for each step. A writer that comes to the present partition first reads the rest of it for this source.
+class SharedSource final : public data::PartitionSource, public Memtable::Observer {
+ public:
+  // REQUIRES: the memtable's mutex is held.
+  SharedSource(std::shared_ptr<const Memtable> memtable, data::Selection selection)
+      : memtable_(*memtable),
+        inner_(std::move(memtable), std::move(selection)),
+        empty_(inner_.empty()) {
+    memtable_.observers().push_back(this);
+  }
+  ~SharedSource() override {
+    const base::MutexLock lock(&memtable_.mutex());
+    std::erase(memtable_.observers(), this);
+  }
+  bool empty() const { return empty_; }
+
+  BoolTask NextPartition() override {
+    const base::MutexLock lock(&memtable_.mutex());
+    saved_.clear();
+    taken_ = 0;
+    return BoolTask::Ready(inner_.MoveToPartition());
+  }
+  ItemTask NextItem() override {
+    const base::MutexLock lock(&memtable_.mutex());
+    if (taken_ < saved_.size()) {
+      current_ = std::move(saved_[taken_++]);
+    } else {
+      Advance(&current_);
+    }
+    return ItemTask::Ready(current_.item);
+  }
+  const data::PartitionHeader& partition() const override { return inner_.header_; }
+  data::Row& row() override { return current_.row; }
+  const data::DeletionChange& change() const override { return current_.change; }
+
+  void BeforeWrite(const Memtable::Partition& partition) override {
+    if (&partition != inner_.partition_ || inner_.ended_ || !saved_.empty()) return;
+    for (size_t bytes = 0; saved_.size() <= kSavedItemsMax && bytes <= kSavedBytesMax;) {
+      Advance(&saved_.emplace_back());
+      if (saved_.back().item == Item::kEnd) return;
+      bytes += data::ApproximateBytes(saved_.back().row);
+    }
+  }
+
+ private:
+  static constexpr size_t kSavedItemsMax = 1024;
+  static constexpr size_t kSavedBytesMax = 1 << 20;
+  struct Step {
+    Item item = Item::kEnd;
+    data::Row row;
+    data::DeletionChange change;
+  };
+
+  void Advance(Step* step) {
+    step->item = inner_.MoveToItem();
+    if (step->item == Item::kRow) step->row = std::move(inner_.row_);
+    if (step->item == Item::kChange) step->change = inner_.change_;
+  }
+
+  const Memtable& memtable_;
+  Source inner_;
+  const bool empty_;
+  Step current_;
+  std::vector<Step> saved_;
+  size_t taken_ = 0;
+};
+
 }  // namespace
 
 std::unique_ptr<data::PartitionSource> MemtableSource(std::shared_ptr<const Memtable> memtable,
@@ -313,6 +382,17 @@ std::unique_ptr<data::PartitionSource> MemtableSource(std::shared_ptr<const Memt
   auto source = std::make_unique<Source>(std::move(memtable), std::move(selection));
   if (of_one_partition && source->empty()) return nullptr;
   return source;
+}
+
+std::unique_ptr<data::PartitionSource> SharedMemtableSource(
+    std::shared_ptr<const Memtable> memtable, data::Selection selection) {
+  std::unique_ptr<SharedSource> source;
+  {
+    const base::MutexLock lock(&memtable->mutex());
+    if (memtable->empty()) return nullptr;
+    source = std::make_unique<SharedSource>(std::move(memtable), std::move(selection));
+  }
+  return source->empty() ? nullptr : std::move(source);
 }
 
 }  // namespace tholos::storage

@@ -43,13 +43,25 @@ class ItemPrefetcher {
 ScanCursor::ScanCursor(std::shared_ptr<const sstable::SSTable> table,
                        sstable::TokenInterval interval)
     : first_token_(std::max(interval.first, table->metadata().statistics.first_key.token)),
-      file_(std::in_place, std::move(table), interval, kScanReadAheadBytes) {}
+      unopened_(std::move(table)),
+      last_(interval.last) {}
 
 ScanCursor::ScanCursor(std::shared_ptr<const Memtable> memtable, sstable::TokenInterval interval)
     : first_token_(interval.first),
       memtable_(std::move(memtable)),
       last_(interval.last),
       partition_{interval.first, ""} {}
+
+void ScanCursor::Open() {
+  if (unopened_ != nullptr)
+    file_.emplace(std::move(unopened_), sstable::TokenInterval{first_token_, last_});
+}
+
+// A step over many shards needs few blocks of each SSTable.
+base::Task<absl::Status> ScanCursor::Load() {
+  file_->set_read_ahead_bytes(std::min(loads_++ * (8 << 10), kScanReadAheadBytes));
+  return file_->Load();
+}
 
 void ScanCursor::Close() {
   file_.reset();
@@ -74,6 +86,7 @@ bool ScanCursor::NextInMemtable() {
 
 void ScanCursor::FillBatch() {
   read_ = filled_ = 0;
+  const base::MutexLock lock(&memtable_->mutex());
   const Memtable::Partitions& all = memtable_->partitions();
   auto place = all.LowerBound(Memtable::KeyOf(partition_.token, partition_.key));
   ItemPrefetcher prefetcher(all, place);

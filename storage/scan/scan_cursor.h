@@ -12,7 +12,7 @@
 
 namespace tholos::storage {
 
-// Confined to its shard. A memtable's entries are copied in batches, so writes may go on meanwhile.
+// Confined to the shard that scans. A memtable's entries are copied in batches, so writes may go on meanwhile.
 class ScanCursor {
  public:
   // This many bytes behind the end of key() are readable.
@@ -24,6 +24,8 @@ class ScanCursor {
   ScanCursor(const ScanCursor&) = delete;
   ScanCursor& operator=(const ScanCursor&) = delete;
 
+  // It comes before the first TryNext.
+  void Open();
   // False: Load must be awaited, and TryNext called again.
   [[gnu::always_inline]] bool TryNext() {
     if (!file_.has_value()) return NextInMemtable();
@@ -33,7 +35,7 @@ class ScanCursor {
     value_ = file_->value();
     return true;
   }
-  base::Task<absl::Status> Load() { return file_->Load(); }
+  base::Task<absl::Status> Load();
   // Frees the buffers of a cursor that has reached its end.
   void Close();
 
@@ -57,7 +59,9 @@ class ScanCursor {
   void CopyEntry(std::string_view suffix, std::string_view value);
 
   const data::Token first_token_;
+  std::shared_ptr<const sstable::SSTable> unopened_;
   std::optional<sstable::TableScan> file_;
+  uint64_t loads_ = 0;
   bool valid_ = false;
   std::string_view key_;
   std::string_view value_;

@@ -135,6 +135,7 @@ bool ScanStep::OpenNextCursor() {
   if (unopened_.empty()) return false;
   const __uint128_t token = Memtable::KeyOf(unopened_.back()->first_token(), "").prefix;
   if (!inputs_.empty() && inputs_[0].rank >> 64 < token) return false;
+  unopened_.back()->Open();
   inputs_.insert(inputs_.begin(), {.cursor = unopened_.back()});
   unopened_.pop_back();
   unplaced_ = 1;
@@ -193,7 +194,8 @@ absl::Status ScanStep::TakeHeader(size_t inputs) {
     Expire(&*header_.static_row);
     if (header_.static_row->IsEmpty()) header_.static_row.reset();
   }
-  for (Input& input : inputs_) input.range_deletion = {};
+  if (std::exchange(has_range_deletions_, false))
+    for (Input& input : inputs_) input.range_deletion = {};
   ended_deletion_ = {};
   covering_ = header_.deletion;
   result_.tombstones += covering_.live() ? 0 : 1;
@@ -218,7 +220,7 @@ absl::Status ScanStep::TakeDecodedRow(std::string_view clustering, size_t inputs
     const absl::StatusOr<sstable::RowEntry> entry = sstable::DecodeRowEntry(cursor.value());
     if (!entry.ok()) return cursor.Locate(entry.status());
     if (entry->change.has_value()) {
-      has_change = true;
+      has_change = has_range_deletions_ = true;
       inputs_[i].range_deletion = *entry->change;
     }
     if (entry->row.empty()) continue;

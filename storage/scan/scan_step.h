@@ -17,7 +17,6 @@
 
 namespace tholos::storage {
 
-// Used by one shard after another, in token order.
 class ScanStep {
  public:
   // `command` and `clock` outlive the step.
@@ -27,7 +26,7 @@ class ScanStep {
   const data::ScanCommand& command() const { return command_; }
   base::Deadline deadline() const { return deadline_; }
   void set_dropped(data::DroppedCells dropped) { dropped_ = std::move(dropped); }
-  // Scans one shard's data, and yields to the shard's other work in between.
+  // Scans the cursors, and yields to the shard's other work in between.
   base::Task<absl::Status> Run(std::deque<ScanCursor>* cursors);
   // A limit was reached.
   bool ended() const { return result_.end.has_value(); }
@@ -81,8 +80,9 @@ class ScanStep {
 
   std::string prefix_;  // Of the present partition's row keys; empty between partitions.
   data::PartitionHeader header_;
-  data::Deletion ended_deletion_;  // The greatest range tombstone of exhausted inputs.
-  data::Deletion covering_;        // Of the partition or the present range, whichever is greater.
+  bool has_range_deletions_ = false;  // Some input has had one in this partition.
+  data::Deletion ended_deletion_;     // The greatest range tombstone of exhausted inputs.
+  data::Deletion covering_;  // Of the partition or the present range, whichever is greater.
   data::Row row_;
   std::string encoded_;
 };

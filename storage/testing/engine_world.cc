@@ -98,6 +98,7 @@ void EngineWorld::BootWithShards(int shards) {
 
 base::Task<absl::Status> EngineWorld::Open() {
   engine = nullptr;
+  world.executor().SetShardingBits(sharding_bits);
   disk = std::make_shared<DiskBudget>(
       DiskBudget::Options{options.directory, options.commitlog_segment_bytes,
                           world.executor().shard_count()},

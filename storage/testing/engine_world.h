@@ -53,6 +53,7 @@ class EngineWorld {
   base::sim::TestWorld world;
   base::Metrics metrics;
   EngineOptions options;
+  int sharding_bits = 0;  // from the next Open on
   data::Schema::Ptr schema;
   const ReconciledHorizon* reconciled = nullptr;
   Engine* engine = nullptr;

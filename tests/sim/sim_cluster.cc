@@ -148,6 +148,11 @@ base::Task<void> SimCluster::RunNode(int n, uint64_t incarnation) {
   if (options_.seed % 3 != 0) options.repair.page_bytes = 8 << 10;
   if (options_.seed % 7 < 5) options.repair.skip_bytes_min = 0;
   if (options_.seed % 7 == 0) options.repair.session_bytes = 32 << 10;
+  // Small tables are then compared by digests between datacenters, too.
+  if (options_.seed % 8 == 6) options.repair.throttled_page_bytes = 2 << 10;
+  // The nodes differ in their sharding, and each changes it at every start.
+  if (options_.seed % 5 == 4) options.sharding_bits = static_cast<int>((incarnation + n) % 3 * 5);
+  if (options_.seed % 6 == 5) options.open_sstables_max = 4;
   if (options_.configure) options_.configure(n, options);
   auto started = co_await node::Node::Start(
       options, node::NodeDeps{machine.clock(), machine.random(), machine.executor(),
