@@ -107,8 +107,12 @@ base::Task<absl::StatusOr<data::ReadResult>> ShardedEngine::Read(data::ReadComma
   constexpr uint32_t kSmallPageRows = 500;
   int shard =
       command.key.has_value() ? ShardOf(command.key->token) : deps_.executor.current_shard();
-  if (!command.key.has_value() && (shard < 0 || command.row_limit > kSmallPageRows))
-    shard = static_cast<int>(NextReader());
+  if (!command.key.has_value() && (shard < 0 || command.row_limit > kSmallPageRows)) {
+    // Consecutive pages mostly stay on one shard, which has their index pages cached, and their memory at hand.
+    const data::Token first =
+        command.after.has_value() ? command.after->key.token : command.range.start;
+    shard = static_cast<int>((static_cast<uint64_t>(first) >> 54) % shards_.size());
+  }
   base::Loop& loop = deps_.executor.shard(shard);
   ShardEngine& there = *shards_[static_cast<size_t>(shard)];
   if (base::Loop::CurrentOrNull() == &loop) return there.Read(std::move(command), deadline);

@@ -57,9 +57,10 @@ void ScanCursor::Open() {
     file_.emplace(std::move(unopened_), sstable::TokenInterval{first_token_, last_});
 }
 
-// A step over many shards needs few blocks of each SSTable.
+// A step over many shards needs only a few blocks of each SSTable, and would waste most of what it read ahead.
 base::Task<absl::Status> ScanCursor::Load() {
-  file_->set_read_ahead_bytes(std::min(loads_++ * (8 << 10), kScanReadAheadBytes));
+  constexpr uint64_t kSingleBlocks = 12;
+  file_->set_read_ahead_bytes(loads_++ < kSingleBlocks ? 0 : kScanReadAheadBytes);
   return file_->Load();
 }
 
