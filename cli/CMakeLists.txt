@@ -39,6 +39,7 @@ add_library(tholos_cli STATIC
   nodetool/snapshot_verbs.cc
   nodetool/stats_text.cc
   nodetool/stats_verbs.cc
+  nodetool/stream_verbs.cc
   nodetool/table_verbs.cc
   nodetool/tables.cc
   nodetool/text.cc

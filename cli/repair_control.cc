@@ -101,6 +101,23 @@ void SetRepairEverywhere(const GlobalOptions& global, const v1::SetRepairRequest
   if (!responses.all()) Fail("the setting has changed only on the nodes that answered");
 }
 
+void ConfirmDisks(const GlobalOptions& global) {
+  v1::SetRepairRequest request;
+  request.set_confirm_disk(true);
+  const NodeResponses responses = OnEveryNode(
+      global, RepairNodes(global),
+      [&request](Connection& connection, grpc::ClientContext* context, const RepairNode& node) {
+        v1::SetRepairResponse response;
+        grpc::Status status = connection.admin().SetRepair(context, request, &response);
+        if (status.ok() && !response.disk_confirmed())
+          status = {grpc::StatusCode::FAILED_PRECONDITION, "it needs release 0.5 for this"};
+        if (status.ok()) std::cout << "The disk of " << node.address << " is confirmed.\n";
+        return status;
+      });
+  if (responses.answered == 0 || responses.failed > 0)
+    Fail("not all nodes that are up have taken the confirmation");
+}
+
 void ScrubTable(const GlobalOptions& global, const std::string& name, bool discard) {
   if (name.empty()) Fail("the name is empty");
   Connection connection(global);
@@ -136,6 +153,12 @@ void AddRepairControl(CLI::App& repair, GlobalOptions& global) {
                                : "Scheduled repair has resumed.\n");
         });
   }
+
+  repair
+      .add_subcommand("confirm-disks",
+                      "Lets lightweight transactions go on after a power cut. Only if no node that "
+                      "is up was put back to an earlier copy of its disk")
+      ->callback([&global] { ConfirmDisks(global); });
 
   const auto mib = std::make_shared<double>();
   CLI::App* const limit =

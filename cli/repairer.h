@@ -68,7 +68,7 @@ struct RepairTotals {
 // Prints what a scrub has found. Returns false if damage is left.
 bool PrintScrub(const std::string& table, const v1::ScrubResponse& response);
 
-// Adds the commands `status`, `pause`, `resume`, `limit` and `scrub` to `tholos repair`.
+// Adds the commands `status`, `pause`, `resume`, `confirm-disks`, `limit` and `scrub` to `tholos repair`.
 void AddRepairControl(CLI::App& repair, GlobalOptions& global);
 
 // Ranges of tables, each to its end.

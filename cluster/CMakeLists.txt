@@ -1,5 +1,7 @@
 tholos_module(cluster
   SOURCES
+    ring_remote.cc
+    new_addresses.cc
     acquisitions.cc
     cluster.cc
     disk_notice.cc
@@ -56,7 +58,7 @@ tholos_module(cluster
     truncation.cc
     upgrade.cc
     voters.cc
-  SEEDED cluster.cc follower.cc in_force.cc membership.cc membership_upkeep.cc peer_check.cc raft/election.cc raft/follower.cc raft/leader.cc raft/raft.cc
+  SEEDED ring_remote.cc new_addresses.cc cluster.cc follower.cc in_force.cc membership.cc membership_upkeep.cc peer_check.cc raft/election.cc raft/follower.cc raft/leader.cc raft/raft.cc
     fork_check.cc range_cleanup.cc ring_mover.cc ring_recovery.cc ring_settler.cc schema_service_impl.cc
   DEPS base data ring rpc sstable storage gossip replica
   TESTS

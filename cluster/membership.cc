@@ -11,6 +11,7 @@
 #include "base/strings.h"
 #include "cluster/foreign_cluster.h"
 #include "cluster/ring_plan.h"
+#include "rpc/verbs/datacenters.h"
 
 namespace tholos::cluster {
 namespace {
@@ -55,10 +56,14 @@ Membership::Membership(MembershipOptions options, MembershipDeps deps, LocalNode
       local_(std::move(local)),
       random_(deps.random.Stream("membership")),
       seeds_(options_.seeds, options_.internode, options_.resolver),
-      peer_check_({options_.directory, options_.system_schema,
-                   [this] { return Self(/*with_schema=*/false); },
-                   [this](const absl::Status& why) { Fail(why); }},
-                  {deps.fs, deps.log, deps.transport, deps.metadata, deps.in_force, deps.faults}),
+      new_addresses_(local_.id, {options_.internode, options_.client, options_.native},
+                     {deps.transport, deps.gossiper, deps.publisher, deps.in_force, deps.faults}),
+      peer_check_(
+          {options_.directory, options_.system_schema,
+           [this] { return Self(/*with_schema=*/false); },
+           [this](const absl::Status& why) { Fail(why); },
+           [this](const base::Endpoint& peer) { return new_addresses_.IsAgreedWith(peer); }},
+          {deps.fs, deps.log, deps.transport, deps.metadata, deps.in_force, deps.faults}),
       last_seen_(deps.metadata.metadata()),
       goes_by_log_(!local_.of_first_release) {
   deps_.gossiper.SetPeerCheck([this](ring::NodeId id, base::Endpoint address) {
@@ -69,9 +74,9 @@ Membership::Membership(MembershipOptions options, MembershipDeps deps, LocalNode
     NoteNewAddresses(newest);
     if (goes_by_log_) GoByLog();
   });
-  deps_.in_force.Observe([this](uint64_t) { PublishAddresses(); });
+  deps_.in_force.Observe([this](uint64_t) { new_addresses_.Publish(); });
   deps_.gossiper.SetSeeds(seeds_.addresses());
-  PublishAddresses();
+  new_addresses_.Publish();
 }
 
 Membership::~Membership() {
@@ -79,6 +84,8 @@ Membership::~Membership() {
 }
 
 void Membership::RegisterHandlers() {
+  deps_.transport.Handle(rpc::kNewAddressVerb,
+                         std::bind_front(&NewAddresses::Answer, &new_addresses_));
   deps_.transport.Handle(rpc::Verb::kHello,
                          [this](rpc::Incoming in) { return HandleHello(std::move(in)); });
 }
@@ -234,6 +241,7 @@ base::Task<absl::Status> Membership::Join() {
   joined_ = true;
   RefreshMoments();
   scope_.Spawn(upgrades ? Upgrade() : ComeBack());
+  scope_.Spawn(new_addresses_.Run(stop_));
   scope_.Spawn(ChooseVoters());
   co_return absl::OkStatus();
 }

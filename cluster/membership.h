@@ -30,6 +30,7 @@
 #include "cluster/join.h"
 #include "cluster/local_node.h"
 #include "cluster/metadata_log.h"
+#include "cluster/new_addresses.h"
 #include "cluster/peer_check.h"
 #include "cluster/seed_list.h"
 #include "cluster/state_publisher.h"
@@ -105,6 +106,7 @@ class Membership {
   const LocalNode& local() const { return local_; }
   // It has given up its own cluster and is joining another, whose metadata does not have it yet.
   bool is_rejoining() const { return rejoining_; }
+  const NewAddresses& new_addresses() const { return new_addresses_; }
   PeerCheck& peer_check() { return peer_check_; }
 
  private:
@@ -146,7 +148,6 @@ class Membership {
   base::Task<void> ChooseVoters();
   base::Task<void> LookForOthers();
   base::Task<void> FollowSeeds();
-  void PublishAddresses();
   void NoteNewAddresses(const Metadata::Ptr& newest);
 
   // upgrade.cc: one of the first release.
@@ -167,6 +168,7 @@ class Membership {
   LocalNode local_;
   base::RandomStream random_;
   SeedList seeds_;
+  NewAddresses new_addresses_;
   PeerCheck peer_check_;
   Metadata::Ptr last_seen_;                                        // by NoteNewAddresses
   absl::btree_map<base::Endpoint, base::MonotonicTime> starting_;  // new nodes that asked, and when

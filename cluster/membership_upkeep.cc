@@ -61,14 +61,6 @@ void Membership::RefreshMoments() {
   deps_.publisher.SetMoments(std::move(moments));
 }
 
-void Membership::PublishAddresses() {
-  if (deps_.faults.Has("old_addresses_trusted")) return;
-  absl::btree_map<ring::NodeId, base::Endpoint> addresses;
-  for (const auto& [id, member] : deps_.in_force.metadata()->members)
-    addresses.emplace(id, member.node.internode);
-  deps_.gossiper.SetRecordedAddresses(std::move(addresses));
-}
-
 // A member accepts requests at a new address as soon as the log has it. Before this node plans
 // requests by that entry, it must stop sending there what is meant for the address's last owner.
 void Membership::NoteNewAddresses(const Metadata::Ptr& newest) {

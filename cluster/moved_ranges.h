@@ -4,6 +4,8 @@
 //     began    varint: the change's epoch
 //     count    varint, then each: source (16 bytes), table (16 bytes), start, end (8 bytes each)
 //
+// The nil source stands for all sources of a range.
+//
 // A file of another change, or a damaged one, stands for nothing: then all is fetched again, which
 // changes nothing.
 #pragma once

@@ -53,7 +53,7 @@ base::Task<PeerFence::Verdict> PeerCheck::CheckRequest(base::Endpoint from) {
   const auto& members = deps_.in_force.metadata()->members;
   if (const auto self = members.find(options_.self().id);
       self != members.end() && self->second.node.internode != deps_.transport.self() &&
-      !deps_.faults.Has("old_addresses_trusted")) {
+      !options_.uses_new_address(from) && !deps_.faults.Has("old_addresses_trusted")) {
     co_return Verdict::kMoved;
   }
   if (deps_.faults.Has("foreign_nodes_accepted") || from == deps_.transport.self() ||

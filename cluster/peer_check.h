@@ -43,6 +43,8 @@ class PeerCheck {
     std::function<Hello()> self;
     // Called at most once: the node must stop serving, for the reason given.
     std::function<void(const absl::Status&)> on_fatal_error;
+    // Whether the peer uses an address of this node that the log does not have yet (new_addresses.h).
+    std::function<bool(const base::Endpoint&)> uses_new_address;
   };
   // All outlive the check.
   struct Deps {

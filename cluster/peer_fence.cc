@@ -4,6 +4,7 @@
 #include "base/clock.h"
 #include "base/strings.h"
 #include "gossip/endpoint_state.h"
+#include "rpc/verbs/datacenters.h"
 #include "rpc/verbs/log_hash.h"
 #include "rpc/verbs/progress.h"
 
@@ -17,11 +18,13 @@ bool IsFenced(rpc::Verb verb) {
     // These only tell the sender who listens here, or what is known about its own host id.
     case Verb::kHello:
     case Verb::kEcho:
+    case rpc::kPingVerb:
     case Verb::kMissedWrites:
     case rpc::kProgressVerb:
     // Gossip checks the sender's host id, and the metadata log checks its log id.
     case Verb::kGossipSyn:
     case Verb::kGossipAck:
+    case rpc::kNewAddressVerb:
     case Verb::kLogMessage:
     case Verb::kLogPropose:
     case Verb::kLogRead:

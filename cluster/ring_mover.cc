@@ -13,6 +13,7 @@
 #include "cluster/proposal_time.h"
 #include "cluster/repair_notice.h"
 #include "cluster/system_replication.h"
+#include "replica/decisions.h"
 #include "replica/token_set.h"
 #include "sstable/compaction/token_interval.h"
 #include "storage/changes/change_logs.h"
@@ -82,6 +83,17 @@ ring::ReplicaSet LeavingSources(const Metadata& now, const ring::ClusterState& s
     leaving = {*transfer.replaced};
   std::erase_if(leaving, [&now](const ring::NodeId& node) { return now.RemovesAsDead(node); });
   return leaving;
+}
+
+// A node that has received its pending ranges stores these too.
+double ShareHeldBy(const Metadata& now, const ring::ClusterState& state,
+                   const std::string& keyspace, const ring::NodeId& node) {
+  double share = state.Ownership(keyspace, node).value_or(1);
+  if (!now.ring_change->received.contains(node)) return share;
+  for (const ring::RangeReplicas& range :
+       state.Ranges(keyspace).value_or(std::vector<ring::RangeReplicas>()))
+    if (std::ranges::count(range.pending, node) > 0) share += WidthOf({range.range});
+  return share;
 }
 
 using PrepareReport = std::function<void(uint64_t epoch, const absl::Status&)>;
@@ -239,6 +251,7 @@ base::Task<void> RingMover::Receive() {
     status = absl::OkStatus();
   }
   if (status.ok()) {
+    streamed_change_ = change->began;
     const auto told =
         co_await deps_.cluster.log().Propose(Received{plan, self()}, deps_.clock.Now() + kProposal);
     status = told.status();
@@ -256,7 +269,7 @@ base::Task<void> RingMover::Receive() {
       why =
           "compaction to make room on its disk. If it makes no progress, free some space, or run "
           "`tholos cancel`";
-    if (why != progress_.waits_for)
+    if (why != progress_.waits_for && !awaited_neighbour_.has_value())
       deps_.log.Warning("ring", base::StrCat("streaming waits: ", why));
     progress_.waits_for = std::move(why);
     TellProgress();
@@ -362,7 +375,17 @@ base::Task<absl::StatusOr<std::vector<RingMover::Piece>>> RingMover::PlanPieces(
   const Outages outages = OutagesOf(*now);
   std::map<std::pair<ring::NodeId, data::TableId>, std::vector<data::TokenRange>> ranges;
   std::map<data::TableId, sstable::TokenIntervals> present;
-  for (const ring::Transfer& transfer : ring::TransfersTo(*state, self())) {
+  const std::vector<ring::Transfer> transfers = ring::TransfersTo(*state, self());
+  // A new datacenter has a transfer from each of the others.
+  std::map<std::pair<std::string, data::Token>, ring::ReplicaSet> covers;
+  for (const ring::Transfer& transfer : transfers) {
+    THOLOS_CO_ASSIGN_OR_RETURN(const auto sources, SourcesOf(*now, *state, transfer, outages));
+    ring::ReplicaSet& cover = covers[{transfer.keyspace, transfer.range.end}];
+    for (const ring::NodeId& source : sources)
+      if (std::ranges::count(cover, source) == 0) cover.push_back(source);
+  }
+  RangesByCover remote;
+  for (const ring::Transfer& transfer : transfers) {
     THOLOS_CO_ASSIGN_OR_RETURN(const auto sources, SourcesOf(*now, *state, transfer, outages));
     const ring::ReplicaSet& replicas = ring::ReplicasOf(*state, transfer).natural;
     const auto dead = std::ranges::count_if(replicas, [&](const auto& node) {
@@ -377,6 +400,9 @@ base::Task<absl::StatusOr<std::vector<RingMover::Piece>>> RingMover::PlanPieces(
       if (std::ranges::count(replicas, self()) > 0)
         present[table->id] =
             replica::Union(present[table->id], {sstable::IntervalOf(transfer.range)});
+      if (PlanRemote(*now, *state, transfer, table->id,
+                     covers.at({transfer.keyspace, transfer.range.end}), &remote))
+        continue;
       Outages damaged = outages;
       for (const ring::NodeId& source : sources)
         if (avoided_.contains({source, table->id})) damaged.down.insert(source);
@@ -389,7 +415,7 @@ base::Task<absl::StatusOr<std::vector<RingMover::Piece>>> RingMover::PlanPieces(
   }
   for (auto& [from, left] : ranges) {
     const sstable::TokenIntervals all = TokensOfRanges(left);
-    left = moved_.Left(from.first, from.second, std::move(left));
+    left = moved_.Left({}, from.second, moved_.Left(from.first, from.second, std::move(left)));
     present[from.second] =
         replica::Union(present[from.second], replica::Minus(all, TokensOfRanges(left)));
   }
@@ -398,19 +424,32 @@ base::Task<absl::StatusOr<std::vector<RingMover::Piece>>> RingMover::PlanPieces(
   const uint64_t piece_bytes =
       std::min<uint64_t>(options_.piece_bytes * deps_.executor.sharding().TransferScale(),
                          space.IsTight() ? space.Unit() / 4 : 2 * space.Unit());
+  std::vector<Piece> uncut;
+  for (auto& [from, left] : ranges) uncut.push_back({from.first, from.second, std::move(left)});
+  for (auto& [from, left] : remote)
+    uncut.push_back({from.first[0], from.second, std::move(left), 0, from.first});
+  std::map<std::pair<ring::NodeId, data::TableId>, uint64_t> sizes;
   std::vector<Piece> pieces;
-  for (const auto& [from, left] : ranges) {
-    const auto& [source, table] = from;
+  for (const Piece& whole : uncut) {
+    const ring::NodeId& source = whole.source;
+    const data::TableId& table = whole.table;
+    const std::vector<data::TokenRange>& left = whole.ranges;
     if (left.empty()) continue;
     const auto address = deps_.gossiper.AddressOf(source);
     if (!address.has_value())
       co_return absl::UnavailableError(base::StrCat("node ", source.ToString(), " is not known"));
-    auto size = co_await deps_.fetcher.SizeOf(*address, table);
+    const auto [known, is_new] = sizes.try_emplace({source, table});
+    absl::StatusOr<uint64_t> size = known->second;
+    if (is_new) size = co_await deps_.fetcher.SizeOf(*address, table);
     // The table is gone, or the source is behind. The fetch makes it catch up, and tells which.
     if (absl::IsNotFound(size.status())) size = 0;
     if (!size.ok()) co_return size.status();
-    const std::string keyspace = state->schema().FindTable(table)->keyspace;
-    const double held = std::max(state->Ownership(keyspace, source).value_or(1), 1e-9);
+    known->second = *size;
+    const auto schema = state->schema().FindTable(table);
+    // Repair leaves Paxos state alone.
+    const bool merges = whole.cover.size() > 1 && *size >= options_.merged_bytes_min &&
+                        schema->name != replica::kDecisionsTable;
+    const double held = std::max(ShareHeldBy(*now, *state, schema->keyspace, source), 1e-9);
     const double bytes_per_share = static_cast<double>(*size) / held;
     const double share =
         bytes_per_share < 1 ? 1 : static_cast<double>(piece_bytes) / bytes_per_share;
@@ -419,7 +458,7 @@ base::Task<absl::StatusOr<std::vector<RingMover::Piece>>> RingMover::PlanPieces(
     present[table] = replica::Union(present[table], fresh);
     for (auto& part : Cut(left, std::clamp(share, 1e-6, 1.0))) {
       const auto bytes = static_cast<uint64_t>(bytes_per_share * WidthOf(part));
-      pieces.push_back({source, table, std::move(part), bytes});
+      pieces.push_back({source, table, std::move(part), bytes, whole.cover, merges});
     }
   }
   co_return pieces;
@@ -429,7 +468,11 @@ base::Task<absl::Status> RingMover::FetchAll(const RingChange& change) {
   Work work;
   work.plan = change.plan;
   if (!GoesOn(work.plan)) co_return absl::CancelledError("the change is over, or another one now");
-  if (std::exchange(avoided_plan_, work.plan) != work.plan) avoided_.clear();
+  if (std::exchange(avoided_plan_, work.plan) != work.plan) {
+    avoided_.clear();
+    failed_neighbours_.clear();
+  }
+  awaited_neighbour_.reset();
   if (options_.is_restoring() && !options_.faults.Has("restoring_ignored"))
     co_return absl::UnavailableError("it is restoring data that it has lost");
   uint64_t growth = 0;
@@ -470,6 +513,11 @@ base::Task<absl::Status> RingMover::FetchAll(const RingChange& change) {
   fetching.push_back(TellWhileFetching(&work));
   co_await base::WhenAll(std::move(fetching));
   if (work.failed != nullptr && GoesOn(work.plan)) co_await AvoidDamagedSource(work);
+  if (!work.status.ok()) awaited_neighbour_.reset();
+  if (awaited_neighbour_.has_value())
+    co_return absl::UnavailableError(
+        base::StrCat("node ", awaited_neighbour_->ToString(),
+                     ", which streams from the other datacenter first"));
   co_return work.status;
 }
 
@@ -477,19 +525,43 @@ base::Task<absl::Status> RingMover::FetchAll(const RingChange& change) {
 base::Task<void> RingMover::AvoidDamagedSource(const Work& work) {
   const std::pair from(work.failed->source, work.failed->table);
   const bool restoring = RepairNotice::Of(deps_.gossiper.state().Find(from.first)).restoring;
+  if (restoring || absl::IsDataLoss(work.status) || absl::IsFailedPrecondition(work.status))
+    failed_neighbours_.insert(from.first);
   if (options_.repair == nullptr ||
       !(absl::IsDataLoss(work.status) || (restoring && !avoided_.contains(from))))
     co_return;
   std::vector<data::TokenRange> ranges;
   for (const Piece& piece : work.pieces) {
-    if (std::pair(piece.source, piece.table) == from)
+    if (piece.table == from.second &&
+        (piece.source == from.first || std::ranges::count(piece.cover, from.first) > 0))
       ranges.insert(ranges.end(), piece.ranges.begin(), piece.ranges.end());
   }
   // If this fails, the change reports the error of the fetch, and tries both again.
-  if ((co_await options_.repair(from.second, std::move(ranges), [&] {
+  if ((co_await options_.repair(from.second, std::move(ranges), /*damaged=*/true, [&] {
         return !GoesOn(work.plan);
       })).ok())
     avoided_.insert(from);
+}
+
+base::Task<absl::Status> RingMover::FetchFrom(ring::NodeId source, const Piece& piece,
+                                              uint64_t plan, bool copies) {
+  const auto address = deps_.gossiper.AddressOf(source);
+  if (!address.has_value())
+    return base::Task<absl::Status>::Ready(
+        absl::UnavailableError("the source is not known any more"));
+  replica::RangeFetcher::Request request{
+      .from = *address,
+      .what = {{piece.table, base::StrCat(self().ToString(), ".", plan, ".", ++names_)},
+               piece.ranges},
+      .epoch = metadata().epoch,
+      // Other replicas may be able to stream what a dead source cannot.
+      .stop = [this, plan, source] { return !GoesOn(plan) || IsGivenUp(source); },
+      .received = &progress_.bytes,
+      .rows = &progress_.rows,
+      .source = source,
+      .waits_for = &progress_.waits_for};
+  return copies ? deps_.fetcher.Fetch(std::move(request))
+                : deps_.fetcher.AwaitEarlierWrites(std::move(request));
 }
 
 base::Task<void> RingMover::FetchPieces(Work* work) {
@@ -499,30 +571,18 @@ base::Task<void> RingMover::FetchPieces(Work* work) {
       break;
     }
     NoteWhoIsAway();
-    const Piece& piece = work->pieces[work->next++];
-    const auto address = deps_.gossiper.AddressOf(piece.source);
-    const std::string name = base::StrCat(self().ToString(), ".", work->plan, ".", ++names_);
-    absl::Status status = absl::UnavailableError("the source is not known any more");
-    // Other replicas may be able to stream what a dead source cannot.
-    const auto stop = [this, work, &piece] {
-      return !GoesOn(work->plan) || IsGivenUp(piece.source);
-    };
-    if (address.has_value()) {
-      status = co_await deps_.fetcher.Fetch({.from = *address,
-                                             .what = {{piece.table, name}, piece.ranges},
-                                             .epoch = metadata().epoch,
-                                             .stop = stop,
-                                             .received = &progress_.bytes,
-                                             .rows = &progress_.rows,
-                                             .source = piece.source,
-                                             .waits_for = &progress_.waits_for});
-    }
+    Piece& piece = work->pieces[work->next++];
+    auto fetch = piece.cover.empty() ? FetchFrom(piece.source, piece, work->plan)
+                                     : FetchCover(&piece, work->plan);
+    absl::Status status = co_await std::move(fetch);
     // A table that was dropped or truncated meanwhile needs nothing.
     if (deps_.cluster.log().metadata()->schema->FindTable(piece.table) == nullptr)
       status = absl::OkStatus();
     if (!GoesOn(work->plan))
       status = absl::CancelledError("the change is over, or another one now");
-    if (status.ok()) status = co_await moved_.Add(piece.source, piece.table, piece.ranges);
+    if (status.ok())
+      status = co_await moved_.Add(piece.cover.empty() ? piece.source : ring::NodeId(), piece.table,
+                                   piece.ranges);
     if (status.ok()) {
       progress_.waits_for.clear();
       retry_ = kRetryFirst;

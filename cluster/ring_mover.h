@@ -20,6 +20,7 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -62,11 +63,13 @@ struct RingMoverOptions {
   // Whether this node is restoring a keyspace whose ranges move.
   std::function<bool()> is_restoring = [] { return false; };
   // Makes the present replicas of these ranges equal, and ends early if `stop` returns true.
-  std::function<base::Task<absl::Status>(data::TableId, std::vector<data::TokenRange>,
+  std::function<base::Task<absl::Status>(data::TableId, std::vector<data::TokenRange>, bool damaged,
                                          std::function<bool()> stop)>
       repair;
   RangeCleanup::OnLoss on_loss;
   base::SeededBugs faults;
+  // A smaller table is streamed from all its sources sooner than they are repaired (ring_remote.cc).
+  uint64_t merged_bytes_min = 0;
 };
 
 class RingMover {
@@ -103,6 +106,8 @@ class RingMover {
     RingProgress progress;
   };
   std::vector<Part> Parts() const;
+  // Whether this process has streamed all that the running change gives it.
+  bool HasStreamed() const;
   // A node waits for its turn to join or to leave, and could.
   bool SomebodyWaits() const { return !WhoWaits(*deps_.cluster.log().metadata()).empty(); }
   // The tables may have got data of ranges that this node does not own, as from a snapshot.
@@ -126,7 +131,12 @@ class RingMover {
     data::TableId table;
     std::vector<data::TokenRange> ranges;
     uint64_t bytes = 0;  // estimated
+    // If it is not empty, these are all sources of the ranges, and `source` is the first (ring_remote.cc).
+    ring::ReplicaSet cover = {};
+    bool merges = false;
   };
+  using RangesByCover =
+      std::map<std::pair<ring::ReplicaSet, data::TableId>, std::vector<data::TokenRange>>;
   struct Work;
   struct Diagnosis {
     uint64_t epoch = 0;
@@ -153,6 +163,8 @@ class RingMover {
                                                       const Outages& outages) const;
   base::Task<absl::StatusOr<std::vector<Piece>>> PlanPieces(Metadata::Ptr now,
                                                             uint64_t* growth_bytes);
+  base::Task<absl::Status> FetchFrom(ring::NodeId source, const Piece& piece, uint64_t plan,
+                                     bool copies = true);
   base::Task<double> BytesOfKeyspace(ring::ClusterState::Ptr state, std::string keyspace) const;
   base::Task<void> AvoidDamagedSource(const Work& work);
   base::Task<void> FetchPieces(Work* work);
@@ -160,6 +172,13 @@ class RingMover {
   base::Task<void> TellWhileFetching(Work* work);
   base::Task<void> DropWhatOthersKeep();
   base::Task<void> GetReadyToJoin();
+
+  // ring_remote.cc
+  // Adds the range to `*ranges`, or sets awaited_neighbour_. `sources` are those of all its transfers. False: it takes the usual way.
+  bool PlanRemote(const Metadata& now, const ring::ClusterState& state,
+                  const ring::Transfer& transfer, const data::TableId& table,
+                  ring::ReplicaSet sources, RangesByCover* ranges);
+  base::Task<absl::Status> FetchCover(Piece* piece, uint64_t plan);
 
   // ring_admission.cc
   base::Task<void> AdmitThoseWhoWait();
@@ -209,6 +228,10 @@ class RingMover {
   uint64_t avoided_plan_ = 0;
   std::set<std::pair<ring::NodeId, data::TableId>> avoided_;  // damaged sources of that plan
   uint64_t names_ = 0;
+  uint64_t streamed_change_ = 0;  // its `began`
+  base::MonotonicTime merges_from_;
+  NodeSet failed_neighbours_;  // of avoided_plan_
+  std::optional<base::Endpoint> awaited_neighbour_;
   uint64_t tidied_ = 0;  // the epoch of the members when what others keep was last dropped
   absl::Duration retry_;
   uint64_t waited_for_ = 0;  // the switch that not all have heard of

@@ -20,6 +20,13 @@ struct Moment {
 };
 using Moments = absl::btree_map<ring::NodeId, Moment>;
 
+struct NodeAddresses {
+  base::Endpoint internode;
+  base::Endpoint client;
+  base::Endpoint native;
+  friend bool operator==(const NodeAddresses&, const NodeAddresses&) = default;
+};
+
 // Shard 0 only; `holder` is read from every shard.
 class StatePublisher {
  public:
@@ -34,6 +41,12 @@ class StatePublisher {
   void Suspend(uint64_t members_epoch) {
     if (std::exchange(superseded_at_, members_epoch) != members_epoch) Publish();
   }
+  // These take the place of the metadata's (new_addresses.h).
+  void SetNewAddresses(absl::btree_map<ring::NodeId, NodeAddresses> addresses) {
+    if (addresses == new_addresses_) return;
+    new_addresses_ = std::move(addresses);
+    Publish();
+  }
   // Equal ones publish nothing.
   void SetMoments(Moments moments) {
     if (moments == moments_) return;
@@ -45,6 +58,11 @@ class StatePublisher {
   void Publish() {
     std::vector<ring::NodeInfo> nodes = metadata_->Nodes();
     for (ring::NodeInfo& node : nodes) {
+      if (const auto moved = new_addresses_.find(node.id); moved != new_addresses_.end()) {
+        node.internode = moved->second.internode;
+        node.client = moved->second.client;
+        node.native = moved->second.native;
+      }
       const auto moment = moments_.find(node.id);
       if (moment == moments_.end()) continue;
       node.serving = moment->second.serving;
@@ -67,6 +85,7 @@ class StatePublisher {
   ring::ClusterStateHolder& holder_;
   Metadata::Ptr metadata_ = std::make_shared<const Metadata>();
   Moments moments_;
+  absl::btree_map<ring::NodeId, NodeAddresses> new_addresses_;
   uint64_t superseded_at_ = 0;
 };
 

@@ -1,5 +1,6 @@
 #include "coordinator/cluster_view.h"
 
+#include <algorithm>
 #include <memory>
 #include <vector>
 
@@ -7,6 +8,7 @@
 #include "base/status_macros.h"
 #include "replica/generation.h"
 #include "replica/holding.h"
+#include "rpc/verbs/datacenters.h"
 
 namespace tholos::coordinator {
 namespace {
@@ -78,7 +80,13 @@ absl::StatusOr<ReplicaPlan> PlanReplicas(ClusterView& cluster, const ring::Clust
                                               .own_datacenter = state.DatacenterOf(cluster.self),
                                               .latencies = latencies,
                                               .faults = cluster.faults});
-  if (plan.ok()) plan->epoch = state.epoch();
+  if (!plan.ok()) return plan;
+  plan->epoch = state.epoch();
+  plan->local_serial = level == ConsistencyLevel::kLocalSerial && state.datacenters().size() > 1 &&
+                       state.transition().format_level >= rpc::kDatacentersLevel &&
+                       std::ranges::all_of(plan->targets, [&](const auto& target) {
+                         return target.datacenter == plan->own_datacenter;
+                       });
   return plan;
 }
 

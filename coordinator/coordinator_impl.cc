@@ -41,10 +41,10 @@ base::Task<absl::StatusOr<std::unique_ptr<ClusterCoordinator>>> ClusterCoordinat
       deps.clock, deps.transport, deps.cluster, deps.liveness, options.self, options.faults});
   THOLOS_CO_ASSIGN_OR_RETURN(
       std::unique_ptr<HintStore> hints,
-      co_await HintStore::Open(
-          options.hints,
-          {deps.expiry_clock, deps.fs, deps.log, options.faults, repairs.get(), transfer.get()},
-          deps.executor, deps.metrics));
+      co_await HintStore::Open(options.hints,
+                               {deps.expiry_clock, deps.fs, deps.log, options.faults, repairs.get(),
+                                transfer.get(), &deps.cluster},
+                               deps.executor, deps.metrics));
   std::unique_ptr<ClusterCoordinator> coordinator(new ClusterCoordinator(
       std::move(options), deps, std::move(repairs), std::move(transfer), std::move(hints)));
   if (!coordinator->options_.faults.Has("timestamps_forgotten"))
@@ -84,7 +84,7 @@ ClusterCoordinator::ClusterCoordinator(CoordinatorOptions options, CoordinatorDe
         [shard](replica::WritePtr write, RequestOptions how) {
           return shard->writer.WriteAgain(std::move(write), std::move(how));
         },
-        options_.faults}));
+        bulk_traffic_, deps_.executor.shard(0), options_.faults}));
   }
   std::vector<Writer*> writers;
   for (const auto& shard : shards_) writers.push_back(&shard->writer);
@@ -106,6 +106,7 @@ void ClusterCoordinator::RegisterWith(rpc::Transport& transport, replica::Servic
   batchlog_->RegisterWith(transport);
   transfer_service_->RegisterWith(transport);
   forwarder_.RegisterWith(transport, own);
+  hint_relay_.RegisterWith(transport, own);
   transport.Handle(rpc::Verb::kCount, [this](rpc::Incoming message) {
     return Here().counts.Answer(std::move(message));
   });

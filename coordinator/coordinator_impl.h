@@ -18,6 +18,7 @@
 #include "coordinator/coordinator.h"
 #include "coordinator/count/count.h"
 #include "coordinator/decide/decider.h"
+#include "coordinator/hints/hint_relay.h"
 #include "coordinator/hints/hint_replayer.h"
 #include "coordinator/hints/hint_store.h"
 #include "coordinator/options.h"
@@ -83,6 +84,7 @@ class ClusterCoordinator final : public Coordinator {
   base::Task<void> Stop();
 
   // On shard 0.
+  replica::BulkTraffic& bulk_traffic() { return bulk_traffic_; }
   RepairNeeds& repair_needs() { return *repairs_; }
   // Whether a decommissioned node has transferred its hints and batches (transfer/transfer_client.h):
   // the one at this address, or this one. On shard 0.
@@ -147,6 +149,8 @@ class ClusterCoordinator final : public Coordinator {
   const std::unique_ptr<HintStore> hints_;
   Truncations truncations_;
   Forwarder forwarder_;
+  HintRelay hint_relay_{{deps_.clock, replicas_, deps_.cluster, deps_.catch_up, options_.self}};
+  replica::BulkTraffic bulk_traffic_{deps_.clock, deps_.cluster, options_.self};
   TimestampCeiling ceiling_;
   CounterIncarnation incarnation_;
   replica::Acceptor acceptor_;

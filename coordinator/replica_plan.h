@@ -88,7 +88,8 @@ struct ReplicaPlan {
   // The answers that each group needs.
   absl::InlinedVector<uint32_t, 2> needs;
 
-  uint64_t epoch = 0;  // of the cluster state that it was made by; 0: not said
+  uint64_t epoch = 0;         // of the cluster state that it was made by; 0: not said
+  bool local_serial = false;  // as in replica::Request
 
   uint32_t required() const;  // of all groups
   // "QUORUM needs 2 of [a b] c": for traces and tests. Nodes by their ids' first 8 digits.

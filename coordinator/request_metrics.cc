@@ -70,6 +70,10 @@ RequestMetrics::RequestMetrics(base::Metrics& metrics, int shard)
       reads(metrics, "read", shard),
       range_reads(metrics, "range_read", shard),
       decisions(metrics, "decision", shard),
+      remote_spills(metrics.AddCounter(
+          "tholos_coordinator_remote_spills_total",
+          "Copies for another datacenter that became hints, because the link was too slow",
+          {{"shard", std::to_string(shard)}})),
       digest_mismatches(metrics.AddCounter("tholos_coordinator_digest_mismatches_total",
                                            "Reads whose replicas disagreed", ShardLabel(shard))),
       repaired_partitions(metrics.AddCounter("tholos_coordinator_read_repairs_total",

@@ -34,6 +34,7 @@ struct RequestMetrics {
   OperationMetrics reads;
   OperationMetrics range_reads;
   OperationMetrics decisions;
+  base::Counter& remote_spills;
   base::Counter& digest_mismatches;
   base::Counter& repaired_partitions;
   base::Counter& speculative_reads;

@@ -1,5 +1,6 @@
 tholos_module(node
   SOURCES
+    datacenter_upkeep.cc
     cgroup.cc
     memory.cc
     disk_monitor.cc
@@ -15,7 +16,7 @@ tholos_module(node
     monitor/report.cc
     monitor/table_checks.cc
     monitor/view_rows.cc
-  SEEDED monitor/monitor.cc
+  SEEDED datacenter_upkeep.cc monitor/monitor.cc
   DEPS watch backup cql repair cluster coordinator replica gossip storage rpc ring sstable data base)
 
 target_compile_definitions(tholos_node PRIVATE THOLOS_VERSION="${PROJECT_VERSION}")

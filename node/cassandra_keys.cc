@@ -28,6 +28,7 @@ constexpr CassandraKey kRenamedKeys[] = {
     {"in_select_cartesian_product_fail_threshold", "in_product_max"},
     {"items_per_collection_fail_threshold", "collection_elements_max"},
     {"items_per_collection_warn_threshold", "collection_elements_warn"},
+    {"inter_dc_stream_throughput_outbound", "inter_dc_stream_rate"},
     {"key_cache_size", "cache_memory"},
     {"listen_address", "listen"},
     {"listen_interface", "listen"},
@@ -54,6 +55,7 @@ constexpr CassandraKey kRenamedKeys[] = {
     {"slow_query_log_timeout", "slow_request"},
     {"ssl_storage_port", "internode_tls"},
     {"storage_port", "internode_port"},
+    {"stream_throughput_outbound", "stream_rate"},
     {"tombstone_failure_threshold", "tombstones_max"},
     {"tombstone_warn_threshold", "tombstones_warn"},
     {"unlogged_batch_across_partitions_warn_threshold", "batch_partitions_warn"}};

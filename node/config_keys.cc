@@ -174,6 +174,19 @@ ConfigKey Advertised(std::string_view name, base::Endpoint Config::* member) {
           }};
 }
 
+// A bare small number was probably meant as megabits.
+ConfigKey StreamRate(std::string_view name, uint64_t Config::* member) {
+  return {name,
+          [member](auto& value, Config* config) {
+            const bool valid = SetBytes(value, 0, &(config->*member)).ok() &&
+                               (config->*member == 0 || config->*member >= 64 << 10);
+            return valid
+                       ? absl::OkStatus()
+                       : Expected("0, or the bytes per second from 64KiB on, such as 32MiB", value);
+          },
+          [member](const Config& config) { return ShowBytes(config.*member); }};
+}
+
 ConfigKey Choice(std::string_view name, std::string Config::* member,
                  std::vector<std::string> choices) {
   return {name,
@@ -356,6 +369,9 @@ std::vector<ConfigKey> NodeKeys() {
          return config.derives_repair_rate ? "auto" : ShowBytes(config.repair_rate);
        }},
       Bound("scrub_interval", &Config::scrub_interval, absl::Minutes(1), absl::Hours(8760)),
+      Choice("internode_compression", &Config::internode_compression, {"dc", "all", "none"}),
+      StreamRate("stream_rate", &Config::stream_rate),
+      StreamRate("inter_dc_stream_rate", &Config::inter_dc_stream_rate),
       Switch("open_network", &Config::open_network),
       Choice("authenticator", &Config::authenticator, {"allow_all", "password"}),
       Choice("authorizer", &Config::authorizer, {"allow_all", "roles"}),

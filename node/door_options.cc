@@ -40,11 +40,16 @@ native::TlsOptions NativeTls(const Config& config) {
 }  // namespace
 
 rpc::GrpcTransportOptions InternodeOptions(const Config& config) {
+  using Mode = rpc::CompressionOptions::Mode;
+  const Mode mode = config.internode_compression == "dc"    ? Mode::kDatacenter
+                    : config.internode_compression == "all" ? Mode::kAll
+                                                            : Mode::kNone;
   return {
       .listen = config.internode(),
       .cluster_name = config.cluster_name,
       .tls = {TlsModeOf(config, config.internode_tls), NodeFiles(config), config.certificate_hosts},
-      .advertised = config.advertise};
+      .advertised = config.advertise,
+      .compression = {mode, config.datacenter.empty() ? "datacenter1" : config.datacenter}};
 }
 
 native::ServerOptions NativeOptions(const Config& config) {

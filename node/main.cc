@@ -140,6 +140,8 @@ NodeOptions ToNodeOptions(const Config& config) {
   options.memory_shared = config.memory_shared;
   options.commitlog_bytes_max = config.commitlog_memory;
   options.keeps_reserve_file = true;
+  options.stream_rate = config.stream_rate;
+  options.inter_dc_stream_rate = config.inter_dc_stream_rate;
   options.sharding_bits = config.sharding_ignore_msb;
   options.open_sstables_max = DescriptorsForSSTables();
   options.commitlog_sync = config.commitlog_sync == "periodic" ? storage::CommitLogSync::kPeriodic

@@ -26,6 +26,7 @@
 #include "cql/processor.h"
 #include "gossip/expiry_clock.h"
 #include "gossip/gossiper.h"
+#include "node/datacenter_upkeep.h"
 #include "node/disk_monitor.h"
 #include "node/disk_uses.h"
 #include "node/monitor/monitor.h"
@@ -115,6 +116,7 @@ class NodeImpl final : public Node {
   cluster::MetadataLog& metadata() override { return cluster_->log(); }
   cluster::RingMover& ring() override { return *ring_mover_; }
   repair::Service& repair() override { return *repair_; }
+  bool awaits_address() const override { return cluster_->membership().new_addresses().awaited(); }
   bool restoring() const override { return repair_->state().has_gaps(); }
   backup::Service& backup() override {
     THOLOS_CHECK(backup_ != nullptr);
@@ -149,7 +151,6 @@ class NodeImpl final : public Node {
   }
   void BuildRingMover();
   replica::CatchUp CatchUp();
-  coordinator::MakeDecisionsTable MakeDecisionsTable();
   std::vector<cluster::RepairNotice> PeerNotices() const;
   void TellRepair();
   base::Task<void> TellLoad();
@@ -271,8 +272,8 @@ base::Task<absl::Status> NodeImpl::Build() {
   THOLOS_CO_RETURN_IF_ERROR(co_await cluster_->Start());
   // Nodes of an earlier release purge tombstones that this one may have missed.
   if (state_.Get()->transition().format_level < ring::kGenerationsLevel) {
-    THOLOS_CO_RETURN_IF_ERROR(
-        co_await coordinator::CheckMissedWrites(deps_.transport, deps_.clock, state_.Get(), id_));
+    THOLOS_CO_RETURN_IF_ERROR(co_await coordinator::CheckMissedWrites(
+        deps_.transport, deps_.clock, state_.Get(), id_, &deps_.log));
   }
   co_await repair_->Start(coordinator_->repair_needs());
   TellRepair();
@@ -283,6 +284,8 @@ base::Task<absl::Status> NodeImpl::Build() {
   range_source_->Start();
   ring_mover_->Start();
   scope_.Spawn(TellLoad());
+  scope_.Spawn(KeepPaxosTables(*this, deps_, options_.faults, stopping_));
+  scope_.Spawn(KeepRolesCurrent(*this, deps_, stopping_));
   disk_monitor_ = std::make_unique<DiskMonitor>(options_, deps_, *disk_, *gossiper_);
   scope_.Spawn(disk_monitor_->Run(stopping_));
   scope_.Spawn(fork_check_->Run(stopping_));
@@ -476,6 +479,7 @@ base::Task<absl::Status> NodeImpl::OpenCoordinator() {
   options.mutation_bytes_max = options_.mutation_bytes_max;
   options.read_bytes_max = ReadBytesOfShard(options.read_bytes_max);
   options.hints.directory = base::StrCat(options_.data_directory, "/hints");
+  options.in_flight_bytes_max = options_.in_flight_bytes_max;
   options.hints.age_max = options_.hints_window;
   if (!options_.hinted_handoff) options.hints.target_bytes_max = 0;
   options.partition_rates = options_.partition_rates;
@@ -483,40 +487,27 @@ base::Task<absl::Status> NodeImpl::OpenCoordinator() {
   options.timestamp_ahead_max = options_.timestamp_ahead_max;
   options.page_tombstones_max = options_.query_limits.tombstones_max;
   options.faults = options_.faults;
-  THOLOS_CO_ASSIGN_OR_RETURN(coordinator_,
-                             co_await coordinator::ClusterCoordinator::Open(
-                                 std::move(options), {.clock = deps_.clock,
-                                                      .random = deps_.random,
-                                                      .executor = deps_.executor,
-                                                      .fs = disk_->files(storage::DiskUse::kHint),
-                                                      .metrics = deps_.metrics,
-                                                      .log = deps_.log,
-                                                      .transport = deps_.transport,
-                                                      .engine = *engine_,
-                                                      .replica = *replica_,
-                                                      .cluster = state_,
-                                                      .liveness = liveness_,
-                                                      .skew = skew_,
-                                                      .catch_up = CatchUp(),
-                                                      .timestamps = timestamps_,
-                                                      .make_decisions_table = MakeDecisionsTable(),
-                                                      .expiry_clock = expiry_clock_,
-                                                      .drain_drivers = options_.drain_drivers}));
+  THOLOS_CO_ASSIGN_OR_RETURN(
+      coordinator_,
+      co_await coordinator::ClusterCoordinator::Open(
+          std::move(options), {.clock = deps_.clock,
+                               .random = deps_.random,
+                               .executor = deps_.executor,
+                               .fs = disk_->files(storage::DiskUse::kHint),
+                               .metrics = deps_.metrics,
+                               .log = deps_.log,
+                               .transport = deps_.transport,
+                               .engine = *engine_,
+                               .replica = *replica_,
+                               .cluster = state_,
+                               .liveness = liveness_,
+                               .skew = skew_,
+                               .catch_up = CatchUp(),
+                               .timestamps = timestamps_,
+                               .make_decisions_table = std::bind_front(CreatePaxosTable, this),
+                               .expiry_clock = expiry_clock_,
+                               .drain_drivers = options_.drain_drivers}));
   co_return absl::OkStatus();
-}
-
-coordinator::MakeDecisionsTable NodeImpl::MakeDecisionsTable() {
-  return [this](std::string keyspace, base::Deadline deadline) -> base::Task<absl::Status> {
-    const auto create = [keyspace](const data::Schema& schema,
-                                   int64_t now_micros) -> absl::StatusOr<data::Schema> {
-      data::TableSchema table = replica::DecisionsTable(keyspace);
-      if (schema.FindTable(keyspace, table.name) != nullptr) return schema;
-      table.id = schema.NewTableId(table);
-      return schema.WithTable(std::move(table), now_micros);
-    };
-    const auto made = co_await cluster_->schema().Apply(create, deadline);
-    co_return made.status();
-  };
 }
 
 void NodeImpl::BuildReplicaService() {
@@ -529,6 +520,8 @@ void NodeImpl::BuildReplicaService() {
 }
 
 void NodeImpl::BuildRingMover() {
+  replica::BulkTraffic& traffic = coordinator_->bulk_traffic();
+  traffic.SetLimits({options_.stream_rate, options_.inter_dc_stream_rate});
   streamed_out_ = cluster::HasStreamedOut(*cluster_->log().metadata(), id_);
   cluster_->log().Observe([this](const cluster::Metadata::Ptr& now) {
     if (now->members.contains(id_)) streamed_out_ = cluster::HasStreamedOut(*now, id_);
@@ -540,11 +533,13 @@ void NodeImpl::BuildRingMover() {
                                  .cluster = state_,
                                  .catch_up = CatchUp(),
                                  .self = id_,
-                                 .repair = &repair_->state()});
+                                 .repair = &repair_->state(),
+                                 .traffic = &traffic,
+                                 .has_streamed = [this] { return ring_mover_->HasStreamed(); }});
   range_source_->RegisterWith(deps_.transport);
   range_fetcher_ = std::make_unique<replica::RangeFetcher>(replica::RangeFetcher::Deps{
       deps_.clock, deps_.random, deps_.executor, disk_->files(storage::DiskUse::kStream), *engine_,
-      deps_.transport});
+      deps_.transport, &traffic});
   ring_mover_ = std::make_unique<cluster::RingMover>(
       cluster::RingMoverOptions{
           .directory = options_.data_directory,
@@ -560,7 +555,8 @@ void NodeImpl::BuildRingMover() {
                      sstable::TokenIntervals tokens) {
                 return repair_->RecordLoss(next.State(), table, std::move(tokens));
               },
-          .faults = options_.faults},
+          .faults = options_.faults,
+          .merged_bytes_min = options_.merged_stream_bytes_min},
       cluster::RingMover::Deps{deps_.clock, deps_.executor, deps_.fs, deps_.log, deps_.metrics,
                                *engine_, *range_fetcher_, *gossiper_, *cluster_, *disk_});
 }

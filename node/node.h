@@ -119,6 +119,8 @@ class Node {
   virtual repair::Service& repair() = 0;
   // Whether it has lost data that repair has not restored yet. From any thread.
   virtual bool restoring() const = 0;
+  // Whether it has a new address, which nodes of its datacenter do not use yet. From any thread.
+  virtual bool awaits_address() const = 0;
   // Only for a node whose options have stores for backups.
   virtual backup::Service& backup() = 0;
   virtual const gossip::LivenessView& liveness() const = 0;

@@ -90,6 +90,10 @@ struct NodeOptions {
   bool statement_statistics = false;
   // It may block, and is called on a background loop. Null: the doctor does not check the host.
   std::function<void(HostFacts*)> host_facts;
+  uint64_t stream_rate = 0;  // replica/bulk_traffic.h
+  uint64_t inter_dc_stream_rate = 0;
+  uint64_t merged_stream_bytes_min = 256 << 10;  // cluster/ring_mover.h
+  int64_t in_flight_bytes_max = 64 << 20;        // coordinator/options.h
   int sharding_bits = base::Sharding::kDefaultBits;
   size_t open_sstables_max = storage::EngineOptions().open_sstables_max;
 };

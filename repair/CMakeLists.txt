@@ -1,5 +1,6 @@
 tholos_module(repair
   SOURCES
+    relay.cc
     groups.cc
     jobs.cc
     ledger.cc

@@ -13,8 +13,6 @@ namespace {
 constexpr size_t kJobsMax = 16;
 constexpr absl::Duration kPollTime = absl::Seconds(2);
 constexpr absl::Duration kAbandonedAfter = absl::Minutes(1);
-// A job waits this long for other sessions and for ring changes.
-constexpr absl::Duration kJobPatience = absl::Minutes(5);
 constexpr absl::Duration kJobRetryPause = absl::Milliseconds(200);
 
 }  // namespace
@@ -49,7 +47,7 @@ base::Task<void> Jobs::Run(std::shared_ptr<Job> job) {
       first_error.Update(status);
       skipped = replica::Union(skipped, bisection.Failed(request.tokens));
       request.tokens = replica::Minus(request.tokens, skipped);
-    } else if (!absl::IsAborted(status) || context_.clock.Now() > progressed + kJobPatience ||
+    } else if (!absl::IsAborted(status) || context_.clock.Now() > progressed + request.patience ||
                !co_await context_.Sleep(kJobRetryPause * (0.5 + random_.Unit()))) {
       job->status = status;
     }

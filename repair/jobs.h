@@ -20,6 +20,8 @@ struct JobRequest {
   // Only where this node is a replica. If it has left, everywhere.
   std::optional<ring::NodeId> node;
   Mode mode;
+  // The job waits this long for other sessions and for ring changes.
+  absl::Duration patience = absl::Minutes(5);
 };
 
 struct JobProgress {

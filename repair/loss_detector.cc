@@ -18,6 +18,8 @@ namespace tholos::repair {
 namespace {
 
 constexpr size_t kWitnessesMax = 6;
+// These hear the marks also while the datacenter is cut off.
+constexpr size_t kLocalWitnessesMin = 3;
 constexpr absl::Duration kMarkInterval = absl::Milliseconds(500);
 constexpr absl::Duration kVerifyTime = absl::Seconds(2);
 constexpr absl::Duration kPeersSaveInterval = absl::Seconds(3);
@@ -238,9 +240,12 @@ std::vector<const ring::NodeInfo*> LossDetector::WitnessesIn(
   auto next = state.nodes().find(context_.self);
   if (state.transition().format_level < ring::kGenerationsLevel || next == state.nodes().end())
     return nodes;
-  for (size_t i = 0; i + 1 < state.nodes().size(); ++i) {
+  for (size_t i = 0, local = 0; i + 1 < state.nodes().size(); ++i) {
     if (++next == state.nodes().end()) next = state.nodes().begin();
-    if (i < kWitnessesMax || unanswered_.contains(next->first)) nodes.push_back(&next->second);
+    const bool is_near = state.DatacenterOf(next->first) == state.DatacenterOf(context_.self) &&
+                         local++ < kLocalWitnessesMin;
+    if (i < kWitnessesMax || is_near || unanswered_.contains(next->first))
+      nodes.push_back(&next->second);
   }
   return nodes;
 }
@@ -273,6 +278,19 @@ void LossDetector::NoteSilentWitnesses() {
   if (silent == ledger_.node().silent) return;
   ledger_.ChangeNode().silent = std::move(silent);
   silent_unsaved_ = true;
+}
+
+base::Task<absl::Status> LossDetector::ConfirmDisk() {
+  if (loss_.has_value())
+    co_return absl::FailedPreconditionError("this node has found that it lost writes");
+  if (context_.state.awaits_peers())
+    context_.log.Warning("repair",
+                         "the operator confirms that this node's disk was not rolled back");
+  vouched_ = true;
+  needed_from_before_.clear();
+  NoteSilentWitnesses();
+  // Run saves too, and only it may clear silent_unsaved_.
+  co_return co_await ledger_.Save();
 }
 
 base::Task<absl::Status> LossDetector::SaveSilentWitnesses() {

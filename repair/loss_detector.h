@@ -50,6 +50,8 @@ class LossDetector {
   base::Task<void> Run();
   // This node will not join its peers, which may have been rolled back. They could never ask it.
   base::Task<void> TellPeersTheirMarks();
+  // The operator vouches for this start and all earlier ones. Silent peers are still asked when they return.
+  base::Task<absl::Status> ConfirmDisk();
 
   base::Task<absl::StatusOr<std::string>> Answer(rpc::Incoming message);
 

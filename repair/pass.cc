@@ -23,7 +23,6 @@
 namespace tholos::repair {
 namespace {
 
-constexpr absl::Duration kStepTime = absl::Seconds(20);
 constexpr absl::Duration kAbortTime = absl::Seconds(2);
 constexpr absl::Duration kRunTime = absl::Hours(1);
 // Automatic work must not wait that long for a replica that has died. A longer session still ends there.
@@ -452,17 +451,21 @@ class Initiator::Pass {
   base::Task<Replies> Push(Pushes items, bool drops) {
     std::vector<Reply> all;
     for (size_t round = 0;; ++round) {
-      std::vector<std::optional<Step>> steps(replicas_.size());
-      for (size_t i = 0; i < steps.size(); ++i) {
+      std::vector<Initiator::Push> pushes;
+      ++steps_;
+      for (size_t i = 0; i < replicas_.size(); ++i) {
         if (round >= items[i].size() || (care_ != Care::kFull && begun_[i].gaps.empty())) continue;
         const bool drops_here = drops && care_ == Care::kFull && !standings_[i].suspect.empty();
-        steps[i] = {.kind = Step::Kind::kPush,
-                    .amount = drops_here ? 1U : 0U,
-                    .items = std::move(items[i][round])};
+        pushes.push_back({{replicas_[i]},
+                          {.kind = Step::Kind::kPush,
+                           .session = begin_.session,
+                           .number = steps_,
+                           .amount = drops_here ? 1U : 0U,
+                           .items = std::move(items[i][round])}});
       }
-      if (std::ranges::none_of(steps, [](const auto& step) { return step.has_value(); }))
-        co_return all;
-      THOLOS_CO_ASSIGN_OR_RETURN(std::vector<Reply> replies, co_await AskEach(std::move(steps)));
+      if (pushes.empty()) co_return all;
+      THOLOS_CO_ASSIGN_OR_RETURN(std::vector<Reply> replies,
+                                 co_await owner_.PushAll(std::move(pushes), totals_));
       std::ranges::move(replies, std::back_inserter(all));
     }
   }
@@ -506,19 +509,25 @@ Initiator::Initiator(Context& context, Ledger& ledger, Participant& participant)
 
 base::Task<absl::StatusOr<Reply>> Initiator::Ask(ring::NodeId node, Step step, Totals* totals) {
   if (node == context_.self) co_return co_await participant_.Handle(std::move(step));
-  const ring::ClusterState::Ptr state = context_.cluster.Get();
-  const ring::NodeInfo* const info = state->Find(node);
-  if (info == nullptr) co_return absl::AbortedError("the ring has changed");
   const absl::Duration run_time =
       step.mode.scheduled || step.mode.heals ? kAutomaticRunTime : kRunTime;
   const absl::Duration time = step.kind == Step::Kind::kRun     ? run_time
                               : step.kind == Step::Kind::kAbort ? kAbortTime
                                                                 : kStepTime;
-  std::string body = Encode(step);
+  THOLOS_CO_ASSIGN_OR_RETURN(const std::string reply,
+                             co_await Call(node, rpc::kRepairVerb, Encode(step), time, totals));
+  co_return DecodeReply(reply);
+}
+
+base::Task<absl::StatusOr<std::string>> Initiator::Call(ring::NodeId node, rpc::Verb verb,
+                                                        std::string body, absl::Duration time,
+                                                        Totals* totals) {
+  const ring::ClusterState::Ptr state = context_.cluster.Get();
+  const ring::NodeInfo* const info = state->Find(node);
+  if (info == nullptr) co_return absl::AbortedError("the ring has changed");
   uint64_t bytes = body.size();
-  const absl::StatusOr<std::string> answer = co_await context_.transport.Call(
-      {.to = info->internode, .verb = rpc::kRepairVerb, .body = std::move(body)},
-      context_.clock.Now() + time);
+  absl::StatusOr<std::string> answer = co_await context_.transport.Call(
+      {.to = info->internode, .verb = verb, .body = std::move(body)}, context_.clock.Now() + time);
   if (!answer.ok()) {
     co_return absl::Status(answer.status().code(),
                            base::StrCat("node ", info->internode.ToString(), ": ",
@@ -527,7 +536,7 @@ base::Task<absl::StatusOr<Reply>> Initiator::Ask(ring::NodeId node, Step step, T
   bytes += answer->size();
   totals->bytes_moved += bytes;
   moved_bytes_.Add(bytes);
-  co_return DecodeReply(*answer);
+  co_return answer;
 }
 
 absl::Status Initiator::CheckReplicas(const ring::ClusterState& state, const Group& group,

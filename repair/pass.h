@@ -14,6 +14,7 @@
 
 #include <cstdint>
 #include <string>
+#include <vector>
 
 #include "repair/context.h"
 #include "repair/ledger.h"
@@ -38,11 +39,23 @@ class Initiator {
 
   // Answers the verb kRepair.
   base::Task<absl::StatusOr<std::string>> Answer(rpc::Incoming message);
+  // Answers the verb kRelayRepair.
+  base::Task<absl::StatusOr<std::string>> Relay(rpc::Incoming message);
 
  private:
   class Pass;
+  struct Push {
+    ring::ReplicaSet replicas;
+    Step step;
+  };
+  static constexpr absl::Duration kStepTime = absl::Seconds(20);
 
   base::Task<absl::StatusOr<Reply>> Ask(ring::NodeId node, Step step, Totals* totals);
+  base::Task<absl::StatusOr<std::string>> Call(ring::NodeId node, rpc::Verb verb, std::string body,
+                                               absl::Duration time, Totals* totals);
+  // relay.cc. Each of `pushes` is for one replica, and the replies come in any order.
+  base::Task<absl::StatusOr<std::vector<Reply>>> PushAll(std::vector<Push> pushes, Totals* totals);
+  base::Task<absl::Status> PushOne(Push push, std::vector<Reply>* replies, Totals* totals);
 
   Context& context_;
   Ledger& ledger_;

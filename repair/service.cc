@@ -1,12 +1,14 @@
 #include "repair/service.h"
 
 #include <algorithm>
+#include <cmath>
 #include <utility>
 
 #include "base/status_macros.h"
 #include "base/strings.h"
 #include "coordinator/system_schema.h"
 #include "repair/manifests.h"
+#include "rpc/verbs/datacenters.h"
 #include "rpc/verbs/progress.h"
 #include "rpc/verbs/repair.h"
 
@@ -58,9 +60,10 @@ base::Task<absl::Status> Service::Open(storage::Engine& engine, replica::CatchUp
   THOLOS_CO_RETURN_IF_ERROR(co_await detector_->Load(
       !ledger_intact_,
       stopped_cleanly && lost_directories_.contains(coordinator::ClockTable().id)));
-  context_->transport.Handle(rpc::kRepairVerb, [this](rpc::Incoming message) {
-    return initiator_.Answer(std::move(message));
-  });
+  for (const rpc::Verb verb : {rpc::kRepairVerb, rpc::kRelayedRepairVerb})
+    context_->transport.Handle(verb, std::bind_front(&Initiator::Answer, &initiator_));
+  context_->transport.Handle(rpc::kRelayRepairVerb,
+                             std::bind_front(&Initiator::Relay, &initiator_));
   context_->transport.Handle(rpc::kProgressVerb, [this](rpc::Incoming message) {
     return detector_->Answer(std::move(message));
   });
@@ -136,12 +139,16 @@ cluster::RepairNotice Service::Notice() const {
 }
 
 base::Task<absl::Status> Service::RepairSources(data::TableId table,
-                                                std::vector<data::TokenRange> ranges,
+                                                std::vector<data::TokenRange> ranges, bool damaged,
                                                 std::function<bool()> stop) {
   sstable::TokenIntervals tokens(ranges.size());
   std::ranges::transform(ranges, tokens.begin(), sstable::IntervalOf);
-  const JobRequest request{
-      table, replica::Normalized(std::move(tokens)), {}, {.full = true, .heals = true}};
+  JobRequest request{
+      table,
+      replica::Normalized(std::move(tokens)),
+      {},
+      {.full = damaged, .bytes_per_second = damaged ? 0 : 4 * manual_rate(), .heals = damaged}};
+  if (!damaged) request.patience = absl::Seconds(20);
   for (JobProgress progress; !stop();) {
     THOLOS_CO_ASSIGN_OR_RETURN(progress, co_await jobs_.Poll(request, progress.job));
     if (progress.job == 0) co_return absl::OkStatus();
@@ -195,9 +202,18 @@ base::Task<std::vector<TableStatus>> Service::Status() {
     if (status.problem.empty()) status.problem = doubt_about(table->id);
     if (status.last_pass_seconds != kNever)
       status.horizon_seconds = ledger_.HorizonOf(status.last_pass_seconds);
-    status.debt_bytes =
-        static_cast<uint64_t>(replica::ShareOf(participant_.Unrepaired(table->id, shared)) *
-                              static_cast<double>(participant_.BytesOfAllTokens(table->id)));
+    constexpr double kMarkBuckets = 1 << 17;  // replica::WriteMarks
+    const double held = replica::ShareOf(shared);
+    const double marked = replica::ShareOf(participant_.Unrepaired(table->id, shared));
+    if (marked > 0) {
+      // With few partitions most buckets of marks are empty, and the marked ones hold all the more.
+      const auto stats = co_await context_->engine->Stats(table->id);
+      const double partitions = stats.ok() ? static_cast<double>(stats->partitions) : 0;
+      const double occupied = -std::expm1(-(partitions + 1) / (held * kMarkBuckets));
+      status.debt_bytes =
+          static_cast<uint64_t>(std::min(held, marked / occupied) *
+                                static_cast<double>(participant_.BytesOfAllTokens(table->id)));
+    }
     all.push_back(std::move(status));
   }
   co_return all;

@@ -74,7 +74,7 @@ class Service {
 
   // These serve ring changes (cluster/ring_mover.h).
   base::Task<absl::Status> RepairSources(data::TableId table, std::vector<data::TokenRange> ranges,
-                                         std::function<bool()> stop);
+                                         bool damaged, std::function<bool()> stop);
   base::Task<absl::Status> RecordLoss(ring::ClusterState::Ptr state, const data::TableSchema& table,
                                       TokenSet tokens);
 
@@ -84,6 +84,7 @@ class Service {
     context_->options.bytes_per_second = bytes_per_second;
     context_->options.derives_rate = false;
   }
+  base::Task<absl::Status> ConfirmDisk() { return detector_->ConfirmDisk(); }
   bool paused() const { return participant_.paused; }
   uint64_t rate() const { return scheduler_.ScheduledRate(); }
   uint64_t manual_rate() const { return scheduler_.RequestedRate(); }

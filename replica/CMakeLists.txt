@@ -1,5 +1,6 @@
 tholos_module(replica
   SOURCES
+    bulk_traffic.cc
     acceptor.cc
     backdated.cc
     decisions.cc

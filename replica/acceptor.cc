@@ -8,6 +8,7 @@
 #include "base/status_macros.h"
 #include "base/strings.h"
 #include "replica/prepare_accept.h"
+#include "rpc/verbs/datacenters.h"
 #include "rpc/verbs/hold.h"
 #include "rpc/verbs/prepare_accept.h"
 
@@ -15,7 +16,12 @@ namespace tholos::replica {
 namespace {
 
 Request RequestOf(const rpc::Incoming& incoming) {
-  return {.deadline = incoming.deadline, .epoch = incoming.epoch, .from = &incoming.from};
+  return {.deadline = incoming.deadline,
+          .epoch = incoming.epoch,
+          .from = &incoming.from,
+          .local_serial = incoming.verb == rpc::kLocalPrepareVerb ||
+                          incoming.verb == rpc::kLocalAcceptVerb ||
+                          incoming.verb == rpc::kLocalPrepareAcceptVerb};
 }
 
 // A pending replica refuses to read, but its promise counts. Any other refusal goes to the proposer,
@@ -29,12 +35,15 @@ bool IsRefusalOfPendingReplica(const absl::Status& status, const Request& reques
 }  // namespace
 
 void Acceptor::RegisterWith(rpc::Transport& transport) {
-  transport.Handle(rpc::Verb::kPrepare,
-                   [this](rpc::Incoming incoming) { return OnPrepare(std::move(incoming)); });
-  transport.Handle(rpc::Verb::kAccept,
-                   [this](rpc::Incoming incoming) { return OnAccept(std::move(incoming)); });
-  transport.Handle(rpc::kPrepareAcceptVerb,
-                   [this](rpc::Incoming incoming) { return OnPrepareAccept(std::move(incoming)); });
+  for (const rpc::Verb verb : {rpc::Verb::kPrepare, rpc::kLocalPrepareVerb})
+    transport.Handle(verb,
+                     [this](rpc::Incoming incoming) { return OnPrepare(std::move(incoming)); });
+  for (const rpc::Verb verb : {rpc::Verb::kAccept, rpc::kLocalAcceptVerb})
+    transport.Handle(verb,
+                     [this](rpc::Incoming incoming) { return OnAccept(std::move(incoming)); });
+  for (const rpc::Verb verb : {rpc::kPrepareAcceptVerb, rpc::kLocalPrepareAcceptVerb})
+    transport.Handle(
+        verb, [this](rpc::Incoming incoming) { return OnPrepareAccept(std::move(incoming)); });
   transport.Handle(rpc::kHoldVerb,
                    [this](rpc::Incoming incoming) { return OnHold(std::move(incoming)); });
 }

@@ -1,6 +1,7 @@
 #include "replica/range_fetch.h"
 
 #include <algorithm>
+#include <deque>
 #include <memory>
 #include <utility>
 
@@ -136,6 +137,16 @@ Task<absl::Status> RangeFetcher::Fetch(Request request) {
   co_return status;
 }
 
+// An export of one token does that.
+Task<absl::Status> RangeFetcher::AwaitEarlierWrites(Request request) const {
+  const data::Token token = sstable::IntervalOf(request.what.ranges.at(0)).last;
+  request.what.ranges = {sstable::RangeOf({token, token})};
+  THOLOS_CO_RETURN_IF_ERROR((co_await FilesFor(request)).status());
+  co_return (
+      co_await Ask(request, rpc::Verb::kRangeRelease, Encode(request.what.name), kShortTimeout))
+      .status();
+}
+
 Task<absl::StatusOr<std::string>> RangeFetcher::AskPatiently(const Request& request,
                                                              bool shared) const {
   RangeExport what = request.what;
@@ -241,6 +252,39 @@ Task<absl::StatusOr<uint64_t>> RangeFetcher::Copy(const Request& request, Export
 // On shard 0.
 Task<absl::StatusOr<std::string>> RangeFetcher::ReadPiece(const Request& request, RangeRead piece) {
   co_await base::SleepFor(pace_.Take(piece.length, sharing_.WritePressureNow(), deps_.clock.Now()));
+  BulkLink* const link = deps_.traffic == nullptr
+                             ? nullptr
+                             : deps_.traffic->LinkWith(BulkTraffic::Kind::kStream, request.from);
+  if (link == nullptr) co_return co_await ReadWithRetries(request, std::move(piece));
+  std::deque<absl::StatusOr<std::string>> parts;
+  base::Scope reading;
+  bool failed = false;
+  for (const uint64_t end = piece.offset + piece.length; piece.offset < end;
+       piece.offset += piece.length) {
+    piece.length = std::min(end - piece.offset, link->message_bytes());
+    parts.emplace_back(Stopped());
+    if (!co_await link->Begin(piece.length, [&] { return failed || request.stop(); })) break;
+    reading.SpawnNow(ReadPart(request, piece, *link, &parts.back(), &failed));
+  }
+  co_await reading.Stop();
+  std::string bytes;
+  for (const absl::StatusOr<std::string>& part : parts) {
+    if (!part.ok()) co_return part.status();
+    bytes += *part;
+  }
+  co_return bytes;
+}
+
+Task<void> RangeFetcher::ReadPart(const Request& request, RangeRead part, BulkLink& link,
+                                  absl::StatusOr<std::string>* bytes, bool* failed) {
+  const base::MonotonicTime sent = deps_.clock.Now();
+  *bytes = co_await ReadWithRetries(request, part);
+  *failed |= !bytes->ok();
+  link.End(part.length, sent, bytes->status());
+}
+
+Task<absl::StatusOr<std::string>> RangeFetcher::ReadWithRetries(const Request& request,
+                                                                RangeRead piece) {
   absl::StatusOr<std::string> bytes = absl::UnavailableError("not asked yet");
   for (int attempt = 0; attempt < kAttemptsMax; ++attempt) {
     if (request.stop()) co_return Stopped();
@@ -248,6 +292,8 @@ Task<absl::StatusOr<std::string>> RangeFetcher::ReadPiece(const Request& request
     bytes = co_await Ask(request, rpc::Verb::kRangeRead, Encode(piece), kReadTimeout);
     NoteWait(request, bytes.status(), attempt);
     if (bytes.ok() || !MayPass(bytes.status())) break;
+    // The source keeps to its limit.
+    if (absl::IsResourceExhausted(bytes.status())) attempt = 0;
   }
   if (bytes.ok() && request.received != nullptr) *request.received += bytes->size();
   co_return bytes;

@@ -22,6 +22,7 @@
 #include "base/executor.h"
 #include "base/file_system.h"
 #include "base/random.h"
+#include "replica/bulk_traffic.h"
 #include "replica/move_pace.h"
 #include "replica/range_messages.h"
 #include "rpc/transport.h"
@@ -40,6 +41,7 @@ class RangeFetcher {
     base::FileSystem& fs;
     storage::Engine& engine;
     rpc::Transport& transport;
+    BulkTraffic* traffic = nullptr;
   };
   explicit RangeFetcher(Deps deps)
       : deps_(deps),
@@ -64,6 +66,8 @@ class RangeFetcher {
   // OK: durable. kNotFound: there is no such table, there or here; kResourceExhausted: no room here;
   // other errors pass, or not: try again.
   base::Task<absl::Status> Fetch(Request request);
+  // Returns when the source knows the request's epoch, and has applied all writes that it admitted before. Nothing is copied.
+  base::Task<absl::Status> AwaitEarlierWrites(Request request) const;
   // The last step of a fetch, also for a bulk load: adds the checked and durable files of the incoming
   // directory that `request` names, unless its `stop` is true.
   base::Task<absl::Status> Adopt(const Request& request);
@@ -83,6 +87,9 @@ class RangeFetcher {
                                             std::string directory, uint64_t file_id,
                                             base::Loop* home);
   base::Task<absl::StatusOr<std::string>> ReadPiece(const Request& request, RangeRead piece);
+  base::Task<absl::StatusOr<std::string>> ReadWithRetries(const Request& request, RangeRead piece);
+  base::Task<void> ReadPart(const Request& request, RangeRead part, BulkLink& link,
+                            absl::StatusOr<std::string>* bytes, bool* failed);
 
   const Deps deps_;
   storage::RangeSharing& sharing_;

@@ -58,6 +58,13 @@ RangeSource::Answered RangeSource::OnExport(rpc::Incoming message) {
         deps_.repair->CheckComplete(request.name.table, Normalized(std::move(tokens)));
     if (!complete.ok()) co_return absl::UnavailableError(complete.message());
   }
+  const ring::ClusterState::Ptr state = deps_.cluster.Get();
+  const auto table = state->schema().FindTable(request.name.table);
+  const auto is_pending = [&](const data::TokenRange& range) {
+    return !Holds(*state, deps_.self, table->keyspace, range, Use::kRead);
+  };
+  if (table != nullptr && !deps_.has_streamed() && std::ranges::any_of(request.ranges, is_pending))
+    co_return absl::FailedPreconditionError("the source does not have these ranges");
   auto& out = exports_[{request.name.table, request.name.name}];
   if (out == nullptr) {
     out = std::make_shared<Export>();
@@ -121,7 +128,14 @@ RangeSource::Answered RangeSource::OnRead(rpc::Incoming message) {
   }
   const std::shared_ptr<base::File> open = file.open;
   const uint64_t length = std::min(request.length, kPieceBytesMax);
-  co_await base::SleepFor(pace_.Take(length, sharing_.WritePressureNow(), deps_.clock.Now()));
+  const std::optional<absl::Duration> wait =
+      deps_.traffic == nullptr
+          ? absl::ZeroDuration()
+          : deps_.traffic->Reserve(BulkTraffic::Kind::kStream, message.from, length);
+  if (!wait.has_value())
+    co_return absl::ResourceExhaustedError("it has reached its limit for streaming");
+  co_await base::SleepFor(
+      std::max(*wait, pace_.Take(length, sharing_.WritePressureNow(), deps_.clock.Now())));
   co_return co_await open->Read(request.offset, static_cast<size_t>(length));
 }
 

@@ -28,6 +28,7 @@
 #include "base/async/task.h"
 #include "base/clock.h"
 #include "base/file_system.h"
+#include "replica/bulk_traffic.h"
 #include "replica/move_pace.h"
 #include "replica/range_messages.h"
 #include "replica/replica.h"
@@ -52,6 +53,9 @@ class RangeSource {
     CatchUp catch_up;
     ring::NodeId self;
     const RepairState* repair = nullptr;  // null: the node does not repair
+    BulkTraffic* traffic = nullptr;
+    // Whether this process has streamed all the ranges that the running ring change gives it.
+    std::function<bool()> has_streamed = [] { return false; };
   };
   explicit RangeSource(Deps deps)
       : deps_(std::move(deps)), sharing_(storage::SharingOf(deps_.engine)) {}

@@ -163,7 +163,8 @@ void RepairState::SetAwaited(ring::ReplicaSet peers) {
 }
 
 absl::Status RepairState::CheckMayVote(const ring::ClusterState& state, const ring::NodeId& self,
-                                       const data::TableId& table, data::Token token) const {
+                                       const data::TableId& table, data::Token token,
+                                       bool local_serial) const {
   const auto schema = state.schema().FindTable(table);
   if (schema == nullptr || schema->name != kDecisionsTable) return absl::OkStatus();
   const ring::ReplicaSet all =
@@ -173,7 +174,7 @@ absl::Status RepairState::CheckMayVote(const ring::ClusterState& state, const ri
     return state.DatacenterOf(node) != state.DatacenterOf(self);
   });
   const base::MutexLock lock(&mutex_);
-  for (ring::ReplicaSet silent : {all, local}) {
+  for (ring::ReplicaSet silent : {local_serial ? local : all, local}) {
     const size_t quorum = silent.size() / 2 + 1;
     std::erase_if(silent,
                   [first = awaited_.begin(), last = awaited_.end()](const ring::NodeId& node) {
@@ -183,7 +184,8 @@ absl::Status RepairState::CheckMayVote(const ring::ClusterState& state, const ri
     return absl::DataLossError(
         base::StrCat("the replica takes no part in lightweight transactions until node ",
                      state.Find(silent.front())->internode.ToString(),
-                     " confirms that it was not rolled back. Start that node, or remove it"));
+                     " confirms that it was not rolled back. Start that node. If no disk was put "
+                     "back to an earlier copy, you can run `tholos repair confirm-disks` instead"));
   }
   return absl::OkStatus();
 }

@@ -97,7 +97,8 @@ class RepairState {
   bool awaits_peers() const { return awaits_peers_.load(); }
   // kDataLoss if `table` has Paxos state, and this node may have formed a quorum with such peers alone.
   absl::Status CheckMayVote(const ring::ClusterState& state, const ring::NodeId& self,
-                            const data::TableId& table, data::Token token) const;
+                            const data::TableId& table, data::Token token,
+                            bool local_serial = false) const;
 
   void KeepOnlyTablesOf(const data::Schema& schema);
 

@@ -237,8 +237,9 @@ base::Task<absl::StatusOr<storage::Updated>> Replica::UpdateLater(data::ReadComm
   const data::Token token = command.key->token;
   THOLOS_CO_RETURN_IF_ERROR(CheckComplete(table, RangeOf(token)));
   if (deps_.repair != nullptr && deps_.repair->awaits_peers())
-    THOLOS_CO_RETURN_IF_ERROR(
-        deps_.repair->CheckMayVote(*Here().state.Get(), options_.self, table, token));
+    THOLOS_CO_RETURN_IF_ERROR(deps_.repair->CheckMayVote(
+        *Here().state.Get(), options_.self, table, token,
+        request.local_serial && !options_.faults.Has("local_serial_awaits_all")));
   co_return co_await Access(
       deps_.engine.Update(std::move(command), std::move(function), request.deadline), table,
       request.deadline, token);

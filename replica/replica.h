@@ -66,6 +66,8 @@ struct Request {
   const base::Endpoint* from = nullptr;
   // A hint or a replayed batch: the write may be of any age.
   bool late = false;
+  // A Paxos round whose quorum lies in this datacenter.
+  bool local_serial = false;
 };
 
 // Returns when the cluster state of `epoch`, which `from` knows, is in force here. Runs on any shard.

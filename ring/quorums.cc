@@ -93,4 +93,20 @@ std::string KeyspaceWithAQuorum(const ClusterState& state, const Nodes& nodes, b
   return "";
 }
 
+bool IsInOneDatacenter(const ClusterState& state, const data::TableId& table) {
+  const data::TableSchema* const schema = state.schema().PeekTable(table);
+  if (state.datacenters().size() <= 1 || schema == nullptr) return true;
+  const auto strategy = state.StrategyOf(schema->keyspace);
+  if (!strategy.ok() || (*strategy)->by_datacenter.size() != 1) return false;
+  const auto before = state.transition().replication_before.find(schema->keyspace);
+  if (before == state.transition().replication_before.end()) return true;
+  const auto is_there = [&strategy](const auto& replication) {
+    const auto other = ReplicationStrategy::Parse(replication);
+    return other.ok() && other->by_datacenter.size() == 1 &&
+           (*strategy)->by_datacenter.contains(other->by_datacenter.begin()->first);
+  };
+  return is_there(before->second) &&
+         is_there(state.schema().FindKeyspace(schema->keyspace)->replication);
+}
+
 }  // namespace tholos::ring

@@ -27,4 +27,7 @@ bool HaveAQuorum(const ClusterState& state, const ReplicaSet& replicas,
 std::vector<std::string> KeyspacesWithoutWrites(const ClusterState& state,
                                                 const absl::flat_hash_set<NodeId>& away);
 
+// Whether the table's keyspace has all its replicas in one datacenter, also after a running change. LOCAL_SERIAL is then SERIAL.
+bool IsInOneDatacenter(const ClusterState& state, const data::TableId& table);
+
 }  // namespace tholos::ring

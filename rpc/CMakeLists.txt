@@ -1,5 +1,6 @@
 tholos_module(rpc
   SOURCES
+    frame_compression.cc
     background_queue.cc
     byte_budget.cc
     dialer.cc
@@ -21,8 +22,9 @@ tholos_module(rpc
     transport.cc
     verbs/table.cc
   DEPS base proto
-  LIBS PkgConfig::nghttp2 PkgConfig::ssl PkgConfig::crypto
+  LIBS PkgConfig::nghttp2 PkgConfig::ssl PkgConfig::crypto PkgConfig::zstd
   TESTS
+    frame_compression_test.cc
     call_table_test.cc
     dns_test.cc
     epoch_test.cc

@@ -168,10 +168,11 @@ void Dialer::Dial(Peer& peer) {
   events.received = [this, &peer](std::string_view frame) {
     return deps_.on_answers(peer.key.endpoint, frame);
   };
-  peer.stream = DialStream(deps_.executor, peer.key.endpoint,
-                           {cluster_name_, self_, peer.key.stream_class}, std::move(events),
-                           {.context = peer.plain ? nullptr : tls_,
-                            .host = tls_checks_hosts_ ? peer.key.endpoint.host : std::string()});
+  peer.stream =
+      DialStream(deps_.executor, peer.key.endpoint,
+                 {cluster_name_, self_, peer.key.stream_class, compression_}, std::move(events),
+                 {.context = peer.plain ? nullptr : tls_,
+                  .host = tls_checks_hosts_ ? peer.key.endpoint.host : std::string()});
   // Stop() may have come between two attempts.
   if (stopping_) peer.stream->Cancel();
 }

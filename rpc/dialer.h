@@ -25,6 +25,7 @@
 #include "base/metrics.h"
 #include "base/mutex.h"
 #include "base/random.h"
+#include "rpc/frame_compression.h"
 #include "rpc/grpc_client.h"
 #include "rpc/shard_port.h"
 
@@ -47,6 +48,7 @@ class Dialer final : public PeerDirectory {
   // Before the first Want(): who this node is, and how it speaks to others. kOptional: with TLS, and
   // without where the peer turns out to have none.
   void SetSelf(std::string cluster_name, Endpoint self);
+  void SetCompression(const CompressionOptions& compression) { compression_ = compression; }
   void SetTls(const TlsContext* context, TlsMode mode, bool checks_hosts);
 
   std::shared_ptr<ByteBudget> QueueBudget(const PeerKey& peer) override;
@@ -83,6 +85,7 @@ class Dialer final : public PeerDirectory {
   Deps deps_;
   const std::vector<std::unique_ptr<ShardPort>>& ports_;
   const size_t queue_bytes_max_;
+  CompressionOptions compression_;
   std::string cluster_name_;
   Endpoint self_;
   const TlsContext* tls_ = nullptr;

@@ -32,6 +32,7 @@ class GrpcOutboundStream final : public OutboundStream,
         to_(to),
         self_({self.endpoint.ToString(), self.cluster_name, kVersions}),
         stream_class_(self.stream_class),
+        compression_(self.compression),
         events_(std::move(events)),
         tls_(std::move(tls)) {}
 
@@ -99,6 +100,8 @@ class GrpcOutboundStream final : public OutboundStream,
     hello.set_oldest_version(self_.versions.oldest);
     hello.set_cluster_name(self_.cluster_name);
     hello.set_endpoint(self_.name);
+    hello.set_datacenter(compression_.datacenter);
+    hello.set_reads_zstd(true);
     hello.set_stream_class(static_cast<uint32_t>(stream_class_));
     socket_->Write(MakeGrpcMessage(frame.SerializeAsString()));
   }
@@ -112,7 +115,7 @@ class GrpcOutboundStream final : public OutboundStream,
   }
   void Write(std::string frame) {
     if (ended_) return WriteDone(false);
-    socket_->Write(MakeGrpcMessage(std::move(frame), 0));
+    socket_->Write(MakeGrpcMessage(codec_.Pack(std::move(frame)), 0));
   }
   void EndWriting() override {}
 
@@ -129,7 +132,10 @@ class GrpcOutboundStream final : public OutboundStream,
     THOLOS_ASSIGN_OR_RETURN(const FrameView frame, ParseGrpcFrame(message));
     if (!greeted_) return OnHello(frame);
     if (frame.credit != 0) THOLOS_RETURN_IF_ERROR(OnCredit(frame.credit));
-    return frame.batch.empty() ? absl::OkStatus() : events_.received(frame.batch);
+    std::string plain;
+    THOLOS_ASSIGN_OR_RETURN(const std::string_view batch,
+                            codec_.Unpack(frame.batch, kGrpcMessageBytesMax, &plain));
+    return batch.empty() ? absl::OkStatus() : events_.received(batch);
   }
 
   absl::Status OnHello(const FrameView& frame) {
@@ -141,6 +147,8 @@ class GrpcOutboundStream final : public OutboundStream,
     THOLOS_RETURN_IF_ERROR(CheckAgreed(self_, hello.cluster_name(), hello.protocol_version()));
     THOLOS_RETURN_IF_ERROR(CheckName(hello.endpoint()));
     SetWindows(hello.window(), std::numeric_limits<uint64_t>::max());
+    codec_.set_compresses(hello.reads_zstd() &&
+                          compression_.AppliesTo(hello.datacenter(), stream_class_));
     greeted_ = true;
     events_.up();
     return absl::OkStatus();
@@ -172,6 +180,8 @@ class GrpcOutboundStream final : public OutboundStream,
   const Endpoint to_;
   const Party self_;
   const VerbClass stream_class_;
+  const CompressionOptions compression_;
+  FrameCodec codec_;
   OutboundEvents events_;
   const SocketTls tls_;
   std::unique_ptr<DnsLookup> lookup_;

@@ -8,6 +8,7 @@
 
 #include "absl/status/status.h"
 #include "base/executor.h"
+#include "rpc/frame_compression.h"
 #include "rpc/grpc_socket.h"
 #include "rpc/stream.h"
 #include "rpc/transport.h"
@@ -20,6 +21,7 @@ struct Greeting {
   std::string cluster_name;
   Endpoint endpoint;
   VerbClass stream_class = VerbClass::kBulk;
+  CompressionOptions compression = {};
 };
 
 // Called on the stream's shard, between pieces of work. `up` at most once, `done` exactly once and

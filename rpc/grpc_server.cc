@@ -76,7 +76,7 @@ class GrpcInboundStream final : public InboundStream,
   }
   void Write(std::string frame, uint64_t credit) {
     if (closed_) return WriteDone(false);
-    socket_->Write(MakeGrpcMessage(std::move(frame), credit));
+    socket_->Write(MakeGrpcMessage(codec_.Pack(std::move(frame)), credit));
   }
   // On the shard: nobody else closes the stream.
   void EndWriting() override {
@@ -112,7 +112,11 @@ class GrpcInboundStream final : public InboundStream,
 
   absl::Status OnFrame(std::string_view message) {
     THOLOS_ASSIGN_OR_RETURN(const FrameView frame, ParseGrpcFrame(message));
-    return greeted_ ? shared_.events.received(shared_from_this(), frame.batch) : OnHello(frame);
+    if (!greeted_) return OnHello(frame);
+    std::string plain;
+    THOLOS_ASSIGN_OR_RETURN(const std::string_view batch,
+                            codec_.Unpack(frame.batch, kGrpcMessageBytesMax, &plain));
+    return shared_.events.received(shared_from_this(), batch);
   }
 
   absl::Status OnHello(const FrameView& frame) {
@@ -135,6 +139,10 @@ class GrpcInboundStream final : public InboundStream,
           base::StrCat("there is no class ", hello.stream_class(), " of streams"));
     }
     from_ = *std::move(from);
+    const CompressionOptions& compression = shared_.options.compression;
+    codec_.set_compresses(
+        hello.reads_zstd() &&
+        compression.AppliesTo(hello.datacenter(), static_cast<VerbClass>(hello.stream_class())));
     greeted_ = true;
     socket_->set_message_bytes_max(kGrpcMessageBytesMax);
     const uint64_t window = MakeBudget(static_cast<VerbClass>(hello.stream_class()));
@@ -145,6 +153,8 @@ class GrpcInboundStream final : public InboundStream,
       answer.set_protocol_version(version);
       answer.set_oldest_version(kVersions.oldest);
       answer.set_window(window);
+      answer.set_datacenter(compression.datacenter);
+      answer.set_reads_zstd(true);
       answer.set_cluster_name(shared_.options.cluster_name);
       answer.set_endpoint(shared_.endpoint.ToString());
       answer.set_stream_class(hello.stream_class());
@@ -194,6 +204,7 @@ class GrpcInboundStream final : public InboundStream,
   base::Loop& loop_;
   const uint64_t id_;
   std::shared_ptr<GrpcSocket> socket_;
+  FrameCodec codec_;
   std::string peer_host_;
   std::shared_ptr<ByteBudget> budget_;  // since the hello
   Endpoint from_;

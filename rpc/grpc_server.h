@@ -11,6 +11,7 @@
 #include "absl/status/statusor.h"
 #include "base/async/task.h"
 #include "base/executor.h"
+#include "rpc/frame_compression.h"
 #include "rpc/stream.h"
 #include "rpc/tls/tls.h"
 #include "rpc/transport.h"
@@ -38,6 +39,7 @@ struct ListenOptions {
   TlsMode tls_mode = TlsMode::kOff;
   bool tls_checks_hosts = true;  // a peer's certificate must name the host that it says it is
   Endpoint advertised = {};      // what peers are told; without a host, where it listens
+  CompressionOptions compression = {};
 };
 
 // Shard 0 listens; every connection lives on one shard, and they are spread over all of them.

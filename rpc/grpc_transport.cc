@@ -147,7 +147,8 @@ class GrpcTransport::Impl {
          .tls = tls_.get(),
          .tls_mode = tls.mode,
          .tls_checks_hosts = tls.checks_hosts,
-         .advertised = options_.advertised},
+         .advertised = options_.advertised,
+         .compression = options_.compression},
         {[this](const Endpoint& from) { dialer_.Reachable(from); },
          [this](const std::shared_ptr<InboundStream>& stream, std::string_view frame) {
            return OnRequests(stream, frame);
@@ -160,6 +161,7 @@ class GrpcTransport::Impl {
     server_ = *std::move(server);
     self_ = server_->endpoint();
     dialer_.SetSelf(options_.cluster_name, self_);
+    dialer_.SetCompression(options_.compression);
     return absl::OkStatus();
   }
 

@@ -39,6 +39,7 @@
 #include "base/log.h"
 #include "base/metrics.h"
 #include "base/random.h"
+#include "rpc/frame_compression.h"
 #include "rpc/tls/tls.h"
 #include "rpc/transport.h"
 
@@ -63,6 +64,7 @@ struct GrpcTransportOptions {
   TransportTls tls = {};
   // Where peers reach this node. Without a host, that is where it listens.
   Endpoint advertised = {};
+  CompressionOptions compression = {};
 };
 
 // Start() and Stop() are for one loop; everything else is thread-safe among the loops of the

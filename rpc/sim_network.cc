@@ -144,6 +144,14 @@ void SimNetwork::Transmit(const Link& link, const Packet& packet) {
     return;
   }
   base::MonotonicTime arrival = simulation_.now() + Delay(link) + packet.held;
+  if (Bottleneck* const shared = faults.bottleneck.get()) {
+    shared->carried_bytes += packet.frame.size();
+    if (shared->bytes_per_second != 0) {
+      shared->free_at = std::max(shared->free_at, simulation_.now()) +
+                        absl::Seconds(1) * packet.frame.size() / shared->bytes_per_second;
+      arrival = arrival + (shared->free_at - simulation_.now());
+    }
+  }
   const auto clog = clogged_until_.find(link);
   if (clog != clogged_until_.end() && clog->second > arrival) arrival = clog->second + Delay(link);
   bytes_on_way_[{link, packet.stream_class}] += packet.frame.size();

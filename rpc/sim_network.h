@@ -18,6 +18,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <memory>
 #include <set>
 #include <string>
 #include <string_view>
@@ -37,6 +38,13 @@ namespace tholos::rpc {
 
 class SimTransport;
 
+// What the links between two datacenters share in one direction. Messages queue for it in the order in which they are sent.
+struct Bottleneck {
+  uint64_t bytes_per_second = 0;  // 0: no limit
+  base::MonotonicTime free_at;
+  uint64_t carried_bytes = 0;
+};
+
 struct LinkFaults {
   // At least `delay_min`, then exponentially distributed.
   absl::Duration delay_min = absl::Microseconds(50);
@@ -49,6 +57,7 @@ struct LinkFaults {
   // What may be on its way, of the foreground (the other classes: class_limits.h); a call beyond
   // that fails with kResourceExhausted.
   uint64_t queue_bytes_max = uint64_t{128} << 20;
+  std::shared_ptr<Bottleneck> bottleneck = nullptr;
 };
 
 // Confined to the simulation's thread. It outlives the transports: when destroyed it kills all

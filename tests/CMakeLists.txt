@@ -20,6 +20,7 @@ add_library(tholos_cluster_sim STATIC
   sim/mixed.cc
   sim/nemesis.cc
   sim/outage.cc
+  sim/local_levels.cc
   sim/plan.cc
   sim/planner.cc
   sim/random_tables.cc
@@ -105,6 +106,7 @@ target_link_libraries(tholos-mutants PRIVATE tholos_allocator)
 
 tholos_test(cluster_sim_test SOURCES sim/chain_checker_test.cc sim/checker_test.cc sim/counter_checker_test.cc sim/schema_checker_test.cc sim/stories_test.cc sim/ttl_checker_test.cc LIBS tholos_repair_seeded tholos_cluster_sim)
 tholos_test(ring_sim_test SOURCES sim/addresses_test.cc sim/large_ring_test.cc sim/leftovers_test.cc sim/emergencies_test.cc LIBS tholos_cluster_seeded tholos_cluster_sim)
+tholos_test(link_sim_test SOURCES sim/link_test.cc LIBS tholos_cluster_seeded tholos_cluster_sim)
 tholos_test(scan_sim_test SOURCES sim/scan_test.cc sim/scan_limits_test.cc ../data/scan/scan_test.cc LIBS tholos_coordinator_seeded tholos_year_sim)
 
 tholos_test(watch_sim_test SOURCES sim/watch_test.cc LIBS tholos_storage_seeded tholos_watch_seeded tholos_year_sim)

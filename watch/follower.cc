@@ -187,6 +187,8 @@ absl::Status Follower::JudgeCoverage() {
     if (log.stale_until.has_value() || log.restoring) unread[node] = all;
   }
   const TokensByNode possible = inherited(unread);
+  // A local watch does not wait for another datacenter. Its logs stay in the cursor, and are read when it returns.
+  std::erase_if(unread, [this](const auto& of) { return !Counts(of.first); });
   if (HidesQuorum(*state_, keyspace(), placements_, possible, unread)) return absl::OkStatus();
   for (const TokensByNode& more : {possible, inherited(cursor_.inexact)}) {
     for (const auto& [node, tokens] : more)

@@ -85,4 +85,10 @@ void GetTraceProbability(NodeClient& node, const Arguments& arguments);
 void SetLoggingLevel(NodeClient& node, const Arguments& arguments);
 void GetLoggingLevels(NodeClient& node, const Arguments& arguments);
 
+// stream_verbs.cc
+void SetStreamThroughput(NodeClient& node, const Arguments& arguments);
+void GetStreamThroughput(NodeClient& node, const Arguments& arguments);
+void SetInterDcStreamThroughput(NodeClient& node, const Arguments& arguments);
+void GetInterDcStreamThroughput(NodeClient& node, const Arguments& arguments);
+
 }  // namespace tholos::cli::nodetool

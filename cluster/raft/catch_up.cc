@@ -28,14 +28,22 @@ base::Task<absl::Status> ReplicatedLog::CatchUp(uint64_t index, base::Endpoint f
           base::StrCat("the metadata log is at entry ", applied_, ", not ", index, " yet"));
     }
     // What is known to be committed is on its way to the disk.
-    if (fetching_ || (exists() && raft_.state().commit >= index)) {
+    if (fetching_.contains(from) ||
+        (exists() ? raft_.state().commit >= index : !fetching_.empty())) {
       co_await news_.WaitUntil(deadline);
       continue;
     }
-    fetching_ = true;
+    // A local request must not wait for a fetch from a datacenter that is slow or cut off.
+    constexpr absl::Duration kFetchPatience = absl::Milliseconds(100);
+    if (!fetching_.empty() && Now() < fetch_overdue_) {
+      co_await news_.WaitUntil(std::min(deadline, fetch_overdue_));
+      continue;
+    }
+    fetch_overdue_ = Now() + kFetchPatience;
+    fetching_.insert(from);
     const absl::Status fetched =
         co_await Fetch(index, from, std::min(deadline, Now() + kFetchTimeout));
-    fetching_ = false;
+    fetching_.erase(from);
     news_.Pulse();
     THOLOS_CO_RETURN_IF_ERROR(fetched);
   }
@@ -110,7 +118,7 @@ absl::Status ReplicatedLog::TakeFetched(FetchAnswer answer, std::string snapshot
 // A node that another voter, or the leader, found to be behind.
 base::Task<void> ReplicatedLog::FetchInBackground(Raft::Behind behind) {
   const std::optional<base::Endpoint> from = AddressOf(behind.node);
-  if (!from.has_value() || fetching_) co_return;
+  if (!from.has_value() || !fetching_.empty()) co_return;
   // Without success there will be another hint.
   [[maybe_unused]] const absl::Status caught_up =
       co_await CatchUp(behind.commit, *from, Now() + kFetchTimeout);

@@ -160,7 +160,7 @@ void ReplicatedLog::Go() {
   SettleProposals();
   AnswerReads();
   SendMessages();
-  if (const auto behind = raft_.TakeBehind(); behind.has_value() && !fetching_) {
+  if (const auto behind = raft_.TakeBehind(); behind.has_value() && fetching_.empty()) {
     scope_.Spawn(FetchInBackground(*behind));
   }
   NoteChanges();

@@ -26,6 +26,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -251,8 +252,9 @@ class ReplicatedLog {
   std::deque<base::Uuid> proposals_by_age_;
   absl::btree_map<uint64_t, std::shared_ptr<base::Completion<std::optional<uint64_t>>>> reads_;
 
-  bool fetching_ = false;
-  std::optional<Snapshot> served_;  // to others, while they fetch it
+  std::set<base::Endpoint> fetching_;
+  base::MonotonicTime fetch_overdue_;  // from then on another peer may be asked too
+  std::optional<Snapshot> served_;     // to others, while they fetch it
   uint64_t served_checksum_ = 0;
   base::Timer served_timer_;
 

@@ -13,6 +13,7 @@
 #include "coordinator/requests.h"
 #include "data/schema/transactional.h"
 #include "replica/request_notes.h"
+#include "ring/quorums.h"
 
 namespace tholos::coordinator {
 namespace {
@@ -165,10 +166,15 @@ base::Task<absl::StatusOr<bool>> Decider::Ask(std::shared_ptr<Asked> asked) {
   if (asked->conditional.serial == ConsistencyLevel::kLocalSerial) {
     const ring::ClusterState& state = *shard_.cluster.state.Get();
     const auto table = state.schema().FindTable(asked->conditional.read.table);
-    if (state.datacenters().size() > 1 && table != nullptr && data::IsTransactional(*table))
-      co_return base::InvalidRequest(
-          base::StrCat(table->QualifiedName(),
-                       " has transactional_mode = 'full': use SERIAL, not LOCAL_SERIAL"));
+    if (state.datacenters().size() > 1 && table != nullptr && data::IsTransactional(*table)) {
+      if (!ring::IsInOneDatacenter(state, table->id))
+        co_return base::InvalidRequest(
+            base::StrCat(table->QualifiedName(),
+                         " has transactional_mode = 'full' and may have replicas in several "
+                         "datacenters: use SERIAL, not LOCAL_SERIAL"));
+      // The keyspace may get another datacenter before the round ends.
+      asked->conditional.serial = ConsistencyLevel::kSerial;
+    }
   }
   const Place place{asked->conditional.read.table, *asked->conditional.read.key,
                     asked->conditional.serial, asked->holds_writers};

@@ -41,7 +41,8 @@ base::Task<FastBallotResult> RunFastBallot(ShardContext& shard, replica::Accepto
                                            base::Deadline deadline) {
   using Grant = replica::Acceptor::Grant;
   using Outcome = FastBallotResult::Outcome;
-  const replica::Request request{.deadline = deadline, .epoch = plan.epoch};
+  const replica::Request request{
+      .deadline = deadline, .epoch = plan.epoch, .local_serial = plan.local_serial};
   if (plan.targets.size() == 1) {
     const auto answer = co_await own.GrantIfUnchanged(message, Grant::kAccept, request);
     if (!answer.ok()) co_return FastBallotResult{Outcome::kInDoubt};

@@ -19,6 +19,7 @@
 #include "coordinator/shard_context.h"
 #include "replica/acceptor.h"
 #include "replica/prepare_accept.h"
+#include "rpc/verbs/datacenters.h"
 #include "rpc/verbs/hold.h"
 #include "rpc/verbs/prepare_accept.h"
 
@@ -29,6 +30,7 @@ struct PrepareKind {
   using Message = replica::PrepareMessage;
   using Answer = replica::PrepareAnswer;
   static constexpr rpc::Verb kVerb = rpc::Verb::kPrepare;
+  static constexpr rpc::Verb kLocalVerb = rpc::kLocalPrepareVerb;
   static bool IsGranted(const Answer& answer) { return answer.promised; }
   static absl::StatusOr<Answer> Decode(std::string_view bytes) {
     return replica::DecodePrepareAnswer(bytes);
@@ -48,6 +50,7 @@ struct AcceptKind {
   using Message = replica::AcceptMessage;
   using Answer = replica::AcceptAnswer;
   static constexpr rpc::Verb kVerb = rpc::Verb::kAccept;
+  static constexpr rpc::Verb kLocalVerb = rpc::kLocalAcceptVerb;
   static bool IsGranted(const Answer& answer) { return answer.accepted; }
   static absl::StatusOr<Answer> Decode(std::string_view bytes) {
     return replica::DecodeAcceptAnswer(bytes);
@@ -61,6 +64,7 @@ struct AcceptKind {
 struct PrepareAcceptKind : AcceptKind {
   using Message = replica::PrepareAcceptMessage;
   static constexpr rpc::Verb kVerb = rpc::kPrepareAcceptVerb;
+  static constexpr rpc::Verb kLocalVerb = rpc::kLocalPrepareAcceptVerb;
   static auto Ask(replica::Acceptor& own, const Message& message, replica::Request request) {
     return own.PrepareAccept(message, request);
   }
@@ -70,6 +74,7 @@ struct PrepareAcceptKind : AcceptKind {
 struct HoldKind : AcceptKind {
   using Message = replica::HoldMessage;
   static constexpr rpc::Verb kVerb = rpc::kHoldVerb;
+  static constexpr rpc::Verb kLocalVerb = kVerb;
   static auto Ask(replica::Acceptor& own, const Message& message, replica::Request /*request*/) {
     return own.Hold(message);
   }
@@ -129,7 +134,7 @@ class Round final : public rpc::AnswerSink, public std::enable_shared_from_this<
       if (body_.empty()) body_ = Encode(message_);
       shard_.replicas.Ask(*shard_.cluster.state.Get(),
                           {.to = plan_.targets[i].node,
-                           .verb = Kind::kVerb,
+                           .verb = plan_.local_serial ? Kind::kLocalVerb : Kind::kVerb,
                            .token = Kind::TokenOf(message_),
                            .body = body_,
                            .epoch = plan_.epoch},
@@ -138,8 +143,10 @@ class Round final : public rpc::AnswerSink, public std::enable_shared_from_this<
   }
 
   static base::RunningNow AskOwn(std::shared_ptr<Round> round, uint32_t which) {
-    absl::StatusOr<Answer> answer = co_await Kind::Ask(
-        round->own_, round->message_, {.deadline = round->deadline_, .epoch = round->plan_.epoch});
+    absl::StatusOr<Answer> answer = co_await Kind::Ask(round->own_, round->message_,
+                                                       {.deadline = round->deadline_,
+                                                        .epoch = round->plan_.epoch,
+                                                        .local_serial = round->plan_.local_serial});
     round->Take(which, std::move(answer));
   }
 

@@ -37,6 +37,7 @@ struct HintDeps {
   base::SeededBugs faults;
   RepairNeeds* repairs = nullptr;            // told of hints that are dropped; null: nobody is
   const TransferClient* transfer = nullptr;  // takes new hints while this node leaves
+  const ring::ClusterStateHolder* cluster = nullptr;
 };
 
 struct Hint {

@@ -6,6 +6,7 @@
 #include "base/async/when_all.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
+#include "coordinator/hints/hint_targets.h"
 #include "coordinator/hints/late_hint.h"
 #include "coordinator/plan_again.h"
 #include "data/codec.h"
@@ -20,6 +21,8 @@ namespace {
 constexpr size_t kBatchHints = 64;
 constexpr size_t kShardBatchHintsMin = 8;
 constexpr size_t kBatchBytes = 256 << 10;
+// This is for all shards, and several times what a fast link has in flight.
+constexpr size_t kRemoteBatchBytes = 8 << 20;
 constexpr absl::Duration kYieldStep = absl::Milliseconds(50);
 
 }  // namespace
@@ -27,6 +30,7 @@ constexpr absl::Duration kYieldStep = absl::Milliseconds(50);
 void HintReplayer::Start() { scope_.Spawn(Run()); }
 
 base::Task<void> HintReplayer::Stop() {
+  stop_flag_ = true;
   stopping_.Set();
   co_await scope_.Stop();
 }
@@ -44,7 +48,7 @@ base::Task<void> HintReplayer::Run() {
 base::Task<void> HintReplayer::Visit(ring::NodeId target) {
   HintLog* log = deps_.store.LogOf(target);
   co_await DropOld(log);
-  if (CanReplay(target)) {
+  if (!AwaitsLateNodes(target) && CanReplay(target)) {
     const absl::Status replayed = co_await Replay(log);
     if (!replayed.ok()) {
       deps_.log.Info("hints", base::StrCat("delivery to node ", target.ToString(),
@@ -56,11 +60,16 @@ base::Task<void> HintReplayer::Visit(ring::NodeId target) {
 }
 
 bool HintReplayer::HasLeft(const ring::NodeId& target) const {
-  return deps_.cluster.Get()->Find(target) == nullptr;
+  const ring::ClusterState::Ptr state = deps_.cluster.Get();
+  // A leaving node may have transferred hints for this node's own datacenter. They go to all replicas, too.
+  const std::vector<ring::NodeId> nodes = NodesOfDatacenterTarget(*state, target);
+  return state->Find(target) == nullptr &&
+         (nodes.empty() || std::ranges::binary_search(nodes, deps_.self));
 }
 
 bool HintReplayer::CanReplay(const ring::NodeId& target) const {
-  return IsAlive(target) || HasLeft(target) || deps_.transfer.IsLeaving();
+  return IsAlive(target) || HasLeft(target) || deps_.transfer.IsLeaving() ||
+         !RelaysTo(target).empty();
 }
 
 base::Task<void> HintReplayer::DropOld(HintLog* log) {
@@ -71,15 +80,23 @@ base::Task<void> HintReplayer::DropOld(HintLog* log) {
 base::Task<absl::Status> HintReplayer::Replay(HintLog* log) {
   const size_t hints_max = std::max(kShardBatchHintsMin, kBatchHints / deps_.store.shard_count());
   while (!stopping_.is_set() && CanReplay(log->target())) {
-    THOLOS_CO_ASSIGN_OR_RETURN(HintLog::Batch batch, co_await log->Read(kBatchBytes, hints_max));
+    const bool remote = !RelaysTo(log->target()).empty();
+    const size_t bytes_max =
+        remote
+            ? std::max(kBatchBytes, kRemoteBatchBytes / deps_.store.shard_count() / visited_.size())
+            : kBatchBytes;
+    THOLOS_CO_ASSIGN_OR_RETURN(HintLog::Batch batch,
+                               co_await log->Read(bytes_max, remote ? SIZE_MAX : hints_max));
     if (batch.hints.empty()) co_return absl::OkStatus();
     uint64_t bytes = 0;
     for (const Hint& hint : batch.hints) bytes += hint.body.size();
     co_await Yield();
     bool put_back = false;
     size_t delivered = 0;
-    const absl::Status outcome =
-        co_await DeliverAll(log->target(), batch.hints, &delivered, &put_back);
+    const base::MonotonicTime began = deps_.clock.Now();
+    auto delivery = remote ? DeliverRemotely(log->target(), batch.hints, &delivered, &put_back)
+                           : DeliverAll(log->target(), batch.hints, &delivered, &put_back);
+    const absl::Status outcome = co_await std::move(delivery);
     // A node that takes a few at a time gets all in the end.
     if (delivered > 0) {
       batch.end = batch.hints[delivered - 1].end;
@@ -87,7 +104,12 @@ base::Task<absl::Status> HintReplayer::Replay(HintLog* log) {
     }
     THOLOS_CO_RETURN_IF_ERROR(outcome);
     if (put_back) co_return absl::UnavailableError("a table is not known there yet");
-    co_await Pace(log, bytes);
+    if (remote) {
+      co_await stopping_.WaitUntil(deps_.store.totals().replayed.Take(
+          began, bytes, deps_.store.options().replay_bytes_per_second_total));
+    } else {
+      co_await Pace(log, bytes);
+    }
   }
   co_return absl::OkStatus();
 }
@@ -124,19 +146,25 @@ base::Task<absl::Status> HintReplayer::DeliverAll(ring::NodeId target,
 
 base::Task<absl::Status> HintReplayer::Deliver(ring::NodeId target, const Hint& hint,
                                                bool* put_back) {
-  HintMetrics& metrics = deps_.store.metrics();
   const replica::WritePtr write = ToDeliver(target, hint);
   if (write == nullptr) co_return absl::OkStatus();
   const absl::Status applied = co_await Send(target, write, hint.created_micros);
+  co_return co_await Finish(target, write, hint.created_micros, applied, put_back);
+}
+
+base::Task<absl::Status> HintReplayer::Finish(ring::NodeId target, replica::WritePtr write,
+                                              int64_t created_micros, absl::Status applied,
+                                              bool* put_back) {
+  HintMetrics& metrics = deps_.store.metrics();
   if (!applied.ok() && deps_.transfer.IsLeaving())
-    co_return (co_await deps_.transfer.SendHint(target, write, hint.created_micros)).status();
+    co_return (co_await deps_.transfer.SendHint(target, write, created_micros)).status();
   if (applied.ok()) {
     metrics.delivered.Add();
     co_return absl::OkStatus();
   }
   if (absl::IsNotFound(applied)) {
     *put_back = true;
-    co_return co_await deps_.store.Add(target, write, hint.created_micros);
+    co_return co_await deps_.store.Add(target, write, created_micros);
   }
   // Its bytes are wrong for that node, for ever. All other errors may pass.
   if (absl::IsInvalidArgument(applied)) {
@@ -160,6 +188,12 @@ base::Task<absl::Status> HintReplayer::Send(ring::NodeId target, replica::WriteP
   }
   // The range has moved since: to whoever has it now, who may lack what this node's target did not
   // get.
+  co_return co_await SendToPresentReplicas(std::move(write), created_micros);
+}
+
+base::Task<absl::Status> HintReplayer::SendToPresentReplicas(replica::WritePtr write,
+                                                             int64_t created_micros) {
+  const base::Deadline deadline = deps_.clock.Now() + deps_.store.options().delivery_time_max;
   co_return co_await deps_.write_again(std::move(write), {.consistency = ConsistencyLevel::kQuorum,
                                                           .deadline = deadline,
                                                           .background = true,

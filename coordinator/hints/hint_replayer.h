@@ -5,7 +5,9 @@
 // changes nothing.
 #pragma once
 
+#include <atomic>
 #include <functional>
+#include <span>
 
 #include "absl/container/btree_map.h"
 #include "absl/container/btree_set.h"
@@ -19,6 +21,7 @@
 #include "coordinator/transfer/transfer_client.h"
 #include "coordinator/truncations.h"
 #include "gossip/liveness.h"
+#include "replica/bulk_traffic.h"
 
 namespace tholos::coordinator {
 
@@ -38,6 +41,8 @@ class HintReplayer {
     const TransferClient& transfer;
     // To all replicas that a write has now: where its target is none any more.
     std::function<base::Task<absl::Status>(replica::WritePtr, RequestOptions)> write_again;
+    replica::BulkTraffic& traffic;
+    base::Loop& first_shard;
     const base::SeededBugs& faults = base::kNoSeededBugs;
   };
   explicit HintReplayer(Deps deps) : deps_(std::move(deps)) {}
@@ -68,10 +73,29 @@ class HintReplayer {
   replica::WritePtr ToDeliver(const ring::NodeId& target, const Hint& hint) const;
   base::Task<absl::Status> Send(ring::NodeId target, replica::WritePtr write,
                                 int64_t created_micros);
+  base::Task<absl::Status> SendToPresentReplicas(replica::WritePtr write, int64_t created_micros);
+  // Acts on the target's response. OK: the hint is done with.
+  base::Task<absl::Status> Finish(ring::NodeId target, replica::WritePtr write,
+                                  int64_t created_micros, absl::Status applied, bool* put_back);
   bool IsAlive(const ring::NodeId& node) const;
+
+  // remote_hints.cc
+  struct Message;
+  using Outcomes = absl::btree_map<ring::NodeId, absl::Status>;
+  // Returns the live nodes through which a target in another datacenter gets its hints.
+  std::vector<ring::NodeId> RelaysTo(const ring::NodeId& target) const;
+  bool AwaitsLateNodes(const ring::NodeId& target);
+  base::Task<absl::Status> DeliverRemotely(ring::NodeId target, std::span<const Hint> hints,
+                                           size_t* delivered, bool* put_back);
+  base::Task<void> DeliverMessage(Message* message, absl::Status* status, bool* put_back);
+  base::Task<absl::Status> FinishRemote(ring::NodeId target, replica::WritePtr write,
+                                        int64_t created_micros, Outcomes outcomes, bool* put_back);
 
   const Deps deps_;
   base::Event stopping_;
+  std::atomic<bool> stop_flag_ = false;
+  size_t relay_turn_ = 0;
+  absl::btree_map<ring::NodeId, base::MonotonicTime> last_down_;  // of datacenters
   base::Scope scope_;
   // Nodes that a task is busy with, and when those that failed may be tried again.
   absl::btree_set<ring::NodeId> visited_;

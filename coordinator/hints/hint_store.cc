@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
+#include "coordinator/hints/hint_targets.h"
 #include "coordinator/transfer/transfer_client.h"
 
 namespace tholos::coordinator {
@@ -136,7 +137,17 @@ void HintStore::NeedsRepair(const ring::NodeId& target, const replica::Write& wr
 }
 
 absl::Status HintStore::TakeRoom(Shard& shard, HintLog& log, size_t bytes) {
-  const bool target_full = log.totals().bytes + bytes > options_.target_bytes_max;
+  uint64_t bytes_max = options_.target_bytes_max;
+  std::string datacenter;
+  // A datacenter has the room of all its nodes.
+  if (deps_.cluster != nullptr && log.totals().bytes + bytes > bytes_max) {
+    const ring::ClusterState::Ptr state = deps_.cluster->Get();
+    if (const auto nodes = NodesOfDatacenterTarget(*state, log.target()); !nodes.empty()) {
+      bytes_max *= nodes.size();
+      datacenter = "datacenter " + state->Find(nodes[0])->datacenter;
+    }
+  }
+  const bool target_full = log.totals().bytes + bytes > bytes_max;
   if (!target_full) {
     if (totals_.pending_bytes.fetch_add(bytes) + bytes <= options_.pending_bytes_max)
       return absl::OkStatus();
@@ -145,8 +156,9 @@ absl::Status HintStore::TakeRoom(Shard& shard, HintLog& log, size_t bytes) {
   metrics_.dropped_full.Add();
   const std::string what =
       target_full
-          ? absl::StrCat("hints for node ", log.target().ToString(),
-                         " have reached their limit of ", options_.target_bytes_max, " bytes")
+          ? absl::StrCat("hints for ",
+                         datacenter.empty() ? "node " + log.target().ToString() : datacenter,
+                         " have reached their limit of ", bytes_max, " bytes")
           : std::string("too many bytes of hints on their way to disk");
   if (deps_.clock.Now() >= shard.warned_full_until) {
     shard.warned_full_until = deps_.clock.Now() + kWarnInterval;

@@ -6,6 +6,7 @@
 #include "base/coding.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
+#include "coordinator/hints/hint_targets.h"
 #include "coordinator/system_schema.h"
 
 namespace tholos::coordinator {
@@ -68,6 +69,12 @@ RepairNeeds::Mark* RepairNeeds::Find(const ring::NodeId& node, const data::Table
 void RepairNeeds::NoteWrite(const ring::NodeId& node, const replica::Write& write,
                             std::string_view why, std::optional<int64_t> made_micros) {
   const int64_t since = made_micros.value_or(deps_.clock.WallMicros());
+  const ring::ClusterState::Ptr state = deps_.cluster.Get();
+  if (const auto nodes = NodesOfDatacenterTarget(*state, node); !nodes.empty()) {
+    for (const ring::NodeId& each : ReplicasAmong(nodes, *state, write.table, write.token))
+      NoteWrite(each, write, why, since);
+    return;
+  }
   if (deps_.executor.current_shard() == 0)
     return NoteToken(node, write.table, write.token, why, since);
   deps_.executor.shard(0).Post([this, node, table = write.table, token = write.token,
@@ -78,6 +85,10 @@ void RepairNeeds::NoteWrite(const ring::NodeId& node, const replica::Write& writ
 void RepairNeeds::NoteAll(const ring::NodeId& node, std::string_view why,
                           std::optional<int64_t> since_micros) {
   const int64_t since = since_micros.value_or(deps_.clock.WallMicros());
+  if (const auto nodes = NodesOfDatacenterTarget(*deps_.cluster.Get(), node); !nodes.empty()) {
+    for (const ring::NodeId& each : nodes) NoteAll(each, why, since);
+    return;
+  }
   if (deps_.executor.current_shard() == 0)
     return Note(node, data::TableId(), data::TokenRange(), why, since);
   deps_.executor.shard(0).Post([this, node, why = std::string(why), since] {

@@ -113,13 +113,14 @@ void TellMissedWrites(rpc::Transport& transport, const RepairNeeds& needs) {
 }
 
 base::Task<absl::Status> CheckMissedWrites(rpc::Transport& transport, const base::Clock& clock,
-                                           ring::ClusterState::Ptr state, ring::NodeId self) {
+                                           ring::ClusterState::Ptr state, ring::NodeId self,
+                                           base::Log* log) {
   std::vector<base::Endpoint> silent;
   for (const auto& [id, node] : state->nodes())
     if (id != self) silent.push_back(node.internode);
   std::vector<MissedReport> reports;
   int64_t last_purge_micros = 0;
-  for (const base::Deadline end = clock.Now() + kSilentPeerWait;;) {
+  for (base::Deadline warn_at = clock.Now() + kSilentPeerWait;;) {
     const std::vector<base::Endpoint> asked = std::exchange(silent, {});
     std::vector<base::Task<std::optional<MissedReport>>> asking;
     asking.reserve(asked.size());
@@ -139,7 +140,15 @@ base::Task<absl::Status> CheckMissedWrites(rpc::Transport& transport, const base
         CheckReports(*state, reports, std::min(now_micros, last_purge_micros), self));
     if (silent.empty()) co_return absl::OkStatus();
     const absl::Status at_worst = CheckReports(*state, reports, now_micros, self);
-    if (at_worst.ok() || clock.Now() >= end) co_return at_worst;
+    if (at_worst.ok()) co_return at_worst;
+    if (log != nullptr && clock.Now() >= warn_at) {
+      warn_at = clock.Now() + absl::Minutes(1);
+      log->Warning(
+          "node",
+          base::StrCat("waiting for node ", silent.front().ToString(),
+                       ": this node has missed writes, and must learn whether tombstones were "
+                       "purged since. Start that node (docs/runbooks/node-does-not-start.md)"));
+    }
     co_await base::SleepFor(absl::Milliseconds(200));
   }
 }

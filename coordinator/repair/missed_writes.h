@@ -11,6 +11,7 @@
 #include "absl/status/status.h"
 #include "base/async/task.h"
 #include "base/clock.h"
+#include "base/log.h"
 #include "coordinator/hints/repair_needs.h"
 #include "ring/cluster_state.h"
 #include "rpc/transport.h"
@@ -20,9 +21,10 @@ namespace tholos::coordinator {
 // Answers kMissedWrites. Before the transport starts; `needs` outlives it.
 void TellMissedWrites(rpc::Transport& transport, const RepairNeeds& needs);
 
-// Asks the others, before they take this node for alive; who does not answer in time is not waited for. On
+// Asks the others, before they take this node for alive; it waits for a silent one only if the verdict depends on it. On
 // shard 0. kFailedPrecondition names the table, and says what to do.
 base::Task<absl::Status> CheckMissedWrites(rpc::Transport& transport, const base::Clock& clock,
-                                           ring::ClusterState::Ptr state, ring::NodeId self);
+                                           ring::ClusterState::Ptr state, ring::NodeId self,
+                                           base::Log* log = nullptr);
 
 }  // namespace tholos::coordinator

@@ -42,6 +42,8 @@ TEST(MissedWritesTest, TimeInWhichNoOtherNodeCouldPurgeDoesNotCount) {
   stop_purging(0);
   stop_purging(2);
   cluster.RunFor(absl::Hours(1));
+  cluster.network().Cut("n1", "n2");
+  cluster.simulation().After(absl::Seconds(40), "late peer", [&] { cluster.network().HealAll(); });
   EXPECT_EQ(cluster.Run(1, check), absl::OkStatus());
   stop_purging(2);
   EXPECT_TRUE(absl::IsFailedPrecondition(cluster.Run(1, check)));

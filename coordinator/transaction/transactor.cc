@@ -15,6 +15,7 @@
 #include "coordinator/transaction/resolver.h"
 #include "coordinator/transaction/transaction.h"
 #include "replica/request_notes.h"
+#include "ring/quorums.h"
 
 namespace tholos::coordinator {
 namespace {
@@ -99,9 +100,13 @@ base::Task<absl::Status> Transactor::Run(Transaction transaction, RequestOptions
   if (state.transition().format_level < kTransactionsLevel)
     co_return base::InvalidRequest(
         "a transaction over several partitions needs all nodes upgraded to release 0.4");
-  if (transaction.serial != ConsistencyLevel::kSerial && state.datacenters().size() > 1)
+  if (transaction.serial != ConsistencyLevel::kSerial &&
+      !std::ranges::all_of(transaction.reads, [&state](const data::ReadCommand& read) {
+        return ring::IsInOneDatacenter(state, read.table);
+      }))
     co_return base::InvalidRequest(
-        "with several datacenters, a transaction over several partitions needs SERIAL, not "
+        "with replicas in several datacenters, a transaction over several partitions needs SERIAL, "
+        "not "
         "LOCAL_SERIAL");
   if (shard_.time.skew.TooWrong()) co_return RefuseClock(shard_.time);
   for (const data::ReadCommand& read : transaction.reads)

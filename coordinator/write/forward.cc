@@ -8,6 +8,7 @@
 #include "base/status_macros.h"
 #include "base/strings.h"
 #include "base/uuid_coding.h"
+#include "rpc/verbs/datacenters.h"
 
 namespace tholos::coordinator {
 namespace {
@@ -97,6 +98,9 @@ Forwarder::Forwarder(Deps deps) : deps_(deps) {
 void Forwarder::RegisterWith(rpc::Transport& transport, replica::Service& own) {
   own.SetForward([this, &own](rpc::Incoming message, replica::StepNotes* notes) {
     return HandleWrite(std::move(message), notes, own);
+  });
+  transport.Handle(rpc::kPingVerb, [](const rpc::Incoming&) {
+    return base::Task<absl::StatusOr<std::string>>::Ready(std::string());
   });
   transport.Handle(rpc::Verb::kForwardAnswer,
                    [this](rpc::Incoming message) { return HandleAnswer(std::move(message)); });

@@ -6,8 +6,7 @@
 //     ◄─────────── answer of its own
 //     ◄── kForwardAnswer, one-way ──  what each of the others said
 //
-// The relay's failure is found like that of any replica; then the others are written to directly.
-// One that is silent for a second is passed over for the next writes, too.
+// If the relay fails, one of the others takes its place (send_remote.cc).
 //
 //   kForwardWrite   request id (fixed64) | count (varint) | the others' ids (16 each) |
 //                   the write (replica/write.h)

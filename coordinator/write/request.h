@@ -40,6 +40,17 @@ struct Writer::Request final : rpc::AnswerSink, std::enable_shared_from_this<Req
   bool is_commit = false;    // of a Paxos proposal
   base::Event on_a_replica;  // set only for a commit
 
+  // Remote copies count against their datacenter's queue (remote_queue.h), so only the other targets hold `room`.
+  size_t room_holders = SIZE_MAX;
+  size_t local_responses = 0;
+
+  bool IsRemoteCopy(const ReplicaPlan::Target& replica) const {
+    return replica.datacenter != plan.own_datacenter &&
+           plan.own_datacenter != ring::kNoDatacenter && verb == rpc::Verb::kWrite;
+  }
+  void ReleaseRoomIfUnused() {
+    if (local_responses >= room_holders) room.Release();
+  }
   Asking asking() const { return {.deadline = deadline, .epoch = plan.epoch, .trace = trace}; }
 
   void Changed() {

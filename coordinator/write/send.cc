@@ -9,14 +9,6 @@
 #include "coordinator/write/request.h"
 
 namespace tholos::coordinator {
-namespace {
-
-// A relay that has said nothing for so long is gone, or too slow to wait for; it is not chosen again
-// for a while, so that one stopped node delays few writes.
-constexpr absl::Duration kRelayPatience = absl::Seconds(1);
-constexpr absl::Duration kRelayPause = absl::Seconds(10);
-
-}  // namespace
 
 base::Task<absl::Status> Writer::Send(Prepared write, WriteType type, RequestOptions options) {
   co_return co_await SendFor(std::move(write), type, options);
@@ -32,8 +24,7 @@ base::Task<absl::Status> Writer::SendFor(Prepared write, WriteType type,
     if (request == nullptr) co_return Stopping();
     request->is_commit = type == WriteType::kCas;
     SendAll(request);
-    for (const ring::NodeId& replica : request->plan.dead)
-      shard_.work.background.Spawn(HintFor(replica, request));
+    if (!request->plan.dead.empty()) HintForDead(request);
 
     // 2. Until the level is met, or cannot be any more, or time is up.
     co_await request->decided.WaitUntil(request->deadline);
@@ -90,8 +81,7 @@ void Writer::SendAll(const std::shared_ptr<Request>& request) {
       Took(replica, absl::OkStatus(), *request);
       continue;
     }
-    if (replica.datacenter == plan.own_datacenter || plan.own_datacenter == ring::kNoDatacenter ||
-        request->verb != rpc::Verb::kWrite) {
+    if (!request->IsRemoteCopy(replica)) {
       if (request->trace != nullptr) {
         shard_.work.background.SpawnNow(SendTo(replica, request));
       } else if (replica.node == shard_.options.self) {
@@ -103,89 +93,14 @@ void Writer::SendAll(const std::shared_ptr<Request>& request) {
       remote[replica.datacenter].push_back(replica);
     }
   }
+  if (remote.empty()) return;
+  size_t holders = plan.targets.size();
   for (auto& [datacenter, replicas] : remote) {
-    if (replicas.size() == 1) {
-      shard_.work.background.Spawn(SendTo(replicas[0], request));
-    } else {
-      SendThroughRelay(std::move(replicas), request);
-    }
+    holders -= replicas.size();
+    SendToDatacenter(std::move(replicas), request);
   }
-}
-
-bool Writer::MayRelay(const ring::NodeId& node) const {
-  const auto silent = silent_relays_.find(node);
-  return silent == silent_relays_.end() || shard_.clock.Now() >= silent->second;
-}
-
-// The first of `replicas` that is not known to be silent hands it on to the others.
-void Writer::SendThroughRelay(std::vector<ReplicaPlan::Target> replicas,
-                              const std::shared_ptr<Request>& request) {
-  const auto relay =
-      std::find_if(replicas.begin(), replicas.end(),
-                   [&](const ReplicaPlan::Target& replica) { return MayRelay(replica.node); });
-  if (relay == replicas.end()) {
-    for (const ReplicaPlan::Target& replica : replicas)
-      shard_.work.background.Spawn(SendTo(replica, request));
-    return;
-  }
-  std::iter_swap(replicas.begin(), relay);
-  std::vector<ring::NodeId> others;
-  for (size_t i = 1; i < replicas.size(); ++i) others.push_back(replicas[i].node);
-  const auto expected = shard_.writes.forwarder.Expect(others, request->trace);
-  ForwardedWrite forwarded{expected->request_id(), others, request->write->body};
-  if (request->trace != nullptr) {
-    request->trace->Add(base::StrCat("through ", replicas[0].node.ToString(), " to ", others.size(),
-                                     " more in its datacenter"));
-  }
-  const auto heard = std::make_shared<bool>(false);
-  shard_.work.background.Spawn(
-      SendToRelay(replicas[0], EncodeForwardedWrite(forwarded), expected, heard, request));
-  for (size_t i = 1; i < replicas.size(); ++i) {
-    shard_.work.background.Spawn(
-        AwaitForwarded(replicas[i], i - 1, replicas[0].node, expected, heard, request));
-  }
-}
-
-base::Task<void> Writer::SendToRelay(ReplicaPlan::Target relay, std::string body,
-                                     std::shared_ptr<Forwarder::Expected> expected,
-                                     std::shared_ptr<bool> heard,
-                                     std::shared_ptr<Request> request) {
-  auto under_way = shard_.room.replicas.Send(ReplicaQueues::Kind::kWrite, relay.node);
-  const absl::Status applied = co_await shard_.replicas.Ask(
-      relay.node,
-      {.verb = rpc::Verb::kForwardWrite, .token = request->write->token, .body = std::move(body)},
-      request->asking());
-  under_way.Ended(applied);
-  *heard = true;
-  for (size_t i = 0;
-       shard_.options.faults.Has("relay_answers_for_all") && applied.ok() && i < expected->size();
-       ++i)
-    expected->answer_of(i)->Set(absl::OkStatus());
-  // Not reached, or lost since: the others are on their own.
-  if (absl::IsUnavailable(applied)) expected->GiveUp();
-  if (!Took(relay, applied, *request)) co_await HintFor(relay.node, std::move(request));
-}
-
-base::Task<void> Writer::AwaitForwarded(ReplicaPlan::Target replica, size_t other,
-                                        ring::NodeId relay,
-                                        std::shared_ptr<Forwarder::Expected> expected,
-                                        std::shared_ptr<const bool> heard,
-                                        std::shared_ptr<Request> request) {
-  // Half of the time is for the way through the relay; less if it has fallen silent itself.
-  const base::MonotonicTime now = shard_.clock.Now();
-  const base::Deadline half = now + (request->deadline - now) / 2;
-  std::optional<absl::Status> applied =
-      co_await expected->answer_of(other)->WaitUntil(std::min(half, now + kRelayPatience));
-  if (!applied.has_value() && *heard) {
-    applied = co_await expected->answer_of(other)->WaitUntil(half);
-  } else if (!applied.has_value()) {
-    silent_relays_[relay] = shard_.clock.Now() + kRelayPause;
-  }
-  if (!applied.has_value() || Forwarder::IsGivenUp(*applied)) {
-    co_await SendTo(replica, std::move(request));
-    co_return;
-  }
-  if (!Took(replica, *applied, *request)) co_await HintFor(replica.node, std::move(request));
+  if (!shard_.options.faults.Has("remote_copies_hold_room")) request->room_holders = holders;
+  request->ReleaseRoomIfUnused();
 }
 
 base::Task<void> Writer::SendTo(ReplicaPlan::Target replica, std::shared_ptr<Request> request) {
@@ -231,6 +146,8 @@ bool Writer::Took(const ReplicaPlan::Target& replica, const absl::Status& applie
     request.failed.push_back({replica.node, applied});
     if (EpochOfRefusal(applied) != 0) request.decided.Set();
   }
+  if (!request.IsRemoteCopy(replica)) ++request.local_responses;
+  request.ReleaseRoomIfUnused();
   request.Changed();
   return applied.ok() || shard_.options.faults.Has("hints_for_dead_only");
 }

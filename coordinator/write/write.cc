@@ -174,6 +174,7 @@ absl::StatusOr<Writer::Prepared> Writer::Prepare(const Expected& write,
   prepared.room = shard_.room.in_flight.TryAcquire(static_cast<int64_t>(write.bytes));
   if (!prepared.room) return base::Overloaded("too many bytes of requests in flight");
   THOLOS_ASSIGN_OR_RETURN(prepared.plan, Plan(write, options.consistency));
+  if (!remote_queues_.empty()) THOLOS_RETURN_IF_ERROR(SpillRemoteCopies(&prepared.plan));
   if (options.consistency != ConsistencyLevel::kAny) {
     THOLOS_RETURN_IF_ERROR(
         AdmitPlan(shard_, ReplicaQueues::Kind::kWrite, options.deadline, &prepared.plan));

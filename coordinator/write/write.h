@@ -4,6 +4,7 @@
 // client's mutation by itself, WriteAgain those that every write meets.
 #pragma once
 
+#include <map>
 #include <memory>
 
 #include "absl/container/btree_map.h"
@@ -14,6 +15,7 @@
 #include "coordinator/replica_plan.h"
 #include "coordinator/shard_context.h"
 #include "coordinator/write/forward.h"
+#include "coordinator/write/remote_queue.h"
 #include "coordinator/write_type.h"
 #include "replica/write.h"
 
@@ -78,17 +80,6 @@ class Writer {
   // send.cc. Null: the node is stopping.
   std::shared_ptr<Request> Begin(Prepared write, const RequestOptions& options);
   void SendAll(const std::shared_ptr<Request>& request);
-  void SendThroughRelay(std::vector<ReplicaPlan::Target> replicas,
-                        const std::shared_ptr<Request>& request);
-  base::Task<void> SendToRelay(ReplicaPlan::Target relay, std::string body,
-                               std::shared_ptr<Forwarder::Expected> expected,
-                               std::shared_ptr<bool> heard, std::shared_ptr<Request> request);
-  // `heard`: of the relay itself.
-  base::Task<void> AwaitForwarded(ReplicaPlan::Target replica, size_t other, ring::NodeId relay,
-                                  std::shared_ptr<Forwarder::Expected> expected,
-                                  std::shared_ptr<const bool> heard,
-                                  std::shared_ptr<Request> request);
-  bool MayRelay(const ring::NodeId& node) const;
   // To one that is not this node.
   void SendOver(size_t target, const std::shared_ptr<Request>& request);
   bool Took(const ReplicaPlan::Target& replica, const absl::Status& applied,
@@ -98,9 +89,37 @@ class Writer {
   base::RunningNow ApplyHere(ReplicaPlan::Target replica, std::shared_ptr<Request> request);
   base::Task<void> HintFor(ring::NodeId replica, std::shared_ptr<Request> request);
 
+  // send_remote.cc
+  struct RemoteCopy;
+  struct Relaying;
+  struct Relay {
+    base::MonotonicTime silent_until;
+    base::MonotonicTime checked_until;
+    size_t checks = 0;
+  };
+  RemoteQueue& QueueTo(ring::DatacenterId datacenter) const;
+  // Lists the replicas behind a full queue as dead. kOverloaded: the level needs them, and too many writes wait for them.
+  absl::Status SpillRemoteCopies(ReplicaPlan* plan) const;
+  void HintForDead(const std::shared_ptr<Request>& request);
+  void HintForAll(const std::vector<ring::NodeId>& replicas, bool whole_datacenter,
+                  const std::shared_ptr<Request>& request);
+  void SendToDatacenter(std::vector<ReplicaPlan::Target> replicas,
+                        const std::shared_ptr<Request>& request);
+  base::Task<void> SendThroughRelays(std::vector<ReplicaPlan::Target> left,
+                                     std::shared_ptr<RemoteCopy> copy);
+  base::Task<void> SendToRelay(ReplicaClient::Message message, std::shared_ptr<Relaying> attempt,
+                               std::shared_ptr<RemoteCopy> copy);
+  // Settles the replica, or adds it to `*again`.
+  base::Task<void> AwaitForwarded(const Relaying& attempt, size_t other, RemoteCopy& copy,
+                                  std::vector<ReplicaPlan::Target>* again);
+  void Settle(const ReplicaPlan::Target& replica, const absl::Status& applied, RemoteCopy& copy);
+  bool MayRelay(const ring::NodeId& node) const;
+  base::Task<void> CheckRelay(ring::NodeId relay, ring::NodeId neighbour);
+
   ShardContext& shard_;
-  // Those who let others wait, and until when they hand nothing on. One for a node at most.
-  absl::btree_map<ring::NodeId, base::MonotonicTime> silent_relays_;
+  absl::btree_map<ring::NodeId, Relay> relays_;
+  // A new datacenter renumbers the others, which then share their queues for one timeout.
+  mutable std::map<ring::DatacenterId, RemoteQueue> remote_queues_;
 };
 
 }  // namespace tholos::coordinator

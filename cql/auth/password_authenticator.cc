@@ -74,10 +74,17 @@ absl::StatusOr<PasswordAuthenticator::Credentials> PasswordAuthenticator::ParseP
 }
 
 base::Task<absl::StatusOr<bool>> PasswordAuthenticator::HasSuperuser(base::Deadline deadline) {
+  const auto is_superuser = [](const StoredRole& role) {
+    return role.is_superuser && role.can_login;
+  };
+  // A restart needs neither another datacenter nor the metadata log.
+  RoleStore local(deps_.queries, ConsistencyLevel::kLocalQuorum);
+  if (const auto known = co_await local.All(std::min(deadline, deps_.clock.Now() + kReadTimeout));
+      known.ok() && std::ranges::any_of(*known, is_superuser))
+    co_return true;
   THOLOS_CO_RETURN_IF_ERROR(co_await store_.MakeTables(deadline));
   THOLOS_CO_ASSIGN_OR_RETURN(const std::vector<StoredRole> roles, co_await store_.All(deadline));
-  co_return std::ranges::any_of(
-      roles, [](const StoredRole& role) { return role.is_superuser && role.can_login; });
+  co_return std::ranges::any_of(roles, is_superuser);
 }
 
 base::Task<absl::Status> PasswordAuthenticator::Bootstrap(std::string superuser,
@@ -230,15 +237,16 @@ base::Task<absl::StatusOr<bool>> PasswordAuthenticator::Hash(const Credentials& 
 base::Task<absl::Status> PasswordAuthenticator::CheckPassword(const Credentials& credentials,
                                                               const std::string& address) {
   std::string tried;
-  for (const ConsistencyLevel level : {ConsistencyLevel::kLocalOne, ConsistencyLevel::kQuorum}) {
+  for (const ConsistencyLevel level :
+       {ConsistencyLevel::kLocalOne, ConsistencyLevel::kLocalQuorum, ConsistencyLevel::kQuorum}) {
     const auto read = co_await ReadHash(credentials.role, level);
     if (!read.ok()) {
       // What one replica says is enough to refuse if no more can be asked.
-      if (level == ConsistencyLevel::kQuorum) break;
+      if (level != ConsistencyLevel::kLocalOne) continue;
       co_return read.status();
     }
     const std::string stored = read->value_or("");
-    if (stored == tried && level == ConsistencyLevel::kQuorum) break;
+    if (stored == tried && level != ConsistencyLevel::kLocalOne) continue;
     tried = stored;
     // A role that is not there takes as long as one that is.
     const auto matches =
@@ -278,7 +286,10 @@ base::Task<absl::StatusOr<std::string>> PasswordAuthenticator::AuthenticateCerti
     std::string name, std::string address) {
   auto read = co_await ReadHash(name, ConsistencyLevel::kLocalOne);
   // A replica that missed the role locks nobody out.
-  if (read.ok() && !read->has_value()) read = co_await ReadHash(name, ConsistencyLevel::kQuorum);
+  if (read.ok() && !read->has_value()) {
+    read = co_await ReadHash(name, ConsistencyLevel::kLocalQuorum);
+    if (!read.ok() || !read->has_value()) read = co_await ReadHash(name, ConsistencyLevel::kQuorum);
+  }
   absl::Status outcome = read.status();
   if (read.ok() && !read->has_value()) {
     outcome = absl::UnauthenticatedError(base::StrCat("\"", name, "\" is no role that may log in"));

@@ -1,7 +1,7 @@
 // Names and passwords, kept in the table system_auth.roles (role_store.h).
 //
 // A role is read at LOCAL_ONE first; one that is not there, or whose
-// password does not match, is read again at QUORUM before it is refused, so that a replica that
+// password does not match, is read again at LOCAL_QUORUM and QUORUM before it is refused, so that a replica that
 // missed a change locks nobody out.
 //
 // The client's token is SASL PLAIN: <role to act as> 0x00 <role> 0x00 <password>. Passwords are

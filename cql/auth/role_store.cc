@@ -4,6 +4,7 @@
 #include <map>
 #include <utility>
 
+#include "base/clock.h"
 #include "base/errors.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
@@ -14,6 +15,7 @@ namespace tholos::cql::auth {
 namespace {
 
 constexpr uint32_t kPageRows = 1000;
+constexpr absl::Duration kRemoteReadTime = absl::Milliseconds(300);
 
 constexpr std::string_view kDefinitions[] = {
     "CREATE KEYSPACE IF NOT EXISTS system_auth WITH replication = "
@@ -101,13 +103,25 @@ base::Task<absl::StatusOr<RoleStore::Rows>> RoleStore::Read(std::string query,
   options.who = Identity::Node();
   options.deadline = deadline;
   options.page_size = kPageRows;
+  options.consistency = reads_at_;
   Rows rows;
   while (true) {
     options.values.resize(values.size());
     for (size_t i = 0; i < values.size(); ++i) options.values[i].value = values[i];
+    // Without a local quorum, a slow link must leave time for the read at ONE.
+    const bool is_fallback =
+        options.consistency == ConsistencyLevel::kQuorum && reads_at_ != ConsistencyLevel::kQuorum;
+    options.deadline =
+        is_fallback ? std::min(deadline, base::Loop::Current().clock().Now() + kRemoteReadTime)
+                    : deadline;
     auto page = co_await queries_.Execute(query, options);
-    if (!page.ok() && options.consistency == ConsistencyLevel::kQuorum) {
-      options.consistency = ConsistencyLevel::kOne;
+    if (is_fallback && page.ok() && !options.paging_state.empty() &&
+        std::get<RowsResult>(page->result).paging_state == options.paging_state)
+      page = absl::DeadlineExceededError("");
+    if (!page.ok() && options.consistency != ConsistencyLevel::kOne) {
+      options.consistency = options.consistency == ConsistencyLevel::kQuorum
+                                ? ConsistencyLevel::kOne
+                                : ConsistencyLevel::kQuorum;
       continue;
     }
     if (!page.ok()) co_return page.status();
@@ -125,10 +139,15 @@ base::Task<absl::Status> RoleStore::Write(std::vector<BatchItem> items, base::De
   QueryOptions options;
   options.who = Identity::Node();
   options.deadline = deadline;
-  const absl::Status written =
-      (co_await queries_.ExecuteBatch(BatchType::kLogged, items, options)).status();
-  const auto error = base::GetRequestError(written);
-  if (!error || error->kind != base::RequestErrorKind::kUnavailable) co_return written;
+  absl::Status written;
+  std::optional<base::RequestError> error;
+  for (const auto level :
+       {coordinator::ConsistencyLevel::kEachQuorum, coordinator::ConsistencyLevel::kQuorum}) {
+    options.consistency = level;
+    written = (co_await queries_.ExecuteBatch(BatchType::kLogged, items, options)).status();
+    error = base::GetRequestError(written);
+    if (!error || error->kind != base::RequestErrorKind::kUnavailable) co_return written;
+  }
   // A cluster of fewer nodes than copies has no quorum of these; its nodes are enough if all are there.
   THOLOS_CO_ASSIGN_OR_RETURN(const Rows others,
                              co_await Read("SELECT peer FROM system.peers", {}, deadline));

@@ -6,8 +6,8 @@
 //              .role_permissions     (role, resource), permissions
 //              .network_permissions  role, dcs: the datacenters that it may use; no row: all
 //
-// The keyspace has three copies. Everything is written at QUORUM, and what belongs together in one
-// logged batch; it is read at QUORUM, or at ONE if no more can be had. The tables are made with the
+// The keyspace has three copies in each datacenter. What belongs together is written in one logged batch, at EACH_QUORUM, or at
+// QUORUM while a datacenter is down. A read that fails is repeated at QUORUM and then at ONE. The tables are made with the
 // first role. A statement that writes in them does the same as one about roles.
 #pragma once
 
@@ -51,7 +51,9 @@ struct RoleChange {
 class RoleStore {
  public:
   // It outlives the store.
-  explicit RoleStore(QueryProcessor& queries) : queries_(queries) {}
+  explicit RoleStore(QueryProcessor& queries, coordinator::ConsistencyLevel reads_at =
+                                                  coordinator::ConsistencyLevel::kQuorum)
+      : queries_(queries), reads_at_(reads_at) {}
 
   // Makes keyspace and tables, as far as they are missing.
   base::Task<absl::Status> MakeTables(base::Deadline deadline);
@@ -89,6 +91,7 @@ class RoleStore {
                                                                    base::Deadline deadline);
 
   QueryProcessor& queries_;
+  const coordinator::ConsistencyLevel reads_at_;
 };
 
 }  // namespace tholos::cql::auth

@@ -158,7 +158,7 @@ base::Task<absl::StatusOr<Rights::Ptr>> Roles::ReadRights(std::string role,
     left.pop_back();
     if (!rights->roles.insert(name).second) continue;
     THOLOS_CO_ASSIGN_OR_RETURN(std::optional<StoredRole> found,
-                               co_await store_.Find(name, deadline));
+                               co_await local_store_.Find(name, deadline));
     if (!found) continue;
     rights->is_superuser |= found->is_superuser;
     if (name == role) {
@@ -167,7 +167,7 @@ base::Task<absl::StatusOr<Rights::Ptr>> Roles::ReadRights(std::string role,
     }
     left.insert(left.end(), found->member_of.begin(), found->member_of.end());
     THOLOS_CO_ASSIGN_OR_RETURN(const std::vector<StoredPermissions> granted,
-                               co_await store_.Permissions(name, deadline));
+                               co_await local_store_.Permissions(name, deadline));
     for (const StoredPermissions& each : granted) {
       PermissionSet& all = rights->permissions[each.resource];
       all = all | each.permissions;

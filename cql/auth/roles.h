@@ -68,7 +68,7 @@ class Roles {
   // Whether `who` sees what others may do: superusers, and who has DESCRIBE on all roles.
   base::Task<absl::StatusOr<bool>> SeesAll(Identity who, base::Deadline deadline);
   base::Task<absl::StatusOr<Rights::Ptr>> RightsOf(std::string role, base::Deadline deadline);
-  // As they are stored now.
+  // As they are stored in this datacenter now.
   base::Task<absl::StatusOr<Rights::Ptr>> ReadRights(std::string role, base::Deadline deadline);
 
   // After every change of roles or permissions.
@@ -98,6 +98,7 @@ class Roles {
 
   const Deps deps_;
   RoleStore store_;
+  RoleStore local_store_{deps_.queries, coordinator::ConsistencyLevel::kLocalQuorum};
   std::atomic<uint64_t> changes_ = 0;
   std::atomic<int> hashing_ = 0;
   std::vector<Shard> shards_;

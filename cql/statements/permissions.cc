@@ -89,7 +89,8 @@ class GrantPermissionsPlan final : public Plan {
       if (each.resource == resource_.Stored()) before = each.permissions;
     }
     const PermissionSet in_vain = revoke ? permissions_ - before : permissions_ & before;
-    const PermissionSet changed = permissions_ - in_vain;
+    // An earlier REVOKE that has timed out may not have reached every datacenter.
+    const PermissionSet changed = revoke ? permissions_ : permissions_ - in_vain;
     if (!changed.empty()) {
       THOLOS_CO_RETURN_IF_ERROR(
           co_await roles.store().SetPermissions(grantee, {resource_}, changed, !revoke, deadline));

@@ -6,6 +6,7 @@
 #include "base/strings.h"
 #include "coordinator/transaction/record.h"
 #include "cql/statistics/shard_statistics.h"
+#include "ring/quorums.h"
 
 namespace tholos::cql {
 namespace {
@@ -18,7 +19,11 @@ absl::Status AddPartitionOfId(const Request& request, coordinator::Transaction* 
       transaction->reads.size() < coordinator::Transaction::kPartitionsMax &&
       request.state->transition().format_level >= coordinator::kTransactionsLevel &&
       (transaction->serial == coordinator::ConsistencyLevel::kSerial ||
-       request.state->datacenters().size() == 1);
+       std::ranges::all_of(
+           transaction->reads,
+           [&request](const data::ReadCommand& read) {
+             return ring::IsInOneDatacenter(*request.state, read.table);
+           }));
   if (!possible) {
     if (request.connection_note.has_value()) return absl::OkStatus();
     return base::InvalidRequest(

@@ -171,7 +171,8 @@ class AdminService : public pb::Admin::CallbackService {
   }
   grpc::ServerUnaryReactor* SetRepair(grpc::CallbackServerContext* call,
                                       const pb::SetRepairRequest* request,
-                                      pb::SetRepairResponse*) override {
+                                      pb::SetRepairResponse* response) override {
+    response->set_disk_confirmed(request->confirm_disk());
     return Run(call, *request, RunSetRepair(deps_.node, *request));
   }
   grpc::ServerUnaryReactor* Scrub(grpc::CallbackServerContext* call,
@@ -253,6 +254,11 @@ class AdminService : public pb::Admin::CallbackService {
       return opened;
     });
   }
+  grpc::ServerUnaryReactor* SetStreamLimits(grpc::CallbackServerContext* call,
+                                            const pb::StreamLimits* request,
+                                            pb::StreamLimits* response) override {
+    return Run(call, *request, RunSetStreamLimits(deps_.node, *request, *response));
+  }
   grpc::ServerUnaryReactor* SetTraceProbability(grpc::CallbackServerContext* call,
                                                 const pb::SetTraceProbabilityRequest* request,
                                                 pb::SetTraceProbabilityResponse*) override {
@@ -316,7 +322,7 @@ class AdminService : public pb::Admin::CallbackService {
     Claim claim = Claim::Of(call);
     const std::string& name = request.GetDescriptor()->name();
     if (!name.starts_with("Get") && !name.starts_with("List") && name != "RepairRangeRequest" &&
-        name != "UploadRequest")
+        name != "UploadRequest" && (name != "StreamLimits" || request.ByteSizeLong() > 0))
       claim.call = base::StrCat(name, " { ", DescribeWithoutSecrets(request), " }");
     return claim;
   }

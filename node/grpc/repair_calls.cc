@@ -160,6 +160,18 @@ base::Task<absl::Status> FillRepairStatus(Node& node, v1::GetRepairStatusRespons
 base::Task<absl::Status> RunSetRepair(Node& node, const v1::SetRepairRequest& request) {
   if (request.has_paused()) node.repair().SetPaused(request.paused());
   if (request.has_bytes_per_second()) node.repair().SetRate(request.bytes_per_second());
+  if (request.confirm_disk()) co_return co_await node.repair().ConfirmDisk();
+  co_return absl::OkStatus();
+}
+
+base::Task<absl::Status> RunSetStreamLimits(Node& node, const v1::StreamLimits& request,
+                                            v1::StreamLimits& response) {
+  replica::BulkTraffic& traffic = node.coordinator().bulk_traffic();
+  response.set_all(traffic.limits().streams);
+  response.set_between_datacenters(traffic.limits().between_datacenters);
+  response.MergeFrom(request);
+  if (request.has_all() || request.has_between_datacenters())
+    traffic.SetLimits({response.all(), response.between_datacenters()});
   co_return absl::OkStatus();
 }
 

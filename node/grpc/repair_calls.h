@@ -25,6 +25,8 @@ base::Task<absl::Status> RunRepairRange(Node& node, const base::Clock& clock,
                                         const v1::RepairRangeRequest& request,
                                         v1::RepairRangeResponse& response);
 base::Task<absl::Status> FillRepairStatus(Node& node, v1::GetRepairStatusResponse& response);
+base::Task<absl::Status> RunSetStreamLimits(Node& node, const v1::StreamLimits& request,
+                                            v1::StreamLimits& response);
 base::Task<absl::Status> RunSetRepair(Node& node, const v1::SetRepairRequest& request);
 base::Task<absl::Status> RunScrub(Node& node, const v1::ScrubRequest& request,
                                   v1::ScrubResponse& response);

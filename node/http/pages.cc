@@ -58,6 +58,8 @@ Page Pages::Readiness() {
   if (node_->disk().space().Room(storage::DiskUse::kFlush) <= 0)
     return {.status = 503, .text = "the disk is full: its reserve is used up\n"};
   if (IsCutOff(*node_)) return {.status = 503, .text = "no other node of the cluster responds\n"};
+  if (node_->awaits_address())
+    return {.status = 503, .text = "the other nodes do not use this node's new address yet\n"};
   if (node_->restoring())
     return {.status = 503, .text = "the node is restoring data that it has lost\n"};
   return {.text = "ok\n"};

@@ -7,6 +7,7 @@
 #include "node/monitor/doctor.h"
 #include "node/node_options.h"
 #include "repair/service.h"
+#include "replica/decisions.h"
 #include "storage/upkeep.h"
 
 namespace tholos::node::monitor {
@@ -149,6 +150,29 @@ void CheckScansOf(Examination& exam, const cql::StatementStats& stats) {
             IndexCommands(*table, table->Find(stats.scanned_for))});
 }
 
+void CheckPaxosVotes(Examination& exam) {
+  const replica::RepairState& repair = exam.node.repair().state();
+  if (!repair.awaits_peers()) return;
+  for (const auto& table : exam.state->schema().tables()) {
+    if (table->name != replica::kDecisionsTable) continue;
+    for (const ring::RangeReplicas& range :
+         exam.state->Ranges(table->keyspace).value_or(std::vector<ring::RangeReplicas>())) {
+      if (std::ranges::count(range.replicas, exam.node.id()) == 0 ||
+          repair.CheckMayVote(*exam.state, exam.node.id(), table->id, range.range.end).ok())
+        continue;
+      exam.Add({Finding::kCritical,
+                "disk_unconfirmed",
+                "",
+                "it refuses lightweight transactions, because only nodes that are down can tell "
+                "whether it was rolled back",
+                "Start those nodes, or confirm the disks of all that are up.",
+                {Destructive("tholos repair confirm-disks",
+                             "ONLY if no disk was put back to an earlier copy")}});
+      return;
+    }
+  }
+}
+
 base::Task<Report> ReportToCheck(Examination* exam, View view, const char* what) {
   absl::StatusOr<Report> report = co_await exam->local.Make(view, exam->deadline);
   if (!report.ok()) exam->NotChecked(what, report.status());
@@ -172,6 +196,7 @@ base::Task<void> CheckTables(Examination* exam) {
          "The node heals damage by itself. Check its disk (docs/runbooks/corrupt-sstable.md).",
          {exam->Tool("repair scrub " + ShellWord(table->QualifiedName()))}});
   }
+  CheckPaxosVotes(*exam);
   if (exam->node.restoring())
     exam->Add({Finding::kWarning,
                "node_restoring",

@@ -6,6 +6,7 @@
 #include "rpc/transport.h"
 #include "rpc/verbs/backup.h"
 #include "rpc/verbs/counter_cut.h"
+#include "rpc/verbs/datacenters.h"
 #include "rpc/verbs/hold.h"
 #include "rpc/verbs/log_hash.h"
 #include "rpc/verbs/prepare_accept.h"
@@ -73,6 +74,15 @@ constexpr VerbRow kVerbRows[] = {
     {kPollChangesVerb, "POLL_CHANGES", VerbClass::kBulk},
     {kAwaitChangesVerb, "AWAIT_CHANGES", VerbClass::kBulk},
     {kReportVerb, "REPORT", VerbClass::kBulk},
+    {kRelayHintsVerb, "RELAY_HINTS", VerbClass::kHints},
+    {kRelayedHintsVerb, "RELAYED_HINTS", VerbClass::kBulk},
+    {kRelayRepairVerb, "RELAY_REPAIR", VerbClass::kRepair},
+    {kRelayedRepairVerb, "RELAYED_REPAIR", VerbClass::kBulk},
+    {kLocalPrepareVerb, "LOCAL_PREPARE", VerbClass::kBulk},
+    {kLocalAcceptVerb, "LOCAL_ACCEPT", VerbClass::kBulk},
+    {kLocalPrepareAcceptVerb, "LOCAL_PREPARE_ACCEPT", VerbClass::kBulk},
+    {kNewAddressVerb, "NEW_ADDRESS", VerbClass::kUrgent},
+    {kPingVerb, "PING", VerbClass::kUrgent},
 };
 
 constexpr bool VerbNumbersAreUnique() {

@@ -262,8 +262,8 @@ Task<void> ShardedEngine::SplitLoop() {
       if (worked.value_or(false)) split_wanted_.Set();
       const absl::Status& status = worked.status();
       if (!status.ok()) failure.retry = deps_.clock.Now() + kSplitRetryDelay;
-      const bool is_closing =
-          absl::IsCancelled(status) || absl::IsUnavailable(status) || !files_.contains(id);
+      const bool is_closing = absl::IsCancelled(status) || absl::IsUnavailable(status) ||
+                              !files_.contains(id) || !shards_[0]->FindTable(id).ok();
       if (std::exchange(failure.code, status.code()) == status.code() || status.ok() || is_closing)
         continue;
       deps_.log.Warning("storage", base::StrCat("a split of ", files->manifest().name,

@@ -202,6 +202,12 @@ TEST_F(NodetoolTest, ChangesWhatTheNodeDoes) {
   Output({"enableautocompaction"});
   EXPECT_EQ(Output({"statusautocompaction"}), "running\n");
 
+  Output({"setinterdcstreamthroughput", "-m", "2"});
+  EXPECT_EQ(Output({"getstreamthroughput"}), "Current stream throughput: unlimited\n");
+  Output({"setstreamthroughput", "800"});
+  EXPECT_EQ(Output({"getstreamthroughput"}), "Current stream throughput: 800 Mb/s\n");
+  EXPECT_EQ(Output({"getinterdcstreamthroughput"}),
+            "Current inter-datacenter stream throughput: 16.7772 Mb/s\n");
   EXPECT_EQ(Output({"gettraceprobability"}), "Current trace probability: 0.0\n");
   Output({"settraceprobability", "1"});
   EXPECT_TRUE(cluster_.Execute(0, "SELECT v FROM shop.items WHERE id = 1").ok());
@@ -264,6 +270,7 @@ TEST_F(NodetoolTest, SaysWhatIsWrong) {
   fails({"getendpoints", "shop", "items", "abc"}, 2, "id: ");
   fails({"getendpoints", "shop", "orders", "5"}, 2, "error: ");
   fails({"repair", "-hosts", cluster_.address(0), "shop"}, 1, "-hosts leaves out the replica");
+  fails({"setstreamthroughput", "nan"}, 1, "is no number");
   fails({"settraceprobability", "2"}, 1, "between 0 and 1");
 
   const std::string link = cluster_.root() + "/nodetool";

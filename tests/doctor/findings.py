@@ -172,6 +172,28 @@ def commitlog_failed(cluster):
     cluster.cql(insert)
 
 
+def disk_unconfirmed(cluster):
+    nodes = cluster.start(3, shards=1, memory="256MiB")
+    cluster.create_table(3)
+    insert = "INSERT INTO k.t (k) VALUES ('{}') IF NOT EXISTS"
+    cluster.cql(insert.format("before"))
+    cluster.gone("disk_unconfirmed")
+    for node in nodes:
+        node.kill()
+    for node in nodes[:2]:
+        node.start()
+    eventually(lambda: cluster.run("cql", "-e", "SELECT * FROM k.t"), lambda ran: ran.returncode == 0)
+    ran = cluster.run("cql", "-e", insert.format("refused"))
+    assert ran.returncode != 0 and "tholos repair confirm-disks" in ran.stderr, ran
+    commands = cluster.reported("disk_unconfirmed", "critical")["commands"]
+    assert "repair confirm-disks" in commands[0], commands
+    cluster.apply(commands)
+    assert "true" in cluster.cql(insert.format("after")).lower()
+    assert "false" in cluster.cql(insert.format("before")).lower()
+    # Cluster.gone would wait for the third node.
+    eventually(cluster.findings, lambda findings: not {"disk_unconfirmed", "not_checked"} & {f["check"] for f in findings})
+
+
 def no_backup(cluster):
     cluster.start(1)
     cluster.gone("no_backup")

@@ -74,7 +74,7 @@ class Cluster(contextlib.ExitStack):
     def __init__(self, number):
         super().__init__()
         self.directory = Path(self.enter_context(tempfile.TemporaryDirectory(prefix="doctor-")))
-        self.addresses = [f"127.0.94.{8 * number + i}" for i in range(1, 8)]
+        self.addresses = [f"127.0.94.{7 * number + i}" for i in range(1, 8)]
         self.nodes = []
         self.location, self.authority = self.directory / "backups", self.directory / "ca"
         self.location.mkdir()

@@ -111,5 +111,20 @@ TEST(DistantRepair, NeedsFewRoundTripsAndStillFindsEveryDifference) {
   }
 }
 
+TEST(RepairDebt, IsAllOfASmallTableThatWasNeverRepaired) {
+  RingStory story({"dc1", "dc1"}, RingStory::Simple(2));
+  node::Node& node = *story.cluster().node(0);
+  const data::TableId id = node.cluster()->schema().FindTable("t", "rows")->id;
+  const auto check = [&]() -> base::Task<absl::Status> {
+    const absl::Status flushed = co_await node.engine().Flush(id);
+    const auto stored = static_cast<double>((co_await node.engine().Stats(id))->sstable_bytes);
+    const auto tables = co_await node.repair().Status();
+    const auto rows = std::ranges::find(tables, std::string("rows"), &repair::TableStatus::table);
+    EXPECT_NEAR(static_cast<double>(rows->debt_bytes), stored, stored / 10);
+    co_return flushed;
+  };
+  EXPECT_EQ(story.On(0, check()), absl::OkStatus());
+}
+
 }  // namespace
 }  // namespace tholos::sim

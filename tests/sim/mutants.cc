@@ -50,6 +50,14 @@ RunReport RunDrill(const RunOptions& options) {
 // Each meets the workload that is about it.
 const Mutant kMutants[] = {
     {.name = "sync_skipped", .what = "the commit log's sync is skipped", .run = RunMixed},
+    {.name = "remote_copies_hold_room",
+     .what = "remote copies hold local room",
+     .run = RunLocalLevels},
+    {.name = "local_serial_awaits_all",
+     .what = "LOCAL_SERIAL awaits remote nodes",
+     .run = RunLocalLevels},
+    {.name = "paxos_table_on_demand", .what = "the first LWT needs the log", .run = RunLocalLevels},
+    {.name = "new_address_needs_log", .what = "a new address needs the log", .run = RunLocalLevels},
     {.name = "racks_unknown", .what = "racks are unknown", .run = RunOutage},
     {.name = "local_counts_remote",
      .what = "LOCAL_QUORUM counts remote answers",

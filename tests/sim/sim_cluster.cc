@@ -43,7 +43,13 @@ SimCluster::SimCluster(ClusterOptions options)
   const absl::Duration far = absl::Milliseconds(simulation_.Stream("distances").Between(2, 60));
   for (int a = 0; a < size(); ++a) {
     for (int b = 0; b < size(); ++b) {
-      if (datacenter(a) != datacenter(b)) network_.link(name(a), name(b)).delay_min = far;
+      if (datacenter(a) == datacenter(b)) continue;
+      rpc::LinkFaults& link = network_.link(name(a), name(b));
+      link.delay_min = far;
+      link.bottleneck =
+          bottlenecks_
+              .emplace(std::pair(datacenter(a), datacenter(b)), std::make_shared<rpc::Bottleneck>())
+              .first->second;
     }
   }
 }
@@ -56,6 +62,7 @@ void SimCluster::SetLinkFaults(const rpc::LinkFaults& faults) {
       rpc::LinkFaults& link = network_.link(name(a), name(b));
       const absl::Duration far = link.delay_min;
       link = faults;
+      link.bottleneck = bottlenecks_.at({datacenter(a), datacenter(b)});
       link.delay_min = far;
     }
   }
@@ -153,6 +160,7 @@ base::Task<void> SimCluster::RunNode(int n, uint64_t incarnation) {
   // The nodes differ in their sharding, and each changes it at every start.
   if (options_.seed % 5 == 4) options.sharding_bits = static_cast<int>((incarnation + n) % 3 * 5);
   if (options_.seed % 6 == 5) options.open_sstables_max = 4;
+  if (options_.seed % 3 != 1) options.merged_stream_bytes_min = 0;
   if (options_.configure) options_.configure(n, options);
   auto started = co_await node::Node::Start(
       options, node::NodeDeps{machine.clock(), machine.random(), machine.executor(),

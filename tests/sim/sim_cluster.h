@@ -60,6 +60,11 @@ class SimCluster {
   int datacenters() const { return static_cast<int>(datacenter_names_.size()); }
   // The faults apply to all links; those between datacenters keep their delay.
   void SetLinkFaults(const rpc::LinkFaults& faults);
+  rpc::Bottleneck& bottleneck(int from, int to) { return *bottlenecks_.at({from, to}); }
+  // Sets ClusterOptions::address for the boots from now on.
+  void SetAddresses(decltype(ClusterOptions::address) address) {
+    options_.address = std::move(address);
+  }
   // The link from each node of `from` to each of `to`.
   void CutDatacenters(int from, int to);
 
@@ -151,6 +156,7 @@ class SimCluster {
   std::vector<std::string> errors_;
   std::vector<std::string> late_;
   std::vector<std::string> datacenter_names_;
+  std::map<std::pair<int, int>, std::shared_ptr<rpc::Bottleneck>> bottlenecks_;
   uint64_t next_query_ = 1;
   base::sim::Simulation simulation_;
   rpc::SimNetwork network_;

@@ -12,7 +12,7 @@ constexpr NamedWorkload kWorkloads[] = {
     {"decisions", RunDecisions}, {"transactions", RunTransactions},
     {"counters", RunCounters},   {"counters-ring", RunCountersOfRing},
     {"indexes", RunIndexes},     {"index-answers", RunIndexAnswers},
-    {"year", RunYear},
+    {"year", RunYear},           {"local", RunLocalLevels},
 };
 
 }  // namespace

@@ -80,6 +80,10 @@ RunReport RunRepair(const RunOptions& options);
 // single error, what needs it is UNAVAILABLE and leaves no trace.
 RunReport RunOutage(const RunOptions& options);
 
+// Every request at a local level succeeds at once while its datacenter is healthy, also after its nodes have restarted or moved.
+// Meanwhile two other datacenters are slow, cut off or dead. Afterwards hints alone make all replicas equal.
+RunReport RunLocalLevels(const RunOptions& options);
+
 // Tables, columns, types and keyspaces created, changed and dropped by many at once through all
 // nodes, under the nemesis of RunMixed, while rows are written: one order explains all answers, no
 // acknowledged change or write is lost, and no two nodes ever differ at one epoch.

@@ -237,6 +237,16 @@ Task<absl::Status> Admin::SetAutoCompaction(int n, bool enabled) {
                          [&](node::Node& node) { return RunSetAutoCompaction(node, request); });
 }
 
+Task<absl::Status> Admin::SetStreamLimits(int n, uint64_t bytes_per_second) {
+  v1::StreamLimits request;
+  v1::StreamLimits response;
+  request.set_all(bytes_per_second);
+  request.set_between_datacenters(bytes_per_second);
+  co_return co_await Run(n, "SetStreamLimits", [&](node::Node& node) {
+    return RunSetStreamLimits(node, request, response);
+  });
+}
+
 Task<absl::Status> Admin::SetTraceProbability(int n, double probability) {
   v1::SetTraceProbabilityRequest request;
   request.set_probability(probability);

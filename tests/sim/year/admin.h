@@ -44,6 +44,7 @@ class Admin {
   Task<absl::Status> Restore(int n, std::string table, std::string name);
   Task<absl::Status> RemoveSnapshot(int n, std::string table, std::string name);
   Task<absl::Status> SetAutoCompaction(int n, bool enabled);
+  Task<absl::Status> SetStreamLimits(int n, uint64_t bytes_per_second);
   Task<absl::Status> SetTraceProbability(int n, double probability);
   // Returns when the process waits to be stopped.
   Task<absl::Status> Drain(int n);

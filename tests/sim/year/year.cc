@@ -132,6 +132,7 @@ Task<void> Year::Maintain() {
   if (world_.Sometimes(Feature::kMaintenance, 0.3))
     (void)co_await admin_.SetTraceProbability(n, world_.Chance(0.5) ? 0.05 : 0);
   if (!world_.Sometimes(Feature::kMaintenance, 0.3)) co_return;
+  (void)co_await admin_.SetStreamLimits(n, n % 2 == 0 ? 200'000 : 0);
   (void)co_await admin_.PauseRepair(n, true);
   co_await base::SleepFor(world_.Millis(0, 500));
   (void)co_await admin_.PauseRepair(n, false);

@@ -1,0 +1,24 @@
+// What a cluster of several datacenters does in the background, so that a request at a local level never has to. Shard 0 only.
+#pragma once
+
+#include <string>
+
+#include "base/async/event.h"
+#include "base/seeded_bugs.h"
+#include "node/node.h"
+
+namespace tholos::node {
+
+// From any shard. It needs a majority of the metadata log.
+base::Task<absl::Status> CreatePaxosTable(Node* node, std::string keyspace,
+                                          base::Deadline deadline);
+
+// The log's leader gives every keyspace its Paxos table before the first conditional write needs it.
+base::Task<void> KeepPaxosTables(Node& node, const NodeDeps& deps, base::SeededBugs faults,
+                                 base::Event& stop);
+
+// Permissions are read at LOCAL_QUORUM. Whenever a node has come back, one node of each datacenter reads all roles at QUORUM, which
+// repairs the local replicas. A change that they have missed thus does not wait for hints or for repair.
+base::Task<void> KeepRolesCurrent(Node& node, const NodeDeps& deps, base::Event& stop);
+
+}  // namespace tholos::node
