@@ -58,6 +58,7 @@ std::vector<CommandGroup> CommandGroups() {
         {"repair resume", "repair resume"},
         {"repair limit", "repair limit 8"},
         {"repair scrub", "repair scrub shop.orders"},
+        {"repair confirm-disks", "repair confirm-disks"},
         {"flush", "flush shop"},
         {"compact", "compact shop.orders"}}},
       {"Change the ring (a new node joins when you start tholosd with --seeds)",

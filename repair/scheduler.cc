@@ -23,6 +23,19 @@ constexpr absl::Duration kLookIntervalMax = absl::Minutes(10);
 constexpr absl::Duration kFailureKept = absl::Seconds(30);
 // Hints get a head start after a crash, because they are cheaper than a pass.
 constexpr int64_t kAfterCrashSeconds = 3;
+// After an outage, a pass would send across the link what hints are about to send.
+constexpr absl::Duration kHintsHeadStartMax = absl::Minutes(30);
+
+bool SpansDatacenters(const ring::ClusterState& state, const Group& group) {
+  return std::ranges::any_of(group.replicas, [&](const ring::NodeId& replica) {
+    return state.DatacenterOf(replica) != state.DatacenterOf(group.replicas.front());
+  });
+}
+
+bool AnyNodeHasHints(const Context& context) {
+  return context.hint_bytes() > 0 ||
+         std::ranges::any_of(context.notices(), &cluster::RepairNotice::has_hints);
+}
 
 }  // namespace
 
@@ -95,7 +108,7 @@ std::optional<Scheduler::Work> Scheduler::WorkOn(const ring::ClusterState& state
   const bool scheduled = !heal_only && care == Care::kFull && !participant_.paused &&
                          context_.options.interval != absl::InfiniteDuration();
   const int64_t millis = context_.MonotonicMillis();
-  const Pace& pace = paces_.try_emplace(table.id, Pace{.first_seen = millis}).first->second;
+  Pace& pace = paces_.try_emplace(table.id, Pace{.first_seen = millis}).first->second;
 
   std::optional<Work> longest_waiting;
   int64_t oldest = kUnlimited;
@@ -111,7 +124,17 @@ std::optional<Scheduler::Work> Scheduler::WorkOn(const ring::ClusterState& state
       work = {Due(table, record, rested)};
     if (work.tokens.empty()) continue;
     if (!initiator_.CheckReplicas(state, group, work.heals).ok()) {
+      if (SpansDatacenters(state, group)) {
+        const absl::Duration head_start =
+            std::min(kHintsHeadStartMax, IntervalOf(context_.options, table) / 4);
+        pace.hints_first.Set(group.tokens, millis + absl::ToInt64Milliseconds(head_start));
+      }
       LookAgainIn(kBlockedPause);
+      continue;
+    }
+    if (!work.heals && pace.hints_first.UpTo(work.tokens, millis).empty() &&
+        AnyNodeHasHints(context_)) {
+      LookAgainIn(kTick);
       continue;
     }
     work.urgent = work.heals && TakesPartInChange(*groups, context_.self);
@@ -276,7 +299,7 @@ base::Task<void> Scheduler::Run() {
       return of.second.retry + kFailureKept < context_.clock.Now();
     });
     for (auto& [table, pace] : paces_) {
-      for (PassTimes* times : {&pace.retries, &pace.rests})
+      for (PassTimes* times : {&pace.retries, &pace.rests, &pace.hints_first})
         times->Set(times->UpTo({sstable::TokenInterval::All()}, context_.MonotonicMillis()),
                    kNever);
     }

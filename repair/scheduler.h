@@ -64,6 +64,7 @@ class Scheduler {
     PassTimes retries;  // Tokens that have failed wait until then.
     // By the clock of another replica, tokens that were just repaired can look due again.
     PassTimes rests;
+    PassTimes hints_first;  // Until then, tokens of which a replica was away wait for hints.
   };
 
   // Lowers `next_look_` to the time at which the table needs another look.

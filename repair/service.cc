@@ -125,7 +125,8 @@ base::Task<void> Service::Close() {
 cluster::RepairNotice Service::Notice() const {
   cluster::RepairNotice notice{.restoring = context_->state.has_gaps(),
                                .crash_seconds = std::max<int64_t>(0, ledger_.node().crash_seconds),
-                               .clock_lead_seconds = context_->time.LeadSeconds()};
+                               .clock_lead_seconds = context_->time.LeadSeconds(),
+                               .has_hints = context_->hint_bytes() > 0};
   if (!notice.restoring) return notice;
   const ring::ClusterState::Ptr state = context_->cluster.Get();
   for (const auto& table : state->schema().tables()) {

@@ -17,8 +17,30 @@ constexpr char kGivenUp[] = "the relay failed";
 constexpr int kShardBits = 48;  // the shard is in the bits above
 // A write takes no longer.
 constexpr uint64_t kStepMicrosMax = uint64_t{24} * 3600 * 1'000'000;
+// A request id has this bit if its coordinator understands the response kAllApplied.
+constexpr uint64_t kTakesJointResponse = uint64_t{1} << (kShardBits - 1);
+constexpr std::string_view kAllApplied = "\1";
+constexpr absl::Duration kJointResponseWait = absl::Milliseconds(10);
 
 }  // namespace
+
+// Replicas that all apply a write at about the same time cost one packet on the link.
+class Forwarder::JointResponse {
+ public:
+  explicit JointResponse(size_t replicas) : left_(replicas) {}
+
+  // Returns whether the relay's response stands for all. Every caller gets the same result.
+  base::Task<bool> Join(bool applied) {
+    if (applied && !decided_.is_set() && --left_ > 0)
+      co_await decided_.WaitUntil(base::Loop::Current().clock().Now() + kJointResponseWait);
+    decided_.Set();
+    co_return left_ == 0;
+  }
+
+ private:
+  size_t left_;
+  base::Event decided_;
+};
 
 std::string EncodeForwardedWrite(const ForwardedWrite& forwarded) {
   std::string out;
@@ -91,8 +113,11 @@ absl::StatusOr<ForwardAnswer> DecodeForwardAnswer(std::string_view bytes) {
 }
 
 Forwarder::Forwarder(Deps deps) : deps_(deps) {
-  for (int i = 0; i < deps_.executor.shard_count(); ++i)
+  for (int i = 0; i < deps_.executor.shard_count(); ++i) {
     shards_.push_back(std::make_unique<Shard>());
+    // A late answer to this node's previous run must not acknowledge a write of this one.
+    shards_.back()->next_id = static_cast<uint64_t>(deps_.executor.shard(i).clock().WallMicros());
+  }
 }
 
 void Forwarder::RegisterWith(rpc::Transport& transport, replica::Service& own) {
@@ -133,6 +158,11 @@ void Forwarder::Expected::GiveUp() {
   for (const Answer& answer : answers_) answer->Set(absl::CancelledError(kGivenUp));
 }
 
+void Forwarder::Expected::TakeResponse(std::string_view body) {
+  if (body != kAllApplied) return;
+  for (const Answer& answer : answers_) answer->Set(absl::OkStatus());
+}
+
 bool Forwarder::IsGivenUp(const absl::Status& answer) {
   return absl::IsCancelled(answer) && answer.message() == kGivenUp;
 }
@@ -141,8 +171,8 @@ std::shared_ptr<Forwarder::Expected> Forwarder::Expect(std::vector<ring::NodeId>
                                                        TraceHandle trace) {
   const int shard = deps_.executor.current_shard();
   THOLOS_CHECK(shard >= 0) << "writes are forwarded from a shard";
-  const uint64_t id =
-      static_cast<uint64_t>(shard) << kShardBits | shards_[static_cast<size_t>(shard)]->next_id++;
+  const uint64_t id = static_cast<uint64_t>(shard) << kShardBits | kTakesJointResponse |
+                      (shards_[static_cast<size_t>(shard)]->next_id++ % kTakesJointResponse);
   return std::make_shared<Expected>(this, id, std::move(others), std::move(trace));
 }
 
@@ -155,14 +185,21 @@ base::Task<absl::StatusOr<std::string>> Forwarder::HandleWrite(rpc::Incoming mes
                              replica::Write::Parse(std::move(forwarded.write)));
   const auto copy = std::make_shared<const replica::Write>(write);
   Shard& shard = *shards_[static_cast<size_t>(deps_.executor.current_shard())];
+  const auto joint = notes == nullptr && (forwarded.request_id & kTakesJointResponse) != 0
+                         ? std::make_shared<JointResponse>(forwarded.others.size() + 1)
+                         : nullptr;
   for (const ring::NodeId& other : forwarded.others) {
-    shard.scope.Spawn(HandOn({other, forwarded.request_id, message.from, message.epoch}, copy,
-                             message.deadline, /*traced=*/notes != nullptr));
+    shard.scope.Spawn(HandOn({other, forwarded.request_id, message.from, message.epoch, joint},
+                             copy, message.deadline, /*traced=*/notes != nullptr));
   }
   if (notes != nullptr)
     notes->Add(base::StrCat("handed on to ", forwarded.others.size(), " more of this datacenter"));
   message.verb = rpc::Verb::kWrite;
-  co_return co_await own.Apply(std::move(write), std::move(message), notes);
+  base::Loop& here = base::Loop::Current();
+  auto response = co_await own.Apply(std::move(write), std::move(message), notes);
+  co_await base::SwitchTo(here);
+  if (joint != nullptr && co_await joint->Join(response.ok())) co_return std::string(kAllApplied);
+  co_return response;
 }
 
 base::Task<void> Forwarder::HandOn(Forwarding what, replica::WritePtr write,
@@ -174,6 +211,7 @@ base::Task<void> Forwarder::HandOn(Forwarding what, replica::WritePtr write,
   absl::Status applied =
       co_await deps_.replicas.Apply(what.other, rpc::Verb::kWrite, std::move(write),
                                     {.deadline = deadline, .epoch = what.epoch, .trace = trace});
+  if (what.joint != nullptr && co_await what.joint->Join(applied.ok())) co_return;
   // The mark of what was sent does not travel.
   if (rpc::IsBrokenOff(applied)) applied = absl::DeadlineExceededError(applied.message());
   ForwardAnswer answer{what.request_id, what.other, std::move(applied)};

@@ -6,6 +6,7 @@
 //     ◄─────────── answer of its own
 //     ◄── kForwardAnswer, one-way ──  what each of the others said
 //
+// If all apply it within 10 ms of each other, the relay responds with the byte 1 and sends no kForwardAnswer.
 // If the relay fails, one of the others takes its place (send_remote.cc).
 //
 //   kForwardWrite   request id (fixed64) | count (varint) | the others' ids (16 each) |
@@ -86,6 +87,8 @@ class Forwarder {
     const Answer& answer_of(size_t other) const { return answers_[other]; }
     // The relay failed: every answer that did not come yet is IsGivenUp.
     void GiveUp();
+    // Takes the body of the relay's response, which may stand for all answers.
+    void TakeResponse(std::string_view body);
 
    private:
     Forwarder* const forwarder_;
@@ -112,12 +115,14 @@ class Forwarder {
                                                       replica::StepNotes* notes,
                                                       replica::Service& own);
   base::Task<absl::StatusOr<std::string>> HandleAnswer(rpc::Incoming message);
+  class JointResponse;
   // To whom, for whom, and by which state of the cluster it was planned.
   struct Forwarding {
     ring::NodeId other;
     uint64_t request_id = 0;
     base::Endpoint origin;
     uint64_t epoch = 0;
+    std::shared_ptr<JointResponse> joint;  // It is null if each replica gets an answer of its own.
   };
   base::Task<void> HandOn(Forwarding what, replica::WritePtr write, base::Deadline deadline,
                           bool traced);

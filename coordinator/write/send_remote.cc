@@ -163,14 +163,16 @@ base::Task<void> Writer::SendToRelay(ReplicaClient::Message message,
   const Request& request = *copy->request;
   const base::MonotonicTime sent = shard_.clock.Now();
   auto under_way = shard_.room.replicas.Send(ReplicaQueues::Kind::kWrite, attempt->relay.node);
-  const absl::Status applied =
-      co_await shard_.replicas.Ask(attempt->relay.node, std::move(message), request.asking());
+  const auto response = co_await shard_.replicas.AskForAnswer(attempt->relay.node,
+                                                              std::move(message), request.asking());
+  const absl::Status& applied = response.status();
   under_way.Ended(applied);
   const base::MonotonicTime now = shard_.clock.Now();
   if (!absl::IsUnavailable(applied))
     copy->queue.Note(request.write->body.size(), sent, now, absl::IsDeadlineExceeded(applied));
   attempt->others_due = now + ((request.deadline - now) / 2);
   if (attempt->expected != nullptr && absl::IsUnavailable(applied)) attempt->expected->GiveUp();
+  if (attempt->expected != nullptr && response.ok()) attempt->expected->TakeResponse(*response);
   if (shard_.options.faults.Has("relay_answers_for_all") && applied.ok())
     for (size_t i = 0; i < attempt->others.size(); ++i)
       attempt->expected->answer_of(i)->Set(absl::OkStatus());

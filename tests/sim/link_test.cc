@@ -1,6 +1,7 @@
 // What crosses the link between two datacenters, and at whose expense.
 #include "absl/strings/escaping.h"
 #include "coordinator/coordinator_impl.h"
+#include "coordinator/hints/hint_relay.h"
 #include "data/codec.h"
 #include "gmock/gmock.h"
 #include "node/node_options.h"
@@ -109,6 +110,33 @@ TEST(Link, HintsCrossOnceAndFillTheLinkWithoutAQueue) {
   EXPECT_LT(sites.SecondsUntil([&] { return sites.HintsAreDelivered(); }), 14);
   EXPECT_TRUE(sites.AllHaveAllRows());
   EXPECT_LT(sites.Copies(), 1.1);
+}
+
+TEST(Link, ARelayAnswersOnlyForReplicasThatHaveTheWrite) {
+  TwoSites sites(3);
+  const std::string insert = "INSERT INTO t.big (k) VALUES (1)";
+  const auto write = [&](RingStory::Level level) {
+    return sites.cluster().QueryAndWait(0, insert, AtLevel(level)).ok();
+  };
+  for (const int n : {3, 4, 5}) {
+    EXPECT_TRUE(write(RingStory::Level::kAll));
+    sites.cluster().network().Isolate(sites.cluster().name(n));
+    EXPECT_FALSE(write(RingStory::Level::kAll));
+    EXPECT_TRUE(write(RingStory::Level::kEachQuorum));
+    sites.HealLink();
+  }
+}
+
+TEST(Link, MalformedRelayedHintsAreRefused) {
+  base::RandomStream random(7);
+  for (int i = 0; i < 10'000; ++i) {
+    std::string bytes(1, static_cast<char>(1 + (i % 255)));
+    for (int words = i % 9; words > 0; --words) base::PutFixed64(&bytes, random.Next());
+    const auto hints = coordinator::DecodeRelayedHints(bytes);
+    EXPECT_TRUE(hints.ok() ? coordinator::EncodeRelayedHints(*hints) == bytes
+                           : absl::IsDataLoss(hints.status()))
+        << i;
+  }
 }
 
 TEST(Link, AReplicaThatReturnsLateGetsHintsOfItsOwn) {
