@@ -98,7 +98,7 @@ target_link_libraries(tholos-sim PRIVATE tholos_sim_tables CLI11::CLI11)
 add_executable(tholos-mutants sim/main.cc)
 target_link_libraries(tholos-mutants PRIVATE
   tholos_backup_seeded tholos_cluster_seeded tholos_coordinator_seeded tholos_repair_seeded tholos_replica_seeded tholos_sstable_seeded tholos_storage_seeded
-  tholos_watch_seeded
+  tholos_node_seeded tholos_watch_seeded
   tholos_sim_tables CLI11::CLI11)
 # A sixth of their time otherwise goes into the C library's malloc.
 target_link_libraries(tholos-sim PRIVATE tholos_allocator)
