@@ -122,15 +122,20 @@ std::optional<Scheduler::Work> Scheduler::WorkOn(const ring::ClusterState& state
       work.tokens = replica::Common(record.gap.tokens, ready);
     if (work.tokens.empty() && scheduled && !group.changing && group.replicas.size() > 1)
       work = {Due(table, record, rested)};
-    if (work.tokens.empty()) continue;
+    if (work.tokens.empty()) {
+      if (scheduled && rested == group.tokens) pace.hints_first.Set(group.tokens, kNever);
+      continue;
+    }
     if (!initiator_.CheckReplicas(state, group, work.heals).ok()) {
-      if (SpansDatacenters(state, group)) {
-        const absl::Duration head_start =
-            std::min(kHintsHeadStartMax, IntervalOf(context_.options, table) / 4);
-        pace.hints_first.Set(group.tokens, millis + absl::ToInt64Milliseconds(head_start));
-      }
+      if (SpansDatacenters(state, group))
+        pace.hints_first.Set(pace.hints_first.UpTo(group.tokens, kNever), kUnlimited);
       LookAgainIn(kBlockedPause);
       continue;
+    }
+    if (pace.hints_first.Span(group.tokens).second == kUnlimited) {
+      const absl::Duration head_start =
+          std::min(kHintsHeadStartMax, IntervalOf(context_.options, table) / 4);
+      pace.hints_first.Set(group.tokens, millis + absl::ToInt64Milliseconds(head_start));
     }
     if (!work.heals && pace.hints_first.UpTo(work.tokens, millis).empty() &&
         AnyNodeHasHints(context_)) {
@@ -299,7 +304,7 @@ base::Task<void> Scheduler::Run() {
       return of.second.retry + kFailureKept < context_.clock.Now();
     });
     for (auto& [table, pace] : paces_) {
-      for (PassTimes* times : {&pace.retries, &pace.rests, &pace.hints_first})
+      for (PassTimes* times : {&pace.retries, &pace.rests})
         times->Set(times->UpTo({sstable::TokenInterval::All()}, context_.MonotonicMillis()),
                    kNever);
     }
@@ -341,6 +346,12 @@ std::string Scheduler::ProblemOf(const ring::ClusterState& state,
   if (changing) return "the ring is changing";
   if (participant_.paused) return "repair is paused";
   if (context_.options.interval == absl::InfiniteDuration()) return "repair_interval is 0";
+  if (const auto pace = paces_.find(table.id);
+      pace != paces_.end() &&
+      pace->second.hints_first.Span(SharedTokens(*groups, context_.self)).second >
+          context_.MonotonicMillis() &&
+      AnyNodeHasHints(context_))
+    return "a pass waits for the delivery of hints";
   // Another replica may have repaired the table since this node's attempt failed.
   const auto failure = failures_.find(table.id);
   const TableRecord& record = ledger_.Peek(table.id);

@@ -64,7 +64,8 @@ class Scheduler {
     PassTimes retries;  // Tokens that have failed wait until then.
     // By the clock of another replica, tokens that were just repaired can look due again.
     PassTimes rests;
-    PassTimes hints_first;  // Until then, tokens of which a replica was away wait for hints.
+    // When the head start of hints ends: kUnlimited while a replica is away. A pass that is due grants only one.
+    PassTimes hints_first;
   };
 
   // Lowers `next_look_` to the time at which the table needs another look.
