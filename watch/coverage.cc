@@ -1,6 +1,8 @@
 #include "watch/coverage.h"
 
 #include <algorithm>
+#include <set>
+#include <utility>
 
 namespace tholos::watch {
 
@@ -69,6 +71,20 @@ bool HasAllReplicas(const std::vector<Placement>& placements, const TokensByNode
       common = replica::Common(common, TokensOf(nodes, node));
     return !placement.natural.empty() && !common.empty();
   });
+}
+
+std::vector<ring::NodeId> ReduceToQuorums(const std::vector<Placement>& placements,
+                                          const std::vector<ring::NodeId>& nodes, size_t quorum) {
+  std::set<ring::NodeId> kept(nodes.begin(), nodes.end());
+  const auto is_kept = [&kept](const ring::NodeId& node) { return kept.contains(node); };
+  for (const ring::NodeId& node : nodes) {
+    const auto needs_it = [&](const Placement& placement) {
+      return std::ranges::count(placement.natural, node) > 0 &&
+             std::cmp_less_equal(std::ranges::count_if(placement.natural, is_kept), quorum);
+    };
+    if (std::ranges::none_of(placements, needs_it)) kept.erase(node);
+  }
+  return {kept.begin(), kept.end()};
 }
 
 }  // namespace tholos::watch

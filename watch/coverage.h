@@ -43,6 +43,10 @@ bool HidesQuorum(const ring::ClusterState& state, const std::string& keyspace,
 // Whether all natural replicas of some token are in `nodes`.
 bool HasAllReplicas(const std::vector<Placement>& placements, const TokensByNode& nodes);
 
+// Leaves out each of `nodes` in turn, unless a placement needs it for its quorum.
+std::vector<ring::NodeId> ReduceToQuorums(const std::vector<Placement>& placements,
+                                          const std::vector<ring::NodeId>& nodes, size_t quorum);
+
 // Empty for a node that is not listed.
 TokenSet TokensOf(const TokensByNode& all, const ring::NodeId& node);
 

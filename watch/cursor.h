@@ -39,6 +39,9 @@ struct Origin {
 using UnloggedData = std::map<Origin, TokenSet>;
 
 struct Cursor {
+  // As `table_version`, it matches no table, so a stream that resumes here begins with a reset.
+  static constexpr uint64_t kResetPending = 0;
+
   uint64_t subject = 0;        // a hash of the table's name and of the watched tokens
   uint64_t table_version = 0;  // a hash of its storage generation and its dropped columns
   uint64_t epoch = 0;          // A node must have reached it to serve the cursor.

@@ -1,8 +1,10 @@
 #include "watch/follower.h"
 
 #include <algorithm>
+#include <functional>
 #include <limits>
 #include <set>
+#include <utility>
 
 #include "base/status_macros.h"
 #include "base/strings.h"
@@ -82,6 +84,7 @@ absl::Status Follower::Take(const Mailbox::Reply& reply) {
   // The page is read again when there is room.
   if (backlog_.IsFull(reply.node)) {
     log.due |= !log.restoring;
+    log.more |= !log.restoring;
     return absl::OkStatus();
   }
   const PollResponse& response = *reply.response;
@@ -153,10 +156,23 @@ bool Follower::AllRead() const {
   });
 }
 
+bool Follower::IsHeldBack(const ring::NodeId& node) const {
+  return Counts(node) && logs_.at(node).error.ok() && backlog_.IsFull(node);
+}
+
 bool Follower::at_end() const {
-  return started_ && AllRead() && cursor_.unlogged.empty() &&
-         std::ranges::none_of(
-             logs_, [](const auto& log) { return log.second.more && log.second.error.ok(); });
+  return started_ && cursor_.unlogged.empty() &&
+         std::ranges::none_of(logs_, [this](const auto& each) {
+           const Log& log = each.second;
+           return IsHeldBack(each.first) ||
+                  (IsReading(each.first) && (log.more || log.stale_until.has_value()));
+         });
+}
+
+bool Follower::is_behind() const {
+  return std::ranges::any_of(logs_, [this](const auto& log) {
+    return log.second.more && IsReading(log.first) && Counts(log.first);
+  });
 }
 
 // It judges once as if the logs that cannot be read now were complete, and once as if they were lost.
@@ -279,23 +295,41 @@ absl::Status Follower::CheckAvailable() const {
   return absl::OkStatus();
 }
 
-absl::Status Follower::CheckDecidable() const {
-  if (cursor_.unlogged.empty() || !AllRead() || !backlog_.empty()) return absl::OkStatus();
+absl::Status Follower::CheckNotStalled() const {
+  const bool is_undecided = !cursor_.unlogged.empty() && AllRead();
   for (const auto& [node, log] : logs_) {
-    if (!log.error.ok())
+    if (IsHeldBack(node))
+      return absl::UnavailableError(base::StrCat(
+          "the watch cannot read more changes of ", state_->Find(node)->internode.ToString(),
+          log.restoring ? " until it has restored its lost data" : " until the ring change ends"));
+    if (is_undecided && !IsReadable(node))
       return absl::UnavailableError(base::StrCat(
           "the watch cannot rule out a gap until ", state_->Find(node)->internode.ToString(),
-          " responds. Resume it, or start again with a snapshot"));
+          log.restoring ? " has restored its lost data" : " responds",
+          ". Resume it, or start again with a snapshot"));
   }
   return absl::OkStatus();
 }
 
-std::vector<ring::NodeId> Follower::ReadableNodes() const {
+bool Follower::HasReadableQuorum(const ring::ReplicaSet& replicas) const {
+  return std::cmp_greater_equal(
+      std::ranges::count_if(
+          replicas, [this](const ring::NodeId& node) { return Counts(node) && IsReadable(node); }),
+      quorum_);
+}
+
+std::vector<ring::NodeId> Follower::SnapshotReplicas(
+    const std::map<ring::NodeId, int>& failures) const {
   std::vector<ring::NodeId> readable;
   for (const auto& [node, log] : logs_) {
     if (IsReadable(node)) readable.push_back(node);
   }
-  return readable;
+  if (failures.empty()) return readable;
+  std::erase_if(readable, [this](const ring::NodeId& node) { return !Counts(node); });
+  std::ranges::stable_sort(readable, std::greater(), [&failures](const ring::NodeId& node) {
+    return failures.contains(node) ? failures.at(node) : 0;
+  });
+  return ReduceToQuorums(placements_, readable, quorum_);
 }
 
 void Follower::NoteSnapshotPage(const std::vector<ring::NodeId>& replicas,

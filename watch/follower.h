@@ -38,21 +38,26 @@ class Follower {
   bool needs_snapshot() const { return needs_snapshot_; }
   // All that can be read is in the backlog, and no gap is possible.
   bool at_end() const;
+  // A log that counts has more pages, which can be read.
+  bool is_behind() const;
   // Whether the cursor has changed in a way that matters, since the last call.
   bool TakeProgress() { return std::exchange(progressed_, false); }
   // kUnavailable: the logs of too few replicas of some token can be read.
   absl::Status CheckAvailable() const;
-  // kUnavailable: whether there is a gap depends on a log that cannot be read.
-  absl::Status CheckDecidable() const;
+  // For a backlog of which nothing can be delivered. kUnavailable says what keeps the logs from being read to their ends.
+  absl::Status CheckNotStalled() const;
 
   bool IsReadable(const ring::NodeId& node) const;
   bool Counts(const ring::NodeId& node) const;  // towards the consistency level
   size_t quorum() const { return quorum_; }
-  std::vector<ring::NodeId> ReadableNodes() const;
+  bool HasReadableQuorum(const ring::ReplicaSet& replicas) const;
+  // All that are readable. After failed pages only a quorum of each range, of those with the fewest failures.
+  std::vector<ring::NodeId> SnapshotReplicas(const std::map<ring::NodeId, int>& failures) const;
   // A snapshot has read these tokens from `replicas`. The other replicas become inexact.
   void NoteSnapshotPage(const std::vector<ring::NodeId>& replicas, sstable::TokenInterval tokens);
 
   Backlog& backlog() { return backlog_; }
+  const Backlog& backlog() const { return backlog_; }
   Cursor MakeCursor() const;
 
  private:
@@ -79,6 +84,7 @@ class Follower {
   absl::Status TakeEntries(const ring::NodeId& node, const PollResponse& response);
   void AddUnlogged(const Origin& origin, const TokenSet& tokens);
   bool IsReading(const ring::NodeId& node) const;
+  bool IsHeldBack(const ring::NodeId& node) const;
   bool AllRead() const;
   absl::Status JudgeCoverage();
   void DropFormerReplicas();

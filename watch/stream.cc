@@ -16,7 +16,7 @@ constexpr absl::Duration kHeartbeatMax = absl::Minutes(5);
 constexpr absl::Duration kHeartbeatTick = absl::Seconds(5);
 // The last replica reports a write after its delivery. A cursor from before that would repeat the write.
 constexpr absl::Duration kCursorDelay = absl::Milliseconds(200);
-constexpr absl::Duration kUndecidedMax = absl::Seconds(30);
+constexpr int kSnapshotYieldsMax = 256;
 constexpr absl::Duration kResetInterval = absl::Seconds(2);  // A bulk load leaves many markers.
 constexpr size_t kBatchBytes = 512 << 10;
 
@@ -81,6 +81,7 @@ absl::Status LogStream::Start(const Request& request) {
   THOLOS_RETURN_IF_ERROR(FollowSchema());
   THOLOS_RETURN_IF_ERROR(hub_.Add(&mailbox_, {request.options.who, request.needs_role,
                                               watched_.table->keyspace, watched_.table->name}));
+  cursor_skips_reset_ = cursor.table_version != Cursor::kResetPending;
   if (request.cursor.empty() ? request.snapshot : cursor.table_version != table_version_) {
     Reset();
   } else {
@@ -150,7 +151,7 @@ base::Task<absl::StatusOr<Batch>> LogStream::Next() {
 
 base::Task<absl::Status> LogStream::Step() {
   state_ = context().cluster.Get();
-  caught_up_ = writes_wait_ = false;
+  caught_up_ = false;
   THOLOS_CO_RETURN_IF_ERROR(FollowSchema());
   if (follower_->needs_snapshot() && Now() >= next_reset_) Reset();
   if (Now() >= heartbeat_at_) {
@@ -169,9 +170,8 @@ base::Task<absl::Status> LogStream::Step() {
   if (follower_->TakeProgress()) cursor_due_ = std::min(cursor_due_, Now() + kCursorDelay);
   const absl::Status available = follower_->CheckAvailable();
   THOLOS_CO_RETURN_IF_ERROR(CheckProgress(available, kOutageMax, &unavailable_since_));
-  THOLOS_CO_RETURN_IF_ERROR(
-      CheckProgress(follower_->CheckDecidable(), kUndecidedMax, &undecided_since_));
-  const bool may_read = follower_->started() && available.ok() && !hub_.is_full();
+  const bool may_read =
+      follower_->started() && available.ok() && !hub_.is_full() && !MustAnnounceReset();
   if (may_read && resumable_ && reads_.empty()) THOLOS_CO_RETURN_IF_ERROR(PlanReads());
   // The logs are read no faster than their writes are delivered.
   if (reads_.empty() || !may_read) follower_->SendPolls();
@@ -181,10 +181,16 @@ base::Task<absl::Status> LogStream::Step() {
 
   wake_at_ = std::min(wake_at_, cursor_due_);
   if (std::exchange(reset_due_, false)) changes_.push_back({.kind = Change::Kind::kReset});
-  if (!reads_.empty()) THOLOS_CO_RETURN_IF_ERROR(co_await ReadChanges());
-  if (in_snapshot_ && reads_.empty()) THOLOS_CO_RETURN_IF_ERROR(co_await ReadSnapshot());
-  caught_up_ = !in_snapshot_ && !writes_wait_ && reads_.empty() && follower_->at_end();
-  co_return absl::OkStatus();
+  // Changes go first, because the logs would expire behind a long snapshot.
+  if (!reads_.empty()) {
+    THOLOS_CO_RETURN_IF_ERROR(co_await ReadChanges());
+  } else if (in_snapshot_ && (!follower_->is_behind() || ++snapshot_yields_ > kSnapshotYieldsMax)) {
+    snapshot_yields_ = 0;
+    THOLOS_CO_RETURN_IF_ERROR(co_await ReadSnapshot());
+  }
+  const absl::StatusOr<bool> delivered = reads_.empty() ? IsBacklogDelivered() : false;
+  caught_up_ = !in_snapshot_ && delivered.value_or(false) && follower_->at_end();
+  co_return CheckProgress(delivered.status(), kStallMax, &stalled_since_);
 }
 
 // Another node may be able to serve the stream, so a lasting failure ends it.
@@ -202,9 +208,10 @@ absl::Status LogStream::CheckProgress(const absl::Status& status, absl::Duration
 
 bool LogStream::HasBatch() const {
   if (!changes_.empty()) return true;
-  if (!follower_->started() || follower_->needs_snapshot() || reset_due_ || !reads_.empty() ||
+  if (!follower_->started() || follower_->needs_snapshot() || !reads_.empty() ||
       unavailable_since_.has_value())
     return false;
+  if (reset_due_) return MustAnnounceReset();
   return Now() >= cursor_due_ || (caught_up_ && !told_caught_up_);
 }
 
@@ -227,6 +234,8 @@ Batch LogStream::TakeBatch() {
     Cursor cursor = follower_->MakeCursor();
     cursor.in_snapshot = in_snapshot_;
     cursor.snapshot_after = snapshot_after_;
+    if (reset_due_) cursor.table_version = Cursor::kResetPending;
+    cursor_skips_reset_ = !reset_due_;
     batch.cursor = cursor.Encode();
     batch.caught_up = caught_up_;
     resumable_ = true;

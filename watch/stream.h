@@ -4,6 +4,7 @@
 // goes back to an older state. The starting positions are taken before a snapshot, so no write falls in between.
 #pragma once
 
+#include <map>
 #include <memory>
 #include <optional>
 #include <vector>
@@ -27,6 +28,7 @@ class LogStream final : public Stream {
 
  private:
   static constexpr absl::Duration kOutageMax = absl::Seconds(5);
+  static constexpr absl::Duration kStallMax = absl::Seconds(30);
 
   const Context& context() const { return hub_.context(); }
   base::MonotonicTime Now() const { return context().clock.Now(); }
@@ -39,6 +41,8 @@ class LogStream final : public Stream {
   base::Task<absl::Status> Step();
   absl::Status CheckProgress(const absl::Status& status, absl::Duration patience,
                              std::optional<base::MonotonicTime>* failing_since);
+  // A consumer that has emptied its copy must not have a cursor from which it would get no snapshot.
+  bool MustAnnounceReset() const { return reset_due_ && cursor_skips_reset_; }
   bool HasBatch() const;
   Batch TakeBatch();
 
@@ -48,10 +52,15 @@ class LogStream final : public Stream {
   std::optional<ring::ReplicaSet> WitnessesOf(const Backlog::Write& write,
                                               const ring::TokenReplicas& replicas,
                                               Standing standing);
+  // Whether the backlog has no undelivered write that may have been acknowledged. An error says why the stream cannot get there.
+  absl::StatusOr<bool> IsBacklogDelivered() const;
   void FinishWrites(const PartitionRead& read);
   absl::Status PlanReads();
   base::Task<absl::StatusOr<coordinator::ReadPage>> Read(
       data::ReadCommand command, const std::vector<ring::NodeId>& including);
+  // Returns no page if the round has fetched enough meanwhile.
+  base::Task<absl::StatusOr<std::optional<coordinator::ReadPage>>> ReadInRound(
+      const PartitionRead& read, int64_t now_seconds, size_t* fetched_bytes);
   base::Task<absl::Status> ReadChanges();
   base::Task<absl::Status> ReadSnapshot();
 
@@ -73,9 +82,13 @@ class LogStream final : public Stream {
 
   bool resumable_ = false;  // If the consumer starts again now, it misses nothing.
   bool reset_due_ = false;
+  bool cursor_skips_reset_ = false;  // the consumer's latest
   bool in_snapshot_ = false;
   std::optional<data::Position> snapshot_after_;
-  bool writes_wait_ = false;
+  int snapshot_yields_ = 0;  // to the logs, since its last page
+  std::map<ring::NodeId, int>
+      snapshot_failures_;  // the failed pages in which each replica took part
+  base::Deadline snapshot_failures_until_;
   bool caught_up_ = false;
   bool told_caught_up_ = false;
   base::Deadline wake_at_;
@@ -83,7 +96,7 @@ class LogStream final : public Stream {
   base::Deadline heartbeat_at_;
   base::Deadline next_reset_;
   std::optional<base::MonotonicTime> unavailable_since_;
-  std::optional<base::MonotonicTime> undecided_since_;
+  std::optional<base::MonotonicTime> stalled_since_;
   std::optional<base::MonotonicTime> snapshot_failing_since_;
 };
 

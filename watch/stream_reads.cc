@@ -17,6 +17,9 @@ constexpr size_t kPartitionsAtOnce = 32;
 constexpr size_t kWritesAtOnce = 512;
 // A cursor follows each round of reads, and a stream holds one round for its consumer.
 constexpr size_t kRoundBytes = 1 << 20;
+// Replicas send whole rows, also if few columns are selected.
+constexpr size_t kRoundFetchedBytes = 8 << 20;
+constexpr absl::Duration kSnapshotFailuresKept = absl::Minutes(1);
 
 bool IsBeforeSwitch(const ring::ClusterState& state, const ring::TokenReplicas& replicas) {
   return !replicas.other.empty() && !state.transition().switched;
@@ -33,8 +36,11 @@ Standing LogStream::StandingOf(const Backlog::Write& write,
     });
   };
   if (reports_in(replicas.natural) + reports_in(replicas.pending) == 0) return Standing::kOrphaned;
+  ring::ReplicaSet future;
+  for (const ring::NodeId& node : replicas.other)
+    if (follower_->Counts(node)) future.push_back(node);
   const bool is_final = !IsBeforeSwitch(*state_, replicas) || write.predates_ring ||
-                        2 * reports_in(replicas.other) > std::ssize(replicas.other);
+                        2 * reports_in(future) > std::ssize(future);
   return is_final || context().faults.Has("undone_writes_kept") ? Standing::kFinal
                                                                 : Standing::kProvisional;
 }
@@ -60,7 +66,6 @@ std::optional<ring::ReplicaSet> LogStream::WitnessesOf(const Backlog::Write& wri
           write.since + (write.failures == 0 ? kQuorumWait : kReadRetryPause);
       Now() < due) {
     wake_at_ = std::min(wake_at_, due);
-    writes_wait_ = true;
     return std::nullopt;
   }
   if (!readable.empty()) return ring::ReplicaSet{readable[write.failures % readable.size()]};
@@ -68,6 +73,28 @@ std::optional<ring::ReplicaSet> LogStream::WitnessesOf(const Backlog::Write& wri
     if (follower_->IsReadable(node)) readable.push_back(node);
   }
   return readable;
+}
+
+absl::StatusOr<bool> LogStream::IsBacklogDelivered() const {
+  absl::Status stalled;
+  for (const auto& [order, write] : follower_->backlog().writes()) {
+    THOLOS_ASSIGN_OR_RETURN(const ring::TokenReplicas* replicas,
+                            state_->FindTokenReplicas(watched_.table->keyspace, write.token));
+    if (StandingOf(write, *replicas) == Standing::kOrphaned) return false;
+    if (write.provisional && IsBeforeSwitch(*state_, *replicas)) continue;
+    for (const Backlog::Write::Report& report : write.reports) {
+      if (follower_->IsReadable(report.node) &&
+          std::ranges::count(replicas->natural, report.node) > 0)
+        return false;
+    }
+    // If a quorum's logs lack the write, it was not acknowledged at this level.
+    if (stalled.ok() && !follower_->HasReadableQuorum(replicas->natural))
+      stalled =
+          absl::UnavailableError("the replicas that have a change are down or restoring lost data");
+  }
+  THOLOS_RETURN_IF_ERROR(stalled);
+  THOLOS_RETURN_IF_ERROR(follower_->CheckNotStalled());
+  return true;
 }
 
 absl::Status LogStream::PlanReads() {
@@ -91,10 +118,8 @@ absl::Status LogStream::PlanReads() {
       continue;
     }
     auto read = std::ranges::find(reads_, key, &PartitionRead::key);
-    if (++planned > round_writes_ || (read == reads_.end() && reads_.size() == kPartitionsAtOnce)) {
-      writes_wait_ = true;
+    if (++planned > round_writes_ || (read == reads_.end() && reads_.size() == kPartitionsAtOnce))
       break;
-    }
     if (read == reads_.end()) read = reads_.emplace(read, format_, std::move(key));
     read->Add(
         {order, standing, write.reports.size(), state_->transition().epoch, write.predates_ring},
@@ -128,15 +153,27 @@ base::Task<absl::StatusOr<coordinator::ReadPage>> LogStream::Read(
   co_return page;
 }
 
+base::Task<absl::StatusOr<std::optional<coordinator::ReadPage>>> LogStream::ReadInRound(
+    const PartitionRead& read, int64_t now_seconds, size_t* fetched_bytes) {
+  if (*fetched_bytes >= kRoundFetchedBytes) co_return std::nullopt;
+  auto page = co_await Read(read.NextCommand(now_seconds), read.including);
+  if (*fetched_bytes >= kRoundFetchedBytes) co_return std::nullopt;
+  if (!page.ok()) co_return page.status();
+  for (const data::Partition& partition : page->partitions)
+    *fetched_bytes += data::ApproximateBytes(partition);
+  co_return std::optional(*std::move(page));
+}
+
 base::Task<absl::Status> LogStream::ReadChanges() {
   const auto turn = co_await hub_.reads().Acquire(std::ssize(reads_));
   wake_at_ = Now();
   if (ended() || hub_.is_full()) co_return absl::OkStatus();
   const int64_t now_seconds = context().clock.WallSeconds();
-  std::vector<base::Task<absl::StatusOr<coordinator::ReadPage>>> reading;
+  size_t fetched_bytes = 0;
+  std::vector<base::Task<absl::StatusOr<std::optional<coordinator::ReadPage>>>> reading;
   reading.reserve(reads_.size());
   for (const PartitionRead& read : reads_)
-    reading.push_back(Read(read.NextCommand(now_seconds), read.including));
+    reading.push_back(ReadInRound(read, now_seconds, &fetched_bytes));
   const auto pages = co_await base::WhenAll(std::move(reading));
 
   Backlog& backlog = follower_->backlog();
@@ -155,16 +192,15 @@ base::Task<absl::Status> LogStream::ReadChanges() {
         if (++write.failures == kReadFailuresMax)
           co_return absl::UnavailableError(pages[i].status().message());
       }
-      writes_wait_ = true;
       continue;
     }
-    if (bytes >= kRoundBytes) {
-      writes_wait_ = true;
+    const std::optional<coordinator::ReadPage>& page = *pages[i];
+    if (!page.has_value() || bytes >= kRoundBytes) {
       if (read.begun()) unfinished.push_back(std::move(read));
       continue;
     }
     const size_t before = changes.size();
-    THOLOS_CO_RETURN_IF_ERROR(read.TakePage(*pages[i], now_seconds, context().faults, &changes));
+    THOLOS_CO_RETURN_IF_ERROR(read.TakePage(*page, now_seconds, context().faults, &changes));
     for (size_t added = before; added < changes.size(); ++added)
       bytes += changes[added].second.row->size();
     writes += std::min(read.writes().size(), changes.size() - before);
@@ -175,6 +211,7 @@ base::Task<absl::Status> LogStream::ReadChanges() {
     }
   }
   reads_ = std::move(unfinished);
+  bytes = std::max(bytes, fetched_bytes / (kRoundFetchedBytes / kRoundBytes));
   if (bytes > 0) round_writes_ = std::clamp<size_t>(writes * kRoundBytes / bytes, 1, kWritesAtOnce);
   std::ranges::stable_sort(changes, {}, &OrderedChange::first);
   for (OrderedChange& change : changes) changes_.push_back(std::move(change.second));
@@ -198,7 +235,8 @@ base::Task<absl::Status> LogStream::ReadSnapshot() {
   wake_at_ = std::min(wake_at_, Now() + kReadRetryPause);
   if (ended() || hub_.is_full()) co_return absl::OkStatus();
   const int64_t now_seconds = context().clock.WallSeconds();
-  const std::vector<ring::NodeId> replicas = follower_->ReadableNodes();
+  if (Now() >= snapshot_failures_until_) snapshot_failures_.clear();
+  const std::vector<ring::NodeId> replicas = follower_->SnapshotReplicas(snapshot_failures_);
   planned_ring_ = state_->transition().epoch;
   const auto page = co_await Read({.table = watched_.table->id,
                                    .key = watched_.key,
@@ -208,7 +246,11 @@ base::Task<absl::Status> LogStream::ReadSnapshot() {
                                    .bytes_limit = 512 << 10,
                                    .now_seconds = now_seconds},
                                   replicas);
-  THOLOS_CO_RETURN_IF_ERROR(CheckProgress(page.status(), kOutageMax, &snapshot_failing_since_));
+  THOLOS_CO_RETURN_IF_ERROR(CheckProgress(page.status(), kStallMax, &snapshot_failing_since_));
+  if (!page.ok() && !absl::IsAborted(page.status())) {
+    for (const ring::NodeId& node : replicas) ++snapshot_failures_[node];
+    snapshot_failures_until_ = Now() + kSnapshotFailuresKept;
+  }
   if (!page.ok()) co_return absl::OkStatus();
   for (const data::Partition& partition : page->partitions) {
     if (partition.static_row.has_value()) {

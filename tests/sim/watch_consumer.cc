@@ -63,6 +63,7 @@ base::Task<void> WatchConsumer::Run(watch::Service* service, watch::Request requ
     status = batch.status();
     if (!status.ok() || connection->consumer == nullptr) break;
     connection->consumer->Take(*batch);
+    if (connection->consumer == nullptr) break;
     if (const absl::Duration pause = connection->consumer->pause; pause > absl::ZeroDuration())
       co_await base::SleepFor(pause);
   }
@@ -86,6 +87,7 @@ void WatchConsumer::Take(const watch::Batch& batch) {
     if (on_change != nullptr) on_change(change, values);
     if (change.id.empty() || ids_.insert(change.id).second || !drops_repeats) Apply(change, values);
   }
+  if (crashes != nullptr && crashes()) return Disconnect();
   caught_up = batch.caught_up;
   if (batch.cursor.empty()) return;
   request.cursor = batch.cursor;

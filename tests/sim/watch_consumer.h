@@ -41,6 +41,8 @@ class WatchConsumer {
   watch::Request request;
   absl::Duration pause;  // after each batch
   bool drops_repeats = true;
+  // Asked when a batch is applied. If true, the stream breaks before the cursor is stored.
+  std::function<bool()> crashes;
   std::function<void(const watch::Change&, const Values&)> on_change;  // also for repeats
   std::function<void()> on_cursor;
   absl::Status status;  // why the last stream ended

@@ -5,6 +5,7 @@
 #include "tests/sim/ring_story.h"
 #include "tests/sim/watch_consumer.h"
 #include "tests/sim/year/links.h"
+#include "watch/cursor.h"
 
 namespace tholos::sim {
 namespace {
@@ -198,6 +199,60 @@ TEST(WatchTest, LargeRowsAreReadInPages) {
   story.Run("DELETE FROM t.w USING TIMESTAMP 5 WHERE p = 1 AND c >= 10");
   EXPECT_EQ(story.Copied(), 59u);
   EXPECT_EQ(story.changes.size(), 61u + 1 + 49);
+}
+
+TEST(WatchTest, IsNotCaughtUpBetweenTheRoundsOfAPartition) {
+  WatchStory story(1, 1);
+  story.consumer.Disconnect();
+  for (int c = 0; c < 1000; ++c)
+    story.Run(base::StrCat("INSERT INTO t.w (p, c, v) VALUES (1, ", c, ", '", std::string(500, 'x'),
+                           "')"));
+  story.consumer.on_cursor = [&] {
+    EXPECT_TRUE(!story.consumer.caught_up || story.consumer.Rows().size() == 1000);
+  };
+  EXPECT_EQ(story.Resume(), absl::OkStatus());
+}
+
+TEST(WatchTest, AResetIsInTheCursorBeforeItIsSent) {
+  WatchStory story(1, 1);
+  story.Insert(0, 5);
+  story.consumer.crashes = [&] { return story.consumer.resets == 2; };
+  story.ChangesOf("ALTER TABLE t.w DROP v");
+  EXPECT_EQ(watch::Cursor::Decode(story.consumer.request.cursor)->table_version,
+            watch::Cursor::kResetPending);
+  story.consumer.crashes = nullptr;
+  EXPECT_EQ(story.Resume(), absl::OkStatus());
+  EXPECT_EQ(story.consumer.resets, 3);
+  EXPECT_EQ(story.Copied(), 5U);
+}
+
+TEST(WatchTest, ASnapshotNeedsOnlyAQuorum) {
+  for (const int n : {1, 2}) {
+    WatchStory story(3, 3);
+    year::Links links(story.cluster().network(), story.simulation().Stream("links"));
+    story.consumer.Disconnect();
+    story.Insert(0, 30);
+    story.Pass(absl::Seconds(1));
+    const auto stuck =
+        links.Add({.to = year::Only(n), .verbs = {rpc::Verb::kReadData, rpc::Verb::kReadDigest}});
+    story.consumer.request.cursor.clear();
+    EXPECT_EQ(story.Resume(), absl::OkStatus());
+    EXPECT_EQ(story.Copied(), 30U);
+  }
+}
+
+TEST(WatchTest, ChangesGoBeforeTheRestOfASnapshot) {
+  WatchStory story(1, 1);
+  story.consumer.Disconnect();
+  story.Insert(0, 2100);
+  story.consumer.request.cursor.clear();
+  story.consumer.on_cursor = [&] { story.consumer.Disconnect(); };
+  EXPECT_EQ(story.Resume(), absl::OkStatus());
+  story.consumer.on_cursor = nullptr;
+  story.Insert(0, 300);
+  EXPECT_EQ(story.Resume(), absl::OkStatus());
+  EXPECT_THAT(story.changes.back(), HasSubstr("current"));
+  EXPECT_EQ(story.Copied(), 2100U);
 }
 
 TEST(WatchTest, ACursorFollowsEachMegabyte) {

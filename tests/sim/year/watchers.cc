@@ -21,6 +21,10 @@ void Watchers::Add(const std::string& table, const std::string& where) {
   consumer.watch.on_change = [this, &consumer](const auto& change, const auto& values) {
     CheckMonotonic(consumer, change, values);
   };
+  consumer.watch.crashes = [&consumer, random = world_.cluster().simulation().Stream(
+                                           "crashes of " + table + where)]() mutable {
+    return !consumer.audited && random.Chance(0.03);
+  };
   consumer.watch.on_cursor = [this, &consumer] {
     if (consumer.watch.caught_up) consumer.current_at = world_.now();
   };
