@@ -2,6 +2,7 @@
 
 #include <unistd.h>
 #include <CLI/CLI.hpp>
+#include <algorithm>
 #include <atomic>
 #include <csignal>
 #include <cstdio>
@@ -98,6 +99,10 @@ void PrintChanges(client::Watcher& watcher, const WatchArguments& arguments) {
     const absl::StatusOr<client::ChangeBatch> batch = watcher.Next();
     const absl::Time now = absl::Now();
     if (batch.ok()) {
+      // An earlier cursor might not repeat the snapshot.
+      if (!unsaved.empty() && std::ranges::count(batch->changes, client::Change::Kind::kReset,
+                                                 &client::Change::kind) > 0)
+        WriteCursorFile(arguments.cursor_file, std::exchange(unsaved, ""));
       for (const client::Change& change : batch->changes)
         std::puts(ToDebezium(*batch, change, absl::ToUnixMillis(now)).c_str());
       if (std::fflush(stdout) != 0 || std::ferror(stdout) != 0)

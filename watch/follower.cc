@@ -157,7 +157,7 @@ bool Follower::AllRead() const {
 }
 
 bool Follower::IsHeldBack(const ring::NodeId& node) const {
-  return Counts(node) && logs_.at(node).error.ok() && backlog_.IsFull(node);
+  return Counts(node) && IsReadable(node) && backlog_.IsFull(node);
 }
 
 bool Follower::at_end() const {
@@ -299,9 +299,9 @@ absl::Status Follower::CheckNotStalled() const {
   const bool is_undecided = !cursor_.unlogged.empty() && AllRead();
   for (const auto& [node, log] : logs_) {
     if (IsHeldBack(node))
-      return absl::UnavailableError(base::StrCat(
-          "the watch cannot read more changes of ", state_->Find(node)->internode.ToString(),
-          log.restoring ? " until it has restored its lost data" : " until the ring change ends"));
+      return absl::UnavailableError(base::StrCat("the watch cannot read more changes of ",
+                                                 state_->Find(node)->internode.ToString(),
+                                                 " until the ring change ends"));
     if (is_undecided && !IsReadable(node))
       return absl::UnavailableError(base::StrCat(
           "the watch cannot rule out a gap until ", state_->Find(node)->internode.ToString(),

@@ -246,9 +246,13 @@ base::Task<absl::Status> LogStream::ReadSnapshot() {
                                    .bytes_limit = 512 << 10,
                                    .now_seconds = now_seconds},
                                   replicas);
+  // Replicas that are left out become inexact, so a single failure changes nothing.
+  const bool failed_before = snapshot_failing_since_.has_value();
   THOLOS_CO_RETURN_IF_ERROR(CheckProgress(page.status(), kStallMax, &snapshot_failing_since_));
-  if (!page.ok() && !absl::IsAborted(page.status())) {
-    for (const ring::NodeId& node : replicas) ++snapshot_failures_[node];
+  if (failed_before && !page.ok() && !absl::IsAborted(page.status())) {
+    // Chance breaks ties, so that a resumed stream tries other replicas.
+    for (const ring::NodeId& node : replicas)
+      snapshot_failures_[node] += 1000 + static_cast<int>(hub_.random().Below(100));
     snapshot_failures_until_ = Now() + kSnapshotFailuresKept;
   }
   if (!page.ok()) co_return absl::OkStatus();
