@@ -92,7 +92,7 @@ absl::StatusOr<bool> LogStream::IsBacklogDelivered() const {
       stalled =
           absl::UnavailableError("the replicas that have a change are down or restoring lost data");
   }
-  THOLOS_RETURN_IF_ERROR(stalled);
+  if (!stalled.ok()) return stalled;
   THOLOS_RETURN_IF_ERROR(follower_->CheckNotStalled());
   return true;
 }
