@@ -150,9 +150,16 @@ base::Task<absl::Status> Service::RepairSources(data::TableId table,
       {},
       {.full = damaged, .bytes_per_second = damaged ? 0 : 4 * manual_rate(), .heals = damaged}};
   if (!damaged) request.patience = absl::Seconds(20);
+  // A replica that loses power never responds, and streaming can do without this repair.
+  constexpr absl::Duration kSilenceMax = absl::Minutes(1);
+  base::MonotonicTime progressed = context_->clock.Now();
   for (JobProgress progress; !stop();) {
+    const double before = progress.share_done;
     THOLOS_CO_ASSIGN_OR_RETURN(progress, co_await jobs_.Poll(request, progress.job));
     if (progress.job == 0) co_return absl::OkStatus();
+    if (progress.share_done > before) progressed = context_->clock.Now();
+    if (!damaged && context_->clock.Now() > progressed + kSilenceMax)
+      co_return absl::DeadlineExceededError("repair has made no progress for a minute");
   }
   co_return absl::CancelledError("the ring change is over");
 }
