@@ -1,22 +1,21 @@
 #include "cli/watch.h"
 
-#include <unistd.h>
 #include <CLI/CLI.hpp>
 #include <algorithm>
 #include <atomic>
 #include <csignal>
 #include <cstdio>
-#include <fstream>
 #include <thread>
 
-#include "absl/strings/ascii.h"
-#include "absl/strings/escaping.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_split.h"
 #include "absl/time/clock.h"
+#include "base/release.h"
+#include "base/status_macros.h"
 #include "cli/connection.h"
 #include "cli/consistency.h"
 #include "cli/debezium.h"
+#include "cli/watch_output.h"
 #include "client/remote_watcher.h"
 #include "sstable/compaction/token_interval.h"
 
@@ -30,35 +29,15 @@ struct WatchArguments {
   std::string part;
   std::string cursor_file;
   std::string consistency = "QUORUM";
+  std::string format = "tholos";
+  std::string output;
+  std::vector<std::string> skipped;
+  uint32_t row_bytes_max = 0;
   bool snapshot = false;
   bool once = false;
+
+  bool is_strict() const { return format == "debezium"; }
 };
-
-std::string ReadCursorFile(const std::string& path) {
-  constexpr size_t kBytesMax = 2 << 20;
-  std::ifstream in(path);
-  if (!in && errno == ENOENT) return "";
-  if (!in) Fail(CannotOpen("read", path));
-  std::string text(kBytesMax, '\0');
-  text.resize(in.read(text.data(), kBytesMax).gcount());
-  std::string cursor;
-  if (!absl::Base64Unescape(absl::StripAsciiWhitespace(text), &cursor) || cursor.empty())
-    Fail(path + " holds no cursor. Remove it to start again, or name another file");
-  return cursor;
-}
-
-// The output becomes durable first. Syncing a pipe or a terminal fails with EINVAL.
-void WriteCursorFile(const std::string& path, const std::string& cursor) {
-  if (fdatasync(STDOUT_FILENO) != 0 && errno != EINVAL && errno != EROFS)
-    Fail(CannotOpen("sync", "the output"));
-  const std::string temporary = path + ".tmp";
-  FILE* file = std::fopen(temporary.c_str(), "w");
-  if (file == nullptr || std::fprintf(file, "%s\n", absl::Base64Escape(cursor).c_str()) < 0 ||
-      std::fflush(file) != 0 || fdatasync(fileno(file)) != 0 || std::fclose(file) != 0 ||
-      std::rename(temporary.c_str(), path.c_str()) != 0) {
-    Fail(CannotOpen("write", path));
-  }
-}
 
 std::string ConditionOfPart(const GlobalOptions& global, const WatchArguments& arguments) {
   const std::vector<std::string> numbers = absl::StrSplit(arguments.part, '/');
@@ -89,31 +68,51 @@ std::string ConditionOfPart(const GlobalOptions& global, const WatchArguments& a
 [[noreturn]] void FailWatch(const absl::Status& status, const WatchArguments& arguments) {
   const bool has_file = absl::IsOutOfRange(status) && !arguments.cursor_file.empty();
   Fail(base::StrCat(CodeName(static_cast<int>(status.code())), ": ", status.message(),
-                    has_file ? ": remove " + arguments.cursor_file + " and add --snapshot" : ""));
+                    has_file ? ": remove " + arguments.cursor_file + " and add --snapshot" : "",
+                    has_file && arguments.is_strict()
+                        ? ". Empty the consumer's copy first, because no event does"
+                        : ""));
 }
 
-void PrintChanges(client::Watcher& watcher, const WatchArguments& arguments) {
-  std::string unsaved;
+// Returns the error of the first change that the format cannot express.
+absl::Status PrintBatch(const client::ChangeBatch& batch, const WatchArguments& arguments,
+                        WatchOutput& output) {
+  if (arguments.is_strict() && !batch.static_columns.empty())
+    return StrictDebezium::RefuseStatic(batch.static_columns[0]);
+  const StrictDebezium strict{arguments.where.empty() && arguments.part.empty(), arguments.skipped,
+                              base::Release()};
+  const int64_t now_millis = absl::ToUnixMillis(absl::Now());
+  std::string lines;
+  for (const client::Change& change : batch.changes) {
+    // An earlier cursor might not repeat the snapshot.
+    if (change.kind == client::Change::Kind::kReset) output.Store();
+    THOLOS_ASSIGN_OR_RETURN(
+        const std::string line,
+        arguments.is_strict()
+            ? strict.Line(batch, change, arguments.snapshot && output.is_blank() && lines.empty(),
+                          now_millis)
+            : absl::StatusOr<std::string>(ToDebezium(batch, change, now_millis)));
+    if (!line.empty()) base::StrAppend(&lines, line, "\n");
+  }
+  output.Print(lines);
+  if (!batch.cursor.empty()) output.Advance(batch.cursor);
+  return absl::OkStatus();
+}
+
+void PrintChanges(client::Watcher& watcher, const WatchArguments& arguments, WatchOutput& output) {
   absl::Time saved = absl::InfinitePast();
   while (true) {
     const absl::StatusOr<client::ChangeBatch> batch = watcher.Next();
+    const bool was_blank = output.is_blank();
+    const absl::Status printed =
+        batch.ok() ? PrintBatch(*batch, arguments, output) : batch.status();
     const absl::Time now = absl::Now();
-    if (batch.ok()) {
-      // An earlier cursor might not repeat the snapshot.
-      if (!unsaved.empty() && std::ranges::count(batch->changes, client::Change::Kind::kReset,
-                                                 &client::Change::kind) > 0)
-        WriteCursorFile(arguments.cursor_file, std::exchange(unsaved, ""));
-      for (const client::Change& change : batch->changes)
-        std::puts(ToDebezium(*batch, change, absl::ToUnixMillis(now)).c_str());
-      if (std::fflush(stdout) != 0 || std::ferror(stdout) != 0)
-        Fail(CannotOpen("write", "the output"));
-      if (!batch->cursor.empty() && !arguments.cursor_file.empty()) unsaved = batch->cursor;
-    }
-    if (!unsaved.empty() &&
-        (!batch.ok() || batch->caught_up || absl::AbsDuration(now - saved) > absl::Seconds(1))) {
-      WriteCursorFile(arguments.cursor_file, std::exchange(unsaved, ""));
+    if (!printed.ok() || batch->caught_up || (was_blank && !batch->cursor.empty()) ||
+        absl::AbsDuration(now - saved) > absl::Seconds(1)) {
+      output.Store();
       saved = now;
     }
+    if (batch.ok() && !printed.ok()) Fail(std::string(printed.message()));
     if (absl::IsCancelled(batch.status()) && !arguments.once) return;
     if (!batch.ok()) FailWatch(batch.status(), arguments);
     if (arguments.once && batch->caught_up) return;
@@ -123,6 +122,8 @@ void PrintChanges(client::Watcher& watcher, const WatchArguments& arguments) {
 void RunWatch(const GlobalOptions& global, const WatchArguments& arguments) {
   if (arguments.table.find('.') == std::string::npos)
     Fail("name the table with its keyspace, as in KEYSPACE." + arguments.table);
+  if (!arguments.skipped.empty() && !arguments.is_strict()) Fail("--skip needs --format debezium");
+  WatchOutput output({arguments.cursor_file, arguments.output, arguments.is_strict()});
   const std::string where =
       arguments.part.empty() ? arguments.where : ConditionOfPart(global, arguments);
   client::Statement select(base::StrCat("SELECT ", arguments.columns, " FROM ", arguments.table,
@@ -133,8 +134,9 @@ void RunWatch(const GlobalOptions& global, const WatchArguments& arguments) {
   select.timeout = global.timeout();
   const auto watcher = client::WatchRemotely(
       {CompleteTarget(global.host)}, LoginOf(global), std::move(select),
-      {.cursor = arguments.cursor_file.empty() ? "" : ReadCursorFile(arguments.cursor_file),
-       .snapshot = arguments.snapshot},
+      {.cursor = output.cursor(),
+       .snapshot = arguments.snapshot,
+       .row_bytes_max = arguments.row_bytes_max},
       [](const absl::Status& why) {
         std::fputs(base::StrCat("resuming after: ", why.message(), "\n").c_str(), stderr);
       });
@@ -150,7 +152,7 @@ void RunWatch(const GlobalOptions& global, const WatchArguments& arguments) {
     while (!stop.stop_requested() && !signalled) absl::SleepFor(absl::Milliseconds(50));
     (*watcher)->Cancel();
   });
-  PrintChanges(**watcher, arguments);
+  PrintChanges(**watcher, arguments, output);
 }
 
 }  // namespace
@@ -160,8 +162,25 @@ void AddWatch(CLI::App& app, GlobalOptions& global) {
   CLI::App* command = app.add_subcommand("watch", "Prints the changes of a table as JSON lines");
   command->add_option("table", arguments->table, "KEYSPACE.TABLE; it needs the option cdc = true")
       ->required();
-  command->add_option("--cursor", arguments->cursor_file,
-                      "File that keeps the position; the next run resumes there");
+  auto* cursor = command->add_option("--cursor", arguments->cursor_file,
+                                     "File that keeps the position; the next run resumes there");
+  command
+      ->add_option("--output", arguments->output,
+                   "File for the lines, which is kept in step with the cursor")
+      ->needs(cursor);
+  command
+      ->add_option("--format", arguments->format,
+                   "With debezium, only events that Debezium's consumers can read")
+      ->check(CLI::IsMember({"tholos", "debezium"}))
+      ->capture_default_str();
+  command
+      ->add_option("--skip", arguments->skipped,
+                   "What --format debezium leaves out instead of failing")
+      ->delimiter(',')
+      ->allow_extra_args(false)
+      ->check(CLI::IsMember({"reset", "delete_range", "delete_partition", "expiry", "too_large"}));
+  command->add_option("--row-bytes-max", arguments->row_bytes_max,
+                      "Print only the key of a larger row");
   command->add_flag("--snapshot", arguments->snapshot,
                     "Begin with the current rows, unless there is a cursor");
   auto* where = command->add_option("--where", arguments->where,

@@ -142,6 +142,7 @@ class RemoteWatcher final : public Watcher {
     request.set_snapshot(options_.snapshot);
     request.set_row_format(pb::ROW_FORMAT_RAW);
     request.set_heartbeat_seconds(30);
+    request.set_row_bytes_max(options_.row_bytes_max);
     reader_ = stub_->Watch(NewContext(false), request);
     return absl::OkStatus();
   }
@@ -170,14 +171,19 @@ class RemoteWatcher final : public Watcher {
     if (columns_ == nullptr || !response.columns().empty()) {
       THOLOS_ASSIGN_OR_RETURN(columns_, ColumnsFrom(response.columns()));
       key_sizes_ = {response.partition_key_size(), response.clustering_key_size()};
+      static_columns_.assign(response.static_columns().begin(), response.static_columns().end());
     }
-    ChangeBatch batch{
-        {}, response.cursor(), response.caught_up(), key_sizes_.first, key_sizes_.second};
+    ChangeBatch batch{{},
+                      response.cursor(),
+                      response.caught_up(),
+                      key_sizes_.first,
+                      key_sizes_.second,
+                      static_columns_};
     for (pb::Change& change : *response.mutable_changes()) {
       const uint32_t rows = change.kind() == pb::Change::RESET ? 0 : 1;
       THOLOS_RETURN_IF_ERROR(CheckRows(change.raw_row(), columns_->size(), rows));
       const size_t bound_size = std::max(change.start().values_size(), change.end().values_size());
-      if (change.kind() < pb::Change::INSERT || change.kind() > pb::Change::RESET ||
+      if (change.kind() < pb::Change::INSERT || change.kind() > pb::Change::TOO_LARGE ||
           bound_size > key_sizes_.second || key_sizes_.first + key_sizes_.second > columns_->size())
         return absl::DataLossError(
             "the node has sent a change that this client does not understand");
@@ -202,6 +208,7 @@ class RemoteWatcher final : public Watcher {
   absl::Status ended_;
   Columns columns_;
   std::pair<size_t, size_t> key_sizes_;
+  std::vector<std::string> static_columns_;
   std::shared_ptr<pb::Tholos::Stub> stub_;
   std::unique_ptr<grpc::ClientReader<pb::WatchResponse>> reader_;
 

@@ -24,6 +24,8 @@ struct WatchOptions {
   bool snapshot = false;  // Without a cursor, it begins with the current rows.
   // Once the watch has started, Next tries the other nodes for this long before it fails.
   absl::Duration outage_max = absl::Minutes(5);
+  // A row whose selected values are larger arrives as kTooLarge. 0: only those that no SELECT can read do.
+  uint32_t row_bytes_max = 0;
 };
 
 // The message Change in proto/tholos/v1/tholos.proto describes the fields.
@@ -36,7 +38,8 @@ struct Change {
     kDeletePartition,
     kStatic,
     kCurrent,
-    kReset
+    kReset,
+    kTooLarge
   };
   struct Bound {
     std::vector<std::string> values;  // CQL bytes, for Decode (client/value.h)
@@ -62,6 +65,7 @@ struct ChangeBatch {
   // A row begins with this many columns of the partition key, and of the clustering key.
   size_t partition_key_size = 0;
   size_t clustering_key_size = 0;
+  std::vector<std::string> static_columns = {};  // among the selected ones
 };
 
 class Watcher {

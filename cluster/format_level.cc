@@ -22,7 +22,8 @@ namespace tholos::cluster {
 //      it, only replicas that may lack a quorum's writes are streamed to, and a fork goes unnoticed. Also the verb
 //      HOLD, and the removal of dropped columns' cells
 //  12  shards own stripes of the ring, and repair has the step kDigest: until all know it, a node with data keeps its
-//      sharding, and repair compares page by page. Also the verbs of rpc/verbs/datacenters.h, and hints for a whole datacenter
+//      sharding, and repair compares page by page. Also the verbs of rpc/verbs/datacenters.h and read_many.h, and hints
+//      for a whole datacenter
 constinit const uint32_t kFormatLevel = 12;
 
 }  // namespace tholos::cluster

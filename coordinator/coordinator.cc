@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "base/async/when_all.h"
 #include "base/errors.h"
 #include "base/status_macros.h"
 #include "coordinator/trace.h"
@@ -66,6 +67,18 @@ base::Task<absl::Status> Coordinator::ReadOneState(data::TableId /*table*/,
                                                    data::DecoratedKey /*key*/,
                                                    RequestOptions /*options*/, StateRead read) {
   co_return (co_await read(std::nullopt)).status();
+}
+
+base::Task<ReadPages> Coordinator::ReadMany(std::vector<KeyRead> reads, RequestOptions options) {
+  if (reads.size() > kReadsAtOnceMin) reads.resize(kReadsAtOnceMin);
+  options.ahead = true;
+  std::vector<base::Task<absl::StatusOr<ReadPage>>> reading;
+  for (KeyRead& read : reads) {
+    read.command.bytes_limit = read.command.bytes_max = kReadManyBytes / reads.size();
+    options.including = read.including;
+    reading.push_back(Read(std::move(read.command), options));
+  }
+  return base::WhenAll(std::move(reading));
 }
 
 }  // namespace tholos::coordinator

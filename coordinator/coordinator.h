@@ -59,7 +59,8 @@ struct RequestOptions {
   std::span<const base::Uuid> including;
 };
 
-// One page: live rows only, reconciled over the replicas that the level asked for.
+// One page: live rows only, reconciled over the replicas that the level asked for. An empty row or static row stands for
+// one that exceeds ReadCommand::row_bytes_max.
 struct ReadPage {
   std::vector<data::Partition> partitions;
   // The next page starts here (ReadCommand::after); there is none when the read is complete. In a
@@ -81,6 +82,13 @@ struct ReadPage {
   // The largest timestamp of all that was read for the page, tombstones included, if it is known.
   std::optional<data::Timestamp> newest = std::nullopt;
 };
+
+// One of the reads of Coordinator::ReadMany.
+struct KeyRead {
+  data::ReadCommand command;  // It has a key and no `after`. Its limits of bytes are ignored.
+  std::span<const base::Uuid> including = {};  // as in RequestOptions
+};
+using ReadPages = std::vector<absl::StatusOr<ReadPage>>;
 
 // What a secondary index is to find: rows that have one of the terms (data/index_terms.h).
 struct IndexCondition {
@@ -151,6 +159,14 @@ class Coordinator {
   // kOverloaded also: no memory for its result (read/read_memory.h).
   virtual base::Task<absl::StatusOr<ReadPage>> Read(data::ReadCommand command,
                                                     RequestOptions options) = 0;
+
+  // Reads partitions of one table with one message for each replica. It returns the pages of the first reads: as a rule
+  // kReadsAtOnceMin of them, and more if the table's reads are small. They share kReadManyBytes, and each is what
+  // Read returns with RequestOptions::ahead. By default it calls Read.
+  static constexpr size_t kReadsAtOnceMin = 16;
+  static constexpr size_t kReadsAtOnceMax = 256;
+  static constexpr uint64_t kReadManyBytes = 1 << 20;
+  virtual base::Task<ReadPages> ReadMany(std::vector<KeyRead> reads, RequestOptions options);
 
   // Makes several reads of one partition one read at the options' serial level. `read` does them at the matching
   // quorum level with `now` as the present time, and returns the largest ReadPage::newest, or nothing if a page had

@@ -9,6 +9,7 @@
 #include "coordinator/generations.h"
 #include "coordinator/own_replica.h"
 #include "coordinator/read/read_indexed.h"
+#include "coordinator/read/read_many.h"
 #include "coordinator/repair/missed_writes.h"
 #include "coordinator/requests.h"
 #include "coordinator/system_schema.h"
@@ -218,6 +219,13 @@ base::Task<absl::StatusOr<ReadPage>> ClusterCoordinator::Read(data::ReadCommand 
   if (IsSerial(options.consistency) && command.key.has_value())
     return ReadSerial(Here().context, Here().decider, std::move(command), std::move(options));
   return Here().reader.Read(std::move(command), options);
+}
+
+base::Task<ReadPages> ClusterCoordinator::ReadMany(std::vector<KeyRead> reads,
+                                                   RequestOptions options) {
+  if (reads.empty() || !CanBatchReads(Here().context, options))
+    return Coordinator::ReadMany(std::move(reads), std::move(options));
+  return ReadInBatches(Here().context, std::move(reads), std::move(options));
 }
 
 base::Task<absl::Status> ClusterCoordinator::ReadOneState(data::TableId table,

@@ -110,6 +110,7 @@ class ClusterCoordinator final : public Coordinator {
   void EndTrace(TraceHandle trace) override;
   base::Task<absl::StatusOr<ReadPage>> Read(data::ReadCommand command,
                                             RequestOptions options) override;
+  base::Task<ReadPages> ReadMany(std::vector<KeyRead> reads, RequestOptions options) override;
   base::Task<absl::Status> ReadOneState(data::TableId table, data::DecoratedKey key,
                                         RequestOptions options, StateRead read) override;
   base::Task<bool> PeekRow(RowPeek peek, data::RowState* state) override;

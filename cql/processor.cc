@@ -168,6 +168,10 @@ class QueryProcessorImpl final : public QueryProcessor, public Watchable, public
     return roles_.CheckLogin(std::move(who), deadline);
   }
 
+  base::Task<absl::Status> CheckMayLogIn(auth::Identity who, base::Deadline deadline) override {
+    return roles_.CheckMayLogIn(std::move(who), deadline);
+  }
+
   base::Task<absl::StatusOr<PreparedStatementInfo>> Prepare(std::string query,
                                                             PrepareOptions options) override {
     Shard& shard = CurrentShard();

@@ -120,8 +120,21 @@ class Collector {
     const size_t bytes =
         partition_.key.key.size() +
         (partition_.static_row.has_value() ? ApproximateBytes(*partition_.static_row) : 0);
-    if (!budget_.Fits(bytes)) return StopBefore(bytes);
+    if (!budget_.Fits(bytes)) return MustOmit(bytes) ? Omit(std::nullopt) : StopBefore(bytes);
     Count(bytes);
+  }
+
+  bool MustOmit(size_t bytes) const {
+    return command_.row_bytes_max != 0 && taken_ + bytes > command_.row_bytes_max &&
+           partition_.rows.empty() && result_.partitions.empty();
+  }
+
+  // The tombstones before the row stay, because they may cover rows of other replicas.
+  void Omit(const std::optional<std::string>& clustering) {
+    if (!clustering.has_value()) partition_.static_row.reset();
+    result_.more = result_.omitted = true;
+    result_.end = Position{partition_.key, clustering};
+    last_ = clustering.value_or("");
   }
 
   void Count(size_t bytes) {
@@ -188,7 +201,7 @@ class Collector {
     if (row.IsEmpty()) return;
     if (stop_at_.has_value() && row.clustering != *stop_at_) return StopBehind(*stop_at_);
     const size_t bytes = ApproximateBytes(row);
-    if (!budget_.Fits(bytes)) return StopBefore(bytes);
+    if (!budget_.Fits(bytes)) return MustOmit(bytes) ? Omit(row.clustering) : StopBefore(bytes);
     Count(bytes);
     if (row.LiveAt(command_.now_seconds)) {
       budget_.CountLiveRow();
@@ -242,7 +255,7 @@ class Collector {
       partition_.range_tombstones = ranges_.Finish(last_);
     }
     if (live_static_ && live_rows_ == 0) budget_.CountLiveRow();
-    if (partition_.IsEmpty()) {
+    if (partition_.IsEmpty() && !result_.omitted) {
       budget_ = before_;
       return;
     }

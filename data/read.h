@@ -54,6 +54,8 @@ struct ReadCommand {
   uint64_t bytes_max = std::numeric_limits<uint64_t>::max();
   // Wall seconds for expiry, set by the coordinator: replicas must judge alike.
   int64_t now_seconds = 0;
+  // If the first row needs more than this and than bytes_max, it is left out (ReadResult::omitted). 0: never. From level 12.
+  uint64_t row_bytes_max = 0;
 
   // The key's token, or the first one of the range.
   Token RoutingToken() const;
@@ -72,6 +74,8 @@ struct ReadResult {
   // `more`, and no partition: the first row, with what belongs to it (its partition's key, static
   // row and range tombstones up to it), is larger than bytes_max. It takes so many bytes.
   uint64_t needed = 0;
+  // The row at `end` is larger than row_bytes_max. If `end` has no clustering key, the static row is, and all rows are left out.
+  bool omitted = false;
   friend bool operator==(const ReadResult&, const ReadResult&) = default;
 };
 
@@ -97,13 +101,13 @@ base::Hash128 DigestOf(const ReadResult& result);
 //   command  version (1: 0x02) | table id (16) | flags (1) | key (bytes), or start, end (8 each) |
 //            slice count (varint) | slices: lower, upper (bytes each) |
 //            [after: key (bytes), [clustering (bytes)]] | row limit, limit per partition, bytes
-//            limit (varints) | [bytes max (varint)] | now (signed varint)
+//            limit (varints) | [bytes max (varint)] | now (signed varint) | [row bytes max (varint)]
 //            flags: 0x01 one key, 0x02 reversed, 0x04 after, 0x08 after has a clustering key, 0x10
-//            bytes max
+//            bytes max, 0x20 row bytes max
 //   result   version (1: 0x02) | flags (1) | partition count (varint) | partitions |
 //            [end's clustering key (bytes)] | [needed (varint)]
 //            flags: 0x01 more, 0x02 rows are in descending order, 0x04 has an end, 0x08 which has
-//            a clustering key, 0x10 needed
+//            a clustering key, 0x10 needed, 0x20 omitted
 //
 // Decoders return kDataLoss "malformed ..." for anything else, and for slices that are not sorted
 // and disjoint, a range that wraps around, partitions out of token order, rows out of the flagged

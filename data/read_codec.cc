@@ -17,7 +17,8 @@ enum CommandFlags : uint8_t {
   kAfter = 0x04,
   kAfterClustering = 0x08,
   kBytesMax = 0x10,
-  kCommandFlagsAll = 0x1F,
+  kOmitsRows = 0x20,
+  kCommandFlagsAll = 0x3F,
 };
 
 enum ResultFlags : uint8_t {
@@ -26,12 +27,14 @@ enum ResultFlags : uint8_t {
   kEnd = 0x04,
   kEndClustering = 0x08,
   kNeeded = 0x10,
-  kResultFlagsAll = 0x1F,
+  kOmitted = 0x20,
+  kResultFlagsAll = 0x3F,
 };
 
 constexpr size_t kSliceBytesMin = 2;
 constexpr size_t kPartitionBytesMin = 3;
 constexpr size_t kReservedMax = 256;
+constexpr size_t kUsualBytes = 240;
 constexpr uint64_t kUnlimited = std::numeric_limits<uint64_t>::max();
 
 std::string TakeBounded(base::Reader* in, size_t bytes_max) {
@@ -81,6 +84,7 @@ bool HasDescendingRows(const Partition& partition) {
 
 std::string EncodeReadCommand(const ReadCommand& command) {
   std::string out;
+  out.reserve(kUsualBytes);
   base::PutU8(&out, kVersion);
   out.append(command.table.AsBytes());
   uint8_t flags = 0;
@@ -89,6 +93,7 @@ std::string EncodeReadCommand(const ReadCommand& command) {
   if (command.after.has_value()) flags |= kAfter;
   if (command.after.has_value() && command.after->clustering.has_value()) flags |= kAfterClustering;
   if (command.bytes_max != kUnlimited) flags |= kBytesMax;
+  if (command.row_bytes_max != 0) flags |= kOmitsRows;
   base::PutU8(&out, flags);
   if (command.key.has_value()) {
     base::PutBytes(&out, command.key->key);
@@ -108,6 +113,7 @@ std::string EncodeReadCommand(const ReadCommand& command) {
   base::PutVarint(&out, command.bytes_limit);
   if ((flags & kBytesMax) != 0) base::PutVarint(&out, command.bytes_max);
   base::PutSignedVarint(&out, command.now_seconds);
+  if ((flags & kOmitsRows) != 0) base::PutVarint(&out, command.row_bytes_max);
   return out;
 }
 
@@ -134,6 +140,7 @@ absl::StatusOr<ReadCommand> DecodeReadCommand(std::string_view bytes) {
   command.bytes_limit = in.Varint();
   if ((flags & kBytesMax) != 0) command.bytes_max = in.Varint();
   command.now_seconds = in.SignedVarint();
+  if ((flags & kOmitsRows) != 0) command.row_bytes_max = in.Varint();
   if (in.remaining() != 0) in.Fail();
   THOLOS_RETURN_IF_ERROR(in.status("read command"));
   return command;
@@ -141,9 +148,11 @@ absl::StatusOr<ReadCommand> DecodeReadCommand(std::string_view bytes) {
 
 std::string EncodeReadResult(const ReadResult& result) {
   std::string out;
+  out.reserve(kUsualBytes);
   base::PutU8(&out, kVersion);
   uint8_t flags = 0;
   if (result.more) flags |= kMore;
+  if (result.omitted) flags |= kOmitted;
   if (std::any_of(result.partitions.begin(), result.partitions.end(), HasDescendingRows)) {
     flags |= kDescending;
   }
@@ -172,6 +181,8 @@ absl::StatusOr<ReadResult> DecodeReadResult(std::string_view bytes) {
   const uint8_t flags = in.U8();
   if ((flags & ~kResultFlagsAll) != 0) in.Fail();
   result.more = (flags & kMore) != 0;
+  result.omitted = (flags & kOmitted) != 0;
+  if (result.omitted && (!result.more || (flags & kEnd) == 0)) in.Fail();
   const RowOrder order = (flags & kDescending) != 0 ? RowOrder::kDescending : RowOrder::kAscending;
   const size_t count = in.Count(kPartitionBytesMin);
   result.partitions.reserve(std::min(count, kReservedMax));

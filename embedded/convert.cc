@@ -57,7 +57,8 @@ client::ChangeBatch ToChangeBatch(watch::Batch batch) {
                           std::move(batch.cursor),
                           batch.caught_up,
                           batch.columns->partition_key_size,
-                          batch.columns->clustering_key_size};
+                          batch.columns->clustering_key_size,
+                          batch.columns->static_columns};
   for (const watch::Change& change : batch.changes) {
     out.changes.push_back({static_cast<client::Change::Kind>(change.kind),
                            change.id,

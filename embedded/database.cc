@@ -225,7 +225,8 @@ base::Task<absl::StatusOr<watch::Request>> Database::Impl::ToWatchRequest(
   watch::Request request{.query = statement.text,
                          .cursor = std::move(options.cursor),
                          .snapshot = options.snapshot,
-                         .standalone = true};
+                         .standalone = true,
+                         .row_bytes_max = options.row_bytes_max};
   THOLOS_CO_ASSIGN_OR_RETURN(request.options, ToOptions(statement));
   THOLOS_CO_ASSIGN_OR_RETURN(const auto prepared,
                              co_await Prepare(statement.text, request.options.keyspace));

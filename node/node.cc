@@ -258,10 +258,10 @@ base::Task<absl::Status> NodeImpl::Build() {
        .statistics = monitor_->statistics(),
        // Each shard counts that rate for the requests that it receives.
        .run_on_owner = options_.partition_rates.writes_per_second == 0});
-  watch_ = watch::Service::Make({id_, options_.faults, expiry_clock_, deps_.random, deps_.executor,
-                                 deps_.metrics, deps_.transport, state_, *engine_, repair_->state(),
-                                 *coordinator_, *queries_, CatchUp(),
-                                 std::bind_front(CommittedEpoch, &cluster_->log())});
+  watch_ = watch::Service::Make(
+      {id_, options_.faults, expiry_clock_, deps_.random, deps_.executor, deps_.metrics,
+       deps_.transport, state_, *engine_, repair_->state(), *coordinator_, *queries_, CatchUp(),
+       std::bind_front(CommittedEpoch, &cluster_->log()), ReadBytesOfShard(64 << 20)});
   coordinator_->repair_needs().set_last_purge_micros(options_.tables_changed_micros);
   THOLOS_CO_RETURN_IF_ERROR(co_await deps_.transport.Start());
   transport_started_ = true;

@@ -1,5 +1,6 @@
 tholos_module(replica
   SOURCES
+    read_batch.cc
     bulk_traffic.cc
     acceptor.cc
     backdated.cc

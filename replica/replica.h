@@ -92,6 +92,9 @@ class Replica {
   base::Task<absl::Status> Apply(const Write& write, Request request);
   // Ready if memory has the answer to a read of one row.
   base::Task<absl::StatusOr<data::ReadResult>> Read(data::ReadCommand command, Request request);
+  // Read of each command, with one visit to each shard.
+  base::Task<std::vector<absl::StatusOr<data::ReadResult>>> ReadMany(
+      std::vector<data::ReadCommand> commands, Request request);
   // storage::Engine::PeekRow. It is also false if the request would have to wait at a gate.
   base::Task<bool> PeekRow(data::RowKey key, data::RowState* state, const Request& request) {
     return PassesAtOnce(request) ? deps_.engine.PeekRow(key, state)

@@ -3,12 +3,15 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/coding.h"
 #include "base/errors.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
 #include "data/scan/scan.h"
 #include "replica/answer_room.h"
 #include "replica/digest.h"
+#include "replica/read_batch.h"
+#include "rpc/verbs/read_many.h"
 #include "rpc/verbs/scan.h"
 
 namespace tholos::replica {
@@ -39,10 +42,10 @@ Service::Shard& Service::Here() {
 }
 
 void Service::RegisterWith(rpc::Transport& transport) {
-  for (rpc::Verb verb :
-       {rpc::Verb::kWrite, rpc::Verb::kRepairWrite, rpc::Verb::kHint, rpc::Verb::kReplayWrite,
-        rpc::Verb::kRepairRead, rpc::Verb::kRepairDigest, rpc::Verb::kReadData,
-        rpc::Verb::kReadDigest, rpc::Verb::kFind, rpc::kScanVerb, rpc::Verb::kForwardWrite}) {
+  for (rpc::Verb verb : {rpc::Verb::kWrite, rpc::Verb::kRepairWrite, rpc::Verb::kHint,
+                         rpc::Verb::kReplayWrite, rpc::Verb::kRepairRead, rpc::Verb::kRepairDigest,
+                         rpc::Verb::kReadData, rpc::Verb::kReadDigest, rpc::Verb::kFind,
+                         rpc::kScanVerb, rpc::kReadManyVerb, rpc::Verb::kForwardWrite}) {
     transport.Handle(verb,
                      [this](rpc::Incoming message) { return Answer(std::move(message), nullptr); });
   }
@@ -66,6 +69,8 @@ Answered Service::Answer(rpc::Incoming message, StepNotes* notes) {
     case rpc::Verb::kReadDigest:
     case rpc::Verb::kRepairDigest:
       return ReadDigest(std::move(message), notes);
+    case rpc::kReadManyVerb:
+      return ReadMany(std::move(message));
     case rpc::Verb::kFind:
       return Find(std::move(message), notes);
     case rpc::kScanVerb:
@@ -115,6 +120,23 @@ Answered Service::ReadDigest(rpc::Incoming message, StepNotes* notes) {
   THOLOS_CO_ASSIGN_OR_RETURN(const data::ReadResult result,
                              co_await Read(std::move(message), notes, &room));
   co_return EncodeDigest(deps_.replica.DigestOf(result));
+}
+
+Answered Service::ReadMany(rpc::Incoming message) {
+  THOLOS_CO_ASSIGN_OR_RETURN(ReadBatch batch, ReadBatch::Decode(message.body));
+  base::Semaphore::Units room;
+  if (batch.result_bytes_max > static_cast<uint64_t>(kSmallAnswer))
+    room = co_await Here().answers.Acquire(ChargeOfAnswer(batch.result_bytes_max));
+  const auto results =
+      co_await deps_.replica.ReadMany(std::move(batch.commands), RequestOf(message));
+  std::string response;
+  for (size_t i = 0; i < results.size(); ++i) {
+    base::PutBytes(&response, !results[i].ok() ? ""
+                              : batch.wants_data[i]
+                                  ? data::EncodeReadResult(*results[i])
+                                  : EncodeDigest(deps_.replica.DigestOf(*results[i])));
+  }
+  co_return response;
 }
 
 Answered Service::Find(rpc::Incoming message, StepNotes* notes) {

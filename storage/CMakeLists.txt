@@ -1,5 +1,6 @@
 tholos_module(storage
   SOURCES
+    prefetch.cc
     cache/row_cache.cc
     changes/change_log.cc
     changes/change_log_scan.cc

@@ -80,6 +80,7 @@ class ShardEngine final : public ReplaySink {
   base::Task<absl::StatusOr<data::ReadResult>> Read(data::ReadCommand command,
                                                     base::Deadline deadline);
   bool PeekRow(data::RowKey key, data::RowState* state);
+  void PrefetchReads(std::span<const data::ReadCommand* const> commands);  // prefetch.h
   base::Task<absl::StatusOr<data::IndexMatches>> Find(data::IndexQuery query,
                                                       base::Deadline deadline);
   // A whole step, over the data of all shards (scan/scanning.h).

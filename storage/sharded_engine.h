@@ -47,6 +47,7 @@ class ShardedEngine final : public Engine, public RangeSharing, public Upkeep, p
   base::Task<absl::StatusOr<data::ReadResult>> Read(data::ReadCommand command,
                                                     base::Deadline deadline) override;
   base::Task<bool> PeekRow(data::RowKey key, data::RowState* state) override;
+  void PrefetchReads(std::span<const data::ReadCommand* const> commands);  // prefetch.h
   base::Task<absl::StatusOr<data::IndexMatches>> Find(data::IndexQuery query,
                                                       base::Deadline deadline) override;
   base::Task<absl::StatusOr<data::ScanResult>> Scan(const data::ScanCommand& command,

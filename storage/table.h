@@ -116,6 +116,7 @@ class Table : public std::enable_shared_from_this<Table> {
 
   // `update` is a write that will be applied soon.
   Lookahead AheadOf(const data::MutationView& update) const { return {*active_, update}; }
+  Lookahead AheadOf(const data::DecoratedKey& key) const { return {*active_, key}; }
   // The change of memtable_bytes(). `ahead`, or null, has taken its steps since this memtable is
   // written to.
   int64_t Apply(const data::MutationView& update, LogPosition position,

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/check.h"
 #include "base/checksum.h"
 
 namespace tholos::watch {
@@ -18,23 +19,28 @@ void Backlog::Add(const ring::NodeId& node, storage::ChangePosition position,
                   const storage::ChangeEntry& entry, bool predates_ring, base::MonotonicTime now) {
   const base::Hash128 hash = base::ContentHash128(entry.body);
   const Id id(hash.high, hash.low);
-  for (auto* delivered : {&delivered_, &delivered_earlier_}) {
-    const auto known = delivered->find(id);
-    if (known == delivered->end()) continue;
-    const uint64_t reporters = known->second | BitOf(node);
-    if (std::exchange(known->second, reporters) != reporters) return;
-    delivered->erase(known);
-  }
+  if (!orders_.contains(id) && IsLateReport(id, node)) return;
   const auto [order, is_new] = orders_.try_emplace(id, ++last_order_);
-  Write& write = writes_[order->second];
+  Write& write = writes_.try_emplace(writes_.end(), order->second)->second;
   if (is_new)
     write = {.id = id, .token = entry.token, .body = std::string(entry.body), .since = now};
   if (std::ranges::count(write.reports, node, &Write::Report::node) > 0) return;
   write.predates_ring &= predates_ring;
   write.reports.push_back({node, last_order_});
   Reported& reported = by_node_[node];
-  reported.positions[last_order_] = position;
+  reported.positions.emplace_hint(reported.positions.end(), last_order_, position);
   reported.bytes += write.body.size() + kReportOverheadBytes;
+}
+
+bool Backlog::IsLateReport(const Id& id, const ring::NodeId& node) {
+  for (auto* delivered : {&delivered_, &delivered_earlier_}) {
+    const auto known = delivered->find(id);
+    if (known == delivered->end()) continue;
+    const uint64_t reporters = known->second | BitOf(node);
+    if (std::exchange(known->second, reporters) != reporters) return true;
+    delivered->erase(known);
+  }
+  return false;
 }
 
 uint64_t Backlog::BitOf(const ring::NodeId& node) {
@@ -44,22 +50,27 @@ uint64_t Backlog::BitOf(const ring::NodeId& node) {
 }
 
 void Backlog::Remove(uint64_t order, bool remember) {
-  const Write& write = writes_.at(order);
+  const auto found = writes_.begin()->first == order ? writes_.begin() : writes_.find(order);
+  THOLOS_CHECK(found != writes_.end());
+  const Write& write = found->second;
+  uint64_t reporters = 0;
   for (const Write::Report& report : write.reports) {
     Reported& reported = by_node_.at(report.node);
-    if (remember) delivered_[write.id] |= BitOf(report.node);
+    reporters |= BitOf(report.node);
     reported.positions.erase(report.order);
     reported.bytes -= write.body.size() + kReportOverheadBytes;
     if (reported.positions.empty()) by_node_.erase(report.node);
   }
 
+  if (remember) delivered_[write.id] |= reporters;
   orders_.erase(write.id);
-  writes_.erase(order);
+  writes_.erase(found);
 }
 
 void Backlog::ForgetOldIds(base::MonotonicTime now) {
   if (delivered_.size() < kDeliveredIdsMax && now < rotated_ + kDeliveredIdTime) return;
   delivered_earlier_ = std::exchange(delivered_, {});
+  if (delivered_earlier_.size() >= kDeliveredIdsMax) delivered_.reserve(kDeliveredIdsMax);
   if (now >= rotated_ + 2 * kDeliveredIdTime) delivered_earlier_ = {};
   rotated_ = now;
 }

@@ -7,7 +7,9 @@
 #include <utility>
 #include <vector>
 
+#include "absl/container/btree_map.h"
 #include "absl/container/flat_hash_map.h"
+#include "absl/container/inlined_vector.h"
 #include "base/time.h"
 #include "storage/changes/entry.h"
 #include "watch/cursor.h"
@@ -26,7 +28,7 @@ class Backlog {
       ring::NodeId node;
       uint64_t order = 0;
     };
-    std::vector<Report> reports;
+    absl::InlinedVector<Report, 3> reports;
     base::MonotonicTime since;  // its first report, or its last failed read
     int failures = 0;
     bool predates_ring = true;  // All its reports are older than the present ring.
@@ -57,10 +59,12 @@ class Backlog {
 
  private:
   struct Reported {
-    std::map<uint64_t, storage::ChangePosition> positions;
+    absl::btree_map<uint64_t, storage::ChangePosition> positions;
     size_t bytes = 0;
   };
 
+  // Notes the report, and returns whether it is the node's first one of a delivered write.
+  bool IsLateReport(const Id& id, const ring::NodeId& node);
   // Nodes that share a bit only cause repeats.
   uint64_t BitOf(const ring::NodeId& node);
 

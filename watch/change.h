@@ -23,7 +23,8 @@ struct Change {
     kDeletePartition,
     kStatic,
     kCurrent,
-    kReset
+    kReset,
+    kTooLarge
   };
   Kind kind = Kind::kCurrent;
   std::string id;
@@ -40,6 +41,7 @@ struct Columns {
   std::vector<cql::ResultColumn> all;
   uint32_t partition_key_size = 0;
   uint32_t clustering_key_size = 0;
+  std::vector<std::string> static_columns;
 };
 
 struct Batch {

@@ -26,6 +26,7 @@ struct Context {
   replica::CatchUp catch_up;
   // Returns an epoch that is at least as late as all that the cluster has committed. It runs on shard 0.
   std::function<base::Task<absl::StatusOr<uint64_t>>(base::Deadline)> committed_epoch;
+  int64_t held_bytes_max = 0;  // of the responses that wait for their consumers, on each shard
 };
 
 }  // namespace tholos::watch

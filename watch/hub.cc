@@ -13,7 +13,9 @@ namespace tholos::watch {
 namespace {
 
 constexpr size_t kStreamsMax = 100'000;
-constexpr size_t kHeldBytesMax = 64 << 20;
+constexpr int64_t kHeldBytesMin = 8 << 20;
+// A consumer is slow if it takes less than this in each period.
+constexpr size_t kBytesPerPeriodMin = 2 << 20;
 constexpr absl::Duration kPollTimeout = absl::Seconds(2);
 constexpr absl::Duration kReconnectPause = absl::Milliseconds(250);
 constexpr absl::Duration kSupervisePeriod = absl::Milliseconds(500);
@@ -61,7 +63,9 @@ void Hub::Hold(Mailbox* mailbox, size_t bytes) {
   mailbox->held_since = context_.clock.Now();
 }
 
-bool Hub::is_full() const { return held_bytes_ > kHeldBytesMax; }
+size_t Hub::held_bytes_max() const { return std::max(context_.held_bytes_max, kHeldBytesMin); }
+
+bool Hub::is_full() const { return held_bytes_ > held_bytes_max(); }
 
 bool Hub::IsConnected(const ring::NodeId& node) const {
   const auto found = channels_.find(node);
@@ -197,7 +201,7 @@ base::Task<void> Hub::CheckAccess(std::shared_ptr<Access> access) {
       co_await cql::WatchableOf(context_.queries)
           .CheckNeeds(access->who, cql::auth::ToRead(access->keyspace, access->table), deadline);
   if (allowed.ok() && access->needs_role)
-    allowed = co_await context_.queries.CheckLogin(access->who, deadline);
+    allowed = co_await cql::WatchableOf(context_.queries).CheckMayLogIn(access->who, deadline);
   if (!absl::IsPermissionDenied(allowed)) co_return;
   for (const auto& [id, mailbox] : streams_) {
     if (mailbox->access == access) mailbox->End(allowed);
@@ -207,12 +211,14 @@ base::Task<void> Hub::CheckAccess(std::shared_ptr<Access> access) {
 void Hub::EndSlowest() {
   std::vector<Mailbox*> holding;
   for (const auto& [id, mailbox] : streams_) {
-    if (mailbox->held_bytes > 0 && mailbox->held_since + kSupervisePeriod < context_.clock.Now())
+    const absl::Duration patience =
+        kSupervisePeriod * (1 + mailbox->held_bytes / kBytesPerPeriodMin);
+    if (mailbox->held_bytes > 0 && mailbox->held_since + patience < context_.clock.Now())
       holding.push_back(mailbox);
   }
   std::ranges::stable_sort(holding, {}, &Mailbox::held_since);
   size_t left = held_bytes_;
-  for (size_t i = 0; i < holding.size() && left > kHeldBytesMax / 2; ++i) {
+  for (size_t i = 0; i < holding.size() && left > held_bytes_max() / 2; ++i) {
     left -= holding[i]->held_bytes;
     holding[i]->End(absl::UnavailableError(
         "the consumer was slow, and the node needed its memory: resume from the last cursor"));

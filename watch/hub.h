@@ -21,7 +21,7 @@ class Publisher;
 // Streams that have equal values here need one permission check.
 struct Access {
   cql::auth::Identity who;
-  bool needs_role = false;  // The role must exist, also where permissions are not enforced.
+  bool needs_role = false;  // as in Request
   std::string keyspace;
   std::string table;
 };
@@ -56,7 +56,7 @@ class Hub {
   const Context& context() const { return context_; }
   base::RandomStream& random() { return random_; }
   base::Counter& delivered() { return delivered_; }
-  // One unit for each read of a partition or a page.
+  // One unit for each read of a partition, and four for a page or a batch.
   base::Semaphore& reads() { return reads_; }
   // Stop waits for the holder.
   base::Gate::Holder Enter() { return scope_.Enter(); }
@@ -100,6 +100,7 @@ class Hub {
   base::Task<void> Supervise();
   base::Task<void> CheckAccess(std::shared_ptr<Access> access);
   void EndSlowest();
+  size_t held_bytes_max() const;
 
   const Context& context_;
   Publisher& publisher_;

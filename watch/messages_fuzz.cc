@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/checksum.h"
+#include "replica/read_batch.h"
 #include "storage/changes/entry.h"
 #include "watch/messages.h"
 
@@ -28,7 +29,14 @@ std::vector<std::string> FuzzSeeds() {
   const std::string encoded = cursor.Encode();
   std::string marker;
   storage::PutChange(&marker, 1, storage::ChangeMarker());
-  return {encoded.substr(0, encoded.size() - 8), marker, watch::PollRequest().Encode(),
+  std::string reads;
+  tholos::replica::ReadBatch::Append(
+      {.key = tholos::data::DecoratedKey{1, "key"}, .bytes_max = 9, .row_bytes_max = 9}, true,
+      &reads);
+  return {encoded.substr(0, encoded.size() - 8),
+          reads,
+          marker,
+          watch::PollRequest().Encode(),
           watch::PollResponse{.entries = marker}.Encode(),
           storage::ChangeLogState{.covered = {{1, 2}}, .runs = {{1, 2, 3}}, .segments = {{1, 2, 3}}}
               .Encode()};
@@ -44,6 +52,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   CheckRoundTrip<watch::PollResponse>(bytes);
   CheckRoundTrip<watch::AwaitRequest>(bytes);
   CheckRoundTrip<watch::AwaitResponse>(bytes);
+  tholos::replica::ReadBatch::Decode(bytes).IgnoreError();
   base::Reader in(bytes);
   storage::DecodeChangeMarker(storage::TakeChange(&in)).IgnoreError();
   storage::DecodeLoggedWrite(bytes).IgnoreError();

@@ -32,14 +32,17 @@ data::ReadCommand PartitionRead::NextCommand(int64_t now_seconds) const {
   if (slices.empty()) slices.push_back({"", data::Behind("")});
   return {.table = format_->table().id,
           .key = key_,
-          .slices = cql::Union(std::move(slices)),
+          .slices = slices.size() == 1 && deleted_.empty() ? std::move(slices)
+                                                           : cql::Union(std::move(slices)),
           .after = after_,
           .bytes_limit = 128 << 10,
           .now_seconds = now_seconds};
 }
 
 OrderedChange PartitionRead::Identified(Change change, const Part& part, bool shows_write) const {
-  std::string all(format_->table().id.AsBytes());
+  std::string all;
+  all.reserve(120);
+  all.append(format_->table().id.AsBytes());
   base::PutBytes(&all, key_.key);
   base::PutBytes(&all, part.changed.rows.lower);
   base::PutBytes(&all, part.changed.rows.upper);
@@ -69,7 +72,9 @@ absl::Status PartitionRead::AddDeletions(const data::Partition& found, int64_t n
     if (part.changed.kind == PartKind::kRange && format_->SetBounds(part.changed.rows, &change))
       change.kind = Change::Kind::kDeleteRange;
     out->push_back(Identified(std::move(change), part));
-    if (part.changed.kind == PartKind::kPartition && found.static_row.has_value())
+    const bool hides_rows =
+        part.changed.kind == PartKind::kRange && statics.kind == Change::Kind::kTooLarge;
+    if (hides_rows || (part.changed.kind == PartKind::kPartition && found.static_row.has_value()))
       out->emplace_back(part.write.order, statics);
   }
   deleted_ = cql::Union(std::move(deleted_));
@@ -85,6 +90,7 @@ absl::Status PartitionRead::TakePage(const coordinator::ReadPage& page, int64_t 
   done_ = !after_.has_value() || !after_->clustering.has_value();
   if (!others_.empty()) THOLOS_RETURN_IF_ERROR(AddDeletions(found, now_seconds, out));
 
+  const bool omitted = found.static_row.has_value() && found.static_row->IsEmpty();
   std::vector<Change> current;
   for (const data::Row& row : found.rows) {
     THOLOS_ASSIGN_OR_RETURN(current.emplace_back(),
@@ -101,12 +107,14 @@ absl::Status PartitionRead::TakePage(const coordinator::ReadPage& page, int64_t 
     const bool exists = row != found.rows.end() && row->clustering == clustering;
     if (exists) {
       change = current[row - found.rows.begin()];
-      change.kind =
-          part.changed.kind == PartKind::kInsert ? Change::Kind::kInsert : Change::Kind::kUpdate;
+      if (change.kind != Change::Kind::kTooLarge)
+        change.kind =
+            part.changed.kind == PartKind::kInsert ? Change::Kind::kInsert : Change::Kind::kUpdate;
     } else {
       const data::Row absent{.clustering = clustering};
       THOLOS_ASSIGN_OR_RETURN(
-          change, format_->Render(Change::Kind::kDelete, nothing, &absent, now_seconds));
+          change, format_->Render(omitted ? Change::Kind::kTooLarge : Change::Kind::kDelete,
+                                  nothing, &absent, now_seconds));
     }
     out->push_back(Identified(std::move(change), part,
                               exists && replica::LargestTimestamp(*row) == part.changed.timestamp));

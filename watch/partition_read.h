@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/container/inlined_vector.h"
 #include "base/seeded_bugs.h"
 #include "coordinator/coordinator.h"
 #include "ring/placement.h"
@@ -42,7 +43,7 @@ class PartitionRead {
   // Before the first page.
   void Add(Write write, std::vector<storage::ChangedPart> parts);
   const data::DecoratedKey& key() const { return key_; }
-  const std::vector<Write>& writes() const { return writes_; }
+  const absl::InlinedVector<Write, 1>& writes() const { return writes_; }
 
   data::ReadCommand NextCommand(int64_t now_seconds) const;
   absl::Status TakePage(const coordinator::ReadPage& page, int64_t now_seconds,
@@ -50,7 +51,8 @@ class PartitionRead {
   bool begun() const { return after_.has_value(); }
   bool done() const { return done_; }
 
-  std::vector<ring::NodeId> including;  // coordinator::RequestOptions
+  ring::ReplicaSet including;  // coordinator::RequestOptions
+  bool alone = false;          // It exceeds its share of a batch.
 
  private:
   struct Part {
@@ -63,7 +65,7 @@ class PartitionRead {
 
   const RowFormat* format_;
   data::DecoratedKey key_;
-  std::vector<Write> writes_;
+  absl::InlinedVector<Write, 1> writes_;
   std::vector<Part> rows_;    // These have no change yet.
   std::vector<Part> others_;  // static rows, ranges and the partition
   std::vector<data::Slice> deleted_;

@@ -1,6 +1,7 @@
 #include "watch/row_format.h"
 
 #include <algorithm>
+#include <limits>
 
 #include "base/errors.h"
 #include "base/status_macros.h"
@@ -44,12 +45,15 @@ bool DecodeBound(const data::TableSchema& table, std::string_view bytes, bool is
 }  // namespace
 
 absl::StatusOr<RowFormat> RowFormat::Of(std::shared_ptr<const data::TableSchema> table,
-                                        const std::vector<std::string>& names) {
+                                        const std::vector<std::string>& names,
+                                        uint32_t row_bytes_max) {
   RowFormat format;
+  format.row_bytes_max_ = row_bytes_max == 0 ? std::numeric_limits<size_t>::max() : row_bytes_max;
   auto columns = std::make_shared<Columns>();
   const auto add = [&](const data::ColumnSchema& column) {
     format.sources_.push_back(cql::ColumnRef::Of(*table, column));
     columns->all.push_back({table->keyspace, table->name, column.name, column.type});
+    if (column.kind == data::ColumnKind::kStatic) columns->static_columns.push_back(column.name);
   };
   for (const data::ColumnSchema& column : table->columns) {
     if (column.is_key() || (names.empty() && column.kind == data::ColumnKind::kStatic)) add(column);
@@ -81,12 +85,26 @@ absl::StatusOr<Change> RowFormat::Render(Change::Kind kind, const data::Partitio
       partition.key.token, &key, row == nullptr ? nullptr : &clustering, statics, row, now_seconds};
   std::string values;
   std::string scratch;
-  for (const cql::ColumnRef& source : sources_) {
-    const std::optional<std::string_view> value = source.ValueIn(view, &scratch);
+  const size_t key_size = columns_->partition_key_size + columns_->clustering_key_size;
+  size_t key_bytes = 0;
+  bool too_large = (statics != nullptr && statics->IsEmpty()) ||
+                   (row != nullptr && kind != Change::Kind::kDelete && row->IsEmpty());
+  for (size_t i = 0; i < sources_.size(); ++i) {
+    const std::optional<std::string_view> value = sources_[i].ValueIn(view, &scratch);
+    too_large |=
+        i >= key_size && value.has_value() && values.size() + value->size() > row_bytes_max_;
+    if (too_large && i >= key_size) break;
     value.has_value() ? cql::AppendValue(*value, &values) : cql::AppendNull(&values);
+    if (i < key_size) key_bytes = values.size();
   }
-  Change change{.kind = kind, .row = std::make_shared<const std::string>(std::move(values))};
-  if (const data::Row* own = row == nullptr ? statics : row) SetExpiry(*own, now_seconds, &change);
+  Change change{.kind = too_large ? Change::Kind::kTooLarge : kind};
+  if (too_large) {
+    values = std::string(values, 0, key_bytes);
+    for (size_t i = key_size; i < sources_.size(); ++i) cql::AppendNull(&values);
+  } else if (const data::Row* own = row == nullptr ? statics : row) {
+    SetExpiry(*own, now_seconds, &change);
+  }
+  change.row = std::make_shared<const std::string>(std::move(values));
   return change;
 }
 

@@ -15,11 +15,13 @@ class RowFormat {
  public:
   // No names means all columns. kInvalid: the table no longer has one of them.
   static absl::StatusOr<RowFormat> Of(std::shared_ptr<const data::TableSchema> table,
-                                      const std::vector<std::string>& names);
+                                      const std::vector<std::string>& names,
+                                      uint32_t row_bytes_max);
 
   const data::TableSchema& table() const { return *table_; }
   const std::shared_ptr<const Columns>& columns() const { return columns_; }
   // Returns a change with the row and its expiry. `row` may be null, and `partition` may have only its key.
+  // Its kind is kTooLarge if the row exceeds `row_bytes_max` or was omitted (coordinator::ReadPage).
   absl::StatusOr<Change> Render(Change::Kind kind, const data::Partition& partition,
                                 const data::Row* row, int64_t now_seconds) const;
   // Sets the bounds of a change. Returns false if `rows` cannot be told by clustering values.
@@ -33,6 +35,7 @@ class RowFormat {
   std::shared_ptr<const data::TableSchema> table_;
   std::vector<cql::ColumnRef> sources_;
   std::shared_ptr<const Columns> columns_;
+  size_t row_bytes_max_ = 0;
 };
 
 }  // namespace tholos::watch

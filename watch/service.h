@@ -19,12 +19,13 @@ struct Context;
 struct Request {
   std::string query;
   cql::QueryOptions options;
-  bool needs_role =
-      false;  // The stream ends if the role is dropped, also where permissions are not enforced.
+  // The stream ends if the role is dropped or may not log in, also where permissions are not enforced.
+  bool needs_role = false;
   std::string cursor;
   bool snapshot = false;
-  absl::Duration heartbeat;  // Zero means five minutes, the maximum.
-  bool standalone = false;   // The node is the whole cluster, so ONE is allowed.
+  absl::Duration heartbeat;    // Zero means five minutes, the maximum.
+  bool standalone = false;     // The node is the whole cluster, so ONE is allowed.
+  uint32_t row_bytes_max = 0;  // as in WatchRequest
 };
 
 // Confined to the shard that opened it. It must not outlive its node.
@@ -34,7 +35,7 @@ class Stream {
   // Returns when there are changes or a new cursor. The stream reads only during this call. Errors are final:
   //   kUnavailable        resume from the last cursor, on any node
   //   kOutOfRange         the logs no longer cover the cursor
-  //   kPermissionDenied   SELECT was revoked
+  //   kPermissionDenied   SELECT was revoked, or the role may no longer log in
   //   kInvalidArgument    the table, its option `cdc` or a selected column is gone
   virtual base::Task<absl::StatusOr<Batch>> Next() = 0;
   // Makes Next return `why`, also if it is waiting.

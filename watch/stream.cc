@@ -50,7 +50,8 @@ LogStream::LogStream(Hub& hub, cql::WatchedRows watched, const Request& request)
       consistency_(request.options.consistency),
       heartbeat_(request.heartbeat > absl::ZeroDuration()
                      ? std::min(request.heartbeat, kHeartbeatMax)
-                     : kHeartbeatMax) {}
+                     : kHeartbeatMax),
+      row_bytes_max_(request.row_bytes_max) {}
 
 uint64_t LogStream::Subject() const {
   return base::Checksum64(
@@ -106,7 +107,7 @@ absl::Status LogStream::FollowSchema() {
     return base::InvalidRequest(
         base::StrCat(name, " has no change log. Run: ALTER TABLE ", name, " WITH cdc = true"));
   if (!follower_.has_value() || *table != before) {
-    THOLOS_ASSIGN_OR_RETURN(format_, RowFormat::Of(table, watched_.columns));
+    THOLOS_ASSIGN_OR_RETURN(format_, RowFormat::Of(table, watched_.columns, row_bytes_max_));
   }
   watched_.table = table;
   if (const uint64_t version = VersionOf(*table);
@@ -218,7 +219,9 @@ bool LogStream::HasBatch() const {
 Batch LogStream::TakeBatch() {
   Batch batch{.columns = format_.columns()};
   size_t bytes = 0;
+  batch.changes.reserve(changes_.size() - sent_);
   for (; sent_ < changes_.size() && bytes < kBatchBytes; ++sent_) {
+    if (bytes > 0 && BytesOf(changes_[sent_]) > kBatchBytes) break;
     bytes += BytesOf(changes_[sent_]);
     batch.changes.push_back(std::move(changes_[sent_]));
   }

@@ -56,11 +56,13 @@ class LogStream final : public Stream {
   absl::StatusOr<bool> IsBacklogDelivered() const;
   void FinishWrites(const PartitionRead& read);
   absl::Status PlanReads();
-  base::Task<absl::StatusOr<coordinator::ReadPage>> Read(
-      data::ReadCommand command, const std::vector<ring::NodeId>& including);
-  // Returns no page if the round has fetched enough meanwhile.
-  base::Task<absl::StatusOr<std::optional<coordinator::ReadPage>>> ReadInRound(
-      const PartitionRead& read, int64_t now_seconds, size_t* fetched_bytes);
+  base::Task<absl::StatusOr<coordinator::ReadPage>> Read(data::ReadCommand command,
+                                                         std::span<const ring::NodeId> including);
+  coordinator::RequestOptions ReadOptions() const;
+  absl::Status CheckReadIsCurrent() const;
+  // Returns the pages of the first of `reads_`.
+  base::Task<coordinator::ReadPages> ReadPartitions(int64_t now_seconds);
+  absl::Status NoteFailure(const PartitionRead& read, const absl::Status& why);
   base::Task<absl::Status> ReadChanges();
   base::Task<absl::Status> ReadSnapshot();
 
@@ -69,6 +71,7 @@ class LogStream final : public Stream {
   const sstable::TokenInterval tokens_;
   const coordinator::ConsistencyLevel consistency_;
   const absl::Duration heartbeat_;
+  const uint32_t row_bytes_max_;
   Mailbox mailbox_;
   ring::ClusterState::Ptr state_;
   RowFormat format_;

@@ -1,8 +1,10 @@
 // How a stream reads the rows of logged writes, and the pages of a snapshot.
 #include <algorithm>
 
-#include "base/async/when_all.h"
+#include "absl/container/flat_hash_map.h"
 #include "base/status_macros.h"
+#include "replica/answer_room.h"
+#include "rpc/verbs/read_many.h"
 #include "watch/stream.h"
 
 namespace tholos::watch {
@@ -13,12 +15,11 @@ constexpr absl::Duration kQuorumWait = absl::Milliseconds(50);
 constexpr absl::Duration kReadTimeout = absl::Seconds(5);
 constexpr absl::Duration kReadRetryPause = absl::Milliseconds(250);
 constexpr int kReadFailuresMax = 8;
-constexpr size_t kPartitionsAtOnce = 32;
+constexpr size_t kPartitionsAtOnce = coordinator::Coordinator::kReadsAtOnceMax;
 constexpr size_t kWritesAtOnce = 512;
 // A cursor follows each round of reads, and a stream holds one round for its consumer.
 constexpr size_t kRoundBytes = 1 << 20;
-// Replicas send whole rows, also if few columns are selected.
-constexpr size_t kRoundFetchedBytes = 8 << 20;
+
 constexpr absl::Duration kSnapshotFailuresKept = absl::Minutes(1);
 
 bool IsBeforeSwitch(const ring::ClusterState& state, const ring::TokenReplicas& replicas) {
@@ -55,8 +56,12 @@ std::optional<ring::ReplicaSet> LogStream::WitnessesOf(const Backlog::Write& wri
         !follower_->IsReadable(report.node))
       continue;
     readable.push_back(report.node);
-    if (follower_->Counts(report.node) && quorum.size() < follower_->quorum())
+    if (!follower_->Counts(report.node)) continue;
+    if (quorum.size() < follower_->quorum()) {
       quorum.push_back(report.node);
+    } else if (report.node == context().self && !quorum.empty()) {
+      quorum.back() = report.node;
+    }
   }
   if (standing == Standing::kFinal && write.failures == 0 && quorum.size() == follower_->quorum())
     return quorum;
@@ -100,6 +105,11 @@ absl::StatusOr<bool> LogStream::IsBacklogDelivered() const {
 absl::Status LogStream::PlanReads() {
   size_t planned = 0;
   std::vector<uint64_t> needless;
+  absl::flat_hash_map<std::string, size_t> index_of;
+  const size_t most =
+      std::min({round_writes_, kPartitionsAtOnce, follower_->backlog().writes().size()});
+  index_of.reserve(most);
+  reads_.reserve(most);
   for (const auto& [order, write] : follower_->backlog().writes()) {
     THOLOS_ASSIGN_OR_RETURN(const ring::TokenReplicas* replicas,
                             state_->FindTokenReplicas(watched_.table->keyspace, write.token));
@@ -117,7 +127,8 @@ absl::Status LogStream::PlanReads() {
       needless.push_back(order);
       continue;
     }
-    auto read = std::ranges::find(reads_, key, &PartitionRead::key);
+    auto read = reads_.begin() +
+                static_cast<ptrdiff_t>(index_of.try_emplace(key.key, reads_.size()).first->second);
     if (++planned > round_writes_ || (read == reads_.end() && reads_.size() == kPartitionsAtOnce))
       break;
     if (read == reads_.end()) read = reads_.emplace(read, format_, std::move(key));
@@ -134,86 +145,114 @@ absl::Status LogStream::PlanReads() {
   return absl::OkStatus();
 }
 
+coordinator::RequestOptions LogStream::ReadOptions() const {
+  return {.consistency = consistency_,
+          .deadline = Now() + kReadTimeout,
+          .statement = "WATCH",
+          .repair = true};
+}
+
 // Under another ring, the read may have left out a replica that it had to include.
-base::Task<absl::StatusOr<coordinator::ReadPage>> LogStream::Read(
-    data::ReadCommand command, const std::vector<ring::NodeId>& including) {
-  auto page =
-      co_await context().coordinator.Read(std::move(command), {.consistency = consistency_,
-                                                               .deadline = Now() + kReadTimeout,
-                                                               .statement = "WATCH",
-                                                               .repair = true,
-                                                               .including = including});
+absl::Status LogStream::CheckReadIsCurrent() const {
   const ring::ClusterState::Ptr now = context().cluster.Get();
   if (now->transition().epoch != planned_ring_ ||
       now->schema().FindTable(watched_.table->id) == nullptr)
-    co_return absl::AbortedError("the ring or the table has changed during a read");
-  // Other reads of this stream may be waiting for the coordinator's memory.
-  if (page.ok()) page->room.reset();
+    return absl::AbortedError("the ring or the table has changed during a read");
+  return absl::OkStatus();
+}
+
+base::Task<absl::StatusOr<coordinator::ReadPage>> LogStream::Read(
+    data::ReadCommand command, std::span<const ring::NodeId> including) {
+  if (state_->transition().format_level >= rpc::kReadManyLevel)
+    command.row_bytes_max = replica::kRowBytesMax;
+  coordinator::RequestOptions options = ReadOptions();
+  options.including = including;
+  auto page = co_await context().coordinator.Read(std::move(command), std::move(options));
+  THOLOS_CO_RETURN_IF_ERROR(CheckReadIsCurrent());
   if (page.ok()) THOLOS_CO_RETURN_IF_ERROR(format_.Shorten(context().clock.WallSeconds(), &*page));
   co_return page;
 }
 
-base::Task<absl::StatusOr<std::optional<coordinator::ReadPage>>> LogStream::ReadInRound(
-    const PartitionRead& read, int64_t now_seconds, size_t* fetched_bytes) {
-  if (*fetched_bytes >= kRoundFetchedBytes) co_return std::nullopt;
-  auto page = co_await Read(read.NextCommand(now_seconds), read.including);
-  if (*fetched_bytes >= kRoundFetchedBytes) co_return std::nullopt;
-  if (!page.ok()) co_return page.status();
-  for (const data::Partition& partition : page->partitions)
-    *fetched_bytes += data::ApproximateBytes(partition);
-  co_return std::optional(*std::move(page));
+base::Task<coordinator::ReadPages> LogStream::ReadPartitions(int64_t now_seconds) {
+  coordinator::ReadPages pages;
+  // Equal single reads of many watches share their results.
+  if (PartitionRead& first = reads_.front(); first.alone || reads_.size() == 1) {
+    first.alone = true;
+    pages.push_back(co_await Read(first.NextCommand(now_seconds),
+                                  {first.including.data(), first.including.size()}));
+    co_return pages;
+  }
+  std::vector<coordinator::KeyRead> reads;
+  reads.reserve(reads_.size());
+  for (const PartitionRead& read : reads_)
+    reads.push_back(
+        {read.NextCommand(now_seconds), {read.including.data(), read.including.size()}});
+  pages = co_await context().coordinator.ReadMany(std::move(reads), ReadOptions());
+  const absl::Status current = CheckReadIsCurrent();
+  for (auto& page : pages) {
+    const absl::Status status =
+        current.ok() && page.ok() ? format_.Shorten(now_seconds, &*page) : current;
+    if (!status.ok()) page = status;
+  }
+  co_return pages;
 }
 
+absl::Status LogStream::NoteFailure(const PartitionRead& read, const absl::Status& why) {
+  // The consumer may have half of a range deletion, so no cursor must follow.
+  if (read.begun()) return absl::UnavailableError(why.message());
+  for (const PartitionRead::Write& each : read.writes()) {
+    Backlog::Write& write = follower_->backlog().writes().at(each.order);
+    write.since = Now();
+    if (++write.failures == kReadFailuresMax) return absl::UnavailableError(why.message());
+  }
+  return absl::OkStatus();
+}
+
+// A batch is followed by single reads of the partitions that exceeded their shares. A read that is dropped here is planned again.
 base::Task<absl::Status> LogStream::ReadChanges() {
-  const auto turn = co_await hub_.reads().Acquire(std::ssize(reads_));
+  const auto turn = co_await hub_.reads().Acquire(std::min<int64_t>(std::ssize(reads_), 4));
   wake_at_ = Now();
   if (ended() || hub_.is_full()) co_return absl::OkStatus();
   const int64_t now_seconds = context().clock.WallSeconds();
-  size_t fetched_bytes = 0;
-  std::vector<base::Task<absl::StatusOr<std::optional<coordinator::ReadPage>>>> reading;
-  reading.reserve(reads_.size());
-  for (const PartitionRead& read : reads_)
-    reading.push_back(ReadInRound(read, now_seconds, &fetched_bytes));
-  const auto pages = co_await base::WhenAll(std::move(reading));
+  const coordinator::ReadPages pages = co_await ReadPartitions(now_seconds);
+  // Other streams may have filled the budget meanwhile.
+  if (hub_.is_full()) co_return absl::OkStatus();
 
-  Backlog& backlog = follower_->backlog();
   std::vector<OrderedChange> changes;
+  changes.reserve(pages.size());
   std::vector<PartitionRead> unfinished;
   size_t writes = 0;
   size_t bytes = 0;
-  for (size_t i = 0; i < pages.size(); ++i) {
+  for (size_t i = 0; i < reads_.size(); ++i) {
     PartitionRead& read = reads_[i];
+    if (i >= pages.size() || bytes >= kRoundBytes) {
+      if (read.begun() || (read.alone && pages[0].ok())) unfinished.push_back(std::move(read));
+      continue;
+    }
     if (!pages[i].ok()) {
-      // The consumer may have half of a range deletion, so no cursor must follow.
-      if (read.begun()) co_return absl::UnavailableError(pages[i].status().message());
-      for (const PartitionRead::Write& each : read.writes()) {
-        Backlog::Write& write = backlog.writes().at(each.order);
-        write.since = Now();
-        if (++write.failures == kReadFailuresMax)
-          co_return absl::UnavailableError(pages[i].status().message());
-      }
+      THOLOS_CO_RETURN_IF_ERROR(NoteFailure(read, pages[i].status()));
       continue;
     }
-    const std::optional<coordinator::ReadPage>& page = *pages[i];
-    if (!page.has_value() || bytes >= kRoundBytes) {
-      if (read.begun()) unfinished.push_back(std::move(read));
-      continue;
-    }
+    const coordinator::ReadPage& page = *pages[i];
     const size_t before = changes.size();
-    THOLOS_CO_RETURN_IF_ERROR(read.TakePage(*page, now_seconds, context().faults, &changes));
+    if (read.alone || (page.needed == 0 && !page.next.has_value()))
+      THOLOS_CO_RETURN_IF_ERROR(read.TakePage(page, now_seconds, context().faults, &changes));
+    size_t rendered = 0;
     for (size_t added = before; added < changes.size(); ++added)
-      bytes += changes[added].second.row->size();
+      rendered += changes[added].second.row->size();
+    // Replicas send whole rows, also if few columns are selected.
+    bytes += std::max({rendered, page.answer_bytes, page.needed});
     writes += std::min(read.writes().size(), changes.size() - before);
-    if (read.done()) {
-      FinishWrites(read);
-    } else {
-      unfinished.push_back(std::move(read));
-    }
+    read.alone = true;
+    read.done() ? FinishWrites(read) : unfinished.push_back(std::move(read));
   }
   reads_ = std::move(unfinished);
-  bytes = std::max(bytes, fetched_bytes / (kRoundFetchedBytes / kRoundBytes));
-  if (bytes > 0) round_writes_ = std::clamp<size_t>(writes * kRoundBytes / bytes, 1, kWritesAtOnce);
-  std::ranges::stable_sort(changes, {}, &OrderedChange::first);
+  // Aiming at half of the bytes leaves each row some slack in its share.
+  if (bytes > 0)
+    round_writes_ = std::clamp<size_t>(writes * kRoundBytes / (2 * bytes), 1, kWritesAtOnce);
+  if (!std::ranges::is_sorted(changes, {}, &OrderedChange::first))
+    std::ranges::stable_sort(changes, {}, &OrderedChange::first);
+  changes_.reserve(changes_.size() + changes.size());
   for (OrderedChange& change : changes) changes_.push_back(std::move(change.second));
   co_return absl::OkStatus();
 }
@@ -255,7 +294,7 @@ base::Task<absl::Status> LogStream::ReadSnapshot() {
       snapshot_failures_[node] += 1000 + static_cast<int>(hub_.random().Below(100));
     snapshot_failures_until_ = Now() + kSnapshotFailuresKept;
   }
-  if (!page.ok()) co_return absl::OkStatus();
+  if (!page.ok() || hub_.is_full()) co_return absl::OkStatus();
   for (const data::Partition& partition : page->partitions) {
     if (partition.static_row.has_value()) {
       THOLOS_CO_ASSIGN_OR_RETURN(

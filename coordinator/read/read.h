@@ -19,11 +19,13 @@ class Reader {
   // Coordinator::Read. `per_partition_limit` counts the rows of one page.
   base::Task<absl::StatusOr<ReadPage>> Read(data::ReadCommand command, RequestOptions options);
 
- private:
+  // Read, after the partition's rate limit has admitted it and `now_seconds` is set.
   base::Task<absl::StatusOr<ReadPage>> ReadFromReplicas(base::Gate::Holder inside,
                                                         data::ReadCommand command,
                                                         RequestOptions options,
                                                         base::MonotonicTime start);
+
+ private:
   // What a read holds from its admission to its end.
   struct Admitted {
     base::Semaphore::Units cost;

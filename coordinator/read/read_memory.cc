@@ -65,6 +65,7 @@ int64_t ReadSizes::Expected(const data::TableId& table, Kind kind) const {
 }
 
 void ReadSizes::Observe(const data::TableId& table, Kind kind, int64_t bytes) {
+  if (bytes > static_cast<int64_t>(kRowBytesMax)) return;  // Such a row is never sent.
   const std::pair<data::TableId, Kind> key{table, kind};
   auto found = expected_.find(key);
   if (found == expected_.end()) {

@@ -31,6 +31,21 @@ std::vector<ReplicaPlan::Target> Others(const std::vector<ReplicaPlan::Target>& 
   return others;
 }
 
+// Whatever other replicas have of the omitted row is incomplete, and an empty row takes its place.
+void MarkOmitted(ReadPage* page) {
+  const data::Position& omitted = *page->next;
+  if (page->partitions.empty() || page->partitions.back().key != omitted.key)
+    page->partitions.push_back({.key = omitted.key});
+  data::Partition& last = page->partitions.back();
+  if (!omitted.clustering.has_value()) {
+    last = {.key = omitted.key, .static_row = data::Row()};
+    return;
+  }
+  if (!last.rows.empty() && last.rows.back().clustering == *omitted.clustering)
+    last.rows.pop_back();
+  last.rows.push_back({.clustering = *omitted.clustering});
+}
+
 // A read of one replica set as it goes through its rounds.
 class ReplicaSetRead {
  public:
@@ -209,6 +224,7 @@ class ReplicaSetRead {
     ReadPage page{.partitions = LiveOnly(*command_, std::move(resolution.merged), rows_given_),
                   .next = std::move(resolution.next)};
     TakeUpUndecided(&page);
+    if (resolution.omitted) MarkOmitted(&page);
     SetUndecidedAside(&page);
     return page;
   }

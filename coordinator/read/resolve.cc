@@ -205,9 +205,18 @@ Resolution Resolve(const ReadCommand& command, std::vector<ReadResult> answers,
   const uint64_t bytes_max = answers.size() > 1 ? std::min(command.bytes_limit, command.bytes_max)
                                                 : std::numeric_limits<uint64_t>::max();
   if (!faults.Has("short_reads_trusted")) page.next = BoundOf(command, answers);
+  std::vector<Position> omitted;
+  for (const ReadResult& answer : answers) {
+    if (answer.omitted) omitted.push_back(*answer.end);
+  }
   page.merged = MergeAnswers(command, std::move(answers), faults);
   if (page.next.has_value()) CutAtBound(command, *page.next, &page.merged);
   LimitCut(command, bytes_max, &page).Apply();
+  for (const Position& each : omitted) {
+    if (!each.clustering.has_value() && page.next.has_value() && page.next->key == each.key)
+      page.next = each;
+    page.omitted |= page.next == each;
+  }
   return page;
 }
 
@@ -236,23 +245,19 @@ std::vector<Partition> AsUpdates(const ReadCommand& command, const std::vector<P
 
 namespace {
 
-// Nothing if nothing in it is alive.
-std::optional<Row> LiveRow(Row row, int64_t now_seconds) {
-  if (!row.LiveAt(now_seconds)) return std::nullopt;
-  row.deletion = {};
-  std::erase_if(row.cells,
-                [now_seconds](const data::Cell& cell) { return !cell.LiveAt(now_seconds); });
-  return row;
-}
-
-Partition LivePartition(Partition partition, int64_t now_seconds) {
-  Partition live{.key = std::move(partition.key)};
-  if (partition.static_row.has_value())
-    live.static_row = LiveRow(*std::move(partition.static_row), now_seconds);
-  for (Row& row : partition.rows) {
-    if (auto kept = LiveRow(std::move(row), now_seconds)) live.rows.push_back(*std::move(kept));
-  }
-  return live;
+void KeepLive(int64_t now_seconds, Partition* partition) {
+  const auto is_dead = [now_seconds](const auto& each) { return !each.LiveAt(now_seconds); };
+  const auto strip = [&is_dead](Row& row) {
+    row.deletion = {};
+    std::erase_if(row.cells, is_dead);
+  };
+  partition->deletion = {};
+  partition->range_tombstones = {};
+  if (partition->static_row.has_value() && is_dead(*partition->static_row))
+    partition->static_row.reset();
+  if (partition->static_row.has_value()) strip(*partition->static_row);
+  if (std::erase_if(partition->rows, is_dead) > 0) partition->rows.shrink_to_fit();
+  std::ranges::for_each(partition->rows, strip);
 }
 
 }  // namespace
@@ -273,15 +278,13 @@ uint64_t CountTombstones(const ReadCommand& command, const std::vector<Partition
 
 std::vector<Partition> LiveOnly(const ReadCommand& command, std::vector<Partition> merged,
                                 bool resumed_rows_given) {
-  std::vector<Partition> page;
-  for (Partition& partition : merged) {
-    Partition live = LivePartition(std::move(partition), command.now_seconds);
+  for (Partition& partition : merged) KeepLive(command.now_seconds, &partition);
+  std::erase_if(merged, [&](const Partition& live) {
     const bool resumed = command.after.has_value() && command.after->key == live.key;
     const bool given = resumed && (resumed_rows_given || !command.after->clustering.has_value());
-    if (live.rows.empty() && (given || !live.static_row.has_value())) continue;
-    page.push_back(std::move(live));
-  }
-  return page;
+    return live.rows.empty() && (given || !live.static_row.has_value());
+  });
+  return merged;
 }
 
 absl::Status CheckAnswer(const ReadCommand& command, const ReadResult& result) {

@@ -41,6 +41,8 @@ struct Resolution {
   // Nothing is known, for some replica's first row is larger than the command's bytes_max: the
   // largest ReadResult::needed. Then there is nothing else.
   uint64_t needed = 0;
+  // Some replica has left out the row, or the partition, at `next` (ReadResult::omitted).
+  bool omitted = false;
 };
 
 // `answers`: at least one, each as CheckAnswer wants it. The limits counted are row_limit and

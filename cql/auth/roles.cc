@@ -99,6 +99,19 @@ base::Task<absl::Status> Roles::CheckLogin(Identity who, base::Deadline deadline
   co_return Unauthorized("You have not logged in");
 }
 
+base::Task<absl::Status> Roles::CheckMayLogIn(Identity who, base::Deadline deadline) {
+  if (who.is_node || who.role == Identity::kAnonymous)
+    co_return co_await CheckLogin(std::move(who), deadline);
+  THOLOS_CO_ASSIGN_OR_RETURN(Rights::Ptr rights, co_await RightsOf(who.role, deadline));
+  // What is remembered may be older than the login.
+  if (!rights->can_login) {
+    THOLOS_CO_ASSIGN_OR_RETURN(rights, co_await ReadRights(who.role, deadline));
+  }
+  if (rights->can_login) co_return absl::OkStatus();
+  co_return Unauthorized(base::StrCat("The role ", who.role,
+                                      rights->exists ? " may no longer log in" : " was dropped"));
+}
+
 base::Task<absl::StatusOr<bool>> Roles::SeesAll(Identity who, base::Deadline deadline) {
   if (!deps_.enforced || who.is_node) co_return true;
   THOLOS_CO_ASSIGN_OR_RETURN(const Rights::Ptr rights, co_await RightsOf(who.role, deadline));
@@ -163,6 +176,7 @@ base::Task<absl::StatusOr<Rights::Ptr>> Roles::ReadRights(std::string role,
     rights->is_superuser |= found->is_superuser;
     if (name == role) {
       rights->exists = true;
+      rights->can_login = found->can_login;
       rights->datacenters = found->datacenters;
     }
     left.insert(left.end(), found->member_of.begin(), found->member_of.end());

@@ -36,6 +36,7 @@ struct Rights {
   using Ptr = std::shared_ptr<const Rights>;
 
   bool exists = false;
+  bool can_login = false;
   bool is_superuser = false;
   absl::flat_hash_set<std::string> roles;                       // itself and what it is a member of
   absl::flat_hash_map<std::string, PermissionSet> permissions;  // by Resource::Stored
@@ -63,6 +64,8 @@ class Roles {
   base::Task<absl::Status> Check(const Identity& who, const Needs& needs, base::Deadline deadline);
   // Whether the role exists, also where permissions are not enforced. kUnauthorized if not.
   base::Task<absl::Status> CheckLogin(Identity who, base::Deadline deadline);
+  // CheckLogin, and any role but `anonymous` must have LOGIN.
+  base::Task<absl::Status> CheckMayLogIn(Identity who, base::Deadline deadline);
   bool enforced() const { return deps_.enforced; }
 
   // Whether `who` sees what others may do: superusers, and who has DESCRIBE on all roles.

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/escaping.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
 #include "cql/json/java_text.h"
@@ -22,11 +23,12 @@ using data::Value;
 // ---- to JSON ----
 
 template <typename Float>
-std::string FloatToJson(Float v) {
-  return std::isfinite(v) ? JavaText(v) : "null";
+std::string FloatToJson(Float v, JsonStyle style) {
+  if (std::isfinite(v)) return JavaText(v);
+  return style == JsonStyle::kCql ? "null" : QuoteJson(JavaText(v));
 }
 
-std::string SimpleToJson(TypeId type, std::string_view bytes) {
+std::string SimpleToJson(TypeId type, std::string_view bytes, JsonStyle style) {
   switch (type) {
     case TypeId::kBoolean:
     case TypeId::kTinyint:
@@ -38,9 +40,9 @@ std::string SimpleToJson(TypeId type, std::string_view bytes) {
     case TypeId::kDecimal:
       return DataType(type).ToDisplay(bytes);
     case TypeId::kFloat:
-      return FloatToJson(data::DecodeFloat(bytes));
+      return FloatToJson(data::DecodeFloat(bytes), style);
     case TypeId::kDouble:
-      return FloatToJson(data::DecodeDouble(bytes));
+      return FloatToJson(data::DecodeDouble(bytes), style);
     case TypeId::kTimestamp: {
       std::string text = DataType(type).ToDisplay(bytes);
       text.replace(text.size() - 5, 5, "Z");
@@ -51,27 +53,28 @@ std::string SimpleToJson(TypeId type, std::string_view bytes) {
   }
 }
 
-std::string MapToJson(const DataType& type, std::string_view bytes) {
+std::string MapToJson(const DataType& type, std::string_view bytes, JsonStyle style) {
   std::string out = "{";
   const std::vector<std::string_view> parts = data::ElementsOf(type, bytes);
   for (size_t i = 0; i + 1 < parts.size(); i += 2) {
-    const std::string key = ToJson(type.arguments()[0], std::string(parts[i]));
+    const std::string key = ToJson(type.arguments()[0], std::string(parts[i]), style);
     base::StrAppend(&out, i == 0 ? "" : ", ", key.starts_with('"') ? key : QuoteJson(key), ": ",
-                    ToJson(type.arguments()[1], std::string(parts[i + 1])));
+                    ToJson(type.arguments()[1], std::string(parts[i + 1]), style));
   }
   return out + "}";
 }
 
-std::string PartsToJson(const DataType& type, std::string_view bytes) {
+std::string PartsToJson(const DataType& type, std::string_view bytes, JsonStyle style) {
   const bool named = type.id() == TypeId::kUdt;
   std::string out = named ? "{" : "[";
   data::ElementReader in(type, bytes);
   for (size_t i = 0; in.Next(); ++i) {
     if (i > 0) out += ", ";
     if (named) {
-      base::StrAppend(&out, QuoteJson(JsonName(type.user_type().field_names[i])), ": ");
+      const std::string& name = type.user_type().field_names[i];
+      base::StrAppend(&out, QuoteJson(style == JsonStyle::kCql ? JsonName(name) : name), ": ");
     }
-    out += ToJson(in.type(), in.part() ? Value(std::string(*in.part())) : Value());
+    out += ToJson(in.type(), in.part() ? Value(std::string(*in.part())) : Value(), style);
   }
   return out + (named ? "}" : "]");
 }
@@ -242,14 +245,21 @@ absl::StatusOr<Value> UdtFromJson(const DataType& type, const JsonValue& json) {
 
 }  // namespace
 
-std::string ToJson(const DataType& type, const Value& value) {
+std::string ToJson(const DataType& type, const Value& value, JsonStyle style) {
   if (!value) return "null";
+  if (style == JsonStyle::kPortable && type.id() == TypeId::kBlob)
+    return QuoteJson(absl::Base64Escape(*value));
   if (type.is_simple()) {
     const bool text = type.id() == TypeId::kText || type.id() == TypeId::kAscii;
+    if (style == JsonStyle::kPortable && !text) {
+      if (value->empty()) return "null";
+      if (type.id() == TypeId::kDecimal) return QuoteJson(type.ToDisplay(*value));
+    }
     if (value->empty() && !text) return type.id() == TypeId::kBlob ? "\"0x\"" : "\"\"";
-    return SimpleToJson(type.id(), *value);
+    return SimpleToJson(type.id(), *value, style);
   }
-  return type.id() == TypeId::kMap ? MapToJson(type, *value) : PartsToJson(type, *value);
+  return type.id() == TypeId::kMap ? MapToJson(type, *value, style)
+                                   : PartsToJson(type, *value, style);
 }
 
 absl::StatusOr<Value> FromJson(const DataType& type, const JsonValue& json) {

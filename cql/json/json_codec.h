@@ -24,8 +24,13 @@
 
 namespace tholos::cql {
 
+// For readers that know no CQL, kPortable has blobs in base64, field names without quotes, strings for decimals, NaN and
+// infinities, and null for the empty value of a type such as int.
+enum class JsonStyle : uint8_t { kCql, kPortable };
+
 // "null" for null.
-std::string ToJson(const data::DataType& type, const data::Value& value);
+std::string ToJson(const data::DataType& type, const data::Value& value,
+                   JsonStyle style = JsonStyle::kCql);
 
 // null for JSON's null. kInvalidArgument "Expected an int value, but got a string: \"x\"".
 absl::StatusOr<data::Value> FromJson(const data::DataType& type, const JsonValue& json);

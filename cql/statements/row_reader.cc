@@ -16,6 +16,8 @@ namespace {
 // Rows of a read that may all be filtered out.
 constexpr uint32_t kFilteredFetchRows = 1000;
 constexpr uint32_t kIndexedFetchRows = 200;
+constexpr size_t kSlicesAtATime = 4096;
+constexpr uint64_t kPartitionRowsGuess = 16;
 
 bool IsTimeout(const absl::Status& status) {
   const auto error = base::GetRequestError(status);
@@ -49,20 +51,41 @@ data::ReadCommand RowReader::NextCommand(uint32_t rows, size_t ahead) const {
   return command;
 }
 
-size_t RowReader::PartitionsAtATime() const {
+size_t RowReader::PartitionsAtATime(uint32_t rows) const {
   if (!options_.by_key || state_.after || alone_) return 1;
-  return std::min(at_a_time_, options_.keys.size() - state_.key_index);
+  const uint64_t guess = options_.table->clustering_size() == 0 ? 1 : kPartitionRowsGuess;
+  const uint64_t rows_each =
+      targets_ended_ == 0 ? guess : std::max<uint64_t>(1, considered_ / targets_ended_);
+  // Each read has a copy of the slices.
+  const size_t useful =
+      std::min<size_t>(rows / rows_each, kSlicesAtATime / (options_.slices.size() + 1));
+  return std::min({at_a_time_, options_.keys.size() - state_.key_index,
+                   std::max(useful, coordinator::Coordinator::kReadsAtOnceMin)});
 }
 
-base::Task<absl::StatusOr<coordinator::ReadPage>> RowReader::Fetch(data::ReadCommand command,
-                                                                   bool ahead) {
+base::Task<coordinator::ReadPages> RowReader::FetchMany(uint32_t rows, size_t partitions) {
+  if (!options_.index && !IsSystemTable(*options_.table)) {
+    std::vector<coordinator::KeyRead> reads;
+    reads.reserve(partitions);
+    for (size_t i = 0; i < partitions; ++i) reads.push_back({NextCommand(rows, i)});
+    return request_.services->coordinator.ReadMany(std::move(reads), request_.routing);
+  }
+  partitions = std::min(partitions, coordinator::Coordinator::kReadsAtOnceMin);
+  std::vector<base::Task<absl::StatusOr<coordinator::ReadPage>>> reads;
+  for (size_t i = 0; i < partitions; ++i) {
+    data::ReadCommand command = NextCommand(rows, i);
+    command.bytes_limit = command.bytes_max = command.bytes_limit / partitions;
+    reads.push_back(Fetch(std::move(command)));
+  }
+  return base::WhenAll(std::move(reads));
+}
+
+base::Task<absl::StatusOr<coordinator::ReadPage>> RowReader::Fetch(data::ReadCommand command) {
   if (IsSystemTable(*options_.table)) {
     return ReadSystemTable(*options_.table, request_, std::move(command));
   }
   if (options_.index) return Find(std::move(command));
-  coordinator::RequestOptions options = request_.routing;
-  options.ahead = ahead;
-  return request_.services->coordinator.Read(std::move(command), std::move(options));
+  return request_.services->coordinator.Read(std::move(command), request_.routing);
 }
 
 base::Task<absl::StatusOr<coordinator::ReadPage>> RowReader::Find(data::ReadCommand command) {
@@ -99,16 +122,10 @@ base::Task<absl::StatusOr<bool>> RowReader::Read(uint32_t rows, Taker take) {
          .consistency = std::string(coordinator::ConsistencyName(request_.routing.consistency))},
         "the deadline passed before all rows were read"));
   }
-  const size_t partitions = PartitionsAtATime();
+  const size_t partitions = PartitionsAtATime(rows);
   if (partitions > 1) {
-    std::vector<base::Task<absl::StatusOr<coordinator::ReadPage>>> reads;
-    for (size_t i = 0; i < partitions; ++i) {
-      data::ReadCommand command = NextCommand(rows, i);
-      command.bytes_limit = command.bytes_max = command.bytes_limit / partitions;
-      reads.push_back(Fetch(std::move(command), /*ahead=*/true));
-    }
     at_a_time_ = std::min(2 * at_a_time_, kPartitionsAtATimeMax);
-    const absl::Status taken = TakeAhead(co_await base::WhenAll(std::move(reads)), take);
+    const absl::Status taken = TakeAhead(co_await FetchMany(rows, partitions), take);
     if (!taken.ok()) co_return taken;
     co_return !done_;
   }
@@ -143,7 +160,7 @@ absl::Status RowReader::TakeAhead(std::vector<absl::StatusOr<coordinator::ReadPa
       if (whole) continue;
     }
     alone_ = true;
-    at_a_time_ = std::max<size_t>(1, at_a_time_ / 4);
+    at_a_time_ = std::max<size_t>(1, std::min(at_a_time_ / 4, pages.size() / 2));
     break;
   }
   return absl::OkStatus();
@@ -183,6 +200,7 @@ absl::StatusOr<bool> RowReader::TakePage(coordinator::ReadPage page, Taker take)
 
 void RowReader::EndOfTarget() {
   key_tombstones_ = 0;
+  ++targets_ended_;
   state_.after.reset();
   state_.partition_rows = 0;
   if (!options_.by_key || ++state_.key_index >= options_.keys.size()) done_ = true;

@@ -88,13 +88,13 @@ class RowReader {
   PagingState& state() { return state_; }
 
  private:
-  static constexpr size_t kPartitionsAtATimeMax = 16;
+  static constexpr size_t kPartitionsAtATimeMax = coordinator::Coordinator::kReadsAtOnceMax;
   enum class Taken : uint8_t { kToTheEnd, kStoppedAtTheEnd, kStopped, kSkipped };
   // `ahead`: for the partition so many places behind the current one in the IN list.
   data::ReadCommand NextCommand(uint32_t rows, size_t ahead = 0) const;
-  size_t PartitionsAtATime() const;
-  base::Task<absl::StatusOr<coordinator::ReadPage>> Fetch(data::ReadCommand command,
-                                                          bool ahead = false);
+  size_t PartitionsAtATime(uint32_t rows) const;
+  base::Task<coordinator::ReadPages> FetchMany(uint32_t rows, size_t partitions);
+  base::Task<absl::StatusOr<coordinator::ReadPage>> Fetch(data::ReadCommand command);
   base::Task<absl::StatusOr<coordinator::ReadPage>> Find(data::ReadCommand command);
   base::Task<absl::StatusOr<coordinator::ReadPage>> FetchFiltered(uint32_t rows);
   absl::StatusOr<bool> TakePage(coordinator::ReadPage page, Taker take);
@@ -122,6 +122,7 @@ class RowReader {
   // must first be read on alone.
   size_t at_a_time_ = kPartitionsAtATimeMax;
   bool alone_ = false;
+  uint64_t targets_ended_ = 0;
 };
 
 }  // namespace tholos::cql

@@ -70,12 +70,14 @@ struct OpenWatch {
     options.deadline = context.DefaultDeadline();
     options.client = caller.host;
     options.who = caller.who;
+    const bool needs_role =
+        caller.needs_anonymous_role || caller.who.role != cql::auth::Identity::kAnonymous;
     raw = request.row_format() == pb::ROW_FORMAT_RAW;
     THOLOS_CO_ASSIGN_OR_RETURN(
-        stream,
-        co_await context.watch().Open(
-            {request.query(), std::move(options), caller.needs_anonymous_role, request.cursor(),
-             request.snapshot(), absl::Seconds(request.heartbeat_seconds())}));
+        stream, co_await context.watch().Open({request.query(), std::move(options), needs_role,
+                                               request.cursor(), request.snapshot(),
+                                               absl::Seconds(request.heartbeat_seconds()),
+                                               /*standalone=*/false, request.row_bytes_max()}));
     co_return absl::OkStatus();
   }
 
@@ -88,6 +90,7 @@ struct OpenWatch {
     for (const cql::ResultColumn& column : told->all) ToColumn(column, out->add_columns());
     out->set_partition_key_size(told->partition_key_size);
     out->set_clustering_key_size(told->clustering_key_size);
+    for (const std::string& name : told->static_columns) out->add_static_columns(name);
   }
 };
 

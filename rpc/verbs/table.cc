@@ -11,6 +11,7 @@
 #include "rpc/verbs/log_hash.h"
 #include "rpc/verbs/prepare_accept.h"
 #include "rpc/verbs/progress.h"
+#include "rpc/verbs/read_many.h"
 #include "rpc/verbs/repair.h"
 #include "rpc/verbs/report.h"
 #include "rpc/verbs/scan.h"
@@ -83,6 +84,7 @@ constexpr VerbRow kVerbRows[] = {
     {kLocalPrepareAcceptVerb, "LOCAL_PREPARE_ACCEPT", VerbClass::kBulk},
     {kNewAddressVerb, "NEW_ADDRESS", VerbClass::kUrgent},
     {kPingVerb, "PING", VerbClass::kUrgent},
+    {kReadManyVerb, "READ_MANY", VerbClass::kBulk},
 };
 
 constexpr bool VerbNumbersAreUnique() {

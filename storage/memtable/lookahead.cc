@@ -19,6 +19,10 @@ Lookahead::Lookahead(const Memtable& memtable, const data::MutationView& update)
   }
 }
 
+Lookahead::Lookahead(const Memtable& memtable, const data::DecoratedKey& key)
+    : partition_(memtable.partitions(), Memtable::KeyOf(key.token, key.key)),
+      next_(Next::kPartition) {}
+
 bool Lookahead::Step() {
   switch (next_) {
     case Next::kPartition:
@@ -47,7 +51,7 @@ void Lookahead::AskForContents() {
   contents_ = partition.contents();
   if (contents_ != nullptr) {
     Prefetch(contents_, sizeof(*contents_));
-    if (update_->first_row() != nullptr) next_ = Next::kContents;
+    if (update_ != nullptr && update_->first_row() != nullptr) next_ = Next::kContents;
   } else if (const Memtable::Row* row = partition.only_row(); row != nullptr) {
     AskForRow(row);
   }
@@ -55,6 +59,8 @@ void Lookahead::AskForContents() {
 
 // The new version of a row is mostly as long as the old one, which is not known yet.
 void Lookahead::AskForRow(const Memtable::Row* row) {
+  constexpr size_t kUsualRowBytes = 192;
+  if (update_ == nullptr) return Prefetch(row, kUsualRowBytes);
   const data::RowView* update = update_->first_row();
   const size_t bytes = update == nullptr ? 0 : update->clustering.size() + update->body.size();
   Prefetch(row, std::min(sizeof(Memtable::Row) + bytes, kRowBytesMax));

@@ -25,6 +25,8 @@ class Lookahead {
   Lookahead() = default;
   // Both outlive it.
   Lookahead(const Memtable& memtable, const data::MutationView& update);
+  // For a read of the partition.
+  Lookahead(const Memtable& memtable, const data::DecoratedKey& key);
 
   // False: nothing is left to do.
   bool Step();

@@ -36,9 +36,9 @@ def tool(*words, fails=False, env=None):
 
 
 class Cluster:
-    def __init__(self, directory, prefix, size, *flags, env=None):
+    def __init__(self, directory, prefix, size, *flags, env=None, programs=BIN):
         self.directory, self.prefix, self.size, self.flags = directory, prefix, size, flags
-        self.nodes, self.env = {}, env or {}
+        self.nodes, self.env, self.programs = {}, env or {}, programs
         directory.mkdir()
 
     def __enter__(self):
@@ -61,7 +61,7 @@ class Cluster:
     def start(self, number):
         with open(self.directory / f"{number}.log", "ab") as log:
             self.nodes[number] = subprocess.Popen(
-                [BIN / "tholosd", "--data", self.directory / str(number), "--listen", self.address(number), "--seeds",
+                [self.programs / "tholosd", "--data", self.directory / str(number), "--listen", self.address(number), "--seeds",
                  self.address(), *self.flags], stdout=log, stderr=log, env={**os.environ, **self.env})
 
     def kill(self, number):

@@ -16,13 +16,16 @@ using ::testing::HasSubstr;
 class WatchStory : public RingStory {
  public:
   WatchStory(size_t nodes, int factor, base::SeededBugs faults = {}, const std::string& where = "")
-      : RingStory(std::vector<std::string>(nodes, "dc1"), Simple(factor), faults),
+      : WatchStory(std::vector<std::string>(nodes, "dc1"), Simple(factor), faults, where) {}
+  WatchStory(const std::vector<std::string>& datacenters, std::string replication,
+             base::SeededBugs faults = {}, const std::string& where = "")
+      : RingStory(datacenters, std::move(replication), faults),
         consumer(cluster(), "SELECT * FROM t.w" + where) {
     Run("CREATE TABLE t.w (p int, c int, s int STATIC, v text, PRIMARY KEY (p, c)) WITH cdc = "
         "true");
     consumer.on_change = [this](const watch::Change& change, const WatchConsumer::Values& values) {
       constexpr const char* kKinds[] = {"",          "insert", "update",  "delete", "range",
-                                        "partition", "static", "current", "reset"};
+                                        "partition", "static", "current", "reset",  "too_large"};
       std::string& line = changes.emplace_back(kKinds[static_cast<int>(change.kind)]);
       for (size_t i = 0; i < values.size(); ++i)
         base::StrAppend(&line, " ",
@@ -224,6 +227,37 @@ TEST(WatchTest, AResetIsInTheCursorBeforeItIsSent) {
   EXPECT_EQ(story.Resume(), absl::OkStatus());
   EXPECT_EQ(story.consumer.resets, 3);
   EXPECT_EQ(story.Copied(), 5U);
+}
+
+TEST(WatchTest, ARowThatIsTooLargeArrivesAsItsKey) {
+  WatchStory story(3, 3);
+  story.consumer.request.row_bytes_max = 1000;
+  EXPECT_EQ(story.Resume(), absl::OkStatus());
+  EXPECT_EQ(
+      story.ChangesOf("INSERT INTO t.w (p, c, v) VALUES (1, 1, '" + std::string(1000, 'x') + "')"),
+      "too_large 1 1 - -");
+  EXPECT_EQ(story.ChangesOf("INSERT INTO t.w (p, c, v) VALUES (1, 2, 'a')"), "insert 1 2 - a");
+  EXPECT_EQ(story.ChangesOf("ALTER TABLE t.w DROP s"), "reset, too_large 1 1 -, current 1 2 a");
+  EXPECT_EQ(story.ChangesOf("UPDATE t.w SET v = 'b' WHERE p = 1 AND c = 1"), "update 1 1 b");
+}
+
+TEST(WatchTest, ALocalWatchResumesAfterARingChangeWhileAnotherDatacenterIsAway) {
+  WatchStory story({"dc1", "dc1", "dc1", "dc2", "dc2"}, RingStory::Spread(3, 2));
+  story.consumer.Disconnect();
+  story.Insert(0, 20);
+  story.cluster().Join(5);
+  ASSERT_TRUE(story.AllUpAndResting());
+  year::Links links(story.cluster().network(), story.simulation().Stream("links"));
+  const auto away = links.Add({.to = year::Only(3) | year::Only(4)});
+  story.consumer.request.options.consistency = RingStory::Level::kLocalQuorum;
+  EXPECT_EQ(story.Resume(), absl::OkStatus());
+  for (int p = 20; p < 40; ++p)
+    story.Run(base::StrCat("INSERT INTO t.w (p, c) VALUES (", p, ", 0)"),
+              RingStory::Level::kLocalQuorum);
+  EXPECT_EQ(story.Copied(), 40U);
+  story.Pass(absl::Minutes(1));
+  EXPECT_TRUE(story.consumer.connected() && story.consumer.caught_up) << story.consumer.status;
+  EXPECT_EQ(story.consumer.resets, 1);
 }
 
 TEST(WatchTest, ASnapshotNeedsOnlyAQuorum) {

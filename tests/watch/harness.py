@@ -87,8 +87,12 @@ class Cluster(backup.Cluster):
 
 
 @contextlib.contextmanager
-def new_cluster(size, *flags, env=None):
-    with tempfile.TemporaryDirectory() as work, Cluster(Path(work) / "nodes", PREFIX, size, *flags, env=env) as nodes:
+def new_cluster(size, *flags, env=None, release=None):
+    """The nodes of an earlier release have addresses of their own."""
+    prefix, programs = PREFIX, BIN
+    if release:
+        prefix, programs = "127.1.92", Path(subprocess.check_output([ROOT / "tests/cluster/released-build", release], text=True).strip())
+    with tempfile.TemporaryDirectory() as work, Cluster(Path(work) / "nodes", prefix, size, *flags, env=env, programs=programs) as nodes:
         nodes.start_stopped()
         yield nodes
 
@@ -122,10 +126,11 @@ class Client(contextlib.AbstractContextManager):
         return call(api.ExecuteRequest(query=query, **fields), timeout=self.stream_seconds)
 
     def prepare(self, query):
-        """Returns a function that runs the statement with values of the type int."""
+        """Returns a function that runs the statement with Values or ints."""
         prepared = self._prepare(api.PrepareRequest(query=query), timeout=PATIENCE_SECONDS).id
-        return lambda *values: self._execute(
-            api.ExecuteRequest(prepared_id=prepared, values=[api.Value(int=value) for value in values]),
+        return lambda *values, **fields: self._execute(
+            api.ExecuteRequest(prepared_id=prepared, **fields,
+                               values=[api.Value(int=value) if isinstance(value, int) else value for value in values]),
             timeout=PATIENCE_SECONDS)
 
     def watch(self, query, **fields):

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/strings.h"
+#include "rpc/verbs/read_many.h"
 #include "rpc/verbs/repair.h"
 #include "tests/sim/year/disks.h"
 #include "tests/sim/year/year.h"
@@ -165,7 +166,7 @@ Task<void> Year::CheckReplicasBecomeEqual() {
   // begins with a read of all replicas.
   const Links::Handle held =
       world_.links().Add({.verbs = {rpc::Verb::kHint, rpc::Verb::kReplayWrite, rpc::Verb::kReadData,
-                                    rpc::Verb::kReadDigest}});
+                                    rpc::Verb::kReadDigest, rpc::kReadManyVerb}});
   co_await base::SleepFor(absl::Seconds(2));
   if (world_.Has(Feature::kScheduledRepair)) {
     co_await Leap(absl::Microseconds(kGrace / 2));

@@ -15,7 +15,10 @@ void Watchers::Add(const std::string& table, const std::string& where) {
   Consumer& consumer = *consumers_.emplace_back(
       std::make_shared<Consumer>(world_.cluster(), "SELECT * FROM " + table + where));
   consumer.table = table;
-  consumer.whole = where.empty();
+  // Expiry sends no change.
+  consumer.modelled = tables_ != nullptr && where.empty() &&
+                      (table == "y.ledger" || table == "y.counters" ||
+                       (table == "y.cells" && !world_.Has(Feature::kTtl)));
   // Havoc repeats writes exactly after their tombstones are purged, and then a repeat does change a row.
   consumer.watch.drops_repeats = world_.Chance(0.5) && table != "y.vault";
   consumer.watch.on_change = [this, &consumer](const auto& change, const auto& values) {
@@ -26,7 +29,7 @@ void Watchers::Add(const std::string& table, const std::string& where) {
     return !consumer.audited && random.Chance(0.03);
   };
   consumer.watch.on_cursor = [this, &consumer] {
-    if (consumer.watch.caught_up) consumer.current_at = world_.now();
+    if (consumer.watch.caught_up) CheckCaughtUp(consumer);
   };
   world_.Spawn(Roam(this, consumers_.back()));
 }
@@ -87,7 +90,10 @@ void Watchers::Reconnect(Consumer& consumer) {
   const bool local = !consumer.audited && world_.Sometimes(Feature::kOtherLevels, 0.3);
   watch.request.options.consistency =
       local ? coordinator::ConsistencyLevel::kLocalQuorum : coordinator::ConsistencyLevel::kQuorum;
-  watch.Connect(world_.AnyNode());
+  consumer.stream =
+      world_.NewRequest(world_.AnyNode(), local ? Level::kLocalQuorum : Level::kQuorum,
+                        "WATCH " + watch.request.query);
+  watch.Connect(consumer.stream->node);
 }
 
 // Like any read, a stream may show a failed write that a ring change or a loss then undoes.
@@ -123,23 +129,22 @@ Task<void> Watchers::CatchUp(Consumer& consumer) {
                          absl::Milliseconds(50));
 }
 
-Task<void> Watchers::CheckAcknowledged(Tables& tables) {
+void Watchers::CheckCaughtUp(Consumer& consumer) {
+  consumer.current_at = consumer.stream->ended = world_.now();
+  if (!consumer.modelled) return;
+  Answer copy;
+  for (const cql::ResultColumn& column : consumer.watch.columns->all)
+    copy.columns.push_back(column.name);
+  for (WatchConsumer::Row& row : consumer.watch.Rows()) copy.rows.push_back(std::move(row.values));
+  tables_->CheckCopy(consumer.table.substr(2), *consumer.stream, copy);
+}
+
+Task<void> Watchers::CheckAcknowledged() {
   for (const auto& consumer : consumers_) {
-    const std::string table = consumer->table.substr(2);
-    // Expiry sends no change.
-    if (!consumer->whole || table == "locks" || (table == "cells" && world_.Has(Feature::kTtl)))
-      continue;
-    const RequestPtr read = world_.NewRequest(world_.AnyNode(), Level::kQuorum,
-                                              "WATCH " + consumer->watch.request.query);
+    if (!consumer->modelled) continue;
     consumer->audited = true;
     consumer->watch.Disconnect();
     co_await CatchUp(*consumer);
-    read->ended = world_.now();
-    Answer copy;
-    for (const cql::ResultColumn& column : consumer->watch.columns->all)
-      copy.columns.push_back(column.name);
-    for (const WatchConsumer::Row& row : consumer->watch.Rows()) copy.rows.push_back(row.values);
-    tables.CheckCopy(table, *read, copy);
     consumer->audited = false;
   }
 }

@@ -1,6 +1,6 @@
 // Consumers of Watch that are slow, go offline and change nodes at will. The checks are:
 //
-//   - A consumer that has caught up has every acknowledged write, as a QUORUM read must.
+//   - At every `caught_up`, the copy is what a read could return that began with the stream, at its level.
 //   - Its copy becomes exactly what a read at ALL returns.
 //   - Within a stream, no row gets a value back that was overwritten or deleted, and no counter decreases.
 //   - A cursor is refused only after a ring change or a loss of data.
@@ -22,7 +22,8 @@ std::string ChangeLogOption(const World& world);
 
 class Watchers {
  public:
-  explicit Watchers(World& world) : world_(world) {}
+  // The models of `tables`, if given, judge the copies of their tables.
+  explicit Watchers(World& world, Tables* tables = nullptr) : world_(world), tables_(tables) {}
 
   // Adds a consumer, if the seed has the feature. `where` may be empty.
   void Add(const std::string& table, const std::string& where = "");
@@ -30,7 +31,7 @@ class Watchers {
   // A copy of the table may differ in the rows with these clustering keys.
   void ExcuseRows(const std::string& table, const std::set<int64_t>& rows);
   // For both, the cluster is at rest and the clients are paused. The first comes before reads repair any replica.
-  Task<void> CheckAcknowledged(Tables& tables);
+  Task<void> CheckAcknowledged();
   Task<void> CheckCopies();
 
  private:
@@ -38,7 +39,8 @@ class Watchers {
     Consumer(SimCluster& cluster, std::string query) : watch(cluster, std::move(query)) {}
     WatchConsumer watch;
     std::string table;
-    bool whole = false;
+    bool modelled = false;
+    RequestPtr stream;
     bool stopped = false;
     bool audited = false;
     std::set<int64_t> excused;
@@ -52,10 +54,12 @@ class Watchers {
   bool MayHaveLostSince(const Consumer& consumer, Micros since);
   void CheckMonotonic(Consumer& consumer, const watch::Change& change,
                       const WatchConsumer::Values& values);
+  void CheckCaughtUp(Consumer& consumer);
   Task<void> CatchUp(Consumer& consumer);
   Task<absl::Status> Compare(Consumer& consumer);
 
   World& world_;
+  Tables* const tables_;
   std::vector<std::shared_ptr<Consumer>> consumers_;
 };
 

@@ -199,7 +199,7 @@ Task<void> Year::Audit() {
   co_await world_.PauseClients();
   co_await AwaitRest();
   world_.Note("audit");
-  co_await watchers_.CheckAcknowledged(tables_);
+  co_await watchers_.CheckAcknowledged();
   co_await tables_.Audit();
   co_await locks_.Audit();
   co_await banks_.Audit();

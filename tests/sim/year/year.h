@@ -155,7 +155,7 @@ class Year {
   Backups backups_;
   Storm storm_;
   Vault vault_;
-  Watchers watchers_{world_};
+  Watchers watchers_{world_, &tables_};
   Banks banks_{world_};
   HavocState havoc_;
   Links::Handle stalled_hints_;

@@ -1,0 +1,91 @@
+#include "replica/read_batch.h"
+
+#include <algorithm>
+#include <map>
+#include <utility>
+
+#include "base/async/when_all.h"
+#include "base/coding.h"
+#include "base/status_macros.h"
+#include "replica/replica.h"
+#include "storage/prefetch.h"
+
+namespace tholos::replica {
+namespace {
+
+// A read holds whole blocks and rows while it runs, whatever its limit is.
+constexpr size_t kReadsTogether = storage::kPrefetchedReadsMax;
+constexpr size_t kReadsBetweenYields = 64;
+
+using BatchResults = std::vector<absl::StatusOr<data::ReadResult>>;
+
+base::Task<void> StoreBatchResult(base::Task<absl::StatusOr<data::ReadResult>> read,
+                                  absl::StatusOr<data::ReadResult>* result) {
+  *result = co_await std::move(read);
+}
+
+// Each shard touches only its `own` of `all` commands, and their results.
+base::Task<void> ReadPartOfBatch(Replica* replica, storage::Engine* engine,
+                                 std::vector<data::ReadCommand*> own, Request request,
+                                 const data::ReadCommand* all, BatchResults* results) {
+  for (size_t first = 0; first < own.size(); first += kReadsTogether) {
+    if (first > 0 && first % kReadsBetweenYields == 0) co_await base::Yield();
+    const auto together =
+        std::span(own).subspan(first, std::min(kReadsTogether, own.size() - first));
+    storage::PrefetchReads(*engine, together);
+    std::vector<base::Task<void>> waiting;
+    for (data::ReadCommand* command : together) {
+      auto& result = (*results)[command - all];
+      auto read = replica->Read(std::move(*command), request);
+      if (auto ready = read.TakeReady()) {
+        result = *std::move(ready);
+      } else {
+        waiting.push_back(StoreBatchResult(std::move(read), &result));
+      }
+    }
+    co_await base::WhenAll(std::move(waiting));
+  }
+}
+
+}  // namespace
+
+void ReadBatch::Append(const data::ReadCommand& command, bool data, std::string* request) {
+  base::PutU8(request, data ? 1 : 0);
+  base::PutBytes(request, data::EncodeReadCommand(command));
+}
+
+absl::StatusOr<ReadBatch> ReadBatch::Decode(std::string_view request) {
+  ReadBatch batch;
+  constexpr size_t kUsualCommandBytes = 40;
+  batch.commands.reserve(std::min(request.size() / kUsualCommandBytes, kReadsMax));
+  for (base::Reader in(request); !in.AtEnd();) {
+    const uint8_t kind = in.U8();
+    THOLOS_ASSIGN_OR_RETURN(data::ReadCommand command, data::DecodeReadCommand(in.Bytes()));
+    if (kind > 1 || !command.key.has_value() || batch.commands.size() == kReadsMax ||
+        command.bytes_max > kResultBytesMax - batch.result_bytes_max)
+      in.Fail();
+    THOLOS_RETURN_IF_ERROR(in.status("batch of reads"));
+    batch.result_bytes_max += command.bytes_max;
+    batch.wants_data.push_back(kind == 1);
+    batch.commands.push_back(std::move(command));
+  }
+  return batch;
+}
+
+base::Task<BatchResults> Replica::ReadMany(std::vector<data::ReadCommand> commands,
+                                           Request request) {
+  std::map<int, std::vector<data::ReadCommand*>> by_shard;
+  for (data::ReadCommand& command : commands)
+    by_shard[deps_.executor.sharding().ShardOf(command.RoutingToken())].push_back(&command);
+  BatchResults results(commands.size());
+  std::vector<base::Task<void>> parts;
+  parts.reserve(by_shard.size());
+  for (auto& [shard, own] : by_shard)
+    parts.push_back(base::RunOn(
+        deps_.executor.shard(shard),
+        ReadPartOfBatch(this, &deps_.engine, std::move(own), request, commands.data(), &results)));
+  co_await base::WhenAll(std::move(parts));
+  co_return results;
+}
+
+}  // namespace tholos::replica
