@@ -108,6 +108,7 @@ absl::Status LogStream::FollowSchema() {
         base::StrCat(name, " has no change log. Run: ALTER TABLE ", name, " WITH cdc = true"));
   if (!follower_.has_value() || *table != before) {
     THOLOS_ASSIGN_OR_RETURN(format_, RowFormat::Of(table, watched_.columns, row_bytes_max_));
+    cursor_due_ = std::min(cursor_due_, Now());  // An idle consumer learns of new columns too.
   }
   watched_.table = table;
   if (const uint64_t version = VersionOf(*table);

@@ -260,6 +260,12 @@ TEST(WatchTest, ALocalWatchResumesAfterARingChangeWhileAnotherDatacenterIsAway) 
   EXPECT_EQ(story.consumer.resets, 1);
 }
 
+TEST(WatchTest, AnIdleStreamAnnouncesANewColumn) {
+  WatchStory story(1, 1);
+  EXPECT_EQ(story.ChangesOf("ALTER TABLE t.w ADD added int"), "");
+  EXPECT_EQ(story.consumer.columns->all.size(), 5U);
+}
+
 TEST(WatchTest, ASnapshotNeedsOnlyAQuorum) {
   for (const int n : {1, 2}) {
     WatchStory story(3, 3);
