@@ -10,12 +10,15 @@ install(FILES deploy/tholos.yaml deploy/tholosd.service
   DESTINATION ${CMAKE_INSTALL_DATADIR}/tholos COMPONENT server)
 install(FILES LICENSE DESTINATION ${CMAKE_INSTALL_DOCDIR} COMPONENT server)
 install(TARGETS tholos COMPONENT tool)
+install(DIRECTORY proto/tholos/v1 DESTINATION ${CMAKE_INSTALL_DATADIR}/tholos/proto/tholos COMPONENT tool
+  FILES_MATCHING PATTERN "*.proto" PATTERN "*.json")
 
 # Programs include "client/client.h", as here: the folders stand under include/tholos.
 foreach(folder base data client embedded sstable storage)
   install(DIRECTORY ${folder} DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/tholos COMPONENT development
     FILES_MATCHING PATTERN "*.h"
-    PATTERN sim EXCLUDE PATTERN testing EXCLUDE PATTERN bench EXCLUDE PATTERN example EXCLUDE)
+    PATTERN sim EXCLUDE PATTERN testing EXCLUDE PATTERN bench EXCLUDE PATTERN example EXCLUDE
+    PATTERN go EXCLUDE PATTERN python EXCLUDE)
 endforeach()
 
 set(modules base data proto client sstable ring rpc storage gossip replica coordinator cluster repair backup cql watch node embedded)

@@ -50,6 +50,7 @@ struct Conditional {
   std::optional<base::Uuid> connection_note = std::nullopt;
   // The write has the timestamps of an ordinary one, and need not win over the rows that it has read.
   bool keeps_timestamps = false;
+  uint32_t attempt = 0;  // of `request`, if the client counts them (decide/resend.h)
 };
 
 }  // namespace tholos::coordinator

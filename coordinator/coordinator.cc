@@ -25,7 +25,8 @@ base::Task<absl::Status> Coordinator::Transact(Transaction transaction, RequestO
                           .serial = transaction.serial,
                           .on_repeated = std::move(transaction.on_repeated),
                           .connection_note = transaction.connection_note,
-                          .keeps_timestamps = transaction.own_timestamp.has_value()};
+                          .keeps_timestamps = transaction.own_timestamp.has_value(),
+                          .attempt = transaction.attempt};
   conditional.decide =
       [&transaction, table = conditional.read.table](
           const data::Partition& found,

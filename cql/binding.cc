@@ -62,6 +62,11 @@ absl::Status BindValues(const std::vector<ResultColumn>& parameters, const Query
                          " bytes, the limit is ", limits.value_bytes_max);
     }
     const data::DataType& type = parameters[i].type;
+    if (std::exchange(value.is_literal, false)) {
+      absl::StatusOr<std::string> bytes = type.FromText(*value.value);
+      if (!bytes.ok()) return MarkerError(i, parameters[i], bytes.status().message());
+      value.value = *std::move(bytes);
+    }
     if (value.kind.id.has_value()) {
       const absl::Status fits = CheckKind(value.kind, type);
       if (!fits.ok()) return MarkerError(i, parameters[i], fits.message());

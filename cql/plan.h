@@ -80,6 +80,7 @@ struct Request {
   bool one_timestamp = false;
   // Given by the client, which repeats it with the request when it did not hear the outcome.
   std::optional<base::Uuid> id;
+  uint32_t attempt = 0;
   // Set if `id` is derived instead (transaction/derived_id.h).
   std::optional<base::Uuid> connection_note;
   ResultReceiver* receiver = nullptr;
@@ -116,6 +117,8 @@ class Plan {
   virtual const PointReadPlan* point_read() const { return nullptr; }
   // It is a transaction with writes, or it writes to a table with transactional_mode = 'full'.
   virtual bool is_transactional() const { return false; }
+  // It is a write that a request id and a timestamp make safe to repeat.
+  virtual bool applies_once() const { return kind() == "transaction"; }
   // "select", "insert", ...: a metric's label.
   virtual std::string_view kind() const = 0;
   // What the client must be allowed: whoever runs a plan has it decided before (auth/roles.h).
@@ -130,6 +133,9 @@ class Plan {
   // A hash of its keyspace and its whole text, equal on all nodes.
   uint64_t statement_hash() const { return statement_hash_; }
   void set_statement_hash(uint64_t hash) { statement_hash_ = hash; }
+  // A hash of the names and types of its parameters, if it is prepared.
+  uint64_t parameters_id() const { return parameters_id_; }
+  void set_parameters_id(uint64_t id) { parameters_id_ = id; }
   // The beginning of its text, for the log of slow requests.
   std::string_view text() const { return text_; }
   void set_text(std::string text) { text_ = std::move(text); }
@@ -155,6 +161,7 @@ class Plan {
   std::string text_;
   uint64_t fingerprint_ = 0;
   uint64_t statement_hash_ = 0;
+  uint64_t parameters_id_ = 0;
   std::optional<absl::Duration> timeout_;
   bool uses_session_keyspace_ = true;
   std::vector<ResultColumn> parameters_;

@@ -191,13 +191,19 @@ class QueryProcessorImpl final : public QueryProcessor, public Watchable, public
     info.tracing_id = EndTrace(trace, options.tracing);
     info.id = MakePreparedId(keyspace, query);
     info.parameters = (*plan)->parameters();
+    info.parameters_id = ParametersDigest(**plan);
+    // Coordinators of release 0.4 honour a request id for fewer writes.
+    constexpr uint32_t kAppliesOnceLevel = 12;
+    info.applies_once =
+        (*plan)->applies_once() && state->transition().format_level >= kAppliesOnceLevel;
+    (*plan)->set_parameters_id(info.parameters_id);
     info.result_columns = (*plan)->result_columns();
     if (const KeyMarkers& markers = (*plan)->key_markers();
         !std::ranges::count(markers, KeyMarkers::value_type())) {
       for (const auto& marker : markers) info.partition_key_indexes.push_back(*marker);
     }
     shard.plans.Put(info.id, {*plan, state->schema_ptr()}, PlanCost(query.size()));
-    texts_.Put(info.id, {std::move(keyspace), std::move(query), ParametersDigest(**plan)});
+    texts_.Put(info.id, {std::move(keyspace), std::move(query), info.parameters_id});
     prepared_bytes_.Set(static_cast<int64_t>(texts_.bytes()));
     co_return info;
   }
@@ -239,7 +245,7 @@ class QueryProcessorImpl final : public QueryProcessor, public Watchable, public
       trace = BeginTrace(options, "Execute CQL3 prepared query",
                          text.has_value() ? text->text : std::string());
     }
-    absl::StatusOr<PlanPtr> plan = FindPlan(shard, id, state);
+    absl::StatusOr<PlanPtr> plan = FindPlan(shard, id, options.parameters_id, state);
     if (plan.ok() && options.receiver != nullptr && !(*plan)->result_columns().empty()) {
       if (absl::Status known = options.receiver->CheckColumns((*plan)->shared_result_columns());
           !known.ok())
@@ -482,14 +488,19 @@ class QueryProcessorImpl final : public QueryProcessor, public Watchable, public
     return plan;
   }
 
-  absl::StatusOr<PlanPtr> FindPlan(Shard& shard, const PreparedId& id,
+  absl::StatusOr<PlanPtr> FindPlan(Shard& shard, const PreparedId& id, uint64_t parameters_id,
                                    const ring::ClusterState::Ptr& state) {
     const PreparedPlan* known = shard.plans.Find(id);
-    if (known != nullptr && known->schema.get() == &state->schema()) return known->plan;
+    if (known != nullptr && known->schema.get() == &state->schema()) {
+      if (parameters_id != 0 && parameters_id != known->plan->parameters_id())
+        return Unprepared(id);
+      return known->plan;
+    }
     const std::optional<PreparedText> text = texts_.Find(id);
-    if (!text) return Unprepared(id);
+    if (!text || (parameters_id != 0 && parameters_id != text->parameters)) return Unprepared(id);
     THOLOS_ASSIGN_OR_RETURN(PlanPtr plan, MakePlan(shard, text->text, text->keyspace, state));
     if (ParametersDigest(*plan) != text->parameters) return Unprepared(id);
+    plan->set_parameters_id(text->parameters);
     shard.plans.Put(id, {plan, state->schema_ptr()}, PlanCost(text->text.size()));
     return plan;
   }
@@ -518,6 +529,7 @@ class QueryProcessorImpl final : public QueryProcessor, public Watchable, public
     request->paging_state = std::move(options.paging_state);
     request->timestamp = options.timestamp;
     request->id = options.request_id;
+    request->attempt = options.request_id.has_value() ? options.attempt : 0;
     request->receiver = options.receiver;
     request->wall_micros = deps_.clock.WallMicros();
     request->now_seconds = options.now_seconds;
@@ -590,7 +602,7 @@ class QueryProcessorImpl final : public QueryProcessor, public Watchable, public
       absl::StatusOr<PlanPtr> plan =
           item.statement.index() == 0
               ? MakePlan(shard, std::get<0>(item.statement), options.keyspace, request.state)
-              : FindPlan(shard, std::get<1>(item.statement), request.state);
+              : FindPlan(shard, std::get<1>(item.statement), item.parameters_id, request.state);
       if (!plan.ok()) co_return plan.status();
       plans.push_back(*std::move(plan));
       THOLOS_CO_RETURN_IF_ERROR(

@@ -38,8 +38,9 @@ struct ResultColumn {
 struct BoundValue {
   std::optional<std::string> value;  // nothing: null
   bool unset = false;
-  std::string name;     // for :name markers bound by name; empty: by position
-  GivenKind kind = {};  // of typed values; raw ones have none
+  std::string name;         // for :name markers bound by name; empty: by position
+  GivenKind kind = {};      // of typed values; raw ones have none
+  bool is_literal = false;  // `value` is text for DataType::FromText.
 };
 
 // Reserves memory for a page of this many bytes, and returns false if there is none.
@@ -73,6 +74,9 @@ struct QueryOptions {
   PageMemory page_memory = nullptr;    // If set, a page may grow to native_page_bytes_max.
   ResultReceiver* receiver = nullptr;  // Null: every result is taken.
   std::optional<DriverConnection> connection = std::nullopt;
+  uint32_t attempt = 0;  // of `request_id`, from 1; 0: not counted
+  uint64_t parameters_id =
+      0;  // If set, a prepared statement that has another one now is kUnprepared.
 };
 
 struct VoidResult {};
@@ -85,6 +89,7 @@ struct RowsResult {
   std::string paging_state;  // empty: complete
   // What a large result holds of the shard's room while it lives (unpaged_room.h); may be null.
   std::shared_ptr<const void> room = nullptr;
+  bool may_shorten = false;  // It is a read, and a smaller page size gives the first of these rows.
 };
 struct SetKeyspaceResult {
   std::string keyspace;
@@ -126,6 +131,7 @@ struct BatchItem {
 
   std::variant<std::string, PreparedId> statement;
   std::vector<BoundValue> values;
+  uint64_t parameters_id = 0;  // as in QueryOptions
 };
 
 struct PrepareOptions {
@@ -141,6 +147,8 @@ struct PreparedStatementInfo {
   std::vector<ResultColumn> result_columns;     // empty for writes
   std::vector<uint16_t> partition_key_indexes;  // markers that make up the partition key, if all do
   std::optional<base::Uuid> tracing_id;         // as of a QueryResult
+  uint64_t parameters_id = 0;
+  bool applies_once = false;  // A request id and a timestamp make it safe to repeat.
 };
 
 // Usable from every shard. What went wrong with a traced request has its trace, too: see

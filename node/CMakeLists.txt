@@ -38,7 +38,9 @@ add_library(tholos_server STATIC
   grpc/client_port.cc
   grpc/client_service.cc
   grpc/convert.cc
-  grpc/query_reactor.cc
+  grpc/run_statement.cc
+  grpc/statement_call.cc
+  grpc/uploads.cc
   grpc/logins.cc
   grpc/metadata_calls.cc
   grpc/operator_calls.cc

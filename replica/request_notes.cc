@@ -61,6 +61,13 @@ base::Uuid DiscardedRequest(const base::Uuid& request) {
   return id;
 }
 
+base::Uuid SupersededAttempt(const base::Uuid& request, uint32_t attempt) {
+  base::Uuid id = DeriveRequestId(std::string(request.AsBytes()) + std::to_string(attempt));
+  id.bytes[6] &=
+      0x0F;  // Without the version of a derived id, it lives as long as the request's note.
+  return id;
+}
+
 bool IsRequestRemembered(const data::Row& row, int64_t now_seconds, const base::Uuid& request) {
   return std::ranges::any_of(row.cells, [&](const data::Cell& cell) {
     return cell.expiring() ? cell.LiveAt(now_seconds) : now_seconds < EndOfNote(cell, request);

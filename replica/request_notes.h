@@ -39,6 +39,9 @@ data::Mutation MakeRequestNotes(const ring::ClusterState& state, const DecisionP
 // own note then proves nothing: the rows were either never written, or deleted and purged.
 base::Uuid DiscardedRequest(const base::Uuid& request);
 
+// A note under this id says that a later attempt was answered as not applied, so this one must not apply.
+base::Uuid SupersededAttempt(const base::Uuid& request, uint32_t attempt);
+
 // `row` is the row of a request, with a note in either form.
 bool IsRequestRemembered(const data::Row& row, int64_t now_seconds, const base::Uuid& request = {});
 

@@ -286,7 +286,9 @@ absl::StatusOr<std::optional<data::Mutation>> Decider::DecideInOrder(
     data::Timestamp timestamp = first++;
     if (shard_.options.faults.Has("evaluated_at_arrival")) timestamp = shard_.clock.WallMicros();
     absl::StatusOr<std::optional<data::Mutation>> one = std::nullopt;
-    if (asked.repeated && asked.conditional.connection_note.has_value()) {
+    if (asked.superseded && !asked.repeated) {
+      asked.status = Superseded(asked.conditional.serial);
+    } else if (asked.repeated && asked.conditional.connection_note.has_value()) {
       asked.status = TakenForResend(asked.conditional.serial);
     } else if (asked.repeated) {
       asked.status =
@@ -312,7 +314,7 @@ absl::StatusOr<std::optional<data::Mutation>> Decider::DecideInOrder(
     }
     const bool writes = one.ok() && one->has_value();
     asked.applied = writes || asked.repeated;
-    asked.noted = writes || (!asked.repeated && !asked.given_up &&
+    asked.noted = writes || (!asked.repeated && !asked.superseded && !asked.given_up &&
                              IsNotedUnapplied(asked.conditional, one.status()));
     if (group.size() > 1) made->push_back(writes ? *one : std::nullopt);
     if (!writes) continue;
@@ -358,6 +360,7 @@ base::Task<absl::StatusOr<data::Timestamp>> Decider::DecideTogether(const Place&
       deciding.requests.insert(deciding.requests.end(),
                                {*request, asked->conditional.connection_note.value_or(
                                               replica::DiscardedRequest(*request))});
+    if (const auto note = SupersededNoteOf(asked->conditional)) deciding.requests.push_back(*note);
   }
   deciding.read = ReadOfAll(reads);
   deciding.read.bytes_max = bytes_max;
@@ -366,6 +369,7 @@ base::Task<absl::StatusOr<data::Timestamp>> Decider::DecideTogether(const Place&
     for (const auto& asked : group) {
       const auto& request = asked->conditional.request;
       asked->repeated = IsRepeated(asked->conditional, before);
+      asked->superseded = IsSuperseded(asked->conditional, before);
       asked->discarded =
           asked->repeated && std::ranges::count(before, replica::DiscardedRequest(*request)) > 0;
     }
@@ -373,7 +377,10 @@ base::Task<absl::StatusOr<data::Timestamp>> Decider::DecideTogether(const Place&
   deciding.applied = [&] {
     std::vector<base::Uuid> applied;
     for (const auto& asked : group) {
-      if (asked->noted) std::ranges::copy(NotesOf(asked->conditional), std::back_inserter(applied));
+      if (asked->noted)
+        std::ranges::copy(
+            asked->applied ? NotesOf(asked->conditional) : NotesOfUnapplied(asked->conditional),
+            std::back_inserter(applied));
     }
     return applied;
   };

@@ -88,6 +88,7 @@ class Decider {
     bool applied = false;
     bool noted = false;                           // The proposal has its notes.
     bool repeated = false;                        // it was applied before, as the same request
+    bool superseded = false;                      // resend.h
     bool discarded = false;                       // replica::DiscardedRequest
     data::Timestamp ballot = data::kNoTimestamp;  // Settled::ballot
     absl::Status status;

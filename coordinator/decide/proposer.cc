@@ -66,18 +66,17 @@ bool AnyLacksTheTable(const std::vector<FailedReplica>& failed) {
 }
 
 // Evaluates the conditions on the rows of a prepare round. Null: there is nothing to write.
-absl::StatusOr<replica::WritePtr> MakeWrite(const Deciding& deciding,
-                                            const absl::StatusOr<data::Partition>& found,
-                                            data::Timestamp first) {
+absl::StatusOr<std::unique_ptr<replica::Write>> MakeWrite(
+    const Deciding& deciding, const absl::StatusOr<data::Partition>& found, data::Timestamp first) {
   if (!found.ok()) return found.status();
   THOLOS_ASSIGN_OR_RETURN(const std::optional<data::Mutation> made, deciding.decide(*found, first));
   if (!deciding.lock.empty())
-    return std::make_shared<const replica::Write>(
+    return std::make_unique<replica::Write>(
         replica::Write{.body = deciding.lock, .table = deciding.place.table});
-  if (!made.has_value()) return replica::WritePtr();
+  if (!made.has_value()) return nullptr;
   THOLOS_ASSIGN_OR_RETURN(replica::Write write,
                           replica::Write::Of(*made, deciding.write_bytes_max, deciding.clock));
-  return std::make_shared<const replica::Write>(std::move(write));
+  return std::make_unique<replica::Write>(std::move(write));
 }
 
 data::Timestamp FirstTimestampOf(const Deciding& deciding, const replica::Ballot& ballot) {
@@ -85,8 +84,9 @@ data::Timestamp FirstTimestampOf(const Deciding& deciding, const replica::Ballot
 }
 
 Proposal MakeProposal(const Deciding& deciding, const replica::Ballot& ballot,
-                      const Standing& standing, const replica::Write& write) {
-  Proposal proposal{.recent = RecentWith(ballot.moment, standing.newest), .write = write.body};
+                      const Standing& standing, replica::Write write) {
+  Proposal proposal{.recent = RecentWith(ballot.moment, standing.newest),
+                    .write = std::move(write.body)};
   if (!deciding.requests.empty() && deciding.lock.empty()) proposal.requests = deciding.applied();
   return proposal;
 }
@@ -210,15 +210,16 @@ base::Task<absl::StatusOr<std::optional<replica::Ballot>>> Proposer::TryFastBall
   absl::StatusOr<data::Partition> found = MergeRows(deciding, own);
   const data::Timestamp first = FirstTimestampOf(deciding, ballot);
   // One replica's rows do not justify "not applied", or an error.
-  const absl::StatusOr<replica::WritePtr> write = MakeWrite(deciding, found, first);
+  const auto write = MakeWrite(deciding, found, first);
   if (!write.ok() || *write == nullptr) co_return std::nullopt;
 
-  Proposal proposal = MakeProposal(deciding, ballot, *standing, **write);
+  Proposal proposal = MakeProposal(deciding, ballot, *standing, std::move(**write));
   message.prepare.ballot = ballot;
   message.expected_latest = own[0].latest;
   message.expected_ballot = own[0].proposed;
   message.expected_proposal = std::move(own[0].proposal);
   if (rows->plan.targets.size() > 1) message.expected_rows = replica::AnswerDigest(*own[0].rows);
+  own.clear();
   message.proposal = Encode(proposal);
   attempts->progress = Progress(rows->plan.needs);
   attempts->progress.Already();
@@ -235,6 +236,9 @@ base::Task<absl::StatusOr<std::optional<replica::Ballot>>> Proposer::TryFastBall
     co_return std::nullopt;
   }
   if (deciding.trace != nullptr) NoteStep(deciding.trace, "decided without a prepare round");
+  // Each of these can be as large as the write.
+  std::string().swap(message.proposal);
+  *found = {};
   THOLOS_CO_RETURN_IF_ERROR(co_await Write(deciding, ballot, std::move(proposal)));
   co_return ballot;
 }
@@ -335,7 +339,7 @@ base::Task<absl::StatusOr<data::Timestamp>> Proposer::RunBallots(const Deciding&
       deciding.repeated(std::move(before));
     }
     absl::StatusOr<data::Partition> found = MergeRows(deciding, round->granted());
-    const absl::StatusOr<replica::WritePtr> write = MakeWrite(deciding, found, first);
+    const auto write = MakeWrite(deciding, found, first);
     if (!write.ok() || *write == nullptr) {
       const bool quiet = doubts.empty() && co_await MaySkipAccept(*round, standing, *written);
       if (!quiet && !co_await Supersede(deciding, ballot, standing, attempts)) {
@@ -348,7 +352,7 @@ base::Task<absl::StatusOr<data::Timestamp>> Proposer::RunBallots(const Deciding&
     }
 
     // 4. A quorum accepts it: it is decided.
-    Proposal proposal = MakeProposal(deciding, ballot, standing, **write);
+    Proposal proposal = MakeProposal(deciding, ballot, standing, std::move(**write));
     attempts->may_be_applied = true;
     absl::Status no_space;
     if (!co_await Accept(deciding, ballot, proposal, &attempts->latest, &no_space)) {
@@ -359,6 +363,7 @@ base::Task<absl::StatusOr<data::Timestamp>> Proposer::RunBallots(const Deciding&
       continue;
     }
     NoteStep(deciding.trace, "decided");
+    *found = {};
 
     // 5. And written.
     THOLOS_CO_RETURN_IF_ERROR(co_await Write(deciding, ballot, std::move(proposal)));

@@ -5,6 +5,9 @@
 //   noted                          if it is applied      also if it is not, or a late copy could still apply
 //   a later request matches        by the id             by the id, unless it comes on the same connection
 //   its answer                     applied               unknown, because it may be another client's equal request
+//
+// A client may number the attempts of its id. One that is not applied then notes the earlier ones as superseded, so that a copy
+// in a frozen coordinator cannot apply after the client has heard otherwise.
 #pragma once
 
 #include <algorithm>
@@ -12,6 +15,7 @@
 
 #include "base/uuid.h"
 #include "coordinator/decide/common.h"
+#include "replica/request_notes.h"
 
 namespace tholos::coordinator {
 
@@ -23,7 +27,27 @@ std::vector<base::Uuid> NotesOf(const Request& request) {
   return notes;
 }
 
-// `noted` has what a quorum has found of NotesOf.
+template <typename Request>
+std::vector<base::Uuid> NotesOfUnapplied(const Request& request) {
+  if (request.connection_note.has_value()) return NotesOf(request);
+  std::vector<base::Uuid> notes;
+  for (uint32_t earlier = 1; earlier < request.attempt && request.request.has_value(); ++earlier)
+    notes.push_back(replica::SupersededAttempt(*request.request, earlier));
+  return notes;
+}
+
+template <typename Request>
+std::optional<base::Uuid> SupersededNoteOf(const Request& request) {
+  if (request.attempt == 0 || !request.request.has_value()) return std::nullopt;
+  return replica::SupersededAttempt(*request.request, request.attempt);
+}
+
+// `noted` has what a quorum has found of NotesOf and SupersededNoteOf.
+template <typename Request>
+bool IsSuperseded(const Request& request, const std::vector<base::Uuid>& noted) {
+  return std::ranges::count(noted, SupersededNoteOf(request)) > 0;
+}
+
 template <typename Request>
 bool IsRepeated(const Request& request, const std::vector<base::Uuid>& noted) {
   return std::ranges::count(noted, request.request) > 0 &&
@@ -33,7 +57,7 @@ bool IsRepeated(const Request& request, const std::vector<base::Uuid>& noted) {
 // For a request that writes nothing, and whose function returned `evaluated`. A driver resends after other errors.
 template <typename Request>
 bool IsNotedUnapplied(const Request& request, const absl::Status& evaluated) {
-  return request.connection_note.has_value() &&
+  return (request.connection_note.has_value() || request.attempt > 1) &&
          (evaluated.ok() || absl::IsInvalidArgument(evaluated));
 }
 
@@ -42,6 +66,12 @@ inline absl::Status TakenForResend(ConsistencyLevel serial) {
                         "the outcome is not known: an equal request with the same client timestamp "
                         "has run on another connection, so this one was taken for a resend and did "
                         "not run. With a request id, a resend gets the real outcome");
+}
+
+inline absl::Status Superseded(ConsistencyLevel serial) {
+  return OutcomeUnknown(
+      serial,
+      "a later attempt with this request id was answered as not applied, so this one did not run");
 }
 
 }  // namespace tholos::coordinator

@@ -29,6 +29,7 @@ struct Transaction {
   size_t note_partition = 0;
   // Set if the updates keep the timestamps of ordinary writes, to the largest of them.
   std::optional<data::Timestamp> own_timestamp = std::nullopt;
+  uint32_t attempt = 0;  // as in Conditional
 };
 
 }  // namespace tholos::coordinator

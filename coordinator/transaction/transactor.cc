@@ -74,6 +74,7 @@ struct Transactor::Attempt {
   absl::Duration lock_time = {};
   uint64_t read_bytes = 0;
   bool repeated = false;
+  bool superseded = false;
   data::Timestamp clock = data::kNoTimestamp;  // as in Deciding
   std::shared_ptr<BatchWriter::Guarded> guarded = nullptr;
   std::vector<base::Semaphore::Units> memory = {};
@@ -164,6 +165,7 @@ base::Task<absl::StatusOr<bool>> Transactor::Try(const Transaction& transaction,
     attempt.updates = std::move(attempt.found);
     co_return true;
   }
+  if (attempt.superseded) co_return Superseded(ConsistencyLevel::kSerial);
   // An error of the function counts only if the rows were of one moment.
   const absl::Status made = MakeCommit(transaction, attempt);
   if (attempt.record.is_commit()) {
@@ -261,6 +263,7 @@ base::Task<absl::Status> Transactor::Lock(const Transaction& transaction, size_t
   deciding.read.now_seconds = std::min(deciding.read.now_seconds, deciding.not_before / 1'000'000);
 
   deciding.requests = NotesOf(transaction);
+  if (const auto note = SupersededNoteOf(transaction)) deciding.requests.push_back(*note);
 
   uint64_t& limit = deciding.read.bytes_max;
   limit = ReadSizes::LimitFor(sizes_.Expected(place.table, ReadSizes::Kind::kPartition), 1 << 20);
@@ -279,6 +282,7 @@ base::Task<absl::Status> Transactor::Lock(const Transaction& transaction, size_t
       attempt.resolver.AddLock(place, *ballot, std::move(round->recent));
       attempt.found[partition] = std::move(round->found);
       attempt.repeated |= IsRepeated(transaction, round->noted);
+      attempt.superseded |= IsSuperseded(transaction, round->noted);
       attempt.lock_time = shard_.clock.Now() - round->proposed;
       const size_t bytes = data::ApproximateBytes(attempt.found[partition]);
       sizes_.Observe(place.table, ReadSizes::Kind::kPartition, static_cast<int64_t>(bytes));
@@ -310,10 +314,11 @@ absl::Status Transactor::MakeCommit(const Transaction& transaction, Attempt& att
   commit.timestamp = timestamp;
   const auto add_notes = [&](size_t partition) {
     if (!transaction.request.has_value()) return;
+    const auto notes = commit.is_commit() ? NotesOf(transaction) : NotesOfUnapplied(transaction);
     commit.writes.push_back(
-        replica::Write::Again(
-            replica::MakeRequestNotes(*shard_.cluster.state.Get(), attempt.places[partition],
-                                      NotesOf(transaction), timestamp, shard_.clock.WallSeconds()))
+        replica::Write::Again(replica::MakeRequestNotes(*shard_.cluster.state.Get(),
+                                                        attempt.places[partition], notes, timestamp,
+                                                        shard_.clock.WallSeconds()))
             .body);
   };
   for (size_t i = 0; i < attempt.updates.size(); ++i) {

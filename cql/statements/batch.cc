@@ -60,6 +60,7 @@ class BatchPlan final : public Plan {
   bool is_transactional() const override {
     return std::ranges::any_of(plans_, &Plan::is_transactional);
   }
+  bool applies_once() const override { return std::ranges::all_of(plans_, &Plan::applies_once); }
   const auth::Needs& needs() const override { return needs_; }
 
  private:

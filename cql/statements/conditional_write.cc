@@ -207,6 +207,7 @@ base::Task<absl::Status> ConditionalWrite::Run(Request& request) {
   NotePartitionWrite(*request.services, conditional.read.table, *conditional.read.key);
   conditional.serial = request.serial_consistency;
   conditional.request = request.id;
+  conditional.attempt = request.attempt;
   conditional.connection_note = request.connection_note;
   request.effects.sent = coordinator::WriteType::kCas;
   if (request.id) conditional.written = WrittenRows();

@@ -106,6 +106,7 @@ absl::StatusOr<SelectPlan::ReadingPtr> SelectPlan::Begin(Request& request) const
   RowsResult& rows = request.result.result.emplace<RowsResult>();
   rows.columns = shared_result_columns();
   rows.rows.reserve(kRowsBytesExpected);
+  rows.may_shorten = spec_.order.columns.empty() && !spec_.nearest;
   THOLOS_ASSIGN_OR_RETURN(Evaluation evaluation, spec_.selection.Bind(request));
   auto reading = std::make_unique<Reading>(request, std::move(evaluation), spec_, &rows);
   PagingState& start = reading->reader.state();

@@ -90,6 +90,10 @@ class WritePlan final : public Plan {
   const auth::Needs& needs() const override { return needs_; }
   const WritePlan* write_plan() const override { return this; }
   bool is_transactional() const override { return ordered_; }
+  // The id of a counter update or a conditional write is noted in its partition.
+  bool applies_once() const override {
+    return !has_volatile_partition() || (!counts_ && conditions().empty());
+  }
 
   // It writes cells of one row, or the row's deletion, whatever the values: the common case, made
   // without the detour over lists of keys and operations.

@@ -75,6 +75,7 @@ base::Task<absl::Status> Footprint::Run(coordinator::Transaction transaction, Re
   transaction.reads = std::move(reads_);
   if (transaction.may_write) {
     transaction.request = request.id;
+    transaction.attempt = request.attempt;
     transaction.connection_note = request.connection_note;
     transaction.note_partition = stable_.value_or(0);
     if (!stable_.has_value()) THOLOS_CO_RETURN_IF_ERROR(AddPartitionOfId(request, &transaction));

@@ -21,6 +21,7 @@
 #include "node/grpc/client_service.h"
 #include "node/grpc/convert.h"
 #include "node/grpc/result_ids.h"
+#include "node/grpc/uploads.h"
 #include "proto/tholos/v1/tholos.pb.h"
 
 namespace tholos::node {
@@ -47,6 +48,7 @@ class CallContext {
   CallLine& line() { return *lines_[static_cast<size_t>(deps_.executor.current_shard())]; }
   const Node& node() const { return deps_.node; }
   watch::Service& watch() { return deps_.node.watch(); }
+  Uploads& uploads() { return *uploads_; }
   Logins& logins() { return deps_.logins; }
   base::Loop& shard(int index) { return deps_.executor.shard(index); }
   int shard_count() const { return deps_.executor.shard_count(); }
@@ -67,7 +69,7 @@ class CallContext {
   // client hears what was waited for.
   base::Deadline FromGrpc(std::chrono::system_clock::time_point deadline) const {
     const absl::Duration remaining = absl::FromChrono(deadline) - absl::Now();
-    if (remaining > absl::Hours(24)) return DefaultDeadline();
+    if (deadline == std::chrono::system_clock::time_point::max()) return DefaultDeadline();
     return DeadlineIn(remaining - std::clamp(remaining / 10, absl::ZeroDuration(), kAnswerTime));
   }
 
@@ -167,6 +169,8 @@ class CallContext {
 
   const ClientServiceOptions options_;
   const ClientServiceDeps deps_;
+  const std::shared_ptr<Uploads> uploads_ =
+      std::make_shared<Uploads>(shard(0), options_.request_bytes_max, options_.stall_timeout);
   std::vector<ResultIds> result_ids_;             // one a shard
   std::vector<std::unique_ptr<CallLine>> lines_;  // one a shard
   std::atomic<uint32_t> next_shard_{0};

@@ -13,8 +13,8 @@ namespace tholos::node {
 
 ClientPort::ClientPort(std::vector<int> sockets, base::Loop& loop,
                        std::unique_ptr<grpc::experimental::ExternalConnectionAcceptor> acceptor,
-                       Kind kind)
-    : loop_(loop), kind_(kind), acceptor_(std::move(acceptor)) {
+                       Uploads& uploads, Kind kind)
+    : loop_(loop), uploads_(uploads), kind_(kind), acceptor_(std::move(acceptor)) {
   base::BlockOn(loop_, Watch(std::move(sockets)));
 }
 
@@ -31,6 +31,7 @@ base::Task<void> ClientPort::Watch(std::vector<int> sockets) {
 }
 
 void ClientPort::Accept(int listener, int fd) {
+  uploads_.AddSocket(fd);
   const int on = 1;
   if (kind_ == Kind::kTcp) setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
   grpc::experimental::ExternalConnectionAcceptor::NewConnectionParameters connection;

@@ -9,6 +9,7 @@
 
 #include "base/async/loop.h"
 #include "base/async/task.h"
+#include "node/grpc/uploads.h"
 #include "rpc/grpc_address.h"
 
 namespace tholos::node {
@@ -22,7 +23,7 @@ class ClientPort {
   // and must outlive this.
   ClientPort(std::vector<int> sockets, base::Loop& loop,
              std::unique_ptr<grpc::experimental::ExternalConnectionAcceptor> acceptor,
-             Kind kind = Kind::kTcp);
+             Uploads& uploads, Kind kind = Kind::kTcp);
   ~ClientPort();
   ClientPort(const ClientPort&) = delete;
   ClientPort& operator=(const ClientPort&) = delete;
@@ -33,6 +34,7 @@ class ClientPort {
   void Accept(int listener, int fd);
 
   base::Loop& loop_;
+  Uploads& uploads_;
   const Kind kind_;
   const std::unique_ptr<grpc::experimental::ExternalConnectionAcceptor> acceptor_;
   std::vector<std::unique_ptr<rpc::Listener>> listeners_;

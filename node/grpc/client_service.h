@@ -14,6 +14,7 @@
 #include "base/executor.h"
 #include "cql/query_processor.h"
 #include "node/grpc/logins.h"
+#include "node/grpc/uploads.h"
 #include "node/node.h"
 #include "node/request_slots.h"
 
@@ -54,6 +55,7 @@ class ClientService {
   static std::unique_ptr<ClientService> Make(ClientServiceOptions options, ClientServiceDeps deps);
 
   virtual grpc::Service& service() = 0;
+  virtual Uploads& uploads() = 0;
   // Refuses new requests (OVERLOADED: nothing applied) and waits, blocking, until those in work are
   // answered: true, or `max` has passed.
   virtual bool Drain(absl::Duration max) = 0;

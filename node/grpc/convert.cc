@@ -67,6 +67,7 @@ absl::StatusOr<cql::BoundValue> ToBoundValue(const pb::Value& value) {
   }
   THOLOS_ASSIGN_OR_RETURN(bound.value, ToBytes(value));
   bound.kind = ToKind(value);
+  bound.is_literal = value.has_literal();
   return bound;
 }
 
@@ -99,6 +100,21 @@ absl::StatusOr<std::vector<cql::BoundValue>> ToBoundValues(
     bound.push_back(*std::move(one));
   }
   return bound;
+}
+
+absl::StatusOr<uint32_t> ToAttempt(uint32_t attempt) {
+  constexpr uint32_t kAttemptsMax = 32;
+  if (attempt <= kAttemptsMax) return attempt;
+  return base::InvalidRequest(base::StrCat("attempt ", attempt, " is more than ", kAttemptsMax));
+}
+
+// A node that prepares the text cannot tell for which types raw values were encoded.
+template <typename Statement>
+absl::StatusOr<uint64_t> ToParametersId(const Statement& statement) {
+  if (statement.parameters_id() == 0 && !statement.prepared_text().empty() &&
+      !statement.raw_values().empty())
+    return base::InvalidRequest("raw_values with prepared_text need parameters_id");
+  return statement.parameters_id();
 }
 
 absl::StatusOr<cql::BatchItem> ToBatchItem(const pb::BatchStatement& statement) {
@@ -134,9 +150,11 @@ absl::StatusOr<Batch> ToBatch(const pb::BatchRequest& request) {
   if (request.has_timestamp()) batch.options.timestamp = request.timestamp();
   batch.options.tracing = request.tracing();
   THOLOS_ASSIGN_OR_RETURN(batch.options.request_id, ToRequestId(request.request_id()));
+  THOLOS_ASSIGN_OR_RETURN(batch.options.attempt, ToAttempt(request.attempt()));
   batch.items.reserve(request.statements_size());
   for (const pb::BatchStatement& statement : request.statements()) {
     THOLOS_ASSIGN_OR_RETURN(cql::BatchItem item, ToBatchItem(statement));
+    THOLOS_ASSIGN_OR_RETURN(item.parameters_id, ToParametersId(statement));
     batch.items.push_back(std::move(item));
   }
   return batch;
@@ -160,6 +178,8 @@ absl::StatusOr<cql::QueryOptions> ToQueryOptions(const pb::ExecuteRequest& reque
   if (request.has_timestamp()) options.timestamp = request.timestamp();
   options.tracing = request.tracing();
   THOLOS_ASSIGN_OR_RETURN(options.request_id, ToRequestId(request.request_id()));
+  THOLOS_ASSIGN_OR_RETURN(options.attempt, ToAttempt(request.attempt()));
+  THOLOS_ASSIGN_OR_RETURN(options.parameters_id, ToParametersId(request));
   return options;
 }
 
@@ -174,6 +194,8 @@ void ToColumn(const cql::ResultColumn& column, pb::Column* out) {
 
 void ToPrepareResponse(const cql::PreparedStatementInfo& info, pb::PrepareResponse* out) {
   out->set_id(info.id);
+  out->set_parameters_id(info.parameters_id);
+  out->set_applies_once(info.applies_once);
   out->set_result_id(cql::protocol::MetadataId(info.result_columns));
   for (const auto& column : info.parameters) ToColumn(column, out->add_parameters());
   for (const auto& column : info.result_columns) ToColumn(column, out->add_result_columns());

@@ -81,6 +81,7 @@ class ClientServer::Impl {
     auto acceptor = builder.experimental().AddExternalConnectionAcceptor(
         grpc::ServerBuilder::experimental_type::ExternalConnectionType::FROM_FD, *credentials);
     builder.AddChannelArgument(GRPC_ARG_HTTP2_MIN_RECV_PING_INTERVAL_WITHOUT_DATA_MS, 5000);
+    builder.AddChannelArgument(GRPC_ARG_KEEPALIVE_PERMIT_WITHOUT_CALLS, 1);
     builder.SetMaxReceiveMessageSize(kRequestBytesMax);
     builder.RegisterService(&client_->service());
     builder.RegisterService(admin_.get());
@@ -92,12 +93,13 @@ class ClientServer::Impl {
       for (const int fd : listening->fds) close(fd);
       return cannot_listen;
     }
-    port_.emplace(std::move(listening->fds), executor_.shard(0), std::move(acceptor));
+    port_.emplace(std::move(listening->fds), executor_.shard(0), std::move(acceptor),
+                  client_->uploads());
     if (!options.socket.empty() && options.socket.size() <= kSocketPathMax) {
       THOLOS_ASSIGN_OR_RETURN(const int fd, ListenOnPath(options.socket));
       socket_path_ = options.socket;
       local_port_.emplace(std::vector{fd}, executor_.shard(0), std::move(local_acceptor),
-                          ClientPort::Kind::kLocal);
+                          client_->uploads(), ClientPort::Kind::kLocal);
     }
     // By name, too, as probes ask; "" is the whole server.
     for (const char* service : {"tholos.v1.Tholos", "tholos.v1.Admin"}) {

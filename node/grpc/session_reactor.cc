@@ -3,6 +3,7 @@
 #include <google/protobuf/arena.h>
 #include <grpcpp/impl/codegen/proto_utils.h>
 
+#include <deque>
 #include <memory>
 #include <optional>
 #include <utility>
@@ -37,10 +38,11 @@ struct Answers {
   int count = 0;
   int64_t bytes = 0;  // admitted, to be given back when gRPC has taken them
 
-  void Add(const pb::SessionAnswer& answer) {
+  // `size` is the answer's ByteSizeLong.
+  void Add(const pb::SessionAnswer& answer, size_t size) {
     constexpr uint64_t kTag = pb::SessionResponse::kAnswersFieldNumber << 3 | 2;
     base::PutVarint(&encoded, kTag);
-    const size_t size = answer.ByteSizeLong();
+
     base::PutVarint(&encoded, size);
     const size_t start = encoded.size();
     encoded.resize(start + size);
@@ -55,6 +57,19 @@ struct Answers {
     } else {
       encoded += more.encoded;
     }
+  }
+};
+
+// The responses that wait. Each has one answer, or stays well below the 4 MiB that clients accept by default.
+struct Responses {
+  static constexpr size_t kBytes = 1 << 20;
+  std::deque<Answers> all;
+  int64_t bytes = 0;  // admitted
+
+  void Append(Answers more) {
+    bytes += more.bytes;
+    if (all.empty() || all.back().encoded.size() + more.encoded.size() > kBytes) all.emplace_back();
+    all.back().Append(std::move(more));
   }
 };
 
@@ -198,12 +213,15 @@ class Session : public SessionReactor {
 
   // `bytes`: to be given back when gRPC has taken the answer.
   void Stage(int64_t bytes) {
-    const size_t before = staged_.encoded.size();
-    staged_.Add(answer_);
-    staged_.bytes += bytes;
+    const size_t size = answer_.ByteSizeLong();
+    const bool is_first = staged_.empty();
+    if (is_first || staged_.back().encoded.size() + size > Responses::kBytes)
+      staged_.emplace_back();
+    staged_.back().Add(answer_, size);
+    staged_.back().bytes += bytes;
     // A large answer's memory is not kept for the next one.
-    if (staged_.encoded.size() - before > kKeptAnswerBytes) answer_ = pb::SessionAnswer();
-    if (staged_.count > 1) return;
+    if (size > kKeptAnswerBytes) answer_ = pb::SessionAnswer();
+    if (!is_first) return;
     shard_.Post([this] { Flush(); });
   }
 
@@ -211,8 +229,11 @@ class Session : public SessionReactor {
     Next next;
     {
       absl::MutexLock lock(&mutex_);
-      calls_in_work_ -= staged_.count;
-      ready_.Append(std::exchange(staged_, {}));
+      for (Answers& answers : staged_) {
+        calls_in_work_ -= answers.count;
+        ready_.Append(std::move(answers));
+      }
+      staged_.clear();
       next = Decide();
     }
     Do(next);
@@ -239,11 +260,12 @@ class Session : public SessionReactor {
       read_wanted_ = false;
       next.read = true;
     }
-    if (!writing_ && ready_.count > 0) {
+    if (!writing_ && !ready_.all.empty()) {
       writing_ = true;
-      to_write_ = std::move(ready_.encoded);
-      writing_bytes_ = ready_.bytes;
-      ready_ = {};
+      to_write_ = std::move(ready_.all.front().encoded);
+      writing_bytes_ = ready_.all.front().bytes;
+      ready_.bytes -= writing_bytes_;
+      ready_.all.pop_front();
       next.write = true;
       // Small ones are not worth it: they fit into gRPC's window, or others come behind them.
       next.watch = writing_bytes_ > kWatchedBytes && !watched_;
@@ -308,9 +330,9 @@ class Session : public SessionReactor {
   base::Event identified_;
   std::optional<absl::StatusOr<Caller>> caller_;
   pb::SessionAnswer answer_;
-  Answers staged_;
+  std::vector<Answers> staged_;
   absl::Mutex mutex_;
-  Answers ready_ ABSL_GUARDED_BY(mutex_);
+  Responses ready_ ABSL_GUARDED_BY(mutex_);
   int64_t writing_bytes_ ABSL_GUARDED_BY(mutex_) = 0;
   bool watched_ ABSL_GUARDED_BY(mutex_) = false;
   base::MonotonicTime write_began_ ABSL_GUARDED_BY(mutex_);

@@ -135,6 +135,10 @@ absl::StatusOr<std::string> EncodeKind(const pb::Value& value, int depth) {
       for (const float v : value.float_vector().values()) bytes += data::EncodeFloat(v);
       return bytes;
     }
+    case pb::Value::kLiteral:
+      if (depth == 0) return value.literal();
+      return base::InvalidRequest(
+          "a literal is not allowed inside a value: give the whole value as one");
     case pb::Value::kUnset:
       return base::InvalidRequest("unset is not allowed inside a value");
     case pb::Value::KIND_NOT_SET:
@@ -239,6 +243,7 @@ std::optional<TypeId> IdOfKind(pb::Value::KindCase kind) {
       return TypeId::kVector;
     case pb::Value::kCql:
     case pb::Value::kUnset:
+    case pb::Value::kLiteral:
     case pb::Value::KIND_NOT_SET:
       break;
   }

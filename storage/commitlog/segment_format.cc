@@ -185,7 +185,12 @@ std::optional<uint64_t> ParseSegmentFileName(std::string_view name) {
 
 void StartGroup(std::string* group) { group->assign(kGroupHeaderBytes, '\0'); }
 
-void AppendRecord(std::string_view record, std::string* group) { base::PutBytes(group, record); }
+void AppendRecord(std::string_view record, std::string* group) {
+  // Without room for a time mark and the padding, they would double the buffer of a large record.
+  constexpr size_t kLargeRecordBytes = 1 << 20;
+  if (record.size() > kLargeRecordBytes) group->reserve(group->size() + record.size() + 128);
+  base::PutBytes(group, record);
+}
 
 void FinishGroup(LogPosition place, LogPosition synced, std::string* group) {
   THOLOS_CHECK(group->size() > kGroupHeaderBytes && group->size() < kSegmentBytesMax);

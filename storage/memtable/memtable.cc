@@ -70,6 +70,9 @@ Memtable::Row* Memtable::Merged(Row* row, std::string_view body) {
   data::MergeInto(&old_row_, std::move(new_row_));
   std::string merged;
   data::EncodeRowBody(old_row_, &merged);
+  // No budget counts what the scratch rows keep.
+  constexpr size_t kScratchBytesMax = 64 << 10;
+  if (body.size() + row->body_bytes_ > kScratchBytesMax) old_row_ = new_row_ = data::Row();
   return WithBody(row, merged);
 }
 

@@ -86,6 +86,25 @@ TEST_F(ResendTest, ALateCopyDoesNotApplyWhatWasReportedAsNotApplied) {
   }
 }
 
+TEST_F(ResendTest, AnAttemptThatIsNotAppliedSupersedesTheEarlierOnes) {
+  base::RandomStream random = story.cluster().simulation().Stream("ids");
+  for (const std::string& text :
+       {Add(0), Add(1), std::string("UPDATE t.rows SET v = 1 WHERE k = 1 IF v = 0")}) {
+    const base::Uuid id = base::Uuid::Random(random);
+    const auto attempt = [&](uint32_t number) {
+      return Send(text, {.request_id = id, .attempt = number}, static_cast<int>(number % 3));
+    };
+    SetBoth(-1);
+    EXPECT_EQ(attempt(3), "ok");
+    SetBoth(0);
+    story.Pass(absl::Minutes(10));
+    for (const uint32_t late : {1, 2}) EXPECT_EQ(attempt(late), "timeout CAS") << text;
+    EXPECT_EQ(Sum(), "0");
+    for (const uint32_t next : {4, 5, 1}) EXPECT_EQ(attempt(next), "ok") << text;
+    EXPECT_EQ(Sum(), "1");
+  }
+}
+
 TEST_F(ResendTest, CoversFullTablesAndGeneratedKeys) {
   const std::string append = "UPDATE t.ordered SET l += [1] WHERE k = 1";
   for (const std::string& text : std::vector<std::string>{

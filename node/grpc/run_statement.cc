@@ -1,0 +1,117 @@
+// RunExecute and RunBatch of call_context.h.
+#include <set>
+#include <utility>
+
+#include "base/status_macros.h"
+#include "cql/rows.h"
+#include "node/grpc/call_context.h"
+
+namespace tholos::node {
+namespace {
+
+// gRPC clients accept 4 MiB by default. The rest is for what surrounds a page.
+constexpr size_t kResponseBytesMax = (4 << 20) - (4 << 10);
+
+absl::Status NoTurn() {
+  return base::Overloaded(
+      "the node has more requests than it can start before this one's deadline: nothing was done");
+}
+
+void SetCaller(base::Deadline deadline, const Caller& caller, CallContext::Admission& admission,
+               cql::QueryOptions* options) {
+  options->deadline = deadline;
+  options->client = caller.host;
+  options->who = caller.who;
+  options->receiver = &admission;
+}
+
+bool IsUnpreparedError(const absl::Status& status) {
+  const auto error = base::GetRequestError(status);
+  return error.has_value() && error->kind == base::RequestErrorKind::kUnprepared;
+}
+
+template <typename Statement>
+base::Task<absl::Status> PrepareTextOf(CallContext& context, const Statement& statement,
+                                       const std::string& keyspace) {
+  THOLOS_CO_ASSIGN_OR_RETURN(
+      const auto info,
+      co_await context.queries().Prepare(statement.prepared_text(), {.keyspace = keyspace}));
+  if (info.id == statement.prepared_id()) co_return absl::OkStatus();
+  co_return base::InvalidRequest(
+      "prepared_text and keyspace are not those from which prepared_id was made");
+}
+
+// A page ends with the row that passes page_bytes_max. Returns the page size without that row if only then the page fits, or else 0.
+uint32_t FittingPageSize(const cql::QueryResult& result, v1::RowFormat format) {
+  constexpr size_t kUsualPageBytes = kResponseBytesMax / 16 * 9;
+  const auto* rows = std::get_if<cql::RowsResult>(&result.result);
+  if (rows == nullptr || !rows->may_shorten || rows->row_count < 2 ||
+      rows->rows.size() < kUsualPageBytes)
+    return 0;
+  cql::RowsReader reader(*rows);
+  size_t before_last = 0;
+  for (size_t i = 0; i < (rows->row_count - 1) * rows->columns->size(); ++i)
+    before_last += 4 + reader.Next().value_or("").size();
+  if (before_last > kResponseBytesMax) return 0;
+  if (rows->rows.size() > kResponseBytesMax) return rows->row_count - 1;
+  v1::ExecuteResponse response;
+  ToExecuteResponse(result, {.format = format}, &response);
+  return response.ByteSizeLong() > kResponseBytesMax ? rows->row_count - 1 : 0;
+}
+
+}  // namespace
+
+base::Task<absl::StatusOr<cql::QueryResult>> RunExecute(
+    CallContext& context, const v1::ExecuteRequest& request, std::string paging_state,
+    base::Deadline deadline, const Caller& caller, CallContext::Admission& admission) {
+  // What waits is held once: it is converted when its turn has come.
+  const auto turn =
+      co_await context.line().Await(static_cast<int64_t>(request.ByteSizeLong()), deadline);
+  if (!turn) co_return NoTurn();
+  bool may_prepare = !request.prepared_text().empty();
+  for (uint32_t page_size = 0;;) {
+    THOLOS_CO_ASSIGN_OR_RETURN(cql::QueryOptions options, ToQueryOptions(request));
+    if (!request.has_prepared_id() && !request.has_query())
+      co_return base::InvalidRequest("neither a query nor a prepared_id");
+    SetCaller(deadline, caller, admission, &options);
+    options.paging_state = paging_state;
+    if (page_size != 0) options.page_size = page_size;
+    auto execution =
+        request.has_query()
+            ? context.queries().Execute(request.query(), std::move(options))
+            : context.queries().ExecutePrepared(request.prepared_id(), std::move(options));
+    auto result = co_await std::move(execution);
+    if (std::exchange(may_prepare, false) && IsUnpreparedError(result.status())) {
+      THOLOS_CO_RETURN_IF_ERROR(co_await PrepareTextOf(context, request, request.keyspace()));
+      continue;
+    }
+    page_size = result.ok() && page_size == 0 ? FittingPageSize(*result, request.row_format()) : 0;
+    if (page_size != 0) continue;
+    if (result.ok()) admission.AddAnswer(*result);
+    co_return result;
+  }
+}
+
+base::Task<absl::StatusOr<cql::QueryResult>> RunBatch(CallContext& context,
+                                                      const v1::BatchRequest& request,
+                                                      base::Deadline deadline, const Caller& caller,
+                                                      CallContext::Admission& admission) {
+  const auto turn =
+      co_await context.line().Await(static_cast<int64_t>(request.ByteSizeLong()), deadline);
+  if (!turn) co_return NoTurn();
+  for (std::set<std::string_view> prepared;;) {
+    THOLOS_CO_ASSIGN_OR_RETURN(Batch batch, ToBatch(request));
+    SetCaller(deadline, caller, admission, &batch.options);
+    auto result = co_await context.queries().ExecuteBatch(batch.type, std::move(batch.items),
+                                                          std::move(batch.options));
+    if (result.ok()) admission.AddAnswer(*result);
+    if (!prepared.empty() || !IsUnpreparedError(result.status())) co_return result;
+    for (const v1::BatchStatement& statement : request.statements()) {
+      if (!statement.prepared_text().empty() && prepared.insert(statement.prepared_id()).second)
+        THOLOS_CO_RETURN_IF_ERROR(co_await PrepareTextOf(context, statement, request.keyspace()));
+    }
+    if (prepared.empty()) co_return result;
+  }
+}
+
+}  // namespace tholos::node
