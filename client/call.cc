@@ -29,7 +29,9 @@ Call::Call(CallContext& context, CallRequest request, Done done)
 
 bool Call::Uses(size_t part) const {
   const Statement& statement = request_.statements[part];
-  return request_.prepare_only || !statement.values.empty() || !statement.named.empty();
+  // Only a prepared statement tells whether it may be repeated.
+  return request_.prepare_only || request_.attempt > 1 || !statement.values.empty() ||
+         !statement.named.empty();
 }
 
 void Call::Start(CallContext& context, CallRequest request, Done done) {
@@ -51,6 +53,7 @@ void Call::Step() {
                                                           "sent"));
   }
   if (to_prepare_.empty() && !bound_ && !BindOrPrepare()) return;
+  if (to_prepare_.empty() && !MayRepeat()) return Fail(uncertain_);
   if (pinned_.has_value()) return Send(*pinned_);
   const Part& first = parts_[0];
   const std::string_view keyspace =
@@ -64,8 +67,19 @@ void Call::Step() {
     target = context_.cluster.Pick(keyspace, token, tried_);
   }
   if (target.has_value()) return Send(*std::move(target));
-  if (++tries_ >= context_.tries_max) return Fail(context_.cluster.NobodyLeft());
+  context_.cluster.LookSoon();
+  if (++tries_ >= context_.tries_max && !request_.persists)
+    return Fail(context_.cluster.NobodyLeft());
+  if (last_.ok()) last_ = context_.cluster.NobodyLeft();
   Later();
+}
+
+bool Call::MayRepeat() const {
+  constexpr uint32_t kAttemptsMax = 32;
+  return request_.attempt <= 1 ||
+         (request_.attempt <= kAttemptsMax && std::ranges::all_of(parts_, [](const Part& part) {
+            return part.prepared->applies_once;
+          }));
 }
 
 // True: bound, or there is something to prepare. False: the call has ended. A value that does not
@@ -102,7 +116,9 @@ void Call::Send(Cluster::Target target) {
   pb::SessionCall call = !to_prepare_.empty() ? MakePrepare(request_.statements[to_prepare_.back()])
                          : request_.batch.has_value() ? MakeBatch()
                                                       : MakeExecute();
-  const absl::Duration left = request_.deadline - context_.timers.Now();
+  absl::Duration left = request_.deadline - context_.timers.Now();
+  // A write leaves time for another attempt.
+  if (request_.attempt > 0) left = std::min(left, std::max(left / 2, absl::Seconds(2)));
   call.set_timeout_ms(
       static_cast<uint32_t>(std::clamp<int64_t>(absl::ToInt64Milliseconds(left), 1, UINT32_MAX)));
   if (to_prepare_.empty()) {
@@ -137,6 +153,7 @@ pb::SessionCall Call::MakeExecute() const {
   if (part.prepared != nullptr) {
     execute.set_prepared_id(part.prepared->id);
     execute.set_raw_values(part.bound.raw_values);
+    execute.set_parameters_id(part.prepared->parameters_id);
     execute.set_result_id(part.prepared->result_id);
   } else {
     execute.set_query(statement.text);
@@ -145,6 +162,7 @@ pb::SessionCall Call::MakeExecute() const {
   execute.set_consistency(ToMessage(request_.consistency));
   execute.set_serial_consistency(ToMessage(request_.serial_consistency));
   execute.set_request_id(request_.request_id);
+  execute.set_attempt(request_.attempt);
   execute.set_page_size(statement.page_size);
   execute.set_paging_state(statement.paging_state);
   if (request_.timestamp.has_value()) execute.set_timestamp(*request_.timestamp);
@@ -161,6 +179,7 @@ pb::SessionCall Call::MakeBatch() const {
   batch.set_consistency(ToMessage(request_.consistency));
   batch.set_serial_consistency(ToMessage(request_.serial_consistency));
   batch.set_request_id(request_.request_id);
+  batch.set_attempt(request_.attempt);
   if (request_.timestamp.has_value()) batch.set_timestamp(*request_.timestamp);
   batch.set_tracing(request_.tracing);
   for (size_t i = 0; i < parts_.size(); ++i) {
@@ -168,6 +187,7 @@ pb::SessionCall Call::MakeBatch() const {
     if (parts_[i].prepared != nullptr) {
       statement->set_prepared_id(parts_[i].prepared->id);
       statement->set_raw_values(parts_[i].bound.raw_values);
+      statement->set_parameters_id(parts_[i].prepared->parameters_id);
     } else {
       statement->set_query(request_.statements[i].text);
     }
@@ -215,16 +235,24 @@ void Call::OnFailure(const Failure& failure) {
   const bool preparing = !to_prepare_.empty();
   last_ = failure.status;
   const Decision decision = Decide(failure, request_.idempotent || preparing);
-  if (!preparing && Decide(failure, false).next == Next::kFail) uncertain_ = failure.status;
+  if (!preparing && Decide(failure, false).next == Next::kFail) {
+    // A refusal does not undo the doubt about an earlier try.
+    if (uncertain_.ok() || decision.next != Next::kFail) uncertain_ = failure.status;
+    if (request_.attempt > 0) ++request_.attempt;
+    for (size_t i = 0; i < parts_.size(); ++i) {
+      if (Uses(i) && parts_[i].prepared == nullptr) to_prepare_.push_back(i);
+    }
+  }
   if (decision.next == Next::kPrepare) return PrepareAgain(failure.status);
-  if (decision.next == Next::kFail || tries_ >= context_.tries_max ||
-      (decision.charged && !context_.budget.Spend()))
-    return Fail(failure.status);
+  if (decision.next == Next::kFail) return Fail(failure.status);
+  const bool exhausted =
+      tries_ >= context_.tries_max || (decision.charged && !context_.budget.Spend());
+  if (exhausted && !request_.persists) return Fail(failure.status);
   // Nodes that were not reached are no tries: they leave themselves out.
   if (preparing && failure.sent) ++tries_;
   tried_.push_back(target_->connection);
   pinned_.reset();
-  decision.next == Next::kOtherLater ? Later() : Step();
+  decision.next == Next::kOtherLater || exhausted ? Later() : Step();
 }
 
 void Call::PrepareAgain(const absl::Status& status) {
@@ -252,11 +280,12 @@ void Call::PrepareAll() {
 
 void Call::Later() {
   const auto chance = static_cast<double>(absl::HashOf(this, tries_) % 1024) / 1024;
-  context_.timers.At(context_.timers.Now() + PauseBefore(tries_, chance),
-                     [self = shared_from_this()] {
-                       self->paused_ = true;
-                       self->Step();
-                     });
+  context_.timers.At(
+      std::min(request_.deadline, context_.timers.Now() + PauseBefore(tries_, chance)),
+      [self = shared_from_this()] {
+        self->paused_ = true;
+        self->Step();
+      });
 }
 
 void Call::Fail(absl::Status status) {

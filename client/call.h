@@ -53,6 +53,8 @@ struct CallRequest {
   std::optional<int64_t> timestamp;
   bool tracing = false;
   bool prepare_only = false;  // ends when the statement is prepared, with an empty result
+  uint32_t attempt = 0;       // From 1, with Options::request_ids.
+  bool persists = false;      // Only the deadline limits its tries, between which it pauses.
 };
 
 class Call : public std::enable_shared_from_this<Call> {
@@ -82,6 +84,7 @@ class Call : public std::enable_shared_from_this<Call> {
   void OnFailure(const Failure& failure);
   void PrepareAgain(const absl::Status& status);
   void PrepareAll();
+  bool MayRepeat() const;
   void Later();
   // UNAVAILABLE and OVERLOADED say that nothing was applied: not after a try that may have been.
   void Fail(absl::Status status);

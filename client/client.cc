@@ -8,8 +8,10 @@
 #include "absl/strings/ascii.h"
 #include "base/endpoint.h"
 #include "base/host.h"
+#include "base/real/real_clock.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
+#include "base/uuid.h"
 #include "client/impl.h"
 #include "client/remote_watcher.h"
 
@@ -39,13 +41,18 @@ absl::Status CheckOptions(const Options& options) {
   return absl::OkStatus();
 }
 
-// Text that reads: it may be run twice.
-bool BeginsWithSelect(std::string_view text) {
-  while (!text.empty() && absl::ascii_isspace(static_cast<unsigned char>(text[0])))
-    text.remove_prefix(1);
-  constexpr std::string_view kSelect = "select";
-  return text.size() > kSelect.size() &&
-         strncasecmp(text.data(), kSelect.data(), kSelect.size()) == 0;
+bool BeginsWith(std::string_view text, std::string_view word) {
+  while (!text.empty()) {
+    const std::string_view end = text.starts_with("/*")                             ? "*/"
+                                 : text.starts_with("--") || text.starts_with("//") ? "\n"
+                                                                                    : "";
+    if (end.empty() && !absl::ascii_isspace(static_cast<unsigned char>(text[0]))) break;
+    const size_t at = end.empty() ? 1 : text.find(end, 2);
+    if (at == std::string_view::npos) return false;
+    text.remove_prefix(at + end.size());
+  }
+
+  return text.size() > word.size() && strncasecmp(text.data(), word.data(), word.size()) == 0;
 }
 
 }  // namespace
@@ -111,7 +118,18 @@ CallRequest Client::Impl::WithDefaults(const CallOptions& call) const {
   request.request_id = call.request_id;
   request.timestamp = call.timestamp;
   request.tracing = call.tracing;
+  request.persists = options_.request_ids;
   return request;
+}
+
+void Client::Impl::GiveRequestId(const CallOptions& call, CallRequest* request) {
+  if (call.idempotent.has_value()) return;
+  const std::lock_guard lock(mutex_);
+  last_timestamp_ = std::max(last_timestamp_ + 1, base::RealClock().WallMicros());
+  request->timestamp = call.timestamp.value_or(last_timestamp_);
+  if (call.request_id.empty()) request->request_id = base::Uuid::Random(random_).AsBytes();
+  request->idempotent = true;
+  request->attempt = 1;
 }
 
 void Client::Impl::Start(CallRequest request, Call::Done done) {
@@ -128,8 +146,12 @@ void Client::Impl::Start(CallRequest request, Call::Done done) {
 Future<absl::StatusOr<Result>> Client::Impl::Execute(Statement statement) {
   Promise<absl::StatusOr<Result>> promise;
   CallRequest request = WithDefaults(statement);
-  request.idempotent =
-      request.idempotent || (!statement.idempotent.has_value() && BeginsWithSelect(statement.text));
+  request.idempotent = request.idempotent ||
+                       (!statement.idempotent.has_value() && BeginsWith(statement.text, "select"));
+  for (const char* word : {"insert", "update", "delete", "begin"}) {
+    if (options_.request_ids && BeginsWith(statement.text, word))
+      GiveRequestId(statement, &request);
+  }
   request.statements.push_back(std::move(statement));
   Start(std::move(request),
         [promise](absl::StatusOr<Result> result) { promise.Set(std::move(result)); });
@@ -142,6 +164,7 @@ Future<absl::StatusOr<Result>> Client::Impl::Execute(Batch batch) {
         absl::InvalidArgumentError("the batch has no statement"));
   Promise<absl::StatusOr<Result>> promise;
   CallRequest request = WithDefaults(batch);
+  if (options_.request_ids) GiveRequestId(batch, &request);
   request.batch = batch.kind;
   request.statements = std::move(batch.statements);
   Start(std::move(request),

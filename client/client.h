@@ -18,7 +18,8 @@
 // contact point that answers, and asks again every Options::topology_interval, after a change of
 // schema and when a node was lost. It keeps one stream (tholos.v1 Session) for each shard of a node, opened
 // when it is first used; calls share it and are answered in any order. A node that cannot be reached is
-// left out for 0.1 s, then 0.2 s and so on up to 5 s; so is one that does not answer pings for 15 s.
+// left out for 0.1 s, then 0.2 s and so on up to 5 s; so is one that is silent for 3 s, also on a new
+// connection. If no known node responds, the client asks the contact points again.
 //
 // Routing. A statement with values is prepared (once for all nodes; a node that does not know it is
 // told it when it says so), and the values tell its partition: it goes to the replica in the own
@@ -101,6 +102,10 @@ struct Options {
   std::string user = {};
   std::string password = {};
   Tls tls = {};
+  // Gives a timestamp and a request id to each write for which `idempotent` is not set, so that it is retried and applies once.
+  // Counter updates and list writes then go through Paxos (docs/guides/retries.md). All calls are then tried
+  // until their deadline, with pauses in place of tries_max and the budget.
+  bool request_ids = false;
 };
 
 // What a client has done so far, and what it sees.

@@ -115,7 +115,9 @@ std::optional<size_t> Choose(const std::vector<Candidate>& candidates, uint64_t 
 }
 
 struct Cluster::Look {
-  std::shared_ptr<Connection> connection;
+  std::string address;
+  std::shared_ptr<pb::Tholos::Stub> stub;
+  std::shared_ptr<Connection> suspect;
   grpc::ClientContext context;
   pb::TopologyRequest request;
   pb::Topology response;
@@ -221,7 +223,9 @@ absl::Status Cluster::NobodyLeft() const {
 }
 
 void Cluster::Sweep(base::MonotonicTime now) {
-  for (const auto& connection : AllConnections()) connection->Sweep(now);
+  for (const auto& connection : AllConnections()) {
+    if (connection->Sweep(now)) LookAt(connection->address(), nullptr, connection);
+  }
 }
 
 void Cluster::LookSoon() {
@@ -249,27 +253,41 @@ void Cluster::StartLook() {
     soon_ = false;
   }
   auto target = Pick({}, std::nullopt, {});
-  if (!target.has_value()) return;
+  if (target.has_value()) LookAt(target->connection->address(), target->connection->stub());
+  channels_.Bury();
+  if (!look_failed_.exchange(false) && target.has_value()) return;
+  for (const std::string& address : options_.contact_points) LookAt(address, nullptr);
+}
+
+void Cluster::LookAt(const std::string& address, std::shared_ptr<pb::Tholos::Stub> stub,
+                     std::shared_ptr<Connection> suspect) {
   std::lock_guard lock(looks_mutex_);
-  if (closed_ || look_ != nullptr) return;
-  auto* look = new Look;
-  look_ = look;
-  look->connection = std::move(target->connection);
+  const std::pair key(address, suspect != nullptr);
+  if (closed_ || looks_.contains(key)) return;
+  auto* look = new Look{address, stub == nullptr ? channels_.Open(address) : std::move(stub),
+                        std::move(suspect)};
+  looks_[key] = look;
   SetDeadline(kLookTimeout, &look->context);
   look->request.set_known_version(view()->topology.version());
-  look->connection->stub()->async()->GetTopology(
+  look->stub->async()->GetTopology(
       &look->context, &look->request, &look->response,
       [self = shared_from_this(), look](grpc::Status status) { self->EndLook(look, status); });
 }
 
 void Cluster::EndLook(Look* look, const grpc::Status& status) {
   if (status.ok() && look->response.version() != look->request.known_version()) {
+    const std::lock_guard one_at_a_time(looks_mutex_);
     auto topology = Topology::From(look->response);
-    if (topology.ok()) Install(*std::move(topology));
+    if (topology.ok() && topology->cluster_name() == view()->topology.cluster_name())
+      Install(*std::move(topology));
+  }
+  if (status.error_code() == grpc::DEADLINE_EXCEEDED || status.error_code() == grpc::UNAVAILABLE) {
+    look_failed_ = true;
+    if (look->suspect != nullptr) look->suspect->BreakIfSilent();
   }
   {
     std::lock_guard lock(looks_mutex_);
-    look_ = nullptr;
+    looks_.erase({look->address, look->suspect != nullptr});
     looks_changed_.notify_all();
   }
   delete look;
@@ -279,8 +297,8 @@ void Cluster::Close() {
   {
     std::unique_lock lock(looks_mutex_);
     closed_ = true;
-    if (look_ != nullptr) look_->context.TryCancel();
-    looks_changed_.wait(lock, [this] { return look_ == nullptr; });
+    for (const auto& [key, look] : looks_) look->context.TryCancel();
+    looks_changed_.wait(lock, [this] { return looks_.empty(); });
   }
   for (const auto& connection : AllConnections()) connection->Close();
   base::MutexLock lock(&mutex_);

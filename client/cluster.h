@@ -4,6 +4,7 @@
 #include <atomic>
 #include <condition_variable>
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -81,6 +82,9 @@ class Cluster : public std::enable_shared_from_this<Cluster> {
   std::vector<std::shared_ptr<Connection>> AllConnections() const;
   void ScheduleLook(absl::Duration in);
   void StartLook();
+  // Without a stub, it opens a new connection.
+  void LookAt(const std::string& address, std::shared_ptr<tholos::v1::Tholos::Stub> stub,
+              std::shared_ptr<Connection> suspect = nullptr);
   void EndLook(Look* look, const grpc::Status& status);
 
   Options options_;  // the datacenter is filled in by Connect
@@ -92,9 +96,11 @@ class Cluster : public std::enable_shared_from_this<Cluster> {
   // No longer in the view, but with calls open.
   std::vector<std::shared_ptr<Connection>> retired_ ABSL_GUARDED_BY(mutex_);
   bool soon_ ABSL_GUARDED_BY(mutex_) = false;  // a look is to start at once
+  std::atomic<bool> look_failed_{false};
   std::mutex looks_mutex_;
   std::condition_variable looks_changed_;
-  Look* look_ = nullptr;  // under way; under looks_mutex_, as closed_
+  std::map<std::pair<std::string, bool>, Look*>
+      looks_;  // by address, and whether it is a probe; under looks_mutex_, as closed_
   bool closed_ = false;
 };
 

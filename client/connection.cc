@@ -77,14 +77,35 @@ void Connection::OnEnded(size_t slot, bool connected, const absl::Status& why) {
     failures_ = connected || slot != 0 ? 1 : failures_ + 1;
     const absl::Duration pause =
         std::min(kFirstPause * (1 << std::min(failures_ - 1, 6)), kLongestPause);
-    back_at_ = clock_.Now() + pause;
+    back_at_ = std::max(back_at_, clock_.Now() + pause);
     last_end_ = why;
   }
   lost_();
 }
 
-void Connection::Sweep(base::MonotonicTime now) {
-  for (const auto& session : OpenSessions()) session->Sweep(now);
+bool Connection::Sweep(base::MonotonicTime now) {
+  bool heard = false;
+  for (const auto& session : OpenSessions()) {
+    session->Sweep(now);
+    heard |= session->TakeHeard();
+  }
+  const bool waits = open() > 0;
+  base::MutexLock lock(&mutex_);
+  if (heard) probe_at_.reset();
+  const bool due = waits && probe_at_.has_value() && now >= *probe_at_;
+  if (due || (waits && !probe_at_.has_value())) probe_at_ = now + absl::Seconds(1);
+  silent_ = due || (silent_ && !heard);
+  return due;
+}
+
+void Connection::BreakIfSilent() {
+  {
+    base::MutexLock lock(&mutex_);
+    if (!std::exchange(silent_, false)) return;
+    back_at_ = clock_.Now() + kLongestPause;
+    probe_at_.reset();
+  }
+  for (const auto& session : OpenSessions()) session->Cancel();
 }
 
 absl::Status Connection::last_end() const {

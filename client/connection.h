@@ -36,7 +36,10 @@ class Connection : public std::enable_shared_from_this<Connection> {
   bool available(base::MonotonicTime now) const;
   // The stream for the token's shard, open or new; null while the node is left out.
   std::shared_ptr<Session> UseSession(base::MonotonicTime now, std::optional<data::Token> token);
-  void Sweep(base::MonotonicTime now);
+  // True once a second while calls get no response.
+  bool Sweep(base::MonotonicTime now);
+  // Ends the streams and leaves the node out, unless it has responded since Sweep was true.
+  void BreakIfSilent();
   // Why the last stream ended; OK if it did not.
   absl::Status last_end() const;
   // No stream is open when it returns, and none is opened any more.
@@ -58,6 +61,8 @@ class Connection : public std::enable_shared_from_this<Connection> {
   base::MonotonicTime back_at_ ABSL_GUARDED_BY(mutex_);
   absl::Status last_end_ ABSL_GUARDED_BY(mutex_);
   bool closed_ ABSL_GUARDED_BY(mutex_) = false;
+  std::optional<base::MonotonicTime> probe_at_ ABSL_GUARDED_BY(mutex_);
+  bool silent_ ABSL_GUARDED_BY(mutex_) = false;
 };
 
 }  // namespace tholos::client

@@ -6,6 +6,7 @@
 #include <memory>
 #include <mutex>
 
+#include "base/real/real_random.h"
 #include "client/call.h"
 #include "client/channels.h"
 #include "client/client.h"
@@ -36,6 +37,7 @@ class Client::Impl : public std::enable_shared_from_this<Client::Impl> {
   void Start(CallRequest request, Call::Done done);
   // Fails the calls whose time has come, as long as calls are open.
   void ScheduleSweep();
+  void GiveRequestId(const CallOptions& call, CallRequest* request);
 
   const Options options_;
   Channels channels_;
@@ -50,6 +52,8 @@ class Client::Impl : public std::enable_shared_from_this<Client::Impl> {
   size_t open_ = 0;        // under mutex_, as everything below
   bool sweeping_ = false;  // a sweep is scheduled
   bool closed_ = false;
+  base::RandomStream random_ = base::RealRandom().Stream("request ids");
+  int64_t last_timestamp_ = 0;
 };
 
 }  // namespace tholos::client

@@ -99,6 +99,8 @@ absl::StatusOr<Columns> ColumnsFrom(
 absl::StatusOr<std::shared_ptr<const Prepared>> PreparedFrom(const pb::PrepareResponse& message) {
   auto prepared = std::make_shared<Prepared>();
   prepared->id = message.id();
+  prepared->parameters_id = message.parameters_id();
+  prepared->applies_once = message.applies_once();
   prepared->result_id = message.result_id();
   THOLOS_ASSIGN_OR_RETURN(prepared->columns, ColumnsFrom(message.result_columns()));
   for (const pb::Column& column : message.parameters()) {

@@ -35,6 +35,8 @@ struct Prepared {
   std::string keyspace;  // of the table
   Columns columns;       // of the result
   std::string result_id;
+  uint64_t parameters_id = 0;
+  bool applies_once = false;
 };
 
 // kDataLoss if the message contradicts itself.

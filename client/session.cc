@@ -106,6 +106,7 @@ void Session::OnReadDone(bool ok) {
     if (release) RemoveHold();
     return;
   }
+  heard_.store(true, std::memory_order_relaxed);
   std::vector<std::pair<Done, pb::SessionAnswer*>> answered;
   answered.reserve(static_cast<size_t>(response_.answers_size()));
   {

@@ -62,6 +62,8 @@ class Session
   void WaitEnded();
 
   size_t open() const { return open_count_.load(std::memory_order_relaxed); }
+  // Whether a response has come since the last call of this.
+  bool TakeHeard() { return heard_.exchange(false, std::memory_order_relaxed); }
   bool alive() const { return alive_.load(std::memory_order_relaxed); }
 
   // gRPC calls these as the stream goes on.
@@ -91,6 +93,7 @@ class Session
   tholos::v1::SessionResponse response_;  // gRPC's while a read is under way
   std::atomic<size_t> open_count_{0};
   std::atomic<bool> alive_{true};
+  std::atomic<bool> heard_{false};
   std::atomic<Shard> shard_{Shard{0, 1}};
   std::atomic<int> sharding_bits_{0};
   base::Mutex mutex_;

@@ -29,6 +29,7 @@ absl::StatusOr<Topology::Placement> Topology::PlacementFrom(const pb::Placement&
 absl::StatusOr<Topology> Topology::From(const pb::Topology& message) {
   Topology topology;
   topology.version_ = message.version();
+  topology.cluster_name_ = message.cluster_name();
   for (const pb::TopologyNode& node : message.nodes()) {
     topology.nodes_.push_back({node.host_id(), node.address(), node.datacenter(), node.up()});
     if (node.host_id() == message.host_id()) topology.datacenter_ = node.datacenter();

@@ -27,6 +27,7 @@ class Topology {
   static absl::StatusOr<Topology> From(const tholos::v1::Topology& message);
 
   const std::string& version() const { return version_; }
+  const std::string& cluster_name() const { return cluster_name_; }
   // The datacenter of the node that told it; empty if it did not list itself.
   const std::string& datacenter() const { return datacenter_; }
   const std::vector<Node>& nodes() const { return nodes_; }
@@ -42,6 +43,7 @@ class Topology {
                                                  size_t nodes);
 
   std::string version_;
+  std::string cluster_name_;
   std::string datacenter_;
   std::vector<Node> nodes_;
   std::vector<Placement> placements_;

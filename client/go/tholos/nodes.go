@@ -1,0 +1,310 @@
+package tholos
+
+import (
+	"cmp"
+	"context"
+	"encoding/base64"
+	"maps"
+	"math/rand/v2"
+	"net"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/metadata"
+	api "tholos.invalid/tholos.git/client/go/tholosv1"
+)
+
+const (
+	tick         = 500 * time.Millisecond
+	probeTimeout = 2 * time.Second
+	refreshTicks = 6
+)
+
+type node struct {
+	address string
+	contact bool
+	link    atomic.Pointer[link] // While it is not alive, the node gets no requests.
+
+	// These are guarded by nodes.mutex.
+	datacenter string
+	listed     bool
+	failure    *Error
+
+	// These belong to its goroutine. Probes have their own connection, so that they do not wait behind large messages.
+	control *link
+	version []byte
+}
+
+type ring struct {
+	lastTokens []int64
+	replicas   [][]*node // the local ones
+}
+
+type view struct {
+	source      *node
+	clusterName string
+	local       []*node
+	others      []*node // local nodes that are reported as down, and contact points under other addresses
+	remote      []*node
+	rings       map[string]*ring
+}
+
+// nodes does discovery, failure detection and routing. Each node has a goroutine, which probes it while it is silent or unreachable.
+type nodes struct {
+	config Config
+	ctx    context.Context
+	close  context.CancelFunc
+	view   atomic.Pointer[view]
+	found  chan *Error // the first topology, or the first lasting error
+
+	mutex sync.Mutex
+	all   map[string]*node
+}
+
+func discover(ctx context.Context, config Config) (*nodes, error) {
+	ns := &nodes{config: config, all: map[string]*node{}, found: make(chan *Error, 1)}
+	ns.ctx, ns.close = context.WithCancel(context.Background())
+	if config.User != "" {
+		login := base64.StdEncoding.EncodeToString([]byte(config.User + ":" + config.Password))
+		ns.ctx = metadata.AppendToOutgoingContext(ns.ctx, "authorization", "Basic "+login)
+	}
+	ns.mutex.Lock()
+	for _, host := range config.Hosts {
+		if _, _, err := net.SplitHostPort(host); err != nil {
+			host = net.JoinHostPort(strings.Trim(host, "[]"), "9043")
+		}
+		ns.add(host, true)
+	}
+	ns.mutex.Unlock()
+	var failure *Error
+	select {
+	case failure = <-ns.found:
+	case <-ctx.Done():
+		failure = ns.unavailable()
+		failure.Message += ". Check the address, and Config.TLS if the cluster uses TLS"
+	}
+	if failure != nil {
+		ns.close()
+		return nil, failure
+	}
+	return ns, nil
+}
+
+// pick prefers a local replica. It returns nil if all reachable nodes were tried.
+func (ns *nodes) pick(keyspace string, token int64, tried []*link, localOnly bool) *link {
+	v, turn := ns.view.Load(), rand.IntN(1<<30)
+	groups := [4][]*node{nil, v.local, v.others, v.remote}
+	if r := v.rings[keyspace]; r != nil {
+		i, _ := slices.BinarySearch(r.lastTokens, token)
+		groups[0] = r.replicas[min(i, len(r.replicas)-1)]
+	}
+	if localOnly {
+		groups[3] = nil
+	}
+	for _, group := range groups {
+		for i := range group {
+			if l := group[(turn+i)%len(group)].link.Load(); l.alive() && !slices.Contains(tried, l) {
+				return l
+			}
+		}
+	}
+	return nil
+}
+
+func (ns *nodes) unavailable() *Error {
+	if ns.ctx.Err() != nil {
+		return errorf(codes.FailedPrecondition, "the client is closed")
+	}
+	ns.mutex.Lock()
+	defer ns.mutex.Unlock()
+	reasons := []string{"no node can be reached"}
+	for _, n := range ns.all {
+		if n.failure != nil && len(reasons) <= 5 {
+			reasons = append(reasons, n.failure.Message)
+		}
+	}
+	return errorf(codes.Unavailable, "%s", strings.Join(reasons, "; "))
+}
+
+// add requires the mutex.
+func (ns *nodes) add(address string, contact bool) *node {
+	if ns.all[address] == nil {
+		n := &node{address: address, contact: contact}
+		ctx, cancel := context.WithCancel(ns.ctx)
+		if !contact {
+			n.failure = ns.revive(ctx, n)
+		}
+		ns.all[address] = n
+		go func() {
+			defer cancel()
+			ns.supervise(ctx, n)
+		}()
+	}
+	return ns.all[address]
+}
+
+func (ns *nodes) revive(ctx context.Context, n *node) *Error {
+	if !n.link.Load().alive() {
+		l, err := newLink(ctx, n.address, &ns.config)
+		if err != nil {
+			return errorf(codes.InvalidArgument, "%s: %v", n.address, err)
+		}
+		n.link.Store(l)
+	}
+	return nil
+}
+
+func (ns *nodes) supervise(ctx context.Context, n *node) {
+	var responses uint64
+	for ticks, wasOpen := 1, false; !ns.retire(n); ticks++ {
+		l, v := n.link.Load(), ns.view.Load()
+		due := !l.alive() || v == nil
+		if !due {
+			silent := wasOpen && l.responses.Load() == responses
+			responses, wasOpen = l.responses.Load(), l.open.Load() > 0
+			due = silent || !v.source.link.Load().alive() || ticks%refreshTicks == 0 && (v.source == n || l.watches.Load() > 0)
+		}
+		if due {
+			ns.report(n, ns.probe(ctx, n, responses))
+		}
+		if !sleep(ctx, tick) {
+			return
+		}
+	}
+}
+
+func (ns *nodes) retire(n *node) bool {
+	ns.mutex.Lock()
+	defer ns.mutex.Unlock()
+	if l := n.link.Load(); n.contact || n.listed || l.alive() && l.open.Load() > 0 {
+		return false
+	}
+	delete(ns.all, n.address)
+	return true
+}
+
+func (ns *nodes) report(n *node, failure *Error) {
+	ns.mutex.Lock()
+	defer ns.mutex.Unlock()
+	n.failure = failure
+	if (failure == nil || !failure.transient()) && len(ns.found) == 0 {
+		ns.found <- failure
+	}
+}
+
+// probe ends the link unless the node responds to it, or the link has had more than this many responses.
+func (ns *nodes) probe(ctx context.Context, n *node, responses uint64) *Error {
+	if !n.control.alive() {
+		var err error
+		if n.control, err = newLink(ctx, n.address, &ns.config); err != nil {
+			return errorf(codes.InvalidArgument, "%s: %v", n.address, err)
+		}
+	}
+	limited, cancel := context.WithTimeout(ctx, probeTimeout)
+	defer cancel()
+	if v := ns.view.Load(); v == nil || !v.source.link.Load().alive() {
+		n.version = nil
+	}
+	topology, err := n.control.stub.GetTopology(limited, &api.TopologyRequest{KnownVersion: n.version})
+	if err == nil {
+		if len(topology.Nodes) > 0 || n.version == nil {
+			if failure := ns.install(n, topology); failure != nil {
+				return failure
+			}
+		}
+		n.version = topology.Version
+		return ns.revive(ctx, n)
+	}
+	n.control.end(err) // A new link resolves the name again.
+	failure := errorOfCall(n.address, err)
+	// After other errors, such as a changed password, requests should get the node's own answer.
+	if failure.Code != codes.Unavailable && failure.Code != codes.DeadlineExceeded && failure.Code != codes.Unimplemented {
+		return cmp.Or(ns.revive(ctx, n), failure)
+	}
+	if l := n.link.Load(); l.alive() && l.responses.Load() == responses {
+		l.end(err)
+	}
+	return failure
+}
+
+func (ns *nodes) install(source *node, topology *api.Topology) *Error {
+	ns.mutex.Lock()
+	defer ns.mutex.Unlock()
+	if failure := ns.checkCluster(source, topology); failure != nil {
+		return failure
+	}
+	v := &view{source: source, clusterName: topology.ClusterName, rings: map[string]*ring{}}
+	for _, n := range ns.all {
+		n.listed = false
+	}
+	local := map[uint32]*node{}
+	for i, each := range topology.Nodes {
+		n := ns.add(each.Address, false)
+		n.datacenter, n.listed = each.Datacenter, true
+		if each.Up && each.Datacenter == ns.config.Datacenter {
+			local[uint32(i)] = n
+		}
+	}
+	v.local = slices.Collect(maps.Values(local))
+	for _, n := range ns.all {
+		switch {
+		case !n.listed && !n.contact || slices.Contains(v.local, n):
+		case n.datacenter == ns.config.Datacenter:
+			v.others = append(v.others, n)
+		default:
+			v.remote = append(v.remote, n)
+		}
+	}
+	rings := map[uint32]*ring{}
+	for i, placement := range topology.Placements {
+		rings[uint32(i)] = ringOf(placement, local)
+	}
+	for _, each := range topology.Keyspaces {
+		v.rings[each.Keyspace] = rings[each.Placement]
+	}
+	ns.view.Store(v)
+	return nil
+}
+
+func (ns *nodes) checkCluster(source *node, topology *api.Topology) *Error {
+	old := ns.view.Load()
+	if old != nil && old.clusterName != topology.ClusterName {
+		return errorf(codes.FailedPrecondition, "%s belongs to the cluster %s", source.address, topology.ClusterName)
+	}
+	self := slices.IndexFunc(topology.Nodes, func(each *api.TopologyNode) bool { return string(each.HostId) == string(topology.HostId) })
+	if self < 0 {
+		return errorf(codes.Unavailable, "%s is not in the ring", source.address)
+	}
+	source.datacenter = topology.Nodes[self].Datacenter
+	datacenter := cmp.Or(ns.config.Datacenter, source.datacenter)
+	if old == nil && !slices.ContainsFunc(topology.Nodes, func(each *api.TopologyNode) bool { return each.Datacenter == datacenter }) {
+		return errorf(codes.InvalidArgument, "the cluster has no datacenter %q", datacenter)
+	}
+	ns.config.Datacenter = datacenter
+	return nil
+}
+
+func ringOf(placement *api.Placement, local map[uint32]*node) *ring {
+	r := &ring{lastTokens: placement.LastTokens, replicas: make([][]*node, max(len(placement.Replicas), 1))}
+	for i, replicas := range placement.Replicas {
+		for _, index := range replicas.Nodes {
+			if n := local[index]; n != nil {
+				r.replicas[i] = append(r.replicas[i], n)
+			}
+		}
+	}
+	return r
+}
+
+func sleep(ctx context.Context, duration time.Duration) bool {
+	select {
+	case <-ctx.Done():
+		return false
+	case <-time.After(duration):
+		return true
+	}
+}

@@ -1,0 +1,142 @@
+"""The blocking client, the asyncio client, and their results."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import AsyncIterator, Iterator
+from typing import Self, Unpack
+
+from ._calls import Batch, Call, Options, Shared, Values
+from ._errors import Error
+from ._nodes import Settings
+from ._values import Columns, Row
+from ._waiting import Blocking, OnLoop, opened_in_thread, run_blocking
+from ._watch import Watch, WatchOptions
+
+NO_COLUMNS = Columns([])
+
+
+class Pages:
+    """`page` has the rows that were fetched last, and `paging_state` leads to those after them. It is empty at the end."""
+
+    def __init__(self, call: Call) -> None:
+        self.page: list[Row] = []
+        self.paging_state = b""
+        self.warnings: list[str] = []
+        self._call, self._columns = call, NO_COLUMNS
+        self._left_first_page = False
+
+    @property
+    def columns(self) -> tuple[str, ...]:
+        return self._columns.names
+
+    @property
+    def applied(self) -> bool:
+        """Whether the condition of a conditional write or a transaction held."""
+        if self.columns[:1] != ("[applied]",):
+            raise ValueError("the statement has no condition")
+        return bool(self.page[0][0])
+
+    def one(self) -> Row | None:
+        """The first row, or None if there is none."""
+        self._check_at_start()
+        return self.page[0] if self.page else None
+
+    def _check_at_start(self) -> None:
+        if self._left_first_page:
+            raise RuntimeError("a result of several pages can be read only once")
+
+    async def _fetch(self) -> Self:
+        """Fetches the next page that has rows."""
+        self._left_first_page = bool(self.paging_state)
+        while True:
+            if self.paging_state:
+                self._call.request.paging_state = self.paging_state
+            response, columns = await self._call.run()
+            if columns is not None:
+                self.page = self._in_first_columns(columns, columns.decode(response.rows.raw_rows))
+            self.paging_state, self.warnings = response.rows.paging_state, list(response.warnings)
+            if self.page or not self.paging_state:
+                return self
+
+    def _in_first_columns(self, columns: Columns, rows: list[Row]) -> list[Row]:
+        first = self._columns = columns if self._columns is NO_COLUMNS else self._columns
+        if (first.names, first.types) == (columns.names, columns.types):
+            return rows
+        if lost := set(zip(first.names, first.types, strict=True)) - set(zip(columns.names, columns.types, strict=True)):
+            raise Error("INVALID_ARGUMENT", f"the column {min(lost)[0]} was dropped or changed between two pages")
+        return [first.row(row[name] for name in first.names) for row in rows]
+
+
+class Rows(Pages):
+    def __iter__(self) -> Iterator[Row]:
+        self._check_at_start()
+        yield from self.page
+        while self.paging_state:
+            yield from run_blocking(self._fetch()).page
+
+
+class AsyncRows(Pages):
+    async def __aiter__(self) -> AsyncIterator[Row]:
+        self._check_at_start()
+        while True:
+            for row in self.page:
+                yield row
+            if not self.paging_state:
+                return
+            await self._fetch()
+
+
+class Client:
+    """Thread-safe. One client serves a whole process."""
+
+    def __init__(self, shared: Shared) -> None:
+        self._shared, self._waiting = shared, Blocking()
+
+    def execute(self, statement: str | Batch, values: Values = (), **options: Unpack[Options]) -> Rows:
+        """Runs the statement, with a value for each `?` or `:name`. Iterating the result fetches further pages."""
+        return run_blocking(Rows(Call(self._shared, self._waiting, statement, values, options))._fetch())
+
+    def watch(self, select: str, values: Values = (), **options: Unpack[WatchOptions]) -> Watch:
+        """Returns once the watch has its starting position."""
+        return Watch(self._shared, select, values, options)
+
+    def close(self) -> None:
+        self._shared.nodes.close()
+
+    def __enter__(self) -> Self:
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.close()
+
+
+class AsyncClient:
+    """As Client, for the event loop that has connected it. A write whose task is cancelled may still be applied."""
+
+    def __init__(self, shared: Shared) -> None:
+        self._shared, self._waiting = shared, OnLoop()
+
+    async def execute(self, statement: str | Batch, values: Values = (), **options: Unpack[Options]) -> AsyncRows:
+        return await AsyncRows(Call(self._shared, self._waiting, statement, values, options))._fetch()
+
+    async def watch(self, select: str, values: Values = (), **options: Unpack[WatchOptions]) -> Watch:
+        return await opened_in_thread(lambda: Watch(self._shared, select, values, options), Watch.close)
+
+    async def close(self) -> None:
+        await asyncio.to_thread(self._shared.nodes.close)
+
+    async def __aenter__(self) -> Self:
+        return self
+
+    async def __aexit__(self, *_: object) -> None:
+        await self.close()
+
+
+def connect(*hosts: str, **settings: Unpack[Settings]) -> Client:
+    """Each host is HOST or HOST:PORT. One that responds is enough to find the other nodes."""
+    return Client(Shared(hosts, settings))
+
+
+async def connect_async(*hosts: str, **settings: Unpack[Settings]) -> AsyncClient:
+    return AsyncClient(await opened_in_thread(lambda: Shared(hosts, settings), lambda shared: shared.nodes.close()))
