@@ -11,9 +11,10 @@ import unicodedata
 from contextlib import aclosing, suppress
 from pathlib import Path
 
+import tholos
 from aiohttp import web
 from aiohttp.typedefs import Handler
-from store import SnapshotNeeded, Store, StoreError
+from store import SnapshotNeeded, Store
 
 PAGE = Path(__file__).parent / "page"
 STORE = web.AppKey("store", Store)
@@ -80,15 +81,15 @@ async def events(request: web.Request) -> web.StreamResponse:
     except ValueError:
         raise web.HTTPBadRequest(text="Last-Event-ID must be the id of an event.") from None
     response = web.StreamResponse(headers={"Content-Type": "text/event-stream"})
-    # After StoreError the browser's next request goes to another node. After ConnectionError the browser is gone.
-    with suppress(StoreError, ConnectionError):
+    # After tholos.Error the browser tries again. After ConnectionError the browser is gone.
+    with suppress(tholos.Error, ConnectionError):
         await response.prepare(request)
         await response.write(b"retry: 500\n\n")
         try:
             async with aclosing(request.app[STORE].watch(cursor)) as updates:
                 async for update in updates:
                     event_id = f"id: {base64.b64encode(update.cursor).decode()}\n" if update.cursor else ""
-                    data = json.dumps({"changes": update.changes, "caught_up": update.caught_up, "node": update.node})
+                    data = json.dumps({"changes": update.changes, "caught_up": update.caught_up})
                     await response.write(f"{event_id}data: {data}\n\n".encode())
         except SnapshotNeeded:
             await response.write(b"event: restart\nid:\ndata:\n\n")  # An empty id makes the browser forget its cursor.
@@ -104,7 +105,7 @@ async def guard(request: web.Request, handler: Handler) -> web.StreamResponse:
         raise web.HTTPForbidden(text="Origin must be the chat's own page.")
     try:
         return await handler(request)
-    except StoreError as error:
+    except tholos.Error as error:
         raise web.HTTPServiceUnavailable(text=f"The database is unavailable: {error}.") from error
 
 
@@ -115,7 +116,7 @@ async def add_headers(_: web.Request, response: web.StreamResponse) -> None:
 async def application(options: argparse.Namespace) -> web.Application:
     # The longest message has 1,000 characters of 4 bytes, and a form encodes each byte as 3.
     app = web.Application(middlewares=[web.middleware(guard)], client_max_size=16 * 1024)
-    app[OPTIONS], app[STORE] = options, Store(options.nodes)
+    app[OPTIONS], app[STORE] = options, Store(await tholos.connect_async(*options.nodes))
     await app[STORE].create_schema()
     app.on_response_prepare.append(add_headers)
     app.add_routes([web.get("/", index), web.static("/page", PAGE), web.get("/events", events, allow_head=False),
@@ -141,7 +142,7 @@ def main() -> None:
         # Cancelling the handler ends a watch as soon as its browser has left.
         web.run_app(application(options), host=options.listen, port=options.port, handler_cancellation=True,
                     shutdown_timeout=0.5)
-    except StoreError as error:
+    except tholos.Error as error:
         sys.exit(f"chat: cannot create the tables: {error}. Start a cluster with deploy/quickstart, or pass --nodes.")
     except (OSError, OverflowError) as error:
         sys.exit(f"chat: cannot listen: {error}. Choose another --port.")

@@ -8,9 +8,10 @@ import unicodedata
 import uuid
 from pathlib import Path
 
+import tholos
 from aiohttp import web
 from aiohttp.typedefs import Handler
-from store import Refused, Store, StoreError
+from store import Refused, Store
 
 PAGE = Path(__file__).parent / "page"
 STORE = web.AppKey("store", Store)
@@ -73,7 +74,7 @@ async def guard(request: web.Request, handler: Handler) -> web.StreamResponse:
         raise web.HTTPForbidden(text="Origin must be the shop's own page.")
     try:
         return await handler(request)
-    except StoreError as error:
+    except tholos.Error as error:
         raise web.HTTPServiceUnavailable(text=f"The database is unavailable: {error}.") from error
 
 
@@ -83,7 +84,7 @@ async def add_headers(_: web.Request, response: web.StreamResponse) -> None:
 
 async def application(nodes: list[str]) -> web.Application:
     app = web.Application(middlewares=[web.middleware(guard)], client_max_size=4096)
-    app[STORE] = Store(nodes)
+    app[STORE] = Store(await tholos.connect_async(*nodes))
     await app[STORE].create()
     app.on_response_prepare.append(add_headers)
     app.add_routes([web.get("/", index), web.static("/page", PAGE), web.post("/account", account),
@@ -104,7 +105,7 @@ def main() -> None:
     logging.basicConfig(format="%(asctime)s %(message)s")
     try:
         web.run_app(application(options.nodes), host=options.listen, port=options.port, shutdown_timeout=0.5)
-    except StoreError as error:
+    except tholos.Error as error:
         sys.exit(f"shop: cannot create the tables: {error}. Start a cluster with deploy/quickstart, or pass --nodes.")
     except (OSError, OverflowError) as error:
         sys.exit(f"shop: cannot listen: {error}. Choose another --port.")

@@ -45,9 +45,9 @@ function showStatus(text, live) {
 function watch() {
   const source = new EventSource("/events");
   source.onmessage = (event) => {
-    const { changes, caught_up, node } = JSON.parse(event.data);
+    const { changes, caught_up } = JSON.parse(event.data);
     changes.forEach(apply);
-    if (caught_up) showStatus(`Live on ${node}`, true);
+    if (caught_up) showStatus("Live", true);
   };
   source.onerror = () => {
     showStatus("Reconnecting…", false);

@@ -11,8 +11,9 @@ const protobuf = require("protobufjs");
 
 const [host, keyspace] = process.argv.slice(2);
 const protos = process.env.THOLOS_PROTO || path.join(__dirname, "../../../proto");
+// A Number would round a bigint above 2^53, so 64-bit values are strings in both directions.
 const api = grpc.loadPackageDefinition(
-    loader.loadSync("tholos/v1/tholos.proto", {includeDirs: [protos], keepCase: true, longs: Number})).tholos.v1;
+    loader.loadSync("tholos/v1/tholos.proto", {includeDirs: [protos], keepCase: true, longs: String})).tholos.v1;
 
 // With TLS, and as the role that the certificate names, if there is a directory of `tholos certificates client`.
 function credentials() {
@@ -63,7 +64,7 @@ async function detailOf(error) {
 async function count(sensor) {
   const answer = await execute(
       "SELECT count(*) FROM readings WHERE sensor = :sensor", {values: [typed("text", sensor, "sensor")]});
-  return answer.rows.rows[0].values[0].bigint;
+  return BigInt(answer.rows.rows[0].values[0].bigint);
 }
 
 async function main() {
