@@ -1,0 +1,57 @@
+"""Runs the commands of agent.cc with the Python client: agent.py blocking|asyncio CONTACT_POINT..."""
+import asyncio
+import inspect
+import sys
+
+import tholos
+
+
+async def result_of(value):
+    return await value if inspect.isawaitable(value) else value
+
+
+class Agent:
+    def __init__(self, client):
+        self.client, self.rows, self.watcher = client, None, None
+
+    async def iterate(self, source):
+        source = await result_of(source)
+        if isinstance(self.client, tholos.AsyncClient):
+            async for each in source:
+                yield each
+        else:
+            for each in source:
+                yield each
+
+    async def execute(self, text, *integers):
+        return (await result_of(self.client.execute(text, list(map(int, integers))))).page
+
+    async def open(self, page_size, text):
+        self.rows = self.iterate(self.client.execute(text, page_size=int(page_size)))
+
+    async def next(self, count):
+        return [row for _ in range(int(count)) if (row := await anext(self.rows, None))]
+
+    async def copy(self, select, insert):
+        async for row in self.iterate(self.client.execute(select)):
+            await result_of(self.client.execute(insert, row))
+
+    async def watch(self, select):
+        self.watcher = self.iterate(await result_of(self.client.watch(select, snapshot=True)))
+
+    async def changes(self):
+        return [change.row for change in (await anext(self.watcher)).changes]
+
+
+async def main(style, *hosts):
+    agent = Agent(tholos.connect(*hosts) if style == "blocking" else await tholos.connect_async(*hosts))
+    for line in sys.stdin:
+        command, *words = line.rstrip("\n").split("\t")
+        try:
+            rows = await getattr(agent, command)(*words) or []
+            print("ok", *(",".join("null" if value is None else str(value).lower() for value in row) for row in rows), sep="\t", flush=True)
+        except tholos.Error as error:
+            print(f"error\t{str(error)!r}", flush=True)
+
+
+asyncio.run(main(*sys.argv[1:]))
