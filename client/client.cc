@@ -194,6 +194,9 @@ absl::StatusOr<std::unique_ptr<Watcher>> Client::Impl::Watch(Statement statement
   std::ranges::stable_partition(nodes, &Node::up);
   std::vector<std::string> targets(nodes.size());
   std::ranges::transform(nodes, targets.begin(), &Node::address);
+  // They lead back to the cluster when all its addresses have changed.
+  for (const std::string& address : options_.contact_points)
+    if (std::ranges::count(targets, address) == 0) targets.push_back(address);
   const bool local = options_.consistency == Consistency::kLocalQuorum ||
                      options_.consistency == Consistency::kLocalOne;
   statement.consistency =
@@ -201,7 +204,7 @@ absl::StatusOr<std::unique_ptr<Watcher>> Client::Impl::Watch(Statement statement
   statement.keyspace = statement.keyspace.value_or(options_.keyspace);
   statement.timeout = statement.timeout.value_or(options_.timeout);
   return WatchRemotely(std::move(targets), channels_.login(), std::move(statement),
-                       std::move(options));
+                       std::move(options), nullptr, cluster_->datacenter());
 }
 
 void Client::Impl::Close() {

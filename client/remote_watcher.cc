@@ -37,9 +37,10 @@ Change::Bound BoundFrom(const pb::RangeBound& message) {
 class RemoteWatcher final : public Watcher {
  public:
   RemoteWatcher(std::vector<std::string> targets, Login login, Statement statement,
-                WatchOptions options)
+                WatchOptions options, std::string datacenter)
       : channels_(std::move(login)),
         targets_(std::move(targets)),
+        datacenter_(std::move(datacenter)),
         statement_(std::move(statement)),
         options_(std::move(options)) {}
   ~RemoteWatcher() override { Disconnect(); }
@@ -109,12 +110,14 @@ class RemoteWatcher final : public Watcher {
     THOLOS_RETURN_IF_ERROR(StatusOfCall(stub_->GetTopology(context, {}, &topology)));
     const auto self =
         std::ranges::find(topology.nodes(), topology.host_id(), &pb::TopologyNode::host_id);
+    if (self == topology.nodes().end()) return absl::OkStatus();
+    if (datacenter_.empty()) datacenter_ = self->datacenter();
     for (const pb::TopologyNode& node : topology.nodes()) {
-      if (self != topology.nodes().end() && node.datacenter() == self->datacenter() &&
-          std::ranges::count(targets_, node.address()) == 0)
+      if (node.datacenter() == datacenter_ && std::ranges::count(targets_, node.address()) == 0)
         targets_.push_back(node.address());
     }
-    return absl::OkStatus();
+    if (self->datacenter() == datacenter_) return absl::OkStatus();
+    return absl::UnavailableError("no node of the datacenter " + datacenter_ + " responds");
   }
 
   absl::StatusOr<std::string> EncodeValues() {
@@ -198,6 +201,7 @@ class RemoteWatcher final : public Watcher {
 
   Channels channels_;
   std::vector<std::string> targets_;
+  std::string datacenter_;
   size_t turn_ = 0;
   const Statement statement_;
   WatchOptions options_;
@@ -222,10 +226,11 @@ class RemoteWatcher final : public Watcher {
 
 absl::StatusOr<std::unique_ptr<Watcher>> WatchRemotely(
     std::vector<std::string> targets, Login login, Statement statement, WatchOptions options,
-    std::function<void(const absl::Status&)> on_interruption) {
+    std::function<void(const absl::Status&)> on_interruption, std::string datacenter) {
   if (targets.empty()) return absl::UnavailableError("no node is known");
-  auto watcher = std::make_unique<RemoteWatcher>(std::move(targets), std::move(login),
-                                                 std::move(statement), std::move(options));
+  auto watcher =
+      std::make_unique<RemoteWatcher>(std::move(targets), std::move(login), std::move(statement),
+                                      std::move(options), std::move(datacenter));
   THOLOS_RETURN_IF_ERROR(watcher->Start(std::move(on_interruption)));
   return watcher;
 }

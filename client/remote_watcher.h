@@ -15,6 +15,7 @@ namespace tholos::client {
 // have its keyspace, consistency and timeout set. `on_interruption` gets the error after which a stream is resumed.
 absl::StatusOr<std::unique_ptr<Watcher>> WatchRemotely(
     std::vector<std::string> targets, Login login, Statement statement, WatchOptions options,
-    std::function<void(const absl::Status&)> on_interruption = nullptr);
+    std::function<void(const absl::Status&)> on_interruption = nullptr,
+    std::string datacenter = "");
 
 }  // namespace tholos::client

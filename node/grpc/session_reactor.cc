@@ -162,7 +162,7 @@ class Session : public SessionReactor {
     } else if (call.has_batch()) {
       auto result =
           co_await RunBatch(context_, call.batch(), DeadlineOf(call), **caller_, admission);
-      AnswerResult(std::move(result), {}, NewAnswer(call));
+      AnswerResult(std::move(result), {.format = call.batch().row_format()}, NewAnswer(call));
     } else if (call.has_execute()) {
       const pb::ExecuteRequest& request = call.execute();
       auto result = co_await RunExecute(context_, request, request.paging_state(), DeadlineOf(call),

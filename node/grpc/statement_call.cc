@@ -77,7 +77,7 @@ class StatementCall final : public grpc::ServerBidiReactor<grpc::ByteBuffer, grp
     THOLOS_CO_RETURN_IF_ERROR(Parse(&request));
     THOLOS_CO_ASSIGN_OR_RETURN(
         auto result, co_await RunBatch(context_, request, deadline(), caller_, *admission_));
-    co_return Serialize(std::move(result), {});
+    co_return Serialize(std::move(result), {.format = request.row_format()});
   }
 
   // A Query writes a page, waits until gRPC has taken it, and only then reads the next. So a slow client holds one page.

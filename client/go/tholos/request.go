@@ -106,7 +106,8 @@ func (r *call) message() (*api.SessionCall, *columns) {
 
 func (r *call) batchMessage() *api.SessionCall {
 	request := &api.BatchRequest{Kind: *r.batch, Keyspace: r.client.config.Keyspace, Consistency: r.options.Consistency,
-		SerialConsistency: r.options.SerialConsistency, Timestamp: r.timestamp, RequestId: r.id, Attempt: r.attempt}
+		SerialConsistency: r.options.SerialConsistency, Timestamp: r.timestamp, RequestId: r.id, Attempt: r.attempt,
+		RowFormat: api.RowFormat_ROW_FORMAT_RAW}
 	for _, p := range r.parts {
 		statement := &api.BatchStatement{Statement: &api.BatchStatement_Query{Query: p.Text}, RawValues: p.encoded}
 		if p.prepared != nil {

@@ -1505,6 +1505,7 @@ type BatchRequest struct {
 	SerialConsistency Consistency            `protobuf:"varint,7,opt,name=serial_consistency,json=serialConsistency,proto3,enum=tholos.v1.Consistency" json:"serial_consistency,omitempty"` // as ExecuteRequest.serial_consistency
 	RequestId         []byte                 `protobuf:"bytes,8,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`                                                     // as ExecuteRequest.request_id
 	Attempt           uint32                 `protobuf:"varint,9,opt,name=attempt,proto3" json:"attempt,omitempty"`                                                                         // as ExecuteRequest.attempt
+	RowFormat         RowFormat              `protobuf:"varint,10,opt,name=row_format,json=rowFormat,proto3,enum=tholos.v1.RowFormat" json:"row_format,omitempty"`                          // of the result of a conditional batch
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
 }
@@ -1600,6 +1601,13 @@ func (x *BatchRequest) GetAttempt() uint32 {
 		return x.Attempt
 	}
 	return 0
+}
+
+func (x *BatchRequest) GetRowFormat() RowFormat {
+	if x != nil {
+		return x.RowFormat
+	}
+	return RowFormat_ROW_FORMAT_TYPED
 }
 
 type BatchStatement struct {
@@ -3863,7 +3871,7 @@ const file_tholos_v1_tholos_proto_rawDesc = "" +
 	"\x15partition_key_indexes\x18\x04 \x03(\rR\x13partitionKeyIndexes\x12\x1b\n" +
 	"\tresult_id\x18\x05 \x01(\fR\bresultId\x12#\n" +
 	"\rparameters_id\x18\x06 \x01(\x06R\fparametersId\x12!\n" +
-	"\fapplies_once\x18\a \x01(\bR\vappliesOnce\"\xcb\x03\n" +
+	"\fapplies_once\x18\a \x01(\bR\vappliesOnce\"\x80\x04\n" +
 	"\fBatchRequest\x120\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x1c.tholos.v1.BatchRequest.KindR\x04kind\x129\n" +
 	"\n" +
@@ -3876,7 +3884,10 @@ const file_tholos_v1_tholos_proto_rawDesc = "" +
 	"\x12serial_consistency\x18\a \x01(\x0e2\x16.tholos.v1.ConsistencyR\x11serialConsistency\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\b \x01(\fR\trequestId\x12\x18\n" +
-	"\aattempt\x18\t \x01(\rR\aattempt\"-\n" +
+	"\aattempt\x18\t \x01(\rR\aattempt\x123\n" +
+	"\n" +
+	"row_format\x18\n" +
+	" \x01(\x0e2\x14.tholos.v1.RowFormatR\trowFormat\"-\n" +
 	"\x04Kind\x12\n" +
 	"\n" +
 	"\x06LOGGED\x10\x00\x12\f\n" +
@@ -4211,67 +4222,68 @@ var file_tholos_v1_tholos_proto_depIdxs = []int32{
 	18, // 15: tholos.v1.BatchRequest.statements:type_name -> tholos.v1.BatchStatement
 	0,  // 16: tholos.v1.BatchRequest.consistency:type_name -> tholos.v1.Consistency
 	0,  // 17: tholos.v1.BatchRequest.serial_consistency:type_name -> tholos.v1.Consistency
-	6,  // 18: tholos.v1.BatchStatement.values:type_name -> tholos.v1.Value
-	6,  // 19: tholos.v1.ExecuteRequest.values:type_name -> tholos.v1.Value
-	0,  // 20: tholos.v1.ExecuteRequest.consistency:type_name -> tholos.v1.Consistency
-	1,  // 21: tholos.v1.ExecuteRequest.row_format:type_name -> tholos.v1.RowFormat
-	0,  // 22: tholos.v1.ExecuteRequest.serial_consistency:type_name -> tholos.v1.Consistency
-	6,  // 23: tholos.v1.Row.values:type_name -> tholos.v1.Value
-	14, // 24: tholos.v1.RowsPage.columns:type_name -> tholos.v1.Column
-	20, // 25: tholos.v1.RowsPage.rows:type_name -> tholos.v1.Row
-	21, // 26: tholos.v1.ExecuteResponse.rows:type_name -> tholos.v1.RowsPage
-	22, // 27: tholos.v1.ExecuteResponse.schema_change:type_name -> tholos.v1.SchemaChange
-	25, // 28: tholos.v1.SessionRequest.calls:type_name -> tholos.v1.SessionCall
-	15, // 29: tholos.v1.SessionCall.prepare:type_name -> tholos.v1.PrepareRequest
-	19, // 30: tholos.v1.SessionCall.execute:type_name -> tholos.v1.ExecuteRequest
-	17, // 31: tholos.v1.SessionCall.batch:type_name -> tholos.v1.BatchRequest
-	27, // 32: tholos.v1.SessionResponse.answers:type_name -> tholos.v1.SessionAnswer
-	16, // 33: tholos.v1.SessionAnswer.prepare:type_name -> tholos.v1.PrepareResponse
-	23, // 34: tholos.v1.SessionAnswer.execute:type_name -> tholos.v1.ExecuteResponse
-	28, // 35: tholos.v1.SessionAnswer.error:type_name -> tholos.v1.Error
-	29, // 36: tholos.v1.Error.detail:type_name -> tholos.v1.ErrorDetail
-	3,  // 37: tholos.v1.ErrorDetail.kind:type_name -> tholos.v1.ErrorDetail.Kind
-	30, // 38: tholos.v1.ErrorDetail.reasons:type_name -> tholos.v1.ReplicaFailure
-	4,  // 39: tholos.v1.ErrorDetail.cause:type_name -> tholos.v1.ErrorDetail.Cause
-	33, // 40: tholos.v1.Topology.nodes:type_name -> tholos.v1.TopologyNode
-	34, // 41: tholos.v1.Topology.keyspaces:type_name -> tholos.v1.KeyspacePlacement
-	35, // 42: tholos.v1.Topology.placements:type_name -> tholos.v1.Placement
-	36, // 43: tholos.v1.Placement.replicas:type_name -> tholos.v1.Replicas
-	6,  // 44: tholos.v1.WatchRequest.values:type_name -> tholos.v1.Value
-	0,  // 45: tholos.v1.WatchRequest.consistency:type_name -> tholos.v1.Consistency
-	1,  // 46: tholos.v1.WatchRequest.row_format:type_name -> tholos.v1.RowFormat
-	39, // 47: tholos.v1.WatchResponse.changes:type_name -> tholos.v1.Change
-	14, // 48: tholos.v1.WatchResponse.columns:type_name -> tholos.v1.Column
-	5,  // 49: tholos.v1.Change.kind:type_name -> tholos.v1.Change.Kind
-	20, // 50: tholos.v1.Change.row:type_name -> tholos.v1.Row
-	40, // 51: tholos.v1.Change.start:type_name -> tholos.v1.RangeBound
-	40, // 52: tholos.v1.Change.end:type_name -> tholos.v1.RangeBound
-	6,  // 53: tholos.v1.RangeBound.values:type_name -> tholos.v1.Value
-	37, // 54: tholos.v1.WatchManyRequest.start:type_name -> tholos.v1.WatchRequest
-	38, // 55: tholos.v1.WatchManyResponse.response:type_name -> tholos.v1.WatchResponse
-	28, // 56: tholos.v1.WatchManyResponse.error:type_name -> tholos.v1.Error
-	44, // 57: tholos.v1.RpcStatus.details:type_name -> google.protobuf.Any
-	15, // 58: tholos.v1.Tholos.Prepare:input_type -> tholos.v1.PrepareRequest
-	19, // 59: tholos.v1.Tholos.Execute:input_type -> tholos.v1.ExecuteRequest
-	17, // 60: tholos.v1.Tholos.Batch:input_type -> tholos.v1.BatchRequest
-	19, // 61: tholos.v1.Tholos.Query:input_type -> tholos.v1.ExecuteRequest
-	24, // 62: tholos.v1.Tholos.Session:input_type -> tholos.v1.SessionRequest
-	31, // 63: tholos.v1.Tholos.GetTopology:input_type -> tholos.v1.TopologyRequest
-	37, // 64: tholos.v1.Tholos.Watch:input_type -> tholos.v1.WatchRequest
-	41, // 65: tholos.v1.Tholos.WatchMany:input_type -> tholos.v1.WatchManyRequest
-	16, // 66: tholos.v1.Tholos.Prepare:output_type -> tholos.v1.PrepareResponse
-	23, // 67: tholos.v1.Tholos.Execute:output_type -> tholos.v1.ExecuteResponse
-	23, // 68: tholos.v1.Tholos.Batch:output_type -> tholos.v1.ExecuteResponse
-	23, // 69: tholos.v1.Tholos.Query:output_type -> tholos.v1.ExecuteResponse
-	26, // 70: tholos.v1.Tholos.Session:output_type -> tholos.v1.SessionResponse
-	32, // 71: tholos.v1.Tholos.GetTopology:output_type -> tholos.v1.Topology
-	38, // 72: tholos.v1.Tholos.Watch:output_type -> tholos.v1.WatchResponse
-	42, // 73: tholos.v1.Tholos.WatchMany:output_type -> tholos.v1.WatchManyResponse
-	66, // [66:74] is the sub-list for method output_type
-	58, // [58:66] is the sub-list for method input_type
-	58, // [58:58] is the sub-list for extension type_name
-	58, // [58:58] is the sub-list for extension extendee
-	0,  // [0:58] is the sub-list for field type_name
+	1,  // 18: tholos.v1.BatchRequest.row_format:type_name -> tholos.v1.RowFormat
+	6,  // 19: tholos.v1.BatchStatement.values:type_name -> tholos.v1.Value
+	6,  // 20: tholos.v1.ExecuteRequest.values:type_name -> tholos.v1.Value
+	0,  // 21: tholos.v1.ExecuteRequest.consistency:type_name -> tholos.v1.Consistency
+	1,  // 22: tholos.v1.ExecuteRequest.row_format:type_name -> tholos.v1.RowFormat
+	0,  // 23: tholos.v1.ExecuteRequest.serial_consistency:type_name -> tholos.v1.Consistency
+	6,  // 24: tholos.v1.Row.values:type_name -> tholos.v1.Value
+	14, // 25: tholos.v1.RowsPage.columns:type_name -> tholos.v1.Column
+	20, // 26: tholos.v1.RowsPage.rows:type_name -> tholos.v1.Row
+	21, // 27: tholos.v1.ExecuteResponse.rows:type_name -> tholos.v1.RowsPage
+	22, // 28: tholos.v1.ExecuteResponse.schema_change:type_name -> tholos.v1.SchemaChange
+	25, // 29: tholos.v1.SessionRequest.calls:type_name -> tholos.v1.SessionCall
+	15, // 30: tholos.v1.SessionCall.prepare:type_name -> tholos.v1.PrepareRequest
+	19, // 31: tholos.v1.SessionCall.execute:type_name -> tholos.v1.ExecuteRequest
+	17, // 32: tholos.v1.SessionCall.batch:type_name -> tholos.v1.BatchRequest
+	27, // 33: tholos.v1.SessionResponse.answers:type_name -> tholos.v1.SessionAnswer
+	16, // 34: tholos.v1.SessionAnswer.prepare:type_name -> tholos.v1.PrepareResponse
+	23, // 35: tholos.v1.SessionAnswer.execute:type_name -> tholos.v1.ExecuteResponse
+	28, // 36: tholos.v1.SessionAnswer.error:type_name -> tholos.v1.Error
+	29, // 37: tholos.v1.Error.detail:type_name -> tholos.v1.ErrorDetail
+	3,  // 38: tholos.v1.ErrorDetail.kind:type_name -> tholos.v1.ErrorDetail.Kind
+	30, // 39: tholos.v1.ErrorDetail.reasons:type_name -> tholos.v1.ReplicaFailure
+	4,  // 40: tholos.v1.ErrorDetail.cause:type_name -> tholos.v1.ErrorDetail.Cause
+	33, // 41: tholos.v1.Topology.nodes:type_name -> tholos.v1.TopologyNode
+	34, // 42: tholos.v1.Topology.keyspaces:type_name -> tholos.v1.KeyspacePlacement
+	35, // 43: tholos.v1.Topology.placements:type_name -> tholos.v1.Placement
+	36, // 44: tholos.v1.Placement.replicas:type_name -> tholos.v1.Replicas
+	6,  // 45: tholos.v1.WatchRequest.values:type_name -> tholos.v1.Value
+	0,  // 46: tholos.v1.WatchRequest.consistency:type_name -> tholos.v1.Consistency
+	1,  // 47: tholos.v1.WatchRequest.row_format:type_name -> tholos.v1.RowFormat
+	39, // 48: tholos.v1.WatchResponse.changes:type_name -> tholos.v1.Change
+	14, // 49: tholos.v1.WatchResponse.columns:type_name -> tholos.v1.Column
+	5,  // 50: tholos.v1.Change.kind:type_name -> tholos.v1.Change.Kind
+	20, // 51: tholos.v1.Change.row:type_name -> tholos.v1.Row
+	40, // 52: tholos.v1.Change.start:type_name -> tholos.v1.RangeBound
+	40, // 53: tholos.v1.Change.end:type_name -> tholos.v1.RangeBound
+	6,  // 54: tholos.v1.RangeBound.values:type_name -> tholos.v1.Value
+	37, // 55: tholos.v1.WatchManyRequest.start:type_name -> tholos.v1.WatchRequest
+	38, // 56: tholos.v1.WatchManyResponse.response:type_name -> tholos.v1.WatchResponse
+	28, // 57: tholos.v1.WatchManyResponse.error:type_name -> tholos.v1.Error
+	44, // 58: tholos.v1.RpcStatus.details:type_name -> google.protobuf.Any
+	15, // 59: tholos.v1.Tholos.Prepare:input_type -> tholos.v1.PrepareRequest
+	19, // 60: tholos.v1.Tholos.Execute:input_type -> tholos.v1.ExecuteRequest
+	17, // 61: tholos.v1.Tholos.Batch:input_type -> tholos.v1.BatchRequest
+	19, // 62: tholos.v1.Tholos.Query:input_type -> tholos.v1.ExecuteRequest
+	24, // 63: tholos.v1.Tholos.Session:input_type -> tholos.v1.SessionRequest
+	31, // 64: tholos.v1.Tholos.GetTopology:input_type -> tholos.v1.TopologyRequest
+	37, // 65: tholos.v1.Tholos.Watch:input_type -> tholos.v1.WatchRequest
+	41, // 66: tholos.v1.Tholos.WatchMany:input_type -> tholos.v1.WatchManyRequest
+	16, // 67: tholos.v1.Tholos.Prepare:output_type -> tholos.v1.PrepareResponse
+	23, // 68: tholos.v1.Tholos.Execute:output_type -> tholos.v1.ExecuteResponse
+	23, // 69: tholos.v1.Tholos.Batch:output_type -> tholos.v1.ExecuteResponse
+	23, // 70: tholos.v1.Tholos.Query:output_type -> tholos.v1.ExecuteResponse
+	26, // 71: tholos.v1.Tholos.Session:output_type -> tholos.v1.SessionResponse
+	32, // 72: tholos.v1.Tholos.GetTopology:output_type -> tholos.v1.Topology
+	38, // 73: tholos.v1.Tholos.Watch:output_type -> tholos.v1.WatchResponse
+	42, // 74: tholos.v1.Tholos.WatchMany:output_type -> tholos.v1.WatchManyResponse
+	67, // [67:75] is the sub-list for method output_type
+	59, // [59:67] is the sub-list for method input_type
+	59, // [59:59] is the sub-list for extension type_name
+	59, // [59:59] is the sub-list for extension extendee
+	0,  // [0:59] is the sub-list for field type_name
 }
 
 func init() { file_tholos_v1_tholos_proto_init() }

@@ -105,12 +105,12 @@ class Call:
         if isinstance(statement, str):
             self.request, word = call.execute, first_word(statement)
             self._parts: list[tuple[str, Values, Any]] = [(statement, values, call.execute)]
-            self.request.row_format = api.ROW_FORMAT_RAW
             self.request.page_size, self.request.paging_state = options.get("page_size", 0), options.get("paging_state") or b""
         else:
             self.request, word = call.batch, "BEGIN"
             self.request.kind = api.BatchRequest.Kind.Value(statement.kind)
             self._parts = [(text, each, call.batch.statements.add()) for text, each in statement.statements]
+        self.request.row_format = api.ROW_FORMAT_RAW
         level = options.get("consistency") or shared.settings.get("consistency", "QUORUM")
         self.request.consistency, self.request.keyspace = level_of(level), self._keyspace
         self._local_only, self._reads, self._has_id = level.startswith("LOCAL_"), word in READS, False

@@ -23,7 +23,7 @@ ROW_FORMAT_RAW: RowFormat
 ROW_FORMAT_TYPED: RowFormat
 
 class BatchRequest(_message.Message):
-    __slots__ = ["attempt", "consistency", "keyspace", "kind", "request_id", "serial_consistency", "statements", "timestamp", "tracing"]
+    __slots__ = ["attempt", "consistency", "keyspace", "kind", "request_id", "row_format", "serial_consistency", "statements", "timestamp", "tracing"]
     class Kind(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
         __slots__ = []
     ATTEMPT_FIELD_NUMBER: _ClassVar[int]
@@ -33,6 +33,7 @@ class BatchRequest(_message.Message):
     KIND_FIELD_NUMBER: _ClassVar[int]
     LOGGED: BatchRequest.Kind
     REQUEST_ID_FIELD_NUMBER: _ClassVar[int]
+    ROW_FORMAT_FIELD_NUMBER: _ClassVar[int]
     SERIAL_CONSISTENCY_FIELD_NUMBER: _ClassVar[int]
     STATEMENTS_FIELD_NUMBER: _ClassVar[int]
     TIMESTAMP_FIELD_NUMBER: _ClassVar[int]
@@ -43,11 +44,12 @@ class BatchRequest(_message.Message):
     keyspace: str
     kind: BatchRequest.Kind
     request_id: bytes
+    row_format: RowFormat
     serial_consistency: Consistency
     statements: _containers.RepeatedCompositeFieldContainer[BatchStatement]
     timestamp: int
     tracing: bool
-    def __init__(self, kind: _Optional[_Union[BatchRequest.Kind, str]] = ..., statements: _Optional[_Iterable[_Union[BatchStatement, _Mapping]]] = ..., keyspace: _Optional[str] = ..., consistency: _Optional[_Union[Consistency, str]] = ..., timestamp: _Optional[int] = ..., tracing: bool = ..., serial_consistency: _Optional[_Union[Consistency, str]] = ..., request_id: _Optional[bytes] = ..., attempt: _Optional[int] = ...) -> None: ...
+    def __init__(self, kind: _Optional[_Union[BatchRequest.Kind, str]] = ..., statements: _Optional[_Iterable[_Union[BatchStatement, _Mapping]]] = ..., keyspace: _Optional[str] = ..., consistency: _Optional[_Union[Consistency, str]] = ..., timestamp: _Optional[int] = ..., tracing: bool = ..., serial_consistency: _Optional[_Union[Consistency, str]] = ..., request_id: _Optional[bytes] = ..., attempt: _Optional[int] = ..., row_format: _Optional[_Union[RowFormat, str]] = ...) -> None: ...
 
 class BatchStatement(_message.Message):
     __slots__ = ["parameters_id", "prepared_id", "prepared_text", "query", "raw_values", "values"]
