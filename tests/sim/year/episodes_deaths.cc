@@ -124,15 +124,18 @@ Task<void> Year::DeadNode() {
   ledger_burst_ = true;
   co_await base::SleepFor(world_.Millis(500, 1500));
   ledger_burst_ = false;
-  const bool was_only_voter = absl::c_linear_search(world_.Serving(), n) &&
-                              world_.cluster().node(n)->metadata().log().voters() ==
-                                  std::vector{world_.cluster().node(n)->id()};
+  const auto holds_majority = [&](node::Node& node) {
+    const std::vector<ring::NodeId> voters = node.metadata().log().voters();
+    return voters.size() < 3 && absl::c_linear_search(voters, node.id());
+  };
+  const bool loses_majority =
+      absl::c_linear_search(world_.Serving(), n) && holds_majority(*world_.cluster().node(n));
   const Dead dead = Die(n);
-  if (world_.Chance(0.5) && !was_only_voter) storm_.Start(absl::Seconds(7));
+  if (world_.Chance(0.5) && !loses_majority) storm_.Start(absl::Seconds(7));
   co_await base::SleepFor(world_.Millis(0, 1000));
   rules.clear();
-  // Right after a take-over, the dead node can be the only voter.
-  if (was_only_voter) co_await TakeOverIfVotersAreLost();
+  // Right after a take-over, the log has fewer than three voters.
+  if (loses_majority) co_await TakeOverIfVotersAreLost();
   co_await (removes ? RemoveDead(dead, may_force)
                     : ReplaceDead(dead, world_.Chance(0.5) ? n : spare.value_or(n), may_force));
   co_await RingChangeEnds();
