@@ -9,6 +9,7 @@ add_library(tholos_cli STATIC
   compression.cc
   consistency.cc
   connection.cc
+  json_output.cc
   copy.cc
   copy_options.cc
   counter_ids.cc
@@ -40,6 +41,7 @@ add_library(tholos_cli STATIC
   nodetool/stats_text.cc
   nodetool/stats_verbs.cc
   nodetool/stream_verbs.cc
+  nodetool/setting_verbs.cc
   nodetool/table_verbs.cc
   nodetool/tables.cc
   nodetool/text.cc
@@ -78,7 +80,7 @@ target_link_libraries(tholos_cli PUBLIC tholos_backup tholos_client tholos_cql t
 
 tholos_cold_sources(tholos_cli "nodetool/|doctor/|backup_job|completion|copy_options|departure|help|index_builds|line_editor|options|repairer|ring_change|shell|view_reader")
 
-add_executable(tholos main.cc backup.cc backup_offline.cc bench.cc certificates.cc command_help.cc cql.cc import.cc maintenance.cc metadata.cc repair.cc repair_control.cc ring_changes.cc snapshot.cc sstable.cc status.cc watch.cc watch_output.cc doctor/commands.cc)
+add_executable(tholos main.cc backup.cc backup_offline.cc bench.cc certificates.cc command_help.cc cql.cc import.cc maintenance.cc metadata.cc repair.cc repair_control.cc ring_changes.cc snapshot.cc sstable.cc status.cc settings.cc watch.cc watch_output.cc doctor/commands.cc)
 target_link_libraries(tholos PRIVATE tholos_cli tholos_backup_s3 tholos_release tholos_migrate tholos_sstable tholos_allocator CLI11::CLI11)
 
 if(THOLOS_TESTS)

@@ -8,6 +8,7 @@
 #include "absl/time/clock.h"
 #include "cli/backup_job.h"
 #include "cli/backup_offline.h"
+#include "cli/json_output.h"
 #include "cli/options.h"
 #include "cli/table.h"
 
@@ -114,6 +115,7 @@ void RestoreTables(const GlobalOptions& global, const BackupArguments& arguments
 }
 
 void PrintSchedule(const v1::BackupSchedule& schedule) {
+  ReportJson("schedule", schedule);
   if (schedule.location().empty()) {
     std::cout << "No backups are scheduled\n";
     return;

@@ -18,6 +18,7 @@
 #include "backup/store.h"
 #include "base/real/real_random.h"
 #include "base/uuid.h"
+#include "cli/json_output.h"
 #include "cli/table.h"
 
 namespace tholos::cli {
@@ -143,6 +144,7 @@ std::string LocationOf(const std::string& text) {
 }
 
 std::string BackupStatusText(const v1::GetBackupStatusResponse& status) {
+  ReportJson("backup_status", status);
   std::string text;
   const uint32_t every = status.schedule().every_seconds();
   if (!status.last_id().empty()) {
@@ -192,6 +194,7 @@ absl::Status FollowJob(const GlobalOptions& global, const StartJob& start, JobLi
                                         : start(connection.admin(), &context, poll.job_id(), &job);
     if (status.ok() && !job.interrupted()) {
       printer.Print(job);
+      ReportJson("job", job);
       if (job.done())
         return job.error().empty() ? absl::OkStatus() : absl::UnknownError(job.error());
       last_answer = absl::Now();

@@ -17,6 +17,7 @@
 #include "base/real/real_random.h"
 #include "base/words.h"
 #include "cli/backup_job.h"
+#include "cli/json_output.h"
 #include "cli/table.h"
 
 namespace tholos::cli {
@@ -55,11 +56,17 @@ void PrintBackups(const std::string& location) {
   const backup::Listing listing = WithStore(location, backup::ListBackups);
   std::vector<std::vector<std::string>> rows;
   rows.reserve(listing.backups.size());
+  std::vector<std::string> backups;
   for (const backup::BackupSummary& each : listing.backups) {
     rows.push_back({each.manifest.id, each.cluster, FormatCount(each.tables),
                     backup::ShowBytes(each.bytes), backup::ShowBytes(each.manifest.sent_bytes),
                     ContentsOf(each.manifest)});
+    backups.push_back(JsonObject({{"id", JsonText(each.manifest.id)},
+                                  {"cluster", JsonText(each.cluster)},
+                                  {"tables", std::to_string(each.tables)},
+                                  {"bytes", std::to_string(each.bytes)}}));
   }
+  ReportJson("backups", JsonArray(backups));
   std::cout << (rows.empty() ? "There are no backups in " + location + "\n"
                              : RenderListing({{"Backup"},
                                               {"Cluster"},

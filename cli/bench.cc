@@ -424,7 +424,10 @@ void AddBench(CLI::App& app, GlobalOptions& global) {
                     "Ignore the node's shards, as Apache Cassandra's drivers do (--protocol cql)");
   command->add_flag("--json", options->json, "Print one JSON object for each kind");
   command->add_option("--seed", options->seed, "Random seed of the keys")->capture_default_str();
-  command->callback([&global, options] { Bench(global, *options).Run(); });
+  command->callback([&global, options] {
+    options->json |= global.json;
+    Bench(global, *options).Run();
+  });
 }
 
 }  // namespace tholos::cli

@@ -14,6 +14,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/time/clock.h"
+#include "cli/json_output.h"
 #include "cli/options.h"
 #include "rpc/tls/certificate.h"
 #include "rpc/tls/token.h"
@@ -134,6 +135,12 @@ void ShowCertificates(const std::vector<std::string>& files) {
   for (const std::string& file : files) {
     const auto facts = rpc::ReadCertificate(ReadAll(file));
     if (!facts.ok()) Fail(absl::StrCat(file, ": ", std::string(facts.status().message())));
+    ReportJsonOf("certificates", file,
+                 JsonObject({{"purpose", JsonText(facts->purpose)},
+                             {"name", JsonText(facts->name)},
+                             {"hosts", JsonText(facts->hosts)},
+                             {"issuer", JsonText(facts->issuer)},
+                             {"expires", JsonText(facts->expires)}}));
     std::cout << file << ": " << facts->purpose << " \"" << facts->name << "\"";
     if (facts->purpose == "node") std::cout << " for " << facts->hosts;
     std::cout << ", signed by \"" << facts->issuer << "\", until " << facts->expires << "\n";

@@ -61,7 +61,10 @@ std::string Connection::Explain(const grpc::Status& status) const {
   // The server's own refusals carry details; without them UNAVAILABLE means there was no server.
   if (status.error_code() == grpc::StatusCode::UNAVAILABLE && status.error_details().empty()) {
     return absl::StrCat("cannot reach ", target_, ": ",
-                        client::WithTlsAdvice(status.error_message()));
+                        target_.ends_with(":9042")
+                            ? "9042 is usually the port for drivers. The tool needs the gRPC port, "
+                              "client_port, which is 9043 by default"
+                            : client::WithTlsAdvice(status.error_message()));
   }
   if (status.error_code() == grpc::StatusCode::DEADLINE_EXCEEDED &&
       status.error_details().empty()) {

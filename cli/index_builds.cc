@@ -6,6 +6,7 @@
 #include "absl/strings/str_format.h"
 #include "absl/time/time.h"
 #include "cli/connection.h"
+#include "cli/json_output.h"
 #include "cli/table.h"
 
 namespace tholos::cli {
@@ -33,6 +34,7 @@ std::string AskForIndexBuilds(Connection& connection) {
   connection.SetDeadline(&context);
   v1::GetActivityResponse activity;
   const grpc::Status status = connection.admin().GetActivity(&context, {}, &activity);
+  if (status.ok()) ReportJson("activity", activity);
   return connection.Supports(status) ? IndexBuildsText(activity) : "";
 }
 

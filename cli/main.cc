@@ -4,6 +4,7 @@
 #include <cstdlib>
 #include <filesystem>
 #include <iostream>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -14,6 +15,7 @@
 #include "cli/command_help.h"
 #include "cli/doctor/commands.h"
 #include "cli/import.h"
+#include "cli/json_output.h"
 #include "cli/nodetool/nodetool.h"
 #include "cli/options.h"
 #include "cli/watch.h"
@@ -29,6 +31,23 @@ int WrongUsage(const CLI::App& app, const CLI::ParseError& error) {
     return kExitWrongUsage;
   }
   return app.exit(error) == 0 ? 0 : kExitWrongUsage;
+}
+
+void ChooseJson(const std::string& command) {
+  if (std::set<std::string>{"cql", "metrics", "nodetool", "sstable", "watch"}.contains(command))
+    throw CLI::ValidationError("--json", "tholos " + command + " has an output format of its own");
+  // These two have their own JSON.
+  if (command != "doctor" && command != "bench") tholos::cli::StartJsonOutput();
+}
+
+// nodetool takes -h HOST, and a script must not mistake the help for that command's success.
+bool TakesHelpForHost(const CLI::App& app, const std::vector<std::string>& words) {
+  const auto flag =
+      std::ranges::find_if(words, [](const std::string& word) { return word.starts_with("-h"); });
+  if (flag == words.end() || *flag != "-h") return flag != words.end();
+  return flag + 1 != words.end() && !flag[1].starts_with('-') &&
+         app.get_subcommands([&](const CLI::App* each) { return each->get_name() == flag[1]; })
+             .empty();
 }
 
 int RunTool(int argc, char** argv) {
@@ -51,6 +70,7 @@ int RunTool(int argc, char** argv) {
          "--password-file",
          [&global](const std::string& path) {
            global.password = tholos::cli::ReadPasswordFile(path);
+           global.password_file = path;
          },
          "File with the password, with mode 600; or set THOLOS_PASSWORD")
       ->envname("THOLOS_PASSWORD_FILE");
@@ -62,7 +82,12 @@ int RunTool(int argc, char** argv) {
       ->envname("THOLOS_CERTIFICATE");
   app.add_option("--key", global.tls.key, "Private key of the client certificate (PEM)")
       ->envname("THOLOS_KEY");
+  app.add_flag("--json", global.json, "Print one JSON object when the command ends");
+  app.parse_complete_callback([&] {
+    if (global.json) ChooseJson(app.get_subcommands()[0]->get_name());
+  });
   tholos::cli::AddStatus(app, global);
+  tholos::cli::AddSettings(app, global);
   tholos::cli::AddRing(app, global);
   tholos::cli::AddDoctor(app, global);
   tholos::cli::AddStatements(app, global);
@@ -113,6 +138,10 @@ int RunTool(int argc, char** argv) {
   } catch (const CLI::RuntimeError& failed) {
     return failed.get_exit_code();
   } catch (const CLI::ParseError& error) {
+    if (error.get_exit_code() == 0 && TakesHelpForHost(app, {argv + 1, argv + argc})) {
+      std::cerr << "tholos: -h prints help. Name a node with --host HOST\n";
+      return kExitWrongUsage;
+    }
     return WrongUsage(app, error);
   }
   return 0;
@@ -122,6 +151,7 @@ int RunTool(int argc, char** argv) {
 
 int main(int argc, char** argv) {
   const int code = RunTool(argc, argv);
+  tholos::cli::FinishJsonOutput(code == 0);
   if (code != 0 || (std::cout.flush() && std::fflush(stdout) == 0 && std::ferror(stdout) == 0))
     return code;
   std::cerr << "tholos: cannot write to standard output, so the output is incomplete\n";

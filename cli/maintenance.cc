@@ -4,6 +4,7 @@
 
 #include "base/words.h"
 #include "cli/connection.h"
+#include "cli/json_output.h"
 #include "cli/options.h"
 #include "cli/table_names.h"
 
@@ -34,6 +35,7 @@ void Compact(const GlobalOptions& global, const std::string& name) {
     const grpc::Status status =
         connection.admin().Compact(&context, table.As<pb::CompactRequest>(), &response);
     if (!status.ok()) Fail(connection.Explain(status));
+    ReportJsonOf("compaction", table.ToString(), response);
     if (table.ToString() != name) std::cout << table.ToString() << ": ";
     std::cout << base::Counted(response.sstables_before(), "SSTable") << " became "
               << response.sstables_after() << std::endl;

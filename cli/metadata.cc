@@ -3,6 +3,7 @@
 #include <iostream>
 
 #include "cli/connection.h"
+#include "cli/json_output.h"
 #include "cli/options.h"
 
 namespace tholos::cli {
@@ -11,6 +12,7 @@ namespace {
 namespace pb = ::tholos::v1;
 
 void Print(const pb::GetMetadataLogResponse& log) {
+  ReportJson("metadata", log);
   std::cout << "epoch " << log.epoch() << "\n";
   for (const auto& voter : log.voters()) {
     std::cout << (voter.up() ? "up    " : "down  ") << voter.host_id() << "  "

@@ -8,10 +8,12 @@
 #include <fstream>
 
 #include "absl/strings/str_cat.h"
+#include "cli/json_output.h"
 
 namespace tholos::cli {
 
 void Fail(const std::string& message) {
+  ReportJson("error", JsonText(message));
   std::fflush(stdout);
   std::fprintf(stderr, "tholos: %s\n", message.c_str());
   throw CLI::RuntimeError(1);

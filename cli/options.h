@@ -20,6 +20,8 @@ struct GlobalOptions {
   std::string user = {};                // a role, where nodes ask who one is
   std::string password = {};
   client::Tls tls = {};  // of all ports
+  std::string password_file = {};
+  bool json = false;
 
   absl::Duration timeout() const { return absl::Seconds(timeout_seconds); }
 };
@@ -28,6 +30,7 @@ struct GlobalOptions {
 // failure. `global` outlives the parsing.
 void AddStatus(CLI::App& app, GlobalOptions& global);
 void AddRing(CLI::App& app, GlobalOptions& global);
+void AddSettings(CLI::App& app, GlobalOptions& global);
 void AddCql(CLI::App& app, GlobalOptions& global);
 void AddLoad(CLI::App& app, GlobalOptions& global);
 void AddBench(CLI::App& app, GlobalOptions& global);

@@ -9,6 +9,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
+#include "cli/json_output.h"
 #include "cli/repairer.h"
 #include "cli/table.h"
 #include "cli/table_names.h"
@@ -69,6 +70,7 @@ void ShowRepairStatus(const GlobalOptions& global) {
       [&tables](Connection& connection, grpc::ClientContext* context, const RepairNode& node) {
         v1::GetRepairStatusResponse response;
         grpc::Status status = connection.admin().GetRepairStatus(context, {}, &response);
+        if (status.ok()) ReportJsonOf("repair", node.address, response);
         for (const v1::TableRepairStatus& table : response.tables())
           tables[table.keyspace() + "." + table.table()].Add(table, node.address);
         return status;
@@ -129,6 +131,7 @@ void ScrubTable(const GlobalOptions& global, const std::string& name, bool disca
     v1::ScrubResponse response;
     const grpc::Status status = connection.admin().Scrub(&context, request, &response);
     if (!status.ok()) Fail(connection.Explain(status));
+    ReportJsonOf("scrub", table.ToString(), response);
     if (response.findings().empty()) std::cout << table.ToString() << ": no damage\n";
     intact &= PrintScrub(table.ToString(), response);
   }

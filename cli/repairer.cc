@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "cli/interrupt.h"
+#include "cli/json_output.h"
 
 namespace tholos::cli {
 namespace {
@@ -50,6 +51,7 @@ NodeResponses OnEveryNode(const GlobalOptions& global,
   for (const auto& [id, node] : nodes) {
     if (!node.up) {
       std::cerr << "tholos: " << node.address << " is down\n";
+      ReportJsonOf("missing_nodes", node.address, JsonText("it is down"));
       ++responses.down;
       continue;
     }
@@ -62,6 +64,7 @@ NodeResponses OnEveryNode(const GlobalOptions& global,
       continue;
     }
     std::cerr << "tholos: " << node.address << ": " << connection.Explain(status) << "\n";
+    ReportJsonOf("missing_nodes", node.address, JsonText(connection.Explain(status)));
     ++responses.failed;
   }
   if (responses.failed > 0 && global.host.find('/') != std::string::npos)
@@ -84,6 +87,7 @@ std::vector<RepairNeeded> ListRepairNeeds(const GlobalOptions& global,
       [&needs](Connection& connection, grpc::ClientContext* context, const RepairNode& node) {
         pb::ListRepairNeedsResponse response;
         grpc::Status status = connection.admin().ListRepairNeeds(context, {}, &response);
+        if (status.ok()) ReportJsonOf("repair_needs", node.address, response);
         for (const pb::RepairNeed& need : response.needs()) needs.push_back({need, node});
         return status;
       });

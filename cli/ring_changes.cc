@@ -8,6 +8,7 @@
 #include "cli/connection.h"
 #include "cli/departure.h"
 #include "cli/index_builds.h"
+#include "cli/json_output.h"
 #include "cli/options.h"
 #include "cli/ring_change_text.h"
 
@@ -60,7 +61,9 @@ pb::ChangeRingRequest RequestOf(Action action, const ChangeOptions& options) {
 grpc::Status GetChange(Connection& connection, pb::GetRingChangeResponse* change) {
   grpc::ClientContext context;
   connection.SetDeadline(&context);
-  return connection.admin().GetRingChange(&context, {}, change);
+  grpc::Status status = connection.admin().GetRingChange(&context, {}, change);
+  if (status.ok()) ReportJson("ring_change", *change);
+  return status;
 }
 
 grpc::Status GetNodes(Connection& connection, pb::GetStatusResponse* nodes) {
@@ -118,6 +121,7 @@ void Change(const GlobalOptions& global, Action action, const ChangeOptions& opt
                                              "; the changes of other nodes continue\n");
     return;
   }
+  ReportJson("plan", response);
   const bool leaves =
       action == pb::ChangeRingRequest::DECOMMISSION || action == pb::ChangeRingRequest::REMOVE;
   if (leaves && response.what().empty() && response.moves().empty() && !options.plan) {

@@ -5,6 +5,7 @@
 #include "base/words.h"
 #include "cli/backup_job.h"
 #include "cli/connection.h"
+#include "cli/json_output.h"
 #include "cli/options.h"
 #include "cli/table_names.h"
 
@@ -57,6 +58,7 @@ pb::ListSnapshotsResponse ListSnapshots(Connection& connection) {
   pb::ListSnapshotsResponse response;
   const grpc::Status status = connection.admin().ListSnapshots(&context, {}, &response);
   if (!status.ok()) Fail(connection.Explain(status));
+  ReportJson("snapshots", response);
   return response;
 }
 

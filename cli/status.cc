@@ -11,6 +11,7 @@
 #include "cli/backup_job.h"
 #include "cli/connection.h"
 #include "cli/index_builds.h"
+#include "cli/json_output.h"
 #include "cli/options.h"
 #include "cli/ring_change_text.h"
 #include "cli/table.h"
@@ -128,9 +129,9 @@ std::string AskForRingChange(Connection& connection) {
   grpc::ClientContext context;
   connection.SetDeadline(&context);
   pb::GetRingChangeResponse change;
-  return connection.Supports(connection.admin().GetRingChange(&context, {}, &change))
-             ? ChangeText(change)
-             : "";
+  if (!connection.Supports(connection.admin().GetRingChange(&context, {}, &change))) return "";
+  ReportJson("ring_change", change);
+  return ChangeText(change);
 }
 
 void Status(const GlobalOptions& global, const StatusOptions& options) {
@@ -149,6 +150,7 @@ void Status(const GlobalOptions& global, const StatusOptions& options) {
     pb::GetStatusResponse response;
     const grpc::Status status = connection.admin().GetStatus(&context, request, &response);
     if (options.wait_up == 0 && !status.ok()) Fail(connection.Explain(status));
+    if (status.ok()) ReportJson("status", response);
     const bool up = status.ok() && CountUp(response, options.restored) >= options.wait_up;
     up_since = up ? std::min(up_since, absl::Now()) : absl::InfiniteFuture();
     if (up && absl::Now() - up_since >= lasting) {
@@ -177,6 +179,7 @@ void Ring(const GlobalOptions& global, const std::string& keyspace) {
   pb::GetRingResponse response;
   const grpc::Status status = connection.admin().GetRing(&context, request, &response);
   if (!status.ok()) Fail(connection.Explain(status));
+  ReportJson("ring", response);
   std::vector<std::vector<std::string>> rows;
   for (const auto& entry : response.entries()) {
     rows.push_back({absl::StrCat(entry.token()), StateLetters(entry.up(), entry.state()),

@@ -16,8 +16,9 @@ namespace {
 constexpr std::string_view kNodeDirectories[] = {"backup", "commitlog", "hints", "metadata",
                                                  "tables"};
 constexpr std::string_view kNodeFiles[] = {
-    "engine.meta", "ring.moved", "ring.epoch", "repair.ledger", "repair.marks", "repair.peers",
-    "ring.kept",   "peers.bin",  "schema.bin", "node.meta",     "leaving",      "decommissioned"};
+    "engine.meta",  "ring.moved", "ring.epoch",    "repair.ledger", "repair.marks",
+    "repair.peers", "ring.kept",  "peers.bin",     "schema.bin",    "node.meta",
+    "history",      "leaving",    "decommissioned"};
 constexpr int kTreeDepthMax = 8;
 
 SealedFile DiscardMarker(const std::string& directory) {

@@ -6,6 +6,7 @@
 
 #include "absl/time/time.h"
 #include "base/seeded_bugs.h"
+#include "base/tunable.h"
 #include "coordinator/hints/hint_options.h"
 #include "coordinator/partition_rates.h"
 #include "ring/cluster_state.h"
@@ -26,12 +27,12 @@ struct CoordinatorOptions {
   // Timestamps that clients give may be so far ahead of this node's clock (kInvalid beyond).
   absl::Duration timestamp_ahead_max = absl::InfiniteDuration();
   // Slower requests are counted and logged, one a second on each shard.
-  absl::Duration slow_request = absl::Milliseconds(500);
+  base::Tunable<absl::Duration> slow_request = absl::Milliseconds(500);
   // A replica that has not answered a read after the larger of this and the recent 99th percentile
   // is slow.
   absl::Duration slow_read_min = absl::Milliseconds(50);
   // A page that met so many tombstones ends, with whatever is in it.
-  uint64_t page_tombstones_max = 100'000;
+  base::Tunable<uint64_t> page_tombstones_max = 100'000;
   // These limits hold for each partition, and count the requests that this shard coordinates.
   PartitionRateLimits partition_rates;
   HintOptions hints;

@@ -12,10 +12,6 @@ constexpr uint64_t kOdd = 0x9e3779b97f4a7c15;
 
 }  // namespace
 
-PartitionRates::PartitionRates(PartitionRateLimits limits) : limits_(limits) {
-  if (limits.reads_per_second > 0 || limits.writes_per_second > 0) slots_.resize(kSlots);
-}
-
 // Tokens are hashes already.
 uint64_t PartitionRates::HashOf(Kind kind, const data::TableId& table, data::Token token) {
   base::Reader id(table.AsBytes());
@@ -25,6 +21,7 @@ uint64_t PartitionRates::HashOf(Kind kind, const data::TableId& table, data::Tok
 }
 
 bool PartitionRates::Take(uint32_t rate, uint64_t hash, base::MonotonicTime now) {
+  slots_.resize(kSlots);
   Slot* const set = &slots_[hash % (kSlots / kWays) * kWays];
   Slot* slot = std::find_if(set, set + kWays, [&](const Slot& each) { return each.hash == hash; });
   if (slot == set + kWays) {

@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "base/time.h"
+#include "base/tunable.h"
 #include "data/key.h"
 #include "data/schema/schema.h"
 
@@ -22,8 +23,8 @@ namespace tholos::coordinator {
 
 // 0: no bound.
 struct PartitionRateLimits {
-  uint32_t reads_per_second = 0;
-  uint32_t writes_per_second = 0;
+  base::Tunable<uint32_t> reads_per_second = 0;
+  base::Tunable<uint32_t> writes_per_second = 0;
 };
 
 // Confined to a shard.
@@ -33,7 +34,7 @@ class PartitionRates {
   static constexpr size_t kWays = 4;
   enum class Kind : uint8_t { kRead, kWrite };
 
-  explicit PartitionRates(PartitionRateLimits limits);
+  explicit PartitionRates(const PartitionRateLimits& limits) : limits_(limits) {}
 
   // Whether this request may be done; then it is counted.
   bool Admits(Kind kind, const data::TableId& table, data::Token token, base::MonotonicTime now) {

@@ -58,6 +58,7 @@ struct ReadWork {
   uint64_t tombstones = 0;
   // If it filtered a token range without an index: the first filter's column, owned by the plan.
   const data::ColumnSchema* scanned_for = nullptr;
+  bool index_would_help = false;  // That is the only filter, and at most 1 % of the rows matched.
 };
 
 // One execution of a plan: what is asked, and the answer. A marker's value is taken once, so it may

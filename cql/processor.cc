@@ -97,7 +97,7 @@ struct Shard {
                  deps.clients,    deps.random.Stream(base::StrCat("cql-", index))},
         plans(deps.limits.prepared_plan_bytes_max),
         state(deps.state),
-        point_writer(services, deps.executor, deps.run_on_owner) {
+        point_writer(services, deps.executor, deps.partition_write_rate) {
     services.roles = &roles;
     services.table_size = deps.table_size;
     services.node_views = deps.node_views;
@@ -211,7 +211,8 @@ class QueryProcessorImpl final : public QueryProcessor, public Watchable, public
   // A lightweight transaction goes to its partition five times, so it runs on the shard that has it.
   base::Task<absl::StatusOr<QueryResult>> ExecutePrepared(PreparedId id,
                                                           QueryOptions options) override {
-    const PreparedPlan* known = deps_.run_on_owner ? CurrentShard().plans.Find(id) : nullptr;
+    const PreparedPlan* known =
+        deps_.partition_write_rate == 0 ? CurrentShard().plans.Find(id) : nullptr;
     if (const auto token =
             known == nullptr ? std::nullopt : TokenOfConditional(*known->plan, options.values)) {
       const int owner = deps_.executor.sharding().ShardOf(*token);
@@ -259,7 +260,7 @@ class QueryProcessorImpl final : public QueryProcessor, public Watchable, public
     if (status.ok()) status = OutcomeOf(request, co_await (*plan)->Execute(request));
     if (ShardStatistics* statistics = shard.services.statistics)
       statistics->Record(
-          {&*plan, 1}, [&](size_t) { return PreparedTextOf(id); }, began, request, status);
+          {&*plan, 1}, [&](size_t) { return PreparedTextOf(id); }, began, request, &status);
     if (audited != nullptr) {
       const std::optional<PreparedText> text = texts_.Find(id);
       EndAudit(*audited, text.has_value() ? text->text : std::string((*plan)->text()), status);
@@ -323,7 +324,7 @@ class QueryProcessorImpl final : public QueryProcessor, public Watchable, public
     if (status.ok()) status = Bind(shard, **plan, state, options, trace, &request);
     if (status.ok()) status = OutcomeOf(request, co_await (*plan)->Execute(request));
     if (ShardStatistics* statistics = shard.services.statistics)
-      statistics->Record({&*plan, 1}, [&](size_t) { return query; }, began, request, status);
+      statistics->Record({&*plan, 1}, [&](size_t) { return query; }, began, request, &status);
     if (audited != nullptr) EndAudit(*audited, query, status);
     if (!status.ok()) co_return Failed(shard, std::move(status), trace, options.tracing);
     request.result.tracing_id = EndTrace(trace, options.tracing);
@@ -351,7 +352,7 @@ class QueryProcessorImpl final : public QueryProcessor, public Watchable, public
                                       : PreparedTextOf(std::get<1>(statement));
       };
       if (ShardStatistics* statistics = shard.services.statistics)
-        statistics->Record(plans, text_of, began, request, status);
+        statistics->Record(plans, text_of, began, request, &status);
       AuditBatch(plans, request.who, options.client, status);
     }
     if (!status.ok()) co_return Failed(shard, std::move(status), trace, options.tracing);
@@ -381,6 +382,8 @@ class QueryProcessorImpl final : public QueryProcessor, public Watchable, public
     co_return co_await roles_.Check(who, needs, deadline);
   }
 
+  void SetLimits(const QueryLimits& limits) { CurrentShard().services.limits = limits; }
+
  private:
   using IdBytes = std::array<char, 16>;
 
@@ -405,7 +408,7 @@ class QueryProcessorImpl final : public QueryProcessor, public Watchable, public
       status = Effects{plan->write_plan()->write_type()}.ErrorFor(std::move(status), level);
     const auto text_of = [&](size_t) { return PreparedTextOf({id.begin(), id.end()}); };
     if (ShardStatistics* statistics = shard.services.statistics)
-      statistics->Record({&plan, 1}, text_of, began, no_reads_, status);
+      statistics->Record({&plan, 1}, text_of, began, no_reads_, &status);
     if (!status.ok()) shard.errors->Add();
     co_return status;
   }
@@ -638,6 +641,10 @@ class QueryProcessorImpl final : public QueryProcessor, public Watchable, public
 
 std::unique_ptr<QueryProcessor> MakeQueryProcessor(QueryProcessorDeps deps) {
   return std::make_unique<QueryProcessorImpl>(std::move(deps));
+}
+
+void SetLimitsOfShard(QueryProcessor& queries, const QueryLimits& limits) {
+  dynamic_cast<QueryProcessorImpl&>(queries).SetLimits(limits);
 }
 
 }  // namespace tholos::cql

@@ -20,6 +20,7 @@
 #include "base/executor.h"
 #include "base/metrics.h"
 #include "base/random.h"
+#include "base/tunable.h"
 #include "cluster/schema_service.h"
 #include "coordinator/coordinator.h"
 #include "cql/audit.h"
@@ -60,10 +61,14 @@ struct QueryProcessorDeps {
   NodeViewSource node_views = nullptr;
   ClusterViewSource cluster_views = nullptr;
   std::vector<ShardStatistics*> statistics = {};  // by shard; empty: none are kept
-  // Prepared conditional writes and increments run on the shard that has their partition.
-  bool run_on_owner = true;
+  // Prepared conditional writes and increments run on the shard that has their partition, unless this limit is set.
+  // Each shard applies it to the requests that it receives.
+  base::Tunable<uint32_t> partition_write_rate = 0;
 };
 
 std::unique_ptr<QueryProcessor> MakeQueryProcessor(QueryProcessorDeps deps);
+
+// Replaces the limits that the current shard checks while it executes statements. `queries` is from MakeQueryProcessor.
+void SetLimitsOfShard(QueryProcessor& queries, const QueryLimits& limits);
 
 }  // namespace tholos::cql

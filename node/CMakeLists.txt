@@ -10,13 +10,17 @@ tholos_module(node
     system_views.cc
     monitor/cluster_checks.cc
     monitor/doctor.cc
+    monitor/availability_checks.cc
+    monitor/failure_log.cc
+    monitor/history.cc
+    monitor/symptom_checks.cc
     monitor/local_reports.cc
     monitor/monitor.cc
     monitor/node_checks.cc
     monitor/report.cc
     monitor/table_checks.cc
     monitor/view_rows.cc
-  SEEDED datacenter_upkeep.cc monitor/monitor.cc
+  SEEDED datacenter_upkeep.cc monitor/monitor.cc monitor/symptom_checks.cc
   DEPS watch backup cql repair cluster coordinator replica gossip storage rpc ring sstable data base)
 
 target_compile_definitions(tholos_node PRIVATE THOLOS_VERSION="${PROJECT_VERSION}")
@@ -61,6 +65,7 @@ add_library(tholos_server STATIC
   listen.cc
   log.cc
   log_throttle.cc
+  runtime_settings.cc
   native/answer_room.cc
   native/changes.cc
   native/connection.cc

@@ -115,14 +115,18 @@ std::string ShowConfig(const Config& config) {
   return text;
 }
 
+absl::StatusOr<const ConfigKey*> FindConfigKey(std::string_view name) {
+  const auto key = std::ranges::find(ConfigKeys(), name, &ConfigKey::name);
+  if (key == ConfigKeys().end()) return UnknownKey(name);
+  return &*key;
+}
+
 absl::Status SetConfigKey(std::string_view key, const std::string& value, Config* config) {
-  for (const ConfigKey& known : ConfigKeys()) {
-    if (known.name != key) continue;
-    const absl::Status status = known.set(value, config);
-    if (status.ok()) return status;
-    return absl::InvalidArgumentError(base::StrCat(key, ": ", status.message()));
-  }
-  return UnknownKey(key);
+  THOLOS_ASSIGN_OR_RETURN(const ConfigKey* known, FindConfigKey(key));
+  const absl::Status status = known->set(value, config);
+  if (!status.ok()) return absl::InvalidArgumentError(base::StrCat(key, ": ", status.message()));
+  config->sources[std::string(key)] = "command line";
+  return status;
 }
 
 absl::Status ParseConfig(const std::string& text, const std::string& file, Config* config) {
@@ -150,6 +154,7 @@ absl::Status ParseConfig(const std::string& text, const std::string& file, Confi
         value.ok() ? SetConfigKey(key, *value, config)
                    : absl::InvalidArgumentError(base::StrCat(key, ": ", value.status().message()));
     if (!status.ok()) return AtLine(file, entry.first.Mark(), base::ToStd(status.message()));
+    config->sources[key] = "file";
   }
   return absl::OkStatus();
 }

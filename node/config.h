@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -62,6 +63,9 @@ struct Config {
   absl::Duration auto_snapshot_ttl = absl::Hours(24);  // infinite: given as 0, and none is taken
   bool hinted_handoff = true;
   absl::Duration hints_window = absl::Hours(3);
+  bool hints_delivery = true;
+  uint64_t hints_rate = 8 << 20;  // bytes per second
+  absl::Duration request_timeout = absl::Seconds(10);
   absl::Duration balance_after = absl::Minutes(1);  // infinite: given as 0
   uint32_t partition_reads_per_second = 0;
   uint32_t partition_writes_per_second = 0;
@@ -98,6 +102,8 @@ struct Config {
   std::string superuser_password;
   std::string log_level = "info";
   cql::QueryLimits limits;
+  std::map<std::string, std::string>
+      sources;  // of the keys that were given: "file" or "command line"
 
   base::Endpoint internode() const { return {listen, internode_port}; }
   base::Endpoint client() const { return {listen, client_port}; }

@@ -21,5 +21,7 @@ struct ConfigKey {
 };
 
 const std::vector<ConfigKey>& ConfigKeys();
+// The error suggests a similar name.
+absl::StatusOr<const ConfigKey*> FindConfigKey(std::string_view name);
 
 }  // namespace tholos::node

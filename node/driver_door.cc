@@ -34,7 +34,7 @@ absl::Status DriverDoor::Open() {
   }
   auto server = native::Server::Start(
       options_, {deps_.clock, deps_.executor, deps_.node.queries(), *authenticator_, deps_.metrics,
-                 deps_.log, &deps_.node.clients(), deps_.request_memory});
+                 deps_.log, &deps_.node.clients(), deps_.request_memory, &deps_.node.failures()});
   if (!server.ok()) return server.status();
   server_ = *std::move(server);
   has_server_ = true;

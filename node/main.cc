@@ -51,6 +51,7 @@
 #include "node/node_options.h"
 #include "node/process_stats.h"
 #include "node/pulse.h"
+#include "node/runtime_settings.h"
 #include "node/seeded_faults.h"
 #include "node/service_manager.h"
 #include "rpc/dns.h"
@@ -152,8 +153,6 @@ NodeOptions ToNodeOptions(const Config& config) {
   options.backup.auto_snapshot_ttl = config.auto_snapshot_ttl == absl::InfiniteDuration()
                                          ? absl::ZeroDuration()
                                          : config.auto_snapshot_ttl;
-  options.hinted_handoff = config.hinted_handoff;
-  options.hints_window = config.hints_window;
   options.balance_after = config.balance_after;
   options.repair.interval = config.repair_interval;
   options.repair.bytes_per_second = config.repair_rate;
@@ -163,9 +162,6 @@ NodeOptions ToNodeOptions(const Config& config) {
   options.enforce_permissions = config.authorizer == "roles";
   options.clock_skew_max = config.clock_skew_max;
   options.timestamp_ahead_max = config.timestamp_ahead_max;
-  options.partition_rates = {.reads_per_second = config.partition_reads_per_second,
-                             .writes_per_second = config.partition_writes_per_second};
-  options.slow_request = config.slow_request;
   options.statement_statistics = config.statement_statistics;
   options.faults = SeededFaults();
   return options;
@@ -423,6 +419,8 @@ absl::Status Serve(const Config& config, const std::string& config_file, Process
   FatalError fatal;
   rpc::DnsResolver resolver;
   NodeOptions options = ToNodeOptions(config);
+  RuntimeSettings settings(config, options, log);
+  options.changed_settings = [&settings] { return settings.Changed(); };
   options.resolver = &resolver;
   const auto stores = backup::MakeRealStores(files, random);
   options.backup.stores = stores.get();
@@ -436,6 +434,8 @@ absl::Status Serve(const Config& config, const std::string& config_file, Process
   options.host_facts = [&](HostFacts* facts) {
     process_metrics.Describe(facts);
     facts->open = open;
+    const DriverDoor* const door = driver_door;
+    facts->native_port_closed = door != nullptr && !door->is_open();
     facts->loopback = IsLoopback(config.listen);
     facts->asks_for_passwords = config.authenticator == "password";
     std::error_code error;  // It leaves the default path.
@@ -454,6 +454,7 @@ absl::Status Serve(const Config& config, const std::string& config_file, Process
   until_up.reset();
   if (!node.ok()) return node.status();
   pages.SetNode(node->get());
+  settings.Attach(**node);
   const Doors doors{clock, random, *executor, metrics, log, audit->get()};
   cql::auth::AnonymousRole anonymous(
       {.asks_for_passwords = config.authenticator == "password",
@@ -463,8 +464,11 @@ absl::Status Serve(const Config& config, const std::string& config_file, Process
   if (anonymous.NeedsUpgrade()) {
     base::BlockOn(shard, anonymous.AwaitDecided(clock.Now() + kRolesUpgradeWait)).IgnoreError();
   }
+  native::ServerOptions native_options = NativeOptions(config);
+  ClientServer::Options grpc_options = GrpcOptions(config);
+  native_options.request_timeout = grpc_options.client.timeout_default = settings.request_timeout();
   DriverDoor drivers(
-      NativeOptions(config),
+      std::move(native_options),
       {clock, *executor, metrics, log, **node,
        [&] { return MakeAuthenticator(config, doors, **node, anonymous); }, request_memory.get()});
   driver_door = &drivers;
@@ -473,8 +477,8 @@ absl::Status Serve(const Config& config, const std::string& config_file, Process
                  config.certificate_roles, &executor->background(),
                  config.CertificateFile("ca.crt")});
   auto server = ClientServer::Start(
-      GrpcOptions(config), {clock, *executor, **node, (*node)->queries(), logins},
-      {*executor, clock, process_metrics, **node, log, drivers, logins, open});
+      std::move(grpc_options), {clock, *executor, **node, (*node)->queries(), logins},
+      {*executor, clock, process_metrics, **node, log, drivers, logins, settings, open});
   absl::Status status = server.status();
   (*console)->Attach(**node, logins);
   if (status.ok()) status = ServeDrivers(config, doors, drivers, signals, {manager, pages});

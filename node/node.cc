@@ -94,8 +94,10 @@ class NodeImpl final : public Node {
             storage::DiskBudget::Options{options_.data_directory, options_.commitlog_segment_bytes,
                                          deps.executor.shard_count(), DiskUseOf},
             deps.fs, deps.clock)),
+        logged_(deps.log, deps.clock),
+        failures_(deps.clock, deps.metrics),
         deps_{deps.clock, deps.random,  deps.executor, disk_->files(storage::DiskUse::kState),
-              fence_,     deps.metrics, deps.log},
+              fence_,     deps.metrics, logged_},
         started_(deps.clock.Now()),
         skew_(options_.clock_skew_max),
         timestamps_(deps.clock, FollowedAhead(options_.clock_skew_max)) {}
@@ -130,6 +132,8 @@ class NodeImpl final : public Node {
   const gossip::GossipState& gossip() const override { return gossiper_->state(); }
   absl::Duration uptime() const override { return deps_.clock.Now() - started_; }
   std::atomic<double>& trace_probability() override { return trace_probability_; }
+  monitor::FailureLog& failures() override { return failures_; }
+  base::Task<void> SetLimits(cql::QueryLimits limits) override;
   std::vector<PeerView> Peers() const override;
 
  private:
@@ -160,6 +164,9 @@ class NodeImpl final : public Node {
   const NodeOptions options_;
   cluster::PeerFence fence_;                         // It is the transport of all parts.
   const std::shared_ptr<storage::DiskBudget> disk_;  // All parts write through it.
+  monitor::LoggedProblems logged_;
+  monitor::FailureLog failures_;
+  const base::Tunable<uint64_t> page_tombstones_max_{options_.query_limits.tombstones_max};
   const NodeDeps deps_;
   const base::MonotonicTime started_;
   ring::NodeId id_;
@@ -235,7 +242,7 @@ base::Task<absl::Status> NodeImpl::Build() {
           return cql::auth::RestoreStagedRoles(*queries_, state_.Get(), std::move(report));
         },
         std::bind_front(&coordinator::ClusterCoordinator::FinishTransaction, coordinator_.get()));
-  monitor_ = std::make_unique<monitor::Monitor>(*this, options_, deps_);
+  monitor_ = std::make_unique<monitor::Monitor>(*this, options_, deps_, logged_);
   queries_ = cql::MakeQueryProcessor(
       {.clock = expiry_clock_,
        .random = deps_.random,
@@ -256,8 +263,7 @@ base::Task<absl::Status> NodeImpl::Build() {
                                       backup_ == nullptr ? nullptr : &backup_->snapshots()}),
        .cluster_views = monitor_->views(),
        .statistics = monitor_->statistics(),
-       // Each shard counts that rate for the requests that it receives.
-       .run_on_owner = options_.partition_rates.writes_per_second == 0});
+       .partition_write_rate = options_.partition_rates.writes_per_second});
   watch_ = watch::Service::Make(
       {id_, options_.faults, expiry_clock_, deps_.random, deps_.executor, deps_.metrics,
        deps_.transport, state_, *engine_, repair_->state(), *coordinator_, *queries_, CatchUp(),
@@ -290,7 +296,7 @@ base::Task<absl::Status> NodeImpl::Build() {
   scope_.Spawn(disk_monitor_->Run(stopping_));
   scope_.Spawn(fork_check_->Run(stopping_));
   if (backup_ != nullptr) co_await backup_->Start();
-  monitor_->Start();
+  co_await monitor_->Start();
   co_return co_await ring_mover_->WaitUntilIn();
 }
 
@@ -481,11 +487,13 @@ base::Task<absl::Status> NodeImpl::OpenCoordinator() {
   options.hints.directory = base::StrCat(options_.data_directory, "/hints");
   options.in_flight_bytes_max = options_.in_flight_bytes_max;
   options.hints.age_max = options_.hints_window;
-  if (!options_.hinted_handoff) options.hints.target_bytes_max = 0;
+  options.hints.stores = options_.hinted_handoff;
+  options.hints.delivers = options_.hints_delivery;
+  options.hints.replay_bytes_per_second = options_.hints_rate;
   options.partition_rates = options_.partition_rates;
   options.slow_request = options_.slow_request;
   options.timestamp_ahead_max = options_.timestamp_ahead_max;
-  options.page_tombstones_max = options_.query_limits.tombstones_max;
+  options.page_tombstones_max = page_tombstones_max_;
   options.faults = options_.faults;
   THOLOS_CO_ASSIGN_OR_RETURN(
       coordinator_,
@@ -638,6 +646,15 @@ base::Task<void> NodeImpl::Leave() {
   if (coordinator_ != nullptr) co_await coordinator_->Stop();
   if (backup_ != nullptr) co_await backup_->Stop();
   if (repair_ != nullptr) co_await repair_->Close();
+}
+
+base::Task<void> NodeImpl::SetLimits(cql::QueryLimits limits) {
+  page_tombstones_max_.Set(limits.tombstones_max);
+  // It ends on shard 0.
+  for (int i = deps_.executor.shard_count() - 1; i >= 0; --i) {
+    co_await base::SwitchTo(deps_.executor.shard(i));
+    cql::SetLimitsOfShard(*queries_, limits);
+  }
 }
 
 std::vector<PeerView> NodeImpl::Peers() const {

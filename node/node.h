@@ -59,6 +59,10 @@ namespace tholos::node {
 
 struct NodeOptions;  // node/node_options.h
 
+namespace monitor {
+class FailureLog;
+}
+
 // All outlive the node.
 struct NodeDeps {
   const base::Clock& clock;
@@ -133,6 +137,10 @@ class Node {
   virtual absl::Duration uptime() const = 0;
   // The share of requests that are traced without having asked for it: 0 at the start.
   virtual std::atomic<double>& trace_probability() = 0;
+  // Front ends note each error that they send to a client. From any thread.
+  virtual monitor::FailureLog& failures() = 0;
+  // Replaces the limits that are checked while statements execute. On shard 0.
+  virtual base::Task<void> SetLimits(cql::QueryLimits limits) = 0;
 
   // All known nodes by id. On shard 0.
   virtual std::vector<PeerView> Peers() const = 0;

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
@@ -14,6 +15,7 @@
 #include "base/endpoint.h"
 #include "base/seeded_bugs.h"
 #include "base/sharding.h"
+#include "base/tunable.h"
 #include "coordinator/partition_rates.h"
 #include "cql/audit.h"
 #include "cql/limits.h"
@@ -68,9 +70,12 @@ struct NodeOptions {
   std::string commitlog_archive_directory;  // empty: none
   bool incremental_backups = false;
   bool keeps_reserve_file = false;  // storage/disk/disk_budget.h
-  bool hinted_handoff = true;       // false: no new hints are stored; existing ones are delivered
+  base::Tunable<bool> hinted_handoff =
+      true;  // false: no new hints are stored; existing ones are delivered
   // Hints older than this are dropped.
-  absl::Duration hints_window = absl::Hours(3);
+  base::Tunable<absl::Duration> hints_window = absl::Hours(3);
+  base::Tunable<bool> hints_delivery = true;
+  base::Tunable<uint64_t> hints_rate = 8 << 20;
   uint64_t metadata_entries_kept = 1000;  // of the metadata log, behind its snapshot
   // A cell of 16 MiB and what goes with it; must fit a commit log segment.
   uint64_t mutation_bytes_max = 17u << 20;
@@ -79,7 +84,7 @@ struct NodeOptions {
   cql::AuditLog* audit = nullptr;    // outlives the node; null: none
   coordinator::PartitionRateLimits partition_rates;
   // Slower requests are counted and logged.
-  absl::Duration slow_request = absl::Milliseconds(500);
+  base::Tunable<absl::Duration> slow_request = absl::Milliseconds(500);
   // Beyond it this node's clock gives no timestamps and TTLs. Infinite: it always does.
   absl::Duration clock_skew_max = absl::Seconds(10);
   // Clients' timestamps that are further ahead of this node's clock are refused.
@@ -90,6 +95,10 @@ struct NodeOptions {
   bool statement_statistics = false;
   // It may block, and is called on a background loop. Null: the doctor does not check the host.
   std::function<void(HostFacts*)> host_facts;
+  // The settings that differ from those at the start, with their values. It is called on shard 0.
+  std::function<std::map<std::string, std::string>()> changed_settings = [] {
+    return std::map<std::string, std::string>();
+  };
   uint64_t stream_rate = 0;  // replica/bulk_traffic.h
   uint64_t inter_dc_stream_rate = 0;
   uint64_t merged_stream_bytes_min = 256 << 10;  // cluster/ring_mover.h

@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "absl/strings/str_format.h"
+#include "absl/strings/str_split.h"
 #include "node/monitor/host_facts.h"
 #include "rpc/tls/certificate.h"
 
@@ -97,8 +98,14 @@ void ProcessMetrics::Describe(HostFacts* facts) const {
   ReadHost();
   facts->disk_bytes = disk_bytes_.value();
   facts->disk_free_bytes = disk_free_bytes_.value();
-  for (const auto& [path, gauge] : expiries_)
+  for (const auto& [path, gauge] : expiries_) {
     facts->certificate_expiry_seconds[path] = gauge->value();
+    if (!path.ends_with("/node.crt")) continue;
+    std::ostringstream pem;
+    pem << std::ifstream(path).rdbuf();
+    if (const auto certificate = rpc::ReadCertificate(pem.str()); certificate.ok())
+      facts->certificate_hosts = absl::StrSplit(certificate->hosts, ", ", absl::SkipEmpty());
+  }
 }
 
 std::string ProcessMetrics::RenderText() const {

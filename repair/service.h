@@ -80,11 +80,12 @@ class Service {
 
   // Both hold until the node restarts. Lost data is restored even while repair is paused.
   void SetPaused(bool paused) { participant_.paused = paused; }
-  void SetRate(uint64_t bytes_per_second) {
+  void SetRate(uint64_t bytes_per_second, bool derived = false) {
     context_->options.bytes_per_second = bytes_per_second;
-    context_->options.derives_rate = false;
+    context_->options.derives_rate = derived;
   }
   base::Task<absl::Status> ConfirmDisk() { return detector_->ConfirmDisk(); }
+  const Options& options() const { return context_->options; }
   bool paused() const { return participant_.paused; }
   uint64_t rate() const { return scheduler_.ScheduledRate(); }
   uint64_t manual_rate() const { return scheduler_.RequestedRate(); }

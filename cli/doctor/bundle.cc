@@ -105,9 +105,10 @@ void CollectCluster(const GlobalOptions& global, Bundle& bundle) {
   bundle.AddCall("metadata.txt", first, &Admin::GetMetadataLog);
   bundle.AddCall("ring-change.txt", first, &Admin::GetRingChange);
   bundle.AddCall("backups.txt", first, &Admin::GetBackupStatus);
-  for (const char* view :
-       {"nodes", "table_status", "statements", "slow_queries", "metrics_history"})
+  for (const char* view : {"nodes", "table_status", "statements", "slow_queries", "metrics_history",
+                           "metrics_history_48h", "events"})
     bundle.AddView(first, view);
+  bundle.AddView(first, "failures", "kind, datacenter, keyspace_name, table_name, total, last_at");
   bundle.AddView(first, "hot_partitions", "keyspace_name, table_name, reads, writes");
   bundle.AddView(first, "large_partitions", "keyspace_name, table_name, size_bytes");
   for (const v1::NodeStatus& peer : status->nodes()) {
@@ -120,6 +121,7 @@ void CollectCluster(const GlobalOptions& global, Bundle& bundle) {
     bundle.AddCall(folder + "tables.txt", node, &Admin::GetTableStats);
     bundle.AddCall(folder + "activity.txt", node, &Admin::GetActivity);
     bundle.AddCall(folder + "repair.txt", node, &Admin::GetRepairStatus);
+    bundle.AddCall(folder + "settings.txt", node, &Admin::GetSettings);
   }
 }
 
@@ -131,6 +133,9 @@ absl::StatusOr<std::vector<std::string>> WriteBundle(const GlobalOptions& global
   for (Finding& finding : findings) {
     if (!finding.partition_key.empty()) finding.commands.clear();
     finding.partition_key.clear();
+    // An error can quote values.
+    finding.evidence.resize(
+        std::min(finding.evidence.size(), finding.evidence.find("; the last error: ")));
   }
   Bundle bundle;
   bundle.Add("findings.json", FindingsAsJson(findings));

@@ -7,6 +7,7 @@
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
 #include "cli/doctor/bundle.h"
+#include "cli/json_output.h"
 #include "cli/table.h"
 #include "cli/view_reader.h"
 
@@ -16,15 +17,13 @@ namespace {
 constexpr int kExitNoBundle = 4;
 
 struct DoctorArguments {
-  bool json = false;
   std::optional<std::string> bundle;
 };
 
 int RunDoctor(const GlobalOptions& global, const DoctorArguments& arguments) {
   Connection connection(global);
-  const std::vector<doctor::Finding> findings = doctor::RequestFindings(connection);
-  std::cout << (arguments.json ? doctor::FindingsAsJson(findings)
-                               : doctor::FindingsAsText(findings))
+  const std::vector<doctor::Finding> findings = doctor::RequestFindings(connection, global);
+  std::cout << (global.json ? doctor::FindingsAsJson(findings) : doctor::FindingsAsText(findings))
             << std::flush;
   if (!arguments.bundle) return doctor::ExitCodeOf(findings);
   const auto missing = doctor::WriteBundle(global, findings, *arguments.bundle);
@@ -56,13 +55,22 @@ void RunStatements(const GlobalOptions& global, const StatementsArguments& argum
   for (const std::string& name : arguments.figures) columns.push_back({name, true});
   columns.insert(columns.end(), {{"keyspace"}, {"statement"}});
   std::vector<std::vector<std::string>> lines(std::min(arguments.limit, view->rows.size()));
+  std::vector<std::string> statements;
   for (size_t i = 0; i < lines.size(); ++i) {
     ViewContents::Row& row = view->rows[i];
     for (const std::string& name : arguments.figures)
       lines[i].push_back(name.ends_with("_ms") ? absl::StrFormat("%.2f", row[name].double_())
                                                : FormatCount(row[name].bigint()));
     lines[i].insert(lines[i].end(), {row["keyspace_name"].text(), row["query"].text()});
+    std::vector<std::pair<std::string, std::string>> members;
+    for (const auto& [name, value] : row) {
+      const std::string number = name.ends_with("_ms") ? absl::StrFormat("%.3f", value.double_())
+                                                       : std::to_string(value.bigint());
+      members.emplace_back(name, value.has_text() ? JsonText(value.text()) : number);
+    }
+    statements.push_back(JsonObject(members));
   }
+  ReportJson("statements", JsonArray(statements));
   std::cout << RenderListing(columns, lines) << lines.size() << " of " << view->rows.size()
             << " statements\n";
   if (!view->warnings.empty()) Fail(absl::StrJoin(view->warnings, "; "));
@@ -74,7 +82,7 @@ void AddDoctor(CLI::App& app, GlobalOptions& global) {
   const auto arguments = std::make_shared<DoctorArguments>();
   CLI::App* command = app.add_subcommand(
       "doctor", "Checks the cluster, and prints what is wrong and how to fix it");
-  command->add_flag("--json", arguments->json, "Print the findings as JSON");
+  command->add_flag("--json", global.json, "Print the findings as JSON");
   command->add_option_function<std::string>(
       "--bundle", [arguments](const std::string& path) { arguments->bundle = path; },
       "Also write this new .tar.gz file for a bug report");

@@ -6,6 +6,8 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/strip.h"
+#include "base/shell_word.h"
 #include "cli/view_reader.h"
 #include "cql/json/json.h"
 #include "cql/text.h"
@@ -29,12 +31,41 @@ std::string JsonList(std::vector<std::string> texts) {
   return "[" + absl::StrJoin(texts, ", ") + "]";
 }
 
+// The address that the contacted node advertises, or an empty text if it does not tell.
+std::string AdvertisedAddress(Connection& connection) {
+  grpc::ClientContext context;
+  connection.SetDeadline(&context);
+  v1::Topology topology;
+  if (!connection.cql().GetTopology(&context, {}, &topology).ok()) return "";
+  const auto self =
+      std::ranges::find(topology.nodes(), topology.host_id(), &v1::TopologyNode::host_id);
+  return self == topology.nodes().end() ? "" : self->address();
+}
+
+// The contacted node keeps the --host that reached it, which may be a socket or a forwarded port.
+std::string WithConnectionOptions(const std::string& command, const GlobalOptions& global,
+                                  const std::string& advertised) {
+  absl::string_view rest = command;
+  std::string text = absl::ConsumePrefix(&rest, "# ") ? "# tholos " : "tholos ";
+  if (!absl::ConsumePrefix(&rest, "tholos ") || absl::StartsWith(rest, "certificates "))
+    return command;
+  absl::ConsumePrefix(&rest, "--host " + base::ShellWord(advertised) + " ");
+  if (!absl::StartsWith(rest, "--host "))
+    absl::StrAppend(&text, "--host ", base::ShellWord(global.host), " ");
+  for (const auto& [option, value] :
+       {std::pair("--user ", global.user), std::pair("--password-file ", global.password_file),
+        std::pair("--ca ", global.tls.authority),
+        std::pair("--certificate ", global.tls.certificate), std::pair("--key ", global.tls.key)})
+    if (!value.empty()) absl::StrAppend(&text, option, base::ShellWord(value), " ");
+  return absl::StrCat(text, rest);
+}
+
 // Names and messages come from users, so control characters are escaped.
 std::string PrintedLine(const std::string& text) { return cql::Abbreviate(text, 8000) + "\n"; }
 
 }  // namespace
 
-std::vector<Finding> RequestFindings(Connection& connection) {
+std::vector<Finding> RequestFindings(Connection& connection, const GlobalOptions& global) {
   const std::string advice =
       "Log in as a superuser, or give --host the path of tholos.sock in a node's data directory.";
   absl::StatusOr<ViewContents> view = ReadView(connection, "findings");
@@ -52,10 +83,15 @@ std::vector<Finding> RequestFindings(Connection& connection) {
     findings.push_back({row["severity"].text(), row["check_name"].text(), row["subject"].text(),
                         row["evidence"].text(), row["advice"].text(), TextsOfList(row["commands"]),
                         row["partition_key"].text(), TextsOfList(row["nodes"])});
+  const std::string advertised = AdvertisedAddress(connection);
+  for (Finding& finding : findings)
+    for (std::string& command : finding.commands)
+      command = WithConnectionOptions(command, global, advertised);
   for (const std::string& warning : view->warnings)
     findings.push_back({"warning", "not_checked", connection.target(), warning, advice});
   std::ranges::stable_sort(findings, {}, [](const Finding& f) {
-    return std::tuple(-CodeOfSeverity(f), f.check, f.subject);
+    return std::tuple(-CodeOfSeverity(f), f.check != "node_isolated", f.check != "failing_requests",
+                      f.check, f.subject);
   });
   return findings;
 }

@@ -19,8 +19,8 @@ struct Finding {
   std::vector<std::string> nodes;
 };
 
-// The worst come first. A failure to get them is itself a finding.
-std::vector<Finding> RequestFindings(Connection& connection);
+// The worst come first. A failure to get them is itself a finding. Their commands connect as `global` does.
+std::vector<Finding> RequestFindings(Connection& connection, const GlobalOptions& global);
 
 // 0: at most notices; 1: warnings; 3: critical findings. (2 is wrong usage.)
 int ExitCodeOf(const std::vector<Finding>& findings);

@@ -346,9 +346,9 @@ constexpr std::string_view kBackups = "use 'tholos backup schedule' and 'tholos 
 
 constexpr std::string_view kCaches =
     "caches are invalidated automatically, and sized by the setting memory";
-constexpr std::string_view kSettings = "see docs/reference/settings.md";
+constexpr std::string_view kSettings = "use 'tholos settings'";
 constexpr std::string_view kHints =
-    "the setting hinted_handoff turns hints off; 'tholos metrics' counts them (tholos_hints_...)";
+    "'nodetool disablehandoff' turns hints off; 'tholos metrics' counts them (tholos_hints_...)";
 constexpr std::string_view kThrottle =
     "compactions use what reads leave of the disk; 'nodetool compactionstats' shows them";
 
@@ -365,7 +365,6 @@ constexpr Other kOthers[] = {
     {"disablebackup", kBackups},
     {"disablefullquerylog", kAudit},
     {"disablegossip", "use 'nodetool disablebinary' or 'nodetool drain'"},
-    {"disablehandoff", kHints},
     {"disablehintsfordc", kHints},
     {"disableoldprotocolversions", kNothing},
     {"dropcidrgroup", kNothing},
@@ -373,7 +372,6 @@ constexpr Other kOthers[] = {
     {"enablebackup", kBackups},
     {"enablefullquerylog", kAudit},
     {"enablegossip", "a node that serves always gossips"},
-    {"enablehandoff", kHints},
     {"enablehintsfordc", kHints},
     {"enableoldprotocolversions", kNothing},
     {"failuredetector", "use 'nodetool status'"},
@@ -393,11 +391,9 @@ constexpr Other kOthers[] = {
     {"getdefaultrf", kNothing},
     {"getfullquerylog", kAudit},
     {"getguardrailsconfig", kSettings},
-    {"getmaxhintwindow", "use the setting hints_window"},
     {"getseeds", kSettings},
     {"getsnapshotthrottle", kNothing},
     {"getsstables", "use 'tholos sstable dump FILE'"},
-    {"gettimeout", "every request brings its own deadline"},
     {"invalidatecidrpermissionscache", kCaches},
     {"invalidatecountercache", kCaches},
     {"invalidatecredentialscache", kCaches},
@@ -410,7 +406,6 @@ constexpr Other kOthers[] = {
     {"join", "a node joins by itself when it starts"},
     {"listcidrgroups", kNothing},
     {"listpendinghints", kHints},
-    {"pausehandoff", kHints},
     {"profileload", "use 'nodetool settraceprobability'"},
     {"proxyhistograms", "use 'tholos metrics' (tholos_coordinator_latency_seconds)"},
     {"rangekeysample", "use 'tholos sstable dump FILE'"},
@@ -428,7 +423,6 @@ constexpr Other kOthers[] = {
     {"replaybatchlog", "batches are completed by themselves"},
     {"resetfullquerylog", kAudit},
     {"resetlocalschema", "use 'tholos metadata': all nodes have one schema"},
-    {"resumehandoff", kHints},
     {"setauthcacheconfig", kCaches},
     {"setbatchlogreplaythrottle", kNothing},
     {"setcachecapacity", kCaches},
@@ -441,13 +435,9 @@ constexpr Other kOthers[] = {
     {"setconcurrentviewbuilders", kNothing},
     {"setdefaultrf", kNothing},
     {"setguardrailsconfig", kSettings},
-    {"sethintedhandoffthrottlekb", kHints},
-    {"setmaxhintwindow", "use the setting hints_window"},
     {"setsnapshotthrottle", kNothing},
-    {"settimeout", "every request brings its own deadline"},
     {"sjk", "there is no Java process"},
     {"statusbackup", kBackups},
-    {"statushandoff", kHints},
     {"stop", "use 'nodetool disableautocompaction' to keep further compactions from beginning"},
     {"stopdaemon", "end the process with SIGTERM"},
     {"truncatehints", kHints},
@@ -459,7 +449,12 @@ constexpr Other kOthers[] = {
 }  // namespace
 
 const std::vector<Verb>& Verbs() {
-  static const auto* verbs = new std::vector<Verb>(MakeVerbs());
+  static const auto* verbs = [] {
+    auto* all = new std::vector<Verb>(MakeVerbs());
+    for (Verb& verb : SettingVerbs()) all->push_back(std::move(verb));
+    std::ranges::sort(*all, {}, &Verb::name);
+    return all;
+  }();
   return *verbs;
 }
 

@@ -85,6 +85,9 @@ void GetTraceProbability(NodeClient& node, const Arguments& arguments);
 void SetLoggingLevel(NodeClient& node, const Arguments& arguments);
 void GetLoggingLevels(NodeClient& node, const Arguments& arguments);
 
+// setting_verbs.cc has its own part of the table.
+std::vector<Verb> SettingVerbs();
+
 // stream_verbs.cc
 void SetStreamThroughput(NodeClient& node, const Arguments& arguments);
 void GetStreamThroughput(NodeClient& node, const Arguments& arguments);

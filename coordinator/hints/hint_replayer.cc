@@ -68,8 +68,9 @@ bool HintReplayer::HasLeft(const ring::NodeId& target) const {
 }
 
 bool HintReplayer::CanReplay(const ring::NodeId& target) const {
-  return IsAlive(target) || HasLeft(target) || deps_.transfer.IsLeaving() ||
-         !RelaysTo(target).empty();
+  if (deps_.transfer.IsLeaving()) return true;
+  return deps_.store.options().delivers &&
+         (IsAlive(target) || HasLeft(target) || !RelaysTo(target).empty());
 }
 
 base::Task<void> HintReplayer::DropOld(HintLog* log) {

@@ -105,7 +105,7 @@ base::Task<absl::Status> HintStore::AddHere(ring::NodeId target, replica::WriteP
   Shard& shard = Here();
   const base::Gate::Holder inside = shard.adding.Enter();
   if (!inside) co_return absl::UnavailableError("hints are stopping");
-  if (options_.target_bytes_max == 0) {
+  if (!options_.stores) {
     NeedsRepair(target, *write, "hinted handoff is off", created_micros);
     co_return absl::ResourceExhaustedError("hinted handoff is off");
   }

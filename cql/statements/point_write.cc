@@ -79,7 +79,7 @@ std::optional<base::Task<absl::Status>> PointWriter::Start(const WritePlan& plan
       .consistency = write.query.consistency, .deadline = write.deadline, .statement = plan.text()};
   if (!plan.counts()) return coordinator.Write(std::move(mutation), std::move(options));
   const int owner = executor_.sharding().ShardOf(mutation.update.key.token);
-  if (!run_on_owner_ || owner == executor_.current_shard())
+  if (write_rate_ != 0 || owner == executor_.current_shard())
     return coordinator.Count(std::move(mutation), std::nullopt, std::move(options));
   return CountOn(executor_.shard(owner), coordinator, std::move(mutation), std::move(options));
 }

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "base/executor.h"
+#include "base/tunable.h"
 #include "cql/plan.h"
 #include "cql/point_writes.h"
 
@@ -20,8 +21,9 @@ bool IsPointWrite(const Plan& plan);
 // Makes the mutations of that path. Confined to the shard of its services.
 class PointWriter {
  public:
-  PointWriter(Services& services, base::Executor& executor, bool run_on_owner)
-      : executor_(executor), run_on_owner_(run_on_owner) {
+  PointWriter(Services& services, base::Executor& executor,
+              const base::Tunable<uint32_t>& write_rate)
+      : executor_(executor), write_rate_(write_rate) {
     request_.services = &services;
   }
 
@@ -34,7 +36,7 @@ class PointWriter {
   bool MakeMutation(const WritePlan& plan, const PointWrite& write, data::Mutation* mutation);
 
   base::Executor& executor_;
-  const bool run_on_owner_;
+  const base::Tunable<uint32_t> write_rate_;
   Request request_;  // Each execution reuses it.
 };
 

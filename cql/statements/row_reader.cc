@@ -262,6 +262,7 @@ RowReader::Next RowReader::TakeRow(const RowView& view, Taker take) {
       std::all_of(options_.filters.begin(), options_.filters.end(),
                   [&view](const BoundFilter& filter) { return filter.Matches(view); });
   if (!matches) return Next::kMore;
+  ++matched_;
   if (!options_.counts_rows) return take(view);
   ++state_.partition_rows;
   if (state_.remaining) --*state_.remaining;
@@ -280,6 +281,10 @@ RowReader::~RowReader() {
     if (work.scanned_for == nullptr && !filter.columns.empty())
       work.scanned_for = filter.columns[0].column;
   }
+  work.index_would_help =
+      options_.filters.size() == 1 && 100 * matched_ <= considered_ &&
+      (options_.filters[0].op == Operator::kContains ||
+       (options_.filters[0].op == Operator::kEqual && !options_.filters[0].element));
 }
 
 }  // namespace tholos::cql

@@ -114,6 +114,7 @@ class RowReader {
   RowReaderOptions options_;
   PagingState state_;
   uint64_t considered_ = 0;
+  uint64_t matched_ = 0;
   uint64_t tombstones_ = 0;
   uint64_t key_tombstones_ = 0;  // of the current key
   std::pair<uint64_t, size_t> most_tombstones_;

@@ -53,6 +53,9 @@ void StatementStats::Merge(const StatementStats& other) {
   rows_read += other.rows_read;
   tombstones += other.tombstones;
   scans += other.scans;
+  tombstone_calls += other.tombstone_calls;
+  last_tombstone_call_micros =
+      std::max(last_tombstone_call_micros, other.last_tombstone_call_micros);
   if (other.last_scan_micros > last_scan_micros) {
     last_scan_micros = other.last_scan_micros;
     scanned_for = other.scanned_for;

@@ -50,9 +50,12 @@ struct StatementStats {
   uint64_t tombstones = 0;
   // The calls that filtered a token range, read 1,000 rows or more, and returned at most a tenth of them.
   uint64_t scans = 0;
-  std::string scanned_for;  // a column
+  std::string scanned_for;  // a column whose index would help
   int64_t last_scan_micros = 0;
   Latencies latencies;  // of all calls
+  // The calls that skipped 1,000 tombstones or more, and 100 for each row that they read. These two stay on their node.
+  uint64_t tombstone_calls = 0;
+  int64_t last_tombstone_call_micros = 0;
 
   // An empty sum of the statements that have no record of their own.
   static StatementStats Others(bool is_read);
@@ -86,6 +89,9 @@ struct RequestTotals {
   void Merge(const RequestTotals& other);
   static auto Fields(auto& m) { return std::tie(m.reads, m.writes, m.errors); }
 };
+
+// The payload of a failed statement's status that names its table, as "keyspace.table".
+inline constexpr char kFailedTablePayload[] = "tholos/table";
 
 struct PartitionName {
   static constexpr size_t kKeyBytesMax = 256;

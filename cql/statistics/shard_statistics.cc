@@ -1,6 +1,7 @@
 #include "cql/statistics/shard_statistics.h"
 
 #include "absl/container/inlined_vector.h"
+#include "absl/strings/cord.h"
 #include "absl/strings/str_join.h"
 #include "base/checksum.h"
 #include "cql/statistics/normalize.h"
@@ -96,36 +97,44 @@ void ShardStatistics::Evict() {
 void ShardStatistics::Record(std::span<const PlanPtr> plans,
                              absl::FunctionRef<std::string(size_t i)> text_of,
                              base::MonotonicTime began, const Request& request,
-                             const absl::Status& status) {
+                             absl::Status* status) {
   Entry* entry = EntryOf(plans, text_of);
   if (entry == nullptr) return;
   const auto nanos = static_cast<uint64_t>(clock_.Now().nanos - began.nanos);
   const auto* rows = std::get_if<RowsResult>(&request.result.result);
-  const uint64_t returned = rows != nullptr && status.ok() ? rows->row_count : 0;
+  const uint64_t returned = rows != nullptr && status->ok() ? rows->row_count : 0;
   const ReadWork& work = request.work;
   entry->Count(nanos, returned, work.rows);
   StatementStats& stats = entry->stats;
   stats.tombstones += work.tombstones;
-  if (!status.ok()) ++stats.errors;
+  if (!status->ok()) {
+    ++stats.errors;
+    const std::string table = stats.name.keyspace + "." + stats.name.table;
+    status->SetPayload(kFailedTablePayload, absl::Cord(table));
+  }
+  if (work.tombstones >= std::max<uint64_t>(1000, 100 * work.rows)) {
+    ++stats.tombstone_calls;
+    stats.last_tombstone_call_micros = request.wall_micros;
+  }
   if (work.scanned_for != nullptr && work.rows >= std::max<uint64_t>(1000, 10 * returned)) {
     ++stats.scans;
     const std::string& column = work.scanned_for->name;
     const auto table = request.state->schema().FindTable(stats.name.keyspace, stats.name.table);
-    // Empty: the column has an index already, which does not serve the statement.
-    stats.scanned_for = table != nullptr && std::ranges::count(data::IndexesOf(*table), column,
-                                                               &data::IndexSchema::column) > 0
-                            ? ""
-                            : column.substr(0, 256);
+    // An index that the column has already does not serve the statement.
+    const bool helps =
+        work.index_would_help && table != nullptr &&
+        std::ranges::count(data::IndexesOf(*table), column, &data::IndexSchema::column) == 0;
+    stats.scanned_for = helps ? column.substr(0, 256) : "";
     stats.last_scan_micros = request.wall_micros;
   }
-  if (nanos < slow_nanos_) return;
+  if (absl::Nanoseconds(nanos) < slow_from_) return;
   if (slow_.size() == kSlowMax) slow_.pop_front();
   slow_.push_back({.name = stats.name,
                    .began_micros = clock_.WallMicros() - static_cast<int64_t>(nanos / 1000),
                    .nanos = nanos,
                    .rows_read = work.rows,
                    .tombstones = work.tombstones,
-                   .error = status.ok() ? "" : absl::StatusCodeToString(status.code()),
+                   .error = status->ok() ? "" : absl::StatusCodeToString(status->code()),
                    .id = ++slow_count_});
 }
 

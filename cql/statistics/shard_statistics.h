@@ -10,6 +10,7 @@
 
 #include "absl/container/node_hash_map.h"
 #include "absl/functional/function_ref.h"
+#include "base/tunable.h"
 #include "cql/plan.h"
 #include "cql/statistics/hot_partitions.h"
 #include "cql/statistics/records.h"
@@ -38,8 +39,9 @@ class ShardStatistics {
     }
   };
 
-  ShardStatistics(const base::Clock& clock, base::RandomStream random, absl::Duration slow)
-      : clock_(clock), slow_nanos_(absl::ToInt64Nanoseconds(slow)), hot_(clock, random) {}
+  ShardStatistics(const base::Clock& clock, base::RandomStream random,
+                  const base::Tunable<absl::Duration>& slow)
+      : clock_(clock), slow_from_(slow), hot_(clock, random) {}
 
   // The value for Plan::set_fingerprint. Only reads and writes of users' tables have one.
   static uint64_t FingerprintOf(const Plan& plan, uint64_t of_text);
@@ -50,9 +52,9 @@ class ShardStatistics {
     return found == entries_.end() ? nullptr : &found->second;
   }
   // Counts a statement, or a batch of several, that has ended. `text_of` gives the text of plans[i], and is called only
-  // for a new entry.
+  // for a new entry. An error gets the kFailedTablePayload.
   void Record(std::span<const PlanPtr> plans, absl::FunctionRef<std::string(size_t i)> text_of,
-              base::MonotonicTime began, const Request& request, const absl::Status& status);
+              base::MonotonicTime began, const Request& request, absl::Status* status);
 
   HotPartitions& hot() { return hot_; }
   std::vector<StatementStats> Statements() const;
@@ -65,7 +67,7 @@ class ShardStatistics {
   void Evict();
 
   const base::Clock& clock_;
-  const uint64_t slow_nanos_;
+  const base::Tunable<absl::Duration> slow_from_;
   absl::node_hash_map<uint64_t, Entry> entries_;
   HotPartitions hot_;
   std::array<StatementStats, 2> others_ = {StatementStats::Others(false),

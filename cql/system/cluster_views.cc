@@ -19,6 +19,22 @@ auth::Needs NeedsToSee(const RowCollector::Fields& row) {
   return auth::To(auth::Permission::kSelect, resource);
 }
 
+SystemTablePtr HistoryView(const char* name, const char* comment) {
+  return MakeSystemTable("system_views", name, {.partition = 1, .clustering = 1},
+                         {{"cluster_name", "text"},
+                          {"timestamp", "timestamp"},
+                          {"errors_per_second", "double"},
+                          {"load_bytes", "bigint"},
+                          {"nodes", "bigint"},
+                          {"read_p50th_ms", "double"},
+                          {"read_p99th_ms", "double"},
+                          {"reads_per_second", "double"},
+                          {"write_p50th_ms", "double"},
+                          {"write_p99th_ms", "double"},
+                          {"writes_per_second", "double"}},
+                         comment);
+}
+
 }  // namespace
 
 const std::vector<SystemTablePtr>& ClusterViews() {
@@ -67,19 +83,27 @@ const std::vector<SystemTablePtr>& ClusterViews() {
                        {"node", "text"},
                        {"size_bytes", "bigint"}},
                       "the largest partitions in SSTables"),
-      MakeSystemTable("system_views", "metrics_history", {.partition = 1, .clustering = 1},
+      HistoryView("metrics_history", "requests of the last hour"),
+      HistoryView("metrics_history_48h", "requests of the last 48 hours"),
+      MakeSystemTable("system_views", "events", {.partition = 1, .clustering = 3},
                       {{"cluster_name", "text"},
                        {"timestamp", "timestamp"},
-                       {"errors_per_second", "double"},
-                       {"load_bytes", "bigint"},
-                       {"nodes", "bigint"},
-                       {"read_p50th_ms", "double"},
-                       {"read_p99th_ms", "double"},
-                       {"reads_per_second", "double"},
-                       {"write_p50th_ms", "double"},
-                       {"write_p99th_ms", "double"},
-                       {"writes_per_second", "double"}},
-                      "requests of the last hour"),
+                       {"kind", "text"},
+                       {"description", "text"},
+                       {"keyspace_name", "text"},
+                       {"nodes", "frozen<list<text>>"},
+                       {"table_name", "text"}},
+                      "restarts and changes of the last 48 hours"),
+      MakeSystemTable("system_views", "failures", {.partition = 1, .clustering = 3},
+                      {{"kind", "text"},
+                       {"datacenter", "text"},
+                       {"keyspace_name", "text"},
+                       {"table_name", "text"},
+                       {"last_at", "timestamp"},
+                       {"last_error", "text"},
+                       {"last_minute", "bigint"},
+                       {"total", "bigint"}},
+                      "requests that have recently failed"),
       MakeSystemTable("system_views", "nodes", {.partition = 1, .clustering = 0},
                       {{"host_id", "text"},
                        {"address", "text"},

@@ -3,8 +3,8 @@
 #   docker compose -f deploy/container/compose.yaml up -d
 #   docker compose -f deploy/container/compose.yaml exec node1 tholos --host /var/lib/tholos/tholos.sock cql
 #
-# The first node's ports are this machine's: drivers on 9042, and HTTP on 9180. HTTP has metrics, health checks and,
-# for the names in console_hosts, the console, which executes CQL (docs/install.md).
+# The first node's ports are this machine's: drivers on 9042, and HTTP on 9180. HTTP has metrics, health checks and
+# the console. Both ports execute CQL without a login, so publish them only on 127.0.0.1 (docs/install.md).
 name: tholos
 
 x-node: &node
@@ -12,7 +12,7 @@ x-node: &node
   pull_policy: never
   environment:
     THOLOS_SEEDS: node1,node2,node3
-    THOLOS_SETTINGS: memory=1GiB
+    THOLOS_SETTINGS: memory=1GiB console_hosts=127.0.0.1,localhost
   mem_limit: 1536m
   stop_grace_period: 2m
   restart: unless-stopped

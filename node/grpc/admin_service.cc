@@ -20,6 +20,7 @@
 #include "node/grpc/ring_calls.h"
 #include "node/grpc/status.h"
 #include "node/process_stats.h"
+#include "node/runtime_settings.h"
 #include "proto/tholos/v1/admin.grpc.pb.h"
 
 namespace tholos::node {
@@ -268,6 +269,19 @@ class AdminService : public pb::Admin::CallbackService {
                                         const pb::SetLogLevelRequest* request,
                                         pb::SetLogLevelResponse*) override {
     return Run(call, *request, RunSetLogLevel(*request));
+  }
+  grpc::ServerUnaryReactor* GetSettings(grpc::CallbackServerContext* call,
+                                        const pb::GetSettingsRequest* request,
+                                        pb::Settings* response) override {
+    return Run(call, *request, deps_.settings.Get(*request, response));
+  }
+  grpc::ServerUnaryReactor* SetSettings(grpc::CallbackServerContext* call,
+                                        const pb::SetSettingsRequest* request,
+                                        pb::Settings* response) override {
+    pb::SetSettingsRequest audited = *request;
+    for (auto& [name, value] : *audited.mutable_values())
+      if (name.find("pass") != std::string::npos) value = "(hidden)";
+    return Run(call, audited, deps_.settings.Set(*request, response));
   }
   grpc::ServerUnaryReactor* Drain(grpc::CallbackServerContext* call,
                                   const pb::DrainRequest* request, pb::DrainResponse*) override {

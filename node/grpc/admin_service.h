@@ -18,6 +18,8 @@
 
 namespace tholos::node {
 
+class RuntimeSettings;
+
 struct AdminServiceDeps {
   base::Executor& executor;
   const base::Clock& clock;
@@ -26,6 +28,7 @@ struct AdminServiceDeps {
   ProcessLog& log;
   DriverDoor& drivers;
   Logins& logins;
+  RuntimeSettings& settings;
   // Settings that would keep strangers out, of a node that others reach (config.h: WhatIsOpen).
   std::vector<std::string> open;
   // Ends the service of gRPC clients; blocks. The server's own.

@@ -22,6 +22,7 @@
 #include "node/grpc/convert.h"
 #include "node/grpc/result_ids.h"
 #include "node/grpc/uploads.h"
+#include "node/monitor/failure_log.h"
 #include "proto/tholos/v1/tholos.pb.h"
 
 namespace tholos::node {
@@ -48,6 +49,7 @@ class CallContext {
   CallLine& line() { return *lines_[static_cast<size_t>(deps_.executor.current_shard())]; }
   const Node& node() const { return deps_.node; }
   watch::Service& watch() { return deps_.node.watch(); }
+  monitor::FailureLog& failures() { return deps_.node.failures(); }
   Uploads& uploads() { return *uploads_; }
   Logins& logins() { return deps_.logins; }
   base::Loop& shard(int index) { return deps_.executor.shard(index); }

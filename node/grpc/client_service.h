@@ -12,6 +12,7 @@
 #include "absl/time/time.h"
 #include "base/clock.h"
 #include "base/executor.h"
+#include "base/tunable.h"
 #include "cql/query_processor.h"
 #include "node/grpc/logins.h"
 #include "node/grpc/uploads.h"
@@ -22,7 +23,7 @@ namespace tholos::node {
 
 struct ClientServiceOptions {
   // For calls that bring no deadline, and the most that a call may ask for.
-  absl::Duration timeout_default = absl::Seconds(10);
+  base::Tunable<absl::Duration> timeout_default = absl::Seconds(10);
   absl::Duration timeout_max = absl::Minutes(10);
   // Requests that wait or are worked on and answers that gRPC has not taken, in bytes over the whole
   // node; beyond it new requests are answered OVERLOADED at once, and large answers dropped for it.

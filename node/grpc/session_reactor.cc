@@ -148,16 +148,16 @@ class Session : public SessionReactor {
       admitted = co_await context_.logins().CheckAnonymous();
     }
     if (!admission) {
-      ToError(context_.Refusal(), NewAnswer(call)->mutable_error());
+      AnswerError(context_.Refusal(), NewAnswer(call));
     } else if (!admitted.ok()) {
-      ToError(admitted, NewAnswer(call)->mutable_error());
+      AnswerError(admitted, NewAnswer(call));
     } else if (call.has_prepare()) {
       const auto info = co_await context_.queries().Prepare(
           call.prepare().query(), {.keyspace = call.prepare().keyspace()});
       if (info.ok()) {
         ToPrepareResponse(*info, NewAnswer(call)->mutable_prepare());
       } else {
-        ToError(info.status(), NewAnswer(call)->mutable_error());
+        AnswerError(info.status(), NewAnswer(call));
       }
     } else if (call.has_batch()) {
       auto result =
@@ -169,8 +169,8 @@ class Session : public SessionReactor {
                                         **caller_, admission);
       AnswerResult(std::move(result), ResponseOptionsOf(context_, request), NewAnswer(call));
     } else {
-      ToError(base::InvalidRequest("a call that is neither prepare, execute nor batch"),
-              NewAnswer(call)->mutable_error());
+      AnswerError(base::InvalidRequest("a call that is neither prepare, execute nor batch"),
+                  NewAnswer(call));
     }
     Stage(admission.Release());
   }
@@ -202,12 +202,17 @@ class Session : public SessionReactor {
     return &answer_;
   }
 
-  static void AnswerResult(absl::StatusOr<cql::QueryResult> result, const ResponseOptions& options,
-                           pb::SessionAnswer* answer) {
+  void AnswerError(const absl::Status& error, pb::SessionAnswer* answer) {
+    context_.failures().Note(error);
+    ToError(error, answer->mutable_error());
+  }
+
+  void AnswerResult(absl::StatusOr<cql::QueryResult> result, const ResponseOptions& options,
+                    pb::SessionAnswer* answer) {
     if (result.ok()) {
       ToExecuteResponse(*std::move(result), options, answer->mutable_execute());
     } else {
-      ToError(result.status(), answer->mutable_error());
+      AnswerError(result.status(), answer);
     }
   }
 

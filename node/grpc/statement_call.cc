@@ -26,7 +26,10 @@ class StatementCall final : public grpc::ServerBidiReactor<grpc::ByteBuffer, grp
     upload_ = context.uploads().Begin(this, claim_.peer);
   }
 
-  void Refuse(const absl::Status& why) override { Finish(ToGrpcStatus(why)); }
+  void Refuse(const absl::Status& why) override {
+    context_.failures().Note(why);
+    Finish(ToGrpcStatus(why));
+  }
 
   void OnReadDone(bool ok) override {
     if (!context_.uploads().End(upload_)) return;
@@ -50,6 +53,7 @@ class StatementCall final : public grpc::ServerBidiReactor<grpc::ByteBuffer, grp
  private:
   base::Task<void> Run() {
     const absl::Status status = co_await Serve();
+    context_.failures().Note(status);
     if (!status.ok() || method_ == StatementMethod::kQuery) co_return Finish(ToGrpcStatus(status));
     StartWriteAndFinish(&message_, {}, grpc::Status::OK);
   }

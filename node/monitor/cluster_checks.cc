@@ -24,26 +24,13 @@ void CheckReleases(Examination& exam) {
     if (peer.release.empty() || peer.release == newest) continue;
     const base::Endpoint& address = peer.info.internode;
     std::vector<std::string> commands = exam.RollingRestart(address);
-    commands.insert(commands.begin(), OnHost(address, "sudo apt install ./tholos-server_*.deb"));
+    commands.insert(commands.begin(),
+                    "# " + OnHost(address, "sudo apt install ./tholos-server_*.deb"));
     exam.Add({Finding::kWarning, "mixed_versions", address.ToString(),
               base::StrCat("it runs ", peer.release, ", and another node ", newest),
               "New features stay off until all nodes are upgraded. Upgrade one node at a time.",
               commands});
   }
-}
-
-void CheckVoters(Examination& exam, const cluster::NodeSet& down) {
-  const auto voters = exam.node.metadata().log().voters();
-  std::vector<std::string> commands;
-  for (const ring::NodeId& id : voters)
-    if (down.contains(id)) commands.push_back(RestartCommand(exam.state->Find(id)->internode));
-  if (commands.empty() || 2 * commands.size() < voters.size()) return;
-  exam.Add(
-      {Finding::kCritical, "metadata_majority", exam.node.cluster_name(),
-       base::StrCat(commands.size(), " of the metadata log's ", voters.size(), " voters are down"),
-       "Neither the schema nor the ring can change. Start them "
-       "(docs/runbooks/schema-changes-fail.md).",
-       commands});
 }
 
 void CheckRingChange(Examination& exam, const cluster::Metadata& metadata,
@@ -60,16 +47,15 @@ void CheckRingChange(Examination& exam, const cluster::Metadata& metadata,
     }
     if (way_out) remedy = way_out->remedy;
     const ring::NodeInfo* node = exam.state->Find(part.node);
-    exam.Add(
-        {Finding::kWarning,
-         "ring_change_waits",
-         metadata.ring_change ? metadata.ring_change->what : cluster::DescribeTurns(metadata),
-         base::StrCat(node == nullptr ? part.node.ToString() : node->internode.ToString(), ": ",
-                      part.progress.waits_for),
-         "It continues when the nodes that it needs are up (docs/runbooks/ring-change-stuck.md).",
-         {remedy ? Destructive(remedy->Command(metadata),
-                               "ONLY if the nodes that are down will not return")
-                 : "tholos tasks"}});
+    exam.Add({Finding::kWarning,
+              "ring_change_waits",
+              metadata.ring_change ? metadata.ring_change->what : cluster::DescribeTurns(metadata),
+              base::StrCat(node == nullptr ? part.node.ToString() : node->internode.ToString(),
+                           ": ", part.progress.waits_for),
+              "It continues by itself once that is resolved (docs/runbooks/ring-change-stuck.md).",
+              {remedy ? Destructive(remedy->Command(metadata),
+                                    "ONLY if the nodes that are down will not return")
+                      : "tholos tasks"}});
   }
 }
 
@@ -118,9 +104,11 @@ std::string BetterReplication(const Examination& exam, const ClusterLayout& layo
     base::StrAppend(&factors, ", ", data::QuoteString(name), ": ", factor);
   }
   if (factors.empty()) factors = ", 'replication_factor': 3";
-  return CqlCommand(base::StrCat("ALTER KEYSPACE ", data::QuoteName(keyspace),
-                                 " WITH replication = {'class': 'NetworkTopologyStrategy'", factors,
-                                 "}"));
+  const std::string command = CqlCommand(
+      base::StrCat("ALTER KEYSPACE ", data::QuoteName(keyspace),
+                   " WITH replication = {'class': 'NetworkTopologyStrategy'", factors, "}"));
+  return Destructive(
+      command, "ONLY with all nodes up; more replicas take more disk space, and slow QUORUM down");
 }
 
 void CheckReplicationOf(Examination& exam, const ClusterLayout& layout,
@@ -197,17 +185,14 @@ void CheckBackupAge(Examination& exam, const backup::Schedule& schedule) {
 
 void CheckCluster(Examination* exam) {
   const cluster::Metadata::Ptr metadata = exam->node.metadata().metadata();
-  cluster::NodeSet down;
+  const cluster::NodeSet down = exam->DownMembers();
   ClusterLayout layout;
   for (const auto& [id, node] : exam->state->nodes()) {
-    if (id != exam->node.id() && !exam->node.liveness().IsAlive(id) &&
-        metadata->members.contains(id))
-      down.insert(id);
     ++layout[node.datacenter].nodes;
     layout[node.datacenter].racks.insert(node.rack);
   }
   CheckReleases(*exam);
-  CheckVoters(*exam, down);
+
   CheckRingChange(*exam, *metadata, down);
   for (const data::KeyspaceSchema* keyspace : exam->state->schema().keyspaces())
     if (!cql::auth::IsKeyspaceOfNodes(keyspace->name))

@@ -1,21 +1,10 @@
 #include "node/monitor/doctor.h"
 
-#include "absl/strings/ascii.h"
-#include "absl/strings/str_replace.h"
 #include "base/strings.h"
+#include "cluster/metadata_log.h"
 #include "node/node_options.h"
 
 namespace tholos::node::monitor {
-
-std::string ShellWord(std::string_view text) {
-  const auto is_plain = [](char c) {
-    return absl::ascii_isalnum(c) || std::string_view("_-./:").find(c) != std::string_view::npos;
-  };
-  if (!text.empty() && std::ranges::all_of(text, is_plain)) return std::string(text);
-  if (text.find_first_of("\"$`\\!") == std::string_view::npos)
-    return base::StrCat("\"", text, "\"");
-  return "'" + absl::StrReplaceAll(base::ToAbsl(text), {{"'", "'\\''"}}) + "'";
-}
 
 std::string CqlCommand(std::string_view statement) {
   return "tholos cql -e " + ShellWord(statement);
@@ -29,8 +18,12 @@ std::string OnHost(const base::Endpoint& node, std::string_view command) {
   return base::StrCat(command, "  # on ", node.host);
 }
 
+std::string StartCommand(const base::Endpoint& node) {
+  return OnHost(node, "sudo systemctl start tholosd");
+}
+
 std::string RestartCommand(const base::Endpoint& node) {
-  return OnHost(node, "sudo systemctl restart tholosd");
+  return "# " + OnHost(node, "sudo systemctl restart tholosd");
 }
 
 void Examination::Add(Finding finding) {
@@ -57,6 +50,15 @@ void Examination::NotChecked(std::string_view what, const absl::Status& why) {
        {"tholos --request-timeout 60 doctor"}});
 }
 
+absl::btree_set<ring::NodeId> Examination::DownMembers() const {
+  absl::btree_set<ring::NodeId> down;
+  for (const auto& [id, info] : state->nodes())
+    if (id != node.id() && !node.liveness().IsAlive(id) &&
+        node.metadata().metadata()->members.contains(id))
+      down.insert(id);
+  return down;
+}
+
 std::string Examination::Tool(std::string_view arguments) const {
   return base::StrCat("tholos --host ", ShellWord(local.options().client.ToString()), " ",
                       arguments);
@@ -66,9 +68,9 @@ std::vector<std::string> Examination::Configure(const std::vector<std::string>& 
   std::vector<std::string> commands;
   commands.reserve(settings.size() + 2);
   for (const std::string& setting : settings)
-    commands.push_back(OnHost(self, base::StrCat("sudo sed -i -e '$a ", setting, "' -e '/^",
-                                                 setting.substr(0, setting.find(':')), ":/d' ",
-                                                 ShellWord(host.config_file))));
+    commands.push_back("# " + OnHost(self, base::StrCat("sudo sed -i -e '$a ", setting, "' -e '/^",
+                                                        setting.substr(0, setting.find(':')),
+                                                        ":/d' ", ShellWord(host.config_file))));
   std::ranges::move(RollingRestart(self), std::back_inserter(commands));
   return commands;
 }
@@ -80,7 +82,7 @@ std::string Examination::AddNodeCommand(std::string_view where) const {
 }
 
 std::vector<std::string> Examination::RollingRestart(const base::Endpoint& address) const {
-  return {RestartCommand(address), base::StrCat("tholos status --wait-up ", state->nodes().size(),
+  return {RestartCommand(address), base::StrCat("# tholos status --wait-up ", state->nodes().size(),
                                                 " --restored  # waits for ", address.host)};
 }
 

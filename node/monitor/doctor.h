@@ -4,6 +4,8 @@
 #include <string>
 #include <vector>
 
+#include "absl/container/btree_set.h"
+#include "base/shell_word.h"
 #include "node/monitor/local_reports.h"
 
 namespace tholos::node::monitor {
@@ -22,6 +24,7 @@ struct Examination {
   void Add(Finding finding);
   void Add(const data::TableSchema& table, Finding finding);
   void NotChecked(std::string_view what, const absl::Status& why);
+  absl::btree_set<ring::NodeId> DownMembers() const;
   // The command of the tool, addressed to this node.
   std::string Tool(std::string_view arguments) const;
   // The commands that give this node these settings, each as "key: value".
@@ -31,17 +34,23 @@ struct Examination {
   std::string AddNodeCommand(std::string_view where) const;
 };
 
-// Every node runs these two.
+// Every node runs these, in this order.
+base::Task<void> CheckSymptoms(Examination* exam);
+void CheckSwitches(Examination* exam);
 base::Task<void> CheckNode(Examination* exam);
 base::Task<void> CheckTables(Examination* exam);
-// Only the coordinator runs this one, on what all nodes agree on.
+// Only the coordinator runs these, on what all nodes agree on.
+base::Task<void> CheckAvailability(Examination* exam);
 void CheckCluster(Examination* exam);
 
-std::string ShellWord(std::string_view text);
+using base::ShellWord;
 std::string CqlCommand(std::string_view statement);
-// The command is commented out, so that pasting a finding destroys nothing.
+// The command is commented out, so that pasting a finding destroys nothing and fails no request.
 std::string Destructive(std::string_view command, std::string_view warning);
 std::string OnHost(const base::Endpoint& node, std::string_view command);
+// It does nothing to a node that is running.
+std::string StartCommand(const base::Endpoint& node);
+// It is commented out, as are the results of Configure and RollingRestart.
 std::string RestartCommand(const base::Endpoint& node);
 
 }  // namespace tholos::node::monitor

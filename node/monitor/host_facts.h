@@ -13,6 +13,8 @@ struct HostFacts {
   uint64_t disk_free_bytes = 0;
   std::map<std::string, int64_t> certificate_expiry_seconds;  // by file; 0: unreadable
   std::vector<std::string> open;  // WhatIsOpen (config.h), unless the node listens on loopback
+  std::vector<std::string> certificate_hosts;  // of node.crt
+  bool native_port_closed = false;
   bool loopback = false;
   bool asks_for_passwords = false;
   std::string config_file = "/etc/tholos/tholos.yaml";

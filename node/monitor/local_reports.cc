@@ -16,6 +16,10 @@ base::Task<cql::RequestTotals> TotalsOfShard(const cql::ShardStatistics* shard) 
   co_return shard->Totals();
 }
 
+base::Task<base::MetricSums> SumMetrics(const base::Metrics* metrics) {
+  co_return base::MetricSums(metrics->RenderText());
+}
+
 base::Task<HostFacts> ReadHostFacts(const NodeOptions* options) {
   HostFacts facts;
   if (options->host_facts) options->host_facts(&facts);
@@ -47,8 +51,9 @@ std::string ShownKey(const data::TableSchema& table, const cql::PartitionName& n
   return condition.empty() ? base::StrCat("token ", name.token) : condition;
 }
 
-LocalReports::LocalReports(Node& node, const NodeOptions& options, const NodeDeps& deps)
-    : node_(node), options_(options), deps_(deps) {
+LocalReports::LocalReports(Node& node, const NodeOptions& options, const NodeDeps& deps,
+                           const LoggedProblems& logged)
+    : node_(node), options_(options), deps_(deps), logged_(logged) {
   for (int i = 0; options.statement_statistics && i < deps.executor.shard_count(); ++i)
     shards_.push_back(std::make_unique<cql::ShardStatistics>(
         deps.clock, deps.random.Stream(base::StrCat("statistics-", i)), options.slow_request));
@@ -65,6 +70,27 @@ base::Task<HostFacts> LocalReports::Host() const {
   return base::RunOn(deps_.executor.background(), ReadHostFacts(&options_));
 }
 
+base::Task<base::MetricSums> LocalReports::ReadMetrics() const {
+  return base::RunOn(deps_.executor.background(), SumMetrics(&deps_.metrics));
+}
+
+base::Task<void> LocalReports::SampleMetrics(base::Event* stopping) {
+  for (;;) {
+    base::MetricSums sums = co_await ReadMetrics();
+    if (co_await stopping->WaitUntil(deps_.clock.Now() + absl::Seconds(30))) co_return;
+    earlier_metrics_ = std::move(sums);
+  }
+}
+
+std::vector<Failures> LocalReports::RecentFailures() const {
+  const ring::ClusterState::Ptr state = node_.cluster();
+  std::vector<Failures> all = node_.failures().Read();
+  if (const ring::NodeInfo* self = state->Find(node_.id())) {
+    for (Failures& failures : all) failures.datacenter = self->datacenter;
+  }
+  return all;
+}
+
 // All nodes sample at the same wall times, so that their samples can be added.
 base::Task<void> LocalReports::RecordHistory(base::Event* stopping) {
   constexpr int64_t kMicros = HistorySample::kSeconds * 1'000'000;
@@ -73,20 +99,20 @@ base::Task<void> LocalReports::RecordHistory(base::Event* stopping) {
     // The timer can fire slightly before the wall time that it was set for.
     const int64_t now = deps_.clock.WallMicros();
     const int64_t end = (((now + (kMicros / 10)) / kMicros) + 1) * kMicros;
-    if (co_await stopping->WaitUntil(deps_.clock.Now() + absl::Microseconds(end - now))) co_return;
+    if (co_await stopping->WaitUntil(deps_.clock.Now() + absl::Microseconds(end - now))) break;
     cql::RequestTotals totals;
     for (int i = 0; i < std::ssize(shards_); ++i)
       totals.Merge(co_await base::RunOn(deps_.executor.shard(i), TotalsOfShard(shards_[i].get())));
-    // The clock may have been set back.
-    while (!history_.empty() && history_.back().end_seconds >= end / 1'000'000) history_.pop_back();
-    if (history_.size() == HistorySample::kKept) history_.pop_front();
-    history_.push_back(
-        {.end_seconds = end / 1'000'000,
-         .requests = {totals.reads.Since(before.reads), totals.writes.Since(before.writes),
-                      totals.errors - before.errors},
-         .load_bytes = node_.engine().LiveBytes()});
+    totals.errors = node_.failures().total();
+    HistorySample sample{
+        .end_seconds = end / 1'000'000,
+        .requests = {totals.reads.Since(before.reads), totals.writes.Since(before.writes),
+                     totals.errors - before.errors},
+        .load_bytes = node_.engine().LiveBytes()};
     before = std::move(totals);
+    co_await history_.Add(std::move(sample));
   }
+  co_await history_.Stop();
 }
 
 base::Task<Report> LocalReports::OfShard(int index, View view) {
@@ -152,9 +178,11 @@ base::Task<absl::StatusOr<Report>> LocalReports::Make(View view, base::Deadline 
   if (view == View::kNodes) co_return report;
   if (view == View::kTableStatus) co_return co_await Tables();
   if (view == View::kLargePartitions) co_return co_await LargePartitions(deadline);
+  if (view == View::kEvents) co_return Report{.events = history_.contents().events};
+  if (view == View::kFailures) co_return Report{.failures = RecentFailures()};
   if (shards_.empty()) co_return absl::FailedPreconditionError("statement_statistics is false");
-  if (view == View::kMetricsHistory)
-    co_return Report{.history = {history_.begin(), history_.end()}};
+  if (view == View::kMetricsHistory) co_return Report{.history = history_.contents().last_hour};
+  if (view == View::kLongHistory) co_return Report{.history = history_.contents().last_days};
   for (int i = 0; i < std::ssize(shards_); ++i)
     report.Merge(co_await base::RunOn(deps_.executor.shard(i), OfShard(i, view)));
   co_return report;

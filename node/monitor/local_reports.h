@@ -1,13 +1,16 @@
 // This node's share of the views that cover the cluster.
 #pragma once
 
-#include <deque>
 #include <memory>
 #include <vector>
 
 #include "base/async/event.h"
+#include "base/metric_sums.h"
 #include "cql/statistics/shard_statistics.h"
+#include "node/monitor/failure_log.h"
+#include "node/monitor/history.h"
 #include "node/monitor/host_facts.h"
+#include "node/monitor/logged_problems.h"
 #include "node/monitor/report.h"
 #include "node/node.h"
 
@@ -16,11 +19,20 @@ namespace tholos::node::monitor {
 // On shard 0. The constructor's arguments outlive it.
 class LocalReports {
  public:
-  LocalReports(Node& node, const NodeOptions& options, const NodeDeps& deps);
+  LocalReports(Node& node, const NodeOptions& options, const NodeDeps& deps,
+               const LoggedProblems& logged);
 
   // Empty if statement statistics are switched off.
   std::vector<cql::ShardStatistics*> statistics() const;
+  // REQUIRES: the history was started. This stops it.
   base::Task<void> RecordHistory(base::Event* stopping);
+  base::Task<void> SampleMetrics(base::Event* stopping);
+  base::Task<base::MetricSums> ReadMetrics() const;
+  // The metrics of 30 to 60 seconds ago.
+  const base::MetricSums& earlier_metrics() const { return earlier_metrics_; }
+  std::vector<Failures> RecentFailures() const;
+  History& history() { return history_; }
+  const LoggedProblems& logged() const { return logged_; }
   // REQUIRES: `view` is not kFindings.
   base::Task<absl::StatusOr<Report>> Make(View view, base::Deadline deadline);
   base::Task<HostFacts> Host() const;
@@ -38,7 +50,9 @@ class LocalReports {
   const NodeOptions& options_;
   const NodeDeps& deps_;
   std::vector<std::unique_ptr<cql::ShardStatistics>> shards_;
-  std::deque<HistorySample> history_;
+  const LoggedProblems& logged_;
+  History history_{node_, options_, deps_};
+  base::MetricSums earlier_metrics_{""};
 };
 
 bool IsUserTable(const data::TableSchema* table);

@@ -15,11 +15,31 @@ namespace tholos::node::monitor {
 namespace {
 
 // In the order of View.
-constexpr std::string_view kViewNames[] = {"statements",       "slow_queries",    "hot_partitions",
-                                           "large_partitions", "metrics_history", "nodes",
-                                           "table_status",     "findings"};
+constexpr std::string_view kViewNames[] = {
+    "statements",          "slow_queries", "hot_partitions", "large_partitions",
+    "metrics_history",     "nodes",        "table_status",   "findings",
+    "metrics_history_48h", "events",       "failures"};
 constexpr size_t kNodesAskedAtOnce = 16;
 constexpr size_t kMissingNodesNamed = 10;
+
+absl::StatusOr<Report> DecodeReport(View view, std::string_view body) {
+  if (view <= View::kFindings) return backup::DecodeRecord<Report>(body, "its report");
+  THOLOS_ASSIGN_OR_RETURN(auto extended, backup::DecodeRecord<ExtendedReport>(body, "its report"));
+  return std::move(extended.report);
+}
+
+// A command without --host would go to whichever cluster the operator's shell defaults to.
+void AddressCommands(const Examination& exam, std::vector<Finding>* findings) {
+  for (Finding& finding : *findings) {
+    for (std::string& command : finding.commands) {
+      const std::string_view comment = command.starts_with("# ") ? "# " : "";
+      const std::string_view line = std::string_view(command).substr(comment.size());
+      if (line.starts_with("tholos ") && !line.starts_with("tholos --host ") &&
+          !line.starts_with("tholos certificates "))
+        command = base::StrCat(comment, exam.Tool(line.substr(line.find(' ') + 1)));
+    }
+  }
+}
 
 }  // namespace
 
@@ -31,15 +51,20 @@ struct Monitor::Survey {
   std::map<base::Endpoint, absl::Status> missing;
 };
 
-Monitor::Monitor(Node& node, const NodeOptions& options, const NodeDeps& deps)
-    : local_(node, options, deps) {
+Monitor::Monitor(Node& node, const NodeOptions& options, const NodeDeps& deps,
+                 const LoggedProblems& logged)
+    : local_(node, options, deps, logged) {
   deps.transport.Handle(rpc::kReportVerb, std::bind_front(&Monitor::Respond, this));
 }
 
-void Monitor::Start() {
-  started_ = true;
-  if (local_.options().statement_statistics)
+base::Task<void> Monitor::Start() {
+  // An embedded node has neither, and no operator.
+  if (local_.options().statement_statistics || local_.options().host_facts) {
+    co_await local_.history().Start();
     base::Scope::Spawn(local_.RecordHistory(&stopping_), gate_.Enter());
+    base::Scope::Spawn(local_.SampleMetrics(&stopping_), gate_.Enter());
+  }
+  started_ = true;
 }
 
 base::Task<void> Monitor::Stop() {
@@ -62,6 +87,8 @@ base::Task<absl::StatusOr<Report>> Monitor::OwnReport(View view, base::Deadline 
     // A slow check must leave time to send the other findings.
     const base::MonotonicTime now = local_.deps().clock.Now();
     Examination exam{local_, host, now + (deadline - now) / 2};
+    co_await CheckSymptoms(&exam);
+    CheckSwitches(&exam);
     co_await CheckNode(&exam);
     co_await CheckTables(&exam);
     report.Merge({.findings = std::move(exam.findings)});
@@ -83,6 +110,8 @@ base::Task<absl::StatusOr<std::string>> Monitor::Respond(rpc::Incoming request) 
       const Report report,
       co_await base::RunOn(local_.deps().executor.shard(0),
                            OwnReport(static_cast<View>(view), request.deadline)));
+  if (static_cast<View>(view) > View::kFindings)
+    co_return backup::EncodeRecord(ExtendedReport{report});
   co_return backup::EncodeRecord(report);
 }
 
@@ -98,7 +127,7 @@ base::Task<absl::StatusOr<Report>> Monitor::Ask(ring::NodeInfo node, View view,
   if (absl::IsUnimplemented(body.status()))
     co_return absl::UnimplementedError("it runs an earlier release");
   if (!body.ok()) co_return body.status();
-  THOLOS_CO_ASSIGN_OR_RETURN(Report report, backup::DecodeRecord<Report>(*body, "its report"));
+  THOLOS_CO_ASSIGN_OR_RETURN(Report report, DecodeReport(view, *body));
   if (report.responders.size() != 1 || report.responders[0].id != node.id)
     co_return absl::UnavailableError("another node has its address");
   co_return report;
@@ -117,9 +146,10 @@ base::Task<void> Monitor::AskWaitingNodes(Survey* survey) {
   }
 }
 
-base::Task<void> Monitor::AddClusterFindings(Survey* survey) {
+base::Task<void> Monitor::AddClusterFindings(Survey* survey, base::Deadline deadline) {
   HostFacts host = co_await local_.Host();
-  Examination exam{local_, std::move(host), survey->deadline};
+  Examination exam{local_, std::move(host), deadline};
+  co_await CheckAvailability(&exam);
   CheckCluster(&exam);
   for (Finding& finding : survey->report.findings) {
     const auto is_subject = [&finding](const auto& entry) {
@@ -142,11 +172,12 @@ base::Task<void> Monitor::AddClusterFindings(Survey* survey) {
     if (!absl::IsUnimplemented(why)) {
       finding.advice =
           "Run the doctor again. If the node stays silent, read its log and restart it.";
-      finding.commands = {RestartCommand(node)};
+      finding.commands = {StartCommand(node), RestartCommand(node)};
     }
     exam.Add(std::move(finding));
   }
   survey->report.Merge({.findings = std::move(exam.findings)});
+  AddressCommands(exam, &survey->report.findings);
 }
 
 base::Task<absl::StatusOr<cql::ClusterViewRows>> Monitor::Read(std::string name,
@@ -167,7 +198,7 @@ base::Task<absl::StatusOr<cql::ClusterViewRows>> Monitor::Read(std::string name,
   std::vector<base::Task<void>> askers;
   while (askers.size() < kNodesAskedAtOnce) askers.push_back(AskWaitingNodes(&survey));
   co_await base::WhenAll(std::move(askers));
-  if (view == View::kFindings) co_await AddClusterFindings(&survey);
+  if (view == View::kFindings) co_await AddClusterFindings(&survey, deadline);
 
   cql::ClusterViewRows rows = RowsOfReport(view, survey.report, local_.node(), clock.WallSeconds());
   for (const auto& [node, why] : survey.missing) {

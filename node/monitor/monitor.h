@@ -15,9 +15,10 @@ namespace tholos::node::monitor {
 class Monitor {
  public:
   // Before the transport starts.
-  Monitor(Node& node, const NodeOptions& options, const NodeDeps& deps);
+  Monitor(Node& node, const NodeOptions& options, const NodeDeps& deps,
+          const LoggedProblems& logged);
   // When all other parts of the node have started.
-  void Start();
+  base::Task<void> Start();
   // After the transport has stopped.
   base::Task<void> Stop();
 
@@ -31,7 +32,7 @@ class Monitor {
   base::Task<absl::StatusOr<Report>> Ask(ring::NodeInfo node, View view, base::Deadline deadline);
   base::Task<absl::StatusOr<std::string>> Respond(rpc::Incoming request);
   base::Task<absl::StatusOr<Report>> OwnReport(View view, base::Deadline deadline);
-  base::Task<void> AddClusterFindings(Survey* survey);
+  base::Task<void> AddClusterFindings(Survey* survey, base::Deadline deadline);
 
   LocalReports local_;
   bool started_ = false;

@@ -4,7 +4,6 @@
 #include "backup/schedule.h"
 #include "backup/service.h"
 #include "backup/text.h"
-#include "base/metric_sums.h"
 #include "cluster/metadata_log.h"
 #include "node/monitor/doctor.h"
 #include "node/node_options.h"
@@ -22,9 +21,10 @@ void CheckPeersAreUp(Examination& exam) {
          "node_down",
          peer.info.internode.ToString(),
          "it sends no heartbeats",
-         "Start it, or check the network if it is running. If it is lost, replace it "
+         "Start it. If it is running, check the network and whether it hangs. If it is lost, "
+         "replace it "
          "(docs/runbooks/dead-node.md).",
-         {RestartCommand(peer.info.internode)}});
+         {StartCommand(peer.info.internode)}});
   }
 }
 
@@ -36,9 +36,11 @@ void CheckWallClock(Examination& exam) {
       offsets.push_back(*peer.clock_offset);
   // Two nodes have no majority, so both report their difference.
   if (offsets.size() == 1) ahead = -offsets[0];
-  if (absl::AbsDuration(ahead) < absl::Seconds(1)) return;
+  if (absl::AbsDuration(ahead) <= absl::Milliseconds(500)) return;
+  const uint8_t severity =
+      absl::AbsDuration(ahead) < absl::Seconds(1) ? Finding::kNotice : Finding::kWarning;
   exam.Add(
-      {exam.node.skew().TooWrong() ? Finding::kCritical : Finding::kWarning,
+      {exam.node.skew().TooWrong() ? Finding::kCritical : severity,
        "clock_skew",
        "",
        base::StrCat(
@@ -92,10 +94,12 @@ void CheckCertificateExpiry(Examination& exam) {
     }
     const absl::Duration left = absl::Seconds(expiry - exam.now_seconds);
     if (left > absl::Hours(30 * 24)) continue;
+    std::string hosts;
+    for (const std::string& host : exam.host.certificate_hosts) hosts += ShellWord(host) + " ";
     const std::string command =
-        file.ends_with("/node.crt")
-            ? base::StrCat("tholos certificates node \"$CA_DIRECTORY\" ", ShellWord(exam.self.host),
-                           " --out ", ShellWord(file.substr(0, file.rfind('/'))))
+        file.ends_with("/node.crt") && !hosts.empty()
+            ? base::StrCat("tholos certificates node \"$CA_DIRECTORY\" ", hosts, "--out ",
+                           ShellWord(file.substr(0, file.rfind('/'))))
             : "tholos certificates show " + ShellWord(file);
     exam.Add({left < absl::Hours(3 * 24) ? Finding::kCritical : Finding::kWarning,
               "certificate_expiry",
@@ -131,27 +135,16 @@ base::Task<void> CheckAccess(Examination* exam) {
   const absl::Status admitted = co_await exam->node.queries().CheckLogin(
       Identity::Role(Identity::kAnonymous), exam->deadline);
   if (admitted.ok()) {
-    exam->Add({Finding::kWarning,
-               "anonymous_role",
-               exam->node.cluster_name(),
-               "clients without a login are admitted as the role anonymous",
-               "Give every client a login, and then drop the role.",
-               {CqlCommand("DROP ROLE anonymous")}});
+    exam->Add(
+        {Finding::kWarning,
+         "anonymous_role",
+         exam->node.cluster_name(),
+         "clients without a login are admitted as the role anonymous",
+         "Give every client a login, and then drop the role.",
+         {Destructive(CqlCommand("DROP ROLE anonymous"), "CUTS OFF clients without a login")}});
   } else if (!absl::IsPermissionDenied(admitted)) {
     exam->NotChecked("roles", admitted);
   }
-}
-
-void CheckCommitLogs(Examination& exam) {
-  const uint64_t failed =
-      base::MetricSums(exam.local.deps().metrics.RenderText()).Of("tholos_commitlog_failed");
-  if (failed == 0) return;
-  exam.Add({Finding::kCritical,
-            "commitlog_failed",
-            "",
-            base::StrCat(failed, " of its shards refuse writes after a disk error"),
-            "Check the disk, and restart the node if it is healthy (docs/runbooks/sync-failed.md).",
-            {RestartCommand(exam.self)}});
 }
 
 void CheckLogShipping(Examination& exam) {
@@ -177,7 +170,7 @@ base::Task<void> CheckNode(Examination* exam) {
   CheckPeersAreUp(*exam);
   CheckWallClock(*exam);
   CheckCertificateExpiry(*exam);
-  CheckCommitLogs(*exam);
+
   CheckLogShipping(*exam);
   co_await CheckDiskSpace(exam);
   co_await CheckAccess(exam);

@@ -43,6 +43,9 @@ void Finding::Merge(const Finding& other) {
   if (other.severity > severity) {
     severity = other.severity;
     evidence = other.evidence;
+    advice = other.advice;
+    keyspace = other.keyspace;
+    table = other.table;
   }
   AppendMissing(other.commands, &commands);
   AppendMissing(other.nodes, &nodes);
@@ -56,6 +59,16 @@ void HistorySample::Merge(const HistorySample& other) {
   requests.Merge(other.requests);
   load_bytes += other.load_bytes;
   nodes += other.nodes;
+}
+
+void HistoryEvent::Merge(const HistoryEvent& other) { AppendMissing(other.nodes, &nodes); }
+
+void Failures::Merge(const Failures& other) {
+  total += other.total;
+  last_minute += other.last_minute;
+  if (other.last_micros <= last_micros) return;
+  last_micros = other.last_micros;
+  last_error = other.last_error;
 }
 
 void TableSummary::Merge(const TableSummary& other) {
@@ -89,6 +102,15 @@ void Report::Merge(Report other) {
   MergeByKey(
       std::move(other.findings),
       [](const Finding& f) { return std::tie(f.check, f.subject, f.partition); }, &findings);
+  MergeByKey(
+      std::move(other.events),
+      [](const HistoryEvent& e) { return std::tie(e.seconds, e.kind, e.description); }, &events);
+  KeepHeaviest(5000, &HistoryEvent::seconds, &events);
+  MergeByKey(
+      std::move(other.failures),
+      [](const Failures& f) { return std::tie(f.kind, f.keyspace, f.table, f.datacenter); },
+      &failures);
+  KeepHeaviest(2000, &Failures::last_micros, &failures);
 }
 
 }  // namespace tholos::node::monitor

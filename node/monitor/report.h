@@ -19,8 +19,15 @@ enum class View : uint8_t {
   kMetricsHistory,
   kNodes,
   kTableStatus,
-  kFindings
+  kFindings,
+  // The responses to these are an ExtendedReport.
+  kLongHistory,
+  kEvents,
+  kFailures
 };
+
+// As the keyspace of a record: a role needs SELECT on all keyspaces to see it.
+inline constexpr char kAnyKeyspace[] = "*";
 
 struct Finding {
   static constexpr uint8_t kNotice = 0;
@@ -35,7 +42,7 @@ struct Finding {
   std::vector<std::string> commands;  // for a shell
   std::string keyspace;               // If set, a role needs SELECT to see the finding.
   std::string table;
-  std::string partition;           // Only this and `commands` may have users' data.
+  std::string partition;           // Only this, `commands` and a quoted error may have users' data.
   std::vector<std::string> nodes;  // that report it
 
   void Merge(const Finding& other);
@@ -53,16 +60,48 @@ struct LargePartition {
   static auto Fields(auto& m) { return std::tie(m.name, m.bytes, m.node); }
 };
 
-// The requests that ended in the kSeconds before a wall time.
+// The requests that ended in the kSeconds, or kLongSeconds, before a wall time.
 struct HistorySample {
   static constexpr int64_t kSeconds = 5;
-  static constexpr size_t kKept = 3600 / kSeconds;
+  static constexpr int64_t kKeptSeconds = 3600;
+  static constexpr int64_t kLongSeconds = 300;
+  static constexpr int64_t kLongKeptSeconds = 48 * kKeptSeconds;
   int64_t end_seconds = 0;  // a multiple of kSeconds
   cql::RequestTotals requests;
   uint64_t load_bytes = 0;
   uint64_t nodes = 1;
   void Merge(const HistorySample& other);
   static auto Fields(auto& m) { return std::tie(m.end_seconds, m.requests, m.load_bytes, m.nodes); }
+};
+
+struct HistoryEvent {
+  int64_t seconds = 0;
+  std::string kind;  // start, stop, crash, ring, schema or settings
+  std::string description;
+  std::string keyspace;            // If set, a role needs SELECT to see the event.
+  std::vector<std::string> nodes;  // that recorded it
+  void Merge(const HistoryEvent& other);
+  static auto Fields(auto& m) {
+    return std::tie(m.seconds, m.kind, m.description, m.keyspace, m.nodes);
+  }
+};
+
+// The error responses of one kind for one table.
+struct Failures {
+  std::string kind;
+  std::string keyspace;  // empty: unknown, or several
+  std::string table;
+  std::string datacenter;     // of the coordinator
+  bool is_rejection = false;  // The request was at fault.
+  uint64_t total = 0;
+  uint64_t last_minute = 0;
+  int64_t last_micros = 0;
+  std::string last_error;
+  void Merge(const Failures& other);
+  static auto Fields(auto& m) {
+    return std::tie(m.kind, m.keyspace, m.table, m.datacenter, m.is_rejection, m.total,
+                    m.last_minute, m.last_micros, m.last_error);
+  }
 };
 
 struct TableSummary {
@@ -103,6 +142,8 @@ struct Report {
   std::vector<HistorySample> history;
   std::vector<TableSummary> tables;
   std::vector<Finding> findings;
+  std::vector<HistoryEvent> events;
+  std::vector<Failures> failures;
 
   // Combines the records with equal keys, and cuts each ranking to its bound.
   void Merge(Report other);
@@ -110,6 +151,11 @@ struct Report {
     return std::tie(m.responders, m.statements, m.slow, m.hot, m.large, m.history, m.tables,
                     m.findings);
   }
+};
+
+struct ExtendedReport {
+  Report report;
+  static auto Fields(auto& m) { return std::tie(m.report, m.report.events, m.report.failures); }
 };
 
 }  // namespace tholos::node::monitor

@@ -61,6 +61,11 @@ void CheckRepairOf(Examination& exam, const repair::TableStatus& status) {
   }
 }
 
+std::string ShortenGrace(const data::TableSchema& table) {
+  return CqlCommand("ALTER TABLE " + NameInCql(table) + " WITH tombstone_gc = {'mode': 'repair'}") +
+         "  # cuts the grace period, also of hints, to an hour: wait that long";
+}
+
 void CheckTombstonesOf(Examination& exam, const data::TableSchema& table,
                        const storage::TableStats& stats) {
   const bool are_droppable =
@@ -77,9 +82,7 @@ void CheckTombstonesOf(Examination& exam, const data::TableSchema& table,
                   "Reads have to skip them. Compaction purges them once they are repaired and "
                   "their grace period is over (docs/repair.md)."};
   if (!are_droppable && data::GraceSeconds(table) > 3600)
-    finding.commands.push_back(
-        CqlCommand("ALTER TABLE " + NameInCql(table) + " WITH tombstone_gc = {'mode': 'repair'}") +
-        "  # cuts the grace period, also of hints, to an hour: wait that long");
+    finding.commands.push_back(ShortenGrace(table));
   finding.commands.push_back("tholos repair " + ShellWord(table.QualifiedName()));
   finding.commands.push_back(exam.Tool("compact " + ShellWord(table.QualifiedName())));
   exam.Add(table, std::move(finding));
@@ -105,20 +108,31 @@ void CheckRateOf(Examination& exam, const cql::HotPartition& partition) {
   const auto table = exam.state->schema().FindTable(partition.name.table);
   const coordinator::PartitionRateLimits& limits = exam.local.options().partition_rates;
   for (const auto& [kind, counts, limit] :
-       {std::tuple("reads", &partition.reads, limits.reads_per_second),
-        std::tuple("writes", &partition.writes, limits.writes_per_second)}) {
+       {std::tuple("reads", &partition.reads, limits.reads_per_second.get()),
+        std::tuple("writes", &partition.writes, limits.writes_per_second.get())}) {
     const uint64_t rate = cql::SumOfCounts(*counts, 10) / 10;
     if (!IsUserTable(table.get()) || limit != 0 || rate < kHotRequestsPerSecond) continue;
-    exam.Add(*table,
-             {.check = "hot_partition",
-              .subject = base::StrCat(" (", kind, ")"),
-              .evidence = base::StrCat(exam.self.host, " coordinates ", rate, " ", kind,
-                                       " a second of one partition"),
-              .advice = "One shard of each replica serves them all. Spread them over more keys. "
-                        "Until then a limit protects other requests: it refuses the excess.",
-              .commands = exam.Configure(
-                  {base::StrCat("partition_", kind, "_per_second: ", kHotRequestsPerSecond)}),
-              .partition = ShownKey(*table, partition.name)});
+    Finding finding{
+        .severity = Finding::kNotice,
+        .check = "hot_partition",
+        .subject = base::StrCat(" (", kind, ")"),
+        .evidence = base::StrCat(exam.self.host, " coordinates ", rate, " ", kind,
+                                 " a second of one partition"),
+        .advice = "One shard of each replica serves them all. Spread them over more keys.",
+        .partition = ShownKey(*table, partition.name)};
+    if (std::ranges::any_of(exam.findings, [](const Finding& f) {
+          return f.check == "slow_requests" ||
+                 (f.check == "failing_requests" && !f.subject.starts_with("unavailable"));
+        })) {
+      finding.severity = Finding::kWarning;
+      finding.advice +=
+          " Requests are slow or fail on that node, and a limit protects the other keys.";
+      finding.commands = {
+          Destructive(exam.Tool(base::StrCat("settings set partition_", kind,
+                                             "_per_second=", kHotRequestsPerSecond)),
+                      "REFUSES the excess")};
+    }
+    exam.Add(*table, std::move(finding));
   }
 }
 
@@ -140,14 +154,45 @@ void CheckScansOf(Examination& exam, const cql::StatementStats& stats) {
       std::ranges::count(data::IndexesOf(*table), stats.scanned_for, &data::IndexSchema::column) >
           0)
     return;
-  exam.Add(*table,
-           {Finding::kWarning, "scanning_statement",
-            stats.scanned_for.empty() ? "" : " (" + data::QuoteName(stats.scanned_for) + ")",
-            base::StrCat(stats.name.query, " scanned the table ", stats.scans, " times, and read ",
-                         stats.rows_read, " rows to return ", stats.rows_returned),
-            "Restrict the partition key, or index the filtered column that matches the fewest "
-            "rows. A map may need KEYS(...) or ENTRIES(...).",
-            IndexCommands(*table, table->Find(stats.scanned_for))});
+  exam.Add(
+      *table,
+      {Finding::kWarning, "scanning_statement",
+       stats.scanned_for.empty() ? "" : " (" + data::QuoteName(stats.scanned_for) + ")",
+       base::StrCat(stats.name.query, " scanned the table ", stats.scans, " times, and read ",
+                    stats.rows_read, " rows to return ", stats.rows_returned),
+       stats.scanned_for.empty()
+           ? "Restrict the partition key. An index helps only with a filter that few rows match."
+           : "At most 1 % of the rows matched, so an index helps. It adds work to each write.",
+       IndexCommands(*table, table->Find(stats.scanned_for))});
+}
+
+void CheckTombstoneReadsOf(Examination& exam, const cql::StatementStats& stats) {
+  const auto table = exam.state->schema().FindTable(stats.name.keyspace, stats.name.table);
+  if (table == nullptr || stats.tombstone_calls < kRepeatedScans ||
+      stats.last_tombstone_call_micros / 1'000'000 < exam.now_seconds - 240)
+    return;
+  Finding finding{
+      Finding::kWarning, "tombstone_reads", "",
+      base::StrCat(stats.name.query, " skipped ", stats.tombstones, " tombstones to read ",
+                   stats.rows_read, " rows"),
+      "Begin the read after the deleted rows, or delete them as one range. Compaction purges "
+      "tombstones once they are repaired and their grace period is over (docs/repair.md)."};
+  if (data::GraceSeconds(*table) > 3600) finding.commands = {ShortenGrace(*table)};
+  exam.Add(*table, std::move(finding));
+}
+
+void CheckAutoCompactionOf(Examination& exam, const data::TableSchema& table,
+                           const storage::TableStats& stats) {
+  if (stats.compacts_by_itself) return;
+  exam.Add({Finding::kNotice,
+            "switched_off",
+            "automatic compaction in " + table.keyspace,
+            base::StrCat(table.QualifiedName(), " has ", stats.sstables, " SSTables on ",
+                         exam.self.host),
+            "Reads slow down as SSTables pile up. Switch it on, also in the table's compaction "
+            "option if it is off there.",
+            {exam.Tool("nodetool enableautocompaction " + ShellWord(table.keyspace))},
+            table.keyspace});
 }
 
 void CheckPaxosVotes(Examination& exam) {
@@ -207,7 +252,10 @@ base::Task<void> CheckTables(Examination* exam) {
   for (const auto& table : exam->state->schema().tables()) {
     if (!IsUserTable(table.get())) continue;
     const auto stats = co_await exam->node.engine().Stats(table->id);
-    if (stats.ok()) CheckTombstonesOf(*exam, *table, *stats);
+    if (stats.ok()) {
+      CheckTombstonesOf(*exam, *table, *stats);
+      CheckAutoCompactionOf(*exam, *table, *stats);
+    }
     if (!stats.ok() && !absl::IsNotFound(stats.status()))
       exam->NotChecked("tombstones", stats.status());
   }
@@ -222,7 +270,10 @@ base::Task<void> CheckTables(Examination* exam) {
   const Report rates = co_await ReportToCheck(exam, View::kHotPartitions, "hot partitions");
   for (const cql::HotPartition& partition : rates.hot) CheckRateOf(*exam, partition);
   const Report calls = co_await ReportToCheck(exam, View::kStatements, "statements");
-  for (const cql::StatementStats& stats : calls.statements) CheckScansOf(*exam, stats);
+  for (const cql::StatementStats& stats : calls.statements) {
+    CheckScansOf(*exam, stats);
+    CheckTombstoneReadsOf(*exam, stats);
+  }
 }
 
 }  // namespace tholos::node::monitor

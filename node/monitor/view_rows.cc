@@ -60,15 +60,15 @@ Cells CellsOf(const cql::SlowStatement& slow) {
   return row;
 }
 
-Cells CellsOf(const HistorySample& sample, const std::string& cluster_name) {
+Cells CellsOf(const HistorySample& sample, const std::string& cluster_name, double seconds) {
   const auto& [reads, writes, errors] = sample.requests;
   Cells row = {{"cluster_name", cluster_name},
                {"timestamp", CountCell(sample.end_seconds * 1000)},
                {"nodes", CountCell(sample.nodes)},
                {"load_bytes", CountCell(sample.load_bytes)},
-               {"reads_per_second", QuotientCell(reads.count(), HistorySample::kSeconds)},
-               {"writes_per_second", QuotientCell(writes.count(), HistorySample::kSeconds)},
-               {"errors_per_second", QuotientCell(errors, HistorySample::kSeconds)}};
+               {"reads_per_second", QuotientCell(reads.count(), seconds)},
+               {"writes_per_second", QuotientCell(writes.count(), seconds)},
+               {"errors_per_second", QuotientCell(errors, seconds)}};
   const auto add = [&row](std::string_view column, const cql::Latencies& latencies, double part) {
     if (latencies.count() > 0) row[column] = QuotientCell(latencies.PercentileMicros(part), 1000);
   };
@@ -95,6 +95,34 @@ Cells CellsOf(const TableSummary& table, const backup::Schedule& backups) {
   return row;
 }
 
+// These cells decide which roles see the row.
+void AddTableCells(const std::string& keyspace, const std::string& table, Cells* row) {
+  if (!keyspace.empty())
+    row->insert(
+        {{"keyspace_name", keyspace == kAnyKeyspace ? "" : keyspace}, {"table_name", table}});
+}
+
+Cells CellsOf(const HistoryEvent& event, const std::string& cluster_name) {
+  Cells row = {{"cluster_name", cluster_name},
+               {"timestamp", CountCell(event.seconds * 1000)},
+               {"kind", event.kind},
+               {"description", event.description},
+               {"nodes", cql::RowCollector::TextList(event.nodes)}};
+  AddTableCells(event.keyspace, "", &row);
+  return row;
+}
+
+Cells CellsOf(const Failures& failures) {
+  return {{"kind", failures.kind},
+          {"datacenter", failures.datacenter},
+          {"keyspace_name", failures.keyspace},
+          {"table_name", failures.table},
+          {"last_at", CountCell(failures.last_micros / 1000)},
+          {"last_error", failures.last_error},
+          {"last_minute", CountCell(failures.last_minute)},
+          {"total", CountCell(failures.total)}};
+}
+
 Cells CellsOf(Finding finding) {
   constexpr const char* kSeverities[] = {"notice", "warning", "critical"};
   std::ranges::sort(finding.nodes);
@@ -106,8 +134,7 @@ Cells CellsOf(Finding finding) {
                {"advice", finding.advice},
                {"commands", cql::RowCollector::TextList(finding.commands)},
                {"nodes", cql::RowCollector::TextList(finding.nodes)}};
-  if (!finding.keyspace.empty())
-    row.insert({{"keyspace_name", finding.keyspace}, {"table_name", finding.table}});
+  AddTableCells(finding.keyspace, finding.table, &row);
   return row;
 }
 
@@ -189,10 +216,17 @@ cql::ClusterViewRows RowsOfReport(View view, const Report& report, Node& node,
     add_of_table(name.table, &name, {{"size_bytes", CountCell(bytes)}, {"node", address}});
   const backup::Schedule backups = backup::Schedule::Of(*node.metadata().metadata());
   for (const auto& table : report.tables) add_of_table(table.id, nullptr, CellsOf(table, backups));
+  for (const auto& failures : report.failures) rows.push_back(CellsOf(failures));
+  const bool is_hour = view == View::kMetricsHistory;
+  const int64_t since =
+      now_seconds - (is_hour ? HistorySample::kKeptSeconds : HistorySample::kLongKeptSeconds);
+  for (const auto& event : report.events)
+    if (event.seconds >= since) rows.push_back(CellsOf(event, node.cluster_name()));
   // Some nodes may not have taken the sample of the present second yet.
   for (const auto& sample : report.history)
-    if (sample.end_seconds < now_seconds && sample.end_seconds >= now_seconds - 3600)
-      rows.push_back(CellsOf(sample, node.cluster_name()));
+    if (sample.end_seconds < now_seconds && sample.end_seconds >= since)
+      rows.push_back(CellsOf(sample, node.cluster_name(),
+                             is_hour ? HistorySample::kSeconds : HistorySample::kLongSeconds));
   return {.rows = std::move(rows)};
 }
 

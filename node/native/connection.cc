@@ -12,6 +12,7 @@
 #include "base/real/real_loop.h"
 #include "cql/protocol/error.h"
 #include "cql/protocol/segment.h"
+#include "node/monitor/failure_log.h"
 #include "node/native/peer.h"
 #include "node/native/shard_server.h"
 
@@ -276,6 +277,9 @@ void Connection::OnBroken(const FrameStream::Result& result) {
 }
 
 void Connection::AnswerError(uint8_t version, int16_t stream, const absl::Status& status) {
+  // Drivers negotiate the protocol version by errors.
+  if (state_ != State::kNew && server_.deps().failures != nullptr)
+    server_.deps().failures->Note(status);
   if (closed()) return;
   ResponseFrame frame(version, stream, &frames_);
   if (const auto trace = base::GetTracingId(status)) frame.PutTracingId(*trace);

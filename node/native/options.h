@@ -12,12 +12,17 @@
 #include "base/executor.h"
 #include "base/log.h"
 #include "base/metrics.h"
+#include "base/tunable.h"
 #include "cql/auth/authenticator.h"
 #include "cql/clients.h"
 #include "cql/query_processor.h"
 #include "node/request_slots.h"
 #include "rpc/tls/tls.h"
 #include "storage/request_memory.h"
+
+namespace tholos::node::monitor {
+class FailureLog;
+}
 
 namespace tholos::node::native {
 
@@ -52,7 +57,7 @@ struct ServerOptions {
   int64_t output_bytes_max = 8 << 20;
   // Requests that a shard's connections run side by side.
   RequestSlotsOptions slots;
-  absl::Duration request_timeout = absl::Seconds(10);
+  base::Tunable<absl::Duration> request_timeout = absl::Seconds(10);
   // From the accept until the client may send requests.
   absl::Duration handshake_timeout = absl::Seconds(10);
   // Without any byte from the client and nothing in work. Infinite: drivers keep connections open
@@ -77,6 +82,7 @@ struct ServerDeps {
   base::Log& log;
   cql::ClientList* clients = nullptr;        // null: nobody asks who is connected
   storage::RequestMemory* memory = nullptr;  // null: there is no more than node_bytes_max
+  monitor::FailureLog* failures = nullptr;
 };
 
 }  // namespace tholos::node::native

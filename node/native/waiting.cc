@@ -109,7 +109,7 @@ absl::Status Connection::Receiver::Reserve(size_t bytes) {
 bool Connection::GrowPage(Ticket* ticket, int64_t bytes) {
   // Small pages clear a backlog before the requests in it time out.
   const absl::Duration left = ticket->deadline - server_.deps().clock.Now();
-  if (ticket->waited && left < server_options_.request_timeout * 3 / 4) return false;
+  if (ticket->waited && left < server_options_.request_timeout.get() * 3 / 4) return false;
   ShardBytes& budget = server_.budget();
   const int64_t more = budget.GrowthOfPage(bytes, ticket->charge);
   if (more > 0 && !budget.Fits(more, ShardBytes::Part::kShared)) {

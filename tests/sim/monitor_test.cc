@@ -1,8 +1,10 @@
 // Statement statistics and the doctor in a simulated cluster.
+#include <deque>
 #include <map>
 
 #include "base/strings.h"
 #include "cql/parser.h"
+#include "cql/rows.h"
 #include "cql/statistics/normalize.h"
 #include "cql/statistics/shard_statistics.h"
 #include "gmock/gmock.h"
@@ -164,6 +166,160 @@ TEST(Doctor, ReportsAKilledNodeAtEveryMomentUntilItIsBack) {
     }
     EXPECT_EQ(world.Findings("node_down") + world.Findings("not_checked"), 0) << seed;
   }
+}
+
+// Ten requests a second go through the nodes that serve.
+class Application {
+ public:
+  explicit Application(SimCluster& cluster) : cluster_(cluster) {}
+
+  void RunFor(absl::Duration span) {
+    for (int64_t left = absl::ToInt64Milliseconds(span) / 100; left > 0; --left) {
+      const int n = ++sent_ % 3;
+      if (cluster_.serving(n))
+        cluster_.Query(n,
+                       base::StrCat(sent_ % 2 == 0 ? "SELECT v FROM m.t WHERE c = 0 AND k = "
+                                                   : "UPDATE m.t SET v = 'v' WHERE c = 0 AND k = ",
+                                    sent_ % 101),
+                       AtLevel(coordinator::ConsistencyLevel::kQuorum), absl::Seconds(2),
+                       [ended = ended_, &simulation = cluster_.simulation()](const auto& result) {
+                         ended->emplace_back(simulation.now(), result.ok());
+                       });
+      cluster_.simulation().RunFor(absl::Milliseconds(100));
+    }
+  }
+  bool SawFailuresInTheLastMinute() {
+    while (!ended_->empty() &&
+           cluster_.simulation().now() - ended_->front().first > absl::Minutes(1))
+      ended_->pop_front();
+    return 100 * std::ranges::count(*ended_, false, &Outcome::second) > std::ssize(*ended_);
+  }
+
+ private:
+  using Outcome = std::pair<base::MonotonicTime, bool>;
+  SimCluster& cluster_;
+  int sent_ = 0;
+  std::shared_ptr<std::deque<Outcome>> ended_ = std::make_shared<std::deque<Outcome>>();
+};
+
+// The evidence of all warnings and critical findings, except that this cluster has no backup.
+std::string Alarms(MonitoredCluster& world) {
+  std::string alarms;
+  const cql::QueryResult findings =
+      world.Run("SELECT check_name, severity, evidence FROM system_views.findings");
+  for (const auto& row : cql::DecodeRows(std::get<cql::RowsResult>(findings.result)))
+    if (row[0] != "no_backup" && row[1] != "notice")
+      base::StrAppend(&alarms, row[0].value_or(""), ": ", row[2].value_or(""), "\n");
+  return alarms;
+}
+
+// Node 0, which the doctor asks, stays up.
+void StartFault(SimCluster& cluster, base::RandomStream& random) {
+  const double share = 0.1 * static_cast<double>(1 + random.Below(9));
+  switch (random.Below(6)) {
+    case 0:
+      cluster.network().SetFilter([&random, share](const rpc::SimNetwork::Sent& sent) {
+        return sent.verb == rpc::Verb::kWrite && random.Chance(share) ? absl::InfiniteDuration()
+                                                                      : absl::ZeroDuration();
+      });
+      break;
+    case 1:
+      cluster.network().Isolate(cluster.name(static_cast<int>(random.Below(3))));
+      break;
+    case 2:
+      for (const int n : {1, 2})
+        cluster.machine(n).files().faults() = {.stalls = share / 10, .stall = absl::Seconds(3)};
+      break;
+    case 3:
+      for (const int n : {1, 2}) cluster.machine(n).files().faults().sync_errors = share;
+      break;
+    case 4:
+      cluster.SetLinkFaults({.loss = share / 3});
+      break;
+    default:
+      for (const int n : {1, 2}) cluster.Kill(n);
+  }
+}
+
+void EndFault(SimCluster& cluster) {
+  cluster.network().SetFilter(nullptr);
+  cluster.network().HealAll();
+  cluster.SetLinkFaults({});
+  for (const int n : {1, 2}) {
+    if (std::exchange(cluster.machine(n).files().faults(), {}).sync_errors > 0) cluster.Kill(n);
+    if (!cluster.machine(n).running()) cluster.Boot(n);
+  }
+}
+
+struct Verdicts {
+  int with_failures = 0;
+  int wrongly_healthy = 0;
+};
+
+void JudgeDoctor(uint64_t seed, const base::SeededBugs& bugs, Verdicts* verdicts) {
+  base::RandomStream random(seed);
+  MonitoredCluster world(seed, bugs);
+  Application application(world.cluster);
+  application.RunFor(absl::Seconds(30));
+  EXPECT_EQ(Alarms(world), "") << seed;
+  StartFault(world.cluster, random);
+  const uint64_t fault_steps = 1 + random.Below(15);
+  for (uint64_t step = 0; step < fault_steps + 12; ++step) {
+    if (step == fault_steps) EndFault(world.cluster);
+    application.RunFor(absl::Seconds(5));
+    if (!application.SawFailuresInTheLastMinute()) continue;
+    ++verdicts->with_failures;
+    if (Alarms(world).empty()) ++verdicts->wrongly_healthy;
+  }
+  application.RunFor(absl::Minutes(1));
+  EXPECT_EQ(Alarms(world), "") << seed;
+}
+
+// --gtest_repeat goes on to further seeds.
+TEST(Doctor, IsNeverContentWhileRequestsFailAndIsContentAfterRecovery) {
+  static uint64_t seed = 0;
+  Verdicts verdicts;
+  for (int i = 0; i < 20; ++i) {
+    JudgeDoctor(++seed, {}, &verdicts);
+    ASSERT_EQ(verdicts.wrongly_healthy, 0) << seed;
+  }
+  EXPECT_GT(verdicts.with_failures, 100);
+}
+
+TEST(Doctor, OneThatIgnoresFailuresIsFoundOut) {
+  Verdicts verdicts;
+  for (uint64_t seed = 1; seed <= 20 && verdicts.wrongly_healthy == 0; ++seed)
+    JudgeDoctor(seed, {"failures_unreported"}, &verdicts);
+  EXPECT_GT(verdicts.wrongly_healthy, 0);
+}
+
+TEST(ClusterViews, HistoryAndEventsOutliveAPowerLoss) {
+  MonitoredCluster world(4);
+  for (int i = 0; i < 30; ++i) world.Run("INSERT INTO m.t (k, c) VALUES (1, 1)", i % 3);
+  world.cluster.simulation().RunFor(absl::Seconds(70));
+  for (int n = 0; n < 3; ++n) {
+    world.cluster.PowerLoss(n);
+    world.cluster.Boot(n);
+  }
+  world.cluster.simulation().RunFor(absl::Minutes(6));
+  EXPECT_EQ(world.Number("SELECT cast(round(sum(writes_per_second) * 300) AS bigint) FROM "
+                         "system_views.metrics_history_48h"),
+            30);
+  EXPECT_EQ(world.Number("SELECT count(*) FROM system_views.events WHERE kind = 'crash'"), 3);
+  EXPECT_EQ(world.Number("SELECT count(*) FROM system_views.events WHERE kind = 'start'"), 6);
+  EXPECT_GE(world.Number("SELECT count(*) FROM system_views.events WHERE kind = 'schema'"), 1);
+}
+
+TEST(ClusterViews, HistoryEndsAfter48Hours) {
+  SimCluster cluster(
+      {.places = std::vector<Place>(1),
+       .shards = 1,
+       .configure = [](int, node::NodeOptions& options) { options.statement_statistics = true; }});
+  cluster.Boot(0);
+  cluster.simulation().RunFor(absl::Hours(49));
+  const auto samples = cluster.QueryAndWait(0, "SELECT * FROM system_views.metrics_history_48h");
+  ASSERT_TRUE(samples.ok());
+  EXPECT_NEAR(std::get<cql::RowsResult>(samples->result).row_count, 48 * 12, 1);
 }
 
 }  // namespace

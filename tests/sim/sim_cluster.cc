@@ -8,6 +8,7 @@
 #include "absl/strings/match.h"
 #include "base/strings.h"
 #include "data/read.h"
+#include "node/monitor/failure_log.h"
 #include "node/node_options.h"
 
 namespace tholos::sim {
@@ -253,6 +254,7 @@ base::Task<void> SimCluster::RunQuery(int n, uint64_t id, std::string statement,
           ? queries.Execute(std::move(statement), std::move(options))
           : RunPrepared(queries, std::move(statement), std::move(options), options_.prepared);
   auto result = co_await std::move(running);
+  if (members_[n].node != nullptr) members_[n].node->failures().Note(result.status());
   Finish(n, id, std::move(result));
 }
 
