@@ -62,7 +62,9 @@ void StatusHandoff(NodeClient& node, const Arguments& /*arguments*/) {
 }
 
 void SetHintThrottle(NodeClient& node, const Arguments& arguments) {
-  ChangeSetting(node, "hints_rate", NumberWithUnit(arguments, 0, "KiB"));
+  const std::string rate = NumberWithUnit(arguments, 0, "KiB");
+  // In Cassandra, 0 lifts the limit.
+  ChangeSetting(node, "hints_rate", rate == "0KiB" ? "32MiB" : rate);
 }
 
 void SetHintWindow(NodeClient& node, const Arguments& arguments) {

@@ -23,8 +23,9 @@ void CheckFailures(Examination& exam, std::vector<Failures> all, uint64_t reques
     by_kind[failures.kind] += failures.last_minute;
     failed += failures.last_minute;
   }
-  // People mistype statements.
-  if (200 * failed < requests || (rejections && failed < 100)) return;
+  // People mistype statements. A small table that fails must show beside a busy one.
+  const bool is_small_share = 200 * failed < requests;
+  if (rejections ? is_small_share || failed < 100 : is_small_share && failed < 100) return;
   std::ranges::stable_sort(all, std::greater(), &Failures::last_minute);
   for (const auto& [kind, count] : by_kind) {
     const Failures& most = *std::ranges::find(all, kind, &Failures::kind);

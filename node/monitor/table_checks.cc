@@ -62,8 +62,9 @@ void CheckRepairOf(Examination& exam, const repair::TableStatus& status) {
 }
 
 std::string ShortenGrace(const data::TableSchema& table) {
-  return CqlCommand("ALTER TABLE " + NameInCql(table) + " WITH tombstone_gc = {'mode': 'repair'}") +
-         "  # cuts the grace period, also of hints, to an hour: wait that long";
+  return Destructive(
+      CqlCommand("ALTER TABLE " + NameInCql(table) + " WITH tombstone_gc = {'mode': 'repair'}"),
+      "CUTS the grace period, also of hints, to an hour: wait that long");
 }
 
 void CheckTombstonesOf(Examination& exam, const data::TableSchema& table,
@@ -154,16 +155,19 @@ void CheckScansOf(Examination& exam, const cql::StatementStats& stats) {
       std::ranges::count(data::IndexesOf(*table), stats.scanned_for, &data::IndexSchema::column) >
           0)
     return;
+  // The last call may have had an unusual value.
+  const bool index_helps =
+      !stats.scanned_for.empty() && 100 * stats.rows_returned <= stats.rows_read;
   exam.Add(
       *table,
       {Finding::kWarning, "scanning_statement",
        stats.scanned_for.empty() ? "" : " (" + data::QuoteName(stats.scanned_for) + ")",
        base::StrCat(stats.name.query, " scanned the table ", stats.scans, " times, and read ",
                     stats.rows_read, " rows to return ", stats.rows_returned),
-       stats.scanned_for.empty()
+       !index_helps
            ? "Restrict the partition key. An index helps only with a filter that few rows match."
            : "At most 1 % of the rows matched, so an index helps. It adds work to each write.",
-       IndexCommands(*table, table->Find(stats.scanned_for))});
+       IndexCommands(*table, index_helps ? table->Find(stats.scanned_for) : nullptr)});
 }
 
 void CheckTombstoneReadsOf(Examination& exam, const cql::StatementStats& stats) {
