@@ -1,12 +1,20 @@
-"""Each check causes a condition, sees the doctor report it, runs the printed commands, and sees the finding gone."""
+"""Each check causes a condition, sees the doctor report it, runs the printed commands, and sees the finding gone.
+
+The application's requests run before and after the commands. `uncomment` marks where a check runs a harmful command on purpose.
+"""
 import os
 import re
 import resource
 import shutil
 import signal
+import ssl
 import subprocess
+from unittest import TestCase
 
+from application import Harm, error_of, statement
 from nodes import BIN, PASSWORD, PASSWORDS, ROOT, eventually
+
+OTHER_NAMES = ("db.example.com", "127.0.232.254")
 
 
 def the_quickstart_gets_no_warning(cluster):
@@ -41,13 +49,15 @@ def not_checked_for_a_silent_node(cluster):
     assert finding["check"] in ("not_checked", "node_down") and finding["severity"] != "notice", finding
     ran = cluster.run("statements")
     assert ran.returncode != 0 and silent.address in ran.stderr, ran
-    cluster.fix(finding)
+    silent.process.send_signal(signal.SIGCONT)
+    cluster.gone(finding["check"])
 
 
 def not_checked_without_statistics(cluster):
     cluster.start(1, statement_statistics="false")
+    cluster.create_table()
     assert cluster.run("statements").returncode != 0
-    cluster.fix(cluster.reported("not_checked", "notice"))
+    cluster.fix(cluster.reported("not_checked", "notice"), uncomment=True)
 
 
 def mixed_versions(cluster):
@@ -58,13 +68,15 @@ def mixed_versions(cluster):
     old.program.write_bytes((BIN / "tholosd").read_bytes().replace(release, re.sub(rb"\d", b"0", release, count=3)))
     old.program.chmod(0o755)
     cluster.start()
-    cluster.fix(cluster.reported("mixed_versions", subject=old.address))
+    cluster.create_table(2)
+    cluster.fix(cluster.reported("mixed_versions", subject=old.address), uncomment=True)
 
 
 def clock_skew(cluster):
     *_, wrong = [cluster.add() for _ in range(3)]
     wrong.fake_clock(0)
     cluster.start()
+    cluster.create_table(3)
     wrong.fake_clock(4)
     assert "ahead" in cluster.reported("clock_skew", subject=wrong.address)["evidence"]
     wrong.fake_clock(20)
@@ -78,7 +90,8 @@ def ring_change_waits(cluster):
     dead.kill()
     cluster.reported("node_down", "critical")
     cluster.cql("ALTER KEYSPACE k WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 3}")
-    cluster.fix(eventually(lambda: cluster.reported("ring_change_waits"), lambda finding: finding["commands"] != ["tholos tasks"]))
+    finding = eventually(lambda: cluster.reported("ring_change_waits"), lambda finding: finding["commands"] != ["tholos tasks"])
+    cluster.fix(finding, uncomment=True)
 
 
 def replication(cluster):
@@ -87,7 +100,7 @@ def replication(cluster):
     cluster.apply(cluster.reported("replication", "notice")["commands"])
     cluster.apply(cluster.reported("replication")["commands"])
     assert len(cluster.nodes) == 3
-    cluster.fix(cluster.reported("replication"))
+    cluster.fix(cluster.reported("replication"), uncomment=True)
 
 
 def replication_with_too_few_nodes(cluster):
@@ -103,7 +116,7 @@ def rack_replication(cluster):
     cluster.start()
     cluster.create_table(3)
     cluster.apply(cluster.reported("rack_replication")["commands"])
-    cluster.fix(cluster.reported("rack_replication"))
+    cluster.fix(cluster.reported("rack_replication"), uncomment=True)
 
 
 def repair_overdue(cluster):
@@ -140,7 +153,7 @@ def rows_lost(cluster):
     sstable = flush_rows(cluster, node)
     cluster.fix(cluster.reported("no_backup", "notice"))
     damage(cluster, node, sstable)
-    cluster.fix(cluster.reported("rows_lost", "critical", "k.t"))
+    cluster.fix(cluster.reported("rows_lost", "critical", "k.t"), uncomment=True)
     assert cluster.connect().execute("SELECT count(*) FROM k.t").one()[0] == 1000
 
 
@@ -168,7 +181,7 @@ def commitlog_failed(cluster):
     # The node ignores SIGXFSZ like its parent, so its writes fail with EFBIG.
     resource.prlimit(node.process.pid, resource.RLIMIT_FSIZE, (0, 0))
     assert cluster.run("cql", "-e", insert).returncode != 0
-    cluster.fix(cluster.reported("commitlog_failed", "critical"))
+    cluster.fix(cluster.reported("commitlog_failed", "critical"), uncomment=True)
     cluster.cql(insert)
 
 
@@ -187,7 +200,7 @@ def disk_unconfirmed(cluster):
     assert ran.returncode != 0 and "tholos repair confirm-disks" in ran.stderr, ran
     commands = cluster.reported("disk_unconfirmed", "critical")["commands"]
     assert "repair confirm-disks" in commands[0], commands
-    cluster.apply(commands)
+    cluster.apply(commands, uncomment=True)
     assert "true" in cluster.cql(insert.format("after")).lower()
     assert "false" in cluster.cql(insert.format("before")).lower()
     # Cluster.gone would wait for the third node.
@@ -242,23 +255,47 @@ def disk_space(cluster):
         os.posix_fallocate(ballast.fileno(), 0, size - (2 << 20))
         cluster.reported("disk_space", "critical")
         ballast.truncate(size - (18 << 20))
-    cluster.fix(cluster.reported("disk_space"))
+    cluster.fix(cluster.reported("disk_space"), uncomment=True)
 
 
 def issue_certificate(cluster, days):
     if not cluster.authority.exists():
         cluster.tool("certificates", "authority", cluster.authority)
     directory = cluster.directory / cluster.addresses[0] / "certificates"
-    cluster.tool("certificates", "node", cluster.authority, cluster.addresses[0], "--days", days, "--out", directory)
+    cluster.tool("certificates", "node", cluster.authority, cluster.addresses[0], *OTHER_NAMES, "--days", days, "--out", directory)
     cluster.env["THOLOS_CA"] = cluster.authority / "ca.crt"
     return directory
 
 
 def certificate_expiry(cluster):
     cluster.start(1, certificates=issue_certificate(cluster, 20))
+    cluster.create_table()
+    cluster.application.driver_options.update(ssl_context=ssl.create_default_context(cafile=cluster.env["THOLOS_CA"]),
+                                              ssl_options={"server_hostname": OTHER_NAMES[0]})
     cluster.reported("certificate_expiry")
-    issue_certificate(cluster, 2)
+    directory = issue_certificate(cluster, 2)
     cluster.fix(cluster.reported("certificate_expiry", "critical"))
+    shown = cluster.tool("certificates", "show", directory / "node.crt")
+    assert all(name in shown for name in (cluster.addresses[0], *OTHER_NAMES)), shown
+
+
+def commands_connect_as_the_doctor_did(cluster):
+    (node,) = cluster.start(1, certificates=issue_certificate(cluster, 365), **PASSWORDS)
+    cluster.gone("switched_off")
+    password_file = cluster.directory / "the operator's password"
+    password_file.touch(0o600)
+    password_file.write_text(PASSWORD)
+    login = ("--host", node.address, "--user", "tholos", "--password-file", password_file, "--ca", cluster.env["THOLOS_CA"])
+    cluster.tool("repair", "pause")
+    assert PASSWORD not in str(cluster.reported("switched_off", "notice"))
+    cluster.env = {"THOLOS_HOST": cluster.addresses[1]}  # No node runs there.
+    for options in (login, ("--host", node.data / "tholos.sock")):
+        for words in ("repair pause", "nodetool settraceprobability 0.1"):
+            cluster.tool(*options, *words.split())
+        commands = [command for f in cluster.findings(*options) if f["check"] in ("switched_off", "tracing") for command in f["commands"]]
+        assert len(commands) == 2 and PASSWORD not in str(commands), commands
+        cluster.paste(commands)
+        assert not {"switched_off", "tracing", "not_checked"} & {f["check"] for f in cluster.findings(*options)}
 
 
 def open_ports(cluster):
@@ -272,14 +309,17 @@ def open_ports(cluster):
     finding = cluster.reported("open_ports", "critical")
     issue_certificate(cluster, 365)
     cluster.env.update(THOLOS_USER="tholos", THOLOS_PASSWORD=PASSWORD)
-    cluster.fix(finding)
+    cluster.application.driver_options["connect_timeout"] = 10
+    with TestCase().assertRaises(Harm):  # The application has neither TLS nor a login.
+        cluster.fix(finding, uncomment=True)
 
 
 def anonymous_role(cluster):
     cluster.start(1, **PASSWORDS)
     cluster.gone("anonymous_role")
     cluster.cql("CREATE ROLE anonymous WITH LOGIN = true")
-    cluster.fix(cluster.reported("anonymous_role"))
+    cluster.create_table()
+    cluster.fix(cluster.reported("anonymous_role"), uncomment=True)  # The application has a login.
 
 
 def tombstones(cluster):
@@ -293,7 +333,7 @@ def tombstones(cluster):
         session.execute(f"DELETE FROM k.t WHERE k = {k} AND c IN {tuple(range(1000))}")
     cluster.tool("flush", "k.t")
     finding = cluster.reported("tombstones", subject="k.t")
-    cluster.apply(finding["commands"][:1])
+    cluster.apply(finding["commands"][:1], uncomment=True)
     node.kill()
     node.fake_clock(2 * 3600)  # The new grace period passes.
     cluster.start()
@@ -313,7 +353,7 @@ def large_partition(cluster):
     finding = cluster.reported("large_partition", subject="k.t")
     assert "secret" in finding["partition_key"], finding
     assert "large_partition" in read_bundle(cluster)["findings.json"]
-    cluster.fix(finding)
+    cluster.fix(finding, uncomment=True)
     assert [row.k for row in session.execute("SELECT k FROM k.t")] == ["small"]
 
 
@@ -337,7 +377,16 @@ def hot_partition(cluster):
     def hot_findings():
         cluster.tool(*bench)
         return [finding for finding in cluster.findings() if finding["check"] == "hot_partition"]
-    cluster.fix(eventually(hot_findings)[0])
+    (harmless,) = eventually(hot_findings)
+    assert (harmless["severity"], harmless["commands"]) == ("notice", []), harmless
+    # The doctor advises a limit only while other requests suffer.
+    cluster.create_table()
+    session = cluster.connect()
+    cluster.tool("settings", "set", "partition_writes_per_second=1")
+    for _ in range(2000):
+        error_of(session, statement("INSERT INTO k.t (k) VALUES ('refused')"))
+    cluster.tool("settings", "reset", "partition_writes_per_second")
+    cluster.fix(eventually(hot_findings)[0], uncomment=True)
     cluster.run(*bench)
     assert "hot_partition" not in [finding["check"] for finding in cluster.findings()]
 
@@ -352,5 +401,27 @@ def scanning_statement(cluster):
     cluster.cql(scan)
     finding = cluster.reported("scanning_statement")
     assert "secret" not in str(finding), finding
+    cluster.application.requests.append(scan)
     cluster.fix(finding)
     eventually(lambda: cluster.run("cql", "-e", scan.replace(" ALLOW FILTERING", "")), lambda ran: ran.returncode == 0)
+
+
+def no_index_for_an_unselective_filter(cluster):
+    cluster.start(1)
+    cluster.create_table()
+    cluster.load("k, v", (f"{i},{i % 20}" for i in range(1500)))
+    # A value that no row has does not outweigh the earlier calls.
+    for value, calls in (("7", 10), ("absent", 1)):
+        cluster.cql(calls * f"SELECT k FROM k.t WHERE v = '{value}' ALLOW FILTERING;")
+        finding = cluster.reported("scanning_statement")
+        assert not finding["commands"], finding
+
+
+def the_application_notices_harm(cluster):
+    cluster.start(1)
+    cluster.create_table()
+    cluster.application.requests.append("SELECT k FROM k.t WHERE v = 'absent' ALLOW FILTERING")
+    with TestCase().assertRaisesRegex(Harm, "slower"), cluster.application.unharmed():
+        cluster.load("k, v", (f"{i},v" for i in range(300_000)))
+    with TestCase().assertRaisesRegex(Harm, "newly fail"):
+        cluster.apply(["tholos settings set partition_writes_per_second=1"])

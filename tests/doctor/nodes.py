@@ -10,7 +10,10 @@ import time
 from pathlib import Path
 
 from cassandra import cluster as driver
+from cassandra.auth import PlainTextAuthProvider
 from cassandra.policies import WhiteListRoundRobinPolicy
+
+from application import Application
 
 ROOT = Path(__file__).resolve().parents[2]
 sys.path.append(str(ROOT / "tests/backup"))
@@ -20,6 +23,8 @@ from harness import BIN  # noqa: E402
 PATIENCE_SECONDS = 120
 PASSWORD = "secret-of-the-superuser"
 PASSWORDS = {"authenticator": "password", "authorizer": "roles", "superuser_password": PASSWORD}
+# The commands that the doctor must print as comments.
+HARMFUL = re.compile("DELETES|GIVES UP|MAY BRING BACK|ONLY|CUTS|REFUSES|DROP |DELETE |ALTER |systemctl restart|sed -i|apt install")
 
 # The shell has no PATH. Host programs only write down their arguments, and Cluster.act_as_host applies them to a node.
 STAND_INS = r"""
@@ -71,11 +76,12 @@ class Node:
 class Cluster(contextlib.ExitStack):
     """Up to seven nodes. Clusters with different numbers have different addresses."""
 
-    def __init__(self, number):
+    def __init__(self, number, network="127.0.94"):
         super().__init__()
         self.directory = Path(self.enter_context(tempfile.TemporaryDirectory(prefix="doctor-")))
-        self.addresses = [f"127.0.94.{7 * number + i}" for i in range(1, 8)]
+        self.addresses = [f"{network}.{7 * number + i}" for i in range(1, 8)]
         self.nodes = []
+        self.application = Application(self.connect)
         self.location, self.authority = self.directory / "backups", self.directory / "ca"
         self.location.mkdir()
         self.env = {name: value for name, value in os.environ.items() if not name.startswith("THOLOS_")}
@@ -94,6 +100,7 @@ class Cluster(contextlib.ExitStack):
             self.add(**settings)
         if "superuser_password" in settings:
             self.env.update(THOLOS_USER="tholos", THOLOS_PASSWORD=PASSWORD)
+            self.application.driver_options["auth_provider"] = PlainTextAuthProvider("tholos", PASSWORD)
         for node in self.nodes:
             if not node.process:
                 node.start()
@@ -101,8 +108,9 @@ class Cluster(contextlib.ExitStack):
         return self.nodes
 
     def wait_up(self):
-        for node in self.nodes:
-            self.tool("--host", node.data / "tholos.sock", "status", "--wait-up", len(self.nodes), "--timeout", PATIENCE_SECONDS)
+        running = [node for node in self.nodes if node.process]
+        for node in running:
+            self.tool("--host", node.data / "tholos.sock", "status", "--wait-up", len(running), "--timeout", PATIENCE_SECONDS)
 
     def run(self, *words, **env):
         return subprocess.run([BIN / "tholos", *map(str, words)], capture_output=True, text=True, timeout=600, env={**self.env, **env},
@@ -113,12 +121,17 @@ class Cluster(contextlib.ExitStack):
         assert ran.returncode == 0, ran
         return ran.stdout
 
+    def nodetool(self, *words):
+        return self.tool("nodetool", "-h", self.addresses[0], *words)
+
     def cql(self, statements, **env):
         return self.tool("cql", "-e", statements, **env)
 
     def create_table(self, factor=1, columns="k text PRIMARY KEY, v text"):
         self.cql(f"CREATE KEYSPACE k WITH replication = {{'class': 'SimpleStrategy', 'replication_factor': {factor}}};"
                  f"CREATE TABLE k.t ({columns})")
+        key = {"k": "'application'" if columns.startswith("k text") else "-1"}
+        self.application.use_table({**key, "c": "0"} if "(k, c)" in columns else key)
 
     def load(self, header, lines):
         path = self.directory / "rows.csv"
@@ -126,12 +139,12 @@ class Cluster(contextlib.ExitStack):
             rows.writelines(line + "\n" for line in lines)
         self.cql(f"COPY k.t ({header}) FROM '{path}'")
 
-    def connect(self, index=0, **options):
+    def connect(self, index=0, connect_timeout=PATIENCE_SECONDS, **options):
         addresses = [self.addresses[index]]
         profile = driver.ExecutionProfile(WhiteListRoundRobinPolicy(addresses), request_timeout=PATIENCE_SECONDS)
         return self.enter_context(driver.Cluster(
             addresses, protocol_version=4, execution_profiles={driver.EXEC_PROFILE_DEFAULT: profile}, schema_metadata_enabled=False,
-            connect_timeout=PATIENCE_SECONDS, control_connection_timeout=PATIENCE_SECONDS, **options)).connect()
+            connect_timeout=connect_timeout, control_connection_timeout=PATIENCE_SECONDS, **options)).connect()
 
     def findings(self, *options, **env):
         """Every call also checks the order of the findings and the exit code."""
@@ -151,13 +164,18 @@ class Cluster(contextlib.ExitStack):
         """The absence of a finding counts only if every node has run every check."""
         eventually(self.findings, lambda findings: not {check, "not_checked", "node_down"} & {f["check"] for f in findings})
 
-    def apply(self, commands):
-        """Also runs the destructive commands, which must be printed as comments."""
-        assert commands
+    def apply(self, commands, uncomment=False):
+        with self.application.unharmed():
+            self.paste(commands, uncomment)
+
+    def paste(self, commands, uncomment=False):
+        """Runs the commands in a shell. A check passes `uncomment` to run those that can harm on purpose."""
+        assert commands and uncomment == any(command.startswith("# ") for command in commands), commands
+        hosts_changed = False
         request = self.directory / "host-request"
         for printed in commands:
             command = printed.removeprefix("# ")
-            assert (command != printed) == bool(re.search("DELETES|GIVES UP|MAY BRING BACK|ONLY", printed)), printed
+            assert command != printed or not HARMFUL.search(printed), printed
             env = {**self.env, "TOOL": BIN / "tholos", "HOST_REQUEST": request}
             ran = subprocess.run(["/bin/sh", "-ec", STAND_INS + command], capture_output=True, text=True, timeout=600, env=env,
                                  cwd=self.directory, check=False)
@@ -165,18 +183,23 @@ class Cluster(contextlib.ExitStack):
             if request.exists():
                 words = request.read_text().split("\0")[:-1]
                 request.unlink()
-                self.act_as_host(re.search(r"  # on (.*)$", command)[1], words)
+                self.act_as_host(re.search(r"  # on (.*?)(  #|$)", command)[1], words)
+                hosts_changed = True
+        if hosts_changed:
+            self.wait_up()
 
     def act_as_host(self, host, words):
         if words[0] == "tholosd":
             assert words[1:3] == ["--config", str(self.nodes[0].config)], words
             self.add(rack="third" if "third rack" in host else "rack1").start(*words[3:])
-            self.wait_up()
             return
         node = self.nodes[self.addresses.index(host)]
         if words == ["systemctl", "restart", "tholosd"]:
             node.kill()
             node.start()
+        elif words == ["systemctl", "start", "tholosd"]:
+            if not node.process:
+                node.start()
         elif words == ["chronyc", "makestep"]:
             node.fake_clock(0)
         elif words[:2] == ["apt", "install"]:
@@ -185,6 +208,7 @@ class Cluster(contextlib.ExitStack):
             assert words[0] == "sed" and words[-1] == str(node.config), words
             subprocess.run(words, check=True)
 
-    def fix(self, finding):
-        self.apply(finding["commands"])
-        self.gone(finding["check"])
+    def fix(self, finding, uncomment=False):
+        with self.application.unharmed():
+            self.paste(finding["commands"], uncomment)
+            self.gone(finding["check"])
