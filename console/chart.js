@@ -1,11 +1,16 @@
 // A chart of columns of system_views.metrics_history, drawn by dygraphs.
 import {byId, h, redraw} from "./dom.js";
-import {bytes, clock, epochMillis} from "./format.js";
+import {spacedEvents} from "./events.js";
+import {bytes, dayAndClock, duration, epochMillis} from "./format.js";
 import {card, empty} from "./widgets.js";
 
 /** @import {Row} from "./api.js" */
+/** @import {ClusterEvent} from "./events.js" */
+/** @typedef {{start: number, end: number, stepMs: number, samples: Row[], events: ClusterEvent[]}} Timeline */
 
-const SAMPLE_MS = 5000;
+const MARK_PX = 8;
+// With more marks than this, their lines would hide the data. Only crashes keep theirs.
+const MARK_LINES_MAX = 12;
 const Dygraph = Reflect.get(window, "Dygraph");
 // The library's legend writes style attributes, which the content security policy forbids.
 if (Dygraph) Dygraph.PLUGINS = Dygraph.PLUGINS.filter((/** @type {unknown} */ plugin) => plugin !== Dygraph.Plugins.Legend);
@@ -17,6 +22,26 @@ function themeColor(name) {
   const {color} = getComputedStyle(probe);
   probe.remove();
   return color;
+}
+
+/**
+ * @param {CanvasRenderingContext2D} canvas @param {{y: number, w: number, h: number}} area
+ * @param {any} graph @param {Timeline} timeline
+ */
+function drawMarks(canvas, area, graph, {start, end, events}) {
+  const marks = spacedEvents(events, (end - start) * MARK_PX / area.w);
+  canvas.save();
+  for (const [color, group] of Map.groupBy(marks, mark => mark.color)) {
+    canvas.fillStyle = themeColor(color);
+    for (const {time, kind} of group) {
+      const x = Math.round(graph.toDomXCoord(time));
+      canvas.globalAlpha = 1;
+      canvas.fill(new Path2D(`M${x + 0.5} ${area.y + MARK_PX}l${-MARK_PX / 2} ${-MARK_PX}h${MARK_PX}Z`));
+      canvas.globalAlpha = 0.35;
+      if (marks.length <= MARK_LINES_MAX || kind === "crash") canvas.fillRect(x, area.y, 1, area.h);
+    }
+  }
+  canvas.restore();
 }
 
 export class Chart {
@@ -35,26 +60,29 @@ export class Chart {
     this.id = `chart-${series[0].field}`;
   }
 
-  /** @param {Row[]} samples */
-  render(samples) {
+  /** @param {Timeline} timeline */
+  render({samples, stepMs}) {
     if (!Dygraph) return card(this.title, empty("No charts: dygraphs is missing. Install libjs-dygraphs and build Tholos again."));
-    if (samples.length === 0) return card(this.title, empty("The first sample is due in a few seconds."));
+    if (samples.length === 0) return card(this.title, empty(`The first sample is due within ${duration(stepMs / 1000)}.`));
     const sample = samples.find(row => epochMillis(row.timestamp) === this.#hoveredAt) ?? samples[samples.length - 1];
-    return card(this.title, h("small.corner", {}, clock(epochMillis(sample.timestamp))),
+    return card(this.title, h("small.corner", {}, dayAndClock(epochMillis(sample.timestamp))),
       h("div.chart", {id: this.id, "data-opaque": true, role: "img", "aria-label": `${this.title} over time`}),
       h("div.legend", {}, this.series.map(({label, field, color}) =>
         h("span", {}, h(`i.swatch.${color}`), `${label} `, h("b", {}, this.format(sample[field]))))));
   }
 
-  /** Draws into the element from render(), once that is in the document. @param {Row[]} samples @param {number} spanMs */
-  draw(samples, spanMs) {
+  /** Draws into the element from render(), once that is in the document. @param {Timeline} timeline */
+  draw(timeline) {
     const element = byId(this.id);
-    const inputs = [element, samples, spanMs, themeColor("line")];
+    const inputs = [element, timeline, themeColor("line")];
     if (!element || inputs.every((input, i) => input === this.#drawnFrom[i])) return;
-    const points = this.#points(samples);
-    const end = Number(points[points.length - 1][0]);
-    const start = Math.max(end - spanMs, Math.min(Number(points[0][0]), end - 60_000));
-    const options = {...this.#options(), dateWindow: [start, end]};
+    const points = this.#points(timeline);
+    /** @type {(canvas: CanvasRenderingContext2D, area: any, graph: any) => void} */
+    const underlayCallback = (canvas, area, graph) => drawMarks(canvas, area, graph, timeline);
+    const spanMs = timeline.end - timeline.start;
+    // The margin leaves room for a mark at either end.
+    const dateWindow = [timeline.start - spanMs / 100, timeline.end + spanMs / 100];
+    const options = {...this.#options(spanMs), dateWindow, underlayCallback};
     if (element === this.#drawnFrom[0]) {
       this.#graph.updateOptions({...options, file: points});
     } else {
@@ -64,17 +92,18 @@ export class Chart {
     this.#drawnFrom = inputs;
   }
 
-  /** A line has a gap where samples are missing. @param {Row[]} samples */
-  #points(samples) {
+  /** A line has a gap where samples are missing. @param {Timeline} timeline */
+  #points({samples, stepMs}) {
     return samples.flatMap((sample, i) => {
       const time = epochMillis(sample.timestamp);
       const point = [new Date(time), ...this.series.map(({field}) => sample[field])];
-      const followsGap = i > 0 && time - epochMillis(samples[i - 1].timestamp) > SAMPLE_MS;
-      return followsGap ? [[new Date(time - SAMPLE_MS), ...this.series.map(() => null)], point] : [point];
+      const followsGap = i > 0 && time - epochMillis(samples[i - 1].timestamp) > stepMs;
+      return followsGap ? [[new Date(time - stepMs), ...this.series.map(() => null)], point] : [point];
     });
   }
 
-  #options() {
+  /** @param {number} spanMs */
+  #options(spanMs) {
     const hover = (/** @type {Event} */ _event, /** @type {number | undefined} */ time) => {
       this.#hoveredAt = time;
       redraw();
@@ -94,7 +123,8 @@ export class Chart {
       axisTickSize: 7,
       axisLabelFontSize: 11,
       interactionModel: {},
-      axes: {x: {drawGrid: false, pixelsPerLabel: 80}, y: {axisLabelWidth: 52, axisLabelFormatter: this.format}},
+      // Labels without seconds are narrower.
+      axes: {x: {drawGrid: false, pixelsPerLabel: spanMs > 600_000 ? 50 : 80}, y: {axisLabelWidth: 52, axisLabelFormatter: this.format}},
       highlightCallback: hover,
       unhighlightCallback: hover,
     };

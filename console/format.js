@@ -58,6 +58,11 @@ export function clock(epochMs) {
   return new Date(epochMs).toLocaleTimeString("en-GB");
 }
 
+/** @param {number} epochMs */
+export function dayAndClock(epochMs) {
+  return `${new Date(epochMs).toLocaleDateString("en-GB", {weekday: "short"})} ${clock(epochMs)}`;
+}
+
 /** @param {string} text */
 export function capitalized(text) {
   return text.charAt(0).toUpperCase() + text.slice(1);

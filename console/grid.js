@@ -39,7 +39,9 @@ export class Grid {
   #filter = "";
   #page = 0;
 
-  /** @param {{noun: string, columns: Column[], key: (row: Row) => string, whenEmpty: string, sortBy?: string}} options */
+  /**
+   * @param {{noun: string, columns: Column[], key: (row: Row) => string, whenEmpty: string, sortBy?: string, pageRows?: number}} options
+   */
   constructor(options) {
     this.options = options;
     this.sorted = options.columns.find(column => column.title === options.sortBy) ?? options.columns[0];
@@ -48,13 +50,13 @@ export class Grid {
 
   /** @param {Row[]} all */
   render(all) {
-    const {noun, columns, key, whenEmpty} = this.options;
+    const {noun, columns, key, whenEmpty, pageRows = PAGE_ROWS} = this.options;
     if (all.length === 0) return empty(whenEmpty);
     const rows = this.#matching(all);
-    const pages = Math.max(1, Math.ceil(rows.length / PAGE_ROWS));
+    const pages = Math.max(1, Math.ceil(rows.length / pageRows));
     this.#page = Math.min(this.#page, pages - 1);
-    const first = this.#page * PAGE_ROWS;
-    const shown = rows.slice(first, first + PAGE_ROWS);
+    const first = this.#page * pageRows;
+    const shown = rows.slice(first, first + pageRows);
     return h("div.stack", {},
       h("div.toolbar", {},
         h("input", {type: "search", placeholder: `Filter ${noun}`, "aria-label": `Filter ${noun}`, value: this.#filter, oninput: event => {

@@ -1,7 +1,7 @@
 // The frame around the pages: the session, routing by the URL's fragment, and polling.
 import {execute, hasCredentials, QueryError} from "./api.js";
 import {byId, h, patch} from "./dom.js";
-import {clock} from "./format.js";
+import {capitalized, clock} from "./format.js";
 import {loginForm} from "./login.js";
 import {NodesPage} from "./nodes.js";
 import {OverviewPage} from "./overview.js";
@@ -86,9 +86,17 @@ function bar() {
   ];
 }
 
+/** Each missing node has a warning, and those of a whole rack would fill the window. @param {string[]} warnings */
+function warningBanners(warnings) {
+  if (warnings.length <= 3) return warnings.map(warning => banner("warning", warning));
+  return h("details.banner.warning", {},
+    h("summary", {}, `${capitalized(warnings[0])} (and ${warnings.length - 1} more warnings)`),
+    warnings.slice(1).map(warning => h("p", {}, capitalized(warning))));
+}
+
 /** @param {Page} page */
 function framed(page) {
-  const sources = page.sources().filter(source => !source.denied);
+  const sources = page.sources().filter(source => !source.denied && !source.unsupported);
   const errors = new Set(sources.flatMap(source => source.error?.message ?? []));
   const warnings = new Set(sources.flatMap(source => source.warnings));
   const isCurrent = sources.length > 0 && sources.every(source => source.current);
@@ -97,7 +105,7 @@ function framed(page) {
       errors.size > 0 && badge("critical", "Retrying"),
       isCurrent && !page.isStatic && h("small", {}, `Updated ${clock(Math.max(...sources.map(source => source.loadedAt)))}`)),
     [...errors].map(error => banner("critical", error)),
-    [...warnings].map(warning => banner("warning", warning)),
+    warningBanners([...warnings]),
     page.render());
 }
 

@@ -1,16 +1,18 @@
-// The Overview page: health, the doctor's findings, and charts.
-import {Chart} from "./chart.js";
+// The Overview page: health, the doctor's findings, failed requests, and activity.
+import {Activity} from "./activity.js";
 import {h, redraw} from "./dom.js";
-import {bytes, capitalized, millis, MISSING, number, plural} from "./format.js";
-import {Source, view} from "./source.js";
-import {badge, button, card, loaded, select, tile} from "./widgets.js";
+import {ago, bytes, capitalized, millis, MISSING, number, plural, tableName} from "./format.js";
+import {figure, Grid, text} from "./grid.js";
+import {optionalView, Source, view} from "./source.js";
+import {badge, button, card, loaded, tile} from "./widgets.js";
 
 /** @import {Row} from "./api.js" */
 
 const SEVERITIES = ["critical", "warning", "notice"];
+// In rising order, above all other checks. The other findings of an isolated node may mislead.
+const PRIORITY = ["failing_requests", "node_isolated"];
 const FINDINGS_SHOWN = 3;
-/** @type {Record<string, number>} */
-const SPANS_MS = {"10 minutes": 600_000, "30 minutes": 1_800_000, "1 hour": 3_600_000};
+const ITEMS_SHOWN = 4;
 
 /** "Healthy" needs current and complete responses from both sources. @param {Source} nodes @param {Source} findings */
 function healthTile(nodes, findings) {
@@ -37,56 +39,63 @@ function figureTiles(nodes, sample) {
   ];
 }
 
+/** @param {number} count @param {string} summary @param {Element} list */
+function foldedIfLong(count, summary, list) {
+  return count > ITEMS_SHOWN ? h("details", {}, h("summary.note", {}, summary), list) : count > 0 && list;
+}
+
 /** @param {Row} row */
 function finding(row) {
+  const [commands, nodes] = [row.commands ?? [], row.nodes ?? []];
   return h("article.finding", {"data-key": `${row.check_name} ${row.subject} ${row.partition_key}`},
     badge(row.severity, capitalized(row.severity)),
     h("div", {},
       h("h3", {}, capitalized(row.check_name.replace(/[-_]/g, " ")), " ", h("code", {}, `${row.subject} ${row.partition_key}`)),
       h("p", {}, row.evidence),
       h("p.note", {}, row.advice),
-      row.commands?.length > 0 && h("pre", {}, row.commands.join("\n")),
-      row.nodes?.length > 0 && h("small", {}, `Reported by ${row.nodes.join(", ")}`)));
+      foldedIfLong(commands.length, plural(commands.length, "command"), h("pre", {}, commands.join("\n"))),
+      foldedIfLong(nodes.length, `Reported by ${nodes.length} nodes`, h("small", {}, `Reported by ${nodes.join(", ")}`))));
 }
 
 export class OverviewPage {
   title = "Overview";
   #nodes = new Source("SELECT up, datacenter, load_bytes FROM system_views.nodes");
   #findings = view("findings", 10_000);
-  #history = view("metrics_history");
-  #span = "10 minutes";
+  #failures = optionalView("failures", 10_000);
+  #activity = new Activity();
   #showsAll = false;
-  #charts = [
-    new Chart("Requests per second", number, [
-      {label: "Reads", field: "reads_per_second", color: "color0"},
-      {label: "Writes", field: "writes_per_second", color: "color1"}]),
-    new Chart("Latency", millis, [
-      {label: "Read p99", field: "read_p99th_ms", color: "color0"},
-      {label: "p50", field: "read_p50th_ms", color: "color2"},
-      {label: "Write p99", field: "write_p99th_ms", color: "color1"},
-      {label: "p50", field: "write_p50th_ms", color: "color3"}]),
-    new Chart("Errors per second", number, [{label: "Failed requests", field: "errors_per_second", color: "critical"}]),
-    new Chart("Data size", bytes, [{label: "Nodes that responded", field: "load_bytes", color: "color2"}]),
-  ];
+  #failureGrid = new Grid({
+    noun: "failures",
+    key: row => `${row.kind} ${row.datacenter} ${tableName(row)}`,
+    whenEmpty: "",
+    sortBy: "Last minute",
+    pageRows: 5,
+    columns: [
+      text("Kind", "kind"),
+      {title: "Table", value: tableName},
+      text("Datacenter", "datacenter"),
+      figure("Last minute", "last_minute"),
+      figure("Total", "total"),
+      figure("Latest", "last_at", ago),
+      text("Last error", "last_error", "code"),
+    ],
+  });
 
   sources() {
-    return [this.#nodes, this.#findings, this.#history];
+    return [this.#nodes, this.#findings, this.#failures, ...this.#activity.sources()];
   }
 
   render() {
     return [
-      h("div.tiles", {}, healthTile(this.#nodes, this.#findings), figureTiles(this.#nodes.current, this.#history.current?.at(-1))),
+      h("div.tiles", {}, healthTile(this.#nodes, this.#findings), figureTiles(this.#nodes.current, this.#activity.latestSample)),
       card("Findings", loaded(this.#findings, rows => this.#findingList(rows))),
-      h("div.toolbar.spread", {}, h("h2", {}, "Activity"), select("Last", Object.keys(SPANS_MS), this.#span, span => {
-        this.#span = span;
-        redraw();
-      })),
-      loaded(this.#history, samples => h("div.pair", {}, this.#charts.map(chart => chart.render(samples)))),
+      Boolean(this.#failures.rows?.length) && card("Failed requests", loaded(this.#failures, rows => this.#failureGrid.render(rows))),
+      ...this.#activity.render(),
     ];
   }
 
   afterRender() {
-    for (const chart of this.#charts) chart.draw(this.#history.rows ?? [], SPANS_MS[this.#span]);
+    this.#activity.draw();
   }
 
   /** @param {Row[]} rows */
@@ -94,7 +103,8 @@ export class OverviewPage {
     if (rows.length === 0) {
       return h("p.note", {}, this.#findings.warnings.length ? "No findings, but the report is incomplete." : "The doctor found nothing.");
     }
-    const sorted = SEVERITIES.flatMap(severity => rows.filter(row => row.severity === severity));
+    const sorted = SEVERITIES.flatMap(severity => rows.filter(row => row.severity === severity)
+      .sort((a, b) => PRIORITY.indexOf(b.check_name) - PRIORITY.indexOf(a.check_name)));
     return [
       ...sorted.slice(0, this.#showsAll ? undefined : FINDINGS_SHOWN).map(finding),
       rows.length > FINDINGS_SHOWN && h("div", {}, button(this.#showsAll ? "Show fewer" : `Show all ${rows.length} findings`, () => {

@@ -12,6 +12,7 @@ export class Source {
   /** @type {QueryError | undefined} */
   error;
   loadedAt = 0;
+  isOptional = false;
   #dueAt = 0;
   #running = false;
 
@@ -30,6 +31,10 @@ export class Source {
     return this.error?.status === 403;
   }
 
+  get unsupported() {
+    return this.isOptional && this.error?.status === 400;
+  }
+
   /** Runs the query if it is due and not running. */
   async poll() {
     if (this.#running || performance.now() < this.#dueAt) return;
@@ -41,10 +46,10 @@ export class Source {
     } catch (error) {
       this.error = QueryError.from(error);
       this.warnings = [];
-      if (this.denied) this.rows = undefined;
+      if (this.denied || this.unsupported) this.rows = undefined;
     }
     // Every refusal is a line in the audit log, so a denied query is repeated rarely.
-    this.#dueAt = performance.now() + (this.denied ? 300_000 : this.periodMs);
+    this.#dueAt = performance.now() + (this.denied || this.unsupported ? 300_000 : this.periodMs);
     this.#running = false;
     redraw();
   }
@@ -53,4 +58,9 @@ export class Source {
 /** @param {string} name A table of system_views. @param {number} [periodMs] */
 export function view(name, periodMs) {
   return new Source(`SELECT * FROM system_views.${name}`, periodMs);
+}
+
+/** A view that older nodes lack, which a load balancer may choose during an upgrade. @param {string} name @param {number} periodMs */
+export function optionalView(name, periodMs) {
+  return Object.assign(view(name, periodMs), {isOptional: true});
 }

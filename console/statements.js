@@ -21,6 +21,7 @@ export class StatementsPage {
     source: view("statements"),
     grid: new Grid({
       noun: "statements",
+      pageRows: 25,
       key: row => `${tableName(row)} ${row.query}`,
       whenEmpty: "No statement has run on a table that this role may read.",
       sortBy: "Calls",
@@ -35,6 +36,7 @@ export class StatementsPage {
     source: view("slow_queries"),
     grid: new Grid({
       noun: "statements",
+      pageRows: 25,
       key: row => `${row.node} ${row.id}`,
       whenEmpty: "No slow statement was recorded.",
       sortBy: "Started",

@@ -53,6 +53,7 @@ export function progress(label, ratio, text) {
  */
 export function loaded(source, render) {
   if (source.denied) return empty(`This role may not see this. ${source.error?.message}`);
+  if (source.unsupported) return empty("The release of this node does not record this.");
   if (!source.rows) return empty(source.error ? "This could not be loaded." : "Loading…");
   return h("div.loaded", {},
     !source.current && h("p.dated", {}, badge("warning", `Not current: as of ${clock(source.loadedAt)}`)),

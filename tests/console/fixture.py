@@ -44,15 +44,16 @@ def responds(*arguments, **options):
 
 
 class ShopCluster(Cluster):
-    """Three nodes on three racks, with passwords, permissions and an audit log."""
+    """Nodes on three racks, with passwords, permissions and an audit log."""
 
-    def __init__(self, directory, prefix):
-        super().__init__(directory, prefix, 3)
+    def __init__(self, directory, prefix, size=3, **values):
+        super().__init__(directory, prefix, size)
+        self.values = {"slow_request": "1ms", **values}
 
     def start(self, number):
         self.flags = ["--shards", "1", *settings(
             rack=f"r{(number - 1) % 3 + 1}", authenticator="password", authorizer="roles", superuser="admin",
-            superuser_password=PASSWORD, audit_log="audit.log", audit_statements="shop:clerk", slow_request="1ms")]
+            superuser_password=PASSWORD, audit_log="audit.log", audit_statements="shop:clerk", **self.values)]
         super().start(number)
 
     def tool(self, *words, **options):

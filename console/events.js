@@ -1,0 +1,70 @@
+// The rows of system_views.events, as marks for the charts and as a list.
+import {h} from "./dom.js";
+import {capitalized, dayAndClock, epochMillis, plural} from "./format.js";
+import {Grid, text} from "./grid.js";
+
+/** @import {Row} from "./api.js" */
+/** @typedef {{time: number, kind: string, color: string, description: string, nodes: string[]}} ClusterEvent */
+
+// Each node checks for changes every 5 seconds, so nodes can record one change in neighbouring samples.
+const SAME_EVENT_MS = 10_000;
+// Where marks would overlap, a chart shows the kind that comes first here.
+const COLORS = new Map([["crash", "critical"], ["stop", "color3"], ["start", "good"], ["ring", "color0"], ["settings", "color2"],
+  ["schema", "color4"]]);
+
+/** Merges the nodes' records of one change. What one node has recorded twice has happened twice. @param {Row[]} rows */
+export function distinctEvents(rows) {
+  /** @type {ClusterEvent[]} */
+  const events = [];
+  /** @type {Map<string, ClusterEvent>} */
+  const latest = new Map();
+  for (const {timestamp, kind, description, nodes} of rows) {
+    const event = {time: epochMillis(timestamp), kind, color: COLORS.get(kind) ?? "color4", description, nodes: [...nodes ?? []]};
+    const earlier = latest.get(description);
+    if (earlier && event.time - earlier.time <= SAME_EVENT_MS && !event.nodes.some(node => earlier.nodes.includes(node))) {
+      earlier.nodes.push(...event.nodes);
+    } else {
+      latest.set(description, event);
+      events.push(event);
+    }
+  }
+  return events;
+}
+
+/** The most important events that are at least `distanceMs` apart. @param {ClusterEvent[]} events @param {number} distanceMs */
+export function spacedEvents(events, distanceMs) {
+  /** @type {ClusterEvent[]} */
+  const spaced = [];
+  for (const color of COLORS.values()) {
+    for (const event of events) {
+      if (event.color === color && spaced.every(({time}) => Math.abs(time - event.time) >= distanceMs)) spaced.push(event);
+    }
+  }
+  return spaced;
+}
+
+/** @param {Row} event */
+function kindLabel({kind, color}) {
+  return h("span", {}, h(`i.swatch.${color}`), capitalized(kind));
+}
+
+/** @param {ClusterEvent[]} events */
+export function eventLegend(events) {
+  return h("div.legend", {}, [...Map.groupBy(events, event => event.kind).values()].map(group =>
+    h("span", {}, kindLabel(group[0]), " ", h("b", {}, String(group.length)))));
+}
+
+export function eventGrid() {
+  return new Grid({
+    noun: "events",
+    key: event => `${event.time} ${event.description}`,
+    whenEmpty: "No restarts or changes were recorded in this range.",
+    pageRows: 8,
+    columns: [
+      {title: "Time", kind: "figure", value: event => event.time, render: event => dayAndClock(event.time)},
+      {...text("Kind", "kind"), render: kindLabel},
+      text("Event", "description", "code"),
+      {title: "Recorded by", value: ({nodes}) => nodes.length === 1 ? nodes[0] : plural(nodes.length, "node")},
+    ],
+  });
+}

@@ -1,0 +1,114 @@
+"""The overview's ranges, events and failed requests."""
+import math
+import time
+
+from fixture import MARKUP
+from harness import Cluster, wait_for
+from playwright.sync_api import expect
+
+
+def timestamp(seconds):
+    return time.strftime("%Y-%m-%d %H:%M:%S.000Z", time.gmtime(seconds))
+
+
+def choose_range(page, name):
+    page.get_by_label("Last", exact=True).select_option(name)
+
+
+def wait_for_strokes(page, color, count):
+    """Waits until the chart of data size has this many horizontally separate shapes in the color of a class."""
+    probe = """color => {
+        const canvas = document.querySelector("#chart-load_bytes canvas");
+        const swatch = document.querySelector(`.swatch.${color}`);
+        if (!canvas || !swatch) return 0;
+        const wanted = getComputedStyle(swatch).backgroundColor.match(/\\d+/g);
+        const {data, width} = canvas.getContext("2d").getImageData(0, 0, canvas.width, canvas.height);
+        const columns = new Set();
+        for (let i = 0; i < data.length; i += 4)
+            if (data[i + 3] > 200 && wanted.every((value, c) => Math.abs(data[i + c] - value) < 20)) columns.add(i / 4 % width);
+        return [...columns].filter(x => !columns.has(x - 1)).length;
+    }"""
+    wait_for(f"{count} shapes in {color}", lambda: page.evaluate(probe, color) == count, seconds=30)
+
+
+def two_mocked_days_show_gaps_and_a_crash_among_600_events(console, page):
+    now = int(time.time()) // 300 * 300
+    console.mock_view("metrics_history_48h", [
+        {"timestamp": timestamp(now - 300 * age), "reads_per_second": 900 + 500 * math.sin(age / 46), "writes_per_second": 300,
+         "errors_per_second": 40 * (age == 299), "load_bytes": 2**30, "read_p50th_ms": 1, "read_p99th_ms": 5,
+         "write_p50th_ms": 2, "write_p99th_ms": 7} for age in range(575, -1, -1) if not 300 <= age < 330])
+    events = [(now - 280 * n + delay, "schema", f"shop.t{n} was created", [node])
+              for n in range(1, 598) for delay, node in ((0, "a"), (5, "b"))]
+    events += [(now - 300 * 330, "crash", MARKUP, ["a"]), (now - 10, "start", "a started", ["a"]), (now - 5, "start", "a started", ["a"])]
+    console.mock_view("events", [{"timestamp": timestamp(seconds), "kind": kind, "description": text, "nodes": nodes}
+                                 for seconds, kind, text, nodes in sorted(events)])
+    console.open("overview")
+    choose_range(page, "48 hours")
+    expect(console.card("Events")).to_contain_text("1–8 of 600")
+    expect(console.card("Events").locator("tbody tr")).to_contain_text(["a started", "a started", "2 nodes"])
+    wait_for_strokes(page, "color2", 2)
+    wait_for_strokes(page, "critical", 1)
+    console.check_layout("overview-48h")
+    page.get_by_label("Filter events").fill("crash")
+    expect(console.card("Events").locator("td.code")).to_have_text(MARKUP)
+    choose_range(page, "12 hours")
+    expect(console.card("Events")).to_contain_text("No events match")
+    wait_for_strokes(page, "color2", 1)
+    wait_for_strokes(page, "critical", 0)
+
+
+def the_overview_works_without_its_optional_views(console, page):
+    def refuse(route):
+        if route.request.post_data_json["query"].endswith(("events", "failures", "_48h")):
+            return route.fulfill(status=status, json={"error": "refused"})
+        return route.fallback()
+
+    page.route("**/console/query", refuse)
+    for status in (403, 400):
+        text = "may not see" if status == 403 else "release"
+        page.goto("about:blank")
+        console.open("overview")
+        expect(console.card("Events")).to_contain_text(text)
+        expect(page.locator(".chart:has(canvas)")).to_have_count(4)
+        choose_range(page, "48 hours")
+        expect(page.locator(".empty", has_text=text)).to_have_count(2)
+        expect(page.locator("main")).to_contain_text("Updated")
+        expect(page.get_by_role("alert")).to_have_count(0)
+
+
+def failures_and_changes_are_listed(console, page):
+    cluster = console.cluster
+    cluster.cql(f'SELECT "{MARKUP}" FROM shop.orders', fails=True)
+    cluster.tool("settings", "set", "hints_window=2h")
+    console.open("overview")
+    page.get_by_label("Filter failures").fill("invalid")
+    expect(console.card("Failed requests")).to_contain_text(MARKUP)
+    expect(console.card("Events")).to_contain_text("hints_window was set to 2h")
+    cluster.tool("settings", "reset", "hints_window")
+    page.get_by_label("Filter events").fill("schema")
+    expect(console.card("Events")).to_contain_text("shop")
+
+
+def the_charts_survive_a_restart(console, page):
+    node = Cluster(console.cluster.directory / "restarted", console.cluster.prefix, 1, "--shards", "1")
+    node.address = lambda _=1: console.cluster.address(14)
+    with node:
+        console.open("overview", role=None, host=node.address())
+        wait_for_strokes(page, "color2", 1)
+        node.nodes[1].terminate()
+        assert node.nodes[1].wait(60) == 0
+        stopped_in = time.time() // 5
+        wait_for("a missed sample", lambda: time.time() // 5 > stopped_in)
+        node.start(1)
+        node.wait_up()
+        page.reload()
+        wait_for_strokes(page, "color2", 2)
+        node.kill(1)
+        node.start(1)
+        expect(console.card("Events").locator(".legend > span")).to_contain_text(["Start 3", "Stop 1", "Crash 1"])
+        wait_for_strokes(page, "critical", 1)
+        console.check_layout("overview-restarted")
+
+
+QUICK = [two_mocked_days_show_gaps_and_a_crash_among_600_events, the_overview_works_without_its_optional_views]
+LONG = [failures_and_changes_are_listed, the_charts_survive_a_restart]
