@@ -1,5 +1,8 @@
 tholos_module(cql
   SOURCES
+    analysis/timeout.cc
+    statements/constraints.cc
+    statements/dialects.cc
     analysis/alternatives.cc
     analysis/clustering.cc
     analysis/conditions.cc

@@ -70,7 +70,7 @@ struct TermList : Node {
 //   c IS NOT NULL               kColumn  c         kIsNotNull  Term: null
 //
 // kField stands only in IF; LIKE, CONTAINS and IS NOT NULL only with kColumn; IN with kElement
-// only in IF.
+// only in IF. BETWEEN becomes two relations.
 struct Relation : Node {
   enum class Left : uint8_t { kColumn, kTuple, kToken, kElement, kField };
   Left left = Left::kColumn;
@@ -79,6 +79,7 @@ struct Relation : Node {
   Identifier field;
   Operator op = Operator::kEqual;
   std::variant<Term, TermList> right;
+  bool negated = false;  // NOT IN, NOT CONTAINS and NOT CONTAINS KEY
 
   friend bool operator==(const Relation&, const Relation&) = default;
 };
@@ -88,6 +89,8 @@ struct UpdateParameters {
   std::optional<Term> timestamp;  // microseconds since 1970
   std::optional<Term> ttl;        // seconds
   bool ttl_first = false;         // both are given, and TTL comes first in the text
+  std::optional<Term> timeout;    // a duration Literal or a BindMarker
+  uint8_t before_timeout = 0;     // how many of the others precede it
 
   friend bool operator==(const UpdateParameters&, const UpdateParameters&) = default;
 };
@@ -100,7 +103,7 @@ struct Ordering : Node {
   friend bool operator==(const Ordering&, const Ordering&) = default;
 };
 
-// name = value after WITH. The value is a Literal, or a MapLiteral of Literals; names are distinct
+// name = value after WITH. The value is a Literal, or maps and lists of them; names are distinct
 // in a statement.
 struct Option : Node {
   std::string name;  // folded like any name
@@ -114,7 +117,7 @@ struct Option : Node {
 struct CreateKeyspaceStatement : Node {
   bool if_not_exists = false;
   Identifier keyspace;
-  std::vector<Option> options;  // at least one
+  std::vector<Option> options;
 
   friend bool operator==(const CreateKeyspaceStatement&, const CreateKeyspaceStatement&) = default;
 };
@@ -134,10 +137,21 @@ struct DropKeyspaceStatement : Node {
   friend bool operator==(const DropKeyspaceStatement&, const DropKeyspaceStatement&) = default;
 };
 
+// One condition of CHECK. Only those from kValue on have an operator and an operand.
+struct ColumnCheck : Node {
+  enum class Kind : uint8_t { kNotNull, kJson, kValue, kLength, kOctetLength };
+  Kind kind = Kind::kNotNull;
+  Operator op = Operator::kEqual;
+  Literal operand;
+
+  friend bool operator==(const ColumnCheck&, const ColumnCheck&) = default;
+};
+
 struct ColumnDefinition : Node {
   Identifier name;
   TypeName type;
   bool is_static = false;
+  std::vector<ColumnCheck> checks;
 
   friend bool operator==(const ColumnDefinition&, const ColumnDefinition&) = default;
 };
@@ -158,6 +172,8 @@ struct CreateTableStatement : Node {
   std::vector<Ordering> clustering_order;  // empty: not given
   bool compact_storage = false;
   std::vector<Option> options;
+  std::optional<QualifiedName> like;  // With it there are no columns, key or order.
+  bool with_indexes = false;
 
   friend bool operator==(const CreateTableStatement&, const CreateTableStatement&) = default;
 };
@@ -179,7 +195,8 @@ struct CreateIndexStatement : Node {
   Part part = Part::kColumn;
   Identifier column;
   std::optional<std::string> class_name;
-  std::vector<Option> options;  // OPTIONS alone
+  std::vector<Option> options;            // OPTIONS alone
+  std::vector<Identifier> partition_key;  // of ScyllaDB's local index: ((k), v)
 
   friend bool operator==(const CreateIndexStatement&, const CreateIndexStatement&) = default;
 };
@@ -204,8 +221,9 @@ struct Rename : Node {  // from TO to
 //   kAlter    ALTER [IF EXISTS] a TYPE int                     columns (one)
 //   kOptions  WITH gc_grace_seconds = 1 AND ...                options
 //   kDropCompactStorage  DROP COMPACT STORAGE
+//   kCheck    ALTER [IF EXISTS] a CHECK ..., or DROP CHECK     columns (one)
 struct AlterTableStatement : Node {
-  enum class Kind : uint8_t { kAdd, kDrop, kRename, kAlter, kOptions, kDropCompactStorage };
+  enum class Kind : uint8_t { kAdd, kDrop, kRename, kAlter, kOptions, kDropCompactStorage, kCheck };
   bool if_exists = false;
   QualifiedName table;
   Kind kind = Kind::kAdd;
@@ -258,6 +276,7 @@ struct DropTypeStatement : Node {
 
 struct TruncateStatement : Node {
   QualifiedName table;
+  std::optional<Term> timeout;
 
   friend bool operator==(const TruncateStatement&, const TruncateStatement&) = default;
 };
@@ -340,7 +359,8 @@ struct SelectStatement : Node {
   std::optional<Term> per_partition_limit;  // an integer Literal or a BindMarker, as is limit
   std::optional<Term> limit;
   bool allow_filtering = false;
-  std::optional<int64_t> timeout_nanos;  // USING TIMEOUT, as in ScyllaDB; positive
+  bool bypass_cache = false;
+  std::optional<Term> timeout;
 
   friend bool operator==(const SelectStatement&, const SelectStatement&) = default;
 };

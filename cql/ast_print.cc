@@ -191,7 +191,7 @@ class Printer {
         Print(node.field);
         break;
     }
-    Append(" ", ToString(node.op));
+    Append(node.negated ? " NOT " : " ", ToString(node.op));
     if (node.op == Operator::kIsNotNull) return;
     Append(" ");
     PrintAny(node.right);
@@ -246,21 +246,29 @@ class Printer {
   }
 
   void Print(const UpdateParameters& node) {
-    if (!node.timestamp && !node.ttl) return;
-    Append(" USING ");
-    const auto ttl = [&] {
-      Append("TTL ");
-      Print(*node.ttl);
-    };
-    const auto timestamp = [&] {
-      Append("TIMESTAMP ");
-      Print(*node.timestamp);
-    };
-    if (!node.timestamp) return ttl();
-    if (!node.ttl) return timestamp();
-    node.ttl_first ? ttl() : timestamp();
-    Append(" AND ");
-    node.ttl_first ? timestamp() : ttl();
+    std::vector<std::pair<std::string_view, const Term*>> parts;
+    if (node.timestamp) parts.emplace_back("TIMESTAMP ", &*node.timestamp);
+    if (node.ttl) parts.emplace(node.ttl_first ? parts.begin() : parts.end(), "TTL ", &*node.ttl);
+    if (node.timeout)
+      parts.emplace(parts.begin() + node.before_timeout, "TIMEOUT ", &*node.timeout);
+    std::string_view word = " USING ";
+    for (const auto& [name, term] : parts) {
+      Append(std::exchange(word, " AND "), name);
+      Print(*term);
+    }
+  }
+
+  void PrintChecks(const ColumnDefinition& node) {
+    static constexpr std::string_view kNames[] = {"NOT NULL", "JSON()", "", "LENGTH()",
+                                                  "OCTET_LENGTH()"};
+    std::string_view word = " CHECK ";
+    for (const ColumnCheck& check : node.checks) {
+      Append(std::exchange(word, " AND "), kNames[static_cast<size_t>(check.kind)]);
+      if (check.kind < ColumnCheck::Kind::kValue) continue;
+      if (check.kind == ColumnCheck::Kind::kValue) Print(node.name);
+      Append(" ", ToString(check.op), " ");
+      Print(check.operand);
+    }
   }
 
   // ---- statements
@@ -268,7 +276,7 @@ class Printer {
   void Print(const CreateKeyspaceStatement& node) {
     Append("CREATE KEYSPACE ", node.if_not_exists ? "IF NOT EXISTS " : "");
     Print(node.keyspace);
-    PrintList(" WITH ", node.options, "", " AND ");
+    if (!node.options.empty()) PrintList(" WITH ", node.options, "", " AND ");
   }
 
   void Print(const AlterKeyspaceStatement& node) {
@@ -287,6 +295,7 @@ class Printer {
     Append(" ");
     Print(node.type);
     if (node.is_static) Append(" STATIC");
+    PrintChecks(node);
   }
 
   void Print(const PrimaryKey& node) {
@@ -300,10 +309,16 @@ class Printer {
   void Print(const CreateTableStatement& node) {
     Append("CREATE TABLE ", node.if_not_exists ? "IF NOT EXISTS " : "");
     Print(node.table);
-    PrintList(" (", node.columns, ", ");
-    Print(node.primary_key);
-    Append(")");
+    if (node.like) {
+      Append(" LIKE ");
+      Print(*node.like);
+    } else {
+      PrintList(" (", node.columns, ", ");
+      Print(node.primary_key);
+      Append(")");
+    }
     std::string_view word = " WITH ";
+    if (node.with_indexes) Append(std::exchange(word, " AND "), "INDEXES");
     if (node.compact_storage) Append(std::exchange(word, " AND "), "COMPACT STORAGE");
     if (!node.clustering_order.empty()) {
       Append(std::exchange(word, " AND "));
@@ -328,7 +343,9 @@ class Printer {
     Append("ON ");
     Print(node.table);
     const bool whole = node.part == CreateIndexStatement::Part::kColumn;
-    Append(" (", kParts[static_cast<size_t>(node.part)], whole ? "" : "(");
+    Append(" (");
+    if (!node.partition_key.empty()) PrintList("(", node.partition_key, "), ");
+    Append(kParts[static_cast<size_t>(node.part)], whole ? "" : "(");
     Print(node.column);
     Append(whole ? ")" : "))");
     if (node.class_name) Append(" USING ", QuoteString(*node.class_name));
@@ -371,6 +388,11 @@ class Printer {
         Print(node.columns.front().name);
         Append(" TYPE ");
         return Print(node.columns.front().type);
+      case Kind::kCheck:
+        Append(" ALTER ", if_column);
+        Print(node.columns.front().name);
+        if (node.columns.front().checks.empty()) Append(" DROP CHECK");
+        return PrintChecks(node.columns.front());
       case Kind::kOptions:
         return PrintList(" WITH ", node.options, "", " AND ");
       case Kind::kDropCompactStorage:
@@ -419,6 +441,7 @@ class Printer {
   void Print(const TruncateStatement& node) {
     Append("TRUNCATE TABLE ");
     Print(node.table);
+    Print(UpdateParameters{.timeout = node.timeout});
   }
 
   void Print(const UseStatement& node) {
@@ -475,7 +498,8 @@ class Printer {
       Print(*node.limit);
     }
     if (node.allow_filtering) Append(" ALLOW FILTERING");
-    if (node.timeout_nanos) Append(" USING TIMEOUT " + std::to_string(*node.timeout_nanos) + "ns");
+    if (node.bypass_cache) Append(" BYPASS CACHE");
+    Print(UpdateParameters{.timeout = node.timeout});
   }
 
   void Print(const TransactionStatement& node) { Append(TransactionToCql(node)); }

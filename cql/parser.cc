@@ -3,7 +3,9 @@
 #include <string>
 #include <utility>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/str_format.h"
+#include "base/strings.h"
 #include "cql/statement_parser.h"
 #include "cql/text.h"
 
@@ -62,7 +64,7 @@ bool StatementParser::AnyStatement(Statement* out) {
     case Keyword::kList:
       return List(out);
     default:
-      return Unexpected("a statement");
+      return UnsupportedPhrase("", position()) && Unexpected("a statement");
   }
 }
 
@@ -139,8 +141,31 @@ bool StatementParser::UnsupportedObject(std::string_view verb, Position start) {
     case Keyword::kTrigger:
       return Unsupported(start, Concat({verb, Spelling(Peek().keyword)}));
     default:
-      return Unexpected();
+      return UnsupportedPhrase(verb, start) && Unexpected();
   }
+}
+
+// Fails by name at a statement or clause of Cassandra 6, ScyllaDB, DSE or Amazon Keyspaces.
+bool StatementParser::UnsupportedPhrase(std::string_view verb, Position start) {
+  constexpr std::pair<std::string_view, std::string_view> kPhrases[] = {
+      {"add", "identity"},   {"attach", "service"},     {"attach", "service_level"},
+      {"comment", "on"},     {"detach", "service"},     {"detach", "service_level"},
+      {"edge", "label"},     {"prune", "materialized"}, {"rebuild", "search"},
+      {"reload", "search"},  {"restore", "table"},      {"restrict", "rows"},
+      {"search", "index"},   {"security", "label"},     {"service", "level"},
+      {"service_level", ""}, {"vertex", "label"}};
+  for (const auto& [first, second] : kPhrases) {
+    if (AtWord(first) && (second.empty() || AtWord(second, 1)))
+      return Unsupported(
+          start, absl::AsciiStrToUpper(Concat({verb, first, second.empty() ? "" : " ", second})));
+  }
+  return true;
+}
+
+bool StatementParser::SkipWord(std::string_view word) {
+  if (!AtWord(word)) return false;
+  Take();
+  return true;
 }
 
 bool StatementParser::Level::ok() const {

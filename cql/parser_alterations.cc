@@ -134,6 +134,10 @@ bool StatementParser::AlterColumn(AlterTableStatement* out) {
   column.position = position();
   if (!ColumnName(&column.name)) return false;
   if (At(Keyword::kMasked)) return Unsupported(position(), "MASKED WITH");
+  if (AtWord("check", At(Keyword::kDrop) ? 1 : 0)) {
+    out->kind = AlterTableStatement::Kind::kCheck;
+    return SkipWord("drop") ? SkipWord("check") : Checks(&column);
+  }
   if (At(Keyword::kDrop)) return Unsupported(position(), "DROP MASKED");
   return Expect(Keyword::kType) && Type(&column.type);
 }

@@ -7,7 +7,7 @@ namespace tholos::cql {
 
 bool StatementParser::CreateKeyspace(CreateKeyspaceStatement* out) {
   return IfNotExists(&out->if_not_exists) && KeyspaceName(&out->keyspace) &&
-         KeyspaceOptions(&out->options);
+         (At(TokenKind::kEnd) || At(TokenKind::kSemicolon) || KeyspaceOptions(&out->options));
 }
 
 bool StatementParser::AlterKeyspace(AlterKeyspaceStatement* out) {
@@ -31,8 +31,21 @@ bool StatementParser::DropKeyspace(DropKeyspaceStatement* out) {
 
 bool StatementParser::CreateTable(CreateTableStatement* out) {
   if (!IfNotExists(&out->if_not_exists) || !TableName(&out->table)) return false;
-  if (At(Keyword::kLike)) return Fail(out->position, "there is no CREATE TABLE LIKE yet");
+  if (SkipWord("like")) return LikeTable(out);
   return ColumnsAndKey(out) && TableOptions(out);
+}
+
+bool StatementParser::LikeTable(CreateTableStatement* out) {
+  if (!TableName(&out->like.emplace())) return false;
+  if (!Accept(Keyword::kWith)) return true;
+  do {
+    if (!At(TokenKind::kEqual, 1) && SkipWord("indexes")) {
+      out->with_indexes = true;
+    } else if (!OneOption(&out->options)) {
+      return false;
+    }
+  } while (Accept(Keyword::kAnd));
+  return true;
 }
 
 // A comma may stand before the closing parenthesis.
@@ -55,7 +68,7 @@ bool StatementParser::OneColumn(CreateTableStatement* out) {
   key.position = position();
   if (!Accept(Keyword::kPrimary)) return true;
   key.partition.push_back(column.name);
-  return Expect(Keyword::kKey) && SetPrimaryKey(std::move(key), out);
+  return Expect(Keyword::kKey) && SetPrimaryKey(std::move(key), out) && Checks(&column);
 }
 
 bool StatementParser::NameTypeStatic(ColumnDefinition* out) {
@@ -63,6 +76,48 @@ bool StatementParser::NameTypeStatic(ColumnDefinition* out) {
   if (!ColumnName(&out->name) || !Type(&out->type)) return false;
   out->is_static = Accept(Keyword::kStatic);
   if (At(Keyword::kMasked)) return Unsupported(position(), "MASKED WITH");
+  if (At(Keyword::kTtl)) return Unsupported(position(), "a TTL column");
+  return Checks(out);
+}
+
+// [NOT NULL] [CHECK condition [AND condition]...]
+bool StatementParser::Checks(ColumnDefinition* out) {
+  if (At(Keyword::kNot) && !OneCheck(out->name, &out->checks.emplace_back())) return false;
+  if (!SkipWord("check")) return true;
+  do {
+    if (!OneCheck(out->name, &out->checks.emplace_back())) return false;
+  } while (Accept(Keyword::kAnd));
+  return true;
+}
+
+// NOT NULL, JSON, c < 5, LENGTH() < 5 or OCTET_LENGTH() < 5. A function may name its column.
+bool StatementParser::OneCheck(const Identifier& column, ColumnCheck* out) {
+  using Kind = ColumnCheck::Kind;
+  out->position = position();
+  if (Accept(Keyword::kNot)) return Expect(Keyword::kNull);
+  Identifier name;
+  if (!Name("the column's name or a constraint", &name)) return false;
+  Identifier checked = column;
+  if (name == column && AtOperator(0)) {
+    out->kind = Kind::kValue;
+  } else if (name.name == "json") {
+    out->kind = Kind::kJson;
+  } else if (name.name == "length" || name.name == "octet_length") {
+    out->kind = name.name == "length" ? Kind::kLength : Kind::kOctetLength;
+  } else if (name.name != "not_null") {
+    if (At(TokenKind::kLeftParen))
+      return Unsupported(name.position, Concat({"the constraint ", Abbreviate(name.name), "()"}));
+    checked = name;
+  }
+  if (out->kind != Kind::kValue && Accept(TokenKind::kLeftParen) &&
+      ((AtName() && !ColumnName(&checked)) || !Expect(TokenKind::kRightParen)))
+    return false;
+  if (checked != column)
+    return Contradicts(checked.position, "a constraint can only check its own column");
+  if (out->kind < Kind::kValue) return true;
+  if (!Comparison(&out->op)) return false;
+  if (!AtLiteral()) return Unexpected("a literal");
+  out->operand = TakeLiteral();
   return true;
 }
 
@@ -120,7 +175,9 @@ bool StatementParser::ClusteringOrder(std::vector<Ordering>* out) {
 
 bool StatementParser::OneOption(std::vector<Option>* out) {
   Identifier name;
-  if (!Name("an option name", &name)) return false;
+  if ((At(TokenKind::kWord, 1) && !UnsupportedPhrase("", position())) ||
+      !Name("an option name", &name))
+    return false;
   if (!option_names_.insert(name.name).second) {
     return Fail(name.position,
                 Concat({"option ", Abbreviate(QuoteName(name.name)), " is given twice"}));
@@ -128,7 +185,28 @@ bool StatementParser::OneOption(std::vector<Option>* out) {
   Option& option = out->emplace_back();
   option.position = name.position;
   option.name = std::move(name.name);
-  return Expect(TokenKind::kEqual) && OptionValue(&option.value);
+  return Expect(TokenKind::kEqual) && NestedOptionValue(&option.value);
+}
+
+// As in Cassandra, an unreserved keyword stands for its text.
+bool StatementParser::NestedOptionValue(Term* out) {
+  const Level level(this);
+  if (!level.ok()) return false;
+  if (AtName() && Peek().keyword != Keyword::kNone) {
+    auto& word = out->value.emplace<Literal>();
+    word.position = position();
+    word.kind = Literal::Kind::kString;
+    word.text = Take().text;
+    return true;
+  }
+  if (!At(TokenKind::kLeftBracket)) return OptionValue(out);
+  auto& list = out->value.emplace<ListLiteral>();
+  list.position = Take().position;
+  if (Accept(TokenKind::kRightBracket)) return true;
+  do {
+    if (!OptionLiteral("a literal", &list.elements.emplace_back())) return false;
+  } while (Accept(TokenKind::kComma));
+  return Expect(TokenKind::kRightBracket);
 }
 
 bool StatementParser::OptionValue(Term* out) {
@@ -142,7 +220,9 @@ bool StatementParser::OptionValue(Term* out) {
   do {
     MapEntry& entry = map.entries.emplace_back();
     if (!OptionLiteral("a literal", &entry.key) || !Expect(TokenKind::kColon) ||
-        !OptionLiteral("a literal", &entry.value)) {
+        !(At(TokenKind::kLeftBrace) || At(TokenKind::kLeftBracket)
+              ? NestedOptionValue(&entry.value)
+              : OptionLiteral("a literal", &entry.value))) {
       return false;
     }
   } while (Accept(TokenKind::kComma));
@@ -164,7 +244,7 @@ bool StatementParser::DropTable(DropTableStatement* out) {
 bool StatementParser::Truncate(TruncateStatement* out) {
   out->position = Take().position;
   if (!Accept(Keyword::kTable)) Accept(Keyword::kColumnFamily);
-  return TableName(&out->table);
+  return TableName(&out->table) && UsingTimeout(&out->timeout);
 }
 
 bool StatementParser::Use(UseStatement* out) {

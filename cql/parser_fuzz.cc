@@ -41,6 +41,16 @@ std::vector<std::string> FuzzSeeds() {
       "PER PARTITION LIMIT 2 LIMIT :l ALLOW FILTERING",
       "SELECT JSON f(1h30m, P1Y2M3DT4H5M6S, $$dollar ' quoted$$, NaN, -Infinity, "
       "123e4567-e89b-12d3-a456-426614174000, (1, 'a', {x: 1, y: [null]})) FROM t -- comment",
+      "SELECT bypass, cache FROM check WHERE a BETWEEN ? AND 2 AND (b, c) NOT IN ((1, 2)) AND d "
+      "NOT CONTAINS KEY 1 AND token(k) BETWEEN 1 AND ? BYPASS CACHE USING TIMEOUT ?",
+      "UPDATE t USING TTL ? AND TIMEOUT ? AND TIMESTAMP ? SET a = 1 WHERE k = 1 IF a NOT IN ? AND "
+      "between BETWEEN 1 AND 2",
+      "CREATE TABLE t (k int PRIMARY KEY CHECK k > 0, json text NOT NULL CHECK JSON AND "
+      "LENGTH(json) < 9) WITH a = {'b': {'c': [1]}} AND caching = ALL",
+      "CREATE TABLE a LIKE ks.b WITH INDEXES AND comment = 'x'",
+      "ALTER TABLE t ALTER check DROP CHECK",
+      "CREATE INDEX ON t ((k, l), v)",
+      "CREATE KEYSPACE indexes",
       "/* a */ LIST ROLES // b",
       "CREATE MATERIALIZED VIEW v AS SELECT * FROM t",
       "CREATE CUSTOM INDEX i ON t (keys(m)) USING 'x'",

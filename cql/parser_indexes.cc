@@ -9,10 +9,17 @@ bool StatementParser::CreateIndex(bool custom, CreateIndexStatement* out) {
   out->custom = custom;
   if (!IfNotExists(&out->if_not_exists)) return false;
   if (!At(Keyword::kOn) && !Name("an index name", &out->name.emplace())) return false;
-  if (!Expect(Keyword::kOn) || !TableName(&out->table) || !Expect(TokenKind::kLeftParen) ||
-      !IndexedColumn(out)) {
+  if (!Expect(Keyword::kOn) || !TableName(&out->table) || !Expect(TokenKind::kLeftParen))
     return false;
+  if (At(TokenKind::kLeftParen)) {
+    Take();
+    if (!ColumnNames(&out->partition_key) || !Expect(TokenKind::kRightParen) ||
+        !Expect(TokenKind::kComma))
+      return false;
   }
+  if (At(TokenKind::kRightParen) && custom)
+    return Unsupported(position(), "a custom index without a column");
+  if (!IndexedColumn(out)) return false;
   if (At(TokenKind::kComma)) return Unsupported(position(), "an index on several columns");
   if (!Expect(TokenKind::kRightParen)) return false;
   if (Accept(Keyword::kUsing)) {

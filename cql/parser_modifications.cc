@@ -123,8 +123,10 @@ bool StatementParser::Delete(DeleteStatement* out) {
   }
   if (!Expect(Keyword::kFrom) || !TableName(&out->table)) return false;
   if (Accept(Keyword::kUsing)) {
-    auto& timestamp = out->parameters.timestamp.emplace();
-    if (!Expect(Keyword::kTimestamp) || !IntegerOrMarker(&timestamp)) return false;
+    do {
+      if (!At(Keyword::kTimestamp) && !At(Keyword::kTimeout)) return Expect(Keyword::kTimestamp);
+      if (!OneParameter(&out->parameters)) return false;
+    } while (SkipWord("and"));
   }
   return Expect(Keyword::kWhere) && Relations(&out->where) &&
          Conditions(&out->if_exists, &out->conditions);
@@ -160,7 +162,24 @@ bool StatementParser::OneParameter(UpdateParameters* out) {
     out->ttl_first = out->ttl.has_value();
     return IntegerOrMarker(&out->timestamp.emplace());
   }
-  return Unexpected();
+  if (!SkipWord("timeout")) return Unexpected();
+  if (out->timeout) return Fail(start, "TIMEOUT is given twice");
+  out->before_timeout = (out->ttl ? 1 : 0) + (out->timestamp ? 1 : 0);
+  return Timeout(&out->timeout.emplace());
+}
+
+bool StatementParser::UsingTimeout(std::optional<Term>* out) {
+  if (!At(Keyword::kUsing) || !At(Keyword::kTimeout, 1)) return true;
+  Take();
+  Take();
+  return Timeout(&out->emplace());
+}
+
+bool StatementParser::Timeout(Term* out) {
+  if (AtMarker()) return Marker(&out->value.emplace<BindMarker>());
+  if (!At(TokenKind::kDuration)) return Unexpected("a duration such as 500ms");
+  out->value = TakeLiteral();
+  return true;
 }
 
 // [IF EXISTS | IF condition [AND condition]...]. A column may be called exists.
@@ -174,6 +193,7 @@ bool StatementParser::Conditions(bool* if_exists, std::vector<Relation>* out) {
   }
   do {
     if (!ColumnRelation(/*condition=*/true, &out->emplace_back())) return false;
+    AppendUpperBound(out);
   } while (Accept(Keyword::kAnd));
   return true;
 }

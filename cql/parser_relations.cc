@@ -7,8 +7,27 @@ namespace tholos::cql {
 bool StatementParser::Relations(std::vector<Relation>* out) {
   do {
     if (!AnyRelation(&out->emplace_back())) return false;
+    AppendUpperBound(out);
   } while (Accept(Keyword::kAnd));
   return true;
+}
+
+bool StatementParser::Between(bool (StatementParser::*operand)(Term*), Relation* out) {
+  Take();
+  Relation& upper = upper_bound_.emplace(*out);
+  out->op = Operator::kGreaterOrEqual;
+  upper.op = Operator::kLessOrEqual;
+  return (this->*operand)(&out->right.emplace<Term>()) && Expect(Keyword::kAnd) &&
+         (this->*operand)(&upper.right.emplace<Term>());
+}
+
+void StatementParser::AppendUpperBound(std::vector<Relation>* out) {
+  if (upper_bound_) out->push_back(*std::move(upper_bound_));
+  upper_bound_.reset();
+}
+
+bool StatementParser::SkipNot() {
+  return (At(Keyword::kIn, 1) || At(Keyword::kContains, 1)) && SkipWord("not");
 }
 
 // A parenthesis opens a tuple of columns, or just encloses a relation:
@@ -39,6 +58,8 @@ bool StatementParser::ColumnRelation(bool condition, Relation* out) {
   if (At(TokenKind::kLeftBracket) || (condition && At(TokenKind::kDot))) {
     return ElementRelation(condition, out);
   }
+  if (At(Keyword::kBetween)) return Between(&StatementParser::AnyTerm, out);
+  out->negated = SkipNot();
   if (!RelationOperator(&out->op)) return false;
   if (out->op == Operator::kIn) return InOperand(&StatementParser::AnyTerm, out);
   if (out->op != Operator::kIsNotNull) return AnyTerm(&out->right.emplace<Term>());
@@ -55,6 +76,8 @@ bool StatementParser::ElementRelation(bool condition, Relation* out) {
     out->left = Relation::Left::kElement;
     if (!AnyTerm(&out->key.emplace()) || !Expect(TokenKind::kRightBracket)) return false;
   }
+  out->negated = condition && SkipNot();
+  if (At(Keyword::kBetween)) return Unsupported(position(), "BETWEEN on an element or a field");
   if (condition && At(Keyword::kIn)) {
     Take();
     out->op = Operator::kIn;
@@ -69,6 +92,8 @@ bool StatementParser::TupleRelation(Relation* out) {
       !Expect(TokenKind::kRightParen)) {
     return false;
   }
+  if (At(Keyword::kBetween)) return Between(&StatementParser::TupleOperand, out);
+  out->negated = SkipNot();
   if (At(Keyword::kIn)) {
     Take();
     out->op = Operator::kIn;
@@ -87,8 +112,9 @@ bool StatementParser::TupleOperand(Term* out) {
 bool StatementParser::TokenRelation(Relation* out) {
   out->left = Relation::Left::kToken;
   return Expect(Keyword::kToken) && Expect(TokenKind::kLeftParen) && ColumnNames(&out->columns) &&
-         Expect(TokenKind::kRightParen) && Comparison(&out->op) &&
-         AnyTerm(&out->right.emplace<Term>());
+         Expect(TokenKind::kRightParen) &&
+         (At(Keyword::kBetween) ? Between(&StatementParser::AnyTerm, out)
+                                : Comparison(&out->op) && AnyTerm(&out->right.emplace<Term>()));
 }
 
 // Behind IN: a marker for the whole list, or the list.
@@ -145,8 +171,9 @@ bool StatementParser::AtOperator(size_t ahead) const {
       return true;
     default:
       return At(Keyword::kIn, ahead) || At(Keyword::kContains, ahead) ||
-             At(Keyword::kLike, ahead) || At(Keyword::kIs, ahead) ||
-             At(TokenKind::kLeftBracket, ahead) || At(TokenKind::kDot, ahead);
+             At(Keyword::kLike, ahead) || At(Keyword::kIs, ahead) || At(Keyword::kNot, ahead) ||
+             At(Keyword::kBetween, ahead) || At(TokenKind::kLeftBracket, ahead) ||
+             At(TokenKind::kDot, ahead);
   }
 }
 
@@ -172,10 +199,8 @@ bool StatementParser::RelationOperator(Operator* out) {
       Take();
       *out = Operator::kIsNotNull;
       return Expect(Keyword::kNot) && Expect(Keyword::kNull);
-    case Keyword::kBetween:
-      return Fail(start, "there is no BETWEEN yet");
     case Keyword::kNot:
-      return Fail(start, At(Keyword::kIn, 1) ? "there is no NOT IN yet" : "there is no NOT yet");
+      return Unsupported(start, "NOT before anything but IN and CONTAINS");
     default:
       return Comparison(out);
   }

@@ -1,5 +1,4 @@
 #include "cql/statement_parser.h"
-#include "data/types/duration.h"
 
 namespace tholos::cql {
 
@@ -72,17 +71,8 @@ bool StatementParser::SelectTail(SelectStatement* out) {
   if (Accept(Keyword::kLimit) && !IntegerOrMarker(&out->limit.emplace())) return false;
   out->allow_filtering = Accept(Keyword::kAllow);
   if (out->allow_filtering && !Expect(Keyword::kFiltering)) return false;
-  if (!At(Keyword::kUsing) || !At(Keyword::kTimeout, 1)) return true;
-  Take();
-  Take();
-  if (!At(TokenKind::kDuration)) return Unexpected("a duration such as 500ms");
-  const Token token = Take();
-  const absl::StatusOr<data::Duration> timeout = data::ParseDuration(token.text);
-  if (!timeout.ok() || timeout->months != 0 || timeout->days != 0 || timeout->nanos <= 0)
-    return Contradicts(token.position,
-                       "USING TIMEOUT needs a positive duration without days or months");
-  out->timeout_nanos = timeout->nanos;
-  return true;
+  out->bypass_cache = AtWord("cache", 1) && SkipWord("bypass") && SkipWord("cache");
+  return UsingTimeout(&out->timeout);
 }
 
 bool StatementParser::GroupBy(std::vector<Selector>* out) {

@@ -7,6 +7,7 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <variant>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -146,9 +147,10 @@ class Plan {
   // The key of its statement statistics. 0: it has none.
   uint64_t fingerprint() const { return fingerprint_; }
   void set_fingerprint(uint64_t fingerprint) { fingerprint_ = fingerprint; }
-  // USING TIMEOUT. It can only shorten the request's deadline.
-  std::optional<absl::Duration> timeout() const { return timeout_; }
-  void set_timeout(std::optional<absl::Duration> timeout) { timeout_ = timeout; }
+  // Each USING TIMEOUT of its text: a duration, or the number of a marker (analysis/timeout.h).
+  using Timeouts = std::vector<std::variant<absl::Duration, size_t>>;
+  const Timeouts& timeouts() const { return timeouts_; }
+  void set_timeouts(Timeouts timeouts) { timeouts_ = std::move(timeouts); }
   void set_parameters(std::vector<ResultColumn> parameters) { parameters_ = std::move(parameters); }
 
  protected:
@@ -163,7 +165,7 @@ class Plan {
   uint64_t fingerprint_ = 0;
   uint64_t statement_hash_ = 0;
   uint64_t parameters_id_ = 0;
-  std::optional<absl::Duration> timeout_;
+  Timeouts timeouts_;
   bool uses_session_keyspace_ = true;
   std::vector<ResultColumn> parameters_;
   std::shared_ptr<const std::vector<ResultColumn>> result_columns_ =

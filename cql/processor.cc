@@ -14,6 +14,7 @@
 #include "base/strings.h"
 #include "coordinator/trace.h"
 #include "cql/analysis/context.h"
+#include "cql/analysis/timeout.h"
 #include "cql/auth/hide_password.h"
 #include "cql/auth/roles.h"
 #include "cql/binding.h"
@@ -394,7 +395,8 @@ class QueryProcessorImpl final : public QueryProcessor, public Watchable, public
     const bool observed = (deps_.trace_probability != nullptr &&
                            deps_.trace_probability->load(std::memory_order_relaxed) > 0) ||
                           (deps_.audit != nullptr && deps_.audit->Wants(needs, who.role));
-    if (observed || known.schema.get() != &state.schema()) return false;
+    if (observed || !known.plan->timeouts().empty() || known.schema.get() != &state.schema())
+      return false;
     const auto allowed = roles_.Check(who, needs, base::Deadline::Infinite()).TakeReady();
     return allowed.has_value() && allowed->ok();
   }
@@ -554,17 +556,15 @@ class QueryProcessorImpl final : public QueryProcessor, public Watchable, public
     request->routing.statement = plan.text();
     if (request->routing.trace != nullptr)
       request->routing.trace->Add(base::StrCat("executing ", plan.kind()));
-    if (const auto timeout = plan.timeout()) {
-      base::Deadline& deadline = request->routing.deadline;
-      deadline = std::min(deadline, base::Deadline(deps_.clock.Now() + *timeout));
-    }
+
     if (DerivedId::AppliesTo(options) && plan.is_transactional()) {
       DerivedId id;
       id.Add(plan, options.values);
       id.Assign(options, request);
     }
     request->values = std::move(options.values);
-    return BindValues(plan.parameters(), deps_.limits, &request->values);
+    THOLOS_RETURN_IF_ERROR(BindValues(plan.parameters(), deps_.limits, &request->values));
+    return StatementTimeout(options).Apply(plan, request);
   }
 
   bool IsTraced(Shard& shard, bool asked) const {
@@ -620,10 +620,12 @@ class QueryProcessorImpl final : public QueryProcessor, public Watchable, public
       for (size_t i = 0; i < items.size(); ++i) id.Add(*plans[i], items[i].values);
       id.Assign(options, &request);
     }
+    StatementTimeout timeout(options);
     BatchWrite write(type, plans, answer ? &*answer : nullptr, request);
     for (size_t i = 0; i < items.size(); ++i) {
       request.values = std::move(items[i].values);
       THOLOS_CO_RETURN_IF_ERROR(BindValues(plans[i]->parameters(), deps_.limits, &request.values));
+      THOLOS_CO_RETURN_IF_ERROR(timeout.Apply(*plans[i], &request));
       THOLOS_CO_RETURN_IF_ERROR(co_await write.Add(*plans[i], request));
     }
     co_return co_await write.Write(request);

@@ -214,8 +214,48 @@ class Generator {
     }
     const uint64_t bounds = i < 3 ? random_.Below(3) : 0;
     for (uint64_t n = bounds; n > 0; --n) Bound(i, n == 2);
+    const bool excludes = i < 3 && random_.Chance(0.4);
+    for (uint64_t n = excludes ? 1 + random_.Below(2) : 0; n > 0; --n)
+      Exclusion(i, bounds == 0 && n == 1);
     filtering_ = scan && restricts_clustering_;
-    if (bounds == 0 && i < 2 && random_.Chance(0.3)) Late(2);
+    if (bounds == 0 && i < 2 && random_.Chance(0.3)) {
+      if (random_.Chance(0.5)) {
+        Late(2);
+      } else {
+        Exclusion(2, true);
+        filtering_ = true;
+      }
+    }
+  }
+
+  // Adds !=, NOT IN or BETWEEN on a column, and returns the values that pass.
+  std::set<int> ExcludeValues(std::string_view column, const KeyType& type, bool may_bound) {
+    std::set<int> passing = {0, 1, 2, 3};
+    if (may_bound && random_.Chance(0.3)) {
+      const int low = Value();
+      const int high = Value();
+      conditions_.push_back(
+          StrCat(column, " BETWEEN ", type.literal(low), " AND ", type.literal(high)));
+      std::erase_if(passing, [=](int v) { return v < low || v > high; });
+      return passing;
+    }
+    std::vector<std::string> list;
+    for (uint64_t n = random_.Below(4); n > 0; --n) {
+      const int v = Value();
+      passing.erase(v);
+      list.push_back(type.literal(v));
+    }
+    conditions_.push_back(list.size() == 1
+                              ? StrCat(column, " != ", list[0])
+                              : StrCat(column, " NOT IN (", absl::StrJoin(list, ", "), ")"));
+    return passing;
+  }
+
+  void Exclusion(size_t column, bool may_bound) {
+    predicates_.push_back([column, passing = ExcludeValues(std::string(1, "abc"[column]),
+                                                           data_.types[column], may_bound)](
+                              const Row& row) { return passing.contains(row.c[column]); });
+    restricts_clustering_ = true;
   }
 
   // (a, b) IN ((1, 2), (2, 1))
@@ -274,10 +314,19 @@ class Generator {
     filtering_ = true;
     if (random_.Chance(0.3)) {
       const int wanted = Value();
-      conditions_.push_back(StrCat("l CONTAINS ", wanted));
-      predicates_.push_back(
-          [wanted](const Row& row) { return row.v && (*row.v == wanted || *row.v + 1 == wanted); });
+      const bool negated = random_.Chance(0.5);
+      conditions_.push_back(StrCat(negated ? "l NOT CONTAINS " : "l CONTAINS ", wanted));
+      predicates_.push_back([wanted, negated](const Row& row) {
+        return row.v && (*row.v == wanted || *row.v + 1 == wanted) != negated;
+      });
       return;
+    }
+    if (random_.Chance(0.5)) {
+      const bool alone = random_.Chance(0.5);
+      predicates_.push_back([passing = ExcludeValues("v", kKeyTypes[0], alone)](const Row& row) {
+        return row.v && passing.contains(*row.v);
+      });
+      if (alone) return;
     }
     int op = 0;
     const std::string sign = Operator(&op);
@@ -469,6 +518,10 @@ TEST(SelectProperty, AgreesWithTheNaiveEvaluator) {
         "CREATE KEYSPACE ks WITH replication = {'class': 'SimpleStrategy', 'replication_factor': "
         "1}");
     const Data data = FillTable(random, node);
+    for (const char* column : {"v", "c"})
+      if (random.Chance(0.3))
+        node.Run(StrCat("CREATE INDEX ON ks.t (",
+                        *column == 'c' && data.types[2].name[0] == 'f' ? "FULL(c)" : column, ")"));
     Generator generator(random, data);
     for (int i = 0; i < 60; ++i) {
       const Query query = generator.Next();

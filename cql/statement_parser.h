@@ -51,6 +51,13 @@ class StatementParser : private TokenCursor {
   // Fails on CREATE, DROP or ALTER of something that there is none of.
   bool UnsupportedObject(std::string_view verb, Position start);
 
+  bool UnsupportedPhrase(std::string_view verb, Position start);
+  // For the words of other dialects, which are not keywords. `word` is in lower case.
+  bool AtWord(std::string_view word, size_t ahead = 0) const {
+    return At(TokenKind::kWord, ahead) && NameOf(Peek(ahead)) == word;
+  }
+  bool SkipWord(std::string_view word);
+
   // ---- parser_terms.cc: names
 
   bool TableName(QualifiedName* out);
@@ -111,6 +118,9 @@ class StatementParser : private TokenCursor {
   bool Comparison(Operator* out);  // =, !=, <, <=, >, >=
   bool AtOperator(size_t ahead) const;
   bool RelationOperator(Operator* out);
+  bool Between(bool (StatementParser::*operand)(Term*), Relation* out);
+  void AppendUpperBound(std::vector<Relation>* out);
+  bool SkipNot();
   bool InOperand(bool (StatementParser::*element)(Term*), Relation* out);
 
   // ---- parser_select.cc
@@ -133,6 +143,8 @@ class StatementParser : private TokenCursor {
   bool BatchedModification(BatchStatement::Modification* out);
   bool Parameters(UpdateParameters* out);
   bool OneParameter(UpdateParameters* out);
+  bool UsingTimeout(std::optional<Term>* out);
+  bool Timeout(Term* out);
   bool JsonValue(InsertStatement* out);
   bool OneAssignment(Assignment* out);
   bool AssignedValue(Assignment* out);
@@ -161,11 +173,15 @@ class StatementParser : private TokenCursor {
   bool ColumnsAndKey(CreateTableStatement* out);
   bool OneColumn(CreateTableStatement* out);
   bool NameTypeStatic(ColumnDefinition* out);
+  bool Checks(ColumnDefinition* out);
+  bool OneCheck(const Identifier& column, ColumnCheck* out);
+  bool LikeTable(CreateTableStatement* out);
   bool PrimaryKeyClause(CreateTableStatement* out);
   bool SetPrimaryKey(PrimaryKey key, CreateTableStatement* out);
   bool TableOptions(CreateTableStatement* out);
   bool ClusteringOrder(std::vector<Ordering>* out);
   bool OneOption(std::vector<Option>* out);
+  bool NestedOptionValue(Term* out);
   bool OptionValue(Term* out);
   bool OptionLiteral(std::string_view what, Term* out);
   bool DropKeyspace(DropKeyspaceStatement* out);
@@ -242,6 +258,7 @@ class StatementParser : private TokenCursor {
   bool columns_ = false;        // a term may name columns: it is a selector
   bool before_column_ = false;  // the term may be followed by `+ column`
   std::vector<BindMarker> markers_;
+  std::optional<Relation> upper_bound_;            // of the BETWEEN that was just read
   absl::flat_hash_set<std::string> option_names_;  // given so far
   absl::flat_hash_set<std::string> row_names_;     // of LET
 };

@@ -21,6 +21,7 @@ tholos_module(data
     reconcile.cc
     schema/alter.cc
     schema/cdc.cc
+    schema/constraints.cc
     schema/changes.cc
     schema/compact.cc
     schema/describe.cc

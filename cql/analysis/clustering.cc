@@ -120,4 +120,19 @@ absl::StatusOr<Slices> MakeSlices(const data::TableSchema& table,
   return Union(std::move(all));
 }
 
+absl::StatusOr<Slices> WithoutPrefixes(const data::TableSchema& table, const Slices& slices,
+                                       const std::vector<std::vector<std::string>>& prefixes) {
+  Slices excluded;
+  for (const std::vector<std::string>& prefix : prefixes) {
+    THOLOS_ASSIGN_OR_RETURN(const std::string encoded, data::EncodeClustering(table, prefix));
+    excluded.push_back({encoded, Behind(encoded)});
+  }
+  Slices gaps(1);
+  for (data::Slice& slice : Union(std::move(excluded))) {
+    gaps.back().upper = std::move(slice.lower);
+    gaps.push_back({std::move(slice.upper), ""});
+  }
+  return Intersect(slices, gaps);
+}
+
 }  // namespace tholos::cql

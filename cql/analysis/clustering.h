@@ -38,6 +38,10 @@ absl::StatusOr<Slices> MakeSlices(const data::TableSchema& table,
                                   const std::vector<std::vector<std::string>>& prefixes,
                                   const std::vector<ClusteringBound>& bounds);
 
+// Each prefix has at least one value.
+absl::StatusOr<Slices> WithoutPrefixes(const data::TableSchema& table, const Slices& slices,
+                                       const std::vector<std::vector<std::string>>& prefixes);
+
 // The set operations behind it.
 Slices Union(Slices slices);
 Slices Intersect(const Slices& a, const Slices& b);

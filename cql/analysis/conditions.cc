@@ -55,7 +55,7 @@ bool BoundCondition::Holds(const RowView& view) const {
     const auto fields = data::PartsOf(column_->column->type, *value);
     value = *field_ < fields.size() ? fields[*field_] : std::nullopt;
   }
-  return HoldsOf(value);
+  return HoldsOf(value) != negated_;
 }
 
 bool BoundCondition::HoldsOf(std::optional<std::string_view> value) const {
@@ -89,6 +89,7 @@ absl::StatusOr<ColumnCondition> ColumnCondition::Analyze(const Relation& relatio
   ColumnCondition condition;
   condition.column_ = ColumnRef::Of(table, *column);
   condition.op_ = relation.op;
+  condition.negated_ = relation.negated;
   Receiver receiver = Receiver::Of(table, *column);
   THOLOS_RETURN_IF_ERROR(condition.SetPart(relation, &receiver, context));
   THOLOS_RETURN_IF_ERROR(condition.CheckOperator(relation, &receiver));
@@ -183,6 +184,7 @@ absl::StatusOr<BoundCondition> ColumnCondition::Bind(Request& request) const {
   BoundCondition bound;
   bound.column_ = &column_;
   bound.op_ = op_;
+  bound.negated_ = negated_;
   bound.type_ = &type_;
   bound.field_ = field_;
   if (element_) THOLOS_RETURN_IF_ERROR(TakeElement(request, &bound.element_));
@@ -220,7 +222,7 @@ absl::Status ColumnCondition::TakeValues(Request& request, std::vector<data::Val
   }
   for (const Operand& operand : values_) {
     THOLOS_ASSIGN_OR_RETURN(Argument value, operand.Take(request));
-    if (value.unset && op_ == Operator::kIn) continue;
+    if (value.unset && op_ == Operator::kIn && !negated_) continue;
     if (value.unset) return Unset();
     out->push_back(std::move(value.value));
   }

@@ -38,6 +38,7 @@ class BoundCondition {
 
   const ColumnRef* column_ = nullptr;
   Operator op_ = Operator::kEqual;
+  bool negated_ = false;
   const data::DataType* type_ = nullptr;  // of what is compared
   std::optional<std::string> element_;    // an index, encoded as an int, or a key
   std::optional<size_t> field_;
@@ -68,6 +69,7 @@ class ColumnCondition {
 
   ColumnRef column_;
   Operator op_ = Operator::kEqual;
+  bool negated_ = false;
   data::DataType type_;  // of what is compared
   std::optional<Operand> element_;
   std::optional<size_t> field_;

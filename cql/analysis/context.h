@@ -6,6 +6,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <variant>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -30,6 +31,7 @@ struct AnalysisContext {
   RowReferences* references =
       nullptr;                  // Only where a transaction may use the rows that it has read.
   bool in_range_bound = false;  // The term stands after <, <=, > or >= in WHERE.
+  std::vector<std::variant<absl::Duration, size_t>> timeouts;  // for Plan::timeouts
 };
 
 // kInvalid "line 1:8 <message>".

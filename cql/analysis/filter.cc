@@ -92,19 +92,21 @@ bool BoundFilter::Matches(const RowView& view) const {
   const auto wanted = [this]() -> const std::string& { return alternatives[0][0]; };
   if (op == Operator::kContains) {
     const bool map = type.id() == TypeId::kMap;
-    return HasPart(type, values[0], map ? 1 : 0, map ? 2 : 1, type.arguments().back(), wanted(),
-                   analysis);
+    return lacks != HasPart(type, values[0], map ? 1 : 0, map ? 2 : 1, type.arguments().back(),
+                            wanted(), analysis);
   }
   if (op == Operator::kContainsKey) {
-    return HasPart(type, values[0], 0, 2, type.arguments()[0], wanted(), analysis);
+    return lacks != HasPart(type, values[0], 0, 2, type.arguments()[0], wanted(), analysis);
   }
   if (element) {
     const std::optional<std::string_view> value = MapValue(type, values[0], *element);
     return value && IsInOrder(op, type.arguments()[1].Compare(analysis.Apply(*value), wanted()));
   }
-  return std::any_of(alternatives.begin(), alternatives.end(), [&](const auto& alternative) {
+  const auto holds = [&](const auto& alternative) {
     return IsInOrder(op, CompareTo(alternative, values));
-  });
+  };
+  return op == Operator::kNotEqual ? std::ranges::all_of(alternatives, holds)
+                                   : std::ranges::any_of(alternatives, holds);
 }
 
 }  // namespace tholos::cql

@@ -32,7 +32,8 @@ struct BoundFilter {
   std::vector<ColumnRef> columns;
   Operator op = Operator::kEqual;
   data::Value element;
-  std::vector<std::vector<std::string>> alternatives;  // one, but for IN
+  std::vector<std::vector<std::string>>
+      alternatives;  // one, but for IN and NOT IN, whose operator is !=
   // An index may compare texts in its own way, such as without regard to case. `alternatives` have
   // been through this analysis already.
   data::TextAnalysis analysis;
@@ -43,6 +44,7 @@ struct BoundFilter {
   std::shared_ptr<const WildcardPattern> wildcards;
   // The alternatives before the analysis, which need not give the same text when it is applied twice.
   std::vector<std::string> written;
+  bool lacks = false;  // CONTAINS and CONTAINS KEY are negated.
 
   bool Matches(const RowView& view) const;
 

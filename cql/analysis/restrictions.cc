@@ -238,11 +238,20 @@ absl::StatusOr<std::vector<Restrictions::Values>> Restrictions::ClusteringPrefix
 absl::StatusOr<Slices> Restrictions::ClusteringSlices(Request& request) const {
   THOLOS_ASSIGN_OR_RETURN(const std::vector<Values> prefixes, ClusteringPrefixes(request));
   std::vector<ClusteringBound> bounds;
+  std::vector<Values> excluded;
   for (const Bound& bound : bounds_) {
     THOLOS_ASSIGN_OR_RETURN(std::vector<Values> values, bound.values.Take(request));
-    bounds.push_back({bound.op, std::move(values[0])});
+    if (bound.op != Operator::kNotEqual) {
+      bounds.push_back({bound.op, std::move(values[0])});
+    } else {
+      std::ranges::move(values, std::back_inserter(excluded));
+    }
   }
-  return MakeSlices(*table_, prefixes, bounds);
+  absl::StatusOr<Slices> slices = MakeSlices(*table_, prefixes, bounds);
+  if (excluded.empty() || !slices.ok()) return slices;
+  THOLOS_ASSIGN_OR_RETURN(excluded, Product(prefixes, std::move(excluded), "rows",
+                                            request.services->limits.in_product_max));
+  return WithoutPrefixes(*table_, *slices, excluded);
 }
 
 absl::Status Restrictions::ClusteringKey(Request& request, std::string* key) const {
@@ -302,6 +311,7 @@ absl::StatusOr<std::vector<BoundFilter>> Restrictions::Filters(Request& request,
     BoundFilter& out = bound.emplace_back();
     out.columns = filter.columns;
     out.op = filter.op;
+    out.lacks = filter.lacks;
     const std::string& name = filter.columns[0].column->name;
     if (filter.element) {
       THOLOS_ASSIGN_OR_RETURN(out.element, filter.element->TakeValue(request, name));

@@ -98,7 +98,7 @@ class Restrictions {
   using Values = std::vector<std::string>;
   struct Bound {
     Operator op = Operator::kLess;
-    Alternatives values;  // one
+    Alternatives values;  // one, but for NOT IN
   };
   struct TokenBound {
     Operator op = Operator::kEqual;
@@ -111,6 +111,7 @@ class Restrictions {
     std::optional<Operand> element;  // the key of m['k']
     std::optional<Operand> part;     // of CONTAINS and m['k']: what is compared with
     Alternatives values;             // of the others
+    bool lacks = false;
   };
   // A filter that an index answers.
   struct IndexUse {

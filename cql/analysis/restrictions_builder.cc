@@ -28,6 +28,11 @@ bool IsLower(Operator op) { return op == Operator::kGreater || op == Operator::k
 bool IsUpper(Operator op) { return op == Operator::kLess || op == Operator::kLessOrEqual; }
 bool IsFixing(Operator op) { return op == Operator::kEqual || op == Operator::kIn; }
 
+// NOT IN is != with any number of values.
+Operator OperatorOf(const Relation& relation) {
+  return relation.negated && relation.op == Operator::kIn ? Operator::kNotEqual : relation.op;
+}
+
 absl::Status LikeNeedsIndex(const Relation& relation, std::string_view advice) {
   return ErrorAt(relation.position,
                  "LIKE restriction is only supported on properly indexed columns. ",
@@ -85,6 +90,8 @@ class RestrictionsBuilder {
     // side counts.
     const Term* term = nullptr;
 
+    // No index finds what is absent.
+    bool IsNegative() const { return op == Operator::kNotEqual || relation->negated; }
     // No other condition on the column can say more.
     bool IsFixing() const {
       return relation->left != Relation::Left::kElement && cql::IsFixing(op);
@@ -113,8 +120,6 @@ class RestrictionsBuilder {
   absl::Status CheckOperator(const Relation& relation, const data::ColumnSchema& column) {
     const data::DataType& type = column.type;
     switch (relation.op) {
-      case Operator::kNotEqual:
-        return ErrorAt(relation.position, "Unsupported \"!=\" relation: ", ToCql(relation));
       case Operator::kIsNotNull:
         return ErrorAt(relation.position, "Unsupported restriction: ", ToCql(relation));
       case Operator::kLike:
@@ -156,7 +161,7 @@ class RestrictionsBuilder {
     THOLOS_ASSIGN_OR_RETURN(const data::ColumnSchema* column,
                             ResolveColumn(table_, relation.columns[0]));
     THOLOS_RETURN_IF_ERROR(CheckOperator(relation, *column));
-    by_column_[PlaceOf(column)].push_back({&relation, relation.op, PlaceOf(column)});
+    by_column_[PlaceOf(column)].push_back({&relation, OperatorOf(relation), PlaceOf(column)});
     return absl::OkStatus();
   }
 
@@ -176,10 +181,10 @@ class RestrictionsBuilder {
       return ErrorAt(relation.position, "Map-entry equality predicates on frozen map column ",
                      column->name, " are not supported");
     }
-    if (relation.op != Operator::kEqual) {
+    if (relation.op != Operator::kEqual && relation.op != Operator::kNotEqual) {
       return ErrorAt(relation.position, "Only EQ relations are supported on map entries");
     }
-    by_column_[PlaceOf(column)].push_back({&relation, relation.op, PlaceOf(column)});
+    by_column_[PlaceOf(column)].push_back({&relation, OperatorOf(relation), PlaceOf(column)});
     return absl::OkStatus();
   }
 
@@ -222,7 +227,7 @@ class RestrictionsBuilder {
     const bool apart =
         relation.op == Operator::kEqual && tuple != nullptr && tuple->elements.size() == width;
     if (!apart) {
-      by_column_[first].push_back({&relation, relation.op, first, width});
+      by_column_[first].push_back({&relation, OperatorOf(relation), first, width});
       return absl::OkStatus();
     }
     for (size_t i = 0; i < width; ++i) {
@@ -391,7 +396,8 @@ class RestrictionsBuilder {
     bool filtered = false;
     if (i < clustering_size_) {
       for (const Condition& condition : by_column_[partition_size_ + i]) {
-        if (!IsLower(condition.op) && !IsUpper(condition.op)) {
+        if (!IsLower(condition.op) && !IsUpper(condition.op) &&
+            condition.op != Operator::kNotEqual) {
           THOLOS_RETURN_IF_ERROR(AddFilter(condition, base::InvalidRequest(kNeedsFiltering)));
           result_.filters_clustering_ = true;
           filtered = true;
@@ -438,7 +444,8 @@ class RestrictionsBuilder {
   const data::IndexSchema* IndexFor(const Condition& condition) const {
     using data::IndexTarget;
     const data::ColumnSchema& column = table_.columns[condition.column];
-    if (condition.width != 1 || column.type.id() == data::TypeId::kVector) return nullptr;
+    if (condition.IsNegative() || condition.width != 1 || column.type.id() == data::TypeId::kVector)
+      return nullptr;
     std::vector<IndexTarget> targets = {IndexTarget::kColumn, IndexTarget::kFull};
     if (condition.op == Operator::kContains) targets = {IndexTarget::kValues};
     if (condition.op == Operator::kContainsKey) targets = {IndexTarget::kKeys};
@@ -472,7 +479,8 @@ class RestrictionsBuilder {
   absl::Status WithIndexThatHelps(absl::Status why, const Condition& condition) const {
     using data::IndexTarget;
     const bool vector = table_.columns[condition.column].type.id() == data::TypeId::kVector;
-    if (!reads_ || vector || condition.width != 1 || base::ToStd(why.message()) != kNeedsFiltering)
+    if (!reads_ || vector || condition.IsNegative() || condition.width != 1 ||
+        base::ToStd(why.message()) != kNeedsFiltering)
       return why;
     data::IndexSchema index{.name = "i", .column = table_.columns[condition.column].name};
     const data::DataType& type = table_.columns[condition.column].type;
@@ -503,6 +511,7 @@ class RestrictionsBuilder {
       filter.columns.push_back(ColumnRef::Of(table_, table_.columns[condition.column + i]));
     }
     filter.op = condition.op;
+    filter.lacks = condition.relation->negated;
     const data::ColumnSchema& column = table_.columns[condition.column];
     const bool element = condition.relation->left == Relation::Left::kElement;
     if (element) {

@@ -6,6 +6,7 @@
 #include "absl/strings/numbers.h"
 #include "base/status_macros.h"
 #include "coordinator/system_schema.h"
+#include "cql/statements/constraints.h"
 #include "cql/statements/later_values.h"
 #include "cql/statements/options.h"
 #include "cql/statements/schema_plan.h"
@@ -26,6 +27,7 @@ struct TableChange {
   AlterTableStatement statement;
   std::vector<data::NewColumn> columns;
   size_t columns_max = 0;
+  uint32_t format_level = 0;
   std::optional<int64_t> dropped_micros;
 
   absl::StatusOr<data::TableSchema> Apply(const data::TableSchema& table,
@@ -39,6 +41,12 @@ struct TableChange {
         return Rename(table);
       case Alteration::kAlter:
         break;
+      case Alteration::kCheck: {
+        data::TableSchema changed = table;
+        if (!statement.if_column || table.Find(statement.columns[0].name.name) != nullptr)
+          THOLOS_RETURN_IF_ERROR(DefineConstraints(statement.columns[0], format_level, &changed));
+        return changed;
+      }
       case Alteration::kOptions: {
         data::TableSchema changed = table;
         for (const Option& option : statement.options) {
@@ -69,7 +77,11 @@ struct TableChange {
     if (table.columns.size() + added.size() > columns_max) {
       return ErrorAt(statement.position, "a table has at most ", columns_max, " columns");
     }
-    return data::AddColumns(table, std::move(added));
+    THOLOS_ASSIGN_OR_RETURN(data::TableSchema changed, data::AddColumns(table, std::move(added)));
+    for (const ColumnDefinition& column : statement.columns)
+      if (!column.checks.empty() && table.Find(column.name.name) == nullptr)
+        THOLOS_RETURN_IF_ERROR(DefineConstraints(column, format_level, &changed));
+    return changed;
   }
 
   absl::StatusOr<data::TableSchema> Drop(const data::TableSchema& table, int64_t now_micros) const {
@@ -113,6 +125,7 @@ absl::StatusOr<PlanPtr> Analyze(const AlterTableStatement& statement, AnalysisCo
   THOLOS_RETURN_IF_ERROR(CheckTransactionalMode(statement.options, *context));
   TableChange change;
   change.statement = statement;
+  change.format_level = context->state->transition().format_level;
   change.columns_max = context->limits.table_columns_max;
   if (statement.kind == Alteration::kAdd) {
     for (const ColumnDefinition& column : statement.columns) {
@@ -123,6 +136,9 @@ absl::StatusOr<PlanPtr> Analyze(const AlterTableStatement& statement, AnalysisCo
   SchemaPlan::Spec spec;
   spec.kind = "alter_table";
   spec.result = {"UPDATED", "TABLE", keyspace, name};
+  if (std::ranges::any_of(statement.columns,
+                          [](const auto& column) { return !column.checks.empty(); }))
+    spec.warnings = {"The constraint holds for new writes. Existing rows were not checked"};
   if (statement.timestamp) {
     DropAsOf drop{.keyspace = keyspace, .table = name};
     const std::string& text = std::get<Literal>(statement.timestamp->value).text;

@@ -7,6 +7,7 @@
 #include "absl/strings/str_format.h"
 #include "base/error_cause.h"
 #include "base/status_macros.h"
+#include "cql/analysis/timeout.h"
 #include "cql/statements/options.h"
 #include "cql/statements/statements.h"
 #include "cql/statements/write_plan.h"
@@ -271,6 +272,7 @@ base::Task<absl::Status> BatchWrite::Write(Request& request) {
 }
 
 absl::StatusOr<PlanPtr> Analyze(const BatchStatement& statement, AnalysisContext* context) {
+  THOLOS_RETURN_IF_ERROR(AnalyzeTimeout(statement.parameters.timeout, {}, context));
   if (statement.parameters.ttl) {
     return ErrorAt(statement.position, "Global TTL on the BATCH statement is not supported.");
   }

@@ -6,6 +6,8 @@
 
 #include "base/status_macros.h"
 #include "coordinator/system_schema.h"
+#include "cql/parser.h"
+#include "cql/statements/constraints.h"
 #include "cql/statements/options.h"
 #include "cql/statements/schema_plan.h"
 #include "cql/statements/statements.h"
@@ -13,6 +15,7 @@
 #include "cql/text.h"
 #include "cql/transaction/mode.h"
 #include "data/schema/compact.h"
+#include "data/schema/indexes.h"
 #include "data/schema/validate.h"
 
 namespace tholos::cql {
@@ -45,6 +48,10 @@ class TableBuilder {
     THOLOS_RETURN_IF_ERROR(AddOthers());
     THOLOS_RETURN_IF_ERROR(ApplyClusteringOrder());
     if (statement_.compact_storage) data::SetCompact(true, &table_);
+    for (const ColumnDefinition& column : statement_.columns)
+      if (!column.checks.empty())
+        THOLOS_RETURN_IF_ERROR(
+            DefineConstraints(column, context_.state->transition().format_level, &table_));
     return std::move(table_);
   }
 
@@ -168,9 +175,9 @@ bool MixesCounters(const data::TableSchema& table) {
   return counters && others;
 }
 
-}  // namespace
-
-absl::StatusOr<PlanPtr> Analyze(const CreateTableStatement& statement, AnalysisContext* context) {
+absl::StatusOr<PlanPtr> PlanNewTable(const CreateTableStatement& statement,
+                                     const std::vector<data::IndexSchema>& indexes,
+                                     AnalysisContext* context) {
   THOLOS_ASSIGN_OR_RETURN(const std::string keyspace, ResolveKeyspace(statement.table, *context));
   const Position position = statement.table.position;
   if (IsProtectedKeyspace(keyspace)) {
@@ -220,7 +227,7 @@ absl::StatusOr<PlanPtr> Analyze(const CreateTableStatement& statement, AnalysisC
       return schema.FindTable(keyspace, name) != nullptr;
     };
   }
-  spec.change = [table = std::move(table), position](
+  spec.change = [table = std::move(table), indexes, position](
                     const data::Schema& schema,
                     int64_t now_micros) -> absl::StatusOr<data::Schema> {
     if (schema.FindKeyspace(table.keyspace) == nullptr) {
@@ -228,10 +235,40 @@ absl::StatusOr<PlanPtr> Analyze(const CreateTableStatement& statement, AnalysisC
     }
     data::TableSchema with_id = table;
     if (table.id.IsNil() || !MayHaveItsId(schema, table)) with_id.id = schema.NewTableId(table);
+    for (data::IndexSchema index : indexes) {
+      index.name = FreeIndexName(schema, with_id, index.column);
+      THOLOS_RETURN_IF_ERROR(data::CheckIndex(with_id, index));
+      data::AddIndex(index, &with_id);
+    }
     return schema.WithTable(std::move(with_id), now_micros);
   };
   return PlanPtr(std::make_shared<SchemaPlan>(
       auth::To(auth::Permission::kCreate, auth::Resource::AllTables(keyspace)), std::move(spec)));
+}
+
+}  // namespace
+
+// LIKE stands for the description of its table, whose user types are looked up in the new table's keyspace.
+absl::StatusOr<PlanPtr> Analyze(const CreateTableStatement& statement, AnalysisContext* context) {
+  if (!statement.like) return PlanNewTable(statement, {}, context);
+  THOLOS_ASSIGN_OR_RETURN(const TablePtr source, ResolveTable(*statement.like, *context));
+  THOLOS_ASSIGN_OR_RETURN(ParsedStatement described, Parse(data::DescribeTable(*source)));
+  auto& copy = std::get<CreateTableStatement>(described.statement);
+  copy.table = statement.table;
+  copy.if_not_exists = statement.if_not_exists;
+  std::erase_if(copy.options, [&statement](const Option& option) {
+    return std::ranges::count(statement.options, option.name, &Option::name) > 0;
+  });
+  copy.options.insert(copy.options.end(), statement.options.begin(), statement.options.end());
+  // An error must point into the statement that the client has sent.
+  const std::function<void(TypeName&)> relocate = [&](TypeName& type) {
+    type.position = statement.table.position;
+    std::ranges::for_each(type.params, relocate);
+  };
+  std::ranges::for_each(copy.columns, relocate, &ColumnDefinition::type);
+  return PlanNewTable(
+      copy, statement.with_indexes ? data::IndexesOf(*source) : std::vector<data::IndexSchema>(),
+      context);
 }
 
 absl::StatusOr<PlanPtr> Analyze(const DropTableStatement& statement, AnalysisContext* context) {

@@ -48,16 +48,6 @@ bool IsTaken(const data::Schema& schema, const std::string& keyspace, const std:
   return FindIndexed(schema, keyspace, name) != nullptr;
 }
 
-// As Cassandra: "t_v_idx", "t_v_idx_1", ...
-std::string FreeName(const data::Schema& schema, const data::TableSchema& table,
-                     const std::string& column) {
-  std::string name = base::StrCat(table.name, "_", column, "_idx");
-  std::erase_if(name, [](char c) { return !absl::ascii_isalnum(c) && c != '_'; });
-  std::string free = name;
-  for (int i = 1; IsTaken(schema, table.keyspace, free); ++i) free = base::StrCat(name, "_", i);
-  return free;
-}
-
 // CREATE INDEX ON t (l) is one on the values of l.
 void CompleteTarget(const data::TableSchema& table, data::IndexSchema* index) {
   const data::ColumnSchema* column = table.Find(index->column);
@@ -77,6 +67,16 @@ bool HasEqual(const data::TableSchema& table, data::IndexSchema index) {
 }
 
 }  // namespace
+
+std::string FreeIndexName(const data::Schema& schema, const data::TableSchema& table,
+                          const std::string& column) {
+  std::string name = base::StrCat(table.name, "_", column, "_idx");
+  std::erase_if(name, [](char c) { return !absl::ascii_isalnum(c) && c != '_'; });
+  std::string free = name;
+  for (int i = 1; IsTaken(schema, table.keyspace, free) || data::FindIndex(table, free); ++i)
+    free = base::StrCat(name, "_", i);
+  return free;
+}
 
 TablePtr FindIndexed(const data::Schema& schema, std::string_view keyspace,
                      std::string_view index) {
@@ -107,6 +107,19 @@ absl::StatusOr<PlanPtr> Analyze(const CreateIndexStatement& statement, AnalysisC
     spec.warnings.push_back(base::StrCat(
         "The index option '", option, "' has no effect: the index works as it would without it."));
   }
+  // Every index serves queries within a partition, so a local one adds nothing to an equal one.
+  if (!statement.partition_key.empty()) {
+    THOLOS_ASSIGN_OR_RETURN(const TablePtr table, ResolveTable(statement.table, *context));
+    if (!std::ranges::equal(statement.partition_key,
+                            std::span(table->columns).first(table->partition_key_size()), {},
+                            &Identifier::name, &data::ColumnSchema::name))
+      return ErrorAt(statement.partition_key[0].position,
+                     "a local index must begin with the table's partition key");
+    spec.already_done = [keyspace, name, index](const data::Schema& schema) {
+      const TablePtr now = schema.FindTable(keyspace, name);
+      return now != nullptr && HasEqual(*now, index);
+    };
+  }
   if (statement.if_not_exists) {
     spec.already_done = [keyspace, name, index](const data::Schema& schema) {
       const TablePtr table = schema.FindTable(keyspace, name);
@@ -120,7 +133,7 @@ absl::StatusOr<PlanPtr> Analyze(const CreateIndexStatement& statement, AnalysisC
     if (table == nullptr) return ErrorAt(position, "Table '", name, "' doesn't exist");
     data::IndexSchema made = index;
     CompleteTarget(*table, &made);
-    if (made.name.empty()) made.name = FreeName(schema, *table, made.column);
+    if (made.name.empty()) made.name = FreeIndexName(schema, *table, made.column);
     if (IsTaken(schema, keyspace, made.name)) {
       return base::InvalidRequest(base::StrCat("Index '", made.name, "' already exists"));
     }

@@ -8,10 +8,12 @@
 #include <vector>
 
 #include "absl/strings/numbers.h"
+#include "absl/strings/str_join.h"
 #include "base/errors.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
 #include "cluster/system_replication.h"
+#include "cql/statements/dialects.h"
 #include "cql/statements/options.h"
 #include "cql/statements/schema_plan.h"
 #include "cql/statements/statements.h"
@@ -48,14 +50,22 @@ struct KeyspaceChange {
   Position replication_position;
   std::vector<std::string> datacenters;
   std::optional<bool> durable_writes;
+  std::vector<std::string> ignored;
 
   static absl::StatusOr<KeyspaceChange> Of(const std::vector<Option>& options,
                                            const AnalysisContext& context) {
     KeyspaceChange change;
     change.datacenters = context.state->datacenters();
-    for (const Option& option : options) {
+    for (const Option& given : options) {
+      THOLOS_ASSIGN_OR_RETURN(const auto translated,
+                              TranslateOption(OptionOwner::kKeyspace, given, &change.ignored));
+      if (!translated) continue;
+      const Option& option = *translated;
       if (option.name == "replication") {
         THOLOS_ASSIGN_OR_RETURN(change.replication, MapOption(option));
+        // ScyllaDB does without the class.
+        if (!change.replication->empty())
+          change.replication->emplace("class", "NetworkTopologyStrategy");
         change.replication_position = option.value.position();
       } else if (option.name == "durable_writes") {
         THOLOS_ASSIGN_OR_RETURN(change.durable_writes, BooleanOption(option));
@@ -102,15 +112,21 @@ absl::StatusOr<data::KeyspaceSchema> MakeKeyspace(const CreateKeyspaceStatement&
                                                   std::vector<std::string>* warnings) {
   data::KeyspaceSchema keyspace;
   keyspace.name = statement.keyspace.name;
-  THOLOS_ASSIGN_OR_RETURN(const KeyspaceChange change,
-                          KeyspaceChange::Of(statement.options, context));
+  THOLOS_ASSIGN_OR_RETURN(KeyspaceChange change, KeyspaceChange::Of(statement.options, context));
+  *warnings = IgnoredOptionsWarning(keyspace.name, change.ignored);
   if (!change.replication) {
-    return ErrorAt(statement.position,
-                   "option 'replication' is missing: WITH replication = "
-                   "{'class': 'SimpleStrategy', 'replication_factor': 3}");
+    std::map<std::string, int> nodes;
+    auto& factors = change.replication.emplace();
+    for (const auto& [id, node] : context.state->nodes())
+      factors[node.datacenter] = base::StrCat(std::min(3, ++nodes[node.datacenter]));
+    warnings->push_back(base::StrCat(keyspace.name, " gets the replication factors ",
+                                     absl::StrJoin(factors, ", ", absl::PairFormatter(": ")),
+                                     ". They do not change when nodes are added"));
+    factors["class"] = "NetworkTopologyStrategy";
   }
   THOLOS_RETURN_IF_ERROR(change.Apply(&keyspace));
-  *warnings = FactorWarnings(keyspace, *context.state);
+  for (std::string& warning : FactorWarnings(keyspace, *context.state))
+    warnings->push_back(std::move(warning));
   return keyspace;
 }
 
@@ -158,6 +174,8 @@ absl::StatusOr<PlanPtr> Analyze(const AlterKeyspaceStatement& statement, Analysi
                                   " follows the ring by itself. A factor can be raised as far as "
                                   "there are nodes, and cannot be lowered below its default")};
   }
+  for (std::string& warning : IgnoredOptionsWarning(name, change.ignored))
+    spec.warnings.push_back(std::move(warning));
   if (statement.if_exists || tolerated) {
     spec.already_done = [name](const data::Schema& schema) {
       return schema.FindKeyspace(name) == nullptr;

@@ -4,10 +4,13 @@
 #include <charconv>
 #include <limits>
 
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_join.h"
 #include "base/errors.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
 #include "cql/analysis/context.h"
+#include "cql/statements/dialects.h"
 #include "cql/text.h"
 #include "data/schema/option_checks.h"
 
@@ -54,9 +57,9 @@ absl::StatusOr<int64_t> IntegerOption(const Option& option, int64_t min, int64_t
 
 absl::StatusOr<bool> BooleanOption(const Option& option) {
   const Literal* literal = LiteralOf(option);
-  if (literal != nullptr && (literal->text == "true" || literal->text == "false")) {
-    return literal->text == "true";
-  }
+  const std::string word = literal == nullptr ? "" : absl::AsciiStrToLower(literal->text);
+  if (word == "true" || word == "yes" || word == "1") return true;
+  if (word == "false" || word == "no" || word == "0") return false;
   return Expected(option, "true or false");
 }
 
@@ -72,6 +75,8 @@ absl::StatusOr<std::map<std::string, std::string>> MapOption(const Option& optio
   std::map<std::string, std::string> result;
   for (const MapEntry& entry : map->entries) {
     const auto& key = std::get<Literal>(entry.key.value);
+    if (!std::holds_alternative<Literal>(entry.value.value))
+      return Expected(option, "a map of literals");
     const auto& value = std::get<Literal>(entry.value.value);
     const std::string prefix = value.kind == Literal::Kind::kBlob ? "0x" : "";
     if (!result.emplace(key.text, prefix + value.text).second) {
@@ -81,7 +86,12 @@ absl::StatusOr<std::map<std::string, std::string>> MapOption(const Option& optio
   return result;
 }
 
-absl::Status ApplyTableOption(const Option& option, data::TableSchema* table) {
+absl::Status ApplyTableOption(const Option& given, data::TableSchema* table) {
+  std::vector<std::string> ignored;
+  THOLOS_ASSIGN_OR_RETURN(const auto translated,
+                          TranslateOption(OptionOwner::kTable, given, &ignored));
+  if (!translated) return absl::OkStatus();
+  const Option& option = *translated;
   if (option.name == "id") return TakeId(option, table);
   data::OptionValue value;
   if (const auto* set = std::get_if<SetLiteral>(&option.value.value);
@@ -103,14 +113,20 @@ absl::Status ApplyTableOption(const Option& option, data::TableSchema* table) {
 
 std::vector<std::string> OptionWarnings(const std::vector<Option>& options,
                                         const data::TableSchema& table) {
-  std::string idle;
+  std::vector<std::string> idle;
   for (const Option& option : options) {
-    for (const std::string& name : data::OptionsWithoutEffect(option.name, table)) {
-      base::StrAppend(&idle, idle.empty() ? "" : ", ", name);
-    }
+    if (!TranslateOption(OptionOwner::kTable, option, &idle).value_or(std::nullopt)) continue;
+    for (std::string& name : data::OptionsWithoutEffect(option.name, table))
+      idle.push_back(std::move(name));
   }
-  if (idle.empty()) return {};
-  return {base::StrCat(table.QualifiedName(), ": these options do nothing here: ", idle)};
+  return IgnoredOptionsWarning(table.QualifiedName(), idle);
+}
+
+std::vector<std::string> IgnoredOptionsWarning(std::string_view owner,
+                                               const std::vector<std::string>& names) {
+  if (names.empty()) return {};
+  return {base::StrCat(
+      owner, ": these options do nothing here: ", Abbreviate(absl::StrJoin(names, ", "), 2000))};
 }
 
 absl::Status ErrorOfAt(Position position, const absl::Status& status) {

@@ -28,6 +28,9 @@ absl::Status ApplyTableOption(const Option& option, data::TableSchema* table);
 std::vector<std::string> OptionWarnings(const std::vector<Option>& options,
                                         const data::TableSchema& table);
 
+std::vector<std::string> IgnoredOptionsWarning(std::string_view owner,
+                                               const std::vector<std::string>& names);
+
 // The same error with its place before the message: of the same kind, or kInvalid if it has none.
 absl::Status ErrorOfAt(Position position, const absl::Status& status);
 

@@ -32,8 +32,8 @@ TEST_F(OptionWarningsTest, WhatDoesNothingIsSaidWhenItIsSet) {
   EXPECT_THAT(Warnings("ALTER TABLE ks.t WITH min_index_interval = 256"),
               ElementsAre("ks.t: these options do nothing here: min_index_interval"));
   EXPECT_THAT(Warnings("ALTER TABLE ks.t WITH gc_grace_seconds = 6"), IsEmpty());
-  // Nothing changes, so nothing is said.
-  EXPECT_THAT(Warnings("ALTER TABLE ks.t WITH min_index_interval = 256"), IsEmpty());
+  // An ignored option is named even if nothing changes.
+  EXPECT_THAT(Warnings("ALTER TABLE ks.t WITH min_index_interval = 256"), testing::SizeIs(1));
 }
 
 TEST_F(OptionWarningsTest, TheIdOfADroppedTableIsNotGivenAgain) {

@@ -44,7 +44,7 @@ std::optional<data::Token> TokenOfConditional(const Plan& plan,
 bool IsPointWrite(const Plan& plan) {
   const WritePlan* write = plan.write_plan();
   return write != nullptr && write->writes_one_row() && write->conditions().empty() &&
-         !write->is_ordered() && !plan.timeout().has_value();
+         !write->is_ordered();
 }
 
 bool PointWriter::MakeMutation(const WritePlan& plan, const PointWrite& write,

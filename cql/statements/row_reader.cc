@@ -282,7 +282,7 @@ RowReader::~RowReader() {
       work.scanned_for = filter.columns[0].column;
   }
   work.index_would_help =
-      options_.filters.size() == 1 && 100 * matched_ <= considered_ &&
+      options_.filters.size() == 1 && 100 * matched_ <= considered_ && !options_.filters[0].lacks &&
       (options_.filters[0].op == Operator::kContains ||
        (options_.filters[0].op == Operator::kEqual && !options_.filters[0].element));
 }

@@ -86,7 +86,11 @@ base::Task<absl::Status> SchemaPlan::Execute(Request& request) const {
   }
   if (!applied.ok()) co_return applied.status();
   const std::vector<std::string>& warnings = *applied;
-  if (*nothing_to_do) co_return absl::OkStatus();
+  if (*nothing_to_do) {
+    // An option that is ignored changes nothing, and its warning matters all the more.
+    if (spec_.kind.starts_with("alter_") && !seems_done) request.result.warnings = spec_.warnings;
+    co_return absl::OkStatus();
+  }
   request.result.warnings.insert(request.result.warnings.end(), warnings.begin(), warnings.end());
   request.result.result = spec_.result;
   request.result.warnings.insert(request.result.warnings.end(), spec_.warnings.begin(),

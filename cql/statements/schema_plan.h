@@ -23,7 +23,7 @@ class SchemaPlan final : public Plan {
     std::function<absl::StatusOr<data::Schema>(const data::Schema&, int64_t now_micros)> change;
     // Whether there is nothing to do: IF [NOT] EXISTS.
     std::function<bool(const data::Schema&)> already_done;
-    // The client gets these warnings only if the change was made.
+    // The client gets these warnings only if the change was made, or if it is an ALTER.
     std::vector<std::string> warnings = {};
     // If set, it runs first, and its error refuses the change.
     std::function<base::Task<absl::Status>(Request&)> check = nullptr;

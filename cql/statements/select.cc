@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/status_macros.h"
+#include "cql/analysis/timeout.h"
 #include "cql/statements/point_read.h"
 #include "cql/statements/select_plan.h"
 #include "cql/statements/statements.h"
@@ -34,9 +35,8 @@ class SelectAnalysis {
     const bool may_filter = statement_.allow_filtering || IsSystemTable(*table_);
     spec_.may_filter = may_filter;
     if (!may_filter) THOLOS_RETURN_IF_ERROR(spec_.where.needs_filtering());
-    PlanPtr plan = PointReadPlan::Of(std::move(spec_));
-    if (statement_.timeout_nanos) plan->set_timeout(absl::Nanoseconds(*statement_.timeout_nanos));
-    return plan;
+    THOLOS_RETURN_IF_ERROR(AnalyzeTimeout(statement_.timeout, *table_, context_));
+    return PointReadPlan::Of(std::move(spec_));
   }
 
  private:

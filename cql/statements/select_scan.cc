@@ -44,6 +44,7 @@ std::optional<data::ScanFilter> ScanFilterOf(const BoundFilter& bound) {
                                               kLessOrEqual, kGreater, kGreaterOrEqual};
   const bool plain = bound.columns.size() == 1 && !bound.element && !bound.like && !bound.as_ipv6 &&
                      bound.analysis.changes_nothing() &&
+                     (bound.op != kNotEqual || bound.alternatives.size() == 1) &&
                      std::ranges::count(kComparisons, bound.op) != 0;
   const auto column = plain ? ScanColumnOf(bound.columns[0]) : std::nullopt;
   if (!column.has_value() || bound.alternatives.size() > data::kScanTermsMax) return std::nullopt;

@@ -43,4 +43,8 @@ absl::StatusOr<PlanPtr> Analyze(const ListPermissionsStatement& statement,
 // The table of a keyspace that has an index of that name; null if none has.
 TablePtr FindIndexed(const data::Schema& schema, std::string_view keyspace, std::string_view index);
 
+// As Cassandra: "t_v_idx", "t_v_idx_1", ...
+std::string FreeIndexName(const data::Schema& schema, const data::TableSchema& table,
+                          const std::string& column);
+
 }  // namespace tholos::cql

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/status_macros.h"
+#include "cql/analysis/timeout.h"
 #include "cql/statements/statements.h"
 
 namespace tholos::cql {
@@ -31,6 +32,7 @@ class TruncatePlan final : public Plan {
 }  // namespace
 
 absl::StatusOr<PlanPtr> Analyze(const TruncateStatement& statement, AnalysisContext* context) {
+  THOLOS_RETURN_IF_ERROR(AnalyzeTimeout(statement.timeout, {}, context));
   THOLOS_ASSIGN_OR_RETURN(TablePtr table, ResolveWritableTable(statement.table, *context));
   return PlanPtr(std::make_shared<TruncatePlan>(std::move(table)));
 }

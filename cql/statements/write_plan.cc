@@ -7,6 +7,7 @@
 #include "base/async/when_all.h"
 #include "base/errors.h"
 #include "base/status_macros.h"
+#include "cql/analysis/timeout.h"
 #include "cql/statements/conditional_write.h"
 #include "cql/statements/insert_json.h"
 #include "cql/statistics/shard_statistics.h"
@@ -69,6 +70,7 @@ absl::StatusOr<WriteParameters> WriteParameters::Analyze(const UpdateParameters&
     if (parameters.ttl) return ErrorAt(parameters.ttl->position(), kNoTtl);
     if (parameters.timestamp) return ErrorAt(parameters.timestamp->position(), kNoTimestampGiven);
   }
+  THOLOS_RETURN_IF_ERROR(AnalyzeTimeout(parameters.timeout, table, context));
   WriteParameters result;
   THOLOS_ASSIGN_OR_RETURN(
       result.timestamp,
@@ -125,7 +127,9 @@ WritePlan::WritePlan(Spec spec)
     : spec_(std::move(spec)),
       needs_(auth::ToWrite(spec_.table->keyspace, spec_.table->name, !spec_.conditions.empty())),
       counts_(data::IsCounterTable(*spec_.table)),
-      ordered_(data::IsTransactional(*spec_.table)) {
+      ordered_(data::IsTransactional(*spec_.table)),
+      constraints_(*spec_.table, spec_.conditions.kind == Conditions::Kind::kExists &&
+                                     spec_.rows != Rows::kNone) {
   key_markers_ = spec_.keys.PartitionKeyMarkers();
   // By column; those of one column in the order of the text.
   std::vector<std::pair<data::ColumnId, size_t>> order;
@@ -208,7 +212,7 @@ absl::Status WritePlan::MakeMutation(Request& request, data::Mutation* mutation)
     THOLOS_RETURN_IF_ERROR(BoundOperation::AddCell(operation, stamp, request, &row));
   }
   if (row.IsEmpty()) update.rows.clear();
-  return absl::OkStatus();
+  return constraints_.Check(update.key, update);
 }
 
 absl::StatusOr<WritePlan::Targets> WritePlan::TakeTargets(Request& request) const {
@@ -265,7 +269,7 @@ absl::Status WritePlan::AddRows(Bound* bound, const data::DecoratedKey& key, con
     if (sorts_parts_) SortParts(&row);
     if (!row.IsEmpty()) update->rows.push_back(std::move(row));
   }
-  return absl::OkStatus();
+  return constraints_.Check(key, *update);
 }
 
 absl::StatusOr<WritePlan::Bound> WritePlan::Bind(Request& request) const {

@@ -31,6 +31,7 @@
 #include "cql/plan.h"
 #include "cql/statements/column_operation.h"
 #include "cql/statements/conditional_answer.h"
+#include "cql/statements/constraints.h"
 #include "data/partition.h"
 
 namespace tholos::cql {
@@ -161,6 +162,7 @@ class WritePlan final : public Plan {
   const auth::Needs needs_;
   bool counts_ = false;  // a table of counters
   bool ordered_ = false;
+  const ConstraintChecker constraints_;
   bool needs_read_ = false;
   bool writes_one_row_ = false;
   bool sorts_parts_ = false;                 // there may be more cells of a column than one

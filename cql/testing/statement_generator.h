@@ -438,6 +438,7 @@ class StatementGenerator : public TermGenerator {
         alter.options = Options(1);
         break;
       case Kind::kDropCompactStorage:
+      case Kind::kCheck:
         break;
     }
     return alter;

@@ -32,7 +32,7 @@ absl::StatusOr<TransactionRead> TransactionRead::Analyze(const SelectStatement& 
   THOLOS_ASSIGN_OR_RETURN(read.selection_, Selection::Analyze(select, *read.table_, context));
   THOLOS_ASSIGN_OR_RETURN(read.where_, Restrictions::Analyze(read.table_, select.where, context));
   if (select.distinct || !select.group_by.empty() || !select.order_by.empty() ||
-      select.per_partition_limit || select.timeout_nanos || read.selection_.has_aggregates())
+      select.per_partition_limit || select.timeout || read.selection_.has_aggregates())
     return ErrorAt(select.position,
                    "a transaction takes no aggregate, DISTINCT, GROUP BY, ORDER BY, PER PARTITION "
                    "LIMIT or USING TIMEOUT");

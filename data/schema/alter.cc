@@ -7,6 +7,7 @@
 #include "base/strings.h"
 #include "data/counter.h"
 #include "data/schema/compact.h"
+#include "data/schema/constraints.h"
 #include "data/schema/indexes.h"
 #include "data/schema/validate.h"
 #include "data/types/type_rules.h"
@@ -117,6 +118,7 @@ absl::StatusOr<TableSchema> DropColumns(TableSchema table, const std::vector<std
     table.dropped_columns.insert(at, std::move(dropped));
     std::erase_if(table.columns, [&name](const ColumnSchema& c) { return c.name == name; });
   }
+  SetConstraints(ConstraintsOf(table), &table);  // It leaves out those of the dropped columns.
   // The last value of a compact table cannot go: its rows would be there no more.
   if (IsCompact(table) && table.columns.back().kind == ColumnKind::kClustering) {
     return Invalid("Cannot drop the value of a COMPACT STORAGE table");
@@ -138,6 +140,10 @@ absl::StatusOr<TableSchema> RenameColumns(
       return Invalid("Cannot rename column ", from, " to ", to, " in table '",
                      table.QualifiedName(), "'; another column with that name already exists");
     }
+    std::vector<Constraint> constraints = ConstraintsOf(table);
+    for (Constraint& constraint : constraints)
+      if (constraint.column == from) constraint.column = to;
+    SetConstraints(constraints, &table);
     column->name = to;
   }
   THOLOS_RETURN_IF_ERROR(ValidateTable(table));

@@ -5,6 +5,7 @@
 #include "base/errors.h"
 #include "base/strings.h"
 #include "data/schema/cdc.h"
+#include "data/schema/constraints.h"
 #include "data/schema/indexes.h"
 #include "data/schema/transactional.h"
 
@@ -64,6 +65,7 @@ OptionMap ExtensionsOfUsers(const TableSchema& table) {
   extensions.erase(kExtension);
   extensions.erase("tombstone_gc");
   extensions.erase(kCdcExtension);
+  extensions.erase(kConstraintsExtension);
   extensions.erase(kTransactionalMode);
   std::erase_if(extensions, [](const auto& one) { return IsIndexExtension(one.first); });
   return extensions;

@@ -7,6 +7,7 @@
 #include "data/counter.h"
 #include "data/schema/cdc.h"
 #include "data/schema/compact.h"
+#include "data/schema/constraints.h"
 #include "data/schema/schema.h"
 #include "data/schema/tombstone_gc.h"
 #include "data/schema/transactional.h"
@@ -131,12 +132,14 @@ std::string DescribeType(const UserType& type) {
 
 std::string DescribeTable(const TableSchema& table) {
   const bool simple_key = table.partition_key_size() == 1 && table.clustering_size() == 0;
+  const std::vector<Constraint> constraints = ConstraintsOf(table);
   std::vector<std::string> lines;
   for (const ColumnSchema* column : InCreateOrder(table)) {
-    lines.push_back(base::StrCat(
-        "    ", QuoteName(column->name), " ", column->type.name(),
-        column->kind == ColumnKind::kStatic ? " static" : "",
-        simple_key && column->kind == ColumnKind::kPartitionKey ? " PRIMARY KEY" : ""));
+    lines.push_back(
+        base::StrCat("    ", QuoteName(column->name), " ", column->type.name(),
+                     column->kind == ColumnKind::kStatic ? " static" : "",
+                     simple_key && column->kind == ColumnKind::kPartitionKey ? " PRIMARY KEY" : "",
+                     CheckClause(constraints, *column)));
   }
   if (!simple_key) lines.push_back(base::StrCat("    ", PrimaryKey(table)));
   return base::StrCat("CREATE TABLE ", QuoteName(table.keyspace), ".", QuoteName(table.name),
@@ -180,7 +183,8 @@ std::string DescribeTableWithInternals(const TableSchema& table) {
       drops.push_back(base::StrCat(alter, " DROP ", filler_name(next), ";"));
     } else {
       base::StrAppend(&text, alter, " ADD ", QuoteName(column->name), " ", column->type.name(),
-                      column->kind == ColumnKind::kStatic ? " static;" : ";");
+                      column->kind == ColumnKind::kStatic ? " static" : "",
+                      CheckClause(ConstraintsOf(table), *column), ";");
     }
   }
   return base::StrCat(text, absl::StrJoin(drops, ""));

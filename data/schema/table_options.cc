@@ -13,6 +13,7 @@
 #include "data/counter.h"
 #include "data/schema/cdc.h"
 #include "data/schema/compact.h"
+#include "data/schema/constraints.h"
 #include "data/schema/indexes.h"
 #include "data/schema/option_checks.h"
 #include "data/schema/schema.h"
@@ -157,6 +158,7 @@ absl::Status SetTableOption(std::string_view name, const OptionValue& value, Tab
   if (name == "extensions") {
     SetCompact(IsCompact(*table), &changed);
     KeepIndexes(*table, &changed);
+    SetConstraints(ConstraintsOf(*table), &changed);
     SetTransactional(IsTransactional(*table), &changed);
     SetCdcLimits(CdcLimitsOf(*table), &changed);
     if (const auto gc = TombstoneGcOf(*table))

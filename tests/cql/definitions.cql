@@ -1,6 +1,8 @@
 # CREATE and DROP of keyspaces and tables: what they take, and every error.
-CREATE KEYSPACE ks WITH durable_writes = true;
--- error invalid: line 1:1 option 'replication' is missing: WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 3}
+CREATE KEYSPACE plain WITH durable_writes = true;
+-- CREATED KEYSPACE plain
+DROP KEYSPACE plain;
+-- DROPPED KEYSPACE plain
 CREATE KEYSPACE one_copy WITH replication = {'class': 'SimpleStrategy'};
 -- CREATED KEYSPACE one_copy
 DROP KEYSPACE one_copy;

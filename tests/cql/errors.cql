@@ -47,8 +47,6 @@ SELECT * FROM t ORDER BY v ANN OF [1, 2] LIMIT 1;
 -- error invalid: line 1:26 ANN ordering is only supported on float vector indexes
 SELECT * FROM t WHERE expr(i, 'x');
 -- error invalid: line 1:23 a custom index expression is not supported yet
-CREATE TABLE x LIKE t;
--- error syntax: line 1:1 there is no CREATE TABLE LIKE yet
 
 # Syntax, with the place of the error.
 SELEC * FROM t;
@@ -193,8 +191,6 @@ CREATE TABLE x (from int PRIMARY KEY);
 -- error syntax: line 1:17 expected a column name, found 'from'
 CREATE KEYSPACE;
 -- error syntax: line 1:16 expected IF or a keyspace name, found ';'
-CREATE KEYSPACE x;
--- error syntax: line 1:18 expected WITH, found ';'
 CREATE KEYSPACE x WITH;
 -- error syntax: line 1:23 expected an option name, found ';'
 CREATE TYPE;

@@ -154,7 +154,7 @@ SELECT k,c FROM t WHERE v IN (5, 6);
 SELECT k,c FROM t WHERE v = 5 OR w = 'x';
 -- error syntax: line 1:31 expected AND, GROUP, ORDER, PER, LIMIT, ALLOW or end of statement, found 'OR'
 SELECT k,c FROM t WHERE v != 5;
--- error invalid: line 1:25 Unsupported "!=" relation: v != 5
+-- error invalid: Cannot execute this query as it might involve data filtering and thus may have unpredictable performance. If you want to execute this query despite the performance unpredictability, use ALLOW FILTERING
 SELECT k,c FROM t WHERE k = 1 AND v = 5;
 -- k | c
 -- 1 | 1
@@ -295,7 +295,7 @@ SELECT a,b,c FROM u WHERE v IN (5,6);
 SELECT a,b,c FROM u WHERE v = 5 OR v = 6;
 -- error syntax: line 1:33 expected AND, GROUP, ORDER, PER, LIMIT, ALLOW or end of statement, found 'OR'
 SELECT a,b,c FROM u WHERE v != 5;
--- error invalid: line 1:27 Unsupported "!=" relation: v != 5
+-- error invalid: Cannot execute this query as it might involve data filtering and thus may have unpredictable performance. If you want to execute this query despite the performance unpredictability, use ALLOW FILTERING
 SELECT a,b,c FROM u WHERE v = 5 AND dd = 1;
 -- error invalid: Cannot execute this query as it might involve data filtering and thus may have unpredictable performance. If you want to execute this query despite the performance unpredictability, use ALLOW FILTERING, or make an index: CREATE INDEX ON ks.u (dd)
 SELECT a,b,c FROM u WHERE dd = 1;

@@ -223,7 +223,11 @@ SELECT v FROM r WHERE a = 1 AND b = 'x' AND (v, c) = (1, 1);
 SELECT v FROM r WHERE a = 1 AND b = 'x' AND (a, b) = (1, 'x');
 -- error invalid: line 1:46 Multi-column relations can only be applied to clustering columns but was applied to: a
 SELECT v FROM r WHERE a = 1 AND b = 'x' AND c != 1;
--- error invalid: line 1:45 Unsupported "!=" relation: c != 1
+-- v
+-- 7
+-- 8
+-- 5
+-- 6
 SELECT v FROM r WHERE a = 1 AND b = 'x' AND c LIKE 'x%';
 -- error invalid: line 1:45 LIKE restriction is only supported on properly indexed columns. c LIKE 'x%' is not valid.
 SELECT v FROM r WHERE a = 1 AND b = 'x' AND c IS NOT NULL;

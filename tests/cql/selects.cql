@@ -360,7 +360,7 @@ SELECT v FROM t WHERE k = 1 AND a > 1 AND a > 2;
 SELECT v FROM t WHERE k = 1 AND a < 1 AND a <= 2;
 -- error invalid: line 1:43 More than one restriction was found for the end bound on a
 SELECT v FROM t WHERE k != 1;
--- error invalid: line 1:23 Unsupported "!=" relation: k != 1
+-- error invalid: line 1:23 Only EQ and IN relation are supported on the partition key (unless you use the token() function or ALLOW FILTERING)
 SELECT v FROM t WHERE k = 1 AND v CONTAINS 'x';
 -- error invalid: line 1:33 Cannot use CONTAINS on non-collection column v
 SELECT v FROM t WHERE k = 1 AND v CONTAINS KEY 'x';
