@@ -64,7 +64,18 @@ Task<absl::StatusOr<std::vector<std::string>>> ListBackupIds(Store& store) {
   std::vector<std::string> ids;
   for (const StoredObject& object : objects) {
     std::string id = object.key.substr(std::string_view(kManifestPrefix).size());
-    if (storage::CheckFileName(id, "a backup").ok()) ids.push_back(std::move(id));
+    if (!storage::CheckFileName(id, "a backup").ok()) continue;
+    // Another program's file has neither a name like 20260131T101500.000Z-... nor our magic.
+    // A damaged or renamed manifest has one of them.
+    if (id.size() < 21 || id[8] != 'T' || id.substr(19, 2) != "Z-") {
+      if (object.bytes < BackupManifest::kMagic.size()) continue;
+      const auto magic = co_await store.Get(object.key, 0, BackupManifest::kMagic.size());
+      if (!magic.ok() && !absl::IsNotFound(magic.status()) &&
+          !absl::IsPermissionDenied(magic.status()))
+        co_return magic.status();
+      if (magic.value_or("") != BackupManifest::kMagic) continue;
+    }
+    ids.push_back(std::move(id));
   }
   co_return ids;
 }

@@ -252,6 +252,7 @@ OptionSetters OptionsOf(ExportOptions* options) {
 
 OptionSetters OptionsOf(LoadOptions* options) {
   OptionSetters known = {
+      {"CLEAREMPTY", [=](auto& v) { return SetBool(v, &options->clears_empty); }},
       // What is given is not looked for.
       {"DELIMITER",
        [=](auto& v) {

@@ -25,8 +25,10 @@ void Cql(const GlobalOptions& global, CqlOptions options) {
   CatchInterrupts();
   Shell shell(global, options.shell);
   bool ok = true;
-  for (const std::string& file : options.files) ok = ok && shell.RunFile(file);
-  for (const std::string& statement : options.statements) ok = ok && shell.RunScript(statement, "");
+  for (const std::string& file : options.files)
+    if (ok || shell.GoesOn()) ok &= shell.RunFile(file);
+  for (const std::string& statement : options.statements)
+    if (ok || shell.GoesOn()) ok &= shell.RunScript(statement, "");
   if (!script && terminal) shell.Interact();
   if (!script && !terminal) ok = shell.RunStream(std::cin, "");
   std::cout << std::flush;
@@ -43,6 +45,8 @@ void AddCql(CLI::App& app, GlobalOptions& global) {
   command->add_option("-f,--file", options->files, "Runs the statements of a file");
   command->add_option("--encoding", options->shell.encoding,
                       "Encoding of scripts, such as windows-1252; UTF-8 and UTF-16 are detected");
+  command->add_flag("--continue", options->shell.continues,
+                    "Goes on after a statement that fails, and then ends with exit code 1");
   command->add_option("-k,--keyspace", options->shell.keyspace, "The keyspace to start in");
   command->add_option("--consistency", options->shell.consistency, "Consistency level")
       ->capture_default_str();

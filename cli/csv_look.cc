@@ -176,6 +176,15 @@ class Looker {
     // The first line, readable or not, where the columns are listed.
     look_.records_before_rows = question_.columns.empty() ? header.read : 1;
     if (!question_.columns.empty()) return;
+    const auto is_name = [this](const CsvField& field) {
+      return FindColumn(NameIn(field)) != nullptr || IsSkipped(NameIn(field));
+    };
+    if (question_.takes_captions && header.record.size() == question_.table.size() &&
+        std::ranges::none_of(header.record, is_name)) {
+      look_.notes +=
+          "the header names no column, so the fields are taken in the order of SELECT *\n";
+      return;
+    }
     const size_t titles = header.read - 1;
     if (titles > 0) {
       absl::StrAppend(&look_.notes, titles, titles == 1 ? " line" : " lines", " above the header ",

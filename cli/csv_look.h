@@ -29,6 +29,7 @@ struct CsvQuestion {
   std::vector<std::string> columns;  // those of the fields, where they were listed
   std::vector<std::string> skipped;  // names of fields that are left out
   uint64_t titles = 0;  // so many lines at the top may be titles, however wide they are
+  bool takes_captions = false;
 };
 
 struct CsvLook {

@@ -31,7 +31,8 @@ class CsvRows final : public RowSource {
                          .table = table,
                          .columns = options_.columns,
                          .skipped = options_.skip_columns,
-                         .titles = options_.skip_rows};
+                         .titles = options_.skip_rows,
+                         .takes_captions = options_.takes_captions};
     THOLOS_ASSIGN_OR_RETURN(look_, LookAtCsv(question, input_->sample(), input_->sample_is_all()));
     types_ = TypesOfColumns(look_.columns, table);
     THOLOS_ASSIGN_OR_RETURN(CsvSurvey survey, Survey(skipped_));

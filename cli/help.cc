@@ -45,6 +45,7 @@ constexpr Topic kTopics[] = {
      "  MAXOUTPUTSIZE           rows of a file; more go to 'file'.1, 'file'.2 ...\n"
      " FROM only: several files between commas, and patterns\n"
      "  SKIPROWS, SKIPCOLS      leaves out the first lines; columns by name\n"
+     "  CLEAREMPTY = TRUE       an empty field deletes the value that its row has\n"
      "  TEXTESCAPES             how cqlsh wrote line breaks: 'none', 'single' (\\n), 'double'\n"
      "  BLOBFORMAT              'hex' or 'base64'\n"
      "  MAXERRORS               stops after so many bad rows: 1000; -1: never\n"

@@ -43,7 +43,8 @@ LoadOptions OptionsOf(const Arguments& arguments) {
   LoadOptions defaults = LoadDefaultsOf(*command);
   defaults.max_errors = std::numeric_limits<uint64_t>::max();
   defaults.header = true;
-  defaults.bad_file.clear();  // each file has its own
+  defaults.takes_captions = false;  // The first line may be a row.
+  defaults.bad_file.clear();        // each file has its own
   std::string notes;
   absl::StatusOr<LoadOptions> options = LoadOptionsOf(*command, std::move(defaults), &notes);
   if (!options.ok()) Fail(absl::StrCat("--with: ", options.status().message()));

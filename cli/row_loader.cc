@@ -458,8 +458,14 @@ class Loader {
     for (const size_t column : markers) {
       const data::Value& value = values[column];
       // A null would be a tombstone, which every later read has to go over.
+      const bool is_cell = column < is_key_.size() && !is_key_[column] && !ids_.has_value();
       const int32_t missing =
-          column < is_key_.size() && is_key_[column] ? kNullLength : kUnsetLength;
+          (column < is_key_.size() && is_key_[column]) || (is_cell && options_.clears_empty)
+              ? kNullLength
+              : kUnsetLength;
+      if (is_cell && !value && !options_.clears_empty && !std::exchange(told_of_empty_, true))
+        std::cerr << "empty fields keep the values that a row already has; CLEAREMPTY = true "
+                     "deletes those\n";
       const auto length = static_cast<uint32_t>(value.has_value() ? value->size() : missing);
       for (int shift = 24; shift >= 0; shift -= 8) *out++ = static_cast<char>(length >> shift);
       if (value.has_value()) out += value->copy(out, value->size());
@@ -475,6 +481,7 @@ class Loader {
   std::unique_ptr<RowSource> rows_;
   ProgressBar bar_;
   BadRecords bad_;
+  bool told_of_empty_ = false;
   std::vector<std::string> columns_;
   std::vector<std::string> keys_;   // the table's key columns
   std::vector<bool> is_key_;        // of each of columns_

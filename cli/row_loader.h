@@ -40,6 +40,9 @@ struct LoadOptions {
   bool finds_text_escapes = true;
   // Whether a record names columns; with `columns` it is skipped. Nothing: where it cannot be a row.
   std::optional<bool> header;
+  bool takes_captions =
+      true;  // A header that names no column stands above all columns of the table.
+  bool clears_empty = false;  // An empty field deletes the stored value.
   ValueFormat values;
   std::optional<int32_t> ttl_seconds;
   std::string consistency = "QUORUM";

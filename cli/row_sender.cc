@@ -197,9 +197,9 @@ void RowSender::HandleError(LoadRow row, const v1::Error& error) {
             ? "Run the same command again to resume"
             : "Run the same command again within an hour, and each row counts once";
     const absl::MutexLock lock(&mutex_);
-    failure_.Update(
-        absl::UnavailableError(absl::StrCat("line ", row.line, ": ", reason, ". ", advice,
-                                            options_.again ? "; leave out --again" : "")));
+    failure_.Update(absl::UnavailableError(absl::StrCat(
+        "line ", row.line, ": ", reason, ". ", advice, options_.again ? "; leave out --again" : "",
+        AdviceOnConsistency(options_.consistency, reason))));
     return;
   }
   bad_.Add(BadRecords::Kind::kRefused, row.line, row.record, reason);

@@ -22,7 +22,9 @@
 #include "cli/result_printer.h"
 #include "cli/table.h"
 #include "cli/text_source.h"
+#include "cql/lexer.h"
 #include "cql/limits.h"
+#include "data/types/duration.h"
 
 namespace tholos::cli {
 namespace {
@@ -63,6 +65,19 @@ bool IsCopy(std::string_view command) {
   return words.ok() && !words->empty() && (*words)[0].Is("COPY");
 }
 
+// The longest USING TIMEOUT of a statement, or zero.
+absl::Duration TimeoutIn(std::string_view statement) {
+  int64_t nanos = 0;
+  cql::Lexer lexer(statement);
+  for (cql::Token token = lexer.Next();
+       token.kind != cql::TokenKind::kEnd && token.kind != cql::TokenKind::kInvalid;) {
+    const bool follows = std::exchange(token, lexer.Next()).keyword == cql::Keyword::kTimeout;
+    if (follows && token.kind == cql::TokenKind::kDuration)
+      nanos = std::max(nanos, data::ParseDuration(token.text).value_or(data::Duration()).nanos);
+  }
+  return absl::Nanoseconds(nanos);
+}
+
 // Whether Enter ends this input. Commands of the shell need no semicolon, nor does an empty line.
 bool IsComplete(const std::string& input) {
   if (input.find_first_not_of(" \t\n;") == std::string::npos) return true;
@@ -96,28 +111,31 @@ bool Shell::Fail(const std::string& message) {
 bool Shell::Run(const cql::ScriptStatement& statement, const std::string& name) {
   std::string_view text = statement.text;
   cql::Position start = statement.start;
+  bool ok = true;
   while (IsShellCommand(text)) {
     const bool copy = IsCopy(text.substr(0, text.find('\n')));
     std::string_view rest = text;
     const std::string_view command = copy ? text : TakeLine(&rest);
     const auto words = SplitShellWords(command);
     if (!words.ok()) return Fail(std::string(words.status().message()));
-    if (!RunCommand(*words)) return false;
-    if (copy || exit_) return true;
+    ok &= RunCommand(*words);
+    if (copy || exit_ || (!ok && !GoesOn())) return ok;
     start = {start.line + 1, 1};
     while (!rest.empty() && (rest.front() == ' ' || rest.front() == '\r' || rest.front() == '\n')) {
       if (rest.front() == '\n') ++start.line;
       rest.remove_prefix(1);
     }
-    if (rest.empty()) return true;
+    if (rest.empty()) return ok;
     text = rest;
   }
-  return Execute({text, start}, name);
+  return Execute({text, start}, name) && ok;
 }
 
 grpc::Status Shell::Call(const pb::ExecuteRequest& request, pb::ExecuteResponse* response) {
   grpc::ClientContext context;
   connection_.SetDeadline(&context);
+  if (const absl::Duration timeout = TimeoutIn(request.query()); timeout > global_.timeout())
+    context.set_deadline(absl::ToChronoTime(absl::Now() + std::min(timeout, absl::Hours(1))));
   grpc::Status status;
   absl::Notification done;
   connection_.cql().async()->Execute(&context, &request, response, [&](grpc::Status ended) {
@@ -211,7 +229,12 @@ void Shell::PrintError(const grpc::Status& status, const cql::ScriptStatement& s
   std::string message;
   if (!TakePlace(status.error_message(), &place, &message)) {
     if (!name.empty()) std::cerr << name << ":" << statement.start.line << ": ";
-    std::cerr << connection_.Explain(status) << "\n";
+    const std::string error = connection_.Explain(status);
+    std::cerr << error << AdviceOnConsistency(options_.consistency, error)
+              << (status.error_code() == grpc::DEADLINE_EXCEEDED
+                      ? ". --request-timeout or USING TIMEOUT allows more time"
+                      : "")
+              << "\n";
     return;
   }
   const uint32_t line = statement.start.line + place.line - 1;
@@ -223,7 +246,12 @@ void Shell::PrintError(const grpc::Status& status, const cql::ScriptStatement& s
   std::cerr << line << ":" << column << ": " << message << "\n  " << shown << "\n";
 }
 
+bool Shell::GoesOn() const {
+  return options_.continues && exit_code_ == kExitStatementFailed && !Interrupted();
+}
+
 bool Shell::RunScript(std::string_view text, const std::string& name) {
+  bool all_ok = true;
   cql::Script script = cql::SplitScript(text);
   for (size_t i = 0; i < script.statements.size();) {
     const cql::ScriptStatement statement = script.statements[i++];
@@ -232,7 +260,8 @@ bool Shell::RunScript(std::string_view text, const std::string& name) {
     script_rest_ = behind;
     const bool ok = Run(statement, name);
     const std::string_view rest = std::exchange(script_rest_, {});
-    if (!ok || exit_) return ok;
+    all_ok &= ok;
+    if ((!ok && !GoesOn()) || exit_) return all_ok;
     if (rest.size() == behind.size()) continue;
     // The quotes and semicolons of the rows that were taken have confused the splitting.
     const auto lines = std::count(statement.text.data(), rest.data(), '\n');
@@ -240,7 +269,7 @@ bool Shell::RunScript(std::string_view text, const std::string& name) {
     i = 0;
   }
   // The last statement may do without its semicolon.
-  return script.tail.text.empty() || Run(script.tail, name);
+  return (script.tail.text.empty() || Run(script.tail, name)) && all_ok;
 }
 
 bool Shell::RunFile(const std::string& path) {

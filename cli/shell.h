@@ -27,9 +27,13 @@ class Shell {
     std::string consistency = "QUORUM";
     std::string encoding;      // of scripts; empty: found out (text_source.h)
     bool interactive = false;  // pauses between pages
+    bool continues = false;    // A script goes on after a statement that failed.
   };
 
   Shell(const GlobalOptions& global, Options options);
+
+  // Whether to run the next statement or script after a failure.
+  bool GoesOn() const;
 
   // Runs one statement or shell command. False if it failed; the error was printed with its place:
   // `name` is the file it comes from, or empty.

@@ -359,6 +359,11 @@ absl::StatusOr<std::string> ParseElement(const data::DataType& type, std::string
   const TypeId id = type.id();
   if (id == TypeId::kBlob) return ParseBlob(type, text, format.blobs);
   const bool is_time = id == TypeId::kTimestamp || id == TypeId::kDate || id == TypeId::kTime;
+  // pandas writes 7 as 7.0 in a column with gaps.
+  if ((IsInteger(id) || id == TypeId::kTimestamp) && text.size() > 2 && text.ends_with(".0") &&
+      text.find_first_not_of("-0123456789") == text.size() - 2 &&
+      (IsInteger(id) || !ParseFormatted(format.datetime, text)))
+    text.remove_suffix(2);
   return is_time ? ParseTime(type, text, format) : type.FromText(text);
 }
 

@@ -7,6 +7,7 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
+#include "base/strings.h"
 #include "cql/parser.h"
 #include "migrate/file_name.h"
 #include "migrate/sstable_reader.h"
@@ -101,11 +102,19 @@ base::Task<void> AddMissingTypes(base::FileSystem& fs, SourceTables* sources) {
       co_await NoteUnlistedColumns(fs, **reader, &table);
     }
   }
+  TypeCatalog guessed = catalog;
   for (const auto& [name, table] : sources->tables) {
     for (const SchemaScript& script : table.scripts)
-      for (const cql::CreateTypeStatement& type : script.types)
+      for (const cql::CreateTypeStatement& type : script.types) {
         MergeType(type, &catalog[{script.name().keyspace, type.type.name}]);
+        guessed.erase({script.name().keyspace, type.type.name});
+      }
   }
+  for (const auto& [name, type] : guessed)
+    sources->notes.push_back(
+        base::StrCat("no schema.cql defines the type ", name.first, ".", name.second,
+                     ". Unless it exists, it is created as the SSTables have it, without later "
+                     "changes. Compare it with DESCRIBE TYPE in the source cluster"));
   for (auto& [name, table] : sources->tables)
     for (SchemaScript& script : table.scripts) TypeOrdering{catalog, script}.AddAll();
 }

@@ -96,6 +96,11 @@ void AddScriptStatement(const cql::Statement& statement, SchemaScript* script, s
     script->types.push_back(*type);
   } else if (const auto* table = std::get_if<cql::CreateTableStatement>(&statement)) {
     script->table = *table;
+    // DROP COMPACT STORAGE uncovers this column in a table of only keys. Its cells stand for their rows.
+    std::erase_if(script->table.columns, [](const cql::ColumnDefinition& column) {
+      return (column.type.name == "empty" && !column.type.quoted && column.type.keyspace.empty()) ||
+             (column.type.custom && column.type.name.ends_with("EmptyType"));
+    });
     ++*tables;
   } else if (const auto* index = std::get_if<cql::CreateIndexStatement>(&statement)) {
     script->indexes.push_back(*index);

@@ -67,7 +67,8 @@ std::vector<pb::RepairRangeRequest> RangesToRepair(const std::string& host_id,
     ranges.emplace_back().set_start(start);
     ranges.back().set_end(end);
   };
-  if (!arguments.Has("-pr")) {
+  // As in Cassandra, tokens go before -pr.
+  if (!arguments.Has("-pr") || arguments.Has("-st") || arguments.Has("-et")) {
     add(arguments.Number("-st").value_or(arguments.Has("-et") ? kLowestToken : 0),
         arguments.Number("-et").value_or(arguments.Has("-st") ? kLowestToken : 0));
     ranges.back().set_host_id(host_id);

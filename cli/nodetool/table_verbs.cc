@@ -153,8 +153,6 @@ void StatusAutoCompaction(NodeClient& node, const Arguments& arguments) {
 }
 
 void Repair(NodeClient& node, const Arguments& arguments) {
-  if (arguments.Has("-pr") && (arguments.Has("-st") || arguments.Has("-et")))
-    throw UsageError("-pr chooses the ranges: it goes without -st and -et");
   std::map<std::string, std::vector<TableName>> keyspaces;
   for (const TableName& table : Tables(node, arguments)) keyspaces[table.keyspace].push_back(table);
   CatchInterrupts();
