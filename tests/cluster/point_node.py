@@ -1,4 +1,4 @@
-"""A real node with two shards, for the tests of the short paths."""
+"""A real node with two shards, for the scripts in this directory."""
 
 import os
 import re
@@ -55,12 +55,12 @@ def refused(error, session, *statement):
     return False
 
 
-def run_checks(*checks):
+def run_checks(*checks, versions=(4, 5)):
     results = []
     with tempfile.TemporaryDirectory() as directory:
         node = Node(directory)
         try:
-            for version in (4, 5):
+            for version in versions:
                 session = node.connect(version)
                 session.execute("CREATE KEYSPACE t WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1}")
                 for check in checks:
