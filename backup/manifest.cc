@@ -67,7 +67,8 @@ Task<absl::StatusOr<std::vector<std::string>>> ListBackupIds(Store& store) {
     if (!storage::CheckFileName(id, "a backup").ok()) continue;
     // Another program's file has neither a name like 20260131T101500.000Z-... nor our magic.
     // A damaged or renamed manifest has one of them.
-    if (id.size() < 21 || id[8] != 'T' || id.substr(19, 2) != "Z-") {
+    if (id.size() < 21 || id[8] != 'T' || id.substr(19, 2) != "Z-" ||
+        id.find('.', 21) != std::string::npos) {
       if (object.bytes < BackupManifest::kMagic.size()) continue;
       const auto magic = co_await store.Get(object.key, 0, BackupManifest::kMagic.size());
       if (!magic.ok() && !absl::IsNotFound(magic.status()) &&

@@ -102,7 +102,12 @@ TEST_F(PruneTest, ReadsTheMarkersAgainWhenAnotherPruneHasRemovedAManifest) {
 TEST_F(PruneTest, RemovesNothingWhileAManifestCannotBeRead) {
   PutBackup(10, {DataKey('a', "old")});
   PutBackup(20, {DataKey('b', "new")});
-  Put("backups/day20", "damaged");
+  // A manifest is known by its name, or by its magic.
+  const std::string named = "backups/20260131T101500.000Z-0123abcd";
+  Put(named, "damaged");
+  EXPECT_THAT(Prune(99).status().ToString(), ::testing::HasSubstr(named + " is damaged"));
+  ASSERT_TRUE(world_.Run(store_->Remove(named)).ok());
+  Put("backups/day20", base::StrCat(BackupManifest::kMagic, "damaged"));
   EXPECT_THAT(Prune(99).status().ToString(),
               ::testing::HasSubstr("/backups/backups/day20 is damaged"));
   EXPECT_TRUE(Has(DataKey('a', "old")) && Has(DataKey('b', "new")) && Has("backups/day10"));

@@ -115,6 +115,9 @@ absl::StatusOr<std::unique_ptr<RowSource>> RowSource::Open(
   if (may_be_json) {
     THOLOS_ASSIGN_OR_RETURN(is_json, IsJsonLines(input->sample(), columns > 1));
   }
+  if (is_json && options.clears_empty)
+    return absl::InvalidArgumentError(
+        "CLEAREMPTY is for CSV: with JSON lines it would also delete the values of missing keys");
   const auto fields =
       is_json || options.header == true ? WithTimeFields(table, input->sample(), is_json) : table;
   return is_json ? OpenJsonRows(std::move(input), options, fields)
