@@ -130,6 +130,15 @@ void History::NoteChanges(int64_t seconds) {
     const std::string text = members_.contains(names[0]) ? members_[names[0]] : "gone";
     Note({seconds, "ring", names[0] + " is " + text.substr(0, text.find(' ')) + AndOthers(names)});
   }
+  // A node that stays down cannot report its own end.
+  const std::set<ring::NodeId> were_alive = std::exchange(alive_, {});
+  for (const auto& [id, peer] : state->nodes()) {
+    if (id == node_.id() || node_.liveness().IsAlive(id)) {
+      alive_.insert(id);
+    } else if (were_alive.contains(id)) {
+      Note({seconds, "ring", peer.internode.ToString() + " is down"});
+    }
+  }
   const Inventory settings = std::exchange(settings_, options_.changed_settings());
   for (const std::string& name : ChangedNames(settings, settings_))
     Note({seconds, "settings",

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -54,6 +55,7 @@ class History {
   data::Schema::Ptr schema_;
   std::map<std::string, std::string> members_;
   std::map<std::string, std::string> settings_;
+  std::set<ring::NodeId> alive_;
 };
 
 }  // namespace tholos::node::monitor

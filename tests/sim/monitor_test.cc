@@ -159,6 +159,9 @@ TEST(Doctor, ReportsAKilledNodeAtEveryMomentUntilItIsBack) {
     }
     EXPECT_THAT(world.Run("SELECT * FROM system_views.table_status").warnings,
                 ElementsAre(HasSubstr("it is down")));
+    EXPECT_GE(world.Number("SELECT count(*) FROM system_views.events WHERE description = '" +
+                           address + " is down'"),
+              1);
     world.cluster.Boot(2);
     for (int step = 0; step < 200; ++step) {
       world.Run("SELECT * FROM system_views.findings");

@@ -26,16 +26,18 @@ const std::set<std::string>& ReadOnlyCommands() {
   static const std::set<std::string> kCommands = {
       "GetStatus", "GetRing", "GetSchema", "ListSnapshots", "ListRepairNeeds", "GetMetadataLog",
       "GetRingChange", "GetMetrics", "GetNode", "GetGossip", "GetReplicas", "GetTableStats",
-      "GetActivity", "GetRepairStatus", "GetBackupJob", "GetBackupStatus",
+      "GetActivity", "GetRepairStatus", "GetBackupJob", "GetBackupStatus", "GetSettings",
       // The service takes these actions only as plans.
       "ChangeRing/NONE", "ChangeRing/JOIN", "ChangeRing/REPLACE", "ChangeRing/REPLICATE"};
   return kCommands;
 }
 
-// These change the process around the node, which the simulator does not have: its listener and
-// its log. tests/cluster/nodetool_test.cc runs them on real processes. Upload only fills a work directory; undrop_test.cc simulates it.
+// These change the process around the node, which the simulator does not have: its listener, its log and its settings.
+// tests/cluster/nodetool_test.cc and tests/doctor run them on real processes.
+// Upload only fills a work directory; undrop_test.cc simulates it.
 const std::set<std::string>& ProcessCommands() {
-  static const std::set<std::string> kCommands = {"SetNativeServer", "SetLogLevel", "Upload"};
+  static const std::set<std::string> kCommands = {"SetNativeServer", "SetLogLevel", "SetSettings",
+                                                  "Upload"};
   return kCommands;
 }
 
