@@ -1,5 +1,6 @@
 tholos_module(coordinator
   SOURCES
+    transaction/shared_reads.cc
     read/read_many.cc
     read/batch_round.cc
     hints/hint_relay.cc
@@ -81,7 +82,7 @@ tholos_module(coordinator
     hints/hint_replayer.cc hints/hint_store.cc read/place_finder.cc read/read_indexed.cc read/read_repair.cc read/read_replicas.cc
     read/read_sharing.cc read/resolve.cc replica_plan.cc write/batch.cc write/batchlog.cc write/send.cc write/write.cc
     transfer/transfer_client.cc transfer/transfer_service.cc read/scanner.cc decide/fast_ballot.cc own_replica.cc
-    transaction/resolver.cc transaction/transactor.cc
+    transaction/resolver.cc transaction/shared_reads.cc transaction/transactor.cc
   DEPS base data gossip replica ring rpc storage
   TESTS
     read/read_many_test.cc

@@ -18,6 +18,11 @@ base::Task<absl::StatusOr<bool>> Coordinator::Decide(Conditional /*conditional*/
 }
 
 base::Task<absl::Status> Coordinator::Transact(Transaction transaction, RequestOptions options) {
+  if (transaction.read_page != nullptr && transaction.reads.size() == 1) {
+    options.consistency = transaction.serial;
+    co_return co_await ReadOneState(transaction.reads[0].table, *transaction.reads[0].key,
+                                    std::move(options), transaction.read_page);
+  }
   if (transaction.reads.size() != 1)
     co_return base::InvalidRequest("a transaction over several partitions is not possible here");
   Conditional conditional{.read = std::move(transaction.reads[0]),

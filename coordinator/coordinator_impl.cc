@@ -162,6 +162,13 @@ void ClusterCoordinator::Start() {
   ceiling_.Start();
 }
 
+base::Task<void> ClusterCoordinator::EndRequestsBy(base::Deadline deadline) {
+  for (int i = deps_.executor.shard_count() - 1; i >= 0; --i) {
+    co_await base::SwitchTo(deps_.executor.shard(i));
+    shards_[i]->context.work.last_deadline = deadline;
+  }
+}
+
 base::Task<void> ClusterCoordinator::Stop() {
   for (size_t i = 0; i < replayers_.size(); ++i) {
     co_await base::RunOn(deps_.executor.shard(static_cast<int>(i)), replayers_[i]->Stop());
@@ -286,6 +293,19 @@ base::Task<absl::StatusOr<bool>> ClusterCoordinator::Decide(Conditional conditio
   }
 }
 
+namespace {
+
+// After a conflict, one Paxos ballot is cheaper than a lock.
+base::Task<absl::Status> ReadOnePartition(Coordinator& coordinator, Transactor& transactor,
+                                          Transaction transaction, RequestOptions options) {
+  THOLOS_CO_ASSIGN_OR_RETURN(const bool done,
+                             co_await transactor.TryWithoutLocks(transaction, options));
+  if (done) co_return absl::OkStatus();
+  co_return co_await coordinator.Coordinator::Transact(std::move(transaction), std::move(options));
+}
+
+}  // namespace
+
 base::Task<absl::Status> ClusterCoordinator::Transact(Transaction transaction,
                                                       RequestOptions options) {
   if (transaction.own_timestamp.has_value()) {
@@ -293,8 +313,11 @@ base::Task<absl::Status> ClusterCoordinator::Transact(Transaction transaction,
         !valid.ok())
       return base::Task<absl::Status>::Ready(std::move(valid));
   }
-  if (transaction.reads.size() == 1)
-    return Coordinator::Transact(std::move(transaction), std::move(options));
+  if (transaction.reads.size() == 1) {
+    if (transaction.only_read.empty() || transaction.serial != ConsistencyLevel::kSerial)
+      return Coordinator::Transact(std::move(transaction), std::move(options));
+    return ReadOnePartition(*this, Here().transactor, std::move(transaction), std::move(options));
+  }
   return Here().transactor.Run(std::move(transaction), std::move(options));
 }
 

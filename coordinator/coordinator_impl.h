@@ -82,6 +82,8 @@ class ClusterCoordinator final : public Coordinator {
   // writing of hints have ended: at the latest when the deadlines of all requests have passed. On
   // shard 0.
   base::Task<void> Stop();
+  // Before Stop, on shard 0: statements that go on reading time out by then, whatever their own deadline.
+  base::Task<void> EndRequestsBy(base::Deadline deadline);
 
   // On shard 0.
   replica::BulkTraffic& bulk_traffic() { return bulk_traffic_; }

@@ -126,7 +126,7 @@ base::Deadline EffectiveDeadline(const ShardContext& shard, base::Deadline deadl
 
 base::Deadline EffectiveDeadline(const ShardContext& shard, base::Deadline deadline,
                                  base::MonotonicTime now) {
-  return std::min(deadline, now + shard.options.request_time_max);
+  return std::min({deadline, now + shard.options.request_time_max, shard.work.last_deadline});
 }
 
 absl::Status Stopping() {

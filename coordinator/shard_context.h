@@ -46,6 +46,7 @@ struct Room {
 struct Work {
   base::Gate requests;     // that somebody awaits
   base::Scope background;  // what goes on after they were answered
+  base::Deadline last_deadline = base::Deadline::Infinite();  // set when the node begins to stop
 };
 
 struct ReadState {

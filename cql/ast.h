@@ -415,7 +415,7 @@ struct Predicate : Node {
   friend bool operator==(const Predicate&, const Predicate&) = default;
 };
 
-// In its terms, `row.column` is a Path of an Identifier and one field.
+// In its terms, `row.column` is a Path of an Identifier and a field, which elements and fields may follow.
 struct TransactionStatement : Node {
   struct Let {
     Identifier name;

@@ -32,7 +32,8 @@ std::vector<std::string> FuzzSeeds() {
       "DELETE a, m[?], u.f FROM t USING TIMESTAMP 3 WHERE k = 1 AND (c, d) >= (1, 'x')",
       "BEGIN UNLOGGED BATCH USING TIMESTAMP 4 INSERT INTO t (a) VALUES (1); DELETE FROM t WHERE a "
       "= 2; APPLY BATCH;",
-      "BEGIN TRANSACTION LET a = (SELECT v FROM t WHERE k = ?); SELECT a.v + 1 AS w; IF (a IS NULL "
+      "BEGIN TRANSACTION LET a = (SELECT v FROM t WHERE k = ?); SELECT a.v[1].f + 1 AS w; IF (a IS "
+      "NULL "
       "OR a.v < 2) AND a.v IS NOT NULL THEN UPDATE t SET v -= a.v WHERE k = 1; ELSE DELETE FROM t "
       "WHERE k = 1; END IF COMMIT TRANSACTION",
       "SELECT DISTINCT a AS x, count(*), CAST(b AS text), writetime(c), ttl(d), m['k'], "

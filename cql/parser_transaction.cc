@@ -3,7 +3,7 @@
 //     [SELECT ...;]
 //     [IF predicate THEN writes [ELSE IF predicate THEN writes]... [ELSE writes] END IF]
 //     [writes]
-//   COMMIT TRANSACTION
+//   COMMIT TRANSACTION [; APPLY BATCH]
 #include <utility>
 
 #include "cql/statement_parser.h"
@@ -18,7 +18,11 @@ bool StatementParser::Transaction(TransactionStatement* out) {
     if (!Let(&out->lets.emplace_back())) return false;
   if (At(Keyword::kSelect) && !(Returned(out) && Expect(TokenKind::kSemicolon))) return false;
   if (At(Keyword::kIf) && !Branches(&out->branches)) return false;
-  return Writes(&out->writes) && Expect(Keyword::kCommit) && Expect(Keyword::kTransaction);
+  if (!Writes(&out->writes) || !Expect(Keyword::kCommit) || !Expect(Keyword::kTransaction))
+    return false;
+  // Before Cassandra 6, cqlsh sends nothing that starts with BEGIN until it has seen these words.
+  return !At(Keyword::kApply, 1) ||
+         (Expect(TokenKind::kSemicolon) && Expect(Keyword::kApply) && Expect(Keyword::kBatch));
 }
 
 bool StatementParser::Let(TransactionStatement::Let* out) {
@@ -105,9 +109,9 @@ bool StatementParser::Reference(Term* out) {
   if (!Name("a row", &path.base.emplace_back().value.emplace<Identifier>()) ||
       !Step(&path.steps.emplace_back()))
     return false;
-  return (!At(TokenKind::kDot) && !At(TokenKind::kLeftBracket)) ||
-         Unsupported(position(),
-                     "A reference to an element or a field (select it in LET with an alias)");
+  while (At(TokenKind::kDot) || At(TokenKind::kLeftBracket))
+    if (!Step(&path.steps.emplace_back())) return false;
+  return true;
 }
 
 }  // namespace tholos::cql

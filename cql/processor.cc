@@ -481,6 +481,7 @@ class QueryProcessorImpl final : public QueryProcessor, public Watchable, public
     context.state = state;
     context.keyspace = own_keyspace.value_or(std::string(keyspace));
     context.limits = deps_.limits;
+    context.transactions_return_applied = deps_.transactions_return_applied;
     context.statement_hash =
         base::Checksum64(text, base::Checksum64(own_keyspace ? std::string_view() : keyspace));
     context.parameters.resize(parsed->markers.size());

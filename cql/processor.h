@@ -64,6 +64,7 @@ struct QueryProcessorDeps {
   // Prepared conditional writes and increments run on the shard that has their partition, unless this limit is set.
   // Each shard applies it to the requests that it receives.
   base::Tunable<uint32_t> partition_write_rate = 0;
+  bool transactions_return_applied = true;
 };
 
 std::unique_ptr<QueryProcessor> MakeQueryProcessor(QueryProcessorDeps deps);

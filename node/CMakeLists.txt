@@ -65,7 +65,7 @@ add_library(tholos_server STATIC
   listen.cc
   log.cc
   log_throttle.cc
-  runtime_settings.cc
+  grpc/runtime_settings.cc
   native/answer_room.cc
   native/changes.cc
   native/connection.cc

@@ -39,6 +39,7 @@ struct Config {
   bool console = true;
   std::string console_hosts;  // further names in the Host header, with commas between them
   bool statement_statistics = true;
+  bool transactions_return_applied = true;
   std::vector<base::Endpoint> seeds;
   std::string datacenter;  // empty: where the node has joined
   std::string rack;

@@ -354,6 +354,7 @@ std::vector<ConfigKey> NodeKeys() {
       Number("partition_reads_per_second", &Config::partition_reads_per_second, 0, 1'000'000),
       Number("partition_writes_per_second", &Config::partition_writes_per_second, 0, 1'000'000),
       Switch("statement_statistics", &Config::statement_statistics),
+      Switch("transactions_return_applied", &Config::transactions_return_applied),
       Span("slow_request", &Config::slow_request, absl::Milliseconds(1), absl::Hours(1)),
       // Not below half a second: about that is what a measured offset may be off by.
       Bound("clock_skew_max", &Config::clock_skew_max, absl::Milliseconds(500), absl::Hours(24)),

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/real/block_on.h"
+#include "coordinator/coordinator_impl.h"
 
 namespace tholos::node {
 namespace {
@@ -62,7 +63,11 @@ bool DriverDoor::ShutInBackground() {
 
 void DriverDoor::ShutForGood() {
   absl::MutexLock lock(&mutex_);
-  for_good_ = true;
+  // A statement with USING TIMEOUT would hold the stop up for an hour. gRPC is served until the drivers are gone.
+  if (!std::exchange(for_good_, true))
+    base::BlockOn(deps_.executor.shard(0),
+                  deps_.node.coordinator().EndRequestsBy(
+                      deps_.clock.Now() + options_.request_timeout + absl::Seconds(15)));
   ShutHere();
   authenticator_.reset();
 }

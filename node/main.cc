@@ -40,6 +40,7 @@
 #include "node/descriptors.h"
 #include "node/door_options.h"
 #include "node/driver_door.h"
+#include "node/grpc/runtime_settings.h"
 #include "node/grpc/server.h"
 #include "node/http/console.h"
 #include "node/http/pages.h"
@@ -51,7 +52,6 @@
 #include "node/node_options.h"
 #include "node/process_stats.h"
 #include "node/pulse.h"
-#include "node/runtime_settings.h"
 #include "node/seeded_faults.h"
 #include "node/service_manager.h"
 #include "rpc/dns.h"
@@ -159,6 +159,7 @@ NodeOptions ToNodeOptions(const Config& config) {
   options.repair.derives_rate = config.derives_repair_rate;
   options.repair.scrub_interval = config.scrub_interval;
   options.query_limits = config.limits;
+  options.transactions_return_applied = config.transactions_return_applied;
   options.enforce_permissions = config.authorizer == "roles";
   options.clock_skew_max = config.clock_skew_max;
   options.timestamp_ahead_max = config.timestamp_ahead_max;

@@ -80,6 +80,7 @@ struct NodeOptions {
   // A cell of 16 MiB and what goes with it; must fit a commit log segment.
   uint64_t mutation_bytes_max = 17u << 20;
   cql::QueryLimits query_limits;
+  bool transactions_return_applied = true;
   bool enforce_permissions = false;  // clients may do only what their roles are allowed
   cql::AuditLog* audit = nullptr;    // outlives the node; null: none
   coordinator::PartitionRateLimits partition_rates;

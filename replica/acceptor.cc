@@ -74,10 +74,12 @@ base::Task<absl::StatusOr<PrepareAnswer>> Acceptor::Prepare(const PrepareMessage
     co_return PrepareAnswer{.latest = message.ballot.moment};
   const int64_t now_seconds = ReadingSeconds(message.ballot);
   PrepareAnswer answer;
+  bool promised_to_reader = false;
   const auto promise =
       [&](const data::ReadResult& found) -> absl::StatusOr<std::optional<data::Mutation>> {
     DecisionState state = DecisionOf(message.place, found, now_seconds);
     const Verdict verdict = JudgePrepare(state, message.ballot);
+    promised_to_reader = state.promised.moment == state.latest() && IsReaders(state.promised);
     answer = {.promised = verdict != Verdict::kRefused,
               .latest = state.latest(),
               .proposed = state.proposed,
@@ -94,7 +96,11 @@ base::Task<absl::StatusOr<PrepareAnswer>> Acceptor::Prepare(const PrepareMessage
                                      promise, request, Use::kWrite))
           .status());
   THOLOS_CO_RETURN_IF_ERROR(CheckRingUnchanged(request));
-  if (!answer.promised) co_return answer;
+  if (!answer.promised) {
+    // The lowest ballot only inspects (coordinator/decide/round.h).
+    answer.promised = message.ballot.moment == data::kNoTimestamp && promised_to_reader;
+    co_return answer;
+  }
   // After the promise: whatever an older ballot has written by now is among the rows of a quorum, and
   // it can write nothing new.
   auto rows = deps_.faults.Has("promise_after_rows")

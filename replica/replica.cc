@@ -51,6 +51,9 @@ template <typename Result>
 base::Task<Result> Replica::Access(base::Task<Result> access, data::TableId table,
                                    base::Deadline deadline, std::optional<data::Token> written) {
   Result result = co_await std::move(access);
+  if constexpr (std::is_same_v<Result, absl::StatusOr<storage::Updated>>) {
+    if (result.ok() && result->mutation.empty()) co_return result;
+  }
   if (written.has_value()) MarkForRepair(table, *written);
   if (result.ok()) co_return result;
   absl::Status error;

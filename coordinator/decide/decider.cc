@@ -170,7 +170,7 @@ base::Task<absl::StatusOr<bool>> Decider::Ask(std::shared_ptr<Asked> asked) {
       if (!ring::IsInOneDatacenter(state, table->id))
         co_return base::InvalidRequest(
             base::StrCat(table->QualifiedName(),
-                         " has transactional_mode = 'full' and may have replicas in several "
+                         " has a transactional_mode and may have replicas in several "
                          "datacenters: use SERIAL, not LOCAL_SERIAL"));
       // The keyspace may get another datacenter before the round ends.
       asked->conditional.serial = ConsistencyLevel::kSerial;

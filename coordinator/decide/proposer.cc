@@ -461,6 +461,31 @@ base::Task<absl::StatusOr<bool>> Proposer::NothingChosenAfter(Deciding deciding,
   co_return standing.newest.last_write() <= ballot;
 }
 
+base::Task<absl::StatusOr<std::optional<data::Timestamp>>> Proposer::QuietBallot(
+    Deciding deciding) {
+  THOLOS_CO_ASSIGN_OR_RETURN(const Rows rows, Plan(deciding));
+  if (!rows.plan.dead.empty()) co_return std::nullopt;
+  const base::MonotonicTime began = shard_.clock.Now();
+  const auto round = InspectRound::Begin(
+      shard_, acceptor_, rows.plan, {deciding.place, {data::kNoTimestamp, id_}, {}, deciding.read},
+      deciding.deadline);
+  if (round == nullptr) co_return Stopping();
+  co_await round->decided().WaitUntil(deciding.deadline);
+  const base::MonotonicTime now = shard_.clock.Now();
+  if (!co_await round->complete().WaitUntil(
+          std::min<base::Deadline>(deciding.deadline, now + (now - began) + (5 * kLateAnswers))))
+    co_return std::nullopt;
+  const replica::PrepareAnswer& first = round->granted().front();
+  if (shard_.options.faults.Has("open_taken_for_quiet")) co_return first.latest;
+  const auto is_quiet = [&first](const replica::PrepareAnswer& answer) {
+    return answer.latest == first.latest && (answer.latest == answer.proposed || answer.promised);
+  };
+  if (!std::ranges::all_of(round->granted(), is_quiet) ||
+      !NeedsNoAcceptRound(round->granted(), data::kNoTimestamp))
+    co_return std::nullopt;
+  co_return first.latest;
+}
+
 base::Task<bool> Proposer::Accept(const Deciding& deciding, const replica::Ballot& ballot,
                                   Proposal proposal, data::Timestamp* latest,
                                   absl::Status* no_space) {

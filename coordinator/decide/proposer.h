@@ -90,6 +90,10 @@ class Proposer {
   // Of `deciding` only the place, the read, the serial level and the deadline are used.
   base::Task<absl::StatusOr<bool>> NothingChosenAfter(Deciding deciding, data::Timestamp ballot);
 
+  // Without a write to any disk, this gives a ballot like that of a Decide that writes nothing, if all acceptors agree that
+  // no proposal is open or can still arrive. Of `deciding` it uses the same as NothingChosenAfter.
+  base::Task<absl::StatusOr<std::optional<data::Timestamp>>> QuietBallot(Deciding deciding);
+
   // Writes what was chosen once more, at the options' level. Every error is kTimeout of the type CAS.
   base::Task<absl::Status> WriteChosen(data::Mutation chosen, ConsistencyLevel serial,
                                        RequestOptions options);

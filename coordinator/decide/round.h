@@ -43,6 +43,7 @@ struct PrepareKind {
   static void OfPending(Answer* answer) { answer->rows.reset(); }
 };
 // A prepare with the lowest ballot. Every acceptor refuses it, writes nothing, and reports its proposal.
+// In its answer, `promised` says that the latest promise went to a reader.
 struct InspectKind : PrepareKind {
   static bool IsGranted(const Answer& /*answer*/) { return true; }
 };
@@ -98,7 +99,8 @@ class Round final : public rpc::AnswerSink, public std::enable_shared_from_this<
     return round;
   }
 
-  // Set once the verdict is no longer pending, or a replica is none any more.
+  // Set once the verdict is no longer pending, or a replica is none any more. If a quorum has responded with
+  // a refusal among them, the others get only as long again: a new ballot is faster than waiting for a silent replica.
   base::Event& decided() { return decided_; }
   // Set by the first answer, refusal or error.
   base::Event& heard() { return heard_; }
@@ -172,6 +174,13 @@ class Round final : public rpc::AnswerSink, public std::enable_shared_from_this<
     }
     heard_.Set();
     if (progress_.verdict() != Verdict::kPending) decided_.Set();
+    if (answer.ok()) ++responses_;
+    if (!decided_.is_set() && !patience_.pending() && responses_ > granted_.size() &&
+        responses_ >= progress_.required()) {
+      const base::MonotonicTime now = shard_.clock.Now();
+      patience_.Start(now + std::max(now - began_, absl::Milliseconds(5)),
+                      [this] { decided_.Set(); });
+    }
     if (granted_.size() == plan_.targets.size() && plan_.dead.empty()) complete_.Set();
   }
 
@@ -185,6 +194,9 @@ class Round final : public rpc::AnswerSink, public std::enable_shared_from_this<
   std::vector<Answer> granted_;
   std::vector<FailedReplica> failed_;
   data::Timestamp latest_ = data::kNoTimestamp;
+  size_t responses_ = 0;
+  const base::MonotonicTime began_ = shard_.clock.Now();
+  base::Timer patience_;
   base::Event heard_;
   base::Event decided_;
   base::Event complete_;

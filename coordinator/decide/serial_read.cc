@@ -6,22 +6,13 @@
 #include "base/errors.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
+#include "coordinator/decide/read_error.h"
 #include "coordinator/generations.h"
 #include "coordinator/read/read.h"
 #include "coordinator/requests.h"
 
 namespace tholos::coordinator {
 namespace {
-
-// The Paxos rounds report their timeouts and failures as those of a write.
-absl::Status AsErrorOfRead(const absl::Status& status) {
-  std::optional<base::RequestError> error = base::GetRequestError(status);
-  if (!error.has_value() || !error->write) return status;
-  error->write = false;
-  error->write_type.clear();
-  error->contentions = 0;
-  return base::MakeRequestError(*error, base::ToStd(status.message()));
-}
 
 // The timestamps of a conditional write are at most Decider::kGroupMax below its ballot.
 bool PredatesLaterWrites(std::optional<data::Timestamp> newest, data::Timestamp ballot) {

@@ -147,6 +147,7 @@ class Scanner::Run {
 
   // Advances the lane by one result on which enough replicas agree, or else by reading rows.
   base::Task<absl::Status> Step(ScanLane* lane) {
+    if (shard_.clock.Now() >= shard_.work.last_deadline) co_return Stopping();
     data::ScanCommand command = command_;
     command.range = {lane->done, lane->last};
     const absl::StatusOr<ReplicaPlan> plan = PlanStep(&command.range);

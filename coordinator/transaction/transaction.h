@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "coordinator/conditional.h"
+#include "coordinator/coordinator.h"
 
 namespace tholos::coordinator {
 
@@ -30,6 +31,10 @@ struct Transaction {
   // Set if the updates keep the timestamps of ordinary writes, to the largest of them.
   std::optional<data::Timestamp> own_timestamp = std::nullopt;
   uint32_t attempt = 0;  // as in Conditional
+  // The indexes of the reads whose partitions get neither an update nor a note. They need no lock.
+  std::vector<size_t> only_read;
+  // If set, it replaces `decide`, and reads the partitions by itself at QUORUM. Its last call has seen them at one moment.
+  Coordinator::StateRead read_page = nullptr;
 };
 
 }  // namespace tholos::coordinator

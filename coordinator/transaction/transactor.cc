@@ -73,6 +73,7 @@ struct Transactor::Attempt {
   size_t turns = 0;  // It has the turns of so many partitions.
   absl::Duration lock_time = {};
   uint64_t read_bytes = 0;
+  data::Timestamp not_before = 0;  // as in SharedReads
   bool repeated = false;
   bool superseded = false;
   data::Timestamp clock = data::kNoTimestamp;  // as in Deciding
@@ -86,9 +87,10 @@ Transactor::Transactor(ShardContext& shard, Decider& decider, BatchWriter& batch
       decider_(decider),
       batches_(batches),
       random_(random),
-      aborts_(metrics.AddCounter("tholos_transaction_aborts_total",
-                                 "Attempts of transactions that lost their locks to other requests",
-                                 {{"shard", base::StrCat(index)}})),
+      aborts_(metrics.AddCounter(
+          "tholos_transaction_aborts_total",
+          "Attempts of transactions that other requests have aborted or overtaken",
+          {{"shard", base::StrCat(index)}})),
       lock_micros_(metrics.AddCounter("tholos_transaction_lock_microseconds_total",
                                       "Time that transactions spent getting their locks",
                                       {{"shard", base::StrCat(index)}})) {}
@@ -110,9 +112,12 @@ base::Task<absl::Status> Transactor::Run(Transaction transaction, RequestOptions
         "not "
         "LOCAL_SERIAL");
   if (shard_.time.skew.TooWrong()) co_return RefuseClock(shard_.time);
-  for (const data::ReadCommand& read : transaction.reads)
-    THOLOS_CO_RETURN_IF_ERROR(
-        AdmitPartition(shard_, PartitionRates::Kind::kWrite, read.table, read.key->token, start));
+  for (size_t i = 0; i < transaction.reads.size(); ++i) {
+    const data::ReadCommand& read = transaction.reads[i];
+    if (std::ranges::count(transaction.only_read, i) == 0)
+      THOLOS_CO_RETURN_IF_ERROR(
+          AdmitPartition(shard_, PartitionRates::Kind::kWrite, read.table, read.key->token, start));
+  }
   options.deadline = EffectiveDeadline(shard_, options.deadline);
   const absl::Status status = co_await RunAttempts(transaction, options);
   const absl::Duration took = shard_.clock.Now() - start;
@@ -129,12 +134,13 @@ base::Task<absl::Status> Transactor::RunAttempts(Transaction& transaction,
   const base::Gate::Holder inside = shard_.work.requests.Enter();
   if (!inside) co_return Stopping();
   absl::Duration lease = kFirstLease;
+  SharedReads shared(shard_, decider_, changing_, transaction, options);
   do {
     const auto attempt = std::make_shared<Attempt>(
         options, Resolver(decider_.proposer(), options.deadline),
         TransactionRecord{.id = base::Uuid::Random(random_), .lease = lease});
     const base::MonotonicTime began = shard_.clock.Now();
-    const absl::StatusOr<bool> done = co_await Try(transaction, *attempt);
+    const absl::StatusOr<bool> done = co_await Try(transaction, shared, *attempt);
     // The background scope stops only after the last request has left.
     THOLOS_CHECK(shard_.work.background.Spawn(End(attempt, inside.Another())));
     if (done.value_or(false)) co_return co_await MeetLevel(*attempt);
@@ -150,12 +156,28 @@ base::Task<absl::Status> Transactor::RunAttempts(Transaction& transaction,
       "the transaction was not applied: it lost its locks to other requests");
 }
 
-base::Task<absl::StatusOr<bool>> Transactor::Try(const Transaction& transaction, Attempt& attempt) {
+base::Task<absl::StatusOr<bool>> Transactor::TryWithoutLocks(const Transaction& transaction,
+                                                             RequestOptions options) {
+  THOLOS_CHECK(transaction.only_read.size() == 1 && transaction.reads.size() == 1);
+  const base::Gate::Holder inside = shard_.work.requests.Enter();
+  if (!inside || shard_.time.skew.TooWrong()) co_return false;
+  options.deadline = EffectiveDeadline(shard_, options.deadline);
+  SharedReads shared(shard_, decider_, changing_, transaction, options);
+  if (!shared.Has(0)) co_return false;
+  Attempt attempt{options, Resolver(decider_.proposer(), options.deadline)};
+  absl::StatusOr<bool> done = co_await Try(transaction, shared, attempt);
+  data::TableId table = transaction.reads[0].table;
+  if (FollowTruncation(shard_.cluster, &table)) co_return false;
+  co_return done;
+}
+
+base::Task<absl::StatusOr<bool>> Transactor::Try(const Transaction& transaction,
+                                                 SharedReads& shared, Attempt& attempt) {
   if (transaction.own_timestamp.has_value()) attempt.clock = shard_.time.source.last();
   THOLOS_CO_RETURN_IF_ERROR(Charge(kReadCost * transaction.reads.size(), attempt));
-  THOLOS_CO_RETURN_IF_ERROR(co_await Plan(transaction, attempt));
+  THOLOS_CO_RETURN_IF_ERROR(co_await Plan(transaction, shared, attempt));
   const base::MonotonicTime began = shard_.clock.Now();
-  const absl::Status locked = co_await LockAll(transaction, attempt);
+  const absl::Status locked = co_await LockAll(transaction, shared, attempt);
   lock_micros_.Add(static_cast<uint64_t>(absl::ToInt64Microseconds(shard_.clock.Now() - began)));
   if (!locked.ok()) co_return locked;
   if (attempt.repeated) {
@@ -163,11 +185,19 @@ base::Task<absl::StatusOr<bool>> Transactor::Try(const Transaction& transaction,
       co_return TakenForResend(ConsistencyLevel::kSerial);
     if (transaction.on_repeated != nullptr) transaction.on_repeated();
     attempt.updates = std::move(attempt.found);
+    for (const size_t partition : transaction.only_read) attempt.updates[partition] = {};
     co_return true;
   }
   if (attempt.superseded) co_return Superseded(ConsistencyLevel::kSerial);
   // An error of the function counts only if the rows were of one moment.
-  const absl::Status made = MakeCommit(transaction, attempt);
+  const data::Timestamp timestamp = std::max(attempt.resolver.latest(), attempt.not_before);
+  absl::Status made;
+  if (transaction.read_page != nullptr)
+    THOLOS_CO_RETURN_IF_ERROR((co_await transaction.read_page(timestamp)).status());
+  THOLOS_CO_ASSIGN_OR_RETURN(const bool confirmed,
+                             co_await shared.Confirm(attempt.found, timestamp));
+  if (!confirmed) co_return false;
+  if (transaction.read_page == nullptr) made = MakeCommit(transaction, attempt);
   if (attempt.record.is_commit()) {
     co_await attempt.guarded->decided.WaitUntil(attempt.options.deadline);
     if (!attempt.guarded->stored)
@@ -185,7 +215,8 @@ base::Task<absl::StatusOr<bool>> Transactor::Try(const Transaction& transaction,
   co_return committed;
 }
 
-base::Task<absl::Status> Transactor::Plan(const Transaction& transaction, Attempt& attempt) {
+base::Task<absl::Status> Transactor::Plan(const Transaction& transaction, const SharedReads& shared,
+                                          Attempt& attempt) {
   for (const data::ReadCommand& read : transaction.reads) {
     THOLOS_CO_ASSIGN_OR_RETURN(
         const data::TableId decisions,
@@ -201,7 +232,7 @@ base::Task<absl::Status> Transactor::Plan(const Transaction& transaction, Attemp
                                         attempt.options.consistency, PlanWrite)
                                     .status());
     attempt.record.epoch = state.epoch();
-    attempt.lock_order.push_back(attempt.places.size());
+    if (!shared.Has(attempt.places.size())) attempt.lock_order.push_back(attempt.places.size());
     attempt.places.push_back({decisions, read.table, *read.key});
   }
   std::ranges::sort(attempt.lock_order, {}, [&attempt](size_t i) {
@@ -216,8 +247,20 @@ base::Task<absl::Status> Transactor::Plan(const Transaction& transaction, Attemp
   co_return absl::OkStatus();
 }
 
-base::Task<absl::Status> Transactor::LockAll(const Transaction& transaction, Attempt& attempt) {
+base::Task<absl::Status> Transactor::LockAll(const Transaction& transaction, SharedReads& shared,
+                                             Attempt& attempt) {
   THOLOS_CO_RETURN_IF_ERROR(co_await TakeTurns(attempt));
+  // This can wait for the locks of others, so it comes before the attempt has any.
+  if (attempt.lock_order.size() < attempt.places.size()) {
+    const absl::Status read = co_await shared.Read(attempt.places, &attempt.found);
+    if (absl::IsDeadlineExceeded(read) && transaction.may_write)
+      co_return OutcomeUnknown(ConsistencyLevel::kSerial,
+                               "the transaction timed out while it read, and was not applied");
+    if (!read.ok()) co_return read;
+    attempt.not_before = shared.not_before();
+    attempt.read_bytes = shared.bytes();
+    THOLOS_CO_RETURN_IF_ERROR(Charge(1 + attempt.read_bytes, attempt));
+  }
   for (const size_t partition : attempt.lock_order) {
     THOLOS_CO_RETURN_IF_ERROR(co_await Lock(transaction, partition, attempt));
     // The anchor is locked first. A guard that came before the lock would take the transaction for over.
@@ -255,8 +298,7 @@ base::Task<absl::Status> Transactor::Lock(const Transaction& transaction, size_t
                     .deadline = attempt.options.deadline,
                     .trace = attempt.options.trace,
                     .may_write = true,
-                    .not_before = PresentTime(shard_.time),
-
+                    .not_before = std::max(PresentTime(shard_.time), attempt.not_before),
                     .lock = Encode(attempt.record),
                     .transaction = attempt.record.id,
                     .clock = attempt.clock};
@@ -280,7 +322,7 @@ base::Task<absl::Status> Transactor::Lock(const Transaction& transaction, size_t
     const absl::StatusOr<data::Timestamp>& ballot = round->ballot;
     if (ballot.ok()) {
       attempt.resolver.AddLock(place, *ballot, std::move(round->recent));
-      attempt.found[partition] = std::move(round->found);
+      if (transaction.read_page == nullptr) attempt.found[partition] = std::move(round->found);
       attempt.repeated |= IsRepeated(transaction, round->noted);
       attempt.superseded |= IsSuperseded(transaction, round->noted);
       attempt.lock_time = shard_.clock.Now() - round->proposed;
@@ -288,7 +330,7 @@ base::Task<absl::Status> Transactor::Lock(const Transaction& transaction, size_t
       sizes_.Observe(place.table, ReadSizes::Kind::kPartition, static_cast<int64_t>(bytes));
       attempt.read_bytes += bytes;
       if (attempt.read_bytes > kReadBytesMax) break;
-      co_return Charge(bytes, attempt);
+      co_return Charge(1 + bytes, attempt);
     }
     if (absl::IsDeadlineExceeded(ballot.status()))
       co_return OutcomeUnknown(
@@ -303,7 +345,7 @@ base::Task<absl::Status> Transactor::Lock(const Transaction& transaction, size_t
 
 // Each written partition gets the note of the request id, because a TRUNCATE removes a table's notes.
 absl::Status Transactor::MakeCommit(const Transaction& transaction, Attempt& attempt) {
-  const data::Timestamp timestamp = attempt.resolver.latest();
+  const data::Timestamp timestamp = std::max(attempt.resolver.latest(), attempt.not_before);
   auto updates = transaction.decide(attempt.found, timestamp);
   absl::Status evaluated = updates.status();
   attempt.updates =
@@ -324,7 +366,8 @@ absl::Status Transactor::MakeCommit(const Transaction& transaction, Attempt& att
   for (size_t i = 0; i < attempt.updates.size(); ++i) {
     if (attempt.updates[i].IsEmpty()) continue;
     const replica::DecisionPlace& place = attempt.places[i];
-    THOLOS_CHECK(transaction.may_write && attempt.updates[i].key == place.key);
+    THOLOS_CHECK(transaction.may_write && attempt.updates[i].key == place.key &&
+                 std::ranges::count(attempt.lock_order, i) == 1);
     if (!transaction.own_timestamp.has_value())
       RaiseAboveExisting(attempt.found[i], timestamp, &attempt.updates[i]);
     THOLOS_ASSIGN_OR_RETURN(

@@ -1,13 +1,15 @@
 // Transactor: coordinates transactions over several partitions (docs/internals/transactions.md).
 //
-// An attempt locks the partitions in one global order, evaluates the transaction on the rows that the locks return, and
-// commits (resolver.h). The locks are released after the answer. An attempt that another request aborts is repeated.
+// An attempt locks the partitions that it may write in one global order, and reads the others without a lock (shared_reads.h).
+// It evaluates the transaction on those rows, and commits (resolver.h). The locks are released after the answer. An attempt that
+// another request aborts or overtakes is repeated.
 #pragma once
 
 #include <memory>
 #include <vector>
 
 #include "coordinator/decide/decider.h"
+#include "coordinator/transaction/shared_reads.h"
 #include "coordinator/transaction/turns.h"
 #include "coordinator/write/batch.h"
 
@@ -21,6 +23,9 @@ class Transactor {
 
   // Coordinator::Transact.
   base::Task<absl::Status> Run(Transaction transaction, RequestOptions options);
+  // One attempt of a transaction that only reads one partition. False: a write has overtaken it.
+  base::Task<absl::StatusOr<bool>> TryWithoutLocks(const Transaction& transaction,
+                                                   RequestOptions options);
   // Ends the transaction of an encoded record that the batchlog has kept.
   base::Task<absl::Status> Finish(std::string record, base::Deadline deadline);
 
@@ -29,9 +34,12 @@ class Transactor {
 
   base::Task<absl::Status> RunAttempts(Transaction& transaction, const RequestOptions& options);
   // False: another request has aborted it.
-  base::Task<absl::StatusOr<bool>> Try(const Transaction& transaction, Attempt& attempt);
-  base::Task<absl::Status> Plan(const Transaction& transaction, Attempt& attempt);
-  base::Task<absl::Status> LockAll(const Transaction& transaction, Attempt& attempt);
+  base::Task<absl::StatusOr<bool>> Try(const Transaction& transaction, SharedReads& shared,
+                                       Attempt& attempt);
+  base::Task<absl::Status> Plan(const Transaction& transaction, const SharedReads& shared,
+                                Attempt& attempt);
+  base::Task<absl::Status> LockAll(const Transaction& transaction, SharedReads& shared,
+                                   Attempt& attempt);
   base::Task<absl::Status> TakeTurns(Attempt& attempt);
   base::Task<absl::Status> Lock(const Transaction& transaction, size_t partition, Attempt& attempt);
   absl::Status MakeCommit(const Transaction& transaction, Attempt& attempt);
@@ -44,6 +52,7 @@ class Transactor {
   BatchWriter& batches_;
   base::RandomStream random_;
   PartitionTurns turns_;
+  ChangingPartitions changing_;
   ReadSizes sizes_;
   base::Counter& aborts_;
   base::Counter& lock_micros_;

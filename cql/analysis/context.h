@@ -32,6 +32,7 @@ struct AnalysisContext {
       nullptr;                  // Only where a transaction may use the rows that it has read.
   bool in_range_bound = false;  // The term stands after <, <=, > or >= in WHERE.
   std::vector<std::variant<absl::Duration, size_t>> timeouts;  // for Plan::timeouts
+  bool transactions_return_applied = true;
 };
 
 // kInvalid "line 1:8 <message>".

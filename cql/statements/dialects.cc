@@ -44,6 +44,7 @@ constexpr DialectRule kKeyspaceRules[] = {
      "give each datacenter a replication factor"},
     // Amazon Keyspaces
     {"client_side_timestamps"},
+    {"replication.class", "DefaultReplication"},
     {"replication.class", "SingleRegionStrategy"},
     {"tags"},
 };
@@ -81,7 +82,6 @@ constexpr DialectRule kTableRules[] = {
     {"compression.training_*"},
     {"fast_path"},
     {"transactional_migration_from"},
-    {"transactional_mode", "mixed_reads", DialectRule::kReplace, "full"},
     // DSE
     {"compaction.class", "MemoryOnlyStrategy", DialectRule::kReplace,
      "SizeTieredCompactionStrategy"},
@@ -96,6 +96,9 @@ constexpr DialectRule kTableRules[] = {
     {"nodesync"},
     // Amazon Keyspaces
     {"autoscaling_settings"},
+    {"caching.class", "DefaultCaching"},
+    {"compaction.class", "DefaultCompaction"},
+    {"compression.class", "DefaultCompression"},
     {"custom_properties.capacity_mode"},
     {"custom_properties.cdc_specification.view_type", "KEYS_ONLY"},
     {"custom_properties.cdc_specification.view_type", "NEW_IMAGE"},
@@ -129,11 +132,13 @@ Term TextTerm(std::string text, Position position) {
   return {std::move(literal)};
 }
 
-// Java reads numbers with a plus sign, and Cassandra some words in any case.
+// Java reads numbers with a plus sign, and Cassandra some words in any case. Two values become their nearest valid ones.
 void Respell(const std::string& path, std::string* text) {
   if (path == "comment" || path == "memtable" || path.starts_with("extensions")) return;
   double number = 0;
   if (absl::SimpleAtod(*text, &number) && text->starts_with('+')) text->erase(0, 1);
+  if (path == "compaction.tombstone_compaction_interval" && *text == "0") *text = "1";
+  if (path == "compaction.max_sstables_to_compact" && *text == "-1") *text = "0";
   if (path == "compaction.scaling_parameters") std::erase(*text, '+');
   if (path.ends_with("sstable_size") || path == "compaction.flush_size_override")
     absl::StrReplaceAll({{" ", ""}, {"k", "K"}}, text);

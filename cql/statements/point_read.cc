@@ -10,6 +10,7 @@
 #include "cql/system_tables.h"
 #include "data/key.h"
 #include "data/schema/compact.h"
+#include "data/schema/transactional.h"
 
 namespace tholos::cql {
 namespace {
@@ -37,7 +38,8 @@ PlanPtr PointReadPlan::Of(SelectPlan::Spec spec) {
   std::vector<Operand> key = spec.where.PrimaryKeyOperands();
   std::vector<ColumnRef> columns = spec.selection.PlainColumns();
   const bool one_row = !key.empty() && std::ranges::all_of(key, IsMarkerOrValue) &&
-                       !IsSystemTable(*spec.table) && !data::IsCompact(*spec.table);
+                       !IsSystemTable(*spec.table) && !data::IsCompact(*spec.table) &&
+                       data::TransactionalModeOf(*spec.table) != "full";
   const bool plain = !columns.empty() && !spec.distinct && !spec.nearest && !spec.grouping &&
                      !spec.per_partition_limit && (!spec.limit || spec.limit->is_constant());
   if (!one_row || !plain) return std::make_shared<SelectPlan>(std::move(spec));

@@ -6,9 +6,12 @@
 #include <utility>
 
 #include "base/status_macros.h"
+#include "coordinator/decide/read_error.h"
 #include "cql/paging.h"
 #include "cql/statements/grouper.h"
 #include "cql/system_tables.h"
+#include "cql/transaction/footprint.h"
+#include "data/schema/transactional.h"
 
 namespace tholos::cql {
 namespace {
@@ -52,7 +55,10 @@ absl::StatusOr<bool> FitToStatement(const RowReaderOptions& options, PagingState
 }  // namespace
 
 SelectPlan::SelectPlan(Spec spec)
-    : spec_(std::move(spec)), needs_(auth::ToRead(spec_.table->keyspace, spec_.table->name)) {
+    : spec_(std::move(spec)),
+      needs_(auth::ToRead(spec_.table->keyspace, spec_.table->name)),
+      is_ordered_(spec_.where.has_partition_keys() &&
+                  data::TransactionalModeOf(*spec_.table) == "full") {
   set_result_columns(spec_.selection.ResultColumns());
   key_markers_ = spec_.where.PartitionKeyMarkers();
 }
@@ -62,6 +68,8 @@ base::Task<absl::Status> SelectPlan::Execute(Request& request) const {
   if (coordinator::IsSerial(request.routing.consistency) && spec_.where.has_partition_keys() &&
       !IsSystemTable(*spec_.table))
     return ReadSerially(request);
+  if (is_ordered_ && request.routing.consistency != coordinator::ConsistencyLevel::kAny)
+    return ReadInTransaction(request);
   absl::StatusOr<ReadingPtr> reading = Begin(request);
   if (!reading.ok()) return base::Task<absl::Status>::Ready(reading.status());
   if (*reading == nullptr) return base::Task<absl::Status>::Ready(absl::OkStatus());
@@ -78,6 +86,45 @@ base::Task<absl::Status> SelectPlan::Read(ReadingPtr reading) const {
 }
 
 // An execution consumes its request, so each attempt gets a copy.
+coordinator::Coordinator::StateRead SelectPlan::AttemptOf(const Request& original,
+                                                          coordinator::ConsistencyLevel level,
+                                                          Request& request) const {
+  return [this, &original, level, &request](std::optional<data::Timestamp> now)
+             -> base::Task<absl::StatusOr<std::optional<data::Timestamp>>> {
+    request.result = {};  // An overtaken result may hold the memory that this attempt needs.
+    Request attempt = original;
+    THOLOS_CO_ASSIGN_OR_RETURN(ReadingPtr reading, Begin(attempt));
+    attempt.wall_micros = now.value_or(original.wall_micros);
+    attempt.routing.consistency = level;
+    if (!spec_.nearest) attempt.newest_read = data::kNoTimestamp;
+    if (reading != nullptr) THOLOS_CO_RETURN_IF_ERROR(co_await Read(std::move(reading)));
+    request.result = std::move(attempt.result);
+    request.work = attempt.work;
+    co_return attempt.newest_read;
+  };
+}
+
+base::Task<absl::Status> SelectPlan::ReadInTransaction(Request& request) const {
+  using enum coordinator::ConsistencyLevel;
+  const Request original = request;
+  THOLOS_CO_ASSIGN_OR_RETURN(ReadingPtr probe, Begin(request));
+  if (probe == nullptr) co_return absl::OkStatus();
+  const auto& keys = probe->reader.options().keys;
+  constexpr size_t kKeysMax = coordinator::Transaction::kPartitionsMax;
+  if (keys.size() > kKeysMax)
+    request.result.warnings.push_back(base::StrCat("A read of more than ", kKeysMax,
+                                                   " partitions can see part of a transaction"));
+  if (keys.empty() || keys.size() > kKeysMax) co_return co_await Read(std::move(probe));
+  Footprint footprint;
+  for (const data::DecoratedKey& key : std::exchange(probe->reader.options().keys, {}))
+    THOLOS_CO_RETURN_IF_ERROR(footprint.AddRead(spec_.table->id, key, {}).status());
+  probe = nullptr;
+  if (request.routing.consistency != kAll) request.routing.consistency = kQuorum;
+  coordinator::Transaction transaction{
+      .may_write = false, .read_page = AttemptOf(original, request.routing.consistency, request)};
+  co_return coordinator::AsErrorOfRead(co_await footprint.Run(std::move(transaction), request));
+}
+
 base::Task<absl::Status> SelectPlan::ReadSerially(Request& request) const {
   const Request original = request;
   THOLOS_CO_ASSIGN_OR_RETURN(ReadingPtr probe, Begin(request));
@@ -85,19 +132,8 @@ base::Task<absl::Status> SelectPlan::ReadSerially(Request& request) const {
   if (probe->reader.options().keys.empty()) co_return co_await Read(std::move(probe));
   const data::DecoratedKey key = std::exchange(probe->reader.options().keys, {}).front();
   probe = nullptr;
-  const auto read = [&](std::optional<data::Timestamp> now)
-      -> base::Task<absl::StatusOr<std::optional<data::Timestamp>>> {
-    request.result = {};  // An overtaken result may hold the memory that this attempt needs.
-    Request attempt = original;
-    THOLOS_CO_ASSIGN_OR_RETURN(ReadingPtr reading, Begin(attempt));
-    attempt.wall_micros = now.value_or(original.wall_micros);
-    attempt.routing.consistency = coordinator::QuorumLevelOf(original.routing.consistency);
-    if (!spec_.nearest) attempt.newest_read = data::kNoTimestamp;
-    if (reading != nullptr) THOLOS_CO_RETURN_IF_ERROR(co_await Read(std::move(reading)));
-    request.result = std::move(attempt.result);
-    request.work = attempt.work;
-    co_return attempt.newest_read;
-  };
+  const auto read =
+      AttemptOf(original, coordinator::QuorumLevelOf(original.routing.consistency), request);
   co_return co_await request.services->coordinator.ReadOneState(spec_.table->id, key,
                                                                 request.routing, read);
 }

@@ -83,6 +83,12 @@ class SelectPlan final : public Plan {
   absl::StatusOr<ReadingPtr> Begin(Request& request) const;
   base::Task<absl::Status> Read(ReadingPtr reading) const;
   base::Task<absl::Status> ReadSerially(Request& request) const;
+  // For a table with transactional_mode = 'full'.
+  base::Task<absl::Status> ReadInTransaction(Request& request) const;
+  // Makes the result of `request` from a copy of `original`, at `level`. Both outlive the function.
+  coordinator::Coordinator::StateRead AttemptOf(const Request& original,
+                                                coordinator::ConsistencyLevel level,
+                                                Request& request) const;
   base::Task<absl::Status> ReadRows(ReadingPtr reading) const;
   base::Task<absl::Status> ReadNearest(ReadingPtr reading) const;
   base::Task<absl::Status> ReadGroups(ReadingPtr reading) const;
@@ -104,6 +110,7 @@ class SelectPlan final : public Plan {
 
   const Spec spec_;
   const auth::Needs needs_;
+  const bool is_ordered_;
 };
 
 }  // namespace tholos::cql

@@ -70,10 +70,11 @@ class TransactionAnalysis {
                               TransactionCondition::Analyze(*condition, *program_.table, context_));
     }
     THOLOS_RETURN_IF_ERROR(AddWrites(statement.writes, std::nullopt));
-    if (!program_.writes.empty())
+    program_.has_applied = !program_.writes.empty() && context_->transactions_return_applied;
+    if (program_.has_applied)
       columns_.insert(columns_.begin(), {program_.table->keyspace, program_.table->name,
                                          "[applied]", data::DataType(data::TypeId::kBoolean)});
-    if (columns_.empty())
+    if (columns_.empty() && program_.writes.empty())
       return ErrorAt(statement.position, "a transaction needs a SELECT or a write");
     program_.columns = std::make_shared<const std::vector<ResultColumn>>(std::move(columns_));
     return std::move(program_);

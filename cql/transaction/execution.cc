@@ -59,18 +59,13 @@ class TransactionRun {
       : program_(program), request_(request) {}
 
   // Evaluates all keys.
-  absl::StatusOr<Footprint> TakeTargets() {
+  absl::Status TakeTargets() {
     size_t bytes = 0;
     for (const BoundValue& bound : request_.values) bytes += bound.value ? bound.value->size() : 0;
     if (bytes > TransactionProgram::kBytesMax) return BeyondTransactionLimit("bound values");
-    Footprint footprint;
     for (const TransactionRead& read : program_.reads) {
-      auto& [target, partition] = reads_.emplace_back();
-      THOLOS_ASSIGN_OR_RETURN(target, read.TakeTarget(request_));
-      THOLOS_ASSIGN_OR_RETURN(partition,
-                              footprint.Add(read.table()->id, target.key, {}, target.slices));
-      if (!read.has_volatile_partition()) footprint.MarkStable(partition);
-      if (footprint.slices() > TransactionProgram::kRowsMax) return TooManyRows();
+      THOLOS_ASSIGN_OR_RETURN(reads_.emplace_back(), read.TakeTargets(request_));
+      if (reads_.back()[0].slices.size() > TransactionProgram::kRowsMax) return TooManyRows();
     }
     for (const TransactionProgram::Write& write : program_.writes) {
       const WritePlan& plan = *write.plan->write_plan();
@@ -79,14 +74,40 @@ class TransactionRun {
       target.json_values = std::exchange(request_.json_values, {});
       if (target.targets.partitions.empty())
         return base::InvalidRequest("each statement of a transaction must name a partition");
+      if (target.targets.rows.size() > TransactionProgram::kRowsMax) return TooManyRows();
+    }
+    values_ = std::move(request_.values);
+    return absl::OkStatus();
+  }
+
+  base::Task<absl::StatusOr<Footprint>> MakeFootprint(uint32_t spare_rows) {
+    Footprint footprint;
+    for (size_t i = 0; i < reads_.size(); ++i) {
+      const TransactionRead& read = program_.reads[i];
+      for (TransactionRead::Target& target : reads_[i]) {
+        THOLOS_CO_RETURN_IF_ERROR(co_await read.Narrow(spare_rows, &target, request_));
+        THOLOS_CO_ASSIGN_OR_RETURN(target.partition, footprint.AddRead(read.table()->id, target.key,
+                                                                       target.SlicesToRead()));
+        if (!read.has_volatile_partition()) footprint.MarkStable(target.partition);
+        if (footprint.slices() > TransactionProgram::kRowsMax) co_return TooManyRows();
+      }
+    }
+    outcomes_.clear();
+    co_return WithWrites(std::move(footprint));
+  }
+
+  absl::StatusOr<Footprint> WithWrites(Footprint footprint) {
+    for (size_t i = 0; i < writes_.size(); ++i) {
+      const WritePlan& plan = *program_.writes[i].plan->write_plan();
+      WriteTarget& target = writes_[i];
+      target.partitions.clear();
       for (const data::DecoratedKey& key : target.targets.partitions) {
         THOLOS_ASSIGN_OR_RETURN(target.partitions.emplace_back(),
-                                footprint.Add(plan.table().id, key, target.targets.rows));
+                                footprint.AddWrite(plan.table().id, key, target.targets.rows));
         if (!plan.has_volatile_partition()) footprint.MarkStable(target.partitions.back());
         if (footprint.slices() > TransactionProgram::kRowsMax) return TooManyRows();
       }
     }
-    values_ = std::move(request_.values);
     return footprint;
   }
 
@@ -115,16 +136,17 @@ class TransactionRun {
     THOLOS_CHECK(repeated || last_ != nullptr);
     Outcome outcome = repeated ? Outcome{.applied = true} : std::move(*last_);
     const size_t columns = program_.columns->size();
-    if (repeated && columns > 1)
+    if (repeated && columns > (program_.has_applied ? 1 : 0))
       outcome.warnings = {
           "the transaction was applied earlier with this request id; the values that it read are "
           "not kept"};
     request_.result.warnings = std::move(outcome.warnings);
+    if (columns == 0) return;
     RowsResult& result = request_.result.result.emplace<RowsResult>();
     result.columns = program_.columns;
-    if (!program_.writes.empty() && outcome.rows.empty()) outcome.rows.emplace_back(columns - 1);
+    if (program_.has_applied && outcome.rows.empty()) outcome.rows.emplace_back(columns - 1);
     for (std::vector<data::Value>& row : outcome.rows) {
-      if (!program_.writes.empty()) row.insert(row.begin(), data::EncodeBoolean(outcome.applied));
+      if (program_.has_applied) row.insert(row.begin(), data::EncodeBoolean(outcome.applied));
       AddRow(row, &result);
     }
   }
@@ -193,9 +215,9 @@ class TransactionRun {
   absl::Status Read(const std::vector<data::Partition>& found, Outcome* outcome) {
     std::vector<LetRow> lets(program_.lets);
     for (size_t i = 0; i < reads_.size(); ++i) {
-      THOLOS_ASSIGN_OR_RETURN(const RowsResult selected,
-                              program_.reads[i].Select(reads_[i].first, found[reads_[i].second],
-                                                       TransactionProgram::kBytesMax, request_));
+      THOLOS_ASSIGN_OR_RETURN(
+          const RowsResult selected,
+          program_.reads[i].Select(reads_[i], found, TransactionProgram::kBytesMax, request_));
       request_.work.rows += selected.row_count;
       if (i == lets.size()) outcome->rows = DecodeRows(selected);
       if (i < lets.size() && selected.row_count > 0) lets[i] = std::move(DecodeRows(selected)[0]);
@@ -230,7 +252,7 @@ class TransactionRun {
   const TransactionProgram& program_;
   Request& request_;
   std::vector<BoundValue> values_;  // without those of the keys
-  std::vector<std::pair<TransactionRead::Target, size_t /*partition*/>> reads_;
+  std::vector<std::vector<TransactionRead::Target>> reads_;
   std::vector<WriteTarget> writes_;
   std::map<std::pair<data::Timestamp, uint64_t>, absl::StatusOr<Outcome>>
       outcomes_;  // one for each ballot until the deadline
@@ -242,14 +264,20 @@ class TransactionRun {
 base::Task<absl::Status> RunTransaction(const TransactionProgram* program, Request* request) {
   TransactionRun run(*program, *request);
   bool repeated = false;
-  THOLOS_CO_ASSIGN_OR_RETURN(Footprint footprint, run.TakeTargets());
-  coordinator::Transaction transaction{.decide = std::bind_front(&TransactionRun::Decide, &run),
-                                       .may_write = !program->writes.empty(),
-                                       .serial = request->serial_consistency,
-                                       .on_repeated = [&repeated] { repeated = true; }};
-  THOLOS_CO_RETURN_IF_ERROR(co_await footprint.Run(std::move(transaction), *request));
-  run.Finish(repeated);
-  co_return absl::OkStatus();
+  THOLOS_CO_RETURN_IF_ERROR(run.TakeTargets());
+  const coordinator::Transaction transaction{
+      .decide = std::bind_front(&TransactionRun::Decide, &run),
+      .may_write = !program->writes.empty(),
+      .serial = request->serial_consistency,
+      .on_repeated = [&repeated] { repeated = true; }};
+  // With enough spare rows nothing is narrowed, which ends the loop.
+  for (uint32_t spare_rows = 4;; spare_rows *= 32) {
+    THOLOS_CO_ASSIGN_OR_RETURN(Footprint footprint, co_await run.MakeFootprint(spare_rows));
+    const absl::Status status = co_await footprint.Run(transaction, *request);
+    if (status.ok()) run.Finish(repeated);
+    if (status.ok() || status != TransactionRead::TooNarrow()) co_return status;
+    request->effects = {};
+  }
 }
 
 }  // namespace tholos::cql

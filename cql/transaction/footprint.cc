@@ -40,23 +40,31 @@ absl::Status AddPartitionOfId(const Request& request, coordinator::Transaction* 
 
 }  // namespace
 
-absl::StatusOr<size_t> Footprint::Add(const data::TableId& table, const data::DecoratedKey& key,
-                                      const std::vector<std::string>& rows,
-                                      const std::vector<data::Slice>& ranges) {
+absl::StatusOr<size_t> Footprint::AddRead(const data::TableId& table, const data::DecoratedKey& key,
+                                          const std::vector<data::Slice>& ranges) {
   const size_t index = std::ranges::find_if(reads_,
                                             [&](const data::ReadCommand& read) {
                                               return read.table == table && read.key == key;
                                             }) -
                        reads_.begin();
   if (index == coordinator::Transaction::kPartitionsMax)
-    return base::InvalidRequest(base::StrCat(
-        "a transaction, or a write to a table with transactional_mode = 'full', may name ", index,
-        " partitions"));
+    return base::InvalidRequest(
+        base::StrCat("a transaction, or a write to a table with a transactional_mode, may name ",
+                     index, " partitions"));
   if (index == reads_.size()) reads_.push_back({.table = table, .key = key});
   std::vector<data::Slice>& slices = reads_[index].slices;
   slices.insert(slices.end(), ranges.begin(), ranges.end());
-  for (const std::string& row : rows) slices.push_back({row, data::Behind(row)});
-  slices_ += rows.size() + ranges.size();
+  slices_ += ranges.size();
+  return index;
+}
+
+absl::StatusOr<size_t> Footprint::AddWrite(const data::TableId& table,
+                                           const data::DecoratedKey& key,
+                                           const std::vector<std::string>& rows) {
+  THOLOS_ASSIGN_OR_RETURN(const size_t index, AddRead(table, key, {}));
+  for (const std::string& row : rows) reads_[index].slices.push_back({row, data::Behind(row)});
+  slices_ += rows.size();
+  written_[index] = true;
   return index;
 }
 
@@ -69,8 +77,9 @@ base::Task<absl::Status> Footprint::Run(coordinator::Transaction transaction, Re
     // No slices would mean all rows. This one has only the row of a table without clustering columns.
     if (read.slices.empty()) read.slices.push_back({"", data::Behind("")});
     read.now_seconds = request.wall_seconds();
-    (transaction.may_write ? NotePartitionWrite : NotePartitionRead)(*request.services, read.table,
-                                                                     *read.key);
+    if (transaction.read_page == nullptr)
+      (written_[&read - reads_.data()] ? NotePartitionWrite : NotePartitionRead)(
+          *request.services, read.table, *read.key);
   }
   transaction.reads = std::move(reads_);
   if (transaction.may_write) {
@@ -81,6 +90,9 @@ base::Task<absl::Status> Footprint::Run(coordinator::Transaction transaction, Re
     if (!stable_.has_value()) THOLOS_CO_RETURN_IF_ERROR(AddPartitionOfId(request, &transaction));
     request.effects.sent = coordinator::WriteType::kCas;
   }
+  for (size_t i = 0; i < transaction.reads.size(); ++i)
+    if (!written_[i] && (!transaction.request || i != transaction.note_partition))
+      transaction.only_read.push_back(i);
   absl::Status outcome =
       co_await request.services->coordinator.Transact(std::move(transaction), std::move(options));
   request.effects.possible = outcome.ok() && request.effects.sent.has_value();

@@ -1,6 +1,7 @@
 // The partitions and rows that the statements of a transaction name.
 #pragma once
 
+#include <bitset>
 #include <optional>
 #include <vector>
 
@@ -11,10 +12,11 @@ namespace tholos::cql {
 
 class Footprint {
  public:
-  // Returns the partition's index. kInvalid: there are too many.
-  absl::StatusOr<size_t> Add(const data::TableId& table, const data::DecoratedKey& key,
-                             const std::vector<std::string>& rows,
-                             const std::vector<data::Slice>& ranges = {});
+  // These return the partition's index. kInvalid: there are too many.
+  absl::StatusOr<size_t> AddRead(const data::TableId& table, const data::DecoratedKey& key,
+                                 const std::vector<data::Slice>& ranges);
+  absl::StatusOr<size_t> AddWrite(const data::TableId& table, const data::DecoratedKey& key,
+                                  const std::vector<std::string>& rows);
   // Every execution of the request names this partition. The last such one keeps the request id in any case.
   void MarkStable(size_t partition) { stable_ = partition; }
   bool empty() const { return reads_.empty(); }
@@ -25,6 +27,7 @@ class Footprint {
 
  private:
   std::vector<data::ReadCommand> reads_;
+  std::bitset<coordinator::Transaction::kPartitionsMax> written_;
   size_t slices_ = 0;
   std::optional<size_t> stable_;
 };

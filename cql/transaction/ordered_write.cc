@@ -19,7 +19,7 @@ absl::Status OrderedWrite::Add(const WritePlan& plan, Request& request) {
   std::vector<size_t> partitions;
   for (const data::DecoratedKey& key : bound.targets.partitions) {
     THOLOS_ASSIGN_OR_RETURN(partitions.emplace_back(),
-                            footprint_.Add(plan.table().id, key, bound.targets.rows));
+                            footprint_.AddWrite(plan.table().id, key, bound.targets.rows));
     if (!plan.has_volatile_partition()) footprint_.MarkStable(partitions.back());
   }
   statements_.push_back({&plan, std::move(bound), std::move(partitions)});

@@ -30,8 +30,8 @@ struct TransactionProgram {
   // The first one that holds selects the branch with its index. ELSE has the index conditions.size().
   std::vector<TransactionCondition> conditions;
   std::vector<Write> writes;
-  std::shared_ptr<const std::vector<ResultColumn>>
-      columns;  // [applied] comes first if there are writes
+  std::shared_ptr<const std::vector<ResultColumn>> columns;
+  bool has_applied = false;  // The first column is [applied].
 };
 
 // Both arguments outlive the task.

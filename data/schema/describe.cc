@@ -108,7 +108,7 @@ std::vector<std::string> OptionsOf(const TableSchema& table) {
   add("read_repair", QuoteString(o.read_repair));
   add("speculative_retry", QuoteString(o.speculative_retry));
   if (const auto gc = TombstoneGcOf(table)) add("tombstone_gc", MapText(gc->ToOptions(), false));
-  if (IsTransactional(table)) add(kTransactionalMode, "'full'");
+  if (IsTransactional(table)) add(kTransactionalMode, QuoteString(TransactionalModeOf(table)));
   return options;
 }
 

@@ -135,9 +135,9 @@ absl::Status Assign(std::string_view name, const OptionValue& value, TableSchema
     std::string mode;
     THOLOS_RETURN_IF_ERROR(set.Text(&mode));
     absl::AsciiStrToLower(&mode);
-    if (mode != "full" && mode != "off")
-      return base::ConfigError("transactional_mode must be 'full' or 'off'");
-    SetTransactional(mode == "full", table);
+    if (mode != "full" && mode != "mixed_reads" && mode != "off")
+      return base::ConfigError("transactional_mode must be 'mixed_reads', 'full' or 'off'");
+    SetTransactionalMode(mode, table);
     return absl::OkStatus();
   }
   if (IsOptionOfOldCassandra(name)) return absl::OkStatus();
@@ -159,7 +159,7 @@ absl::Status SetTableOption(std::string_view name, const OptionValue& value, Tab
     SetCompact(IsCompact(*table), &changed);
     KeepIndexes(*table, &changed);
     SetConstraints(ConstraintsOf(*table), &changed);
-    SetTransactional(IsTransactional(*table), &changed);
+    SetTransactionalMode(TransactionalModeOf(*table), &changed);
     SetCdcLimits(CdcLimitsOf(*table), &changed);
     if (const auto gc = TombstoneGcOf(*table))
       THOLOS_RETURN_IF_ERROR(SetTombstoneGc(gc->ToOptions(), &changed));
@@ -185,7 +185,7 @@ absl::Status ValidateOptions(const TableSchema& table) {
   THOLOS_RETURN_IF_ERROR(ValidateEachOption(table));
   const TableOptions& options = table.options;
   if (IsTransactional(table) && (IsCounterTable(table) || IsCompact(table)))
-    return base::ConfigError("a counter or compact table cannot have transactional_mode = 'full'");
+    return base::ConfigError("a counter or compact table cannot have a transactional_mode");
   if (options.max_index_interval < options.min_index_interval) {
     return base::ConfigError(
         base::StrCat("max_index_interval must be greater than or equal to min_index_interval (",

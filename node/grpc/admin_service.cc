@@ -18,9 +18,9 @@
 #include "node/grpc/operator_calls.h"
 #include "node/grpc/repair_calls.h"
 #include "node/grpc/ring_calls.h"
+#include "node/grpc/runtime_settings.h"
 #include "node/grpc/status.h"
 #include "node/process_stats.h"
-#include "node/runtime_settings.h"
 #include "proto/tholos/v1/admin.grpc.pb.h"
 
 namespace tholos::node {

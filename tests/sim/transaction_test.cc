@@ -125,6 +125,81 @@ TEST(Transactions, AWaiterDoesNotPassAnAnchorThatWasLockedAgain) {
   EXPECT_TRUE(SurvivesARelockedAnchor({}));
 }
 
+class RunningSale : public testing::Test, public Sale {
+ protected:
+  RunningSale() : Sale(1) {
+    for (int n = 0; n < 3; ++n) cluster.Boot(n);
+    EXPECT_TRUE(Until([this] { return cluster.AllUp(); }));
+    Run("CREATE KEYSPACE s WITH replication = {'class': 'SimpleStrategy', 'replication_factor': "
+        "3}");
+    Run("CREATE TABLE s.t (k int, c bigint, v bigint, PRIMARY KEY (k, c))");
+    Run("BEGIN TRANSACTION UPDATE s.t SET v = 0 WHERE k IN (1, 2) AND c = 0; COMMIT TRANSACTION");
+    cluster.simulation().RunFor(absl::Seconds(10));
+  }
+  using Sale::Run;
+
+  // Sends one every 10 ms, through nodes 0 and 1. Returns how many have succeeded within a second.
+  int Succeeding(int count, absl::FunctionRef<std::string(int)> body) {
+    int succeeded = 0;
+    for (int i = 0; i < count; ++i) {
+      cluster.Query(i % 2, "BEGIN TRANSACTION " + body(i) + " COMMIT TRANSACTION",
+                    AtLevel(coordinator::ConsistencyLevel::kQuorum), absl::Seconds(1),
+                    [&succeeded](const auto& result) {
+                      EXPECT_EQ(result.status(), absl::OkStatus());
+                      succeeded += result.ok() ? 1 : 0;
+                    });
+      if (i % 2 == 1) cluster.simulation().RunFor(absl::Milliseconds(20));
+    }
+    cluster.simulation().RunFor(absl::Seconds(2));
+    return succeeded;
+  }
+};
+
+TEST_F(RunningSale, ReadersOfOneRowDoNotWaitForEachOther) {
+  cluster.SetLinkFaults({.delay_min = absl::Milliseconds(5)});
+  EXPECT_EQ(Succeeding(200,
+                       [](int i) {
+                         return base::StrCat(
+                             "LET r = (SELECT v FROM s.t WHERE k = 1 AND c = 0); UPDATE s.t SET v "
+                             "= r.v WHERE c = 0 AND k = ",
+                             10 + i, ";");
+                       }),
+            200);
+}
+
+TEST_F(RunningSale, ReadingWritesNothingToDisk) {
+  const auto read = [](int i) {
+    return base::StrCat("SELECT v FROM s.t WHERE k IN (1, ", 1 + (i % 3), ");");
+  };
+  EXPECT_EQ(Succeeding(6, read), 6);
+  const auto syncs = [this] { return cluster.Counter(2, "tholos_commitlog_syncs_total"); };
+  const uint64_t first = syncs();
+  EXPECT_GT(first, 0);
+  EXPECT_EQ(Succeeding(400, read), 400);
+  EXPECT_EQ(syncs(), first);
+}
+
+TEST_F(RunningSale, ASilentReplicaCostsNoTimeout) {
+  cluster.machine(2).Freeze();
+  EXPECT_EQ(
+      Succeeding(20, [](int) { return "UPDATE s.t SET v += 1 WHERE k IN (1, 2) AND c = 0;"; }), 20);
+}
+
+TEST_F(RunningSale, ALimitFindsItsRowBehindThoseThatAreDeletedMeanwhile) {
+  for (int c = 1; c <= 400; ++c) Run(base::StrCat("INSERT INTO s.t (k, c) VALUES (1, ", c, ")"));
+  EXPECT_EQ(Succeeding(
+                100,
+                [](int i) {
+                  return i % 2 == 0
+                             ? base::StrCat("DELETE FROM s.t WHERE k = 1 AND c IN (", 2 * i, ", ",
+                                            (2 * i) + 1, ", ", (2 * i) + 2, ", ", (2 * i) + 3, ");")
+                             : "LET r = (SELECT c FROM s.t WHERE k = 1 LIMIT 1); IF r IS NOT NULL "
+                               "THEN UPDATE s.t SET v += 1 WHERE k = 2 AND c = 0; END IF";
+                }),
+            100);
+  EXPECT_EQ(BigintAt(Run("SELECT v FROM s.t WHERE k = 2"), 0, 0), 50);
+}
+
 TEST(Transactions, EachItemIsSoldOnceThroughRetriesAndAPowerLoss) {
   for (uint64_t seed = 1; seed <= 20; ++seed) {
     SCOPED_TRACE(seed);

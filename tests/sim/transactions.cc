@@ -13,6 +13,7 @@ class TransactionsWorkload : public Workload {
   TransactionsWorkload(const RunOptions& options, const Topology& topology)
       : Workload(options, topology),
         replication_(topology.replication),
+        orders_reads_(options.seed % 7 < 4),
         nemesis_(cluster(), planner()),
         clients_(simulation()),
         transfers_(random(), report(),
@@ -23,11 +24,13 @@ class TransactionsWorkload : public Workload {
                                           std::move(done));
                         },
                     .now = [this] { return simulation().now().nanos; },
-                    .resends = options.seed % 5 >= 3}) {}
+                    .resends = options.seed % 5 >= 3,
+                    .orders_reads = orders_reads_}) {}
 
   RunReport Run() {
     const bool ready = Start() && CreateTable("a", Transfers::kColumns) &&
-                       Execute("ALTER TABLE t.a WITH transactional_mode = 'full'") &&
+                       Execute(base::StrCat("ALTER TABLE t.a WITH transactional_mode = ",
+                                            orders_reads_ ? "'full'" : "'mixed_reads'")) &&
                        Execute("CREATE KEYSPACE u WITH replication = " + replication_) &&
                        Execute(base::StrCat("CREATE TABLE u.c (", Transfers::kColumns, ")")) &&
                        CreateTable("b", Transfers::kColumns);
@@ -89,6 +92,7 @@ class TransactionsWorkload : public Workload {
   }
 
   const std::string replication_;
+  const bool orders_reads_;
   Nemesis nemesis_;
   Clients clients_;
   Transfers transfers_;

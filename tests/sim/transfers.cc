@@ -87,7 +87,7 @@ void Transfers::Act(const ReadEnded& ended) {
   std::vector<int> some = AllAccounts();
   for (size_t i = 1; i < some.size(); ++i) std::swap(some[i], some[random_.Below(i + 1)]);
   some.resize(random_.Between(2, 4));
-  const uint64_t kind = random_.Below(12);
+  const uint64_t kind = random_.Below(options_.orders_reads ? 14 : 12);
   Call call = Begin(bank, kind < 7 ? some : std::vector<int>());
   if (kind < 4) {
     const int64_t amount = random_.Between(1, 70);
@@ -103,6 +103,12 @@ void Transfers::Act(const ReadEnded& ended) {
     call.text = Append(call, 0, 0);
   } else if (kind == 9) {
     call.text = Append(call, some[0], 0) + " IF EXISTS";
+  } else if (kind >= 12) {
+    const int other = kind == 12 ? 0 : static_cast<int>(options_.tables.size());
+    call.reads = other == 0 ? std::vector{0} : std::vector{0, other};
+    call.text = base::StrCat("SELECT v, l FROM ", options_.tables[0], " WHERE p IN (", 10 * bank,
+                             ", ", (10 * bank) + other, ")");
+    call.options.consistency = coordinator::ConsistencyLevel::kOne;
   } else {
     call.reads = {some[0]};
     call.text = Select(bank, some[0]);
@@ -162,7 +168,9 @@ void Transfers::Record(const Call& call, const cql::QueryResult& result) {
   std::vector<data::Value> row = {data::EncodeBoolean(true)};
   if (std::holds_alternative<cql::RowsResult>(result.result)) {
     const Rows rows = RowsOf(result);
-    row = rows.rows.empty() ? std::vector<data::Value>(2) : rows.rows[0];
+    row.clear();
+    for (const auto& each : rows.rows) row.insert(row.end(), each.begin(), each.end());
+    row.resize(std::max(row.size(), 2 * call.reads.size()));
   }
   const bool writes = !operation.added.empty();
   const bool applied = writes && row[0] == data::EncodeBoolean(true);

@@ -17,12 +17,13 @@ class Transfers {
  public:
   static constexpr char kColumns[] = "p bigint PRIMARY KEY, v bigint, l list<bigint>";
   struct Options {
-    std::vector<std::string> tables;  // Qualified names. The first has transactional_mode = 'full'.
+    std::vector<std::string> tables;  // Qualified names. The first has a transactional_mode.
     std::function<void(std::string statement, cql::QueryOptions options, SimCluster::Done done)>
         send;
     std::function<int64_t()> now;
     // Transactions without a request id are sent twice, as by a driver that has lost an answer or speculates.
     bool resends = false;
+    bool orders_reads = true;  // That mode is 'full'.
   };
   Transfers(base::RandomStream& random, RunReport& report, Options options)
       : random_(random), report_(report), options_(std::move(options)) {}

@@ -1,4 +1,4 @@
-#include "node/runtime_settings.h"
+#include "node/grpc/runtime_settings.h"
 
 #include "base/errors.h"
 #include "base/status_macros.h"
