@@ -124,7 +124,7 @@ base::Task<absl::StatusOr<std::vector<Finding>>> Scrubber::Scrub(data::TableId t
         base::StrCat(loss, ". Restore a backup, or give these rows up with `tholos repair scrub ",
                      schema->QualifiedName(), " --discard`"));
   }
-  if (loss.empty() && all_files) losses_.erase(table);
+  if (loss.empty() && all_files && losses_.erase(table) > 0) next_checks_.erase(table);
   if (all_files) disk_errors_.erase(table);
   if (action == Action::kDiscard) {
     ledger_.Change(table, [](TableRecord& record) { record.unrecoverable.clear(); });
