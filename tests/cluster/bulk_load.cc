@@ -63,8 +63,12 @@ class Connection {
     to.sin_family = AF_INET;
     to.sin_port = htons(kNativePort);
     inet_pton(AF_INET, address.c_str(), &to.sin_addr);
-    if (connect(fd_, reinterpret_cast<sockaddr*>(&to), sizeof(to)) != 0)
-      GiveUp(absl::StrCat("cannot connect to ", address, ": ", strerror(errno)));
+    // A starting node opens this port just after that of gRPC.
+    for (int tries = 1; connect(fd_, reinterpret_cast<sockaddr*>(&to), sizeof(to)) != 0; ++tries) {
+      if (errno != ECONNREFUSED || tries == 100)
+        GiveUp(absl::StrCat("cannot connect to ", address, ": ", strerror(errno)));
+      absl::SleepFor(absl::Milliseconds(100));
+    }
     const int on = 1;
     setsockopt(fd_, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
     Call(cql::protocol::StartupRequest{{{"CQL_VERSION", "3.0.0"}}});
