@@ -25,6 +25,7 @@
 #include "cql/protocol/frame_stream.h"
 #include "cql/protocol/request.h"
 #include "cql/protocol/wire.h"
+#include "tests/cluster/process_cluster.h"
 
 namespace tholos::cluster_test {
 namespace {
@@ -64,11 +65,11 @@ class Connection {
     to.sin_port = htons(kNativePort);
     inet_pton(AF_INET, address.c_str(), &to.sin_addr);
     // A starting node opens this port just after that of gRPC.
-    for (int tries = 1; connect(fd_, reinterpret_cast<sockaddr*>(&to), sizeof(to)) != 0; ++tries) {
-      if (errno != ECONNREFUSED || tries == 100)
-        GiveUp(absl::StrCat("cannot connect to ", address, ": ", strerror(errno)));
-      absl::SleepFor(absl::Milliseconds(100));
-    }
+    const auto connects = [&] {
+      return connect(fd_, reinterpret_cast<sockaddr*>(&to), sizeof(to)) == 0;
+    };
+    if (!Eventually(absl::Seconds(10), connects))
+      GiveUp(absl::StrCat("cannot connect to ", address, ": ", strerror(errno)));
     const int on = 1;
     setsockopt(fd_, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
     Call(cql::protocol::StartupRequest{{{"CQL_VERSION", "3.0.0"}}});
