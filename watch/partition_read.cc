@@ -20,7 +20,11 @@ void PartitionRead::Add(Write write, std::vector<storage::ChangedPart> parts) {
       part.kind = PartKind::kUpdate;
     if (part.kind == PartKind::kPartition) deleted_.emplace_back();
     if (part.kind == PartKind::kRange) deleted_.push_back(part.rows);
-    (part.kind <= PartKind::kUpdate ? rows_ : others_).push_back({std::move(part), write});
+    if (part.kind <= PartKind::kUpdate) {
+      rows_.push_back({std::move(part), write});
+    } else {
+      others_.push_back({std::move(part), write});
+    }
   }
 }
 
@@ -91,7 +95,7 @@ absl::Status PartitionRead::TakePage(const coordinator::ReadPage& page, int64_t 
   if (!others_.empty()) THOLOS_RETURN_IF_ERROR(AddDeletions(found, now_seconds, out));
 
   const bool omitted = found.static_row.has_value() && found.static_row->IsEmpty();
-  std::vector<Change> current;
+  absl::InlinedVector<Change, 1> current;
   for (const data::Row& row : found.rows) {
     THOLOS_ASSIGN_OR_RETURN(current.emplace_back(),
                             format_->Render(Change::Kind::kCurrent, found, &row, now_seconds));

@@ -34,6 +34,7 @@ class PartitionRead {
     size_t reports = 0;
     uint64_t ring_epoch = 0;
     bool predates_ring = false;
+    size_t replicas = 0;
   };
 
   // `format` outlives it.
@@ -66,8 +67,8 @@ class PartitionRead {
   const RowFormat* format_;
   data::DecoratedKey key_;
   absl::InlinedVector<Write, 1> writes_;
-  std::vector<Part> rows_;    // These have no change yet.
-  std::vector<Part> others_;  // static rows, ranges and the partition
+  absl::InlinedVector<Part, 1> rows_;  // These have no change yet.
+  std::vector<Part> others_;           // static rows, ranges and the partition
   std::vector<data::Slice> deleted_;
   std::optional<data::Position> after_;
   bool done_ = false;

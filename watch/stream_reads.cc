@@ -132,9 +132,9 @@ absl::Status LogStream::PlanReads() {
     if (++planned > round_writes_ || (read == reads_.end() && reads_.size() == kPartitionsAtOnce))
       break;
     if (read == reads_.end()) read = reads_.emplace(read, format_, std::move(key));
-    read->Add(
-        {order, standing, write.reports.size(), state_->transition().epoch, write.predates_ring},
-        std::move(logged.parts));
+    read->Add({order, standing, write.reports.size(), state_->transition().epoch,
+               write.predates_ring, replicas->natural.size() + replicas->pending.size()},
+              std::move(logged.parts));
     if (context().faults.Has("reporter_not_read")) continue;
     for (const ring::NodeId& node : *witnesses) {
       if (std::ranges::count(read->including, node) == 0) read->including.push_back(node);
@@ -265,7 +265,8 @@ void LogStream::FinishWrites(const PartitionRead& read) {
     const bool is_final = planned.standing == Standing::kFinal;
     // A present replica may have reported an orphaned write since the read was planned.
     if (is_final || (!write.provisional && write.reports.size() == planned.reports))
-      backlog.Remove(planned.order, /*remember=*/is_final);
+      backlog.Remove(planned.order,
+                     /*remember=*/is_final && write.reports.size() != planned.replicas);
   }
 }
 
