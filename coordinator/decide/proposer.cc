@@ -135,6 +135,7 @@ base::Task<absl::StatusOr<replica::Ballot>> Proposer::NextBallot(const Deciding&
   // id for each ballot keeps two ballots of one moment from both getting a quorum.
   replica::Ballot ballot{moment, base::Uuid::Random(random_)};
   if (!deciding.may_write) replica::MarkAsReaders(&ballot);
+  if (deciding.on_ballot != nullptr) deciding.on_ballot(moment);
   co_return ballot;
 }
 

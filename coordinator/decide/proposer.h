@@ -65,6 +65,10 @@ struct Deciding {
   bool outlives_table = false;
   // The hybrid clock, if the write may have its timestamps. Replicas follow it, as with an ordinary write.
   data::Timestamp clock = data::kNoTimestamp;
+  // Is called with each ballot before it is sent.
+  std::function<void(data::Timestamp)> on_ballot = nullptr;
+  // Is called if another transaction holds the partition. Decide then ends with kAborted, unless it has sent a proposal already.
+  std::function<void()> on_conflict = nullptr;
 };
 
 // Confined to its shard.

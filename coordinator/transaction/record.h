@@ -12,6 +12,8 @@
 namespace tholos::coordinator {
 
 inline constexpr uint32_t kTransactionsLevel = 11;
+// From this level on, whoever finishes a transaction keeps later ballots above its record's timestamp.
+inline constexpr uint32_t kTransactionShortcutsLevel = 12;
 
 struct TransactionRecord {
   base::Uuid id;         // of one attempt
@@ -19,8 +21,9 @@ struct TransactionRecord {
   absl::Duration lease;  // Others wait this long before they finish or abort it.
   // The first partition of each keyspace, in lock order. The first whose keyspace exists decides the outcome.
   std::vector<replica::DecisionPlace> anchors = {};
-  // Only a commit has these. The writes are replica::Write::body, and include the notes of a request id.
+  // Of a commit: that of its writes. Of a lock that was sent together with the anchor's: the only ballot at which that one counts.
   data::Timestamp timestamp = 0;
+  // Only a commit has these. They are replica::Write::body, and include the notes of a request id.
   std::vector<std::string> writes = {};
 
   bool is_commit() const { return !writes.empty(); }

@@ -15,6 +15,10 @@ namespace {
 constexpr absl::Duration kLeaseClockSlack = absl::Seconds(1);
 constexpr absl::Duration kResolverRetry = absl::Milliseconds(20);
 
+bool IsAbout(const SettledNote& note, const replica::DecisionPlace& place) {
+  return note.place.table == place.table && note.place.key == place.key;
+}
+
 }  // namespace
 
 bool Resolver::Exists(const data::TableId& table) const {
@@ -53,6 +57,11 @@ base::Task<absl::StatusOr<bool>> Resolver::Pass(const Deciding& deciding, const 
   if (record->id == deciding.transaction ||
       (record->id == attempts->holder && attempts->holder_finished && !at_anchor))
     co_return true;
+  if (deciding.on_conflict != nullptr) {
+    deciding.on_conflict();
+    if (!attempts->may_be_applied)
+      co_return absl::AbortedError("another transaction holds the partition");
+  }
   data::Timestamp proposed = standing.newest.last_write();
   absl::Duration round;
   for (int polls = 0; record.has_value() && record->id != deciding.transaction && HasTime();
@@ -91,6 +100,8 @@ base::Task<absl::Status> Resolver::Finish(TransactionRecord record) {
     co_await base::SleepFor(kResolverRetry);
   }
   helps_ = true;
+  if (!shard_.options.faults.Has("late_anchor_not_fenced"))
+    latest_ = std::max(latest_, record.timestamp);
   for (size_t i = 0; i < record.anchors.size(); ++i) {
     THOLOS_CO_ASSIGN_OR_RETURN(const auto outcome, co_await ConcludeFrom(record, i, Aim::kAbort));
     // A dropped anchor may have chosen the commit, which a further DROP would let reach a later one.
@@ -133,6 +144,12 @@ base::Task<absl::StatusOr<Resolver::Outcome>> Resolver::Conclude(const Transacti
                                                                  size_t anchor, Aim aim) {
   Ballots run{record, anchor, aim, About(record.anchors[anchor])};
   run.attempts.latest = latest_;
+  if (aim == Aim::kCommit && !helps_ && record.anchors.size() == 1 && HasTime() &&
+      shard_.cluster.state.Get()->transition().format_level >= kTransactionShortcutsLevel) {
+    THOLOS_CO_ASSIGN_OR_RETURN(const std::optional<Outcome> outcome,
+                               co_await CommitWithoutPrepare(&run));
+    if (outcome.has_value()) co_return *outcome;
+  }
   while (HasTime()) {
     const base::MonotonicTime began = shard_.clock.Now();
     THOLOS_CO_ASSIGN_OR_RETURN(const std::optional<Outcome> outcome, co_await RunBallot(&run));
@@ -142,6 +159,25 @@ base::Task<absl::StatusOr<Resolver::Outcome>> Resolver::Conclude(const Transacti
       co_await proposer_.Pause(run.attempts.lost - 2, shard_.clock.Now() - began, deadline_);
   }
   co_return proposer_.Unknown(run.deciding, run.attempts);
+}
+
+// No ballot lies between the chosen lock's and the next, so a prepare round could only find that lock. If another proposer gets a
+// quorum's promise for the same ballot, that quorum refuses the commit, and an abort supersedes it as a settled proposal does.
+Resolver::Step Resolver::CommitWithoutPrepare(Ballots* run) {
+  const replica::DecisionPlace& place = run->deciding.place;
+  THOLOS_CO_RETURN_IF_ERROR(proposer_.Plan(run->deciding).status());
+  const auto lock = std::ranges::find_if(
+      notes_, [&place](const SettledNote& note) { return IsAbout(note, place); });
+  THOLOS_CHECK(lock != notes_.end());
+  THOLOS_CO_ASSIGN_OR_RETURN(const Proposal locked, DecodeProposal(lock->proposal));
+  replica::Ballot ballot{lock->ballot + 1, run->record.id};
+  if (shard_.options.faults.Has("commit_skips_ballots"))
+    ballot.moment = std::max(ballot.moment, PresentTime(shard_.time));
+  in_doubt_ = true;
+  latest_ = run->attempts.latest = std::max(latest_, ballot.moment);
+  run->proposed.push_back(ballot.moment);
+  Proposal proposal{.recent = RecentWith(ballot.moment, locked), .write = Encode(run->record)};
+  co_return co_await ChooseCommit(run, ballot, std::move(proposal), run->record);
 }
 
 Resolver::Step Resolver::RunBallot(Ballots* run) {
@@ -176,6 +212,7 @@ Resolver::Step Resolver::RunBallot(Ballots* run) {
 Resolver::Step Resolver::ChooseCommit(Ballots* run, replica::Ballot ballot, Proposal proposal,
                                       const TransactionRecord& commit) {
   std::vector<data::Timestamp> recent = proposal.recent;
+  latest_ = std::max(latest_, commit.timestamp);
   if (!co_await proposer_.Accept(run->deciding, ballot, std::move(proposal), &run->attempts.latest))
     co_return std::nullopt;
   THOLOS_CO_ASSIGN_OR_RETURN(const std::optional<Outcome> next,
@@ -240,9 +277,7 @@ base::Task<absl::Status> Resolver::Apply(std::string body) {
 void Resolver::AddLock(const replica::DecisionPlace& place, data::Timestamp ballot,
                        std::vector<data::Timestamp> recent) {
   latest_ = std::max(latest_, ballot);
-  std::erase_if(notes_, [&](const SettledNote& note) {
-    return note.place.table == place.table && note.place.key == place.key;
-  });
+  std::erase_if(notes_, [&](const SettledNote& note) { return IsAbout(note, place); });
   notes_.push_back({place, ballot, Encode(Proposal{.settled = true, .recent = std::move(recent)})});
 }
 

@@ -63,6 +63,7 @@ class Resolver {
   // These return nothing if the ballot was lost.
   using Step = base::Task<absl::StatusOr<std::optional<Outcome>>>;
   Step RunBallot(Ballots* run);
+  Step CommitWithoutPrepare(Ballots* run);
   Step ChooseCommit(Ballots* run, replica::Ballot ballot, Proposal proposal,
                     const TransactionRecord& commit);
   Step ConfirmGone(Ballots* run, replica::Ballot ballot, const Standing& standing);

@@ -28,7 +28,7 @@ bool AnyExpiresBy(const data::Partition& partition, int64_t seconds) {
 
 }  // namespace
 
-SharedReads::SharedReads(ShardContext& shard, Decider& decider, ChangingPartitions& changing,
+SharedReads::SharedReads(ShardContext& shard, Decider& decider, RecentPartitions& changing,
                          const Transaction& transaction, RequestOptions options)
     : shard_(shard),
       decider_(decider),

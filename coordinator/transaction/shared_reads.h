@@ -15,8 +15,8 @@
 
 namespace tholos::coordinator {
 
-// The partitions whose rows have lately kept changing under their readers. Those are locked without a try.
-class ChangingPartitions {
+// Remembers a few partitions for a second.
+class RecentPartitions {
  public:
   void Add(data::Token token, base::MonotonicTime now) {
     SlotOf(token) = {token, now + absl::Seconds(1)};
@@ -35,10 +35,11 @@ class ChangingPartitions {
   std::array<Slot, 64> slots_;
 };
 
-// For all attempts of one transaction. Confined to its shard. The constructor's arguments outlive it.
+// For all attempts of one transaction. Confined to its shard. The constructor's arguments outlive it. `changing` has the partitions
+// whose rows have lately kept changing under their readers. Those are locked without a try.
 class SharedReads {
  public:
-  SharedReads(ShardContext& shard, Decider& decider, ChangingPartitions& changing,
+  SharedReads(ShardContext& shard, Decider& decider, RecentPartitions& changing,
               const Transaction& transaction, RequestOptions options);
 
   bool Has(size_t partition) const;
@@ -65,7 +66,7 @@ class SharedReads {
 
   ShardContext& shard_;
   Decider& decider_;
-  ChangingPartitions& changing_;
+  RecentPartitions& changing_;
   const Transaction& transaction_;
   RequestOptions options_;
   std::vector<Shared> shared_;

@@ -12,6 +12,7 @@
 #include "coordinator/generations.h"
 #include "coordinator/overwrite.h"
 #include "coordinator/trace.h"
+#include "coordinator/transaction/attempt.h"
 #include "coordinator/transaction/resolver.h"
 #include "coordinator/transaction/transaction.h"
 #include "replica/request_notes.h"
@@ -27,59 +28,7 @@ constexpr absl::Duration kReleaseTime = absl::Seconds(1);
 constexpr double kPauseShare = 0.2;
 constexpr absl::Duration kPauseForPollers = absl::Milliseconds(4);
 
-// The ballots for one lock. They can outlast their request, because a stalled disk of this node knows no deadline.
-struct LockRound {
-  Deciding deciding;
-  ReadMemory::Room room;
-  base::Event done;
-  absl::StatusOr<data::Timestamp> ballot = absl::DeadlineExceededError("");
-  data::Partition found;
-  base::MonotonicTime proposed;
-  std::vector<data::Timestamp> recent;
-  uint64_t needed = 0;
-  std::vector<base::Uuid> noted;
-};
-
-base::Task<void> RunLockRound(Proposer& proposer, const base::Clock& clock,
-                              std::shared_ptr<LockRound> round) {
-  Deciding& deciding = round->deciding;
-  deciding.needed = &round->needed;
-  deciding.lock_names = &round->recent;
-  deciding.decide = [&](const data::Partition& found, data::Timestamp) {
-    round->found = found;
-    round->proposed = clock.Now();
-    return std::optional<data::Mutation>();
-  };
-  deciding.repeated = [&](const std::vector<base::Uuid>& before) {
-    round->noted.insert(round->noted.end(), before.begin(), before.end());
-  };
-  replica::Ballot written;
-  round->ballot = co_await proposer.Decide(deciding, &written);
-  round->done.Set();
-}
-
 }  // namespace
-
-struct Transactor::Attempt {
-  RequestOptions options;
-  Resolver resolver;
-  TransactionRecord record;
-  // These have the order of Transaction::reads.
-  std::vector<replica::DecisionPlace> places = {};
-  std::vector<data::Partition> found = {};
-  std::vector<data::Partition> updates = {};
-
-  std::vector<size_t> lock_order = {};
-  size_t turns = 0;  // It has the turns of so many partitions.
-  absl::Duration lock_time = {};
-  uint64_t read_bytes = 0;
-  data::Timestamp not_before = 0;  // as in SharedReads
-  bool repeated = false;
-  bool superseded = false;
-  data::Timestamp clock = data::kNoTimestamp;  // as in Deciding
-  std::shared_ptr<BatchWriter::Guarded> guarded = nullptr;
-  std::vector<base::Semaphore::Units> memory = {};
-};
 
 Transactor::Transactor(ShardContext& shard, Decider& decider, BatchWriter& batches,
                        base::RandomStream random, base::Metrics& metrics, int index)
@@ -135,12 +84,15 @@ base::Task<absl::Status> Transactor::RunAttempts(Transaction& transaction,
   if (!inside) co_return Stopping();
   absl::Duration lease = kFirstLease;
   SharedReads shared(shard_, decider_, changing_, transaction, options);
+  bool in_order = false;
   do {
     const auto attempt = std::make_shared<Attempt>(
         options, Resolver(decider_.proposer(), options.deadline),
         TransactionRecord{.id = base::Uuid::Random(random_), .lease = lease});
     const base::MonotonicTime began = shard_.clock.Now();
+    attempt->in_order = in_order;
     const absl::StatusOr<bool> done = co_await Try(transaction, shared, *attempt);
+    in_order |= attempt->gave_way;
     // The background scope stops only after the last request has left.
     THOLOS_CHECK(shard_.work.background.Spawn(End(attempt, inside.Another())));
     if (done.value_or(false)) co_return co_await MeetLevel(*attempt);
@@ -150,7 +102,8 @@ base::Task<absl::Status> Transactor::RunAttempts(Transaction& transaction,
     for (data::ReadCommand& read : transaction.reads)
       truncated |= FollowTruncation(shard_.cluster, &read.table);
     if (!done.ok() && !truncated) co_return done.status();
-    lease = std::min(kLeaseMax, 2 * std::max(lease, shard_.clock.Now() - began));
+    if (!attempt->gave_way)
+      lease = std::min(kLeaseMax, 2 * std::max(lease, shard_.clock.Now() - began));
   } while (shard_.clock.Now() < options.deadline);
   co_return base::Overloaded(
       "the transaction was not applied: it lost its locks to other requests");
@@ -180,6 +133,7 @@ base::Task<absl::StatusOr<bool>> Transactor::Try(const Transaction& transaction,
   const absl::Status locked = co_await LockAll(transaction, shared, attempt);
   lock_micros_.Add(static_cast<uint64_t>(absl::ToInt64Microseconds(shard_.clock.Now() - began)));
   if (!locked.ok()) co_return locked;
+  if (attempt.gave_way) co_return false;
   if (attempt.repeated) {
     if (transaction.connection_note.has_value())
       co_return TakenForResend(ConsistencyLevel::kSerial);
@@ -247,100 +201,10 @@ base::Task<absl::Status> Transactor::Plan(const Transaction& transaction, const 
   co_return absl::OkStatus();
 }
 
-base::Task<absl::Status> Transactor::LockAll(const Transaction& transaction, SharedReads& shared,
-                                             Attempt& attempt) {
-  THOLOS_CO_RETURN_IF_ERROR(co_await TakeTurns(attempt));
-  // This can wait for the locks of others, so it comes before the attempt has any.
-  if (attempt.lock_order.size() < attempt.places.size()) {
-    const absl::Status read = co_await shared.Read(attempt.places, &attempt.found);
-    if (absl::IsDeadlineExceeded(read) && transaction.may_write)
-      co_return OutcomeUnknown(ConsistencyLevel::kSerial,
-                               "the transaction timed out while it read, and was not applied");
-    if (!read.ok()) co_return read;
-    attempt.not_before = shared.not_before();
-    attempt.read_bytes = shared.bytes();
-    THOLOS_CO_RETURN_IF_ERROR(Charge(1 + attempt.read_bytes, attempt));
-  }
-  for (const size_t partition : attempt.lock_order) {
-    THOLOS_CO_RETURN_IF_ERROR(co_await Lock(transaction, partition, attempt));
-    // The anchor is locked first. A guard that came before the lock would take the transaction for over.
-    if (transaction.may_write && attempt.guarded == nullptr)
-      attempt.guarded =
-          batches_.Guard({attempt.record.id, shard_.clock.WallMicros(), {Encode(attempt.record)}},
-                         attempt.options.deadline);
-  }
-  co_return absl::OkStatus();
-}
-
-// It waits for half of its time at most. Under overload, each would otherwise begin just before its deadline, and none would end.
-base::Task<absl::Status> Transactor::TakeTurns(Attempt& attempt) {
-  const base::MonotonicTime now = shard_.clock.Now();
-  for (; attempt.turns < attempt.lock_order.size(); ++attempt.turns) {
-    if (!co_await turns_.Take(attempt.places[attempt.lock_order[attempt.turns]],
-                              now + (attempt.options.deadline - now) / 2))
-      co_return base::Overloaded(
-          "the transaction was not applied: too many wait for one of its partitions");
-  }
-  co_return absl::OkStatus();
-}
-
 absl::Status Transactor::Charge(size_t bytes, Attempt& attempt) {
   attempt.memory.push_back(shard_.room.in_flight.TryAcquire(static_cast<int64_t>(bytes)));
   return attempt.memory.back() ? absl::OkStatus()
                                : base::Overloaded("too many bytes of requests in flight");
-}
-
-base::Task<absl::Status> Transactor::Lock(const Transaction& transaction, size_t partition,
-                                          Attempt& attempt) {
-  const replica::DecisionPlace& place = attempt.places[partition];
-  Deciding deciding{.place = place,
-                    .read = ReadOfAll({&transaction.reads[partition]}),
-                    .deadline = attempt.options.deadline,
-                    .trace = attempt.options.trace,
-                    .may_write = true,
-                    .not_before = std::max(PresentTime(shard_.time), attempt.not_before),
-                    .lock = Encode(attempt.record),
-                    .transaction = attempt.record.id,
-                    .clock = attempt.clock};
-  deciding.read.now_seconds = std::min(deciding.read.now_seconds, deciding.not_before / 1'000'000);
-
-  deciding.requests = NotesOf(transaction);
-  if (const auto note = SupersededNoteOf(transaction)) deciding.requests.push_back(*note);
-
-  uint64_t& limit = deciding.read.bytes_max;
-  limit = ReadSizes::LimitFor(sizes_.Expected(place.table, ReadSizes::Kind::kPartition), 1 << 20);
-  while (true) {
-    const auto round = std::make_shared<LockRound>();
-    round->deciding = deciding;
-    if (limit > kSmallRead) {
-      THOLOS_CO_ASSIGN_OR_RETURN(
-          round->room, co_await shard_.reads.memory.Wait(kRowCopies * ReadMemory::ChargeOf(limit),
-                                                         deciding.deadline));
-    }
-    shard_.work.background.SpawnNow(RunLockRound(decider_.proposer(), shard_.clock, round));
-    co_await round->done.WaitUntil(deciding.deadline);
-    const absl::StatusOr<data::Timestamp>& ballot = round->ballot;
-    if (ballot.ok()) {
-      attempt.resolver.AddLock(place, *ballot, std::move(round->recent));
-      if (transaction.read_page == nullptr) attempt.found[partition] = std::move(round->found);
-      attempt.repeated |= IsRepeated(transaction, round->noted);
-      attempt.superseded |= IsSuperseded(transaction, round->noted);
-      attempt.lock_time = shard_.clock.Now() - round->proposed;
-      const size_t bytes = data::ApproximateBytes(attempt.found[partition]);
-      sizes_.Observe(place.table, ReadSizes::Kind::kPartition, static_cast<int64_t>(bytes));
-      attempt.read_bytes += bytes;
-      if (attempt.read_bytes > kReadBytesMax) break;
-      co_return Charge(1 + bytes, attempt);
-    }
-    if (absl::IsDeadlineExceeded(ballot.status()))
-      co_return OutcomeUnknown(
-          ConsistencyLevel::kSerial,
-          "the transaction timed out while it waited for a lock, and was not applied");
-    if (!absl::IsOutOfRange(ballot.status())) co_return ballot.status();
-    if (limit >= kReadBytesMax) break;
-    limit = std::min(kReadBytesMax, std::max(round->needed + (round->needed / 8), 4 * limit));
-  }
-  co_return base::InvalidRequest(base::StrCat("a transaction may read ", kReadBytesMax, " bytes"));
 }
 
 // Each written partition gets the note of the request id, because a TRUNCATE removes a table's notes.

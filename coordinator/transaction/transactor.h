@@ -1,6 +1,6 @@
 // Transactor: coordinates transactions over several partitions (docs/internals/transactions.md).
 //
-// An attempt locks the partitions that it may write in one global order, and reads the others without a lock (shared_reads.h).
+// An attempt locks the partitions that it may write (locking.cc), and reads the others without a lock (shared_reads.h).
 // It evaluates the transaction on those rows, and commits (resolver.h). The locks are released after the answer. An attempt that
 // another request aborts or overtakes is repeated.
 #pragma once
@@ -31,6 +31,7 @@ class Transactor {
 
  private:
   struct Attempt;
+  struct AtOnce;
 
   base::Task<absl::Status> RunAttempts(Transaction& transaction, const RequestOptions& options);
   // False: another request has aborted it.
@@ -41,7 +42,15 @@ class Transactor {
   base::Task<absl::Status> LockAll(const Transaction& transaction, SharedReads& shared,
                                    Attempt& attempt);
   base::Task<absl::Status> TakeTurns(Attempt& attempt);
-  base::Task<absl::Status> Lock(const Transaction& transaction, size_t partition, Attempt& attempt);
+  bool MayLockAtOnce(const Attempt& attempt);
+  base::Task<absl::Status> LockAtOnce(const Transaction& transaction, Attempt& attempt);
+  base::Task<absl::Status> LockOrGiveWay(const Transaction& transaction, size_t partition,
+                                         Attempt& attempt, std::shared_ptr<AtOnce> all);
+  void ReportTo(const std::shared_ptr<AtOnce>& all, bool is_anchor, Deciding* deciding);
+  // `all` is null if the locks are taken in order.
+  base::Task<absl::Status> Lock(const Transaction& transaction, size_t partition, Attempt& attempt,
+                                std::shared_ptr<AtOnce> all);
+  void Guard(const Transaction& transaction, Attempt& attempt);
   absl::Status MakeCommit(const Transaction& transaction, Attempt& attempt);
   base::Task<absl::Status> MeetLevel(Attempt& attempt);
   base::Task<void> End(std::shared_ptr<Attempt> attempt, base::Gate::Holder inside);
@@ -52,7 +61,8 @@ class Transactor {
   BatchWriter& batches_;
   base::RandomStream random_;
   PartitionTurns turns_;
-  ChangingPartitions changing_;
+  RecentPartitions changing_;   // as in SharedReads
+  RecentPartitions contended_;  // Transactions on these lock in order.
   ReadSizes sizes_;
   base::Counter& aborts_;
   base::Counter& lock_micros_;

@@ -83,15 +83,23 @@ void CheckSale(uint64_t seed) {
 }
 
 // Node 0 gets its first lock on one replica only, and node 1 supersedes it. Node 0 then locks again and commits, and node 1
-// comes back before the writes arrive. Returns whether both increments have counted, on each of several pairs of keys.
+// comes back before the writes arrive. Returns whether both increments have counted, on each of several keys.
 bool SurvivesARelockedAnchor(base::SeededBugs faults) {
   CqlStory story(6, 3, {.seed = 3, .faults = faults});
   EXPECT_TRUE(story.Start() && story.CreateTable("a", "k int PRIMARY KEY, v bigint"));
-  for (int k = 0; k < 40; k += 2) {
-    const std::string where = base::StrCat(" WHERE k IN (", k, ", ", k + 1, ")");
-    const std::string increment =
-        "BEGIN TRANSACTION UPDATE t.a SET v += 1" + where + "; COMMIT TRANSACTION";
-    story.Execute("UPDATE t.a SET v = 0" + where);
+  // A transaction over two keyspaces locks in order, where the anchor may take a second ballot.
+  story.Execute(
+      "CREATE KEYSPACE u WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 3}");
+  story.Execute("CREATE TABLE u.a (k int PRIMARY KEY, v bigint)");
+  for (int k = 0; k < 40; ++k) {
+    const std::string where = base::StrCat(" WHERE k = ", k);
+    const auto to_both = [&where](std::string_view assignment) {
+      return base::StrCat("BEGIN TRANSACTION UPDATE t.a SET ", assignment, where,
+                          "; UPDATE u.a SET ", assignment, where, "; COMMIT TRANSACTION");
+    };
+    const std::string increment = to_both("v += 1");
+    story.Execute(to_both("v = 0"));
+    story.simulation().RunFor(absl::Seconds(1));
     std::vector<std::string> acceptors;
     bool superseded = false;
     story.cluster().network().SetFilter([&](const rpc::SimNetwork::Sent& sent) {
@@ -115,7 +123,9 @@ bool SurvivesARelockedAnchor(base::SeededBugs faults) {
       story.simulation().RunFor(absl::Milliseconds(n == 0 ? 20 : 6000));
     }
     story.cluster().network().SetFilter(nullptr);
-    if (std::ranges::min(story.Numbers(2, "SELECT v FROM t.a" + where)) < applied) return false;
+    for (const char* table : {"t.a", "u.a"})
+      if (story.Numbers(2, base::StrCat("SELECT v FROM ", table, where)).at(0) < applied)
+        return false;
   }
   return true;
 }
@@ -123,6 +133,48 @@ bool SurvivesARelockedAnchor(base::SeededBugs faults) {
 TEST(Transactions, AWaiterDoesNotPassAnAnchorThatWasLockedAgain) {
   EXPECT_FALSE(SurvivesARelockedAnchor({"relocked_anchor_passed"}));
   EXPECT_TRUE(SurvivesARelockedAnchor({}));
+}
+
+// Node 0, whose clock is ahead, increments two partitions, and its first three messages of a kind are late. Meanwhile node 1
+// increments one of the partitions. Returns whether both increments have counted, on each of several pairs of keys.
+bool SurvivesLateMessages(rpc::Verb verb, base::SeededBugs faults) {
+  CqlStory story(6, 3, {.seed = 3, .faults = faults});
+  EXPECT_TRUE(story.Start() && story.CreateTable("a", "k int PRIMARY KEY, v bigint"));
+  for (int k = 0; k < 60; k += 2) {
+    const std::string both = base::StrCat(" WHERE k IN (", k, ", ", k + 1, ")");
+    const std::string one = base::StrCat(" WHERE k = ", k);
+    story.Execute("UPDATE t.a SET v = 0" + both);
+    int late = 3;
+    story.cluster().network().SetFilter([&](const rpc::SimNetwork::Sent& sent) {
+      const bool counts = !sent.answer && sent.from == story.cluster().name(0) && sent.verb == verb;
+      return absl::Milliseconds(counts && late-- > 0 ? 700 : 0);
+    });
+    story.cluster().wall_clocks().Step(0, absl::Seconds(2));
+    for (const int n : {0, 1}) {
+      story.cluster().Query(n,
+                            "BEGIN TRANSACTION UPDATE t.a SET v += 1" + (n == 0 ? both : one) +
+                                "; COMMIT TRANSACTION",
+                            {}, absl::Seconds(5), [](const auto& result) {
+                              EXPECT_EQ(result.status(), absl::OkStatus());
+                            });
+      story.simulation().RunFor(absl::Milliseconds(n == 0 ? 20 : 6000));
+    }
+    for (int n = 1; n < 6; ++n) story.cluster().wall_clocks().Step(n, absl::Seconds(2));
+    story.cluster().network().SetFilter(nullptr);
+    if (story.Numbers(2, "SELECT v FROM t.a" + one).at(0) != 2) return false;
+  }
+  return true;
+}
+
+TEST(Transactions, AnAnchorThatIsLockedAfterAnotherLockWasPassedDoesNotCount) {
+  EXPECT_FALSE(SurvivesLateMessages(rpc::Verb::kPrepare, {"late_anchor_not_fenced"}));
+  EXPECT_FALSE(SurvivesLateMessages(rpc::Verb::kPrepare, {"second_anchor_ballot_kept"}));
+  EXPECT_TRUE(SurvivesLateMessages(rpc::Verb::kPrepare, {}));
+}
+
+TEST(Transactions, ACommitWithoutAPrepareRoundDoesNotUndoAnAbort) {
+  EXPECT_FALSE(SurvivesLateMessages(rpc::Verb::kBatchStore, {"commit_skips_ballots"}));
+  EXPECT_TRUE(SurvivesLateMessages(rpc::Verb::kBatchStore, {}));
 }
 
 class RunningSale : public testing::Test, public Sale {
@@ -165,6 +217,25 @@ TEST_F(RunningSale, ReadersOfOneRowDoNotWaitForEachOther) {
                              10 + i, ";");
                        }),
             200);
+}
+
+TEST_F(RunningSale, TakesThreeRoundTripsForAnyNumberOfPartitions) {
+  cluster.network().SetFilter([](const auto&) { return absl::Milliseconds(40); });
+  for (const int partitions : {3, 30}) {
+    std::string keys = "0";
+    for (int k = 1; k < partitions; ++k) base::StrAppend(&keys, ", ", k);
+    bool done = false;
+    cluster.Query(0,
+                  "BEGIN TRANSACTION UPDATE s.t SET v = 1 WHERE c = 0 AND k IN (" + keys +
+                      "); COMMIT TRANSACTION",
+                  AtLevel(coordinator::ConsistencyLevel::kQuorum), absl::Seconds(5),
+                  [&done](const auto& result) { done = result.ok(); });
+    int milliseconds = 0;
+    for (; !done && milliseconds < 5000; ++milliseconds)
+      cluster.simulation().RunFor(absl::Milliseconds(1));
+    EXPECT_EQ(milliseconds / 80, 3) << partitions << " partitions took " << milliseconds << " ms";
+    cluster.simulation().RunFor(absl::Seconds(6));
+  }
 }
 
 TEST_F(RunningSale, ReadingWritesNothingToDisk) {
