@@ -1,5 +1,6 @@
-"""lossy.py ADDRESS NODE: poses as a cluster of one node. It passes calls on, and breaks the stream after a write's first attempt."""
+"""lossy.py ADDRESS NODE: poses as a cluster of one node. It passes calls on, and fails the gRPC call after a write's first attempt."""
 import sys
+import time
 from concurrent.futures import ThreadPoolExecutor
 
 import grpc
@@ -17,18 +18,38 @@ def get_topology(_request, _context):
                         nodes=[api.TopologyNode(host_id=real.host_id, address=ADDRESS, datacenter="lossy", up=True)])
 
 
+def lose_first_attempts(attempts, context):
+    if new := attempts - timestamps:
+        timestamps.update(new)
+        context.abort(grpc.StatusCode.UNAVAILABLE, "the answer is lost")
+
+
+def execute(request, context):
+    call = node.Execute.future(request)
+    if call.exception():
+        context.set_trailing_metadata(call.trailing_metadata())
+        context.abort(call.code(), call.details())
+    lose_first_attempts({request.timestamp}, context)
+    return call.result()
+
+
 def session(requests, context):
     context.send_initial_metadata([("tholos-shard", "0")])
     for request in requests:
         responses = list(node.Session(iter([request])))
-        if new := {call.execute.timestamp or call.batch.timestamp for call in request.calls} - timestamps:
-            timestamps.update(new)
-            context.abort(grpc.StatusCode.UNAVAILABLE, "the answer is lost")
+        lose_first_attempts({call.execute.timestamp or call.batch.timestamp for call in request.calls}, context)
         yield from responses
 
 
+# A new cluster protects writes only after it has raised its format level. Until then, clients rightly do not send them again.
+for text in ("CREATE KEYSPACE lossy WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1}",
+             "CREATE TABLE lossy.t (k int PRIMARY KEY, n counter)"):
+    node.Execute(api.ExecuteRequest(query=text), timeout=60)
+while not node.Prepare(api.PrepareRequest(query="UPDATE lossy.t SET n = n + 1 WHERE k = 0")).applies_once:
+    time.sleep(0.05)
+
 servicer, server = services.TholosServicer(), grpc.server(ThreadPoolExecutor(32))
-servicer.GetTopology, servicer.Session = get_topology, session
+servicer.GetTopology, servicer.Execute, servicer.Session = get_topology, execute, session
 services.add_TholosServicer_to_server(servicer, server)
 server.add_insecure_port(ADDRESS)
 server.start()

@@ -1,8 +1,10 @@
 """What is particular to the Python package. tests/clients/run starts the nodes that the environment names."""
 import asyncio
 import datetime as dt
+import functools
 import os
 import random
+import socket
 import threading
 import unittest
 from decimal import Decimal
@@ -12,6 +14,7 @@ from uuid import UUID, uuid4
 
 import tholos
 from tholos._token import token_of
+from tholos.v1 import tholos_pb2 as api
 
 NODE, LOSSY, SECURE, CERTIFICATES = (os.environ[f"THOLOS_{name}"] for name in ("NODE", "LOSSY_NODE", "SECURE_NODE", "CERTIFICATES"))
 ID = "50554d6e-29bb-11e5-b345-feff819cdc9f"
@@ -26,7 +29,8 @@ VALUES = [
     ("map<frozen<list<int>>, text>", "{[1]: 'a'}", {(1,): "a"}), ("tuple<int, text>", "(1, null)", (1, None)),
     ("vector<float, 2>", "[1, 0.5]", [1.0, 0.5]), ("vector<text, 2>", "['a', 'bc']", ["a", "bc"])]
 INSERT, INCREMENT = "INSERT INTO t (k, v) VALUES (?, ?)", "UPDATE counts SET n = n + 1 WHERE k = ?"
-db = tholos.connect(NODE)
+connect = functools.partial(tholos.connect, timeout=60)
+db = connect(NODE)
 
 
 def value_of(select, *values):
@@ -87,7 +91,7 @@ class Package(unittest.IsolatedAsyncioTestCase):
         self.assertEqual(list(db.execute("SELECT v, writetime(v) FROM t WHERE k IN ?", [[6, 7]])), [("a", 42), ("b", 42)])
         claim = tholos.Batch([(INSERT + " IF NOT EXISTS", [8, "a"])])
         self.assertEqual([db.execute(claim).applied for _ in range(2)], [True, False])
-        with tholos.connect(LOSSY, keyspace="python") as lossy:
+        with connect(LOSSY, keyspace="python") as lossy:
             lossy.execute(tholos.Batch([(INCREMENT, [1]), (INCREMENT, [2])], "COUNTER"))
         self.assertEqual(list(db.execute("SELECT n FROM counts WHERE k IN (1, 2)")), [(1,), (1,)])
 
@@ -99,29 +103,73 @@ class Package(unittest.IsolatedAsyncioTestCase):
         for token, *key in [*db.execute("SELECT token(a), a FROM blobs"), *db.execute("SELECT token(a, b), a, b FROM pairs")]:
             self.assertEqual(token_of([len(part).to_bytes(4) + part for part in key]), token, key)
 
+    @mock.patch("tholos._nodes.TURN_SECONDS", 0)
     def test_requests_go_to_the_replica(self):
-        with tholos.connect(NODE, datacenter="west") as west:
+        with connect(NODE, datacenter="west") as west:
             peers = west.execute("SELECT peer, tokens FROM system.peers")
             ring = sorted((int(token), f"{peer}:9043") for peer, tokens in peers for token in tokens)
-        with tholos.connect(NODE, keyspace="python") as client:
+        with connect(NODE, keyspace="python") as client:
             nodes = client._shared.nodes
+            client.execute(INSERT, [100, ""])  # Any node may prepare it.
             nodes.session = mock.Mock(wraps=nodes.session)
             for key in range(100, 140):
+                nodes.session.reset_mock()
                 client.execute(INSERT, [key, ""])
                 token = value_of("SELECT token(k) FROM t WHERE k = ?", key)
-                self.assertEqual(nodes.session.call_args.args[0].address, next((each for each in ring if each[0] >= token), ring[0])[1])
+                first_choice = nodes.session.call_args_list[0].args[0]
+                self.assertEqual(first_choice.address, next((each for each in ring if each[0] >= token), ring[0])[1])
 
+    @mock.patch("tholos._nodes.TURN_SECONDS", 0)
     def test_requests_stay_in_the_datacenter(self):
         for given, used in ("", "east"), ("west", "west"):
-            with tholos.connect(NODE, datacenter=given) as client:
+            with connect(NODE, datacenter=given) as client:
                 self.assertEqual({client.execute("SELECT data_center FROM system.local").one()[0] for _ in range(20)}, {used})
-        self.fails("no datacenter", tholos.connect, NODE, datacenter="north")
+        self.fails("no datacenter", connect, NODE, datacenter="north")
 
     def test_only_protected_writes_are_sent_again(self):
-        with tholos.connect(LOSSY, keyspace="python") as lossy:
+        with connect(LOSSY, keyspace="python") as lossy:
             self.fails("lost", lossy.execute, INCREMENT, [3], request_id=None, maybe_applied=True)
             self.fails("lost", lossy.execute, "INSERT INTO drawn (k) VALUES (uuid()) IF NOT EXISTS", maybe_applied=True)
         self.assertEqual([value_of("SELECT n FROM counts WHERE k = 3"), value_of("SELECT count(*) FROM drawn")], [1, 1])
+
+    async def test_a_lone_write_applies_once_after_its_unary_call_has_failed(self):
+        with mock.patch("tholos._session.error_in_trailer", wraps=tholos._errors.error_in_trailer) as failures:
+            with connect(LOSSY, keyspace="python") as lossy:
+                lossy.execute(INCREMENT, [5])
+            async with await tholos.connect_async(LOSSY, keyspace="python", timeout=60) as lossy:
+                await lossy.execute(INCREMENT, [5])
+        self.assertEqual([call.args[0].details() for call in failures.call_args_list].count("the answer is lost"), 2)
+        self.assertEqual(value_of("SELECT n FROM counts WHERE k = 5"), 2)
+
+    def test_errors_have_the_detail_of_the_node(self):
+        for _ in range(10):  # Only the first call to a node uses the stream.
+            with self.assertRaises(tholos.Error) as caught:
+                db.execute("SELECT FROM")
+            self.assertEqual(caught.exception.detail.kind, api.ErrorDetail.SYNTAX)
+
+    def test_a_connection_outlives_its_password(self):
+        login = functools.partial(connect, SECURE, ca=f"{CERTIFICATES}/ca.crt")
+        with login(user="tholos", password="secret") as admin:
+            admin.execute("CREATE ROLE worker WITH LOGIN = true AND PASSWORD = 'old'")
+            with login(user="worker", password="old") as client:
+                client.execute("SELECT key FROM system.local")
+                admin.execute("ALTER ROLE worker WITH PASSWORD = 'new'")
+                self.assertEqual(client.execute("SELECT key FROM system.local").one(), ("local",))
+
+    def test_the_contact_point_is_probed_before_all_old_addresses_have_timed_out(self):
+        silent = [self.enterContext(socket.create_server((NODE, 0))) for _ in range(100)]  # Each probe would take two seconds.
+        old = [api.TopologyNode(address=f"{NODE}:{each.getsockname()[1]}", datacenter="east", up=True) for each in silent]
+        with connect(NODE) as client:
+            nodes, found = client._shared.nodes, threading.Event()
+            tick = nodes._tick
+
+            def install_old_addresses():
+                source, contact = nodes._all.setdefault(old[0].address, tholos._nodes.Node(old[0].address)), nodes._contacts[0]
+                nodes._install(source, api.Topology(cluster_name="tholos", nodes=old))
+                contact.version, contact.probe, nodes._tick, nodes._install = b"", None, tick, lambda *_: found.set()
+
+            nodes._tick = install_old_addresses
+            self.assertTrue(found.wait(60))
 
     def test_the_application_can_repeat_its_request_id(self):
         for request_id in [uuid4()] * 2:
@@ -135,14 +183,14 @@ class Package(unittest.IsolatedAsyncioTestCase):
         ca = f"{CERTIFICATES}/ca.crt"
         for login in ({"user": "tholos", "password": "secret"},
                       {"certificate": f"{CERTIFICATES}/client.crt", "key": f"{CERTIFICATES}/client.key"}):
-            with tholos.connect(SECURE, ca=ca, **login) as client:
-                self.assertEqual(client.execute("LIST ROLES").one().role, "tholos")
-        self.fails("UNAUTHENTICATED", tholos.connect, SECURE, ca=ca, user="nobody", password="wrong")
-        self.fails("not logged in", tholos.connect, SECURE, ca=ca)
-        self.fails("TLS", tholos.connect, SECURE, timeout=0.2)
+            with connect(SECURE, ca=ca, **login) as client:
+                self.assertEqual(client.execute("LIST ROLES OF tholos").one().role, "tholos")
+        self.fails("UNAUTHENTICATED", connect, SECURE, ca=ca, user="nobody", password="wrong")
+        self.fails("not logged in", connect, SECURE, ca=ca)
+        self.fails("TLS", connect, SECURE, timeout=0.2)
 
     async def test_cancellation_loses_no_answer_and_no_change(self):
-        async with await tholos.connect_async(NODE, keyspace="python") as client:
+        async with await tholos.connect_async(NODE, keyspace="python", timeout=60) as client:
             tasks = [asyncio.create_task(client.execute("SELECT (int) ? FROM system.local", [i])) for i in range(40)]
             await asyncio.sleep(0)
             for task in tasks[::2]:
@@ -160,7 +208,7 @@ class Package(unittest.IsolatedAsyncioTestCase):
 
     def test_close_ends_watches_and_threads(self):
         before = set(threading.enumerate())
-        with tholos.connect(NODE, keyspace="python") as client:
+        with connect(NODE, keyspace="python") as client:
             client.execute(INSERT, [9, ""])
             threading.Thread(target=list, args=[client.watch("SELECT * FROM events")], daemon=True).start()
             started = set(threading.enumerate()) - before

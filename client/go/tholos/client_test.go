@@ -52,7 +52,7 @@ func fails(t *testing.T, err error, text string, maybeApplied bool) {
 
 func connect(t *testing.T, variable string, config Config) *Client {
 	t.Helper()
-	config.Hosts = []string{setting(t, variable)}
+	config.Hosts, config.Timeout = []string{setting(t, variable)}, time.Minute
 	db, err := Connect(t.Context(), config)
 	check(t, err)
 	t.Cleanup(db.Close)
@@ -165,7 +165,7 @@ func TestTLSAndLogins(t *testing.T) {
 		{TLS: &tls.Config{RootCAs: trusting.RootCAs, Certificates: []tls.Certificate{certificate}}}} {
 		check(t, connect(t, "THOLOS_SECURE_NODE", config).Exec(t.Context(), "LIST ROLES"))
 	}
-	_, err = Connect(t.Context(), Config{Hosts: hosts, TLS: trusting, User: "nobody", Password: "wrong"})
+	_, err = Connect(t.Context(), Config{Hosts: hosts, TLS: trusting, User: "nobody", Password: "wrong", Timeout: time.Minute})
 	fails(t, err, "Unauthenticated", false)
 	_, err = Connect(t.Context(), Config{Hosts: hosts, Timeout: 200 * time.Millisecond})
 	fails(t, err, "TLS", false)

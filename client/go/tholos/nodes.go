@@ -216,6 +216,11 @@ func (ns *nodes) probe(ctx context.Context, n *node, responses uint64) *Error {
 	if err == nil {
 		if len(topology.Nodes) > 0 || n.version == nil {
 			if failure := ns.install(n, topology); failure != nil {
+				// The address leads out of the cluster, but a name may lead back once it is resolved again.
+				n.control.end(failure)
+				if l := n.link.Load(); l.alive() && failure.Code == codes.FailedPrecondition {
+					l.end(failure)
+				}
 				return failure
 			}
 		}

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import functools
 import os
 import random
 import re
@@ -15,13 +16,14 @@ from typing import Any, Literal, TypedDict
 from ._errors import TRANSIENT, Error, error_of_answer
 from ._nodes import Consistency as Consistency
 from ._nodes import Node, Nodes, Settings
-from ._session import CALL_IDS
+from ._session import CALL_IDS, MESSAGE_BYTES
 from ._values import Columns
 from ._waiting import Waiting
 from .v1 import tholos_pb2 as api
 
 Values = Sequence[Any] | Mapping[str, Any]
 LEVELS = {name.removeprefix("CONSISTENCY_"): number for name, number in api.Consistency.items()}
+LOCAL_LEVELS = {name for name in LEVELS if name.startswith("LOCAL_")}
 PREPARED_MAX, ATTEMPTS_MAX, REQUEST_BYTES_MAX = 1024, 32, 63 << 20
 GRACE_SECONDS = 0.1  # The node's own timeout says more than the client's.
 FIRST_WORD = re.compile(r"(?:\s|--[^\n]*|//[^\n]*|/\*.*?\*/)*+(\w*)", re.DOTALL)
@@ -58,8 +60,17 @@ def level_of(name: str) -> Any:
     return LEVELS[name]
 
 
+@functools.lru_cache(256)
+def common_fields(kind: Any, keyspace: str, level: str, serial: str | None) -> bytes:
+    """Parsing these bytes is cheaper than setting each field of a request."""
+    request = kind(row_format=api.ROW_FORMAT_RAW, keyspace=keyspace, consistency=level_of(level),
+                   serial_consistency=None if serial is None else level_of(serial))
+    return bytes(request.SerializeToString())
+
+
 class Prepared:
-    def __init__(self, response: api.PrepareResponse) -> None:
+    def __init__(self, text: str, response: api.PrepareResponse) -> None:
+        self.first_word = first_word(text)
         self.id, self.parameters_id, self.applies_once = response.id, response.parameters_id, response.applies_once
         self.markers = Columns(response.parameters)
         self.columns = Columns(response.result_columns, response.result_id)
@@ -95,25 +106,28 @@ class Call:
     def __init__(self, shared: Shared, waiting: Waiting, statement: str | Batch, values: Values, options: Options) -> None:
         if shared.process != os.getpid():
             raise RuntimeError("a client cannot be used after a fork: connect in each process")
-        if not OPTION_NAMES.issuperset(options):
+        if options and not OPTION_NAMES.issuperset(options):
             raise TypeError(f"there is no option {min(options.keys() - OPTION_NAMES)}")
         self._shared, self._waiting, self._keyspace = shared, waiting, shared.keyspace
         self._timeout = options.get("timeout", shared.settings.get("timeout", 10))
-        self._message = api.SessionRequest()
-        call = self._message.calls.add()
+        if isinstance(statement, str):
+            known = shared.prepared.get((self._keyspace, statement))
+            self._field, word = "execute", known.first_word if known else first_word(statement)
+        else:
+            self._field, word = "batch", "BEGIN"
+        level = options.get("consistency") or shared.settings.get("consistency", "QUORUM")
+        serial = (options.get("serial_consistency") or shared.settings.get("serial_consistency", "SERIAL")) if word in WRITES else None
+        self._local_only, self._reads, self._has_id = level in LOCAL_LEVELS or serial in LOCAL_LEVELS, word in READS, False
         self.request: Any
         if isinstance(statement, str):
-            self.request, word = call.execute, first_word(statement)
-            self._parts: list[tuple[str, Values, Any]] = [(statement, values, call.execute)]
-            self.request.page_size, self.request.paging_state = options.get("page_size", 0), options.get("paging_state") or b""
+            self.request = api.ExecuteRequest.FromString(common_fields(api.ExecuteRequest, self._keyspace, level, serial))
+            self._parts: list[tuple[str, Values, Any]] = [(statement, values, self.request)]
+            if options:
+                self.request.page_size, self.request.paging_state = options.get("page_size", 0), options.get("paging_state") or b""
         else:
-            self.request, word = call.batch, "BEGIN"
+            self.request = api.BatchRequest.FromString(common_fields(api.BatchRequest, self._keyspace, level, serial))
             self.request.kind = api.BatchRequest.Kind.Value(statement.kind)
-            self._parts = [(text, each, call.batch.statements.add()) for text, each in statement.statements]
-        self.request.row_format = api.ROW_FORMAT_RAW
-        level = options.get("consistency") or shared.settings.get("consistency", "QUORUM")
-        self.request.consistency, self.request.keyspace = level_of(level), self._keyspace
-        self._local_only, self._reads, self._has_id = level.startswith("LOCAL_"), word in READS, False
+            self._parts = [(text, each, self.request.statements.add()) for text, each in statement.statements]
         if word in WRITES:
             self._stamp(options)
         self._first: Prepared | None = None
@@ -122,17 +136,15 @@ class Call:
         self._tried: list[Node] = []
 
     def _stamp(self, options: Options) -> None:
-        serial = options.get("serial_consistency") or self._shared.settings.get("serial_consistency", "SERIAL")
-        self._local_only |= serial == "LOCAL_SERIAL"
-        self.request.serial_consistency = level_of(serial)
         self.request.timestamp = options["timestamp"] if "timestamp" in options else self._shared.next_timestamp()
         if "request_id" not in options:
             version_4 = self._shared.random.getrandbits(128) & ~(0xF << 76) | 4 << 76
             self.request.request_id = version_4.to_bytes(16)
         elif options["request_id"] is not None:
             self.request.request_id = options["request_id"].bytes
-        self._has_id = bool(self.request.request_id)
-        self.request.attempt = int(self._has_id)
+        else:
+            return
+        self._has_id, self.request.attempt = True, 1
 
     async def run(self) -> tuple[api.ExecuteResponse, Columns | None]:
         """Returns one page."""
@@ -186,38 +198,51 @@ class Call:
         return await self._execute(node)
 
     async def _execute(self, node: Node) -> tuple[api.ExecuteResponse, Columns | None]:
-        columns = self._first.columns if self._first and self.request is self._parts[0][2] else None
+        prepared = self._first if self._field == "execute" else None
+        columns = prepared.columns if prepared else None
         if columns:
             self.request.result_id = columns.id
-        # A write leaves time for another attempt.
-        response = (await self._send(node, self._message, 0.5 if self._has_id else 1)).execute
-        if response.rows.columns:
+        seconds = self._seconds(0.5 if self._has_id else 1)  # A write leaves time for another attempt.
+        session, response = self._shared.nodes.session(node), None
+        # A failed unary call does not show whether it was sent, so only requests that can be repeated use one.
+        repeatable = self._reads or (self._has_id and prepared and prepared.applies_once)
+        if repeatable and session.prefers_unary() and len(encoded := self.request.SerializeToString()) < MESSAGE_BYTES:
+            response = await self._waiting.call_unary(session, encoded, seconds)
+        if response is None:
+            response = (await self._send(node, self._field, self.request, seconds)).execute
+        elif isinstance(response, Error):
+            self._tried.append(node)
+            raise response
+        result = response.WhichOneof("result")
+        if result == "rows" and response.rows.columns:
             columns = Columns(response.rows.columns, response.rows.result_id)
             if self._first and columns.id:
                 self._first.columns = columns
-        elif response.set_keyspace:
+        elif result == "set_keyspace":
             self._shared.keyspace = response.set_keyspace
         return response, columns
 
-    async def _send(self, node: Node, message: api.SessionRequest, share: float) -> api.SessionAnswer:
+    def _seconds(self, share: float) -> float:
         left = max(self._deadline - time.monotonic(), 0.001)
-        seconds = min(left, max(left * share, 2), 600)
-        call = message.calls[0]
-        call.id, call.timeout_ms = next(CALL_IDS), int(seconds * 1000)
+        return min(left, max(left * share, 2), 600)
+
+    async def _send(self, node: Node, field_name: str, request: Any, seconds: float) -> api.SessionAnswer:
+        message, call_id = api.SessionRequest(), next(CALL_IDS)
+        message.calls.add(id=call_id, timeout_ms=int(seconds * 1000), **{field_name: request})
         encoded = message.SerializeToString()
         if len(encoded) > REQUEST_BYTES_MAX:
             raise Error("INVALID_ARGUMENT", f"a request may have {REQUEST_BYTES_MAX} bytes", False, api.ErrorDetail())
-        outcome = await self._waiting.call(self._shared.nodes.session(node), call.id, encoded, seconds + GRACE_SECONDS)
+        outcome = await self._waiting.call(self._shared.nodes.session(node), call_id, encoded, seconds + GRACE_SECONDS)
         if not isinstance(outcome, Error) and not outcome.HasField("error"):
             return outcome
         self._tried.append(node)
         error = outcome if isinstance(outcome, Error) else error_of_answer(outcome.error)
-        error.maybe_applied &= message is self._message
+        error.maybe_applied &= request is self.request
         raise error
 
     async def _prepare(self, text: str, node: Node) -> Prepared:
-        message = api.SessionRequest(calls=[api.SessionCall(prepare=api.PrepareRequest(query=text, keyspace=self._keyspace))])
-        prepared = Prepared((await self._send(node, message, 1)).prepare)
+        request = api.PrepareRequest(query=text, keyspace=self._keyspace)
+        prepared = Prepared(text, (await self._send(node, "prepare", request, self._seconds(1))).prepare)
         self._shared.remember((self._keyspace, text), prepared)
         return prepared
 

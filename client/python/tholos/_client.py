@@ -53,15 +53,16 @@ class Pages:
             if self.paging_state:
                 self._call.request.paging_state = self.paging_state
             response, columns = await self._call.run()
-            if columns is not None:
-                self.page = self._in_first_columns(columns, columns.decode(response.rows.raw_rows))
-            self.paging_state, self.warnings = response.rows.paging_state, list(response.warnings)
+            if columns is not None and columns.names:
+                rows = response.rows
+                self.page, self.paging_state = self._in_first_columns(columns, columns.decode(rows.raw_rows)), rows.paging_state
+            self.warnings = response.warnings[:]
             if self.page or not self.paging_state:
                 return self
 
     def _in_first_columns(self, columns: Columns, rows: list[Row]) -> list[Row]:
         first = self._columns = columns if self._columns is NO_COLUMNS else self._columns
-        if (first.names, first.types) == (columns.names, columns.types):
+        if first is columns or (first.names, first.types) == (columns.names, columns.types):
             return rows
         if lost := set(zip(first.names, first.types, strict=True)) - set(zip(columns.names, columns.types, strict=True)):
             raise Error("INVALID_ARGUMENT", f"the column {min(lost)[0]} was dropped or changed between two pages")

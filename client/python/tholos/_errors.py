@@ -30,6 +30,13 @@ def error_of_answer(error: api.Error) -> Error:
     return Error(code, error.message, code not in REFUSALS, error.detail)
 
 
+def error_in_trailer(error: Any) -> Error | None:
+    """Returns the node's own error from a grpc.RpcError, or None if gRPC itself may have failed the call."""
+    status = api.RpcStatus.FromString(dict(error.trailing_metadata() or ()).get("grpc-status-details-bin", b""))
+    answer = api.Error(code=status.code, message=status.message)
+    return error_of_answer(answer) if any(each.Unpack(answer.detail) for each in status.details) else None
+
+
 def error_of_call(address: str, error: Any) -> Error:
     """`error` is a grpc.RpcError, or the ValueError of a closed channel."""
     if isinstance(error, ValueError):

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import base64
 import bisect
-import itertools
 import logging
 import os
 import threading
@@ -23,6 +22,7 @@ from .v1 import tholos_pb2 as api
 Consistency = Literal["ANY", "ONE", "TWO", "THREE", "QUORUM", "ALL", "LOCAL_ONE", "LOCAL_QUORUM", "EACH_QUORUM", "SERIAL", "LOCAL_SERIAL"]
 LOG = logging.getLogger("tholos")
 TICK_SECONDS, SILENCE_SECONDS, PROBE_SECONDS, REFRESH_SECONDS = 0.25, 1.0, 2.0, 3.0
+TURN_SECONDS = 0.02  # Requests prefer one node for this long, so that concurrent ones share messages.
 CHANNEL_OPTIONS = [
     ("grpc.max_receive_message_length", 256 << 20), ("grpc.use_local_subchannel_pool", 1), ("grpc.enable_retries", 0),
     ("grpc.keepalive_time_ms", 10_000), ("grpc.keepalive_timeout_ms", 10_000), ("grpc.http2.ping_timeout_ms", 10_000),
@@ -85,7 +85,8 @@ class Nodes:
         self._contacts = list(self._all.values())
         self._view = View([], [], [], {})
         self._source = self._contacts[0]  # of the topology
-        self._turns = itertools.count()
+        self._searching = False  # No node has responded since the source failed, so all addresses may be outdated.
+        self._turn, self._turn_ends = 0, 0.0  # They need no lock, because a race only skips a turn.
         self._lock, self._wake = threading.Lock(), threading.Event()
         try:
             self._connect(time.monotonic() + settings.get("timeout", 10))
@@ -108,7 +109,9 @@ class Nodes:
 
     def pick(self, keyspace: str, key: list[bytes], tried: list[Node], local_only: bool) -> Node | None:
         """Prefers a local replica. Returns None if all reachable nodes were tried."""
-        view, turn = self._view, next(self._turns)
+        if (now := time.monotonic()) > self._turn_ends:
+            self._turn, self._turn_ends = self._turn + 1, now + TURN_SECONDS
+        view, turn = self._view, self._turn
         ring = view.rings.get(keyspace) if key else None
         replicas = ring[1][bisect.bisect_left(ring[0], token_of(key))] if ring else []
         for nodes in replicas, view.local, view.others, [] if local_only else view.remote:
@@ -119,6 +122,8 @@ class Nodes:
         return None
 
     def session(self, node: Node) -> Session:
+        if (session := node.session) and not session.ended and not self.closed:
+            return session
         with self._lock:
             if self.closed:
                 raise Error("FAILED_PRECONDITION", "the client is closed")
@@ -150,11 +155,12 @@ class Nodes:
     def _tick(self) -> None:
         now, view = time.monotonic(), self._view
         if not self._source.reachable:
-            self._source = self.pick("", [], [], False) or self._source
+            self._source, self._searching = self.pick("", [], [], False) or self._source, True
         listed = {self._source, *self._contacts, *view.local, *view.others, *view.remote}
         for node in list(self._all.values()):
             session = node.session if node.session and node.session.expects and not node.session.ended else None
-            urgent = not node.reachable or (session and now > session.heard_at + SILENCE_SECONDS)
+            silent = session and now > session.heard_at + SILENCE_SECONDS
+            urgent = silent or not node.reachable or (self._searching and node in self._contacts)
             followed = node is self._source or (node.session and node.session.watches)
             if node not in listed and not (session and session.waiting):
                 self._forget([node])
@@ -177,13 +183,14 @@ class Nodes:
             topology = probe.result()
             if topology.nodes:
                 self._install(node, topology)
-            node.reachable, node.error = True, None
+            node.reachable, node.error, self._searching = True, None, False
         except Error as error:
             node.reachable, node.error = False, error
         except grpc.RpcError as error:
             node.error = error_of_call(node.address, error)
             # After other errors, such as a changed password, requests should get the node's own answer.
             node.reachable = node.error.code not in ("UNAVAILABLE", "DEADLINE_EXCEEDED", "UNIMPLEMENTED")
+        if node.error:
             node.control.close()  # A new channel resolves the name again.
             node.control = None
             if not node.reachable and node.session and node.session.heard_at < node.probed_at:

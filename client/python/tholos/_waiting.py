@@ -10,13 +10,16 @@ import time
 from collections.abc import Callable, Coroutine
 from typing import Any, Protocol, TypeVar, cast
 
-from ._session import Outcome, Session
+from ._session import Executed, Outcome, Session
 
 T = TypeVar("T")
 
 
 class Waiting(Protocol):
     async def call(self, session: Session, call_id: int, request: bytes, seconds: float) -> Outcome: ...
+
+    async def call_unary(self, session: Session, request: bytes, seconds: float) -> Executed | None:
+        """Sends nothing and returns None if the call should use the stream."""
 
     async def sleep(self, seconds: float) -> None: ...
 
@@ -30,6 +33,9 @@ class Blocking:
             return outcome.get(timeout=seconds)
         except queue.Empty:
             return session.abandon(call_id)
+
+    async def call_unary(self, session: Session, request: bytes, seconds: float) -> Executed | None:
+        return session.execute(request, seconds) if session.reserve_unary() else None
 
     async def sleep(self, seconds: float) -> None:
         time.sleep(seconds)
@@ -59,13 +65,11 @@ class OnLoop:
     def __init__(self) -> None:
         self._loop = asyncio.get_running_loop()
         self._lock = threading.Lock()
-        self._answered: list[tuple[asyncio.Future[Outcome], Outcome]] = []
+        self._answered: list[tuple[asyncio.Future[Any], Any]] = []
         self._unflushed: set[Session] = set()
 
     async def call(self, session: Session, call_id: int, request: bytes, seconds: float) -> Outcome:
-        if asyncio.get_running_loop() is not self._loop:
-            raise RuntimeError("the client belongs to another event loop")
-        future: asyncio.Future[Outcome] = self._loop.create_future()
+        future: asyncio.Future[Outcome] = self._future()
         session.submit(call_id, request, lambda outcome: self._post(future, outcome))
         if not self._unflushed:
             self._loop.call_soon(self._flush)
@@ -79,14 +83,26 @@ class OnLoop:
         finally:
             timer.cancel()
 
+    async def call_unary(self, session: Session, request: bytes, seconds: float) -> Executed | None:
+        future: asyncio.Future[Executed] = self._future()
+        if not session.reserve_unary():
+            return None
+        session.start_execute(request, seconds, lambda outcome: self._post(future, outcome))
+        return await future
+
     async def sleep(self, seconds: float) -> None:
         await asyncio.sleep(seconds)
+
+    def _future(self) -> asyncio.Future[Any]:
+        if asyncio.get_running_loop() is not self._loop:
+            raise RuntimeError("the client belongs to another event loop")
+        return self._loop.create_future()
 
     def _flush(self) -> None:
         while self._unflushed:
             self._unflushed.pop().flush()
 
-    def _post(self, future: asyncio.Future[Outcome], outcome: Outcome) -> None:
+    def _post(self, future: asyncio.Future[T], outcome: T) -> None:
         with self._lock:
             self._answered.append((future, outcome))
             first = len(self._answered) == 1
