@@ -2,8 +2,11 @@
 import contextlib
 import os
 import select
+import socket
+import socketserver
 import subprocess
 import sys
+import threading
 from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
@@ -56,6 +59,28 @@ class Cluster(backup.Cluster):
             tool("--host", self.directory / f"{number}/tholos.sock", "status", "--wait-up", str(self.size), "--timeout", "120")
 
 
+class Name(socketserver.ThreadingTCPServer):
+    """A relay that stands in for a DNS name: a new connection leads to `target`, and an open one stays where it is."""
+
+    daemon_threads = True
+
+    def __init__(self, target):
+        super().__init__((address(50), 0), None)
+        self.target, self.contact_point, self.responses = target, f"{address(50)}:{self.server_address[1]}", bytearray()
+        threading.Thread(target=self.serve_forever, args=(0.05,), daemon=True).start()
+
+    def __exit__(self, *_):
+        self.shutdown()
+        self.server_close()
+
+    def finish_request(self, client, _):
+        with contextlib.suppress(OSError), socket.create_connection((self.target, 9043)) as node:
+            while data := (source := select.select([client, node], [], [])[0][0]).recv(1 << 16):
+                (client if source is node else node).sendall(data)
+                if source is node:
+                    self.responses += data
+
+
 class Agent(contextlib.AbstractContextManager):
     """A program with the line protocol of agent.cc."""
 
@@ -66,9 +91,9 @@ class Agent(contextlib.AbstractContextManager):
         self.process.kill()
         self.process.wait()
 
-    def __call__(self, *words, fails=False):
+    def __call__(self, *words, fails=False, patience=PATIENCE_SECONDS):
         print(*words, sep="\t", file=self.process.stdin, flush=True)
-        assert select.select([self.process.stdout], [], [], PATIENCE_SECONDS)[0], f"{self.name}: no answer to {words}"
+        assert select.select([self.process.stdout], [], [], patience)[0], f"{self.name}: no answer to {words}"
         status, *fields = self.process.stdout.readline().rstrip("\n").split("\t")
         assert status == ("error" if fails else "ok"), f"{self.name}: {words}: {status or 'ended'} {fields}"
         return fields
