@@ -324,11 +324,57 @@ def conditions_counters_and_an_index():
 
 
 @scenario
+def materialized_view():
+    # The observer changes no schema, so its metadata follows events alone.
+    with connected() as session, connected(schema_event_refresh_window=0.05) as observer:
+        def keyspace():
+            return observer.cluster.metadata.keyspaces[KEYSPACE]
+
+        def is_built():
+            rows = session.execute("SELECT status FROM system_distributed.view_build_status "
+                                   "WHERE keyspace_name = %s AND view_name = 'by_team'", (KEYSPACE,))
+            return [row.status for row in rows] == ["SUCCESS"] * len(HOSTS)
+
+        fresh_table(session, "players", "id int PRIMARY KEY, team text, score int")
+        # The driver refreshes concurrently, and links a view only to a table that it already has.
+        wait_for(lambda: "players" in keyspace().tables, "the table")
+        for i in range(20):
+            session.execute("INSERT INTO players (id, team, score) VALUES (%s, 'red', %s)", (i, i * 10))
+        session.execute("CREATE MATERIALIZED VIEW by_team AS SELECT * FROM players WHERE team IS NOT NULL "
+                        "AND id IS NOT NULL PRIMARY KEY (team, id) WITH CLUSTERING ORDER BY (id DESC)")
+        wait_for(lambda: "by_team" in keyspace().tables["players"].views, "the new view")
+        view = keyspace().views["by_team"]
+        expect_equal((view.base_table_name, view.include_all_columns, view.where_clause),
+                     ("players", True, "team IS NOT NULL AND id IS NOT NULL"))
+        expect_equal([(c.name, c.is_reversed) for c in view.partition_key + view.clustering_key],
+                     [("team", False), ("id", True)])
+        expect_equal([name for name in keyspace().tables if "by_team" in name], [], "tables for the view")
+
+        wait_for(is_built, "the build")
+        session.execute("UPDATE players SET team = 'blue' WHERE id = 19")
+        select = observer.prepare("SELECT * FROM by_team WHERE team = ?")
+        select.fetch_size = 3
+        expect_equal(select.bind(("red",)).routing_key, b"red")
+        expect_equal(list(observer.execute(select, ("red",))), [("red", i, i * 10) for i in reversed(range(19))])
+
+        session.execute("ALTER MATERIALIZED VIEW by_team WITH comment = 'teams'")
+        wait_for(lambda: keyspace().views["by_team"].options["comment"] == "teams", "the comment")
+        session.execute("ALTER TABLE players ADD town text")
+        wait_for(lambda: "town" in keyspace().views["by_team"].columns, "the new column")
+        expect_equal(list(observer.execute(select, ("blue",))), [("blue", 19, 190, None)])
+        exported = keyspace().views["by_team"].as_cql_query()
+        session.execute("DROP MATERIALIZED VIEW by_team")
+        wait_for(lambda: "by_team" not in keyspace().views, "the drop")
+        session.execute(exported)
+        wait_for(lambda: keyspace().views["by_team"].as_cql_query() == exported, "the exported view")
+        session.execute("DROP MATERIALIZED VIEW by_team")
+
+
+@scenario
 def what_is_to_come_is_named():
     with connected() as session:
         fresh_table(session, "later", "k int PRIMARY KEY, v int")
         for statement in (
-            "CREATE MATERIALIZED VIEW view AS SELECT * FROM later WHERE k IS NOT NULL PRIMARY KEY (k)",
             "CREATE TABLE hidden (k int PRIMARY KEY, v int MASKED WITH DEFAULT)",
             "CREATE TRIGGER t ON later USING 'c'",
         ):

@@ -13,6 +13,9 @@ import com.datastax.oss.driver.api.core.data.TupleValue;
 import com.datastax.oss.driver.api.core.data.UdtValue;
 import com.datastax.oss.driver.api.core.metadata.Node;
 import com.datastax.oss.driver.api.core.metadata.NodeStateListenerBase;
+import com.datastax.oss.driver.api.core.metadata.schema.ClusteringOrder;
+import com.datastax.oss.driver.api.core.metadata.schema.SchemaChangeListenerBase;
+import com.datastax.oss.driver.api.core.metadata.schema.ViewMetadata;
 import com.datastax.oss.driver.api.core.servererrors.*;
 import com.datastax.oss.driver.api.core.type.DataTypes;
 import com.datastax.oss.driver.api.core.type.UserDefinedType;
@@ -451,6 +454,44 @@ public class Scenarios {
     });
   }
 
+  /** The observer changes no schema, so its metadata follows events alone. */
+  static void materializedView() throws Exception {
+    Map<String, ViewMetadata> events = new ConcurrentHashMap<>();
+    SchemaChangeListenerBase listener = new SchemaChangeListenerBase() {
+      @Override public void onViewCreated(ViewMetadata view) { events.put("created", view); }
+      @Override public void onViewUpdated(ViewMetadata view, ViewMetadata previous) { events.put("updated", view); }
+      @Override public void onViewDropped(ViewMetadata view) { events.put("dropped", view); }
+    };
+    try (CqlSession session = connect(null, null, true);
+        CqlSession observer = build(builder(config(null, null), true).withSchemaChangeListener(listener))) {
+      freshTable(session, "players", "id int PRIMARY KEY, team text, score int");
+      for (int i = 0; i < 6; i++) session.execute("INSERT INTO players (id, team, score) VALUES (?, 'red', ?)", i, i * 10);
+      session.execute("CREATE MATERIALIZED VIEW by_team AS SELECT * FROM players WHERE team IS NOT NULL AND id IS NOT NULL "
+          + "PRIMARY KEY (team, id) WITH CLUSTERING ORDER BY (id DESC)");
+      waitFor("the new view", () -> events.containsKey("created"));
+      ViewMetadata view = observer.getMetadata().getKeyspace(KEYSPACE).get().getView("by_team").get();
+      expectEqual(view.getBaseTable().asInternal(), "players", "table");
+      expectEqual(view.includesAllColumns(), true, "all columns");
+      expectEqual(view.getWhereClause().get(), "team IS NOT NULL AND id IS NOT NULL", "filter");
+      expectEqual(view.getPartitionKey(), List.of(view.getColumn("team").get()), "partition key");
+      expectEqual(view.getClusteringColumns(), Map.of(view.getColumn("id").get(), ClusteringOrder.DESC), "clustering key");
+
+      String status = "SELECT status FROM system_distributed.view_build_status WHERE keyspace_name = ? AND view_name = 'by_team'";
+      waitFor("the build", () -> session.execute(status, KEYSPACE).map(row -> row.getString(0)).all()
+          .equals(Collections.nCopies(HOSTS.length, "SUCCESS")));
+      session.execute("UPDATE players SET team = 'blue' WHERE id = 3");
+      BoundStatement select = observer.prepare("SELECT score FROM by_team WHERE team = ?").bind("red").setPageSize(2);
+      expectEqual(observer.execute(select).map(row -> row.getInt(0)).all(), List.of(50, 40, 20, 10, 0), "scores");
+
+      session.execute("ALTER TABLE players ADD town text");
+      waitFor("the new column", () -> events.getOrDefault("updated", view).getColumn("town").isPresent());
+      session.execute("DROP MATERIALIZED VIEW by_team");
+      waitFor("the drop", () -> events.containsKey("dropped"));
+      session.execute(view.describe(false));
+      session.execute("DROP MATERIALIZED VIEW by_team");
+    }
+  }
+
   public static void main(String[] args) {
     Map<String, Scenario> scenarios = new LinkedHashMap<>();
     scenarios.put("discovery", Scenarios::discovery);
@@ -465,6 +506,7 @@ public class Scenarios {
     scenarios.put("unpaged", Scenarios::unpaged);
     scenarios.put("a_thousand_in_flight", Scenarios::aThousandInFlight);
     scenarios.put("re_prepared_after_a_schema_change", Scenarios::rePreparedAfterASchemaChange);
+    scenarios.put("materialized_view", Scenarios::materializedView);
     scenarios.put("errors", Scenarios::errors);
     scenarios.put("node_killed_and_restarted_under_load", Scenarios::nodeKilledAndRestartedUnderLoad);
     scenarios.put("rolling_restart", Scenarios::rollingRestart);
