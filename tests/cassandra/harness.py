@@ -12,7 +12,7 @@ import struct
 import subprocess
 import tempfile
 import zlib
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 
 HERE = pathlib.Path(__file__).resolve().parent
 BIN = pathlib.Path(os.environ.get("THOLOS_BIN", HERE.parent.parent / "build/bin")).resolve()
@@ -22,6 +22,14 @@ Rows = list[list[bytes | None]]
 
 class CqlError(Exception):
     """The server has refused a statement."""
+
+    def __init__(self, code: int, message: str) -> None:
+        super().__init__(message)
+        self.code = code
+
+
+def encode_value(value: bytes | None) -> bytes:
+    return struct.pack(">i", -1) if value is None else struct.pack(">i", len(value)) + value
 
 
 class Body:
@@ -53,13 +61,15 @@ class Body:
                 self.string()
             self.skip_type()
 
-    def rows(self) -> Rows:
-        one_table, columns = self.number(4) & 1, self.number(4)
+    def page(self) -> tuple[Rows, bytes | None]:
+        """Returns the rows and the paging state."""
+        flags, columns = self.number(4), self.number(4)
+        one_table, state = flags & 1, self.value() if flags & 2 else None
         for column in range(columns):
             for _ in range(1 if one_table and column > 0 else 3):
                 self.string()
             self.skip_type()
-        return [[self.value() for _ in range(columns)] for _ in range(self.number(4))]
+        return [[self.value() for _ in range(columns)] for _ in range(self.number(4))], state
 
 
 class Connection:
@@ -71,9 +81,22 @@ class Connection:
         self.socket.sendall(struct.pack(">BBHBiHH11sH5s", 5, 0, 0, 1, 22, 1, 11, b"CQL_VERSION", 5, b"3.0.0"))
         self.input.read(int.from_bytes(self.input.read(9)[5:], "big"))
 
-    def run(self, statement: str, now_seconds: int) -> Rows:
-        text = statement.encode()
-        request = struct.pack(">i", len(text)) + text + struct.pack(">Hii", 1, 0x100, now_seconds)
+    def run(self, statement: str, now_seconds: int, values: Sequence[bytes | None] = (), page_rows: int = 0) -> Rows:
+        """Returns the rows of all pages."""
+        flags, options = 0x100, b""
+        if values:
+            flags, options = flags | 1, struct.pack(">H", len(values)) + b"".join(map(encode_value, values))
+        if page_rows:
+            flags, options = flags | 4, options + struct.pack(">i", page_rows)
+        now = struct.pack(">i", now_seconds)
+        rows, state = self._query(statement, flags, options + now)
+        while state is not None:
+            more, state = self._query(statement, flags | 8, options + encode_value(state) + now)
+            rows += more
+        return rows
+
+    def _query(self, statement: str, flags: int, options: bytes) -> tuple[Rows, bytes | None]:
+        request = encode_value(statement.encode()) + struct.pack(">Hi", 1, flags) + options
         self._send(struct.pack(">BBHBi", 5, 0, 1, 7, len(request)) + request)
         response = self._receive()
         while len(response) < 9 + int.from_bytes(response[5:9], "big"):
@@ -83,8 +106,8 @@ class Connection:
             body.string()
         kind = body.number(4)
         if response[4] == 0:
-            raise CqlError(f"{body.string()}: {statement[:300]}")
-        return body.rows() if kind == 2 else []
+            raise CqlError(kind, f"{body.string()}: {statement[:300]}")
+        return body.page() if kind == 2 else ([], None)
 
     def _send(self, envelope: bytes) -> None:
         header = (len(envelope) | 1 << 17).to_bytes(3, "little")
