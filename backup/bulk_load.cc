@@ -2,11 +2,13 @@
 
 #include <algorithm>
 #include <cmath>
+#include <set>
 #include <utility>
 
 #include "backup/objects.h"
 #include "backup/text.h"
 #include "base/status_macros.h"
+#include "data/schema/views.h"
 #include "storage/disk/disk_budget.h"
 
 namespace tholos::backup {
@@ -48,16 +50,31 @@ class Loader {
       progress_ = DecodeFile<LoadProgress>(saved.value_or(""), "").value_or(LoadProgress());
       job_.done_bytes += EstimateBytes(load_.files, progress_.done);
     }
-    while (true) {
+    for (std::set<data::TableId> views = ViewIds();;) {
       const absl::Status status = co_await RunRound();
       co_await Save();
-      if (status.ok()) co_return status;
+      if (status.ok()) {
+        if (std::ranges::includes(views, ViewIds())) co_return status;
+        job_.Say("A materialized view was created meanwhile, so the data is loaded once more");
+        views = ViewIds();
+        progress_ = {};
+        job_.total_bytes += EstimateBytes(load_.files, {sstable::TokenInterval::All()});
+        continue;
+      }
       if (!co_await SkipDamaged(status))
         THOLOS_CO_RETURN_IF_ERROR(co_await patience_.After(status));
     }
   }
 
  private:
+  std::set<data::TableId> ViewIds() const {
+    std::set<data::TableId> ids;
+    const ring::ClusterState::Ptr state = context_.ring.Get();
+    for (const data::ViewPtr& view : state->schema().ViewsOf(load_.table))
+      ids.insert(view->entries->id);
+    return ids;
+  }
+
   std::string ProgressPath() const {
     return base::StrCat(ProgressDirectory(context_), "/", load_.table.ToString());
   }

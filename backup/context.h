@@ -28,6 +28,10 @@ using RestoreRoles = std::function<Task<absl::Status>(std::function<void(std::st
 // Completes or aborts the transaction of an encoded record.
 using FinishTransaction = std::function<Task<absl::Status>(std::string record, base::Deadline)>;
 
+// coordinator::ViewUpkeep::EnterRows.
+using EnterRows =
+    std::function<Task<absl::Status>(data::TableId table, std::vector<data::Partition> rows)>;
+
 struct Context {
   const Options options;
   const base::SeededBugs faults;
@@ -54,6 +58,7 @@ struct Context {
   std::function<void()> request_cleanup = nullptr;
   RestoreRoles restore_roles = nullptr;
   FinishTransaction finish_transaction = nullptr;
+  EnterRows enter_rows = nullptr;
 
   bool started = false;
   base::Event stopping = {};

@@ -6,6 +6,7 @@
 #include "backup/objects.h"
 #include "backup/text.h"
 #include "base/status_macros.h"
+#include "coordinator/views/entries.h"
 #include "sstable/compaction.h"
 #include "sstable/slice_copy.h"
 #include "storage/directories.h"
@@ -104,6 +105,34 @@ struct Cutter {
   }
 };
 
+// The rows of a cut file get their entries in the table's views before any replica has them.
+Task<absl::Status> EnterIntoViews(Context& context, Peers& peers, data::TableId table,
+                                  SourceFile file, const std::atomic<bool>& stop) {
+  THOLOS_CO_ASSIGN_OR_RETURN(auto opened, co_await peers.Open(file));
+  const uint64_t generation =
+      sstable::ParseFileName(file.key.substr(file.key.rfind('/') + 1)).value_or(0);
+  THOLOS_CO_ASSIGN_OR_RETURN(
+      const auto rows,
+      co_await sstable::SSTable::Open(
+          std::move(opened), {.generation = generation, .table = table, .load_filter = false}));
+  data::ReadCommand command{.table = table, .row_limit = 1024};
+  while (!stop) {
+    THOLOS_CO_ASSIGN_OR_RETURN(
+        data::ReadResult page,
+        co_await data::Collect(
+            rows->NewSource(data::Selection::Of(command), sstable::ReadPattern::kSequential),
+            command));
+    command.after = page.more ? data::LastPosition(page) : std::nullopt;
+    coordinator::CutAtKeyBytes(&page.partitions, &command.after);
+    const absl::Status entered = co_await context.enter_rows(table, std::move(page.partitions));
+    if (!entered.ok())
+      co_return absl::IsInvalidArgument(entered) ? entered
+                                                 : absl::UnavailableError(entered.message());
+    if (!command.after.has_value()) co_return absl::OkStatus();
+  }
+  co_return absl::CancelledError("the bulk load was stopped");
+}
+
 }  // namespace
 
 Task<absl::StatusOr<std::vector<SourceFile>>> Pieces::Cut(CutStep step,
@@ -130,6 +159,14 @@ Task<absl::StatusOr<std::vector<SourceFile>>> Pieces::Cut(CutStep step,
                 stop,
                 base::RandomStream(context_.names.Next())};
   auto files = co_await base::RunOn(context_.executor.background(), cutter.Run());
+  for (size_t i = 0; files.ok() && i < files->size() &&
+                     !context_.ring.Get()->schema().ViewsOf(step.table).empty();
+       ++i) {
+    if (absl::Status entered =
+            co_await EnterIntoViews(context_, peers_, step.table, (*files)[i], stop);
+        !entered.ok())
+      files = std::move(entered);
+  }
   cut_at_[step.piece] = context_.clock.Now();
   if (!files.ok()) context_.WarnIfFailed("remove work files", co_await Forget(step.piece));
   co_return files;

@@ -224,6 +224,8 @@ class Restore {
       target.table.generation = 0;
       target.table.id = resumes ? staged->id : NewId(target.table);
       AvoidIndexNames(schema, &target.table);
+      THOLOS_RETURN_IF_ERROR(
+          FitViews(schema, target.table.name != source.table.name, &target.table));
     }
     target.source = std::move(source);
     return target;
@@ -328,7 +330,10 @@ class Restore {
         THOLOS_ASSIGN_OR_RETURN(schema, schema.WithoutTable(staged->keyspace, staged->name, now));
       }
       if (target.merge || target.of_roles) continue;
-      THOLOS_ASSIGN_OR_RETURN(schema, WithStagedTableInPlace(target.table, schema, now));
+      data::TableSchema table = target.table;
+      THOLOS_RETURN_IF_ERROR(FitViews(schema, /*renamed=*/false,
+                                      &table));  // Views may have been created since the plan.
+      THOLOS_ASSIGN_OR_RETURN(schema, WithStagedTableInPlace(table, schema, now));
     }
     return schema;
   }

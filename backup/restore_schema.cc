@@ -10,6 +10,7 @@
 #include "data/schema/indexes.h"
 #include "data/schema/resolve.h"
 #include "data/schema/staging.h"
+#include "data/schema/views.h"
 
 namespace tholos::backup {
 namespace {
@@ -105,6 +106,40 @@ void AvoidIndexNames(const data::Schema& schema, data::TableSchema* table) {
       index.name = base::StrCat(stem, "_", n);
     data::AddIndex(index, table);
   }
+}
+
+absl::Status FitViews(const data::Schema& schema, bool renamed, data::TableSchema* table) {
+  if (schema.FindView(table->keyspace, table->name) != nullptr)
+    return absl::FailedPreconditionError(table->QualifiedName() +
+                                         " is a materialized view. Choose --as KEYSPACE.TABLE");
+  std::vector<data::ViewDefinition> views;
+  if (const auto present = schema.FindTable(table->keyspace, table->name))
+    views = data::ViewDefinitionsOf(*present);
+  for (const data::ViewDefinition& view : views) {
+    if (const auto fits =
+            data::ResolveView(view, std::make_shared<const data::TableSchema>(*table));
+        !fits.ok())
+      return absl::FailedPreconditionError(base::StrCat("the restored table does not fit the ",
+                                                        fits.status().message(),
+                                                        ". Drop the view first"));
+  }
+  const auto is_own = [&views](const std::string& name) {
+    return std::ranges::count(views, name, &data::ViewDefinition::name) > 0;
+  };
+  const auto is_taken = [&](const std::string& name) {
+    return name == table->name || schema.FindTable(table->keyspace, name) != nullptr ||
+           schema.FindView(table->keyspace, name) != nullptr;
+  };
+  for (data::ViewDefinition view : data::ViewDefinitionsOf(*table)) {
+    const std::string stem =
+        base::StrCat(table->name, "_", view.name).substr(0, data::kTableNameBytesMax - 8);
+    if (renamed) view.name = stem;
+    for (int n = 0; !is_own(view.name) && is_taken(view.name); ++n)
+      view.name = n == 0 ? stem : base::StrCat(stem, "_", n);
+    if (!is_own(view.name)) views.push_back(std::move(view));
+  }
+  data::SetViewDefinitions(views, table);
+  return absl::OkStatus();
 }
 
 absl::StatusOr<std::map<std::string, std::string>> FitReplication(

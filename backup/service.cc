@@ -40,7 +40,8 @@ Service::Service(std::unique_ptr<Context> context)
 
 void Service::Attach(storage::Engine& engine, replica::RangeFetcher& fetcher,
                      std::function<void()> request_cleanup, RestoreRoles restore_roles,
-                     FinishTransaction finish_transaction) {
+                     FinishTransaction finish_transaction, EnterRows enter_rows) {
+  context_->enter_rows = std::move(enter_rows);
   context_->finish_transaction = std::move(finish_transaction);
   context_->restore_roles = std::move(restore_roles);
   context_->engine = &engine;
@@ -222,6 +223,8 @@ Task<absl::Status> Service::Cancel() {
 Task<absl::StatusOr<std::string>> Service::WhyNotByLinks(const data::TableSchema& table,
                                                          const LocalSnapshot& snapshot) {
   if (snapshot.dropped) co_return "The snapshot is of a dropped table";
+  if (!context_->ring.Get()->schema().ViewsOf(table.id).empty())
+    co_return "The table has materialized views";
   THOLOS_CO_ASSIGN_OR_RETURN(const auto entries, co_await context_->fs.List(snapshot.path));
   for (const base::DirectoryEntry& entry : entries) {
     const auto generation = sstable::ParseFileName(entry.name);
@@ -272,7 +275,9 @@ Task<absl::StatusOr<std::vector<std::string>>> Service::RestoreOwnSnapshot(data:
     co_return std::vector<std::string>{
         why + ", so its rows were sent to all their replicas in today's ring."};
   }
-  if (snapshot->dropped) co_return can_load;
+  if (snapshot->dropped ||
+      (!can_load.ok() && !context_->ring.Get()->schema().ViewsOf(table.id).empty()))
+    co_return can_load;
   THOLOS_CO_RETURN_IF_ERROR(co_await shipper_.NoteLoad(table.id));
   THOLOS_CO_RETURN_IF_ERROR(co_await context_->engine->RestoreSnapshot(table.id, name));
   context_->request_cleanup();

@@ -126,6 +126,7 @@ class ImportCommand {
       const absl::Status status = target.ok() ? ImportTable(*target, source) : target.status();
       if (!status.ok()) LeaveOut(absl::StrCat("table ", name.ToString(), ": ", status.message()));
     }
+    for (const auto& [name, view] : sources.views) CreateView(name, view);
     if (left_out_ > 0) {
       Fail(
           "the import is incomplete. Older rows and values may be visible in place of what was "
@@ -139,6 +140,17 @@ class ImportCommand {
   template <typename T>
   T Await(base::Task<T> task) {
     return base::BlockOn(executor_->shard(0), std::move(task));
+  }
+
+  void CreateView(const migrate::TableName& name, cql::ViewStatement view) {
+    view.conditional = true;
+    view.view.options
+        .clear();  // They only tune a copy of the rows, which a view here does not have.
+    const absl::Status created = RunForRawRows(connection_, cql::ToCql(view)).status();
+    if (!created.ok())
+      return LeaveOut(absl::StrCat("materialized view ", name.ToString(), ": ", created.message()));
+    std::cout << "materialized view " << name.ToString()
+              << " is built from its table; `tholos tasks --wait` waits for that\n";
   }
 
   void LeaveOut(absl::string_view why) {

@@ -26,6 +26,12 @@ std::string IndexBuildsText(const v1::GetActivityResponse& activity) {
     }
     absl::StrAppend(&text, "\n");
   }
+  for (const v1::ViewStatus& view : activity.views()) {
+    if (!view.complete())
+      absl::StrAppend(&text, "materialized view ", view.keyspace(), ".", view.view(),
+                      " is being built: ", static_cast<int>(100 * view.built_share()), "%",
+                      view.problem().empty() ? "" : ", and waits: ", view.problem(), "\n");
+  }
   return text;
 }
 

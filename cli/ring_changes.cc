@@ -299,8 +299,8 @@ void AddRingChanges(CLI::App& app, GlobalOptions& global) {
   AddDepartures(app, global);
   AddMoves(app, global);
   AddPlans(app, global);
-  CLI::App* tasks =
-      app.add_subcommand("tasks", "Shows running and waiting ring changes, and index builds");
+  CLI::App* tasks = app.add_subcommand(
+      "tasks", "Shows running and waiting ring changes, and builds of indexes and views");
   auto wait = std::make_shared<bool>(false);
   tasks->add_flag("--wait", *wait, "Waits until all of them are done");
   tasks->callback([&global, wait] { Tasks(global, *wait); });

@@ -96,7 +96,8 @@ class Exporter {
     const grpc::Status status = connection_.admin().GetSchema(&context, {}, &schema);
     if (!status.ok()) return absl::UnavailableError(connection_.Explain(status));
     std::vector<std::string> columns;
-    for (const auto& keyspace : schema.keyspaces()) {
+    for (auto& keyspace : *schema.mutable_keyspaces()) {
+      keyspace.mutable_tables()->MergeFrom(keyspace.views());
       for (const auto& table : keyspace.tables()) {
         if (keyspace.name() != options_.table.keyspace || table.name() != options_.table.table) {
           continue;

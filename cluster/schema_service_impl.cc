@@ -7,6 +7,7 @@
 #include "base/status_macros.h"
 #include "base/strings.h"
 #include "cluster/truncation.h"
+#include "data/schema/views.h"
 #include "ring/quorums.h"
 
 namespace tholos::cluster {
@@ -101,6 +102,8 @@ base::Task<absl::StatusOr<uint64_t>> SchemaServiceImpl::ChangeLog(
   while (true) {
     const Metadata::Ptr now = deps_.log.metadata();
     auto next = change(*now->schema, deps_.clock.WallMicros());
+    if (next.ok() && now->FormatLevel() >= data::kViewsLevel)
+      next = data::WithViewsInStep(*next, deps_.clock.WallMicros());
     if (next.ok()) {
       *truncated = TruncatedKeyspaces(*now->schema, *next);
       if (absl::Status refusal = CheckTruncation(*now, *truncated, NodesDown(*now)); !refusal.ok())

@@ -10,10 +10,12 @@
 #include "coordinator/own_replica.h"
 #include "coordinator/read/read_indexed.h"
 #include "coordinator/read/read_many.h"
+#include "coordinator/read/scan_request.h"
 #include "coordinator/repair/missed_writes.h"
 #include "coordinator/requests.h"
 #include "coordinator/system_schema.h"
 #include "coordinator/transaction/transaction.h"
+#include "coordinator/views/read_view.h"
 #include "rpc/verbs/counter_cut.h"
 
 namespace tholos::coordinator {
@@ -85,7 +87,8 @@ ClusterCoordinator::ClusterCoordinator(CoordinatorOptions options, CoordinatorDe
         [shard](replica::WritePtr write, RequestOptions how) {
           return shard->writer.WriteAgain(std::move(write), std::move(how));
         },
-        bulk_traffic_, deps_.executor.shard(0), options_.faults}));
+        bulk_traffic_, deps_.executor.shard(0), options_.faults,
+        std::bind_front(&Writer::WriteEntriesFor, &shard->writer)}));
   }
   std::vector<Writer*> writers;
   for (const auto& shard : shards_) writers.push_back(&shard->writer);
@@ -150,7 +153,15 @@ ClusterCoordinator::Shard::Shard(ClusterCoordinator& owner, HintStore& hints, in
       scanner({context, reader, owner.deps_.metrics, index, owner.deps_.executor.shard_count()}),
       transactor(context, decider, batch_writer,
                  owner.deps_.random.Stream(base::StrCat("transactions ", index)),
-                 owner.deps_.metrics, index) {}
+                 owner.deps_.metrics, index),
+      cleaner(context, writer, owner.deps_.expiry_clock) {}
+
+std::unique_ptr<ViewUpkeep> ClusterCoordinator::MakeViewUpkeep() {
+  Shard& first = *shards_[0];
+  return std::make_unique<ViewUpkeep>(ViewUpkeep::Deps{first.context, *this, first.writer,
+                                                       first.cleaner, deps_.engine,
+                                                       deps_.random.Stream("views")});
+}
 
 void ClusterCoordinator::Start() {
   for (size_t i = 0; i < replayers_.size(); ++i) {
@@ -223,6 +234,8 @@ base::Task<absl::Status> ClusterCoordinator::Count(data::Mutation mutation,
 
 base::Task<absl::StatusOr<ReadPage>> ClusterCoordinator::Read(data::ReadCommand command,
                                                               RequestOptions options) {
+  if (IsView(command.table))
+    return ReadView(Here().context, *this, Here().cleaner, std::move(command), std::move(options));
   if (IsSerial(options.consistency) && command.key.has_value())
     return ReadSerial(Here().context, Here().decider, std::move(command), std::move(options));
   return Here().reader.Read(std::move(command), options);
@@ -230,7 +243,7 @@ base::Task<absl::StatusOr<ReadPage>> ClusterCoordinator::Read(data::ReadCommand 
 
 base::Task<ReadPages> ClusterCoordinator::ReadMany(std::vector<KeyRead> reads,
                                                    RequestOptions options) {
-  if (reads.empty() || !CanBatchReads(Here().context, options))
+  if (reads.empty() || IsView(reads[0].command.table) || !CanBatchReads(Here().context, options))
     return Coordinator::ReadMany(std::move(reads), std::move(options));
   return ReadInBatches(Here().context, std::move(reads), std::move(options));
 }
@@ -263,6 +276,7 @@ base::Task<absl::StatusOr<ReadPage>> ClusterCoordinator::Find(IndexCondition con
 
 base::Task<absl::StatusOr<bool>> ClusterCoordinator::Scan(const ScanRequest& request,
                                                           RequestOptions options, ScanPage* page) {
+  if (IsView(request.command.table)) return Coordinator::Scan(request, std::move(options), page);
   return Here().scanner.Scan(request, std::move(options), page);
 }
 

@@ -30,6 +30,7 @@
 #include "coordinator/transaction/transactor.h"
 #include "coordinator/transfer/transfer_service.h"
 #include "coordinator/truncations.h"
+#include "coordinator/views/upkeep.h"
 #include "coordinator/write/batch.h"
 #include "coordinator/write/write.h"
 #include "gossip/liveness.h"
@@ -99,6 +100,9 @@ class ClusterCoordinator final : public Coordinator {
     return Here().transactor.Finish(std::move(record), deadline);
   }
 
+  // It stops before this coordinator.
+  std::unique_ptr<ViewUpkeep> MakeViewUpkeep();
+
   absl::StatusOr<data::Timestamp> NextTimestamp() override;
   absl::Status CheckClock() override;
   base::Task<absl::Status> Write(data::Mutation mutation, RequestOptions options) override;
@@ -136,12 +140,16 @@ class ClusterCoordinator final : public Coordinator {
     CountWriter counts;
     Scanner scanner;
     Transactor transactor;
+    EntryCleaner cleaner;
   };
 
   ClusterCoordinator(CoordinatorOptions options, CoordinatorDeps deps,
                      std::unique_ptr<RepairNeeds> repairs, std::unique_ptr<TransferClient> transfer,
                      std::unique_ptr<HintStore> hints);
   Shard& Here();
+  bool IsView(const data::TableId& table) {
+    return Here().context.cluster.state.Get()->schema().views().contains(table);
+  }
   bool IsBusy(const Shard& shard) const;
 
   const CoordinatorOptions options_;

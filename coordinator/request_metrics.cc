@@ -113,6 +113,16 @@ RequestMetrics::RequestMetrics(base::Metrics& metrics, int shard)
       counter_folds(metrics.AddCounter("tholos_coordinator_shard_folds_total",
                                        "Counters whose old shards were folded into one cell",
                                        ShardLabel(shard))),
+      stale_entries_read(
+          metrics.AddCounter("tholos_view_stale_entries_total",
+                             "Entries of views that reads skipped, because their rows have changed",
+                             ShardLabel(shard))),
+      entries_cleaned(metrics.AddCounter("tholos_view_cleaned_entries_total",
+                                         "Entries of views that were removed or shortened",
+                                         ShardLabel(shard))),
+      entries_restored(metrics.AddCounter(
+          "tholos_view_restored_entries_total",
+          "Entries that the periodic check of a view found missing and added", ShardLabel(shard))),
       read_bytes(metrics.AddGauge("tholos_coordinator_read_bytes",
                                   "Memory that reads have taken for their results",
                                   ShardLabel(shard))),

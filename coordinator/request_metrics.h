@@ -48,6 +48,9 @@ struct RequestMetrics {
   base::Counter& clock_refused;
   base::Counter& planned_again;
   base::Counter& counter_folds;
+  base::Counter& stale_entries_read;
+  base::Counter& entries_cleaned;
+  base::Counter& entries_restored;
   base::Gauge& read_bytes;
   base::Gauge& read_bytes_max;
   base::Counter& read_waits;

@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "data/schema/staging.h"
+#include "data/schema/views.h"
 #include "replica/decisions.h"
 
 namespace tholos::coordinator {
@@ -87,7 +88,7 @@ data::Schema Must(absl::StatusOr<data::Schema> schema) {
 }  // namespace
 
 bool IsHiddenTable(std::string_view name) {
-  return name == replica::kDecisionsTable || data::IsStagingName(name);
+  return name == replica::kDecisionsTable || data::IsStagingName(name) || data::IsEntriesName(name);
 }
 
 const data::TableSchema& SessionsTable() {

@@ -1,5 +1,6 @@
 tholos_module(cql
   SOURCES
+    statements/views.cc
     analysis/timeout.cc
     statements/constraints.cc
     statements/dialects.cc
@@ -143,6 +144,7 @@ tholos_module(cql
     statistics/shard_statistics.cc
     system/cluster_views.cc
     ast_print_transaction.cc
+    ast_print_view.cc
     parser_transaction.cc
     transaction/analysis.cc
     transaction/condition.cc
@@ -195,7 +197,7 @@ tholos_module(cql
 
 # system.local shows it.
 target_compile_definitions(tholos_cql PRIVATE THOLOS_VERSION="${PROJECT_VERSION}")
-tholos_cold_sources(tholos_cql "ast_print|system/|parser_(alterations|definitions|describe|indexes|roles)|auth/(anonymous_role|role_restore|role_store)|statements/(alter_table|create_table|describe|indexes|keyspace|options|permissions|roles|schema_plan|truncate|user_types)")
+tholos_cold_sources(tholos_cql "ast_print|system/|parser_(alterations|definitions|describe|indexes|roles)|auth/(anonymous_role|role_restore|role_store)|statements/(alter_table|create_table|describe|indexes|keyspace|options|permissions|roles|schema_plan|truncate|user_types|views)")
 
 # Apart from the statements' tests: built in seconds.
 if(THOLOS_TESTS)

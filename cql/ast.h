@@ -437,6 +437,18 @@ struct TransactionStatement : Node {
 };
 std::string TransactionToCql(const TransactionStatement& transaction);
 
+// CREATE, ALTER or DROP MATERIALIZED VIEW.
+struct ViewStatement : Node {
+  enum class Kind : uint8_t { kCreate, kAlter, kDrop };
+  Kind kind = Kind::kCreate;
+  bool conditional = false;  // IF NOT EXISTS, or IF EXISTS
+  SelectStatement select;
+  CreateTableStatement view;  // It has the name, the key, the order and the options.
+
+  friend bool operator==(const ViewStatement&, const ViewStatement&) = default;
+};
+std::string ViewToCql(const ViewStatement& statement);
+
 using Statement =
     std::variant<SelectStatement, InsertStatement, UpdateStatement, DeleteStatement, BatchStatement,
                  UseStatement, CreateKeyspaceStatement, AlterKeyspaceStatement,
@@ -445,7 +457,7 @@ using Statement =
                  AlterTypeStatement, DropTypeStatement, TruncateStatement, DescribeStatement,
                  CreateRoleStatement, AlterRoleStatement, DropRoleStatement, GrantRoleStatement,
                  GrantPermissionsStatement, ListRolesStatement, ListPermissionsStatement,
-                 TransactionStatement>;
+                 TransactionStatement, ViewStatement>;
 
 // ---- printing ----
 

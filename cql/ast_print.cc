@@ -503,6 +503,7 @@ class Printer {
   }
 
   void Print(const TransactionStatement& node) { Append(TransactionToCql(node)); }
+  void Print(const ViewStatement& node) { Append(ViewToCql(node)); }
 
   void Print(const BatchStatement& node) {
     Append(node.type == BatchType::kUnlogged  ? "BEGIN UNLOGGED BATCH"

@@ -95,6 +95,8 @@ bool StatementParser::Create(Statement* out) {
   }
   if (Accept(Keyword::kRole)) return CreateRole(false, Start<CreateRoleStatement>(start, out));
   if (Accept(Keyword::kUser)) return CreateRole(true, Start<CreateRoleStatement>(start, out));
+  if (Accept(Keyword::kMaterialized))
+    return View(ViewStatement::Kind::kCreate, Start<ViewStatement>(start, out));
   return UnsupportedObject("CREATE ", start);
 }
 
@@ -109,6 +111,8 @@ bool StatementParser::Alter(Statement* out) {
   if (Accept(Keyword::kType)) return AlterType(Start<AlterTypeStatement>(start, out));
   if (Accept(Keyword::kRole)) return AlterRole(false, Start<AlterRoleStatement>(start, out));
   if (Accept(Keyword::kUser)) return AlterRole(true, Start<AlterRoleStatement>(start, out));
+  if (Accept(Keyword::kMaterialized))
+    return View(ViewStatement::Kind::kAlter, Start<ViewStatement>(start, out));
   return UnsupportedObject("ALTER ", start);
 }
 
@@ -124,6 +128,8 @@ bool StatementParser::Drop(Statement* out) {
   if (Accept(Keyword::kIndex)) return DropIndex(Start<DropIndexStatement>(start, out));
   if (Accept(Keyword::kRole)) return DropRole(false, Start<DropRoleStatement>(start, out));
   if (Accept(Keyword::kUser)) return DropRole(true, Start<DropRoleStatement>(start, out));
+  if (Accept(Keyword::kMaterialized))
+    return View(ViewStatement::Kind::kDrop, Start<ViewStatement>(start, out));
   return UnsupportedObject("DROP ", start);
 }
 
@@ -133,8 +139,6 @@ bool StatementParser::UnsupportedObject(std::string_view verb, Position start) {
     return Unsupported(start, Concat({verb, "OR REPLACE ", what}));
   }
   switch (Peek().keyword) {
-    case Keyword::kMaterialized:
-      return Unsupported(start, Concat({verb, "MATERIALIZED VIEW"}));
     case Keyword::kAggregate:
     case Keyword::kFunction:
     case Keyword::kIdentity:

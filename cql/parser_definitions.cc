@@ -241,6 +241,24 @@ bool StatementParser::DropTable(DropTableStatement* out) {
   return IfExists(&out->if_exists) && TableName(&out->table);
 }
 
+bool StatementParser::View(ViewStatement::Kind kind, ViewStatement* out) {
+  out->kind = kind;
+  const bool creates = kind == ViewStatement::Kind::kCreate;
+  if (!Expect(Keyword::kView) ||
+      !(creates ? IfNotExists(&out->conditional) : IfExists(&out->conditional)) ||
+      !TableName(&out->view.table))
+    return false;
+  if (!creates) return kind == ViewStatement::Kind::kDrop || KeyspaceOptions(&out->view.options);
+  SelectStatement& select = out->select;
+  select.position = position();
+  if (!Expect(Keyword::kAs) || !Expect(Keyword::kSelect) || !SelectItems(&select.items) ||
+      !Expect(Keyword::kFrom) || !TableName(&select.table) ||
+      (Accept(Keyword::kWhere) && !Relations(&select.where)))
+    return false;
+  if (!At(Keyword::kPrimary)) return Unexpected("PRIMARY KEY");
+  return PrimaryKeyClause(&out->view) && TableOptions(&out->view);
+}
+
 bool StatementParser::Truncate(TruncateStatement* out) {
   out->position = Take().position;
   if (!Accept(Keyword::kTable)) Accept(Keyword::kColumnFamily);

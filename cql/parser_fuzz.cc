@@ -53,7 +53,7 @@ std::vector<std::string> FuzzSeeds() {
       "CREATE INDEX ON t ((k, l), v)",
       "CREATE KEYSPACE indexes",
       "/* a */ LIST ROLES // b",
-      "CREATE MATERIALIZED VIEW v AS SELECT * FROM t",
+      "CREATE MATERIALIZED VIEW v AS SELECT * FROM t WHERE a > 1 PRIMARY KEY (a, k)",
       "CREATE CUSTOM INDEX i ON t (keys(m)) USING 'x'",
       "GRANT SELECT ON ALL KEYSPACES TO r"};
 }

@@ -115,6 +115,10 @@ TEST(Parser, Definitions) {
       {"DESCRIBE AGGREGATE ks.a"},
       {"DESCRIBE INDEX i"},
       {"DESCRIBE MATERIALIZED VIEW ks.v"},
+      {"CREATE MATERIALIZED VIEW IF NOT EXISTS v AS SELECT a FROM t WHERE a > 1 PRIMARY KEY ((a), "
+       "k) WITH CLUSTERING ORDER BY (k DESC)"},
+      {"ALTER MATERIALIZED VIEW IF EXISTS ks.v WITH comment = 'x'"},
+      {"DROP MATERIALIZED VIEW v"},
       {"DESCRIBE x"},
       {"DESCRIBE \"tables\""},
       {"DESCRIBE tables.tables"},
@@ -609,7 +613,6 @@ TEST(Parser, RefusesByNameWhatItKnows) {
     std::string_view feature;
   } kCases[] = {
       {"CREATE INDEX i ON t (a, b)", "1:23", "an index on several columns"},
-      {"CREATE MATERIALIZED VIEW v AS SELECT * FROM t", "1:1", "CREATE MATERIALIZED VIEW"},
       {"CREATE FUNCTION f()", "1:1", "CREATE FUNCTION"},
       {"CREATE OR REPLACE FUNCTION f()", "1:1", "CREATE OR REPLACE FUNCTION"},
       {"CREATE AGGREGATE a()", "1:1", "CREATE AGGREGATE"},
@@ -619,7 +622,6 @@ TEST(Parser, RefusesByNameWhatItKnows) {
       {"GRANT EXECUTE ON FUNCTION f(int) TO r", "1:18", "permissions on a FUNCTION"},
       {"SELECT a FROM t WHERE expr(i, 'x')", "1:23", "a custom index expression"},
       {"ALTER TABLE t ALTER a DROP MASKED", "1:23", "DROP MASKED"},
-      {"ALTER MATERIALIZED VIEW v", "1:1", "ALTER MATERIALIZED VIEW"},
       {"CREATE TABLE t (a int MASKED WITH DEFAULT)", "1:23", "MASKED WITH"},
   };
   for (const auto& c : kCases) {

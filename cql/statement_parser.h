@@ -186,6 +186,7 @@ class StatementParser : private TokenCursor {
   bool OptionLiteral(std::string_view what, Term* out);
   bool DropKeyspace(DropKeyspaceStatement* out);
   bool DropTable(DropTableStatement* out);
+  bool View(ViewStatement::Kind kind, ViewStatement* out);
   bool Truncate(TruncateStatement* out);
   bool Use(UseStatement* out);
 

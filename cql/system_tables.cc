@@ -9,10 +9,31 @@
 #include "cql/system/index_tables.h"
 #include "cql/system/row_collector.h"
 #include "cql/system/size_estimates.h"
+#include "data/schema/views.h"
 #include "data/vector_source.h"
 
 namespace tholos::cql {
 namespace {
+
+// A view is built for the whole cluster, so all nodes have the same status.
+void AddViewBuildRows(const ring::ClusterState& state, RowCollector* out) {
+  const std::string& table = out->table().name;
+  for (const auto& [id, view] : state.schema().views()) {
+    const bool complete = view->build.complete;
+    const auto add = [&](RowCollector::Fields fields) {
+      fields["keyspace_name"] = view->shown->keyspace;
+      fields["view_name"] = view->shown->name;
+      out->Add(fields);
+    };
+    if (table == "built_views" && complete) add({{"status_replicated", data::EncodeBoolean(true)}});
+    if (table == "view_builds_in_progress" && !complete)
+      add({{"start_token", std::to_string(data::kMinToken)},
+           {"end_token", std::to_string(data::kMinToken)}});
+    if (table != "view_build_status") continue;
+    for (const auto& [host, node] : state.nodes())
+      add({{"host_id", std::string(host.AsBytes())}, {"status", complete ? "SUCCESS" : "STARTED"}});
+  }
+}
 
 base::Task<absl::StatusOr<std::vector<data::Partition>>> RowsOf(
     const data::TableSchema& table, Request& request, std::optional<data::DecoratedKey> key) {
@@ -22,6 +43,8 @@ base::Task<absl::StatusOr<std::vector<data::Partition>>> RowsOf(
   } else if (IsIndexTable(table)) {
     const auto unbuilt = co_await request.services->coordinator.UnbuiltIndexes();
     AddIndexRows(request.state->schema(), unbuilt, &rows);
+  } else if (table.name == "built_views" || table.name.starts_with("view_build")) {
+    AddViewBuildRows(*request.state, &rows);
   } else if (table.keyspace == "system") {
     AddClusterRows(request, &rows);
   } else if (IsClusterView(table)) {

@@ -1,5 +1,8 @@
 tholos_module(data
   SOURCES
+    schema/views.cc
+    schema/view_codec.cc
+    schema/view_tables.cc
     codec.cc
     collect.cc
     counter.cc

@@ -5,6 +5,7 @@
 #include "base/errors.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
+#include "data/schema/views.h"
 
 namespace tholos::data {
 namespace {
@@ -80,6 +81,9 @@ absl::StatusOr<std::vector<std::string>> DecodePartitionKey(const TableSchema& t
   const size_t count = table.partition_key_size();
   std::vector<std::string> components;
   if (count == 1) {
+    if (key == kEmptyViewKey &&
+        (IsEntriesName(table.name) || table.options.extensions.contains(kViewMarker)))
+      return std::vector<std::string>(1);
     components.emplace_back(key);
   } else {
     base::Reader in(key);

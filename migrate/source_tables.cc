@@ -9,6 +9,8 @@
 #include "absl/strings/str_split.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
+#include "cql/parser.h"
+#include "cql/script.h"
 #include "cql/statements/options.h"
 #include "data/schema/validate.h"
 #include "migrate/dropped_columns.h"
@@ -146,13 +148,28 @@ class SourceFinder {
     const auto text =
         co_await base::ReadFile(fs_, candidate.path + "/schema.cql", kSchemaFileBytesMax);
     if (text.ok() && DefinesOnlyViewOrIndex(*text) && views_.insert(key).second)
-      found_.notes.push_back(SplitSourceDirectory(candidate.path).name.ToString() +
-                             " is a materialized view or an index, and is skipped");
+      NoteDerived(SplitSourceDirectory(candidate.path).name, *text);
     if (std::ranges::count(candidate.entries, "manifest.json", &base::DirectoryEntry::name) > 0 ||
         !surveyed_.insert(candidate.path).second)
       co_return;
     for (const base::DirectoryEntry& entry : candidate.entries)
       without_manifest_[key].insert(entry.name);
+  }
+
+  // The files of a view are not needed, because it is built from its table.
+  void NoteDerived(const TableName& name, std::string_view script) {
+    for (const cql::ScriptStatement& each : cql::SplitScript(script).statements) {
+      auto parsed = cql::Parse(each.text);
+      const auto* view =
+          parsed.ok() ? std::get_if<cql::ViewStatement>(&parsed->statement) : nullptr;
+      if (view == nullptr || view->kind != cql::ViewStatement::Kind::kCreate ||
+          search_.into.has_value())
+        continue;
+      found_.views[name] = *view;
+      return;
+    }
+    found_.notes.push_back(name.ToString() +
+                           " is a view, an index or an internal log, and is skipped");
   }
 
   bool IsTableDirectory(const std::string& path) const {
@@ -289,9 +306,7 @@ class SourceFinder {
     }
     if (DefinesOnlyViewOrIndex(source.schema) || name.table.ends_with("_scylla_cdc_log") ||
         name.table.ends_with("$paxos")) {
-      if (views_.insert(name.ToString()).second)
-        found_.notes.push_back(name.ToString() +
-                               " is a view, an index or an internal log, and is skipped");
+      if (views_.insert(name.ToString()).second) NoteDerived(name, source.schema);
       return absl::OkStatus();
     }
     if (!source.schema.empty() && !seen_scripts_.contains(source.schema)) {

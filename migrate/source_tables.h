@@ -40,6 +40,7 @@ struct SourceTables {
   std::vector<absl::Status> left_out;       // for each path that cannot be used, why
   std::vector<std::string> warnings;    // why the files that were taken may bring deleted rows back
   std::vector<std::string> notes = {};  // of the views and indexes that were skipped
+  std::map<TableName, cql::ViewStatement> views = {};
 };
 
 base::Task<SourceTables> FindSourceTables(base::FileSystem& fs, SourceSearch search);

@@ -29,6 +29,7 @@
 #include "node/datacenter_upkeep.h"
 #include "node/disk_monitor.h"
 #include "node/disk_uses.h"
+#include "node/metadata_queries.h"
 #include "node/monitor/monitor.h"
 #include "node/node_options.h"
 #include "node/system_views.h"
@@ -50,12 +51,6 @@ base::Task<cql::LocalTableSize> SizeOf(storage::Engine* engine, data::TableId ta
   co_return cql::LocalTableSize{stats->partitions, stats->raw_data_bytes, stats->memtable_bytes};
 }
 
-base::Task<absl::StatusOr<uint64_t>> CommittedEpoch(cluster::MetadataLog* log,
-                                                    base::Deadline deadline) {
-  THOLOS_CO_RETURN_IF_ERROR(co_await log->log().ReadBarrier(deadline));
-  co_return log->metadata()->epoch;
-}
-
 // How often the peers are told how much data there is; sooner when it is a tenth more or less than
 // they know.
 constexpr absl::Duration kLoadInterval = absl::Seconds(10);
@@ -66,20 +61,6 @@ constexpr absl::Duration kLastTransferTime = absl::Seconds(10);
 // The clocks of peers are followed as far as they may differ: a day where that has no bound.
 absl::Duration FollowedAhead(absl::Duration skew_max) {
   return std::min(skew_max, absl::Hours(24));
-}
-
-// The removal may wait for a ring change, which in turn waits for a node that is restoring.
-bool IsGivenUp(const cluster::Metadata& now, const ring::NodeId& node) {
-  return now.RemovesAsDead(node) || std::ranges::any_of(now.turns, [&node](const auto& turn) {
-           return turn.second.dead && turn.second.replaces.value_or(turn.first) == node;
-         });
-}
-
-// Releases 0.2 and 0.3 call themselves 0.1.0, but their format levels differ.
-std::string ReleaseOf(const cluster::Member& member) {
-  if (member.release == "0.1.0" && member.format_level == 5) return "0.2.0";
-  if (member.release == "0.1.0" && member.format_level == 10) return "0.3.0";
-  return member.release;
 }
 
 class NodeImpl final : public Node {
@@ -104,6 +85,7 @@ class NodeImpl final : public Node {
 
   base::Task<absl::Status> Build();
   base::Task<void> Stop() override;
+
   base::Task<absl::Status> Drain() override;
   Life life() const override { return life_; }
   void SetServing(bool serving) override { cluster_->membership().SetServing(serving); }
@@ -188,6 +170,7 @@ class NodeImpl final : public Node {
   std::unique_ptr<storage::Engine> engine_;
   std::unique_ptr<replica::Replica> replica_;
   std::unique_ptr<coordinator::ClusterCoordinator> coordinator_;
+  std::unique_ptr<coordinator::ViewUpkeep> views_;
   std::unique_ptr<replica::Service> replica_service_;
   std::unique_ptr<replica::RangeSource> range_source_;
   std::unique_ptr<replica::RangeFetcher> range_fetcher_;
@@ -235,13 +218,15 @@ base::Task<absl::Status> NodeImpl::Build() {
   BuildReplicaService();
   BuildRingMover();
   THOLOS_CO_RETURN_IF_ERROR(co_await ring_mover_->Open());
+  views_ = coordinator_->MakeViewUpkeep();
   if (backup_ != nullptr)
     backup_->Attach(
         *engine_, *range_fetcher_, [this] { ring_mover_->RequestCleanup(); },
         [this](auto report) {
           return cql::auth::RestoreStagedRoles(*queries_, state_.Get(), std::move(report));
         },
-        std::bind_front(&coordinator::ClusterCoordinator::FinishTransaction, coordinator_.get()));
+        std::bind_front(&coordinator::ClusterCoordinator::FinishTransaction, coordinator_.get()),
+        std::bind_front(&coordinator::ViewUpkeep::EnterRows, views_.get()));
   monitor_ = std::make_unique<monitor::Monitor>(*this, options_, deps_, logged_);
   queries_ = cql::MakeQueryProcessor(
       {.clock = expiry_clock_,
@@ -288,6 +273,8 @@ base::Task<absl::Status> NodeImpl::Build() {
   gossiper_->Start();
   gossip_started_ = true;
   coordinator_->Start();
+  views_->Start(std::bind_front(&cluster::SchemaService::Apply, &schema()));
+  cluster_->in_force().Observe([this](uint64_t) { views_->NoteSchemaChange(); });
   range_source_->Start();
   ring_mover_->Start();
   scope_.Spawn(TellLoad());
@@ -625,6 +612,7 @@ base::Task<absl::Status> NodeImpl::Drain() {
 base::Task<void> NodeImpl::Stop() {
   co_await Leave();
   if (engine_ != nullptr) co_await engine_->Stop();
+  if (views_ != nullptr) co_await views_->StopPurges();
 }
 
 // Everything above storage stops, once. A second call waits for the first one.
@@ -644,6 +632,7 @@ base::Task<void> NodeImpl::Leave() {
   if (watch_ != nullptr) co_await watch_->Stop();
   if (monitor_ != nullptr) co_await monitor_->Stop();
   if (repair_ != nullptr) co_await repair_->StopWork();
+  if (views_ != nullptr) co_await views_->Stop();
   if (coordinator_ != nullptr) co_await coordinator_->Stop();
   if (backup_ != nullptr) co_await backup_->Stop();
   if (repair_ != nullptr) co_await repair_->Close();

@@ -9,6 +9,7 @@
 #include "base/uuid_coding.h"
 #include "cluster/sealed_file.h"
 #include "data/schema/tombstone_gc.h"
+#include "data/schema/views.h"
 #include "storage/changes/change_logs.h"
 
 namespace tholos::repair {
@@ -60,7 +61,7 @@ int64_t Ledger::ReconciledUpTo(const data::TableId& table, data::Token first,
   const auto record = records_.find(table);
   if (record != records_.end() && !record->second.gap.tokens.empty()) return kNever;
   const auto gc = data::TombstoneGcOf(*schema);
-  if (CareOf(*state, *schema) != Care::kFull ||
+  if (CareOf(*state, *schema) != Care::kFull || data::IsEntriesName(schema->name) ||
       (gc.has_value() && gc->mode == data::TombstoneGc::Mode::kImmediate)) {
     return kUnlimited;
   }

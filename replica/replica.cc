@@ -8,6 +8,7 @@
 #include "base/errors.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
+#include "data/schema/views.h"
 #include "replica/digest.h"
 #include "replica/generation.h"
 #include "replica/repair_state.h"
@@ -103,7 +104,7 @@ absl::Status Replica::CheckComplete(const data::TableId& table,
 base::Task<absl::Status> Replica::ApplyRenewed(const Write& write, Request request) {
   for (std::optional<int64_t> checked;;) {
     const int64_t pass = deps_.repair->LatestPass(write.table);
-    if (checked == pass) co_return absl::OkStatus();
+    if (checked == pass) co_return CheckKnowsViews(write.table, request);
     THOLOS_CO_ASSIGN_OR_RETURN(data::Mutation mutation, data::DecodeMutation(write.mutation()));
     const auto arrival = ArrivalOf(mutation.update, MarksOf(write.table).floor_seconds);
     if (arrival.has_value() && !options_.faults.Has("arrivals_forgotten"))
@@ -116,7 +117,7 @@ base::Task<absl::Status> Replica::ApplyRenewed(const Write& write, Request reque
                                                : 0;
     const bool renewed =
         RenewDeletions(unseen_before, std::max(pass, deps_.clock.WallSeconds()), &mutation.update);
-    if (!renewed && checked.has_value()) co_return absl::OkStatus();
+    if (!renewed && checked.has_value()) co_return CheckKnowsViews(write.table, request);
     std::string encoded = renewed ? data::EncodeMutation(mutation) : std::string(write.mutation());
     // The ring may have changed while the arrival was recorded.
     if (!checked.has_value() && arrival.has_value())
@@ -138,7 +139,7 @@ base::Task<absl::Status> Replica::FinishApply(base::Task<absl::Status> applying,
   WriteMarks& marks = MarksOf(write.table);
   marks.Add(write.token);
   deps_.repair->NoteWrite();
-  if (oldest_seconds >= marks.floor_seconds) co_return status;
+  if (oldest_seconds >= marks.floor_seconds) co_return CheckKnowsViews(write.table, request);
   // A refusal would tell the coordinator that nothing was applied.
   status = co_await ApplyLater(write, request);
   co_return status.ok() ? status : absl::InternalError(status.message());
@@ -216,6 +217,7 @@ base::Task<absl::Status> Replica::ApplyLater(const Write& write, Request request
     }
   }
   THOLOS_CO_RETURN_IF_ERROR(co_await Pass(write.table, RangeOf(write.token), Use::kWrite, request));
+  THOLOS_CO_RETURN_IF_ERROR(CheckKnowsViews(write.table, request));
   if (deps_.repair != nullptr) co_return co_await ApplyRenewed(write, request);
   co_return co_await Access(StoreWrite(deps_.engine, write.mutation(), write, request), write.table,
                             request.deadline, write.token);
@@ -300,6 +302,19 @@ base::Task<absl::Status> Replica::CatchUpWith(Request request) {
   co_return absl::DeadlineExceededError(
       base::StrCat("this node did not reach epoch ", request.epoch, " in time; it is at ",
                    here.state.Get()->epoch(), ". ", base::ToStd(last.message())));
+}
+
+// This is also checked after a write, because the build of a view may have passed the row while the write waited for the disk.
+absl::Status Replica::CheckKnowsViews(const data::TableId& table, const Request& request) {
+  const ring::ClusterState& state = *Here().state.Get();
+  if (request.epoch >= state.epoch() || request.epoch == 0) return absl::OkStatus();
+  for (const data::ViewPtr& view : state.schema().ViewsOf(table)) {
+    if (request.epoch < view->build.fence_epoch && !options_.faults.Has("view_not_fenced"))
+      return base::MakeRequestError(
+          {.kind = base::RequestErrorKind::kNotReplica, .epoch = state.epoch()},
+          "the write was planned before the view " + view->shown->QualifiedName() + " was created");
+  }
+  return absl::OkStatus();
 }
 
 absl::Status Replica::CheckRange(const data::TableId& table, const data::TokenRange& range, Use use,

@@ -139,6 +139,7 @@ class Replica {
   base::Task<absl::Status> Pass(data::TableId table, data::TokenRange range, Use use,
                                 Request request);
   base::Task<absl::Status> CatchUpWith(Request request);
+  absl::Status CheckKnowsViews(const data::TableId& table, const Request& request);
   absl::Status CheckRange(const data::TableId& table, const data::TokenRange& range, Use use,
                           const Request& request);
 

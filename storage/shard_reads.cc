@@ -93,6 +93,7 @@ base::Task<absl::StatusOr<data::ReadResult>> ShardEngine::ReadRows(base::Gate::H
   }
   table->read_times().End(began, deps_.clock);
   if (!result.ok()) co_return NoteFailedRead(*table, result.status());
+  table->CountDeadEntries(*result);
   co_return result;
 }
 

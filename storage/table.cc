@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
+#include "data/schema/views.h"
 #include "sstable/compaction/garbage.h"
 #include "storage/disk/disk_budget.h"
 #include "storage/shards/index_links.h"
@@ -122,6 +123,13 @@ uint64_t Table::memtable_bytes() const {
   return bytes;
 }
 
+void Table::CountDeadEntries(const data::ReadResult& result) {
+  if (!data::IsEntriesName(schema_->name)) return;
+  for (const data::Partition& partition : result.partitions)
+    for (const data::Row& row : partition.rows)
+      dead_entries_read_ += std::ranges::count_if(row.cells, &data::Cell::tombstone);
+}
+
 TableStats Table::Stats() const {
   TableStats stats{
       .memtable_bytes = memtable_bytes(),
@@ -136,7 +144,8 @@ TableStats Table::Stats() const {
       .reads = read_times_,
       .writes = write_times_,
       .sstables_per_read = sstables_per_read_,
-      .dropped_bytes = dropped_bytes()};
+      .dropped_bytes = dropped_bytes(),
+      .dead_entries_read = dead_entries_read_};
   const int64_t gc_before = parts_.empty() ? 0 : GcBeforeSeconds();
   for (const Part& part : parts_) {
     const sstable::TableMetadata& metadata = part.table->metadata();

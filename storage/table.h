@@ -242,6 +242,7 @@ class Table : public std::enable_shared_from_this<Table> {
   // Marked (base/disk_error.h) if the disk did not give a file; then it names that one.
   const absl::Status& damage() const { return damage_; }
   TableStats Stats() const;
+  void CountDeadEntries(const data::ReadResult& result);
   base::Task<absl::Status> AddLargePartitions(base::Deadline deadline,
                                               Upkeep::PartitionSizes* sizes) const;
   RequestTimes& read_times() { return read_times_; }
@@ -441,6 +442,7 @@ class Table : public std::enable_shared_from_this<Table> {
   RequestTimes read_times_, write_times_;
   // Only reads of a row or of one partition are counted.
   mutable SizeHistogram sstables_per_read_;
+  uint64_t dead_entries_read_ = 0;
   uint64_t flushes_ = 0;
   // Read on background loops.
   std::atomic<bool> cancel_compactions_ = false;

@@ -11,6 +11,7 @@
 #include "base/status_macros.h"
 #include "base/strings.h"
 #include "data/schema/tombstone_gc.h"
+#include "data/schema/views.h"
 #include "sstable/compaction/garbage.h"
 #include "storage/disk/disk_budget.h"
 #include "storage/table.h"
@@ -42,6 +43,8 @@ int64_t Table::TrustedSeconds() const {
 }
 
 int64_t Table::GraceEndSeconds() const {
+  // The entry of a view that comes back is only stale again.
+  if (data::IsEntriesName(schema_->name)) return ExpiredBeforeSeconds();
   return TrustedSeconds() - std::max(data::GraceSeconds(*schema_), options_.clock_ahead_seconds);
 }
 

@@ -71,7 +71,7 @@ add_library(tholos_year_sim STATIC
   sim/year/tables.cc
   sim/year/tables_cells.cc
   sim/year/tables_counters.cc
-  sim/year/tables_ledger.cc
+  sim/year/tables_ledger.cc sim/year/tables_views.cc
   sim/year/vault.cc
   sim/year/watchers.cc
   sim/year/world.cc
@@ -110,6 +110,7 @@ tholos_test(link_sim_test SOURCES sim/link_test.cc LIBS tholos_cluster_seeded th
 tholos_test(scan_sim_test SOURCES sim/scan_test.cc sim/scan_limits_test.cc ../data/scan/scan_test.cc LIBS tholos_coordinator_seeded tholos_year_sim)
 
 tholos_test(watch_sim_test SOURCES sim/watch_test.cc LIBS tholos_storage_seeded tholos_watch_seeded tholos_year_sim)
+tholos_test(view_sim_test SOURCES sim/view_test.cc sim/view_faults_test.cc LIBS tholos_coordinator_seeded tholos_replica_seeded tholos_year_sim)
 tholos_test(transaction_sim_test SOURCES sim/resend_test.cc sim/serial_checker_test.cc sim/transaction_recovery_test.cc sim/transaction_test.cc LIBS tholos_coordinator_seeded tholos_year_sim)
 tholos_test(monitor_sim_test SOURCES sim/monitor_test.cc LIBS tholos_node_seeded tholos_cluster_sim)
 tholos_test(backup_sim_test SOURCES sim/backup_test.cc sim/full_cluster_test.cc sim/point_in_time_test.cc sim/undrop_test.cc LIBS tholos_year_sim)

@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "cli/nodetool/change_text.h"
 #include "cli/nodetool/stats_text.h"
 #include "cli/nodetool/tables.h"
@@ -56,6 +57,23 @@ void CompactionStats(NodeClient& node, const Arguments& arguments) {
   std::cout << CompactionsText(
       node.Call(&pb::Admin::Stub::GetTableStats), node.Call(&pb::Admin::Stub::GetActivity),
       MetricsOf(node), node.Call(&pb::Admin::Stub::GetNode).uptime_seconds(), arguments.Has("-H"));
+}
+
+void ViewBuildStatus(NodeClient& node, const Arguments& arguments) {
+  const std::string name = absl::StrJoin(arguments.positional, ".");
+  if (name.find('.') == std::string::npos)
+    throw UsageError("viewbuildstatus requires keyspace and view name arguments");
+  const pb::GetActivityResponse activity = node.Call(&pb::Admin::Stub::GetActivity);
+  for (const pb::ViewStatus& view : activity.views()) {
+    if (absl::StrCat(view.keyspace(), ".", view.view()) != name) continue;
+    if (!view.complete())
+      throw Failure(1, absl::StrCat(name, " has not finished building; ",
+                                    static_cast<int>(100 * view.built_share()), "% are done. ",
+                                    view.problem()));
+    std::cout << name << " has finished building\n";
+    return;
+  }
+  throw UsageError("there is no materialized view " + name);
 }
 
 void ThreadPoolStats(NodeClient& node, const Arguments& arguments) {

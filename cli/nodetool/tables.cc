@@ -21,8 +21,11 @@ bool IsVirtualKeyspace(std::string_view name) {
 std::vector<TableName> TablesOf(const pb::GetSchemaResponse& schema,
                                 const std::vector<std::string>& arguments) {
   if (arguments.empty()) return TablesOfKeyspaces(schema, {});
-  const std::vector<TableName> all = TablesOfKeyspaces(schema, {arguments[0]});
+  std::vector<TableName> all = TablesOfKeyspaces(schema, {arguments[0]});
   if (arguments.size() == 1 || (all.empty() && IsVirtualKeyspace(arguments[0]))) return all;
+  for (const pb::SchemaKeyspace& keyspace : schema.keyspaces())
+    for (const pb::SchemaTable& view : keyspace.views())
+      if (keyspace.name() == arguments[0]) all.push_back({keyspace.name(), view.name()});
   std::vector<TableName> tables;
   for (size_t i = 1; i < arguments.size(); ++i) {
     const auto found = std::find_if(

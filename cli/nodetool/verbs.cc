@@ -332,6 +332,13 @@ std::vector<Verb> MakeVerbs() {
        0,
        {{"-v --verbose", "", "Also prints the Tholos version"}},
        &Version},
+      {"viewbuildstatus",
+       "",
+       "Whether a materialized view is built",
+       "<keyspace> <view> | <keyspace.view>",
+       2,
+       {},
+       &ViewBuildStatus},
   };
 }
 
@@ -443,7 +450,7 @@ constexpr Other kOthers[] = {
     {"truncatehints", kHints},
     {"updatecidrgroup", kNothing},
     {"upgradesstables", "SSTables of all releases are read; 'nodetool compact' writes them anew"},
-    {"viewbuildstatus", "there are no materialized views"},
+
 };
 
 }  // namespace

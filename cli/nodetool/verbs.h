@@ -67,6 +67,7 @@ void ClearSnapshot(NodeClient& node, const Arguments& arguments);
 // stats_verbs.cc
 void NetStats(NodeClient& node, const Arguments& arguments);
 void CompactionStats(NodeClient& node, const Arguments& arguments);
+void ViewBuildStatus(NodeClient& node, const Arguments& arguments);
 void ThreadPoolStats(NodeClient& node, const Arguments& arguments);
 void TableStats(NodeClient& node, const Arguments& arguments);
 void TableHistograms(NodeClient& node, const Arguments& arguments);

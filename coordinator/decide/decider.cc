@@ -11,6 +11,7 @@
 #include "coordinator/decide/resend.h"
 #include "coordinator/overwrite.h"
 #include "coordinator/requests.h"
+#include "coordinator/views/write_entries.h"
 #include "data/schema/transactional.h"
 #include "replica/request_notes.h"
 #include "ring/quorums.h"
@@ -302,6 +303,12 @@ absl::StatusOr<std::optional<data::Mutation>> Decider::DecideInOrder(
       if (before != nullptr && i < before->size()) one = (*before)[i];
     } else if (asked.conditional.decide != nullptr) {
       one = asked.conditional.decide(*rows, timestamp);
+      if (one.ok() && one->has_value()) {
+        if (absl::Status fits = CheckEntries(shard_, std::get<0>(place), (*one)->update,
+                                             QuorumLevelOf(std::get<2>(place)));
+            !fits.ok())
+          one = std::move(fits);
+      }
       asked.status = one.status();
       const bool has_write = one.ok() && one->has_value();
       if (before != nullptr && i < before->size() && has_write != (*before)[i].has_value()) {

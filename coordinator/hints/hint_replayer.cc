@@ -92,6 +92,8 @@ base::Task<absl::Status> HintReplayer::Replay(HintLog* log) {
     uint64_t bytes = 0;
     for (const Hint& hint : batch.hints) bytes += hint.body.size();
     co_await Yield();
+    if (!deps_.faults.Has("hints_lack_entries"))
+      THOLOS_CO_RETURN_IF_ERROR(co_await WriteEntriesFor(batch.hints));
     bool put_back = false;
     size_t delivered = 0;
     const base::MonotonicTime began = deps_.clock.Now();
@@ -111,6 +113,28 @@ base::Task<absl::Status> HintReplayer::Replay(HintLog* log) {
     } else {
       co_await Pace(log, bytes);
     }
+  }
+  co_return absl::OkStatus();
+}
+
+// A hint may be older than a view, or so old that its entries were removed as orphans.
+base::Task<absl::Status> HintReplayer::WriteEntriesFor(const std::vector<Hint>& hints) {
+  const ring::ClusterState::Ptr state = deps_.cluster.Get();
+  for (size_t next = 0; next < hints.size() && !state->schema().views().empty();) {
+    const RequestOptions options{
+        .consistency = ConsistencyLevel::kAny,
+        .deadline = deps_.clock.Now() + deps_.store.options().delivery_time_max,
+        .background = true};
+    std::vector<base::Task<absl::Status>> writes;
+    while (next < hints.size() && writes.size() < kBatchHints) {
+      auto write = replica::Write::Parse(hints[next++].body);
+      if (write.ok() && !state->schema().ViewsOf(write->table).empty())
+        writes.push_back(deps_.write_entries(
+            std::make_shared<const replica::Write>(*std::move(write)), options));
+    }
+    // The delivery drops and counts a malformed hint.
+    for (const absl::Status& written : co_await base::WhenAll(std::move(writes)))
+      if (!written.ok() && !absl::IsDataLoss(written)) co_return written;
   }
   co_return absl::OkStatus();
 }

@@ -44,6 +44,9 @@ class HintReplayer {
     replica::BulkTraffic& traffic;
     base::Loop& first_shard;
     const base::SeededBugs& faults = base::kNoSeededBugs;
+    // Writer::WriteEntriesFor.
+    std::function<base::Task<absl::Status>(replica::WritePtr, RequestOptions)> write_entries =
+        nullptr;
   };
   explicit HintReplayer(Deps deps) : deps_(std::move(deps)) {}
 
@@ -59,6 +62,7 @@ class HintReplayer {
   bool CanReplay(const ring::NodeId& target) const;
   // Until nothing is left, the node fails, or Stop.
   base::Task<absl::Status> Replay(HintLog* log);
+  base::Task<absl::Status> WriteEntriesFor(const std::vector<Hint>& hints);
   // Lets requests go first.
   base::Task<void> Yield();
   // After `bytes` were sent: the rates, of the node and of all.

@@ -9,6 +9,7 @@
 #include "coordinator/read/repair_plan.h"
 #include "coordinator/read/resolve.h"
 #include "coordinator/trace.h"
+#include "coordinator/views/entries.h"
 
 namespace tholos::coordinator {
 namespace {
@@ -188,6 +189,10 @@ class ReplicaSetRead {
                       .trace = options_.trace};
     for (ReplicaAnswer& answer : answers) {
       auto lacking = Lacking(*command_, resolution.merged, *answer.data);
+      if (const data::TableSchema* table =
+              shard_.cluster.state.Get()->schema().PeekTable(command_->table);
+          table != nullptr && data::IsEntriesName(table->name))
+        DropPurgedEntries(*answer.data, &lacking);
       if (lacking.empty()) {
         repair.up_to_date.push_back(answer.from);
       } else {

@@ -15,6 +15,7 @@
 #include "coordinator/transaction/attempt.h"
 #include "coordinator/transaction/resolver.h"
 #include "coordinator/transaction/transaction.h"
+#include "coordinator/views/write_entries.h"
 #include "replica/request_notes.h"
 #include "ring/quorums.h"
 
@@ -232,6 +233,8 @@ absl::Status Transactor::MakeCommit(const Transaction& transaction, Attempt& att
     const replica::DecisionPlace& place = attempt.places[i];
     THOLOS_CHECK(transaction.may_write && attempt.updates[i].key == place.key &&
                  std::ranges::count(attempt.lock_order, i) == 1);
+    THOLOS_RETURN_IF_ERROR(
+        CheckEntries(shard_, place.table, attempt.updates[i], ConsistencyLevel::kQuorum));
     if (!transaction.own_timestamp.has_value())
       RaiseAboveExisting(attempt.found[i], timestamp, &attempt.updates[i]);
     THOLOS_ASSIGN_OR_RETURN(

@@ -13,6 +13,7 @@
 #include "coordinator/progress.h"
 #include "coordinator/requests.h"
 #include "coordinator/trace.h"
+#include "coordinator/views/write_entries.h"
 
 namespace tholos::coordinator {
 namespace {
@@ -93,6 +94,9 @@ base::Task<absl::Status> BatchWriter::Perform(std::vector<data::Mutation> mutati
   data::Timestamp largest = data::kNoTimestamp;
   for (const data::Mutation& mutation : std::exchange(mutations, {})) {
     THOLOS_CO_ASSIGN_OR_RETURN(replica::WritePtr part, writer_.Accept(mutation, now));
+    if (logged)
+      THOLOS_CO_RETURN_IF_ERROR(
+          CheckEntries(shard_, mutation.table, mutation.update, options.consistency));
     largest = std::max(largest, part->timestamp);
     parts.push_back(std::move(part));
   }

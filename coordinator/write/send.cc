@@ -9,6 +9,20 @@
 #include "coordinator/write/request.h"
 
 namespace tholos::coordinator {
+namespace {
+
+// Part of the request may have been applied, so an error of its entries must not invite a retry.
+absl::Status AsUnknownOutcome(const absl::Status& cause, WriteType type,
+                              const RequestOptions& options, const ReplicaPlan& plan) {
+  return base::MakeRequestError({.kind = base::RequestErrorKind::kTimeout,
+                                 .write = true,
+                                 .consistency = std::string(ConsistencyName(options.consistency)),
+                                 .required = plan.required(),
+                                 .write_type = std::string(WriteTypeName(type))},
+                                base::ToStd(cause.message()));
+}
+
+}  // namespace
 
 base::Task<absl::Status> Writer::Send(Prepared write, WriteType type, RequestOptions options) {
   co_return co_await SendFor(std::move(write), type, options);
@@ -19,6 +33,15 @@ base::Task<absl::Status> Writer::SendFor(Prepared write, WriteType type,
   shard_.time.source.Observe(write.write->timestamp);
   const base::SeededBugs& faults = shard_.options.faults;
   for (int plans = 1;; ++plans) {
+    if (HasViews(write.write->table) &&
+        !(type == WriteType::kCas && faults.Has("commits_lack_entries"))) {
+      const absl::Status entered = co_await WriteEntriesFor(write.write, options);
+      if (!entered.ok())
+        co_return type == WriteType::kSimple&& plans == 1
+            ? entered
+            : AsUnknownOutcome(entered, type, options, write.plan);
+    }
+
     // 1. To all live replicas; a hint for each dead one.
     const std::shared_ptr<Request> request = Begin(std::move(write), options);
     if (request == nullptr) co_return Stopping();

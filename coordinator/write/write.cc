@@ -9,6 +9,7 @@
 #include "coordinator/own_replica.h"
 #include "coordinator/progress.h"
 #include "coordinator/requests.h"
+#include "coordinator/views/entries.h"
 
 namespace tholos::coordinator {
 namespace {
@@ -55,6 +56,8 @@ absl::StatusOr<replica::WritePtr> Writer::Accept(const data::Mutation& mutation,
   THOLOS_ASSIGN_OR_RETURN(replica::Write write,
                           replica::Write::Of(mutation, shard_.options.mutation_bytes_max, clock));
   THOLOS_RETURN_IF_ERROR(CheckTimestamp(shard_.time, largest));
+  THOLOS_RETURN_IF_ERROR(
+      CheckViewKeys(shard_.cluster.state.Get()->schema(), mutation.table, mutation.update));
   return std::make_shared<const replica::Write>(std::move(write));
 }
 
@@ -86,8 +89,9 @@ std::shared_ptr<Writer::Alone> Writer::ApplyAlone(const replica::WritePtr& write
   if (options.trace != nullptr || !shard_.time.ceiling.Covers(write->timestamp)) return nullptr;
   const ring::ClusterState& state = *shard_.cluster.state.Get();
   const data::TableSchema* table = state.schema().PeekTable(write->table);
-  if (table == nullptr || !OwnReplicaIsEnough(shard_.cluster, state, table->keyspace, write->token,
-                                              options.consistency, /*only=*/true)) {
+  if (table == nullptr || !state.schema().ViewsOf(write->table).empty() ||
+      !OwnReplicaIsEnough(shard_.cluster, state, table->keyspace, write->token, options.consistency,
+                          /*only=*/true)) {
     return nullptr;
   }
   if (!shard_.room.replicas.HasRoom(ReplicaQueues::Kind::kWrite, shard_.options.self,

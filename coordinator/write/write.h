@@ -59,6 +59,15 @@ class Writer {
   // `options` outlive the task.
   base::Task<absl::Status> SendFor(Prepared write, WriteType type, const RequestOptions& options);
 
+  // views/write_entries.cc. An error says nothing about the rows. Entries of a view that is gone count as written.
+  bool HasViews(const data::TableId& table) const {
+    return !shard_.cluster.state.Get()->schema().ViewsOf(table).empty();
+  }
+  base::Task<absl::Status> WriteEntriesFor(replica::WritePtr write, RequestOptions options);
+  // Each has one row. `clock` is as in replica::Write::Of.
+  base::Task<absl::Status> WriteEntries(std::vector<data::Mutation> entries, RequestOptions options,
+                                        data::Timestamp clock = data::kNoTimestamp);
+
  private:
   // One write, held by everybody who works on it (request.h).
   struct Request;
@@ -76,6 +85,8 @@ class Writer {
   base::RunningNow ApplyAlone(base::Gate::Holder inside, std::shared_ptr<Alone> alone,
                               replica::WritePtr write, replica::Request how);
   absl::StatusOr<ReplicaPlan> Plan(const Expected& write, ConsistencyLevel level) const;
+  base::Task<absl::Status> WriteEntry(data::Mutation entry, RequestOptions options,
+                                      data::Timestamp clock);
 
   // send.cc. Null: the node is stopping.
   std::shared_ptr<Request> Begin(Prepared write, const RequestOptions& options);

@@ -15,6 +15,7 @@
 #include "cql/analysis/literal_match.h"
 #include "cql/text.h"
 #include "cql/transaction/row_references.h"
+#include "data/schema/views.h"
 
 namespace tholos::cql {
 namespace {
@@ -144,8 +145,12 @@ class CallAnalysis {
     if (const auto* call = std::get_if<FunctionCall>(&term.value)) {
       node.keyspace = call->function.keyspace;
       node.name = call->function.name;
-      if (node.name == "token")
-        node.table = context_->state->schema().FindTable(receiver_.keyspace, receiver_.table);
+      if (node.name == "token") {
+        const data::Schema& schema = context_->state->schema();
+        const data::ViewPtr view = schema.FindView(receiver_.keyspace, receiver_.table);
+        node.table =
+            view != nullptr ? view->shown : schema.FindTable(receiver_.keyspace, receiver_.table);
+      }
       if (node.name.empty()) return ErrorAt(term.position(), "Unknown function ''");
       for (const Term& argument : call->arguments) {
         const std::string name = MarkerNameIn(node.name, node.arguments.size());

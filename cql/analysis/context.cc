@@ -8,6 +8,7 @@
 #include "cql/system_tables.h"
 #include "cql/text.h"
 #include "data/schema/staging.h"
+#include "data/schema/views.h"
 
 namespace tholos::cql {
 
@@ -63,6 +64,15 @@ absl::StatusOr<std::string> ResolveKeyspace(const QualifiedName& name,
   return NoKeyspaceAt(name.position);
 }
 
+absl::Status CheckNotView(const data::Schema& schema, std::string_view keyspace,
+                          const QualifiedName& name) {
+  const data::ViewPtr view = schema.FindView(keyspace, name.name);
+  if (view == nullptr) return absl::OkStatus();
+  return ErrorAt(
+      name.position, view->shown->QualifiedName(), " is a materialized view of ", view->table->name,
+      ". It takes only SELECT outside transactions, and ALTER or DROP MATERIALIZED VIEW");
+}
+
 absl::StatusOr<TablePtr> ResolveTable(const QualifiedName& name, const AnalysisContext& context) {
   absl::StatusOr<std::string> keyspace = ResolveKeyspace(name, context);
   if (!keyspace.ok()) return keyspace.status();
@@ -78,6 +88,8 @@ absl::StatusOr<TablePtr> ResolveTable(const QualifiedName& name, const AnalysisC
     return table;
   }
   if (TablePtr table = FindSystemTable(*keyspace, name.name)) return table;
+  if (absl::Status status = CheckNotView(context.state->schema(), *keyspace, name); !status.ok())
+    return status;
   if (!KeyspaceExists(context.state->schema(), *keyspace)) {
     return ErrorAt(name.position, "keyspace ", QuoteName(*keyspace), " does not exist");
   }

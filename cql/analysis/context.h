@@ -62,6 +62,9 @@ absl::StatusOr<TablePtr> ResolveTable(const QualifiedName& name, const AnalysisC
 // The same, and not a virtual one.
 absl::StatusOr<TablePtr> ResolveWritableTable(const QualifiedName& name,
                                               const AnalysisContext& context);
+// kInvalid if the name is that of a materialized view.
+absl::Status CheckNotView(const data::Schema& schema, std::string_view keyspace,
+                          const QualifiedName& name);
 // "line 1:12 Undefined column name foo in table ks.t".
 absl::StatusOr<const data::ColumnSchema*> ResolveColumn(const data::TableSchema& table,
                                                         const Identifier& name);

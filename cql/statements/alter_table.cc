@@ -122,6 +122,7 @@ absl::StatusOr<PlanPtr> Analyze(const AlterTableStatement& statement, AnalysisCo
   if (coordinator::IsHiddenTable(name)) {
     return ErrorAt(statement.table.position, "the name ", name, " is reserved");
   }
+  THOLOS_RETURN_IF_ERROR(CheckNotView(context->state->schema(), keyspace, statement.table));
   THOLOS_RETURN_IF_ERROR(CheckTransactionalMode(statement.options, *context));
   TableChange change;
   change.statement = statement;

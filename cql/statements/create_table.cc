@@ -17,6 +17,7 @@
 #include "data/schema/compact.h"
 #include "data/schema/indexes.h"
 #include "data/schema/validate.h"
+#include "data/schema/views.h"
 
 namespace tholos::cql {
 namespace {
@@ -281,6 +282,7 @@ absl::StatusOr<PlanPtr> Analyze(const DropTableStatement& statement, AnalysisCon
   if (coordinator::IsHiddenTable(name)) {
     return ErrorAt(position, "the name ", name, " is reserved");
   }
+  THOLOS_RETURN_IF_ERROR(CheckNotView(context->state->schema(), keyspace, statement.table));
   SchemaPlan::Spec spec;
   spec.kind = "drop_table";
   spec.result = {"DROPPED", "TABLE", keyspace, name};
@@ -295,6 +297,12 @@ absl::StatusOr<PlanPtr> Analyze(const DropTableStatement& statement, AnalysisCon
       return ErrorAt(position, "table ", QuoteName(keyspace), ".", QuoteName(name),
                      " does not exist");
     }
+    std::string views;
+    for (const data::ViewPtr& view : schema.ViewsOf(schema.FindTable(keyspace, name)->id))
+      base::StrAppend(&views, views.empty() ? "" : ", ", view->shown->name);
+    if (!views.empty())
+      return ErrorAt(position, "Cannot drop a table when materialized views still depend on it (",
+                     views, ")");
     return schema.WithoutTable(keyspace, name, now_micros);
   };
   return PlanPtr(std::make_shared<SchemaPlan>(

@@ -21,6 +21,7 @@
 #include "cql/system_tables.h"
 #include "cql/text.h"
 #include "data/schema/indexes.h"
+#include "data/schema/views.h"
 #include "data/types/elements.h"
 #include "ring/cluster_state.h"
 
@@ -167,6 +168,14 @@ class Description {
     AddOne(table.keyspace, "table", table.name, std::move(statement));
     if (IsListing(statement_.kind)) return;
     for (const data::IndexSchema& index : data::IndexesOf(table)) AddIndex(table, index);
+    for (const data::ViewPtr& view : schema_.ViewsOf(table.id))
+      TryView(table.keyspace, view->shown->name);
+  }
+
+  bool TryView(const std::string& keyspace, const std::string& name) {
+    const data::ViewPtr view = schema_.FindView(keyspace, name);
+    if (view != nullptr) AddOne(keyspace, "materialized_view", name, data::DescribeView(*view));
+    return view != nullptr;
   }
 
   void AddIndex(const data::TableSchema& table, const data::IndexSchema& index) {
@@ -248,6 +257,7 @@ class Description {
         what = "Table for existing index";
         break;
       default:
+        if (TryView(keyspace, target.name)) return absl::OkStatus();
         what = "Materialized view";
     }
     return ErrorAt(target.position, what, " '", target.name, "' not found in '", keyspace, "'");
@@ -266,7 +276,9 @@ class Description {
     if (!KeyspaceExists(schema_, keyspace)) {
       return ErrorAt(target.position, "'", keyspace, "' not found in keyspaces");
     }
-    if (TryTable(keyspace, target.name) || TryIndex(keyspace, target.name)) return absl::OkStatus();
+    if (TryTable(keyspace, target.name) || TryIndex(keyspace, target.name) ||
+        TryView(keyspace, target.name))
+      return absl::OkStatus();
     return ErrorAt(target.position, "'", target.name, "' not found in keyspace '", keyspace, "'");
   }
 

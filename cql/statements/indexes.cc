@@ -89,6 +89,7 @@ TablePtr FindIndexed(const data::Schema& schema, std::string_view keyspace,
 
 absl::StatusOr<PlanPtr> Analyze(const CreateIndexStatement& statement, AnalysisContext* context) {
   THOLOS_ASSIGN_OR_RETURN(const std::string keyspace, ResolveKeyspace(statement.table, *context));
+  THOLOS_RETURN_IF_ERROR(CheckNotView(context->state->schema(), keyspace, statement.table));
   const std::string& name = statement.table.name;
   const Position position = statement.table.position;
   if (IsProtectedKeyspace(keyspace)) return NotModifiableAt(position, keyspace);

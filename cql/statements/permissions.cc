@@ -41,6 +41,7 @@ absl::StatusOr<Resource> Resolve(const ResourceName& resource, const AnalysisCon
 bool Exists(const Resource& resource, const data::Schema& schema) {
   if (!resource.name.empty() && !resource.keyspace.empty()) {
     return schema.FindTable(resource.keyspace, resource.name) != nullptr ||
+           schema.FindView(resource.keyspace, resource.name) != nullptr ||
            FindSystemTable(resource.keyspace, resource.name) != nullptr;
   }
   return resource.keyspace.empty() || KeyspaceExists(schema, resource.keyspace);

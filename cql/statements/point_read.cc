@@ -42,7 +42,7 @@ PlanPtr PointReadPlan::Of(SelectPlan::Spec spec) {
                        data::TransactionalModeOf(*spec.table) != "full";
   const bool plain = !columns.empty() && !spec.distinct && !spec.nearest && !spec.grouping &&
                      !spec.per_partition_limit && (!spec.limit || spec.limit->is_constant());
-  if (!one_row || !plain) return std::make_shared<SelectPlan>(std::move(spec));
+  if (!one_row || !plain || spec.viewed) return std::make_shared<SelectPlan>(std::move(spec));
   return std::make_shared<PointReadPlan>(std::move(spec), std::move(key), std::move(columns));
 }
 

@@ -10,6 +10,7 @@
 #include "cql/statements/statements.h"
 #include "cql/system_tables.h"
 #include "data/schema/indexes.h"
+#include "data/schema/views.h"
 #include "data/similarity.h"
 
 namespace tholos::cql {
@@ -22,6 +23,8 @@ class SelectAnalysis {
 
   absl::StatusOr<PlanPtr> Run() {
     spec_.table = table_;
+    if (const data::ViewPtr view = context_->state->schema().FindView(table_->id))
+      spec_.viewed = view->table;
     spec_.all_columns = statement_.items.empty();
     spec_.distinct = statement_.distinct;
     spec_.statement_hash = context_->statement_hash;
@@ -205,6 +208,9 @@ class SelectAnalysis {
 }  // namespace
 
 absl::StatusOr<PlanPtr> Analyze(const SelectStatement& statement, AnalysisContext* context) {
+  THOLOS_ASSIGN_OR_RETURN(const std::string keyspace, ResolveKeyspace(statement.table, *context));
+  if (const data::ViewPtr view = context->state->schema().FindView(keyspace, statement.table.name))
+    return SelectAnalysis(statement, view->shown, context).Run();
   THOLOS_ASSIGN_OR_RETURN(TablePtr table, ResolveTable(statement.table, *context));
   return SelectAnalysis(statement, std::move(table), context).Run();
 }

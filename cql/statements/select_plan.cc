@@ -56,7 +56,8 @@ absl::StatusOr<bool> FitToStatement(const RowReaderOptions& options, PagingState
 
 SelectPlan::SelectPlan(Spec spec)
     : spec_(std::move(spec)),
-      needs_(auth::ToRead(spec_.table->keyspace, spec_.table->name)),
+      needs_(
+          auth::ToRead(spec_.table->keyspace, (spec_.viewed ? spec_.viewed : spec_.table)->name)),
       is_ordered_(spec_.where.has_partition_keys() &&
                   data::TransactionalModeOf(*spec_.table) == "full") {
   set_result_columns(spec_.selection.ResultColumns());
@@ -65,6 +66,9 @@ SelectPlan::SelectPlan(Spec spec)
 
 // No coroutine: what waits are the reads.
 base::Task<absl::Status> SelectPlan::Execute(Request& request) const {
+  if (spec_.viewed && coordinator::IsSerial(request.routing.consistency))
+    return base::Task<absl::Status>::Ready(base::InvalidRequest(
+        "a materialized view cannot be read at SERIAL or LOCAL_SERIAL: read its table"));
   if (coordinator::IsSerial(request.routing.consistency) && spec_.where.has_partition_keys() &&
       !IsSystemTable(*spec_.table))
     return ReadSerially(request);

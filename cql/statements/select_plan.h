@@ -45,6 +45,7 @@ class SelectPlan final : public Plan {
     std::optional<Operand> limit;
     std::optional<Operand> per_partition_limit;
     uint64_t statement_hash = 0;
+    TablePtr viewed;  // set if `table` is a materialized view
   };
   explicit SelectPlan(Spec spec);
 

@@ -8,6 +8,9 @@ namespace tholos::cql {
 
 absl::StatusOr<WatchedRows> SelectPlan::Watched(Request& request) const {
   const Restrictions& where = spec_.where;
+  if (spec_.viewed)
+    return base::InvalidRequest("a materialized view cannot be watched: watch " +
+                                spec_.viewed->QualifiedName());
   if (spec_.distinct || spec_.reversed || spec_.nearest || spec_.grouping || spec_.limit ||
       spec_.per_partition_limit)
     return base::InvalidRequest("Watch does not support DISTINCT, ORDER BY, GROUP BY or LIMIT");

@@ -16,6 +16,7 @@ absl::StatusOr<PlanPtr> Analyze(const UpdateStatement& statement, AnalysisContex
 absl::StatusOr<PlanPtr> Analyze(const DeleteStatement& statement, AnalysisContext* context);
 absl::StatusOr<PlanPtr> Analyze(const BatchStatement& statement, AnalysisContext* context);
 absl::StatusOr<PlanPtr> Analyze(const TransactionStatement& statement, AnalysisContext* context);
+absl::StatusOr<PlanPtr> Analyze(const ViewStatement& statement, AnalysisContext* context);
 absl::StatusOr<PlanPtr> Analyze(const UseStatement& statement, AnalysisContext* context);
 absl::StatusOr<PlanPtr> Analyze(const CreateKeyspaceStatement& statement, AnalysisContext* context);
 absl::StatusOr<PlanPtr> Analyze(const DropKeyspaceStatement& statement, AnalysisContext* context);

@@ -1,7 +1,7 @@
-// Tables that Cassandra always has and tools read, of what there is none of here: no view,
+// Tables that Cassandra always has and tools read, of what there is none of here:
 // no conditional write, no repair that is recorded, no role before one is made. They have no rows. One
 // that the schema has as well is the schema's: the tables of system_auth, once there are roles
-// (auth/role_store.h).
+// (auth/role_store.h). Those of view builds get their rows in cql/system_tables.cc.
 #include "cql/system/row_collector.h"
 
 namespace tholos::cql {

@@ -1,5 +1,5 @@
 // The schema, in the tables and with the columns of Cassandra 5: drivers build their metadata from
-// them. What the schema does not have (views, triggers, functions, ...) has its table all the same:
+// them. What the schema does not have (triggers, functions, ...) has its table all the same:
 // drivers read all of them.
 #include <utility>
 
@@ -10,6 +10,7 @@
 #include "data/counter.h"
 #include "data/schema/compact.h"
 #include "data/schema/indexes.h"
+#include "data/schema/views.h"
 #include "data/types/elements.h"
 #include "data/types/type_parser.h"
 
@@ -62,7 +63,7 @@ std::string Extensions(const data::OptionMap& extensions) {
 
 // As Cassandra has it, cdc, memtable and the two of backups are null at their defaults. The two
 // chances mean nothing any more, but drivers written for Cassandra 3 read them.
-void AddTable(const data::TableSchema& table, RowCollector* out) {
+RowCollector::Fields FieldsOfTable(const data::TableSchema& table) {
   const data::TableOptions& options = table.options;
   const data::TableOptions standard;
   RowCollector::Fields fields = {
@@ -92,7 +93,19 @@ void AddTable(const data::TableSchema& table, RowCollector* out) {
   if (options.memtable != standard.memtable) fields["memtable"] = options.memtable;
   if (!options.allow_auto_snapshot) fields["allow_auto_snapshot"] = data::EncodeBoolean(false);
   if (!options.incremental_backups) fields["incremental_backups"] = data::EncodeBoolean(false);
-  out->Add(fields);
+  return fields;
+}
+
+RowCollector::Fields FieldsOfView(const data::View& view) {
+  RowCollector::Fields fields = FieldsOfTable(*view.shown);
+  fields.erase("table_name");
+  fields.erase("flags");
+  fields["view_name"] = view.shown->name;
+  fields["base_table_id"] = Text(view.table->declared_id().AsBytes());
+  fields["base_table_name"] = view.table->name;
+  fields["include_all_columns"] = data::EncodeBoolean(view.definition.selected.empty());
+  fields["where_clause"] = data::WhereClauseOf(view);
+  return fields;
 }
 
 std::string_view KindName(ColumnKind kind) {
@@ -333,6 +346,10 @@ void AddSchemaRows(const data::Schema& schema, const std::vector<SystemTablePtr>
     }
     return;
   }
+  for (const auto& [id, view] : schema.views()) {
+    if (name == "views") out->Add(FieldsOfView(*view));
+    if (name == "columns") AddColumns(*view->shown, out);
+  }
   if (name != "tables" && name != "columns" && name != "dropped_columns" && name != "indexes") {
     return;
   }
@@ -343,7 +360,7 @@ void AddSchemaRows(const data::Schema& schema, const std::vector<SystemTablePtr>
     if (!IsVirtualKeyspace(table->keyspace)) tables.push_back(table);
   }
   for (const SystemTablePtr& table : tables) {
-    if (name == "tables") AddTable(*table, out);
+    if (name == "tables") out->Add(FieldsOfTable(*table));
     if (name == "columns") AddColumns(*table, out);
     if (name == "indexes") AddIndexes(*table, out);
     if (name == "dropped_columns") AddDroppedColumns(*table, out);

@@ -10,6 +10,7 @@
 #include "base/strings.h"
 #include "coordinator/count/increments.h"
 #include "cql/rows.h"
+#include "data/schema/views.h"
 #include "data/source.h"
 #include "data/vector_source.h"
 
@@ -121,6 +122,7 @@ base::Task<absl::StatusOr<std::vector<std::string>>> MemorySchemaService::Apply(
                                                                                 base::Deadline) {
   const ring::ClusterState::Ptr current = state_.Get();
   THOLOS_CO_ASSIGN_OR_RETURN(data::Schema next, change(current->schema(), clock_.WallMicros()));
+  THOLOS_CO_ASSIGN_OR_RETURN(next, data::WithViewsInStep(next, clock_.WallMicros()));
   std::vector<ring::NodeInfo> nodes;
   for (const auto& [id, node] : current->nodes()) nodes.push_back(node);
   state_.Set(ring::ClusterState::Make(current->epoch() + 1, std::move(nodes),

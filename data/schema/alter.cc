@@ -10,6 +10,7 @@
 #include "data/schema/constraints.h"
 #include "data/schema/indexes.h"
 #include "data/schema/validate.h"
+#include "data/schema/views.h"
 #include "data/types/type_rules.h"
 
 namespace tholos::data {
@@ -144,6 +145,7 @@ absl::StatusOr<TableSchema> RenameColumns(
     for (Constraint& constraint : constraints)
       if (constraint.column == from) constraint.column = to;
     SetConstraints(constraints, &table);
+    RenameViewColumn(from, to, &table);
     column->name = to;
   }
   THOLOS_RETURN_IF_ERROR(ValidateTable(table));

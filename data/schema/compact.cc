@@ -8,6 +8,7 @@
 #include "data/schema/constraints.h"
 #include "data/schema/indexes.h"
 #include "data/schema/transactional.h"
+#include "data/schema/views.h"
 
 namespace tholos::data {
 namespace {
@@ -67,7 +68,9 @@ OptionMap ExtensionsOfUsers(const TableSchema& table) {
   extensions.erase(kCdcExtension);
   extensions.erase(kConstraintsExtension);
   extensions.erase(kTransactionalMode);
-  std::erase_if(extensions, [](const auto& one) { return IsIndexExtension(one.first); });
+  std::erase_if(extensions, [](const auto& one) {
+    return IsIndexExtension(one.first) || IsViewExtension(one.first);
+  });
   return extensions;
 }
 

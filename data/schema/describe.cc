@@ -11,6 +11,7 @@
 #include "data/schema/schema.h"
 #include "data/schema/tombstone_gc.h"
 #include "data/schema/transactional.h"
+#include "data/schema/views.h"
 
 namespace tholos::data {
 namespace {
@@ -145,6 +146,20 @@ std::string DescribeTable(const TableSchema& table) {
   return base::StrCat("CREATE TABLE ", QuoteName(table.keyspace), ".", QuoteName(table.name),
                       " (\n", absl::StrJoin(lines, ",\n"), "\n) WITH ",
                       absl::StrJoin(OptionsOf(table), "\n    AND "), ";");
+}
+
+std::string DescribeView(const View& view) {
+  const TableSchema& shown = *view.shown;
+  std::vector<std::string> columns;
+  for (const ColumnSchema& column : shown.columns) columns.push_back(QuoteName(column.name));
+  if (view.definition.selected.empty() && !view.table->has_static()) columns = {"*"};
+  std::vector<std::string> options = OptionsOf(shown);
+  std::erase(options, "default_time_to_live = 0");
+  const std::string keyspace = QuoteName(shown.keyspace) + ".";
+  return base::StrCat("CREATE MATERIALIZED VIEW ", keyspace, QuoteName(shown.name),
+                      " AS\n    SELECT ", absl::StrJoin(columns, ", "), "\n    FROM ", keyspace,
+                      QuoteName(view.table->name), "\n    WHERE ", WhereClauseOf(view), "\n    ",
+                      PrimaryKey(shown), "\n WITH ", absl::StrJoin(options, "\n    AND "), ";");
 }
 
 std::string DescribeTableWithInternals(const TableSchema& table) {

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -77,6 +78,9 @@ struct TableSchema {
   friend bool operator==(const TableSchema&, const TableSchema&) = default;
 };
 
+struct View;  // views.h
+using ViewPtr = std::shared_ptr<const View>;
+
 struct KeyspaceSchema {
   std::string name;
   // As CQL gives it: "class" -> "SimpleStrategy", "replication_factor" -> "3".
@@ -124,6 +128,12 @@ class Schema {
   std::vector<std::shared_ptr<const TableSchema>> tables() const;
   // Those that others consist of first, else by name: in this order they can be made again.
   std::vector<std::shared_ptr<const UserType>> types(std::string_view keyspace) const;
+
+  // Materialized views, by the id of View::shown.
+  const std::map<TableId, ViewPtr>& views() const;
+  ViewPtr FindView(const TableId& shown) const;
+  ViewPtr FindView(std::string_view keyspace, std::string_view name) const;
+  std::span<const ViewPtr> ViewsOf(const TableId& table) const;
 
   // Whether the table of this name and id was dropped: what is left of it may be removed. False for
   // one that was never heard of.

@@ -358,4 +358,18 @@ absl::StatusOr<Schema::State> Schema::State::Decode(std::string_view bytes) {
   return state;
 }
 
+void PutSettings(std::string* out, const TableSchema& table) {
+  base::PutBytes(out, table.comment);
+  PutNonNegative(out, table.gc_grace_seconds);
+  PutTableOptions(out, table.options);
+}
+
+TableSchema TakeSettings(base::Reader* in) {
+  TableSchema table;
+  table.comment = in->Bytes();
+  table.gc_grace_seconds = TakeNonNegative<int64_t>(in);
+  table.options = TakeTableOptions(in);
+  return table;
+}
+
 }  // namespace tholos::data

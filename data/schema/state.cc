@@ -85,6 +85,7 @@ void Schema::State::Finish() {
       visible_tables[keyspace][name] = std::move(resolved);
     }
   }
+  DeriveViews();
   EncodeChanged(&types);
   EncodeChanged(&tables);
   digest = base::Checksum64(Encode());

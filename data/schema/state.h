@@ -48,12 +48,15 @@ struct Schema::State {
   Visible<UserType> visible_types;
   Visible<TableSchema> visible_tables;
   std::map<TableId, std::shared_ptr<const TableSchema>> visible_by_id;
+  std::map<TableId, ViewPtr> views;
+  std::map<TableId, std::vector<ViewPtr>> views_by_table;
   uint64_t digest = 0;
 
   // To be changed: without what Finish derives of all together.
   State Draft() const;
   // Removes what a drop of its keyspace took, and derives the rest.
   void Finish();
+  void DeriveViews();
 
   bool IsVisible(std::string_view keyspace) const;
   std::string Encode() const;  // after Finish
@@ -65,5 +68,9 @@ struct Schema::State {
 std::string EncodeEntity(const std::optional<KeyspaceSchema>& keyspace);
 std::string EncodeEntity(const std::shared_ptr<const TableSchema>& table);
 std::string EncodeEntity(const std::shared_ptr<const UserType>& type);
+
+// A table's comment, gc_grace_seconds and options.
+void PutSettings(std::string* out, const TableSchema& table);
+TableSchema TakeSettings(base::Reader* in);
 
 }  // namespace tholos::data

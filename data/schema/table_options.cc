@@ -19,6 +19,7 @@
 #include "data/schema/schema.h"
 #include "data/schema/tombstone_gc.h"
 #include "data/schema/transactional.h"
+#include "data/schema/views.h"
 #include "data/types/shown.h"
 
 namespace tholos::data {
@@ -158,6 +159,7 @@ absl::Status SetTableOption(std::string_view name, const OptionValue& value, Tab
   if (name == "extensions") {
     SetCompact(IsCompact(*table), &changed);
     KeepIndexes(*table, &changed);
+    SetViewDefinitions(ViewDefinitionsOf(*table), &changed);
     SetConstraints(ConstraintsOf(*table), &changed);
     SetTransactionalMode(TransactionalModeOf(*table), &changed);
     SetCdcLimits(CdcLimitsOf(*table), &changed);

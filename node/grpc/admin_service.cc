@@ -12,6 +12,7 @@
 #include "cluster/metadata_log.h"
 #include "cluster/ring_mover.h"
 #include "coordinator/system_schema.h"
+#include "data/schema/views.h"
 #include "node/errands.h"
 #include "node/grpc/backup_calls.h"
 #include "node/grpc/metadata_calls.h"
@@ -445,6 +446,11 @@ class AdminService : public pb::Admin::CallbackService {
       message->set_create_statement(data::DescribeKeyspace(*keyspace));
       for (const auto& table : cluster->schema().tables(keyspace->name)) {
         if (!coordinator::IsHiddenTable(table->name)) FillTable(*table, message->add_tables());
+        for (const data::ViewPtr& view : cluster->schema().ViewsOf(table->id)) {
+          pb::SchemaTable* shown = message->add_views();
+          FillTable(*view->shown, shown);
+          shown->set_create_statement(data::DescribeView(*view));
+        }
       }
     }
     co_return absl::OkStatus();
@@ -452,7 +458,7 @@ class AdminService : public pb::Admin::CallbackService {
 
   absl::StatusOr<data::TableId> FindTable(const std::string& keyspace,
                                           const std::string& name) const {
-    const auto table = deps_.node.cluster()->schema().FindTable(keyspace, name);
+    const auto table = data::FindStored(deps_.node.cluster()->schema(), keyspace, name);
     if (table == nullptr)
       return base::InvalidRequest(base::StrCat("there is no table ", keyspace, ".", name));
     return table->id;

@@ -9,6 +9,7 @@
 #include "base/errors.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
+#include "coordinator/views/upkeep.h"
 #include "cql/system_tables.h"
 #include "data/key.h"
 #include "gossip/gossip_state.h"
@@ -30,7 +31,8 @@ absl::StatusOr<std::vector<TablePtr>> FindTables(const data::Schema& schema,
   for (const data::KeyspaceSchema* each : schema.keyspaces()) {
     if (!keyspace.empty() && each->name != keyspace) continue;
     for (const TablePtr& table : schema.tables(each->name)) {
-      if (name.empty() || table->name == name) found.push_back(table);
+      if (name.empty() || table->name == name || table->name == data::EntriesName(name))
+        found.push_back(table);
     }
   }
   if (found.empty() && !name.empty())
@@ -139,7 +141,7 @@ Task<absl::Status> FillGossip(Node& node, v1::GetGossipResponse& response) {
 Task<absl::Status> FillReplicas(Node& node, const v1::GetReplicasRequest& request,
                                 v1::GetReplicasResponse& response) {
   const ring::ClusterState::Ptr cluster = node.cluster();
-  const TablePtr table = cluster->schema().FindTable(request.keyspace(), request.table());
+  const TablePtr table = data::FindStored(cluster->schema(), request.keyspace(), request.table());
   if (table == nullptr) {
     co_return base::InvalidRequest(
         base::StrCat("there is no table ", request.keyspace(), ".", request.table()));
@@ -205,6 +207,14 @@ Task<absl::Status> FillActivity(Node& node, v1::GetActivityResponse& response) {
     }
     message->set_read_bytes(running.read_bytes);
     message->set_input_bytes(running.input_bytes);
+  }
+  for (const auto& [id, view] : cluster->schema().views()) {
+    v1::ViewStatus* message = response.add_views();
+    message->set_keyspace(view->shown->keyspace);
+    message->set_view(view->shown->name);
+    message->set_complete(view->build.complete);
+    message->set_built_share(coordinator::BuiltShareOf(*view));
+    message->set_problem(view->build.problem);
   }
   for (const storage::IndexBuild& build : activity.index_builds) {
     const TablePtr table = cluster->schema().FindTable(build.table);

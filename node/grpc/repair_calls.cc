@@ -10,6 +10,7 @@
 #include "base/strings.h"
 #include "coordinator/coordinator_impl.h"
 #include "coordinator/repair/range_repair.h"
+#include "data/schema/views.h"
 #include "proto/tholos/v1/admin.pb.h"
 #include "repair/service.h"
 
@@ -29,7 +30,7 @@ absl::StatusOr<data::TableId> TableToRepair(Node& node, const std::string& keysp
                                             const std::string& name) {
   if (node.life() != Node::Life::kServing)
     return absl::FailedPreconditionError("the node was drained: it has left the others");
-  const auto table = node.cluster()->schema().FindTable(keyspace, name);
+  const auto table = data::FindStored(node.cluster()->schema(), keyspace, name);
   if (table == nullptr)
     return base::InvalidRequest(base::StrCat("there is no table ", keyspace, ".", name));
   return table->id;

@@ -3,6 +3,7 @@
 #include "backup/text.h"
 #include "data/schema/indexes.h"
 #include "data/schema/tombstone_gc.h"
+#include "data/schema/views.h"
 #include "data/types/quote_name.h"
 #include "node/monitor/doctor.h"
 #include "node/node_options.h"
@@ -199,6 +200,18 @@ void CheckAutoCompactionOf(Examination& exam, const data::TableSchema& table,
             table.keyspace});
 }
 
+void CheckViewBuilds(Examination& exam) {
+  for (const auto& [id, view] : exam.state->schema().views()) {
+    if (!view->build.problem.empty())
+      exam.Add(*view->shown, {Finding::kWarning,
+                              "view_build_waits",
+                              "",
+                              "the view refuses reads, and its build waits: " + view->build.problem,
+                              "The build goes on by itself once the cause is gone.",
+                              {"tholos tasks"}});
+  }
+}
+
 void CheckPaxosVotes(Examination& exam) {
   const replica::RepairState& repair = exam.node.repair().state();
   if (!repair.awaits_peers()) return;
@@ -246,6 +259,7 @@ base::Task<void> CheckTables(Examination* exam) {
          {exam->Tool("repair scrub " + ShellWord(table->QualifiedName()))}});
   }
   CheckPaxosVotes(*exam);
+  CheckViewBuilds(*exam);
   if (exam->node.restoring())
     exam->Add({Finding::kWarning,
                "node_restoring",

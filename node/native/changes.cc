@@ -1,5 +1,6 @@
 #include "node/native/changes.h"
 #include "coordinator/system_schema.h"
+#include "data/schema/views.h"
 
 #include <algorithm>
 #include <string>
@@ -73,6 +74,13 @@ Named<data::TableSchema> TablesOf(const data::Schema& schema) {
   return tables;
 }
 
+Named<data::TableSchema> ViewsOf(const data::Schema& schema) {
+  Named<data::TableSchema> views;
+  for (const auto& [id, view] : schema.views())
+    views[{view->shown->keyspace, view->shown->name}] = view->shown;
+  return views;
+}
+
 Named<data::UserType> TypesOf(const data::Schema& schema) {
   Named<data::UserType> types;
   for (const data::KeyspaceSchema* keyspace : schema.keyspaces()) {
@@ -120,8 +128,10 @@ void AddSchema(const data::Schema& before, const data::Schema& after, std::vecto
   const auto old_tables = TablesOf(before);
   const auto new_tables = TablesOf(after);
   AddNew("TYPE", old_types, new_types, out);
+  AddGone("TABLE", ViewsOf(before), ViewsOf(after), out);
   AddNew("TABLE", old_tables, new_tables, out);
   AddGone("TABLE", old_tables, new_tables, out);
+  AddNew("TABLE", ViewsOf(before), ViewsOf(after), out);
   AddGone("TYPE", old_types, new_types, out);
   for (const data::KeyspaceSchema* keyspace : before.keyspaces()) {
     if (after.FindKeyspace(keyspace->name) == nullptr) {

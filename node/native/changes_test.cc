@@ -1,5 +1,6 @@
 #include "node/native/changes.h"
 
+#include "data/schema/views.h"
 #include "gtest/gtest.h"
 
 namespace tholos::node::native {
@@ -82,6 +83,11 @@ TEST(NativeChanges, TheSchemaChanges) {
   EXPECT_EQ(Changes(view(table), view(WithTable(keyspace, "two"))), Lines{"UPDATED TABLE k.t"});
   EXPECT_EQ(Changes(view(table), view(none)), (Lines{"DROPPED TABLE k.t", "DROPPED KEYSPACE k"}));
   EXPECT_EQ(Changes(view(table), view(table)), Lines{});
+  data::TableSchema viewed = *table.FindTable("k", "t");
+  data::SetViewDefinitions({{.name = "a", .key = {{viewed.columns[0].name, true}}}}, &viewed);
+  EXPECT_EQ(
+      Changes(view(keyspace), view(*data::WithViewsInStep(*keyspace.WithTable(viewed, 20), 20))),
+      (Lines{"CREATED TABLE k.t", "CREATED TABLE k.a"}));
   data::UserType type;
   type.keyspace = "k";
   type.name = "u";

@@ -166,8 +166,6 @@ ALTER TABLE t ADD x int;
 -- UPDATED TABLE ks.t
 CREATE TYPE address (street text);
 -- CREATED TYPE ks.address
-CREATE MATERIALIZED VIEW mv AS SELECT * FROM t;
--- error invalid: line 1:1 CREATE MATERIALIZED VIEW is not supported yet
 GRANT SELECT ON t TO me;
 -- error invalid: Role me doesn't exist
 

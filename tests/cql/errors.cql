@@ -15,12 +15,6 @@ CREATE CUSTOM INDEX ON t (v) USING 'StorageAttachedIndex' WITH OPTIONS = {'a': '
 -- error config: Properties specified [a] are not understood by StorageAttachedIndex
 DROP INDEX i;
 -- UPDATED TABLE ks.t
-CREATE MATERIALIZED VIEW v AS SELECT * FROM t WHERE k IS NOT NULL AND c IS NOT NULL PRIMARY KEY (c, k);
--- error invalid: line 1:1 CREATE MATERIALIZED VIEW is not supported yet
-ALTER MATERIALIZED VIEW v WITH comment = 'x';
--- error invalid: line 1:1 ALTER MATERIALIZED VIEW is not supported yet
-DROP MATERIALIZED VIEW v;
--- error invalid: line 1:1 DROP MATERIALIZED VIEW is not supported yet
 CREATE FUNCTION f (a int) RETURNS NULL ON NULL INPUT RETURNS int LANGUAGE java AS 'return a;';
 -- error invalid: line 1:1 CREATE FUNCTION is not supported yet
 CREATE OR REPLACE FUNCTION f (a int) CALLED ON NULL INPUT RETURNS int LANGUAGE java AS $$ return a; $$;
@@ -162,9 +156,9 @@ DELETE v[ FROM t WHERE k = 1;
 DELETE FROM t USING TTL 1 WHERE k = 1;
 -- error syntax: line 1:21 expected TIMESTAMP, found 'TTL'
 CREATE;
--- error syntax: line 1:7 expected KEYSPACE, SCHEMA, TABLE, COLUMNFAMILY, TYPE, INDEX, ROLE or USER, found ';'
+-- error syntax: line 1:7 expected KEYSPACE, SCHEMA, TABLE, COLUMNFAMILY, TYPE, INDEX, ROLE, USER or MATERIALIZED, found ';'
 CREATE x;
--- error syntax: line 1:8 expected KEYSPACE, SCHEMA, TABLE, COLUMNFAMILY, TYPE, INDEX, ROLE or USER, found 'x'
+-- error syntax: line 1:8 expected KEYSPACE, SCHEMA, TABLE, COLUMNFAMILY, TYPE, INDEX, ROLE, USER or MATERIALIZED, found 'x'
 CREATE TABLE;
 -- error syntax: line 1:13 expected IF or a table name, found ';'
 CREATE TABLE x;
@@ -202,7 +196,7 @@ CREATE TYPE x ();
 CREATE TYPE x (a);
 -- error syntax: line 1:17 expected a type, found ')'
 ALTER;
--- error syntax: line 1:6 expected KEYSPACE, SCHEMA, TABLE, COLUMNFAMILY, TYPE, ROLE or USER, found ';'
+-- error syntax: line 1:6 expected KEYSPACE, SCHEMA, TABLE, COLUMNFAMILY, TYPE, ROLE, USER or MATERIALIZED, found ';'
 ALTER TABLE;
 -- error syntax: line 1:12 expected IF or a table name, found ';'
 ALTER TABLE t;
@@ -228,9 +222,9 @@ ALTER TYPE x RENAME a;
 ALTER KEYSPACE ks;
 -- error syntax: line 1:18 expected WITH, found ';'
 DROP;
--- error syntax: line 1:5 expected KEYSPACE, SCHEMA, TABLE, COLUMNFAMILY, TYPE, INDEX, ROLE or USER, found ';'
+-- error syntax: line 1:5 expected KEYSPACE, SCHEMA, TABLE, COLUMNFAMILY, TYPE, INDEX, ROLE, USER or MATERIALIZED, found ';'
 DROP x;
--- error syntax: line 1:6 expected KEYSPACE, SCHEMA, TABLE, COLUMNFAMILY, TYPE, INDEX, ROLE or USER, found 'x'
+-- error syntax: line 1:6 expected KEYSPACE, SCHEMA, TABLE, COLUMNFAMILY, TYPE, INDEX, ROLE, USER or MATERIALIZED, found 'x'
 DROP TABLE;
 -- error syntax: line 1:11 expected IF or a table name, found ';'
 DROP TABLE IF t;

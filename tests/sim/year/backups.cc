@@ -199,6 +199,7 @@ Task<void> Backups::Audit() {
     for (const int n : world_.Serving()) co_await CheckCopy(n, Level::kOne);
   }
   co_await CheckCopy(world_.AnyNode(), Level::kQuorum);
+  if (world_.Has(Feature::kViews)) co_await DropWithViews(world_, "copy");
   (void)co_await world_.Execute("DROP TABLE IF EXISTS y.copy");
   copy_.reset();
 }
@@ -228,6 +229,7 @@ Task<void> Backups::Finish() {
   job_->may_fail = false;
   co_await AwaitJob();
   co_await Audit();
+  if (world_.Has(Feature::kViews)) co_await DropWithViews(world_, "copy");
   (void)co_await world_.Execute("DROP TABLE IF EXISTS y.copy");
   world_.ResumeClients();
 }

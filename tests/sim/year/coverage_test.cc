@@ -69,7 +69,7 @@ struct FeatureSet {
 
 TEST(YearCoverageTest, EveryStatementAndEveryCommandThatChangesANodeIsSent) {
   const std::vector<FeatureSet> sets = {
-      {{"deletes", "batches", "indexes", "truncate", "recreate", "catalog", "maintenance",
+      {{"deletes", "batches", "indexes", "views", "truncate", "recreate", "catalog", "maintenance",
         "replication", "fewer_replicas", "lwt"},
        {"Restore", "Drain", "Compact", "SetAutoCompaction", "SetTraceProbability", "SetRepair"}},
       {{"backups"}, {"CreateBackup", "RestoreTables", "SnapshotCluster", "CancelBackupJobs"}},

@@ -31,6 +31,7 @@ constexpr FeatureInfo kFeatureTable[] = {
     {kCatalog, "catalog", 0.2, "Keyspaces, types, columns and roles are created, changed and dropped."},
     {kWatch, "watch", 0.3, "The tables have change logs, and consumers of Watch keep copies of them."},
     {kTransactions, "transactions", 0.3, "Clients transfer money and append to lists in transactions over several partitions."},
+    {kViews, "views", 0.25, "Clients read materialized views, which are created, altered and dropped."},
 
     {kJoin, "join", 0.5, "One or two nodes bootstrap."},
     {kDecommission, "decommission", 0.5, "One or two nodes are decommissioned."},

@@ -33,6 +33,7 @@ enum class Feature : uint8_t {
   kCatalog,
   kWatch,
   kTransactions,
+  kViews,
   // The operator's actions.
   kJoin,
   kDecommission,

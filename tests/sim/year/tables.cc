@@ -115,7 +115,9 @@ Task<void> Tables::Modify(RequestPtr request, std::vector<Modification> parts,
       part.model->Add(std::move(change));
     }
   }
+  for (const Modification& part : parts) ++writes_[part.model].first;
   const Answer answer = co_await world_.Send(request, options);
+  for (const Modification& part : parts) ++writes_[part.model].second;
   if (options.timestamp.has_value())
     base::StrAppend(&request->answer, " (timestamp ", TimeText(*options.timestamp), ")");
   if (answer.status.ok()) ++world_.report().acknowledged;
@@ -150,10 +152,12 @@ Task<void> Tables::EmptyTable() {
   world_.Note(text);
   std::vector<Wipe>& wipes = world_.timeline().wipes[table];
   wipes.push_back({.began = world_.now(), .drops = drops});
+  const bool has_views = drops && table == "cells" && world_.Has(Feature::kViews);
+  if (has_views) co_await DropWithViews(world_, table);
   const RequestPtr first = world_.NewRequest(world_.AnyNode(), Level::kQuorum, text);
   Answer answer = co_await world_.Send(first, {.timeout = absl::Seconds(5)});
   slow.reset();
-  if (first->result == Result::kNotApplied) {
+  if (first->result == Result::kNotApplied && !has_views) {
     wipes.pop_back();
     world_.Note(text + " was not applied");
     co_return;

@@ -18,6 +18,8 @@ namespace tholos::sim::year {
 
 // The CREATE TABLE statement of cells, ledger, counters or locks.
 std::string DefinitionOf(const std::string& table);
+// Drops `cells` or its restored `copy`, and their views.
+Task<void> DropWithViews(World& world, std::string table);
 // The bytes of a bigint.
 int64_t NumberOf(std::string_view bytes);
 
@@ -38,6 +40,9 @@ class Tables {
   Task<void> WriteCells();
   Task<void> ReadCells();
   Task<void> SearchCells();
+
+  // tables_views.cc
+  Task<void> UseViews();
 
   // tables_ledger.cc
   Task<void> WriteLedger();
@@ -92,6 +97,9 @@ class Tables {
   Modification AnyModification(int64_t partition, std::optional<Micros> timestamp);
   Modification AnyDelete(int64_t partition, const std::string& with);
   Modification AnyCollectionUpdate(int64_t partition, const std::string& with);
+  Task<void> ReadViewByRow(int64_t row);
+  // Returns what is wrong.
+  Task<std::string> ReadViewByValue(int64_t partition, int64_t row);
   Modification LedgerInsert(const LedgerRow& row);
   LedgerRow NewLedgerRow(int64_t partition);
   Task<void> InsertIfNotExists();
@@ -106,6 +114,8 @@ class Tables {
   World& world_;
   std::deque<CellModel> cells_;
   std::deque<CellModel> ledger_;
+  // How many writes to each partition have begun and ended.
+  std::map<const CellModel*, std::pair<int, int>> writes_;
   std::deque<Counters> counters_;
   std::vector<size_t> hot_counters_;
   std::vector<LedgerRow> deletable_;

@@ -129,7 +129,9 @@ Task<void> Tables::WriteCells() {
         AnyModification(partition, in_text ? std::exchange(options.timestamp, {}) : std::nullopt));
     text = parts[0].text;
   }
-  co_await Modify(world_.NewRequest(n, WriteLevel(), text), std::move(parts), options);
+  // After a write at a lower level, a view may lack a row that a read of the table has happened to find.
+  const Level level = world_.Has(Feature::kViews) ? Level::kQuorum : WriteLevel();
+  co_await Modify(world_.NewRequest(n, level, text), std::move(parts), options);
 }
 
 Task<void> Tables::ReadCells() {
