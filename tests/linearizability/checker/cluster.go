@@ -84,7 +84,7 @@ func (c *cluster) start(n *node) error {
 		return err
 	}
 	program := "tholosd"
-	if c.mutant != "" {
+	if c.mutant != "" && c.mutant != mixedReads {
 		program = "tholosd-mutants"
 	}
 	command := n.space.command(filepath.Join(c.bin, program), "--data", path, "--listen", n.space.address,

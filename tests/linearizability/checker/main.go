@@ -150,7 +150,7 @@ func test(c *cluster, run workload, length time.Duration) (string, error) {
 func main() {
 	c := &cluster{}
 	flag.StringVar(&c.bin, "bin", "build/bin", "the directory of tholosd, tholosd-mutants and tholos")
-	flag.StringVar(&c.mutant, "mutant", "", "a seeded bug of tholosd-mutants, which the run must catch")
+	flag.StringVar(&c.mutant, "mutant", "", "a seeded bug of tholosd-mutants, or mixed_reads, which the run must catch")
 	seconds := flag.Int("seconds", 300, "the length of the run")
 	name := flag.String("workload", "lwt", "lwt or transactions")
 	flag.Parse()

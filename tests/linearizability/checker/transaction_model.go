@@ -22,9 +22,12 @@ const (
 	conditional
 	singleKeyLWT
 	singleKeyRead
+	ordinaryRead
+	ordinaryReadWithIn
 )
 
-var transactionKindNames = [...]string{"read-only", "blind", "read-and-write", "conditional", "LWT", "SERIAL read"}
+var transactionKindNames = [...]string{"read-only", "blind", "read-and-write", "conditional", "LWT", "SERIAL read",
+	"read at ONE", "IN at ONE"}
 
 const noSource = -1
 

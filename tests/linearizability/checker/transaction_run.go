@@ -57,7 +57,8 @@ func (r *transactionRecorder) record(c *cluster, length time.Duration, nemesis f
 	return histories, err
 }
 
-// report prints the outcomes, and returns how often the least successful kind of request was applied.
+// report prints the outcomes, and returns how often the least successful kind of request was applied. Ordinary reads
+// count twice, because only a third of the groups get them.
 func (r *transactionRecorder) report() (appliedMin int) {
 	fmt.Printf("%d groups of %d keys\n", len(r.groups), groupSize)
 	appliedMin = r.outcomes[0][applied]
@@ -67,13 +68,16 @@ func (r *transactionRecorder) report() (appliedMin int) {
 			fmt.Printf(" %6d %s", counts[outcome], name)
 		}
 		fmt.Println()
+		if k := transactionKind(kind); k == ordinaryRead || k == ordinaryReadWithIn {
+			counts[applied] *= 2
+		}
 		appliedMin = min(appliedMin, counts[applied])
 	}
 	return appliedMin
 }
 
 func testTransactions(c *cluster, length time.Duration) (violation string, err error) {
-	if err := setUp(c, transactionSchema...); err != nil {
+	if err := setUp(c, transactionSchema(c.mutant)...); err != nil {
 		return "", err
 	}
 	r := &transactionRecorder{start: time.Now()}

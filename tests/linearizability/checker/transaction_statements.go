@@ -9,20 +9,43 @@ import (
 	gocql "github.com/apache/cassandra-gocql-driver/v2"
 )
 
-var transactionSchema = []string{
-	"CREATE KEYSPACE IF NOT EXISTS other WITH " + replication(3),
-	"CREATE TABLE IF NOT EXISTS linear.even (p int PRIMARY KEY, v bigint)",
-	"CREATE TABLE IF NOT EXISTS linear.odd (p int PRIMARY KEY, v bigint)",
-	"CREATE TABLE IF NOT EXISTS other.odd (p int PRIMARY KEY, v bigint)",
+// This mutant is in the schema, and runs on tholosd: the table that should be 'full' does not order ordinary reads.
+const mixedReads = "mixed_reads"
+
+func transactionSchema(mutant string) []string {
+	mode := "full"
+	if mutant == mixedReads {
+		mode = mixedReads
+	}
+	return []string{
+		"CREATE KEYSPACE IF NOT EXISTS other WITH " + replication(3),
+		"CREATE TABLE IF NOT EXISTS linear.even (p int PRIMARY KEY, v bigint)",
+		"CREATE TABLE IF NOT EXISTS linear.odd (p int PRIMARY KEY, v bigint)",
+		"CREATE TABLE IF NOT EXISTS other.odd (p int PRIMARY KEY, v bigint)",
+		"CREATE TABLE IF NOT EXISTS linear.ordered (p int PRIMARY KEY, v bigint) WITH transactional_mode = '" + mode + "'",
+	}
 }
 
-// locate spreads a group over two tables. Those of every second group are in different keyspaces.
+// A layout says which tables have the keys of a group.
+type layout int
+
+const (
+	twoTables layout = iota
+	twoKeyspaces
+	fullTable // Only these groups get ordinary reads.
+	layoutCount
+)
+
+func (g *group) layout() layout { return layout(g.number) % layoutCount }
+
 func (g *group) locate(key int) (table string, partitionKey int) {
 	partitionKey = g.number*groupSize + key
 	switch {
+	case g.layout() == fullTable:
+		return "linear.ordered", partitionKey
 	case key%2 == 0:
 		return "linear.even", partitionKey
-	case g.number%2 == 0:
+	case g.layout() == twoTables:
 		return "linear.odd", partitionKey
 	}
 	return "other.odd", partitionKey
@@ -75,7 +98,11 @@ func (t transaction) text(g *group) string {
 func (t transaction) send(session *gocql.Session, g *group, commit gocql.Consistency) (result transactionResult, err error) {
 	switch t.kind {
 	case singleKeyRead:
-		return t.sendSerialRead(session, g)
+		return t.sendRead(session, g, gocql.Serial)
+	case ordinaryRead:
+		return t.sendRead(session, g, gocql.One)
+	case ordinaryReadWithIn:
+		return t.sendReadWithIn(session, g)
 	case singleKeyLWT:
 		return t.sendLWT(session, g, commit)
 	}
@@ -89,14 +116,29 @@ func (t transaction) send(session *gocql.Session, g *group, commit gocql.Consist
 	return result, err
 }
 
-func (t transaction) sendSerialRead(session *gocql.Session, g *group) (result transactionResult, err error) {
+func (t transaction) sendRead(session *gocql.Session, g *group, level gocql.Consistency) (result transactionResult, err error) {
 	key := t.reads[0]
 	table, p := g.locate(key)
-	err = session.Query("SELECT v FROM "+table+" WHERE p = ?", p).Consistency(gocql.Serial).Scan(&result.seen[key])
+	err = session.Query("SELECT v FROM "+table+" WHERE p = ?", p).Consistency(level).Scan(&result.seen[key])
 	if errors.Is(err, gocql.ErrNotFound) {
 		return result, nil
 	}
 	return result, err
+}
+
+// sendReadWithIn requires that all keys are in one table.
+func (t transaction) sendReadWithIn(session *gocql.Session, g *group) (result transactionResult, err error) {
+	var table string
+	partitionKeys := make([]int, len(t.reads))
+	for i, key := range t.reads {
+		table, partitionKeys[i] = g.locate(key)
+	}
+	rows := session.Query("SELECT p, v FROM "+table+" WHERE p IN ?", partitionKeys).Consistency(gocql.One).Iter()
+	var p, v int64
+	for rows.Scan(&p, &v) {
+		result.seen[p%groupSize] = v
+	}
+	return result, rows.Close()
 }
 
 func (t transaction) sendLWT(session *gocql.Session, g *group, commit gocql.Consistency) (result transactionResult, err error) {

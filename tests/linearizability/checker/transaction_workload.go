@@ -56,11 +56,15 @@ func someWrites(keys, sources []int) (writes []assignment) {
 }
 
 // randomTransaction picks the keys to read and to write independently, so that write skew can show.
-func randomTransaction(latest groupValues) transaction {
-	t := transaction{kind: pick([]transactionKind{readOnly, blindWrite, readAndWrite, readAndWrite, conditional,
-		conditional, singleKeyLWT, singleKeyRead})}
+func randomTransaction(g *group) transaction {
+	kinds := []transactionKind{readOnly, blindWrite, readAndWrite, readAndWrite, conditional, conditional, singleKeyLWT,
+		singleKeyRead}
+	if g.layout() == fullTable {
+		kinds = append(kinds, ordinaryRead, ordinaryRead, ordinaryRead, ordinaryReadWithIn, ordinaryReadWithIn, ordinaryReadWithIn)
+	}
+	t := transaction{kind: pick(kinds)}
 	switch t.kind {
-	case readOnly:
+	case readOnly, ordinaryReadWithIn:
 		t.reads = someKeys(2)
 	case blindWrite:
 		t.writes = someWrites(someKeys(2), nil)
@@ -70,12 +74,12 @@ func randomTransaction(latest groupValues) transaction {
 	case singleKeyLWT:
 		t.reads = []int{rand.IntN(groupSize)}
 		t.writes = []assignment{{t.reads[0], freshValue(), noSource}}
-	case singleKeyRead:
+	case singleKeyRead, ordinaryRead:
 		t.reads = []int{rand.IntN(groupSize)}
 	}
 	if t.kind == conditional || t.kind == singleKeyLWT {
 		for _, key := range t.reads[:min(len(t.reads), 1+rand.IntN(2))] {
-			t.conditions = append(t.conditions, condition{key, latest[key]})
+			t.conditions = append(t.conditions, condition{key, g.latest[key]})
 		}
 	}
 	return t
@@ -91,7 +95,7 @@ func (r *transactionRecorder) next(client int) (*group, transaction) {
 		r.current[slot], r.groups = g, append(r.groups, g)
 	}
 	g.begun++
-	return g, randomTransaction(g.latest)
+	return g, randomTransaction(g)
 }
 
 func (r *transactionRecorder) performNext(session *gocql.Session, client int) error {
