@@ -27,6 +27,8 @@ class Channels {
 
   // On a channel of its own. Does not connect yet.
   std::shared_ptr<tholos::v1::Tholos::Stub> Open(const std::string& address);
+  // Only before other threads use this.
+  void SetCluster(std::string name) { login_.cluster = std::move(name); }
   const Login& login() const { return login_; }
   // Destroys what came back. Not on a thread of gRPC's, as Close.
   void Bury();
@@ -41,7 +43,7 @@ class Channels {
     size_t out = 0;
     std::vector<std::unique_ptr<Stub>> back;
   };
-  const Login login_;
+  Login login_;
   const std::shared_ptr<Yard> yard_;
 };
 

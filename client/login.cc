@@ -7,6 +7,7 @@
 #include <cstdlib>
 #include <cstring>
 #include <fstream>
+#include <map>
 #include <sstream>
 #include <utility>
 #include <vector>
@@ -19,32 +20,37 @@ namespace {
 
 namespace hooks = grpc::experimental;
 
+using CallMetadata = std::multimap<std::string, std::string>;
+
 class AddsLogin final : public hooks::Interceptor {
  public:
-  explicit AddsLogin(const std::string& authorization) : authorization_(authorization) {}
+  explicit AddsLogin(const CallMetadata& metadata) : metadata_(metadata) {}
   void Intercept(hooks::InterceptorBatchMethods* methods) override {
     if (methods->QueryInterceptionHookPoint(
             hooks::InterceptionHookPoints::PRE_SEND_INITIAL_METADATA)) {
-      methods->GetSendInitialMetadata()->emplace("authorization", authorization_);
+      methods->GetSendInitialMetadata()->insert(metadata_.begin(), metadata_.end());
     }
     methods->Proceed();
   }
 
  private:
-  const std::string& authorization_;  // of the factory, which lives as long as the channel
+  const CallMetadata& metadata_;  // of the factory, which lives as long as the channel
 };
 
 class AddsLoginToAll final : public hooks::ClientInterceptorFactoryInterface {
  public:
-  explicit AddsLoginToAll(const Login& login)
-      : authorization_(absl::StrCat(
-            "Basic ", absl::Base64Escape(absl::StrCat(login.user, ":", login.password)))) {}
+  explicit AddsLoginToAll(const Login& login) {
+    if (!login.user.empty())
+      metadata_.emplace("authorization", "Basic " + absl::Base64Escape(absl::StrCat(
+                                                        login.user, ":", login.password)));
+    if (!login.cluster.empty()) metadata_.emplace("tholos-cluster-bin", login.cluster);
+  }
   hooks::Interceptor* CreateClientInterceptor(hooks::ClientRpcInfo*) override {
-    return new AddsLogin(authorization_);
+    return new AddsLogin(metadata_);
   }
 
  private:
-  const std::string authorization_;
+  CallMetadata metadata_;
 };
 
 absl::StatusOr<std::string> ReadPem(const std::string& path) {
@@ -105,7 +111,8 @@ std::shared_ptr<grpc::Channel> OpenChannel(const std::string& address,
   // http_proxy and https_proxy are meant for the web. Only grpc_proxy asks for a proxy.
   grpc::ChannelArguments chosen = arguments;
   if (std::getenv("grpc_proxy") == nullptr) chosen.SetInt(GRPC_ARG_ENABLE_HTTP_PROXY, 0);
-  if (login.user.empty()) return grpc::CreateCustomChannel(address, credentials, chosen);
+  if (login.user.empty() && login.cluster.empty())
+    return grpc::CreateCustomChannel(address, credentials, chosen);
   std::vector<std::unique_ptr<hooks::ClientInterceptorFactoryInterface>> hooks_of_calls;
   hooks_of_calls.push_back(std::make_unique<AddsLoginToAll>(login));
   return hooks::CreateCustomChannelWithInterceptors(address, credentials, chosen,

@@ -18,6 +18,7 @@ struct Login {
   std::string user;  // empty: nobody in particular
   std::string password;
   std::shared_ptr<grpc::ChannelCredentials> credentials = nullptr;  // null: no TLS
+  std::string cluster = {};  // Nodes of another cluster refuse the calls. Empty: any.
 };
 
 // kInvalidArgument names the file that cannot be read.

@@ -476,7 +476,7 @@ absl::Status Serve(const Config& config, const std::string& config_file, Process
   const auto authenticator = AuthenticatorOfCalls(config, doors, **node);
   Logins logins({clock, *authenticator, (*node)->queries(), anonymous, audit->get(),
                  config.certificate_roles, &executor->background(),
-                 config.CertificateFile("ca.crt")});
+                 config.CertificateFile("ca.crt"), config.cluster_name});
   auto server = ClientServer::Start(
       std::move(grpc_options), {clock, *executor, **node, (*node)->queries(), logins},
       {*executor, clock, process_metrics, **node, log, drivers, logins, settings, open});

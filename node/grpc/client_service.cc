@@ -77,6 +77,7 @@ class ClientServiceImpl final : public ClientService, public Service {
   base::Task<void> RunTopology(grpc::ServerUnaryReactor* reactor,
                                const pb::TopologyRequest& request, pb::Topology& response,
                                Claim claim) {
+    claim.cluster.clear();  // The response names this cluster.
     const auto caller = co_await context_.logins().Identify(std::move(claim));
     if (caller.ok()) FillTopology(context_.node(), request, &response);
     reactor->Finish(ToGrpcStatus(caller.status()));

@@ -7,6 +7,7 @@
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
+#include "base/errors.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
 #include "rpc/tls/token.h"
@@ -56,6 +57,8 @@ Claim Claim::Of(const grpc::CallbackServerContext& call) {
   const auto& metadata = call.client_metadata();
   if (const auto found = metadata.find("authorization"); found != metadata.end())
     claim.authorization.assign(found->second.data(), found->second.size());
+  if (const auto found = metadata.find("tholos-cluster-bin"); found != metadata.end())
+    claim.cluster.assign(found->second.data(), found->second.size());
   // A name of a certificate that was not verified is none of these.
   const auto context = call.auth_context();
   if (context != nullptr && context->IsPeerAuthenticated()) {
@@ -66,6 +69,9 @@ Claim Claim::Of(const grpc::CallbackServerContext& call) {
 }
 
 base::Task<absl::StatusOr<Caller>> Logins::Identify(Claim claim) {
+  // This node has taken over an address. The error sends the client to its other nodes.
+  if (!claim.cluster.empty() && claim.cluster != deps_.cluster_name)
+    co_return base::Overloaded("this node belongs to another cluster");
   Caller caller{HostOf(claim.peer), cql::auth::Identity::Role(cql::auth::Identity::kAnonymous)};
   // Where nobody is asked who he is, nobody is refused for what he says.
   if (deps_.authenticator.class_name().empty()) co_return caller;

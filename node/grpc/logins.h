@@ -32,6 +32,7 @@ struct Claim {
   std::string authorization;  // empty: none
   std::string certificate;    // the name in the client's, which was verified; empty: none
   std::string call = {};      // what he asks for, for the audit log; empty: not said
+  std::string cluster = {};   // the name of the cluster that the client means; empty: any
 };
 
 struct Caller {
@@ -55,6 +56,7 @@ class Logins {
     // For tokens: where they are checked, and the PEM file of those who sign them; empty: there are none.
     base::Loop* background = nullptr;
     std::string authority = {};
+    std::string cluster_name = {};
   };
   explicit Logins(Deps deps) : deps_(std::move(deps)) {}
 

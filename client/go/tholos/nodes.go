@@ -46,22 +46,22 @@ type ring struct {
 }
 
 type view struct {
-	source      *node
-	clusterName string
-	local       []*node
-	others      []*node // local nodes that are reported as down, and contact points under other addresses
-	remote      []*node
-	rings       map[string]*ring
+	source *node
+	local  []*node
+	others []*node // local nodes that are reported as down, and contact points under other addresses
+	remote []*node
+	rings  map[string]*ring
 }
 
 // nodes does discovery, failure detection and routing. Each node has a goroutine, which probes it while it is silent or unreachable.
 type nodes struct {
-	config Config
-	ctx    context.Context
-	close  context.CancelFunc
-	view   atomic.Pointer[view]
-	picks  atomic.Uint32
-	found  chan *Error // the first topology, or the first lasting error
+	config      Config
+	ctx         context.Context
+	close       context.CancelFunc
+	view        atomic.Pointer[view]
+	clusterName atomic.Pointer[string]
+	picks       atomic.Uint32
+	found       chan *Error // the first topology, or the first lasting error
 
 	mutex sync.Mutex
 	all   map[string]*node
@@ -152,6 +152,9 @@ func (ns *nodes) add(address string, contact bool) *node {
 
 func (ns *nodes) revive(ctx context.Context, n *node) *Error {
 	if !n.link.Load().alive() {
+		if name := ns.clusterName.Load(); name != nil {
+			ctx = metadata.AppendToOutgoingContext(ctx, "tholos-cluster-bin", *name)
+		}
 		l, err := newLink(ctx, n.address, &ns.config)
 		if err != nil {
 			return errorf(codes.InvalidArgument, "%s: %v", n.address, err)
@@ -245,7 +248,8 @@ func (ns *nodes) install(source *node, topology *api.Topology) *Error {
 	if failure := ns.checkCluster(source, topology); failure != nil {
 		return failure
 	}
-	v := &view{source: source, clusterName: topology.ClusterName, rings: map[string]*ring{}}
+	ns.clusterName.Store(&topology.ClusterName)
+	v := &view{source: source, rings: map[string]*ring{}}
 	for _, n := range ns.all {
 		n.listed = false
 	}
@@ -279,8 +283,7 @@ func (ns *nodes) install(source *node, topology *api.Topology) *Error {
 }
 
 func (ns *nodes) checkCluster(source *node, topology *api.Topology) *Error {
-	old := ns.view.Load()
-	if old != nil && old.clusterName != topology.ClusterName {
+	if name := ns.clusterName.Load(); name != nil && *name != topology.ClusterName {
 		return errorf(codes.FailedPrecondition, "%s belongs to the cluster %s", source.address, topology.ClusterName)
 	}
 	self := slices.IndexFunc(topology.Nodes, func(each *api.TopologyNode) bool { return string(each.HostId) == string(topology.HostId) })
@@ -289,7 +292,7 @@ func (ns *nodes) checkCluster(source *node, topology *api.Topology) *Error {
 	}
 	source.datacenter = topology.Nodes[self].Datacenter
 	datacenter := cmp.Or(ns.config.Datacenter, source.datacenter)
-	if old == nil && !slices.ContainsFunc(topology.Nodes, func(each *api.TopologyNode) bool { return each.Datacenter == datacenter }) {
+	if ns.view.Load() == nil && !slices.ContainsFunc(topology.Nodes, func(each *api.TopologyNode) bool { return each.Datacenter == datacenter }) {
 		return errorf(codes.InvalidArgument, "the cluster has no datacenter %q", datacenter)
 	}
 	ns.config.Datacenter = datacenter

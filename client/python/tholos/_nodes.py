@@ -77,7 +77,7 @@ class Nodes:
             raise ValueError("a client certificate needs ca, certificate and key")
         self._credentials = None if pem[0] is None else grpc.ssl_channel_credentials(*pem)
         login = base64.b64encode(f"{settings.get('user')}:{settings.get('password', '')}".encode()).decode()
-        self.metadata = [("authorization", "Basic " + login)] if settings.get("user") else None
+        self.metadata: list[tuple[str, str | bytes]] = [("authorization", "Basic " + login)] if settings.get("user") else []
         self.closed = False
         self._datacenter = settings.get("datacenter", "")
         self._cluster_name: str | None = None
@@ -203,6 +203,8 @@ class Nodes:
             raise Error("FAILED_PRECONDITION", f"{source.address} belongs to the cluster {topology.cluster_name}")
         source.datacenter = next((each.datacenter for each in topology.nodes if each.host_id == topology.host_id), "")
         self._datacenter = self._datacenter or source.datacenter
+        if self._cluster_name is None:
+            self.metadata = list((dict(self.metadata) | {"tholos-cluster-bin": topology.cluster_name.encode()}).items())
         if self._cluster_name is None and all(each.datacenter != self._datacenter for each in topology.nodes):
             raise Error("INVALID_ARGUMENT" if self._datacenter else "UNAVAILABLE", f"the cluster has no datacenter {self._datacenter!r}")
         nodes = [self._all.setdefault(each.address, Node(each.address)) for each in topology.nodes]
