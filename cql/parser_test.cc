@@ -451,11 +451,13 @@ TEST(Parser, TellsWhatWasExpectedAndFound) {
       {"USE a /*", "line 1:7 unterminated comment"},
       // Definitions.
       {"CREATE",
-       "line 1:7 expected KEYSPACE, SCHEMA, TABLE, COLUMNFAMILY, TYPE, INDEX, ROLE or USER, found "
+       "line 1:7 expected KEYSPACE, SCHEMA, TABLE, COLUMNFAMILY, TYPE, INDEX, ROLE, USER or "
+       "MATERIALIZED, found "
        "end of "
        "text"},
       {"DROP x",
-       "line 1:6 expected KEYSPACE, SCHEMA, TABLE, COLUMNFAMILY, TYPE, INDEX, ROLE or USER, found "
+       "line 1:6 expected KEYSPACE, SCHEMA, TABLE, COLUMNFAMILY, TYPE, INDEX, ROLE, USER or "
+       "MATERIALIZED, found "
        "'x'"},
       {"CREATE KEYSPACE", "line 1:16 expected IF or a keyspace name, found end of text"},
       {"CREATE KEYSPACE IF EXISTS", "line 1:20 expected NOT, found 'EXISTS'"},

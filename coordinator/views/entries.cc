@@ -87,17 +87,16 @@ data::Row WitnessesOf(const data::View& view, const std::string& key, const data
 
 bool Holds(const data::ViewCondition& condition, const data::TableSchema& shown,
            const std::vector<std::string>& key) {
-  return condition.outcomes == 0 ||
-         std::ranges::any_of(condition.alternatives, [&](const auto& values) {
-           int order = 0;
-           for (size_t i = 0; i < values.size() && order == 0; ++i) {
-             const data::ColumnSchema* column = shown.Find(condition.columns[i]);
-             order = column->type.Compare(key[column - shown.columns.data()], values[i]);
-           }
-           const uint8_t unequal =
-               order < 0 ? data::ViewCondition::kLess : data::ViewCondition::kGreater;
-           return (condition.outcomes & (order == 0 ? data::ViewCondition::kEqual : unequal)) != 0;
-         });
+  if (condition.outcomes == 0) return true;
+  return std::ranges::any_of(condition.alternatives, [&](const auto& values) {
+    int order = 0;
+    for (size_t i = 0; i < values.size() && order == 0; ++i) {
+      const data::ColumnSchema* column = shown.Find(condition.columns[i]);
+      order = column->type.Compare(key[column - shown.columns.data()], values[i]);
+    }
+    const uint8_t unequal = order < 0 ? data::ViewCondition::kLess : data::ViewCondition::kGreater;
+    return (condition.outcomes & (order == 0 ? data::ViewCondition::kEqual : unequal)) != 0;
+  });
 }
 
 absl::StatusOr<std::vector<std::string>> DecodePrimaryKey(const data::TableSchema& table,

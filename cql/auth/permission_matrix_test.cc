@@ -58,6 +58,8 @@ const std::vector<Case>& Cases() {
       {"DROP TABLE ks.t", {{kDrop, kTable}}},
       {"CREATE INDEX i ON ks.t (v)", {{kAlter, kTable}}},
       {"DROP INDEX ks.by_w", {{kAlter, kTable}}},
+      {"CREATE MATERIALIZED VIEW ks.n AS SELECT * FROM ks.t WHERE v > 0 PRIMARY KEY (v, k)",
+       {{kAlter, kTable}}},
       {"CREATE TYPE ks.n (a int)", {{kCreate, kTables}}},
       {"ALTER TYPE ks.y ADD n int", {{kAlter, kTables}}},
       {"DROP TYPE ks.y", {{kDrop, kTables}}},
