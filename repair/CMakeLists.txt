@@ -21,6 +21,7 @@ tholos_module(repair
   SEEDED ledger.cc loss_detector.cc participant.cc pass.cc scheduler.cc scrubber.cc
   DEPS base data sstable ring rpc storage gossip replica coordinator cluster
   TESTS
+    trusted_clock_test.cc
     ../data/testing/random_data.cc
     page_test.cc
     rate_test.cc

@@ -23,7 +23,8 @@ TrustedClock::TrustedClock(const base::Clock& clock, const gossip::SkewView& ske
       slack_seconds_(
           absl::ToInt64Seconds(std::clamp(skew.max(), absl::Seconds(2), absl::Hours(24)))),
       started_(clock.Now()),
-      offset_seconds_(clock.WallSeconds() - MonotonicSeconds()) {}
+      first_offset_seconds_(clock.WallSeconds() - MonotonicSeconds()),
+      offset_seconds_(first_offset_seconds_) {}
 
 int64_t TrustedClock::ClusterSeconds() const {
   return (clock_.WallMicros() - (skew_.TooWrong() ? absl::ToInt64Microseconds(skew_.ahead()) : 0)) /
@@ -47,7 +48,11 @@ void TrustedClock::Observe(bool has_peers, std::vector<int64_t> leads) {
   const int64_t offset = ClusterSeconds() - MonotonicSeconds();
   std::ranges::sort(leads);
   if (!compared_) {
-    offset_seconds_ = offset - (leads.empty() ? 0 : leads.back());
+    // The peers have not yet told of a jump that has only just happened.
+    const bool has_jumped =
+        clock_.WallSeconds() - MonotonicSeconds() > first_offset_seconds_ + slack_seconds_;
+    const int64_t of_peers = offset - (leads.empty() ? 0 : leads.back());
+    offset_seconds_ = has_jumped ? std::min(of_peers, first_offset_seconds_) : of_peers;
     compared_ = !has_peers || skew_.confirmed() || skew_.ahead() != absl::ZeroDuration() ||
                 skew_.max() == absl::InfiniteDuration() || now - started_ > kComparisonTimeMax;
     return;

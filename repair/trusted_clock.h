@@ -41,6 +41,7 @@ class TrustedClock {
   base::Log& log_;
   const int64_t slack_seconds_;
   const base::MonotonicTime started_;
+  const int64_t first_offset_seconds_;   // the wall time less the monotonic time, at the start
   std::atomic<int64_t> offset_seconds_;  // the trusted time less the monotonic time
   std::atomic<bool> compared_ = false;
   std::optional<base::MonotonicTime> jumped_;
