@@ -33,3 +33,14 @@ endif()
 if(THOLOS_FUZZERS)
   add_compile_options(-fsanitize=fuzzer-no-link)
 endif()
+
+# deploy/build-optimised uses both values in one directory, because a profile names static functions by their sources' paths.
+set(THOLOS_PROFILE "" CACHE STRING "'generate' instruments the programs; a .profdata file optimises them by it, and with ThinLTO")
+if(THOLOS_PROFILE STREQUAL "generate")
+  add_compile_options(-fprofile-generate "SHELL:-mllvm -vp-counters-per-site=4")
+  add_link_options(-fprofile-generate)
+elseif(THOLOS_PROFILE)
+  # Code that is compiled for size and for speed has one profile, which fits only one of them.
+  add_compile_options(-fprofile-use=${THOLOS_PROFILE} -flto=thin -Wno-backend-plugin)
+  add_link_options(-flto=thin -Wl,-z,keep-text-section-prefix)
+endif()
