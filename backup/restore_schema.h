@@ -17,7 +17,8 @@ data::UserType MovedType(data::UserType type, const std::string& keyspace);
 // Renames the indexes whose names other tables of the keyspace have.
 void AvoidIndexNames(const data::Schema& schema, data::TableSchema* table);
 
-// Renames the views of a renamed table and those whose names are taken, and adds those of the table that it replaces. kFailedPrecondition: one of these does not fit.
+// Renames the views of a renamed table and those whose names are taken, and adds those of the table that it replaces.
+// kFailedPrecondition: one of these does not fit.
 absl::Status FitViews(const data::Schema& schema, bool renamed, data::TableSchema* table);
 
 // The replication as this cluster can have it. Datacenters that it lacks are left out; if it has none of them,

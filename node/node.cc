@@ -85,7 +85,6 @@ class NodeImpl final : public Node {
 
   base::Task<absl::Status> Build();
   base::Task<void> Stop() override;
-
   base::Task<absl::Status> Drain() override;
   Life life() const override { return life_; }
   void SetServing(bool serving) override { cluster_->membership().SetServing(serving); }

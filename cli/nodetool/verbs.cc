@@ -450,7 +450,6 @@ constexpr Other kOthers[] = {
     {"truncatehints", kHints},
     {"updatecidrgroup", kNothing},
     {"upgradesstables", "SSTables of all releases are read; 'nodetool compact' writes them anew"},
-
 };
 
 }  // namespace
