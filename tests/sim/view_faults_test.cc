@@ -163,5 +163,22 @@ TEST(ViewFaults, AWriteThatCouldNotBeCompletedDoesNotBegin) {
   }
 }
 
+TEST(ViewFaults, LocalQuorumNeedsNoOtherDatacenter) {
+  std::vector<Place> places(3, {.datacenter = "near"});
+  places.resize(6, {.datacenter = "far"});
+  CqlStory story(places, "{'class': 'NetworkTopologyStrategy', 'near': 3, 'far': 3}");
+  ASSERT_TRUE(story.Start() && story.CreateTable("a", "k int PRIMARY KEY, v bigint"));
+  story.Execute(
+      "CREATE MATERIALIZED VIEW t.b AS SELECT * FROM t.a WHERE v IS NOT NULL PRIMARY KEY (v, k)");
+  story.simulation().RunFor(absl::Seconds(30));
+  for (const int n : {2, 3, 4, 5}) story.Kill(n);
+  constexpr auto kLocal = CqlStory::Level::kLocalQuorum;
+  for (const uint64_t v : {1, 2, 1}) {
+    EXPECT_EQ(story.Run(0, base::StrCat("UPDATE t.a SET v = ", v, " WHERE k = 1"), kLocal),
+              absl::OkStatus());
+    EXPECT_EQ(story.Numbers(1, "SELECT v FROM t.b", kLocal), std::vector{v});
+  }
+}
+
 }  // namespace
 }  // namespace tholos::sim
