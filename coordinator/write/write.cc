@@ -71,6 +71,9 @@ base::Task<absl::Status> Writer::Measure(base::Gate::Holder, replica::WritePtr w
   absl::Status outcome;
   if (alone == nullptr || !co_await alone->done.WaitUntil(options.deadline) || !alone->status.ok())
     outcome = co_await Perform(write, options, alone != nullptr);
+  // The replica may have the row although a new view has made it refuse, so an error of the entries must not invite a retry.
+  if (alone != nullptr && !outcome.ok() && HasViews(table))
+    outcome = OutcomeOfAttempts(Unanswered(level), outcome);
   for (int followed = 0;
        !outcome.ok() && !options.background && followed < kTruncationsFollowedMax &&
        FollowTruncation(shard_.cluster, &write);
