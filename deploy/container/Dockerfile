@@ -9,7 +9,7 @@ RUN deploy/install-dependencies
 COPY . .
 ARG THOLOS_COMMIT
 RUN cmake --preset release -DTHOLOS_TESTS=OFF && ninja -C build --quiet tholos
-# With --build-arg OPTIMISED=no the image builds in less than half of the time, and its server is slower.
+# With --build-arg OPTIMISED=no the image compiles the server once instead of twice, and that server is slower.
 ARG OPTIMISED=yes
 RUN if [ "$OPTIMISED" = yes ]; then deploy/build-optimised && cp build/optimised/bin/tholosd build/bin/; else ninja -C build --quiet tholosd; fi
 RUN deploy/debian/build /packages --programs
