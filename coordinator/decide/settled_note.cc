@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "base/async/when_all.h"
+#include "coordinator/chores.h"
 #include "coordinator/progress.h"
 #include "replica/write.h"
 
@@ -56,6 +57,7 @@ base::Task<void> SendSettledNote(ShardContext& shard, ReplicaPlan plan, SettledN
         shard, plan, replica::MakeLastingProposal(note.place, note.ballot, note.proposal), &note,
         deadline);
     if (!all_have_it) co_return;
+    co_await AwaitOtherChores(shard.clock);
   }
   co_await ApplyOnAcceptors(
       shard, plan,

@@ -9,6 +9,7 @@
 #include "base/errors.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
+#include "coordinator/chores.h"
 #include "coordinator/generations.h"
 #include "coordinator/progress.h"
 #include "coordinator/requests.h"
@@ -244,6 +245,7 @@ void BatchWriter::Dismiss(const Guarded& guarded) {
 }
 
 base::Task<void> BatchWriter::RemoveFrom(ring::NodeId guard, base::Uuid id) {
+  co_await AwaitOtherChores(shard_.clock);
   const base::Deadline deadline = shard_.clock.Now() + kRemoveTime;
   if (guard == shard_.options.self) {
     (void)co_await batchlog_->Remove(id, deadline);
