@@ -17,17 +17,15 @@ namespace {
 constexpr size_t kReadsTogether = storage::kPrefetchedReadsMax;
 constexpr size_t kReadsBetweenYields = 64;
 
-using BatchResults = std::vector<absl::StatusOr<data::ReadResult>>;
-
-base::Task<void> StoreBatchResult(base::Task<absl::StatusOr<data::ReadResult>> read,
-                                  absl::StatusOr<data::ReadResult>* result) {
-  *result = co_await std::move(read);
+base::Task<void> TakeBatchResult(base::Task<absl::StatusOr<data::ReadResult>> read, size_t index,
+                                 Replica::TakeResult take) {
+  take(index, co_await std::move(read));
 }
 
-// Each shard touches only its `own` of `all` commands, and their results.
+// Each shard touches only its `own` of `all` commands.
 base::Task<void> ReadPartOfBatch(Replica* replica, storage::Engine* engine,
                                  std::vector<data::ReadCommand*> own, Request request,
-                                 const data::ReadCommand* all, BatchResults* results) {
+                                 const data::ReadCommand* all, Replica::TakeResult take) {
   for (size_t first = 0; first < own.size(); first += kReadsTogether) {
     if (first > 0 && first % kReadsBetweenYields == 0) co_await base::Yield();
     const auto together =
@@ -35,12 +33,12 @@ base::Task<void> ReadPartOfBatch(Replica* replica, storage::Engine* engine,
     storage::PrefetchReads(*engine, together);
     std::vector<base::Task<void>> waiting;
     for (data::ReadCommand* command : together) {
-      auto& result = (*results)[command - all];
+      const size_t index = command - all;
       auto read = replica->Read(std::move(*command), request);
       if (auto ready = read.TakeReady()) {
-        result = *std::move(ready);
+        take(index, *std::move(ready));
       } else {
-        waiting.push_back(StoreBatchResult(std::move(read), &result));
+        waiting.push_back(TakeBatchResult(std::move(read), index, take));
       }
     }
     co_await base::WhenAll(std::move(waiting));
@@ -72,20 +70,19 @@ absl::StatusOr<ReadBatch> ReadBatch::Decode(std::string_view request) {
   return batch;
 }
 
-base::Task<BatchResults> Replica::ReadMany(std::vector<data::ReadCommand> commands,
-                                           Request request) {
+base::Task<void> Replica::ReadMany(std::vector<data::ReadCommand> commands, Request request,
+                                   TakeResult take) {
   std::map<int, std::vector<data::ReadCommand*>> by_shard;
   for (data::ReadCommand& command : commands)
     by_shard[deps_.executor.sharding().ShardOf(command.RoutingToken())].push_back(&command);
-  BatchResults results(commands.size());
+
   std::vector<base::Task<void>> parts;
   parts.reserve(by_shard.size());
   for (auto& [shard, own] : by_shard)
     parts.push_back(base::RunOn(
         deps_.executor.shard(shard),
-        ReadPartOfBatch(this, &deps_.engine, std::move(own), request, commands.data(), &results)));
+        ReadPartOfBatch(this, &deps_.engine, std::move(own), request, commands.data(), take)));
   co_await base::WhenAll(std::move(parts));
-  co_return results;
 }
 
 }  // namespace tholos::replica

@@ -24,6 +24,7 @@
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
+#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "base/async/event.h"
@@ -92,9 +93,11 @@ class Replica {
   base::Task<absl::Status> Apply(const Write& write, Request request);
   // Ready if memory has the answer to a read of one row.
   base::Task<absl::StatusOr<data::ReadResult>> Read(data::ReadCommand command, Request request);
-  // Read of each command, with one visit to each shard.
-  base::Task<std::vector<absl::StatusOr<data::ReadResult>>> ReadMany(
-      std::vector<data::ReadCommand> commands, Request request);
+  // Read of each command, with one visit to each shard. `take` gets a command's index and result on that shard, while the rows are
+  // in its cache. It outlives the task.
+  using TakeResult = absl::FunctionRef<void(size_t, absl::StatusOr<data::ReadResult>&&)>;
+  base::Task<void> ReadMany(std::vector<data::ReadCommand> commands, Request request,
+                            TakeResult take);
   // storage::Engine::PeekRow. It is also false if the request would have to wait at a gate.
   base::Task<bool> PeekRow(data::RowKey key, data::RowState* state, const Request& request) {
     return PassesAtOnce(request) ? deps_.engine.PeekRow(key, state)

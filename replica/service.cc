@@ -127,15 +127,24 @@ Answered Service::ReadMany(rpc::Incoming message) {
   base::Semaphore::Units room;
   if (batch.result_bytes_max > static_cast<uint64_t>(kSmallAnswer))
     room = co_await Here().answers.Acquire(ChargeOfAnswer(batch.result_bytes_max));
-  const auto results =
-      co_await deps_.replica.ReadMany(std::move(batch.commands), RequestOf(message));
+  struct Answer {
+    std::string data;
+    std::optional<base::Hash128> digest;
+  };
+  std::vector<Answer> answers(batch.commands.size());
+  const auto take = [&](size_t i, const absl::StatusOr<data::ReadResult>& result) {
+    if (!result.ok()) return;
+    if (batch.wants_data[i]) {
+      answers[i].data = data::EncodeReadResult(*result);
+    } else {
+      answers[i].digest = deps_.replica.DigestOf(*result);
+    }
+  };
+  co_await deps_.replica.ReadMany(std::move(batch.commands), RequestOf(message), take);
   std::string response;
-  for (size_t i = 0; i < results.size(); ++i) {
-    base::PutBytes(&response, !results[i].ok() ? ""
-                              : batch.wants_data[i]
-                                  ? data::EncodeReadResult(*results[i])
-                                  : EncodeDigest(deps_.replica.DigestOf(*results[i])));
-  }
+  for (Answer& answer : answers)
+    base::PutBytes(&response, answer.digest.has_value() ? EncodeDigest(*answer.digest)
+                                                        : std::move(answer.data));
   co_return response;
 }
 

@@ -64,6 +64,10 @@ class BatchRound : public std::enable_shared_from_this<BatchRound> {
     bool undecided = false;
     std::optional<base::Hash128> digest;
   };
+  struct Data {
+    absl::StatusOr<data::ReadResult> result;
+    base::Hash128 digest = {};
+  };
   struct Part {
     size_t quorum = 0;
     ReadProgress::Ask ask;
@@ -80,6 +84,7 @@ class BatchRound : public std::enable_shared_from_this<BatchRound> {
     if (!shard_.room.replicas.Admit(ReplicaQueues::Kind::kRead, deadline_, &*plan).ok()) return;
     const size_t number = std::ranges::find(quorums_, *plan, &Quorum::plan) - quorums_.begin();
     if (number == quorums_.size()) {
+      compares_ |= plan->required() > 1;
       std::vector<int> groups;
       for (const ReplicaPlan::Target& target : plan->targets) groups.push_back(target.group);
       const bool always = retry_.kind() == SpeculativeRetry::Kind::kAlways;
@@ -152,11 +157,15 @@ class BatchRound : public std::enable_shared_from_this<BatchRound> {
   base::Task<void> AskOwn(std::shared_ptr<BatchRound> /*self*/, std::vector<Part> parts,
                           std::vector<data::ReadCommand> commands) {
     auto under_way = shard_.room.replicas.Send(ReplicaQueues::Kind::kRead, shard_.options.self);
-    auto results = co_await shard_.replicas.own().ReadMany(
-        std::move(commands), {.deadline = deadline_, .epoch = epoch_});
-    under_way.Ended(results.back().status());
+    std::vector<Data> results(commands.size());
+    const auto take = [&](size_t i, absl::StatusOr<data::ReadResult>&& result) {
+      results[i] = WithDigest(std::move(result));
+    };
+    co_await shard_.replicas.own().ReadMany(std::move(commands),
+                                            {.deadline = deadline_, .epoch = epoch_}, take);
+    under_way.Ended(results.back().result.status());
     for (auto result = results.begin(); const Part& part : parts) {
-      for (const size_t i : quorums_[part.quorum].reads) TakeData(i, part, std::move(*result++));
+      for (const size_t i : quorums_[part.quorum].reads) TakeData(i, std::move(*result++));
       Count(part);
     }
   }
@@ -178,19 +187,25 @@ class BatchRound : public std::enable_shared_from_this<BatchRound> {
       for (const size_t i : quorums_[part.quorum].reads) {
         const std::string_view bytes = in.Bytes();
         if (!keys_[i].undecided) continue;
-        part.ask.data ? TakeData(i, part, ReplicaClient::DecodeData(reads_[i].command, bytes))
+        part.ask.data ? TakeData(i, WithDigest(ReplicaClient::DecodeData(reads_[i].command, bytes)))
                       : TakeDigest(i, replica::DecodeDigest(bytes));
       }
       Count(part);
     }
   }
 
-  void TakeData(size_t index, const Part& part, absl::StatusOr<data::ReadResult> result) {
+  // On any shard.
+  Data WithDigest(absl::StatusOr<data::ReadResult>&& result) const {
+    Data data{std::move(result)};
+    if (compares_ && data.result.ok()) data.digest = shard_.replicas.own().DigestOf(*data.result);
+    return data;
+  }
+
+  void TakeData(size_t index, Data&& data) {
     if (!keys_[index].undecided) return;
-    if (!result.ok()) return Abandon(index);
-    const data::ReadResult& stored = outcomes_[index].agreed.emplace(*std::move(result));
-    if (quorums_[part.quorum].plan.required() > 1)
-      TakeDigest(index, shard_.replicas.own().DigestOf(stored));
+    if (!data.result.ok()) return Abandon(index);
+    outcomes_[index].agreed = *std::move(data.result);
+    if (compares_) TakeDigest(index, data.digest);
   }
 
   void TakeDigest(size_t index, const absl::StatusOr<base::Hash128>& digest) {
@@ -230,6 +245,7 @@ class BatchRound : public std::enable_shared_from_this<BatchRound> {
   std::vector<BatchOutcome> outcomes_;
   std::map<ring::NodeId, std::vector<Part>> unsent_;
   size_t undecided_ = 0;
+  bool compares_ = false;  // It is constant once requests are sent.
   bool has_abandoned_ = false;
   base::Event decided_;
 };

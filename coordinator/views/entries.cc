@@ -204,10 +204,10 @@ absl::Status CheckViewKeys(const data::Schema& schema, const data::TableId& tabl
 }
 
 data::ReadCommand ViewPointer::ReadOfRow(const data::View& view, int64_t now_seconds) const {
-  return {.table = view.table->id,
-          .key = key,
-          .slices = {{clustering, data::Behind(clustering)}},
-          .now_seconds = now_seconds};
+  data::ReadCommand read{.table = view.table->id, .key = key, .now_seconds = now_seconds};
+  if (view.table->clustering_size() > 0)
+    read.slices.push_back({clustering, data::Behind(clustering)});
+  return read;
 }
 
 bool ViewPointer::Matches(const data::View& view, const data::Row& row, int64_t now_seconds) const {

@@ -108,6 +108,7 @@ class ViewRead {
       page_.partitions.push_back({.key = pointer.entry_key});
     std::vector<data::Row>& rows = page_.partitions.back().rows;
     if (!rows.empty() && rows.back().clustering == pointer.entry.clustering) return;
+    if (rows.empty() && command_.key.has_value()) rows.reserve(pointers_.size());
     row->clustering = std::move(pointer.entry.clustering);
     page_.answer_bytes += data::ApproximateBytes(rows.emplace_back(std::move(*row)));
     ++rows_;
