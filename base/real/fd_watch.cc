@@ -62,12 +62,15 @@ void EpollSet::Remove(FdSlot* slot) {
   if (delivering_) dead_.push_back(std::move(owned));
 }
 
-void EpollSet::Wait(absl::Duration timeout) {
+void EpollSet::Wait(absl::Duration timeout, AroundBlocking around) {
   epoll_event events[kEventsPerWait];
   const timespec span = absl::ToTimespec(timeout);
-  const int count = WaitForEpoll(epoll_fd_, events, kEventsPerWait,
-                                 timeout == absl::InfiniteDuration() ? nullptr : &span);
   delivering_ = true;
+  int count = 0;
+  around([&] {
+    count = WaitForEpoll(epoll_fd_, events, kEventsPerWait,
+                         timeout == absl::InfiniteDuration() ? nullptr : &span);
+  });
   for (int i = 0; i < count; ++i) {
     auto* slot = static_cast<FdSlot*>(events[i].data.ptr);
     if (slot == nullptr) {

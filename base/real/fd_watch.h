@@ -14,6 +14,7 @@
 #include <memory>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "absl/time/time.h"
 
 namespace tholos::base {
@@ -56,6 +57,10 @@ class FdWatch {
   FdSlot* const slot_;
 };
 
+// Calls the system call that blocks. Meanwhile it may let another thread add and remove sockets.
+using AroundBlocking = absl::FunctionRef<void(absl::FunctionRef<void()>)>;
+inline void JustBlock(absl::FunctionRef<void()> block) { block(); }
+
 // Where io_uring is missing: epoll, and the loop's wake-up descriptor in it.
 class EpollSet {
  public:
@@ -64,7 +69,7 @@ class EpollSet {
   void Add(FdSlot* slot);
   void Remove(FdSlot* slot);
   // Waits until a socket is ready, the wake-up descriptor was signalled or `timeout` has passed.
-  void Wait(absl::Duration timeout);
+  void Wait(absl::Duration timeout, AroundBlocking around = JustBlock);
   size_t size() const { return size_; }
 
  private:

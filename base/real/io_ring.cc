@@ -10,6 +10,7 @@
 
 #include "base/async/loop.h"
 #include "base/check.h"
+#include "base/real/real_loop.h"
 
 namespace tholos::base {
 
@@ -178,7 +179,7 @@ void IoRing::Turn(Loop& loop) {
   if (in_flight_ > 0 || watched_ > 0) Reap(loop);
 }
 
-void IoRing::Wait(Loop& loop, absl::Duration timeout) {
+void IoRing::Wait(Loop& loop, absl::Duration timeout, AroundBlocking around) {
   FillSubmissions();
   ArmWake();
   // A full submission queue: what is left must not sleep.
@@ -187,9 +188,11 @@ void IoRing::Wait(Loop& loop, absl::Duration timeout) {
   __kernel_timespec kernel_span{span.tv_sec, span.tv_nsec};
   const bool forever = timeout == absl::InfiniteDuration();
   io_uring_cqe* cqe = nullptr;
-  CheckEntered("io_uring_submit_and_wait_timeout",
-               io_uring_submit_and_wait_timeout(&ring_->ring, &cqe, 1,
-                                                forever ? nullptr : &kernel_span, nullptr));
+  around([&] {
+    CheckEntered("io_uring_submit_and_wait_timeout",
+                 io_uring_submit_and_wait_timeout(&ring_->ring, &cqe, 1,
+                                                  forever ? nullptr : &kernel_span, nullptr));
+  });
   Reap(loop);
 }
 
@@ -215,7 +218,7 @@ void IoRing::Reap(Loop& loop) {
     }
     --in_flight_;
     op->result_ = result;
-    loop.Ready(op->handle_);
+    (op->loop_ != nullptr ? *op->loop_ : loop).PostResume(op->handle_);
   }
 }
 
@@ -244,7 +247,14 @@ IoOperation IoOperation::DataSync(IoRing& ring, int fd) {
 
 void IoOperation::await_suspend(std::coroutine_handle<> handle) {
   handle_ = handle;
+  loop_ = RealLoop::CurrentOrNull();
+  if (loop_ != nullptr) ++loop_->file_operations_;
   ring_.Queue(this);
+}
+
+int IoOperation::await_resume() const {
+  if (loop_ != nullptr) --loop_->file_operations_;
+  return result_;
 }
 
 }  // namespace tholos::base

@@ -21,6 +21,7 @@ namespace tholos::base {
 
 class IoRing;
 class Loop;
+class RealLoop;
 
 // One operation; lives in the frame of the coroutine that awaits it.
 class IoOperation {
@@ -34,7 +35,7 @@ class IoOperation {
   bool await_ready() const { return false; }
   void await_suspend(std::coroutine_handle<> handle);
   // What the system call would return, or -errno.
-  int await_resume() const { return result_; }
+  int await_resume() const;
 
  private:
   friend class IoRing;
@@ -50,6 +51,7 @@ class IoOperation {
   int flags_ = 0;
   int result_ = 0;
   std::coroutine_handle<> handle_;
+  RealLoop* loop_ = nullptr;  // It may be a guest of the ring's loop.
   IoOperation* next_ = nullptr;
 };
 
@@ -67,7 +69,7 @@ class IoRing {
   void Turn(Loop& loop);
   // The same, but first blocks until something finished, `wake_fd` was signalled or `timeout`
   // passed.
-  void Wait(Loop& loop, absl::Duration timeout);
+  void Wait(Loop& loop, absl::Duration timeout, AroundBlocking around = JustBlock);
   // Operations that have not finished.
   size_t pending() const { return in_flight_ + waiting_; }
 
@@ -75,6 +77,8 @@ class IoRing {
   // has let go of it (fd_watch.h).
   void Watch(FdSlot* slot);
   void Unwatch(FdSlot* slot);
+  // The kernel has not been told of a Watch or Unwatch yet.
+  bool has_new_polls() const { return !to_poll_.empty() || !to_cancel_.empty(); }
 
  private:
   friend class IoOperation;

@@ -2,9 +2,12 @@
 
 #include <gtest/gtest.h>
 #include <pthread.h>
+#include <sys/eventfd.h>
 #include <time.h>
+#include <unistd.h>
 
 #include <atomic>
+#include <functional>
 #include <limits>
 #include <set>
 #include <string>
@@ -340,6 +343,50 @@ TEST(RealClock, BothClocksAdvance) {
 TEST(RealRandom, StreamsOfOneNameDiffer) {
   RealRandom random;
   EXPECT_NE(random.Stream("a").Next(), random.Stream("a").Next());
+}
+
+// Calls `body` on shard 1, until the thread of shard 0 has run it. Returns false if that never happens.
+Task<bool> VisitAsGuest(Executor& executor, std::function<Task<void>()> body) {
+  for (int attempt = 0; attempt < 500; ++attempt) {
+    co_await base::SleepFor(absl::Milliseconds(12));
+    const pid_t host = gettid();
+    co_await SwitchTo(executor.shard(1));
+    const bool is_guest = gettid() == host;
+    co_await body();
+    EXPECT_EQ(executor.current_shard(), 1);
+    co_await SwitchTo(executor.shard(0));
+    if (is_guest) co_return true;
+  }
+  co_return false;
+}
+
+Task<void> YieldOften() {
+  for (int i = 0; i < 5000; ++i) co_await Yield();
+}
+
+Task<void> AwaitNewSocket() {
+  struct Handler : FdHandler {
+    void OnFdReady(FdReadiness /*ready*/) override { ready.Set(); }
+    Event ready;
+  } handler;
+  const int fd = eventfd(1, 0);
+  {
+    const FdWatch watch(*RealLoop::CurrentOrNull(), fd, handler);
+    co_await handler.ready.Wait();
+  }
+  close(fd);
+}
+
+Task<void> AwaitFileOperation() {
+  if (IoRing* ring = RealLoop::RingOfThread())
+    EXPECT_EQ(co_await IoOperation::DataSync(*ring, -1), -EBADF);
+}
+
+// Each of these would wait for ever if the guest's own thread were not woken, or the host did not resume it.
+TEST_P(RealExecutorTest, AnIdleShardRunsTheTurnOfASleepingOne) {
+  const auto sleep = +[] { return base::SleepFor(absl::Milliseconds(1)); };
+  for (const auto body : {sleep, &YieldOften, &AwaitNewSocket, &AwaitFileOperation})
+    EXPECT_TRUE(BlockOn(executor_->shard(0), VisitAsGuest(*executor_, body)));
 }
 
 }  // namespace

@@ -26,16 +26,11 @@ namespace {
 // One system call moves at most this much: the kernel's own limit is just below 2 GiB.
 constexpr size_t kCallBytesMax = size_t{1} << 30;
 
-IoRing* CurrentRing() {
-  const RealLoop* loop = RealLoop::CurrentOrNull();
-  return loop == nullptr ? nullptr : loop->ring();
-}
-
 // These take one step, through the ring or else the pool, and return what the system call would, or
 // -errno.
 Task<int> ReadSome(BlockingPool& pool, int fd, char* buffer, size_t length, uint64_t offset) {
   length = std::min(length, kCallBytesMax);
-  if (IoRing* ring = CurrentRing()) {
+  if (IoRing* ring = RealLoop::RingOfThread()) {
     co_return co_await IoOperation::Read(*ring, fd, buffer, length, offset);
   }
   co_return co_await pool.Run([=] {
@@ -48,7 +43,7 @@ Task<int> ReadSome(BlockingPool& pool, int fd, char* buffer, size_t length, uint
 Task<int> WriteSome(BlockingPool& pool, int fd, const char* buffer, size_t length, uint64_t offset,
                     int flags) {
   length = std::min(length, kCallBytesMax);
-  if (IoRing* ring = CurrentRing()) {
+  if (IoRing* ring = RealLoop::RingOfThread()) {
     co_return co_await IoOperation::Write(*ring, fd, buffer, length, offset, flags);
   }
   co_return co_await pool.Run([=] {
@@ -59,7 +54,7 @@ Task<int> WriteSome(BlockingPool& pool, int fd, const char* buffer, size_t lengt
 }
 
 Task<int> DataSync(BlockingPool& pool, int fd) {
-  if (IoRing* ring = CurrentRing()) co_return co_await IoOperation::DataSync(*ring, fd);
+  if (IoRing* ring = RealLoop::RingOfThread()) co_return co_await IoOperation::DataSync(*ring, fd);
   co_return co_await pool.Run([=] { return ::fdatasync(fd) < 0 ? -errno : 0; });
 }
 

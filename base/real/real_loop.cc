@@ -1,6 +1,7 @@
 #include "base/real/real_loop.h"
 
 #include <errno.h>
+#include <pthread.h>
 #include <string.h>
 #include <sys/eventfd.h>
 #include <unistd.h>
@@ -13,7 +14,14 @@
 
 namespace tholos::base {
 namespace {
-thread_local RealLoop* running_loop = nullptr;
+thread_local RealLoop* own_loop = nullptr;
+thread_local RealLoop* running_loop = nullptr;  // that one, or its guest
+
+// A thread takes guests while it sleeps for half of this window. Busier shards work in parallel.
+constexpr absl::Duration kLoadWindow = absl::Milliseconds(10);
+constexpr int kSparePart = 2;
+// With cold caches, one request can take longer than kFewPiecesTimeMax.
+constexpr int kGuestRounds = 4;
 
 // A long job that yields is ready again at once, so mail and sockets would wait for kWorkPerTurn of
 // its slices. A turn therefore ends when so few pieces have kept the loop busy for this long. Larger
@@ -38,9 +46,13 @@ RealLoop::~RealLoop() { close(wake_fd_); }
 
 RealLoop* RealLoop::CurrentOrNull() { return running_loop; }
 
+IoRing* RealLoop::RingOfThread() { return own_loop == nullptr ? nullptr : own_loop->ring(); }
+
 void RealLoop::Run() {
+  const std::lock_guard lock(owner_);
   Enter enter(this);
-  running_loop = this;
+  own_loop = running_loop = this;
+  THOLOS_CHECK(pthread_getcpuclockid(pthread_self(), &cpu_clock_) == 0);
   if (use_ring_) ring_ = IoRing::Open(wake_fd_);
   while (!Finished()) {
     ++turn_;
@@ -48,18 +60,59 @@ void RealLoop::Run() {
     RunReadyWork();
     FireDueTimers();
     SendOutbox();
+    ServeGuest();
     // Sleeping submits too, in the same system call.
-    if (HasReadyWork() || !Sleep()) Poll();
+    if (guest_ != nullptr || HasReadyWork() || !Sleep()) Poll();
     SendOutbox();
   }
   ring_.reset();
-  running_loop = nullptr;
+  own_loop = running_loop = nullptr;
+}
+
+void RealLoop::Rouse() {
+  RealLoop* const host = own_loop;
+  if (host == nullptr || !host->has_spare_time_ || host->guest_ != nullptr ||
+      host->executor_ != executor_ || shard_ < 0)
+    return Wake();
+  host->guest_ = this;
+}
+
+void RealLoop::ServeGuest() {
+  RealLoop* const guest = std::exchange(guest_, nullptr);
+  if (guest == nullptr) return;
+  const MonotonicTime now = clock_.Now();
+  CountSleep(now, now);
+  if (HasReadyWork() || !has_spare_time_ || !guest->RunAsGuest()) guest->Wake();
+}
+
+bool RealLoop::RunAsGuest() {
+  THOLOS_CHECK(own_loop != this && running_loop == own_loop) << name_ << ": a guest has no guests";
+  const std::unique_lock lock(owner_, std::try_to_lock);
+  if (!lock.owns_lock() || !sleeps_until_.has_value()) return false;
+  const MonotonicTime wakes = *sleeps_until_;
+  const Enter enter(this);
+  running_loop = this;
+  mailbox_.Awake();
+  ++turn_;
+  mailbox_.TakeAll(&ready_);
+  for (int i = 0; i < kGuestRounds && HasReadyWork(); ++i) RunReadyWork();
+  SendOutbox();
+  running_loop = own_loop;
+  return !HasReadyWork() && NextTimer() >= wakes && (ring_ == nullptr || !ring_->has_new_polls()) &&
+         !stop_requested_.load(std::memory_order_acquire) && mailbox_.TryFallAsleep();
+}
+
+void RealLoop::CountSleep(MonotonicTime from, MonotonicTime to) {
+  slept_ += to - from;
+  if (to - window_began_ < kLoadWindow) return;
+  has_spare_time_ = shard_ >= 0 && kSparePart * std::exchange(slept_, {}) > to - window_began_;
+  window_began_ = to;
 }
 
 bool RealLoop::Finished() {
   if (!stop_requested_.load(std::memory_order_acquire) || HasReadyWork()) return false;
   mailbox_.TakeAll(&ready_);
-  return ready_.empty() && (ring_ == nullptr || ring_->pending() == 0);
+  return ready_.empty() && guest_ == nullptr && !AwaitsFiles();
 }
 
 void RealLoop::RequestStop() {
@@ -87,7 +140,7 @@ void RealLoop::PostResume(std::coroutine_handle<> handle) {
 void RealLoop::SendOutbox() {
   for (const size_t index : filled_) {
     Batch& batch = outbox_[index];
-    if (batch.to->mailbox_.PutAll(batch.handles)) batch.to->Wake();
+    if (batch.to->mailbox_.PutAll(batch.handles)) batch.to->Rouse();
     batch.handles.clear();
     if (batch.handles.capacity() > kWorkPerTurn) batch.handles.shrink_to_fit();
   }
@@ -101,7 +154,7 @@ void RealLoop::Deliver(Work work) {
   }
   // What one thread posts arrives in order.
   if (running_loop != nullptr) running_loop->SendOutbox();
-  if (mailbox_.Put(std::move(work))) Wake();
+  if (mailbox_.Put(std::move(work))) Rouse();
 }
 
 void RealLoop::Ready(std::coroutine_handle<> handle) {
@@ -141,22 +194,30 @@ void RealLoop::Poll() {
 }
 
 bool RealLoop::Sleep() {
-  if (stop_requested_.load(std::memory_order_acquire) &&
-      (ring_ == nullptr || ring_->pending() == 0)) {
+  if (stop_requested_.load(std::memory_order_acquire) && !AwaitsFiles()) {
     return false;
   }
   if (!mailbox_.TryFallAsleep()) return false;
   const MonotonicTime next = NextTimer();
+  const MonotonicTime began = clock_.Now();
   absl::Duration timeout = absl::InfiniteDuration();
   if (next != MonotonicTime::Infinite()) {
-    timeout = std::max(absl::ZeroDuration(), next - clock_.Now());
+    timeout = std::max(absl::ZeroDuration(), next - began);
   }
+  const auto unlocked = [&](absl::FunctionRef<void()> block) {
+    sleeps_until_ = next;
+    owner_.unlock();
+    block();
+    owner_.lock();
+    sleeps_until_.reset();
+    mailbox_.Awake();
+    CountSleep(began, clock_.Now());
+  };
   if (ring_ != nullptr) {
-    ring_->Wait(*this, timeout);
+    ring_->Wait(*this, timeout, unlocked);
   } else {
-    epoll_.Wait(timeout);
+    epoll_.Wait(timeout, unlocked);
   }
-  mailbox_.Awake();
   return true;
 }
 

@@ -1,4 +1,4 @@
-// RealLoop: one thread's event loop. Used through Executor; its file operations by RealFileSystem.
+// RealLoop: an event loop with a thread of its own. Used through Executor; its file operations by RealFileSystem.
 //
 // One turn:  mailbox -> up to kWorkPerTurn pieces of ready work -> due timers -> file operations
 //            (submitted and reaped in one go) -> next turn, or sleep until mail, a completion or a
@@ -9,6 +9,11 @@
 // Coroutines that move from one shard to another wait in the first one's outbox until its ready work of
 // the turn has run. A batch of requests therefore costs each other shard one lock and one wake-up.
 //
+// Waking a thread costs more than a small request. A shard's thread that has time to spare therefore runs one
+// turn of a sleeping shard to which it has sent mail, as its *guest*. It does so only when it has no ready work
+// itself. The guest's file operations use the host's ring, and its own thread is woken only for what is left.
+// A loop's state thus belongs to whoever holds its `owner_` lock, and must not be kept in thread-local variables.
+//
 // Sockets that are watched (fd_watch.h) are polled by the ring with the file operations.
 //
 // It sleeps in the ring (the eventfd of the mailbox is polled through it) or, without a ring, in an
@@ -16,7 +21,10 @@
 #pragma once
 
 #include <atomic>
+#include <ctime>
 #include <memory>
+#include <mutex>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -58,6 +66,8 @@ class RealLoop final : public Loop {
 
   // Null without io_uring. On the loop's thread.
   IoRing* ring() const { return ring_.get(); }
+  // The ring for file operations on this thread, or null.
+  static IoRing* RingOfThread();
   // What watches sockets where there is no ring. On the loop's thread.
   EpollSet& epoll() { return epoll_; }
   const std::string& name() const { return name_; }
@@ -65,15 +75,28 @@ class RealLoop final : public Loop {
   // The number of the present turn. On the loop's thread.
   uint64_t turn() const { return turn_; }
   int shard() const { return shard_; }
+  // The CPU clock of the loop's own thread. On the loop.
+  clockid_t cpu_clock() const { return cpu_clock_; }
   // How much was posted and not yet taken. From any thread.
   size_t mailbox_depth() const { return mailbox_.depth(); }
 
  private:
+  friend class IoOperation;
+
   void Deliver(Work work);
+  // This loop is asleep and has new mail. It becomes this thread's guest, or is woken.
+  void Rouse();
+  void ServeGuest();
+  // False: the loop's own thread has something to do.
+  bool RunAsGuest();
+  void CountSleep(MonotonicTime from, MonotonicTime to);
   void SendOutbox();
   void RunReadyWork();
   void FireDueTimers();
   bool HasReadyWork() const { return next_running_ < running_.size() || !ready_.empty(); }
+  bool AwaitsFiles() const {
+    return file_operations_ > 0 || (ring_ != nullptr && ring_->pending() > 0);
+  }
   bool Finished();
   void Poll();
   // False: there is mail, or the loop is stopping.
@@ -89,7 +112,17 @@ class RealLoop final : public Loop {
   Mailbox mailbox_;
   std::atomic<bool> stop_requested_ = false;
 
-  // The loop's thread only.
+  // The loop's own thread only.
+  RealLoop* guest_ = nullptr;
+  bool has_spare_time_ = false;
+  MonotonicTime window_began_;
+  absl::Duration slept_;  // in that window
+
+  // The loop's own thread holds it, except while it sleeps. It guards all that follows.
+  std::mutex owner_;
+  std::optional<MonotonicTime> sleeps_until_;
+  clockid_t cpu_clock_ = CLOCK_THREAD_CPUTIME_ID;
+  size_t file_operations_ = 0;  // in any ring
   uint64_t turn_ = 0;
   // Work runs in the order in which it became ready: first the rest of
   // `running_`, then `ready_`, which takes its place.

@@ -9,6 +9,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/real/real_loop.h"
+
 namespace tholos::base {
 
 std::thread StartThread(std::string name, absl::AnyInvocable<void()> body) {
@@ -34,7 +36,9 @@ void YieldToOthers() {
 
 absl::Duration ThreadCpuTime() {
   timespec used;
-  clock_gettime(CLOCK_THREAD_CPUTIME_ID, &used);
+  // A loop compares its readings, also those that it takes as a guest of another thread.
+  const RealLoop* const loop = RealLoop::CurrentOrNull();
+  clock_gettime(loop != nullptr ? loop->cpu_clock() : CLOCK_THREAD_CPUTIME_ID, &used);
   return absl::DurationFromTimespec(used);
 }
 
