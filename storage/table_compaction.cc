@@ -159,7 +159,8 @@ sstable::PickerState Table::PickerStateNow() const {
       .expired_before_seconds = ExpiredBeforeSeconds(),
       .fragment_bytes = static_cast<uint64_t>(space.Unit()) / DiskFactor(),
       .room_bytes = static_cast<uint64_t>(space.CompactionRoom()) / DiskFactor(),
-      .space_bound = space.SpaceBound()};
+      .space_bound = space.SpaceBound(),
+      .disk_is_mostly_empty = space.IsMostlyEmpty()};
   if (space.IsTight() && disk_->StarvesStreams()) state.space_bound = 0;
   for (const Part& part : parts_)
     if (!IsShared(part))

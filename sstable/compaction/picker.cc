@@ -230,7 +230,8 @@ class Picker {
   bool ConsiderSpace(const Candidates& group) {
     const Replaced replaced = ReplacedIn(group);
     const size_t runs = MaxOverlap(group);
-    if (replaced.share < SpaceBound()) {
+    const bool spares_writes = strategy_.space_follows_disk && state_.disk_is_mostly_empty;
+    if (replaced.share < (spares_writes ? 1 : SpaceBound())) {
       // Flushes that wait would add to the room that the merge needs.
       return replaced.share >= SpaceBound() / 2 && !state_.space_bound.has_value() &&
              runs <= 2 * static_cast<size_t>(ScalingOf(strategy_, 0).threshold);

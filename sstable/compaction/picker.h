@@ -104,6 +104,8 @@ struct PickerState {
   std::optional<double> space_bound = std::nullopt;
   // A long merge for space is running. A second one would leave the shard no compaction for its flushes.
   bool has_long_merge = false;
+  // Writes cost more than space: by default, runs are merged only once all of the largest is replaced.
+  bool disk_is_mostly_empty = false;
 };
 
 struct CompactionPick {

@@ -316,7 +316,7 @@ constexpr char kBounded[] = "{'max_space_amplification': '1.25'}";
 
 TEST(Picker, MergesWithTheLargestRunWhatReplacesAQuarterOfIt) {
   const CompactionStrategy bounded = Parsed(kBounded);
-  EXPECT_EQ(Parsed("{}"), bounded);
+  EXPECT_EQ(Parsed("{}").ToString(), bounded.ToString());
   const auto largest = Table(1, 40 * kMiB);
   EXPECT_THAT(Picked({largest, Table(2, 4 * kMiB), Table(3, 5 * kMiB)}, bounded), IsEmpty());
   EXPECT_THAT(Picked({largest, Table(2, 4 * kMiB), Table(3, 6 * kMiB)}, bounded),
@@ -331,6 +331,16 @@ TEST(Picker, MergesWithTheLargestRunWhatReplacesAQuarterOfIt) {
       ElementsAre("space: 1 3, 27262976 bytes"));
   // A largest run of level 0 is left to its level.
   EXPECT_THAT(Picked({Table(1, 3 * kMiB), Table(2, 1 * kMiB)}, bounded), IsEmpty());
+}
+
+TEST(Picker, AMostlyEmptyDiskRaisesOnlyTheDefaultBound) {
+  const PickerState empty{.flush_bytes = kMiB, .disk_is_mostly_empty = true};
+  std::vector<CompactionCandidate> tables = {Table(1, 40 * kMiB), Table(2, 30 * kMiB)};
+  EXPECT_THAT(Picked(tables, Parsed("{}"), empty), IsEmpty());
+  EXPECT_EQ(Picked(tables, Parsed("{}")).size(), 1);
+  EXPECT_EQ(Picked(tables, Parsed(kBounded), empty).size(), 1);
+  tables.push_back(Table(3, 10 * kMiB));
+  EXPECT_THAT(Picked(tables, Parsed("{}"), empty), ElementsAre("space: 1 2 3, 83886080 bytes"));
 }
 
 TEST(Picker, RowsThatAreNewNeedNoMergeForSpace) {

@@ -82,6 +82,8 @@ void TakeUnified(const OptionReader& in, CompactionStrategy* out) {
   double space = -1;
   if (absl::SimpleAtod(in.Text("max_space_amplification", ""), &space) && space >= 0) {
     out->space_amplification_max = space == 0 ? 0 : std::clamp(space, 1.05, 100.0);
+  } else {
+    out->space_follows_disk = true;
   }
   in.TakeInteger("base_shard_count", 1, 1024, &out->base_splits);
   in.TakeInteger("max_sstables_to_compact", 0, 10000, &out->tables_max);

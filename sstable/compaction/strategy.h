@@ -66,6 +66,8 @@ struct CompactionStrategy {
   int64_t tombstone_interval_seconds = 86400;
   // It is rewritten even if other SSTables seem to prevent the purge.
   bool tombstones_unchecked = false;
+  // The table does not set space_amplification_max, so a mostly empty disk raises it (picker.h).
+  bool space_follows_disk = false;
 
   // "class=Unified scaling=T4,L10 target=1073741824 ..."
   std::string ToString() const;

@@ -19,8 +19,10 @@ namespace tholos::storage {
 
 // In bytes.
 struct DiskSpace {
+  static constexpr int64_t kUnmeasured = int64_t{1} << 50;
+
   int64_t unit_min = 1 << 20;
-  int64_t free = int64_t{1} << 50;  // of the file system
+  int64_t free = kUnmeasured;  // of the file system
   int64_t reserve_file = 0;
   int64_t stored = 0;       // SSTables
   int64_t unflushed = 0;    // memtables
@@ -38,6 +40,9 @@ struct DiskSpace {
   int64_t LastingRoom() const;
   bool NextFull() const {
     return Room(DiskUse::kData) <= (full && freeing < 2 * Unit() ? 2 * Unit() : 0);
+  }
+  bool IsMostlyEmpty() const {
+    return free < kUnmeasured / 2 && !IsTight() && Room(DiskUse::kData) > 2 * stored;
   }
   // From here on, compaction prefers free space to few writes.
   bool IsShort() const { return IsTight() || Room(DiskUse::kData) < stored / 4; }
