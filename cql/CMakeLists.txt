@@ -156,6 +156,7 @@ tholos_module(cql
     transaction/derived_id.cc
     effects.cc
     statements/later_values.cc
+  SEEDED transaction/read.cc
   DEPS base data ring coordinator replica cluster
   LIBS
     absl::statusor absl::status absl::strings absl::str_format absl::inlined_vector

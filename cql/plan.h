@@ -14,6 +14,7 @@
 #include "base/async/task.h"
 #include "base/clock.h"
 #include "base/random.h"
+#include "base/seeded_bugs.h"
 #include "cluster/schema_service.h"
 #include "coordinator/coordinator.h"
 #include "cql/clients.h"
@@ -51,6 +52,7 @@ struct Services {
   NodeViewSource node_views;              // may be empty
   ClusterViewSource cluster_views;        // may be empty
   ShardStatistics* statistics = nullptr;  // null: none are kept
+  base::SeededBugs faults = {};
 };
 
 // What one execution has read.

@@ -102,6 +102,7 @@ struct Shard {
     services.roles = &roles;
     services.table_size = deps.table_size;
     services.node_views = deps.node_views;
+    services.faults = deps.faults;
     services.cluster_views = deps.cluster_views;
     if (!deps.statistics.empty()) services.statistics = deps.statistics[index];
     const std::string label = base::StrCat(index);

@@ -20,6 +20,7 @@
 #include "base/executor.h"
 #include "base/metrics.h"
 #include "base/random.h"
+#include "base/seeded_bugs.h"
 #include "base/tunable.h"
 #include "cluster/schema_service.h"
 #include "coordinator/coordinator.h"
@@ -65,6 +66,7 @@ struct QueryProcessorDeps {
   // Each shard applies it to the requests that it receives.
   base::Tunable<uint32_t> partition_write_rate = 0;
   bool transactions_return_applied = true;
+  base::SeededBugs faults = {};
 };
 
 std::unique_ptr<QueryProcessor> MakeQueryProcessor(QueryProcessorDeps deps);

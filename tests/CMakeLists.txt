@@ -98,7 +98,7 @@ target_link_libraries(tholos-sim PRIVATE tholos_sim_tables CLI11::CLI11)
 add_executable(tholos-mutants sim/main.cc)
 target_link_libraries(tholos-mutants PRIVATE
   tholos_backup_seeded tholos_cluster_seeded tholos_coordinator_seeded tholos_repair_seeded tholos_replica_seeded tholos_sstable_seeded tholos_storage_seeded
-  tholos_node_seeded tholos_watch_seeded
+  tholos_cql_seeded tholos_node_seeded tholos_watch_seeded
   tholos_sim_tables CLI11::CLI11)
 # A sixth of their time otherwise goes into the C library's malloc.
 target_link_libraries(tholos-sim PRIVATE tholos_allocator)
@@ -111,7 +111,7 @@ tholos_test(scan_sim_test SOURCES sim/scan_test.cc sim/scan_limits_test.cc ../da
 
 tholos_test(watch_sim_test SOURCES sim/watch_test.cc LIBS tholos_storage_seeded tholos_watch_seeded tholos_year_sim)
 tholos_test(view_sim_test SOURCES sim/view_test.cc sim/view_faults_test.cc LIBS tholos_coordinator_seeded tholos_replica_seeded tholos_year_sim)
-tholos_test(transaction_sim_test SOURCES sim/resend_test.cc sim/serial_checker_test.cc sim/transaction_recovery_test.cc sim/transaction_test.cc LIBS tholos_coordinator_seeded tholos_year_sim)
+tholos_test(transaction_sim_test SOURCES sim/resend_test.cc sim/serial_checker_test.cc sim/transaction_recovery_test.cc sim/transaction_test.cc LIBS tholos_cql_seeded tholos_coordinator_seeded tholos_year_sim)
 tholos_test(monitor_sim_test SOURCES sim/monitor_test.cc LIBS tholos_node_seeded tholos_cluster_sim)
 tholos_test(backup_sim_test SOURCES sim/backup_test.cc sim/full_cluster_test.cc sim/point_in_time_test.cc sim/undrop_test.cc LIBS tholos_year_sim)
 

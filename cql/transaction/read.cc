@@ -117,10 +117,14 @@ absl::StatusOr<RowsResult> TransactionRead::Select(const std::vector<Target>& ta
                                                    size_t bytes_max, Request& request) const {
   THOLOS_ASSIGN_OR_RETURN(Evaluation evaluation, selection_.Bind(request));
   RowsResult result{.columns = std::make_shared<const std::vector<ResultColumn>>(columns())};
-  for (const Target& target : targets)
-    if (result.row_count < target.limit)
-      THOLOS_RETURN_IF_ERROR(SelectFrom(target, found[target.partition], bytes_max,
-                                        request.wall_seconds(), evaluation, &result));
+  for (const Target& target : targets) {
+    if (result.row_count >= target.limit) break;
+    THOLOS_RETURN_IF_ERROR(SelectFrom(target, found[target.partition], bytes_max,
+                                      request.wall_seconds(), evaluation, &result));
+    if (!target.until.empty() && result.row_count < target.limit &&
+        !request.services->faults.Has("narrow_read_trusted"))
+      return TooNarrow();
+  }
   return result;
 }
 
@@ -147,9 +151,9 @@ absl::Status TransactionRead::SelectFrom(const Target& target, const data::Parti
       THOLOS_RETURN_IF_ERROR(AppendRowWithin(bytes_max, selection_, evaluation, result));
     }
   }
-  if (!target.until.empty() && result->row_count < target.limit) return TooNarrow();
-  if (result->row_count == rows_before && !where_.restricts_clustering() && found.static_row &&
-      found.static_row->LiveAt(view.now_seconds))
+
+  if (result->row_count == rows_before && target.until.empty() && !where_.restricts_clustering() &&
+      found.static_row && found.static_row->LiveAt(view.now_seconds))
     THOLOS_RETURN_IF_ERROR(AppendRowWithin(bytes_max, selection_, evaluation, result));
   return absl::OkStatus();
 }

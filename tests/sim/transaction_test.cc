@@ -271,6 +271,33 @@ TEST_F(RunningSale, ALimitFindsItsRowBehindThoseThatAreDeletedMeanwhile) {
   EXPECT_EQ(BigintAt(Run("SELECT v FROM s.t WHERE k = 2"), 0, 0), 50);
 }
 
+// The first rows are deleted after the read that finds where the LIMIT ends, and before the transaction reads them.
+TEST(Transactions, ALimitReadsAgainIfItsRowsAreGone) {
+  for (const bool seeded : {false, true}) {
+    CqlStory story(3, 3, {.seed = 3, .faults = {seeded ? "narrow_read_trusted" : ""}});
+    ASSERT_TRUE(story.Start() &&
+                story.CreateTable("q", "k int, c bigint, v int, PRIMARY KEY (k, c)"));
+    ASSERT_TRUE(story
+                    .Run(0,
+                         "BEGIN TRANSACTION UPDATE t.q SET v = 0 WHERE k = 1 AND c IN (1, 2, 3, 4, "
+                         "5, 6, 7); COMMIT TRANSACTION")
+                    .ok());
+    story.simulation().RunFor(absl::Seconds(5));
+    story.cluster().network().SetFilter([](const rpc::SimNetwork::Sent& sent) {
+      return absl::Milliseconds(sent.verb == rpc::Verb::kPrepare ? 400 : 0);
+    });
+    size_t rows = 2;
+    story.cluster().Query(
+        0, "BEGIN TRANSACTION SELECT c FROM t.q WHERE k = 1 LIMIT 1; COMMIT TRANSACTION",
+        AtLevel(coordinator::ConsistencyLevel::kQuorum), absl::Seconds(9),
+        [&rows](const auto& result) { rows = RowsOf(result.value()).rows.size(); });
+    story.simulation().RunFor(absl::Milliseconds(100));
+    ASSERT_TRUE(story.Run(1, "DELETE FROM t.q WHERE k = 1 AND c < 7").ok());
+    story.simulation().RunFor(absl::Seconds(10));
+    EXPECT_EQ(rows, seeded ? 0 : 1);
+  }
+}
+
 TEST(Transactions, EachItemIsSoldOnceThroughRetriesAndAPowerLoss) {
   for (uint64_t seed = 1; seed <= 20; ++seed) {
     SCOPED_TRACE(seed);
