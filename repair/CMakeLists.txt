@@ -1,5 +1,7 @@
 tholos_module(repair
   SOURCES
+    pass_clock.cc
+    proofs.cc
     relay.cc
     groups.cc
     jobs.cc

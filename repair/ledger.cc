@@ -181,13 +181,29 @@ void Ledger::KeepOnlyTablesOf(const ring::ClusterState& state) {
 void Ledger::ForgetFuture(const data::TableId& table) {
   const int64_t now = context_.NowSeconds();
   const int64_t future = now + context_.state.lag_seconds();
-  if (Peek(table).passes.Span({sstable::TokenInterval::All()}).second > future ||
-      !context_.state.ReturnToPresent(table, now))
-    return;
-  Change(table, [future](TableRecord& record) {
+  if (Peek(table).passes.Span({sstable::TokenInterval::All()}).second <= future)
+    context_.state.ReturnToPresent(table, now);
+}
+
+int64_t Ledger::HighestProofOrArrival() const {
+  const base::MutexLock lock(&mutex_);
+  int64_t highest = kNever;
+  for (const auto& [table, record] : records_) {
+    highest = std::max(highest, record.proofs.times.Span({sstable::TokenInterval::All()}).second);
+    for (const replica::Arrival& each : record.arrivals)
+      highest = std::max(highest, each.after_seconds);
+  }
+  return highest;
+}
+
+void Ledger::LowerProofsAndArrivals(int64_t seconds) {
+  const base::MutexLock lock(&mutex_);
+  for (auto& [table, record] : records_) {
+    for (auto& [token, time] : record.proofs.times.steps) time = std::min(time, seconds);
     for (replica::Arrival& each : record.arrivals)
-      each.after_seconds = std::min(each.after_seconds, future);
-  });
+      each.after_seconds = std::min(each.after_seconds, seconds);
+  }
+  ++changes_;
 }
 
 void Ledger::FitToRing(const ring::ClusterState& state, const data::TableSchema& table) {
@@ -196,7 +212,7 @@ void Ledger::FitToRing(const ring::ClusterState& state, const data::TableSchema&
   const auto groups = Groups(state, table.keyspace);
   const TokenSet shared = SharedTokens(*groups, context_.self);
   const TokenSet unshared = replica::Minus({sstable::TokenInterval::All()}, shared);
-  const int64_t oldest_pass = before.passes.Span(shared).first;
+  const int64_t oldest_pass = before.proofs.times.Span(shared).first;
   const auto was_seen = [oldest_pass](const replica::Arrival& each) {
     return each.after_seconds < oldest_pass;
   };
@@ -213,6 +229,7 @@ void Ledger::FitToRing(const ring::ClusterState& state, const data::TableSchema&
     record.unrecoverable = replica::Union(record.unrecoverable, lost);
     record.passes.Set(unshared, kNever);
     record.full_passes.Set(unshared, kNever);
+    record.proofs = record.proofs.Within(shared);
     std::erase_if(record.arrivals, was_seen);
   });
   if (lost.empty()) return;
@@ -223,24 +240,25 @@ void Ledger::FitToRing(const ring::ClusterState& state, const data::TableSchema&
 }
 
 base::Task<absl::Status> Ledger::RecordArrival(data::TableId table, replica::Arrival arrival) {
-  arrival.mark = node_.mark;
   replica::Arrivals recorded;
   Change(table, [&](TableRecord& record) {
     replica::AddArrival(arrival, &record.arrivals);
-    for (replica::Arrival& each : record.arrivals) {
-      if (each.after_seconds != arrival.after_seconds) continue;
-      each.mark = std::max(each.mark, arrival.mark);
-      if (!each.IsOnlyOfFiles()) recorded.push_back(each);
-    }
+    THOLOS_CHECK(std::ranges::any_of(record.arrivals, [&](const auto& each) {
+      return each.Covers(arrival);
+    })) << "a recorded arrival is covered";
+    for (const replica::Arrival& each : record.arrivals)
+      if (each.after_seconds == arrival.after_seconds) recorded.push_back(each);
   });
   THOLOS_CO_RETURN_IF_ERROR(co_await Save());
-  context_.state.SetRecorded(table, std::move(recorded));
+  // The pass clock may have fallen meanwhile, and these entries with it.
+  if (arrival.after_seconds <= context_.state.PassClock(table))
+    context_.state.SetRecorded(table, std::move(recorded));
   co_return absl::OkStatus();
 }
 
-std::string Ledger::Encode() const {
+std::string Ledger::Encode(uint32_t version) const {
   const base::MutexLock lock(&mutex_);
-  return EncodeRecords({node_, records_});
+  return EncodeRecords({node_, records_}, version);
 }
 
 base::Task<absl::Status> Ledger::SaveIfDue() {
@@ -254,10 +272,12 @@ base::Task<absl::Status> Ledger::Save() {
   const auto turn = co_await saving_.Acquire(1);
   if (changes_saved_ >= wanted) co_return absl::OkStatus();
   const uint64_t changes = changes_;
-  std::string body = Encode();
+  cluster::SealedFile file = LedgerFile(context_);
+  if (!keeps_proofs() && !had_proofs_) file.version = 2;
+  std::string body = Encode(file.version);
   save_due_ = context_.clock.Now() + absl::Seconds(body.size() / kSavedBytesPerSecond);
   const absl::Status saved =
-      co_await cluster::WriteSealed(context_.fs, LedgerFile(context_), std::move(body));
+      co_await cluster::WriteSealed(context_.fs, std::move(file), std::move(body));
   if (saved.ok()) changes_saved_ = changes;
   ReleaseHorizons(changes);
   const bool failed_before = !std::exchange(save_error_, saved).ok();
@@ -282,6 +302,8 @@ base::Task<absl::StatusOr<bool>> Ledger::Load() {
     co_return false;
   }
   node_ = records->node;
+  is_new_ = !body->has_value() || node_.mark == kLedgerWasDamaged;
+  had_proofs_ = !is_new_ && version == kLedgerVersion;
   for (auto& [table, loaded] : records->tables) {
     loaded.gap.quiet = context_.clock.Now() + context_.options.request_time_max;
     context_.state.NotePass(table, loaded.passes.Span({sstable::TokenInterval::All()}).second);

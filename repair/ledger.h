@@ -79,7 +79,15 @@ class Ledger final : public storage::ReconciledHorizon {
   void NoteMark(int64_t mark) { node_.mark = mark; }
   std::set<data::TableId> TablesWithUnrecoverableTokens() const;
   void KeepOnlyTablesOf(const ring::ClusterState& state);
-  // Once no pass lies in the future any more, writes stop counting as backdated. No session may be open.
+  // Load has found no file, or a damaged one.
+  bool is_new() const { return is_new_; }
+  bool keeps_proofs() const {
+    return context_.cluster.Get()->transition().format_level >= kProofsLevel;
+  }
+  // The pass clock is never below these times (pass_clock.h).
+  int64_t HighestProofOrArrival() const;
+  void LowerProofsAndArrivals(int64_t seconds);
+  // Once no pass lies in the future any more, deletions stop counting as backdated. No session may be open.
   void ForgetFuture(const data::TableId& table);
   // Forgets what is recorded of tokens that this node shares with no other. A gap there cannot be filled.
   void FitToRing(const ring::ClusterState& state, const data::TableSchema& table);
@@ -88,7 +96,7 @@ class Ledger final : public storage::ReconciledHorizon {
   std::multiset<data::TableId> held;
 
  private:
-  std::string Encode() const;
+  std::string Encode(uint32_t version) const;
   void ReleaseHorizons(uint64_t changes);
   base::Task<absl::StatusOr<bool>> TakeMarksFile();
   std::shared_ptr<const std::vector<Group>> GroupsLocked(const ring::ClusterState& state,
@@ -103,6 +111,8 @@ class Ledger final : public storage::ReconciledHorizon {
   base::MonotonicTime save_due_;
   const TableRecord no_record_ = {};
   NodeRecord node_;
+  bool is_new_ = true;
+  bool had_proofs_ = false;  // The file that was loaded had version 3.
 
   mutable base::Mutex mutex_;
   std::map<data::TableId, TableRecord> records_ ABSL_GUARDED_BY(mutex_);

@@ -56,6 +56,7 @@ LossDetector::LossDetector(Context& context, Ledger& ledger, replica::CatchUp ca
     : context_(context),
       ledger_(ledger),
       catch_up_(std::move(catch_up)),
+      pass_clock_(context, ledger),
       table_(*context.engine, coordinator::ClockTable()),
       keys_(KeysOfShards(context.executor.sharding())) {}
 
@@ -86,15 +87,20 @@ base::Task<absl::Status> LossDetector::Load(bool assume_loss, bool marks_were_re
   unsent_from_ = mark_;
   told_mark_ = previous[mark_];
   if (ledger_.node().mark > mark_ && !context_.faults.Has("loss_unnoticed")) {
-    loss_ = Loss{.kept_until = mark_, .remembered = ledger_.node().mark};
+    loss_ = Loss{.kept_until = mark_,
+                 .remembered = ledger_.node().mark,
+                 .ledger_kept_until = ledger_.node().mark};
   } else if (!assume_loss) {
     ledger_.NoteMark(mark_);
   }
   if (assume_loss) loss_ = Loss{.of_ledger = true};
+  co_await pass_clock_.Start(std::max(mark_, ledger_.node().mark));
   for (const auto& [node, silent] : ledger_.node().silent) {
     witnesses_[node] = {.sent = std::min(silent.mark, mark_)};
     unanswered_.insert(node);
     if (silent.needed) needed_from_before_.insert(node);
+    if (loss_.has_value())
+      loss_->ledger_kept_until = std::min(loss_->ledger_kept_until, silent.mark);
   }
   const ring::ClusterState::Ptr state = context_.cluster.Get();
   for (const ring::NodeInfo* node : WitnessesIn(*state)) {
@@ -324,6 +330,8 @@ base::Task<absl::Status> LossDetector::OpenGaps() {
   }
   const ring::ClusterState::Ptr state = context_.cluster.Get();
   const int64_t kept_seconds = loss_->kept_until / 1'000'000;
+  const int64_t copy_mark = std::max(loss_->kept_until, loss_->ledger_kept_until);
+  pass_clock_.NoteLostMarks(copy_mark, loss_->remembered);
   std::string alone;
   for (const auto& table : state->schema().tables()) {
     const Care care = CareOf(*state, *table);
@@ -332,11 +340,11 @@ base::Task<absl::Status> LossDetector::OpenGaps() {
         .tokens = SharedTokens(*ledger_.Groups(*state, table->keyspace), context_.self),
         .complete_before_seconds = kNever,
         .lost_until_seconds = loss_->end_is_known ? loss_->remembered / 1'000'000 : kUnlimited,
-        .copy_mark = loss_->kept_until};
+        .copy_mark = copy_mark};
     if (care == Care::kFull) {
       if (loss_->of_ledger) {
         ledger_.Change(table->id, [this](TableRecord& record) {
-          replica::AddArrival(UnknownArrivals(context_.clock.WallSeconds()), &record.arrivals);
+          replica::AddArrival(UnknownArrivals(context_.state.base_seconds()), &record.arrivals);
         });
       }
       TokenSet sole;
@@ -387,10 +395,11 @@ base::Task<void> LossDetector::Verify() {
 
 base::Task<void> LossDetector::Run() {
   base::MonotonicTime next_save = context_.clock.Now();
-  // A peer can vouch only for a node that has a mark.
-  if (mark_ == 0) context_.state.NoteWrite();
-  while (co_await context_.Sleep(kMarkInterval)) {
+
+  // The first mark comes at once. A copy of the directory without it cannot tell this start from one after its rollback.
+  for (absl::Duration pause; co_await context_.Sleep(pause); pause = kMarkInterval) {
     NoticePause();
+    if (!loss_.has_value()) co_await pass_clock_.Watch();
     // A new mark would hide an earlier loss from the next start, so the silent witnesses are saved first.
     if (!loss_.has_value() && (co_await SaveSilentWitnesses()).ok() &&
         (!witnesses_.empty() || mark_ != 0) && context_.state.TakeWritten() &&

@@ -32,6 +32,7 @@
 
 #include "repair/context.h"
 #include "repair/ledger.h"
+#include "repair/pass_clock.h"
 #include "replica/own_table.h"
 #include "replica/replica.h"
 
@@ -69,6 +70,8 @@ class LossDetector {
     base::Endpoint witness;
     bool of_ledger = false;
     bool end_is_known = false;  // Only a witness that has run without a pause knows the last mark.
+    // A cut commit log leaves the ledger, which has all that came before this mark.
+    int64_t ledger_kept_until = 0;
   };
 
   base::Task<void> Exchange(absl::Duration time);
@@ -85,6 +88,7 @@ class LossDetector {
   Context& context_;
   Ledger& ledger_;
   const replica::CatchUp catch_up_;
+  PassClock pass_clock_;
   replica::OwnTable table_;
   std::vector<std::string> keys_;  // One row on each shard.
 

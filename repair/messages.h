@@ -87,13 +87,13 @@ struct Step {
   PageEnd after = {};
   PageEnd end = {};
   int64_t began_seconds = 0;
-  int64_t cut_off_seconds = 0;
+  int64_t cut_off_seconds = 0;  // kPush: older values count as backdated.
   // kScan: bytes to read. kSketch: cells. kPush: 1 if it drops stale values.
   // kFetch: 1 + the offset of the wanted bytes; the reply's count is their total. 0: all at once.
   // kCommit: 1 if the horizon advances.
   uint64_t amount = 0;
   std::vector<uint64_t> hashes = {};
-  std::string items = {};  // data::EncodePartitions
+  std::string items = {};  // data::EncodePartitions. kCommit: EncodePassMarks.
 };
 
 struct Reply {
@@ -105,8 +105,8 @@ struct Reply {
   // kBegin: the table's size if the replica had all tokens. kScan, kDigest: the stored bytes that it has read.
   uint64_t bytes = 0;
   PageEnd end = {};
-  uint64_t count = 0;
-  uint64_t checksum = 0;     // kBegin: of the passes that the replica has seen. kScan: of the page.
+  uint64_t count = 0;     // kBegin: 1 + the replica's progress mark, or 0 before format level 12.
+  uint64_t checksum = 0;  // kBegin: of the passes that the replica has seen. kScan: of the page.
   std::string payload = {};  // A sketch, items or a standing.
   Totals totals = {};
 };

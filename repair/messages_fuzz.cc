@@ -27,9 +27,11 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
     THOLOS_CHECK(repair::DecodeStep(repair::Encode(*step)).ok());
   if (const auto reply = repair::DecodeReply(bytes); reply.ok())
     THOLOS_CHECK(repair::DecodeReply(repair::Encode(*reply)).ok());
+  if (const auto marks = repair::DecodePassMarks(bytes))
+    THOLOS_CHECK(repair::DecodePassMarks(repair::EncodePassMarks(*marks)) == marks);
   if (const auto standing = repair::DecodeStanding(bytes); standing.ok())
     THOLOS_CHECK(repair::DecodeStanding(repair::Encode(*standing)).ok());
-  for (const uint32_t version : {1U, repair::kLedgerVersion}) {
+  for (const uint32_t version : {1U, 2U, repair::kLedgerVersion}) {
     if (const auto records = repair::DecodeRecords(bytes, version))
       THOLOS_CHECK(repair::DecodeRecords(repair::EncodeRecords(*records), repair::kLedgerVersion)
                        .has_value());

@@ -14,10 +14,12 @@
 #include "base/status_macros.h"
 #include "base/strings.h"
 #include "data/codec.h"
+#include "repair/pass_clock.h"
 #include "repair/plan.h"
 #include "repair/rate.h"
 #include "repair/sketch.h"
 #include "repair/stale.h"
+#include "replica/decisions.h"
 #include "storage/changes/change_logs.h"
 #include "storage/upkeep.h"
 
@@ -55,12 +57,13 @@ base::Task<Reply> PayloadFor(const Page* page, Step step) {
 // The session may end before all replicas have a backdated write. What fills a gap needs no record, because the
 // intact replicas have it.
 base::Task<absl::Status> RecordArrivals(Context& context, const Ledger& ledger, data::TableId table,
-                                        const std::vector<data::Partition>& updates) {
+                                        const std::vector<data::Partition>& updates,
+                                        int64_t proven_before_seconds) {
+  const TokenSet suspect = ledger.Peek(table).gap.Unfilled();
   for (const data::Partition& update : updates) {
-    const TableRecord& record = ledger.Peek(table);
-    if (replica::Contains(record.gap.tokens, update.key.token)) continue;
-    const auto arrival =
-        replica::ArrivalOf(update, ledger.HorizonOf(record.passes.At(update.key.token)));
+    if (replica::Contains(suspect, update.key.token)) continue;
+    const int64_t own = ledger.HorizonOf(ledger.Peek(table).proofs.times.At(update.key.token));
+    const auto arrival = replica::ArrivalOf(update, std::max(own, proven_before_seconds));
     if (arrival.has_value())
       THOLOS_CO_RETURN_IF_ERROR(co_await context.state.RecordArrival(table, *arrival));
   }
@@ -97,6 +100,12 @@ absl::Status AboutPartition(const data::TableSchema* table, const data::Decorate
       error.code(),
       base::StrCat("partition (", absl::StrReplaceAll(absl::StrJoin(parts, ", "), {{"\\'", "'"}}),
                    "): ", error.message())};
+}
+
+std::string EncodedStanding(const Context& context, const Ledger& ledger, const Step& begin) {
+  const bool has_starts = ledger.keeps_proofs() && !context.faults.Has("clock_starts_ignored");
+  return Encode(StandingOf(ledger.Peek(begin.table), begin.tokens,
+                           has_starts ? ledger.node().starts : ClockStarts()));
 }
 
 Reply SummaryOf(const Page& page, uint64_t bytes) {
@@ -224,6 +233,7 @@ Participant::Replied Participant::Begin(Step step) {
   const auto session = std::make_shared<Session>(Session{
       .begin = step,
       .gap_version = record.gap.version,
+      .mark = MarkForPass(ledger_.node()),
       .number = step.number,
       .began = context_.clock.Now(),
       .used = context_.clock.Now(),
@@ -240,7 +250,10 @@ Participant::Replied Participant::Begin(Step step) {
   context_.state.NotePass(step.table, now);
   if (const auto marks = context_.state.FindMarks(step.table))
     session->marks = marks->Take(step.tokens);
-  const auto [oldest, newest] = record.passes.Span(step.tokens);
+  const int64_t oldest = record.passes.Span(step.tokens).first;
+  const int64_t newest = record.proofs.times.Span(step.tokens).second;
+  THOLOS_CHECK(context_.state.PassClock(step.table) >= std::max(now, newest))
+      << "the pass clock is at or above every proof";
   const TokenSet gaps = replica::Common(record.gap.tokens, step.tokens);
   session->full =
       replica::Union(DueForFullPass(*session, record), replica::Minus(gaps, record.gap.filled));
@@ -250,8 +263,9 @@ Participant::Replied Participant::Begin(Step step) {
                   .horizon_min_seconds = ledger_.HorizonOf(oldest),
                   .horizon_max_seconds = ledger_.HorizonOf(newest),
                   .bytes = bytes,
+                  .count = ledger_.keeps_proofs() ? static_cast<uint64_t>(session->mark) + 1 : 0,
                   .checksum = record.passes.Digest(step.tokens),
-                  .payload = step.mode.heals ? Encode(StandingOf(record, step.tokens)) : ""};
+                  .payload = step.mode.heals ? EncodedStanding(context_, ledger_, step) : ""};
 }
 
 Participant::Replied Participant::Handle(Step step) {
@@ -362,7 +376,7 @@ Participant::Replied Participant::Scan(SessionPtr session, Step step) {
   Reply reply = SummaryOf(page, stored);
   // An arrival is recorded before it is readable, so this has all that the page has.
   if (session->begin.mode.heals && context_.state.has_gaps())
-    reply.payload = Encode(StandingOf(ledger_.Peek(session->begin.table), session->begin.tokens));
+    reply.payload = EncodedStanding(context_, ledger_, session->begin);
   co_return reply;
 }
 
@@ -392,7 +406,8 @@ Participant::Replied Participant::Push(SessionPtr session, Step step) {
                              data::DecodePartitions(step.items));
   if (step.amount != 0) THOLOS_CO_RETURN_IF_ERROR(co_await TakeSnapshotOnce(table));
   session->dropped_stale_values |= step.amount != 0;
-  THOLOS_CO_RETURN_IF_ERROR(co_await RecordArrivals(context_, ledger_, table, updates));
+  THOLOS_CO_RETURN_IF_ERROR(
+      co_await RecordArrivals(context_, ledger_, table, updates, step.cut_off_seconds));
   Reply reply;
   if (const auto shadowing = Shadowing(session->uncompared, updates);
       !shadowing.empty() && !context_.faults.Has("old_tombstones_unshared"))
@@ -434,6 +449,8 @@ absl::Duration Participant::RestAfter(const Session& session) const {
 }
 
 Participant::Replied Participant::Commit(SessionPtr session, Step step) {
+  const std::optional<PassMarks> marks = DecodePassMarks(step.items);
+  if (!marks.has_value()) co_return absl::DataLossError("malformed marks of a repair session");
   // No other replica has these tombstones, and a later stream voids their proof. A cut commit log must not lose them.
   if (session->dropped_stale_values) {
     THOLOS_CO_RETURN_IF_ERROR(co_await context_.engine->Flush(session->begin.table));
@@ -443,6 +460,9 @@ Participant::Replied Participant::Commit(SessionPtr session, Step step) {
   const bool advances = step.amount != 0;
   if (advances) session->marks.clear();
   if (advances) ledger_.HoldHorizon(session->begin.table);
+  const int64_t proven =
+      std::min({step.began_seconds, context_.state.PassClock(session->begin.table),
+                LowestClockSince(ledger_.node().starts, session->mark)});
   bool healed = false;
   TokenSet lost;
   ledger_.Change(session->begin.table, [&](TableRecord& record) {
@@ -451,6 +471,7 @@ Participant::Replied Participant::Commit(SessionPtr session, Step step) {
         << "only a healing pass covers a gap";
     if (advances) {
       record.passes.Set(tokens, step.began_seconds);
+      record.proofs.Raise(tokens, proven, *marks);
       record.full_passes.Set(session->full, step.began_seconds);
       record.affordable.Set(tokens, (session->began + RestAfter(*session)).nanos / 1'000'000);
     }
@@ -465,9 +486,12 @@ Participant::Replied Participant::Commit(SessionPtr session, Step step) {
   const auto schema = context_.cluster.Get()->schema().FindTable(session->begin.table);
   if (!lost.empty()) {
     context_.log.Error(
-        "repair", base::StrCat("too many replicas of ", schema->QualifiedName(),
-                               " have lost data in the token ranges ",
-                               replica::DescribeTokens(lost, 100), ". Rows may be missing there"));
+        "repair",
+        base::StrCat("too many replicas of ", schema->QualifiedName(),
+                     " have lost data in the token ranges ", replica::DescribeTokens(lost, 100),
+                     schema->name == replica::kDecisionsTable
+                         ? ". A transaction that was running then may be applied only in part"
+                         : ". Rows may be missing there"));
   }
   if (healed)
     context_.log.Info("repair", schema->QualifiedName() + " is complete again on this node");

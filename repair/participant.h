@@ -42,6 +42,7 @@ class Participant {
     Step begin;
     TokenSet marks;
     uint64_t gap_version = 0;
+    int64_t mark = 0;     // MarkForPass at the beginning
     uint64_t number = 0;  // of the latest step
     base::MonotonicTime began;
     base::MonotonicTime used;

@@ -50,10 +50,19 @@ TokenSet JoinNeighbours(const TokenSet& tokens, double share) {
 using Pushes = std::vector<std::vector<std::string>>;  // the messages for each replica
 
 // These run on a background loop.
-base::Task<Plan> PlanAndEncode(Comparison comparison, Pushes* items) {
+// A row goes first to the replicas that are intact at its token. A suspect one records no arrival for it, because they have it.
+base::Task<Plan> PlanAndEncode(Comparison comparison, std::array<Pushes, 2>* stages) {
+  const std::vector<TokenSet> suspect = comparison.suspect;
   Plan plan = PlanPushes(std::move(comparison));
-  for (std::vector<data::Partition>& lacking : std::exchange(plan.lacking, {}))
-    items->push_back(EncodeInParts(std::move(lacking), kItemBytesMax));
+  for (size_t i = 0; i < suspect.size(); ++i) {
+    std::array<std::vector<data::Partition>, 2> parts;
+    for (data::Partition& partition : std::exchange(plan.lacking[i], {})) {
+      const bool fills_gap = replica::Contains(suspect[i], partition.key.token);
+      parts[fills_gap ? 1 : 0].push_back(std::move(partition));
+    }
+    for (const size_t stage : {0, 1})
+      (*stages)[stage].push_back(EncodeInParts(std::move(parts[stage]), kItemBytesMax));
+  }
   co_return plan;
 }
 
@@ -95,7 +104,9 @@ class Initiator::Pass {
       status = (co_await AskAll({.kind = Step::Kind::kCommit,
                                  .tokens = Unrecoverable(group),
                                  .began_seconds = began_seconds_,
-                                 .amount = advances ? 1U : 0U}))
+                                 .amount = advances ? 1U : 0U,
+                                 .items = EncodePassMarks(
+                                     marks_.size() == replicas_.size() ? marks_ : PassMarks())}))
                    .status();
     }
     if (!commits || !status.ok()) (co_await AskAll({.kind = Step::Kind::kAbort})).IgnoreError();
@@ -139,7 +150,11 @@ class Initiator::Pass {
       began_seconds_ = std::min(began_seconds_, reply.now_seconds);
       latest_clock_ = std::max(latest_clock_, reply.now_seconds);
       THOLOS_CO_ASSIGN_OR_RETURN(Standing standing, StandingIn(reply));
-      if (context_.is_unstreamed(replica, keyspace_)) standing.intact_since = {};
+      if (context_.is_unstreamed(replica, keyspace_))
+        standing.intact_since = standing.proofs.times = {};
+      standing.node = replica;
+      if (reply.count != 0) marks_[replica] = static_cast<int64_t>(reply.count - 1);
+      proven_before_seconds_ = std::max(proven_before_seconds_, reply.horizon_max_seconds);
       standings_.push_back(std::move(standing));
       begun_.push_back(std::move(reply));
     }
@@ -176,8 +191,9 @@ class Initiator::Pass {
   }
 
   // Rows may be lost where no replica is intact, and where a quorum has lost writes that no pass had spread.
+  // In Paxos state, that can be a commit whose writes are not complete.
   TokenSet Unrecoverable(const Group& group) const {
-    if (care_ != Care::kFull || !begin_.mode.heals) return {};
+    if (!begin_.mode.heals) return {};
     const ring::ClusterState::Ptr state = context_.cluster.Get();
     std::map<std::string, std::vector<TokenSet>> losses;  // by datacenter; "": in all of them
     for (const ring::NodeId& node : group.replicas) {
@@ -185,6 +201,7 @@ class Initiator::Pass {
       TokenSet lost = begin_.tokens;
       if (i < replicas_.size()) {
         lost = standings_[i].suspect;
+        if (care_ != Care::kFull && standings_[i].lost_until_seconds == kNever) lost.clear();
         for (const Standing& other : standings_)
           lost = replica::Minus(
               lost, other.intact_since.Outside(lost, kNever, standings_[i].lost_until_seconds));
@@ -204,20 +221,17 @@ class Initiator::Pass {
         context_.faults.Has("stale_copy_merged")) {
       return std::nullopt;
     }
-    const auto was_on_intact_replica = [this, intact = IntactTokens()](data::Token token,
-                                                                       data::Timestamp timestamp) {
-      if (!replica::Contains(intact, token)) return false;
+    const auto was_on_intact_replica = [this, intact = IntactTokens()](size_t holder,
+                                                                       const ValueId& value) {
+      if (!replica::Contains(intact, value.token)) return false;
       // Paxos state has no passes. Its timestamps are ballots, and no proposer uses one of this age.
       if (care_ != Care::kFull)
-        return replica::IsBefore(timestamp,
+        return replica::IsBefore(value.timestamp,
                                  began_seconds_ - absl::ToInt64Seconds(replica::kOpenMax));
       return context_.faults.Has("unshared_rows_dropped") ||
-             WasOnIntactReplica(standings_, context_.state.lag_seconds(), token, timestamp);
+             WasOnIntactReplica(standings_, context_.state.lag_seconds(), holder, value);
     };
-    StaleRule rule{was_on_intact_replica, began_seconds_, care_ == Care::kFull};
-    if (care_ == Care::kFull && !context_.faults.Has("unshared_rows_dropped"))
-      rule.may_have_arrived_late = std::bind_front(MayHaveArrivedLate, std::cref(standings_));
-    return rule;
+    return StaleRule{was_on_intact_replica, began_seconds_, care_ == Care::kFull};
   }
 
   TokenSet TokensToCompare() const {
@@ -346,6 +360,7 @@ class Initiator::Pass {
       if (!pages[i].payload.empty()) {
         THOLOS_CO_ASSIGN_OR_RETURN(Standing now, DecodeStanding(pages[i].payload));
         standings_[i].arrivals = std::move(now.arrivals);
+        standings_[i].starts = std::move(now.starts);
       }
       if (pages[i].end == end) continue;
       const uint64_t bytes = pages[i].bytes;
@@ -417,16 +432,13 @@ class Initiator::Pass {
     for (const Standing& standing : standings_) comparison.suspect.push_back(standing.suspect);
     comparison.purged_before_seconds =
         std::min(began_seconds_ - grace_seconds_, owner_.ledger_.HorizonOf(began_seconds_));
-    Pushes items;
+    std::array<Pushes, 2> stages;
     const Plan plan = co_await base::RunOn(context_.executor.background(),
-                                           PlanAndEncode(std::move(comparison), &items));
+                                           PlanAndEncode(std::move(comparison), &stages));
     *totals_ += plan.totals;
     if (begin_.mode.preview) co_return absl::OkStatus();
     if (plan.kept_in_doubt > 0) WarnOfDoubt();
-    // Intact replicas go first. A suspect one records no arrival for what fills its gap, because they have it.
-    std::array<Pushes, 2> stages = {Pushes(items.size()), Pushes(items.size())};
-    for (size_t i = 0; i < items.size(); ++i)
-      stages[standings_[i].suspect.empty() ? 0 : 1][i] = std::move(items[i]);
+
     // A tombstone that was too old to be compared shadows what was pushed, so all replicas need it again.
     std::vector<std::string> tombstones;
     for (Pushes& stage : stages) {
@@ -460,6 +472,7 @@ class Initiator::Pass {
                           {.kind = Step::Kind::kPush,
                            .session = begin_.session,
                            .number = steps_,
+                           .cut_off_seconds = proven_before_seconds_,
                            .amount = drops_here ? 1U : 0U,
                            .items = std::move(items[i][round])}});
       }
@@ -488,6 +501,8 @@ class Initiator::Pass {
   uint64_t steps_ = 0;
   std::vector<Reply> begun_;
   std::vector<Standing> standings_;
+  PassMarks marks_;
+  int64_t proven_before_seconds_ = kNever;  // the highest horizon of any replica's proofs
   // The earliest of the replicas' clocks. One that is ahead would put the horizon into the future.
   int64_t began_seconds_ = std::numeric_limits<int64_t>::max();
   int64_t latest_clock_ = kNever;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/container/btree_map.h"
 #include "absl/container/flat_hash_set.h"
 #include "base/check.h"
 
@@ -29,25 +30,18 @@ class Holdings {
 
 // What the replicas have, as far as the proof of stale.h needs it.
 struct Evidence {
-  Page intact;  // the merge of the replicas that are not suspect
-  absl::flat_hash_set<std::pair<data::Token, data::Timestamp>>
-      late;  // values that no pass may have seen
+  Page intact;                            // the merge of the replicas that are not suspect
+  absl::btree_map<ValueId, bool> proven;  // by all suspect replicas that have the value
 };
 
-void NoteLateValues(const StaleRule& rule, size_t replica, const data::Partition& partition,
-                    Evidence* evidence) {
-  if (rule.may_have_arrived_late == nullptr) return;
-  const auto note = [&](data::Timestamp timestamp) {
-    if (rule.may_have_arrived_late(replica, partition.key.token, timestamp))
-      evidence->late.emplace(partition.key.token, timestamp);
-  };
-  const auto note_row = [&note](const data::Row& row) {
-    if (!row.liveness.empty()) note(row.liveness.timestamp);
-    for (const data::Cell& cell : row.cells)
-      if (!cell.tombstone) note(cell.timestamp);
-  };
-  if (partition.static_row.has_value()) note_row(*partition.static_row);
-  std::ranges::for_each(partition.rows, note_row);
+void JudgeValues(const StaleRule& rule, size_t holder, const data::Partition& partition,
+                 Evidence* evidence) {
+  const data::Token token = partition.key.token;
+  replica::ForEachValue(partition, [&](std::string_view clustering, data::Timestamp timestamp) {
+    const ValueId value{token, timestamp, replica::FilterOfRow(token, clustering)};
+    evidence->proven.emplace(value, true).first->second &=
+        rule.was_on_intact_replica(holder, value);
+  });
 }
 
 Evidence GatherEvidence(const Comparison& comparison, const StaleRule& rule,
@@ -62,7 +56,7 @@ Evidence GatherEvidence(const Comparison& comparison, const StaleRule& rule,
     for (const Page* source : {&comparison.page, &std::as_const(fetched)}) {
       auto items = source->Select([&](uint64_t hash) { return holdings.Has(i, hash); });
       for (const data::Partition& partition : items)
-        if (is_suspect(partition)) NoteLateValues(rule, i, partition, &evidence);
+        if (is_suspect(partition)) JudgeValues(rule, i, partition, &evidence);
       std::erase_if(items, is_suspect);
       evidence.intact.Merge(std::move(items));
     }
@@ -79,17 +73,17 @@ void FindLacking(Comparison* comparison, Plan* plan) {
   const bool grows = !comparison->fetched.empty();
   if (grows) page.Merge(std::move(comparison->fetched));
   if (rule.has_value()) {
-    StaleRule counting = *rule;
-    counting.was_on_intact_replica = [&](data::Token token, data::Timestamp timestamp) {
-      const bool is_stale = rule->was_on_intact_replica(token, timestamp) &&
-                            !evidence.late.contains({token, timestamp});
-      const int64_t seconds = timestamp / 1'000'000;
+    const auto is_proven = [&](const ValueId& value) {
+      const auto found = evidence.proven.find(value);
+      const bool is_stale = found != evidence.proven.end() && found->second;
+      const int64_t seconds = value.timestamp / 1'000'000;
       if (!is_stale && (seconds < comparison->purged_before_seconds ||
                         seconds > rule->now_seconds + kDaySeconds))
         ++plan->kept_in_doubt;
       return is_stale;
     };
-    auto tombstones = TombstonesForStale(page.partitions, evidence.intact.partitions, counting);
+    auto tombstones =
+        TombstonesForStale(page.partitions, evidence.intact.partitions, *rule, is_proven);
     for (const data::Partition& partition : tombstones) {
       const auto is_suspect = [&partition](const TokenSet& tokens) {
         return replica::Contains(tokens, partition.key.token);

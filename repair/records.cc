@@ -69,6 +69,17 @@ TokenSet PassTimes::Outside(const TokenSet& tokens, int64_t from, int64_t to) co
   return replica::Normalized(std::move(outside));
 }
 
+PassTimes PassTimes::Within(const TokenSet& tokens) const {
+  PassTimes part;
+  ForEachStretch(*this, tokens, [&part](sstable::TokenInterval interval, int64_t seconds) {
+    if (seconds == kNever) return;
+    part.steps[interval.first] = seconds;
+    if (interval.last != std::numeric_limits<data::Token>::max())
+      part.steps[interval.last + 1] = kNever;
+  });
+  return part;
+}
+
 uint64_t PassTimes::Digest(const TokenSet& tokens) const {
   std::string bytes;
   ForEachStretch(*this, tokens, [&bytes](sstable::TokenInterval interval, int64_t seconds) {
@@ -99,7 +110,12 @@ replica::Arrival UnknownArrivals(int64_t after_seconds) {
   return {sstable::TokenInterval::All(), data::kNoTimestamp, kUnlimited, after_seconds};
 }
 
-std::string EncodeRecords(const Records& records) {
+replica::Arrivals ForAllRows(replica::Arrivals arrivals) {
+  for (replica::Arrival& arrival : arrivals) arrival.rows = replica::kAllRows;
+  return arrivals;
+}
+
+std::string EncodeRecords(const Records& records, uint32_t version) {
   std::string out;
   base::PutSignedVarint(&out, records.node.mark);
   base::PutSignedVarint(&out, records.node.crash_seconds);
@@ -109,6 +125,7 @@ std::string EncodeRecords(const Records& records) {
     base::PutSignedVarint(&out, witness.mark);
     base::PutU8(&out, witness.needed ? 1 : 0);
   }
+  if (version > 2) PutClockStarts(&out, records.node.starts);
   for (const auto& [table, record] : records.tables) {
     out += table.AsBytes();
     PutPassTimes(&out, record.passes);
@@ -119,10 +136,11 @@ std::string EncodeRecords(const Records& records) {
     base::PutU8(&out, record.gap.has_snapshot ? 1 : 0);
     replica::PutTokenSet(&out, record.gap.filled);
     PutPassTimes(&out, record.full_passes);
-    replica::PutArrivals(&out, record.arrivals);
+    replica::PutArrivals(&out, version > 2 ? record.arrivals : ForAllRows(record.arrivals));
     base::PutVarint(&out, record.newest_file);
     base::PutSignedVarint(&out, record.scrubbed_seconds);
     replica::PutTokenSet(&out, record.unrecoverable);
+    if (version > 2) PutProofs(&out, record.proofs);
   }
   return out;
 }
@@ -138,6 +156,7 @@ std::optional<Records> DecodeRecords(std::string_view bytes, uint32_t version) {
       records.node.silent[node] = {in.SignedVarint(), in.U8() != 0};
     }
   }
+  if (version > 2) records.node.starts = TakeClockStarts(&in);
   while (in.ok() && !in.AtEnd()) {
     TableRecord& record = records.tables[base::TakeUuid(&in)];
     record.passes = TakePassTimes(&in);
@@ -145,6 +164,8 @@ std::optional<Records> DecodeRecords(std::string_view bytes, uint32_t version) {
     version > 1 ? TakeRestOfVersion2(&in, &record) : TakeRestOfVersion1(&in, &record);
     record.scrubbed_seconds = in.SignedVarint();
     record.unrecoverable = replica::TakeTokenSet(&in);
+    record.proofs = version > 2 ? TakeProofs(&in) : Proofs{record.passes};
+    if (version <= 2) record.arrivals = ForAllRows(std::move(record.arrivals));
   }
   return in.ok() ? std::optional(std::move(records)) : std::nullopt;
 }

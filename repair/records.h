@@ -9,6 +9,7 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "base/time.h"
 #include "replica/backdated.h"
@@ -37,6 +38,9 @@ class PassTimes {
   // Returns those of `tokens` whose time is not in [from, to].
   TokenSet Outside(const TokenSet& tokens, int64_t from, int64_t to) const;
 
+  // All other tokens get kNever.
+  PassTimes Within(const TokenSet& tokens) const;
+
   // Is equal on two replicas that have seen the same passes over these tokens.
   uint64_t Digest(const TokenSet& tokens) const;
 
@@ -47,6 +51,37 @@ class PassTimes {
 void PutPassTimes(std::string* out, const PassTimes& times);
 PassTimes TakePassTimes(base::Reader* in);
 
+// The progress marks that the replicas of a pass had reached when it began. Empty before format level 12.
+using PassMarks = std::map<ring::NodeId, int64_t>;
+std::string EncodePassMarks(const PassMarks& marks);
+std::optional<PassMarks> DecodePassMarks(std::string_view bytes);
+
+// For each token, the completed pass with the highest time. It is the latest one, unless the clocks were set back.
+struct Proofs {
+  void Raise(const TokenSet& tokens, int64_t seconds, const PassMarks& of_pass);
+  Proofs Within(const TokenSet& tokens) const;
+  // kNever: the node took no part in that pass. kUnlimited: the pass has no marks.
+  int64_t MarkOf(const ring::NodeId& node, data::Token token) const;
+
+  PassTimes times;
+  std::map<ring::NodeId, PassTimes> marks = {};
+};
+void PutProofs(std::string* out, const Proofs& proofs);
+Proofs TakeProofs(base::Reader* in);
+
+// At this progress mark the node's pass clock began anew, and may have fallen to `seconds`.
+struct ClockStart {
+  int64_t mark = 0;
+  int64_t seconds = kNever;  // kNever: the ledger knows nothing of earlier arrivals.
+};
+using ClockStarts = std::vector<ClockStart>;
+// Keeps the list short. No result of LowestClockSince rises.
+void AddClockStart(ClockStart start, ClockStarts* starts);
+// kUnlimited if the pass clock has only risen since the node had this mark.
+int64_t LowestClockSince(const ClockStarts& starts, int64_t mark);
+void PutClockStarts(std::string* out, const ClockStarts& starts);
+ClockStarts TakeClockStarts(base::Reader* in);
+
 // Tokens in which this node has lost data.
 struct Gap {
   TokenSet tokens;
@@ -54,7 +89,7 @@ struct Gap {
   int64_t complete_before_seconds = kUnlimited;
   // All that was lost had arrived by this wall second.
   int64_t lost_until_seconds = kNever;
-  // After a rollback, this is the progress mark of the copy. No pass has seen what arrived since.
+  // After a rollback, this is the progress mark of the copy.
   int64_t copy_mark = kUnlimited;
   bool has_snapshot = false;
   TokenSet filled = {};  // A pass has compared these since the loss.
@@ -80,6 +115,7 @@ struct TableRecord {
   replica::Arrivals arrivals;
   uint64_t newest_file = 0;  // The table's manifest has listed an SSTable with this number.
   int64_t scrubbed_seconds = kNever;
+  Proofs proofs = {};
 };
 
 // A peer that may remember this node's progress, and has not answered since one of its starts.
@@ -94,6 +130,7 @@ struct NodeRecord {
   // A node has crashed or was lost at this wall second, and its hints may be missing.
   int64_t crash_seconds = kNever;
   std::map<ring::NodeId, SilentWitness> silent;
+  ClockStarts starts = {};
 };
 
 struct Records {
@@ -101,11 +138,15 @@ struct Records {
   std::map<data::TableId, TableRecord> tables;
 };
 
-inline constexpr uint32_t kLedgerVersion = 2;
-std::string EncodeRecords(const Records& records);
+inline constexpr uint32_t kLedgerVersion = 3;
+// Below this format level a node writes version 2, which has no proofs and starts.
+inline constexpr uint32_t kProofsLevel = 12;
+std::string EncodeRecords(const Records& records, uint32_t version = kLedgerVersion);
 // Returns nothing if the bytes are malformed.
 std::optional<Records> DecodeRecords(std::string_view bytes, uint32_t version);
 
+// Release 0.4 has a progress mark in place of the rows, and takes kAllRows for the highest.
+replica::Arrivals ForAllRows(replica::Arrivals arrivals);
 // Anything may have arrived after the passes that began up to this wall second.
 replica::Arrival UnknownArrivals(int64_t after_seconds);
 

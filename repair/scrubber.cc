@@ -7,6 +7,7 @@
 #include "base/status_macros.h"
 #include "base/strings.h"
 #include "cluster/system_replication.h"
+#include "replica/decisions.h"
 
 namespace tholos::repair {
 namespace {
@@ -77,7 +78,8 @@ base::Task<absl::StatusOr<Finding>> Scrubber::Handle(data::TableId table, storag
   // No pass may close the gap before the file has lost its tokens.
   const auto held = ledger_.held.insert(table);
   if (CareOf(*state, *schema) != Care::kNone && !context_.faults.Has("damage_forgotten")) {
-    const bool has_unrepaired = !context_.state.MarksOf(table)->Peek(finding.lost).empty();
+    const bool has_unrepaired = CareOf(*state, *schema) != Care::kFull ||
+                                !context_.state.MarksOf(table)->Peek(finding.lost).empty();
     ledger_.OpenGap(
         table, {.tokens = WithinStripes(
                     replica::Common(finding.lost, SharedTokens(*groups, context_.self)), damage,
@@ -127,7 +129,14 @@ base::Task<absl::StatusOr<std::vector<Finding>>> Scrubber::Scrub(data::TableId t
   if (loss.empty() && all_files && losses_.erase(table) > 0) next_checks_.erase(table);
   if (all_files) disk_errors_.erase(table);
   if (action == Action::kDiscard) {
-    ledger_.Change(table, [](TableRecord& record) { record.unrecoverable.clear(); });
+    const auto clear = [](TableRecord& record) { record.unrecoverable.clear(); };
+    ledger_.Change(table, clear);
+    // Lost commits were of the keyspace's tables.
+    if (schema != nullptr) {
+      if (const auto paxos = context_.cluster.Get()->schema().FindTable(schema->keyspace,
+                                                                        replica::kDecisionsTable))
+        ledger_.Change(paxos->id, clear);
+    }
     THOLOS_CO_RETURN_IF_ERROR(co_await ledger_.Save());
   }
   co_return findings;

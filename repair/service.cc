@@ -52,7 +52,7 @@ base::Task<absl::Status> Service::Open(storage::Engine& engine, replica::CatchUp
     // A pass that begins before the file is readable does not see it.
     const int64_t soon = context_->clock.WallSeconds() + kAdoptionSeconds;
     return ledger_.RecordArrival(table, {file.tokens, file.oldest, file.newest,
-                                         std::max(soon, context_->state.LatestPass(table))});
+                                         std::max(soon, context_->state.PassClock(table))});
   });
   THOLOS_CO_ASSIGN_OR_RETURN(const bool stopped_cleanly, co_await ledger_.LoadMarks());
   crashed_ = !stopped_cleanly;

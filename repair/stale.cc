@@ -4,16 +4,19 @@
 #include <optional>
 #include <utility>
 
+#include "base/check.h"
+
 namespace tholos::repair {
 namespace {
 
 data::Row TombstonesForRow(data::Token token, const data::Row& row, const data::Row& intact,
-                           const StaleRule& rule) {
+                           const StaleRule& rule,
+                           absl::FunctionRef<bool(const ValueId&)> is_proven) {
   // Returns the local time of the tombstone, or nothing if the value stays.
   const auto judge = [&](data::Timestamp timestamp,
                          data::Timestamp other) -> std::optional<int64_t> {
     if (other >= timestamp || timestamp == kUnlimited ||
-        !rule.was_on_intact_replica(token, timestamp))
+        !is_proven({token, timestamp, replica::FilterOfRow(token, row.clustering)}))
       return std::nullopt;
     if (other == data::kNoTimestamp) return kLongAgoSeconds;
     return rule.drops_older_versions ? std::optional(rule.now_seconds) : std::nullopt;
@@ -35,10 +38,13 @@ data::Row TombstonesForRow(data::Token token, const data::Row& row, const data::
   return tombstones;
 }
 
-int64_t LatestIntactPass(const std::vector<Standing>& replicas, data::Token token) {
-  int64_t pass = kNever;
-  for (const Standing& each : replicas) pass = std::max(pass, each.intact_since.At(token));
-  return pass;
+// Whatever has reached the holder since the witness's pass began, came while its pass clock showed at least this.
+int64_t ProvenSeconds(const Standing& witness, const Standing& holder, data::Token token) {
+  if (holder.starts.empty()) return witness.intact_since.At(token);
+  const int64_t mark = witness.proofs.MarkOf(holder.node, token);
+  if (mark == kNever) return kNever;
+  return std::min(witness.proofs.times.At(token),
+                  LowestClockSince(holder.starts, std::min(mark, holder.copy_mark)));
 }
 
 template <typename T, typename Key>
@@ -49,19 +55,22 @@ const T& FindOr(const std::vector<T>& sorted, Key T::* member, const Key& key, c
 
 }  // namespace
 
-Standing StandingOf(const TableRecord& record, const TokenSet& tokens) {
+Standing StandingOf(const TableRecord& record, const TokenSet& tokens, ClockStarts starts) {
   const Gap& gap = record.gap;
-  Standing standing{replica::Common(gap.Unfilled(), tokens),
-                    gap.complete_before_seconds,
-                    gap.lost_until_seconds,
-                    record.passes,
-                    {}};
-  const TokenSet intact =
-      replica::Minus(tokens, replica::Union(standing.suspect, record.unrecoverable));
-  standing.intact_since.Set(replica::Minus({sstable::TokenInterval::All()}, intact), kNever);
-  if (!standing.suspect.empty()) standing.arrivals = record.arrivals;
+  const TokenSet suspect = replica::Common(gap.Unfilled(), tokens);
+  const TokenSet intact = replica::Minus(tokens, replica::Union(suspect, record.unrecoverable));
+  Standing standing{.suspect = suspect,
+                    .complete_before_seconds = gap.complete_before_seconds,
+                    .lost_until_seconds = gap.lost_until_seconds,
+                    .intact_since = record.passes.Within(intact),
+                    .proofs = record.proofs.Within(intact),
+                    .starts = std::move(starts),
+                    .copy_mark = gap.copy_mark};
+  if (!suspect.empty()) standing.arrivals = record.arrivals;
+  // Without starts, no pass counts as later than what may have arrived since the copy. A minute allows for the clock.
   for (replica::Arrival& arrival : standing.arrivals)
-    if (arrival.mark >= gap.copy_mark) arrival.after_seconds = kUnlimited;
+    if (standing.starts.empty() && arrival.after_seconds >= (gap.copy_mark / 1'000'000) - 60)
+      arrival.after_seconds = kUnlimited;
   return standing;
 }
 
@@ -72,6 +81,9 @@ std::string Encode(const Standing& standing) {
   base::PutSignedVarint(&out, standing.lost_until_seconds);
   PutPassTimes(&out, standing.intact_since);
   replica::PutArrivals(&out, standing.arrivals);
+  PutProofs(&out, standing.proofs);
+  PutClockStarts(&out, standing.starts);
+  base::PutSignedVarint(&out, standing.copy_mark);
   return out;
 }
 
@@ -79,40 +91,39 @@ absl::StatusOr<Standing> DecodeStanding(std::string_view bytes) {
   base::Reader in(bytes);
   Standing standing{replica::TakeTokenSet(&in), in.SignedVarint(), in.SignedVarint(),
                     TakePassTimes(&in), replica::TakeArrivals(&in)};
+  // The standing of release 0.4 ends here.
+  if (in.AtEnd()) {
+    standing.arrivals = ForAllRows(std::move(standing.arrivals));
+  } else {
+    standing.proofs = TakeProofs(&in);
+    standing.starts = TakeClockStarts(&in);
+    standing.copy_mark = in.SignedVarint();
+  }
   if (!in.ok()) return absl::DataLossError("malformed standing of a replica");
   return standing;
 }
 
-bool WasOnIntactReplica(const std::vector<Standing>& replicas, int64_t lag_seconds,
-                        data::Token token, data::Timestamp timestamp) {
-  const int64_t pass = LatestIntactPass(replicas, token);
+bool WasOnIntactReplica(const std::vector<Standing>& replicas, int64_t lag_seconds, size_t holder,
+                        const ValueId& value) {
+  const Standing& own = replicas.at(holder);
+  THOLOS_CHECK(replica::Contains(own.suspect, value.token))
+      << "an intact replica has no stale values";
+  int64_t pass = kNever;
+  for (const Standing& witness : replicas)
+    pass = std::max(pass, ProvenSeconds(witness, own, value.token));
   const int64_t horizon = pass - lag_seconds;
-  if (pass == kNever || !replica::IsBefore(timestamp, horizon)) return false;
-  const replica::Arrival value{{token, token}, timestamp, timestamp, pass};
-  const auto was_written = [&](const auto& one) {
-    return !one.IsOnlyOfFiles() && one.Covers(value);
-  };
-  bool may_lack_tombstones = false;
-  for (const Standing& each : replicas) {
-    if (!replica::Contains(each.suspect, token)) continue;
-    if (std::ranges::any_of(each.arrivals, was_written)) return false;
-    may_lack_tombstones |= each.complete_before_seconds < horizon;
-  }
-  return may_lack_tombstones;
-}
-
-bool MayHaveArrivedLate(const std::vector<Standing>& replicas, size_t replica, data::Token token,
-                        data::Timestamp timestamp) {
-  const Standing& standing = replicas[replica];
-  const replica::Arrival value{
-      {token, token}, timestamp, timestamp, LatestIntactPass(replicas, token)};
-  return replica::Contains(standing.suspect, token) &&
-         std::ranges::any_of(standing.arrivals, [&](const auto& one) { return one.Covers(value); });
+  const replica::Arrival since{
+      {value.token, value.token}, value.timestamp, value.timestamp, pass, value.row};
+  return pass != kNever && own.complete_before_seconds < horizon &&
+         replica::IsBefore(value.timestamp, horizon) &&
+         std::ranges::none_of(
+             own.arrivals, [&since](const auto& each) { return each.Covers(since); });
 }
 
 std::vector<data::Partition> TombstonesForStale(const std::vector<data::Partition>& merged,
                                                 const std::vector<data::Partition>& intact,
-                                                const StaleRule& rule) {
+                                                const StaleRule& rule,
+                                                absl::FunctionRef<bool(const ValueId&)> is_proven) {
   const data::Partition no_partition;
   const data::Row no_row;
   std::vector<data::Partition> all;
@@ -122,13 +133,14 @@ std::vector<data::Partition> TombstonesForStale(const std::vector<data::Partitio
         FindOr(intact, &data::Partition::key, partition.key, no_partition);
     data::Partition tombstones{.key = partition.key};
     if (partition.static_row.has_value()) {
-      data::Row row =
-          TombstonesForRow(token, *partition.static_row, other.static_row.value_or(no_row), rule);
+      data::Row row = TombstonesForRow(token, *partition.static_row,
+                                       other.static_row.value_or(no_row), rule, is_proven);
       if (!row.IsEmpty()) tombstones.static_row = std::move(row);
     }
     for (const data::Row& each : partition.rows) {
       data::Row row = TombstonesForRow(
-          token, each, FindOr(other.rows, &data::Row::clustering, each.clustering, no_row), rule);
+          token, each, FindOr(other.rows, &data::Row::clustering, each.clustering, no_row), rule,
+          is_proven);
       if (!row.IsEmpty()) tombstones.rows.push_back(std::move(row));
     }
     if (!tombstones.IsEmpty()) all.push_back(std::move(tombstones));

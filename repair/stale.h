@@ -1,10 +1,9 @@
 // Stale values: those that a replica has again because it lost their tombstones. All of this is pure.
 //
 // The other replicas may have purged these tombstones, so a stale value looks like a write that they have
-// missed. A value is dropped only with this proof:
+// missed. A value is dropped only with this proof, which docs/internals/healing.md explains:
 //
-//   1. An intact replica took part in a pass that began after the value was written. The value's timestamp
-//      says so, and it did not arrive backdated since (replica/backdated.h). That replica had it then.
+//   1. Each replica that has it had it before a pass with an intact replica began.
 //   2. All intact replicas have just been read, and none has it now.
 //
 // A stale value is dropped by a tombstone that covers it alone. Without the proof it is kept, and spread.
@@ -16,6 +15,7 @@
 #include <string_view>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 #include "data/partition.h"
 #include "repair/records.h"
@@ -32,32 +32,39 @@ struct Standing {
   int64_t lost_until_seconds = kUnlimited;   // as in Gap
   PassTimes intact_since;                    // Its passes, where it has lost nothing since.
   replica::Arrivals arrivals;                // only with suspect tokens
+  Proofs proofs = {};                        // where it has lost nothing
+  ClockStarts starts = {};         // None: its ledger has version 2, and trusts the clocks.
+  int64_t copy_mark = kUnlimited;  // as in Gap
+  ring::NodeId node = {};          // It is not encoded.
 };
-Standing StandingOf(const TableRecord& record, const TokenSet& tokens);
+Standing StandingOf(const TableRecord& record, const TokenSet& tokens, ClockStarts starts);
 std::string Encode(const Standing& standing);
 absl::StatusOr<Standing> DecodeStanding(std::string_view bytes);
 
-// The first part of the proof. A pass proves nothing about the `lag_seconds` before it.
-bool WasOnIntactReplica(const std::vector<Standing>& replicas, int64_t lag_seconds,
-                        data::Token token, data::Timestamp timestamp);
-// The exception to it: this suspect replica may have received the value in a file after that pass. The bounds of a
-// file cover the rows that were deleted too, so this counts only if the replica has the value.
-bool MayHaveArrivedLate(const std::vector<Standing>& replicas, size_t replica, data::Token token,
-                        data::Timestamp timestamp);
+// A cell or a row marker, as far as arrivals can tell them apart.
+struct ValueId {
+  data::Token token = 0;
+  data::Timestamp timestamp = 0;
+  int64_t row = 0;  // replica::FilterOfRow
+  friend auto operator<=>(const ValueId&, const ValueId&) = default;
+};
+
+// The first part of the proof, for one suspect replica that has the value. A pass proves nothing about the `lag_seconds` before it.
+bool WasOnIntactReplica(const std::vector<Standing>& replicas, int64_t lag_seconds, size_t holder,
+                        const ValueId& value);
 
 struct StaleRule {
-  std::function<bool(data::Token, data::Timestamp)> was_on_intact_replica;
+  std::function<bool(size_t holder, const ValueId&)> was_on_intact_replica;
   int64_t now_seconds = 0;
   // What happens if an intact replica has an older version. In a table that version was written under the
   // purged tombstone, and all replicas drop both. Paxos state keeps the newer one.
   bool drops_older_versions = true;
-  // MayHaveArrivedLate. PlanPushes applies it, because it knows who has a value. Empty for Paxos state.
-  std::function<bool(size_t replica, data::Token, data::Timestamp)> may_have_arrived_late = nullptr;
 };
 // Returns the tombstones for the stale values of `merged`. `intact` is the merge of the replicas that are
-// not suspect. All three are in the order of their keys.
+// not suspect. All three are in the order of their keys. `is_proven` is the first part of the proof, for all holders.
 std::vector<data::Partition> TombstonesForStale(const std::vector<data::Partition>& merged,
                                                 const std::vector<data::Partition>& intact,
-                                                const StaleRule& rule);
+                                                const StaleRule& rule,
+                                                absl::FunctionRef<bool(const ValueId&)> is_proven);
 
 }  // namespace tholos::repair

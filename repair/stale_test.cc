@@ -13,7 +13,7 @@ TEST(Stale, OnlyWhatAnIntactReplicaOnceHadCanBeStale) {
   const TokenSet all = {sstable::TokenInterval::All()};
   std::vector<Standing> replicas = {{.suspect = all}, {}};
   const auto had = [&replicas](int64_t seconds) {
-    return WasOnIntactReplica(replicas, 50, 7, seconds * kMicros);
+    return WasOnIntactReplica(replicas, 50, 0, {7, seconds * kMicros});
   };
   EXPECT_FALSE(had(100)) << "there was no pass";
   replicas[1].intact_since.Set(all, 1000);
@@ -37,8 +37,7 @@ TEST(Stale, OnlyTheFilesOfAReplicaThatHasTheValueKeepIt) {
   const auto drops = [&](size_t holder, size_t with_arrivals) {
     Comparison comparison{.suspect = {all, all, {}}};
     comparison.rule = StaleRule{
-        .was_on_intact_replica = [](auto...) { return true; },
-        .may_have_arrived_late = [=](size_t replica, auto...) { return replica == with_arrivals; }};
+        .was_on_intact_replica = [=](size_t replica, auto...) { return replica != with_arrivals; }};
     comparison.differences = {{}, page.hashes, holder == 0 ? page.hashes : Hashes()};
     if (holder == 0) comparison.page = page;
     if (holder == 1) comparison.fetched = page.partitions;
@@ -50,16 +49,58 @@ TEST(Stale, OnlyTheFilesOfAReplicaThatHasTheValueKeepIt) {
   EXPECT_TRUE(drops(1, 0));
 }
 
-TEST(Stale, AWriteAmongStreamedFilesKeepsItsValueOnEveryReplica) {
+TEST(Stale, AWriteAmongStreamedFilesKeepsItsValue) {
   const TokenSet all = {sstable::TokenInterval::All()};
   std::vector<Standing> replicas = {{.suspect = all, .arrivals = {{{0, 9}, 1, 9, 1000}}}, {}};
   replicas[1].intact_since.Set(all, 1000);
-  EXPECT_TRUE(WasOnIntactReplica(replicas, 50, 7, 5));
-  EXPECT_TRUE(MayHaveArrivedLate(replicas, 0, 7, 5));
-  replica::AddArrival({{7, 7}, 5, 5, 1000}, &replicas[0].arrivals);
+  EXPECT_FALSE(WasOnIntactReplica(replicas, 50, 0, {7, 5}));
+  EXPECT_TRUE(WasOnIntactReplica(replicas, 50, 0, {-7, 5}));
+  replica::AddArrival({{-7, -7}, 5, 5, 1000}, &replicas[0].arrivals);
   for (int64_t file = 1; file < 200; ++file) {
-    ASSERT_FALSE(WasOnIntactReplica(replicas, 50, 7, 5)) << file;
+    ASSERT_FALSE(WasOnIntactReplica(replicas, 50, 0, {-7, 5})) << file;
     replica::AddArrival({{file, file + 9}, 5, 5, 1000 + file}, &replicas[0].arrivals);
+  }
+}
+
+TEST(Stale, AStartSinceThePassLimitsItsProof) {
+  const TokenSet all = {sstable::TokenInterval::All()};
+  base::RandomStream random(1);
+  const ring::NodeId holder = base::Uuid::Random(random);
+  TableRecord witness;
+  ClockStarts starts = {{0, kNever}, {10, 300}};
+  const auto had = [&](int64_t seconds) {
+    const Standing lost = StandingOf({.gap = {all, kNever}}, all, starts);
+    std::vector replicas = {DecodeStanding(Encode(lost)).value(),
+                            DecodeStanding(Encode(StandingOf(witness, all, {}))).value()};
+    replicas[0].node = holder;
+    return WasOnIntactReplica(replicas, 50, 0, {7, seconds * 1'000'000});
+  };
+  witness.proofs.Raise(all, 1000, {{base::Uuid::Random(random), 11}});
+  EXPECT_FALSE(had(100)) << "it took no part";
+  witness.proofs.Raise(all, 1000, {{holder, 11}});
+  witness.proofs.Raise(all, 20, {{holder, 11}});
+  EXPECT_TRUE(had(949));
+  AddClockStart({12, 600}, &starts);
+  EXPECT_TRUE(had(549));
+  for (int64_t mark = 13; mark < 200; ++mark) {
+    ASSERT_FALSE(had(550));
+    AddClockStart({mark, 2000}, &starts);
+  }
+}
+
+TEST(Records, Version2HasItsPassesAsProofs) {
+  const TokenSet all = {sstable::TokenInterval::All()};
+  Records records{.node = {.starts = {{10, 300}}}};
+  TableRecord& record = records.tables[{}];
+  record.passes.Set(all, 900);
+  record.proofs.Raise(all, 1000, {{{}, 11}});
+  record.arrivals = {{.rows = 5}};
+  for (const uint32_t version : {2, 3}) {
+    Records read = DecodeRecords(EncodeRecords(records, version), version).value_or(Records());
+    EXPECT_EQ(read.node.starts.size(), version - 2);
+    EXPECT_EQ(read.tables[{}].proofs.times.At(7), version == 2 ? 900 : 1000);
+    EXPECT_EQ(read.tables[{}].proofs.MarkOf({}, 7), version == 2 ? kUnlimited : 11);
+    EXPECT_EQ(read.tables[{}].arrivals.at(0).rows, version == 2 ? replica::kAllRows : 5);
   }
 }
 
@@ -67,9 +108,10 @@ TEST(Stale, ANewCellOfAStaleRowStays) {
   const data::Row row{.liveness = data::Liveness::Expiring(5, 1000, 50),
                       .cells = {data::Cell::Value(1, 5, "old"), data::Cell::Value(2, 20, "new")}};
   data::Partition partition{.key = data::DecoratedKey::Of("k"), .rows = {row}};
-  const StaleRule rule{[](data::Token, data::Timestamp timestamp) { return timestamp < 10; }, 60};
-  EXPECT_TRUE(TombstonesForStale({partition}, {partition}, rule).empty());
-  data::MergeInto(&partition, TombstonesForStale({partition}, {}, rule).at(0));
+  const StaleRule rule{.now_seconds = 60};
+  const auto is_old = [](const ValueId& value) { return value.timestamp < 10; };
+  EXPECT_TRUE(TombstonesForStale({partition}, {partition}, rule, is_old).empty());
+  data::MergeInto(&partition, TombstonesForStale({partition}, {}, rule, is_old).at(0));
   EXPECT_FALSE(partition.rows[0].liveness.LiveAt(60));
   EXPECT_TRUE(partition.rows[0].cells[0].tombstone);
   EXPECT_EQ(partition.rows[0].cells[1].value, "new");

@@ -5,6 +5,8 @@
 #include <utility>
 
 #include "absl/numeric/int128.h"
+#include "base/check.h"
+#include "base/checksum.h"
 #include "data/mutation_view.h"
 
 namespace tholos::replica {
@@ -40,8 +42,14 @@ absl::int128 DistanceOf(const Arrival& a, const Arrival& b) {
   return absl::int128(std::max(a.oldest, b.oldest)) - std::min(a.newest, b.newest);
 }
 
+// An entry that stands for a write has one token or all.
+bool IsOnlyOfFiles(const Arrival& arrival) {
+  return arrival.tokens.first != arrival.tokens.last &&
+         !arrival.tokens.Contains(sstable::TokenInterval::All());
+}
+
 void Include(const Arrival& other, Arrival* into) {
-  const bool has_writes = !into->IsOnlyOfFiles() || !other.IsOnlyOfFiles();
+  const bool has_writes = !IsOnlyOfFiles(*into) || !IsOnlyOfFiles(other);
   into->tokens = {std::min(into->tokens.first, other.tokens.first),
                   std::max(into->tokens.last, other.tokens.last)};
   // Single writes scatter over all tokens, and files do not.
@@ -49,7 +57,8 @@ void Include(const Arrival& other, Arrival* into) {
   into->oldest = std::min(into->oldest, other.oldest);
   into->newest = std::max(into->newest, other.newest);
   into->after_seconds = std::max(into->after_seconds, other.after_seconds);
-  into->mark = std::max(into->mark, other.mark);
+  into->rows = kAllRows;
+  THOLOS_CHECK(into->Covers(other)) << "an entry only grows";
 }
 
 }  // namespace
@@ -103,27 +112,36 @@ bool RenewDeletions(int64_t before_seconds, int64_t now_seconds, data::Partition
 
 bool Arrival::Covers(const Arrival& other) const {
   return tokens.Contains(other.tokens) && oldest <= other.oldest && other.newest <= newest &&
-         after_seconds >= other.after_seconds;
+         (other.rows & ~rows) == 0 && after_seconds >= other.after_seconds;
 }
 
-bool Arrival::IsOnlyOfFiles() const {
-  return tokens.first != tokens.last && !tokens.Contains(sstable::TokenInterval::All());
+int64_t FilterOfRow(data::Token token, std::string_view clustering) {
+  uint64_t hash = base::Checksum64(clustering, static_cast<uint64_t>(token));
+  int64_t filter = 0;
+  for (int i = 0; i < 4; ++i, hash /= 63) filter |= int64_t{1} << (hash % 63);
+  return filter;
+}
+
+void ForEachValue(const data::Partition& partition,
+                  absl::FunctionRef<void(std::string_view, data::Timestamp)> visit) {
+  const auto visit_row = [visit](const data::Row& row) {
+    if (!row.liveness.empty()) visit(row.clustering, row.liveness.timestamp);
+    for (const data::Cell& cell : row.cells)
+      if (!cell.tombstone) visit(row.clustering, cell.timestamp);
+  };
+  if (partition.static_row.has_value()) visit_row(*partition.static_row);
+  std::ranges::for_each(partition.rows, visit_row);
 }
 
 std::optional<Arrival> ArrivalOf(const data::Partition& update, int64_t before_seconds) {
   Arrival arrival{{update.key.token, update.key.token}, kLatest, kEarliest};
-  const auto note = [&](data::Timestamp timestamp) {
+  arrival.rows = 0;
+  ForEachValue(update, [&](std::string_view clustering, data::Timestamp timestamp) {
     if (!IsBefore(timestamp, before_seconds)) return;
     arrival.oldest = std::min(arrival.oldest, timestamp);
     arrival.newest = std::max(arrival.newest, timestamp);
-  };
-  const auto note_row = [&note](const data::Row& row) {
-    if (!row.liveness.empty()) note(row.liveness.timestamp);
-    for (const data::Cell& cell : row.cells)
-      if (!cell.tombstone) note(cell.timestamp);
-  };
-  if (update.static_row.has_value()) note_row(*update.static_row);
-  for (const data::Row& row : update.rows) note_row(row);
+    arrival.rows |= FilterOfRow(update.key.token, clustering);
+  });
   return arrival.oldest <= arrival.newest ? std::optional(arrival) : std::nullopt;
 }
 
@@ -132,12 +150,9 @@ void AddArrival(const Arrival& arrival, Arrivals* arrivals) {
   int current = 0;
   for (Arrival& each : *arrivals) {
     if (each.after_seconds != arrival.after_seconds ||
-        each.IsOnlyOfFiles() != arrival.IsOnlyOfFiles())
+        IsOnlyOfFiles(each) != IsOnlyOfFiles(arrival))
       continue;
-    if (each.Covers(arrival)) {
-      each.mark = std::max(each.mark, arrival.mark);
-      return;
-    }
+    if (each.Covers(arrival)) return;
     ++current;
     if (nearest == nullptr || DistanceOf(each, arrival) < DistanceOf(*nearest, arrival))
       nearest = &each;
@@ -158,7 +173,7 @@ void AddArrival(const Arrival& arrival, Arrivals* arrivals) {
   const Arrival first = arrivals->front();
   arrivals->erase(arrivals->begin());
   const auto distance = [&first](const Arrival& each) {
-    return std::pair(each.IsOnlyOfFiles() != first.IsOnlyOfFiles(), DistanceOf(each, first));
+    return std::pair(IsOnlyOfFiles(each) != IsOnlyOfFiles(first), DistanceOf(each, first));
   };
   Include(first, &*std::ranges::min_element(*arrivals, {}, distance));
 }
@@ -167,7 +182,7 @@ void PutArrivals(std::string* out, const Arrivals& arrivals) {
   base::PutVarint(out, arrivals.size());
   for (const Arrival& each : arrivals) {
     for (const int64_t number : {each.tokens.first, each.tokens.last, each.oldest, each.newest,
-                                 each.after_seconds, each.mark}) {
+                                 each.after_seconds, each.rows}) {
       base::PutSignedVarint(out, number);
     }
   }
@@ -177,7 +192,7 @@ Arrivals TakeArrivals(base::Reader* in) {
   Arrivals arrivals(in->Count(6));
   for (Arrival& each : arrivals) {
     for (int64_t* number : {&each.tokens.first, &each.tokens.last, &each.oldest, &each.newest,
-                            &each.after_seconds, &each.mark}) {
+                            &each.after_seconds, &each.rows}) {
       *number = in->SignedVarint();
     }
   }

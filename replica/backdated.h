@@ -6,10 +6,12 @@
 #pragma once
 
 #include <cstdint>
+#include <limits>
 #include <optional>
 #include <string_view>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "base/coding.h"
 #include "data/partition.h"
 #include "sstable/compaction/token_interval.h"
@@ -31,18 +33,24 @@ int64_t OldestSecondsOf(std::string_view mutation);
 // it. It gets `now_seconds`. One whose timestamp is up to a day ahead of its local time gets that time.
 bool RenewDeletions(int64_t before_seconds, int64_t now_seconds, data::Partition* update);
 
-// Values within these tokens and timestamps have arrived.
+// A Bloom filter of 63 bits that holds one row. The rows of a batch share their timestamp, and often their token.
+int64_t FilterOfRow(data::Token token, std::string_view clustering);
+inline constexpr int64_t kAllRows = std::numeric_limits<int64_t>::max();
+
+// Calls `visit(clustering, timestamp)` for each row marker and each cell that is no tombstone.
+void ForEachValue(const data::Partition& partition,
+                  absl::FunctionRef<void(std::string_view, data::Timestamp)> visit);
+
+// Values within these tokens, timestamps and rows have arrived.
 struct Arrival {
   sstable::TokenInterval tokens;
   data::Timestamp oldest = 0;
   data::Timestamp newest = 0;
   int64_t after_seconds = 0;  // No pass that began up to this wall second has seen them.
-  int64_t mark = 0;           // the node's progress mark at that time (repair/loss_detector.h)
+  int64_t rows = kAllRows;    // a union of FilterOfRow
   int lowerings = 0;          // how often `oldest` has fallen; not stored
 
   bool Covers(const Arrival& other) const;
-  // An entry that stands for a write has one token or all. The others stand for files alone.
-  bool IsOnlyOfFiles() const;
 };
 using Arrivals = std::vector<Arrival>;
 inline constexpr size_t kArrivalsMax = 64;

@@ -66,7 +66,7 @@ std::shared_ptr<WriteMarks> RepairState::MarksOf(const data::TableId& table) {
   std::shared_ptr<WriteMarks>& marks = marks_[table];
   if (marks == nullptr) {
     marks = std::make_shared<WriteMarks>();
-    marks->floor_seconds = PassOrStart(table) - lag_seconds_;
+    marks->floor_seconds = PassClockLocked(table) - lag_seconds_;
   }
   return marks;
 }
@@ -82,28 +82,47 @@ void RepairState::NotePass(const data::TableId& table, int64_t seconds) {
   int64_t& latest = passes_[table];
   latest = std::max(latest, seconds);
   if (const auto marks = marks_.find(table); marks != marks_.end())
-    marks->second->floor_seconds = PassOrStart(table) - lag_seconds_;
+    marks->second->floor_seconds = PassClockLocked(table) - lag_seconds_;
 }
 
-bool RepairState::ReturnToPresent(const data::TableId& table, int64_t now_seconds) {
+void RepairState::ReturnToPresent(const data::TableId& table, int64_t now_seconds) {
   const base::MutexLock lock(&mutex_);
-  if (PassOrStart(table) <= now_seconds + lag_seconds_) return false;
-  started_seconds_ = std::min(started_seconds_, now_seconds);
-  passes_[table] = now_seconds;
-  recorded_.erase(table);
-  for (const auto& [id, marks] : marks_) marks->floor_seconds = PassOrStart(id) - lag_seconds_;
-  return true;
+  int64_t& pass = passes_[table];
+  if (pass <= now_seconds + lag_seconds_) return;
+  base_seconds_ = std::max(base_seconds_, std::exchange(pass, now_seconds));
+  UpdateFloors();
 }
 
-int64_t RepairState::PassOrStart(const data::TableId& table) const {
+int64_t RepairState::PassClock(const data::TableId& table) const {
+  const base::MutexLock lock(&mutex_);
+  return PassClockLocked(table);
+}
+
+int64_t RepairState::base_seconds() const {
+  const base::MutexLock lock(&mutex_);
+  return base_seconds_;
+}
+
+void RepairState::SetBase(int64_t seconds) {
+  const base::MutexLock lock(&mutex_);
+  base_seconds_ = seconds;
+  recorded_.clear();
+  UpdateFloors();
+}
+
+void RepairState::UpdateFloors() {
+  for (const auto& [id, marks] : marks_) marks->floor_seconds = PassClockLocked(id) - lag_seconds_;
+}
+
+int64_t RepairState::PassClockLocked(const data::TableId& table) const {
   const auto pass = passes_.find(table);
-  return pass == passes_.end() ? started_seconds_ : std::max(started_seconds_, pass->second);
+  return pass == passes_.end() ? base_seconds_ : std::max(base_seconds_, pass->second);
 }
 
 void RepairState::Start(int64_t now_seconds, int64_t lag_seconds, Record record) {
   const base::MutexLock lock(&mutex_);
   THOLOS_CHECK(marks_.empty()) << "a write came before the start";
-  started_seconds_ = now_seconds;
+  base_seconds_ = now_seconds;
   lag_seconds_ = lag_seconds;
   record_ = std::move(record);
 }
@@ -111,7 +130,7 @@ void RepairState::Start(int64_t now_seconds, int64_t lag_seconds, Record record)
 base::Task<absl::Status> RepairState::RecordArrival(data::TableId table, Arrival arrival) {
   {
     const base::MutexLock lock(&mutex_);
-    arrival.after_seconds = PassOrStart(table);
+    arrival.after_seconds = PassClockLocked(table);
     if (std::ranges::any_of(recorded_[table],
                             [&](const auto& each) { return each.Covers(arrival); }))
       return base::Task<absl::Status>::Ready(absl::OkStatus());

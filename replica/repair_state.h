@@ -73,11 +73,15 @@ class RepairState {
   // The wall second at which the table's latest pass began.
   void NotePass(const data::TableId& table, int64_t seconds);
   int64_t LatestPass(const data::TableId& table) const;
-  // Takes that time and the node's start back to the present. Returns false if neither was in the future.
-  bool ReturnToPresent(const data::TableId& table, int64_t now_seconds);
+  // Takes that time back to the present, if it is in the future. The pass clock stays.
+  void ReturnToPresent(const data::TableId& table, int64_t now_seconds);
 
-  // Before the first write. A pass proves nothing about the `lag_seconds` before it. A rolled-back node
-  // does not know its latest passes, so its start counts like one. `record` makes an arrival durable.
+  // A table's pass clock is the later of its latest pass and the base (docs/internals/healing.md). Only the ledger lowers the base.
+  int64_t PassClock(const data::TableId& table) const;
+  int64_t base_seconds() const;
+  void SetBase(int64_t seconds);
+
+  // Before the first write. A pass proves nothing about the `lag_seconds` before it. `record` makes an arrival durable.
   using Record = std::function<base::Task<absl::Status>(data::TableId, Arrival)>;
   void Start(int64_t now_seconds, int64_t lag_seconds, Record record);
   int64_t lag_seconds() const { return lag_seconds_; }
@@ -104,7 +108,8 @@ class RepairState {
 
  private:
   void UpdateHasGaps() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  int64_t PassOrStart(const data::TableId& table) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void UpdateFloors() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  int64_t PassClockLocked(const data::TableId& table) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
   int64_t lag_seconds_ = 0;
   Record record_;
@@ -116,7 +121,7 @@ class RepairState {
   bool unverified_ ABSL_GUARDED_BY(mutex_) = false;
   std::map<data::TableId, std::shared_ptr<WriteMarks>> marks_ ABSL_GUARDED_BY(mutex_);
   std::map<data::TableId, int64_t> passes_ ABSL_GUARDED_BY(mutex_);
-  int64_t started_seconds_ ABSL_GUARDED_BY(mutex_) = 0;
+  int64_t base_seconds_ ABSL_GUARDED_BY(mutex_) = 0;
   std::map<data::TableId, Arrivals> recorded_ ABSL_GUARDED_BY(mutex_);
   std::map<data::TableId, TokenSet> gaps_ ABSL_GUARDED_BY(mutex_);
 };

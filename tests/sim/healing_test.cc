@@ -8,6 +8,7 @@
 #include "node/node_options.h"
 #include "repair/service.h"
 #include "rpc/verbs/progress.h"
+#include "rpc/verbs/repair.h"
 #include "tests/sim/story.h"
 #include "tests/sim/year/disks.h"
 
@@ -85,6 +86,21 @@ class HealingStory : public CqlStory {
     year::ReplaceDirectory(cluster().machine(n).files().image(), cluster().DataDirectory(n), copy);
     return Boot(n);
   }
+  void StepClocks(absl::Duration step) {
+    for (const int n : {0, 1, 2}) cluster().wall_clocks().Step(n, step);
+  }
+  void DeleteAndPurge(const std::string& where) {
+    ASSERT_TRUE(Run(0, "DELETE FROM t.rows WHERE " + where, kAll).ok());
+    simulation().RunFor(absl::Minutes(3));
+    for (const int n : {0, 1, 2}) CompactedBytes(n);
+  }
+  void Block(std::vector<rpc::Verb> verbs) {
+    cluster().network().SetFilter([verbs = std::move(verbs)](const rpc::SimNetwork::Sent& sent) {
+      return sent.verb == rpc::Verb::kHint || std::ranges::count(verbs, sent.verb) > 0
+                 ? absl::InfiniteDuration()
+                 : absl::ZeroDuration();
+    });
+  }
   size_t Snapshots(int n) { return On(n, cluster().node(n)->engine().ListSnapshots())->size(); }
 };
 
@@ -153,12 +169,13 @@ TEST(Healing, TombstoneGcSetsWhenARepairedTombstoneGoes) {
 }
 
 // Removes the table's files with that suffix. Without a suffix, the ledger is emptied too.
-void LoseFiles(HealingStory& story, int n, const std::string& suffix) {
+void LoseFiles(HealingStory& story, int n, const std::string& suffix,
+               const std::string& table = "/t.rows-") {
   base::sim::DiskImage& disk = story.cluster().machine(n).files().image();
   const std::string directory = story.cluster().DataDirectory(n);
   year::DirectoryCopy copy = year::CopyDirectory(disk, directory);
   std::erase_if(copy, [&](const auto& file) {
-    return file.first.find("/t.rows-") != std::string::npos && file.first.ends_with(suffix);
+    return file.first.find(table) != std::string::npos && file.first.ends_with(suffix);
   });
   if (suffix.empty()) copy[directory + "/repair.ledger"] = "";
   year::ReplaceDirectory(disk, directory, copy);
@@ -264,42 +281,138 @@ TEST(Healing, NoPassRunsBeforeAReturningReplicaHasToldOfARollback) {
   EXPECT_THAT(story.Numbers(0, "SELECT p FROM t.rows"), testing::IsEmpty());
 }
 
-TEST(Healing, ARowThatIsKeptInDoubtIsReported) {
-  HealingStory story(/*seed=*/30);
-  ASSERT_TRUE(story.Create());
-  story.simulation().RunFor(absl::Minutes(1));
-  ASSERT_TRUE(story.Run(0, "INSERT INTO t.rows (p, c) VALUES (1, 1) USING TIMESTAMP 5", kAll).ok());
-  const year::DirectoryCopy copy = story.Copy(2);
-  ASSERT_TRUE(story.Run(0, "DELETE FROM t.rows WHERE p = 1", kAll).ok());
-  story.simulation().RunFor(absl::Minutes(3));
-  for (const int n : {0, 1}) story.CompactedBytes(n);
-  ASSERT_TRUE(story.RollBack(2, copy));
-  story.simulation().RunFor(absl::Minutes(1));
-  EXPECT_EQ(story.Numbers(2, "SELECT p FROM t.rows").size(), 1);
-  EXPECT_TRUE(story.Logged(2, "they may have been deleted"));
+TEST(Healing, ABackdatedRowStaysDeletedUnlessTheLedgerIsLostToo) {
+  for (const bool has_ledger : {true, false}) {
+    HealingStory story(/*seed=*/30);
+    ASSERT_TRUE(story.Create());
+    story.simulation().RunFor(absl::Minutes(1));
+    ASSERT_TRUE(
+        story.Run(0, "INSERT INTO t.rows (p, c) VALUES (1, 1) USING TIMESTAMP 5", kAll).ok());
+    year::DirectoryCopy copy = story.Copy(2);
+    if (!has_ledger) copy.erase(story.cluster().DataDirectory(2) + "/repair.ledger");
+    story.DeleteAndPurge("p = 1");
+    ASSERT_TRUE(story.RollBack(2, copy));
+    story.simulation().RunFor(absl::Minutes(1));
+    EXPECT_EQ(story.Numbers(2, "SELECT p FROM t.rows").empty(), has_ledger);
+    EXPECT_NE(story.Logged(2, "they may have been deleted"), has_ledger);
+  }
 }
 
-TEST(Healing, ARowInDoubtIsReportedAfterAPassWithClocksThatWereBehind) {
+TEST(Healing, ARowStaysDeletedAfterAPassWithClocksThatWereBehind) {
+  const auto returns = [](bool corrected, base::SeededBugs faults) {
+    HealingStory story(/*seed=*/30, 3, 3, faults);
+    EXPECT_TRUE(story.Create());
+    story.Insert(1, 1, kAll);
+    story.simulation().RunFor(absl::Seconds(5));
+    const year::DirectoryCopy copy = story.Copy(2);
+    story.DeleteAndPurge("p = 1");
+    story.StepClocks(-absl::Hours(1200));
+    story.simulation().RunFor(absl::Minutes(1));
+    story.Kill(2);
+    if (corrected) story.StepClocks(absl::Hours(1200));
+    year::ReplaceDirectory(story.cluster().machine(2).files().image(),
+                           story.cluster().DataDirectory(2), copy);
+    EXPECT_TRUE(story.Boot(2));
+    story.simulation().RunFor(absl::Minutes(1));
+    return !story.Numbers(2, "SELECT p FROM t.rows").empty();
+  };
+  EXPECT_FALSE(returns(true, {}));
+  EXPECT_FALSE(returns(false, {}));
+  EXPECT_TRUE(returns(true, {"clock_starts_ignored"}));
+}
+
+TEST(Healing, ARowStaysDeletedWhenAnotherOfItsBatchReachesTheRestoringNode) {
   HealingStory story(/*seed=*/30);
   ASSERT_TRUE(story.Create());
   story.Insert(1, 1, kAll);
+  const uint64_t time = story.Numbers(0, "SELECT writetime(v) FROM t.rows").at(0);
   story.simulation().RunFor(absl::Seconds(5));
   const year::DirectoryCopy copy = story.Copy(2);
-  ASSERT_TRUE(story.Run(0, "DELETE FROM t.rows WHERE p = 1", kAll).ok());
-  story.simulation().RunFor(absl::Minutes(3));
-  for (const int n : {0, 1, 2}) ASSERT_EQ(story.CompactedBytes(n), 0);
-  for (const int n : {0, 1, 2}) story.cluster().wall_clocks().Step(n, -absl::Hours(48));
-  story.simulation().RunFor(absl::Minutes(1));
-  story.Kill(2);
-  for (const int n : {0, 1, 2}) story.cluster().wall_clocks().Step(n, absl::Hours(48));
-  year::ReplaceDirectory(story.cluster().machine(2).files().image(),
-                         story.cluster().DataDirectory(2), copy);
-  ASSERT_TRUE(story.Boot(2));
-  story.simulation().RunFor(absl::Minutes(1));
-  EXPECT_TRUE(story.Logged(2, "they may have been deleted"));
+  story.DeleteAndPurge("p = 1 AND c = 1");
+  story.Block({rpc::kRepairVerb, rpc::Verb::kWrite});
+  ASSERT_TRUE(story.RollBack(2, copy));
+  ASSERT_TRUE(
+      story
+          .Run(2, base::StrCat("INSERT INTO t.rows (p, c) VALUES (1, 2) USING TIMESTAMP ", time),
+               kOne)
+          .ok());
+  story.Block({});
+  story.simulation().RunFor(absl::Minutes(2));
+  EXPECT_THAT(story.Numbers(2, "SELECT c FROM t.rows"), testing::ElementsAre(2));
 }
 
-TEST(Healing, ARowInDoubtIsReportedIfTheCopyHadNoPassSinceItsWrite) {
+// The node has forgotten the passes, and its clock does not show that the write is older than they are.
+TEST(Healing, ANodeThatIsRolledBackWithItsClockKeepsItsNewWrites) {
+  for (const bool seeded : {false, true}) {
+    HealingStory story(/*seed=*/30, 3, 3, {seeded ? "clock_starts_ignored" : ""});
+    ASSERT_TRUE(story.Create());
+    story.simulation().RunFor(absl::Seconds(5));
+    const year::DirectoryCopy copy = story.Copy(2);
+    story.DeleteAndPurge("p = 9");
+    story.Block({rpc::kRepairVerb, rpc::Verb::kWrite});
+    story.StepClocks(-absl::Minutes(3));
+    ASSERT_TRUE(story.RollBack(2, copy));
+    const int64_t now = story.cluster().machine(2).clock().WallMicros();
+    ASSERT_TRUE(
+        story
+            .Run(2, base::StrCat("INSERT INTO t.rows (p, c) VALUES (1, 1) USING TIMESTAMP ", now),
+                 kOne)
+            .ok());
+    story.Block({});
+    story.simulation().RunFor(absl::Minutes(2));
+    EXPECT_EQ(story.Numbers(2, "SELECT p FROM t.rows").empty(), seeded);
+  }
+}
+
+TEST(Healing, ThePassClockFallsAfterAnHourAndStaysDown) {
+  HealingStory story(/*seed=*/15);
+  ASSERT_TRUE(story.Create());
+  const auto pass_clock = [&story] {
+    return story.cluster().node(2)->repair().state().PassClock(story.Rows());
+  };
+  story.simulation().RunFor(absl::Seconds(5));
+  ASSERT_TRUE(story.Repair(0).ok());
+  const int64_t high = pass_clock();
+  story.StepClocks(-absl::Hours(48));
+  story.simulation().RunFor(absl::Minutes(1));
+  ASSERT_TRUE(story.Repair(0).ok());
+  story.simulation().RunFor(absl::Minutes(58));
+  EXPECT_EQ(pass_clock(), high);
+  story.simulation().RunFor(absl::Minutes(4));
+  EXPECT_LT(pass_clock(), high);
+  story.Kill(2);
+  ASSERT_TRUE(story.Boot(2));
+  EXPECT_LT(pass_clock(), high - 3600);
+}
+
+TEST(Healing, PaxosStateThatAQuorumHasLostIsReported) {
+  for (const int losers : {1, 2}) {
+    HealingStory story;
+    ASSERT_TRUE(story.Create());
+    ASSERT_TRUE(story.Run(0, "INSERT INTO t.rows (p, c) VALUES (1, 1) IF NOT EXISTS").ok());
+    story.simulation().RunFor(absl::Seconds(5));
+    for (int n = 0; n < losers; ++n) story.CompactedBytes(n);
+    for (int n = 0; n < losers; ++n) {
+      story.Kill(n);
+      LoseFiles(story, n, ".sst", "/t.tholos_decisions-");
+    }
+    story.Block({rpc::kRepairVerb});
+    for (int n = 0; n < losers; ++n) story.cluster().Boot(n);
+    story.simulation().RunFor(absl::Seconds(15));
+    story.Block({});
+    story.simulation().RunFor(absl::Minutes(2));
+    EXPECT_EQ(story.Logged(0, "may be applied only in part"), losers == 2);
+    EXPECT_EQ(story.cluster().Counter(0, "tholos_repair_unrecoverable_tables"), losers - 1);
+    ASSERT_TRUE(story
+                    .On(0, story.cluster().node(0)->repair().scrubber().Scrub(
+                               story.Rows(), true, repair::Scrubber::Action::kDiscard))
+                    .ok());
+    story.simulation().RunFor(absl::Seconds(5));
+    EXPECT_EQ(story.cluster().Counter(0, "tholos_repair_unrecoverable_tables"), 0);
+  }
+}
+
+TEST(Healing, ARowStaysDeletedIfTheCopyHadNoPassSinceItsWrite) {
   HealingStory story(/*seed=*/15);
   ASSERT_TRUE(story.Create());
   story.Insert(1, 1, kAll);
@@ -315,7 +428,7 @@ TEST(Healing, ARowInDoubtIsReportedIfTheCopyHadNoPassSinceItsWrite) {
   for (const int n : {0, 1}) ASSERT_EQ(story.CompactedBytes(n), 0);
   ASSERT_TRUE(story.RollBack(2, copy));
   story.simulation().RunFor(absl::Minutes(1));
-  EXPECT_TRUE(story.Logged(2, "they may have been deleted"));
+  EXPECT_THAT(story.Numbers(2, "SELECT p FROM t.rows"), testing::IsEmpty());
 }
 
 TEST(Healing, AWriteThatArrivesAfterItsHintWasDroppedReachesAllReplicas) {

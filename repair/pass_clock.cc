@@ -1,0 +1,68 @@
+#include "repair/pass_clock.h"
+
+#include <algorithm>
+
+#include "base/check.h"
+
+namespace tholos::repair {
+namespace {
+
+// Until then the clocks may be corrected, and the proofs of earlier passes are worth recording every write.
+constexpr absl::Duration kFallAfter = absl::Hours(1);
+// A mark follows the writes before it within this time.
+constexpr int64_t kMarkDelaySeconds = 2;
+
+bool IsBehindMark(int64_t seconds, int64_t mark) {
+  return seconds + kMarkDelaySeconds < mark / 1'000'000;
+}
+
+}  // namespace
+
+base::Task<void> PassClock::Start(int64_t mark) {
+  was_right_ = context_.clock.Now();
+  const ClockStarts& starts = ledger_.node().starts;
+  const int64_t now = context_.clock.WallSeconds();
+  int64_t seconds = std::max(now, ledger_.HighestProofOrArrival());
+  // With a clock that is behind, the values on disk would look like new ones. Marks that a fall has found wrong do not count.
+  const bool marks_are_ahead = !starts.empty() && starts.back().seconds != kNever &&
+                               IsBehindMark(starts.back().seconds, starts.back().mark) &&
+                               !IsBehindMark(starts.back().mark / 1'000'000, mark);
+  if (IsBehindMark(now, mark) && !marks_are_ahead)
+    seconds =
+        std::max(seconds, (mark / 1'000'000) + kMarkDelaySeconds + context_.state.lag_seconds());
+  context_.state.SetBase(seconds);
+  AddClockStart({mark, ledger_.is_new() ? kNever : seconds}, &ledger_.ChangeNode().starts);
+  // The next mark tells later passes from earlier ones.
+  context_.state.NoteWrite();
+  // A full disk must not keep the node from starting. The ledger logs the failure, and retries.
+  (co_await ledger_.Save()).IgnoreError();
+}
+
+void PassClock::NoteLostMarks(int64_t first, int64_t last) {
+  for (ClockStart& start : ledger_.ChangeNode().starts)
+    if (start.mark >= first) start.mark = std::max(start.mark, last);
+}
+
+base::Task<void> PassClock::Watch() {
+  const int64_t before = context_.NowSeconds();
+  if (context_.state.base_seconds() <= before + context_.state.lag_seconds())
+    was_right_ = context_.clock.Now();
+  if (context_.clock.Now() < was_right_ + kFallAfter) co_return;
+  was_right_ = context_.clock.Now();
+  AddClockStart({ledger_.node().mark, before}, &ledger_.ChangeNode().starts);
+  if (!(co_await ledger_.Save()).ok()) co_return;
+  const int64_t now = std::max(before, context_.NowSeconds());
+  THOLOS_CHECK(LowestClockSince(ledger_.node().starts, MarkForPass(ledger_.node())) <= now)
+      << "a fall limits every pass that has begun";
+  ledger_.LowerProofsAndArrivals(now);
+  context_.state.SetBase(now);
+  context_.state.NoteWrite();
+}
+
+int64_t MarkForPass(const NodeRecord& node) {
+  THOLOS_CHECK(!node.starts.empty()) << "no pass begins before the start";
+  return std::max<int64_t>(
+      0, std::min(node.mark, std::ranges::max(node.starts, {}, &ClockStart::mark).mark + 1));
+}
+
+}  // namespace tholos::repair
