@@ -1,33 +1,33 @@
 add_library(tholos_cli STATIC
-  backup_job.cc
-  bad_records.cc
-  cell_times.cc
-  bench_cql.cc
-  bench_keys.cc
+  backup/backup_job.cc
+  load/bad_records.cc
+  load/cell_times.cc
+  bench/bench_cql.cc
+  bench/bench_keys.cc
   character_width.cc
-  completion.cc
-  compression.cc
+  shell/completion.cc
+  load/compression.cc
   consistency.cc
   connection.cc
   json_output.cc
-  copy.cc
-  copy_options.cc
-  counter_ids.cc
-  csv.cc
-  csv_look.cc
-  csv_rows.cc
-  csv_survey.cc
-  debezium.cc
-  departure.cc
-  error_place.cc
-  help.cc
-  index_builds.cc
+  load/copy.cc
+  load/copy_options.cc
+  load/counter_ids.cc
+  load/csv.cc
+  load/csv_look.cc
+  load/csv_rows.cc
+  load/csv_survey.cc
+  watch/debezium.cc
+  ring/departure.cc
+  shell/error_place.cc
+  shell/help.cc
+  ring/index_builds.cc
   interrupt.cc
-  json_rows.cc
-  latency.cc
-  line_editor.cc
-  load.cc
-  load_progress.cc
+  load/json_rows.cc
+  bench/latency.cc
+  shell/line_editor.cc
+  load/load.cc
+  load/load_progress.cc
   nodetool/arguments.cc
   nodetool/change_text.cc
   nodetool/change_verbs.cc
@@ -47,28 +47,28 @@ add_library(tholos_cli STATIC
   nodetool/text.cc
   nodetool/verbs.cc
   options.cc
-  process_cpu.cc
+  bench/process_cpu.cc
   progress.cc
-  repairer.cc
-  result_printer.cc
-  ring_change_text.cc
-  row_batches.cc
-  row_exporter.cc
-  row_loader.cc
-  row_sender.cc
-  row_source.cc
-  row_windows.cc
-  script_rows.cc
+  maintenance/repairer.cc
+  shell/result_printer.cc
+  ring/ring_change_text.cc
+  load/row_batches.cc
+  load/row_exporter.cc
+  load/row_loader.cc
+  load/row_sender.cc
+  load/row_source.cc
+  load/row_windows.cc
+  shell/script_rows.cc
   session_client.cc
-  shell.cc
-  shell_commands.cc
-  shell_words.cc
+  shell/shell.cc
+  shell/shell_commands.cc
+  shell/shell_words.cc
   table.cc
   table_names.cc
-  text_escapes.cc
-  text_source.cc
-  value_survey.cc
-  value_text.cc
+  load/text_escapes.cc
+  load/text_source.cc
+  load/value_survey.cc
+  load/value_text.cc
   view_reader.cc
   doctor/bundle.cc
   doctor/findings.cc
@@ -78,40 +78,40 @@ target_include_directories(tholos_cli PUBLIC ${tholos_SOURCE_DIR})
 target_link_libraries(tholos_cli PUBLIC tholos_backup tholos_client tholos_cql tholos_proto PkgConfig::edit CLI11::CLI11 absl::synchronization
   PRIVATE PkgConfig::utf8proc PkgConfig::zlib PkgConfig::zstd)
 
-tholos_cold_sources(tholos_cli "nodetool/|doctor/|backup_job|completion|copy_options|departure|help|index_builds|line_editor|options|repairer|ring_change|shell|view_reader")
+tholos_cold_sources(tholos_cli "nodetool/|doctor/|backup/|ring/|maintenance/|load/copy_options|options|shell/(completion|help|line_editor|shell)|view_reader")
 
-add_executable(tholos main.cc backup.cc backup_offline.cc bench.cc certificates.cc command_help.cc cql.cc import.cc maintenance.cc metadata.cc repair.cc repair_control.cc ring_changes.cc snapshot.cc sstable.cc status.cc settings.cc watch.cc watch_output.cc doctor/commands.cc)
+add_executable(tholos main.cc backup/backup.cc backup/backup_offline.cc bench/bench.cc maintenance/certificates.cc command_help.cc shell/cql.cc backup/import.cc maintenance/maintenance.cc ring/metadata.cc maintenance/repair.cc maintenance/repair_control.cc ring/ring_changes.cc backup/snapshot.cc maintenance/sstable.cc ring/status.cc maintenance/settings.cc watch/watch.cc watch/watch_output.cc doctor/commands.cc)
 target_link_libraries(tholos PRIVATE tholos_cli tholos_backup_s3 tholos_release tholos_migrate tholos_sstable tholos_allocator CLI11::CLI11)
 
 if(THOLOS_TESTS)
   tholos_test(cli_test SOURCES 
-    backup_job_test.cc
-    bench_keys_test.cc
-    completion_test.cc
-    compression_test.cc
-    copy_test.cc
-    counter_ids_test.cc
-    csv_look_test.cc
-    csv_test.cc
-    departure_test.cc
-    error_place_test.cc
-    index_builds_test.cc
-    latency_test.cc
-    load_progress_test.cc
-    load_test.cc
+    backup/backup_job_test.cc
+    bench/bench_keys_test.cc
+    shell/completion_test.cc
+    load/compression_test.cc
+    load/copy_test.cc
+    load/counter_ids_test.cc
+    load/csv_look_test.cc
+    load/csv_test.cc
+    ring/departure_test.cc
+    shell/error_place_test.cc
+    ring/index_builds_test.cc
+    bench/latency_test.cc
+    load/load_progress_test.cc
+    load/load_test.cc
     nodetool/change_text_test.cc
     nodetool/nodetool_test.cc
     nodetool/repair_scope_test.cc
     nodetool/ring_text_test.cc
     nodetool/stats_text_test.cc
-    row_batches_test.cc
-    row_source_test.cc
-    script_rows_test.cc
-    shell_words_test.cc
+    load/row_batches_test.cc
+    load/row_source_test.cc
+    shell/script_rows_test.cc
+    shell/shell_words_test.cc
     table_test.cc
-    text_source_test.cc
-    value_text_test.cc
+    load/text_source_test.cc
+    load/value_text_test.cc
     LIBS tholos_cli)
 endif()
 
-tholos_fuzzer(load_rows_fuzz SOURCES rows_fuzz.cc LIBS tholos_cli)
+tholos_fuzzer(load_rows_fuzz SOURCES load/rows_fuzz.cc LIBS tholos_cli)

@@ -12,13 +12,13 @@
 #include "absl/synchronization/mutex.h"
 
 #include "base/release.h"
+#include "cli/backup/import.h"
 #include "cli/command_help.h"
 #include "cli/doctor/commands.h"
-#include "cli/import.h"
 #include "cli/json_output.h"
 #include "cli/nodetool/nodetool.h"
 #include "cli/options.h"
-#include "cli/watch.h"
+#include "cli/watch/watch.h"
 
 namespace {
 

@@ -12,7 +12,7 @@ namespace tholos::cluster {
 //      node in a change, and whoever comes meanwhile is refused
 //   4  changes that move different data go side by side: until all know it, each waits for the one before
 //   5  nodes move to other tokens and are rebuilt, and shares are evened out: until all know it, that is refused
-//   6  TRUNCATE is an entry, and a decommissioned node transfers its hints (docs/format-metadata-log.md has the
+//   6  TRUNCATE is an entry, and a decommissioned node transfers its hints (docs/internals/format-metadata-log.md has the
 //      full list): until all know it, TRUNCATE is refused
 //   7  index files have the terms of analyzers and of full ASCII folding: until all know it, queries do not use them
 //   8  backups, restores and bulk loads: until all know it, they are refused

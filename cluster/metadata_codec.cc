@@ -1,4 +1,4 @@
-// The encodings of metadata and of the log's entries (docs/format-metadata-log.md).
+// The encodings of metadata and of the log's entries (docs/internals/format-metadata-log.md).
 #include <limits>
 #include <utility>
 

@@ -2,7 +2,7 @@
 # it, cost the compiler more than they do. together.awk says who can go with whom.
 option(THOLOS_TOGETHER "Compile several sources in one step: a clean build takes half of the time" OFF)
 # The groups of this build, in the form of cmake/unity_groups.txt, which keeps them stable.
-file(WRITE ${tholos_BINARY_DIR}/unity_groups.txt "# TARGET GROUP SOURCE...: a copy of build/unity_groups.txt (docs/development.md).\n")
+file(WRITE ${tholos_BINARY_DIR}/unity_groups.txt "# TARGET GROUP SOURCE...: a copy of build/unity_groups.txt (docs/internals/development.md).\n")
 
 # tholos_compile_apart(KIND SOURCE...): those of the calling folder that go with each other, and with no others.
 function(tholos_compile_apart kind)

@@ -6,7 +6,7 @@ cluster_name: tholos
 data_directory: /var/lib/tholos
 
 # As it is, this is a cluster of one node that only this machine reaches. For several machines give
-# each its own address, and all of them the same seeds, and close them (docs/security.md), or say that
+# each its own address, and all of them the same seeds, and close them (docs/guides/security.md), or say that
 # the network keeps strangers out.
 listen: 127.0.0.1
 #listen: 10.0.0.1

@@ -304,7 +304,7 @@ std::vector<std::string> OpenToOthers(const Config& config, base::Log& log) {
   if (!open.empty()) {
     log.Warning("node", base::StrCat("open_network: true: whoever reaches ", config.listen,
                                      " has access. To secure it, set ", absl::StrJoin(open, ", "),
-                                     " (docs/security.md)"));
+                                     " (docs/guides/security.md)"));
   }
   return open;
 }
@@ -318,7 +318,7 @@ void WarnOfInternodePort(const Config& config, base::Log& log) {
                           config.internode().ToString(),
                           " can act as a node, and read and change all data and roles. Set "
                           "`certificates` with `internode_tls: required` on all nodes, or let only "
-                          "nodes reach that port (docs/security.md)"));
+                          "nodes reach that port (docs/guides/security.md)"));
 }
 
 absl::StatusOr<std::unique_ptr<AuditFile>> OpenAudit(const Config& config,

@@ -4,45 +4,45 @@ target_link_libraries(tholos_fuzz_driver PUBLIC tholos_base)
 
 # What spans modules: whole clusters in the simulator, and real processes.
 add_library(tholos_cluster_sim STATIC
-  sim/batches.cc
-  sim/chain_checker.cc
-  sim/checker.cc
-  sim/counter_checker.cc
-  sim/counters.cc
-  sim/bank.cc
-  sim/decisions.cc
-  sim/deletes.cc
-  sim/epochs.cc
-  sim/final_reads.cc
-  sim/hints.cc
-  sim/index_answers.cc
-  sim/indexes.cc
-  sim/mixed.cc
-  sim/nemesis.cc
-  sim/outage.cc
-  sim/local_levels.cc
-  sim/plan.cc
-  sim/planner.cc
-  sim/random_tables.cc
-  sim/repair.cc
-  sim/quorum_check.cc
-  sim/ring_operator.cc
-  sim/scale.cc
-  sim/schema.cc
-  sim/schema_checker.cc
-  sim/schema_things.cc
-  sim/prepared_query.cc
-  sim/sim_cluster.cc
-  sim/topology.cc
-  sim/ttl.cc
-  sim/ttl_checker.cc
-  sim/ttl_writes.cc
-  sim/wall_clocks.cc
-  sim/serial_checker.cc
-  sim/transactions.cc
-  sim/transfers.cc
-  sim/watch_consumer.cc
-  sim/workload_base.cc)
+  sim/workloads/batches.cc
+  sim/checkers/chain_checker.cc
+  sim/checkers/checker.cc
+  sim/checkers/counter_checker.cc
+  sim/workloads/counters.cc
+  sim/workloads/bank.cc
+  sim/workloads/decisions.cc
+  sim/workloads/deletes.cc
+  sim/checkers/epochs.cc
+  sim/checkers/final_reads.cc
+  sim/workloads/hints.cc
+  sim/workloads/index_answers.cc
+  sim/workloads/indexes.cc
+  sim/workloads/mixed.cc
+  sim/world/nemesis.cc
+  sim/workloads/outage.cc
+  sim/workloads/local_levels.cc
+  sim/world/plan.cc
+  sim/world/planner.cc
+  sim/workloads/random_tables.cc
+  sim/workloads/repair.cc
+  sim/checkers/quorum_check.cc
+  sim/world/ring_operator.cc
+  sim/workloads/scale.cc
+  sim/workloads/schema.cc
+  sim/checkers/schema_checker.cc
+  sim/workloads/schema_things.cc
+  sim/world/prepared_query.cc
+  sim/world/sim_cluster.cc
+  sim/world/topology.cc
+  sim/workloads/ttl.cc
+  sim/checkers/ttl_checker.cc
+  sim/workloads/ttl_writes.cc
+  sim/world/wall_clocks.cc
+  sim/checkers/serial_checker.cc
+  sim/workloads/transactions.cc
+  sim/workloads/transfers.cc
+  sim/workloads/watch_consumer.cc
+  sim/workloads/workload_base.cc)
 target_link_libraries(tholos_cluster_sim PUBLIC tholos_node tholos_base_sim tholos_rpc_sim)
 
 # The workload "a year of a cluster". It calls the admin service's functions, which are in tholos_server.
@@ -77,14 +77,14 @@ add_library(tholos_year_sim STATIC
   sim/year/world.cc
   sim/year/year.cc)
 target_link_libraries(tholos_year_sim PUBLIC tholos_cluster_sim tholos_server)
-tholos_test(year_sim_test SOURCES sim/plan_test.cc sim/year/coverage_test.cc sim/year/model_test.cc LIBS tholos_year_sim)
+tholos_test(year_sim_test SOURCES sim/world/plan_test.cc sim/year/coverage_test.cc sim/year/model_test.cc LIBS tholos_year_sim)
 
 # A new setting rebuilds these (node/node_options.h), so they share no translation unit with other sources.
 tholos_compile_apart(havoc sim/year/census.cc sim/year/episodes_havoc.cc sim/year/vault.cc)
-tholos_compile_apart(settings sim/sim_cluster.cc sim/year/world.cc)
+tholos_compile_apart(settings sim/world/sim_cluster.cc sim/year/world.cc)
 
 # The tables of all workloads and of all mutants.
-add_library(tholos_sim_tables STATIC sim/mutants.cc sim/replay.cc sim/workload.cc)
+add_library(tholos_sim_tables STATIC sim/mutants.cc sim/replay.cc sim/workloads/workload.cc)
 target_link_libraries(tholos_sim_tables PUBLIC tholos_mutant_search tholos_year_sim)
 
 add_library(tholos_mutant_search STATIC sim/mutant_search.cc)
@@ -104,18 +104,18 @@ target_link_libraries(tholos-mutants PRIVATE
 target_link_libraries(tholos-sim PRIVATE tholos_allocator)
 target_link_libraries(tholos-mutants PRIVATE tholos_allocator)
 
-tholos_test(cluster_sim_test SOURCES sim/chain_checker_test.cc sim/checker_test.cc sim/counter_checker_test.cc sim/schema_checker_test.cc sim/stories_test.cc sim/ttl_checker_test.cc LIBS tholos_repair_seeded tholos_cluster_sim)
-tholos_test(ring_sim_test SOURCES sim/addresses_test.cc sim/large_ring_test.cc sim/leftovers_test.cc sim/emergencies_test.cc LIBS tholos_cluster_seeded tholos_cluster_sim)
-tholos_test(link_sim_test SOURCES sim/link_test.cc LIBS tholos_cluster_seeded tholos_cluster_sim)
-tholos_test(scan_sim_test SOURCES sim/scan_test.cc sim/scan_limits_test.cc ../data/scan/scan_test.cc LIBS tholos_coordinator_seeded tholos_year_sim)
+tholos_test(cluster_sim_test SOURCES sim/checkers/chain_checker_test.cc sim/checkers/checker_test.cc sim/checkers/counter_checker_test.cc sim/checkers/schema_checker_test.cc sim/scenarios/stories_test.cc sim/checkers/ttl_checker_test.cc LIBS tholos_repair_seeded tholos_cluster_sim)
+tholos_test(ring_sim_test SOURCES sim/scenarios/addresses_test.cc sim/scenarios/large_ring_test.cc sim/scenarios/leftovers_test.cc sim/scenarios/emergencies_test.cc LIBS tholos_cluster_seeded tholos_cluster_sim)
+tholos_test(link_sim_test SOURCES sim/scenarios/link_test.cc LIBS tholos_cluster_seeded tholos_cluster_sim)
+tholos_test(scan_sim_test SOURCES sim/scenarios/scan_test.cc sim/scenarios/scan_limits_test.cc ../data/scan/scan_test.cc LIBS tholos_coordinator_seeded tholos_year_sim)
 
-tholos_test(watch_sim_test SOURCES sim/watch_test.cc LIBS tholos_storage_seeded tholos_watch_seeded tholos_year_sim)
-tholos_test(view_sim_test SOURCES sim/view_test.cc sim/view_faults_test.cc LIBS tholos_coordinator_seeded tholos_replica_seeded tholos_year_sim)
-tholos_test(transaction_sim_test SOURCES sim/resend_test.cc sim/serial_checker_test.cc sim/transaction_recovery_test.cc sim/transaction_test.cc LIBS tholos_cql_seeded tholos_coordinator_seeded tholos_year_sim)
-tholos_test(monitor_sim_test SOURCES sim/monitor_test.cc LIBS tholos_node_seeded tholos_cluster_sim)
-tholos_test(backup_sim_test SOURCES sim/backup_test.cc sim/full_cluster_test.cc sim/point_in_time_test.cc sim/undrop_test.cc LIBS tholos_year_sim)
+tholos_test(watch_sim_test SOURCES sim/scenarios/watch_test.cc LIBS tholos_storage_seeded tholos_watch_seeded tholos_year_sim)
+tholos_test(view_sim_test SOURCES sim/scenarios/view_test.cc sim/scenarios/view_faults_test.cc LIBS tholos_coordinator_seeded tholos_replica_seeded tholos_year_sim)
+tholos_test(transaction_sim_test SOURCES sim/scenarios/resend_test.cc sim/checkers/serial_checker_test.cc sim/scenarios/transaction_recovery_test.cc sim/scenarios/transaction_test.cc LIBS tholos_cql_seeded tholos_coordinator_seeded tholos_year_sim)
+tholos_test(monitor_sim_test SOURCES sim/scenarios/monitor_test.cc LIBS tholos_node_seeded tholos_cluster_sim)
+tholos_test(backup_sim_test SOURCES sim/scenarios/backup_test.cc sim/scenarios/full_cluster_test.cc sim/scenarios/point_in_time_test.cc sim/scenarios/undrop_test.cc LIBS tholos_year_sim)
 
-target_sources(cluster_sim_test PRIVATE sim/healing_test.cc sim/hint_lifetime_test.cc sim/truncate_test.cc)
+target_sources(cluster_sim_test PRIVATE sim/scenarios/healing_test.cc sim/scenarios/hint_lifetime_test.cc sim/scenarios/truncate_test.cc)
 target_link_libraries(cluster_sim_test PRIVATE tholos_year_sim)
 
 # Real tholosd processes, for tests.

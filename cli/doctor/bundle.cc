@@ -10,8 +10,8 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "absl/time/clock.h"
-#include "cli/compression.h"
-#include "cli/repairer.h"
+#include "cli/load/compression.h"
+#include "cli/maintenance/repairer.h"
 #include "cli/view_reader.h"
 
 namespace tholos::cli::doctor {

@@ -5,9 +5,9 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "absl/time/clock.h"
-#include "cli/departure.h"
 #include "cli/nodetool/change_text.h"
 #include "cli/nodetool/verbs.h"
+#include "cli/ring/departure.h"
 
 namespace tholos::cli::nodetool {
 namespace {

@@ -9,7 +9,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "absl/time/clock.h"
-#include "cli/backup_job.h"
+#include "cli/backup/backup_job.h"
 #include "cli/nodetool/tables.h"
 #include "cli/nodetool/text.h"
 #include "cli/nodetool/verbs.h"

@@ -9,10 +9,10 @@
 #include "absl/time/clock.h"
 #include "base/byte_words.h"
 #include "cli/interrupt.h"
+#include "cli/maintenance/repairer.h"
 #include "cli/nodetool/repair_scope.h"
 #include "cli/nodetool/tables.h"
 #include "cli/nodetool/verbs.h"
-#include "cli/repairer.h"
 
 namespace tholos::cli::nodetool {
 namespace {

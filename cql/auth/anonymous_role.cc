@@ -109,7 +109,7 @@ base::Task<void> AnonymousRole::Run() {
         deps_.log.Warning("auth",
                           "gRPC clients are admitted without a login, as the role anonymous. Give "
                           "each client a role and a password, then close the port: DROP ROLE "
-                          "anonymous (docs/security.md)");
+                          "anonymous (docs/guides/security.md)");
       }
       if (admitted.ok() || absl::IsPermissionDenied(admitted)) {
         warn_at = deps_.clock.Now() + kAnonymousWarningInterval;

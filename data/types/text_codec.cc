@@ -1,5 +1,5 @@
 // Values as text: CQL literals, display, and the one way back, for literals, JSON, CSV files and texts
-// over gRPC alike. It takes what ToDisplay writes and the other forms that docs/types.md lists.
+// over gRPC alike. It takes what ToDisplay writes and the other forms that docs/reference/types.md lists.
 #include <charconv>
 #include <cmath>
 #include <limits>

@@ -4,7 +4,7 @@
 #   docker compose -f deploy/container/compose.yaml exec node1 tholos --host /var/lib/tholos/tholos.sock cql
 #
 # The first node's ports are this machine's: drivers on 9042, and HTTP on 9180. HTTP has metrics, health checks and
-# the console. Both ports execute CQL without a login, so publish them only on 127.0.0.1 (docs/install.md).
+# the console. Both ports execute CQL without a login, so publish them only on 127.0.0.1 (docs/guides/install.md).
 name: tholos
 
 x-node: &node

@@ -363,7 +363,7 @@ class AdminService : public pb::Admin::CallbackService {
 
   base::Task<absl::Status> FillStatus(const pb::GetStatusRequest& request,
                                       pb::GetStatusResponse& response) {
-    // The tool knows this text (cli/status.cc).
+    // The tool knows this text (cli/ring/status.cc).
     if (co_await deps_.logins.AdmitsAnonymous()) response.add_open("DROP ROLE anonymous");
     const ring::ClusterState::Ptr cluster = deps_.node.cluster();
     std::string keyspace = request.keyspace();

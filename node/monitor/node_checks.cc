@@ -107,7 +107,7 @@ void CheckCertificateExpiry(Examination& exam) {
               (left > absl::ZeroDuration() ? "it expires at " : "it expired at ") +
                   backup::ShowTime(expiry * 1'000'000),
               "Replace it, with all names that clients use. The node needs no restart "
-              "(docs/security.md).",
+              "(docs/guides/security.md).",
               {OnHost(exam.self, command)}});
   }
 }
@@ -125,7 +125,7 @@ base::Task<void> CheckAccess(Examination* exam) {
         {exam->host.asks_for_passwords ? Finding::kWarning : Finding::kCritical, "open_ports", "",
          evidence,
          "Create the certificates and a superuser password first. These commands cut off clients "
-         "and nodes without them; docs/security.md has the steps for a cluster in use.",
+         "and nodes without them; docs/guides/security.md has the steps for a cluster in use.",
          exam->Configure(settings)});
     exam->findings.back()
         .commands.pop_back();  // The nodes cannot reach each other until all have TLS.

@@ -82,7 +82,7 @@ void CheckTombstonesOf(Examination& exam, const data::TableSchema& table,
                                " tombstones and expired values in ", stats.rows, " rows; ",
                                stats.droppable_tombstones, " are old enough to be purged"),
                   "Reads have to skip them. Compaction purges them once they are repaired and "
-                  "their grace period is over (docs/repair.md)."};
+                  "their grace period is over (docs/reference/repair.md)."};
   if (!are_droppable && data::GraceSeconds(table) > 3600)
     finding.commands.push_back(ShortenGrace(table));
   finding.commands.push_back("tholos repair " + ShellWord(table.QualifiedName()));
@@ -181,7 +181,8 @@ void CheckTombstoneReadsOf(Examination& exam, const cql::StatementStats& stats) 
       base::StrCat(stats.name.query, " skipped ", stats.tombstones, " tombstones to read ",
                    stats.rows_read, " rows"),
       "Begin the read after the deleted rows, or delete them as one range. Compaction purges "
-      "tombstones once they are repaired and their grace period is over (docs/repair.md)."};
+      "tombstones once they are repaired and their grace period is over "
+      "(docs/reference/repair.md)."};
   if (data::GraceSeconds(*table) > 3600) finding.commands = {ShortenGrace(*table)};
   exam.Add(*table, std::move(finding));
 }

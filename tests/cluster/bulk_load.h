@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "cli/latency.h"
+#include "cli/bench/latency.h"
 
 namespace tholos::cluster_test {
 

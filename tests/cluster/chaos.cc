@@ -35,7 +35,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/time/clock.h"
-#include "cli/latency.h"
+#include "cli/bench/latency.h"
 #include "tests/cluster/chaos.h"
 #include "tests/cluster/load.h"
 #include "tests/cluster/process_cluster.h"

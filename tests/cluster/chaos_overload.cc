@@ -14,9 +14,9 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/time/clock.h"
-#include "cli/bench_cql.h"
-#include "cli/latency.h"
-#include "cli/process_cpu.h"
+#include "cli/bench/bench_cql.h"
+#include "cli/bench/latency.h"
+#include "cli/bench/process_cpu.h"
 #include "tests/cluster/chaos.h"
 
 namespace tholos::cluster_test {

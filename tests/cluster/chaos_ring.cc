@@ -18,9 +18,9 @@
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
 #include "absl/time/clock.h"
-#include "cli/latency.h"
+#include "cli/bench/latency.h"
+#include "cli/bench/process_cpu.h"
 #include "cli/nodetool/stats_text.h"
-#include "cli/process_cpu.h"
 #include "tests/cluster/chaos.h"
 #include "tests/cluster/load.h"
 

@@ -12,7 +12,7 @@
 #include "absl/status/status.h"
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
-#include "cli/latency.h"
+#include "cli/bench/latency.h"
 #include "client/client.h"
 
 namespace tholos::cluster_test {

@@ -12,7 +12,7 @@
 #include "absl/strings/str_format.h"
 #include "absl/synchronization/mutex.h"
 #include "absl/time/clock.h"
-#include "cli/latency.h"
+#include "cli/bench/latency.h"
 
 namespace tholos::cluster_test {
 namespace {

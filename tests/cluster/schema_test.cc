@@ -15,7 +15,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "tests/cluster/process_cluster.h"
-#include "tests/sim/schema_checker.h"
+#include "tests/sim/checkers/schema_checker.h"
 
 namespace tholos::cluster_test {
 namespace {

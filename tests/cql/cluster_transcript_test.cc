@@ -3,7 +3,7 @@
 #include "cql/testing/memory_node.h"
 #include "gtest/gtest.h"
 #include "tests/cql/transcript.h"
-#include "tests/sim/sim_cluster.h"
+#include "tests/sim/world/sim_cluster.h"
 
 namespace tholos::cql {
 namespace {

@@ -11,7 +11,7 @@
 #include "cql/testing/memory_node.h"
 #include "data/similarity.h"
 #include "gmock/gmock.h"
-#include "tests/sim/story.h"
+#include "tests/sim/scenarios/story.h"
 
 namespace tholos::sim {
 namespace {

@@ -1,4 +1,4 @@
-# The definitions of materialized views. tests/sim/view_test.cc reads them.
+# The definitions of materialized views. tests/sim/scenarios/view_test.cc reads them.
 CREATE KEYSPACE ks WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1};
 -- CREATED KEYSPACE ks
 USE ks;

@@ -18,8 +18,8 @@
 #include "base/check.h"
 #include "tests/sim/mutants.h"
 #include "tests/sim/replay.h"
-#include "tests/sim/scale.h"
-#include "tests/sim/workload.h"
+#include "tests/sim/workloads/scale.h"
+#include "tests/sim/workloads/workload.h"
 #include "tests/sim/year/features.h"
 
 namespace tholos::sim {

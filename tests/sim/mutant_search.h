@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "tests/sim/mutants.h"
-#include "tests/sim/workload.h"
+#include "tests/sim/workloads/workload.h"
 
 namespace tholos::sim {
 

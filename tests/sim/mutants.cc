@@ -14,7 +14,7 @@
 
 #include "base/check.h"
 #include "tests/sim/mutant_search.h"
-#include "tests/sim/workload.h"
+#include "tests/sim/workloads/workload.h"
 
 namespace tholos::sim {
 namespace {

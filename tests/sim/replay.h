@@ -3,8 +3,8 @@
 
 #include <cstdint>
 
-#include "tests/sim/plan.h"
-#include "tests/sim/workload.h"
+#include "tests/sim/workloads/workload.h"
+#include "tests/sim/world/plan.h"
 
 namespace tholos::sim {
 

@@ -1,4 +1,4 @@
-"""Conversion between Python's values and the bytes of CQL's types (docs/types.md)."""
+"""Conversion between Python's values and the bytes of CQL's types (docs/reference/types.md)."""
 
 from __future__ import annotations
 

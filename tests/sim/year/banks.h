@@ -1,7 +1,7 @@
-// The clients of tests/sim/transfers.h in a year.
+// The clients of tests/sim/workloads/transfers.h in a year.
 #pragma once
 
-#include "tests/sim/transfers.h"
+#include "tests/sim/workloads/transfers.h"
 #include "tests/sim/year/world.h"
 
 namespace tholos::sim::year {

@@ -9,7 +9,7 @@
 #include "base/strings.h"
 #include "node/grpc/repair_calls.h"
 #include "proto/tholos/v1/admin.pb.h"
-#include "tests/sim/ring_operator.h"
+#include "tests/sim/world/ring_operator.h"
 #include "tests/sim/year/tables.h"
 #include "tests/sim/year/watchers.h"
 

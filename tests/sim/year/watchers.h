@@ -12,7 +12,7 @@
 #include <string>
 #include <vector>
 
-#include "tests/sim/watch_consumer.h"
+#include "tests/sim/workloads/watch_consumer.h"
 #include "tests/sim/year/tables.h"
 
 namespace tholos::sim::year {

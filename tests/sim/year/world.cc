@@ -12,7 +12,7 @@
 #include "cluster/ring_mover.h"
 #include "cql/rows.h"
 #include "node/node_options.h"
-#include "tests/sim/ring_operator.h"
+#include "tests/sim/world/ring_operator.h"
 
 namespace tholos::sim::year {
 namespace {
