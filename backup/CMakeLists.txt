@@ -1,5 +1,6 @@
 tholos_module(backup
   SOURCES
+    cluster_snapshot.cc
     bulk_load.cc
     choice.cc
     clock_guard.cc
@@ -33,7 +34,7 @@ tholos_module(backup
     window.cc
     worker.cc
     transaction_replay.cc
-  SEEDED bulk_load.cc create.cc log_replay.cc retention.cc scheduler.cc sources_backup.cc
+  SEEDED bulk_load.cc cluster_snapshot.cc create.cc log_replay.cc retention.cc scheduler.cc sources_backup.cc
   DEPS base data sstable ring rpc storage gossip replica coordinator cluster
   TESTS
     plans_test.cc
