@@ -82,7 +82,7 @@ add_library(tholos_server STATIC
   pulse.cc
   service_manager.cc
   crash_report.cc)
-target_link_libraries(tholos_server PRIVATE tholos_console absl::failure_signal_handler absl::stacktrace absl::symbolize)
+target_link_libraries(tholos_server PRIVATE tholos_console Boost::headers absl::failure_signal_handler absl::stacktrace absl::symbolize)
 target_link_libraries(tholos_server PUBLIC tholos_node tholos_proto PkgConfig::ssl yaml-cpp spdlog::spdlog grpc++_reflection)
 tholos_cold_sources(tholos_server "addresses|cassandra_keys|config|door_options|http/|grpc/(admin|backup|metadata|operator|repair|ring)_")
 

@@ -1,52 +1,56 @@
 #include "cli/doctor/bundle.h"
 
+#include <archive.h>
+#include <archive_entry.h>
+
 #include <cstdio>
-#include <numeric>
+#include <memory>
 #include <optional>
-#include <sstream>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "absl/time/clock.h"
-#include "cli/load/compression.h"
+#include "base/status_macros.h"
 #include "cli/maintenance/repairer.h"
 #include "cli/view_reader.h"
 
 namespace tholos::cli::doctor {
 namespace {
 
-constexpr size_t kTarBlockBytes = 512;
+using BundleFiles = std::vector<std::pair<std::string, std::string>>;
 
-// The POSIX ustar header of a regular file.
-std::string TarHeader(const std::string& name, size_t size) {
-  std::string header(kTarBlockBytes, '\0');
-  const auto put = [&header](size_t offset, const std::string& field) {
-    header.replace(offset, field.size(), field);
+absl::StatusOr<std::string> CompressedTarOf(const BundleFiles& files) {
+  std::string bytes;
+  const std::unique_ptr<archive, decltype(&archive_write_free)> tar(archive_write_new(),
+                                                                    archive_write_free);
+  const auto append = [](archive*, void* out, const void* data, size_t size) {
+    static_cast<std::string*>(out)->append(static_cast<const char*>(data), size);
+    return static_cast<la_ssize_t>(size);
   };
-  put(0, name.substr(0, 100));
-  put(100, "0000644");
-  put(108, "0000000");
-  put(116, "0000000");
-  put(124, absl::StrFormat("%011o", size));
-  put(136, absl::StrFormat("%011o", absl::ToUnixSeconds(absl::Now())));
-  put(148, "        0");
-  put(257, "ustar");
-  put(263, "00");
-  put(345, "tholos-doctor");
-  put(148,
-      absl::StrFormat("%07o", std::accumulate(header.begin(), header.end(), 0,
-                                              [](int sum, unsigned char c) { return sum + c; })));
-  return header;
+  bool ok = archive_write_add_filter_gzip(tar.get()) == ARCHIVE_OK &&
+            archive_write_set_format_ustar(tar.get()) == ARCHIVE_OK &&
+            archive_write_set_bytes_in_last_block(tar.get(), 1) == ARCHIVE_OK &&
+            archive_write_open(tar.get(), &bytes, nullptr, append, nullptr) == ARCHIVE_OK;
+  for (const auto& [name, text] : files) {
+    const std::unique_ptr<archive_entry, decltype(&archive_entry_free)> entry(archive_entry_new(),
+                                                                              archive_entry_free);
+    archive_entry_copy_pathname(entry.get(), ("tholos-doctor/" + name).c_str());
+    archive_entry_set_mode(entry.get(), AE_IFREG | 0644);
+    archive_entry_set_size(entry.get(), std::ssize(text));
+    archive_entry_set_mtime(entry.get(), absl::ToTimeT(absl::Now()), 0);
+    ok = ok && archive_write_header(tar.get(), entry.get()) == ARCHIVE_OK &&
+         archive_write_data(tar.get(), text.data(), text.size()) == std::ssize(text);
+  }
+  if (ok && archive_write_close(tar.get()) == ARCHIVE_OK) return bytes;
+  return absl::InternalError(absl::StrCat(
+      "cannot pack the bundle: ", absl::NullSafeStringView(archive_error_string(tar.get()))));
 }
 
 class Bundle {
  public:
-  void Add(const std::string& name, const std::string& text) {
-    tar_ << TarHeader(name, text.size()) << text
-         << std::string(-text.size() % kTarBlockBytes, '\0');
-  }
+  void Add(const std::string& name, const std::string& text) { files_.emplace_back(name, text); }
 
   template <typename Request, typename Response>
   std::optional<Response> AddCall(const std::string& name, Connection& node,
@@ -81,19 +85,15 @@ class Bundle {
       missing.push_back(absl::StrCat(view, ": ", warning));
   }
 
-  std::string Finish() {
+  absl::StatusOr<std::string> Finish() {
     if (!missing.empty()) Add("missing.txt", absl::StrJoin(missing, "\n") + "\n");
-    tar_ << std::string(2 * kTarBlockBytes, '\0');
-    gzip_.Finish();
-    return compressed_.str();
+    return CompressedTarOf(files_);
   }
 
   std::vector<std::string> missing;
 
  private:
-  std::ostringstream compressed_;
-  CompressingBuffer gzip_{Compression::kGzip, compressed_};
-  std::ostream tar_{&gzip_};
+  BundleFiles files_;
 };
 
 void CollectCluster(const GlobalOptions& global, Bundle& bundle) {
@@ -140,7 +140,7 @@ absl::StatusOr<std::vector<std::string>> WriteBundle(const GlobalOptions& global
   Bundle bundle;
   bundle.Add("findings.json", FindingsAsJson(findings));
   CollectCluster(global, bundle);
-  const std::string bytes = bundle.Finish();
+  THOLOS_ASSIGN_OR_RETURN(const std::string bytes, bundle.Finish());
   std::FILE* file = std::fopen(path.c_str(), "wbx");
   if (file == nullptr) return absl::UnavailableError(CannotOpen("create", path));
   const bool written = std::fwrite(bytes.data(), 1, bytes.size(), file) == bytes.size();
