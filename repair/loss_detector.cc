@@ -87,20 +87,20 @@ base::Task<absl::Status> LossDetector::Load(bool assume_loss, bool marks_were_re
   unsent_from_ = mark_;
   told_mark_ = previous[mark_];
   if (ledger_.node().mark > mark_ && !context_.faults.Has("loss_unnoticed")) {
-    loss_ = Loss{.kept_until = mark_,
-                 .remembered = ledger_.node().mark,
-                 .ledger_kept_until = ledger_.node().mark};
+    loss_ = Loss{
+        .kept_until = mark_, .remembered = ledger_.node().mark, .copy_mark = ledger_.node().mark};
   } else if (!assume_loss) {
     ledger_.NoteMark(mark_);
   }
   if (assume_loss) loss_ = Loss{.of_ledger = true};
-  co_await pass_clock_.Start(std::max(mark_, ledger_.node().mark));
+  start_mark_ = std::max(mark_, ledger_.node().mark);
+  co_await pass_clock_.Start(start_mark_);
   for (const auto& [node, silent] : ledger_.node().silent) {
     witnesses_[node] = {.sent = std::min(silent.mark, mark_)};
     unanswered_.insert(node);
     if (silent.needed) needed_from_before_.insert(node);
-    if (loss_.has_value())
-      loss_->ledger_kept_until = std::min(loss_->ledger_kept_until, silent.mark);
+    if (silent.needed && loss_.has_value())
+      loss_->copy_mark = std::min(loss_->copy_mark, silent.mark);
   }
   const ring::ClusterState::Ptr state = context_.cluster.Get();
   for (const ring::NodeInfo* node : WitnessesIn(*state)) {
@@ -232,6 +232,9 @@ base::Task<void> LossDetector::Tell(ring::NodeId node, base::Endpoint address,
   Loss& loss = loss_.has_value() ? *loss_ : loss_.emplace(Loss{.kept_until = sent_before});
   loss.kept_until = std::min(loss.kept_until, sent_before);
   loss.remembered = std::max(loss.remembered, remembered);
+  // A copy may list the witness as silent since an earlier start, which came before the rollback if another peer has vouched for it.
+  const bool is_of_this_start = remembered > start_mark_ && !needed_from_before_.contains(node);
+  loss.copy_mark = std::max({loss.copy_mark, sent_before, is_of_this_start ? start_mark_ : 0});
   loss.end_is_known |= awake;
   if (const uint64_t epoch = base::LoadFixed64(answer->data() + 8); epoch >= loss.epoch) {
     loss.epoch = epoch;
@@ -330,8 +333,8 @@ base::Task<absl::Status> LossDetector::OpenGaps() {
   }
   const ring::ClusterState::Ptr state = context_.cluster.Get();
   const int64_t kept_seconds = loss_->kept_until / 1'000'000;
-  const int64_t copy_mark = std::max(loss_->kept_until, loss_->ledger_kept_until);
-  pass_clock_.NoteLostMarks(copy_mark, loss_->remembered);
+
+  pass_clock_.NoteLostMarks(loss_->copy_mark, loss_->remembered);
   std::string alone;
   for (const auto& table : state->schema().tables()) {
     const Care care = CareOf(*state, *table);
@@ -340,7 +343,7 @@ base::Task<absl::Status> LossDetector::OpenGaps() {
         .tokens = SharedTokens(*ledger_.Groups(*state, table->keyspace), context_.self),
         .complete_before_seconds = kNever,
         .lost_until_seconds = loss_->end_is_known ? loss_->remembered / 1'000'000 : kUnlimited,
-        .copy_mark = copy_mark};
+        .copy_mark = loss_->copy_mark};
     if (care == Care::kFull) {
       if (loss_->of_ledger) {
         ledger_.Change(table->id, [this](TableRecord& record) {

@@ -70,8 +70,8 @@ class LossDetector {
     base::Endpoint witness;
     bool of_ledger = false;
     bool end_is_known = false;  // Only a witness that has run without a pause knows the last mark.
-    // A cut commit log leaves the ledger, which has all that came before this mark.
-    int64_t ledger_kept_until = 0;
+    // The ledger has all starts before this mark. It can be above kept_until: a cut commit log leaves the ledger.
+    int64_t copy_mark = 0;
   };
 
   base::Task<void> Exchange(absl::Duration time);
@@ -97,6 +97,7 @@ class LossDetector {
   std::map<ring::NodeId, Witness> witnesses_;
   // The last mark but one before this start. A crash may have kept the last one from the peers.
   int64_t told_mark_ = 0;
+  int64_t start_mark_ = 0;
   bool vouched_ = false;
   std::set<ring::NodeId> unanswered_;  // These have not answered this process.
   std::set<ring::NodeId>

@@ -336,7 +336,8 @@ base::Task<absl::Status> Participant::TakeSnapshotOnce(data::TableId table) {
       "repair",
       base::StrCat("this node has lost the tombstones of deleted rows of ", schema->QualifiedName(),
                    ", and deletes these rows again. The snapshot ", name,
-                   " keeps them for seven days"));
+                   " keeps them for seven days. To read them, run `tholos undrop ",
+                   schema->QualifiedName(), " --snapshot ", name, " --as KEYSPACE.NEW --partial`"));
   co_return absl::OkStatus();
 }
 

@@ -38,7 +38,24 @@ base::Task<void> PassClock::Start(int64_t mark) {
   (co_await ledger_.Save()).IgnoreError();
 }
 
+// A machine that is rolled back together with its memory goes on with old pass clocks, and has no start since the copy.
+void PassClock::StartAfterResume(int64_t mark) {
+  const int64_t seconds = (mark / 1'000'000) + context_.state.lag_seconds();
+  const data::Schema::Ptr schema = context_.cluster.Get()->schema_ptr();
+  for (const auto& table : schema->tables()) {
+    const int64_t pass_clock = context_.state.PassClock(table->id);
+    ledger_.Change(table->id, [&](TableRecord& record) {
+      for (replica::Arrival& each : record.arrivals)
+        if (each.after_seconds >= pass_clock)
+          each.after_seconds = std::max(each.after_seconds, seconds);
+    });
+  }
+  AddClockStart({mark, seconds}, &ledger_.ChangeNode().starts);
+  context_.state.SetBase(std::max(seconds, context_.state.base_seconds()));
+}
+
 void PassClock::NoteLostMarks(int64_t first, int64_t last) {
+  if (LowestClockSince(ledger_.node().starts, first) == kUnlimited) StartAfterResume(first);
   for (ClockStart& start : ledger_.ChangeNode().starts)
     if (start.mark >= first) start.mark = std::max(start.mark, last);
 }

@@ -22,6 +22,8 @@ class PassClock {
   base::Task<void> Watch();
 
  private:
+  void StartAfterResume(int64_t mark);
+
   Context& context_;
   Ledger& ledger_;
   base::MonotonicTime was_right_;

@@ -1,5 +1,7 @@
 // The proofs and clock starts of records.h.
 #include <algorithm>
+#include <cstdlib>
+#include <ranges>
 
 #include "base/check.h"
 #include "base/uuid_coding.h"
@@ -70,11 +72,20 @@ Proofs TakeProofs(base::Reader* in) {
 void AddClockStart(ClockStart start, ClockStarts* starts) {
   constexpr size_t kStartsMax = 64;
   starts->push_back(start);
-  if (starts->size() <= kStartsMax) return;
-  const ClockStart oldest = starts->front();
-  ClockStart& next = *starts->erase(starts->begin());
-  next = {std::max(oldest.mark, next.mark), std::min(oldest.seconds, next.seconds)};
-  THOLOS_CHECK(LowestClockSince(*starts, oldest.mark) <= oldest.seconds) << "no start is forgotten";
+  const auto merge_with_next = [starts](size_t index) {
+    const ClockStart merged = (*starts)[index];
+    ClockStart& next = *starts->erase(starts->begin() + static_cast<ptrdiff_t>(index));
+    next = {std::max(merged.mark, next.mark), std::min(merged.seconds, next.seconds)};
+    THOLOS_CHECK(LowestClockSince(*starts, merged.mark) <= merged.seconds)
+        << "no start is forgotten";
+  };
+  const size_t count = starts->size();
+  if (count > 1 && (*starts)[count - 2].mark == start.mark) return merge_with_next(count - 2);
+  if (count <= kStartsMax) return;
+  // The closest two lose least. After a crash loop, the starts before it thus stay apart from it.
+  merge_with_next(std::ranges::min(std::views::iota(size_t{0}, count - 2), {}, [starts](size_t i) {
+    return std::abs(((*starts)[i + 1].seconds / 2) - ((*starts)[i].seconds / 2));
+  }));
 }
 
 int64_t LowestClockSince(const ClockStarts& starts, int64_t mark) {

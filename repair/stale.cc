@@ -67,9 +67,9 @@ Standing StandingOf(const TableRecord& record, const TokenSet& tokens, ClockStar
                     .starts = std::move(starts),
                     .copy_mark = gap.copy_mark};
   if (!suspect.empty()) standing.arrivals = record.arrivals;
-  // Without starts, no pass counts as later than what may have arrived since the copy. A minute allows for the clock.
+  // Without starts, no pass counts as later than what may have arrived since the copy. No start is over 2 s before its mark.
   for (replica::Arrival& arrival : standing.arrivals)
-    if (standing.starts.empty() && arrival.after_seconds >= (gap.copy_mark / 1'000'000) - 60)
+    if (standing.starts.empty() && arrival.after_seconds >= (gap.copy_mark / 1'000'000) - 2)
       arrival.after_seconds = kUnlimited;
   return standing;
 }

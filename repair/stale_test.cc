@@ -81,8 +81,9 @@ TEST(Stale, AStartSinceThePassLimitsItsProof) {
   witness.proofs.Raise(all, 20, {{holder, 11}});
   EXPECT_TRUE(had(949));
   AddClockStart({12, 600}, &starts);
-  EXPECT_TRUE(had(549));
+
   for (int64_t mark = 13; mark < 200; ++mark) {
+    ASSERT_TRUE(had(549));
     ASSERT_FALSE(had(550));
     AddClockStart({mark, 2000}, &starts);
   }

@@ -3,10 +3,10 @@
  * Three replicas hold one value. It is written with any timestamp to any of them, and may then be deleted on any of them.
  * Hints, read repair, passes, purges and a copy of replica 0's directory happen at any time, and so do FAULTS faults.
  *
- *   kept      Healing never drops a value that was not deleted, unless a fault had already taken it from all replicas.
+ *   kept      Healing never drops a value that was not deleted.
  *   deleted   A pass never brings a value back to a replica that has purged its tombstone, and has lost nothing since.
  *
- * `kept` has no exception. Those of `deleted` are named DOUBT(...). Each of the rules is named RULE(...).
+ * Each exception is named DOUBT(...), and each rule RULE(...).
  *
  * Times are 1 to TIME_MAX, and one unit stands for the 50 seconds that a pass leaves out. There is one clock, which a fault
  * sets to any time, so two such faults give one node a wrong clock for one step. A pass is one step, unless a fault cuts it.
@@ -36,6 +36,8 @@ typedef Disk {
   bit new_file;         /* The value's file has data from after the latest pass. */
   /* No replica knows these. */
   unsigned arrived_late : 3;  /* when the value arrived, until a pass begins later than that */
+  bit ledger_was_lost;  /* since the latest pass */
+  bit ambiguous;        /* Its clock was ahead when the value arrived, or has fallen since. */
   bit purged;           /* It has purged the tombstone, and has lost nothing since. */
 }
 Disk disk[4];
@@ -52,7 +54,8 @@ unsigned now : 3 = 1;
 unsigned latest : 3 = 1;  /* the highest that the clock has shown */
 unsigned timestamp : 3;
 unsigned faults : 3;
-bit hint, deleted, copied, was_lost, ledger_was_lost, clock_is_ambiguous;
+bit hint, deleted, copied;
+bit was_lost;  /* A fault has taken the value from all replicas. */
 
 hidden byte r, s, m, bound, lowest, highest, tomb;
 hidden byte intact, holders, stale, doubted;
@@ -68,7 +71,7 @@ inline receive(to, below) {
   fi;
   disk[to].has = 1; disk[to].arrived_late = MAX(now, disk[to].arrived_late); disk[to].new_file = POSITIONS_ONLY;
   disk[to].wrote = (to == 0 -> MAX(disk[to].wrote, now) : 0);
-  clock_is_ambiguous = clock_is_ambiguous || pass_clock[to] > now
+  disk[to].ambiguous = disk[to].ambiguous || pass_clock[to] > now
 }
 
 inline copy_disk(from, to) {
@@ -76,6 +79,7 @@ inline copy_disk(from, to) {
   disk[to].proof = disk[from].proof; disk[to].position = disk[from].position; disk[to].arrival = disk[from].arrival;
   disk[to].wrote = disk[from].wrote; disk[to].gap = disk[from].gap; disk[to].new_file = disk[from].new_file;
   disk[to].arrived_late = disk[from].arrived_late; disk[to].purged = 0;
+  disk[to].ambiguous = disk[from].ambiguous; disk[to].ledger_was_lost = disk[from].ledger_was_lost;
   mark[to / COPY] = mark[from / COPY];
   for (m : 0 .. MARKS - 1) { starts[to / COPY * MARKS + m] = starts[from / COPY * MARKS + m] }
   skip
@@ -94,7 +98,7 @@ inline restart(forgets) {
   :: else
   fi;
   /* The clock is back at the very time of the last write, or of a timestamp that was in the future. */
-  clock_is_ambiguous = clock_is_ambiguous || now < latest && (now == disk[0].wrote || timestamp > disk[0].wrote);
+  disk[0].ambiguous = disk[0].ambiguous || now < latest && (now == disk[0].wrote || timestamp > disk[0].wrote);
   bound = (forgets -> NEVER : pass_clock[0]); note_start(bound)
 }
 
@@ -129,10 +133,10 @@ inline judge() {
     :: IN(holders, s) && !POSITIONS_ONLY -> stale = stale && (timestamp < bound || !RULE(older_than_pass)) && disk[s].arrival < bound
     :: else -> stale = stale && (RULE(holders_only) || IN(intact, s) || disk[s].arrival < bound)
     fi;
-    doubted = doubted || IN(holders, s) && DOUBT(late_arrival) && disk[s].arrived_late
+    doubted = doubted || IN(holders, s) && (DOUBT(late_arrival) && disk[s].arrived_late ||
+      DOUBT(lost_ledger) && disk[s].ledger_was_lost || DOUBT(ambiguous_clock) && disk[s].ambiguous)
   }
-  doubted = doubted || DOUBT(lost_ledger) && ledger_was_lost || DOUBT(ambiguous_clock) && clock_is_ambiguous;
-  kept = !stale || deleted || was_lost;
+  kept = !stale || deleted || DOUBT(lost_everywhere) && was_lost;
   assert(kept)
 }
 
@@ -169,6 +173,7 @@ inline commit(targets) {
   }
   for (r : 0 .. COPY) {
     disk[r].arrived_late = (disk[r].arrived_late < now && targets == 7 -> NEVER : disk[r].arrived_late);
+    disk[r].ledger_was_lost = disk[r].ledger_was_lost && (targets != 7 || now < latest);
     disk[r].new_file = 0
   }
   skip
@@ -197,7 +202,7 @@ active proctype cluster() {
        d_step {
          printf("a deletion reaches the set %d\n", set);
          highest = MAX(now, timestamp);
-         for (r : 0 .. 2) { disk[r].tombstone = (IN(set, r) -> MAX(highest, pass_clock[r]) : 0) }
+         for (r : 0 .. 2) { disk[r].tombstone = (IN(set, r) -> MAX(MAX(highest, disk[r].pass), pass_clock[r]) : 0) }
          deleted = 1
        }
     :: hint -> ANY_REPLICA;
@@ -234,7 +239,7 @@ active proctype cluster() {
     :: d_step {
          FAULT(clock) && pass_clock[0] > now -> printf("0 believes the clock after an hour\n");
          pass_clock[0] = now; disk[0].proof = MIN(disk[0].proof, now); disk[0].arrival = MIN(disk[0].arrival, now);
-         bound = (RULE(fall_is_a_start) -> now : TIME_MAX + 1); note_start(bound); clock_is_ambiguous = 1; count_fault()
+         bound = (RULE(fall_is_a_start) -> now : TIME_MAX + 1); note_start(bound); disk[0].ambiguous = 1; count_fault()
        }
     :: d_step { FAULT(crash) -> printf("0 restarts\n"); restart(0); count_fault() }
     :: FAULT(crash) && !lost_from -> ANY_SET;
@@ -257,7 +262,7 @@ active proctype cluster() {
        }
     :: d_step {
          FAULT(ledger) && !disk[0].gap -> printf("0 loses its ledger\n");
-         disk[0].pass = NEVER; disk[0].proof = NEVER; disk[0].arrival = NEVER; disk[0].purged = 0; ledger_was_lost = 1;
+         disk[0].pass = NEVER; disk[0].proof = NEVER; disk[0].arrival = NEVER; disk[0].purged = 0; disk[0].ledger_was_lost = 1;
          for (m : 0 .. MARKS - 1) { starts[m] = TIME_MAX + 1 }
          restart(RULE(first_start_knows_nothing)); count_fault()
        }

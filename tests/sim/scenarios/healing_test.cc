@@ -341,6 +341,28 @@ TEST(Healing, ARowStaysDeletedWhenAnotherOfItsBatchReachesTheRestoringNode) {
   EXPECT_THAT(story.Numbers(2, "SELECT c FROM t.rows"), testing::ElementsAre(2));
 }
 
+TEST(Healing, ARowStaysDeletedIfAPeerWasDownSinceTheStartBeforeTheCopy) {
+  for (const bool vouched : {true, false}) {
+    HealingStory story(/*seed=*/30);
+    ASSERT_TRUE(story.Create());
+    story.Kill(1);
+    story.Kill(2);
+    if (!vouched) {
+      story.Kill(0);
+      story.cluster().Boot(0);
+    }
+    story.cluster().Boot(2);
+    story.simulation().RunFor(absl::Seconds(20));
+    story.Insert(1, 1);
+    const year::DirectoryCopy copy = story.Copy(2);
+    ASSERT_TRUE(story.Boot(1));
+    story.DeleteAndPurge("p = 1");
+    ASSERT_TRUE(story.RollBack(2, copy));
+    story.simulation().RunFor(absl::Minutes(1));
+    EXPECT_THAT(story.Numbers(2, "SELECT p FROM t.rows"), testing::IsEmpty()) << vouched;
+  }
+}
+
 // The node has forgotten the passes, and its clock does not show that the write is older than they are.
 TEST(Healing, ANodeThatIsRolledBackWithItsClockKeepsItsNewWrites) {
   for (const bool seeded : {false, true}) {
