@@ -13,7 +13,9 @@ enum CursorFlags : uint8_t {
   kInSnapshot = 2,
   kAfterKey = 4,
   kAfterRow = 8,
-  kHasProvisional = 16
+  kHasProvisional = 16,
+  kReadLocally = 32  // Release 0.4 ignores it.
+
 };
 
 }  // namespace
@@ -36,7 +38,8 @@ std::string Cursor::Encode() const {
   base::PutU8(&out, kCursorVersion);
   base::PutU8(&out, (late_start ? kLateStart : 0) | (in_snapshot ? kInSnapshot : 0) |
                         (snapshot_after.has_value() ? kAfterKey : 0) | (after_row ? kAfterRow : 0) |
-                        (has_provisional ? kHasProvisional : 0));
+                        (has_provisional ? kHasProvisional : 0) |
+                        (read_locally ? kReadLocally : 0));
   base::PutFixed64(&out, subject);
   base::PutFixed64(&out, table_version);
   base::PutVarint(&out, epoch);
@@ -76,6 +79,7 @@ absl::StatusOr<Cursor> Cursor::Decode(std::string_view bytes) {
   cursor.late_start = (flags & kLateStart) != 0;
   cursor.in_snapshot = (flags & kInSnapshot) != 0;
   cursor.has_provisional = (flags & kHasProvisional) != 0;
+  cursor.read_locally = (flags & kReadLocally) != 0;
   for (size_t left = in.Count(base::kUuidBytes); left > 0; --left) {
     const ring::NodeId node = base::TakeUuid(&in);
     cursor.logs[node] = TakeReadFrom(&in);

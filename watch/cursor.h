@@ -56,6 +56,8 @@ struct Cursor {
   std::optional<data::Position> snapshot_after;
   // A write was delivered that a ring change may undo. It is found again only in its reporters' logs.
   bool has_provisional = false;
+  // Rows were read from one of several datacenters, which may have lacked writes that the cursor has passed.
+  bool read_locally = false;
 
   std::string Encode() const;
   // kInvalid (base/errors.h): these bytes are no cursor.

@@ -8,6 +8,7 @@
 
 #include "base/status_macros.h"
 #include "base/strings.h"
+#include "ring/quorums.h"
 
 namespace tholos::watch {
 
@@ -45,6 +46,7 @@ absl::Status Follower::Advance(ring::ClusterState::Ptr state) {
 
 void Follower::FollowRing() {
   cursor_.epoch = state_->epoch();
+  cursor_.read_locally |= is_local() && !ring::IsInOneDatacenter(*state_, options_.table);
   if (!started_) cursor_.ring_epoch = state_->transition().epoch;
   placements_ = PlacementsOf(*state_, keyspace(), options_.tokens);
   const auto has_left = [this](const auto& each) { return state_->Find(each.first) == nullptr; };

@@ -83,7 +83,10 @@ absl::Status LogStream::Start(const Request& request) {
   THOLOS_RETURN_IF_ERROR(hub_.Add(&mailbox_, {request.options.who, request.needs_role,
                                               watched_.table->keyspace, watched_.table->name}));
   cursor_skips_reset_ = cursor.table_version != Cursor::kResetPending;
-  if (request.cursor.empty() ? request.snapshot : cursor.table_version != table_version_) {
+  const bool is_weaker =
+      cursor.read_locally && consistency_ != coordinator::ConsistencyLevel::kLocalQuorum;
+  if (request.cursor.empty() ? request.snapshot
+                             : cursor.table_version != table_version_ || is_weaker) {
     Reset();
   } else {
     Follow(std::move(cursor));

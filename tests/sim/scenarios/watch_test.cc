@@ -260,6 +260,25 @@ TEST(WatchTest, ALocalWatchResumesAfterARingChangeWhileAnotherDatacenterIsAway) 
   EXPECT_EQ(story.consumer.resets, 1);
 }
 
+// The cursor has passed a deletion that dc2 lacks. An older write then reaches dc2.
+TEST(WatchTest, ALocalCursorThatIsResumedAtQuorumShowsNoDeletedRow) {
+  WatchStory story({"dc1", "dc1", "dc1", "dc2"}, RingStory::Spread(3, 1));
+  year::Links links(story.cluster().network(), story.simulation().Stream("links"));
+  const auto cut = links.CutOff(year::Only(3));
+  story.Pass(absl::Seconds(30));
+  EXPECT_EQ(story.ChangesOf("DELETE FROM t.w WHERE p = 1"), "partition 1 - - -");
+  story.consumer.request.options.consistency = RingStory::Level::kLocalQuorum;
+  EXPECT_EQ(story.Resume(3), absl::OkStatus());
+  ASSERT_TRUE(story.cluster()
+                  .QueryAndWait(3, "INSERT INTO t.w (p, c) VALUES (1, 0) USING TIMESTAMP 1",
+                                AtLevel(RingStory::Level::kLocalQuorum))
+                  .ok());
+  ASSERT_EQ(story.Copied(), 1U);
+  story.consumer.request.options.consistency = RingStory::Level::kQuorum;
+  EXPECT_EQ(story.Resume(), absl::OkStatus());
+  EXPECT_TRUE(story.consumer.Rows().empty());
+}
+
 TEST(WatchTest, AnIdleStreamAnnouncesANewColumn) {
   WatchStory story(1, 1);
   EXPECT_EQ(story.ChangesOf("ALTER TABLE t.w ADD added int"), "");
