@@ -6,6 +6,7 @@
  *   kept      Healing never drops a value that was not deleted.
  *   deleted   A pass never brings a value back to a replica that has purged its tombstone, and has lost nothing since.
  *
+ * A search with DELETES checks the second, and one without it the first.
  * Each exception is named DOUBT(...), and each rule RULE(...).
  *
  * Times are 1 to TIME_MAX, and one unit stands for the 50 seconds that a pass leaves out. There is one clock, which a fault
@@ -58,7 +59,7 @@ bit hint, deleted, copied;
 bit was_lost;  /* A fault has taken the value from all replicas. */
 
 hidden byte r, s, m, bound, lowest, highest, tomb;
-hidden byte intact, holders, stale, doubted;
+hidden byte intact, holders, stale, doubted, over;
 byte set;
 
 #define LIVE(r) (disk[r].has && !disk[r].tombstone)
@@ -136,7 +137,7 @@ inline judge() {
     doubted = doubted || IN(holders, s) && (DOUBT(late_arrival) && disk[s].arrived_late ||
       DOUBT(lost_ledger) && disk[s].ledger_was_lost || DOUBT(ambiguous_clock) && disk[s].ambiguous)
   }
-  kept = !stale || deleted || DOUBT(lost_everywhere) && was_lost;
+  kept = DELETES || !stale || DOUBT(lost_everywhere) && was_lost;
   assert(kept)
 }
 
@@ -179,6 +180,32 @@ inline commit(targets) {
   skip
 }
 
+/* Clears what cannot affect the property any more, so that states which differ only there are searched once. */
+inline forget() {
+  for (r : 0 .. COPY) {
+    over = faults == FAULTS && (r == COPY || SERVES(0) && SERVES(1) && SERVES(2)) || r == COPY && !copied;
+    if
+    :: over || !DELETES -> disk[r].arrived_late = 0; disk[r].ledger_was_lost = 0; disk[r].ambiguous = 0
+    :: else
+    fi;
+    if
+    :: over -> disk[r].proof = 0; disk[r].position = 0; disk[r].arrival = 0; disk[r].new_file = 0
+    :: else
+    fi;
+    if
+    :: over && (r == 0 || r == COPY) -> mark[r / COPY] = 0; for (m : 0 .. MARKS - 1) { starts[r / COPY * MARKS + m] = 0 }
+    :: else
+    fi;
+    if
+    :: over && r == COPY -> disk[r].has = 0; disk[r].tombstone = 0; disk[r].pass = 0; disk[r].gap = 0
+    :: else
+    fi;
+    disk[r].wrote = (over || faults == FAULTS -> 0 : disk[r].wrote);
+    disk[r].pass = (DELETES -> disk[r].pass : 0)
+  }
+  latest = (DELETES -> latest : 0); was_lost = was_lost && !DELETES; set = 0
+}
+
 #define ANY_REPLICA if :: set = 0 :: set = 1 :: set = 2 fi
 #define ANY_SET if :: set = 1 :: set = 2 :: set = 3 :: set = 4 :: set = 5 :: set = 6 :: set = 7 fi
 hidden byte kept, stays_deleted;
@@ -198,7 +225,7 @@ active proctype cluster() {
          for (r : 0 .. 2) { if :: IN(set, r) -> receive(r, pass_clock[r]) :: else fi }
          hint = set != 7
        }
-    :: timestamp && !deleted -> ANY_SET;
+    :: DELETES && timestamp && !deleted -> ANY_SET;
        d_step {
          printf("a deletion reaches the set %d\n", set);
          highest = MAX(now, timestamp);
@@ -277,7 +304,7 @@ active proctype cluster() {
          count_fault()
        }
     fi;
-    set = 0
+    d_step { forget() }
   }
   od
 }
