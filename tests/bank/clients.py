@@ -34,6 +34,8 @@ def install():
     ran = subprocess.run([ROOT / "tests/drivers/run", "--install", "python", "java"], capture_output=True, text=True,
                          check=False)
     assert ran.returncode == 0, ran.stdout + ran.stderr
+    subprocess.run(["javac", "-Xlint", "-Werror", "-proc:none", "-d", ROOT / "build/java-lint",
+                    "-cp", DRIVERS / "java/target/dependency/*", HERE / "JavaClient.java"], check=True)
 
 
 class Client(contextlib.AbstractContextManager):

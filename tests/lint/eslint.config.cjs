@@ -1,5 +1,6 @@
 // tests/lint/run installs the packages of package.json into build/javascript-linters.
 const {configs} = require("../../build/javascript-linters/node_modules/@eslint/js");
+const globals = require("../../build/javascript-linters/node_modules/globals");
 
 const PARSES_MARKUP = ["innerHTML", "outerHTML", "insertAdjacentHTML", "setHTMLUnsafe", "createContextualFragment"];
 
@@ -13,4 +14,8 @@ module.exports = [configs.recommended, {
     "no-var": "error",
     "prefer-const": "error",
   },
+}, {
+  files: ["**/tests/**/*.{js,cjs,mjs}"], // Node programs, which tsc does not check.
+  languageOptions: {globals: globals.node},
+  rules: {"no-undef": "error"},
 }];

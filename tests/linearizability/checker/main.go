@@ -121,6 +121,7 @@ func check(model porcupine.Model, histories []namedHistory, start time.Time, dir
 			drawing := filepath.Join(directory, fmt.Sprintf("%s%d.html", h.noun, h.number))
 			return fmt.Sprintf("the history of %s %d is not linearizable", h.noun, h.number), porcupine.VisualizePath(model, details, drawing)
 		case porcupine.Unknown:
+			//lint:ignore ST1005 Porcupine is a name.
 			err = fmt.Errorf("Porcupine did not decide %s %d in %v", h.noun, h.number, checkTimeMax)
 		}
 	}
