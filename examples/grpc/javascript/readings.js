@@ -12,30 +12,25 @@ const protobuf = require("protobufjs");
 const [host, keyspace] = process.argv.slice(2);
 const protos = process.env.THOLOS_PROTO || path.join(__dirname, "../../../proto");
 // A Number would round a bigint above 2^53, so 64-bit values are strings in both directions.
-const definition = loader.loadSync("tholos/v1/tholos.proto", {includeDirs: [protos], keepCase: true, longs: String});
-const api = /** @type {any} */ (grpc.loadPackageDefinition(definition)).tholos.v1;
+const api = grpc.loadPackageDefinition(
+    loader.loadSync("tholos/v1/tholos.proto", {includeDirs: [protos], keepCase: true, longs: String})).tholos.v1;
 
 // With TLS, and as the role that the certificate names, if there is a directory of `tholos certificates client`.
 function credentials() {
   const directory = process.env.THOLOS_CERTIFICATES;
   if (!directory) return grpc.credentials.createInsecure();
-  /** @param {string} name */
   const read = (name) => fs.readFileSync(path.join(directory, name));
   return grpc.credentials.createSsl(read("ca.crt"), read("client.key"), read("client.crt"));
 }
 
 const tholos = new api.Tholos(host, credentials());
-/** @param {string} name */
 const call = (name) => promisify(tholos[name].bind(tholos));
 
-/** @param {string | undefined} query */
 const execute = (query, fields = {}) => call("Execute")({query, keyspace, ...fields});
 // A Value with one kind set.
-/** @type {(kind: string, value: unknown, name?: string) => object} */
 const typed = (kind, value, name = "") => ({[kind]: value, name});
 
 // All values of a request: length (4 bytes, big-endian; -1 null, -2 unset) and bytes.
-/** @param {(Buffer | undefined)[]} values */
 function raw(...values) {
   return Buffer.concat(values.map((value) => {
     const length = Buffer.alloc(4);
@@ -44,14 +39,12 @@ function raw(...values) {
   }));
 }
 
-/** @param {number} value */
 function number32(value) {
   const bytes = Buffer.alloc(4);
   bytes.writeInt32BE(value);
   return bytes;
 }
 
-/** @param {number} value */
 function double(value) {
   const bytes = Buffer.alloc(8);
   bytes.writeDoubleBE(value);
@@ -59,18 +52,15 @@ function double(value) {
 }
 
 // The ErrorDetail in the trailer that google.rpc.Status travels in.
-/** @param {grpc.ServiceError} error */
 async function detailOf(error) {
   const root = new protobuf.Root();
   root.resolvePath = (_, target) => target.startsWith("google/protobuf/") ? target : path.join(protos, target);
   await root.load("tholos/v1/tholos.proto");
-  const trailer = /** @type {Buffer} */ (error.metadata.get("grpc-status-details-bin")[0]);
-  const status = /** @type {any} */ (root.lookupType("tholos.v1.RpcStatus").decode(trailer));
+  const status = root.lookupType("tholos.v1.RpcStatus").decode(error.metadata.get("grpc-status-details-bin")[0]);
   const type = root.lookupType("tholos.v1.ErrorDetail");
   return type.toObject(type.decode(status.details[0].value), {enums: String});
 }
 
-/** @param {string} sensor */
 async function count(sensor) {
   const answer = await execute(
       "SELECT count(*) FROM readings WHERE sensor = :sensor", {values: [typed("text", sensor, "sensor")]});
@@ -111,7 +101,7 @@ async function main() {
   try {
     await execute("SELECT nothing FROM readings");
   } catch (error) {
-    const detail = await detailOf(/** @type {grpc.ServiceError} */ (error));
+    const detail = await detailOf(error);
     console.log(`error: ${detail.kind} at ${detail.line}:${detail.column}`);
   }
   tholos.close();

@@ -25,9 +25,7 @@ function newClient(version, options = {}) {
     contactPoints: hosts, localDataCenter: 'datacenter1', keyspace: options.noKeyspace ? undefined : keyspace,
     protocolOptions: { port, maxVersion: version },
     queryOptions: { consistency: types.consistencies.quorum, prepare: true },
-    policies: {
-      loadBalancing: new policies.loadBalancing.TokenAwarePolicy(new policies.loadBalancing.DCAwareRoundRobinPolicy('datacenter1')),
-    },
+    policies: { loadBalancing: new policies.loadBalancing.TokenAwarePolicy(new policies.loadBalancing.DCAwareRoundRobinPolicy('datacenter1')) },
     ...options.client,
   });
 }
@@ -125,9 +123,7 @@ async function fill(client, table, count) {
       const p = next++;
       for (let start = 0; start < each; start += 100) {
         const queries = [];
-        for (let c = start; c < Math.min(start + 100, each); c++) {
-          queries.push({ query: `INSERT INTO ${table} (p, c) VALUES (?, ?)`, params: [p, c] });
-        }
+        for (let c = start; c < Math.min(start + 100, each); c++) queries.push({ query: `INSERT INTO ${table} (p, c) VALUES (?, ?)`, params: [p, c] });
         await client.batch(queries, { prepare: true, logged: false });
       }
     }
@@ -145,8 +141,7 @@ async function secured(password, sslOptions) {
   }
 }
 
-const makeKeyspace = (client) => client.execute(
-  `CREATE KEYSPACE IF NOT EXISTS ${keyspace} WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 2}`, [], unprepared);
+const makeKeyspace = (client) => client.execute(`CREATE KEYSPACE IF NOT EXISTS ${keyspace} WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 2}`, [], unprepared);
 
 const scenarios = {
   async discovery() {
@@ -192,8 +187,7 @@ const scenarios = {
       decimal: types.BigDecimal.fromString('-123.4500'), double: 1.5e300, float: 0.25, int: -2147483648,
       timestamp: new Date(1769853600123), uuid: types.Uuid.random(), text: 'žluť', varint: types.Integer.fromString('1' + '0'.repeat(40)),
       timeuuid: types.TimeUuid.now(), inet: types.InetAddress.fromString('2001:db8::1'), date: types.LocalDate.fromString('2026-01-31'),
-      time: types.LocalTime.fromString('23:59:59.999999999'), smallint: -32768, tinyint: -128,
-      duration: types.Duration.fromString('1mo2d3ns'),
+      time: types.LocalTime.fromString('23:59:59.999999999'), smallint: -32768, tinyint: -128, duration: types.Duration.fromString('1mo2d3ns'),
     };
     await withClient(4, async (client) => {
       for (const [type, value] of Object.entries(values)) {
@@ -213,8 +207,7 @@ const scenarios = {
       await client.execute('DROP TABLE IF EXISTS composed', [], unprepared);
       await client.execute('DROP TYPE IF EXISTS address', [], unprepared);
       await client.execute('CREATE TYPE address (street text, number int)', [], unprepared);
-      await freshTable(client, 'composed',
-        'k int PRIMARY KEY, l list<int>, s set<text>, m map<text, int>, t tuple<int, text>, a frozen<address>, v vector<float, 3>');
+      await freshTable(client, 'composed', 'k int PRIMARY KEY, l list<int>, s set<text>, m map<text, int>, t tuple<int, text>, a frozen<address>, v vector<float, 3>');
       await client.execute('INSERT INTO composed (k, l, s, m, t, a, v) VALUES (?, ?, ?, ?, ?, ?, ?)',
         [1, [3, 1], ['b', 'a'], { x: 1 }, new types.Tuple(7, 'x'), { street: 'Main', number: 7 }, new types.Vector([0.5, 1, 2], 'float')]);
       const row = (await client.execute('SELECT * FROM composed WHERE k = 1')).first();
@@ -262,17 +255,14 @@ const scenarios = {
       for (const fetchSize of [5000, 777]) {
         const started = Date.now();
         let seen = 0;
-        for await (const row of await client.execute('SELECT p, c FROM paged', [], { prepare: true, fetchSize })) {
-          seen += row.p >= 0 ? 1 : 0;
-        }
+        for await (const row of await client.execute('SELECT p, c FROM paged', [], { prepare: true, fetchSize })) seen += row.p >= 0 ? 1 : 0;
         assert.strictEqual(seen, count);
         noteRate(`in pages of ${fetchSize}`, seen, started);
       }
       // A page's state leads on from another client.
       const first = await client.execute('SELECT c FROM paged WHERE p = 5', [], { prepare: true, fetchSize: 33 });
       await withClient(4, async (other) => {
-        const second = await other.execute('SELECT c FROM paged WHERE p = 5', [],
-          { prepare: true, fetchSize: 33, pageState: first.pageState });
+        const second = await other.execute('SELECT c FROM paged WHERE p = 5', [], { prepare: true, fetchSize: 33, pageState: first.pageState });
         assert.strictEqual(second.first().c, 33);
       });
     });
@@ -296,8 +286,7 @@ const scenarios = {
       await freshTable(client, 'flight', 'k int PRIMARY KEY, v text');
       const args = [];
       for (let i = 0; i < 10000; i++) args.push([i, String(i)]);
-      const result = await cassandra.concurrent.executeConcurrent(
-        client, 'INSERT INTO flight (k, v) VALUES (?, ?)', args, { concurrencyLevel: 1000 });
+      const result = await cassandra.concurrent.executeConcurrent(client, 'INSERT INTO flight (k, v) VALUES (?, ?)', args, { concurrencyLevel: 1000 });
       assert.strictEqual(result.errors.length, 0);
       await Promise.all(args.slice(0, 1000).map(async ([k, v]) => {
         assert.strictEqual((await client.execute('SELECT v FROM flight WHERE k = ?', [k])).first().v, v);
@@ -318,9 +307,7 @@ const scenarios = {
       await freshTable(client, 'grown', 'k int PRIMARY KEY, v int');
       for (const [changes, want] of steps) {
         for (const change of changes) await other.execute(change, [], unprepared);
-        for (let i = 0; i < 6; i++) {
-          assert.deepStrictEqual({ ...(await client.execute('SELECT * FROM grown WHERE k = ?', [1])).first() }, want);
-        }
+        for (let i = 0; i < 6; i++) assert.deepStrictEqual({ ...(await client.execute('SELECT * FROM grown WHERE k = ?', [1])).first() }, want);
       }
     }));
   },
@@ -357,8 +344,7 @@ const scenarios = {
 
   // Prepared on a node that has then forgotten it.
   async re_prepared_after_a_restart() {
-    const only = new policies.loadBalancing.AllowListPolicy(
-      new policies.loadBalancing.DCAwareRoundRobinPolicy('datacenter1'), [`${hosts[2]}:${port}`]);
+    const only = new policies.loadBalancing.AllowListPolicy(new policies.loadBalancing.DCAwareRoundRobinPolicy('datacenter1'), [`${hosts[2]}:${port}`]);
     await withClient(4, async (client) => {
       await freshTable(client, 'again', 'k int PRIMARY KEY, v int');
       const insert = (k) => client.execute('INSERT INTO again (k, v) VALUES (?, ?)', [k, k]);
@@ -376,8 +362,7 @@ const scenarios = {
 const securedScenarios = {
   async wrong_password() {
     await secured('secret');
-    await assert.rejects(secured('wrong'),
-      (error) => Object.values(error.innerErrors || {}).some((e) => e.name === 'AuthenticationError' || /incorrect/.test(e.message)));
+    await assert.rejects(secured('wrong'), (error) => Object.values(error.innerErrors || {}).some((e) => e.name === 'AuthenticationError' || /incorrect/.test(e.message)));
   },
 
   async tls() { await secured('secret', encrypted()); },
@@ -390,9 +375,7 @@ const certifiedScenarios = {
   // The driver offers its nodes the session that its options name.
   async sessions_are_resumed() {
     for (const version of ['TLSv1.2', 'TLSv1.3']) {
-      const sslOptions = {
-        ...encrypted(), cert: certificate('user.pem'), key: certificate('user.key'), minVersion: version, maxVersion: version,
-      };
+      const sslOptions = { ...encrypted(), cert: certificate('user.pem'), key: certificate('user.key'), minVersion: version, maxVersion: version };
       const first = tls.connect(port, hosts[0], { ...sslOptions, host: hosts[0] });
       const [session] = await once(first, 'session');
       first.destroy();
@@ -401,9 +384,7 @@ const certifiedScenarios = {
         await withClient(4, async (client) => {
           assert.strictEqual((await client.execute('SELECT cluster_name FROM system.local')).first().cluster_name, 'tholos');
           assert.strictEqual(client.controlConnection.connection.netClient.isSessionReused(), resumed, version);
-        }, {
-          noKeyspace: true, client: { contactPoints: hosts.slice(0, 1), authProvider, sslOptions: { ...sslOptions, session: offered } },
-        });
+        }, { noKeyspace: true, client: { contactPoints: hosts.slice(0, 1), authProvider, sslOptions: { ...sslOptions, session: offered } } });
       }
     }
   },
