@@ -10,7 +10,7 @@ namespace {
 
 class SteppedCompaction {
  public:
-  explicit SteppedCompaction(std::string_view bug = {}) {
+  explicit SteppedCompaction(std::string_view bug = {}, uint64_t seed = 5) : w_(seed, 1) {
     w_.schema = TestSchema(1, /*gc_grace_seconds=*/0);
     w_.options.compactions_per_shard = 0;
     w_.options.faults = bug;
@@ -34,6 +34,10 @@ class SteppedCompaction {
     const VisibleTable expected = model_.Visible(table_, w_.now_seconds());
     if (seen->size() > expected.size()) return "deleted rows are back";
     return *seen == expected ? "" : "rows are lost";
+  }
+  void KillAndOpen() {
+    w_.world.KillAndBoot();
+    EXPECT_EQ(w_.OpenNow(), absl::OkStatus());
   }
   // It also lets the compaction finish.
   std::string WhatIsWrongAfterRestart() {
@@ -73,7 +77,7 @@ class SteppedCompaction {
   }
   base::Task<void> Compact(bool* done) { *done = (co_await w_.engine->CompactAll(table_)).ok(); }
 
-  EngineWorld w_{5, 1};
+  EngineWorld w_;
   const data::TableId table_ = TestTableId(0);
   Model model_;
 };
@@ -111,6 +115,21 @@ TEST(EngineCompactionCrash, EveryOperationFails) {
       EXPECT_EQ(compaction.WhatIsWrong(), "");
       ASSERT_EQ(compaction.WhatIsWrongAfterRestart(), "");
     }
+  }
+}
+
+// The next process reads a manifest whose name is not durable yet, and removes the inputs.
+TEST(CompactionCrash, APowerLossFollowsTheStartAfterAKill) {
+  bool done = false;
+  // The seed decides which unsynced names a power loss keeps.
+  for (uint64_t seed = 0; !done; ++seed) {
+    const uint64_t operation = 1 + (seed / 6);
+    SteppedCompaction compaction({}, seed);
+    compaction.files().CrashAtOperation(compaction.files().operations() + operation,
+                                        /*power_loss=*/false);
+    done = compaction.Run();
+    compaction.KillAndOpen();
+    ASSERT_EQ(compaction.WhatIsWrongAfterRestart(), "") << "killed at operation " << operation;
   }
 }
 

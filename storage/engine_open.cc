@@ -30,6 +30,21 @@ Task<T> RunInTurn(base::Semaphore& turns, Task<T> task) {
   co_return co_await std::move(task);
 }
 
+// The last process may have been killed between a rename and the sync of its directory. This one acts on what it finds, and
+// removes the files that a new manifest has replaced, so a power loss must not take that rename back.
+Task<absl::Status> SyncDirectories(base::FileSystem& fs, std::string path, int depth) {
+  absl::StatusOr<std::vector<base::DirectoryEntry>> entries = std::vector<base::DirectoryEntry>();
+  if (depth > 0) entries = co_await fs.List(path);
+  const absl::Status synced = entries.ok() ? co_await fs.SyncDirectory(path) : entries.status();
+  // No process of this user has written there, as in lost+found.
+  if (absl::IsNotFound(synced) || absl::IsPermissionDenied(synced)) co_return absl::OkStatus();
+  if (!synced.ok()) co_return synced;
+  for (const base::DirectoryEntry& entry : *entries)
+    if (entry.is_directory)
+      THOLOS_CO_RETURN_IF_ERROR(co_await SyncDirectories(fs, path + "/" + entry.name, depth - 1));
+  co_return absl::OkStatus();
+}
+
 // A start appends the last records of a log once more. If the replay has flushed them already, no later flush covers the copies.
 Task<absl::Status> MarkAsFlushed(TableFiles& files, const LogEnds& ends) {
   std::vector<TableFiles::Change> changes;
@@ -74,6 +89,9 @@ Task<absl::Status> ShardedEngine::PrepareDirectory() {
   THOLOS_CO_RETURN_IF_ERROR(co_await MakeDirectoriesDurably(deps_.fs, root));
   THOLOS_CO_ASSIGN_OR_RETURN(lock_, co_await deps_.fs.LockFile(root + "/engine.lock"));
   co_await deps_.disk->Open();
+  for (const std::string& directory :
+       {TablesDirectory(root), CommitLogsDirectory(root), root + "/hints", root + "/backup"})
+    THOLOS_CO_RETURN_IF_ERROR(co_await SyncDirectories(deps_.fs, directory, /*depth=*/2));
   THOLOS_CO_ASSIGN_OR_RETURN(
       layout_, co_await ReadOrWriteLayout(deps_.fs, root,
                                           static_cast<uint32_t>(deps_.executor.shard_count()),
