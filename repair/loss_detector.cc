@@ -234,7 +234,10 @@ base::Task<void> LossDetector::Tell(ring::NodeId node, base::Endpoint address,
   loss.remembered = std::max(loss.remembered, remembered);
   // A copy may list the witness as silent since an earlier start, which came before the rollback if another peer has vouched for it.
   const bool is_of_this_start = remembered > start_mark_ && !needed_from_before_.contains(node);
-  loss.copy_mark = std::max({loss.copy_mark, sent_before, is_of_this_start ? start_mark_ : 0});
+  // One that this process has told nothing remembers an earlier process, also if another loss was found in between.
+  const int64_t told =
+      sent_before > unsent_from_ ? sent_before : std::min(sent_before, start_mark_);
+  loss.copy_mark = std::max({loss.copy_mark, told, is_of_this_start ? start_mark_ : 0});
   loss.end_is_known |= awake;
   if (const uint64_t epoch = base::LoadFixed64(answer->data() + 8); epoch >= loss.epoch) {
     loss.epoch = epoch;
