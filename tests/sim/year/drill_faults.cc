@@ -62,6 +62,8 @@ Task<void> Drill::LoseObjects() {
   co_await RestoreAnyhow();
   co_await RestoreAnyhow();
   co_await BackUp(/*full=*/true);
+  // A scheduled backup beside the full one can be the latest, and still rest on the damaged files.
+  co_await BackUp(/*full=*/false);
 }
 
 // A migration goes wrong, and the operator puts back the disks from before it.
