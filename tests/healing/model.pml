@@ -137,6 +137,7 @@ inline judge() {
     doubted = doubted || IN(holders, s) && (DOUBT(late_arrival) && disk[s].arrived_late ||
       DOUBT(lost_ledger) && disk[s].ledger_was_lost || DOUBT(ambiguous_clock) && disk[s].ambiguous)
   }
+  doubted = doubted || DOUBT(no_pass_yet) && (intact & 6) == 0 && !disk[0].proof;
   kept = DELETES || !stale || DOUBT(lost_everywhere) && was_lost;
   assert(kept)
 }
