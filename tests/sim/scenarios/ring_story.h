@@ -48,10 +48,13 @@ class RingStory : public Workload {
   }
   bool Rests() {
     const auto rests = [this] { return !Now()->ring_change.has_value() && Now()->turns.empty(); };
-    for (int seconds = 0; seconds < 100 && !rests(); ++seconds) Pass(absl::Seconds(1));
-    // The other nodes hear of the end by gossip.
-    Pass(absl::Seconds(3));
-    return rests();
+    for (int seconds = 0; seconds <= 100; seconds += 3) {
+      for (; seconds < 100 && !rests(); ++seconds) Pass(absl::Seconds(1));
+      // The other nodes hear of the end by gossip. Meanwhile, a change that evens out the shares may begin.
+      Pass(absl::Seconds(3));
+      if (rests()) return true;
+    }
+    return false;
   }
   bool AllUpAndResting() {
     return Until([this] { return cluster().AllUp(); }) && Rests();

@@ -190,19 +190,20 @@ class RunningSale : public testing::Test, public Sale {
   }
   using Sale::Run;
 
-  // Sends one every 10 ms, through nodes 0 and 1. Returns how many have succeeded within a second.
-  int Succeeding(int count, absl::FunctionRef<std::string(int)> body) {
+  // Sends one every 10 ms, through nodes 0 and 1. Returns how many have succeeded within `timeout`.
+  int Succeeding(int count, absl::FunctionRef<std::string(int)> body,
+                 absl::Duration timeout = absl::Seconds(1)) {
     int succeeded = 0;
     for (int i = 0; i < count; ++i) {
       cluster.Query(i % 2, "BEGIN TRANSACTION " + body(i) + " COMMIT TRANSACTION",
-                    AtLevel(coordinator::ConsistencyLevel::kQuorum), absl::Seconds(1),
+                    AtLevel(coordinator::ConsistencyLevel::kQuorum), timeout,
                     [&succeeded](const auto& result) {
                       EXPECT_EQ(result.status(), absl::OkStatus());
                       succeeded += result.ok() ? 1 : 0;
                     });
       if (i % 2 == 1) cluster.simulation().RunFor(absl::Milliseconds(20));
     }
-    cluster.simulation().RunFor(absl::Seconds(2));
+    cluster.simulation().RunFor(timeout + absl::Seconds(1));
     return succeeded;
   }
 };
@@ -256,6 +257,7 @@ TEST_F(RunningSale, ASilentReplicaCostsNoTimeout) {
       Succeeding(20, [](int) { return "UPDATE s.t SET v += 1 WHERE k IN (1, 2) AND c = 0;"; }), 20);
 }
 
+// The readers arrive as fast as they are served, so they queue. They get a request's default timeout.
 TEST_F(RunningSale, ALimitFindsItsRowBehindThoseThatAreDeletedMeanwhile) {
   for (int c = 1; c <= 400; ++c) Run(base::StrCat("INSERT INTO s.t (k, c) VALUES (1, ", c, ")"));
   EXPECT_EQ(Succeeding(
@@ -266,7 +268,8 @@ TEST_F(RunningSale, ALimitFindsItsRowBehindThoseThatAreDeletedMeanwhile) {
                                             (2 * i) + 1, ", ", (2 * i) + 2, ", ", (2 * i) + 3, ");")
                              : "LET r = (SELECT c FROM s.t WHERE k = 1 LIMIT 1); IF r IS NOT NULL "
                                "THEN UPDATE s.t SET v += 1 WHERE k = 2 AND c = 0; END IF";
-                }),
+                },
+                absl::Seconds(10)),
             100);
   EXPECT_EQ(BigintAt(Run("SELECT v FROM s.t WHERE k = 2"), 0, 0), 50);
 }
