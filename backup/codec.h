@@ -1,4 +1,4 @@
-// The encoding of this module's messages and files (docs/format-backup.md).
+// The encoding of this module's messages and files (docs/internals/format-backup.md).
 //
 // A record lists its members in `Fields`, and they are written in that order without tags. Numbers are
 // varints, strings and vectors begin with their length, and a UUID has 16 bytes. A file is a record in an

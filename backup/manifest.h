@@ -1,4 +1,4 @@
-// What a location holds (docs/format-backup.md).
+// What a location holds (docs/internals/format-backup.md).
 //
 //   backups/<id>                    the manifest, which is written last
 //   data/<attempt>/<identity>.sst   SSTables; later backups refer to those of earlier attempts

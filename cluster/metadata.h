@@ -150,7 +150,7 @@ struct Metadata {
   // By which requests find their replicas, but for what gossip says of nodes at the moment.
   ring::ClusterState::Ptr State() const;
 
-  // Layout in docs/format-metadata-log.md. kDataLoss if malformed.
+  // Layout in docs/internals/format-metadata-log.md. kDataLoss if malformed.
   std::string Encode() const;
   static absl::StatusOr<Metadata> Decode(std::string_view bytes);
 };

@@ -9,7 +9,7 @@
 // Both look at the ring and at the tables themselves, so it does not matter how the data got there. Paxos
 // state, counter shards and index postings belong to the tables of the keyspace and go with them.
 //
-// The file ring.epoch (docs/format-node-files.md) holds the epoch of the last acquisition that was prepared.
+// The file ring.epoch (docs/internals/format-node-files.md) holds the epoch of the last acquisition that was prepared.
 // It is durable before that epoch comes into force, so a restart never drops a write that the node
 // acknowledged as a pending replica. Without the file, the epoch of the node's metadata log takes its place.
 //

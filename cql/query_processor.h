@@ -66,7 +66,7 @@ struct QueryOptions {
   // The clock that TTLs begin at and that expiry is judged by, seconds; nothing: this node's.
   std::optional<int64_t> now_seconds;
   // The client chooses this id: a request that is repeated with its id changes nothing twice (for
-  // counters see docs/cql-write.md).
+  // counters see docs/reference/cql-write.md).
   std::optional<base::Uuid> request_id;
   bool tracing = false;                // every step goes to system_traces (coordinator/trace.h)
   std::string client;                  // the client's address, for the trace and the audit log

@@ -29,7 +29,7 @@ class DroppedCells {
   void RemoveFrom(std::optional<Row>* row) const;
   std::unique_ptr<PartitionSource> Filter(std::unique_ptr<PartitionSource> source) const;
 
-  // An SSTable that was written without these cells says so by its file id (docs/format-sstable.md).
+  // An SSTable that was written without these cells says so by its file id (docs/internals/format-sstable.md).
   uint64_t MarkFileId(uint64_t file_id, uint64_t generation) const;
   bool MayBeIn(uint64_t file_id, uint64_t generation) const {
     return !empty() && MarkFileId(file_id, generation) != file_id;

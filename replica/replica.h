@@ -2,7 +2,7 @@
 // come through its verbs (service.h) and meet the same gates. User data is read and written in the
 // storage engine from nowhere else.
 //
-// What stands between a request and the engine, in this order (docs/coordinator.md has all gates, from
+// What stands between a request and the engine, in this order (docs/internals/coordinator.md has all gates, from
 // the client's on):
 //
 //   epoch   whoever planned the request knows a newer state of the cluster than this node: it catches

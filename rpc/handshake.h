@@ -25,7 +25,7 @@ struct Versions {
 
 // What this program speaks. A version is that of everything on the wire: proto/internode.proto, the
 // batches (frame.h) and the bodies. Nodes are upgraded one after another, so who adds a version
-// keeps those before it (docs/format-internode.md, Versions).
+// keeps those before it (docs/internals/format-internode.md, Versions).
 inline constexpr Versions kVersions = {4, 4};
 
 // One side of a handshake, as it says itself.

@@ -1,4 +1,4 @@
-// The SSTable format, version 2. docs/format-sstable.md draws the same for people.
+// The SSTable format, version 2. docs/internals/format-sstable.md draws the same for people.
 //
 // An SSTable is one immutable file `<generation>.sst` of partitions in (token, key) order. While it
 // is written it is called `<generation>.tmp`; then it is synced, renamed, and its directory synced:

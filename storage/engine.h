@@ -4,7 +4,7 @@
 //   directory/
 //     engine.lock
 //     engine.meta                                         layout: shard count (directories.h)
-//     commitlog/<layout>-<shard>/<segment>.log            docs/format-commitlog.md
+//     commitlog/<layout>-<shard>/<segment>.log            docs/internals/format-commitlog.md
 //     tables/<keyspace>.<table>-<id>/manifest             which SSTables are live (manifest.h)
 //     tables/<keyspace>.<table>-<id>/<generation>.sst
 //     tables/<keyspace>.<table>-<id>/indexes/<index>/     terms of each SSTable (index/index_file.h)

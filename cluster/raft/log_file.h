@@ -10,7 +10,7 @@
 // batch can lack sectors: the next one is not written before it is synced. The first one is synced
 // before the file gets its name.
 //
-// Layout: docs/format-metadata-log.md.
+// Layout: docs/internals/format-metadata-log.md.
 #pragma once
 
 #include <cstdint>

@@ -18,7 +18,7 @@
 // to a new file, once a second until that succeeds; meanwhile the node acknowledges nothing and leads
 // nobody.
 //
-// Metrics: tholos_metadata_log_*. Formats: docs/format-metadata-log.md.
+// Metrics: tholos_metadata_log_*. Formats: docs/internals/format-metadata-log.md.
 #pragma once
 
 #include <cstdint>

@@ -1,6 +1,6 @@
 // Writer: takes a mutation to all replicas and answers when the level's number has it durably.
 //
-// What a write meets here, in this order, stands in docs/coordinator.md: Write has the gates for a
+// What a write meets here, in this order, stands in docs/internals/coordinator.md: Write has the gates for a
 // client's mutation by itself, WriteAgain those that every write meets.
 #pragma once
 

@@ -106,7 +106,7 @@ struct ScanResult {
   bool too_large = false;
 };
 
-// The layouts are in docs/format-internode.md. Decoders return kDataLoss for malformed bytes, and for
+// The layouts are in docs/internals/format-internode.md. Decoders return kDataLoss for malformed bytes, and for
 // a result that cannot belong to `command`.
 std::string EncodeScanCommand(const ScanCommand& command);
 absl::StatusOr<ScanCommand> DecodeScanCommand(std::string_view bytes);

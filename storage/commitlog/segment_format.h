@@ -1,5 +1,5 @@
 // The commit log's segment files, byte by byte. Integers are little-endian; checksums are XXH3-64.
-// docs/format-commitlog.md has the same with examples.
+// docs/internals/format-commitlog.md has the same with examples.
 //
 //   file = sectors of 512 bytes; sector number s (from 0)
 //     0  504  bytes 504 s .. 504 s + 503 of the stream

@@ -16,7 +16,7 @@
 // estimate, plus a multiple of that deviation, is below what the search already has. A poor centre makes the filter
 // skip fewer vectors, but does not make it lose more of the near ones.
 //
-// Sketches are stored in groups of 16, of which the last is filled up with zeros (docs/format-sstable.md):
+// Sketches are stored in groups of 16, of which the last is filled up with zeros (docs/internals/format-sstable.md):
 //
 //   group   along (16 floats) | w (16 floats) | |x| (16 floats) | row 0 | row 1 | ...
 //   row j   one byte of each vector; bit b is set if component 8 j + b of the rotated residual is not negative
