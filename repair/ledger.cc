@@ -185,11 +185,18 @@ void Ledger::ForgetFuture(const data::TableId& table) {
     context_.state.ReturnToPresent(table, now);
 }
 
-int64_t Ledger::HighestProofOrArrival() const {
+int64_t Ledger::HighestProof() const {
+  const base::MutexLock lock(&mutex_);
+  int64_t highest = kNever;
+  for (const auto& [table, record] : records_)
+    highest = std::max(highest, record.proofs.times.Span({sstable::TokenInterval::All()}).second);
+  return highest;
+}
+
+int64_t Ledger::HighestArrival() const {
   const base::MutexLock lock(&mutex_);
   int64_t highest = kNever;
   for (const auto& [table, record] : records_) {
-    highest = std::max(highest, record.proofs.times.Span({sstable::TokenInterval::All()}).second);
     for (const replica::Arrival& each : record.arrivals)
       highest = std::max(highest, each.after_seconds);
   }
@@ -201,7 +208,7 @@ void Ledger::LowerProofsAndArrivals(int64_t seconds) {
   for (auto& [table, record] : records_) {
     for (auto& [token, time] : record.proofs.times.steps) time = std::min(time, seconds);
     for (replica::Arrival& each : record.arrivals)
-      each.after_seconds = std::min(each.after_seconds, seconds);
+      each.after_seconds = std::min(each.after_seconds, seconds + kAdoptionSeconds);
   }
   ++changes_;
 }

@@ -85,7 +85,8 @@ class Ledger final : public storage::ReconciledHorizon {
     return context_.cluster.Get()->transition().format_level >= kProofsLevel;
   }
   // The pass clock is never below these times (pass_clock.h).
-  int64_t HighestProofOrArrival() const;
+  int64_t HighestProof() const;
+  int64_t HighestArrival() const;
   void LowerProofsAndArrivals(int64_t seconds);
   // Once no pass lies in the future any more, deletions stop counting as backdated. No session may be open.
   void ForgetFuture(const data::TableId& table);

@@ -9,6 +9,7 @@ namespace {
 
 // Until then the clocks may be corrected, and the proofs of earlier passes are worth recording every write.
 constexpr absl::Duration kFallAfter = absl::Hours(1);
+constexpr absl::Duration kCheckInterval = absl::Seconds(5);
 // A mark follows the writes before it within this time.
 constexpr int64_t kMarkDelaySeconds = 2;
 
@@ -22,15 +23,15 @@ base::Task<void> PassClock::Start(int64_t mark) {
   was_right_ = context_.clock.Now();
   const ClockStarts& starts = ledger_.node().starts;
   const int64_t now = context_.clock.WallSeconds();
-  int64_t seconds = std::max(now, ledger_.HighestProofOrArrival());
+  int64_t seconds = std::max({now, ledger_.HighestProof(), ledger_.HighestArrival()});
   // With a clock that is behind, the values on disk would look like new ones. Marks that a fall has found wrong do not count.
   const bool marks_are_ahead = !starts.empty() && starts.back().seconds != kNever &&
-                               IsBehindMark(starts.back().seconds, starts.back().mark) &&
+                               IsBehindMark(starts.back().floor_seconds, starts.back().mark) &&
                                !IsBehindMark(starts.back().mark / 1'000'000, mark);
   if (IsBehindMark(now, mark) && !marks_are_ahead)
     seconds =
         std::max(seconds, (mark / 1'000'000) + kMarkDelaySeconds + context_.state.lag_seconds());
-  context_.state.SetBase(seconds);
+  context_.state.SetBase(seconds, seconds);
   AddClockStart({mark, ledger_.is_new() ? kNever : seconds}, &ledger_.ChangeNode().starts);
   // The next mark tells later passes from earlier ones.
   context_.state.NoteWrite();
@@ -51,7 +52,8 @@ void PassClock::StartAfterResume(int64_t mark) {
     });
   }
   AddClockStart({mark, seconds}, &ledger_.ChangeNode().starts);
-  context_.state.SetBase(std::max(seconds, context_.state.base_seconds()));
+  context_.state.SetBase(std::max(seconds, context_.state.base_seconds()),
+                         context_.state.floor_seconds());
 }
 
 void PassClock::NoteLostMarks(int64_t first, int64_t last) {
@@ -61,18 +63,32 @@ void PassClock::NoteLostMarks(int64_t first, int64_t last) {
 }
 
 base::Task<void> PassClock::Watch() {
-  const int64_t before = context_.NowSeconds();
-  if (context_.state.base_seconds() <= before + context_.state.lag_seconds())
-    was_right_ = context_.clock.Now();
-  if (context_.clock.Now() < was_right_ + kFallAfter) co_return;
-  was_right_ = context_.clock.Now();
-  AddClockStart({ledger_.node().mark, before}, &ledger_.ChangeNode().starts);
+  const replica::RepairState& state = context_.state;
+  const base::MonotonicTime time = context_.clock.Now();
+  const int64_t now = context_.NowSeconds();
+  if (state.floor_seconds() <= now + state.lag_seconds()) {
+    was_right_ = time;
+  } else if (time >= was_right_ + kFallAfter) {
+    was_right_ = time;
+    co_await Fall(now, now);
+  } else if (time >= next_check_ && ledger_.keeps_proofs() && !state.has_gaps()) {
+    // Later passes would not count for arrivals with a time in the future. Only healing needs these times, for the earlier passes.
+    next_check_ = time + kCheckInterval;
+    const int64_t lowest = std::max(now, ledger_.HighestProof());
+    if (state.base_seconds() > lowest + state.lag_seconds())
+      co_await Fall(lowest, state.floor_seconds());
+  }
+}
+
+// If the ledger cannot be saved, it logs that, and the pass clock stays until the next try.
+base::Task<void> PassClock::Fall(int64_t seconds, int64_t floor_seconds) {
+  AddClockStart({ledger_.node().mark, seconds, floor_seconds}, &ledger_.ChangeNode().starts);
   if (!(co_await ledger_.Save()).ok()) co_return;
-  const int64_t now = std::max(before, context_.NowSeconds());
-  THOLOS_CHECK(LowestClockSince(ledger_.node().starts, MarkForPass(ledger_.node())) <= now)
+  seconds = std::max(seconds, context_.NowSeconds());
+  THOLOS_CHECK(LowestClockSince(ledger_.node().starts, MarkForPass(ledger_.node())) <= seconds)
       << "a fall limits every pass that has begun";
-  ledger_.LowerProofsAndArrivals(now);
-  context_.state.SetBase(now);
+  ledger_.LowerProofsAndArrivals(seconds);
+  context_.state.SetBase(seconds, floor_seconds);
   context_.state.NoteWrite();
 }
 

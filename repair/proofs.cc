@@ -71,11 +71,13 @@ Proofs TakeProofs(base::Reader* in) {
 
 void AddClockStart(ClockStart start, ClockStarts* starts) {
   constexpr size_t kStartsMax = 64;
+  THOLOS_CHECK(start.floor_seconds >= start.seconds) << "the floor is at or above the pass clock";
   starts->push_back(start);
   const auto merge_with_next = [starts](size_t index) {
     const ClockStart merged = (*starts)[index];
     ClockStart& next = *starts->erase(starts->begin() + static_cast<ptrdiff_t>(index));
-    next = {std::max(merged.mark, next.mark), std::min(merged.seconds, next.seconds)};
+    next = {std::max(merged.mark, next.mark), std::min(merged.seconds, next.seconds),
+            std::min(merged.floor_seconds, next.floor_seconds)};
     THOLOS_CHECK(LowestClockSince(*starts, merged.mark) <= merged.seconds)
         << "no start is forgotten";
   };
@@ -95,18 +97,26 @@ int64_t LowestClockSince(const ClockStarts& starts, int64_t mark) {
   return lowest;
 }
 
+int64_t LowestFloorSince(const ClockStarts& starts, int64_t mark) {
+  int64_t lowest = kUnlimited;
+  for (const ClockStart& start : starts)
+    if (start.mark >= mark) lowest = std::min(lowest, start.floor_seconds);
+  return lowest;
+}
+
 void PutClockStarts(std::string* out, const ClockStarts& starts) {
   base::PutVarint(out, starts.size());
   for (const ClockStart& start : starts) {
     base::PutSignedVarint(out, start.mark);
     base::PutSignedVarint(out, start.seconds);
+    base::PutSignedVarint(out, start.floor_seconds);
   }
 }
 
 ClockStarts TakeClockStarts(base::Reader* in) {
-  ClockStarts starts(in->Count(2));
-  for (ClockStart& start : starts)
-    start = {in->SignedVarint(), std::clamp(in->SignedVarint(), kNever, -kNever)};
+  ClockStarts starts(in->Count(3));
+  const auto take_seconds = [in] { return std::clamp(in->SignedVarint(), kNever, -kNever); };
+  for (ClockStart& start : starts) start = {in->SignedVarint(), take_seconds(), take_seconds()};
   return starts;
 }
 

@@ -72,13 +72,15 @@ Proofs TakeProofs(base::Reader* in);
 // At this progress mark the node's pass clock began anew, and may have fallen to `seconds`.
 struct ClockStart {
   int64_t mark = 0;
-  int64_t seconds = kNever;  // kNever: the ledger knows nothing of earlier arrivals.
+  int64_t seconds = kNever;         // kNever: the ledger knows nothing of earlier arrivals.
+  int64_t floor_seconds = seconds;  // From then on it recorded all values from before this.
 };
 using ClockStarts = std::vector<ClockStart>;
-// Keeps the list short. No result of LowestClockSince rises.
+// Keeps the list short. No result of the next two functions rises.
 void AddClockStart(ClockStart start, ClockStarts* starts);
 // kUnlimited if the pass clock has only risen since the node had this mark.
 int64_t LowestClockSince(const ClockStarts& starts, int64_t mark);
+int64_t LowestFloorSince(const ClockStarts& starts, int64_t mark);
 void PutClockStarts(std::string* out, const ClockStarts& starts);
 ClockStarts TakeClockStarts(base::Reader* in);
 
@@ -145,6 +147,8 @@ std::string EncodeRecords(const Records& records, uint32_t version = kLedgerVers
 // Returns nothing if the bytes are malformed.
 std::optional<Records> DecodeRecords(std::string_view bytes, uint32_t version);
 
+// A file from outside is readable within this time after its arrival is recorded.
+inline constexpr int64_t kAdoptionSeconds = 5;
 // Release 0.4 has a progress mark in place of the rows, and takes kAllRows for the highest.
 replica::Arrivals ForAllRows(replica::Arrivals arrivals);
 // Anything may have arrived after the passes that began up to this wall second.

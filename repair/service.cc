@@ -15,7 +15,6 @@
 namespace tholos::repair {
 namespace {
 
-constexpr int64_t kAdoptionSeconds = 5;
 constexpr absl::Duration kGossipTime = absl::Seconds(4);
 constexpr absl::Duration kWatchInterval = absl::Milliseconds(500);
 

@@ -38,13 +38,20 @@ data::Row TombstonesForRow(data::Token token, const data::Row& row, const data::
   return tombstones;
 }
 
-// Whatever has reached the holder since the witness's pass began, came while its pass clock showed at least this.
-int64_t ProvenSeconds(const Standing& witness, const Standing& holder, data::Token token) {
-  if (holder.starts.empty()) return witness.intact_since.At(token);
+// Whatever has reached the holder since a witness's pass began, came while its pass clock and its floor showed at least this.
+struct Proven {
+  int64_t clock_seconds = kNever;
+  int64_t floor_seconds = clock_seconds;
+};
+
+Proven ProvenBy(const Standing& witness, const Standing& holder, data::Token token) {
+  if (holder.starts.empty()) return {witness.intact_since.At(token)};
   const int64_t mark = witness.proofs.MarkOf(holder.node, token);
-  if (mark == kNever) return kNever;
-  return std::min(witness.proofs.times.At(token),
-                  LowestClockSince(holder.starts, std::min(mark, holder.copy_mark)));
+  if (mark == kNever) return {};
+  const int64_t pass = witness.proofs.times.At(token);
+  const int64_t since = std::min(mark, holder.copy_mark);
+  return {std::min(pass, LowestClockSince(holder.starts, since)),
+          std::min(pass, LowestFloorSince(holder.starts, since))};
 }
 
 template <typename T, typename Key>
@@ -108,16 +115,19 @@ bool WasOnIntactReplica(const std::vector<Standing>& replicas, int64_t lag_secon
   const Standing& own = replicas.at(holder);
   THOLOS_CHECK(replica::Contains(own.suspect, value.token))
       << "an intact replica has no stale values";
-  int64_t pass = kNever;
-  for (const Standing& witness : replicas)
-    pass = std::max(pass, ProvenSeconds(witness, own, value.token));
-  const int64_t horizon = pass - lag_seconds;
-  const replica::Arrival since{
-      {value.token, value.token}, value.timestamp, value.timestamp, pass, value.row};
-  return pass != kNever && own.complete_before_seconds < horizon &&
-         replica::IsBefore(value.timestamp, horizon) &&
-         std::ranges::none_of(
-             own.arrivals, [&since](const auto& each) { return each.Covers(since); });
+  return std::ranges::any_of(replicas, [&](const Standing& witness) {
+    const Proven proven = ProvenBy(witness, own, value.token);
+    const int64_t horizon = proven.floor_seconds - lag_seconds;
+    const replica::Arrival since{{value.token, value.token},
+                                 value.timestamp,
+                                 value.timestamp,
+                                 proven.clock_seconds,
+                                 value.row};
+    return proven.clock_seconds != kNever && own.complete_before_seconds < horizon &&
+           replica::IsBefore(value.timestamp, horizon) &&
+           std::ranges::none_of(
+               own.arrivals, [&since](const auto& each) { return each.Covers(since); });
+  });
 }
 
 std::vector<data::Partition> TombstonesForStale(const std::vector<data::Partition>& merged,

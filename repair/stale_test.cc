@@ -89,6 +89,23 @@ TEST(Stale, AStartSinceThePassLimitsItsProof) {
   }
 }
 
+TEST(Stale, TimestampsAreJudgedByTheFloorAndArrivalsByThePassClock) {
+  const TokenSet all = {sstable::TokenInterval::All()};
+  TableRecord witness;
+  witness.proofs.Raise(all, 1000, {{{}, 11}});
+  const auto had = [&](int64_t seconds, int64_t arrived_after) {
+    const data::Timestamp timestamp = seconds * 1'000'000;
+    TableRecord holder{.gap = {all, kNever}};
+    holder.arrivals = {{{7, 7}, timestamp, timestamp, arrived_after}};
+    const Standing lost = StandingOf(holder, all, {{12, 300, 600}});
+    return WasOnIntactReplica({DecodeStanding(Encode(lost)).value(), StandingOf(witness, all, {})},
+                              50, 0, {7, timestamp});
+  };
+  EXPECT_TRUE(had(549, 299));
+  EXPECT_FALSE(had(550, 299));
+  EXPECT_FALSE(had(549, 300));
+}
+
 TEST(Records, Version2HasItsPassesAsProofs) {
   const TokenSet all = {sstable::TokenInterval::All()};
   Records records{.node = {.starts = {{10, 300}}}};

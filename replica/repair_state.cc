@@ -66,7 +66,7 @@ std::shared_ptr<WriteMarks> RepairState::MarksOf(const data::TableId& table) {
   std::shared_ptr<WriteMarks>& marks = marks_[table];
   if (marks == nullptr) {
     marks = std::make_shared<WriteMarks>();
-    marks->floor_seconds = PassClockLocked(table) - lag_seconds_;
+    marks->floor_seconds = BackdatedBefore(table);
   }
   return marks;
 }
@@ -82,7 +82,7 @@ void RepairState::NotePass(const data::TableId& table, int64_t seconds) {
   int64_t& latest = passes_[table];
   latest = std::max(latest, seconds);
   if (const auto marks = marks_.find(table); marks != marks_.end())
-    marks->second->floor_seconds = PassClockLocked(table) - lag_seconds_;
+    marks->second->floor_seconds = BackdatedBefore(table);
 }
 
 void RepairState::ReturnToPresent(const data::TableId& table, int64_t now_seconds) {
@@ -103,20 +103,30 @@ int64_t RepairState::base_seconds() const {
   return base_seconds_;
 }
 
-void RepairState::SetBase(int64_t seconds) {
+int64_t RepairState::floor_seconds() const {
+  const base::MutexLock lock(&mutex_);
+  return std::max(base_seconds_, floor_seconds_);
+}
+
+void RepairState::SetBase(int64_t seconds, int64_t floor_seconds) {
   const base::MutexLock lock(&mutex_);
   base_seconds_ = seconds;
+  floor_seconds_ = floor_seconds;
   recorded_.clear();
   UpdateFloors();
 }
 
 void RepairState::UpdateFloors() {
-  for (const auto& [id, marks] : marks_) marks->floor_seconds = PassClockLocked(id) - lag_seconds_;
+  for (const auto& [id, marks] : marks_) marks->floor_seconds = BackdatedBefore(id);
 }
 
 int64_t RepairState::PassClockLocked(const data::TableId& table) const {
   const auto pass = passes_.find(table);
   return pass == passes_.end() ? base_seconds_ : std::max(base_seconds_, pass->second);
+}
+
+int64_t RepairState::BackdatedBefore(const data::TableId& table) const {
+  return std::max(PassClockLocked(table), floor_seconds_) - lag_seconds_;
 }
 
 void RepairState::Start(int64_t now_seconds, int64_t lag_seconds, Record record) {

@@ -79,7 +79,9 @@ class RepairState {
   // A table's pass clock is the later of its latest pass and the base (docs/internals/healing.md). Only the ledger lowers the base.
   int64_t PassClock(const data::TableId& table) const;
   int64_t base_seconds() const;
-  void SetBase(int64_t seconds);
+  // Values from before the floor are recorded. It is at or above the base, and for each table at or above its pass clock.
+  int64_t floor_seconds() const;
+  void SetBase(int64_t seconds, int64_t floor_seconds);
 
   // Before the first write. A pass proves nothing about the `lag_seconds` before it. `record` makes an arrival durable.
   using Record = std::function<base::Task<absl::Status>(data::TableId, Arrival)>;
@@ -110,6 +112,7 @@ class RepairState {
   void UpdateHasGaps() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void UpdateFloors() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   int64_t PassClockLocked(const data::TableId& table) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  int64_t BackdatedBefore(const data::TableId& table) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
   int64_t lag_seconds_ = 0;
   Record record_;
@@ -122,6 +125,7 @@ class RepairState {
   std::map<data::TableId, std::shared_ptr<WriteMarks>> marks_ ABSL_GUARDED_BY(mutex_);
   std::map<data::TableId, int64_t> passes_ ABSL_GUARDED_BY(mutex_);
   int64_t base_seconds_ ABSL_GUARDED_BY(mutex_) = 0;
+  int64_t floor_seconds_ ABSL_GUARDED_BY(mutex_) = 0;
   std::map<data::TableId, Arrivals> recorded_ ABSL_GUARDED_BY(mutex_);
   std::map<data::TableId, TokenSet> gaps_ ABSL_GUARDED_BY(mutex_);
 };

@@ -15,7 +15,7 @@
  */
 
 #define NEVER 0
-#define MARKS (FAULTS + 4)
+#define MARKS (2 * FAULTS + 4)
 #define MIN(a, b) ((a) < (b) -> (a) : (b))
 #define MAX(a, b) ((a) > (b) -> (a) : (b))
 #define IN(set, r) ((set) >> (r) & 1)
@@ -30,7 +30,7 @@ typedef Disk {
   unsigned tombstone : 3;  /* its local deletion time */
   unsigned pass : 3;    /* the latest; purges go by it */
   unsigned proof : 3;   /* the highest */
-  unsigned position : 3;   /* replica 0's progress mark in that pass */
+  unsigned position : 4;   /* replica 0's progress mark in that pass */
   unsigned arrival : 3; /* the pass clock when the value was recorded */
   unsigned wrote : 3;   /* the highest wall time of a write, as a progress mark shows it */
   bit gap;
@@ -47,9 +47,11 @@ byte pass_clock[3];
 
 /* Only replica 0 restarts, so only it needs these. The second half of each array belongs to the copy. */
 byte mark[2];
+byte floors[2 * MARKS];  /* as the next, for the floor */
 byte starts[2 * MARKS];  /* for each mark, the lowest pass clock of a start; TIME_MAX + 1: none */
-unsigned remembered : 3 = 1;  /* its highest mark, as its peers know it */
-unsigned lost_from : 3;       /* It was rolled back to this mark, and has not noticed yet. */
+unsigned kept_floor : 3;      /* It stays when the pass clock falls early. */
+unsigned remembered : 4 = 1;  /* its highest mark, as its peers know it */
+unsigned lost_from : 4;       /* It was rolled back to this mark, and has not noticed yet. */
 
 unsigned now : 3 = 1;
 unsigned latest : 3 = 1;  /* the highest that the clock has shown */
@@ -58,16 +60,17 @@ unsigned faults : 3;
 bit hint, deleted, copied;
 bit was_lost;  /* A fault has taken the value from all replicas. */
 
-hidden byte r, s, m, bound, lowest, highest, tomb;
+hidden byte r, s, m, bound, lowest, lowest_floor, proven, highest, tomb;
 hidden byte intact, holders, stale, doubted, over;
 byte set;
 
 #define LIVE(r) (disk[r].has && !disk[r].tombstone)
+#define FLOOR(r) (r == 0 -> MAX(pass_clock[0], kept_floor) : pass_clock[r])
 #define SERVES(r) (!disk[r].gap && (r != 0 || !lost_from))
 
 inline receive(to, below) {
   if
-  :: RULE(arrivals) && timestamp < below -> disk[to].arrival = pass_clock[to]
+  :: RULE(arrivals) && timestamp < below -> disk[to].arrival = (RULE(early_fall) -> pass_clock[to] : FLOOR(to))
   :: else
   fi;
   disk[to].has = 1; disk[to].arrived_late = MAX(now, disk[to].arrived_late); disk[to].new_file = POSITIONS_ONLY;
@@ -82,18 +85,21 @@ inline copy_disk(from, to) {
   disk[to].arrived_late = disk[from].arrived_late; disk[to].purged = 0;
   disk[to].ambiguous = disk[from].ambiguous; disk[to].ledger_was_lost = disk[from].ledger_was_lost;
   mark[to / COPY] = mark[from / COPY];
-  for (m : 0 .. MARKS - 1) { starts[to / COPY * MARKS + m] = starts[from / COPY * MARKS + m] }
+  for (m : 0 .. MARKS - 1) {
+    starts[to / COPY * MARKS + m] = starts[from / COPY * MARKS + m]; floors[to / COPY * MARKS + m] = floors[from / COPY * MARKS + m]
+  }
   skip
 }
 
 inline note_start(time) {
   starts[mark[0]] = MIN(starts[mark[0]], time);
+  floors[mark[0]] = MIN(floors[mark[0]], MAX(time, kept_floor));
   mark[0]++;
   remembered = MAX(remembered, mark[0])
 }
 
 inline restart(forgets) {
-  pass_clock[0] = MAX(now, disk[0].proof);
+  pass_clock[0] = MAX(now, disk[0].proof); kept_floor = 0;
   if
   :: RULE(start_after_mark) && now < disk[0].wrote -> pass_clock[0] = MAX(pass_clock[0], disk[0].wrote + 1)
   :: else
@@ -120,18 +126,20 @@ inline judge() {
   }
   stale = RULE(drop) && holders && !tomb && !(RULE(absent_from_intact) && holders & intact) && holders & ~intact;
   for (s : 0 .. 2) {
-    bound = NEVER;
+    bound = NEVER; proven = 0;
     for (r : 0 .. 2) {
-      lowest = (IN(intact, r) || !RULE(intact_witness) -> disk[r].proof : NEVER);
+      lowest = (IN(intact, r) || !RULE(intact_witness) -> disk[r].proof : NEVER); lowest_floor = lowest;
       if
-      :: s == 0 && RULE(starts) -> for (m : disk[r].position .. MARKS - 1) { lowest = MIN(lowest, starts[m]) }
+      :: s == 0 && RULE(starts) ->
+         for (m : disk[r].position .. MARKS - 1) { lowest = MIN(lowest, starts[m]); lowest_floor = MIN(lowest_floor, floors[m]) }
       :: else
       fi;
+      proven = proven || (timestamp < lowest_floor || !RULE(older_than_pass)) && disk[s].arrival < lowest;
       bound = MAX(bound, lowest)
     }
     if
     :: IN(holders, s) && POSITIONS_ONLY -> stale = stale && bound && !disk[s].new_file
-    :: IN(holders, s) && !POSITIONS_ONLY -> stale = stale && (timestamp < bound || !RULE(older_than_pass)) && disk[s].arrival < bound
+    :: IN(holders, s) && !POSITIONS_ONLY -> stale = stale && proven
     :: else -> stale = stale && (RULE(holders_only) || IN(intact, s) || disk[s].arrival < bound)
     fi;
     doubted = doubted || IN(holders, s) && (DOUBT(late_arrival) && disk[s].arrived_late ||
@@ -194,7 +202,8 @@ inline forget() {
     :: else
     fi;
     if
-    :: over && (r == 0 || r == COPY) -> mark[r / COPY] = 0; for (m : 0 .. MARKS - 1) { starts[r / COPY * MARKS + m] = 0 }
+    :: over && (r == 0 || r == COPY) ->
+       mark[r / COPY] = 0; for (m : 0 .. MARKS - 1) { starts[r / COPY * MARKS + m] = 0; floors[r / COPY * MARKS + m] = 0 }
     :: else
     fi;
     if
@@ -213,7 +222,7 @@ hidden byte kept, stays_deleted;
 
 active proctype cluster() {
   d_step {
-    for (m : 1 .. MARKS - 1) { starts[m] = TIME_MAX + 1 }
+    for (m : 1 .. MARKS - 1) { starts[m] = TIME_MAX + 1; floors[m] = TIME_MAX + 1 }
     mark[0] = 1; pass_clock[0] = 1; pass_clock[1] = 1; pass_clock[2] = 1
   }
   do
@@ -223,7 +232,7 @@ active proctype cluster() {
     :: !timestamp -> select(set : 1 .. TIME_MAX); timestamp = set; ANY_SET;
        d_step {
          printf("a write with timestamp %d reaches the set %d\n", timestamp, set);
-         for (r : 0 .. 2) { if :: IN(set, r) -> receive(r, pass_clock[r]) :: else fi }
+         for (r : 0 .. 2) { if :: IN(set, r) -> bound = FLOOR(r); receive(r, bound) :: else fi }
          hint = set != 7
        }
     :: DELETES && timestamp && !deleted -> ANY_SET;
@@ -234,9 +243,9 @@ active proctype cluster() {
          deleted = 1
        }
     :: hint -> ANY_REPLICA;
-       d_step { printf("a hint reaches %d\n", set); receive(set, pass_clock[set]); hint = 0; was_lost = was_lost && copied }
+       d_step { printf("a hint reaches %d\n", set); bound = FLOOR(set); receive(set, bound); hint = 0; was_lost = was_lost && copied }
     :: !deleted && (SERVES(0) && disk[0].has || SERVES(1) && disk[1].has || SERVES(2) && disk[2].has) -> ANY_REPLICA;
-       d_step { if :: !disk[set].has -> printf("read repair reaches %d\n", set); receive(set, pass_clock[set]) :: else fi }
+       d_step { if :: !disk[set].has -> printf("read repair reaches %d\n", set); bound = FLOOR(set); receive(set, bound) :: else fi }
     :: d_step { !lost_from -> printf("a pass\n"); judge(); push(7); commit(7) }
     :: deleted -> ANY_REPLICA;
        d_step {
@@ -251,9 +260,16 @@ active proctype cluster() {
     :: d_step {
          lost_from -> printf("0 notices its rollback\n");
          for (m : lost_from .. remembered) {
-           starts[remembered] = (RULE(starts_after_loss) -> MIN(starts[remembered], starts[m]) : starts[remembered])
+           starts[remembered] = (RULE(starts_after_loss) -> MIN(starts[remembered], starts[m]) : starts[remembered]);
+           floors[remembered] = (RULE(starts_after_loss) -> MIN(floors[remembered], floors[m]) : floors[remembered])
          }
          remembered++; mark[0] = remembered; lost_from = 0; disk[0].gap = 1
+       }
+    :: d_step {
+         pass_clock[0] > MAX(now, disk[0].proof) && !disk[0].gap && (faults < FAULTS || lost_from) -> printf("0's pass clock falls early\n");
+         kept_floor = (RULE(floor_stays) -> FLOOR(0) : 0); pass_clock[0] = MAX(now, disk[0].proof);
+         disk[0].ambiguous = disk[0].ambiguous || disk[0].arrival >= pass_clock[0];
+         disk[0].arrival = MIN(disk[0].arrival, pass_clock[0]); note_start(pass_clock[0])
        }
     /* These are about another row, and change nothing under today's rules. */
     :: d_step {
@@ -265,8 +281,8 @@ active proctype cluster() {
     :: FAULT(clock) -> select(set : 1 .. TIME_MAX);
        d_step { now = set; latest = MAX(latest, now); printf("the clock steps to %d\n", now); count_fault() }
     :: d_step {
-         FAULT(clock) && pass_clock[0] > now -> printf("0 believes the clock after an hour\n");
-         pass_clock[0] = now; disk[0].proof = MIN(disk[0].proof, now); disk[0].arrival = MIN(disk[0].arrival, now);
+         FAULT(clock) && FLOOR(0) > now -> printf("0 believes the clock after an hour\n");
+         pass_clock[0] = now; kept_floor = 0; disk[0].proof = MIN(disk[0].proof, now); disk[0].arrival = MIN(disk[0].arrival, now);
          bound = (RULE(fall_is_a_start) -> now : TIME_MAX + 1); note_start(bound); disk[0].ambiguous = 1; count_fault()
        }
     :: d_step { FAULT(crash) -> printf("0 restarts\n"); restart(0); count_fault() }
@@ -291,16 +307,16 @@ active proctype cluster() {
     :: d_step {
          FAULT(ledger) && !disk[0].gap -> printf("0 loses its ledger\n");
          disk[0].pass = NEVER; disk[0].proof = NEVER; disk[0].arrival = NEVER; disk[0].purged = 0; disk[0].ledger_was_lost = 1;
-         for (m : 0 .. MARKS - 1) { starts[m] = TIME_MAX + 1 }
+         for (m : 0 .. MARKS - 1) { starts[m] = TIME_MAX + 1; floors[m] = TIME_MAX + 1 }
          restart(RULE(first_start_knows_nothing)); count_fault()
        }
     :: d_step {
          FAULT(move) && SERVES(0) && SERVES(1) && SERVES(2) -> printf("the range moves from 0 to a new node\n");
          disk[0].pass = NEVER; disk[0].proof = NEVER; disk[0].arrival = NEVER; disk[0].wrote = 0; copied = 0;
-         for (m : 1 .. MARKS - 1) { starts[m] = TIME_MAX + 1 }
-         pass_clock[0] = now; mark[0] = 1; remembered = 1;
+         for (m : 1 .. MARKS - 1) { starts[m] = TIME_MAX + 1; floors[m] = TIME_MAX + 1 }
+         pass_clock[0] = now; kept_floor = 0; mark[0] = 1; remembered = 1;
          /* Position 0 lies before the first start. */
-         disk[1].position = !RULE(participants_only); disk[2].position = !RULE(participants_only); starts[0] = NEVER;
+         disk[1].position = !RULE(participants_only); disk[2].position = !RULE(participants_only); starts[0] = NEVER; floors[0] = NEVER;
          if :: disk[0].has -> receive(0, TIME_MAX + 1) :: else fi;
          count_fault()
        }

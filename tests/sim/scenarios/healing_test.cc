@@ -386,6 +386,39 @@ TEST(Healing, ANodeThatIsRolledBackWithItsClockKeepsItsNewWrites) {
   }
 }
 
+TEST(Healing, ARowStaysDeletedIfItWasWrittenSoonAfterClocksWereAhead) {
+  enum class Restart : uint8_t { kNone, kWhileAhead, kAfterwards };
+  for (const std::vector<int>& nodes : {std::vector{2}, std::vector{0, 1, 2}}) {
+    for (const Restart restart : {Restart::kNone, Restart::kWhileAhead, Restart::kAfterwards}) {
+      HealingStory story(/*seed=*/30);
+      ASSERT_TRUE(story.Create());
+      story.simulation().RunFor(absl::Seconds(5));
+      story.Insert(1, 0, kAll);  // Its progress mark comes after the step.
+      for (const int n : nodes) story.cluster().wall_clocks().Step(n, absl::Hours(50));
+      if (restart == Restart::kWhileAhead) {
+        story.Kill(2);
+        story.cluster().Boot(2);
+      }
+
+      story.simulation().RunFor(absl::Seconds(20));
+      for (const int n : nodes) story.cluster().wall_clocks().Step(n, -absl::Hours(50));
+      if (restart == Restart::kAfterwards) {
+        story.Kill(2);
+        ASSERT_TRUE(story.Boot(2));
+      }
+      story.simulation().RunFor(absl::Minutes(2));
+      story.Insert(1, 1, kAll);
+      story.simulation().RunFor(absl::Seconds(5));
+      const year::DirectoryCopy copy = story.Copy(2);
+      story.DeleteAndPurge("p = 1");
+      ASSERT_TRUE(story.RollBack(2, copy));
+      story.simulation().RunFor(absl::Minutes(2));
+      EXPECT_THAT(story.Numbers(2, "SELECT p FROM t.rows"), testing::IsEmpty())
+          << nodes.size() << " clocks, restart " << static_cast<int>(restart);
+    }
+  }
+}
+
 TEST(Healing, ThePassClockFallsAfterAnHourAndStaysDown) {
   HealingStory story(/*seed=*/15);
   ASSERT_TRUE(story.Create());
