@@ -210,6 +210,7 @@ void Ledger::LowerProofsAndArrivals(int64_t seconds) {
     for (replica::Arrival& each : record.arrivals)
       each.after_seconds = std::min(each.after_seconds, seconds + kAdoptionSeconds);
   }
+  ++falls_;
   ++changes_;
 }
 
@@ -247,6 +248,11 @@ void Ledger::FitToRing(const ring::ClusterState& state, const data::TableSchema&
 }
 
 base::Task<absl::Status> Ledger::RecordArrival(data::TableId table, replica::Arrival arrival) {
+  // The pass clock may have fallen since another shard dated the arrival.
+  arrival.after_seconds = std::min(
+      arrival.after_seconds,
+      std::max(context_.state.PassClock(table), context_.clock.WallSeconds() + kAdoptionSeconds));
+  const uint64_t falls = falls_;
   replica::Arrivals recorded;
   Change(table, [&](TableRecord& record) {
     replica::AddArrival(arrival, &record.arrivals);
@@ -258,7 +264,7 @@ base::Task<absl::Status> Ledger::RecordArrival(data::TableId table, replica::Arr
   });
   THOLOS_CO_RETURN_IF_ERROR(co_await Save());
   // The pass clock may have fallen meanwhile, and these entries with it.
-  if (arrival.after_seconds <= context_.state.PassClock(table))
+  if (falls == falls_ && arrival.after_seconds <= context_.state.PassClock(table))
     context_.state.SetRecorded(table, std::move(recorded));
   co_return absl::OkStatus();
 }

@@ -108,6 +108,7 @@ class Ledger final : public storage::ReconciledHorizon {
   base::Semaphore saving_{1};
   uint64_t changes_ = 0;
   uint64_t changes_saved_ = 0;
+  uint64_t falls_ = 0;
   absl::Status save_error_;
   base::MonotonicTime save_due_;
   const TableRecord no_record_ = {};

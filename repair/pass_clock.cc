@@ -26,7 +26,8 @@ base::Task<void> PassClock::Start(int64_t mark) {
   int64_t seconds = std::max({now, ledger_.HighestProof(), ledger_.HighestArrival()});
   // With a clock that is behind, the values on disk would look like new ones. Marks that a fall has found wrong do not count.
   const bool marks_are_ahead = !starts.empty() && starts.back().seconds != kNever &&
-                               IsBehindMark(starts.back().floor_seconds, starts.back().mark) &&
+                               starts.back().floor_seconds == starts.back().seconds &&
+                               IsBehindMark(starts.back().seconds, starts.back().mark) &&
                                !IsBehindMark(starts.back().mark / 1'000'000, mark);
   if (IsBehindMark(now, mark) && !marks_are_ahead)
     seconds =
@@ -63,15 +64,17 @@ void PassClock::NoteLostMarks(int64_t first, int64_t last) {
 }
 
 base::Task<void> PassClock::Watch() {
-  const replica::RepairState& state = context_.state;
+  replica::RepairState& state = context_.state;
   const base::MonotonicTime time = context_.clock.Now();
   const int64_t now = context_.NowSeconds();
+  if (ledger_.keeps_proofs()) state.MoveFutureToBase(now);
   if (state.floor_seconds() <= now + state.lag_seconds()) {
     was_right_ = time;
   } else if (time >= was_right_ + kFallAfter) {
     was_right_ = time;
     co_await Fall(now, now);
-  } else if (time >= next_check_ && ledger_.keeps_proofs() && !state.has_gaps()) {
+  } else if (time >= next_check_ && ledger_.keeps_proofs() && !state.has_gaps() &&
+             !state.awaits_peers()) {
     // Later passes would not count for arrivals with a time in the future. Only healing needs these times, for the earlier passes.
     next_check_ = time + kCheckInterval;
     const int64_t lowest = std::max(now, ledger_.HighestProof());

@@ -49,7 +49,12 @@ Proven ProvenBy(const Standing& witness, const Standing& holder, data::Token tok
   const int64_t mark = witness.proofs.MarkOf(holder.node, token);
   if (mark == kNever) return {};
   const int64_t pass = witness.proofs.times.At(token);
-  const int64_t since = std::min(mark, holder.copy_mark);
+  int64_t since = std::min(mark, holder.copy_mark);
+  // A proof of release 0.4 has no marks. It may be older than any start that shows a wrong clock.
+  for (const ClockStart& start : holder.starts) {
+    const bool fell = start.seconds < std::max(start.floor_seconds, (start.mark / 1'000'000) - 2);
+    if (mark == kUnlimited && start.seconds != kNever && fell) since = std::min(since, start.mark);
+  }
   return {std::min(pass, LowestClockSince(holder.starts, since)),
           std::min(pass, LowestFloorSince(holder.starts, since))};
 }

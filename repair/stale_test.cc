@@ -104,6 +104,8 @@ TEST(Stale, TimestampsAreJudgedByTheFloorAndArrivalsByThePassClock) {
   EXPECT_TRUE(had(549, 299));
   EXPECT_FALSE(had(550, 299));
   EXPECT_FALSE(had(549, 300));
+  witness.proofs.marks.clear();
+  EXPECT_FALSE(had(549, 300)) << "a proof of release 0.4";
 }
 
 TEST(Records, Version2HasItsPassesAsProofs) {

@@ -81,6 +81,7 @@ void RepairState::NotePass(const data::TableId& table, int64_t seconds) {
   const base::MutexLock lock(&mutex_);
   int64_t& latest = passes_[table];
   latest = std::max(latest, seconds);
+  clocks_[table] = std::max(clocks_[table], seconds);
   if (const auto marks = marks_.find(table); marks != marks_.end())
     marks->second->floor_seconds = BackdatedBefore(table);
 }
@@ -89,8 +90,18 @@ void RepairState::ReturnToPresent(const data::TableId& table, int64_t now_second
   const base::MutexLock lock(&mutex_);
   int64_t& pass = passes_[table];
   if (pass <= now_seconds + lag_seconds_) return;
-  base_seconds_ = std::max(base_seconds_, std::exchange(pass, now_seconds));
+  pass = now_seconds;
+  base_seconds_ = std::max(base_seconds_, std::exchange(clocks_[table], now_seconds));
   UpdateFloors();
+}
+
+void RepairState::MoveFutureToBase(int64_t now_seconds) {
+  const base::MutexLock lock(&mutex_);
+  const int64_t before = base_seconds_;
+  for (auto& [table, clock] : clocks_)
+    if (clock > now_seconds + lag_seconds_)
+      base_seconds_ = std::max(base_seconds_, std::exchange(clock, now_seconds));
+  if (base_seconds_ != before) UpdateFloors();
 }
 
 int64_t RepairState::PassClock(const data::TableId& table) const {
@@ -121,12 +132,15 @@ void RepairState::UpdateFloors() {
 }
 
 int64_t RepairState::PassClockLocked(const data::TableId& table) const {
-  const auto pass = passes_.find(table);
-  return pass == passes_.end() ? base_seconds_ : std::max(base_seconds_, pass->second);
+  const auto pass = clocks_.find(table);
+  return pass == clocks_.end() ? base_seconds_ : std::max(base_seconds_, pass->second);
 }
 
 int64_t RepairState::BackdatedBefore(const data::TableId& table) const {
-  return std::max(PassClockLocked(table), floor_seconds_) - lag_seconds_;
+  const auto pass = passes_.find(table);
+  return std::max(
+             {PassClockLocked(table), floor_seconds_, pass == passes_.end() ? 0 : pass->second}) -
+         lag_seconds_;
 }
 
 void RepairState::Start(int64_t now_seconds, int64_t lag_seconds, Record record) {
@@ -224,6 +238,7 @@ void RepairState::KeepOnlyTablesOf(const data::Schema& schema) {
   const auto is_gone = [&schema](const auto& of) { return schema.FindTable(of.first) == nullptr; };
   std::erase_if(marks_, is_gone);
   std::erase_if(passes_, is_gone);
+  std::erase_if(clocks_, is_gone);
   std::erase_if(recorded_, is_gone);
   std::erase_if(gaps_, is_gone);
   UpdateHasGaps();

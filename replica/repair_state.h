@@ -79,6 +79,8 @@ class RepairState {
   // A table's pass clock is the later of its latest pass and the base (docs/internals/healing.md). Only the ledger lowers the base.
   int64_t PassClock(const data::TableId& table) const;
   int64_t base_seconds() const;
+  // The base takes over the pass clocks that are in the future, so that they fall with it.
+  void MoveFutureToBase(int64_t now_seconds);
   // Values from before the floor are recorded. It is at or above the base, and for each table at or above its pass clock.
   int64_t floor_seconds() const;
   void SetBase(int64_t seconds, int64_t floor_seconds);
@@ -124,6 +126,8 @@ class RepairState {
   bool unverified_ ABSL_GUARDED_BY(mutex_) = false;
   std::map<data::TableId, std::shared_ptr<WriteMarks>> marks_ ABSL_GUARDED_BY(mutex_);
   std::map<data::TableId, int64_t> passes_ ABSL_GUARDED_BY(mutex_);
+  std::map<data::TableId, int64_t> clocks_
+      ABSL_GUARDED_BY(mutex_);  // passes_, less what the base has taken over
   int64_t base_seconds_ ABSL_GUARDED_BY(mutex_) = 0;
   int64_t floor_seconds_ ABSL_GUARDED_BY(mutex_) = 0;
   std::map<data::TableId, Arrivals> recorded_ ABSL_GUARDED_BY(mutex_);

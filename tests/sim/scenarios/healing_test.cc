@@ -401,15 +401,21 @@ TEST(Healing, ARowStaysDeletedIfItWasWrittenSoonAfterClocksWereAhead) {
       }
 
       story.simulation().RunFor(absl::Seconds(20));
+      // As after a start with a large ledger.
+      if (restart == Restart::kWhileAhead)
+        story.cluster().node(2)->repair().state().NotePass(
+            story.Rows(), story.cluster().machine(2).clock().WallSeconds());
       for (const int n : nodes) story.cluster().wall_clocks().Step(n, -absl::Hours(50));
       if (restart == Restart::kAfterwards) {
         story.Kill(2);
         ASSERT_TRUE(story.Boot(2));
       }
+      story.Block({rpc::kRepairVerb});
       story.simulation().RunFor(absl::Minutes(2));
       story.Insert(1, 1, kAll);
       story.simulation().RunFor(absl::Seconds(5));
       const year::DirectoryCopy copy = story.Copy(2);
+      story.Block({});
       story.DeleteAndPurge("p = 1");
       ASSERT_TRUE(story.RollBack(2, copy));
       story.simulation().RunFor(absl::Minutes(2));
