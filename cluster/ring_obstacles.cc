@@ -7,6 +7,7 @@
 #include "absl/algorithm/container.h"
 #include "base/strings.h"
 #include "cluster/ring_entries.h"
+#include "cluster/ring_plan.h"
 #include "cluster/system_replication.h"
 
 namespace tholos::cluster {
@@ -167,8 +168,11 @@ std::string Remedy::Command(const Metadata& now) const {
   std::string text = verb == Verb::kRemove   ? "tholos remove"
                      : verb == Verb::kCancel ? "tholos cancel"
                                              : "tholos decommission";
-  for (const ring::NodeId& id : nodes)
-    base::StrAppend(&text, " ", now.members.at(id).node.internode.ToString());
+  for (const ring::NodeId& id : nodes) {
+    // A replacement can have the address of the dead node.
+    const std::string address = now.members.at(id).node.internode.ToString();
+    base::StrAppend(&text, " ", FindMember(now, address).ok() ? address : id.ToString());
+  }
   return forced ? text + " --force" : text;
 }
 

@@ -6,6 +6,7 @@
 #include <functional>
 #include <set>
 
+#include "base/random.h"
 #include "cluster/system_replication.h"
 #include "cluster/testing_system_keyspaces.h"
 #include "cluster/testing_turns.h"
@@ -288,6 +289,17 @@ TEST(RingObstacles, TheNewEntriesSurviveTheLog) {
   const auto excuse = std::get<Excuse>(again(Excuse{8, turns::Id(3)}));
   EXPECT_EQ(excuse.plan, 8);
   EXPECT_EQ(excuse.node, turns::Id(3));
+}
+
+TEST(Remedy, NamesANodeByItsHostIdIfAnotherHasItsAddress) {
+  base::RandomStream random(1);
+  const ring::NodeId replacement = base::Uuid::Random(random);
+  const Remedy cancel{.nodes = {replacement}};
+  Metadata now;
+  now.members[replacement].node.internode = {"10.0.0.3", 7000};
+  EXPECT_EQ(cancel.Command(now), "tholos cancel 10.0.0.3:7000");
+  now.members[base::Uuid::Random(random)].node.internode = {"10.0.0.3", 7000};
+  EXPECT_EQ(cancel.Command(now), "tholos cancel " + replacement.ToString());
 }
 
 }  // namespace
