@@ -115,8 +115,8 @@ constexpr Topic kTopics[] = {
      "  [PER PARTITION LIMIT n] [LIMIT n] [ALLOW FILTERING]\n"},
     {"TRUNCATE", "", "TRUNCATE [TABLE] name\n"},
     {"TYPES", "the types of columns",
-     "ascii bigint blob boolean date decimal double duration float inet int smallint text time\n"
-     "timestamp timeuuid tinyint uuid varchar varint; list<t> set<t> map<k, v> tuple<t, ...>\n"
+     "ascii bigint blob boolean counter date decimal double duration float inet int smallint text\n"
+     "time timestamp timeuuid tinyint uuid varchar varint; list<t> set<t> map<k, v> tuple<t, ...>\n"
      "vector<t, n> frozen<t>; user types\n"},
     {"UPDATE", "",
      "UPDATE table [USING TTL seconds AND TIMESTAMP microseconds]\n"

@@ -1,4 +1,4 @@
-"""A gRPC client that follows the table of errors in docs/reference/grpc-api.md; see clients.py."""
+"""A gRPC client that follows the rules for errors in tholos.proto; see clients.py."""
 import functools
 import sys
 import threading
