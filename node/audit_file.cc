@@ -52,6 +52,7 @@ absl::StatusOr<std::unique_ptr<AuditFile>> AuditFile::Open(Options options, Deps
   if (!status.ok()) {
     return absl::Status(status.code(), base::StrCat("audit_log: ", base::ToStd(status.message())));
   }
+  opened->opened_ = true;
   return opened;
 }
 
@@ -77,7 +78,6 @@ base::Task<absl::Status> AuditFile::OpenFile() {
   THOLOS_CO_ASSIGN_OR_RETURN(file_,
                              co_await deps_.fs.Open(options_.path, base::OpenMode::kOpenOrCreate));
   THOLOS_CO_ASSIGN_OR_RETURN(size_, co_await file_->Size());
-  opened_ = true;
   co_return absl::OkStatus();
 }
 
