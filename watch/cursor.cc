@@ -14,7 +14,9 @@ enum CursorFlags : uint8_t {
   kAfterKey = 4,
   kAfterRow = 8,
   kHasProvisional = 16,
-  kReadLocally = 32  // Release 0.4 ignores it.
+  // Release 0.4 ignores these two.
+  kReadLocally = 32,
+  kAheadOfQuorum = 64
 
 };
 
@@ -39,7 +41,7 @@ std::string Cursor::Encode() const {
   base::PutU8(&out, (late_start ? kLateStart : 0) | (in_snapshot ? kInSnapshot : 0) |
                         (snapshot_after.has_value() ? kAfterKey : 0) | (after_row ? kAfterRow : 0) |
                         (has_provisional ? kHasProvisional : 0) |
-                        (read_locally ? kReadLocally : 0));
+                        (read_locally ? kReadLocally : 0) | (ahead_of_quorum ? kAheadOfQuorum : 0));
   base::PutFixed64(&out, subject);
   base::PutFixed64(&out, table_version);
   base::PutVarint(&out, epoch);
@@ -80,6 +82,7 @@ absl::StatusOr<Cursor> Cursor::Decode(std::string_view bytes) {
   cursor.in_snapshot = (flags & kInSnapshot) != 0;
   cursor.has_provisional = (flags & kHasProvisional) != 0;
   cursor.read_locally = (flags & kReadLocally) != 0;
+  cursor.ahead_of_quorum = (flags & kAheadOfQuorum) != 0;
   for (size_t left = in.Count(base::kUuidBytes); left > 0; --left) {
     const ring::NodeId node = base::TakeUuid(&in);
     cursor.logs[node] = TakeReadFrom(&in);

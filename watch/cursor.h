@@ -58,6 +58,8 @@ struct Cursor {
   bool has_provisional = false;
   // Rows were read from one of several datacenters, which may have lacked writes that the cursor has passed.
   bool read_locally = false;
+  // A write was delivered that no quorum of the logs has reported. If all replicas lose it, only its reporters' logs show a gap.
+  bool ahead_of_quorum = false;
 
   std::string Encode() const;
   // kInvalid (base/errors.h): these bytes are no cursor.

@@ -35,6 +35,10 @@ absl::Status Follower::Advance(ring::ClusterState::Ptr state) {
     started_ = started_ || CheckAvailable().ok();
     if (!cursor_.unlogged.empty()) THOLOS_RETURN_IF_ERROR(JudgeCoverage());
     if (cursor_.unlogged.empty()) DropFormerReplicas();
+    if (cursor_.ahead_of_quorum && !QuorumLags()) {
+      cursor_.ahead_of_quorum = false;
+      progressed_ = true;
+    }
     if (backlog_.empty() && std::ranges::none_of(logs_, [](const auto& log) {
           return log.second.stale_until.has_value();
         }))
@@ -92,6 +96,7 @@ absl::Status Follower::Take(const Mailbox::Reply& reply) {
   const PollResponse& response = *reply.response;
   log.more = response.more;
   log.due |= log.more;
+  log.lags &= log.more;
   if (!log.more && log.stale_until.has_value() && *log.stale_until < reply.serial) {
     log.stale_until.reset();
     barrier_.reset();
@@ -100,6 +105,7 @@ absl::Status Follower::Take(const Mailbox::Reply& reply) {
       std::exchange(cursor_.logs[reply.node], {ReadFrom::Kind::kPosition, response.next});
   const bool late = started_ && from.kind == ReadFrom::Kind::kEnd;
   cursor_.late_start |= late;
+  needs_snapshot_ |= response.skipped && cursor_.ahead_of_quorum;
   if (late || response.skipped) AddUnlogged({.node = reply.node}, {options_.tokens});
   return TakeEntries(reply.node, response);
 }
@@ -346,6 +352,22 @@ void Follower::NoteSnapshotPage(const std::vector<ring::NodeId>& replicas,
     for (const ring::NodeId& node : unread)
       cursor_.inexact[node] = replica::Union(cursor_.inexact[node], {*part});
   }
+}
+
+void Follower::NoteRead(const Backlog::Write& write) {
+  if (write.reports.size() >= quorum_) return;
+  cursor_.ahead_of_quorum = true;
+  for (auto& [node, log] : logs_)
+    log.lags |= std::ranges::count(write.reports, node, &Backlog::Write::Report::node) == 0;
+}
+
+bool Follower::QuorumLags() const {
+  const auto is_current = [this](const ring::NodeId& node) {
+    return Counts(node) && !logs_.at(node).lags;
+  };
+  return std::ranges::any_of(placements_, [&](const Placement& placement) {
+    return std::cmp_less(std::ranges::count_if(placement.natural, is_current), quorum_);
+  });
 }
 
 bool Follower::MayBeUndone() const {

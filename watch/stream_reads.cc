@@ -135,6 +135,7 @@ absl::Status LogStream::PlanReads() {
     read->Add({order, standing, write.reports.size(), state_->transition().epoch,
                write.predates_ring, replicas->natural.size() + replicas->pending.size()},
               std::move(logged.parts));
+    follower_->NoteRead(write);
     if (context().faults.Has("reporter_not_read")) continue;
     for (const ring::NodeId& node : *witnesses) {
       if (std::ranges::count(read->including, node) == 0) read->including.push_back(node);

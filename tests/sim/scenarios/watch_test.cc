@@ -4,6 +4,7 @@
 #include "gmock/gmock.h"
 #include "tests/sim/scenarios/ring_story.h"
 #include "tests/sim/workloads/watch_consumer.h"
+#include "tests/sim/year/disks.h"
 #include "tests/sim/year/links.h"
 #include "watch/cursor.h"
 
@@ -277,6 +278,34 @@ TEST(WatchTest, ALocalCursorThatIsResumedAtQuorumShowsNoDeletedRow) {
   story.consumer.request.options.consistency = RingStory::Level::kQuorum;
   EXPECT_EQ(story.Resume(), absl::OkStatus());
   EXPECT_TRUE(story.consumer.Rows().empty());
+}
+
+// Only one log has shown the write, so the other one continues at the cursor. No node knows of the rollback.
+TEST(WatchTest, ARollbackOfAllNodesUndoesAWriteThatOneLogHadReported) {
+  WatchStory story(2, 2);
+  SimCluster& cluster = story.cluster();
+  std::vector<year::DirectoryCopy> copies;
+  copies.reserve(2);
+  for (const int n : {0, 1})
+    copies.push_back(
+        year::CopyDirectory(cluster.machine(n).files().image(), cluster.DataDirectory(n)));
+  cluster.network().SetFilter([](const rpc::SimNetwork::Sent& sent) {
+    return sent.verb == rpc::kPollChangesVerb && sent.from != sent.to ? absl::InfiniteDuration()
+                                                                      : absl::ZeroDuration();
+  });
+  story.Insert(1, 1);
+  story.Pass(absl::Milliseconds(500));
+  ASSERT_EQ(story.consumer.Rows().size(), 1U);
+  story.consumer.Disconnect();
+  cluster.network().SetFilter(nullptr);
+  for (const int n : {0, 1}) {
+    cluster.Kill(n);
+    year::ReplaceDirectory(cluster.machine(n).files().image(), cluster.DataDirectory(n), copies[n]);
+  }
+  for (const int n : {0, 1}) cluster.Boot(n);
+  story.Pass(absl::Seconds(30));
+  EXPECT_EQ(story.Resume(), absl::OkStatus());
+  EXPECT_EQ(story.Copied(), 0U);
 }
 
 TEST(WatchTest, AnIdleStreamAnnouncesANewColumn) {
