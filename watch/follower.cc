@@ -96,7 +96,7 @@ absl::Status Follower::Take(const Mailbox::Reply& reply) {
   const PollResponse& response = *reply.response;
   log.more = response.more;
   log.due |= log.more;
-  log.lags &= log.more;
+  if (!log.more && log.lags_until < reply.serial) log.lags_until.reset();
   if (!log.more && log.stale_until.has_value() && *log.stale_until < reply.serial) {
     log.stale_until.reset();
     barrier_.reset();
@@ -357,16 +357,20 @@ void Follower::NoteSnapshotPage(const std::vector<ring::NodeId>& replicas,
 void Follower::NoteRead(const Backlog::Write& write) {
   if (write.reports.size() >= quorum_) return;
   cursor_.ahead_of_quorum = true;
-  for (auto& [node, log] : logs_)
-    log.lags |= std::ranges::count(write.reports, node, &Backlog::Write::Report::node) == 0;
+  for (auto& [node, log] : logs_) {
+    if (std::ranges::count(write.reports, node, &Backlog::Write::Report::node) > 0) continue;
+    log.lags_until = log.serial;
+    log.due |= IsReadable(node);
+  }
 }
 
+// The read has brought such a write to a quorum, but not to every one. So all logs that can be read count.
 bool Follower::QuorumLags() const {
-  const auto is_current = [this](const ring::NodeId& node) {
-    return Counts(node) && !logs_.at(node).lags;
+  const auto lags = [this](const ring::NodeId& node) {
+    return Counts(node) && IsReadable(node) && logs_.at(node).lags_until.has_value();
   };
   return std::ranges::any_of(placements_, [&](const Placement& placement) {
-    return std::cmp_less(std::ranges::count_if(placement.natural, is_current), quorum_);
+    return !HasReadableQuorum(placement.natural) || std::ranges::any_of(placement.natural, lags);
   });
 }
 

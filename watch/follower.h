@@ -53,7 +53,7 @@ class Follower {
   bool HasReadableQuorum(const ring::ReplicaSet& replicas) const;
   // All that are readable. After failed pages only a quorum of each range, of those with the fewest failures.
   std::vector<ring::NodeId> SnapshotReplicas(const std::map<ring::NodeId, int>& failures) const;
-  // The write is about to be delivered.
+  // Call this before the first row of a write is delivered, and again after its last read.
   void NoteRead(const Backlog::Write& write);
   // A snapshot has read these tokens from `replicas`. The other replicas become inexact.
   void NoteSnapshotPage(const std::vector<ring::NodeId>& replicas, sstable::TokenInterval tokens);
@@ -69,8 +69,8 @@ class Follower {
     bool due = true;
     bool more = false;
     bool restoring = false;
-    bool lags =
-        true;  // Its position may be before a write that was delivered without a quorum of reports.
+    // Polls up to this serial may have missed a write that was delivered without a quorum of reports.
+    std::optional<uint64_t> lags_until = 0;
     // Polls up to this serial were sent before the last PollAll. It is empty once a later one has reached the end.
     std::optional<uint64_t> stale_until = 0;
     int64_t wall_micros = 0;  // of its last entry

@@ -262,6 +262,7 @@ void LogStream::FinishWrites(const PartitionRead& read) {
   Backlog& backlog = follower_->backlog();
   for (const PartitionRead::Write& planned : read.writes()) {
     Backlog::Write& write = backlog.writes().at(planned.order);
+    follower_->NoteRead(write);
     write.provisional = planned.standing == Standing::kProvisional;
     const bool is_final = planned.standing == Standing::kFinal;
     // A present replica may have reported an orphaned write since the read was planned.

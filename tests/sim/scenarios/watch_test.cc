@@ -282,30 +282,39 @@ TEST(WatchTest, ALocalCursorThatIsResumedAtQuorumShowsNoDeletedRow) {
 
 // Only one log has shown the write, so the other one continues at the cursor. No node knows of the rollback.
 TEST(WatchTest, ARollbackOfAllNodesUndoesAWriteThatOneLogHadReported) {
-  WatchStory story(2, 2);
-  SimCluster& cluster = story.cluster();
-  std::vector<year::DirectoryCopy> copies;
-  copies.reserve(2);
-  for (const int n : {0, 1})
-    copies.push_back(
-        year::CopyDirectory(cluster.machine(n).files().image(), cluster.DataDirectory(n)));
-  cluster.network().SetFilter([](const rpc::SimNetwork::Sent& sent) {
-    return sent.verb == rpc::kPollChangesVerb && sent.from != sent.to ? absl::InfiniteDuration()
-                                                                      : absl::ZeroDuration();
-  });
-  story.Insert(1, 1);
-  story.Pass(absl::Milliseconds(500));
-  ASSERT_EQ(story.consumer.Rows().size(), 1U);
-  story.consumer.Disconnect();
-  cluster.network().SetFilter(nullptr);
-  for (const int n : {0, 1}) {
-    cluster.Kill(n);
-    year::ReplaceDirectory(cluster.machine(n).files().image(), cluster.DataDirectory(n), copies[n]);
+  for (const bool older_poll_returns : {false, true}) {
+    WatchStory story(2, 2);
+    SimCluster& cluster = story.cluster();
+    const auto delay_polls = [&cluster](absl::Duration requests, absl::Duration responses) {
+      cluster.network().SetFilter([requests, responses](const rpc::SimNetwork::Sent& sent) {
+        if (sent.verb != rpc::kPollChangesVerb || sent.from == sent.to) return absl::ZeroDuration();
+        return sent.to == "n1" ? requests : responses;
+      });
+    };
+    if (older_poll_returns) delay_polls(absl::ZeroDuration(), absl::Milliseconds(400));
+    story.Insert(0, 1);
+    story.Pass(absl::Milliseconds(100));
+    std::vector<year::DirectoryCopy> copies;
+    copies.reserve(2);
+    for (const int n : {0, 1})
+      copies.push_back(
+          year::CopyDirectory(cluster.machine(n).files().image(), cluster.DataDirectory(n)));
+    delay_polls(absl::InfiniteDuration(), absl::InfiniteDuration());
+    story.Insert(1, 1);
+    story.Pass(absl::Seconds(1));
+    ASSERT_EQ(story.consumer.Rows().size(), 2U);
+    story.consumer.Disconnect();
+    cluster.network().SetFilter(nullptr);
+    for (const int n : {0, 1}) {
+      cluster.Kill(n);
+      year::ReplaceDirectory(cluster.machine(n).files().image(), cluster.DataDirectory(n),
+                             copies[n]);
+    }
+    for (const int n : {0, 1}) cluster.Boot(n);
+    story.Pass(absl::Seconds(30));
+    EXPECT_EQ(story.Resume(), absl::OkStatus());
+    EXPECT_EQ(story.Copied(), 1U) << older_poll_returns;
   }
-  for (const int n : {0, 1}) cluster.Boot(n);
-  story.Pass(absl::Seconds(30));
-  EXPECT_EQ(story.Resume(), absl::OkStatus());
-  EXPECT_EQ(story.Copied(), 0U);
 }
 
 TEST(WatchTest, AnIdleStreamAnnouncesANewColumn) {
