@@ -32,7 +32,9 @@ constexpr absl::Duration kSessionIdleMax = absl::Seconds(30);
 // So many mutations share one sync of the commit log.
 constexpr size_t kMutationsAtOnce = 128;
 constexpr absl::Duration kApplyTime = absl::Seconds(15);
-constexpr absl::Duration kSnapshotKept = absl::Hours(7 * 24);
+// A snapshot serves the drops of one day, and keeps each for seven days after it.
+constexpr absl::Duration kSnapshotServes = absl::Hours(24);
+constexpr absl::Duration kSnapshotKept = absl::Hours((1 + 7) * 24);
 
 // These run on a background loop.
 base::Task<std::vector<data::Partition>> PreparePage(Page* page, std::optional<int64_t> cut_off,
@@ -325,18 +327,28 @@ Page Participant::TakePage(uint64_t session) {
   return found == sessions_.end() ? Page() : std::exchange(found->second->page, {});
 }
 
-base::Task<absl::Status> Participant::TakeSnapshotOnce(data::TableId table) {
+// A stale value was there before the loss, so any snapshot since then has it. One that was removed is taken again.
+base::Task<absl::Status> Participant::EnsureSnapshot(data::TableId table) {
   const auto schema = context_.cluster.Get()->schema().FindTable(table);
-  if (schema == nullptr || ledger_.Get(table).gap.has_snapshot) co_return absl::OkStatus();
-  const std::string name = base::StrCat("before-repair-", context_.clock.WallSeconds());
+  if (schema == nullptr) co_return absl::AbortedError("a replica does not have the table");
+  const int64_t now = context_.clock.WallSeconds();
+  std::erase_if(snapshots_, [&](const auto& of) {
+    return absl::Seconds(std::abs(now - of.second.wall_seconds)) >= kSnapshotServes ||
+           ledger_.Peek(of.first).gap.version != of.second.gap_version;
+  });
+  snapshots_.try_emplace(table, Snapshot{now, ledger_.Peek(table).gap.version});
+  const std::string name = base::StrCat("before-repair-", snapshots_.at(table).wall_seconds);
   const absl::Status taken = co_await context_.snapshot(table, name, kSnapshotKept);
-  if (!taken.ok()) co_return absl::IsAlreadyExists(taken) ? absl::OkStatus() : taken;
-  ledger_.Change(table, [](TableRecord& record) { record.gap.has_snapshot = true; });
+  if (absl::IsAlreadyExists(taken)) co_return absl::OkStatus();
+  if (!taken.ok()) {
+    snapshots_.erase(table);  // It may exist without its expiry.
+    co_return taken;
+  }
   context_.log.Warning(
       "repair",
       base::StrCat("this node has lost the tombstones of deleted rows of ", schema->QualifiedName(),
                    ", and deletes these rows again. The snapshot ", name,
-                   " keeps them for seven days. To read them, run `tholos undrop ",
+                   " keeps them for at least seven days. To read them, run `tholos undrop ",
                    schema->QualifiedName(), " --snapshot ", name, " --as KEYSPACE.NEW --partial`"));
   co_return absl::OkStatus();
 }
@@ -364,6 +376,8 @@ Participant::Replied Participant::Scan(SessionPtr session, Step step) {
     std::ranges::move(result.partitions, std::back_inserter(page.partitions));
     if (page.end.has_value()) break;
   }
+  // Proofs and horizons rely on what a replica has shown or was sent, so a power failure must not take that away.
+  THOLOS_CO_RETURN_IF_ERROR(co_await storage::UpkeepOf(*context_.engine).SyncLogs());
   session->uncompared =
       co_await base::RunOn(context_.executor.background(),
                            PreparePage(&page, step.cut_off_seconds, step.end, step.session));
@@ -405,7 +419,8 @@ Participant::Replied Participant::Push(SessionPtr session, Step step) {
   const data::TableId table = session->begin.table;
   THOLOS_CO_ASSIGN_OR_RETURN(std::vector<data::Partition> updates,
                              data::DecodePartitions(step.items));
-  if (step.amount != 0) THOLOS_CO_RETURN_IF_ERROR(co_await TakeSnapshotOnce(table));
+  if (step.amount != 0 && !session->dropped_stale_values)
+    THOLOS_CO_RETURN_IF_ERROR(co_await EnsureSnapshot(table));
   session->dropped_stale_values |= step.amount != 0;
   THOLOS_CO_RETURN_IF_ERROR(
       co_await RecordArrivals(context_, ledger_, table, updates, step.cut_off_seconds));
@@ -435,6 +450,7 @@ Participant::Replied Participant::Push(SessionPtr session, Step step) {
                                  written[i]);
     }
   }
+  THOLOS_CO_RETURN_IF_ERROR(co_await storage::UpkeepOf(*context_.engine).SyncLogs());
   repaired_.Add(updates.size());
   co_return reply;
 }

@@ -56,6 +56,11 @@ class Participant {
     std::vector<data::Partition> uncompared;  // the old tombstones that the page leaves out
     TokenSet full;                            // These tokens are compared whatever the marks say.
   };
+  // The latest snapshot before a drop.
+  struct Snapshot {
+    int64_t wall_seconds = 0;  // Snapshots expire by the wall clock.
+    uint64_t gap_version = 0;
+  };
   using SessionPtr = std::shared_ptr<Session>;
   using Replied = base::Task<absl::StatusOr<Reply>>;
 
@@ -63,7 +68,7 @@ class Participant {
   absl::Status Admit(const Step& step);
   absl::Status CheckStillValid(const Session& session) const;
   Replied Perform(SessionPtr session, Step step);
-  base::Task<absl::Status> TakeSnapshotOnce(data::TableId table);
+  base::Task<absl::Status> EnsureSnapshot(data::TableId table);
   Replied Scan(SessionPtr session, Step step);
   Replied Digest(SessionPtr session, Step step);
   Replied Push(SessionPtr session, Step step);
@@ -75,6 +80,7 @@ class Participant {
   Context& context_;
   Ledger& ledger_;
   std::map<uint64_t, SessionPtr> sessions_;
+  std::map<data::TableId, Snapshot> snapshots_;
   std::deque<uint64_t> recent_;  // A repeated kBegin must not open its session again.
   base::Counter& read_bytes_;
   base::Counter& repaired_;

@@ -439,6 +439,7 @@ class Initiator::Pass {
     if (begin_.mode.preview) co_return absl::OkStatus();
     if (plan.kept_in_doubt > 0) WarnOfDoubt();
 
+    if (plan.drops) THOLOS_CO_RETURN_IF_ERROR(co_await SnapshotHolders(stages));
     // A tombstone that was too old to be compared shadows what was pushed, so all replicas need it again.
     std::vector<std::string> tombstones;
     for (Pushes& stage : stages) {
@@ -448,6 +449,16 @@ class Initiator::Pass {
         if (!reply.payload.empty()) tombstones.push_back(reply.payload);
     }
     co_return (co_await Push(Pushes(replicas_.size(), tombstones), /*drops=*/false)).status();
+  }
+
+  // Once an intact replica has a tombstone for a stale value, any pass spreads it. So the holders take their snapshots first.
+  base::Task<absl::Status> SnapshotHolders(const std::array<Pushes, 2>& stages) {
+    if (std::ranges::all_of(stages[0], [](const auto& messages) { return messages.empty(); }))
+      co_return absl::OkStatus();
+    Pushes nothing(replicas_.size());
+    for (size_t i = 0; i < replicas_.size(); ++i)
+      if (!stages[1][i].empty()) nothing[i] = {data::EncodePartitions({})};
+    co_return (co_await Push(std::move(nothing), /*drops=*/true)).status();
   }
 
   base::Task<absl::StatusOr<std::vector<data::Partition>>> Fetch(size_t replica, Step fetch) {

@@ -33,7 +33,7 @@ void TakeRestOfVersion1(base::Reader* in, TableRecord* record) {
 void TakeRestOfVersion2(base::Reader* in, TableRecord* record) {
   record->gap.lost_until_seconds = in->SignedVarint();
   record->gap.copy_mark = in->SignedVarint();
-  record->gap.has_snapshot = in->U8() != 0;
+  (void)in->U8();
   record->gap.filled = replica::TakeTokenSet(in);
   record->full_passes = TakePassTimes(in);
   record->arrivals = replica::TakeArrivals(in);
@@ -133,7 +133,7 @@ std::string EncodeRecords(const Records& records, uint32_t version) {
     base::PutSignedVarint(&out, record.gap.complete_before_seconds);
     base::PutSignedVarint(&out, record.gap.lost_until_seconds);
     base::PutSignedVarint(&out, record.gap.copy_mark);
-    base::PutU8(&out, record.gap.has_snapshot ? 1 : 0);
+    base::PutU8(&out, 0);
     replica::PutTokenSet(&out, record.gap.filled);
     PutPassTimes(&out, record.full_passes);
     replica::PutArrivals(&out, version > 2 ? record.arrivals : ForAllRows(record.arrivals));

@@ -93,7 +93,6 @@ struct Gap {
   int64_t lost_until_seconds = kNever;
   // After a rollback, this is the progress mark of the copy.
   int64_t copy_mark = kUnlimited;
-  bool has_snapshot = false;
   TokenSet filled = {};  // A pass has compared these since the loss.
 
   // These are not stored.
@@ -147,7 +146,7 @@ std::string EncodeRecords(const Records& records, uint32_t version = kLedgerVers
 // Returns nothing if the bytes are malformed.
 std::optional<Records> DecodeRecords(std::string_view bytes, uint32_t version);
 
-// A file from outside is readable within this time after its arrival is recorded.
+// The arrival of a file from outside is dated this far ahead, so that it seldom has to be recorded again.
 inline constexpr int64_t kAdoptionSeconds = 5;
 // Release 0.4 has a progress mark in place of the rows, and takes kAllRows for the highest.
 replica::Arrivals ForAllRows(replica::Arrivals arrivals);

@@ -47,12 +47,7 @@ base::Task<absl::Status> Service::Open(storage::Engine& engine, replica::CatchUp
         context_->state.MarksOf(table)->Add({tokens});
         context_->state.NoteWrite();
       });
-  storage::UpkeepOf(engine).BeforeAdoption([this](data::TableId table, storage::IncomingFile file) {
-    // A pass that begins before the file is readable does not see it.
-    const int64_t soon = context_->clock.WallSeconds() + kAdoptionSeconds;
-    return ledger_.RecordArrival(table, {file.tokens, file.oldest, file.newest,
-                                         std::max(soon, context_->state.PassClock(table))});
-  });
+  storage::UpkeepOf(engine).BeforeAdoption(std::bind_front(&Service::RecordAdoption, this));
   THOLOS_CO_ASSIGN_OR_RETURN(const bool stopped_cleanly, co_await ledger_.LoadMarks());
   crashed_ = !stopped_cleanly;
   detector_ = std::make_unique<LossDetector>(*context_, ledger_, std::move(catch_up));
@@ -68,6 +63,19 @@ base::Task<absl::Status> Service::Open(storage::Engine& engine, replica::CatchUp
   });
   opened_ = true;
   co_return absl::OkStatus();
+}
+
+// A pass that begins before the file is readable does not see it. The ledger logs a failed save, and retries it.
+base::Task<absl::Status> Service::RecordAdoption(data::TableId table, storage::IncomingFile file) {
+  replica::Arrival arrival{file.tokens, file.oldest, file.newest, context_->state.PassClock(table)};
+  const auto covers = [&arrival](const replica::Arrival& each) { return each.Covers(arrival); };
+  if (!file.readable) {
+    arrival.after_seconds =
+        std::max(arrival.after_seconds, context_->clock.WallSeconds() + kAdoptionSeconds);
+  } else if (std::ranges::any_of(ledger_.Peek(table).arrivals, covers)) {
+    return base::Task<absl::Status>::Ready(absl::OkStatus());
+  }
+  return ledger_.RecordArrival(table, arrival);
 }
 
 base::Task<void> Service::Start(coordinator::RepairNeeds& needs) {

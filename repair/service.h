@@ -26,6 +26,7 @@
 #include "repair/loss_detector.h"
 #include "repair/scheduler.h"
 #include "repair/scrubber.h"
+#include "storage/upkeep.h"
 
 namespace tholos::repair {
 
@@ -48,6 +49,7 @@ class Service {
   explicit Service(std::unique_ptr<Context> context);
 
   const storage::ReconciledHorizon& horizon() const { return ledger_; }
+  const Ledger& ledger() const { return ledger_; }
   replica::RepairState& state() { return context_->state; }
 
   base::Task<absl::Status> Load();
@@ -91,6 +93,7 @@ class Service {
   uint64_t manual_rate() const { return scheduler_.RequestedRate(); }
 
  private:
+  base::Task<absl::Status> RecordAdoption(data::TableId table, storage::IncomingFile file);
   base::Task<void> Watch();
   void WatchHints();
   void ListenToPeers();

@@ -9,6 +9,7 @@
 #include "base/status_macros.h"
 #include "base/strings.h"
 #include "data/schema/views.h"
+#include "replica/decisions.h"
 #include "replica/digest.h"
 #include "replica/generation.h"
 #include "replica/repair_state.h"
@@ -52,9 +53,6 @@ template <typename Result>
 base::Task<Result> Replica::Access(base::Task<Result> access, data::TableId table,
                                    base::Deadline deadline, std::optional<data::Token> written) {
   Result result = co_await std::move(access);
-  if constexpr (std::is_same_v<Result, absl::StatusOr<storage::Updated>>) {
-    if (result.ok() && result->mutation.empty()) co_return result;
-  }
   if (written.has_value()) MarkForRepair(table, *written);
   if (result.ok()) co_return result;
   absl::Status error;
@@ -102,9 +100,11 @@ absl::Status Replica::CheckComplete(const data::TableId& table,
 
 // A pass that begins while the write is on its way to the memtable may miss it, so this repeats.
 base::Task<absl::Status> Replica::ApplyRenewed(const Write& write, Request request) {
-  for (std::optional<int64_t> checked;;) {
+  for (std::optional<std::pair<int64_t, int64_t>> checked;;) {
     const int64_t pass = deps_.repair->LatestPass(write.table);
-    if (checked == pass) co_return CheckKnowsViews(write.table, request);
+    // While the latest pass lies in the future, a new one raises only the pass clock.
+    const std::pair times(pass, deps_.repair->PassClock(write.table));
+    if (checked == times) co_return CheckKnowsViews(write.table, request);
     THOLOS_CO_ASSIGN_OR_RETURN(data::Mutation mutation, data::DecodeMutation(write.mutation()));
     const auto arrival = ArrivalOf(mutation.update, MarksOf(write.table).floor_seconds);
     if (arrival.has_value() && !options_.faults.Has("arrivals_forgotten"))
@@ -125,7 +125,7 @@ base::Task<absl::Status> Replica::ApplyRenewed(const Write& write, Request reque
           co_await Pass(write.table, RangeOf(write.token), Use::kWrite, request));
     THOLOS_CO_RETURN_IF_ERROR(co_await Access(StoreWrite(deps_.engine, encoded, write, request),
                                               write.table, request.deadline, write.token));
-    checked = pass;
+    checked = times;
   }
 }
 
@@ -143,6 +143,41 @@ base::Task<absl::Status> Replica::FinishApply(base::Task<absl::Status> applying,
   // A refusal would tell the coordinator that nothing was applied.
   status = co_await ApplyLater(write, request);
   co_return status.ok() ? status : absl::InternalError(status.message());
+}
+
+bool Replica::IsBackdated(const UpdateTarget& target) {
+  if (deps_.repair == nullptr || target.now_seconds >= MarksOf(target.table).floor_seconds ||
+      options_.faults.Has("arrivals_forgotten"))
+    return false;
+  // Paxos state has no passes.
+  const auto table = Here().state.Get()->schema().FindTable(target.table);
+  return table != nullptr && table->name != kDecisionsTable;
+}
+
+// The timestamps are not known before the update, so this covers all up to the floor.
+base::Task<absl::Status> Replica::RecordArrival(UpdateTarget target) {
+  const int64_t floor_seconds = MarksOf(target.table).floor_seconds;
+  const absl::Status recorded =
+      co_await deps_.repair->RecordArrival(target.table, {.tokens = {target.token, target.token},
+                                                          .oldest = target.now_seconds * 1'000'000,
+                                                          .newest = floor_seconds * 1'000'000});
+  // A refusal would tell the coordinator that nothing was applied.
+  co_return recorded.ok() ? recorded : absl::InternalError(recorded.message());
+}
+
+base::Task<absl::StatusOr<storage::Updated>> Replica::FinishUpdate(
+    base::Task<absl::StatusOr<storage::Updated>> updating, UpdateTarget target,
+    base::Deadline deadline) {
+  absl::StatusOr<storage::Updated> updated = co_await std::move(updating);
+  if (!updated.ok()) {
+    co_return co_await Access(base::Task<absl::Status>::Ready(updated.status()), target.table,
+                              deadline, target.token);
+  }
+  if (updated->mutation.empty()) co_return updated;
+  MarkForRepair(target.table, target.token);
+  // A pass that began meanwhile may have missed the update.
+  if (IsBackdated(target)) THOLOS_CO_RETURN_IF_ERROR(co_await RecordArrival(target));
+  co_return updated;
 }
 
 // No coroutines: all that a node reads and writes goes through here.
@@ -201,12 +236,13 @@ base::Task<absl::StatusOr<data::ScanResult>> Replica::Scan(const data::ScanComma
 base::Task<absl::StatusOr<storage::Updated>> Replica::Update(data::ReadCommand command,
                                                              storage::UpdateFunction function,
                                                              Request request, Use use) {
-  if (!PassesAtOnce(request) || (deps_.repair != nullptr && deps_.repair->awaits_peers()))
+  const UpdateTarget target{command.table, command.key->token, command.now_seconds};
+  if (!PassesAtOnce(request) || (deps_.repair != nullptr && deps_.repair->awaits_peers()) ||
+      IsBackdated(target))
     return UpdateLater(std::move(command), std::move(function), request, use);
-  const data::TableId table = command.table;
-  const data::Token token = command.key->token;
-  return Access(deps_.engine.Update(std::move(command), std::move(function), request.deadline),
-                table, request.deadline, token);
+  return FinishUpdate(
+      deps_.engine.Update(std::move(command), std::move(function), request.deadline), target,
+      request.deadline);
 }
 
 base::Task<absl::Status> Replica::ApplyLater(const Write& write, Request request) {
@@ -236,18 +272,19 @@ base::Task<absl::StatusOr<data::ReadResult>> Replica::ReadLater(data::ReadComman
 base::Task<absl::StatusOr<storage::Updated>> Replica::UpdateLater(data::ReadCommand command,
                                                                   storage::UpdateFunction function,
                                                                   Request request, Use use) {
-  THOLOS_CO_RETURN_IF_ERROR(
-      co_await Pass(command.table, RangeOf(command.key->token), use, request));
   const data::TableId table = command.table;
   const data::Token token = command.key->token;
+  const UpdateTarget target{table, token, command.now_seconds};
+  if (IsBackdated(target)) THOLOS_CO_RETURN_IF_ERROR(co_await RecordArrival(target));
+  THOLOS_CO_RETURN_IF_ERROR(co_await Pass(table, RangeOf(token), use, request));
   THOLOS_CO_RETURN_IF_ERROR(CheckComplete(table, RangeOf(token)));
   if (deps_.repair != nullptr && deps_.repair->awaits_peers())
     THOLOS_CO_RETURN_IF_ERROR(deps_.repair->CheckMayVote(
         *Here().state.Get(), options_.self, table, token,
         request.local_serial && !options_.faults.Has("local_serial_awaits_all")));
-  co_return co_await Access(
-      deps_.engine.Update(std::move(command), std::move(function), request.deadline), table,
-      request.deadline, token);
+  co_return co_await FinishUpdate(
+      deps_.engine.Update(std::move(command), std::move(function), request.deadline), target,
+      request.deadline);
 }
 
 // The node knows of a later ring than that of `state`, and drops data that `state` would still let requests

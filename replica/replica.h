@@ -110,7 +110,7 @@ class Replica {
                                                     Request request);
   // storage::Engine::Update: reads a partition, or rows of it, and writes what `function` makes of
   // them, with no other write of the partition in between. `use`: kWrite if a node that does not have
-  // all of the range yet may do it, too.
+  // all of the range yet may do it, too. Outside Paxos state, `function` writes no value from before `command.now_seconds`.
   base::Task<absl::StatusOr<storage::Updated>> Update(data::ReadCommand command,
                                                       storage::UpdateFunction function,
                                                       Request request, Use use = Use::kRead);
@@ -159,6 +159,16 @@ class Replica {
   // `oldest_seconds` is the earliest time in the write (backdated.h).
   base::Task<absl::Status> FinishApply(base::Task<absl::Status> applying, const Write& write,
                                        Request request, int64_t oldest_seconds);
+  struct UpdateTarget {
+    data::TableId table;
+    data::Token token = 0;
+    int64_t now_seconds = 0;
+  };
+  bool IsBackdated(const UpdateTarget& target);
+  base::Task<absl::Status> RecordArrival(UpdateTarget target);
+  base::Task<absl::StatusOr<storage::Updated>> FinishUpdate(
+      base::Task<absl::StatusOr<storage::Updated>> updating, UpdateTarget target,
+      base::Deadline deadline);
   WriteMarks& MarksOf(const data::TableId& table);
   base::Task<absl::Status> ApplyLater(const Write& write, Request request);
   base::Task<absl::StatusOr<data::ReadResult>> ReadLater(data::ReadCommand command,

@@ -178,7 +178,8 @@ Task<absl::Status> ShardedEngine::Adopt(FilesPtr files, data::TableId table,
                                         std::vector<LiveTable> linked) {
   std::vector<uint64_t> generations;
   for (const LiveTable& live : linked) generations.push_back(live.generation);
-  const absl::Status adopted = co_await AdoptLinked(files, table, std::move(linked));
+  std::vector<IncomingFile> incoming;
+  const absl::Status adopted = co_await AdoptLinked(files, table, std::move(linked), &incoming);
   const bool done = adopted.ok();
   // Once the shards have them, a compaction may remove them.
   if (const auto here = shards_[0]->FindTable(table); done && here.ok())
@@ -192,24 +193,37 @@ Task<absl::Status> ShardedEngine::Adopt(FilesPtr files, data::TableId table,
   change.reset();
   split_wanted_.Set();
   if (!done) co_await files->Discard(std::move(generations));
+  // The files are in the table, and the check reports its own failure.
+  if (done) (co_await CheckAdoption(table, std::move(incoming), /*readable=*/true)).IgnoreError();
   co_return adopted;
 }
 
 Task<absl::Status> ShardedEngine::AdoptLinked(FilesPtr files, data::TableId table,
-                                              std::vector<LiveTable> linked) {
+                                              std::vector<LiveTable> linked,
+                                              std::vector<IncomingFile>* incoming) {
   THOLOS_CO_RETURN_IF_ERROR(co_await TryOnEveryShard(
       [table, &linked](ShardEngine& shard) { return shard.BeginAdopt(table, linked); }));
   if (before_adoption_ != nullptr) {
-    // Together they share one write of the repair ledger.
-    std::vector<Task<absl::Status>> checks;
-    for (const std::vector<IncomingFile>& incoming : co_await OnEveryShard(
-             [table](ShardEngine& shard) { return shard.IncomingFiles(table); })) {
-      for (const IncomingFile& file : incoming) checks.push_back(before_adoption_(table, file));
-    }
-    for (const absl::Status& checked : co_await base::WhenAll(std::move(checks)))
-      THOLOS_CO_RETURN_IF_ERROR(checked);
+    for (const std::vector<IncomingFile>& of_shard :
+         co_await OnEveryShard([table](ShardEngine& shard) { return shard.IncomingFiles(table); }))
+      incoming->insert(incoming->end(), of_shard.begin(), of_shard.end());
   }
+  THOLOS_CO_RETURN_IF_ERROR(co_await CheckAdoption(table, *incoming, /*readable=*/false));
   co_return co_await files->InstallLinked(std::move(linked));
+}
+
+// Together they share one write of the repair ledger.
+Task<absl::Status> ShardedEngine::CheckAdoption(data::TableId table,
+                                                std::vector<IncomingFile> incoming, bool readable) {
+  std::vector<Task<absl::Status>> checks;
+  checks.reserve(incoming.size());
+  for (IncomingFile& file : incoming) {
+    file.readable = readable;
+    checks.push_back(before_adoption_(table, file));
+  }
+  for (const absl::Status& checked : co_await base::WhenAll(std::move(checks)))
+    THOLOS_CO_RETURN_IF_ERROR(checked);
+  co_return absl::OkStatus();
 }
 
 }  // namespace tholos::storage

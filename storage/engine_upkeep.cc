@@ -121,6 +121,13 @@ base::Task<LogEnds> ShardedEngine::EndsOfLogs() {
                     co_await OnEveryShard([](ShardEngine& shard) { return shard.EndOfLog(); })};
 }
 
+base::Task<absl::Status> ShardEngine::SyncLog() { return log_->Sync(); }
+
+base::Task<absl::Status> ShardedEngine::SyncLogs() {
+  if (options_.commitlog_sync != CommitLogSync::kPeriodic) co_return absl::OkStatus();
+  co_return co_await TryOnEveryShard([](ShardEngine& shard) { return shard.SyncLog(); });
+}
+
 base::Task<absl::Status> Table::AddLargePartitions(base::Deadline deadline,
                                                    Upkeep::PartitionSizes* sizes) const {
   const std::vector<Part> parts = parts_;

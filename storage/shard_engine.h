@@ -128,6 +128,7 @@ class ShardEngine final : public ReplaySink {
                                                              const std::atomic<bool>* stop);
   base::Task<absl::Status> SetAside(data::TableId table, Damage damage);
   base::Task<LogPosition> EndOfLog();
+  base::Task<absl::Status> SyncLog();
   base::Task<absl::Status> AddLargePartitions(data::TableId id, base::Deadline deadline,
                                               Upkeep::PartitionSizes* sizes);
   // All but the reads.

@@ -93,6 +93,7 @@ class ShardedEngine final : public Engine, public RangeSharing, public Upkeep, p
   void BeforeAdoption(const AdoptionCheck& check) override { before_adoption_ = check; }
   base::Task<FileNumbers> NewestFiles() override;
   base::Task<LogEnds> EndsOfLogs() override;
+  base::Task<absl::Status> SyncLogs() override;
   base::Task<absl::StatusOr<PartitionSizes>> LargePartitions(data::TableId table,
                                                              base::Deadline deadline) override;
   StoredSize SizeOf(const data::TableId& table) const override;
@@ -167,7 +168,10 @@ class ShardedEngine final : public Engine, public RangeSharing, public Upkeep, p
                                         std::vector<LiveTable> linked,
                                         const std::atomic<bool>* stop);
   base::Task<absl::Status> AdoptLinked(FilesPtr files, data::TableId table,
-                                       std::vector<LiveTable> linked);
+                                       std::vector<LiveTable> linked,
+                                       std::vector<IncomingFile>* incoming);
+  base::Task<absl::Status> CheckAdoption(data::TableId table, std::vector<IncomingFile> incoming,
+                                         bool readable);
 
   // engine_ranges.cc: on shard 0, where the files of tables are at home.
   struct Export {

@@ -39,6 +39,7 @@ struct IncomingFile {
   sstable::TokenInterval tokens;
   data::Timestamp oldest = 0;
   data::Timestamp newest = 0;
+  bool readable = false;  // It has been added to its table.
 };
 
 // Where the commit logs of all shards end. Every acknowledged write lies before these positions.
@@ -71,7 +72,8 @@ class Upkeep {
   using AdoptionListener = std::function<void(const data::TableId&, sstable::TokenInterval)>;
   virtual void OnAdoption(AdoptionListener listener) = 0;
 
-  // `check` is awaited on shard 0 before such files are added, and an error keeps them out.
+  // `check` is awaited on shard 0 before such files are added, and an error keeps them out. It is awaited again once they are
+  // readable. An error then changes nothing, so `check` must report it.
   using AdoptionCheck = std::function<base::Task<absl::Status>(data::TableId, IncomingFile)>;
   virtual void BeforeAdoption(const AdoptionCheck& /*check*/) {}
 
@@ -96,6 +98,8 @@ class Upkeep {
 
   // For log shipping (commitlog/shipping.h).
   virtual base::Task<LogEnds> EndsOfLogs() = 0;
+  // Makes all acknowledged writes durable, also with CommitLogSync::kPeriodic.
+  virtual base::Task<absl::Status> SyncLogs() = 0;
 };
 
 // `engine` must be one that Engine::Open has given.

@@ -104,7 +104,7 @@ target_link_libraries(tholos-mutants PRIVATE
 target_link_libraries(tholos-sim PRIVATE tholos_allocator)
 target_link_libraries(tholos-mutants PRIVATE tholos_allocator)
 
-tholos_test(cluster_sim_test SOURCES sim/checkers/chain_checker_test.cc sim/checkers/checker_test.cc sim/checkers/counter_checker_test.cc sim/checkers/schema_checker_test.cc sim/scenarios/stories_test.cc sim/checkers/ttl_checker_test.cc LIBS tholos_repair_seeded tholos_cluster_sim)
+tholos_test(cluster_sim_test SOURCES sim/checkers/chain_checker_test.cc sim/checkers/checker_test.cc sim/checkers/counter_checker_test.cc sim/checkers/schema_checker_test.cc sim/scenarios/stories_test.cc sim/checkers/ttl_checker_test.cc LIBS tholos_repair_seeded tholos_replica_seeded tholos_cluster_sim)
 tholos_test(ring_sim_test SOURCES sim/scenarios/addresses_test.cc sim/scenarios/large_ring_test.cc sim/scenarios/leftovers_test.cc sim/scenarios/emergencies_test.cc LIBS tholos_cluster_seeded tholos_cluster_sim)
 tholos_test(link_sim_test SOURCES sim/scenarios/link_test.cc LIBS tholos_cluster_seeded tholos_cluster_sim)
 tholos_test(scan_sim_test SOURCES sim/scenarios/scan_test.cc sim/scenarios/scan_limits_test.cc ../data/scan/scan_test.cc LIBS tholos_coordinator_seeded tholos_year_sim)
@@ -115,7 +115,7 @@ tholos_test(transaction_sim_test SOURCES sim/scenarios/resend_test.cc sim/checke
 tholos_test(monitor_sim_test SOURCES sim/scenarios/monitor_test.cc LIBS tholos_node_seeded tholos_cluster_sim)
 tholos_test(backup_sim_test SOURCES sim/scenarios/backup_test.cc sim/scenarios/full_cluster_test.cc sim/scenarios/point_in_time_test.cc sim/scenarios/undrop_test.cc LIBS tholos_year_sim)
 
-target_sources(cluster_sim_test PRIVATE sim/scenarios/healing_test.cc sim/scenarios/hint_lifetime_test.cc sim/scenarios/truncate_test.cc)
+target_sources(cluster_sim_test PRIVATE sim/scenarios/healing_test.cc sim/scenarios/last_copy_test.cc sim/scenarios/hint_lifetime_test.cc sim/scenarios/truncate_test.cc)
 target_link_libraries(cluster_sim_test PRIVATE tholos_year_sim)
 
 # Real tholosd processes, for tests.

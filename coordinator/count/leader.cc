@@ -167,7 +167,7 @@ base::Task<absl::StatusOr<Writer::Prepared>> CountLeader::CountHere(RoundPtr rou
     return std::optional(std::move(next));
   };
   absl::StatusOr<storage::Updated> updated =
-      co_await shard_.replicas.own().Update(increments.Read(shard_.clock.WallSeconds()), count,
+      co_await shard_.replicas.own().Update(increments.Read(clock.now / 1'000'000), count,
                                             {.deadline = deadline, .epoch = state->epoch()});
   if (!updated.ok()) {
     const absl::Status& why = updated.status();

@@ -150,6 +150,11 @@ class CommitLog {
     return Appender(*this, record, on_durable);
   }
 
+  // Makes every record durable whose Append has returned. In mode kBatch they are already.
+  base::Task<absl::Status> Sync() {
+    return periodic() ? SyncActive() : base::Task<absl::Status>::Ready(absl::OkStatus());
+  }
+
   void SetGroupEnded(GroupEnded ended) { group_ended_ = std::move(ended); }
 
   // Every record that was replayed or given to on_durable lies before it; every later one at or
