@@ -232,7 +232,7 @@ Task<absl::StatusOr<Sources>> SourcesOfSnapshots(Context& context, Peers& peers,
                        " % of its tokens, so it may lack acknowledged writes");
       if (!request.partial) {
         co_return absl::FailedPreconditionError(
-            problem + ". Start the nodes that are down, or restore what there is with --partial");
+            problem + ". Start any nodes that are down, or restore what there is with --partial");
       }
       job.SayLeftOut(problem);
     }
