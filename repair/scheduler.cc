@@ -109,6 +109,11 @@ std::optional<Scheduler::Work> Scheduler::WorkOn(const ring::ClusterState& state
                          context_.options.interval != absl::InfiniteDuration();
   const int64_t millis = context_.MonotonicMillis();
   Pace& pace = paces_.try_emplace(table.id, Pace{.first_seen = millis}).first->second;
+  // Passes that ran into a damaged file must not hold up the healing that follows its removal.
+  if (std::exchange(pace.gap_version, record.gap.version) != record.gap.version) {
+    pace.retries = {};
+    failures_.erase(table.id);
+  }
 
   std::optional<Work> longest_waiting;
   int64_t oldest = kUnlimited;

@@ -66,6 +66,7 @@ class Scheduler {
     PassTimes rests;
     // When the head start of hints ends: kUnlimited while a replica is away. A pass that is due grants only one.
     PassTimes hints_first;
+    uint64_t gap_version = 0;
   };
 
   // Lowers `next_look_` to the time at which the table needs another look.

@@ -456,6 +456,24 @@ TEST(Healing, AScrubThatTheDiskDefeatsIsNotOk) {
   EXPECT_THAT(story.Status(0).problem, testing::Not(HasSubstr("the disk fails")));
 }
 
+TEST(Healing, PassesThatFailedBeforeALossDoNotDelayItsRestoring) {
+  HealingStory story(/*seed=*/30);
+  ASSERT_TRUE(story.Create());
+  for (int p = 0; p < 20; ++p) story.Insert(p, 0, kAll);
+  story.CompactedBytes(2);
+  story.cluster().machine(2).files().faults().read_errors = 1;
+  story.simulation().RunFor(absl::Minutes(4));
+  story.cluster().machine(2).files().faults().read_errors = 0;
+  node::Node& node = *story.cluster().node(2);
+  const ring::ClusterState::Ptr state = node.cluster();
+  ASSERT_TRUE(story
+                  .On(2, node.repair().RecordLoss(state, *state->schema().FindTable(story.Rows()),
+                                                  {sstable::TokenInterval::All()}))
+                  .ok());
+  story.simulation().RunFor(absl::Seconds(4));
+  EXPECT_THAT(node.repair().ledger().Peek(story.Rows()).gap.Unfilled(), testing::IsEmpty());
+}
+
 TEST(Healing, ANodeWhoseClockIsKnownToBeAheadExpiresNoValue) {
   HealingStory story(/*seed=*/15);
   ASSERT_TRUE(story.Create("default_time_to_live = 3600"));
