@@ -14,10 +14,9 @@ enum CursorFlags : uint8_t {
   kAfterKey = 4,
   kAfterRow = 8,
   kHasProvisional = 16,
-  // Release 0.4 ignores these two.
-  kReadLocally = 32,
-  kAheadOfQuorum = 64
-
+  kReadLocally = 32,    // Release 0.4 ignores it,
+  kAheadOfQuorum = 64,  // and this one.
+  kHasReadTo = 128
 };
 
 }  // namespace
@@ -41,7 +40,8 @@ std::string Cursor::Encode() const {
   base::PutU8(&out, (late_start ? kLateStart : 0) | (in_snapshot ? kInSnapshot : 0) |
                         (snapshot_after.has_value() ? kAfterKey : 0) | (after_row ? kAfterRow : 0) |
                         (has_provisional ? kHasProvisional : 0) |
-                        (read_locally ? kReadLocally : 0) | (ahead_of_quorum ? kAheadOfQuorum : 0));
+                        (read_locally ? kReadLocally : 0) | (ahead_of_quorum ? kAheadOfQuorum : 0) |
+                        (read_to.empty() ? 0 : kHasReadTo));
   base::PutFixed64(&out, subject);
   base::PutFixed64(&out, table_version);
   base::PutVarint(&out, epoch);
@@ -50,6 +50,12 @@ std::string Cursor::Encode() const {
   for (const auto& [node, from] : logs) {
     base::PutUuid(&out, node);
     PutReadFrom(&out, from);
+    if (read_to.empty()) continue;
+    const auto further = read_to.find(node);
+    base::PutU8(&out, further == read_to.end() ? 0 : 1);
+    if (further == read_to.end()) continue;
+    base::PutFixed64(&out, further->second.run);
+    base::PutVarint(&out, further->second.offset);
   }
   base::PutVarint(&out, unlogged.size());
   for (const auto& [origin, tokens] : unlogged) {
@@ -86,6 +92,8 @@ absl::StatusOr<Cursor> Cursor::Decode(std::string_view bytes) {
   for (size_t left = in.Count(base::kUuidBytes); left > 0; --left) {
     const ring::NodeId node = base::TakeUuid(&in);
     cursor.logs[node] = TakeReadFrom(&in);
+    if ((flags & kHasReadTo) != 0 && in.U8() != 0)
+      cursor.read_to[node] = {in.Fixed64(), in.Varint()};
   }
   for (size_t left = in.Count(2 * base::kUuidBytes); left > 0; --left) {
     const Origin origin{in.Varint(), base::TakeUuid(&in), base::TakeUuid(&in)};

@@ -41,6 +41,8 @@ using UnloggedData = std::map<Origin, TokenSet>;
 struct Cursor {
   // As `table_version`, it matches no table, so a stream that resumes here begins with a reset.
   static constexpr uint64_t kResetPending = 0;
+  // Below this format level `read_to` stays empty, because release 0.4 refuses such a cursor.
+  static constexpr uint32_t kReadToLevel = 12;
 
   uint64_t subject = 0;        // a hash of the table's name and of the watched tokens
   uint64_t table_version = 0;  // a hash of its storage generation and its dropped columns
@@ -60,6 +62,8 @@ struct Cursor {
   bool read_locally = false;
   // A write was delivered that no quorum of the logs has reported. If all replicas lose it, only its reporters' logs show a gap.
   bool ahead_of_quorum = false;
+  // Writes up to here may have been delivered, although an earlier one holds the log's position back. The nodes are among `logs`.
+  std::map<ring::NodeId, storage::ChangePosition> read_to;
 
   std::string Encode() const;
   // kInvalid (base/errors.h): these bytes are no cursor.

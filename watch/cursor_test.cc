@@ -15,6 +15,8 @@ Cursor FullCursor() {
                 .in_snapshot = true,
                 .has_provisional = true};
   cursor.logs[node] = {ReadFrom::Kind::kPosition, {5, 6}};
+  cursor.logs[ring::NodeId()] = {};
+  cursor.read_to[node] = {12, 1300};
   cursor.unlogged[{.epoch = 7, .node = node}] = {{-8, 9}};
   cursor.inexact[node] = {{10, 11}};
   cursor.snapshot_after = data::Position{data::DecoratedKey::Of("key"), "row"};

@@ -18,7 +18,8 @@ Follower::Follower(Hub& hub, Mailbox& mailbox, Options options, Cursor cursor)
       options_(options),
       cursor_(std::move(cursor)),
       started_(!cursor_.logs.empty()) {
-  for (const auto& [node, from] : cursor_.logs) logs_[node];
+  for (const auto& [node, from] : cursor_.logs)
+    logs_[node].verifies = cursor_.read_to.contains(node);
 }
 
 absl::Status Follower::Advance(ring::ClusterState::Ptr state) {
@@ -87,6 +88,11 @@ absl::Status Follower::Take(const Mailbox::Reply& reply) {
     log.retries = std::min(log.retries + 1, 6);
   }
   if (!reply.response.ok()) return absl::OkStatus();
+  if (std::exchange(log.verifies, false)) {
+    log.due = true;
+    if (reply.response->skipped) NoteGap(reply.node);
+    return absl::OkStatus();
+  }
   // The page is read again when there is room.
   if (backlog_.IsFull(reply.node)) {
     log.due |= !log.restoring;
@@ -105,9 +111,22 @@ absl::Status Follower::Take(const Mailbox::Reply& reply) {
       std::exchange(cursor_.logs[reply.node], {ReadFrom::Kind::kPosition, response.next});
   const bool late = started_ && from.kind == ReadFrom::Kind::kEnd;
   cursor_.late_start |= late;
-  needs_snapshot_ |= response.skipped && cursor_.ahead_of_quorum;
-  if (late || response.skipped) AddUnlogged({.node = reply.node}, {options_.tokens});
+  if (response.skipped) {
+    NoteGap(reply.node);
+  } else if (late) {
+    AddUnlogged({.node = reply.node}, {options_.tokens});
+  }
+  if (const auto further = cursor_.read_to.find(reply.node);
+      further != cursor_.read_to.end() &&
+      (!log.more || response.next.offset >= further->second.offset))
+    cursor_.read_to.erase(further);
   return TakeEntries(reply.node, response);
+}
+
+void Follower::NoteGap(const ring::NodeId& node) {
+  needs_snapshot_ |= cursor_.ahead_of_quorum;
+  cursor_.read_to.erase(node);
+  AddUnlogged({.node = node}, {options_.tokens});
 }
 
 absl::Status Follower::TakeEntries(const ring::NodeId& node, const PollResponse& response) {
@@ -261,10 +280,13 @@ void Follower::SendPolls() {
     const bool waits = backlog_.IsFull(node) || log.wall_micros > oldest;
     if (waits && IsReadable(node)) continue;
     log.due = false;
+    const ReadFrom from = log.verifies
+                              ? ReadFrom{ReadFrom::Kind::kPosition, cursor_.read_to.at(node)}
+                              : cursor_.logs[node];
     log.serial = hub_.Poll(node, {.stream = mailbox_.id,
                                   .table = options_.table,
                                   .tokens = options_.tokens,
-                                  .from = cursor_.logs[node],
+                                  .from = from,
                                   .ring_epoch = cursor_.ring_epoch});
   }
 }
@@ -384,8 +406,14 @@ Cursor Follower::MakeCursor() const {
   Cursor cursor = cursor_;
   cursor.has_provisional = MayBeUndone();
   if (hub_.context().faults.Has("cursor_passes_backlog")) return cursor;
-  for (auto& [node, from] : cursor.logs)
-    from.position = backlog_.FirstOf(node).value_or(from.position);
+  std::erase_if(cursor.read_to, [this](const auto& of) { return !logs_.contains(of.first); });
+  for (auto& [node, from] : cursor.logs) {
+    const std::optional<storage::ChangePosition> undelivered = backlog_.FirstOf(node);
+    if (!undelivered.has_value()) continue;
+    if (state_->transition().format_level >= Cursor::kReadToLevel)
+      cursor.read_to.try_emplace(node, from.position);
+    from.position = *undelivered;
+  }
   return cursor;
 }
 

@@ -69,6 +69,7 @@ class Follower {
     bool due = true;
     bool more = false;
     bool restoring = false;
+    bool verifies = false;  // Its next poll only checks that it still reaches Cursor::read_to.
     // Polls up to this serial may have missed a write that was delivered without a quorum of reports.
     std::optional<uint64_t> lags_until = 0;
     // Polls up to this serial were sent before the last PollAll. It is empty once a later one has reached the end.
@@ -86,6 +87,7 @@ class Follower {
   void Follow(const ring::NodeId& node);
   absl::Status Take(const Mailbox::Reply& reply);
   absl::Status TakeEntries(const ring::NodeId& node, const PollResponse& response);
+  void NoteGap(const ring::NodeId& node);
   void AddUnlogged(const Origin& origin, const TokenSet& tokens);
   bool IsReading(const ring::NodeId& node) const;
   bool IsHeldBack(const ring::NodeId& node) const;

@@ -57,6 +57,22 @@ class WatchStory : public RingStory {
     EXPECT_EQ(Propose(cluster::Leave{.node = IdOf(n), .in_turn = true}), absl::OkStatus());
     EXPECT_TRUE(Rests());
   }
+  std::vector<year::DirectoryCopy> CopyAll() {
+    std::vector<year::DirectoryCopy> copies;
+    for (const int n : cluster().InUse())
+      copies.push_back(
+          year::CopyDirectory(cluster().machine(n).files().image(), cluster().DataDirectory(n)));
+    return copies;
+  }
+  void RestartAll(const std::vector<year::DirectoryCopy>& copies) {
+    for (const int n : cluster().InUse()) {
+      cluster().Kill(n);
+      year::ReplaceDirectory(cluster().machine(n).files().image(), cluster().DataDirectory(n),
+                             copies[n]);
+    }
+    for (const int n : cluster().InUse()) cluster().Boot(n);
+    Pass(absl::Seconds(30));
+  }
   size_t Copied() {
     Pass(absl::Seconds(3));
     return consumer.Rows().size();
@@ -294,26 +310,41 @@ TEST(WatchTest, ARollbackOfAllNodesUndoesAWriteThatOneLogHadReported) {
     if (older_poll_returns) delay_polls(absl::ZeroDuration(), absl::Milliseconds(400));
     story.Insert(0, 1);
     story.Pass(absl::Milliseconds(100));
-    std::vector<year::DirectoryCopy> copies;
-    copies.reserve(2);
-    for (const int n : {0, 1})
-      copies.push_back(
-          year::CopyDirectory(cluster.machine(n).files().image(), cluster.DataDirectory(n)));
+    const std::vector<year::DirectoryCopy> copies = story.CopyAll();
     delay_polls(absl::InfiniteDuration(), absl::InfiniteDuration());
     story.Insert(1, 1);
     story.Pass(absl::Seconds(1));
     ASSERT_EQ(story.consumer.Rows().size(), 2U);
     story.consumer.Disconnect();
     cluster.network().SetFilter(nullptr);
-    for (const int n : {0, 1}) {
-      cluster.Kill(n);
-      year::ReplaceDirectory(cluster.machine(n).files().image(), cluster.DataDirectory(n),
-                             copies[n]);
-    }
-    for (const int n : {0, 1}) cluster.Boot(n);
-    story.Pass(absl::Seconds(30));
+    story.RestartAll(copies);
     EXPECT_EQ(story.Resume(), absl::OkStatus());
     EXPECT_EQ(story.Copied(), 1U) << older_poll_returns;
+  }
+}
+
+// The first write waits for a second report, and holds the position in node 0's log back.
+TEST(WatchTest, ARollbackOfAllNodesIsNoticedIfTheCursorLagsBehindADeliveredWrite) {
+  for (const bool rolled_back : {true, false}) {
+    WatchStory story(2, 2);
+    SimCluster& cluster = story.cluster();
+    const std::vector<year::DirectoryCopy> copies = story.CopyAll();
+    cluster.network().SetFilter([](const rpc::SimNetwork::Sent& sent) {
+      return sent.verb == rpc::Verb::kWrite ? absl::Seconds(1) : absl::ZeroDuration();
+    });
+    story.Run("INSERT INTO t.w (p, c) VALUES (1, 0)", RingStory::Level::kOne);
+    cluster.network().SetFilter(nullptr);
+    story.consumer.on_cursor = [&story] {
+      if (!story.consumer.Rows().empty()) story.consumer.Disconnect();
+    };
+    story.Insert(2, 1);
+    story.Pass(absl::Seconds(3));
+    story.consumer.on_cursor = nullptr;
+    ASSERT_EQ(story.consumer.Rows().size(), 1U);
+    story.RestartAll(rolled_back ? copies : story.CopyAll());
+    EXPECT_EQ(story.Resume().code(),
+              rolled_back ? absl::StatusCode::kOutOfRange : absl::StatusCode::kOk);
+    if (!rolled_back) EXPECT_EQ(story.Changes(), "insert 2 0 - -, insert 1 0 - -, insert 2 0 - -");
   }
 }
 
