@@ -29,9 +29,11 @@ int64_t SecondsOf(data::Timestamp timestamp) {
   return timestamp >= kYear2200 ? kEarliest : timestamp / kMicrosPerSecond;
 }
 
-bool LeadsLocalTime(data::Timestamp timestamp, int64_t local_seconds) {
+bool LeadsLocalTime(data::Timestamp timestamp, int64_t local_seconds,
+                    int64_t floor_seconds = kEarliest) {
   const int64_t seconds = timestamp / kMicrosPerSecond;
-  return local_seconds <= seconds - kLeadSecondsMin && local_seconds >= seconds - kLeadSecondsMax;
+  return local_seconds <= seconds - kLeadSecondsMin &&
+         std::max(local_seconds, floor_seconds) >= seconds - kLeadSecondsMax;
 }
 
 data::Timestamp Clamped(absl::int128 value) {
@@ -86,12 +88,13 @@ int64_t OldestSecondsOf(std::string_view mutation) {
   return oldest;
 }
 
-bool RenewDeletions(int64_t before_seconds, int64_t now_seconds, data::Partition* update) {
+bool RenewDeletions(int64_t before_seconds, int64_t now_seconds, data::Partition* update,
+                    int64_t floor_seconds) {
   bool renewed = false;
   const auto renew = [&](data::Timestamp timestamp, int64_t* seconds) {
     if (timestamp == data::kNoTimestamp) return;
     const int64_t given = *seconds;
-    if (LeadsLocalTime(timestamp, given)) *seconds = timestamp / kMicrosPerSecond;
+    if (LeadsLocalTime(timestamp, given, floor_seconds)) *seconds = timestamp / kMicrosPerSecond;
     if (*seconds < std::min(before_seconds, now_seconds)) *seconds = now_seconds;
     renewed |= *seconds != given;
   };

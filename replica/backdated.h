@@ -30,8 +30,10 @@ int64_t OldestSecondsOf(std::string_view mutation);
 // seen all that it shadows. Returns false if nothing has changed.
 //
 // A deletion from before `before_seconds` would count as repaired, although the latest pass has not seen
-// it. It gets `now_seconds`. One whose timestamp is up to a day ahead of its local time gets that time.
-bool RenewDeletions(int64_t before_seconds, int64_t now_seconds, data::Partition* update);
+// it. It gets `now_seconds`. One whose timestamp is ahead of its local time gets that timestamp, unless it is over a day ahead of
+// `floor_seconds` too. The floor is a time that this node has reached, so clocks that are set back do not lower it.
+bool RenewDeletions(int64_t before_seconds, int64_t now_seconds, data::Partition* update,
+                    int64_t floor_seconds = std::numeric_limits<int64_t>::min());
 
 // A Bloom filter of 63 bits that holds one row. The rows of a batch share their timestamp, and often their token.
 int64_t FilterOfRow(data::Token token, std::string_view clustering);

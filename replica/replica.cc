@@ -106,7 +106,8 @@ base::Task<absl::Status> Replica::ApplyRenewed(const Write& write, Request reque
     const std::pair times(pass, deps_.repair->PassClock(write.table));
     if (checked == times) co_return CheckKnowsViews(write.table, request);
     THOLOS_CO_ASSIGN_OR_RETURN(data::Mutation mutation, data::DecodeMutation(write.mutation()));
-    const auto arrival = ArrivalOf(mutation.update, MarksOf(write.table).floor_seconds);
+    const int64_t floor_seconds = MarksOf(write.table).floor_seconds;
+    const auto arrival = ArrivalOf(mutation.update, floor_seconds);
     if (arrival.has_value() && !options_.faults.Has("arrivals_forgotten"))
       THOLOS_CO_RETURN_IF_ERROR(co_await deps_.repair->RecordArrival(write.table, *arrival));
     // A read repair has no timestamp in its trailer. It copies tombstones that a pass may have seen.
@@ -115,8 +116,8 @@ base::Task<absl::Status> Replica::ApplyRenewed(const Write& write, Request reque
     const int64_t unseen_before = request.late ? pass
                                   : is_new     ? pass - deps_.repair->lag_seconds()
                                                : 0;
-    const bool renewed =
-        RenewDeletions(unseen_before, std::max(pass, deps_.clock.WallSeconds()), &mutation.update);
+    const bool renewed = RenewDeletions(unseen_before, std::max(pass, deps_.clock.WallSeconds()),
+                                        &mutation.update, floor_seconds);
     if (!renewed && checked.has_value()) co_return CheckKnowsViews(write.table, request);
     std::string encoded = renewed ? data::EncodeMutation(mutation) : std::string(write.mutation());
     // The ring may have changed while the arrival was recorded.

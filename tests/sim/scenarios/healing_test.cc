@@ -219,6 +219,29 @@ TEST(Healing, ARowStaysDeletedAfterAPassWithClocksThatWereBehind) {
   EXPECT_TRUE(returns(true, {"clock_starts_ignored"}));
 }
 
+// By its local time the tombstone could be purged after the next pass, which is too close to the write to prove anything.
+TEST(Healing, ARowStaysDeletedIfClocksWereFarBehindTheTimestampOfItsDeletion) {
+  HealingStory story(/*seed=*/15);
+  ASSERT_TRUE(story.Create());
+  story.Insert(1, 1, kAll);
+  const uint64_t written = story.Numbers(0, "SELECT writetime(v) FROM t.rows").at(0);
+  story.simulation().RunFor(absl::Seconds(2));
+  const year::DirectoryCopy copy = story.Copy(2);
+  story.StepClocks(-absl::Hours(1200));
+  ASSERT_TRUE(
+      story
+          .Run(0, base::StrCat("DELETE FROM t.rows USING TIMESTAMP ", written + 1, " WHERE p = 1"),
+               kAll)
+          .ok());
+  story.StepClocks(absl::Hours(1200));
+  story.simulation().RunFor(absl::Seconds(20));
+  ASSERT_TRUE(story.Repair(0).ok());
+  for (const int n : {0, 1}) story.CompactedBytes(n);
+  ASSERT_TRUE(story.RollBack(2, copy));
+  story.simulation().RunFor(absl::Minutes(1));
+  EXPECT_THAT(story.Numbers(2, "SELECT p FROM t.rows"), testing::IsEmpty());
+}
+
 TEST(Healing, ARowStaysDeletedWhenAnotherOfItsBatchReachesTheRestoringNode) {
   HealingStory story(/*seed=*/30);
   ASSERT_TRUE(story.Create());
