@@ -4,6 +4,7 @@ tholos_module(repair
     proofs.cc
     relay.cc
     groups.cc
+    initiator.cc
     jobs.cc
     ledger.cc
     loss_detector.cc
@@ -20,7 +21,7 @@ tholos_module(repair
     sketch.cc
     stale.cc
     trusted_clock.cc
-  SEEDED ledger.cc loss_detector.cc participant.cc pass.cc scheduler.cc scrubber.cc
+  SEEDED initiator.cc ledger.cc loss_detector.cc participant.cc pass.cc scheduler.cc scrubber.cc
   DEPS base data sstable ring rpc storage gossip replica coordinator cluster
   TESTS
     trusted_clock_test.cc

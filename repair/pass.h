@@ -53,6 +53,9 @@ class Initiator {
   base::Task<absl::StatusOr<Reply>> Ask(ring::NodeId node, Step step, Totals* totals);
   base::Task<absl::StatusOr<std::string>> Call(ring::NodeId node, rpc::Verb verb, std::string body,
                                                absl::Duration time, Totals* totals);
+  // pass.cc. `table` and `group` outlive the call.
+  base::Task<absl::Status> RunPass(const data::TableSchema& table, Care care, const Group& group,
+                                   ring::ReplicaSet replicas, Step begin, Totals* totals);
   // relay.cc. Each of `pushes` is for one replica, and the replies come in any order.
   base::Task<absl::StatusOr<std::vector<Reply>>> PushAll(std::vector<Push> pushes, Totals* totals);
   base::Task<absl::Status> PushOne(Push push, std::vector<Reply>* replies, Totals* totals);
