@@ -1,6 +1,7 @@
 // Damage of the tables that a node keeps for itself (system_schema.h).
 #include "base/sim/test_world.h"
 #include "base/strings.h"
+#include "coordinator/count/incarnation.h"
 #include "coordinator/system_schema.h"
 #include "coordinator/timestamp_ceiling.h"
 #include "coordinator/truncations.h"
@@ -24,6 +25,7 @@ class OwnTablesTest : public testing::Test {
       const storage::EngineDeps deps{world_.clock(), world_.random(), world_.executor(),
                                      world_.files(), metrics_,        world_.log()};
       auto opened = co_await storage::Engine::Open({.directory = "/data",
+                                                    .commitlog_sync = sync_,
                                                     .commitlog_segment_bytes = 1 << 20,
                                                     .mutation_bytes_max = 512 << 10},
                                                    deps, schema_);
@@ -60,6 +62,7 @@ class OwnTablesTest : public testing::Test {
   base::Metrics metrics_;
   data::Schema::Ptr schema_ =
       std::make_shared<const data::Schema>(WithSystemTables(data::Schema()));
+  storage::CommitLogSync sync_ = storage::CommitLogSync::kBatch;
   storage::Engine* engine_ = nullptr;
 };
 
@@ -105,6 +108,21 @@ TEST_F(OwnTablesTest, ADamagedClockIsMadeAnew) {
   const auto third = world_.Run(LiveOnce(&world_, engine_));
   ASSERT_TRUE(third.ok()) << third.status();
   EXPECT_GT(third->first, second->covered);
+}
+
+TEST_F(OwnTablesTest, ACounterCutSurvivesAPowerFailureWithPeriodicSync) {
+  sync_ = storage::CommitLogSync::kPeriodic;
+  const base::SeededBugs faults;
+  for (data::Timestamp cut = 0; cut < 20; ++cut) {
+    OpenEngine();
+    CounterIncarnation incarnation({world_.clock(), *engine_, ring::NodeId(), faults},
+                                   base::RandomStream(1));
+    ASSERT_EQ(world_.Run(incarnation.Load()), absl::OkStatus());
+    ASSERT_EQ(incarnation.cut(), cut);
+    ASSERT_EQ(world_.Run(incarnation.RaiseCut(cut + 1, base::Deadline::Infinite())),
+              absl::OkStatus());
+    world_.PowerLossAndBoot();
+  }
 }
 
 // The disk does not give a block, or the whole file: what is there may be whole.

@@ -6,6 +6,7 @@
 #include "base/status_macros.h"
 #include "coordinator/system_schema.h"
 #include "data/types/data_type.h"
+#include "storage/upkeep.h"
 
 namespace tholos::coordinator {
 namespace {
@@ -77,6 +78,9 @@ base::Task<absl::Status> CounterIncarnation::RaiseCut(data::Timestamp cut,
   if (cut <= stored_cut_) co_return absl::OkStatus();
   // The row's timestamp is the cut, so the largest one stays on disk.
   THOLOS_CO_RETURN_IF_ERROR(co_await table_.Put({kCutKey, data::EncodeBigint(cut), cut}, deadline));
+  // With periodic syncs a fold could outlast its cut, and would then hide all increments under the earlier one.
+  if (auto* upkeep = dynamic_cast<storage::Upkeep*>(&deps_.engine))
+    THOLOS_CO_RETURN_IF_ERROR(co_await upkeep->SyncLogs());
   stored_cut_ = cut;
   co_return absl::OkStatus();
 }
