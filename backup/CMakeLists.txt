@@ -4,6 +4,7 @@ tholos_module(backup
     bulk_load.cc
     choice.cc
     clock_guard.cc
+    clock_jumps.cc
     context.cc
     coverage.cc
     create.cc

@@ -170,8 +170,7 @@ absl::StatusOr<Service::JobPtr> Service::StartSnapshot(base::Uuid id,
                                                        std::vector<std::string> names,
                                                        std::string name, absl::Duration ttl) {
   THOLOS_RETURN_IF_ERROR(CheckSnapshotName(name));
-  const int64_t expires =
-      ttl == absl::ZeroDuration() ? 0 : context_->NowMicros() + absl::ToInt64Microseconds(ttl);
+  const int64_t expires = ttl == absl::ZeroDuration() ? 0 : snapshots().ExpiryAfter(ttl);
   return StartJob(id, "snapshot", [=, this](Job& job) {
     return SnapshotCluster(*context_, worker_.peers(), job, names, name, expires);
   });

@@ -127,8 +127,11 @@ Task<void> Snapshots::OnNoSnapshot(data::TableSchema table) {
 }
 
 int64_t Snapshots::ExpiryOf(const SnapshotNote& note) const {
-  if (!note.automatic) return note.expires_micros;
-  return note.created_micros + absl::ToInt64Microseconds(context_.options.auto_snapshot_ttl);
+  const int64_t expiry =
+      note.automatic
+          ? note.created_micros + absl::ToInt64Microseconds(context_.options.auto_snapshot_ttl)
+          : note.expires_micros;
+  return expiry == 0 ? 0 : expiry + jumps_.GainedMicrosSince(note.created_micros);
 }
 
 // Taking, finding and removing -------------------------------------------------------------------
@@ -330,8 +333,7 @@ Task<bool> Snapshots::IsSpaceShort() {
       std::cmp_less(space.free, context_.options.free_bytes_min);
 }
 
-Task<absl::Status> Snapshots::RemoveExpired() {
-  const int64_t now = context_.NowMicros();
+Task<absl::Status> Snapshots::RemoveExpired(int64_t now) {
   const auto keep_until = [this](int64_t micros) {
     next_scan_micros_ = std::min(next_scan_micros_, micros);
   };
@@ -381,9 +383,10 @@ Task<absl::Status> Snapshots::RemoveExpired() {
 // The first pause lets gossip check the clock.
 Task<void> Snapshots::Run() {
   while (co_await context_.Sleep(kJanitorInterval)) {
-    const bool due = context_.NowMicros() >= next_scan_micros_;
+    const int64_t now = context_.NowMicros();
+    const bool due = jumps_.Observe(now, context_.clock.Now()) || now >= next_scan_micros_;
     if (!due && !(has_automatic_ && co_await IsSpaceShort())) continue;
-    const absl::Status removed = co_await RemoveExpired();
+    const absl::Status removed = co_await RemoveExpired(now);
     context_.WarnIfFailed("remove expired snapshots", removed);
     if (!removed.ok()) next_scan_micros_ = 0;
   }

@@ -13,6 +13,7 @@
 #include <string>
 #include <vector>
 
+#include "backup/clock_jumps.h"
 #include "backup/context.h"
 #include "backup/manifest.h"
 #include "storage/manifest.h"
@@ -69,7 +70,8 @@ inline constexpr std::string_view kReplacedPrefix = "auto-replaced-";
 
 class Snapshots final : public storage::SnapshotKeeper {
  public:
-  explicit Snapshots(Context& context) : context_(context) {}
+  explicit Snapshots(Context& context)
+      : context_(context), jumps_(context.NowMicros(), context.clock.Now()) {}
 
   Note BeginNote(const data::TableSchema& table, bool automatic) override;
   std::string LastSnapshotName(const data::TableSchema& table, const data::Schema& next) override;
@@ -87,7 +89,11 @@ class Snapshots final : public storage::SnapshotKeeper {
   Task<absl::StatusOr<std::vector<LocalSnapshot>>> List(
       std::vector<LocalSnapshot>* unreadable = nullptr);
   Task<absl::Status> Remove(LocalSnapshot snapshot);
-  // Returns 0 if the snapshot stays.
+  // The expiry of a new snapshot, by the clock that will remove it.
+  int64_t ExpiryAfter(absl::Duration kept) const {
+    return context_.NowMicros() + absl::ToInt64Microseconds(kept);
+  }
+  // Returns 0 if the snapshot stays. The expiry moves with a clock that jumps ahead.
   int64_t ExpiryOf(const SnapshotNote& note) const;
   // A job uses the snapshot, so it neither expires nor gives way for a while.
   void Touch(const std::string& name);
@@ -110,10 +116,12 @@ class Snapshots final : public storage::SnapshotKeeper {
                                            std::string name);
   Task<absl::StatusOr<std::vector<Copy>>> EmptyCopies();
   Task<void> NoteMissing(data::TableId table, SnapshotNote note);
-  Task<absl::Status> RemoveExpired();
+  // `now` is the time in microseconds that `jumps_` has seen last.
+  Task<absl::Status> RemoveExpired(int64_t now);
   Task<bool> IsSpaceShort();
 
   Context& context_;
+  ClockJumps jumps_;
   std::map<std::string, base::MonotonicTime> used_;
   int64_t next_scan_micros_ = 0;
   bool has_automatic_ = false;

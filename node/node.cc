@@ -429,8 +429,8 @@ std::vector<cluster::RepairNotice> NodeImpl::PeerNotices() const {
 base::Task<absl::Status> NodeImpl::TakeExpiringSnapshot(data::TableId table, std::string name,
                                                         absl::Duration kept) {
   if (backup_ == nullptr) co_return (co_await engine_->Snapshot(table, std::move(name))).status();
-  co_return co_await backup_->snapshots().Take(
-      table, std::move(name), deps_.clock.WallMicros() + absl::ToInt64Microseconds(kept));
+  co_return co_await backup_->snapshots().Take(table, std::move(name),
+                                               backup_->snapshots().ExpiryAfter(kept));
 }
 
 base::Task<absl::Status> NodeImpl::OpenBackups() {

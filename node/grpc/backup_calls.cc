@@ -120,7 +120,7 @@ base::Task<absl::Status> RunSnapshot(Node& node, const v1::SnapshotRequest& requ
                              co_await node.engine().Snapshot(table.id, request.name()));
   if (request.ttl_seconds() > 0) {
     const int64_t expiry =
-        base::Loop::Current().clock().WallMicros() + (request.ttl_seconds() * int64_t{1'000'000});
+        node.backup().snapshots().ExpiryAfter(absl::Seconds(request.ttl_seconds()));
     THOLOS_CO_RETURN_IF_ERROR(
         co_await node.backup().snapshots().SetExpiry(table, request.name(), expiry));
   }

@@ -154,6 +154,8 @@ TEST(LastCopy, ALaterDropHasASnapshotForSevenDaysToo) {
     story.simulation().RunFor(absl::Minutes(2));
     EXPECT_THAT(story.Numbers(2, "SELECT p FROM t.rows"), testing::IsEmpty());
     story.StepClocks(absl::Hours(7 * 24) - absl::Minutes(10));
+    story.Kill(2);  // Only after a restart do the steps count as the age of a snapshot.
+    ASSERT_TRUE(story.Boot(2));
     story.simulation().RunFor(absl::Minutes(5));
     EXPECT_EQ(story.Snapshots(2), 1) << removed;
   }

@@ -23,6 +23,9 @@ class UndropTest : public ::testing::Test {
     return story_.Finish(story_.Begin(
         0, [&](backup::Service& service) { return service.StartSnapshot(id, {"t"}, name, ttl); }));
   }
+  void StepClocks(absl::Duration step) {
+    for (const int n : story_.cluster().InUse()) story_.cluster().wall_clocks().Step(n, step);
+  }
   // All processes stand still meanwhile.
   void Leap(absl::Duration time) {
     for (const int n : story_.cluster().InUse()) story_.cluster().machine(n).Freeze();
@@ -227,6 +230,46 @@ TEST_F(UndropTest, ATruncatedTableIsNotMergedIntoAnotherOfItsName) {
   story_.Run("DROP TABLE t.rows");
   story_.Run("CREATE TABLE t.rows (k int PRIMARY KEY, v int)");
   EXPECT_THAT(Undrop().status.ToString(), ::testing::HasSubstr("Choose --replace"));
+}
+
+TEST_F(UndropTest, AJumpOfAllClocksDoesNotAgeASnapshot) {
+  story_.CreateRows(3);
+  story_.Insert(0, 10);
+  ExpectOk(SnapshotAll("before", absl::Hours(24)));
+  story_.Run("TRUNCATE t.rows");
+  StepClocks(absl::Hours(1200));
+  story_.Pass(absl::Minutes(1));
+  ExpectOk(SnapshotAll("after", absl::Hours(24)));
+  Leap(absl::Hours(23));
+  EXPECT_EQ(SnapshotsOf(0).size(), 3);
+  Leap(absl::Hours(2));
+  EXPECT_EQ(SnapshotsOf(0).size(), 0);
+}
+
+TEST_F(UndropTest, BringsBackATableThatWasDroppedWhileAllClocksWereBehind) {
+  story_.CreateRows(3);
+  story_.Insert(0, 10);
+  StepClocks(-absl::Hours(1200));
+  story_.Pass(absl::Minutes(1));
+  story_.Run("DROP TABLE t.rows");
+  StepClocks(absl::Hours(1200));
+  story_.Pass(absl::Minutes(1));
+  ExpectOk(Undrop());
+  EXPECT_EQ(story_.Totals(), "10,10");
+}
+
+TEST_F(UndropTest, ASnapshotExpiresOnTimeAfterTheClocksHaveJumpedBackAndForth) {
+  story_.CreateRows(3);
+  story_.Insert(0, 10);
+  story_.Run("DROP TABLE t.rows");
+  for (int step = 0; step < 140; ++step) {
+    StepClocks(absl::Hours(step % 2 == 0 ? 1200 : -1200));
+    story_.Pass(absl::Seconds(6));
+  }
+  Leap(absl::Hours(23));
+  EXPECT_EQ(SnapshotsOf(0).size(), 1);
+  Leap(absl::Hours(2));
+  EXPECT_EQ(SnapshotsOf(0).size(), 0);
 }
 
 TEST_F(UndropTest, ASnapshotDoesNotExpireWhileItIsRestored) {
