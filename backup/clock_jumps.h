@@ -1,4 +1,4 @@
-// ClockJumps: remembers where the wall clock has jumped ahead, so that the jumps do not count as the age of a snapshot.
+// ClockJumps: remembers where the wall clock has jumped, so that the jumps do not count as the age of a snapshot.
 //
 // It makes no difference whether the clock was wrong before a jump or after it. A restart forgets all jumps.
 #pragma once

@@ -28,6 +28,20 @@ absl::Status CheckSnapshotName(const std::string& name) {
   return storage::CheckFileName(name, "a snapshot");
 }
 
+// All nodes get the expiry from this node's clock. After a step, gossip must first tell whether that clock is wrong.
+Task<absl::Status> SnapshotWithTtl(Context& context, const Snapshots& snapshots, Peers& peers,
+                                   Job& job, std::vector<std::string> names, std::string name,
+                                   absl::Duration ttl) {
+  const bool expires = ttl != absl::ZeroDuration();
+  if (expires && context.clock_guard.InDoubt()) {
+    job.phase = "waiting, because the clock has just jumped";
+    if (!co_await context.Sleep(ClockGuard::kDoubt))
+      co_return absl::UnavailableError("the node is stopping");
+  }
+  co_return co_await SnapshotCluster(context, peers, job, std::move(names), std::move(name),
+                                     expires ? snapshots.ExpiryAfter(ttl) : 0);
+}
+
 }  // namespace
 
 Service::Service(std::unique_ptr<Context> context)
@@ -170,9 +184,8 @@ absl::StatusOr<Service::JobPtr> Service::StartSnapshot(base::Uuid id,
                                                        std::vector<std::string> names,
                                                        std::string name, absl::Duration ttl) {
   THOLOS_RETURN_IF_ERROR(CheckSnapshotName(name));
-  const int64_t expires = ttl == absl::ZeroDuration() ? 0 : snapshots().ExpiryAfter(ttl);
   return StartJob(id, "snapshot", [=, this](Job& job) {
-    return SnapshotCluster(*context_, worker_.peers(), job, names, name, expires);
+    return SnapshotWithTtl(*context_, snapshots_, worker_.peers(), job, names, name, ttl);
   });
 }
 

@@ -10,6 +10,8 @@ class UndropTest : public ::testing::Test {
  protected:
   using Request = backup::RestoreRequest;
 
+  explicit UndropTest(uint64_t seed = 3) : story_(stores_, 3, seed) {}
+
   BackupStory::Outcome Undrop(Request request = {.names = {"t.rows"}}) {
     request.from = Request::From::kSnapshots;
     return story_.RestoreTables(std::move(request));
@@ -35,7 +37,13 @@ class UndropTest : public ::testing::Test {
   }
 
   backup::MemoryStores stores_{1};
-  BackupStory story_{stores_, 3};
+  BackupStory story_;
+};
+
+// With this seed the nodes have a clock_skew_max (sim_cluster.cc).
+class UndropWithSkewLimitTest : public UndropTest {
+ protected:
+  UndropWithSkewLimitTest() : UndropTest(/*seed=*/5) {}
 };
 
 TEST_F(UndropTest, DoesNotSkipATableWhoseCopiesAreAllDamaged) {
@@ -237,6 +245,8 @@ TEST_F(UndropTest, AJumpOfAllClocksDoesNotAgeASnapshot) {
   story_.Insert(0, 10);
   ExpectOk(SnapshotAll("before", absl::Hours(24)));
   story_.Run("TRUNCATE t.rows");
+  StepClocks(-absl::Minutes(5));
+  story_.Pass(absl::Minutes(1));
   StepClocks(absl::Hours(1200));
   story_.Pass(absl::Minutes(1));
   ExpectOk(SnapshotAll("after", absl::Hours(24)));
@@ -244,6 +254,17 @@ TEST_F(UndropTest, AJumpOfAllClocksDoesNotAgeASnapshot) {
   EXPECT_EQ(SnapshotsOf(0).size(), 3);
   Leap(absl::Hours(2));
   EXPECT_EQ(SnapshotsOf(0).size(), 0);
+}
+
+TEST_F(UndropWithSkewLimitTest, ASnapshotKeepsItsTtlIfTheCoordinatorHasJustFallenBehind) {
+  story_.CreateRows(3);
+  story_.Insert(0, 10);
+  story_.cluster().wall_clocks().Step(0, -absl::Hours(1200));
+  ExpectOk(SnapshotAll("day", absl::Hours(24)));
+  Leap(absl::Hours(23));
+  EXPECT_EQ(SnapshotsOf(1).size(), 1);
+  Leap(absl::Hours(2));
+  EXPECT_EQ(SnapshotsOf(1).size(), 0);
 }
 
 TEST_F(UndropTest, BringsBackATableThatWasDroppedWhileAllClocksWereBehind) {
