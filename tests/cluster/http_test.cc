@@ -81,6 +81,10 @@ TEST(Http, HasEveryMetricOfTheDashboardAndTheAlerts) {
       {"--shards", "2", "--set", "certificates=" + tls, "--set", "client_tls=off"});
   cluster.StartAll();
   ASSERT_TRUE(cluster.WaitUp(1));
+  // The drivers' port opens after the gRPC port, and brings its metrics with it.
+  ASSERT_TRUE(Eventually(absl::Seconds(20), [&] {
+    return Get(cluster.address(0), "/readyz").starts_with("HTTP/1.1 200 OK\r\n");
+  }));
   const std::string page = Get(cluster.address(0), "/metrics");
   ASSERT_THAT(page, HasSubstr("Content-Type: text/plain; version=0.0.4; charset=utf-8\r\n"));
   std::set<std::string> names;
