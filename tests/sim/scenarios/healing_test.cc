@@ -157,6 +157,8 @@ TEST(Healing, RestoringResumesAfterARestartAndItsSnapshotExpires) {
   EXPECT_THAT(story.Numbers(2, "SELECT p FROM t.rows"), testing::ElementsAre(2));
   EXPECT_EQ(story.Snapshots(2), 1);
   for (const int n : {0, 1, 2}) story.cluster().wall_clocks().Step(n, absl::Hours(8 * 24));
+  story.Kill(2);  // Only after a restart does the step count as the age of a snapshot.
+  ASSERT_TRUE(story.Boot(2));
   story.simulation().RunFor(absl::Minutes(5));
   EXPECT_EQ(story.Snapshots(2), 0);
 }
