@@ -28,6 +28,16 @@ template <typename Signature>
   return reinterpret_cast<Signature*>(function);
 }
 
+// The library evaluates a condition under the lock, on any thread.
+auto UnderLock(absl::Mutex* mutex, const absl::Condition& condition) {
+  return [mutex, &condition] {
+    __tsan_acquire(mutex);
+    const bool holds = condition.Eval();
+    __tsan_release(mutex);
+    return holds;
+  };
+}
+
 }  // namespace
 
 void absl::Mutex::Lock() ABSL_NO_THREAD_SAFETY_ANALYSIS {
@@ -43,23 +53,37 @@ bool absl::Mutex::TryLock() ABSL_NO_THREAD_SAFETY_ANALYSIS {
   return locked;
 }
 
-void absl::Mutex::LockWhen(const Condition& cond) ABSL_NO_THREAD_SAFETY_ANALYSIS {
-  static const auto replaced = ReplacedFunction<void(Mutex*, const Condition&)>();
-  // The library evaluates a condition under the lock, on any thread.
-  const auto under_lock = [&] {
-    __tsan_acquire(this);
-    const bool holds = cond.Eval();
-    __tsan_release(this);
-    return holds;
-  };
-  replaced(this, Condition(&under_lock));
-  __tsan_acquire(this);
-}
-
 void absl::Mutex::Unlock() ABSL_NO_THREAD_SAFETY_ANALYSIS {
   static const auto replaced = ReplacedFunction<void(Mutex*)>();
   __tsan_release(this);
   replaced(this);
+}
+
+// From this release on, the public functions that wait are inline, and call these.
+#if ABSL_LTS_RELEASE_VERSION >= 20240116
+bool absl::Mutex::LockWhenCommon(const Condition& cond, synchronization_internal::KernelTimeout t,
+                                 bool write) {
+  static const auto replaced =
+      ReplacedFunction<bool(Mutex*, const Condition&, decltype(t), bool)>();
+  const auto under_lock = UnderLock(this, cond);
+  const bool holds = replaced(this, Condition(&under_lock), t, write);
+  __tsan_acquire(this);
+  return holds;
+}
+
+bool absl::CondVar::WaitCommon(Mutex* mutex, synchronization_internal::KernelTimeout t) {
+  static const auto replaced = ReplacedFunction<bool(CondVar*, Mutex*, decltype(t))>();
+  __tsan_release(mutex);
+  const bool timed_out = replaced(this, mutex, t);
+  __tsan_acquire(mutex);
+  return timed_out;
+}
+#else
+void absl::Mutex::LockWhen(const Condition& cond) ABSL_NO_THREAD_SAFETY_ANALYSIS {
+  static const auto replaced = ReplacedFunction<void(Mutex*, const Condition&)>();
+  const auto under_lock = UnderLock(this, cond);
+  replaced(this, Condition(&under_lock));
+  __tsan_acquire(this);
 }
 
 void absl::CondVar::Wait(Mutex* mu) {
@@ -76,6 +100,7 @@ bool absl::CondVar::WaitWithDeadline(Mutex* mu, absl::Time deadline) {
   __tsan_acquire(mu);
   return timed_out;
 }
+#endif
 
 // An operation of a call is started before it completes.
 grpc_call_error grpc_call_start_batch(grpc_call* call, const grpc_op* ops, size_t nops, void* tag,
