@@ -34,13 +34,17 @@ rpc::Verb ReadMessage::verb(bool data) const {
 // Not a coroutine, as Call: each frame costs.
 base::Task<absl::Status> ReplicaClient::Apply(ring::NodeId to, rpc::Verb verb,
                                               replica::WritePtr write, Asking asking) const {
-  if (to == self_) return ApplyHere(std::move(write), std::move(asking));
+  if (to == self_) return ApplyHere(verb, std::move(write), std::move(asking));
   return Ask(to, {verb, write->token, write->body}, std::move(asking));
 }
 
-base::Task<absl::Status> ReplicaClient::ApplyHere(replica::WritePtr write, Asking asking) const {
+base::Task<absl::Status> ReplicaClient::ApplyHere(rpc::Verb verb, replica::WritePtr write,
+                                                  Asking asking) const {
   absl::Status applied =
-      co_await deps_.own.Apply(*write, {.deadline = asking.deadline, .epoch = asking.epoch});
+      co_await deps_.own.Apply(*write, {.deadline = asking.deadline,
+                                        .epoch = asking.epoch,
+                                        .late = verb == rpc::Verb::kReplayWrite,
+                                        .read_repair = verb == rpc::Verb::kRepairWrite});
   if (asking.trace != nullptr)
     asking.trace->Add(applied.ok() ? "mutation applied here" : "mutation failed here");
   co_return applied;

@@ -97,7 +97,7 @@ class ReplicaClient {
                                                        Asking asking) const;
 
  private:
-  base::Task<absl::Status> ApplyHere(replica::WritePtr write, Asking asking) const;
+  base::Task<absl::Status> ApplyHere(rpc::Verb verb, replica::WritePtr write, Asking asking) const;
   // What it answers goes to Note, too.
   base::Task<absl::StatusOr<std::string>> Call(ring::NodeId to, Message message,
                                                Asking asking) const;

@@ -68,23 +68,22 @@ int64_t Ledger::ReconciledUpTo(const data::TableId& table, data::Token first,
   const auto groups = GroupsLocked(*state, schema->keyspace);
   constexpr size_t kHorizonsMax = 1 << 14;
   if (horizons_[table].size() >= kHorizonsMax) horizons_.erase(table);
-  const auto [known, is_new] =
-      horizons_[table].emplace(sstable::TokenInterval{first, last}, kNever);
-  // A horizon in the future comes from clocks that were wrong.
-  const auto unless_future = [this](int64_t horizon) {
-    return horizon != kUnlimited && horizon > context_.NowSeconds() ? kNever : horizon;
-  };
-  if (!is_new) return unless_future(known->second);
-  const TokenSet shared = replica::Common(SharedTokens(*groups, context_.self), {{first, last}});
-  if (shared.empty()) {
-    known->second = kUnlimited;
-  } else if (record != records_.end()) {
-    known->second = HorizonOf(record->second.passes.Span(shared).first);
-    if (const auto held_back = held_horizons_.find(table); held_back != held_horizons_.end())
-      known->second =
-          std::min(known->second, HorizonOf(held_back->second.passes.Span(shared).first));
+  const auto [known, is_new] = horizons_[table].try_emplace({first, last});
+  Horizon& horizon = known->second;
+  if (is_new) {
+    const TokenSet shared = replica::Common(SharedTokens(*groups, context_.self), {{first, last}});
+    if (shared.empty()) {
+      horizon.of_passes = kUnlimited;
+    } else if (record != records_.end()) {
+      int64_t pass = record->second.passes.Span(shared).first;
+      if (const auto held_back = held_horizons_.find(table); held_back != held_horizons_.end())
+        pass = std::min(pass, held_back->second.passes.Span(shared).first);
+      horizon = {HorizonOf(pass), record->second.horizon_limits.Span(shared).first};
+    }
   }
-  return unless_future(known->second);
+  // A horizon in the future comes from clocks that were wrong.
+  if (horizon.of_passes != kUnlimited && horizon.of_passes > context_.NowSeconds()) return kNever;
+  return std::min(horizon.of_passes, horizon.limit);
 }
 
 std::shared_ptr<const std::vector<Group>> Ledger::GroupsLocked(const ring::ClusterState& state,
@@ -269,6 +268,31 @@ base::Task<absl::Status> Ledger::RecordArrival(data::TableId table, replica::Arr
   co_return absl::OkStatus();
 }
 
+base::Task<absl::Status> Ledger::LimitHorizon(data::TableId table, data::Token token,
+                                              int64_t seconds) {
+  const TableRecord& before = Peek(table);
+  int64_t pass = before.passes.At(token);
+  {
+    // After the clocks were set back, the file may still have a pass with a higher time.
+    const base::MutexLock lock(&mutex_);
+    if (const auto saved = held_horizons_.find(table); saved != held_horizons_.end())
+      pass = std::max(pass, saved->second.passes.At(token));
+  }
+  if (seconds >= HorizonOf(pass)) co_return absl::OkStatus();
+  if (seconds < before.horizon_limits.At(token)) {
+    // All tokens and a margin, so that the writes that follow need no save.
+    constexpr int64_t kMarginSeconds = 60;
+    const int64_t limit = std::max(seconds, kNever + kMarginSeconds) - kMarginSeconds;
+    Change(table, [limit](TableRecord& record) {
+      PassTimes& limits = record.horizon_limits;
+      limits.Set(limits.Outside({sstable::TokenInterval::All()}, kNever, limit), limit);
+    });
+    changes_with_limits_ = changes_;
+  }
+  if (changes_saved_ >= changes_with_limits_) co_return absl::OkStatus();
+  co_return co_await Save();
+}
+
 std::string Ledger::Encode(uint32_t version) const {
   const base::MutexLock lock(&mutex_);
   return EncodeRecords({node_, records_}, version);
@@ -316,7 +340,7 @@ base::Task<absl::StatusOr<bool>> Ledger::Load() {
   }
   node_ = records->node;
   is_new_ = !body->has_value() || node_.mark == kLedgerWasDamaged;
-  had_proofs_ = !is_new_ && version == kLedgerVersion;
+  had_proofs_ = !is_new_ && version >= 3;
   for (auto& [table, loaded] : records->tables) {
     loaded.gap.quiet = context_.clock.Now() + context_.options.request_time_max;
     context_.state.NotePass(table, loaded.passes.Span({sstable::TokenInterval::All()}).second);

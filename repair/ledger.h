@@ -66,6 +66,8 @@ class Ledger final : public storage::ReconciledHorizon {
   void HoldHorizon(const data::TableId& table);
   void OpenGap(const data::TableId& table, const Gap& more);
   base::Task<absl::Status> RecordArrival(data::TableId table, replica::Arrival arrival);
+  // Returns when the token's horizon is durably at or before this wall second. It stays there until the next pass.
+  base::Task<absl::Status> LimitHorizon(data::TableId table, data::Token token, int64_t seconds);
   const NodeRecord& node() const { return node_; }
   NodeRecord& ChangeNode() {
     ++changes_;
@@ -108,13 +110,14 @@ class Ledger final : public storage::ReconciledHorizon {
   base::Semaphore saving_{1};
   uint64_t changes_ = 0;
   uint64_t changes_saved_ = 0;
+  uint64_t changes_with_limits_ = 0;  // A save of so many has all that LimitHorizon has changed.
   uint64_t falls_ = 0;
   absl::Status save_error_;
   base::MonotonicTime save_due_;
   const TableRecord no_record_ = {};
   NodeRecord node_;
   bool is_new_ = true;
-  bool had_proofs_ = false;  // The file that was loaded had version 3.
+  bool had_proofs_ = false;  // The file that was loaded had version 3 or later.
 
   mutable base::Mutex mutex_;
   std::map<data::TableId, TableRecord> records_ ABSL_GUARDED_BY(mutex_);
@@ -126,8 +129,12 @@ class Ledger final : public storage::ReconciledHorizon {
   mutable uint64_t groups_epoch_ ABSL_GUARDED_BY(mutex_) = 0;
   mutable std::map<std::string, std::shared_ptr<const std::vector<Group>>> groups_
       ABSL_GUARDED_BY(mutex_);
+  struct Horizon {
+    int64_t of_passes = kNever;
+    int64_t limit = kUnlimited;
+  };
   // By table and by tokens. It is emptied with `groups_`, and when a record changes.
-  mutable std::map<data::TableId, std::map<sstable::TokenInterval, int64_t>> horizons_
+  mutable std::map<data::TableId, std::map<sstable::TokenInterval, Horizon>> horizons_
       ABSL_GUARDED_BY(mutex_);
 };
 

@@ -31,7 +31,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
     THOLOS_CHECK(repair::DecodePassMarks(repair::EncodePassMarks(*marks)) == marks);
   if (const auto standing = repair::DecodeStanding(bytes); standing.ok())
     THOLOS_CHECK(repair::DecodeStanding(repair::Encode(*standing)).ok());
-  for (const uint32_t version : {1U, 2U, repair::kLedgerVersion}) {
+  for (const uint32_t version : {1U, 2U, 3U, repair::kLedgerVersion}) {
     if (const auto records = repair::DecodeRecords(bytes, version))
       THOLOS_CHECK(repair::DecodeRecords(repair::EncodeRecords(*records), repair::kLedgerVersion)
                        .has_value());

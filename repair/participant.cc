@@ -455,6 +455,15 @@ Participant::Replied Participant::Push(SessionPtr session, Step step) {
   co_return reply;
 }
 
+base::Task<absl::Status> Participant::HoldExpiry(data::TableId table, data::Token token,
+                                                 int64_t expiry_seconds) {
+  for (const auto& [id, session] : sessions_) {
+    if (session->begin.table == table && replica::Contains(session->begin.tokens, token))
+      session->horizon_limit = std::min(session->horizon_limit, expiry_seconds);
+  }
+  co_return co_await ledger_.LimitHorizon(table, token, expiry_seconds);
+}
+
 absl::Duration Participant::RestAfter(const Session& session) const {
   if (!session.begin.mode.scheduled) return absl::ZeroDuration();
   const auto read = static_cast<double>(session.bytes_read);
@@ -488,6 +497,7 @@ Participant::Replied Participant::Commit(SessionPtr session, Step step) {
         << "only a healing pass covers a gap";
     if (advances) {
       record.passes.Set(tokens, step.began_seconds);
+      record.horizon_limits.Set(tokens, session->horizon_limit);
       record.proofs.Raise(tokens, proven, *marks);
       record.full_passes.Set(session->full, step.began_seconds);
       record.affordable.Set(tokens, (session->began + RestAfter(*session)).nanos / 1'000'000);

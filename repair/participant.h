@@ -35,6 +35,10 @@ class Participant {
   // Returns those of `tokens` that passes have yet to read, also where a session has taken the marks.
   TokenSet Unrepaired(const data::TableId& table, const TokenSet& tokens) const;
 
+  // As Ledger::LimitHorizon. An open session may miss the value, so its commit keeps the limit.
+  base::Task<absl::Status> HoldExpiry(data::TableId table, data::Token token,
+                                      int64_t expiry_seconds);
+
   bool paused = false;
 
  private:
@@ -49,6 +53,7 @@ class Participant {
     uint64_t table_bytes = 0;  // as BytesOfAllTokens
     double compression = 1;    // stored bytes for each encoded one
     uint64_t bytes_read = 0;
+    int64_t horizon_limit = kNoHorizonLimit;  // the earliest expiry held since the beginning
     bool busy = false;
     bool ended = false;
     bool dropped_stale_values = false;

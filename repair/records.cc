@@ -141,6 +141,7 @@ std::string EncodeRecords(const Records& records, uint32_t version) {
     base::PutSignedVarint(&out, record.scrubbed_seconds);
     replica::PutTokenSet(&out, record.unrecoverable);
     if (version > 2) PutProofs(&out, record.proofs);
+    if (version > 3) PutPassTimes(&out, record.horizon_limits);
   }
   return out;
 }
@@ -165,6 +166,7 @@ std::optional<Records> DecodeRecords(std::string_view bytes, uint32_t version) {
     record.scrubbed_seconds = in.SignedVarint();
     record.unrecoverable = replica::TakeTokenSet(&in);
     record.proofs = version > 2 ? TakeProofs(&in) : Proofs{record.passes};
+    if (version > 3) record.horizon_limits = TakePassTimes(&in);
     if (version <= 2) record.arrivals = ForAllRows(std::move(record.arrivals));
   }
   return in.ok() ? std::optional(std::move(records)) : std::nullopt;

@@ -23,6 +23,8 @@ using replica::TokenSet;
 inline constexpr int64_t kUnlimited = std::numeric_limits<int64_t>::max();
 // A wall second before all others, from which durations can still be subtracted.
 inline constexpr int64_t kNever = std::numeric_limits<int64_t>::min() / 2;
+// The latest wall second that the ledger stores.
+inline constexpr int64_t kNoHorizonLimit = -kNever;
 
 // For each token, the wall second at which its latest completed pass began.
 class PassTimes {
@@ -117,6 +119,8 @@ struct TableRecord {
   uint64_t newest_file = 0;  // The table's manifest has listed an SSTable with this number.
   int64_t scrubbed_seconds = kNever;
   Proofs proofs = {};
+  // No value that has arrived since the latest pass began expires before both this time and that pass's horizon.
+  PassTimes horizon_limits = {{{data::kMinToken, kNoHorizonLimit}}};
 };
 
 // A peer that may remember this node's progress, and has not answered since one of its starts.
@@ -139,8 +143,8 @@ struct Records {
   std::map<data::TableId, TableRecord> tables;
 };
 
-inline constexpr uint32_t kLedgerVersion = 3;
-// Below this format level a node writes version 2, which has no proofs and starts.
+inline constexpr uint32_t kLedgerVersion = 4;
+// Below this format level a node writes version 2, which has no proofs, starts and horizon limits.
 inline constexpr uint32_t kProofsLevel = 12;
 std::string EncodeRecords(const Records& records, uint32_t version = kLedgerVersion);
 // Returns nothing if the bytes are malformed.

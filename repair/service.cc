@@ -30,11 +30,15 @@ Service::Service(std::unique_ptr<Context> context)
       scrubber_(*context_, ledger_) {}
 
 base::Task<absl::Status> Service::Load() {
-  context_->state.Start(context_->clock.WallSeconds(), -ledger_.HorizonOf(0),
-                        [this](data::TableId table, replica::Arrival arrival) {
-                          return base::RunOn(context_->executor.shard(0),
-                                             ledger_.RecordArrival(table, arrival));
-                        });
+  context_->state.Start(
+      context_->clock.WallSeconds(), -ledger_.HorizonOf(0),
+      [this](data::TableId table, replica::Arrival arrival) {
+        return base::RunOn(context_->executor.shard(0), ledger_.RecordArrival(table, arrival));
+      },
+      [this](data::TableId table, data::Token token, int64_t expiry_seconds) {
+        return base::RunOn(context_->executor.shard(0),
+                           participant_.HoldExpiry(table, token, expiry_seconds));
+      });
   THOLOS_CO_ASSIGN_OR_RETURN(ledger_intact_, co_await ledger_.Load());
   THOLOS_CO_ASSIGN_OR_RETURN(lost_directories_, co_await CheckManifests(*context_, ledger_));
   co_return absl::OkStatus();
@@ -216,7 +220,8 @@ base::Task<std::vector<TableStatus>> Service::Status() {
                        .rows_lost = !loss.empty()};
     if (status.problem.empty()) status.problem = doubt_about(table->id);
     if (status.last_pass_seconds != kNever)
-      status.horizon_seconds = ledger_.HorizonOf(status.last_pass_seconds);
+      status.horizon_seconds = std::min(ledger_.HorizonOf(status.last_pass_seconds),
+                                        record.horizon_limits.Span(shared).first);
     constexpr double kMarkBuckets = 1 << 17;  // replica::WriteMarks
     const double held = replica::ShareOf(shared);
     const double marked = replica::ShareOf(participant_.Unrepaired(table->id, shared));

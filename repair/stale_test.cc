@@ -124,6 +124,19 @@ TEST(Records, Version2HasItsPassesAsProofs) {
   }
 }
 
+TEST(Records, HorizonLimitsAreStoredFromVersion4) {
+  Records records;
+  records.tables[{}].horizon_limits.Set({{5, 9}}, 900);
+  for (const uint32_t version : {2, 3, 4}) {
+    const Records read =
+        DecodeRecords(EncodeRecords(records, version), version).value_or(Records());
+    ASSERT_EQ(read.tables.size(), 1);
+    const PassTimes& limits = read.tables.at({}).horizon_limits;
+    EXPECT_EQ(limits.At(7), version == 4 ? 900 : kNoHorizonLimit);
+    EXPECT_EQ(limits.At(10), kNoHorizonLimit);
+  }
+}
+
 TEST(Stale, ANewCellOfAStaleRowStays) {
   const data::Row row{.liveness = data::Liveness::Expiring(5, 1000, 50),
                       .cells = {data::Cell::Value(1, 5, "old"), data::Cell::Value(2, 20, "new")}};

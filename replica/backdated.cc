@@ -113,6 +113,18 @@ bool RenewDeletions(int64_t before_seconds, int64_t now_seconds, data::Partition
   return renewed;
 }
 
+int64_t EarliestExpiryOf(const data::Partition& update) {
+  int64_t earliest = data::kNoExpiry;
+  const auto note_row = [&earliest](const data::Row& row) {
+    if (row.liveness.expiring()) earliest = std::min(earliest, row.liveness.expires_at);
+    for (const data::Cell& cell : row.cells)
+      if (cell.expiring()) earliest = std::min(earliest, cell.local_seconds);
+  };
+  if (update.static_row.has_value()) note_row(*update.static_row);
+  std::ranges::for_each(update.rows, note_row);
+  return earliest;
+}
+
 bool Arrival::Covers(const Arrival& other) const {
   return tokens.Contains(other.tokens) && oldest <= other.oldest && other.newest <= newest &&
          (other.rows & ~rows) == 0 && after_seconds >= other.after_seconds;

@@ -35,6 +35,9 @@ int64_t OldestSecondsOf(std::string_view mutation);
 bool RenewDeletions(int64_t before_seconds, int64_t now_seconds, data::Partition* update,
                     int64_t floor_seconds = std::numeric_limits<int64_t>::min());
 
+// The wall second at which the first value or row marker expires or has expired, or data::kNoExpiry.
+int64_t EarliestExpiryOf(const data::Partition& update);
+
 // A Bloom filter of 63 bits that holds one row. The rows of a batch share their timestamp, and often their token.
 int64_t FilterOfRow(data::Token token, std::string_view clustering);
 inline constexpr int64_t kAllRows = std::numeric_limits<int64_t>::max();

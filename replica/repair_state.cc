@@ -143,12 +143,13 @@ int64_t RepairState::BackdatedBefore(const data::TableId& table) const {
          lag_seconds_;
 }
 
-void RepairState::Start(int64_t now_seconds, int64_t lag_seconds, Record record) {
+void RepairState::Start(int64_t now_seconds, int64_t lag_seconds, Record record, Hold hold) {
   const base::MutexLock lock(&mutex_);
   THOLOS_CHECK(marks_.empty()) << "a write came before the start";
   base_seconds_ = now_seconds;
   lag_seconds_ = lag_seconds;
   record_ = std::move(record);
+  hold_ = std::move(hold);
 }
 
 base::Task<absl::Status> RepairState::RecordArrival(data::TableId table, Arrival arrival) {
@@ -165,6 +166,11 @@ base::Task<absl::Status> RepairState::RecordArrival(data::TableId table, Arrival
 void RepairState::SetRecorded(const data::TableId& table, Arrivals arrivals) {
   const base::MutexLock lock(&mutex_);
   recorded_[table] = std::move(arrivals);
+}
+
+base::Task<absl::Status> RepairState::HoldExpiry(data::TableId table, data::Token token,
+                                                 int64_t expiry_seconds) {
+  return hold_(table, token, expiry_seconds);
 }
 
 int64_t RepairState::LatestPass(const data::TableId& table) const {

@@ -87,11 +87,15 @@ class RepairState {
 
   // Before the first write. A pass proves nothing about the `lag_seconds` before it. `record` makes an arrival durable.
   using Record = std::function<base::Task<absl::Status>(data::TableId, Arrival)>;
-  void Start(int64_t now_seconds, int64_t lag_seconds, Record record);
+  using Hold = std::function<base::Task<absl::Status>(data::TableId, data::Token, int64_t)>;
+  void Start(int64_t now_seconds, int64_t lag_seconds, Record record, Hold hold);
   int64_t lag_seconds() const { return lag_seconds_; }
   // Returns when a durable entry covers the arrival, whose time it sets.
   base::Task<absl::Status> RecordArrival(data::TableId table, Arrival arrival);
   void SetRecorded(const data::TableId& table, Arrivals arrivals);
+  // Calls `hold`. Afterwards a value with this token and expiry is purged only after a pass that begins later.
+  base::Task<absl::Status> HoldExpiry(data::TableId table, data::Token token,
+                                      int64_t expiry_seconds);
 
   // Until the node has asked its peers whether it has lost data, every table counts as a gap.
   void SetUnverified(bool unverified);
@@ -118,6 +122,7 @@ class RepairState {
 
   int64_t lag_seconds_ = 0;
   Record record_;
+  Hold hold_;
   std::atomic<bool> written_ = false;
   std::atomic<bool> has_gaps_ = false;
   std::atomic<bool> awaits_peers_ = false;

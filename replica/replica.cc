@@ -100,16 +100,24 @@ absl::Status Replica::CheckComplete(const data::TableId& table,
 
 // A pass that begins while the write is on its way to the memtable may miss it, so this repeats.
 base::Task<absl::Status> Replica::ApplyRenewed(const Write& write, Request request) {
+  int64_t expiry = data::kNoExpiry;
   for (std::optional<std::pair<int64_t, int64_t>> checked;;) {
     const int64_t pass = deps_.repair->LatestPass(write.table);
     // While the latest pass lies in the future, a new one raises only the pass clock.
     const std::pair times(pass, deps_.repair->PassClock(write.table));
-    if (checked == times) co_return CheckKnowsViews(write.table, request);
+    if (checked == times) break;
     THOLOS_CO_ASSIGN_OR_RETURN(data::Mutation mutation, data::DecodeMutation(write.mutation()));
     const int64_t floor_seconds = MarksOf(write.table).floor_seconds;
     const auto arrival = ArrivalOf(mutation.update, floor_seconds);
     if (arrival.has_value() && !options_.faults.Has("arrivals_forgotten"))
       THOLOS_CO_RETURN_IF_ERROR(co_await deps_.repair->RecordArrival(write.table, *arrival));
+    // An expired value deletes what it has overwritten. Renewing its time would change how long it lives.
+    if (!request.read_repair && !options_.faults.Has("early_expiry_purged"))
+      expiry = EarliestExpiryOf(mutation.update);
+    const bool holds = expiry < floor_seconds && !checked.has_value();
+    if (holds)
+      THOLOS_CO_RETURN_IF_ERROR(
+          co_await deps_.repair->HoldExpiry(write.table, write.token, expiry));
     // A read repair has no timestamp in its trailer. It copies tombstones that a pass may have seen.
     const bool is_new =
         write.timestamp != data::kNoTimestamp && !options_.faults.Has("slow_deletions_kept");
@@ -118,16 +126,23 @@ base::Task<absl::Status> Replica::ApplyRenewed(const Write& write, Request reque
                                                : 0;
     const bool renewed = RenewDeletions(unseen_before, std::max(pass, deps_.clock.WallSeconds()),
                                         &mutation.update, floor_seconds);
-    if (!renewed && checked.has_value()) co_return CheckKnowsViews(write.table, request);
+    if (!renewed && checked.has_value()) break;
     std::string encoded = renewed ? data::EncodeMutation(mutation) : std::string(write.mutation());
-    // The ring may have changed while the arrival was recorded.
-    if (!checked.has_value() && arrival.has_value())
+    // The ring may have changed while the ledger was saved.
+    if (!checked.has_value() && (arrival.has_value() || holds))
       THOLOS_CO_RETURN_IF_ERROR(
           co_await Pass(write.table, RangeOf(write.token), Use::kWrite, request));
     THOLOS_CO_RETURN_IF_ERROR(co_await Access(StoreWrite(deps_.engine, encoded, write, request),
                                               write.table, request.deadline, write.token));
     checked = times;
   }
+  // A pass that began after the first hold would lift it, although it may have missed the write.
+  if (expiry < MarksOf(write.table).floor_seconds) {
+    const absl::Status held = co_await deps_.repair->HoldExpiry(write.table, write.token, expiry);
+    // A refusal would tell the coordinator that nothing was applied.
+    if (!held.ok()) co_return absl::InternalError(held.message());
+  }
+  co_return CheckKnowsViews(write.table, request);
 }
 
 base::Task<absl::Status> Replica::FinishApply(base::Task<absl::Status> applying, const Write& write,

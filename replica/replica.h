@@ -69,6 +69,8 @@ struct Request {
   bool late = false;
   // A Paxos round whose quorum lies in this datacenter.
   bool local_serial = false;
+  // The write only copies what another replica has.
+  bool read_repair = false;
 };
 
 // Returns when the cluster state of `epoch`, which `from` knows, is in force here. Runs on any shard.

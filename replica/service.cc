@@ -25,7 +25,8 @@ Request RequestOf(const rpc::Incoming& message) {
           .epoch = message.epoch,
           .planned = message.verb != rpc::Verb::kHint,
           .from = &message.from,
-          .late = message.verb == rpc::Verb::kHint || message.verb == rpc::Verb::kReplayWrite};
+          .late = message.verb == rpc::Verb::kHint || message.verb == rpc::Verb::kReplayWrite,
+          .read_repair = message.verb == rpc::Verb::kRepairWrite};
 }
 
 }  // namespace

@@ -115,7 +115,7 @@ tholos_test(transaction_sim_test SOURCES sim/scenarios/resend_test.cc sim/checke
 tholos_test(monitor_sim_test SOURCES sim/scenarios/monitor_test.cc LIBS tholos_node_seeded tholos_cluster_sim)
 tholos_test(backup_sim_test SOURCES sim/scenarios/backup_test.cc sim/scenarios/full_cluster_test.cc sim/scenarios/point_in_time_test.cc sim/scenarios/undrop_test.cc LIBS tholos_year_sim)
 
-target_sources(cluster_sim_test PRIVATE sim/scenarios/healing_test.cc sim/scenarios/last_copy_test.cc sim/scenarios/hint_lifetime_test.cc sim/scenarios/truncate_test.cc)
+target_sources(cluster_sim_test PRIVATE sim/scenarios/healing_test.cc sim/scenarios/last_copy_test.cc sim/scenarios/early_expiry_test.cc sim/scenarios/hint_lifetime_test.cc sim/scenarios/truncate_test.cc)
 target_link_libraries(cluster_sim_test PRIVATE tholos_year_sim)
 
 # Real tholosd processes, for tests.
