@@ -406,8 +406,17 @@ Task<void> LogShipper::FreeDisk() {
   const absl::Duration interval = absl::Seconds(CurrentSchedule().log_every_seconds);
   if (!shipping_.on() || context_.clock.Now() < advanced_at_ + interval + kStoreWait) co_return;
   const storage::DiskSpace space = context_.disk.space();
-  if (!space.IsTight() && std::cmp_greater_equal(space.free, context_.options.free_bytes_min / 2))
-    co_return;
+  const auto is_low = [this](int64_t free) {
+    return std::cmp_less(free, context_.options.free_bytes_min / 2);
+  };
+  bool is_short = space.IsTight() || is_low(space.free);
+  // Segments that cannot enter the spool stay in the commit log.
+  const std::vector<storage::SideDisk> others = context_.disk.side_disks();
+  for (size_t i = 0; i < others.size(); ++i) {
+    if (others[i].has_log || context_.disk.SideDiskOf(shipping_.spool_directory()) == i)
+      is_short |= is_low(others[i].free) || !others[i].Admits(storage::DiskUse::kHint, 0);
+  }
+  if (!is_short) co_return;
   gap_ = "the disk is nearly full";
   shipping_.Switch(false);
   context_.WarnIfFailed("remove files of log shipping",

@@ -35,6 +35,7 @@ absl::StatusOr<std::string> MetadataWithOnly(const data::TableSchema& table,
   THOLOS_ASSIGN_OR_RETURN(schema, schema.WithTable(table, 2));
   metadata.schema = std::make_shared<const data::Schema>(schema);
   metadata.acquisitions = std::make_shared<const cluster::Acquisitions>();
+  metadata.type_history = nullptr;
   return metadata.Encode();
 }
 

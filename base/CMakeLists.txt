@@ -52,6 +52,7 @@ tholos_module(base
     host_test.cc
     metrics_test.cc
     random_test.cc
+    secure_random_test.cc
     real/fd_watch_test.cc
     real/piece_size_test.cc
     real/real_executor_test.cc

@@ -1,6 +1,9 @@
 #include "base/random.h"
 
+#include <sys/random.h>
+
 #include <bit>
+#include <cerrno>
 
 #include "base/check.h"
 
@@ -49,5 +52,13 @@ int64_t RandomStream::Between(int64_t low, int64_t high) {
 }
 
 double RandomStream::Unit() { return static_cast<double>(Next() >> 11) * 0x1.0p-53; }
+
+void Random::FillSecurely(std::span<char> bytes) {
+  while (!bytes.empty()) {
+    const ssize_t filled = getrandom(bytes.data(), bytes.size(), 0);
+    THOLOS_CHECK(filled > 0 || errno == EINTR) << "getrandom failed with errno " << errno;
+    if (filled > 0) bytes = bytes.subspan(static_cast<size_t>(filled));
+  }
+}
 
 }  // namespace tholos::base

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <span>
 #include <string_view>
 
 namespace tholos::base {
@@ -36,6 +37,8 @@ class Random {
   // A new stream for `name`. Two calls with one name give different streams; in the simulator the
   // n-th call for a name gives the same stream in every run of a seed.
   virtual RandomStream Stream(std::string_view name) = 0;
+  // Bytes that nobody can predict, from the kernel's generator. The simulator derives them from its seed instead.
+  virtual void FillSecurely(std::span<char> bytes);
 };
 
 }  // namespace tholos::base

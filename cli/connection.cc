@@ -15,6 +15,7 @@ constexpr uint16_t kPortDefault = 9043;
 }  // namespace
 
 std::string CompleteTarget(const std::string& host) {
+  if (host.empty()) Fail("THOLOS_HOST is empty. Give it a value, or unset it");
   if (host.find('/') != std::string::npos)
     return "unix:" + std::filesystem::absolute(host).string();
   const auto endpoint = base::ParseHostAndPort(host, kPortDefault);
@@ -27,6 +28,9 @@ client::Login LoginOf(const GlobalOptions& options) {
   if (!login.ok()) Fail(std::string(login.status().message()));
   // Whoever can open the file is trusted; there is nothing to encrypt.
   if (options.host.find('/') != std::string::npos) login->credentials = nullptr;
+  // A command stays with the cluster that responds first, on all its connections.
+  static const auto& pin = *new std::shared_ptr(std::make_shared<client::ClusterPin>());
+  login->pin = pin;
   return *std::move(login);
 }
 

@@ -11,6 +11,7 @@
 
 #include "absl/synchronization/mutex.h"
 
+#include "base/empty_argument.h"
 #include "base/release.h"
 #include "cli/backup/import.h"
 #include "cli/command_help.h"
@@ -50,6 +51,12 @@ bool TakesHelpForHost(const CLI::App& app, const std::vector<std::string>& words
              .empty();
 }
 
+absl::Status CheckArguments(int argc, char** argv) {
+  return tholos::base::CheckNoEmptyArgument(
+      std::vector<std::string>(argv + 1, argv + argc),
+      {"-e", "--execute", "--user", "-u", "--username", "-pw", "--password"});
+}
+
 int RunTool(int argc, char** argv) {
   // Debian's library looks for cycles at every lock of a mutex otherwise.
   absl::SetMutexDeadlockDetectionMode(absl::OnDeadlockCycle::kIgnore);
@@ -62,6 +69,8 @@ int RunTool(int argc, char** argv) {
                  "HOST[:PORT] of any node (gRPC), or the path of tholos.sock in its data directory")
       ->envname("THOLOS_HOST")
       ->capture_default_str();
+  // CLI11 takes an empty variable for a missing one, which would name the local node.
+  if (const char* host = std::getenv("THOLOS_HOST"); host != nullptr) global.host = host;
   app.add_option("--request-timeout", global.timeout_seconds, "Timeout of each request, in seconds")
       ->check(CLI::PositiveNumber)
       ->capture_default_str();
@@ -85,6 +94,8 @@ int RunTool(int argc, char** argv) {
   app.add_flag("--json", global.json, "Print one JSON object when the command ends");
   app.parse_complete_callback([&] {
     if (global.json) ChooseJson(app.get_subcommands()[0]->get_name());
+    if (const absl::Status given = CheckArguments(argc, argv); !given.ok())
+      throw CLI::ValidationError(std::string(given.message()));
   });
   tholos::cli::AddStatus(app, global);
   tholos::cli::AddSettings(app, global);
@@ -106,6 +117,10 @@ int RunTool(int argc, char** argv) {
   tholos::cli::AddSSTable(app);
   // The binary under the name of Cassandra's tool.
   if (std::filesystem::path(argv[0]).filename() == "nodetool") {
+    if (const absl::Status given = CheckArguments(argc, argv); !given.ok()) {
+      std::cerr << "nodetool: " << given.message() << "\n";
+      return 1;
+    }
     for (const auto& [variable, option] :
          {std::pair("THOLOS_HOST", &global.host), std::pair("THOLOS_USER", &global.user),
           std::pair("THOLOS_CA", &global.tls.authority),

@@ -22,13 +22,15 @@ namespace tholos::client {
 // Thread-safe.
 class Channels {
  public:
-  explicit Channels(Login login = {}) : login_(std::move(login)), yard_(std::make_shared<Yard>()) {}
+  explicit Channels(Login login = {}) : login_(std::move(login)), yard_(std::make_shared<Yard>()) {
+    if (login_.pin == nullptr) login_.pin = std::make_shared<ClusterPin>();
+  }
   ~Channels() { Close(); }
 
   // On a channel of its own. Does not connect yet.
   std::shared_ptr<tholos::v1::Tholos::Stub> Open(const std::string& address);
-  // Only before other threads use this.
-  void SetCluster(std::string name) { login_.cluster = std::move(name); }
+  // An id or a name. It applies to the next calls of open channels too.
+  void SetCluster(std::string cluster) { login_.pin->Set(std::move(cluster)); }
   const Login& login() const { return login_; }
   // Destroys what came back. Not on a thread of gRPC's, as Close.
   void Bury();

@@ -147,7 +147,11 @@ std::shared_ptr<const View> Cluster::view() const {
 
 void Cluster::Install(Topology topology) {
   const std::shared_ptr<const View> old = view();
-  if (old == nullptr) channels_.SetCluster(topology.cluster_name());
+  if (!topology.cluster_id().empty()) {
+    channels_.SetCluster(topology.cluster_id());
+  } else if (old == nullptr) {
+    channels_.SetCluster(topology.cluster_name());
+  }
   auto next = std::make_shared<View>();
   for (const Node& node : topology.nodes()) {
     std::shared_ptr<Connection> connection;
@@ -279,7 +283,7 @@ void Cluster::EndLook(Look* look, const grpc::Status& status) {
   if (status.ok() && look->response.version() != look->request.known_version()) {
     const std::lock_guard one_at_a_time(looks_mutex_);
     auto topology = Topology::From(look->response);
-    if (topology.ok() && topology->cluster_name() == view()->topology.cluster_name()) {
+    if (topology.ok() && topology->IsOfSameCluster(view()->topology)) {
       Install(*std::move(topology));
     } else {
       look_failed_ = true;

@@ -22,35 +22,45 @@ namespace hooks = grpc::experimental;
 
 using CallMetadata = std::multimap<std::string, std::string>;
 
+constexpr char kClusterKey[] = "tholos-cluster-bin";
+
 class AddsLogin final : public hooks::Interceptor {
  public:
-  explicit AddsLogin(const CallMetadata& metadata) : metadata_(metadata) {}
+  AddsLogin(const CallMetadata& metadata, ClusterPin* pin) : metadata_(metadata), pin_(pin) {}
   void Intercept(hooks::InterceptorBatchMethods* methods) override {
-    if (methods->QueryInterceptionHookPoint(
-            hooks::InterceptionHookPoints::PRE_SEND_INITIAL_METADATA)) {
+    using enum hooks::InterceptionHookPoints;
+    if (methods->QueryInterceptionHookPoint(PRE_SEND_INITIAL_METADATA)) {
       methods->GetSendInitialMetadata()->insert(metadata_.begin(), metadata_.end());
+      if (pin_ != nullptr) methods->GetSendInitialMetadata()->emplace(kClusterKey, pin_->Get());
+    }
+    if (pin_ != nullptr && methods->QueryInterceptionHookPoint(POST_RECV_INITIAL_METADATA)) {
+      const auto& received = *methods->GetRecvInitialMetadata();
+      if (const auto found = received.find(kClusterKey); found != received.end())
+        pin_->SetIfEmpty({found->second.data(), found->second.size()});
     }
     methods->Proceed();
   }
 
  private:
   const CallMetadata& metadata_;  // of the factory, which lives as long as the channel
+  ClusterPin* const pin_;
 };
 
 class AddsLoginToAll final : public hooks::ClientInterceptorFactoryInterface {
  public:
-  explicit AddsLoginToAll(const Login& login) {
+  explicit AddsLoginToAll(const Login& login) : pin_(login.cluster.empty() ? login.pin : nullptr) {
     if (!login.user.empty())
       metadata_.emplace("authorization", "Basic " + absl::Base64Escape(absl::StrCat(
                                                         login.user, ":", login.password)));
-    if (!login.cluster.empty()) metadata_.emplace("tholos-cluster-bin", login.cluster);
+    if (!login.cluster.empty()) metadata_.emplace(kClusterKey, login.cluster);
   }
   hooks::Interceptor* CreateClientInterceptor(hooks::ClientRpcInfo*) override {
-    return new AddsLogin(metadata_);
+    return new AddsLogin(metadata_, pin_.get());
   }
 
  private:
   CallMetadata metadata_;
+  const std::shared_ptr<ClusterPin> pin_;
 };
 
 absl::StatusOr<std::string> ReadPem(const std::string& path) {
@@ -111,7 +121,7 @@ std::shared_ptr<grpc::Channel> OpenChannel(const std::string& address,
   // http_proxy and https_proxy are meant for the web. Only grpc_proxy asks for a proxy.
   grpc::ChannelArguments chosen = arguments;
   if (std::getenv("grpc_proxy") == nullptr) chosen.SetInt(GRPC_ARG_ENABLE_HTTP_PROXY, 0);
-  if (login.user.empty() && login.cluster.empty())
+  if (login.user.empty() && login.cluster.empty() && login.pin == nullptr)
     return grpc::CreateCustomChannel(address, credentials, chosen);
   std::vector<std::unique_ptr<hooks::ClientInterceptorFactoryInterface>> hooks_of_calls;
   hooks_of_calls.push_back(std::make_unique<AddsLoginToAll>(login));

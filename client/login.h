@@ -7,18 +7,43 @@
 #include <grpcpp/support/channel_arguments.h>
 
 #include <memory>
+#include <mutex>
 #include <string>
+#include <utility>
 
 #include "absl/status/statusor.h"
 #include "client/client.h"
 
 namespace tholos::client {
 
+// The cluster that some channels stay with: its id, or its name if it has nodes of an earlier release. While it is empty, the
+// first response sets it. Thread-safe.
+class ClusterPin {
+ public:
+  std::string Get() const {
+    const std::lock_guard lock(mutex_);
+    return cluster_;
+  }
+  void Set(std::string cluster) {
+    const std::lock_guard lock(mutex_);
+    cluster_ = std::move(cluster);
+  }
+  void SetIfEmpty(std::string cluster) {
+    const std::lock_guard lock(mutex_);
+    if (cluster_.empty()) cluster_ = std::move(cluster);
+  }
+
+ private:
+  mutable std::mutex mutex_;
+  std::string cluster_;
+};
+
 struct Login {
   std::string user;  // empty: nobody in particular
   std::string password;
   std::shared_ptr<grpc::ChannelCredentials> credentials = nullptr;  // null: no TLS
   std::string cluster = {};  // Nodes of another cluster refuse the calls. Empty: any.
+  std::shared_ptr<ClusterPin> pin = nullptr;  // It takes the place of an empty `cluster`.
 };
 
 // kInvalidArgument names the file that cannot be read.

@@ -26,10 +26,18 @@ absl::StatusOr<Topology::Placement> Topology::PlacementFrom(const pb::Placement&
   return placement;
 }
 
+bool Topology::IsOfSameCluster(const Topology& known) const {
+  return cluster_name_ == known.cluster_name_ &&
+         (cluster_id_ == known.cluster_id_ ||
+          std::ranges::count(known.nodes_, host_id_, &Node::host_id) > 0);
+}
+
 absl::StatusOr<Topology> Topology::From(const pb::Topology& message) {
   Topology topology;
   topology.version_ = message.version();
   topology.cluster_name_ = message.cluster_name();
+  topology.cluster_id_ = message.cluster_id();
+  topology.host_id_ = message.host_id();
   for (const pb::TopologyNode& node : message.nodes()) {
     topology.nodes_.push_back({node.host_id(), node.address(), node.datacenter(), node.up()});
     if (node.host_id() == message.host_id()) topology.datacenter_ = node.datacenter();

@@ -28,6 +28,9 @@ class Topology {
 
   const std::string& version() const { return version_; }
   const std::string& cluster_name() const { return cluster_name_; }
+  const std::string& cluster_id() const { return cluster_id_; }
+  // A known member is believed with another id too: a cluster gets its id at the end of an upgrade.
+  bool IsOfSameCluster(const Topology& known) const;
   // The datacenter of the node that told it; empty if it did not list itself.
   const std::string& datacenter() const { return datacenter_; }
   const std::vector<Node>& nodes() const { return nodes_; }
@@ -44,6 +47,8 @@ class Topology {
 
   std::string version_;
   std::string cluster_name_;
+  std::string cluster_id_;
+  std::string host_id_;  // of the node that sent it
   std::string datacenter_;
   std::vector<Node> nodes_;
   std::vector<Placement> placements_;

@@ -4,6 +4,9 @@ tholos_module(cluster
     new_addresses.cc
     acquisitions.cc
     cluster.cc
+    copy_check.cc
+    copy_messages.cc
+    directory_stamps.cc
     disk_notice.cc
     first_release.cc
     follower.cc
@@ -25,6 +28,7 @@ tholos_module(cluster
     metadata_ring.cc
     metadata_turns.cc
     moved_ranges.cc
+    new_cluster.cc
     peer_check.cc
     peer_fence.cc
     raft/catch_up.cc
@@ -59,7 +63,7 @@ tholos_module(cluster
     upgrade.cc
     voters.cc
   SEEDED ring_remote.cc new_addresses.cc cluster.cc follower.cc in_force.cc membership.cc membership_upkeep.cc peer_check.cc raft/election.cc raft/follower.cc raft/leader.cc raft/raft.cc
-    fork_check.cc range_cleanup.cc ring_mover.cc ring_recovery.cc ring_settler.cc schema_service_impl.cc
+    copy_check.cc fork_check.cc range_cleanup.cc ring_mover.cc ring_recovery.cc ring_settler.cc schema_service_impl.cc
   DEPS base data ring rpc sstable storage gossip replica
   TESTS
     acquisitions_test.cc

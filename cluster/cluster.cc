@@ -19,6 +19,7 @@ base::Task<absl::StatusOr<std::unique_ptr<Cluster>>> Cluster::Open(MembershipOpt
                                                                    LocalNode local,
                                                                    InForce::Install install) {
   THOLOS_CO_RETURN_IF_ERROR(co_await CheckNoMistakeMarker(deps.fs, options.directory));
+  THOLOS_CO_RETURN_IF_ERROR(co_await CheckNoCopyMarker(deps.fs, options.directory));
   if (faults.Has("racks_unknown")) options.rack_shown = "rack";
   std::unique_ptr<Cluster> cluster(new Cluster(faults, deps));
   Cluster* self = cluster.get();

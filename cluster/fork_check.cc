@@ -155,8 +155,13 @@ base::Task<absl::Status> ForkCheck::Judge(const std::vector<LogComparison>& peer
   co_return absl::FailedPreconditionError(message);
 }
 
+base::Task<absl::Status> ForkCheck::CompareAtStart() {
+  at_start_ = co_await CompareAll();
+  co_return absl::OkStatus();
+}
+
 base::Task<absl::Status> ForkCheck::CheckAtStart() {
-  std::vector<LogComparison> peers = co_await CompareAll();
+  std::vector<LogComparison> peers = std::exchange(at_start_, {});
   THOLOS_CO_RETURN_IF_ERROR(co_await Judge(peers));
   std::erase_if(peers,
                 [](const LogComparison& peer) { return peer.differs || !peer.lists_this_node; });

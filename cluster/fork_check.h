@@ -62,7 +62,9 @@ class ForkCheck {
   // Before the transport starts.
   ForkCheck(Options options, Deps deps);
 
-  // After the transport has started, and before the log does. kFailedPrecondition says how to go on.
+  // After the transport has started, and before the log does. The first only asks the peers, and the second acts on their
+  // responses. kFailedPrecondition says how to go on.
+  base::Task<absl::Status> CompareAtStart();
   base::Task<absl::Status> CheckAtStart();
   base::Task<void> Run(base::Event& stopping);
 
@@ -78,6 +80,7 @@ class ForkCheck {
 
   const Options options_;
   const Deps deps_;
+  std::vector<LogComparison> at_start_;
 };
 
 }  // namespace tholos::cluster

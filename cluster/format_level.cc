@@ -24,6 +24,8 @@ namespace tholos::cluster {
 //  12  shards own stripes of the ring, and repair has the step kDigest: until all know it, a node with data keeps its
 //      sharding, and repair compares page by page. Also the verbs of rpc/verbs/datacenters.h and read_many.h, and hints
 //      for a whole datacenter
-constinit const uint32_t kFormatLevel = 12;
+//  13  directories are stamped, clients get the cluster's id, and the metadata keeps the types of dropped columns: until all
+//      know it, clients compare the cluster's name, and the id of a prepared statement does not depend on types
+constinit const uint32_t kFormatLevel = 13;
 
 }  // namespace tholos::cluster

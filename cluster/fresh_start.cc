@@ -13,12 +13,12 @@
 namespace tholos::cluster {
 namespace {
 
-constexpr std::string_view kNodeDirectories[] = {"backup", "commitlog", "hints", "metadata",
-                                                 "tables"};
+using storage::kNodeDirectories;
+
 constexpr std::string_view kNodeFiles[] = {
-    "engine.meta",  "ring.moved", "ring.epoch",    "repair.ledger", "repair.marks",
-    "repair.peers", "ring.kept",  "peers.bin",     "schema.bin",    "node.meta",
-    "history",      "leaving",    "decommissioned"};
+    "engine.meta",  "ring.moved", "ring.epoch",     "repair.ledger", "repair.marks",
+    "repair.peers", "ring.kept",  "peers.bin",      "schema.bin",    "node.meta",
+    "history",      "leaving",    "decommissioned", "stamps",        "is-a-copy"};
 constexpr int kTreeDepthMax = 8;
 
 SealedFile DiscardMarker(const std::string& directory) {
@@ -73,6 +73,7 @@ base::Task<bool> HasUserTables(base::FileSystem& fs, const StartSettings* settin
   const auto entries = co_await fs.List(storage::TablesDirectory(settings->directory));
   if (!entries.ok()) co_return true;
   co_return std::ranges::any_of(*entries, [settings](const base::DirectoryEntry& entry) {
+    if (entry.name.starts_with(storage::kStampName)) return false;
     const auto id = storage::ParseTableDirectoryName(entry.name);
     return !id.has_value() || settings->system_schema.FindTable(*id) == nullptr;
   });
@@ -162,6 +163,11 @@ base::Task<absl::Status> SetAsideIfForked(base::FileSystem& fs, std::string dire
   THOLOS_CO_RETURN_IF_ERROR(co_await fs.SyncDirectory(directory));
   THOLOS_CO_RETURN_IF_ERROR(co_await fs.Remove(ForkedMarker(directory).path));
   co_return co_await fs.SyncDirectory(directory);
+}
+
+base::Task<absl::StatusOr<bool>> IsBeingDiscarded(base::FileSystem& fs,
+                                                  const std::string& directory) {
+  return fs.Exists(DiscardMarker(directory).path);
 }
 
 base::Task<absl::Status> DiscardIfUnneeded(StartSettings settings, raft::LogDeps deps) {

@@ -40,6 +40,9 @@ base::Task<absl::Status> MarkDecommissioned(base::FileSystem& fs, const std::str
 // Runs with the directory locked, before anything in it is opened. If its files cannot be read,
 // nothing is deleted, and the start reports that later. Errors are those of deleting.
 base::Task<absl::Status> DiscardIfUnneeded(StartSettings settings, raft::LogDeps deps);
+// An earlier start has begun to empty the directory.
+base::Task<absl::StatusOr<bool>> IsBeingDiscarded(base::FileSystem& fs,
+                                                  const std::string& directory);
 
 // A node whose metadata log has forked (fork_check.h) writes the file `forked`, and starts no more. If it is
 // told to replace its own host id, it moves its files to ForkedDirectory, and deletes nothing.

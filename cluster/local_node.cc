@@ -40,7 +40,8 @@ absl::Status CheckPlace(const LocalNode& node, const std::string& directory, con
   if (node.place.cluster_name != place.cluster_name) {
     return absl::FailedPreconditionError(base::StrCat(
         "data directory ", directory, " belongs to cluster \"", node.place.cluster_name,
-        "\", but the configured cluster name is \"", place.cluster_name, "\""));
+        "\", but the configured cluster name is \"", place.cluster_name,
+        "\". For a copy of that cluster, see docs/guides/copy-a-cluster.md"));
   }
   if (node.place == place || node.tokens.empty()) return absl::OkStatus();
   return absl::FailedPreconditionError(base::StrCat(
@@ -51,7 +52,7 @@ absl::Status CheckPlace(const LocalNode& node, const std::string& directory, con
 
 // Damage, if other files say that this is not the first start.
 base::Task<absl::Status> CheckFirstStart(base::FileSystem& fs, std::string directory) {
-  for (const std::string name : {"peers.bin", "schema.bin", "metadata"}) {
+  for (const std::string name : {"peers.bin", "schema.bin", "metadata/log", "metadata/snapshot"}) {
     THOLOS_CO_ASSIGN_OR_RETURN(const bool exists, co_await fs.Exists(directory + "/" + name));
     if (!exists) continue;
     co_return absl::DataLossError(

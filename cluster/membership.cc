@@ -64,11 +64,12 @@ Membership::Membership(MembershipOptions options, MembershipDeps deps, LocalNode
            [this](const absl::Status& why) { Fail(why); },
            [this](const base::Endpoint& peer) { return new_addresses_.IsAgreedWith(peer); }},
           {deps.fs, deps.log, deps.transport, deps.metadata, deps.in_force, deps.faults}),
+      copy_check_({options_.directory, deps.random.Stream("process nonce").Next(),
+                   std::bind_front(&Membership::Fail, this), deps.faults},
+                  {deps.fs, deps.log, deps.transport, deps.gossiper, deps.metadata}),
       last_seen_(deps.metadata.metadata()),
       goes_by_log_(!local_.of_first_release) {
-  deps_.gossiper.SetPeerCheck([this](ring::NodeId id, base::Endpoint address) {
-    return peer_check_.CheckGossip(id, std::move(address));
-  });
+  deps_.gossiper.SetPeerCheck(std::bind_front(&Membership::CheckGossip, this));
   deps_.gossiper.Observe([this](const gossip::PeerEvent& event) { OnEvent(event); });
   deps_.metadata.Observe([this](const Metadata::Ptr& newest) {
     NoteNewAddresses(newest);
@@ -84,6 +85,7 @@ Membership::~Membership() {
 }
 
 void Membership::RegisterHandlers() {
+  copy_check_.RegisterHandlers();
   deps_.transport.Handle(rpc::kNewAddressVerb,
                          std::bind_front(&NewAddresses::Answer, &new_addresses_));
   deps_.transport.Handle(rpc::Verb::kHello,
@@ -160,6 +162,13 @@ Hello Membership::Self(bool with_schema) const {
 }
 
 // --- who is there ---------------------------------------------------------------------------------
+
+base::Task<absl::Status> Membership::CheckGossip(ring::NodeId id, base::Endpoint from) {
+  // The sender would take kUnavailable for this node's death.
+  if (const absl::Status admitted = co_await copy_check_.Admit(from, id); !admitted.ok())
+    co_return absl::AbortedError(admitted.message());
+  co_return co_await peer_check_.CheckGossip(id, std::move(from));
+}
 
 base::Task<absl::StatusOr<std::string>> Membership::HandleHello(rpc::Incoming incoming) {
   THOLOS_CO_ASSIGN_OR_RETURN(const Hello hello, DecodeHello(incoming.body));
@@ -242,6 +251,7 @@ base::Task<absl::Status> Membership::Join() {
   RefreshMoments();
   scope_.Spawn(upgrades ? Upgrade() : ComeBack());
   scope_.Spawn(new_addresses_.Run(stop_));
+  scope_.Spawn(copy_check_.Run(stop_));
   scope_.Spawn(ChooseVoters());
   co_return absl::OkStatus();
 }

@@ -25,6 +25,7 @@
 #include "base/file_system.h"
 #include "base/log.h"
 #include "base/random.h"
+#include "cluster/copy_check.h"
 #include "cluster/hello.h"
 #include "cluster/in_force.h"
 #include "cluster/join.h"
@@ -108,6 +109,7 @@ class Membership {
   bool is_rejoining() const { return rejoining_; }
   const NewAddresses& new_addresses() const { return new_addresses_; }
   PeerCheck& peer_check() { return peer_check_; }
+  CopyCheck& copy_check() { return copy_check_; }
 
  private:
   struct Answers {
@@ -122,6 +124,7 @@ class Membership {
   bool IsMember() const;
   const Metadata& metadata() const { return *deps_.metadata.metadata(); }
 
+  base::Task<absl::Status> CheckGossip(ring::NodeId id, base::Endpoint from);
   base::Task<absl::StatusOr<std::string>> HandleHello(rpc::Incoming incoming);
   base::Task<Answers> Ask(std::vector<base::Endpoint> others);
   base::Task<void> AskOne(base::Endpoint other, Answers* answers);
@@ -170,6 +173,7 @@ class Membership {
   SeedList seeds_;
   NewAddresses new_addresses_;
   PeerCheck peer_check_;
+  CopyCheck copy_check_;
   Metadata::Ptr last_seen_;                                        // by NoteNewAddresses
   absl::btree_map<base::Endpoint, base::MonotonicTime> starting_;  // new nodes that asked, and when
   bool founding_ = false;

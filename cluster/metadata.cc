@@ -7,6 +7,7 @@
 #include "base/strings.h"
 #include "cluster/ring_entries.h"
 #include "cluster/system_replication.h"
+#include "data/schema/type_history.h"
 
 namespace tholos::cluster {
 namespace {
@@ -84,6 +85,9 @@ absl::Status Put(const Return& back, Metadata* next) {
 void MergeSchema(const data::Schema& schema, Metadata* next) {
   auto merged = std::make_shared<const data::Schema>(next->schema->Merge(schema));
   if (merged->digest() == next->schema->digest()) return;
+  if (next->FormatLevel() >= data::kTypeHistoryLevel)
+    next->type_history =
+        data::TypeHistory::Next(next->type_history, *next->schema, *merged, next->epoch);
   next->schema = std::move(merged);
   next->schema_epoch = next->epoch;
 }

@@ -131,6 +131,8 @@ struct Metadata {
   absl::btree_set<std::pair<ring::NodeId, std::string>> unstreamed;
   // The backup schedule and the last good backup, encoded (backup/schedule.h).
   std::string backups;
+  // The types that dropped columns had (data/schema/type_history.h). Null: there are none.
+  std::shared_ptr<const data::TypeHistory> type_history;
 
   bool founded() const { return !cluster_name.empty(); }
   bool HasKeyspacesBeside(const data::Schema& system) const;

@@ -8,6 +8,7 @@
 #include "base/uuid_coding.h"
 #include "cluster/metadata.h"
 #include "cluster/token_coding.h"
+#include "data/schema/type_history.h"
 
 namespace tholos::cluster {
 namespace {
@@ -489,7 +490,8 @@ std::string Metadata::Encode() const {
   for (const auto& [id, member] : members) PutMember(&out, member);
   base::PutBytes(&out, schema->Encode());
   // What is empty at the end is left out: then programs of the levels before read it, too.
-  const bool of_recovery = !backups.empty() || !acquisitions->empty() || !unstreamed.empty() ||
+  const bool of_backups = !backups.empty() || type_history != nullptr;
+  const bool of_recovery = of_backups || !acquisitions->empty() || !unstreamed.empty() ||
                            (ring_change.has_value() && !ring_change->declared_dead.empty());
   const bool of_moves = of_recovery || tokens_pinned || !cancelled.empty();
   const bool of_turns = of_moves || !turns.empty();
@@ -500,7 +502,8 @@ std::string Metadata::Encode() const {
     PutIds(&out, cancelled);
   }
   if (of_recovery) PutRecovery(&out, *this);
-  if (!backups.empty()) base::PutBytes(&out, backups);
+  if (of_backups) base::PutBytes(&out, backups);
+  if (type_history != nullptr) type_history->AppendTo(&out);
   return out;
 }
 
@@ -530,6 +533,7 @@ absl::StatusOr<Metadata> Metadata::Decode(std::string_view bytes) {
   }
   if (in.ok() && !in.AtEnd()) TakeRecovery(&in, &value);
   if (in.ok() && !in.AtEnd()) value.backups = in.Bytes();
+  if (in.ok() && !in.AtEnd()) value.type_history = data::TypeHistory::TakeFrom(&in);
   for (const auto& [id, turn] : value.turns)
     if (!value.members.contains(id)) in.Fail();
   if (value.ring_change.has_value()) {

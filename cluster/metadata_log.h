@@ -14,6 +14,7 @@
 #include "absl/container/btree_map.h"
 #include "base/async/task.h"
 #include "base/random.h"
+#include "cluster/cluster_id.h"
 #include "cluster/metadata.h"
 #include "cluster/raft/replicated_log.h"
 
@@ -28,6 +29,7 @@ class MetadataLog final : private raft::StateMachine {
   MetadataLog& operator=(const MetadataLog&) = delete;
 
   raft::ReplicatedLog& log() { return *log_; }
+  const ClusterId& cluster_id() const { return cluster_id_; }  // from any thread
   // The metadata has epoch 0 while this node has not heard of a cluster.
   const Metadata::Ptr& metadata() const { return metadata_; }
   // Returns a hash of the log up to `epoch`: of the metadata and the voters there. Returns
@@ -58,6 +60,7 @@ class MetadataLog final : private raft::StateMachine {
   void Take(Metadata::Ptr next);
 
   base::RandomStream ids_;
+  ClusterId cluster_id_;
   Metadata::Ptr metadata_ = std::make_shared<const Metadata>();
   absl::btree_map<base::Uuid, std::optional<Outcome>> proposed_;
   std::vector<Observer> observers_;

@@ -154,7 +154,8 @@ std::string KeyspaceThatLacks(const Metadata& next) {
 }
 
 ring::Transition Metadata::Transition() const {
-  ring::Transition transition{.epoch = members_epoch, .format_level = FormatLevel()};
+  ring::Transition transition{
+      .epoch = members_epoch, .format_level = FormatLevel(), .type_history = type_history};
   if (ring_change.has_value()) {
     transition.switched = ring_change->switched;
     transition.replication_before = ring_change->replication_before;

@@ -36,9 +36,11 @@ class PeerFence final : public rpc::Transport {
   };
   // Runs on shard 0.
   using Check = std::function<base::Task<Verdict>(base::Endpoint from)>;
+  // CopyCheck::Admit, on shard 0. It comes before the check, and also guards the metadata log and the progress marks.
+  using Admit = std::function<base::Task<absl::Status>(base::Endpoint peer)>;
 
   // `inner` and `executor` outlive the fence. The fence is destroyed after `inner` has stopped.
-  PeerFence(rpc::Transport& inner, base::Executor& executor, Check check);
+  PeerFence(rpc::Transport& inner, base::Executor& executor, Check check, Admit admit);
 
   void Handle(rpc::Verb verb, rpc::Handler handler) override;
 
@@ -47,9 +49,7 @@ class PeerFence final : public rpc::Transport {
   base::Task<absl::Status> Start() override { return inner_.Start(); }
   base::Task<void> Stop() override { return inner_.Stop(); }
   base::Task<absl::StatusOr<std::string>> Call(rpc::Outgoing message,
-                                               base::Deadline deadline) override {
-    return inner_.Call(std::move(message), deadline);
-  }
+                                               base::Deadline deadline) override;
   void Ask(const rpc::Question& question, base::Deadline deadline,
            std::shared_ptr<rpc::AnswerSink> sink, uint32_t which) override {
     inner_.Ask(question, deadline, std::move(sink), which);
@@ -63,10 +63,16 @@ class PeerFence final : public rpc::Transport {
   Addresses& CheckedHere() { return checked_[static_cast<size_t>(executor_.current_shard())]; }
   base::Task<absl::StatusOr<std::string>> CheckAndHandle(const rpc::Handler& handler,
                                                          rpc::Incoming incoming);
+  base::Task<absl::Status> AdmitOnShardZero(base::Endpoint peer);
+  base::Task<absl::StatusOr<std::string>> AdmitAndHandle(const rpc::Handler& handler,
+                                                         rpc::Incoming incoming);
+  base::Task<absl::StatusOr<std::string>> AdmitAndCall(rpc::Outgoing message,
+                                                       base::Deadline deadline);
 
   rpc::Transport& inner_;
   base::Executor& executor_;
   const Check check_;
+  const Admit admit_;
   std::vector<Addresses> checked_;  // Each shard has its own set.
 };
 

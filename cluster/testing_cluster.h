@@ -32,9 +32,14 @@ class TestingCluster {
           seeds(testing.seeds),
           replace(testing.replace),
           unfenced(testing.network, node, std::move(address)),
-          transport(unfenced, node.executor(), [this](base::Endpoint from) {
-            return cluster->membership().peer_check().CheckRequest(std::move(from));
-          }) {}
+          transport(
+              unfenced, node.executor(),
+              [this](base::Endpoint from) {
+                return cluster->membership().peer_check().CheckRequest(std::move(from));
+              },
+              [this](base::Endpoint peer) {
+                return cluster->membership().copy_check().Admit(std::move(peer));
+              }) {}
 
     base::Task<absl::Status> Start() {
       THOLOS_CO_ASSIGN_OR_RETURN(LocalNode local,

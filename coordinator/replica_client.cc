@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "base/redacted_error.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
 #include "coordinator/read/resolve.h"
@@ -141,7 +142,7 @@ base::Task<absl::StatusOr<std::string>> ReplicaClient::CallTraced(ring::NodeId t
   if (traced.ok()) trace->AddOf(replica, std::move(traced->steps));
   trace->Add(base::StrCat(outcome.ok() ? "answer to " : "failure of ", what, " from ",
                           replica.ToString(), outcome.ok() ? "" : ": ",
-                          base::ToStd(outcome.message())));
+                          base::ToStd(base::WithoutValues(outcome).message())));
   if (!traced.ok()) co_return traced.status();
   co_return std::move(traced->answer);
 }

@@ -1,10 +1,19 @@
 #include "coordinator/trace.h"
+#include "base/checksum.h"
 
 #include <algorithm>
 #include <limits>
 #include <utility>
 
 namespace tholos::coordinator {
+
+base::Uuid WithTraceOwner(base::Uuid session, uint64_t owner) {
+  constexpr size_t kKeptBytes = 11;
+  uint64_t hash = base::Checksum64(session.AsBytes().substr(0, kKeptBytes), owner);
+  for (size_t i = kKeptBytes; i < session.bytes.size(); ++i, hash >>= 8)
+    session.bytes[i] = static_cast<uint8_t>(hash);
+  return session;
+}
 
 Trace::Trace(base::Uuid session, TraceRequest request, base::Endpoint self,
              const base::Clock& clock)

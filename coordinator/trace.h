@@ -28,7 +28,12 @@ struct TraceRequest {
   std::string request;                            // "Execute CQL3 query"
   std::string client;                             // address; empty if not known
   std::map<std::string, std::string> parameters;  // "query" -> its text, ...
+  uint64_t owner = 0;                             // stands for the role
 };
+
+// Sets the last 40 bits of a session id to a hash of the others and the owner. Both tables have the id as their key, so the owner
+// of a row can be checked without another read.
+base::Uuid WithTraceOwner(base::Uuid session, uint64_t owner);
 
 struct TraceEvent {
   base::Endpoint source;

@@ -134,7 +134,8 @@ data::Mutation EventsMutation(const base::Uuid& session, const std::vector<Trace
 }
 
 TraceHandle TraceStore::Begin(TraceRequest request) {
-  const base::Uuid session = TimeUuid(shard_.clock.WallMicros(), random_);
+  const base::Uuid session =
+      WithTraceOwner(TimeUuid(shard_.clock.WallMicros(), random_), request.owner);
   return std::make_shared<Trace>(session, std::move(request), self_, shard_.clock);
 }
 

@@ -2,6 +2,7 @@ tholos_module(cql
   SOURCES
     statements/views.cc
     analysis/timeout.cc
+    analysis/type_revisions.cc
     statements/constraints.cc
     statements/dialects.cc
     analysis/alternatives.cc
@@ -90,6 +91,7 @@ tholos_module(cql
     protocol/wire.cc
     rows.cc
     script.cc
+    statement_audit.cc
     statements/alter_table.cc
     statements/answer.cc
     statements/batch.cc
@@ -127,6 +129,7 @@ tholos_module(cql
     system/row_collector.cc
     system/schema_tables.cc
     system/size_estimates.cc
+    system/traces.cc
     system/view_tables.cc
     system_tables.cc
     text.cc

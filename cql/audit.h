@@ -25,6 +25,7 @@ struct AuditEvent {
   std::string client;
   std::string what;  // a statement, or a call with its arguments
   absl::Status outcome;
+  std::string keyspace = {};  // of the names in `what` that have none
 };
 
 // Thread-safe.

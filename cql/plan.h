@@ -14,6 +14,7 @@
 #include "base/async/task.h"
 #include "base/clock.h"
 #include "base/random.h"
+#include "base/secure_random.h"
 #include "base/seeded_bugs.h"
 #include "cluster/schema_service.h"
 #include "coordinator/coordinator.h"
@@ -45,6 +46,7 @@ struct Services {
   std::string cluster_name;
   const ClientList* clients;  // null: not known
   base::RandomStream random;  // of the shard
+  base::SecureUuids uuids;
   TimeUuidSource time_uuids{random};
   UnpagedRoom unpaged_room{limits.unpaged_bytes_max};
   auth::Roles* roles = nullptr;           // set before any plan runs
@@ -143,9 +145,9 @@ class Plan {
   // The beginning of its text, for the log of slow requests.
   std::string_view text() const { return text_; }
   void set_text(std::string text) { text_ = std::move(text); }
-  // What it does depends on the session's keyspace: not if the statement names its own.
-  bool uses_session_keyspace() const { return uses_session_keyspace_; }
-  void set_uses_session_keyspace(bool uses) { uses_session_keyspace_ = uses; }
+  // The keyspace of the session that made it. It is empty if the statement names its own.
+  const std::string& session_keyspace() const { return session_keyspace_; }
+  void set_session_keyspace(std::string_view keyspace) { session_keyspace_ = keyspace; }
   // The key of its statement statistics. 0: it has none.
   uint64_t fingerprint() const { return fingerprint_; }
   void set_fingerprint(uint64_t fingerprint) { fingerprint_ = fingerprint; }
@@ -168,7 +170,7 @@ class Plan {
   uint64_t statement_hash_ = 0;
   uint64_t parameters_id_ = 0;
   Timeouts timeouts_;
-  bool uses_session_keyspace_ = true;
+  std::string session_keyspace_;
   std::vector<ResultColumn> parameters_;
   std::shared_ptr<const std::vector<ResultColumn>> result_columns_ =
       std::make_shared<const std::vector<ResultColumn>>();

@@ -13,11 +13,13 @@ constexpr size_t kEntryBytes = 200;
 
 }  // namespace
 
-PreparedId MakePreparedId(std::string_view keyspace, std::string_view text) {
+PreparedId MakePreparedId(std::string_view keyspace, std::string_view text,
+                          std::string_view type_revisions) {
   std::string content;
   content.reserve(keyspace.size() + text.size() + 8);
   base::PutBytes(&content, keyspace);
   base::PutBytes(&content, text);
+  content += type_revisions;
   const base::Hash128 hash = base::ContentHash128(content);
   PreparedId id;
   base::PutBigEndian64(&id, hash.high);

@@ -26,7 +26,8 @@
 namespace tholos::cql {
 
 // 128-bit content hash, 16 bytes: equal on every node.
-PreparedId MakePreparedId(std::string_view keyspace, std::string_view text);
+PreparedId MakePreparedId(std::string_view keyspace, std::string_view text,
+                          std::string_view type_revisions = {});
 
 // Bounded by a sum of costs. Confined to one thread.
 template <typename Value>

@@ -10,22 +10,26 @@
 #include "base/checksum.h"
 #include "base/coding.h"
 #include "base/errors.h"
+#include "base/redacted_error.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
 #include "coordinator/trace.h"
 #include "cql/analysis/context.h"
 #include "cql/analysis/timeout.h"
+#include "cql/analysis/type_revisions.h"
 #include "cql/auth/hide_password.h"
 #include "cql/auth/roles.h"
 #include "cql/binding.h"
 #include "cql/parser.h"
 #include "cql/plan.h"
 #include "cql/prepared_cache.h"
+#include "cql/statement_audit.h"
 #include "cql/statements/batch.h"
 #include "cql/statements/point_read.h"
 #include "cql/statements/point_write.h"
 #include "cql/statements/statements.h"
 #include "cql/statistics/shard_statistics.h"
+#include "cql/system/traces.h"
 #include "cql/text.h"
 #include "cql/transaction/derived_id.h"
 #include "cql/watchable.h"
@@ -44,24 +48,7 @@ constexpr std::string_view kKinds[] = {
 // The log of slow requests shows this much of a statement's text.
 constexpr size_t kTextShown = 200;
 
-// The audit log keeps this much of a statement's text.
-constexpr size_t kAuditedText = 4096;
-
-// The result is the audit log's name for a plan's kind. It is empty for a statement like any other.
-std::string_view AuditedAs(std::string_view kind) {
-  for (const std::string_view roles :
-       {"create_role", "alter_role", "drop_role", "grant", "revoke"}) {
-    if (kind == roles) return "roles";
-  }
-  const bool schema = kind.starts_with("create_") || kind.starts_with("alter_") ||
-                      kind.starts_with("drop_") || kind == "truncate";
-  return schema ? "schema" : "";
-}
-
-bool IsRefused(const absl::Status& status) {
-  const auto error = base::GetRequestError(status);
-  return error && error->kind == base::RequestErrorKind::kUnauthorized;
-}
+constexpr absl::Duration kLoginCheckTime = absl::Seconds(5);
 
 // Which values a statement takes: of which types, for which columns.
 uint64_t ParametersDigest(const Plan& plan) {
@@ -92,10 +79,15 @@ absl::Status OutcomeOf(const Request& request, absl::Status status) {
 // What a shard has of its own.
 struct Shard {
   Shard(const QueryProcessorDeps& deps, auth::Roles& roles, int index)
-      : services{deps.clock,      deps.coordinator,
-                 deps.schema,     deps.limits,
-                 deps.local_node, deps.cluster_name,
-                 deps.clients,    deps.random.Stream(base::StrCat("cql-", index))},
+      : services{deps.clock,
+                 deps.coordinator,
+                 deps.schema,
+                 deps.limits,
+                 deps.local_node,
+                 deps.cluster_name,
+                 deps.clients,
+                 deps.random.Stream(base::StrCat("cql-", index)),
+                 base::SecureUuids(deps.random)},
         plans(deps.limits.prepared_plan_bytes_max),
         state(deps.state),
         point_writer(services, deps.executor, deps.partition_write_rate) {
@@ -170,28 +162,32 @@ class QueryProcessorImpl final : public QueryProcessor, public Watchable, public
     return roles_.CheckLogin(std::move(who), deadline);
   }
 
-  base::Task<absl::Status> CheckMayLogIn(auth::Identity who, base::Deadline deadline) override {
-    return roles_.CheckMayLogIn(std::move(who), deadline);
-  }
-
   base::Task<absl::StatusOr<PreparedStatementInfo>> Prepare(std::string query,
                                                             PrepareOptions options) override {
+    if (options.who.login_granted) {
+      // PREPARE needs no permission, so other errors wait for the execution.
+      const absl::Status login =
+          co_await CheckNeeds(options.who, {}, deps_.clock.Now() + kLoginCheckTime);
+      if (auth::IsLoginEnded(login)) co_return login;
+    }
     Shard& shard = CurrentShard();
     std::string& keyspace = options.keyspace;
     const ring::ClusterState::Ptr state = shard.State();
     coordinator::TraceHandle trace;
     if (IsTraced(shard, options.tracing)) {
-      trace = deps_.coordinator.BeginTrace(
-          {.request = "Preparing CQL3 query",
-           .client = options.client,
-           .parameters = {{"query", std::string(HidePassword(query))}}});
+      trace =
+          deps_.coordinator.BeginTrace({.request = "Preparing CQL3 query",
+                                        .client = options.client,
+                                        .parameters = {{"query", std::string(TracedText(query))}},
+                                        .owner = TraceOwnerOf(options.who)});
     }
-    absl::StatusOr<PlanPtr> plan = MakePlan(shard, query, keyspace, state);
+    std::string type_revisions;
+    absl::StatusOr<PlanPtr> plan = MakePlan(shard, query, keyspace, state, &type_revisions);
     if (!plan.ok()) co_return Failed(shard, plan.status(), trace, options.tracing);
-    if (!(*plan)->uses_session_keyspace()) keyspace.clear();
+    keyspace = (*plan)->session_keyspace();
     PreparedStatementInfo info;
     info.tracing_id = EndTrace(trace, options.tracing);
-    info.id = MakePreparedId(keyspace, query);
+    info.id = MakePreparedId(keyspace, query, type_revisions);
     info.parameters = (*plan)->parameters();
     info.parameters_id = ParametersDigest(**plan);
     // Coordinators of release 0.4 honour a request id for fewer writes.
@@ -256,16 +252,16 @@ class QueryProcessorImpl final : public QueryProcessor, public Watchable, public
     }
     if (!plan.ok()) co_return Failed(shard, plan.status(), trace, options.tracing);
     Request request;
-    const AuditHandle audited = BeginAudit(**plan, options);
+    const auto audit = StatementAudit::Begin(deps_.audit, options);
     absl::Status status = co_await roles_.Check(options.who, (*plan)->needs(), options.deadline);
     if (status.ok()) status = Bind(shard, **plan, state, options, trace, &request);
     if (status.ok()) status = OutcomeOf(request, co_await (*plan)->Execute(request));
     if (ShardStatistics* statistics = shard.services.statistics)
       statistics->Record(
           {&*plan, 1}, [&](size_t) { return PreparedTextOf(id); }, began, request, &status);
-    if (audited != nullptr) {
+    if (audit != nullptr) {
       const std::optional<PreparedText> text = texts_.Find(id);
-      EndAudit(*audited, text.has_value() ? text->text : std::string((*plan)->text()), status);
+      audit->End(**plan, text.has_value() ? text->text : std::string((*plan)->text()), status);
     }
     if (!status.ok()) co_return Failed(shard, std::move(status), trace, options.tracing);
     request.result.tracing_id = EndTrace(trace, options.tracing);
@@ -321,13 +317,13 @@ class QueryProcessorImpl final : public QueryProcessor, public Watchable, public
     absl::StatusOr<PlanPtr> plan = MakePlan(shard, query, options.keyspace, state);
     if (!plan.ok()) co_return Failed(shard, plan.status(), trace, options.tracing);
     Request request;
-    const AuditHandle audited = BeginAudit(**plan, options);
+    const auto audit = StatementAudit::Begin(deps_.audit, options);
     absl::Status status = co_await roles_.Check(options.who, (*plan)->needs(), options.deadline);
     if (status.ok()) status = Bind(shard, **plan, state, options, trace, &request);
     if (status.ok()) status = OutcomeOf(request, co_await (*plan)->Execute(request));
     if (ShardStatistics* statistics = shard.services.statistics)
       statistics->Record({&*plan, 1}, [&](size_t) { return query; }, began, request, &status);
-    if (audited != nullptr) EndAudit(*audited, query, status);
+    if (audit != nullptr) audit->End(**plan, query, status);
     if (!status.ok()) co_return Failed(shard, std::move(status), trace, options.tracing);
     request.result.tracing_id = EndTrace(trace, options.tracing);
     co_return std::move(request.result);
@@ -344,6 +340,7 @@ class QueryProcessorImpl final : public QueryProcessor, public Watchable, public
     coordinator::TraceHandle trace;
     if (IsTraced(shard, options.tracing))
       trace = BeginTrace(options, "Execute batch of CQL3 queries", "");
+    const auto audit = StatementAudit::Begin(deps_.audit, options);
     absl::Status status = Begin(options, trace, &request);
     if (status.ok()) {
       std::vector<PlanPtr> plans;
@@ -355,7 +352,7 @@ class QueryProcessorImpl final : public QueryProcessor, public Watchable, public
       };
       if (ShardStatistics* statistics = shard.services.statistics)
         statistics->Record(plans, text_of, began, request, &status);
-      AuditBatch(plans, request.who, options.client, status);
+      if (audit != nullptr) audit->EndBatch(plans, status);
     }
     if (!status.ok()) co_return Failed(shard, std::move(status), trace, options.tracing);
     request.result.tracing_id = EndTrace(trace, options.tracing);
@@ -371,10 +368,10 @@ class QueryProcessorImpl final : public QueryProcessor, public Watchable, public
                                                        : &plan->point_read()->general();
     if (select == nullptr) co_return base::InvalidRequest("Watch takes a SELECT statement");
     Request request;
-    const AuditHandle audited = BeginAudit(*plan, options);
+    const auto audit = StatementAudit::Begin(deps_.audit, options);
     absl::Status status = co_await roles_.Check(options.who, plan->needs(), options.deadline);
     if (status.ok()) status = Bind(shard, *plan, state, options, nullptr, &request);
-    if (audited != nullptr) EndAudit(*audited, "WATCH " + query, status);
+    if (audit != nullptr) audit->End(*plan, "WATCH " + query, status);
     if (!status.ok()) co_return status;
     co_return select->Watched(request);
   }
@@ -428,50 +425,25 @@ class QueryProcessorImpl final : public QueryProcessor, public Watchable, public
     return text.has_value() ? text->text : "(evicted prepared statement)";
   }
 
-  // A statement for the audit log, until it has ended.
-  struct Audited {
-    std::string_view event;  // empty: only of interest if it is refused
-    std::string role;
-    std::string client;
-  };
-  using AuditHandle = std::unique_ptr<Audited>;
-
-  // Null: there is no such log, or the node itself asks.
-  AuditHandle BeginAudit(const Plan& plan, const QueryOptions& options) const {
-    if (deps_.audit == nullptr || options.who.is_node) return nullptr;
-    std::string_view event = AuditedAs(plan.kind());
-    if (event.empty() && deps_.audit->Wants(plan.needs(), options.who.role)) event = "statement";
-    return std::make_unique<Audited>(Audited{event, options.who.role, options.client});
-  }
-  void EndAudit(const Audited& audited, std::string_view text, const absl::Status& status) const {
-    const bool refused = IsRefused(status);
-    if (audited.event.empty() && !refused) return;
-    deps_.audit->Record({refused ? "refused" : audited.event, audited.role, audited.client,
-                         Abbreviate(HidePassword(text), kAuditedText), status});
+  absl::StatusOr<ParsedStatement> ParseWithinLimits(std::string_view text) const {
+    ParseOptions options;
+    options.statement_bytes_max = deps_.limits.statement_bytes_max;
+    options.nesting_depth_max = deps_.limits.nesting_depth_max;
+    return Parse(text, options);
   }
 
-  // The statements of a batch, when it has ended: those that are wanted, or the one that was refused.
-  void AuditBatch(const std::vector<PlanPtr>& plans, const auth::Identity& who,
-                  const std::string& client, const absl::Status& status) const {
-    if (deps_.audit == nullptr || who.is_node || plans.empty()) return;
-    if (IsRefused(status)) {
-      const std::string text(plans.back()->text());
-      return deps_.audit->Record({"refused", who.role, client, text, status});
-    }
-    for (const PlanPtr& plan : plans) {
-      if (deps_.audit->Wants(plan->needs(), who.role))
-        deps_.audit->Record({"statement", who.role, client, std::string(plan->text()), status});
-    }
+  // In a statement with a syntax error, any quoted text may be a password.
+  std::string_view TracedText(std::string_view text) const {
+    return HidePassword(ParseWithinLimits(text).ok() ? text
+                                                     : text.substr(0, text.find_first_of("'\"$")));
   }
 
   // Text to plan.
   absl::StatusOr<PlanPtr> MakePlan(Shard& shard, std::string_view text, std::string_view keyspace,
-                                   const ring::ClusterState::Ptr& state) const {
+                                   const ring::ClusterState::Ptr& state,
+                                   std::string* type_revisions = nullptr) const {
     shard.analyses->Add();
-    ParseOptions options;
-    options.statement_bytes_max = deps_.limits.statement_bytes_max;
-    options.nesting_depth_max = deps_.limits.nesting_depth_max;
-    absl::StatusOr<ParsedStatement> parsed = Parse(text, options);
+    absl::StatusOr<ParsedStatement> parsed = ParseWithinLimits(text);
     if (!parsed.ok()) {
       const std::string_view message = base::ToStd(parsed.status().message());
       return absl::IsInvalidArgument(parsed.status()) ? base::SyntaxError(message)
@@ -488,7 +460,8 @@ class QueryProcessorImpl final : public QueryProcessor, public Watchable, public
     context.parameters.resize(parsed->markers.size());
     THOLOS_ASSIGN_OR_RETURN(PlanPtr plan, AnalyzeStatement(parsed->statement, &context));
     plan->set_text(Abbreviate(HidePassword(text), kTextShown));
-    plan->set_uses_session_keyspace(!own_keyspace.has_value());
+    if (!own_keyspace.has_value()) plan->set_session_keyspace(keyspace);
+    if (type_revisions != nullptr) *type_revisions = TypeRevisionsOf(text, context);
     plan->set_statement_hash(context.statement_hash);
     if (shard.services.statistics != nullptr)
       plan->set_fingerprint(ShardStatistics::FingerprintOf(*plan, parsed->fingerprint));
@@ -514,8 +487,10 @@ class QueryProcessorImpl final : public QueryProcessor, public Watchable, public
 
   coordinator::TraceHandle BeginTrace(const QueryOptions& options, std::string request,
                                       const std::string& text) const {
-    coordinator::TraceRequest traced{.request = std::move(request), .client = options.client};
-    if (!text.empty()) traced.parameters["query"] = HidePassword(text);
+    coordinator::TraceRequest traced{.request = std::move(request),
+                                     .client = options.client,
+                                     .owner = TraceOwnerOf(options.who)};
+    if (!text.empty()) traced.parameters["query"] = TracedText(text);
     traced.parameters["consistency_level"] =
         std::string(coordinator::ConsistencyName(options.consistency));
     traced.parameters["page_size"] = base::StrCat(options.page_size);
@@ -588,7 +563,7 @@ class QueryProcessorImpl final : public QueryProcessor, public Watchable, public
                       bool asked) const {
     shard.errors->Add();
     if (trace == nullptr) return status;
-    trace->Add(std::string(status.message()));
+    trace->Add(base::StrCat("the request failed: ", base::WithoutValues(status).message()));
     if (const auto id = EndTrace(trace, asked)) base::SetTracingId(*id, &status);
     return status;
   }

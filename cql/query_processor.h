@@ -108,6 +108,7 @@ struct QueryResult {
 };
 
 // 16 bytes: a hash of the text, and of the session's keyspace if the statement does not name its own.
+// It changes when a bound column gets another type (analysis/type_revisions.h).
 using PreparedId = std::string;
 
 // An execution of a prepared statement that refers to its caller's memory: the first page, untraced,
@@ -138,6 +139,7 @@ struct PrepareOptions {
   std::string keyspace = {};  // of the session; empty: none
   bool tracing = false;
   std::string client = {};  // the client's address, for the trace
+  auth::Identity who = {};
 };
 
 struct PreparedStatementInfo {

@@ -9,6 +9,7 @@
 #include "cql/system/index_tables.h"
 #include "cql/system/row_collector.h"
 #include "cql/system/size_estimates.h"
+#include "cql/system/traces.h"
 #include "data/schema/views.h"
 #include "data/vector_source.h"
 
@@ -112,6 +113,20 @@ bool IsSystemTable(const data::TableSchema& table) {
   return found != nullptr && found->id == table.id;
 }
 
+bool HasOwnReader(const data::TableSchema& table) {
+  return IsSystemTable(table) || IsTraceTable(table);
+}
+
+auth::Needs NeedsToSelect(const data::TableSchema& table) {
+  if (IsTraceTable(table)) return {};
+  if (IsSystemTable(table)) {
+    const auto declared =
+        std::static_pointer_cast<const SystemTable>(FindSystemTable(table.keyspace, table.name));
+    if (declared->readers == Readers::kEveryRole) return {};
+  }
+  return auth::ToRead(table.keyspace, table.name);
+}
+
 std::shared_ptr<const data::TableSchema> FindSystemTable(std::string_view keyspace,
                                                          std::string_view table) {
   for (const auto& candidate : SystemTables()) {
@@ -123,6 +138,7 @@ std::shared_ptr<const data::TableSchema> FindSystemTable(std::string_view keyspa
 base::Task<absl::StatusOr<coordinator::ReadPage>> ReadSystemTable(const data::TableSchema& table,
                                                                   Request& request,
                                                                   data::ReadCommand command) {
+  if (IsTraceTable(table)) co_return co_await ReadTraces(table.name, &request, std::move(command));
   THOLOS_CO_ASSIGN_OR_RETURN(std::vector<data::Partition> rows,
                              co_await RowsOf(table, request, command.key));
   auto source = data::VectorSource(std::move(rows), data::Selection::Of(command));

@@ -48,7 +48,12 @@ std::vector<std::shared_ptr<const data::TableSchema>> SystemTables(const data::S
 // `table` is one of them, and no other with its name.
 bool IsSystemTable(const data::TableSchema& table);
 
-// `table` is one of them.
+// What a SELECT on any table needs.
+auth::Needs NeedsToSelect(const data::TableSchema& table);
+// The rows depend on the node or on the role, so they must come from ReadSystemTable: a system table, or one of system_traces.
+bool HasOwnReader(const data::TableSchema& table);
+
+// REQUIRES: HasOwnReader(table).
 base::Task<absl::StatusOr<coordinator::ReadPage>> ReadSystemTable(const data::TableSchema& table,
                                                                   Request& request,
                                                                   data::ReadCommand command);

@@ -27,7 +27,6 @@ class Watchable {
                                                                QueryOptions options) = 0;
   virtual base::Task<absl::Status> CheckNeeds(auth::Identity who, auth::Needs needs,
                                               base::Deadline deadline) = 0;
-  virtual base::Task<absl::Status> CheckMayLogIn(auth::Identity who, base::Deadline deadline) = 0;
 };
 
 // `queries` must be one that MakeQueryProcessor has given.

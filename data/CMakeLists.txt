@@ -39,6 +39,7 @@ tholos_module(data
     schema/table.cc
     schema/table_options.cc
     schema/tombstone_gc.cc
+    schema/type_history.cc
     schema/validate.cc
     selection.cc
     similarity.cc

@@ -1,6 +1,7 @@
 tholos_module(node
   SOURCES
     datacenter_upkeep.cc
+    data_directory.cc
     cgroup.cc
     memory.cc
     disk_monitor.cc
@@ -20,7 +21,7 @@ tholos_module(node
     monitor/report.cc
     monitor/table_checks.cc
     monitor/view_rows.cc
-  SEEDED datacenter_upkeep.cc monitor/monitor.cc monitor/symptom_checks.cc
+  SEEDED data_directory.cc datacenter_upkeep.cc monitor/monitor.cc monitor/symptom_checks.cc
   DEPS watch backup cql repair cluster coordinator replica gossip storage rpc ring sstable data base)
 
 target_compile_definitions(tholos_node PRIVATE THOLOS_VERSION="${PROJECT_VERSION}")

@@ -27,7 +27,8 @@ std::string Line(int64_t wall_micros, const cql::AuditEvent& event) {
   return base::StrCat(
       "{\"time\":\"", time, "\",\"event\":\"", event.event,
       "\",\"role\":", cql::QuoteJson(event.role), ",\"client\":", cql::QuoteJson(event.client),
-      ",\"what\":", cql::QuoteJson(event.what), ",\"outcome\":", cql::QuoteJson(outcome), "}\n");
+      ",\"what\":", cql::QuoteJson(event.what), ",\"outcome\":", cql::QuoteJson(outcome),
+      event.keyspace.empty() ? "" : ",\"keyspace\":" + cql::QuoteJson(event.keyspace), "}\n");
 }
 
 }  // namespace

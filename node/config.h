@@ -46,6 +46,7 @@ struct Config {
   std::string replace;
   bool replace_forced = false;
   bool auto_replace = false;
+  std::string copy_of;
   int shards = 0;  // 0: one a core
   int sharding_ignore_msb = base::Sharding::kDefaultBits;
   // Bytes; 0: not given. DivideMemory (memory.h) fills them in.

@@ -23,6 +23,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/synchronization/mutex.h"
 #include "backup/s3/real_stores.h"
+#include "base/empty_argument.h"
 #include "base/real/block_on.h"
 #include "base/real/real_clock.h"
 #include "base/real/real_executor.h"
@@ -132,6 +133,7 @@ NodeOptions ToNodeOptions(const Config& config) {
   options.replace = config.replace;
   options.replace_forced = config.replace_forced;
   options.auto_replace = config.auto_replace;
+  options.copy_of = config.copy_of;
   options.may_start_fresh = true;
   options.tables_changed_micros = LastChangeOfTables(config.data_directory);
   options.on_left = [] { (void)kill(getpid(), SIGTERM); };
@@ -476,7 +478,7 @@ absl::Status Serve(const Config& config, const std::string& config_file, Process
   const auto authenticator = AuthenticatorOfCalls(config, doors, **node);
   Logins logins({clock, *authenticator, (*node)->queries(), anonymous, audit->get(),
                  config.certificate_roles, &executor->background(),
-                 config.CertificateFile("ca.crt"), config.cluster_name});
+                 config.CertificateFile("ca.crt"), config.cluster_name, (*node)->cluster_id()});
   auto server = ClientServer::Start(
       std::move(grpc_options), {clock, *executor, **node, (*node)->queries(), logins},
       {*executor, clock, process_metrics, **node, log, drivers, logins, settings, open});
@@ -512,6 +514,9 @@ int Main(int argc, char** argv) {
   app.add_option("--seeds", arguments.keys["seeds"], "Seed nodes: HOST[:PORT],...")->join(',');
   app.add_option("--cluster-name", arguments.keys["cluster_name"],
                  "Name of the cluster; nodes with another one are refused");
+  app.add_option("--copy-of", arguments.keys["copy_of"],
+                 "Name of the cluster whose disks were copied; the copies become the new cluster "
+                 "--cluster-name");
   app.add_option("--replace", arguments.keys["replace"],
                  "Address or host id of the dead node that this new node replaces");
   app.add_option("--shards", arguments.keys["shards"],
@@ -522,7 +527,9 @@ int Main(int argc, char** argv) {
   CLI11_PARSE(app, argc, argv);
 
   const sigset_t signals = BlockSignals();
-  auto config = ReadConfig(arguments);
+  const absl::Status given =
+      base::CheckNoEmptyArgument(std::vector<std::string>(argv + 1, argv + argc), {"--seeds"});
+  auto config = given.ok() ? ReadConfig(arguments) : given;
   if (!config.ok()) {
     std::fprintf(stderr, "tholosd: %s\n", std::string(config.status().message()).c_str());
     return 2;

@@ -8,6 +8,7 @@
 #include "base/async/event.h"
 #include "base/async/scope.h"
 #include "base/async/semaphore.h"
+#include "base/async/when_all.h"
 #include "base/check.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
@@ -26,6 +27,7 @@
 #include "cql/processor.h"
 #include "gossip/expiry_clock.h"
 #include "gossip/gossiper.h"
+#include "node/data_directory.h"
 #include "node/datacenter_upkeep.h"
 #include "node/disk_monitor.h"
 #include "node/disk_uses.h"
@@ -67,10 +69,14 @@ class NodeImpl final : public Node {
  public:
   NodeImpl(NodeOptions options, NodeDeps deps)
       : options_(std::move(options)),
-        fence_(deps.transport, deps.executor,
-               [this](base::Endpoint from) {
-                 return cluster_->membership().peer_check().CheckRequest(std::move(from));
-               }),
+        fence_(
+            deps.transport, deps.executor,
+            [this](base::Endpoint from) {
+              return cluster_->membership().peer_check().CheckRequest(std::move(from));
+            },
+            [this](base::Endpoint peer) {
+              return cluster_->membership().copy_check().Admit(std::move(peer));
+            }),
         disk_(std::make_shared<storage::DiskBudget>(
             storage::DiskBudget::Options{options_.data_directory, options_.commitlog_segment_bytes,
                                          deps.executor.shard_count(), DiskUseOf},
@@ -109,6 +115,7 @@ class NodeImpl final : public Node {
   const gossip::SkewView& skew() const override { return skew_; }
   const ring::NodeId& id() const override { return id_; }
   const std::string& cluster_name() const override { return options_.cluster_name; }
+  const cluster::ClusterId& cluster_id() const override { return cluster_->log().cluster_id(); }
   storage::DiskBudget& disk() const override { return *disk_; }
   const gossip::GossipState& gossip() const override { return gossiper_->state(); }
   absl::Duration uptime() const override { return deps_.clock.Now() - started_; }
@@ -118,7 +125,7 @@ class NodeImpl final : public Node {
   std::vector<PeerView> Peers() const override;
 
  private:
-  base::Task<absl::Status> DiscardIfUnneeded();
+  base::Task<absl::Status> CheckWithPeers();
   base::Task<absl::Status> OpenStorage();
   base::Task<absl::Status> OpenCoordinator();
   void BuildGossip(int64_t generation);
@@ -161,6 +168,7 @@ class NodeImpl final : public Node {
 
   // Bottom-up, each using those above it.
   std::unique_ptr<base::FileSystem::Lock> lock_;  // of the directory
+  cluster::StampLocks stamp_locks_;
   std::unique_ptr<gossip::Gossiper> gossiper_;
   std::unique_ptr<cluster::Cluster> cluster_;
   std::unique_ptr<cluster::ForkCheck> fork_check_;
@@ -194,9 +202,7 @@ base::Task<absl::Status> NodeImpl::Build() {
   THOLOS_CO_RETURN_IF_ERROR(co_await storage::MakeDirectoriesDurably(deps_.fs, directory));
   THOLOS_CO_ASSIGN_OR_RETURN(lock_, co_await deps_.fs.LockFile(directory + "/node.lock"));
   co_await disk_->Open();
-  THOLOS_CO_RETURN_IF_ERROR(
-      co_await cluster::SetAsideIfForked(deps_.fs, directory, options_.replace));
-  if (options_.may_start_fresh) THOLOS_CO_RETURN_IF_ERROR(co_await DiscardIfUnneeded());
+  THOLOS_CO_RETURN_IF_ERROR(co_await PrepareDataDirectory(options_, deps_, stamp_locks_));
   THOLOS_CO_ASSIGN_OR_RETURN(
       cluster::LocalNode local,
       co_await cluster::OpenLocalNode(deps_.fs, options_.data_directory,
@@ -257,11 +263,10 @@ base::Task<absl::Status> NodeImpl::Build() {
   coordinator_->repair_needs().set_last_purge_micros(options_.tables_changed_micros);
   THOLOS_CO_RETURN_IF_ERROR(co_await deps_.transport.Start());
   transport_started_ = true;
-  if (const absl::Status checked = co_await fork_check_->CheckAtStart(); !checked.ok()) {
-    co_await repair_->TellPeersTheirMarks();
-    co_return checked;
-  }
+  THOLOS_CO_RETURN_IF_ERROR(co_await CheckWithPeers());
   THOLOS_CO_RETURN_IF_ERROR(co_await cluster_->Start());
+  if (!co_await StampIfPossible(*this, options_, deps_, stamp_locks_))
+    scope_.Spawn(StampLater(*this, options_, deps_, stamp_locks_, stopping_));
   // Nodes of an earlier release purge tombstones that this one may have missed.
   if (state_.Get()->transition().format_level < ring::kGenerationsLevel) {
     THOLOS_CO_RETURN_IF_ERROR(co_await coordinator::CheckMissedWrites(
@@ -288,16 +293,17 @@ base::Task<absl::Status> NodeImpl::Build() {
   co_return co_await ring_mover_->WaitUntilIn();
 }
 
-base::Task<absl::Status> NodeImpl::DiscardIfUnneeded() {
-  return cluster::DiscardIfUnneeded(
-      {.directory = options_.data_directory,
-       .place = {options_.cluster_name, options_.datacenter, options_.rack},
-       .internode = deps_.transport.self(),
-       .seeds = options_.seeds,
-       .system_schema = coordinator::WithSystemTables(data::Schema())},
-      {deps_.random, deps_.fs, deps_.log, deps_.metrics, deps_.transport,
-       [](const ring::NodeId&) { return std::optional<base::Endpoint>(); },
-       [](const ring::NodeId&) { return false; }});
+// Both checks wait for silent peers, so they ask at the same time. A copy must stop before it takes any of the original's newer
+// log entries, or a DROP would reach the snapshot that was started to recover from it.
+base::Task<absl::Status> NodeImpl::CheckWithPeers() {
+  std::vector<base::Task<absl::Status>> checks;
+  checks.push_back(cluster_->membership().copy_check().CheckAtStart());
+  checks.push_back(fork_check_->CompareAtStart());
+  for (const absl::Status& result : co_await base::WhenAll(std::move(checks)))
+    THOLOS_CO_RETURN_IF_ERROR(result);
+  const absl::Status checked = co_await fork_check_->CheckAtStart();
+  if (!checked.ok()) co_await repair_->TellPeersTheirMarks();
+  co_return checked;
 }
 
 base::Task<absl::Status> NodeImpl::OpenStorage() {

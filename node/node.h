@@ -38,6 +38,7 @@ class ClusterCoordinator;
 }
 
 namespace tholos::cluster {
+class ClusterId;
 class MetadataLog;
 class RingMover;
 class SchemaService;
@@ -131,6 +132,7 @@ class Node {
   virtual const gossip::SkewView& skew() const = 0;
   virtual const ring::NodeId& id() const = 0;
   virtual const std::string& cluster_name() const = 0;
+  virtual const cluster::ClusterId& cluster_id() const = 0;
   virtual storage::DiskBudget& disk() const = 0;  // from any thread
   // What it has heard of the others. On shard 0.
   virtual const gossip::GossipState& gossip() const = 0;

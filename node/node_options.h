@@ -43,6 +43,8 @@ struct NodeOptions {
   std::string replace;
   bool replace_forced = false;
   bool auto_replace = false;
+  // A data directory of the cluster with this name becomes part of a new one (cluster/new_cluster.h).
+  std::string copy_of;
   // The node empties a data directory that nobody needs (cluster/fresh_start.h).
   bool may_start_fresh = false;
   // When a table's files last changed before this start, as a wall time.

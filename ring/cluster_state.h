@@ -45,6 +45,10 @@
 #include "ring/placement.h"
 #include "ring/strategy.h"
 
+namespace tholos::data {
+class TypeHistory;
+}
+
 namespace tholos::ring {
 
 enum class NodeStatus : uint8_t { kJoining = 1, kNormal = 2, kLeaving = 3 };
@@ -87,6 +91,9 @@ struct Refetch {
   friend bool operator==(const Refetch&, const Refetch&) = default;
 };
 
+// The address for clients of a member that has not reported one to this cluster yet. Nothing can listen there.
+inline base::Endpoint UnknownClientAddress() { return {"0.0.0.0", 0}; }
+
 // A change of the ring that is under way, beside the nodes' states.
 struct Transition {
   bool switched = false;
@@ -100,6 +107,7 @@ struct Transition {
   // The lowest format level of all members (cluster/metadata.h). During a rolling upgrade, a node
   // sends nothing that a member of this level cannot read.
   uint32_t format_level = UINT32_MAX;
+  std::shared_ptr<const data::TypeHistory> type_history = nullptr;  // as in the metadata
 };
 // The format level that follows release 4c14128.
 inline constexpr uint32_t kGenerationsLevel = 6;

@@ -1,6 +1,7 @@
 // Names and care of the engine's directories.
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -36,6 +37,12 @@ base::Task<absl::StatusOr<Layout>> ReadOrWriteLayout(base::FileSystem& fs, std::
 // kNotFound if there is none.
 base::Task<absl::StatusOr<Layout>> ReadLayout(base::FileSystem& fs, std::string root);
 base::Task<absl::Status> WriteLayout(base::FileSystem& fs, std::string root, Layout layout);
+
+// The directories of a node, each of which may be a mount point or a link to another disk.
+inline constexpr std::array<std::string_view, 5> kNodeDirectories = {"backup", "commitlog", "hints",
+                                                                     "metadata", "tables"};
+// The file in each of them that names its node (cluster/directory_stamps.h).
+inline constexpr std::string_view kStampName = ".stamp";
 
 // "<root>/commitlog".
 std::string CommitLogsDirectory(std::string_view root);

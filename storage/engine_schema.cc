@@ -100,7 +100,7 @@ Task<absl::Status> ShardedEngine::TidyTableDirectories(const data::Schema& schem
       THOLOS_CO_RETURN_IF_ERROR(co_await RemoveDroppedDirectory(entry.name));
       continue;
     }
-    if (IsKeptSnapshotsName(entry.name)) continue;
+    if (IsKeptSnapshotsName(entry.name) || entry.name == kStampName) continue;
     const auto id = ParseTableDirectoryName(entry.name);
     if (id.has_value() && (schema.FindTable(*id) || schema.FindTruncatedTable(*id))) continue;
     THOLOS_CO_ASSIGN_OR_RETURN(const bool dropped, co_await IsDropped(path, schema));

@@ -52,11 +52,13 @@ add_library(tholos_year_sim STATIC
   sim/year/catalog.cc
   sim/year/cell_model.cc
   sim/year/census.cc
+  sim/year/copied_node.cc
   sim/year/disks.cc
   sim/year/drill.cc
   sim/year/drill_faults.cc
   sim/year/episodes_deaths.cc
   sim/year/episodes_havoc.cc
+  sim/year/episodes_identity.cc
   sim/year/episodes_loss.cc
   sim/year/episodes_ring.cc
   sim/year/episodes_upkeep.cc
@@ -81,7 +83,7 @@ tholos_test(year_sim_test SOURCES sim/world/plan_test.cc sim/year/coverage_test.
 
 # A new setting rebuilds these (node/node_options.h), so they share no translation unit with other sources.
 tholos_compile_apart(havoc sim/year/census.cc sim/year/episodes_havoc.cc sim/year/vault.cc)
-tholos_compile_apart(settings sim/world/sim_cluster.cc sim/year/world.cc)
+tholos_compile_apart(settings sim/world/sim_cluster.cc sim/year/world.cc sim/year/copied_node.cc sim/year/episodes_identity.cc)
 
 # The tables of all workloads and of all mutants.
 add_library(tholos_sim_tables STATIC sim/mutants.cc sim/replay.cc sim/workloads/workload.cc)
@@ -106,6 +108,7 @@ target_link_libraries(tholos-mutants PRIVATE tholos_allocator)
 
 tholos_test(cluster_sim_test SOURCES sim/checkers/chain_checker_test.cc sim/checkers/checker_test.cc sim/checkers/counter_checker_test.cc sim/checkers/schema_checker_test.cc sim/scenarios/stories_test.cc sim/checkers/ttl_checker_test.cc LIBS tholos_repair_seeded tholos_replica_seeded tholos_cluster_sim)
 tholos_test(ring_sim_test SOURCES sim/scenarios/addresses_test.cc sim/scenarios/large_ring_test.cc sim/scenarios/leftovers_test.cc sim/scenarios/emergencies_test.cc LIBS tholos_cluster_seeded tholos_cluster_sim)
+tholos_test(identity_sim_test SOURCES sim/scenarios/copies_test.cc sim/scenarios/prepared_ids_test.cc sim/scenarios/stamps_test.cc LIBS tholos_cluster_seeded tholos_year_sim)
 tholos_test(link_sim_test SOURCES sim/scenarios/link_test.cc LIBS tholos_cluster_seeded tholos_cluster_sim)
 tholos_test(scan_sim_test SOURCES sim/scenarios/scan_test.cc sim/scenarios/scan_limits_test.cc ../data/scan/scan_test.cc LIBS tholos_coordinator_seeded tholos_year_sim)
 

@@ -38,7 +38,8 @@ absl::Status Hub::Add(Mailbox* mailbox, Access access) {
   if (streams_.size() >= kStreamsMax)
     return absl::UnavailableError(base::StrCat("a shard serves at most ", kStreamsMax, " watches"));
   auto& shared = accesses_[base::StrCat(access.needs_role, access.who.is_node, access.keyspace, "/",
-                                        access.table, "/", access.who.role)];
+                                        access.table, "/", access.who.login_granted.value_or(0),
+                                        "/", access.who.role)];
   mailbox->access = shared.lock();
   if (mailbox->access == nullptr)
     shared = mailbox->access = std::make_shared<Access>(std::move(access));
@@ -201,7 +202,7 @@ base::Task<void> Hub::CheckAccess(std::shared_ptr<Access> access) {
       co_await cql::WatchableOf(context_.queries)
           .CheckNeeds(access->who, cql::auth::ToRead(access->keyspace, access->table), deadline);
   if (allowed.ok() && access->needs_role)
-    allowed = co_await cql::WatchableOf(context_.queries).CheckMayLogIn(access->who, deadline);
+    allowed = co_await context_.queries.CheckLogin(access->who, deadline);
   if (!absl::IsPermissionDenied(allowed)) co_return;
   for (const auto& [id, mailbox] : streams_) {
     if (mailbox->access == access) mailbox->End(allowed);

@@ -19,7 +19,7 @@ struct Context;
 struct Request {
   std::string query;
   cql::QueryOptions options;
-  // The stream ends if the role is dropped or may not log in, also where permissions are not enforced.
+  // The stream ends if the role is dropped, although the client has not logged in.
   bool needs_role = false;
   std::string cursor;
   bool snapshot = false;

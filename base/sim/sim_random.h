@@ -13,6 +13,10 @@ class SimRandom final : public Random {
  public:
   explicit SimRandom(uint64_t node_seed) : node_seed_(node_seed) {}
   RandomStream Stream(std::string_view name) override;
+  void FillSecurely(std::span<char> bytes) override {
+    RandomStream stream = Stream("secrets");
+    for (char& byte : bytes) byte = static_cast<char>(stream.Next());
+  }
   void CountBoot() {
     ++boots_;
     calls_.clear();

@@ -36,7 +36,10 @@ std::optional<std::string> Arguments::Value(std::string_view option) const {
 std::vector<std::string> Arguments::Values(std::string_view option) const {
   const auto found = options_.find(option);
   if (found == options_.end()) return {};
-  return absl::StrSplit(absl::StrJoin(found->second, ","), ',');
+  std::vector<std::string> values = absl::StrSplit(absl::StrJoin(found->second, ","), ',');
+  if (std::ranges::count(values, "") > 0)
+    throw UsageError(absl::StrCat(std::string(option), ": an item of the list is empty"));
+  return values;
 }
 
 std::optional<int64_t> Arguments::Number(std::string_view option) const {

@@ -6,6 +6,7 @@
 
 #include "base/coding.h"
 #include "base/errors.h"
+#include "base/redacted_error.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
 #include "coordinator/count/outcome.h"
@@ -227,8 +228,9 @@ base::Task<absl::Status> CountWriter::CountAt(ring::NodeId leader, const std::st
   absl::Status outcome;
   THOLOS_CO_RETURN_IF_ERROR(base::DecodeStatus(&bytes, &outcome));
   if (options.trace != nullptr)
-    options.trace->Add(
-        outcome.ok() ? "counted" : base::StrCat("not counted: ", base::ToStd(outcome.message())));
+    options.trace->Add(outcome.ok()
+                           ? "counted"
+                           : base::StrCat("not counted: ", base::WithoutValues(outcome).message()));
   co_return outcome;
 }
 

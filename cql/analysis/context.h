@@ -33,6 +33,8 @@ struct AnalysisContext {
   bool in_range_bound = false;  // The term stands after <, <=, > or >= in WHERE.
   std::vector<std::variant<absl::Duration, size_t>> timeouts;  // for Plan::timeouts
   bool transactions_return_applied = true;
+  // What each marker is bound to, by its own name instead of the marker's.
+  std::vector<ResultColumn> receivers;
 };
 
 // kInvalid "line 1:8 <message>".

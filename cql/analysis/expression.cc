@@ -10,7 +10,7 @@ namespace {
 
 absl::StatusOr<data::Value> CallFunction(const Function& function, std::vector<data::Value> values,
                                          Request& request) {
-  FunctionContext context{request.wall_micros, request.services->random,
+  FunctionContext context{request.wall_micros, request.services->uuids,
                           request.services->time_uuids};
   absl::StatusOr<data::Value> result = function.call(context, values);
   if (!result.ok()) return CallFailed(function, result.status());

@@ -127,7 +127,7 @@ absl::StatusOr<Grouping> Grouping::AnalyzeByValue(const std::vector<Selector>& t
 
 absl::StatusOr<Evaluation> Grouping::Bind(Request& request) const {
   Evaluation evaluation{
-      .functions = {request.wall_micros, request.services->random, request.services->time_uuids}};
+      .functions = {request.wall_micros, request.services->uuids, request.services->time_uuids}};
   for (const Operand& operand : operands_) {
     THOLOS_ASSIGN_OR_RETURN(Argument argument, operand.Take(request));
     evaluation.operands.push_back(std::move(argument.value));

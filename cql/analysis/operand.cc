@@ -206,6 +206,7 @@ absl::StatusOr<Operand> Operand::OfLiteral(const Literal& literal, const Receive
 
 absl::StatusOr<Operand> Operand::OfMarker(const BindMarker& marker, const Receiver& receiver,
                                           AnalysisContext* context) {
+  context->receivers.push_back({receiver.keyspace, receiver.table, receiver.name, receiver.type});
   context->parameters[marker.index] =
       ResultColumn{receiver.keyspace, receiver.table,
                    marker.name.empty() ? receiver.name : marker.name, receiver.type};

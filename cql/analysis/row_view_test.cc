@@ -45,7 +45,7 @@ class RowViewTest : public testing::Test {
     const bool ttl = selector.property == CellProperty::kTtl;
     DataType type(ttl ? data::TypeId::kInt : data::TypeId::kBigint);
     if (selector.is_list()) type = DataType::List(type, true);
-    Evaluation evaluation{.view = &view_, .functions = {0, random_, time_uuids_}};
+    Evaluation evaluation{.view = &view_, .functions = {0, uuids_, time_uuids_}};
     const auto value = MakeCellProperty(std::move(selector))->Evaluate(evaluation);
     return value->has_value() ? type.ToCqlLiteral(**value) : "null";
   }
@@ -56,6 +56,7 @@ class RowViewTest : public testing::Test {
   base::sim::TestWorld world_;
   base::RandomStream random_ = world_.random().Stream("row view");
   TimeUuidSource time_uuids_{random_};
+  base::SecureUuids uuids_{world_.random()};
 };
 
 std::string Int(int v) { return data::EncodeInt(v); }

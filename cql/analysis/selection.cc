@@ -97,7 +97,7 @@ std::vector<ColumnRef> Selection::PlainColumns() const {
 
 absl::StatusOr<Evaluation> Selection::Bind(Request& request) const {
   Evaluation evaluation{
-      .functions = {request.wall_micros, request.services->random, request.services->time_uuids}};
+      .functions = {request.wall_micros, request.services->uuids, request.services->time_uuids}};
   evaluation.operands.reserve(operands_.size());
   for (const Operand& operand : operands_) {
     THOLOS_ASSIGN_OR_RETURN(Argument argument, operand.Take(request));

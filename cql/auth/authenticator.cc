@@ -6,12 +6,12 @@ namespace {
 class AllowAllAuthenticator final : public Authenticator {
  public:
   std::string_view class_name() const override { return ""; }
-  base::Task<absl::StatusOr<std::string>> Authenticate(std::string, std::string) override {
-    co_return std::string("anonymous");
+  base::Task<absl::StatusOr<Identity>> Authenticate(std::string, std::string) override {
+    co_return Identity::Role(Identity::kAnonymous);
   }
-  base::Task<absl::StatusOr<std::string>> AuthenticateCertificate(std::string name,
-                                                                  std::string) override {
-    co_return name;
+  base::Task<absl::StatusOr<Identity>> AuthenticateCertificate(std::string name,
+                                                               std::string) override {
+    co_return Identity::Role(name);
   }
 };
 

@@ -11,6 +11,7 @@
 
 #include "absl/status/statusor.h"
 #include "base/async/task.h"
+#include "cql/auth/needs.h"
 
 namespace tholos::cql::auth {
 
@@ -24,11 +25,11 @@ class Authenticator {
   virtual std::string_view class_name() const = 0;
   // The role that `token` (the client's whole answer) proves to be. kUnauthenticated if it does
   // not; any other error means that it could not be found out. `address`: the client's.
-  virtual base::Task<absl::StatusOr<std::string>> Authenticate(std::string token,
-                                                               std::string address) = 0;
+  virtual base::Task<absl::StatusOr<Identity>> Authenticate(std::string token,
+                                                            std::string address) = 0;
   // The same of the name in a certificate or token that was verified.
-  virtual base::Task<absl::StatusOr<std::string>> AuthenticateCertificate(std::string name,
-                                                                          std::string address) = 0;
+  virtual base::Task<absl::StatusOr<Identity>> AuthenticateCertificate(std::string name,
+                                                                       std::string address) = 0;
 };
 
 // Everybody is "anonymous".

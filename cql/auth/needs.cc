@@ -5,23 +5,13 @@
 #include <optional>
 #include <utility>
 
+#include "absl/strings/cord.h"
 #include "base/errors.h"
 
 namespace tholos::cql::auth {
 namespace {
 
-bool IsOpen(std::string_view keyspace, std::string_view table) {
-  constexpr std::string_view kOfSystem[] = {"local", "peers", "peers_v2", "size_estimates",
-                                            "table_estimates"};
-  if (keyspace == "system") return std::ranges::find(kOfSystem, table) != std::end(kOfSystem);
-  // These views have no rows about tables, or only those that the role may read (system/cluster_views.h).
-  constexpr std::string_view kViews[] = {"statements",       "slow_queries",    "hot_partitions",
-                                         "large_partitions", "metrics_history", "nodes",
-                                         "table_status"};
-  if (keyspace == "system_views") return std::ranges::count(kViews, table) > 0;
-  return keyspace == "system_schema" || keyspace == "system_virtual_schema" ||
-         keyspace == "system_traces";
-}
+constexpr char kLoginEndedPayload[] = "tholos/login-ended";
 
 }  // namespace
 
@@ -45,6 +35,16 @@ absl::Status Unauthorized(std::string_view message) {
   return base::MakeRequestError({.kind = base::RequestErrorKind::kUnauthorized}, message);
 }
 
+absl::Status LoginEnded(std::string_view message) {
+  absl::Status status = Unauthorized(message);
+  status.SetPayload(kLoginEndedPayload, absl::Cord());
+  return status;
+}
+
+bool IsLoginEnded(const absl::Status& status) {
+  return status.GetPayload(kLoginEndedPayload).has_value();
+}
+
 Needs To(Permission permission, const Resource& resource) {
   Needs needs;
   needs.all.emplace_back(permission, resource);
@@ -52,7 +52,6 @@ Needs To(Permission permission, const Resource& resource) {
 }
 
 Needs ToRead(const std::string& keyspace, const std::string& table) {
-  if (IsOpen(keyspace, table)) return {};
   return To(Permission::kSelect, Resource::Table(keyspace, table));
 }
 

@@ -2,6 +2,8 @@
 // Roles::Check (roles.h) decides before anything runs.
 #pragma once
 
+#include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -20,6 +22,9 @@ struct Identity {
 
   std::string role;  // empty: nobody, who may do nothing where permissions are asked for
   bool is_node = false;
+  // Set if the client has logged in: the write time of the role's `can_login`. A later role of the same name has a later one,
+  // and so has a role that lost LOGIN and got it back.
+  std::optional<int64_t> login_granted = std::nullopt;
 };
 
 struct Need {
@@ -49,12 +54,15 @@ struct Needs {
 // one.
 bool IsKeyspaceOfNodes(std::string_view keyspace);
 
-// What reading, writing and defining take; the rules are Cassandra's. What every driver reads is open
-// to all who have logged in: the schema, the nodes, traces.
+// What reading, writing and defining take; the rules are Cassandra's. A system table can be open to
+// more readers (system_tables.h).
 Needs ToRead(const std::string& keyspace, const std::string& table);
 Needs ToWrite(const std::string& keyspace, const std::string& table, bool reads = false);
 Needs To(Permission permission, const Resource& resource);
 
 absl::Status Unauthorized(std::string_view message);
+// kUnauthorized, after which a front end closes the connection or checks its credentials again.
+absl::Status LoginEnded(std::string_view message);
+bool IsLoginEnded(const absl::Status& status);
 
 }  // namespace tholos::cql::auth

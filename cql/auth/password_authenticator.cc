@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "absl/strings/escaping.h"
-#include "base/coding.h"
 #include "base/errors.h"
+#include "base/secure_random.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
 #include "cql/auth/password_hash.h"
@@ -24,13 +24,6 @@ constexpr size_t kGeneratedBytes = 15;
 constexpr int kHashingMax = 50;  // passwords that wait to be hashed: two seconds' worth
 constexpr absl::Duration kLook = absl::Milliseconds(20);
 constexpr absl::Duration kToldAgain = absl::Minutes(10);
-
-std::string RandomBytes(base::RandomStream& random, size_t count) {
-  std::string bytes;
-  while (bytes.size() < count) base::PutFixed64(&bytes, random.Next());
-  bytes.resize(count);
-  return bytes;
-}
 
 BoundValue BoundBytes(std::string bytes) {
   BoundValue value;
@@ -51,10 +44,7 @@ absl::Status Refused() {
 }  // namespace
 
 PasswordAuthenticator::PasswordAuthenticator(Deps deps)
-    : deps_(deps), store_(deps.queries), digest_key_([&] {
-        base::RandomStream random = deps.random.Stream("password-digests");
-        return RandomBytes(random, 32);
-      }()) {}
+    : deps_(deps), store_(deps.queries), digest_key_(base::SecureBytes(deps.random, 32)) {}
 
 absl::StatusOr<PasswordAuthenticator::Credentials> PasswordAuthenticator::ParsePlain(
     std::string_view token) {
@@ -106,18 +96,17 @@ base::Task<absl::Status> PasswordAuthenticator::TryBootstrap(FirstSuperuser& fir
     // A try that seemed to have failed may have made it.
     if (!first.hash.empty()) {
       const auto stored = co_await ReadHash(first.role, ConsistencyLevel::kLocalOne);
-      if (stored.ok() && stored->value_or("") == first.hash) Announce(first);
+      if (stored.ok() && stored->value_or(StoredLogin()).hash == first.hash) Announce(first);
     }
     co_return absl::OkStatus();
   }
   if (first.hash.empty()) {
-    base::RandomStream random = deps_.random.Stream("first-superuser");
     first.made_up = first.password.empty();
     if (first.made_up) {
-      first.password = base::ToStd(
-          absl::WebSafeBase64Escape(base::ToAbsl(RandomBytes(random, kGeneratedBytes))));
+      first.password = base::ToStd(absl::WebSafeBase64Escape(
+          base::ToAbsl(base::SecureBytes(deps_.random, kGeneratedBytes))));
     }
-    first.hash = HashPassword(first.password, RandomBytes(random, kSaltBytes));
+    first.hash = HashPassword(first.password, base::SecureBytes(deps_.random, kSaltBytes));
   }
   QueryOptions options;
   options.who = Identity::Node();
@@ -148,18 +137,20 @@ void PasswordAuthenticator::Announce(const FirstSuperuser& first) const {
                                       first.made_up ? first.password : ""));
 }
 
-base::Task<absl::StatusOr<std::optional<std::string>>> PasswordAuthenticator::ReadHash(
-    std::string role, ConsistencyLevel level) {
+base::Task<absl::StatusOr<std::optional<PasswordAuthenticator::StoredLogin>>>
+PasswordAuthenticator::ReadHash(std::string role, ConsistencyLevel level) {
   QueryOptions options;
   options.who = Identity::Node();
   options.consistency = level;
   options.deadline = deps_.clock.Now() + kReadTimeout;
   options.values.push_back(BoundBytes(std::move(role)));
   auto result = co_await deps_.queries.Execute(
-      "SELECT salted_hash, can_login FROM system_auth.roles WHERE role = ?", std::move(options));
+      "SELECT salted_hash, can_login, writetime(can_login) FROM system_auth.roles WHERE role = ?",
+      std::move(options));
   if (!result.ok()) co_return result.status();
   for (const auto& row : DecodeRows(std::get<RowsResult>(result->result))) {
-    if (row[1].has_value() && *row[1] == std::string_view("\x01")) co_return row[0].value_or("");
+    if (row[1].has_value() && *row[1] == std::string_view("\x01"))
+      co_return StoredLogin{row[0].value_or(""), data::DecodeBigint(*row[2])};
   }
   co_return std::nullopt;
 }
@@ -234,8 +225,8 @@ base::Task<absl::StatusOr<bool>> PasswordAuthenticator::Hash(const Credentials& 
   co_return matches;
 }
 
-base::Task<absl::Status> PasswordAuthenticator::CheckPassword(const Credentials& credentials,
-                                                              const std::string& address) {
+base::Task<absl::StatusOr<Identity>> PasswordAuthenticator::CheckPassword(
+    const Credentials& credentials, const std::string& address) {
   std::string tried;
   for (const ConsistencyLevel level :
        {ConsistencyLevel::kLocalOne, ConsistencyLevel::kLocalQuorum, ConsistencyLevel::kQuorum}) {
@@ -245,14 +236,15 @@ base::Task<absl::Status> PasswordAuthenticator::CheckPassword(const Credentials&
       if (level != ConsistencyLevel::kLocalOne) continue;
       co_return read.status();
     }
-    const std::string stored = read->value_or("");
+    const auto [stored, granted] = read->value_or(StoredLogin());
     if (stored == tried && level != ConsistencyLevel::kLocalOne) continue;
     tried = stored;
     // A role that is not there takes as long as one that is.
     const auto matches =
         co_await Matches(credentials, address, stored.empty() ? NobodysHash() : stored);
     if (!matches.ok()) co_return matches.status();
-    if (*matches && !stored.empty()) co_return absl::OkStatus();
+    if (*matches && !stored.empty())
+      co_return Identity{.role = credentials.role, .login_granted = granted};
   }
   co_return Refused();
 }
@@ -272,17 +264,16 @@ void PasswordAuthenticator::Audit(const std::string& role, const std::string& ad
   deps_.audit->Record({"login", role, address, std::string(how), outcome});
 }
 
-base::Task<absl::StatusOr<std::string>> PasswordAuthenticator::Authenticate(std::string token,
-                                                                            std::string address) {
+base::Task<absl::StatusOr<Identity>> PasswordAuthenticator::Authenticate(std::string token,
+                                                                         std::string address) {
   const auto credentials = ParsePlain(token);
   if (!credentials.ok()) co_return credentials.status();
-  const absl::Status outcome = co_await CheckPassword(*credentials, address);
-  Audit(credentials->role, address, "password", outcome);
-  if (!outcome.ok()) co_return outcome;
-  co_return credentials->role;
+  absl::StatusOr<Identity> who = co_await CheckPassword(*credentials, address);
+  Audit(credentials->role, address, "password", who.status());
+  co_return who;
 }
 
-base::Task<absl::StatusOr<std::string>> PasswordAuthenticator::AuthenticateCertificate(
+base::Task<absl::StatusOr<Identity>> PasswordAuthenticator::AuthenticateCertificate(
     std::string name, std::string address) {
   auto read = co_await ReadHash(name, ConsistencyLevel::kLocalOne);
   // A replica that missed the role locks nobody out.
@@ -296,7 +287,7 @@ base::Task<absl::StatusOr<std::string>> PasswordAuthenticator::AuthenticateCerti
   }
   Audit(name, address, "certificate or token", outcome);
   if (!outcome.ok()) co_return outcome;
-  co_return name;
+  co_return Identity{.role = std::move(name), .login_granted = (*read)->granted};
 }
 
 }  // namespace tholos::cql::auth

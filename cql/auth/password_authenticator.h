@@ -53,15 +53,19 @@ class PasswordAuthenticator final : public Authenticator {
   std::string_view class_name() const override {
     return "org.apache.cassandra.auth.PasswordAuthenticator";
   }
-  base::Task<absl::StatusOr<std::string>> Authenticate(std::string token,
-                                                       std::string address) override;
-  base::Task<absl::StatusOr<std::string>> AuthenticateCertificate(std::string name,
-                                                                  std::string address) override;
+  base::Task<absl::StatusOr<Identity>> Authenticate(std::string token,
+                                                    std::string address) override;
+  base::Task<absl::StatusOr<Identity>> AuthenticateCertificate(std::string name,
+                                                               std::string address) override;
 
  private:
   struct Credentials {
     std::string role;
     std::string password;
+  };
+  struct StoredLogin {
+    std::string hash;
+    int64_t granted = 0;  // Identity::login_granted
   };
   struct FirstSuperuser {
     std::string role;
@@ -73,11 +77,11 @@ class PasswordAuthenticator final : public Authenticator {
   static absl::StatusOr<Credentials> ParsePlain(std::string_view token);
   base::Task<absl::StatusOr<bool>> HasSuperuser(base::Deadline deadline);
   // Nothing: there is no such role, or it may not log in. Its hash is empty if it has no password.
-  base::Task<absl::StatusOr<std::optional<std::string>>> ReadHash(
+  base::Task<absl::StatusOr<std::optional<StoredLogin>>> ReadHash(
       std::string role, coordinator::ConsistencyLevel level);
   void Announce(const FirstSuperuser& first) const;
-  base::Task<absl::Status> CheckPassword(const Credentials& credentials,
-                                         const std::string& address);
+  base::Task<absl::StatusOr<Identity>> CheckPassword(const Credentials& credentials,
+                                                     const std::string& address);
   // A verdict is about a password and a stored hash. kYours means that whoever asks finds it out
   // and tells Learn; until then the others hear kPending.
   enum class Verdict : uint8_t { kRight, kWrong, kPending, kYours };

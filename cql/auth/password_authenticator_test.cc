@@ -49,7 +49,7 @@ TEST_F(Passwords, RolesHaveTheColumnsThatToolsRead) {
   const auto role =
       node_.world.Run(authenticator_.Authenticate(Plain("tholos", "secret"), "10.0.0.1"));
   ASSERT_TRUE(role.ok()) << role.status();
-  EXPECT_EQ(*role, "tholos");
+  EXPECT_EQ(role->role, "tholos");
 }
 
 TEST_F(Passwords, GuessingComesToAnEnd) {
@@ -85,7 +85,7 @@ TEST_F(Passwords, ACertificateIsARoleThatMayLogIn) {
   const auto enter = [&](const char* name) {
     return node_.world.Run(authenticator_.AuthenticateCertificate(name, "10.0.0.1"));
   };
-  EXPECT_EQ(*enter("web"), "web");
+  EXPECT_EQ(enter("web")->role, "web");
   EXPECT_TRUE(absl::IsUnauthenticated(enter("group").status()));
   EXPECT_TRUE(absl::IsUnauthenticated(enter("nobody").status()));
   EXPECT_EQ(LogIn("web", ""), absl::StatusCode::kUnauthenticated) << "it has no password";

@@ -166,17 +166,19 @@ StoredRole ToRole(const std::vector<data::Value>& row) {
   return {.name = row[0].value_or(""),
           .is_superuser = IsTrue(row[1]),
           .can_login = IsTrue(row[2]),
-          .member_of = DecodeTexts(row[3])};
+          .member_of = DecodeTexts(row[3]),
+          .login_granted = row[4].has_value() ? data::DecodeBigint(*row[4]) : 0};
 }
 
 }  // namespace
 
 base::Task<absl::StatusOr<std::optional<StoredRole>>> RoleStore::Find(std::string role,
                                                                       base::Deadline deadline) {
-  THOLOS_CO_ASSIGN_OR_RETURN(const Rows rows,
-                             co_await Read("SELECT role, is_superuser, can_login, member_of FROM "
-                                           "system_auth.roles WHERE role = ?",
-                                           {role}, deadline));
+  THOLOS_CO_ASSIGN_OR_RETURN(
+      const Rows rows,
+      co_await Read("SELECT role, is_superuser, can_login, member_of, writetime(can_login) FROM "
+                    "system_auth.roles WHERE role = ?",
+                    {role}, deadline));
   if (rows.empty()) co_return std::optional<StoredRole>();
   StoredRole found = ToRole(rows[0]);
   THOLOS_CO_ASSIGN_OR_RETURN(
@@ -188,10 +190,10 @@ base::Task<absl::StatusOr<std::optional<StoredRole>>> RoleStore::Find(std::strin
 }
 
 base::Task<absl::StatusOr<std::vector<StoredRole>>> RoleStore::All(base::Deadline deadline) {
-  THOLOS_CO_ASSIGN_OR_RETURN(
-      const Rows rows,
-      co_await Read("SELECT role, is_superuser, can_login, member_of FROM system_auth.roles", {},
-                    deadline));
+  THOLOS_CO_ASSIGN_OR_RETURN(const Rows rows,
+                             co_await Read("SELECT role, is_superuser, can_login, member_of, "
+                                           "writetime(can_login) FROM system_auth.roles",
+                                           {}, deadline));
   THOLOS_CO_ASSIGN_OR_RETURN(
       const Rows limits,
       co_await Read("SELECT role, dcs FROM system_auth.network_permissions", {}, deadline));
@@ -266,7 +268,13 @@ base::Task<absl::Status> RoleStore::Alter(std::string role, RoleChange change,
     values.push_back(std::move(value));
   };
   if (change.is_superuser) set("is_superuser", data::EncodeBoolean(*change.is_superuser));
-  if (change.can_login) set("can_login", data::EncodeBoolean(*change.can_login));
+  if (change.login_granted) {
+    items.push_back(
+        Item("UPDATE system_auth.roles USING TIMESTAMP ? SET can_login = true WHERE role = ?",
+             {data::EncodeBigint(*change.login_granted), role}));
+  } else if (change.can_login) {
+    set("can_login", data::EncodeBoolean(*change.can_login));
+  }
   if (change.salted_hash) set("salted_hash", *change.salted_hash);
   if (!values.empty()) {
     values.push_back(role);

@@ -31,6 +31,7 @@ struct StoredRole {
   bool can_login = false;
   std::vector<std::string> member_of;    // sorted
   std::vector<std::string> datacenters;  // none: all
+  int64_t login_granted = 0;             // as in Identity
 };
 
 struct StoredPermissions {
@@ -45,6 +46,8 @@ struct RoleChange {
   std::optional<bool> can_login;
   std::optional<std::string> salted_hash;
   std::optional<std::vector<std::string>> datacenters;
+  // For Alter: `can_login` keeps this write time, so that the role keeps its connections.
+  std::optional<int64_t> login_granted = std::nullopt;
 };
 
 // Usable from every shard. Its errors are those of the reads and writes.

@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "base/check.h"
-#include "base/coding.h"
 #include "base/errors.h"
+#include "base/secure_random.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
 #include "cql/auth/anonymous_role.h"
@@ -20,6 +20,10 @@ constexpr absl::Duration kReadMax = absl::Seconds(5);
 constexpr size_t kKnownMax = 10'000;  // roles of a shard
 constexpr size_t kSaltBytes = 16;
 constexpr int kHashingMax = 4;  // passwords that are being changed
+
+bool IsSameLogin(const Identity& who, const Rights& rights) {
+  return !who.login_granted || (rights.can_login && rights.login_granted == who.login_granted);
+}
 
 }  // namespace
 
@@ -66,12 +70,14 @@ absl::Status Roles::Decide(const Identity& who, const Rights& rights, const Need
 base::Task<absl::Status> Roles::Check(const Identity& who, const Needs& needs,
                                       base::Deadline deadline) {
   using Answer = base::Task<absl::Status>;
-  if (!deps_.enforced || who.is_node) return Answer::Ready(absl::OkStatus());
+  if (who.is_node || (!deps_.enforced && !who.login_granted))
+    return Answer::Ready(absl::OkStatus());
   if (who.role.empty()) return Answer::Ready(Unauthorized("You have not logged in"));
   // Another role's status has to be read as well.
   if (needs.role.empty()) {
-    if (const Rights::Ptr rights = Remembered(who.role)) {
-      return Answer::Ready(Decide(who, *rights, needs));
+    if (const Rights::Ptr rights = Remembered(who.role);
+        rights != nullptr && IsSameLogin(who, *rights)) {
+      return Answer::Ready(deps_.enforced ? Decide(who, *rights, needs) : absl::OkStatus());
     }
   }
   return CheckAfterReading(who, needs, deadline);
@@ -79,7 +85,13 @@ base::Task<absl::Status> Roles::Check(const Identity& who, const Needs& needs,
 
 base::Task<absl::Status> Roles::CheckAfterReading(const Identity& who, const Needs& needs,
                                                   base::Deadline deadline) {
-  THOLOS_CO_ASSIGN_OR_RETURN(const Rights::Ptr rights, co_await RightsOf(who.role, deadline));
+  absl::StatusOr<Rights::Ptr> read = co_await RightsOfLogin(who, deadline);
+  // While the roles cannot be read, the login is the newest that is known.
+  if (!deps_.enforced && !IsLoginEnded(read.status())) {
+    if (!read.ok()) AssumeLogin(who);
+    co_return absl::OkStatus();
+  }
+  THOLOS_CO_ASSIGN_OR_RETURN(const Rights::Ptr rights, std::move(read));
   THOLOS_CO_RETURN_IF_ERROR(Decide(who, *rights, needs));
   if (needs.role.empty() || needs.role == who.role || rights->is_superuser) {
     co_return absl::OkStatus();
@@ -99,17 +111,17 @@ base::Task<absl::Status> Roles::CheckLogin(Identity who, base::Deadline deadline
   co_return Unauthorized("You have not logged in");
 }
 
-base::Task<absl::Status> Roles::CheckMayLogIn(Identity who, base::Deadline deadline) {
-  if (who.is_node || who.role == Identity::kAnonymous)
-    co_return co_await CheckLogin(std::move(who), deadline);
+base::Task<absl::StatusOr<Rights::Ptr>> Roles::RightsOfLogin(const Identity& who,
+                                                             base::Deadline deadline) {
   THOLOS_CO_ASSIGN_OR_RETURN(Rights::Ptr rights, co_await RightsOf(who.role, deadline));
-  // What is remembered may be older than the login.
-  if (!rights->can_login) {
-    THOLOS_CO_ASSIGN_OR_RETURN(rights, co_await ReadRights(who.role, deadline));
-  }
-  if (rights->can_login) co_return absl::OkStatus();
-  co_return Unauthorized(base::StrCat("The role ", who.role,
-                                      rights->exists ? " may no longer log in" : " was dropped"));
+  if (IsSameLogin(who, *rights)) co_return rights;
+  // What is remembered may be older than the login. If the read fails, it stays in force.
+  if (rights->login_granted < who.login_granted)
+    rights = (co_await ReadRights(who.role, deadline)).value_or(rights);
+  if (rights->can_login && rights->login_granted <= who.login_granted) co_return rights;
+  std::string_view why = " was dropped or locked out since this login. Log in again";
+  if (!rights->can_login) why = rights->exists ? " may no longer log in" : " was dropped";
+  co_return LoginEnded(base::StrCat("The role ", who.role, why));
 }
 
 base::Task<absl::StatusOr<bool>> Roles::SeesAll(Identity who, base::Deadline deadline) {
@@ -132,6 +144,15 @@ Rights::Ptr Roles::Remembered(const std::string& role) {
   return usable ? known.rights : nullptr;
 }
 
+void Roles::AssumeLogin(const Identity& who) {
+  Known& known = shards_[deps_.executor.current_shard()][who.role];
+  if (known.rights != nullptr) return;
+  known.rights = std::make_shared<const Rights>(
+      Rights{.exists = true, .can_login = true, .login_granted = who.login_granted.value_or(0)});
+  known.read = deps_.clock.Now();
+  known.changes = changes_.load(std::memory_order_acquire);
+}
+
 base::Task<absl::StatusOr<Rights::Ptr>> Roles::RightsOf(std::string role, base::Deadline deadline) {
   Shard& shard = shards_[deps_.executor.current_shard()];
   while (true) {
@@ -149,7 +170,9 @@ base::Task<absl::StatusOr<Rights::Ptr>> Roles::RightsOf(std::string role, base::
   const auto done = std::make_shared<base::Event>();
   shard[role].reading = done;
   const uint64_t changes = changes_.load(std::memory_order_acquire);
-  auto rights = co_await ReadRights(role, deps_.clock.Now() + kReadMax);
+  // Without permissions, the read ends while the last result is usable, so that it holds up only its own request.
+  auto rights =
+      co_await ReadRights(role, deps_.clock.Now() + (deps_.enforced ? kReadMax : kUsable - kFresh));
   Known& known = shard[role];
   known.reading = nullptr;
   if (rights.ok()) known.rights = *rights;
@@ -177,6 +200,7 @@ base::Task<absl::StatusOr<Rights::Ptr>> Roles::ReadRights(std::string role,
     if (name == role) {
       rights->exists = true;
       rights->can_login = found->can_login;
+      rights->login_granted = found->login_granted;
       rights->datacenters = found->datacenters;
     }
     left.insert(left.end(), found->member_of.begin(), found->member_of.end());
@@ -215,9 +239,7 @@ base::Task<absl::StatusOr<std::string>> Roles::Hash(std::string password) {
     hashing_.fetch_sub(1, std::memory_order_relaxed);
     co_return base::Overloaded("too many passwords are changed at once");
   }
-  base::RandomStream random = deps_.random.Stream("password-salts");
-  std::string salt;
-  while (salt.size() < kSaltBytes) base::PutFixed64(&salt, random.Next());
+  const std::string salt = base::SecureBytes(deps_.random, kSaltBytes);
   base::Loop& home = base::Loop::Current();
   co_await base::SwitchTo(deps_.executor.background());
   std::string hash = HashPassword(password, salt);

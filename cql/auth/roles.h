@@ -37,6 +37,7 @@ struct Rights {
 
   bool exists = false;
   bool can_login = false;
+  int64_t login_granted = 0;  // as in Identity
   bool is_superuser = false;
   absl::flat_hash_set<std::string> roles;                       // itself and what it is a member of
   absl::flat_hash_map<std::string, PermissionSet> permissions;  // by Resource::Stored
@@ -60,12 +61,11 @@ class Roles {
   };
   explicit Roles(Deps deps);
 
-  // kUnauthorized says what is missing. `who` and `needs` outlive the task.
+  // kUnauthorized says what is missing. A login that has ended is refused even if permissions are not enforced.
+  // `who` and `needs` outlive the task.
   base::Task<absl::Status> Check(const Identity& who, const Needs& needs, base::Deadline deadline);
   // Whether the role exists, also where permissions are not enforced. kUnauthorized if not.
   base::Task<absl::Status> CheckLogin(Identity who, base::Deadline deadline);
-  // CheckLogin, and any role but `anonymous` must have LOGIN.
-  base::Task<absl::Status> CheckMayLogIn(Identity who, base::Deadline deadline);
   bool enforced() const { return deps_.enforced; }
 
   // Whether `who` sees what others may do: superusers, and who has DESCRIBE on all roles.
@@ -95,8 +95,13 @@ class Roles {
 
   // Null: they have to be read.
   Rights::Ptr Remembered(const std::string& role);
+  // Remembers the login as valid if nothing is known of its role. REQUIRES: permissions are not enforced.
+  void AssumeLogin(const Identity& who);
   base::Task<absl::Status> CheckAfterReading(const Identity& who, const Needs& needs,
                                              base::Deadline deadline);
+  // The rights of the role that `who` has logged in as, or LoginEnded.
+  base::Task<absl::StatusOr<Rights::Ptr>> RightsOfLogin(const Identity& who,
+                                                        base::Deadline deadline);
   absl::Status Decide(const Identity& who, const Rights& rights, const Needs& needs) const;
 
   const Deps deps_;

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "base/random.h"
+#include "base/secure_random.h"
 #include "cql/time_uuid.h"
 #include "data/types/data_type.h"
 
@@ -18,7 +18,7 @@ namespace tholos::cql {
 // A context belongs to one execution of a statement, and is confined to its shard.
 struct FunctionContext {
   int64_t wall_micros = 0;  // the same moment for the whole statement
-  base::RandomStream& random;
+  base::SecureUuids& uuids;
   TimeUuidSource& time_uuids;
 };
 

@@ -82,7 +82,8 @@ class FunctionsTest : public testing::Test {
   base::sim::TestWorld world_;
   base::RandomStream random_ = world_.random().Stream("functions");
   TimeUuidSource time_uuids_{random_};
-  FunctionContext context_{1'769'853'600'123'456, random_, time_uuids_};
+  base::SecureUuids uuids_{world_.random()};
+  FunctionContext context_{1'769'853'600'123'456, uuids_, time_uuids_};
 };
 
 struct Case {

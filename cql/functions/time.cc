@@ -49,7 +49,7 @@ data::Value TimeUuid(FunctionContext& context) {
 
 void AddSources(FunctionSet* set) {
   AddSource(set, "uuid", TypeId::kUuid,
-            [](FunctionContext& context) { return UuidBytes(base::Uuid::Random(context.random)); });
+            [](FunctionContext& context) { return UuidBytes(context.uuids.Next()); });
   AddSource(set, "now", TypeId::kTimeuuid, TimeUuid);
   AddSource(set, "current_timeuuid", TypeId::kTimeuuid, TimeUuid);
   AddSource(set, "current_timestamp", TypeId::kTimestamp, [](FunctionContext& context) {

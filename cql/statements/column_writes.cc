@@ -158,7 +158,7 @@ absl::Status BoundOperation::AddSum(data::Row* row, const data::Row* before,
                                                    operation_->name, ", which is null"));
   };
   if (now == nullptr) return of_null();
-  FunctionContext context{request.wall_micros, request.services->random,
+  FunctionContext context{request.wall_micros, request.services->uuids,
                           request.services->time_uuids};
   const data::Value arguments[] = {now->value, value_.value};
   absl::StatusOr<data::Value> sum = operation_->sum->call(context, arguments);

@@ -38,7 +38,7 @@ PlanPtr PointReadPlan::Of(SelectPlan::Spec spec) {
   std::vector<Operand> key = spec.where.PrimaryKeyOperands();
   std::vector<ColumnRef> columns = spec.selection.PlainColumns();
   const bool one_row = !key.empty() && std::ranges::all_of(key, IsMarkerOrValue) &&
-                       !IsSystemTable(*spec.table) && !data::IsCompact(*spec.table) &&
+                       !HasOwnReader(*spec.table) && !data::IsCompact(*spec.table) &&
                        data::TransactionalModeOf(*spec.table) != "full";
   const bool plain = !columns.empty() && !spec.distinct && !spec.nearest && !spec.grouping &&
                      !spec.per_partition_limit && (!spec.limit || spec.limit->is_constant());

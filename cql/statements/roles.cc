@@ -105,6 +105,8 @@ class AlterRolePlan final : public Plan {
     THOLOS_CO_RETURN_IF_ERROR(co_await roles.store().MakeTables(deadline));
     THOLOS_CO_ASSIGN_OR_RETURN(auth::RoleChange change,
                                co_await ToChange(statement_.options, roles));
+    if (found->can_login && change.can_login.value_or(false))
+      change.login_granted = found->login_granted;
     THOLOS_CO_RETURN_IF_ERROR(co_await roles.store().Alter(name, std::move(change), deadline));
     roles.Forget();
     co_return absl::OkStatus();

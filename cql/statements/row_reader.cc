@@ -64,7 +64,7 @@ size_t RowReader::PartitionsAtATime(uint32_t rows) const {
 }
 
 base::Task<coordinator::ReadPages> RowReader::FetchMany(uint32_t rows, size_t partitions) {
-  if (!options_.index && !IsSystemTable(*options_.table)) {
+  if (!options_.index && !HasOwnReader(*options_.table)) {
     std::vector<coordinator::KeyRead> reads;
     reads.reserve(partitions);
     for (size_t i = 0; i < partitions; ++i) reads.push_back({NextCommand(rows, i)});
@@ -81,7 +81,7 @@ base::Task<coordinator::ReadPages> RowReader::FetchMany(uint32_t rows, size_t pa
 }
 
 base::Task<absl::StatusOr<coordinator::ReadPage>> RowReader::Fetch(data::ReadCommand command) {
-  if (IsSystemTable(*options_.table)) {
+  if (HasOwnReader(*options_.table)) {
     return ReadSystemTable(*options_.table, request_, std::move(command));
   }
   if (options_.index) return Find(std::move(command));

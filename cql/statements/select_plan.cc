@@ -56,8 +56,7 @@ absl::StatusOr<bool> FitToStatement(const RowReaderOptions& options, PagingState
 
 SelectPlan::SelectPlan(Spec spec)
     : spec_(std::move(spec)),
-      needs_(
-          auth::ToRead(spec_.table->keyspace, (spec_.viewed ? spec_.viewed : spec_.table)->name)),
+      needs_(NeedsToSelect(spec_.viewed ? *spec_.viewed : *spec_.table)),
       is_ordered_(spec_.where.has_partition_keys() &&
                   data::TransactionalModeOf(*spec_.table) == "full") {
   set_result_columns(spec_.selection.ResultColumns());

@@ -106,7 +106,7 @@ std::optional<data::ScanCommand> RangeScanOf(const SelectPlan::Spec& spec,
                                              const RowReaderOptions& options,
                                              const Request& request) {
   if (options.by_key || options.index || spec.where.restricts_clustering() ||
-      IsSystemTable(*spec.table)) {
+      HasOwnReader(*spec.table)) {
     return std::nullopt;
   }
   data::ScanCommand command{

@@ -84,6 +84,8 @@ void AddLocal(const Request& request, RowCollector* out) {
 void AddPeers(const Request& request, bool v2, RowCollector* out) {
   for (const auto& [id, node] : request.state->nodes()) {
     if (id == request.services->local_node) continue;
+    // Drivers would fall back on `peer`, which belongs to the original of a copied node (cluster/new_cluster.h).
+    if (NativeOf(node) == ring::UnknownClientAddress()) continue;
     RowCollector::Fields fields = NodeFields(node, node.schema_digest);
     PutAddress("peer", PeerAddressOf(node).host, &fields);
     PutAddress("preferred_ip", PeerAddressOf(node).host, &fields);
@@ -101,7 +103,7 @@ void AddPeers(const Request& request, bool v2, RowCollector* out) {
 
 std::vector<SystemTablePtr> ClusterTables() {
   return {
-      MakeSystemTable("system", "local", {.partition = 1},
+      MakeSystemTable("system", "local", Readers::kEveryRole, {.partition = 1},
                       {{"key", "text"},
                        {"bootstrapped", "text"},
                        {"broadcast_address", "inet"},
@@ -123,7 +125,7 @@ std::vector<SystemTablePtr> ClusterTables() {
                        {"tholos_version", "text"},
                        {"tokens", "frozen<set<text>>"},
                        {"truncated_at", "frozen<map<uuid, blob>>"}}),
-      MakeSystemTable("system", "peers", {.partition = 1},
+      MakeSystemTable("system", "peers", Readers::kEveryRole, {.partition = 1},
                       {{"peer", "inet"},
                        {"data_center", "text"},
                        {"host_id", "uuid"},
@@ -133,7 +135,7 @@ std::vector<SystemTablePtr> ClusterTables() {
                        {"rpc_address", "inet"},
                        {"schema_version", "uuid"},
                        {"tokens", "frozen<set<text>>"}}),
-      MakeSystemTable("system", "peers_v2", {.partition = 1, .clustering = 1},
+      MakeSystemTable("system", "peers_v2", Readers::kEveryRole, {.partition = 1, .clustering = 1},
                       {{"peer", "inet"},
                        {"peer_port", "int"},
                        {"data_center", "text"},

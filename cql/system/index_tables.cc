@@ -47,18 +47,20 @@ RowCollector::Fields SaiFields(const data::TableSchema& table, const data::Index
 }  // namespace
 
 std::vector<SystemTablePtr> IndexTables() {
-  return {MakeSystemTable("system", kIndexInfo, {.partition = 1, .clustering = 1},
-                          {{"table_name", "text"}, {"index_name", "text"}, {"value", "blob"}}),
-          MakeSystemTable("system_views", kSaiColumnIndexes, {.partition = 1, .clustering = 1},
-                          {{"keyspace_name", "text"},
-                           {"index_name", "text"},
-                           {"analyzer", "text"},
-                           {"column_name", "text"},
-                           {"is_building", "boolean"},
-                           {"is_queryable", "boolean"},
-                           {"is_string", "boolean"},
-                           {"table_name", "text"}},
-                          "the state of storage-attached indexes")};
+  return {
+      MakeSystemTable("system", kIndexInfo, Readers::kGranted, {.partition = 1, .clustering = 1},
+                      {{"table_name", "text"}, {"index_name", "text"}, {"value", "blob"}}),
+      MakeSystemTable("system_views", kSaiColumnIndexes, Readers::kGranted,
+                      {.partition = 1, .clustering = 1},
+                      {{"keyspace_name", "text"},
+                       {"index_name", "text"},
+                       {"analyzer", "text"},
+                       {"column_name", "text"},
+                       {"is_building", "boolean"},
+                       {"is_queryable", "boolean"},
+                       {"is_string", "boolean"},
+                       {"table_name", "text"}},
+                      "the state of storage-attached indexes")};
 }
 
 bool IsIndexTable(const data::TableSchema& table) {

@@ -20,10 +20,11 @@ data::DataType Parsed(std::string_view type) {
 
 }  // namespace
 
-SystemTablePtr MakeSystemTable(std::string_view keyspace, std::string_view name, SystemKeys keys,
-                               std::initializer_list<SystemColumn> columns,
+SystemTablePtr MakeSystemTable(std::string_view keyspace, std::string_view name, Readers readers,
+                               SystemKeys keys, std::initializer_list<SystemColumn> columns,
                                std::string_view comment) {
-  data::TableSchema table;
+  SystemTable table;
+  table.readers = readers;
   table.keyspace = keyspace;
   table.name = name;
   table.comment = comment;
@@ -44,7 +45,7 @@ SystemTablePtr MakeSystemTable(std::string_view keyspace, std::string_view name,
                              .id = kind == ColumnKind::kRegular ? table.next_column_id++ : 0});
     ++place;
   }
-  return std::make_shared<const data::TableSchema>(std::move(table));
+  return std::make_shared<const SystemTable>(std::move(table));
 }
 
 void RowCollector::Add(const Fields& fields) {

@@ -17,6 +17,17 @@ namespace tholos::cql {
 
 using SystemTablePtr = std::shared_ptr<const data::TableSchema>;
 
+// Who may read a table while permissions are enforced.
+enum class Readers : uint8_t {
+  kGranted,   // roles that have SELECT on it
+  kEveryRole  // It shows no values, or only the rows that the role may see.
+};
+
+// Every SystemTablePtr points to one of these.
+struct SystemTable : data::TableSchema {
+  Readers readers = Readers::kGranted;
+};
+
 struct SystemColumn {
   std::string_view name;
   std::string_view type;  // as CQL writes it; collections are frozen: a value is one cell
@@ -28,8 +39,8 @@ struct SystemKeys {
   size_t partition = 1;
   size_t clustering = 0;
 };
-SystemTablePtr MakeSystemTable(std::string_view keyspace, std::string_view name, SystemKeys keys,
-                               std::initializer_list<SystemColumn> columns,
+SystemTablePtr MakeSystemTable(std::string_view keyspace, std::string_view name, Readers readers,
+                               SystemKeys keys, std::initializer_list<SystemColumn> columns,
                                std::string_view comment = "");
 
 // Rows of one table, in the order of a real one.

@@ -71,14 +71,16 @@ void AddRanges(const Estimate& estimate, const std::vector<data::TokenRange>& ra
 }  // namespace
 
 std::vector<SystemTablePtr> EstimateTables() {
-  return {MakeSystemTable("system", "size_estimates", {.partition = 1, .clustering = 3},
+  return {MakeSystemTable("system", "size_estimates", Readers::kEveryRole,
+                          {.partition = 1, .clustering = 3},
                           {{"keyspace_name", "text"},
                            {"table_name", "text"},
                            {"range_start", "text"},
                            {"range_end", "text"},
                            {"mean_partition_size", "bigint"},
                            {"partitions_count", "bigint"}}),
-          MakeSystemTable("system", "table_estimates", {.partition = 1, .clustering = 4},
+          MakeSystemTable("system", "table_estimates", Readers::kEveryRole,
+                          {.partition = 1, .clustering = 4},
                           {{"keyspace_name", "text"},
                            {"table_name", "text"},
                            {"range_type", "text"},

@@ -59,12 +59,12 @@ void AddSettings(const Request& request, RowCollector* out) {
 
 SystemTablePtr SizeView(std::string_view name) {
   return MakeSystemTable(
-      "system_views", name, {.partition = 2},
+      "system_views", name, Readers::kGranted, {.partition = 2},
       {{"keyspace_name", "text"}, {"table_name", "text"}, {"mebibytes", "bigint"}});
 }
 
 SystemTablePtr LatencyView(std::string_view name) {
-  return MakeSystemTable("system_views", name, {.partition = 2},
+  return MakeSystemTable("system_views", name, Readers::kGranted, {.partition = 2},
                          {{"keyspace_name", "text"},
                           {"table_name", "text"},
                           {"count", "bigint"},
@@ -83,7 +83,7 @@ std::vector<SystemTablePtr> ViewTables() {
       SizeView("max_sstable_size"),
       LatencyView("local_read_latency"),
       LatencyView("local_write_latency"),
-      MakeSystemTable("system_views", "caches", {.partition = 1},
+      MakeSystemTable("system_views", "caches", Readers::kGranted, {.partition = 1},
                       {{"name", "text"},
                        {"capacity_bytes", "bigint"},
                        {"entry_count", "int"},
@@ -94,7 +94,8 @@ std::vector<SystemTablePtr> ViewTables() {
                        {"request_count", "bigint"},
                        {"size_bytes", "bigint"}},
                       "system caches"),
-      MakeSystemTable("system_views", "snapshots", {.partition = 1, .clustering = 2},
+      MakeSystemTable("system_views", "snapshots", Readers::kGranted,
+                      {.partition = 1, .clustering = 2},
                       {{"name", "text"},
                        {"keyspace_name", "text"},
                        {"table_name", "text"},
@@ -104,7 +105,8 @@ std::vector<SystemTablePtr> ViewTables() {
                        {"size_on_disk", "bigint"},
                        {"true_size", "bigint"}},
                       "available snapshots"),
-      MakeSystemTable("system_views", "sstable_tasks", {.partition = 1, .clustering = 2},
+      MakeSystemTable("system_views", "sstable_tasks", Readers::kGranted,
+                      {.partition = 1, .clustering = 2},
                       {{"keyspace_name", "text"},
                        {"table_name", "text"},
                        {"task_id", "timeuuid"},
@@ -116,7 +118,7 @@ std::vector<SystemTablePtr> ViewTables() {
                        {"total", "bigint"},
                        {"unit", "text"}},
                       "current sstable tasks"),
-      MakeSystemTable("system_views", "thread_pools", {.partition = 1},
+      MakeSystemTable("system_views", "thread_pools", Readers::kGranted, {.partition = 1},
                       {{"name", "text"},
                        {"active_tasks", "int"},
                        {"active_tasks_limit", "int"},
@@ -125,7 +127,8 @@ std::vector<SystemTablePtr> ViewTables() {
                        {"completed_tasks", "bigint"},
                        {"pending_tasks", "int"}}),
 
-      MakeSystemTable("system_views", "clients", {.partition = 1, .clustering = 1},
+      MakeSystemTable("system_views", "clients", Readers::kGranted,
+                      {.partition = 1, .clustering = 1},
                       {{"address", "inet"},
                        {"port", "int"},
                        {"client_options", "frozen<map<text, text>>"},
@@ -141,7 +144,7 @@ std::vector<SystemTablePtr> ViewTables() {
                        {"ssl_protocol", "text"},
                        {"username", "text"}},
                       "currently connected clients"),
-      MakeSystemTable("system_views", "settings", {.partition = 1},
+      MakeSystemTable("system_views", "settings", Readers::kGranted, {.partition = 1},
                       {{"name", "text"}, {"value", "text"}}, "current settings"),
   };
 }

@@ -332,9 +332,8 @@ class AdminService : public pb::Admin::CallbackService {
 
   // With the call as the audit log has it, unless it only asks, as its name says, or is one of the many
   // that make up a repair or an upload. No request has a secret, unless it was put into a location by mistake.
-  static Claim ClaimOf(const grpc::CallbackServerContext& call,
-                       const google::protobuf::Message& request) {
-    Claim claim = Claim::Of(call);
+  Claim ClaimOf(grpc::CallbackServerContext& call, const google::protobuf::Message& request) {
+    Claim claim = deps_.logins.ClaimOf(call);
     const std::string& name = request.GetDescriptor()->name();
     if (!name.starts_with("Get") && !name.starts_with("List") && name != "RepairRangeRequest" &&
         name != "UploadRequest" && (name != "StreamLimits" || request.ByteSizeLong() > 0))

@@ -67,8 +67,8 @@ class ClientServiceImpl final : public ClientService, public Service {
                                         const pb::TopologyRequest* request,
                                         pb::Topology* response) override {
     auto* reactor = call->DefaultReactor();
-    base::SpawnDetached(context_.shard(0),
-                        RunTopology(reactor, *request, *response, Claim::Of(*call)));
+    base::SpawnDetached(context_.shard(0), RunTopology(reactor, *request, *response,
+                                                       context_.logins().ClaimOf(*call)));
     return reactor;
   }
 

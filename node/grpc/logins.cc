@@ -21,6 +21,7 @@ constexpr std::string_view kBasic = "Basic ";
 constexpr char kBearer[] = "Bearer ";
 constexpr size_t kBearerBytes = sizeof(kBearer) - 1;
 constexpr std::string_view kLocalSocket = "unix:";
+constexpr char kClusterKey[] = "tholos-cluster-bin";
 constexpr char kCommonName[] = "x509_common_name";
 
 // As SASL PLAIN has it.
@@ -52,13 +53,18 @@ std::string HostOf(std::string_view peer) {
 
 }  // namespace
 
-Claim Claim::Of(const grpc::CallbackServerContext& call) {
+Claim Logins::ClaimOf(grpc::CallbackServerContext& call) const {
   Claim claim{.peer = call.peer()};
   const auto& metadata = call.client_metadata();
   if (const auto found = metadata.find("authorization"); found != metadata.end())
     claim.authorization.assign(found->second.data(), found->second.size());
-  if (const auto found = metadata.find("tholos-cluster-bin"); found != metadata.end())
+  if (const auto found = metadata.find(kClusterKey); found != metadata.end()) {
     claim.cluster.assign(found->second.data(), found->second.size());
+    if (claim.cluster.empty()) {
+      const std::string id = deps_.cluster_id.Shown();
+      call.AddInitialMetadata(kClusterKey, id.empty() ? deps_.cluster_name : id);
+    }
+  }
   // A name of a certificate that was not verified is none of these.
   const auto context = call.auth_context();
   if (context != nullptr && context->IsPeerAuthenticated()) {
@@ -70,7 +76,8 @@ Claim Claim::Of(const grpc::CallbackServerContext& call) {
 
 base::Task<absl::StatusOr<Caller>> Logins::Identify(Claim claim) {
   // This node has taken over an address. The error sends the client to its other nodes.
-  if (!claim.cluster.empty() && claim.cluster != deps_.cluster_name)
+  if (!claim.cluster.empty() && claim.cluster != deps_.cluster_name &&
+      !deps_.cluster_id.Matches(claim.cluster))
     co_return base::Overloaded("this node belongs to another cluster");
   Caller caller{HostOf(claim.peer), cql::auth::Identity::Role(cql::auth::Identity::kAnonymous)};
   // Where nobody is asked who he is, nobody is refused for what he says.
@@ -83,21 +90,18 @@ base::Task<absl::StatusOr<Caller>> Logins::Identify(Claim claim) {
       co_return named.status();
     }
     // Who may not log in any more may not do so with a token either.
-    THOLOS_CO_ASSIGN_OR_RETURN(
-        const std::string role,
-        co_await deps_.authenticator.AuthenticateCertificate(*std::move(named), caller.host));
-    caller.who = cql::auth::Identity::Role(role);
+    THOLOS_CO_ASSIGN_OR_RETURN(caller.who, co_await deps_.authenticator.AuthenticateCertificate(
+                                               *std::move(named), caller.host));
   } else if (!claim.authorization.empty()) {
     THOLOS_CO_ASSIGN_OR_RETURN(std::string token, TokenOf(claim.authorization));
-    THOLOS_CO_ASSIGN_OR_RETURN(const std::string role, co_await deps_.authenticator.Authenticate(
-                                                           std::move(token), caller.host));
-    caller.who = cql::auth::Identity::Role(role);
+    THOLOS_CO_ASSIGN_OR_RETURN(
+        caller.who, co_await deps_.authenticator.Authenticate(std::move(token), caller.host));
   } else if (claim.peer.starts_with(kLocalSocket)) {
     caller.who = cql::auth::Identity::Node();
   } else if (deps_.certificates_are_roles && !claim.certificate.empty()) {
     const auto role = co_await deps_.authenticator.AuthenticateCertificate(
         std::move(claim.certificate), caller.host);
-    if (role.ok()) caller.who = cql::auth::Identity::Role(*role);
+    if (role.ok()) caller.who = *role;
     if (!role.ok() && !absl::IsUnauthenticated(role.status())) co_return role.status();
   }
   if (caller.who.role == cql::auth::Identity::kAnonymous) {

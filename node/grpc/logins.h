@@ -16,6 +16,7 @@
 #include "absl/status/statusor.h"
 #include "base/async/task.h"
 #include "base/clock.h"
+#include "cluster/cluster_id.h"
 #include "cql/audit.h"
 #include "cql/auth/anonymous_role.h"
 #include "cql/auth/authenticator.h"
@@ -26,13 +27,11 @@ namespace tholos::node {
 
 // What a call says of itself.
 struct Claim {
-  static Claim Of(const grpc::CallbackServerContext& call);
-
   std::string peer;           // as gRPC names it
   std::string authorization;  // empty: none
   std::string certificate;    // the name in the client's, which was verified; empty: none
   std::string call = {};      // what he asks for, for the audit log; empty: not said
-  std::string cluster = {};   // the name of the cluster that the client means; empty: any
+  std::string cluster = {};   // the id or name of the cluster that the client means; empty: any
 };
 
 struct Caller {
@@ -57,9 +56,12 @@ class Logins {
     base::Loop* background = nullptr;
     std::string authority = {};
     std::string cluster_name = {};
+    const cluster::ClusterId& cluster_id;
   };
   explicit Logins(Deps deps) : deps_(std::move(deps)) {}
 
+  // Before the response begins. A call with an empty `tholos-cluster-bin` gets the value to send from then on. Any thread.
+  Claim ClaimOf(grpc::CallbackServerContext& call) const;
   // kUnauthenticated: he is not whom he says. kPermissionDenied: he says nothing, and there is no role for
   // such people.
   base::Task<absl::StatusOr<Caller>> Identify(Claim claim);

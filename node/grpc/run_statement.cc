@@ -4,6 +4,7 @@
 
 #include "base/status_macros.h"
 #include "cql/rows.h"
+#include "data/schema/type_history.h"
 #include "node/grpc/call_context.h"
 
 namespace tholos::node {
@@ -37,6 +38,12 @@ base::Task<absl::Status> PrepareTextOf(CallContext& context, const Statement& st
       const auto info,
       co_await context.queries().Prepare(statement.prepared_text(), {.keyspace = keyspace}));
   if (info.id == statement.prepared_id()) co_return absl::OkStatus();
+  // The id may be from before a column got another type. The execution then ends with kUnprepared.
+  const auto history = context.node().cluster()->transition().type_history;
+  if (history != nullptr && statement.parameters_id() != 0) co_return absl::OkStatus();
+  for (const cql::ResultColumn& parameter : info.parameters)
+    if (history != nullptr && history->Has({parameter.keyspace, parameter.table}))
+      co_return absl::OkStatus();
   co_return base::InvalidRequest(
       "prepared_text and keyspace are not those from which prepared_id was made");
 }

@@ -89,7 +89,10 @@ grpc::ByteBuffer MessageOf(std::string encoded) {
 class Session : public SessionReactor {
  public:
   Session(CallContext& context, grpc::CallbackServerContext* call, int shard)
-      : context_(context), call_(call), shard_(context.shard(shard)), claim_(Claim::Of(*call)) {
+      : context_(context),
+        call_(call),
+        shard_(context.shard(shard)),
+        claim_(context.logins().ClaimOf(*call)) {
     call->AddInitialMetadata(kShardHeader, std::to_string(shard));
     call->AddInitialMetadata(kShardCountHeader, std::to_string(context.shard_count()));
     call->AddInitialMetadata(kShardingBitsHeader, std::to_string(context.sharding_bits()));
@@ -143,8 +146,9 @@ class Session : public SessionReactor {
     CallContext::Admission admission =
         context_.Admit(static_cast<int64_t>(call.ByteSizeLong()) + CallContext::kSessionCallBytes);
     if (!IsIdentified()) co_await Identify();
-    absl::Status admitted = caller_->status();
-    if (admitted.ok() && (*caller_)->needs_anonymous_role) {
+    const auto caller = caller_;
+    absl::Status admitted = caller->status();
+    if (admitted.ok() && (*caller)->needs_anonymous_role) {
       admitted = co_await context_.logins().CheckAnonymous();
     }
     if (!admission) {
@@ -153,7 +157,7 @@ class Session : public SessionReactor {
       AnswerError(admitted, NewAnswer(call));
     } else if (call.has_prepare()) {
       const auto info = co_await context_.queries().Prepare(
-          call.prepare().query(), {.keyspace = call.prepare().keyspace()});
+          call.prepare().query(), {.keyspace = call.prepare().keyspace(), .who = (*caller)->who});
       if (info.ok()) {
         ToPrepareResponse(*info, NewAnswer(call)->mutable_prepare());
       } else {
@@ -161,12 +165,12 @@ class Session : public SessionReactor {
       }
     } else if (call.has_batch()) {
       auto result =
-          co_await RunBatch(context_, call.batch(), DeadlineOf(call), **caller_, admission);
+          co_await RunBatch(context_, call.batch(), DeadlineOf(call), **caller, admission);
       AnswerResult(std::move(result), {.format = call.batch().row_format()}, NewAnswer(call));
     } else if (call.has_execute()) {
       const pb::ExecuteRequest& request = call.execute();
       auto result = co_await RunExecute(context_, request, request.paging_state(), DeadlineOf(call),
-                                        **caller_, admission);
+                                        **caller, admission);
       AnswerResult(std::move(result), ResponseOptionsOf(context_, request), NewAnswer(call));
     } else {
       AnswerError(base::InvalidRequest("a call that is neither prepare, execute nor batch"),
@@ -175,17 +179,17 @@ class Session : public SessionReactor {
     Stage(admission.Release());
   }
 
-  // Once for all calls. What could not be found out is asked again by the next one.
-  bool IsIdentified() const {
-    return caller_.has_value() && (caller_->ok() || absl::IsUnauthenticated(caller_->status()));
-  }
+  // One login serves all calls. After it has failed or ended, the next call checks the stream's credentials again.
+  bool IsIdentified() const { return caller_ != nullptr && caller_->ok() && !login_ended_; }
   base::Task<void> Identify() {
     if (std::exchange(identifying_, true)) {
       co_await identified_.Wait();
       co_return;
     }
     identified_.Reset();
-    caller_ = co_await context_.logins().Identify(claim_);
+    caller_ =
+        std::make_shared<const absl::StatusOr<Caller>>(co_await context_.logins().Identify(claim_));
+    login_ended_ = false;
     identifying_ = false;
     identified_.Set();
   }
@@ -204,6 +208,7 @@ class Session : public SessionReactor {
 
   void AnswerError(const absl::Status& error, pb::SessionAnswer* answer) {
     context_.failures().Note(error);
+    login_ended_ |= cql::auth::IsLoginEnded(error);
     ToError(error, answer->mutable_error());
   }
 
@@ -333,7 +338,8 @@ class Session : public SessionReactor {
   base::Gate running_;
   bool identifying_ = false;
   base::Event identified_;
-  std::optional<absl::StatusOr<Caller>> caller_;
+  std::shared_ptr<const absl::StatusOr<Caller>> caller_;
+  bool login_ended_ = false;
   pb::SessionAnswer answer_;
   std::vector<Answers> staged_;
   absl::Mutex mutex_;

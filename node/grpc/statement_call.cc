@@ -20,7 +20,7 @@ class StatementCall final : public grpc::ServerBidiReactor<grpc::ByteBuffer, grp
         method_(method),
         call_(call),
         shard_(context.NextShard()),
-        claim_(Claim::Of(*call)) {
+        claim_(context.logins().ClaimOf(*call)) {
     // gRPC starts the read when the constructor has returned.
     StartRead(&message_);
     upload_ = context.uploads().Begin(this, claim_.peer);

@@ -7,6 +7,7 @@
 
 #include "base/checksum.h"
 #include "base/coding.h"
+#include "cluster/cluster_id.h"
 
 namespace tholos::node {
 namespace {
@@ -73,6 +74,7 @@ void FillTopology(const Node& node, const pb::TopologyRequest& request, pb::Topo
   out->set_version(VersionOf(node, *cluster));
   if (request.known_version() == out->version()) return;
   out->set_cluster_name(node.cluster_name());
+  out->set_cluster_id(node.cluster_id().Shown());
   out->set_host_id(std::string(node.id().AsBytes()));
   const NodeIndexes indexes = AddNodes(node, *cluster, out);
   // Keyspaces of one strategy have one placement.

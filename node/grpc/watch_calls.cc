@@ -70,14 +70,13 @@ struct OpenWatch {
     options.deadline = context.DefaultDeadline();
     options.client = caller.host;
     options.who = caller.who;
-    const bool needs_role =
-        caller.needs_anonymous_role || caller.who.role != cql::auth::Identity::kAnonymous;
     raw = request.row_format() == pb::ROW_FORMAT_RAW;
     THOLOS_CO_ASSIGN_OR_RETURN(
-        stream, co_await context.watch().Open({request.query(), std::move(options), needs_role,
-                                               request.cursor(), request.snapshot(),
-                                               absl::Seconds(request.heartbeat_seconds()),
-                                               /*standalone=*/false, request.row_bytes_max()}));
+        stream,
+        co_await context.watch().Open(
+            {request.query(), std::move(options), caller.needs_anonymous_role, request.cursor(),
+             request.snapshot(), absl::Seconds(request.heartbeat_seconds()),
+             /*standalone=*/false, request.row_bytes_max()}));
     co_return absl::OkStatus();
   }
 
@@ -154,7 +153,7 @@ class WatchCall : public Reactor, public std::enable_shared_from_this<WatchCall<
 
  private:
   base::Task<void> Run(std::shared_ptr<WatchCall> /*self*/) {
-    auto caller = co_await context_.logins().Identify(Claim::Of(*call_));
+    auto caller = co_await context_.logins().Identify(context_.logins().ClaimOf(*call_));
     if (caller.ok()) co_await Serve(*caller);
     watches_.clear();
     this->Finish(ToGrpcStatus(caller.ok() ? ended_ : caller.status()));

@@ -52,9 +52,24 @@ void CheckWallClock(Examination& exam) {
 }
 
 // A low percentage alone is no danger while the data could still double.
+void CheckSideDisks(Examination& exam) {
+  for (const storage::SideDisk& disk : exam.node.disk().side_disks()) {
+    if (disk.Admits(storage::DiskUse::kHint, 0)) continue;
+    exam.Add(
+        {disk.IsFull() ? Finding::kCritical : Finding::kWarning,
+         "disk_space",
+         disk.path,
+         base::StrCat("the disk of ", disk.path, " has ", backup::ShowBytes(disk.free), " free",
+                      disk.has_log && disk.IsFull() ? ", so the node refuses new data" : ""),
+         "Free some space on that disk, or enlarge it (docs/runbooks/disk-full.md).",
+         {"df -h " + ShellWord(disk.path)}});
+  }
+}
+
 base::Task<void> CheckDiskSpace(Examination* exam) {
   const uint64_t size = exam->host.disk_bytes;
   const storage::DiskSpace space = exam->node.disk().space();
+  if (space.log_full) co_return;  // CheckSideDisks names that disk.
   const uint64_t free = space.LastingRoom() + space.reclaimable;
   if (size == 0 && exam->local.options().host_facts)
     exam->NotChecked("disk space", absl::UnavailableError("the file system reports no size"));
@@ -172,6 +187,7 @@ base::Task<void> CheckNode(Examination* exam) {
   CheckCertificateExpiry(*exam);
 
   CheckLogShipping(*exam);
+  CheckSideDisks(*exam);
   co_await CheckDiskSpace(exam);
   co_await CheckAccess(exam);
 }

@@ -286,6 +286,7 @@ void Connection::AnswerError(uint8_t version, int16_t stream, const absl::Status
   cql::protocol::PutErrorOf(version, status, &frames_);
   frame.Finish(Opcode::kError, segmented_ ? Compression::kNone : compression_);
   ScheduleFlush();
+  if (cql::auth::IsLoginEnded(status)) Drain();
 }
 
 void Connection::SendEvent(const cql::protocol::Event& event) {

@@ -122,7 +122,7 @@ class Connection final : public base::FdHandler {
   void OnRegister(const cql::protocol::FrameHeader& header, cql::protocol::RegisterRequest request);
   // Shows the client in system_views.clients, if somebody asks for it.
   void Announce(cql::protocol::StartupRequest request);
-  void SetRole(std::string role);
+  void SetRole(cql::auth::Identity who);
   void Welcome(const cql::protocol::FrameHeader& header);
   base::Task<void> AdmitByCertificate(Ticket ticket, cql::protocol::FrameHeader header,
                                       std::string name);

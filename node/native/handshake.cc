@@ -130,9 +130,9 @@ void Connection::Announce(cql::protocol::StartupRequest request) {
   shown_ = server_.deps().clients->Add(std::move(facts));
 }
 
-void Connection::SetRole(std::string role) {
-  if (shown_ != nullptr) shown_->SetRole(role);
-  identity_.role = std::move(role);
+void Connection::SetRole(cql::auth::Identity who) {
+  if (shown_ != nullptr) shown_->SetRole(who.role);
+  identity_ = std::move(who);
 }
 
 // READY, or the question who the client is. In version 5 that is the last frame outside a segment.
@@ -141,7 +141,7 @@ void Connection::Welcome(const FrameHeader& header) {
   ResponseFrame frame(header.version, header.stream, &frames_);
   if (authenticator.empty() || !identity_.role.empty()) {
     state_ = State::kReady;
-    if (identity_.role.empty()) SetRole("anonymous");
+    if (identity_.role.empty()) SetRole(cql::auth::Identity::Role("anonymous"));
     frame.Finish(Opcode::kReady, Compression::kNone);
   } else {
     state_ = State::kAuthenticating;

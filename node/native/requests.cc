@@ -206,6 +206,7 @@ base::Task<void> Connection::Run(Ticket ticket, PrepareRequest request) {
   options.keyspace = request.keyspace.empty() ? keyspace_ : std::move(request.keyspace);
   options.tracing = ticket.tracing;
   options.client = host_;
+  options.who = identity_;
   auto info = co_await server_.deps().queries.Prepare(std::move(request.query), std::move(options));
   if (!info.ok()) {
     AnswerError(ticket.version, ticket.stream, info.status());

@@ -5,6 +5,7 @@
 
 #include "rpc/transport.h"
 #include "rpc/verbs/backup.h"
+#include "rpc/verbs/copies.h"
 #include "rpc/verbs/counter_cut.h"
 #include "rpc/verbs/datacenters.h"
 #include "rpc/verbs/hold.h"
@@ -85,6 +86,8 @@ constexpr VerbRow kVerbRows[] = {
     {kNewAddressVerb, "NEW_ADDRESS", VerbClass::kUrgent},
     {kPingVerb, "PING", VerbClass::kUrgent},
     {kReadManyVerb, "READ_MANY", VerbClass::kBulk},
+    {kIdentifyVerb, "IDENTIFY", VerbClass::kUrgent},
+    {kFindDuplicateVerb, "FIND_DUPLICATE", VerbClass::kUrgent},
 };
 
 constexpr bool VerbNumbersAreUnique() {

@@ -58,6 +58,12 @@ class BudgetedFile final : public base::File {
  private:
   Task<absl::Status> Grow(uint64_t end, bool syncs, DiskOperation operation) {
     const uint64_t bytes = end - std::min(end, size_);
+    if (const auto disk = budget_.SideDiskOf(path())) {
+      THOLOS_CO_RETURN_IF_ERROR(budget_.TakeFromSideDisk(*disk, use_, bytes));
+      THOLOS_CO_RETURN_IF_ERROR(co_await operation());
+      size_ = std::max(size_, end);
+      co_return absl::OkStatus();
+    }
     if (syncs) co_await budget_.Refresh();
     THOLOS_CO_RETURN_IF_ERROR(co_await budget_.BeginWrite(use_, bytes));
     Task<absl::Status> writing = syncs ? operation() : RunWithRelief(budget_, bytes, operation);
@@ -81,7 +87,8 @@ class BudgetedFiles final : public base::FileSystem {
       : fs_(fs), budget_(budget), use_(use) {}
 
   Task<Opened> Open(std::string path, base::OpenMode mode) override {
-    if (mode == base::OpenMode::kRead || !budget_.Covers(path))
+    if (mode == base::OpenMode::kRead ||
+        (!budget_.Covers(path) && !budget_.SideDiskOf(path).has_value()))
       return fs_.Open(std::move(path), mode);
     return OpenForWriting(std::move(path), mode);
   }
@@ -135,7 +142,7 @@ class BudgetedFiles final : public base::FileSystem {
   }
 
   Task<Opened> OpenForWriting(std::string path, base::OpenMode mode) {
-    if (mode == base::OpenMode::kCreate)
+    if (mode == base::OpenMode::kCreate && budget_.Covers(path))
       THOLOS_CO_RETURN_IF_ERROR(co_await budget_.BeginWrite(use_, 0));
     std::unique_ptr<base::File> file;
     THOLOS_CO_RETURN_IF_ERROR(co_await AddName(path, [&] { return OpenInto(path, mode, &file); }));

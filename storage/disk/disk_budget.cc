@@ -28,6 +28,12 @@ bool IsAtOrBelow(std::string_view path, std::string_view directory) {
          (path.size() == directory.size() || path[directory.size()] == '/');
 }
 
+absl::Status RefusalOfSideDisk(const SideDisk& disk, DiskUse use) {
+  return absl::ResourceExhaustedError(base::StrCat("the disk of ", disk.path, " has no space for ",
+                                                   kDiskUseNames.at(static_cast<size_t>(use)), ": ",
+                                                   base::ShowBytes(disk.free), " are free"));
+}
+
 }  // namespace
 
 DiskBudget::DiskBudget(Options options, base::FileSystem& fs, const base::Clock& clock)
@@ -47,16 +53,31 @@ std::shared_ptr<DiskBudget> DiskBudget::OrUnlimited(std::shared_ptr<DiskBudget> 
 }
 
 // A directory that is missing will be made on its parent's file system.
+base::Task<void> DiskBudget::FindDisks() {
+  const std::string& root = options_.directory;
+  const uint64_t of_root = (co_await fs_.DeviceOf(root)).value_or(0);
+  const uint64_t of_tables = (co_await fs_.DeviceOf(TablesDirectory(root))).value_or(of_root);
+  covered_ = of_tables == of_root ? root : TablesDirectory(root);
+  for (const std::string_view name : kNodeDirectories)
+    directories_.emplace_back(base::StrCat(root, "/", name), std::nullopt);
+  directories_.emplace_back(root, std::nullopt);
+  std::map<uint64_t, size_t> by_device;
+  for (auto& [path, disk] : directories_) {
+    const uint64_t device = (co_await fs_.DeviceOf(path)).value_or(of_root);
+    if (device == of_tables) continue;
+    const base::MutexLock lock(&mutex_);
+    const auto [known, is_new] = by_device.emplace(device, side_disks_.size());
+    disk = known->second;
+    if (is_new) side_disks_.emplace_back();
+    if (const bool has_log = path == CommitLogsDirectory(root); is_new || has_log)
+      side_disks_[known->second] = {device == of_root ? root : path, has_log,
+                                    DiskSpace::kUnmeasured, space_.unit_min};
+  }
+}
+
 base::Task<void> DiskBudget::Open() {
   if (home_ != nullptr) co_return;
-  const std::string& root = options_.directory;
-  const uint64_t device = (co_await fs_.DeviceOf(root)).value_or(0);
-  for (const std::string_view name : {"/tables", "/commitlog", "/hints", "/backup", "/metadata"}) {
-    std::string path = base::StrCat(root, name);
-    if ((co_await fs_.DeviceOf(path)).value_or(device) != device)
-      mounts_.push_back(std::move(path));
-  }
-  covered_ = std::erase(mounts_, TablesDirectory(root)) > 0 ? TablesDirectory(root) : root;
+  co_await FindDisks();
   home_ = &base::Loop::Current();
   const auto turn = co_await turn_.Acquire(1);
   uint64_t held = 0;
@@ -73,9 +94,38 @@ base::Task<void> DiskBudget::Open() {
 }
 
 bool DiskBudget::Covers(std::string_view path) const {
-  return home_ != nullptr && IsAtOrBelow(path, covered_) &&
-         std::ranges::none_of(
-             mounts_, [path](const std::string& mount) { return IsAtOrBelow(path, mount); });
+  return home_ != nullptr && IsAtOrBelow(path, options_.directory) && !SideDiskOf(path).has_value();
+}
+
+// Side disks -------------------------------------------------------------------------------------
+
+std::optional<size_t> DiskBudget::SideDiskOf(std::string_view path) const {
+  for (const auto& [directory, disk] : directories_)
+    if (IsAtOrBelow(path, directory)) return disk;
+  return std::nullopt;
+}
+
+std::vector<SideDisk> DiskBudget::side_disks() const {
+  const base::MutexLock lock(&mutex_);
+  return side_disks_;
+}
+
+base::Task<void> DiskBudget::MeasureSideDisks() {
+  const std::vector<SideDisk> disks = side_disks();
+  for (size_t i = 0; i < disks.size(); ++i) {
+    // Without a figure, the file system's own refusals are the limit.
+    const uint64_t free = (co_await fs_.FreeBytes(disks[i].path)).value_or(DiskSpace::kUnmeasured);
+    const base::MutexLock lock(&mutex_);
+    side_disks_[i].free = static_cast<int64_t>(std::min<uint64_t>(free, DiskSpace::kUnmeasured));
+  }
+}
+
+absl::Status DiskBudget::TakeFromSideDisk(size_t disk, DiskUse use, uint64_t bytes) {
+  const base::MutexLock lock(&mutex_);
+  SideDisk& side = side_disks_.at(disk);
+  if (!side.Admits(use, static_cast<int64_t>(bytes))) return RefusalOfSideDisk(side, use);
+  side.free -= std::min(side.free, static_cast<int64_t>(bytes));
+  return absl::OkStatus();
 }
 
 // Figures ----------------------------------------------------------------------------------------
@@ -86,10 +136,16 @@ DiskSpace DiskBudget::space() const {
 }
 
 void DiskBudget::Publish() {
+  const auto log_disk = std::ranges::find(side_disks_, true, &SideDisk::has_log);
+  space_.log_full = log_disk != side_disks_.end() && log_disk->IsFull();
   space_.full = space_.NextFull();
-  plenty_.store(space_.Room(DiskUse::kData) - space_.TightBelow(), std::memory_order_relaxed);
+  plenty_.store(space_.log_full ? 0 : space_.Room(DiskUse::kData) - space_.TightBelow(),
+                std::memory_order_relaxed);
   // A flush may have twice a shard's part of this, and must still fit the room that a full disk keeps for compaction.
-  const int64_t log_bytes = std::min(space_.LogBytes(), 3 * space_.Unit() * options_.shards);
+  int64_t log_bytes = std::min(space_.LogBytes(), 3 * space_.Unit() * options_.shards);
+  // A log can reach twice this size, and keeps spare segments of the same size again.
+  if (log_disk != side_disks_.end())
+    log_bytes = std::min(log_bytes, std::max(space_.unit_min, log_disk->free / 4));
   log_bytes_.store(static_cast<uint64_t>(log_bytes), std::memory_order_relaxed);
 }
 
@@ -126,6 +182,7 @@ base::Task<void> DiskBudget::RefreshAtHome() {
 
 // If the file system gives no figure, the estimate stays, and its own refusals are the limit.
 base::Task<void> DiskBudget::Measure(int64_t reserve_file) {
+  co_await MeasureSideDisks();
   int64_t written = 0;
   {
     const base::MutexLock lock(&mutex_);
@@ -167,6 +224,8 @@ bool DiskBudget::IsContested() const {
 
 absl::Status DiskBudget::Refusal(DiskUse use) const {
   const base::MutexLock lock(&mutex_);
+  if (space_.log_full)
+    return RefusalOfSideDisk(*std::ranges::find(side_disks_, true, &SideDisk::has_log), use);
   return absl::ResourceExhaustedError(base::StrCat(
       "the disk has no space for ", kDiskUseNames.at(static_cast<size_t>(use)), ": the last ",
       base::ShowBytes(std::max<int64_t>(0, space_.Room(DiskUse::kState))), " are kept in reserve",

@@ -7,7 +7,8 @@
 // The file `reserve` in the directory keeps the reserve from other programs. It counts as available, and shrinks by just
 // what the node writes when the file system is nearly full. What the node then frees goes back into it at once.
 //
-// The budget covers the file system of `tables`. It does not limit paths on other file systems, or outside the directory.
+// All of this is about the file system of `tables`. Each other file system of the node's directories is a SideDisk. Paths outside
+// the directory are not limited.
 #pragma once
 
 #include <atomic>
@@ -16,6 +17,7 @@
 #include <limits>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -54,6 +56,7 @@ class DiskBudget {
 
   base::FileSystem& files(DiskUse use) { return *views_.at(static_cast<size_t>(use)); }
   DiskSpace space() const;
+  std::vector<SideDisk> side_disks() const;
   DiskUse UseOf(const data::TableSchema& table, std::string_view mutation) const;
   // These two take no lock. A write for which the first is true needs no other check.
   bool HasPlentyFor(uint64_t write_bytes) const {
@@ -99,6 +102,9 @@ class DiskBudget {
 
   // For budgeted_files.h. EndWrite follows each BeginWrite that succeeded.
   bool Covers(std::string_view path) const;
+  // An index into side_disks(), if the path is on one.
+  std::optional<size_t> SideDiskOf(std::string_view path) const;
+  absl::Status TakeFromSideDisk(size_t disk, DiskUse use, uint64_t bytes);
   base::Task<absl::Status> BeginWrite(DiskUse use, uint64_t bytes);
   void EndWrite(uint64_t bytes);
   // The file system has refused these bytes. Returns whether the reserve file gave some space.
@@ -111,7 +117,9 @@ class DiskBudget {
   base::Task<void> RefreshAtHome();
   base::Task<absl::Status> BeginWriteAtHome(DiskUse use, int64_t bytes);
   base::Task<bool> RelieveAtHome(int64_t bytes);
-  // These three require turn_.
+  base::Task<void> FindDisks();
+  // These four require turn_.
+  base::Task<void> MeasureSideDisks();
   base::Task<void> Measure(int64_t reserve_file);
   base::Task<bool> ShrinkReserveFile(int64_t bytes);
   base::Task<absl::Status> ResizeReserveFile(int64_t bytes);
@@ -124,7 +132,8 @@ class DiskBudget {
   // Open sets these three.
   base::Loop* home_ = nullptr;
   std::string covered_;
-  std::vector<std::string> mounts_;  // other file systems below covered_
+  // The side disk of each directory, if it is on one. The data directory itself is the last.
+  std::vector<std::pair<std::string, std::optional<size_t>>> directories_;
 
   base::Semaphore turn_{1};
   // These two require turn_.
@@ -136,6 +145,7 @@ class DiskBudget {
 
   mutable base::Mutex mutex_;
   DiskSpace space_ ABSL_GUARDED_BY(mutex_);
+  std::vector<SideDisk> side_disks_ ABSL_GUARDED_BY(mutex_);
   std::map<uint32_t, ShardUsage> shards_ ABSL_GUARDED_BY(mutex_);
   // Running totals. What was granted and not written when a measurement began is not in its result.
   int64_t granted_ ABSL_GUARDED_BY(mutex_) = 0;

@@ -32,6 +32,79 @@ class DiskBudgetTest : public testing::Test {
   int names_ = 0;
 };
 
+// The files are on the simulated disk, but some directories report a device and a free space of their own.
+class SecondDisk final : public base::FileSystem {
+ public:
+  template <typename T>
+  using Result = base::Task<absl::StatusOr<T>>;
+  using Done = base::Task<absl::Status>;
+  SecondDisk(base::FileSystem& fs, std::vector<std::string> mounts)
+      : fs_(fs), mounts_(std::move(mounts)) {}
+
+  Result<uint64_t> DeviceOf(std::string path) override {
+    co_return std::ranges::count(mounts_, path);
+  }
+  Result<uint64_t> FreeBytes(std::string path) override {
+    return std::ranges::count(mounts_, path) > 0 ? Result<uint64_t>::Ready(free)
+                                                 : fs_.FreeBytes(path);
+  }
+  Result<std::unique_ptr<base::File>> Open(std::string path, base::OpenMode mode) override {
+    return fs_.Open(path, mode);
+  }
+  Done Rename(std::string from, std::string to) override { return fs_.Rename(from, to); }
+  Done Remove(std::string path) override { return fs_.Remove(path); }
+  Done Link(std::string from, std::string to) override { return fs_.Link(from, to); }
+  Done MakeDirectories(std::string path) override { return fs_.MakeDirectories(path); }
+  Result<std::vector<base::DirectoryEntry>> List(std::string path) override {
+    return fs_.List(path);
+  }
+  Result<bool> Exists(std::string path) override { return fs_.Exists(path); }
+  Done SyncDirectory(std::string path) override { return fs_.SyncDirectory(path); }
+  Result<std::unique_ptr<Lock>> LockFile(std::string path) override { return fs_.LockFile(path); }
+
+  uint64_t free = 1 << 20;
+
+ private:
+  base::FileSystem& fs_;
+  const std::vector<std::string> mounts_;
+};
+
+TEST_F(DiskBudgetTest, TheCommitLogsOwnDiskLimitsHintsThenTheLogThenNewData) {
+  SecondDisk disks(world_.files(), {"/d/commitlog", "/d/hints"});
+  ASSERT_TRUE(world_.Run(disks.MakeDirectories("/d/hints")).ok());
+  DiskBudget budget({.directory = "/d", .commitlog_segment_bytes = 64 << 10}, disks,
+                    world_.clock());
+  world_.Run(budget.Open());
+  const auto takes_hints_with = [&](uint64_t free) {
+    disks.free = free;
+    world_.Run(budget.Refresh());
+    return world_.Run(base::WriteFileAtomically(budget.files(DiskUse::kHint), "/d/hints/1", "hint"))
+        .ok();
+  };
+  EXPECT_FALSE(takes_hints_with(48 << 10));
+  EXPECT_EQ(budget.log_bytes(), 12 << 10);
+  EXPECT_FALSE(budget.space().full);
+
+  EXPECT_FALSE(takes_hints_with(16 << 10));
+  EXPECT_FALSE(budget.HasPlentyFor(0));
+  EXPECT_FALSE(budget.space().Admits(DiskUse::kData, 1));
+  EXPECT_TRUE(budget.space().Admits(DiskUse::kDeletion, 1));
+  EXPECT_THAT(budget.Refusal(DiskUse::kData).ToString(),
+              testing::HasSubstr("the disk of /d/commitlog"));
+
+  EXPECT_TRUE(takes_hints_with(1 << 20));
+  EXPECT_TRUE(budget.HasPlentyFor(1));
+}
+
+TEST_F(DiskBudgetTest, ADirectoryOnTheDiskOfTheTablesSharesTheirBudget) {
+  SecondDisk disks(world_.files(), {"/d/commitlog", "/d/tables"});
+  DiskBudget budget({.directory = "/d"}, disks, world_.clock());
+  world_.Run(budget.Open());
+  EXPECT_TRUE(budget.Covers("/d/commitlog/1-0/1.log"));
+  EXPECT_FALSE(budget.Covers("/d/hints/1"));
+  EXPECT_THAT(budget.side_disks(), testing::ElementsAre(testing::Field(&SideDisk::path, "/d")));
+}
+
 TEST_F(DiskBudgetTest, EachUseLeavesRoomForTheMoreUrgentOnes) {
   std::vector<int> kib;
   for (int use = static_cast<int>(DiskUse::kHint); use >= 0; --use)

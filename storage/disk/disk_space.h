@@ -12,10 +12,26 @@
 
 #include <cstdint>
 #include <optional>
+#include <string>
 
 #include "storage/disk/disk_use.h"
 
 namespace tholos::storage {
+
+// A file system of the node other than that of its tables. Nothing is compacted there, so it needs only a small reserve.
+struct SideDisk {
+  std::string path;  // of a directory on it, the commit log's if it has that
+  bool has_log = false;
+  int64_t free = 0;
+  int64_t unit = 0;  // DiskSpace::unit_min
+
+  // What is left is for deletes and the node's state.
+  bool IsFull() const { return free < 4 * unit; }
+  // Hints and the work files of restores stop earlier, so that they never fill the commit log's disk.
+  bool Admits(DiskUse use, int64_t bytes) const {
+    return use < DiskUse::kStream || free - bytes >= 8 * unit;
+  }
+};
 
 // In bytes.
 struct DiskSpace {
@@ -32,6 +48,7 @@ struct DiskSpace {
   int64_t borrowed = 0;     // of that, what they have taken and will give back
   bool awaited = false;     // A compaction waits for room.
   bool full = false;        // New data is refused until two units are there, or about to come.
+  bool log_full = false;    // The commit log has another file system, which is full.
 
   int64_t Unit() const;
   // What the use may still take. It is negative by as much as is missing.
@@ -39,7 +56,7 @@ struct DiskSpace {
   // The room for new data, apart from what compactions need for the moment.
   int64_t LastingRoom() const;
   bool NextFull() const {
-    return Room(DiskUse::kData) <= (full && freeing < 2 * Unit() ? 2 * Unit() : 0);
+    return log_full || Room(DiskUse::kData) <= (full && freeing < 2 * Unit() ? 2 * Unit() : 0);
   }
   bool IsMostlyEmpty() const {
     return free < kUnmeasured / 2 && !IsTight() && Room(DiskUse::kData) > 2 * stored;

@@ -95,5 +95,6 @@ class Agent(contextlib.AbstractContextManager):
         print(*words, sep="\t", file=self.process.stdin, flush=True)
         assert select.select([self.process.stdout], [], [], patience)[0], f"{self.name}: no answer to {words}"
         status, *fields = self.process.stdout.readline().rstrip("\n").split("\t")
-        assert status == ("error" if fails else "ok"), f"{self.name}: {words}: {status or 'ended'} {fields}"
+        expected = {True: ["error"], False: ["ok"], None: ["error", "ok"]}[fails]
+        assert status in expected, f"{self.name}: {words}: {status or 'ended'} {fields}"
         return fields

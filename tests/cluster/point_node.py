@@ -19,11 +19,11 @@ SEED = int(os.environ.get("THOLOS_SEED", 1))
 
 
 class Node:
-    def __init__(self, directory):
+    def __init__(self, directory, settings=()):
         self.socket = f"{directory}/tholos.sock"
         self.process = subprocess.Popen(
             [BIN / "tholosd", "--data", directory, "--listen", HOST, "--shards", "2", "--set", "authenticator=password",
-             "--set", "authorizer=roles", "--set", "superuser_password=secret"],
+             "--set", "authorizer=roles", "--set", "superuser_password=secret", *(f"--set={each}" for each in settings)],
             stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
 
     def tool(self, *words):
@@ -55,10 +55,10 @@ def refused(error, session, *statement):
     return False
 
 
-def run_checks(*checks, versions=(4, 5)):
+def run_checks(*checks, versions=(4, 5), settings=()):
     results = []
     with tempfile.TemporaryDirectory() as directory:
-        node = Node(directory)
+        node = Node(directory, settings)
         try:
             for version in versions:
                 session = node.connect(version)

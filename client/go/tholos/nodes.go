@@ -55,13 +55,13 @@ type view struct {
 
 // nodes does discovery, failure detection and routing. Each node has a goroutine, which probes it while it is silent or unreachable.
 type nodes struct {
-	config      Config
-	ctx         context.Context
-	close       context.CancelFunc
-	view        atomic.Pointer[view]
-	clusterName atomic.Pointer[string]
-	picks       atomic.Uint32
-	found       chan *Error // the first topology, or the first lasting error
+	config  Config
+	ctx     context.Context
+	close   context.CancelFunc
+	view    atomic.Pointer[view]
+	cluster atomic.Pointer[identity]
+	picks   atomic.Uint32
+	found   chan *Error // the first topology, or the first lasting error
 
 	mutex sync.Mutex
 	all   map[string]*node
@@ -152,8 +152,8 @@ func (ns *nodes) add(address string, contact bool) *node {
 
 func (ns *nodes) revive(ctx context.Context, n *node) *Error {
 	if !n.link.Load().alive() {
-		if name := ns.clusterName.Load(); name != nil {
-			ctx = metadata.AppendToOutgoingContext(ctx, "tholos-cluster-bin", *name)
+		if known := ns.cluster.Load(); known != nil {
+			ctx = metadata.AppendToOutgoingContext(ctx, "tholos-cluster-bin", cmp.Or(known.id, known.name))
 		}
 		l, err := newLink(ctx, n.address, &ns.config)
 		if err != nil {
@@ -248,7 +248,7 @@ func (ns *nodes) install(source *node, topology *api.Topology) *Error {
 	if failure := ns.checkCluster(source, topology); failure != nil {
 		return failure
 	}
-	ns.clusterName.Store(&topology.ClusterName)
+	ns.cluster.Store(identityOf(topology, ns.cluster.Load()))
 	v := &view{source: source, rings: map[string]*ring{}}
 	for _, n := range ns.all {
 		n.listed = false
@@ -283,8 +283,8 @@ func (ns *nodes) install(source *node, topology *api.Topology) *Error {
 }
 
 func (ns *nodes) checkCluster(source *node, topology *api.Topology) *Error {
-	if name := ns.clusterName.Load(); name != nil && *name != topology.ClusterName {
-		return errorf(codes.FailedPrecondition, "%s belongs to the cluster %s", source.address, topology.ClusterName)
+	if known := ns.cluster.Load(); known != nil && !known.matches(topology) {
+		return errorf(codes.FailedPrecondition, "%s belongs to another cluster, named %s", source.address, topology.ClusterName)
 	}
 	self := slices.IndexFunc(topology.Nodes, func(each *api.TopologyNode) bool { return string(each.HostId) == string(topology.HostId) })
 	if self < 0 {

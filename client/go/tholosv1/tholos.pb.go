@@ -2903,12 +2903,15 @@ type Topology struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The version stands for what the answering node knows. If it equals known_version, nothing has changed, and all else
 	// is left out.
-	Version       []byte               `protobuf:"bytes,1,opt,name=version,proto3" json:"version,omitempty"`
-	ClusterName   string               `protobuf:"bytes,2,opt,name=cluster_name,json=clusterName,proto3" json:"cluster_name,omitempty"`
-	HostId        []byte               `protobuf:"bytes,3,opt,name=host_id,json=hostId,proto3" json:"host_id,omitempty"` // of the answering node
-	Nodes         []*TopologyNode      `protobuf:"bytes,4,rep,name=nodes,proto3" json:"nodes,omitempty"`
-	Keyspaces     []*KeyspacePlacement `protobuf:"bytes,5,rep,name=keyspaces,proto3" json:"keyspaces,omitempty"`
-	Placements    []*Placement         `protobuf:"bytes,6,rep,name=placements,proto3" json:"placements,omitempty"`
+	Version     []byte               `protobuf:"bytes,1,opt,name=version,proto3" json:"version,omitempty"`
+	ClusterName string               `protobuf:"bytes,2,opt,name=cluster_name,json=clusterName,proto3" json:"cluster_name,omitempty"`
+	HostId      []byte               `protobuf:"bytes,3,opt,name=host_id,json=hostId,proto3" json:"host_id,omitempty"` // of the answering node
+	Nodes       []*TopologyNode      `protobuf:"bytes,4,rep,name=nodes,proto3" json:"nodes,omitempty"`
+	Keyspaces   []*KeyspacePlacement `protobuf:"bytes,5,rep,name=keyspaces,proto3" json:"keyspaces,omitempty"`
+	Placements  []*Placement         `protobuf:"bytes,6,rep,name=placements,proto3" json:"placements,omitempty"`
+	// Tells clusters of one name apart. Send it in the metadata `tholos-cluster-bin`, or the name while it is empty. It is
+	// empty until all nodes run release 0.6.
+	ClusterId     string `protobuf:"bytes,7,opt,name=cluster_id,json=clusterId,proto3" json:"cluster_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2983,6 +2986,13 @@ func (x *Topology) GetPlacements() []*Placement {
 		return x.Placements
 	}
 	return nil
+}
+
+func (x *Topology) GetClusterId() string {
+	if x != nil {
+		return x.ClusterId
+	}
+	return ""
 }
 
 type TopologyNode struct {
@@ -4024,7 +4034,7 @@ const file_tholos_v1_tholos_proto_rawDesc = "" +
 	"\x04host\x18\x01 \x01(\tR\x04host\x12\x12\n" +
 	"\x04code\x18\x02 \x01(\rR\x04code\"6\n" +
 	"\x0fTopologyRequest\x12#\n" +
-	"\rknown_version\x18\x01 \x01(\fR\fknownVersion\"\x81\x02\n" +
+	"\rknown_version\x18\x01 \x01(\fR\fknownVersion\"\xa0\x02\n" +
 	"\bTopology\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\fR\aversion\x12!\n" +
 	"\fcluster_name\x18\x02 \x01(\tR\vclusterName\x12\x17\n" +
@@ -4033,7 +4043,9 @@ const file_tholos_v1_tholos_proto_rawDesc = "" +
 	"\tkeyspaces\x18\x05 \x03(\v2\x1c.tholos.v1.KeyspacePlacementR\tkeyspaces\x124\n" +
 	"\n" +
 	"placements\x18\x06 \x03(\v2\x14.tholos.v1.PlacementR\n" +
-	"placements\"\x85\x01\n" +
+	"placements\x12\x1d\n" +
+	"\n" +
+	"cluster_id\x18\a \x01(\tR\tclusterId\"\x85\x01\n" +
 	"\fTopologyNode\x12\x17\n" +
 	"\ahost_id\x18\x01 \x01(\fR\x06hostId\x12\x18\n" +
 	"\aaddress\x18\x02 \x01(\tR\aaddress\x12\x1e\n" +

@@ -81,6 +81,8 @@ class Nodes:
         self.closed = False
         self._datacenter = settings.get("datacenter", "")
         self._cluster_name: str | None = None
+        self._cluster_id = ""
+        self._host_ids: set[bytes] = set()
         self._all = {address: Node(address) for address in map(with_port, hosts)}
         self._contacts = list(self._all.values())
         self._view = View([], [], [], {})
@@ -198,13 +200,20 @@ class Nodes:
         if bool(before) != bool(node.error):
             LOG.info("%s", node.error or f"{node.address} responds again")
 
+    def _check_cluster(self, source: Node, topology: api.Topology) -> None:
+        # A known member is believed with another id too: a cluster gets its id at the end of an upgrade.
+        known = topology.cluster_id == self._cluster_id or topology.host_id in self._host_ids
+        if self._cluster_name is not None and not (known and topology.cluster_name == self._cluster_name):
+            raise Error("FAILED_PRECONDITION", f"{source.address} belongs to another cluster, named {topology.cluster_name}")
+        self._cluster_id = topology.cluster_id or self._cluster_id
+        self._host_ids = {each.host_id for each in topology.nodes}
+        # Open sessions share the list.
+        self.metadata[:] = (dict(self.metadata) | {"tholos-cluster-bin": (self._cluster_id or topology.cluster_name).encode()}).items()
+
     def _install(self, source: Node, topology: api.Topology) -> None:
-        if self._cluster_name not in (None, topology.cluster_name):
-            raise Error("FAILED_PRECONDITION", f"{source.address} belongs to the cluster {topology.cluster_name}")
+        self._check_cluster(source, topology)
         source.datacenter = next((each.datacenter for each in topology.nodes if each.host_id == topology.host_id), "")
         self._datacenter = self._datacenter or source.datacenter
-        if self._cluster_name is None:
-            self.metadata = list((dict(self.metadata) | {"tholos-cluster-bin": topology.cluster_name.encode()}).items())
         if self._cluster_name is None and all(each.datacenter != self._datacenter for each in topology.nodes):
             raise Error("INVALID_ARGUMENT" if self._datacenter else "UNAVAILABLE", f"the cluster has no datacenter {self._datacenter!r}")
         nodes = [self._all.setdefault(each.address, Node(each.address)) for each in topology.nodes]

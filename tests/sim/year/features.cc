@@ -71,6 +71,8 @@ constexpr FeatureInfo kFeatureTable[] = {
     {kPaxosCuts, "paxos_cuts", 0.5, "Paxos rounds reach chosen replicas and are cut short after the prepare phase."},
     {kOldCopy, "old_copy", 0.5, "The copy of a rollback is from before deletes that were purged since."},
     {kDamagedFile, "damaged_file", 0.25, "An SSTable has a damaged byte, or is missing."},
+    {kCopies, "copies", 0.4, "Snapshots of running nodes' disks are started on other machines."},
+    {kMissingDirectory, "missing_directory", 0.4, "A node starts without the disk of one directory, which may be lost for good."},
 
     {kScheduledRepair, "scheduled_repair", 0.5, "Nodes repair by themselves. Otherwise only the operator does."},
     {kPurgeUnrepaired, "purge_unrepaired", 0.4, "The operator does not repair before gc_grace_seconds pass."},

@@ -73,6 +73,8 @@ enum class Feature : uint8_t {
   kPaxosCuts,
   kOldCopy,
   kDamagedFile,
+  kCopies,
+  kMissingDirectory,
   // What is left to the repair that nodes do by themselves.
   kScheduledRepair,
   kPurgeUnrepaired,

@@ -90,7 +90,7 @@ Task<void> Storm::Crash(int n, bool power_loss, base::RandomStream random) {
     world_.Note(base::StrCat("n", n, " loses its hints"));
     const std::string directory = cluster.DataDirectory(n) + "/hints";
     DirectoryCopy copy = CopyDirectory(cluster.machine(n).files().image(), directory);
-    std::erase_if(copy, [](const auto& entry) { return entry.second.has_value(); });
+    std::erase_if(copy, [](const auto& entry) { return entry.first.ends_with(".hints"); });
     ReplaceDirectory(cluster.machine(n).files().image(), directory, copy);
   }
   BootIfDown(n);

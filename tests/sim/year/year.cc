@@ -37,7 +37,7 @@ Task<void> Year::RunEpisodes() {
   for (const Feature kind :
        {kJoin, kDecommission, kMove, kReplication, kEvacuate, kPurge, kRangesReturn,
         kLeaveWithHints, kMaintenance, kDeadNode, kDeathInChange, kSeveralDead, kLostDatacenter,
-        kRollback, kCutCommitLog, kDamagedFile, kPaxosCuts}) {
+        kRollback, kCutCommitLog, kDamagedFile, kPaxosCuts, kCopies, kMissingDirectory}) {
     if (world_.Has(kind)) kinds.push_back(NameOf(kind));
   }
   for (int draw = 0, episodes = 0; draw < kEpisodeDrawsMax && episodes < kEpisodesMax; ++draw) {
@@ -176,6 +176,10 @@ Task<void> Year::RunEpisode(Feature kind) {
       return DamageFile();
     case kPaxosCuts:
       return PaxosCuts();
+    case kCopies:
+      return StartCopies();
+    case kMissingDirectory:
+      return StartWithoutDirectory();
     default:
       return BadDay();
   }

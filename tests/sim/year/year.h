@@ -125,6 +125,10 @@ class Year {
   // The clients are paused and the cluster is at rest.
   Task<void> CheckReplicasBecomeEqual();
 
+  // episodes_identity.cc
+  Task<void> StartCopies();
+  Task<void> StartWithoutDirectory();
+
   // episodes_havoc.cc
   struct HavocState {
     absl::Duration grace;

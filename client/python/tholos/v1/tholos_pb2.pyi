@@ -424,20 +424,22 @@ class SessionResponse(_message.Message):
     def __init__(self, answers: _Optional[_Iterable[_Union[SessionAnswer, _Mapping]]] = ...) -> None: ...
 
 class Topology(_message.Message):
-    __slots__ = ["cluster_name", "host_id", "keyspaces", "nodes", "placements", "version"]
+    __slots__ = ["cluster_id", "cluster_name", "host_id", "keyspaces", "nodes", "placements", "version"]
+    CLUSTER_ID_FIELD_NUMBER: _ClassVar[int]
     CLUSTER_NAME_FIELD_NUMBER: _ClassVar[int]
     HOST_ID_FIELD_NUMBER: _ClassVar[int]
     KEYSPACES_FIELD_NUMBER: _ClassVar[int]
     NODES_FIELD_NUMBER: _ClassVar[int]
     PLACEMENTS_FIELD_NUMBER: _ClassVar[int]
     VERSION_FIELD_NUMBER: _ClassVar[int]
+    cluster_id: str
     cluster_name: str
     host_id: bytes
     keyspaces: _containers.RepeatedCompositeFieldContainer[KeyspacePlacement]
     nodes: _containers.RepeatedCompositeFieldContainer[TopologyNode]
     placements: _containers.RepeatedCompositeFieldContainer[Placement]
     version: bytes
-    def __init__(self, version: _Optional[bytes] = ..., cluster_name: _Optional[str] = ..., host_id: _Optional[bytes] = ..., nodes: _Optional[_Iterable[_Union[TopologyNode, _Mapping]]] = ..., keyspaces: _Optional[_Iterable[_Union[KeyspacePlacement, _Mapping]]] = ..., placements: _Optional[_Iterable[_Union[Placement, _Mapping]]] = ...) -> None: ...
+    def __init__(self, version: _Optional[bytes] = ..., cluster_name: _Optional[str] = ..., host_id: _Optional[bytes] = ..., nodes: _Optional[_Iterable[_Union[TopologyNode, _Mapping]]] = ..., keyspaces: _Optional[_Iterable[_Union[KeyspacePlacement, _Mapping]]] = ..., placements: _Optional[_Iterable[_Union[Placement, _Mapping]]] = ..., cluster_id: _Optional[str] = ...) -> None: ...
 
 class TopologyNode(_message.Message):
     __slots__ = ["address", "datacenter", "host_id", "rack", "up"]

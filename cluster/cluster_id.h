@@ -1,0 +1,45 @@
+// The id by which clients know their cluster. It is the id of the metadata log, as text.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "base/mutex.h"
+#include "base/uuid.h"
+
+namespace tholos::cluster {
+
+// Thread-safe.
+class ClusterId {
+ public:
+  void Set(const base::Uuid& log, uint32_t format_level) {
+    if (log.IsNil()) return;
+    const base::MutexLock lock(&mutex_);
+    if (std::string id = log.ToString(); id != id_) former_ = std::exchange(id_, std::move(id));
+    is_shown_ = format_level >= kLevel;
+  }
+
+  // Empty while the cluster has nodes that would refuse a call with the id.
+  std::string Shown() const {
+    const base::MutexLock lock(&mutex_);
+    return is_shown_ ? id_ : "";
+  }
+
+  bool Matches(std::string_view id) const {
+    const base::MutexLock lock(&mutex_);
+    return id == id_ || id == former_;
+  }
+
+ private:
+  static constexpr uint32_t kLevel = 13;
+
+  mutable base::Mutex mutex_;
+  std::string id_ ABSL_GUARDED_BY(mutex_);
+  // A seed that gives up its empty cluster for another (hello.h) keeps its clients.
+  std::string former_ ABSL_GUARDED_BY(mutex_);
+  bool is_shown_ ABSL_GUARDED_BY(mutex_) = false;
+};
+
+}  // namespace tholos::cluster

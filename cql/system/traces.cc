@@ -1,0 +1,40 @@
+#include "cql/system/traces.h"
+
+#include <utility>
+#include <vector>
+
+#include "base/checksum.h"
+#include "base/status_macros.h"
+#include "coordinator/trace.h"
+#include "cql/auth/roles.h"
+
+namespace tholos::cql {
+
+uint64_t TraceOwnerOf(const auth::Identity& who) {
+  return base::Checksum64(who.role, static_cast<uint64_t>(who.login_granted.value_or(0)));
+}
+
+base::Task<absl::StatusOr<coordinator::ReadPage>> ReadTraces(std::string table,
+                                                             const Request* request,
+                                                             data::ReadCommand command) {
+  const auth::Needs needs = auth::ToRead(coordinator::kTracesKeyspace, table);
+  const absl::Status granted =
+      co_await request->services->roles->Check(request->who, needs, request->routing.deadline);
+  if (!granted.ok() && !absl::IsPermissionDenied(granted)) co_return granted;
+  // Nodes of earlier releases record no owner, and a driver asks any node for its trace.
+  constexpr uint32_t kTraceOwnersLevel = 13;
+  const bool id_suffices =
+      command.key.has_value() && request->state->transition().format_level < kTraceOwnersLevel;
+  THOLOS_CO_ASSIGN_OR_RETURN(
+      coordinator::ReadPage page,
+      co_await request->services->coordinator.Read(std::move(command), request->routing));
+  if (granted.ok() || id_suffices) co_return page;
+  std::erase_if(page.partitions,
+                [owner = TraceOwnerOf(request->who)](const data::Partition& trace) {
+                  const auto session = base::Uuid::FromBytes(trace.key.key);
+                  return !session.ok() || *session != coordinator::WithTraceOwner(*session, owner);
+                });
+  co_return page;
+}
+
+}  // namespace tholos::cql

@@ -1,0 +1,68 @@
+#include "node/data_directory.h"
+
+#include <optional>
+
+#include "base/status_macros.h"
+#include "base/strings.h"
+#include "cluster/fresh_start.h"
+#include "cluster/new_cluster.h"
+#include "coordinator/system_schema.h"
+#include "node/node_options.h"
+
+namespace tholos::node {
+namespace {
+
+bool MayStamp(const Node& node) {
+  return node.cluster()->transition().format_level >= cluster::kStampsLevel;
+}
+
+}  // namespace
+
+base::Task<absl::Status> PrepareDataDirectory(const NodeOptions& options, const NodeDeps& deps,
+                                              cluster::StampLocks& locks) {
+  const std::string& directory = options.data_directory;
+  THOLOS_CO_RETURN_IF_ERROR(co_await locks.Renew(deps.fs, directory));
+  THOLOS_CO_RETURN_IF_ERROR(
+      co_await cluster::SetAsideIfForked(deps.fs, directory, options.replace));
+  THOLOS_CO_ASSIGN_OR_RETURN(const bool is_discarding,
+                             co_await cluster::IsBeingDiscarded(deps.fs, directory));
+  if (!is_discarding && !options.faults.Has("missing_directory_created"))
+    THOLOS_CO_RETURN_IF_ERROR(
+        co_await cluster::CheckStamps(deps.fs, deps.random, deps.log, directory));
+  THOLOS_CO_RETURN_IF_ERROR(co_await cluster::ConvertCopy(
+      deps.fs, deps.log, {directory, options.copy_of, options.cluster_name}));
+  if (!options.may_start_fresh) co_return absl::OkStatus();
+  co_return co_await cluster::DiscardIfUnneeded(
+      {.directory = directory,
+       .place = {options.cluster_name, options.datacenter, options.rack},
+       .internode = deps.transport.self(),
+       .seeds = options.seeds,
+       .system_schema = coordinator::WithSystemTables(data::Schema())},
+      {deps.random, deps.fs, deps.log, deps.metrics, deps.transport,
+       [](const ring::NodeId&) { return std::optional<base::Endpoint>(); },
+       [](const ring::NodeId&) { return false; }});
+}
+
+base::Task<bool> StampIfPossible(Node& node, const NodeOptions& options, const NodeDeps& deps,
+                                 cluster::StampLocks& locks) {
+  if (!MayStamp(node)) co_return false;
+  absl::Status stamped =
+      co_await cluster::WriteMissingStamps(deps.fs, deps.random, options.data_directory, node.id());
+  stamped.Update(co_await locks.Renew(deps.fs, options.data_directory));
+  if (!stamped.ok())
+    deps.log.Warning(
+        "node",
+        base::StrCat(
+            "a directory is not stamped yet, so a start without its disk may go unnoticed: ",
+            stamped.message()));
+  co_return stamped.ok();
+}
+
+base::Task<void> StampLater(Node& node, const NodeOptions& options, const NodeDeps& deps,
+                            cluster::StampLocks& locks, base::Event& stopping) {
+  while (!co_await stopping.WaitUntil(deps.clock.Now() + absl::Seconds(MayStamp(node) ? 30 : 1))) {
+    if (co_await StampIfPossible(node, options, deps, locks)) co_return;
+  }
+}
+
+}  // namespace tholos::node

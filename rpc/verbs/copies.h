@@ -1,0 +1,11 @@
+// The verbs of cluster/copy_check.h. Any release may be sent them. An earlier one responds with kUnimplemented.
+#pragma once
+
+#include "rpc/transport.h"
+
+namespace tholos::rpc {
+
+inline constexpr Verb kIdentifyVerb{80};
+inline constexpr Verb kFindDuplicateVerb{81};
+
+}  // namespace tholos::rpc
