@@ -102,6 +102,7 @@ tholos_module(cql
     statements/create_table.cc
     statements/delete.cc
     statements/describe.cc
+    statements/drop_routine.cc
     statements/grouper.cc
     statements/indexes.cc
     statements/insert.cc

@@ -274,6 +274,21 @@ struct DropTypeStatement : Node {
   friend bool operator==(const DropTypeStatement&, const DropTypeStatement&) = default;
 };
 
+// DROP FUNCTION, DROP AGGREGATE or DROP TRIGGER. None of these can exist.
+struct DropRoutineStatement : Node {
+  enum class Kind : uint8_t { kFunction, kAggregate, kTrigger };
+  Kind kind = Kind::kFunction;
+  bool if_exists = false;
+  QualifiedName routine;
+  std::optional<std::vector<TypeName>> arguments;
+  QualifiedName table;  // of a trigger
+
+  std::string_view keyword() const {
+    return kind == Kind::kTrigger ? "TRIGGER" : kind == Kind::kAggregate ? "AGGREGATE" : "FUNCTION";
+  }
+  friend bool operator==(const DropRoutineStatement&, const DropRoutineStatement&) = default;
+};
+
 struct TruncateStatement : Node {
   QualifiedName table;
   std::optional<Term> timeout;
@@ -457,7 +472,7 @@ using Statement =
                  AlterTypeStatement, DropTypeStatement, TruncateStatement, DescribeStatement,
                  CreateRoleStatement, AlterRoleStatement, DropRoleStatement, GrantRoleStatement,
                  GrantPermissionsStatement, ListRolesStatement, ListPermissionsStatement,
-                 TransactionStatement, ViewStatement>;
+                 TransactionStatement, ViewStatement, DropRoutineStatement>;
 
 // ---- printing ----
 

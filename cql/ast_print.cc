@@ -438,6 +438,15 @@ class Printer {
     Print(node.type);
   }
 
+  void Print(const DropRoutineStatement& node) {
+    Append("DROP ", node.keyword(), node.if_exists ? " IF EXISTS " : " ");
+    Print(node.routine);
+    if (node.arguments) PrintList("(", *node.arguments, ")");
+    if (node.kind != DropRoutineStatement::Kind::kTrigger) return;
+    Append(" ON ");
+    Print(node.table);
+  }
+
   void Print(const TruncateStatement& node) {
     Append("TRUNCATE TABLE ");
     Print(node.table);

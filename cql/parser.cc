@@ -130,17 +130,23 @@ bool StatementParser::Drop(Statement* out) {
   if (Accept(Keyword::kUser)) return DropRole(true, Start<DropRoleStatement>(start, out));
   if (Accept(Keyword::kMaterialized))
     return View(ViewStatement::Kind::kDrop, Start<ViewStatement>(start, out));
+  if (At(Keyword::kFunction) || At(Keyword::kAggregate) || At(Keyword::kTrigger))
+    return DropRoutine(Start<DropRoutineStatement>(start, out));
   return UnsupportedObject("DROP ", start);
 }
 
 bool StatementParser::UnsupportedObject(std::string_view verb, Position start) {
+  constexpr std::string_view kGroupByAdvice =
+      ". To count or sum by a column, use GROUP BY: SELECT c, count(*), sum(v) FROM t GROUP BY c "
+      "ALLOW FILTERING";
   if (At(Keyword::kOr) && At(Keyword::kReplace, 1)) {
     const std::string_view what = At(Keyword::kAggregate, 2) ? "AGGREGATE" : "FUNCTION";
-    return Unsupported(start, Concat({verb, "OR REPLACE ", what}));
+    return Unsupported(start, Concat({verb, "OR REPLACE ", what}), kGroupByAdvice);
   }
   switch (Peek().keyword) {
     case Keyword::kAggregate:
     case Keyword::kFunction:
+      return Unsupported(start, Concat({verb, Spelling(Peek().keyword)}), kGroupByAdvice);
     case Keyword::kIdentity:
     case Keyword::kTrigger:
       return Unsupported(start, Concat({verb, Spelling(Peek().keyword)}));

@@ -8,14 +8,14 @@ namespace tholos::cql {
 
 // ---- user-defined types ----
 
-bool StatementParser::TypeNameOf(QualifiedName* out) {
+bool StatementParser::TypeNameOf(QualifiedName* out, std::string_view what) {
   Identifier name;
-  if (!Name("a type name", &name)) return false;
+  if (!Name(what, &name)) return false;
   out->position = name.position;
   if (At(TokenKind::kDot)) {
     Take();
     out->keyspace = std::move(name.name);
-    if (!Name("a type name", &name)) return false;
+    if (!Name(what, &name)) return false;
   }
   out->name = std::move(name.name);
   return true;
@@ -60,6 +60,22 @@ bool StatementParser::AlterType(AlterTypeStatement* out) {
 
 bool StatementParser::DropType(DropTypeStatement* out) {
   return IfExists(&out->if_exists) && TypeNameOf(&out->type);
+}
+
+bool StatementParser::DropRoutine(DropRoutineStatement* out) {
+  using Kind = DropRoutineStatement::Kind;
+  if (At(Keyword::kAggregate)) out->kind = Kind::kAggregate;
+  if (At(Keyword::kTrigger)) out->kind = Kind::kTrigger;
+  Take();
+  if (!IfExists(&out->if_exists) || !TypeNameOf(&out->routine, "a name")) return false;
+  if (out->kind == Kind::kTrigger) return Expect(Keyword::kOn) && TableName(&out->table);
+  if (!Accept(TokenKind::kLeftParen)) return true;
+  out->arguments.emplace();
+  if (Accept(TokenKind::kRightParen)) return true;
+  do {
+    if (!Type(&out->arguments->emplace_back())) return false;
+  } while (Accept(TokenKind::kComma));
+  return Expect(TokenKind::kRightParen);
 }
 
 // a TO b [AND c TO d]...

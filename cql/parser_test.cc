@@ -615,9 +615,6 @@ TEST(Parser, RefusesByNameWhatItKnows) {
     std::string_view feature;
   } kCases[] = {
       {"CREATE INDEX i ON t (a, b)", "1:23", "an index on several columns"},
-      {"CREATE FUNCTION f()", "1:1", "CREATE FUNCTION"},
-      {"CREATE OR REPLACE FUNCTION f()", "1:1", "CREATE OR REPLACE FUNCTION"},
-      {"CREATE AGGREGATE a()", "1:1", "CREATE AGGREGATE"},
       {"CREATE TRIGGER x", "1:1", "CREATE TRIGGER"},
       {"CREATE ROLE r WITH OPTIONS = {'a': 'b'}", "1:20", "OPTIONS of a role"},
       {"CREATE ROLE r WITH ACCESS FROM CIDRS {'a'}", "1:20", "ACCESS FROM CIDRS"},
@@ -629,6 +626,17 @@ TEST(Parser, RefusesByNameWhatItKnows) {
   for (const auto& c : kCases) {
     SCOPED_TRACE(c.text);
     EXPECT_EQ(Error(c.text), Concat({"line ", c.at, " ", c.feature, " is not supported yet"}));
+  }
+}
+
+TEST(Parser, PointsFromFunctionsAndAggregatesToGroupBy) {
+  for (const std::string_view what : {"CREATE FUNCTION", "CREATE OR REPLACE FUNCTION",
+                                      "CREATE AGGREGATE", "CREATE OR REPLACE AGGREGATE"}) {
+    EXPECT_TRUE(Error(Concat({what, " f()"}))
+                    .starts_with(Concat(
+                        {"line 1:1 ", what,
+                         " is not supported yet. To count or sum by a column, use GROUP BY"})))
+        << what;
   }
 }
 

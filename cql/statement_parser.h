@@ -192,10 +192,12 @@ class StatementParser : private TokenCursor {
 
   // ---- parser_alterations.cc
 
-  bool TypeNameOf(QualifiedName* out);  // of CREATE, ALTER and DROP TYPE
+  // Of a user-defined type, unless `what` says otherwise.
+  bool TypeNameOf(QualifiedName* out, std::string_view what = "a type name");
   bool CreateType(CreateTypeStatement* out);
   bool AlterType(AlterTypeStatement* out);
   bool DropType(DropTypeStatement* out);
+  bool DropRoutine(DropRoutineStatement* out);
   bool AlterTable(AlterTableStatement* out);
   bool AddColumns(AlterTableStatement* out);
   bool DropColumns(AlterTableStatement* out);

@@ -96,10 +96,11 @@ bool TokenCursor::Exceeded(Position position, std::string_view message) {
   return false;
 }
 
-bool TokenCursor::Unsupported(Position position, std::string_view feature) {
+bool TokenCursor::Unsupported(Position position, std::string_view feature,
+                              std::string_view advice) {
   if (status_.ok()) {
     status_ = absl::UnimplementedError(
-        Concat({ToString(position), " ", feature, " is not supported yet"}));
+        Concat({ToString(position), " ", feature, " is not supported yet", advice}));
   }
   return false;
 }

@@ -74,8 +74,8 @@ class TokenCursor {
   // Fails because a limit is exceeded.
   bool Exceeded(Position position, std::string_view message);
 
-  // Fails with "<feature> is not supported yet".
-  bool Unsupported(Position position, std::string_view feature);
+  // Fails with "<feature> is not supported yet<advice>".
+  bool Unsupported(Position position, std::string_view feature, std::string_view advice = "");
 
   const absl::Status& status() const { return status_; }
   // Of the tokens so far (statistics/normalize.h).

@@ -79,6 +79,12 @@ const ColumnRef* Selection::FirstOutside(ColumnKind a, ColumnKind b) const {
   return found == columns_.end() ? nullptr : &*found;
 }
 
+bool Selection::Uses(ColumnKind kind, uint32_t index) const {
+  return std::ranges::any_of(columns_, [&](const ColumnRef& column) {
+    return column.kind == kind && column.index == index;
+  });
+}
+
 size_t Selection::TimesSelected(ColumnKind kind, uint32_t index) const {
   return static_cast<size_t>(std::ranges::count_if(items_, [&](const Item& item) {
     const std::optional<ColumnRef>& column = item.selector.column;

@@ -30,10 +30,9 @@ class Selection {
   std::vector<ResultColumn> ResultColumns() const;
   // The first column used, anywhere, that is of neither kind; nullptr if there is none.
   const ColumnRef* FirstOutside(data::ColumnKind a, data::ColumnKind b) const;
-  // The column is selected as it is.
-  bool Selects(data::ColumnKind kind, uint32_t index) const {
-    return TimesSelected(kind, index) > 0;
-  }
+  // The column is used anywhere, also as the argument of a function.
+  bool Uses(data::ColumnKind kind, uint32_t index) const;
+  // How often the column is selected as it is.
   size_t TimesSelected(data::ColumnKind kind, uint32_t index) const;
 
   // The selected columns, if each is selected as it is; otherwise empty.

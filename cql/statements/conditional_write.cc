@@ -65,7 +65,9 @@ absl::Status ConditionalWrite::Add(const WritePlan& plan, Request& request) {
   THOLOS_ASSIGN_OR_RETURN(WritePlan::Bound bound, plan.Bind(request));
   THOLOS_RETURN_IF_ERROR(CheckTargets(plan, bound));
   THOLOS_RETURN_IF_ERROR(AddConditions(plan, bound, request));
-  if (plan.needs_read()) lists_.insert(bound.targets.rows.begin(), bound.targets.rows.end());
+  if (plan.needs_read() || plan.constraints().has_required_columns())
+    lists_.insert(bound.targets.rows.begin(), bound.targets.rows.end());
+  bound.is_serial = true;
   statements_.push_back({&plan, std::move(bound)});
   return absl::OkStatus();
 }
@@ -168,6 +170,12 @@ absl::StatusOr<std::optional<data::Mutation>> ConditionalWrite::Decide(const dat
     if (!update.deletion.live()) --update.deletion.timestamp;
     for (data::RangeTombstone& range : update.range_tombstones) --range.deletion.timestamp;
     data::MergeInto(&mutation.update, std::move(update));
+  }
+  if (statements_.size() > 1) {
+    // One statement may have deleted the row that another has found.
+    const ConstraintChecker::Existing existing{found, request.wall_seconds()};
+    THOLOS_RETURN_IF_ERROR(statements_.front().plan->constraints().Check(
+        mutation.update.key, mutation.update, &existing));
   }
   // Unset values, or an element taken out of a list that does not have it.
   changes_nothing_ = mutation.update.IsEmpty();

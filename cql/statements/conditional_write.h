@@ -57,7 +57,7 @@ class ConditionalWrite {
   const ConditionalAnswer& answer_;
   std::vector<Statement> statements_;
   std::map<std::optional<std::string>, RowConditions> conditions_;  // nothing: the static row
-  std::set<std::string> lists_;  // rows that are read for their lists
+  std::set<std::string> lists_;  // rows that are read for their lists, or for NOT NULL
   // These describe the last decision.
   data::Partition found_;         // when the conditions did not hold
   bool changes_nothing_ = false;  // they held, and there was nothing to write

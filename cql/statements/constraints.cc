@@ -51,6 +51,25 @@ bool WritesValues(const data::Row& row) {
          !std::ranges::all_of(row.cells, &data::Cell::tombstone);
 }
 
+// A conditional batch orders its deletions of a partition or a range before its other writes, which then create their rows anew.
+bool RowRemains(const ConstraintChecker::Existing& existing, const data::Partition& update,
+                const std::string& clustering) {
+  const std::vector<data::Row>& rows = existing.found.rows;
+  const auto row = std::ranges::lower_bound(rows, clustering, {}, &data::Row::clustering);
+  return row != rows.end() && row->clustering == clustering && row->LiveAt(existing.now_seconds) &&
+         update.deletion.live() &&
+         std::ranges::none_of(update.range_tombstones, [&](const data::RangeTombstone& deleted) {
+           return deleted.range.Contains(clustering);
+         });
+}
+
+bool PartitionRemains(const ConstraintChecker::Existing& existing, const data::Partition& update) {
+  const auto is_live = [&](const data::Row& row) { return row.LiveAt(existing.now_seconds); };
+  const data::Partition& found = existing.found;
+  return update.deletion.live() && ((found.static_row && is_live(*found.static_row)) ||
+                                    std::ranges::any_of(found.rows, is_live));
+}
+
 }  // namespace
 
 absl::Status DefineConstraints(const ColumnDefinition& definition, uint32_t format_level,
@@ -85,6 +104,10 @@ absl::Status DefineConstraints(const ColumnDefinition& definition, uint32_t form
                  data::kOptionBytesMax / 2, " bytes");
 }
 
+bool ConstraintChecker::has_required_columns() const {
+  return std::ranges::count(constraints_, ConstraintKind::kNotNull, &data::Constraint::kind) > 0;
+}
+
 absl::Status ConstraintChecker::CheckKey(data::ColumnKind kind, std::string_view encoded) const {
   const bool is_partition = kind == data::ColumnKind::kPartitionKey;
   for (const data::Constraint& constraint : constraints_) {
@@ -104,16 +127,16 @@ absl::Status ConstraintChecker::CheckKey(data::ColumnKind kind, std::string_view
 }
 
 absl::Status ConstraintChecker::CheckCells(data::ColumnKind kind, const data::Row& row,
-                                           bool writes) const {
+                                           bool may_create, bool has_read) const {
   for (const data::Constraint& constraint : constraints_) {
     const data::ColumnSchema& column = *table_.Find(constraint.column);
     if (column.kind != kind) continue;
     const bool is_required = constraint.kind == ConstraintKind::kNotNull;
     const std::span<const data::Cell> cells = row.CellsOf(column.id);
-    if (cells.empty() && is_required && writes && !row_exists_)
-      return base::InvalidRequest(
-          base::StrCat("Column '", column.name, "' of ", table_.QualifiedName(),
-                       " is NOT NULL, so a write without IF EXISTS must set it"));
+    if (cells.empty() && is_required && may_create)
+      return base::InvalidRequest(base::StrCat(
+          "Column '", column.name, "' of ", table_.QualifiedName(), " is NOT NULL, so a write ",
+          has_read ? "that creates the row" : "without IF EXISTS", " must set it"));
     for (const data::Cell& cell : cells)
       if (cell.tombstone ? is_required : !Satisfies(constraint, column, cell.value))
         return ViolationOf(constraint, table_, column);
@@ -123,7 +146,9 @@ absl::Status ConstraintChecker::CheckCells(data::ColumnKind kind, const data::Ro
 
 // A row that violates a constraint can still be deleted.
 absl::Status ConstraintChecker::CheckAll(const data::DecoratedKey& key,
-                                         const data::Partition& update) const {
+                                         const data::Partition& update,
+                                         const Existing* existing) const {
+  const bool has_read = existing != nullptr;
   const data::Row no_statics;
   const data::Row& statics = update.static_row ? *update.static_row : no_statics;
   const bool writes = WritesValues(statics) || std::ranges::any_of(update.rows, WritesValues);
@@ -131,9 +156,12 @@ absl::Status ConstraintChecker::CheckAll(const data::DecoratedKey& key,
   for (const data::Row& row : update.rows) {
     if (WritesValues(row))
       THOLOS_RETURN_IF_ERROR(CheckKey(data::ColumnKind::kClustering, row.clustering));
-    THOLOS_RETURN_IF_ERROR(CheckCells(data::ColumnKind::kRegular, row, WritesValues(row)));
+    const bool may_create =
+        WritesValues(row) && !(has_read && RowRemains(*existing, update, row.clustering));
+    THOLOS_RETURN_IF_ERROR(CheckCells(data::ColumnKind::kRegular, row, may_create, has_read));
   }
-  return CheckCells(data::ColumnKind::kStatic, statics, writes);
+  const bool may_create = writes && !(has_read && PartitionRemains(*existing, update));
+  return CheckCells(data::ColumnKind::kStatic, statics, may_create, has_read);
 }
 
 }  // namespace tholos::cql

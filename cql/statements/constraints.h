@@ -18,21 +18,30 @@ absl::Status DefineConstraints(const ColumnDefinition& definition, uint32_t form
 // The table outlives it.
 class ConstraintChecker {
  public:
-  // Any write may create its row, so it must have all NOT NULL columns, unless `row_exists`.
-  ConstraintChecker(const data::TableSchema& table, bool row_exists)
-      : table_(table), row_exists_(row_exists), constraints_(data::ConstraintsOf(table)) {}
+  // What a conditional write or a transaction has read of its partition, including the rows that it writes.
+  struct Existing {
+    const data::Partition& found;
+    int64_t now_seconds = 0;
+  };
 
-  absl::Status Check(const data::DecoratedKey& key, const data::Partition& update) const {
-    return constraints_.empty() ? absl::OkStatus() : CheckAll(key, update);
+  explicit ConstraintChecker(const data::TableSchema& table)
+      : table_(table), constraints_(data::ConstraintsOf(table)) {}
+
+  bool has_required_columns() const;
+  // A write must set all NOT NULL columns of a row, unless `existing` has that row.
+  absl::Status Check(const data::DecoratedKey& key, const data::Partition& update,
+                     const Existing* existing = nullptr) const {
+    return constraints_.empty() ? absl::OkStatus() : CheckAll(key, update, existing);
   }
 
  private:
-  absl::Status CheckAll(const data::DecoratedKey& key, const data::Partition& update) const;
+  absl::Status CheckAll(const data::DecoratedKey& key, const data::Partition& update,
+                        const Existing* existing) const;
   absl::Status CheckKey(data::ColumnKind kind, std::string_view encoded) const;
-  absl::Status CheckCells(data::ColumnKind kind, const data::Row& row, bool writes) const;
+  absl::Status CheckCells(data::ColumnKind kind, const data::Row& row, bool may_create,
+                          bool has_read) const;
 
   const data::TableSchema& table_;
-  const bool row_exists_;
   const std::vector<data::Constraint> constraints_;
 };
 

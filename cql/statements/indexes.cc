@@ -44,6 +44,22 @@ absl::StatusOr<data::IndexSchema> IndexFrom(const CreateIndexStatement& statemen
   return index;
 }
 
+// ScyllaDB's vector index becomes a storage-attached one.
+absl::Status MapVectorIndex(const CreateIndexStatement& statement, const AnalysisContext& context,
+                            data::IndexSchema* index, std::vector<std::string>* ignored) {
+  if (absl::AsciiStrToLower(index->class_name) != "vector_index") return absl::OkStatus();
+  THOLOS_ASSIGN_OR_RETURN(const TablePtr table, ResolveTable(statement.table, context));
+  THOLOS_ASSIGN_OR_RETURN(const data::ColumnSchema* column,
+                          ResolveColumn(*table, statement.column));
+  if (column->type.id() != data::TypeId::kVector)
+    return ErrorAt(statement.column.position,
+                   "vector_index takes a column of type vector<float, n>");
+  index->class_name = "StorageAttachedIndex";
+  for (const char* option : {"oversampling", "quantization", "rescoring", "search_beam_width"})
+    if (index->options.erase(option) > 0) ignored->emplace_back(option);
+  return absl::OkStatus();
+}
+
 bool IsTaken(const data::Schema& schema, const std::string& keyspace, const std::string& name) {
   return FindIndexed(schema, keyspace, name) != nullptr;
 }
@@ -96,7 +112,9 @@ absl::StatusOr<PlanPtr> Analyze(const CreateIndexStatement& statement, AnalysisC
   if (coordinator::IsHiddenTable(name)) {
     return ErrorAt(position, "the name ", name, " is reserved");
   }
-  THOLOS_ASSIGN_OR_RETURN(const data::IndexSchema index, IndexFrom(statement));
+  THOLOS_ASSIGN_OR_RETURN(data::IndexSchema index, IndexFrom(statement));
+  std::vector<std::string> ignored = data::IgnoredOptions(index);
+  THOLOS_RETURN_IF_ERROR(MapVectorIndex(statement, *context, &index, &ignored));
   if (index.name.size() > data::kTableNameBytesMax) {
     return ErrorAt(statement.name->position, "the name of an index has at most ",
                    data::kTableNameBytesMax, " bytes");
@@ -104,7 +122,7 @@ absl::StatusOr<PlanPtr> Analyze(const CreateIndexStatement& statement, AnalysisC
   SchemaPlan::Spec spec;
   spec.kind = "create_index";
   spec.result = {"UPDATED", "TABLE", keyspace, name};
-  for (const std::string& option : data::IgnoredOptions(index)) {
+  for (const std::string& option : ignored) {
     spec.warnings.push_back(base::StrCat(
         "The index option '", option, "' has no effect: the index works as it would without it."));
   }

@@ -99,7 +99,7 @@ class SelectAnalysis {
     // When the partitions are given one by one, whoever asks knows their keys.
     const size_t needed = spec_.where.has_partition_keys() ? 0 : table_->partition_key_size();
     for (size_t i = 0; i < needed; ++i) {
-      if (spec_.selection.Selects(data::ColumnKind::kPartitionKey, static_cast<uint32_t>(i))) {
+      if (spec_.selection.Uses(data::ColumnKind::kPartitionKey, static_cast<uint32_t>(i))) {
         continue;
       }
       return ErrorAt(statement_.position,
@@ -112,6 +112,21 @@ class SelectAnalysis {
                      "and/or static columns.");
     }
     return absl::OkStatus();
+  }
+
+  // As in Cassandra, a column that is named again keeps its first position and gets the last direction.
+  std::vector<Ordering> OrderingsByColumn() const {
+    std::vector<Ordering> orderings;
+    for (const Ordering& ordering : statement_.order_by) {
+      const auto earlier = std::ranges::find(orderings, ordering.column, &Ordering::column);
+      if (earlier != orderings.end()) {
+        earlier->descending = ordering.descending;
+      } else if (orderings.size() <=
+                 table_->clustering_size()) {  // One more is enough to be refused.
+        orderings.push_back(ordering);
+      }
+    }
+    return orderings;
   }
 
   // The order that is asked for must be the table's, or its exact reverse. Clustering columns that
@@ -130,7 +145,7 @@ class SelectAnalysis {
     const size_t first = table_->partition_key_size();
     size_t place = 0;
     std::optional<bool> reversed;
-    for (const Ordering& ordering : statement_.order_by) {
+    for (const Ordering& ordering : OrderingsByColumn()) {
       THOLOS_ASSIGN_OR_RETURN(const data::ColumnSchema* column,
                               ResolveColumn(*table_, ordering.column));
       if (column->kind != data::ColumnKind::kClustering) {

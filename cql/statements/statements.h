@@ -29,6 +29,7 @@ absl::StatusOr<PlanPtr> Analyze(const AlterTableStatement& statement, AnalysisCo
 absl::StatusOr<PlanPtr> Analyze(const CreateTypeStatement& statement, AnalysisContext* context);
 absl::StatusOr<PlanPtr> Analyze(const AlterTypeStatement& statement, AnalysisContext* context);
 absl::StatusOr<PlanPtr> Analyze(const DropTypeStatement& statement, AnalysisContext* context);
+absl::StatusOr<PlanPtr> Analyze(const DropRoutineStatement& statement, AnalysisContext* context);
 absl::StatusOr<PlanPtr> Analyze(const TruncateStatement& statement, AnalysisContext* context);
 absl::StatusOr<PlanPtr> Analyze(const DescribeStatement& statement, AnalysisContext* context);
 absl::StatusOr<PlanPtr> Analyze(const CreateRoleStatement& statement, AnalysisContext* context);

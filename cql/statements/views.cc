@@ -103,8 +103,10 @@ absl::Status DefineViewKey(const CreateTableStatement& statement, const data::Ta
            names == &key.clustering && column->descending && statement.clustering_order.empty()});
     }
   }
+  // As in ScyllaDB, it may leave columns out. They are ascending.
   for (size_t i = 0; const Ordering& ordering : statement.clustering_order) {
-    if (i == key.clustering.size() || ordering.column != key.clustering[i])
+    while (i < key.clustering.size() && ordering.column != key.clustering[i]) ++i;
+    if (i == key.clustering.size())
       return ErrorAt(ordering.position,
                      "CLUSTERING ORDER BY must name the clustering columns in their order");
     view->key[key.partition.size() + i++].descending = ordering.descending;

@@ -128,8 +128,7 @@ WritePlan::WritePlan(Spec spec)
       needs_(auth::ToWrite(spec_.table->keyspace, spec_.table->name, !spec_.conditions.empty())),
       counts_(data::IsCounterTable(*spec_.table)),
       ordered_(data::IsTransactional(*spec_.table)),
-      constraints_(*spec_.table, spec_.conditions.kind == Conditions::Kind::kExists &&
-                                     spec_.rows != Rows::kNone) {
+      constraints_(*spec_.table) {
   key_markers_ = spec_.keys.PartitionKeyMarkers();
   // By column; those of one column in the order of the text.
   std::vector<std::pair<data::ColumnId, size_t>> order;
@@ -269,7 +268,7 @@ absl::Status WritePlan::AddRows(Bound* bound, const data::DecoratedKey& key, con
     if (sorts_parts_) SortParts(&row);
     if (!row.IsEmpty()) update->rows.push_back(std::move(row));
   }
-  return constraints_.Check(key, *update);
+  return absl::OkStatus();
 }
 
 absl::StatusOr<WritePlan::Bound> WritePlan::Bind(Request& request) const {
@@ -307,6 +306,7 @@ absl::StatusOr<std::vector<data::Mutation>> WritePlan::Make(Targets targets, con
     data::Partition update = deletions;
     THOLOS_RETURN_IF_ERROR(
         AddRows(&bound, partitions[i], before, i + 1 == partitions.size(), request, &update));
+    THOLOS_RETURN_IF_ERROR(constraints_.Check(partitions[i], update));
     if (update.IsEmpty()) continue;  // nothing but unset values
     update.key = std::move(partitions[i]);
     mutations.push_back({spec_.table->id, std::move(update)});
@@ -329,6 +329,8 @@ absl::StatusOr<data::Partition> WritePlan::MakeUpdate(Bound* bound, const data::
   update.key = key;
   AddDeletions(*bound, &update);
   THOLOS_RETURN_IF_ERROR(AddRows(bound, key, before, /*last=*/false, request, &update));
+  const ConstraintChecker::Existing existing{found, request.wall_seconds()};
+  THOLOS_RETURN_IF_ERROR(constraints_.Check(key, update, bound->is_serial ? &existing : nullptr));
   return update;
 }
 

@@ -84,6 +84,8 @@ class WritePlan final : public Plan {
     std::vector<data::Slice> ranges;  // of Rows::kRange
     WriteStamp stamp;                 // without its timestamp
     std::vector<BoundOperation> operations;
+    // It is part of a conditional write or a transaction, so a row that was found still exists when it is applied.
+    bool is_serial = false;
   };
 
   base::Task<absl::Status> Execute(Request& request) const override;
@@ -127,6 +129,7 @@ class WritePlan final : public Plan {
   // ---- for conditional writes ----
   const Conditions& conditions() const { return spec_.conditions; }
   const std::vector<ColumnOperation>& operations() const { return spec_.operations; }
+  const ConstraintChecker& constraints() const { return constraints_; }
   Rows rows() const { return spec_.rows; }
   bool restricts_clustering() const { return spec_.keys.restricts_clustering(); }
   absl::StatusOr<Bound> Bind(Request& request) const;

@@ -19,7 +19,7 @@ class StatementGenerator : public TermGenerator {
 
   Statement AnyStatement() {
     ForgetMarkers();
-    switch (Upto(26)) {
+    switch (Upto(27)) {
       case 0:
         return Select();
       case 1:
@@ -68,6 +68,18 @@ class StatementGenerator : public TermGenerator {
         DropTypeStatement drop;
         drop.if_exists = Coin();
         drop.type = Qualified();
+        return drop;
+      }
+      case 26: {
+        DropRoutineStatement drop;
+        drop.kind = static_cast<DropRoutineStatement::Kind>(Upto(3));
+        drop.if_exists = Coin();
+        drop.routine = Qualified();
+        if (drop.kind == DropRoutineStatement::Kind::kTrigger) {
+          drop.table = Qualified();
+        } else if (Coin()) {
+          drop.arguments = Some<TypeName>(0, [this] { return Field().type; });
+        }
         return drop;
       }
       case 24: {

@@ -199,6 +199,7 @@ class TransactionRun {
         continue;  // IN ()
       request_.json_values = writes_[i].json_values;
       THOLOS_ASSIGN_OR_RETURN(WritePlan::Bound bound, plan.Bind(writes_[i].targets, request_));
+      bound.is_serial = true;
       for (const size_t partition : writes_[i].partitions) {
         THOLOS_ASSIGN_OR_RETURN(data::Partition update, MakeUpdate(plan, bound, found[partition]));
         THOLOS_RETURN_IF_ERROR(written[partition].Add(plan, update));

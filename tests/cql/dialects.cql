@@ -162,3 +162,26 @@ ALTER TABLE stock ALTER n CHECK n > 'x';
 -- error invalid: line 1:37 expected a constant of type int, found string 'x'
 ALTER TABLE stock ALTER j CHECK REGEXP() = 'a';
 -- error invalid: line 1:33 the constraint regexp() is not supported yet
+
+# What object mappers and clean-up scripts send.
+CREATE TABLE laps (runner int, lap int, split int, seconds int, PRIMARY KEY (runner, lap, split));
+-- CREATED TABLE family.laps
+UPDATE laps SET seconds = 60 WHERE runner IN (1, 2) AND lap IN (1, 2) AND split = 1;
+-- OK
+SELECT DISTINCT count(runner) AS runners FROM laps;
+-- runners
+-- 2
+SELECT lap FROM laps WHERE runner = 1 ORDER BY lap ASC, split DESC, lap DESC;
+-- lap
+-- 2
+-- 1
+SELECT lap FROM laps WHERE runner = 1 ORDER BY lap DESC, split DESC, lap ASC;
+-- error invalid: line 1:58 Unsupported order by relation
+DROP FUNCTION IF EXISTS never_made;
+-- OK
+DROP AGGREGATE IF EXISTS family.never_made (int, frozen<list<text>>);
+-- OK
+DROP TRIGGER IF EXISTS never_made ON laps;
+-- OK
+DROP FUNCTION never_made ();
+-- error invalid: line 1:15 function never_made does not exist

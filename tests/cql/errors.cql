@@ -16,7 +16,7 @@ CREATE CUSTOM INDEX ON t (v) USING 'StorageAttachedIndex' WITH OPTIONS = {'a': '
 DROP INDEX i;
 -- UPDATED TABLE ks.t
 CREATE FUNCTION f (a int) RETURNS NULL ON NULL INPUT RETURNS int LANGUAGE java AS 'return a;';
--- error invalid: line 1:1 CREATE FUNCTION is not supported yet
+-- error invalid: line 1:1 CREATE FUNCTION is not supported yet. To count or sum by a column, use GROUP BY: SELECT c, count(*), sum(v) FROM t GROUP BY c ALLOW FILTERING
 CREATE OR REPLACE FUNCTION f (a int) CALLED ON NULL INPUT RETURNS int LANGUAGE java AS $$ return a; $$;
 -- error invalid: line 1:1 CREATE OR REPLACE FUNCTION is not supported yet
 DROP FUNCTION f;

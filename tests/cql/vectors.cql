@@ -129,3 +129,18 @@ SELECT k, c FROM eu ORDER BY e ANN OF [0, 0] DESC LIMIT 1;
 SELECT k, c FROM eu WHERE c = 2 ORDER BY e ANN OF [0, 0] LIMIT 3 ALLOW FILTERING;
 -- k | c
 -- 1 | 2
+
+# ScyllaDB's class.
+CREATE TABLE scylla (k int PRIMARY KEY, n int, e vector<float, 2>);
+-- CREATED TABLE ks.scylla
+CREATE CUSTOM INDEX ON scylla (n) USING 'vector_index';
+-- error invalid: line 1:32 vector_index takes a column of type vector<float, n>
+CREATE CUSTOM INDEX ON scylla (e) USING 'vector_index' WITH OPTIONS = {'similarity_function': 'EUCLIDEAN', 'search_beam_width': '64'};
+-- UPDATED TABLE ks.scylla
+INSERT INTO scylla (k, e) VALUES (1, [10, 10]);
+-- OK
+INSERT INTO scylla (k, e) VALUES (2, [1, 0]);
+-- OK
+SELECT k FROM scylla ORDER BY e ANN OF [1, 1] LIMIT 1;
+-- k
+-- 2

@@ -82,3 +82,17 @@ DROP MATERIALIZED VIEW IF EXISTS v;
 -- OK
 DROP TABLE t;
 -- DROPPED TABLE ks.t
+
+# As in ScyllaDB, CLUSTERING ORDER BY may leave out ascending columns.
+CREATE TABLE talks (id int, member int, kind text, last int, PRIMARY KEY (id, member, kind));
+-- CREATED TABLE ks.talks
+CREATE MATERIALIZED VIEW by_time AS SELECT * FROM talks WHERE member IS NOT NULL AND kind IS NOT NULL AND last IS NOT NULL PRIMARY KEY (member, kind, last, id) WITH CLUSTERING ORDER BY (last DESC);
+-- CREATED TABLE ks.by_time
+SELECT column_name, clustering_order FROM system_schema.columns WHERE keyspace_name = 'ks' AND table_name = 'by_time';
+-- column_name | clustering_order
+-- 'id' | 'asc'
+-- 'kind' | 'asc'
+-- 'last' | 'desc'
+-- 'member' | 'none'
+CREATE MATERIALIZED VIEW swapped AS SELECT * FROM talks WHERE member IS NOT NULL AND kind IS NOT NULL PRIMARY KEY (member, kind, id) WITH CLUSTERING ORDER BY (id DESC, kind ASC);
+-- error invalid: line 1:169 CLUSTERING ORDER BY must name the clustering columns in their order
