@@ -22,7 +22,9 @@ add_library(tholos_cli STATIC
   shell/error_place.cc
   shell/help.cc
   ring/index_builds.cc
+  home_path.cc
   interrupt.cc
+  load/header_names.cc
   load/json_rows.cc
   bench/latency.cc
   shell/line_editor.cc
@@ -52,6 +54,7 @@ add_library(tholos_cli STATIC
   maintenance/repairer.cc
   shell/result_printer.cc
   ring/ring_change_text.cc
+  load/reading_notes.cc
   load/row_batches.cc
   load/row_exporter.cc
   load/row_loader.cc

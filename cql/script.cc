@@ -38,7 +38,8 @@ class BatchTracker {
 // A statement whose semicolon has not come yet.
 struct Begun {
   size_t start_offset = 0;
-  size_t end_offset = 0;  // of its last token
+  size_t end_offset = 0;   // of its last token
+  uint32_t last_line = 0;  // on which that token begins
   Position start;
   BatchTracker batch;
 };
@@ -61,7 +62,7 @@ Script::Open OpenOf(Unterminated unterminated) {
 
 }  // namespace
 
-Script SplitScript(std::string_view text, Position start) {
+Script SplitScript(std::string_view text, Position start, EndsWithLine ends_with_line) {
   Script script;
   Lexer lexer(text, start);
   std::optional<Begun> begun;
@@ -70,6 +71,11 @@ Script SplitScript(std::string_view text, Position start) {
     return ScriptStatement{text.substr(begun->start_offset, bytes), begun->start};
   };
   for (Token token = lexer.Next(); token.kind != TokenKind::kEnd; token = lexer.Next()) {
+    if (begun && ends_with_line != nullptr && token.position.line > begun->last_line &&
+        ends_with_line(statement().text, token.text)) {
+      script.statements.push_back(statement());
+      begun.reset();
+    }
     if (token.kind == TokenKind::kSemicolon && !(begun && begun->batch.inside())) {
       if (begun) script.statements.push_back(statement());
       begun.reset();
@@ -84,6 +90,7 @@ Script SplitScript(std::string_view text, Position start) {
       begun = Begun{.start_offset = lexer.offset() - token.text.size(), .start = token.position};
     }
     begun->end_offset = lexer.offset();
+    begun->last_line = token.position.line;
     begun->batch.See(token.keyword);
   }
   if (!begun) return script;

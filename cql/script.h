@@ -42,7 +42,11 @@ struct Script {
   Open open = Open::kNothing;
 };
 
+// Whether `statement` ends with its line, without a semicolon. `next` is the first token of a later line.
+using EndsWithLine = bool (*)(std::string_view statement, std::string_view next);
+
 // `start` is the position of the first character. The result refers to `text`.
-Script SplitScript(std::string_view text, Position start = {});
+Script SplitScript(std::string_view text, Position start = {},
+                   EndsWithLine ends_with_line = nullptr);
 
 }  // namespace tholos::cql

@@ -13,6 +13,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "base/status_macros.h"
+#include "cli/home_path.h"
 #include "cli/table.h"
 #include "cql/limits.h"
 
@@ -165,7 +166,7 @@ absl::Status Apply(const CopyCommand& command, const OptionSetters& options,
   Given given;
   for (const auto& [name, value] : command.options) {
     if (name != "CONFIGFILE") continue;
-    THOLOS_ASSIGN_OR_RETURN(given, ReadConfigFile(value, command));
+    THOLOS_ASSIGN_OR_RETURN(given, ReadConfigFile(ExpandHome(value), command));
   }
   given.insert(given.end(), command.options.begin(), command.options.end());
   for (const auto& [name, value] : given) {
@@ -262,6 +263,7 @@ OptionSetters OptionsOf(LoadOptions* options) {
       {"ESCAPE",
        [=](auto& v) {
          options->finds_escape = false;
+         options->format.escape_scope = EscapeScope::kEverything;
          return SetCharacter(v, &options->format.escape);
        }},
       {"TEXTESCAPES",
@@ -309,7 +311,7 @@ OptionSetters OptionsOf(LoadOptions* options) {
          if (v == "-1") return absl::OkStatus();  // none, as cqlsh has it
          return SetNumber<int32_t>(v, 0, cql::kTtlSecondsMax, &options->ttl_seconds.emplace());
        }},
-      {"ERRFILE", [=](auto& v) { return SetText(v, &options->bad_file); }},
+      {"ERRFILE", [=](auto& v) { return SetText(ExpandHome(v), &options->bad_file); }},
   });
   return known;
 }

@@ -56,31 +56,39 @@ class Cutter {
     SkipBlanks();
     if (AtEnd() && !last_) return End::kText;
     if (!AtEnd() && text_[at_] == format_.quote) {
+      field->trimmed = at_ > start;
       ++at_;
       field->quoted = true;
-      return CutQuoted(&field->text);
+      return CutQuoted(field);
     }
     at_ = start;
-    if (format_.blank_delimited && at_ > 0 && !AtEnd() && text_[at_] == ' ') ++at_;
-    return CutBare(&field->text);
+    field->trimmed = format_.blank_delimited && at_ > 0 && !AtEnd() && text_[at_] == ' ';
+    if (field->trimmed) ++at_;
+    return CutBare(field);
   }
 
   // Whether an escape takes away the meaning of what is behind it.
   bool IsEscape() const {
-    return escape_ != '\0' && text_[at_] == escape_ &&
-           (After() == format_.quote || After() == escape_);
+    if (escape_ == '\0' || text_[at_] != escape_ || at_ + 1 == text_.size()) return false;
+    return After() == format_.quote || After() == escape_ ||
+           format_.escape_scope == EscapeScope::kEverything ||
+           (format_.escape_scope == EscapeScope::kApostrophe && After() == '\'');
   }
-  void TakeLetter(std::string* out, bool quoted) {
-    if (IsEscape() && (quoted || !format_.escapes_only_in_quotes)) {
+  void TakeLetter(CsvField* field) {
+    if (IsEscape() && (field->quoted || !format_.escapes_only_in_quotes)) {
       // UnescapeText must still be able to tell \\n from \n.
-      const bool stays = format_.text_escapes == TextEscapes::kSingle && After() == '\\';
-      if (stays) out->push_back(escape_);
+      const bool stays = format_.text_escapes == TextEscapes::kSingle &&
+                         (After() == '\\' || EscapeUseOf(text_.substr(at_, 4), '\0').controls);
+      if (stays) field->text.push_back(escape_);
       ++at_;
+      field->escaped_letter |= !stays && std::string_view("nrt").find(text_[at_]) != text_.npos;
+      if (text_[at_] == '\r' && After() == '\n') field->text.push_back(text_[at_++]);
     } else if (escape_ != '\0' && text_[at_] == escape_) {
-      signs_->lone_escape = has_lone_escape_ = true;
-      if (!quoted) signs_->lone_escape_unquoted = true;
+      signs_->lone_escape = has_lone_escape_ = field->kept_escape = true;
+      if (!field->quoted) signs_->lone_escape_unquoted = true;
+      if (After() != '\'') signs_->lone_escape_of_other = true;
     }
-    out->push_back(text_[at_++]);
+    field->text.push_back(text_[at_++]);
   }
 
   // At a delimiter or a line end, which is taken.
@@ -105,18 +113,26 @@ class Cutter {
     return true;
   }
 
-  End CutBare(std::string* out) {
+  End CutBare(CsvField* field) {
+    std::string* const out = &field->text;
+    const size_t start = at_;
     while (true) {
       const size_t plain = at_;
       at_ = EndOfPlain();
       out->append(text_.substr(plain, at_ - plain));
       if (AtEnd() ? !last_ : !KnowsAfter()) return End::kText;
-      if (TakeFieldEnd()) return End::kRecord;
-      TakeLetter(out, false);
+      const std::string_view written = text_.substr(start, at_ - start);
+      if (TakeFieldEnd()) {
+        // The word for null is compared as it is written, so that \N can be one.
+        if (written.size() != out->size() && written == format_.null) *out = written;
+        return End::kRecord;
+      }
+      TakeLetter(field);
     }
   }
 
-  End CutQuoted(std::string* out) {
+  End CutQuoted(CsvField* field) {
+    std::string* const out = &field->text;
     while (true) {
       const size_t plain = at_;
       while (!AtEnd() && text_[at_] != format_.quote && text_[at_] != escape_) ++at_;
@@ -124,14 +140,15 @@ class Cutter {
       if (AtEnd() && last_) return Broken("a quote that is never closed");
       if (AtEnd() || !KnowsAfter()) return End::kText;
       if (text_[at_] != format_.quote) {
-        TakeLetter(out, true);
+        TakeLetter(field);
       } else if (After() == format_.quote) {
         signs_->doubled_quote = true;
         out->push_back(format_.quote);
         at_ += 2;
       } else {
-        ++at_;
+        const size_t behind = ++at_;
         SkipBlanks();
+        field->trimmed |= at_ > behind;
         if (AtEnd() ? !last_ : !KnowsAfter()) return End::kText;
         return TakeFieldEnd() ? End::kRecord : Broken("text after a closing quote");
       }

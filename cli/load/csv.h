@@ -2,8 +2,8 @@
 // may stand inside quotes); lines end with LF, CRLF or, where the format says so, CR.
 //
 // Without an escape character a quote inside quotes is doubled (RFC 4180). With one, it stands
-// before a quote or itself and takes away its meaning, and n, r and t behind it stay the letters
-// they are; doubled quotes are read all the same. Blanks around a quoted field are no part of it, and a
+// before a quote, itself or what EscapeScope adds, and takes away its meaning. Before anything else it is a
+// letter. Doubled quotes are read all the same. Blanks around a quoted field are no part of it, and a
 // quote inside a field that does not start with one is a letter like others.
 #pragma once
 
@@ -18,6 +18,9 @@
 
 namespace tholos::cli {
 
+// What the escape character applies to, beside a quote and itself.
+enum class EscapeScope : uint8_t { kNothingElse, kApostrophe, kEverything };
+
 struct CsvFormat {
   char delimiter = ',';
   char quote = '"';
@@ -26,14 +29,18 @@ struct CsvFormat {
   std::string null;
   bool blank_delimited = false;    // the delimiter has a blank behind it
   bool returns_end_lines = false;  // CR alone ends a line
-  // These two apply only to reading.
+  // These three apply only to reading.
+  EscapeScope escape_scope = EscapeScope::kNothingElse;
   bool escapes_only_in_quotes = false;
   TextEscapes text_escapes = TextEscapes::kNone;
 };
 
 struct CsvField {
   std::string text;
-  bool quoted = false;  // then it is no null, whatever it says
+  bool quoted = false;          // then it is no null, whatever it says
+  bool trimmed = false;         // Blanks before or after it were removed.
+  bool kept_escape = false;     // It has an escape character that escapes nothing.
+  bool escaped_letter = false;  // The escape character was removed before n, r or t.
 
   bool is_blank() const { return text.find_first_not_of(" \t") == text.npos; }
 };
@@ -77,8 +84,9 @@ class CsvReader {
     bool lone_escape = false;    // before something else than a quote or itself
     bool doubled_quote = false;  // inside a quoted field
     bool lone_escape_unquoted = false;
-    bool crlf = false;           // ends a record
-    bool overlong_line = false;  // one was longer than kRecordBytesMax
+    bool lone_escape_of_other = false;  // before something else than an apostrophe
+    bool crlf = false;                  // ends a record
+    bool overlong_line = false;         // one was longer than kRecordBytesMax
   };
   const Signs& signs() const { return signs_; }
 

@@ -8,7 +8,10 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "base/status_macros.h"
+#include "cli/load/header_names.h"
+#include "data/types/shown.h"
 
 namespace tholos::cli {
 namespace {
@@ -61,7 +64,9 @@ std::vector<Looked> ReadSample(std::string_view sample, bool is_all, const CsvFo
 class Looker {
  public:
   Looker(const CsvQuestion& question, std::string_view sample, bool is_all)
-      : question_(question), sample_(sample), is_all_(is_all) {}
+      : question_(question), sample_(sample), is_all_(is_all) {
+    for (const ColumnOfTable& column : question.table) column_names_.push_back(column.name);
+  }
 
   absl::StatusOr<CsvLook> Look() {
     look_.format = question_.format;
@@ -108,14 +113,14 @@ class Looker {
 
   // How many fields name columns; 0 unless at least half of them do.
   size_t NamesIn(const Record& record) const {
-    size_t names = 0;
-    size_t fields = 0;
-    for (const CsvField& field : record) {
-      if (field.is_blank()) continue;
-      ++fields;
-      const std::string name = NameIn(field);
-      names += FindColumn(name) != nullptr || IsSkipped(name) ? 1 : 0;
-    }
+    std::vector<std::string> written;
+    for (const CsvField& field : record)
+      if (!field.is_blank()) written.push_back(NameIn(field));
+    const size_t fields = written.size();
+    size_t names =
+        std::erase_if(written, [this](const std::string& name) { return IsSkipped(name); });
+    for (const std::optional<size_t>& column : MatchNames(written, column_names_))
+      names += column.has_value() ? 1 : 0;
     return 2 * names >= fields ? names : 0;
   }
 
@@ -176,31 +181,55 @@ class Looker {
     // The first line, readable or not, where the columns are listed.
     look_.records_before_rows = question_.columns.empty() ? header.read : 1;
     if (!question_.columns.empty()) return;
-    const auto is_name = [this](const CsvField& field) {
-      return FindColumn(NameIn(field)) != nullptr || IsSkipped(NameIn(field));
-    };
-    if (question_.takes_captions && header.record.size() == question_.table.size() &&
-        std::ranges::none_of(header.record, is_name)) {
-      look_.notes +=
-          "the header names no column, so the fields are taken in the order of SELECT *\n";
-      return;
-    }
     const size_t titles = header.read - 1;
     if (titles > 0) {
       absl::StrAppend(&look_.notes, titles, titles == 1 ? " line" : " lines", " above the header ",
                       titles == 1 ? "is" : "are", " left out\n");
     }
-    for (const CsvField& field : header.record) {
-      const std::string name = NameIn(field);
-      const ColumnOfTable* column = FindColumn(name);
-      const bool skipped = IsSkipped(name) || (name.empty() && EmptyBelow(header));
-      look_.columns.push_back(skipped ? "" : column == nullptr ? name : column->name);
+    // The fields that stand for columns, also for skipped ones.
+    std::vector<size_t> fields;
+    std::vector<std::string> names;
+    for (size_t i = 0; i < header.record.size(); ++i) {
+      std::string name = NameIn(header.record[i]);
+      if (name.empty() ? EmptyBelow(header, i) : IsSkipped(name) && FindColumn(name) == nullptr)
+        continue;
+      fields.push_back(i);
+      names.push_back(std::move(name));
     }
+    const std::vector<std::optional<size_t>> matches = MatchNames(names, column_names_);
+    look_.by_position = GoesByPosition(matches);
+    look_.columns.resize(header.record.size());
+    std::vector<std::string> mapping;
+    for (size_t i = 0; i < fields.size(); ++i) {
+      const std::string& column = look_.by_position        ? column_names_[i]
+                                  : matches[i].has_value() ? column_names_[*matches[i]]
+                                                           : names[i];
+      if (IsSkipped(column)) continue;
+      look_.columns[fields[i]] = column;
+      if (!absl::EqualsIgnoreCase(column, names[i]))
+        mapping.push_back(absl::StrCat(data::Shown(names[i]), " -> ", column));
+    }
+    if (mapping.empty()) return;
+    absl::StrAppend(&look_.notes,
+                    look_.by_position ? "the header does not name all columns, so the fields are "
+                                        "taken in the order of SELECT *: "
+                                      : "the header spells columns differently: ",
+                    absl::StrJoin(mapping, ", "), "\n");
+  }
+
+  // There is a field for each column, some name is unknown, and every known one is in its place.
+  bool GoesByPosition(const std::vector<std::optional<size_t>>& matches) const {
+    if (matches.size() != column_names_.size()) return false;
+    size_t known = 0;
+    for (size_t i = 0; i < matches.size(); ++i) {
+      if (matches[i].value_or(i) != i) return false;
+      known += matches[i].has_value() ? 1 : 0;
+    }
+    return known < matches.size() && (known > 0 || question_.takes_captions);
   }
 
   // Columns that a table has beside the others, without a name and without values.
-  bool EmptyBelow(const Looked& header) const {
-    const size_t at = look_.columns.size();
+  bool EmptyBelow(const Looked& header, size_t at) const {
     return std::ranges::all_of(records_, [&](const Looked& looked) {
       return looked.read <= header.read || at >= looked.record.size() ||
              looked.record[at].is_blank();
@@ -257,6 +286,7 @@ class Looker {
   void FindColumns() {
     const std::vector<const ColumnOfTable*> columns = Listed();
     if (look_.records_before_rows == 0) Choose(DelimiterOfRows(columns));
+    look_.by_position = question_.columns.empty();
     for (size_t i = 0; i < columns.size(); ++i) {
       const std::string& name =
           question_.columns.empty() ? question_.table[i].name : question_.columns[i];
@@ -286,6 +316,7 @@ class Looker {
   const CsvQuestion& question_;
   const std::string_view sample_;
   const bool is_all_;
+  std::vector<std::string> column_names_;  // of question_.table
   CsvLook look_;
   std::vector<Looked> records_;
 };

@@ -17,6 +17,7 @@ namespace tholos::cli {
 struct ColumnOfTable {
   std::string name;
   data::DataType type;
+  bool is_key = false;
 };
 
 // What is known before the file is opened.
@@ -37,6 +38,7 @@ struct CsvLook {
   // By field: a column of the table, or "" for one that is left out. A name that is no column is kept as
   // it stands.
   std::vector<std::string> columns;
+  bool by_position = false;  // Neither a list nor the header has given the order of the columns.
   size_t records_before_rows = 0;  // titles and the header
   std::string notes;  // what was found and not told, for the user: "fields are separated by ';'"
 };

@@ -86,6 +86,26 @@ TEST(CsvLook, ColumnsThatAreLeftOut) {
   EXPECT_EQ(listed->format.delimiter, ';');
 }
 
+TEST(CsvLook, AHeaderNeedNotSpellTheColumns) {
+  CsvQuestion question = Question(true);
+  question.table[0].name = "loan_id";
+  const auto look = [&question](const std::string& header) {
+    return LookAtCsv(question, header + "\n1,2,3,4\n", true).value();
+  };
+  EXPECT_THAT(look("Name,Loan ID").columns, ElementsAre("name", "loan_id"));
+  EXPECT_EQ(look("Name,Loan ID").notes,
+            "the header spells columns differently: \"Loan ID\" -> loan_id\n");
+  EXPECT_THAT(look("No.,name,Sum").columns, ElementsAre("loan_id", "name", "Amount"));
+  EXPECT_THAT(look("No.,name,Sum").notes,
+              testing::EndsWith("SELECT *: \"No.\" -> loan_id, \"Sum\" -> Amount\n"));
+  // A name is out of its place, a field is missing, or two fields have a column's letters.
+  EXPECT_THAT(look("name,No.,Sum").columns, ElementsAre("name", "No.", "Sum"));
+  EXPECT_THAT(look("No.,name").columns, ElementsAre("No.", "name"));
+  EXPECT_THAT(look("loan id,Loan-Id").columns, ElementsAre("loan id", "Loan-Id"));
+  question.skipped = {"note", "amount"};
+  EXPECT_THAT(look("No.,note,name,Sum").columns, ElementsAre("loan_id", "", "name", ""));
+}
+
 // A blank is part of a text unless it stands behind every delimiter.
 TEST(CsvLook, BlanksBehindDelimiters) {
   EXPECT_TRUE(Look("1, a, 2\n2, b, 3\n", false).format.blank_delimited);

@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/status_macros.h"
 #include "cli/load/csv_survey.h"
+#include "cli/load/reading_notes.h"
 #include "cli/load/row_source.h"
 
 namespace tholos::cli {
@@ -45,6 +46,7 @@ class CsvRows final : public RowSource {
     }
     std::cerr << look_.notes << NoteOnBlobs(options_.values, survey.values);
     formats_ = std::move(survey.values);
+    for (ValueFormat& format : formats_) format.null = look_.format.null;
     UseEscapes(survey);
     awaits_backslash_ =
         !input_->is_seekable() && input_->sample_lines().find('\\') == std::string_view::npos;
@@ -76,9 +78,11 @@ class CsvRows final : public RowSource {
       if (look_.columns[i].empty()) continue;
       absl::StatusOr<data::Value> value = ValueOf(i);
       if (!value.ok()) {
+        notes_.Discard();
         return absl::InvalidArgumentError(
             absl::StrCat("column ", look_.columns[i], ": ", value.status().message()));
       }
+      notes_.Print(reader().line(), look_.columns[i], record_[i].text);
       values.push_back(*std::move(value));
     }
     return values;
@@ -106,6 +110,7 @@ class CsvRows final : public RowSource {
   void UseEscapes(const CsvSurvey& survey) {
     std::cerr << survey.notes;
     look_.format.escape = survey.format.escape;
+    look_.format.escape_scope = survey.format.escape_scope;
     look_.format.escapes_only_in_quotes = survey.format.escapes_only_in_quotes;
     look_.format.text_escapes = survey.format.text_escapes;
     input_->reader().set_format(look_.format);
@@ -163,7 +168,10 @@ class CsvRows final : public RowSource {
           absl::StrCat("expected a value of ", std::string(types_[index].name()), "; if ", text,
                        " stands for null, give NULL = '", text, "'"));
     }
-    THOLOS_ASSIGN_OR_RETURN(std::string bytes, ValueFromText(types_[index], text, formats_[index]));
+    THOLOS_ASSIGN_OR_RETURN(std::string bytes,
+                            ValueFromText(types_[index], text, formats_[index], notes_.guesses()));
+    notes_.AddField(record_[index], types_[index], look_.format, options_.finds_escape);
+    if (types_[index].id() == data::TypeId::kTimestamp) notes_.AddTimestamp(text, formats_[index]);
     return data::Value(std::move(bytes));
   }
 
@@ -173,6 +181,7 @@ class CsvRows final : public RowSource {
   std::vector<ValueFormat> formats_;   // by field
   bool awaits_backslash_ = false;
   std::vector<CsvField> record_;
+  mutable ReadingNotes notes_;
 };
 
 }  // namespace

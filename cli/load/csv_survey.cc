@@ -17,6 +17,7 @@ struct Reading {
   EscapeUse in_lines;   // before the CSV escapes are removed
   EscapeUse in_fields;  // afterwards
   bool has_backslash_in_field = false;
+  bool has_escaped_letter = false;
   bool contradicts_cqlsh = false;
 };
 
@@ -26,6 +27,7 @@ void Merge(const EscapeUse& use, EscapeUse* all) {
 
 void AddBackslashes(const CsvFormat& format, const CsvField& field, Reading* reading) {
   if (reading->contradicts_cqlsh) return;
+  reading->has_escaped_letter |= field.escaped_letter;
   const auto is_control = [](char c) { return static_cast<unsigned char>(c) < 0x20; };
   reading->contradicts_cqlsh = std::ranges::any_of(field.text, is_control);
   if (field.text.find('\\') == field.text.npos) return;
@@ -78,7 +80,7 @@ bool SpeaksForRfc4180(const CsvReader::Signs& signs) {
 void DecideTextEscapes(const Reading& reading, CsvSurvey* survey) {
   const bool can_be_double = survey->format.escape == '\\' && reading.has_backslash_in_field &&
                              !reading.contradicts_cqlsh && !reading.in_fields.others &&
-                             !SpeaksForRfc4180(reading.signs);
+                             !reading.has_escaped_letter && !SpeaksForRfc4180(reading.signs);
   // cqlsh ends its lines with CRLF on every system.
   if (can_be_double && reading.signs.crlf) {
     survey->format.text_escapes = TextEscapes::kDouble;
@@ -89,7 +91,9 @@ void DecideTextEscapes(const Reading& reading, CsvSurvey* survey) {
     survey->notes =
         "\\\\n is read as a backslash and a letter; if it stands for a line break, as from cqlsh, "
         "give TEXTESCAPES = 'double'\n";
-  } else if (reading.in_lines.controls && !reading.in_lines.others) {
+  } else if (reading.in_lines.controls && !reading.in_lines.others &&
+             (survey->format.escape != '\\' ||
+              survey->format.escape_scope != EscapeScope::kEverything)) {
     survey->notes =
         "\\n is read as a backslash and a letter; if it stands for a line break, as from an older "
         "cqlsh, give TEXTESCAPES = 'single'\n";
@@ -109,7 +113,10 @@ absl::StatusOr<CsvSurvey> SurveyCsv(std::istream& in, const CsvSurveyOptions& op
       options.finds_escape && options.format.text_escapes == TextEscapes::kNone;
   // An overlong line is refused in either reading.
   const bool has_refused = signs.refused > (signs.overlong_line ? 1 : 0);
-  if (finds_escape && (has_refused || SpeaksForRfc4180(signs))) {
+  if (finds_escape && signs.lone_escape && !signs.lone_escape_of_other && !signs.doubled_quote &&
+      !has_refused) {
+    survey.format.escape_scope = EscapeScope::kApostrophe;
+  } else if (finds_escape && (has_refused || SpeaksForRfc4180(signs))) {
     CsvFormat rfc4180 = survey.format;
     rfc4180.escape = '\0';
     in.clear();

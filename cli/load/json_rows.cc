@@ -66,6 +66,8 @@ class JsonRows final : public RowSource {
     std::erase_if(look_.columns, [this](const std::string& name) { return IsSkipped(name); });
     for (size_t i = 0; i < look_.columns.size(); ++i) indexes_[look_.columns[i]] = i;
     types_ = TypesOfColumns(look_.columns, table);
+    for (const ColumnOfTable& column : table)
+      if (column.is_key) keys_.push_back(column.name);
     // Without delimiter and quote, which JSON cannot contain as zero bytes, each record is one line.
     lines_ = {.delimiter = '\0',
               .quote = '\0',
@@ -96,8 +98,8 @@ class JsonRows final : public RowSource {
       const std::optional<size_t> index = FindColumn(name);
       if (!index.has_value() && IsSkipped(name)) continue;
       if (!index.has_value()) {
-        return absl::InvalidArgumentError(absl::StrCat("the JSON key ", data::Shown(name),
-                                                       " names no column; SKIPCOLS leaves it out"));
+        return absl::InvalidArgumentError(absl::StrCat(
+            "the JSON key ", data::Shown(name), " names no column; ", AdviceOnUnknown(object)));
       }
       absl::StatusOr<data::Value> value = ValueOf(*index, json);
       if (!value.ok()) {
@@ -173,6 +175,17 @@ class JsonRows final : public RowSource {
     }
   }
 
+  // While the object lacks a key column, the unknown name may be meant for it.
+  std::string AdviceOnUnknown(const cql::JsonObject& object) const {
+    for (const std::string& key : keys_) {
+      if (std::ranges::none_of(object, [&](const auto& member) {
+            return FindColumn(member.name) == FindColumn(key);
+          }))
+        return absl::StrCat("the object lacks the key column ", key);
+    }
+    return "SKIPCOLS leaves it out";
+  }
+
   bool IsSkipped(const std::string& name) const {
     return std::ranges::any_of(options_.skip_columns, [&](const std::string& skipped) {
       return absl::EqualsIgnoreCase(skipped, name);
@@ -210,6 +223,7 @@ class JsonRows final : public RowSource {
   const LoadOptions& options_;
   CsvFormat lines_;
   absl::flat_hash_map<std::string, size_t> indexes_;  // of look_.columns
+  std::vector<std::string> keys_;                     // the table's key columns
   std::vector<data::DataType> types_;
   std::vector<ValueFormat> formats_;
   std::vector<CsvField> record_;

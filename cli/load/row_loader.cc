@@ -150,7 +150,8 @@ class Loader {
     std::vector<ColumnOfTable> columns;
     for (const auto& column : all.result_columns()) {
       THOLOS_ASSIGN_OR_RETURN(data::DataType type, client::ColumnType(column));
-      columns.push_back({column.name(), std::move(type)});
+      columns.push_back(
+          {column.name(), std::move(type), std::ranges::count(keys_, column.name()) > 0});
     }
     return columns;
   }
@@ -177,13 +178,37 @@ class Loader {
       return OfColumns(absl::InvalidArgumentError(
           absl::StrCat(prepared.ok() ? "there is no column " + columns_[i]
                                      : std::string(prepared.status().message()),
-                       "; SKIPCOLS = '", columns_[i], "' leaves that field out")));
+                       AdviceOnUnknown(columns_[i]))));
     }
+    NoteOrderOfStatics(table);
     if (!prepared.ok()) return OfColumns(prepared.status());
     prepared_ = *std::move(prepared);
     if (!times_.has_value()) markers_.resize(places_.size());
     for (size_t column = 0; column < places_.size(); ++column) markers_[places_[column]] = column;
     return absl::OkStatus();
+  }
+
+  // While a key column has no field, the unknown field may be the one for it.
+  std::string AdviceOnUnknown(const std::string& field) const {
+    for (const std::string& key : keys_) {
+      if (std::ranges::count(columns_, key) == 0)
+        return absl::StrCat(
+            "; no field names the key column ", key,
+            ". Correct the header, or list the columns in the order of the fields: COPY ",
+            options_.table.keyspace, ".", options_.table.table, " (", key, ", ...) FROM");
+    }
+    return absl::StrCat("; SKIPCOLS = '", field, "' leaves that field out");
+  }
+
+  void NoteOrderOfStatics(const std::vector<ColumnOfTable>& table) const {
+    const auto others = std::ranges::find(table, false, &ColumnOfTable::is_key);
+    if (!rows_->look().by_position ||
+        std::ranges::is_sorted(others, table.end(), {}, &ColumnOfTable::name))
+      return;
+    std::cerr << "note: the fields are taken in the order of SELECT *, which has static columns "
+                 "before the others ("
+              << absl::StrJoin(columns_, ", ")
+              << "); cqlsh sorts both by name. For a file of cqlsh, list the columns in COPY\n";
   }
 
   // An export has a record with a null clustering key for each partition that has only static values.

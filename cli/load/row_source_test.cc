@@ -153,6 +153,66 @@ TEST_F(RowSourceTest, AmbiguousEscapesAreReportedAndNeedAnOption) {
   EXPECT_THAT(notes_, HasSubstr("TEXTESCAPES = 'double'"));
 }
 
+TEST_F(RowSourceTest, AGivenEscapeAppliesBeforeAnyCharacter) {
+  EXPECT_THAT(Read("1,\"it\\'s\"\n2,a\\,b\\ \\d\\\ne\n3,\\N\n4,\"\\N\"\n",
+                   R"(ESCAPE = '\' AND NULL = '\N')"),
+              ElementsAre("1|it's", "2|a,b d\ne", "3|-", "4|N"));
+  EXPECT_THAT(notes_, IsEmpty());
+  EXPECT_THAT(Read(R"(1,a^,b\c^^)", "ESCAPE = '^'"), ElementsAre(R"(1|a,b\c^)"));
+  EXPECT_THAT(Read(R"(1,a\nb\')", R"(ESCAPE = '\')"), ElementsAre("1|anb'"));
+  EXPECT_THAT(notes_, HasSubstr("TEXTESCAPES = 'single'"));
+  EXPECT_THAT(Read(R"(1,a\nb\'\\n)", R"(ESCAPE = '\' AND TEXTESCAPES = 'single')"),
+              ElementsAre("1|a\nb'\\n"));
+}
+
+TEST_F(RowSourceTest, BackslashesEscapeApostrophesIfTheyStandBeforeNothingElse) {
+  EXPECT_THAT(Read("1,\"Miller\\'s\"\n2,it\\'s \\\"\n"), ElementsAre("1|Miller's", "2|it's \""));
+  EXPECT_THAT(notes_, IsEmpty());
+  EXPECT_THAT(Read("1,it\\'s\n2,C:\\dir\n"), ElementsAre(R"(1|it\'s)", R"(2|C:\dir)"));
+  EXPECT_THAT(notes_, HasSubstr("a backslash is kept as a letter"));
+  // A pipe shows the other backslash only after its sample.
+  const std::string filler = Repeated("0," + std::string(1000, 'x') + "\n", 300);
+  EXPECT_THAT(ReadPipe("1,it\\'s\n" + filler + "2,C:\\dir\n"),
+              ElementsAre("1|it's", R"(2|C:\dir)"));
+  EXPECT_THAT(notes_, HasSubstr("first in line 302, column v"));
+}
+
+TEST_F(RowSourceTest, AGuessThatDiffersFromCqlshIsReportedOnce) {
+  const DataType text(TypeId::kText);
+  const DataType list = DataType::List(text, false);
+  const DataType place = DataType::Udt({"ks", "place", {"town"}, {text}}, true);
+  const struct {
+    DataType type;
+    std::string field;
+    std::string value;
+    std::string note;
+  } cases[] = {
+      {list, "[401(k), a:b]", "['401(k)', 'a:b']", ""},
+      {list, R"([""a""])", "['a']", "double quotes"},
+      {list, "[it's, b]", "['it''s', 'b']", "apostrophe"},
+      {list, "[1) a, b :(]", "['1) a', 'b :(']", "without its partner"},
+      {list, "[np.str_('a')]", "['a']", "np.str_"},
+      {DataType::Map(text, text, false), "{a: https://b}", "{'a': 'https://b'}", "colon"},
+      {DataType::Tuple({text, text}), "(a, None)", "('a', null)", "is null"},
+      {place, "{town: }", "{town: null}", ""},
+      {DataType(TypeId::kBoolean), "TRUE", "true", ""},
+      {DataType(TypeId::kBoolean), "yes", "true", "would store false"},
+      {DataType(TypeId::kDouble), "-inf", "-Infinity", ""},
+      {DataType::List(DataType(TypeId::kFloat), false), "[inf, -Inf]", "[Infinity, -Infinity]", ""},
+  };
+  for (const auto& c : cases) {
+    SetTypes({c.type});
+    EXPECT_EQ(Read(Repeated("1,\"" + c.field + "\"\n", 2)), Rows(2, "1|" + c.value));
+    EXPECT_THAT(notes_, HasSubstr(c.note));
+    EXPECT_EQ(std::ranges::count(notes_, '\n'), c.note.empty() ? 0 : 1) << c.field << notes_;
+  }
+  SetTypes({place});
+  EXPECT_THAT(Read("1,{town: NA}\n", "NULL = 'NA'"), ElementsAre("1|{town: null}"));
+  SetTypes({text, DataType(TypeId::kDouble)});
+  EXPECT_THAT(Read("1; a; 1.234\n2; b; 0,5\n"), ElementsAre("1|a|1234", "2|b|0.5"));
+  EXPECT_THAT(notes_, testing::AllOf(HasSubstr("blanks"), HasSubstr("separates thousands")));
+}
+
 TEST_F(RowSourceTest, TheFirstBackslashMayComeLate) {
   const std::string top = Repeated("0," + std::string(1000, 'x') + "\r\n", 300);
   EXPECT_THAT(Read(top + R"(1,a\\nb)" + "\r\n"), ElementsAre("1|a\nb"));

@@ -166,6 +166,16 @@ absl::StatusOr<std::string> NumberText(TypeId type, std::string_view text,
   return plain;
 }
 
+// Python, pandas, R and C write infinity as inf, and C also has -nan.
+std::string_view InCqlSpelling(TypeId type, std::string_view number) {
+  if ((type != TypeId::kFloat && type != TypeId::kDouble) || number.size() > 4) return number;
+  const auto is = [number](const char* word) {
+    return absl::EqualsIgnoreCase(base::ToAbsl(number), word);
+  };
+  if (is("inf") || is("+inf")) return "Infinity";
+  return is("-inf") ? "-Infinity" : is("-nan") ? "NaN" : number;
+}
+
 // 1234.5 with other marks.
 std::string MarkNumber(const std::string& plain, const NumberMarks& marks) {
   const size_t point = plain.find_first_of(".eE");
@@ -186,18 +196,25 @@ std::string MarkNumber(const std::string& plain, const NumberMarks& marks) {
 
 // ---- truth ----
 
-absl::StatusOr<std::string> ParseBoolean(std::string_view text, const ValueFormat& format) {
+absl::StatusOr<std::string> ParseBoolean(std::string_view text, const ValueFormat& format,
+                                         data::Guesses* guesses) {
   const std::string word(Trimmed(text));
   const auto is = [&](const std::string& known) { return absl::EqualsIgnoreCase(word, known); };
+  // For cqlsh everything but one word is false.
+  const auto yes = [&](const std::string& of_cqlsh) {
+    if (!absl::EqualsIgnoreCase(base::ToAbsl(text), of_cqlsh))
+      data::AddGuess("a word such as yes, t or 1 is true; cqlsh would store false", guesses);
+    return data::EncodeBoolean(true);
+  };
   if (!format.booleans.first.empty()) {
-    if (is(format.booleans.first)) return data::EncodeBoolean(true);
+    if (is(format.booleans.first)) return yes(format.booleans.first);
     if (is(format.booleans.second)) return data::EncodeBoolean(false);
     return Refused(
         text, absl::StrCat("is neither ", format.booleans.first, " nor ", format.booleans.second));
   }
   constexpr const char* kTrue[] = {"true", "t", "yes", "y", "on", "1"};
   constexpr const char* kFalse[] = {"false", "f", "no", "n", "off", "0"};
-  if (std::ranges::any_of(kTrue, is)) return data::EncodeBoolean(true);
+  if (std::ranges::any_of(kTrue, is)) return yes("true");
   if (std::ranges::any_of(kFalse, is)) return data::EncodeBoolean(false);
   return Refused(text, "is neither true nor false");
 }
@@ -364,15 +381,18 @@ absl::StatusOr<std::string> ParseElement(const data::DataType& type, std::string
       text.find_first_not_of("-0123456789") == text.size() - 2 &&
       (IsInteger(id) || !ParseFormatted(format.datetime, text)))
     text.remove_suffix(2);
-  return is_time ? ParseTime(type, text, format) : type.FromText(text);
+  return is_time ? ParseTime(type, text, format) : type.FromText(InCqlSpelling(id, text));
 }
 
 absl::StatusOr<std::string> ParseComposite(const data::DataType& type, std::string_view text,
-                                           const ValueFormat& format) {
-  const auto parse = [&format](const data::DataType& element, std::string_view value) {
+                                           const ValueFormat& format, data::Guesses* guesses) {
+  const data::SimpleParser parse = [&format](const data::DataType& element,
+                                             std::string_view value) {
     return ParseElement(element, value, format);
   };
-  THOLOS_ASSIGN_OR_RETURN(std::string bytes, data::ParseLiteral(type, Trimmed(text), parse));
+  THOLOS_ASSIGN_OR_RETURN(
+      std::string bytes,
+      data::ParseLiteral(type, Trimmed(text), data::LiteralOptions{parse, format.null, guesses}));
   THOLOS_RETURN_IF_ERROR(type.Validate(bytes));
   return bytes;
 }
@@ -408,16 +428,30 @@ std::string ValueToText(const data::DataType& type, std::string_view bytes,
 }
 
 absl::StatusOr<std::string> ValueFromText(const data::DataType& type, std::string_view text,
-                                          const ValueFormat& format) {
+                                          const ValueFormat& format, data::Guesses* guesses) {
   const TypeId id = type.id();
   if (IsText(id)) return type.FromText(text);
   if (Trimmed(text) == "''") return type.FromText("");
-  if (id == TypeId::kBoolean) return ParseBoolean(text, format);
-  if (!type.is_simple()) return ParseComposite(type, text, format);
+  if (id == TypeId::kBoolean) return ParseBoolean(text, format, guesses);
+  if (!type.is_simple()) return ParseComposite(type, text, format, guesses);
   if (!IsNumber(id)) return ParseElement(type, text, format);
   THOLOS_ASSIGN_OR_RETURN(const std::string number, NumberText(id, text, format.numbers));
-  absl::StatusOr<std::string> bytes = type.FromText(number);
+  if (!format.numbers.given && !IsInteger(id) && number.find('.') == number.npos &&
+      std::ranges::count(text, '.') == 1 && !Trimmed(text).ends_with('.'))
+    data::AddGuess(
+        "a point separates thousands, because other numbers have a decimal comma; cqlsh would take "
+        "it for a decimal point",
+        guesses);
+  absl::StatusOr<std::string> bytes = type.FromText(InCqlSpelling(id, number));
   return bytes.ok() ? bytes : type.FromText(text);  // whose error shows the text as it stands
+}
+
+bool LacksZone(std::string_view timestamp, const ValueFormat& format) {
+  if (ParseFormatted(format.datetime, timestamp).has_value())
+    return std::ranges::none_of(std::array{"%z", "%Z", "%s", "%Q"}, [&](const char* zone) {
+      return absl::StrContains(format.datetime, zone);
+    });
+  return data::ParseTimestampMillis(base::StrCat(Trimmed(timestamp), "+0000")).ok();
 }
 
 CommaUse CommaUseOf(std::string_view number) {

@@ -8,6 +8,7 @@
 
 #include "absl/status/statusor.h"
 #include "data/types/data_type.h"
+#include "data/types/literal.h"
 
 namespace tholos::cli {
 
@@ -31,6 +32,7 @@ struct ValueFormat {
   int float_digits = 0;                          // 0: as many as it takes to tell it from others
   int double_digits = 0;
   BlobFormat blobs = BlobFormat::kUnknown;  // only for reading
+  std::string null = {};  // only for reading: the word for null in a tuple or a user-defined type
 };
 
 // These tell whether the fields of a column are written as numbers, or stand as they are.
@@ -44,7 +46,10 @@ std::string ValueToText(const data::DataType& type, std::string_view bytes,
 // The reverse, and whatever DataType::FromText takes. kInvalidArgument says what was expected. A number
 // for a date or a time is refused if it is more likely in another unit than CQL's.
 absl::StatusOr<std::string> ValueFromText(const data::DataType& type, std::string_view text,
-                                          const ValueFormat& format);
+                                          const ValueFormat& format,
+                                          data::Guesses* guesses = nullptr);
+// Whether the text is a timestamp that names no zone, and so is read as UTC.
+bool LacksZone(std::string_view timestamp, const ValueFormat& format);
 
 // What a number without marks given says about the comma in its file. It is the decimal mark for "12,5"
 // and "1.234.567", and stands between groups for "1,234,567" and "2.5". "1,234" and "7" say nothing.

@@ -20,15 +20,6 @@ std::string_view FirstStatement(std::string_view text) {
   return script.statements.empty() ? script.tail.text : script.statements[0].text;
 }
 
-bool BeginsStatement(std::string_view text) {
-  constexpr const char* kFirstWords[] = {"ALTER",    "BEGIN",  "CREATE", "DELETE",   "DESC",
-                                         "DESCRIBE", "DROP",   "GRANT",  "INSERT",   "LIST",
-                                         "REVOKE",   "SELECT", "UPDATE", "TRUNCATE", "USE"};
-  const absl::string_view word = base::ToAbsl(text.substr(0, text.find_first_of(" \t\r\n")));
-  const auto is = [word](absl::string_view known) { return absl::EqualsIgnoreCase(word, known); };
-  return std::ranges::any_of(kFirstWords, is) || std::ranges::any_of(ShellCommandNames(), is);
-}
-
 }  // namespace
 
 std::optional<std::string_view> TakeScriptRows(std::string_view* rest) {

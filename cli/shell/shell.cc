@@ -52,19 +52,6 @@ bool TakePlace(const std::string& message, cql::Position* place, std::string* re
   return true;
 }
 
-// The first line of a text, which is taken from it with its line break.
-std::string_view TakeLine(std::string_view* text) {
-  const size_t end = text->find('\n');
-  const std::string_view line = text->substr(0, end);
-  text->remove_prefix(end == std::string_view::npos ? text->size() : end + 1);
-  return line;
-}
-
-bool IsCopy(std::string_view command) {
-  const auto words = SplitShellWords(command);
-  return words.ok() && !words->empty() && (*words)[0].Is("COPY");
-}
-
 // The longest USING TIMEOUT of a statement, or zero.
 absl::Duration TimeoutIn(std::string_view statement) {
   int64_t nanos = 0;
@@ -78,16 +65,14 @@ absl::Duration TimeoutIn(std::string_view statement) {
   return absl::Nanoseconds(nanos);
 }
 
-// Whether Enter ends this input. Commands of the shell need no semicolon, nor does an empty line.
+// Whether Enter ends this input. Commands of the shell and DESCRIBE need no semicolon, nor does an empty line.
 bool IsComplete(const std::string& input) {
-  if (input.find_first_not_of(" \t\n;") == std::string::npos) return true;
-  if (IsShellCommand(input)) {
-    const auto words = SplitShellWords(input);
-    if (!words.ok()) return false;
-    return !(*words)[0].Is("COPY") || input.find_last_not_of(" \t\n") == input.rfind(';') ||
-           ParseCopy(*words).ok();
-  }
-  return cql::SplitScript(input).open == cql::Script::Open::kNothing;
+  const cql::Script script = cql::SplitScript(input, {}, EndsWithLine);
+  if (script.open != cql::Script::Open::kStatement)
+    return script.open == cql::Script::Open::kNothing;
+  if (!IsShellCommand(script.tail.text)) return IsDescribe(script.tail.text);
+  const auto words = SplitShellWords(script.tail.text);
+  return words.ok() && (!(*words)[0].Is("COPY") || ParseCopy(*words).ok());
 }
 
 }  // namespace
@@ -107,28 +92,10 @@ bool Shell::Fail(const std::string& message) {
   return false;
 }
 
-// In a script a command of the shell may stand on a line of its own, without a semicolon.
 bool Shell::Run(const cql::ScriptStatement& statement, const std::string& name) {
-  std::string_view text = statement.text;
-  cql::Position start = statement.start;
-  bool ok = true;
-  while (IsShellCommand(text)) {
-    const bool copy = IsCopy(text.substr(0, text.find('\n')));
-    std::string_view rest = text;
-    const std::string_view command = copy ? text : TakeLine(&rest);
-    const auto words = SplitShellWords(command);
-    if (!words.ok()) return Fail(std::string(words.status().message()));
-    ok &= RunCommand(*words);
-    if (copy || exit_ || (!ok && !GoesOn())) return ok;
-    start = {start.line + 1, 1};
-    while (!rest.empty() && (rest.front() == ' ' || rest.front() == '\r' || rest.front() == '\n')) {
-      if (rest.front() == '\n') ++start.line;
-      rest.remove_prefix(1);
-    }
-    if (rest.empty()) return ok;
-    text = rest;
-  }
-  return Execute({text, start}, name) && ok;
+  if (!IsShellCommand(statement.text)) return Execute(statement, name);
+  const auto words = SplitShellWords(statement.text);
+  return words.ok() ? RunCommand(*words) : Fail(std::string(words.status().message()));
 }
 
 grpc::Status Shell::Call(const pb::ExecuteRequest& request, pb::ExecuteResponse* response) {
@@ -252,7 +219,7 @@ bool Shell::GoesOn() const {
 
 bool Shell::RunScript(std::string_view text, const std::string& name) {
   bool all_ok = true;
-  cql::Script script = cql::SplitScript(text);
+  cql::Script script = cql::SplitScript(text, {}, EndsWithLine);
   for (size_t i = 0; i < script.statements.size();) {
     const cql::ScriptStatement statement = script.statements[i++];
     const auto offset = static_cast<size_t>(statement.text.data() - text.data());
@@ -265,7 +232,8 @@ bool Shell::RunScript(std::string_view text, const std::string& name) {
     if (rest.size() == behind.size()) continue;
     // The quotes and semicolons of the rows that were taken have confused the splitting.
     const auto lines = std::count(statement.text.data(), rest.data(), '\n');
-    script = cql::SplitScript(rest, {statement.start.line + static_cast<uint32_t>(lines), 1});
+    script = cql::SplitScript(rest, {statement.start.line + static_cast<uint32_t>(lines), 1},
+                              EndsWithLine);
     i = 0;
   }
   // The last statement may do without its semicolon.
@@ -308,12 +276,12 @@ CompletionSchema& Shell::SchemaForCompletion() {
 }
 
 bool Shell::RunInput(const std::string& input) {
-  if (IsShellCommand(input)) return Run({input, {}}, "");
-  const cql::Script script = cql::SplitScript(input);
+  const cql::Script script = cql::SplitScript(input, {}, EndsWithLine);
   for (const cql::ScriptStatement& statement : script.statements) {
     if (!Run(statement, "")) return false;
+    if (exit_) return true;
   }
-  return true;
+  return script.tail.text.empty() || Run(script.tail, "");
 }
 
 void Shell::Interact() {

@@ -10,6 +10,7 @@
 #include "absl/time/clock.h"
 #include "base/uuid.h"
 #include "cli/consistency.h"
+#include "cli/home_path.h"
 #include "cli/interrupt.h"
 #include "cli/load/copy.h"
 #include "cli/shell/help.h"
@@ -123,7 +124,7 @@ bool Shell::Source(const Words& words) {
   }
   ++source_depth_;
   const std::string_view outer_rest = std::exchange(script_rest_, {});
-  const bool ok = RunFile(words[1].text);
+  const bool ok = RunFile(ExpandHome(words[1].text));
   script_rest_ = outer_rest;
   --source_depth_;
   return ok;
@@ -142,7 +143,7 @@ bool Shell::Capture(const Words& words) {
   }
   if (words[1].kind != ShellWord::Kind::kString) return Fail("expected CAPTURE ['file' | OFF]");
   if (capture_.is_open()) return Fail("output is captured already; CAPTURE OFF ends that");
-  capture_.open(words[1].text, std::ios::app | std::ios::binary);
+  capture_.open(ExpandHome(words[1].text), std::ios::app | std::ios::binary);
   if (!capture_) {
     const std::string reason = CannotOpen("write", words[1].text);
     capture_.close();
@@ -179,6 +180,7 @@ bool Shell::Show(const Words& words) {
 bool Shell::Copy(const Words& words) {
   absl::StatusOr<CopyCommand> command = ParseCopy(words);
   if (!command.ok()) return Fail(std::string(command.status().message()));
+  if (command->file) command->file = ExpandHome(*command->file);
   if (command->table.keyspace.empty()) command->table.keyspace = options_.keyspace;
   if (command->table.keyspace.empty()) {
     return Fail(absl::StrCat("COPY: no keyspace is chosen: say keyspace.", command->table.table,

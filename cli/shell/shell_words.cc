@@ -19,6 +19,12 @@ std::string Upper(std::string_view text) {
   return out;
 }
 
+// In upper case, and cut behind the length of the longest keyword.
+std::string FirstWord(std::string_view text) {
+  text = text.substr(0, 16);
+  return Upper(text.substr(0, text.find_first_of(" \t\r\n")));
+}
+
 // Goes over the words of a COPY.
 class CopyParser {
  public:
@@ -179,6 +185,25 @@ bool IsShellCommand(std::string_view text) {
   const std::string word = Upper(text.substr(start, end - start));
   const std::vector<std::string>& names = ShellCommandNames();
   return std::find(names.begin(), names.end(), word) != names.end();
+}
+
+bool BeginsStatement(std::string_view text) {
+  constexpr std::string_view kFirstWords[] = {"ALTER",    "BEGIN",  "CREATE", "DELETE",   "DESC",
+                                              "DESCRIBE", "DROP",   "GRANT",  "INSERT",   "LIST",
+                                              "REVOKE",   "SELECT", "UPDATE", "TRUNCATE", "USE"};
+  const std::string word = FirstWord(text);
+  return std::ranges::count(kFirstWords, word) > 0 ||
+         std::ranges::count(ShellCommandNames(), word) > 0;
+}
+
+bool IsDescribe(std::string_view text) {
+  const std::string word = FirstWord(text);
+  return word == "DESCRIBE" || word == "DESC";
+}
+
+bool EndsWithLine(std::string_view statement, std::string_view next) {
+  if (IsDescribe(statement)) return BeginsStatement(next);
+  return IsShellCommand(statement) && !Upper(statement.substr(0, 4)).starts_with("COPY");
 }
 
 absl::StatusOr<CopyCommand> ParseCopy(const std::vector<ShellWord>& words) {

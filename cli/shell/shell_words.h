@@ -25,6 +25,11 @@ absl::StatusOr<std::vector<ShellWord>> SplitShellWords(std::string_view text);
 
 // Whether a text begins with a command of the shell rather than with a CQL statement.
 bool IsShellCommand(std::string_view text);
+// Whether its first word, up to a blank, is that of a statement or a command.
+bool BeginsStatement(std::string_view text);
+bool IsDescribe(std::string_view text);
+// For cql::SplitScript. As in cqlsh, DESCRIBE and all commands but COPY need no semicolon. A DESCRIBE can still go on in the next line.
+bool EndsWithLine(std::string_view statement, std::string_view next);
 // The names of all commands, in order.
 const std::vector<std::string>& ShellCommandNames();
 

@@ -21,15 +21,39 @@ bool IsNameLetter(char c) {
   return absl::ascii_isalnum(static_cast<unsigned char>(c)) != 0 || c == '_' || c == '.';
 }
 
+bool HoldsText(const DataType& type) {
+  return type.id() == TypeId::kText || type.id() == TypeId::kAscii;
+}
+
+// Whether Python writes `name(...)` around a value of the type. A text can have any other word before a bracket.
+bool IsConstructor(std::string_view name, const DataType& type) {
+  if (HoldsText(type)) return name == "np.str_";
+  constexpr std::string_view kBuiltIn[] = {"array", "dict", "frozenset", "list", "set", "tuple"};
+  return std::ranges::count(kBuiltIn, name) > 0 || name.find('.') != name.npos ||
+         absl::ascii_isupper(static_cast<unsigned char>(name.front()));
+}
+
+// The forms that are tried after a literal has failed as CQL.
+struct Leniency {
+  bool escapes = false;        // A backslash in single quotes is as in Python's.
+  bool lone_brackets = false;  // Brackets in a text without quotes are letters like others.
+};
+
+// Where an element stands.
+struct Slot {
+  char close = '\0';  // the bracket that ends its container
+  bool is_key = false;
+  bool is_after_colon = false;
+};
+
 // A recursive descent; the type bounds its depth.
 class LiteralParser {
  public:
-  // With `escapes` a backslash in single quotes is as in Python's.
-  LiteralParser(std::string_view text, bool escapes, const SimpleParser& parse_simple)
-      : text_(text), rest_(text), escapes_(escapes), parse_simple_(parse_simple) {}
+  LiteralParser(std::string_view text, Leniency leniency, const LiteralOptions& options)
+      : text_(text), rest_(text), leniency_(leniency), options_(options) {}
 
   absl::StatusOr<std::string> ParseAll(const DataType& type) {
-    THOLOS_ASSIGN_OR_RETURN(std::string bytes, Parse(type));
+    THOLOS_ASSIGN_OR_RETURN(std::string bytes, Parse(type, {}));
     SkipBlanks();
     if (!rest_.empty()) return Expected("nothing more");
     return bytes;
@@ -41,6 +65,8 @@ class LiteralParser {
                                                    text_.size() - rest_.size() + 1, " of ",
                                                    Shown(text_)));
   }
+
+  void Guess(std::string_view guess) const { AddGuess(guess, options_.guesses); }
 
   void SkipBlanks() {
     while (!rest_.empty() && IsBlank(rest_.front())) rest_.remove_prefix(1);
@@ -59,24 +85,27 @@ class LiteralParser {
   }
 
   // "UUID(", "frozenset(": what Python writes around a value.
-  bool TakeCall() {
+  bool TakeCall(const DataType& type) {
     SkipBlanks();
     const auto end =
         static_cast<size_t>(std::ranges::find_if_not(rest_, IsNameLetter) - rest_.begin());
-    if (end == 0 || !rest_.substr(end).starts_with('(')) return false;
+    if (end == 0 || !rest_.substr(end).starts_with('(') ||
+        !IsConstructor(rest_.substr(0, end), type))
+      return false;
+    if (HoldsText(type)) Guess("np.str_(...) around a text is removed; cqlsh would keep it");
     rest_.remove_prefix(end + 1);
     return true;
   }
 
-  absl::StatusOr<std::string> Parse(const DataType& type) {
-    if (!TakeCall()) return ParseValue(type);
+  absl::StatusOr<std::string> Parse(const DataType& type, Slot slot) {
+    if (!TakeCall(type)) return ParseValue(type, slot);
     if (type.id() == TypeId::kSet && Take(')')) return EncodeSet(type, {});
-    THOLOS_ASSIGN_OR_RETURN(std::string bytes, ParseValue(type));
+    THOLOS_ASSIGN_OR_RETURN(std::string bytes, ParseValue(type, {.close = ')'}));
     THOLOS_RETURN_IF_ERROR(Require(')'));
     return bytes;
   }
 
-  absl::StatusOr<std::string> ParseValue(const DataType& type) {
+  absl::StatusOr<std::string> ParseValue(const DataType& type, Slot slot) {
     switch (type.id()) {
       case TypeId::kList:
       case TypeId::kVector:
@@ -92,37 +121,77 @@ class LiteralParser {
       case TypeId::kUdt:
         return ParseUdt(type);
       default:
-        return ParseSimple(type);
+        return ParseSimple(type, slot);
     }
   }
 
   // 'it''s', or all up to what ends an element.
-  absl::StatusOr<std::string> ParseSimple(const DataType& type) {
+  absl::StatusOr<std::string> ParseSimple(const DataType& type, Slot slot) {
     SkipBlanks();
     if (rest_.starts_with('\'') || rest_.starts_with('"')) {
+      if (rest_.front() == '"' && HoldsText(type))
+        Guess("double quotes around an element are removed, as in JSON; cqlsh would keep them");
       THOLOS_ASSIGN_OR_RETURN(const std::string text, TakeString());
-      return parse_simple_(type, text);
+      return options_.parse_simple(type, text);
     }
-    const std::string_view before = rest_;
-    if (TakeNull()) {
-      rest_ = before;
-      return Expected(base::StrCat("a value of ", type.name(), ", not null"));
+    if (NullSize(slot) > 0) return Expected(base::StrCat("a value of ", type.name(), ", not null"));
+    std::string_view word = BareWord(type);
+    if (HoldsText(type)) {
+      THOLOS_ASSIGN_OR_RETURN(word, BareText(slot));
     }
-    std::string_view word = rest_.substr(0, rest_.find_first_of(",()[]{}'\""));
-    // Times and addresses without quotes have colons themselves; nothing else has.
-    const bool colons =
-        type.id() == TypeId::kTime || type.id() == TypeId::kTimestamp || type.id() == TypeId::kInet;
-    if (!colons) word = word.substr(0, word.find(':'));
     while (!word.empty() && IsBlank(word.back())) word.remove_suffix(1);
     if (word.empty()) return Expected(base::StrCat("a value of ", type.name()));
-    absl::StatusOr<std::string> bytes = parse_simple_(type, word);
+    absl::StatusOr<std::string> bytes = options_.parse_simple(type, word);
     if (bytes.ok()) rest_.remove_prefix(word.size());
     return bytes;
   }
 
+  std::string_view BareWord(const DataType& type) const {
+    // Times and addresses without quotes have colons themselves; nothing else has.
+    const bool colons =
+        type.id() == TypeId::kTime || type.id() == TypeId::kTimestamp || type.id() == TypeId::kInet;
+    return rest_.substr(0, rest_.find_first_of(colons ? ",()[]{}'\"" : ",()[]{}'\":"));
+  }
+
+  // A key ends at the first colon that has a blank, a quote or a bracket after it, or else at the first colon. That keeps
+  // {https://example.org: 1} whole.
+  absl::StatusOr<std::string_view> BareText(Slot slot) const {
+    constexpr size_t kNone = std::string_view::npos;
+    size_t first_colon = kNone;
+    size_t depth = 0;
+    size_t end = 0;
+    bool is_key_end = false;
+    for (; end < rest_.size(); ++end) {
+      const char c = rest_[end];
+      if (depth == 0 && (c == ',' || c == slot.close)) break;
+      if (depth == 0 && c == ':') {
+        is_key_end = slot.is_key && rest_.substr(end + 1, 1).find_first_of(" \t\r\n'\"([{") == 0;
+        if (is_key_end) break;
+        first_colon = std::min(first_colon, end);
+      }
+      if (leniency_.lone_brackets) continue;
+      if (c == '(' || c == '[' || c == '{') ++depth;
+      if (c != ')' && c != ']' && c != '}') continue;
+      if (depth-- == 0) return Expected("quotes around a text with a bracket that has no partner");
+    }
+    if (end == rest_.size() && depth > 0)
+      return Expected("quotes around a text with a bracket that has no partner");
+    if (slot.is_key && !is_key_end) end = std::min(end, first_colon);
+    const std::string_view text = rest_.substr(0, end);
+    if (first_colon < end && (slot.is_key || slot.is_after_colon))
+      Guess(
+          "a colon inside a key or a value without quotes is part of the text; cqlsh would cut the "
+          "text there");
+    if (std::ranges::count(text, '\'') % 2 == 1)
+      Guess(
+          "an apostrophe in a text without quotes is a letter; cqlsh would join the text with the "
+          "next one");
+    return text;
+  }
+
   // 'it''s', or "it's" with the escapes of JSON and Python.
   absl::StatusOr<std::string> TakeString() {
-    if (rest_.front() == '\'' && !escapes_) return TakeQuoted('\'');
+    if (rest_.front() == '\'' && !leniency_.escapes) return TakeQuoted('\'');
     const char quote = rest_.front();
     for (size_t i = 1; i < rest_.size(); ++i) {
       if (rest_[i] == '\\') {
@@ -153,25 +222,35 @@ class LiteralParser {
     return Expected("a closing quote");
   }
 
+  // The size of `word`, if it is the whole next element; otherwise 0.
+  size_t SizeIfWhole(std::string_view word, Slot slot) const {
+    if (!rest_.starts_with(word)) return 0;
+    const size_t next = rest_.find_first_not_of(" \t\r\n", word.size());
+    return next == rest_.npos || rest_[next] == ',' || rest_[next] == slot.close ? word.size() : 0;
+  }
+
   // "null", or "None".
-  bool TakeNull() {
-    SkipBlanks();
-    if (!absl::StartsWithIgnoreCase(base::ToAbsl(rest_), "null") && !rest_.starts_with("None")) {
-      return false;
-    }
-    const std::string_view after = rest_.substr(4);
-    if (!after.empty() && after.find_first_of(",)]} \t\r\n") != 0) return false;
-    rest_ = after;
-    return true;
+  size_t NullSize(Slot slot) const {
+    const bool is_cql = absl::StartsWithIgnoreCase(base::ToAbsl(rest_), "null");
+    return SizeIfWhole(is_cql ? rest_.substr(0, 4) : "None", slot);
   }
 
   // A field of a tuple or UDT is also null if nothing at all is written for it.
-  absl::StatusOr<Value> ParseField(const DataType& type) {
-    if (TakeNull() || rest_.starts_with(',') || rest_.starts_with('}') || rest_.starts_with(')')) {
-      return Value();
+  absl::StatusOr<Value> ParseField(const DataType& type, Slot slot) {
+    SkipBlanks();
+    const size_t of_option = SizeIfWhole(options_.null, slot);
+    const size_t size = std::max(of_option, NullSize(slot));
+    if (size == 0 && !rest_.starts_with(',') && !rest_.starts_with(slot.close)) {
+      THOLOS_ASSIGN_OR_RETURN(std::string bytes, Parse(type, slot));
+      return Value(std::move(bytes));
     }
-    THOLOS_ASSIGN_OR_RETURN(std::string bytes, Parse(type));
-    return Value(std::move(bytes));
+    // cqlsh has one word for null, and only in user-defined types.
+    if (HoldsText(type) && !(slot.is_after_colon && rest_.substr(0, size) == options_.null))
+      Guess(
+          "a field that is empty, null or None without quotes is null; cqlsh would store that as a "
+          "text");
+    rest_.remove_prefix(size);
+    return Value();
   }
 
   absl::StatusOr<std::string> ParseSequence(const DataType& type, char open, char close) {
@@ -179,7 +258,7 @@ class LiteralParser {
     std::vector<std::string> elements;
     if (!Take(close)) {
       do {
-        THOLOS_ASSIGN_OR_RETURN(std::string element, Parse(type.arguments()[0]));
+        THOLOS_ASSIGN_OR_RETURN(std::string element, Parse(type.arguments()[0], {.close = close}));
         elements.push_back(std::move(element));
       } while (Take(','));
       THOLOS_RETURN_IF_ERROR(Require(close));
@@ -197,9 +276,10 @@ class LiteralParser {
   // Keys are strings in JSON, so one that is a collection or a tuple has its literal in a string.
   absl::StatusOr<std::string> ParseKey(const DataType& type) {
     SkipBlanks();
-    if (type.is_simple() || !rest_.starts_with('"')) return Parse(type);
+    if (type.is_simple() || !rest_.starts_with('"'))
+      return Parse(type, {.close = '}', .is_key = true});
     THOLOS_ASSIGN_OR_RETURN(const std::string literal, TakeString());
-    return LiteralParser(literal, escapes_, parse_simple_).ParseAll(type);
+    return LiteralParser(literal, leniency_, options_).ParseAll(type);
   }
 
   absl::StatusOr<std::string> ParseMap(const DataType& type) {
@@ -209,7 +289,8 @@ class LiteralParser {
       do {
         THOLOS_ASSIGN_OR_RETURN(std::string key, ParseKey(type.arguments()[0]));
         THOLOS_RETURN_IF_ERROR(Require(':'));
-        THOLOS_ASSIGN_OR_RETURN(std::string value, Parse(type.arguments()[1]));
+        THOLOS_ASSIGN_OR_RETURN(std::string value,
+                                Parse(type.arguments()[1], {.close = '}', .is_after_colon = true}));
         entries.emplace_back(std::move(key), std::move(value));
       } while (Take(','));
       THOLOS_RETURN_IF_ERROR(Require('}'));
@@ -226,7 +307,8 @@ class LiteralParser {
     do {
       if (!fields.empty() && Take(close)) return EncodeTuple(fields);  // (1,)
       if (fields.size() == type.arguments().size()) return Expected("no further field");
-      THOLOS_ASSIGN_OR_RETURN(Value field, ParseField(type.arguments()[fields.size()]));
+      THOLOS_ASSIGN_OR_RETURN(Value field,
+                              ParseField(type.arguments()[fields.size()], {.close = close}));
       fields.push_back(std::move(field));
     } while (Take(','));
     THOLOS_RETURN_IF_ERROR(Require(close));
@@ -272,7 +354,8 @@ class LiteralParser {
       do {
         THOLOS_ASSIGN_OR_RETURN(const size_t field, TakeField(type));
         THOLOS_RETURN_IF_ERROR(Require(':'));
-        THOLOS_ASSIGN_OR_RETURN(fields[field], ParseField(type.arguments()[field]));
+        THOLOS_ASSIGN_OR_RETURN(fields[field], ParseField(type.arguments()[field],
+                                                          {.close = '}', .is_after_colon = true}));
       } while (Take(','));
       THOLOS_RETURN_IF_ERROR(Require('}'));
     }
@@ -281,8 +364,8 @@ class LiteralParser {
 
   const std::string_view text_;
   std::string_view rest_;
-  const bool escapes_;
-  const SimpleParser& parse_simple_;
+  const Leniency leniency_;
+  const LiteralOptions& options_;
 };
 
 // a:1:@, from Cassandra 2.
@@ -312,6 +395,26 @@ absl::StatusOr<std::string> ParseOldTuple(const DataType& type, std::string_view
   return absl::InvalidArgumentError(base::StrCat("expected ", type.arguments().size(),
                                                  " fields of ", type.name(),
                                                  " as (a, b) or a:b, not ", Shown(text)));
+}
+
+// The guesses of a reading that fails do not count.
+absl::StatusOr<std::string> TryLiteral(const DataType& type, std::string_view text,
+                                       Leniency leniency, const LiteralOptions& options) {
+  const size_t guesses = options.guesses == nullptr ? 0 : options.guesses->size();
+  absl::StatusOr<std::string> bytes = LiteralParser(text, leniency, options).ParseAll(type);
+  if (options.guesses == nullptr) return bytes;
+  if (!bytes.ok()) {
+    options.guesses->resize(guesses);
+  } else if (leniency.escapes) {
+    AddGuess("backslashes in an element are read as Python's escapes; cqlsh would keep them",
+             options.guesses);
+  } else if (leniency.lone_brackets) {
+    AddGuess(
+        "a text has a bracket without its partner, so every comma ends an element; cqlsh would "
+        "join some",
+        options.guesses);
+  }
+  return bytes;
 }
 
 std::string FormatPart(const ElementReader& in) {
@@ -350,16 +453,29 @@ std::string FormatLiteral(const DataType& type, std::string_view bytes) {
 }
 
 absl::StatusOr<std::string> ParseLiteral(const DataType& type, std::string_view text) {
-  return ParseLiteral(type, text, &DataType::FromText);
+  return ParseLiteral(type, text, SimpleParser(&DataType::FromText));
 }
 
 absl::StatusOr<std::string> ParseLiteral(const DataType& type, std::string_view text,
                                          const SimpleParser& parse_simple) {
-  absl::StatusOr<std::string> bytes = LiteralParser(text, false, parse_simple).ParseAll(type);
+  return ParseLiteral(type, text, LiteralOptions{.parse_simple = parse_simple});
+}
+
+void AddGuess(std::string_view guess, Guesses* guesses) {
+  if (guesses != nullptr && std::ranges::count(*guesses, guess) == 0) guesses->push_back(guess);
+}
+
+absl::StatusOr<std::string> ParseLiteral(const DataType& type, std::string_view text,
+                                         const LiteralOptions& options) {
+  absl::StatusOr<std::string> bytes = TryLiteral(type, text, {}, options);
   if (bytes.ok()) return bytes;
   if (text.find("\\'") != std::string_view::npos) {
-    absl::StatusOr<std::string> escaped = LiteralParser(text, true, parse_simple).ParseAll(type);
+    absl::StatusOr<std::string> escaped = TryLiteral(type, text, {.escapes = true}, options);
     if (escaped.ok()) return escaped;
+  }
+  if (options.guesses != nullptr) {
+    absl::StatusOr<std::string> flat = TryLiteral(type, text, {.lone_brackets = true}, options);
+    if (flat.ok()) return flat;
   }
   const bool brackets = text.find_first_of("([") == text.find_first_not_of(" \t\r\n");
   return type.id() == TypeId::kTuple && !brackets ? ParseOldTuple(type, text) : bytes;

@@ -209,6 +209,19 @@ TEST(Values, AsOtherProgramsWriteThem) {
       {"frozen<address>", R"({"street": "a", "No": null})", "{street: 'a', \"No\": null}"},
       {"frozen<address>", "{'street': 'a'}", "{street: 'a'}"},
       {"frozen<address>", "{street: , No: 7}", "{street: null, \"No\": 7}"},
+      {"list<text>", "[401(k),Spanish(basic), set(), f()]",
+       "['401(k)', 'Spanish(basic)', 'set()', 'f()']"},
+      {"list<text>", "[https://a.org/b,Harbour (2019, uncut), [x]]",
+       "['https://a.org/b', 'Harbour (2019, uncut)', '[x]']"},
+      {"set<text>", R"({it's, 5" disk, null hypothesis})",
+       R"({'it''s', '5" disk', 'null hypothesis'})"},
+      {"map<text, text>", "{f(x):g(y), https://a.org: 10:30, a:'b: c'}",
+       "{'f(x)': 'g(y)', 'https://a.org': '10:30', 'a': 'b: c'}"},
+      {"tuple<text, text>", "(401(k), None of these)", "('401(k)', 'None of these')"},
+      {"frozen<address>", "{street: Elm(north) 1:2}", "{street: 'Elm(north) 1:2'}"},
+      {"list<frozen<list<text>>>", "[[a(b)], [c:d]]", "[['a(b)'], ['c:d']]"},
+      {"vector<text, 2>", "[a(b), c]", "['a(b)', 'c']"},
+      {"list<decimal>", "[Decimal('1.5'), np.float64(2.5)]", "[1.5, 2.5]"},
   };
   for (const auto& c : cases) {
     const auto bytes = T(c.type).FromText(c.text);
@@ -221,6 +234,11 @@ TEST(Values, AsOtherProgramsWriteThem) {
     std::string message;
   } refused[] = {
       {"list<text>", "[null]", "expected a value of text, not null at character 2 of \"[null]\""},
+      {"list<int>", "[sqrt(4)]",
+       "expected an integer from -2147483648 to 2147483647, not \"sqrt\""},
+      {"list<text>", "[1) a]",
+       "expected quotes around a text with a bracket that has no partner at character 2 of \"[1) "
+       "a]\""},
       {"tuple<int, text>", "5",
        "expected 2 fields of frozen<tuple<int, text>> as (a, b) or a:b, not \"5\""},
       {"tuple<int, text>", "5:a:b",
