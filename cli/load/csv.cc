@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "base/status_macros.h"
 
@@ -67,12 +68,20 @@ class Cutter {
     return CutBare(field);
   }
 
+  // As in Miller\'s or \'n\', but not in 'C:\'.
+  bool IsBeforeApostropheInWord() const {
+    const auto is_letter = [this](size_t at) {
+      const auto c = static_cast<unsigned char>(at < text_.size() ? text_[at] : ' ');
+      return c >= 0x80 || absl::ascii_isalnum(c);
+    };
+    return After() == '\'' && ((at_ > 0 && is_letter(at_ - 1)) || is_letter(at_ + 2));
+  }
   // Whether an escape takes away the meaning of what is behind it.
   bool IsEscape() const {
     if (escape_ == '\0' || text_[at_] != escape_ || at_ + 1 == text_.size()) return false;
     return After() == format_.quote || After() == escape_ ||
            format_.escape_scope == EscapeScope::kEverything ||
-           (format_.escape_scope == EscapeScope::kApostrophe && After() == '\'');
+           (format_.escape_scope == EscapeScope::kApostrophe && IsBeforeApostropheInWord());
   }
   void TakeLetter(CsvField* field) {
     if (IsEscape() && (field->quoted || !format_.escapes_only_in_quotes)) {
@@ -81,12 +90,13 @@ class Cutter {
                          (After() == '\\' || EscapeUseOf(text_.substr(at_, 4), '\0').controls);
       if (stays) field->text.push_back(escape_);
       ++at_;
+      field->escaped_apostrophe |= text_[at_] == '\'';
       field->escaped_letter |= !stays && std::string_view("nrt").find(text_[at_]) != text_.npos;
       if (text_[at_] == '\r' && After() == '\n') field->text.push_back(text_[at_++]);
     } else if (escape_ != '\0' && text_[at_] == escape_) {
       signs_->lone_escape = has_lone_escape_ = field->kept_escape = true;
       if (!field->quoted) signs_->lone_escape_unquoted = true;
-      if (After() != '\'') signs_->lone_escape_of_other = true;
+      if (!IsBeforeApostropheInWord()) signs_->lone_escape_of_other = true;
     }
     field->text.push_back(text_[at_++]);
   }

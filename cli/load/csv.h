@@ -37,9 +37,10 @@ struct CsvFormat {
 
 struct CsvField {
   std::string text;
-  bool quoted = false;          // then it is no null, whatever it says
-  bool trimmed = false;         // Blanks before or after it were removed.
-  bool kept_escape = false;     // It has an escape character that escapes nothing.
+  bool quoted = false;       // then it is no null, whatever it says
+  bool trimmed = false;      // Blanks before or after it were removed.
+  bool kept_escape = false;  // It has an escape character that escapes nothing.
+  bool escaped_apostrophe = false;
   bool escaped_letter = false;  // The escape character was removed before n, r or t.
 
   bool is_blank() const { return text.find_first_not_of(" \t") == text.npos; }
@@ -84,7 +85,7 @@ class CsvReader {
     bool lone_escape = false;    // before something else than a quote or itself
     bool doubled_quote = false;  // inside a quoted field
     bool lone_escape_unquoted = false;
-    bool lone_escape_of_other = false;  // before something else than an apostrophe
+    bool lone_escape_of_other = false;  // before something else than an apostrophe in a word
     bool crlf = false;                  // ends a record
     bool overlong_line = false;         // one was longer than kRecordBytesMax
   };

@@ -111,17 +111,22 @@ class Looker {
     });
   }
 
-  // How many fields name columns; 0 unless at least half of them do.
-  size_t NamesIn(const Record& record) const {
+  size_t CountNames(const Record& record) const {
     std::vector<std::string> written;
     for (const CsvField& field : record)
       if (!field.is_blank()) written.push_back(NameIn(field));
-    const size_t fields = written.size();
     size_t names =
         std::erase_if(written, [this](const std::string& name) { return IsSkipped(name); });
     for (const std::optional<size_t>& column : MatchNames(written, column_names_))
       names += column.has_value() ? 1 : 0;
-    return 2 * names >= fields ? names : 0;
+    return names;
+  }
+
+  // How many fields name columns; 0 unless at least half of them do.
+  size_t NamesIn(const Record& record) const {
+    const size_t names = CountNames(record);
+    const size_t blank = std::ranges::count_if(record, &CsvField::is_blank);
+    return 2 * names >= record.size() - blank ? names : 0;
   }
 
   // The record that names most columns, however it is cut; the first of equal ones. Only titles may stand
@@ -189,10 +194,18 @@ class Looker {
     // The fields that stand for columns, also for skipped ones.
     std::vector<size_t> fields;
     std::vector<std::string> names;
+    const bool has_only_captions = question_.takes_captions &&
+                                   header.record.size() == column_names_.size() &&
+                                   CountNames(header.record) == 0;
     for (size_t i = 0; i < header.record.size(); ++i) {
       std::string name = NameIn(header.record[i]);
-      if (name.empty() ? EmptyBelow(header, i) : IsSkipped(name) && FindColumn(name) == nullptr)
+      if (name.empty() && !has_only_captions) {
+        if (!EmptyBelow(header, i))
+          absl::StrAppend(&look_.notes, "field ", i + 1,
+                          " has no name in the header, and is left out\n");
         continue;
+      }
+      if (IsSkipped(name) && FindColumn(name) == nullptr) continue;
       fields.push_back(i);
       names.push_back(std::move(name));
     }

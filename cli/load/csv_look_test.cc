@@ -102,6 +102,8 @@ TEST(CsvLook, AHeaderNeedNotSpellTheColumns) {
   EXPECT_THAT(look("name,No.,Sum").columns, ElementsAre("name", "No.", "Sum"));
   EXPECT_THAT(look("No.,name").columns, ElementsAre("No.", "name"));
   EXPECT_THAT(look("loan id,Loan-Id").columns, ElementsAre("loan id", "Loan-Id"));
+  EXPECT_THAT(look("loan_id,name,").columns, ElementsAre("loan_id", "name", ""));
+  EXPECT_EQ(look("loan_id,name,").notes, "field 3 has no name in the header, and is left out\n");
   question.skipped = {"note", "amount"};
   EXPECT_THAT(look("No.,note,name,Sum").columns, ElementsAre("loan_id", "", "name", ""));
 }

@@ -67,8 +67,14 @@ class CsvRows final : public RowSource {
 
   absl::StatusOr<std::vector<data::Value>> Values() const override {
     if (record_.size() != look_.columns.size()) {
-      return absl::InvalidArgumentError(absl::StrCat(record_.size(), " fields, but there are ",
-                                                     look_.columns.size(), " columns"));
+      const auto is_before_delimiter = [](const CsvField& field) {
+        return !field.quoted && field.text.ends_with('\\');
+      };
+      const bool may_escape = options_.finds_escape && record_.size() > look_.columns.size() &&
+                              std::ranges::any_of(record_, is_before_delimiter);
+      return absl::InvalidArgumentError(absl::StrCat(
+          record_.size(), " fields, but there are ", look_.columns.size(), " columns",
+          may_escape ? "; if a backslash escapes the delimiter, give ESCAPE = '\\'" : ""));
     }
     const std::string wrong = ExplainBytes(reader().raw());
     if (!wrong.empty()) return absl::InvalidArgumentError(wrong);

@@ -18,6 +18,7 @@ struct Reading {
   EscapeUse in_fields;  // afterwards
   bool has_backslash_in_field = false;
   bool has_escaped_letter = false;
+  bool has_lone_escape_in_literal = false;  // It may be Python's, in the text of an element.
   bool contradicts_cqlsh = false;
 };
 
@@ -45,6 +46,7 @@ void AddRecord(const CsvSurveyOptions& options, const std::vector<CsvField>& rec
   for (size_t i = 0; i < record.size(); ++i) {
     const std::string& text = record[i].text;
     AddBackslashes(options.format, record[i], reading);
+    reading->has_lone_escape_in_literal |= record[i].kept_escape && !options.types[i].is_simple();
     if (text != options.format.null && !IsNullWord(text)) {
       reading->values.Add(i, options.types[i], text);
     }
@@ -114,7 +116,7 @@ absl::StatusOr<CsvSurvey> SurveyCsv(std::istream& in, const CsvSurveyOptions& op
   // An overlong line is refused in either reading.
   const bool has_refused = signs.refused > (signs.overlong_line ? 1 : 0);
   if (finds_escape && signs.lone_escape && !signs.lone_escape_of_other && !signs.doubled_quote &&
-      !has_refused) {
+      !has_refused && !escaped.has_lone_escape_in_literal) {
     survey.format.escape_scope = EscapeScope::kApostrophe;
   } else if (finds_escape && (has_refused || SpeaksForRfc4180(signs))) {
     CsvFormat rfc4180 = survey.format;

@@ -3,7 +3,8 @@
 //
 // Backslashes escape quotes and themselves (COPY TO, cqlsh, dsbulk), or are ordinary characters (RFC 4180).
 // The reading that rejects fewer lines wins. If both reject equally many, a doubled quote or a backslash
-// that escapes nothing speaks for RFC 4180. Backslashes escape apostrophes too if they stand before nothing else.
+// that escapes nothing speaks for RFC 4180. Backslashes escape apostrophes too if those are in words, in text columns,
+// and no other backslash is stray.
 //
 // The text has cqlsh's double escapes (text_escapes.h) if nothing in it contradicts them, and it has a mark
 // that Tholos's own exports lack: CRLF line ends, or a backslash outside quotes. Single escapes look like

@@ -21,6 +21,10 @@ void ReadingNotes::AddField(const CsvField& field, const data::DataType& type,
     data::AddGuess(
         "blanks beside the delimiter are removed; cqlsh would keep them, and any quotes after them",
         &guesses_);
+  if (field.escaped_apostrophe && format.escape_scope == EscapeScope::kApostrophe)
+    data::AddGuess(
+        "the backslash before an apostrophe is dropped, as in cqlsh; ESCAPE = '\"' keeps it",
+        &guesses_);
   if (field.escaped_letter)
     data::AddGuess(
         "ESCAPE makes \\n the letter n, as in cqlsh. If it stands for a line break, give "

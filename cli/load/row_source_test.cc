@@ -158,6 +158,7 @@ TEST_F(RowSourceTest, AGivenEscapeAppliesBeforeAnyCharacter) {
                    R"(ESCAPE = '\' AND NULL = '\N')"),
               ElementsAre("1|it's", "2|a,b d\ne", "3|-", "4|N"));
   EXPECT_THAT(notes_, IsEmpty());
+  EXPECT_THAT(Read(R"(1,a\,b)"), ElementsAre(HasSubstr("give ESCAPE")));
   EXPECT_THAT(Read(R"(1,a^,b\c^^)", "ESCAPE = '^'"), ElementsAre(R"(1|a,b\c^)"));
   EXPECT_THAT(Read(R"(1,a\nb\')", R"(ESCAPE = '\')"), ElementsAre("1|anb'"));
   EXPECT_THAT(notes_, HasSubstr("TEXTESCAPES = 'single'"));
@@ -167,7 +168,8 @@ TEST_F(RowSourceTest, AGivenEscapeAppliesBeforeAnyCharacter) {
 
 TEST_F(RowSourceTest, BackslashesEscapeApostrophesIfTheyStandBeforeNothingElse) {
   EXPECT_THAT(Read("1,\"Miller\\'s\"\n2,it\\'s \\\"\n"), ElementsAre("1|Miller's", "2|it's \""));
-  EXPECT_THAT(notes_, IsEmpty());
+  EXPECT_THAT(notes_, HasSubstr("before an apostrophe is dropped"));
+  EXPECT_THAT(Read(R"(1,cd 'C:\')"), ElementsAre(R"(1|cd 'C:\')"));
   EXPECT_THAT(Read("1,it\\'s\n2,C:\\dir\n"), ElementsAre(R"(1|it\'s)", R"(2|C:\dir)"));
   EXPECT_THAT(notes_, HasSubstr("a backslash is kept as a letter"));
   // A pipe shows the other backslash only after its sample.
@@ -175,6 +177,8 @@ TEST_F(RowSourceTest, BackslashesEscapeApostrophesIfTheyStandBeforeNothingElse) 
   EXPECT_THAT(ReadPipe("1,it\\'s\n" + filler + "2,C:\\dir\n"),
               ElementsAre("1|it's", R"(2|C:\dir)"));
   EXPECT_THAT(notes_, HasSubstr("first in line 302, column v"));
+  SetTypes({DataType::List(DataType(TypeId::kText), false)});
+  EXPECT_THAT(Read(R"(1,"['it\'s', 'b']")"), ElementsAre("1|['it''s', 'b']"));
 }
 
 TEST_F(RowSourceTest, AGuessThatDiffersFromCqlshIsReportedOnce) {
@@ -194,6 +198,7 @@ TEST_F(RowSourceTest, AGuessThatDiffersFromCqlshIsReportedOnce) {
       {list, "[np.str_('a')]", "['a']", "np.str_"},
       {DataType::Map(text, text, false), "{a: https://b}", "{'a': 'https://b'}", "colon"},
       {DataType::Tuple({text, text}), "(a, None)", "('a', null)", "is null"},
+      {DataType::Tuple({text, text}), "(a, )", "('a', null)", "is null"},
       {place, "{town: }", "{town: null}", ""},
       {DataType(TypeId::kBoolean), "TRUE", "true", ""},
       {DataType(TypeId::kBoolean), "yes", "true", "would store false"},
@@ -257,7 +262,7 @@ TEST_F(RowSourceTest, BlobsAndNullsOfDsbulk) {
 3,"",null
 4,0xAB,)"),
               ElementsAre("1|0xcafe00ff|{}", "2|-|{'a': 0xab}", "3|0x|-", "4|0xd31001|-"));
-  EXPECT_EQ(notes_, "blobs are read as base64\n");
+  EXPECT_THAT(notes_, HasSubstr("blobs are read as base64\n"));
   EXPECT_THAT(
       Read("1,0xAB,\n2,oops,\n3,\"\",\n4,NULL,\n"),
       ElementsAre("1|0xab|-", HasSubstr("BLOBFORMAT"), "3|-|-", HasSubstr("give NULL = 'NULL'")));

@@ -28,8 +28,9 @@ bool HoldsText(const DataType& type) {
 // Whether Python writes `name(...)` around a value of the type. A text can have any other word before a bracket.
 bool IsConstructor(std::string_view name, const DataType& type) {
   if (HoldsText(type)) return name == "np.str_";
-  constexpr std::string_view kBuiltIn[] = {"array", "dict", "frozenset", "list", "set", "tuple"};
-  return std::ranges::count(kBuiltIn, name) > 0 || name.find('.') != name.npos ||
+  const bool is_of_numpy =
+      name.starts_with("float") || name.starts_with("int") || name.starts_with("uint");
+  return !type.is_simple() || is_of_numpy || name.find('.') != name.npos ||
          absl::ascii_isupper(static_cast<unsigned char>(name.front()));
 }
 
@@ -305,8 +306,10 @@ class LiteralParser {
     if (close == ')') THOLOS_RETURN_IF_ERROR(Require('('));
     std::vector<Value> fields;
     do {
-      if (!fields.empty() && Take(close)) return EncodeTuple(fields);  // (1,)
-      if (fields.size() == type.arguments().size()) return Expected("no further field");
+      const bool is_full = fields.size() == type.arguments().size();
+      if (!fields.empty() && (is_full || rest_.starts_with(close)) && Take(close))
+        return EncodeTuple(fields);  // (1,)
+      if (is_full) return Expected("no further field");
       THOLOS_ASSIGN_OR_RETURN(Value field,
                               ParseField(type.arguments()[fields.size()], {.close = close}));
       fields.push_back(std::move(field));

@@ -221,6 +221,7 @@ TEST(Values, AsOtherProgramsWriteThem) {
       {"frozen<address>", "{street: Elm(north) 1:2}", "{street: 'Elm(north) 1:2'}"},
       {"list<frozen<list<text>>>", "[[a(b)], [c:d]]", "[['a(b)'], ['c:d']]"},
       {"vector<text, 2>", "[a(b), c]", "['a(b)', 'c']"},
+      {"vector<float, 2>", "tensor([float32(0.5), 1])", "[0.5, 1]"},
       {"list<decimal>", "[Decimal('1.5'), np.float64(2.5)]", "[1.5, 2.5]"},
   };
   for (const auto& c : cases) {

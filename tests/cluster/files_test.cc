@@ -323,7 +323,7 @@ TEST_F(FilesTest, KeepsWriteTimesTtlsStaticValuesAndNaN) {
               HasSubstr("NaN is only for float"));
   EXPECT_TRUE(Eventually(absl::Seconds(30), [this] { return Rows("t") == "1,x,2\n3,,NaN\n"; }))
       << Rows("t");
-  EXPECT_THAT(Load("t", Write("u.csv", "k,a,z\n5,a,b\n")).output, HasSubstr("SKIPCOLS = 'z'"));
+  EXPECT_THAT(Load("t", Write("u.csv", "k,a,b,z\n5,a,1,b\n")).output, HasSubstr("SKIPCOLS = 'z'"));
   std::string rows = "p,c,s\n";
   for (int c = 0; c < 2000; ++c)
     absl::StrAppend(&rows, c % 20, ",", c, c == 1999 ? ",last\n" : ",usual\n");
