@@ -9,17 +9,6 @@
 namespace tholos::cql {
 namespace {
 
-// Whether unquoted `name` would read back as another name, or as no name at all.
-bool NeedsQuotes(std::string_view name) {
-  if (name.empty() || !absl::ascii_islower(name[0])) return true;
-  const bool plain = std::ranges::all_of(
-      name, [](char c) { return absl::ascii_islower(c) || absl::ascii_isdigit(c) || c == '_'; });
-  if (!plain) return true;
-  const Keyword keyword = FindKeyword(name);
-  return IsReserved(keyword) || keyword == Keyword::kAs || keyword == Keyword::kDistinct ||
-         keyword == Keyword::kJson;
-}
-
 // The order of a java.util.HashMap whose keys are byte buffers.
 std::vector<FieldEntry> InJavaOrder(std::vector<FieldEntry> fields) {
   size_t buckets = 16;
@@ -692,15 +681,6 @@ std::string ColumnNameOf(const Term& selector) {
 }
 std::string ColumnNameOf(const PathStep& step) {
   return PrintOne(step, Printer::Style::kColumnName);
-}
-
-std::string QuoteName(std::string_view name) {
-  if (!NeedsQuotes(name)) return std::string(name);
-  return Concat({"\"", DoubleQuotes(name, '"'), "\""});
-}
-
-std::string QuoteString(std::string_view text) {
-  return Concat({"'", DoubleQuotes(text, '\''), "'"});
 }
 
 }  // namespace tholos::cql

@@ -18,7 +18,7 @@ std::string Error(std::string_view text, const ParseOptions& options = {}) {
   if (parsed.ok()) return "parsed: " + ToCql(parsed->statement);
   const bool refused =
       std::string_view(parsed.status().message().data(), parsed.status().message().size())
-          .ends_with(" is not supported yet");
+          .find(" is not supported yet") != std::string_view::npos;
   // See TokenCursor::Contradicts.
   if (parsed.status().code() != absl::StatusCode::kFailedPrecondition) {
     EXPECT_EQ(parsed.status().code(),

@@ -1,8 +1,12 @@
 #include "cql/text.h"
 
+#include <algorithm>
 #include <cstdint>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/str_format.h"
+#include "cql/ast.h"
+#include "cql/keywords.h"
 
 namespace tholos::cql {
 
@@ -54,6 +58,30 @@ std::string Abbreviate(std::string_view text, size_t bytes_max) {
   }
   if (end < text.size()) result.append("...");
   return result;
+}
+
+namespace {
+
+// Whether unquoted `name` would read back as another name, or as no name at all.
+bool NeedsQuotes(std::string_view name) {
+  if (name.empty() || !absl::ascii_islower(name[0])) return true;
+  const bool plain = std::ranges::all_of(
+      name, [](char c) { return absl::ascii_islower(c) || absl::ascii_isdigit(c) || c == '_'; });
+  if (!plain) return true;
+  const Keyword keyword = FindKeyword(name);
+  return IsReserved(keyword) || keyword == Keyword::kAs || keyword == Keyword::kDistinct ||
+         keyword == Keyword::kJson;
+}
+
+}  // namespace
+
+std::string QuoteName(std::string_view name) {
+  if (!NeedsQuotes(name)) return std::string(name);
+  return Concat({"\"", DoubleQuotes(name, '"'), "\""});
+}
+
+std::string QuoteString(std::string_view text) {
+  return Concat({"'", DoubleQuotes(text, '\''), "'"});
 }
 
 }  // namespace tholos::cql

@@ -63,6 +63,7 @@ const std::vector<Case>& Cases() {
       {"CREATE TYPE ks.n (a int)", {{kCreate, kTables}}},
       {"ALTER TYPE ks.y ADD n int", {{kAlter, kTables}}},
       {"DROP TYPE ks.y", {{kDrop, kTables}}},
+      {"DROP FUNCTION IF EXISTS ks.f", {}},
       {"CREATE ROLE n", {{kCreate, "ALL ROLES"}}},
       {"ALTER ROLE r WITH LOGIN = true", {{kAlter, "ROLE r"}}},
       {"DROP ROLE r", {{kDrop, "ROLE r"}}},

@@ -18,19 +18,19 @@ DROP INDEX i;
 CREATE FUNCTION f (a int) RETURNS NULL ON NULL INPUT RETURNS int LANGUAGE java AS 'return a;';
 -- error invalid: line 1:1 CREATE FUNCTION is not supported yet. To count or sum by a column, use GROUP BY: SELECT c, count(*), sum(v) FROM t GROUP BY c ALLOW FILTERING
 CREATE OR REPLACE FUNCTION f (a int) CALLED ON NULL INPUT RETURNS int LANGUAGE java AS $$ return a; $$;
--- error invalid: line 1:1 CREATE OR REPLACE FUNCTION is not supported yet
+-- error invalid: line 1:1 CREATE OR REPLACE FUNCTION is not supported yet. To count or sum by a column, use GROUP BY: SELECT c, count(*), sum(v) FROM t GROUP BY c ALLOW FILTERING
 DROP FUNCTION f;
--- error invalid: line 1:1 DROP FUNCTION is not supported yet
+-- error invalid: line 1:15 function f does not exist
 CREATE AGGREGATE a (int) SFUNC f STYPE int;
--- error invalid: line 1:1 CREATE AGGREGATE is not supported yet
+-- error invalid: line 1:1 CREATE AGGREGATE is not supported yet. To count or sum by a column, use GROUP BY: SELECT c, count(*), sum(v) FROM t GROUP BY c ALLOW FILTERING
 CREATE OR REPLACE AGGREGATE a (int) SFUNC f STYPE int INITCOND 0;
--- error invalid: line 1:1 CREATE OR REPLACE AGGREGATE is not supported yet
+-- error invalid: line 1:1 CREATE OR REPLACE AGGREGATE is not supported yet. To count or sum by a column, use GROUP BY: SELECT c, count(*), sum(v) FROM t GROUP BY c ALLOW FILTERING
 DROP AGGREGATE a;
--- error invalid: line 1:1 DROP AGGREGATE is not supported yet
+-- error invalid: line 1:16 aggregate a does not exist
 CREATE TRIGGER x ON t USING 'y';
 -- error invalid: line 1:1 CREATE TRIGGER is not supported yet
 DROP TRIGGER x ON t;
--- error invalid: line 1:1 DROP TRIGGER is not supported yet
+-- error invalid: line 1:14 trigger x does not exist
 GRANT EXECUTE ON FUNCTION f(int) TO r;
 -- error invalid: line 1:18 permissions on a FUNCTION is not supported yet
 CREATE TABLE x (k int PRIMARY KEY, v int MASKED WITH DEFAULT);

@@ -92,7 +92,11 @@ SELECT a, b, v FROM o WHERE k = 1 ORDER BY k;
 SELECT a, b, v FROM o WHERE k = 1 ORDER BY nope;
 -- error invalid: line 1:44 Undefined column name nope in table ks.o
 SELECT a, b, v FROM o WHERE k = 1 ORDER BY a, a;
--- error invalid: line 1:47 Order by currently only supports the ordering of columns following their declared order in the PRIMARY KEY
+-- a | b | v
+-- 1 | 2 | 'b'
+-- 1 | 1 | 'a'
+-- 2 | 2 | 'd'
+-- 2 | 1 | 'c'
 SELECT a, b, v FROM o WHERE k = 1 ORDER BY a, c;
 -- error invalid: line 1:47 Order by currently only supports the ordering of columns following their declared order in the PRIMARY KEY
 SELECT k, a, b, v FROM o WHERE k = 1 AND a = 1 ORDER BY b DESC;

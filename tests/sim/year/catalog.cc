@@ -23,6 +23,7 @@ constexpr CatalogStep kSchemaSteps[] = {
     {"CREATE TYPE k#_.pair (one int)", "DESCRIBE KEYSPACE k#_", "one int", true},
     {"ALTER TYPE k#_.pair ADD two int", "DESCRIBE KEYSPACE k#_", "two int", true},
     {"DROP TYPE k#_.pair", "DESCRIBE KEYSPACE k#_", "one int", false},
+    {"DROP FUNCTION IF EXISTS k#_.f", "DESCRIBE KEYSPACES", "k#_", true},
     {"USE k#_", "DESCRIBE KEYSPACES", "k#_", true},
     {"DROP KEYSPACE k#_", "DESCRIBE KEYSPACES", "k#_", false},
     {"ALTER TABLE y.ledger ADD extra#_ int", "DESCRIBE KEYSPACE y", "extra#_ int", true},
