@@ -1,5 +1,6 @@
 // RunExecute and RunBatch of call_context.h.
-#include <set>
+#include <map>
+#include <optional>
 #include <utility>
 
 #include "base/status_macros.h"
@@ -31,19 +32,23 @@ bool IsUnpreparedError(const absl::Status& status) {
   return error.has_value() && error->kind == base::RequestErrorKind::kUnprepared;
 }
 
+// Returns the id to execute. That of the request may be from before a column got another type: it
+// is then replaced if parameters_id shows that the values have today's types, and else kept, so that
+// the execution ends with kUnprepared.
 template <typename Statement>
-base::Task<absl::Status> PrepareTextOf(CallContext& context, const Statement& statement,
-                                       const std::string& keyspace) {
+base::Task<absl::StatusOr<cql::PreparedId>> PrepareTextOf(CallContext& context,
+                                                          const Statement& statement,
+                                                          const std::string& keyspace) {
   THOLOS_CO_ASSIGN_OR_RETURN(
       const auto info,
       co_await context.queries().Prepare(statement.prepared_text(), {.keyspace = keyspace}));
-  if (info.id == statement.prepared_id()) co_return absl::OkStatus();
-  // The id may be from before a column got another type. The execution then ends with kUnprepared.
+  if (info.id == statement.prepared_id()) co_return info.id;
   const auto history = context.node().cluster()->transition().type_history;
-  if (history != nullptr && statement.parameters_id() != 0) co_return absl::OkStatus();
-  for (const cql::ResultColumn& parameter : info.parameters)
+  for (const cql::ResultColumn& parameter : info.parameters) {
     if (history != nullptr && history->Has({parameter.keyspace, parameter.table}))
-      co_return absl::OkStatus();
+      co_return statement.parameters_id() == info.parameters_id ? info.id : statement.prepared_id();
+  }
+  if (history != nullptr && statement.parameters_id() != 0) co_return statement.prepared_id();
   co_return base::InvalidRequest(
       "prepared_text and keyspace are not those from which prepared_id was made");
 }
@@ -76,6 +81,7 @@ base::Task<absl::StatusOr<cql::QueryResult>> RunExecute(
       co_await context.line().Await(static_cast<int64_t>(request.ByteSizeLong()), deadline);
   if (!turn) co_return NoTurn();
   bool may_prepare = !request.prepared_text().empty();
+  std::optional<cql::PreparedId> id_of_text;
   for (uint32_t page_size = 0;;) {
     THOLOS_CO_ASSIGN_OR_RETURN(cql::QueryOptions options, ToQueryOptions(request));
     if (!request.has_prepared_id() && !request.has_query())
@@ -86,10 +92,12 @@ base::Task<absl::StatusOr<cql::QueryResult>> RunExecute(
     auto execution =
         request.has_query()
             ? context.queries().Execute(request.query(), std::move(options))
-            : context.queries().ExecutePrepared(request.prepared_id(), std::move(options));
+            : context.queries().ExecutePrepared(id_of_text ? *id_of_text : request.prepared_id(),
+                                                std::move(options));
     auto result = co_await std::move(execution);
     if (std::exchange(may_prepare, false) && IsUnpreparedError(result.status())) {
-      THOLOS_CO_RETURN_IF_ERROR(co_await PrepareTextOf(context, request, request.keyspace()));
+      THOLOS_CO_ASSIGN_OR_RETURN(id_of_text,
+                                 co_await PrepareTextOf(context, request, request.keyspace()));
       continue;
     }
     page_size = result.ok() && page_size == 0 ? FittingPageSize(*result, request.row_format()) : 0;
@@ -106,16 +114,29 @@ base::Task<absl::StatusOr<cql::QueryResult>> RunBatch(CallContext& context,
   const auto turn =
       co_await context.line().Await(static_cast<int64_t>(request.ByteSizeLong()), deadline);
   if (!turn) co_return NoTurn();
-  for (std::set<std::string_view> prepared;;) {
+  // By prepared_id and parameters_id of the request.
+  std::map<std::pair<std::string_view, uint64_t>, cql::PreparedId> prepared;
+  const auto key_of = [](const v1::BatchStatement& statement) {
+    return std::pair<std::string_view, uint64_t>(statement.prepared_id(),
+                                                 statement.parameters_id());
+  };
+  for (;;) {
     THOLOS_CO_ASSIGN_OR_RETURN(Batch batch, ToBatch(request));
+    for (int i = 0; !prepared.empty() && i < request.statements_size(); ++i) {
+      const auto found = prepared.find(key_of(request.statements(i)));
+      if (found != prepared.end() && request.statements(i).has_prepared_id())
+        batch.items[i].statement.emplace<1>(found->second);
+    }
     SetCaller(deadline, caller, admission, &batch.options);
     auto result = co_await context.queries().ExecuteBatch(batch.type, std::move(batch.items),
                                                           std::move(batch.options));
     if (result.ok()) admission.AddAnswer(*result);
     if (!prepared.empty() || !IsUnpreparedError(result.status())) co_return result;
     for (const v1::BatchStatement& statement : request.statements()) {
-      if (!statement.prepared_text().empty() && prepared.insert(statement.prepared_id()).second)
-        THOLOS_CO_RETURN_IF_ERROR(co_await PrepareTextOf(context, statement, request.keyspace()));
+      if (statement.prepared_text().empty() || prepared.contains(key_of(statement))) continue;
+      THOLOS_CO_ASSIGN_OR_RETURN(cql::PreparedId id,
+                                 co_await PrepareTextOf(context, statement, request.keyspace()));
+      prepared.emplace(key_of(statement), std::move(id));
     }
     if (prepared.empty()) co_return result;
   }

@@ -165,7 +165,7 @@ class Package(unittest.IsolatedAsyncioTestCase):
 
             def install_old_addresses():
                 source, contact = nodes._all.setdefault(old[0].address, tholos._nodes.Node(old[0].address)), nodes._contacts[0]
-                nodes._install(source, api.Topology(cluster_name="tholos", nodes=old))
+                nodes._install(source, api.Topology(cluster_name="tholos", cluster_id=nodes._cluster_id, nodes=old))
                 contact.version, contact.probe, nodes._tick, nodes._install = b"", None, tick, lambda *_: found.set()
 
             nodes._tick = install_old_addresses
