@@ -16,6 +16,7 @@ namespace {
 
 constexpr absl::Duration kIdentifyTimeout = absl::Seconds(1);
 constexpr absl::Duration kDuplicateSearchInterval = absl::Seconds(2);
+constexpr size_t kTurnsBetweenFormerChecks = 30;
 constexpr absl::Duration kRefusalKept = absl::Milliseconds(200);
 constexpr absl::Duration kIdleAdmissionKept = absl::Minutes(1);
 
@@ -269,6 +270,7 @@ base::Task<absl::Status> CopyCheck::MarkAsCopy(std::string original) {
 }
 
 base::Task<absl::Status> CopyCheck::CheckAtStart() {
+  if (RecordedAddress(self_) != deps_.transport.self()) moved_from_ = RecordedAddress(self_);
   while (true) {
     const Duplicate found = co_await FindOwnDuplicate(PeerAddresses(/*only_unreachable=*/false));
     if (found.state == Duplicate::State::kRunning) co_return co_await MarkAsCopy(found.address);
@@ -283,6 +285,18 @@ base::Task<absl::Status> CopyCheck::CheckAtStart() {
   co_return absl::OkStatus();
 }
 
+// If a whole cluster was copied while it was unreachable, each side has a complete log, and neither can tell which is the copy.
+base::Task<void> CopyCheck::WarnIfFormerProcessRuns() {
+  if (!moved_from_.has_value()) co_return;
+  const absl::StatusOr<ProcessIdentity> found = co_await Identify(*moved_from_);
+  if (!RunsAs(found, self_) || found->nonce == options_.nonce || found->is_starting) co_return;
+  deps_.log.Error("cluster",
+                  base::StrCat("another process runs as this node at its former address ",
+                               moved_from_->ToString(),
+                               ". If this node is the copy, stop it, because it has the original's "
+                               "backup schedule (docs/guides/copy-a-cluster.md)"));
+}
+
 // Members that refuse this node look unreachable to it, so a healthy cluster sends nothing here.
 base::Task<void> CopyCheck::Run(base::Event& stopping) {
   for (size_t turn = 0; !co_await stopping.WaitUntil(clock_.Now() + kDuplicateSearchInterval);
@@ -292,6 +306,7 @@ base::Task<void> CopyCheck::Run(base::Event& stopping) {
     const Duplicate found = co_await FindOwnDuplicate(std::move(peers));
     if (found.state == Duplicate::State::kRunning)
       co_return options_.on_fatal_error(co_await MarkAsCopy(found.address));
+    if ((turn + 1) % kTurnsBetweenFormerChecks == 0) co_await WarnIfFormerProcessRuns();
   }
 }
 

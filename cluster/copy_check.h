@@ -95,6 +95,7 @@ class CopyCheck {
   std::vector<base::Endpoint> PeerAddresses(bool only_unreachable) const;
   base::Task<Duplicate> AskPeer(base::Endpoint peer, absl::Duration timeout);
   base::Task<Duplicate> FindOwnDuplicate(std::vector<base::Endpoint> peers);
+  base::Task<void> WarnIfFormerProcessRuns();
   base::Task<absl::Status> MarkAsCopy(std::string original);
 
   const Options options_;
@@ -103,6 +104,7 @@ class CopyCheck {
   const ring::NodeId self_;
   base::SeldomLog warnings_;
   bool is_starting_ = true;
+  std::optional<base::Endpoint> moved_from_;  // in this start
   std::map<base::Endpoint, std::shared_ptr<Admission>> admissions_;
 };
 

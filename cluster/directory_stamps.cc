@@ -84,7 +84,7 @@ base::Task<absl::StatusOr<FoundDirectory>> InspectDirectory(base::FileSystem& fs
   FoundDirectory found{.name = name, .path = base::StrCat(root, "/", name)};
   const auto entries = co_await fs.List(found.path);
   if (absl::IsNotFound(entries.status())) co_return found;
-  THOLOS_CO_RETURN_IF_ERROR(entries.status());
+  if (!entries.ok()) co_return entries.status();
   for (const base::DirectoryEntry& entry : *entries)
     if (!entry.name.starts_with('.') && entry.name != "lost+found")
       found.entries.insert(entry.name);

@@ -109,6 +109,9 @@ TEST(LocalNode, ALostNodeMetaIsNotReplacedByAnotherId) {
   TestWorld world;
   ASSERT_TRUE(Open(world, "c", 1).ok());
   ASSERT_TRUE(world.Run(world.node().files().MakeDirectories("/data/metadata")).ok());
+  ASSERT_TRUE(
+      world.Run(base::WriteFileAtomically(world.node().files(), "/data/metadata/log", "entries"))
+          .ok());
   ASSERT_TRUE(world.Run(world.node().files().Remove("/data/node.meta")).ok());
   const absl::Status status = Open(world, "c", 2).status();
   EXPECT_EQ(status.code(), absl::StatusCode::kDataLoss);

@@ -95,12 +95,12 @@ base::Task<absl::Status> InstallConvertedLog(base::FileSystem& fs, std::string d
     for (const char* name : {"/snapshot", "/log"}) {
       auto bytes = co_await base::ReadFile(fs, source + name, 4 * raft::kSnapshotBytesMax);
       if (absl::IsNotFound(bytes.status())) continue;
-      THOLOS_CO_RETURN_IF_ERROR(bytes.status());
+      if (!bytes.ok()) co_return bytes.status();
       THOLOS_CO_RETURN_IF_ERROR(co_await base::WriteFileAtomically(
           fs, base::StrCat(directory, "/metadata", name), *std::move(bytes)));
     }
-    const absl::Status unmarked = co_await fs.Remove(CopyMarkerPath(directory));
-    if (!absl::IsNotFound(unmarked)) THOLOS_CO_RETURN_IF_ERROR(unmarked);
+    absl::Status unmarked = co_await fs.Remove(CopyMarkerPath(directory));
+    if (!unmarked.ok() && !absl::IsNotFound(unmarked)) co_return unmarked;
     THOLOS_CO_RETURN_IF_ERROR(co_await fs.SyncDirectory(directory));
     THOLOS_CO_RETURN_IF_ERROR(co_await fs.Remove(source + "/log"));
   }

@@ -135,6 +135,12 @@ absl::Status Database::Impl::Open() {
   if (!node.ok()) return node.status();
   node_ = *std::move(node);
   watchers_ = std::make_shared<Watchers>(executor_->shard(0), node_->watch());
+  if (node_->cluster()->nodes().size() > 1) {
+    Close();
+    return absl::FailedPreconditionError(
+        options_.directory +
+        " belongs to a cluster of several nodes, which only tholosd can serve");
+  }
   closed_ = false;
   return absl::OkStatus();
 }

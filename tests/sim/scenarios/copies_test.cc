@@ -34,11 +34,13 @@ class CopiesTest : public testing::Test, public HealingStory {
     for (CopiedNode& copy : copies_) BootCopy(copy);
     Pass(20);
   }
-  // Two copies record their moves and drop the table, while they cannot reach the originals.
-  void FormMajorityApart() {
-    TakeCopies(2);
-    for (const char* copy : {"n20", "n21"})
-      for (const char* original : {"n0", "n1", "n2"}) cluster().network().Cut(copy, original);
+  // The copies record their moves and drop the table, while they cannot reach the originals.
+  void FormMajorityApart(int copies = 2) {
+    TakeCopies(copies);
+    for (int n = 0; n < copies; ++n) {
+      for (const char* original : {"n0", "n1", "n2"})
+        cluster().network().Cut(cluster().name(CopiedNode::NumberOf(n)), original);
+    }
     BootCopies();
     copies_[0].Send("DROP TABLE t.rows");
     Pass(10);
@@ -118,6 +120,16 @@ TEST_F(CopiesTest, AMajorityOfCopiesStopsWhenItMeetsTheOriginal) {
   cluster().network().HealAll();
   Pass(30);
   for (const CopiedNode& copy : copies_) EXPECT_THAT(FailureOf(copy), HasSubstr("is a copy"));
+  ExpectOriginalsUnharmed();
+}
+
+TEST_F(CopiesTest, AFullSetOfCopiesWarnsWhenItMeetsTheOriginal) {
+  ASSERT_NO_FATAL_FAILURE(FormMajorityApart(3));
+  cluster().network().HealAll();
+  Pass(150);
+  EXPECT_THAT(
+      copies_[1].machine().log().lines(),
+      testing::Contains(HasSubstr("runs as this node at its former address 10.0.0.2:7000")));
   ExpectOriginalsUnharmed();
 }
 

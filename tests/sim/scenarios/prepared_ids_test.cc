@@ -55,8 +55,8 @@ TEST_F(PreparedIdsTest, OnlyStatementsThatBindTheColumnChange) {
        {"UPDATE t.r SET w = :other WHERE k = 1", "UPDATE t.r SET w = w + [?] WHERE k = 1",
         "UPDATE t.r SET w[0] = ? WHERE k = 1", "DELETE FROM t.r WHERE k = 1 IF w = ?",
         "SELECT k FROM t.r WHERE w CONTAINS ? ALLOW FILTERING",
-        "BEGIN BATCH INSERT INTO t.first (k) VALUES (?); UPDATE t.r SET w = ? WHERE k = 1; APPLY "
-        "BATCH",
+        ("BEGIN BATCH INSERT INTO t.first (k) VALUES (?); UPDATE t.r SET w = ? WHERE k = 1; "
+         "APPLY BATCH"),
         ("BEGIN TRANSACTION LET a = (SELECT * FROM t.first WHERE k = 1); LET b = (SELECT * FROM "
          "t.r WHERE k = 1); "
          "IF b.w = ? THEN INSERT INTO t.first (k) VALUES (1); END IF COMMIT TRANSACTION")})
