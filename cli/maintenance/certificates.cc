@@ -200,7 +200,7 @@ void AddCertificates(CLI::App& app) {
   CLI::App* show =
       all->add_subcommand("show", "Shows a certificate's names, issuer and expiry date");
   const auto files = std::make_shared<std::vector<std::string>>();
-  show->add_option("files", *files)->required();
+  show->add_option("files", *files, "Certificates (PEM)")->required();
   show->callback([files] { ShowCertificates(*files); });
 }
 

@@ -102,7 +102,7 @@ void AddSSTable(CLI::App& app) {
 
   auto arguments = std::make_shared<ScrubArguments>();
   CLI::App* scrub = sstable->add_subcommand("scrub", "Rewrites what is readable into a new file");
-  scrub->add_option("file", arguments->path, "FILE")->required();
+  scrub->add_option("file", arguments->path, "The damaged SSTable")->required();
   scrub
       ->add_option("--to", arguments->directory,
                    "Directory of the new file, which is created if needed")

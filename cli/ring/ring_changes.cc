@@ -286,7 +286,8 @@ void AddPlans(CLI::App& app, const GlobalOptions& global) {
   const Command replication =
       add("replication", "Plans a change of a keyspace's replication factor",
           pb::ChangeRingRequest::REPLICATE);
-  replication.app->add_option("keyspace", replication.options->keyspace)->required();
+  replication.app->add_option("keyspace", replication.options->keyspace, "The keyspace to change")
+      ->required();
   replication.app
       ->add_option("replication", replication.options->copies,
                    "A number for SimpleStrategy, or DATACENTER=FACTOR for each datacenter")

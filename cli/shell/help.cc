@@ -88,27 +88,34 @@ constexpr Topic kTopics[] = {
      "ALTER TYPE [IF EXISTS] name ADD [IF NOT EXISTS] field type | RENAME field TO field [AND "
      "...]\n"},
     {"BATCH", "",
-     "BEGIN [UNLOGGED] BATCH [USING TIMESTAMP microseconds]\n"
+     "BEGIN [UNLOGGED | COUNTER] BATCH [USING TIMESTAMP microseconds]\n"
      "  insert; update; delete; ...\n"
      "APPLY BATCH\n"},
+    {"CREATE INDEX", "",
+     "CREATE [CUSTOM] INDEX [IF NOT EXISTS] [name] ON table (column | KEYS(column) | ...)\n"
+     "  [USING 'sai' [WITH OPTIONS = {...}]]\n"},
     {"CREATE KEYSPACE", "",
      "CREATE KEYSPACE [IF NOT EXISTS] name\n"
      "  WITH replication = {'class': 'NetworkTopologyStrategy', 'replication_factor': 3}\n"
      "  [AND durable_writes = true]\n"},
+    {"CREATE MATERIALIZED VIEW", "",
+     "CREATE MATERIALIZED VIEW [IF NOT EXISTS] name AS SELECT * | column, ... FROM table\n"
+     "  WHERE column IS NOT NULL AND ... PRIMARY KEY (...) [WITH CLUSTERING ORDER BY (...)]\n"},
     {"CREATE TABLE", "",
      "CREATE TABLE [IF NOT EXISTS] name (column type [STATIC] [PRIMARY KEY], ...,\n"
      "  [PRIMARY KEY ((partition, ...), clustering, ...)])\n"
      "  [WITH CLUSTERING ORDER BY (column ASC | DESC, ...) AND option = value ...]\n"},
     {"CREATE TYPE", "", "CREATE TYPE [IF NOT EXISTS] name (field type, ...)\n"},
     {"DELETE", "",
-     "DELETE [column, column['key'], ...] FROM table [USING TIMESTAMP microseconds] WHERE ...\n"},
+     "DELETE [column, column['key'], ...] FROM table [USING TIMESTAMP microseconds] WHERE ...\n"
+     "  [IF EXISTS | IF column = value AND ...]\n"},
     {"DESCRIBE", "shows the statements that make a schema",
      "DESCRIBE CLUSTER | KEYSPACES | TABLES | TYPES | [FULL] SCHEMA\n"
      "DESCRIBE KEYSPACE [name] | TABLE name | TYPE name | name\n"},
-    {"DROP", "", "DROP KEYSPACE | TABLE | TYPE [IF EXISTS] name\n"},
+    {"DROP", "", "DROP KEYSPACE | TABLE | TYPE | INDEX | MATERIALIZED VIEW [IF EXISTS] name\n"},
     {"INSERT", "",
-     "INSERT INTO table (column, ...) VALUES (value, ...) [USING TTL seconds AND TIMESTAMP "
-     "microseconds]\n"
+     "INSERT INTO table (column, ...) VALUES (value, ...) [IF NOT EXISTS]\n"
+     "  [USING TTL seconds AND TIMESTAMP microseconds]\n"
      "INSERT INTO table JSON '{...}' [DEFAULT NULL | UNSET] [USING ...]\n"},
     {"SELECT", "",
      "SELECT [JSON] [DISTINCT] * | selector [AS name], ... FROM table\n"
@@ -122,7 +129,7 @@ constexpr Topic kTopics[] = {
     {"UPDATE", "",
      "UPDATE table [USING TTL seconds AND TIMESTAMP microseconds]\n"
      "  SET column = value, collection['key'] = value, collection = collection + value, ...\n"
-     "  WHERE key = value AND ...\n"},
+     "  WHERE key = value AND ... [IF EXISTS | IF column = value AND ...]\n"},
     {"USE", "chooses a keyspace", "USE keyspace\n"},
 };
 
