@@ -21,12 +21,11 @@ find_package(spdlog REQUIRED)
 find_package(PkgConfig REQUIRED)
 if(THOLOS_TESTS)
   find_package(GTest REQUIRED)
+  # `./tests/run bench` installs it.
+  find_package(benchmark QUIET)
 endif()
-# pkgconf follows every path through the dependencies of newer Abseil releases, which takes minutes. No library is
-# deeper than this.
-if(absl_VERSION VERSION_GREATER 20220623.99)
-  set(PKG_CONFIG_ARGN --maximum-traverse-depth=8)
-endif()
+# pkgconf follows every path through Abseil's dependencies, which takes minutes. No library is deeper than this.
+set(PKG_CONFIG_ARGN --maximum-traverse-depth=8)
 pkg_check_modules(grpc REQUIRED IMPORTED_TARGET GLOBAL grpc++ grpc)
 pkg_check_modules(nghttp2 REQUIRED IMPORTED_TARGET GLOBAL libnghttp2)
 pkg_check_modules(lz4 REQUIRED IMPORTED_TARGET GLOBAL liblz4)

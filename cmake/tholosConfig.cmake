@@ -11,12 +11,9 @@ find_dependency(absl)
 find_dependency(Protobuf)
 find_dependency(PkgConfig)
 
-# pkgconf follows every path through the dependencies of newer Abseil releases, which takes minutes. No library is
-# deeper than this.
+# pkgconf follows every path through Abseil's dependencies, which takes minutes. No library is deeper than this.
 set(tholos_saved_argn "${PKG_CONFIG_ARGN}")
-if(absl_VERSION VERSION_GREATER 20220623.99)
-  list(APPEND PKG_CONFIG_ARGN --maximum-traverse-depth=8)
-endif()
+list(APPEND PKG_CONFIG_ARGN --maximum-traverse-depth=8)
 set(tholos_modules "uring:liburing" "xxhash:libxxhash" "utf8proc:libutf8proc" "grpc:grpc++ grpc")
 if(NOT tholos_FIND_COMPONENTS STREQUAL client)
   list(APPEND tholos_modules "nghttp2:libnghttp2" "lz4:liblz4" "snappy:snappy" "zstd:libzstd" "crypto:libcrypto" "ssl:libssl")

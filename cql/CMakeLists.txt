@@ -216,8 +216,7 @@ if(THOLOS_TESTS)
 endif()
 
 # Measured by hand, not run with the tests.
-if(THOLOS_TESTS)
-  find_package(benchmark REQUIRED)
+if(THOLOS_TESTS AND benchmark_FOUND)
   add_executable(cql_bench EXCLUDE_FROM_ALL query_bench.cc testing/memory_node.cc)
   target_link_libraries(cql_bench PRIVATE tholos_cql tholos_base_sim benchmark::benchmark)
 endif()

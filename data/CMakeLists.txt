@@ -116,8 +116,7 @@ tholos_fuzzer(data_schema_fuzz SOURCES schema/schema_fuzz.cc LIBS tholos_data)
 tholos_fuzzer(data_types_fuzz SOURCES types/types_fuzz.cc LIBS tholos_data)
 
 # Measured by hand, not run with the tests.
-if(THOLOS_TESTS)
-  find_package(benchmark REQUIRED)
+if(THOLOS_TESTS AND benchmark_FOUND)
   add_executable(data_bench EXCLUDE_FROM_ALL codec_bench.cc)
   target_link_libraries(data_bench PRIVATE tholos_data benchmark::benchmark)
   add_executable(data_types_bench EXCLUDE_FROM_ALL types/types_bench.cc)
