@@ -59,7 +59,8 @@ Task<void> RunCatalogSteps(World& world, bool roles) {
     return absl::StrReplaceAll(text, {{"#", round}});
   };
   const Micros began = world.now();
-  for (const CatalogStep& step : roles ? std::span(kRoleSteps) : std::span(kSchemaSteps)) {
+  using Steps = std::span<const CatalogStep>;
+  for (const CatalogStep& step : roles ? Steps(kRoleSteps) : Steps(kSchemaSteps)) {
     const auto before = co_await IsListed(world, n, fill(step.listing), fill(step.text));
     const RequestPtr request = world.NewRequest(n, Level::kQuorum, fill(step.statement));
     (void)co_await world.Send(request);
