@@ -56,7 +56,8 @@ TEST(Completion, KnowsTheShellsCommands) {
               ElementsAre("AND", "FROM", "TO", "WITH"));
   EXPECT_THAT(CompleteCql(schema, "shop", "COPY items TO 'f' WITH ", "h"), ElementsAre("HEADER="));
   EXPECT_THAT(CompleteCql(schema, "shop", "help ", "cre"),
-              ElementsAre("CREATE KEYSPACE", "CREATE TABLE", "CREATE TYPE"));
+              ElementsAre("CREATE INDEX", "CREATE KEYSPACE", "CREATE MATERIALIZED VIEW",
+                          "CREATE TABLE", "CREATE TYPE"));
 }
 
 }  // namespace

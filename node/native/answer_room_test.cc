@@ -199,10 +199,11 @@ TEST_F(AnswerRoom, WhatWaitsIsDroppedWithItsConnection) {
     RoundTrip(other);
   }
   const int made = processor_.large();
-  EXPECT_LT(made, 32);
+  EXPECT_LT(made, 16);
   greedy_.clear();
   ExpectNothingHeld(other);
-  EXPECT_EQ(processor_.large(), made);
+  // Until the server sees the close, the socket's buffers can take answers and so make room.
+  EXPECT_LE(processor_.large(), made + 2);
 }
 
 TEST_F(AnswerRoom, AnAnswerThatIsLargerThanExpectedAndDoesNotFitIsDropped) {
