@@ -171,6 +171,10 @@ class Package(unittest.IsolatedAsyncioTestCase):
             nodes._tick = install_old_addresses
             self.assertTrue(found.wait(60))
 
+    def test_a_list_of_hosts_is_refused_with_advice(self):
+        with self.assertRaisesRegex(TypeError, r"connect\(\*hosts\)"):
+            tholos.connect([NODE])
+
     def test_the_application_can_repeat_its_request_id(self):
         for request_id in [uuid4()] * 2:
             db.execute(INCREMENT, [4], request_id=request_id)

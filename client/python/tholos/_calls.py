@@ -84,6 +84,8 @@ class Shared:
     def __init__(self, hosts: Sequence[str], settings: Settings) -> None:
         if unknown := settings.keys() - Settings.__annotations__.keys():
             raise TypeError(f"there is no setting {unknown.pop()}")
+        if not all(isinstance(host, str) for host in hosts):
+            raise TypeError("each host is a string and an argument of its own, as in connect(*hosts)")
         self.settings, self.keyspace, self.process = settings, settings.get("keyspace", ""), os.getpid()
         self.prepared: dict[tuple[str, str], Prepared] = {}
         self.random = random.Random()  # An application may seed the module's generator.
