@@ -226,7 +226,9 @@ void Scheduler::NoteFailure(const data::TableId& table, const Work& work,
                          ? 4 * kTick
                          : kFailurePauseMax);
       pause = failure.pause * (0.5 + random_.Unit());
-      failure.tokens = replica::Union(failure.tokens, waiting);
+      // Tokens that were repaired after their failure must not count as failed at this later time.
+      failure.tokens = replica::Union(
+          ledger_.Peek(table).passes.UpTo(failure.tokens, failure.seconds - 1), waiting);
       failure.seconds = context_.NowSeconds();
     }
     failure.retry = std::max(failure.retry, context_.clock.Now() + pause);
