@@ -4,7 +4,7 @@
 // empty because the disk was lost, that is a mistake: the node now answers the old cluster's clients
 // as an empty cluster. It cannot know this until an old peer contacts it. The same contact happens,
 // however, when a forgotten node of a retired cluster is started beside a healthy new one.
-// IsFoundedByMistake tells the two apart (docs/internals/decisions/2026-12-26-two-clusters-of-one-name.md).
+// IsFoundedByMistake tells the two apart (docs/internals/decisions/two-clusters-of-one-name.md).
 #pragma once
 
 #include <cstddef>

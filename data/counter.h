@@ -28,7 +28,7 @@
 //
 // The fold replaces every shard whose host was born at or before c, so readers skip those shards,
 // in whichever version they turn up. A deletion of the column at c, written with the fold, frees
-// their space. docs/internals/decisions/2026-12-26-counter-shards.md says when a cut is safe.
+// their space. docs/internals/decisions/counter-shards.md says when a cut is safe.
 //
 // An increment on its way to a host is a cell of the column, too, which holds the difference alone; its path is a
 // number (4 bytes) that tells apart what one statement or batch does to a column. It is never stored.

@@ -19,7 +19,7 @@
 //   frame           the bytes                                        wherever it is called
 //
 // What is on the wire is gRPC, and any gRPC library can be the peer; the work is done by the shards
-// themselves, without threads of a library (docs/internals/decisions/2026-11-28-internode-on-shards.md).
+// themselves, without threads of a library (docs/internals/decisions/internode-on-shards.md).
 //
 // Connections. The first message to a peer dials it; messages wait for that, calls until their
 // deadline. Once an attempt has failed, calls fail at once with kUnavailable until one succeeds. A

@@ -10,7 +10,7 @@
 //
 // A node that is restored from an old disk has forgotten the cut, so every process asks its peers
 // before it counts. If it restarts before round 1 is complete, round 2 reaches the new process.
-// docs/internals/decisions/2026-12-26-counter-shards.md has the whole argument.
+// docs/internals/decisions/counter-shards.md has the whole argument.
 //
 //   kCounterCut   cut (fixed64; 0 only asks)   ->   CutReport
 #pragma once
