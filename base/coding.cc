@@ -26,6 +26,7 @@ void PutBigEndian32(std::string* out, uint32_t v) { Append(out, __builtin_bswap3
 void PutBigEndian64(std::string* out, uint64_t v) { Append(out, __builtin_bswap64(v)); }
 
 void PutVarint(std::string* out, uint64_t v) {
+  if (v < 0x80) return out->push_back(static_cast<char>(v));
   char buffer[kVarintBytesMax];
   size_t length = 0;
   while (v >= 0x80) {

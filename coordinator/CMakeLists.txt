@@ -10,6 +10,7 @@ tholos_module(coordinator
     transaction/locking.cc
     transaction/shared_reads.cc
     read/read_many.cc
+    read/agreed_page.cc
     read/batch_round.cc
     hints/hint_relay.cc
     hints/remote_hints.cc
@@ -93,6 +94,7 @@ tholos_module(coordinator
     transaction/resolver.cc transaction/shared_reads.cc transaction/transactor.cc
   DEPS base data gossip replica ring rpc storage
   TESTS
+    read/columns_test.cc
     read/read_many_test.cc
     ../data/testing/random_data.cc
     consistency_test.cc

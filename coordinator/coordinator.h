@@ -22,6 +22,7 @@
 #include "base/time.h"
 #include "coordinator/conditional.h"
 #include "coordinator/consistency.h"
+#include "data/encoded_result.h"
 #include "data/read.h"
 #include "data/row_state.h"
 
@@ -52,6 +53,8 @@ struct RequestOptions {
   // memory: its command's bytes_max, which is its share, holds, and a first row that is larger is
   // not read (ReadPage::needed).
   bool ahead = false;
+  // The caller of a read with this flag also takes ReadPage::encoded.
+  bool encoded = false;
   // When a write that is sent again was first sent, in wall microseconds; 0: now. Its hints are that old.
   int64_t created_micros = 0;
   // A read at QUORUM or LOCAL_QUORUM also needs the response of each of these nodes that is a natural
@@ -81,6 +84,11 @@ struct ReadPage {
   std::shared_ptr<const void> room = nullptr;
   // The largest timestamp of all that was read for the page, tombstones included, if it is known.
   std::optional<data::Timestamp> newest = std::nullopt;
+  // Only with RequestOptions::encoded, and then instead of `partitions`. These still have their dead rows and tombstones, and may
+  // have more live rows than the command's row_limit.
+  data::EncodedPartitions encoded = {};
+
+  bool empty() const { return partitions.empty() && encoded.empty(); }
 };
 
 // One of the reads of Coordinator::ReadMany.

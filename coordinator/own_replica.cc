@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "coordinator/read/resolve.h"
+#include "coordinator/read/agreed_page.h"
 #include "coordinator/requests.h"
 
 namespace tholos::coordinator {
@@ -42,6 +42,28 @@ base::Task<bool> AwaitPeek(ShardContext& shard, base::Gate::Holder, base::Semaph
   co_return CountPeek(shard, found, *row, level, start);
 }
 
+// Gives the command its `bytes_max` back. A result that the lower limit has cut leads on by the rules of the general way.
+std::optional<ReadPage> PageOfOwn(data::ReadCommand& command, uint64_t bytes_max,
+                                  const RequestOptions& options,
+                                  std::optional<data::EncodedResult>&& result) {
+  command.bytes_max = bytes_max;
+  if (!result.has_value()) return std::nullopt;
+  const bool may_be_cut =
+      result->partitions.live_rows < command.row_limit &&
+      (!command.columns.has_value() || result->counted_bytes > kOwnReadBytesMax / 2);
+  if (result->more && (may_be_cut || !IsPage(*result))) return std::nullopt;
+  return PageOfAgreed(command, *std::move(result), options.encoded);
+}
+
+base::Task<std::optional<ReadPage>> AwaitOwnPage(
+    ShardContext& shard, data::ReadCommand& command, uint64_t bytes_max,
+    const RequestOptions& options, base::Task<std::optional<data::EncodedResult>> peek) {
+  const base::Semaphore::Units cost = shard.room.in_flight.TryAcquire(kReadCost);
+  std::optional<data::EncodedResult> result;
+  if (cost) result = co_await std::move(peek);
+  co_return PageOfOwn(command, bytes_max, options, std::move(result));
+}
+
 }  // namespace
 
 bool OwnReplicaIsEnough(const ClusterView& cluster, const ring::ClusterState& state,
@@ -50,44 +72,41 @@ bool OwnReplicaIsEnough(const ClusterView& cluster, const ring::ClusterState& st
   if (level == ConsistencyLevel::kAny || level == ConsistencyLevel::kEachQuorum || IsSerial(level))
     return false;
   const auto strategy = state.StrategyOf(keyspace);
+  if (!strategy.ok() || RequiredAnswers(level, FactorOf(cluster, state, **strategy, level)) != 1)
+    return false;
   const auto replicas = state.FindTokenReplicas(keyspace, token);
-  if (!strategy.ok() || !replicas.ok()) return false;
-  if (RequiredAnswers(level, FactorOf(cluster, state, **strategy, level)) != 1) return false;
+  if (!replicas.ok()) return false;
   const ring::ReplicaSet& natural = (*replicas)->natural;
   if (only && (natural.size() != 1 || !(*replicas)->pending.empty())) return false;
   return std::find(natural.begin(), natural.end(), cluster.self) != natural.end();
 }
 
-std::optional<ReadPage> ReadOwnReplica(ShardContext& shard, const data::ReadCommand& command,
-                                       const RequestOptions& options) {
+bool MayReadOwnReplica(ShardContext& shard, const data::ReadCommand& command,
+                       const RequestOptions& options) {
   if (!command.key.has_value() || command.after.has_value() || options.trace != nullptr ||
       command.row_limit == 0 || command.per_partition_limit == 0 || !options.including.empty()) {
-    return std::nullopt;
+    return false;
   }
   const ring::ClusterState& state = *shard.cluster.state.Get();
   const auto table = state.schema().FindTable(command.table);
-  if (table == nullptr ||
-      shard.reads.policies.Of(table).speculative_retry.kind() == SpeculativeRetry::Kind::kAlways) {
-    return std::nullopt;
-  }
-  if (!OwnReplicaIsEnough(shard.cluster, state, table->keyspace, command.key->token,
-                          options.consistency,
-                          /*only=*/false)) {
-    return std::nullopt;
-  }
-  if (shard.reads.sizes.Expected(command.table, ReadSizes::Kind::kPartition) > kOwnReadBytesMax)
-    return std::nullopt;
-  data::ReadCommand own = command;
-  own.bytes_max = std::min(own.bytes_max, static_cast<uint64_t>(kOwnReadBytesMax));
-  auto result = shard.replicas.own()
-                    .Read(std::move(own), {.deadline = options.deadline, .epoch = state.epoch()})
-                    .TakeReady();
-  // A page that ends early leads on by the rules of the general way.
-  if (!result.has_value() || !result->ok() || (*result)->more) return std::nullopt;
-  const uint64_t tombstones = CountTombstones(command, (*result)->partitions);
-  return ReadPage{.partitions = LiveOnly(command, std::move((*result)->partitions), false),
-                  .next = std::nullopt,
-                  .tombstones = tombstones};
+  return table != nullptr &&
+         OwnReplicaIsEnough(shard.cluster, state, table->keyspace, command.key->token,
+                            options.consistency, /*only=*/false) &&
+         shard.reads.policies.Of(table).speculative_retry.kind() !=
+             SpeculativeRetry::Kind::kAlways &&
+         shard.reads.sizes.Expected(command.table, ReadSizes::Kind::kPartition) <= kOwnReadBytesMax;
+}
+
+base::Task<std::optional<ReadPage>> ReadOwnReplica(ShardContext& shard, data::ReadCommand& command,
+                                                   const RequestOptions& options, uint64_t epoch) {
+  using Answer = base::Task<std::optional<ReadPage>>;
+  const uint64_t bytes_max = command.bytes_max;
+  command.bytes_max = std::min(bytes_max, static_cast<uint64_t>(kOwnReadBytesMax));
+  auto peek =
+      shard.replicas.own().PeekPartition(command, {.deadline = options.deadline, .epoch = epoch});
+  if (auto result = peek.TakeReady())
+    return Answer::Ready(PageOfOwn(command, bytes_max, options, *std::move(result)));
+  return AwaitOwnPage(shard, command, bytes_max, options, std::move(peek));
 }
 
 base::Task<bool> PeekOwnRow(ShardContext& shard, Coordinator::RowPeek peek, data::RowState* row) {
@@ -97,12 +116,12 @@ base::Task<bool> PeekOwnRow(ShardContext& shard, Coordinator::RowPeek peek, data
   const data::TableSchema& table = *peek.table;
   if (!inside || state.epoch() != peek.epoch ||
       shard.room.partitions.RateOf(PartitionRates::Kind::kRead) != 0 ||
-      shard.reads.policies.Of(peek.table).speculative_retry.kind() ==
-          SpeculativeRetry::Kind::kAlways ||
       !OwnReplicaIsEnough(
           shard.cluster, state, table.keyspace, peek.partition.token,
           shard.options.faults.Has("own_row_suffices") ? ConsistencyLevel::kOne : peek.consistency,
           /*only=*/false) ||
+      shard.reads.policies.Of(peek.table).speculative_retry.kind() ==
+          SpeculativeRetry::Kind::kAlways ||
       shard.reads.sizes.Expected(table.id, ReadSizes::Kind::kPartition) > kOwnReadBytesMax) {
     return Answer::Ready(false);
   }

@@ -4,7 +4,7 @@
 // a copy, the general way would ask it and nobody else; here it is asked without plan, message and
 // round. What this changes is cost only:
 //
-//   a read    the engine has its row in memory and answers at once. Otherwise nothing was begun, and
+//   a read    the engine has its rows in memory and answers at once. Otherwise nothing was begun, and
 //             the general way goes on, with others to ask if this disk is slow.
 //   a write   this node's replica is the only one (write/write.cc). An error goes the general way.
 //
@@ -27,9 +27,13 @@ bool OwnReplicaIsEnough(const ClusterView& cluster, const ring::ClusterState& st
                         std::string_view keyspace, data::Token token, ConsistencyLevel level,
                         bool only);
 
-// Nothing: go the general way. `command.now_seconds` is set.
-std::optional<ReadPage> ReadOwnReplica(ShardContext& shard, const data::ReadCommand& command,
-                                       const RequestOptions& options);
+// Whether the short way is worth trying for a read.
+bool MayReadOwnReplica(ShardContext& shard, const data::ReadCommand& command,
+                       const RequestOptions& options);
+// REQUIRES: MayReadOwnReplica at `epoch`, `command.now_seconds` is set, and the arguments outlive the task. Nothing: go the general way, with
+// the command as it was. The task is ready on the shard that owns the partition.
+base::Task<std::optional<ReadPage>> ReadOwnReplica(ShardContext& shard, data::ReadCommand& command,
+                                                   const RequestOptions& options, uint64_t epoch);
 
 // Coordinator::PeekRow.
 base::Task<bool> PeekOwnRow(ShardContext& shard, Coordinator::RowPeek peek, data::RowState* row);

@@ -133,7 +133,7 @@ TEST(ProgressTest, EveryGroupNeedsItsOwn) {
   EXPECT_EQ(error->received, 2u);
 }
 
-std::string Describe(const std::vector<ReadProgress::Ask>& asks) {
+std::string Describe(const ReadProgress::Asks& asks) {
   std::string text;
   for (const auto& ask : asks) {
     text += (ask.data ? "D" : "d") + std::to_string(ask.candidate) + " ";
@@ -141,11 +141,11 @@ std::string Describe(const std::vector<ReadProgress::Ask>& asks) {
   return text;
 }
 std::string Describe(const std::optional<ReadProgress::Ask>& ask) {
-  return ask.has_value() ? Describe(std::vector{*ask}) : "-";
+  return ask.has_value() ? Describe(ReadProgress::Asks{*ask}) : "-";
 }
 
 TEST(ReadProgressTest, DataFromOneDigestsFromTheOthers) {
-  ReadProgress progress({.needs = {3}}, std::vector<int>(5, 0));
+  ReadProgress progress({.needs = {3}}, ReadProgress::Groups(5, 0));
   const auto asks = progress.Start();
   EXPECT_EQ(Describe(asks), "D0 d1 d2 ");
   progress.Answered(asks[1]);
@@ -156,7 +156,7 @@ TEST(ReadProgressTest, DataFromOneDigestsFromTheOthers) {
 }
 
 TEST(ReadProgressTest, WhoFailsIsReplacedByWhatIsMissing) {
-  ReadProgress progress({.needs = {2}}, std::vector<int>(4, 0));
+  ReadProgress progress({.needs = {2}}, ReadProgress::Groups(4, 0));
   const auto asks = progress.Start();
   EXPECT_EQ(Describe(progress.Failed(asks[1], kBroken)), "d2 ");
   const auto data = progress.Failed(asks[0], kBroken);
@@ -167,14 +167,14 @@ TEST(ReadProgressTest, WhoFailsIsReplacedByWhatIsMissing) {
 }
 
 TEST(ReadProgressTest, WithoutSparesAFailureEndsIt) {
-  ReadProgress progress({.needs = {2}}, std::vector<int>(2, 0));
+  ReadProgress progress({.needs = {2}}, ReadProgress::Groups(2, 0));
   const auto asks = progress.Start();
   EXPECT_EQ(Describe(progress.Failed(asks[0], kBroken)), "-");
   EXPECT_EQ(progress.verdict(), kImpossible);
 }
 
 TEST(ReadProgressTest, SpeculationAsksForWhatLacks) {
-  ReadProgress no_data({.needs = {2}}, std::vector<int>(3, 0));
+  ReadProgress no_data({.needs = {2}}, ReadProgress::Groups(3, 0));
   const auto asks = no_data.Start();
   no_data.Answered(asks[1]);
   EXPECT_EQ(Describe(no_data.AskOneMore()), "D2 ");
@@ -182,7 +182,7 @@ TEST(ReadProgressTest, SpeculationAsksForWhatLacks) {
   no_data.Answered({2, true});
   EXPECT_EQ(no_data.verdict(), kEnough);
 
-  ReadProgress no_digest({.needs = {2}}, std::vector<int>(3, 0));
+  ReadProgress no_digest({.needs = {2}}, ReadProgress::Groups(3, 0));
   no_digest.Answered(no_digest.Start()[0]);
   EXPECT_EQ(Describe(no_digest.AskOneMore()), "d2 ");
 }
@@ -223,7 +223,7 @@ TEST(ReadProgressTest, EnoughAnswersIncludeData) {
   for (int run = 0; run < 5000; ++run) {
     const auto required = static_cast<uint32_t>(1 + random.Below(4));
     const size_t candidates = required + random.Below(3);
-    ReadProgress progress({.needs = {required}}, std::vector<int>(candidates, 0));
+    ReadProgress progress({.needs = {required}}, ReadProgress::Groups(candidates, 0));
     auto open = progress.Start();
     bool data = false;
     uint32_t answers = 0;

@@ -5,7 +5,6 @@
 #include "base/redacted_error.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
-#include "coordinator/read/resolve.h"
 #include "coordinator/trace.h"
 #include "replica/digest.h"
 
@@ -51,37 +50,27 @@ base::Task<absl::Status> ReplicaClient::ApplyHere(rpc::Verb verb, replica::Write
   co_return applied;
 }
 
-base::Task<absl::StatusOr<data::ReadResult>> ReplicaClient::ReadData(
+base::Task<absl::StatusOr<data::EncodedResult>> ReplicaClient::ReadData(
     ring::NodeId from, std::shared_ptr<const ReadMessage> message, Asking asking) const {
   if (from == self_) {
-    auto result = co_await deps_.own.Read(message->command,
-                                          {.deadline = asking.deadline, .epoch = asking.epoch});
-    if (asking.trace != nullptr && result.ok()) asking.trace->Add(replica::DescribeResult(*result));
+    auto result = co_await deps_.own.ReadEncoded(
+        message->command, {.deadline = asking.deadline, .epoch = asking.epoch});
+    if (asking.trace != nullptr && result.ok())
+      asking.trace->Add(replica::DescribeResult(result->Decode()));
     co_return result;
   }
   const int64_t token = message->command.RoutingToken();
-  const auto bytes =
-      co_await Call(from, {message->verb(true), token, message->body}, std::move(asking));
+  auto bytes = co_await Call(from, {message->verb(true), token, message->body}, std::move(asking));
   Note(from, bytes.status());
   THOLOS_CO_RETURN_IF_ERROR(bytes.status());
-  co_return DecodeData(message->command, *bytes);
-}
-
-absl::StatusOr<data::ReadResult> ReplicaClient::DecodeData(const data::ReadCommand& command,
-                                                           std::string_view bytes) {
-  THOLOS_ASSIGN_OR_RETURN(data::ReadResult result, data::DecodeReadResult(bytes));
-  THOLOS_RETURN_IF_ERROR(CheckAnswer(command, result));
-  return result;
+  co_return data::EncodedResult::Parse(*std::move(bytes), message->command);
 }
 
 base::Task<absl::StatusOr<base::Hash128>> ReplicaClient::ReadDigest(
     ring::NodeId from, std::shared_ptr<const ReadMessage> message, Asking asking) const {
   if (from == self_) {
-    THOLOS_CO_ASSIGN_OR_RETURN(
-        data::ReadResult result,
-        co_await deps_.own.Read(message->command,
-                                {.deadline = asking.deadline, .epoch = asking.epoch}));
-    if (asking.trace != nullptr) asking.trace->Add(replica::DescribeResult(result));
+    THOLOS_CO_ASSIGN_OR_RETURN(const data::EncodedResult result,
+                               co_await ReadData(from, std::move(message), std::move(asking)));
     co_return deps_.own.DigestOf(result);
   }
   const int64_t token = message->command.RoutingToken();

@@ -69,13 +69,9 @@ class ReplicaClient {
   // What a replica answered: one that refuses is looked after.
   void Note(ring::NodeId node, const absl::Status& answer) const;
 
-  // kDataLoss also for an answer that is no answer to the command (resolve.h, CheckAnswer).
-  base::Task<absl::StatusOr<data::ReadResult>> ReadData(ring::NodeId from,
-                                                        std::shared_ptr<const ReadMessage> message,
-                                                        Asking asking) const;
-  // The body of an answer to kReadData.
-  static absl::StatusOr<data::ReadResult> DecodeData(const data::ReadCommand& command,
-                                                     std::string_view bytes);
+  // kDataLoss also for an answer that is no answer to the command (data::EncodedResult::Parse).
+  base::Task<absl::StatusOr<data::EncodedResult>> ReadData(
+      ring::NodeId from, std::shared_ptr<const ReadMessage> message, Asking asking) const;
   base::Task<absl::StatusOr<base::Hash128>> ReadDigest(ring::NodeId from,
                                                        std::shared_ptr<const ReadMessage> message,
                                                        Asking asking) const;

@@ -17,6 +17,7 @@ tholos_module(cql
     analysis/operand.cc
     analysis/call_analysis.cc
     analysis/class_type.cc
+    analysis/projection.cc
     analysis/resolve_type.cc
     analysis/restrictions.cc
     analysis/restrictions_builder.cc

@@ -272,7 +272,9 @@ class QueryProcessorImpl final : public QueryProcessor, public Watchable, public
     Shard& shard = CurrentShard();
     const PreparedPlan* known = shard.plans.Find(query.id);
     const PointReadPlan* plan = known == nullptr ? nullptr : known->plan->point_read();
-    if (plan == nullptr) return nullptr;
+    if (plan == nullptr ||
+        (query.parameters_id != 0 && query.parameters_id != plan->parameters_id()))
+      return nullptr;
     const ring::ClusterState& state = *shard.State();
     if (!MaySkipTheGeneralPath(*known, state, who)) return nullptr;
     ShardStatistics::Entry* entry = nullptr;

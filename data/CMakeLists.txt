@@ -7,6 +7,8 @@ tholos_module(data
     collect.cc
     counter.cc
     difference.cc
+    encoded_result.cc
+    encoded_row.cc
     expire.cc
     index_places.cc
     index_query.cc
@@ -15,11 +17,15 @@ tholos_module(data
     merge_source.cc
     mutation_view.cc
     partition.cc
+    partition_reader.cc
     range_collector.cc
     range_tombstones.cc
     read.cc
     read_codec.cc
     dropped_cells.cc
+    result_limits.cc
+    result_writer.cc
+    row_cursor.cc
     row_state.cc
     reconcile.cc
     schema/alter.cc
@@ -86,6 +92,7 @@ tholos_module(data
     codec_test.cc
     collect_test.cc
     counter_test.cc
+    encoded_result_test.cc
     index_places_test.cc
     index_query_test.cc
     index_terms_test.cc

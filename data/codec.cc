@@ -264,15 +264,7 @@ void TakeRanges(base::Reader* in, RangeTombstones* ranges) {
 }
 
 void TakePartition(base::Reader* in, Partition* partition, RowOrder order) {
-  partition->key = DecoratedKey::Of(std::string(TakeKey(in)));
-  const uint8_t flags = in->U8();
-  if ((flags & ~kPartitionFlagsAll) != 0) in->Fail();
-  partition->deletion = (flags & kPartitionDeletion) != 0 ? TakePresentDeletion(in) : Deletion();
-  partition->static_row.reset();
-  if ((flags & kStaticRow) != 0) TakeRowBody(in, &partition->static_row.emplace());
-  partition->range_tombstones.clear();
-  if ((flags & kRangeTombstones) != 0) TakeRanges(in, &partition->range_tombstones);
-  const size_t count = in->Count(kRowBytesMin);
+  const size_t count = DecodePartitionHead(in, partition);
   partition->rows.clear();
   partition->rows.reserve(std::min(count, kReservedMax));
   for (size_t i = 0; i < count && in->ok(); ++i) {
@@ -377,7 +369,19 @@ absl::Status DecodeRow(base::Reader* in, Row* row) {
   return in->status("row");
 }
 
-void EncodePartition(const Partition& partition, std::string* out) {
+size_t DecodePartitionHead(base::Reader* in, Partition* partition) {
+  partition->key = DecoratedKey::Of(std::string(TakeKey(in)));
+  const uint8_t flags = in->U8();
+  if ((flags & ~kPartitionFlagsAll) != 0) in->Fail();
+  partition->deletion = (flags & kPartitionDeletion) != 0 ? TakePresentDeletion(in) : Deletion();
+  partition->static_row.reset();
+  if ((flags & kStaticRow) != 0) TakeRowBody(in, &partition->static_row.emplace());
+  partition->range_tombstones.clear();
+  if ((flags & kRangeTombstones) != 0) TakeRanges(in, &partition->range_tombstones);
+  return in->Count(kRowBytesMin);
+}
+
+void EncodePartitionHead(const Partition& partition, uint64_t row_count, std::string* out) {
   THOLOS_CHECK(partition.key.key.size() <= kKeyBytesMax) << partition.key.key.size();
   base::PutBytes(out, partition.key.key);
   uint8_t flags = 0;
@@ -388,7 +392,11 @@ void EncodePartition(const Partition& partition, std::string* out) {
   if ((flags & kPartitionDeletion) != 0) EncodeDeletion(partition.deletion, out);
   if ((flags & kStaticRow) != 0) EncodeRowBody(*partition.static_row, out);
   if ((flags & kRangeTombstones) != 0) PutRanges(partition.range_tombstones, out);
-  base::PutVarint(out, partition.rows.size());
+  base::PutVarint(out, row_count);
+}
+
+void EncodePartition(const Partition& partition, std::string* out) {
+  EncodePartitionHead(partition, partition.rows.size(), out);
   for (const Row& row : partition.rows) EncodeRow(row, out);
 }
 

@@ -73,6 +73,9 @@ enum class RowOrder { kAscending, kDescending };
 void EncodePartition(const Partition& partition, std::string* out);
 absl::Status DecodePartition(base::Reader* in, Partition* partition,
                              RowOrder order = RowOrder::kAscending);
+// The same up to the row count. These leave `rows` alone. The decoder returns the count, or makes `*in` fail.
+void EncodePartitionHead(const Partition& partition, uint64_t row_count, std::string* out);
+size_t DecodePartitionHead(base::Reader* in, Partition* partition);
 
 // `spare`: bytes that the caller will append.
 std::string EncodeMutation(const Mutation& mutation, size_t spare = 0);

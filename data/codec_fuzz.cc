@@ -3,6 +3,9 @@
 #include "base/check.h"
 #include "data/codec.h"
 #include "data/counter.h"
+#include "data/encoded_result.h"
+#include "data/encoded_row.h"
+#include "data/partition_reader.h"
 #include "data/read.h"
 
 namespace tholos::data {
@@ -15,6 +18,37 @@ void RoundTrip(std::string_view bytes, Decode decode, Encode encode) {
   const auto second = decode(encode(*first));
   THOLOS_CHECK(second.ok()) << second.status();
   THOLOS_CHECK(*first == *second);
+}
+
+// What the coordinator accepts without decoding it must decode, and its rows must be those that reading in place finds.
+void ReadInPlace(std::string_view bytes) {
+  constexpr int64_t kNow = 1767225600;
+  const auto result = EncodedResult::Parse(std::string(bytes), {.now_seconds = kNow});
+  if (!result.ok()) return;
+  PartitionReader reader(result->partitions, kNow);
+  for (const Partition& partition : result->Decode().partitions) {
+    THOLOS_CHECK(reader.NextPartition() && reader.key() == partition.key);
+    for (const Row& row : partition.rows)
+      THOLOS_CHECK(!row.LiveAt(kNow) ||
+                   (reader.NextLiveRow() && reader.clustering() == row.clustering));
+  }
+  THOLOS_CHECK(!reader.NextPartition());
+}
+
+// The walk accepts the bodies that the decoder accepts, and both ways to keep columns agree.
+void WalkRow(std::string_view bytes) {
+  constexpr int64_t kNow = 1767225600;
+  constexpr ColumnId kColumns[] = {1, 2};
+  base::Reader in(bytes);
+  Row row;
+  const size_t size = DecodeRowBody(&in, &row).ok() ? bytes.size() - in.remaining() : 0;
+  THOLOS_CHECK(InspectRow(bytes, kNow).body_bytes == size);
+  std::string kept;
+  if (!KeepColumns(kColumns, kNow, bytes, &kept).has_value()) return;
+  KeepColumns(kColumns, kNow, &row);
+  base::Reader again(kept);
+  Row decoded;
+  THOLOS_CHECK(DecodeRowBody(&again, &decoded).ok() && decoded == row);
 }
 
 // Merging and expiring what came from outside.
@@ -61,16 +95,19 @@ std::vector<std::string> FuzzSeeds() {
       .partitions = {mutation.update}, .more = true, .end = Position{mutation.update.key, "e"}};
   ReadCommand command{.key = mutation.update.key, .slices = {{"a", "b"}, {"c", ""}}};
   command.after = Position{mutation.update.key, "a"};
-  return {'\0' + EncodeMutation(mutation), '\1' + EncodePartitions({mutation.update}),
+  command.columns = {0, 2};
+  std::string body;
+  EncodeRowBody(mutation.update.rows[0], &body);
+  return {'\0' + EncodeMutation(mutation),   '\1' + EncodePartitions({mutation.update}),
           '\2' + EncodeReadCommand(command), '\3' + EncodeReadResult(result),
-          '\4' + EncodeMutation(mutation)};
+          '\4' + EncodeMutation(mutation),   '\5' + body};
 }
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   using namespace tholos::data;
   if (size == 0) return 0;
   const std::string_view bytes(reinterpret_cast<const char*>(data) + 1, size - 1);
-  switch (data[0] % 5) {
+  switch (data[0] % 6) {
     case 0:
       RoundTrip(bytes, DecodeMutation, [](const Mutation& m) { return EncodeMutation(m); });
       break;
@@ -82,6 +119,10 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
       break;
     case 3:
       RoundTrip(bytes, DecodeReadResult, EncodeReadResult);
+      ReadInPlace(bytes);
+      break;
+    case 5:
+      WalkRow(bytes);
       break;
     default:
       Merge(bytes);

@@ -2,46 +2,12 @@
 
 #include <algorithm>
 #include <string>
-#include <utility>
 
 #include "base/checksum.h"
 #include "base/coding.h"
-#include "base/status_macros.h"
+#include "data/encoded_row.h"
 
 namespace tholos::data {
-namespace {
-
-class SourceWithoutDropped final : public PartitionSource {
- public:
-  SourceWithoutDropped(DroppedCells dropped, std::unique_ptr<PartitionSource> source)
-      : dropped_(std::move(dropped)), source_(std::move(source)) {}
-
-  base::Task<absl::StatusOr<bool>> NextPartition() override {
-    THOLOS_CO_ASSIGN_OR_RETURN(const bool more, co_await source_->NextPartition());
-    if (!more) co_return false;
-    header_ = source_->partition();
-    dropped_.RemoveFrom(&header_.static_row);
-    co_return true;
-  }
-  base::Task<absl::StatusOr<Item>> NextItem() override {
-    while (true) {
-      THOLOS_CO_ASSIGN_OR_RETURN(const Item item, co_await source_->NextItem());
-      if (item != Item::kRow) co_return item;
-      dropped_.RemoveFrom(&row());
-      if (!row().IsEmpty()) co_return item;
-    }
-  }
-  const PartitionHeader& partition() const override { return header_; }
-  Row& row() override { return source_->row(); }
-  const DeletionChange& change() const override { return source_->change(); }
-
- private:
-  const DroppedCells dropped_;
-  const std::unique_ptr<PartitionSource> source_;
-  PartitionHeader header_;
-};
-
-}  // namespace
 
 DroppedCells::DroppedCells(const TableSchema& table) : table_(table.id) {
   if (table.dropped_columns.empty()) return;
@@ -72,10 +38,18 @@ void DroppedCells::RemoveFrom(std::optional<Row>* row) const {
   if ((*row)->IsEmpty()) row->reset();
 }
 
-std::unique_ptr<PartitionSource> DroppedCells::Filter(
-    std::unique_ptr<PartitionSource> source) const {
-  if (empty()) return source;
-  return std::make_unique<SourceWithoutDropped>(*this, std::move(source));
+bool DroppedCells::MayBeInBody(std::string_view body) const {
+  RowWalk walk(body);
+  BodyReader deletions(walk.complex_deletions());
+  for (uint64_t i = 0, id = 0; i < walk.complex_deletion_count() && walk.ok(); ++i, ++id) {
+    id += deletions.Varint();
+    if (std::ranges::binary_search(ids_, static_cast<ColumnId>(id))) return true;
+    deletions.Varint();
+    deletions.Varint();
+  }
+  for (EncodedCell cell; walk.Next(&cell);)
+    if (std::ranges::binary_search(ids_, cell.column)) return true;
+  return !walk.ok();
 }
 
 uint64_t DroppedCells::MarkFileId(uint64_t file_id, uint64_t generation) const {

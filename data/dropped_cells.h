@@ -5,8 +5,8 @@
 #pragma once
 
 #include <cstdint>
-#include <memory>
 #include <optional>
+#include <string_view>
 #include <vector>
 
 #include "data/partition.h"
@@ -23,11 +23,12 @@ class DroppedCells {
 
   bool empty() const { return ids_.empty(); }
   bool AreIn(const Row& row) const;
+  // The same of a row body. It is also true of a malformed one.
+  bool MayBeInBody(std::string_view body) const;
 
   void RemoveFrom(Row* row) const;
   // This also removes a row of which nothing is left.
   void RemoveFrom(std::optional<Row>* row) const;
-  std::unique_ptr<PartitionSource> Filter(std::unique_ptr<PartitionSource> source) const;
 
   // An SSTable that was written without these cells says so by its file id (docs/internals/format-sstable.md).
   uint64_t MarkFileId(uint64_t file_id, uint64_t generation) const;

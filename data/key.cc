@@ -1,5 +1,8 @@
 #include "data/key.h"
 
+#include <algorithm>
+#include <cstring>
+
 #include "base/checksum.h"
 #include "base/coding.h"
 #include "base/errors.h"
@@ -46,6 +49,22 @@ absl::Status CheckComponent(const TableSchema& table, const ColumnSchema& column
 
 absl::Status MalformedKey(const TableSchema& table, std::string_view what) {
   return absl::DataLossError(base::StrCat("malformed ", what, " key of ", table.QualifiedName()));
+}
+
+// The most frequent clustering columns, of which all bytes are a valid value. False: nothing was taken.
+bool TakeInteger(const ColumnSchema& column, std::string_view* key, std::string* value) {
+  const TypeId type = column.type.id();
+  const bool is_long = type == TypeId::kBigint || type == TypeId::kTimestamp;
+  const size_t size = is_long ? sizeof(int64_t) : sizeof(int32_t);
+  if ((!is_long && type != TypeId::kInt) || key->size() < size) return false;
+  // The first byte, which has the flipped sign bit, is the lowest one here.
+  const uint64_t bytes =
+      (is_long ? base::LoadFixed64(key->begin()) : base::LoadFixed32(key->begin())) ^
+      (column.descending ? ~uint64_t{0x80} : uint64_t{0x80});
+  if (value->size() != size) value->resize(size);
+  std::memcpy(value->data(), &bytes, size);
+  key->remove_prefix(size);
+  return true;
 }
 
 }  // namespace
@@ -135,25 +154,37 @@ absl::StatusOr<std::string> EncodeClustering(const TableSchema& table,
 
 absl::StatusOr<std::vector<std::string>> DecodeClustering(const TableSchema& table,
                                                           std::string_view key) {
-  const size_t first = table.partition_key_size();
-  const size_t count = table.clustering_size();
   std::vector<std::string> components;
-  while (!key.empty()) {
-    if (components.size() == count) return MalformedKey(table, "clustering");
-    const ColumnSchema& column = table.columns[first + components.size()];
+  THOLOS_RETURN_IF_ERROR(DecodeClustering(table, key, &components));
+  return components;
+}
+
+absl::Status DecodeClustering(const TableSchema& table, std::string_view key,
+                              std::vector<std::string>* components) {
+  const auto is_clustering = [](const ColumnSchema& column) {
+    return column.kind == ColumnKind::kClustering;
+  };
+  size_t count = 0;
+  for (auto column = std::ranges::find_if(table.columns, is_clustering); !key.empty(); ++column) {
+    if (column == table.columns.end() || !is_clustering(*column))
+      return MalformedKey(table, "clustering");
+    if (count == components->size()) components->emplace_back();
+    std::string& component = (*components)[count++];
     const char mark = key.front();
     key.remove_prefix(1);
-    if (mark == EmptyMark(column) && column.type.has_empty_value()) {
-      components.emplace_back();
+    if (mark == kComponentMark && TakeInteger(*column, &key, &component)) continue;
+    if (mark == EmptyMark(*column) && column->type.has_empty_value()) {
+      component.clear();
       continue;
     }
-    const bool good = mark == kComponentMark && !(key.empty() && column.type.has_empty_value());
+    const bool good = mark == kComponentMark && !(key.empty() && column->type.has_empty_value());
     if (!good) return MalformedKey(table, "clustering");
-    absl::StatusOr<std::string> component = column.type.TakeComparable(&key, column.descending);
-    if (!component.ok()) return MalformedKey(table, "clustering");
-    components.push_back(*std::move(component));
+    absl::StatusOr<std::string> taken = column->type.TakeComparable(&key, column->descending);
+    if (!taken.ok()) return MalformedKey(table, "clustering");
+    component = *std::move(taken);
   }
-  return components;
+  components->resize(count);
+  return absl::OkStatus();
 }
 
 }  // namespace tholos::data

@@ -56,6 +56,9 @@ absl::StatusOr<std::string> EncodeClustering(const TableSchema& table,
                                              const std::vector<std::string>& components);
 absl::StatusOr<std::vector<std::string>> DecodeClustering(const TableSchema& table,
                                                           std::string_view key);
+// The same into memory that is used again for each row.
+absl::Status DecodeClustering(const TableSchema& table, std::string_view key,
+                              std::vector<std::string>* components);
 
 inline constexpr size_t kKeyBytesMax = 65535;
 // The longest bound of clustering keys is a key, 0xFF, and the 0x00 that makes it include itself.

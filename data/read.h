@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "absl/container/inlined_vector.h"
 #include "absl/status/statusor.h"
 #include "base/checksum.h"
 #include "data/partition.h"
@@ -34,6 +35,8 @@ struct Position {
   friend bool operator==(const Position&, const Position&) = default;
 };
 
+inline constexpr uint32_t kReadColumnsLevel = 13;
+
 struct ReadCommand {
   TableId table;
   // One partition, or those of a token range.
@@ -56,6 +59,10 @@ struct ReadCommand {
   int64_t now_seconds = 0;
   // If the first row needs more than this and than bytes_max, it is left out (ReadResult::omitted). 0: never. From level 12.
   uint64_t row_bytes_max = 0;
+  // The static and regular columns whose values are needed, ascending. Rows are then reduced as KeepColumns says (encoded_row.h),
+  // and must not be written anywhere. Without it, rows are whole. From kReadColumnsLevel.
+  using Columns = absl::InlinedVector<ColumnId, 6>;
+  std::optional<Columns> columns = std::nullopt;
 
   // The key's token, or the first one of the range.
   Token RoutingToken() const;
@@ -101,9 +108,10 @@ base::Hash128 DigestOf(const ReadResult& result);
 //   command  version (1: 0x02) | table id (16) | flags (1) | key (bytes), or start, end (8 each) |
 //            slice count (varint) | slices: lower, upper (bytes each) |
 //            [after: key (bytes), [clustering (bytes)]] | row limit, limit per partition, bytes
-//            limit (varints) | [bytes max (varint)] | now (signed varint) | [row bytes max (varint)]
+//            limit (varints) | [bytes max (varint)] | now (signed varint) | [row bytes max (varint)] |
+//            [column count (varint) | column ids (varints)]
 //            flags: 0x01 one key, 0x02 reversed, 0x04 after, 0x08 after has a clustering key, 0x10
-//            bytes max, 0x20 row bytes max
+//            bytes max, 0x20 row bytes max, 0x40 columns
 //   result   version (1: 0x02) | flags (1) | partition count (varint) | partitions |
 //            [end's clustering key (bytes)] | [needed (varint)]
 //            flags: 0x01 more, 0x02 rows are in descending order, 0x04 has an end, 0x08 which has

@@ -5,11 +5,10 @@
 #include "base/status_macros.h"
 #include "data/codec.h"
 #include "data/read.h"
+#include "data/result_layout.h"
 
 namespace tholos::data {
 namespace {
-
-constexpr uint8_t kVersion = 2;
 
 enum CommandFlags : uint8_t {
   kOneKey = 0x01,
@@ -18,21 +17,11 @@ enum CommandFlags : uint8_t {
   kAfterClustering = 0x08,
   kBytesMax = 0x10,
   kOmitsRows = 0x20,
-  kCommandFlagsAll = 0x3F,
-};
-
-enum ResultFlags : uint8_t {
-  kMore = 0x01,
-  kDescending = 0x02,
-  kEnd = 0x04,
-  kEndClustering = 0x08,
-  kNeeded = 0x10,
-  kOmitted = 0x20,
-  kResultFlagsAll = 0x3F,
+  kNamesColumns = 0x40,
+  kCommandFlagsAll = 0x7F,
 };
 
 constexpr size_t kSliceBytesMin = 2;
-constexpr size_t kPartitionBytesMin = 3;
 constexpr size_t kReservedMax = 256;
 constexpr size_t kUsualBytes = 240;
 constexpr uint64_t kUnlimited = std::numeric_limits<uint64_t>::max();
@@ -76,6 +65,16 @@ Position TakePosition(base::Reader* in, bool with_clustering) {
   return position;
 }
 
+ReadCommand::Columns TakeColumnIds(base::Reader* in) {
+  ReadCommand::Columns columns;
+  for (size_t left = in->Count(1); left > 0 && in->ok(); --left) {
+    const ColumnId id = TakeLimit(in);
+    if (!columns.empty() && id <= columns.back()) in->Fail();
+    columns.push_back(id);
+  }
+  return columns;
+}
+
 bool HasDescendingRows(const Partition& partition) {
   return partition.rows.size() > 1 && partition.rows[1].clustering < partition.rows[0].clustering;
 }
@@ -85,7 +84,7 @@ bool HasDescendingRows(const Partition& partition) {
 std::string EncodeReadCommand(const ReadCommand& command) {
   std::string out;
   out.reserve(kUsualBytes);
-  base::PutU8(&out, kVersion);
+  base::PutU8(&out, kReadVersion);
   out.append(command.table.AsBytes());
   uint8_t flags = 0;
   if (command.key.has_value()) flags |= kOneKey;
@@ -94,6 +93,7 @@ std::string EncodeReadCommand(const ReadCommand& command) {
   if (command.after.has_value() && command.after->clustering.has_value()) flags |= kAfterClustering;
   if (command.bytes_max != kUnlimited) flags |= kBytesMax;
   if (command.row_bytes_max != 0) flags |= kOmitsRows;
+  if (command.columns.has_value()) flags |= kNamesColumns;
   base::PutU8(&out, flags);
   if (command.key.has_value()) {
     base::PutBytes(&out, command.key->key);
@@ -114,13 +114,17 @@ std::string EncodeReadCommand(const ReadCommand& command) {
   if ((flags & kBytesMax) != 0) base::PutVarint(&out, command.bytes_max);
   base::PutSignedVarint(&out, command.now_seconds);
   if ((flags & kOmitsRows) != 0) base::PutVarint(&out, command.row_bytes_max);
+  if (command.columns.has_value()) {
+    base::PutVarint(&out, command.columns->size());
+    for (const ColumnId id : *command.columns) base::PutVarint(&out, id);
+  }
   return out;
 }
 
 absl::StatusOr<ReadCommand> DecodeReadCommand(std::string_view bytes) {
   base::Reader in(bytes);
   ReadCommand command;
-  if (in.U8() != kVersion) in.Fail();
+  if (in.U8() != kReadVersion) in.Fail();
   const std::string_view table = in.Raw(16);
   const uint8_t flags = in.U8();
   if ((flags & ~kCommandFlagsAll) != 0) in.Fail();
@@ -141,6 +145,7 @@ absl::StatusOr<ReadCommand> DecodeReadCommand(std::string_view bytes) {
   if ((flags & kBytesMax) != 0) command.bytes_max = in.Varint();
   command.now_seconds = in.SignedVarint();
   if ((flags & kOmitsRows) != 0) command.row_bytes_max = in.Varint();
+  if ((flags & kNamesColumns) != 0) command.columns = TakeColumnIds(&in);
   if (in.remaining() != 0) in.Fail();
   THOLOS_RETURN_IF_ERROR(in.status("read command"));
   return command;
@@ -149,7 +154,7 @@ absl::StatusOr<ReadCommand> DecodeReadCommand(std::string_view bytes) {
 std::string EncodeReadResult(const ReadResult& result) {
   std::string out;
   out.reserve(kUsualBytes);
-  base::PutU8(&out, kVersion);
+  base::PutU8(&out, kReadVersion);
   uint8_t flags = 0;
   if (result.more) flags |= kMore;
   if (result.omitted) flags |= kOmitted;
@@ -177,7 +182,7 @@ std::string EncodeReadResult(const ReadResult& result) {
 absl::StatusOr<ReadResult> DecodeReadResult(std::string_view bytes) {
   base::Reader in(bytes);
   ReadResult result;
-  if (in.U8() != kVersion) in.Fail();
+  if (in.U8() != kReadVersion) in.Fail();
   const uint8_t flags = in.U8();
   if ((flags & ~kResultFlagsAll) != 0) in.Fail();
   result.more = (flags & kMore) != 0;

@@ -46,6 +46,11 @@ bool Ledger::AllHideDroppedCells() const {
   return context_.cluster.Get()->transition().format_level >= kDroppedCellsLevel;
 }
 
+bool Ledger::AllReadClusteringBounds() const {
+  constexpr uint32_t kClusteringBoundsLevel = 13;
+  return context_.cluster.Get()->transition().format_level >= kClusteringBoundsLevel;
+}
+
 int64_t Ledger::TrustedSeconds(int64_t wall_seconds) const {
   if (context_.faults.Has("wall_clock_trusted")) return wall_seconds;
   return context_.time.MayExpire() ? std::min(wall_seconds, context_.NowSeconds()) : 0;

@@ -21,6 +21,12 @@ base::Hash128 AnswerDigest(const data::ReadResult& result, const base::SeededBug
   return data::DigestOf(less);
 }
 
+base::Hash128 AnswerDigest(const data::EncodedResult& result, const base::SeededBugs& faults) {
+  if (faults.Has("digest_ignores_column") || faults.Has("digest_ignores_expiry"))
+    return AnswerDigest(result.Decode(), faults);
+  return result.Digest();
+}
+
 std::string EncodeDigest(const base::Hash128& digest) {
   std::string bytes;
   base::PutFixed64(&bytes, digest.low);

@@ -17,7 +17,7 @@ namespace {
 constexpr size_t kReadsTogether = storage::kPrefetchedReadsMax;
 constexpr size_t kReadsBetweenYields = 64;
 
-base::Task<void> TakeBatchResult(base::Task<absl::StatusOr<data::ReadResult>> read, size_t index,
+base::Task<void> TakeBatchResult(base::Task<absl::StatusOr<data::EncodedResult>> read, size_t index,
                                  Replica::TakeResult take) {
   take(index, co_await std::move(read));
 }
@@ -34,7 +34,7 @@ base::Task<void> ReadPartOfBatch(Replica* replica, storage::Engine* engine,
     std::vector<base::Task<void>> waiting;
     for (data::ReadCommand* command : together) {
       const size_t index = command - all;
-      auto read = replica->Read(std::move(*command), request);
+      auto read = replica->ReadEncoded(*command, request);
       if (auto ready = read.TakeReady()) {
         take(index, *std::move(ready));
       } else {

@@ -222,6 +222,51 @@ base::Task<absl::StatusOr<data::ReadResult>> Replica::Read(data::ReadCommand com
                 request.deadline);
 }
 
+base::Task<absl::StatusOr<data::EncodedResult>> Replica::ReadEncoded(
+    const data::ReadCommand& command, Request request) {
+  if (!PassesAtOnce(request)) return ReadEncodedLater(command, request);
+  using Answer = base::Task<absl::StatusOr<data::EncodedResult>>;
+  Answer read = deps_.engine.ReadEncoded(command, request.deadline);
+  auto ready = read.TakeReady();
+  if (ready.has_value() && ready->ok()) return Answer::Ready(*std::move(ready));
+  return Access(ready.has_value() ? Answer::Ready(*std::move(ready)) : std::move(read),
+                command.table, request.deadline);
+}
+
+base::Task<absl::StatusOr<data::EncodedResult>> Replica::ReadEncodedLater(
+    const data::ReadCommand& command, Request request) {
+  const data::TokenRange range =
+      command.key.has_value() ? RangeOf(command.key->token) : command.range;
+  THOLOS_CO_RETURN_IF_ERROR(co_await Pass(command.table, range, Use::kRead, request));
+  co_return co_await Access(deps_.engine.ReadEncoded(command, request.deadline), command.table,
+                            request.deadline);
+}
+
+base::Task<std::optional<data::EncodedResult>> Replica::PeekPartition(
+    const data::ReadCommand& command, Request request) {
+  base::Loop& owner =
+      deps_.executor.shard(deps_.executor.sharding().ShardOf(command.RoutingToken()));
+  if (base::Loop::CurrentOrNull() != &owner) return PeekPartitionOn(owner, command, request);
+  return base::Task<std::optional<data::EncodedResult>>::Ready(PeekPartitionHere(command, request));
+}
+
+base::Task<std::optional<data::EncodedResult>> Replica::PeekPartitionOn(
+    base::Loop& owner, const data::ReadCommand& command, Request request) {
+  base::Loop& home = base::Loop::Current();
+  co_await base::SwitchTo(owner);
+  std::optional<data::EncodedResult> result = PeekPartitionHere(command, request);
+  co_await base::SwitchTo(home);
+  co_return result;
+}
+
+std::optional<data::EncodedResult> Replica::PeekPartitionHere(const data::ReadCommand& command,
+                                                              const Request& request) {
+  if (!PassesAtOnce(request)) return std::nullopt;
+  auto ready = deps_.engine.ReadEncoded(command, request.deadline).TakeReady();
+  if (!ready.has_value() || !ready->ok()) return std::nullopt;
+  return **std::move(ready);
+}
+
 base::Task<absl::StatusOr<data::IndexMatches>> Replica::Find(data::IndexQuery query,
                                                              Request request) {
   if (!PassesAtOnce(request)) {
@@ -394,6 +439,10 @@ absl::Status Replica::CheckRange(const data::TableId& table, const data::TokenRa
 }
 
 base::Hash128 Replica::DigestOf(const data::ReadResult& result) const {
+  return AnswerDigest(result, options_.faults);
+}
+
+base::Hash128 Replica::DigestOf(const data::EncodedResult& result) const {
   return AnswerDigest(result, options_.faults);
 }
 

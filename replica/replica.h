@@ -34,6 +34,7 @@
 #include "base/endpoint.h"
 #include "base/executor.h"
 #include "base/seeded_bugs.h"
+#include "data/encoded_result.h"
 #include "data/index_query.h"
 #include "data/read.h"
 #include "replica/holding.h"
@@ -95,9 +96,15 @@ class Replica {
   base::Task<absl::Status> Apply(const Write& write, Request request);
   // Ready if memory has the answer to a read of one row.
   base::Task<absl::StatusOr<data::ReadResult>> Read(data::ReadCommand command, Request request);
-  // Read of each command, with one visit to each shard. `take` gets a command's index and result on that shard, while the rows are
+  // storage::Engine::ReadEncoded. `command` outlives the task.
+  base::Task<absl::StatusOr<data::EncodedResult>> ReadEncoded(const data::ReadCommand& command,
+                                                              Request request);
+  // The same of one partition, on the shard that owns it. Nothing if that would have to wait there, or fails.
+  base::Task<std::optional<data::EncodedResult>> PeekPartition(const data::ReadCommand& command,
+                                                               Request request);
+  // ReadEncoded of each command, with one visit to each shard. `take` gets a command's index and result on that shard, while the rows are
   // in its cache. It outlives the task.
-  using TakeResult = absl::FunctionRef<void(size_t, absl::StatusOr<data::ReadResult>&&)>;
+  using TakeResult = absl::FunctionRef<void(size_t, absl::StatusOr<data::EncodedResult>&&)>;
   base::Task<void> ReadMany(std::vector<data::ReadCommand> commands, Request request,
                             TakeResult take);
   // storage::Engine::PeekRow. It is also false if the request would have to wait at a gate.
@@ -122,6 +129,7 @@ class Replica {
 
   // What this replica answers for `result` where a digest is asked for.
   base::Hash128 DigestOf(const data::ReadResult& result) const;
+  base::Hash128 DigestOf(const data::EncodedResult& result) const;
 
  private:
   // Confined to its shard.
@@ -175,6 +183,13 @@ class Replica {
   base::Task<absl::Status> ApplyLater(const Write& write, Request request);
   base::Task<absl::StatusOr<data::ReadResult>> ReadLater(data::ReadCommand command,
                                                          Request request);
+  base::Task<absl::StatusOr<data::EncodedResult>> ReadEncodedLater(const data::ReadCommand& command,
+                                                                   Request request);
+  std::optional<data::EncodedResult> PeekPartitionHere(const data::ReadCommand& command,
+                                                       const Request& request);
+  base::Task<std::optional<data::EncodedResult>> PeekPartitionOn(base::Loop& owner,
+                                                                 const data::ReadCommand& command,
+                                                                 Request request);
   base::Task<absl::StatusOr<storage::Updated>> UpdateLater(data::ReadCommand command,
                                                            storage::UpdateFunction function,
                                                            Request request, Use use);

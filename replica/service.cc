@@ -66,10 +66,9 @@ Answered Service::Answer(rpc::Incoming message, StepNotes* notes) {
     }
     case rpc::Verb::kReadData:
     case rpc::Verb::kRepairRead:
-      return ReadData(std::move(message), notes);
     case rpc::Verb::kReadDigest:
     case rpc::Verb::kRepairDigest:
-      return ReadDigest(std::move(message), notes);
+      return Read(std::move(message), notes);
     case rpc::kReadManyVerb:
       return ReadMany(std::move(message));
     case rpc::Verb::kFind:
@@ -109,18 +108,20 @@ Answered Service::Apply(Write write, rpc::Incoming message, StepNotes* notes) {
   co_return std::string();
 }
 
-Answered Service::ReadData(rpc::Incoming message, StepNotes* notes) {
+Answered Service::Read(rpc::Incoming message, StepNotes* notes) {
+  const absl::StatusOr<data::ReadCommand> command = data::DecodeReadCommand(message.body);
+  if (!command.ok()) co_return command.status();
   base::Semaphore::Units room;
-  THOLOS_CO_ASSIGN_OR_RETURN(const data::ReadResult result,
-                             co_await Read(std::move(message), notes, &room));
-  co_return data::EncodeReadResult(result);
-}
-
-Answered Service::ReadDigest(rpc::Incoming message, StepNotes* notes) {
-  base::Semaphore::Units room;
-  THOLOS_CO_ASSIGN_OR_RETURN(const data::ReadResult result,
-                             co_await Read(std::move(message), notes, &room));
-  co_return EncodeDigest(deps_.replica.DigestOf(result));
+  if (command->bytes_max > static_cast<uint64_t>(kSmallAnswer))
+    room = co_await Here().answers.Acquire(ChargeOfAnswer(command->bytes_max));
+  auto result = co_await deps_.replica.ReadEncoded(*command, RequestOf(message));
+  if (notes != nullptr)
+    notes->Add(result.ok() ? DescribeResult(result->Decode())
+                           : base::StrCat("not read: ", base::ToStd(result.status().message())));
+  if (!result.ok()) co_return result.status();
+  if (message.verb == rpc::Verb::kReadDigest || message.verb == rpc::Verb::kRepairDigest)
+    co_return EncodeDigest(deps_.replica.DigestOf(*result));
+  co_return std::move(result->partitions.bytes);
 }
 
 Answered Service::ReadMany(rpc::Incoming message) {
@@ -133,10 +134,10 @@ Answered Service::ReadMany(rpc::Incoming message) {
     std::optional<base::Hash128> digest;
   };
   std::vector<Answer> answers(batch.commands.size());
-  const auto take = [&](size_t i, const absl::StatusOr<data::ReadResult>& result) {
+  const auto take = [&](size_t i, absl::StatusOr<data::EncodedResult>&& result) {
     if (!result.ok()) return;
     if (batch.wants_data[i]) {
-      answers[i].data = data::EncodeReadResult(*result);
+      answers[i].data = std::move(result->partitions.bytes);
     } else {
       answers[i].digest = deps_.replica.DigestOf(*result);
     }
@@ -166,18 +167,6 @@ Answered Service::Scan(rpc::Incoming message, StepNotes* notes) {
                              co_await deps_.replica.Scan(command, RequestOf(message)));
   if (notes != nullptr) notes->Add(base::StrCat(result.groups.size(), " groups aggregated"));
   co_return data::EncodeScanResult(result);
-}
-
-base::Task<absl::StatusOr<data::ReadResult>> Service::Read(rpc::Incoming message, StepNotes* notes,
-                                                           base::Semaphore::Units* room) {
-  THOLOS_CO_ASSIGN_OR_RETURN(data::ReadCommand command, data::DecodeReadCommand(message.body));
-  if (command.bytes_max > static_cast<uint64_t>(kSmallAnswer))
-    *room = co_await Here().answers.Acquire(ChargeOfAnswer(command.bytes_max));
-  const auto result = co_await deps_.replica.Read(std::move(command), RequestOf(message));
-  if (notes != nullptr)
-    notes->Add(result.ok() ? DescribeResult(*result)
-                           : base::StrCat("not read: ", base::ToStd(result.status().message())));
-  co_return result;
 }
 
 }  // namespace tholos::replica

@@ -69,14 +69,10 @@ class Service {
   Shard& Here();
   base::Task<absl::StatusOr<std::string>> Answer(rpc::Incoming message, StepNotes* notes);
   base::Task<absl::StatusOr<std::string>> AnswerTraced(rpc::Incoming message);
-  base::Task<absl::StatusOr<std::string>> ReadData(rpc::Incoming message, StepNotes* notes);
-  base::Task<absl::StatusOr<std::string>> ReadDigest(rpc::Incoming message, StepNotes* notes);
+  base::Task<absl::StatusOr<std::string>> Read(rpc::Incoming message, StepNotes* notes);
   base::Task<absl::StatusOr<std::string>> ReadMany(rpc::Incoming message);
   base::Task<absl::StatusOr<std::string>> Find(rpc::Incoming message, StepNotes* notes);
   base::Task<absl::StatusOr<std::string>> Scan(rpc::Incoming message, StepNotes* notes);
-  // `room`: for the result and its encoded form.
-  base::Task<absl::StatusOr<data::ReadResult>> Read(rpc::Incoming message, StepNotes* notes,
-                                                    base::Semaphore::Units* room);
 
   const Deps deps_;
   Forward forward_;

@@ -5,6 +5,7 @@ tholos_module(sstable
     block_cache.cc
     block_prefix.cc
     large_partitions.cc
+    clustering_bounds.cc
     compaction.cc
     compaction/entry_merge.cc
     compaction/option_map.cc
@@ -46,6 +47,7 @@ tholos_module(sstable
     block_cache_test.cc
     block_prefix_test.cc
     block_test.cc
+    clustering_bounds_test.cc
     compaction/picker_test.cc
     compaction/steps_test.cc
     compaction/strategy_test.cc

@@ -117,7 +117,7 @@ uint32_t Block::Restart(size_t i) const {
 void BlockCursor::ToBeforeFirst() {
   place_ = Place::kBeforeFirst;
   next_ = 0;
-  key_.clear();
+  key_.Clear();
 }
 
 void BlockCursor::ToBehindLast() {
@@ -127,8 +127,7 @@ void BlockCursor::ToBehindLast() {
 
 void BlockCursor::Decode(size_t offset) {
   const EntryInPlace entry = EntryAt(block_->entries() + offset);
-  key_.resize(entry.shared);
-  key_.append(entry.rest);
+  key_.Replace(entry.shared, entry.rest);
   value_ = entry.value;
   offset_ = offset;
   next_ = static_cast<size_t>(entry.end - block_->entries());
@@ -157,7 +156,7 @@ bool BlockCursor::Previous() {
 }
 
 bool BlockCursor::ToRestart(size_t i) {
-  key_.clear();
+  key_.Clear();
   Decode(block_->Restart(i));
   return true;
 }
@@ -176,25 +175,26 @@ size_t BlockCursor::RestartBelow(size_t offset) const {
   return low;
 }
 
-void BlockCursor::SeekAtOrAfter(std::string_view key) {
+bool BlockCursor::ToLastBelow(std::string_view key) {
   const size_t restart = block_->RestartsBelow(key);
-  if (restart == 0) {
-    ToBeforeFirst();
-    Next();
-    return;
+  ToBeforeFirst();
+  if (restart > 0) next_ = block_->Restart(restart - 1);
+  Block::Neighbours neighbours;
+  for (size_t match = 0; next_ != block_->entries_end(); Decode(next_)) {
+    if (TakeNeighbour(key, EntryAt(block_->entries() + next_), &neighbours, &match)) break;
   }
-  ToRestart(restart - 1);
-  while (valid() && key_ < key) Next();
+  return neighbours.found;
 }
 
-void BlockCursor::SeekBefore(std::string_view key) {
-  SeekAtOrAfter(key);
-  Previous();
+void BlockCursor::SeekAtOrAfter(std::string_view key) {
+  ToLastBelow(key);
+  Next();
 }
+
+void BlockCursor::SeekBefore(std::string_view key) { ToLastBelow(key); }
 
 void BlockCursor::SeekAtOrBefore(std::string_view key) {
-  SeekAtOrAfter(key);
-  if (!valid() || key_ != key) Previous();
+  if (ToLastBelow(key)) Next();
 }
 
 }  // namespace tholos::sstable

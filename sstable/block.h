@@ -25,6 +25,7 @@
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "sstable/key_buffer.h"
 
 namespace tholos::sstable {
 
@@ -100,7 +101,7 @@ class BlockCursor {
   const std::shared_ptr<const Block>& block() const { return block_; }
   bool valid() const { return place_ == Place::kEntry; }
   // The entry's key is valid until the cursor moves, and its value as long as the block lives.
-  std::string_view key() const { return key_; }
+  std::string_view key() const { return key_.view(); }
   std::string_view value() const { return value_; }
 
   void ToBeforeFirst();
@@ -120,13 +121,15 @@ class BlockCursor {
 
   void Decode(size_t offset);  // the entry at `offset`; key_ holds its predecessor's key
   bool ToRestart(size_t i);
+  // To the last entry whose key is < `key`, or before the first. Returns whether the next has that key.
+  bool ToLastBelow(std::string_view key);
   size_t RestartBelow(size_t offset) const;
 
   std::shared_ptr<const Block> block_;
   Place place_ = Place::kBeforeFirst;
   size_t offset_ = 0;  // of the entry, from the first on
   size_t next_ = 0;    // of the one behind it
-  std::string key_;
+  KeyBuffer key_;
   std::string_view value_;
 };
 

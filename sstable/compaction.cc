@@ -176,7 +176,8 @@ class Compaction {
                           .compression = options_.compression,
                           .compression_level = options_.compression_level,
                           .dictionary_bytes = options_.dictionary_bytes,
-                          .block_bytes = options_.block_bytes};
+                          .block_bytes = options_.block_bytes,
+                          .clustering_bounds = options_.clustering_bounds};
     // The bound suits a single output only: each of many small files has few of the partitions.
     if (options_.file_bytes_max == 0 && options_.sharding.count == 1)
       options.partitions_max = partitions_left_;

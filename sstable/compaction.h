@@ -98,6 +98,7 @@ struct CompactionOptions {
   data::DroppedCells dropped = {};  // Unless it is empty, every row is decoded.
   // Each output has the partitions of one shard alone.
   base::Sharding sharding = {};
+  bool clustering_bounds = false;  // WriterOptions::clustering_bounds
 };
 
 struct CompactionResult {

@@ -207,7 +207,11 @@ std::vector<data::DecoratedKey> SSTable::SampleKeys(size_t keys_max) const {
 
 std::unique_ptr<data::PartitionSource> SSTable::NewSource(data::Selection selection,
                                                           ReadPattern pattern) const {
-  return std::make_unique<TableSource>(shared_from_this(), std::move(selection), pattern);
+  auto kept = std::make_unique<const data::Selection>(std::move(selection));
+  auto cursor = std::make_unique<TableSource>(
+      shared_from_this(), *kept,
+      TableSource::Options{.range = kept->range, .pattern = pattern, .empty = !MayContain(*kept)});
+  return data::DecodingSource(std::move(kept), std::move(cursor));
 }
 
 }  // namespace tholos::sstable

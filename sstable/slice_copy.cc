@@ -81,6 +81,8 @@ class SliceCopy {
           dictionary, co_await from_->ReadSection(from_->footer_.dictionary, "dictionary"));
     }
     output.dictionary_bytes = 0;
+    // A file has bounds only where all nodes can read them.
+    output.clustering_bounds = from_->metadata().statistics.bounds.has_value();
     THOLOS_CO_ASSIGN_OR_RETURN(writer_, co_await SSTableWriter::Create(fs, std::move(output)));
     writer_->TakeDictionary(std::move(dictionary));
     ReadAhead ahead(*from_->file_, parts_);

@@ -7,7 +7,8 @@
 namespace tholos::sstable {
 namespace {
 
-constexpr uint8_t kVersion = 2;
+constexpr uint8_t kVersion = 3;
+constexpr uint8_t kVersionWithoutBounds = 2;
 constexpr uint8_t kVersionWithoutSizes = 1;
 
 void PutKey(const data::DecoratedKey& key, std::string* out) {
@@ -31,6 +32,8 @@ void TableStatistics::Add(const data::PartitionHeader& partition) {
   ++partitions;
   AddDeletion(partition.deletion);
   if (partition.static_row.has_value()) AddContents(*partition.static_row);
+  if (bounds.has_value())
+    bounds->has_headers |= !partition.deletion.live() || partition.static_row.has_value();
 }
 
 void TableStatistics::EndPartition() {
@@ -90,7 +93,7 @@ void TableStatistics::AddThing(data::Timestamp timestamp, int64_t local_seconds)
 
 std::string EncodeStatistics(const TableStatistics& statistics) {
   std::string out;
-  base::PutU8(&out, kVersion);
+  base::PutU8(&out, statistics.bounds.has_value() ? kVersion : kVersionWithoutBounds);
   base::PutVarint(&out, statistics.partitions);
   base::PutVarint(&out, statistics.rows);
   base::PutVarint(&out, statistics.cells);
@@ -106,6 +109,7 @@ std::string EncodeStatistics(const TableStatistics& statistics) {
   PutKey(statistics.last_key, &out);
   statistics.partition_bytes.EncodeTo(&out);
   statistics.partition_cells.EncodeTo(&out);
+  if (statistics.bounds.has_value()) statistics.bounds->EncodeTo(&out);
   return out;
 }
 
@@ -113,7 +117,7 @@ absl::StatusOr<TableStatistics> DecodeStatistics(std::string_view bytes) {
   base::Reader in(bytes);
   TableStatistics statistics;
   const uint8_t version = in.U8();
-  if (version != kVersion && version != kVersionWithoutSizes) in.Fail();
+  if (version < kVersionWithoutSizes || version > kVersion) in.Fail();
   statistics.partitions = in.Varint();
   statistics.rows = in.Varint();
   statistics.cells = in.Varint();
@@ -131,6 +135,7 @@ absl::StatusOr<TableStatistics> DecodeStatistics(std::string_view bytes) {
     statistics.partition_bytes = SizeHistogram::TakeFrom(&in);
     statistics.partition_cells = SizeHistogram::TakeFrom(&in);
   }
+  if (version == kVersion) statistics.bounds = ClusteringBounds::TakeFrom(&in);
   if (!in.AtEnd()) in.Fail();
   if (!in.ok()) return in.status("statistics");
   return statistics;

@@ -1,13 +1,15 @@
 // What an SSTable knows about its contents without reading them.
 //
-// Section layout: version u8 (2); varints partitions, rows, cells, tombstones, range_tombstones;
+// Section layout: version u8 (3); varints partitions, rows, cells, tombstones, range_tombstones;
 // signed varints min_timestamp, max_timestamp, min_local_deletion_seconds,
 // max_local_deletion_seconds; varint raw_data_bytes; first key, last key: token as u64, key as
-// bytes; partition_bytes, partition_cells (size_histogram.h). Version 1 ends with the keys.
+// bytes; partition_bytes, partition_cells (size_histogram.h); clustering bounds: flags u8 (0x01 headers, 0x02
+// keys), [lower, upper as bytes]. Version 2 ends before the bounds, and version 1 with the keys.
 #pragma once
 
 #include <cstdint>
 #include <limits>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -16,6 +18,7 @@
 #include "data/mutation_view.h"
 #include "data/partition.h"
 #include "data/source.h"
+#include "sstable/clustering_bounds.h"
 #include "sstable/drop_times.h"
 #include "sstable/size_histogram.h"
 
@@ -46,6 +49,8 @@ struct TableStatistics {
   // did not keep them.
   SizeHistogram partition_bytes;
   SizeHistogram partition_cells;
+  // They are collected only if this has a value from the start (WriterOptions::clustering_bounds).
+  std::optional<ClusteringBounds> bounds;
   // These belong to the partition that was added last; it is counted by the next one, or by End.
   uint64_t open_bytes = 0;
   uint64_t cells_before = 0;
@@ -65,6 +70,14 @@ struct TableStatistics {
   void End() {
     EndPartition();
     cells_before = 0;
+  }
+  // At least the first and the last key of each partition's rows and changes must be given here.
+  void AddClustering(std::string_view clustering) {
+    if (bounds.has_value()) bounds->Add(clustering);
+  }
+  // The deletion that is in effect behind a partition's last entry.
+  void AddFinalDeletion(const data::Deletion& deletion) {
+    if (bounds.has_value() && !deletion.live()) bounds->AddOpenEnd();
   }
   // A change of the deletion in effect; to none it adds nothing.
   void AddRange(const data::Deletion& deletion);

@@ -9,33 +9,36 @@
 
 namespace tholos::sstable {
 namespace {
-// Read-ahead doubles between these sizes, so a short scan reads at most twice what it uses.
+// Read-ahead doubles from this size on, so a short scan reads at most twice what it uses.
 constexpr uint64_t kReadAheadBytesMin = 32 << 10;
-constexpr uint64_t kReadAheadBytesMax = 256 << 10;
 }  // namespace
 
-TableCursor::TableCursor(std::shared_ptr<const SSTable> table, ReadPattern pattern)
-    : table_(std::move(table)), pattern_(pattern), root_(table_->root_) {}
+TableCursor::TableCursor(std::shared_ptr<const SSTable> table, ReadPattern pattern,
+                         uint64_t read_ahead_bytes_max)
+    : table_(std::move(table)),
+      pattern_(pattern),
+      read_ahead_bytes_max_(read_ahead_bytes_max),
+      root_(table_->root_) {}
 
-bool TableCursor::TrySeekAtOrAfter(std::string key) {
+bool TableCursor::TrySeekAtOrAfter(std::string_view key) {
   if (SeekInBlock(key)) return true;
   move_ = Move::kSeekAtOrAfter;
-  target_ = std::move(key);
+  target_.Assign(key);
   return Continue();
 }
 
-bool TableCursor::TrySeekBefore(std::string key) {
+bool TableCursor::TrySeekBefore(std::string_view key) {
   if (SeekInBlock(key)) return data_.cursor.Previous();
   move_ = Move::kSeekBefore;
-  target_ = std::move(key);
+  target_.Assign(key);
   return Continue();
 }
 
-bool TableCursor::TrySeekAtOrBefore(std::string key) {
+bool TableCursor::TrySeekAtOrBefore(std::string_view key) {
   if (valid() && data_.cursor.key() == key) return true;
   if (SeekInBlock(key)) return data_.cursor.key() == key || data_.cursor.Previous();
   move_ = Move::kSeekAtOrBefore;
-  target_ = std::move(key);
+  target_.Assign(key);
   return Continue();
 }
 
@@ -76,28 +79,28 @@ bool TableCursor::Continue() {
 }
 
 bool TableCursor::ContinueSeekAtOrAfter() {
-  root_.SeekAtOrBefore(target_);
+  root_.SeekAtOrBefore(target_.view());
   if (!root_.valid() && !root_.Next()) return true;  // no entries at all
   if (!Load(root_, &page_)) return false;
-  page_.cursor.SeekAtOrBefore(target_);
+  page_.cursor.SeekAtOrBefore(target_.view());
   if (!page_.cursor.valid() && !page_.cursor.Next()) return Fail(page_, "empty");
   if (!Load(page_.cursor, &data_)) return false;
-  data_.cursor.SeekAtOrAfter(target_);
+  data_.cursor.SeekAtOrAfter(target_.view());
   return data_.cursor.valid() || TryNextBlock();
 }
 
 bool TableCursor::ContinueSeekBefore(void (BlockCursor::*seek)(std::string_view)) {
-  (root_.*seek)(target_);
+  (root_.*seek)(target_.view());
   if (!root_.valid()) {
     page_.cursor = {};
     data_.cursor = {};
     return true;
   }
   if (!Load(root_, &page_)) return false;
-  (page_.cursor.*seek)(target_);
+  (page_.cursor.*seek)(target_.view());
   if (!page_.cursor.valid()) return Fail(page_, "its first key is not the root's");
   if (!Load(page_.cursor, &data_)) return false;
-  (data_.cursor.*seek)(target_);
+  (data_.cursor.*seek)(target_.view());
   return data_.cursor.valid() || Fail(data_, "its first key is not the index's");
 }
 
@@ -160,7 +163,8 @@ bool TableCursor::Load(const BlockCursor& index, Slot* slot) {
   if (block == nullptr) {
     missing_ = *handle;
     missing_section_ = slot->section;
-    return false;
+    if (!TryFetch()) return false;
+    block = std::exchange(fetched_, nullptr);
   }
   slot->handle = *handle;
   slot->cursor = BlockCursor(std::move(block));
@@ -182,42 +186,55 @@ absl::Status TableCursor::Corrupt(std::string_view what) const {
 }
 
 base::Task<absl::Status> TableCursor::Complete() {
-  while (true) {
-    THOLOS_CO_RETURN_IF_ERROR(status_);
-    status_ = co_await Fetch();
-    if (status_.ok() && Continue()) co_return absl::OkStatus();
+  while (status_.ok() && reading_.has_value()) {
+    absl::StatusOr<std::string> bytes = co_await *std::move(reading_);
+    reading_.reset();
+    if (TakeRead(std::move(bytes)) && Continue()) break;
   }
+  co_return status_;
 }
 
-base::Task<absl::Status> TableCursor::Fetch() {
+bool TableCursor::TryFetch() {
   if (missing_.end() > table_->footer_.body_bytes) {
-    co_return table_->Corrupt(missing_section_, missing_.offset,
-                              "the index points outside of the body");
+    status_ =
+        table_->Corrupt(missing_section_, missing_.offset, "the index points outside of the body");
+    return false;
   }
-  THOLOS_CO_ASSIGN_OR_RETURN(const std::string_view stored, co_await ReadStored());
-  THOLOS_CO_ASSIGN_OR_RETURN(fetched_, table_->ParseBlock(stored, missing_, missing_section_));
-  if (ReadsAtRandom() && table_->options_.cache != nullptr) {
-    table_->options_.cache->Put(table_->footer_.file_id, missing_.offset, fetched_);
+  if (missing_.offset >= ahead_offset_ && missing_.end() <= ahead_offset_ + ahead_.size())
+    return ParseMissing();
+  uint64_t length = missing_.stored_bytes;
+  if (!ReadsAtRandom()) {
+    const uint64_t rest = table_->footer_.body_bytes - missing_.offset;
+    const uint64_t wanted = std::max<uint64_t>(2 * ahead_.size(), kReadAheadBytesMin);
+    length = std::max(length, std::min({rest, wanted, read_ahead_bytes_max_}));
   }
-  co_return absl::OkStatus();
+  base::Task<absl::StatusOr<std::string>> read = table_->ReadFrom(missing_, length);
+  if (auto bytes = read.TakeReady()) return TakeRead(*std::move(bytes));
+  reading_.emplace(std::move(read));
+  return false;
 }
 
-// The stored bytes of missing_ (fewer if the file is cut short), valid until the next call.
-base::Task<absl::StatusOr<std::string_view>> TableCursor::ReadStored() {
-  const bool ahead =
-      missing_.offset >= ahead_offset_ && missing_.end() <= ahead_offset_ + ahead_.size();
-  if (!ahead) {
-    uint64_t length = missing_.stored_bytes;
-    if (!ReadsAtRandom()) {
-      const uint64_t rest = table_->footer_.body_bytes - missing_.offset;
-      const uint64_t wanted =
-          std::clamp<uint64_t>(2 * ahead_.size(), kReadAheadBytesMin, kReadAheadBytesMax);
-      length = std::max(length, std::min(rest, wanted));
-    }
-    THOLOS_CO_ASSIGN_OR_RETURN(ahead_, co_await table_->ReadFrom(missing_, length));
-    ahead_offset_ = missing_.offset;
-  }
-  co_return std::string_view(ahead_).substr(missing_.offset - ahead_offset_, missing_.stored_bytes);
+bool TableCursor::TakeRead(absl::StatusOr<std::string> bytes) {
+  status_ = bytes.status();
+  if (!bytes.ok()) return false;
+  ahead_ = *std::move(bytes);
+  ahead_offset_ = missing_.offset;
+  const bool parsed = ParseMissing();
+  if (ahead_.size() <= missing_.stored_bytes) std::string().swap(ahead_);
+  return parsed;
+}
+
+// A file that is cut short gives fewer bytes than the block has.
+bool TableCursor::ParseMissing() {
+  absl::StatusOr<std::shared_ptr<const Block>> block = table_->ParseBlock(
+      std::string_view(ahead_).substr(missing_.offset - ahead_offset_, missing_.stored_bytes),
+      missing_, missing_section_);
+  status_ = block.status();
+  if (!block.ok()) return false;
+  fetched_ = *std::move(block);
+  if (ReadsAtRandom() && table_->options_.cache != nullptr)
+    table_->options_.cache->Put(table_->footer_.file_id, missing_.offset, fetched_);
+  return true;
 }
 
 }  // namespace tholos::sstable

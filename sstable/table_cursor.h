@@ -1,6 +1,6 @@
 // TableCursor: a place among all entries of a table, over root, index pages and data blocks.
 //
-// A move is a plain function. It answers true if the blocks it needed were in memory; otherwise it
+// A move is a plain function. It answers true if the blocks it needed were in memory or in the page cache; otherwise it
 // has noted what is missing, and Complete() reads that and ends the move:
 //
 //   if (!cursor.TryNext()) THOLOS_CO_RETURN_IF_ERROR(co_await cursor.Complete());
@@ -9,6 +9,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -22,7 +23,11 @@ namespace tholos::sstable {
 
 class TableCursor {
  public:
-  TableCursor(std::shared_ptr<const SSTable> table, ReadPattern pattern);
+  static constexpr uint64_t kReadAheadBytesMax = 256 << 10;
+
+  TableCursor(std::shared_ptr<const SSTable> table, ReadPattern pattern,
+              uint64_t read_ahead_bytes_max = kReadAheadBytesMax);
+  const SSTable& table() const { return *table_; }
 
   // On an entry; otherwise before the first or behind the last.
   bool valid() const { return data_.cursor.valid(); }
@@ -30,10 +35,10 @@ class TableCursor {
   std::string_view value() const { return data_.cursor.value(); }
 
   // To the first entry >= key.
-  bool TrySeekAtOrAfter(std::string key);
+  bool TrySeekAtOrAfter(std::string_view key);
   // To the last entry < key, or <= key.
-  bool TrySeekBefore(std::string key);
-  bool TrySeekAtOrBefore(std::string key);
+  bool TrySeekBefore(std::string_view key);
+  bool TrySeekAtOrBefore(std::string_view key);
   bool TryNext() { return data_.cursor.Next() || TryNextBlock(); }
   bool TryPrevious() { return data_.cursor.Previous() || TryPreviousBlock(); }
 
@@ -76,23 +81,27 @@ class TableCursor {
   // malformed.
   bool Load(const BlockCursor& index, Slot* slot);
   bool Fail(const Slot& slot, std::string_view what);
-  base::Task<absl::Status> Fetch();
-  base::Task<absl::StatusOr<std::string_view>> ReadStored();
+  // Sets fetched_ to the missing block. False after an error, or if reading_ must be awaited.
+  bool TryFetch();
+  bool TakeRead(absl::StatusOr<std::string> bytes);
+  bool ParseMissing();
 
   const std::shared_ptr<const SSTable> table_;
   const ReadPattern pattern_;
+  const uint64_t read_ahead_bytes_max_;
   BlockCursor root_;
   Slot page_{"index page", {}, {}};
   Slot data_{"data block", {}, {}};
 
   Move move_ = Move::kSeekAtOrAfter;
   Stage stage_ = Stage::kStep;
-  std::string target_;
+  KeyBuffer target_;
   absl::Status status_;
 
   // What Complete() is to read, and what it has read.
   BlockHandle missing_;
   const char* missing_section_ = "";
+  std::optional<base::Task<absl::StatusOr<std::string>>> reading_;
   std::shared_ptr<const Block> fetched_;
   // Stored bytes of the file from ahead_offset_ on.
   uint64_t ahead_offset_ = 0;

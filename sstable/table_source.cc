@@ -9,145 +9,142 @@
 #include "sstable/entry.h"
 
 namespace tholos::sstable {
+namespace {
+
+// With a partition's prefix, this is its PartitionEnd.
+constexpr std::string_view kBehindRows = "\x02";
+static_assert(kBehindRows[0] == kRowKind + 1);
+
+}  // namespace
+
 using base::Task;
+using data::Step;
 
-TableSource::TableSource(std::shared_ptr<const SSTable> table, data::Selection selection,
-                         ReadPattern pattern)
-    : selection_(std::move(selection)),
-      cursor_(table, pattern),
-      has_ranges_(table->metadata().statistics.range_tombstones > 0),
-      ended_(!table->MayContain(selection_)) {}
+TableSource::TableSource(std::shared_ptr<const SSTable> table, const data::Selection& selection,
+                         const Options& options)
+    : selection_(selection),
+      range_(options.range),
+      cursor_(std::move(table), options.pattern, options.read_ahead_bytes_max),
+      has_ranges_(cursor_.table().metadata().statistics.range_tombstones > 0),
+      ended_(options.empty || (selection.key.has_value() && !selection.Selects(*selection.key))),
+      slices_(selection) {}
 
-Task<absl::StatusOr<bool>> TableSource::NextPartition() {
-  if (auto answer = TryNextPartition()) return Task<Answer<bool>>::Ready(*std::move(answer));
-  return CompletePartition();
+Task<absl::Status> TableSource::Wait() {
+  return error_.ok() ? cursor_.Complete() : Task<absl::Status>::Ready(error_);
 }
 
-Task<absl::StatusOr<bool>> TableSource::CompletePartition() {
-  while (true) {
-    THOLOS_CO_RETURN_IF_ERROR(co_await cursor_.Complete());
-    if (auto answer = TryNextPartition()) co_return *std::move(answer);
-  }
-}
-
-Task<absl::StatusOr<data::Item>> TableSource::NextItem() {
-  if (auto answer = TryNextItem()) return Task<Answer<data::Item>>::Ready(*std::move(answer));
-  return CompleteItem();
-}
-
-Task<absl::StatusOr<data::Item>> TableSource::CompleteItem() {
-  while (true) {
-    THOLOS_CO_RETURN_IF_ERROR(co_await cursor_.Complete());
-    if (auto answer = TryNextItem()) co_return *std::move(answer);
-  }
+Step TableSource::Fail(absl::Status error) {
+  error_ = std::move(error);
+  return Step::kWait;
 }
 
 // Partitions -------------------------------------------------------------------------------------
 
-std::optional<TableSource::Answer<bool>> TableSource::TryNextPartition() {
+Step TableSource::NextPartition() {
+  stepping_ = false;
   while (true) {
-    if (ended_ || (selection_.key.has_value() && started_ && !settled_)) return false;
+    if (ended_ || (selection_.key.has_value() && started_ && !settled_)) return Step::kEnd;
     if (!settled_) {
       settled_ = true;
-      if (!MoveToPartition()) return std::nullopt;
+      if (!MoveToPartition()) return Step::kWait;
     }
-    std::optional<Answer<bool>> answer = at_slice_ ? TakeHeaderOfSlice() : TakeHeader();
-    if (!answer.has_value()) {  // it is elsewhere
+    const std::optional<Step> step = at_slice_ ? TakeHeaderOfSlice() : TakeHeader();
+    if (!step.has_value()) {
       at_slice_ = false;
-      if (!cursor_.TrySeekAtOrAfter(StartKey())) return std::nullopt;
+      if (!SeekHeader()) return Step::kWait;
       continue;
     }
     settled_ = false;
-    if (answer->ok() && **answer) {
+    if (*step == Step::kPartition) {
       StartItems();
     } else {
       ended_ = true;
     }
-    return answer;
+    return *step;
   }
 }
 
 bool TableSource::MoveToPartition() {
-  if (!started_) {
-    started_ = true;
-    if (SeekFirstSlice()) return SeekSlice();
-    return cursor_.TrySeekAtOrAfter(StartKey());
+  if (std::exchange(started_, true)) {
+    if (at_next_partition_) return true;
+    sought_.Assign(prefix_);
+    sought_.Append(kBehindRows);
+    return cursor_.TrySeekAtOrAfter(sought_.view());
   }
-  return at_next_partition_ || cursor_.TrySeekAtOrAfter(PartitionEnd(prefix_));
-}
-
-// True if the read of one partition begins with a slice of it.
-bool TableSource::SeekFirstSlice() {
-  if (!selection_.key.has_value() || !selection_.Selects(*selection_.key)) return false;
-  slices_ = selection_.SlicesOf(*selection_.key);
-  if (slices_.empty()) return false;
-  if (!selection_.reversed) std::reverse(slices_.begin(), slices_.end());
-  at_slice_ = selection_.reversed || !slices_.back().lower.empty();
+  if (!selection_.key.has_value()) return SeekHeader();
+  // The read of one partition may begin with a slice of it.
+  prefix_.reserve(sizeof(data::Token) + (2 * selection_.key->key.size()) + 2);
+  AppendPartitionPrefix(selection_.key->token, selection_.key->key, &prefix_);
+  slices_.Start(*selection_.key);
+  at_slice_ = !slices_.empty() && (selection_.reversed || !slices_.lower().empty());
   seeks_left_ = slices_.size();
-  if (at_slice_) prefix_ = PartitionPrefix(*selection_.key);
-  return at_slice_;
+  return at_slice_ ? SeekSlice() : SeekHeader();
 }
 
-// The cursor has moved to the start of the partition's first slice. The partition's header is
-// before that, so it is in the same block, or the block begins inside the partition.
-std::optional<TableSource::Answer<bool>> TableSource::TakeHeaderOfSlice() {
-  if (!cursor_.valid() || !cursor_.key().starts_with(prefix_)) return false;
-  header_.key = *selection_.key;
-  BlockCursor header = cursor_.in_block();
-  header.ToBeforeFirst();
-  header.Next();
-  if (IsRowOf(header.key(), prefix_)) {
-    const std::string_view indexed = cursor_.indexed_header();
-    if (!indexed.empty()) return TakeHeaderValue(indexed);
-    prefix_.clear();
-    return std::nullopt;
-  }
-  header.SeekAtOrAfter(prefix_ + kHeaderKind);
-  if (!header.valid() || !IsHeaderOf(header.key(), prefix_)) {
-    return cursor_.Corrupt("a row without its partition's header");
-  }
-  return TakeHeaderValue(header.value());
-}
-
-std::string TableSource::StartKey() const {
+// To that of the first partition.
+bool TableSource::SeekHeader() {
+  if (selection_.key.has_value()) return cursor_.TrySeekAtOrAfter(prefix_);
   std::string start;
-  if (selection_.key.has_value()) {
-    start = PartitionPrefix(*selection_.key);
-  } else if (selection_.range.start != selection_.range.end) {
+  if (range_.start != range_.end) {
     // Beyond the last token there is nothing: PartitionEnd of nothing is behind all of them.
     constexpr data::Token kMaxToken = std::numeric_limits<data::Token>::max();
-    start =
-        TokenStart(selection_.range.start == kMaxToken ? kMaxToken : selection_.range.start + 1);
+    start = TokenStart(range_.start == kMaxToken ? kMaxToken : range_.start + 1);
   }
   if (selection_.after.has_value()) {
     std::string after = PartitionPrefix(selection_.after->key);
     if (!selection_.after->clustering.has_value()) after = PartitionEnd(after);
     start = std::max(start, after);
   }
-  return start;
+  return cursor_.TrySeekAtOrAfter(start);
 }
 
-TableSource::Answer<bool> TableSource::TakeHeader() {
-  if (!cursor_.valid()) return false;
+// The cursor has moved to the start of the partition's first slice. The partition's header is
+// before that, so it is in the same block, or the block begins inside the partition.
+std::optional<Step> TableSource::TakeHeaderOfSlice() {
+  if (!cursor_.valid() || !cursor_.key().starts_with(prefix_)) return Step::kEnd;
+  header_.key = *selection_.key;
+  const Block& block = *cursor_.in_block().block();
+  if (IsRowOf(block.first_key(), prefix_)) {
+    const std::string_view indexed = cursor_.indexed_header();
+    if (indexed.empty()) return std::nullopt;
+    return TakeHeaderValue(indexed);
+  }
+  KeyBuffer key;
+  key.Assign(prefix_);
+  key.Append({&kHeaderKind, 1});
+  const Block::Neighbours header = block.Around(key.view());
+  if (!header.found) return Fail(cursor_.Corrupt("a row without its partition's header"));
+  return TakeHeaderValue(header.after.value);
+}
+
+Step TableSource::TakeHeader() {
+  if (!cursor_.valid()) return Step::kEnd;
   const std::string_view key = cursor_.key();
-  const absl::StatusOr<size_t> prefix_length = PartitionPrefixLength(key);
-  if (!prefix_length.ok()) return cursor_.Corrupt(base::ToStd(prefix_length.status().message()));
-  if (key.substr(0, *prefix_length) <= prefix_) return cursor_.Corrupt("partitions out of order");
-  prefix_ = key.substr(0, *prefix_length);
-  if (!IsHeaderOf(key, prefix_)) return cursor_.Corrupt("a row without its partition's header");
-  absl::StatusOr<data::DecoratedKey> decoded = DecodePartitionPrefix(prefix_);
-  if (!decoded.ok()) return cursor_.Corrupt(base::ToStd(decoded.status().message()));
-  // Partitions come in order: one that is not selected is beyond all that are.
-  if (!selection_.Selects(*decoded)) return false;
-  header_.key = *std::move(decoded);
+  if (selection_.key.has_value()) {
+    if (!key.starts_with(prefix_)) return Step::kEnd;
+    header_.key = *selection_.key;
+  } else {
+    const absl::StatusOr<size_t> prefix_length = PartitionPrefixLength(key);
+    if (!prefix_length.ok())
+      return Fail(cursor_.Corrupt(base::ToStd(prefix_length.status().message())));
+    if (key.substr(0, *prefix_length) <= prefix_)
+      return Fail(cursor_.Corrupt("partitions out of order"));
+    prefix_ = key.substr(0, *prefix_length);
+    absl::StatusOr<data::DecoratedKey> decoded = DecodePartitionPrefix(prefix_);
+    if (!decoded.ok()) return Fail(cursor_.Corrupt(base::ToStd(decoded.status().message())));
+    // Partitions come in order: one that is not selected is beyond all that are.
+    if (!range_.Contains(decoded->token) || !selection_.Selects(*decoded)) return Step::kEnd;
+    header_.key = *std::move(decoded);
+  }
+  if (!IsHeaderOf(key, prefix_))
+    return Fail(cursor_.Corrupt("a row without its partition's header"));
   return TakeHeaderValue(cursor_.value());
 }
 
-TableSource::Answer<bool> TableSource::TakeHeaderValue(std::string_view value) {
-  if (absl::Status status = DecodeHeader(value, &header_); !status.ok()) {
-    return cursor_.Corrupt(base::ToStd(status.message()));
-  }
-  return true;
+Step TableSource::TakeHeaderValue(std::string_view value) {
+  if (absl::Status status = DecodeHeader(value, &header_); !status.ok())
+    return Fail(cursor_.Corrupt(base::ToStd(status.message())));
+  return Step::kPartition;
 }
 
 // Rows and changes -------------------------------------------------------------------------------
@@ -156,37 +153,71 @@ void TableSource::StartItems() {
   at_next_partition_ = false;
   said_.clear();
   said_next_ = 0;
-  has_row_ = false;
-  in_effect_ = data::Deletion();
-  change_.deletion = data::Deletion();
+  row_body_ = {};
+  in_effect_ = deletion_ = data::Deletion();
   changes_below_.reset();
-  arrived_ = false;
-  if (at_slice_) {
-    at_slice_ = false;
-    arrived_ = true;
+  arrived_ = std::exchange(at_slice_, false);
+  if (arrived_) {
     move_ = Move::kSeek;
     return;
   }
-  slices_ = selection_.SlicesOf(header_.key);
-  if (!selection_.reversed) std::reverse(slices_.begin(), slices_.end());
+  slices_.Start(header_.key);
   seeks_left_ = slices_.size();
   // The first row follows the header.
-  const bool seek = !slices_.empty() && (selection_.reversed || !slices_.back().lower.empty());
+  const bool seek = !slices_.empty() && (selection_.reversed || !slices_.lower().empty());
   move_ = seek ? Move::kSeek : Move::kStep;
+  stepping_ = !seek && !slices_.empty();
 }
 
-std::optional<TableSource::Answer<data::Item>> TableSource::TryNextItem() {
+bool TableSource::SkipTo(std::string_view at) {
+  slices_.StartAt(at);
+  seeks_left_ = slices_.size();
+  move_ = Move::kSeek;
+  stepping_ = at_next_partition_ = false;
+  row_body_ = {};
+  changes_below_.reset();
+  said_.clear();
+  said_next_ = 0;
+  // If `at` is in a slice, the seek replaces this.
+  Say(at, data::Deletion());
+  return true;
+}
+
+Step TableSource::NextItem() {
+  if (!stepping_) return NextOfAnyKind();
+  settled_ = true;
+  if (!(selection_.reversed ? cursor_.TryPrevious() : cursor_.TryNext())) {
+    stepping_ = false;
+    return Step::kWait;
+  }
+  if (cursor_.valid() && IsRowOf(cursor_.key(), prefix_)) {
+    clustering_ = cursor_.key().substr(prefix_.size() + 1);
+    body_ = cursor_.value();
+    if (!body_.empty() && !BeginsWithChange(body_) && !IsBeyondSlice(clustering_)) {
+      settled_ = false;
+      return Step::kRow;
+    }
+  }
+  stepping_ = false;
+  return NextOfAnyKind();
+}
+
+Step TableSource::NextOfAnyKind() {
   while (true) {
-    if (const std::optional<data::Item> item = TakeItem()) return *item;
-    if (slices_.empty()) return data::Item::kEnd;
+    // What a seek finds comes first, because it may replace a change at the slice's start.
+    const bool seeks = move_ == Move::kSeek && !slices_.empty();
+    if (!seeks) {
+      if (const std::optional<Step> item = TakeItem()) return *item;
+      if (slices_.empty()) return Step::kEnd;
+    }
     if (!settled_ && !std::exchange(arrived_, false)) {
       // A seek ends in its slice or beyond it.
-      if (move_ == Move::kSeek && seeks_left_ == 0) return cursor_.Corrupt("rows out of order");
+      if (seeks && seeks_left_ == 0) return Fail(cursor_.Corrupt("rows out of order"));
       settled_ = true;
-      if (!MoveToItem()) return std::nullopt;
+      if (!MoveToItem()) return Step::kWait;
     }
     settled_ = false;
-    if (absl::Status status = Arrive(); !status.ok()) return status;
+    if (absl::Status status = Arrive(); !status.ok()) return Fail(std::move(status));
   }
 }
 
@@ -199,16 +230,15 @@ bool TableSource::MoveToItem() {
 // reversed to the last one in it.
 bool TableSource::SeekSlice() {
   --seeks_left_;
-  if (!selection_.reversed) return cursor_.TrySeekAtOrBefore(SliceStart());
-  return cursor_.TrySeekBefore(SliceStart());
-}
-
-std::string TableSource::SliceStart() const {
-  const data::Slice& slice = slices_.back();
-  if (selection_.reversed && slice.upper.empty()) return PartitionEnd(prefix_);
-  std::string key;
-  RowEntryKey(prefix_, selection_.reversed ? slice.upper : slice.lower, &key);
-  return key;
+  sought_.Assign(prefix_);
+  if (selection_.reversed && slices_.upper().empty()) {
+    sought_.Append(kBehindRows);
+  } else {
+    sought_.Append({&kRowKind, 1});
+    sought_.Append(selection_.reversed ? slices_.upper() : slices_.lower());
+  }
+  if (!selection_.reversed) return cursor_.TrySeekAtOrBefore(sought_.view());
+  return cursor_.TrySeekBefore(sought_.view());
 }
 
 // What the cursor's entry gives.
@@ -221,7 +251,7 @@ absl::Status TableSource::Arrive() {
   if (move_ == Move::kSeek) {
     THOLOS_RETURN_IF_ERROR(ArriveAtSlice());
     move_ = Move::kStep;
-    if (!selection_.reversed && cursor_.key() < SliceStart()) return absl::OkStatus();
+    if (!selection_.reversed && cursor_.key() < sought_.view()) return absl::OkStatus();
   }
   if (changes_below_.has_value()) {
     THOLOS_ASSIGN_OR_RETURN(in_effect_, InEffect());
@@ -260,11 +290,11 @@ absl::Status TableSource::ArriveAtEntry(std::string_view clustering) {
       if (!clustering.empty()) changes_below_ = clustering;  // below the empty key is nothing
     } else {
       in_effect_ = *entry->change;
-      Say(std::string(clustering), in_effect_);
+      Say(clustering, in_effect_);
     }
   }
-  if (entry->row.empty()) return absl::OkStatus();
-  return TakeRow(clustering, entry->row);
+  row_body_ = entry->row;
+  return absl::OkStatus();
 }
 
 // The partition has no further entries; what is in effect goes on through the other slices.
@@ -277,50 +307,50 @@ void TableSource::EndItems() {
 }
 
 void TableSource::LeaveSlice() {
-  const data::Slice& slice = slices_.back();
-  const std::string& end = selection_.reversed ? slice.lower : slice.upper;
+  const std::string_view end = selection_.reversed ? slices_.lower() : slices_.upper();
   if (has_ranges_ && !end.empty()) Say(end, data::Deletion());
-  slices_.pop_back();
+  slices_.Pop();
 }
 
 // There is no entry between the slice's start and where in_effect_ is known to hold.
 void TableSource::EnterSlice() {
-  const data::Slice& slice = slices_.back();
-  if (has_ranges_) Say(selection_.reversed ? slice.upper : slice.lower, in_effect_);
+  if (has_ranges_) Say(selection_.reversed ? slices_.upper() : slices_.lower(), in_effect_);
 }
 
 bool TableSource::IsBeyondSlice(std::string_view clustering) const {
-  const data::Slice& slice = slices_.back();
-  if (selection_.reversed) return clustering < slice.lower;
-  return !slice.upper.empty() && clustering >= slice.upper;
+  if (selection_.reversed) return clustering < slices_.lower();
+  return !slices_.upper().empty() && clustering >= slices_.upper();
 }
 
 bool TableSource::IsBeforeSlice(std::string_view clustering) const {
-  const data::Slice& slice = slices_.back();
-  if (selection_.reversed) return !slice.upper.empty() && clustering >= slice.upper;
-  return clustering < slice.lower;
+  if (selection_.reversed) return !slices_.upper().empty() && clustering >= slices_.upper();
+  return clustering < slices_.lower();
 }
 
 // The later of two changes at one place counts: one slice ends where the next begins.
-void TableSource::Say(const std::string& at, const data::Deletion& deletion) {
+void TableSource::Say(std::string_view at, const data::Deletion& deletion) {
   if (said_next_ < said_.size() && said_.back().at == at) {
     said_.back().deletion = deletion;
   } else {
-    said_.push_back({at, deletion});
+    said_.push_back({std::string(at), deletion});
   }
 }
 
-std::optional<data::Item> TableSource::TakeItem() {
+std::optional<Step> TableSource::TakeItem() {
   while (said_next_ < said_.size()) {
-    data::DeletionChange& next = said_[said_next_++];
-    if (next.deletion == change_.deletion) continue;
-    change_ = std::move(next);
-    return data::Item::kChange;
+    const data::DeletionChange& next = said_[said_next_++];
+    if (next.deletion == deletion_) continue;
+    clustering_ = next.at;
+    deletion_ = next.deletion;
+    return Step::kChange;
   }
   said_.clear();
   said_next_ = 0;
-  if (!std::exchange(has_row_, false)) return std::nullopt;
-  return data::Item::kRow;
+  if (row_body_.empty()) return std::nullopt;
+  clustering_ = cursor_.key().substr(prefix_.size() + 1);
+  body_ = std::exchange(row_body_, {});
+  stepping_ = !changes_below_.has_value();
+  return Step::kRow;
 }
 
 // From the cursor's entry on, up to the one behind it.
@@ -333,16 +363,6 @@ absl::StatusOr<data::Deletion> TableSource::InEffect() const {
     entry.Previous();
   }
   return data::Deletion();
-}
-
-absl::Status TableSource::TakeRow(std::string_view clustering, std::string_view body) {
-  row_ = data::Row();
-  if (absl::Status status = DecodeRow(body, &row_); !status.ok()) {
-    return cursor_.Corrupt(base::ToStd(status.message()));
-  }
-  row_.clustering = clustering;
-  has_row_ = true;
-  return absl::OkStatus();
 }
 
 }  // namespace tholos::sstable

@@ -240,6 +240,7 @@ class Verifier {
     if (prefix != prefix_ && !gap_)
       return absl::DataLossError("a row without its partition's header");
     THOLOS_ASSIGN_OR_RETURN(const RowEntry entry, DecodeRowEntry(value));
+    counted_.AddClustering(key.substr(prefix_length + 1));
     if (entry.change.has_value() && *entry.change != in_effect_) {
       in_effect_ = *entry.change;
       counted_.AddRange(in_effect_);
@@ -259,6 +260,7 @@ class Verifier {
   absl::Status CheckHeader(std::string_view prefix, std::string_view value) {
     prefix_ = prefix;
     header_value_ = value;
+    counted_.AddFinalDeletion(in_effect_);
     in_effect_ = data::Deletion();
     data::PartitionHeader header;
     THOLOS_ASSIGN_OR_RETURN(header.key, DecodePartitionPrefix(prefix));
@@ -281,6 +283,8 @@ class Verifier {
     // Nothing can be counted in a damaged file.
     if (!claimed_.has_value() || gap_ || root_ == nullptr) return;
     counted_.End();
+    counted_.AddFinalDeletion(in_effect_);
+    if (!claimed_->bounds.has_value()) counted_.bounds.reset();
     if (claimed_->partition_bytes.empty()) counted_.partition_bytes = counted_.partition_cells = {};
     if (counted_ != *claimed_) {
       Find("statistics", footer_.statistics.offset, "not what the contents give");
@@ -303,7 +307,7 @@ class Verifier {
   std::string prefix_;  // of the last partition header
   std::string header_value_;
   data::Deletion in_effect_;  // of range tombstones, in that partition
-  TableStatistics counted_;
+  TableStatistics counted_{.bounds = ClusteringBounds()};
 };
 
 }  // namespace

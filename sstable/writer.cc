@@ -42,7 +42,9 @@ SSTableWriter::SSTableWriter(base::FileSystem& fs, WriterOptions options,
       file_(std::move(file)),
       compressor_(options_.compression, options_.compression_level),
       learning_(options_.compression == Compression::kZstd && options_.dictionary_bytes > 0),
-      filter_(options_.partitions_max) {}
+      filter_(options_.partitions_max) {
+  if (options_.clustering_bounds) statistics_.bounds.emplace();
+}
 
 SSTableWriter::~SSTableWriter() {
   THOLOS_CHECK(ended_ || base::Loop::CurrentCrashed()) << "neither Finish nor Abandon was called";
@@ -52,10 +54,22 @@ std::string SSTableWriter::Path(const std::string& name) const {
   return base::StrCat(options_.directory, "/", name);
 }
 
+void SSTableWriter::NoteFirstEntry(std::string_view clustering) {
+  has_entry_ = true;
+  statistics_.AddClustering(clustering);
+}
+
+void SSTableWriter::NotePartitionEnd() {
+  if (std::exchange(has_entry_, false))
+    statistics_.AddClustering(std::string_view(entry_key_).substr(prefix_.size() + 1));
+  statistics_.AddFinalDeletion(in_effect_);
+}
+
 void SSTableWriter::StartPartition(std::string_view prefix) {
   THOLOS_CHECK(!ended_);
   WritePendingChange();
   THOLOS_CHECK(!has_partition_ || prefix_ < prefix) << "partitions out of order";
+  NotePartitionEnd();
   in_effect_ = data::Deletion();
   if (has_partition_ && !header_pending_) std::swap(prefix_, written_prefix_);
   prefix_ = prefix;
@@ -142,6 +156,7 @@ void SSTableWriter::WritePendingChange() {
 // a range tombstone says so with its first entry.
 void SSTableWriter::WriteRowEntry(std::string_view clustering, std::string_view body) {
   if (header_pending_) WriteHeader();
+  if (!has_entry_) NoteFirstEntry(clustering);
   RowEntryKey(prefix_, clustering, &entry_key_);
   const bool changes = pending_change_.has_value() && pending_change_->deletion != in_effect_;
   if (changes) {
@@ -298,6 +313,7 @@ Task<absl::StatusOr<TableMetadata>> SSTableWriter::Finish() {
   THOLOS_CO_RETURN_IF_ERROR(status_);
   WritePendingChange();
   THOLOS_CO_RETURN_IF_ERROR(status_);
+  NotePartitionEnd();
   CloseDataBlock();
   if (learning_) UseDictionary();
   CloseIndexPage();

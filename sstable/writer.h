@@ -44,6 +44,8 @@ struct WriterOptions {
   size_t index_page_bytes = 4 << 10;
   size_t write_bytes = 512 << 10;  // how much is buffered between writes to the file
   uint64_t partitions_max = 0;     // it will have so many at most; 0: not known
+  // The statistics get ClusteringBounds. Releases up to 0.5 cannot open such a file.
+  bool clustering_bounds = false;
 };
 
 // Confined to one loop, one call at a time. Ends with Finish or Abandon; after a crash of the loop
@@ -116,6 +118,9 @@ class SSTableWriter {
   void StartPartition(std::string_view prefix);
   void NextClustering(std::string_view clustering);
   void WriteHeader();
+  // REQUIRES: if has_entry_, entry_key_ is still that of the partition's last entry.
+  void NotePartitionEnd();
+  void NoteFirstEntry(std::string_view clustering);
   void WriteRowEntry(std::string_view clustering, std::string_view body);
   void NoteRow(const data::RowView& row);
   absl::Status NoteEntries(std::string_view payload, std::string* first_key);
@@ -167,6 +172,7 @@ class SSTableWriter {
   std::string prefix_;
   std::string written_prefix_;  // of the last partition before it that was written
   std::string header_value_;
+  bool has_entry_ = false;  // a row or a change was written
   bool has_clustering_ = false;
   std::string last_clustering_;
   data::Deletion in_effect_;  // behind what was written

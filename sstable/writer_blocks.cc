@@ -51,8 +51,10 @@ absl::Status SSTableWriter::NoteEntries(std::string_view payload, std::string* f
 
 absl::Status SSTableWriter::NoteEntry(std::string_view value) {
   if (has_partition_ && IsRowOf(entry_key_, prefix_)) {
+    statistics_.AddClustering(std::string_view(entry_key_).substr(prefix_.size() + 1));
     THOLOS_RETURN_IF_ERROR(NoteRowEntry(value));
   } else {
+    statistics_.AddFinalDeletion(in_effect_);
     THOLOS_RETURN_IF_ERROR(NoteHeader(value));
   }
   // As AddEntry counts.

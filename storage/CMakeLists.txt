@@ -53,6 +53,10 @@ tholos_module(storage
     memtable/memtable_source.cc
     memtable/range_deletions.cc
     partition_turns.cc
+    read/cursor_memory.cc
+    read/merged_partitions.cc
+    read/merged_rows.cc
+    read/rows_read.cc
     replay_order.cc
     shard_background.cc
     shard_compactions.cc
@@ -79,18 +83,18 @@ tholos_module(storage
     scan/engine_scan.cc
     scan/scan_cursor.cc
     scan/scan_step.cc
-    shards/disjoint_source.cc
     shards/index_links.cc
     shards/range_view.cc
     shards/split_picker.cc
     shards/splitter.cc
     shards/table_view.cc
-  SEEDED changes/change_log.cc commitlog/commit_log.cc index/table_indexes.cc table_merge.cc table_compaction.cc shards/splitter.cc
+  SEEDED read/merged_partitions.cc changes/change_log.cc commitlog/commit_log.cc index/table_indexes.cc table_merge.cc table_compaction.cc shards/splitter.cc
   DEPS base data sstable
   TEST_DEPS base_sim
   TESTS
     ../data/testing/random_data.cc
     ../data/testing/sources.cc
+    ../sstable/testing/tables.cc
     cache/row_cache_test.cc
     changes/change_log_test.cc
     commitlog/commit_log_test.cc
@@ -124,6 +128,7 @@ tholos_module(storage
     memtable/lookahead_test.cc
     memtable/memtable_test.cc
     memtable/prefix_tree_test.cc
+    read/rows_read_test.cc
     replay_order_test.cc
     shards/stripes_test.cc
     snapshot_definition_test.cc

@@ -23,6 +23,16 @@ base::Task<absl::StatusOr<data::ReadResult>> ReadThere(ShardEngine& shard,
   co_return co_await shard.Read(std::move(command), deadline);
 }
 
+base::Task<absl::StatusOr<data::EncodedResult>> ReadEncodedOn(base::Loop& loop, ShardEngine& shard,
+                                                              const data::ReadCommand& command,
+                                                              base::Deadline deadline) {
+  base::Loop& home = base::Loop::Current();
+  co_await base::SwitchTo(loop);
+  absl::StatusOr<data::EncodedResult> result = co_await shard.ReadEncoded(command, deadline);
+  co_await base::SwitchTo(home);
+  co_return result;
+}
+
 // Unlike base::RunOn, it makes the write's frame on the shard that uses it, so that frame stays in one core's cache.
 template <typename Bytes>
 base::Task<absl::Status> ApplyOn(base::Loop& loop, ShardEngine& shard, Bytes mutation,
@@ -101,8 +111,13 @@ base::Task<absl::Status> ShardedEngine::ApplyThere(Bytes encoded_mutation, base:
                  use);
 }
 
-base::Task<absl::StatusOr<data::ReadResult>> ShardedEngine::Read(data::ReadCommand command,
-                                                                 base::Deadline deadline) {
+base::Task<absl::StatusOr<data::EncodedResult>> Engine::ReadEncoded(
+    const data::ReadCommand& command, base::Deadline deadline) {
+  THOLOS_CO_ASSIGN_OR_RETURN(const data::ReadResult result, co_await Read(command, deadline));
+  co_return data::EncodedResult::Parse(data::EncodeReadResult(result), command);
+}
+
+int ShardedEngine::ReaderOf(const data::ReadCommand& command) const {
   // A small page of a range costs less than the way to another shard.
   constexpr uint32_t kSmallPageRows = 500;
   int shard =
@@ -113,6 +128,21 @@ base::Task<absl::StatusOr<data::ReadResult>> ShardedEngine::Read(data::ReadComma
         command.after.has_value() ? command.after->key.token : command.range.start;
     shard = static_cast<int>((static_cast<uint64_t>(first) >> 54) % shards_.size());
   }
+  return shard;
+}
+
+base::Task<absl::StatusOr<data::EncodedResult>> ShardedEngine::ReadEncoded(
+    const data::ReadCommand& command, base::Deadline deadline) {
+  const int shard = ReaderOf(command);
+  base::Loop& loop = deps_.executor.shard(shard);
+  ShardEngine& there = *shards_[static_cast<size_t>(shard)];
+  if (base::Loop::CurrentOrNull() == &loop) return there.ReadEncoded(command, deadline);
+  return ReadEncodedOn(loop, there, command, deadline);
+}
+
+base::Task<absl::StatusOr<data::ReadResult>> ShardedEngine::Read(data::ReadCommand command,
+                                                                 base::Deadline deadline) {
+  const int shard = ReaderOf(command);
   base::Loop& loop = deps_.executor.shard(shard);
   ShardEngine& there = *shards_[static_cast<size_t>(shard)];
   if (base::Loop::CurrentOrNull() == &loop) return there.Read(std::move(command), deadline);

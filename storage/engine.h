@@ -44,6 +44,7 @@
 #include "base/metrics.h"
 #include "base/random.h"
 #include "data/codec.h"
+#include "data/encoded_result.h"
 #include "data/index_query.h"
 #include "data/read.h"
 #include "data/row_state.h"
@@ -228,6 +229,11 @@ class Engine {
   }
   // Frees the space of dropped ranges now, also where compaction is switched off.
   virtual base::Task<absl::Status> Cleanup(data::TableId table) { return CompactAll(table); }
+
+  // Read, with rows that stay encoded. `command` outlives the task. On the shard that owns the partition, the task is ready unless
+  // the read needs the disk or more than one turn. By default it encodes what Read returns.
+  virtual base::Task<absl::StatusOr<data::EncodedResult>> ReadEncoded(
+      const data::ReadCommand& command, base::Deadline deadline);
 };
 
 }  // namespace tholos::storage

@@ -171,7 +171,8 @@ Task<absl::Status> ShardedEngine::OpenShards(data::Schema::Ptr schema, uint32_t 
           CurrentBlockCache(deps_.executor, layout_.shards),
           std::make_shared<sstable::FileCache>(deps_.fs, deps_.metrics, options_.open_sstables_max),
           std::make_shared<sstable::FilterCache>(
-              deps_.fs, options_.filter_bytes_min + options_.cache_bytes_max / 4 * 3))};
+              deps_.fs, options_.filter_bytes_min + options_.cache_bytes_max / 4 * 3)),
+      std::make_shared<CursorMemory>(std::max<uint64_t>(options_.cache_bytes_max / 2, 32 << 20))};
   environment.options.compactions_per_shard = compactions;
   // A shard that replays its log holds a whole segment. They share the part of the cache that filters cannot take.
   base::Semaphore turns(static_cast<int64_t>(

@@ -16,9 +16,9 @@ base::Task<absl::StatusOr<data::ReadResult>> ShardEngine::ReadGently(data::ReadC
   const base::Gate::Holder holder = gate_.Enter();
   if (!holder) co_return UpkeepStopped();
   THOLOS_CO_ASSIGN_OR_RETURN(const TablePtr table, FindTable(command.table));
-  auto result = co_await ReadRange(*table, std::move(command), /*gently=*/true);
+  auto result = co_await ReadRange(*table, command, base::Deadline::Infinite(), /*gently=*/true);
   if (!result.ok()) co_return NoteFailedRead(*table, result.status());
-  co_return result;
+  co_return result->Decode();
 }
 
 base::Task<std::vector<data::TableId>> ShardEngine::SuspectTables() {

@@ -23,6 +23,8 @@ class ReconciledHorizon {
   virtual int64_t TrustedSeconds(int64_t wall_seconds) const { return wall_seconds; }
   // False while some replica still returns the cells of dropped columns. Replicas could never agree otherwise.
   virtual bool AllHideDroppedCells() const { return true; }
+  // False while a node may still run, or go back to, a release that cannot open SSTables with sstable::ClusteringBounds.
+  virtual bool AllReadClusteringBounds() const { return true; }
 };
 
 }  // namespace tholos::storage

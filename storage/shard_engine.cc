@@ -56,6 +56,7 @@ ShardEngine::ShardEngine(ShardEnvironment environment, uint32_t shard)
       budget_(std::move(environment.budget)),
       moments_(std::move(environment.moments)),
       caches_(std::move(environment.caches)),
+      cursor_memory_(std::move(environment.cursor_memory)),
       shard_(shard),
       metrics_(deps_.metrics, shard),
       random_(deps_.random.Stream("storage")),

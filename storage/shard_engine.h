@@ -33,6 +33,7 @@
 #include "storage/engine.h"
 #include "storage/memory_budget.h"
 #include "storage/partition_turns.h"
+#include "storage/read/cursor_memory.h"
 #include "storage/table.h"
 #include "storage/write_moments.h"
 #include "storage/write_pressure.h"
@@ -56,6 +57,7 @@ struct ShardEnvironment {
   std::shared_ptr<WritePressure> pressure;
   ChangeLogsOfTables change_logs;
   std::shared_ptr<ReadCaches> caches;
+  std::shared_ptr<CursorMemory> cursor_memory;
 };
 
 class ShardEngine final : public ReplaySink {
@@ -79,6 +81,9 @@ class ShardEngine final : public ReplaySink {
   // Begins at once; the task is ready if memory has the answer to a read of one row.
   base::Task<absl::StatusOr<data::ReadResult>> Read(data::ReadCommand command,
                                                     base::Deadline deadline);
+  // The same for any read of one partition that ends within a turn. `command` outlives the task.
+  base::Task<absl::StatusOr<data::EncodedResult>> ReadEncoded(const data::ReadCommand& command,
+                                                              base::Deadline deadline);
   bool PeekRow(data::RowKey key, data::RowState* state);
   void PrefetchReads(std::span<const data::ReadCommand* const> commands);  // prefetch.h
   base::Task<absl::StatusOr<data::IndexMatches>> Find(data::IndexQuery query,
@@ -162,14 +167,29 @@ class ShardEngine final : public ReplaySink {
   absl::Status ReplayOne(ReplayRecord* record);
   base::Task<absl::Status> AfterBatch(LogPosition end) override;
 
-  using ReadAnswer = absl::StatusOr<data::ReadResult>;
+  // shard_reads.cc. Commands that are passed by reference outlive the tasks.
+  using ReadAnswer = absl::StatusOr<data::EncodedResult>;
   using Began = std::optional<base::MonotonicTime>;  // RequestTimes::Begin
-  base::Task<ReadAnswer> ReadRow(base::Gate::Holder holder, TablePtr table,
-                                 data::ReadCommand command, Began began,
-                                 base::Task<absl::StatusOr<data::RowState>> state);
-  base::Task<ReadAnswer> ReadRows(base::Gate::Holder holder, TablePtr table,
-                                  data::ReadCommand command, Began began);
-  base::Task<ReadAnswer> ReadRange(Table& table, data::ReadCommand command, bool gently);
+  struct TableRead;
+  struct PartitionRead;
+  absl::Status BeginRead(const data::ReadCommand& command, base::Deadline deadline,
+                         TableRead* read);
+  ReadAnswer EndRead(const TableRead& read, ReadAnswer&& result);
+  template <typename Result>
+  absl::StatusOr<Result> EndRowRead(const TableRead& read, const data::ReadCommand& command,
+                                    absl::StatusOr<data::RowState>&& state);
+  template <typename Result, typename Command>
+  base::Task<absl::StatusOr<Result>> AwaitRow(TableRead read, Command command,
+                                              base::Task<absl::StatusOr<data::RowState>> state);
+  base::Task<absl::StatusOr<data::ReadResult>> DecodeRows(TableRead read, data::ReadCommand command,
+                                                          base::Deadline deadline);
+  base::Task<ReadAnswer> ReadRows(TableRead read, const data::ReadCommand& command,
+                                  base::Deadline deadline);
+  base::Task<ReadAnswer> AwaitPartition(TableRead read, std::unique_ptr<PartitionRead> partition);
+  base::Task<ReadAnswer> ReadRangeOf(TableRead read, const data::ReadCommand& command,
+                                     base::Deadline deadline);
+  base::Task<ReadAnswer> ReadRange(Table& table, const data::ReadCommand& command,
+                                   base::Deadline deadline, bool gently);
   // Returns the status that the reader is to get.
   absl::Status NoteFailedRead(Table& table, const absl::Status& status);
   absl::Status CheckDeadline(base::Deadline deadline) const;
@@ -241,6 +261,7 @@ class ShardEngine final : public ReplaySink {
   const std::shared_ptr<MemoryBudget> budget_;
   const std::shared_ptr<const WriteMoments> moments_;
   const std::shared_ptr<ReadCaches> caches_;
+  const std::shared_ptr<CursorMemory> cursor_memory_;
   const uint32_t shard_;
   StorageMetrics metrics_;
   base::RandomStream random_;

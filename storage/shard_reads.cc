@@ -1,112 +1,179 @@
 // The reads that a shard runs: of its own partitions, and of token ranges over all shards.
 #include <bit>
+#include <functional>
+#include <type_traits>
 #include <utility>
 
 #include "base/status_macros.h"
 #include "base/strings.h"
+#include "storage/read/rows_read.h"
 #include "storage/shard_engine.h"
 #include "storage/shards/range_view.h"
 
 namespace tholos::storage {
 namespace {
 
-// Lets the loop's other work run after every few entries.
-class YieldingSource final : public data::PartitionSource {
- public:
-  explicit YieldingSource(std::unique_ptr<data::PartitionSource> inner)
-      : inner_(std::move(inner)) {}
-
-  base::Task<absl::StatusOr<bool>> NextPartition() override { return inner_->NextPartition(); }
-  const data::PartitionHeader& partition() const override { return inner_->partition(); }
-  base::Task<absl::StatusOr<data::Item>> NextItem() override {
-    return ++items_ % kItemsBetweenYields == 0 ? NextItemLater() : inner_->NextItem();
-  }
-  data::Row& row() override { return inner_->row(); }
-  const data::DeletionChange& change() const override { return inner_->change(); }
-
- private:
-  // About 30 microseconds of work with rows of 1 KB.
-  static constexpr uint64_t kItemsBetweenYields = 16;
-
-  base::Task<absl::StatusOr<data::Item>> NextItemLater() {
-    co_await base::Yield();
-    co_return co_await inner_->NextItem();
-  }
-
-  const std::unique_ptr<data::PartitionSource> inner_;
-  uint64_t items_ = 0;
-};
+// A turn of a background read takes about 30 microseconds with rows of 1 KB.
+constexpr uint32_t kGentleTurnSteps = 64;
 
 absl::Status ReadsStopped() { return absl::UnavailableError("storage: the node is stopping"); }
 
+base::Task<absl::StatusOr<data::EncodedResult>> MergeRange(const RangeView& view,
+                                                           const data::ReadCommand& command,
+                                                           data::DroppedCells dropped,
+                                                           const RowsRead::Options& options) {
+  RowsRead read(command, std::move(dropped), options);
+  read.rows().AddRangeOf(view);
+  if (!read.TryFinish()) THOLOS_CO_RETURN_IF_ERROR(co_await read.Finish());
+  co_return read.TakeResult();
+}
+
 }  // namespace
+
+// A read that has been admitted to its table.
+struct ShardEngine::TableRead {
+  base::Gate::Holder holder;
+  TablePtr table;
+  Began began;
+};
+
+// The view is the set of files and memtables as the read began.
+struct ShardEngine::PartitionRead {
+  PartitionRead(const Table& table, const data::ReadCommand& command,
+                const RowsRead::Options& options)
+      : view(table.view()), read(command, table.dropped_cells(), options) {
+    read.rows().AddPartitionOf(*view);
+  }
+  const TableView::Ptr view;
+  RowsRead read;
+};
+
+absl::Status ShardEngine::BeginRead(const data::ReadCommand& command, base::Deadline deadline,
+                                    TableRead* read) {
+  read->holder = gate_.Enter();
+  if (!read->holder) return ReadsStopped();
+  THOLOS_RETURN_IF_ERROR(CheckDeadline(deadline));
+  const auto found = tables_.find(command.table);
+  if (found == tables_.end()) return FindTable(command.table).status();
+  metrics_.reads.Add();
+  read->table = found->second;
+  read->began = read->table->read_times().Begin(deps_.clock);
+  return absl::OkStatus();
+}
+
+template <typename Result>
+absl::StatusOr<Result> ShardEngine::EndRowRead(const TableRead& read,
+                                               const data::ReadCommand& command,
+                                               absl::StatusOr<data::RowState>&& state) {
+  read.table->read_times().End(read.began, deps_.clock);
+  if (!state.ok()) return NoteFailedRead(*read.table, state.status());
+  if constexpr (std::is_same_v<Result, data::ReadResult>) {
+    return data::ReadOf(*std::move(state), command);
+  } else {
+    return data::EncodedReadOf(*std::move(state), command);
+  }
+}
+
+template <typename Result, typename Command>
+base::Task<absl::StatusOr<Result>> ShardEngine::AwaitRow(
+    TableRead read, Command command, base::Task<absl::StatusOr<data::RowState>> state) {
+  const CompactionThrottle::Reading reading(*throttle_);
+  co_return EndRowRead<Result>(read, command, co_await std::move(state));
+}
 
 base::Task<absl::StatusOr<data::ReadResult>> ShardEngine::Read(data::ReadCommand command,
                                                                base::Deadline deadline) {
-  base::Gate::Holder holder = gate_.Enter();
-  if (!holder) return base::Task<ReadAnswer>::Ready(ReadsStopped());
-  if (absl::Status status = CheckDeadline(deadline); !status.ok()) {
-    return base::Task<ReadAnswer>::Ready(status);
-  }
-  const auto found = tables_.find(command.table);
-  if (found == tables_.end()) {
-    return base::Task<ReadAnswer>::Ready(FindTable(command.table).status());
-  }
-  metrics_.reads.Add();
-  const TablePtr& table = found->second;
-  const Began began = table->read_times().Begin(deps_.clock);
-  const std::optional<std::string_view> row = table->RowOf(command);
-  if (!row.has_value()) return ReadRows(std::move(holder), table, std::move(command), began);
+  using Answer = base::Task<absl::StatusOr<data::ReadResult>>;
+  TableRead read;
+  if (absl::Status status = BeginRead(command, deadline, &read); !status.ok())
+    return Answer::Ready(std::move(status));
+  const std::optional<std::string_view> row = read.table->RowOf(command);
+  if (!row.has_value()) return DecodeRows(std::move(read), std::move(command), deadline);
   const CompactionThrottle::Reading reading(*throttle_);
-  auto state = table->FindRow(*command.key, *row);
-  if (auto ready = state.TakeReady(); ready.has_value() && ready->ok()) {
-    table->read_times().End(began, deps_.clock);
-    return base::Task<ReadAnswer>::Ready(data::ReadOf(**std::move(ready), std::move(command)));
-  } else if (ready.has_value()) {
-    return base::Task<ReadAnswer>::Ready(NoteFailedRead(*table, ready->status()));
-  }
-  return ReadRow(std::move(holder), table, std::move(command), began, std::move(state));
+  auto state = read.table->FindRow(*command.key, *row);
+  if (auto ready = state.TakeReady())
+    return Answer::Ready(EndRowRead<data::ReadResult>(read, command, *std::move(ready)));
+  return AwaitRow<data::ReadResult>(std::move(read), std::move(command), std::move(state));
 }
 
-base::Task<absl::StatusOr<data::ReadResult>> ShardEngine::ReadRow(
-    base::Gate::Holder, TablePtr table, data::ReadCommand command, Began began,
-    base::Task<absl::StatusOr<data::RowState>> state) {
-  const CompactionThrottle::Reading reading(*throttle_);
-  absl::StatusOr<data::RowState> found = co_await std::move(state);
-  table->read_times().End(began, deps_.clock);
-  if (!found.ok()) co_return NoteFailedRead(*table, found.status());
-  co_return data::ReadOf(*std::move(found), std::move(command));
+base::Task<absl::StatusOr<data::ReadResult>> ShardEngine::DecodeRows(TableRead read,
+                                                                     data::ReadCommand command,
+                                                                     base::Deadline deadline) {
+  THOLOS_CO_ASSIGN_OR_RETURN(const data::EncodedResult result,
+                             co_await ReadRows(std::move(read), command, deadline));
+  co_return result.Decode();
 }
 
-base::Task<absl::StatusOr<data::ReadResult>> ShardEngine::ReadRows(base::Gate::Holder,
-                                                                   TablePtr table,
-                                                                   data::ReadCommand command,
-                                                                   Began began) {
+base::Task<ShardEngine::ReadAnswer> ShardEngine::ReadEncoded(const data::ReadCommand& command,
+                                                             base::Deadline deadline) {
+  using Answer = base::Task<ReadAnswer>;
+  TableRead read;
+  if (absl::Status status = BeginRead(command, deadline, &read); !status.ok())
+    return Answer::Ready(std::move(status));
+  const std::optional<std::string_view> row = read.table->RowOf(command);
+  if (!row.has_value()) return ReadRows(std::move(read), command, deadline);
   const CompactionThrottle::Reading reading(*throttle_);
-  absl::StatusOr<data::ReadResult> result = absl::UnknownError("");
-  if (!command.key.has_value()) {
-    result = co_await ReadRange(*table, std::move(command), /*gently=*/false);
-  } else if (auto source = table->NewSource(data::Selection::Of(command)); source.ok()) {
-    result = co_await data::Collect(*std::move(source), std::move(command));
-  } else {
-    result = source.status();
-  }
-  table->read_times().End(began, deps_.clock);
-  if (!result.ok()) co_return NoteFailedRead(*table, result.status());
-  table->CountDeadEntries(*result);
-  co_return result;
+  auto state = read.table->FindRow(*command.key, *row);
+  if (auto ready = state.TakeReady())
+    return Answer::Ready(EndRowRead<data::EncodedResult>(read, command, *std::move(ready)));
+  return AwaitRow<data::EncodedResult>(std::move(read), std::cref(command), std::move(state));
 }
 
-base::Task<absl::StatusOr<data::ReadResult>> ShardEngine::ReadRange(Table& table,
-                                                                    data::ReadCommand command,
-                                                                    bool gently) {
+base::Task<ShardEngine::ReadAnswer> ShardEngine::ReadRows(TableRead read,
+                                                          const data::ReadCommand& command,
+                                                          base::Deadline deadline) {
+  using Answer = base::Task<ReadAnswer>;
+  if (!command.key.has_value()) return ReadRangeOf(std::move(read), command, deadline);
+  if (!read.table->damage().ok()) return Answer::Ready(EndRead(read, read.table->damage()));
+  const CompactionThrottle::Reading reading(*throttle_);
+  auto partition = std::make_unique<PartitionRead>(
+      *read.table, command,
+      RowsRead::Options{
+          .clock = deps_.clock, .deadline = deadline, .merge = {.faults = options_.faults}});
+  if (!partition->read.TryFinish()) return AwaitPartition(std::move(read), std::move(partition));
+  read.table->CountFilesRead(partition->read.rows().files_opened());
+  return Answer::Ready(EndRead(read, partition->read.TakeResult()));
+}
+
+base::Task<ShardEngine::ReadAnswer> ShardEngine::AwaitPartition(
+    TableRead read, std::unique_ptr<PartitionRead> partition) {
+  const CompactionThrottle::Reading reading(*throttle_);
+  const absl::Status status = co_await partition->read.Finish();
+  read.table->CountFilesRead(partition->read.rows().files_opened());
+  co_return EndRead(read, status.ok() ? ReadAnswer(partition->read.TakeResult()) : status);
+}
+
+base::Task<ShardEngine::ReadAnswer> ShardEngine::ReadRangeOf(TableRead read,
+                                                             const data::ReadCommand& command,
+                                                             base::Deadline deadline) {
+  const CompactionThrottle::Reading reading(*throttle_);
+  co_return EndRead(read, co_await ReadRange(*read.table, command, deadline, /*gently=*/false));
+}
+
+ShardEngine::ReadAnswer ShardEngine::EndRead(const TableRead& read, ReadAnswer&& result) {
+  read.table->read_times().End(read.began, deps_.clock);
+  if (!result.ok()) return NoteFailedRead(*read.table, result.status());
+  read.table->CountDeadEntries(result->dead_cells);
+  return std::move(result);
+}
+
+base::Task<ShardEngine::ReadAnswer> ShardEngine::ReadRange(Table& table,
+                                                           const data::ReadCommand& command,
+                                                           base::Deadline deadline, bool gently) {
   const RangeView view(layout_.sharding(), co_await table.views()->Consistent(),
                        data::Selection::Of(command));
   if (!view.damage().ok()) co_return view.damage();
-  auto source = table.dropped_cells().Filter(
-      view.NewSource(gently ? sstable::ReadPattern::kSequential : sstable::ReadPattern::kPaged));
-  if (gently) source = std::make_unique<YieldingSource>(std::move(source));
-  co_return co_await data::Collect(std::move(source), std::move(command));
+  CursorMemory::Share memory(*cursor_memory_, view.runs());
+  THOLOS_CO_RETURN_IF_ERROR(co_await memory.Await(deps_.clock, deadline));
+  RowsRead::Options options{.clock = deps_.clock,
+                            .deadline = deadline,
+                            .merge = {sstable::ReadPattern::kPaged, options_.faults}};
+  if (gently) {
+    options.turn_steps = kGentleTurnSteps;
+    options.merge.pattern = sstable::ReadPattern::kSequential;
+  }
+  co_return co_await memory.Run(deps_.executor, shard_,
+                                MergeRange(view, command, table.dropped_cells(), options));
 }
 
 absl::Status ShardEngine::NoteFailedRead(Table& table, const absl::Status& status) {

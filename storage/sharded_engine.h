@@ -46,6 +46,8 @@ class ShardedEngine final : public Engine, public RangeSharing, public Upkeep, p
                                      base::Deadline deadline) override;
   base::Task<absl::StatusOr<data::ReadResult>> Read(data::ReadCommand command,
                                                     base::Deadline deadline) override;
+  base::Task<absl::StatusOr<data::EncodedResult>> ReadEncoded(const data::ReadCommand& command,
+                                                              base::Deadline deadline) override;
   base::Task<bool> PeekRow(data::RowKey key, data::RowState* state) override;
   void PrefetchReads(std::span<const data::ReadCommand* const> commands);  // prefetch.h
   base::Task<absl::StatusOr<data::IndexMatches>> Find(data::IndexQuery query,
@@ -101,6 +103,7 @@ class ShardedEngine final : public Engine, public RangeSharing, public Upkeep, p
   base::Task<void> Stop() override;
 
  private:
+  int ReaderOf(const data::ReadCommand& command) const;
   using ShardPtr = std::unique_ptr<ShardEngine>;
   using FilesPtr = std::shared_ptr<TableFiles>;
 

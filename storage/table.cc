@@ -88,30 +88,6 @@ int64_t Table::Apply(const data::MutationView& update, LogPosition position,
   return static_cast<int64_t>(active_bytes()) - static_cast<int64_t>(before);
 }
 
-absl::StatusOr<std::unique_ptr<data::PartitionSource>> Table::NewSource(
-    data::Selection selection) const {
-  THOLOS_CHECK(selection.key.has_value());
-  if (!damage_.ok()) return damage_;
-  std::vector<std::unique_ptr<data::PartitionSource>> sources;
-  const auto add = [&](std::unique_ptr<data::PartitionSource> source) {
-    if (source != nullptr) sources.push_back(std::move(source));
-  };
-  if (!active_->empty()) add(MemtableSource(active_, selection));
-  for (const Frozen& frozen : frozen_) add(MemtableSource(frozen.memtable, selection));
-  const size_t memtables = sources.size();
-  const data::Token token = selection.key->token;
-  for (const SortedRun& run : view_->runs) {
-    const auto piece = FirstPieceFrom(run, token);
-    if (piece != run.end() && piece->tokens.first <= token &&
-        piece->file->table->MayContain(selection))
-      sources.push_back(piece->file->table->NewSource(selection));
-  }
-  sstables_per_read_.Add(sources.size() - memtables);
-  // Memtables and SSTables are canonical: what one alone has is as a merge would give it.
-  if (sources.size() == 1) return dropped_cells().Filter(std::move(sources.front()));
-  return dropped_cells().Filter(data::MergeSources(std::move(sources), selection.reversed));
-}
-
 std::optional<LogPosition> Table::first_unflushed() const {
   if (!frozen_.empty()) return frozen_.front().memtable->first_position();
   return active_->first_position();
@@ -123,11 +99,8 @@ uint64_t Table::memtable_bytes() const {
   return bytes;
 }
 
-void Table::CountDeadEntries(const data::ReadResult& result) {
-  if (!data::IsEntriesName(schema_->name)) return;
-  for (const data::Partition& partition : result.partitions)
-    for (const data::Row& row : partition.rows)
-      dead_entries_read_ += std::ranges::count_if(row.cells, &data::Cell::tombstone);
+void Table::CountDeadEntries(uint64_t dead_cells) {
+  if (dead_cells > 0 && data::IsEntriesName(schema_->name)) dead_entries_read_ += dead_cells;
 }
 
 TableStats Table::Stats() const {

@@ -122,10 +122,8 @@ class Table : public std::enable_shared_from_this<Table> {
   int64_t Apply(const data::MutationView& update, LogPosition position,
                 const Lookahead* ahead = nullptr);
 
-  // What is selected of one partition, merged. kDataLoss if the table is damaged. The caller holds the table
-  // (shared_ptr) for longer than the source.
-  absl::StatusOr<std::unique_ptr<data::PartitionSource>> NewSource(data::Selection selection) const;
-
+  // The latest view of this shard.
+  const TableView::Ptr& view() const { return view_; }
   const std::shared_ptr<TableViews>& views() const { return views_; }
 
   // The clustering key if `command` asks for one row by its full primary key.
@@ -242,7 +240,8 @@ class Table : public std::enable_shared_from_this<Table> {
   // Marked (base/disk_error.h) if the disk did not give a file; then it names that one.
   const absl::Status& damage() const { return damage_; }
   TableStats Stats() const;
-  void CountDeadEntries(const data::ReadResult& result);
+  void CountDeadEntries(uint64_t dead_cells);
+  void CountFilesRead(size_t files) { sstables_per_read_.Add(files); }
   base::Task<absl::Status> AddLargePartitions(base::Deadline deadline,
                                               Upkeep::PartitionSizes* sizes) const;
   RequestTimes& read_times() { return read_times_; }
@@ -325,6 +324,9 @@ class Table : public std::enable_shared_from_this<Table> {
   void NoteDamage(const absl::Status& status);
   // It follows every change of the memtables, the SSTables or the damage, before the next suspension.
   void Publish();
+  bool WritesClusteringBounds() const {
+    return deps_.reconciled == nullptr || deps_.reconciled->AllReadClusteringBounds();
+  }
   bool IsShared(const Part& part) const { return storage::IsShared(files_->layout(), part.live); }
   bool Keeps(const LiveTable& live) const {
     return storage::Keeps(files_->layout(), options_.shard, live);

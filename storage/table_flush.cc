@@ -67,6 +67,7 @@ Task<absl::Status> Table::FlushOldest() {
   }
   options.table = schema_->id;
   options.block_bytes = compression_.block_bytes;
+  options.clustering_bounds = WritesClusteringBounds();
   // Memory is waiting: the slow algorithm is for what a compaction has sorted out.
   options.compression = compression_.algorithm == sstable::Compression::kNone
                             ? sstable::Compression::kNone

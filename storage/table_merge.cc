@@ -278,6 +278,7 @@ sstable::CompactionOptions Table::OutputOptions() {
     return sstable::OutputId{files->NextGeneration(), file_id++};
   };
   options.block_bytes = compression_.block_bytes;
+  options.clustering_bounds = WritesClusteringBounds();
   options.compression = compression_.algorithm;
   options.compression_level = compression_.level;
   return options;

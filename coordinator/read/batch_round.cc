@@ -65,7 +65,7 @@ class BatchRound : public std::enable_shared_from_this<BatchRound> {
     std::optional<base::Hash128> digest;
   };
   struct Data {
-    absl::StatusOr<data::ReadResult> result;
+    absl::StatusOr<data::EncodedResult> result;
     base::Hash128 digest = {};
   };
   struct Part {
@@ -85,7 +85,7 @@ class BatchRound : public std::enable_shared_from_this<BatchRound> {
     const size_t number = std::ranges::find(quorums_, *plan, &Quorum::plan) - quorums_.begin();
     if (number == quorums_.size()) {
       compares_ |= plan->required() > 1;
-      std::vector<int> groups;
+      ReadProgress::Groups groups;
       for (const ReplicaPlan::Target& target : plan->targets) groups.push_back(target.group);
       const bool always = retry_.kind() == SpeculativeRetry::Kind::kAlways;
       ReadProgress progress({.needs = plan->needs, .extra = always ? 1U : 0U}, std::move(groups));
@@ -158,7 +158,7 @@ class BatchRound : public std::enable_shared_from_this<BatchRound> {
                           std::vector<data::ReadCommand> commands) {
     auto under_way = shard_.room.replicas.Send(ReplicaQueues::Kind::kRead, shard_.options.self);
     std::vector<Data> results(commands.size());
-    const auto take = [&](size_t i, absl::StatusOr<data::ReadResult>&& result) {
+    const auto take = [&](size_t i, absl::StatusOr<data::EncodedResult>&& result) {
       results[i] = WithDigest(std::move(result));
     };
     co_await shard_.replicas.own().ReadMany(std::move(commands),
@@ -187,15 +187,17 @@ class BatchRound : public std::enable_shared_from_this<BatchRound> {
       for (const size_t i : quorums_[part.quorum].reads) {
         const std::string_view bytes = in.Bytes();
         if (!keys_[i].undecided) continue;
-        part.ask.data ? TakeData(i, WithDigest(ReplicaClient::DecodeData(reads_[i].command, bytes)))
-                      : TakeDigest(i, replica::DecodeDigest(bytes));
+        part.ask.data
+            ? TakeData(
+                  i, WithDigest(data::EncodedResult::Parse(std::string(bytes), reads_[i].command)))
+            : TakeDigest(i, replica::DecodeDigest(bytes));
       }
       Count(part);
     }
   }
 
   // On any shard.
-  Data WithDigest(absl::StatusOr<data::ReadResult>&& result) const {
+  Data WithDigest(absl::StatusOr<data::EncodedResult>&& result) const {
     Data data{std::move(result)};
     if (compares_ && data.result.ok()) data.digest = shard_.replicas.own().DigestOf(*data.result);
     return data;

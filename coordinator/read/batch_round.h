@@ -12,7 +12,7 @@ namespace tholos::coordinator {
 
 // With neither a result nor an error, the partition has to be read by itself. Its rate limit has admitted it.
 struct BatchOutcome {
-  std::optional<data::ReadResult> agreed;  // by as many replicas as the level needs
+  std::optional<data::EncodedResult> agreed;  // by as many replicas as the level needs
   absl::Status error;
 };
 

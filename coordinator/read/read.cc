@@ -27,11 +27,23 @@ base::Task<absl::StatusOr<ReadPage>> Reader::Read(data::ReadCommand command,
   }
   if (!admitted.ok()) return base::Task<absl::StatusOr<ReadPage>>::Ready(std::move(admitted));
   if (command.now_seconds == 0) command.now_seconds = shard_.clock.WallSeconds();
-  if (std::optional<ReadPage> page = ReadOwnReplica(shard_, command, options)) {
-    shard_.metrics.reads.Count(options.consistency, shard_.clock.Now() - start, absl::OkStatus());
-    return base::Task<absl::StatusOr<ReadPage>>::Ready(*std::move(page));
-  }
+  if (MayReadOwnReplica(shard_, command, options))
+    return ReadOwnFirst(std::move(inside), std::move(command), std::move(options), start,
+                        shard_.cluster.state.last()->epoch());
   return ReadFromReplicas(std::move(inside), std::move(command), std::move(options), start);
+}
+
+base::Task<absl::StatusOr<ReadPage>> Reader::ReadOwnFirst(base::Gate::Holder inside,
+                                                          data::ReadCommand command,
+                                                          RequestOptions options,
+                                                          base::MonotonicTime start,
+                                                          uint64_t epoch) {
+  std::optional<ReadPage> page = co_await ReadOwnReplica(shard_, command, options, epoch);
+  if (!page.has_value())
+    co_return co_await ReadFromReplicas(std::move(inside), std::move(command), std::move(options),
+                                        start);
+  shard_.metrics.reads.Count(options.consistency, shard_.clock.Now() - start, absl::OkStatus());
+  co_return *std::move(page);
 }
 
 base::Task<absl::StatusOr<ReadPage>> Reader::ReadFromReplicas(base::Gate::Holder,
@@ -43,7 +55,7 @@ base::Task<absl::StatusOr<ReadPage>> Reader::ReadFromReplicas(base::Gate::Holder
   const std::string_view what = command.key.has_value() ? "read" : "range read";
   const data::TableId table = command.table;
   Admitted admitted;
-  absl::StatusOr<ReadPage> page = co_await Perform(command, options, &admitted);
+  absl::StatusOr<ReadPage> page = co_await Perform(command, options, start, &admitted);
   const absl::Duration took = shard_.clock.Now() - start;
   metrics.Count(options.consistency, took, page.status());
   NoteIfSlow(shard_, {what, table, options.consistency, took, options.statement}, page.status());
@@ -52,7 +64,9 @@ base::Task<absl::StatusOr<ReadPage>> Reader::ReadFromReplicas(base::Gate::Holder
 
 // No coroutine, as ReadOnce and ReadKey: every read goes through here.
 base::Task<absl::StatusOr<ReadPage>> Reader::Perform(data::ReadCommand& command,
-                                                     RequestOptions& options, Admitted* admitted) {
+                                                     RequestOptions& options,
+                                                     base::MonotonicTime start,
+                                                     Admitted* admitted) {
   using Answer = base::Task<absl::StatusOr<ReadPage>>;
   if (command.row_limit == 0 || command.per_partition_limit == 0)
     return Answer::Ready(base::InvalidRequest("a read's row limit is at least 1"));
@@ -60,8 +74,11 @@ base::Task<absl::StatusOr<ReadPage>> Reader::Perform(data::ReadCommand& command,
       shard_.room.in_flight.TryAcquire(command.key.has_value() ? kReadCost : kRangeReadCost);
   if (!admitted->cost)
     return Answer::Ready(base::Overloaded("too many bytes of requests in flight"));
-  options.deadline = EffectiveDeadline(shard_, options.deadline);
-  return command.key.has_value() ? ReadPartition(command, options) : ReadInRoom(command, options);
+  options.deadline = EffectiveDeadline(shard_, options.deadline, start);
+  if (command.key.has_value() &&
+      !admitted->first.TryTake(&shard_.reads.sharing, command.key->token))
+    return ReadPartition(command, options);
+  return ReadInRoom(command, options);
 }
 
 // Equal reads of a partition that many ask for at once share answers.
@@ -69,7 +86,8 @@ base::Task<absl::StatusOr<ReadPage>> Reader::ReadPartition(data::ReadCommand& co
                                                            const RequestOptions& options) {
   std::string key = data::EncodeReadCommand(command);
   key.push_back(static_cast<char>(options.consistency));
-  key.push_back(static_cast<char>((options.repair ? 1 : 0) + (options.background ? 2 : 0)));
+  key.push_back(static_cast<char>((options.repair ? 1 : 0) + (options.background ? 2 : 0) +
+                                  (options.encoded ? 4 : 0)));
   for (const ring::NodeId& node : options.including) key.append(node.AsBytes());
   ReadSharing::Turn turn(&shard_.reads.sharing, std::move(key));
   std::optional<absl::StatusOr<ReadPage>> shared = co_await turn.Wait(options.deadline);
@@ -91,7 +109,6 @@ base::Task<absl::StatusOr<ReadPage>> Reader::ReadInRoom(data::ReadCommand& comma
   const int64_t small = kind == ReadSizes::Kind::kPartition ? kSmallRead : kSmallRangeRead;
   const uint64_t share = command.bytes_max;
   const base::MonotonicTime start = shard_.clock.Now();
-  const base::MonotonicTime half = start + (options.deadline - start) / 2;
   const auto page_bytes = static_cast<int64_t>(std::min(command.bytes_limit, kRowBytesMax));
   int plans = 0;
   int followed = 0;
@@ -141,9 +158,9 @@ base::Task<absl::StatusOr<ReadPage>> Reader::ReadInRoom(data::ReadCommand& comma
           command.table, kind,
           static_cast<int64_t>(
               cut ? std::max(bytes, std::min(2 * command.bytes_max, command.bytes_limit)) : bytes));
-      const bool go_on = short_page && page->partitions.empty() && !options.ahead &&
+      const bool go_on = short_page && page->empty() && !options.ahead &&
                          page->tombstones < shard_.options.page_tombstones_max &&
-                         shard_.clock.Now() < half;
+                         shard_.clock.Now() < start + (options.deadline - start) / 2;
       if (!go_on) {
         if (room) page->room = std::make_shared<const ReadMemory::Room>(std::move(room));
         co_return page;

@@ -29,11 +29,16 @@ class Reader {
   // What a read holds from its admission to its end.
   struct Admitted {
     base::Semaphore::Units cost;
+    ReadSharing::First first;
   };
+  base::Task<absl::StatusOr<ReadPage>> ReadOwnFirst(base::Gate::Holder inside,
+                                                    data::ReadCommand command,
+                                                    RequestOptions options,
+                                                    base::MonotonicTime start, uint64_t epoch);
   // From here on the command and the options are ReadFromReplicas's: everybody below works on the same
   // ones, for a read takes longer to hand over than to make.
   base::Task<absl::StatusOr<ReadPage>> Perform(data::ReadCommand& command, RequestOptions& options,
-                                               Admitted* admitted);
+                                               base::MonotonicTime start, Admitted* admitted);
   base::Task<absl::StatusOr<ReadPage>> ReadPartition(data::ReadCommand& command,
                                                      const RequestOptions& options);
   // With room for what comes (read_memory.h). The command's place moves on with what was read.

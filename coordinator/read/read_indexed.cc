@@ -153,6 +153,7 @@ class IndexedRead {
                               .slices = part.slices,
                               .reversed = command_.reversed,
                               .now_seconds = command_.now_seconds};
+    if (!is_near()) command.columns = command_.columns;
     // Rows that were found one by one are all wanted.
     if (part.whole && !is_near()) command.row_limit = command_.row_limit - rows_;
     const bool inside = part.whole && after_.has_value() && after_->key == part.key;
@@ -326,6 +327,7 @@ Task<absl::StatusOr<ReadPage>> ReadIndexed(ShardContext& shard, AllShards shards
   if (!cost) co_return base::Overloaded("too many bytes of requests in flight");
   if (command.now_seconds == 0) command.now_seconds = shard.clock.WallSeconds();
   options.deadline = EffectiveDeadline(shard, options.deadline);
+  options.encoded = false;
   const base::MonotonicTime start = shard.clock.Now();
   const Finished finished{
       "indexed read", command.table, options.consistency, {}, options.statement};

@@ -4,9 +4,9 @@
 #include <utility>
 
 #include "base/async/when_all.h"
+#include "coordinator/read/agreed_page.h"
 #include "coordinator/read/batch_round.h"
 #include "coordinator/read/read.h"
-#include "coordinator/read/resolve.h"
 #include "coordinator/requests.h"
 #include "rpc/verbs/read_many.h"
 
@@ -31,18 +31,11 @@ size_t ReadsThatFit(const std::vector<KeyRead>& reads, size_t most) {
 }
 
 // Returns nothing if the result ends before its first live row, so that the read has to go on.
-std::optional<ReadPage> PageOfAgreed(const data::ReadCommand& command, data::ReadResult result) {
+std::optional<ReadPage> PageOfBatch(const data::ReadCommand& command, data::EncodedResult&& result,
+                                    bool encoded) {
   if (result.needed != 0) return ReadPage{.needed = result.needed};
-  ReadPage page{.answer_bytes = data::CountBytes(result, command.reversed)};
-  if (result.more) page.next = data::LastPosition(result);
-  page.partitions = std::move(result.partitions);
-  page.tombstones = CountTombstones(command, page.partitions);
-  page.newest =
-      page.partitions.empty() ? data::kNoTimestamp : replica::LargestTimestamp(page.partitions[0]);
-  page.partitions = LiveOnly(command, std::move(page.partitions), /*resumed_rows_given=*/false);
-  if (page.next.has_value() && (page.partitions.empty() || page.partitions[0].rows.empty()))
-    return std::nullopt;
-  return page;
+  if (result.more && !IsPage(result)) return std::nullopt;
+  return PageOfAgreed(command, std::move(result), encoded);
 }
 
 base::Task<void> ReadOutsideBatch(ShardContext* shard, base::Gate::Holder inside, KeyRead read,
@@ -104,7 +97,7 @@ base::Task<ReadPages> ReadInBatches(ShardContext& shard, std::vector<KeyRead> re
     BatchOutcome& outcome = outcomes[i];
     std::optional<ReadPage> page;
     if (outcome.agreed.has_value())
-      page = PageOfAgreed(reads[i].command, *std::move(outcome.agreed));
+      page = PageOfBatch(reads[i].command, *std::move(outcome.agreed), options.encoded);
     if (page.has_value()) {
       largest = std::max({largest, page->answer_bytes, page->needed});
       if (*room) page->room = room;

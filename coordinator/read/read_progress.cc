@@ -4,7 +4,7 @@
 
 namespace tholos::coordinator {
 
-ReadProgress::ReadProgress(Options options, std::vector<int> groups)
+ReadProgress::ReadProgress(Options options, Groups groups)
     : options_(std::move(options)),
       groups_(std::move(groups)),
       asked_(groups_.size(), false),
@@ -16,8 +16,8 @@ ReadProgress::ReadProgress(Options options, std::vector<int> groups)
   THOLOS_CHECK(progress_.verdict() != Verdict::kEnough) << "nothing to ask";
 }
 
-std::vector<ReadProgress::Ask> ReadProgress::Start() {
-  std::vector<Ask> asks;
+ReadProgress::Asks ReadProgress::Start() {
+  Asks asks;
   for (size_t i = 0; i < groups_.size(); ++i) {
     if (progress_.lacking(groups_[i]) == 0) continue;
     asks.push_back(*Next(groups_[i], options_.only_data || asks.empty()));

@@ -9,6 +9,7 @@
 #include <optional>
 #include <vector>
 
+#include "absl/container/inlined_vector.h"
 #include "absl/status/status.h"
 #include "coordinator/progress.h"
 
@@ -32,10 +33,12 @@ class ReadProgress {
     uint32_t extra = 0;
   };
   // `groups`: of the candidates in their order. They are enough for what is required.
-  ReadProgress(Options options, std::vector<int> groups);
+  using Groups = absl::InlinedVector<int, 6>;
+  ReadProgress(Options options, Groups groups);
 
   // The first asks.
-  std::vector<Ask> Start();
+  using Asks = absl::InlinedVector<Ask, 4>;
+  Asks Start();
   void Answered(const Ask& ask);
   // The replacement, if there is a spare.
   std::optional<Ask> Failed(const Ask& ask, const absl::Status& why);
@@ -55,8 +58,8 @@ class ReadProgress {
   std::optional<Ask> Next(int group, bool data);
 
   const Options options_;
-  const std::vector<int> groups_;
-  std::vector<bool> asked_;
+  const Groups groups_;
+  absl::InlinedVector<bool, 16> asked_;
   bool data_answered_ = false;
   uint32_t data_pending_ = 0;
   uint32_t digests_ = 0;  // asked for, and not failed

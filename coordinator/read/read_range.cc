@@ -60,14 +60,14 @@ class RangeRead {
   base::Task<absl::Status> ReadSome(size_t count) {
     // Once there is something to answer with, time is left to do so.
     RequestOptions options = options_;
-    if (!page_.partitions.empty()) options.deadline = later_deadline_;
+    if (!page_.empty()) options.deadline = later_deadline_;
     std::vector<data::ReadCommand> commands;
     commands.reserve(count);
     std::vector<base::Task<absl::StatusOr<ReadPage>>> reads;
     for (size_t i = done_; i < done_ + count; ++i) {
       auto plan = PlanPiece(pieces_[i].replicas);
       if (!plan.ok()) {
-        if (reads.empty() && page_.partitions.empty()) co_return plan.status();
+        if (reads.empty() && page_.empty()) co_return plan.status();
         if (reads.empty()) EndPage();  // The next page will say so.
         break;
       }
@@ -78,13 +78,14 @@ class RangeRead {
     at_once_ = std::min(at_once_ * 2, kPiecesAtOnceMax);
     std::move(read.rbegin(), read.rend(), std::front_inserter(ahead_));
     page_.answer_bytes =
-        std::max(page_.answer_bytes, Held() - sizeof(data::Partition) * page_.partitions.size());
+        std::max(page_.answer_bytes, Held() - sizeof(data::Partition) *
+                                                  (page_.partitions.size() + page_.encoded.count));
     bool alone = read.size() == 1;
     while (!full_ && !ahead_.empty()) {
       absl::StatusOr<ReadPage> piece = std::move(ahead_.front());
       ahead_.pop_front();
       if (!piece.ok()) {
-        if (page_.partitions.empty()) co_return piece.status();
+        if (page_.empty()) co_return piece.status();
         // What was read before it is an answer. The next page begins here and has all its time for
         // it.
         ahead_.clear();
@@ -110,7 +111,7 @@ class RangeRead {
   void EndBefore(uint64_t needed) {
     const uint64_t bytes_max = bytes_ == 0 ? command_.bytes_max : PageBytes();
     if (!ahead_.empty() && bytes_ + needed <= bytes_max) return ahead_.clear();
-    if (page_.partitions.empty() && !after_.has_value())
+    if (page_.empty() && !after_.has_value())
       page_.needed = needed;
     else
       EndPage();
@@ -157,7 +158,16 @@ class RangeRead {
     rows_ += CountRows(piece);
     for (data::Partition& partition : piece.partitions) {
       bytes_ += data::ApproximateBytes(partition);
-      page_.partitions.push_back(std::move(partition));
+      if (options_.encoded) {
+        page_.encoded.Append(partition);
+      } else {
+        page_.partitions.push_back(std::move(partition));
+      }
+    }
+    if (!piece.encoded.empty()) {
+      rows_ += piece.encoded.live_rows;
+      bytes_ += piece.answer_bytes + (sizeof(data::Partition) * piece.encoded.count);
+      page_.encoded.Append(std::move(piece.encoded));
     }
     const bool enough = rows_ >= command_.row_limit || bytes_ >= command_.bytes_limit;
     if (piece.next.has_value()) {
@@ -173,7 +183,7 @@ class RangeRead {
     if (done_ < pieces_.size() && enough) EndPage();
   }
 
-  // Pieces that were read side by side each went up to the limit.
+  // Pieces that were read side by side each went up to the limit. Encoded ones stay as they are.
   void Trim(ReadPage* piece) const {
     uint32_t left = command_.row_limit - rows_;
     for (size_t i = 0; i < piece->partitions.size(); ++i) {

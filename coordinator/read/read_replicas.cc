@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/status_macros.h"
+#include "coordinator/read/agreed_page.h"
 #include "coordinator/read/read_repair.h"
 #include "coordinator/read/read_round.h"
 #include "coordinator/read/repair_plan.h"
@@ -18,6 +19,12 @@ bool Agree(const std::vector<ReplicaAnswer>& answers) {
   return std::all_of(answers.begin(), answers.end(), [&](const ReplicaAnswer& answer) {
     return answer.digest == answers[0].digest;
   });
+}
+
+data::EncodedResult& DataOf(std::vector<ReplicaAnswer>& agreeing) {
+  return *std::ranges::find_if(agreeing, [](const ReplicaAnswer& answer) {
+            return answer.data.has_value();
+          })->data;
 }
 
 // Those of `all` that are not in `without`.
@@ -57,10 +64,19 @@ class ReplicaSetRead {
                                                   const RequestOptions& options) {
     ReplicaSetRead read(shard, command, std::move(plan), policy, options);
     const base::MonotonicTime start = shard.clock.Now();
-    const base::MonotonicTime half = start + (options.deadline - start) / 2;
     if (options.trace != nullptr) options.trace->Add("read needs " + read.plan_.ToString());
     while (true) {
-      THOLOS_CO_ASSIGN_OR_RETURN(Resolution resolution, co_await read.ResolvedRound());
+      // 1. Data from one, digests from the others; agreement is the rule.
+      auto answers = co_await read.FirstRound();
+      if (!answers.ok()) co_return answers.status();
+      Resolution resolution;
+      if (Agree(*answers)) {
+        data::EncodedResult& agreed = DataOf(*answers);
+        if (read.MayPassOn(agreed)) co_return read.PassOn(std::move(agreed));
+        resolution = read.ResolveAgreed(agreed);
+      } else {
+        THOLOS_CO_ASSIGN_OR_RETURN(resolution, co_await read.Reconcile(*std::move(answers)));
+      }
       // From the beginning: an undecided static row would not be shown again.
       if (resolution.needed != 0) {
         co_return ReadPage{.tombstones = read.tombstones_,
@@ -69,6 +85,7 @@ class ReplicaSetRead {
       }
       ReadPage page = read.Take(std::move(resolution));
       if (!page.partitions.empty() || !page.next.has_value()) co_return page;
+      const base::MonotonicTime half = start + (options.deadline - start) / 2;
       const bool enough = command.bytes_max < command.bytes_limit || shard.clock.Now() >= half ||
                           read.tombstones_ >= shard.options.page_tombstones_max;
       if (!read.undecided_.has_value() && enough) co_return page;
@@ -105,34 +122,53 @@ class ReplicaSetRead {
     further_->after = std::move(next);
   }
 
-  // 1. Data from one, digests from the others; agreement is the rule.
-  base::Task<absl::StatusOr<Resolution>> ResolvedRound() {
-    const auto message = ReadMessage::Of(AskedOfReplicas(), options_.background);
-    THOLOS_CO_ASSIGN_OR_RETURN(
-        std::vector<ReplicaAnswer> answers,
-        co_await ReadRound::Run(shard_, {.message = message,
-                                         .candidates = plan_.targets,
-                                         .answers = {.needs = plan_.needs, .extra = AskedBeyond()},
-                                         .level = options_.consistency,
-                                         .deadline = options_.deadline,
-                                         .epoch = plan_.epoch,
-                                         .trace = options_.trace,
-                                         .speculative_retry = policy_.speculative_retry}));
-    if (Agree(answers)) {
-      const auto with_data =
-          std::find_if(answers.begin(), answers.end(),
-                       [](const ReplicaAnswer& answer) { return answer.data.has_value(); });
-      std::vector<data::ReadResult> one;
-      one.push_back(*std::move(with_data->data));
-      answer_bytes_ = std::max(answer_bytes_, data::CountBytes(one.front(), command_->reversed));
-      co_return Resolve(*command_, std::move(one));
-    }
+  base::Task<absl::StatusOr<std::vector<ReplicaAnswer>>> FirstRound() {
+    return ReadRound::Run(shard_,
+                          {.message = ReadMessage::Of(AskedOfReplicas(), options_.background),
+                           .candidates = plan_.targets,
+                           .answers = {.needs = plan_.needs, .extra = AskedBeyond()},
+                           .level = options_.consistency,
+                           .deadline = options_.deadline,
+                           .epoch = plan_.epoch,
+                           .trace = options_.trace,
+                           .speculative_retry = policy_.speculative_retry});
+  }
+
+  bool MayPassOn(const data::EncodedResult& agreed) const {
+    return IsPage(agreed) && !undecided_.has_value() &&
+           (plan_.required() == 1 || command_->per_partition_limit > agreed.partitions.live_rows);
+  }
+
+  ReadPage PassOn(data::EncodedResult&& agreed) const {
+    ReadPage page = PageOfAgreed(*command_, std::move(agreed), options_.encoded);
+    page.tombstones += tombstones_;
+    page.repaired = repaired_;
+    page.answer_bytes = std::max(page.answer_bytes, answer_bytes_);
+    page.newest = std::max(page.newest.value_or(newest_), newest_);
+    return page;
+  }
+
+  Resolution ResolveAgreed(const data::EncodedResult& agreed) {
+    answer_bytes_ = std::max(answer_bytes_, agreed.counted_bytes);
+    std::vector<data::ReadResult> one;
+    one.push_back(agreed.Decode());
+    return Resolve(*command_, std::move(one));
+  }
+
+  base::Task<absl::StatusOr<Resolution>> Reconcile(std::vector<ReplicaAnswer> answers) {
     shard_.metrics.digest_mismatches.Add();
     if (options_.trace != nullptr)
       options_.trace->Add("the replicas disagree: reading all data, to repair");
     const ReadMemory::Room for_all = shard_.reads.memory.Take(
         (static_cast<int64_t>(plan_.required()) - 1) * ReadMemory::ChargeOf(command_->bytes_max));
-    THOLOS_CO_RETURN_IF_ERROR(co_await FetchAllData(message, &answers));
+    data::ReadCommand whole = AskedOfReplicas();
+    // A repair from reduced rows would write a part of a row, or a cell without its value.
+    if (whole.columns.has_value() && !shard_.options.faults.Has("half_row_repaired")) {
+      whole.columns.reset();
+      for (ReplicaAnswer& answer : answers) answer.data.reset();
+    }
+    THOLOS_CO_RETURN_IF_ERROR(
+        co_await FetchAllData(ReadMessage::Of(std::move(whole), options_.background), &answers));
     co_return co_await ResolveAndRepair(std::move(answers));
   }
 
@@ -174,8 +210,8 @@ class ReplicaSetRead {
   base::Task<absl::StatusOr<Resolution>> ResolveAndRepair(std::vector<ReplicaAnswer> answers) {
     std::vector<data::ReadResult> results;
     for (const ReplicaAnswer& answer : answers) {
-      answer_bytes_ = std::max(answer_bytes_, data::CountBytes(*answer.data, command_->reversed));
-      results.push_back(*answer.data);
+      answer_bytes_ = std::max(answer_bytes_, answer.data->counted_bytes);
+      results.push_back(answer.data->Decode());
     }
     const base::SeededBugs& faults = shard_.options.faults;
     if (faults.Has("first_answer_wins")) results.resize(1);
@@ -188,11 +224,12 @@ class ReplicaSetRead {
                       .epoch = plan_.epoch,
                       .trace = options_.trace};
     for (ReplicaAnswer& answer : answers) {
-      auto lacking = Lacking(*command_, resolution.merged, *answer.data);
+      const data::ReadResult has = answer.data->Decode();
+      auto lacking = Lacking(*command_, resolution.merged, has);
       if (const data::TableSchema* table =
               shard_.cluster.state.Get()->schema().PeekTable(command_->table);
           table != nullptr && data::IsEntriesName(table->name))
-        DropPurgedEntries(*answer.data, &lacking);
+        DropPurgedEntries(has, &lacking);
       if (lacking.empty()) {
         repair.up_to_date.push_back(answer.from);
       } else {

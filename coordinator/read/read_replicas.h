@@ -1,4 +1,4 @@
-// One page from one replica set: a round of data and digests; if they disagree full data,
+// One page from one replica set: a round of data and digests; if they disagree whole rows from each,
 // resolution and repair; again, further on, while nothing alive came out.
 #pragma once
 

@@ -1,6 +1,7 @@
 #include "coordinator/read/read_round.h"
 
 #include <algorithm>
+#include <ranges>
 #include <utility>
 
 #include "base/status_macros.h"
@@ -11,29 +12,39 @@ namespace tholos::coordinator {
 
 namespace {
 
-std::vector<int> GroupsOf(const std::vector<ReplicaPlan::Target>& targets) {
-  std::vector<int> groups;
-  groups.reserve(targets.size());
+ReadProgress::Groups GroupsOf(const std::vector<ReplicaPlan::Target>& targets) {
+  ReadProgress::Groups groups;
   for (const ReplicaPlan::Target& target : targets) groups.push_back(target.group);
   return groups;
 }
 
 }  // namespace
 
-ReadRound::ReadRound(ShardContext& shard, Input input)
+ReadRound::ReadRound(ShardContext& shard, Input&& input)
     : shard_(shard),
       input_(std::move(input)),
       progress_(input_.answers, GroupsOf(input_.candidates)),
-      background_(shard.work.background.Enter()) {}
+      background_(shard.work.background.Enter()),
+      start_(shard.clock.Now()) {
+  answers_.reserve(progress_.progress().required());
+}
 
 base::Task<absl::StatusOr<std::vector<ReplicaAnswer>>> ReadRound::Run(ShardContext& shard,
                                                                       Input input) {
   // Held by those asked as well: late answers find it.
-  const std::shared_ptr<ReadRound> round(new ReadRound(shard, std::move(input)));
+  return Await(std::make_shared<ReadRound>(shard, std::move(input)));
+}
+
+base::Task<absl::StatusOr<std::vector<ReplicaAnswer>>> ReadRound::Await(
+    std::shared_ptr<ReadRound> round) {
+  ShardContext& shard = round->shard_;
   if (!round->background_) co_return Stopping();
   shard.reads.speculation.Earn();
-  for (const ReadProgress::Ask& ask : round->progress_.Start()) round->Send(ask);
-  co_await round->WaitFor();
+  // This node comes first in a plan. It reads last, while the requests to the others are under way.
+  const ReadProgress::Asks asks = round->progress_.Start();
+  for (const ReadProgress::Ask& ask : std::views::reverse(asks)) round->Send(ask);
+  round->has_started_ = true;
+  if (!co_await round->decided_.WaitUntil(round->SlowFrom())) co_await round->WaitForSlow();
   if (round->progress_.verdict() != Verdict::kEnough) {
     absl::Status error = WithReasons(*shard.cluster.state.Get(),
                                      round->progress_.Error(round->input_.level), round->failed_);
@@ -46,19 +57,23 @@ base::Task<absl::StatusOr<std::vector<ReplicaAnswer>>> ReadRound::Run(ShardConte
   co_return std::exchange(round->answers_, {});
 }
 
-base::Task<void> ReadRound::WaitFor() {
-  const base::MonotonicTime start = shard_.clock.Now();
+base::MonotonicTime ReadRound::SlowFrom() const {
+  if (input_.speculative_retry.kind() != SpeculativeRetry::Kind::kDelay)
+    return std::max(start_, start_ + (input_.deadline - start_) / 2);
+  return std::min(
+      start_ + input_.speculative_retry.Delay(shard_.reads.latency, shard_.options.slow_read_min),
+      input_.deadline);
+}
+
+base::Task<void> ReadRound::WaitForSlow() {
   if (input_.speculative_retry.kind() == SpeculativeRetry::Kind::kDelay) {
-    const absl::Duration slow =
-        input_.speculative_retry.Delay(shard_.reads.latency, shard_.options.slow_read_min);
-    if (co_await decided_.WaitUntil(std::min(start + slow, input_.deadline))) co_return;
     if (progress_.has_spare() && MaySpeculate()) {
       shard_.metrics.speculative_reads.Add();
       if (auto ask = progress_.AskOneMore()) Send(*ask);
     }
+    const base::MonotonicTime half = start_ + (input_.deadline - start_) / 2;
+    if (co_await decided_.WaitUntil(std::max(half, shard_.clock.Now()))) co_return;
   }
-  const base::MonotonicTime half = start + (input_.deadline - start) / 2;
-  if (co_await decided_.WaitUntil(std::max(half, shard_.clock.Now()))) co_return;
   if (auto ask = progress_.AskOneMore()) {
     shard_.metrics.replaced_reads.Add();
     Send(*ask);
@@ -73,11 +88,10 @@ bool ReadRound::MaySpeculate() {
 }
 
 void ReadRound::Send(ReadProgress::Ask ask) {
-  if (input_.candidates[ask.candidate].node == shard_.options.self || input_.trace != nullptr) {
-    base::Scope::Spawn(AskReplica(shared_from_this(), ask), background_.Another());
-    return;
-  }
-  messages_.push_back({{ask, shard_.clock.Now()}, QueueFor(ask)});
+  if (input_.trace != nullptr)
+    return base::Scope::Spawn(AskReplica(shared_from_this(), ask), background_.Another());
+  if (input_.candidates[ask.candidate].node == shard_.options.self) return AskOwn(ask);
+  messages_.push_back({{ask, has_started_ ? shard_.clock.Now() : start_}, QueueFor(ask)});
   shard_.replicas.Ask(*shard_.cluster.state.Get(),
                       {.to = input_.candidates[ask.candidate].node,
                        .verb = input_.message->verb(ask.data),
@@ -88,6 +102,31 @@ void ReadRound::Send(ReadProgress::Ask ask) {
                       static_cast<uint32_t>(messages_.size() - 1));
 }
 
+void ReadRound::AskOwn(ReadProgress::Ask ask) {
+  Message message{{ask, has_started_ ? shard_.clock.Now() : start_}, QueueFor(ask)};
+  OwnRead read = shard_.replicas.own().ReadEncoded(
+      input_.message->command, {.deadline = input_.deadline, .epoch = input_.epoch});
+  if (auto result = read.TakeReady()) return OwnAnswered(message, *std::move(result));
+  base::Scope::Spawn(AwaitOwn(shared_from_this(), std::move(message), std::move(read)),
+                     background_.Another());
+}
+
+base::Task<void> ReadRound::AwaitOwn(std::shared_ptr<ReadRound> round, Message message,
+                                     OwnRead read) {
+  // The read refers to the round's command, so it ends before the parameters do.
+  round->OwnAnswered(message, co_await OwnRead(std::move(read)));
+}
+
+void ReadRound::OwnAnswered(Message& message, absl::StatusOr<data::EncodedResult>&& result) {
+  message.under_way.Ended(result.status());
+  const Sent& sent = message.sent;
+  if (!result.ok()) return Answered(sent, result.status(), shard_.clock.Now());
+  ReplicaAnswer answer{.from = input_.candidates[sent.ask.candidate]};
+  if (!sent.ask.data || IsCompared()) answer.digest = shard_.replicas.own().DigestOf(*result);
+  if (sent.ask.data) answer.data = *std::move(result);
+  Answered(sent, std::move(answer), shard_.clock.Now());
+}
+
 void ReadRound::OnAnswer(uint32_t which, absl::StatusOr<std::string> bytes) {
   messages_[which].under_way.Ended(bytes.status());
   const Sent sent = messages_[which].sent;
@@ -95,17 +134,17 @@ void ReadRound::OnAnswer(uint32_t which, absl::StatusOr<std::string> bytes) {
   shard_.replicas.Note(input_.candidates[sent.ask.candidate].node, bytes.status());
   if (decided_.is_set()) return Measure(sent, bytes.status(), now);
   if (!bytes.ok()) return Answered(sent, bytes.status(), now);
-  Answered(sent, Decode(sent.ask, *bytes), now);
+  Answered(sent, Decode(sent.ask, *std::move(bytes)), now);
 }
 
-absl::StatusOr<ReplicaAnswer> ReadRound::Decode(ReadProgress::Ask ask,
-                                                std::string_view bytes) const {
+absl::StatusOr<ReplicaAnswer> ReadRound::Decode(ReadProgress::Ask ask, std::string bytes) const {
   ReplicaAnswer answer{.from = input_.candidates[ask.candidate]};
   if (!ask.data) {
     THOLOS_ASSIGN_OR_RETURN(answer.digest, replica::DecodeDigest(bytes));
     return answer;
   }
-  THOLOS_ASSIGN_OR_RETURN(answer.data, ReplicaClient::DecodeData(input_.message->command, bytes));
+  THOLOS_ASSIGN_OR_RETURN(answer.data,
+                          data::EncodedResult::Parse(std::move(bytes), input_.message->command));
   if (IsCompared()) answer.digest = shard_.replicas.own().DigestOf(*answer.data);
   return answer;
 }
@@ -134,7 +173,7 @@ void ReadRound::Measure(const Sent& sent, const absl::Status& status, base::Mono
                                      now);
 }
 
-void ReadRound::Answered(const Sent& sent, absl::StatusOr<ReplicaAnswer> answer,
+void ReadRound::Answered(const Sent& sent, absl::StatusOr<ReplicaAnswer>&& answer,
                          base::MonotonicTime now) {
   Measure(sent, answer.status(), now);
   if (decided_.is_set()) return;

@@ -19,7 +19,7 @@ namespace tholos::coordinator {
 struct ReplicaAnswer {
   ReplicaPlan::Target from;
   base::Hash128 digest;
-  std::optional<data::ReadResult> data;
+  std::optional<data::EncodedResult> data;
 };
 
 // Confined to its shard.
@@ -42,9 +42,10 @@ class ReadRound final : public rpc::AnswerSink, public std::enable_shared_from_t
   static base::Task<absl::StatusOr<std::vector<ReplicaAnswer>>> Run(ShardContext& shard,
                                                                     Input input);
 
- private:
-  ReadRound(ShardContext& shard, Input input);
+  // Only Run makes one.
+  ReadRound(ShardContext& shard, Input&& input);
 
+ private:
   struct Sent {
     ReadProgress::Ask ask;
     base::MonotonicTime at;
@@ -54,8 +55,12 @@ class ReadRound final : public rpc::AnswerSink, public std::enable_shared_from_t
     ReplicaQueues::UnderWay under_way;
   };
 
-  // A message without a task, or (to this node, or with a trace) a task.
+  // It takes a task only with a trace, or if this node's replica does not answer at once.
   void Send(ReadProgress::Ask ask);
+  void AskOwn(ReadProgress::Ask ask);
+  using OwnRead = base::Task<absl::StatusOr<data::EncodedResult>>;
+  static base::Task<void> AwaitOwn(std::shared_ptr<ReadRound> round, Message message, OwnRead read);
+  void OwnAnswered(Message& message, absl::StatusOr<data::EncodedResult>&& result);
   void OnAnswer(uint32_t which, absl::StatusOr<std::string> bytes) override;
   static base::Task<void> AskReplica(std::shared_ptr<ReadRound> round, ReadProgress::Ask ask);
   base::Task<absl::StatusOr<ReplicaAnswer>> Fetch(ReadProgress::Ask ask);
@@ -63,12 +68,15 @@ class ReadRound final : public rpc::AnswerSink, public std::enable_shared_from_t
     return {.deadline = input_.deadline, .epoch = input_.epoch, .trace = input_.trace};
   }
   ReplicaQueues::UnderWay QueueFor(ReadProgress::Ask ask);
-  absl::StatusOr<ReplicaAnswer> Decode(ReadProgress::Ask ask, std::string_view bytes) const;
+  absl::StatusOr<ReplicaAnswer> Decode(ReadProgress::Ask ask, std::string bytes) const;
   // Everything after the first answers that are enough is only measured.
-  void Answered(const Sent& sent, absl::StatusOr<ReplicaAnswer> answer, base::MonotonicTime now);
+  void Answered(const Sent& sent, absl::StatusOr<ReplicaAnswer>&& answer, base::MonotonicTime now);
   void Measure(const Sent& sent, const absl::Status& status, base::MonotonicTime now);
   bool IsCompared() const;
-  base::Task<void> WaitFor();
+  static base::Task<absl::StatusOr<std::vector<ReplicaAnswer>>> Await(
+      std::shared_ptr<ReadRound> round);
+  base::MonotonicTime SlowFrom() const;
+  base::Task<void> WaitForSlow();
   bool MaySpeculate();
 
   ShardContext& shard_;
@@ -79,6 +87,8 @@ class ReadRound final : public rpc::AnswerSink, public std::enable_shared_from_t
   std::vector<ReplicaAnswer> answers_;
   std::vector<FailedReplica> failed_;
   base::Event decided_;
+  const base::MonotonicTime start_;
+  bool has_started_ = false;  // The first requests are sent.
 };
 
 }  // namespace tholos::coordinator

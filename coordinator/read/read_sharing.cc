@@ -8,7 +8,7 @@ base::Task<std::optional<absl::StatusOr<ReadPage>>> ReadSharing::Turn::Wait(
     base::Deadline deadline) {
   while (led_ == nullptr) {
     Entry& entry = sharing_->entries_[key_];
-    if (entry.next == nullptr && entry.running < kAlone) {
+    if (entry.next == nullptr && entry.running < kTurnsAlone) {
       ++entry.running;
       running_ = true;
       co_return std::nullopt;
@@ -57,7 +57,8 @@ ReadSharing::Turn::~Turn() {
   const auto it = sharing_->entries_.find(key_);
   if (it == sharing_->entries_.end()) return;
   if (running_) --it->second.running;
-  if (it->second.next != nullptr && it->second.running < kAlone) it->second.next->may_begin.Set();
+  if (it->second.next != nullptr && it->second.running < kTurnsAlone)
+    it->second.next->may_begin.Set();
   if (it->second.running == 0 && it->second.next == nullptr) sharing_->entries_.erase(it);
 }
 

@@ -12,9 +12,11 @@
 //   read 8               ·····├───────   came later: the next one
 #pragma once
 
+#include <array>
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 
 #include "absl/container/flat_hash_map.h"
 #include "absl/status/statusor.h"
@@ -32,6 +34,26 @@ class ReadSharing {
 
   // `faults` outlive it.
   explicit ReadSharing(const base::SeededBugs& faults) : faults_(faults) {}
+
+  // Most reads are the only one of their partition. Such a read needs no key and no Turn, and is one of the kAlone.
+  class First {
+   public:
+    First() = default;
+    First(const First&) = delete;
+    ~First() {
+      if (taken_ != nullptr && !base::Loop::CurrentCrashed()) *taken_ = false;
+    }
+    // False if a read of this token, or of one that shares its slot, has it.
+    bool TryTake(ReadSharing* sharing, data::Token token) {
+      bool& slot = sharing->firsts_[static_cast<uint64_t>(token) % sharing->firsts_.size()];
+      if (std::exchange(slot, true)) return false;
+      taken_ = &slot;
+      return true;
+    }
+
+   private:
+    bool* taken_ = nullptr;
+  };
 
   // What a read of `key` (everything that decides its answer) is to do.
   class Turn {
@@ -57,12 +79,14 @@ class ReadSharing {
   size_t keys() const { return entries_.size(); }
 
  private:
+  static constexpr int kTurnsAlone = kAlone - 1;
   struct Entry {
     int running = 0;
     std::shared_ptr<SharedRead> next;  // did not begin yet
   };
   const base::SeededBugs& faults_;
   absl::flat_hash_map<std::string, Entry> entries_;
+  std::array<bool, 4096> firsts_ = {};
 };
 
 struct SharedRead {

@@ -2,10 +2,10 @@
 
 #include <algorithm>
 #include <limits>
-#include <string_view>
 #include <utility>
 
 #include "coordinator/read/position.h"
+#include "data/partition_reader.h"
 #include "data/range_tombstones.h"
 #include "replica/expiry_faults.h"
 
@@ -160,41 +160,6 @@ Partition Ascending(const ReadCommand& command, Partition partition) {
   return partition;
 }
 
-constexpr uint64_t kUnlimited = std::numeric_limits<uint64_t>::max();
-// Two range tombstones may come on top of bytes_max.
-constexpr uint64_t kRangeBytesMax = 2 * (sizeof(data::RangeTombstone) + data::kBoundBytesMax);
-
-absl::Status Malformed(std::string_view what) {
-  return absl::DataLossError(
-      absl::StrCat("malformed read answer: ", absl::string_view(what.data(), what.size())));
-}
-
-bool InSelection(const ReadCommand& command, const data::DecoratedKey& key) {
-  if (command.key.has_value()) return key == *command.key;
-  return command.range.start == command.range.end || command.range.Contains(key.token);
-}
-
-absl::Status CheckRows(const ReadCommand& command, const Partition& partition) {
-  const bool resumed = command.after.has_value() && command.after->key == partition.key;
-  if (resumed && !command.after->clustering.has_value() &&
-      !(partition.rows.empty() && partition.range_tombstones.empty())) {
-    return Malformed("before its start");
-  }
-  if (!data::InOrder(partition.range_tombstones)) return Malformed("ranges out of order");
-  for (size_t i = 0; i < partition.rows.size(); ++i) {
-    const std::string& clustering = partition.rows[i].clustering;
-    if (i > 0 &&
-        CompareClustering(partition.rows[i - 1].clustering, clustering, command.reversed) >= 0) {
-      return Malformed("rows out of order");
-    }
-    if (i == 0 && resumed &&
-        CompareClustering(*command.after->clustering, clustering, command.reversed) >= 0) {
-      return Malformed("before its start");
-    }
-  }
-  return absl::OkStatus();
-}
-
 }  // namespace
 
 Resolution Resolve(const ReadCommand& command, std::vector<ReadResult> answers,
@@ -247,10 +212,7 @@ namespace {
 
 void KeepLive(int64_t now_seconds, Partition* partition) {
   const auto is_dead = [now_seconds](const auto& each) { return !each.LiveAt(now_seconds); };
-  const auto strip = [&is_dead](Row& row) {
-    row.deletion = {};
-    std::erase_if(row.cells, is_dead);
-  };
+  const auto strip = [now_seconds](Row& row) { data::KeepLiveCells(now_seconds, &row); };
   partition->deletion = {};
   partition->range_tombstones = {};
   if (partition->static_row.has_value() && is_dead(*partition->static_row))
@@ -285,43 +247,6 @@ std::vector<Partition> LiveOnly(const ReadCommand& command, std::vector<Partitio
     return live.rows.empty() && (given || !live.static_row.has_value());
   });
   return merged;
-}
-
-absl::Status CheckAnswer(const ReadCommand& command, const ReadResult& result) {
-  const bool ends_within =
-      !result.end.has_value() ||
-      (!result.partitions.empty() && result.end->key == result.partitions.back().key);
-  if (!ends_within) return Malformed("an end outside of its last partition");
-  if (result.needed != 0 && result.needed <= command.bytes_max)
-    return Malformed("a row that is too large, and is not");
-  if (result.more && result.partitions.empty())
-    return result.needed != 0 ? absl::OkStatus() : Malformed("more, but nothing so far");
-  if (command.bytes_max < kUnlimited - kRangeBytesMax &&
-      data::CountBytes(result, command.reversed) > command.bytes_max + kRangeBytesMax) {
-    return Malformed("more bytes than were asked for");
-  }
-  const std::optional<Position>& after = command.after;
-  for (size_t i = 0; i < result.partitions.size(); ++i) {
-    const Partition& partition = result.partitions[i];
-    if (!InSelection(command, partition.key))
-      return Malformed("a partition that was not asked for");
-    if (i > 0 && result.partitions[i - 1].key >= partition.key)
-      return Malformed("partitions out of order");
-    if (after.has_value() && partition.key < after->key) return Malformed("before its start");
-    if (absl::Status rows = CheckRows(command, partition); !rows.ok()) return rows;
-  }
-  if (result.end.has_value()) {
-    const Partition& last = result.partitions.back();
-    if (!last.rows.empty() && ComparePositions(Position{last.key, last.rows.back().clustering},
-                                               *result.end, command.reversed) > 0) {
-      return Malformed("a row behind its end");
-    }
-  }
-  if (result.more && after.has_value() &&
-      ComparePositions(*data::LastPosition(result), *after, command.reversed) <= 0) {
-    return Malformed("no progress");
-  }
-  return absl::OkStatus();
 }
 
 }  // namespace tholos::coordinator

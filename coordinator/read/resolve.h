@@ -27,7 +27,6 @@
 #include <optional>
 #include <vector>
 
-#include "absl/status/status.h"
 #include "base/seeded_bugs.h"
 #include "data/read.h"
 
@@ -45,7 +44,7 @@ struct Resolution {
   bool omitted = false;
 };
 
-// `answers`: at least one, each as CheckAnswer wants it. The limits counted are row_limit and
+// `answers`: at least one, each as data::EncodedResult::Parse wants it. The limits counted are row_limit and
 // per_partition_limit (of this page); of several answers bytes_limit, too, as each of them has up to
 // so many: the page ends with the row that passes it.
 Resolution Resolve(const data::ReadCommand& command, std::vector<data::ReadResult> answers,
@@ -69,10 +68,5 @@ uint64_t CountTombstones(const data::ReadCommand& command,
 // were given.
 std::vector<data::Partition> LiveOnly(const data::ReadCommand& command,
                                       std::vector<data::Partition> merged, bool resumed_rows_given);
-
-// OK if `result` can be an answer to `command`: partitions and rows in order, within the partition
-// or range, after `command.after`, not beyond bytes_max, and some row if it says there are more
-// (or how much the first one takes). Otherwise kDataLoss: resolution would go wrong or in circles.
-absl::Status CheckAnswer(const data::ReadCommand& command, const data::ReadResult& result);
 
 }  // namespace tholos::coordinator

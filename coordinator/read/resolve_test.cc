@@ -8,6 +8,7 @@
 #include "base/random.h"
 #include "base/sim/test_world.h"
 #include "coordinator/read/position.h"
+#include "data/encoded_result.h"
 #include "data/source.h"
 #include "data/testing/random_data.h"
 #include "data/vector_source.h"
@@ -131,6 +132,10 @@ TEST(ResolveTest, AStaticRowAloneIsARow) {
   EXPECT_EQ(LiveOnly(command, page.merged, false).size(), 1u);
   command.after = Position{kKey, "x"};
   EXPECT_EQ(LiveOnly(command, page.merged, true).size(), 0u) << "it was given with the rows before";
+}
+
+absl::Status CheckAnswer(const ReadCommand& command, const ReadResult& result) {
+  return data::EncodedResult::Parse(data::EncodeReadResult(result), command).status();
 }
 
 TEST(CheckAnswerTest, RefusesWhatCannotBe) {

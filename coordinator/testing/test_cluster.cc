@@ -47,6 +47,12 @@ class FaultyEngine final : public storage::Engine {
       return engine_->Read(std::move(command), deadline);
     return FaultyRead(std::move(command), deadline);
   }
+  Task<absl::StatusOr<data::EncodedResult>> ReadEncoded(const data::ReadCommand& command,
+                                                        base::Deadline deadline) override {
+    if (faults_.read_delay == absl::ZeroDuration() && faults_.read_error.ok())
+      return engine_->ReadEncoded(command, deadline);
+    return Engine::ReadEncoded(command, deadline);
+  }
   Task<bool> PeekRow(data::RowKey key, data::RowState* state) override {
     const bool sound = faults_.read_delay == absl::ZeroDuration() && faults_.read_error.ok();
     return sound ? engine_->PeekRow(key, state) : Task<bool>::Ready(false);

@@ -35,7 +35,7 @@ base::Task<std::vector<std::optional<data::Partition>>> EntryCleaner::ReadAgreed
   auto outcomes = co_await ReadBatchRound(shard_, reads, options);
   std::vector<std::optional<data::Partition>> found(reads.size());
   for (size_t i = 0; i < reads.size(); ++i) {
-    std::optional<data::ReadResult> result = std::move(outcomes[i].agreed);
+    std::optional<data::EncodedResult> result = std::move(outcomes[i].agreed);
     if (result.has_value() && result->more) {
       const uint64_t bytes = reads[i].command.bytes_limit = reads[i].command.bytes_max =
           result->needed + Coordinator::kReadManyBytes;
@@ -44,7 +44,7 @@ base::Task<std::vector<std::optional<data::Partition>>> EntryCleaner::ReadAgreed
     }
     if (!result.has_value() || result->more) continue;
     data::Partition partition =
-        result->partitions.empty() ? data::Partition() : std::move(result->partitions[0]);
+        result->partitions.empty() ? data::Partition() : std::move(result->Decode().partitions[0]);
     partition.static_row.reset();
     for (data::Row& row : partition.rows)
       for (data::Cell& cell : row.cells)

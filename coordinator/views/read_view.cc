@@ -30,6 +30,7 @@ class ViewRead {
     THOLOS_CO_RETURN_IF_ERROR(co_await FindCompleteView(std::min(half, start + kSmallBuildWait)));
     data::ReadCommand of_entries = command_;
     of_entries.table = view_->entries->id;
+    of_entries.columns.reset();
     of_entries.per_partition_limit = data::ReadCommand().per_partition_limit;
     of_entries.row_limit =
         std::min({command_.row_limit, kEntriesAtOnceMax,
@@ -70,12 +71,23 @@ class ViewRead {
     co_return base::InvalidRequest("the materialized view was dropped");
   }
 
+  // Those of the statement, and the one by which a row matches its entry.
+  std::optional<data::ReadCommand::Columns> ColumnsOfRows() const {
+    std::optional<data::ReadCommand::Columns> columns = command_.columns;
+    if (columns.has_value() && view_->by_column.has_value() &&
+        !std::ranges::binary_search(*columns, *view_->by_column))
+      columns->insert(std::ranges::lower_bound(*columns, *view_->by_column), *view_->by_column);
+    return columns;
+  }
+
   base::Task<absl::Status> FetchRows() {
+    const std::optional<data::ReadCommand::Columns> columns = ColumnsOfRows();
     for (size_t next = 0, at_once = Coordinator::kReadsAtOnceMax; next < pointers_.size();) {
       std::vector<KeyRead> reads(std::min(at_once, pointers_.size() - next));
       for (size_t i = 0; i < reads.size(); ++i) {
         reads[i].command = pointers_[next + i].ReadOfRow(*view_, command_.now_seconds);
         reads[i].command.bytes_max = command_.bytes_max;
+        reads[i].command.columns = columns;
       }
       ReadPages pages = co_await ReadSingleRows(coordinator_, std::move(reads), options_);
       at_once = std::min(2 * pages.size(), Coordinator::kReadsAtOnceMax);
@@ -158,6 +170,7 @@ base::Task<absl::StatusOr<ReadPage>> ReadView(ShardContext& shard, Coordinator& 
   if (!inside) co_return Stopping();
   if (command.now_seconds == 0) command.now_seconds = shard.clock.WallSeconds();
   options.deadline = EffectiveDeadline(shard, options.deadline);
+  options.encoded = false;
   ViewRead read(shard, coordinator, cleaner, std::move(command), std::move(options));
   co_return co_await read.Run();
 }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "absl/container/inlined_vector.h"
 #include "base/check.h"
 #include "base/coding.h"
 #include "data/counter.h"
@@ -21,32 +22,32 @@ std::string ValueOfPath(const DataType& type, std::string_view path) {
   return *std::move(value);
 }
 
-std::string AssembleList(const Cells& cells) {
+std::string AssembleList(std::span<const data::LiveCell> cells) {
   std::vector<std::string_view> elements;
   elements.reserve(cells.size());
-  for (const data::Cell* cell : cells) elements.push_back(cell->value);
+  for (const data::LiveCell& cell : cells) elements.push_back(cell.value);
   return data::EncodeList(elements);
 }
 
-std::string AssembleKeyed(const DataType& type, const Cells& cells) {
+std::string AssembleKeyed(const DataType& type, std::span<const data::LiveCell> cells) {
   std::vector<std::string> keys;
   keys.reserve(cells.size());
   std::vector<std::string_view> parts;
-  for (const data::Cell* cell : cells) {
-    parts.emplace_back(keys.emplace_back(ValueOfPath(type.arguments()[0], cell->path)));
-    if (type.id() == TypeId::kMap) parts.emplace_back(cell->value);
+  for (const data::LiveCell& cell : cells) {
+    parts.emplace_back(keys.emplace_back(ValueOfPath(type.arguments()[0], cell.path)));
+    if (type.id() == TypeId::kMap) parts.emplace_back(cell.value);
   }
   return data::EncodeSorted(type, parts);
 }
 
-std::string AssembleFields(const DataType& type, const Cells& cells) {
+std::string AssembleFields(const DataType& type, std::span<const data::LiveCell> cells) {
   std::vector<std::optional<std::string_view>> fields(type.arguments().size());
-  for (const data::Cell* cell : cells) {
-    const std::string_view path = cell->path;
+  for (const data::LiveCell& cell : cells) {
+    const std::string_view path = cell.path;
     THOLOS_CHECK(path.size() == 2);
     const size_t field = static_cast<uint8_t>(path[0]) << 8 | static_cast<uint8_t>(path[1]);
     // A field that this node's schema does not know yet.
-    if (field < fields.size()) fields[field] = cell->value;
+    if (field < fields.size()) fields[field] = cell.value;
   }
   return data::EncodeTuple(fields);
 }
@@ -122,14 +123,17 @@ std::optional<std::string_view> ColumnRef::ValueIn(const RowView& view,
     const data::Cell* cell = CellIn(view);
     return cell == nullptr ? std::nullopt : std::optional<std::string_view>(cell->value);
   }
-  data::Value value = AssembleCells(column->type, CellsIn(view));
-  if (!value) return std::nullopt;
-  *scratch = *std::move(value);
+  const data::Row* row = RowIn(view);
+  if (row == nullptr) return std::nullopt;
+  absl::InlinedVector<data::LiveCell, 16> live;
+  for (const data::Cell& cell : row->CellsOf(index))
+    if (cell.LiveAt(view.now_seconds)) live.push_back({cell.column, cell.path, cell.value});
+  if (live.empty()) return std::nullopt;
+  *scratch = AssembleCells(column->type, live);
   return *scratch;
 }
 
-data::Value AssembleCells(const DataType& type, const Cells& cells) {
-  if (cells.empty()) return std::nullopt;
+std::string AssembleCells(const DataType& type, std::span<const data::LiveCell> cells) {
   switch (type.id()) {
     case TypeId::kList:
       return AssembleList(cells);

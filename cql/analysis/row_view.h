@@ -4,11 +4,13 @@
 
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "data/partition.h"
+#include "data/partition_reader.h"
 #include "data/schema/schema.h"
 
 namespace tholos::cql {
@@ -20,6 +22,8 @@ struct RowView {
   const data::Row* static_row = nullptr;                 // may be none
   const data::Row* row = nullptr;                        // none: a static row alone
   int64_t now_seconds = 0;
+  // Only for a Projection: the live cells of a row that has not been decoded.
+  std::span<const data::LiveCell> cells = {};
 };
 
 // A column of a table, by its place in a row. The table outlives it.
@@ -49,8 +53,8 @@ struct ColumnRef {
   }
 };
 
-// The value of a collection or UDT with these live cells; nothing without any.
-data::Value AssembleCells(const data::DataType& type, const std::vector<const data::Cell*>& cells);
+// The value of a collection or UDT with these cells, of which there is at least one.
+std::string AssembleCells(const data::DataType& type, std::span<const data::LiveCell> cells);
 
 // The path of the cell of a set's element or a map's key.
 std::string ElementPath(const data::DataType& element_type, std::string_view value);

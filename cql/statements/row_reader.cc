@@ -7,6 +7,7 @@
 #include "base/errors.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
+#include "cql/statements/page_rows.h"
 #include "cql/statistics/shard_statistics.h"
 #include "cql/system_tables.h"
 
@@ -40,6 +41,7 @@ data::ReadCommand RowReader::NextCommand(uint32_t rows, size_t ahead) const {
   command.reversed = options_.reversed;
   command.after = state_.after;
   command.now_seconds = request_.wall_seconds();
+  command.columns = options_.columns;
   command.row_limit = options_.filters.empty() ? rows : std::max(rows, kFilteredFetchRows);
   // All that an index finds counts, if there is no other condition.
   if (options_.index) {
@@ -49,6 +51,12 @@ data::ReadCommand RowReader::NextCommand(uint32_t rows, size_t ahead) const {
     command.per_partition_limit = *options_.per_partition_limit;
   }
   return command;
+}
+
+coordinator::RequestOptions RowReader::Routing() const {
+  coordinator::RequestOptions routing = request_.routing;
+  routing.encoded = true;
+  return routing;
 }
 
 size_t RowReader::PartitionsAtATime(uint32_t rows) const {
@@ -68,7 +76,7 @@ base::Task<coordinator::ReadPages> RowReader::FetchMany(uint32_t rows, size_t pa
     std::vector<coordinator::KeyRead> reads;
     reads.reserve(partitions);
     for (size_t i = 0; i < partitions; ++i) reads.push_back({NextCommand(rows, i)});
-    return request_.services->coordinator.ReadMany(std::move(reads), request_.routing);
+    return request_.services->coordinator.ReadMany(std::move(reads), Routing());
   }
   partitions = std::min(partitions, coordinator::Coordinator::kReadsAtOnceMin);
   std::vector<base::Task<absl::StatusOr<coordinator::ReadPage>>> reads;
@@ -85,7 +93,7 @@ base::Task<absl::StatusOr<coordinator::ReadPage>> RowReader::Fetch(data::ReadCom
     return ReadSystemTable(*options_.table, request_, std::move(command));
   }
   if (options_.index) return Find(std::move(command));
-  return request_.services->coordinator.Read(std::move(command), request_.routing);
+  return request_.services->coordinator.Read(std::move(command), Routing());
 }
 
 base::Task<absl::StatusOr<coordinator::ReadPage>> RowReader::Find(data::ReadCommand command) {
@@ -167,31 +175,49 @@ absl::Status RowReader::TakeAhead(std::vector<absl::StatusOr<coordinator::ReadPa
 }
 
 // True if the page was taken to its end, and was the last of its partition or range.
-absl::StatusOr<bool> RowReader::TakePage(coordinator::ReadPage page, Taker take) {
+absl::StatusOr<bool> RowReader::TakePage(coordinator::ReadPage&& page, Taker take) {
   tombstones_ += page.tombstones;
   key_tombstones_ += page.tombstones;
   most_tombstones_ = std::max(most_tombstones_, {key_tombstones_, state_.key_index});
   std::optional<data::Timestamp>& newest = request_.newest_read;
   newest = newest && page.newest ? std::max(newest, page.newest) : std::nullopt;
-  for (const data::Partition& partition : page.partitions) {
-    THOLOS_ASSIGN_OR_RETURN(const Taken taken, TakePartition(partition, take));
+  if (page.encoded.empty()) {
+    DecodedPageRows rows(page.partitions);
+    return TakeRows(rows, std::move(page.next), take);
+  }
+  if (std::string* const output = options_.output; output != nullptr) {
+    // A row grows by its partition key and by the lengths of its values. Most of a page may also be dead rows.
+    constexpr size_t kRowBytesMax = 1024;
+    const size_t bytes = output->size() + std::min(page.encoded.view().size() * 5 / 4,
+                                                   page.encoded.live_rows * kRowBytesMax);
+    if (bytes > output->capacity()) output->reserve(bytes);
+  }
+  EncodedPageRows rows(page.encoded, request_.wall_seconds(), !options_.takes_encoded_rows);
+  return TakeRows(rows, std::move(page.next), take);
+}
+
+template <typename Rows>
+absl::StatusOr<bool> RowReader::TakeRows(Rows& rows, std::optional<data::Position> next,
+                                         Taker take) {
+  while (rows.NextPartition()) {
+    THOLOS_ASSIGN_OR_RETURN(const Taken taken, TakePartition(rows, take));
     if (taken == Taken::kToTheEnd) continue;
     if (taken == Taken::kSkipped) {
       // Behind the partition, whether the page ends within it or not.
-      if (page.next && page.next->key == partition.key) page.next->clustering.reset();
+      if (next && next->key == rows.key()) next->clustering.reset();
       if (!options_.by_key) continue;
       EndOfTarget();
       return true;
     }
-    const bool last = taken == Taken::kStoppedAtTheEnd && &partition == &page.partitions.back();
+    const bool last = taken == Taken::kStoppedBehind && rows.AtEnd();
     // As in Cassandra, a full page carries a paging state even if no row follows.
     const bool more_keys = options_.by_key && state_.key_index + 1 < options_.keys.size();
-    if (last && !page.next && more_keys) EndOfTarget();
+    if (last && !next && more_keys) EndOfTarget();
     return false;
   }
-  if (page.next) {
-    if (!state_.after || state_.after->key != page.next->key) state_.partition_rows = 0;
-    state_.after = std::move(page.next);
+  if (next) {
+    if (!state_.after || state_.after->key != next->key) state_.partition_rows = 0;
+    state_.after = std::move(next);
     return false;
   }
   EndOfTarget();
@@ -206,54 +232,50 @@ void RowReader::EndOfTarget() {
   if (!options_.by_key || ++state_.key_index >= options_.keys.size()) done_ = true;
 }
 
-absl::StatusOr<RowReader::Taken> RowReader::TakePartition(const data::Partition& partition,
-                                                          Taker take) {
-  const bool continued =
-      state_.after && state_.after->clustering && state_.after->key == partition.key;
+template <typename Rows>
+absl::StatusOr<RowReader::Taken> RowReader::TakePartition(Rows& rows, Taker take) {
+  const data::DecoratedKey& key = rows.key();
+  const bool continued = state_.after && state_.after->clustering && state_.after->key == key;
   if (!continued) state_.partition_rows = 0;
-  THOLOS_ASSIGN_OR_RETURN(const std::vector<std::string> key,
-                          data::DecodePartitionKey(*options_.table, partition.key.key));
-  RowView view;
-  view.token = partition.key.token;
-  view.partition = &key;
-  view.now_seconds = request_.wall_seconds();
-  if (partition.static_row) view.static_row = &*partition.static_row;
-  if (partition.rows.empty()) return TakeStaticRow(partition, continued, view, take);
-  const data::Row* last = nullptr;
+  THOLOS_ASSIGN_OR_RETURN(partition_values_, data::DecodePartitionKey(*options_.table, key.key));
+  RowView view{.token = key.token,
+               .partition = &partition_values_,
+               .static_row = rows.static_row(),
+               .now_seconds = request_.wall_seconds()};
+  if (!rows.NextLiveRow()) return TakeStaticRow(key, continued, view, take);
+  view.clustering = &clustering_values_;
+  std::optional<std::string_view> last;
   Next next = Next::kMore;
-  std::vector<std::string> clustering;
-  for (const data::Row& row : partition.rows) {
-    if (PartitionIsFull()) break;
+  while (!PartitionIsFull()) {
     if (options_.decode_clustering) {
-      THOLOS_ASSIGN_OR_RETURN(clustering, data::DecodeClustering(*options_.table, row.clustering));
+      THOLOS_RETURN_IF_ERROR(
+          data::DecodeClustering(*options_.table, rows.clustering(), &clustering_values_));
     }
-    view.clustering = &clustering;
-    view.row = &row;
+    rows.Show(&view);
     next = TakeRow(view, take);
     if (next == Next::kStopBefore) break;
-    last = &row;
-    if (next != Next::kMore) break;
+    last = rows.clustering();
+    if (next != Next::kMore || !rows.NextLiveRow()) break;
   }
   if (next == Next::kSkipPartition) {
-    state_.after = data::Position{partition.key, std::nullopt};
+    state_.after = data::Position{key, std::nullopt};
     return Taken::kSkipped;
   }
-  if (last != nullptr) state_.after = data::Position{partition.key, last->clustering};
+  if (last.has_value()) state_.after = data::Position{key, std::string(*last)};
   if (next == Next::kMore) return Taken::kToTheEnd;
-  const bool at_the_end = next == Next::kStop && last == &partition.rows.back();
-  return at_the_end ? Taken::kStoppedAtTheEnd : Taken::kStopped;
+  return next == Next::kStop ? Taken::kStoppedBehind : Taken::kStoppedBefore;
 }
 
-// A partition without rows.
-RowReader::Taken RowReader::TakeStaticRow(const data::Partition& partition, bool continued,
+// A partition without live rows.
+RowReader::Taken RowReader::TakeStaticRow(const data::DecoratedKey& key, bool continued,
                                           const RowView& view, Taker take) {
   const bool alone = !continued && options_.static_rows_alone && view.static_row != nullptr &&
                      HasLiveCell(*view.static_row, view.now_seconds);
   const Next next = alone ? TakeRow(view, take) : Next::kMore;
-  if (next == Next::kStopBefore) return Taken::kStopped;
-  state_.after = data::Position{partition.key, std::nullopt};
+  if (next == Next::kStopBefore) return Taken::kStoppedBefore;
+  state_.after = data::Position{key, std::nullopt};
   if (next == Next::kSkipPartition) return Taken::kSkipped;
-  return next == Next::kStop ? Taken::kStoppedAtTheEnd : Taken::kToTheEnd;
+  return next == Next::kStop ? Taken::kStoppedBehind : Taken::kToTheEnd;
 }
 
 RowReader::Next RowReader::TakeRow(const RowView& view, Taker take) {

@@ -49,6 +49,12 @@ struct RowReaderOptions {
   bool decode_clustering = true;
   // Rows count against the limits (state.remaining, per_partition_limit); else the taker counts.
   bool counts_rows = true;
+  // If set, the taker and the filters use no other static or regular column, and replicas need not send their values.
+  std::optional<data::ReadCommand::Columns> columns;
+  // The taker also accepts RowView::cells instead of RowView::row. There must be no filter.
+  bool takes_encoded_rows = false;
+  // If set, the taker appends its rows here, and the reader reserves memory for each page.
+  std::string* output = nullptr;
 };
 
 class RowReader {
@@ -89,7 +95,8 @@ class RowReader {
 
  private:
   static constexpr size_t kPartitionsAtATimeMax = coordinator::Coordinator::kReadsAtOnceMax;
-  enum class Taken : uint8_t { kToTheEnd, kStoppedAtTheEnd, kStopped, kSkipped };
+  // kStoppedBehind: the taker has had the row at which it stopped.
+  enum class Taken : uint8_t { kToTheEnd, kStoppedBehind, kStoppedBefore, kSkipped };
   // `ahead`: for the partition so many places behind the current one in the IN list.
   data::ReadCommand NextCommand(uint32_t rows, size_t ahead = 0) const;
   size_t PartitionsAtATime(uint32_t rows) const;
@@ -97,11 +104,16 @@ class RowReader {
   base::Task<absl::StatusOr<coordinator::ReadPage>> Fetch(data::ReadCommand command);
   base::Task<absl::StatusOr<coordinator::ReadPage>> Find(data::ReadCommand command);
   base::Task<absl::StatusOr<coordinator::ReadPage>> FetchFiltered(uint32_t rows);
-  absl::StatusOr<bool> TakePage(coordinator::ReadPage page, Taker take);
+  absl::StatusOr<bool> TakePage(coordinator::ReadPage&& page, Taker take);
   absl::Status TakeAhead(std::vector<absl::StatusOr<coordinator::ReadPage>> pages, Taker take);
-  absl::StatusOr<Taken> TakePartition(const data::Partition& partition, Taker take);
+  // `Rows` is one of page_rows.h.
+  template <typename Rows>
+  absl::StatusOr<bool> TakeRows(Rows& rows, std::optional<data::Position> next, Taker take);
+  template <typename Rows>
+  absl::StatusOr<Taken> TakePartition(Rows& rows, Taker take);
+  coordinator::RequestOptions Routing() const;
   Next TakeRow(const RowView& view, Taker take);
-  Taken TakeStaticRow(const data::Partition& partition, bool continued, const RowView& view,
+  Taken TakeStaticRow(const data::DecoratedKey& key, bool continued, const RowView& view,
                       Taker take);
   // A timeout, with what was read before it.
   absl::Status TooLate(const absl::Status& timeout) const;
@@ -124,6 +136,9 @@ class RowReader {
   size_t at_a_time_ = kPartitionsAtATimeMax;
   bool alone_ = false;
   uint64_t targets_ended_ = 0;
+  // The values of the present row's key.
+  std::vector<std::string> partition_values_;
+  std::vector<std::string> clustering_values_;
 };
 
 }  // namespace tholos::cql

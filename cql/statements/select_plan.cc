@@ -58,7 +58,8 @@ SelectPlan::SelectPlan(Spec spec)
     : spec_(std::move(spec)),
       needs_(NeedsToSelect(spec_.viewed ? *spec_.viewed : *spec_.table)),
       is_ordered_(spec_.where.has_partition_keys() &&
-                  data::TransactionalModeOf(*spec_.table) == "full") {
+                  data::TransactionalModeOf(*spec_.table) == "full"),
+      projection_(Projection::Of(spec_.selection.PlainColumns())) {
   set_result_columns(spec_.selection.ResultColumns());
   key_markers_ = spec_.where.PartitionKeyMarkers();
 }
@@ -225,9 +226,37 @@ absl::StatusOr<bool> SelectPlan::SetReaderOptions(Request& request,
   return !options->keys.empty();
 }
 
+void SelectPlan::PlanColumns(Reading& reading) const {
+  const Request& request = reading.request;
+  const std::vector<data::ColumnId>& selected = spec_.selection.cell_columns();
+  const size_t all = spec_.table->columns.size() - spec_.table->partition_key_size() -
+                     spec_.table->clustering_size();
+  // A serial read needs the newest timestamp of whole rows.
+  if (selected.size() == all || request.newest_read.has_value() || HasOwnReader(*spec_.table) ||
+      request.state->transition().format_level < data::kReadColumnsLevel)
+    return;
+  RowReaderOptions& options = reading.reader.options();
+  data::ReadCommand::Columns columns(selected.begin(), selected.end());
+  const auto add = [&columns](const std::vector<ColumnRef>& used) {
+    for (const ColumnRef& column : used)
+      if (!column.column->is_key()) columns.push_back(column.index);
+  };
+  if (spec_.grouping) add(spec_.grouping->value_columns());
+  for (const BoundFilter& filter : options.filters) add(filter.columns);
+  std::ranges::sort(columns);
+  columns.erase(std::ranges::unique(columns).begin(), columns.end());
+  if (columns.size() < all) options.columns = std::move(columns);
+}
+
 base::Task<absl::Status> SelectPlan::ReadRows(ReadingPtr reading) const {
   PlanFilteredRead(*reading);
+  PlanColumns(*reading);
   RowReader& reader = reading->reader;
+  const Projection* const projection =
+      projection_.has_value() && reader.options().filters.empty() ? &*projection_ : nullptr;
+  reader.options().takes_encoded_rows = projection != nullptr;
+  if (projection != nullptr && spec_.order.columns.empty())
+    reader.options().output = &reading->out->rows;
   Evaluation& evaluation = reading->evaluation;
   Answer& answer = reading->answer;
   const QueryLimits& limits = reading->request.services->limits;
@@ -236,8 +265,12 @@ base::Task<absl::Status> SelectPlan::ReadRows(ReadingPtr reading) const {
   if (!spec_.order.columns.empty()) limit = std::exchange(reader.state().remaining, std::nullopt);
   absl::Status status;
   const auto take = [&](const RowView& view) {
-    evaluation.view = &view;
-    status = spec_.selection.AppendRow(evaluation, answer.next());
+    if (projection != nullptr && view.row == nullptr) {
+      projection->AppendRow(view, answer.next());
+    } else {
+      evaluation.view = &view;
+      status = spec_.selection.AppendRow(evaluation, answer.next());
+    }
     answer.Added(view.clustering);
     return !status.ok() || answer.IsFull() ? RowsNext::kStop : RowsNext::kMore;
   };
@@ -271,6 +304,7 @@ base::Task<absl::Status> SelectPlan::ReadRows(ReadingPtr reading) const {
 
 base::Task<absl::Status> SelectPlan::ReadGroups(ReadingPtr reading) const {
   PlanFilteredRead(*reading);
+  PlanColumns(*reading);
   RowReader& reader = reading->reader;
   Answer& answer = reading->answer;
   std::optional<uint64_t> limit;

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "cql/analysis/grouping.h"
+#include "cql/analysis/projection.h"
 #include "cql/analysis/restrictions.h"
 #include "cql/analysis/selection.h"
 #include "cql/plan.h"
@@ -101,6 +102,8 @@ class SelectPlan final : public Plan {
                                 const data::ScanGroup& group) const;
   // Has the replicas apply those filters of the reader that they can.
   void PlanFilteredRead(Reading& reading) const;
+  // Has them leave out the values that the statement does not use.
+  void PlanColumns(Reading& reading) const;
   // select_by_value.cc.
   base::Task<absl::Status> GroupByValue(ReadingPtr reading) const;
   base::Task<absl::Status> ReadValueGroups(Reading& reading, ValueGroups* groups) const;
@@ -112,6 +115,7 @@ class SelectPlan final : public Plan {
   const Spec spec_;
   const auth::Needs needs_;
   const bool is_ordered_;
+  const std::optional<Projection> projection_;
 };
 
 }  // namespace tholos::cql

@@ -15,6 +15,12 @@ class BodyReader {
  public:
   explicit BodyReader(std::string_view bytes) : next_(bytes.begin()), end_(bytes.end()) {}
 
+  [[gnu::always_inline]] uint8_t U8() {
+    if (next_ != end_) [[likely]]
+      return static_cast<uint8_t>(*next_++);
+    Fail();
+    return 0;
+  }
   [[gnu::always_inline]] uint64_t Varint() {
     if (next_ != end_ && static_cast<uint8_t>(*next_) < 0x80) [[likely]]
       return static_cast<uint8_t>(*next_++);
@@ -36,14 +42,16 @@ class BodyReader {
 
   bool ok() const { return ok_; }
   bool AtEnd() const { return ok_ && next_ == end_; }
-
- private:
+  const char* position() const { return next_; }
   size_t remaining() const { return static_cast<size_t>(end_ - next_); }
+  // REQUIRES: so many remain.
+  void Skip(size_t bytes) { next_ += bytes; }
   void Fail() {
     ok_ = false;
     next_ = end_;
   }
 
+ private:
   [[gnu::always_inline]] uint64_t LongVarint() {
     const uint64_t word = remaining() >= 8 ? base::LoadFixed64(next_) : ~uint64_t{0};
     const uint64_t last_bytes = ~word & 0x8080'8080'8080'8080;

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "absl/container/inlined_vector.h"
+#include "base/coding.h"
 #include "base/errors.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
@@ -181,6 +183,31 @@ absl::StatusOr<cql::QueryOptions> ToQueryOptions(const pb::ExecuteRequest& reque
   THOLOS_ASSIGN_OR_RETURN(options.attempt, ToAttempt(request.attempt()));
   THOLOS_ASSIGN_OR_RETURN(options.parameters_id, ToParametersId(request));
   return options;
+}
+
+const cql::RowsResult* ExecuteAtOnce(cql::QueryProcessor& queries,
+                                     const pb::ExecuteRequest& request,
+                                     const cql::auth::Identity& who) {
+  if (!request.has_prepared_id() || !request.values().empty() || !request.paging_state().empty() ||
+      request.tracing() || request.has_timestamp() || !request.request_id().empty() ||
+      request.attempt() != 0 || request.serial_consistency() != pb::CONSISTENCY_UNSPECIFIED ||
+      request.page_size() > kPageSizeMax || !ToParametersId(request).ok())
+    return nullptr;
+  const auto consistency = ToConsistency(request.consistency());
+  if (!consistency.ok()) return nullptr;
+  absl::InlinedVector<std::string_view, 8> values;
+  for (base::Reader in(request.raw_values()); !in.AtEnd();) {
+    const std::string_view length = in.Raw(sizeof(uint32_t));
+    // The lengths of null and unset values are larger than any request.
+    if (in.ok()) values.push_back(in.Raw(base::LoadBigEndian32(length.begin())));
+    if (!in.ok()) return nullptr;
+  }
+  return queries.ExecuteAtOnce({.id = request.prepared_id(),
+                                .values = values,
+                                .consistency = *consistency,
+                                .page_size = request.page_size(),
+                                .parameters_id = request.parameters_id()},
+                               who);
 }
 
 void ToColumn(const cql::ResultColumn& column, pb::Column* out) {

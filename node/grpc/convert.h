@@ -37,6 +37,11 @@ struct ResponseOptions {
   ResultIds* result_ids = nullptr;
 };
 
+// cql::QueryProcessor::ExecuteAtOnce, for a request with raw values and no option that it lacks. Null: the general path has to run.
+const cql::RowsResult* ExecuteAtOnce(cql::QueryProcessor& queries,
+                                     const tholos::v1::ExecuteRequest& request,
+                                     const cql::auth::Identity& who);
+
 void ToColumn(const cql::ResultColumn& column, tholos::v1::Column* out);
 void ToPrepareResponse(const cql::PreparedStatementInfo& info, tholos::v1::PrepareResponse* out);
 // Consumes `result`.

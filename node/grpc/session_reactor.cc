@@ -167,6 +167,11 @@ class Session : public SessionReactor {
       auto result =
           co_await RunBatch(context_, call.batch(), DeadlineOf(call), **caller, admission);
       AnswerResult(std::move(result), {.format = call.batch().row_format()}, NewAnswer(call));
+    } else if (const cql::RowsResult* rows =
+                   ExecuteAtOnce(context_.queries(), call.execute(), (*caller)->who)) {
+      cql::QueryResult result{.result = *rows};
+      admission.AddAnswer(result);
+      AnswerResult(std::move(result), ResponseOptionsOf(context_, call.execute()), NewAnswer(call));
     } else if (call.has_execute()) {
       const pb::ExecuteRequest& request = call.execute();
       auto result = co_await RunExecute(context_, request, request.paging_state(), DeadlineOf(call),

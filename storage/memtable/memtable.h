@@ -39,6 +39,7 @@
 #include "base/mutex.h"
 #include "data/mutation_view.h"
 #include "data/partition.h"
+#include "data/row_cursor.h"
 #include "data/row_state.h"
 #include "data/source.h"
 #include "storage/commitlog/log_position.h"
@@ -186,9 +187,13 @@ class Memtable {
 std::unique_ptr<data::PartitionSource> MemtableSource(std::shared_ptr<const Memtable> memtable,
                                                       data::Selection selection);
 
-// The same for any thread. A write to a partition is seen whole or not at all, unless more than 1,024 rows or 1 MiB of the
-// partition are left to read. Null if the memtable has nothing from the start of the selection on.
-std::unique_ptr<data::PartitionSource> SharedMemtableSource(
-    std::shared_ptr<const Memtable> memtable, data::Selection selection);
+enum class MemtableReader : uint8_t { kOwner, kAnyShard };
+
+// The same with encoded rows. `selection` outlives it. A write to a partition is seen whole or not at all, unless more than 1 MiB
+// of the partition is left to read. For kOwner, that needs RowCursor::BeforeSuspend. Null if the memtable has nothing from the start
+// of the selection on.
+std::unique_ptr<data::RowCursor> MemtableCursor(const std::shared_ptr<const Memtable>& memtable,
+                                                const data::Selection& selection,
+                                                MemtableReader reader);
 
 }  // namespace tholos::storage

@@ -1,8 +1,10 @@
 #include <algorithm>
+#include <optional>
 #include <string_view>
 #include <utility>
 #include <vector>
 
+#include "data/encoded_row.h"
 #include "storage/memtable/memtable.h"
 
 namespace tholos::storage {
@@ -12,39 +14,53 @@ using data::DecoratedKey;
 using data::Deletion;
 using data::Item;
 using data::Slice;
-using BoolTask = base::Task<absl::StatusOr<bool>>;
-using ItemTask = base::Task<absl::StatusOr<Item>>;
 using MemtableRow = Memtable::Row;
 using MemtableRows = Memtable::Rows;
 
+Memtable::Partitions::Place FirstPartition(const Memtable& memtable,
+                                           const data::Selection& selection) {
+  const Memtable::Partitions& all = memtable.partitions();
+  if (all.empty()) return {};
+  if (selection.key.has_value()) {
+    const DecoratedKey& key = *selection.key;
+    if (!selection.Selects(key)) return {};
+    return all.Find(Memtable::KeyOf(key.token, key.key));
+  }
+  const auto& after = selection.after;
+  const data::TokenRange& range = selection.range;
+  const bool from_start = range.start == range.end || range.start == data::kMinToken;
+  if (!from_start && range.start == std::numeric_limits<data::Token>::max()) return {};
+  const data::Token token = from_start ? data::kMinToken : range.start + 1;
+  if (after.has_value() && after->key.token >= token) {
+    const TreeKey key = Memtable::KeyOf(after->key.token, after->key.key);
+    return after->clustering.has_value() ? all.LowerBound(key) : all.UpperBound(key);
+  }
+  return all.LowerBound(Memtable::KeyOf(token, ""));
+}
+
 // Walks through slices; in each, rows and changes of the deletion in effect side by side. Places
 // are looked up again where the memtable may have changed since the last step.
-class Source final : public data::PartitionSource {
+class Source {
  public:
-  Source(std::shared_ptr<const Memtable> memtable, data::Selection selection)
+  // `first` is the FirstPartition. The references outlive it.
+  Source(std::shared_ptr<const Memtable> memtable, const data::Selection& selection,
+         Memtable::Partitions::Place first, data::PartitionHeader& header)
       : memtable_(std::move(memtable)),
-        selection_(std::move(selection)),
-        place_of_partition_(FirstPartition()),
-        partitions_seen_(memtable_->changes()) {}
-
-  // Nothing is selected so far.
-  bool empty() const { return place_of_partition_.at_end(); }
-
-  BoolTask NextPartition() override { return BoolTask::Ready(MoveToPartition()); }
-  const data::PartitionHeader& partition() const override { return header_; }
-  ItemTask NextItem() override { return ItemTask::Ready(MoveToItem()); }
-  data::Row& row() override { return row_; }
-  const data::DeletionChange& change() const override { return change_; }
+        selection_(selection),
+        place_of_partition_(first),
+        partitions_seen_(memtable_->changes()),
+        header_(header) {}
 
  private:
-  friend class SharedSource;
+  friend class SourceCursor;
 
   bool MoveToPartition() {
     if (ended_) return false;
     const Memtable::Partitions& all = memtable_->partitions();
     if (!started_) {
       started_ = true;
-      if (partitions_seen_ != memtable_->changes()) place_of_partition_ = FirstPartition();
+      if (partitions_seen_ != memtable_->changes())
+        place_of_partition_ = FirstPartition(*memtable_, selection_);
     } else if (selection_.key.has_value()) {
       place_of_partition_ = {};
     } else if (partitions_seen_ == memtable_->changes()) {
@@ -67,31 +83,6 @@ class Source final : public data::PartitionSource {
            selection_.range.Contains(Memtable::TokenOf(place.prefix()));
   }
 
-  Memtable::Partitions::Place FirstPartition() const {
-    const Memtable::Partitions& all = memtable_->partitions();
-    const auto& after = selection_.after;
-    if (selection_.key.has_value()) {
-      // `after` names this partition, or one before or behind it.
-      const DecoratedKey& key = *selection_.key;
-      if (after.has_value() && IsBehind(key, *after)) return {};
-      return all.Find(Memtable::KeyOf(key.token, key.key));
-    }
-    const data::TokenRange& range = selection_.range;
-    const bool from_start = range.start == range.end || range.start == data::kMinToken;
-    if (!from_start && range.start == std::numeric_limits<data::Token>::max()) return {};
-    const data::Token token = from_start ? data::kMinToken : range.start + 1;
-    if (after.has_value() && after->key.token >= token) {
-      const TreeKey key = Memtable::KeyOf(after->key.token, after->key.key);
-      return after->clustering.has_value() ? all.LowerBound(key) : all.UpperBound(key);
-    }
-    return all.LowerBound(Memtable::KeyOf(token, ""));
-  }
-
-  // The whole partition `key` was read already.
-  static bool IsBehind(const DecoratedKey& key, const data::Position& after) {
-    return key < after.key || (key == after.key && !after.clustering.has_value());
-  }
-
   void StartPartition() {
     partition_ = place_of_partition_.item();
     header_.key.token = Memtable::TokenOf(place_of_partition_.prefix());
@@ -104,7 +95,8 @@ class Source final : public data::PartitionSource {
         contents->static_row->Decode(&header_.static_row.emplace());
       }
     }
-    slices_ = selection_.SlicesOf(header_.key);
+    // Only the first partition can be resumed, and all later ones have the same slices.
+    if (partitions_started_++ < 2) slices_ = selection_.SlicesOf(header_.key);
     entered_ = 0;
     change_.deletion = Deletion();
     deletions_seen_ = deletions();
@@ -164,7 +156,7 @@ class Source final : public data::PartitionSource {
       if (row != nullptr) {
         passed_ = row->key();
         at_passed_ = true;
-        row->Decode(&row_);
+        row_ = row;
         return Item::kRow;
       }
       if (LeaveSlice()) return Item::kChange;
@@ -284,14 +276,15 @@ class Source final : public data::PartitionSource {
   }
 
   const std::shared_ptr<const Memtable> memtable_;
-  const data::Selection selection_;
+  const data::Selection& selection_;
   Memtable::Partitions::Place place_of_partition_;  // good if partitions_seen_ is still so
   uint64_t partitions_seen_;
   bool started_ = false;
   bool ended_ = false;
   const Memtable::Partition* partition_ = nullptr;
-  data::PartitionHeader header_;
+  data::PartitionHeader& header_;
 
+  uint64_t partitions_started_ = 0;
   std::vector<Slice> slices_;
   size_t slice_ = 0;
   size_t entered_ = 0;  // slices
@@ -303,74 +296,110 @@ class Source final : public data::PartitionSource {
   bool entering_ = false;  // what is in effect at the slice's start was not said
   uint64_t deletions_seen_ = 0;
   std::optional<std::string> changed_;  // the place up to which changes of the slice were looked at
-  data::Row row_;
-  data::DeletionChange change_;  // the last one given
+  const MemtableRow* row_ = nullptr;    // It is valid until the next write.
+  data::DeletionChange change_;         // the last one given
 };
 
-// Takes the lock for each step. A writer that comes to the present partition first reads the rest of it for this source.
-class SharedSource final : public data::PartitionSource, public Memtable::Observer {
+// Copies each item, because a write may free its memory. Once it observes the memtable, a writer that comes to the present partition
+// first copies the rest of that partition for it.
+class SourceCursor final : public data::RowCursor, public Memtable::Observer {
  public:
-  // REQUIRES: the memtable's mutex is held.
-  SharedSource(std::shared_ptr<const Memtable> memtable, data::Selection selection)
+  // REQUIRES: for kAnyShard, the memtable's mutex is held.
+  SourceCursor(std::shared_ptr<const Memtable> memtable, const data::Selection& selection,
+               Memtable::Partitions::Place first, MemtableReader reader)
       : memtable_(*memtable),
-        inner_(std::move(memtable), std::move(selection)),
-        empty_(inner_.empty()) {
-    memtable_.observers().push_back(this);
+        inner_(std::move(memtable), selection, first, header_),
+        locks_(reader == MemtableReader::kAnyShard),
+        observes_(locks_) {
+    if (observes_) memtable_.observers().push_back(this);
   }
-  ~SharedSource() override {
+  ~SourceCursor() override {
+    if (!observes_) return;
     const base::MutexLock lock(&memtable_.mutex());
     std::erase(memtable_.observers(), this);
   }
-  bool empty() const { return empty_; }
 
-  BoolTask NextPartition() override {
-    const base::MutexLock lock(&memtable_.mutex());
+  data::Step NextPartition() override {
+    std::optional<base::MutexLock> lock;
+    if (locks_) lock.emplace(&memtable_.mutex());
     saved_.clear();
     taken_ = 0;
-    return BoolTask::Ready(inner_.MoveToPartition());
+    return inner_.MoveToPartition() ? data::Step::kPartition : data::Step::kEnd;
   }
-  ItemTask NextItem() override {
-    const base::MutexLock lock(&memtable_.mutex());
+
+  data::Step NextItem() override {
+    std::optional<base::MutexLock> lock;
+    if (locks_) lock.emplace(&memtable_.mutex());
     if (taken_ < saved_.size()) {
       current_ = std::move(saved_[taken_++]);
     } else {
       Advance(&current_);
     }
-    return ItemTask::Ready(current_.item);
+    clustering_ = std::string_view(current_.bytes).substr(0, current_.clustering_bytes);
+    body_ = std::string_view(current_.bytes).substr(current_.clustering_bytes);
+    if (current_.step == data::Step::kChange) deletion_ = current_.deletion;
+    return current_.step;
   }
-  const data::PartitionHeader& partition() const override { return inner_.header_; }
-  data::Row& row() override { return current_.row; }
-  const data::DeletionChange& change() const override { return current_.change; }
+
+  base::Task<absl::Status> Wait() override {
+    return base::Task<absl::Status>::Ready(absl::OkStatus());
+  }
+  absl::Status MalformedRow() const override {
+    return absl::InternalError("a memtable has a malformed row");
+  }
+
+  void BeforeSuspend(const Needs& needs) override {
+    needs_ = needs;
+    if (std::exchange(observes_, true)) return;
+    const base::MutexLock lock(&memtable_.mutex());
+    memtable_.observers().push_back(this);
+  }
 
   void BeforeWrite(const Memtable::Partition& partition) override {
     if (&partition != inner_.partition_ || inner_.ended_ || !saved_.empty()) return;
-    for (size_t bytes = 0; saved_.size() <= kSavedItemsMax && bytes <= kSavedBytesMax;) {
-      Advance(&saved_.emplace_back());
-      if (saved_.back().item == Item::kEnd) return;
-      bytes += data::ApproximateBytes(saved_.back().row);
+    for (uint64_t bytes = 0, live_rows = 0;
+         bytes <= kSavedBytesMax && live_rows <= needs_.live_rows;) {
+      Copy& copy = saved_.emplace_back();
+      Advance(&copy);
+      if (copy.step == data::Step::kEnd) return;
+      bytes += sizeof(Copy) + copy.bytes.size();
+      const std::string_view body = std::string_view(copy.bytes).substr(copy.clustering_bytes);
+      live_rows += data::InspectRow(body, needs_.now_seconds).live ? 1 : 0;
     }
   }
 
  private:
-  static constexpr size_t kSavedItemsMax = 1024;
+  // This covers the whole rows of a result with the default bytes_limit, in which a row counts for more.
   static constexpr size_t kSavedBytesMax = 1 << 20;
-  struct Step {
-    Item item = Item::kEnd;
-    data::Row row;
-    data::DeletionChange change;
+  struct Copy {
+    data::Step step = data::Step::kEnd;
+    size_t clustering_bytes = 0;
+    std::string bytes;  // the clustering key, and the body of a row
+    Deletion deletion;
   };
 
-  void Advance(Step* step) {
-    step->item = inner_.MoveToItem();
-    if (step->item == Item::kRow) step->row = std::move(inner_.row_);
-    if (step->item == Item::kChange) step->change = inner_.change_;
+  void Advance(Copy* copy) {
+    const Item item = inner_.MoveToItem();
+    if (item == Item::kRow) {
+      const MemtableRow& row = *inner_.row_;
+      copy->step = data::Step::kRow;
+      copy->clustering_bytes = row.key().size();
+      copy->bytes.assign(row.key().begin(), row.body().end());
+    } else if (item == Item::kChange) {
+      *copy = {data::Step::kChange, inner_.change_.at.size(), inner_.change_.at,
+               inner_.change_.deletion};
+    } else {
+      copy->step = data::Step::kEnd;
+    }
   }
 
   const Memtable& memtable_;
   Source inner_;
-  const bool empty_;
-  Step current_;
-  std::vector<Step> saved_;
+  const bool locks_;
+  bool observes_;
+  Needs needs_;
+  Copy current_;
+  std::vector<Copy> saved_;
   size_t taken_ = 0;
 };
 
@@ -378,21 +407,22 @@ class SharedSource final : public data::PartitionSource, public Memtable::Observ
 
 std::unique_ptr<data::PartitionSource> MemtableSource(std::shared_ptr<const Memtable> memtable,
                                                       data::Selection selection) {
-  const bool of_one_partition = selection.key.has_value();
-  auto source = std::make_unique<Source>(std::move(memtable), std::move(selection));
-  if (of_one_partition && source->empty()) return nullptr;
-  return source;
+  const auto first = FirstPartition(*memtable, selection);
+  if (selection.key.has_value() && first.at_end()) return nullptr;
+  auto kept = std::make_unique<const data::Selection>(std::move(selection));
+  auto cursor =
+      std::make_unique<SourceCursor>(std::move(memtable), *kept, first, MemtableReader::kOwner);
+  return data::DecodingSource(std::move(kept), std::move(cursor));
 }
 
-std::unique_ptr<data::PartitionSource> SharedMemtableSource(
-    std::shared_ptr<const Memtable> memtable, data::Selection selection) {
-  std::unique_ptr<SharedSource> source;
-  {
-    const base::MutexLock lock(&memtable->mutex());
-    if (memtable->empty()) return nullptr;
-    source = std::make_unique<SharedSource>(std::move(memtable), std::move(selection));
-  }
-  return source->empty() ? nullptr : std::move(source);
+std::unique_ptr<data::RowCursor> MemtableCursor(const std::shared_ptr<const Memtable>& memtable,
+                                                const data::Selection& selection,
+                                                MemtableReader reader) {
+  std::optional<base::MutexLock> lock;
+  if (reader == MemtableReader::kAnyShard) lock.emplace(&memtable->mutex());
+  const auto first = FirstPartition(*memtable, selection);
+  if (first.at_end()) return nullptr;
+  return std::make_unique<SourceCursor>(memtable, selection, first, reader);
 }
 
 }  // namespace tholos::storage

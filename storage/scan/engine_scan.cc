@@ -12,6 +12,13 @@ namespace {
 
 constexpr size_t kScanStepsWaitingMax = 1024;
 
+base::Task<absl::Status> RunStepOver(const RangeView& view, data::DroppedCells dropped,
+                                     ScanStep* step) {
+  std::deque<ScanCursor> cursors;
+  view.AddScanCursors(dropped, &cursors);
+  co_return co_await step->Run(&cursors);
+}
+
 }  // namespace
 
 base::Task<absl::Status> ShardEngine::Scan(ScanStep* step) {
@@ -23,13 +30,15 @@ base::Task<absl::Status> ShardEngine::Scan(ScanStep* step) {
   THOLOS_CO_ASSIGN_OR_RETURN(const TablePtr table, FindTable(step->command().table));
   metrics_.reads.Add();
   const CompactionThrottle::Reading reading(*throttle_);
-  std::deque<ScanCursor> cursors;
   step->set_dropped(table->dropped_cells());
   const RangeView view(layout_.sharding(), co_await table->views()->Consistent(),
                        {.range = step->command().range});
-  view.AddScanCursors(table->dropped_cells(), &cursors);
+  CursorMemory::Share memory(*cursor_memory_, view.runs());
+  THOLOS_CO_RETURN_IF_ERROR(co_await memory.Await(deps_.clock, step->deadline()));
   absl::Status status = view.damage();
-  if (status.ok()) status = co_await step->Run(&cursors);
+  if (status.ok())
+    status = co_await memory.Run(deps_.executor, shard_,
+                                 RunStepOver(view, table->dropped_cells(), step));
   co_return NoteFailedRead(*table, status);
 }
 

@@ -41,9 +41,10 @@ class ItemPrefetcher {
 }  // namespace
 
 ScanCursor::ScanCursor(std::shared_ptr<const sstable::SSTable> table,
-                       sstable::TokenInterval interval)
+                       sstable::TokenInterval interval, uint64_t read_ahead_bytes_max)
     : first_token_(std::max(interval.first, table->metadata().statistics.first_key.token)),
       unopened_(std::move(table)),
+      read_ahead_bytes_(std::min(read_ahead_bytes_max, kScanReadAheadBytes)),
       last_(interval.last) {}
 
 ScanCursor::ScanCursor(std::shared_ptr<const Memtable> memtable, sstable::TokenInterval interval)
@@ -60,7 +61,7 @@ void ScanCursor::Open() {
 // A step over many shards needs only a few blocks of each SSTable, and would waste most of what it read ahead.
 base::Task<absl::Status> ScanCursor::Load() {
   constexpr uint64_t kSingleBlocks = 12;
-  file_->set_read_ahead_bytes(loads_++ < kSingleBlocks ? 0 : kScanReadAheadBytes);
+  file_->set_read_ahead_bytes(loads_++ < kSingleBlocks ? 0 : read_ahead_bytes_);
   return file_->Load();
 }
 

@@ -19,7 +19,8 @@ class ScanCursor {
   static constexpr size_t kSlackBytes = 8;
   static_assert(kSlackBytes <= sstable::TableScan::kSlackBytes);
 
-  ScanCursor(std::shared_ptr<const sstable::SSTable> table, sstable::TokenInterval interval);
+  ScanCursor(std::shared_ptr<const sstable::SSTable> table, sstable::TokenInterval interval,
+             uint64_t read_ahead_bytes_max);
   ScanCursor(std::shared_ptr<const Memtable> memtable, sstable::TokenInterval interval);
   ScanCursor(const ScanCursor&) = delete;
   ScanCursor& operator=(const ScanCursor&) = delete;
@@ -62,6 +63,7 @@ class ScanCursor {
   std::shared_ptr<const sstable::SSTable> unopened_;
   std::optional<sstable::TableScan> file_;
   uint64_t loads_ = 0;
+  uint64_t read_ahead_bytes_ = 0;
   bool valid_ = false;
   std::string_view key_;
   std::string_view value_;

@@ -4,11 +4,10 @@
 #include <utility>
 
 #include "base/check.h"
+#include "storage/read/cursor_memory.h"
 #include "storage/scan/scan_cursor.h"
-#include "storage/shards/disjoint_source.h"
 
 namespace tholos::storage {
-namespace {
 
 std::span<const FilePiece> PiecesIn(const SortedRun& run, sstable::TokenInterval tokens) {
   const auto first = FirstPieceFrom(run, tokens.first);
@@ -17,16 +16,14 @@ std::span<const FilePiece> PiecesIn(const SortedRun& run, sstable::TokenInterval
           })};
 }
 
-}  // namespace
-
 RangeView::RangeView(base::Sharding sharding, TableViews::Snapshot snapshot,
-                     data::Selection selection)
-    : snapshot_(std::move(snapshot)), selection_(std::move(selection)) {
-  THOLOS_CHECK(snapshot_.consistent && !selection_.key.has_value());
-  if (selection_.range.start == tokens_.last && selection_.range.end != tokens_.last) return;
-  tokens_ = sstable::IntervalOf(selection_.range);
-  if (selection_.after.has_value())
-    tokens_.first = std::max(tokens_.first, selection_.after->key.token);
+                     const data::Selection& selection)
+    : snapshot_(std::move(snapshot)) {
+  THOLOS_CHECK(snapshot_.consistent && !selection.key.has_value());
+  if (selection.range.start == tokens_.last && selection.range.end != tokens_.last) return;
+  tokens_ = sstable::IntervalOf(selection.range);
+  if (selection.after.has_value())
+    tokens_.first = std::max(tokens_.first, selection.after->key.token);
   if (tokens_.first > tokens_.last) return;
   std::vector<FilePiece> shared;
   for (int shard = 0; shard < sharding.count; ++shard) {
@@ -45,48 +42,19 @@ RangeView::RangeView(base::Sharding sharding, TableViews::Snapshot snapshot,
   shared_runs_ = PackIntoRuns(std::move(shared));
 }
 
-// Memtables and SSTables are canonical, so one alone needs no merge.
-std::unique_ptr<data::PartitionSource> RangeView::Merged(Sources sources) const {
-  return sources.size() == 1 ? std::move(sources.front())
-                             : data::MergeSources(std::move(sources), selection_.reversed);
-}
-
-void RangeView::AddRunSource(const SortedRun& run, sstable::ReadPattern pattern,
-                             Sources* sources) const {
-  const std::span<const FilePiece> pieces = PiecesIn(run, tokens_);
-  if (pieces.empty()) return;
-  std::vector<data::Token> firsts(pieces.size());
-  std::ranges::transform(pieces, firsts.begin(),
-                         [](const FilePiece& piece) { return piece.tokens.first; });
-  sources->push_back(JoinDisjoint(firsts, [this, pieces, pattern](size_t i) {
-    data::Selection held = selection_;
-    held.range = sstable::RangeOf(*sstable::Intersection(pieces[i].tokens, tokens_));
-    return pieces[i].file->table->NewSource(std::move(held), pattern);
-  }));
-}
-
-std::unique_ptr<data::PartitionSource> RangeView::NewSource(sstable::ReadPattern pattern) const {
-  Sources all;
-  all.push_back(JoinDisjoint(first_tokens_, [this, pattern](size_t i) {
-    const TableView& view = *shards_[i];
-    Sources sources;
-    for (const auto& memtable : view.memtables)
-      if (auto source = SharedMemtableSource(memtable, selection_))
-        sources.push_back(std::move(source));
-    for (const SortedRun& run : std::span(view.runs).first(view.own_runs))
-      AddRunSource(run, pattern, &sources);
-    return Merged(std::move(sources));
-  }));
-  for (const SortedRun& run : shared_runs_) AddRunSource(run, pattern, &all);
-  return Merged(std::move(all));
+size_t RangeView::runs() const {
+  size_t runs = shared_runs_.size();
+  for (const TableView* shard : shards_) runs += shard->own_runs;
+  return runs;
 }
 
 void RangeView::AddScanCursors(const data::DroppedCells& dropped,
                                std::deque<ScanCursor>* cursors) const {
+  const uint64_t read_ahead_bytes = kSharedReadAheadBytes / std::max<size_t>(runs(), 1);
   const auto add_runs = [&](std::span<const SortedRun> runs, sstable::TokenInterval tokens) {
     for (const SortedRun& run : runs) {
       for (const auto& [held, file] : PiecesIn(run, tokens)) {
-        cursors->emplace_back(file->table, *sstable::Intersection(held, tokens))
+        cursors->emplace_back(file->table, *sstable::Intersection(held, tokens), read_ahead_bytes)
             .may_have_dropped_cells =
             dropped.MayBeIn(file->table->metadata().file_id, file->live.written_as);
       }

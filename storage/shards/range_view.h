@@ -6,7 +6,7 @@
 #pragma once
 
 #include <deque>
-#include <memory>
+#include <span>
 #include <vector>
 
 #include "data/dropped_cells.h"
@@ -16,28 +16,30 @@ namespace tholos::storage {
 
 class ScanCursor;
 
+std::span<const FilePiece> PiecesIn(const SortedRun& run, sstable::TokenInterval tokens);
+
 class RangeView {
  public:
   // REQUIRES: the snapshot is consistent, and the selection has no key.
-  RangeView(base::Sharding sharding, TableViews::Snapshot snapshot, data::Selection selection);
+  RangeView(base::Sharding sharding, TableViews::Snapshot snapshot,
+            const data::Selection& selection);
   RangeView(const RangeView&) = delete;
 
   // Unless it is OK, files are missing and nothing may be read.
   const absl::Status& damage() const { return damage_; }
-  // The view outlives the source.
-  std::unique_ptr<data::PartitionSource> NewSource(sstable::ReadPattern pattern) const;
+  sstable::TokenInterval tokens() const { return tokens_; }
+  // These are the shards that have tokens in the range, and the first such token of each.
+  const std::vector<const TableView*>& shards() const { return shards_; }
+  const std::vector<data::Token>& first_tokens() const { return first_tokens_; }
+  // The files that hold tokens of several shards.
+  const std::vector<SortedRun>& shared_runs() const { return shared_runs_; }
+  // So many files can be open at once.
+  size_t runs() const;
   void AddScanCursors(const data::DroppedCells& dropped, std::deque<ScanCursor>* cursors) const;
 
  private:
-  using Sources = std::vector<std::unique_ptr<data::PartitionSource>>;
-
-  void AddRunSource(const SortedRun& run, sstable::ReadPattern pattern, Sources* sources) const;
-  std::unique_ptr<data::PartitionSource> Merged(Sources sources) const;
-
   const TableViews::Snapshot snapshot_;
-  const data::Selection selection_;
   sstable::TokenInterval tokens_;
-  // These are the shards that have tokens in the range, and the first such token of each.
   std::vector<const TableView*> shards_;
   std::vector<data::Token> first_tokens_;
   std::vector<SortedRun> shared_runs_;

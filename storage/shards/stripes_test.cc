@@ -2,6 +2,7 @@
 #include "base/async/when_all.h"
 #include "base/strings.h"
 #include "data/codec.h"
+#include "data/encoded_row.h"
 #include "data/index_terms.h"
 #include "gmock/gmock.h"
 #include "storage/scan/scanning.h"
@@ -290,7 +291,7 @@ TEST(Stripes, AFullDiskPostponesTheConversion) {
   }
 }
 
-TEST(SharedMemtableSource, DoesNotSeeHalfOfAWrite) {
+TEST(MemtableCursor, DoesNotSeeHalfOfAWrite) {
   const auto memtable = std::make_shared<Memtable>();
   const auto write = [&](data::Timestamp timestamp) {
     data::Mutation mutation = NoiseRow(1, timestamp, 8);
@@ -300,14 +301,20 @@ TEST(SharedMemtableSource, DoesNotSeeHalfOfAWrite) {
     memtable->Apply(data::MutationView::Parse(encoded).value(), {});
   };
   write(1);
-  const auto source = SharedMemtableSource(memtable, {});
-  ASSERT_TRUE(source->NextPartition().TakeReady()->value());
-  for (const data::Timestamp later : {2, 3}) {
-    ASSERT_EQ(source->NextItem().TakeReady()->value(), data::Item::kRow);
-    write(later);
-    EXPECT_EQ(source->row().cells[0].timestamp, 1);
+  data::Timestamp latest = 1;
+  for (const MemtableReader reader : {MemtableReader::kAnyShard, MemtableReader::kOwner}) {
+    const data::Selection all;
+    const data::Timestamp seen = latest;
+    const auto cursor = MemtableCursor(memtable, all, reader);
+    ASSERT_EQ(cursor->NextPartition(), data::Step::kPartition);
+    for (int row = 0; row < 2; ++row) {
+      ASSERT_EQ(cursor->NextItem(), data::Step::kRow);
+      if (reader == MemtableReader::kOwner) cursor->BeforeSuspend({});
+      write(++latest);
+      EXPECT_EQ(data::InspectRow(cursor->body(), 0).newest, seen);
+    }
+    EXPECT_EQ(cursor->NextItem(), data::Step::kEnd);
   }
-  EXPECT_EQ(source->NextItem().TakeReady()->value(), data::Item::kEnd);
 }
 
 TEST(PickSplit, KeepsTimeWindowsApartAndTakesALargeFileAlone) {

@@ -1,0 +1,210 @@
+// Row bodies (codec.h), read where they stand. Nothing here copies a value or allocates for an ordinary row.
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <limits>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+
+#include "data/codec_flags.h"
+#include "data/partition.h"
+#include "data/scan/body_reader.h"
+
+namespace tholos::data {
+
+struct EncodedCell {
+  bool tombstone() const { return (flags & kTombstone) != 0; }
+  bool LiveAt(int64_t now_seconds) const { return !tombstone() && now_seconds < local_seconds; }
+
+  ColumnId column;
+  uint8_t flags;  // CellFlags
+  Timestamp timestamp;
+  int64_t local_seconds;
+  std::string_view path;
+  std::string_view expiry;  // its own TTL and local time, as they are encoded
+  std::string_view value;
+};
+
+// Accepts exactly what DecodeRowBody accepts. It is inline, so that its state stays in registers.
+//
+//   RowWalk walk(bytes);
+//   for (EncodedCell cell; walk.Next(&cell);) Use(cell);
+//   if (!walk.ok()) ...
+class RowWalk {
+ public:
+  // `bytes` begin with a row body.
+  [[gnu::always_inline]] explicit RowWalk(std::string_view bytes) : in_(bytes) {
+    flags_ = in_.U8();
+    if ((flags_ & (kLiveness | kCells)) != 0) base_ = Present(in_.SignedVarint());
+    const char* const times = in_.position();
+    if ((flags_ & ~(kLiveness | kCells)) != 0) TakeTimes();
+    times_ = {times, in_.position()};
+    if ((flags_ & kComplexDeletions) != 0) TakeComplexDeletions();
+    if ((flags_ & kCells) == 0) return;
+    cells_left_ = in_.Varint();
+    if (cells_left_ == 0) in_.Fail();
+  }
+
+  // After a failure it returns false, and `*cell` is unspecified.
+  [[gnu::always_inline]] bool Next(EncodedCell* cell) {
+    if (cells_left_ == 0) return false;
+    --cells_left_;
+    if (TakeUsualCell(cell)) [[likely]]
+      return true;
+    const uint64_t header = in_.Varint();
+    cell->flags = static_cast<uint8_t>(header & (kPath - 1));
+    cell->path = {};
+    if ((flags_ & kPaths) == 0) {
+      column_ += (header >> kCellFlagBits) + 1;
+    } else {
+      TakePath(header, cell);
+    }
+    if (column_ > std::numeric_limits<ColumnId>::max()) in_.Fail();
+    cell->column = static_cast<ColumnId>(column_);
+    cell->timestamp = base_;
+    if ((header & kOwnTimestamp) != 0) cell->timestamp = Present(Plus(base_, in_.SignedVarint()));
+    cell->local_seconds = kNoExpiry;
+    cell->expiry = {};
+    if ((header & (kTombstone | kOwnTtl | kTtlOfLiveness)) != 0) TakeExpiry(cell);
+    cell->value = cell->tombstone() ? std::string_view() : in_.Bytes();
+    return in_.ok();
+  }
+
+  bool ok() const { return in_.ok(); }
+  uint64_t cells_left() const { return cells_left_; }
+  // Behind the last cell, this is the end of the body.
+  const char* position() const { return in_.position(); }
+
+  uint8_t flags() const { return flags_; }  // RowFlags
+  Timestamp base() const { return base_; }
+  bool HasLivenessAt(int64_t now_seconds) const {
+    return (flags_ & kLiveness) != 0 && now_seconds < expires_at_;
+  }
+  // The expiry of the liveness and the row tombstone, as they are encoded.
+  std::string_view times() const { return times_; }
+  // They follow their count.
+  std::string_view complex_deletions() const { return complex_deletions_; }
+  uint64_t complex_deletion_count() const { return complex_deletion_count_; }
+  // The largest timestamp of the row tombstone and the complex deletions.
+  Timestamp newest_deletion() const { return newest_deletion_; }
+
+ private:
+  static int64_t Plus(int64_t a, int64_t b) {
+    return static_cast<int64_t>(static_cast<uint64_t>(a) + static_cast<uint64_t>(b));
+  }
+  [[gnu::always_inline]] Timestamp Present(Timestamp timestamp) {
+    if (timestamp == kNoTimestamp) in_.Fail();
+    return timestamp;
+  }
+  [[gnu::always_inline]] int64_t TakeLocalSeconds(Timestamp timestamp, bool has_ttl) {
+    const uint64_t ttl = has_ttl ? in_.Varint() : 0;
+    if (has_ttl && (ttl == 0 || ttl > uint64_t{std::numeric_limits<int32_t>::max()})) in_.Fail();
+    return Plus(in_.SignedVarint(), Plus(timestamp / 1'000'000, static_cast<int64_t>(ttl)));
+  }
+  [[gnu::always_inline]] void TakeDeletion() {
+    newest_deletion_ = std::max(newest_deletion_, Present(in_.SignedVarint()));
+    in_.Varint();
+  }
+  [[gnu::always_inline]] void TakeTimes() {
+    if ((flags_ & ~kRowFlagsAll) != 0 ||
+        (flags_ & (kLiveness | kLivenessExpires)) == kLivenessExpires ||
+        (flags_ & (kCells | kPaths)) == kPaths)
+      in_.Fail();
+    if ((flags_ & kLivenessExpires) != 0) expires_at_ = TakeLocalSeconds(base_, true);
+    if ((flags_ & kRowDeletion) != 0) TakeDeletion();
+  }
+  [[gnu::always_inline]] void TakeComplexDeletions() {
+    complex_deletion_count_ = in_.Varint();
+    if (complex_deletion_count_ == 0) in_.Fail();
+    const char* const begin = in_.position();
+    for (uint64_t i = 0, next_id = 0; i < complex_deletion_count_ && in_.ok(); ++i) {
+      const uint64_t difference = in_.Varint();
+      if (std::max(difference, next_id + difference) > std::numeric_limits<ColumnId>::max())
+        in_.Fail();
+      next_id += difference + 1;
+      TakeDeletion();
+    }
+    complex_deletions_ = {begin, in_.position()};
+  }
+  // A short value that was written with its row, and has no path: two bytes and the value.
+  [[gnu::always_inline]] bool TakeUsualCell(EncodedCell* cell) {
+    if (in_.remaining() < 2 || (flags_ & kPaths) != 0) return false;
+    const auto header = static_cast<uint8_t>(in_.position()[0]);
+    const auto size = static_cast<uint8_t>(in_.position()[1]);
+    const uint8_t usual_flags = (flags_ & kLivenessExpires) != 0 ? kTtlOfLiveness : 0;
+    const uint64_t column = column_ + (header >> kCellFlagBits) + 1;
+    if ((header & 0x8F) != usual_flags || size >= 0x80 || size > in_.remaining() - 2 ||
+        column > std::numeric_limits<ColumnId>::max())
+      return false;
+    column_ = column;
+    *cell = {static_cast<ColumnId>(column), usual_flags, base_, expires_at_, {}, {},
+             {in_.position() + 2, size}};
+    in_.Skip(2 + size);
+    return true;
+  }
+  [[gnu::always_inline]] void TakePath(uint64_t header, EncodedCell* cell) {
+    const uint64_t difference = header >> kPathCellFlagBits;
+    column_ += difference;
+    if ((header & kPath) != 0) {
+      cell->path = in_.Bytes();
+      if (cell->path.empty()) in_.Fail();
+      has_path_ = true;
+    }
+    if ((difference == 0 && path_ >= cell->path) || (cells_left_ == 0 && !has_path_)) in_.Fail();
+    path_ = cell->path;
+  }
+  [[gnu::always_inline]] void TakeExpiry(EncodedCell* cell) {
+    if ((cell->flags & kTtlOfLiveness) != 0) {
+      if ((flags_ & kLivenessExpires) == 0 || (cell->flags & kOwnTtl) != 0) in_.Fail();
+      cell->local_seconds = expires_at_;
+      return;
+    }
+    const char* const begin = in_.position();
+    cell->local_seconds = TakeLocalSeconds(cell->timestamp, (cell->flags & kOwnTtl) != 0);
+    cell->expiry = {begin, in_.position()};
+  }
+
+  BodyReader in_;
+  uint8_t flags_ = 0;
+  bool has_path_ = false;
+  Timestamp base_ = kNoTimestamp;
+  int64_t expires_at_ = kNoExpiry;
+  Timestamp newest_deletion_ = kNoTimestamp;
+  std::string_view times_;
+  std::string_view complex_deletions_;
+  uint64_t complex_deletion_count_ = 0;
+  uint64_t cells_left_ = 0;
+  uint64_t column_ = ~uint64_t{0};  // of the last cell; one before 0 at first
+  std::string_view path_;
+};
+
+// What limits and statistics need to know of a row at a time.
+struct RowFacts {
+  size_t body_bytes = 0;     // 0: it is malformed
+  size_t counted_bytes = 0;  // ApproximateBytes, without the clustering key
+  uint32_t dead_cells = 0;
+  uint32_t deletions = 0;  // the row tombstone and the complex deletions
+  Timestamp newest = kNoTimestamp;
+  bool live = false;
+  bool has_expired_value = false;  // ExpireRow would change the row.
+};
+// `bytes` begin with a row body.
+RowFacts InspectRow(std::string_view bytes, int64_t now_seconds);
+
+// Reduces a row to what a reader of `columns` (ascending) needs. A row that is not live stays whole: it has no value. A live row
+// keeps its liveness, its tombstone, and all that it has of those columns. If nothing of that is live, it also keeps its first
+// live cell, without the value.
+//
+// That cell is a witness. Two replicas that both return it agree that the row is live after merging, since neither has a tombstone
+// over it. "Live on both" would not be enough: each may have deleted the cell that is live on the other.
+//
+// The result estimates the stored bytes of the other columns' cells.
+size_t KeepColumns(std::span<const ColumnId> columns, int64_t now_seconds, Row* row);
+// The same on the encoded form. Nothing: the row stays as it is, or is malformed, and `*out` is unspecified.
+std::optional<size_t> KeepColumns(std::span<const ColumnId> columns, int64_t now_seconds,
+                                  std::string_view body, std::string* out);
+
+}  // namespace tholos::data
