@@ -18,7 +18,7 @@ CursorMemory::Share::Share(CursorMemory& memory, size_t runs)
   if (bytes_ == 0) return;
   const base::MutexLock lock(&memory_.mutex_);
   ticket_ = memory_.next_ticket_++;
-  memory_.waiting_.insert(ticket_);
+  memory_.waiting_.emplace(ticket_, bytes_);
 }
 
 CursorMemory::Share::~Share() {
@@ -36,8 +36,11 @@ int CursorMemory::Share::ShardFor(int shard) const {
 
 bool CursorMemory::Share::TryTake() {
   const base::MutexLock lock(&memory_.mutex_);
-  taken_ = *memory_.waiting_.begin() == ticket_ &&
-           (memory_.taken_bytes_ == 0 || memory_.taken_bytes_ + bytes_ <= memory_.bytes_max_);
+  uint64_t ahead = memory_.taken_bytes_;
+  for (auto earlier = memory_.waiting_.begin();
+       earlier->first != ticket_ && ahead <= memory_.bytes_max_; ++earlier)
+    ahead += earlier->second;
+  taken_ = ahead == 0 || ahead + bytes_ <= memory_.bytes_max_;
   if (!taken_) return false;
   memory_.waiting_.erase(ticket_);
   memory_.taken_bytes_ += bytes_;

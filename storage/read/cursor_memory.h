@@ -5,7 +5,7 @@
 #pragma once
 
 #include <cstdint>
-#include <set>
+#include <map>
 #include <utility>
 
 #include "absl/status/status.h"
@@ -34,7 +34,7 @@ class CursorMemory {
     Share(CursorMemory& memory, size_t runs);
     Share(const Share&) = delete;
     ~Share();
-    // First come, first served. A share that is larger than all memory runs alone. kDeadlineExceeded; kOverloaded if
+    // It takes no memory that an earlier share waits for. A share that is larger than all memory runs alone. kDeadlineExceeded; kOverloaded if
     // too many wait, unless there is no deadline.
     base::Task<absl::Status> Await(const base::Clock& clock, base::Deadline deadline);
     // Where a read of this shard opens its cursors. Each thread's heap keeps what was freed for a while, so reads of which only n
@@ -43,7 +43,8 @@ class CursorMemory {
     // Runs the read there.
     template <typename T>
     base::Task<T> Run(base::Executor& executor, uint32_t shard, base::Task<T> read) const {
-      if (bytes_ == 0) return read;
+      const int last = executor.shard_count() - 1;
+      if (ShardFor(last) == last) return read;
       return base::RunOn(executor.shard(ShardFor(static_cast<int>(shard)) % executor.shard_count()),
                          OnOwnThread(std::move(read)));
     }
@@ -69,7 +70,7 @@ class CursorMemory {
   base::Mutex mutex_;
   uint64_t taken_bytes_ ABSL_GUARDED_BY(mutex_) = 0;
   uint64_t next_ticket_ ABSL_GUARDED_BY(mutex_) = 0;
-  std::set<uint64_t> waiting_ ABSL_GUARDED_BY(mutex_);  // tickets
+  std::map<uint64_t, uint64_t> waiting_ ABSL_GUARDED_BY(mutex_);  // bytes, by ticket
 };
 
 }  // namespace tholos::storage

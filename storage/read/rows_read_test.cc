@@ -337,6 +337,14 @@ TEST(CursorMemory, AdmitsLargeReadsInTurnAndSmallOnesAlways) {
   EXPECT_EQ(await(fitting), absl::OkStatus());
 }
 
+TEST(CursorMemory, LetsAReadPassAnEarlierOneIfBothFit) {
+  base::sim::TestWorld world;
+  CursorMemory memory(100 * CursorMemory::kRunBytes);
+  const CursorMemory::Share earlier(memory, 50);
+  CursorMemory::Share later(memory, 50);
+  EXPECT_EQ(world.Run(later.Await(world.clock(), world.clock().Now())), absl::OkStatus());
+}
+
 TEST(CursorMemory, KeepsLargeReadsOnAsManyShardsAsFitAtOnce) {
   CursorMemory memory(100 * CursorMemory::kRunBytes);
   EXPECT_EQ(CursorMemory::Share(memory, CursorMemory::kFreeRunsMax).ShardFor(7), 7);
