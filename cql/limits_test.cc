@@ -97,6 +97,17 @@ TEST_F(LimitsTest, ConditionsOfAWhere) {
   EXPECT_THAT(Run(select(6)), HasSubstr("WHERE has 6 conditions, the limit is 5"));
 }
 
+TEST_F(LimitsTest, ResultRowsThatRepeatALargeValue) {
+  Start({});
+  node->Run("INSERT INTO t (k, c, v) VALUES ('k', 'c', '" + std::string(200'000, 'v') + "')");
+  const std::string plain = Join(2000, [](size_t) { return std::string("v"); });
+  const std::string named = Join(2000, [](size_t i) { return "v AS v" + std::to_string(i); });
+  for (const std::string& select : {"SELECT " + plain, "SELECT JSON " + named}) {
+    const auto result = node->Execute(select + " FROM t WHERE k = 'k' AND c = 'c'");
+    EXPECT_THAT(std::string(result.status().message()), HasSubstr("more than 256 MiB"));
+  }
+}
+
 TEST_F(LimitsTest, SelectorsAndFields) {
   Start({.selectors_max = 3, .table_columns_max = 8});
   EXPECT_EQ(Run("SELECT v, v, v FROM t"), "v | v | v\n(no rows)");

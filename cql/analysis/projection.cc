@@ -67,12 +67,17 @@ class ValueBuffer {
 
 std::optional<Projection> Projection::Of(std::vector<ColumnRef> columns) {
   if (columns.empty() || std::ranges::any_of(columns, &ColumnRef::counter)) return std::nullopt;
+  // Only Selection limits the size of a row.
+  std::vector<const data::ColumnSchema*> distinct;
+  distinct.reserve(columns.size());
+  for (const ColumnRef& column : columns) distinct.push_back(column.column);
+  std::ranges::sort(distinct);
+  if (std::ranges::adjacent_find(distinct) != distinct.end()) return std::nullopt;
   Projection projection;
   std::vector<data::ColumnId>& regular = projection.regular_;
   for (const ColumnRef& column : columns)
     if (column.kind == data::ColumnKind::kRegular) regular.push_back(column.index);
   std::ranges::sort(regular);
-  regular.erase(std::ranges::unique(regular).begin(), regular.end());
   for (const ColumnRef& column : columns)
     projection.ranks_.push_back(
         static_cast<uint32_t>(std::ranges::lower_bound(regular, column.index) - regular.begin()));

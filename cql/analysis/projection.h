@@ -14,7 +14,7 @@ namespace tholos::cql {
 // It appends the bytes that Selection::AppendRow would.
 class Projection {
  public:
-  // Nothing if there is no column, or a counter among them.
+  // Nothing if there is no column, or one is a counter or repeated.
   static std::optional<Projection> Of(std::vector<ColumnRef> columns);
 
   // The regular columns come from RowView::cells.
@@ -22,7 +22,7 @@ class Projection {
 
  private:
   std::vector<ColumnRef> columns_;
-  // The ids of the regular ones, ascending and once each, and for each column its index among those.
+  // The ids of the regular ones, ascending, and for each column its index among those.
   std::vector<data::ColumnId> regular_;
   std::vector<uint32_t> ranks_;
 };

@@ -14,6 +14,13 @@ namespace {
 using data::ColumnKind;
 using data::DataType;
 
+// No protocol can carry more. A statement can select one large value thousands of times.
+constexpr size_t kResultRowBytesMax = 256 << 20;
+
+absl::Status ResultRowTooLarge() {
+  return base::InvalidRequest("a row of the result has more than 256 MiB: select fewer values");
+}
+
 absl::Status Failed(const absl::Status& status) {
   if (base::GetRequestError(status).has_value()) return status;  // of a call
   return base::InvalidRequest(base::ToStd(status.message()));
@@ -116,7 +123,9 @@ absl::StatusOr<Evaluation> Selection::Bind(Request& request) const {
 absl::Status Selection::AppendRow(Evaluation& evaluation, RowsResult* out) const {
   if (json_) return AppendJson(evaluation, out);
   std::string scratch;
+  const size_t start = out->rows.size();
   for (const Item& item : items_) {
+    if (out->rows.size() - start > kResultRowBytesMax) return ResultRowTooLarge();
     if (item.selector.column) {
       const std::optional<std::string_view> value =
           item.selector.column->ValueIn(*evaluation.view, &scratch);
@@ -134,6 +143,7 @@ absl::Status Selection::AppendRow(Evaluation& evaluation, RowsResult* out) const
 absl::Status Selection::AppendJson(Evaluation& evaluation, RowsResult* out) const {
   std::string json = "{";
   for (const Item& item : items_) {
+    if (json.size() > kResultRowBytesMax) return ResultRowTooLarge();
     const absl::StatusOr<data::Value> value = item.selector.expression->Evaluate(evaluation);
     if (!value.ok()) return Failed(value.status());
     base::StrAppend(&json, json.size() == 1 ? "" : ", ", item.json_name,
