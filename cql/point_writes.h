@@ -19,6 +19,8 @@ struct PointWrite {
   uint64_t nulls = 0;
   uint64_t unset = 0;
   std::optional<int64_t> timestamp;
+  std::optional<base::Uuid>
+      request_id;  // A write that needs its id to apply once does not take this path.
   base::Deadline deadline;
 };
 

@@ -300,6 +300,8 @@ class QueryProcessorImpl final : public QueryProcessor, public Watchable, public
     const PreparedPlan* known = shard.plans.Find(write.query.id);
     IdBytes id;
     if (known == nullptr || write.query.id.size() != id.size() || !IsPointWrite(*known->plan) ||
+        (write.query.parameters_id != 0 &&
+         write.query.parameters_id != known->plan->parameters_id()) ||
         !MaySkipTheGeneralPath(*known, *shard.State(), who))
       return std::nullopt;
     const base::MonotonicTime began = shard.StartTime();

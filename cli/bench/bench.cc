@@ -12,6 +12,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/time/clock.h"
+#include "base/coding.h"
 #include "base/words.h"
 #include "cli/bench/bench_cql.h"
 #include "cli/bench/latency.h"
@@ -202,9 +203,12 @@ class Bench {
     request->set_row_format(pb::ROW_FORMAT_RAW);
     request->set_skip_columns(true);
     const uint64_t key = random() % options_.rows;
+    // The values are raw, as the client libraries send them.
+    std::string* const values = request->mutable_raw_values();
     for (const char number : kind.values) {
       if (number == 'v') break;
-      request->add_values()->set_bigint(static_cast<int64_t>(BenchNumber(number, key)));
+      base::PutBigEndian32(values, sizeof(uint64_t));
+      base::PutBigEndian64(values, BenchNumber(number, key));
     }
     if (kind.values.ends_with('v')) {
       std::string value(options_.value_bytes, '\0');
@@ -212,7 +216,8 @@ class Bench {
         const uint64_t word = random();
         std::memcpy(value.data() + i, &word, 8);
       }
-      request->add_values()->set_blob(std::move(value));
+      base::PutBigEndian32(values, static_cast<uint32_t>(value.size()));
+      values->append(value);
     }
     return call;
   }

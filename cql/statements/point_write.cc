@@ -49,13 +49,15 @@ bool IsPointWrite(const Plan& plan) {
 
 bool PointWriter::MakeMutation(const WritePlan& plan, const PointWrite& write,
                                data::Mutation* mutation) {
+  request_.timestamp = plan.counts() ? std::nullopt : write.timestamp;
+  request_.id = write.request_id;
+  if (write.request_id.has_value() && (plan.counts() || plan.NeedsOrder(request_))) return false;
   request_.values.resize(write.query.values.size());
   for (size_t i = 0; i < request_.values.size(); ++i) {
     BoundValue& bound = request_.values[i];
     bound.unset = (write.unset >> i & 1) != 0;
     if (((write.nulls | write.unset) >> i & 1) == 0) bound.value.emplace(write.query.values[i]);
   }
-  request_.timestamp = plan.counts() ? std::nullopt : write.timestamp;
   request_.increments = 0;
   request_.wall_micros = request_.services->clock.WallMicros();
   const bool made =

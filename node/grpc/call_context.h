@@ -40,6 +40,7 @@ class CallContext {
 
   const ClientServiceOptions& options() const { return options_; }
   cql::QueryProcessor& queries() const { return deps_.queries; }
+  cql::PointWrites* point_writes() const { return point_writes_; }  // may be null
 
   // Each shard has its own ids; these are the current shard's.
   ResultIds& result_ids() {
@@ -171,6 +172,7 @@ class CallContext {
 
   const ClientServiceOptions options_;
   const ClientServiceDeps deps_;
+  cql::PointWrites* const point_writes_ = dynamic_cast<cql::PointWrites*>(&deps_.queries);
   const std::shared_ptr<Uploads> uploads_ =
       std::make_shared<Uploads>(shard(0), options_.request_bytes_max, options_.stall_timeout);
   std::vector<ResultIds> result_ids_;             // one a shard

@@ -8,8 +8,8 @@ namespace tholos::node {
 namespace {
 
 constexpr absl::Duration kProbeInterval = absl::Milliseconds(5);
-// The newest call has this weight in the average of what calls take.
-constexpr double kTakenWeight = 0.02;
+// The newest call counts as one of this many in the average of what calls take.
+constexpr int64_t kTakenCalls = 50;
 
 }  // namespace
 
@@ -43,7 +43,8 @@ base::Task<void> CallLine::Probe() {
 
 void CallLine::End(const Turn& turn) {
   slots_.Give(turn.bytes_);
-  taken_ += (clock_.Now() - turn.begun_ - taken_) * kTakenWeight;
+  taken_ += absl::Nanoseconds(absl::ToInt64Nanoseconds(clock_.Now() - turn.begun_ - taken_) /
+                              kTakenCalls);
   CallNext();
 }
 

@@ -185,29 +185,65 @@ absl::StatusOr<cql::QueryOptions> ToQueryOptions(const pb::ExecuteRequest& reque
   return options;
 }
 
+namespace {
+
+using RawValueViews = absl::InlinedVector<std::string_view, 16>;
+
+// False if the request is large, invalid, or has an option that only the general path knows. `*out` refers to it and to `*values`.
+bool ToPointRequest(const pb::ExecuteRequest& request, RawValueViews* values,
+                    cql::PointWrite* out) {
+  constexpr size_t kPointValueBytesMax = 64 << 10;
+  constexpr uint32_t kNullLength = ~uint32_t{0};
+  constexpr uint32_t kUnsetLength = kNullLength - 1;
+  if (!request.has_prepared_id() || !request.values().empty() || !request.paging_state().empty() ||
+      request.tracing() || request.raw_values().size() > kPointValueBytesMax ||
+      request.timestamp() == data::kNoTimestamp || request.page_size() > kPageSizeMax)
+    return false;
+  const auto consistency = ToConsistency(request.consistency());
+  const auto id = ToRequestId(request.request_id());
+  coordinator::ConsistencyLevel serial{};
+  if (!consistency.ok() || !id.ok() || !ToAttempt(request.attempt()).ok() ||
+      !ToParametersId(request).ok() ||
+      !ToSerialConsistency(request.serial_consistency(), &serial).ok())
+    return false;
+  for (base::Reader in(request.raw_values()); !in.AtEnd();) {
+    const std::string_view prefix = in.Raw(sizeof(uint32_t));
+    if (!in.ok() || values->size() == cql::PointWrite::kValuesMax) return false;
+    const uint32_t length = base::LoadBigEndian32(prefix.begin());
+    out->nulls |= uint64_t{length == kNullLength} << values->size();
+    out->unset |= uint64_t{length == kUnsetLength} << values->size();
+    values->push_back(length >= kUnsetLength ? std::string_view() : in.Raw(length));
+    if (!in.ok()) return false;
+  }
+  out->query = {.id = request.prepared_id(),
+                .values = *values,
+                .consistency = *consistency,
+                .page_size = request.page_size(),
+                .parameters_id = request.parameters_id()};
+  if (request.has_timestamp()) out->timestamp = request.timestamp();
+  out->request_id = *id;
+  return true;
+}
+
+}  // namespace
+
 const cql::RowsResult* ExecuteAtOnce(cql::QueryProcessor& queries,
                                      const pb::ExecuteRequest& request,
                                      const cql::auth::Identity& who) {
-  if (!request.has_prepared_id() || !request.values().empty() || !request.paging_state().empty() ||
-      request.tracing() || request.has_timestamp() || !request.request_id().empty() ||
-      request.attempt() != 0 || request.serial_consistency() != pb::CONSISTENCY_UNSPECIFIED ||
-      request.page_size() > kPageSizeMax || !ToParametersId(request).ok())
-    return nullptr;
-  const auto consistency = ToConsistency(request.consistency());
-  if (!consistency.ok()) return nullptr;
-  absl::InlinedVector<std::string_view, 8> values;
-  for (base::Reader in(request.raw_values()); !in.AtEnd();) {
-    const std::string_view length = in.Raw(sizeof(uint32_t));
-    // The lengths of null and unset values are larger than any request.
-    if (in.ok()) values.push_back(in.Raw(base::LoadBigEndian32(length.begin())));
-    if (!in.ok()) return nullptr;
-  }
-  return queries.ExecuteAtOnce({.id = request.prepared_id(),
-                                .values = values,
-                                .consistency = *consistency,
-                                .page_size = request.page_size(),
-                                .parameters_id = request.parameters_id()},
-                               who);
+  RawValueViews values;
+  cql::PointWrite point;
+  if (!ToPointRequest(request, &values, &point) || (point.nulls | point.unset) != 0) return nullptr;
+  return queries.ExecuteAtOnce(point.query, who);
+}
+
+std::optional<base::Task<absl::Status>> StartPointWrite(cql::PointWrites& writes,
+                                                        const pb::ExecuteRequest& request,
+                                                        base::Deadline deadline,
+                                                        const cql::auth::Identity& who) {
+  RawValueViews values;
+  cql::PointWrite write{.deadline = deadline};
+  if (!ToPointRequest(request, &values, &write)) return std::nullopt;
+  return writes.StartWrite(write, who);
 }
 
 void ToColumn(const cql::ResultColumn& column, pb::Column* out) {

@@ -7,6 +7,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "cql/point_writes.h"
 #include "cql/query_processor.h"
 #include "node/grpc/result_ids.h"
 #include "proto/tholos/v1/tholos.pb.h"
@@ -37,10 +38,14 @@ struct ResponseOptions {
   ResultIds* result_ids = nullptr;
 };
 
-// cql::QueryProcessor::ExecuteAtOnce, for a request with raw values and no option that it lacks. Null: the general path has to run.
+// The short paths of prepared statements with raw values. Without a result nothing was done, and the general path has to run.
 const cql::RowsResult* ExecuteAtOnce(cql::QueryProcessor& queries,
                                      const tholos::v1::ExecuteRequest& request,
                                      const cql::auth::Identity& who);
+std::optional<base::Task<absl::Status>> StartPointWrite(cql::PointWrites& writes,
+                                                        const tholos::v1::ExecuteRequest& request,
+                                                        base::Deadline deadline,
+                                                        const cql::auth::Identity& who);
 
 void ToColumn(const cql::ResultColumn& column, tholos::v1::Column* out);
 void ToPrepareResponse(const cql::PreparedStatementInfo& info, tholos::v1::PrepareResponse* out);

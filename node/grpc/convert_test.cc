@@ -79,6 +79,52 @@ TEST(Requests, CarryTheirOptions) {
   EXPECT_TRUE(options->tracing);
 }
 
+TEST(Requests, TakeTheShortPathOnlyIfItKnowsAllTheirOptions) {
+  struct Recorder final : cql::PointWrites {
+    std::optional<base::Task<absl::Status>> StartWrite(const cql::PointWrite& write,
+                                                       const cql::auth::Identity&) override {
+      last = write;
+      values.assign(write.query.values.begin(), write.query.values.end());
+      return base::Task<absl::Status>::Ready(absl::OkStatus());
+    }
+    cql::PointWrite last;
+    std::vector<std::string> values;
+  } writes;
+  const auto starts = [&](const pb::ExecuteRequest& request) {
+    return StartPointWrite(writes, request, base::Deadline::Infinite(), {}).has_value();
+  };
+  pb::ExecuteRequest plain;
+  plain.set_prepared_id("id");
+  plain.set_raw_values(Raw("abc") + std::string(kUnset) + std::string(kNull) + Raw(""));
+  plain.set_timestamp(5);
+  plain.set_parameters_id(9);
+  plain.set_request_id(std::string(16, 'x'));
+  ASSERT_TRUE(starts(plain));
+  EXPECT_THAT(writes.values, ElementsAre("abc", "", "", ""));
+  EXPECT_EQ(writes.last.unset, 2U);
+  EXPECT_EQ(writes.last.nulls, 4U);
+  EXPECT_EQ(writes.last.timestamp, 5);
+  EXPECT_EQ(writes.last.query.parameters_id, 9U);
+  EXPECT_TRUE(writes.last.request_id.has_value());
+
+  const std::vector<void (*)(pb::ExecuteRequest&)> changes = {
+      [](pb::ExecuteRequest& r) { r.set_query("text"); },
+      [](pb::ExecuteRequest& r) { r.set_tracing(true); },
+      [](pb::ExecuteRequest& r) { r.add_values(); },
+      [](pb::ExecuteRequest& r) { r.set_request_id("short"); },
+      [](pb::ExecuteRequest& r) { r.set_attempt(33); },
+      [](pb::ExecuteRequest& r) { r.set_timestamp(data::kNoTimestamp); },
+      [](pb::ExecuteRequest& r) { r.set_serial_consistency(pb::CONSISTENCY_ONE); },
+      [](pb::ExecuteRequest& r) { r.set_raw_values(Raw("abc").substr(0, 6)); },
+      [](pb::ExecuteRequest& r) { r.set_raw_values("\xFF\xFF\xFF\xFD"); },
+      [](pb::ExecuteRequest& r) { r.set_raw_values(std::string(size_t{4} * 65, '\xFF')); }};
+  for (const auto change : changes) {
+    pb::ExecuteRequest request = plain;
+    change(request);
+    EXPECT_FALSE(starts(request)) << request.ShortDebugString();
+  }
+}
+
 TEST(Batches, TakeBothFormsOfValues) {
   pb::BatchRequest request;
   request.set_kind(pb::BatchRequest::UNLOGGED);

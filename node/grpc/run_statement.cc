@@ -80,6 +80,12 @@ base::Task<absl::StatusOr<cql::QueryResult>> RunExecute(
   const auto turn =
       co_await context.line().Await(static_cast<int64_t>(request.ByteSizeLong()), deadline);
   if (!turn) co_return NoTurn();
+  if (cql::PointWrites* const writes = context.point_writes()) {
+    if (auto writing = StartPointWrite(*writes, request, deadline, caller.who)) {
+      THOLOS_CO_RETURN_IF_ERROR(co_await *std::move(writing));
+      co_return cql::QueryResult();
+    }
+  }
   bool may_prepare = !request.prepared_text().empty();
   std::optional<cql::PreparedId> id_of_text;
   for (uint32_t page_size = 0;;) {
