@@ -17,6 +17,7 @@
 #include "coordinator/read/search_frontier.h"
 #include "coordinator/requests.h"
 #include "data/index_places.h"
+#include "data/partition_reader.h"
 
 namespace tholos::coordinator {
 namespace {
@@ -46,7 +47,7 @@ class IndexedRead {
     while (IsPlanAgain(status) && plans++ < kPlansMax) status = co_await ReadOnce();
     // What was read before is an answer; the next page will say what is wrong. But the nearest rows have one page, and
     // the best may be among those that were not read.
-    if (!status.ok() && (page_.partitions.empty() || is_near())) co_return status;
+    if (!status.ok() && (page_.empty() || is_near())) co_return status;
     if (!status.ok()) page_.next = after_;
     co_return std::move(page_);
   }
@@ -265,10 +266,20 @@ class IndexedRead {
     co_return absl::OkStatus();
   }
 
+  bool HasLiveRow(const data::EncodedPartitions& one) const {
+    data::PartitionReader rows(one, command_.now_seconds);
+    return rows.NextPartition() && rows.NextLiveRow();
+  }
+
   // Whether the page is full.
   bool Append(ReadPage read, const Part& part) {
     page_.tombstones += read.tombstones;
     page_.repaired += read.repaired;
+    if (!read.encoded.empty() && (part.whole || HasLiveRow(read.encoded))) {
+      rows_ += read.encoded.live_rows;
+      bytes_ += read.answer_bytes;
+      page_.encoded.Append(std::move(read.encoded));
+    }
     for (data::Partition& partition : read.partitions) {
       if (frontier_.has_value() && !frontier_->KeepRowsWithin(&partition)) continue;
       // A static row alone is no row that was found.
@@ -276,7 +287,9 @@ class IndexedRead {
       rows_ += std::max<uint32_t>(1, static_cast<uint32_t>(partition.rows.size()));
       bytes_ += data::ApproximateBytes(partition);
       const bool same = !page_.partitions.empty() && page_.partitions.back().key == partition.key;
-      if (same) {
+      if (options_.encoded) {
+        page_.encoded.Append(partition);
+      } else if (same) {
         std::move(partition.rows.begin(), partition.rows.end(),
                   std::back_inserter(page_.partitions.back().rows));
       } else {
@@ -327,7 +340,8 @@ Task<absl::StatusOr<ReadPage>> ReadIndexed(ShardContext& shard, AllShards shards
   if (!cost) co_return base::Overloaded("too many bytes of requests in flight");
   if (command.now_seconds == 0) command.now_seconds = shard.clock.WallSeconds();
   options.deadline = EffectiveDeadline(shard, options.deadline);
-  options.encoded = false;
+  // A vector search looks at the rows that it has found.
+  options.encoded = options.encoded && condition.near.empty();
   const base::MonotonicTime start = shard.clock.Now();
   const Finished finished{
       "indexed read", command.table, options.consistency, {}, options.statement};

@@ -214,10 +214,12 @@ bool ViewPointer::Matches(const data::View& view, const data::Row& row, int64_t 
   THOLOS_CHECK(row.clustering == clustering);
   if (!view.by_column.has_value()) return row.LiveAt(now_seconds);
   const data::Cell* cell = row.Find(*view.by_column);
-  return cell != nullptr && cell->LiveAt(now_seconds) &&
-         (cell->value == value ||
-          (!value_in_partition_key &&
-           view.table->FindById(cell->column)->type.Compare(cell->value, value) == 0));
+  return cell != nullptr && cell->LiveAt(now_seconds) && HasValue(view, cell->value);
+}
+
+bool ViewPointer::HasValue(const data::View& view, std::string_view live) const {
+  return live == value || (!value_in_partition_key &&
+                           view.table->FindById(*view.by_column)->type.Compare(live, value) == 0);
 }
 
 absl::StatusOr<std::vector<ViewPointer>> PointersOf(const data::View& view,

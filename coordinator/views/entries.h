@@ -41,6 +41,8 @@ struct ViewPointer {
   data::ReadCommand ReadOfRow(const data::View& view, int64_t now_seconds) const;
   // Whether this row of the table is alive and has the entry's key.
   bool Matches(const data::View& view, const data::Row& row, int64_t now_seconds) const;
+  // Whether a live value of View::by_column is the one of this entry.
+  bool HasValue(const data::View& view, std::string_view live) const;
 };
 // In the order of the entries. Only without View::keeps_key_bytes can an entry have several.
 absl::StatusOr<std::vector<ViewPointer>> PointersOf(const data::View& view,

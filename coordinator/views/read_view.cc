@@ -2,10 +2,14 @@
 
 #include <algorithm>
 
+#include "base/coding.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
 #include "coordinator/requests.h"
 #include "coordinator/views/upkeep.h"
+#include "data/codec.h"
+#include "data/encoded_row.h"
+#include "data/partition_reader.h"
 
 namespace tholos::coordinator {
 namespace {
@@ -32,12 +36,13 @@ class ViewRead {
     of_entries.table = view_->entries->id;
     of_entries.columns.reset();
     of_entries.per_partition_limit = data::ReadCommand().per_partition_limit;
+    RequestOptions decoded = options_;
+    decoded.encoded = false;
     of_entries.row_limit =
         std::min({command_.row_limit, kEntriesAtOnceMax,
                   command_.key.has_value() ? command_.per_partition_limit : kEntriesAtOnceMax});
     do {
-      THOLOS_CO_ASSIGN_OR_RETURN(ReadPage entries,
-                                 co_await coordinator_.Read(of_entries, options_));
+      THOLOS_CO_ASSIGN_OR_RETURN(ReadPage entries, co_await coordinator_.Read(of_entries, decoded));
       if (entries.needed != 0) co_return ReadPage{.needed = entries.needed};
       CutAtKeyBytes(&entries.partitions, &entries.next);
       THOLOS_CO_ASSIGN_OR_RETURN(pointers_, PointersOf(*view_, std::move(entries.partitions)));
@@ -50,6 +55,7 @@ class ViewRead {
       if (page_.needed != 0) co_return ReadPage{.needed = page_.needed};
       of_entries.row_limit = std::min(4 * of_entries.row_limit, kEntriesAtOnceMax);
     } while (rows_ == 0 && page_.next.has_value() && shard_.clock.Now() < half);
+    EndPartition();
     if (page_.answer_bytes > kSmallRead)
       page_.room = std::make_shared<const ReadMemory::Room>(
           shard_.reads.memory.Take(ReadMemory::ChargeOf(page_.answer_bytes)));
@@ -98,8 +104,7 @@ class ViewRead {
         Take(pointers_[next++], *found);
         if (rows_ > 0 && next < pointers_.size() &&
             (rows_ >= command_.row_limit || page_.answer_bytes >= command_.bytes_limit)) {
-          page_.next = data::Position{page_.partitions.back().key,
-                                      page_.partitions.back().rows.back().clustering};
+          page_.next = data::Position{partition_.key, last_clustering_};
           co_return absl::OkStatus();
         }
       }
@@ -107,23 +112,46 @@ class ViewRead {
     co_return absl::OkStatus();
   }
 
+  bool Matches(const ViewPointer& pointer, const data::PartitionReader& row) const {
+    THOLOS_CHECK(row.clustering() == pointer.clustering);
+    if (!view_->by_column.has_value() || shard_.options.faults.Has("stale_entries_shown"))
+      return true;
+    const auto cell = std::ranges::find(row.cells(), *view_->by_column, &data::LiveCell::column);
+    return cell != row.cells().end() && pointer.HasValue(*view_, cell->value);
+  }
+
+  // The table's row is copied as it is, under the key of its entry.
   void Take(ViewPointer& pointer, ReadPage& found) {
-    data::Row* row = found.partitions.empty() || found.partitions[0].rows.empty()
-                         ? nullptr
-                         : found.partitions[0].rows.data();
-    if (row == nullptr || (!pointer.Matches(*view_, *row, command_.now_seconds) &&
-                           !shard_.options.faults.Has("stale_entries_shown"))) {
+    for (const data::Partition& resolved : found.partitions) found.encoded.Append(resolved);
+    data::PartitionReader row(found.encoded, command_.now_seconds);
+    if (!row.NextPartition() || !row.NextLiveRow() || !Matches(pointer, row)) {
       stale_.push_back(std::move(pointer));
       return;
     }
-    if (page_.partitions.empty() || page_.partitions.back().key != pointer.entry_key)
-      page_.partitions.push_back({.key = pointer.entry_key});
-    std::vector<data::Row>& rows = page_.partitions.back().rows;
-    if (!rows.empty() && rows.back().clustering == pointer.entry.clustering) return;
-    if (rows.empty() && command_.key.has_value()) rows.reserve(pointers_.size());
-    row->clustering = std::move(pointer.entry.clustering);
-    page_.answer_bytes += data::ApproximateBytes(rows.emplace_back(std::move(*row)));
+    if (partition_row_count_ == 0 || partition_.key != pointer.entry_key) {
+      EndPartition();
+      partition_.key = pointer.entry_key;
+    } else if (last_clustering_ == pointer.entry.clustering) {
+      return;
+    }
+    last_clustering_ = std::move(pointer.entry.clustering);
+    const std::string_view from_body(row.clustering().end(), found.encoded.view().end());
+    const data::RowFacts facts = data::InspectRow(from_body, command_.now_seconds);
+    base::PutBytes(&partition_rows_, last_clustering_);
+    partition_rows_.append(from_body.substr(0, facts.body_bytes));
+    page_.answer_bytes += last_clustering_.size() + facts.counted_bytes;
+    ++partition_row_count_;
     ++rows_;
+  }
+
+  void EndPartition() {
+    if (partition_row_count_ == 0) return;
+    data::EncodedPartitions& out = page_.encoded;
+    data::EncodePartitionHead(partition_, partition_row_count_, &out.bytes);
+    out.end = out.bytes.append(partition_rows_).size();
+    ++out.count;
+    out.live_rows += std::exchange(partition_row_count_, 0);
+    partition_rows_.clear();
   }
 
   ShardContext& shard_;
@@ -136,10 +164,23 @@ class ViewRead {
   std::vector<ViewPointer> stale_;
   ReadPage page_;
   uint32_t rows_ = 0;
+  // The last partition, until it ends.
+  data::Partition partition_;
+  std::string partition_rows_;
+  uint32_t partition_row_count_ = 0;
+  std::string last_clustering_;
 };
 
+void DecodePage(int64_t now_seconds, ReadPage* page) {
+  const data::EncodedPartitions encoded = std::exchange(page->encoded, {});
+  for (data::PartitionReader rows(encoded, now_seconds); rows.NextPartition();) {
+    page->partitions.push_back({.key = rows.key()});
+    while (rows.NextLiveRow()) rows.Decode(&page->partitions.back().rows.emplace_back());
+  }
+}
+
 bool IsCutShort(const absl::StatusOr<ReadPage>& page) {
-  return page.ok() && (page->needed != 0 || page->next.has_value()) &&
+  return page.ok() && (page->needed != 0 || page->next.has_value()) && page->encoded.empty() &&
          (page->partitions.empty() || page->partitions[0].rows.empty());
 }
 
@@ -170,9 +211,12 @@ base::Task<absl::StatusOr<ReadPage>> ReadView(ShardContext& shard, Coordinator& 
   if (!inside) co_return Stopping();
   if (command.now_seconds == 0) command.now_seconds = shard.clock.WallSeconds();
   options.deadline = EffectiveDeadline(shard, options.deadline);
-  options.encoded = false;
+  const bool decodes = !std::exchange(options.encoded, true);
+  const int64_t now_seconds = command.now_seconds;
   ViewRead read(shard, coordinator, cleaner, std::move(command), std::move(options));
-  co_return co_await read.Run();
+  absl::StatusOr<ReadPage> page = co_await read.Run();
+  if (page.ok() && decodes) DecodePage(now_seconds, &*page);
+  co_return page;
 }
 
 }  // namespace tholos::coordinator

@@ -53,7 +53,14 @@ PointReadPlan::PointReadPlan(SelectPlan::Spec spec, std::vector<Operand> key,
       partition_size_(table_->partition_key_size()),
       selects_clustering_(
           std::ranges::count(columns_, data::ColumnKind::kClustering, &ColumnRef::kind) > 0),
+      projection_(Projection::Of(columns_)),
       general_(std::move(spec)) {
+  data::ReadCommand::Columns needed;
+  for (const ColumnRef& column : columns_)
+    if (!column.column->is_key()) needed.push_back(column.index);
+  std::ranges::sort(needed);
+  needed.erase(std::ranges::unique(needed).begin(), needed.end());
+  if (key.size() + needed.size() < table_->columns.size()) needed_ = std::move(needed);
   for (const Operand& operand : key) {
     key_.push_back({operand.marker(), operand.marker() ? "" : *operand.constant_value()});
   }
@@ -90,6 +97,12 @@ bool PointReadPlan::EncodeKey(std::span<const std::string_view> values, const Qu
   return true;
 }
 
+// Equal values can have several spellings, and a result has that of the key.
+bool PointReadPlan::RestoreClustering(PointReadBuffers* buffers) const {
+  return !selects_clustering_ ||
+         data::DecodeClustering(*table_, buffers->clustering, &buffers->clustering_values).ok();
+}
+
 bool PointReadPlan::Project(int64_t now_seconds, const QueryLimits& limits,
                             PointReadBuffers* buffers, RowsResult* out) const {
   const data::RowState& state = buffers->row;
@@ -98,12 +111,7 @@ bool PointReadPlan::Project(int64_t now_seconds, const QueryLimits& limits,
   out->rows.clear();
   out->row_count = 0;
   if (!state.row || !state.row->LiveAt(now_seconds)) return true;
-  if (selects_clustering_) {
-    // Equal values can have several spellings, and a result has that of the key.
-    auto stored = data::DecodeClustering(*table_, buffers->clustering);
-    if (!stored.ok()) return false;
-    buffers->clustering_values = *std::move(stored);
-  }
+  if (!RestoreClustering(buffers)) return false;
   const RowView view{.token = buffers->partition.token,
                      .partition = &buffers->partition_values,
                      .clustering = &buffers->clustering_values,
@@ -154,24 +162,79 @@ base::Task<absl::Status> PointReadPlan::Execute(Request& request) const {
   return eligible ? Read(&request) : general_.Execute(request);
 }
 
+data::ReadCommand PointReadPlan::CommandFor(const Request& request,
+                                            const PointReadBuffers& buffers) const {
+  data::ReadCommand command{
+      .table = table_->id, .key = buffers.partition, .now_seconds = request.wall_seconds()};
+  if (!buffers.clustering_values.empty())
+    command.slices.push_back({buffers.clustering, data::Behind(buffers.clustering)});
+  if (request.state->transition().format_level >= data::kReadColumnsLevel)
+    command.columns = needed_;
+  return command;
+}
+
+bool PointReadPlan::ProjectPage(coordinator::ReadPage& page, const Request& request,
+                                PointReadBuffers* buffers, RowsResult* out) const {
+  const QueryLimits& limits = request.services->limits;
+  if (page.next.has_value() || page.tombstones >= limits.tombstones_warn) return false;
+  if (!projection_.has_value()) {
+    buffers->row = {};
+    for (data::Partition& partition : page.partitions) {
+      buffers->row.static_row = std::move(partition.static_row);
+      if (!partition.rows.empty()) buffers->row.row = std::move(partition.rows.front());
+    }
+    return Project(request.wall_seconds(), limits, buffers, out);
+  }
+  for (const data::Partition& resolved : page.partitions) page.encoded.Append(resolved);
+  out->columns = shared_result_columns();
+  data::PartitionReader rows(page.encoded, request.wall_seconds());
+  if (!rows.NextPartition() || !rows.NextLiveRow()) return true;
+  if (!RestoreClustering(buffers)) return false;
+  projection_->AppendRow({.token = buffers->partition.token,
+                          .partition = &buffers->partition_values,
+                          .clustering = &buffers->clustering_values,
+                          .static_row = rows.static_row(),
+                          .now_seconds = request.wall_seconds(),
+                          .cells = rows.cells()},
+                         out);
+  return out->rows.size() < limits.page_bytes_max;
+}
+
 base::Task<absl::Status> PointReadPlan::Read(Request* request) const {
   absl::InlinedVector<std::string_view, 4> values;
   for (const BoundValue& value : request->values) values.emplace_back(*value.value);
-  const QueryLimits& limits = request->services->limits;
+  Services& services = *request->services;
   PointReadBuffers buffers;
-  if (EncodeKey(values, limits, &buffers)) {
-    const coordinator::Coordinator::RowPeek peek{table_, buffers.partition, buffers.clustering,
-                                                 request->routing.consistency,
-                                                 request->state->epoch()};
-    if (co_await request->services->coordinator.PeekRow(peek, &buffers.row) &&
-        Project(request->wall_seconds(), limits, &buffers,
-                &request->result.result.emplace<RowsResult>())) {
-      NotePartitionRead(*request->services, table_->id, buffers.partition);
-      request->work.rows = std::get<RowsResult>(request->result.result).row_count;
-      co_return absl::OkStatus();
+  if (!EncodeKey(values, services.limits, &buffers)) co_return co_await general_.Execute(*request);
+  auto& result = request->result.result;
+  const coordinator::Coordinator::RowPeek peek{table_, buffers.partition, buffers.clustering,
+                                               request->routing.consistency,
+                                               request->state->epoch()};
+  bool done = false;
+  if (co_await services.coordinator.PeekRow(peek, &buffers.row)) {
+    done =
+        Project(request->wall_seconds(), services.limits, &buffers, &result.emplace<RowsResult>());
+  } else if (!coordinator::IsSerial(request->routing.consistency) &&
+             !has_repeated_.load(std::memory_order_relaxed)) {
+    coordinator::RequestOptions routing = request->routing;
+    routing.encoded = projection_.has_value();
+    auto page =
+        co_await services.coordinator.Read(CommandFor(*request, buffers), std::move(routing));
+    if (!page.ok()) {
+      NotePartitionRead(services, table_->id, buffers.partition);
+      co_return page.status();
+    }
+    done = ProjectPage(*page, *request, &buffers, &result.emplace<RowsResult>());
+    if (done) {
+      request->work.tombstones += page->tombstones;
+    } else {
+      has_repeated_.store(true, std::memory_order_relaxed);
     }
   }
-  co_return co_await general_.Execute(*request);
+  if (!done) co_return co_await general_.Execute(*request);
+  NotePartitionRead(services, table_->id, buffers.partition);
+  request->work.rows = std::get<RowsResult>(result).row_count;
+  co_return absl::OkStatus();
 }
 
 }  // namespace tholos::cql

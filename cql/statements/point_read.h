@@ -2,10 +2,11 @@
 //
 // This is the most frequent read, and most of what a SelectPlan prepares (pages, limits, filters, a read
 // command) is of no use to it. If the node's own replica can answer alone (Coordinator::PeekRow), this
-// plan copies the cells into the result. In every other case, including all errors, it has changed
-// nothing, and the SelectPlan runs. Both give the same result; tests/cluster/point_reads compares them.
+// plan copies the cells into the result. Otherwise it gives the coordinator one read. The SelectPlan runs
+// where a warning or a paging state may be due. Both give the same result; tests/cluster/point_reads compares them.
 #pragma once
 
+#include <atomic>
 #include <cstddef>
 #include <optional>
 #include <span>
@@ -56,6 +57,10 @@ class PointReadPlan final : public Plan {
                  PointReadBuffers* buffers) const;
   bool Project(int64_t now_seconds, const QueryLimits& limits, PointReadBuffers* buffers,
                RowsResult* out) const;
+  bool RestoreClustering(PointReadBuffers* buffers) const;
+  data::ReadCommand CommandFor(const Request& request, const PointReadBuffers& buffers) const;
+  bool ProjectPage(coordinator::ReadPage& page, const Request& request, PointReadBuffers* buffers,
+                   RowsResult* out) const;
   base::Task<absl::Status> Read(Request* request) const;
 
   const TablePtr table_;
@@ -63,6 +68,10 @@ class PointReadPlan final : public Plan {
   std::vector<KeyValue> key_;
   const size_t partition_size_;
   const bool selects_clustering_;
+  const std::optional<Projection> projection_;
+  std::optional<data::ReadCommand::Columns> needed_;  // Nothing: all.
+  // The SelectPlan had to repeat a read. From then on it does all that involve other nodes, so that they are not paid for twice.
+  mutable std::atomic<bool> has_repeated_ = false;
   const SelectPlan general_;
 };
 

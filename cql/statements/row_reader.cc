@@ -98,13 +98,13 @@ base::Task<absl::StatusOr<coordinator::ReadPage>> RowReader::Fetch(data::ReadCom
 
 base::Task<absl::StatusOr<coordinator::ReadPage>> RowReader::Find(data::ReadCommand command) {
   coordinator::Coordinator& coordinator = request_.services->coordinator;
-  auto page = co_await coordinator.Find(*options_.index, command, request_.routing);
+  auto page = co_await coordinator.Find(*options_.index, command, Routing());
   const auto error = base::GetRequestError(page.status());
   const bool failed = error.has_value() && error->kind == base::RequestErrorKind::kFailure;
   if (!failed || !options_.may_scan) co_return page;
   options_.index.reset();
   command.row_limit = std::max(command.row_limit, kFilteredFetchRows);
-  co_return co_await coordinator.Read(std::move(command), request_.routing);
+  co_return co_await coordinator.Read(std::move(command), Routing());
 }
 
 base::Task<absl::StatusOr<coordinator::ReadPage>> RowReader::FetchFiltered(uint32_t rows) {
@@ -235,7 +235,9 @@ void RowReader::EndOfTarget() {
 template <typename Rows>
 absl::StatusOr<RowReader::Taken> RowReader::TakePartition(Rows& rows, Taker take) {
   const data::DecoratedKey& key = rows.key();
-  const bool continued = state_.after && state_.after->clustering && state_.after->key == key;
+  const bool continued = state_.after && state_.after->key == key;
+  // A page of an index query can have one partition in several parts.
+  if (continued && !state_.after->clustering) return Taken::kToTheEnd;
   if (!continued) state_.partition_rows = 0;
   THOLOS_ASSIGN_OR_RETURN(partition_values_, data::DecodePartitionKey(*options_.table, key.key));
   RowView view{.token = key.token,

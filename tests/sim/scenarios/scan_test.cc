@@ -1,5 +1,5 @@
 // Filters, groups and aggregates that replicas compute equal those over the rows of an ordinary read,
-// also where the replicas differ.
+// also where the replicas differ. So do the results of point reads and index queries.
 #include <functional>
 #include <map>
 #include <optional>
@@ -81,6 +81,33 @@ class DivergedScans {
     ScanRows read = AllPages(StrCat("SELECT ", selectors, ", max(k)", Unfiltered(rest)), options);
     for (auto& row : read) row.pop_back();
     return scanned != read;
+  }
+
+  // PER PARTITION LIMIT keeps a read of one row off the short path. Either read may come first, and repair the row.
+  int DifferentPointReads(int statements) {
+    const std::vector<std::string> selects = {"SELECT * FROM t.r", "SELECT c FROM t.r",
+                                              "SELECT m, s, k, s FROM t.r",
+                                              "SELECT x, s, m FROM t.r", "SELECT * FROM t.n"};
+    int differences = 0;
+    for (int i = 0; i < statements; ++i) {
+      std::string first = StrCat(selects[static_cast<size_t>(i % 5)], " WHERE k = ", Below(40));
+      first += StrCat(" AND c = ", Below(8));
+      std::string second = first;
+      (Below(4) == 0 ? first : second) += " PER PARTITION LIMIT 9";
+      const cql::QueryOptions options = RandomOptions();
+      const ScanRows rows = AllPages(first, options);
+      differences += rows != AllPages(second, options) ? 1 : 0;
+    }
+    return differences;
+  }
+
+  // A condition on another column keeps the index from being used.
+  bool IndexedDiffers(const std::string& selectors, const std::string& rest) {
+    const cql::QueryOptions options = AtLevel(kQuorum);
+    const std::string select = StrCat("SELECT ", selectors, " FROM t.r WHERE ");
+    const ScanRows found = AllPages(StrCat(select, "v = 7", rest), options);
+    EXPECT_FALSE(found.empty());
+    return found != AllPages(StrCat(select, "d = 7", rest, " ALLOW FILTERING"), options);
   }
 
   uint64_t Counted(const std::string& what) const {
@@ -279,6 +306,34 @@ bool MiscountsEqualCounts(std::string_view bug) {
 TEST(ReplicaScans, EqualOrdinaryReadsWhereReplicasDiffer) {
   for (uint64_t seed = 1; seed <= 8; ++seed)
     EXPECT_EQ(WrongScansOfSeed(seed), 0) << "seed " << seed;
+}
+
+TEST(PointReads, EqualOrdinaryReadsWhereReplicasDiffer) {
+  for (uint64_t seed = 1; seed <= 4; ++seed) {
+    DivergedScans scans(seed, {});
+    scans.WriteAtRandom(0, 300, 30);
+    for (int down = 0; down < 3; ++down)
+      scans.Without(down, [&](int n) { scans.WriteAtRandom(n, 60, 40); });
+    EXPECT_EQ(scans.DifferentPointReads(300), 0) << "seed " << seed;
+    EXPECT_GT(scans.Counted("digest_mismatches"), 0);
+  }
+}
+
+// The rows that an index finds in one partition are fetched a hundred at a time. Those that a replica lacks are decoded.
+TEST(IndexQueries, GiveAPartitionOnceThatWasFetchedInParts) {
+  DivergedScans scans(4, {});
+  scans.Run(0, "CREATE INDEX ON t.r (v)");
+  const auto insert = [&](int n, int first, int end) {
+    for (int c = first; c < end; ++c)
+      scans.Run(n,
+                StrCat("INSERT INTO t.r (k, c, s, v, d) VALUES (", c % 2, ", ", c, ", 1, 7, 7)"));
+  };
+  insert(0, 0, 500);
+  scans.Without(1, [&](int n) { insert(n, 500, 510); });
+  EXPECT_FALSE(scans.IndexedDiffers("*", ""));
+  EXPECT_FALSE(scans.IndexedDiffers("k, c", " PER PARTITION LIMIT 150"));
+  EXPECT_FALSE(scans.IndexedDiffers("k, count(*)", " GROUP BY k"));
+  EXPECT_FALSE(scans.IndexedDiffers("k, c, count(*)", " GROUP BY k, c PER PARTITION LIMIT 2"));
 }
 
 TEST(ReplicaScans, CompareDataAndNotResults) {
