@@ -15,12 +15,13 @@ namespace tholos::coordinator {
 class ReplicaLatencies {
  public:
   static constexpr absl::Duration kForgottenAfter = absl::Seconds(5);
-  static constexpr double kWeight = 0.1;  // of the newest: about the last 10 count
+  static constexpr int64_t kSamples = 10;  // The newest counts as one of so many.
 
   void Observe(const ring::NodeId& node, absl::Duration latency, base::MonotonicTime now) {
     const auto [mean, is_new] = means_.try_emplace(node, latency);
     const int before = is_new ? -1 : LatencyClass(mean->second);
-    if (!is_new) mean->second += (latency - mean->second) * kWeight;
+    // Scaling a Duration costs as much as all the rest.
+    mean->second += absl::Nanoseconds(absl::ToInt64Nanoseconds(latency - mean->second) / kSamples);
     if (LatencyClass(mean->second) != before) ++version_;
     renewed_[node] = now;
   }

@@ -11,6 +11,13 @@
 namespace tholos::sstable {
 namespace {
 
+// The addresses may lie outside of the block, which does no harm.
+void PrefetchLaterRows(const char* row, bool reversed) {
+  const auto at = reinterpret_cast<uintptr_t>(row);
+  for (const uintptr_t distance : {768U, 832U, 896U})
+    __builtin_prefetch(reinterpret_cast<const char*>(reversed ? at - distance : at + distance));
+}
+
 // With a partition's prefix, this is its PartitionEnd.
 constexpr std::string_view kBehindRows = "\x02";
 static_assert(kBehindRows[0] == kRowKind + 1);
@@ -194,6 +201,7 @@ Step TableSource::NextItem() {
     clustering_ = cursor_.key().substr(prefix_.size() + 1);
     body_ = cursor_.value();
     if (!body_.empty() && !BeginsWithChange(body_) && !IsBeyondSlice(clustering_)) {
+      PrefetchLaterRows(body_.data(), selection_.reversed);
       settled_ = false;
       return Step::kRow;
     }

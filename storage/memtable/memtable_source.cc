@@ -202,6 +202,8 @@ class Source {
     } else if (stepped) {
       place_ = Next(place_);
     }
+    // The rows of a partition were written at different times, and lie far apart.
+    if (stepped && !place_.in_tree.at_end()) place_.in_tree.Prefetch(selection_.reversed ? -3 : 3);
     return !place_.at_end() && slice().Contains(RowAt(place_).key());
   }
 

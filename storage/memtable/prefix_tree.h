@@ -63,6 +63,13 @@ class PrefixTree {
     Item* item() const { return leaf_->items()[slot_]; }
     uint64_t prefix() const { return leaf_->prefixes()[slot_]; }
     void Replace(Item* item) { leaf_->items()[slot_] = item; }
+    // Loads the beginning of the item that is so many slots further, if this leaf has it.
+    void Prefetch(int32_t slots) const {
+      const uint32_t slot = slot_ + static_cast<uint32_t>(slots);
+      if (slot >= leaf_->count) return;
+      for (const size_t offset : {0U, 64U, 128U})
+        __builtin_prefetch(reinterpret_cast<const char*>(leaf_->items()[slot]) + offset);
+    }
     friend bool operator==(const Place&, const Place&) = default;
 
    private:
