@@ -158,9 +158,8 @@ ClusterCoordinator::Shard::Shard(ClusterCoordinator& owner, HintStore& hints, in
 
 std::unique_ptr<ViewUpkeep> ClusterCoordinator::MakeViewUpkeep() {
   Shard& first = *shards_[0];
-  return std::make_unique<ViewUpkeep>(ViewUpkeep::Deps{first.context, *this, first.writer,
-                                                       first.cleaner, deps_.engine,
-                                                       deps_.random.Stream("views")});
+  return std::make_unique<ViewUpkeep>(ViewUpkeep::Deps{
+      first.context, *this, first.writer, first.cleaner, deps_.random.Stream("views")});
 }
 
 void ClusterCoordinator::Start() {

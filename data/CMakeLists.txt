@@ -15,6 +15,7 @@ tholos_module(data
     index_terms.cc
     key.cc
     merge_source.cc
+    mutation_builder.cc
     mutation_view.cc
     partition.cc
     partition_reader.cc
@@ -25,6 +26,7 @@ tholos_module(data
     dropped_cells.cc
     result_limits.cc
     result_writer.cc
+    row_codec.cc
     row_cursor.cc
     row_state.cc
     reconcile.cc
@@ -102,6 +104,7 @@ tholos_module(data
     range_tombstones_test.cc
     read_test.cc
     reconcile_test.cc
+    row_parts_test.cc
     schema/alter_test.cc
     schema/describe_test.cc
     schema/indexes_test.cc

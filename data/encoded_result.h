@@ -48,9 +48,8 @@ struct EncodedResult {
   uint64_t needed = 0;
   std::optional<Position> next;  // LastPosition, if there is more
   uint64_t counted_bytes = 0;    // as CountBytes
-  // Cells of rows that are tombstones. Expired values have become tombstones.
-  uint64_t dead_cells = 0;
-  // Those, and the tombstones of static rows, collections, rows, ranges and partitions.
+  uint64_t dead_rows = 0;
+  // Of cells, collections, rows, ranges and partitions. Expired values have become tombstones.
   uint64_t tombstones = 0;
   Timestamp newest = kNoTimestamp;  // the largest timestamp
   // Some partition has a live static row and no live row.

@@ -90,6 +90,10 @@ class RowWalk {
   uint64_t complex_deletion_count() const { return complex_deletion_count_; }
   // The largest timestamp of the row tombstone and the complex deletions.
   Timestamp newest_deletion() const { return newest_deletion_; }
+  // Their smallest timestamp, and their smallest local time.
+  Timestamp oldest_deletion() const { return oldest_deletion_; }
+  int64_t first_deletion_seconds() const { return first_deletion_seconds_; }
+  int64_t expires_at() const { return expires_at_; }  // of the liveness
 
  private:
   static int64_t Plus(int64_t a, int64_t b) {
@@ -105,8 +109,10 @@ class RowWalk {
     return Plus(in_.SignedVarint(), Plus(timestamp / 1'000'000, static_cast<int64_t>(ttl)));
   }
   [[gnu::always_inline]] void TakeDeletion() {
-    newest_deletion_ = std::max(newest_deletion_, Present(in_.SignedVarint()));
-    in_.Varint();
+    const Timestamp timestamp = Present(in_.SignedVarint());
+    newest_deletion_ = std::max(newest_deletion_, timestamp);
+    oldest_deletion_ = std::min(oldest_deletion_, timestamp);
+    first_deletion_seconds_ = std::min(first_deletion_seconds_, TakeLocalSeconds(timestamp, false));
   }
   [[gnu::always_inline]] void TakeTimes() {
     if ((flags_ & ~kRowFlagsAll) != 0 ||
@@ -173,6 +179,8 @@ class RowWalk {
   Timestamp base_ = kNoTimestamp;
   int64_t expires_at_ = kNoExpiry;
   Timestamp newest_deletion_ = kNoTimestamp;
+  Timestamp oldest_deletion_ = std::numeric_limits<Timestamp>::max();
+  int64_t first_deletion_seconds_ = kNoExpiry;
   std::string_view times_;
   std::string_view complex_deletions_;
   uint64_t complex_deletion_count_ = 0;

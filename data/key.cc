@@ -3,15 +3,19 @@
 #include <algorithm>
 #include <cstring>
 
+#include "absl/container/inlined_vector.h"
 #include "base/checksum.h"
 #include "base/coding.h"
 #include "base/errors.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
+#include "data/key_parts.h"
 #include "data/schema/views.h"
 
 namespace tholos::data {
 namespace {
+
+using ComponentViews = absl::InlinedVector<std::string_view, 8>;
 
 constexpr uint64_t kSignBit = uint64_t{1} << 63;
 constexpr char kComponentMark = 0x40;
@@ -74,11 +78,11 @@ Token TokenOf(std::string_view partition_key) {
   return hash == kMinToken ? std::numeric_limits<int64_t>::max() : hash;
 }
 
-absl::StatusOr<std::string> EncodePartitionKey(const TableSchema& table,
-                                               const std::vector<std::string>& components) {
+absl::Status EncodePartitionKey(const TableSchema& table,
+                                std::span<const std::string_view> components, std::string* key) {
   const size_t count = table.partition_key_size();
   if (components.size() != count) return WrongCount(table, "partition", count, components.size());
-  std::string key;
+  key->clear();
   for (size_t i = 0; i < count; ++i) {
     const ColumnSchema& column = table.columns[i];
     THOLOS_RETURN_IF_ERROR(CheckComponent(table, column, components[i]));
@@ -86,12 +90,19 @@ absl::StatusOr<std::string> EncodePartitionKey(const TableSchema& table,
       return base::InvalidRequest(
           base::StrCat(table.QualifiedName(), ": key column ", column.name, " may not be empty"));
     }
-    if (count == 1) return components[i];
-    base::PutBigEndian16(&key, static_cast<uint16_t>(components[i].size()));
-    key.append(components[i]);
-    key.push_back('\0');
+    if (count > 1) base::PutBigEndian16(key, static_cast<uint16_t>(components[i].size()));
+    key->append(components[i]);
+    if (count > 1) key->push_back('\0');
   }
-  if (key.size() > kKeyBytesMax) return TooLong(table, "a partition key", key.size());
+  if (key->size() > kKeyBytesMax) return TooLong(table, "a partition key", key->size());
+  return absl::OkStatus();
+}
+
+absl::StatusOr<std::string> EncodePartitionKey(const TableSchema& table,
+                                               const std::vector<std::string>& components) {
+  std::string key;
+  THOLOS_RETURN_IF_ERROR(
+      EncodePartitionKey(table, ComponentViews(components.begin(), components.end()), &key));
   return key;
 }
 
@@ -133,23 +144,31 @@ std::string ComparableKey(const DecoratedKey& key) {
 
 absl::StatusOr<std::string> EncodeClustering(const TableSchema& table,
                                              const std::vector<std::string>& components) {
+  std::string key;
+  THOLOS_RETURN_IF_ERROR(
+      EncodeClustering(table, ComponentViews(components.begin(), components.end()), &key));
+  return key;
+}
+
+absl::Status EncodeClustering(const TableSchema& table,
+                              std::span<const std::string_view> components, std::string* key) {
   if (components.size() > table.clustering_size()) {
     return WrongCount(table, "clustering", table.clustering_size(), components.size());
   }
   const size_t first = table.partition_key_size();
-  std::string key;
+  key->clear();
   for (size_t i = 0; i < components.size(); ++i) {
     const ColumnSchema& column = table.columns[first + i];
     THOLOS_RETURN_IF_ERROR(CheckComponent(table, column, components[i]));
     if (components[i].empty() && column.type.has_empty_value()) {
-      key.push_back(EmptyMark(column));
+      key->push_back(EmptyMark(column));
       continue;
     }
-    key.push_back(kComponentMark);
-    column.type.AppendComparable(components[i], column.descending, &key);
+    key->push_back(kComponentMark);
+    column.type.AppendComparable(components[i], column.descending, key);
   }
-  if (key.size() > kKeyBytesMax) return TooLong(table, "an encoded clustering key", key.size());
-  return key;
+  if (key->size() > kKeyBytesMax) return TooLong(table, "an encoded clustering key", key->size());
+  return absl::OkStatus();
 }
 
 absl::StatusOr<std::vector<std::string>> DecodeClustering(const TableSchema& table,

@@ -6,144 +6,11 @@
 #include "base/status_macros.h"
 #include "data/codec.h"
 #include "data/codec_flags.h"
+#include "data/encoded_row.h"
 #include "data/range_tombstones.h"
 
 namespace tholos::data {
 namespace {
-
-constexpr int64_t kMicrosPerSecond = 1'000'000;
-
-int64_t Plus(int64_t a, int64_t b) {
-  return static_cast<int64_t>(static_cast<uint64_t>(a) + static_cast<uint64_t>(b));
-}
-
-// The walk of one row body, noting the timestamps it meets.
-class Walk {
- public:
-  explicit Walk(base::Reader* in) : in_(in) {}
-
-  RowView Row() {
-    const char* begin = in_->rest().data();
-    const size_t remaining = in_->remaining();
-    flags_ = in_->U8();
-    if ((flags_ & ~kRowFlagsAll) != 0) in_->Fail();
-    if ((flags_ & kLivenessExpires) != 0 && (flags_ & kLiveness) == 0) in_->Fail();
-    if ((flags_ & kPaths) != 0 && (flags_ & kCells) == 0) in_->Fail();
-    if ((flags_ & (kLiveness | kCells)) != 0) base_ = Note(in_->SignedVarint());
-    if ((flags_ & kLivenessExpires) != 0) {
-      const int64_t ttl = Ttl();
-      Moment(base_, ttl);
-    }
-    if ((flags_ & kRowDeletion) != 0) PresentDeletion();
-    if ((flags_ & kComplexDeletions) != 0) ComplexDeletions();
-    if ((flags_ & kPaths) != 0) {
-      CellsWithPaths();
-    } else if ((flags_ & kCells) != 0) {
-      Cells();
-    }
-    row_.body = {begin, remaining - in_->remaining()};
-    row_.has_deletions = (flags_ & (kRowDeletion | kComplexDeletions)) != 0;
-    row_.empty = flags_ == 0;
-    return row_;
-  }
-
- private:
-  Timestamp Note(Timestamp timestamp) {
-    if (timestamp == kNoTimestamp) in_->Fail();
-    row_.min_timestamp = std::min(row_.min_timestamp, timestamp);
-    row_.max_timestamp = std::max(row_.max_timestamp, timestamp);
-    return timestamp;
-  }
-
-  int64_t Ttl() {
-    const uint64_t ttl = in_->Varint();
-    if (ttl == 0 || ttl > static_cast<uint64_t>(std::numeric_limits<int32_t>::max())) in_->Fail();
-    return static_cast<int64_t>(ttl);
-  }
-  // Any number is a moment.
-  void Moment(Timestamp timestamp, int64_t ttl) {
-    const int64_t seconds = Plus(in_->SignedVarint(), timestamp / kMicrosPerSecond + ttl);
-    row_.timeless = false;
-    row_.min_local_seconds = std::min(row_.min_local_seconds, seconds);
-  }
-
-  void PresentDeletion() {
-    const Timestamp timestamp = Note(in_->SignedVarint());
-    Moment(timestamp, 0);
-  }
-
-  void Column(uint64_t id) {
-    if (id > std::numeric_limits<ColumnId>::max()) in_->Fail();
-  }
-
-  void ComplexDeletions() {
-    const size_t count = in_->Count(kComplexBytesMin);
-    if (count == 0) in_->Fail();
-    uint64_t next_id = 0;
-    for (size_t i = 0; i < count && in_->ok(); ++i) {
-      const uint64_t difference = in_->Varint();
-      if (difference > std::numeric_limits<ColumnId>::max()) in_->Fail();
-      Column(next_id + difference);
-      PresentDeletion();
-      next_id += difference + 1;
-    }
-  }
-
-  void CellBody(uint64_t flags) {
-    ++row_.cells;
-    Timestamp timestamp = base_;
-    if ((flags & kOwnTimestamp) != 0) timestamp = Note(Plus(base_, in_->SignedVarint()));
-    if ((flags & kTtlOfLiveness) != 0) {  // the liveness's moment was noted
-      if ((flags_ & kLivenessExpires) == 0 || (flags & kOwnTtl) != 0) in_->Fail();
-    } else if ((flags & (kTombstone | kOwnTtl)) != 0) {
-      const int64_t ttl = (flags & kOwnTtl) != 0 ? Ttl() : 0;
-      Moment(timestamp, ttl);
-    }
-    if ((flags & kTombstone) == 0) in_->Bytes();
-  }
-
-  void Cells() {
-    const size_t count = in_->Count(kCellBytesMin);
-    if (count == 0) in_->Fail();
-    uint64_t next_id = 0;
-    for (size_t i = 0; i < count && in_->ok(); ++i) {
-      const uint64_t header = in_->Varint();
-      const uint64_t id = next_id + (header >> kCellFlagBits);
-      Column(id);
-      CellBody(header);
-      next_id = id + 1;
-    }
-  }
-
-  void CellsWithPaths() {
-    const size_t count = in_->Count(kCellBytesMin);
-    int64_t previous_id = -1;
-    std::string_view previous_path;
-    bool any_path = false;
-    for (size_t i = 0; i < count && in_->ok(); ++i) {
-      const uint64_t header = in_->Varint();
-      const uint64_t difference = header >> kPathCellFlagBits;
-      const uint64_t id = static_cast<uint64_t>(previous_id) + difference;
-      Column(id);
-      std::string_view path;
-      if ((header & kPath) != 0) {
-        path = in_->Bytes();
-        if (path.empty()) in_->Fail();
-        any_path = true;
-      }
-      if (difference == 0 && (i == 0 || previous_path >= path)) in_->Fail();
-      CellBody(header);
-      previous_id = static_cast<int64_t>(id);
-      previous_path = path;
-    }
-    if (!any_path) in_->Fail();
-  }
-
-  base::Reader* const in_;
-  uint8_t flags_ = 0;
-  Timestamp base_ = kNoTimestamp;
-  RowView row_;
-};
 
 std::string_view TakeKey(base::Reader* in) {
   const std::string_view key = in->Bytes();
@@ -159,72 +26,113 @@ std::string_view TakeRanges(base::Reader* in) {
   return all.substr(0, all.size() - in->remaining());
 }
 
-}  // namespace
-
-RowView TakeRowBodyView(base::Reader* in) { return Walk(in).Row(); }
-
-namespace {
-
-// The column ids of a timeless row without paths, one after the other.
-class ColumnsOf {
+// The columns of a row's complex deletions, in ascending order.
+class DeletedColumns {
  public:
-  // `body` was walked.
-  explicit ColumnsOf(std::string_view body) : in_(body) {
-    flags_ = in_.U8();
-    in_.SignedVarint();
-    left_ = (flags_ & kCells) != 0 ? in_.Varint() : 0;
-  }
-  bool has_liveness() const { return (flags_ & kLiveness) != 0; }
-  bool has_paths() const { return (flags_ & kPaths) != 0; }
-  bool Next() {
-    if (left_ == 0) return false;
-    --left_;
-    const uint64_t header = in_.Varint();
-    column_ = next_id_ + (header >> kCellFlagBits);
-    if ((header & kOwnTimestamp) != 0) in_.SignedVarint();
-    value_ = in_.Bytes();
-    next_id_ = column_ + 1;
-    return true;
-  }
+  explicit DeletedColumns(const RowWalk& row) : in_(row.complex_deletions()) { Next(); }
+  bool AtEnd() const { return column_ == kEnd; }
   uint64_t column() const { return column_; }
-  std::string_view value() const { return value_; }
+  void Next() {
+    if (in_.remaining() == 0) {
+      column_ = kEnd;
+      return;
+    }
+    column_ += in_.Varint() + 1;
+    in_.Varint();
+    in_.Varint();
+  }
+  // Columns ascend from call to call.
+  bool Has(uint64_t column) {
+    while (column_ < column) Next();
+    return column_ == column;
+  }
 
  private:
-  base::Reader in_;
-  uint8_t flags_ = 0;
-  uint64_t left_ = 0;
-  uint64_t next_id_ = 0;
-  uint64_t column_ = 0;
-  std::string_view value_;
+  static constexpr uint64_t kEnd = ~uint64_t{0};
+  BodyReader in_;
+  uint64_t column_ = kEnd;  // It is also one before 0.
 };
 
+bool DeletesAllColumnsOf(const RowWalk& newer, const RowWalk& older) {
+  DeletedColumns of_newer(newer);
+  for (DeletedColumns of_older(older); !of_older.AtEnd(); of_older.Next())
+    if (!of_newer.Has(of_older.column())) return false;
+  return true;
+}
+
 }  // namespace
+
+RowView TakeRowBodyView(base::Reader* in) {
+  const std::string_view bytes = in->rest();
+  RowWalk walk(bytes);
+  RowView row{.min_local_seconds = std::min(walk.expires_at(), walk.first_deletion_seconds()),
+              .min_expiry = walk.expires_at(),
+              .cells = walk.cells_left(),
+              .empty = walk.flags() == 0};
+  if ((walk.flags() & (kLiveness | kCells)) != 0)
+    row.min_timestamp = row.max_timestamp = walk.base();
+  bool has_times = false;
+  for (EncodedCell cell; walk.Next(&cell);) {
+    if ((cell.flags & (kOwnTimestamp | kTombstone | kOwnTtl)) == 0) continue;
+    row.min_timestamp = std::min(row.min_timestamp, cell.timestamp);
+    row.max_timestamp = std::max(row.max_timestamp, cell.timestamp);
+    row.min_local_seconds = std::min(row.min_local_seconds, cell.local_seconds);
+    if ((cell.flags & kOwnTtl) != 0) row.min_expiry = std::min(row.min_expiry, cell.local_seconds);
+    has_times |= (cell.flags & (kTombstone | kOwnTtl)) != 0;
+  }
+  const uint8_t deletions = walk.flags() & (kRowDeletion | kComplexDeletions);
+  row.has_deletions = deletions != 0;
+  row.may_shadow_itself = deletions == (kRowDeletion | kComplexDeletions) ||
+                          (deletions != 0 && walk.newest_deletion() >= row.min_timestamp);
+  row.timeless = !has_times && deletions == 0 && (walk.flags() & kLivenessExpires) == 0;
+  row.min_timestamp = std::min(row.min_timestamp, walk.oldest_deletion());
+  row.max_timestamp = std::max(row.max_timestamp, walk.newest_deletion());
+  if (!walk.ok()) in->Fail();
+  row.body = in->Raw(static_cast<size_t>(walk.position() - bytes.begin()));
+  return row;
+}
 
 std::optional<std::string_view> PlainValueOf(const RowView& row, ColumnId column) {
   if (!row.timeless || row.empty) return std::nullopt;
-  ColumnsOf columns(row.body);
-  while (!columns.has_paths() && columns.Next())
-    if (columns.column() == column) return columns.value();
+  RowWalk walk(row.body);
+  for (EncodedCell cell; (walk.flags() & kPaths) == 0 && walk.Next(&cell);)
+    if (cell.column == column) return cell.value;
   return std::nullopt;
 }
 
 bool Supersedes(const RowView& newer, const RowView& older) {
-  if (!newer.timeless || !older.timeless || newer.empty || older.empty) return false;
-  if (newer.min_timestamp <= older.max_timestamp) return false;
-  ColumnsOf of_newer(newer.body);
-  ColumnsOf of_older(older.body);
-  if (of_newer.has_paths() || of_older.has_paths()) return false;
-  if (of_older.has_liveness() && !of_newer.has_liveness()) return false;
-  while (of_older.Next()) {
+  return !older.empty && newer.min_timestamp > older.max_timestamp && Supersedes(newer, older.body);
+}
+
+bool Supersedes(const RowView& newer, std::string_view older) {
+  if (newer.empty || newer.may_shadow_itself) return false;
+  RowWalk of_newer(newer.body);
+  RowWalk of_older(older);
+  if (std::max(of_older.base(), of_older.newest_deletion()) >= newer.min_timestamp) return false;
+  const bool deletes_row = (of_newer.flags() & kRowDeletion) != 0;
+  const uint8_t lacks = of_older.flags() & ~of_newer.flags();
+  if (!deletes_row &&
+      ((lacks & (kLiveness | kRowDeletion)) != 0 || !DeletesAllColumnsOf(of_newer, of_older)))
+    return false;
+  DeletedColumns deleted(of_newer);
+  EncodedCell other;
+  for (EncodedCell cell; of_older.Next(&cell);) {
+    if (cell.timestamp >= newer.min_timestamp) return false;
+    if (deletes_row || deleted.Has(cell.column)) continue;
     do {
-      if (!of_newer.Next()) return false;
-    } while (of_newer.column() < of_older.column());
-    if (of_newer.column() != of_older.column()) return false;
+      if (!of_newer.Next(&other)) return false;
+    } while (other.column < cell.column);
+    if (other.column != cell.column || other.path != cell.path) return false;
   }
   return true;
 }
 
 absl::StatusOr<MutationView> MutationView::Parse(std::string_view bytes) {
+  return Parse(bytes, [](const RowView&) {});
+}
+
+absl::StatusOr<MutationView> MutationView::Parse(std::string_view bytes,
+                                                 absl::FunctionRef<void(const RowView&)> visit) {
   base::Reader in(bytes);
   MutationView view;
   if (in.U8() != kCodecVersion) in.Fail();
@@ -259,6 +167,7 @@ absl::StatusOr<MutationView> MutationView::Parse(std::string_view bytes) {
     row.clustering = clustering;
     view.min_timestamp_ = std::min(view.min_timestamp_, row.min_timestamp);
     if (i == 0) view.first_row_ = row;
+    if (in.ok()) visit(row);
   }
   if (in.remaining() != 0) in.Fail();
   if (!in.ok()) return in.status("mutation");

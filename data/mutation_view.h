@@ -13,6 +13,7 @@
 #include <string_view>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 #include "base/coding.h"
 #include "data/partition.h"
@@ -28,11 +29,14 @@ struct RowView {
   Timestamp max_timestamp = std::numeric_limits<Timestamp>::min();
   // It has a tombstone over the row or a column, which may shadow something else in it.
   bool has_deletions = false;
+  // False: they shadow nothing in it, so it is canonical.
+  bool may_shadow_itself = false;
   // No tombstone is in it and nothing expires: the time says nothing about it.
   bool timeless = true;
   // This is the smallest local time of its tombstones and of what expires.
   int64_t min_local_seconds = kNoExpiry;
-  size_t cells = 0;  // tombstones among them
+  int64_t min_expiry = kNoExpiry;  // the same, only of what has a TTL
+  size_t cells = 0;                // tombstones among them
   // Nothing in it.
   bool empty = false;
 };
@@ -44,13 +48,18 @@ RowView TakeRowBodyView(base::Reader* in);
 std::optional<std::string_view> PlainValueOf(const RowView& row, ColumnId column);
 
 // Both are versions of one row, and the merge law gives `newer` as it is: whatever `older` has,
-// `newer` has with a greater timestamp. False where that takes more than a look at both.
+// `newer` has or deletes with a greater timestamp. False where that takes more than a look at both.
 bool Supersedes(const RowView& newer, const RowView& older);
+// The same without a walk of the older one beforehand. REQUIRES: its body is well formed.
+bool Supersedes(const RowView& newer, std::string_view older);
 
 class MutationView {
  public:
   // `bytes` must outlive the view. kDataLoss "malformed mutation".
   static absl::StatusOr<MutationView> Parse(std::string_view bytes);
+  // The same, and `visit` sees each row but the static one, in the walk that checks it.
+  static absl::StatusOr<MutationView> Parse(std::string_view bytes,
+                                            absl::FunctionRef<void(const RowView&)> visit);
 
   const TableId& table() const { return table_; }
   std::string_view key() const { return key_; }

@@ -1,11 +1,13 @@
 // The merge law; the orders and the reasons for them are in partition.h.
 #include <algorithm>
 #include <compare>
+#include <functional>
 #include <tuple>
 
 #include "base/check.h"
 #include "data/partition.h"
 #include "data/range_tombstones.h"
+#include "data/row_parts.h"
 
 namespace tholos::data {
 namespace {
@@ -13,12 +15,13 @@ namespace {
 // What wins among versions of one timestamp.
 enum class Kind { kLasting, kExpiring, kDeletion };
 
-Kind KindOf(const Cell& cell) {
+Kind KindOf(const auto& cell) {
   if (cell.expiring()) return Kind::kExpiring;
   return cell.tombstone ? Kind::kDeletion : Kind::kLasting;
 }
 
-std::strong_ordering CompareCells(const Cell& a, const Cell& b) {
+template <typename AnyCell>
+std::strong_ordering CompareCells(const AnyCell& a, const AnyCell& b) {
   if (const auto order = a.timestamp <=> b.timestamp; order != 0) return order;
   if (const auto order = KindOf(a) <=> KindOf(b); order != 0) return order;
   if (const auto order = a.local_seconds <=> b.local_seconds; order != 0) return order;
@@ -93,7 +96,7 @@ void Join(Row* into, Row from) {
 // Complex deletions in the order of columns.
 class ComplexLookup {
  public:
-  explicit ComplexLookup(const std::vector<ComplexDeletion>& deletions) : deletions_(deletions) {}
+  explicit ComplexLookup(std::span<const ComplexDeletion> deletions) : deletions_(deletions) {}
   // Columns ascend from call to call.
   bool Covers(ColumnId column, Timestamp timestamp) {
     while (next_ < deletions_.size() && deletions_[next_].column < column) ++next_;
@@ -102,9 +105,77 @@ class ComplexLookup {
   }
 
  private:
-  const std::vector<ComplexDeletion>& deletions_;
+  const std::span<const ComplexDeletion> deletions_;
   size_t next_ = 0;
 };
+
+// It asks in order, once each.
+void EraseIf(auto* parts, auto erases) {
+  parts->erase(std::remove_if(parts->begin(), parts->end(), erases), parts->end());
+}
+
+void DropCovered(auto* row, const Deletion& covering) {
+  if (covering.Covers(row->deletion.timestamp)) row->deletion = Deletion();
+  const Deletion& strongest = row->deletion.live() ? covering : row->deletion;
+  if (!strongest.live()) {
+    if (strongest.Covers(row->liveness.timestamp)) row->liveness = Liveness();
+    EraseIf(&row->complex_deletions, [&strongest](const ComplexDeletion& each) {
+      return strongest.Covers(each.deletion.timestamp);
+    });
+    EraseIf(&row->cells,
+            [&strongest](const auto& cell) { return strongest.Covers(cell.timestamp); });
+  }
+  if (row->complex_deletions.empty()) return;
+  ComplexLookup complex(row->complex_deletions);
+  EraseIf(&row->cells,
+          [&complex](const auto& cell) { return complex.Covers(cell.column, cell.timestamp); });
+}
+
+std::strong_ordering ComparePositions(const CellView& a, const CellView& b) {
+  return a.column != b.column ? a.column <=> b.column : a.path <=> b.path;
+}
+std::strong_ordering ComparePositions(const ComplexDeletion& a, const ComplexDeletion& b) {
+  return a.column <=> b.column;
+}
+const CellView& Winner(const CellView& a, const CellView& b) {
+  return CompareCells(a, b) < 0 ? b : a;
+}
+ComplexDeletion Winner(const ComplexDeletion& a, const ComplexDeletion& b) {
+  return {a.column, Reconcile(a.deletion, b.deletion)};
+}
+
+// Merges from the back, so it needs no second list.
+void MergeParts(auto* into, const auto& from) {
+  const size_t size = into->size();
+  into->insert(into->end(), from.begin(), from.end());
+  auto* const begin = into->data();
+  auto* a = begin + size;
+  auto* to = a + from.size();
+  for (const auto* b = from.data() + from.size(); b != from.data();) {
+    const auto order = a == begin ? std::strong_ordering::less : ComparePositions(a[-1], b[-1]);
+    if (order == 0) {
+      *--to = Winner(*--a, *--b);
+    } else {
+      *--to = order > 0 ? *--a : *--b;
+    }
+  }
+  into->erase(a, to);
+}
+
+void SortAndReconcile(auto* parts) {
+  const auto less = [](const auto& a, const auto& b) { return ComparePositions(a, b) < 0; };
+  if (std::adjacent_find(parts->begin(), parts->end(), std::not_fn(less)) == parts->end()) return;
+  std::sort(parts->begin(), parts->end(), less);
+  auto kept = parts->begin();
+  for (auto next = kept + 1; next != parts->end(); ++next) {
+    if (less(*kept, *next)) {
+      *++kept = *next;
+    } else {
+      *kept = Winner(*kept, *next);
+    }
+  }
+  parts->erase(kept + 1, parts->end());
+}
 
 }  // namespace
 
@@ -145,24 +216,21 @@ void MergeInto(Partition* into, Partition from) {
   ApplyDeletions(into);
 }
 
-void ApplyDeletion(Row* row, Deletion covering) {
-  if (covering.Covers(row->deletion.timestamp)) row->deletion = Deletion();
-  const Deletion& strongest = row->deletion.live() ? covering : row->deletion;
-  if (!strongest.live()) {
-    if (strongest.Covers(row->liveness.timestamp)) row->liveness = Liveness();
-    std::erase_if(row->complex_deletions, [&strongest](const ComplexDeletion& each) {
-      return strongest.Covers(each.deletion.timestamp);
-    });
-    std::erase_if(row->cells,
-                  [&strongest](const Cell& cell) { return strongest.Covers(cell.timestamp); });
-  }
-  if (row->complex_deletions.empty()) return;
-  // std::erase_if asks in order, once each.
-  ComplexLookup complex(row->complex_deletions);
-  std::erase_if(row->cells, [&complex](const Cell& cell) {
-    return complex.Covers(cell.column, cell.timestamp);
-  });
+void MergeInto(RowParts* into, const RowParts& from) {
+  into->liveness = Reconcile(into->liveness, from.liveness);
+  into->deletion = Reconcile(into->deletion, from.deletion);
+  MergeParts(&into->complex_deletions, from.complex_deletions);
+  MergeParts(&into->cells, from.cells);
+  DropCovered(into, Deletion());
 }
+
+void SortParts(RowParts* row) {
+  SortAndReconcile(&row->complex_deletions);
+  SortAndReconcile(&row->cells);
+}
+
+void ApplyDeletion(Row* row, Deletion covering) { DropCovered(row, covering); }
+void ApplyDeletion(RowParts* row, Deletion covering) { DropCovered(row, covering); }
 
 void ApplyDeletions(Partition* partition) {
   const Deletion& deletion = partition->deletion;

@@ -25,7 +25,7 @@ void CountHead(const Partition& head, uint32_t live_rows, const ReadCommand& com
                EncodedResult* result);
 inline void CountRow(size_t clustering_bytes, const RowFacts& row, EncodedResult* result) {
   result->counted_bytes += clustering_bytes + row.counted_bytes;
-  result->dead_cells += row.dead_cells;
+  result->dead_rows += row.live ? 0 : 1;
   result->tombstones += row.dead_cells + row.deletions;
   result->newest = std::max(result->newest, row.newest);
 }

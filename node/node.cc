@@ -618,7 +618,6 @@ base::Task<absl::Status> NodeImpl::Drain() {
 base::Task<void> NodeImpl::Stop() {
   co_await Leave();
   if (engine_ != nullptr) co_await engine_->Stop();
-  if (views_ != nullptr) co_await views_->StopPurges();
 }
 
 // Everything above storage stops, once. A second call waits for the first one.

@@ -68,9 +68,7 @@ void Include(const Arrival& other, Arrival* into) {
 bool IsBefore(data::Timestamp timestamp, int64_t seconds) { return SecondsOf(timestamp) < seconds; }
 
 int64_t OldestSecondsOf(std::string_view mutation) {
-  const auto view = data::MutationView::Parse(mutation);
-  if (!view.ok()) return kLatest;  // The engine refuses it.
-  int64_t oldest = SecondsOf(view->min_timestamp());
+  int64_t oldest = kLatest;
   const auto note = [&oldest](data::Timestamp newest, int64_t local_seconds) {
     oldest = std::min({oldest, SecondsOf(newest),
                        LeadsLocalTime(newest, local_seconds) ? kEarliest : local_seconds});
@@ -78,14 +76,15 @@ int64_t OldestSecondsOf(std::string_view mutation) {
   const auto note_row = [&note](const data::RowView& row) {
     if (!row.empty) note(row.max_timestamp, row.min_local_seconds);
   };
+  const auto view = data::MutationView::Parse(mutation, note_row);
+  if (!view.ok()) return kLatest;  // The engine refuses it.
   if (!view->deletion().live()) note(view->deletion().timestamp, view->deletion().local_seconds);
   if (view->has_range_tombstones()) {
     for (const data::RangeTombstone& range : view->range_tombstones())
       note(range.deletion.timestamp, range.deletion.local_seconds);
   }
   if (const auto& row = view->static_row(); row.has_value()) note_row(*row);
-  view->ForEachRow(note_row);
-  return oldest;
+  return std::min(oldest, SecondsOf(view->min_timestamp()));
 }
 
 bool RenewDeletions(int64_t before_seconds, int64_t now_seconds, data::Partition* update,

@@ -234,27 +234,8 @@ class Compaction {
 
 }  // namespace
 
-OverlappingSource OverlapOf(const TableMetadata& table) {
-  return {.min_timestamp = table.statistics.min_timestamp,
-          .whole_range = false,
-          .first_key = table.statistics.first_key,
-          .last_key = table.statistics.last_key};
-}
-
 TokenInterval ContentsOf(const TableMetadata& table) {
   return {table.statistics.first_key.token, table.statistics.last_key.token};
-}
-
-PurgeableBefore PurgeableBeforeFor(std::vector<OverlappingSource> others) {
-  return [others = std::move(others)](const data::DecoratedKey& key) {
-    data::Timestamp before = std::numeric_limits<data::Timestamp>::max();
-    for (const OverlappingSource& other : others) {
-      if (other.whole_range || (other.first_key <= key && key <= other.last_key)) {
-        before = std::min(before, other.min_timestamp);
-      }
-    }
-    return before;
-  };
 }
 
 Task<absl::StatusOr<CompactionResult>> Compact(base::FileSystem& fs, CompactionOptions options) {

@@ -32,22 +32,12 @@ namespace tholos::sstable {
 // -----------------------------------------------------------------------------------------
 
 // The smallest timestamp of data outside a compaction that a tombstone of the partition could still
-// shadow: only tombstones older than it may go.
+// shadow: only tombstones older than it may go. It is asked in the order of keys, and only about partitions with something past its
+// grace period.
 using PurgeableBefore = std::function<data::Timestamp(const data::DecoratedKey&)>;
 
-// One source of data that takes no part: an SSTable's key range and minimum timestamp; for a
-// memtable the whole key range (leave `whole_range`).
-struct OverlappingSource {
-  data::Timestamp min_timestamp = data::kNoTimestamp;
-  bool whole_range = true;
-  data::DecoratedKey first_key;
-  data::DecoratedKey last_key;
-};
-OverlappingSource OverlapOf(const TableMetadata& table);
 // From its first partition to its last.
 TokenInterval ContentsOf(const TableMetadata& table);
-// A function over a snapshot of them, usable on any thread.
-PurgeableBefore PurgeableBeforeFor(std::vector<OverlappingSource> others);
 
 // ---- The task
 // ----------------------------------------------------------------------------------------

@@ -242,26 +242,15 @@ TEST(Compaction, OnlyTombstonesOlderThanAllOtherDataGo) {
                           .deletion = {.timestamp = 50, .local_seconds = 5}};
   struct Case {
     std::string name;
-    std::vector<OverlappingSource> others;
+    data::Timestamp oldest_elsewhere;
     int64_t gc_before_seconds;
     bool purged;
   };
-  OverlappingSource older{.min_timestamp = 49};
-  OverlappingSource equal{.min_timestamp = 50};
-  OverlappingSource newer{.min_timestamp = 51};
-  OverlappingSource elsewhere{.min_timestamp = 1, .whole_range = false};
-  elsewhere.first_key = elsewhere.last_key = {deleted.key.token + 1, "x"};
-  OverlappingSource here = elsewhere;
-  here.first_key = here.last_key = deleted.key;
+  constexpr data::Timestamp kNothing = std::numeric_limits<data::Timestamp>::max();
   const Case cases[] = {
-      {"nothing else", {}, 6, true},
-      {"still in gc grace", {}, 5, false},
-      {"older data", {older}, 6, false},
-      {"data of that time", {equal}, 6, false},
-      {"newer data", {newer}, 6, true},
-      {"older and newer data", {newer, older}, 6, false},
-      {"other partitions", {elsewhere}, 6, true},
-      {"this partition", {elsewhere, here}, 6, false},
+      {"nothing else", kNothing, 6, true}, {"still in gc grace", kNothing, 5, false},
+      {"older data", 49, 6, false},        {"data of that time", 50, 6, false},
+      {"newer data", 51, 6, true},
   };
   for (const Case& c : cases) {
     SCOPED_TRACE(c.name);
@@ -269,7 +258,7 @@ TEST(Compaction, OnlyTombstonesOlderThanAllOtherDataGo) {
     ASSERT_TRUE(world.Run(WriteTable(world.files(), TestWriterOptions(1), {deleted})).ok());
     CompactionOptions options = OptionsFor({1});
     options.gc_before_seconds = c.gc_before_seconds;
-    options.purgeable_before = PurgeableBeforeFor(c.others);
+    options.purgeable_before = [&c](const data::DecoratedKey&) { return c.oldest_elsewhere; };
     const auto result = world.Run(Compact(world.files(), options));
     ASSERT_TRUE(result.ok()) << result.status();
     EXPECT_EQ(result->outputs.size(), c.purged ? 0u : 1u);
@@ -277,18 +266,6 @@ TEST(Compaction, OnlyTombstonesOlderThanAllOtherDataGo) {
         c.purged ? std::vector<uint64_t>{1} : std::vector<uint64_t>{1, 100};
     EXPECT_EQ(world.Run(VisibleTables(world.files())), left);
   }
-}
-
-TEST(Compaction, OverlapOfATableIsItsKeyRange) {
-  base::RandomStream random(1);
-  TestWorld world;
-  const std::vector<Partition> partitions = RandomTable(random);
-  const auto table = world.Run(WriteTable(world.files(), TestWriterOptions(1), partitions));
-  const OverlappingSource overlap = OverlapOf(*table);
-  EXPECT_FALSE(overlap.whole_range);
-  EXPECT_EQ(overlap.first_key, partitions.front().key);
-  EXPECT_EQ(overlap.last_key, partitions.back().key);
-  EXPECT_EQ(overlap.min_timestamp, table->statistics.min_timestamp);
 }
 
 TEST(Compaction, AnErrorRemovesAllOutputs) {
@@ -334,6 +311,7 @@ TEST(Compaction, StopsWhenItIsTold) {
   std::atomic<bool> stop = false;
   CompactionOptions options = OptionsFor({1});
   options.stop = &stop;
+  options.gc_before_seconds = std::numeric_limits<int64_t>::max();
   options.purgeable_before = [&stop](const data::DecoratedKey&) {
     stop = true;
     return data::kNoTimestamp;
@@ -384,7 +362,9 @@ TEST(Compaction, ACrashAnywhereLeavesTheInputsAndWholeOutputs) {
 TEST(Compaction, WhenAllIsPurgedNothingIsWritten) {
   TestWorld world;
   CompactionOptions options = OptionsFor({9});
-  options.purgeable_before = PurgeableBeforeFor({});
+  options.purgeable_before = [](const data::DecoratedKey&) {
+    return std::numeric_limits<data::Timestamp>::max();
+  };
   const Partition deleted{.key = data::DecoratedKey::Of("k"),
                           .deletion = {.timestamp = 50, .local_seconds = 5}};
   ASSERT_TRUE(world.Run(WriteTable(world.files(), TestWriterOptions(9), {deleted})).ok());

@@ -4,9 +4,9 @@
 
 namespace tholos::sstable {
 
-void DropTimes::Add(int64_t local_seconds) {
-  ++total_;
-  ++counts_[local_seconds >> width_log2_];
+void DropTimes::Add(int64_t local_seconds, uint64_t count) {
+  total_ += count;
+  counts_[local_seconds >> width_log2_] += count;
   while (counts_.size() > kBucketsMax) Widen();
 }
 

@@ -19,7 +19,7 @@ class DropTimes {
  public:
   static constexpr size_t kBucketsMax = 64;
 
-  void Add(int64_t local_seconds);
+  void Add(int64_t local_seconds, uint64_t count = 1);
   uint64_t total() const { return total_; }
   // At least this many of the times that were added have local_seconds < `seconds`: a bucket counts
   // if all of it is below.

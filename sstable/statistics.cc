@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/coding.h"
+#include "data/row_parts.h"
 
 namespace tholos::sstable {
 namespace {
@@ -24,6 +25,29 @@ data::DecoratedKey TakeKey(base::Reader* in) {
 }
 
 }  // namespace
+
+template <typename AnyRow>
+void TableStatistics::AddContents(const AnyRow& row) {
+  AddDeletion(row.deletion);
+  if (!row.liveness.empty()) {
+    AddThing(row.liveness.timestamp, row.liveness.expires_at);
+  }
+  for (const data::ComplexDeletion& each : row.complex_deletions) AddDeletion(each.deletion);
+  cells += row.cells.size();
+  const auto times_of = [](const auto& cell) {
+    return std::pair(cell.timestamp,
+                     cell.tombstone || cell.expiring() ? cell.local_seconds : data::kNoExpiry);
+  };
+  // Cells that were written together are counted together.
+  uint64_t alike = 0;
+  for (auto cell = row.cells.begin(); cell != row.cells.end(); ++cell) {
+    if (cell->tombstone) ++tombstones;
+    ++alike;
+    const auto times = times_of(*cell);
+    if (cell + 1 == row.cells.end() || times_of(cell[1]) != times)
+      AddThing(times.first, times.second, std::exchange(alike, 0));
+  }
+}
 
 void TableStatistics::Add(const data::PartitionHeader& partition) {
   EndPartition();
@@ -52,6 +76,11 @@ void TableStatistics::Add(const data::Row& row) {
 
 void TableStatistics::Add(const data::RowView& row) {
   ++rows;
+  if (!row.timeless) {
+    data::RowParts parts;
+    data::ViewRowBody(row.body, &parts);
+    return AddContents(parts);
+  }
   cells += row.cells;
   min_timestamp = std::min(min_timestamp, row.min_timestamp);
   max_timestamp = std::max(max_timestamp, row.max_timestamp);
@@ -63,32 +92,18 @@ void TableStatistics::AddRange(const data::Deletion& deletion) {
   AddDeletion(deletion);
 }
 
-void TableStatistics::AddContents(const data::Row& row) {
-  AddDeletion(row.deletion);
-  if (!row.liveness.empty()) {
-    AddThing(row.liveness.timestamp, row.liveness.expires_at);
-  }
-  for (const data::ComplexDeletion& each : row.complex_deletions) AddDeletion(each.deletion);
-  for (const data::Cell& cell : row.cells) {
-    ++cells;
-    if (cell.tombstone) ++tombstones;
-    AddThing(cell.timestamp,
-             cell.tombstone || cell.expiring() ? cell.local_seconds : data::kNoExpiry);
-  }
-}
-
 void TableStatistics::AddDeletion(const data::Deletion& deletion) {
   if (deletion.live()) return;
   ++tombstones;
   AddThing(deletion.timestamp, deletion.local_seconds);
 }
 
-void TableStatistics::AddThing(data::Timestamp timestamp, int64_t local_seconds) {
+void TableStatistics::AddThing(data::Timestamp timestamp, int64_t local_seconds, uint64_t count) {
   min_timestamp = std::min(min_timestamp, timestamp);
   max_timestamp = std::max(max_timestamp, timestamp);
   min_local_deletion_seconds = std::min(min_local_deletion_seconds, local_seconds);
   max_local_deletion_seconds = std::max(max_local_deletion_seconds, local_seconds);
-  if (local_seconds != data::kNoExpiry) drop_times.Add(local_seconds);
+  if (local_seconds != data::kNoExpiry) drop_times.Add(local_seconds, count);
 }
 
 std::string EncodeStatistics(const TableStatistics& statistics) {

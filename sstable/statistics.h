@@ -57,7 +57,7 @@ struct TableStatistics {
 
   void Add(const data::PartitionHeader& partition);
   void Add(const data::Row& row);
-  // The same of a row where it stands encoded, if it is timeless.
+  // The same of a row where it stands encoded.
   void Add(const data::RowView& row);
   // A partition that has only rows; first_key and last_key are the caller's to set.
   void AddBarePartition() {
@@ -85,9 +85,10 @@ struct TableStatistics {
 
  private:
   void EndPartition();
-  void AddContents(const data::Row& row);
+  template <typename AnyRow>
+  void AddContents(const AnyRow& row);
   void AddDeletion(const data::Deletion& deletion);
-  void AddThing(data::Timestamp timestamp, int64_t local_seconds);
+  void AddThing(data::Timestamp timestamp, int64_t local_seconds, uint64_t count = 1);
 };
 
 std::string EncodeStatistics(const TableStatistics& statistics);

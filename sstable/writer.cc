@@ -119,14 +119,7 @@ void SSTableWriter::AddEncodedRow(std::string_view clustering, const data::RowVi
   if (row.empty) return;
   if (pending_change_.has_value() && pending_change_->at != clustering) WritePendingChange();
   WriteRowEntry(clustering, row.body);
-  NoteRow(row);  // behind its partition's header
-}
-
-void SSTableWriter::NoteRow(const data::RowView& row) {
-  if (row.timeless) return statistics_.Add(row);
-  base::Reader in(row.body);
-  THOLOS_CHECK(data::DecodeRowBody(&in, &decoded_).ok());
-  statistics_.Add(decoded_);
+  statistics_.Add(row);  // behind its partition's header
 }
 
 Task<absl::Status> SSTableWriter::AddChange(const data::DeletionChange& change) {

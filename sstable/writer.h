@@ -122,7 +122,6 @@ class SSTableWriter {
   void NotePartitionEnd();
   void NoteFirstEntry(std::string_view clustering);
   void WriteRowEntry(std::string_view clustering, std::string_view body);
-  void NoteRow(const data::RowView& row);
   absl::Status NoteEntries(std::string_view payload, std::string* first_key);
   absl::Status NoteEntry(std::string_view value);
   absl::Status NoteRowEntry(std::string_view value);
@@ -184,7 +183,6 @@ class SSTableWriter {
   std::string entry_key_;
   std::string entry_value_;
   std::string row_body_;
-  data::Row decoded_;
 };
 
 }  // namespace tholos::sstable

@@ -77,7 +77,7 @@ absl::Status SSTableWriter::NoteRowEntry(std::string_view value) {
   base::Reader in(value);
   const data::RowView row = data::TakeRowBodyView(&in);
   if (!in.AtEnd()) return absl::DataLossError("malformed row");
-  NoteRow(row);
+  statistics_.Add(row);
   return absl::OkStatus();
 }
 

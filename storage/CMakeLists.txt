@@ -14,6 +14,7 @@ tholos_module(storage
     commitlog/segment_pool.cc
     commitlog/shipping.cc
     compaction_throttle.cc
+    dead_reads.cc
     directories.cc
     disk/budgeted_files.cc
     disk/disk_budget.cc
@@ -52,7 +53,9 @@ tholos_module(storage
     memtable/memtable_lookup.cc
     memtable/memtable_source.cc
     memtable/range_deletions.cc
+    memtable/row_store.cc
     partition_turns.cc
+    purge_watch.cc
     read/cursor_memory.cc
     read/merged_partitions.cc
     read/merged_rows.cc
@@ -75,6 +78,7 @@ tholos_module(storage
     table_lookup.cc
     table_merge.cc
     table_open.cc
+    table_purge.cc
     table_ranges.cc
     table_stats.cc
     table_transfer.cc
@@ -88,7 +92,7 @@ tholos_module(storage
     shards/split_picker.cc
     shards/splitter.cc
     shards/table_view.cc
-  SEEDED read/merged_partitions.cc changes/change_log.cc commitlog/commit_log.cc index/table_indexes.cc table_merge.cc table_compaction.cc shards/splitter.cc
+  SEEDED read/merged_partitions.cc changes/change_log.cc commitlog/commit_log.cc index/table_indexes.cc table_merge.cc purge_watch.cc shards/splitter.cc
   DEPS base data sstable
   TEST_DEPS base_sim
   TESTS
@@ -128,6 +132,8 @@ tholos_module(storage
     memtable/lookahead_test.cc
     memtable/memtable_test.cc
     memtable/prefix_tree_test.cc
+    memtable/row_store_test.cc
+    purge_watch_test.cc
     read/rows_read_test.cc
     replay_order_test.cc
     shards/stripes_test.cc

@@ -40,6 +40,7 @@ bool ShardEngine::PeekRow(data::RowKey key, data::RowState* state) {
   table.read_times().End(began, deps_.clock);
   metrics_.reads.Add();
   *state = **std::move(ready);
+  if (table.NoteDeadParts(key.partition, *state)) budget_->WakeAll();
   return true;
 }
 

@@ -9,8 +9,7 @@ namespace {
 
 using base::Task;
 
-// Partitions of only rows, which most are, as the memtable has them encoded; others as a source
-// gives them.
+// Rows go as the memtable has them encoded. Only partitions with range tombstones go through a source.
 class MemtableFlush {
  public:
   MemtableFlush(std::shared_ptr<const Memtable> memtable, sstable::SSTableWriter& writer)
@@ -26,10 +25,14 @@ class MemtableFlush {
       if (const Memtable::Row* row = partition.only_row(); row != nullptr) {
         Start(token, partition);
         Add(*row);
-      } else if (contents != nullptr && !IsBare(*contents)) {
+      } else if (contents != nullptr && !contents->ranges.empty()) {
         THOLOS_CO_RETURN_IF_ERROR(co_await CopyDecoded({token, std::string(partition.key())}));
       } else if (contents != nullptr) {
-        Start(token, partition);
+        if (IsBare(*contents)) {
+          Start(token, partition);
+        } else {
+          THOLOS_CO_RETURN_IF_ERROR(co_await writer_.AddPartition(HeaderOf(token, partition)));
+        }
         const Memtable::Rows& rows = contents->rows;
         for (auto at = rows.First(); !at.at_end(); at = rows.Next(at)) {
           PrefetchRow(rows.Ahead(at, kRowAhead));
@@ -59,7 +62,7 @@ class MemtableFlush {
     }
     if (auto* partition = partitions.Ahead(place, kBodyAhead);
         partition != nullptr && partition->only_row() != nullptr) {
-      const std::string_view body = partition->only_row()->body().substr(0, kBodyBytesAhead);
+      const std::string_view body = partition->only_row()->plain_body().substr(0, kBodyBytesAhead);
       if (body.size() > 128) storage::Prefetch(body.data() + 128, body.size() - 128);
     }
   }
@@ -70,7 +73,17 @@ class MemtableFlush {
   }
 
   static bool IsBare(const Memtable::Contents& contents) {
-    return contents.deletion.live() && contents.static_row == nullptr && contents.ranges.empty();
+    return contents.deletion.live() && contents.static_row == nullptr;
+  }
+
+  const data::PartitionHeader& HeaderOf(data::Token token, const Memtable::Partition& partition) {
+    const Memtable::Contents& contents = *partition.contents();
+    header_.key.token = token;
+    header_.key.key = partition.key();
+    header_.deletion = contents.deletion;
+    header_.static_row.reset();
+    if (contents.static_row != nullptr) contents.static_row->Decode(&header_.static_row.emplace());
+    return header_;
   }
 
   void Start(data::Token token, const Memtable::Partition& partition) {
@@ -80,7 +93,7 @@ class MemtableFlush {
   }
 
   void Add(const Memtable::Row& row) {
-    base::Reader in(row.body());
+    base::Reader in(row.Body(&merged_));
     writer_.AddEncodedRow(row.key(), data::TakeRowBodyView(&in));
   }
 
@@ -103,6 +116,8 @@ class MemtableFlush {
   const std::shared_ptr<const Memtable> memtable_;
   sstable::SSTableWriter& writer_;
   std::string prefix_;
+  std::string merged_;
+  data::PartitionHeader header_;
 };
 
 }  // namespace

@@ -1,9 +1,9 @@
 // Keeps a purge from changing what is read.
 //
 // A compaction may drop a tombstone when nothing outside of it is old enough to be shadowed by that
-// tombstone. It looks when it begins; what is written while it runs, with an old timestamp, it does
-// not see. So before its result is installed the owner asks again, and what is still on its way
-// through the commit log counts as written:
+// tombstone. What is written with an old timestamp after it has looked, it does not see. So before
+// its result is installed the owner asks again (purge_watch.h), and waits for old writes that are
+// still on their way through the commit log:
 //
 //   compaction  |-- purges a tombstone of 50 --|- MayInstall? - manifest - swap -|
 //   write of 40      ^ seen by MayInstall: the result is thrown away, nothing is purged

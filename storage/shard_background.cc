@@ -29,7 +29,7 @@ std::vector<ShardEngine::TablePtr> ShardEngine::AllTables() const {
 }
 
 // The largest if memory is short and no other shard has a larger one; the one that holds the log
-// back if that is too long or was long at the start; nothing otherwise.
+// back if that is too long or was long at the start; one whose tombstones slow reads; nothing otherwise.
 ShardEngine::TablePtr ShardEngine::PickForFlush() const {
   TablePtr pick;
   if (budget_->ShardToFlush() == shard_) {
@@ -39,6 +39,7 @@ ShardEngine::TablePtr ShardEngine::PickForFlush() const {
     return pick;
   }
   for (const auto& [id, table] : tables_) {
+    if (table->flushes_for_purge()) return table;
     const auto first = table->first_unflushed();
     if (!first.has_value()) continue;
     const bool holds_log_back = log_is_long() && first->segment <= log_->oldest_segment();
@@ -52,6 +53,8 @@ base::Task<void> ShardEngine::FlushLoop() {
   while (!stopping_) {
     FlushIfDiskIsFull();
     FollowFilters();
+    for (const auto& [id, each] : tables_)
+      if (each->FollowPurgeDemand()) NoteChanged(*each);
     const TablePtr table = PickForFlush();
     if (table == nullptr) {
       flush_wanted_.Reset();

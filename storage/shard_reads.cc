@@ -67,6 +67,7 @@ absl::StatusOr<Result> ShardEngine::EndRowRead(const TableRead& read,
                                                absl::StatusOr<data::RowState>&& state) {
   read.table->read_times().End(read.began, deps_.clock);
   if (!state.ok()) return NoteFailedRead(*read.table, state.status());
+  if (read.table->NoteDeadParts(*command.key, *state)) budget_->WakeAll();
   if constexpr (std::is_same_v<Result, data::ReadResult>) {
     return data::ReadOf(*std::move(state), command);
   } else {
@@ -153,7 +154,7 @@ base::Task<ShardEngine::ReadAnswer> ShardEngine::ReadRangeOf(TableRead read,
 ShardEngine::ReadAnswer ShardEngine::EndRead(const TableRead& read, ReadAnswer&& result) {
   read.table->read_times().End(read.began, deps_.clock);
   if (!result.ok()) return NoteFailedRead(*read.table, result.status());
-  read.table->CountDeadEntries(result->dead_cells);
+  if (read.table->NoteDeadParts(*result)) budget_->WakeAll();
   return std::move(result);
 }
 

@@ -43,6 +43,10 @@ StorageMetrics::StorageMetrics(base::Metrics& m, uint32_t shard)
                                  "Compactions done again because something old was written "
                                  "meanwhile that a purged tombstone shadowed",
                                  LabelsOf(shard))),
+      prompted_compactions(m.AddCounter(
+          "tholos_prompted_compactions_total",
+          "Compactions begun because reads passed many tombstones that could be purged",
+          LabelsOf(shard))),
       cache_hits(m.AddCounter("tholos_block_cache_hits_total", "Blocks found in the cache",
                               LabelsOf(shard))),
       cache_misses(m.AddCounter("tholos_block_cache_misses_total",

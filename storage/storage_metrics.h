@@ -25,6 +25,7 @@ struct StorageMetrics {
   base::Counter& failed_compactions;
   base::Counter& expired_sstables;
   base::Counter& unsafe_purges;
+  base::Counter& prompted_compactions;
   base::Counter& cache_hits;
   base::Counter& cache_misses;
   base::Gauge& cache_bytes;

@@ -7,7 +7,6 @@
 #include "base/check.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
-#include "data/schema/views.h"
 #include "sstable/compaction/garbage.h"
 #include "storage/disk/disk_budget.h"
 #include "storage/shards/index_links.h"
@@ -83,6 +82,7 @@ int64_t Table::Apply(const data::MutationView& update, LogPosition position,
                      const Lookahead* ahead) {
   const uint64_t before = active_bytes();
   active_->Apply(update, position, ahead == nullptr ? nullptr : &ahead->hint());
+  for (PurgeWatch& watch : purge_watches_) watch.NoteWrite(update.token(), update.min_timestamp());
   if (cached_rows_ != nullptr) cached_rows_->Applied(update);
   if (indexes_ != nullptr) indexes_->Apply(update);
   return static_cast<int64_t>(active_bytes()) - static_cast<int64_t>(before);
@@ -99,10 +99,6 @@ uint64_t Table::memtable_bytes() const {
   return bytes;
 }
 
-void Table::CountDeadEntries(uint64_t dead_cells) {
-  if (dead_cells > 0 && data::IsEntriesName(schema_->name)) dead_entries_read_ += dead_cells;
-}
-
 TableStats Table::Stats() const {
   TableStats stats{
       .memtable_bytes = memtable_bytes(),
@@ -117,8 +113,7 @@ TableStats Table::Stats() const {
       .reads = read_times_,
       .writes = write_times_,
       .sstables_per_read = sstables_per_read_,
-      .dropped_bytes = dropped_bytes(),
-      .dead_entries_read = dead_entries_read_};
+      .dropped_bytes = dropped_bytes()};
   const int64_t gc_before = parts_.empty() ? 0 : GcBeforeSeconds();
   for (const Part& part : parts_) {
     const sstable::TableMetadata& metadata = part.table->metadata();

@@ -51,10 +51,12 @@
 #include "sstable/reader.h"
 #include "storage/cache/row_cache.h"
 #include "storage/compaction_throttle.h"
+#include "storage/dead_reads.h"
 #include "storage/index/table_indexes.h"
 #include "storage/memtable/lookahead.h"
 #include "storage/memtable/memtable.h"
 #include "storage/purge_guard.h"
+#include "storage/purge_watch.h"
 #include "storage/reconciled.h"
 #include "storage/shards/ownership.h"
 #include "storage/shards/read_caches.h"
@@ -186,6 +188,18 @@ class Table : public std::enable_shared_from_this<Table> {
   // Rewrites the SSTables that have dropped ranges.
   base::Task<absl::Status> Cleanup();
 
+  // Purges that reads prompt (table_purge.cc). These two take what a read has found. True: some shards have to call
+  // FollowPurgeDemand.
+  bool NoteDeadParts(const data::EncodedResult& result);
+  bool NoteDeadParts(const data::DecoratedKey& key, const data::RowState& state) {
+    const auto cells_of = [](const auto& row) { return row.has_value() ? row->cells.size() : 0; };
+    return cells_of(state.row) + cells_of(state.static_row) >= 2 * DeadReads::kPartsMin &&
+           NoteDeadPartsOfRow(key, state);
+  }
+  // True: a compaction is due, and before it perhaps a flush.
+  bool FollowPurgeDemand();
+  bool flushes_for_purge() const { return flushes_for_purge_; }
+
   // Truncation, over all shards at once: BeginTruncate freezes the memtable (what is written from
   // then on stays), flushes it if `flush`, and gives what is to be removed; until EndTruncate there
   // is no flush and no compaction. Reads see the old data until EndTruncate(true).
@@ -240,7 +254,6 @@ class Table : public std::enable_shared_from_this<Table> {
   // Marked (base/disk_error.h) if the disk did not give a file; then it names that one.
   const absl::Status& damage() const { return damage_; }
   TableStats Stats() const;
-  void CountDeadEntries(uint64_t dead_cells);
   void CountFilesRead(size_t files) { sstables_per_read_.Add(files); }
   base::Task<absl::Status> AddLargePartitions(base::Deadline deadline,
                                               Upkeep::PartitionSizes* sizes) const;
@@ -349,7 +362,12 @@ class Table : public std::enable_shared_from_this<Table> {
   // table_flush.cc
   void Freeze(LogPosition end);
   base::Task<absl::Status> FlushOldest();
-  void NoteForPurges(data::Timestamp min_timestamp);
+
+  // table_purge.cc
+  bool NoteDeadPartsOfRow(const data::DecoratedKey& key, const data::RowState& state);
+  std::vector<const Part*> FilesToPurge(const PurgeDemand& where, bool and_memtables) const;
+  void MarkPaidPurge(std::vector<sstable::CompactionCandidate>* candidates) const;
+  void NotePurge(const sstable::CompactionResult& result);
 
   // table_compaction.cc
   sstable::PickerState PickerStateNow() const;
@@ -380,7 +398,6 @@ class Table : public std::enable_shared_from_this<Table> {
   // Index files are taken to be as large as their SSTables.
   uint64_t DiskFactor() const { return indexes_ == nullptr || indexes_->empty() ? 1 : 2; }
   base::Task<absl::StatusOr<bool>> MergeRequested(std::vector<sstable::CompactionCandidate> tables);
-  sstable::PurgeableBefore PurgeableBeforeOutside(const std::vector<uint64_t>& inputs) const;
 
   // table_merge.cc
   //
@@ -429,8 +446,12 @@ class Table : public std::enable_shared_from_this<Table> {
   PurgeGuard purge_guard_;
   bool refuses_writes_ = false;
   std::shared_ptr<ChangeLog> change_log_;
-  // Each compaction that runs has an element: the smallest timestamp of the SSTables that came meanwhile.
-  std::list<data::Timestamp> came_meanwhile_;
+  std::list<PurgeWatch> purge_watches_;  // one for each compaction that runs
+  DeadReads dead_reads_;
+  PurgeDemand purge_demand_;
+  std::optional<PurgeDemand> paid_purge_;  // until its compaction is claimed
+  bool flushes_for_purge_ = false;
+  int purges_in_vain_ = 0;
 
   bool compacts_by_itself_ = true;
   std::set<uint64_t> compacting_now_;
@@ -444,7 +465,6 @@ class Table : public std::enable_shared_from_this<Table> {
   RequestTimes read_times_, write_times_;
   // Only reads of a row or of one partition are counted.
   mutable SizeHistogram sstables_per_read_;
-  uint64_t dead_entries_read_ = 0;
   uint64_t flushes_ = 0;
   // Read on background loops.
   std::atomic<bool> cancel_compactions_ = false;

@@ -256,6 +256,7 @@ std::vector<sstable::CompactionPick> Table::DueCompactionsBeside(bool long_merge
   if (parts_.empty() || compacting_.waiters() > 0) return {};
   sstable::PickerState state = PickerStateNow();
   state.has_long_merge = long_merge;
+  MarkPaidPurge(&state.tables);
   return sstable::PickCompactions(state, strategy_);
 }
 
@@ -290,23 +291,11 @@ bool Table::WaitsForRetry(uint64_t generation) const {
   return failed_inputs_.contains(generation) && compaction_retry().has_value();
 }
 
-sstable::PurgeableBefore Table::PurgeableBeforeOutside(const std::vector<uint64_t>& inputs) const {
-  std::vector<sstable::OverlappingSource> others;
-  others.push_back({.min_timestamp = MemtableMinTimestamp()});
-  for (const ViewedFile& file : view_->files) {
-    if (absl::c_linear_search(inputs, file.live.generation)) continue;
-    if (file.table->metadata().statistics.max_local_deletion_seconds < ExpiredBeforeSeconds())
-      continue;
-    if (!file.kept && options_.faults.Has("purged_above_shared_file")) continue;
-    others.push_back(sstable::OverlapOf(file.table->metadata()));
-  }
-  return sstable::PurgeableBeforeFor(std::move(others));
-}
-
 // Doing ------------------------------------------------------------------------------------------
 
 void Table::Claim(const sstable::CompactionPick& pick) {
   compacting_now_.insert(pick.generations.begin(), pick.generations.end());
+  if (pick.prompted) paid_purge_.reset();
 }
 
 Task<absl::Status> Table::Compact(sstable::CompactionPick pick) {

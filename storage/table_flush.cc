@@ -43,6 +43,7 @@ void Table::Freeze(LogPosition end) {
 
 Task<absl::Status> Table::Flush(std::function<LogPosition()> log_end) {
   auto lock = co_await flushing_.Acquire(1);
+  flushes_for_purge_ = false;
   if (stopping_) co_return absl::OkStatus();
   // What an earlier attempt left goes first: at most one more memtable is frozen at a time.
   while (!frozen_.empty()) THOLOS_CO_RETURN_IF_ERROR(co_await FlushOldest());
@@ -98,7 +99,6 @@ Task<absl::Status> Table::FlushOldest() {
   if (part.has_value()) Adopt(*std::move(part));
   Publish();
   if (!written.has_value()) co_return absl::OkStatus();
-  NoteForPurges(written->statistics.min_timestamp);
   if (drop_.has_value() && frozen.end > drop_->end) drop_->later.push_back(generation);
   flush_bytes_average_ = flush_bytes_average_ == 0
                              ? written->file_bytes
@@ -107,11 +107,6 @@ Task<absl::Status> Table::FlushOldest() {
   deps_.metrics.flushes.Add();
   deps_.metrics.flushed_bytes.Add(written->file_bytes);
   co_return absl::OkStatus();
-}
-
-// Compactions that run have not seen what comes now: whether they may purge is asked again.
-void Table::NoteForPurges(data::Timestamp min_timestamp) {
-  for (data::Timestamp& oldest : came_meanwhile_) oldest = std::min(oldest, min_timestamp);
 }
 
 // If backups are asked for. One that fails must not keep memory from being freed.

@@ -2,6 +2,7 @@
 //
 // A merge that fails or is cancelled keeps the steps that it has installed. The rest of its inputs is compacted later.
 #include <algorithm>
+#include <functional>
 #include <limits>
 #include <utility>
 
@@ -24,6 +25,8 @@ constexpr uint64_t kDictionaryFromBytes = 64 << 20;
 constexpr size_t kDictionaryBytes = 32 << 10;
 constexpr absl::Duration kRoomPollInterval = absl::Milliseconds(20);
 constexpr absl::Duration kRemovalTime = absl::Milliseconds(50);
+constexpr absl::Duration kOldWritesPoll = absl::Milliseconds(1);
+constexpr int kOldWritesPollsMax = 200;
 constexpr absl::Duration kLinkedRetryDelay = absl::Seconds(10);
 
 }  // namespace
@@ -66,6 +69,7 @@ class Table::Merger {
     }
     table_.NoteReplaced(pick_, total_);
     table_.NoteRewritten(pick_, total_, rewritten);
+    if (pick_.prompted) table_.NotePurge(total_);
     table_.deps_.metrics.compactions.Add();
     table_.deps_.metrics.compaction_read_bytes.Add(pick_.bytes);
     co_return absl::OkStatus();
@@ -155,10 +159,11 @@ class Table::Merger {
     return step;
   }
 
-  sstable::CompactionOptions OptionsFor(const Step& step, bool purge) const {
+  sstable::CompactionOptions OptionsFor(const Step& step, PurgeWatch* watch) const {
     sstable::CompactionOptions options = table_.OutputOptions();
     options.inputs = step.inputs;
-    if (purge) options.purgeable_before = table_.PurgeableBeforeOutside(pick_.generations);
+    if (watch != nullptr)
+      options.purgeable_before = std::bind_front(&PurgeWatch::PurgeableBefore, watch);
     const data::DroppedCells& dropped = table_.dropped_cells();
     if (std::ranges::any_of(Inputs(),
                             [this](const Part* part) { return table_.MayHaveDroppedCells(*part); }))
@@ -179,21 +184,28 @@ class Table::Merger {
   // False: what was purged could by now shadow something, and all is as before.
   Task<absl::StatusOr<bool>> RunStep(const Step& step, bool purge) {
     THOLOS_CO_RETURN_IF_ERROR(CheckCancelled());
-    std::list<data::Timestamp>& came = table_.came_meanwhile_;
-    const auto meanwhile = came.insert(came.end(), std::numeric_limits<data::Timestamp>::max());
+    const auto watch = table_.purge_watches_.emplace(
+        table_.purge_watches_.end(),
+        PurgeWatch::Options{.views = table_.views_,
+                            .shard = table_.options_.shard,
+                            .inputs = pick_.generations,
+                            .newest_of_inputs = table_.NewestOf(pick_.generations),
+                            .expired_before_seconds = table_.ExpiredBeforeSeconds(),
+                            .faults = table_.options_.faults});
     sstable::CompactionResult result;
     std::vector<Part> outputs;
-    const absl::Status written = co_await WriteOutputs(step, purge, &result, &outputs);
-    const data::Timestamp oldest = std::min(
-        {table_.MemtableMinTimestamp(), table_.purge_guard_.min_timestamp_under_way(), *meanwhile});
-    came.erase(meanwhile);
-    if (written.ok() &&
-        (result.newest_purged == data::kNoTimestamp || result.newest_purged < oldest)) {
-      const PurgeGuard::Installing installing(table_.purge_guard_, result.newest_purged);
+    const absl::Status written =
+        co_await WriteOutputs(step, purge ? &*watch : nullptr, &result, &outputs);
+    std::optional<PurgeGuard::Installing> installing;
+    if (written.ok()) installing.emplace(table_.purge_guard_, result.newest_purged);
+    const bool installs = written.ok() && co_await IsSafe(*watch, result.newest_purged);
+    table_.purge_watches_.erase(watch);
+    if (installs) {
       THOLOS_CO_RETURN_IF_ERROR(co_await Install(step, std::move(outputs)));
       Count(step, result);
       co_return true;
     }
+    installing.reset();
     outputs.clear();
     std::vector<uint64_t> generations(result.outputs.size());
     std::ranges::transform(result.outputs, generations.begin(),
@@ -205,15 +217,25 @@ class Table::Merger {
     co_return false;
   }
 
+  // The guard holds back further old writes, so those that are under way soon reach the memtable and the watch.
+  Task<bool> IsSafe(const PurgeWatch& watch, data::Timestamp newest_purged) const {
+    for (int polls = 0; watch.IsSafe(newest_purged); ++polls) {
+      if (newest_purged < table_.purge_guard_.min_timestamp_under_way()) co_return true;
+      if (table_.adopting_.has_value() || polls == kOldWritesPollsMax) break;
+      co_await base::SleepFor(kOldWritesPoll);
+    }
+    co_return false;
+  }
+
   // After an error, `result` names the files that are left.
-  Task<absl::Status> WriteOutputs(const Step& step, bool purge, sstable::CompactionResult* result,
-                                  std::vector<Part>* outputs) {
+  Task<absl::Status> WriteOutputs(const Step& step, PurgeWatch* watch,
+                                  sstable::CompactionResult* result, std::vector<Part>* outputs) {
     if (step.inputs.empty()) co_return absl::OkStatus();
     // Index files of the inputs that earlier steps have released still take room.
     if (!total_.outputs.empty()) co_await table_.TidyIndexes();
     THOLOS_CO_ASSIGN_OR_RETURN(
         *result, co_await base::RunOn(table_.deps_.executor.background(),
-                                      sstable::Compact(*fs_, OptionsFor(step, purge))));
+                                      sstable::Compact(*fs_, OptionsFor(step, watch))));
     for (const sstable::TableMetadata& output : result->outputs) {
       THOLOS_CHECK(step.tokens.Contains(sstable::ContentsOf(output)));
       const LiveTable live =
@@ -244,6 +266,7 @@ class Table::Merger {
     total_.outputs.insert(total_.outputs.end(), result.outputs.begin(), result.outputs.end());
     total_.output_bytes += result.output_bytes;
     total_.output_rows += result.output_rows;
+    total_.newest_purged = std::max(total_.newest_purged, result.newest_purged);
     growth_ += static_cast<int64_t>(result.output_bytes) - step.released_bytes;
 
     table_.deps_.metrics.compaction_written_bytes.Add(result.output_bytes);

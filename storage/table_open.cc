@@ -225,7 +225,8 @@ std::vector<IncomingFile> Table::IncomingFiles() const {
 void Table::TakeIncoming(bool adopted) {
   if (!adopted) incoming_.clear();
   for (Part& part : std::exchange(incoming_, {})) {
-    NoteForPurges(part.table->metadata().statistics.min_timestamp);
+    for (PurgeWatch& watch : purge_watches_)
+      watch.NoteAnywhere(part.table->metadata().statistics.min_timestamp);
     Adopt(std::move(part));
   }
   adopting_.reset();

@@ -34,7 +34,6 @@ void TableStats::Merge(const TableStats& other) {
   dropped_bytes += other.dropped_bytes;
   tombstones += other.tombstones;
   droppable_tombstones += other.droppable_tombstones;
-  dead_entries_read += other.dead_entries_read;
   filter_bytes += other.filter_bytes;
   index_bytes += other.index_bytes;
   partition_bytes.Merge(other.partition_bytes);

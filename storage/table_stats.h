@@ -72,8 +72,7 @@ struct TableStats {
   SizeHistogram sstables_per_read;
   uint64_t rows = 0;  // in SSTables, as `cells`
   uint64_t tombstones = 0;
-  uint64_t dropped_bytes = 0;      // in the files beside sstable_bytes, until they are rewritten
-  uint64_t dead_entries_read = 0;  // only in the table of a view's entries
+  uint64_t dropped_bytes = 0;  // in the files beside sstable_bytes, until they are rewritten
 
   void Merge(const TableStats& other);
 };

@@ -15,9 +15,6 @@ constexpr absl::Duration kRestMax = absl::Minutes(1);
 
 constexpr int kPageAttempts = 3;
 constexpr size_t kOrphanBytesMax = 8 << 20;
-constexpr absl::Duration kPurgeInterval = absl::Seconds(15);
-constexpr uint64_t kDeadEntriesMin = 50'000;
-constexpr uint64_t kCompactedBytesPerDeadEntry = 20;
 
 bool HasWitnessesOf(const data::Row& wanted, const ReadPage& found) {
   return !found.partitions.empty() &&
@@ -128,28 +125,6 @@ base::Task<absl::Status> ViewUpkeep::RestoreMissing(data::ViewPtr view,
   deps_.shard.metrics.entries_restored.Add(missing.size());
   THOLOS_CO_RETURN_IF_ERROR(co_await deps_.writer.WriteEntries(std::move(missing), AtAll()));
   co_return made;
-}
-
-base::Task<void> ViewUpkeep::RunPurges() {
-  std::map<data::TableId, uint64_t> read_before;
-  while (co_await AwaitViews(/*complete=*/true, kPurgeInterval)) {
-    auto earlier = std::exchange(read_before, {});
-    for (const data::ViewPtr& view : Views(/*complete=*/true)) {
-      const data::TableId& id = view->entries->id;
-      const absl::StatusOr<storage::TableStats> stats = co_await deps_.engine.Stats(id);
-      read_before[id] = earlier[id];
-      // Without statistics, the table is gone.
-      if (!stats.ok() || !stats->compacts_by_itself ||
-          stats->dead_entries_read <
-              earlier[id] +
-                  std::max(kDeadEntriesMin, stats->sstable_bytes / kCompactedBytesPerDeadEntry))
-        continue;
-      read_before[id] = stats->dead_entries_read;
-      absl::Status status = co_await deps_.engine.Flush(id);
-      if (status.ok()) status = co_await deps_.engine.CompactAll(id);
-      Report(*view, "compaction", status);
-    }
-  }
 }
 
 }  // namespace tholos::coordinator

@@ -12,7 +12,6 @@ void ViewUpkeep::Start(ChangeSchemaFunction change_schema) {
   change_schema_ = std::move(change_schema);
   scope_.Spawn(RunBuilds());
   scope_.Spawn(RunSweeps());
-  purges_.Spawn(RunPurges());
 }
 
 base::Task<void> ViewUpkeep::Stop() {

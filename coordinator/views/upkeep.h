@@ -2,7 +2,6 @@
 //
 //   build   scans the table of an incomplete view and writes its entries. The progress is in the schema, so any node can go on.
 //   sweep   scans the entries and cleans them, and then scans the table for rows whose entries were lost.
-//   purge   compacts this node's entries once reading their tombstones has cost as much.
 #pragma once
 
 #include <functional>
@@ -31,7 +30,6 @@ class ViewUpkeep {
     Coordinator& coordinator;
     Writer& writer;
     EntryCleaner& cleaner;
-    storage::Engine& engine;
     base::RandomStream random;
   };
   explicit ViewUpkeep(Deps deps) : deps_(deps) {}
@@ -39,8 +37,6 @@ class ViewUpkeep {
   void Start(ChangeSchemaFunction change_schema);
   void NoteSchemaChange() { changed_.Pulse(); }
   base::Task<void> Stop();
-  // After the storage engine has stopped, which ends a compaction.
-  base::Task<void> StopPurges() { return purges_.Stop(); }
 
   // Writes the entries of these rows to all replicas, for each view of their table.
   base::Task<absl::Status> EnterRows(data::TableId table, std::vector<data::Partition> rows);
@@ -75,7 +71,6 @@ class ViewUpkeep {
   base::Task<absl::Status> CleanPage(data::ViewPtr view, std::vector<data::Partition> entries);
   base::Task<absl::Status> CleanOrphans(data::ViewPtr view);
   base::Task<absl::Status> RestoreMissing(data::ViewPtr view, std::vector<data::Partition> rows);
-  base::Task<void> RunPurges();
 
   Deps deps_;
   ChangeSchemaFunction change_schema_;
@@ -85,7 +80,6 @@ class ViewUpkeep {
   base::Event changed_;
   base::Event stopping_;
   base::Scope scope_;
-  base::Scope purges_;
 };
 
 }  // namespace tholos::coordinator

@@ -73,7 +73,8 @@ bool ElementReader::Next() {
   if (!ok_) return false;
   if (next_ == count_) return rest_.empty() ? false : Fail();
   const std::vector<DataType>& arguments = container_.arguments();
-  part_type_ = &arguments[next_ % arguments.size()];
+  // A division would take most of the time here.
+  part_type_ = &arguments[IsTuple(container_) ? next_ : next_ & (arguments.size() - 1)];
   ++next_;
   if (OnlyNullsLeft()) {
     // Fields at the end may be missing: they are null.

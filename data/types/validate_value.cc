@@ -114,29 +114,57 @@ std::vector<std::string_view> Views(const std::vector<Value>& parts) {
   return views;
 }
 
-}  // namespace
+[[gnu::noinline]] absl::Status ValidateSimple(TypeId id, std::string_view bytes) {
+  if (id == TypeId::kText && IsValidUtf8(bytes)) return absl::OkStatus();
+  THOLOS_RETURN_IF_ERROR(CheckSize(*FindSimple(id), bytes.size()));
+  return CheckSimple(id, bytes);
+}
 
-absl::Status DataType::Validate(std::string_view bytes) const {
-  if (is_simple()) {
-    THOLOS_RETURN_IF_ERROR(CheckSize(*FindSimple(id_), bytes.size()));
-    return CheckSimple(id_, bytes);
-  }
-  const bool sorted = id_ == TypeId::kSet || id_ == TypeId::kMap;
-  ElementReader in(*this, bytes);
+[[gnu::noinline]] absl::Status ValidateParts(const DataType& type, std::string_view bytes) {
+  const bool is_map = type.id() == TypeId::kMap;
+  const bool sorted = type.id() == TypeId::kSet || is_map;
+  ElementReader in(type, bytes);
   std::optional<std::string_view> previous;
   size_t index = 0;
   for (; !in.OnlyNullsLeft() && in.Next(); ++index) {
-    if (id_ == TypeId::kList && !in.part().has_value()) return MalformedParts(*this, index);
-    THOLOS_RETURN_IF_ERROR(CheckPart(*this, in, index));
-    if (!sorted || index % arguments().size() != 0) continue;
-    if (previous.has_value() && in.type().Compare(*previous, *in.part()) >= 0) {
-      return absl::InvalidArgumentError(base::StrCat(
-          name(), ": element ", index / arguments().size(), " is not above the one before it"));
+    if (type.id() == TypeId::kList && !in.part().has_value()) return MalformedParts(type, index);
+    THOLOS_RETURN_IF_ERROR(CheckPart(type, in, index));
+    if (!sorted || (is_map && index % 2 != 0)) continue;
+    const std::string_view part = in.part().value_or("");
+    if (previous.has_value() && in.type().Compare(*previous, part) >= 0) {
+      return absl::InvalidArgumentError(base::StrCat(type.name(), ": element ",
+                                                     is_map ? index / 2 : index,
+                                                     " is not above the one before it"));
     }
-    previous = in.part();
+    previous = part;
   }
-  if (!in.ok()) return MalformedParts(*this, index);
+  if (!in.ok()) return MalformedParts(type, index);
   return absl::OkStatus();
+}
+
+}  // namespace
+
+absl::Status DataType::Validate(std::string_view bytes) const {
+  // The usual values of the usual types need no further call.
+  switch (id_) {
+    case TypeId::kBlob:
+      return absl::OkStatus();
+    case TypeId::kInt:
+    case TypeId::kFloat:
+      if (bytes.size() == 4) return absl::OkStatus();
+      break;
+    case TypeId::kBigint:
+    case TypeId::kTimestamp:
+    case TypeId::kDouble:
+      if (bytes.size() == 8) return absl::OkStatus();
+      break;
+    case TypeId::kUuid:
+      if (bytes.size() == 16) return absl::OkStatus();
+      break;
+    default:
+      break;
+  }
+  return is_simple() ? ValidateSimple(id_, bytes) : ValidateParts(*this, bytes);
 }
 
 absl::StatusOr<std::string> DataType::Normalize(std::string bytes) const {

@@ -1,6 +1,7 @@
 #include "sstable/compaction/entry_merge.h"
 
 #include <algorithm>
+#include <limits>
 #include <utility>
 
 #include "base/status_macros.h"
@@ -280,7 +281,7 @@ absl::Status EntryMerge::WriteRow(SSTableWriter& writer) {
 bool EntryMerge::IsToBeCopied(const data::RowView& row) const {
   const data::Deletion& covering = in_effect_.live() ? partition_deletion_ : in_effect_;
   if (covering.Covers(row.min_timestamp) || !options_.dropped.empty()) return false;
-  return row.timeless || (row.min_local_seconds > options_.now_seconds &&
+  return row.timeless || (!row.may_shadow_itself && row.min_expiry > options_.now_seconds &&
                           row.min_local_seconds >= options_.gc_before_seconds);
 }
 
@@ -332,6 +333,11 @@ bool EntryMerge::Keep(data::Row* row) {
   options_.dropped.RemoveFrom(row);
   data::ExpireRow(row, options_.now_seconds);
   if (options_.faults.Has("expired_purged_at_once")) PurgeExpired(options_.now_seconds, row);
+  constexpr data::Timestamp kAny = std::numeric_limits<data::Timestamp>::max();
+  if (NewestPurgeable(*row, options_.gc_before_seconds, kAny) == data::kNoTimestamp) {
+    data::ApplyDeletion(row, data::Deletion());
+    return !row->IsEmpty();
+  }
   const data::Timestamp before = PurgeableBeforeHere();
   newest_purged_ =
       std::max(newest_purged_, NewestPurgeable(*row, options_.gc_before_seconds, before));
@@ -339,6 +345,7 @@ bool EntryMerge::Keep(data::Row* row) {
 }
 
 void EntryMerge::Purge(data::Deletion* deletion) {
+  if (deletion->live() || deletion->local_seconds >= options_.gc_before_seconds) return;
   const data::Deletion was = *deletion;
   data::PurgeDeletion(deletion, options_.gc_before_seconds, PurgeableBeforeHere());
   if (*deletion != was) newest_purged_ = std::max(newest_purged_, was.timestamp);

@@ -394,6 +394,15 @@ class Picker {
     const auto is_taken = [this](const CompactionCandidate& table) {
       return table.busy || IsPicked(table.generation);
     };
+    Candidates slow;
+    std::ranges::copy_if(state_.tables, std::back_inserter(slow),
+                         &CompactionCandidate::slows_reads);
+    Limit(&slow, strategy_.tables_max);
+    if (!slow.empty() && std::ranges::none_of(slow, is_taken) &&
+        AddPick(CompactionPick::Reason::kGarbage, 0, slow)) {
+      picks_.back().prompted = true;
+      return;
+    }
     for (const CompactionCandidate& table : state_.tables) {
       const Candidates inputs = InputsToFreeGarbageOf(table, state_, strategy_);
       // A shard runs one of these at a time.

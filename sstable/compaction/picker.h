@@ -79,6 +79,8 @@ struct CompactionCandidate {
   // If it is a fragment of a run (steps.h): the share of the shard's tokens that its step covered. Otherwise 0.
   double fragment_share = 0;
   uint64_t tombstones = 0;
+  // Reads have spent as much on the purgeable tombstones of all tables with this mark as merging those costs.
+  bool slows_reads = false;
 };
 
 struct PickerState {
@@ -128,6 +130,7 @@ struct CompactionPick {
   std::vector<data::Token> split_points;
   uint64_t room_bytes = 0;   // the disk space that it needs at its peak
   uint64_t freed_bytes = 0;  // what it is expected to free in the end
+  bool prompted = false;     // kGarbage: by reads (CompactionCandidate::slows_reads)
 
   bool IsLongMerge() const { return reason == Reason::kSpace && bytes > uint64_t{16} << 30; }
 

@@ -7,23 +7,28 @@
 
 #include "base/check.h"
 #include "base/coding.h"
-#include "data/codec.h"
+#include "data/row_parts.h"
 
 namespace tholos::storage {
 namespace {
 
-void DecodeBody(std::string_view body, data::Row* row) {
+// Gives `merge` what `covering` and the update's own tombstones leave of it, if they leave anything.
+void WithUncovered(const data::RowView& update, const data::Deletion& covering, auto merge) {
+  if (update.empty) return;
+  if (!update.may_shadow_itself && !covering.Covers(update.min_timestamp)) return merge(update);
+  data::RowParts parts;
+  data::ViewRowBody(update.body, &parts);
+  data::ApplyDeletion(&parts, covering);
+  if (parts.IsEmpty()) return;
+  std::string body;
+  data::EncodeRowBody(parts, &body);
   base::Reader in(body);
-  // It was checked before it came in.
-  THOLOS_CHECK(data::DecodeRowBody(&in, row).ok() && in.AtEnd());
+  data::RowView left = data::TakeRowBodyView(&in);
+  left.clustering = update.clustering;
+  merge(left);
 }
 
 }  // namespace
-
-void Memtable::Row::Decode(data::Row* row) const {
-  row->clustering.assign(key());
-  DecodeBody(body(), row);
-}
 
 TreeKey Memtable::KeyOf(std::string_view clustering) {
   if (clustering.size() >= 8) return {base::LoadBigEndian64(clustering.data()), clustering};
@@ -32,71 +37,9 @@ TreeKey Memtable::KeyOf(std::string_view clustering) {
   return {base::LoadBigEndian64(bytes), clustering};
 }
 
-// Rows -------------------------------------------------------------------------------------------
-
-Memtable::Row* Memtable::NewRow(std::string_view clustering, std::string_view body) {
-  auto* row = reinterpret_cast<Row*>(
-      arena_.Allocate(offsetof(Row, bytes_) + clustering.size() + body.size()));
-  row->body_bytes_ = static_cast<uint32_t>(body.size());
-  row->clustering_bytes_ = static_cast<uint16_t>(clustering.size());
-  std::memcpy(row->bytes_, clustering.data(), clustering.size());
-  std::memcpy(row->bytes_ + clustering.size(), body.data(), body.size());
-  return row;
-}
-
-void Memtable::FreeRow(Row* row) {
-  arena_.Free(reinterpret_cast<char*>(row),
-              offsetof(Row, bytes_) + row->clustering_bytes_ + row->body_bytes_);
-}
-
-Memtable::Row* Memtable::WithBody(Row* row, std::string_view body) {
-  if (row->body_bytes_ == body.size()) {
-    std::memcpy(row->bytes_ + row->clustering_bytes_, body.data(), body.size());
-    return row;
-  }
-  Row* other = NewRow(row->key(), body);
-  FreeRow(row);
-  return other;
-}
-
-Memtable::Row* Memtable::Merged(Row* row, std::string_view body) {
-  base::Reader old_body(row->body());
-  base::Reader new_body(body);
-  if (data::Supersedes(data::TakeRowBodyView(&new_body), data::TakeRowBodyView(&old_body))) {
-    return WithBody(row, body);
-  }
-  DecodeBody(row->body(), &old_row_);
-  DecodeBody(body, &new_row_);
-  data::MergeInto(&old_row_, std::move(new_row_));
-  std::string merged;
-  data::EncodeRowBody(old_row_, &merged);
-  // No budget counts what the scratch rows keep.
-  constexpr size_t kScratchBytesMax = 64 << 10;
-  if (body.size() + row->body_bytes_ > kScratchBytesMax) old_row_ = new_row_ = data::Row();
-  return WithBody(row, merged);
-}
-
-Memtable::Row* Memtable::Covered(Row* row, const data::Deletion& covering) {
-  DecodeBody(row->body(), &old_row_);
-  data::ApplyDeletion(&old_row_, covering);
-  if (old_row_.IsEmpty()) {
-    FreeRow(row);
-    return nullptr;
-  }
-  body_.clear();
-  data::EncodeRowBody(old_row_, &body_);
-  return WithBody(row, body_);
-}
-
-std::string_view Memtable::Uncovered(const data::RowView& update, const data::Deletion& covering) {
-  if (update.empty) return {};
-  const bool may_shadow = update.has_deletions || covering.Covers(update.min_timestamp);
-  if (!may_shadow) return update.body;
-  DecodeBody(update.body, &new_row_);
-  data::ApplyDeletion(&new_row_, covering);
-  body_.clear();
-  if (!new_row_.IsEmpty()) data::EncodeRowBody(new_row_, &body_);
-  return body_;
+bool Memtable::HasPartition(const data::DecoratedKey& key) const {
+  const base::MutexLock lock(&mutex_);
+  return !partitions_.Find(KeyOf(key.token, key.key)).at_end();
 }
 
 // Partitions -------------------------------------------------------------------------------------
@@ -146,12 +89,13 @@ void Memtable::Apply(const data::MutationView& update, LogPosition position, con
 }
 
 void Memtable::ApplyDeletion(Contents& contents, const data::Deletion& deletion) {
-  min_timestamp_ = std::min(min_timestamp_, deletion.timestamp);
+  NoteTimes(deletion.timestamp, deletion.local_seconds);
   const data::Deletion merged = data::Reconcile(contents.deletion, deletion);
   if (merged == contents.deletion) return;
   contents.deletion = merged;
   ++contents.deletions;
-  if (contents.static_row != nullptr) contents.static_row = Covered(contents.static_row, merged);
+  if (contents.static_row != nullptr)
+    contents.static_row = rows_.Covered(contents.static_row, merged);
   contents_bytes_ -= contents.ranges.bytes();
   contents.ranges.DropCovered(merged);
   contents_bytes_ += contents.ranges.bytes();
@@ -159,7 +103,7 @@ void Memtable::ApplyDeletion(Contents& contents, const data::Deletion& deletion)
 }
 
 void Memtable::ApplyRange(Contents& contents, const data::RangeTombstone& tombstone) {
-  min_timestamp_ = std::min(min_timestamp_, tombstone.deletion.timestamp);
+  NoteTimes(tombstone.deletion.timestamp, tombstone.deletion.local_seconds);
   if (contents.deletion.Covers(tombstone.deletion.timestamp)) return;
   ++contents.deletions;
   contents_bytes_ -= contents.ranges.bytes();
@@ -173,7 +117,7 @@ void Memtable::CoverRows(Contents& contents, const data::Slice& range,
   Rows& rows = contents.rows;
   Rows::Place place = rows.LowerBound(KeyOf(range.lower));
   while (!place.at_end() && range.Contains(place.item()->key())) {
-    if (Row* row = Covered(place.item(), deletion); row != nullptr) {
+    if (Row* row = rows_.Covered(place.item(), deletion); row != nullptr) {
       place.Replace(row);
       place = rows.Next(place);
     } else {
@@ -184,38 +128,43 @@ void Memtable::CoverRows(Contents& contents, const data::Slice& range,
 }
 
 void Memtable::ApplyStatic(Contents& contents, const data::RowView& update) {
-  NoteTimestamps(update);
-  const std::string_view body = Uncovered(update, contents.deletion);
-  if (body.empty()) return;
+  NoteTimes(update.min_timestamp, update.min_local_seconds);
+  WithUncovered(update, contents.deletion,
+                [&](const data::RowView& left) { MergeStatic(contents, left); });
+}
+
+void Memtable::MergeStatic(Contents& contents, const data::RowView& update) {
   if (contents.static_row != nullptr) {
-    contents.static_row = Merged(contents.static_row, body);
+    contents.static_row = rows_.Merged(contents.static_row, update);
   } else {
-    contents.static_row = NewRow("", body);
+    contents.static_row = rows_.New("", update.body);
   }
 }
 
 void Memtable::ApplyRow(Partition& partition, const data::RowView& update) {
-  NoteTimestamps(update);
+  NoteTimes(update.min_timestamp, update.min_local_seconds);
   data::Deletion covering;
   if (const Contents* contents = partition.contents(); contents != nullptr) {
     if (!contents->ranges.empty()) covering = contents->ranges.At(update.clustering);
     if (covering.live()) covering = contents->deletion;
   }
-  const std::string_view body = Uncovered(update, covering);
-  if (body.empty()) return;
+  WithUncovered(update, covering, [&](const data::RowView& left) { MergeRow(partition, left); });
+}
+
+void Memtable::MergeRow(Partition& partition, const data::RowView& update) {
   if (partition.pointer_ == 0) {
-    partition.pointer_ = reinterpret_cast<uintptr_t>(NewRow(update.clustering, body));
+    partition.pointer_ = reinterpret_cast<uintptr_t>(rows_.New(update.clustering, update.body));
     ++changes_;
     return;
   }
   if (Row* row = partition.only_row(); row != nullptr && row->key() == update.clustering) {
-    partition.pointer_ = reinterpret_cast<uintptr_t>(Merged(row, body));
+    partition.pointer_ = reinterpret_cast<uintptr_t>(rows_.Merged(row, update));
     return;
   }
   Rows& rows = ContentsOf(partition).rows;
-  const auto make = [&] { return NewRow(update.clustering, body); };
+  const auto make = [&] { return rows_.New(update.clustering, update.body); };
   Rows::Found found = rows.FindOrInsert(arena_, KeyOf(update.clustering), make);
-  if (!found.inserted) found.place.Replace(Merged(found.place.item(), body));
+  if (!found.inserted) found.place.Replace(rows_.Merged(found.place.item(), update));
   changes_ += found.inserted;
 }
 

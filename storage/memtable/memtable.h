@@ -16,7 +16,7 @@
 // 59 bytes; with 116 bytes of key and value that makes 1.51 bytes of memory a byte. A partition
 // whose only content is one row (most tables have only such) has no Contents.
 //
-// Kept canonical by the merge law: what a tombstone shadows is gone. Written on its shard while it
+// Readers find it canonical by the merge law (heavy rows: row_store.h). Written on its shard while it
 // is the active one; once frozen it never changes, and other loops (the flush) may read it beside
 // the shard. Other shards may read the active one while they hold mutex(), which Apply takes.
 //
@@ -27,6 +27,7 @@
 // in effect now.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <deque>
 #include <limits>
@@ -46,24 +47,13 @@
 #include "storage/memtable/arena.h"
 #include "storage/memtable/prefix_tree.h"
 #include "storage/memtable/range_deletions.h"
+#include "storage/memtable/row_store.h"
 
 namespace tholos::storage {
 
 class Memtable {
  public:
-  class Row {
-   public:
-    std::string_view key() const { return {bytes_, clustering_bytes_}; }
-    std::string_view body() const { return {bytes_ + clustering_bytes_, body_bytes_}; }
-    // All of it.
-    void Decode(data::Row* row) const;
-
-   private:
-    friend class Memtable;
-    uint32_t body_bytes_;
-    uint16_t clustering_bytes_;
-    char bytes_[];
-  };
+  using Row = StoredRow;
   using Rows = PrefixTree<Row>;
 
   struct Contents {
@@ -123,6 +113,9 @@ class Memtable {
   void Find(const data::DecoratedKey& key, std::string_view clustering,
             data::RowState* state) const;
 
+  // It takes mutex(), so any thread may ask.
+  bool HasPartition(const data::DecoratedKey& key) const;
+
   bool empty() const { return partitions_.empty(); }
   // The memtable takes this much memory.
   uint64_t bytes() const { return arena_.bytes() + contents_bytes_; }
@@ -133,8 +126,11 @@ class Memtable {
   // if no record was applied.
   std::optional<LogPosition> first_position() const { return first_position_; }
   // This is the smallest timestamp of any value, liveness or tombstone that was applied, or the
-  // largest number if none was.
-  data::Timestamp min_timestamp() const { return min_timestamp_; }
+  // largest number if none was. Any thread may ask.
+  data::Timestamp min_timestamp() const { return min_timestamp_.load(std::memory_order_relaxed); }
+  // The smallest local time of any tombstone or expiry that was applied.
+  int64_t min_local_seconds() const { return min_local_seconds_; }
+  uint64_t rewritten_bytes() const { return rows_.rewritten_bytes(); }
 
   static TreeKey KeyOf(data::Token token, std::string_view key) {
     return {static_cast<uint64_t>(token) ^ (uint64_t{1} << 63), key};
@@ -152,33 +148,25 @@ class Memtable {
   void CoverRows(Contents& contents, const data::Slice& range, const data::Deletion& deletion);
   void ApplyStatic(Contents& contents, const data::RowView& update);
   void ApplyRow(Partition& partition, const data::RowView& update);
-  // The body of `update` less what `covering` and its own tombstones shadow; empty: nothing is
-  // left. Good until the next call.
-  std::string_view Uncovered(const data::RowView& update, const data::Deletion& covering);
-
-  Row* NewRow(std::string_view clustering, std::string_view body);
-  void FreeRow(Row* row);
-  // `row` with another body: itself, or another in its place.
-  Row* WithBody(Row* row, std::string_view body);
-  Row* Merged(Row* row, std::string_view body);
-  // Null: nothing is left, and its memory is given back.
-  Row* Covered(Row* row, const data::Deletion& covering);
-  void NoteTimestamps(const data::RowView& row) {
-    min_timestamp_ = std::min(min_timestamp_, row.min_timestamp);
+  // Both take an update that is canonical, and of which no tombstone over it covers anything.
+  void MergeStatic(Contents& contents, const data::RowView& update);
+  void MergeRow(Partition& partition, const data::RowView& update);
+  void NoteTimes(data::Timestamp timestamp, int64_t local_seconds) {
+    if (timestamp < min_timestamp()) min_timestamp_.store(timestamp, std::memory_order_relaxed);
+    min_local_seconds_ = std::min(min_local_seconds_, local_seconds);
   }
 
   mutable base::Mutex mutex_;
   mutable std::vector<Observer*> observers_;
   Arena arena_;
+  RowStore rows_{arena_};
   Partitions partitions_;
   std::deque<Contents> contents_;
   uint64_t contents_bytes_ = 0;
   uint64_t changes_ = 0;
   std::optional<LogPosition> first_position_;
-  data::Timestamp min_timestamp_ = std::numeric_limits<data::Timestamp>::max();
-  // Memory that one call after the other uses.
-  data::Row old_row_, new_row_;
-  std::string body_;
+  std::atomic<data::Timestamp> min_timestamp_ = std::numeric_limits<data::Timestamp>::max();
+  int64_t min_local_seconds_ = data::kNoExpiry;
 };
 
 // What is selected of `memtable`, in order; correct while writes to it go on between steps (a row

@@ -386,7 +386,11 @@ class SourceCursor final : public data::RowCursor, public Memtable::Observer {
       const MemtableRow& row = *inner_.row_;
       copy->step = data::Step::kRow;
       copy->clustering_bytes = row.key().size();
-      copy->bytes.assign(row.key().begin(), row.body().end());
+      copy->bytes.assign(row.key().begin(), row.plain_body().end());
+      if (row.plain_body().empty()) {
+        std::string merged;
+        copy->bytes.append(row.Body(&merged));
+      }
     } else if (item == Item::kChange) {
       *copy = {data::Step::kChange, inner_.change_.at.size(), inner_.change_.at,
                inner_.change_.deletion};

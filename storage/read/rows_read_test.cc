@@ -208,8 +208,8 @@ void ExpectFiguresOf(const data::ReadResult& expected, const data::ReadCommand& 
   ASSERT_TRUE(parsed.ok()) << parsed.status();
   const auto figures = [](const data::EncodedResult& of) {
     return std::tuple(of.partitions.view(), of.partitions.count, of.partitions.live_rows, of.more,
-                      of.omitted, of.needed, of.next, of.counted_bytes, of.dead_cells,
-                      of.tombstones, of.newest, of.has_static_row_alone);
+                      of.omitted, of.needed, of.next, of.counted_bytes, of.dead_rows, of.tombstones,
+                      of.newest, of.has_static_row_alone);
   };
   EXPECT_TRUE(figures(*parsed) == figures(result));
 }

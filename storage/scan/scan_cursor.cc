@@ -124,7 +124,7 @@ void ScanCursor::CopyHeader(const Memtable::Partition& partition) {
 bool ScanCursor::CopyRows(const Memtable::Partition& partition) {
   const Memtable::Contents* contents = partition.contents();
   if (contents == nullptr) {
-    if (const Memtable::Row* row = partition.only_row()) CopyEntry(row->key(), row->body());
+    if (const Memtable::Row* row = partition.only_row()) CopyEntry(row->key(), row->Body(&merged_));
     return true;
   }
   const std::string from = resume_at_.value_or("");
@@ -138,7 +138,7 @@ bool ScanCursor::CopyRows(const Memtable::Partition& partition) {
   while (change_at.has_value() || !row.at_end()) {
     const bool has_row = !row.at_end() && (!change_at || row.item()->key() <= *change_at);
     const std::string_view at = has_row ? row.item()->key() : *change_at;
-    const std::string_view body = has_row ? row.item()->body() : std::string_view();
+    const std::string_view body = has_row ? row.item()->Body(&merged_) : std::string_view();
     if (change_at == at) {
       std::string value;
       sstable::EncodeChange(data::Reconcile(contents->ranges.At(at), contents->deletion), &value);

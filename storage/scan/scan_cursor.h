@@ -73,6 +73,7 @@ class ScanCursor {
   data::DecoratedKey partition_;          // The next batch begins here or behind it.
   std::optional<std::string> resume_at_;  // The clustering key, if partition_ was begun.
   std::string prefix_;                    // Of the entry keys of partition_.
+  std::string merged_;                    // The body of a row with layers.
   // Entries up to `filled_`: the lengths of key and value (4 bytes each), the key, and the value.
   std::string batch_;
   size_t filled_ = 0;

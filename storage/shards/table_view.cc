@@ -53,6 +53,27 @@ void TableViews::Publish(uint32_t shard, TableView::Ptr view) {
   views_[shard].swap(view);
 }
 
+TableView::Ptr TableViews::Of(uint32_t shard) const {
+  const base::MutexLock lock(&mutex_);
+  return views_[shard];
+}
+
+bool TableViews::AddPurgeDemands(PurgeDemands demands) {
+  if (demands.empty()) return false;
+  const base::MutexLock lock(&mutex_);
+  for (auto& [shard, demand] : demands) purge_demands_[shard].Add(std::move(demand));
+  has_purge_demands_ = true;
+  return true;
+}
+
+std::optional<PurgeDemand> TableViews::TakePurgeDemand(uint32_t shard) {
+  if (!has_purge_demands_) return std::nullopt;
+  const base::MutexLock lock(&mutex_);
+  auto taken = purge_demands_.extract(static_cast<int>(shard));
+  has_purge_demands_ = !purge_demands_.empty();
+  return taken.empty() ? std::nullopt : std::optional(std::move(taken.mapped()));
+}
+
 TableViews::Change::Change(std::shared_ptr<TableViews> views) : views_(std::move(views)) {
   const base::MutexLock lock(&views_->mutex_);
   ++views_->changes_;

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <algorithm>
+#include <atomic>
 #include <memory>
 #include <optional>
 #include <vector>
@@ -12,6 +13,7 @@
 #include "base/mutex.h"
 #include "base/sharding.h"
 #include "sstable/reader.h"
+#include "storage/dead_reads.h"
 #include "storage/manifest.h"
 #include "storage/memtable/memtable.h"
 
@@ -69,6 +71,11 @@ class TableViews {
   const base::Sharding& sharding() const { return sharding_; }
 
   void Publish(uint32_t shard, TableView::Ptr view);
+  TableView::Ptr Of(uint32_t shard) const;
+
+  // A read of a token range passes the tombstones of any shard, and leaves that here for it. False: there are no demands.
+  bool AddPurgeDemands(PurgeDemands demands);
+  std::optional<PurgeDemand> TakePurgeDemand(uint32_t shard);
 
   // A shared file holds rows whose tombstones are in other shards' files. While it comes or goes, on one shard after another, the
   // views do not fit together. A Change spans that time.
@@ -100,6 +107,8 @@ class TableViews {
   std::vector<TableView::Ptr> views_ ABSL_GUARDED_BY(mutex_);
   uint64_t changes_ ABSL_GUARDED_BY(mutex_) = 0;
   int open_changes_ ABSL_GUARDED_BY(mutex_) = 0;
+  PurgeDemands purge_demands_ ABSL_GUARDED_BY(mutex_);
+  std::atomic<bool> has_purge_demands_ = false;
 };
 
 }  // namespace tholos::storage
