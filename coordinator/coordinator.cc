@@ -1,5 +1,6 @@
 #include "coordinator/coordinator.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "base/async/when_all.h"
@@ -11,6 +12,18 @@
 namespace tholos::coordinator {
 
 absl::Status Coordinator::CheckClock() { return absl::OkStatus(); }
+
+base::Task<absl::Status> Coordinator::WriteEncoded(data::EncodedMutation mutation,
+                                                   RequestOptions options) {
+  return Write(mutation.Decode(), std::move(options));
+}
+
+base::Task<absl::Status> Coordinator::WriteEncodedBatch(
+    std::vector<data::EncodedMutation> mutations, bool logged, RequestOptions options) {
+  std::vector<data::Mutation> decoded(mutations.size());
+  std::ranges::transform(mutations, decoded.begin(), &data::EncodedMutation::Decode);
+  return WriteBatch(std::move(decoded), logged, std::move(options));
+}
 
 base::Task<absl::StatusOr<bool>> Coordinator::Decide(Conditional /*conditional*/,
                                                      RequestOptions /*options*/) {

@@ -22,6 +22,7 @@
 #include "base/time.h"
 #include "coordinator/conditional.h"
 #include "coordinator/consistency.h"
+#include "data/encoded_mutation.h"
 #include "data/encoded_result.h"
 #include "data/read.h"
 #include "data/row_state.h"
@@ -138,6 +139,12 @@ class Coordinator {
   // may have been. Mutations of one partition are merged to one, which is atomic in either case.
   virtual base::Task<absl::Status> WriteBatch(std::vector<data::Mutation> mutations, bool logged,
                                               RequestOptions options) = 0;
+
+  // The same two for mutations that are encoded already. A batch has each partition once. By default they are decoded.
+  virtual base::Task<absl::Status> WriteEncoded(data::EncodedMutation mutation,
+                                                RequestOptions options);
+  virtual base::Task<absl::Status> WriteEncodedBatch(std::vector<data::EncodedMutation> mutations,
+                                                     bool logged, RequestOptions options);
 
   // Increments of counters (data/counter.h, EncodeIncrement) of one partition, or deletions of such a table.
   // OK: they are counted, durably at the level's number of replicas. After kTimeout or kFailure of the

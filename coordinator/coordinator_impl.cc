@@ -209,12 +209,28 @@ absl::Status ClusterCoordinator::CheckClock() {
 
 base::Task<absl::Status> ClusterCoordinator::Write(data::Mutation mutation,
                                                    RequestOptions options) {
-  return Here().writer.Write(std::move(mutation), options);
+  return Here().writer.Write(mutation, std::move(options));
 }
 
 base::Task<absl::Status> ClusterCoordinator::WriteBatch(std::vector<data::Mutation> mutations,
                                                         bool logged, RequestOptions options) {
-  return Here().batch_writer.Write(std::move(mutations), logged, options);
+  std::vector<data::EncodedMutation> encoded;
+  for (const data::Mutation& mutation : MergeByPartition(std::move(mutations))) {
+    auto one = replica::CheckAndEncode(mutation);
+    if (!one.ok()) return base::Task<absl::Status>::Ready(one.status());
+    encoded.push_back(*std::move(one));
+  }
+  return WriteEncodedBatch(std::move(encoded), logged, std::move(options));
+}
+
+base::Task<absl::Status> ClusterCoordinator::WriteEncoded(data::EncodedMutation mutation,
+                                                          RequestOptions options) {
+  return Here().writer.Write(std::move(mutation), std::move(options));
+}
+
+base::Task<absl::Status> ClusterCoordinator::WriteEncodedBatch(
+    std::vector<data::EncodedMutation> mutations, bool logged, RequestOptions options) {
+  return Here().batch_writer.Write(std::move(mutations), logged, std::move(options));
 }
 
 base::Task<absl::Status> ClusterCoordinator::Count(data::Mutation mutation,

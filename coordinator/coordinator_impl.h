@@ -108,6 +108,10 @@ class ClusterCoordinator final : public Coordinator {
   base::Task<absl::Status> Write(data::Mutation mutation, RequestOptions options) override;
   base::Task<absl::Status> WriteBatch(std::vector<data::Mutation> mutations, bool logged,
                                       RequestOptions options) override;
+  base::Task<absl::Status> WriteEncoded(data::EncodedMutation mutation,
+                                        RequestOptions options) override;
+  base::Task<absl::Status> WriteEncodedBatch(std::vector<data::EncodedMutation> mutations,
+                                             bool logged, RequestOptions options) override;
   base::Task<absl::Status> Count(data::Mutation mutation, std::optional<base::Uuid> request,
                                  RequestOptions options) override;
   base::Task<absl::StatusOr<bool>> Decide(Conditional conditional, RequestOptions options) override;

@@ -124,6 +124,8 @@ tholos_module(cql
     statements/unpaged_room.cc
     statements/update.cc
     statements/user_types.cc
+    statements/plain_batch.cc
+    statements/write_mutations.cc
     statements/write_plan.cc
     system/cluster_tables.cc
     system/empty_tables.cc
@@ -176,6 +178,7 @@ tholos_module(cql
     auth/password_authenticator_test.cc
     auth/permission_matrix_test.cc
     auth/roles_test.cc
+    binding_test.cc
     clients_test.cc
     functions/big_decimal_test.cc
     functions/functions_test.cc

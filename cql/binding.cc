@@ -5,6 +5,7 @@
 #include <string_view>
 #include <utility>
 
+#include "base/coding.h"
 #include "base/errors.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
@@ -41,6 +42,11 @@ absl::StatusOr<std::vector<BoundValue>> BindByName(const std::vector<ResultColum
   return bound;
 }
 
+// Whether each valid value of the type is in its normal form.
+bool IsNormalIfValid(const data::DataType& type) {
+  return type.is_simple() || std::ranges::all_of(type.arguments(), &data::DataType::is_simple);
+}
+
 }  // namespace
 
 absl::Status BindValues(const std::vector<ResultColumn>& parameters, const QueryLimits& limits,
@@ -74,13 +80,40 @@ absl::Status BindValues(const std::vector<ResultColumn>& parameters, const Query
     if (type.is_simple()) {
       const absl::Status valid = type.Validate(*value.value);
       if (!valid.ok()) return MarkerError(i, parameters[i], valid.message());
-    } else {
+    } else if (!IsNormalIfValid(type) || !type.Validate(*value.value).ok()) {
       absl::StatusOr<std::string> normal = type.Normalize(*std::move(value.value));
       if (!normal.ok()) return MarkerError(i, parameters[i], normal.status().message());
       value.value = *std::move(normal);
     }
   }
   return absl::OkStatus();
+}
+
+bool BindValueViews(const std::vector<ResultColumn>& parameters, const QueryLimits& limits,
+                    std::string_view values, KeptBytes& kept, std::vector<ArgumentView>* views) {
+  constexpr int32_t kUnsetLength = -2;
+  views->resize(parameters.size());
+  auto view = views->begin();
+  for (const ResultColumn& parameter : parameters) {
+    if (values.size() < sizeof(int32_t)) return false;
+    const auto length = static_cast<int32_t>(base::LoadBigEndian32(values.begin()));
+    values.remove_prefix(sizeof(int32_t));
+    if (length < 0) {
+      if (length < kUnsetLength) return false;
+      *view++ = {.unset = length == kUnsetLength};
+      continue;
+    }
+    if (std::cmp_greater(length, std::min(values.size(), limits.value_bytes_max))) return false;
+    std::string_view value = values.substr(0, static_cast<size_t>(length));
+    values.remove_prefix(value.size());
+    if (!IsNormalIfValid(parameter.type) || !parameter.type.Validate(value).ok()) {
+      absl::StatusOr<std::string> normal = parameter.type.Normalize(std::string(value));
+      if (!normal.ok()) return false;
+      value = kept.Keep(*std::move(normal));
+    }
+    *view++ = {.value = value};
+  }
+  return values.empty();
 }
 
 }  // namespace tholos::cql

@@ -4,7 +4,9 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "cql/kept_bytes.h"
 #include "cql/limits.h"
+#include "cql/plan.h"
 #include "cql/query_processor.h"
 
 namespace tholos::cql {
@@ -14,5 +16,10 @@ namespace tholos::cql {
 // marker 2 (v): int takes 4 bytes, not 3".
 absl::Status BindValues(const std::vector<ResultColumn>& parameters, const QueryLimits& limits,
                         std::vector<BoundValue>* values);
+
+// The same for values in the layout of PointStatement::values, which stay where they are unless they have to be normalised.
+// False: something is wrong with them, and BindValues says what.
+bool BindValueViews(const std::vector<ResultColumn>& parameters, const QueryLimits& limits,
+                    std::string_view values, KeptBytes& kept, std::vector<ArgumentView>* views);
 
 }  // namespace tholos::cql

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -66,6 +67,12 @@ struct ReadWork {
   bool index_would_help = false;  // That is the only filter, and at most 1 % of the rows matched.
 };
 
+// A value that stays where it is.
+struct ArgumentView {
+  std::optional<std::string_view> value;  // nothing: null, or unset
+  bool unset = false;
+};
+
 // One execution of a plan: what is asked, and the answer. A marker's value is taken once, so it may
 // be moved from.
 struct Request {
@@ -75,7 +82,9 @@ struct Request {
   coordinator::RequestOptions routing;
   // Conditional statements are decided at this level.
   coordinator::ConsistencyLevel serial_consistency = coordinator::ConsistencyLevel::kSerial;
-  std::vector<BoundValue> values;       // by marker, each checked against its parameter's type
+  std::vector<BoundValue> values;  // by marker, each checked against its parameter's type
+  // The same values where the client's frame has them, or nothing. With them, `values` are there only if the plan needs copies.
+  std::span<const ArgumentView> value_views;
   std::vector<BoundValue> json_values;  // of INSERT JSON, by column of the table
   uint32_t page_size = 0;
   bool unpaged = false;

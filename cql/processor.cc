@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/container/inlined_vector.h"
 #include "base/check.h"
 #include "base/checksum.h"
 #include "base/coding.h"
@@ -129,6 +130,7 @@ struct Shard {
   PointReadBuffers point_buffers;
   RowsResult point_result;
   PointWriter point_writer;
+  std::vector<const WritePlan*> point_plans;
   std::vector<std::pair<std::string_view, base::Counter*>> statements;
   base::Counter* errors = nullptr;
   base::Counter* analyses = nullptr;
@@ -295,20 +297,29 @@ class QueryProcessorImpl final : public QueryProcessor, public Watchable, public
   }
 
   std::optional<base::Task<absl::Status>> StartWrite(const PointWrite& write,
-                                                     const auth::Identity& who) override {
+                                                     const auth::Identity& who,
+                                                     std::vector<std::string>* warnings) override {
     Shard& shard = CurrentShard();
-    const PreparedPlan* known = shard.plans.Find(write.query.id);
-    IdBytes id;
-    if (known == nullptr || write.query.id.size() != id.size() || !IsPointWrite(*known->plan) ||
-        (write.query.parameters_id != 0 &&
-         write.query.parameters_id != known->plan->parameters_id()) ||
-        !MaySkipTheGeneralPath(*known, *shard.State(), who))
-      return std::nullopt;
-    const base::MonotonicTime began = shard.StartTime();
-    auto writing = shard.point_writer.Start(*known->plan->write_plan(), shard.state.last(), write);
+    const ring::ClusterState::Ptr& state = shard.State();
+    StartedWrite started{.level = write.consistency};
+    shard.point_plans.clear();
+    for (const PointStatement& statement : write.statements) {
+      const Plan* plan = FindPointWrite(shard, *state, statement.id, who, &started);
+      if (plan == nullptr ||
+          (statement.parameters_id != 0 && statement.parameters_id != plan->parameters_id()))
+        return std::nullopt;
+      shard.point_plans.push_back(plan->write_plan());
+    }
+    if (started.plans.empty()) return std::nullopt;
+    // The statistics tell a batch from its statement by the number of plans.
+    if (started.plans.size() == 1 && write.statements.size() > 1)
+      started.Add(started.plans[0], started.ids[0]);
+    started.began = shard.StartTime();
+    auto writing =
+        shard.point_writer.Start(shard.point_plans, state, write, &started.effects, warnings);
     if (!writing.has_value()) return std::nullopt;
-    std::ranges::copy(write.query.id, id.begin());
-    return AwaitWrite(shard, known->plan, id, write.query.consistency, began, *std::move(writing));
+    shard.Count(write.batch.has_value() ? "batch" : started.plans[0]->kind());
+    return AwaitWrite(shard, std::move(started), *std::move(writing));
   }
 
   base::Task<absl::StatusOr<QueryResult>> Execute(std::string query,
@@ -389,6 +400,35 @@ class QueryProcessorImpl final : public QueryProcessor, public Watchable, public
 
  private:
   using IdBytes = std::array<char, 16>;
+  // What a write of the short path holds while it waits.
+  struct StartedWrite {
+    static constexpr size_t kPlansMax = 16;
+    void Add(PlanPtr plan, IdBytes id) {
+      plans.push_back(std::move(plan));
+      ids.push_back(id);
+    }
+    absl::InlinedVector<PlanPtr, 2> plans = {};  // each once
+    absl::InlinedVector<IdBytes, 2> ids = {};
+    coordinator::ConsistencyLevel level = {};
+    Effects effects = {};
+    base::MonotonicTime began = {};
+  };
+
+  // Null unless the statement may take the short path.
+  const Plan* FindPointWrite(Shard& shard, const ring::ClusterState& state, std::string_view id,
+                             const auth::Identity& who, StartedWrite* started) {
+    IdBytes bytes;
+    if (id.size() != bytes.size()) return nullptr;
+    std::copy_n(id.begin(), bytes.size(), bytes.begin());
+    for (size_t i = 0; i < started->ids.size(); ++i)
+      if (started->ids[i] == bytes) return started->plans[i].get();
+    const PreparedPlan* known = shard.plans.Find(id);
+    if (known == nullptr || started->plans.size() == StartedWrite::kPlansMax ||
+        !IsPointWrite(*known->plan) || !MaySkipTheGeneralPath(*known, state, who))
+      return nullptr;
+    started->Add(known->plan, bytes);
+    return known->plan.get();
+  }
 
   // The plan is current, nothing traces or audits it, and its permissions are known without waiting.
   bool MaySkipTheGeneralPath(const PreparedPlan& known, const ring::ClusterState& state,
@@ -403,16 +443,15 @@ class QueryProcessorImpl final : public QueryProcessor, public Watchable, public
     return allowed.has_value() && allowed->ok();
   }
 
-  base::Task<absl::Status> AwaitWrite(Shard& shard, PlanPtr plan, IdBytes id,
-                                      coordinator::ConsistencyLevel level,
-                                      base::MonotonicTime began, base::Task<absl::Status> writing) {
-    shard.Count(plan->kind());
+  base::Task<absl::Status> AwaitWrite(Shard& shard, StartedWrite started,
+                                      base::Task<absl::Status> writing) {
     absl::Status status = co_await std::move(writing);
-    if (!status.ok())
-      status = Effects{plan->write_plan()->write_type()}.ErrorFor(std::move(status), level);
-    const auto text_of = [&](size_t) { return PreparedTextOf({id.begin(), id.end()}); };
+    if (!status.ok()) status = started.effects.ErrorFor(std::move(status), started.level);
+    const auto text_of = [&](size_t i) {
+      return PreparedTextOf({started.ids[i].begin(), started.ids[i].end()});
+    };
     if (ShardStatistics* statistics = shard.services.statistics)
-      statistics->Record({&plan, 1}, text_of, began, no_reads_, &status);
+      statistics->Record(started.plans, text_of, started.began, no_reads_, &status);
     if (!status.ok()) shard.errors->Add();
     co_return status;
   }
@@ -603,6 +642,11 @@ class QueryProcessorImpl final : public QueryProcessor, public Watchable, public
     }
     StatementTimeout timeout(options);
     BatchWrite write(type, plans, answer ? &*answer : nullptr, request);
+    size_t bytes = 0;
+    for (const BatchItem& item : items)
+      for (const BoundValue& bound : item.values)
+        bytes += 4 + (bound.value ? bound.value->size() : 0);
+    write.ExpectBytes(bytes);
     for (size_t i = 0; i < items.size(); ++i) {
       request.values = std::move(items[i].values);
       THOLOS_CO_RETURN_IF_ERROR(BindValues(plans[i]->parameters(), deps_.limits, &request.values));

@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/status_macros.h"
 #include "data/codec.h"
+#include "data/mutation_builder.h"
 
 namespace tholos::replica {
 namespace {
@@ -26,12 +27,12 @@ OwnTable::OwnTable(storage::Engine& engine, const data::TableSchema& table)
     : engine_(engine), table_(table), column_(ValueColumn(table)) {}
 
 base::Task<absl::Status> OwnTable::Put(Entry entry, base::Deadline deadline) {
-  data::Mutation mutation{.table = table_.id,
-                          .update = {.key = data::DecoratedKey::Of(std::move(entry.key))}};
-  data::Row row{.clustering = "", .liveness = data::Liveness::At(entry.timestamp)};
-  row.cells.push_back(data::Cell::Value(column_, entry.timestamp, std::move(entry.value)));
-  mutation.update.rows.push_back(std::move(row));
-  return engine_.Apply(data::EncodeMutation(mutation), deadline);
+  data::RowParts row;
+  row.liveness = data::Liveness::At(entry.timestamp);
+  row.cells.push_back({.column = column_, .timestamp = entry.timestamp, .value = entry.value});
+  data::MutationBuilder builder;
+  builder.AddRow({table_.id, entry.key}, "", row);
+  return engine_.Apply(builder.Take(0).bytes, deadline);
 }
 
 base::Task<absl::Status> OwnTable::Remove(std::string key, data::Timestamp timestamp,

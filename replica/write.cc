@@ -37,13 +37,14 @@ absl::Status Check(const data::Partition& update) {
   return absl::OkStatus();
 }
 
-Write EncodeWrite(const data::Mutation& mutation, data::Timestamp trailer) {
-  Write write{.body = data::EncodeMutation(mutation, Write::kTrailerBytes),
-              .table = mutation.table,
-              .token = mutation.update.key.token,
-              .timestamp = trailer};
-  base::PutFixed64(&write.body, static_cast<uint64_t>(trailer));
-  return write;
+Write WithTrailer(data::EncodedMutation mutation, data::Timestamp trailer) {
+  base::PutFixed64(&mutation.bytes, static_cast<uint64_t>(trailer));
+  return {std::move(mutation.bytes), mutation.table, mutation.key.token, trailer};
+}
+
+data::EncodedMutation Encoded(const data::Mutation& mutation, data::Timestamp newest) {
+  return {data::EncodeMutation(mutation, Write::kTrailerBytes), mutation.table, mutation.update.key,
+          newest};
 }
 
 }  // namespace
@@ -54,16 +55,26 @@ absl::Status CheckWriteSize(size_t encoded_bytes, uint64_t bytes_max) {
                                            " bytes is larger than the limit of ", bytes_max));
 }
 
+absl::StatusOr<data::EncodedMutation> CheckAndEncode(const data::Mutation& mutation) {
+  THOLOS_RETURN_IF_ERROR(Check(mutation.update));
+  return Encoded(mutation, LargestTimestamp(mutation.update));
+}
+
 absl::StatusOr<Write> Write::Of(const data::Mutation& mutation, uint64_t bytes_max,
                                 data::Timestamp clock) {
-  THOLOS_RETURN_IF_ERROR(Check(mutation.update));
-  Write write = EncodeWrite(mutation, std::min(LargestTimestamp(mutation.update), clock));
-  THOLOS_RETURN_IF_ERROR(CheckWriteSize(write.mutation().size(), bytes_max));
-  return write;
+  THOLOS_ASSIGN_OR_RETURN(data::EncodedMutation encoded, CheckAndEncode(mutation));
+  return Of(std::move(encoded), bytes_max, clock);
+}
+
+absl::StatusOr<Write> Write::Of(data::EncodedMutation mutation, uint64_t bytes_max,
+                                data::Timestamp clock) {
+  THOLOS_RETURN_IF_ERROR(CheckWriteSize(mutation.bytes.size(), bytes_max));
+  const data::Timestamp trailer = std::min(mutation.newest, clock);
+  return WithTrailer(std::move(mutation), trailer);
 }
 
 Write Write::Again(const data::Mutation& mutation) {
-  return EncodeWrite(mutation, data::kNoTimestamp);
+  return WithTrailer(Encoded(mutation, data::kNoTimestamp), data::kNoTimestamp);
 }
 
 absl::StatusOr<Write> Write::Parse(std::string body) {

@@ -15,6 +15,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "data/encoded_mutation.h"
 #include "data/partition.h"
 
 namespace tholos::replica {
@@ -22,6 +23,7 @@ namespace tholos::replica {
 // A value. Several shards may hold one that is const.
 struct Write {
   static constexpr size_t kTrailerBytes = 8;
+  static_assert(kTrailerBytes <= data::EncodedMutation::kSpareBytes);
 
   std::string body;
   data::TableId table;
@@ -33,6 +35,8 @@ struct Write {
   // timestamp that this node has made itself, and bounds the trailer.
   static absl::StatusOr<Write> Of(const data::Mutation& mutation, uint64_t bytes_max,
                                   data::Timestamp clock = data::kNoTimestamp);
+  static absl::StatusOr<Write> Of(data::EncodedMutation mutation, uint64_t bytes_max,
+                                  data::Timestamp clock);
   // What was accepted before: it is encoded, and not checked again. It moves no clock.
   static Write Again(const data::Mutation& mutation);
   // What another node sent, or a file gave. kDataLoss: it is too short, or its head is malformed;
@@ -45,6 +49,9 @@ struct Write {
 };
 
 using WritePtr = std::shared_ptr<const Write>;
+
+// kInvalid as of Write::Of, but for the size.
+absl::StatusOr<data::EncodedMutation> CheckAndEncode(const data::Mutation& mutation);
 
 // kInvalid: more than `bytes_max`.
 absl::Status CheckWriteSize(size_t encoded_bytes, uint64_t bytes_max);

@@ -112,8 +112,7 @@ base::Task<absl::Status> CountWriter::PerformParts(const data::Mutation& mutatio
                                                    const RequestOptions& options) {
   CountedParts parts = SplitCounted(mutation);
   const bool has_others = !parts.others.update.IsEmpty();
-  if (has_others)
-    THOLOS_CO_RETURN_IF_ERROR(co_await writer_.Write(std::move(parts.others), options));
+  if (has_others) THOLOS_CO_RETURN_IF_ERROR(co_await writer_.Write(parts.others, options));
   if (parts.increments.update.IsEmpty()) co_return absl::OkStatus();
   absl::Status counted = co_await Increment(parts.increments, request, options);
   if (!has_others) co_return counted;

@@ -9,6 +9,7 @@
 #include "base/coding.h"
 #include "base/errors.h"
 #include "base/status_macros.h"
+#include "data/codec.h"
 #include "data/range_tombstones.h"
 #include "data/schema/tombstone_gc.h"
 
@@ -190,10 +191,12 @@ absl::Status AddEntries(const data::View& view, const data::Partition& update, E
 }
 
 absl::Status CheckViewKeys(const data::Schema& schema, const data::TableId& table,
-                           const data::Partition& update) {
+                           std::string_view mutation) {
+  if (mutation.size() <= kUncheckedUpdateBytes) return absl::OkStatus();
   const auto views = schema.ViewsOf(table);
-  if (views.empty() || data::ApproximateBytes(update) <= kUncheckedUpdateBytes)
-    return absl::OkStatus();
+  if (views.empty()) return absl::OkStatus();
+  THOLOS_ASSIGN_OR_RETURN(const data::Mutation decoded, data::DecodeMutation(mutation));
+  const data::Partition& update = decoded.update;
   for (const data::ViewPtr& view : views) {
     for (const data::Row& row : update.rows) {
       std::vector<data::Mutation> unused;

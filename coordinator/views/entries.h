@@ -27,7 +27,7 @@ absl::Status AddEntries(const data::View& view, const data::Partition& update, E
                         std::vector<data::Mutation>* out);
 // Refuses a write whose rows some view could not hold.
 absl::Status CheckViewKeys(const data::Schema& schema, const data::TableId& table,
-                           const data::Partition& update);
+                           std::string_view mutation);
 
 // An entry, and the row of the table to which it points.
 struct ViewPointer {

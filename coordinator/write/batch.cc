@@ -5,6 +5,7 @@
 
 #include "absl/container/btree_map.h"
 #include "absl/container/btree_set.h"
+#include "absl/container/inlined_vector.h"
 #include "base/async/when_all.h"
 #include "base/errors.h"
 #include "base/status_macros.h"
@@ -70,34 +71,32 @@ std::vector<ring::NodeId> GuardCandidates(const ring::ClusterState& state,
   return first;
 }
 
-base::Task<absl::Status> BatchWriter::Write(std::vector<data::Mutation> mutations, bool logged,
-                                            RequestOptions options) {
+base::Task<absl::Status> BatchWriter::Write(std::vector<data::EncodedMutation> mutations,
+                                            bool logged, RequestOptions options) {
   const base::Gate::Holder inside = shard_.work.requests.Enter();
   if (!inside) co_return Stopping();
   const base::MonotonicTime start = shard_.clock.Now();
-  const ConsistencyLevel level = options.consistency;
-  const std::string_view statement = options.statement;
+  options.deadline = EffectiveDeadline(shard_, options.deadline, start);
   const data::TableId first = mutations.empty() ? data::TableId() : mutations.front().table;
-  const absl::Status outcome =
-      co_await Perform(MergeByPartition(std::move(mutations)), logged, std::move(options));
+  const absl::Status outcome = co_await Perform(std::move(mutations), logged, options);
   const absl::Duration took = shard_.clock.Now() - start;
-  shard_.metrics.batches.Count(level, took, outcome);
-  NoteIfSlow(shard_, {"batch", first, level, took, statement}, outcome);
+  shard_.metrics.batches.Count(options.consistency, took, outcome);
+  NoteIfSlow(shard_, {"batch", first, options.consistency, took, options.statement}, outcome);
   co_return outcome;
 }
 
-base::Task<absl::Status> BatchWriter::Perform(std::vector<data::Mutation> mutations, bool logged,
-                                              RequestOptions options) {
+base::Task<absl::Status> BatchWriter::Perform(std::vector<data::EncodedMutation> mutations,
+                                              bool logged, const RequestOptions& options) {
   // 1. Every part is fit to be written before any is sent.
-  options.deadline = EffectiveDeadline(shard_, options.deadline);
   const base::MonotonicTime now = shard_.clock.Now();
   std::vector<replica::WritePtr> parts;
   data::Timestamp largest = data::kNoTimestamp;
-  for (const data::Mutation& mutation : std::exchange(mutations, {})) {
-    THOLOS_CO_ASSIGN_OR_RETURN(replica::WritePtr part, writer_.Accept(mutation, now));
-    if (logged)
+  parts.reserve(mutations.size());
+  for (data::EncodedMutation& mutation : std::exchange(mutations, {})) {
+    if (logged && writer_.HasViews(mutation.table))
       THOLOS_CO_RETURN_IF_ERROR(
-          CheckEntries(shard_, mutation.table, mutation.update, options.consistency));
+          CheckEntries(shard_, mutation.table, mutation.Decode().update, options.consistency));
+    THOLOS_CO_ASSIGN_OR_RETURN(replica::WritePtr part, writer_.Accept(std::move(mutation), now));
     largest = std::max(largest, part->timestamp);
     parts.push_back(std::move(part));
   }
@@ -114,61 +113,72 @@ base::Task<absl::Status> BatchWriter::Perform(std::vector<data::Mutation> mutati
   co_return outcome;
 }
 
+// No coroutine: most batches have nothing to wait for before they are sent.
 base::Task<absl::Status> BatchWriter::Attempt(const std::vector<replica::WritePtr>& parts,
-                                              bool logged, RequestOptions options) {
+                                              bool logged, const RequestOptions& options) {
   absl::StatusOr<std::vector<Writer::Prepared>> prepared = Prepare(parts, options);
-  while (ReplicaQueues::IsRefusal(prepared.status()) &&
-         co_await AwaitRoom(shard_, prepared.status(), options.deadline)) {
-    prepared = Prepare(parts, options);
-  }
-  THOLOS_CO_ASSIGN_OR_RETURN(std::vector<Writer::Prepared> writes, std::move(prepared));
+  return prepared.ok() ? Send(*std::move(prepared), logged, options)
+                       : AttemptLater(parts, logged, prepared.status(), options);
+}
 
-  // 2. One partition is atomic by itself.
-  if (writes.size() <= 1) {
-    co_return co_await SendAll(std::move(writes), WriteType::kSimple, std::move(options));
+base::Task<absl::Status> BatchWriter::AttemptLater(const std::vector<replica::WritePtr>& parts,
+                                                   bool logged, absl::Status refusal,
+                                                   const RequestOptions& options) {
+  while (ReplicaQueues::IsRefusal(refusal) &&
+         co_await AwaitRoom(shard_, refusal, options.deadline)) {
+    absl::StatusOr<std::vector<Writer::Prepared>> prepared = Prepare(parts, options);
+    if (prepared.ok()) co_return co_await Send(*std::move(prepared), logged, options);
+    refusal = prepared.status();
   }
-  if (logged) co_return co_await PerformLogged(std::move(writes), std::move(options));
-  co_return co_await SendAll(std::move(writes), WriteType::kUnloggedBatch, std::move(options));
+  co_return refusal;
+}
+
+base::Task<absl::Status> BatchWriter::Send(std::vector<Writer::Prepared> writes, bool logged,
+                                           const RequestOptions& options) {
+  // One partition is atomic by itself.
+  if (writes.size() <= 1) return SendAll(std::move(writes), WriteType::kSimple, options);
+  if (logged) return PerformLogged(std::move(writes), options);
+  return SendAll(std::move(writes), WriteType::kUnloggedBatch, options);
 }
 
 base::Task<absl::Status> BatchWriter::PerformLogged(std::vector<Writer::Prepared> writes,
-                                                    RequestOptions options) {
+                                                    const RequestOptions& options) {
   // 1. The whole batch to its guards.
-  auto batch = std::make_shared<LoggedBatch>();
-  batch->id = base::Uuid::Random(random_);
-  batch->created_micros = shard_.clock.WallMicros();
-  size_t bytes = 0;
-  for (const Writer::Prepared& write : writes) {
-    batch->mutations.emplace_back(write.write->mutation());
-    bytes += write.write->body.size();
+  const base::Uuid id = base::Uuid::Random(random_);
+  std::string encoded;
+  {
+    absl::InlinedVector<std::string_view, 8> mutations;
+    size_t bytes = 0;
+    for (const Writer::Prepared& write : writes) {
+      mutations.push_back(write.write->mutation());
+      bytes += write.write->body.size();
+    }
+    // It is a row of the guards.
+    THOLOS_CO_RETURN_IF_ERROR(
+        replica::CheckWriteSize(bytes, shard_.options.mutation_bytes_max / 2));
+    encoded = EncodeBatch(id, shard_.clock.WallMicros(), mutations);
   }
-  // It is a row of the guards.
-  THOLOS_CO_RETURN_IF_ERROR(replica::CheckWriteSize(bytes, shard_.options.mutation_bytes_max / 2));
   THOLOS_CO_ASSIGN_OR_RETURN(const std::vector<ring::NodeId> guards,
-                             co_await StoreWithGuards(batch, options));
+                             co_await StoreWithGuards(std::move(encoded), options));
   if (options.trace != nullptr)
-    options.trace->Add(base::StrCat("batch ", batch->id.ToString(), " is safe with ", guards.size(),
+    options.trace->Add(base::StrCat("batch ", id.ToString(), " is safe with ", guards.size(),
                                     guards.size() == 1 ? " guard" : " guards"));
 
   const bool forgotten = shard_.options.faults.Has("batch_forgotten_early");
-  for (size_t i = 0; forgotten && i < guards.size(); ++i)
-    shard_.work.background.Spawn(RemoveFrom(guards[i], batch->id));
+  for (size_t i = 0; forgotten && i < guards.size(); ++i) RemoveSoon(guards[i], id);
 
   // 2. Every part. If one fails, or this node does, the guards do it later.
-  THOLOS_CO_RETURN_IF_ERROR(
-      co_await SendAll(std::move(writes), WriteType::kBatch, std::move(options)));
+  THOLOS_CO_RETURN_IF_ERROR(co_await SendAll(std::move(writes), WriteType::kBatch, options));
 
   // 3. Nothing is left to be guarded.
-  for (const ring::NodeId& guard : guards)
-    shard_.work.background.Spawn(RemoveFrom(guard, batch->id));
+  for (const ring::NodeId& guard : guards) RemoveSoon(guard, id);
   co_return absl::OkStatus();
 }
 
 base::Task<absl::StatusOr<std::vector<ring::NodeId>>> BatchWriter::StoreWithGuards(
-    std::shared_ptr<const LoggedBatch> batch, RequestOptions options) {
-  const std::string encoded = EncodeBatch(*batch);
+    std::string encoded, const RequestOptions& options) {
   const std::vector<ring::NodeId> candidates =
-      GuardCandidates(*shard_.cluster.holder.Get(), *shard_.cluster.liveness.Snapshot(),
+      GuardCandidates(*shard_.cluster.state.Get(), *shard_.cluster.liveness.Snapshot(),
                       shard_.options.self, random_.Next());
   std::vector<ring::NodeId> guards;
   absl::Status first_failure;
@@ -176,10 +186,16 @@ base::Task<absl::StatusOr<std::vector<ring::NodeId>>> BatchWriter::StoreWithGuar
   while (guards.size() < kGuards && next < candidates.size() &&
          shard_.clock.Now() < options.deadline) {
     const size_t count = std::min(kGuards - guards.size(), candidates.size() - next);
-    std::vector<base::Task<absl::Status>> storing;
-    for (size_t i = next; i < next + count; ++i)
-      storing.push_back(StoreWith(candidates[i], encoded, options));
-    const std::vector<absl::Status> stored = co_await base::WhenAll(std::move(storing));
+    std::vector<absl::Status> stored;
+    if (count == 1) {
+      stored.push_back(co_await StoreWith(candidates[next], encoded, options.deadline));
+    } else {
+      std::vector<base::Task<absl::Status>> storing;
+      storing.reserve(count);
+      for (size_t i = next; i < next + count; ++i)
+        storing.push_back(StoreWith(candidates[i], encoded, options.deadline));
+      stored = co_await base::WhenAll(std::move(storing));
+    }
     for (size_t i = 0; i < count; ++i) {
       if (stored[i].ok()) {
         guards.push_back(candidates[next + i]);
@@ -203,13 +219,13 @@ base::Task<absl::StatusOr<std::vector<ring::NodeId>>> BatchWriter::StoreWithGuar
 }
 
 base::Task<absl::Status> BatchWriter::StoreWith(ring::NodeId guard, std::string encoded,
-                                                RequestOptions options) {
+                                                base::Deadline deadline) {
+  if (guard == shard_.options.self) return batchlog_->Store(std::move(encoded), deadline);
   const base::MonotonicTime now = shard_.clock.Now();
-  const base::Deadline patience = now + (options.deadline - now) / kGuardShareOfTime;
-  if (guard == shard_.options.self) co_return co_await batchlog_->Store(encoded, options.deadline);
-  co_return co_await shard_.replicas.Ask(
-      guard, {.verb = rpc::Verb::kBatchStore, .token = GuardToken(encoded), .body = encoded},
-      {.deadline = patience});
+  const data::Token token = GuardToken(encoded);
+  return shard_.replicas.Ask(
+      guard, {.verb = rpc::Verb::kBatchStore, .token = token, .body = std::move(encoded)},
+      {.deadline = now + (deadline - now) / kGuardShareOfTime});
 }
 
 std::shared_ptr<BatchWriter::Guarded> BatchWriter::Guard(const LoggedBatch& entry,
@@ -228,25 +244,38 @@ std::shared_ptr<BatchWriter::Guarded> BatchWriter::Guard(const LoggedBatch& entr
 // If both peers fail, this node is the guard.
 base::Task<void> BatchWriter::AskGuard(std::shared_ptr<Guarded> guarded, ring::NodeId guard,
                                        std::string encoded, base::Deadline deadline) {
-  const RequestOptions options{.deadline = deadline};
-  absl::Status status = co_await StoreWith(guard, encoded, options);
+  absl::Status status = co_await StoreWith(guard, encoded, deadline);
   if (!status.ok() && ++guarded->failed < guarded->asked.size()) co_return;
   if (!status.ok()) {
     guarded->asked.push_back(shard_.options.self);
-    status = co_await StoreWith(shard_.options.self, encoded, options);
+    status = co_await StoreWith(shard_.options.self, encoded, deadline);
   }
   guarded->stored = status.ok();
   guarded->decided.Set();
 }
 
 void BatchWriter::Dismiss(const Guarded& guarded) {
-  for (const ring::NodeId& guard : guarded.asked)
-    shard_.work.background.Spawn(RemoveFrom(guard, guarded.id));
+  for (const ring::NodeId& guard : guarded.asked) RemoveSoon(guard, guarded.id);
 }
 
-base::Task<void> BatchWriter::RemoveFrom(ring::NodeId guard, base::Uuid id) {
+void BatchWriter::RemoveSoon(ring::NodeId guard, base::Uuid id) {
+  removals_.emplace_back(guard, id);
+  // A node that is stopping leaves the batch to be replayed.
+  if (removals_.size() == 1 && !shard_.work.background.Spawn(RemoveDue())) removals_.clear();
+}
+
+base::Task<void> BatchWriter::RemoveDue() {
   co_await AwaitOtherChores(shard_.clock);
   const base::Deadline deadline = shard_.clock.Now() + kRemoveTime;
+  std::vector<base::Task<void>> removing;
+  removing.reserve(removals_.size());
+  for (const auto& [guard, id] : std::exchange(removals_, {}))
+    removing.push_back(RemoveFrom(guard, id, deadline));
+  co_await base::WhenAll(std::move(removing));
+}
+
+base::Task<void> BatchWriter::RemoveFrom(ring::NodeId guard, base::Uuid id,
+                                         base::Deadline deadline) {
   if (guard == shard_.options.self) {
     (void)co_await batchlog_->Remove(id, deadline);
     co_return;
@@ -271,11 +300,11 @@ absl::StatusOr<std::vector<Writer::Prepared>> BatchWriter::Prepare(
 }
 
 base::Task<absl::Status> BatchWriter::SendAll(std::vector<Writer::Prepared> writes, WriteType type,
-                                              RequestOptions options) {
+                                              const RequestOptions& options) {
   std::vector<base::Task<absl::Status>> sending;
   sending.reserve(writes.size());
   for (Writer::Prepared& write : writes) {
-    sending.push_back(writer_.Send(std::move(write), type, options));
+    sending.push_back(writer_.SendFor(std::move(write), type, options));
   }
   absl::Status outcome;
   for (const absl::Status& one : co_await base::WhenAll(std::move(sending))) outcome.Update(one);

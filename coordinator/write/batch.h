@@ -34,8 +34,8 @@ class BatchWriter {
   // Before the first batch.
   void SetBatchlog(Batchlog* batchlog) { batchlog_ = batchlog; }
 
-  // Coordinator::WriteBatch.
-  base::Task<absl::Status> Write(std::vector<data::Mutation> mutations, bool logged,
+  // Coordinator::WriteEncodedBatch.
+  base::Task<absl::Status> Write(std::vector<data::EncodedMutation> mutations, bool logged,
                                  RequestOptions options);
 
   // An entry of the batchlog that is stored in the background, and is safe with its first guard.
@@ -53,30 +53,39 @@ class BatchWriter {
  private:
   base::Task<void> AskGuard(std::shared_ptr<Guarded> guarded, ring::NodeId guard,
                             std::string encoded, base::Deadline deadline);
-  base::Task<absl::Status> Perform(std::vector<data::Mutation> mutations, bool logged,
-                                   RequestOptions options);
-  // `parts` outlive the task.
+  // What these take by reference outlives their tasks.
+  base::Task<absl::Status> Perform(std::vector<data::EncodedMutation> mutations, bool logged,
+                                   const RequestOptions& options);
   base::Task<absl::Status> Attempt(const std::vector<replica::WritePtr>& parts, bool logged,
-                                   RequestOptions options);
+                                   const RequestOptions& options);
+  base::Task<absl::Status> AttemptLater(const std::vector<replica::WritePtr>& parts, bool logged,
+                                        absl::Status refusal, const RequestOptions& options);
+  base::Task<absl::Status> Send(std::vector<Writer::Prepared> writes, bool logged,
+                                const RequestOptions& options);
   base::Task<absl::Status> PerformLogged(std::vector<Writer::Prepared> writes,
-                                         RequestOptions options);
+                                         const RequestOptions& options);
   absl::StatusOr<std::vector<Writer::Prepared>> Prepare(const std::vector<replica::WritePtr>& parts,
                                                         const RequestOptions& options) const;
   base::Task<absl::Status> SendAll(std::vector<Writer::Prepared> writes, WriteType type,
-                                   RequestOptions options);
+                                   const RequestOptions& options);
 
   // The guards that have the batch durably: kGuards of them, or all that there are, but one at
   // least. Otherwise the typed error.
   base::Task<absl::StatusOr<std::vector<ring::NodeId>>> StoreWithGuards(
-      std::shared_ptr<const LoggedBatch> batch, RequestOptions options);
+      std::string encoded, const RequestOptions& options);
   base::Task<absl::Status> StoreWith(ring::NodeId guard, std::string encoded,
-                                     RequestOptions options);
-  base::Task<void> RemoveFrom(ring::NodeId guard, base::Uuid id);
+                                     base::Deadline deadline);
+  // It is a chore (chores.h).
+  void RemoveSoon(ring::NodeId guard, base::Uuid id);
+  base::Task<void> RemoveDue();
+  base::Task<void> RemoveFrom(ring::NodeId guard, base::Uuid id, base::Deadline deadline);
 
   ShardContext& shard_;
   Writer& writer_;
   base::RandomStream random_;
   Batchlog* batchlog_ = nullptr;
+  // RemoveDue is waiting unless this is empty.
+  std::vector<std::pair<ring::NodeId, base::Uuid>> removals_;
 };
 
 }  // namespace tholos::coordinator

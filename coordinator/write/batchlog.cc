@@ -41,12 +41,23 @@ void Restamp(data::Timestamp timestamp, data::Partition* update) {
 
 }  // namespace
 
-std::string EncodeBatch(const LoggedBatch& batch) {
-  std::string out(batch.id.AsBytes());
-  base::PutFixed64(&out, static_cast<uint64_t>(batch.created_micros));
-  base::PutVarint(&out, batch.mutations.size());
-  for (const std::string& mutation : batch.mutations) base::PutBytes(&out, mutation);
+std::string EncodeBatch(const base::Uuid& id, int64_t created_micros,
+                        std::span<const std::string_view> mutations) {
+  constexpr size_t kLengthBytesMax = 5;
+  size_t bytes = kIdBytes + sizeof(created_micros) + kLengthBytesMax;
+  for (const std::string_view mutation : mutations) bytes += kLengthBytesMax + mutation.size();
+  std::string out;
+  out.reserve(bytes);
+  out.append(id.AsBytes());
+  base::PutFixed64(&out, static_cast<uint64_t>(created_micros));
+  base::PutVarint(&out, mutations.size());
+  for (const std::string_view mutation : mutations) base::PutBytes(&out, mutation);
   return out;
+}
+
+std::string EncodeBatch(const LoggedBatch& batch) {
+  return EncodeBatch(batch.id, batch.created_micros,
+                     std::vector<std::string_view>(batch.mutations.begin(), batch.mutations.end()));
 }
 
 absl::StatusOr<LoggedBatch> DecodeBatch(std::string_view bytes) {
@@ -65,7 +76,7 @@ data::DecoratedKey BatchKey(const base::Uuid& id) {
 }
 
 data::Token GuardToken(std::string_view encoded_batch) {
-  return BatchKey(IdOf(encoded_batch)).token;
+  return data::TokenOf(encoded_batch.substr(0, kIdBytes));
 }
 
 Batchlog::Batchlog(BatchlogOptions options, Deps deps, std::vector<Writer*> writers)
@@ -123,7 +134,7 @@ base::Task<absl::Status> Batchlog::Store(std::string encoded, base::Deadline dea
 }
 
 base::Task<absl::Status> Batchlog::Remove(base::Uuid id, base::Deadline deadline) {
-  const data::Token token = BatchKey(id).token;
+  const data::Token token = data::TokenOf(id.AsBytes());
   base::Loop& caller = base::Loop::Current();
   co_await base::SwitchTo(deps_.executor.shard(deps_.executor.sharding().ShardOf(token)));
   absl::Status removed = co_await RemoveHere(id, deadline);

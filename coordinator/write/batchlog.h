@@ -26,6 +26,7 @@
 
 #include <functional>
 #include <memory>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -54,6 +55,8 @@ struct LoggedBatch {
   std::vector<std::string> mutations;  // encoded
 };
 std::string EncodeBatch(const LoggedBatch& batch);
+std::string EncodeBatch(const base::Uuid& id, int64_t created_micros,
+                        std::span<const std::string_view> mutations);
 // kDataLoss if it is malformed.
 absl::StatusOr<LoggedBatch> DecodeBatch(std::string_view bytes);
 

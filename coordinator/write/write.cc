@@ -31,11 +31,17 @@ struct Writer::Alone {
   base::Semaphore::Units room;
 };
 
-base::Task<absl::Status> Writer::Write(data::Mutation mutation, RequestOptions options) {
+base::Task<absl::Status> Writer::Write(const data::Mutation& mutation, RequestOptions options) {
+  absl::StatusOr<data::EncodedMutation> encoded = replica::CheckAndEncode(mutation);
+  if (!encoded.ok()) return base::Task<absl::Status>::Ready(encoded.status());
+  return Write(*std::move(encoded), std::move(options));
+}
+
+base::Task<absl::Status> Writer::Write(data::EncodedMutation mutation, RequestOptions options) {
   base::Gate::Holder inside = shard_.work.requests.Enter();
   if (!inside) return base::Task<absl::Status>::Ready(Stopping());
   const base::MonotonicTime now = shard_.clock.Now();
-  absl::StatusOr<replica::WritePtr> write = Accept(mutation, now);
+  absl::StatusOr<replica::WritePtr> write = Accept(std::move(mutation), now);
   if (!write.ok()) return base::Task<absl::Status>::Ready(write.status());
   return Measure(std::move(inside), *std::move(write), std::move(options), now);
 }
@@ -46,18 +52,19 @@ base::Task<absl::Status> Writer::WriteAgain(replica::WritePtr write, RequestOpti
   return Measure(std::move(inside), std::move(write), std::move(options), shard_.clock.Now());
 }
 
-absl::StatusOr<replica::WritePtr> Writer::Accept(const data::Mutation& mutation,
+absl::StatusOr<replica::WritePtr> Writer::Accept(data::EncodedMutation mutation,
                                                  base::MonotonicTime now) {
   THOLOS_RETURN_IF_ERROR(AdmitPartition(shard_, PartitionRates::Kind::kWrite, mutation.table,
-                                        mutation.update.key.token, now));
-  const data::Timestamp largest = replica::LargestTimestamp(mutation.update);
+                                        mutation.key.token, now));
+  const data::Timestamp largest = mutation.newest;
   const data::Timestamp clock =
       shard_.options.faults.Has("clients_move_clock") ? largest : shard_.time.source.last();
-  THOLOS_ASSIGN_OR_RETURN(replica::Write write,
-                          replica::Write::Of(mutation, shard_.options.mutation_bytes_max, clock));
+  THOLOS_ASSIGN_OR_RETURN(
+      replica::Write write,
+      replica::Write::Of(std::move(mutation), shard_.options.mutation_bytes_max, clock));
   THOLOS_RETURN_IF_ERROR(CheckTimestamp(shard_.time, largest));
   THOLOS_RETURN_IF_ERROR(
-      CheckViewKeys(shard_.cluster.state.Get()->schema(), mutation.table, mutation.update));
+      CheckViewKeys(shard_.cluster.state.Get()->schema(), write.table, write.mutation()));
   return std::make_shared<const replica::Write>(std::move(write));
 }
 

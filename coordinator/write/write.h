@@ -28,13 +28,14 @@ class Writer {
 
   // Coordinator::Write. After the answer the remaining replicas are still waited for, until the
   // deadline, in the background.
-  base::Task<absl::Status> Write(data::Mutation mutation, RequestOptions options);
+  base::Task<absl::Status> Write(const data::Mutation& mutation, RequestOptions options);
+  base::Task<absl::Status> Write(data::EncodedMutation mutation, RequestOptions options);
 
   // Write of what was accepted before: whatever its timestamp, and however much there is to do.
   base::Task<absl::Status> WriteAgain(replica::WritePtr write, RequestOptions options);
 
-  // A client's mutation, encoded and checked. kInvalid; kOverloaded: of its partition are too many.
-  absl::StatusOr<replica::WritePtr> Accept(const data::Mutation& mutation, base::MonotonicTime now);
+  // A client's mutation, checked. kInvalid; kOverloaded: of its partition are too many.
+  absl::StatusOr<replica::WritePtr> Accept(data::EncodedMutation mutation, base::MonotonicTime now);
   // Before a write of this timestamp is sent: no later one of this node will be below it.
   // kOverloaded if that cannot be promised now.
   base::Task<absl::Status> Cover(data::Timestamp timestamp, base::Deadline deadline);

@@ -268,6 +268,23 @@ absl::Status Operand::TakeMade(Request& request, Argument* out) const {
   return absl::OkStatus();
 }
 
+absl::Status Operand::ViewMade(Request& request, KeptBytes& kept, ArgumentView* out) const {
+  if (kind_ == Kind::kConstant) {
+    *out = {.value = constant_};
+    return absl::OkStatus();
+  }
+  Argument argument;
+  THOLOS_RETURN_IF_ERROR(Take(request, &argument));
+  *out = {.unset = argument.unset};
+  if (argument.value.has_value()) out->value = kept.Keep(*std::move(argument.value));
+  return absl::OkStatus();
+}
+
+absl::Status MissingValue(bool unset, std::string_view column) {
+  return base::InvalidRequest(base::StrCat("Invalid ", unset ? "unset" : "null",
+                                           " value in condition for column ", column));
+}
+
 absl::StatusOr<std::string> Operand::TakeValue(Request& request, std::string_view column) const {
   std::string value;
   THOLOS_RETURN_IF_ERROR(TakeValue(request, column, &value));
@@ -277,10 +294,7 @@ absl::StatusOr<std::string> Operand::TakeValue(Request& request, std::string_vie
 absl::Status Operand::TakeValue(Request& request, std::string_view column, std::string* out) const {
   Argument argument;
   THOLOS_RETURN_IF_ERROR(Take(request, &argument));
-  if (!argument.value.has_value()) {
-    return base::InvalidRequest(base::StrCat("Invalid ", argument.unset ? "unset" : "null",
-                                             " value in condition for column ", column));
-  }
+  if (!argument.value.has_value()) return MissingValue(argument.unset, column);
   *out = *std::move(argument.value);
   return absl::OkStatus();
 }

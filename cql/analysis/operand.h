@@ -12,6 +12,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "cql/analysis/context.h"
+#include "cql/kept_bytes.h"
 #include "cql/plan.h"
 
 namespace tholos::cql {
@@ -64,6 +65,14 @@ class Operand {
     out->unset = bound.unset;
     return absl::OkStatus();
   }
+  // The same without a copy, if it is a constant or the request has value_views. Any other value goes to `kept`.
+  absl::Status View(Request& request, KeptBytes& kept, ArgumentView* out) const {
+    if (kind_ != Kind::kMarker || request.value_views.empty()) return ViewMade(request, kept, out);
+    *out = request.value_views[index_];
+    return absl::OkStatus();
+  }
+  // Whether View may need Request::values although there are value_views.
+  bool needs_copied_values() const { return kind_ == Kind::kExpression; }
   // For conditions: a value that is there, or kInvalid "Invalid null value in condition for column
   // a".
   absl::StatusOr<std::string> TakeValue(Request& request, std::string_view column) const;
@@ -86,6 +95,7 @@ class Operand {
   enum class Kind : uint8_t { kNull, kConstant, kMarker, kJson, kExpression };
   // Take of what is no marker.
   absl::Status TakeMade(Request& request, Argument* out) const;
+  absl::Status ViewMade(Request& request, KeptBytes& kept, ArgumentView* out) const;
   static absl::StatusOr<Operand> OfLiteral(const Literal& literal, const Receiver& receiver);
   static absl::StatusOr<Operand> OfMarker(const BindMarker& marker, const Receiver& receiver,
                                           AnalysisContext* context);
@@ -96,6 +106,9 @@ class Operand {
   std::string constant_;
   std::shared_ptr<const Expression> expression_;
 };
+
+// kInvalid: a key column or a condition has no value.
+absl::Status MissingValue(bool unset, std::string_view column);
 
 // The term is a literal integer or a marker (the parser saw to it).
 absl::StatusOr<Operand> AnalyzeInteger(const Term& term, std::string_view name, data::TypeId type,

@@ -18,13 +18,6 @@ absl::Status TooManyKeys(std::string_view what, size_t found, size_t limit) {
                                            " ", what, ", the limit is ", limit));
 }
 
-absl::Status CheckKeyBytes(const Request& request, std::string_view what, size_t bytes) {
-  const size_t limit = request.services->limits.key_bytes_max;
-  if (bytes <= limit) return absl::OkStatus();
-  return base::InvalidRequest(
-      base::StrCat("a ", what, " key of ", bytes, " bytes, the limit is ", limit));
-}
-
 // Each alternative extended by each prefix.
 absl::StatusOr<std::vector<std::vector<std::string>>> Product(
     std::vector<std::vector<std::string>> prefixes,
@@ -49,6 +42,13 @@ absl::StatusOr<std::vector<std::vector<std::string>>> Product(
 }
 
 }  // namespace
+
+absl::Status CheckKeyBytes(const Request& request, std::string_view what, size_t bytes) {
+  const size_t limit = request.services->limits.key_bytes_max;
+  if (bytes <= limit) return absl::OkStatus();
+  return base::InvalidRequest(
+      base::StrCat("a ", what, " key of ", bytes, " bytes, the limit is ", limit));
+}
 
 Restrictions Restrictions::OfKey(const TablePtr& table, std::vector<Operand> partition,
                                  std::vector<Operand> clustering) {
@@ -252,17 +252,6 @@ absl::StatusOr<Slices> Restrictions::ClusteringSlices(Request& request) const {
   THOLOS_ASSIGN_OR_RETURN(excluded, Product(prefixes, std::move(excluded), "rows",
                                             request.services->limits.in_product_max));
   return WithoutPrefixes(*table_, *slices, excluded);
-}
-
-absl::Status Restrictions::ClusteringKey(Request& request, std::string* key) const {
-  if (steps_.empty()) return absl::OkStatus();
-  Values values;
-  values.reserve(clustering_open_.size());
-  for (const Alternatives& step : steps_) {
-    THOLOS_RETURN_IF_ERROR(step.TakeOne(request, &values));
-  }
-  THOLOS_ASSIGN_OR_RETURN(*key, data::EncodeClustering(*table_, values));
-  return CheckKeyBytes(request, "clustering", key->size());
 }
 
 absl::StatusOr<std::vector<std::string>> Restrictions::ClusteringKeys(Request& request) const {

@@ -84,8 +84,6 @@ class Restrictions {
   absl::StatusOr<Slices> ClusteringSlices(Request& request) const;
   // Requires fixes_all_clustering(). Distinct, encoded, in order.
   absl::StatusOr<std::vector<std::string>> ClusteringKeys(Request& request) const;
-  // The one key, without the list. Requires fixes_one_clustering().
-  absl::Status ClusteringKey(Request& request, std::string* key) const;
   // Only a pattern's value tells whether an index can find it: without `may_filter` that is checked here.
   absl::StatusOr<std::vector<BoundFilter>> Filters(Request& request, bool may_filter) const;
   // What secondary indexes find of these filters (of Filters): nothing, if none can be used, or the
@@ -139,5 +137,8 @@ class Restrictions {
   absl::Status needs_filtering_;
   std::optional<Relation> first_filter_;
 };
+
+// kInvalid: more than key_bytes_max. `what` is "partition" or "clustering".
+absl::Status CheckKeyBytes(const Request& request, std::string_view what, size_t bytes);
 
 }  // namespace tholos::cql

@@ -3,15 +3,11 @@
 #include <algorithm>
 #include <memory>
 
-#include "absl/container/flat_hash_set.h"
-#include "absl/strings/str_format.h"
-#include "base/error_cause.h"
 #include "base/status_macros.h"
 #include "cql/analysis/timeout.h"
 #include "cql/statements/options.h"
 #include "cql/statements/statements.h"
 #include "cql/statements/write_plan.h"
-#include "cql/statistics/shard_statistics.h"
 
 namespace tholos::cql {
 namespace {
@@ -72,33 +68,8 @@ class BatchPlan final : public Plan {
   auth::Needs needs_;  // those of all its statements
 };
 
-// What a mutation carries: keys, values, and some bytes for each cell and row beside them.
-size_t CarriedBytes(const data::Row& row) {
-  constexpr size_t kOfRow = 12;
-  constexpr size_t kOfCell = 12;
-  size_t bytes = kOfRow + row.clustering.size();
-  for (const data::Cell& cell : row.cells) {
-    bytes += kOfCell + cell.path.size() + cell.value.size();
-  }
-  return bytes;
-}
-
-size_t CarriedBytes(const data::Partition& update) {
-  size_t bytes = update.key.key.size();
-  if (update.static_row) bytes += CarriedBytes(*update.static_row);
-  for (const data::Row& row : update.rows) bytes += CarriedBytes(row);
-  for (const data::RangeTombstone& tombstone : update.range_tombstones) {
-    bytes += tombstone.range.lower.size() + tombstone.range.upper.size();
-  }
-  return bytes;
-}
-
 bool HasOnlyRows(const data::Partition& update) {
   return update.deletion.live() && !update.static_row && update.range_tombstones.empty();
-}
-
-std::string Kilobytes(size_t bytes) {
-  return absl::StrFormat("%.3fKiB", static_cast<double>(bytes) / 1024);
 }
 
 }  // namespace
@@ -180,75 +151,29 @@ base::Task<absl::Status> BatchWrite::Add(const Plan& plan, Request& request) {
   THOLOS_CO_RETURN_IF_ERROR(kinds_.Check(type_));
   if (conditional_) co_return conditional_->Add(*write, request);
   if (ordered_) co_return ordered_->Add(*write, request);
-  if (write->counts() && mutations_.empty()) request.timestamp.reset();
+  if (write->counts() && buffers_.mutations.size() == 0) request.timestamp.reset();
   const uint32_t increments = request.increments;
-  std::vector<data::Mutation> mutations;
+  const uint64_t additions = buffers_.mutations.additions();
   if (write->needs_read()) {
-    THOLOS_CO_ASSIGN_OR_RETURN(mutations, co_await write->ReadAndMakeMutations(request));
+    THOLOS_CO_RETURN_IF_ERROR(co_await write->ReadAndAddMutations(request, buffers_));
   } else {
-    THOLOS_CO_ASSIGN_OR_RETURN(mutations, write->MakeMutations(request));
+    THOLOS_CO_RETURN_IF_ERROR(write->AddMutations(request, buffers_));
   }
-  for (data::Mutation& mutation : mutations) {
-    // Repeated, it would undo what was counted since.
-    if (write->counts() && request.id.has_value() && request.increments == increments &&
-        !mutation.update.IsEmpty()) {
-      co_return base::InvalidRequest(
-          "A counter batch with a request id cannot include deletions: send them by themselves");
-    }
-    const auto [place, is_new] =
-        places_.try_emplace(std::pair(mutation.table, mutation.update.key), mutations_.size());
-    if (is_new) {
-      tables_.emplace(mutation.table, write->table().QualifiedName());
-      if (mutations_.empty()) first_keyspace_ = write->table().keyspace;
-      spans_partitions_ = spans_partitions_ || write->table().keyspace != first_keyspace_ ||
-                          (!mutations_.empty() && mutation.update.key != mutations_[0].update.key);
-      mutations_.push_back(std::move(mutation));
-    } else {
-      AddToPartition(&mutations_[place->second].update, std::move(mutation.update));
-    }
+  // Repeated, it would undo what was counted since.
+  if (write->counts() && request.id.has_value() && request.increments == increments &&
+      buffers_.mutations.additions() != additions) {
+    co_return base::InvalidRequest(
+        "A counter batch with a request id cannot include deletions: send them by themselves");
   }
+  plain_.NoteAdded(*write);
   co_return absl::OkStatus();
-}
-
-std::string BatchWrite::TableNames() const {
-  std::string names;
-  for (const auto& [id, name] : tables_) base::StrAppend(&names, names.empty() ? "" : ", ", name);
-  return names;
-}
-
-absl::Status BatchWrite::CheckSize(const QueryLimits& limits,
-                                   std::vector<std::string>* warnings) const {
-  if (!spans_partitions_) return absl::OkStatus();
-  size_t bytes = 0;
-  for (const data::Mutation& mutation : mutations_) bytes += CarriedBytes(mutation.update);
-  const auto exceeds = [&](size_t threshold) {
-    return base::StrCat("Batch for [", TableNames(), "] is of size ", Kilobytes(bytes),
-                        ", exceeding specified threshold of ", Kilobytes(threshold), " by ",
-                        Kilobytes(bytes - threshold), ".");
-  };
-  if (bytes > limits.batch_bytes_max) {
-    return base::WithCause(
-        base::ErrorCause::kBatchTooLarge,
-        base::InvalidRequest(base::StrCat("Batch too large: ", exceeds(limits.batch_bytes_max))));
-  }
-  if (bytes > limits.batch_bytes_warn) warnings->push_back(exceeds(limits.batch_bytes_warn));
-  if (type_ != BatchType::kUnlogged) return absl::OkStatus();
-  absl::flat_hash_set<std::string_view> keys;
-  for (const data::Mutation& mutation : mutations_) keys.insert(mutation.update.key.key);
-  if (keys.size() > limits.batch_partitions_warn) {
-    warnings->push_back(base::StrCat(
-        "Unlogged batch covering ", keys.size(), " partitions detected against table",
-        tables_.size() == 1 ? "" : "s", " [", TableNames(),
-        "]. You should use a logged batch for atomicity, or asynchronous writes for performance."));
-  }
-  return absl::OkStatus();
 }
 
 base::Task<absl::Status> BatchWrite::Count(Request& request) {
   std::vector<base::Task<absl::Status>> counting;
-  for (data::Mutation& mutation : mutations_) {
+  for (const data::EncodedMutation& mutation : plain_.mutations()) {
     counting.push_back(
-        request.services->coordinator.Count(std::move(mutation), request.id, request.routing));
+        request.services->coordinator.Count(mutation.Decode(), request.id, request.routing));
   }
   co_return co_await JoinWrites(std::move(counting), request);
 }
@@ -256,19 +181,12 @@ base::Task<absl::Status> BatchWrite::Count(Request& request) {
 base::Task<absl::Status> BatchWrite::Write(Request& request) {
   if (conditional_) co_return co_await conditional_->Run(request);
   if (ordered_) co_return co_await ordered_->Run(request);
-  THOLOS_CO_RETURN_IF_ERROR(CheckSize(request.services->limits, &request.result.warnings));
-  coordinator::Coordinator& coordinator = request.services->coordinator;
-  if (mutations_.empty()) co_return absl::OkStatus();
-  for (const data::Mutation& mutation : mutations_)
-    NotePartitionWrite(*request.services, mutation.table, mutation.update.key);
+  THOLOS_CO_RETURN_IF_ERROR(plain_.Finish(request));
+  if (plain_.empty()) co_return absl::OkStatus();
   request.effects.sent =
       kinds_.counters ? coordinator::WriteType::kCounter : coordinator::WriteType::kSimple;
   if (kinds_.counters) co_return co_await Count(request);
-  if (mutations_.size() == 1) {
-    co_return co_await coordinator.Write(std::move(mutations_[0]), request.routing);
-  }
-  co_return co_await coordinator.WriteBatch(std::move(mutations_), type_ == BatchType::kLogged,
-                                            request.routing);
+  co_return co_await plain_.Write(*request.services, request.routing);
 }
 
 absl::StatusOr<PlanPtr> Analyze(const BatchStatement& statement, AnalysisContext* context) {

@@ -3,7 +3,6 @@
 #pragma once
 
 #include <cstddef>
-#include <map>
 #include <optional>
 #include <string>
 #include <utility>
@@ -15,6 +14,7 @@
 #include "cql/batch_type.h"
 #include "cql/plan.h"
 #include "cql/statements/conditional_write.h"
+#include "cql/statements/plain_batch.h"
 #include "cql/transaction/ordered_write.h"
 #include "data/partition.h"
 
@@ -45,6 +45,9 @@ class BatchWrite {
   BatchWrite(BatchType type, const std::vector<PlanPtr>& plans, const ConditionalAnswer* answer,
              Request& request);
 
+  // The statements have values of about this size together.
+  void ExpectBytes(size_t bytes) { buffers_.mutations.ExpectBytes(bytes); }
+
   // The statement's mutations, with the values and the timestamp of `request`. kInvalid if it is no
   // INSERT, UPDATE or DELETE.
   base::Task<absl::Status> Add(const Plan& plan, Request& request);
@@ -54,20 +57,14 @@ class BatchWrite {
   base::Task<absl::Status> Write(Request& request);
 
  private:
-  absl::Status CheckSize(const QueryLimits& limits, std::vector<std::string>* warnings) const;
   base::Task<absl::Status> Count(Request& request);
-  std::string TableNames() const;
 
   const BatchType type_;
   BatchKinds kinds_;
   std::optional<ConditionalWrite> conditional_;  // then what is below is not used
   std::optional<OrderedWrite> ordered_;          // likewise
-  std::vector<data::Mutation> mutations_;        // one for each partition of each table
-  std::map<std::pair<data::TableId, data::DecoratedKey>, size_t> places_;  // in mutations_
-  std::map<data::TableId, std::string> tables_;
-  // As in Cassandra, one key in several tables of one keyspace counts as one partition.
-  std::string first_keyspace_;
-  bool spans_partitions_ = false;
+  WriteBuffers buffers_;
+  PlainBatch plain_{type_, buffers_};
 };
 
 }  // namespace tholos::cql

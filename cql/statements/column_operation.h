@@ -14,6 +14,7 @@
 #include "cql/functions/function.h"
 #include "cql/plan.h"
 #include "data/partition.h"
+#include "data/row_parts.h"
 
 namespace tholos::cql {
 
@@ -71,11 +72,6 @@ struct ColumnOperation {
                                             const data::TableSchema& table,
                                             AnalysisContext* context);
 
-  // Whether it writes one cell at most, that depends on the value alone.
-  bool writes_one_cell() const {
-    if (counts()) return true;
-    return !has_many_cells() && (kind == Kind::kAssign || kind == Kind::kDelete);
-  }
   bool counts() const { return kind == Kind::kAdd || kind == Kind::kSubtract; }
   // A counter has a cell for each replica that counts.
   bool has_many_cells() const { return type.multi_cell() || type.id() == data::TypeId::kCounter; }
@@ -94,53 +90,48 @@ struct WriteStamp {
   int64_t now_seconds = 0;
 };
 
+// Where operations add their cells.
+struct RowUnderWay {
+  Request& request;
+  KeptBytes& kept;  // for what they compute
+  const WriteStamp& stamp;
+  // The row as it was read, or null if there was none. It is only for needs_read().
+  const data::Row* before = nullptr;
+  data::RowParts* parts = nullptr;
+};
+
 // An operation in one execution: its operands are taken once, and written to every row.
 class BoundOperation {
  public:
+  explicit BoundOperation(const ColumnOperation& operation) : operation_(&operation) {}
+
   // kInvalid: a value, or a number of elements, that is beyond its limit. A number that is near it
-  // becomes a warning of the request.
-  static absl::StatusOr<BoundOperation> Bind(const ColumnOperation& operation, Request& request);
+  // becomes a warning of the request. The operands are as of Operand::View.
+  absl::Status Bind(Request& request, KeptBytes& kept);
 
-  // Bind and AddTo in one, for an operation that writes_one_cell: none for an unset value.
-  static absl::Status AddCell(const ColumnOperation& operation, const WriteStamp& stamp,
-                              Request& request, data::Row* row);
+  // Adds to the row, in no order. A list is found as it was read and as the operations before this one left it.
+  absl::Status AddTo(const RowUnderWay& row) const;
 
-  // Adds to `row`, in no order. `before` is the row as it was read, null if there was none; only
-  // for needs_read(); a list is found as that and the operations before this one left it. The
-  // last one of several rows may `consume` the value.
-  absl::Status AddTo(data::Row* row, const data::Row* before, const WriteStamp& stamp, bool consume,
-                     Request& request);
+  // Bind and AddTo in one, for those of `operations` that are static, or for the others.
+  static absl::Status BindAndAdd(const std::vector<ColumnOperation>& operations, bool is_static,
+                                 const RowUnderWay& row);
 
   bool is_static() const { return operation_->is_static; }
 
  private:
-  explicit BoundOperation(const ColumnOperation& operation) : operation_(&operation) {}
-
-  absl::Status Assign(data::Row* row, const WriteStamp& stamp, bool consume, Request& request);
-  absl::Status AddIncrement(data::Row* row, const WriteStamp& stamp, Request& request) const;
-  absl::Status AddSum(data::Row* row, const data::Row* before, const WriteStamp& stamp,
-                      Request& request) const;
-  absl::Status AddElements(data::Row* row, const WriteStamp& stamp, Request& request) const;
-  void AddListElements(data::Row* row, const WriteStamp& stamp, Request& request) const;
-  void PrependElements(data::Row* row, const WriteStamp& stamp, Request& request) const;
-  void Remove(data::Row* row, const data::Row* before, const WriteStamp& stamp) const;
-  // The live elements of a list: of `before`, changed by what is in `row`. They may be in `scratch`.
-  std::vector<const data::Cell*> ListNow(const data::Row& row, const data::Row* before,
-                                         const WriteStamp& stamp, data::Row* scratch) const;
-  absl::Status ChangeElement(data::Row* row, const data::Row* before,
-                             const WriteStamp& stamp) const;
-  absl::StatusOr<std::string> ListPath(const data::Row& row, const data::Row* before,
-                                       const WriteStamp& stamp) const;
-  data::Cell Live(std::string value, const WriteStamp& stamp) const;
-  data::Cell Dead(const WriteStamp& stamp) const;
+  absl::Status AddIncrement(const RowUnderWay& row) const;
+  absl::Status AddSum(const RowUnderWay& row) const;
+  void AddElements(const RowUnderWay& row) const;
+  void PrependElements(const RowUnderWay& row) const;
+  void Remove(const RowUnderWay& row) const;
+  // The live elements of a list.
+  std::vector<data::CellView> ListNow(const RowUnderWay& row) const;
+  absl::Status ChangeElement(const RowUnderWay& row) const;
+  absl::StatusOr<std::string_view> ListPath(const RowUnderWay& row) const;
 
   const ColumnOperation* operation_;
-  Argument key_;
-  Argument value_;
+  ArgumentView key_;
+  ArgumentView value_;
 };
-
-// Cells and complex deletions in their order, one each: what several operations on a column write
-// is reconciled.
-void SortParts(data::Row* row);
 
 }  // namespace tholos::cql

@@ -3,10 +3,10 @@
 #include <iterator>
 #include <limits>
 #include <span>
-#include <tuple>
 #include <utility>
 #include <vector>
 
+#include "base/check.h"
 #include "base/coding.h"
 #include "base/errors.h"
 #include "base/status_macros.h"
@@ -23,14 +23,32 @@ using data::TypeId;
 // 2010-01-01: the later a prepend, the further before it are its paths. As Cassandra has it.
 constexpr int64_t kPrependReferenceMillis = 1'262'304'000'000;
 
-std::string PathOf(const data::DataType& type, std::string_view bytes) {
+std::string_view PathOf(const data::DataType& type, std::string_view bytes, KeptBytes& kept) {
   std::string path;
   type.AppendComparable(bytes, /*descending=*/false, &path);
-  return path;
+  return kept.Copy(path);
 }
 
-std::string PathOf(const base::Uuid& uuid) {
-  return PathOf(data::DataType(TypeId::kTimeuuid), uuid.AsBytes());
+std::string_view PathOf(const base::Uuid& uuid, KeptBytes& kept) {
+  return PathOf(data::DataType(TypeId::kTimeuuid), uuid.AsBytes(), kept);
+}
+
+// Without a value it is a tombstone.
+void AddCell(const ColumnOperation& operation, std::string_view path,
+             const std::optional<std::string_view>& value, const RowUnderWay& row) {
+  const WriteStamp& stamp = row.stamp;
+  data::CellView& cell = row.parts->cells.emplace_back();
+  cell.column = operation.column;
+  cell.timestamp = stamp.timestamp;
+  cell.path = path;
+  if (!value.has_value()) {
+    cell.tombstone = true;
+    cell.local_seconds = stamp.now_seconds;
+    return;
+  }
+  cell.value = *value;
+  cell.ttl_seconds = stamp.ttl_seconds;
+  if (stamp.ttl_seconds != 0) cell.local_seconds = stamp.now_seconds + stamp.ttl_seconds;
 }
 
 // A conditional write takes the time from its ballot and numbers its elements, so that lists follow the Paxos order.
@@ -46,8 +64,8 @@ base::Uuid NextListUuid(Request& request, bool descending) {
   return MakeTimeUuid(micros * (kUuidTicksPerMilli / 1000), clock_and_node);
 }
 
-std::string FieldPath(size_t field) {
-  return {static_cast<char>(field >> 8), static_cast<char>(field & 0xFF)};
+std::string_view FieldPath(size_t field, KeptBytes& kept) {
+  return kept.Keep({static_cast<char>(field >> 8), static_cast<char>(field & 0xFF)});
 }
 
 // `collection` is an encoded list, set or map. A key and its value count as one element.
@@ -82,44 +100,58 @@ absl::Status CheckValue(const ColumnOperation& operation, std::string_view value
 
 }  // namespace
 
-absl::StatusOr<BoundOperation> BoundOperation::Bind(const ColumnOperation& operation,
-                                                    Request& request) {
-  BoundOperation bound(operation);
+absl::Status BoundOperation::Bind(Request& request, KeptBytes& kept) {
+  const ColumnOperation& operation = *operation_;
   switch (operation.kind) {
     case OperationKind::kDelete:
     case OperationKind::kDeleteField:
-      return bound;
+      return absl::OkStatus();
     case OperationKind::kSetElement:
     case OperationKind::kDeleteElement: {
-      THOLOS_ASSIGN_OR_RETURN(bound.key_, operation.key.Take(request));
+      THOLOS_RETURN_IF_ERROR(operation.key.View(request, kept, &key_));
       if (operation.kind == OperationKind::kDeleteElement && operation.type.id() == TypeId::kList &&
-          bound.key_.unset) {
-        bound.value_.unset = true;  // deletes nothing
-        return bound;
+          key_.unset) {
+        value_.unset = true;  // deletes nothing
+        return absl::OkStatus();
       }
-      if (!bound.key_.value) {
+      if (!key_.value) {
         const std::string_view what = operation.type.id() == TypeId::kList  ? "list index"
                                       : operation.type.id() == TypeId::kMap ? "map key"
                                                                             : "set element";
         return base::InvalidRequest(
-            base::StrCat("Invalid ", bound.key_.unset ? "unset" : "null", " value for ", what));
+            base::StrCat("Invalid ", key_.unset ? "unset" : "null", " value for ", what));
       }
-      if (operation.kind == OperationKind::kDeleteElement) return bound;
+      if (operation.kind == OperationKind::kDeleteElement) return absl::OkStatus();
       break;
     }
     default:
       break;
   }
-  THOLOS_ASSIGN_OR_RETURN(bound.value_, operation.value.Take(request));
-  if (bound.value_.value) {
-    THOLOS_RETURN_IF_ERROR(CheckValue(operation, *bound.value_.value, request));
+  THOLOS_RETURN_IF_ERROR(operation.value.View(request, kept, &value_));
+  return value_.value ? CheckValue(operation, *value_.value, request) : absl::OkStatus();
+}
+
+absl::Status BoundOperation::BindAndAdd(const std::vector<ColumnOperation>& operations,
+                                        bool is_static, const RowUnderWay& row) {
+  const std::span<const ArgumentView> views = row.request.value_views;
+  for (const ColumnOperation& operation : operations) {
+    if (operation.is_static != is_static) continue;
+    // Most assign a marker's value to a simple column, and the value was checked when it was bound.
+    if (const std::optional<uint16_t> marker = operation.value.marker();
+        marker.has_value() && !views.empty() && operation.kind == OperationKind::kAssign &&
+        operation.type.is_simple()) {
+      if (!views[*marker].unset) AddCell(operation, {}, views[*marker].value, row);
+      continue;
+    }
+    BoundOperation bound(operation);
+    THOLOS_RETURN_IF_ERROR(bound.Bind(row.request, row.kept));
+    THOLOS_RETURN_IF_ERROR(bound.AddTo(row));
   }
-  return bound;
+  return absl::OkStatus();
 }
 
 // Each of a request has a number of its own.
-absl::Status BoundOperation::AddIncrement(data::Row* row, const WriteStamp& stamp,
-                                          Request& request) const {
+absl::Status BoundOperation::AddIncrement(const RowUnderWay& row) const {
   if (!value_.value) {
     return base::InvalidRequest("Invalid null value for counter increment/decrement");
   }
@@ -132,24 +164,29 @@ absl::Status BoundOperation::AddIncrement(data::Row* row, const WriteStamp& stam
     }
     delta = -delta;
   }
-  row->cells.push_back(
-      data::EncodeIncrement(operation_->column, request.increments++, delta, stamp.timestamp));
+  const data::Cell increment = data::EncodeIncrement(operation_->column, row.request.increments++,
+                                                     delta, row.stamp.timestamp);
+  data::CellView& cell = row.parts->cells.emplace_back(data::CellView::Of(increment));
+  cell.path = row.kept.Copy(cell.path);
+  cell.value = row.kept.Copy(cell.value);
   return absl::OkStatus();
 }
 
 // Null stays null, as in Cassandra.
-absl::Status BoundOperation::AddSum(data::Row* row, const data::Row* before,
-                                    const WriteStamp& stamp, Request& request) const {
+absl::Status BoundOperation::AddSum(const RowUnderWay& row) const {
   if (!value_.value) {
     return base::InvalidRequest(
         base::StrCat("Invalid null value added to column ", operation_->name));
   }
   // What the same statement added before counts as well: SET v = v + 1, v = v + 2.
-  const auto made = std::ranges::find(row->cells, operation_->column, &data::Cell::column);
-  const data::Cell* now = made != row->cells.end() ? &*made : nullptr;
-  if (now == nullptr && before != nullptr) {
-    const std::span<const data::Cell> cells = before->CellsOf(operation_->column);
-    if (!cells.empty() && cells.front().LiveAt(stamp.now_seconds)) now = &cells.front();
+  auto& cells = row.parts->cells;
+  const auto* made = std::ranges::find(cells, operation_->column, &data::CellView::column);
+  data::Value now;
+  if (made != cells.end()) {
+    now = made->value;
+  } else if (row.before != nullptr) {
+    const std::span<const data::Cell> read = row.before->CellsOf(operation_->column);
+    if (!read.empty() && read.front().LiveAt(row.stamp.now_seconds)) now = read.front().value;
   }
   const auto of_null = [this] {
     return !operation_->in_transaction
@@ -157,229 +194,145 @@ absl::Status BoundOperation::AddSum(data::Row* row, const data::Row* before,
                : base::InvalidRequest(base::StrCat("cannot add to or subtract from ",
                                                    operation_->name, ", which is null"));
   };
-  if (now == nullptr) return of_null();
+  if (!now) return of_null();
+  Request& request = row.request;
   FunctionContext context{request.wall_micros, request.services->uuids,
                           request.services->time_uuids};
-  const data::Value arguments[] = {now->value, value_.value};
+  const data::Value arguments[] = {std::move(now), std::string(*value_.value)};
   absl::StatusOr<data::Value> sum = operation_->sum->call(context, arguments);
   if (!sum.ok())
     return base::InvalidRequest(base::StrCat("the ", operation_->type.name(), " column ",
                                              operation_->name, " would overflow"));
   if (!*sum) return of_null();
   THOLOS_RETURN_IF_ERROR(CheckValue(*operation_, **sum, request));
-  data::Cell cell = Live(**std::move(sum), stamp);
-  if (made != row->cells.end()) {
-    *made = std::move(cell);
-  } else {
-    row->cells.push_back(std::move(cell));
-  }
+  if (made != cells.end()) cells.erase(made);
+  AddCell(*operation_, {}, row.kept.Keep(**std::move(sum)), row);
   return absl::OkStatus();
 }
 
-absl::Status BoundOperation::AddCell(const ColumnOperation& operation, const WriteStamp& stamp,
-                                     Request& request, data::Row* row) {
-  if (operation.counts()) {
-    BoundOperation bound(operation);
-    THOLOS_RETURN_IF_ERROR(operation.value.Take(request, &bound.value_));
-    return bound.value_.unset ? absl::OkStatus() : bound.AddIncrement(row, stamp, request);
-  }
-  Argument value;
-  if (operation.kind == OperationKind::kAssign) {
-    THOLOS_RETURN_IF_ERROR(operation.value.Take(request, &value));
-    if (value.unset) return absl::OkStatus();
-  }
-  data::Cell& cell = row->cells.emplace_back();
-  cell.column = operation.column;
-  cell.timestamp = stamp.timestamp;
-  if (!value.value) {
-    cell.tombstone = true;
-    cell.local_seconds = stamp.now_seconds;
-    return absl::OkStatus();
-  }
-  THOLOS_RETURN_IF_ERROR(CheckValue(operation, *value.value, request));
-  cell.value = *std::move(value.value);
-  if (stamp.ttl_seconds != 0) {
-    cell.ttl_seconds = stamp.ttl_seconds;
-    cell.local_seconds = stamp.now_seconds + stamp.ttl_seconds;
-  }
-  return absl::OkStatus();
-}
-
-data::Cell BoundOperation::Live(std::string value, const WriteStamp& stamp) const {
-  return stamp.ttl_seconds == 0
-             ? data::Cell::Value(operation_->column, stamp.timestamp, std::move(value))
-             : data::Cell::Expiring(operation_->column, stamp.timestamp, std::move(value),
-                                    stamp.ttl_seconds, stamp.now_seconds);
-}
-
-data::Cell BoundOperation::Dead(const WriteStamp& stamp) const {
-  return data::Cell::Tombstone(operation_->column, stamp.timestamp, stamp.now_seconds);
-}
-
-absl::Status BoundOperation::AddTo(data::Row* row, const data::Row* before, const WriteStamp& stamp,
-                                   bool consume, Request& request) {
+absl::Status BoundOperation::AddTo(const RowUnderWay& row) const {
   if (value_.unset && !operation_->in_transaction) return absl::OkStatus();
+  const WriteStamp& stamp = row.stamp;
   switch (operation_->kind) {
     case OperationKind::kAssign:
-      return Assign(row, stamp, consume, request);
+      if (!operation_->type.multi_cell()) {
+        AddCell(*operation_, {}, value_.value, row);
+        break;
+      }
+      if (stamp.timestamp > data::kNoTimestamp + 1) {  // nothing can be older than the oldest
+        row.parts->complex_deletions.push_back(
+            {operation_->column, {stamp.timestamp - 1, stamp.now_seconds}});
+      }
+      [[fallthrough]];
     case OperationKind::kAppend:
-      return AddElements(row, stamp, request);
+      AddElements(row);
+      break;
     case OperationKind::kPrepend:
-      PrependElements(row, stamp, request);
+      PrependElements(row);
       break;
     case OperationKind::kRemove:
-      Remove(row, before, stamp);
+      Remove(row);
       break;
     case OperationKind::kSetElement:
     case OperationKind::kDeleteElement:
-      return ChangeElement(row, before, stamp);
+      return ChangeElement(row);
     case OperationKind::kSetField:
-      row->cells.push_back((value_.value ? Live(*value_.value, stamp) : Dead(stamp))
-                               .At(FieldPath(operation_->field)));
-      break;
     case OperationKind::kDeleteField:
-      row->cells.push_back(Dead(stamp).At(FieldPath(operation_->field)));
+      AddCell(*operation_, FieldPath(operation_->field, row.kept), value_.value, row);
       break;
     case OperationKind::kAdd:
     case OperationKind::kSubtract:
-      return AddIncrement(row, stamp, request);
+      return AddIncrement(row);
     case OperationKind::kIncrease:
-      return AddSum(row, before, stamp, request);
+      return AddSum(row);
     case OperationKind::kDelete:
       if (operation_->has_many_cells()) {
-        row->complex_deletions.push_back(
+        row.parts->complex_deletions.push_back(
             {operation_->column, {stamp.timestamp, stamp.now_seconds}});
       } else {
-        row->cells.push_back(Dead(stamp));
+        AddCell(*operation_, {}, std::nullopt, row);
       }
       break;
   }
   return absl::OkStatus();
-}
-
-absl::Status BoundOperation::Assign(data::Row* row, const WriteStamp& stamp, bool consume,
-                                    Request& request) {
-  if (!operation_->type.multi_cell()) {
-    if (!value_.value) {
-      row->cells.push_back(Dead(stamp));
-    } else {
-      row->cells.push_back(Live(consume ? *std::move(value_.value) : *value_.value, stamp));
-    }
-    return absl::OkStatus();
-  }
-  if (stamp.timestamp > data::kNoTimestamp + 1) {  // nothing can be older than the oldest
-    row->complex_deletions.push_back(
-        {operation_->column, {stamp.timestamp - 1, stamp.now_seconds}});
-  }
-  return AddElements(row, stamp, request);
 }
 
 // Null adds nothing.
-absl::Status BoundOperation::AddElements(data::Row* row, const WriteStamp& stamp,
-                                         Request& request) const {
-  if (!value_.value) return absl::OkStatus();
-  const data::DataType& type = operation_->type;
-  switch (type.id()) {
-    case TypeId::kList:
-      AddListElements(row, stamp, request);
-      break;
-    case TypeId::kSet:
-      for (const std::string_view element : data::ElementsOf(type, *value_.value)) {
-        row->cells.push_back(Live("", stamp).At(PathOf(type.arguments()[0], element)));
-      }
-      break;
-    case TypeId::kMap: {
-      const std::vector<std::string_view> parts = data::ElementsOf(type, *value_.value);
-      for (size_t i = 0; i + 1 < parts.size(); i += 2) {
-        row->cells.push_back(
-            Live(std::string(parts[i + 1]), stamp).At(PathOf(type.arguments()[0], parts[i])));
-      }
-      break;
+void BoundOperation::AddElements(const RowUnderWay& row) const {
+  if (!value_.value) return;
+  const TypeId type = operation_->type.id();
+  data::ElementReader in(operation_->type, *value_.value);
+  for (size_t number = 0; in.Next(); ++number) {
+    std::optional<std::string_view> value = in.part();
+    if (!value.has_value()) continue;
+    std::string_view path;
+    if (type == TypeId::kList) {
+      path = PathOf(NextListUuid(row.request, /*descending=*/false), row.kept);
+    } else if (type == TypeId::kUdt) {
+      path = FieldPath(number, row.kept);
+    } else {
+      path = PathOf(in.type(), *value, row.kept);
+      value = type == TypeId::kMap && in.Next() ? in.part() : std::string_view();
     }
-    default: {  // a user type
-      const auto fields = data::PartsOf(type, *value_.value);
-      for (size_t i = 0; i < fields.size(); ++i) {
-        if (fields[i]) row->cells.push_back(Live(std::string(*fields[i]), stamp).At(FieldPath(i)));
-      }
-    }
+    AddCell(*operation_, path, value, row);
   }
-  return absl::OkStatus();
-}
-
-void BoundOperation::AddListElements(data::Row* row, const WriteStamp& stamp,
-                                     Request& request) const {
-  for (const std::string_view element : data::ElementsOf(operation_->type, *value_.value)) {
-    const base::Uuid uuid = NextListUuid(request, /*descending=*/false);
-    row->cells.push_back(Live(std::string(element), stamp).At(PathOf(uuid)));
-  }
+  THOLOS_CHECK(in.ok()) << operation_->type.name();
 }
 
 // From the last to the first: each path is before the one that was made last.
-void BoundOperation::PrependElements(data::Row* row, const WriteStamp& stamp,
-                                     Request& request) const {
+void BoundOperation::PrependElements(const RowUnderWay& row) const {
   if (!value_.value) return;
   constexpr uint64_t kReferenceTicks =
       static_cast<uint64_t>(kPrependReferenceMillis + kUuidEpochToUnixMillis) * kUuidTicksPerMilli;
   const std::vector<std::string_view> elements = data::ElementsOf(operation_->type, *value_.value);
   for (auto element = elements.rbegin(); element != elements.rend(); ++element) {
-    const base::Uuid now = NextListUuid(request, /*descending=*/true);
+    const base::Uuid now = NextListUuid(row.request, /*descending=*/true);
     const uint64_t ticks = 2 * kReferenceTicks - TimeUuidTicks(now);
     const uint64_t clock_and_node = base::LoadBigEndian64(now.AsBytes().data() + 8);
-    row->cells.push_back(
-        Live(std::string(*element), stamp).At(PathOf(MakeTimeUuid(ticks, clock_and_node))));
+    AddCell(*operation_, PathOf(MakeTimeUuid(ticks, clock_and_node), row.kept), *element, row);
   }
 }
 
-void BoundOperation::Remove(data::Row* row, const data::Row* before,
-                            const WriteStamp& stamp) const {
+void BoundOperation::Remove(const RowUnderWay& row) const {
   if (!value_.value) return;
   const data::DataType& type = operation_->type;
   if (type.id() != TypeId::kList) {  // a set of elements or keys
-    const data::DataType keys = data::DataType::Set(type.arguments()[0], false);
+    const data::DataType keys =
+        type.id() == TypeId::kSet ? type : data::DataType::Set(type.arguments()[0], false);
     for (const std::string_view key : data::ElementsOf(keys, *value_.value)) {
-      row->cells.push_back(Dead(stamp).At(PathOf(type.arguments()[0], key)));
+      AddCell(*operation_, PathOf(type.arguments()[0], key, row.kept), std::nullopt, row);
     }
     return;
   }
   std::vector<std::string_view> removed = data::ElementsOf(type, *value_.value);
   std::ranges::sort(removed);
-  data::Row scratch;
-  for (const data::Cell* cell : ListNow(*row, before, stamp, &scratch)) {
-    if (std::ranges::binary_search(removed, std::string_view(cell->value))) {
-      row->cells.push_back(Dead(stamp).At(cell->path));
-    }
+  for (const data::CellView& cell : ListNow(row)) {
+    if (std::ranges::binary_search(removed, cell.value))
+      AddCell(*operation_, cell.path, std::nullopt, row);
   }
 }
 
-std::vector<const data::Cell*> BoundOperation::ListNow(const data::Row& row,
-                                                       const data::Row* before,
-                                                       const WriteStamp& stamp,
-                                                       data::Row* scratch) const {
-  const data::ColumnId column = operation_->column;
-  data::Row changes;
-  std::ranges::copy_if(row.cells, std::back_inserter(changes.cells),
-                       [column](const data::Cell& cell) { return cell.column == column; });
-  std::ranges::copy_if(row.complex_deletions, std::back_inserter(changes.complex_deletions),
-                       [column](const auto& deletion) { return deletion.column == column; });
-  std::span<const data::Cell> cells;
-  if (before != nullptr) cells = before->CellsOf(column);
-  if (!changes.IsEmpty()) {
-    SortParts(&changes);
-    scratch->cells.assign(cells.begin(), cells.end());
-    data::MergeInto(scratch, std::move(changes));
-    cells = scratch->cells;
+std::vector<data::CellView> BoundOperation::ListNow(const RowUnderWay& row) const {
+  const auto is_of_list = [this](const auto& part) { return part.column == operation_->column; };
+  data::RowParts list;
+  if (row.before != nullptr) {
+    std::ranges::transform(row.before->CellsOf(operation_->column), std::back_inserter(list.cells),
+                           &data::CellView::Of);
   }
-  std::vector<const data::Cell*> live;
-  for (const data::Cell& cell : cells) {
-    if (cell.LiveAt(stamp.now_seconds)) live.push_back(&cell);
+  std::ranges::copy_if(row.parts->cells, std::back_inserter(list.cells), is_of_list);
+  std::ranges::copy_if(row.parts->complex_deletions, std::back_inserter(list.complex_deletions),
+                       is_of_list);
+  data::SortParts(&list);
+  data::ApplyDeletion(&list, data::Deletion());
+  std::vector<data::CellView> live;
+  for (const data::CellView& cell : list.cells) {
+    if (cell.LiveAt(row.stamp.now_seconds)) live.push_back(cell);
   }
   return live;
 }
 
-absl::StatusOr<std::string> BoundOperation::ListPath(const data::Row& row, const data::Row* before,
-                                                     const WriteStamp& stamp) const {
-  data::Row scratch;
-  const std::vector<const data::Cell*> elements = ListNow(row, before, stamp, &scratch);
+absl::StatusOr<std::string_view> BoundOperation::ListPath(const RowUnderWay& row) const {
+  const std::vector<data::CellView> elements = ListNow(row);
   if (elements.empty()) {
     return base::InvalidRequest(operation_->kind == OperationKind::kSetElement
                                     ? "Attempted to set an element on a list which is null"
@@ -390,46 +343,18 @@ absl::StatusOr<std::string> BoundOperation::ListPath(const data::Row& row, const
     return base::InvalidRequest(
         base::StrCat("List index ", index, " out of bound, list has size ", elements.size()));
   }
-  return elements[index]->path;
+  return elements[index].path;
 }
 
-absl::Status BoundOperation::ChangeElement(data::Row* row, const data::Row* before,
-                                           const WriteStamp& stamp) const {
-  std::string path;
+absl::Status BoundOperation::ChangeElement(const RowUnderWay& row) const {
+  std::string_view path;
   if (operation_->type.id() == TypeId::kList) {
-    THOLOS_ASSIGN_OR_RETURN(path, ListPath(*row, before, stamp));
+    THOLOS_ASSIGN_OR_RETURN(path, ListPath(row));
   } else {
-    path = PathOf(operation_->type.arguments()[0], *key_.value);
+    path = PathOf(operation_->type.arguments()[0], *key_.value, row.kept);
   }
-  const bool dead = operation_->kind == OperationKind::kDeleteElement || !value_.value;
-  row->cells.push_back((dead ? Dead(stamp) : Live(*value_.value, stamp)).At(std::move(path)));
+  AddCell(*operation_, path, value_.value, row);
   return absl::OkStatus();
-}
-
-void SortParts(data::Row* row) {
-  std::vector<data::Cell>& cells = row->cells;
-  std::sort(cells.begin(), cells.end(), [](const data::Cell& a, const data::Cell& b) {
-    return std::tie(a.column, a.path) < std::tie(b.column, b.path);
-  });
-  size_t kept = 0;
-  for (size_t i = 0; i < cells.size(); ++i) {
-    if (kept > 0 && cells[kept - 1].column == cells[i].column &&
-        cells[kept - 1].path == cells[i].path) {
-      if (&data::ReconcileCell(cells[kept - 1], cells[i]) == &cells[i]) {
-        cells[kept - 1] = std::move(cells[i]);
-      }
-    } else {
-      if (kept != i) cells[kept] = std::move(cells[i]);
-      ++kept;
-    }
-  }
-  cells.resize(kept);
-  auto& deletions = row->complex_deletions;
-  std::ranges::sort(deletions, {}, &data::ComplexDeletion::column);
-  const auto same = [](const data::ComplexDeletion& a, const data::ComplexDeletion& b) {
-    return a.column == b.column;
-  };
-  deletions.erase(std::unique(deletions.begin(), deletions.end(), same), deletions.end());
 }
 
 }  // namespace tholos::cql

@@ -27,6 +27,7 @@ class ConstraintChecker {
   explicit ConstraintChecker(const data::TableSchema& table)
       : table_(table), constraints_(data::ConstraintsOf(table)) {}
 
+  bool empty() const { return constraints_.empty(); }
   bool has_required_columns() const;
   // A write must set all NOT NULL columns of a row, unless `existing` has that row.
   absl::Status Check(const data::DecoratedKey& key, const data::Partition& update,

@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "cql/binding.h"
-#include "cql/statements/write_plan.h"
+#include "cql/statements/plain_batch.h"
 #include "cql/statistics/shard_statistics.h"
 
 namespace tholos::cql {
@@ -18,6 +18,10 @@ base::Task<absl::Status> CountOn(base::Loop& owner, coordinator::Coordinator& co
       co_await coordinator.Count(std::move(mutation), std::nullopt, std::move(options));
   co_await base::SwitchTo(home);
   co_return status;
+}
+
+coordinator::RequestOptions OptionsOf(const PointWrite& write, const Plan& first) {
+  return {.consistency = write.consistency, .deadline = write.deadline, .statement = first.text()};
 }
 
 }  // namespace
@@ -43,47 +47,81 @@ std::optional<data::Token> TokenOfConditional(const Plan& plan,
 
 bool IsPointWrite(const Plan& plan) {
   const WritePlan* write = plan.write_plan();
-  return write != nullptr && write->writes_one_row() && write->conditions().empty() &&
-         !write->is_ordered();
+  return write != nullptr && !write->needs_read() && !write->has_partition_in() &&
+         write->conditions().empty() && !write->is_ordered();
 }
 
-bool PointWriter::MakeMutation(const WritePlan& plan, const PointWrite& write,
-                               data::Mutation* mutation) {
-  request_.timestamp = plan.counts() ? std::nullopt : write.timestamp;
-  request_.id = write.request_id;
-  if (write.request_id.has_value() && (plan.counts() || plan.NeedsOrder(request_))) return false;
-  request_.values.resize(write.query.values.size());
-  for (size_t i = 0; i < request_.values.size(); ++i) {
-    BoundValue& bound = request_.values[i];
-    bound.unset = (write.unset >> i & 1) != 0;
-    if (((write.nulls | write.unset) >> i & 1) == 0) bound.value.emplace(write.query.values[i]);
+bool PointWriter::Add(const WritePlan& plan, std::string_view values) {
+  if (!BindValueViews(plan.parameters(), request_.services->limits, values, buffers_.kept, &views_))
+    return false;
+  request_.value_views = views_;
+  if (!plan.needs_copied_values()) return plan.AddMutations(request_, buffers_).ok();
+  for (const ArgumentView& view : views_)
+    request_.values.push_back({data::Value(view.value), view.unset});
+  const bool added = plan.AddMutations(request_, buffers_).ok();
+  request_.values.clear();
+  request_.json_values.clear();
+  return added;
+}
+
+std::optional<base::Task<absl::Status>> PointWriter::StartStatement(const WritePlan& plan,
+                                                                    const PointWrite& write) {
+  if (plan.counts()) request_.timestamp.reset();
+  if (write.request_id.has_value() && (plan.counts() || plan.NeedsOrder(request_)))
+    return std::nullopt;
+  if (!Add(plan, write.statements[0].values) || buffers_.mutations.size() != 1) return std::nullopt;
+  data::EncodedMutation mutation = buffers_.mutations.Take(0);
+  NotePartitionWrite(*request_.services, mutation.table, mutation.key);
+  coordinator::Coordinator& coordinator = request_.services->coordinator;
+  if (!plan.counts()) return coordinator.WriteEncoded(std::move(mutation), OptionsOf(write, plan));
+  const int owner = executor_.sharding().ShardOf(mutation.key.token);
+  if (write_rate_ != 0 || owner == executor_.current_shard())
+    return coordinator.Count(mutation.Decode(), std::nullopt, OptionsOf(write, plan));
+  return CountOn(executor_.shard(owner), coordinator, mutation.Decode(), OptionsOf(write, plan));
+}
+
+std::optional<base::Task<absl::Status>> PointWriter::StartBatch(
+    std::span<const WritePlan* const> plans, const PointWrite& write) {
+  if (write.batch == BatchType::kCounter ||
+      plans.size() > request_.services->limits.batch_statements_max)
+    return std::nullopt;
+  size_t bytes = 0;
+  for (size_t i = 0; i < plans.size(); ++i) {
+    bytes += write.statements[i].values.size();
+    if (i > 0 && plans[i] == plans[i - 1]) continue;
+    if (plans[i]->counts() || plans[i]->NeedsOrder(request_)) return std::nullopt;
+    request_.effects.idempotent &= plans[i]->IsIdempotent(request_);
   }
+  buffers_.mutations.ExpectBytes(bytes);
+  PlainBatch batch(write.batch.value_or(BatchType::kLogged), buffers_);
+  for (size_t i = 0; i < plans.size(); ++i) {
+    if (!Add(*plans[i], write.statements[i].values)) return std::nullopt;
+    batch.NoteAdded(*plans[i]);
+  }
+  if (!batch.Finish(request_).ok() || batch.empty()) return std::nullopt;
+  return batch.Write(*request_.services, OptionsOf(write, *plans[0]));
+}
+
+std::optional<base::Task<absl::Status>> PointWriter::Start(std::span<const WritePlan* const> plans,
+                                                           const ring::ClusterState::Ptr& state,
+                                                           const PointWrite& write,
+                                                           Effects* effects,
+                                                           std::vector<std::string>* warnings) {
+  if (request_.state != state) request_.state = state;
+  request_.timestamp = write.timestamp;
+  request_.one_timestamp = write.batch.has_value();
+  request_.id = write.request_id;
   request_.increments = 0;
   request_.wall_micros = request_.services->clock.WallMicros();
-  const bool made =
-      BindValues(plan.parameters(), request_.services->limits, &request_.values).ok() &&
-      plan.MakeMutation(request_, mutation).ok() && !mutation->update.IsEmpty() &&
-      request_.result.warnings.empty();
-  request_.values.clear();
+  request_.effects = {.sent = plans[0]->write_type()};
+  auto writing =
+      write.batch.has_value() ? StartBatch(plans, write) : StartStatement(*plans[0], write);
+  *effects = request_.effects;
+  if (writing.has_value()) warnings->swap(request_.result.warnings);
   request_.result.warnings.clear();
-  return made;
-}
-
-std::optional<base::Task<absl::Status>> PointWriter::Start(const WritePlan& plan,
-                                                           const ring::ClusterState::Ptr& state,
-                                                           const PointWrite& write) {
-  if (request_.state != state) request_.state = state;
-  data::Mutation mutation;
-  if (!MakeMutation(plan, write, &mutation)) return std::nullopt;
-  NotePartitionWrite(*request_.services, mutation.table, mutation.update.key);
-  coordinator::Coordinator& coordinator = request_.services->coordinator;
-  coordinator::RequestOptions options{
-      .consistency = write.query.consistency, .deadline = write.deadline, .statement = plan.text()};
-  if (!plan.counts()) return coordinator.Write(std::move(mutation), std::move(options));
-  const int owner = executor_.sharding().ShardOf(mutation.update.key.token);
-  if (write_rate_ != 0 || owner == executor_.current_shard())
-    return coordinator.Count(std::move(mutation), std::nullopt, std::move(options));
-  return CountOn(executor_.shard(owner), coordinator, std::move(mutation), std::move(options));
+  buffers_.mutations.Clear();
+  buffers_.kept.Clear();
+  return writing;
 }
 
 }  // namespace tholos::cql

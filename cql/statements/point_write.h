@@ -1,13 +1,15 @@
-// Writes of one partition that the processor treats specially, to keep their memory in one core's caches.
+// Writes that the processor treats specially, to keep their memory in one core's caches.
 #pragma once
 
 #include <optional>
+#include <span>
 #include <vector>
 
 #include "base/executor.h"
 #include "base/tunable.h"
 #include "cql/plan.h"
 #include "cql/point_writes.h"
+#include "cql/statements/write_plan.h"
 
 namespace tholos::cql {
 
@@ -27,17 +29,26 @@ class PointWriter {
     request_.services = &services;
   }
 
-  // PointWrites::StartWrite, for a plan that is current and permitted. The plan outlives the task.
-  std::optional<base::Task<absl::Status>> Start(const WritePlan& plan,
+  // PointWrites::StartWrite. `plans` has that of each statement, and they are current and permitted. They outlive the task.
+  // `*effects` describe what the task may have done if it fails.
+  std::optional<base::Task<absl::Status>> Start(std::span<const WritePlan* const> plans,
                                                 const ring::ClusterState::Ptr& state,
-                                                const PointWrite& write);
+                                                const PointWrite& write, Effects* effects,
+                                                std::vector<std::string>* warnings);
 
  private:
-  bool MakeMutation(const WritePlan& plan, const PointWrite& write, data::Mutation* mutation);
+  bool Add(const WritePlan& plan, std::string_view values);
+  std::optional<base::Task<absl::Status>> StartStatement(const WritePlan& plan,
+                                                         const PointWrite& write);
+  std::optional<base::Task<absl::Status>> StartBatch(std::span<const WritePlan* const> plans,
+                                                     const PointWrite& write);
 
   base::Executor& executor_;
   const base::Tunable<uint32_t> write_rate_;
-  Request request_;  // Each execution reuses it.
+  // Each execution reuses these.
+  Request request_;
+  std::vector<ArgumentView> views_;
+  WriteBuffers buffers_;
 };
 
 }  // namespace tholos::cql

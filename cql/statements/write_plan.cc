@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/async/when_all.h"
+#include "base/check.h"
 #include "base/errors.h"
 #include "base/status_macros.h"
 #include "cql/analysis/timeout.h"
@@ -13,7 +14,6 @@
 #include "cql/statistics/shard_statistics.h"
 #include "cql/transaction/ordered_write.h"
 #include "data/counter.h"
-#include "data/range_tombstones.h"
 #include "data/read.h"
 #include "data/schema/compact.h"
 #include "data/schema/transactional.h"
@@ -50,7 +50,9 @@ absl::StatusOr<int32_t> CheckTtl(int32_t ttl) {
 }  // namespace
 
 absl::StatusOr<std::optional<int64_t>> TakeTimestamp(const Operand& operand, Request& request) {
-  THOLOS_ASSIGN_OR_RETURN(const Argument argument, operand.Take(request));
+  KeptBytes kept;
+  ArgumentView argument;
+  THOLOS_RETURN_IF_ERROR(operand.View(request, kept, &argument));
   if (argument.unset) return std::optional<int64_t>();
   if (!argument.value) return base::InvalidRequest("Invalid null value of timestamp");
   if (argument.value->empty()) return base::InvalidRequest("Invalid empty value of timestamp");
@@ -146,14 +148,20 @@ WritePlan::WritePlan(Spec spec)
   for (const ColumnOperation& operation : spec_.operations) {
     needs_read_ = needs_read_ || operation.needs_read();
     sorts_parts_ = sorts_parts_ || operation.type.multi_cell();
+    has_static_operations_ |= operation.is_static;
   }
-  const bool rows =
-      spec_.rows == Rows::kCells || spec_.rows == Rows::kInserted || spec_.rows == Rows::kDeleted;
-  writes_one_row_ = rows && !spec_.json && !sorts_parts_ && !spec_.keys.has_partition_in() &&
-                    spec_.keys.fixes_one_clustering() &&
-                    std::ranges::all_of(spec_.operations, [](const ColumnOperation& operation) {
-                      return operation.writes_one_cell() && !operation.is_static;
-                    });
+  if (spec_.rows != Rows::kNone && spec_.rows != Rows::kRange)
+    key_operands_ = spec_.keys.PrimaryKeyOperands();
+  const auto needs_copies = [](const std::optional<Operand>& operand) {
+    return operand.has_value() && operand->needs_copied_values();
+  };
+  needs_copied_values_ =
+      key_operands_.empty() || spec_.json.has_value() || needs_copies(spec_.parameters.ttl) ||
+      needs_copies(spec_.parameters.timestamp) ||
+      std::ranges::any_of(key_operands_, &Operand::needs_copied_values) ||
+      std::ranges::any_of(spec_.operations, [](const ColumnOperation& operation) {
+        return operation.key.needs_copied_values() || operation.value.needs_copied_values();
+      });
   if (!spec_.conditions.empty()) answer_.emplace(std::vector<const WritePlan*>{this}, false);
 }
 
@@ -162,7 +170,9 @@ absl::StatusOr<WriteStamp> WritePlan::MakeStamp(Request& request) const {
   stamp.now_seconds = request.wall_seconds();
   stamp.ttl_seconds = spec_.table->default_ttl_seconds;
   if (spec_.parameters.ttl.has_value()) {
-    THOLOS_ASSIGN_OR_RETURN(const Argument ttl, spec_.parameters.ttl->Take(request));
+    KeptBytes kept;
+    ArgumentView ttl;
+    THOLOS_RETURN_IF_ERROR(spec_.parameters.ttl->View(request, kept, &ttl));
     if (!ttl.unset) {
       THOLOS_ASSIGN_OR_RETURN(stamp.ttl_seconds,
                               CheckTtl(ttl.value.has_value() ? data::DecodeInt(*ttl.value) : 0));
@@ -187,33 +197,6 @@ absl::StatusOr<data::Timestamp> WritePlan::MakeTimestamp(Request& request) const
   return next;
 }
 
-void WritePlan::MarkRow(const WriteStamp& stamp, data::Row* row) const {
-  if (spec_.rows == Rows::kInserted) {
-    row->liveness =
-        stamp.ttl_seconds == 0
-            ? data::Liveness::At(stamp.timestamp)
-            : data::Liveness::Expiring(stamp.timestamp, stamp.ttl_seconds, stamp.now_seconds);
-  }
-  if (spec_.rows == Rows::kDeleted) row->deletion = {stamp.timestamp, stamp.now_seconds};
-}
-
-absl::Status WritePlan::MakeMutation(Request& request, data::Mutation* mutation) const {
-  mutation->table = spec_.table->id;
-  data::Partition& update = mutation->update;
-  THOLOS_RETURN_IF_ERROR(spec_.keys.PartitionKey(request, &update.key));
-  data::Row& row = update.rows.emplace_back();
-  THOLOS_RETURN_IF_ERROR(spec_.keys.ClusteringKey(request, &row.clustering));
-  THOLOS_ASSIGN_OR_RETURN(WriteStamp stamp, MakeStamp(request));
-  THOLOS_ASSIGN_OR_RETURN(stamp.timestamp, MakeTimestamp(request));
-  MarkRow(stamp, &row);
-  row.cells.reserve(spec_.operations.size());
-  for (const ColumnOperation& operation : spec_.operations) {
-    THOLOS_RETURN_IF_ERROR(BoundOperation::AddCell(operation, stamp, request, &row));
-  }
-  if (row.IsEmpty()) update.rows.clear();
-  return constraints_.Check(update.key, update);
-}
-
 absl::StatusOr<WritePlan::Targets> WritePlan::TakeTargets(Request& request) const {
   if (spec_.json) {
     THOLOS_RETURN_IF_ERROR(TakeJson(*spec_.json, *spec_.table, spec_.json_default_unset, &request));
@@ -224,51 +207,6 @@ absl::StatusOr<WritePlan::Targets> WritePlan::TakeTargets(Request& request) cons
     THOLOS_ASSIGN_OR_RETURN(targets.rows, spec_.keys.ClusteringKeys(request));
   }
   return targets;
-}
-
-// What is a tombstone for every partition alike.
-void WritePlan::AddDeletions(const Bound& bound, data::Partition* update) const {
-  const data::Deletion deletion{bound.stamp.timestamp, bound.stamp.now_seconds};
-  if (spec_.rows == Rows::kPartition) update->deletion = deletion;
-  for (const data::Slice& range : bound.ranges) {
-    data::AppendRange(range, deletion, &update->range_tombstones);
-  }
-}
-
-absl::Status WritePlan::AddRows(Bound* bound, const data::DecoratedKey& key, const Before& before,
-                                bool last, Request& request, data::Partition* update) const {
-  const WriteStamp& stamp = bound->stamp;
-  const std::vector<std::string>& rows = bound->targets.rows;
-  const auto before_of = [&](std::optional<std::string> clustering) -> const data::Row* {
-    if (before.empty()) return nullptr;
-    const auto found = before.find({key, std::move(clustering)});
-    return found == before.end() ? nullptr : &found->second;
-  };
-  data::Row static_row;
-  for (BoundOperation& operation : bound->operations) {
-    if (!operation.is_static()) continue;
-    THOLOS_RETURN_IF_ERROR(
-        operation.AddTo(&static_row, before_of(std::nullopt), stamp, last, request));
-  }
-  if (!static_row.IsEmpty()) {
-    if (sorts_parts_) SortParts(&static_row);
-    update->static_row = std::move(static_row);
-  }
-  update->rows.reserve(rows.size());
-  for (size_t i = 0; i < rows.size(); ++i) {
-    data::Row row;
-    row.clustering = rows[i];
-    MarkRow(stamp, &row);
-    row.cells.reserve(bound->operations.size());
-    for (BoundOperation& operation : bound->operations) {
-      if (operation.is_static()) continue;
-      THOLOS_RETURN_IF_ERROR(operation.AddTo(&row, before_of(row.clustering), stamp,
-                                             last && i + 1 == rows.size(), request));
-    }
-    if (sorts_parts_) SortParts(&row);
-    if (!row.IsEmpty()) update->rows.push_back(std::move(row));
-  }
-  return absl::OkStatus();
 }
 
 absl::StatusOr<WritePlan::Bound> WritePlan::Bind(Request& request) const {
@@ -285,64 +223,9 @@ absl::StatusOr<WritePlan::Bound> WritePlan::Bind(Targets targets, Request& reque
   }
   bound.operations.reserve(spec_.operations.size());
   for (const ColumnOperation& operation : spec_.operations) {
-    THOLOS_ASSIGN_OR_RETURN(BoundOperation taken, BoundOperation::Bind(operation, request));
-    bound.operations.push_back(std::move(taken));
+    THOLOS_RETURN_IF_ERROR(bound.operations.emplace_back(operation).Bind(request, bound.values));
   }
   return bound;
-}
-
-absl::StatusOr<std::vector<data::Mutation>> WritePlan::Make(Targets targets, const Before& before,
-                                                            Request& request) const {
-  THOLOS_ASSIGN_OR_RETURN(Bound bound, Bind(std::move(targets), request));
-  THOLOS_ASSIGN_OR_RETURN(bound.stamp.timestamp, MakeTimestamp(request));
-  // IN () names no row, and so not the static columns beside them either.
-  if (spec_.rows == Rows::kCells && bound.targets.rows.empty()) bound.targets.partitions.clear();
-  data::Partition deletions;
-  AddDeletions(bound, &deletions);
-  std::vector<data::DecoratedKey>& partitions = bound.targets.partitions;
-  std::vector<data::Mutation> mutations;
-  mutations.reserve(partitions.size());
-  for (size_t i = 0; i < partitions.size(); ++i) {
-    data::Partition update = deletions;
-    THOLOS_RETURN_IF_ERROR(
-        AddRows(&bound, partitions[i], before, i + 1 == partitions.size(), request, &update));
-    THOLOS_RETURN_IF_ERROR(constraints_.Check(partitions[i], update));
-    if (update.IsEmpty()) continue;  // nothing but unset values
-    update.key = std::move(partitions[i]);
-    mutations.push_back({spec_.table->id, std::move(update)});
-  }
-  return mutations;
-}
-
-absl::StatusOr<data::Partition> WritePlan::MakeUpdate(Bound* bound, const data::Partition& found,
-                                                      data::Timestamp timestamp,
-                                                      Request& request) const {
-  bound->stamp.timestamp = timestamp;
-  bound->stamp.now_seconds = request.wall_seconds();
-  const data::DecoratedKey& key = bound->targets.partitions.front();
-  Before before;
-  if (needs_read_) {
-    if (found.static_row) before.emplace(std::pair(key, std::nullopt), *found.static_row);
-    for (const data::Row& row : found.rows) before.emplace(std::pair(key, row.clustering), row);
-  }
-  data::Partition update;
-  update.key = key;
-  AddDeletions(*bound, &update);
-  THOLOS_RETURN_IF_ERROR(AddRows(bound, key, before, /*last=*/false, request, &update));
-  const ConstraintChecker::Existing existing{found, request.wall_seconds()};
-  THOLOS_RETURN_IF_ERROR(constraints_.Check(key, update, bound->is_serial ? &existing : nullptr));
-  return update;
-}
-
-absl::StatusOr<std::vector<data::Mutation>> WritePlan::MakeMutations(Request& request) const {
-  if (writes_one_row_) {
-    std::vector<data::Mutation> mutations(1);
-    THOLOS_RETURN_IF_ERROR(MakeMutation(request, &mutations[0]));
-    if (mutations[0].update.IsEmpty()) mutations.clear();
-    return mutations;
-  }
-  THOLOS_ASSIGN_OR_RETURN(Targets targets, TakeTargets(request));
-  return Make(std::move(targets), Before(), request);
 }
 
 base::Task<absl::StatusOr<WritePlan::Before>> WritePlan::Read(const Targets& targets,
@@ -390,12 +273,12 @@ base::Task<absl::StatusOr<WritePlan::Before>> WritePlan::Read(const Targets& tar
   co_return before;
 }
 
-base::Task<absl::StatusOr<std::vector<data::Mutation>>> WritePlan::ReadAndMakeMutations(
-    Request& request) const {
-  if (!needs_read_) co_return MakeMutations(request);
+base::Task<absl::Status> WritePlan::ReadAndAddMutations(Request& request,
+                                                        WriteBuffers& buffers) const {
+  if (!needs_read_) co_return AddMutations(request, buffers);
   THOLOS_CO_ASSIGN_OR_RETURN(Targets targets, TakeTargets(request));
   THOLOS_CO_ASSIGN_OR_RETURN(const Before before, co_await Read(targets, request));
-  co_return Make(std::move(targets), before, request);
+  co_return AddAll(std::move(targets), before, request, buffers);
 }
 
 bool WritePlan::IsIdempotent(const Request& request) const {
@@ -419,7 +302,7 @@ base::Task<absl::Status> WritePlan::Execute(Request& request) const {
   if (!spec_.conditions.empty()) return Decide(request);
   if (NeedsOrder(request)) return WriteOrdered(request);
   if (counts_) request.timestamp.reset();
-  return writes_one_row_ ? WriteOne(request) : WriteAll(request);
+  return has_partition_in() || needs_read_ ? WriteAll(request) : WriteOne(request);
 }
 
 base::Task<absl::Status> WritePlan::WriteOrdered(Request& request) const {
@@ -434,22 +317,23 @@ base::Task<absl::Status> WritePlan::Decide(Request& request) const {
   co_return co_await write.Run(request);
 }
 
-base::Task<absl::Status> WritePlan::Write(data::Mutation mutation, Request& request) const {
+base::Task<absl::Status> WritePlan::Write(data::EncodedMutation mutation, Request& request) const {
   coordinator::Coordinator& coordinator = request.services->coordinator;
-  NotePartitionWrite(*request.services, mutation.table, mutation.update.key);
+  NotePartitionWrite(*request.services, mutation.table, mutation.key);
   request.effects.sent = write_type();
-  return counts_ ? coordinator.Count(std::move(mutation), request.id, request.routing)
-                 : coordinator.Write(std::move(mutation), request.routing);
+  return counts_ ? coordinator.Count(mutation.Decode(), request.id, request.routing)
+                 : coordinator.WriteEncoded(std::move(mutation), request.routing);
 }
 
 // No coroutine: nothing here waits.
 base::Task<absl::Status> WritePlan::WriteOne(Request& request) const {
-  data::Mutation mutation;
-  absl::Status made = MakeMutation(request, &mutation);
-  if (!made.ok() || mutation.update.IsEmpty()) {
+  WriteBuffers buffers;
+  absl::Status made = AddMutations(request, buffers);
+  if (!made.ok() || buffers.mutations.size() == 0) {
     return base::Task<absl::Status>::Ready(std::move(made));
   }
-  return Write(std::move(mutation), request);
+  THOLOS_CHECK(buffers.mutations.size() == 1);
+  return Write(buffers.mutations.Take(0), request);
 }
 
 base::Task<absl::Status> JoinWrites(std::vector<base::Task<absl::Status>> writes,
@@ -463,16 +347,13 @@ base::Task<absl::Status> JoinWrites(std::vector<base::Task<absl::Status>> writes
 }
 
 base::Task<absl::Status> WritePlan::WriteAll(Request& request) const {
-  std::vector<data::Mutation> mutations;
-  if (needs_read_) {
-    THOLOS_CO_ASSIGN_OR_RETURN(mutations, co_await ReadAndMakeMutations(request));
-  } else {
-    THOLOS_CO_ASSIGN_OR_RETURN(mutations, MakeMutations(request));
-  }
+  WriteBuffers buffers;
+  THOLOS_CO_RETURN_IF_ERROR(co_await ReadAndAddMutations(request, buffers));
+  data::MutationBuilder& mutations = buffers.mutations;
   for (size_t first = 0; first < mutations.size(); first += kConcurrentWrites) {
     std::vector<base::Task<absl::Status>> writes;
     for (size_t i = first; i < std::min(first + kConcurrentWrites, mutations.size()); ++i) {
-      writes.push_back(Write(std::move(mutations[i]), request));
+      writes.push_back(Write(mutations.Take(i), request));
     }
     THOLOS_CO_RETURN_IF_ERROR(co_await JoinWrites(std::move(writes), request));
   }

@@ -32,6 +32,7 @@
 #include "cql/statements/column_operation.h"
 #include "cql/statements/conditional_answer.h"
 #include "cql/statements/constraints.h"
+#include "data/mutation_builder.h"
 #include "data/partition.h"
 
 namespace tholos::cql {
@@ -47,6 +48,14 @@ struct WriteParameters {
   static absl::StatusOr<WriteParameters> Analyze(const UpdateParameters& parameters,
                                                  const data::TableSchema& table,
                                                  AnalysisContext* context);
+};
+
+// Where statements put their mutations, and the memory that they need meanwhile. It can be used again.
+struct WriteBuffers {
+  data::MutationBuilder mutations;
+  KeptBytes kept;  // Each statement clears it when it has encoded its rows.
+  std::string partition_key;
+  std::string clustering;
 };
 
 class WritePlan final : public Plan {
@@ -84,6 +93,7 @@ class WritePlan final : public Plan {
     std::vector<data::Slice> ranges;  // of Rows::kRange
     WriteStamp stamp;                 // without its timestamp
     std::vector<BoundOperation> operations;
+    KeptBytes values;  // of the operations
     // It is part of a conditional write or a transaction, so a row that was found still exists when it is applied.
     bool is_serial = false;
   };
@@ -98,16 +108,13 @@ class WritePlan final : public Plan {
     return !has_volatile_partition() || (!counts_ && conditions().empty());
   }
 
-  // It writes cells of one row, or the row's deletion, whatever the values: the common case, made
-  // without the detour over lists of keys and operations.
-  bool writes_one_row() const { return writes_one_row_; }
-  // Requires writes_one_row(). The update is empty if all values are unset.
-  absl::Status MakeMutation(Request& request, data::Mutation* mutation) const;
-  // One for each partition that the statement writes. Requires !needs_read().
-  absl::StatusOr<std::vector<data::Mutation>> MakeMutations(Request& request) const;
+  // Adds what the statement writes to `buffers.mutations`: nothing, if all values are unset. Requires !needs_read().
+  absl::Status AddMutations(Request& request, WriteBuffers& buffers) const;
   // The same for any statement.
-  base::Task<absl::StatusOr<std::vector<data::Mutation>>> ReadAndMakeMutations(
-      Request& request) const;
+  base::Task<absl::Status> ReadAndAddMutations(Request& request, WriteBuffers& buffers) const;
+  // Whether those need Request::values although there are value_views.
+  bool needs_copied_values() const { return needs_copied_values_; }
+  bool has_partition_in() const { return spec_.keys.has_partition_in(); }
   bool needs_read() const { return needs_read_; }
   bool has_timestamp() const { return spec_.parameters.timestamp.has_value(); }
   bool counts() const { return counts_; }
@@ -144,22 +151,27 @@ class WritePlan final : public Plan {
   // Rows as they were, by partition and clustering key; the static row under nothing.
   using Before = std::map<std::pair<data::DecoratedKey, std::optional<std::string>>, data::Row>;
 
-  base::Task<absl::Status> Write(data::Mutation mutation, Request& request) const;
+  base::Task<absl::Status> Write(data::EncodedMutation mutation, Request& request) const;
   base::Task<absl::Status> WriteOne(Request& request) const;
   base::Task<absl::Status> WriteAll(Request& request) const;
   base::Task<absl::Status> Decide(Request& request) const;
   base::Task<absl::Status> WriteOrdered(Request& request) const;
   base::Task<absl::StatusOr<Before>> Read(const Targets& targets, Request& request) const;
-  absl::StatusOr<std::vector<data::Mutation>> Make(Targets targets, const Before& before,
-                                                   Request& request) const;
   // All of it but the timestamp.
   absl::StatusOr<WriteStamp> MakeStamp(Request& request) const;
 
+  // write_mutations.cc
+  //
+  // The update of one partition.
+  struct Update;
+  absl::Status TakeKeys(Request& request, WriteBuffers& buffers) const;
+  absl::Status AddOneRow(Request& request, WriteBuffers& buffers) const;
+  absl::Status AddAll(Targets targets, const Before& before, Request& request,
+                      WriteBuffers& buffers) const;
+  absl::Status AddPartition(const Bound& bound, const data::DecoratedKey& key, const Before& before,
+                            Request& request, Update& update) const;
   // What the statement does to a row beside its cells.
-  void MarkRow(const WriteStamp& stamp, data::Row* row) const;
-  void AddDeletions(const Bound& bound, data::Partition* update) const;
-  absl::Status AddRows(Bound* bound, const data::DecoratedKey& key, const Before& before, bool last,
-                       Request& request, data::Partition* update) const;
+  void MarkRow(const WriteStamp& stamp, data::RowParts* row) const;
 
   Spec spec_;
   const auth::Needs needs_;
@@ -167,7 +179,11 @@ class WritePlan final : public Plan {
   bool ordered_ = false;
   const ConstraintChecker constraints_;
   bool needs_read_ = false;
-  bool writes_one_row_ = false;
+  // One for each column of the primary key, if the statement names one row whatever the values are. It then needs no lists of keys
+  // and operations.
+  std::vector<Operand> key_operands_;
+  bool has_static_operations_ = false;
+  bool needs_copied_values_ = true;
   bool sorts_parts_ = false;                 // there may be more cells of a column than one
   std::optional<ConditionalAnswer> answer_;  // with conditions
 };

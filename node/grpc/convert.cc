@@ -187,42 +187,37 @@ absl::StatusOr<cql::QueryOptions> ToQueryOptions(const pb::ExecuteRequest& reque
 
 namespace {
 
-using RawValueViews = absl::InlinedVector<std::string_view, 16>;
+constexpr size_t kPointValueBytesMax = 64 << 10;
 
-// False if the request is large, invalid, or has an option that only the general path knows. `*out` refers to it and to `*values`.
-bool ToPointRequest(const pb::ExecuteRequest& request, RawValueViews* values,
-                    cql::PointWrite* out) {
-  constexpr size_t kPointValueBytesMax = 64 << 10;
-  constexpr uint32_t kNullLength = ~uint32_t{0};
-  constexpr uint32_t kUnsetLength = kNullLength - 1;
-  if (!request.has_prepared_id() || !request.values().empty() || !request.paging_state().empty() ||
-      request.tracing() || request.raw_values().size() > kPointValueBytesMax ||
-      request.timestamp() == data::kNoTimestamp || request.page_size() > kPageSizeMax)
-    return false;
+// False if the request is invalid, or has an option that only the general path knows.
+template <typename Request>
+bool ToPointOptions(const Request& request, cql::PointWrite* out) {
+  if (request.tracing() || request.timestamp() == data::kNoTimestamp) return false;
   const auto consistency = ToConsistency(request.consistency());
   const auto id = ToRequestId(request.request_id());
   coordinator::ConsistencyLevel serial{};
   if (!consistency.ok() || !id.ok() || !ToAttempt(request.attempt()).ok() ||
-      !ToParametersId(request).ok() ||
       !ToSerialConsistency(request.serial_consistency(), &serial).ok())
     return false;
-  for (base::Reader in(request.raw_values()); !in.AtEnd();) {
-    const std::string_view prefix = in.Raw(sizeof(uint32_t));
-    if (!in.ok() || values->size() == cql::PointWrite::kValuesMax) return false;
-    const uint32_t length = base::LoadBigEndian32(prefix.begin());
-    out->nulls |= uint64_t{length == kNullLength} << values->size();
-    out->unset |= uint64_t{length == kUnsetLength} << values->size();
-    values->push_back(length >= kUnsetLength ? std::string_view() : in.Raw(length));
-    if (!in.ok()) return false;
-  }
-  out->query = {.id = request.prepared_id(),
-                .values = *values,
-                .consistency = *consistency,
-                .page_size = request.page_size(),
-                .parameters_id = request.parameters_id()};
+  out->consistency = *consistency;
   if (request.has_timestamp()) out->timestamp = request.timestamp();
   out->request_id = *id;
   return true;
+}
+
+// Likewise. `*out` refers to the statement.
+template <typename Statement>
+bool ToPointStatement(const Statement& statement, cql::PointStatement* out) {
+  *out = {statement.prepared_id(), statement.raw_values(), statement.parameters_id()};
+  return statement.has_prepared_id() && statement.values().empty() &&
+         out->values.size() <= kPointValueBytesMax && ToParametersId(statement).ok();
+}
+
+bool ToPointRequest(const pb::ExecuteRequest& request, cql::PointStatement* statement,
+                    cql::PointWrite* write) {
+  write->statements = {statement, 1};
+  return ToPointStatement(request, statement) && request.paging_state().empty() &&
+         request.page_size() <= kPageSizeMax && ToPointOptions(request, write);
 }
 
 }  // namespace
@@ -230,20 +225,45 @@ bool ToPointRequest(const pb::ExecuteRequest& request, RawValueViews* values,
 const cql::RowsResult* ExecuteAtOnce(cql::QueryProcessor& queries,
                                      const pb::ExecuteRequest& request,
                                      const cql::auth::Identity& who) {
-  RawValueViews values;
-  cql::PointWrite point;
-  if (!ToPointRequest(request, &values, &point) || (point.nulls | point.unset) != 0) return nullptr;
-  return queries.ExecuteAtOnce(point.query, who);
+  constexpr size_t kValuesMax = 64;
+  cql::PointStatement statement;
+  cql::PointWrite options;
+  if (!ToPointRequest(request, &statement, &options)) return nullptr;
+  absl::InlinedVector<std::string_view, 16> values;
+  for (base::Reader in(statement.values); !in.AtEnd();) {
+    // The lengths of null and unset are beyond any request.
+    const std::string_view prefix = in.Raw(sizeof(uint32_t));
+    if (in.ok()) values.push_back(in.Raw(base::LoadBigEndian32(prefix.begin())));
+    if (!in.ok() || values.size() > kValuesMax) return nullptr;
+  }
+  return queries.ExecuteAtOnce(
+      {statement.id, values, options.consistency, request.page_size(), statement.parameters_id},
+      who);
 }
 
-std::optional<base::Task<absl::Status>> StartPointWrite(cql::PointWrites& writes,
-                                                        const pb::ExecuteRequest& request,
-                                                        base::Deadline deadline,
-                                                        const cql::auth::Identity& who) {
-  RawValueViews values;
-  cql::PointWrite write{.deadline = deadline};
-  if (!ToPointRequest(request, &values, &write)) return std::nullopt;
-  return writes.StartWrite(write, who);
+std::optional<base::Task<absl::Status>> StartPointWrite(const pb::ExecuteRequest& request,
+                                                        const PointCall& call) {
+  cql::PointStatement statement;
+  cql::PointWrite write{.deadline = call.deadline};
+  if (!ToPointRequest(request, &statement, &write)) return std::nullopt;
+  return call.writes.StartWrite(write, call.who, call.warnings);
+}
+
+std::optional<base::Task<absl::Status>> StartPointWrite(const pb::BatchRequest& request,
+                                                        const PointCall& call) {
+  cql::PointWrite write{.deadline = call.deadline};
+  if (request.kind() == pb::BatchRequest::LOGGED) write.batch = cql::BatchType::kLogged;
+  if (request.kind() == pb::BatchRequest::UNLOGGED) write.batch = cql::BatchType::kUnlogged;
+  if (!write.batch.has_value() || !ToPointOptions(request, &write)) return std::nullopt;
+  absl::InlinedVector<cql::PointStatement, 32> statements;
+  size_t bytes = 0;
+  for (const pb::BatchStatement& statement : request.statements()) {
+    bytes += statement.prepared_id().size() + statement.raw_values().size();
+    if (!ToPointStatement(statement, &statements.emplace_back()) || bytes > kPointValueBytesMax)
+      return std::nullopt;
+  }
+  write.statements = statements;
+  return call.writes.StartWrite(write, call.who, call.warnings);
 }
 
 void ToColumn(const cql::ResultColumn& column, pb::Column* out) {

@@ -42,10 +42,16 @@ struct ResponseOptions {
 const cql::RowsResult* ExecuteAtOnce(cql::QueryProcessor& queries,
                                      const tholos::v1::ExecuteRequest& request,
                                      const cql::auth::Identity& who);
-std::optional<base::Task<absl::Status>> StartPointWrite(cql::PointWrites& writes,
-                                                        const tholos::v1::ExecuteRequest& request,
-                                                        base::Deadline deadline,
-                                                        const cql::auth::Identity& who);
+struct PointCall {
+  cql::PointWrites& writes;
+  base::Deadline deadline;
+  const cql::auth::Identity& who;
+  std::vector<std::string>* warnings = nullptr;
+};
+std::optional<base::Task<absl::Status>> StartPointWrite(const tholos::v1::ExecuteRequest& request,
+                                                        const PointCall& call);
+std::optional<base::Task<absl::Status>> StartPointWrite(const tholos::v1::BatchRequest& request,
+                                                        const PointCall& call);
 
 void ToColumn(const cql::ResultColumn& column, tholos::v1::Column* out);
 void ToPrepareResponse(const cql::PreparedStatementInfo& info, tholos::v1::PrepareResponse* out);

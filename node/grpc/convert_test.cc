@@ -82,16 +82,17 @@ TEST(Requests, CarryTheirOptions) {
 TEST(Requests, TakeTheShortPathOnlyIfItKnowsAllTheirOptions) {
   struct Recorder final : cql::PointWrites {
     std::optional<base::Task<absl::Status>> StartWrite(const cql::PointWrite& write,
-                                                       const cql::auth::Identity&) override {
+                                                       const cql::auth::Identity&,
+                                                       std::vector<std::string>*) override {
       last = write;
-      values.assign(write.query.values.begin(), write.query.values.end());
+      statements.assign(write.statements.begin(), write.statements.end());
       return base::Task<absl::Status>::Ready(absl::OkStatus());
     }
     cql::PointWrite last;
-    std::vector<std::string> values;
+    std::vector<cql::PointStatement> statements;
   } writes;
-  const auto starts = [&](const pb::ExecuteRequest& request) {
-    return StartPointWrite(writes, request, base::Deadline::Infinite(), {}).has_value();
+  const auto starts = [&](const auto& request) {
+    return StartPointWrite(request, {writes, base::Deadline::Infinite(), {}}).has_value();
   };
   pb::ExecuteRequest plain;
   plain.set_prepared_id("id");
@@ -100,11 +101,10 @@ TEST(Requests, TakeTheShortPathOnlyIfItKnowsAllTheirOptions) {
   plain.set_parameters_id(9);
   plain.set_request_id(std::string(16, 'x'));
   ASSERT_TRUE(starts(plain));
-  EXPECT_THAT(writes.values, ElementsAre("abc", "", "", ""));
-  EXPECT_EQ(writes.last.unset, 2U);
-  EXPECT_EQ(writes.last.nulls, 4U);
+  EXPECT_EQ(writes.statements.at(0).values, plain.raw_values());
+  EXPECT_EQ(writes.last.batch, std::nullopt);
   EXPECT_EQ(writes.last.timestamp, 5);
-  EXPECT_EQ(writes.last.query.parameters_id, 9U);
+  EXPECT_EQ(writes.statements.at(0).parameters_id, 9U);
   EXPECT_TRUE(writes.last.request_id.has_value());
 
   const std::vector<void (*)(pb::ExecuteRequest&)> changes = {
@@ -115,14 +115,21 @@ TEST(Requests, TakeTheShortPathOnlyIfItKnowsAllTheirOptions) {
       [](pb::ExecuteRequest& r) { r.set_attempt(33); },
       [](pb::ExecuteRequest& r) { r.set_timestamp(data::kNoTimestamp); },
       [](pb::ExecuteRequest& r) { r.set_serial_consistency(pb::CONSISTENCY_ONE); },
-      [](pb::ExecuteRequest& r) { r.set_raw_values(Raw("abc").substr(0, 6)); },
-      [](pb::ExecuteRequest& r) { r.set_raw_values("\xFF\xFF\xFF\xFD"); },
-      [](pb::ExecuteRequest& r) { r.set_raw_values(std::string(size_t{4} * 65, '\xFF')); }};
+      [](pb::ExecuteRequest& r) { r.set_raw_values(Raw(std::string(64 << 10, 'v'))); }};
   for (const auto change : changes) {
     pb::ExecuteRequest request = plain;
     change(request);
     EXPECT_FALSE(starts(request)) << request.ShortDebugString();
   }
+
+  pb::BatchRequest batch;
+  batch.set_kind(pb::BatchRequest::UNLOGGED);
+  for (const char* id : {"one", "two"}) batch.add_statements()->set_prepared_id(id);
+  ASSERT_TRUE(starts(batch));
+  EXPECT_EQ(writes.last.batch, cql::BatchType::kUnlogged);
+  EXPECT_EQ(writes.statements.at(1).id, "two");
+  batch.add_statements()->set_query("text");
+  EXPECT_FALSE(starts(batch));
 }
 
 TEST(Batches, TakeBothFormsOfValues) {

@@ -81,9 +81,10 @@ base::Task<absl::StatusOr<cql::QueryResult>> RunExecute(
       co_await context.line().Await(static_cast<int64_t>(request.ByteSizeLong()), deadline);
   if (!turn) co_return NoTurn();
   if (cql::PointWrites* const writes = context.point_writes()) {
-    if (auto writing = StartPointWrite(*writes, request, deadline, caller.who)) {
+    std::vector<std::string> warnings;
+    if (auto writing = StartPointWrite(request, {*writes, deadline, caller.who, &warnings})) {
       THOLOS_CO_RETURN_IF_ERROR(co_await *std::move(writing));
-      co_return cql::QueryResult();
+      co_return cql::QueryResult{.warnings = std::move(warnings)};
     }
   }
   bool may_prepare = !request.prepared_text().empty();
@@ -120,6 +121,13 @@ base::Task<absl::StatusOr<cql::QueryResult>> RunBatch(CallContext& context,
   const auto turn =
       co_await context.line().Await(static_cast<int64_t>(request.ByteSizeLong()), deadline);
   if (!turn) co_return NoTurn();
+  if (cql::PointWrites* const writes = context.point_writes()) {
+    std::vector<std::string> warnings;
+    if (auto writing = StartPointWrite(request, {*writes, deadline, caller.who, &warnings})) {
+      THOLOS_CO_RETURN_IF_ERROR(co_await *std::move(writing));
+      co_return cql::QueryResult{.warnings = std::move(warnings)};
+    }
+  }
   // By prepared_id and parameters_id of the request.
   std::map<std::pair<std::string_view, uint64_t>, cql::PreparedId> prepared;
   const auto key_of = [](const v1::BatchStatement& statement) {

@@ -27,6 +27,7 @@
 #include "base/async/event.h"
 #include "base/async/task.h"
 #include "base/real/fd_watch.h"
+#include "cql/point_writes.h"
 #include "cql/protocol/event.h"
 #include "cql/protocol/frame_stream.h"
 #include "cql/protocol/request.h"
@@ -131,7 +132,9 @@ class Connection final : public base::FdHandler {
   // point_requests.cc. False: the frame is left to the general path.
   bool TakeShortPath(const cql::protocol::FrameHeader& header, std::string_view body);
   bool AnswerAtOnce(const cql::protocol::FrameHeader& header, const PlainExecute& execute);
-  base::Task<void> AwaitWrite(Ticket ticket, base::Task<absl::Status> writing);
+  bool StartWrite(const cql::protocol::FrameHeader& header, size_t bytes, cql::PointWrite* write);
+  base::Task<void> AwaitWrite(Ticket ticket, base::Task<absl::Status> writing,
+                              std::vector<std::string> warnings);
 
   // Requests.
   bool Admit(const cql::protocol::FrameHeader& header, size_t bytes, Ticket* ticket);

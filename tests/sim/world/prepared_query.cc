@@ -3,6 +3,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/coding.h"
 #include "base/status_macros.h"
 #include "cql/lexer.h"
 #include "cql/point_writes.h"
@@ -39,17 +40,27 @@ base::Task<absl::StatusOr<cql::QueryResult>> RunPrepared(cql::QueryProcessor& qu
   }
   if (!options.request_id.has_value() && options.paging_state.empty()) {
     const std::vector<std::string_view> views(values.begin(), values.end());
-    const cql::PointWrite point{.query = {info->id, views, options.consistency, options.page_size},
-                                .timestamp = options.timestamp,
-                                .deadline = options.deadline};
-    if (const cql::RowsResult* rows = queries.ExecuteAtOnce(point.query, options.who)) {
+    const cql::PointQuery query{info->id, views, options.consistency, options.page_size};
+    if (const cql::RowsResult* rows = queries.ExecuteAtOnce(query, options.who)) {
       ++counts->short_reads;
       co_return cql::QueryResult{.result = *rows};
     }
-    if (auto writing = dynamic_cast<cql::PointWrites&>(queries).StartWrite(point, options.who)) {
+    std::string raw;
+    for (const std::string& value : values) {
+      base::PutBigEndian32(&raw, static_cast<uint32_t>(value.size()));
+      raw += value;
+    }
+    const cql::PointStatement statement{info->id, raw};
+    const cql::PointWrite write{.statements = {&statement, 1},
+                                .consistency = options.consistency,
+                                .timestamp = options.timestamp,
+                                .deadline = options.deadline};
+    cql::QueryResult result;
+    if (auto writing = dynamic_cast<cql::PointWrites&>(queries).StartWrite(write, options.who,
+                                                                           &result.warnings)) {
       THOLOS_CO_RETURN_IF_ERROR(co_await *std::move(writing));
       ++counts->short_writes;
-      co_return cql::QueryResult();
+      co_return result;
     }
   }
   ++counts->general;
