@@ -88,13 +88,17 @@ READS = {
     "Scan of 2,000 rows": read(2000, 500, "SELECT * FROM r.messages WHERE token(room) > ? LIMIT 2000",
                                lambda r: [int64(r.randrange(-2**63, 2**62))]),
 }
+# The keys of writes begin with these two bytes, which a client replaces to write new partitions.
+KEY_BASE = 0x7F7E << 16
 WRITES = {
-    "One value": Shape(None, 30_000, lambda r, n: [(PUT % "w", [int32(n), r.randbytes(100)])]),
-    "Eight columns with a TTL": Shape(None, 30_000, lambda r, n: [(POST % "w" + " USING TTL 86400", message(r, n % ROOMS, n))]),
-    "A row with a set and a map": Shape(None, 20_000, lambda r, n: [(JOIN % "w", user(r, n))]),
-    "Batch of 20 rows in one partition": Shape(None, 1500, lambda r, n: [(POST % "w", message(r, n % ROOMS, 20 * n + i)) for i in range(20)]),
+    "One value": Shape(None, 30_000, lambda r, n: [(PUT % "w", [int32(KEY_BASE + n), r.randbytes(100)])]),
+    "Eight columns with a TTL": Shape(None, 30_000, lambda r, n: [(POST % "w" + " USING TTL 86400", message(r, KEY_BASE + n % ROOMS, n))]),
+    "A row with a set and a map": Shape(None, 20_000, lambda r, n: [(JOIN % "w", user(r, KEY_BASE + n))]),
+    "Batch of 20 rows in one partition": Shape(None, 1500, lambda r, n: [
+        (POST % "w", message(r, KEY_BASE + n % ROOMS, 20 * n + i)) for i in range(20)]),
     "Logged batch of two tables": Shape(None, 10_000, lambda r, n: [
-        (POST % "w", message(r, n % ROOMS, n)), ("UPDATE w.users SET visits = ? WHERE id = ?", [int64(n), int32(ROOMS + n)])], logged=True),
+        (POST % "w", message(r, KEY_BASE + n % ROOMS, n)),
+        ("UPDATE w.users SET visits = ? WHERE id = ?", [int64(n), int32(KEY_BASE + ROOMS + n)])], logged=True),
 }
 
 
@@ -103,9 +107,10 @@ class Client:
 
     STARTUP, QUERY, RESULT, PREPARE, EXECUTE, BATCH = 1, 7, 8, 9, 10, 13
     QUORUM = b"\0\4"
+    WARNINGS = 8  # a flag of a frame
 
     def __init__(self, name: str, host: str, cpu: Callable[[], float]) -> None:
-        self.name, self.cpu, self.ids = name, cpu, {}
+        self.name, self.cpu, self.ids, self.key_bases = name, cpu, {}, itertools.count(1)
         self.links = [socket.create_connection((host, 9042), 120) for _ in range(2)]
         self.readers = [link.makefile("rb", 1 << 20) for link in self.links]
         for link, reader in zip(self.links, self.readers, strict=True):
@@ -118,11 +123,19 @@ class Client:
         body = self.readers[link].read(int.from_bytes(head[5:], "big"))
         if head[4] != self.RESULT:
             sys.exit(f"{self.name}: {body[:200]!r}")
-        return body
+        if not head[1] & self.WARNINGS:
+            return body
+        at = 2
+        for _ in range(int.from_bytes(body[:2], "big")):
+            at += 2 + int.from_bytes(body[at:at + 2], "big")
+        return body[at:]
 
     def call(self, opcode: int, body: bytes) -> bytes:
         self.links[0].sendall(b"\4\0\0\0" + bytes([opcode]) + sized(body))
         return self.receive(0)
+
+    def query(self, text: str) -> None:
+        self.call(self.QUERY, sized(text.encode()) + self.QUORUM + b"\0")
 
     def id_of(self, text: str) -> bytes:
         if text not in self.ids:
@@ -160,8 +173,13 @@ class Client:
         for keyspace in "rw":
             for text in (f"KEYSPACE {keyspace} WITH replication = {{'class': 'SimpleStrategy', 'replication_factor': {replicas}}}",
                          *(f"TABLE {keyspace}.{table}" for table in TABLES)):
-                self.call(self.QUERY, sized(f"CREATE {text}".encode()) + self.QUORUM + b"\0")
+                self.query(f"CREATE {text}")
         time.sleep(pause)
+
+    def truncate(self) -> None:
+        """Empties the tables that are written."""
+        for table in TABLES:
+            self.query(f"TRUNCATE w.{table.split()[0]}")
 
     def load(self, flush: Callable[[], object]) -> None:
         """Writes the rows that are read, in three parts."""
@@ -187,6 +205,18 @@ class Client:
                 done += self.exchange(requests, shape.rows)
             return (self.cpu() - before) * 1e6 / done
         return send_for
+
+    def new_rows_of(self, shape: Shape) -> Callable[[], None]:
+        """A function that sends each distinct write of the shape once, to partitions that did not exist."""
+        r = random.Random(2)
+        requests = [self.encode(shape.statements(r, n), shape.logged) for n in range(shape.distinct)]
+
+        def send_once() -> None:
+            old, new = sized(int32(KEY_BASE))[:-2], sized(int32(next(self.key_bases) << 16))[:-2]
+            left = (request.replace(old, new) for request in requests)
+            while self.exchange(left, None):
+                pass
+        return send_once
 
 
 def varint(value: int) -> bytes:
