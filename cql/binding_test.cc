@@ -31,7 +31,7 @@ TEST(BindValueViews, TakeExactlyOneValidValueForEachMarker) {
   EXPECT_TRUE(views[0].value.has_value() && views[1].unset);
 
   for (const std::string& raw :
-       {null, null + null + null, null + "\xFF\xFF\xFF\xFD", null + "\xFF", null + two,
+       {null, std::string(12, '\xFF'), null + "\xFF\xFF\xFF\xFD", null + "\xFF", null + two,
         WithLength("\xC0") + null, WithLength(std::string(21, 'v')) + null, null + WithLength(two)})
     EXPECT_FALSE(binds(raw)) << testing::PrintToString(raw);
 }
