@@ -9,9 +9,11 @@
 #include <unistd.h>
 
 #include <chrono>
+#include <mutex>
 #include <optional>
 #include <utility>
 
+#include "absl/time/clock.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
 #include "node/grpc/client_port.h"
@@ -21,6 +23,9 @@ namespace tholos::node {
 namespace {
 
 constexpr int kRequestBytesMax = 64 << 20;
+// Clients send calls until they see that the node is unhealthy. Refusing those would use up their retry budget, and gRPC cancels any
+// that arrives after its shutdown has begun, which a client cannot safely retry. So the node goes on serving for this long.
+constexpr absl::Duration kUnhealthyNotice = absl::Seconds(1);
 constexpr absl::Duration kDrain = absl::Seconds(5);
 // For answers on their way out. A client that does not read would hold the server up for longer.
 constexpr std::chrono::milliseconds kLastAnswers{100};
@@ -111,7 +116,7 @@ class ClientServer::Impl {
   ~Impl() {
     if (server_ == nullptr) return;
     server_->GetHealthCheckService()->SetServingStatus(false);
-    client_->Drain(kDrain);
+    StopClients();
     port_.reset();
     local_port_.reset();
     if (!socket_path_.empty()) unlink(socket_path_.c_str());
@@ -124,6 +129,9 @@ class ClientServer::Impl {
     for (const char* service : {"", "tholos.v1.Tholos"}) {
       server_->GetHealthCheckService()->SetServingStatus(service, false);
     }
+    std::call_once(notice_given_, [this] {
+      if (client_->uploads().HasOpenSocket()) absl::SleepFor(kUnhealthyNotice);
+    });
     client_->Drain(kDrain);
   }
 
@@ -134,6 +142,7 @@ class ClientServer::Impl {
   std::optional<ClientPort> port_;
   std::optional<ClientPort> local_port_;
   std::string socket_path_;
+  std::once_flag notice_given_;
 };
 
 absl::StatusOr<std::unique_ptr<ClientServer>> ClientServer::Start(Options options,

@@ -28,7 +28,8 @@ class ClientServer {
   static absl::StatusOr<std::unique_ptr<ClientServer>> Start(Options options,
                                                              ClientServiceDeps client,
                                                              AdminServiceDeps admin);
-  // Reports itself unhealthy, takes no new calls, ends those that are left after a few seconds.
+  // Reports itself unhealthy, and gives connected clients a second to notice. Then it takes no new calls, and ends those that are
+  // left after a few seconds.
   ~ClientServer();
 
  private:

@@ -48,6 +48,12 @@ void Uploads::AddSocket(int socket) {
   sockets_.emplace(port, socket);
 }
 
+bool Uploads::HasOpenSocket() {
+  const std::lock_guard lock(mutex_);
+  return std::ranges::any_of(
+      sockets_, [](const auto& known) { return PeerPortOf(known.second) == known.first; });
+}
+
 uint64_t Uploads::Begin(Call* call, std::string_view peer) {
   Upload upload{.call = call};
   peer.remove_prefix(peer.rfind(':') + 1);

@@ -32,6 +32,8 @@ class Uploads : public std::enable_shared_from_this<Uploads> {
 
   // Names an accepted TCP connection. It may be closed at any time.
   void AddSocket(int socket);
+  // Whether any of them is still open.
+  bool HasOpenSocket();
   // `peer` is as gRPC names it. Returns a number for End.
   uint64_t Begin(Call* call, std::string_view peer);
   // False if the call is refused, or is about to be.
