@@ -487,6 +487,7 @@ absl::Status Serve(const Config& config, const std::string& config_file, Process
   if (status.ok()) status = ServeDrivers(config, doors, drivers, signals, {manager, pages});
   drivers.ShutForGood();
   (*console)->Detach();
+  if (server.ok() && !fatal.status().ok()) (*server)->SkipNotice();
   if (server.ok()) server->reset();
   base::BlockOn(shard, anonymous.Stop());
   base::BlockOn(shard, (*node)->Stop());

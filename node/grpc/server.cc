@@ -66,7 +66,7 @@ absl::StatusOr<std::shared_ptr<grpc::ServerCredentials>> Credentials(
 class ClientServer::Impl {
  public:
   Impl(ClientServiceOptions options, ClientServiceDeps client, AdminServiceDeps admin)
-      : executor_(client.executor), client_(ClientService::Make(options, client)) {
+      : executor_(client.executor), log_(admin.log), client_(ClientService::Make(options, client)) {
     admin.stop_clients = [this] { StopClients(); };
     admin_ = MakeAdminService(std::move(admin));
   }
@@ -124,18 +124,25 @@ class ClientServer::Impl {
     server_->Wait();
   }
 
+  void SkipNotice() {
+    std::call_once(notice_given_, [] {});
+  }
+
  private:
   void StopClients() {
     for (const char* service : {"", "tholos.v1.Tholos"}) {
       server_->GetHealthCheckService()->SetServingStatus(service, false);
     }
     std::call_once(notice_given_, [this] {
-      if (client_->uploads().HasOpenSocket()) absl::SleepFor(kUnhealthyNotice);
+      if (!client_->uploads().HasOpenSocket()) return;
+      log_.Info("node", "serving gRPC clients for one more second, while they move to other nodes");
+      absl::SleepFor(kUnhealthyNotice);
     });
     client_->Drain(kDrain);
   }
 
   base::Executor& executor_;
+  base::Log& log_;
   std::unique_ptr<ClientService> client_;
   std::unique_ptr<grpc::Service> admin_;
   std::unique_ptr<grpc::Server> server_;
@@ -156,5 +163,6 @@ absl::StatusOr<std::unique_ptr<ClientServer>> ClientServer::Start(Options option
 
 ClientServer::ClientServer(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
 ClientServer::~ClientServer() = default;
+void ClientServer::SkipNotice() { impl_->SkipNotice(); }
 
 }  // namespace tholos::node

@@ -31,6 +31,8 @@ class ClientServer {
   // Reports itself unhealthy, and gives connected clients a second to notice. Then it takes no new calls, and ends those that are
   // left after a few seconds.
   ~ClientServer();
+  // Gives up that second. It is for a node that must not acknowledge further writes.
+  void SkipNotice();
 
  private:
   class Impl;
