@@ -6,6 +6,7 @@ tholos_module(base
     async/run_now.cc
     async/scope.cc
     async/semaphore.cc
+    async/timer_heap.cc
     check.cc
     checksum.cc
     clock.cc
@@ -43,9 +44,11 @@ tholos_module(base
     PkgConfig::uring PkgConfig::xxhash Threads::Threads
   TESTS
     async/frame_pool_test.cc
+    async/timer_heap_test.cc
     checksum_test.cc
     coding_test.cc
     sharding_test.cc
+    short_bytes_test.cc
     endpoint_test.cc
     errors_test.cc
     huge_block_test.cc

@@ -14,6 +14,11 @@ add_compile_options(-Wall -Wextra -Wthread-safety -Wno-missing-field-initializer
 if(CMAKE_SYSTEM_PROCESSOR MATCHES "aarch64|arm64")
   add_compile_options(-fsigned-char -ffp-contract=off)
 endif()
+# Calls into shared libraries, such as those for copying and allocating, go there without a stub. Intel's processors from Skylake to
+# Cascade Lake do not cache the decoded instructions around a jump that touches a 32-byte boundary.
+if(CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
+  add_compile_options($<$<CONFIG:Release>:-fno-plt> $<$<CONFIG:Release>:-mbranches-within-32B-boundaries>)
+endif()
 # The standard library checks indexes and empty containers in every build, the shipped one too: a failed check ends the
 # process with a stack trace, where an unchecked access could return or store wrong data.
 option(THOLOS_BOUNDS_CHECKS "Compile with the standard library's bounds checks" ON)

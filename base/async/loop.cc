@@ -11,29 +11,24 @@ thread_local uint64_t next_root_sequence = 0;
 }  // namespace
 
 void Timer::Start(MonotonicTime when, absl::AnyInvocable<void()> fire) {
-  THOLOS_CHECK(loop_ == nullptr) << "timer is already pending";
+  THOLOS_CHECK(!pending()) << "timer is already pending";
   Loop& loop = Loop::Current();
   if (loop.crashed_) return;
-  loop_ = &loop;
-  when_ = when;
-  sequence_ = loop.next_timer_sequence_++;
+  this->when = when;
+  sequence = loop.next_timer_sequence_++;
   fire_ = std::move(fire);
-  const auto key = std::make_pair(when_, sequence_);
-  const bool earlier = loop.timers_.empty() || key < loop.timers_.begin()->first;
-  loop.timers_.emplace(key, this);
-  if (earlier) loop.OnEarlierTimer();
+  loop.timers_.Add(this);
+  if (loop.timers_.earliest() == this) loop.OnEarlierTimer();
 }
 
 void Timer::Cancel() {
-  if (loop_ == nullptr) return;
-  loop_->timers_.erase({when_, sequence_});
-  loop_ = nullptr;
+  if (!pending()) return;
+  heap->Remove(this);
   fire_ = nullptr;
 }
 
 Loop::~Loop() {
   THOLOS_CHECK(newest_root_ == nullptr) << "a loop ended while a detached task was running";
-  for (auto& [key, timer] : timers_) timer->loop_ = nullptr;
 }
 
 Loop& Loop::Current() {
@@ -69,34 +64,30 @@ void Loop::Root::Unlink() {
 }
 
 MonotonicTime Loop::NextTimer() const {
-  return timers_.empty() ? MonotonicTime::Infinite() : timers_.begin()->first.first;
+  return timers_.earliest() == nullptr ? MonotonicTime::Infinite() : timers_.earliest()->when;
 }
 
 int Loop::FireTimers(MonotonicTime now) {
-  int fired = 0;
   // A timer that a fired one starts for `now` waits for the next call: no livelock here.
-  const uint64_t first_new = next_timer_sequence_;
-  for (auto it = timers_.begin(); it != timers_.end() && it->first.first <= now;) {
-    if (it->first.second >= first_new) {
-      ++it;
-      continue;
-    }
-    Timer* timer = it->second;
-    timers_.erase(it);
-    timer->loop_ = nullptr;
+  while (timers_.earliest() != nullptr && timers_.earliest()->when <= now) {
+    TimerHeap::Node* due = timers_.earliest();
+    timers_.Remove(due);
+    due_timers_.Add(due);
+  }
+  int fired = 0;
+  while (auto* timer = static_cast<Timer*>(due_timers_.earliest())) {
     auto fire = std::move(timer->fire_);
-    timer->fire_ = nullptr;
+    timer->Cancel();
     fire();
     ++fired;
-    it = timers_.begin();
   }
   return fired;
 }
 
 void Loop::MarkCrashed() {
   crashed_ = true;
-  for (auto& [key, timer] : timers_) timer->loop_ = nullptr;
-  timers_.clear();
+  timers_.Clear();
+  due_timers_.Clear();
 }
 
 void Loop::CrashRoots(const std::vector<Loop*>& loops) {

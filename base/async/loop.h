@@ -16,8 +16,8 @@
 #include <cstdint>
 #include <vector>
 
-#include "absl/container/btree_map.h"
 #include "absl/functional/any_invocable.h"
+#include "base/async/timer_heap.h"
 #include "base/time.h"
 
 namespace tholos::base {
@@ -26,7 +26,7 @@ class Clock;
 class Loop;
 
 // A timer of one loop. Owned by whoever waits; the destructor cancels.
-class Timer {
+class Timer : private TimerHeap::Node {
  public:
   Timer() = default;
   Timer(const Timer&) = delete;
@@ -36,13 +36,10 @@ class Timer {
   // Calls `fire` once, on the current loop, at `when` or later. At most one pending call.
   void Start(MonotonicTime when, absl::AnyInvocable<void()> fire);
   void Cancel();
-  bool pending() const { return loop_ != nullptr; }
+  bool pending() const { return heap != nullptr; }
 
  private:
   friend class Loop;
-  Loop* loop_ = nullptr;
-  MonotonicTime when_;
-  uint64_t sequence_ = 0;
   absl::AnyInvocable<void()> fire_;
 };
 
@@ -110,7 +107,8 @@ class Loop {
 
  private:
   friend class Timer;
-  absl::btree_map<std::pair<MonotonicTime, uint64_t>, Timer*> timers_;
+  TimerHeap timers_;
+  TimerHeap due_timers_;  // empty outside FireTimers
   uint64_t next_timer_sequence_ = 0;
   Root* newest_root_ = nullptr;
   bool crashed_ = false;

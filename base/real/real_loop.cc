@@ -28,6 +28,7 @@ constexpr int kGuestRounds = 4;
 // batches are requests, which gain from sharing a turn.
 constexpr size_t kFewPieces = 4;
 constexpr absl::Duration kFewPiecesTimeMax = absl::Microseconds(20);
+constexpr size_t kUsualFrameBytes = 512;
 }  // namespace
 
 RealLoop::RealLoop(std::string name, const Clock& clock, bool use_ring, const Executor* executor,
@@ -177,6 +178,11 @@ void RealLoop::RunReadyWork() {
       running_.swap(ready_);
     }
     Work work = std::move(running_[next_running_++]);
+    // A frame that has waited for the disk has left the cache, and one from another shard is in that shard's.
+    if (next_running_ < running_.size() && running_[next_running_].handle) {
+      const auto* frame = static_cast<const char*>(running_[next_running_].handle.address());
+      for (size_t at = 0; at < kUsualFrameBytes; at += 64) __builtin_prefetch(frame + at, 1);
+    }
     work.Run();
   }
 }
