@@ -9,6 +9,7 @@
 #include <string>
 #include <string_view>
 
+#include "base/short_bytes.h"
 #include "data/codec_flags.h"
 #include "data/partition.h"
 #include "data/scan/body_reader.h"
@@ -71,6 +72,17 @@ class RowWalk {
     if ((header & (kTombstone | kOwnTtl | kTtlOfLiveness)) != 0) TakeExpiry(cell);
     cell->value = cell->tombstone() ? std::string_view() : in_.Bytes();
     return in_.ok();
+  }
+
+  // The CellFlags of a value that has the row's base timestamp, and the expiry of its liveness.
+  uint8_t usual_flags() const { return (flags_ & kLivenessExpires) != 0 ? kTtlOfLiveness : 0; }
+  // Passes cells with usual_flags() for as long as they are short and well formed. It leaves any other to Next.
+  [[gnu::always_inline]] void SkipUsualCells() {
+    if ((flags_ & kPaths) != 0) {
+      while (cells_left_ > 0 && SkipUsualCellAmongPaths()) --cells_left_;
+    } else {
+      for (EncodedCell cell; cells_left_ > 0 && TakeUsualCell(&cell);) --cells_left_;
+    }
   }
 
   bool ok() const { return in_.ok(); }
@@ -140,15 +152,39 @@ class RowWalk {
     if (in_.remaining() < 2 || (flags_ & kPaths) != 0) return false;
     const auto header = static_cast<uint8_t>(in_.position()[0]);
     const auto size = static_cast<uint8_t>(in_.position()[1]);
-    const uint8_t usual_flags = (flags_ & kLivenessExpires) != 0 ? kTtlOfLiveness : 0;
     const uint64_t column = column_ + (header >> kCellFlagBits) + 1;
-    if ((header & 0x8F) != usual_flags || size >= 0x80 || size > in_.remaining() - 2 ||
+    if ((header & 0x8F) != usual_flags() || size >= 0x80 || size > in_.remaining() - 2 ||
         column > std::numeric_limits<ColumnId>::max())
       return false;
     column_ = column;
-    *cell = {static_cast<ColumnId>(column), usual_flags, base_, expires_at_, {}, {},
+    *cell = {static_cast<ColumnId>(column), usual_flags(), base_, expires_at_, {}, {},
              {in_.position() + 2, size}};
     in_.Skip(2 + size);
+    return true;
+  }
+  [[gnu::always_inline]] bool SkipUsualCellAmongPaths() {
+    const char* const at = in_.position();
+    if (in_.remaining() < 2 || (at[0] & 0x8F) != usual_flags()) return false;
+    std::string_view path;
+    size_t size_at = 1;
+    if ((at[0] & kPath) != 0) {
+      const auto path_size = static_cast<uint8_t>(at[1]);
+      size_at += 1 + path_size;
+      if (path_size == 0 || path_size >= 0x80 || size_at >= in_.remaining()) return false;
+      path = {at + 2, path_size};
+    } else if (cells_left_ == 1) {
+      return false;  // Next checks that some cell had a path.
+    }
+    const auto size = static_cast<uint8_t>(at[size_at]);
+    const uint64_t column = column_ + (static_cast<uint8_t>(at[0]) >> kPathCellFlagBits);
+    if (size >= 0x80 || size_at + size >= in_.remaining() ||
+        column > std::numeric_limits<ColumnId>::max() ||
+        (column == column_ && !base::IsShortBefore(path_, path)))
+      return false;
+    column_ = column;
+    path_ = path;
+    has_path_ |= !path.empty();
+    in_.Skip(size_at + 1 + size);
     return true;
   }
   [[gnu::always_inline]] void TakePath(uint64_t header, EncodedCell* cell) {

@@ -71,6 +71,20 @@ bool TakeInteger(const ColumnSchema& column, std::string_view* key, std::string*
   return true;
 }
 
+// Its inverse, with the mark. False: nothing was appended.
+bool AppendIntegerComponent(const ColumnSchema& column, std::string_view value, std::string* key) {
+  const TypeId type = column.type.id();
+  const bool is_long = type == TypeId::kBigint || type == TypeId::kTimestamp;
+  const size_t size = is_long ? sizeof(int64_t) : sizeof(int32_t);
+  if ((!is_long && type != TypeId::kInt) || value.size() != size) return false;
+  const uint64_t bytes =
+      (is_long ? base::LoadFixed64(value.begin()) : base::LoadFixed32(value.begin())) ^
+      (column.descending ? ~uint64_t{0x80} : uint64_t{0x80});
+  key->push_back(kComponentMark);
+  key->append(reinterpret_cast<const char*>(&bytes), size);
+  return true;
+}
+
 }  // namespace
 
 Token TokenOf(std::string_view partition_key) {
@@ -159,6 +173,7 @@ absl::Status EncodeClustering(const TableSchema& table,
   key->clear();
   for (size_t i = 0; i < components.size(); ++i) {
     const ColumnSchema& column = table.columns[first + i];
+    if (AppendIntegerComponent(column, components[i], key)) continue;
     THOLOS_RETURN_IF_ERROR(CheckComponent(table, column, components[i]));
     if (components[i].empty() && column.type.has_empty_value()) {
       key->push_back(EmptyMark(column));

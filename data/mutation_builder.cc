@@ -48,13 +48,13 @@ AddedRow RowIn(std::string_view bytes, size_t begin, size_t end) {
 
 std::vector<AddedRow> SortedRowsOf(std::string_view bytes, size_t first_at,
                                    std::span<const size_t> later_at) {
-  std::vector<AddedRow> rows;
-  rows.reserve(later_at.size() + 1);
+  std::vector<AddedRow> rows(later_at.size() + (first_at < bytes.size() ? 1 : 0));
+  auto row = rows.begin();
   size_t end = bytes.size();
   // Rows of a table with descending order usually come in reverse.
   for (const size_t begin : std::views::reverse(later_at))
-    rows.push_back(RowIn(bytes, begin, std::exchange(end, begin)));
-  if (first_at < end) rows.push_back(RowIn(bytes, first_at, end));
+    *row++ = RowIn(bytes, begin, std::exchange(end, begin));
+  if (row != rows.end()) *row = RowIn(bytes, first_at, end);
   if (!std::ranges::is_sorted(rows, {}, &AddedRow::clustering))
     std::ranges::sort(rows, {}, &AddedRow::clustering);
   return rows;

@@ -72,7 +72,10 @@ RowView TakeRowBodyView(base::Reader* in) {
   if ((walk.flags() & (kLiveness | kCells)) != 0)
     row.min_timestamp = row.max_timestamp = walk.base();
   bool has_times = false;
-  for (EncodedCell cell; walk.Next(&cell);) {
+  row.cells_follow_liveness = (walk.flags() & kLiveness) != 0;
+  walk.SkipUsualCells();
+  for (EncodedCell cell; walk.Next(&cell); walk.SkipUsualCells()) {
+    row.cells_follow_liveness &= cell.flags == walk.usual_flags();
     if ((cell.flags & (kOwnTimestamp | kTombstone | kOwnTtl)) == 0) continue;
     row.min_timestamp = std::min(row.min_timestamp, cell.timestamp);
     row.max_timestamp = std::max(row.max_timestamp, cell.timestamp);

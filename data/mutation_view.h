@@ -39,6 +39,8 @@ struct RowView {
   size_t cells = 0;                // tombstones among them
   // Nothing in it.
   bool empty = false;
+  // Each cell is a value that has the timestamp and the expiry of the row's liveness, as after an INSERT without nulls.
+  bool cells_follow_liveness = false;
 };
 
 // Takes a row body from the front of `*in`, which fails if it is malformed.

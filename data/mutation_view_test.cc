@@ -118,6 +118,37 @@ TEST(MutationView, AcceptsExactlyWhatTheDecoderAccepts) {
   EXPECT_GT(refused, 1000);
 }
 
+// The cells of an INSERT are passed by a loop of their own, and random rows seldom have several of them.
+TEST(MutationView, AgreesWithTheDecoderOnEveryChangedByteOfAnInsert) {
+  const std::vector<std::vector<std::pair<ColumnId, std::string>>> layouts = {
+      {{0, ""}, {1, ""}, {20, ""}},
+      {{0, ""}, {1, "a"}, {1, "ab"}, {1, "b"}, {2, "\x80"}, {9, ""}},
+      {{0, ""}, {1, "\2"}}};
+  for (const auto& layout : layouts) {
+    for (const int32_t ttl : {0, 60}) {
+      Row row{.liveness = ttl == 0 ? Liveness::At(5) : Liveness::Expiring(5, ttl, 1)};
+      for (const auto& [column, path] : layout) {
+        row.cells.push_back(
+            (ttl == 0 ? Cell::Value(column, 5, "v") : Cell::Expiring(column, 5, "v", ttl, 1))
+                .At(path));
+      }
+      const std::string bytes =
+          EncodeMutation({.update = {.key = DecoratedKey::Of("k"), .rows = {row}}});
+      EXPECT_TRUE(MutationView::Parse(bytes)->first_row()->cells_follow_liveness);
+      for (size_t change = 0; change < 256 * bytes.size(); ++change) {
+        std::string damaged = bytes;
+        damaged[change / 256] = static_cast<char>(change);
+        const auto mutation = DecodeMutation(damaged);
+        const auto view = MutationView::Parse(damaged);
+        ASSERT_EQ(view.ok(), mutation.ok()) << change;
+        if (view.ok()) ExpectView(*view, *mutation);
+      }
+      for (size_t size = 0; size < bytes.size(); ++size)
+        EXPECT_FALSE(MutationView::Parse(bytes.substr(0, size)).ok()) << size;
+    }
+  }
+}
+
 TEST(Supersedes, IsTheMergeLaw) {
   base::RandomStream random(base::sim::SeedFromEnvironment(5));
   const auto view_of = [](const std::string& body) {

@@ -5,6 +5,7 @@
 #include <limits>
 
 #include "base/check.h"
+#include "base/short_bytes.h"
 #include "data/codec.h"
 #include "data/codec_flags.h"
 #include "data/row_parts.h"
@@ -27,14 +28,15 @@ int64_t UsualLocalSeconds(Timestamp timestamp, int32_t ttl_seconds) {
   return (timestamp / 1'000'000) + ttl_seconds;
 }
 
-// Collects short pieces on the stack, so that the string is appended to about once for each row.
+// Collects short pieces on the stack, so that the string is appended to about once for each row. It is all inline, or each byte
+// that it stores could have changed its own pointers.
 class BodyEncoder {
  public:
   using Buffer = std::array<char, 2048>;
   BodyEncoder(Buffer* buffer, std::string* out) : begin_(buffer->data()), to_(begin_), out_(out) {}
 
   template <typename AnyRow>
-  void Encode(const AnyRow& row) {
+  [[gnu::always_inline]] void Encode(const AnyRow& row) {
     const Liveness& liveness = row.liveness;
     THOLOS_CHECK(liveness.ttl_seconds >= 0);
     const uint8_t flags = FlagsOf(row);
@@ -71,7 +73,8 @@ class BodyEncoder {
     return flags;
   }
 
-  static uint64_t FlagsOf(const auto& cell, Timestamp base, const Liveness& liveness) {
+  [[gnu::always_inline]] static uint64_t FlagsOf(const auto& cell, Timestamp base,
+                                                 const Liveness& liveness) {
     THOLOS_CHECK(cell.ttl_seconds >= 0) << "column " << cell.column;
     uint64_t flags = cell.path.empty() ? 0 : kPath;
     if (cell.timestamp != base) flags |= kOwnTimestamp;
@@ -82,7 +85,7 @@ class BodyEncoder {
     return flags | (shares_ttl ? kTtlOfLiveness : kOwnTtl);
   }
 
-  void PutComplexDeletions(const auto& deletions) {
+  [[gnu::always_inline]] void PutComplexDeletions(const auto& deletions) {
     Varint(deletions.size());
     int64_t previous = -1;
     for (const ComplexDeletion& each : deletions) {
@@ -94,14 +97,14 @@ class BodyEncoder {
     }
   }
 
-  void PutCells(const auto& row, Timestamp base, bool has_paths) {
+  [[gnu::always_inline]] void PutCells(const auto& row, Timestamp base, bool has_paths) {
     Varint(row.cells.size());
     int64_t previous = -1;
     std::string_view previous_path;
     for (const auto& cell : row.cells) {
       const auto difference = static_cast<uint64_t>(cell.column - previous);
       THOLOS_CHECK(int64_t{cell.column} > previous ||
-                   (difference == 0 && cell.path > previous_path))
+                   (difference == 0 && base::IsShortBefore(previous_path, cell.path)))
           << "cells are not in the order of columns and paths";
       const uint64_t flags = FlagsOf(cell, base, row.liveness);
       MakeRoom();
@@ -118,33 +121,34 @@ class BodyEncoder {
     }
   }
 
-  void PutDeletion(const Deletion& deletion) {
+  [[gnu::always_inline]] void PutDeletion(const Deletion& deletion) {
     SignedVarint(deletion.timestamp);
     LocalSeconds(deletion.local_seconds, deletion.timestamp, 0);
   }
-  void LocalSeconds(int64_t seconds, Timestamp timestamp, int32_t ttl_seconds) {
+  [[gnu::always_inline]] void LocalSeconds(int64_t seconds, Timestamp timestamp,
+                                           int32_t ttl_seconds) {
     SignedVarint(WrappingDifference(seconds, UsualLocalSeconds(timestamp, ttl_seconds)));
   }
-  void Varint(uint64_t value) {
+  [[gnu::always_inline]] void Varint(uint64_t value) {
     for (; value >= 0x80; value >>= 7) *to_++ = static_cast<char>(value | 0x80);
     *to_++ = static_cast<char>(value);
   }
-  void SignedVarint(int64_t value) {
+  [[gnu::always_inline]] void SignedVarint(int64_t value) {
     Varint(static_cast<uint64_t>(value) << 1 ^ static_cast<uint64_t>(value >> 63));
   }
-  void Bytes(std::string_view bytes) {
+  [[gnu::always_inline]] void Bytes(std::string_view bytes) {
     Varint(bytes.size());
     if (bytes.size() > kShortBytesMax) {
       Flush();
       out_->append(bytes);
     } else {
-      to_ = std::copy_n(bytes.begin(), bytes.size(), to_);
+      to_ = base::CopyShort(bytes, to_);
     }
   }
-  void MakeRoom() {
+  [[gnu::always_inline]] void MakeRoom() {
     if (static_cast<size_t>(to_ - begin_) > sizeof(Buffer) - kPartBytesMax) Flush();
   }
-  void Flush() {
+  [[gnu::always_inline]] void Flush() {
     out_->append(begin_, static_cast<size_t>(to_ - begin_));
     to_ = begin_;
   }
@@ -162,6 +166,13 @@ class BodyDecoder {
 
   template <typename AnyRow>
   void Decode(AnyRow* row) {
+    const uint8_t flags = DecodeHead(row);
+    if ((flags & kCells) != 0) TakeCells((flags & kPaths) != 0, &row->cells);
+  }
+
+  // Returns the RowFlags.
+  template <typename AnyRow>
+  uint8_t DecodeHead(AnyRow* row) {
     row->liveness = Liveness();
     row->deletion = Deletion();
     row->complex_deletions.resize(0);  // Unlike clear, it keeps the memory of an InlinedVector.
@@ -180,7 +191,7 @@ class BodyDecoder {
     row->liveness = liveness_;
     if ((flags & kRowDeletion) != 0) row->deletion = TakeDeletion();
     if ((flags & kComplexDeletions) != 0) TakeComplexDeletions(&row->complex_deletions);
-    if ((flags & kCells) != 0) TakeCells((flags & kPaths) != 0, &row->cells);
+    return flags;
   }
 
  private:
@@ -294,6 +305,12 @@ class BodyDecoder {
   BodyDecoder decoder(body);
   decoder.Decode(row);
   THOLOS_CHECK(decoder.in().AtEnd()) << "a row that was checked is malformed";
+}
+
+[[gnu::flatten]] void ViewRowHead(std::string_view body, RowParts* row) {
+  BodyDecoder decoder(body);
+  decoder.DecodeHead(row);
+  THOLOS_CHECK(decoder.in().ok()) << "a row that was checked is malformed";
 }
 
 void CopyRow(const RowParts& from, Row* to) {

@@ -46,6 +46,8 @@ struct RowParts {
 
 // `*row` refers to `body` afterwards. REQUIRES: the body is well formed.
 void ViewRowBody(std::string_view body, RowParts* row);
+// The same without the cells.
+void ViewRowHead(std::string_view body, RowParts* row);
 // It appends.
 void EncodeRowBody(const RowParts& row, std::string* out);
 // Leaves `to->clustering` alone.

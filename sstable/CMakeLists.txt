@@ -61,6 +61,7 @@ tholos_module(sstable
     reader_test.cc
     row_lookup_test.cc
     slice_copy_test.cc
+    statistics_test.cc
     testing/tables.cc
     verifier_test.cc
     writer_test.cc

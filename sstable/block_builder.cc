@@ -4,7 +4,7 @@
 #include <cstring>
 
 #include "base/check.h"
-#include "base/coding.h"
+#include "base/short_bytes.h"
 #include "sstable/block_entry.h"
 
 namespace tholos::sstable {
@@ -26,10 +26,9 @@ char* WriteVarint(char* to, uint64_t v) {
   return to;
 }
 
-char* PutRaw(char* to, std::string_view bytes) {
-  // An empty view may point nowhere, which memcpy does not take.
-  if (!bytes.empty()) std::memcpy(to, bytes.data(), bytes.size());
-  return to + bytes.size();
+char* WriteFixed32(char* to, uint32_t v) {
+  std::memcpy(to, &v, sizeof(v));
+  return to + sizeof(v);
 }
 
 }  // namespace
@@ -46,11 +45,10 @@ void BlockBuilder::Add(std::string_view key, std::string_view value, std::string
   if (empty()) {
     first_key_ = key;
   } else {
-    shared = CommonBytes(last_key_, key);
-    THOLOS_CHECK(IsKeyBefore(last_key_, key, shared)) << "entries out of order";
+    shared = CommonBytes(last_key_.view(), key);
+    THOLOS_CHECK(IsKeyBefore(last_key_.view(), key, shared)) << "entries out of order";
   }
-  last_key_.resize(shared);
-  last_key_.append(key.substr(shared));
+  last_key_.Assign(key);
   const bool cheap = shared < kSharedBytesWorth && since_restart_ >= kRestartIntervalMin;
   if (empty() || cheap || since_restart_ == kRestartInterval) {
     restarts_.push_back(static_cast<uint32_t>(used_));
@@ -61,9 +59,9 @@ void BlockBuilder::Add(std::string_view key, std::string_view value, std::string
   to = WriteVarint(to, shared);
   to = WriteVarint(to, key.size() - shared);
   to = WriteVarint(to, value.size() + rest.size());
-  to = PutRaw(to, key.substr(shared));
-  to = PutRaw(to, value);
-  to = PutRaw(to, rest);
+  to = base::CopyShort(key.substr(shared), to);
+  to = base::CopyShort(value, to);
+  to = base::CopyShort(rest, to);
   used_ = static_cast<size_t>(to - entries_.data());
   ++since_restart_;
 }
@@ -73,18 +71,15 @@ std::string_view BlockBuilder::Finish() {
   // Keys ascend: what the first and the last one begin with, all do.
   const size_t common =
       empty() ? 0 : CommonBytes(key_at(restarts_.front()), key_at(restarts_.back()));
-  payload_.clear();
-  payload_.reserve(bytes());
-  base::PutFixed32(&payload_, static_cast<uint32_t>(restarts_.size()));
-  base::PutFixed32(&payload_, static_cast<uint32_t>(common));
-  for (const uint32_t restart : restarts_) {
-    base::PutFixed32(&payload_, HeadOf(key_at(restart), common));
-  }
-  for (const uint32_t restart : restarts_) base::PutFixed32(&payload_, restart);
+  payload_.resize(bytes() - used_);
+  char* to = WriteFixed32(payload_.data(), static_cast<uint32_t>(restarts_.size()));
+  to = WriteFixed32(to, static_cast<uint32_t>(common));
+  for (const uint32_t restart : restarts_) to = WriteFixed32(to, HeadOf(key_at(restart), common));
+  for (const uint32_t restart : restarts_) to = WriteFixed32(to, restart);
   payload_.append(entries_, 0, used_);
   restarts_.clear();
   first_key_.clear();
-  last_key_.clear();
+  last_key_.Clear();
   since_restart_ = 0;
   used_ = 0;
   return payload_;

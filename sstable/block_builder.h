@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "sstable/block.h"
+#include "sstable/key_buffer.h"
 
 namespace tholos::sstable {
 
@@ -37,7 +38,7 @@ class BlockBuilder {
   std::string payload_;
   std::vector<uint32_t> restarts_;
   std::string first_key_;
-  std::string last_key_;
+  KeyBuffer last_key_;
   int since_restart_ = 0;
 };
 

@@ -78,7 +78,14 @@ void TableStatistics::Add(const data::RowView& row) {
   ++rows;
   if (!row.timeless) {
     data::RowParts parts;
-    data::ViewRowBody(row.body, &parts);
+    if (row.cells_follow_liveness) {
+      data::ViewRowHead(row.body, &parts);
+      const data::Liveness liveness = std::exchange(parts.liveness, {});
+      AddThing(liveness.timestamp, liveness.expires_at, 1 + row.cells);
+      cells += row.cells;
+    } else {
+      data::ViewRowBody(row.body, &parts);
+    }
     return AddContents(parts);
   }
   cells += row.cells;

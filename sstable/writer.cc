@@ -61,7 +61,7 @@ void SSTableWriter::NoteFirstEntry(std::string_view clustering) {
 
 void SSTableWriter::NotePartitionEnd() {
   if (std::exchange(has_entry_, false))
-    statistics_.AddClustering(std::string_view(entry_key_).substr(prefix_.size() + 1));
+    statistics_.AddClustering(entry_key_.view().substr(prefix_.size() + 1));
   statistics_.AddFinalDeletion(in_effect_);
 }
 
@@ -96,9 +96,9 @@ void SSTableWriter::AddBarePartition(std::string_view prefix) {
 
 void SSTableWriter::NextClustering(std::string_view clustering) {
   THOLOS_CHECK(!ended_ && has_partition_);
-  THOLOS_CHECK(!has_clustering_ || last_clustering_ < clustering) << "rows out of order";
+  THOLOS_CHECK(!has_clustering_ || last_clustering_.view() < clustering) << "rows out of order";
   has_clustering_ = true;
-  last_clustering_ = clustering;
+  last_clustering_.Assign(clustering);
 }
 
 Task<absl::Status> SSTableWriter::AddRow(const data::Row& row) {
@@ -125,7 +125,7 @@ void SSTableWriter::AddEncodedRow(std::string_view clustering, const data::RowVi
 Task<absl::Status> SSTableWriter::AddChange(const data::DeletionChange& change) {
   if (!status_.ok()) return Task<absl::Status>::Ready(status_);
   THOLOS_CHECK(!ended_ && has_partition_);
-  THOLOS_CHECK(!has_clustering_ || last_clustering_ < change.at) << "changes out of order";
+  THOLOS_CHECK(!has_clustering_ || last_clustering_.view() < change.at) << "changes out of order";
   if (pending_change_.has_value() && pending_change_->at != change.at) {
     THOLOS_CHECK(pending_change_->at < change.at) << "changes out of order";
     WritePendingChange();
@@ -150,7 +150,9 @@ void SSTableWriter::WritePendingChange() {
 void SSTableWriter::WriteRowEntry(std::string_view clustering, std::string_view body) {
   if (header_pending_) WriteHeader();
   if (!has_entry_) NoteFirstEntry(clustering);
-  RowEntryKey(prefix_, clustering, &entry_key_);
+  // The last entry was of this partition, so the key has its prefix already.
+  entry_key_.Replace(prefix_.size(), {&kRowKind, 1});
+  entry_key_.Append(clustering);
   const bool changes = pending_change_.has_value() && pending_change_->deletion != in_effect_;
   if (changes) {
     in_effect_ = pending_change_->deletion;
@@ -183,7 +185,8 @@ Task<absl::Status> SSTableWriter::Add(const data::Partition& partition) {
 
 void SSTableWriter::WriteHeader() {
   header_pending_ = false;
-  HeaderEntryKey(prefix_, &entry_key_);
+  entry_key_.Assign(prefix_);
+  entry_key_.Append({&kHeaderKind, 1});
   entry_value_.clear();
   if (bare_) {
     entry_value_.push_back(kBareHeader);
@@ -210,7 +213,7 @@ void SSTableWriter::AddEntry(std::string_view body) {
   // The partition's key counts once, with the header: blocks hardly repeat it either.
   const bool is_header = statistics_.open_bytes == 0;
   statistics_.AddEntry(entry_key_.size() - (is_header ? 0 : prefix_.size()) + value_bytes);
-  data_.Add(entry_key_, entry_value_, body);
+  data_.Add(entry_key_.view(), entry_value_, body);
   if (data_.bytes() >= options_.block_bytes) CloseDataBlock();
 }
 

@@ -26,6 +26,7 @@
 #include "sstable/entry.h"
 #include "sstable/filter.h"
 #include "sstable/format.h"
+#include "sstable/key_buffer.h"
 #include "sstable/statistics.h"
 
 namespace tholos::sstable {
@@ -173,14 +174,14 @@ class SSTableWriter {
   std::string header_value_;
   bool has_entry_ = false;  // a row or a change was written
   bool has_clustering_ = false;
-  std::string last_clustering_;
+  KeyBuffer last_clustering_;
   data::Deletion in_effect_;  // behind what was written
   // Not written yet: a row of the same key may follow.
   std::optional<data::DeletionChange> pending_change_;
   // The index gets the header of the partition that the open data block begins inside of.
   std::string block_header_;
   // Scratch: the entry that is being added, but for a row's body; a row that was not encoded.
-  std::string entry_key_;
+  KeyBuffer entry_key_;
   std::string entry_value_;
   std::string row_body_;
 };

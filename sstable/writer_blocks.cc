@@ -38,11 +38,10 @@ absl::Status SSTableWriter::NoteEntries(std::string_view payload, std::string* f
       return absl::DataLossError("malformed block: entry");
     }
     if (first) {
-      if (entry.rest <= entry_key_) return absl::DataLossError("blocks out of order");
+      if (entry.rest <= entry_key_.view()) return absl::DataLossError("blocks out of order");
       *first_key = entry.rest;
     }
-    entry_key_.resize(entry.shared);
-    entry_key_.append(entry.rest);
+    entry_key_.Replace(entry.shared, entry.rest);
     THOLOS_RETURN_IF_ERROR(NoteEntry(entry.value));
     at = entry.end;
   }
@@ -50,8 +49,8 @@ absl::Status SSTableWriter::NoteEntries(std::string_view payload, std::string* f
 }
 
 absl::Status SSTableWriter::NoteEntry(std::string_view value) {
-  if (has_partition_ && IsRowOf(entry_key_, prefix_)) {
-    statistics_.AddClustering(std::string_view(entry_key_).substr(prefix_.size() + 1));
+  if (has_partition_ && IsRowOf(entry_key_.view(), prefix_)) {
+    statistics_.AddClustering(entry_key_.view().substr(prefix_.size() + 1));
     THOLOS_RETURN_IF_ERROR(NoteRowEntry(value));
   } else {
     statistics_.AddFinalDeletion(in_effect_);
@@ -82,9 +81,9 @@ absl::Status SSTableWriter::NoteRowEntry(std::string_view value) {
 }
 
 absl::Status SSTableWriter::NoteHeader(std::string_view value) {
-  THOLOS_ASSIGN_OR_RETURN(const size_t length, PartitionPrefixLength(entry_key_));
-  const std::string_view prefix = std::string_view(entry_key_).substr(0, length);
-  if (!IsHeaderOf(entry_key_, prefix)) {
+  THOLOS_ASSIGN_OR_RETURN(const size_t length, PartitionPrefixLength(entry_key_.view()));
+  const std::string_view prefix = entry_key_.view().substr(0, length);
+  if (!IsHeaderOf(entry_key_.view(), prefix)) {
     return absl::DataLossError("a row without its partition's header");
   }
   if (has_partition_ && prefix <= prefix_) return absl::DataLossError("partitions out of order");

@@ -67,7 +67,8 @@ absl::Status CheckColumn(const TableSchema& table, const ColumnSchema& column) {
   if (column.descending && column.kind != ColumnKind::kClustering) {
     return invalid("has a descending order but is no clustering column");
   }
-  if (column.kind == ColumnKind::kStatic && table.clustering_size() == 0) {
+  if (column.kind == ColumnKind::kStatic &&
+      std::ranges::count(table.columns, ColumnKind::kClustering, &ColumnSchema::kind) == 0) {
     return invalid("is static in a table without clustering columns");
   }
   const ColumnUse use = column.is_key() ? ColumnUse::kPrimaryKey : ColumnUse::kOther;
@@ -120,7 +121,8 @@ absl::Status CheckColumns(const TableSchema& table) {
   if (table.columns.size() > kColumnsMax) {
     return invalid(base::StrCat("more than ", kColumnsMax, " columns"));
   }
-  if (table.partition_key_size() == 0) return invalid("no partition key");
+  if (std::ranges::count(table.columns, ColumnKind::kPartitionKey, &ColumnSchema::kind) == 0)
+    return invalid("no partition key");
   std::set<std::string_view> names;
   std::set<ColumnId> ids;
   const ColumnSchema* previous = nullptr;

@@ -83,7 +83,8 @@ void AppendEscaped(std::string_view bytes, std::string* out) {
     out->append("\0\xFF", 2);
     bytes.remove_prefix(zero + 1);
   }
-  out->append("\0\0", 2);
+  out->push_back('\0');
+  out->push_back('\0');
 }
 
 absl::Status MalformedKey() { return absl::DataLossError("malformed key component"); }

@@ -60,6 +60,16 @@ TEST(DataType, NativeValues) {
   EXPECT_FALSE(DecodeBoolean("\0"s));
 }
 
+TEST(Utf8, AStrayByteIsFoundAtEveryPosition) {
+  for (size_t size = 1; size < 270; ++size) {
+    for (size_t at = 0; at < size; ++at) {
+      std::string text(size, 'a');
+      text[at] = '\x80';
+      ASSERT_FALSE(IsValidUtf8(text)) << at << " of " << size;
+    }
+  }
+}
+
 TEST(Utf8, ValidAndNot) {
   for (const std::string& valid :
        {""s, "ascii \x7F"s, "\0"s, "\xC2\x80"s, "\xDF\xBF"s, "\xE0\xA0\x80"s, "\xED\x9F\xBF"s,

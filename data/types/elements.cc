@@ -69,7 +69,7 @@ bool ElementReader::TakeLength(int64_t* length) {
   return true;
 }
 
-bool ElementReader::Next() {
+[[gnu::flatten]] bool ElementReader::Next() {
   if (!ok_) return false;
   if (next_ == count_) return rest_.empty() ? false : Fail();
   const std::vector<DataType>& arguments = container_.arguments();

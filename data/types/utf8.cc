@@ -1,6 +1,7 @@
 #include <cstdint>
 #include <cstring>
 
+#include "base/coding.h"
 #include "data/types/data_type.h"
 
 namespace tholos::data {
@@ -26,9 +27,28 @@ Sequence SequenceOf(uint8_t lead) {
   return {};
 }
 
+// The last word overlaps the one before it, so that no bytes are left over for a loop.
+bool HasOnlyAscii(std::string_view bytes) {
+  const char* const at = bytes.begin();
+  const size_t size = bytes.size();
+  uint64_t bits = 0;
+  if (size >= 8) {
+    for (size_t i = 0; i + 8 < size; i += 8) bits |= base::LoadFixed64(at + i);
+    bits |= base::LoadFixed64(at + size - 8);
+  } else if (size >= 4) {
+    bits = base::LoadFixed32(at) | base::LoadFixed32(at + size - 4);
+  } else if (size > 0) {
+    bits = static_cast<uint8_t>(at[0] | at[size / 2] | at[size - 1]);
+  }
+  return (bits & 0x8080808080808080) == 0;
+}
+
 }  // namespace
 
 bool IsValidUtf8(std::string_view bytes) {
+  // Longer text is not read twice.
+  constexpr size_t kShortBytesMax = 256;
+  if (bytes.size() <= kShortBytesMax && HasOnlyAscii(bytes)) return true;
   size_t i = 0;
   while (i < bytes.size()) {
     // ASCII is skipped eight bytes at a time.

@@ -128,9 +128,10 @@ std::vector<std::string_view> Views(const std::vector<Value>& parts) {
   size_t index = 0;
   for (; !in.OnlyNullsLeft() && in.Next(); ++index) {
     if (type.id() == TypeId::kList && !in.part().has_value()) return MalformedParts(type, index);
-    THOLOS_RETURN_IF_ERROR(CheckPart(type, in, index));
-    if (!sorted || (is_map && index % 2 != 0)) continue;
     const std::string_view part = in.part().value_or("");
+    if (in.type().id() != TypeId::kText || !IsValidUtf8(part))
+      THOLOS_RETURN_IF_ERROR(CheckPart(type, in, index));
+    if (!sorted || (is_map && index % 2 != 0)) continue;
     if (previous.has_value() && in.type().Compare(*previous, part) >= 0) {
       return absl::InvalidArgumentError(base::StrCat(type.name(), ": element ",
                                                      is_map ? index / 2 : index,
@@ -160,6 +161,9 @@ absl::Status DataType::Validate(std::string_view bytes) const {
       break;
     case TypeId::kUuid:
       if (bytes.size() == 16) return absl::OkStatus();
+      break;
+    case TypeId::kBoolean:
+      if (bytes.size() == 1 && static_cast<uint8_t>(bytes[0]) <= 1) return absl::OkStatus();
       break;
     default:
       break;
