@@ -243,6 +243,8 @@ void CommitLog::Poison(const absl::Status& why) {
 }
 
 void CommitLog::Complete(Group group, const absl::Status& status, LogPosition place) {
+  // They have left the cache during the sync.
+  for (const Appender* appender : group.records) __builtin_prefetch(appender, 1);
   if (status.ok()) {
     instruments_.records.Add(group.records.size());
     instruments_.group_records.Observe(static_cast<double>(group.records.size()));

@@ -32,6 +32,7 @@ bool Lookahead::Step() {
       if (!hint_.place.at_end()) AskForContents();
       break;
     case Next::kContents:
+      contents_->rows.PrefetchRoot();
       row_ = {contents_->rows, Memtable::KeyOf(update_->first_row()->clustering)};
       next_ = Next::kRow;
       break;

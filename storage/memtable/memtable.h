@@ -130,7 +130,6 @@ class Memtable {
   data::Timestamp min_timestamp() const { return min_timestamp_.load(std::memory_order_relaxed); }
   // The smallest local time of any tombstone or expiry that was applied.
   int64_t min_local_seconds() const { return min_local_seconds_; }
-  uint64_t rewritten_bytes() const { return rows_.rewritten_bytes(); }
 
   static TreeKey KeyOf(data::Token token, std::string_view key) {
     return {static_cast<uint64_t>(token) ^ (uint64_t{1} << 63), key};

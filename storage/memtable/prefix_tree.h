@@ -96,6 +96,11 @@ class PrefixTree {
     const Place place = LowerBound(key);
     return place.at_end() || !IsAt(place, key) ? Place() : place;
   }
+  // A Descent takes the root to be in the cache. This asks for that of a tree that is seldom used.
+  void PrefetchRoot() const {
+    if (root_ != nullptr)
+      Prefetch(root_, sizeof(Leaf) + std::min<uint64_t>(size_, kFanout) * sizeof(uint64_t));
+  }
   // Find() in steps. The tree does not change from its beginning to its end.
   class Descent {
    public:
@@ -319,22 +324,32 @@ class PrefixTree {
     return static_cast<uint32_t>(base - prefixes) + (count == 1 && *base < prefix ? 1 : 0);
   }
 
-  static uint32_t SlotAtOrAfter(Leaf& leaf, const TreeKey& key) {
-    uint32_t slot = FirstAtOrAfter(leaf.prefixes(), leaf.count, key.prefix);
-    while (slot < leaf.count && leaf.prefixes()[slot] == key.prefix &&
-           leaf.items()[slot]->key() < key.rest) {
-      ++slot;
+  // The first of `count` entries that has a greater prefix, or the same one and is not `passed`. Keys
+  // such as sequence numbers and paths tie throughout a node, so ties are searched by halves too.
+  static uint32_t Search(const uint64_t* prefixes, uint32_t count, uint64_t prefix, auto passed) {
+    uint32_t low = FirstAtOrAfter(prefixes, count, prefix);
+    if (low == count || prefixes[low] != prefix || !passed(low)) return low;
+    if (++low == count || prefixes[low] != prefix) return low;
+    while (low < count) {
+      const uint32_t middle = (low + count) / 2;
+      if (prefixes[middle] == prefix && passed(middle)) {
+        low = middle + 1;
+      } else {
+        count = middle;
+      }
     }
-    return slot;
+    return low;
+  }
+
+  static uint32_t SlotAtOrAfter(Leaf& leaf, const TreeKey& key) {
+    return Search(leaf.prefixes(), leaf.count, key.prefix,
+                  [&](uint32_t slot) { return leaf.items()[slot]->key() < key.rest; });
   }
 
   // The child whose keys are >= the separator before it.
   static uint32_t ChildOf(const Inner& inner, const TreeKey& key) {
-    uint32_t at = FirstAtOrAfter(inner.prefixes, inner.count, key.prefix);
-    while (at < inner.count && inner.prefixes[at] == key.prefix &&
-           Rest(inner.rests[at]) <= key.rest)
-      ++at;
-    return at;
+    return Search(inner.prefixes, inner.count, key.prefix,
+                  [&](uint32_t at) { return Rest(inner.rests[at]) <= key.rest; });
   }
   static std::string_view Rest(const SeparatorKey* key) { return {key->bytes, key->size}; }
 

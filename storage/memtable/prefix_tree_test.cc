@@ -2,6 +2,7 @@
 
 #include <map>
 #include <string>
+#include <vector>
 
 #include "base/coding.h"
 #include "base/random.h"
@@ -175,6 +176,28 @@ TEST(Arena, KeepsPiecesApartAndUsesThemAgain) {
   const uint64_t before = arena.bytes();
   for (int i = 0; i < 1000; ++i) arena.Free(arena.Allocate(4321), 4321);
   EXPECT_LE(arena.bytes(), before + (1 << 20));
+}
+
+TEST(PrefixTree, KeysOfOnePrefixAreSearchedByHalves) {
+  struct CountedItem {
+    std::string text;
+    int* visits;
+    std::string_view key() const {
+      ++*visits;
+      return text;
+    }
+  };
+  int visits = 0;
+  std::vector<CountedItem> items;
+  for (int i = 1000; i < 2000; ++i) items.push_back({"/a/long/path/" + std::to_string(i), &visits});
+  Arena arena;
+  PrefixTree<CountedItem> tree;
+  for (CountedItem& item : items) tree.FindOrInsert(arena, KeyOf(item.text), [&] { return &item; });
+  for (const CountedItem& item : items) {
+    visits = 0;
+    ASSERT_EQ(tree.Find(KeyOf(item.text)).item(), &item);
+    ASSERT_LE(visits, 9) << item.text;
+  }
 }
 
 }  // namespace
