@@ -136,15 +136,20 @@ base::Task<absl::Status> BatchWriter::AttemptLater(const std::vector<replica::Wr
 base::Task<absl::Status> BatchWriter::Send(std::vector<Writer::Prepared> writes, bool logged,
                                            const RequestOptions& options) {
   // One partition is atomic by itself.
-  if (writes.size() <= 1) return SendAll(std::move(writes), WriteType::kSimple, options);
+  if (writes.size() <= 1) return writer_.SendParts(std::move(writes), WriteType::kSimple, options);
   if (logged) return PerformLogged(std::move(writes), options);
-  return SendAll(std::move(writes), WriteType::kUnloggedBatch, options);
+  return writer_.SendParts(std::move(writes), WriteType::kUnloggedBatch, options);
 }
 
 base::Task<absl::Status> BatchWriter::PerformLogged(std::vector<Writer::Prepared> writes,
                                                     const RequestOptions& options) {
   // 1. The whole batch to its guards.
-  const base::Uuid id = base::Uuid::Random(random_);
+  base::Uuid id = base::Uuid::Random(random_);
+  std::vector<ring::NodeId> candidates =
+      GuardCandidates(*shard_.cluster.state.Get(), *shard_.cluster.liveness.Snapshot(),
+                      shard_.options.self, random_.Next());
+  // This node is the last candidate. If it stores the batch, this shard can do so without passing it on.
+  while (candidates.size() <= kGuards && !batchlog_->IsHere(id)) id = base::Uuid::Random(random_);
   std::string encoded;
   {
     absl::InlinedVector<std::string_view, 8> mutations;
@@ -158,8 +163,9 @@ base::Task<absl::Status> BatchWriter::PerformLogged(std::vector<Writer::Prepared
         replica::CheckWriteSize(bytes, shard_.options.mutation_bytes_max / 2));
     encoded = EncodeBatch(id, shard_.clock.WallMicros(), mutations);
   }
-  THOLOS_CO_ASSIGN_OR_RETURN(const std::vector<ring::NodeId> guards,
-                             co_await StoreWithGuards(std::move(encoded), options));
+  THOLOS_CO_ASSIGN_OR_RETURN(
+      const std::vector<ring::NodeId> guards,
+      co_await StoreWithGuards(std::move(candidates), std::move(encoded), options));
   if (options.trace != nullptr)
     options.trace->Add(base::StrCat("batch ", id.ToString(), " is safe with ", guards.size(),
                                     guards.size() == 1 ? " guard" : " guards"));
@@ -168,7 +174,8 @@ base::Task<absl::Status> BatchWriter::PerformLogged(std::vector<Writer::Prepared
   for (size_t i = 0; forgotten && i < guards.size(); ++i) RemoveSoon(guards[i], id);
 
   // 2. Every part. If one fails, or this node does, the guards do it later.
-  THOLOS_CO_RETURN_IF_ERROR(co_await SendAll(std::move(writes), WriteType::kBatch, options));
+  THOLOS_CO_RETURN_IF_ERROR(
+      co_await writer_.SendParts(std::move(writes), WriteType::kBatch, options));
 
   // 3. Nothing is left to be guarded.
   for (const ring::NodeId& guard : guards) RemoveSoon(guard, id);
@@ -176,10 +183,7 @@ base::Task<absl::Status> BatchWriter::PerformLogged(std::vector<Writer::Prepared
 }
 
 base::Task<absl::StatusOr<std::vector<ring::NodeId>>> BatchWriter::StoreWithGuards(
-    std::string encoded, const RequestOptions& options) {
-  const std::vector<ring::NodeId> candidates =
-      GuardCandidates(*shard_.cluster.state.Get(), *shard_.cluster.liveness.Snapshot(),
-                      shard_.options.self, random_.Next());
+    std::vector<ring::NodeId> candidates, std::string encoded, const RequestOptions& options) {
   std::vector<ring::NodeId> guards;
   absl::Status first_failure;
   size_t next = 0;
@@ -267,25 +271,22 @@ void BatchWriter::RemoveSoon(ring::NodeId guard, base::Uuid id) {
 base::Task<void> BatchWriter::RemoveDue() {
   co_await AwaitOtherChores(shard_.clock);
   const base::Deadline deadline = shard_.clock.Now() + kRemoveTime;
-  std::vector<base::Task<void>> removing;
+  std::vector<base::Task<absl::Status>> removing;
   removing.reserve(removals_.size());
   for (const auto& [guard, id] : std::exchange(removals_, {}))
     removing.push_back(RemoveFrom(guard, id, deadline));
+  // A batch that is not removed is replayed: nothing changes by that.
   co_await base::WhenAll(std::move(removing));
 }
 
-base::Task<void> BatchWriter::RemoveFrom(ring::NodeId guard, base::Uuid id,
-                                         base::Deadline deadline) {
-  if (guard == shard_.options.self) {
-    (void)co_await batchlog_->Remove(id, deadline);
-    co_return;
-  }
-  // If it does not come there, the batch is replayed: nothing changes by that.
-  (void)co_await shard_.replicas.Ask(guard,
-                                     {.verb = rpc::Verb::kBatchRemove,
-                                      .token = BatchKey(id).token,
-                                      .body = std::string(id.AsBytes())},
-                                     {.deadline = deadline});
+base::Task<absl::Status> BatchWriter::RemoveFrom(ring::NodeId guard, base::Uuid id,
+                                                 base::Deadline deadline) {
+  if (guard == shard_.options.self) return batchlog_->Remove(id, deadline);
+  return shard_.replicas.Ask(guard,
+                             {.verb = rpc::Verb::kBatchRemove,
+                              .token = data::TokenOf(id.AsBytes()),
+                              .body = std::string(id.AsBytes())},
+                             {.deadline = deadline});
 }
 
 absl::StatusOr<std::vector<Writer::Prepared>> BatchWriter::Prepare(
@@ -297,18 +298,6 @@ absl::StatusOr<std::vector<Writer::Prepared>> BatchWriter::Prepare(
     writes.push_back(std::move(write));
   }
   return writes;
-}
-
-base::Task<absl::Status> BatchWriter::SendAll(std::vector<Writer::Prepared> writes, WriteType type,
-                                              const RequestOptions& options) {
-  std::vector<base::Task<absl::Status>> sending;
-  sending.reserve(writes.size());
-  for (Writer::Prepared& write : writes) {
-    sending.push_back(writer_.SendFor(std::move(write), type, options));
-  }
-  absl::Status outcome;
-  for (const absl::Status& one : co_await base::WhenAll(std::move(sending))) outcome.Update(one);
-  co_return outcome;
 }
 
 }  // namespace tholos::coordinator

@@ -66,19 +66,17 @@ class BatchWriter {
                                          const RequestOptions& options);
   absl::StatusOr<std::vector<Writer::Prepared>> Prepare(const std::vector<replica::WritePtr>& parts,
                                                         const RequestOptions& options) const;
-  base::Task<absl::Status> SendAll(std::vector<Writer::Prepared> writes, WriteType type,
-                                   const RequestOptions& options);
 
   // The guards that have the batch durably: kGuards of them, or all that there are, but one at
   // least. Otherwise the typed error.
   base::Task<absl::StatusOr<std::vector<ring::NodeId>>> StoreWithGuards(
-      std::string encoded, const RequestOptions& options);
+      std::vector<ring::NodeId> candidates, std::string encoded, const RequestOptions& options);
   base::Task<absl::Status> StoreWith(ring::NodeId guard, std::string encoded,
                                      base::Deadline deadline);
   // It is a chore (chores.h).
   void RemoveSoon(ring::NodeId guard, base::Uuid id);
   base::Task<void> RemoveDue();
-  base::Task<void> RemoveFrom(ring::NodeId guard, base::Uuid id, base::Deadline deadline);
+  base::Task<absl::Status> RemoveFrom(ring::NodeId guard, base::Uuid id, base::Deadline deadline);
 
   ShardContext& shard_;
   Writer& writer_;

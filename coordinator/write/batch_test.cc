@@ -104,6 +104,30 @@ int PartsAt(TestCluster& cluster, int node) {
   return parts;
 }
 
+TEST(BatchTest, TheOnlyReplicaHasEveryPartBeforeTheAnswer) {
+  for (const bool logged : {false, true}) {
+    TestCluster cluster({.nodes = 1, .replication_factor = 1});
+    cluster.faults(0).apply_service = absl::Milliseconds(100);
+    ASSERT_TRUE(WriteBatch(cluster, 0, kBatch, logged, kQuorum).ok());
+    cluster.PowerLoss(0);
+    cluster.Boot(0);
+    EXPECT_EQ(PartsAt(cluster, 0), 3);
+  }
+}
+
+TEST(BatchTest, AFaultOfTheOnlyReplicaInvitesNoRetry) {
+  for (const EngineFaults& faults : {EngineFaults{.apply_error = absl::InternalError("broken")},
+                                     EngineFaults{.apply_error = base::Overloaded("busy")},
+                                     EngineFaults{.apply_service = absl::Milliseconds(900)}}) {
+    TestCluster cluster({.nodes = 1, .replication_factor = 1});
+    cluster.faults(0) = faults;
+    const auto error = ErrorOf(WriteBatch(cluster, 0, kBatch, false, kOne));
+    EXPECT_TRUE(error.kind == RequestErrorKind::kFailure ||
+                error.kind == RequestErrorKind::kTimeout);
+    EXPECT_EQ(error.write_type, "UNLOGGED_BATCH");
+  }
+}
+
 TEST(LoggedBatchTest, IsGuardedAndThenForgotten) {
   TestCluster cluster;
   for (int node = 0; node < 3; ++node) cluster.faults(node).apply_delay = absl::Milliseconds(10);

@@ -124,22 +124,24 @@ base::Task<absl::StatusOr<std::string>> Batchlog::HandleRemove(rpc::Incoming mes
   co_return std::string();
 }
 
+bool Batchlog::IsHere(const base::Uuid& id) const {
+  return deps_.executor.sharding().ShardOf(data::TokenOf(id.AsBytes())) ==
+         deps_.executor.current_shard();
+}
+
+base::Task<absl::Status> Batchlog::OnShardOf(data::Token token, base::Task<absl::Status> task) {
+  const int shard = deps_.executor.sharding().ShardOf(token);
+  if (shard == deps_.executor.current_shard()) return task;
+  return base::RunOn(deps_.executor.shard(shard), std::move(task));
+}
+
 base::Task<absl::Status> Batchlog::Store(std::string encoded, base::Deadline deadline) {
   const data::Token token = GuardToken(encoded);
-  base::Loop& caller = base::Loop::Current();
-  co_await base::SwitchTo(deps_.executor.shard(deps_.executor.sharding().ShardOf(token)));
-  absl::Status stored = co_await StoreHere(std::move(encoded), deadline);
-  co_await base::SwitchTo(caller);
-  co_return stored;
+  return OnShardOf(token, StoreHere(std::move(encoded), deadline));
 }
 
 base::Task<absl::Status> Batchlog::Remove(base::Uuid id, base::Deadline deadline) {
-  const data::Token token = data::TokenOf(id.AsBytes());
-  base::Loop& caller = base::Loop::Current();
-  co_await base::SwitchTo(deps_.executor.shard(deps_.executor.sharding().ShardOf(token)));
-  absl::Status removed = co_await RemoveHere(id, deadline);
-  co_await base::SwitchTo(caller);
-  co_return removed;
+  return OnShardOf(data::TokenOf(id.AsBytes()), RemoveHere(id, deadline));
 }
 
 base::Task<absl::Status> Batchlog::StoreHere(std::string encoded, base::Deadline deadline) {

@@ -105,6 +105,8 @@ class Batchlog {
   base::Task<absl::Status> Store(std::string encoded, base::Deadline deadline);
   base::Task<absl::Status> Remove(base::Uuid id, base::Deadline deadline);
 
+  // Whether a batch of this id belongs to the current shard.
+  bool IsHere(const base::Uuid& id) const;
   // Whether the current shard holds no batch and is storing none.
   bool IsEmptyHere();
 
@@ -118,6 +120,7 @@ class Batchlog {
   };
 
   Shard& Here();
+  base::Task<absl::Status> OnShardOf(data::Token token, base::Task<absl::Status> task);
   base::Task<absl::StatusOr<std::string>> HandleStore(rpc::Incoming message);
   base::Task<absl::StatusOr<std::string>> HandleRemove(rpc::Incoming message);
   base::Task<absl::Status> StoreHere(std::string encoded, base::Deadline deadline);

@@ -1,7 +1,10 @@
 #include "coordinator/write/write.h"
 
+#include <algorithm>
 #include <utility>
 
+#include "absl/container/inlined_vector.h"
+#include "base/async/when_all.h"
 #include "base/errors.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
@@ -90,6 +93,33 @@ base::Task<absl::Status> Writer::Measure(base::Gate::Holder, replica::WritePtr w
   const absl::Duration took = shard_.clock.Now() - start;
   shard_.metrics.writes.Count(level, took, outcome);
   NoteIfSlow(shard_, {"write", table, level, took, statement}, outcome);
+  co_return outcome;
+}
+
+base::Task<absl::Status> Writer::SendParts(std::vector<Prepared> parts, WriteType type,
+                                           const RequestOptions& options) {
+  const auto stays_here = [this](const Prepared& part) {
+    return part.plan.targets.size() == 1 && part.plan.targets[0].node == shard_.options.self;
+  };
+  absl::InlinedVector<std::shared_ptr<Alone>, 4> alone(parts.size());
+  // SendFor never says of a batch's part that nothing was sent, so one that fails here can go on there.
+  if (type != WriteType::kSimple && std::ranges::all_of(parts, stays_here)) {
+    for (size_t i = 0; i < parts.size(); ++i) {
+      alone[i] = ApplyAlone(parts[i].write, options);
+      if (alone[i] != nullptr) parts[i].room.Release();  // It has taken its own.
+    }
+  }
+  std::vector<base::Task<absl::Status>> sending;
+  for (size_t i = 0; i < parts.size(); ++i) {
+    if (alone[i] != nullptr && co_await alone[i]->done.WaitUntil(options.deadline) &&
+        alone[i]->status.ok())
+      continue;
+    sending.reserve(parts.size());
+    sending.push_back(SendFor(std::move(parts[i]), type, options));
+  }
+  absl::Status outcome;
+  if (sending.empty()) co_return outcome;
+  for (const absl::Status& one : co_await base::WhenAll(std::move(sending))) outcome.Update(one);
   co_return outcome;
 }
 

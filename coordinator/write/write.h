@@ -59,6 +59,9 @@ class Writer {
   base::Task<absl::Status> Send(Prepared write, WriteType type, RequestOptions options);
   // `options` outlive the task.
   base::Task<absl::Status> SendFor(Prepared write, WriteType type, const RequestOptions& options);
+  // The same for the parts of a batch, side by side. Returns the first error.
+  base::Task<absl::Status> SendParts(std::vector<Prepared> parts, WriteType type,
+                                     const RequestOptions& options);
 
   // views/write_entries.cc. An error says nothing about the rows. Entries of a view that is gone count as written.
   bool HasViews(const data::TableId& table) const {
