@@ -21,11 +21,20 @@ namespace {
 using base::Task;
 
 constexpr uint64_t kOpenPartitionsMax = 2'000'000;
+constexpr int kColdGroup = 0;
+constexpr int kChangedGroup = 1;
 
 class Compaction {
  public:
   Compaction(base::FileSystem& fs, CompactionOptions options)
-      : fs_(fs), options_(std::move(options)) {}
+      : fs_(fs),
+        options_(std::move(options)),
+        has_cold_inputs_(std::ranges::any_of(options_.inputs, &CompactionInput::cold)) {
+    THOLOS_CHECK(!has_cold_inputs_ ||
+                 (options_.sharding.count == 1 && options_.split_points.empty() &&
+                  options_.file_bytes_max == 0));
+    if (has_cold_inputs_) group_ = kColdGroup;
+  }
 
   Task<absl::StatusOr<CompactionResult>> Run() {
     absl::Status status = co_await OpenInputs();
@@ -63,12 +72,14 @@ class Compaction {
       result_.input_bytes += metadata.file_bytes;
       result_.input_rows += metadata.statistics.rows;
       partitions_left_ += metadata.statistics.partitions;
+      if (wanted.cold) cold_partitions_ += metadata.statistics.partitions;
       for (const TokenInterval& held : wanted.held) {
         scans.push_back(std::make_unique<TableScan>(input, held));
       }
       if (wanted.held.empty()) {
         scans.push_back(std::make_unique<TableScan>(input, TokenInterval::All()));
       }
+      scan_is_cold_.resize(scans.size(), wanted.cold);
       newest_input_ = std::max(newest_input_, wanted.generation);
     }
     merge_ = std::make_unique<EntryMerge>(options_, std::move(scans));
@@ -94,9 +105,9 @@ class Compaction {
           status = co_await Turn();
           break;
         case Pause::kPartition:
-          if (options_.sharding.count > 1) {
-            const int shard = options_.sharding.ShardOf(merge_->partition_token());
-            if (shard != shard_ || HoldsTooManyKeys()) status = co_await SwitchOutput(shard);
+          if (HasGroups()) {
+            const int group = GroupOfPartition();
+            if (group != group_ || HoldsTooManyKeys()) status = co_await SwitchOutput(group);
           } else if (IsToBeSplit()) {
             status = co_await FinishOutput();
             if (status.ok()) status = co_await StartOutput();
@@ -110,19 +121,27 @@ class Compaction {
     }
   }
 
-  // A writer that does not know its number of partitions keeps 8 bytes of each.
-  bool HoldsTooManyKeys() const {
-    return parked_partitions_ + writer_->partitions() >= kOpenPartitionsMax;
+  // The partitions of a group share outputs. It is a shard, or the cold partitions, or the others.
+  bool HasGroups() const { return options_.sharding.count > 1 || has_cold_inputs_; }
+  int GroupOfPartition() const {
+    if (!has_cold_inputs_) return options_.sharding.ShardOf(merge_->partition_token());
+    const auto is_cold = [this](size_t scan) -> bool { return scan_is_cold_[scan]; };
+    return std::ranges::all_of(merge_->partition_inputs(), is_cold) ? kColdGroup : kChangedGroup;
   }
 
-  void Unpark(int shard) {
-    writer_ = std::move(parked_.extract(shard).mapped());
+  // A writer that does not know its number of partitions keeps 8 bytes of each.
+  bool HoldsTooManyKeys() const {
+    return !has_cold_inputs_ && parked_partitions_ + writer_->partitions() >= kOpenPartitionsMax;
+  }
+
+  void Unpark(int group) {
+    writer_ = std::move(parked_.extract(group).mapped());
     parked_partitions_ -= writer_->partitions();
   }
 
-  Task<absl::Status> SwitchOutput(int shard) {
+  Task<absl::Status> SwitchOutput(int group) {
     const bool crowded = HoldsTooManyKeys();
-    const int previous = std::exchange(shard_, shard);
+    const int previous = std::exchange(group_, group);
     if (previous < 0) co_return absl::OkStatus();
     parked_partitions_ += writer_->partitions();
     parked_[previous] = std::move(writer_);
@@ -132,8 +151,8 @@ class Compaction {
              })->first);
       THOLOS_CO_RETURN_IF_ERROR(co_await FinishOutput());
     }
-    if (!parked_.contains(shard)) co_return co_await StartOutput();
-    Unpark(shard);
+    if (!parked_.contains(group)) co_return co_await StartOutput();
+    Unpark(group);
     co_return absl::OkStatus();
   }
 
@@ -179,8 +198,10 @@ class Compaction {
                           .block_bytes = options_.block_bytes,
                           .clustering_bounds = options_.clustering_bounds};
     // The bound suits a single output only: each of many small files has few of the partitions.
-    if (options_.file_bytes_max == 0 && options_.sharding.count == 1)
-      options.partitions_max = partitions_left_;
+    if (options_.file_bytes_max == 0 && !HasGroups()) options.partitions_max = partitions_left_;
+    if (has_cold_inputs_)
+      options.partitions_max =
+          group_ == kColdGroup ? cold_partitions_ : partitions_left_ - cold_partitions_;
     if (options_.sharding.count > 4) options.write_bytes /= 4;
     THOLOS_CO_ASSIGN_OR_RETURN(writer_, co_await SSTableWriter::Create(fs_, std::move(options)));
     co_return absl::OkStatus();
@@ -205,7 +226,7 @@ class Compaction {
 
   Task<void> RemoveOutputs() {
     if (writer_ != nullptr) co_await writer_->Abandon();
-    for (const auto& [shard, writer] : parked_) co_await writer->Abandon();
+    for (const auto& [group, writer] : parked_) co_await writer->Abandon();
     writer_.reset();
     for (const TableMetadata& output : result_.outputs) {
       (co_await RemoveTable(fs_, output_directory(), output.generation)).IgnoreError();
@@ -221,13 +242,16 @@ class Compaction {
 
   base::FileSystem& fs_;
   const CompactionOptions options_;
+  const bool has_cold_inputs_;
+  std::vector<bool> scan_is_cold_;
   std::unique_ptr<EntryMerge> merge_;
   std::unique_ptr<SSTableWriter> writer_;
-  int shard_ = -1;                                        // of writer_
-  std::map<int, std::unique_ptr<SSTableWriter>> parked_;  // the outputs of the other shards
+  int group_ = -1;                                        // of writer_
+  std::map<int, std::unique_ptr<SSTableWriter>> parked_;  // the outputs of the other groups
   uint64_t parked_partitions_ = 0;
   CompactionResult result_;
   uint64_t partitions_left_ = 0;  // of the inputs, at most
+  uint64_t cold_partitions_ = 0;  // among those
   uint64_t newest_input_ = 0;
   size_t next_split_ = 0;
 };

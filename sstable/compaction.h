@@ -52,6 +52,9 @@ struct CompactionInput {
   uint64_t written_as = 0;  // OpenOptions::written_as
   TokenIntervals held;      // only these tokens; empty: all
   uint64_t bytes = 0;       // of them, roughly: for the owner
+  // Partitions that only cold inputs have get one output, and the others another.
+  // REQUIRES: one shard, and no option that splits outputs.
+  bool cold = false;
 };
 
 struct CompactionOptions {
@@ -92,7 +95,7 @@ struct CompactionOptions {
 };
 
 struct CompactionResult {
-  // In key order for each shard; none if all was purged.
+  // In key order for each shard, or for cold partitions and for the others; none if all was purged.
   std::vector<TableMetadata> outputs;
   uint64_t input_bytes = 0;
   uint64_t output_bytes = 0;

@@ -183,6 +183,33 @@ std::vector<Partition> Joined(std::vector<Partition> partitions) {
   return partitions;
 }
 
+TEST(Compaction, PartitionsOfColdInputsAloneGetAnOutputOfTheirOwn) {
+  int separated = 0;
+  for (uint64_t seed = 1; seed <= 100; ++seed) {
+    SCOPED_TRACE(testing::Message() << "seed " << seed);
+    TestWorld world(seed);
+    const Inputs inputs = *world.Run(WriteInputs(world.files(), seed));
+    CompactionOptions options = OptionsFor(inputs.generations);
+    options.now_seconds = options.gc_before_seconds = 6;
+    options.purgeable_before = [](const data::DecoratedKey&) { return 9; };
+    for (CompactionInput& input : options.inputs) input.cold = input.generation != 1;
+    options.inputs.front().held = {{.last = 0}, {.first = 1}};
+    const Model changed = *world.Run(ReadModel(world.files(), {1}));
+    std::vector<Model> expected(2);
+    for (const Partition& partition : Purged(inputs.model, options))
+      expected[changed.count(partition.key)][partition.key] = partition;
+    std::erase(expected, Model());
+
+    const auto result = world.Run(Compact(world.files(), options));
+    ASSERT_TRUE(result.ok()) << result.status();
+    ASSERT_EQ(result->outputs.size(), expected.size());
+    separated += expected.size() == 2 ? 1 : 0;
+    for (const uint64_t output : GenerationsOf(*result))
+      EXPECT_EQ(std::erase(expected, *world.Run(ReadModel(world.files(), {output}))), 1U);
+  }
+  EXPECT_GT(separated, 20);
+}
+
 TEST(Compaction, FilesAreBoundedAndTogetherTheSame) {
   size_t divided = 0;
   for (uint64_t seed = 1; seed <= 150; ++seed) {

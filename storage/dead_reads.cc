@@ -13,9 +13,9 @@
 namespace tholos::storage {
 namespace {
 
-// A read passes a dead row in about 250 ns, and a compaction rewrites a byte in about 8.
+// A read passes a dead row in about 250 ns and a removed element in half of that. A compaction rewrites a byte in about 8.
 constexpr uint64_t kDeadRowBytes = 32;
-constexpr uint64_t kDeadElementBytes = 8;
+constexpr uint64_t kDeadElementBytes = 16;
 constexpr uint64_t kPartsBetweenInspections = 16384;
 constexpr absl::Duration kInspectionInterval = absl::Seconds(1);
 
@@ -53,6 +53,12 @@ uint64_t DeadReads::PartsOf(const data::RowState& state, int64_t now_seconds) {
   return parts;
 }
 
+uint64_t DeadReads::PartsOf(const PurgeableParts& parts) {
+  uint64_t bytes = 0;
+  for (const auto& [shard, demand] : parts.demands()) bytes += demand.bytes;
+  return bytes / kDeadRowBytes;
+}
+
 bool DeadReads::Count(uint64_t parts, base::MonotonicTime now) {
   parts_ += parts;
   if (parts_ < kPartsBetweenInspections || now < next_inspection_) return false;
@@ -61,48 +67,48 @@ bool DeadReads::Count(uint64_t parts, base::MonotonicTime now) {
   return true;
 }
 
-void DeadReads::Charge(const data::DecoratedKey& key, uint64_t bytes, const Inspection& how,
-                       PurgeDemands* demands) const {
-  if (bytes == 0) return;
-  const auto [found, is_first] = demands->try_emplace(how.sharding.ShardOf(key.token));
-  PurgeDemand& demand = found->second;
-  demand.bytes += static_cast<uint64_t>(static_cast<double>(bytes) * reads_in_sample_);
-  demand.tokens = {is_first ? key.token : demand.tokens.first, key.token};
-  demand.key = is_first ? std::optional(key) : std::nullopt;
+PurgeDemands DeadReads::Extrapolate(const PurgeableParts& inspected) const {
+  PurgeDemands demands = inspected.demands();
+  for (auto& [shard, demand] : demands)
+    demand.bytes = static_cast<uint64_t>(static_cast<double>(demand.bytes) * reads_in_sample_);
+  return demands;
 }
 
-PurgeDemands DeadReads::Inspect(const data::EncodedResult& result, const Inspection& how) const {
-  const int64_t gc_before = how.gc_before_seconds;
-  PurgeDemands demands;
+void PurgeableParts::Charge(const data::DecoratedKey& key, uint64_t bytes) {
+  if (bytes == 0) return;
+  const auto [found, is_first] = demands_.try_emplace(sharding_.ShardOf(key.token));
+  PurgeDemand& demand = found->second;
+  demand.bytes += bytes;
+  demand.tokens = {is_first ? key.token : demand.tokens.first, key.token};
+  if (is_first || (!demand.keys.empty() && demand.keys.back() != key)) demand.keys.push_back(key);
+  if (demand.keys.size() > PurgeDemand::kKeysMax) demand.keys.clear();
+}
+
+void PurgeableParts::Add(const data::DecoratedKey& key, const data::Row& row) {
+  Charge(key, PurgeableBytesOf(row, gc_before_seconds_));
+}
+
+void PurgeableParts::Add(const data::DecoratedKey& key, const data::Deletion& deletion) {
+  if (IsPurgeable(deletion, gc_before_seconds_)) Charge(key, kDeadRowBytes);
+}
+
+void PurgeableParts::Add(const data::EncodedResult& result) {
   data::Partition head;
   data::RowParts row;
   for (base::Reader in(result.partitions.view()); !in.AtEnd();) {
     const size_t rows = data::DecodePartitionHead(&in, &head);
     THOLOS_CHECK(in.ok()) << "a partition that was checked";
-    uint64_t bytes = IsPurgeable(head.deletion, gc_before) ? kDeadRowBytes : 0;
-    if (head.static_row.has_value()) bytes += PurgeableBytesOf(*head.static_row, gc_before);
-    for (const data::RangeTombstone& range : head.range_tombstones)
-      bytes += IsPurgeable(range.deletion, gc_before) ? kDeadRowBytes : 0;
+    Add(head.key, head.deletion);
+    if (head.static_row.has_value()) Add(head.key, *head.static_row);
+    for (const data::RangeTombstone& range : head.range_tombstones) Add(head.key, range.deletion);
     for (size_t i = 0; i < rows; ++i) {
       in.Bytes();
       const data::RowView view = data::TakeRowBodyView(&in);
-      if (view.min_local_seconds >= gc_before) continue;
+      if (view.min_local_seconds >= gc_before_seconds_) continue;
       data::ViewRowBody(view.body, &row);
-      bytes += PurgeableBytesOf(row, gc_before);
+      Charge(head.key, PurgeableBytesOf(row, gc_before_seconds_));
     }
-    Charge(head.key, bytes, how, &demands);
   }
-  return demands;
-}
-
-PurgeDemands DeadReads::Inspect(const data::DecoratedKey& key, const data::RowState& state,
-                                const Inspection& how) const {
-  uint64_t bytes = 0;
-  for (const auto* row : {&state.row, &state.static_row})
-    if (row->has_value()) bytes += PurgeableBytesOf(**row, how.gc_before_seconds);
-  PurgeDemands demands;
-  Charge(key, bytes, how, &demands);
-  return demands;
 }
 
 }  // namespace tholos::storage

@@ -8,9 +8,10 @@
 // stands for all since the last one.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <map>
-#include <optional>
+#include <vector>
 
 #include "base/sharding.h"
 #include "base/time.h"
@@ -18,7 +19,9 @@
 #include "sstable/compaction/token_interval.h"
 
 namespace tholos::data {
+struct Deletion;
 struct EncodedResult;
+struct Row;
 struct RowState;
 }  // namespace tholos::data
 
@@ -31,12 +34,34 @@ struct PurgeDemand {
     later.bytes += bytes;
     *this = std::move(later);
   }
+  // Whether `has` holds for one of the partitions, or they are not known.
+  bool MayBeIn(auto has) const { return keys.empty() || std::ranges::any_of(keys, has); }
 
   uint64_t bytes = 0;
   sstable::TokenInterval tokens = {};
-  std::optional<data::DecoratedKey> key = std::nullopt;  // if it was one partition
+  static constexpr size_t kKeysMax = 16;
+  std::vector<data::DecoratedKey> keys = {};  // empty if there were more
 };
 using PurgeDemands = std::map<int, PurgeDemand>;  // by shard
+
+// What one read has passed that is past its grace period. Partitions are added in their order.
+class PurgeableParts {
+ public:
+  PurgeableParts(base::Sharding sharding, int64_t gc_before_seconds)
+      : sharding_(sharding), gc_before_seconds_(gc_before_seconds) {}
+
+  void Add(const data::EncodedResult& result);
+  void Add(const data::DecoratedKey& key, const data::Row& row);
+  void Add(const data::DecoratedKey& key, const data::Deletion& deletion);
+  const PurgeDemands& demands() const { return demands_; }
+
+ private:
+  void Charge(const data::DecoratedKey& key, uint64_t bytes);
+
+  base::Sharding sharding_;
+  int64_t gc_before_seconds_;
+  PurgeDemands demands_;
+};
 
 // Confined to a shard.
 class DeadReads {
@@ -45,22 +70,14 @@ class DeadReads {
   static constexpr uint64_t kPartsMin = 8;
   static uint64_t PartsOf(const data::EncodedResult& result);
   static uint64_t PartsOf(const data::RowState& state, int64_t now_seconds);
+  static uint64_t PartsOf(const PurgeableParts& parts);
 
   // True: the caller is to inspect this read.
   bool Count(uint64_t parts, base::MonotonicTime now);
-
-  struct Inspection {
-    base::Sharding sharding;
-    int64_t gc_before_seconds = 0;
-  };
-  PurgeDemands Inspect(const data::EncodedResult& result, const Inspection& how) const;
-  PurgeDemands Inspect(const data::DecoratedKey& key, const data::RowState& state,
-                       const Inspection& how) const;
+  // The demands of all reads that the inspected one stands for.
+  PurgeDemands Extrapolate(const PurgeableParts& inspected) const;
 
  private:
-  void Charge(const data::DecoratedKey& key, uint64_t bytes, const Inspection& how,
-              PurgeDemands* demands) const;
-
   uint64_t parts_ = 0;  // since the last inspection
   double reads_in_sample_ = 0;
   base::MonotonicTime next_inspection_;

@@ -5,6 +5,7 @@
 #include "base/strings.h"
 #include "data/codec.h"
 #include "gtest/gtest.h"
+#include "storage/scan/scanning.h"
 #include "storage/testing/engine_world.h"
 
 namespace tholos::storage {
@@ -101,6 +102,25 @@ TEST(PromptedPurge, ALargeFileWaitsUntilReadsHaveSpentAsMuch) {
   EXPECT_EQ(table.Stats().tombstones, 0U);
 }
 
+TEST(PromptedPurge, AQueueLeavesTheLargeFileWithItsFirstPurge) {
+  AgedTable table(1);
+  table.WriteOldFile();
+  table.Write(NoiseRowDeletion(2, table.start + 50, table.w.now_seconds()));
+  for (uint64_t purges = 1; purges <= 3; ++purges) {
+    const uint64_t read_before = table.Counted("tholos_compaction_read_bytes_total");
+    table.DeleteRows(1, 2000);
+    table.Flush();
+    table.KeepReading(100, [&] { EXPECT_EQ(table.Read(1).rows.size(), 1U); });
+    EXPECT_EQ(table.Counted(kPrompted), purges);
+    EXPECT_EQ(table.Stats().tombstones, 0U);
+    const uint64_t read = table.Counted("tholos_compaction_read_bytes_total") - read_before;
+    EXPECT_EQ(read > 1'000'000, purges == 1) << read << " bytes in purge " << purges;
+  }
+  table.w.StopNow();
+  ASSERT_TRUE(table.w.OpenNow().ok());
+  for (uint64_t key = 1; key <= 300; ++key) EXPECT_EQ(table.Read(key).empty(), key == 2) << key;
+}
+
 TEST(PromptedPurge, AScanReachesTheOtherShards) {
   AgedTable table(2);
   for (uint64_t key = 0; key < 20; ++key) table.DeleteRows(key, 100);
@@ -108,6 +128,25 @@ TEST(PromptedPurge, AScanReachesTheOtherShards) {
                     [&] { EXPECT_TRUE(table.w.world.Run(table.w.Scan(TestTableId(0))).ok()); });
   EXPECT_EQ(table.Counted(kPrompted, 0) + table.Counted(kPrompted, 1), 2U);
   EXPECT_EQ(table.Stats().memtable_bytes + table.Stats().tombstones, 0U);
+}
+
+TEST(PromptedPurge, ScansAndAggregatesOverAFewQueuesSpareTheOtherFiles) {
+  for (const bool aggregates : {false, true}) {
+    AgedTable table(1);
+    table.WriteOldFile();
+    for (uint64_t key = 1000; key < 1004; ++key) table.DeleteRows(key, 1000);
+    table.Flush();
+    const data::ScanCommand command{.table = TestTableId(0), .now_seconds = table.w.now_seconds()};
+    table.KeepReading(30, [&] {
+      EngineWorld& w = table.w;
+      EXPECT_TRUE(
+          aggregates
+              ? w.world.Run(ScanningOf(*w.engine)->Scan(command, base::Deadline::Infinite())).ok()
+              : w.world.Run(w.Scan(TestTableId(0))).ok());
+    });
+    EXPECT_EQ(table.Stats().tombstones, 0U) << aggregates;
+    EXPECT_LT(table.Counted("tholos_compaction_read_bytes_total"), 1'000'000U) << aggregates;
+  }
 }
 
 TEST(PromptedPurge, ReadsOfOneRowCountItsRemovedElements) {

@@ -191,6 +191,8 @@ class Table : public std::enable_shared_from_this<Table> {
   // Purges that reads prompt (table_purge.cc). These two take what a read has found. True: some shards have to call
   // FollowPurgeDemand.
   bool NoteDeadParts(const data::EncodedResult& result);
+  PurgeableParts NewPurgeableParts() const;
+  bool NoteDeadParts(const PurgeableParts& passed);
   bool NoteDeadParts(const data::DecoratedKey& key, const data::RowState& state) {
     const auto cells_of = [](const auto& row) { return row.has_value() ? row->cells.size() : 0; };
     return cells_of(state.row) + cells_of(state.static_row) >= 2 * DeadReads::kPartsMin &&

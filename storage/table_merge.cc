@@ -28,6 +28,9 @@ constexpr absl::Duration kRemovalTime = absl::Milliseconds(50);
 constexpr absl::Duration kOldWritesPoll = absl::Milliseconds(1);
 constexpr int kOldWritesPollsMax = 200;
 constexpr absl::Duration kLinkedRetryDelay = absl::Seconds(10);
+// Outputs of a more similar size would soon be merged again, and a smaller file costs little to rewrite.
+constexpr uint64_t kColdFactor = 8;
+constexpr uint64_t kColdBytesMin = 2 << 20;
 
 }  // namespace
 
@@ -52,6 +55,7 @@ class Table::Merger {
                                                  static_cast<double>(file.file_bytes) *
                                                  static_cast<double>(file.statistics.rows));
     }
+    if (pick_.prompted) cold_ = ColdInputs();
     for (const sstable::TokenInterval& tokens : sstable::StepsOf(pick_.split_points)) {
       const Step step = PlanStep(tokens);
       if (step.left.empty()) continue;
@@ -91,6 +95,27 @@ class Table::Merger {
     for (const Part& part : table_.parts_)
       if (std::ranges::binary_search(pick_.generations, part.generation())) inputs.push_back(&part);
     return inputs;
+  }
+
+  // A queue whose live rows went back into a large file would have its next tombstones held back by that file, and reads would pay for
+  // its rewrite again and again. So the partitions that small inputs have changed are kept out of it. Returns the large inputs.
+  std::vector<uint64_t> ColdInputs() const {
+    const auto density_of = [this](const Part* part) {
+      return sstable::DensityOf(table_.CandidateOf(*part), table_.slice_, table_.strategy_);
+    };
+    double densest = 0;
+    for (const Part* part : Inputs()) densest = std::max(densest, density_of(part));
+    std::vector<uint64_t> cold;
+    uint64_t cold_bytes = 0;
+    uint64_t other_bytes = 0;
+    for (const Part* part : Inputs()) {
+      const bool is_cold = density_of(part) * kColdFactor > densest;
+      if (is_cold) cold.push_back(part->generation());
+      (is_cold ? cold_bytes : other_bytes) += part->bytes;
+    }
+    if (other_bytes == 0 || cold_bytes < std::max(kColdBytesMin, kColdFactor * other_bytes))
+      return {};
+    return cold;
   }
 
   absl::Status NoRoom(const absl::Status& why) const {
@@ -150,6 +175,7 @@ class Table::Merger {
       step.tokens = {std::min(step.tokens.first, held.front().first),
                      std::max(step.tokens.last, held.back().last)};
       step.inputs.push_back({part->generation(), part->live.written_as, std::move(read)});
+      step.inputs.back().cold = std::ranges::count(cold_, part->generation()) > 0;
     }
     // A fragment is known by holding more than its contents, which its inputs need not do.
     if (!step.inputs.empty() && !pick_.split_points.empty()) {
@@ -277,6 +303,7 @@ class Table::Merger {
   const MergeKind kind_;
   DiskBudget::Reservation room_;
   const std::unique_ptr<base::FileSystem> fs_;
+  std::vector<uint64_t> cold_;  // generations
   sstable::CompactionResult total_;
   int64_t growth_ = 0;
 };

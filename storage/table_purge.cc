@@ -14,18 +14,29 @@ constexpr int kPurgesInVainMax = 12;
 
 }  // namespace
 
+PurgeableParts Table::NewPurgeableParts() const { return {views_->sharding(), GcBeforeSeconds()}; }
+
+bool Table::NoteDeadParts(const PurgeableParts& passed) {
+  const uint64_t parts = DeadReads::PartsOf(passed);
+  return parts >= DeadReads::kPartsMin && dead_reads_.Count(parts, deps_.clock.Now()) &&
+         views_->AddPurgeDemands(dead_reads_.Extrapolate(passed));
+}
+
 bool Table::NoteDeadParts(const data::EncodedResult& result) {
   const uint64_t parts = DeadReads::PartsOf(result);
-  return parts >= DeadReads::kPartsMin && dead_reads_.Count(parts, deps_.clock.Now()) &&
-         views_->AddPurgeDemands(
-             dead_reads_.Inspect(result, {views_->sharding(), GcBeforeSeconds()}));
+  if (parts < DeadReads::kPartsMin || !dead_reads_.Count(parts, deps_.clock.Now())) return false;
+  PurgeableParts passed = NewPurgeableParts();
+  passed.Add(result);
+  return views_->AddPurgeDemands(dead_reads_.Extrapolate(passed));
 }
 
 bool Table::NoteDeadPartsOfRow(const data::DecoratedKey& key, const data::RowState& state) {
   const uint64_t parts = DeadReads::PartsOf(state, deps_.clock.WallSeconds());
-  return parts >= DeadReads::kPartsMin && dead_reads_.Count(parts, deps_.clock.Now()) &&
-         views_->AddPurgeDemands(
-             dead_reads_.Inspect(key, state, {views_->sharding(), GcBeforeSeconds()}));
+  if (parts < DeadReads::kPartsMin || !dead_reads_.Count(parts, deps_.clock.Now())) return false;
+  PurgeableParts passed = NewPurgeableParts();
+  for (const auto* row : {&state.row, &state.static_row})
+    if (row->has_value()) passed.Add(key, **row);
+  return views_->AddPurgeDemands(dead_reads_.Extrapolate(passed));
 }
 
 // These are the files with tombstones past their grace period, and the older ones that could hold them back. With `and_memtables`,
@@ -43,7 +54,7 @@ std::vector<const Table::Part*> Table::FilesToPurge(const PurgeDemand& where,
   data::Timestamp newest = data::kNoTimestamp;
   for (const Part& part : parts_) {
     if (IsShared(part) || !part.contents.Overlaps(where.tokens) ||
-        (where.key.has_value() && !part.table->MayContain(*where.key)))
+        !where.MayBeIn([&](const data::DecoratedKey& key) { return part.table->MayContain(key); }))
       continue;
     files.push_back(&part);
     if (has_purgeable(&part)) newest = std::max(newest, statistics_of(&part).max_timestamp);
@@ -64,9 +75,10 @@ bool Table::FollowPurgeDemand() {
   std::optional<PurgeDemand> more = views_->TakePurgeDemand(options_.shard);
   if (!more.has_value() || !compacts_by_itself_ || !strategy_.enabled) return false;
   purge_demand_.Add(*std::move(more));
-  const bool flushes =
-      active_->min_local_seconds() < GcBeforeSeconds() &&
-      (!purge_demand_.key.has_value() || active_->HasPartition(*purge_demand_.key));
+  const bool flushes = active_->min_local_seconds() < GcBeforeSeconds() &&
+                       purge_demand_.MayBeIn([this](const data::DecoratedKey& key) {
+                         return active_->HasPartition(key);
+                       });
   uint64_t bytes = kPurgeFixedBytes + (flushes ? active_bytes() : 0);
   for (const Part* part : FilesToPurge(purge_demand_, flushes)) bytes += part->bytes;
   if (purge_demand_.bytes >> purges_in_vain_ < bytes) return false;

@@ -18,6 +18,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -55,6 +56,8 @@ class EntryMerge {
   base::Task<absl::Status> GoOnIn(SSTableWriter& writer);
   base::Task<absl::Status> TakeWriting() { return *std::exchange(writing_, std::nullopt); }
   data::Token partition_token() const;
+  // The numbers of the inputs that have that partition.
+  std::span<const size_t> partition_inputs() const { return {order_.data(), CountSame()}; }
   // The largest timestamp of what was purged; the smallest number if nothing was.
   data::Timestamp newest_purged() const { return newest_purged_; }
 

@@ -8,6 +8,8 @@
 //   older run   [ a ] [ b ] [ c ] [ d ]      After step 2, a, b and e are gone.
 //   newer run   [    e    ] [    f    ]      Step 3 needs room for c, f and g at most.
 //   a flush     [          g          ]
+//
+// With cold inputs (CompactionInput::cold), a step writes a fragment of each of two runs, and the same change adds both.
 #pragma once
 
 #include <cstdint>

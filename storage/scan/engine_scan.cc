@@ -31,6 +31,7 @@ base::Task<absl::Status> ShardEngine::Scan(ScanStep* step) {
   metrics_.reads.Add();
   const CompactionThrottle::Reading reading(*throttle_);
   step->set_dropped(table->dropped_cells());
+  step->purgeable() = table->NewPurgeableParts();
   const RangeView view(layout_.sharding(), co_await table->views()->Consistent(),
                        {.range = step->command().range});
   CursorMemory::Share memory(*cursor_memory_, view.runs());
@@ -39,6 +40,7 @@ base::Task<absl::Status> ShardEngine::Scan(ScanStep* step) {
   if (status.ok())
     status = co_await memory.Run(deps_.executor, shard_,
                                  RunStepOver(view, table->dropped_cells(), step));
+  if (table->NoteDeadParts(step->purgeable())) budget_->WakeAll();
   co_return NoteFailedRead(*table, status);
 }
 

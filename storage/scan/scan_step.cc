@@ -199,6 +199,7 @@ absl::Status ScanStep::TakeHeader(size_t inputs) {
   ended_deletion_ = {};
   covering_ = header_.deletion;
   result_.tombstones += covering_.live() ? 0 : 1;
+  if (!covering_.live()) purgeable_.Add(header_.key, covering_);
   prefix_.assign(prefix).push_back(sstable::kRowKind);
   encoded_.clear();
   sstable::EncodeHeader(header_, &encoded_);
@@ -247,6 +248,7 @@ void ScanStep::UpdateCovering(std::string_view clustering) {
   if (deletion == covering_) return;
   covering_ = deletion;
   result_.tombstones += deletion == header_.deletion ? 0 : 1;
+  purgeable_.Add(header_.key, deletion);
   encoded_.clear();
   sstable::EncodeChange(deletion, &encoded_);
   Count('c', clustering, encoded_);
@@ -257,6 +259,7 @@ void ScanStep::Expire(data::Row* row) {
   data::ExpireRow(row, command_.now_seconds);
   result_.tombstones += (row->deletion.live() ? 0 : 1) + row->complex_deletions.size();
   for (const data::Cell& cell : row->cells) result_.tombstones += cell.tombstone ? 1 : 0;
+  if (!row->IsEmpty()) purgeable_.Add(header_.key, *row);
 }
 
 void ScanStep::Digest(char kind, std::string_view key, std::string_view value) {

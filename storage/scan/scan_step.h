@@ -13,6 +13,7 @@
 #include "base/clock.h"
 #include "data/dropped_cells.h"
 #include "data/scan/aggregator.h"
+#include "storage/dead_reads.h"
 #include "storage/scan/scan_cursor.h"
 
 namespace tholos::storage {
@@ -26,6 +27,8 @@ class ScanStep {
   const data::ScanCommand& command() const { return command_; }
   base::Deadline deadline() const { return deadline_; }
   void set_dropped(data::DroppedCells dropped) { dropped_ = std::move(dropped); }
+  // Run adds what it passes. Until this is assigned, nothing is purgeable.
+  PurgeableParts& purgeable() { return purgeable_; }
   // Scans the cursors, and yields to the shard's other work in between.
   base::Task<absl::Status> Run(std::deque<ScanCursor>* cursors);
   // A limit was reached.
@@ -65,6 +68,7 @@ class ScanStep {
   const base::Deadline deadline_;
   data::ScanAggregator aggregator_;
   data::DroppedCells dropped_;
+  PurgeableParts purgeable_{{}, INT64_MIN};
   data::ScanResult result_;
   uint64_t entries_ = 0;  // Entries and bytes of the merged data, which limit the step.
   uint64_t bytes_ = 0;
