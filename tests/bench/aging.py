@@ -2,6 +2,9 @@
 
 A day is a fixed number of writes, a flush, and a fixed number of reads. The tables have no grace period, and the other applications' turns
 take some seconds. So only the tombstones of the present day cannot be purged yet.
+
+The queue and the profiles begin with an archive: large SSTables of partitions that nobody touches. After the young days these tables
+are compacted whole, as any table is now and then. The large files then have old rows of the busy partitions too.
 """
 
 import random
@@ -12,6 +15,7 @@ from shapes import WORDS, Statement, collection, int32, int64
 
 # Days are numbered from 0. The second period has ten times the history of the first.
 YOUNG, OLD = range(2, 4), range(20, 40)
+ARCHIVE_PARTITIONS, ARCHIVED_BYTES = 20_000, 4000
 DAY_MICROS = 86_400_000_000
 
 
@@ -23,6 +27,7 @@ class Application:
     read: Callable[[random.Random, int], Statement]
     rows: int  # in each answer
     options: str = ""
+    archived: Callable[[random.Random, int], Statement] | None = None  # the partition of a negative key
 
 
 def post_messages(r: random.Random, day: int) -> Iterator[Statement]:
@@ -47,6 +52,14 @@ def pass_jobs(r: random.Random, day: int) -> Iterator[Statement]:
         for name in range(8):
             yield "INSERT INTO w.queue (name, n, job) VALUES (?, ?, ?)", [int32(name), int32(n), r.randbytes(50)]
             yield "DELETE FROM w.queue WHERE name = ? AND n = ?", [int32(name), int32(n - 500)]
+
+
+def archived_job(r: random.Random, key: int) -> Statement:
+    return "INSERT INTO w.queue (name, n, job) VALUES (?, 0, ?)", [int32(key), r.randbytes(ARCHIVED_BYTES)]
+
+
+def archived_profile(r: random.Random, key: int) -> Statement:
+    return "UPDATE w.profiles SET options['picture'] = ? WHERE id = ?", [r.randbytes(ARCHIVED_BYTES // 2).hex().encode(), int32(key)]
 
 
 def change_profiles(r: random.Random, day: int) -> Iterator[Statement]:
@@ -78,9 +91,9 @@ APPLICATIONS = {
                                                       [int32(r.randrange(200)), int32(day * 50)]), 50,
                                       " AND compaction = {'class': 'TimeWindowCompactionStrategy'}"),
     "Queue": Application("queue (name int, n int, job blob, PRIMARY KEY (name, n))", pass_jobs, 2000,
-                         lambda r, _: ("SELECT * FROM w.queue WHERE name = ? LIMIT 10", [int32(r.randrange(8))]), 10),
+                         lambda r, _: ("SELECT * FROM w.queue WHERE name = ? LIMIT 10", [int32(r.randrange(8))]), 10, archived=archived_job),
     "Profiles": Application("profiles (id int PRIMARY KEY, seen bigint, tags set<int>, options map<text, text>)", change_profiles, 8000,
-                            lambda r, _: ("SELECT * FROM w.profiles WHERE id = ?", [int32(r.randrange(500))]), 1),
+                            lambda r, _: ("SELECT * FROM w.profiles WHERE id = ?", [int32(r.randrange(500))]), 1, archived=archived_profile),
     "Files": Application("files (file int, chunk int, bytes blob, downloads bigint, PRIMARY KEY (file, chunk))", store_files, 1500,
                          lambda r, day: ("SELECT * FROM w.files WHERE file = ?", [int32(r.randrange((day + 1) * 50))]), 4),
 }

@@ -10,7 +10,7 @@ import socket
 import struct
 import sys
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass
 
 ROOMS, MESSAGES_EACH, USERS = 600, 300, 30_000
@@ -169,6 +169,11 @@ class Client:
             self.await_answers(link, len(part), rows)
         return sum(map(len, parts))
 
+    def send_all(self, requests: Iterable[bytes], rows: int | None) -> None:
+        left = iter(requests)
+        while self.exchange(left, rows):
+            pass
+
     def create_tables(self, replicas: int, pause: float) -> None:
         for keyspace in "rw":
             for text in (f"KEYSPACE {keyspace} WITH replication = {{'class': 'SimpleStrategy', 'replication_factor': {replicas}}}",
@@ -189,9 +194,7 @@ class Client:
             statements = [*((POST % "r", message(r, room, n)) for n in times for room in range(ROOMS)),
                           *((JOIN % "r", user(r, n)) for n in range(third, USERS, 3)),
                           *((PUT % "r", [int32(n), r.randbytes(100)]) for n in range(third, USERS, 3))]
-            requests = iter([self.encode([statement], logged=False) for statement in statements])
-            while self.exchange(requests, None):
-                pass
+            self.send_all([self.encode([statement], logged=False) for statement in statements], None)
             flush()
 
     def load_of(self, shape: Shape) -> Callable[[float], float]:
@@ -213,9 +216,7 @@ class Client:
 
         def send_once() -> None:
             old, new = sized(int32(KEY_BASE))[:-2], sized(int32(next(self.key_bases) << 16))[:-2]
-            left = (request.replace(old, new) for request in requests)
-            while self.exchange(left, None):
-                pass
+            self.send_all((request.replace(old, new) for request in requests), None)
         return send_once
 
 
