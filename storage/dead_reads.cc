@@ -13,9 +13,10 @@
 namespace tholos::storage {
 namespace {
 
-// A read passes a dead row in about 250 ns and a removed element in half of that. A compaction rewrites a byte in about 8.
+// A read passes a dead row in about 250 ns and a removed element of a live row in half of that. A compaction rewrites a byte in about 8.
 constexpr uint64_t kDeadRowBytes = 32;
-constexpr uint64_t kDeadElementBytes = 16;
+constexpr uint64_t kElementOfLiveRowBytes = 16;
+constexpr uint64_t kElementOfDeadRowBytes = 8;
 constexpr uint64_t kPartsBetweenInspections = 16384;
 constexpr absl::Duration kInspectionInterval = absl::Seconds(1);
 
@@ -29,13 +30,14 @@ uint64_t PurgeableBytesOf(const auto& row, int64_t gc_before_seconds) {
              (row.deletion.live() || IsPurgeable(row.deletion, gc_before_seconds));
   for (const data::ComplexDeletion& each : row.complex_deletions)
     all &= IsPurgeable(each.deletion, gc_before_seconds);
-  uint64_t bytes = 0;
+  uint64_t elements = 0;
   for (const auto& cell : row.cells) {
     const bool purgeable = cell.local_seconds < gc_before_seconds;
     all &= purgeable;
-    if (purgeable && !cell.path.empty()) bytes += kDeadElementBytes;
+    if (purgeable && !cell.path.empty()) ++elements;
   }
-  return bytes + (all ? kDeadRowBytes : 0);
+  return all ? kDeadRowBytes + (elements * kElementOfDeadRowBytes)
+             : elements * kElementOfLiveRowBytes;
 }
 
 }  // namespace
