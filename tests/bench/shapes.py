@@ -6,6 +6,7 @@ All run at QUORUM, with 64 in flight on two connections. A client checks the num
 import itertools
 import queue
 import random
+import re
 import socket
 import struct
 import sys
@@ -105,18 +106,31 @@ WRITES = {
 class Client:
     """Speaks version 4 of the native protocol."""
 
-    STARTUP, QUERY, RESULT, PREPARE, EXECUTE, BATCH = 1, 7, 8, 9, 10, 13
+    STARTUP, OPTIONS, QUERY, RESULT, PREPARE, EXECUTE, BATCH = 1, 5, 7, 8, 9, 10, 13
     QUORUM = b"\0\4"
     WARNINGS = 8  # a flag of a frame
 
     def __init__(self, name: str, host: str, cpu: Callable[[], float]) -> None:
         self.name, self.cpu, self.ids, self.key_bases = name, cpu, {}, itertools.count(1)
-        self.links = [socket.create_connection((host, 9042), 120) for _ in range(2)]
+        self.links = [self.connect(host, number) for number in range(2)]
         self.readers = [link.makefile("rb", 1 << 20) for link in self.links]
         for link, reader in zip(self.links, self.readers, strict=True):
             link.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
             link.sendall(b"\4\0\0\0" + bytes([self.STARTUP]) + sized(b"\0\1\0\x0bCQL_VERSION\0\x053.0.0"))
             reader.read(9)
+
+    def connect(self, host: str, shard: int) -> socket.socket:
+        """Tries until it reaches this shard, if the node has it. By chance, one build could get two shards and the other only one."""
+        for _ in range(1000):
+            link = socket.create_connection((host, 9042), 120)
+            link.sendall(b"\4\0\0\0" + bytes([self.OPTIONS]) + sized(b""))
+            with link.makefile("rb") as reader:
+                supported = reader.read(int.from_bytes(reader.read(9)[5:], "big"))
+            numbers = dict(re.findall(rb"SCYLLA_(SHARD|NR_SHARDS)\x00\x01\x00.(\d+)", supported))
+            if not numbers or int(numbers[b"SHARD"]) == shard % int(numbers[b"NR_SHARDS"]):
+                return link
+            link.close()
+        sys.exit(f"{self.name}: no connection reaches shard {shard}")
 
     def receive(self, link: int) -> bytes:
         head = self.readers[link].read(9)
