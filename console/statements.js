@@ -1,10 +1,11 @@
-// The Statements page: frequent statements, slow ones, and hot partitions.
-import {h} from "./dom.js";
+// The Statements page: frequent, running and slow statements, and hot partitions.
+import {execute, QueryError} from "./api.js";
+import {h, redraw} from "./dom.js";
 import {ago, millis, tableName} from "./format.js";
 import {figure, Grid, text} from "./grid.js";
-import {view} from "./source.js";
+import {optionalView, view} from "./source.js";
 import {TABLE_COLUMN} from "./tables.js";
-import {card, loaded} from "./widgets.js";
+import {banner, button, card, loaded} from "./widgets.js";
 
 /** A long statement is folded. @type {import("./grid.js").Column} */
 const STATEMENT_COLUMN = {
@@ -27,7 +28,23 @@ export class StatementsPage {
       sortBy: "Calls",
       columns: [STATEMENT_COLUMN, figure("Calls", "calls"), figure("Errors", "errors"),
         figure("Total time", "total_ms", millis), figure("p50", "p50th_ms", millis), figure("p99", "p99th_ms", millis),
-        figure("Rows read", "rows_read"), figure("Returned", "rows_returned"), figure("Tombstones", "tombstones_read"), TABLE_COLUMN],
+        figure("Rows read", "rows_read"), figure("Returned", "rows_returned"), figure("Tombstones", "tombstones_read"), TABLE_COLUMN,
+        {title: "Roles", value: row => row.roles?.join(", ")}],
+    }),
+  }, {
+    name: "running",
+    title: "Running",
+    heading: "Statements that are running now, without their values",
+    source: optionalView("running_statements", 5000),
+    grid: new Grid({
+      noun: "statements",
+      pageRows: 25,
+      key: row => row.id,
+      whenEmpty: "No statement that this role may see is running.",
+      sortBy: "Age",
+      columns: [STATEMENT_COLUMN, {title: "Action", value: row => row.cancellable ? "Cancel" : "", render: row => this.#action(row)},
+        figure("Age", "age_ms", millis), figure("CPU time", "cpu_ms", millis), text("Role", "role"), text("Client", "client"),
+        text("Coordinator", "node"), text("Id", "id")],
     }),
   }, {
     name: "slow",
@@ -41,7 +58,8 @@ export class StatementsPage {
       whenEmpty: "No slow statement was recorded.",
       sortBy: "Started",
       columns: [STATEMENT_COLUMN, figure("Duration", "duration_ms", millis), figure("Started", "timestamp", ago), TABLE_COLUMN,
-        figure("Rows read", "rows_read"), figure("Tombstones", "tombstones_read"), text("Coordinator", "node"), text("Error", "error")],
+        figure("Rows read", "rows_read"), figure("Tombstones", "tombstones_read"), text("Role", "role"), text("Coordinator", "node"),
+        text("Error", "error")],
     }),
   }, {
     name: "hot",
@@ -57,10 +75,14 @@ export class StatementsPage {
     }),
   }];
   #tab = this.#tabs[0];
+  /** The label of a used button, by statement id. A cancelled read stays listed until the next refresh. @type {Map<string, string>} */
+  #cancellations = new Map();
+  #cancelError = "";
 
   /** @param {URLSearchParams} parameters */
   open(parameters) {
     this.#tab = this.#tabs.find(tab => tab.name === parameters.get("show")) ?? this.#tabs[0];
+    this.#cancelError = "";
   }
 
   sources() {
@@ -72,7 +94,28 @@ export class StatementsPage {
     return [
       h("nav.tabs", {"aria-label": "Statements"}, this.#tabs.map(tab =>
         h("a", {href: `#statements?show=${tab.name}`, "aria-current": tab === this.#tab && "page"}, tab.title))),
+      this.#cancelError && banner("critical", this.#cancelError),
       card(heading, loaded(source, rows => grid.render(rows))),
     ];
+  }
+
+  /** @param {import("./api.js").Row} row @returns {import("./dom.js").Child} */
+  #action({id, cancellable}) {
+    return cancellable && button(this.#cancellations.get(id) ?? "Cancel", () => this.#cancel(id), !this.#cancellations.has(id));
+  }
+
+  /** @param {string} id */
+  async #cancel(id) {
+    this.#cancelError = "";
+    this.#cancellations.set(id, "Cancelling…");
+    redraw();
+    try {
+      await execute({query: `CANCEL STATEMENT '${id.replaceAll("'", "''")}'`, consistency: "ONE"});
+      this.#cancellations.set(id, "Cancelled");
+    } catch (error) {
+      this.#cancellations.delete(id);
+      this.#cancelError = `Cancelling ${id} failed: ${QueryError.from(error).message}`;
+    }
+    redraw();
   }
 }

@@ -30,13 +30,47 @@ def every_page_shows_the_cluster(console, page):
     for _ in range(200):
         console.cluster.rows("SELECT total FROM shop.orders WHERE customer = 'ada'")
     console.follow("Statements")
-    expect(page.locator("tbody tr:first-child td")).to_contain_text(["WHERE customer = ?", "200", "shop.orders"])
+    expect(page.locator("tbody tr:first-child td")).to_contain_text(["WHERE customer = ?", "200", "shop.orders", "admin"])
     console.check_layout("statements")
     console.follow("Slow")
     expect(console.card("slow_request")).to_contain_text("shop.orders")
     console.check_layout("slow")
+    console.follow("Running")
+    expect(console.card("running now")).to_contain_text("No statement")
     console.follow("Hot partitions")
     expect(console.card("most requested")).to_contain_text("ada")
+
+
+def a_mocked_running_read_can_be_cancelled(console, page):
+    read = {"id": "00000000000000a1", "role": MARKUP, "client": "192.0.2.9", "node": "192.0.2.1:7000", "age_ms": 9000,
+            "cpu_ms": 250, "query": f'SELECT "{MARKUP}" FROM shop."Notes"', "cancellable": True}
+    write = {**read, "id": "00000000000000a2", "age_ms": 5, "query": "TRUNCATE shop.orders", "cancellable": False}
+    cancel = f"CANCEL STATEMENT '{read['id']}'"
+    console.mock_view("running_statements", [write, read])
+    console.open("statements?show=running")
+    expect(page.locator("tbody tr:first-child td")).to_have_text(
+        [read["query"], "Cancel", "9 s", "250 ms", MARKUP, read["client"], read["node"], read["id"]])
+    expect(page.locator("tbody button")).to_have_count(1)
+    console.check_layout("running")
+    console.press("Cancel")
+    expect(page.get_by_role("alert")).to_contain_text("no running statement has this id")
+
+    page.route("**/console/query", lambda route: route.fulfill(json={"warnings": []})
+               if route.request.post_data_json["query"] == cancel else route.fallback())
+    console.press("Cancel")
+    expect(page.get_by_role("button", name="Cancelled")).to_have_attribute("aria-disabled", "true")
+    expect(page.get_by_role("alert")).to_have_count(0)
+    assert console.statements.count(cancel) == 2
+
+
+def the_roles_of_mocked_statements_stay_text(console, page):
+    row = {"keyspace_name": "shop", "table_name": "orders", "query": "SELECT * FROM shop.orders"}
+    console.mock_view("statements", [{**row, "roles": [MARKUP, "clerk"]}])
+    console.mock_view("slow_queries", [{**row, "role": MARKUP, "timestamp": "2026-01-01 00:00:00.000Z"}])
+    console.open("statements")
+    expect(page.get_by_role("cell", name=f"{MARKUP}, clerk")).to_be_visible()
+    console.follow("Slow")
+    expect(console.card("slow_request")).to_contain_text(MARKUP)
 
 
 def the_keyboard_reaches_pages_and_themes(console, page):
@@ -105,5 +139,6 @@ def the_ring_fits_100_mocked_nodes(console, page):
     expect(page.locator("tbody tr")).to_contain_text("192.0.2.8:")
 
 
-QUICK = [every_page_shows_the_cluster, the_keyboard_reaches_pages_and_themes, the_ring_fits_100_mocked_nodes]
+QUICK = [every_page_shows_the_cluster, the_keyboard_reaches_pages_and_themes, the_ring_fits_100_mocked_nodes,
+         a_mocked_running_read_can_be_cancelled, the_roles_of_mocked_statements_stay_text]
 LONG = [healthy_needs_a_complete_report, a_refresh_of_1000_mocked_tables_keeps_focus_selection_and_scroll]
