@@ -75,6 +75,7 @@ Task<void> Service::Start() {
                                                     context_->fs, ProgressDirectory(*context_)));
   context_->started = true;
   scope_.Spawn(shipper_.Run());
+  const base::OwnerScope scope(base::WorkOwner::Maintenance());
   scope_.Spawn(worker_.Run());
   scope_.Spawn(snapshots_.Run());
   started_ = context_->clock.Now();
@@ -113,6 +114,7 @@ absl::StatusOr<Service::JobPtr> Service::StartJob(base::Uuid id, std::string wha
   JobPtr job = jobs_.emplace_back(std::make_shared<Job>());
   job->id = id;
   job->what = std::move(what);
+  const base::OwnerScope scope(base::WorkOwner::Maintenance());
   scope_.Spawn(RunJob(job, std::move(run)));
   return job;
 }

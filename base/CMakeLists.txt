@@ -2,8 +2,11 @@ tholos_module(base
   SOURCES
     async/event.cc
     async/frame_pool.cc
+    async/holdings.cc
     async/loop.cc
+    async/owner.cc
     async/run_now.cc
+    async/scheduler.cc
     async/scope.cc
     async/semaphore.cc
     async/timer_heap.cc

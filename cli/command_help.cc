@@ -32,6 +32,8 @@ std::vector<CommandGroup> CommandGroups() {
        {{"status", "status --keyspace shop"},
         {"doctor", "doctor --bundle report.tar.gz"},
         {"statements", "statements --by p99th_ms"},
+        {"running", "running --role reports"},
+        {"running cancel", "running cancel --role reports"},
         {"settings", "settings --cluster"},
         {"settings set", "settings set request_timeout=20s --cluster"},
         {"settings reset", "settings reset request_timeout --cluster"},

@@ -102,6 +102,7 @@ int RunTool(int argc, char** argv) {
   tholos::cli::AddRing(app, global);
   tholos::cli::AddDoctor(app, global);
   tholos::cli::AddStatements(app, global);
+  tholos::cli::AddRunning(app, global);
   tholos::cli::AddCql(app, global);
   tholos::cli::AddLoad(app, global);
   tholos::cli::AddImport(app, global);

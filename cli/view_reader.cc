@@ -16,8 +16,9 @@ absl::StatusOr<ViewContents> ReadView(Connection& connection, const std::string&
     v1::ExecuteResponse response;
     const grpc::Status status = connection.cql().Execute(&context, request, &response);
     if (status.error_code() == grpc::StatusCode::INVALID_ARGUMENT)
-      return absl::UnimplementedError(connection.Explain(status) +
-                                      " (this needs a node of release 0.4 or later)");
+      return absl::UnimplementedError(
+          connection.Explain(status) + " (this needs a node of release " +
+          (view == "running_statements" ? "0.6" : "0.4") + " or later)");
     if (!status.ok())
       return absl::Status(static_cast<absl::StatusCode>(status.error_code()),
                           connection.Explain(status));

@@ -11,6 +11,7 @@
 #include "base/coding.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
+#include "rpc/verbs/statements.h"
 
 namespace tholos::cluster {
 namespace {
@@ -48,6 +49,8 @@ Follower::Follower(Deps deps) : deps_(deps) {
   deps_.gossiper.Observe([this](const gossip::PeerEvent& event) { OnEvent(event); });
   const auto tell = [this](uint64_t epoch) {
     deps_.transport.SetEpoch(epoch);
+    deps_.transport.SendOwners(epoch > 0 &&
+                               deps_.in_force.metadata()->FormatLevel() >= rpc::kOwnersLevel);
     deps_.gossiper.SetOwn(StateKey::kEpoch, base::StrCat(epoch));
   };
   tell(deps_.in_force.metadata()->epoch);

@@ -25,7 +25,8 @@ namespace tholos::cluster {
 //      sharding, and repair compares page by page. Also the verbs of rpc/verbs/datacenters.h and read_many.h, and hints
 //      for a whole datacenter
 //  13  directories are stamped, clients get the cluster's id, and the metadata keeps the types of dropped columns: until all
-//      know it, clients compare the cluster's name, and the id of a prepared statement does not depend on types
+//      know it, clients compare the cluster's name, and the id of a prepared statement does not depend on types. Also the owners
+//      in envelopes, and service levels
 constinit const uint32_t kFormatLevel = 13;
 
 }  // namespace tholos::cluster

@@ -114,8 +114,9 @@ base::Task<bool> PeekOwnRow(ShardContext& shard, Coordinator::RowPeek peek, data
   base::Gate::Holder inside = shard.work.requests.Enter();
   const ring::ClusterState& state = *shard.cluster.state.Get();
   const data::TableSchema& table = *peek.table;
+  shard.room.partitions.Follow(state);
   if (!inside || state.epoch() != peek.epoch ||
-      shard.room.partitions.RateOf(PartitionRates::Kind::kRead) != 0 ||
+      shard.room.partitions.RateOf(PartitionRates::Kind::kRead, table.id) != 0 ||
       !OwnReplicaIsEnough(
           shard.cluster, state, table.keyspace, peek.partition.token,
           shard.options.faults.Has("own_row_suffices") ? ConsistencyLevel::kOne : peek.consistency,

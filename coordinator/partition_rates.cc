@@ -12,6 +12,23 @@ constexpr uint64_t kOdd = 0x9e3779b97f4a7c15;
 
 }  // namespace
 
+void PartitionRates::SetSchema(data::Schema::Ptr schema) {
+  schema_ = std::move(schema);
+  of_tables_.clear();
+  for (const auto& table : schema_->tables())
+    if (const data::RateLimit limit = data::RateLimit::Of(*table); !limit.empty())
+      of_tables_[table->id] = limit;
+}
+
+uint32_t PartitionRates::LowerRateOf(Kind kind, const data::TableId& table) const {
+  const uint32_t of_node = RateOf(kind);
+  const auto found = of_tables_.find(table);
+  if (found == of_tables_.end()) return of_node;
+  const uint32_t own =
+      kind == Kind::kRead ? found->second.reads_per_second : found->second.writes_per_second;
+  return own == 0 || of_node == 0 ? std::max(own, of_node) : std::min(own, of_node);
+}
+
 // Tokens are hashes already.
 uint64_t PartitionRates::HashOf(Kind kind, const data::TableId& table, data::Token token) {
   base::Reader id(table.AsBytes());

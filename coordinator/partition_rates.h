@@ -12,12 +12,15 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <vector>
 
 #include "base/time.h"
 #include "base/tunable.h"
 #include "data/key.h"
+#include "data/schema/rate_limit.h"
 #include "data/schema/schema.h"
+#include "ring/cluster_state.h"
 
 namespace tholos::coordinator {
 
@@ -38,14 +41,24 @@ class PartitionRates {
 
   // Whether this request may be done; then it is counted.
   bool Admits(Kind kind, const data::TableId& table, data::Token token, base::MonotonicTime now) {
-    const uint32_t rate = RateOf(kind);
+    const uint32_t rate = RateOf(kind, table);
     return rate == 0 || Take(rate, HashOf(kind, table, token), now);
   }
   uint32_t RateOf(Kind kind) const {
     return kind == Kind::kRead ? limits_.reads_per_second : limits_.writes_per_second;
   }
+  // The lower of that and the table's own limit.
+  uint32_t RateOf(Kind kind, const data::TableId& table) const {
+    return of_tables_.empty() ? RateOf(kind) : LowerRateOf(kind, table);
+  }
+  // Takes the limits of the tables from `state`.
+  void Follow(const ring::ClusterState& state) {
+    if (schema_.get() != &state.schema()) SetSchema(state.schema_ptr());
+  }
 
  private:
+  uint32_t LowerRateOf(Kind kind, const data::TableId& table) const;
+  void SetSchema(data::Schema::Ptr schema);
   struct Slot {
     uint64_t hash = 0;
     base::MonotonicTime within_rate_at;
@@ -54,6 +67,8 @@ class PartitionRates {
   bool Take(uint32_t rate, uint64_t hash, base::MonotonicTime now);
 
   const PartitionRateLimits limits_;
+  data::Schema::Ptr schema_;
+  std::map<data::TableId, data::RateLimit> of_tables_;
   std::vector<Slot> slots_;  // none without a limit
 };
 

@@ -60,7 +60,15 @@ ReplicaQueues::UnderWay ReplicaQueues::Send(Kind kind, const ring::NodeId& node)
   return UnderWay(this, kind, &line, now);
 }
 
+ReplicaQueues::UnderWay::UnderWay(ReplicaQueues* owner, Kind kind, Line* line,
+                                  base::MonotonicTime sent)
+    : owner_(owner), kind_(kind), line_(line), sent_(sent) {
+  if (line->queue.limited() || line->queue.under_way() > kMany)
+    line->under_way.Add(account_.emplace(base::CurrentOwner().account()), 1);
+}
+
 void ReplicaQueues::UnderWay::Lost() {
+  if (account_.has_value()) line_->under_way.Add(*account_, -1);
   line_->queue.Lost();
   // In a crash those who wait may be gone.
   if (!base::Loop::CurrentCrashed()) line_->CallNext();
@@ -68,6 +76,10 @@ void ReplicaQueues::UnderWay::Lost() {
 
 void ReplicaQueues::UnderWay::Ended(const absl::Status& answer) {
   Line* line = std::exchange(line_, nullptr);
+  if (account_.has_value()) line->under_way.Add(*account_, -1);
+  // The replica lets a light owner pass its queue, so that wait says nothing of the queue.
+  if (sent_ != base::MonotonicTime() && account_.has_value() && line->under_way.IsLight(*account_))
+    sent_ = {};
   if (!answer.ok() && (absl::IsDeadlineExceeded(answer) || absl::IsUnavailable(answer) ||
                        (absl::IsResourceExhausted(answer) && !base::IsNoSpace(answer)))) {
     line->queue.Lost();
@@ -95,7 +107,7 @@ void ReplicaQueues::Line::CallNext() {
 bool ReplicaQueues::HasRoom(Kind kind, const ring::NodeId& replica, base::Deadline deadline) {
   if (limited_[Index(kind)] == 0) return true;
   Line& line = Of(kind, replica);
-  if (!line.queue.limited()) return true;
+  if (!line.queue.limited() || line.under_way.IsLight(base::CurrentOwner().account())) return true;
   if (line.HasWaiting(deadline)) {
     line.queue.Wanted(clock_.Now());
     return false;

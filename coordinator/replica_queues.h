@@ -22,6 +22,7 @@
 #include "absl/container/flat_hash_map.h"
 #include "absl/status/status.h"
 #include "base/async/event.h"
+#include "base/async/holdings.h"
 #include "base/async/task.h"
 #include "base/clock.h"
 #include "coordinator/replica_plan.h"
@@ -46,7 +47,8 @@ class ReplicaQueues {
         : owner_(o.owner_),
           kind_(o.kind_),
           line_(std::exchange(o.line_, nullptr)),
-          sent_(o.sent_) {}
+          sent_(o.sent_),
+          account_(o.account_) {}
     UnderWay& operator=(UnderWay&&) = delete;
     ~UnderWay() {
       if (line_ != nullptr) Lost();
@@ -56,13 +58,13 @@ class ReplicaQueues {
 
    private:
     friend class ReplicaQueues;
-    UnderWay(ReplicaQueues* owner, Kind kind, Line* line, base::MonotonicTime sent)
-        : owner_(owner), kind_(kind), line_(line), sent_(sent) {}
+    UnderWay(ReplicaQueues* owner, Kind kind, Line* line, base::MonotonicTime sent);
     void Lost();
     ReplicaQueues* owner_;
     Kind kind_;
     Line* line_;
-    base::MonotonicTime sent_;  // zero: it is not timed
+    base::MonotonicTime sent_;              // zero: it is not timed
+    std::optional<base::Account> account_;  // if it is counted in Line::under_way
   };
   [[nodiscard]] UnderWay Send(Kind kind, const ring::NodeId& replica);
 
@@ -82,6 +84,7 @@ class ReplicaQueues {
   struct Line {
     ReplicaQueue queue;
     uint64_t sent = 0;
+    base::Holdings under_way;  // the requests that were sent beside many others
     absl::btree_map<std::pair<base::Deadline, uint64_t>, base::Event*> waiting;
 
     bool HasWaiting(base::Deadline earlier_than) const {

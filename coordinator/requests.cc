@@ -97,14 +97,19 @@ absl::Status WithReasons(const ring::ClusterState& state, absl::Status error,
 absl::Status AdmitPartition(ShardContext& shard, PartitionRates::Kind kind,
                             const data::TableId& table, data::Token token,
                             base::MonotonicTime now) {
+  shard.room.partitions.Follow(*shard.cluster.state.Get());
   if (shard.room.partitions.Admits(kind, table, token, now)) return absl::OkStatus();
   const auto schema = shard.cluster.state.Get()->schema().FindTable(table);
   if (schema == nullptr || IsBuiltInKeyspace(schema->keyspace)) return absl::OkStatus();
   shard.metrics.partition_limited.Add();
   const std::string_view what = kind == PartitionRates::Kind::kRead ? "reads" : "writes";
+  const uint32_t rate = shard.room.partitions.RateOf(kind, table);
+  const std::string source = rate == shard.room.partitions.RateOf(kind)
+                                 ? base::StrCat("partition_", what, "_per_second")
+                                 : data::kRateLimitOption;
   return base::Overloaded(base::StrCat("a partition of ", schema->QualifiedName(),
-                                       " has more than ", shard.room.partitions.RateOf(kind), " ",
-                                       what, " a second (partition_", what, "_per_second)"));
+                                       " has more than ", rate, " ", what, " a second (", source,
+                                       ")"));
 }
 
 absl::Status AdmitPlan(ShardContext& shard, ReplicaQueues::Kind kind, base::Deadline deadline,
@@ -127,6 +132,12 @@ base::Deadline EffectiveDeadline(const ShardContext& shard, base::Deadline deadl
 base::Deadline EffectiveDeadline(const ShardContext& shard, base::Deadline deadline,
                                  base::MonotonicTime now) {
   return std::min({deadline, now + shard.options.request_time_max, shard.work.last_deadline});
+}
+
+absl::Status CancelledRead(ConsistencyLevel level) {
+  return base::MakeRequestError({.kind = base::RequestErrorKind::kTimeout,
+                                 .consistency = std::string(ConsistencyName(level))},
+                                "the statement was cancelled");
 }
 
 absl::Status Stopping() {

@@ -69,5 +69,7 @@ base::Deadline EffectiveDeadline(const ShardContext& shard, base::Deadline deadl
 
 // The answer once Stop was called: nothing was sent.
 absl::Status Stopping();
+// How a read ends whose statement was cancelled. It is a timeout, which no other read shares.
+absl::Status CancelledRead(ConsistencyLevel level);
 
 }  // namespace tholos::coordinator

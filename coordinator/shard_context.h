@@ -82,7 +82,7 @@ struct ShardContext {
   SlowLog slow;
   WriteState writes;
   Timekeeping time;
-  Room room{.in_flight{options.in_flight_bytes_max},
+  Room room{.in_flight{base::Semaphore::ByOwner{options.in_flight_bytes_max}},
             .replicas{clock},
             .partitions{options.partition_rates}};
   ReadState reads{.memory{options.read_bytes_max, metrics.read_bytes, metrics.read_bytes_max},

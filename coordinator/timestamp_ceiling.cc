@@ -142,6 +142,7 @@ base::Task<absl::Status> TimestampCeiling::RaiseAbove(data::Timestamp timestamp,
   while (raised.ok() && timestamp > ceiling_) {
     if (raising_ == nullptr) {
       raising_ = std::make_shared<Raising>();
+      const base::OwnerScope of_node({});  // It serves all classes.
       scope_.Spawn(RaiseOnce(raising_));
     }
     if (scope_.stopped()) {

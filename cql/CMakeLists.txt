@@ -39,6 +39,7 @@ tholos_module(cql
     auth/role_restore.cc
     auth/role_store.cc
     auth/roles.cc
+    auth/service_levels.cc
     binding.cc
     clients.cc
     functions/aggregates.cc
@@ -90,12 +91,15 @@ tholos_module(cql
     protocol/segment.cc
     protocol/type.cc
     protocol/wire.cc
+    role_classes.cc
     rows.cc
+    running_statements.cc
     script.cc
     statement_audit.cc
     statements/alter_table.cc
     statements/answer.cc
     statements/batch.cc
+    statements/cancel.cc
     statements/column_operation.cc
     statements/column_writes.cc
     statements/conditional_answer.cc
@@ -112,6 +116,7 @@ tholos_module(cql
     statements/options.cc
     statements/permissions.cc
     statements/roles.cc
+    statements/service_levels.cc
     statements/row_reader.cc
     statements/schema_plan.cc
     statements/select.cc
@@ -153,6 +158,7 @@ tholos_module(cql
     ast_print_transaction.cc
     ast_print_view.cc
     parser_transaction.cc
+    parser_workloads.cc
     transaction/analysis.cc
     transaction/condition.cc
     transaction/execution.cc
@@ -206,7 +212,7 @@ tholos_module(cql
 
 # system.local shows it.
 target_compile_definitions(tholos_cql PRIVATE THOLOS_VERSION="${PROJECT_VERSION}")
-tholos_cold_sources(tholos_cql "ast_print|system/|parser_(alterations|definitions|describe|indexes|roles)|auth/(anonymous_role|role_restore|role_store)|statements/(alter_table|create_table|describe|indexes|keyspace|options|permissions|roles|schema_plan|truncate|user_types|views)")
+tholos_cold_sources(tholos_cql "ast_print|system/|service_levels|parser_(alterations|definitions|describe|indexes|roles)|auth/(anonymous_role|role_restore|role_store)|statements/(alter_table|cancel|create_table|describe|indexes|keyspace|options|permissions|roles|schema_plan|truncate|user_types|views)")
 
 # Apart from the statements' tests: built in seconds.
 if(THOLOS_TESTS)

@@ -472,7 +472,8 @@ using Statement =
                  AlterTypeStatement, DropTypeStatement, TruncateStatement, DescribeStatement,
                  CreateRoleStatement, AlterRoleStatement, DropRoleStatement, GrantRoleStatement,
                  GrantPermissionsStatement, ListRolesStatement, ListPermissionsStatement,
-                 TransactionStatement, ViewStatement, DropRoutineStatement>;
+                 TransactionStatement, ViewStatement, DropRoutineStatement, ServiceLevelStatement,
+                 CancelStatement>;
 
 // ---- printing ----
 

@@ -54,6 +54,43 @@ std::string ListedToCql(const std::optional<Identifier>& of, bool recursive) {
 
 }  // namespace
 
+std::string RolesToCql(const ServiceLevelStatement& statement) {
+  using enum ServiceLevelStatement::Kind;
+  const std::string level = QuoteName(statement.level.name);
+  const std::string role = QuoteName(statement.role.name);
+  std::string options;
+  for (const auto& [name, value] : statement.options)
+    options += Concat({options.empty() ? " WITH " : " AND ", QuoteName(name), " = ",
+                       value ? ToCql(Term{*value}) : "null"});
+  switch (statement.kind) {
+    case kCreate:
+      return Concat(
+          {"CREATE SERVICE LEVEL ", statement.conditional ? "IF NOT EXISTS " : "", level, options});
+    case kAlter:
+      return Concat({"ALTER SERVICE LEVEL ", level, options});
+    case kDrop:
+      return Concat({"DROP SERVICE LEVEL ", statement.conditional ? "IF EXISTS " : "", level});
+    case kAttach:
+      return Concat({"ATTACH SERVICE LEVEL ", level, " TO ", role});
+    case kDetach:
+      return "DETACH SERVICE LEVEL FROM " + role;
+    case kList:
+      return statement.level.name.empty() ? "LIST ALL SERVICE LEVELS"
+                                          : "LIST SERVICE LEVEL " + level;
+    case kListAttached:
+      return statement.role.name.empty() ? "LIST ALL ATTACHED SERVICE LEVELS"
+                                         : "LIST ATTACHED SERVICE LEVEL OF " + role;
+    case kListEffective:
+      break;
+  }
+  return "LIST EFFECTIVE SERVICE LEVEL OF " + role;
+}
+
+std::string RolesToCql(const CancelStatement& statement) {
+  return statement.id ? "CANCEL STATEMENT " + QuoteString(*statement.id)
+                      : "CANCEL STATEMENTS OF " + QuoteName(statement.role.name);
+}
+
 std::string RolesToCql(const CreateRoleStatement& statement) {
   return Concat({"CREATE ROLE ", statement.if_not_exists ? "IF NOT EXISTS " : "",
                  QuoteName(statement.role.name), OptionsToCql(statement.options)});

@@ -4,6 +4,7 @@
 // false AND LOGIN = true.
 #pragma once
 
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -95,7 +96,38 @@ struct ListPermissionsStatement : Node {
                          const ListPermissionsStatement&) = default;
 };
 
+// A name that the statement does not have is empty, as in LIST ALL.
+struct ServiceLevelStatement : Node {
+  enum class Kind : uint8_t {
+    kCreate,
+    kAlter,
+    kDrop,
+    kAttach,
+    kDetach,
+    kList,
+    kListAttached,
+    kListEffective
+  };
+  Kind kind = Kind::kCreate;
+  bool conditional = false;  // IF NOT EXISTS, or IF EXISTS
+  Identifier level;
+  Identifier role;
+  std::map<std::string, std::optional<Literal>> options;  // nothing: null
+
+  friend bool operator==(const ServiceLevelStatement&, const ServiceLevelStatement&) = default;
+};
+
+// CANCEL STATEMENT 'id', CANCEL STATEMENTS OF role.
+struct CancelStatement : Node {
+  std::optional<std::string> id;
+  Identifier role;
+
+  friend bool operator==(const CancelStatement&, const CancelStatement&) = default;
+};
+
 // As ToCql (ast.h).
+std::string RolesToCql(const ServiceLevelStatement& statement);
+std::string RolesToCql(const CancelStatement& statement);
 std::string RolesToCql(const CreateRoleStatement& statement);
 std::string RolesToCql(const AlterRoleStatement& statement);
 std::string RolesToCql(const DropRoleStatement& statement);

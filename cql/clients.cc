@@ -55,7 +55,9 @@ std::vector<std::shared_ptr<const ConnectedClient>> ClientList::All() const {
   std::vector<std::shared_ptr<const ConnectedClient>> all;
   absl::MutexLock lock(&mutex_);
   for (const auto& one : clients_) {
-    if (auto client = one.lock()) all.push_back(std::move(client));
+    auto client = one.lock();
+    if (client != nullptr && (!client->facts().is_open || client->facts().is_open()))
+      all.push_back(std::move(client));
   }
   return all;
 }

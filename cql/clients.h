@@ -1,4 +1,4 @@
-// Who is connected over the native protocol: what system_views.clients shows.
+// Who is connected: what system_views.clients shows.
 //
 // A connection owns its ConnectedClient and keeps it up to date; the list holds on to none, so a
 // client is gone from it with its connection.
@@ -6,6 +6,7 @@
 
 #include <atomic>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <string>
@@ -22,10 +23,13 @@ class ConnectedClient {
  public:
   struct Facts {
     base::Endpoint address;
-    int version = 0;                             // of the protocol
+    int version = 0;                             // of the native protocol; 0: gRPC
     std::map<std::string, std::string> options;  // of STARTUP; DRIVER_NAME, DRIVER_VERSION, ...
     std::string tls_protocol;                    // empty: a plain connection
     std::string tls_cipher;
+    bool is_grpc_with_tls = false;
+    // For a connection whose end nobody reports: whether it is still open.
+    std::function<bool()> is_open = nullptr;
   };
   // Only this many options are kept, and only short ones.
   static constexpr size_t kOptionsMax = 16;
@@ -37,7 +41,7 @@ class ConnectedClient {
   void SetKeyspace(std::string keyspace);
   std::string role() const;
   std::string keyspace() const;
-  void CountRequest() { requests_.fetch_add(1, std::memory_order_relaxed); }
+  void CountRequest(int64_t count = 1) { requests_.fetch_add(count, std::memory_order_relaxed); }
   int64_t requests() const { return requests_.load(std::memory_order_relaxed); }
 
  private:

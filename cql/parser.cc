@@ -33,6 +33,7 @@ bool StatementParser::ParseAll(ParsedStatement* out) {
 }
 
 bool StatementParser::AnyStatement(Statement* out) {
+  if (AtServiceLevelStatement()) return ServiceLevel(&out->emplace<ServiceLevelStatement>());
   switch (Peek().keyword) {
     case Keyword::kSelect:
       return Select(&out->emplace<SelectStatement>());
@@ -64,6 +65,7 @@ bool StatementParser::AnyStatement(Statement* out) {
     case Keyword::kList:
       return List(out);
     default:
+      if (AtWord("cancel")) return Cancel(&out->emplace<CancelStatement>());
       return UnsupportedPhrase("", position()) && Unexpected("a statement");
   }
 }
@@ -158,16 +160,12 @@ bool StatementParser::UnsupportedObject(std::string_view verb, Position start) {
 // Fails by name at a statement or clause of Cassandra 6, ScyllaDB, DSE or Amazon Keyspaces.
 bool StatementParser::UnsupportedPhrase(std::string_view verb, Position start) {
   constexpr std::pair<std::string_view, std::string_view> kPhrases[] = {
-      {"add", "identity"},   {"attach", "service"},     {"attach", "service_level"},
-      {"comment", "on"},     {"detach", "service"},     {"detach", "service_level"},
-      {"edge", "label"},     {"prune", "materialized"}, {"rebuild", "search"},
-      {"reload", "search"},  {"restore", "table"},      {"restrict", "rows"},
-      {"search", "index"},   {"security", "label"},     {"service", "level"},
-      {"service_level", ""}, {"vertex", "label"}};
+      {"add", "identity"},   {"comment", "on"},     {"edge", "label"},    {"prune", "materialized"},
+      {"rebuild", "search"}, {"reload", "search"},  {"restore", "table"}, {"restrict", "rows"},
+      {"search", "index"},   {"security", "label"}, {"vertex", "label"}};
   for (const auto& [first, second] : kPhrases) {
-    if (AtWord(first) && (second.empty() || AtWord(second, 1)))
-      return Unsupported(
-          start, absl::AsciiStrToUpper(Concat({verb, first, second.empty() ? "" : " ", second})));
+    if (AtWord(first) && AtWord(second, 1))
+      return Unsupported(start, absl::AsciiStrToUpper(Concat({verb, first, " ", second})));
   }
   return true;
 }

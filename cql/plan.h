@@ -24,6 +24,7 @@
 #include "cql/limits.h"
 #include "cql/node_views.h"
 #include "cql/query_processor.h"
+#include "cql/running_statements.h"
 #include "cql/statements/unpaged_room.h"
 #include "cql/table_size.h"
 #include "cql/time_uuid.h"
@@ -56,6 +57,7 @@ struct Services {
   ClusterViewSource cluster_views;        // may be empty
   ShardStatistics* statistics = nullptr;  // null: none are kept
   base::SeededBugs faults = {};
+  StatementCanceller cancel = nullptr;
 };
 
 // What one execution has read.

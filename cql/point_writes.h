@@ -32,6 +32,7 @@ struct PointWrite {
   // A write that needs its id to apply once does not take this path.
   std::optional<base::Uuid> request_id = std::nullopt;
   base::Deadline deadline;
+  std::string_view client = {};  // Its text outlives the task of StartWrite.
 };
 
 // Usable from every shard. The processors of MakeQueryProcessor implement it.

@@ -24,6 +24,7 @@
 #include "cql/parser.h"
 #include "cql/plan.h"
 #include "cql/prepared_cache.h"
+#include "cql/processor_shard.h"
 #include "cql/statement_audit.h"
 #include "cql/statements/batch.h"
 #include "cql/statements/point_read.h"
@@ -38,14 +39,6 @@
 namespace tholos::cql {
 namespace {
 
-// The labels of tholos_cql_statements_total, as Plan::kind gives them.
-constexpr std::string_view kKinds[] = {
-    "select",       "insert",     "update",          "delete",           "use",
-    "create_table", "drop_table", "create_keyspace", "drop_keyspace",    "describe",
-    "batch",        "truncate",   "alter_keyspace",  "alter_table",      "create_type",
-    "alter_type",   "drop_type",  "create_role",     "alter_role",       "drop_role",
-    "grant",        "revoke",     "list_roles",      "list_permissions", "transaction"};
-
 // The log of slow requests shows this much of a statement's text.
 constexpr size_t kTextShown = 200;
 
@@ -59,6 +52,12 @@ uint64_t ParametersDigest(const Plan& plan) {
     parameter.type.AppendTo(&text);
   }
   return base::Checksum64(text);
+}
+
+bool IsAboutData(const Plan& plan) {
+  if (plan.needs().all.empty()) return false;  // It reads a table that drivers need.
+  return plan.write_plan() != nullptr || plan.kind() == "select" || plan.kind() == "batch" ||
+         plan.kind() == "transaction";
 }
 
 absl::Status Unprepared(const PreparedId& id) {
@@ -77,66 +76,9 @@ absl::Status OutcomeOf(const Request& request, absl::Status status) {
   return request.effects.possible ? status : ReserveRows(request.receiver, request.result);
 }
 
-// What a shard has of its own.
-struct Shard {
-  Shard(const QueryProcessorDeps& deps, auth::Roles& roles, int index)
-      : services{deps.clock,
-                 deps.coordinator,
-                 deps.schema,
-                 deps.limits,
-                 deps.local_node,
-                 deps.cluster_name,
-                 deps.clients,
-                 deps.random.Stream(base::StrCat("cql-", index)),
-                 base::SecureUuids(deps.random)},
-        plans(deps.limits.prepared_plan_bytes_max),
-        state(deps.state),
-        point_writer(services, deps.executor, deps.partition_write_rate) {
-    services.roles = &roles;
-    services.table_size = deps.table_size;
-    services.node_views = deps.node_views;
-    services.faults = deps.faults;
-    services.cluster_views = deps.cluster_views;
-    if (!deps.statistics.empty()) services.statistics = deps.statistics[index];
-    const std::string label = base::StrCat(index);
-    for (const std::string_view kind : kKinds) {
-      statements.emplace_back(
-          kind,
-          &deps.metrics.AddCounter("tholos_cql_statements_total", "Statements executed, by kind.",
-                                   {{"kind", std::string(kind)}, {"shard", label}}));
-    }
-    errors = &deps.metrics.AddCounter("tholos_cql_errors_total",
-                                      "Statements that ended with an error.", {{"shard", label}});
-    analyses = &deps.metrics.AddCounter("tholos_cql_analyses_total",
-                                        "Statements parsed and analysed.", {{"shard", label}});
-  }
-
-  void Count(std::string_view kind) {
-    for (const auto& [known, counter] : statements) {
-      if (known == kind) return counter->Add();
-    }
-  }
-
-  // When a request begins, if the statistics need that.
-  base::MonotonicTime StartTime() const {
-    return services.statistics == nullptr ? base::MonotonicTime() : services.clock.Now();
-  }
-
-  const ring::ClusterState::Ptr& State() { return state.Get(); }
-
-  Services services;
-  PreparedPlans plans;
-  ring::ClusterStateCache state;
-  PointReadBuffers point_buffers;
-  RowsResult point_result;
-  PointWriter point_writer;
-  std::vector<const WritePlan*> point_plans;
-  std::vector<std::pair<std::string_view, base::Counter*>> statements;
-  base::Counter* errors = nullptr;
-  base::Counter* analyses = nullptr;
-};
-
 class QueryProcessorImpl final : public QueryProcessor, public Watchable, public PointWrites {
+  using Shard = ProcessorShard;
+
  public:
   explicit QueryProcessorImpl(QueryProcessorDeps deps)
       : deps_(std::move(deps)),
@@ -151,8 +93,15 @@ class QueryProcessorImpl final : public QueryProcessor, public Watchable, public
                 .local_node = deps_.local_node,
                 .enforced = deps_.enforce_permissions}) {
     for (int i = 0; i < deps_.executor.shard_count(); ++i) {
-      shards_.push_back(std::make_unique<Shard>(deps_, roles_, i));
+      shards_.push_back(std::make_unique<Shard>(deps_, roles_, classes_, i));
     }
+  }
+
+  base::WorkOwner OwnerOf(const auth::Identity& who) override {
+    return CurrentShard().OwnerOf(who);
+  }
+  std::string_view NameOfClass(uint32_t work_class) const override {
+    return classes_.NameOf(work_class);
   }
 
   base::Task<absl::Status> CheckOperator(auth::Identity who, base::Deadline deadline) override {
@@ -255,12 +204,16 @@ class QueryProcessorImpl final : public QueryProcessor, public Watchable, public
     if (!plan.ok()) co_return Failed(shard, plan.status(), trace, options.tracing);
     Request request;
     const auto audit = StatementAudit::Begin(deps_.audit, options);
+    const std::string_view role = shard.classes.Of(options.who).role;
     absl::Status status = co_await roles_.Check(options.who, (*plan)->needs(), options.deadline);
     if (status.ok()) status = Bind(shard, **plan, state, options, trace, &request);
-    if (status.ok()) status = OutcomeOf(request, co_await (*plan)->Execute(request));
+    if (status.ok()) {
+      Execution execution(shard, plan->get(), request.who, options, began);
+      status = OutcomeOf(request, execution.Outcome(co_await (*plan)->Execute(request)));
+    }
     if (ShardStatistics* statistics = shard.services.statistics)
       statistics->Record(
-          {&*plan, 1}, [&](size_t) { return PreparedTextOf(id); }, began, request, &status);
+          {&*plan, 1}, [&](size_t) { return PreparedTextOf(id); }, began, request, &status, role);
     if (audit != nullptr) {
       const std::optional<PreparedText> text = texts_.Find(id);
       audit->End(**plan, text.has_value() ? text->text : std::string((*plan)->text()), status);
@@ -292,7 +245,10 @@ class QueryProcessorImpl final : public QueryProcessor, public Watchable, public
     shard.Count(plan->kind());
     if (timed) entry->at_once_nanos = deps_.clock.Now().nanos - began_nanos;
     const uint32_t rows = shard.point_result.row_count;
-    if (entry != nullptr) entry->Count(entry->at_once_nanos, rows, rows);
+    if (entry != nullptr) {
+      entry->Count(entry->at_once_nanos, rows, rows);
+      entry->NoteRole(shard.classes.Of(who).role);
+    }
     return &shard.point_result;
   }
 
@@ -315,8 +271,16 @@ class QueryProcessorImpl final : public QueryProcessor, public Watchable, public
     if (started.plans.size() == 1 && write.statements.size() > 1)
       started.Add(started.plans[0], started.ids[0]);
     started.began = shard.StartTime();
-    auto writing =
-        shard.point_writer.Start(shard.point_plans, state, write, &started.effects, warnings);
+    started.role = shard.classes.Of(who).role;
+    started.client = write.client;
+    std::optional<PointWrite> limited;
+    if (const absl::Duration timeout = shard.TimeoutOf(who); timeout != absl::InfiniteDuration()) {
+      limited.emplace(write).deadline = deps_.clock.Now() + std::min(timeout, absl::Hours(1));
+      if (limited->deadline > write.deadline)
+        return std::nullopt;  // Only a driver's deadline is prolonged.
+    }
+    auto writing = shard.point_writer.Start(shard.point_plans, state, limited ? *limited : write,
+                                            &started.effects, warnings);
     if (!writing.has_value()) return std::nullopt;
     shard.Count(write.batch.has_value() ? "batch" : started.plans[0]->kind());
     return AwaitWrite(shard, std::move(started), *std::move(writing));
@@ -333,11 +297,15 @@ class QueryProcessorImpl final : public QueryProcessor, public Watchable, public
     if (!plan.ok()) co_return Failed(shard, plan.status(), trace, options.tracing);
     Request request;
     const auto audit = StatementAudit::Begin(deps_.audit, options);
+    const std::string_view role = shard.classes.Of(options.who).role;
     absl::Status status = co_await roles_.Check(options.who, (*plan)->needs(), options.deadline);
     if (status.ok()) status = Bind(shard, **plan, state, options, trace, &request);
-    if (status.ok()) status = OutcomeOf(request, co_await (*plan)->Execute(request));
+    if (status.ok()) {
+      Execution execution(shard, plan->get(), request.who, options, began);
+      status = OutcomeOf(request, execution.Outcome(co_await (*plan)->Execute(request)));
+    }
     if (ShardStatistics* statistics = shard.services.statistics)
-      statistics->Record({&*plan, 1}, [&](size_t) { return query; }, began, request, &status);
+      statistics->Record({&*plan, 1}, [&](size_t) { return query; }, began, request, &status, role);
     if (audit != nullptr) audit->End(**plan, query, status);
     if (!status.ok()) co_return Failed(shard, std::move(status), trace, options.tracing);
     request.result.tracing_id = EndTrace(trace, options.tracing);
@@ -359,14 +327,16 @@ class QueryProcessorImpl final : public QueryProcessor, public Watchable, public
     absl::Status status = Begin(options, trace, &request);
     if (status.ok()) {
       std::vector<PlanPtr> plans;
-      status = OutcomeOf(request, co_await RunBatch(shard, type, items, options, plans, request));
+      status =
+          OutcomeOf(request, co_await RunBatch(shard, type, items, options, began, plans, request));
       const auto text_of = [&](size_t i) {
         const auto& statement = items[i].statement;
         return statement.index() == 0 ? std::get<0>(statement)
                                       : PreparedTextOf(std::get<1>(statement));
       };
       if (ShardStatistics* statistics = shard.services.statistics)
-        statistics->Record(plans, text_of, began, request, &status);
+        statistics->Record(plans, text_of, began, request, &status,
+                           shard.classes.Of(request.who).role);
       if (audit != nullptr) audit->EndBatch(plans, status);
     }
     if (!status.ok()) co_return Failed(shard, std::move(status), trace, options.tracing);
@@ -412,6 +382,8 @@ class QueryProcessorImpl final : public QueryProcessor, public Watchable, public
     coordinator::ConsistencyLevel level = {};
     Effects effects = {};
     base::MonotonicTime began = {};
+    std::string_view role = {};
+    std::string_view client = {};
   };
 
   // Null unless the statement may take the short path.
@@ -445,13 +417,15 @@ class QueryProcessorImpl final : public QueryProcessor, public Watchable, public
 
   base::Task<absl::Status> AwaitWrite(Shard& shard, StartedWrite started,
                                       base::Task<absl::Status> writing) {
+    RunningStatement running(
+        shard.running, {started.plans[0]->text(), started.role, started.client, started.began});
     absl::Status status = co_await std::move(writing);
     if (!status.ok()) status = started.effects.ErrorFor(std::move(status), started.level);
     const auto text_of = [&](size_t i) {
       return PreparedTextOf({started.ids[i].begin(), started.ids[i].end()});
     };
     if (ShardStatistics* statistics = shard.services.statistics)
-      statistics->Record(started.plans, text_of, started.began, no_reads_, &status);
+      statistics->Record(started.plans, text_of, started.began, no_reads_, &status, started.role);
     if (!status.ok()) shard.errors->Add();
     co_return status;
   }
@@ -584,7 +558,12 @@ class QueryProcessorImpl final : public QueryProcessor, public Watchable, public
     }
     request->values = std::move(options.values);
     THOLOS_RETURN_IF_ERROR(BindValues(plan.parameters(), deps_.limits, &request->values));
-    return StatementTimeout(options).Apply(plan, request);
+    StatementTimeout timeout(options);
+    // A short timeout must not keep a superuser from changing it.
+    if (const absl::Duration limit = shard.TimeoutOf(request->who);
+        limit != absl::InfiniteDuration() && IsAboutData(plan))
+      timeout.ApplyLevel(limit, plan.kind() == "select", request);
+    return timeout.Apply(plan, request);
   }
 
   bool IsTraced(Shard& shard, bool asked) const {
@@ -612,8 +591,8 @@ class QueryProcessorImpl final : public QueryProcessor, public Watchable, public
   }
 
   base::Task<absl::Status> RunBatch(Shard& shard, BatchType type, std::vector<BatchItem>& items,
-                                    const QueryOptions& options, std::vector<PlanPtr>& plans,
-                                    Request& request) {
+                                    const QueryOptions& options, base::MonotonicTime began,
+                                    std::vector<PlanPtr>& plans, Request& request) {
     if (items.size() > deps_.limits.batch_statements_max) {
       co_return base::InvalidRequest(base::StrCat("a batch of ", items.size(),
                                                   " statements, the limit is ",
@@ -628,6 +607,7 @@ class QueryProcessorImpl final : public QueryProcessor, public Watchable, public
               : FindPlan(shard, std::get<1>(item.statement), item.parameters_id, request.state);
       if (!plan.ok()) co_return plan.status();
       plans.push_back(*std::move(plan));
+      if (plans.size() % BatchWrite::kStatementsBetweenChecks == 0) co_await base::YieldIfDue();
       THOLOS_CO_RETURN_IF_ERROR(
           co_await roles_.Check(request.who, plans.back()->needs(), request.routing.deadline));
     }
@@ -640,7 +620,10 @@ class QueryProcessorImpl final : public QueryProcessor, public Watchable, public
       for (size_t i = 0; i < items.size(); ++i) id.Add(*plans[i], items[i].values);
       id.Assign(options, &request);
     }
+    Execution execution(shard, nullptr, request.who, options, began);
+    if (!plans.empty()) execution.running().set_text(plans.front()->text());
     StatementTimeout timeout(options);
+    timeout.ApplyLevel(shard.TimeoutOf(request.who), /*is_read=*/false, &request);
     BatchWrite write(type, plans, answer ? &*answer : nullptr, request);
     size_t bytes = 0;
     for (const BatchItem& item : items)
@@ -661,6 +644,7 @@ class QueryProcessorImpl final : public QueryProcessor, public Watchable, public
   PreparedTexts texts_;
   base::Gauge& prepared_bytes_;
   auth::Roles roles_;
+  RoleClasses classes_;
   std::vector<std::unique_ptr<Shard>> shards_;
 };
 

@@ -29,6 +29,7 @@
 #include "cql/limits.h"
 #include "cql/node_views.h"
 #include "cql/query_processor.h"
+#include "cql/running_statements.h"
 #include "cql/table_size.h"
 #include "ring/cluster_state.h"
 
@@ -67,6 +68,8 @@ struct QueryProcessorDeps {
   base::Tunable<uint32_t> partition_write_rate = 0;
   bool transactions_return_applied = true;
   base::SeededBugs faults = {};
+  std::vector<RunningStatements*> running = {};  // by shard; empty: statements are not listed
+  StatementCanceller cancel = nullptr;
 };
 
 std::unique_ptr<QueryProcessor> MakeQueryProcessor(QueryProcessorDeps deps);

@@ -190,6 +190,12 @@ class QueryProcessor {
   // OK: `who` may ask for what everybody may who has logged in. Where permissions are asked for, his role
   // must exist.
   virtual base::Task<absl::Status> CheckLogin(auth::Identity who, base::Deadline deadline) = 0;
+  // For whom a front end works when it serves `who`, by the service level that was read last.
+  virtual base::WorkOwner OwnerOf(const auth::Identity& who) {
+    return base::WorkOwner::OfRole(who.role);
+  }
+  // The role of a scheduling class, if it has used this node. From any thread.
+  virtual std::string_view NameOfClass(uint32_t /*work_class*/) const { return {}; }
 };
 
 }  // namespace tholos::cql

@@ -25,6 +25,10 @@ class ResultReceiver {
   virtual absl::Status CheckColumns(const Columns& /*columns*/) { return absl::OkStatus(); }
   // Holds memory for rows of this many bytes. Calls for one result do not add up.
   virtual absl::Status Reserve(size_t bytes) = 0;
+  // The statement is a scan or the like, and goes on among the long requests.
+  virtual void OnLong() {}
+  // Nobody waits for the result any more.
+  virtual bool IsGone() const { return false; }
 
  protected:
   ~ResultReceiver() = default;

@@ -12,9 +12,10 @@ constexpr size_t kAuditedTextBytes = 4096;
 // Returns the event for a kind of plan that is always recorded, or else an empty text.
 std::string_view AuditedAs(std::string_view kind) {
   for (const std::string_view roles :
-       {"create_role", "alter_role", "drop_role", "grant", "revoke"}) {
+       {"create_role", "alter_role", "drop_role", "grant", "revoke", "service_level"}) {
     if (kind == roles) return "roles";
   }
+  if (kind == "cancel") return "operation";
   const bool schema = kind.starts_with("create_") || kind.starts_with("alter_") ||
                       kind.starts_with("drop_") || kind == "truncate";
   return schema ? "schema" : "";

@@ -17,6 +17,7 @@
 //   parser_indexes.cc         CREATE and DROP INDEX
 //   parser_describe.cc        DESCRIBE
 //   parser_roles.cc           roles and permissions
+//   parser_workloads.cc       service levels, CANCEL
 #pragma once
 
 #include <cstdint>
@@ -216,6 +217,17 @@ class StatementParser : private TokenCursor {
   bool DescribeTarget(DescribeStatement* out);
   bool DescribeAll(DescribeStatement* out);
   bool DescribeOne(DescribeStatement* out);
+
+  // ---- parser_workloads.cc
+
+  bool AtServiceLevel(size_t ahead) const;
+  bool AtServiceLevelStatement() const;
+  bool ServiceLevelWords(bool plural);
+  bool ServiceLevelName(Identifier* out);
+  bool ServiceLevel(ServiceLevelStatement* out);
+  bool ListServiceLevels(ServiceLevelStatement* out);
+  bool ServiceLevelOptions(ServiceLevelStatement* out);
+  bool Cancel(CancelStatement* out);
 
   // ---- parser_roles.cc
 

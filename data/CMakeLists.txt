@@ -41,6 +41,7 @@ tholos_module(data
     schema/option_checks.cc
     schema/resolve.cc
     schema/sasi.cc
+    schema/rate_limit.cc
     schema/schema.cc
     schema/schema_codec.cc
     schema/state.cc

@@ -19,9 +19,10 @@ tholos_module(node
     monitor/monitor.cc
     monitor/node_checks.cc
     monitor/report.cc
+    monitor/statement_control.cc
     monitor/table_checks.cc
     monitor/view_rows.cc
-  SEEDED data_directory.cc datacenter_upkeep.cc monitor/monitor.cc monitor/symptom_checks.cc
+  SEEDED data_directory.cc datacenter_upkeep.cc monitor/monitor.cc monitor/statement_control.cc monitor/symptom_checks.cc
   DEPS watch backup cql repair cluster coordinator replica gossip storage rpc ring sstable data base)
 
 target_compile_definitions(tholos_node PRIVATE THOLOS_VERSION="${PROJECT_VERSION}")
@@ -40,6 +41,7 @@ add_library(tholos_server STATIC
   grpc/admin_service.cc
   grpc/backup_calls.cc
   grpc/call_line.cc
+  grpc/callers.cc
   grpc/client_port.cc
   grpc/client_service.cc
   grpc/convert.cc
@@ -82,6 +84,7 @@ add_library(tholos_server STATIC
   process_stats.cc
   pulse.cc
   service_manager.cc
+  shard_usage.cc
   crash_report.cc)
 target_link_libraries(tholos_server PRIVATE tholos_console Boost::headers absl::failure_signal_handler absl::stacktrace absl::symbolize)
 target_link_libraries(tholos_server PUBLIC tholos_node tholos_proto PkgConfig::ssl yaml-cpp spdlog::spdlog grpc++_reflection)

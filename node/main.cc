@@ -55,6 +55,7 @@
 #include "node/pulse.h"
 #include "node/seeded_faults.h"
 #include "node/service_manager.h"
+#include "node/shard_usage.h"
 #include "rpc/dns.h"
 #include "rpc/grpc_transport.h"
 
@@ -458,6 +459,8 @@ absl::Status Serve(const Config& config, const std::string& config_file, Process
   if (!node.ok()) return node.status();
   pages.SetNode(node->get());
   settings.Attach(**node);
+  std::optional<ShardUsage> usage(std::in_place,
+                                  ShardUsage::Deps{*executor, (*node)->queries(), metrics, log});
   const Doors doors{clock, random, *executor, metrics, log, audit->get()};
   cql::auth::AnonymousRole anonymous(
       {.asks_for_passwords = config.authenticator == "password",
@@ -489,6 +492,7 @@ absl::Status Serve(const Config& config, const std::string& config_file, Process
   (*console)->Detach();
   if (server.ok() && !fatal.status().ok()) (*server)->SkipNotice();
   if (server.ok()) server->reset();
+  usage.reset();
   base::BlockOn(shard, anonymous.Stop());
   base::BlockOn(shard, (*node)->Stop());
   // Destroyed on the loop that its parts belong to.

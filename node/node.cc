@@ -255,7 +255,9 @@ base::Task<absl::Status> NodeImpl::Build() {
        .statistics = monitor_->statistics(),
        .partition_write_rate = options_.partition_rates.writes_per_second,
        .transactions_return_applied = options_.transactions_return_applied,
-       .faults = options_.faults});
+       .faults = options_.faults,
+       .running = monitor_->running(),
+       .cancel = monitor_->canceller()});
   watch_ = watch::Service::Make(
       {id_, options_.faults, expiry_clock_, deps_.random, deps_.executor, deps_.metrics,
        deps_.transport, state_, *engine_, repair_->state(), *coordinator_, *queries_, CatchUp(),

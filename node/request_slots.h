@@ -31,6 +31,7 @@
 
 #include "absl/functional/function_ref.h"
 #include "absl/time/time.h"
+#include "base/async/holdings.h"
 #include "base/time.h"
 
 namespace tholos::node {
@@ -53,19 +54,30 @@ class RequestSlots {
  public:
   explicit RequestSlots(RequestSlotsOptions options) : options_(options), limit_(options.first) {}
 
-  bool Full() const { return running_ >= limit_ || bytes_ >= options_.bytes_max; }
-  int free() const { return std::max(0, limit_ - running_); }
+  // Whoever has less than an equal part of the slots and their bytes gets one in any case.
+  bool Full(base::Account account = {}) const {
+    return (running_.total() >= limit_ && !running_.IsBelowEqualPart(account, limit_)) ||
+           (bytes_.total() >= options_.bytes_max &&
+            !bytes_.IsBelowEqualPart(account, options_.bytes_max));
+  }
+  int free(base::Account account = {}) const {
+    return std::max(0, limit_ - static_cast<int>(running_.Of(account)));
+  }
   int limit() const { return limit_; }
   // So many that Observe is worth its while.
-  bool Many() const { return running_ > options_.few; }
-  void Take(int64_t bytes) {
-    ++running_;
-    bytes_ += bytes;
-  }
-  void Give(int64_t bytes) {
-    --running_;
-    bytes_ -= bytes;
+  bool Many() const { return running_.total() > options_.few; }
+  void Take(int64_t bytes, base::Account account = {}) { Add(account, 1, bytes); }
+  void Give(int64_t bytes, base::Account account = {}) {
+    Add(account, -1, -bytes);
     ++ended_;
+  }
+  struct Transfer {
+    base::Account from;
+    base::Account to;
+  };
+  void Move(int64_t requests, int64_t bytes, Transfer transfer) {
+    Add(transfer.from, -requests, -bytes);
+    Add(transfer.to, requests, bytes);
   }
 
   // The loop lags behind by `lag`. `wanted`: somebody waits for a slot. `cpu` tells what the loop's
@@ -93,6 +105,11 @@ class RequestSlots {
   }
 
  private:
+  void Add(base::Account account, int64_t requests, int64_t bytes) {
+    running_.Add(account, requests);
+    bytes_.Add(account, bytes);
+  }
+
   int Least() const {
     if (cost_ * options_.min <= options_.work) return options_.min;
     return std::clamp(static_cast<int>(options_.work / cost_), std::min(options_.few, options_.min),
@@ -111,8 +128,8 @@ class RequestSlots {
 
   const RequestSlotsOptions options_;
   int limit_;
-  int running_ = 0;
-  int64_t bytes_ = 0;
+  base::Holdings running_;
+  base::Holdings bytes_;
   absl::Duration cost_;  // of one request: the processor's time
   base::MonotonicTime interval_end_;
   // These count within the current interval.

@@ -81,6 +81,7 @@ base::Task<absl::StatusOr<JobProgress>> Jobs::Poll(JobRequest request, uint64_t 
     job->share = replica::ShareOf(request.tokens);
     job->request = std::move(request);
     job->polled = context_.clock.Now();
+    const base::OwnerScope scope(base::WorkOwner::Maintenance());
     if (!scope_.Spawn(Run(job))) co_return absl::UnavailableError("the node is stopping");
     id = random_.Next() | 1;
     jobs_[id] = job;

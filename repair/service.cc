@@ -89,6 +89,7 @@ base::Task<void> Service::Start(coordinator::RepairNeeds& needs) {
   if (crashed_) ledger_.NoteCrash(context_->NowSeconds());
   ListenToPeers();
   scope_.Spawn(Watch());
+  const base::OwnerScope scope(base::WorkOwner::Maintenance());
   scope_.Spawn(scheduler_.Run());
   scope_.Spawn(scheduler_.RepairNeededRanges(needs));
   scope_.Spawn(scrubber_.WatchSuspects());

@@ -15,7 +15,6 @@ namespace {
 
 // A read holds whole blocks and rows while it runs, whatever its limit is.
 constexpr size_t kReadsTogether = storage::kPrefetchedReadsMax;
-constexpr size_t kReadsBetweenYields = 64;
 
 base::Task<void> TakeBatchResult(base::Task<absl::StatusOr<data::EncodedResult>> read, size_t index,
                                  Replica::TakeResult take) {
@@ -27,7 +26,7 @@ base::Task<void> ReadPartOfBatch(Replica* replica, storage::Engine* engine,
                                  std::vector<data::ReadCommand*> own, Request request,
                                  const data::ReadCommand* all, Replica::TakeResult take) {
   for (size_t first = 0; first < own.size(); first += kReadsTogether) {
-    if (first > 0 && first % kReadsBetweenYields == 0) co_await base::Yield();
+    co_await base::YieldIfDue();
     const auto together =
         std::span(own).subspan(first, std::min(kReadsTogether, own.size() - first));
     storage::PrefetchReads(*engine, together);

@@ -61,7 +61,8 @@ class Service {
   // Confined to its shard.
   struct Shard {
     explicit Shard(const ServiceOptions& options)
-        : in_flight(options.in_flight_bytes_max), answers(options.answer_bytes_max) {}
+        : in_flight(base::Semaphore::ByOwner{options.in_flight_bytes_max}),
+          answers(base::Semaphore::ByOwner{options.answer_bytes_max}) {}
     base::Semaphore in_flight;
     base::Semaphore answers;
   };

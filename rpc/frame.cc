@@ -20,6 +20,31 @@ constexpr uint64_t kDeadlineMicrosMax = uint64_t{1'000'000'000} * 1'000'000;
 // The header's bytes before the checksum.
 constexpr size_t kChecksummedHeaderBytes = 20;
 
+constexpr uint8_t kHasClass = 1;
+constexpr uint8_t kHasStatement = 2;
+constexpr uint8_t kIsLong = 4;
+constexpr uint8_t kIsAdmin = 8;
+constexpr size_t kOwnerBytesMax = 14;
+
+uint8_t FlagsOf(const base::WorkOwner& owner) {
+  const bool has_class = owner.work_class != base::WorkOwner::kAnonymous ||
+                         owner.shares != base::WorkOwner::kSharesMax;
+  return (has_class ? kHasClass : 0) | (owner.statement != 0 ? kHasStatement : 0) |
+         (owner.is_long() ? kIsLong : 0) | (owner.is_admin ? kIsAdmin : 0);
+}
+
+bool DecodeOwner(uint8_t flags, base::Reader& in, base::WorkOwner* owner) {
+  if ((flags & kHasClass) != 0) {
+    owner->work_class = in.Fixed32();
+    owner->shares = in.Fixed16();
+  }
+  if ((flags & kHasStatement) != 0) owner->statement = in.Fixed64();
+  if ((flags & kIsLong) != 0) owner->slices = base::WorkOwner::kShortSlices;
+  owner->is_admin = (flags & kIsAdmin) != 0;
+  return FlagsOf(*owner) == flags && owner->shares > 0 &&
+         owner->shares <= base::WorkOwner::kSharesMax;
+}
+
 uint64_t BatchChecksum(std::string_view header, std::string_view envelopes) {
   return base::Checksum64(envelopes, base::Checksum64(header.substr(0, kChecksummedHeaderBytes)));
 }
@@ -61,16 +86,17 @@ absl::StatusOr<Envelope> DecodeEnvelope(base::Reader& in, uint64_t age_micros,
                                         base::MonotonicTime now) {
   const uint32_t length = in.Fixed32();
   const uint8_t kind = in.U8();
-  const uint8_t zero = in.U8();
+  const uint8_t flags = in.U8();
   Envelope envelope;
   envelope.verb = static_cast<Verb>(in.Fixed16());
   envelope.request_id = in.Fixed64();
   envelope.token = static_cast<int64_t>(in.Fixed64());
   envelope.deadline = DecodeDeadline(in.Fixed64(), age_micros, now);
   envelope.epoch = in.Fixed64();
+  const bool has_owner = flags == 0 || DecodeOwner(flags, in, &envelope.owner);
   envelope.body = in.Raw(length);
   if (!in.ok()) return Malformed("an envelope ends beyond its batch");
-  if (!KnownKind(kind) || zero != 0) return Malformed("unknown kind of envelope");
+  if (!KnownKind(kind) || !has_owner) return Malformed("unknown kind of envelope");
   if (length > kMessageBytesMax) return Malformed("a body is too large");
   envelope.kind = static_cast<EnvelopeKind>(kind);
   return envelope;
@@ -105,6 +131,19 @@ absl::Status DecodeBatch(base::Reader& in, base::MonotonicTime now, std::vector<
 
 }  // namespace
 
+base::WorkOwner OwnerToSend(Verb verb) {
+  const base::WorkOwner owner = base::CurrentOwner();
+  return owner.work_class != base::WorkOwner::kNode && ClassOf(verb) == VerbClass::kBulk
+             ? owner
+             : Envelope().owner;
+}
+
+base::WorkOwner OwnerOfHandler(const Envelope& request) {
+  const VerbClass stream_class = ClassOf(request.verb);
+  if (stream_class == VerbClass::kBulk) return request.owner;
+  return IsBackground(stream_class) ? base::WorkOwner::Maintenance() : base::WorkOwner();
+}
+
 void BatchWriter::Add(const Envelope& envelope, base::MonotonicTime now) {
   THOLOS_CHECK(envelope.body.size() <= kMessageBytesMax);
   if (count_ == 0) {
@@ -113,17 +152,23 @@ void BatchWriter::Add(const Envelope& envelope, base::MonotonicTime now) {
     bytes_.assign(kBatchHeaderBytes, '\0');
   }
   ++count_;
-  char header[kEnvelopeHeaderBytes];
+  const uint8_t flags = FlagsOf(envelope.owner);
+  char header[kEnvelopeHeaderBytes + kOwnerBytesMax];
   char* to = header;
   Store(static_cast<uint32_t>(envelope.body.size()), &to);
   Store(envelope.kind, &to);
-  Store(uint8_t{0}, &to);
+  Store(flags, &to);
   Store(envelope.verb, &to);
   Store(envelope.request_id, &to);
   Store(envelope.token, &to);
   Store(EncodeDeadline(envelope.deadline, opened_), &to);
   Store(envelope.epoch, &to);
-  bytes_.append(header, sizeof(header));
+  if ((flags & kHasClass) != 0) {
+    Store(envelope.owner.work_class, &to);
+    Store(envelope.owner.shares, &to);
+  }
+  if ((flags & kHasStatement) != 0) Store(envelope.owner.statement, &to);
+  bytes_.append(header, to - header);
   bytes_.append(envelope.body);
 }
 

@@ -15,14 +15,16 @@
 //   envelope  offset  size  field
 //             0       4     length of the body in bytes, at most kMessageBytesMax
 //             4       1     kind: 1 request, 2 response, 3 failure, 4 one-way
-//             5       1     zero
+//             5       1     owner: 1 a class follows, 2 a statement follows, 4 long, 8 administrator
 //             6       2     verb (of the request, also in its answer)
 //             8       8     request id, chosen by the caller, repeated in the answer; 0: one-way
 //             16      8     token, signed; chooses the shard of the receiver; 0 in answers
 //             24      8     deadline: microseconds after the opening of the batch; 2^64-1 = none
 //             32      8     epoch of the cluster state by which it was planned; in answers that of
 //                           the node that gives them; 0: unknown
-//             40            the body; of a failure: a status (base/errors.h, EncodeStatus)
+//             40      6     if announced: the class (4 bytes) and its shares (base/async/owner.h)
+//                     8     if announced: the statement
+//                           the body; of a failure: a status (base/errors.h, EncodeStatus)
 //
 // Deadlines. The clocks of two nodes have nothing in common, so a deadline travels as time that
 // remains. A batch may wait in a queue after a request was put into it; `age` tells for how long,
@@ -56,8 +58,14 @@ struct Envelope {
   base::Deadline deadline = base::Deadline::Infinite();  // on this node's clock
   uint64_t epoch = 0;
   std::string_view body;
+  base::WorkOwner owner = {.work_class = base::WorkOwner::kAnonymous};  // This one takes no bytes.
   friend bool operator==(const Envelope&, const Envelope&) = default;
 };
+
+// The current owner, as a request of `verb` names it.
+base::WorkOwner OwnerToSend(Verb verb);
+// For whom the receiver handles a request.
+base::WorkOwner OwnerOfHandler(const Envelope& request);
 
 // Collects envelopes into one batch.
 class BatchWriter {

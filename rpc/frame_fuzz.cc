@@ -22,6 +22,7 @@ void CheckReencodes(const std::vector<Envelope>& envelopes) {
     THOLOS_CHECK((*again)[i].body == envelopes[i].body);
     THOLOS_CHECK((*again)[i].request_id == envelopes[i].request_id);
     THOLOS_CHECK((*again)[i].epoch == envelopes[i].epoch);
+    THOLOS_CHECK((*again)[i].owner == envelopes[i].owner);
   }
 }
 
@@ -38,7 +39,8 @@ std::vector<std::string> FuzzSeeds() {
                 .token = -5,
                 .deadline = kNow + absl::Seconds(kind),
                 .epoch = 1000u * kind,
-                .body = std::string_view("some bytes").substr(0, kind * 2u)},
+                .body = std::string_view("some bytes").substr(0, kind * 2u),
+                .owner = {.statement = kind / 2u, .work_class = kind}},
                kNow);
   }
   seeds.push_back(writer.Seal(kNow));

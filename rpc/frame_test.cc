@@ -53,6 +53,11 @@ Envelope RandomEnvelope(base::RandomStream& random, const std::string& bodies) {
     envelope.deadline = kSenderNow + absl::Microseconds(random.Between(0, 1'000'000'000));
   }
   envelope.epoch = random.Next();
+  if (random.Chance(0.5)) envelope.owner = base::WorkOwner::OfRole("reports");
+  if (random.Chance(0.5)) envelope.owner.shares = static_cast<uint16_t>(random.Between(1, 1000));
+  if (random.Chance(0.5)) envelope.owner.statement = random.Next();
+  if (random.Chance(0.5)) envelope.owner.slices = base::WorkOwner::kShortSlices;
+  envelope.owner.is_admin = random.Chance(0.5);
   envelope.body = std::string_view(bodies).substr(0, random.Below(bodies.size()));
   return envelope;
 }

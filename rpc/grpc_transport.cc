@@ -55,6 +55,7 @@ class GrpcTransport::Impl {
     THOLOS_CHECK(!running_) << "OnEpoch() after Start()";
     THOLOS_CHECK(!std::exchange(epochs_.listener, std::move(listener))) << "two listeners";
   }
+  void SendOwners(bool on) { epochs_.sends_owners = on; }
   void SetEpoch(uint64_t epoch) { epochs_.own.store(epoch, std::memory_order_release); }
 
   Task<absl::Status> Start() {
@@ -240,7 +241,8 @@ absl::Status GrpcTransport::Impl::OnRequests(const std::shared_ptr<InboundStream
     by_shard[static_cast<size_t>(OwnerOf(envelope.token))].push_back(
         {envelope.kind, envelope.request_id, envelope.verb, envelope.deadline, envelope.epoch,
          std::string(envelope.body),
-         ByteBudget::Take(stream->budget(), envelope.body.size() + kEnvelopeHeaderBytes)});
+         ByteBudget::Take(stream->budget(), envelope.body.size() + kEnvelopeHeaderBytes),
+         OwnerOfHandler(envelope)});
   }
   const int here = deps_.executor.current_shard();
   for (size_t i = 0; i < by_shard.size(); ++i) {
@@ -262,6 +264,7 @@ GrpcTransport::~GrpcTransport() = default;
 
 void GrpcTransport::Handle(Verb verb, Handler handler) { impl_->Handle(verb, std::move(handler)); }
 void GrpcTransport::OnEpoch(EpochListener listener) { impl_->OnEpoch(std::move(listener)); }
+void GrpcTransport::SendOwners(bool on) { impl_->SendOwners(on); }
 void GrpcTransport::SetEpoch(uint64_t epoch) { impl_->SetEpoch(epoch); }
 Task<absl::Status> GrpcTransport::Start() { return impl_->Start(); }
 Task<void> GrpcTransport::Stop() { return impl_->Stop(); }

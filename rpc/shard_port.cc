@@ -142,7 +142,8 @@ void ShardPort::BeginCall(const Peer& peer, Envelope envelope, std::shared_ptr<A
   envelope.kind = EnvelopeKind::kRequest;
   envelope.request_id = (static_cast<uint64_t>(shard_) << 48) |
                         pending_.Add({&peer, peer.stream.get(), envelope.verb, which,
-                                      envelope.deadline, std::move(sink)});
+                                      envelope.deadline, std::move(sink), base::CurrentOwner()});
+  envelope.owner = OwnerFor(envelope.verb);
   sent_.Add();
   SweepAt(envelope.deadline);
   Stage(peer.stream, envelope);
@@ -207,7 +208,8 @@ void ShardPort::SendNow(const Peer& peer, const Outgoing& message, ByteBudget::H
                       .verb = message.verb,
                       .token = message.token,
                       .epoch = EpochToSend(message.epoch),
-                      .body = message.body});
+                      .body = message.body,
+                      .owner = OwnerFor(message.verb)});
 }
 
 base::Task<absl::Status> ShardPort::AwaitConnection(Peer& peer, base::Deadline deadline) {
@@ -269,13 +271,16 @@ void ShardPort::OnAnswers(const Endpoint& from, std::vector<Answer> answers) {
     if (answer.epoch > epoch_heard_) HearNewer(from, answer.epoch);
     // Absent: its deadline passed.
     const std::optional<PendingCall> call = pending_.Take(CallOfRequestId(answer.request_id));
-    if (call) call->sink->OnAnswer(call->which, std::move(answer.result));
+    if (!call) continue;
+    const base::OwnerScope scope(call->owner);
+    call->sink->OnAnswer(call->which, std::move(answer.result));
   }
 }
 
 void ShardPort::OnRequests(std::shared_ptr<InboundStream> stream, std::vector<Request> requests) {
   if (refusing_) return;
-  const base::MonotonicTime now = deps_.clock.Now();
+  // The scheduler gets the short requests of a class as one piece, and each long one alone.
+  std::vector<std::vector<Request>> parts;
   for (Request& request : requests) {
     if (request.epoch > epoch_heard_) HearNewer(stream->from(), request.epoch);
     const VerbClass stream_class = ClassOf(request.verb);
@@ -288,9 +293,45 @@ void ShardPort::OnRequests(std::shared_ptr<InboundStream> stream, std::vector<Re
                        });
       continue;
     }
-    const Handler* handler = HandlerOf(stream, request, now);
-    if (handler != nullptr) RunHandler(scope_.Enter(), *handler, stream, std::move(request));
+    if (request.owner.work_class == base::WorkOwner::kNode) {
+      StartHandler(stream, request, deps_.clock.Now());
+      continue;
+    }
+    auto part = request.owner.is_long()
+                    ? parts.end()
+                    : std::ranges::find(parts, request.owner.account(),
+                                        [](const auto& each) { return each[0].owner.account(); });
+    if (part == parts.end()) part = parts.emplace(part);
+    if (parts.size() == 1) part->reserve(requests.size());
+    part->push_back(std::move(request));
   }
+  for (std::vector<Request>& part : parts) {
+    base::WorkOwner owner = part[0].owner;
+    if (part.size() > 1) owner.statement = 0;
+    const base::OwnerScope scope(owner);
+    base::Scope::Spawn(StartHandlers(stream, std::move(part)), scope_.Enter());
+  }
+}
+
+base::Task<void> ShardPort::StartHandlers(std::shared_ptr<InboundStream> stream,
+                                          std::vector<Request> requests) {
+  constexpr size_t kRequestsBetweenChecks = 8;
+  base::MonotonicTime now = deps_.clock.Now();
+  for (size_t i = 0; i < requests.size(); ++i) {
+    if (i > 0 && (i % kRequestsBetweenChecks == 0 || base::IsContended()) && base::SliceIsOver()) {
+      co_await base::Yield();
+      now = deps_.clock.Now();
+    }
+    if (refusing_) co_return;
+    StartHandler(stream, requests[i], now);
+  }
+}
+
+void ShardPort::StartHandler(const std::shared_ptr<InboundStream>& stream, Request& request,
+                             base::MonotonicTime now) {
+  const base::OwnerScope scope(request.owner);
+  const Handler* handler = HandlerOf(stream, request, now);
+  if (handler != nullptr) RunHandler(scope_.Enter(), *handler, stream, std::move(request));
 }
 
 const Handler* ShardPort::HandlerOf(const std::shared_ptr<InboundStream>& stream,
@@ -323,6 +364,7 @@ base::RunningNow ShardPort::RunHandler(base::Gate::Holder, const Handler& handle
 base::Task<void> ShardPort::RunInTurn(std::shared_ptr<InboundStream> stream, Request request) {
   const Handler* handler = HandlerOf(stream, request, deps_.clock.Now());
   if (handler == nullptr) co_return;
+  const base::OwnerScope scope(request.owner);
   Respond(stream, request,
           co_await (*handler)(Incoming{stream->from(), request.verb, std::move(request.body),
                                        request.deadline, request.epoch}));

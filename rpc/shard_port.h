@@ -66,6 +66,7 @@ using HandlerTable = std::map<Verb, Handler>;
 struct Epochs {
   std::atomic<uint64_t> own = 0;
   EpochListener listener;  // null: nobody listens
+  std::atomic<bool> sends_owners = false;
 };
 
 // An answer, copied out of its frame.
@@ -84,6 +85,7 @@ struct Request {
   uint64_t epoch = 0;
   std::string body;
   ByteBudget::Hold hold;
+  base::WorkOwner owner = {};
 };
 
 inline int ShardOfRequestId(uint64_t id) { return static_cast<int>(id >> 48); }
@@ -141,6 +143,7 @@ class ShardPort {
     uint32_t which = 0;
     base::Deadline deadline;
     std::shared_ptr<AnswerSink> sink;
+    base::WorkOwner owner = {};
   };
   // A call of a task.
   struct Waiting final : AnswerSink {
@@ -179,6 +182,15 @@ class ShardPort {
   // None if the request has ended: its time was up, or nobody handles its verb.
   const Handler* HandlerOf(const std::shared_ptr<InboundStream>& stream, const Request& request,
                            base::MonotonicTime now);
+  base::WorkOwner OwnerFor(Verb verb) const {
+    return deps_.epochs.sends_owners.load(std::memory_order_relaxed) ? OwnerToSend(verb)
+                                                                     : Envelope().owner;
+  }
+  // They are of one class, which is the current one.
+  base::Task<void> StartHandlers(std::shared_ptr<InboundStream> stream,
+                                 std::vector<Request> requests);
+  void StartHandler(const std::shared_ptr<InboundStream>& stream, Request& request,
+                    base::MonotonicTime now);
   base::RunningNow RunHandler(base::Gate::Holder inside, const Handler& handler,
                               std::shared_ptr<InboundStream> stream, Request request);
   // Requests of the background classes run here when their turn has come.

@@ -113,13 +113,16 @@ void SimTransport::Ask(const Question& question, base::Deadline deadline,
   const int shard = node_.executor().current_shard();
   THOLOS_CHECK(shard >= 0) << "Ask() from a loop that is no shard";
   if (!scopes_[static_cast<size_t>(shard)]->SpawnNow(
-          CallFor({to, verb, token, std::string(body), epoch}, deadline, sink, which))) {
+          CallFor({to, verb, token, std::string(body), epoch}, deadline, sink, which,
+                  base::CurrentOwner()))) {
     sink->OnAnswer(which, Unavailable(verb, to, "this node does not send"));
   }
 }
 
 base::Task<void> SimTransport::CallFor(Outgoing message, base::Deadline deadline,
-                                       std::shared_ptr<AnswerSink> sink, uint32_t which) {
+                                       std::shared_ptr<AnswerSink> sink, uint32_t which,
+                                       base::WorkOwner owner) {
+  const base::OwnerScope scope(owner);
   sink->OnAnswer(which, co_await Call(std::move(message), deadline));
 }
 
@@ -138,6 +141,9 @@ void SimTransport::Transmit(const Endpoint& to, uint64_t to_instance, Envelope e
   // A process that is about to be killed says nothing any more.
   if (!node_.running()) return;
   if (envelope.epoch == 0) envelope.epoch = epoch_;
+  if (sends_owners_ &&
+      (envelope.kind == EnvelopeKind::kRequest || envelope.kind == EnvelopeKind::kOneWay))
+    envelope.owner = OwnerToSend(envelope.verb);
   const base::MonotonicTime now = node_.clock().Now();
   BatchWriter writer;
   writer.Add(envelope, now);
@@ -171,7 +177,8 @@ void SimTransport::Receive(std::string frame, const Endpoint& from, uint64_t fro
                 .epoch = envelope.epoch,
                 .kind = envelope.kind,
                 .request_id = envelope.request_id,
-                .from_instance = from_instance},
+                .from_instance = from_instance,
+                .owner = OwnerOfHandler(envelope)},
                envelope.token);
     }
   }
@@ -203,6 +210,7 @@ void SimTransport::StartJob(Job job, int64_t token) {
     if (alive.expired()) return;
     const VerbClass stream_class = ClassOf(job.verb);
     if (!IsBackground(stream_class)) {
+      const base::OwnerScope scope(job.owner);
       scopes_[shard]->Spawn(RunJob(std::move(job)));
       return;
     }
@@ -215,6 +223,7 @@ void SimTransport::StartJob(Job job, int64_t token) {
 }
 
 base::Task<void> SimTransport::RunJob(Job job) {
+  const base::OwnerScope scope(job.owner);
   if (job.deadline <= node_.clock().Now()) co_return;
   const auto handler = handlers_.find(job.verb);
   if (handler == handlers_.end()) {

@@ -31,6 +31,7 @@ class SimTransport final : public Transport {
   void Handle(Verb verb, Handler handler) override;
   void OnEpoch(EpochListener listener) override;
   void SetEpoch(uint64_t epoch) override { epoch_ = epoch; }
+  void SendOwners(bool on) override { sends_owners_ = on; }
   base::Task<absl::Status> Start() override;
   base::Task<void> Stop() override;
   base::Task<absl::StatusOr<std::string>> Call(Outgoing message, base::Deadline deadline) override;
@@ -62,10 +63,11 @@ class SimTransport final : public Transport {
     EnvelopeKind kind;
     uint64_t request_id = 0;
     uint64_t from_instance = 0;
+    base::WorkOwner owner = {};
   };
 
   base::Task<void> CallFor(Outgoing message, base::Deadline deadline,
-                           std::shared_ptr<AnswerSink> sink, uint32_t which);
+                           std::shared_ptr<AnswerSink> sink, uint32_t which, base::WorkOwner owner);
   uint64_t last_request_id() const { return last_request_id_; }
   // From the network:
   void Receive(std::string frame, const Endpoint& from, uint64_t from_instance);
@@ -99,6 +101,7 @@ class SimTransport final : public Transport {
   std::vector<uint64_t> epochs_heard_;  // one a shard
   std::map<uint64_t, PendingCall> pending_;
   uint64_t last_request_id_ = 0;
+  bool sends_owners_ = false;
   bool started_ = false;
   bool stopped_ = false;
   // Gone with this object: work on its way to a loop looks here first.

@@ -152,6 +152,8 @@ class Transport {
   // This node's epoch, 0 at first: what its answers carry, and what it sends with an epoch of 0.
   // From any thread.
   virtual void SetEpoch(uint64_t epoch) = 0;
+  // Whether requests name their owner (frame.h), which all nodes must understand. From any thread.
+  virtual void SendOwners(bool /*on*/) {}
   // Listens. kFailedPrecondition names the address if it is in use.
   virtual base::Task<absl::Status> Start() = 0;
   // Refuses new messages, ends every pending Call with kUnavailable, returns when all handlers

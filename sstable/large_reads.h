@@ -34,7 +34,7 @@ class LargeReads : public std::enable_shared_from_this<LargeReads> {
   }
 
  private:
-  base::Semaphore bytes_{8 << 20};
+  base::Semaphore bytes_{base::Semaphore::ByOwner{8 << 20}};
   base::Semaphore::Units kept_;
 };
 

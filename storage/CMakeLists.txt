@@ -92,7 +92,7 @@ tholos_module(storage
     shards/split_picker.cc
     shards/splitter.cc
     shards/table_view.cc
-  SEEDED read/merged_partitions.cc changes/change_log.cc commitlog/commit_log.cc index/table_indexes.cc table_merge.cc purge_watch.cc shards/splitter.cc
+  SEEDED engine_ranges.cc read/merged_partitions.cc changes/change_log.cc commitlog/commit_log.cc index/table_indexes.cc table_merge.cc purge_watch.cc shards/splitter.cc
   DEPS base data sstable
   TEST_DEPS base_sim
   TESTS

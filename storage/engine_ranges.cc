@@ -21,6 +21,7 @@
 #include <map>
 #include <utility>
 
+#include "base/async/scheduler.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
 #include "storage/disk/disk_budget.h"
@@ -60,13 +61,16 @@ void AddExportInput(const ViewedFile& file, const sstable::TokenIntervals& token
 }  // namespace
 
 // Whatever any shard has sent to another one before has arrived there: loops keep the order of what
-// one sends to the other.
+// one sends to the other, up to the queue of its owner.
 Task<void> ShardedEngine::LetWritesArrive() {
   co_await OnEveryShard([this](ShardEngine&) { return LetWritesArriveFromHere(); });
 }
 
 Task<void> ShardedEngine::LetWritesArriveFromHere() {
-  co_await OnEveryShard([](ShardEngine&) { return Task<void>::Ready(); });
+  if (options_.faults.Has("queued_writes_overtaken"))
+    co_return co_await OnEveryShard([](ShardEngine&) { return Task<void>::Ready(); });
+  co_await base::AwaitQueuedWork();
+  co_await OnEveryShard([](ShardEngine&) { return base::AwaitQueuedWork(); });
 }
 
 Task<void> ShardedEngine::StopTransfers(data::Schema::Ptr remaining) {

@@ -218,10 +218,10 @@ class Writes {
   Writes(EngineWorld& w, int shards) : w_(w), scopes_(static_cast<size_t>(shards)) {}
 
   // Each gets as far as it can at once.
-  Task<void> Begin(std::string prefix, int count) {
+  Task<void> Begin(std::string prefix, int count, base::WorkOwner owner = {}) {
     for (size_t i = 0; i < scopes_.size(); ++i) {
       co_await base::RunOn(w_.world.shard(static_cast<int>(i)),
-                           BeginFrom(&scopes_[i], base::StrCat(prefix, i, "-"), count));
+                           BeginFrom(&scopes_[i], base::StrCat(prefix, i, "-"), count, owner));
     }
   }
   Task<void> End() {
@@ -231,7 +231,8 @@ class Writes {
   }
 
  private:
-  Task<void> BeginFrom(base::Scope* scope, std::string prefix, int count) {
+  Task<void> BeginFrom(base::Scope* scope, std::string prefix, int count, base::WorkOwner owner) {
+    const base::OwnerScope as_owner(owner);
     for (int i = 0; i < count; ++i) scope->SpawnNow(Write(base::StrCat(prefix, i)));
     co_return;
   }
@@ -244,6 +245,23 @@ class Writes {
   EngineWorld& w_;
   std::vector<base::Scope> scopes_;
 };
+
+TEST_F(EngineRanges, ADropWaitsForWritesInTheQueueOfTheirRole) {
+  for (const std::string_view bug : {"", "queued_writes_overtaken"}) {
+    w_.emplace(1, 2);
+    w_->options.faults = {bug};
+    ASSERT_TRUE(w_->OpenNow().ok());
+    Writes writes(*w_, 2);
+    Run([&]() -> Task<void> {
+      const base::WorkOwner role = base::WorkOwner::OfRole("reports");
+      for (int i = 0; i < 2000; ++i) base::Loop::Current().ReadyFor(role, std::noop_coroutine());
+      co_await writes.Begin("before", 20, role);
+      EXPECT_TRUE((co_await w_->engine->DropRanges(kTable, {TokenRange()})).ok());
+      co_await writes.End();
+    });
+    EXPECT_EQ(Seen().empty(), bug.empty());
+  }
+}
 
 TEST_F(EngineRanges, WhatWasAcceptedBeforeTheCallIsCopiedOrDropped) {
   constexpr int kShards = 3;

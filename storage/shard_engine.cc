@@ -14,6 +14,7 @@
 #include "storage/directories.h"
 #include "storage/disk/disk_budget.h"
 #include "storage/replay_order.h"
+#include "storage/write_share.h"
 
 namespace tholos::storage {
 namespace {
@@ -98,6 +99,7 @@ base::Task<absl::StatusOr<std::unique_ptr<ShardEngine>>> ShardEngine::Open(
   engine->scope_.Spawn(engine->FlushLoop());
   if (engine->options_.memory_shared) engine->scope_.Spawn(engine->ShareMemoryLoop());
   engine->scope_.Spawn(engine->CompactionLoop());
+  const base::OwnerScope scope(base::WorkOwner::Maintenance());
   engine->scope_.Spawn(engine->IndexLoop());
   if (!engine->DamagedTables().empty()) engine->scope_.Spawn(engine->OpenAgainLoop());
   co_return engine;
@@ -282,11 +284,12 @@ base::Task<absl::Status> ShardEngine::Apply(Bytes encoded_mutation, base::Deadli
     THOLOS_CO_RETURN_IF_ERROR(co_await WaitForRelease(
         {.after = moment, .table = mutation.table(), .token = mutation.token()}, deadline));
   }
+  const WriteShare share(writing_, encoded_mutation.size());
   const absl::Duration delay = DelayOf(encoded_mutation.size());
-  if (delay > absl::ZeroDuration()) {
+  if (delay > absl::ZeroDuration() && !share.IsLight()) {
     THOLOS_CO_RETURN_IF_ERROR(co_await SlowDown(delay, deadline));
   }
-  if (is_full()) {
+  if (is_full() && !(share.IsLight() && HasReserveForLightWrites())) {
     THOLOS_CO_RETURN_IF_ERROR(co_await WaitForFlush(deadline, encoded_mutation.size()));
   }
   if (!disk_->HasPlentyFor(encoded_mutation.size() + log_->pending_bytes())) {
@@ -308,7 +311,7 @@ base::Task<absl::Status> ShardEngine::Apply(Bytes encoded_mutation, base::Deadli
   const PurgeGuard::Writing writing(guard, mutation.min_timestamp());
   const auto note = [&](LogPosition, std::string_view) { durable_.push_back(&mutation); };
   const Began began = table->write_times().Begin(deps_.clock);
-  absl::Status written = co_await log_->Append(encoded_mutation, note);
+  absl::Status written = co_await log_->Append(encoded_mutation, note, share.IsLight());
   table->write_times().End(began, deps_.clock);
   co_return written;
 }
@@ -336,7 +339,10 @@ base::Task<absl::StatusOr<Updated>> ShardEngine::Update(data::ReadCommand comman
     const WriteMoments::Write write{moment, command.table, command.key->token, /*update=*/true};
     THOLOS_CO_RETURN_IF_ERROR(co_await WaitForRelease(write, deadline));
   }
-  if (turns_.full()) co_return base::Overloaded("storage: too many updates wait for their turns");
+  if (turns_.full() &&
+      !updating_.IsWithinShare(base::CurrentOwner().account(), 1, PartitionTurns::kUpdatesMax))
+    co_return base::Overloaded("storage: too many updates wait for their turns");
+  const WriteShare share(updating_, 1);
   const PartitionTurns::Turn turn = co_await turns_.ForUpdate(command.key->token);
   Updated updated;
   {

@@ -194,6 +194,7 @@ class ShardEngine final : public ReplaySink {
   absl::Status NoteFailedRead(Table& table, const absl::Status& status);
   absl::Status CheckDeadline(base::Deadline deadline) const;
   base::Task<absl::Status> WaitForRelease(WriteMoments::Write write, base::Deadline deadline);
+  bool HasReserveForLightWrites() const;
   absl::Duration DelayOf(size_t bytes) const;
   static absl::Duration ScaledDelay(absl::Duration delay, size_t bytes);
   base::Task<absl::Status> SlowDown(absl::Duration delay, base::Deadline deadline);
@@ -281,6 +282,8 @@ class ShardEngine final : public ReplaySink {
   uint64_t sstable_bytes_ = 0;
   uint64_t told_bytes_ = 0;     // what the budget knows
   uint64_t waiting_bytes_ = 0;  // of writes that wait for flushes
+  base::Holdings writing_;      // the bytes of all writes in flight
+  base::Holdings updating_;     // the number of updates
   uint64_t waiting_writes_ = 0;
   // What other shards reach this one by, on its loop; empty once it stops.
   std::shared_ptr<ShardEngine*> reached_;
@@ -315,7 +318,7 @@ class ShardEngine final : public ReplaySink {
   base::Gate gate_;  // requests other than writes
   base::Semaphore schema_change_{1};
   // Each step that runs takes a turn of the loop, and 512 KiB of read-ahead for each SSTable.
-  base::Semaphore scans_{2};
+  base::Semaphore scans_{base::Semaphore::ByOwner{2}};
   base::Scope scope_;
 };
 

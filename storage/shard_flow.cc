@@ -45,6 +45,11 @@ bool ShardEngine::is_full() const {
   return budget_->is_full() || log_->used_bytes() >= log_bytes_max();
 }
 
+// Memtables are full at twice the size at which they are flushed. Light owners get an eighth more, but no more of the disk.
+bool ShardEngine::HasReserveForLightWrites() const {
+  return budget_->bytes() < budget_->bytes_max() / 4 * 9 && log_->used_bytes() < log_bytes_max();
+}
+
 absl::Duration ShardEngine::DelayOf(size_t bytes) const {
   absl::Duration delay = WriteDelay(budget_->bytes(), budget_->bytes_max());
   if (log_is_long()) delay = std::max(delay, WriteDelay(log_->used_bytes(), log_bytes_max() / 2));
@@ -68,7 +73,8 @@ base::Task<absl::Status> ShardEngine::SlowDown(absl::Duration delay, base::Deadl
 }
 
 base::Task<absl::Status> ShardEngine::WaitForFlush(base::Deadline deadline, uint64_t bytes) {
-  if (waiting_bytes_ + bytes > kWaitingBytesMax) {
+  const bool is_light = writing_.IsLight(base::CurrentOwner().account());
+  if (waiting_bytes_ + bytes > (is_light ? 2 : 1) * kWaitingBytesMax) {
     co_return base::Overloaded("storage: flushes are behind, and too many writes wait for them");
   }
   waiting_bytes_ += bytes;

@@ -149,6 +149,7 @@ base::Task<absl::StatusOr<AwaitResponse>> Hub::SendAwait(ring::NodeId node, Awai
 }
 
 base::Task<void> Hub::RunChannel(ChannelPtr channel) {
+  const base::OwnerScope of_node({});  // It serves all classes.
   AwaitRequest request{.open = true};
   do {
     if (request.open) request = {.channel = channel->id = random_.Next(), .open = true};
@@ -180,6 +181,7 @@ void Hub::Notify(Channel& channel, uint64_t stream) {
 }
 
 base::Task<void> Hub::Supervise() {
+  const base::OwnerScope of_node({});  // It serves all classes.
   uint64_t epoch = 0;
   while (!streams_.empty() &&
          !co_await stopping_.WaitUntil(context_.clock.Now() + kSupervisePeriod)) {

@@ -125,6 +125,7 @@ void Publisher::NotifyAll(Feed& feed, sstable::TokenInterval tokens, uint64_t of
 }
 
 base::Task<void> Publisher::Dispatch(FeedPtr feed) {
+  const base::OwnerScope of_node({});  // It serves all classes.
   const auto dispatch = [&](uint64_t offset, const storage::ChangeEntry& entry) {
     if (entry.type == storage::ChangeType::kWrite) {
       NotifyAll(*feed, {entry.token, entry.token}, offset);

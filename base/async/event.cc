@@ -29,11 +29,12 @@ void Event::Pulse() {
 void Event::Wake(Waiter* waiter) {
   waiter->Unlink();
   waiter->timer_.Cancel();
-  Loop::Current().Ready(waiter->handle_);
+  Loop::Current().ReadyFor(waiter->owner_, waiter->handle_);
 }
 
 void Event::Waiter::await_suspend(std::coroutine_handle<> handle) {
   handle_ = handle;
+  owner_ = CurrentOwner();
   linked_ = true;
   previous_ = event_.last_;
   if (previous_ != nullptr) {
@@ -46,7 +47,7 @@ void Event::Waiter::await_suspend(std::coroutine_handle<> handle) {
   timer_.Start(deadline_, [this] {
     Unlink();
     timed_out_ = true;
-    Loop::Current().Ready(handle_);
+    Loop::Current().ReadyFor(owner_, handle_);
   });
 }
 

@@ -11,7 +11,7 @@
 namespace tholos::base {
 
 // Neither copied nor moved; nobody may be waiting when it is destroyed. Waiters are resumed through
-// the loop's ready queue, in the order they came.
+// the loop's ready queue, those of one owner in the order they came.
 class Event {
  public:
   Event() = default;
@@ -44,6 +44,7 @@ class Event {
     Deadline deadline_;
     Timer timer_;
     std::coroutine_handle<> handle_;
+    WorkOwner owner_;
     Waiter* previous_ = nullptr;
     Waiter* next_ = nullptr;
     bool linked_ = false;

@@ -78,6 +78,7 @@ int Loop::FireTimers(MonotonicTime now) {
   while (auto* timer = static_cast<Timer*>(due_timers_.earliest())) {
     auto fire = std::move(timer->fire_);
     timer->Cancel();
+    const OwnerScope of_node({});
     fire();
     ++fired;
   }
@@ -91,6 +92,7 @@ void Loop::MarkCrashed() {
 }
 
 void Loop::CrashRoots(const std::vector<Loop*>& loops) {
+  const OwnerScope restored(CurrentOwner());
   while (true) {
     Root* newest = nullptr;
     for (Loop* loop : loops) {

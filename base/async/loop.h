@@ -17,6 +17,7 @@
 #include <vector>
 
 #include "absl/functional/any_invocable.h"
+#include "base/async/owner.h"
 #include "base/async/timer_heap.h"
 #include "base/time.h"
 
@@ -24,6 +25,7 @@ namespace tholos::base {
 
 class Clock;
 class Loop;
+class Scheduler;
 
 // A timer of one loop. Owned by whoever waits; the destructor cancels.
 class Timer : private TimerHeap::Node {
@@ -57,12 +59,22 @@ class Loop {
 
   // Runs `work` on this loop. From any thread, in the order posted by one thread.
   virtual void Post(absl::AnyInvocable<void()> work) = 0;
-  // Resumes `handle` after the work already queued. From this loop only.
+  // Resumes `handle` after the queued work of the node and of the current owner. From this loop only.
   virtual void Ready(std::coroutine_handle<> handle) = 0;
   // Resumes `handle` on this loop. From any thread.
   virtual void PostResume(std::coroutine_handle<> handle) {
     Post([handle] { handle.resume(); });
   }
+  // The same three for another owner. Work of different owners can change its order (scheduler.h).
+  virtual void PostFor(WorkOwner /*owner*/, absl::AnyInvocable<void()> work) {
+    Post(std::move(work));
+  }
+  virtual void ReadyFor(WorkOwner /*owner*/, std::coroutine_handle<> handle) { Ready(handle); }
+  virtual void PostResumeFor(WorkOwner /*owner*/, std::coroutine_handle<> handle) {
+    PostResume(handle);
+  }
+  // Null if the loop knows no owners. From this loop only.
+  virtual Scheduler* scheduler() { return nullptr; }
   virtual const Clock& clock() const = 0;
 
   bool crashed() const { return crashed_; }
@@ -128,6 +140,16 @@ struct Yield {
   bool await_ready() const { return false; }
   void await_suspend(std::coroutine_handle<> handle) const { Loop::Current().Ready(handle); }
   void await_resume() const {}
+};
+
+// co_await NextSlice(): yields, and counts a slice against the owner. After a few it queues with the long requests.
+struct NextSlice : std::suspend_always {
+  void await_suspend(std::coroutine_handle<> handle);
+};
+
+// co_await YieldIfDue(): the same, if the slice is over.
+struct YieldIfDue : NextSlice {
+  bool await_ready() const { return !SliceIsOver(); }
 };
 
 }  // namespace tholos::base

@@ -18,6 +18,7 @@ RunningNow Run(Task<void> task, [[maybe_unused]] Gate::Holder holder) {
 bool RunNow(Gate& gate, Task<void> task) {
   Gate::Holder holder = gate.Enter();
   if (!holder) return false;
+  const OwnerScope restored(CurrentOwner());
   Run(std::move(task), std::move(holder));
   return true;
 }

@@ -22,7 +22,7 @@ bool RunNow(Gate& gate, Task<void> task);
 //
 //   RunningNow Answer(Gate::Holder inside, Request request) { ... co_await ...; }
 //
-// To be called like RunNow.
+// To be called like RunNow, and within an OwnerScope if it changes its owner.
 struct RunningNow {
   struct promise_type : Loop::Root, PooledFrame {
     RunningNow get_return_object() {

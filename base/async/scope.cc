@@ -41,6 +41,13 @@ void Start(Loop& loop, Task<void> task, Gate::Holder holder) {
   loop.Ready(Detach(loop, std::move(task), std::move(holder)));
 }
 
+// Background work may outlive the statement that started it, and serve others.
+WorkOwner OwnerOfBackground() {
+  WorkOwner owner = CurrentOwner();
+  owner.statement = 0;
+  return owner;
+}
+
 }  // namespace
 
 Gate::~Gate() {
@@ -73,6 +80,7 @@ Task<void> Gate::Close() {
 bool Scope::Spawn(Task<void> task) {
   Gate::Holder holder = gate_.Enter();
   if (!holder) return false;
+  const OwnerScope scope(OwnerOfBackground());
   Start(Loop::Current(), std::move(task), std::move(holder));
   return true;
 }
@@ -85,6 +93,7 @@ void Scope::Spawn(Task<void> task, Gate::Holder inside) {
 bool Scope::SpawnNow(Task<void> task) {
   Gate::Holder holder = gate_.Enter();
   if (!holder) return false;
+  const OwnerScope scope(OwnerOfBackground());
   Detach(Loop::Current(), std::move(task), std::move(holder)).resume();
   return true;
 }

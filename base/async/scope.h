@@ -56,12 +56,12 @@ class Gate {
 class Scope {
  public:
   // Starts `task` through the ready queue. After Stop() was called the task is dropped unstarted
-  // and the result is false.
+  // and the result is false. It has the current owner, but is not cancelled with its statement.
   bool Spawn(Task<void> task);
   // The same, but runs `task` at once, until it first waits.
   bool SpawnNow(Task<void> task);
   // For what goes on without a task and may have to spawn one in the end: the scope waits for it,
-  // and takes its tasks even after Stop() was called.
+  // and takes its tasks even after Stop() was called. They remain part of the current statement.
   [[nodiscard]] Gate::Holder Enter() { return gate_.Enter(); }
   static void Spawn(Task<void> task, Gate::Holder inside);
   // Lets no more in and returns when every spawned task has ended.

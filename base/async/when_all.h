@@ -54,6 +54,7 @@ inline WhenAllChild RunChild(Task<void> task) { co_await std::move(task); }
 struct WhenAllAwaiter {
   WhenAllState& state;
   std::vector<WhenAllChild>& children;
+  const WorkOwner owner = CurrentOwner();
   bool await_ready() const { return children.empty(); }
   bool await_suspend(std::coroutine_handle<> parent) const {
     // One extra count is held while starting, so that a child that ends at once resumes nobody.
@@ -62,10 +63,11 @@ struct WhenAllAwaiter {
     for (WhenAllChild& child : children) {
       child.handle.promise().state = &state;
       child.handle.resume();
+      ExchangeOwner(owner);
     }
     return --state.running != 0;
   }
-  void await_resume() const {}
+  void await_resume() const { ExchangeOwner(owner); }
 };
 
 }  // namespace internal

@@ -63,7 +63,7 @@ class BlockingPool {
     Result await_resume() { return *std::move(result_); }
     void Execute() override {
       result_.emplace(function_());
-      home_->PostResume(handle_);
+      home_->PostResumeFor(owner_, handle_);
     }
 
    private:
@@ -72,6 +72,7 @@ class BlockingPool {
     std::optional<Result> result_;
     Loop* home_ = nullptr;
     std::coroutine_handle<> handle_;
+    const WorkOwner owner_ = CurrentOwner();
   };
 
   struct DetachedCall;

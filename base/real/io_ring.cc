@@ -218,7 +218,7 @@ void IoRing::Reap(Loop& loop) {
     }
     --in_flight_;
     op->result_ = result;
-    (op->loop_ != nullptr ? *op->loop_ : loop).PostResume(op->handle_);
+    (op->loop_ != nullptr ? *op->loop_ : loop).PostResumeFor(op->owner_, op->handle_);
   }
 }
 
@@ -247,6 +247,7 @@ IoOperation IoOperation::DataSync(IoRing& ring, int fd) {
 
 void IoOperation::await_suspend(std::coroutine_handle<> handle) {
   handle_ = handle;
+  owner_ = CurrentOwner();
   loop_ = RealLoop::CurrentOrNull();
   if (loop_ != nullptr) ++loop_->file_operations_;
   ring_.Queue(this);

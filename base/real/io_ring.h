@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "absl/container/flat_hash_set.h"
+#include "base/async/owner.h"
 #include "base/real/fd_watch.h"
 #include "base/time.h"
 
@@ -51,6 +52,7 @@ class IoOperation {
   int flags_ = 0;
   int result_ = 0;
   std::coroutine_handle<> handle_;
+  WorkOwner owner_;
   RealLoop* loop_ = nullptr;  // It may be a guest of the ring's loop.
   IoOperation* next_ = nullptr;
 };

@@ -13,8 +13,15 @@ bool Mailbox::Put(Work work) {
 }
 
 bool Mailbox::PutAll(std::span<const std::coroutine_handle<>> handles) {
+  std::vector<Work> works;
+  for (const std::coroutine_handle<> handle : handles) works.push_back(Work{handle, {}});
+  return PutAll(&works);
+}
+
+bool Mailbox::PutAll(std::vector<Work>* works) {
   std::lock_guard lock(mutex_);
-  for (const std::coroutine_handle<> handle : handles) mail_.push_back(Work{handle, {}});
+  for (Work& work : *works) mail_.push_back(std::move(work));
+  works->clear();
   has_mail_.store(true, std::memory_order_release);
   return std::exchange(asleep_, false);
 }

@@ -20,22 +20,9 @@
 #include <vector>
 
 #include "absl/functional/any_invocable.h"
+#include "base/async/work.h"
 
 namespace tholos::base {
-
-// A coroutine to resume, or else a function to call. Most work is a coroutine, and moves from queue
-// to queue: two pointers.
-struct Work {
-  std::coroutine_handle<> handle;
-  std::unique_ptr<absl::AnyInvocable<void()>> call;
-  void Run() {
-    if (handle) {
-      handle.resume();
-    } else {
-      (*call)();
-    }
-  }
-};
 
 class Mailbox {
  public:
@@ -44,6 +31,8 @@ class Mailbox {
 
   // The same for coroutines to resume, with one lock for all of them.
   [[nodiscard]] bool PutAll(std::span<const std::coroutine_handle<>> handles);
+  // This leaves `works` empty.
+  [[nodiscard]] bool PutAll(std::vector<Work>* works);
 
   // The consumer only, as everything below. Appends all there is, in order.
   void TakeAll(std::vector<Work>* out);

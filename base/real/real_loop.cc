@@ -6,10 +6,12 @@
 #include <sys/eventfd.h>
 #include <unistd.h>
 
+#include <sched.h>
 #include <algorithm>
 #include <optional>
 #include <utility>
 
+#include "base/async/scheduler.h"
 #include "base/check.h"
 
 namespace tholos::base {
@@ -20,15 +22,43 @@ thread_local RealLoop* running_loop = nullptr;  // that one, or its guest
 // A thread takes guests while it sleeps for half of this window. Busier shards work in parallel.
 constexpr absl::Duration kLoadWindow = absl::Milliseconds(10);
 constexpr int kSparePart = 2;
-// With cold caches, one request can take longer than kFewPiecesTimeMax.
+// With cold caches, one request can take longer than kFewPiecesNanosMax.
 constexpr int kGuestRounds = 4;
 
 // A long job that yields is ready again at once, so mail and sockets would wait for kWorkPerTurn of
 // its slices. A turn therefore ends when so few pieces have kept the loop busy for this long. Larger
 // batches are requests, which gain from sharing a turn.
 constexpr size_t kFewPieces = 4;
-constexpr absl::Duration kFewPiecesTimeMax = absl::Microseconds(20);
-constexpr size_t kUsualFrameBytes = 512;
+constexpr int64_t kFewPiecesNanosMax = 20'000;
+
+constexpr int64_t kStallNanos = 5'000'000;
+
+// A thread's CPU clock costs a system call, so it is read only this often.
+struct CpuReading {
+  static constexpr int64_t kPeriodNanos = 2'000'000;
+  int64_t at_nanos = 0;
+  absl::Duration used;
+};
+thread_local CpuReading last_cpu_reading;
+
+// The kernel's workers that complete a sync can wait for milliseconds behind a busy shard. Yielding may also hand the core to any
+// other thread, so it takes at most a tenth of the time.
+void YieldToKernelWorkers(const Clock& clock) {
+  constexpr int64_t kWorkPerYield = 9;
+  constexpr int64_t kCreditNanos = 2'000'000;
+  thread_local int64_t not_before = 0;
+  const int64_t began = clock.Now().nanos;
+  if (began < not_before) return;
+  sched_yield();
+  not_before = std::max(not_before, began - kCreditNanos) +
+               (kWorkPerYield + 1) * (clock.Now().nanos - began);
+}
+
+absl::Duration CpuTimeOfThisThread() {
+  timespec used;
+  clock_gettime(CLOCK_THREAD_CPUTIME_ID, &used);
+  return absl::DurationFromTimespec(used);
+}
 }  // namespace
 
 RealLoop::RealLoop(std::string name, const Clock& clock, bool use_ring, const Executor* executor,
@@ -39,6 +69,7 @@ RealLoop::RealLoop(std::string name, const Clock& clock, bool use_ring, const Ex
       executor_(executor),
       shard_(shard),
       wake_fd_(eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)),
+      scheduler_(std::make_unique<Scheduler>([&clock] { return clock.Now().nanos; })),
       epoll_(wake_fd_) {
   THOLOS_CHECK(wake_fd_ >= 0) << "eventfd: " << strerror(errno);
 }
@@ -57,7 +88,7 @@ void RealLoop::Run() {
   if (use_ring_) ring_ = IoRing::Open(wake_fd_);
   while (!Finished()) {
     ++turn_;
-    mailbox_.TakeAll(&ready_);
+    TakeMail();
     RunReadyWork();
     FireDueTimers();
     SendOutbox();
@@ -95,7 +126,7 @@ bool RealLoop::RunAsGuest() {
   running_loop = this;
   mailbox_.Awake();
   ++turn_;
-  mailbox_.TakeAll(&ready_);
+  TakeMail();
   for (int i = 0; i < kGuestRounds && HasReadyWork(); ++i) RunReadyWork();
   SendOutbox();
   running_loop = own_loop;
@@ -112,8 +143,8 @@ void RealLoop::CountSleep(MonotonicTime from, MonotonicTime to) {
 
 bool RealLoop::Finished() {
   if (!stop_requested_.load(std::memory_order_acquire) || HasReadyWork()) return false;
-  mailbox_.TakeAll(&ready_);
-  return ready_.empty() && guest_ == nullptr && !AwaitsFiles();
+  TakeMail();
+  return !HasReadyWork() && guest_ == nullptr && !AwaitsFiles();
 }
 
 void RealLoop::RequestStop() {
@@ -121,36 +152,39 @@ void RealLoop::RequestStop() {
   Wake();
 }
 
-void RealLoop::Post(absl::AnyInvocable<void()> work) {
-  Deliver(Work{{}, std::make_unique<absl::AnyInvocable<void()>>(std::move(work))});
+void RealLoop::Post(absl::AnyInvocable<void()> work) { PostFor({}, std::move(work)); }
+
+void RealLoop::PostFor(WorkOwner owner, absl::AnyInvocable<void()> work) {
+  Deliver(Work{{}, std::make_unique<absl::AnyInvocable<void()>>(std::move(work)), owner});
 }
 
-void RealLoop::PostResume(std::coroutine_handle<> handle) {
+void RealLoop::PostResume(std::coroutine_handle<> handle) { PostResumeFor(CurrentOwner(), handle); }
+
+void RealLoop::PostResumeFor(WorkOwner owner, std::coroutine_handle<> handle) {
   RealLoop* from = running_loop;
   const bool between_shards = from != nullptr && from != this && from->executor_ == executor_ &&
                               from->shard_ >= 0 && shard_ >= 0;
-  if (!between_shards) return Deliver(Work{handle, {}});
+  if (!between_shards) return Deliver(Work{handle, {}, owner});
   const auto index = static_cast<size_t>(shard_);
   if (from->outbox_.size() <= index) from->outbox_.resize(index + 1);
   Batch& batch = from->outbox_[index];
-  if (batch.handles.empty()) from->filled_.push_back(index);
+  if (batch.works.empty()) from->filled_.push_back(index);
   batch.to = this;
-  batch.handles.push_back(handle);
+  batch.works.push_back({handle, {}, owner});
 }
 
 void RealLoop::SendOutbox() {
   for (const size_t index : filled_) {
     Batch& batch = outbox_[index];
-    if (batch.to->mailbox_.PutAll(batch.handles)) batch.to->Rouse();
-    batch.handles.clear();
-    if (batch.handles.capacity() > kWorkPerTurn) batch.handles.shrink_to_fit();
+    if (batch.to->mailbox_.PutAll(&batch.works)) batch.to->Rouse();
+    if (batch.works.capacity() > kWorkPerTurn) batch.works.shrink_to_fit();
   }
   filled_.clear();
 }
 
 void RealLoop::Deliver(Work work) {
   if (running_loop == this) {
-    ready_.push_back(std::move(work));
+    scheduler_->Push(std::move(work));
     return;
   }
   // What one thread posts arrives in order.
@@ -158,42 +192,65 @@ void RealLoop::Deliver(Work work) {
   if (mailbox_.Put(std::move(work))) Rouse();
 }
 
-void RealLoop::Ready(std::coroutine_handle<> handle) {
+void RealLoop::Ready(std::coroutine_handle<> handle) { ReadyFor(CurrentOwner(), handle); }
+
+void RealLoop::ReadyFor(WorkOwner owner, std::coroutine_handle<> handle) {
   THOLOS_CHECK(running_loop == this) << name_ << ": Ready() from another thread";
-  ready_.push_back(Work{handle, {}});
+  scheduler_->Push({handle, {}, owner});
+}
+
+bool RealLoop::HasReadyWork() const { return scheduler_->size() > 0; }
+
+void RealLoop::TakeMail() {
+  scheduler_->Resume();
+  mailbox_.TakeAll(&mail_);
+  for (Work& work : mail_) scheduler_->Push(std::move(work));
+  mail_.clear();
 }
 
 void RealLoop::RunReadyWork() {
-  std::optional<MonotonicTime> few_since;
-  for (size_t budget = kWorkPerTurn; budget > 0; --budget) {
-    if (next_running_ == running_.size()) {
-      running_.clear();
-      next_running_ = 0;
-      if (ready_.empty()) return;
-      if (ready_.size() <= kFewPieces) {
-        const MonotonicTime now = clock_.Now();
-        if (!few_since.has_value()) few_since = now;
-        if (now - *few_since > kFewPiecesTimeMax) return;
+  Scheduler& scheduler = *scheduler_;
+  const int64_t began = scheduler.now();
+  if (began - last_cpu_reading.at_nanos > CpuReading::kPeriodNanos)
+    last_cpu_reading = {began, CpuTimeOfThisThread()};
+  std::optional<int64_t> few_since;
+  size_t batch = 0;
+  for (size_t budget = kWorkPerTurn; budget > 0 && HasReadyWork(); --budget, --batch) {
+    if (batch == 0) {
+      batch = scheduler.size();
+      if (batch <= kFewPieces) {
+        few_since = few_since.value_or(scheduler.now());
+        if (scheduler.now() - *few_since > kFewPiecesNanosMax) return;
       }
-      running_.swap(ready_);
     }
-    Work work = std::move(running_[next_running_++]);
-    // A frame that has waited for the disk has left the cache, and one from another shard is in that shard's.
-    if (next_running_ < running_.size() && running_[next_running_].handle) {
-      const auto* frame = static_cast<const char*>(running_[next_running_].handle.address());
-      for (size_t at = 0; at < kUsualFrameBytes; at += 64) __builtin_prefetch(frame + at, 1);
-    }
-    work.Run();
+    RunPiece();
+    if (scheduler.now() - began >= scheduler.slice_nanos()) return;
   }
 }
 
-void RealLoop::FireDueTimers() {
-  if (NextTimer() != MonotonicTime::Infinite()) FireTimers(clock_.Now());
+inline void RealLoop::RunPiece() {
+  const Work work = scheduler_->BeginPiece();
+  // A coroutine's frame begins with the address of its code.
+  const void* code = work.handle ? *static_cast<void**>(work.handle.address()) : nullptr;
+  work.Run();
+  const int64_t nanos = scheduler_->EndPiece();
+  if (nanos < kStallNanos) return;
+  // The time in which the kernel ran other threads does not count.
+  const absl::Duration before =
+      absl::Nanoseconds(scheduler_->now() - nanos - last_cpu_reading.at_nanos);
+  const absl::Duration time = CpuTimeOfThisThread() - last_cpu_reading.used - before;
+  if (time < absl::Nanoseconds(kStallNanos)) return;
+  ++stalls_.count;
+  if (time > stalls_.time) stalls_ = {stalls_.count, time, work.owner, code};
 }
+
+void RealLoop::FireDueTimers() { FireTimers({scheduler_->now()}); }
 
 void RealLoop::Poll() {
   if (ring_ != nullptr) {
     ring_->Turn(*this);
+    if (shard_ >= 0 && ring_->pending() > 0 && scheduler_->contended())
+      YieldToKernelWorkers(clock_);
   } else if (epoll_.size() > 0) {
     epoll_.Wait(absl::ZeroDuration());
   }
@@ -217,7 +274,8 @@ bool RealLoop::Sleep() {
     owner_.lock();
     sleeps_until_.reset();
     mailbox_.Awake();
-    CountSleep(began, clock_.Now());
+    scheduler_->Resume();
+    CountSleep(began, {scheduler_->now()});
   };
   if (ring_ != nullptr) {
     ring_->Wait(*this, timeout, unlocked);

@@ -1,6 +1,6 @@
 // RealLoop: an event loop with a thread of its own. Used through Executor; its file operations by RealFileSystem.
 //
-// One turn:  mailbox -> up to kWorkPerTurn pieces of ready work -> due timers -> file operations
+// One turn:  mailbox -> ready work for one slice (base/async/scheduler.h) -> due timers -> file operations
 //            (submitted and reaped in one go) -> next turn, or sleep until mail, a completion or a
 //            timer.
 //
@@ -26,6 +26,7 @@
 #include <mutex>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "base/async/loop.h"
@@ -40,8 +41,7 @@ class Executor;
 
 class RealLoop final : public Loop {
  public:
-  // How long timers, mail and file operations can wait behind ready work: 256 pieces of a few
-  // microseconds each.
+  // A turn also ends after this many pieces.
   static constexpr size_t kWorkPerTurn = 256;
 
   // `clock` must be the kernel's. `executor` and `shard` say where the loop belongs; a background
@@ -59,6 +59,10 @@ class RealLoop final : public Loop {
   void Post(absl::AnyInvocable<void()> work) override;
   void PostResume(std::coroutine_handle<> handle) override;
   void Ready(std::coroutine_handle<> handle) override;
+  void PostFor(WorkOwner owner, absl::AnyInvocable<void()> work) override;
+  void PostResumeFor(WorkOwner owner, std::coroutine_handle<> handle) override;
+  void ReadyFor(WorkOwner owner, std::coroutine_handle<> handle) override;
+  Scheduler* scheduler() override { return scheduler_.get(); }
   const Clock& clock() const override { return clock_; }
 
   // The loop that runs on this thread, or null.
@@ -80,6 +84,17 @@ class RealLoop final : public Loop {
   // How much was posted and not yet taken. From any thread.
   size_t mailbox_depth() const { return mailbox_.depth(); }
 
+  // The pieces that have kept the loop busy for several milliseconds of CPU time.
+  struct Stalls {
+    uint64_t count = 0;
+    // The longest of them.
+    absl::Duration time;
+    WorkOwner owner;
+    const void* code = nullptr;  // of the coroutine that was resumed; null: it was a function
+  };
+  // Those since the last call. On the loop.
+  Stalls TakeStalls() { return std::exchange(stalls_, {}); }
+
  private:
   friend class IoOperation;
 
@@ -91,9 +106,11 @@ class RealLoop final : public Loop {
   bool RunAsGuest();
   void CountSleep(MonotonicTime from, MonotonicTime to);
   void SendOutbox();
+  void TakeMail();
   void RunReadyWork();
+  void RunPiece();
   void FireDueTimers();
-  bool HasReadyWork() const { return next_running_ < running_.size() || !ready_.empty(); }
+  bool HasReadyWork() const;
   bool AwaitsFiles() const {
     return file_operations_ > 0 || (ring_ != nullptr && ring_->pending() > 0);
   }
@@ -124,14 +141,12 @@ class RealLoop final : public Loop {
   clockid_t cpu_clock_ = CLOCK_THREAD_CPUTIME_ID;
   size_t file_operations_ = 0;  // in any ring
   uint64_t turn_ = 0;
-  // Work runs in the order in which it became ready: first the rest of
-  // `running_`, then `ready_`, which takes its place.
-  std::vector<Work> running_;
-  size_t next_running_ = 0;
-  std::vector<Work> ready_;
+  const std::unique_ptr<Scheduler> scheduler_;
+  std::vector<Work> mail_;  // empty outside TakeMail
+  Stalls stalls_;
   struct Batch {
     RealLoop* to = nullptr;
-    std::vector<std::coroutine_handle<>> handles;
+    std::vector<Work> works;
   };
   std::vector<Batch> outbox_;   // by shard
   std::vector<size_t> filled_;  // the batches that are not empty

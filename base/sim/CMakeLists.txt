@@ -16,7 +16,9 @@ target_link_libraries(tholos_base_sim PUBLIC tholos_base absl::str_format absl::
 if(THOLOS_TESTS)
   tholos_test(base_sim_test
     SOURCES
+      ../async/holdings_test.cc
       ../async/run_now_test.cc
+      ../async/scheduler_test.cc
       sim_file_system_test.cc
       simulation_test.cc
       test_world_test.cc

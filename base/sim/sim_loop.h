@@ -8,21 +8,28 @@
 #include <vector>
 
 #include "base/async/loop.h"
+#include "base/async/work.h"
 #include "base/random.h"
 #include "base/sim/sim_clock.h"
 
 namespace tholos::base::sim {
 
 class Simulation;
+class StarvationCheck;
 
 class SimLoop final : public Loop {
  public:
   // `shard` is the index of the shard, or -1 for a background loop.
-  SimLoop(Simulation& simulation, const SimClock& clock, uint32_t id, std::string name, int shard)
-      : simulation_(simulation), clock_(clock), id_(id), name_(std::move(name)), shard_(shard) {}
+  SimLoop(Simulation& simulation, const SimClock& clock, uint32_t id, std::string name, int shard);
+  ~SimLoop() override;
 
   void Post(absl::AnyInvocable<void()> work) override;
   void Ready(std::coroutine_handle<> handle) override;
+  void PostResume(std::coroutine_handle<> handle) override;
+  void PostFor(WorkOwner owner, absl::AnyInvocable<void()> work) override;
+  void PostResumeFor(WorkOwner owner, std::coroutine_handle<> handle) override;
+  void ReadyFor(WorkOwner owner, std::coroutine_handle<> handle) override;
+  Scheduler* scheduler() override { return scheduler_.get(); }
   const Clock& clock() const override { return clock_; }
 
   const std::string& name() const { return name_; }
@@ -41,6 +48,9 @@ class SimLoop final : public Loop {
 
  private:
   bool TimerDue() const { return NextTimer() <= clock_.Now(); }
+  void Deliver(Work work);
+  void Queue(Work work);
+  void RunPiece();
   void DropQueues();
 
   Simulation& simulation_;
@@ -48,9 +58,10 @@ class SimLoop final : public Loop {
   const uint32_t id_;
   const std::string name_;
   const int shard_;
-  std::deque<std::coroutine_handle<>> ready_;
+  const std::unique_ptr<Scheduler> scheduler_;
+  const std::unique_ptr<StarvationCheck> starvation_;
   // What each loop (by id; 0: the world) has posted here, in order; none is empty.
-  std::map<uint32_t, std::deque<absl::AnyInvocable<void()>>> inboxes_;
+  std::map<uint32_t, std::deque<Work>> inboxes_;
 };
 
 }  // namespace tholos::base::sim

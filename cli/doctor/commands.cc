@@ -51,9 +51,9 @@ void RunStatements(const GlobalOptions& global, const StatementsArguments& argum
     return std::pair(row.at(arguments.by).bigint(), row.at(arguments.by).double_());
   });
   std::vector<TableColumn> columns;
-  columns.reserve(arguments.figures.size() + 2);
+  columns.reserve(arguments.figures.size() + 3);
   for (const std::string& name : arguments.figures) columns.push_back({name, true});
-  columns.insert(columns.end(), {{"keyspace"}, {"statement"}});
+  columns.insert(columns.end(), {{"keyspace"}, {"statement"}, {"roles"}});
   std::vector<std::vector<std::string>> lines(std::min(arguments.limit, view->rows.size()));
   std::vector<std::string> statements;
   for (size_t i = 0; i < lines.size(); ++i) {
@@ -62,7 +62,12 @@ void RunStatements(const GlobalOptions& global, const StatementsArguments& argum
       lines[i].push_back(name.ends_with("_ms") ? absl::StrFormat("%.2f", row[name].double_())
                                                : FormatCount(row[name].bigint()));
     lines[i].insert(lines[i].end(), {row["keyspace_name"].text(), row["query"].text()});
-    std::vector<std::pair<std::string, std::string>> members;
+    std::vector<std::string> roles;
+    for (const v1::Value& role : row["roles"].list().values()) roles.push_back(role.text());
+    row.erase("roles");
+    lines[i].push_back(absl::StrJoin(roles, ", "));
+    std::ranges::transform(roles, roles.begin(), JsonText);
+    std::vector<std::pair<std::string, std::string>> members = {{"roles", JsonArray(roles)}};
     for (const auto& [name, value] : row) {
       const std::string number = name.ends_with("_ms") ? absl::StrFormat("%.3f", value.double_())
                                                        : std::to_string(value.bigint());

@@ -1,4 +1,4 @@
-// tholos doctor and tholos statements.
+// tholos doctor, tholos running and tholos statements.
 #pragma once
 
 #include "cli/options.h"
@@ -6,6 +6,7 @@
 namespace tholos::cli {
 
 void AddDoctor(CLI::App& app, GlobalOptions& global);
+void AddRunning(CLI::App& app, GlobalOptions& global);
 void AddStatements(CLI::App& app, GlobalOptions& global);
 
 }  // namespace tholos::cli

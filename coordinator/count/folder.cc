@@ -44,6 +44,7 @@ void CounterFolder::Request(const data::TableId& table, const data::DecoratedKey
     Waiting& waiting = waiting_[{table, key, row.clustering}];
     waiting.cut_min = std::max(waiting.cut_min, row.cut_min);
   }
+  const base::OwnerScope scope(base::WorkOwner::Maintenance());
   if (!running_) running_ = shard_.work.background.Spawn(Run());
 }
 

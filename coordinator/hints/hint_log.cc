@@ -33,6 +33,7 @@ base::Task<absl::Status> HintLog::Append(int64_t created_micros, replica::WriteP
   Waiting waiting{created_micros, std::move(write), {}};
   waiting_.push_back(&waiting);
   if (!writing_) {
+    const base::OwnerScope of_node({});  // It serves all classes.
     writing_ = scope_.Spawn(WriteGroups());
     if (!writing_) {
       waiting_.pop_back();

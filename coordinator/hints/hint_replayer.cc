@@ -40,6 +40,7 @@ base::Task<void> HintReplayer::Run() {
     for (const ring::NodeId& target : deps_.store.Targets()) {
       if (visited_.contains(target) || deps_.clock.Now() < paused_until_[target]) continue;
       visited_.insert(target);
+      const base::OwnerScope scope(base::WorkOwner::Maintenance());
       scope_.Spawn(Visit(target));
     }
   }

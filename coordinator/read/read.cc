@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "base/coding.h"
 #include "base/errors.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
@@ -88,6 +89,8 @@ base::Task<absl::StatusOr<ReadPage>> Reader::ReadPartition(data::ReadCommand& co
   key.push_back(static_cast<char>(options.consistency));
   key.push_back(static_cast<char>((options.repair ? 1 : 0) + (options.background ? 2 : 0) +
                                   (options.encoded ? 4 : 0)));
+  // A read would otherwise wait for one of a busier class.
+  base::PutFixed32(&key, base::CurrentOwner().work_class);
   for (const ring::NodeId& node : options.including) key.append(node.AsBytes());
   ReadSharing::Turn turn(&shard_.reads.sharing, std::move(key));
   std::optional<absl::StatusOr<ReadPage>> shared = co_await turn.Wait(options.deadline);
@@ -99,6 +102,7 @@ base::Task<absl::StatusOr<ReadPage>> Reader::ReadPartition(data::ReadCommand& co
     co_return Progress({1}).Error(options.consistency, {});
   }
   absl::StatusOr<ReadPage> page = co_await ReadInRoom(command, options);
+  if (base::StatementIsCancelled()) page = CancelledRead(options.consistency);
   turn.Done(page);
   co_return page;
 }
@@ -134,6 +138,7 @@ base::Task<absl::StatusOr<ReadPage>> Reader::ReadInRoom(data::ReadCommand& comma
         command.bytes_max = std::min(limit, static_cast<uint64_t>(small));
       }
     }
+    if (base::StatementIsCancelled()) co_return CancelledRead(options.consistency);
     absl::StatusOr<ReadPage> page = co_await ReadOnce(command, options);
     if (!page.ok() && followed++ < kTruncationsFollowedMax &&
         FollowTruncation(shard_.cluster, &command.table))

@@ -6,57 +6,30 @@
 namespace tholos::coordinator {
 
 void ReadMemory::Room::Release() {
-  if (memory_ == nullptr) return;
-  ReadMemory* memory = std::exchange(memory_, nullptr);
-  const int64_t bytes = std::exchange(bytes_, 0);
-  if (base::Loop::CurrentCrashed()) return;
-  memory->Hold(-bytes);
-  memory->Grant();
+  if (!units_) return;
+  units_.Release();
+  if (!base::Loop::CurrentCrashed()) memory_->held_gauge_.Set(memory_->held());
 }
 
-void ReadMemory::Hold(int64_t bytes) {
-  held_ += bytes;
-  held_gauge_.Set(static_cast<double>(held_));
-  if (held_ <= held_max_) return;
-  held_max_ = held_;
-  held_max_gauge_.Set(static_cast<double>(held_));
+ReadMemory::Room ReadMemory::RoomOf(base::Semaphore::Units units) {
+  held_gauge_.Set(held());
+  if (held() > held_max_) held_max_gauge_.Set(held_max_ = held());
+  return Room(this, std::move(units));
 }
 
-ReadMemory::Room ReadMemory::Take(int64_t bytes) {
-  Hold(bytes);
-  return Room(this, bytes);
-}
+ReadMemory::Room ReadMemory::Take(int64_t bytes) { return RoomOf(pool_.Overdraw(bytes)); }
 
 ReadMemory::Room ReadMemory::TryTake(int64_t bytes) {
-  if (!waiting_.empty() || !Fits(bytes)) return Room();
-  return Take(bytes);
+  return held() == 0 ? Take(bytes) : RoomOf(pool_.TryAcquire(bytes));
 }
 
 base::Task<absl::StatusOr<ReadMemory::Room>> ReadMemory::Wait(int64_t bytes,
                                                               base::Deadline deadline) {
-  if (Room now = TryTake(bytes)) co_return now;
-  if (waiting_.size() >= kWaitingMax) {
+  if (pool_.own_waiters() >= kWaitingMax) {
     co_return base::Overloaded("too many reads wait for memory on this node");
   }
-  Waiter waiter{bytes, deadline, {}};
-  const auto is_earlier = [deadline](const Waiter* other) { return other->deadline < deadline; };
-  waiting_.insert(std::ranges::partition_point(waiting_, is_earlier), &waiter);
-  Grant();
-  co_await waiter.granted.WaitUntil(deadline);
-  if (waiter.has) co_return Room(this, bytes);
-  waiting_.erase(std::find(waiting_.begin(), waiting_.end(), &waiter));
-  Grant();
+  if (Room room = RoomOf(co_await pool_.AcquireUntil(bytes, deadline))) co_return room;
   co_return base::Overloaded("no memory on this node for the read's result within its time");
-}
-
-void ReadMemory::Grant() {
-  while (!waiting_.empty() && Fits(waiting_.front()->bytes)) {
-    Waiter* waiter = waiting_.front();
-    waiting_.pop_front();
-    Hold(waiter->bytes);
-    waiter->has = true;
-    waiter->granted.Set();
-  }
 }
 
 int64_t ReadSizes::Expected(const data::TableId& table, Kind kind) const {

@@ -31,20 +31,19 @@
 //                                                     kSmallRead, and its page is short
 //   more, usually large; a row beyond the limit       waits in turn, holding nothing, until its
 //                                                     deadline, then OVERLOADED; at once if
-//                                                     kWaitingMax wait already
+//                                                     kWaitingMax of its owner wait already
 //   R answers instead of one                          in any case: what is there now can only become
 //                                                     less. So a shard holds at most R times its room.
 #pragma once
 
 #include <algorithm>
 #include <cstdint>
-#include <deque>
 #include <memory>
 #include <utility>
 
 #include "absl/container/btree_map.h"
 #include "absl/status/statusor.h"
-#include "base/async/event.h"
+#include "base/async/semaphore.h"
 #include "base/async/task.h"
 #include "base/metrics.h"
 #include "base/time.h"
@@ -64,30 +63,33 @@ class ReadMemory {
 
   // `held` and `held_max` follow what is held, and the most that was.
   ReadMemory(int64_t bytes_max, base::Gauge& held, base::Gauge& held_max)
-      : max_(bytes_max), held_gauge_(held), held_max_gauge_(held_max) {}
+      : pool_(base::Semaphore::ByOwner{bytes_max}), held_gauge_(held), held_max_gauge_(held_max) {}
   ReadMemory(const ReadMemory&) = delete;
 
   // What was taken; the destructor gives it back.
   class Room {
    public:
     Room() = default;
-    Room(ReadMemory* memory, int64_t bytes) : memory_(memory), bytes_(bytes) {}
-    Room(Room&& o) noexcept
-        : memory_(std::exchange(o.memory_, nullptr)), bytes_(std::exchange(o.bytes_, 0)) {}
+    Room(ReadMemory* memory, int64_t bytes)
+        : Room(memory,
+               base::Semaphore::Units(&memory->pool_, bytes, base::CurrentOwner().account())) {}
+    Room(ReadMemory* memory, base::Semaphore::Units units)
+        : memory_(memory), units_(std::move(units)) {}
+    Room(Room&&) noexcept = default;
     Room& operator=(Room&& o) noexcept {
       Release();
-      memory_ = std::exchange(o.memory_, nullptr);
-      bytes_ = std::exchange(o.bytes_, 0);
+      memory_ = o.memory_;
+      units_ = std::move(o.units_);
       return *this;
     }
     ~Room() { Release(); }
     void Release();
-    int64_t bytes() const { return bytes_; }
-    explicit operator bool() const { return memory_ != nullptr; }
+    int64_t bytes() const { return units_.count(); }
+    explicit operator bool() const { return static_cast<bool>(units_); }
 
    private:
     ReadMemory* memory_ = nullptr;
-    int64_t bytes_ = 0;
+    base::Semaphore::Units units_;
   };
 
   // For one answer of at most `limit` bytes.
@@ -101,26 +103,16 @@ class ReadMemory {
   // further read thus keeps its turn. Otherwise every waiting statement would hold half a page.
   base::Task<absl::StatusOr<Room>> Wait(int64_t bytes, base::Deadline deadline);
 
-  int64_t held() const { return held_; }
-  size_t waiting() const { return waiting_.size(); }
+  int64_t held() const { return pool_.capacity() - pool_.available(); }
+  size_t waiting() const { return pool_.waiters(); }
 
  private:
-  struct Waiter {
-    int64_t bytes;
-    base::Deadline deadline;
-    base::Event granted;
-    bool has = false;
-  };
-  bool Fits(int64_t bytes) const { return held_ + std::min(bytes, max_) <= max_; }
-  void Hold(int64_t bytes);
-  void Grant();
+  Room RoomOf(base::Semaphore::Units units);
 
-  const int64_t max_;
+  base::Semaphore pool_;
   base::Gauge& held_gauge_;
   base::Gauge& held_max_gauge_;
-  int64_t held_ = 0;
   int64_t held_max_ = 0;
-  std::deque<Waiter*> waiting_;
 };
 
 // What the reads of each table bring, the largest of late: of one partition, and of ranges. Confined

@@ -148,6 +148,7 @@ class Scanner::Run {
   // Advances the lane by one result on which enough replicas agree, or else by reading rows.
   base::Task<absl::Status> Step(ScanLane* lane) {
     if (shard_.clock.Now() >= shard_.work.last_deadline) co_return Stopping();
+    if (base::StatementIsCancelled()) co_return CancelledRead(options_.consistency);
     data::ScanCommand command = command_;
     command.range = {lane->done, lane->last};
     const absl::StatusOr<ReplicaPlan> plan = PlanStep(&command.range);
@@ -255,7 +256,7 @@ class Scanner::Run {
         --needed;
         chosen.push_back(target.node);
       }
-      if (chosen.size() < plan.required()) break;
+      if (chosen.size() < plan.required() || base::StatementIsCancelled()) break;
       Asking asking{.deadline = options_.deadline, .epoch = plan.epoch, .trace = options_.trace};
       // Half of the time is left for the ordinary reads of the caller.
       if (wants_rows()) asking.deadline = std::min<base::Deadline>(asking.deadline, half_);
@@ -303,6 +304,7 @@ class Scanner::Run {
       read.row_limit /= 1 + command_.aggregates.size();
     while (true) {
       THOLOS_CO_ASSIGN_OR_RETURN(ReadPage page, co_await owner_.deps_.reader.Read(read, options_));
+      co_await base::YieldIfDue();
       THOLOS_CO_RETURN_IF_ERROR(Aggregate(page, read.after, lane));
       if (!page.next.has_value() || too_large_) break;
       read.after = std::move(page.next);
@@ -347,7 +349,7 @@ class Scanner::Run {
 
 Scanner::Scanner(Deps deps)
     : deps_(deps),
-      memory_(deps.shard.options.read_bytes_max),
+      memory_(base::Semaphore::ByOwner{deps.shard.options.read_bytes_max}),
       steps_(deps.metrics.AddCounter("tholos_coordinator_scan_steps_total",
                                      "Token ranges that replicas filtered or aggregated",
                                      {{"shard", base::StrCat(deps.shard_index)}})),

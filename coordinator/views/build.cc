@@ -101,7 +101,9 @@ base::Task<absl::Status> ViewUpkeep::BuildInterval(data::ViewPtr view,
 
 base::Task<absl::Status> ViewUpkeep::Enter(data::ViewPtr view, std::vector<data::Partition> rows) {
   std::vector<data::Mutation> entries;
+  co_await base::YieldIfDue();
   THOLOS_CO_RETURN_IF_ERROR(AddFoundEntries(*view, rows, &entries));
+  co_await base::YieldIfDue();
   co_return co_await deps_.writer.WriteEntries(std::move(entries), AtAll());
 }
 

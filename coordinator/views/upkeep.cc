@@ -10,6 +10,7 @@ namespace tholos::coordinator {
 
 void ViewUpkeep::Start(ChangeSchemaFunction change_schema) {
   change_schema_ = std::move(change_schema);
+  const base::OwnerScope scope(base::WorkOwner::Maintenance());
   scope_.Spawn(RunBuilds());
   scope_.Spawn(RunSweeps());
 }

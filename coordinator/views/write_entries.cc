@@ -100,6 +100,7 @@ base::Task<absl::Status> Writer::WriteEntries(std::vector<data::Mutation> entrie
 
 base::Task<absl::Status> Writer::WriteEntry(data::Mutation entry, RequestOptions options,
                                             data::Timestamp clock) {
+  if (base::IsContended()) co_await base::YieldIfDue();
   THOLOS_CO_ASSIGN_OR_RETURN(replica::Write encoded,
                              replica::Write::Of(entry, shard_.options.mutation_bytes_max, clock));
   const replica::WritePtr write = std::make_shared<const replica::Write>(std::move(encoded));

@@ -271,12 +271,20 @@ void BatchWriter::RemoveSoon(ring::NodeId guard, base::Uuid id) {
 base::Task<void> BatchWriter::RemoveDue() {
   co_await AwaitOtherChores(shard_.clock);
   const base::Deadline deadline = shard_.clock.Now() + kRemoveTime;
-  std::vector<base::Task<absl::Status>> removing;
-  removing.reserve(removals_.size());
-  for (const auto& [guard, id] : std::exchange(removals_, {}))
-    removing.push_back(RemoveFrom(guard, id, deadline));
   // A batch that is not removed is replayed: nothing changes by that.
-  co_await base::WhenAll(std::move(removing));
+  const auto start = [](std::vector<base::Task<absl::Status>> part) -> base::Task<void> {
+    co_await base::YieldIfDue();
+    co_await base::WhenAll(std::move(part));
+  };
+  constexpr size_t kRemovalsOfPart = 64;
+  std::vector<base::Task<void>> parts;
+  std::vector<base::Task<absl::Status>> part;
+  for (const auto& [guard, id] : std::exchange(removals_, {})) {
+    part.push_back(RemoveFrom(guard, id, deadline));
+    if (part.size() == kRemovalsOfPart) parts.push_back(start(std::exchange(part, {})));
+  }
+  parts.push_back(start(std::move(part)));
+  co_await base::WhenAll(std::move(parts));
 }
 
 base::Task<absl::Status> BatchWriter::RemoveFrom(ring::NodeId guard, base::Uuid id,

@@ -15,6 +15,8 @@ absl::Duration LengthOfTimeout(const absl::StatusOr<data::Duration>& given) {
   return absl::Nanoseconds(valid ? given->nanos : 0);
 }
 
+absl::Duration LongestTimeout(bool is_read) { return absl::Minutes(is_read ? 60 : 10); }
+
 }  // namespace
 
 absl::Status AnalyzeTimeout(const std::optional<Term>& term, const data::TableSchema& table,
@@ -35,6 +37,13 @@ absl::Status AnalyzeTimeout(const std::optional<Term>& term, const data::TableSc
   return absl::OkStatus();
 }
 
+void StatementTimeout::ApplyLevel(absl::Duration timeout, bool is_read, Request* request) {
+  if (timeout == absl::InfiniteDuration()) return;
+  deadline_max_ = std::min(
+      deadline_max_, request->services->clock.Now() + std::min(timeout, LongestTimeout(is_read)));
+  request->routing.deadline = deadline_max_;
+}
+
 absl::Status StatementTimeout::Apply(const Plan& plan, Request* request) {
   for (const auto& timeout : plan.timeouts()) {
     const size_t* marker = std::get_if<size_t>(&timeout);
@@ -47,8 +56,8 @@ absl::Status StatementTimeout::Apply(const Plan& plan, Request* request) {
     if (length <= longest_) continue;
     longest_ = length;
     request->routing.deadline = std::min<base::Deadline>(
-        deadline_max_, request->services->clock.Now() +
-                           std::min(length, absl::Minutes(plan.kind() == "select" ? 60 : 10)));
+        deadline_max_,
+        request->services->clock.Now() + std::min(length, LongestTimeout(plan.kind() == "select")));
   }
   return absl::OkStatus();
 }

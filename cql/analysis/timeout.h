@@ -18,11 +18,13 @@ class StatementTimeout {
   explicit StatementTimeout(const QueryOptions& options)
       : deadline_max_(options.connection ? base::Deadline::Infinite() : options.deadline) {}
 
+  // The timeout of a service level sets the deadline in the same way, and no statement can prolong it.
+  void ApplyLevel(absl::Duration timeout, bool is_read, Request* request);
   // REQUIRES: the request has the bound values of `plan`.
   absl::Status Apply(const Plan& plan, Request* request);
 
  private:
-  const base::Deadline deadline_max_;
+  base::Deadline deadline_max_;
   absl::Duration longest_;
 };
 

@@ -106,7 +106,11 @@ base::Task<absl::Status> PasswordAuthenticator::TryBootstrap(FirstSuperuser& fir
       first.password = base::ToStd(absl::WebSafeBase64Escape(
           base::ToAbsl(base::SecureBytes(deps_.random, kGeneratedBytes))));
     }
-    first.hash = HashPassword(first.password, base::SecureBytes(deps_.random, kSaltBytes));
+    const std::string salt = base::SecureBytes(deps_.random, kSaltBytes);
+    base::Loop& home = base::Loop::Current();
+    co_await base::SwitchTo(deps_.executor.background());
+    first.hash = HashPassword(first.password, salt);
+    co_await base::SwitchTo(home);
   }
   QueryOptions options;
   options.who = Identity::Node();

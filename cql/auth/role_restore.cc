@@ -11,6 +11,7 @@
 #include "base/strings.h"
 #include "cql/auth/anonymous_role.h"
 #include "cql/auth/role_store.h"
+#include "cql/auth/service_levels.h"
 #include "data/schema/staging.h"
 #include "data/types/elements.h"
 
@@ -35,7 +36,8 @@ class RoleRestore {
     for (const char* column : {"salted_hash", "can_login", "is_superuser"})
       THOLOS_CO_RETURN_IF_ERROR(co_await TakeIfNewer(column));
     THOLOS_CO_RETURN_IF_ERROR(co_await AddMemberships());
-    co_return co_await AddPermissions();
+    THOLOS_CO_RETURN_IF_ERROR(co_await AddPermissions());
+    co_return co_await AddServiceLevels();
   }
 
  private:
@@ -179,6 +181,33 @@ class RoleRestore {
                          row));
       report_(base::StrCat("Role ", role, " has ", absl::StrJoin(missing, ", "), " on ",
                            row[2].value_or(""), " again"));
+    }
+    co_return absl::OkStatus();
+  }
+
+  base::Task<absl::Status> AddServiceLevels() {
+    THOLOS_CO_ASSIGN_OR_RETURN(const Rows staged,
+                               co_await Staged("service_levels", ServiceLevelStore::kColumns));
+    if (staged.empty()) co_return absl::OkStatus();
+    ServiceLevelStore levels(store_, schema_, Soon() + absl::Minutes(10));
+    THOLOS_CO_RETURN_IF_ERROR(co_await levels.MakeTables());
+    THOLOS_CO_ASSIGN_OR_RETURN(const auto present, co_await levels.Levels(std::nullopt));
+    for (const auto& row : staged) {
+      const std::string name = row[0].value_or("");
+      if (std::ranges::count(present, name, &ServiceLevel::name) > 0) continue;
+      THOLOS_CO_RETURN_IF_ERROR(co_await levels.Set(
+          name, {{"timeout", row[1]}, {"workload_type", row[2]}, {"shares", row[3]}}));
+      report_(base::StrCat("Service level ", name, " is back"));
+    }
+    THOLOS_CO_ASSIGN_OR_RETURN(const auto attached, co_await levels.Attached(std::nullopt));
+    THOLOS_CO_ASSIGN_OR_RETURN(const Rows rows,
+                               co_await Staged("role_service_levels", "role, service_level"));
+    for (const auto& row : rows) {
+      const std::string role = row[0].value_or("");
+      if (attached.contains(role) || !groups_.contains(role)) continue;
+      THOLOS_CO_RETURN_IF_ERROR(co_await levels.Attach(role, row[1].value_or("")));
+      report_(
+          base::StrCat("Role ", role, " has the service level ", row[1].value_or(""), " again"));
     }
     co_return absl::OkStatus();
   }

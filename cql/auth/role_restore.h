@@ -9,7 +9,7 @@
 
 namespace tholos::cql::auth {
 
-// Adds the roles, memberships and permissions that the cluster lacks, reports each, and removes nothing. A role that exists
+// Adds the roles, memberships, permissions and service levels that the cluster lacks, reports each, and removes nothing. A role that exists
 // keeps the password and the options that were set last. After an error, another call completes the work.
 base::Task<absl::Status> RestoreStagedRoles(QueryProcessor& queries, ring::ClusterState::Ptr state,
                                             std::function<void(std::string)> report);

@@ -95,6 +95,12 @@ base::Task<absl::Status> RoleStore::MakeTables(base::Deadline deadline) {
   co_return (co_await queries_.Execute(std::string(kMissingColumn), options)).status();
 }
 
+base::Task<absl::Status> RoleStore::MakeTable(std::string definition, base::Deadline deadline) {
+  co_return (co_await queries_.Execute("CREATE TABLE IF NOT EXISTS system_auth." + definition,
+                                       {.deadline = deadline, .who = Identity::Node()}))
+      .status();
+}
+
 base::Task<absl::StatusOr<RoleStore::Rows>> RoleStore::Read(std::string query,
                                                             std::vector<std::string> values,
                                                             base::Deadline deadline) {

@@ -60,6 +60,8 @@ class RoleStore {
 
   // Makes keyspace and tables, as far as they are missing.
   base::Task<absl::Status> MakeTables(base::Deadline deadline);
+  // One more table, from its name and columns. REQUIRES: the keyspace exists.
+  base::Task<absl::Status> MakeTable(std::string definition, base::Deadline deadline);
 
   base::Task<absl::StatusOr<std::optional<StoredRole>>> Find(std::string role,
                                                              base::Deadline deadline);

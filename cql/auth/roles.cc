@@ -144,6 +144,12 @@ Rights::Ptr Roles::Remembered(const std::string& role) {
   return usable ? known.rights : nullptr;
 }
 
+const Rights* Roles::LastKnown(const std::string& role) const {
+  const Shard& shard = shards_[deps_.executor.current_shard()];
+  const auto found = shard.find(role);
+  return found == shard.end() ? nullptr : found->second.rights.get();
+}
+
 void Roles::AssumeLogin(const Identity& who) {
   Known& known = shards_[deps_.executor.current_shard()][who.role];
   if (known.rights != nullptr) return;
@@ -187,6 +193,9 @@ base::Task<absl::StatusOr<Rights::Ptr>> Roles::RightsOf(std::string role, base::
 
 base::Task<absl::StatusOr<Rights::Ptr>> Roles::ReadRights(std::string role,
                                                           base::Deadline deadline) {
+  // A role that has filled its queues must still learn that it was dropped.
+  const base::OwnerScope scope(base::WorkOwner::Logins());
+  ServiceLevelStore levels(local_store_, deps_.state.Get()->schema(), deadline);
   auto rights = std::make_shared<Rights>();
   std::vector<std::string> left = {role};
   while (!left.empty()) {
@@ -203,6 +212,8 @@ base::Task<absl::StatusOr<Rights::Ptr>> Roles::ReadRights(std::string role,
       rights->login_granted = found->login_granted;
       rights->datacenters = found->datacenters;
     }
+    THOLOS_CO_ASSIGN_OR_RETURN(const ServiceLevel level, co_await levels.LevelOf(name));
+    rights->level.Merge(level);
     left.insert(left.end(), found->member_of.begin(), found->member_of.end());
     THOLOS_CO_ASSIGN_OR_RETURN(const std::vector<StoredPermissions> granted,
                                co_await local_store_.Permissions(name, deadline));

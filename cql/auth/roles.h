@@ -27,6 +27,7 @@
 #include "base/random.h"
 #include "cql/auth/needs.h"
 #include "cql/auth/role_store.h"
+#include "cql/auth/service_levels.h"
 #include "ring/cluster_state.h"
 
 namespace tholos::cql::auth {
@@ -42,6 +43,7 @@ struct Rights {
   absl::flat_hash_set<std::string> roles;                       // itself and what it is a member of
   absl::flat_hash_map<std::string, PermissionSet> permissions;  // by Resource::Stored
   std::vector<std::string> datacenters;                         // none: all
+  ServiceLevel level = {};  // merged from those of all its roles
 
   bool Allows(const Need& need) const;
 };
@@ -71,6 +73,8 @@ class Roles {
   // Whether `who` sees what others may do: superusers, and who has DESCRIBE on all roles.
   base::Task<absl::StatusOr<bool>> SeesAll(Identity who, base::Deadline deadline);
   base::Task<absl::StatusOr<Rights::Ptr>> RightsOf(std::string role, base::Deadline deadline);
+  // What this shard has read last, however long ago, or null. It is valid until the caller waits.
+  const Rights* LastKnown(const std::string& role) const;
   // As they are stored in this datacenter now.
   base::Task<absl::StatusOr<Rights::Ptr>> ReadRights(std::string role, base::Deadline deadline);
 

@@ -27,8 +27,16 @@ void FrameStream::Feed(std::string_view bytes) {
   input_ = buffer_;
 }
 
+void FrameStream::Keep() {
+  if (kept_payload_.has_value()) return;
+  payload_ = kept_payload_.emplace(payload_);
+  buffer_ = std::string(input_);
+  input_ = buffer_;
+}
+
 // Keeps what was not consumed.
 FrameStream::Result FrameStream::NeedMore() {
+  kept_payload_.reset();
   if (input_.empty()) {
     buffer_.clear();
     // A burst's memory is not kept by an idle connection.

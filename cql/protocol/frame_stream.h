@@ -11,6 +11,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -41,6 +42,8 @@ class FrameStream {
   // `bytes` must stay as they are until Next() says kNeedMore.
   void Feed(std::string_view bytes);
   Result Next();
+  // Copies what is left of those bytes, so that Next() can go on later.
+  void Keep();
 
   // After STARTUP. All later frames must be of `version`; their bodies may be compressed.
   void SetVersion(uint8_t version) { version_ = version; }
@@ -72,13 +75,14 @@ class FrameStream {
   Compression compression_ = Compression::kNone;
   bool segmented_ = false;
 
-  std::string_view input_;       // not yet consumed: in the caller's bytes, or in buffer_
-  std::string buffer_;           // what was left over by the Feed() before
-  std::string_view payload_;     // not yet consumed part of a self-contained segment
-  std::string scratch_;          // of a decompressed body or segment
-  std::string large_;            // parts of a frame that spans segments
-  bool large_complete_ = false;  // large_ was delivered and can be dropped
-  uint64_t skip_ = 0;            // bytes of a frame that is too large
+  std::string_view input_;    // not yet consumed: in the caller's bytes, or in buffer_
+  std::string buffer_;        // what was left over by the Feed() before
+  std::string_view payload_;  // not yet consumed part of a self-contained segment
+  std::optional<std::string> kept_payload_;  // set from Keep() until kNeedMore
+  std::string scratch_;                      // of a decompressed body or segment
+  std::string large_;                        // parts of a frame that spans segments
+  bool large_complete_ = false;              // large_ was delivered and can be dropped
+  uint64_t skip_ = 0;                        // bytes of a frame that is too large
 };
 
 }  // namespace tholos::cql::protocol

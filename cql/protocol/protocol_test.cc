@@ -83,7 +83,7 @@ TEST(ProtocolRequest, RoundTripsThroughAnyStream) {
     size_t got = 0;
     for (std::string_view rest = wire; !rest.empty();) {
       const size_t take = 1 + random.Below(rest.size());
-      const std::string piece(rest.substr(0, take));
+      std::string piece(rest.substr(0, take));
       rest.remove_prefix(take);
       stream.Feed(piece);
       for (auto next = stream.Next(); next.kind != Kind::kNeedMore; next = stream.Next()) {
@@ -95,6 +95,9 @@ TEST(ProtocolRequest, RoundTripsThroughAnyStream) {
         EncodeRequest(version, next.header.stream, 0, *request, &again);
         ASSERT_EQ(again, expected[got]) << "round " << round;
         ++got;
+        if (random.Chance(0.5)) continue;
+        stream.Keep();
+        std::ranges::fill(piece, '!');
       }
     }
     ASSERT_EQ(got, expected.size());

@@ -147,6 +147,7 @@ base::Task<absl::Status> BatchWrite::Add(const Plan& plan, Request& request) {
     co_return base::InvalidRequest(
         "Invalid statement in batch: only UPDATE, INSERT and DELETE statements are allowed.");
   }
+  if (++added_ % kStatementsBetweenChecks == 0) co_await base::YieldIfDue();
   kinds_.Add(plan);
   THOLOS_CO_RETURN_IF_ERROR(kinds_.Check(type_));
   if (conditional_) co_return conditional_->Add(*write, request);

@@ -41,6 +41,9 @@ void AddToPartition(data::Partition* into, data::Partition from);
 // the plans outlive this.
 class BatchWrite {
  public:
+  // A large batch reads the clock this often, to see whether it must yield.
+  static constexpr size_t kStatementsBetweenChecks = 32;
+
   // `answer`: of AnswerOfBatch, outlives this; null: without conditions.
   BatchWrite(BatchType type, const std::vector<PlanPtr>& plans, const ConditionalAnswer* answer,
              Request& request);
@@ -63,6 +66,7 @@ class BatchWrite {
   BatchKinds kinds_;
   std::optional<ConditionalWrite> conditional_;  // then what is below is not used
   std::optional<OrderedWrite> ordered_;          // likewise
+  size_t added_ = 0;
   WriteBuffers buffers_;
   PlainBatch plain_{type_, buffers_};
 };

@@ -63,7 +63,6 @@ constexpr DialectRule kTableRules[] = {
     {"compression.class", "ZstdWithDictsCompressor", DialectRule::kReplace, "ZstdCompressor"},
     {"in_memory"},
     {"paxos_grace_seconds"},
-    {"per_partition_rate_limit"},
     {"scylla_encryption_options.key_provider", "none"},
     {"scylla_encryption_options.*", "", DialectRule::kRefuse, kNoEncryption},
     {"synchronous_updates"},

@@ -58,6 +58,12 @@ base::Task<absl::StatusOr<auth::RoleChange>> ToChange(RoleOptions options, auth:
   co_return change;
 }
 
+base::Task<absl::Status> DetachLevel(const Request& request, std::string role) {
+  auth::ServiceLevelStore levels(request.services->roles->store(), request.state->schema(),
+                                 request.routing.deadline);
+  co_return co_await levels.Detach(std::move(role));
+}
+
 class CreateRolePlan final : public Plan {
  public:
   CreateRolePlan(CreateRoleStatement statement, Needs needs)
@@ -77,6 +83,7 @@ class CreateRolePlan final : public Plan {
       THOLOS_CO_RETURN_IF_ERROR(
           co_await auth::SetAnonymousDropped(request.services->schema, false, deadline));
     }
+    THOLOS_CO_RETURN_IF_ERROR(co_await DetachLevel(request, name));
     THOLOS_CO_RETURN_IF_ERROR(co_await roles.store().Create(name, std::move(change), deadline));
     roles.Forget();
     request.effects.possible = true;
@@ -141,7 +148,8 @@ class DropRolePlan final : public Plan {
     }
     THOLOS_CO_RETURN_IF_ERROR(co_await roles.store().Drop(*std::move(found), deadline));
     roles.Forget();
-    co_return absl::OkStatus();
+    request.effects.possible = true;
+    co_return co_await DetachLevel(request, name);
   }
   std::string_view kind() const override { return "drop_role"; }
   const Needs& needs() const override { return needs_; }

@@ -25,6 +25,27 @@ bool IsTimeout(const absl::Status& status) {
   return error.has_value() && error->kind == base::RequestErrorKind::kTimeout;
 }
 
+// Functions and filters can make a row costly.
+uint64_t RowsBetweenChecks(const RowReaderOptions& options) {
+  return RowReader::kRowsBetweenChecks / (options.takes_encoded_rows ? 1 : 8);
+}
+
+// OK while somebody waits for the rows.
+absl::Status CheckInTime(const Request& request) {
+  if (request.services->clock.Now() < request.routing.deadline && !base::StatementIsCancelled())
+    return absl::OkStatus();
+  return base::MakeRequestError(
+      {.kind = base::RequestErrorKind::kTimeout,
+       .consistency = std::string(coordinator::ConsistencyName(request.routing.consistency))},
+      "the deadline passed before all rows were read");
+}
+
+bool IsLarge(const coordinator::ReadPage& page, const RowReaderOptions& options) {
+  uint64_t rows = page.encoded.live_rows;
+  for (const data::Partition& partition : page.partitions) rows += partition.rows.size();
+  return rows > RowsBetweenChecks(options);
+}
+
 bool HasLiveCell(const data::Row& row, int64_t now_seconds) {
   return std::any_of(row.cells.begin(), row.cells.end(),
                      [now_seconds](const data::Cell& cell) { return cell.LiveAt(now_seconds); });
@@ -124,16 +145,12 @@ base::Task<absl::StatusOr<bool>> RowReader::Read(uint32_t rows, Taker take) {
     }
     state_.after->clustering.reset();
   }
-  if (request_.services->clock.Now() >= request_.routing.deadline) {
-    co_return TooLate(base::MakeRequestError(
-        {.kind = base::RequestErrorKind::kTimeout,
-         .consistency = std::string(coordinator::ConsistencyName(request_.routing.consistency))},
-        "the deadline passed before all rows were read"));
-  }
+  if (considered_ + tombstones_ + targets_ended_ > 0) co_await base::YieldIfDue();
+  if (const absl::Status late = CheckInTime(request_); !late.ok()) co_return TooLate(late);
   const size_t partitions = PartitionsAtATime(rows);
   if (partitions > 1) {
     at_a_time_ = std::min(2 * at_a_time_, kPartitionsAtATimeMax);
-    const absl::Status taken = TakeAhead(co_await FetchMany(rows, partitions), take);
+    const absl::Status taken = co_await TakeAhead(co_await FetchMany(rows, partitions), take);
     if (!taken.ok()) co_return taken;
     co_return !done_;
   }
@@ -141,7 +158,9 @@ base::Task<absl::StatusOr<bool>> RowReader::Read(uint32_t rows, Taker take) {
       co_await (options_.at_replicas ? FetchFiltered(rows) : Fetch(NextCommand(rows)));
   if (IsTimeout(page.status())) co_return TooLate(page.status());
   if (!page.ok()) co_return page.status();
-  const absl::StatusOr<bool> whole = TakePage(*std::move(page), take);
+  const absl::StatusOr<bool> whole = IsLarge(*page, options_)
+                                         ? co_await TakeLargePage(*std::move(page), take)
+                                         : TakePage(*std::move(page), take);
   if (!whole.ok()) co_return whole.status();
   alone_ = options_.by_key && !*whole;
   co_return !done_;
@@ -158,49 +177,81 @@ absl::Status RowReader::TooLate(const absl::Status& timeout) const {
 
 // Up to a partition that has more than its share. What was read behind it is read again: to keep it
 // would be to hold memory while that one waits for some.
-absl::Status RowReader::TakeAhead(std::vector<absl::StatusOr<coordinator::ReadPage>> pages,
-                                  Taker take) {
+base::Task<absl::Status> RowReader::TakeAhead(
+    std::vector<absl::StatusOr<coordinator::ReadPage>> pages, Taker take) {
+  uint64_t checked = considered_;
   for (absl::StatusOr<coordinator::ReadPage>& page : pages) {
-    if (IsTimeout(page.status())) return TooLate(page.status());
-    if (!page.ok()) return page.status();
+    if (IsTimeout(page.status())) co_return TooLate(page.status());
+    if (!page.ok()) co_return page.status();
+    if (considered_ >= checked + RowsBetweenChecks(options_)) {
+      checked = considered_;
+      co_await base::YieldIfDue();
+    }
     if (page->needed == 0) {
-      THOLOS_ASSIGN_OR_RETURN(const bool whole, TakePage(*std::move(page), take));
+      THOLOS_CO_ASSIGN_OR_RETURN(const bool whole,
+                                 IsLarge(*page, options_)
+                                     ? co_await TakeLargePage(*std::move(page), take)
+                                     : TakePage(*std::move(page), take));
       if (whole) continue;
     }
     alone_ = true;
     at_a_time_ = std::max<size_t>(1, std::min(at_a_time_ / 4, pages.size() / 2));
     break;
   }
-  return absl::OkStatus();
+  co_return absl::OkStatus();
 }
 
-// True if the page was taken to its end, and was the last of its partition or range.
-absl::StatusOr<bool> RowReader::TakePage(coordinator::ReadPage&& page, Taker take) {
+void RowReader::BeginPage(const coordinator::ReadPage& page) {
   tombstones_ += page.tombstones;
   key_tombstones_ += page.tombstones;
   most_tombstones_ = std::max(most_tombstones_, {key_tombstones_, state_.key_index});
   std::optional<data::Timestamp>& newest = request_.newest_read;
   newest = newest && page.newest ? std::max(newest, page.newest) : std::nullopt;
-  if (page.encoded.empty()) {
-    DecodedPageRows rows(page.partitions);
-    return TakeRows(rows, std::move(page.next), take);
-  }
-  if (std::string* const output = options_.output; output != nullptr) {
+  if (std::string* const output = options_.output; output != nullptr && !page.encoded.empty()) {
     // A row grows by its partition key and by the lengths of its values. Most of a page may also be dead rows.
     constexpr size_t kRowBytesMax = 1024;
     const size_t bytes = output->size() + std::min(page.encoded.view().size() * 5 / 4,
                                                    page.encoded.live_rows * kRowBytesMax);
     if (bytes > output->capacity()) output->reserve(bytes);
   }
+}
+
+// True if the page was taken to its end, and was the last of its partition or range.
+absl::StatusOr<bool> RowReader::TakePage(coordinator::ReadPage&& page, Taker take) {
+  BeginPage(page);
+  if (page.encoded.empty()) {
+    DecodedPageRows rows(page.partitions);
+    return TakeRows(rows, page.next, take);
+  }
   EncodedPageRows rows(page.encoded, request_.wall_seconds(), !options_.takes_encoded_rows);
-  return TakeRows(rows, std::move(page.next), take);
+  return TakeRows(rows, page.next, take);
+}
+
+base::Task<absl::StatusOr<bool>> RowReader::TakeLargePage(coordinator::ReadPage page, Taker take) {
+  BeginPage(page);
+  DecodedPageRows decoded(page.partitions);
+  std::optional<EncodedPageRows> encoded;
+  if (!page.encoded.empty())
+    encoded.emplace(page.encoded, request_.wall_seconds(), !options_.takes_encoded_rows);
+  absl::StatusOr<bool> whole;
+  check_at_ = considered_;
+  do {
+    if (paused_) {
+      co_await base::NextSlice();
+      if (const absl::Status late = CheckInTime(request_); !late.ok()) co_return TooLate(late);
+    }
+    whole = encoded ? TakeRows(*encoded, page.next, take) : TakeRows(decoded, page.next, take);
+  } while (paused_);
+  check_at_ = UINT64_MAX;
+  co_return whole;
 }
 
 template <typename Rows>
-absl::StatusOr<bool> RowReader::TakeRows(Rows& rows, std::optional<data::Position> next,
+absl::StatusOr<bool> RowReader::TakeRows(Rows& rows, std::optional<data::Position>& next,
                                          Taker take) {
-  while (rows.NextPartition()) {
+  while (paused_ || rows.NextPartition()) {
     THOLOS_ASSIGN_OR_RETURN(const Taken taken, TakePartition(rows, take));
+    if (taken == Taken::kPaused) return false;
     if (taken == Taken::kToTheEnd) continue;
     if (taken == Taken::kSkipped) {
       // Behind the partition, whether the page ends within it or not.
@@ -235,6 +286,7 @@ void RowReader::EndOfTarget() {
 template <typename Rows>
 absl::StatusOr<RowReader::Taken> RowReader::TakePartition(Rows& rows, Taker take) {
   const data::DecoratedKey& key = rows.key();
+  const bool is_at_row = std::exchange(paused_, false);
   const bool continued = state_.after && state_.after->key == key;
   // A page of an index query can have one partition in several parts.
   if (continued && !state_.after->clustering) return Taken::kToTheEnd;
@@ -244,11 +296,16 @@ absl::StatusOr<RowReader::Taken> RowReader::TakePartition(Rows& rows, Taker take
                .partition = &partition_values_,
                .static_row = rows.static_row(),
                .now_seconds = request_.wall_seconds()};
-  if (!rows.NextLiveRow()) return TakeStaticRow(key, continued, view, take);
+  if (!is_at_row && !rows.NextLiveRow()) return TakeStaticRow(key, continued, view, take);
   view.clustering = &clustering_values_;
   std::optional<std::string_view> last;
   Next next = Next::kMore;
   while (!PartitionIsFull()) {
+    if (considered_ >= check_at_) {
+      check_at_ = considered_ + RowsBetweenChecks(options_);
+      paused_ = base::SliceIsOver();
+      if (paused_) break;
+    }
     if (options_.decode_clustering) {
       THOLOS_RETURN_IF_ERROR(
           data::DecodeClustering(*options_.table, rows.clustering(), &clustering_values_));
@@ -264,7 +321,7 @@ absl::StatusOr<RowReader::Taken> RowReader::TakePartition(Rows& rows, Taker take
     return Taken::kSkipped;
   }
   if (last.has_value()) state_.after = data::Position{key, std::string(*last)};
-  if (next == Next::kMore) return Taken::kToTheEnd;
+  if (next == Next::kMore) return paused_ ? Taken::kPaused : Taken::kToTheEnd;
   return next == Next::kStop ? Taken::kStoppedBehind : Taken::kStoppedBefore;
 }
 

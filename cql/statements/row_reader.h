@@ -59,6 +59,9 @@ struct RowReaderOptions {
 
 class RowReader {
  public:
+  // Long loops read the clock after this many rows.
+  static constexpr uint64_t kRowsBetweenChecks = 128;
+
   explicit RowReader(Request& request) : request_(request) {}
   RowReader(const RowReader&) = delete;
   // Adds to Request::work, also after an error.
@@ -96,7 +99,7 @@ class RowReader {
  private:
   static constexpr size_t kPartitionsAtATimeMax = coordinator::Coordinator::kReadsAtOnceMax;
   // kStoppedBehind: the taker has had the row at which it stopped.
-  enum class Taken : uint8_t { kToTheEnd, kStoppedBehind, kStoppedBefore, kSkipped };
+  enum class Taken : uint8_t { kToTheEnd, kStoppedBehind, kStoppedBefore, kSkipped, kPaused };
   // `ahead`: for the partition so many places behind the current one in the IN list.
   data::ReadCommand NextCommand(uint32_t rows, size_t ahead = 0) const;
   size_t PartitionsAtATime(uint32_t rows) const;
@@ -105,10 +108,13 @@ class RowReader {
   base::Task<absl::StatusOr<coordinator::ReadPage>> Find(data::ReadCommand command);
   base::Task<absl::StatusOr<coordinator::ReadPage>> FetchFiltered(uint32_t rows);
   absl::StatusOr<bool> TakePage(coordinator::ReadPage&& page, Taker take);
-  absl::Status TakeAhead(std::vector<absl::StatusOr<coordinator::ReadPage>> pages, Taker take);
+  base::Task<absl::StatusOr<bool>> TakeLargePage(coordinator::ReadPage page, Taker take);
+  void BeginPage(const coordinator::ReadPage& page);
+  base::Task<absl::Status> TakeAhead(std::vector<absl::StatusOr<coordinator::ReadPage>> pages,
+                                     Taker take);
   // `Rows` is one of page_rows.h.
   template <typename Rows>
-  absl::StatusOr<bool> TakeRows(Rows& rows, std::optional<data::Position> next, Taker take);
+  absl::StatusOr<bool> TakeRows(Rows& rows, std::optional<data::Position>& next, Taker take);
   template <typename Rows>
   absl::StatusOr<Taken> TakePartition(Rows& rows, Taker take);
   coordinator::RequestOptions Routing() const;
@@ -131,6 +137,9 @@ class RowReader {
   uint64_t key_tombstones_ = 0;  // of the current key
   std::pair<uint64_t, size_t> most_tombstones_;
   bool done_ = false;
+  uint64_t check_at_ =
+      UINT64_MAX;        // With so many rows considered, a large page pauses if the slice is over.
+  bool paused_ = false;  // The page stands at a live row that was not taken yet.
   // For an IN list these say how many partitions are read side by side, and whether the present one
   // must first be read on alone.
   size_t at_a_time_ = kPartitionsAtATimeMax;

@@ -53,6 +53,7 @@ base::Task<absl::Status> SelectPlan::GroupByValue(ReadingPtr reading) const {
 
   const size_t count = scanned ? page.groups.size() : groups.size();
   for (size_t i = 0; i < count; ++i) {
+    if (i % RowReader::kRowsBetweenChecks == 0) co_await base::YieldIfDue();
     if (reading->answer.IsFull()) {
       THOLOS_CO_ASSIGN_OR_RETURN(const bool grows, co_await reading->answer.MayGrow());
       if (!grows) {

@@ -21,6 +21,8 @@ using RowsNext = RowReader::Next;
 // A row or two.
 constexpr size_t kRowsBytesExpected = 256;
 
+constexpr size_t kShortKeysMax = 64;
+
 bool LimitReached(const RowReader& reader) { return reader.state().remaining == uint64_t{0}; }
 
 absl::StatusOr<std::optional<uint32_t>> Limit(const std::optional<Operand>& operand,
@@ -77,7 +79,21 @@ base::Task<absl::Status> SelectPlan::Execute(Request& request) const {
   absl::StatusOr<ReadingPtr> reading = Begin(request);
   if (!reading.ok()) return base::Task<absl::Status>::Ready(reading.status());
   if (*reading == nullptr) return base::Task<absl::Status>::Ready(absl::OkStatus());
+  // A page of a scan can be short, but many pages together would hold up the role's other requests.
+  const RowReaderOptions& options = (*reading)->reader.options();
+  const bool is_long = options.by_key ? options.keys.size() > kShortKeysMax : !options.index;
+  if (is_long && !IsSystemTable(*spec_.table) && base::CurrentOwner().statement != 0)
+    return ReadAsLong(*std::move(reading));
   return Read(*std::move(reading));
+}
+
+base::Task<absl::Status> SelectPlan::ReadAsLong(ReadingPtr reading) const {
+  base::WorkOwner owner = base::CurrentOwner();
+  owner.slices = base::WorkOwner::kShortSlices;
+  const base::OwnerScope scope(owner);
+  if (reading->request.receiver != nullptr) reading->request.receiver->OnLong();
+  co_await base::Yield();
+  co_return co_await Read(std::move(reading));
 }
 
 base::Task<absl::Status> SelectPlan::Read(ReadingPtr reading) const {

@@ -84,6 +84,7 @@ class SelectPlan final : public Plan {
   // Null, if there is nothing to read.
   absl::StatusOr<ReadingPtr> Begin(Request& request) const;
   base::Task<absl::Status> Read(ReadingPtr reading) const;
+  base::Task<absl::Status> ReadAsLong(ReadingPtr reading) const;
   base::Task<absl::Status> ReadSerially(Request& request) const;
   // For a table with transactional_mode = 'full'.
   base::Task<absl::Status> ReadInTransaction(Request& request) const;

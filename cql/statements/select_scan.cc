@@ -246,6 +246,7 @@ base::Task<absl::Status> SelectPlan::ScanGroups(ReadingPtr reading,
       }
       if (stopped || limit_reached()) break;
       THOLOS_CO_RETURN_IF_ERROR(AppendScanGroup(*reading, group));
+      if (answer.rows() % RowReader::kRowsBetweenChecks == 0) co_await base::YieldIfDue();
     }
     more = stopped || page.next.has_value();
     if (!stopped) state.after = std::move(page.next);

@@ -38,6 +38,8 @@ absl::StatusOr<PlanPtr> Analyze(const DropRoleStatement& statement, AnalysisCont
 absl::StatusOr<PlanPtr> Analyze(const GrantRoleStatement& statement, AnalysisContext* context);
 absl::StatusOr<PlanPtr> Analyze(const GrantPermissionsStatement& statement,
                                 AnalysisContext* context);
+absl::StatusOr<PlanPtr> Analyze(const ServiceLevelStatement& statement, AnalysisContext* context);
+absl::StatusOr<PlanPtr> Analyze(const CancelStatement& statement, AnalysisContext* context);
 absl::StatusOr<PlanPtr> Analyze(const ListRolesStatement& statement, AnalysisContext* context);
 absl::StatusOr<PlanPtr> Analyze(const ListPermissionsStatement& statement,
                                 AnalysisContext* context);

@@ -8,7 +8,7 @@ namespace tholos::cql {
 UnpagedRoom::Share::~Share() {
   if (base::Loop::CurrentCrashed()) return;
   room_.shares_.erase(place_);
-  room_.held_ -= bytes_;
+  room_.held_.Add(account_, -static_cast<int64_t>(bytes_));
   room_.released_.Pulse();
 }
 
@@ -18,13 +18,16 @@ base::Task<absl::Status> UnpagedRoom::Share::Take(size_t bytes, base::Deadline d
         base::StrCat("the result has more than ", bytes_,
                      " bytes, too many for one answer (unpaged_bytes_max): set a page size"));
   }
-  while (room_.shares_.front() != this && room_.held_ + bytes > room_.bytes_max_) {
+  deadline = base::AdmissionDeadline(deadline);
+  while (room_.shares_.front() != this && room_.held() + bytes > room_.bytes_max_ &&
+         !room_.held_.IsWithinShare(account_, static_cast<int64_t>(bytes),
+                                    static_cast<int64_t>(room_.bytes_max_))) {
     if (co_await room_.released_.WaitUntil(deadline)) continue;
     co_return base::Overloaded(
         "this node is making too many large results that are not paged: set a page size");
   }
   bytes_ += bytes;
-  room_.held_ += bytes;
+  room_.held_.Add(account_, static_cast<int64_t>(bytes));
   co_return absl::OkStatus();
 }
 

@@ -6,7 +6,7 @@
 //
 //   bytes_max  +  the largest result, which is bytes_max
 //
-// in bytes of rows; a string that grows may have twice its bytes.
+// in bytes of rows; a string that grows may have twice its bytes. Other roles have the reserve of base/async/holdings.h.
 #pragma once
 
 #include <cstddef>
@@ -14,6 +14,7 @@
 
 #include "absl/status/status.h"
 #include "base/async/event.h"
+#include "base/async/holdings.h"
 #include "base/async/task.h"
 #include "base/time.h"
 
@@ -41,13 +42,14 @@ class UnpagedRoom {
     UnpagedRoom& room_;
     const std::list<Share*>::iterator place_;
     size_t bytes_ = 0;
+    const base::Account account_ = base::CurrentOwner().account();
   };
 
-  size_t held() const { return held_; }
+  size_t held() const { return static_cast<size_t>(held_.total()); }
 
  private:
   const size_t bytes_max_;
-  size_t held_ = 0;
+  base::Holdings held_;
   std::list<Share*> shares_;  // the oldest first
   base::Event released_;
 };

@@ -45,7 +45,14 @@ StatementStats StatementStats::Others(bool is_read) {
   return {.name = {.query = is_read ? "(other reads)" : "(other writes)"}, .is_read = is_read};
 }
 
+void StatementStats::AddRole(std::string_view role) {
+  const auto place = std::ranges::lower_bound(roles, role, std::less());
+  if (roles.size() < kRolesMax && !role.empty() && (place == roles.end() || *place != role))
+    roles.emplace(place, role);
+}
+
 void StatementStats::Merge(const StatementStats& other) {
+  for (const std::string& role : other.roles) AddRole(role);
   errors += other.errors;
   total_nanos += other.total_nanos;
   max_nanos = std::max(max_nanos, other.max_nanos);

@@ -56,6 +56,10 @@ struct StatementStats {
   // The calls that skipped 1,000 tombstones or more, and 100 for each row that they read. These two stay on their node.
   uint64_t tombstone_calls = 0;
   int64_t last_tombstone_call_micros = 0;
+  // The first kRolesMax that ran it. They are sent apart from `Fields`.
+  static constexpr size_t kRolesMax = 8;
+  std::vector<std::string> roles;
+  void AddRole(std::string_view role);
 
   // An empty sum of the statements that have no record of their own.
   static StatementStats Others(bool is_read);
@@ -75,7 +79,8 @@ struct SlowStatement {
   uint64_t tombstones = 0;
   std::string error;  // Only the code, because a message can quote values.
   std::string node;
-  uint64_t id = 0;  // unique on the node
+  uint64_t id = 0;   // unique on the node
+  std::string role;  // sent apart from `Fields`
   static auto Fields(auto& m) {
     return std::tie(m.name, m.began_micros, m.nanos, m.rows_read, m.tombstones, m.error, m.node,
                     m.id);

@@ -97,7 +97,7 @@ void ShardStatistics::Evict() {
 void ShardStatistics::Record(std::span<const PlanPtr> plans,
                              absl::FunctionRef<std::string(size_t i)> text_of,
                              base::MonotonicTime began, const Request& request,
-                             absl::Status* status) {
+                             absl::Status* status, std::string_view role) {
   Entry* entry = EntryOf(plans, text_of);
   if (entry == nullptr) return;
   const auto nanos = static_cast<uint64_t>(clock_.Now().nanos - began.nanos);
@@ -105,6 +105,7 @@ void ShardStatistics::Record(std::span<const PlanPtr> plans,
   const uint64_t returned = rows != nullptr && status->ok() ? rows->row_count : 0;
   const ReadWork& work = request.work;
   entry->Count(nanos, returned, work.rows);
+  entry->NoteRole(role);
   StatementStats& stats = entry->stats;
   stats.tombstones += work.tombstones;
   if (!status->ok()) {
@@ -135,7 +136,8 @@ void ShardStatistics::Record(std::span<const PlanPtr> plans,
                    .rows_read = work.rows,
                    .tombstones = work.tombstones,
                    .error = status->ok() ? "" : absl::StatusCodeToString(status->code()),
-                   .id = ++slow_count_});
+                   .id = ++slow_count_,
+                   .role = std::string(role)});
 }
 
 std::vector<StatementStats> ShardStatistics::Statements() const {

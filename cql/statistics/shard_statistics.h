@@ -28,6 +28,11 @@ class ShardStatistics {
     uint64_t usage = 0;  // calls, halved at each eviction
     // A read from memory takes about a microsecond, so only one in 16 is timed. It stands for the next 15.
     uint64_t at_once_nanos = 0;
+    const char* last_role = nullptr;
+    // `role` is a name of RoleClasses, which never moves.
+    void NoteRole(std::string_view role) {
+      if (std::exchange(last_role, role.data()) != role.data()) stats.AddRole(role);
+    }
     bool WantsTiming() const { return usage % 16 == 0 || at_once_nanos == 0; }
     void Count(uint64_t nanos, uint64_t rows_returned, uint64_t rows_read) {
       ++usage;
@@ -54,7 +59,8 @@ class ShardStatistics {
   // Counts a statement, or a batch of several, that has ended. `text_of` gives the text of plans[i], and is called only
   // for a new entry. An error gets the kFailedTablePayload.
   void Record(std::span<const PlanPtr> plans, absl::FunctionRef<std::string(size_t i)> text_of,
-              base::MonotonicTime began, const Request& request, absl::Status* status);
+              base::MonotonicTime began, const Request& request, absl::Status* status,
+              std::string_view role = {});
 
   HotPartitions& hot() { return hot_; }
   std::vector<StatementStats> Statements() const;

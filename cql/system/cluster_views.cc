@@ -9,7 +9,9 @@ namespace tholos::cql {
 namespace {
 
 // An empty name stands for several tables or keyspaces, and needs the permission on all of them.
-auth::Needs NeedsToSee(const RowCollector::Fields& row) {
+auth::Needs NeedsToSee(const RowCollector::Fields& row, const auth::Identity& who) {
+  if (row.contains("cancellable") && row.at("role") != who.role)
+    return {.superusers_only = "It is a statement of another role"};
   if (!row.contains("keyspace_name")) return {};
   const std::string& keyspace = row.at("keyspace_name");
   const std::string& table = row.at("table_name");
@@ -51,6 +53,7 @@ const std::vector<SystemTablePtr>& ClusterViews() {
                        {"mean_ms", "double"},
                        {"p50th_ms", "double"},
                        {"p99th_ms", "double"},
+                       {"roles", "frozen<list<text>>"},
                        {"rows_read", "bigint"},
                        {"rows_returned", "bigint"},
                        {"scans", "bigint"},
@@ -67,9 +70,21 @@ const std::vector<SystemTablePtr>& ClusterViews() {
                        {"duration_ms", "double"},
                        {"error", "text"},
                        {"query", "text"},
+                       {"role", "text"},
                        {"rows_read", "bigint"},
                        {"tombstones_read", "bigint"}},
                       "recent slow statements"),
+      MakeSystemTable("system_views", "running_statements", Readers::kEveryRole,
+                      {.partition = 1, .clustering = 0},
+                      {{"id", "text"},
+                       {"age_ms", "double"},
+                       {"cancellable", "boolean"},
+                       {"client", "text"},
+                       {"cpu_ms", "double"},
+                       {"node", "text"},
+                       {"query", "text"},
+                       {"role", "text"}},
+                      "the statements that are running now"),
       MakeSystemTable("system_views", "hot_partitions", Readers::kEveryRole,
                       {.partition = 2, .clustering = 1},
                       {{"keyspace_name", "text"},
@@ -179,11 +194,12 @@ base::Task<absl::Status> AddClusterViewRows(Request* request, RowCollector* out)
                              co_await services.cluster_views(out->table().name, deadline));
   bool has_hidden = false;
   for (const RowCollector::Fields& row : view.rows) {
-    const auth::Needs needs = NeedsToSee(row);
+    const auth::Needs needs = NeedsToSee(row, request->who);
     const absl::Status allowed = co_await services.roles->Check(request->who, needs, deadline);
     if (!allowed.ok() && !absl::IsPermissionDenied(allowed)) co_return allowed;
     if (allowed.ok()) out->Add(row);
     has_hidden |= !allowed.ok();
+    co_await base::YieldIfDue();
   }
   if (has_hidden && out->table().name == "findings")
     view.warnings.emplace_back("findings about tables that this role may not read are hidden");

@@ -19,7 +19,7 @@ class StatementGenerator : public TermGenerator {
 
   Statement AnyStatement() {
     ForgetMarkers();
-    switch (Upto(27)) {
+    switch (Upto(29)) {
       case 0:
         return Select();
       case 1:
@@ -151,6 +151,23 @@ class StatementGenerator : public TermGenerator {
         if (Coin()) list.of = Name();
         list.recursive = Coin();
         return list;
+      }
+      case 27: {
+        using enum ServiceLevelStatement::Kind;
+        ServiceLevelStatement level;
+        level.kind = static_cast<ServiceLevelStatement::Kind>(Upto(7));
+        level.conditional = (level.kind == kCreate || level.kind == kDrop) && Coin();
+        if (level.kind <= kAttach || (level.kind == kList && Coin())) level.level = Name();
+        if (level.kind >= kAttach && level.kind != kList && (level.kind != kListAttached || Coin()))
+          level.role = Name();
+        if (level.kind == kAlter) level.options["timeout"];
+        if (level.kind <= kAlter && Coin()) level.options["workload_type"].emplace().text = "it's";
+        return level;
+      }
+      case 28: {
+        CancelStatement cancel;
+        (Coin() ? cancel.id.emplace() : cancel.role.name) = Name().name;
+        return cancel;
       }
       default:
         return Describe();

@@ -8,6 +8,7 @@
 #include "data/schema/cdc.h"
 #include "data/schema/compact.h"
 #include "data/schema/constraints.h"
+#include "data/schema/rate_limit.h"
 #include "data/schema/schema.h"
 #include "data/schema/tombstone_gc.h"
 #include "data/schema/transactional.h"
@@ -109,6 +110,8 @@ std::vector<std::string> OptionsOf(const TableSchema& table) {
   add("read_repair", QuoteString(o.read_repair));
   add("speculative_retry", QuoteString(o.speculative_retry));
   if (const auto gc = TombstoneGcOf(table)) add("tombstone_gc", MapText(gc->ToOptions(), false));
+  if (const RateLimit limit = RateLimit::Of(table); !limit.empty())
+    add(kRateLimitOption, MapText(limit.ToOptions(), false));
   if (IsTransactional(table)) add(kTransactionalMode, QuoteString(TransactionalModeOf(table)));
   return options;
 }

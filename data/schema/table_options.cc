@@ -16,6 +16,7 @@
 #include "data/schema/constraints.h"
 #include "data/schema/indexes.h"
 #include "data/schema/option_checks.h"
+#include "data/schema/rate_limit.h"
 #include "data/schema/schema.h"
 #include "data/schema/tombstone_gc.h"
 #include "data/schema/transactional.h"
@@ -132,6 +133,13 @@ absl::Status Assign(std::string_view name, const OptionValue& value, TableSchema
     THOLOS_RETURN_IF_ERROR(set.Map(&gc));
     return SetTombstoneGc(gc, table);
   }
+  if (name == kRateLimitOption) {
+    OptionMap rates;
+    THOLOS_RETURN_IF_ERROR(set.Map(&rates));
+    THOLOS_ASSIGN_OR_RETURN(const RateLimit limit, RateLimit::FromOptions(rates));
+    limit.StoreIn(table);
+    return absl::OkStatus();
+  }
   if (name == kTransactionalMode) {
     std::string mode;
     THOLOS_RETURN_IF_ERROR(set.Text(&mode));
@@ -162,6 +170,7 @@ absl::Status SetTableOption(std::string_view name, const OptionValue& value, Tab
     SetViewDefinitions(ViewDefinitionsOf(*table), &changed);
     SetConstraints(ConstraintsOf(*table), &changed);
     SetTransactionalMode(TransactionalModeOf(*table), &changed);
+    RateLimit::Of(*table).StoreIn(&changed);
     SetCdcLimits(CdcLimitsOf(*table), &changed);
     if (const auto gc = TombstoneGcOf(*table))
       THOLOS_RETURN_IF_ERROR(SetTombstoneGc(gc->ToOptions(), &changed));

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <algorithm>
+#include <array>
 #include <atomic>
 #include <chrono>
 #include <cstdint>
@@ -14,10 +15,12 @@
 #include "absl/status/status.h"
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
+#include "base/async/holdings.h"
 #include "base/error_cause.h"
 #include "base/errors.h"
 #include "base/strings.h"
 #include "node/grpc/call_line.h"
+#include "node/grpc/callers.h"
 #include "node/grpc/client_service.h"
 #include "node/grpc/convert.h"
 #include "node/grpc/result_ids.h"
@@ -52,6 +55,7 @@ class CallContext {
   watch::Service& watch() { return deps_.node.watch(); }
   monitor::FailureLog& failures() { return deps_.node.failures(); }
   Uploads& uploads() { return *uploads_; }
+  Callers& callers() { return callers_; }
   Logins& logins() { return deps_.logins; }
   base::Loop& shard(int index) { return deps_.executor.shard(index); }
   int shard_count() const { return deps_.executor.shard_count(); }
@@ -84,10 +88,12 @@ class CallContext {
     Admission(Admission&& other) noexcept
         : owner_(std::exchange(other.owner_, nullptr)),
           bytes_(other.bytes_),
-          answer_bytes_(other.answer_bytes_) {}
+          answer_bytes_(other.answer_bytes_),
+          key_(other.key_),
+          call_(other.call_) {}
     Admission& operator=(Admission&&) = delete;
     ~Admission() {
-      if (owner_ != nullptr) owner_->bytes_in_work_.fetch_sub(bytes_, std::memory_order_relaxed);
+      if (owner_ != nullptr) owner_->Give(bytes_, key_);
     }
     explicit operator bool() const { return owner_ != nullptr; }
     // Whoever has the answer now gives its bytes back with Give.
@@ -101,11 +107,17 @@ class CallContext {
       if (more <= 0) return absl::OkStatus();
       const int64_t held = GrowAnswer(more);
       const bool alone = held == bytes_;
-      if (alone || held <= owner_->options_.answer_bytes_max()) return absl::OkStatus();
+      if (alone || held <= owner_->options_.answer_bytes_max() ||
+          owner_->WasWithinShare(more, key_))
+        return absl::OkStatus();
       GrowAnswer(-more);
       return base::Overloaded(
           base::StrCat("not enough client_memory on this node for an answer of ", bytes, " bytes"));
     }
+    // `turn` lives while the statement runs.
+    void RunIn(CallLine::Turn* turn) { turn_ = turn; }
+    void OnLong() override { turn_->BecomeLong(); }
+    bool IsGone() const override { return call_ != nullptr && call_->IsCancelled(); }
     // The rows of the result take the place of what was reserved.
     void AddAnswer(const cql::QueryResult& result) {
       const auto* rows = std::get_if<cql::RowsResult>(&result.result);
@@ -113,7 +125,7 @@ class CallContext {
     }
     // The answer has been taken; there may be others.
     void DropAnswer() {
-      owner_->Give(answer_bytes_);
+      owner_->Give(answer_bytes_, key_);
       bytes_ -= std::exchange(answer_bytes_, 0);
     }
 
@@ -122,31 +134,40 @@ class CallContext {
     int64_t GrowAnswer(int64_t more) {
       bytes_ += more;
       answer_bytes_ += more;
-      return owner_->bytes_in_work_.fetch_add(more, std::memory_order_relaxed) + more;
+      return owner_->Take(more, key_);
     }
 
     friend class CallContext;
-    Admission(CallContext* owner, int64_t bytes) : owner_(owner), bytes_(bytes) {}
+    Admission(CallContext* owner, int64_t bytes, uint64_t key,
+              const grpc::CallbackServerContext* call)
+        : owner_(owner), bytes_(bytes), key_(key), call_(call) {}
     CallContext* owner_ = nullptr;
     int64_t bytes_ = 0;
     int64_t answer_bytes_ = 0;  // of bytes_
+    uint64_t key_ = 0;
+    const grpc::CallbackServerContext* call_ = nullptr;
+    CallLine::Turn* turn_ = nullptr;
   };
   // This gives back the bytes that Admission::Release handed over.
-  void Give(int64_t bytes) { bytes_in_work_.fetch_sub(bytes, std::memory_order_relaxed); }
+  void Give(int64_t bytes, uint64_t key) { Take(-bytes, key); }
   // What a call takes beside its request: one of a session, or one of its own.
   static constexpr int64_t kSessionCallBytes = 1 << 10;
   static constexpr int64_t kCallBytes = 8 << 10;
-  Admission Admit(int64_t bytes) {
+  // A call is admitted before its login, so its account is Callers::KeyOf its credentials.
+  Admission Admit(int64_t bytes, uint64_t key, const grpc::CallbackServerContext* call) {
     if (draining_.load(std::memory_order_relaxed)) return Admission();
-    const int64_t before = bytes_in_work_.fetch_add(bytes, std::memory_order_relaxed);
-    if (before + bytes <= options_.request_bytes_max || before == 0) return Admission(this, bytes);
-    bytes_in_work_.fetch_sub(bytes, std::memory_order_relaxed);
+    const int64_t held = Take(bytes, key);
+    if (held <= options_.request_bytes_max || held == bytes || WasWithinShare(bytes, key))
+      return Admission(this, bytes, key, call);
+    Give(bytes, key);
     return Admission();
   }
 
   // Whoever can should not bring more.
-  bool Crowded() const {
-    return bytes_in_work_.load(std::memory_order_relaxed) > options_.request_bytes_max / 2;
+  bool Crowded(uint64_t key) const {
+    return bytes_in_work_.load(std::memory_order_relaxed) > options_.request_bytes_max / 2 &&
+           bytes_by_key_[key % kAccounts].load(std::memory_order_relaxed) >
+               options_.request_bytes_max / 32;
   }
   // Why Admit refused.
   absl::Status Refusal() const {
@@ -169,16 +190,32 @@ class CallContext {
  private:
   // For an error's way to the client.
   static constexpr absl::Duration kAnswerTime = absl::Milliseconds(100);
+  static constexpr size_t kAccounts = 4096;
+
+  // Returns what all calls hold afterwards.
+  int64_t Take(int64_t bytes, uint64_t key) {
+    bytes_by_key_[key % kAccounts].fetch_add(bytes, std::memory_order_relaxed);
+    return bytes_in_work_.fetch_add(bytes, std::memory_order_relaxed) + bytes;
+  }
+  // REQUIRES: they were taken.
+  bool WasWithinShare(int64_t bytes, uint64_t key) const {
+    return base::IsWithinShare(
+        {options_.request_bytes_max, bytes_in_work_ - bytes, bytes_by_key_[key % kAccounts] - bytes,
+         key == Callers::kOperatorKey},
+        bytes);
+  }
 
   const ClientServiceOptions options_;
   const ClientServiceDeps deps_;
   cql::PointWrites* const point_writes_ = dynamic_cast<cql::PointWrites*>(&deps_.queries);
   const std::shared_ptr<Uploads> uploads_ =
       std::make_shared<Uploads>(shard(0), options_.request_bytes_max, options_.stall_timeout);
+  Callers callers_{deps_, uploads_};
   std::vector<ResultIds> result_ids_;             // one a shard
   std::vector<std::unique_ptr<CallLine>> lines_;  // one a shard
   std::atomic<uint32_t> next_shard_{0};
   std::atomic<int64_t> bytes_in_work_{0};
+  std::array<std::atomic<int64_t>, kAccounts> bytes_by_key_ = {};
   std::atomic<bool> draining_{false};
 };
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/async/scheduler.h"
 #include "base/real/threads.h"
 
 namespace tholos::node {
@@ -14,48 +15,62 @@ constexpr int64_t kTakenCalls = 50;
 }  // namespace
 
 base::Task<CallLine::Turn> CallLine::Await(int64_t bytes, base::Deadline deadline) {
-  if (slots_.Many() && clock_.Now() >= probe_after_) co_await Probe();
-  if (!slots_.Full() && waiting_.empty()) {
-    slots_.Take(bytes);
+  if (slots_.Many() && clock_.Now() >= probe_after_) Probe();
+  const base::Account account = base::CurrentOwner().account();
+  auto line = std::ranges::find(lines_, account, &Line::account);
+  if (line == lines_.end() && !slots_.Full(account)) {
+    slots_.Take(bytes, account);
   } else {
     const base::MonotonicTime now = clock_.Now();
     Waiting waiting{.bytes = bytes};
     const std::pair place(deadline, next_place_++);
-    waiting_.emplace(place, &waiting);
-    co_await waiting.decided.WaitUntil(deadline - std::min(taken_, (deadline - now) / 2));
+    if (line == lines_.end()) line = lines_.insert(line, {account});
+    line->waiting.emplace(place, &waiting);
+    co_await waiting.decided.WaitUntil(
+        base::AdmissionDeadline(deadline - std::min(taken_, (deadline - now) / 2)));
     if (!waiting.called) {
-      waiting_.erase(place);
+      line->waiting.erase(place);
+      if (line->waiting.empty()) lines_.erase(line);
       co_return Turn();
     }
   }
-  co_return Turn(this, bytes, clock_.Now());
+  co_return Turn(this, bytes, clock_.Now(), account);
 }
 
-// This call goes once more through the loop's queue, to see how long that takes.
-base::Task<void> CallLine::Probe() {
-  const base::MonotonicTime start = clock_.Now();
-  probe_after_ = start + kProbeInterval;
-  co_await base::Yield();
+void CallLine::Probe() {
   const base::MonotonicTime now = clock_.Now();
-  slots_.Observe(now, now - start, !waiting_.empty(), base::ThreadCpuTime);
+  probe_after_ = now + kProbeInterval;
+  slots_.Observe(now, absl::Nanoseconds(base::Loop::Current().scheduler()->LagNanos()),
+                 !lines_.empty(), base::ThreadCpuTime);
   CallNext();
 }
 
+void CallLine::Turn::BecomeLong() {
+  const base::Account before = account_;
+  account_.is_long = true;
+  line_->slots_.Move(1, bytes_, {.from = before, .to = account_});
+  line_->CallNext();
+}
+
 void CallLine::End(const Turn& turn) {
-  slots_.Give(turn.bytes_);
+  slots_.Give(turn.bytes_, turn.account_);
   taken_ += absl::Nanoseconds(absl::ToInt64Nanoseconds(clock_.Now() - turn.begun_ - taken_) /
                               kTakenCalls);
   CallNext();
 }
 
 void CallLine::CallNext() {
-  while (!waiting_.empty() && !slots_.Full()) {
-    Waiting* next = waiting_.begin()->second;
-    waiting_.erase(waiting_.begin());
-    next->called = true;
-    slots_.Take(next->bytes);
-    next->decided.Set();
+  if (lines_.empty()) return;
+  for (auto& [account, waiting] : lines_) {
+    while (!waiting.empty() && !slots_.Full(account)) {
+      Waiting* next = waiting.begin()->second;
+      waiting.erase(waiting.begin());
+      next->called = true;
+      slots_.Take(next->bytes, account);
+      next->decided.Set();
+    }
   }
+  std::erase_if(lines_, [](const Line& line) { return line.waiting.empty(); });
 }
 
 }  // namespace tholos::node

@@ -244,14 +244,14 @@ const cql::RowsResult* ExecuteAtOnce(cql::QueryProcessor& queries,
 std::optional<base::Task<absl::Status>> StartPointWrite(const pb::ExecuteRequest& request,
                                                         const PointCall& call) {
   cql::PointStatement statement;
-  cql::PointWrite write{.deadline = call.deadline};
+  cql::PointWrite write{.deadline = call.deadline, .client = call.client};
   if (!ToPointRequest(request, &statement, &write)) return std::nullopt;
   return call.writes.StartWrite(write, call.who, call.warnings);
 }
 
 std::optional<base::Task<absl::Status>> StartPointWrite(const pb::BatchRequest& request,
                                                         const PointCall& call) {
-  cql::PointWrite write{.deadline = call.deadline};
+  cql::PointWrite write{.deadline = call.deadline, .client = call.client};
   if (request.kind() == pb::BatchRequest::LOGGED) write.batch = cql::BatchType::kLogged;
   if (request.kind() == pb::BatchRequest::UNLOGGED) write.batch = cql::BatchType::kUnlogged;
   if (!write.batch.has_value() || !ToPointOptions(request, &write)) return std::nullopt;

@@ -47,6 +47,7 @@ struct PointCall {
   base::Deadline deadline;
   const cql::auth::Identity& who;
   std::vector<std::string>* warnings = nullptr;
+  std::string_view client = {};
 };
 std::optional<base::Task<absl::Status>> StartPointWrite(const tholos::v1::ExecuteRequest& request,
                                                         const PointCall& call);

@@ -77,12 +77,13 @@ base::Task<absl::StatusOr<cql::QueryResult>> RunExecute(
     CallContext& context, const v1::ExecuteRequest& request, std::string paging_state,
     base::Deadline deadline, const Caller& caller, CallContext::Admission& admission) {
   // What waits is held once: it is converted when its turn has come.
-  const auto turn =
-      co_await context.line().Await(static_cast<int64_t>(request.ByteSizeLong()), deadline);
+  auto turn = co_await context.line().Await(static_cast<int64_t>(request.ByteSizeLong()), deadline);
   if (!turn) co_return NoTurn();
+  admission.RunIn(&turn);
   if (cql::PointWrites* const writes = context.point_writes()) {
     std::vector<std::string> warnings;
-    if (auto writing = StartPointWrite(request, {*writes, deadline, caller.who, &warnings})) {
+    if (auto writing =
+            StartPointWrite(request, {*writes, deadline, caller.who, &warnings, caller.host})) {
       THOLOS_CO_RETURN_IF_ERROR(co_await *std::move(writing));
       co_return cql::QueryResult{.warnings = std::move(warnings)};
     }
@@ -118,12 +119,13 @@ base::Task<absl::StatusOr<cql::QueryResult>> RunBatch(CallContext& context,
                                                       const v1::BatchRequest& request,
                                                       base::Deadline deadline, const Caller& caller,
                                                       CallContext::Admission& admission) {
-  const auto turn =
-      co_await context.line().Await(static_cast<int64_t>(request.ByteSizeLong()), deadline);
+  auto turn = co_await context.line().Await(static_cast<int64_t>(request.ByteSizeLong()), deadline);
   if (!turn) co_return NoTurn();
+  admission.RunIn(&turn);
   if (cql::PointWrites* const writes = context.point_writes()) {
     std::vector<std::string> warnings;
-    if (auto writing = StartPointWrite(request, {*writes, deadline, caller.who, &warnings})) {
+    if (auto writing =
+            StartPointWrite(request, {*writes, deadline, caller.who, &warnings, caller.host})) {
       THOLOS_CO_RETURN_IF_ERROR(co_await *std::move(writing));
       co_return cql::QueryResult{.warnings = std::move(warnings)};
     }

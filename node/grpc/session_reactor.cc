@@ -30,6 +30,8 @@ namespace pb = ::tholos::v1;
 struct Calls {
   google::protobuf::Arena arena;
   pb::SessionRequest& request = *google::protobuf::Arena::CreateMessage<pb::SessionRequest>(&arena);
+  int64_t bytes = 0;
+  base::MonotonicTime arrived;
 };
 
 // Answers as the fields of a SessionResponse, one after the other: its encoding.
@@ -102,20 +104,24 @@ class Session : public SessionReactor {
 
   void OnReadDone(bool ok) override {
     auto calls = std::make_shared<Calls>();
+    calls->bytes = ok ? static_cast<int64_t>(request_.Length()) : 0;
+    calls->arrived = context_.Now();
     const bool parsed = ok && Parse(&calls->request);
     const int count = parsed ? calls->request.calls_size() : 0;
     Next next;
     {
       absl::MutexLock lock(&mutex_);
       calls_in_work_ += count;
+      if (count > 0) unstarted_bytes_ += calls->bytes;
       read_wanted_ = parsed;
       reads_ended_ = !parsed;
       if (ok && !parsed) end_ = grpc::Status(grpc::INVALID_ARGUMENT, "malformed SessionRequest");
       next = Decide();
     }
     if (count > 0) {
-      shard_.Post([this, calls = std::move(calls)] {
-        for (int i = 0; i < calls->request.calls_size(); ++i) Run(running_.Enter(), calls, i);
+      shard_.Post([this, calls = std::move(calls)]() mutable {
+        unstarted_.push_back(std::move(calls));
+        if (unstarted_.size() == 1) shard_.PostFor(owner_, [this] { StartCalls(); });
       });
     }
     Do(next);
@@ -126,7 +132,7 @@ class Session : public SessionReactor {
     {
       absl::MutexLock lock(&mutex_);
       writing_ = false;
-      context_.Give(std::exchange(writing_bytes_, 0));
+      context_.Give(std::exchange(writing_bytes_, 0), key_);
       if (!ok) broken_ = true;
       next = Decide();
     }
@@ -141,11 +147,42 @@ class Session : public SessionReactor {
     return grpc::SerializationTraits<pb::SessionRequest>::Deserialize(&request_, batch).ok();
   }
 
+  // Starts calls for one slice, in the order in which they came.
+  void StartCalls() {
+    if (IsIdentified()) owner_ = context_.callers().OwnerOf(key_, **caller_);
+    const int check_mask = base::IsContended() ? 1 : 15;
+    for (int started = 0; !unstarted_.empty(); ++started) {
+      if (started > 0 && (started & check_mask) == 0 && base::SliceIsOver())
+        return shard_.PostFor(owner_, [this] { StartCalls(); });
+      const base::OwnerScope scope(owner_);
+      Run(running_.Enter(), unstarted_.front(), next_call_++);
+      if (next_call_ < unstarted_.front()->request.calls_size()) continue;
+      NoteStarted(unstarted_.front()->bytes);
+      unstarted_.pop_front();
+      if (shown_ != nullptr) shown_->CountRequest(next_call_);
+      next_call_ = 0;
+    }
+  }
+
+  // The session goes on, because the last call has not been flushed yet.
+  void NoteStarted(int64_t bytes) {
+    if (unstarted_bytes_.fetch_sub(bytes) < kUnstartedBytesMax) return;
+    Next next;
+    {
+      absl::MutexLock lock(&mutex_);
+      next = Decide();
+    }
+    Do(next);
+  }
+
   base::RunningNow Run(base::Gate::Holder, std::shared_ptr<Calls> calls, int index) {
     const pb::SessionCall& call = calls->request.calls(index);
-    CallContext::Admission admission =
-        context_.Admit(static_cast<int64_t>(call.ByteSizeLong()) + CallContext::kSessionCallBytes);
-    if (!IsIdentified()) co_await Identify();
+    CallContext::Admission admission = context_.Admit(
+        static_cast<int64_t>(call.ByteSizeLong()) + CallContext::kSessionCallBytes, key_, call_);
+    if (!IsIdentified()) {
+      co_await Identify();
+      base::ExchangeOwner(owner_);
+    }
     const auto caller = caller_;
     absl::Status admitted = caller->status();
     if (admitted.ok() && (*caller)->needs_anonymous_role) {
@@ -165,7 +202,7 @@ class Session : public SessionReactor {
       }
     } else if (call.has_batch()) {
       auto result =
-          co_await RunBatch(context_, call.batch(), DeadlineOf(call), **caller, admission);
+          co_await RunBatch(context_, call.batch(), DeadlineOf(call, *calls), **caller, admission);
       AnswerResult(std::move(result), {.format = call.batch().row_format()}, NewAnswer(call));
     } else if (const cql::RowsResult* rows =
                    ExecuteAtOnce(context_.queries(), call.execute(), (*caller)->who)) {
@@ -174,8 +211,8 @@ class Session : public SessionReactor {
       AnswerResult(std::move(result), ResponseOptionsOf(context_, call.execute()), NewAnswer(call));
     } else if (call.has_execute()) {
       const pb::ExecuteRequest& request = call.execute();
-      auto result = co_await RunExecute(context_, request, request.paging_state(), DeadlineOf(call),
-                                        **caller, admission);
+      auto result = co_await RunExecute(context_, request, request.paging_state(),
+                                        DeadlineOf(call, *calls), **caller, admission);
       AnswerResult(std::move(result), ResponseOptionsOf(context_, request), NewAnswer(call));
     } else {
       AnswerError(base::InvalidRequest("a call that is neither prepare, execute nor batch"),
@@ -194,14 +231,21 @@ class Session : public SessionReactor {
     identified_.Reset();
     caller_ =
         std::make_shared<const absl::StatusOr<Caller>>(co_await context_.logins().Identify(claim_));
+    if (caller_->ok()) {
+      owner_ = context_.callers().OwnerOf(key_, **caller_);
+      shown_ = context_.callers().Show(*call_, claim_.peer, **caller_);
+    }
     login_ended_ = false;
     identifying_ = false;
     identified_.Set();
   }
 
-  base::Deadline DeadlineOf(const pb::SessionCall& call) const {
-    return call.timeout_ms() == 0 ? context_.DefaultDeadline()
-                                  : context_.DeadlineIn(absl::Milliseconds(call.timeout_ms()));
+  base::Deadline DeadlineOf(const pb::SessionCall& call, const Calls& message) const {
+    const ClientServiceOptions& options = context_.options();
+    return message.arrived +
+           (call.timeout_ms() == 0
+                ? options.timeout_default.get()
+                : std::min(absl::Milliseconds(call.timeout_ms()), options.timeout_max));
   }
 
   // The one answer that is being made; it is made without waiting, and staged.
@@ -266,11 +310,12 @@ class Session : public SessionReactor {
   Next Decide() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
     Next next;
     if (broken_) {
-      context_.Give(ready_.bytes);
+      context_.Give(ready_.bytes, key_);
       ready_ = {};
     }
-    if (read_wanted_ && calls_in_work_ < context_.options().session_calls_max &&
-        (calls_in_work_ == 0 || !context_.Crowded()) &&
+    if (read_wanted_ && unstarted_bytes_ < kUnstartedBytesMax &&
+        calls_in_work_ < context_.options().session_calls_max &&
+        (calls_in_work_ == 0 || !context_.Crowded(key_)) &&
         ready_.bytes + writing_bytes_ < context_.options().session_answer_bytes_max) {
       read_wanted_ = false;
       next.read = true;
@@ -328,6 +373,8 @@ class Session : public SessionReactor {
     Do(*next);
   }
 
+  // Calls that wait for their slice are not admitted yet. Beyond this, the stream is not read.
+  static constexpr int64_t kUnstartedBytesMax = 1 << 20;
   static constexpr int64_t kWatchedBytes = 64 << 10;
   static constexpr size_t kKeptAnswerBytes = 64 << 10;
   static constexpr absl::Duration kWatchPeriod = absl::Milliseconds(100);
@@ -336,17 +383,23 @@ class Session : public SessionReactor {
   grpc::CallbackServerContext* const call_;
   base::Loop& shard_;
   const Claim claim_;
+  const uint64_t key_ = Callers::KeyOf(claim_);
   grpc::ByteBuffer request_;   // gRPC's while a read is under way
   std::string to_write_;       // of whoever set writing_
   grpc::ByteBuffer response_;  // gRPC's while a write is under way
   // These belong to the shard.
   base::Gate running_;
+  std::deque<std::shared_ptr<Calls>> unstarted_;
+  int next_call_ = 0;  // of the first of them
+  base::WorkOwner owner_ = base::WorkOwner::Logins();
+  std::shared_ptr<cql::ConnectedClient> shown_;  // may be null
   bool identifying_ = false;
   base::Event identified_;
   std::shared_ptr<const absl::StatusOr<Caller>> caller_;
   bool login_ended_ = false;
   pb::SessionAnswer answer_;
   std::vector<Answers> staged_;
+  std::atomic<int64_t> unstarted_bytes_ = 0;
   absl::Mutex mutex_;
   Responses ready_ ABSL_GUARDED_BY(mutex_);
   int64_t writing_bytes_ ABSL_GUARDED_BY(mutex_) = 0;

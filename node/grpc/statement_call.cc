@@ -34,8 +34,8 @@ class StatementCall final : public grpc::ServerBidiReactor<grpc::ByteBuffer, grp
   void OnReadDone(bool ok) override {
     if (!context_.uploads().End(upload_)) return;
     if (!ok) return Refuse(base::InvalidRequest("the call has no request"));
-    admission_ = std::make_unique<CallContext::Admission>(
-        context_.Admit(static_cast<int64_t>(message_.Length()) + CallContext::kCallBytes));
+    admission_ = std::make_unique<CallContext::Admission>(context_.Admit(
+        static_cast<int64_t>(message_.Length()) + CallContext::kCallBytes, key_, call_));
     if (*admission_) return base::SpawnDetached(shard_, Run());
     message_.Clear();
     Refuse(context_.Refusal());
@@ -52,6 +52,8 @@ class StatementCall final : public grpc::ServerBidiReactor<grpc::ByteBuffer, grp
 
  private:
   base::Task<void> Run() {
+    const base::OwnerScope scope(context_.callers().OwnerOfLogin(key_));
+    co_await base::Yield();
     const absl::Status status = co_await Serve();
     context_.failures().Note(status);
     if (!status.ok() || method_ == StatementMethod::kQuery) co_return Finish(ToGrpcStatus(status));
@@ -59,7 +61,10 @@ class StatementCall final : public grpc::ServerBidiReactor<grpc::ByteBuffer, grp
   }
 
   base::Task<absl::Status> Serve() {
-    THOLOS_CO_ASSIGN_OR_RETURN(caller_, co_await context_.logins().Identify(std::move(claim_)));
+    THOLOS_CO_ASSIGN_OR_RETURN(caller_, co_await context_.logins().Identify(claim_));
+    const base::OwnerScope scope(context_.callers().OwnerOf(key_, caller_));
+    if (const auto shown = context_.callers().Show(*call_, claim_.peer, caller_))
+      shown->CountRequest();
     if (method_ == StatementMethod::kPrepare) co_return co_await Prepare();
     if (method_ == StatementMethod::kBatch) co_return co_await RunAsBatch();
     co_return co_await Execute();
@@ -100,6 +105,7 @@ class StatementCall final : public grpc::ServerBidiReactor<grpc::ByteBuffer, grp
         THOLOS_CO_RETURN_IF_ERROR(cql::KeepColumns(announced, rows));
         paging_state = rows->paging_state;
       }
+      co_await base::YieldIfDue();
       THOLOS_CO_RETURN_IF_ERROR(Serialize(std::move(result), options));
       if (method_ == StatementMethod::kExecute) co_return absl::OkStatus();
       THOLOS_CO_RETURN_IF_ERROR(co_await WritePage());
@@ -149,6 +155,7 @@ class StatementCall final : public grpc::ServerBidiReactor<grpc::ByteBuffer, grp
   grpc::CallbackServerContext* const call_;
   base::Loop& shard_;
   Claim claim_;
+  const uint64_t key_ = Callers::KeyOf(claim_);
   Caller caller_;
   uint64_t upload_ = 0;
   std::unique_ptr<CallContext::Admission> admission_;  // until the client has the response

@@ -54,6 +54,13 @@ bool Uploads::HasOpenSocket() {
       sockets_, [](const auto& known) { return PeerPortOf(known.second) == known.first; });
 }
 
+bool Uploads::HasOpenSocket(uint32_t peer_port) {
+  const std::lock_guard lock(mutex_);
+  const auto [first, end] = sockets_.equal_range(peer_port);
+  return std::any_of(first, end,
+                     [](const auto& known) { return PeerPortOf(known.second) == known.first; });
+}
+
 uint64_t Uploads::Begin(Call* call, std::string_view peer) {
   Upload upload{.call = call};
   peer.remove_prefix(peer.rfind(':') + 1);

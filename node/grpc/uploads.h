@@ -34,6 +34,7 @@ class Uploads : public std::enable_shared_from_this<Uploads> {
   void AddSocket(int socket);
   // Whether any of them is still open.
   bool HasOpenSocket();
+  bool HasOpenSocket(uint32_t peer_port);
   // `peer` is as gRPC names it. Returns a number for End.
   uint64_t Begin(Call* call, std::string_view peer);
   // False if the call is refused, or is about to be.

@@ -57,7 +57,8 @@ struct OpenWatch {
   base::Task<absl::Status> Open(CallContext& context, const pb::WatchRequest& request,
                                 Caller caller) {
     const auto admission =
-        context.Admit(static_cast<int64_t>(request.ByteSizeLong()) + CallContext::kCallBytes);
+        context.Admit(static_cast<int64_t>(request.ByteSizeLong()) + CallContext::kCallBytes,
+                      base::CurrentOwner().work_class, nullptr);
     if (!admission) co_return absl::UnavailableError(context.Refusal().message());
     if (caller.needs_anonymous_role)
       THOLOS_CO_RETURN_IF_ERROR(co_await context.logins().CheckAnonymous());
@@ -153,8 +154,14 @@ class WatchCall : public Reactor, public std::enable_shared_from_this<WatchCall<
 
  private:
   base::Task<void> Run(std::shared_ptr<WatchCall> /*self*/) {
-    auto caller = co_await context_.logins().Identify(context_.logins().ClaimOf(*call_));
-    if (caller.ok()) co_await Serve(*caller);
+    const Claim claim = context_.logins().ClaimOf(*call_);
+    auto caller = co_await context_.logins().Identify(claim);
+    if (caller.ok()) {
+      const base::OwnerScope scope(context_.callers().OwnerOf(Callers::KeyOf(claim), *caller));
+      if (const auto shown = context_.callers().Show(*call_, claim.peer, *caller))
+        shown->CountRequest();
+      co_await Serve(*caller);
+    }
     watches_.clear();
     this->Finish(ToGrpcStatus(caller.ok() ? ended_ : caller.status()));
   }

@@ -109,6 +109,7 @@ base::Task<Page> Console::Execute(Backend backend, Request request, Peer peer) {
   }
   absl::StatusOr<ConsoleQuery> query = ParseConsoleQuery(request.body);
   if (!query.ok()) co_return ErrorPage(400, query.status());
+  const base::OwnerScope scope(backend.node->queries().OwnerOf(caller->who));
   query->options.who = caller->who;
   query->options.client = caller->host;
   query->options.deadline = shard_.clock().Now() + kConsoleQueryTimeout;

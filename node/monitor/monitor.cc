@@ -10,6 +10,7 @@
 #include "node/monitor/view_rows.h"
 #include "node/node_options.h"
 #include "rpc/verbs/report.h"
+#include "rpc/verbs/statements.h"
 
 namespace tholos::node::monitor {
 namespace {
@@ -22,7 +23,11 @@ constexpr std::string_view kViewNames[] = {
 constexpr size_t kNodesAskedAtOnce = 16;
 constexpr size_t kMissingNodesNamed = 10;
 
-absl::StatusOr<Report> DecodeReport(View view, std::string_view body) {
+absl::StatusOr<Report> DecodeReport(View view, std::string_view body, bool with_roles) {
+  if (with_roles) {
+    THOLOS_ASSIGN_OR_RETURN(auto named, backup::DecodeRecord<ReportWithRoles>(body, "its report"));
+    return std::move(named).Unpack();
+  }
   if (view <= View::kFindings) return backup::DecodeRecord<Report>(body, "its report");
   THOLOS_ASSIGN_OR_RETURN(auto extended, backup::DecodeRecord<ExtendedReport>(body, "its report"));
   return std::move(extended.report);
@@ -53,7 +58,7 @@ struct Monitor::Survey {
 
 Monitor::Monitor(Node& node, const NodeOptions& options, const NodeDeps& deps,
                  const LoggedProblems& logged)
-    : local_(node, options, deps, logged) {
+    : local_(node, options, deps, logged), control_(node, deps, options.faults) {
   deps.transport.Handle(rpc::kReportVerb, std::bind_front(&Monitor::Respond, this));
 }
 
@@ -64,12 +69,27 @@ base::Task<void> Monitor::Start() {
     base::Scope::Spawn(local_.RecordHistory(&stopping_), gate_.Enter());
     base::Scope::Spawn(local_.SampleMetrics(&stopping_), gate_.Enter());
   }
+  co_await control_.Start();
   started_ = true;
 }
 
 base::Task<void> Monitor::Stop() {
   stopping_.Set();
-  return gate_.Close();
+  co_await gate_.Close();
+  co_await control_.Stop();
+}
+
+cql::StatementCanceller Monitor::canceller() {
+  return [this](cql::CancelFilter filter, base::Deadline deadline) {
+    return base::RunOn(local_.deps().executor.shard(0), Cancel(std::move(filter), deadline));
+  };
+}
+
+base::Task<absl::StatusOr<cql::CancelOutcome>> Monitor::Cancel(cql::CancelFilter filter,
+                                                               base::Deadline deadline) {
+  const base::Gate::Holder holder = gate_.Enter();
+  if (!holder || !started_) co_return absl::UnavailableError("the node is starting or stopping");
+  co_return co_await control_.Cancel(std::move(filter), deadline);
 }
 
 cql::ClusterViewSource Monitor::views() {
@@ -103,13 +123,15 @@ base::Task<absl::StatusOr<Report>> Monitor::OwnReport(View view, base::Deadline 
 
 base::Task<absl::StatusOr<std::string>> Monitor::Respond(rpc::Incoming request) {
   THOLOS_CO_ASSIGN_OR_RETURN(
-      const auto view, backup::DecodeRecord<uint64_t>(request.body, "the request for a report"));
+      const auto number, backup::DecodeRecord<uint64_t>(request.body, "the request for a report"));
+  const uint64_t view = number & ~ReportWithRoles::kRequestBit;
   if (view == 0 || view > std::size(kViewNames))
     co_return absl::UnimplementedError("an unknown view");
   THOLOS_CO_ASSIGN_OR_RETURN(
       const Report report,
       co_await base::RunOn(local_.deps().executor.shard(0),
                            OwnReport(static_cast<View>(view), request.deadline)));
+  if (view != number) co_return backup::EncodeRecord(ReportWithRoles::Pack(report));
   if (static_cast<View>(view) > View::kFindings)
     co_return backup::EncodeRecord(ExtendedReport{report});
   co_return backup::EncodeRecord(report);
@@ -119,15 +141,18 @@ base::Task<absl::StatusOr<Report>> Monitor::Ask(ring::NodeInfo node, View view,
                                                 base::Deadline deadline) {
   if (node.id == local_.node().id()) co_return co_await OwnReport(view, deadline);
   if (!local_.node().liveness().IsAlive(node.id)) co_return absl::UnavailableError("it is down");
+  const bool with_roles = view <= View::kSlowQueries &&
+                          local_.node().cluster()->transition().format_level >= rpc::kOwnersLevel;
   const auto body = co_await local_.deps().transport.Call(
       {.to = node.internode,
        .verb = rpc::kReportVerb,
-       .body = backup::EncodeRecord(static_cast<uint64_t>(view))},
+       .body = backup::EncodeRecord(static_cast<uint64_t>(view) |
+                                    (with_roles ? ReportWithRoles::kRequestBit : 0))},
       deadline);
   if (absl::IsUnimplemented(body.status()))
     co_return absl::UnimplementedError("it runs an earlier release");
   if (!body.ok()) co_return body.status();
-  THOLOS_CO_ASSIGN_OR_RETURN(Report report, DecodeReport(view, *body));
+  THOLOS_CO_ASSIGN_OR_RETURN(Report report, DecodeReport(view, *body, with_roles));
   if (report.responders.size() != 1 || report.responders[0].id != node.id)
     co_return absl::UnavailableError("another node has its address");
   co_return report;
@@ -186,6 +211,7 @@ base::Task<absl::StatusOr<cql::ClusterViewRows>> Monitor::Read(std::string name,
   if (!holder || !started_) co_return absl::UnavailableError("the node is starting or stopping");
   const auto slot = surveys_.TryAcquire(1);
   if (!slot) co_return base::Overloaded("too many reads of cluster-wide views are running");
+  if (name == "running_statements") co_return co_await control_.Rows(deadline);
   const auto* known = std::ranges::find(kViewNames, name);
   THOLOS_CHECK(known != std::end(kViewNames)) << name;
   const auto view = static_cast<View>(known - std::begin(kViewNames) + 1);

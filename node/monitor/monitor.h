@@ -8,6 +8,7 @@
 #include "base/async/semaphore.h"
 #include "cql/node_views.h"
 #include "node/monitor/local_reports.h"
+#include "node/monitor/statement_control.h"
 
 namespace tholos::node::monitor {
 
@@ -24,10 +25,14 @@ class Monitor {
 
   std::vector<cql::ShardStatistics*> statistics() const { return local_.statistics(); }
   cql::ClusterViewSource views();
+  std::vector<cql::RunningStatements*> running() const { return control_.lists(); }
+  cql::StatementCanceller canceller();
 
  private:
   struct Survey;
   base::Task<absl::StatusOr<cql::ClusterViewRows>> Read(std::string name, base::Deadline deadline);
+  base::Task<absl::StatusOr<cql::CancelOutcome>> Cancel(cql::CancelFilter filter,
+                                                        base::Deadline deadline);
   base::Task<void> AskWaitingNodes(Survey* survey);
   base::Task<absl::StatusOr<Report>> Ask(ring::NodeInfo node, View view, base::Deadline deadline);
   base::Task<absl::StatusOr<std::string>> Respond(rpc::Incoming request);
@@ -35,8 +40,9 @@ class Monitor {
   base::Task<void> AddClusterFindings(Survey* survey, base::Deadline deadline);
 
   LocalReports local_;
+  StatementControl control_;
   bool started_ = false;
-  base::Semaphore surveys_{16};  // Further reads fail with OVERLOADED.
+  base::Semaphore surveys_{base::Semaphore::ByOwner{16}};  // Further reads fail with OVERLOADED.
   base::Event stopping_;
   base::Gate gate_;
 };

@@ -82,6 +82,22 @@ void TableSummary::Merge(const TableSummary& other) {
   overdue |= other.overdue;
 }
 
+ReportWithRoles ReportWithRoles::Pack(Report report) {
+  ReportWithRoles packed{std::move(report)};
+  for (const cql::StatementStats& stats : packed.report.statements)
+    packed.of_statements.push_back(stats.roles);
+  for (const cql::SlowStatement& slow : packed.report.slow) packed.of_slow.push_back(slow.role);
+  return packed;
+}
+
+Report ReportWithRoles::Unpack() && {
+  for (size_t i = 0; i < std::min(of_statements.size(), report.statements.size()); ++i)
+    report.statements[i].roles = std::move(of_statements[i]);
+  for (size_t i = 0; i < std::min(of_slow.size(), report.slow.size()); ++i)
+    report.slow[i].role = std::move(of_slow[i]);
+  return std::move(report);
+}
+
 void Report::Merge(Report other) {
   std::ranges::copy(other.responders, std::back_inserter(responders));
   MergeByKey(std::move(other.statements), &cql::StatementStats::name, &statements);

@@ -158,4 +158,16 @@ struct ExtendedReport {
   static auto Fields(auto& m) { return std::tie(m.report, m.report.events, m.report.failures); }
 };
 
+// The response to kStatements and kSlowQueries if the request has kRequestBit.
+struct ReportWithRoles {
+  static constexpr uint64_t kRequestBit = 64;
+  static ReportWithRoles Pack(Report report);
+  Report Unpack() &&;
+
+  Report report;
+  std::vector<std::vector<std::string>> of_statements;
+  std::vector<std::string> of_slow;
+  static auto Fields(auto& m) { return std::tie(m.report, m.of_statements, m.of_slow); }
+};
+
 }  // namespace tholos::node::monitor

@@ -33,6 +33,7 @@ Cells CellsOf(const cql::StatementStats& stats) {
   return {{"keyspace_name", stats.name.keyspace},
           {"table_name", stats.name.table},
           {"query", stats.name.query},
+          {"roles", cql::RowCollector::TextList(stats.roles)},
           {"calls", CountCell(calls)},
           {"errors", CountCell(stats.errors)},
           {"total_ms", MillisCell(stats.total_nanos)},
@@ -56,6 +57,7 @@ Cells CellsOf(const cql::SlowStatement& slow) {
                {"duration_ms", MillisCell(slow.nanos)},
                {"rows_read", CountCell(slow.rows_read)},
                {"tombstones_read", CountCell(slow.tombstones)}};
+  if (!slow.role.empty()) row["role"] = slow.role;
   if (!slow.error.empty()) row["error"] = slow.error;
   return row;
 }

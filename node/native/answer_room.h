@@ -11,7 +11,8 @@
 // the answers that are being made.
 //
 // The last eighth of the share is for small requests with small answers to clients that take them:
-// they go on while large ones wait, or while nobody reads what fills the rest.
+// they go on while large ones wait, or while nobody reads what fills the rest. Other roles also have the reserve of
+// base/async/holdings.h.
 #pragma once
 
 #include <algorithm>
@@ -19,6 +20,7 @@
 #include <string_view>
 
 #include "absl/container/flat_hash_map.h"
+#include "base/async/holdings.h"
 
 namespace tholos::node::native {
 
@@ -36,28 +38,39 @@ class ShardBytes {
     large_max_ = max_ - max_ / 8;
   }
   // This much of what was borrowed is in use.
-  int64_t borrowed() const { return std::max<int64_t>(held_ - own_max_, 0); }
-  bool could_use_more() const { return held_ > own_max_ / 2; }
+  int64_t borrowed() const { return std::max<int64_t>(held() - own_max_, 0); }
+  bool could_use_more() const { return held() > own_max_ / 2; }
 
   enum class Part : uint8_t { kShared, kAll };  // without or with the last eighth
   // Whatever is larger than half of it counts as half: it has its turn too, once the other half is
   // free.
   bool Fits(int64_t bytes, Part part) const {
     const int64_t limit = part == Part::kAll ? max_ : large_max_;
-    return held_ + std::min(bytes, limit / 2) <= limit;
+    return held() + std::min(bytes, limit / 2) <= limit;
   }
   // The same with `instead` given back first.
   bool FitsInstead(int64_t bytes, int64_t instead) const {
-    return held_ - instead + std::min(bytes, large_max_ / 2) <= large_max_;
+    return held() - instead + std::min(bytes, large_max_ / 2) <= large_max_;
   }
-  void Take(int64_t bytes) { held_ += bytes; }
-  void Give(int64_t bytes) { held_ -= bytes; }
+  bool MayUseReserve(base::Account account, int64_t bytes) {
+    const bool may = holdings_.IsWithinShare(account, std::min(bytes, large_max_ / 2), large_max_);
+    if (may) overdraft_ = std::min(overdraft_ + bytes, max_);
+    return may;
+  }
+  // What others have taken from the reserve must not get a small request refused. It then waits for room for its answer.
+  bool FitsBesideReserve(int64_t bytes) const { return held() + bytes <= max_ + overdraft_; }
+  bool IsLight(base::Account account) const { return holdings_.IsLight(account); }
+  void Take(int64_t bytes, base::Account account = {}) {
+    holdings_.Add(account, bytes);
+    if (!crowded()) overdraft_ = 0;
+  }
+  void Give(int64_t bytes, base::Account account = {}) { holdings_.Add(account, -bytes); }
 
-  int64_t held() const { return held_; }
+  int64_t held() const { return holdings_.total(); }
   // Somebody may have to wait.
-  bool crowded() const { return held_ > large_max_ / 2; }
+  bool crowded() const { return held() > large_max_ / 2; }
   // So little is held that clients may be read from before it is their turn.
-  bool roomy() const { return held_ < large_max_ / 8 * 3; }
+  bool roomy() const { return held() < large_max_ / 8 * 3; }
   // What an expected answer is charged with while it is made: it lies in the message from a
   // replica, in its decoded form and in the result at once.
   int64_t ChargeOf(int64_t expected) const { return std::min(expected * kCopies, large_max_ / 2); }
@@ -77,7 +90,8 @@ class ShardBytes {
   const int64_t own_max_;
   int64_t max_ = 0;
   int64_t large_max_ = 0;
-  int64_t held_ = 0;
+  int64_t overdraft_ = 0;  // taken from the reserve since bytes became scarce
+  base::Holdings holdings_;
 };
 
 // The answers of each statement: the largest of late. One that was never seen is taken for large if

@@ -29,6 +29,7 @@ namespace {
 // A small request takes about as much; one read never less.
 constexpr size_t kBytesForSlot = 128;
 constexpr size_t kReadBytesMin = 1024;
+constexpr int64_t kSendSliceBytes = 256 << 10;
 // What is read ahead is kept in pieces of this size, so that it is freed piece by piece.
 constexpr size_t kAheadPieceBytes = 256 << 10;
 // Smaller requests are not read ahead: a socket takes as many of them as a connection can have under way.
@@ -55,6 +56,7 @@ Connection::Connection(ShardServer& server, uint64_t id, int fd)
       server_options_(server.options()),
       id_(id),
       fd_(fd),
+      share_(server.budget(), server.slots()),
       watch_(std::make_unique<base::FdWatch>(*base::RealLoop::CurrentOrNull(), fd, *this)),
       stream_(FrameStream::Role::kServer, server.options().frame_bytes_max),
       opened_(server.deps().clock.Now()),
@@ -115,7 +117,7 @@ void Connection::OnFdReady(base::FdReadiness ready) {
   if (ready.ended && IsBroken(fd_)) return Close();
   if (ready.writable && write_blocked_) {
     write_blocked_ = false;
-    Flush();
+    ScheduleFlush();
   }
   if (ready.readable) readable_ = true;
   if (ready.ended) peer_ended_ = true;
@@ -125,19 +127,30 @@ void Connection::OnFdReady(base::FdReadiness ready) {
 
 bool Connection::ReadingPaused() const {
   // The rest of a large frame waits in the socket until this connection's earlier requests have made room.
-  const bool awaits_room =
-      counted_frame_ > kSmallBytes && in_flight_ > 0 && server_.budget().crowded();
+  const bool awaits_room = counted_frame_ > kSmallBytes && in_flight_ > 0 && share_.crowds();
   return awaits_room || draining_ || bytes_in_work_ > server_.options().connection_bytes_max ||
-         OutputIsFull() || !waiting_.empty();
+         OutputIsFull() || (!waiting_.empty() && !LetsPass());
 }
 
 void Connection::Read() {
-  while (readable_ && !closed() && !ReadingPaused()) {
-    if (!server_.MayRead()) return WaitForSlot();
+  if (closed() || draining_ || (!frames_left_ && (!readable_ || ReadingPaused()))) return;
+  if (readable_ && !ReadingPaused() && server_.slots().Full(share_.account())) ReadAhead();
+  if (!std::exchange(waits_for_slot_, true)) server_.WaitForSlot(id_, owner_, share_.account());
+}
+
+void Connection::ReadSlice() {
+  if (frames_left_) {
+    TakeFrames();
+    if (tls_ != nullptr) Decrypt();
+  }
+  for (bool first = true; readable_ && !closed() && !frames_left_ && !ReadingPaused();
+       first = false) {
+    if (server_.slots().Full(share_.account()) || (!first && base::SliceIsOver())) return;
     std::string& buffer = server_.read_buffer();
     // Not many more than there are slots for.
-    const size_t wanted = std::clamp(static_cast<size_t>(server_.slots().free()) * kBytesForSlot,
-                                     kReadBytesMin, buffer.size());
+    const size_t wanted =
+        std::clamp(static_cast<size_t>(server_.slots().free(share_.account())) * kBytesForSlot,
+                   kReadBytesMin, buffer.size());
     const bool from_socket = ahead_.empty();
     const ssize_t n = Receive(buffer.data(), wanted);
     if (n < 0 && errno == EINTR) continue;
@@ -153,8 +166,6 @@ void Connection::Read() {
     }
     // A short count emptied the socket; what comes later is told, but not an end that was told.
     if (from_socket && static_cast<size_t>(n) < wanted && !peer_ended_) readable_ = false;
-    last_read_ = server_.deps().clock.Now();
-    server_.NoteRead(last_read_);
     OnBytes(std::string_view(buffer).substr(0, static_cast<size_t>(n)));
   }
 }
@@ -189,17 +200,31 @@ ssize_t Connection::Receive(char* buffer, size_t length) {
   return static_cast<ssize_t>(n);
 }
 
-void Connection::WaitForSlot() {
-  if (server_.slots().Full()) ReadAhead();
-  if (waits_for_slot_) return;
-  waits_for_slot_ = true;
-  server_.WaitForSlot(id_);
-}
-
 void Connection::OnSlot() {
   waits_for_slot_ = false;
+  if (closed() || draining_) return;
   last_read_ = server_.deps().clock.Now();
+  if (state_ == State::kReady) UpdateOwner();
+  const base::OwnerScope scope(owner_);
+  ReadSlice();
   Read();
+}
+
+// A role's service level can change at any time.
+void Connection::UpdateOwner() {
+  owner_ = server_.deps().queries.OwnerOf(identity_);
+  SetLong(share_.account().is_long);
+}
+
+void Connection::SetLong(bool is_long) {
+  base::Account account = owner_.account();
+  account.is_long = is_long;
+  server_.Move(share_, account);
+}
+
+void Connection::Receiver::OnLong() {
+  if (!std::exchange(ticket.is_long, true)) ++connection.long_in_flight_;
+  connection.SetLong(true);
 }
 
 void Connection::OnBytes(std::string_view bytes) {
@@ -214,14 +239,14 @@ void Connection::OnBytes(std::string_view bytes) {
     }
   }
   if (tls_ == nullptr) return Process(bytes);
-  Decrypt(bytes);
+  tls_->Feed(bytes);
+  Decrypt();
 }
 
-void Connection::Decrypt(std::string_view bytes) {
-  tls_->Feed(bytes);
+void Connection::Decrypt() {
   std::string& plain = server_.plain_buffer();
   int n = 0;
-  while (!closed() && (n = tls_->Read(plain.data(), plain.size())) > 0) {
+  while (!closed() && !frames_left_ && (n = tls_->Read(plain.data(), plain.size())) > 0) {
     Process(std::string_view(plain).substr(0, static_cast<size_t>(n)));
   }
   if (closed()) return;
@@ -237,7 +262,18 @@ void Connection::Decrypt(std::string_view bytes) {
 
 void Connection::Process(std::string_view bytes) {
   stream_.Feed(bytes);
-  while (!closed()) {
+  TakeFrames();
+}
+
+void Connection::TakeFrames() {
+  frames_left_ = false;
+  const size_t check_mask = base::IsContended() ? 1 : 15;
+  for (size_t taken = 0; !closed(); ++taken) {
+    if (taken > 0 && (taken & check_mask) == 0 && base::SliceIsOver()) {
+      frames_left_ = true;
+      stream_.Keep();
+      return CountBytes();
+    }
     FrameStream::Result next = stream_.Next();
     switch (next.kind) {
       case FrameStream::Kind::kNeedMore:
@@ -259,7 +295,7 @@ void Connection::Process(std::string_view bytes) {
 void Connection::OnPartOfFrame() {
   CountBytes();
   if (static_cast<int64_t>(stream_.unfinished_bytes()) <= kSmallBytes) return;
-  if (server_.budget().Fits(0, ShardBytes::Part::kShared)) return;
+  if (share_.Fits(0, ShardBytes::Part::kShared)) return;
   server_.metrics().overloaded->Add();
   AnswerError(version_, cql::protocol::kEventStream,
               base::Overloaded("too many bytes of requests and answers on this node"));
@@ -306,7 +342,13 @@ void Connection::ScheduleFlush() {
 void Connection::Flush() {
   flush_scheduled_ = false;
   if (closed()) return;
-  if (!frames_.empty()) {
+  // Much output is its role's work, and goes out in slices.
+  const bool is_sliced = output_bytes() > kSendSliceBytes && base::IsContended();
+  if (is_sliced && base::CurrentOwner().work_class == base::WorkOwner::kNode) {
+    flush_scheduled_ = true;
+    return server_.ScheduleFlushFor(owner_, id_);
+  }
+  if (!frames_.empty() && (!is_sliced || wire_.empty())) {
     if (segmented_) {
       std::string* segments = tls_ != nullptr ? &server_.segment_buffer() : &wire_;
       cql::protocol::AppendSegments(frames_, compression_ == Compression::kLz4, segments);
@@ -327,11 +369,15 @@ void Connection::Flush() {
   }
   if (tls_ != nullptr) tls_->TakeOutput(&wire_);
   while (wire_sent_ < wire_.size() && !write_blocked_) {
-    const ssize_t n = send(fd_, wire_.data() + wire_sent_, wire_.size() - wire_sent_, MSG_NOSIGNAL);
+    const size_t length =
+        std::min<size_t>(wire_.size() - wire_sent_, is_sliced ? 2 * kSendSliceBytes : SIZE_MAX);
+    const ssize_t n = send(fd_, wire_.data() + wire_sent_, length, MSG_NOSIGNAL);
     if (n >= 0) {
       wire_sent_ += static_cast<size_t>(n);
       blocked_since_ = base::MonotonicTime::Infinite();
-      continue;
+      if (!is_sliced || !base::SliceIsOver()) continue;
+      ScheduleFlush();
+      break;
     }
     if (errno == EINTR) continue;
     if (errno != EAGAIN && errno != EWOULDBLOCK) return Close();
@@ -346,8 +392,10 @@ void Connection::Flush() {
       wire_.clear();
     }
     wire_sent_ = 0;
-    if (draining_ && in_flight_ == 0 && !lingers_) return gentle_ ? EndOutput() : Close();
-  } else if (wire_sent_ > wire_.size() / 2) {
+    if (!frames_.empty()) ScheduleFlush();
+    if (draining_ && in_flight_ == 0 && !lingers_ && frames_.empty())
+      return gentle_ ? EndOutput() : Close();
+  } else if (wire_sent_ > wire_.size() / 2 && !is_sliced) {
     wire_.erase(0, wire_sent_);
     wire_sent_ = 0;
   }
@@ -375,8 +423,8 @@ void Connection::CheckTimeouts(base::MonotonicTime now) {
   if (lingers_ && now > last_read_ + kLingerTime) Drain();
   const ServerOptions& options = server_.options();
   const absl::Duration timeout =
-      server_.budget().crowded() ? std::min(options.stall_timeout, options.crowded_stall_timeout)
-                                 : options.stall_timeout;
+      share_.crowds() ? std::min(options.stall_timeout, options.crowded_stall_timeout)
+                      : options.stall_timeout;
   // While it waits for a slot, it is this node that takes its time.
   const bool half_sent = stream_.unfinished_bytes() > 0 && !ReadingPaused() && !waits_for_slot_;
   const bool stalled = (write_blocked_ && now > blocked_since_ + timeout) ||

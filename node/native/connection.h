@@ -32,6 +32,7 @@
 #include "cql/protocol/frame_stream.h"
 #include "cql/protocol/request.h"
 #include "cql/protocol/response.h"
+#include "node/native/connection_share.h"
 #include "node/native/options.h"
 
 namespace tholos::node::native {
@@ -64,7 +65,7 @@ class Connection final : public base::FdHandler {
   void CheckTimeouts(base::MonotonicTime now);
   // The shard has room again, after ShardServer::WaitForRoom.
   void OnRoom();
-  // A slot is free, after ShardServer::WaitForSlot.
+  // It may read now, after ShardServer::WaitForSlot.
   void OnSlot();
   void Close();
 
@@ -83,6 +84,7 @@ class Connection final : public base::FdHandler {
     int64_t expected = 0;
     int64_t charge = 0;
     bool waited = false;
+    bool is_long = false;
   };
   // A request that has not begun: there is no room for its answer.
   struct Waiting {
@@ -97,6 +99,8 @@ class Connection final : public base::FdHandler {
         : connection(owner), ticket(of), execute(request) {}
     absl::Status CheckColumns(const Columns& columns) override;
     absl::Status Reserve(size_t bytes) override;
+    void OnLong() override;
+    bool IsGone() const override { return connection.closed() || connection.peer_ended_; }
     Connection& connection;
     Ticket& ticket;
     const cql::protocol::ExecuteRequest* const execute;
@@ -104,13 +108,16 @@ class Connection final : public base::FdHandler {
 
   // Input.
   void Read();
-  void WaitForSlot();
+  void ReadSlice();
+  void UpdateOwner();
+  void SetLong(bool is_long);
   void ReadAhead();
   void DiscardInput();
   // As recv, of what was read ahead first.
   ssize_t Receive(char* buffer, size_t length);
   void OnBytes(std::string_view bytes);
-  void Decrypt(std::string_view bytes);
+  void Decrypt();
+  void TakeFrames();
   void Process(std::string_view bytes);
   void OnFrame(const cql::protocol::FrameHeader& header, std::string_view body);
   void OnPartOfFrame();
@@ -149,7 +156,12 @@ class Connection final : public base::FdHandler {
   void Expect(const std::string& prepared_id, Ticket* ticket);
   void ExpectOfText(std::string_view statement, Ticket* ticket);
   void Expect(uint64_t statement, int64_t unknown, Ticket* ticket);
-  bool Begins(Ticket* ticket) { return waiting_.empty() && TakeRoom(ticket); }
+  bool Begins(Ticket* ticket) { return (waiting_.empty() || Passes(*ticket)) && TakeRoom(ticket); }
+  // While scans hold the room, reading goes on, and requests with small answers pass those that wait.
+  bool LetsPass() const {
+    return long_in_flight_ > 0 && !write_blocked_ && waiting_.size() < kPassedMax;
+  }
+  bool Passes(const Ticket& ticket) const { return ticket.expected <= kSmallBytes && LetsPass(); }
   bool TakeRoom(Ticket* ticket);
   // False: it is not to run. It was answered, or the connection is closed.
   base::Task<bool> WaitForRoom(Ticket* ticket);
@@ -191,6 +203,9 @@ class Connection final : public base::FdHandler {
   const ServerOptions& server_options_;
   const uint64_t id_;
   int fd_;
+  ConnectionShare share_;
+  base::WorkOwner owner_ = base::WorkOwner::Logins();
+  int long_in_flight_ = 0;
   std::unique_ptr<base::FdWatch> watch_;
   std::unique_ptr<rpc::TlsSession> tls_;  // null: plain
   bool first_bytes_ = true;               // whether it is TLS is not known yet
@@ -214,6 +229,7 @@ class Connection final : public base::FdHandler {
   size_t ahead_bytes_ = 0;         // left in it
   size_t ahead_taken_ = 0;         // of its first piece
   bool readable_ = false;          // the socket may have more, or `ahead_` has
+  bool frames_left_ = false;       // The slice ended before `stream_` needed more.
   bool peer_ended_ = false;        // its end is in the socket
   bool draining_ = false;          // close when all is answered and sent
   bool lingers_ = false;           // It is draining, but stays open for a moment.
@@ -227,6 +243,7 @@ class Connection final : public base::FdHandler {
   int64_t expected_ = 0;       // of the answers of what runs
   int64_t counted_ = 0;        // by CountBytes
   int64_t counted_frame_ = 0;  // the part of it that is for an unfinished frame
+  static constexpr size_t kPassedMax = 64;
   std::deque<Waiting*> waiting_;
   bool waits_for_shard_ = false;  // the shard will call OnRoom
   bool waits_for_slot_ = false;   // and OnSlot

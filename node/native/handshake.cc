@@ -133,6 +133,7 @@ void Connection::Announce(cql::protocol::StartupRequest request) {
 void Connection::SetRole(cql::auth::Identity who) {
   if (shown_ != nullptr) shown_->SetRole(who.role);
   identity_ = std::move(who);
+  UpdateOwner();
 }
 
 // READY, or the question who the client is. In version 5 that is the last frame outside a segment.

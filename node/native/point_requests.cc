@@ -121,8 +121,8 @@ bool Connection::TakeShortPath(const cql::protocol::FrameHeader& header, std::st
   const bool is_batch = header.opcode == protocol::Opcode::kBatch;
   if ((!is_batch && header.opcode != protocol::Opcode::kExecute) || header.flags != 0 ||
       state_ != State::kReady || !waiting_.empty() || write_blocked_ ||
-      output_bytes() > std::min(kSmallBytes, server_options_.output_bytes_max) ||
-      server_.budget().crowded() || server_.refuses_statements()) {
+      output_bytes() > std::min(kSmallBytes, server_options_.output_bytes_max) || share_.crowds() ||
+      server_.refuses_statements()) {
     return false;
   }
   if (is_batch) {
@@ -142,6 +142,7 @@ bool Connection::StartWrite(const cql::protocol::FrameHeader& header, size_t byt
                             cql::PointWrite* write) {
   if (server_.point_writes() == nullptr || bytes > kSmallBytes) return false;
   write->deadline = last_read_ + server_options_.request_timeout;
+  write->client = host_;
   std::vector<std::string> warnings;
   auto writing = server_.point_writes()->StartWrite(*write, identity_, &warnings);
   if (!writing.has_value()) return false;
@@ -182,6 +183,7 @@ bool Connection::AnswerAtOnce(const cql::protocol::FrameHeader& header,
   if (known != specs.id) return false;
   server_.metrics().requests->Add();
   server_.metrics().answered_at_once->Add();
+  if (share_.account().is_long && long_in_flight_ == 0) SetLong(false);
   if (shown_ != nullptr) shown_->CountRequest();
   cql::protocol::ResponseFrame frame(header.version, header.stream, &frames_);
   cql::protocol::PutRows(

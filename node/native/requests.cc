@@ -98,20 +98,20 @@ bool Connection::Admit(const FrameHeader& header, size_t bytes, Ticket* ticket) 
   ticket->bytes = server_.budget().ChargeOfRequest(bytes) + kRequestOverhead;
   // The request takes the place of its frame.
   counted_ -= counted_frame_;
-  server_.budget().Give(std::exchange(counted_frame_, 0));
+  share_.Take(-std::exchange(counted_frame_, 0));
   // Time waited for room for the answer counts.
   ticket->deadline = last_read_ + server_options_.request_timeout;
   ticket->expected = AnswerSizes::kUnknownWrite;
   const bool small = ticket->bytes <= kSmallBytes;
-  if (!server_.budget().Fits(ticket->bytes,
-                             small ? ShardBytes::Part::kAll : ShardBytes::Part::kShared)) {
+  if (!share_.Fits(ticket->bytes, small ? ShardBytes::Part::kAll : ShardBytes::Part::kShared) &&
+      !(small && server_.budget().FitsBesideReserve(ticket->bytes))) {
     server_.metrics().overloaded->Add();
     AnswerError(header.version, header.stream,
                 base::Overloaded("too many bytes of requests and answers on this node"));
     return false;
   }
-  server_.budget().Take(ticket->bytes);
-  server_.TakeSlot(ticket->bytes);
+  share_.Take(ticket->bytes);
+  server_.TakeSlot(share_, ticket->bytes);
   bytes_in_work_ += ticket->bytes;
   ++in_flight_;
   typical_bytes_ += (static_cast<int64_t>(bytes) - typical_bytes_) / 8;
@@ -120,11 +120,17 @@ bool Connection::Admit(const FrameHeader& header, size_t bytes, Ticket* ticket) 
 
 void Connection::Finish(const Ticket& ticket) {
   CountBytes();
-  server_.GiveBytes(ticket.bytes + ticket.charge);
-  server_.GiveSlot(ticket.bytes);
+  server_.GiveBytes(share_, ticket.bytes + ticket.charge);
+  server_.GiveSlot(share_, ticket.bytes);
   bytes_in_work_ -= ticket.bytes;
   if (ticket.charge > 0) expected_ -= ticket.expected;
   --in_flight_;
+  // Between two pages of a scan the connection stays long.
+  if (ticket.is_long) {
+    --long_in_flight_;
+  } else if (long_in_flight_ == 0 && share_.account().is_long) {
+    SetLong(false);
+  }
   if (closed()) {
     if (in_flight_ == 0) server_.OnClosed(*this);
     return;

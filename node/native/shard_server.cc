@@ -9,6 +9,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/async/scheduler.h"
 #include "base/check.h"
 #include "base/real/real_loop.h"
 #include "base/real/threads.h"
@@ -26,8 +27,6 @@ constexpr size_t kOnlyMetadataMax = 10'000;
 // Connections that are offered room in one turn of the loop.
 constexpr size_t kRoomOffers = 64;
 constexpr absl::Duration kSlotsProbe = absl::Milliseconds(5);
-// One turn of the loop may spend this long on reading requests and beginning them.
-constexpr absl::Duration kReadingMax = absl::Milliseconds(20);
 
 }  // namespace
 
@@ -163,6 +162,13 @@ void ShardServer::ScheduleFlush(uint64_t connection) {
   Schedule();
 }
 
+void ShardServer::ScheduleFlushFor(base::WorkOwner owner, uint64_t connection) {
+  base::Loop::Current().PostFor(owner, [this, connection, inside = scope_.Enter()] {
+    if (const auto found = connections_.find(connection); found != connections_.end())
+      found->second->Flush();
+  });
+}
+
 void ShardServer::ScheduleRead(uint64_t connection) {
   to_read_.push_back(connection);
   Schedule();
@@ -205,8 +211,8 @@ void ShardServer::RunScheduled() {
   if (connections_.empty()) empty_.Pulse();
 }
 
-void ShardServer::GiveBytes(int64_t bytes) {
-  budget_.Give(bytes);
+void ShardServer::GiveBytes(ConnectionShare& share, int64_t bytes) {
+  share.Take(-bytes);
   if (!room_waiters_.empty()) Schedule();
 }
 
@@ -220,54 +226,67 @@ void ShardServer::OfferRoom() {
   }
 }
 
-bool ShardServer::MayRead() {
-  if (slots_.Full()) return false;
-  return reading_turn_ != base::RealLoop::CurrentOrNull()->turn() ||
-         read_at_ - reading_since_ < kReadingMax;
+void ShardServer::WaitForSlot(uint64_t connection, base::WorkOwner owner, base::Account account) {
+  auto readers = std::ranges::find(readers_, account, &Readers::account);
+  if (readers == readers_.end()) readers = readers_.insert(readers, {account});
+  readers->owner = owner;
+  readers->connections.push_back(connection);
+  ScheduleReaders(*readers);
 }
 
-void ShardServer::NoteRead(base::MonotonicTime now) {
-  const uint64_t turn = base::RealLoop::CurrentOrNull()->turn();
-  if (reading_turn_ != turn) reading_since_ = now;
-  reading_turn_ = turn;
-  read_at_ = now;
+void ShardServer::ScheduleReaders(Readers& readers) {
+  if (readers.scheduled || readers.connections.empty()) return;
+  if (slots_.Full(readers.account)) {
+    lacks_slots_ = true;
+    return slots_wanted_.Set();
+  }
+  readers.scheduled = true;
+  base::Loop::Current().PostFor(readers.owner, [this, &readers] { RunReaders(readers); });
 }
 
-void ShardServer::WaitForSlot(uint64_t connection) {
-  slot_waiters_.push_back(connection);
-  metrics_.waiting_connections->Set(static_cast<int64_t>(slot_waiters_.size()));
-  slots_wanted_.Set();
-  if (!slots_.Full()) Schedule();
+void ShardServer::RunReaders(Readers& readers) {
+  while (!slots_.Full(readers.account)) {
+    const auto found = connections_.find(readers.connections.front());
+    readers.connections.pop_front();
+    if (found != connections_.end()) found->second->OnSlot();
+    if (readers.connections.empty() || base::SliceIsOver()) break;
+  }
+  readers.scheduled = false;
+  ScheduleReaders(readers);
 }
 
-void ShardServer::TakeSlot(int64_t bytes) {
-  slots_.Take(bytes);
+void ShardServer::TakeSlot(ConnectionShare& share, int64_t bytes) {
+  share.TakeSlot(bytes);
   metrics_.running_requests->Add(1);
   if (slots_.Many() && !slots_wanted_.is_set()) slots_wanted_.Set();
 }
 
-void ShardServer::GiveSlot(int64_t bytes) {
-  slots_.Give(bytes);
+void ShardServer::GiveSlot(ConnectionShare& share, int64_t bytes) {
+  share.GiveSlot(bytes);
   metrics_.running_requests->Add(-1);
-  if (!slot_waiters_.empty()) Schedule();
+  if (lacks_slots_) Schedule();
 }
 
-// In turns, as above.
+void ShardServer::Move(ConnectionShare& share, base::Account account) {
+  if (share.account() == account) return;
+  share.MoveTo(account);
+  if (lacks_slots_ || !room_waiters_.empty()) Schedule();
+}
+
 void ShardServer::OfferSlots() {
-  for (size_t left = slot_waiters_.size(); left > 0 && MayRead(); --left) {
-    const auto found = connections_.find(slot_waiters_.front());
-    slot_waiters_.pop_front();
-    if (found != connections_.end()) found->second->OnSlot();
+  if (!std::exchange(lacks_slots_, false)) return;
+  int64_t waiting = 0;
+  for (Readers& readers : readers_) {
+    ScheduleReaders(readers);
+    if (!readers.scheduled) waiting += std::ssize(readers.connections);
   }
-  // This turn was long enough: in the next one.
-  metrics_.waiting_connections->Set(static_cast<int64_t>(slot_waiters_.size()));
-  if (!slot_waiters_.empty() && !slots_.Full()) Schedule();
+  metrics_.waiting_connections->Set(waiting);
 }
 
-// A timer that comes late tells how far the loop lags behind.
+// The loop lags behind by as much as a timer comes late, or as its oldest work has waited.
 base::Task<void> ShardServer::WatchSlots() {
   while (!stopping_.is_set()) {
-    if (slot_waiters_.empty() && !slots_.Many()) {
+    if (!lacks_slots_ && !slots_.Many()) {
       slots_wanted_.Reset();
       co_await slots_wanted_.Wait();
       continue;
@@ -275,8 +294,9 @@ base::Task<void> ShardServer::WatchSlots() {
     const base::MonotonicTime due = deps_.clock.Now() + kSlotsProbe;
     co_await stopping_.WaitUntil(due);
     const base::MonotonicTime now = deps_.clock.Now();
-    slots_.Observe(now, now - due, !slot_waiters_.empty(), base::ThreadCpuTime);
-    if (!slot_waiters_.empty()) Schedule();
+    const absl::Duration queued = absl::Nanoseconds(base::Loop::Current().scheduler()->LagNanos());
+    slots_.Observe(now, std::max(now - due, queued), lacks_slots_, base::ThreadCpuTime);
+    if (lacks_slots_) Schedule();
   }
 }
 
@@ -313,6 +333,7 @@ base::Task<void> ShardServer::WatchTimeouts() {
     co_await stopping_.WaitUntil(deps_.clock.Now() + kTimeoutCheck);
     const base::MonotonicTime now = deps_.clock.Now();
     for (const auto& [id, connection] : connections_) connection->CheckTimeouts(now);
+    std::erase_if(readers_, [](const Readers& each) { return each.connections.empty(); });
     if (deps_.memory != nullptr) ShareMemory(*deps_.memory);
   }
 }
@@ -348,7 +369,7 @@ base::Task<void> ShardServer::Stop(base::Deadline deadline) {
   if (deps_.memory != nullptr) deps_.memory->Tell(shard_, 0, false);  // nobody looks any more
   // Every request has ended; what is left is to be deleted.
   while (!connections_.empty()) co_await base::Yield();
-  while (scheduled_) co_await base::Yield();
+  while (scheduled_ || std::ranges::any_of(readers_, &Readers::scheduled)) co_await base::Yield();
 }
 
 }  // namespace tholos::node::native

@@ -8,6 +8,7 @@
 
 #include <cstdint>
 #include <deque>
+#include <list>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -98,24 +99,21 @@ class ShardServer {
   std::string& segment_buffer() { return segment_buffer_; }
   ShardBytes& budget() { return budget_; }
   AnswerSizes& answer_sizes() { return answer_sizes_; }
-  const RequestSlots& slots() const { return slots_; }
-  // Whether a connection may read requests now: there are slots, and this turn of the loop has not
-  // been spent on reading. Requests begin in the callback that reads them; if they are expensive,
-  // a crowd of connections would keep the loop from everything else.
-  bool MayRead();
-  void NoteRead(base::MonotonicTime now);
-  // OnSlot, when it may read. Once.
-  void WaitForSlot(uint64_t connection);
-  void TakeSlot(int64_t bytes);
-  void GiveSlot(int64_t bytes);
+  RequestSlots& slots() { return slots_; }
+  // OnSlot, as work of `owner`, when it is the connection's turn and the account has a slot. Once.
+  void WaitForSlot(uint64_t connection, base::WorkOwner owner, base::Account account);
+  void TakeSlot(ConnectionShare& share, int64_t bytes);
+  void GiveSlot(ConnectionShare& share, int64_t bytes);
   // Back to the budget; those that wait for room get their turn.
-  void GiveBytes(int64_t bytes);
+  void GiveBytes(ConnectionShare& share, int64_t bytes);
+  void Move(ConnectionShare& share, base::Account account);
   // OnRoom, when bytes have been given back. Once.
   void WaitForRoom(uint64_t connection) { room_waiters_.push_back(connection); }
   // A request, from OnFrame: at once, up to where it first waits.
   void Begin(base::Task<void> request) { base::RunNow(requests_, std::move(request)); }
   // After the work that is ready now.
   void ScheduleFlush(uint64_t connection);
+  void ScheduleFlushFor(base::WorkOwner owner, uint64_t connection);
   void ScheduleRead(uint64_t connection);
   // Was closed, or ended its last request after that.
   void OnClosed(Connection& connection);
@@ -138,6 +136,15 @@ class ShardServer {
     base::Timer retry;
     base::FdWatch watch;
   };
+  // The connections of an account that have something to read. One piece of work reads them in turn.
+  struct Readers {
+    base::Account account;
+    base::WorkOwner owner;
+    std::deque<uint64_t> connections;
+    bool scheduled = false;
+  };
+  void ScheduleReaders(Readers& readers);
+  void RunReaders(Readers& readers);
   void HandOver(int fd, uint16_t client_port);
   void Accept(int fd);
   void RunScheduled();
@@ -165,13 +172,10 @@ class ShardServer {
   std::vector<uint64_t> flushing_;
   std::vector<uint64_t> ended_;
   std::deque<uint64_t> room_waiters_;
-  std::deque<uint64_t> slot_waiters_;
+  std::list<Readers> readers_;  // Idle ones go once a second.
+  bool lacks_slots_ = false;    // some of them
   base::Event slots_wanted_;
   RequestSlots slots_;
-  // These describe the last turn of the loop in which something was read.
-  uint64_t reading_turn_ = 0;
-  base::MonotonicTime reading_since_;
-  base::MonotonicTime read_at_;
   ShardBytes budget_;
   AnswerSizes answer_sizes_;
   bool scheduled_ = false;

@@ -28,8 +28,10 @@ void Connection::ExpectOfText(std::string_view statement, Ticket* ticket) {
 
 bool Connection::TakeRoom(Ticket* ticket) {
   if (OutputIsFull()) return false;
-  const bool fits_here = expected_ == 0 || output_bytes() + expected_ + ticket->expected <=
-                                               server_options_.output_bytes_max;
+  const bool fits_here =
+      expected_ == 0 || output_bytes() + expected_ + ticket->expected <=
+                            server_options_.output_bytes_max +
+                                (Passes(*ticket) ? server_options_.output_bytes_max / 8 : 0);
   // Asked for again when one of this connection's requests ends.
   if (!fits_here) return false;
   ShardBytes& budget = server_.budget();
@@ -37,13 +39,13 @@ bool Connection::TakeRoom(Ticket* ticket) {
   const int64_t held = ticket->bytes > kSmallBytes ? ticket->bytes : 0;
   const int64_t charge = std::max<int64_t>(budget.ChargeOf(ticket->expected) - held, 1);
   const bool small = charge <= kSmallBytes && !write_blocked_;
-  if (!budget.Fits(charge, small ? ShardBytes::Part::kAll : ShardBytes::Part::kShared)) {
+  if (!share_.Fits(charge, small ? ShardBytes::Part::kAll : ShardBytes::Part::kShared)) {
     if (!waits_for_shard_) server_.WaitForRoom(id_);
     waits_for_shard_ = true;
     return false;
   }
   ticket->charge = charge;
-  budget.Take(charge);
+  share_.Take(charge);
   expected_ += ticket->expected;
   return true;
 }
@@ -54,9 +56,9 @@ base::Task<bool> Connection::WaitForRoom(Ticket* ticket) {
   Waiting waiting{ticket};
   waiting_.push_back(&waiting);
   // Whoever waits for a client to read must not hold up others.
-  server_.GiveSlot(ticket->bytes);
-  co_await waiting.decided.WaitUntil(ticket->deadline);
-  server_.TakeSlot(ticket->bytes);
+  server_.GiveSlot(share_, ticket->bytes);
+  co_await waiting.decided.WaitUntil(base::AdmissionDeadline(ticket->deadline));
+  server_.TakeSlot(share_, ticket->bytes);
   if (!closed() && !waiting.begins) {
     std::erase(waiting_, &waiting);
     server_.metrics().overloaded->Add();
@@ -94,14 +96,14 @@ absl::Status Connection::Receiver::Reserve(size_t bytes) {
   ShardServer& server = connection.server_;
   const int64_t charge = server.budget().ChargeOfRequest(bytes);
   if (charge <= ticket.charge) return absl::OkStatus();
-  if (!server.budget().FitsInstead(charge, ticket.charge)) {
+  if (!connection.share_.FitsInstead(charge, ticket.charge)) {
     if (ticket.statement != 0)
       server.answer_sizes().Answered(ticket.statement, static_cast<int64_t>(bytes));
     server.metrics().overloaded->Add();
     return base::Overloaded(
         base::StrCat("not enough client_memory on this node for an answer of ", bytes, " bytes"));
   }
-  server.budget().Take(charge - std::exchange(ticket.charge, charge));
+  connection.share_.Take(charge - std::exchange(ticket.charge, charge));
   return absl::OkStatus();
 }
 
@@ -112,11 +114,11 @@ bool Connection::GrowPage(Ticket* ticket, int64_t bytes) {
   if (ticket->waited && left < server_options_.request_timeout.get() * 3 / 4) return false;
   ShardBytes& budget = server_.budget();
   const int64_t more = budget.GrowthOfPage(bytes, ticket->charge);
-  if (more > 0 && !budget.Fits(more, ShardBytes::Part::kShared)) {
+  if (more > 0 && !share_.Fits(more, ShardBytes::Part::kShared)) {
     server_.answer_sizes().Answered(ticket->statement, 2 * bytes);
     return false;
   }
-  budget.Take(more);
+  share_.Take(more);
   ticket->charge += more;
   return true;
 }
@@ -131,9 +133,9 @@ void Connection::CountBytes() {
   if (more == 0) return;
   counted_ = now;
   if (more > 0) {
-    server_.budget().Take(more);
+    share_.Take(more);
   } else {
-    server_.GiveBytes(-more);
+    server_.GiveBytes(share_, -more);
   }
 }
 

@@ -16,6 +16,7 @@
 #include "rpc/verbs/repair.h"
 #include "rpc/verbs/report.h"
 #include "rpc/verbs/scan.h"
+#include "rpc/verbs/statements.h"
 #include "rpc/verbs/transfer.h"
 #include "rpc/verbs/watch.h"
 
@@ -88,6 +89,7 @@ constexpr VerbRow kVerbRows[] = {
     {kReadManyVerb, "READ_MANY", VerbClass::kBulk},
     {kIdentifyVerb, "IDENTIFY", VerbClass::kUrgent},
     {kFindDuplicateVerb, "FIND_DUPLICATE", VerbClass::kUrgent},
+    {kStatementsVerb, "STATEMENTS", VerbClass::kBulk},
 };
 
 constexpr bool VerbNumbersAreUnique() {

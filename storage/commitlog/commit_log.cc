@@ -128,7 +128,7 @@ base::Task<void> CommitLog::Stop() {
 
 // Appending --------------------------------------------------------------------------------------
 
-absl::Status CommitLog::CheckAppend(size_t record_bytes) const {
+absl::Status CommitLog::CheckAppend(size_t record_bytes, bool is_light) const {
   if (!poison_.ok()) return poison_;
   if (stopping_) return absl::UnavailableError("commit log: the node is stopping");
   if (record_bytes > RecordBytesMax(options_.segment_bytes)) {
@@ -136,20 +136,35 @@ absl::Status CommitLog::CheckAppend(size_t record_bytes) const {
                                                    " bytes does not fit a segment of ",
                                                    options_.segment_bytes, " bytes"));
   }
-  if (pending_bytes_ + record_bytes > options_.pending_bytes_max && pending_bytes_ > 0) {
+  if (pending_bytes_ + record_bytes > (is_light ? 2 : 1) * options_.pending_bytes_max &&
+      pending_bytes_ > 0) {
     return base::Overloaded(
         base::StrCat("commit log: ", pending_bytes_, " bytes are waiting for the disk"));
   }
   return absl::OkStatus();
 }
 
+// At most every second group passes the backlog, so that does not starve.
+CommitLog::Group& CommitLog::GroupFor(const Appender& appender) {
+  const auto takes = [&](const Group& group) {
+    return group.bytes.size() + RecordBytesBound(appender.record_.size()) <= group_bytes_max_;
+  };
+  if (appender.is_light_ && queue_.size() > 1) {
+    auto place = queue_.begin() + (last_had_passed_ ? 1 : 0);
+    if (!place->has_passed) {
+      place = queue_.insert(place, NewGroup());
+      place->has_passed = true;
+      return *place;
+    }
+    if (takes(*place)) return *place;
+  }
+  if (queue_.empty() || !takes(queue_.back())) queue_.push_back(NewGroup());
+  return queue_.back();
+}
+
 void CommitLog::Enqueue(Appender* appender) {
   const std::string_view record = appender->record_;
-  if (queue_.empty() ||
-      queue_.back().bytes.size() + RecordBytesBound(record.size()) > group_bytes_max_) {
-    queue_.push_back(NewGroup());
-  }
-  Group& group = queue_.back();
+  Group& group = GroupFor(*appender);
   AppendRecord(record, &group.bytes);
   appender->offset_ = group.bytes.size() - record.size();
   group.records.push_back(appender);
@@ -161,6 +176,7 @@ CommitLog::Group CommitLog::NewGroup() {
   Group group = std::exchange(unused_, Group());
   StartGroup(&group.bytes);
   group.records.clear();
+  group.has_passed = false;
   return group;
 }
 
@@ -184,6 +200,7 @@ bool CommitLog::FitsActive(uint64_t group_bytes) const {
 base::Task<void> CommitLog::WriteNextGroup() {
   Group group = std::move(queue_.front());
   queue_.pop_front();
+  last_had_passed_ = group.has_passed;
   if (options_.shipping != nullptr && options_.shipping->on()) {
     const std::string mark = EncodeTimeMark(deps_.clock.WallMicros());
     if (group.bytes.size() + mark.size() < RecordBytesMax(options_.segment_bytes))
@@ -259,7 +276,7 @@ void CommitLog::Complete(Group group, const absl::Status& status, LogPosition pl
   for (Appender* appender : group.records) {
     pending_bytes_ -= appender->record_.size();
     appender->status_ = status;
-    loop.Ready(appender->writer_);
+    loop.ReadyFor(appender->owner_, appender->writer_);
   }
   if (group.bytes.capacity() <= kUnusedBytesMax) unused_ = std::move(group);
   if (queue_.empty()) instruments_.pending_bytes.Set(static_cast<int64_t>(pending_bytes_));

@@ -123,16 +123,17 @@ class CommitLog {
   //   kFailedPrecondition an earlier write or sync failed: not written
   class Appender {
    public:
-    Appender(CommitLog& log, std::string_view record, OnDurable on_durable)
-        : log_(log), record_(record), on_durable_(on_durable) {}
+    Appender(CommitLog& log, std::string_view record, OnDurable on_durable, bool is_light = false)
+        : log_(log), record_(record), on_durable_(on_durable), is_light_(is_light) {}
     Appender(const Appender&) = delete;
     Appender& operator=(const Appender&) = delete;
     bool await_ready() {
-      status_ = log_.CheckAppend(record_.size());
+      status_ = log_.CheckAppend(record_.size(), is_light_);
       return !status_.ok();
     }
     void await_suspend(std::coroutine_handle<> writer) {
       writer_ = writer;
+      owner_ = base::CurrentOwner();
       log_.Enqueue(this);
     }
     absl::Status await_resume() { return std::move(status_); }
@@ -142,12 +143,16 @@ class CommitLog {
     CommitLog& log_;
     std::string_view record_;
     OnDurable on_durable_;
+    const bool is_light_;
     std::coroutine_handle<> writer_;
+    base::WorkOwner owner_;
     size_t offset_ = 0;  // of the record in its group
     absl::Status status_;
   };
-  [[nodiscard]] Appender Append(std::string_view record, OnDurable on_durable) {
-    return Appender(*this, record, on_durable);
+  // `is_light`: its owner has few bytes in flight beside those of others. The record then passes their backlog.
+  [[nodiscard]] Appender Append(std::string_view record, OnDurable on_durable,
+                                bool is_light = false) {
+    return Appender(*this, record, on_durable, is_light);
   }
 
   // Makes every record durable whose Append has returned. In mode kBatch they are already.
@@ -179,6 +184,7 @@ class CommitLog {
   struct Group {
     std::string bytes;
     std::vector<Appender*> records;
+    bool has_passed = false;  // It was put ahead of a backlog.
   };
   struct Instruments {
     base::Counter& syncs;
@@ -195,7 +201,8 @@ class CommitLog {
   base::Task<absl::Status> RewriteUnproven(std::vector<std::string> records);
   base::Task<absl::Status> AppendUnproven(std::string record);
 
-  absl::Status CheckAppend(size_t record_bytes) const;
+  absl::Status CheckAppend(size_t record_bytes, bool is_light) const;
+  Group& GroupFor(const Appender& appender);
   void Enqueue(Appender* appender);
   Group NewGroup();
 
@@ -225,6 +232,7 @@ class CommitLog {
   std::deque<Group> queue_;  // the last one is open
   Group unused_;             // its memory is for the next one
   uint64_t pending_bytes_ = 0;
+  bool last_had_passed_ = false;  // of the group that was begun last
   base::Event work_;
   bool stopping_ = false;
   absl::Status poison_;

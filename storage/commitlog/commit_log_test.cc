@@ -106,6 +106,30 @@ Task<void> WriteConcurrently(CommitLog* log, int writers, int count,
   co_await base::WhenAll(std::move(tasks));
 }
 
+Task<void> AppendLightly(CommitLog* log, int count) {
+  for (int i = 0; i < count; ++i)
+    THOLOS_CHECK_OK(co_await log->Append("light", [](LogPosition, std::string_view) {}, true));
+}
+
+TEST(CommitLog, LightRecordsPassABacklogWithoutStarvingIt) {
+  Harness h;
+  h.options.group_bytes_max = 1000;
+  h.world.Run([&]() -> Task<void> {
+    Collected sink;
+    const auto log = *co_await h.Open(&sink);
+    std::vector<std::string> acknowledged;
+    std::vector<Task<void>> tasks;
+    tasks.push_back(WriteConcurrently(log.get(), 100, 1, &acknowledged));
+    for (int i = 0; i < 2; ++i) tasks.push_back(AppendLightly(log.get(), 100));
+    co_await base::WhenAll(std::move(tasks));
+    co_await log->Stop();
+  });
+  const std::vector<std::string> records = h.Replayed()->records;
+  ASSERT_EQ(records.size(), 300);
+  EXPECT_EQ(records[0], "light");
+  EXPECT_EQ(std::count(records.begin() + 200, records.end(), "light"), 100);
+}
+
 TEST(CommitLog, GroupsWritesAndReplaysThemInOrder) {
   Harness h;
   std::vector<std::string> durable_order;

@@ -10,13 +10,15 @@
 #include "base/status_macros.h"
 #include "data/index_terms.h"
 #include "storage/index/places.h"
+#include "storage/read/pause.h"
 
 namespace tholos::storage {
 namespace {
 
 using base::Task;
 
-constexpr int kStepsBetweenYields = 1000;
+constexpr int kStepsBetweenChecks = 50;
+constexpr int kStepsOfMemorySlice = 1000;
 
 // The first of many places, in their order or against it. Those of one file come in order, and are only
 // gathered; a heap is made when others come between them.
@@ -102,7 +104,7 @@ class IndexSearch {
     };
     for (const data::Slice& terms : query_.terms) {
       std::string from;
-      while (!memory.Find(terms, places_, kStepsBetweenYields, &from, add)) {
+      while (!memory.Find(terms, places_, kStepsOfMemorySlice, &from, add)) {
         THOLOS_CO_RETURN_IF_ERROR(co_await Pause());
       }
     }
@@ -140,12 +142,8 @@ class IndexSearch {
     }
   }
 
-  bool PauseIsDue() { return ++steps_ % kStepsBetweenYields == 0; }
-  Task<absl::Status> Pause() {
-    co_await base::Yield();
-    if (base::Loop::Current().clock().Now() < deadline_) co_return absl::OkStatus();
-    co_return absl::DeadlineExceededError("storage: the deadline has passed");
-  }
+  bool PauseIsDue() { return ++steps_ % kStepsBetweenChecks == 0 && base::SliceIsOver(); }
+  Task<absl::Status> Pause() { return PauseRead(base::Loop::Current().clock(), deadline_); }
 
   const data::IndexQuery query_;
   const base::Deadline deadline_;

@@ -11,16 +11,15 @@
 #include "base/status_macros.h"
 #include "data/types/data_type.h"
 #include "storage/index/nearest_places.h"
+#include "storage/read/pause.h"
 
 namespace tholos::storage {
 namespace {
 
 using base::Task;
 
-constexpr size_t kVectorsBetweenYields = 16384;
 // The bound by which sketches are filtered is renewed after so many vectors.
 constexpr size_t kVectorsOfRun = 256;
-constexpr size_t kClustersBetweenYields = 32;
 // A search ends when so many clusters in a row gave nothing better: some for each file, and a third of all that it
 // has read. So the further out it has found something, the longer it goes on. Among a million random vectors a
 // seventh finds 0.90 of the ten nearest, a third 0.97, and three fifths 0.997 at more than twice the cost. Embeddings of
@@ -41,7 +40,7 @@ Task<void> SearchMemory(const VectorSet& set, VectorScan& scan, NearestPlaces* n
   if (set.size() == 0 || set.vectors().dimension() != scan.query().dimension()) co_return;
   scan.SetCentre(set.vectors().components(0));
   for (size_t first = 0; first < set.size(); first += kVectorsOfRun) {
-    if (first > 0 && first % kVectorsBetweenYields == 0) co_await base::Yield();
+    co_await base::YieldIfDue();
     const size_t count = std::min(kVectorsOfRun, set.size() - first);
     const CompactVectors::View run = set.vectors().view().Part(first, count);
     for (const auto& match : scan.Compare(run, set.SketchesOf(first, count), nearest->least()))
@@ -61,6 +60,7 @@ Task<absl::Status> SearchFiles(const std::vector<std::shared_ptr<VectorFile>>& f
     if (clusters.empty()) clusters.reserve(its.size());
     for (const VectorFile::Cluster& cluster : its) clusters.push_back({cluster, *file});
     readers.emplace_back(*files[*file], scan);
+    co_await base::YieldIfDue();
   }
   const size_t all = clusters.size();
   const auto patience = [&] {
@@ -75,10 +75,8 @@ Task<absl::Status> SearchFiles(const std::vector<std::shared_ptr<VectorFile>>& f
                                co_await readers[*file].Read(clusters.back().cluster.name, nearest));
     // As long as places are lacking, it must not say that there are no more.
     in_vain = useful || !nearest->full() ? 0 : in_vain + 1;
-    if (clusters.size() % kClustersBetweenYields != 0) continue;
-    co_await base::Yield();
-    if (base::Loop::Current().clock().Now() >= deadline)
-      co_return absl::DeadlineExceededError("storage: the deadline has passed");
+    if (base::SliceIsOver())
+      THOLOS_CO_RETURN_IF_ERROR(co_await PauseRead(base::Loop::Current().clock(), deadline));
   }
   co_return absl::OkStatus();
 }

@@ -19,12 +19,14 @@ CursorMemory::Share::Share(CursorMemory& memory, size_t runs)
   const base::MutexLock lock(&memory_.mutex_);
   ticket_ = memory_.next_ticket_++;
   memory_.waiting_.emplace(ticket_, bytes_);
+  memory_.asked_.Add(account_, static_cast<int64_t>(bytes_));
 }
 
 CursorMemory::Share::~Share() {
   if (bytes_ == 0) return;
   const base::MutexLock lock(&memory_.mutex_);
   memory_.waiting_.erase(ticket_);
+  memory_.asked_.Add(account_, -static_cast<int64_t>(bytes_));
   if (taken_) memory_.taken_bytes_ -= bytes_;
 }
 
@@ -40,7 +42,9 @@ bool CursorMemory::Share::TryTake() {
   for (auto earlier = memory_.waiting_.begin();
        earlier->first != ticket_ && ahead <= memory_.bytes_max_; ++earlier)
     ahead += earlier->second;
-  taken_ = ahead == 0 || ahead + bytes_ <= memory_.bytes_max_;
+  taken_ = ahead == 0 || ahead + bytes_ <= memory_.bytes_max_ ||
+           (memory_.asked_.IsLight(account_) &&
+            memory_.taken_bytes_ + bytes_ <= memory_.bytes_max_ / 2 * 3);
   if (!taken_) return false;
   memory_.waiting_.erase(ticket_);
   memory_.taken_bytes_ += bytes_;
@@ -52,7 +56,8 @@ base::Task<absl::Status> CursorMemory::Share::Await(const base::Clock& clock,
   using Answer = base::Task<absl::Status>;
   if (bytes_ == 0 || TryTake()) return Answer::Ready(absl::OkStatus());
   const base::MutexLock lock(&memory_.mutex_);
-  if (memory_.waiting_.size() > kCursorWaitersMax && deadline != base::Deadline::Infinite())
+  if (memory_.waiting_.size() > kCursorWaitersMax && !memory_.asked_.IsLight(account_) &&
+      deadline != base::Deadline::Infinite())
     return Answer::Ready(
         base::Overloaded("too many range reads over many SSTables wait for memory"));
   return Poll(clock, deadline);

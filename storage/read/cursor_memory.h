@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "absl/status/status.h"
+#include "base/async/holdings.h"
 #include "base/async/task.h"
 #include "base/clock.h"
 #include "base/executor.h"
@@ -61,6 +62,7 @@ class CursorMemory {
 
     CursorMemory& memory_;
     const uint64_t bytes_;
+    const base::Account account_ = base::CurrentOwner().account();
     uint64_t ticket_ = 0;
     bool taken_ = false;
   };
@@ -69,6 +71,8 @@ class CursorMemory {
   const uint64_t bytes_max_;
   base::Mutex mutex_;
   uint64_t taken_bytes_ ABSL_GUARDED_BY(mutex_) = 0;
+  base::Holdings asked_ ABSL_GUARDED_BY(
+      mutex_);  // A light owner passes the queue, and has a reserve of half the bytes.
   uint64_t next_ticket_ ABSL_GUARDED_BY(mutex_) = 0;
   std::map<uint64_t, uint64_t> waiting_ ABSL_GUARDED_BY(mutex_);  // bytes, by ticket
 };

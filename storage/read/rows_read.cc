@@ -5,6 +5,7 @@
 
 #include "base/async/loop.h"
 #include "base/status_macros.h"
+#include "storage/read/pause.h"
 
 namespace tholos::storage {
 namespace {
@@ -30,7 +31,7 @@ inline bool RowsRead::IsTurnOver() {
   bytes_since_check_ = 0;
   const base::MonotonicTime now = options_.clock.Now();
   if (!turn_end_.has_value()) turn_end_ = now + kTurnTime;
-  return now >= *turn_end_;
+  return now >= *turn_end_ || base::SliceIsOver();
 }
 
 RowsRead::Outcome RowsRead::RunTurn() {
@@ -80,9 +81,7 @@ base::Task<absl::Status> RowsRead::Finish() {
       THOLOS_CO_RETURN_IF_ERROR(co_await rows_.Wait());
       continue;
     }
-    co_await base::Yield();
-    if (options_.clock.Now() >= options_.deadline)
-      co_return absl::DeadlineExceededError("storage: the deadline passed during a read");
+    THOLOS_CO_RETURN_IF_ERROR(co_await PauseRead(options_.clock, options_.deadline));
   } while (!TryFinish());
   co_return absl::OkStatus();
 }

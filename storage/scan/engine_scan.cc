@@ -24,7 +24,8 @@ base::Task<absl::Status> RunStepOver(const RangeView& view, data::DroppedCells d
 base::Task<absl::Status> ShardEngine::Scan(ScanStep* step) {
   const base::Gate::Holder holder = gate_.Enter();
   if (!holder) co_return absl::UnavailableError("storage: the node is stopping");
-  if (scans_.waiters() >= kScanStepsWaitingMax) co_return base::Overloaded("too many scans wait");
+  if (scans_.own_waiters() >= kScanStepsWaitingMax)
+    co_return base::Overloaded("too many scans wait");
   const base::Semaphore::Units admitted = co_await scans_.Acquire(1);
   THOLOS_CO_RETURN_IF_ERROR(CheckDeadline(step->deadline()));
   THOLOS_CO_ASSIGN_OR_RETURN(const TablePtr table, FindTable(step->command().table));

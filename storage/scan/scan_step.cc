@@ -10,12 +10,13 @@
 #include "base/status_macros.h"
 #include "data/codec.h"
 #include "sstable/entry.h"
+#include "storage/read/pause.h"
 
 namespace tholos::storage {
 namespace {
 
-// A turn of the shard takes this many bytes of entries, which is some hundred rows.
-constexpr uint64_t kScanTurnBytes = 64 << 10;
+// The clock is read after this many bytes of entries, which is about a hundred rows.
+constexpr uint64_t kScanTurnBytes = 16 << 10;
 constexpr size_t kScanDigestBytes = 8 << 10;
 // A step for rows gives up at this multiple of its limits, which only a very large partition reaches.
 // Ordinary reads can end a page inside it.
@@ -43,9 +44,7 @@ base::Task<absl::Status> ScanStep::Run(std::deque<ScanCursor>* cursors) {
     EndIfTooLarge();
     if (turn_bytes_ >= kScanTurnBytes) {
       turn_bytes_ = 0;
-      co_await base::Yield();
-      if (clock_.Now() >= deadline_)
-        co_return absl::DeadlineExceededError("storage: the deadline passed during a scan");
+      if (base::SliceIsOver()) THOLOS_CO_RETURN_IF_ERROR(co_await PauseRead(clock_, deadline_));
     } else if (unplaced_ > 0) {
       THOLOS_CO_RETURN_IF_ERROR(co_await inputs_[unplaced_ - 1].cursor->Load());
     }

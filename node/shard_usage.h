@@ -1,0 +1,39 @@
+// ShardUsage: once a second, turns what the shards' loops have measured into metrics, and logs the work that has stalled one.
+#pragma once
+
+#include "base/async/scope.h"
+#include "base/executor.h"
+#include "base/log.h"
+#include "base/metrics.h"
+#include "base/real/real_loop.h"
+#include "cql/query_processor.h"
+
+namespace tholos::node {
+
+// Not for a loop's thread: the constructor and the destructor block. REQUIRES: the loops are real ones.
+class ShardUsage {
+ public:
+  // All outlive it.
+  struct Deps {
+    base::Executor& executor;
+    const cql::QueryProcessor& queries;
+    base::Metrics& metrics;
+    base::Log& log;
+  };
+  explicit ShardUsage(Deps deps);
+  ShardUsage(const ShardUsage&) = delete;
+  ~ShardUsage();
+
+ private:
+  base::Task<void> Start();
+  base::Task<void> Stop();
+  base::Task<void> Run();
+  base::Task<base::RealLoop::Stalls> Collect(int shard) const;
+  base::Task<void> Report(int shard, base::RealLoop::Stalls stalls) const;
+
+  const Deps deps_;
+  base::Event stopping_;
+  base::Scope scope_;
+};
+
+}  // namespace tholos::node
