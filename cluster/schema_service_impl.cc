@@ -97,6 +97,7 @@ absl::flat_hash_set<ring::NodeId> SchemaServiceImpl::NodesDown(const Metadata& n
 // newer is in the log.
 base::Task<absl::StatusOr<uint64_t>> SchemaServiceImpl::ChangeLog(
     Change change, base::Deadline deadline, std::vector<std::string>* truncated) {
+  const base::OwnerScope of_node({});  // All other changes wait for this one.
   const base::Semaphore::Units turn = co_await one_change_.Acquire(1);
   bool newest = deps_.faults.Has("refused_by_old_schema");
   while (true) {

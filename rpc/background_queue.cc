@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/async/loop.h"
+#include "base/async/scheduler.h"
 
 namespace tholos::rpc {
 
@@ -44,7 +45,7 @@ void BackgroundQueue::Push(VerbClass stream_class, size_t bytes, base::Deadline 
 base::Task<void> BackgroundQueue::Run() {
   while (waiting_count_ > 0 && !stopping_.is_set()) {
     const base::MonotonicTime queued = clock_.Now();
-    co_await base::Yield();
+    co_await base::YieldToShortWork();
     const base::MonotonicTime now = clock_.Now();
     const absl::Duration pause = BackgroundPause(now - queued);
     if (pause > absl::ZeroDuration()) {

@@ -12,7 +12,7 @@
 // much of it is in hand at a time, that is started and not yet answered: what a group commit of
 // the disk takes in beside the foreground's, and no more.
 //
-// That wait is mostly behind the node's own work. Against roles, the handlers have the shares of maintenance (base/async/owner.h).
+// The queue is that of the busiest role. The handlers themselves have the shares of maintenance (base/async/owner.h).
 //
 // The classes take turns message by message; within a class the order is that of arrival.
 #pragma once

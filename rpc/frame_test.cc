@@ -130,7 +130,7 @@ TEST(Frame, MalformedFramesAreNamed) {
   std::string unknown_kind = envelope, long_body = envelope, flag = envelope;
   unknown_kind[4] = 9;
   long_body[0] = 5;
-  flag[5] = 1;
+  flag[5] = 16;
   std::string other_version = OneRequest();
   other_version[0] = 1;
   const auto wrap = [](const std::string& envelopes, uint32_t count) {

@@ -1,8 +1,10 @@
 #include "rpc/shard_port.h"
 
 #include <algorithm>
+#include <span>
 #include <utility>
 
+#include "base/async/scheduler.h"
 #include "base/check.h"
 #include "base/errors.h"
 #include "base/status_macros.h"
@@ -22,6 +24,7 @@ constexpr absl::Duration kSendPatience = absl::Seconds(5);
 // An answer larger than this becomes an error when its stream's budget is overdrawn by a factor
 // of 4.
 constexpr size_t kSmallAnswerBytes = 4096;
+constexpr size_t kRequestsBetweenChecks = 16;
 
 base::Metrics::Labels ShardLabel(int shard) { return {{"shard", std::to_string(shard)}}; }
 
@@ -281,7 +284,20 @@ void ShardPort::OnRequests(std::shared_ptr<InboundStream> stream, std::vector<Re
   if (refusing_) return;
   // The scheduler gets the short requests of a class as one piece, and each long one alone.
   std::vector<std::vector<Request>> parts;
-  for (Request& request : requests) {
+  size_t started = 0;
+  const auto start_now = [&] {
+    const base::MonotonicTime now = deps_.clock.Now();
+    const base::Account account = requests[0].owner.account();
+    for (Request& request : requests) {
+      if (request.epoch > epoch_heard_ || request.owner.account() != account ||
+          ClassOf(request.verb) != VerbClass::kBulk)
+        return;
+      StartHandler(stream, request, now);
+      if (++started % kRequestsBetweenChecks == 0 && base::SliceIsOver()) return;
+    }
+  };
+  if (!requests.empty()) deps_.loop.scheduler()->TryRunNow(requests[0].owner, start_now);
+  for (Request& request : std::span(requests).subspan(started)) {
     if (request.epoch > epoch_heard_) HearNewer(stream->from(), request.epoch);
     const VerbClass stream_class = ClassOf(request.verb);
     if (IsBackground(stream_class)) {
@@ -315,7 +331,6 @@ void ShardPort::OnRequests(std::shared_ptr<InboundStream> stream, std::vector<Re
 
 base::Task<void> ShardPort::StartHandlers(std::shared_ptr<InboundStream> stream,
                                           std::vector<Request> requests) {
-  constexpr size_t kRequestsBetweenChecks = 8;
   base::MonotonicTime now = deps_.clock.Now();
   for (size_t i = 0; i < requests.size(); ++i) {
     if (i > 0 && (i % kRequestsBetweenChecks == 0 || base::IsContended()) && base::SliceIsOver()) {

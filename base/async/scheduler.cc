@@ -12,8 +12,17 @@ constexpr size_t kFirstRingEntries = 16;
 constexpr size_t kUsualFrameBytes = 512;
 // A shorter piece of a short request is not worth an entry in the ledger.
 constexpr int64_t kLedgerNanos = 100'000;
+// After pieces that took less than this together, so many run without a reading of the clock.
+constexpr int64_t kTinyNanos = 20'000;
+constexpr int kUntimedPieces = 7;
 // A longer piece was probably interrupted by the kernel, and its class must not wait for a multiple of that.
 constexpr int64_t kChargeNanosMax = 10'000'000;
+
+// These have a little work every second, also beside a role that is alone. They cause contention only in proportion to it.
+bool IsUpkeep(uint32_t work_class) {
+  return work_class == WorkOwner::kLogins || work_class == WorkOwner::kMaintenance;
+}
+constexpr int64_t kContentionPerUpkeep = 10;
 
 }  // namespace
 
@@ -66,6 +75,7 @@ void Scheduler::Push(Work&& work) {
 
 void Scheduler::Clear() {
   size_ = 0;
+  untimed_ = 0;
   active_.clear();
   pushed_last_ = class_ = nullptr;
   queue_ = nullptr;
@@ -76,6 +86,8 @@ void Scheduler::Clear() {
 
 void Scheduler::EndSlice() {
   const int64_t charge = std::min(slice_used_, kChargeNanosMax);
+  if (IsUpkeep(class_->id))
+    contended_until_ = std::max(contended_until_, now_ + kContentionPerUpkeep * charge);
   class_->used_nanos += std::exchange(slice_used_, 0);
   class_->virtual_nanos += class_->shares == WorkOwner::kSharesMax
                                ? charge
@@ -92,8 +104,11 @@ void Scheduler::BeginSlice() {
   Class* const next = *std::ranges::min_element(active_, {}, &Class::virtual_nanos);
   const bool is_long =
       next->queues[0].empty() || (!next->queues[1].empty() && next->short_lead > 0);
-  if (active_.size() > 1 || (class_ != nullptr && (next != class_ || is_long != is_long_)))
+  const std::pair served = IsUpkeep(next->id) ? served_last_ : std::pair(next->id, is_long);
+  if (served != served_last_ && served_last_.first != WorkOwner::kNode)
     contended_until_ = now_ + kContentionNanos;
+  if (active_.size() > 1) contended_until_ = std::max(contended_until_, now_ + kBatchSliceNanos);
+  served_last_ = served;
   virtual_now_ = std::max(virtual_now_, next->virtual_nanos);
   class_ = next;
   is_long_ = is_long;
@@ -116,6 +131,11 @@ Work Scheduler::BeginPiece() {
 }
 
 int64_t Scheduler::EndPiece() {
+  if (untimed_ > 0 && !queue_->empty() && !NodeGoesFirst()) {
+    --untimed_;
+    return 0;
+  }
+  untimed_ = 0;
   const int64_t began = std::exchange(now_, read_nanos_());
   const int64_t nanos = now_ - began;
   if (running_.work_class == WorkOwner::kNode) {
@@ -131,8 +151,28 @@ int64_t Scheduler::EndPiece() {
   if (running_.statement != 0 && (is_long_ || nanos >= kLedgerNanos))
     statements_.Charge(running_.statement, nanos);
   slice_used_ += nanos;
-  if (queue_->empty() || slice_used_ >= slice_nanos()) EndSlice();
+  if (queue_->empty() || slice_used_ >= slice_nanos() ||
+      (active_.size() > 1 && slice_used_ >= kContendedSliceNanos)) {
+    EndSlice();
+  } else if (nanos < kTinyNanos && !is_long_ && !contended() && !NodeGoesFirst()) {
+    untimed_ = kUntimedPieces;
+  }
   return nanos;
+}
+
+bool Scheduler::TryRunNow(WorkOwner owner, absl::FunctionRef<void()> work) {
+  const bool is_alone = !contended() && class_ != nullptr && class_->id == owner.work_class &&
+                        !is_long_ && !owner.is_long() &&
+                        active_.size() == (class_->is_active ? 1 : 0);
+  if (!is_alone || CurrentOwner().work_class != WorkOwner::kNode ||
+      now_ - resumed_ >= 2 * kBatchSliceNanos)
+    return false;
+  const OwnerScope scope(owner);
+  work();
+  const int64_t began = std::exchange(now_, read_nanos_());
+  class_->used_nanos += now_ - began;
+  if (observer_) observer_(owner, now_ - began);
+  return true;
 }
 
 int64_t Scheduler::OldestStamp() const {
@@ -141,6 +181,25 @@ int64_t Scheduler::OldestStamp() const {
     for (const Queue& queue : each->queues)
       if (!queue.empty()) oldest = std::min(oldest, queue.oldest());
   return oldest;
+}
+
+WorkOwner Scheduler::BusiestRole() const {
+  WorkOwner busiest;
+  int64_t oldest = INT64_MAX;
+  for (const Class* each : active_) {
+    if (each->shares < WorkOwner::kSharesMax || each->queues[0].empty() ||
+        each->queues[0].oldest() > oldest)
+      continue;
+    oldest = each->queues[0].oldest();
+    busiest.work_class = each->id;
+  }
+  return busiest;
+}
+
+Task<void> YieldToShortWork() {
+  const Scheduler* const scheduler = Loop::Current().scheduler();
+  const OwnerScope scope(scheduler == nullptr ? WorkOwner() : scheduler->BusiestRole());
+  co_await Yield();
 }
 
 Task<void> AwaitQueuedWork() {

@@ -8,7 +8,7 @@
 // Cheng, SIGCOMM 1996). Its two queues share that time in the same way, four to one. Whoever has been idle is owed at most
 // kCreditNanos, so a light client runs at once and cannot save up.
 //
-// Nothing overtakes the node's own work, so a request sees the effect of whatever was posted before it. While one queue has the loop
+// No queued work overtakes the node's own work, so a request sees the effect of whatever was posted before it. While one queue has the loop
 // to itself, the node's work also waits its turn, for at most kNodeWaitNanos: a sync or a send then serves a whole batch of requests.
 // Under contention it runs between any two slices.
 #pragma once
@@ -20,6 +20,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "base/async/statement_ledger.h"
 #include "base/async/task.h"
 #include "base/async/work.h"
@@ -30,11 +31,13 @@ namespace tholos::base {
 class Scheduler {
  public:
   static constexpr int64_t kSliceNanos = 500'000;
+  // For short requests that have the loop to themselves. They share syncs and sends, so large batches are cheaper.
+  static constexpr int64_t kBatchSliceNanos = 2'000'000;
   static constexpr int64_t kContendedSliceNanos = 150'000;
   static constexpr int64_t kContentionNanos =
       100'000'000;  // It lasts this long after a change of queue.
   static constexpr int64_t kCreditNanos = 10'000'000;
-  static constexpr int64_t kNodeWaitNanos = 2'000'000;
+  static constexpr int64_t kNodeWaitNanos = 4'000'000;
   static constexpr int64_t kShortWeight = 4;
 
   // `read_nanos` is a monotonic clock.
@@ -47,22 +50,42 @@ class Scheduler {
   void Clear();
 
   // The time since the last piece was nobody's.
-  void Resume() { now_ = read_nanos_(); }
+  void Resume() {
+    now_ = read_nanos_();
+    resumed_ = now_;
+    untimed_ = 0;
+  }
   // The caller runs the piece, and then calls EndPiece. REQUIRES: there is work.
   Work BeginPiece();
-  // Returns how long it took.
+  // Returns the time since the last reading of the clock. In a run of tiny pieces most get no reading, and return 0.
   int64_t EndPiece();
   // The last reading of the clock between two pieces.
   int64_t now() const { return now_; }
 
+  // For the node's callbacks that have received requests: runs `work` at once if the short work of `owner` has the loop to itself.
+  // New writes then join the sync that is about to begin. False: the caller must queue it.
+  bool TryRunNow(WorkOwner owner, absl::FunctionRef<void()> work);
+  // It hears of each such run, and its time.
+  void ObserveRuns(absl::AnyInvocable<void(WorkOwner, int64_t)> observer) {
+    observer_ = std::move(observer);
+  }
+
   bool contended() const { return now_ < contended_until_; }
-  int64_t slice_nanos() const { return contended() ? kContendedSliceNanos : kSliceNanos; }
-  bool SliceIsOver() { return read_nanos_() - now_ >= slice_nanos(); }
+  int64_t slice_nanos() const {
+    if (contended()) return kContendedSliceNanos;
+    return is_long_ || class_ == nullptr ? kSliceNanos : kBatchSliceNanos;
+  }
+  bool SliceIsOver() {
+    untimed_ = 0;
+    return read_nanos_() - now_ >= slice_nanos();
+  }
   // How long the oldest piece has waited.
   int64_t LagNanos() const { return now_ - std::min(now_, OldestStamp()); }
   // Each piece gets a greater stamp than the one before. Without work the oldest is INT64_MAX.
   int64_t last_stamp() const { return last_stamp_; }
   int64_t OldestStamp() const;
+  // Of the roles with full shares, the one whose short work has waited longest. Without one it is the node.
+  WorkOwner BusiestRole() const;
 
   StatementLedger& statements() { return statements_; }
   // The time of each class since the last call. This also forgets the classes that had none.
@@ -105,7 +128,9 @@ class Scheduler {
   bool NodeGoesFirst() const;
 
   absl::AnyInvocable<int64_t()> read_nanos_;
+  absl::AnyInvocable<void(WorkOwner, int64_t)> observer_;
   int64_t now_ = 0;
+  int64_t resumed_ = 0;
   int64_t last_stamp_ = 0;  // Stamps are times that are made unique.
   size_t size_ = 0;
   Queue node_;
@@ -122,11 +147,15 @@ class Scheduler {
   bool is_long_ = false;
   Queue* queue_ = nullptr;
   int64_t slice_used_ = 0;
+  int untimed_ = 0;                        // So many more pieces need no reading.
+  std::pair<uint32_t, bool> served_last_;  // the class and queue, of a role
   WorkOwner running_;
   StatementLedger statements_;
 };
 
 // Returns when all pieces have run that the current loop has queued now. Yield waits only for those of the node and the caller.
 Task<void> AwaitQueuedWork();
+// Yields behind the short requests of the busiest role, which shows how long they wait.
+Task<void> YieldToShortWork();
 
 }  // namespace tholos::base

@@ -82,7 +82,7 @@ TEST_F(Scheduling, OneClassAndTheNodeKeepTheirOrder) {
 TEST_F(Scheduling, TheNodeWaitsOnlyBrieflyForABacklog) {
   Add(kWeb, 1000);
   Add({});
-  while (Run() == kWeb) ASSERT_LE(now_, Scheduler::kNodeWaitNanos + Scheduler::kSliceNanos);
+  while (Run() == kWeb) ASSERT_LE(now_, Scheduler::kNodeWaitNanos + Scheduler::kBatchSliceNanos);
 }
 
 TEST_F(Scheduling, NothingOvertakesTheNodeOrItsOwnQueueAndNobodyStarves) {
@@ -151,7 +151,7 @@ TEST(WorkOwner, StaysWithItsCoroutine) {
     co_await WhenAll(std::move(children));
     co_await scope.Stop();
     EXPECT_EQ(CurrentOwner(), kWeb);
-    for (int i = 0; i < 200; ++i) co_await YieldIfDue();
+    for (int i = 0; i < 400; ++i) co_await YieldIfDue();
     EXPECT_EQ(CurrentOwner(), kWebScan);
   });
 }

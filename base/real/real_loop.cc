@@ -59,6 +59,20 @@ absl::Duration CpuTimeOfThisThread() {
   clock_gettime(CLOCK_THREAD_CPUTIME_ID, &used);
   return absl::DurationFromTimespec(used);
 }
+
+void RenewCpuReading(int64_t now_nanos) {
+  if (now_nanos - last_cpu_reading.at_nanos > CpuReading::kPeriodNanos)
+    last_cpu_reading = {now_nanos, CpuTimeOfThisThread()};
+}
+
+// The time in which the kernel ran other threads does not count.
+void NoteStall(int64_t began_nanos, WorkOwner owner, const void* code, RealLoop::Stalls* stalls) {
+  const absl::Duration before = absl::Nanoseconds(began_nanos - last_cpu_reading.at_nanos);
+  const absl::Duration time = CpuTimeOfThisThread() - last_cpu_reading.used - before;
+  if (time < absl::Nanoseconds(kStallNanos)) return;
+  ++stalls->count;
+  if (time > stalls->time) *stalls = {stalls->count, time, owner, code};
+}
 }  // namespace
 
 RealLoop::RealLoop(std::string name, const Clock& clock, bool use_ring, const Executor* executor,
@@ -72,6 +86,9 @@ RealLoop::RealLoop(std::string name, const Clock& clock, bool use_ring, const Ex
       scheduler_(std::make_unique<Scheduler>([&clock] { return clock.Now().nanos; })),
       epoll_(wake_fd_) {
   THOLOS_CHECK(wake_fd_ >= 0) << "eventfd: " << strerror(errno);
+  scheduler_->ObserveRuns([this](WorkOwner owner, int64_t nanos) {
+    if (nanos >= kStallNanos) NoteStall(scheduler_->now() - nanos, owner, nullptr, &stalls_);
+  });
 }
 
 RealLoop::~RealLoop() { close(wake_fd_); }
@@ -211,8 +228,7 @@ void RealLoop::TakeMail() {
 void RealLoop::RunReadyWork() {
   Scheduler& scheduler = *scheduler_;
   const int64_t began = scheduler.now();
-  if (began - last_cpu_reading.at_nanos > CpuReading::kPeriodNanos)
-    last_cpu_reading = {began, CpuTimeOfThisThread()};
+  RenewCpuReading(began);
   std::optional<int64_t> few_since;
   size_t batch = 0;
   for (size_t budget = kWorkPerTurn; budget > 0 && HasReadyWork(); --budget, --batch) {
@@ -234,14 +250,7 @@ inline void RealLoop::RunPiece() {
   const void* code = work.handle ? *static_cast<void**>(work.handle.address()) : nullptr;
   work.Run();
   const int64_t nanos = scheduler_->EndPiece();
-  if (nanos < kStallNanos) return;
-  // The time in which the kernel ran other threads does not count.
-  const absl::Duration before =
-      absl::Nanoseconds(scheduler_->now() - nanos - last_cpu_reading.at_nanos);
-  const absl::Duration time = CpuTimeOfThisThread() - last_cpu_reading.used - before;
-  if (time < absl::Nanoseconds(kStallNanos)) return;
-  ++stalls_.count;
-  if (time > stalls_.time) stalls_ = {stalls_.count, time, work.owner, code};
+  if (nanos >= kStallNanos) NoteStall(scheduler_->now() - nanos, work.owner, code, &stalls_);
 }
 
 void RealLoop::FireDueTimers() { FireTimers({scheduler_->now()}); }
@@ -275,6 +284,7 @@ bool RealLoop::Sleep() {
     sleeps_until_.reset();
     mailbox_.Awake();
     scheduler_->Resume();
+    RenewCpuReading(scheduler_->now());
     CountSleep(began, {scheduler_->now()});
   };
   if (ring_ != nullptr) {

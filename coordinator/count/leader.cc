@@ -95,6 +95,9 @@ absl::StatusOr<CountLeader::RoundPtr> CountLeader::Join(const data::Mutation& in
     return added.ok() ? Stopping() : added;
   }
   round->options.deadline = std::max(round->options.deadline, options.deadline);
+  if (const base::WorkOwner owner = base::CurrentOwner(); owner.shares >= round->owner.shares)
+    round->owner = {
+        .work_class = owner.work_class, .shares = owner.shares, .is_admin = owner.is_admin};
   if (is_first) {
     shard_.work.background.SpawnNow(Run(std::move(inside), std::move(place), round));
   } else if (waiting.empty() || waiting.back() != round) {
@@ -122,6 +125,7 @@ base::Task<void> CountLeader::Run(base::Gate::Holder inside, Place place, RoundP
     if (last) co_return;
     round = std::move(waiting.front());
     waiting.pop_front();
+    base::ExchangeOwner(round->owner);
   }
 }
 

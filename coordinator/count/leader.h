@@ -54,7 +54,8 @@ class CountLeader {
   struct Round {
     explicit Round(Increments sums) : increments(std::move(sums)) {}
     Increments increments;
-    RequestOptions options;  // the latest deadline
+    RequestOptions options;                 // the latest deadline
+    base::WorkOwner owner = {.shares = 1};  // of its member with the most shares
     base::Event done;
     absl::Status outcome;
   };

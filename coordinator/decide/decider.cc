@@ -221,6 +221,11 @@ base::Task<void> Decider::DecideAll(Place place) {
       }
     }
     if (group.empty()) continue;
+    // A round works for its member with the most shares, and not for whoever began the queue.
+    const base::WorkOwner first =
+        std::ranges::max(group, {}, [](const auto& asked) { return asked->owner.shares; })->owner;
+    base::ExchangeOwner(
+        {.work_class = first.work_class, .shares = first.shares, .is_admin = first.is_admin});
     const bool shares_fate = shard_.options.faults.Has("group_shares_its_fate");
     const absl::StatusOr<data::Timestamp> decided =
         co_await DecideInRoom(place, group, &queue.written);

@@ -82,6 +82,7 @@ class Decider {
     RequestOptions options;
     data::TableId decisions;
     bool holds_writers = false;
+    base::WorkOwner owner = base::CurrentOwner();
     bool needs_more = false;              // Its level asks for more than the group's commit gives.
     std::optional<data::Mutation> write;  // only with `needs_more`
     bool given_up = false;  // nobody waits, and what its function refers to may be gone

@@ -71,6 +71,8 @@ const std::vector<Case>& Cases() {
       {"GRANT SELECT ON ks.t TO r", {{kAuthorize, kTable}, {kSelect, kTable}}},
       {"REVOKE DROP ON ROLE s FROM r", {{kAuthorize, "ROLE s"}, {kDrop, "ROLE s"}}},
       {"LIST ROLES", {}},
+      {"LIST ALL SERVICE LEVELS", {{kDescribe, "ALL ROLES"}}},
+      {"CANCEL STATEMENTS OF me", {}},
       {"LIST ROLES OF r", {{kDescribe, "ALL ROLES"}}},
       {"LIST ALL PERMISSIONS OF me", {}},
       {"LIST ALL PERMISSIONS", {{kDescribe, "ALL ROLES"}}},

@@ -17,7 +17,6 @@ class CancelPlan final : public Plan {
 
   base::Task<absl::Status> Execute(Request& request) const override {
     const Services& services = *request.services;
-    if (!services.cancel) co_return base::InvalidRequest("this database cannot cancel statements");
     const auth::Needs of_others{.superusers_only =
                                     "Only superusers can cancel the statements of another role"};
     const absl::Status may =
@@ -26,8 +25,11 @@ class CancelPlan final : public Plan {
     if (absl::IsPermissionDenied(may) && filter.role.empty()) filter.role = request.who.role;
     if (!may.ok() && filter.role != request.who.role) co_return may;
 
-    THOLOS_CO_ASSIGN_OR_RETURN(CancelOutcome outcome,
-                               co_await services.cancel(filter, request.routing.deadline));
+    CancelOutcome outcome{.warnings = {"this database keeps no list of its statements"}};
+    if (services.cancel) {
+      THOLOS_CO_ASSIGN_OR_RETURN(outcome,
+                                 co_await services.cancel(filter, request.routing.deadline));
+    }
     if (filter.id != 0 && outcome.others > 0)
       co_return base::InvalidRequest(
           "only a SELECT can be cancelled: any other statement may have had an effect already");

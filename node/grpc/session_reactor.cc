@@ -12,6 +12,7 @@
 #include "absl/synchronization/mutex.h"
 #include "base/async/event.h"
 #include "base/async/run_now.h"
+#include "base/async/scheduler.h"
 #include "base/async/scope.h"
 #include "base/check.h"
 #include "base/coding.h"
@@ -121,7 +122,9 @@ class Session : public SessionReactor {
     if (count > 0) {
       shard_.Post([this, calls = std::move(calls)]() mutable {
         unstarted_.push_back(std::move(calls));
-        if (unstarted_.size() == 1) shard_.PostFor(owner_, [this] { StartCalls(); });
+        if (unstarted_.size() == 1 &&
+            !shard_.scheduler()->TryRunNow(owner_, [this] { StartCalls(); }))
+          shard_.PostFor(owner_, [this] { StartCalls(); });
       });
     }
     Do(next);

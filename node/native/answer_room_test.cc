@@ -153,6 +153,9 @@ TEST_F(AnswerRoom, OfOneConnectionIsBounded) {
   RoundTrip(other);
   // The sockets' buffers take a few. One that is being made is charged with three times its 3 MiB.
   EXPECT_LT(processor_.large(), 8);
+  // The other client passes it, so two answers may still be on their way to the socket.
+  EXPECT_LT(held(), 16 * kMiB);
+  for (int i = 0; i < 100; ++i) RoundTrip(other);
   EXPECT_LT(held(), 10 * kMiB);
   for (int i = 0; i < 32; ++i) EXPECT_TRUE(EndsWith(client.Receive(), "xxxx")) << i;
   RoundTrip(client);

@@ -395,7 +395,7 @@ void Connection::Flush() {
     if (!frames_.empty()) ScheduleFlush();
     if (draining_ && in_flight_ == 0 && !lingers_ && frames_.empty())
       return gentle_ ? EndOutput() : Close();
-  } else if (wire_sent_ > wire_.size() / 2 && !is_sliced) {
+  } else if (wire_sent_ > wire_.size() / 2 && (!is_sliced || write_blocked_)) {
     wire_.erase(0, wire_sent_);
     wire_sent_ = 0;
   }

@@ -157,9 +157,10 @@ class Connection final : public base::FdHandler {
   void ExpectOfText(std::string_view statement, Ticket* ticket);
   void Expect(uint64_t statement, int64_t unknown, Ticket* ticket);
   bool Begins(Ticket* ticket) { return (waiting_.empty() || Passes(*ticket)) && TakeRoom(ticket); }
-  // While scans hold the room, reading goes on, and requests with small answers pass those that wait.
+  // While scans or large reads hold the room, reading goes on, and requests with small answers pass those that wait.
   bool LetsPass() const {
-    return long_in_flight_ > 0 && !write_blocked_ && waiting_.size() < kPassedMax;
+    return long_in_flight_ + large_in_flight_ > 0 && !write_blocked_ &&
+           waiting_.size() < kPassedMax;
   }
   bool Passes(const Ticket& ticket) const { return ticket.expected <= kSmallBytes && LetsPass(); }
   bool TakeRoom(Ticket* ticket);
@@ -206,6 +207,7 @@ class Connection final : public base::FdHandler {
   ConnectionShare share_;
   base::WorkOwner owner_ = base::WorkOwner::Logins();
   int long_in_flight_ = 0;
+  int large_in_flight_ = 0;  // by their expected answers
   std::unique_ptr<base::FdWatch> watch_;
   std::unique_ptr<rpc::TlsSession> tls_;  // null: plain
   bool first_bytes_ = true;               // whether it is TLS is not known yet

@@ -120,7 +120,7 @@ bool Connection::TakeShortPath(const cql::protocol::FrameHeader& header, std::st
   // The results of this turn are not in the shard's budget yet, so they are bounded here.
   const bool is_batch = header.opcode == protocol::Opcode::kBatch;
   if ((!is_batch && header.opcode != protocol::Opcode::kExecute) || header.flags != 0 ||
-      state_ != State::kReady || !waiting_.empty() || write_blocked_ ||
+      state_ != State::kReady || (!waiting_.empty() && !LetsPass()) || write_blocked_ ||
       output_bytes() > std::min(kSmallBytes, server_options_.output_bytes_max) || share_.crowds() ||
       server_.refuses_statements()) {
     return false;

@@ -124,6 +124,7 @@ void Connection::Finish(const Ticket& ticket) {
   server_.GiveSlot(share_, ticket.bytes);
   bytes_in_work_ -= ticket.bytes;
   if (ticket.charge > 0) expected_ -= ticket.expected;
+  if (ticket.charge > 0 && ticket.expected > kSmallBytes) --large_in_flight_;
   --in_flight_;
   // Between two pages of a scan the connection stays long.
   if (ticket.is_long) {

@@ -231,6 +231,9 @@ void ShardServer::WaitForSlot(uint64_t connection, base::WorkOwner owner, base::
   if (readers == readers_.end()) readers = readers_.insert(readers, {account});
   readers->owner = owner;
   readers->connections.push_back(connection);
+  if (!readers->scheduled &&
+      base::Loop::Current().scheduler()->TryRunNow(owner, [&] { RunReaders(*readers); }))
+    return;
   ScheduleReaders(*readers);
 }
 
@@ -245,6 +248,7 @@ void ShardServer::ScheduleReaders(Readers& readers) {
 }
 
 void ShardServer::RunReaders(Readers& readers) {
+  readers.scheduled = true;
   while (!slots_.Full(readers.account)) {
     const auto found = connections_.find(readers.connections.front());
     readers.connections.pop_front();

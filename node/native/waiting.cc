@@ -47,6 +47,7 @@ bool Connection::TakeRoom(Ticket* ticket) {
   ticket->charge = charge;
   share_.Take(charge);
   expected_ += ticket->expected;
+  if (ticket->expected > kSmallBytes) ++large_in_flight_;
   return true;
 }
 

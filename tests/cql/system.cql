@@ -154,6 +154,7 @@ SELECT keyspace_name, table_name, comment FROM system_virtual_schema.tables WHER
 -- 'system_views' | 'metrics_history' | 'requests of the last hour'
 -- 'system_views' | 'metrics_history_48h' | 'requests of the last 48 hours'
 -- 'system_views' | 'nodes' | 'the members of the cluster'
+-- 'system_views' | 'running_statements' | 'the statements that are running now'
 -- 'system_views' | 'sai_column_indexes' | 'the state of storage-attached indexes'
 -- 'system_views' | 'settings' | 'current settings'
 -- 'system_views' | 'slow_queries' | 'recent slow statements'
