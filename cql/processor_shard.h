@@ -150,7 +150,8 @@ class Execution {
 
   RunningStatement& running() { return running_; }
   absl::Status Outcome(absl::Status status) const {
-    return running_.cancellation().ok() ? std::move(status) : running_.cancellation();
+    if (!running_.cancellation().ok()) return running_.cancellation();
+    return status;
   }
 
  private:

@@ -64,7 +64,7 @@ TEST(SharedPool, WaitingOwnersTakeTurnsAndAnInteractiveOneGivesUp) {
     Semaphore pool(Semaphore::ByOwner{1});
     std::string order;
     Scope scope;
-    for (const uint32_t owner : {'a', 'a', 'a', 'a', 'b', 'b'})
+    for (const uint32_t owner : {U'a', U'a', U'a', U'a', U'b', U'b'})
       scope.SpawnNow(HoldASecond({.work_class = owner}, &pool, &order));
     scope.SpawnNow(HoldASecond({.work_class = 'c', .is_interactive = true}, &pool, &order));
     co_await scope.Stop();

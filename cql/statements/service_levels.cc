@@ -11,10 +11,12 @@
 #include "cql/statements/statements.h"
 #include "cql/text.h"
 #include "data/types/duration.h"
-#include "rpc/verbs/statements.h"
 
 namespace tholos::cql {
 namespace {
+
+// An earlier release would ignore them.
+constexpr uint32_t kServiceLevelsLevel = 13;
 
 using LevelOptions = std::map<std::string, data::Value>;
 
@@ -76,7 +78,7 @@ class ServiceLevelPlan final : public Plan {
       }
     }
     if (lists()) co_return co_await List(store, request);
-    if (request.state->transition().format_level < rpc::kOwnersLevel)
+    if (request.state->transition().format_level < kServiceLevelsLevel)
       co_return base::InvalidRequest("service levels need all nodes upgraded to release 0.6");
     THOLOS_CO_RETURN_IF_ERROR(co_await store.MakeTables());
     THOLOS_CO_RETURN_IF_ERROR(co_await Change(store));

@@ -42,7 +42,10 @@ class SharedCluster : public CqlStory {
                                     ? 400
                                     : 0);
     });
-    Begin("reports", kScan, [this](const auto& result) { scan = result.status(); }, receiver);
+    std::string select = "SELECT count(*) FROM t.events WHERE c >= 0 AND p IN (0";
+    for (int p = 1; p < 1500; ++p) base::StrAppend(&select, ", ", p);
+    Begin(
+        "reports", select + ")", [this](const auto& result) { scan = result.status(); }, receiver);
     simulation().RunFor(absl::Milliseconds(300));
   }
 

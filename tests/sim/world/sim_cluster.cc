@@ -249,9 +249,10 @@ void SimCluster::Query(int n, std::string statement, cql::QueryOptions options,
 base::Task<void> SimCluster::RunQuery(int n, uint64_t id, std::string statement,
                                       cql::QueryOptions options) {
   cql::QueryProcessor& queries = members_[n].node->queries();
-  // Clients have several roles, so that the scheduler reorders their work.
+  // Clients have several roles, so that the scheduler reorders their work. A driver keeps its role, by which resends are known.
   if (options.who.role.empty() && !options.who.is_node)
-    options.who.role = base::StrCat("client", id % 3);
+    options.who.role =
+        base::StrCat("client", (options.connection ? options.connection->session : id) % 3);
   const base::OwnerScope scope(queries.OwnerOf(options.who));
   auto running =
       options_.prepared == nullptr

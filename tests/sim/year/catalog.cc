@@ -36,6 +36,10 @@ constexpr CatalogStep kRoleSteps[] = {
     {"GRANT SELECT ON KEYSPACE y TO reader#_", "LIST ALL PERMISSIONS OF reader#_", "SELECT", true},
     {"GRANT reader#_ TO web#_", "LIST ROLES OF web#_", "reader#_", true},
     {"REVOKE reader#_ FROM web#_", "LIST ROLES OF web#_", "reader#_", false},
+    {"CREATE SERVICE LEVEL slow#_ WITH shares = 100", "LIST ALL SERVICE LEVELS", "slow#_", true},
+    {"ATTACH SERVICE LEVEL slow#_ TO web#_", "LIST ALL ATTACHED SERVICE LEVELS", "web#_", true},
+    {"DROP SERVICE LEVEL slow#_", "LIST ALL ATTACHED SERVICE LEVELS", "web#_", false},
+    {"CANCEL STATEMENTS OF web#_", "LIST ROLES", "web#_", true},
     {"DROP ROLE reader#_", "LIST ROLES", "reader#_", false},
     {"DROP ROLE web#_", "LIST ROLES", "web#_", false},
 };
