@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "absl/time/clock.h"
+#include "base/async/scheduler.h"
 #include "base/real/block_on.h"
 #include "gtest/gtest.h"
 #include "node/native/testing.h"
@@ -218,6 +219,8 @@ TEST_F(AnswerRoom, AnAnswerThatIsLargerThanExpectedAndDoesNotFitIsDropped) {
   for (int i = 0; i < 20; ++i) client.Query("grows 2", static_cast<int16_t>(i));
   RoundTrip(client);  // all of them run
   base::BlockOn(executor_->shard(0), Release());
+  // Sending passes a backlog of requests, so a client that read now would make room for all.
+  base::BlockOn(executor_->shard(0), base::AwaitQueuedWork());
   int answers = 0;
   for (int i = 0; i < 20; ++i) {
     const auto answer = client.Receive();
@@ -232,7 +235,7 @@ TEST_F(AnswerRoom, AnAnswerThatIsLargerThanExpectedAndDoesNotFitIsDropped) {
     }
   }
   EXPECT_GT(answers, 0);
-  EXPECT_LE(answers, 5);
+  EXPECT_LE(answers, 5 + 2);  // The sockets' buffers can take two.
   ExpectNothingHeld(client);
 }
 
