@@ -7,7 +7,8 @@
 //
 // Requests run side by side and are answered as they end. All answers of one turn of the loop go
 // out with one write. A request begins when there is room for its answer, on the connection and on
-// the shard (answer_room.h); until then it waits, those behind it wait, and nothing is read. So a
+// the shard (answer_room.h); until then it waits, and so do those behind it, unless they
+// are small and may pass (LetsPass). Otherwise nothing is read meanwhile. So a
 // client that does not read, or sends without end, holds a bounded amount of memory. What still
 // waits when the connection is closed is dropped.
 //
