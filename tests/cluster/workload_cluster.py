@@ -1,6 +1,9 @@
 """Two nodes with passwords, and a read that takes over a minute, for tests/cluster/workloads."""
 
+import contextlib
 import sys
+import time
+from http.client import HTTPConnection
 from pathlib import Path
 from typing import Any
 
@@ -13,6 +16,7 @@ sys.path.append(str(Path(__file__).resolve().parents[1] / "doctor"))
 import nodes  # noqa: E402
 
 PASSWORD, eventually = nodes.PASSWORD, nodes.eventually
+HTTP_PORT = 9180
 LITERAL = "987654"
 PRODUCT = f"count(CAST({' * '.join('v' * 8)} AS text))"  # This takes about 0.25 ms for each of the 400,000 rows.
 LONG_READ = f"SELECT {PRODUCT} FROM t.slow WHERE c < {LITERAL} ALLOW FILTERING USING TIMEOUT 30m"
@@ -39,7 +43,7 @@ class Cluster(nodes.Cluster):
     """Roles connect to the first node, as `admin` does. `observer` is the superuser on the second one."""
 
     def set_up(self) -> None:
-        self.start(2, memory="512MiB", slow_request="20ms", **nodes.PASSWORDS)
+        self.start(2, memory="512MiB", slow_request="20ms", http_port=HTTP_PORT, **nodes.PASSWORDS)
         self.admin, self.observer = self.login("tholos"), self.login("tholos", 1)
         self.execute("CREATE KEYSPACE t WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1}",
                      "CREATE TABLE t.slow (k int, c int, v varint, PRIMARY KEY (k, c))")
@@ -64,6 +68,21 @@ class Cluster(nodes.Cluster):
     def new_role(self, role: str) -> Session:
         self.execute(f"CREATE ROLE {role} WITH PASSWORD = '{PASSWORD}' AND LOGIN = true", f"GRANT ALL ON KEYSPACE t TO {role}")
         return self.login(role)
+
+    def http(self, index: int, *request: Any) -> tuple[int, str]:
+        """Takes the arguments of HTTPConnection.request, and returns the status and the body."""
+        with contextlib.closing(HTTPConnection(self.addresses[index], HTTP_PORT, timeout=nodes.PATIENCE_SECONDS)) as connection:
+            connection.request(*request)
+            response = connection.getresponse()
+            return response.status, response.read().decode()
+
+    def metrics(self, index: int, *prefixes: str) -> list[int]:
+        """Returns for each prefix the sum of the node's series that begin with it."""
+        lines = self.http(index, "GET", "/metrics")[1].splitlines()
+        return [sum(int(line.split()[-1]) for line in lines if line.startswith(prefix)) for prefix in prefixes]
+
+    def cpu_seconds(self, index: int) -> float:
+        return time.clock_gettime(~self.nodes[index].process.pid << 3 | 2)  # This is Linux's clock id for the CPU time of a process.
 
     def view(self, name: str) -> list[Any]:
         return rows(self.observer, f"SELECT * FROM system_views.{name}")

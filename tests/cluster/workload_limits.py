@@ -85,6 +85,23 @@ def a_level_caps_the_timeout_of_an_open_connection(cluster: Cluster) -> None:
     cluster.execute("CANCEL STATEMENTS OF hurried")
 
 
+def an_interactive_request_is_refused_where_a_batch_request_waits(cluster: Cluster) -> None:
+    """Two reads of unknown size take all of a connection's memory for responses, so a third has to wait."""
+    sessions = {kind: cluster.new_role(f"{kind}_app") for kind in ("batch", "interactive")}
+    for kind, session in sessions.items():
+        cluster.execute(f"CREATE SERVICE LEVEL {kind}_level WITH workload_type = '{kind}'", f"ATTACH SERVICE LEVEL {kind}_level TO {kind}_app")
+        for _ in range(2):
+            session.execute_async(LONG_READ)
+        cluster.wait_running(f"{kind}_app", 2)
+    third, waits = "SELECT c AS third FROM t.slow WHERE k = 1 AND c = 7", cluster.metrics(0, "tholos_native_waits_total")
+    patient = sessions["batch"].execute_async(third)
+    eventually(lambda: cluster.metrics(0, "tholos_native_waits_total") > waits)
+    assert refused(OverloadedErrorMessage, sessions["interactive"], third, "client_memory")
+    # The batch request began to wait first, so with the same patience it would have been refused by now.
+    cluster.execute(*(f"CANCEL STATEMENT '{row.id}'" for kind in sessions for row in cluster.running(f"{kind}_app") if "third" not in row.query))
+    assert list(patient.result()) == [(7,)]
+
+
 def levels_are_restored_with_the_roles(cluster: Cluster) -> None:
     cluster.execute(f"CREATE SERVICE LEVEL saved WITH {OPTIONS}", "CREATE ROLE saver", "ATTACH SERVICE LEVEL saved TO saver")
     cluster.tool("backup", "create", "--location", cluster.location)
@@ -119,4 +136,5 @@ def a_rate_limit_holds_for_each_partition_of_its_table(cluster: Cluster) -> None
 
 CHECKS = [levels_are_created_altered_and_dropped, bad_values_and_names_are_refused, an_attachment_ends_with_its_role_or_level,
           the_strictest_inherited_option_wins, only_superusers_change_levels, a_level_caps_the_timeout_of_an_open_connection,
-          levels_are_restored_with_the_roles, a_rate_limit_holds_for_each_partition_of_its_table]
+          levels_are_restored_with_the_roles, a_rate_limit_holds_for_each_partition_of_its_table,
+          an_interactive_request_is_refused_where_a_batch_request_waits]
