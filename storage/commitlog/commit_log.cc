@@ -15,6 +15,12 @@ namespace {
 
 // Memory of a group that is kept for the next one.
 constexpr size_t kUnusedBytesMax = 2 << 20;
+// This part of a segment is kept for light owners.
+constexpr uint64_t kReservePart = 32;
+// A sync of its own would not speed up a record behind a backlog of less than this part of a group.
+constexpr uint64_t kBacklogPart = 16;
+// On a disk with slower syncs, small groups would cost much throughput and save little time.
+constexpr absl::Duration kQuickSync = absl::Milliseconds(1);
 
 SegmentPoolOptions PoolOptions(const CommitLogOptions& options) {
   return {.directory = options.directory,
@@ -144,22 +150,17 @@ absl::Status CommitLog::CheckAppend(size_t record_bytes, bool is_light) const {
   return absl::OkStatus();
 }
 
-// At most every second group passes the backlog, so that does not starve.
 CommitLog::Group& CommitLog::GroupFor(const Appender& appender) {
-  const auto takes = [&](const Group& group) {
-    return group.bytes.size() + RecordBytesBound(appender.record_.size()) <= group_bytes_max_;
-  };
-  if (appender.is_light_ && queue_.size() > 1) {
-    auto place = queue_.begin() + (last_had_passed_ ? 1 : 0);
-    if (!place->has_passed) {
-      place = queue_.insert(place, NewGroup());
-      place->has_passed = true;
-      return *place;
-    }
-    if (takes(*place)) return *place;
-  }
-  if (queue_.empty() || !takes(queue_.back())) queue_.push_back(NewGroup());
-  return queue_.back();
+  const bool passes = appender.is_light_ &&
+                      (pending_bytes_ > group_bytes_max_ / kBacklogPart ||
+                       !FitsActive(group_bytes_max_ + (options_.segment_bytes / kReservePart)));
+  std::deque<Group>& queue = passes ? passing_ : queue_;
+  const bool is_small =
+      !passes && groups_since_passing_ < kGroupsAfterPassing && quickest_sync_ < kQuickSync;
+  if (queue.empty() || queue.back().bytes.size() + RecordBytesBound(appender.record_.size()) >
+                           (is_small ? group_bytes_max_ / 4 : group_bytes_max_))
+    queue.push_back(NewGroup());
+  return queue.back();
 }
 
 void CommitLog::Enqueue(Appender* appender) {
@@ -176,15 +177,34 @@ CommitLog::Group CommitLog::NewGroup() {
   Group group = std::exchange(unused_, Group());
   StartGroup(&group.bytes);
   group.records.clear();
-  group.has_passed = false;
   return group;
+}
+
+// Zeroing a segment or removing old ones can take a second, and a rotation waits for both.
+std::deque<CommitLog::Group>* CommitLog::NextQueue() {
+  if (!queue_.empty() && active_.has_value() && awaited_pool_in_ != active_->id &&
+      pool_.is_busy() && !stopping_ &&
+      !FitsActive(queue_.front().bytes.size() + (active_->size / kReservePart))) {
+    awaited_pool_in_ = active_->id;
+    awaits_pool_ = true;
+    scope_.Spawn(AwaitPool());
+  }
+  const bool has_backlog = !queue_.empty() && (!awaits_pool_ || stopping_);
+  if (!passing_.empty() && (!has_backlog || groups_since_passing_ > 0)) return &passing_;
+  return has_backlog ? &queue_ : nullptr;
+}
+
+base::Task<void> CommitLog::AwaitPool() {
+  co_await pool_.AwaitChanges();
+  awaits_pool_ = false;
+  work_.Set();
 }
 
 base::Task<void> CommitLog::Run() {
   while (true) {
-    if (!queue_.empty()) {
+    if (std::deque<Group>* const queue = NextQueue(); queue != nullptr) {
       instruments_.pending_bytes.Set(static_cast<int64_t>(pending_bytes_));
-      co_await WriteNextGroup();
+      co_await WriteNextGroup(queue);
       continue;
     }
     if (stopping_) break;
@@ -197,10 +217,11 @@ bool CommitLog::FitsActive(uint64_t group_bytes) const {
   return active_.has_value() && active_->end + group_bytes + 7 <= StreamBytes(active_->size);
 }
 
-base::Task<void> CommitLog::WriteNextGroup() {
-  Group group = std::move(queue_.front());
-  queue_.pop_front();
-  last_had_passed_ = group.has_passed;
+base::Task<void> CommitLog::WriteNextGroup(std::deque<Group>* queue) {
+  Group group = std::move(queue->front());
+  queue->pop_front();
+  groups_since_passing_ =
+      queue == &passing_ ? 0 : std::min(groups_since_passing_ + 1, kGroupsAfterPassing);
   if (options_.shipping != nullptr && options_.shipping->on()) {
     const std::string mark = EncodeTimeMark(deps_.clock.WallMicros());
     if (group.bytes.size() + mark.size() < RecordBytesMax(options_.segment_bytes))
@@ -226,6 +247,7 @@ base::Task<void> CommitLog::WriteNextGroup() {
     if (deps_.pressure != nullptr) {
       const base::MonotonicTime now = deps_.clock.Now();
       deps_.pressure->Add(now, now - begun);
+      quickest_sync_ = std::min(quickest_sync_, now - begun);
     }
   }
   // In mode periodic a sync beside this write may have failed.
@@ -283,6 +305,7 @@ void CommitLog::Complete(Group group, const absl::Status& status, LogPosition pl
 }
 
 void CommitLog::FailPending(const absl::Status& status) {
+  for (Group& group : std::exchange(passing_, {})) Complete(std::move(group), status, {});
   for (Group& group : std::exchange(queue_, {})) Complete(std::move(group), status, {});
 }
 

@@ -181,10 +181,12 @@ class CommitLog {
   base::Task<void> Stop();
 
  private:
+  // After a group of light owners, so many are kept small for the next one's sake.
+  static constexpr int kGroupsAfterPassing = 64;
+
   struct Group {
     std::string bytes;
     std::vector<Appender*> records;
-    bool has_passed = false;  // It was put ahead of a backlog.
   };
   struct Instruments {
     base::Counter& syncs;
@@ -207,7 +209,10 @@ class CommitLog {
   Group NewGroup();
 
   base::Task<void> Run();
-  base::Task<void> WriteNextGroup();
+  // Null if no group can be written now.
+  std::deque<Group>* NextQueue();
+  base::Task<void> AwaitPool();
+  base::Task<void> WriteNextGroup(std::deque<Group>* queue);
   bool FitsActive(uint64_t group_bytes) const;
   base::Task<absl::Status> Rotate(uint64_t group_bytes);
   base::Task<void> PrepareSpare();
@@ -232,7 +237,12 @@ class CommitLog {
   std::deque<Group> queue_;  // the last one is open
   Group unused_;             // its memory is for the next one
   uint64_t pending_bytes_ = 0;
-  bool last_had_passed_ = false;  // of the group that was begun last
+  // The groups of light owners. They alternate with those of queue_, and get the end of a segment while the next one is not ready.
+  std::deque<Group> passing_;
+  int groups_since_passing_ = kGroupsAfterPassing;
+  absl::Duration quickest_sync_ = absl::InfiniteDuration();
+  bool awaits_pool_ = false;
+  uint64_t awaited_pool_in_ = 0;  // a segment's id
   base::Event work_;
   bool stopping_ = false;
   absl::Status poison_;

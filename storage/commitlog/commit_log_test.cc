@@ -9,102 +9,13 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "storage/directories.h"
+#include "storage/testing/commit_log_harness.h"
 
-namespace tholos::storage {
+namespace tholos::storage::commit_log_testing {
 namespace {
 
-using base::Task;
 using base::sim::DiskOp;
-using base::sim::TestWorld;
 using testing::HasSubstr;
-
-constexpr char kDirectory[] = "/data/commitlog/0";
-constexpr uint64_t kSegmentBytes = 16 << 10;
-
-struct Collected final : ReplaySink {
-  uint64_t batch_bytes() const override { return batch; }
-  absl::Status Replay(std::span<ReplayRecord> replayed) override {
-    for (const ReplayRecord& record : replayed) {
-      EXPECT_GE(record.position, replayed_before);
-      positions.push_back(record.position);
-      records.emplace_back(record.bytes);
-    }
-    ++batches;
-    return absl::OkStatus();
-  }
-  Task<absl::Status> AfterBatch(LogPosition end) override {
-    EXPECT_GT(end, positions.back());
-    replayed_before = end;
-    co_return absl::OkStatus();
-  }
-  std::set<std::string> Set() const { return {records.begin(), records.end()}; }
-  uint64_t batch = 1;
-  int batches = 0;
-  LogPosition replayed_before;
-  std::vector<LogPosition> positions;
-  std::vector<std::string> records;
-};
-
-class Harness {
- public:
-  explicit Harness(uint64_t seed = base::sim::SeedFromEnvironment()) : world(seed) {
-    options.directory = kDirectory;
-    options.segment_bytes = kSegmentBytes;
-    options.bytes_max = 10 * kSegmentBytes;
-  }
-
-  Task<absl::StatusOr<std::unique_ptr<CommitLog>>> Open(ReplaySink* sink) {
-    absl::Status made = co_await MakeDirectoriesDurably(world.files(), kDirectory);
-    if (!made.ok()) co_return made;
-    co_return co_await CommitLog::Open(options,
-                                       {world.clock(), world.files(), metrics, world.log()}, *sink);
-  }
-
-  // Reopens, replays, and stops again.
-  absl::StatusOr<Collected> Replayed(uint64_t batch_bytes = 1) {
-    return world.Run([&]() -> Task<absl::StatusOr<Collected>> {
-      Collected sink;
-      sink.batch = batch_bytes;
-      auto log = co_await Open(&sink);
-      if (!log.ok()) co_return log.status();
-      co_await (*log)->Stop();
-      co_return sink;
-    });
-  }
-
-  TestWorld world;
-  base::Metrics metrics;
-  CommitLogOptions options;
-};
-
-Task<absl::Status> Append(CommitLog* log, std::string record,
-                          absl::AnyInvocable<void(LogPosition)> on_durable = nullptr) {
-  const auto durable = [&](LogPosition position, std::string_view seen) {
-    EXPECT_EQ(seen, record);
-    if (on_durable != nullptr) on_durable(position);
-  };
-  co_return co_await log->Append(record, durable);
-}
-
-std::string Record(int writer, int i) {
-  return base::StrCat("writer ", writer, " record ", i, std::string(200, 'x'));
-}
-
-// Appends one after the other until one fails.
-Task<void> Write(CommitLog* log, int writer, int count, std::vector<std::string>* acknowledged) {
-  for (int i = 0; i < count; ++i) {
-    const absl::Status status = co_await Append(log, Record(writer, i));
-    if (!status.ok()) co_return;
-    acknowledged->push_back(Record(writer, i));
-  }
-}
-
-Task<void> WriteConcurrently(CommitLog* log, int writers, int count,
-                             std::vector<std::string>* acknowledged) {
-  std::vector<Task<void>> tasks;
-  for (int w = 0; w < writers; ++w) tasks.push_back(Write(log, w, count, acknowledged));
-  co_await base::WhenAll(std::move(tasks));
-}
 
 Task<void> AppendLightly(CommitLog* log, int count) {
   for (int i = 0; i < count; ++i)
@@ -128,6 +39,32 @@ TEST(CommitLog, LightRecordsPassABacklogWithoutStarvingIt) {
   ASSERT_EQ(records.size(), 300);
   EXPECT_EQ(records[0], "light");
   EXPECT_EQ(std::count(records.begin() + 200, records.end(), "light"), 100);
+}
+
+TEST(CommitLog, LightRecordsDoNotWaitForTheNextSegment) {
+  Harness h;
+  h.options.segment_bytes = 64 << 10;
+  h.options.bytes_max = 1 << 20;
+  h.options.group_bytes_max = 1000;
+  h.options.next_segment_bytes = []() -> Task<uint64_t> {
+    co_await base::SleepFor(absl::Seconds(10));
+    co_return 64 << 10;
+  };
+  h.world.Run([&]() -> Task<void> {
+    Collected sink;
+    const auto log = *co_await h.Open(&sink);
+    std::vector<std::string> acknowledged;
+    base::Scope heavy;
+    heavy.Spawn(WriteConcurrently(log.get(), 100, 5, &acknowledged));
+    co_await base::SleepFor(absl::Seconds(12));
+    const size_t before = acknowledged.size();
+    EXPECT_THAT(before, testing::AllOf(testing::Gt(200), testing::Lt(500)));
+    co_await AppendLightly(log.get(), 10);
+    EXPECT_EQ(acknowledged.size(), before);
+    co_await heavy.Stop();
+    co_await log->Stop();
+  });
+  EXPECT_EQ(h.Replayed()->records.size(), 510);
 }
 
 TEST(CommitLog, GroupsWritesAndReplaysThemInOrder) {
@@ -687,4 +624,4 @@ TEST(CommitLog, NothingAcknowledgedIsLostWhateverFails) {
 }
 
 }  // namespace
-}  // namespace tholos::storage
+}  // namespace tholos::storage::commit_log_testing

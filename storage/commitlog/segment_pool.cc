@@ -90,6 +90,8 @@ base::Task<absl::Status> SegmentPool::PrepareFor(uint64_t stream_bytes) {
   co_return absl::OkStatus();
 }
 
+base::Task<void> SegmentPool::AwaitChanges() { const auto lock = co_await directory_.Acquire(1); }
+
 Segment SegmentPool::Next() {
   THOLOS_CHECK(spare_.has_value());
   AddUsed(static_cast<int64_t>(spare_->size));

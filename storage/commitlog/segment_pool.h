@@ -90,6 +90,11 @@ class SegmentPool {
   // Removes what holds no records.
   base::Task<void> Stop();
 
+  // PrepareFor and Seal would wait for another change of the directory.
+  bool is_busy() const { return directory_.available() == 0; }
+  // Returns when the changes have ended that were asked for until now.
+  base::Task<void> AwaitChanges();
+
   std::string PathOf(uint64_t segment) const;
   uint64_t last_id() const { return last_id_; }
   // All files of the pool together have this size.

@@ -36,16 +36,20 @@ struct ClusterOfFile {
   }
 };
 
-Task<void> SearchMemory(const VectorSet& set, VectorScan& scan, NearestPlaces* nearest) {
-  if (set.size() == 0 || set.vectors().dimension() != scan.query().dimension()) co_return;
+Task<absl::Status> SearchMemory(const VectorSet& set, VectorScan& scan, base::Deadline deadline,
+                                NearestPlaces* nearest) {
+  if (set.size() == 0 || set.vectors().dimension() != scan.query().dimension())
+    co_return absl::OkStatus();
   scan.SetCentre(set.vectors().components(0));
   for (size_t first = 0; first < set.size(); first += kVectorsOfRun) {
-    co_await base::YieldIfDue();
+    if (base::SliceIsOver())
+      THOLOS_CO_RETURN_IF_ERROR(co_await PauseRead(base::Loop::Current().clock(), deadline));
     const size_t count = std::min(kVectorsOfRun, set.size() - first);
     const CompactVectors::View run = set.vectors().view().Part(first, count);
     for (const auto& match : scan.Compare(run, set.SketchesOf(first, count), nearest->least()))
       nearest->Add(match.similarity, set.PlaceOf(first + match.vector));
   }
+  co_return absl::OkStatus();
 }
 
 // `*file` says where it was when it failed.
@@ -94,7 +98,7 @@ Task<absl::StatusOr<data::IndexMatches>> FindNearest(
   VectorScan scan(function, vector);
   NearestPlaces nearest(search.query);
   for (const std::shared_ptr<const VectorSet>& set : memory)
-    co_await SearchMemory(*set, scan, &nearest);
+    THOLOS_CO_RETURN_IF_ERROR(co_await SearchMemory(*set, scan, search.deadline, &nearest));
   memory.clear();
   size_t file = 0;
   const absl::Status looked = co_await SearchFiles(files, scan, search.deadline, &nearest, &file);
