@@ -33,7 +33,7 @@ class Scheduler {
   static constexpr int64_t kSliceNanos = 500'000;
   // For short requests that have the loop to themselves. They share syncs and sends, so large batches are cheaper.
   static constexpr int64_t kBatchSliceNanos = 2'000'000;
-  static constexpr int64_t kContendedSliceNanos = 150'000;
+  static constexpr int64_t kContendedSliceNanos = 100'000;
   static constexpr int64_t kContentionNanos =
       100'000'000;  // It lasts this long after a change of queue.
   static constexpr int64_t kCreditNanos = 10'000'000;

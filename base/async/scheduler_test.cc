@@ -85,6 +85,34 @@ TEST_F(Scheduling, TheNodeWaitsOnlyBrieflyForABacklog) {
   while (Run() == kWeb) ASSERT_LE(now_, Scheduler::kNodeWaitNanos + Scheduler::kBatchSliceNanos);
 }
 
+TEST_F(Scheduling, OnlyARoleThatIsAloneRunsInACallback) {
+  const auto runs = [&](WorkOwner owner) {
+    return scheduler_.TryRunNow(owner, [&] {
+      EXPECT_EQ(CurrentOwner(), owner);
+      now_ += Scheduler::kBatchSliceNanos;
+    });
+  };
+  Add(kWeb);
+  Run();
+  EXPECT_FALSE(runs(kReports) || runs(kWebScan));
+  EXPECT_TRUE(runs(kWeb) && runs(kWeb));
+  EXPECT_FALSE(runs(kWeb));
+  scheduler_.Resume();
+  EXPECT_TRUE(runs(kWeb));
+  Add(kReports);
+  EXPECT_FALSE(runs(kWeb));
+}
+
+TEST_F(Scheduling, TinyPiecesAreChargedInFullAndLetAnotherRoleIn) {
+  Add(kWeb, 1000);
+  CountOf(kWeb, 1);
+  for (int i = 0; i < 3; ++i) Run(1000);
+  Add(kReports);
+  for (int i = 0; Run(1000) == kWeb; ++i) ASSERT_LT(i, 8);
+  while (scheduler_.size() > 0) Run(1000);
+  EXPECT_EQ(scheduler_.TakeUsedNanos()[1], std::pair(kWeb.work_class, now_ - 1000));
+}
+
 TEST_F(Scheduling, NothingOvertakesTheNodeOrItsOwnQueueAndNobodyStarves) {
   RandomStream random(sim::SeedFromEnvironment());
   sim::StarvationCheck check;

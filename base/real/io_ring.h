@@ -74,6 +74,8 @@ class IoRing {
   void Wait(Loop& loop, absl::Duration timeout, AroundBlocking around = JustBlock);
   // Operations that have not finished.
   size_t pending() const { return in_flight_ + waiting_; }
+  // The next turn would submit some.
+  bool has_new_operations() const { return waiting_ > 0 && in_flight_ < kInFlightMax; }
 
   // Polls slot->fd until Unwatch, which gives the slot away: the ring deletes it when the kernel
   // has let go of it (fd_watch.h).

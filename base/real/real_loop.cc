@@ -241,6 +241,8 @@ void RealLoop::RunReadyWork() {
     }
     RunPiece();
     if (scheduler.now() - began >= scheduler.slice_nanos()) return;
+    // The disk can work on a light client's sync during the next slice.
+    if (scheduler.contended() && ring_ != nullptr && ring_->has_new_operations()) return;
   }
 }
 

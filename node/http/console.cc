@@ -12,7 +12,7 @@
 namespace tholos::node::http {
 namespace {
 
-constexpr int kConsoleQueriesMax = 32;
+constexpr int kConsoleRequestsMax = 128;  // including those whose role is not known yet
 constexpr absl::Duration kConsoleQueryTimeout = absl::Seconds(10);
 
 Page WithSecurityHeaders(Page page) {
@@ -38,6 +38,10 @@ Page ConsoleFile(std::string_view path) {
     if (contents && name.ends_with(suffix)) return {200, std::string(*contents), type};
   }
   return {404, "The console has no such file.\n"};
+}
+
+Page TooManyStatements() {
+  return ErrorPage(503, base::Overloaded("the console is running too many statements"));
 }
 
 int HttpStatusOf(const absl::Status& error) {
@@ -78,8 +82,7 @@ void Console::Handle(Request request, Peer peer, const ConsoleRoute::Reply& repl
   const absl::MutexLock lock(&mutex_);
   if (!page && backend_.node == nullptr)
     page = ErrorPage(503, absl::UnavailableError("the node is starting or stopping"));
-  if (!page && running_ == kConsoleQueriesMax)
-    page = ErrorPage(503, base::Overloaded("the console is running too many statements"));
+  if (!page && running_ == kConsoleRequestsMax) page = TooManyStatements();
   if (page) {
     reply(WithSecurityHeaders(*std::move(page)));
     return;
@@ -110,6 +113,8 @@ base::Task<Page> Console::Execute(Backend backend, Request request, Peer peer) {
   absl::StatusOr<ConsoleQuery> query = ParseConsoleQuery(request.body);
   if (!query.ok()) co_return ErrorPage(400, query.status());
   const base::OwnerScope scope(backend.node->queries().OwnerOf(caller->who));
+  const auto slot = statements_.TryAcquire(1);
+  if (!slot) co_return TooManyStatements();
   query->options.who = caller->who;
   query->options.client = caller->host;
   query->options.deadline = shard_.clock().Now() + kConsoleQueryTimeout;

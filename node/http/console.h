@@ -5,6 +5,7 @@
 #include <memory>
 
 #include "absl/synchronization/mutex.h"
+#include "base/async/semaphore.h"
 #include "node/http/console_access.h"
 #include "node/node.h"
 
@@ -39,6 +40,7 @@ class Console {
   bool IsIdle() const ABSL_SHARED_LOCKS_REQUIRED(mutex_) { return running_ == 0; }
 
   base::Loop& shard_;
+  base::Semaphore statements_{base::Semaphore::ByOwner{32}};  // confined to shard_
   ConsoleAccess access_;
   std::unique_ptr<rpc::TlsContext> tls_;
   absl::Mutex mutex_;

@@ -212,7 +212,7 @@ TEST_F(AnswerRoom, WhatWaitsIsDroppedWithItsConnection) {
 
 TEST_F(AnswerRoom, AnAnswerThatIsLargerThanExpectedAndDoesNotFitIsDropped) {
   Start({.node_bytes_max = 16 * kMiB});
-  Client client(port_, 4);
+  Client client(port_, 4, 128 << 10);  // Whatever the sockets take makes room.
   client.Start();
   client.Query("grows 1");
   EXPECT_TRUE(EndsWith(client.Receive(), "small"));
@@ -235,7 +235,7 @@ TEST_F(AnswerRoom, AnAnswerThatIsLargerThanExpectedAndDoesNotFitIsDropped) {
     }
   }
   EXPECT_GT(answers, 0);
-  EXPECT_LE(answers, 5 + 2);  // The sockets' buffers can take two.
+  EXPECT_LE(answers, 5);
   ExpectNothingHeld(client);
 }
 

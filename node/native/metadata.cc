@@ -9,6 +9,8 @@ namespace {
 // Shorter than an id of columns.
 constexpr std::string_view kSeveral = "several";
 
+uint8_t PartOf(const cql::PreparedId& id) { return id.empty() ? 0 : static_cast<uint8_t>(id[0]); }
+
 }  // namespace
 
 const cql::protocol::ColumnSpecs& ColumnSpecsCache::Get(uint8_t version, const Columns& columns) {
@@ -24,12 +26,13 @@ const cql::protocol::ColumnSpecs& ColumnSpecsCache::Get(uint8_t version, const C
 
 void PreparedMetadata::Record(const cql::PreparedId& id, const std::string& metadata_id) {
   absl::MutexLock lock(&mutex_);
+  auto& ids = ids_[PartOf(id)];
   // Forgetting is safe: results then come with their columns.
-  if (ids_.size() >= kEntriesMax) {
-    ids_.clear();
+  if (ids.size() >= kEntriesMax / ids_.size()) {
+    ids.clear();
     changes_.fetch_add(1, std::memory_order_release);
   }
-  std::string& known = ids_.try_emplace(id, metadata_id).first->second;
+  std::string& known = ids.try_emplace(id, metadata_id).first->second;
   if (known == metadata_id || known == kSeveral) return;
   known = kSeveral;
   changes_.fetch_add(1, std::memory_order_release);
@@ -52,8 +55,9 @@ bool PreparedMetadata::RefusedRepeatedly(const cql::PreparedId& id, const std::s
 
 std::string PreparedMetadata::Find(const cql::PreparedId& id) const {
   absl::MutexLock lock(&mutex_);
-  const auto found = ids_.find(id);
-  return found == ids_.end() ? std::string() : found->second;
+  const auto& ids = ids_[PartOf(id)];
+  const auto found = ids.find(id);
+  return found == ids.end() ? std::string() : found->second;
 }
 
 }  // namespace tholos::node::native

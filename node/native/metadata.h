@@ -14,6 +14,7 @@
 // columns.
 #pragma once
 
+#include <array>
 #include <atomic>
 #include <cstdint>
 #include <memory>
@@ -67,7 +68,8 @@ class PreparedMetadata {
  private:
   static constexpr size_t kEntriesMax = 100'000;
   mutable absl::Mutex mutex_;
-  absl::flat_hash_map<cql::PreparedId, std::string> ids_ ABSL_GUARDED_BY(mutex_);
+  // By the first byte of the id, which is a hash. Growing or clearing one large map would hold a shard for 40 ms.
+  std::array<absl::flat_hash_map<cql::PreparedId, std::string>, 256> ids_ ABSL_GUARDED_BY(mutex_);
   struct Refusals {
     std::optional<base::MonotonicTime> last;
     std::optional<base::MonotonicTime> before_last;

@@ -163,7 +163,7 @@ struct Answer {
 
 class Client {
  public:
-  Client(uint16_t port, uint8_t version)
+  Client(uint16_t port, uint8_t version, int unread = 1 << 20)
       : version_(version),
         fd_(socket(AF_INET, SOCK_STREAM, 0)),
         stream_(FrameStream::Role::kClient, 64 << 20) {
@@ -172,7 +172,6 @@ class Client {
     address.sin_port = htons(port);
     address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
     // Before it connects, or the kernel takes up to 32 MiB that nobody has read.
-    const int unread = 1 << 20;
     setsockopt(fd_, SOL_SOCKET, SO_RCVBUF, &unread, sizeof(unread));
     EXPECT_EQ(connect(fd_, reinterpret_cast<sockaddr*>(&address), sizeof(address)), 0);
     const timeval limit{20, 0};
