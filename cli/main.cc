@@ -19,6 +19,7 @@
 #include "cli/json_output.h"
 #include "cli/nodetool/nodetool.h"
 #include "cli/options.h"
+#include "cli/ring/restarts.h"
 #include "cli/watch/watch.h"
 
 namespace {
@@ -110,6 +111,8 @@ int RunTool(int argc, char** argv) {
   tholos::cli::AddBench(app, global);
   tholos::cli::AddMaintenance(app, global);
   tholos::cli::AddMetadata(app, global);
+  tholos::cli::AddCanStop(app, global);
+  tholos::cli::AddUpgrade(app, global);
   tholos::cli::AddSnapshot(app, global);
   tholos::cli::AddBackup(app, global);
   tholos::cli::AddRepair(app, global);

@@ -134,6 +134,14 @@ Member SelfAsMember(const MembershipOptions& options, const LocalNode& local) {
   member.node.rack = options.rack_shown.empty() ? local.place.rack : options.rack_shown;
   member.node.tokens = local.tokens;
   member.release = options.release;
+  member.format_level = options.format_level;
+  return member;
+}
+
+Member Membership::SelfAsMember() const {
+  Member member = cluster::SelfAsMember(options_, local_);
+  if (holds_level_ && metadata().founded())
+    member.format_level = std::min(member.format_level, metadata().FormatLevel());
   return member;
 }
 

@@ -21,6 +21,7 @@
 #include "absl/status/status.h"
 #include "base/async/event.h"
 #include "base/async/scope.h"
+#include "base/async/semaphore.h"
 #include "base/async/task.h"
 #include "base/file_system.h"
 #include "base/log.h"
@@ -68,6 +69,7 @@ struct MembershipOptions {
   bool auto_replace = false;
   // Later nodes wait for a RingMover to admit them. Three replicate all of the system keyspaces, so no range changes hands.
   size_t founders = 3;
+  uint32_t format_level = kFormatLevel;
 };
 
 // The node as a member, with the tokens that it has.
@@ -101,6 +103,11 @@ class Membership {
   base::Task<absl::Status> Join();
   // Once joined: whether the doors for clients are open.
   void SetServing(bool serving);
+  // While it holds the level, this node records the cluster's format level instead of the one that it knows.
+  void set_holds_level(bool holds) { holds_level_ = holds; }
+  uint32_t known_level() const { return options_.format_level; }
+  // Returns when the log's newest record of this node is true.
+  base::Task<absl::Status> UpdateRecord();
   // Before the gossiper is destroyed.
   base::Task<void> Stop();
 
@@ -120,7 +127,7 @@ class Membership {
   };
 
   Hello Self(bool with_schema) const;
-  Member SelfAsMember() const { return cluster::SelfAsMember(options_, local_); }
+  Member SelfAsMember() const;
   bool IsMember() const;
   const Metadata& metadata() const { return *deps_.metadata.metadata(); }
 
@@ -183,6 +190,8 @@ class Membership {
   // Two processes with one host id must not take the record from each other for ever.
   int corrections_left_ = 3;
   bool correcting_ = false;
+  bool holds_level_ = false;
+  base::Semaphore telling_{1};  // An older record must not overtake a newer one.
   bool rejoining_ = false;
   bool joined_ = false;
   bool stopping_ = false;

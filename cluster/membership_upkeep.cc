@@ -92,9 +92,11 @@ base::Task<void> Membership::FollowSeeds() {
 // Until the log has what is new of this node.
 base::Task<bool> Membership::ProposeUntilRecorded() {
   while (true) {
-    const absl::Status told = co_await TellChanges();
+    // The level that it would hold may have risen while it was away.
+    const uint32_t level = SelfAsMember().format_level;
+    const absl::Status told = co_await (holds_level_ ? UpdateRecord() : TellChanges());
     if (told.ok()) co_return true;
-    if (absl::IsFailedPrecondition(told)) {
+    if (absl::IsFailedPrecondition(told) && SelfAsMember().format_level == level) {
       deps_.log.Error("cluster", base::StrCat("the cluster does not take this node back: ",
                                               base::ToStd(told.message())));
       co_return true;
@@ -118,7 +120,14 @@ base::Task<void> Membership::ComeBack() {
   co_await LookForOthers();
 }
 
+base::Task<absl::Status> Membership::UpdateRecord() {
+  THOLOS_CO_RETURN_IF_ERROR(
+      co_await deps_.metadata.log().ReadBarrier(base::Loop::Current().clock().Now() + kProposal));
+  co_return co_await TellChanges();
+}
+
 base::Task<absl::Status> Membership::TellChanges() {
+  const auto turn = co_await telling_.Acquire(1);
   const base::Clock& clock = base::Loop::Current().clock();
   const Member self = SelfAsMember();
   const auto known = metadata().members.find(local_.id);

@@ -40,7 +40,7 @@ absl::btree_set<ring::NodeId> RingMover::WhoWaits(const Metadata& now) const {
     const ring::NodeId& leaving = turn.replaces.value_or(id);
     const bool joins = now.IsToJoin(id);
     if (joins && !deps_.gossiper.IsAlive(id)) continue;
-    if (turn.dead && deps_.gossiper.IsAlive(leaving)) continue;
+    if (turn.dead && deps_.gossiper.IsReachable(leaving)) continue;
     waiting.insert(id);
   }
   return waiting;

@@ -13,6 +13,7 @@
 #include "cluster/proposal_time.h"
 #include "cluster/repair_notice.h"
 #include "cluster/system_replication.h"
+#include "gossip/health_notice.h"
 #include "replica/decisions.h"
 #include "replica/token_set.h"
 #include "sstable/compaction/token_interval.h"
@@ -330,7 +331,11 @@ void RingMover::NoteWhoIsAway() {
   }
 }
 
+// A node that has withdrawn still has its data, and may be back in seconds.
 bool RingMover::IsGivenUp(const ring::NodeId& node) const {
+  if (deps_.gossiper.IsReachable(node) &&
+      gossip::HealthNotice::Of(deps_.gossiper.state().Find(node)).withdrawn)
+    return false;
   const auto since = away_since_.find(node);
   return since != away_since_.end() && deps_.clock.Now() - since->second >= kGivenUpAfter;
 }

@@ -72,7 +72,7 @@ std::vector<ring::NodeId> RingMover::RestoringNodes(const Metadata& now) const {
   std::vector<ring::NodeId> nodes;
   if (!now.ring_change.has_value() || options_.faults.Has("restoring_ignored")) return nodes;
   for (const auto& [id, member] : now.members) {
-    if (deps_.gossiper.IsAlive(id) &&
+    if (deps_.gossiper.IsReachable(id) &&
         RepairNotice::Of(deps_.gossiper.state().Find(id)).holds_ring_change)
       nodes.push_back(id);
   }
@@ -84,7 +84,8 @@ base::Task<bool> RingMover::LeavingNodesHaveTransferred() {
   const Metadata::Ptr now = deps_.cluster.metadata();
   if (now->FormatLevel() < ring::kGenerationsLevel || !options_.has_transferred) co_return true;
   for (const auto& [id, member] : now->members) {
-    if (member.node.status != ring::NodeStatus::kLeaving || !deps_.gossiper.IsAlive(id)) continue;
+    if (member.node.status != ring::NodeStatus::kLeaving || !deps_.gossiper.IsReachable(id))
+      continue;
     if (now->RemovesAsDead(id)) continue;
     if (co_await options_.has_transferred(member.node.internode)) continue;
     if (deps_.clock.Now() >= transfer_logged_until_) {

@@ -69,6 +69,7 @@ absl::StatusOr<ReplicaPlan> PlanReplicas(ClusterView& cluster, const ring::Clust
                                          const ring::TokenReplicas& replicas,
                                          ConsistencyLevel level, Planner planner) {
   const auto alive = AliveIn(state, cluster.liveness);
+  const auto avoided = cluster.liveness.Avoided();
   const LatencyMap* latencies = nullptr;
   if (GoesByLatency(state, planner)) latencies = &cluster.latencies.Now(cluster.clock.Now());
   absl::StatusOr<ReplicaPlan> plan = planner({.level = level,
@@ -79,7 +80,8 @@ absl::StatusOr<ReplicaPlan> PlanReplicas(ClusterView& cluster, const ring::Clust
                                               .self = cluster.self,
                                               .own_datacenter = state.DatacenterOf(cluster.self),
                                               .latencies = latencies,
-                                              .faults = cluster.faults});
+                                              .faults = cluster.faults,
+                                              .avoided = avoided.get()});
   if (!plan.ok()) return plan;
   plan->epoch = state.epoch();
   plan->local_serial = level == ConsistencyLevel::kLocalSerial && state.datacenters().size() > 1 &&

@@ -78,6 +78,7 @@ bool OwnReplicaIsEnough(const ClusterView& cluster, const ring::ClusterState& st
   if (!replicas.ok()) return false;
   const ring::ReplicaSet& natural = (*replicas)->natural;
   if (only && (natural.size() != 1 || !(*replicas)->pending.empty())) return false;
+  if (natural.size() > 1 && cluster.liveness.avoids_itself()) return false;
   return std::find(natural.begin(), natural.end(), cluster.self) != natural.end();
 }
 

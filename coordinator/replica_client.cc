@@ -166,7 +166,7 @@ void ReplicaClient::Ask(const ring::ClusterState& state, const Question& questio
 }
 
 void ReplicaClient::Note(ring::NodeId node, const absl::Status& answer) const {
-  if (absl::IsUnavailable(answer)) deps_.liveness.Suspect(node);
+  if (absl::IsUnavailable(answer) || absl::IsDeadlineExceeded(answer)) deps_.liveness.Suspect(node);
 }
 
 }  // namespace tholos::coordinator

@@ -244,8 +244,9 @@ class Planner {
   // Distance, latency class, place in ring order: the smallest first.
   using Rank = std::tuple<int, int, size_t>;
   Rank RankOf(const ReplicaPlan::Target& target, size_t place) const {
-    if (target.node == input_.self) return {0, 0, place};
-    const int distance = target.datacenter == input_.own_datacenter ? 1 : 2;
+    const int handicap = input_.avoided != nullptr && input_.avoided->contains(target.node) ? 3 : 0;
+    if (target.node == input_.self) return {handicap, 0, place};
+    const int distance = handicap + (target.datacenter == input_.own_datacenter ? 1 : 2);
     if (input_.latencies == nullptr) return {distance, 0, place};
     const auto latency = input_.latencies->find(target.node);
     const bool known = latency != input_.latencies->end();

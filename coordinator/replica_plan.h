@@ -56,6 +56,7 @@ struct PlanInput {
   ring::DatacenterId own_datacenter = ring::kNoDatacenter;
   const LatencyMap* latencies = nullptr;  // nullptr: all alike
   const base::SeededBugs& faults = base::kNoSeededBugs;
+  const gossip::LivenessView::Set* avoided = nullptr;  // These come after all others.
 };
 
 struct ReplicaPlan {

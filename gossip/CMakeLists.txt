@@ -7,6 +7,7 @@ tholos_module(gossip
     gossiper_clock.cc
     gossiper_messages.cc
     gossip_state.cc
+    health_notice.cc
     message.cc
     phi_accrual.cc
     target_picker.cc

@@ -19,6 +19,8 @@ std::string_view StateKeyName(StateKey key) {
       return "REPAIR";
     case StateKey::kDisk:
       return "DISK";
+    case StateKey::kHealth:
+      return "HEALTH";
     case StateKey::kEpoch:
       return "EPOCH";
   }

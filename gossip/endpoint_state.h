@@ -37,6 +37,7 @@ enum class StateKey : uint8_t {
       14,  // how far it is with what it fetches while the ring changes (cluster/ring_progress.h)
   kRepair = 15,  // cluster/repair_notice.h
   kDisk = 16,    // cluster/disk_notice.h
+  kHealth = 17,  // health_notice.h
 };
 std::string_view StateKeyName(StateKey key);  // "INTERNODE", ...; "?" for one not known here
 

@@ -49,7 +49,7 @@ class FailureDetector {
   bool Refused(const ring::NodeId& id);
   // It restarted: what was learnt of its former life is forgotten. True if it was alive.
   bool Restarted(const ring::NodeId& id);
-  // It says that it stops. True if it was alive.
+  // It says that it stops, or this node has other proof that it is of no use. True if it was alive.
   bool ShutDown(const ring::NodeId& id);
 
   // To be called at least every second: the live peers that fell silent; they are dead from now on.

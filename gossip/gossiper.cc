@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/strings.h"
+#include "gossip/health_notice.h"
 
 namespace tholos::gossip {
 namespace {
@@ -66,7 +67,7 @@ std::optional<base::Endpoint> Gossiper::AddressOf(const NodeId& id) const {
 
 bool Gossiper::IsAlive(const NodeId& id) const {
   if (id == self_) return true;
-  if (!detector_.IsAlive(id)) return false;
+  if (!detector_.IsAlive(id) || HealthNotice::Of(state_.Find(id)).withdrawn) return false;
   const auto recorded = recorded_.find(id);
   return recorded == recorded_.end() || AddressOf(id) == recorded->second;
 }
@@ -112,6 +113,15 @@ base::Task<void> Gossiper::Stop() {
   co_await scope_.Stop();
   if (!started_) co_return;
   state_.SetOwn(StateKey::kShutdown, "1");
+  co_await AnnounceToAll();
+}
+
+void Gossiper::AnnounceHealth() {
+  PublishLiveness();
+  scope_.Spawn(AnnounceToAll());
+}
+
+base::Task<void> Gossiper::AnnounceToAll() {
   std::vector<base::Task<void>> announcements;
   for (const auto& [id, state] : state_.endpoints()) {
     const auto address = AddressOf(id);
@@ -186,12 +196,13 @@ base::Task<void> Gossiper::GossipTo(base::Endpoint to, base::Deadline deadline) 
       WarnOnce(base::StrCat(to.ToString(),
                             " refuses to gossip: ", base::ToStd(answer.status().message())));
     }
-    if (!absl::IsUnavailable(answer.status())) co_return;
+    const bool refused = absl::IsUnavailable(answer.status());
+    if (!refused && !absl::IsDeadlineExceeded(answer.status())) co_return;
     std::vector<NodeId> there;
     for (const auto& [id, state] : state_.endpoints()) {
       if (id != self_ && AddressOf(id) == to) there.push_back(id);
     }
-    for (const NodeId& id : there) Refused(id);
+    for (const NodeId& id : there) refused ? Refused(id) : deps_.liveness.Suspect(id);
     co_return;
   }
   const auto ack = DecodeAck(*answer);
@@ -232,15 +243,30 @@ void Gossiper::StartProbe(const NodeId& id, bool at_once) {
   scope_.Spawn(Probe(id, at_once));
 }
 
-// Asks a peer that refused until it answers or is convicted; one that is only to be greeted
-// (`at_once`) only if it refuses too. Gives up after kProbesMax: then silence will tell.
+// Asks a live peer until it responds or is convicted, and a dead one once. Without `at_once`, it has just refused a call.
 base::Task<void> Gossiper::Probe(NodeId id, bool at_once) {
-  bool go_on = !at_once || co_await EchoOnce(id) == Outcome::kRefused;
-  for (int i = 0; go_on && i < kProbesMax && detector_.IsAlive(id); ++i) {
+  const bool was_alive = detector_.IsAlive(id);
+  Outcome outcome = Outcome::kRefused;
+  if (at_once) outcome = co_await EchoOnce(id);
+  int missed = 0;
+  uint64_t heartbeat = 0;  // halfway
+  for (int i = 0;
+       was_alive && outcome != Outcome::kAnswered && i < kProbesMax && detector_.IsAlive(id); ++i) {
+    if (outcome == Outcome::kLost) {
+      if (missed++ == 0 && silent_.insert(id).second) PublishLiveness();
+      if (!IsSilent(id)) break;  // It has responded to an exchange.
+    }
+    if (i <= kProbesMax / 2) heartbeat = state_.Find(id)->heartbeat;
     if (co_await stop_.WaitUntil(Now() + kProbeInterval)) break;
-    go_on = co_await EchoOnce(id) != Outcome::kAnswered;
+    outcome = co_await EchoOnce(id);
   }
   probing_.erase(id);
+  // Without heartbeats, phi decides.
+  if (missed == kProbesMax && IsSilent(id) && state_.Find(id)->heartbeat > heartbeat &&
+      detector_.ShutDown(id)) {
+    convictions_.Add();
+    Died(id, "only other nodes reach it");
+  }
 }
 
 base::Task<Gossiper::Outcome> Gossiper::EchoOnce(NodeId id) {

@@ -6,6 +6,7 @@
 // looks for silent ones. A peer that is heard of is asked (kEcho) before it counts as alive. A peer
 // that refuses a call is probed until it answers or is convicted (failure_detector.h), so the death
 // of a process is seen in about two to three seconds, while the death of a machine takes about 18.
+// A peer that misses a probe is avoided until it responds. If it misses ten while its heartbeats arrive through others, it is dead here.
 //
 // Exchanges and echoes also carry the peers' wall clocks. Where one differs from this node's by more
 // than half a second for a while there are lines in the log, and gauges always.
@@ -95,6 +96,8 @@ class Gossiper {
   // A peer of an earlier life: it is contacted from the first round on.
   void Remember(const NodeId& id, const absl::btree_map<StateKey, std::string>& values);
   void SetOwn(StateKey key, std::string value);
+  // Puts this node's value kHealth into effect, and sends it to the live peers at once.
+  void AnnounceHealth();
   // Replaces the seeds of the options, as when their names have new addresses.
   void SetSeeds(std::vector<base::Endpoint> seeds) { seeds_ = std::move(seeds); }
   // Where the cluster's metadata has each member, which is where requests go. A member that listens
@@ -122,10 +125,14 @@ class Gossiper {
   base::Task<void> SpreadNow(base::Deadline deadline);
 
   const GossipState& state() const { return state_; }
-  // This node is always alive.
+  // This node is always alive. A peer that has withdrawn (health_notice.h) is only reachable.
   bool IsAlive(const NodeId& id) const;
   // The node responds at AddressOf(id), whether or not that is its recorded address.
   bool IsReachable(const NodeId& id) const { return id == self_ || detector_.IsAlive(id); }
+  // It has missed a probe, and has not responded since.
+  bool IsSilent(const NodeId& id) const { return silent_.contains(id); }
+  // It has begun an exchange or a probe with this process.
+  bool HasCalled(const NodeId& id) const { return callers_.contains(id); }
   double Phi(const NodeId& id) const;
   // The peer's wall clock minus this node's; nothing if it was not measured. Zero for this node.
   std::optional<absl::Duration> ClockOffset(const NodeId& id) const;
@@ -145,6 +152,7 @@ class Gossiper {
   base::Task<Outcome> EchoOnce(NodeId id);
   void ProbeSuspects();
   base::Task<void> Announce(base::Endpoint to);
+  base::Task<void> AnnounceToAll();
 
   // gossiper_clock.cc: what the wall clocks say.
   ClockReading ReadClocks() const;
@@ -165,6 +173,7 @@ class Gossiper {
   void SupersedeForgottenLife(const Delta& delta);
   void ApplyDeltas(const std::vector<Delta>& deltas);
   void ApplyChange(const StateChange& change);
+  void ApplyHealth(const NodeId& id);
   void Answered(const Sender& sender);
   void Refused(const NodeId& id);
   void Died(const NodeId& id, std::string_view why);
@@ -193,6 +202,8 @@ class Gossiper {
   PeerCheck peer_check_;
   absl::btree_set<base::Endpoint> exchanging_;  // one exchange at a time with each
   absl::btree_set<NodeId> probing_;
+  absl::btree_set<NodeId> silent_;
+  absl::btree_set<NodeId> callers_;
   std::set<std::string> warned_;
   // The newest state that peers have under this node's id and that is not its own, and since when.
   std::pair<int64_t, uint64_t> claim_;

@@ -7,6 +7,7 @@
 #include "base/status_macros.h"
 #include "base/strings.h"
 #include "gossip/gossiper.h"
+#include "gossip/health_notice.h"
 
 namespace tholos::gossip {
 namespace {
@@ -75,6 +76,7 @@ base::Task<absl::StatusOr<std::string>> Gossiper::HandleSyn(rpc::Incoming incomi
   ack.sender = Self();
   // It can reach this node; can this node reach it?
   const EndpointState* sender = state_.Find(syn->sender.id);
+  if (sender != nullptr) callers_.insert(syn->sender.id);
   if (sender != nullptr && !sender->IsShutdown() && !detector_.IsAlive(syn->sender.id)) {
     StartProbe(syn->sender.id, /*at_once=*/true);
   }
@@ -92,6 +94,7 @@ base::Task<absl::StatusOr<std::string>> Gossiper::HandleAck2(rpc::Incoming incom
 base::Task<absl::StatusOr<std::string>> Gossiper::HandleEcho(rpc::Incoming incoming) {
   const auto echo = DecodeEcho(incoming.body);
   if (!echo.ok()) co_return Malformed(incoming.from, echo.status());
+  if (state_.Find(echo->sender.id) != nullptr) callers_.insert(echo->sender.id);
   co_return Encode(Echo{Self()});
 }
 
@@ -145,8 +148,24 @@ void Gossiper::ApplyChange(const StateChange& change) {
   const bool stops = state_.Find(id)->IsShutdown();
   if (stops && detector_.ShutDown(id)) Died(id, "shut down");
   if (!stops && !detector_.IsAlive(id)) StartProbe(id, /*at_once=*/true);
+  if (std::ranges::count(change.keys, StateKey::kHealth) > 0) ApplyHealth(id);
   if (change.kind != Kind::kBeat || !change.keys.empty()) {
     Notify({id, PeerEvent::Kind::kChanged, change.keys});
+  }
+}
+
+void Gossiper::ApplyHealth(const NodeId& id) {
+  const HealthNotice notice = HealthNotice::Of(state_.Find(id));
+  const bool is_alive = IsAlive(id);
+  if (is_alive == deps_.liveness.IsAlive(id)) {
+    if (is_alive && (notice.disk != DiskState::kOk) != deps_.liveness.Avoided()->contains(id))
+      PublishLiveness();
+  } else if (is_alive) {
+    deps_.log.Info(kPart, base::StrCat("node ", Describe(id), " is up"));
+    PublishLiveness();
+    Notify({id, PeerEvent::Kind::kAlive, {}});
+  } else {
+    Died(id, notice.Describe());
   }
 }
 
@@ -154,6 +173,7 @@ void Gossiper::Answered(const Sender& sender) {
   const EndpointState* state = state_.Find(sender.id);
   // Not yet heard of in this life: gossip brings it.
   if (sender.id == self_ || state == nullptr || state->generation != sender.generation) return;
+  if (silent_.erase(sender.id) > 0) PublishLiveness();
   if (state->IsShutdown() || !detector_.Answered(sender.id, Now())) return;
   deps_.log.Info(kPart, base::StrCat("node ", Describe(sender.id), " is up"));
   if (const auto address = AddressOf(sender.id); address.has_value()) Displace(sender.id, *address);
@@ -195,13 +215,19 @@ void Gossiper::Notify(const PeerEvent& event) {
 
 void Gossiper::PublishLiveness() {
   LivenessView::Set alive = {self_};
+  LivenessView::Set avoided;
   for (const auto& [id, state] : state_.endpoints()) {
-    if (IsAlive(id)) alive.insert(id);
+    if (!IsAlive(id)) continue;
+    alive.insert(id);
+    if (IsSilent(id) || HealthNotice::Of(&state).disk != DiskState::kOk) avoided.insert(id);
   }
   down_gauge_.Set(std::ranges::count_if(
       recorded_, [&alive](const auto& member) { return !alive.contains(member.first); }));
   alive_gauge_.Set(static_cast<int64_t>(alive.size()));
-  deps_.liveness.Publish(std::move(alive));
+  using Own = LivenessView::Own;
+  Own own = avoided.contains(self_) ? Own::kAvoided : Own::kHealthy;
+  if (HealthNotice::Of(&state_.own()).withdrawn) own = Own::kWithdrawn;
+  deps_.liveness.Publish(std::move(alive), std::move(avoided), own);
 }
 
 absl::Status Gossiper::Malformed(const base::Endpoint& from, absl::Status status) {

@@ -19,6 +19,7 @@ namespace tholos::gossip {
 class LivenessView {
  public:
   using Set = absl::btree_set<ring::NodeId>;
+  enum class Own : uint8_t { kHealthy, kAvoided, kWithdrawn };
   LivenessView() : alive_(std::make_shared<const Set>()) {}
 
   bool IsAlive(const ring::NodeId& id) const { return Snapshot()->contains(id); }
@@ -27,10 +28,19 @@ class LivenessView {
     return alive_;
   }
 
+  // The live nodes that requests use only if they must: their disks are sick, or they have missed a probe.
+  std::shared_ptr<const Set> Avoided() const {
+    absl::MutexLock lock(&mutex_);
+    return avoided_;
+  }
+  // These two are about this node, and take no lock. It counts as alive here even when it has withdrawn (health_notice.h).
+  bool avoids_itself() const { return own_.load(std::memory_order_relaxed) != Own::kHealthy; }
+  bool has_withdrawn() const { return own_.load(std::memory_order_relaxed) == Own::kWithdrawn; }
+
   // Another number after every Publish. Whoever keeps what follows from a Snapshot() reads it before.
   uint64_t version() const { return version_.load(std::memory_order_acquire); }
 
-  // A hint from whoever talks to peers: a call to `id` found nobody there (kUnavailable). The
+  // A hint from whoever talks to peers: a call to `id` found nobody there, or got no response. The
   // gossiper probes it at once instead of in its next round; cheap enough to be called for every
   // failed call.
   void Suspect(const ring::NodeId& id) const {
@@ -40,10 +50,12 @@ class LivenessView {
 
   // For the gossiper. `on_suspect` is called under a lock when the first suspect since the last
   // TakeSuspects comes in; it only posts.
-  void Publish(Set alive) {
+  void Publish(Set alive, Set avoided = {}, Own own = Own::kHealthy) {
     auto next = std::make_shared<const Set>(std::move(alive));
     absl::MutexLock lock(&mutex_);
     alive_ = std::move(next);
+    avoided_ = std::make_shared<const Set>(std::move(avoided));
+    own_ = own;
     version_.fetch_add(1, std::memory_order_release);
   }
   void OnSuspect(std::function<void()> on_suspect) {
@@ -59,6 +71,8 @@ class LivenessView {
  private:
   mutable absl::Mutex mutex_;
   std::shared_ptr<const Set> alive_ ABSL_GUARDED_BY(mutex_);
+  std::shared_ptr<const Set> avoided_ ABSL_GUARDED_BY(mutex_) = std::make_shared<const Set>();
+  std::atomic<Own> own_ = Own::kHealthy;
   std::atomic<uint64_t> version_ = 1;
   mutable Set suspects_ ABSL_GUARDED_BY(mutex_);
   std::function<void()> on_suspect_ ABSL_GUARDED_BY(mutex_);

@@ -23,6 +23,21 @@ base::Task<void> StopEvents(native::EventSource* events, Node* node) {
 
 absl::Status DriverDoor::Open() {
   absl::MutexLock lock(&mutex_);
+  return OpenHere();
+}
+
+void DriverDoor::Suspend() {
+  absl::MutexLock lock(&mutex_);
+  suspended_ = server_ != nullptr;
+  ShutHere();
+}
+
+absl::Status DriverDoor::Resume() {
+  absl::MutexLock lock(&mutex_);
+  return suspended_ && !for_good_ ? OpenHere() : absl::OkStatus();
+}
+
+absl::Status DriverDoor::OpenHere() {
   if (for_good_) {
     return absl::FailedPreconditionError(
         "the native protocol's port is permanently closed: the node was drained or is stopping");
@@ -47,10 +62,12 @@ absl::Status DriverDoor::Open() {
 
 void DriverDoor::Shut() {
   absl::MutexLock lock(&mutex_);
+  suspended_ = false;
   ShutHere();
 }
 
 bool DriverDoor::ShutInBackground() {
+  suspended_ = false;
   if (!has_server_) return true;
   if (!shut_pending_.exchange(true)) {
     errands_.Add([this] {

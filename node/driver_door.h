@@ -42,9 +42,13 @@ class DriverDoor {
   // Begins a Shut, and returns whether the port is closed and all its requests are answered. It does not block.
   bool ShutInBackground();
   void ShutForGood();
+  // Resume opens the port only if Suspend closed it, and nobody has called Shut since.
+  void Suspend();
+  absl::Status Resume();
   bool is_open() const { return is_open_; }
 
  private:
+  absl::Status OpenHere() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void ShutHere() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
   const native::ServerOptions options_;
@@ -52,6 +56,7 @@ class DriverDoor {
   std::atomic<bool> is_open_ = false;
   std::atomic<bool> has_server_ = false;
   std::atomic<bool> shut_pending_ = false;
+  std::atomic<bool> suspended_ = false;
   absl::Mutex mutex_;
   bool for_good_ ABSL_GUARDED_BY(mutex_) = false;
   std::unique_ptr<cql::auth::Authenticator> authenticator_ ABSL_GUARDED_BY(mutex_);

@@ -54,8 +54,10 @@
 #include "node/process_stats.h"
 #include "node/pulse.h"
 #include "node/seeded_faults.h"
+#include "node/self_restart.h"
 #include "node/service_manager.h"
 #include "node/shard_usage.h"
+#include "node/withdrawal.h"
 #include "rpc/dns.h"
 #include "rpc/grpc_transport.h"
 
@@ -177,12 +179,15 @@ sigset_t BlockSignals() {
   sigemptyset(&signals);
   sigaddset(&signals, SIGINT);
   sigaddset(&signals, SIGTERM);
+  sigaddset(&signals, kRestartSignal);
   pthread_sigmask(SIG_BLOCK, &signals, nullptr);
+  sigdelset(&signals, kRestartSignal);
   signal(SIGPIPE, SIG_IGN);
   return signals;
 }
 
-int WaitForSignal(const sigset_t& signals) {
+int WaitForSignal(sigset_t signals) {
+  sigaddset(&signals, kRestartSignal);
   int number = 0;
   sigwait(&signals, &number);
   return number;
@@ -342,6 +347,8 @@ absl::StatusOr<std::unique_ptr<AuditFile>> OpenAudit(const Config& config,
 struct Watchers {
   const ServiceManager& manager;
   http::Pages& pages;
+  Withdrawal::Deps withdrawal;
+  bool* restarts;
 };
 
 // Null where no port was asked for and the usual one is taken, or none is wanted.
@@ -370,10 +377,14 @@ absl::Status ServeDrivers(const Config& config, const Doors& doors, DriverDoor& 
       base::StrCat("ready: drivers on ", config.native().ToString(), ", gRPC clients on ",
                    config.client().ToString(), ", nodes on ", config.internode().ToString(), ", ",
                    doors.executor.shard_count(), " shards, data in ", config.data_directory));
+  const Withdrawal withdrawal(watchers.withdrawal);
   const int number = WaitForSignal(signals);
+  *watchers.restarts = number == kRestartSignal;
   watchers.pages.SetDrivers(nullptr, "stopping");
-  watchers.manager.Tell("STOPPING=1\nSTATUS=Stopping");
-  doors.log.Info("node", base::StrCat("stopping (", number == SIGTERM ? "SIGTERM" : "SIGINT", ")"));
+  watchers.manager.Tell(*watchers.restarts ? "STATUS=Restarting" : "STOPPING=1\nSTATUS=Stopping");
+  const std::string stopping =
+      base::StrCat("stopping (", number == SIGTERM ? "SIGTERM" : "SIGINT", ")");
+  doors.log.Info("node", *watchers.restarts ? "restarting" : stopping);
   EndOnNextSignal(signals);
   drivers.ShutForGood();
   return absl::OkStatus();
@@ -397,7 +408,7 @@ std::unique_ptr<base::RealExecutor> StartExecutor(const Config& config, const ba
 }
 
 absl::Status Serve(const Config& config, const std::string& config_file, ProcessLog& log,
-                   const sigset_t& signals) {
+                   const sigset_t& signals, bool* restarts) {
   base::RealClock clock;
   base::RealRandom random;
   base::Metrics metrics;
@@ -434,6 +445,16 @@ absl::Status Serve(const Config& config, const std::string& config_file, Process
   options.drain_drivers = [&driver_door] {
     DriverDoor* const door = driver_door;
     return door == nullptr || door->ShutInBackground();
+  };
+  options.takes_drivers = [&driver_door] {
+    const DriverDoor* const door = driver_door;
+    return door != nullptr && door->is_open();
+  };
+  options.restart = [&] {
+    if (driver_door == nullptr)
+      return fatal.StopProcess(
+          absl::DataLossError("the commit log has failed while the node joined"));
+    (void)kill(getpid(), kRestartSignal);
   };
   options.host_facts = [&](HostFacts* facts) {
     process_metrics.Describe(facts);
@@ -487,7 +508,9 @@ absl::Status Serve(const Config& config, const std::string& config_file, Process
       {*executor, clock, process_metrics, **node, log, drivers, logins, settings, open});
   absl::Status status = server.status();
   (*console)->Attach(**node, logins);
-  if (status.ok()) status = ServeDrivers(config, doors, drivers, signals, {manager, pages});
+  if (status.ok())
+    status = ServeDrivers(config, doors, drivers, signals,
+                          {manager, pages, {**node, drivers, **server, log}, restarts});
   drivers.ShutForGood();
   (*console)->Detach();
   if (server.ok() && !fatal.status().ok()) (*server)->SkipNotice();
@@ -550,7 +573,9 @@ int Main(int argc, char** argv) {
   }
   const auto log = MakeProcessLog(config->log_level);
   absl::Status status = CompleteAddresses(&*config);
-  if (status.ok()) status = Serve(*config, arguments.config_file, *log, signals);
+  bool restarts = false;
+  if (status.ok()) status = Serve(*config, arguments.config_file, *log, signals, &restarts);
+  if (status.ok() && restarts) status = ExecuteAgain(argv);
   if (status.ok()) return 0;
   log->Error("node", base::ToStd(status.message()));
   return 1;
@@ -560,6 +585,7 @@ int Main(int argc, char** argv) {
 }  // namespace tholos::node
 
 int main(int argc, char** argv) {
+  tholos::node::RestoreProcessName(argv[0]);
   tholos::node::ReportCrashes(argv[0]);
   // gRPC would print lines of its own about what is reported as errors here.
   setenv("GRPC_VERBOSITY", "NONE", 0);

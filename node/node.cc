@@ -1,7 +1,6 @@
 #include "node/node.h"
 
 #include <algorithm>
-#include <cstdlib>
 #include <utility>
 
 #include "backup/service.h"
@@ -31,6 +30,7 @@
 #include "node/datacenter_upkeep.h"
 #include "node/disk_monitor.h"
 #include "node/disk_uses.h"
+#include "node/health/health.h"
 #include "node/metadata_queries.h"
 #include "node/monitor/monitor.h"
 #include "node/node_options.h"
@@ -122,7 +122,8 @@ class NodeImpl final : public Node {
   std::atomic<double>& trace_probability() override { return trace_probability_; }
   monitor::FailureLog& failures() override { return failures_; }
   base::Task<void> SetLimits(cql::QueryLimits limits) override;
-  std::vector<PeerView> Peers() const override;
+  std::vector<PeerView> Peers() const override { return health_->Peers(); }
+  Health& health() const override { return *health_; }
 
  private:
   base::Task<absl::Status> CheckWithPeers();
@@ -183,6 +184,7 @@ class NodeImpl final : public Node {
   std::unique_ptr<replica::RangeFetcher> range_fetcher_;
   std::unique_ptr<cluster::RingMover> ring_mover_;
   std::unique_ptr<DiskMonitor> disk_monitor_;
+  std::unique_ptr<Health> health_;
   std::unique_ptr<monitor::Monitor> monitor_;
   std::unique_ptr<cql::QueryProcessor> queries_;
   std::unique_ptr<watch::Service> watch_;
@@ -232,6 +234,9 @@ base::Task<absl::Status> NodeImpl::Build() {
         },
         std::bind_front(&coordinator::ClusterCoordinator::FinishTransaction, coordinator_.get()),
         std::bind_front(&coordinator::ViewUpkeep::EnterRows, views_.get()));
+  health_ = std::make_unique<Health>(
+      HealthContext{*this, options_, deps_, *gossiper_, cluster_->membership()});
+  THOLOS_CO_RETURN_IF_ERROR(co_await health_->hold.Load());
   monitor_ = std::make_unique<monitor::Monitor>(*this, options_, deps_, logged_);
   queries_ = cql::MakeQueryProcessor(
       {.clock = expiry_clock_,
@@ -289,6 +294,7 @@ base::Task<absl::Status> NodeImpl::Build() {
   scope_.Spawn(KeepRolesCurrent(*this, deps_, stopping_));
   disk_monitor_ = std::make_unique<DiskMonitor>(options_, deps_, *disk_, *gossiper_);
   scope_.Spawn(disk_monitor_->Run(stopping_));
+  health_->Start(scope_, stopping_);
   scope_.Spawn(fork_check_->Run(stopping_));
   if (backup_ != nullptr) co_await backup_->Start();
   co_await monitor_->Start();
@@ -379,6 +385,7 @@ base::Task<absl::Status> NodeImpl::OpenCluster(cluster::LocalNode local) {
   options.on_fatal_error = options_.on_fatal_error;
   options.release = options_.release.empty() ? THOLOS_VERSION : options_.release;
   options.system_schema = coordinator::WithSystemTables(data::Schema());
+  if (options_.known_format_level != 0) options.format_level = options_.known_format_level;
   options.log_entries_kept = options_.metadata_entries_kept;
   const cluster::ClusterDeps deps{deps_.clock, deps_.random,  deps_.executor,  deps_.fs,
                                   deps_.log,   deps_.metrics, deps_.transport, *gossiper_,
@@ -652,29 +659,6 @@ base::Task<void> NodeImpl::SetLimits(cql::QueryLimits limits) {
     co_await base::SwitchTo(deps_.executor.shard(i));
     cql::SetLimitsOfShard(*queries_, limits);
   }
-}
-
-std::vector<PeerView> NodeImpl::Peers() const {
-  std::vector<PeerView> peers;
-  for (const auto& [id, info] : state_.Get()->nodes()) {
-    PeerView& peer = peers.emplace_back();
-    peer.info = info;
-    peer.alive = liveness_.IsAlive(id);
-    peer.clock_offset = gossiper_->ClockOffset(id);
-    // Gossip lags behind a schema change, also for this node itself.
-    const uint64_t digest = id == this->id() ? state_.Get()->schema().digest() : info.schema_digest;
-    if (digest != 0) peer.schema_version = absl::StrCat(absl::Hex(digest, absl::kZeroPad16));
-    const auto& members = cluster_->metadata()->members;
-    if (const auto member = members.find(id); member != members.end()) {
-      peer.release = ReleaseOf(member->second);
-    }
-    const gossip::EndpointState* state = gossiper_->state().Find(id);
-    peer.restoring = id == id_ ? restoring() : cluster::RepairNotice::Of(state).restoring;
-    if (state == nullptr) continue;
-    peer.load_bytes =
-        std::strtoull(std::string(state->Get(gossip::StateKey::kLoad)).c_str(), nullptr, 10);
-  }
-  return peers;
 }
 
 }  // namespace

@@ -23,6 +23,7 @@
 #include "cql/clients.h"
 #include "cql/limits.h"
 #include "cql/query_processor.h"
+#include "gossip/health_notice.h"
 #include "gossip/liveness.h"
 #include "gossip/skew_view.h"
 #include "ring/cluster_state.h"
@@ -58,6 +59,7 @@ class GossipState;
 
 namespace tholos::node {
 
+struct Health;       // node/health/health.h
 struct NodeOptions;  // node/node_options.h
 
 namespace monitor {
@@ -84,6 +86,7 @@ struct PeerView {
   std::string release;
   std::optional<absl::Duration> clock_offset;  // its clock minus this node's, if it was measured
   bool restoring = false;
+  gossip::HealthNotice health = {};
 };
 
 class Node {
@@ -122,6 +125,7 @@ class Node {
   virtual cluster::MetadataLog& metadata() = 0;
   virtual cluster::RingMover& ring() = 0;
   virtual repair::Service& repair() = 0;
+  virtual Health& health() const = 0;
   // Whether it has lost data that repair has not restored yet. From any thread.
   virtual bool restoring() const = 0;
   // Whether it has a new address, which nodes of its datacenter do not use yet. From any thread.

@@ -108,6 +108,11 @@ struct NodeOptions {
   int64_t in_flight_bytes_max = 64 << 20;        // coordinator/options.h
   int sharding_bits = base::Sharding::kDefaultBits;
   size_t open_sstables_max = storage::EngineOptions().open_sstables_max;
+  // Whether the drivers' port is open, from any thread. Null: the node has none.
+  std::function<bool()> takes_drivers = nullptr;
+  // Its commit log has failed, and the disk works again: it is to be stopped and started. On shard 0.
+  std::function<void()> restart = nullptr;
+  uint32_t known_format_level = 0;  // Simulations pose as an earlier release with it. 0: this one's
 };
 
 }  // namespace tholos::node

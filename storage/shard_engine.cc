@@ -313,6 +313,7 @@ base::Task<absl::Status> ShardEngine::Apply(Bytes encoded_mutation, base::Deadli
   const Began began = table->write_times().Begin(deps_.clock);
   absl::Status written = co_await log_->Append(encoded_mutation, note, share.IsLight());
   table->write_times().End(began, deps_.clock);
+  if (!written.ok() && !log_->poison().ok()) disk_->NoteLogFailure();
   co_return written;
 }
 

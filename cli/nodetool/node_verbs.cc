@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "cli/nodetool/verbs.h"
+#include "cli/ring/stop_text.h"
 
 namespace tholos::cli::nodetool {
 namespace {
@@ -65,7 +66,18 @@ std::string LevelOf(const std::string& level) {
 
 }  // namespace
 
-void Drain(NodeClient& node, const Arguments&) { node.CallLong(&pb::Admin::Stub::Drain); }
+void Drain(NodeClient& node, const Arguments&) {
+  if (!node.Call(&pb::Admin::Stub::GetNode).mode().starts_with("DRAIN")) {
+    try {
+      const pb::StopCheck check = node.CallIfKnown(&pb::Admin::Stub::GetStopCheck, {});
+      if (!check.nodes().empty() && !check.can_stop())
+        std::cerr << "Warning: " << StopCheckText(check);
+    } catch (const Failure& failure) {
+      std::cerr << "Warning: it is unknown whether the node can stop: " << failure.what() << "\n";
+    }
+  }
+  node.CallLong(&pb::Admin::Stub::Drain);
+}
 void EnableBinary(NodeClient& node, const Arguments&) { SetNative(node, true); }
 void DisableBinary(NodeClient& node, const Arguments&) { SetNative(node, false); }
 

@@ -33,10 +33,18 @@ std::string StateLetters(bool up, const std::string& state) {
   return absl::StrCat(up ? "U" : "D", state.substr(0, 1));
 }
 
-int CountUp(const pb::GetStatusResponse& status, bool restored) {
+// Whoever waits for one node does not expect it to have peers.
+bool IsReady(const pb::NodeStatus& node, const StatusOptions& options) {
+  if (node.readiness() == pb::NodeStatus::NOT_READY ||
+      (node.readiness() == pb::NodeStatus::ISOLATED && options.wait_up > 1))
+    return false;
+  return !options.restored || (!node.restoring() && node.readiness() != pb::NodeStatus::RESTORING);
+}
+
+int CountUp(const pb::GetStatusResponse& status, const StatusOptions& options) {
   int up = 0;
   for (const auto& node : status.nodes())
-    up += node.up() && node.state() == "NORMAL" && !(restored && node.restoring());
+    up += node.up() && node.state() == "NORMAL" && IsReady(node, options);
   return up;
 }
 
@@ -96,6 +104,11 @@ void PrintStatus(const pb::GetStatusResponse& status) {
     std::cout << "(Owns: share of keyspace '" << status.keyspace() << "', replicas included)\n";
   }
   for (const auto& node : nodes) {
+    if (!node.sickness().empty())
+      std::cout << "Node " << node.client_address() << ": " << node.sickness() << ".\n";
+    if (node.up() && node.readiness() == pb::NodeStatus::NOT_READY)
+      std::cout << "Node " << node.client_address() << " is not ready: " << node.not_ready_because()
+                << ".\n";
     if (node.up() && node.has_disk()) PrintDiskNote(node);
     if (!node.up() || !node.restoring()) continue;
     std::cout << "Node " << node.client_address()
@@ -147,11 +160,12 @@ void Status(const GlobalOptions& global, const StatusOptions& options) {
     context.set_wait_for_ready(options.wait_up > 0);
     pb::GetStatusRequest request;
     request.set_keyspace(options.keyspace);
+    request.set_readiness(options.wait_up > 0);
     pb::GetStatusResponse response;
     const grpc::Status status = connection.admin().GetStatus(&context, request, &response);
     if (options.wait_up == 0 && !status.ok()) Fail(connection.Explain(status));
     if (status.ok()) ReportJson("status", response);
-    const bool up = status.ok() && CountUp(response, options.restored) >= options.wait_up;
+    const bool up = status.ok() && CountUp(response, options) >= options.wait_up;
     up_since = up ? std::min(up_since, absl::Now()) : absl::InfiniteFuture();
     if (up && absl::Now() - up_since >= lasting) {
       PrintStatus(response);
@@ -161,10 +175,10 @@ void Status(const GlobalOptions& global, const StatusOptions& options) {
     }
     if (!up && absl::Now() > give_up) {
       if (status.ok()) PrintStatus(response);
-      Fail(status.ok()
-               ? absl::StrCat(CountUp(response, options.restored), " of ", options.wait_up,
-                              " nodes are up and normal after ", options.timeout_seconds, " s")
-               : connection.Explain(status));
+      Fail(status.ok() ? absl::StrCat(CountUp(response, options), " of ", options.wait_up,
+                                      " nodes are up and normal after ", options.timeout_seconds,
+                                      " s (only ready ones count)")
+                       : connection.Explain(status));
     }
     absl::SleepFor(absl::Milliseconds(200));
   }
@@ -200,7 +214,7 @@ void AddStatus(CLI::App& app, GlobalOptions& global) {
   command->add_option("--keyspace", options->keyspace,
                       "Counts ownership with this keyspace's replication");
   command->add_option("--wait-up", options->wait_up,
-                      "Waits until this many nodes are up and normal");
+                      "Waits until this many nodes are up, normal and ready");
   command
       ->add_flag("--restored", options->restored,
                  "With --wait-up, a node counts only when it has restored its lost data")

@@ -153,6 +153,13 @@ base::Task<absl::Status> ReplicatedLog::Forget() {
   co_return co_await WaitWritten();
 }
 
+void ReplicatedLog::HandOver() {
+  if (!started_ || stopping() || !raft_.is_leader()) return;
+  Tick();
+  raft_.HandOver();
+  Go();
+}
+
 void ReplicatedLog::Tick() { raft_.Tick(Now()); }
 
 // After whatever was told to the step function.

@@ -156,6 +156,8 @@ class ReplicatedLog {
   // has. Refused (kFailedPrecondition) while a majority is alive. The lost ones must never come back
   // with their data: among themselves they would still be a majority of the old log.
   base::Task<absl::Status> TakeOverAlone();
+  // If this node leads, it asks the voter with the longest log to take over.
+  void HandOver();
 
   const Raft& raft() const { return raft_; }  // for tests and status pages
 

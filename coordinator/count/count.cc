@@ -30,6 +30,17 @@ bool IsIn(const ring::ReplicaSet& set, const ring::NodeId& node) {
   return std::find(set.begin(), set.end(), node) != set.end();
 }
 
+// A local level is counted in the leader's datacenter.
+bool HasHealthierLeader(const ClusterView& cluster, const ring::ClusterState& state,
+                        const ring::ReplicaSet& replicas) {
+  return cluster.liveness.avoids_itself() &&
+         std::ranges::any_of(replicas, [&](const ring::NodeId& node) {
+           return node != cluster.self &&
+                  state.DatacenterOf(node) == state.DatacenterOf(cluster.self) &&
+                  cluster.liveness.IsAlive(node) && !cluster.liveness.Avoided()->contains(node);
+         });
+}
+
 bool IsOneRowOfIncrements(const data::Partition& update) {
   if (!update.deletion.live() || update.static_row || !update.range_tombstones.empty() ||
       update.rows.size() != 1)
@@ -43,7 +54,25 @@ bool IsOneRowOfIncrements(const data::Partition& update) {
 bool WasRefused(const absl::Status& why) {
   if (why.ok() || IsUnanswered(why)) return false;
   const auto error = base::GetRequestError(why);
-  return !error.has_value() || error->kind == base::RequestErrorKind::kOverloaded;
+  return !error.has_value() || error->kind == base::RequestErrorKind::kOverloaded ||
+         error->kind == base::RequestErrorKind::kUnavailable;
+}
+
+// The sender may reach this node although the other replicas do not. A node with a slow disk is asked last, and so does not decline.
+bool DeclinesToLead(ClusterView& cluster, const CountMessage& request) {
+  const auto avoided = cluster.liveness.Avoided();
+  if (avoided->empty() || cluster.liveness.avoids_itself()) return false;
+  const ring::ClusterState& state = *cluster.state.Get();
+  const data::TableSchema* table = state.schema().PeekTable(request.increments.table);
+  if (table == nullptr) return false;
+  const auto plan = PlanKey(cluster, state, table->keyspace, request.increments.update.key.token,
+                            request.level, PlanWrite);
+  // Only the replicas of the first group could lead instead.
+  const auto is_healthy = [&avoided](const ReplicaPlan::Target& target) {
+    return target.group == 0 && !avoided->contains(target.node);
+  };
+  return plan.ok() &&
+         std::cmp_less(std::ranges::count_if(plan->targets, is_healthy), plan->needs[0]);
 }
 
 }  // namespace
@@ -177,6 +206,7 @@ base::Task<absl::Status> CountWriter::CountSomewhere(const data::Mutation& incre
     THOLOS_CO_ASSIGN_OR_RETURN(const ring::TokenReplicas* replicas,
                                state->FindTokenReplicas(keyspace, token));
     if (IsIn(replicas->natural, self) &&
+        (plans > 1 || !HasHealthierLeader(shard_.cluster, *state, replicas->natural)) &&
         shard_.replicas.own().CheckComplete(increments.table, replica::RangeOf(token)).ok()) {
       refusal = co_await leader_.Count(increments, options);
       if (EpochOfRefusal(refusal) == 0) co_return refusal;
@@ -190,7 +220,8 @@ base::Task<absl::Status> CountWriter::CountSomewhere(const data::Mutation& incre
     if (message.empty()) message = EncodeCount({options.consistency, random_.Next(), increments});
     std::vector<FailedReplica> behind;
     for (const ReplicaPlan::Target& target : plan.targets) {
-      if (!IsIn(replicas->natural, target.node) || target.node == self) continue;
+      if (!IsIn(replicas->natural, target.node) || target.node == self || !target.counts())
+        continue;
       refusal = co_await CountAt(target.node, message, token, plan.epoch, options);
       if (IsUnanswered(refusal) && !base::GetRequestError(refusal).has_value()) {
         if (shard_.options.faults.Has("silent_leader_replaced")) continue;
@@ -198,12 +229,16 @@ base::Task<absl::Status> CountWriter::CountSomewhere(const data::Mutation& incre
       }
       if (EpochOfRefusal(refusal) != 0) {
         behind.push_back({target.node, refusal});
+        message.clear();  // The leader would answer the same number with the same refusal.
         break;
       }
       if (!WasRefused(refusal)) co_return refusal;
     }
 
     // 3. Where the ring has changed: by the new one.
+    if (behind.empty() && plans == 1 && IsIn(replicas->natural, self) &&
+        shard_.cluster.liveness.avoids_itself())
+      continue;
     if (behind.empty()) break;
     if (!co_await CatchUpWithRefusals(shard_.cluster, std::move(behind), options.deadline)) break;
   }
@@ -246,8 +281,13 @@ Answered CountWriter::Answer(rpc::Incoming message) {
   }
   std::shared_ptr<Led> led;
   if (Remember({message.from, request.number}, now, deadline, &led)) {
-    led->outcome = co_await leader_.Count(request.increments,
-                                          {.consistency = request.level, .deadline = deadline});
+    if (DeclinesToLead(shard_.cluster, request)) {
+      led->outcome = base::Overloaded(
+          "nothing was counted: too few replicas respond to the one that was to lead");
+    } else {
+      led->outcome = co_await leader_.Count(request.increments,
+                                            {.consistency = request.level, .deadline = deadline});
+    }
     led->done.Set();
   } else if (!co_await led->done.WaitUntil(deadline)) {
     co_return absl::DeadlineExceededError("a copy of the message is still being counted");

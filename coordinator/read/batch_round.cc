@@ -8,6 +8,7 @@
 #include "coordinator/read/including.h"
 #include "coordinator/read/read_progress.h"
 #include "coordinator/requests.h"
+#include "coordinator/slow_replicas.h"
 #include "replica/digest.h"
 #include "replica/read_batch.h"
 #include "rpc/verbs/read_many.h"
@@ -106,7 +107,10 @@ class BatchRound : public std::enable_shared_from_this<BatchRound> {
           shard_.reads.speculation.Spend())
         AskSpares(shard_.metrics.speculative_reads);
     }
-    if (co_await decided_.WaitUntil(half)) co_return;
+    const auto slowest = std::ranges::find_if(
+        quorums_, [](const Quorum& each) { return each.progress.verdict() == Verdict::kPending; });
+    const ReplicaPlan& plan = (slowest == quorums_.end() ? quorums_.front() : *slowest).plan;
+    if (co_await AwaitWhileHealthy(shard_.cluster, plan.targets, decided_, half)) co_return;
     AskSpares(shard_.metrics.replaced_reads);
     // Reads that have to be repeated keep a quarter of the time.
     if (co_await decided_.WaitUntil(half + (deadline_ - half) / 2)) co_return;

@@ -11,6 +11,7 @@
 #include "coordinator/plan_again.h"
 #include "coordinator/progress.h"
 #include "coordinator/requests.h"
+#include "coordinator/slow_replicas.h"
 #include "coordinator/trace.h"
 #include "data/index_places.h"
 
@@ -57,6 +58,31 @@ uint64_t BytesOf(const std::vector<data::Position>& places) {
     if (place.clustering.has_value()) bytes += place.clustering->size();
   }
   return bytes;
+}
+
+struct PendingFind {
+  absl::StatusOr<data::IndexMatches> found;
+  base::Event done;
+};
+
+Task<void> CompleteFind(Task<absl::StatusOr<data::IndexMatches>> find,
+                        std::shared_ptr<PendingFind> pending) {
+  pending->found = co_await std::move(find);
+  pending->done.Set();
+}
+
+// kCancelled: the first of `replicas`, which is being asked, was found sick while the second is healthy.
+Task<absl::StatusOr<data::IndexMatches>> UnlessSick(ShardContext& shard,
+                                                    std::array<ReplicaPlan::Target, 2> replicas,
+                                                    Task<absl::StatusOr<data::IndexMatches>> find) {
+  base::Gate::Holder inside = shard.work.background.Enter();
+  if (!inside) co_return Stopping();
+  const auto pending = std::make_shared<PendingFind>();
+  base::Scope::Spawn(CompleteFind(std::move(find), pending), std::move(inside));
+  if (!co_await AwaitWhileHealthy(shard.cluster, replicas, pending->done,
+                                  base::Deadline::Infinite()))
+    co_return absl::CancelledError("the replica is sick");
+  co_return std::move(pending->found);
 }
 
 bool IsFew(const data::IndexMatches& found) {
@@ -120,6 +146,9 @@ Task<void> PlaceFinder::AskEachOnce(const ring::ClusterState& state, PiecesByNod
     for (const size_t i : numbers) query.parts.push_back(search->pieces[i].range);
     const auto& [kept, body] = queries.emplace_back(query, data::EncodeIndexQuery(query));
     asking_all.push_back(shard_.replicas.Find(node, kept, body, asking));
+    if (node != shard_.options.self)
+      asking_all.back() =
+          UnlessSick(shard_, {{{node}, {shard_.options.self}}}, std::move(asking_all.back()));
   }
   std::vector<Found> found = co_await base::WhenAll(std::move(asking_all));
   auto answer = found.begin();
@@ -288,6 +317,9 @@ Task<PlaceFinder::Found> PlaceFinder::Ask(const ring::ClusterState& state,
     std::vector<Task<Found>> asking_all;
     for (const ReplicaPlan::Target& target : asked) {
       asking_all.push_back(shard_.replicas.Find(target.node, query, body, asking));
+      if (const auto spare = std::ranges::find(left, target.group, &ReplicaPlan::Target::group);
+          spare != left.end())
+        asking_all.back() = UnlessSick(shard_, {target, *spare}, std::move(asking_all.back()));
     }
     std::vector<Found> found = co_await base::WhenAll(std::move(asking_all));
     for (size_t i = 0; i < found.size(); ++i) {
@@ -296,6 +328,10 @@ Task<PlaceFinder::Found> PlaceFinder::Ask(const ring::ClusterState& state,
         if (shard_.options.faults.Has("index_sieved_apart"))
           SieveApart(asked[i].node, query, &*found[i]);
         answers.push_back(*std::move(found[i]));
+      } else if (absl::IsCancelled(found[i].status()) && !left.empty() &&
+                 shard_.clock.Now() < half) {
+        progress.Failed(absl::DeadlineExceededError(found[i].status().message()), asked[i].group);
+        left.push_back(asked[i]);  // The spares may not be enough.
       } else {
         progress.Failed(found[i].status(), asked[i].group);
         failed.push_back({asked[i].node, found[i].status()});

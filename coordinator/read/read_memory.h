@@ -70,9 +70,6 @@ class ReadMemory {
   class Room {
    public:
     Room() = default;
-    Room(ReadMemory* memory, int64_t bytes)
-        : Room(memory,
-               base::Semaphore::Units(&memory->pool_, bytes, base::CurrentOwner().account())) {}
     Room(ReadMemory* memory, base::Semaphore::Units units)
         : memory_(memory), units_(std::move(units)) {}
     Room(Room&&) noexcept = default;

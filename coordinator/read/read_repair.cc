@@ -32,6 +32,7 @@ class Repairing {
       shard.work.background.Spawn(BringUpToDate(self, replica, std::move(updates)));
     }
     if (self->progress_.verdict() == Verdict::kEnough) co_return absl::OkStatus();
+    if (!shard.options.faults.Has("repair_awaits_its_replica")) co_await TrySparesWhileSlow(self);
     co_await self->decided_.WaitUntil(self->repair_.deadline);
     if (self->progress_.verdict() == Verdict::kEnough) co_return absl::OkStatus();
     absl::Status error = self->progress_.Error(self->repair_.level, {.data_present = true});
@@ -43,6 +44,22 @@ class Repairing {
   }
 
  private:
+  // A replica whose disk hangs still reads from memory, so it is the one that lacks recent writes.
+  static base::Task<void> TrySparesWhileSlow(std::shared_ptr<Repairing> self) {
+    const ShardContext& shard = self->shard_;
+    const base::Deadline deadline = self->repair_.deadline;
+    absl::Duration patience =
+        std::max(shard.options.slow_read_min, 2 * shard.reads.latency.Percentile(90));
+    for (size_t left = self->repair_.spares.size(); left > 0; --left, patience *= 2) {
+      const base::MonotonicTime now = shard.clock.Now();
+      if (co_await self->decided_.WaitUntil(now + std::min(patience, (deadline - now) / 4)))
+        co_return;
+      for (int group = 0; std::cmp_less(group, self->progress_.groups()); ++group) {
+        if (!self->progress_.satisfied(group)) TrySpare(self, group);
+      }
+    }
+  }
+
   static base::Task<void> BringUpToDate(std::shared_ptr<Repairing> self,
                                         ReplicaPlan::Target replica,
                                         std::vector<data::Partition> updates) {
@@ -72,8 +89,17 @@ class Repairing {
   }
 
   base::Task<absl::Status> WriteOne(ring::NodeId replica, data::Mutation mutation) {
-    const auto turn = co_await shard_.reads.repairs.Acquire(
-        static_cast<int64_t>(data::ApproximateBytes(mutation.update)));
+    const auto bytes = static_cast<int64_t>(data::ApproximateBytes(mutation.update));
+    // The writes to a replica that hangs may hold all of it, so spares get as much again.
+    base::Semaphore& memory = shard_.reads.repairs;
+    const bool is_spare = std::ranges::none_of(
+        repair_.lacking, [&replica](const auto& each) { return each.first.node == replica; });
+    base::Semaphore::Units turn;
+    if (is_spare && bytes <= memory.capacity() + memory.available()) {
+      turn = memory.Overdraw(bytes);
+    } else {
+      turn = co_await memory.Acquire(bytes);
+    }
     if (shard_.options.faults.Has("repairs_never_expire")) replica::ForgetTtls(&mutation.update);
     auto write = std::make_shared<const replica::Write>(replica::Write::Again(mutation));
     mutation = {};

@@ -26,8 +26,8 @@ struct ReadRepair {
   data::TableId table;
   // What each replica lacks; replicas that lack nothing are not here.
   std::vector<std::pair<ReplicaPlan::Target, std::vector<data::Partition>>> lacking;
-  // Everything that was found: for a replica that was not read and stands in for one that cannot be
-  // repaired.
+  // Everything that was found: for a replica that was not read and stands in for one whose repair fails
+  // or is slow.
   std::vector<data::Partition> found;
   std::vector<ReplicaPlan::Target> spares;
   // How many replicas of each group must have it, and those that had it.

@@ -6,6 +6,7 @@
 
 #include "base/status_macros.h"
 #include "coordinator/plan_again.h"
+#include "coordinator/slow_replicas.h"
 #include "replica/digest.h"
 
 namespace tholos::coordinator {
@@ -59,7 +60,8 @@ base::Task<absl::StatusOr<std::vector<ReplicaAnswer>>> ReadRound::Await(
 
 base::MonotonicTime ReadRound::SlowFrom() const {
   if (input_.speculative_retry.kind() != SpeculativeRetry::Kind::kDelay)
-    return std::max(start_, start_ + (input_.deadline - start_) / 2);
+    return std::max(
+        start_, start_ + std::min(shard_.options.slow_read_min, (input_.deadline - start_) / 2));
   return std::min(
       start_ + input_.speculative_retry.Delay(shard_.reads.latency, shard_.options.slow_read_min),
       input_.deadline);
@@ -71,9 +73,9 @@ base::Task<void> ReadRound::WaitForSlow() {
       shard_.metrics.speculative_reads.Add();
       if (auto ask = progress_.AskOneMore()) Send(*ask);
     }
-    const base::MonotonicTime half = start_ + (input_.deadline - start_) / 2;
-    if (co_await decided_.WaitUntil(std::max(half, shard_.clock.Now()))) co_return;
   }
+  const base::MonotonicTime half = start_ + (input_.deadline - start_) / 2;
+  if (co_await AwaitWhileHealthy(shard_.cluster, input_.candidates, decided_, half)) co_return;
   if (auto ask = progress_.AskOneMore()) {
     shard_.metrics.replaced_reads.Add();
     Send(*ask);

@@ -38,7 +38,7 @@ class ReadRound final : public rpc::AnswerSink, public std::enable_shared_from_t
 
   // The answers that were needed, the first that came, one with data at least. The typed kTimeout
   // or kFailure otherwise (IsPlanAgain where a replica is none any more). A replica that is slow has one more asked beside it: once within the
-  // budget of speculation, and once in any case when half of the time is gone.
+  // budget of speculation, and once in any case when it is found sick or half of the time is gone.
   static base::Task<absl::StatusOr<std::vector<ReplicaAnswer>>> Run(ShardContext& shard,
                                                                     Input input);
 

@@ -20,7 +20,9 @@
 namespace tholos::coordinator {
 namespace {
 
-// How long a guard may take before another one is asked, of the time that the request has.
+// After this time a spare guard is asked too, and each further one after four times as long.
+constexpr absl::Duration kGuardPatience = absl::Milliseconds(100);
+// How long a guard may take at all, of the time that the request has.
 constexpr int kGuardShareOfTime = 4;
 constexpr absl::Duration kRemoveTime = absl::Seconds(10);
 
@@ -145,9 +147,7 @@ base::Task<absl::Status> BatchWriter::PerformLogged(std::vector<Writer::Prepared
                                                     const RequestOptions& options) {
   // 1. The whole batch to its guards.
   base::Uuid id = base::Uuid::Random(random_);
-  std::vector<ring::NodeId> candidates =
-      GuardCandidates(*shard_.cluster.state.Get(), *shard_.cluster.liveness.Snapshot(),
-                      shard_.options.self, random_.Next());
+  std::vector<ring::NodeId> candidates = Candidates();
   // This node is the last candidate. If it stores the batch, this shard can do so without passing it on.
   while (candidates.size() <= kGuards && !batchlog_->IsHere(id)) id = base::Uuid::Random(random_);
   std::string encoded;
@@ -167,7 +167,8 @@ base::Task<absl::Status> BatchWriter::PerformLogged(std::vector<Writer::Prepared
       const std::vector<ring::NodeId> guards,
       co_await StoreWithGuards(std::move(candidates), std::move(encoded), options));
   if (options.trace != nullptr)
-    options.trace->Add(base::StrCat("batch ", id.ToString(), " is safe with ", guards.size(),
+    options.trace->Add(base::StrCat("batch ", id.ToString(), " is safe with ",
+                                    std::min(kGuards, guards.size()),
                                     guards.size() == 1 ? " guard" : " guards"));
 
   const bool forgotten = shard_.options.faults.Has("batch_forgotten_early");
@@ -182,34 +183,61 @@ base::Task<absl::Status> BatchWriter::PerformLogged(std::vector<Writer::Prepared
   co_return absl::OkStatus();
 }
 
+std::vector<ring::NodeId> BatchWriter::Candidates() {
+  std::vector<ring::NodeId> candidates =
+      GuardCandidates(*shard_.cluster.holder.Get(), *shard_.cluster.liveness.Snapshot(),
+                      shard_.options.self, random_.Next());
+  if (candidates.size() <= kGuards) return candidates;
+  if (const auto avoided = shard_.cluster.liveness.Avoided(); !avoided->empty())
+    std::ranges::stable_partition(
+        candidates, [&avoided](const ring::NodeId& id) { return !avoided->contains(id); });
+  return candidates;
+}
+
+struct BatchWriter::Storing {
+  std::string encoded;
+  std::vector<ring::NodeId> guards;  // that were asked, and have not failed
+  size_t stored = 0;
+  absl::Status first_failure;
+  base::Event changed;
+};
+
+base::Task<void> BatchWriter::StoreAndCount(std::shared_ptr<Storing> storing, ring::NodeId guard,
+                                            base::Deadline deadline) {
+  const absl::Status stored = co_await StoreWith(guard, storing->encoded, deadline);
+  storing->first_failure.Update(stored);
+  if (!stored.ok()) std::erase(storing->guards, guard);
+  if (!stored.ok() || ++storing->stored >= std::min(kGuards, storing->guards.size()))
+    storing->changed.Set();
+}
+
 base::Task<absl::StatusOr<std::vector<ring::NodeId>>> BatchWriter::StoreWithGuards(
     std::vector<ring::NodeId> candidates, std::string encoded, const RequestOptions& options) {
-  std::vector<ring::NodeId> guards;
-  absl::Status first_failure;
-  size_t next = 0;
-  while (guards.size() < kGuards && next < candidates.size() &&
-         shard_.clock.Now() < options.deadline) {
-    const size_t count = std::min(kGuards - guards.size(), candidates.size() - next);
-    std::vector<absl::Status> stored;
-    if (count == 1) {
-      stored.push_back(co_await StoreWith(candidates[next], encoded, options.deadline));
-    } else {
-      std::vector<base::Task<absl::Status>> storing;
-      storing.reserve(count);
-      for (size_t i = next; i < next + count; ++i)
-        storing.push_back(StoreWith(candidates[i], encoded, options.deadline));
-      stored = co_await base::WhenAll(std::move(storing));
+  const auto storing = std::make_shared<Storing>();
+  storing->encoded = std::move(encoded);
+  absl::Duration patience =
+      shard_.options.faults.Has("batch_awaits_its_guards") ? absl::Hours(1) : kGuardPatience;
+  // With one copy safe, the writes keep half of the time.
+  base::MonotonicTime now = shard_.clock.Now();
+  const base::Deadline half = now + ((options.deadline - now) / 2);
+  for (size_t next = 0, wanted = kGuards; now < (storing->stored > 0 ? half : options.deadline);
+       now = shard_.clock.Now()) {
+    while (storing->guards.size() < wanted && next < candidates.size()) {
+      storing->guards.push_back(candidates[next]);
+      if (!shard_.work.background.SpawnNow(
+              StoreAndCount(storing, candidates[next++], options.deadline)))
+        storing->guards.pop_back();
     }
-    for (size_t i = 0; i < count; ++i) {
-      if (stored[i].ok()) {
-        guards.push_back(candidates[next + i]);
-      } else {
-        first_failure.Update(stored[i]);
-      }
-    }
-    next += count;
+    if (storing->stored >= std::min(kGuards, storing->guards.size())) break;
+    storing->changed.Reset();
+    if (co_await storing->changed.WaitUntil(
+            std::min(now + patience, now < half ? half : options.deadline)))
+      continue;
+    ++wanted;
+    patience *= 4;
   }
-  if (!guards.empty()) co_return guards;
+  if (storing->stored > 0) co_return storing->guards;
+  const absl::Status& first_failure = storing->first_failure;
   base::RequestError error{.kind = IsUnanswered(first_failure) || first_failure.ok()
                                        ? base::RequestErrorKind::kTimeout
                                        : base::RequestErrorKind::kFailure,
@@ -236,9 +264,7 @@ std::shared_ptr<BatchWriter::Guarded> BatchWriter::Guard(const LoggedBatch& entr
                                                          base::Deadline deadline) {
   auto guarded = std::make_shared<Guarded>();
   guarded->id = entry.id;
-  guarded->asked =
-      GuardCandidates(*shard_.cluster.holder.Get(), *shard_.cluster.liveness.Snapshot(),
-                      shard_.options.self, random_.Next());
+  guarded->asked = Candidates();
   guarded->asked.resize(std::min(kGuards, guarded->asked.size()));
   for (const ring::NodeId& guard : guarded->asked)
     shard_.work.background.Spawn(AskGuard(guarded, guard, EncodeBatch(entry), deadline));

@@ -67,10 +67,15 @@ class BatchWriter {
   absl::StatusOr<std::vector<Writer::Prepared>> Prepare(const std::vector<replica::WritePtr>& parts,
                                                         const RequestOptions& options) const;
 
-  // The guards that have the batch durably: kGuards of them, or all that there are, but one at
-  // least. Otherwise the typed error.
+  // As GuardCandidates, with sick nodes last.
+  std::vector<ring::NodeId> Candidates();
+  // Returns when kGuards have the batch durably, or all that there are, but one at least. Otherwise the typed error.
+  // The result also has the slow guards that others have replaced.
   base::Task<absl::StatusOr<std::vector<ring::NodeId>>> StoreWithGuards(
       std::vector<ring::NodeId> candidates, std::string encoded, const RequestOptions& options);
+  struct Storing;
+  base::Task<void> StoreAndCount(std::shared_ptr<Storing> storing, ring::NodeId guard,
+                                 base::Deadline deadline);
   base::Task<absl::Status> StoreWith(ring::NodeId guard, std::string encoded,
                                      base::Deadline deadline);
   // It is a chore (chores.h).

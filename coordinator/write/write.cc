@@ -25,6 +25,24 @@ absl::Status Unanswered(ConsistencyLevel level) {
       level, {.write = true, .write_type = std::string(WriteTypeName(WriteType::kSimple))});
 }
 
+// A write holds its memory until its last replica has responded. A sick one gets hints instead, if the level does not need it.
+void LeaveOutSick(const ClusterView& cluster, ReplicaPlan* plan) {
+  const auto avoided = cluster.liveness.Avoided();
+  while (plan->targets.size() > 1 && avoided->contains(plan->targets.back().node) &&
+         plan->targets.back().node != cluster.self) {
+    for (size_t group = 0; group < plan->needs.size(); ++group) {
+      const auto counts = [group](const ReplicaPlan::Target& target) {
+        return target.CountsIn(group);
+      };
+      if (std::cmp_less(std::count_if(plan->targets.begin(), plan->targets.end() - 1, counts),
+                        plan->needs[group]))
+        return;
+    }
+    plan->dead.push_back(plan->targets.back().node);
+    plan->targets.pop_back();
+  }
+}
+
 }  // namespace
 
 // A write that may outlast who waits for it.
@@ -218,6 +236,8 @@ absl::StatusOr<Writer::Prepared> Writer::Prepare(const Expected& write,
   prepared.room = shard_.room.in_flight.TryAcquire(static_cast<int64_t>(write.bytes));
   if (!prepared.room) return base::Overloaded("too many bytes of requests in flight");
   THOLOS_ASSIGN_OR_RETURN(prepared.plan, Plan(write, options.consistency));
+  if (shard_.room.in_flight.available() < shard_.room.in_flight.capacity() / 2)
+    LeaveOutSick(shard_.cluster, &prepared.plan);
   if (!remote_queues_.empty()) THOLOS_RETURN_IF_ERROR(SpillRemoteCopies(&prepared.plan));
   if (options.consistency != ConsistencyLevel::kAny) {
     THOLOS_RETURN_IF_ERROR(

@@ -106,6 +106,14 @@ groups:
           summary: "{{ $labels.instance }} has less than a tenth of its disk left for new data"
           description: "Compaction writes more as the disk fills. Add nodes, or remove data or snapshots."
           runbook: docs/runbooks/disk-full.md
+      - alert: TholosDiskSick
+        expr: tholos_disk_state >= 2
+        for: 1m
+        labels: {severity: page}
+        annotations:
+          summary: "The disk of {{ $labels.instance }} hangs or has failed"
+          description: "Check the disk, and stop no other node meanwhile. The node returns by itself if the disk does."
+          runbook: docs/runbooks/sick-disk.md
       - alert: TholosDataCorrupt
         expr: sum by (instance) (increase(tholos_storage_corrupt_reads_total[1h])) > 0
         labels: {severity: page}

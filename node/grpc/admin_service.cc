@@ -15,6 +15,7 @@
 #include "data/schema/views.h"
 #include "node/errands.h"
 #include "node/grpc/backup_calls.h"
+#include "node/grpc/health_calls.h"
 #include "node/grpc/metadata_calls.h"
 #include "node/grpc/operator_calls.h"
 #include "node/grpc/repair_calls.h"
@@ -191,6 +192,26 @@ class AdminService : public pb::Admin::CallbackService {
                                                 const pb::TakeOverMetadataLogRequest* request,
                                                 pb::GetMetadataLogResponse* response) override {
     return Run(call, *request, RunTakeOverMetadataLog(deps_.node, *request, *response));
+  }
+  grpc::ServerUnaryReactor* GetStopCheck(grpc::CallbackServerContext* call,
+                                         const pb::GetStopCheckRequest* request,
+                                         pb::StopCheck* response) override {
+    return Run(call, *request, FillStopCheck(deps_.node, *request, *response));
+  }
+  grpc::ServerUnaryReactor* GetUpgrade(grpc::CallbackServerContext* call,
+                                       const pb::GetUpgradeRequest* request,
+                                       pb::Upgrade* response) override {
+    return Run(call, *request, FillUpgrade(deps_.node, *response));
+  }
+  grpc::ServerUnaryReactor* HoldUpgrade(grpc::CallbackServerContext* call,
+                                        const pb::HoldUpgradeRequest* request,
+                                        pb::Upgrade* response) override {
+    return Run(call, *request, RunHoldUpgrade(deps_.node, *response));
+  }
+  grpc::ServerUnaryReactor* FinalizeUpgrade(grpc::CallbackServerContext* call,
+                                            const pb::FinalizeUpgradeRequest* request,
+                                            pb::Upgrade* response) override {
+    return Run(call, *request, RunFinalizeUpgrade(deps_.node, *response));
   }
   grpc::ServerUnaryReactor* ChangeRing(grpc::CallbackServerContext* call,
                                        const pb::ChangeRingRequest* request,
@@ -387,6 +408,8 @@ class AdminService : public pb::Admin::CallbackService {
       node->set_rack(peer.info.rack);
       node->set_up(peer.alive);
       node->set_restoring(peer.restoring);
+      node->set_sickness(peer.health.Describe());
+      node->set_withdrawn(peer.health.withdrawn);
       node->set_state(std::string(StateOf(*deps_.node.metadata().metadata(), peer.info)));
       node->set_load_bytes(peer.load_bytes);
       if (const auto disk = cluster::DiskNotice::Of(deps_.node.gossip(), peer.info.id)) {
@@ -404,6 +427,7 @@ class AdminService : public pb::Admin::CallbackService {
       THOLOS_CO_ASSIGN_OR_RETURN(const double owns, cluster->Ownership(keyspace, peer.info.id));
       node->set_owns(owns);
     }
+    if (request.readiness()) co_await FillReadiness(deps_.node, response);
     co_return absl::OkStatus();
   }
 

@@ -156,6 +156,7 @@ class CallContext {
   // A call is admitted before its login, so its account is Callers::KeyOf its credentials.
   Admission Admit(int64_t bytes, uint64_t key, const grpc::CallbackServerContext* call) {
     if (draining_.load(std::memory_order_relaxed)) return Admission();
+    if (node().liveness().has_withdrawn() && key != Callers::kOperatorKey) return Admission();
     const int64_t held = Take(bytes, key);
     if (held <= options_.request_bytes_max || held == bytes || WasWithinShare(bytes, key))
       return Admission(this, bytes, key, call);
@@ -173,6 +174,11 @@ class CallContext {
   absl::Status Refusal() const {
     if (draining_.load(std::memory_order_relaxed))
       return base::WithCause(base::ErrorCause::kStopping, base::Overloaded("the node is stopping"));
+    if (node().liveness().has_withdrawn())
+      return base::WithCause(
+          base::ErrorCause::kStopping,
+          base::Overloaded(
+              "the node has withdrawn, because its disk hung or failed: use another one"));
     return base::Overloaded("too many bytes of requests and responses in progress");
   }
 

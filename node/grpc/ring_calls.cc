@@ -10,6 +10,7 @@
 #include "cluster/ring_mover.h"
 #include "cluster/ring_plan.h"
 #include "cluster/token_coding.h"
+#include "node/health/health.h"
 #include "proto/tholos/v1/admin.pb.h"
 
 namespace tholos::node {
@@ -98,6 +99,11 @@ absl::StatusOr<cluster::Change> LeaveOf(const Node& node, const cluster::Metadat
   const bool removes = request.action() == Request::REMOVE;
   THOLOS_ASSIGN_OR_RETURN(const ring::NodeId id, NodeOf(node, now, request));
   const bool alive = id == node.id() || node.liveness().IsAlive(id);
+  if (const gossip::HealthNotice health = node.health().context.NoticeOf(id); health.withdrawn) {
+    return absl::FailedPreconditionError(
+        base::StrCat("node ", AddressIn(now, id), " is running, but ", health.Describe(),
+                     ". Wait for it, or stop it permanently and remove it"));
+  }
   if (removes && alive) {
     return absl::FailedPreconditionError(base::StrCat(
         "node ", AddressIn(now, id), " is alive. Decommission it, or stop it permanently"));

@@ -128,11 +128,17 @@ class ClientServer::Impl {
     std::call_once(notice_given_, [] {});
   }
 
+  void ReportHealthy(bool healthy) {
+    const std::lock_guard lock(health_mutex_);
+    for (const char* service : {"", "tholos.v1.Tholos"}) {
+      server_->GetHealthCheckService()->SetServingStatus(service, healthy && !stopped_);
+    }
+  }
+
  private:
   void StopClients() {
-    for (const char* service : {"", "tholos.v1.Tholos"}) {
-      server_->GetHealthCheckService()->SetServingStatus(service, false);
-    }
+    stopped_ = true;
+    ReportHealthy(false);
     std::call_once(notice_given_, [this] {
       if (!client_->uploads().HasOpenSocket()) return;
       log_.Info("node", "serving gRPC clients for one more second, while they move to other nodes");
@@ -150,6 +156,8 @@ class ClientServer::Impl {
   std::optional<ClientPort> local_port_;
   std::string socket_path_;
   std::once_flag notice_given_;
+  std::mutex health_mutex_;
+  std::atomic<bool> stopped_ = false;
 };
 
 absl::StatusOr<std::unique_ptr<ClientServer>> ClientServer::Start(Options options,
@@ -164,5 +172,6 @@ absl::StatusOr<std::unique_ptr<ClientServer>> ClientServer::Start(Options option
 ClientServer::ClientServer(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
 ClientServer::~ClientServer() = default;
 void ClientServer::SkipNotice() { impl_->SkipNotice(); }
+void ClientServer::ReportHealthy(bool healthy) { impl_->ReportHealthy(healthy); }
 
 }  // namespace tholos::node

@@ -33,6 +33,8 @@ class ClientServer {
   ~ClientServer();
   // Gives up that second. It is for a node that must not acknowledge further writes.
   void SkipNotice();
+  // For gRPC's health checks. It has no effect once the node drains or stops.
+  void ReportHealthy(bool healthy);
 
  private:
   class Impl;

@@ -17,7 +17,8 @@ namespace pb = ::tholos::v1;
 bool Listed(const ring::NodeInfo& info) { return info.status != ring::NodeStatus::kJoining; }
 
 bool Up(const Node& node, const ring::NodeInfo& info) {
-  return info.serving && node.liveness().IsAlive(info.id);
+  return info.serving && node.liveness().IsAlive(info.id) &&
+         !(info.id == node.id() && node.liveness().has_withdrawn());
 }
 
 // host id | hash of (epoch | an octet for each node: whether it is up). An epoch belongs to a node

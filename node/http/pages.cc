@@ -3,24 +3,9 @@
 #include <utility>
 
 #include "base/strings.h"
-#include "storage/disk/disk_budget.h"
+#include "node/health/health.h"
 
 namespace tholos::node::http {
-namespace {
-
-// Nodes that are still bootstrapping do not count: they have nothing that requests need.
-bool IsCutOff(const Node& node) {
-  const ring::ClusterState::Ptr state = node.cluster();
-  bool has_peers = false;
-  for (const auto& [id, peer] : state->nodes()) {
-    if (id == node.id() || peer.status == ring::NodeStatus::kJoining) continue;
-    if (node.liveness().IsAlive(id)) return false;
-    has_peers = true;
-  }
-  return has_peers;
-}
-
-}  // namespace
 
 std::optional<Page> Pages::Make(std::string_view path) {
   if (path == "/metrics") {
@@ -53,15 +38,8 @@ Page Pages::Readiness() {
   if (Page health = Health(); health.status != 200) return health;
   base::MutexLock lock(&mutex_);
   if (drivers_ == nullptr) return {.status = 503, .text = why_not_ + "\n"};
-  if (!drivers_->is_open()) return {.status = 503, .text = "the drivers' port is shut\n"};
-  // A node that only refuses new data still reads and coordinates.
-  if (node_->disk().space().Room(storage::DiskUse::kFlush) <= 0)
-    return {.status = 503, .text = "the disk is full: its reserve is used up\n"};
-  if (IsCutOff(*node_)) return {.status = 503, .text = "no other node of the cluster responds\n"};
-  if (node_->awaits_address())
-    return {.status = 503, .text = "the other nodes do not use this node's new address yet\n"};
-  if (node_->restoring())
-    return {.status = 503, .text = "the node is restoring data that it has lost\n"};
+  if (const std::string reason = node_->health().readiness.verdict().reason; !reason.empty())
+    return {.status = 503, .text = reason + "\n"};
   return {.text = "ok\n"};
 }
 

@@ -189,7 +189,9 @@ base::Task<void> Monitor::AddClusterFindings(Survey* survey, base::Deadline dead
   for (const auto& [node, why] : std::exchange(survey->missing, {})) {
     const std::string address = node.ToString();
     if (std::ranges::any_of(survey->report.findings, [&address](const Finding& f) {
-          return f.check == "node_down" && f.subject == address;
+          return (f.check == "node_down" ||
+                  (f.check == "disk_sick" && f.severity == Finding::kCritical)) &&
+                 f.subject == address;
         }))
       continue;
     Finding finding{Finding::kWarning, "not_checked", address,

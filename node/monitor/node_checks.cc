@@ -5,6 +5,7 @@
 #include "backup/service.h"
 #include "backup/text.h"
 #include "cluster/metadata_log.h"
+#include "node/health/health.h"
 #include "node/monitor/doctor.h"
 #include "node/node_options.h"
 #include "storage/disk/disk_budget.h"
@@ -14,7 +15,16 @@ namespace {
 
 void CheckPeersAreUp(Examination& exam) {
   for (const PeerView& peer : exam.node.Peers()) {
-    if (peer.alive || peer.info.id == exam.node.id()) continue;
+    if (const std::string sickness = peer.health.Describe(); !sickness.empty()) {
+      exam.Add({peer.health.can_write() ? Finding::kNotice : Finding::kCritical,
+                "disk_sick",
+                peer.info.internode.ToString(),
+                sickness,
+                "Check its disk, and stop no other node meanwhile. It returns by itself if the "
+                "disk does (docs/runbooks/sick-disk.md).",
+                {OnHost(peer.info.internode, "journalctl --no-pager -u tholosd -n 100")}});
+    }
+    if (peer.alive || peer.health.withdrawn || peer.info.id == exam.node.id()) continue;
     // No read depends on a node that is joining.
     exam.Add(
         {peer.info.status == ring::NodeStatus::kJoining ? Finding::kWarning : Finding::kCritical,
@@ -26,6 +36,16 @@ void CheckPeersAreUp(Examination& exam) {
          "(docs/runbooks/dead-node.md).",
          {StartCommand(peer.info.internode)}});
   }
+}
+
+void CheckFormatHold(Examination& exam) {
+  if (!exam.node.health().hold.holds_back()) return;
+  exam.Add({Finding::kNotice,
+            "upgrade_held",
+            exam.node.cluster_name(),
+            base::StrCat("the format level is held at ", exam.state->transition().format_level),
+            "New features stay off until you finalize the upgrade (docs/guides/upgrade.md).",
+            {Destructive("tholos upgrade finalize", "there is no way back afterwards")}});
 }
 
 void CheckWallClock(Examination& exam) {
@@ -183,6 +203,7 @@ void CheckLogShipping(Examination& exam) {
 
 base::Task<void> CheckNode(Examination* exam) {
   CheckPeersAreUp(*exam);
+  CheckFormatHold(*exam);
   CheckWallClock(*exam);
   CheckCertificateExpiry(*exam);
 

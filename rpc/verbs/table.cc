@@ -8,6 +8,7 @@
 #include "rpc/verbs/copies.h"
 #include "rpc/verbs/counter_cut.h"
 #include "rpc/verbs/datacenters.h"
+#include "rpc/verbs/health.h"
 #include "rpc/verbs/hold.h"
 #include "rpc/verbs/log_hash.h"
 #include "rpc/verbs/prepare_accept.h"
@@ -90,6 +91,8 @@ constexpr VerbRow kVerbRows[] = {
     {kIdentifyVerb, "IDENTIFY", VerbClass::kUrgent},
     {kFindDuplicateVerb, "FIND_DUPLICATE", VerbClass::kUrgent},
     {kStatementsVerb, "STATEMENTS", VerbClass::kBulk},
+    {kReadinessVerb, "READINESS", VerbClass::kUrgent},
+    {kFormatHoldVerb, "FORMAT_HOLD", VerbClass::kUrgent},
 };
 
 constexpr bool VerbNumbersAreUnique() {

@@ -68,6 +68,10 @@ class DiskBudget {
   // Another program has lately taken the last free space, and may take what a compaction frees.
   bool IsContested() const;
 
+  // A shard's commit log takes no writes until the node restarts.
+  void NoteLogFailure() { log_has_failed_ = true; }
+  bool log_has_failed() const { return log_has_failed_; }
+
   // kResourceExhausted, with the figures and the remark.
   absl::Status Refusal(DiskUse use) const;
   void SetRemark(std::string remark);
@@ -141,6 +145,7 @@ class DiskBudget {
   bool filled_by_others_ = false;
 
   std::atomic<int64_t> plenty_ = std::numeric_limits<int64_t>::max();
+  std::atomic<bool> log_has_failed_ = false;
   std::atomic<uint64_t> log_bytes_ = uint64_t{1} << 50;
 
   mutable base::Mutex mutex_;

@@ -55,18 +55,20 @@ TEST(Http, SaysWhetherTheNodeTakesClients) {
 }
 
 TEST(Http, ANodeWithoutContactToItsClusterIsNotReady) {
-  ProcessCluster cluster(2);
+  ProcessCluster cluster(3);
   cluster.StartAll();
-  ASSERT_TRUE(cluster.WaitUp(2));
+  ASSERT_TRUE(cluster.WaitUp(3));
   const auto says = [&](const std::string& path, const std::string& text) {
     return Eventually(absl::Seconds(30), [&] {
       return Get(cluster.address(0), path).find(text) != std::string::npos;
     });
   };
   EXPECT_TRUE(says("/readyz", "200 OK"));
+  cluster.Terminate(2);
+  EXPECT_TRUE(says("/metrics", "\ntholos_gossip_down_nodes 1\n"));
+  EXPECT_THAT(Get(cluster.address(0), "/readyz"), HasSubstr("200 OK"));
   cluster.Terminate(1);
   EXPECT_TRUE(says("/readyz", "no other node of the cluster responds"));
-  EXPECT_TRUE(says("/metrics", "\ntholos_gossip_down_nodes 1\n"));
   EXPECT_TRUE(says("/healthz", "200 OK"));
   cluster.Start(1);
   EXPECT_TRUE(says("/readyz", "200 OK"));

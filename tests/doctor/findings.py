@@ -181,7 +181,9 @@ def commitlog_failed(cluster):
     # The node ignores SIGXFSZ like its parent, so its writes fail with EFBIG.
     resource.prlimit(node.process.pid, resource.RLIMIT_FSIZE, (0, 0))
     assert cluster.run("cql", "-e", insert).returncode != 0
+    assert "has failed" in cluster.reported("disk_sick", "critical", node.address)["evidence"]
     cluster.fix(cluster.reported("commitlog_failed", "critical"), uncomment=True)
+    cluster.gone("disk_sick")
     cluster.cql(insert)
 
 

@@ -62,3 +62,16 @@ tests:
       - expr: count by (alertname, namespace) (count_over_time(ALERTS{alertstate="firing"}[1h]))
         eval_time: 31m
         exp_samples: [{labels: '{alertname="TholosRestoreWindowBehind", namespace="behind"}', value: 1}]
+  - name: one disk is slow, one hangs briefly, one keeps hanging, and one has failed
+    interval: 1m
+    input_series:
+      - {series: 'tholos_disk_state{instance="slow"}', values: 1x5}
+      - {series: 'tholos_disk_state{instance="brief"}', values: 0 2 0x3}
+      - {series: 'tholos_disk_state{instance="hanging"}', values: 0 2x4}
+      - {series: 'tholos_disk_state{instance="failed"}', values: 0 3x4}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (count_over_time(ALERTS{alertstate="firing"}[1h]))
+        eval_time: 5m
+        exp_samples:
+          - {labels: '{alertname="TholosDiskSick", instance="hanging"}', value: 1}
+          - {labels: '{alertname="TholosDiskSick", instance="failed"}', value: 1}

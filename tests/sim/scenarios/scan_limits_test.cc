@@ -191,7 +191,7 @@ TEST_F(ScanBounds, ATombstoneCoversCellsBehindTheFilteredColumn) {
   EXPECT_EQ(CountRows("SELECT x FROM t.wide WHERE v = -1 AND x LIKE 'del%'", 10).value_or(1), 0);
 }
 
-// The rows are in the memtable, so the scan never waits for the disk. It reads the clock 100 times, which makes about 14 slices.
+// The rows are in the memtable, so the scan never waits for the disk. It reads the clock 100 times, which makes about 25 slices.
 TEST_F(ScanBounds, PointReadsAreServedWhileAStepRuns) {
   int served = 0;
   bool scanning = true;
@@ -210,7 +210,7 @@ TEST_F(ScanBounds, PointReadsAreServedWhileAStepRuns) {
   });
   read();
   cluster_.simulation().RunUntil([&] { return !reading; }, absl::Seconds(10));
-  EXPECT_GE(served, 8);
+  EXPECT_GE(served, 15);
 }
 
 }  // namespace

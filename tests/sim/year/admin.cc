@@ -5,6 +5,7 @@
 #include "base/status_macros.h"
 #include "base/strings.h"
 #include "cluster/metadata_log.h"
+#include "node/grpc/health_calls.h"
 #include "node/grpc/metadata_calls.h"
 #include "node/grpc/operator_calls.h"
 #include "node/grpc/repair_calls.h"
@@ -96,6 +97,30 @@ Task<absl::Status> Admin::TakeOverMetadataLog(int n) {
   request.set_voters_are_lost(true);
   co_return co_await Run(n, "TakeOverMetadataLog", [&](node::Node& node) {
     return node::RunTakeOverMetadataLog(node, request, response);
+  });
+}
+
+Task<absl::Status> Admin::CanStop(int n, std::string keyspace) {
+  v1::GetStopCheckRequest request;
+  v1::StopCheck check;
+  request.add_levels("QUORUM");
+  THOLOS_CO_RETURN_IF_ERROR(co_await world_.Call(
+      n, [&](node::Node& node) { return node::FillStopCheck(node, request, check); }));
+  bool can_stop = check.unavailable().empty();
+  for (const auto& loss : check.losses()) can_stop &= loss.keyspace() != keyspace;
+  co_return can_stop ? absl::OkStatus() : absl::UnavailableError(check.ShortDebugString());
+}
+
+Task<absl::Status> Admin::HoldUpgrade(int n) {
+  v1::Upgrade response;
+  co_return co_await Run(n, "HoldUpgrade",
+                         [&](node::Node& node) { return node::RunHoldUpgrade(node, response); });
+}
+
+Task<absl::Status> Admin::FinalizeUpgrade(int n) {
+  v1::Upgrade response;
+  co_return co_await Run(n, "FinalizeUpgrade", [&](node::Node& node) {
+    return node::RunFinalizeUpgrade(node, response);
   });
 }
 

@@ -26,6 +26,11 @@ class Admin {
   Task<absl::Status> ReadBarrier(int n);
   Task<absl::Status> TakeOverMetadataLog(int n);
 
+  // OK if all other nodes count, and the keyspace would keep its QUORUM.
+  Task<absl::Status> CanStop(int n, std::string keyspace);
+  Task<absl::Status> HoldUpgrade(int n);
+  Task<absl::Status> FinalizeUpgrade(int n);
+
   // Repairs one table over the whole ring.
   Task<absl::Status> Repair(std::string table);
   Task<absl::Status> PauseRepair(int n, bool paused);

@@ -27,6 +27,7 @@ const std::set<std::string>& ReadOnlyCommands() {
       "GetStatus", "GetRing", "GetSchema", "ListSnapshots", "ListRepairNeeds", "GetMetadataLog",
       "GetRingChange", "GetMetrics", "GetNode", "GetGossip", "GetReplicas", "GetTableStats",
       "GetActivity", "GetRepairStatus", "GetBackupJob", "GetBackupStatus", "GetSettings",
+      "GetStopCheck", "GetUpgrade",
       // The service takes these actions only as plans.
       "ChangeRing/NONE", "ChangeRing/JOIN", "ChangeRing/REPLACE", "ChangeRing/REPLICATE"};
   return kCommands;

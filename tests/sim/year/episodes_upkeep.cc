@@ -124,11 +124,13 @@ Task<void> Year::SnapshotAndDrain() {
   world_.Note(base::StrCat("n", n, " takes a snapshot of ", table));
   const bool taken = (co_await admin_.Snapshot(n, table, name)).ok();
   co_await base::SleepFor(absl::Seconds(1));
+  co_await world_.Insist("the hold of the format level", [&] { return admin_.HoldUpgrade(n); });
   world_.Note(base::StrCat("n", n, " is drained"));
   (void)co_await admin_.Drain(n);
   co_await storm_.Kill(n, false);
   storm_.BootIfDown(n);
   co_await AwaitRest();
+  co_await world_.Insist("the end of the hold", [&] { return admin_.FinalizeUpgrade(n); });
   if (taken) {
     world_.Note(base::StrCat("n", n, " restores the snapshot"));
     co_await world_.Insist("a restore", [&] { return admin_.Restore(n, table, name); });

@@ -73,6 +73,7 @@ constexpr FeatureInfo kFeatureTable[] = {
     {kDamagedFile, "damaged_file", 0.25, "An SSTable has a damaged byte, or is missing."},
     {kCopies, "copies", 0.4, "Snapshots of running nodes' disks are started on other machines."},
     {kMissingDirectory, "missing_directory", 0.4, "A node starts without the disk of one directory, which may be lost for good."},
+    {kSickNode, "sick_node", 0.6, "A disk hangs, crawls or fails for long, or only some peers reach a node. QUORUM must work through the others."},
 
     {kScheduledRepair, "scheduled_repair", 0.5, "Nodes repair by themselves. Otherwise only the operator does."},
     {kPurgeUnrepaired, "purge_unrepaired", 0.4, "The operator does not repair before gc_grace_seconds pass."},

@@ -75,6 +75,7 @@ enum class Feature : uint8_t {
   kDamagedFile,
   kCopies,
   kMissingDirectory,
+  kSickNode,
   // What is left to the repair that nodes do by themselves.
   kScheduledRepair,
   kPurgeUnrepaired,

@@ -309,7 +309,8 @@ bool World::AtRest() {
   const cluster::Metadata::Ptr now = Metadata();
   return !now->ring_change.has_value() && now->turns.empty() &&
          std::ranges::all_of(cluster_.InUse(), [&](int n) {
-           return cluster_.machine(n).running() && EpochOf(n) == now->epoch;
+           return cluster_.machine(n).running() && EpochOf(n) == now->epoch &&
+                  !cluster_.node(n)->liveness().avoids_itself();
          });
 }
 

@@ -35,9 +35,10 @@ Task<void> Year::RunEpisodes() {
   // kCrashes stands for a day with nothing but background faults, which every seed may have.
   std::vector<std::string_view> kinds = {NameOf(kCrashes)};
   for (const Feature kind :
-       {kJoin, kDecommission, kMove, kReplication, kEvacuate, kPurge, kRangesReturn,
-        kLeaveWithHints, kMaintenance, kDeadNode, kDeathInChange, kSeveralDead, kLostDatacenter,
-        kRollback, kCutCommitLog, kDamagedFile, kPaxosCuts, kCopies, kMissingDirectory}) {
+       {kJoin,          kDecommission, kMove,           kReplication,      kEvacuate,
+        kPurge,         kRangesReturn, kLeaveWithHints, kMaintenance,      kDeadNode,
+        kDeathInChange, kSeveralDead,  kLostDatacenter, kRollback,         kCutCommitLog,
+        kDamagedFile,   kPaxosCuts,    kCopies,         kMissingDirectory, kSickNode}) {
     if (world_.Has(kind)) kinds.push_back(NameOf(kind));
   }
   for (int draw = 0, episodes = 0; draw < kEpisodeDrawsMax && episodes < kEpisodesMax; ++draw) {
@@ -180,6 +181,8 @@ Task<void> Year::RunEpisode(Feature kind) {
       return StartCopies();
     case kMissingDirectory:
       return StartWithoutDirectory();
+    case kSickNode:
+      return SickNode();
     default:
       return BadDay();
   }

@@ -129,6 +129,9 @@ class Year {
   Task<void> StartCopies();
   Task<void> StartWithoutDirectory();
 
+  // episodes_sickness.cc
+  Task<void> SickNode();
+
   // episodes_havoc.cc
   struct HavocState {
     absl::Duration grace;

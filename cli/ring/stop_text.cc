@@ -1,0 +1,32 @@
+#include "cli/ring/stop_text.h"
+
+#include <map>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+
+namespace tholos::cli {
+
+std::string StopCheckText(const v1::StopCheck& check) {
+  std::string text = absl::StrCat(
+      absl::StrJoin(check.nodes(), ", "),
+      check.can_stop() ? " can stop now.\n" : " cannot stop now without failing requests.\n");
+  std::map<std::string, std::vector<std::string>> levels;
+  for (const auto& loss : check.losses())
+    levels[loss.keyspace()].push_back(
+        absl::StrCat(loss.level(), loss.datacenter().empty() ? "" : " in ", loss.datacenter()));
+  for (const auto& [keyspace, failing] : levels)
+    absl::StrAppend(&text, "Keyspace ", keyspace, " would fail at ", absl::StrJoin(failing, ", "),
+                    ".\n");
+  absl::StrAppend(&text, "The metadata log would have ", check.voters_left(), " of ",
+                  check.voters(), " voters",
+                  2 * check.voters_left() > check.voters()
+                      ? ".\n"
+                      : ", so neither the schema nor the ring could change.\n");
+  for (const auto& node : check.unavailable())
+    absl::StrAppend(&text, "Node ", node.address(), " does not count: ", node.reason(), ".\n");
+  return text;
+}
+
+}  // namespace tholos::cli

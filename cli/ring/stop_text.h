@@ -1,0 +1,13 @@
+// The answer to whether nodes can stop, for `tholos can-stop` and `nodetool drain`.
+#pragma once
+
+#include <string>
+
+#include "proto/tholos/v1/admin.pb.h"
+
+namespace tholos::cli {
+
+// Whole lines.
+std::string StopCheckText(const v1::StopCheck& check);
+
+}  // namespace tholos::cli

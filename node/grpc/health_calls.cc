@@ -1,0 +1,135 @@
+#include "node/grpc/health_calls.h"
+
+#include <algorithm>
+#include <set>
+
+#include "base/errors.h"
+#include "base/status_macros.h"
+#include "cluster/ring_plan.h"
+#include "node/health/health.h"
+#include "node/health/stop_check.h"
+#include "node/metadata_queries.h"
+
+namespace tholos::node {
+namespace {
+
+absl::StatusOr<std::set<ring::NodeId>> NodesToStop(Node& node,
+                                                   const v1::GetStopCheckRequest& request) {
+  const cluster::Metadata& now = *node.metadata().metadata();
+  std::set<ring::NodeId> nodes;
+  if (!request.rack().empty() || !request.datacenter().empty()) {
+    std::set<std::string> datacenters;
+    for (const auto& [id, member] : now.members) {
+      if ((!request.rack().empty() && member.node.rack != request.rack()) ||
+          (!request.datacenter().empty() && member.node.datacenter != request.datacenter()))
+        continue;
+      nodes.insert(id);
+      datacenters.insert(member.node.datacenter);
+    }
+    if (nodes.empty())
+      return absl::NotFoundError(base::StrCat(
+          "there is no node", request.rack().empty() ? "" : " in rack ", request.rack(),
+          request.datacenter().empty() ? "" : " in datacenter ", request.datacenter()));
+    if (datacenters.size() > 1)
+      return base::InvalidRequest(
+          base::StrCat("several datacenters have a rack ", request.rack(), ": name one of them"));
+  }
+  for (const std::string& name : request.nodes()) {
+    THOLOS_ASSIGN_OR_RETURN(const ring::NodeId id, cluster::FindMember(now, name));
+    nodes.insert(id);
+  }
+  if (nodes.empty()) nodes.insert(node.id());
+  return nodes;
+}
+
+absl::StatusOr<std::set<coordinator::ConsistencyLevel>> LevelsToCheck(
+    const v1::GetStopCheckRequest& request) {
+  using enum coordinator::ConsistencyLevel;
+  if (request.levels().empty()) return std::set{kOne, kQuorum, kLocalOne, kLocalQuorum};
+  std::set<coordinator::ConsistencyLevel> levels;
+  for (const std::string& name : request.levels()) {
+    THOLOS_ASSIGN_OR_RETURN(const auto level, coordinator::ConsistencyFromName(name));
+    levels.insert(coordinator::IsSerial(level) ? coordinator::QuorumLevelOf(level) : level);
+  }
+  return levels;
+}
+
+}  // namespace
+
+base::Task<void> FillReadiness(Node& node, v1::GetStatusResponse& response) {
+  const auto reports = co_await node.health().readiness.Survey();
+  for (v1::NodeStatus& status : *response.mutable_nodes()) {
+    const auto found = std::ranges::find(reports, status.host_id(),
+                                         [](const auto& each) { return each.first.ToString(); });
+    ReadinessVerdict verdict{ReadinessVerdict::kNotReady, "it does not respond"};
+    if (found != reports.end() && found->second.ok()) verdict = found->second->verdict;
+    if (found != reports.end() && absl::IsUnimplemented(found->second.status())) {
+      if (status.serving()) continue;
+      verdict.reason = "it takes no clients";
+    }
+    status.set_readiness(static_cast<v1::NodeStatus::Readiness>(verdict.state));
+    status.set_not_ready_because(verdict.reason);
+  }
+}
+
+base::Task<absl::Status> FillStopCheck(Node& node, const v1::GetStopCheckRequest& request,
+                                       v1::StopCheck& response) {
+  THOLOS_CO_ASSIGN_OR_RETURN(const auto stopping, NodesToStop(node, request));
+  THOLOS_CO_ASSIGN_OR_RETURN(const auto levels, LevelsToCheck(request));
+  const std::set<std::string> ignored(request.ignored_keyspaces().begin(),
+                                      request.ignored_keyspaces().end());
+  for (const std::string& keyspace : ignored) {
+    if (node.cluster()->schema().FindKeyspace(keyspace) == nullptr)
+      co_return absl::NotFoundError("there is no keyspace " + keyspace);
+  }
+  THOLOS_CO_ASSIGN_OR_RETURN(const StopCheck check, co_await CheckStop(node, stopping, levels));
+  std::vector<PeerView> peers = node.Peers();
+  std::ranges::sort(peers, {}, [](const PeerView& peer) { return peer.info.internode.ToString(); });
+  for (const PeerView& peer : peers) {
+    if (stopping.contains(peer.info.id)) response.add_nodes(peer.info.internode.ToString());
+    if (!check.unavailable.contains(peer.info.id)) continue;
+    v1::StopCheck::Unavailable* unavailable = response.add_unavailable();
+    unavailable->set_address(peer.info.internode.ToString());
+    unavailable->set_reason(check.unavailable.at(peer.info.id));
+  }
+  for (const StopCheck::Loss& loss : check.losses) {
+    if (ignored.contains(loss.keyspace)) continue;
+    v1::StopCheck::Loss* message = response.add_losses();
+    message->set_keyspace(loss.keyspace);
+    message->set_level(std::string(coordinator::ConsistencyName(loss.level)));
+    message->set_datacenter(loss.datacenter);
+  }
+  response.set_voters(static_cast<uint32_t>(check.voters));
+  response.set_voters_left(static_cast<uint32_t>(check.voters_left));
+  response.set_loses_majority(check.loses_majority);
+  response.set_can_stop(response.losses().empty() && !check.loses_majority);
+  co_return absl::OkStatus();
+}
+
+base::Task<absl::Status> FillUpgrade(Node& node, v1::Upgrade& response) {
+  const auto reports = co_await node.health().hold.Everywhere(FormatHold::Action::kReport);
+  const cluster::Metadata& now = *node.metadata().metadata();
+  response.set_level(now.FormatLevel());
+  for (const auto& [id, member] : now.members) {
+    v1::Upgrade::Node* message = response.add_nodes();
+    message->set_address(member.node.internode.ToString());
+    message->set_release(ReleaseOf(member));
+    const auto report = reports.contains(id) ? reports.at(id) : absl::StatusOr<FormatReport>();
+    message->set_responded(report.ok() || absl::IsUnimplemented(report.status()));
+    message->set_known_level(report.ok() ? report->known_level : member.format_level);
+    message->set_holds(report.ok() && report->holds);
+  }
+  co_return absl::OkStatus();
+}
+
+base::Task<absl::Status> RunHoldUpgrade(Node& node, v1::Upgrade& response) {
+  THOLOS_CO_RETURN_IF_ERROR(co_await node.health().hold.Hold());
+  co_return co_await FillUpgrade(node, response);
+}
+
+base::Task<absl::Status> RunFinalizeUpgrade(Node& node, v1::Upgrade& response) {
+  THOLOS_CO_RETURN_IF_ERROR(co_await node.health().hold.Finalize());
+  co_return co_await FillUpgrade(node, response);
+}
+
+}  // namespace tholos::node

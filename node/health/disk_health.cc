@@ -1,0 +1,165 @@
+#include "node/health/disk_health.h"
+
+#include <algorithm>
+#include <set>
+
+#include "base/async/scope.h"
+#include "base/disk_error.h"
+#include "cluster/metadata_log.h"
+#include "gossip/gossiper.h"
+#include "node/node_options.h"
+#include "storage/disk/disk_budget.h"
+
+namespace tholos::node {
+
+DiskHealth::DiskHealth(const HealthContext& context)
+    : context_(context),
+      state_(context.deps.metrics.AddGauge("tholos_disk_state",
+                                           "0: healthy, 1: slow, 2: hanging, 3: failed.")),
+      withdrawn_(context.deps.metrics.AddGauge(
+          "tholos_node_withdrawn",
+          "1 while the node serves neither peers nor clients because of its disk.")),
+      sync_microseconds_(context.deps.metrics.AddGauge(
+          "tholos_disk_sync_microseconds",
+          "The median time of the last five probes of the slowest disk.")) {}
+
+base::Task<void> DiskHealth::Run(base::Event& stop) {
+  const NodeOptions& options = context_.options;
+  base::Scope probes;
+  bool restarts = false;
+  base::MonotonicTime next_hand_over;
+  // A disk that hangs holds up a stop too, and the peers must hear of it.
+  while (!stop.is_set() || probes.running() > 0) {
+    const base::MonotonicTime now =
+        context_.deps.clock.Now() + (absl::Seconds(1) / DiskJudge::kTicksPerSecond);
+    if (co_await stop.WaitUntil(now)) {
+      if (probes.running() == 0) break;
+      co_await base::SleepFor(now - context_.deps.clock.Now());
+    }
+    // An embedded node has neither peers nor an operator to report to.
+    if (options.host_facts == nullptr && context_.node.cluster()->nodes().size() == 1 &&
+        disks_.empty())
+      continue;
+    const DiskJudge::Surroundings around = LookAround();
+    judge_.Tick(around);
+    Report();
+    // The metadata log takes no entries during an attempt, and the successor may be sick too.
+    if (!reported_.can_write() && around.can_do_without_it() && now >= next_hand_over) {
+      context_.node.metadata().log().HandOver();
+      next_hand_over = now + absl::Seconds(10);
+    }
+    if (stop.is_set()) continue;
+    if (judge_.WantsRestart() && options.restart != nullptr && !std::exchange(restarts, true)) {
+      context_.deps.log.Warning(
+          "storage", "the disk works again, so the node restarts to recover its commit log");
+      options.restart();
+    }
+    if (judge_.ProbeIsDue()) probes.SpawnNow(Probe());
+  }
+  co_await probes.Stop();
+  disks_.clear();
+}
+
+base::Task<void> DiskHealth::FindDisks() {
+  std::set<uint64_t> devices;
+  for (const char* name : {"", "/commitlog", "/tables", "/metadata", "/hints"}) {
+    const std::string directory = context_.options.data_directory + name;
+    // If the device is unknown, the probe finds out why.
+    const auto device = co_await context_.deps.fs.DeviceOf(directory);
+    if (!absl::IsNotFound(device.status()) && (!device.ok() || devices.insert(*device).second))
+      disks_.push_back({.path = directory + "/.probe"});
+  }
+}
+
+base::Task<void> DiskHealth::Probe() {
+  using enum DiskJudge::Outcome;
+  judge_.BeginProbe();
+  if (disks_.empty()) co_await FindDisks();
+  DiskJudge::Outcome worst = kWritten;
+  absl::Duration longest;
+  for (ProbeFile& disk : disks_) {
+    const base::MonotonicTime began = context_.deps.clock.Now();
+    if (const auto outcome = co_await WriteTo(disk); outcome != kWritten) worst = outcome;
+    longest = std::max(longest, context_.deps.clock.Now() - began);
+    if (worst == kError) break;
+  }
+  judge_.EndProbe(worst, longest);
+}
+
+// A disk that is full, or a process without descriptors, is no failure of the disk.
+base::Task<DiskJudge::Outcome> DiskHealth::WriteTo(ProbeFile& disk) {
+  using enum DiskJudge::Outcome;
+  // Zeros could become a hole.
+  alignas(base::File::kBlockBytes) static constexpr char kBlock[base::File::kBlockBytes] = "probe";
+  base::FileSystem& fs = context_.deps.fs;
+  culprit_ = "probing " + disk.path;
+  absl::Status status;
+  if (disk.file == nullptr) {
+    auto opened = co_await fs.Open(disk.path, base::OpenMode::kOpenOrCreate);
+    status = opened.status();
+    if (!opened.ok() && !disk.has_failed && !base::IsDiskError(status)) co_return kNotTried;
+    if (opened.ok()) {
+      disk.file = *std::move(opened);
+      status = co_await fs.Remove(disk.path);
+    }
+  }
+  if (status.ok()) status = co_await disk.file->WriteDurably(0, {kBlock, sizeof(kBlock)});
+  disk.has_failed = !status.ok() && !absl::IsResourceExhausted(status);
+  culprit_ = std::string(status.message());
+  if (status.ok()) co_return kWritten;
+  disk.file.reset();
+  co_return disk.has_failed ? kError : kNotTried;
+}
+
+DiskJudge::Surroundings DiskHealth::LookAround() const {
+  const Node& node = context_.node;
+  const ring::ClusterState::Ptr state = node.cluster();
+  const ring::DatacenterId own = state->DatacenterOf(node.id());
+  DiskJudge::Surroundings around;
+  std::vector<absl::Duration> times;
+  for (const bool everywhere : {false, true}) {
+    around = {.log_has_failed = node.disk().log_has_failed()};
+    times.clear();
+    for (const auto& [id, peer] : state->nodes()) {
+      if (id == node.id() || peer.status == ring::NodeStatus::kJoining ||
+          (!everywhere && state->DatacenterOf(id) != own))
+        continue;
+      ++around.peers;
+      if (!context_.gossiper.IsReachable(id)) continue;
+      const gossip::HealthNotice notice = context_.NoticeOf(id);
+      around.writing_peers += notice.can_write() ? 1 : 0;
+      if (notice.sync_time > absl::ZeroDuration()) times.push_back(notice.sync_time);
+    }
+    if (around.peers >= 2) break;
+  }
+  std::ranges::sort(times);
+  if (!times.empty()) around.peer_sync_time = times[times.size() / 2];
+  if (context_.options.faults.Has("withdraws_with_all_others")) around.writing_peers = around.peers;
+  return around;
+}
+
+void DiskHealth::Report() {
+  if (context_.options.faults.Has("sick_disk_not_reported")) return;
+  const gossip::HealthNotice& notice = judge_.notice();
+  sync_microseconds_.Set(absl::ToInt64Microseconds(notice.sync_time));
+  const bool has_changed = notice.disk != reported_.disk || notice.withdrawn != reported_.withdrawn;
+  if (!has_changed && std::max(notice.sync_time, reported_.sync_time) <=
+                          2 * std::min(notice.sync_time, reported_.sync_time))
+    return;
+  reported_ = notice;
+  context_.gossiper.SetOwn(gossip::StateKey::kHealth, notice.Encode());
+  if (!has_changed) return;
+  context_.gossiper.AnnounceHealth();
+  state_.Set(static_cast<int64_t>(notice.disk));
+  withdrawn_.Set(notice.withdrawn ? 1 : 0);
+  const std::string text = notice.Describe();
+  if (notice.disk > gossip::DiskState::kSlow) {
+    context_.deps.log.Warning("storage", base::StrCat("this node is sick: ", text,
+                                                      culprit_.empty() ? "" : "; ", culprit_));
+  } else {
+    context_.deps.log.Info("storage", text.empty() ? "this node's disk is healthy again"
+                                                   : "this node reports that " + text);
+  }
+}
+
+}  // namespace tholos::node

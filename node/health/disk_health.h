@@ -1,0 +1,42 @@
+// DiskHealth: probes the node's disks with a durable write each second, and reports the verdict of DiskJudge. Shard 0 only.
+#pragma once
+
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "base/async/event.h"
+#include "node/health/context.h"
+#include "node/health/disk_judge.h"
+
+namespace tholos::node {
+
+class DiskHealth {
+ public:
+  explicit DiskHealth(const HealthContext& context);
+  base::Task<void> Run(base::Event& stop);
+
+ private:
+  struct ProbeFile {
+    std::string path;
+    std::unique_ptr<base::File> file;  // It has no name any more. Null after an error.
+    bool has_failed = false;
+  };
+
+  base::Task<void> FindDisks();
+  base::Task<void> Probe();
+  base::Task<DiskJudge::Outcome> WriteTo(ProbeFile& disk);
+  DiskJudge::Surroundings LookAround() const;
+  void Report();
+
+  const HealthContext& context_;
+  DiskJudge judge_;
+  std::vector<ProbeFile> disks_;
+  std::string culprit_;  // the last error, or the file that is being written
+  gossip::HealthNotice reported_;
+  base::Gauge& state_;
+  base::Gauge& withdrawn_;
+  base::Gauge& sync_microseconds_;
+};
+
+}  // namespace tholos::node

@@ -1,0 +1,25 @@
+// Health: whether this node is fit to serve, and whether it may be restarted or downgraded (docs/internals/health.md).
+#pragma once
+
+#include "base/async/scope.h"
+#include "node/health/disk_health.h"
+#include "node/health/format_hold.h"
+#include "node/health/readiness.h"
+
+namespace tholos::node {
+
+// It is made before the transport starts, on shard 0.
+struct Health {
+  explicit Health(const HealthContext& shared) : context(shared) {}
+  // After the gossiper has started.
+  void Start(base::Scope& scope, base::Event& stop);
+  // Node::Peers.
+  std::vector<PeerView> Peers() const;
+
+  const HealthContext context;
+  DiskHealth disk{context};
+  Readiness readiness{context};
+  FormatHold hold{context};
+};
+
+}  // namespace tholos::node

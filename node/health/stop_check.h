@@ -1,0 +1,33 @@
+// Whether nodes can stop now without failing requests. It reserves nothing, so two operators can both be told yes.
+#pragma once
+
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "coordinator/consistency.h"
+#include "node/node.h"
+
+namespace tholos::node {
+
+struct StopCheck {
+  // Some rows of the keyspace would be unavailable at this level.
+  struct Loss {
+    std::string keyspace;
+    coordinator::ConsistencyLevel level;
+    std::string datacenter;  // of the coordinator, for a local level
+  };
+
+  std::map<ring::NodeId, std::string> unavailable;  // the other members that do not count, and why
+  std::vector<Loss> losses;
+  size_t voters = 0;  // of the metadata log
+  size_t voters_left = 0;
+  bool loses_majority = false;
+};
+
+// Asks all nodes. On shard 0. REQUIRES: the levels are valid for writes.
+base::Task<absl::StatusOr<StopCheck>> CheckStop(Node& node, std::set<ring::NodeId> stopping,
+                                                std::set<coordinator::ConsistencyLevel> levels);
+
+}  // namespace tholos::node
