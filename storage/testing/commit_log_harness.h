@@ -100,6 +100,7 @@ inline Task<void> Write(CommitLog* log, int writer, int count,
 inline Task<void> WriteConcurrently(CommitLog* log, int writers, int count,
                                     std::vector<std::string>* acknowledged) {
   std::vector<Task<void>> tasks;
+  tasks.reserve(writers);
   for (int w = 0; w < writers; ++w) tasks.push_back(Write(log, w, count, acknowledged));
   co_await base::WhenAll(std::move(tasks));
 }

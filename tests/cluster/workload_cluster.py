@@ -43,7 +43,8 @@ class Cluster(nodes.Cluster):
     """Roles connect to the first node, as `admin` does. `observer` is the superuser on the second one."""
 
     def set_up(self) -> None:
-        self.start(2, memory="512MiB", slow_request="20ms", http_port=HTTP_PORT, **nodes.PASSWORDS)
+        # A read of unknown size takes 12 MiB of its shard's half, and all connections of a check may get the same shard.
+        self.start(2, memory="512MiB", client_memory="128MiB", slow_request="20ms", http_port=HTTP_PORT, **nodes.PASSWORDS)
         self.admin, self.observer = self.login("tholos"), self.login("tholos", 1)
         self.execute("CREATE KEYSPACE t WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1}",
                      "CREATE TABLE t.slow (k int, c int, v varint, PRIMARY KEY (k, c))")

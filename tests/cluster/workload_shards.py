@@ -1,6 +1,7 @@
 """Checks of the time that shards spend on a role. Roles connect to the first node, so the second is only a replica for them."""
 
 import re
+import time
 
 from cassandra import InvalidRequest
 from cassandra.cluster import Session
@@ -36,14 +37,16 @@ def replica_busy_at_rest(cluster: Cluster, role: str) -> tuple[int, int]:
 
 
 def a_stall_is_counted_and_logged(cluster: Cluster) -> None:
-    """After a line, a node logs only stalls that are twice as long. This check therefore runs first, on the node that has done less."""
+    """For a minute after a line, a node logs only stalls that are twice as long. A busy machine can cause such a line at any time."""
     cluster.new_role("verbose")
-    before = cluster.metrics(REPLICA, STALLS)
+    session, before = cluster.login("verbose", REPLICA), cluster.metrics(REPLICA, STALLS)
     statement = f"SELECT c FROM t.missing WHERE k IN ({'1,' * 1_000_000}1)"
-    assert fails(InvalidRequest, cluster.login("verbose", REPLICA).execute_async(statement))
+    log, give_up = cluster.nodes[REPLICA].directory / "log", time.monotonic() + 150
+    while not re.search(r"\bstall\b.*shard \d was held for \d+ ms by work for verbose ", log.read_text()):
+        assert time.monotonic() < give_up, log.read_text()[-2000:]
+        assert fails(InvalidRequest, session.execute_async(statement))
+        time.sleep(0.5)
     eventually(lambda: cluster.metrics(REPLICA, STALLS) > before)
-    eventually((cluster.nodes[REPLICA].directory / "log").read_text,
-               re.compile(r"\bstall\b.*shard \d was held for \d+ ms by work for verbose ").search)
 
 
 def a_replica_charges_its_work_to_the_role(cluster: Cluster) -> None:
