@@ -81,15 +81,22 @@ base::Task<void> TimestampCeiling::Stop() {
   co_await scope_.Stop();
 }
 
-// Writes nothing while no timestamps are given.
+// Writes nothing while no timestamps are given. The slower the disk, the earlier the next ceiling is written.
 base::Task<void> TimestampCeiling::Run() {
-  while (!co_await stopping_.WaitUntil(deps_.clock.Now() + kInterval)) {
+  for (base::MonotonicTime tick = deps_.clock.Now();
+       !co_await stopping_.WaitUntil(tick + kInterval);) {
+    if (const std::shared_ptr<Raising> other = raising_) co_await other->done.Wait();
+    tick = deps_.clock.Now();
     ReportLead();
     if (HasWrongDate() && raising_ == nullptr) co_await ReturnToClock();
     const data::Timestamp last = deps_.timestamps.last();
-    const data::Timestamp wanted = last + absl::ToInt64Microseconds(kAbove) / 2;
-    if (last == loaded_ || wanted <= ceiling_) continue;
-    NoteRaised(co_await RaiseAbove(wanted, base::Deadline::Infinite()));
+    const absl::Duration reserve = std::min(kAbove, kAbove / 2 + 2 * raise_time_);
+    if (last == loaded_ || raising_ != nullptr ||
+        last + absl::ToInt64Microseconds(reserve) <= ceiling_)
+      continue;
+    const std::shared_ptr<Raising> own = raising_ = std::make_shared<Raising>();
+    co_await RaiseOnce(own);
+    NoteRaised(own->status);
   }
 }
 
@@ -159,7 +166,9 @@ base::Task<absl::Status> TimestampCeiling::RaiseAbove(data::Timestamp timestamp,
 
 base::Task<void> TimestampCeiling::RaiseOnce(std::shared_ptr<Raising> raising) {
   const data::Timestamp highest = std::max(wanted_, deps_.timestamps.last());
-  raising->status = co_await Raise(highest + absl::ToInt64Microseconds(kAbove) / 2);
+  const base::MonotonicTime began = deps_.clock.Now();
+  raising->status = co_await Raise(highest + absl::ToInt64Microseconds(kAbove));
+  raise_time_ = deps_.clock.Now() - began;
   raising_ = nullptr;
   raising->done.Set();
 }

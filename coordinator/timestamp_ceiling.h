@@ -95,6 +95,7 @@ class TimestampCeiling {
   data::Timestamp loaded_ = 0;         // the ceiling that the start found
   data::Timestamp row_timestamp_ = 0;  // grows even if the ceiling is lowered
   std::optional<base::MonotonicTime> wrong_date_since_;
+  absl::Duration raise_time_;  // of the last one
   bool lead_reported_ = false;
   uint64_t failures_in_a_row_ = 0;
   std::shared_ptr<Raising> raising_;  // null: none is under way
