@@ -16,7 +16,9 @@ namespace tholos::cluster {
 namespace {
 
 constexpr uint32_t kFirstReleaseVersion = 1;
-constexpr uint32_t kVersion = 2;
+constexpr uint32_t kUnstampedVersion = 2;
+// It has the same body, and keeps earlier releases from starting on the files of format level 13. Stamps exist from that level on.
+constexpr uint32_t kVersion = 3;
 
 SealedFile FileIn(const std::string& directory) {
   return {.path = directory + "/node.meta",
@@ -131,6 +133,8 @@ base::Task<absl::StatusOr<LocalNode>> OpenLocalNode(base::FileSystem& fs, std::s
 base::Task<absl::Status> SaveLocalNode(base::FileSystem& fs, std::string directory,
                                        LocalNode node) {
   SealedFile file = FileIn(directory);
+  THOLOS_CO_ASSIGN_OR_RETURN(const bool is_stamped, co_await fs.Exists(directory + "/stamps"));
+  if (!is_stamped) file.version = kUnstampedVersion;
   if (node.of_first_release) file.version = kFirstReleaseVersion;
   co_return co_await WriteSealed(fs, std::move(file), EncodeLocalNode(node));
 }

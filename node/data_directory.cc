@@ -5,8 +5,10 @@
 #include "base/status_macros.h"
 #include "base/strings.h"
 #include "cluster/fresh_start.h"
+#include "cluster/local_node.h"
 #include "cluster/new_cluster.h"
 #include "coordinator/system_schema.h"
+#include "gossip/gossip_state.h"
 #include "node/node_options.h"
 
 namespace tholos::node {
@@ -14,6 +16,16 @@ namespace {
 
 bool MayStamp(const Node& node) {
   return node.cluster()->transition().format_level >= cluster::kStampsLevel;
+}
+
+// Writes node.meta in the version of a stamped directory. If the membership has yet to save it, that save does the same.
+base::Task<absl::Status> BarEarlierReleases(Node& node, base::FileSystem& fs,
+                                            std::string directory) {
+  THOLOS_CO_ASSIGN_OR_RETURN(const auto local, co_await cluster::ReadLocalNode(fs, directory));
+  if (!local.has_value() || local->of_first_release ||
+      local->generation != node.gossip().own().generation)
+    co_return absl::OkStatus();
+  co_return co_await cluster::SaveLocalNode(fs, std::move(directory), *local);
 }
 
 }  // namespace
@@ -49,6 +61,7 @@ base::Task<bool> StampIfPossible(Node& node, const NodeOptions& options, const N
   absl::Status stamped =
       co_await cluster::WriteMissingStamps(deps.fs, deps.random, options.data_directory, node.id());
   stamped.Update(co_await locks.Renew(deps.fs, options.data_directory));
+  stamped.Update(co_await BarEarlierReleases(node, deps.fs, options.data_directory));
   if (!stamped.ok())
     deps.log.Warning(
         "node",

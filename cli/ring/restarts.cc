@@ -82,7 +82,7 @@ void PrintUpgrade(const v1::Upgrade& upgrade) {
   if (is_held && is_unfinished) {
     std::cout << "It is held, so nodes can go back until `tholos upgrade finalize`.\n";
   } else if (is_unfinished) {
-    std::cout << (is_complete ? "It is not held, and rises"
+    std::cout << (is_complete ? "It is not held, unless by a node that has gone back, and rises"
                               : "Unless a node that is down holds it, it rises")
               << " when the last node is upgraded.\n";
   } else {
@@ -130,7 +130,7 @@ void AddCanStop(CLI::App& app, GlobalOptions& global) {
       ->allow_extra_args(false);
   command->add_flag("--wait", options->wait, "Waits until the answer is yes");
   command->add_option("--timeout", options->timeout_seconds, "Seconds to wait")
-      ->check(CLI::PositiveNumber)
+      ->check(CLI::Range(0.001, 1e7))
       ->needs("--wait")
       ->capture_default_str();
   command->callback([&global, options] { CanStop(global, *options); });

@@ -26,6 +26,10 @@ std::string StopCheckText(const v1::StopCheck& check) {
                       : ", so neither the schema nor the ring could change.\n");
   for (const auto& node : check.unavailable())
     absl::StrAppend(&text, "Node ", node.address(), " does not count: ", node.reason(), ".\n");
+  if (!levels.empty() && check.unavailable().empty())
+    text +=
+        "All other nodes are ready, so these keyspaces have too few replicas on them. `can-stop "
+        "--ignore KEYSPACE` accepts that.\n";
   return text;
 }
 

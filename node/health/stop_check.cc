@@ -105,7 +105,8 @@ void AddUnreached(const StopScenario& scenario, const ReadinessReports& reports,
 base::Task<absl::StatusOr<StopCheck>> CheckStop(Node& node, std::set<ring::NodeId> stopping,
                                                 std::set<ConsistencyLevel> levels) {
   if (node.life() != Node::Life::kServing)
-    co_return absl::UnavailableError("this node is drained: ask another one");
+    co_return absl::FailedPreconditionError(
+        "this node is drained, so it may be stopped. About other nodes, ask another one");
   if (node.liveness().has_withdrawn() && stopping != std::set{node.id()})
     co_return absl::UnavailableError(
         "this node has withdrawn, and may not know the present ring: ask another one");
@@ -125,6 +126,10 @@ base::Task<absl::StatusOr<StopCheck>> CheckStop(Node& node, std::set<ring::NodeI
             return each.second.ok() && each.second->Uses(id);
           });
       if (is_used && !peer.health.withdrawn) scenario.stopping.insert(id);
+      if (!peer.alive && !hears_majority)
+        check.unavailable[id] =
+            "it seems down, but too few nodes respond to be sure. If its process has ended, start "
+            "it";
     } else if (std::string why = WhyUnavailable(node, peer, reports); !why.empty()) {
       check.unavailable[id] = std::move(why);
     } else {
