@@ -246,6 +246,13 @@ class Restore {
     job_.Say(base::StrCat(
         target.table.QualifiedName(), action, source.table.QualifiedName(), " in ", source.origin,
         " (", ShowBytes(EstimateBytes(source.files, {sstable::TokenInterval::All()})), ")"));
+    const auto present = schema.FindTable(target.table.keyspace, target.table.name);
+    if (present == nullptr || target.merge || target.of_roles) return absl::OkStatus();
+    const std::string subject = "warning: the definition of " + present->QualifiedName();
+    for (const std::string& lost : DefinitionsOnlyIn(*present, target.table))
+      job_.Say(base::StrCat(subject, " loses: ", lost));
+    for (const std::string& gained : DefinitionsOnlyIn(target.table, *present))
+      job_.Say(base::StrCat(subject, " gains: ", gained));
     return absl::OkStatus();
   }
 

@@ -5,6 +5,8 @@
 #include <utility>
 
 #include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
+#include "absl/strings/strip.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
 #include "data/schema/indexes.h"
@@ -74,7 +76,30 @@ bool CanHold(const DataType& target, const DataType& source) {
                     [](const DataType& one, const DataType& other) { return CanHold(other, one); });
 }
 
+// The lines of DESCRIBE, without what joins them.
+std::vector<std::string> DefinitionsOf(const data::TableSchema& table) {
+  std::string text = data::DescribeTable(table);
+  for (const data::IndexSchema& index : data::IndexesOf(table))
+    base::StrAppend(&text, "\n", data::DescribeIndex(table, index));
+  std::vector<std::string> definitions;
+  for (absl::string_view line : absl::StrSplit(text, '\n')) {
+    for (const char* prefix : {"    ", "AND ", ") WITH "}) line = absl::StripPrefix(line, prefix);
+    definitions.emplace_back(absl::StripSuffix(absl::StripSuffix(line, ","), ";"));
+  }
+  return definitions;
+}
+
 }  // namespace
+
+std::vector<std::string> DefinitionsOnlyIn(const data::TableSchema& table,
+                                           const data::TableSchema& other) {
+  std::vector<std::string> others = DefinitionsOf(other);
+  std::ranges::sort(others);
+  std::vector<std::string> own = DefinitionsOf(table);
+  std::erase_if(
+      own, [&others](const std::string& each) { return std::ranges::binary_search(others, each); });
+  return own;
+}
 
 data::UserType MovedType(data::UserType type, const std::string& keyspace) {
   type.keyspace = keyspace;

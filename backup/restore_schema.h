@@ -21,6 +21,10 @@ void AvoidIndexNames(const data::Schema& schema, data::TableSchema* table);
 // kFailedPrecondition: one of these does not fit.
 absl::Status FitViews(const data::Schema& schema, bool renamed, data::TableSchema* table);
 
+// The columns with their constraints, the options and the indexes that `table` has and `other` does not, in CQL.
+std::vector<std::string> DefinitionsOnlyIn(const data::TableSchema& table,
+                                           const data::TableSchema& other);
+
 // The replication as this cluster can have it. Datacenters that it lacks are left out; if it has none of them,
 // each of its own gets the largest factor. No factor exceeds the number of nodes.
 absl::StatusOr<std::map<std::string, std::string>> FitReplication(

@@ -6,6 +6,7 @@ tholos_module(coordinator
     views/read_view.cc
     views/sweep.cc
     views/upkeep.cc
+    views/view_page.cc
     views/write_entries.cc
     transaction/locking.cc
     transaction/shared_reads.cc

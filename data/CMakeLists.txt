@@ -3,6 +3,7 @@ tholos_module(data
     schema/views.cc
     schema/view_codec.cc
     schema/view_tables.cc
+    schema/stored_tables.cc
     codec.cc
     collect.cc
     counter.cc

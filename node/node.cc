@@ -430,6 +430,7 @@ void NodeImpl::BuildRepair() {
       .notices = [this] { return PeerNotices(); },
       .hint_bytes = [&bytes =
                          coordinator::HintMetrics(deps_.metrics).bytes] { return bytes.value(); },
+      .rebuild_view = [this](data::TableId entries) { return views_->Rebuild(entries); },
       .time = repair::TrustedClock(deps_.clock, skew_, deps_.log)}));
 }
 

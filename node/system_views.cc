@@ -9,6 +9,7 @@
 #include "base/status_macros.h"
 #include "coordinator/system_schema.h"
 #include "cql/system/row_collector.h"
+#include "data/schema/stored_tables.h"
 
 namespace tholos::node {
 namespace {
@@ -58,7 +59,7 @@ base::Task<absl::Status> ForEachTable(
     const auto stats = co_await deps.engine.Stats(table->id);
     if (absl::IsNotFound(stats.status())) continue;  // It was dropped meanwhile.
     if (!stats.ok()) co_return stats.status();
-    visit(*table, *stats);
+    visit(*data::ShownTableOf(state->schema(), table->id), *stats);
   }
   co_return absl::OkStatus();
 }
@@ -76,7 +77,7 @@ base::Task<void> AddTaskRows(SystemViewDeps deps, cql::RowCollector* out) {
   const storage::EngineActivity activity = co_await deps.engine.Activity();
   const data::Schema::Ptr schema = deps.cluster.Get()->schema_ptr();
   for (const storage::RunningCompaction& task : activity.compactions)
-    AddOfTable(schema->FindTable(task.table).get(),
+    AddOfTable(data::ShownTableOf(*schema, task.table).get(),
                TaskRow("compaction", task.id, task.read_bytes, task.input_bytes), out);
   for (const storage::IndexBuild& task : activity.index_builds)
     AddOfTable(schema->FindTable(task.table).get(),

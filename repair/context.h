@@ -53,6 +53,8 @@ struct Context {
   // What the live peers gossip. On shard 0.
   std::function<std::vector<cluster::RepairNotice>()> notices;
   std::function<int64_t()> hint_bytes;  // of the hints that this node holds
+  // Drops a table of entries, so that its view is built again. On shard 0.
+  std::function<base::Task<absl::Status>(data::TableId entries)> rebuild_view;
   TrustedClock time;
 
   // The engine needs the horizon, so it is opened after this is made, and set before anything runs.

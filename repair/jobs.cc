@@ -5,6 +5,7 @@
 #include "base/errors.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
+#include "data/schema/views.h"
 #include "repair/bisection.h"
 
 namespace tholos::repair {
@@ -29,6 +30,25 @@ bool Jobs::IsAbandoned(const Job& job) const {
 }
 
 base::Task<void> Jobs::Run(std::shared_ptr<Job> job) {
+  const TokenSet tokens = job->request.tokens;
+  absl::Status first_error;
+  for (const data::TableId& table : job->tables) {
+    job->request.table = table;
+    job->request.tokens = tokens;
+    co_await RepairTable(job.get());
+    const bool of_dropped_view =
+        job->tables_done > 0 && context_.cluster.Get()->schema().PeekTable(table) == nullptr;
+    const absl::Status status = std::exchange(job->status, absl::OkStatus());
+    if (!of_dropped_view) first_error.Update(status);
+    // Ranges that were skipped do not keep the views from being repaired.
+    if (!of_dropped_view && !job->request.tokens.empty()) break;
+    ++job->tables_done;
+  }
+  job->status = first_error;
+  job->done.Set();
+}
+
+base::Task<void> Jobs::RepairTable(Job* job) {
   JobRequest& request = job->request;
   base::MonotonicTime progressed = context_.clock.Now();
   Bisection bisection;
@@ -37,8 +57,11 @@ base::Task<void> Jobs::Run(std::shared_ptr<Job> job) {
   while (!request.tokens.empty() && job->status.ok()) {
     const TokenSet tried = bisection.Next(request.tokens);
     TokenSet left = tried;
-    const absl::Status status =
-        co_await initiator_.RepairSome(request.table, request.mode, &left, &job->totals);
+    Totals of_view;
+    const absl::Status status = co_await initiator_.RepairSome(
+        request.table, request.mode, &left, job->tables_done == 0 ? &job->totals : &of_view);
+    of_view.partitions = of_view.rows = 0;
+    job->totals += of_view;
     if (status.ok()) {
       request.tokens = replica::Minus(request.tokens, replica::Minus(tried, left));
       if (left.empty()) bisection.Succeeded();
@@ -59,7 +82,6 @@ base::Task<void> Jobs::Run(std::shared_ptr<Job> job) {
         first_error.code(), base::StrCat("the token ranges ", replica::DescribeTokens(skipped),
                                          " were not repaired: ", first_error.message())));
   }
-  job->done.Set();
 }
 
 base::Task<absl::StatusOr<JobProgress>> Jobs::Poll(JobRequest request, uint64_t id) {
@@ -79,6 +101,10 @@ base::Task<absl::StatusOr<JobProgress>> Jobs::Poll(JobRequest request, uint64_t 
     }
     const auto job = std::make_shared<Job>();
     job->share = replica::ShareOf(request.tokens);
+    job->tables = {request.table};
+    if (request.with_views)
+      for (const data::ViewPtr& view : state->schema().ViewsOf(request.table))
+        job->tables.push_back(view->entries->id);
     job->request = std::move(request);
     job->polled = context_.clock.Now();
     const base::OwnerScope scope(base::WorkOwner::Maintenance());
@@ -91,8 +117,11 @@ base::Task<absl::StatusOr<JobProgress>> Jobs::Poll(JobRequest request, uint64_t 
   const bool done = co_await job->done.WaitUntil(context_.clock.Now() + kPollTime);
   if (done) jobs_.erase(id);
   if (done && !job->status.ok()) co_return job->status;
-  co_return JobProgress{done ? 0 : id, std::exchange(job->totals, {}),
-                        done ? 1 : 1 - replica::ShareOf(job->request.tokens) / job->share};
+  if (done) co_return JobProgress{0, std::exchange(job->totals, {}), 1};
+  const double tables_done = static_cast<double>(job->tables_done) + 1 -
+                             (replica::ShareOf(job->request.tokens) / job->share);
+  co_return JobProgress{id, std::exchange(job->totals, {}),
+                        tables_done / static_cast<double>(job->tables.size())};
 }
 
 }  // namespace tholos::repair

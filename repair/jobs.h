@@ -8,6 +8,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <vector>
 
 #include "base/async/scope.h"
 #include "repair/pass.h"
@@ -22,6 +23,8 @@ struct JobRequest {
   Mode mode;
   // The job waits this long for other sessions and for ring changes.
   absl::Duration patience = absl::Minutes(5);
+  // The same tokens of the table's views follow. Their entries do not count as partitions or rows.
+  bool with_views = false;
 };
 
 struct JobProgress {
@@ -42,6 +45,8 @@ class Jobs {
   struct Job {
     JobRequest request;
     double share = 0;  // of all tokens, at the start
+    std::vector<data::TableId> tables;
+    size_t tables_done = 0;
     Totals totals;
     absl::Status status;
     base::Event done;
@@ -49,6 +54,7 @@ class Jobs {
   };
 
   base::Task<void> Run(std::shared_ptr<Job> job);
+  base::Task<void> RepairTable(Job* job);
   bool IsAbandoned(const Job& job) const;
 
   Context& context_;

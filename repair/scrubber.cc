@@ -7,6 +7,8 @@
 #include "base/status_macros.h"
 #include "base/strings.h"
 #include "cluster/system_replication.h"
+#include "data/schema/stored_tables.h"
+#include "data/schema/views.h"
 #include "replica/decisions.h"
 
 namespace tholos::repair {
@@ -56,6 +58,24 @@ std::string Scrubber::LossOf(const data::TableId& table) const {
          replica::DescribeTokens(lost);
 }
 
+bool Scrubber::IsOfView(const data::TableId& table) const {
+  return data::ViewOfEntries(context_.cluster.Get()->schema(), table) != nullptr;
+}
+
+base::Task<absl::Status> Scrubber::RebuildView(data::TableId entries, std::string why) {
+  const data::ViewPtr view = data::ViewOfEntries(context_.cluster.Get()->schema(), entries);
+  THOLOS_CHECK(view != nullptr);
+  // A build would stop at the table's damage, and the whole view would refuse reads.
+  absl::Status status = absl::FailedPreconditionError("its table has a damaged file");
+  if (!losses_.contains(view->table->id)) status = co_await context_.rebuild_view(entries);
+  context_.log.Warning("repair", base::StrCat("the view ", view->shown->QualifiedName(),
+                                              " has lost entries (", why, "). ",
+                                              status.ok() ? "It is built again from its table"
+                                                          : "Its new build cannot begin yet: ",
+                                              status.message()));
+  co_return status;
+}
+
 base::Task<absl::StatusOr<Finding>> Scrubber::Handle(data::TableId table, storage::Damage damage,
                                                      Action action) {
   const ring::ClusterState::Ptr state = context_.cluster.Get();
@@ -72,6 +92,18 @@ base::Task<absl::StatusOr<Finding>> Scrubber::Handle(data::TableId table, storag
   }
   // An earlier release could neither fill a gap nor respect one.
   if (state->transition().format_level < ring::kGenerationsLevel) action = Action::kReport;
+  if (action != Action::kReport && !finding.lost_for_good.empty() && IsOfView(table)) {
+    const absl::Status begun = co_await RebuildView(table, finding.error);
+    if (!begun.ok()) {
+      base::StrAppend(&finding.error, ". The view cannot be built again yet: ", begun.message());
+      co_return finding;
+    }
+    finding.error += ". The view is built again; `tholos tasks` shows the progress";
+    finding.lost_for_good.clear();
+    finding.set_aside = true;
+    damaged_files_.Add();
+    co_return finding;
+  }
   if (action == Action::kReport || (action == Action::kHeal && !finding.lost_for_good.empty()))
     co_return finding;
 
@@ -118,9 +150,11 @@ base::Task<absl::StatusOr<std::vector<Finding>>> Scrubber::Scrub(data::TableId t
                       replica::DescribeTokens(finding.lost_for_good, 100));
     }
     findings.push_back(std::move(finding));
+    if (context_.cluster.Get()->schema().PeekTable(table) == nullptr) co_return findings;
   }
   const auto schema = context_.cluster.Get()->schema().FindTable(table);
-  if (!loss.empty() && schema != nullptr && std::exchange(losses_[table], loss) != loss) {
+  if (!loss.empty() && schema != nullptr && std::exchange(losses_[table], loss) != loss &&
+      !IsOfView(table)) {
     context_.log.Error(
         "repair",
         base::StrCat(loss, ". Restore a backup, or give these rows up with `tholos repair scrub ",
@@ -128,7 +162,8 @@ base::Task<absl::StatusOr<std::vector<Finding>>> Scrubber::Scrub(data::TableId t
   }
   if (loss.empty() && all_files && losses_.erase(table) > 0) next_checks_.erase(table);
   if (all_files) disk_errors_.erase(table);
-  if (action == Action::kDiscard) {
+  // The lost entries of a view are never given up: its new build ends the loss.
+  if (action == Action::kDiscard && !IsOfView(table)) {
     const auto clear = [](TableRecord& record) { record.unrecoverable.clear(); };
     ledger_.Change(table, clear);
     // Lost commits were of the keyspace's tables.
@@ -150,6 +185,11 @@ base::Task<void> Scrubber::WatchSuspects() {
     });
     std::set<data::TableId> lost = ledger_.TablesWithUnrecoverableTokens();
     for (const auto& [table, loss] : losses_) lost.insert(table);
+    for (const data::TableId& table : lost) {
+      if (!IsOfView(table) || next_checks_.contains(table)) continue;
+      const absl::Status begun = co_await RebuildView(table, "no intact replica has them");
+      if (!begun.ok()) next_checks_[table] = context_.clock.Now() + kScrubLook;
+    }
     lost_tables_.Set(static_cast<int64_t>(lost.size()));
     std::erase_if(next_checks_,
                   [this](const auto& of) { return of.second < context_.clock.Now(); });

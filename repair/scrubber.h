@@ -7,7 +7,7 @@
 //     ─> the scheduler fills the gap from the other replicas
 //
 // Where there is no other replica, the file stays as it is, so that reads keep failing instead of missing
-// rows. The log and the status name the lost ranges.
+// rows. The log and the status name the lost ranges. A view that has lost entries is built again from its table.
 //
 // Confined to shard 0.
 #pragma once
@@ -50,6 +50,8 @@ class Scrubber {
   std::string LossOf(const data::TableId& table) const;
 
  private:
+  bool IsOfView(const data::TableId& table) const;
+  base::Task<absl::Status> RebuildView(data::TableId entries, std::string why);
   base::Task<void> ScrubOrRetry(data::TableId table, bool all_files);
   base::Task<absl::StatusOr<Finding>> Handle(data::TableId table, storage::Damage damage,
                                              Action action);

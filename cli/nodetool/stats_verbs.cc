@@ -9,6 +9,7 @@
 #include "cli/nodetool/stats_text.h"
 #include "cli/nodetool/tables.h"
 #include "cli/nodetool/verbs.h"
+#include "data/schema/views.h"
 
 namespace tholos::cli::nodetool {
 namespace {
@@ -30,7 +31,8 @@ struct Named {
   std::string keyspace;
   std::string table;
   bool Has(const pb::TableStats& of) const {
-    return of.keyspace() == keyspace && (table.empty() || of.table() == table);
+    return of.keyspace() == keyspace &&
+           (table.empty() || of.table() == table || of.table() == data::EntriesName(table));
   }
 };
 

@@ -13,6 +13,7 @@
 #include "cli/nodetool/repair_scope.h"
 #include "cli/nodetool/tables.h"
 #include "cli/nodetool/verbs.h"
+#include "data/schema/views.h"
 
 namespace tholos::cli::nodetool {
 namespace {
@@ -135,7 +136,8 @@ void StatusAutoCompaction(NodeClient& node, const Arguments& arguments) {
   const std::vector<TableName> wanted = Tables(node, arguments);
   const auto is_wanted = [&wanted](const pb::TableStats& table) {
     return std::any_of(wanted.begin(), wanted.end(), [&table](const TableName& each) {
-      return each.keyspace == table.keyspace() && each.table == table.table();
+      return each.keyspace == table.keyspace() &&
+             (each.table == table.table() || data::EntriesName(each.table) == table.table());
     });
   };
   bool any = false, all = true;

@@ -117,6 +117,21 @@ base::Task<absl::Status> ViewUpkeep::EnterRows(data::TableId table,
   co_return absl::OkStatus();
 }
 
+// WithViewsInStep creates the new table in the same schema change.
+base::Task<absl::Status> ViewUpkeep::Rebuild(data::TableId entries) {
+  const base::Gate::Holder inside = scope_.Enter();
+  if (!inside || change_schema_ == nullptr)
+    co_return absl::UnavailableError("the node is starting or stopping");
+  const auto step = [entries](const data::Schema& schema,
+                              int64_t now_micros) -> absl::StatusOr<data::Schema> {
+    const auto present = schema.FindTable(entries);
+    if (present == nullptr) return schema;
+    THOLOS_CHECK(data::IsEntriesName(present->name));
+    return schema.WithoutTable(present->keyspace, present->name, now_micros);
+  };
+  co_return (co_await change_schema_(step, AtAll().deadline)).status();
+}
+
 base::Task<absl::Status> ViewUpkeep::ChangeBuild(data::ViewPtr view,
                                                  std::function<void(data::ViewBuild&)> change) {
   const auto step = [id = view->entries->id, change](

@@ -2,21 +2,29 @@
 
 #include <algorithm>
 
+#include "absl/container/flat_hash_map.h"
+#include "absl/container/flat_hash_set.h"
 #include "base/coding.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
 #include "coordinator/requests.h"
 #include "coordinator/views/upkeep.h"
-#include "data/codec.h"
-#include "data/encoded_row.h"
+#include "coordinator/views/view_page.h"
 #include "data/partition_reader.h"
 
 namespace tholos::coordinator {
 namespace {
 
 constexpr uint32_t kEntriesAtOnceMax = 1024;
+constexpr int kEntryRepeatsMax = 6;
+// A read remembers the rows that it has fetched. It ends when their keys take this much.
+constexpr size_t kFetchedBytesMax = 1 << 20;
+constexpr size_t kFetchedRowOverhead = 128;
 // An application that creates a view of a small table can read it at once.
 constexpr absl::Duration kSmallBuildWait = absl::Seconds(3);
+
+// A row's value of View::by_column, or "" if the view has none. A row that cannot be in the view has no value.
+using KeyValue = std::optional<std::string>;
 
 class ViewRead {
  public:
@@ -38,31 +46,69 @@ class ViewRead {
     of_entries.per_partition_limit = data::ReadCommand().per_partition_limit;
     RequestOptions decoded = options_;
     decoded.encoded = false;
+    const bool rows_move = CanRowsMove();
+    int repeats_left = kEntryRepeatsMax;
     of_entries.row_limit =
-        std::min({command_.row_limit, kEntriesAtOnceMax,
-                  command_.key.has_value() ? command_.per_partition_limit : kEntriesAtOnceMax});
+        std::min<uint64_t>(uint64_t{wanted_} * (rows_move ? 2 : 1), kEntriesAtOnceMax);
     do {
       THOLOS_CO_ASSIGN_OR_RETURN(ReadPage entries, co_await coordinator_.Read(of_entries, decoded));
       if (entries.needed != 0) co_return ReadPage{.needed = entries.needed};
       CutAtKeyBytes(&entries.partitions, &entries.next);
       THOLOS_CO_ASSIGN_OR_RETURN(pointers_, PointersOf(*view_, std::move(entries.partitions)));
-      page_.next = of_entries.after = std::move(entries.next);
       // To wait for memory for the rows while holding some could deadlock.
       entries.room = nullptr;
-      THOLOS_CO_RETURN_IF_ERROR(co_await FetchRows());
+      for (next_ = 0; next_ < pointers_.size() && needed_ == 0 && !CanEnd();)
+        THOLOS_CO_RETURN_IF_ERROR(co_await FetchRows());
+      if (next_ == pointers_.size()) page_.Pass(entries.next);
       shard_.metrics.stale_entries_read.Add(stale_.size());
       cleaner_.Offer(view_, std::exchange(stale_, {}));
-      if (page_.needed != 0) co_return ReadPage{.needed = page_.needed};
+      if (needed_ != 0) co_return ReadPage{.needed = needed_};
+      // A row may have moved to the part that was read, and lost its entry in the rest. So that part is read again while it is small.
+      // A small page may also have ended at the memory that was reserved for it, which grows with each such read.
+      const bool repeats = rows_move && pointers_.size() < kEntriesAtOnceMax &&
+                           entries.answer_bytes < command_.bytes_limit / 4 && repeats_left-- > 0;
+      if (!repeats) of_entries.after = page_.cursor();
       of_entries.row_limit = std::min(4 * of_entries.row_limit, kEntriesAtOnceMax);
-    } while (rows_ == 0 && page_.next.has_value() && shard_.clock.Now() < half);
-    EndPartition();
-    if (page_.answer_bytes > kSmallRead)
-      page_.room = std::make_shared<const ReadMemory::Room>(
-          shard_.reads.memory.Take(ReadMemory::ChargeOf(page_.answer_bytes)));
-    co_return std::move(page_);
+    } while (!page_.complete() && !IsFull() && page_.settled_rows() < (rows_move ? wanted_ : 1) &&
+             shard_.clock.Now() < half);
+    ReadPage page = std::move(page_).Finish(wanted_);
+    if (page.answer_bytes > kSmallRead)
+      page.room = std::make_shared<const ReadMemory::Room>(
+          shard_.reads.memory.Take(ReadMemory::ChargeOf(page.answer_bytes)));
+    co_return page;
   }
 
  private:
+  // A scan with a limit per partition takes few rows, because its caller skips the rest of a partition.
+  static uint32_t RowsWanted(const data::ReadCommand& command) {
+    const uint32_t limit =
+        std::max(command.per_partition_limit, command.key.has_value() ? 1 : kEntriesAtOnceMax);
+    return std::clamp<uint32_t>(command.row_limit, 1, limit);
+  }
+
+  // Whether a row can get another key that the command may ask for.
+  bool CanRowsMove() const {
+    if (!view_->by_column.has_value() || shard_.options.faults.Has("moving_rows_dropped"))
+      return false;
+    for (size_t i = 0; i < view_->shown->partition_key_size(); ++i)
+      if (!view_->table->columns[view_->sources[i]].is_key()) return !command_.key.has_value();
+    return true;
+  }
+
+  bool IsFull() const {
+    return page_.bytes() >= command_.bytes_limit || fetched_bytes_ >= kFetchedBytesMax;
+  }
+
+  static data::Position PositionOf(const ViewPointer& pointer) {
+    return {pointer.entry_key, pointer.entry.clustering};
+  }
+
+  // Whether the page can end before the next pointer. It must have passed an entry.
+  bool CanEnd() const {
+    if (IsFull()) return page_.cursor() != command_.after;
+    return page_.settled_rows() >= wanted_ && !page_.HasPassed(PositionOf(pointers_[next_]));
+  }
+
   base::Task<absl::Status> FindCompleteView(base::Deadline patience) {
     while ((view_ = shard_.cluster.state.Get()->schema().FindView(command_.table)) != nullptr) {
       if (view_->build.complete || shard_.options.faults.Has("incomplete_view_read"))
@@ -86,72 +132,102 @@ class ViewRead {
     return columns;
   }
 
+  static std::string RowIdOf(const ViewPointer& pointer) {
+    std::string id;
+    base::PutBytes(&id, pointer.key.key);
+    return id.append(pointer.clustering);
+  }
+
+  // Takes some of the next pointers, with one round of reads. A row is fetched once, however many entries it has.
   base::Task<absl::Status> FetchRows() {
     const std::optional<data::ReadCommand::Columns> columns = ColumnsOfRows();
-    for (size_t next = 0, at_once = Coordinator::kReadsAtOnceMax; next < pointers_.size();) {
-      std::vector<KeyRead> reads(std::min(at_once, pointers_.size() - next));
-      for (size_t i = 0; i < reads.size(); ++i) {
-        reads[i].command = pointers_[next + i].ReadOfRow(*view_, command_.now_seconds);
-        reads[i].command.bytes_max = command_.bytes_max;
-        reads[i].command.columns = columns;
-      }
-      ReadPages pages = co_await ReadSingleRows(coordinator_, std::move(reads), options_);
-      at_once = std::min(2 * pages.size(), Coordinator::kReadsAtOnceMax);
-      for (absl::StatusOr<ReadPage>& found : pages) {
-        if (!found.ok()) co_return found.status();
-        page_.needed = found->needed;
-        if (page_.needed != 0) co_return absl::OkStatus();
-        Take(pointers_[next++], *found);
-        if (rows_ > 0 && next < pointers_.size() &&
-            (rows_ >= command_.row_limit || page_.answer_bytes >= command_.bytes_limit)) {
-          page_.next = data::Position{partition_.key, last_clustering_};
-          co_return absl::OkStatus();
-        }
-      }
+    const size_t lacking = wanted_ - std::min<size_t>(wanted_ - 1, page_.settled_rows());
+    const size_t reads_max = std::min(at_once_, std::max(lacking, 3 * stale_count_));
+    std::vector<KeyRead> reads;
+    std::vector<std::string> ids;
+    absl::flat_hash_set<std::string> asked;
+    for (size_t i = next_; i < pointers_.size() && reads.size() < reads_max; ++i) {
+      const std::string& id = ids.emplace_back(RowIdOf(pointers_[i]));
+      if (fetched_.contains(id) || !asked.insert(id).second) continue;
+      data::ReadCommand& read =
+          reads.emplace_back(pointers_[i].ReadOfRow(*view_, command_.now_seconds)).command;
+      read.bytes_max = command_.bytes_max;
+      read.columns = columns;
     }
-    co_return absl::OkStatus();
+    ReadPages pages;
+    if (const size_t count = reads.size(); count > 0) {
+      pages = co_await ReadSingleRows(coordinator_, std::move(reads), options_);
+      at_once_ = std::min(2 * (pages.size() < count ? pages.size() : at_once_),
+                          Coordinator::kReadsAtOnceMax);
+    }
+    co_return TakeRows(std::move(ids), pages);
   }
 
-  bool Matches(const ViewPointer& pointer, const data::PartitionReader& row) const {
-    THOLOS_CHECK(row.clustering() == pointer.clustering);
-    if (!view_->by_column.has_value() || shard_.options.faults.Has("stale_entries_shown"))
-      return true;
-    const auto cell = std::ranges::find(row.cells(), *view_->by_column, &data::LiveCell::column);
-    return cell != row.cells().end() && pointer.HasValue(*view_, cell->value);
+  // `ids` are of the next pointers, and `pages` has the first of their rows that were not fetched before.
+  absl::Status TakeRows(std::vector<std::string> ids, ReadPages& pages) {
+    auto found = pages.begin();
+    for (std::string& id : ids) {
+      if (CanEnd()) break;
+      auto row = fetched_.find(id);
+      if (row == fetched_.end()) {
+        if (found == pages.end()) break;
+        THOLOS_RETURN_IF_ERROR(found->status());
+        needed_ = (*found)->needed;
+        if (needed_ != 0) break;
+        THOLOS_ASSIGN_OR_RETURN(KeyValue value, Take(pointers_[next_], **found++));
+        fetched_bytes_ += kFetchedRowOverhead + id.size() + pointers_[next_].entry_key.key.size() +
+                          (value.has_value() ? value->size() : 0);
+        row = fetched_.emplace(std::move(id), std::move(value)).first;
+      }
+      PassPointer(row->second);
+    }
+    return absl::OkStatus();
   }
 
-  // The table's row is copied as it is, under the key of its entry.
-  void Take(ViewPointer& pointer, ReadPage& found) {
+  void PassPointer(const KeyValue& value) {
+    ViewPointer& pointer = pointers_[next_++];
+    const std::optional<data::Position> at = PositionOf(pointer);
+    if (page_.HasPassed(*at)) return;
+    if (view_->keeps_key_bytes || next_ == pointers_.size() || PositionOf(pointers_[next_]) != *at)
+      page_.Pass(at);
+    if (Matches(pointer, value)) return;
+    stale_.push_back(std::move(pointer));
+    ++stale_count_;
+  }
+
+  bool Matches(const ViewPointer& pointer, const KeyValue& value) const {
+    return value.has_value() &&
+           (!view_->by_column.has_value() || pointer.HasValue(*view_, *value) ||
+            shard_.options.faults.Has("stale_entries_shown"));
+  }
+
+  // The table's row is copied as it is, under the key that it has now.
+  absl::StatusOr<KeyValue> Take(const ViewPointer& pointer, ReadPage& found) {
     for (const data::Partition& resolved : found.partitions) found.encoded.Append(resolved);
     data::PartitionReader row(found.encoded, command_.now_seconds);
-    if (!row.NextPartition() || !row.NextLiveRow() || !Matches(pointer, row)) {
-      stale_.push_back(std::move(pointer));
-      return;
+    if (!row.NextPartition() || !row.NextLiveRow()) return KeyValue();
+    THOLOS_CHECK(row.clustering() == pointer.clustering);
+    KeyValue value = "";
+    if (view_->by_column.has_value()) {
+      const auto cell = std::ranges::find(row.cells(), *view_->by_column, &data::LiveCell::column);
+      if (cell == row.cells().end()) return KeyValue();
+      value = cell->value;
     }
-    if (partition_row_count_ == 0 || partition_.key != pointer.entry_key) {
-      EndPartition();
-      partition_.key = pointer.entry_key;
-    } else if (last_clustering_ == pointer.entry.clustering) {
-      return;
-    }
-    last_clustering_ = std::move(pointer.entry.clustering);
     const std::string_view from_body(row.clustering().end(), found.encoded.view().end());
-    const data::RowFacts facts = data::InspectRow(from_body, command_.now_seconds);
-    base::PutBytes(&partition_rows_, last_clustering_);
-    partition_rows_.append(from_body.substr(0, facts.body_bytes));
-    page_.answer_bytes += last_clustering_.size() + facts.counted_bytes;
-    ++partition_row_count_;
-    ++rows_;
-  }
-
-  void EndPartition() {
-    if (partition_row_count_ == 0) return;
-    data::EncodedPartitions& out = page_.encoded;
-    data::EncodePartitionHead(partition_, partition_row_count_, &out.bytes);
-    out.end = out.bytes.append(partition_rows_).size();
-    ++out.count;
-    out.live_rows += std::exchange(partition_row_count_, 0);
-    partition_rows_.clear();
+    if (Matches(pointer, value)) {
+      page_.Add(PositionOf(pointer), from_body);
+    } else if (view_->by_column.has_value() && CanRowsMove()) {
+      const data::Row key_only{.clustering = pointer.clustering,
+                               .cells = {data::Cell::Value(*view_->by_column, 0, *value)}};
+      std::vector<data::Mutation> entry;
+      THOLOS_RETURN_IF_ERROR(
+          AddEntries(*view_, {.key = pointer.key, .rows = {key_only}}, {}, &entry));
+      if (entry.empty()) return value;  // It no longer passes the view's filter.
+      data::Position at{std::move(entry[0].update.key),
+                        std::move(entry[0].update.rows[0].clustering)};
+      if (page_.Wants(at)) page_.Add(std::move(at), from_body);
+    }
+    return value;
   }
 
   ShardContext& shard_;
@@ -161,14 +237,15 @@ class ViewRead {
   const RequestOptions options_;
   data::ViewPtr view_;
   std::vector<ViewPointer> pointers_;
+  size_t next_ = 0;  // in pointers_
+  size_t at_once_ = Coordinator::kReadsAtOnceMax;
+  absl::flat_hash_map<std::string, KeyValue> fetched_;  // by RowIdOf
+  size_t fetched_bytes_ = 0;
   std::vector<ViewPointer> stale_;
-  ReadPage page_;
-  uint32_t rows_ = 0;
-  // The last partition, until it ends.
-  data::Partition partition_;
-  std::string partition_rows_;
-  uint32_t partition_row_count_ = 0;
-  std::string last_clustering_;
+  size_t stale_count_ = 0;
+  const uint32_t wanted_ = RowsWanted(command_);
+  ViewPage page_{command_};
+  uint64_t needed_ = 0;
 };
 
 void DecodePage(int64_t now_seconds, ReadPage* page) {

@@ -40,6 +40,8 @@ class ViewUpkeep {
 
   // Writes the entries of these rows to all replicas, for each view of their table.
   base::Task<absl::Status> EnterRows(data::TableId table, std::vector<data::Partition> rows);
+  // Replaces this table of entries with an empty one, whose view is incomplete. It does nothing if the table is gone.
+  base::Task<absl::Status> Rebuild(data::TableId entries);
 
  private:
   using TakePage = std::function<base::Task<absl::Status>(std::vector<data::Partition>)>;

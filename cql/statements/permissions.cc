@@ -15,6 +15,7 @@
 #include "cql/rows.h"
 #include "cql/statements/statements.h"
 #include "cql/system_tables.h"
+#include "data/schema/views.h"
 #include "data/types/elements.h"
 
 namespace tholos::cql {
@@ -62,11 +63,12 @@ std::vector<ResultColumn> Columns(std::string table,
 class GrantPermissionsPlan final : public Plan {
  public:
   GrantPermissionsPlan(GrantPermissionsStatement statement, Resource resource,
-                       PermissionSet permissions, Needs needs)
+                       PermissionSet permissions, Needs needs, data::ViewPtr view)
       : statement_(std::move(statement)),
         resource_(std::move(resource)),
         permissions_(permissions),
-        needs_(std::move(needs)) {}
+        needs_(std::move(needs)),
+        view_(std::move(view)) {}
 
   base::Task<absl::Status> Execute(Request& request) const override {
     auth::Roles& roles = *request.services->roles;
@@ -106,6 +108,12 @@ class GrantPermissionsPlan final : public Plan {
                                      }),
                        " on ", resource_.Shown()));
     }
+    if (view_ != nullptr) {
+      request.result.warnings.push_back(
+          base::StrCat("This does not change who may use the materialized view ",
+                       view_->shown->QualifiedName(), ", which has the permissions of its table. ",
+                       revoke ? "Revoke" : "Grant", " them on ", view_->table->QualifiedName()));
+    }
     co_return absl::OkStatus();
   }
   std::string_view kind() const override { return statement_.revoke ? "revoke" : "grant"; }
@@ -116,6 +124,7 @@ class GrantPermissionsPlan final : public Plan {
   const Resource resource_;
   const PermissionSet permissions_;  // that the resource has
   const Needs needs_;
+  const data::ViewPtr view_;  // if the resource is one
 };
 
 // ---- LIST ROLES and USERS ----
@@ -296,8 +305,9 @@ absl::StatusOr<PlanPtr> Analyze(const GrantPermissionsStatement& statement,
   for (const Permission permission : permissions.List()) {
     needs.all.emplace_back(permission, resource);
   }
-  return PlanPtr(
-      std::make_shared<GrantPermissionsPlan>(statement, resource, permissions, std::move(needs)));
+  return PlanPtr(std::make_shared<GrantPermissionsPlan>(
+      statement, resource, permissions, std::move(needs),
+      context->state->schema().FindView(resource.keyspace, resource.name)));
 }
 
 absl::StatusOr<PlanPtr> Analyze(const ListRolesStatement& statement, AnalysisContext*) {

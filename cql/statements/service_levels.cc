@@ -79,7 +79,9 @@ class ServiceLevelPlan final : public Plan {
     }
     if (lists()) co_return co_await List(store, request);
     if (request.state->transition().format_level < kServiceLevelsLevel)
-      co_return base::InvalidRequest("service levels need all nodes upgraded to release 0.6");
+      co_return base::InvalidRequest(
+          "service levels need all nodes upgraded to release 0.6, and no hold: see `tholos "
+          "upgrade`");
     THOLOS_CO_RETURN_IF_ERROR(co_await store.MakeTables());
     THOLOS_CO_RETURN_IF_ERROR(co_await Change(store));
     roles.Forget();

@@ -12,6 +12,7 @@
 #include "cluster/metadata_log.h"
 #include "cluster/ring_mover.h"
 #include "coordinator/system_schema.h"
+#include "data/schema/stored_tables.h"
 #include "data/schema/views.h"
 #include "node/errands.h"
 #include "node/grpc/backup_calls.h"
@@ -479,40 +480,48 @@ class AdminService : public pb::Admin::CallbackService {
     co_return absl::OkStatus();
   }
 
-  absl::StatusOr<data::TableId> FindTable(const std::string& keyspace,
-                                          const std::string& name) const {
-    const auto table = data::FindStored(deps_.node.cluster()->schema(), keyspace, name);
-    if (table == nullptr)
-      return base::InvalidRequest(base::StrCat("there is no table ", keyspace, ".", name));
-    return table->id;
+  // Does `work` for all that is stored for the name. A view that is dropped meanwhile is no error.
+  base::Task<absl::Status> ForEachStored(
+      std::string keyspace, std::string name,
+      std::function<base::Task<absl::Status>(data::TableId)> work) {
+    THOLOS_CO_ASSIGN_OR_RETURN(
+        const auto tables, data::StoredTablesOf(deps_.node.cluster()->schema(), keyspace, name));
+    for (const auto& table : tables) {
+      const absl::Status status = co_await work(table->id);
+      if (!status.ok() &&
+          (table == tables[0] || deps_.node.cluster()->schema().PeekTable(table->id) != nullptr))
+        co_return status;
+    }
+    co_return absl::OkStatus();
   }
 
   base::Task<absl::Status> RunFlush(const pb::FlushRequest& request) {
-    std::optional<data::TableId> table;
-    if (!request.table().empty()) {
-      THOLOS_CO_ASSIGN_OR_RETURN(table, FindTable(request.keyspace(), request.table()));
-    }
-    co_return co_await deps_.node.engine().Flush(table);
+    if (request.table().empty()) return deps_.node.engine().Flush(std::nullopt);
+    return ForEachStored(request.keyspace(), request.table(),
+                         [this](data::TableId table) { return deps_.node.engine().Flush(table); });
   }
 
-  base::Task<absl::Status> RunCompact(const pb::CompactRequest& request,
-                                      pb::CompactResponse& response) {
-    THOLOS_CO_ASSIGN_OR_RETURN(const data::TableId table,
-                               FindTable(request.keyspace(), request.table()));
+  base::Task<absl::Status> CompactStored(pb::CompactResponse* response, data::TableId table) {
     storage::Engine& engine = deps_.node.engine();
     THOLOS_CO_ASSIGN_OR_RETURN(const storage::TableStats before, co_await engine.Stats(table));
     THOLOS_CO_RETURN_IF_ERROR(co_await engine.CompactAll(table));
     THOLOS_CO_ASSIGN_OR_RETURN(const storage::TableStats after, co_await engine.Stats(table));
-    response.set_sstables_before(before.sstables);
-    response.set_sstables_after(after.sstables);
+    response->set_sstables_before(response->sstables_before() + before.sstables);
+    response->set_sstables_after(response->sstables_after() + after.sstables);
     co_return absl::OkStatus();
+  }
+
+  base::Task<absl::Status> RunCompact(const pb::CompactRequest& request,
+                                      pb::CompactResponse& response) {
+    return ForEachStored(request.keyspace(), request.table(),
+                         std::bind_front(&AdminService::CompactStored, this, &response));
   }
 
   base::Task<absl::Status> CleanUpTable(const pb::CleanupRequest& request,
                                         pb::CleanupResponse& response) {
-    THOLOS_CO_ASSIGN_OR_RETURN(const data::TableId table,
-                               FindTable(request.keyspace(), request.table()));
-    co_return co_await RunCleanup(deps_.node, table, response);
+    return ForEachStored(
+        request.keyspace(), request.table(),
+        [this, &response](data::TableId table) { return RunCleanup(deps_.node, table, response); });
   }
 
   base::Task<absl::Status> FillMetrics(pb::GetMetricsResponse& response) {

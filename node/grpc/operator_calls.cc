@@ -12,6 +12,7 @@
 #include "coordinator/views/upkeep.h"
 #include "cql/system_tables.h"
 #include "data/key.h"
+#include "data/schema/stored_tables.h"
 #include "gossip/gossip_state.h"
 
 namespace tholos::node {
@@ -20,7 +21,7 @@ namespace {
 using base::Task;
 using TablePtr = std::shared_ptr<const data::TableSchema>;
 
-// The result has the tables of a keyspace, or of all keyspaces, or the one table that is named.
+// The result has the tables of a keyspace, or of all keyspaces, or all that is stored for the name.
 // kInvalid says what does not exist.
 absl::StatusOr<std::vector<TablePtr>> FindTables(const data::Schema& schema,
                                                  const std::string& keyspace,
@@ -30,10 +31,14 @@ absl::StatusOr<std::vector<TablePtr>> FindTables(const data::Schema& schema,
   std::vector<TablePtr> found;
   for (const data::KeyspaceSchema* each : schema.keyspaces()) {
     if (!keyspace.empty() && each->name != keyspace) continue;
-    for (const TablePtr& table : schema.tables(each->name)) {
-      if (name.empty() || table->name == name || table->name == data::EntriesName(name))
-        found.push_back(table);
+    if (!name.empty() && data::FindStored(schema, each->name, name) == nullptr) continue;
+    std::vector<TablePtr> tables;
+    if (name.empty()) {
+      tables = schema.tables(each->name);
+    } else {
+      THOLOS_ASSIGN_OR_RETURN(tables, data::StoredTablesOf(schema, each->name, name));
     }
+    found.insert(found.end(), tables.begin(), tables.end());
   }
   if (found.empty() && !name.empty())
     return base::InvalidRequest(base::StrCat("there is no table ", keyspace, ".", name));

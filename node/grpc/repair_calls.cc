@@ -10,7 +10,7 @@
 #include "base/strings.h"
 #include "coordinator/coordinator_impl.h"
 #include "coordinator/repair/range_repair.h"
-#include "data/schema/views.h"
+#include "data/schema/stored_tables.h"
 #include "proto/tholos/v1/admin.pb.h"
 #include "repair/service.h"
 
@@ -26,14 +26,11 @@ absl::StatusOr<base::Uuid> ParseId(std::string_view what, const std::string& tex
   return *id;
 }
 
-absl::StatusOr<data::TableId> TableToRepair(Node& node, const std::string& keyspace,
-                                            const std::string& name) {
+absl::StatusOr<std::vector<std::shared_ptr<const data::TableSchema>>> TablesToRepair(
+    Node& node, const std::string& keyspace, const std::string& name) {
   if (node.life() != Node::Life::kServing)
     return absl::FailedPreconditionError("the node was drained: it has left the others");
-  const auto table = data::FindStored(node.cluster()->schema(), keyspace, name);
-  if (table == nullptr)
-    return base::InvalidRequest(base::StrCat("there is no table ", keyspace, ".", name));
-  return table->id;
+  return data::StoredTablesOf(node.cluster()->schema(), keyspace, name);
 }
 
 // The cursor of a job is this prefix and the job's number. Another node begins the job anew.
@@ -53,8 +50,13 @@ base::Task<absl::Status> PollRepairJob(Node& node, coordinator::RangeRepair repa
                           .bytes_per_second = request.has_bytes_per_second()
                                                   ? request.bytes_per_second()
                                                   : node.repair().manual_rate()};
-  const auto polled = co_await node.repair().jobs().Poll(
-      {repair.table, {sstable::IntervalOf(repair.range)}, repair.node, mode}, job);
+  const auto polled =
+      co_await node.repair().jobs().Poll({.table = repair.table,
+                                          .tokens = {sstable::IntervalOf(repair.range)},
+                                          .node = repair.node,
+                                          .mode = mode,
+                                          .with_views = true},
+                                         job);
   // Without its type, a client would take this error for a failure to reach this node.
   if (absl::IsUnavailable(polled.status())) {
     co_return base::MakeRequestError(
@@ -84,7 +86,7 @@ base::Task<absl::Status> FillRepairNeeds(Node& node, v1::ListRepairNeedsResponse
     message->set_host_id(need.node.ToString());
     if (need.table != data::TableId()) {
       message->set_table_id(need.table.ToString());
-      if (const auto table = cluster->schema().FindTable(need.table); table != nullptr) {
+      if (const auto table = data::BaseTableOf(cluster->schema(), need.table); table != nullptr) {
         message->set_keyspace(table->keyspace);
         message->set_table(table->name);
       }
@@ -110,14 +112,15 @@ base::Task<absl::Status> RunClearRepairNeed(Node& node, const v1::RepairNeed& re
 base::Task<absl::Status> RunRepairRange(Node& node, const base::Clock& clock,
                                         const v1::RepairRangeRequest& request,
                                         v1::RepairRangeResponse& response) {
-  THOLOS_CO_ASSIGN_OR_RETURN(const data::TableId table,
-                             TableToRepair(node, request.keyspace(), request.table()));
+  THOLOS_CO_ASSIGN_OR_RETURN(const auto tables,
+                             TablesToRepair(node, request.keyspace(), request.table()));
   if (request.start() > request.end() && request.end() != data::kMinToken) {
     co_return base::InvalidRequest(
         base::StrCat("the range (", request.start(), ", ", request.end(), "] is empty"));
   }
-  coordinator::RangeRepair repair{
-      .table = table, .range = {request.start(), request.end()}, .cursor = request.cursor()};
+  coordinator::RangeRepair repair{.table = tables[0]->id,
+                                  .range = {request.start(), request.end()},
+                                  .cursor = request.cursor()};
   if (!request.host_id().empty()) {
     THOLOS_CO_ASSIGN_OR_RETURN(repair.node, ParseId("host id", request.host_id()));
   }
@@ -179,14 +182,19 @@ base::Task<absl::Status> RunSetStreamLimits(Node& node, const v1::StreamLimits& 
 base::Task<absl::Status> RunScrub(Node& node, const v1::ScrubRequest& request,
                                   v1::ScrubResponse& response) {
   using Action = repair::Scrubber::Action;
-  THOLOS_CO_ASSIGN_OR_RETURN(const data::TableId table,
-                             TableToRepair(node, request.keyspace(), request.table()));
+  THOLOS_CO_ASSIGN_OR_RETURN(const auto tables,
+                             TablesToRepair(node, request.keyspace(), request.table()));
   const Action action = request.action() == v1::ScrubRequest::HEAL      ? Action::kHeal
                         : request.action() == v1::ScrubRequest::DISCARD ? Action::kDiscard
                                                                         : Action::kReport;
-  THOLOS_CO_ASSIGN_OR_RETURN(
-      const std::vector<repair::Finding> findings,
-      co_await node.repair().scrubber().Scrub(table, /*all_files=*/true, action));
+  std::vector<repair::Finding> findings;
+  for (const auto& table : tables) {
+    const auto found =
+        co_await node.repair().scrubber().Scrub(table->id, /*all_files=*/true, action);
+    if (table != tables[0] && absl::IsNotFound(found.status())) continue;  // The view was dropped.
+    if (!found.ok()) co_return found.status();
+    findings.insert(findings.end(), found->begin(), found->end());
+  }
   for (const repair::Finding& finding : findings) {
     v1::ScrubFinding* const message = response.add_findings();
     message->set_error(finding.error);

@@ -217,9 +217,9 @@ base::Task<absl::Status> RunCleanup(Node& node, data::TableId table,
                   !node.metadata().metadata()->ring_change.has_value();
        ++i)
     co_await base::SleepFor(absl::Milliseconds(100));
-  response.set_pending(!node.ring().HasDroppedUnowned());
+  response.set_pending(response.pending() || !node.ring().HasDroppedUnowned());
   THOLOS_CO_ASSIGN_OR_RETURN(const storage::TableStats before, co_await node.engine().Stats(table));
-  response.set_freed_bytes(before.dropped_bytes);
+  response.set_freed_bytes(response.freed_bytes() + before.dropped_bytes);
   co_return co_await node.engine().Cleanup(table);
 }
 

@@ -4,6 +4,7 @@
 #include "base/strings.h"
 #include "coordinator/system_schema.h"
 #include "cql/text.h"
+#include "data/schema/stored_tables.h"
 #include "data/types/quote_name.h"
 #include "node/node_options.h"
 #include "repair/service.h"
@@ -130,26 +131,35 @@ base::Task<Report> LocalReports::OfShard(int index, View view) {
 
 base::Task<absl::StatusOr<Report>> LocalReports::Tables() {
   const ring::ClusterState::Ptr state = node_.cluster();
-  Report report;
+  std::map<data::TableId, TableSummary> summaries;
+  const auto add = [&summaries](const TableSummary& part) {
+    const auto [summary, is_first] = summaries.emplace(part.id, part);
+    if (!is_first) summary->second.Merge(part);
+  };
   for (const auto& table : state->schema().tables()) {
-    if (!IsUserTable(table.get())) continue;
+    const auto owner = data::BaseTableOf(state->schema(), table->id);
+    if (!IsUserTable(owner.get())) continue;
     const auto stats = co_await node_.engine().Stats(table->id);
     if (absl::IsNotFound(stats.status())) continue;  // It was dropped meanwhile.
     if (!stats.ok()) co_return stats.status();
-    report.tables.push_back({table->id, stats->sstable_bytes + stats->dropped_bytes,
-                             stats->memtable_bytes, stats->sstables, stats->pending_compactions,
-                             stats->partition_bytes.max(), stats->tombstones});
+    add({owner->id, stats->sstable_bytes + stats->dropped_bytes, stats->memtable_bytes,
+         stats->sstables, stats->pending_compactions, stats->partition_bytes.max(),
+         stats->tombstones});
   }
-  Report repairs;
   for (const repair::TableStatus& status : co_await node_.repair().Status()) {
     const auto table = state->schema().FindTable(status.keyspace, status.table);
-    if (IsUserTable(table.get()) && status.replicated)
-      repairs.tables.push_back(
-          {.id = table->id,
-           .horizon_seconds = status.horizon_seconds == repair::kNever ? 0 : status.horizon_seconds,
-           .overdue = status.overdue});
+    if (table == nullptr || !status.replicated) continue;
+    const auto owner = data::BaseTableOf(state->schema(), table->id);
+    if (!IsUserTable(owner.get())) continue;
+    TableSummary summary{.id = owner->id, .overdue = status.overdue};
+    // Entries are purged without a horizon.
+    if (owner == table)
+      summary.horizon_seconds =
+          status.horizon_seconds == repair::kNever ? 0 : status.horizon_seconds;
+    add(summary);
   }
-  report.Merge(std::move(repairs));
+  Report report;
+  for (const auto& [id, summary] : summaries) report.tables.push_back(summary);
   co_return report;
 }
 
@@ -157,7 +167,7 @@ base::Task<absl::StatusOr<Report>> LocalReports::LargePartitions(base::Deadline 
   const ring::ClusterState::Ptr state = node_.cluster();
   Report report;
   for (const auto& table : state->schema().tables()) {
-    if (!IsUserTable(table.get())) continue;
+    if (!IsUserTable(data::BaseTableOf(state->schema(), table->id).get())) continue;
     const auto sizes =
         co_await storage::UpkeepOf(node_.engine()).LargePartitions(table->id, deadline);
     if (absl::IsNotFound(sizes.status())) continue;  // It was dropped meanwhile.

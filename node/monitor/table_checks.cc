@@ -2,6 +2,7 @@
 
 #include "backup/text.h"
 #include "data/schema/indexes.h"
+#include "data/schema/stored_tables.h"
 #include "data/schema/tombstone_gc.h"
 #include "data/schema/views.h"
 #include "data/types/quote_name.h"
@@ -91,13 +92,22 @@ void CheckTombstonesOf(Examination& exam, const data::TableSchema& table,
 }
 
 void CheckSizeOf(Examination& exam, const LargePartition& partition) {
-  const auto table = exam.state->schema().FindTable(partition.name.table);
+  const auto table = data::ShownTableOf(exam.state->schema(), partition.name.table);
   if (table == nullptr || partition.bytes < kHugePartitionBytes) return;
   Finding finding{Finding::kWarning, "large_partition", "",
                   "a partition has about " + backup::ShowBytes(partition.bytes),
                   "It cannot be spread over nodes. Copy its rows to a table with a bucket, such as "
                   "the day, in the partition key. Only then delete it."};
   finding.partition = ShownKey(*table, partition.name);
+  if (table->id != partition.name.table) {
+    finding.advice =
+        "It cannot be spread over nodes. Create a view with more columns in its partition key, and "
+        "then drop this one.";
+    finding.commands = {Destructive(CqlCommand("DROP MATERIALIZED VIEW " + NameInCql(*table)),
+                                    "FAILS the queries of this view")};
+    exam.Add(*table, std::move(finding));
+    return;
+  }
   if (const std::string key = KeyCondition(*table, partition.name); !key.empty())
     finding.commands.push_back(Destructive(
         CqlCommand("DELETE FROM " + NameInCql(*table) + " WHERE " + key), "DELETES its rows"));
@@ -248,7 +258,7 @@ base::Task<void> CheckTables(Examination* exam) {
   for (const repair::TableStatus& status : co_await exam->node.repair().Status())
     CheckRepairOf(*exam, status);
   for (const data::TableId& id : co_await storage::UpkeepOf(exam->node.engine()).SuspectTables()) {
-    const auto table = exam->state->schema().FindTable(id);
+    const auto table = data::ShownTableOf(exam->state->schema(), id);
     if (table == nullptr) continue;
     exam->Add(
         *table,
@@ -269,11 +279,13 @@ base::Task<void> CheckTables(Examination* exam) {
                "Repair needs the other replicas to be up.",
                {"tholos repair status"}});
   for (const auto& table : exam->state->schema().tables()) {
-    if (!IsUserTable(table.get())) continue;
+    const auto shown = data::ShownTableOf(exam->state->schema(), table->id);
+    if (!IsUserTable(shown.get())) continue;
     const auto stats = co_await exam->node.engine().Stats(table->id);
     if (stats.ok()) {
-      CheckTombstonesOf(*exam, *table, *stats);
-      CheckAutoCompactionOf(*exam, *table, *stats);
+      // The tombstones of a view have no grace period, and reads have them purged.
+      if (shown == table) CheckTombstonesOf(*exam, *table, *stats);
+      CheckAutoCompactionOf(*exam, *shown, *stats);
     }
     if (!stats.ok() && !absl::IsNotFound(stats.status()))
       exam->NotChecked("tombstones", stats.status());

@@ -6,6 +6,7 @@
 #include "cluster/ring_plan.h"
 #include "cql/system/row_collector.h"
 #include "cql/text.h"
+#include "data/schema/stored_tables.h"
 #include "node/monitor/local_reports.h"
 
 namespace tholos::node::monitor {
@@ -199,7 +200,7 @@ cql::ClusterViewRows RowsOfReport(View view, const Report& report, Node& node,
   std::vector<Cells> rows;
   const auto add_of_table = [&](const base::Uuid& id, const cql::PartitionName* partition,
                                 Cells row) {
-    const auto table = state->schema().FindTable(id);
+    const auto table = data::ShownTableOf(state->schema(), id);
     if (!IsUserTable(table.get())) return;
     row.insert({{"keyspace_name", table->keyspace}, {"table_name", table->name}});
     if (partition != nullptr) row["partition_key"] = ShownKey(*table, *partition);
