@@ -1,7 +1,7 @@
 // Who this node is: the file node.meta in its data directory, made at the first start and kept for
 // ever.
 //
-//   node.meta = sealed_file.h, magic "THOLNODE", version 2, body:
+//   node.meta = sealed_file.h, magic "THOLNODE", version 2 or 3, body:
 //     cluster name   varint length, bytes
 //     datacenter     varint length, bytes
 //     rack           varint length, bytes

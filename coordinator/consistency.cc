@@ -35,7 +35,9 @@ std::string_view ConsistencyName(ConsistencyLevel level) {
   for (const LevelNames& entry : kLevels) {
     if (entry.level == level) return entry.name;
   }
-  return "UNKNOWN";
+  const bool all =
+      level == ConsistencyLevel::kAllInRing || level == ConsistencyLevel::kAllInDatacenter;
+  return all ? "ALL" : "UNKNOWN";
 }
 
 absl::StatusOr<ConsistencyLevel> ConsistencyFromName(std::string_view name) {
@@ -73,6 +75,8 @@ uint32_t RequiredAnswers(ConsistencyLevel level, uint32_t replication_factor) {
     case ConsistencyLevel::kLocalSerial:
       return replication_factor / 2 + 1;
     case ConsistencyLevel::kAll:
+    case ConsistencyLevel::kAllInRing:
+    case ConsistencyLevel::kAllInDatacenter:
       return std::max(replication_factor, 1u);
   }
   return std::max(replication_factor, 1u);

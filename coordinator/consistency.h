@@ -21,6 +21,9 @@ enum class ConsistencyLevel : uint16_t {
   kSerial = 8,       // of conditional writes and of reads that see them
   kLocalSerial = 9,  // the same within the coordinator's datacenter
   kLocalOne = 10,
+  // No client can name these two. They need every replica that the ring has, which may be fewer than the replication factor.
+  kAllInRing = 100,
+  kAllInDatacenter = 101,
 };
 
 // SERIAL or LOCAL_SERIAL.

@@ -56,11 +56,15 @@ struct RequestOptions {
   bool ahead = false;
   // The caller of a read with this flag also takes ReadPage::encoded.
   bool encoded = false;
+  // A read of a view's entries also returns those that were removed since about ReadCommand::now_seconds (ShowRemovedEntries).
+  bool with_removed = false;
   // When a write that is sent again was first sent, in wall microseconds; 0: now. Its hints are that old.
   int64_t created_micros = 0;
   // A read at QUORUM or LOCAL_QUORUM also needs the response of each of these nodes that is a natural
   // replica. Valid until the answer.
   std::span<const base::Uuid> including;
+  // A read of a view follows the rows whose keys have changed since then, and fills ReadPage::moved. By default it drops them.
+  base::MonotonicTime moves_since = base::MonotonicTime::Infinite();
 };
 
 // One page: live rows only, reconciled over the replicas that the level asked for. An empty row or static row stands for
@@ -88,6 +92,8 @@ struct ReadPage {
   // Only with RequestOptions::encoded, and then instead of `partitions`. These still have their dead rows and tombstones, and may
   // have more live rows than the command's row_limit.
   data::EncodedPartitions encoded = {};
+  // Rows of a view that have left the command's partitions, or moved before its `after`. They are within its slices, one in each element.
+  std::vector<data::Partition> moved = {};
 
   bool empty() const { return partitions.empty() && encoded.empty(); }
 };

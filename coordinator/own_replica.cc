@@ -85,7 +85,8 @@ bool OwnReplicaIsEnough(const ClusterView& cluster, const ring::ClusterState& st
 bool MayReadOwnReplica(ShardContext& shard, const data::ReadCommand& command,
                        const RequestOptions& options) {
   if (!command.key.has_value() || command.after.has_value() || options.trace != nullptr ||
-      command.row_limit == 0 || command.per_partition_limit == 0 || !options.including.empty()) {
+      command.row_limit == 0 || command.per_partition_limit == 0 || !options.including.empty() ||
+      options.with_removed) {
     return false;
   }
   const ring::ClusterState& state = *shard.cluster.state.Get();

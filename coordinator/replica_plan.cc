@@ -18,7 +18,7 @@ enum class Side { kWrite, kPaxos, kRead };
 
 bool IsLocalLevel(ConsistencyLevel level) {
   return level == ConsistencyLevel::kLocalOne || level == ConsistencyLevel::kLocalQuorum ||
-         level == ConsistencyLevel::kLocalSerial;
+         level == ConsistencyLevel::kLocalSerial || level == ConsistencyLevel::kAllInDatacenter;
 }
 
 struct Replica {
@@ -87,7 +87,11 @@ class Planner {
       if (known) own->name = input_.datacenters[input_.own_datacenter];
       const uint32_t need = Required(known ? strategy.FactorIn(own->name) : strategy.factor);
       if (input_.faults.Has("local_counts_remote")) own.reset();
-      if (set == Set::kNatural || CountMembers(set, own) >= need) return AddGroup(set, own, need);
+      // A datacenter that is gaining replicas may have streamed the range already.
+      const bool must_spread =
+          input_.level == ConsistencyLevel::kAllInDatacenter && strategy != input_.strategy;
+      if (set == Set::kNatural || (CountMembers(set, own) >= need && !must_spread))
+        return AddGroup(set, own, need);
     }
     AddGroup(set, std::nullopt, Required(strategy.factor));
   }
@@ -105,6 +109,9 @@ class Planner {
         plan_.needs[group] = std::max(plan_.needs[group], need);
         return;
       }
+    } else if (input_.level == ConsistencyLevel::kAllInRing ||
+               input_.level == ConsistencyLevel::kAllInDatacenter) {
+      need = std::max(1U, CountMembers(set, datacenter));
     }
     const auto group = static_cast<int16_t>(plan_.needs.size());
     plan_.needs.push_back(need);

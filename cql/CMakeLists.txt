@@ -117,6 +117,7 @@ tholos_module(cql
     statements/permissions.cc
     statements/roles.cc
     statements/service_levels.cc
+    statements/moving_rows.cc
     statements/row_reader.cc
     statements/schema_plan.cc
     statements/select.cc

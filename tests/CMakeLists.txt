@@ -67,6 +67,7 @@ add_library(tholos_year_sim STATIC
   sim/year/history.cc
   sim/year/links.cc
   sim/year/lock_model.cc
+  sim/year/leaderboards.cc
   sim/year/locks.cc
   sim/year/banks.cc
   sim/year/replication.cc
@@ -114,7 +115,8 @@ tholos_test(link_sim_test SOURCES sim/scenarios/link_test.cc LIBS tholos_cluster
 tholos_test(scan_sim_test SOURCES sim/scenarios/scan_test.cc sim/scenarios/scan_limits_test.cc ../data/scan/scan_test.cc LIBS tholos_coordinator_seeded tholos_year_sim)
 
 tholos_test(watch_sim_test SOURCES sim/scenarios/watch_test.cc LIBS tholos_storage_seeded tholos_watch_seeded tholos_year_sim)
-tholos_test(view_sim_test SOURCES sim/scenarios/view_test.cc sim/scenarios/view_faults_test.cc LIBS tholos_coordinator_seeded tholos_replica_seeded tholos_year_sim)
+tholos_test(view_sim_test SOURCES sim/scenarios/view_test.cc sim/scenarios/view_faults_test.cc
+  sim/scenarios/view_moves_test.cc sim/scenarios/view_upkeep_test.cc LIBS tholos_coordinator_seeded tholos_replica_seeded tholos_year_sim)
 tholos_test(transaction_sim_test SOURCES sim/scenarios/resend_test.cc sim/checkers/serial_checker_test.cc sim/scenarios/transaction_recovery_test.cc sim/scenarios/transaction_test.cc LIBS tholos_cql_seeded tholos_coordinator_seeded tholos_year_sim)
 tholos_test(monitor_sim_test SOURCES sim/scenarios/monitor_test.cc sim/scenarios/workloads_test.cc LIBS tholos_node_seeded tholos_cluster_sim)
 tholos_test(health_sim_test SOURCES sim/scenarios/health_test.cc LIBS tholos_node_seeded tholos_coordinator_seeded tholos_cluster_sim)

@@ -88,7 +88,7 @@ base::Task<absl::StatusOr<ReadPage>> Reader::ReadPartition(data::ReadCommand& co
   std::string key = data::EncodeReadCommand(command);
   key.push_back(static_cast<char>(options.consistency));
   key.push_back(static_cast<char>((options.repair ? 1 : 0) + (options.background ? 2 : 0) +
-                                  (options.encoded ? 4 : 0)));
+                                  (options.encoded ? 4 : 0) + (options.with_removed ? 8 : 0)));
   // A read would otherwise wait for one of a busier class.
   base::PutFixed32(&key, base::CurrentOwner().work_class);
   for (const ring::NodeId& node : options.including) key.append(node.AsBytes());

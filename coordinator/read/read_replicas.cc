@@ -107,6 +107,7 @@ class ReplicaSetRead {
     tombstones_ += CountTombstones(*command_, resolution.merged);
     for (const data::Partition& partition : resolution.merged)
       newest_ = std::max(newest_, replica::LargestTimestamp(partition));
+    if (options_.with_removed) ShowRemovedEntries(command_->now_seconds, &resolution.merged);
     ReadPage page = PageOf(std::move(resolution));
     page.tombstones = tombstones_;
     page.repaired = repaired_;
@@ -136,6 +137,7 @@ class ReplicaSetRead {
 
   bool MayPassOn(const data::EncodedResult& agreed) const {
     return IsPage(agreed) && !undecided_.has_value() &&
+           (!options_.with_removed || agreed.tombstones == 0) &&
            (plan_.required() == 1 || command_->per_partition_limit > agreed.partitions.live_rows);
   }
 

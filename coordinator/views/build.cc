@@ -1,5 +1,6 @@
 // The build of a view. The first node sets the fence and begins alone, which completes a small table with two schema changes.
-// The others join once it has stored some progress.
+// The others of its site join once it has stored some progress. Tokens whose replicas are not all there are scanned at EACH_QUORUM,
+// and again when they are back.
 #include "base/status_macros.h"
 #include "coordinator/views/upkeep.h"
 
@@ -7,37 +8,17 @@ namespace tholos::coordinator {
 namespace {
 
 constexpr absl::Duration kBuildAlone = absl::Seconds(2);
-// The cluster stores progress about this often, so each node does it less often the more nodes there are.
+// A site stores progress about this often, so each node does it less often the more nodes there are.
 constexpr absl::Duration kProgressInterval = absl::Seconds(5);
-// This many intervals fit into an extension. Progress beyond them is made again.
-constexpr size_t kDoneIntervalsMax = 400;
+constexpr absl::Duration kSchemaChangeTimeout = absl::Seconds(10);
 constexpr size_t kProblemBytesMax = 1500;
-
-replica::TokenSet DoneTokensOf(const data::ViewBuild& build) {
-  base::Reader in(build.done_tokens);
-  const replica::TokenSet done = replica::TakeTokenSet(&in);
-  return in.ok() ? done : replica::TokenSet();
-}
-
-void AddDoneTokens(const replica::TokenSet& tokens, data::ViewBuild& build) {
-  replica::TokenSet done = replica::Union(DoneTokensOf(build), tokens);
-  done.resize(std::min(done.size(), kDoneIntervalsMax));
-  build.complete = replica::Minus({sstable::TokenInterval::All()}, done).empty();
-  build.done_tokens.clear();
-  build.problem.clear();
-  if (!build.complete) replica::PutTokenSet(&build.done_tokens, done);
-}
 
 }  // namespace
 
-double BuiltShareOf(const data::View& view) {
-  return view.build.complete ? 1 : replica::ShareOf(DoneTokensOf(view.build));
-}
-
 base::Task<void> ViewUpkeep::RunBuilds() {
-  while (co_await AwaitViews(/*complete=*/false, absl::Milliseconds(1))) {
+  while (co_await AwaitViews(IsBuilding, absl::Milliseconds(1))) {
     const uint64_t epoch = deps_.shard.cluster.state.Get()->epoch();
-    for (const data::ViewPtr& view : Views(/*complete=*/false))
+    for (const data::ViewPtr& view : Views(IsBuilding))
       Report(*view, "build", co_await Build(view));
     if (deps_.shard.cluster.state.Get()->epoch() == epoch)
       co_await changed_.WaitUntil(deps_.shard.clock.Now() + absl::Seconds(1));
@@ -45,66 +26,99 @@ base::Task<void> ViewUpkeep::RunBuilds() {
 }
 
 base::Task<absl::Status> ViewUpkeep::Build(data::ViewPtr view) {
-  const auto [rank, nodes] = Rank();
-  const bool alone = view->build.done_tokens.empty();
-  if (rank == nodes || (alone && rank > 0)) co_return absl::OkStatus();
+  const Crew crew = CrewOf(*view);
+  const bool catches_up = view->build.complete;
+  if (!crew.has_self() || (catches_up && (!crew.is_whole || deps_.shard.options.faults.Has(
+                                                                "absent_replica_not_scanned"))))
+    co_return absl::OkStatus();
+  const BuildProgress progress = BuildProgress::Of(view->build, crew.sites);
+  const replica::TokenSet done =
+      catches_up ? progress.by_site.at(crew.site) : progress.ReadableIn(crew.site);
+  const bool alone = done.empty();
+  if (alone && crew.rank > 0) co_return absl::OkStatus();
   if (view->build.fence_epoch == 0) {
     co_return co_await ChangeBuild(
         view, [epoch = deps_.shard.cluster.state.Get()->epoch()](data::ViewBuild& build) {
           if (build.fence_epoch == 0) build.fence_epoch = epoch;
         });
   }
-  const base::Deadline pause_at =
-      deps_.shard.clock.Now() + (alone ? kBuildAlone : nodes * kProgressInterval);
-  replica::TokenSet done;
-  absl::Status status;
-  for (const sstable::TokenInterval& tokens : replica::Minus(
-           {sstable::PartOfTokens(rank, alone ? 1 : nodes)}, DoneTokensOf(view->build))) {
-    if (status.ok() && deps_.shard.clock.Now() < pause_at)
-      status = co_await BuildInterval(view, tokens, pause_at, &done);
-  }
-
-  if (!done.empty())
-    status.Update(co_await ChangeBuild(view, std::bind_front(AddDoneTokens, done)));
+  absl::Status status = co_await BuildPart(
+      view, crew, replica::Minus({sstable::PartOfTokens(crew.rank, alone ? 1 : crew.size)}, done),
+      deps_.shard.clock.Now() + (alone ? kBuildAlone : crew.size * kProgressInterval));
   // Only a row that does not fit replaces another problem, so that retries do not keep changing the schema.
   const std::string problem = status.message().size() <= kProblemBytesMax
                                   ? std::string(status.message())
                                   : "see the logs of the nodes";
-  if (!status.ok() && !stopping_.is_set() &&
+  if (!status.ok() && !stopping_.is_set() && !catches_up &&
       (view->build.problem.empty() ||
        (absl::IsInvalidArgument(status) &&
         !view->build.problem.starts_with(problem.substr(0, problem.find(':'))))))
-    status.Update(
-        co_await ChangeBuild(view, [problem](data::ViewBuild& build) { build.problem = problem; }));
+    status.Update(co_await ChangeBuild(view, [problem](data::ViewBuild& build) {
+      if (!build.complete) build.problem = problem;
+    }));
+  co_return status;
+}
+
+base::Task<absl::Status> ViewUpkeep::BuildPart(data::ViewPtr view, Crew crew,
+                                               replica::TokenSet tokens, base::Deadline pause_at) {
+  const bool quorums_do =
+      !view->build.complete &&
+      deps_.shard.cluster.state.Get()->transition().format_level >= kBuildSitesLevel;
+  replica::TokenSet by_all;
+  replica::TokenSet by_quorums;
+  absl::Status status = co_await BuildTokens(view, tokens, crew.all(), pause_at, &by_all);
+  if (!status.ok() && !absl::IsInvalidArgument(status) && quorums_do) {
+    const bool by_one = deps_.shard.options.faults.Has("view_built_by_one");
+    status = co_await BuildTokens(view, replica::Minus(tokens, by_all),
+                                  by_one ? ConsistencyLevel::kOne : ConsistencyLevel::kEachQuorum,
+                                  pause_at, &by_quorums);
+  }
+  if (by_all.empty() && by_quorums.empty()) co_return status;
+  const auto add = [&holder = deps_.shard.cluster.holder, view, crew, by_all,
+                    by_quorums](data::ViewBuild& build) {
+    if (SitesOf(*holder.Get(), view->table->keyspace) != crew.sites) return;
+    BuildProgress progress = BuildProgress::Of(build, crew.sites);
+    progress.by_site[crew.site] = replica::Union(progress.by_site[crew.site], by_all);
+    progress.by_quorums = replica::Union(progress.by_quorums, by_quorums);
+    progress.Store(&build);
+    build.problem.clear();
+  };
+  status.Update(co_await ChangeBuild(view, add));
   co_return status;
 }
 
 // Progress counts whole tokens, so it goes on after `pause_at` until it has finished one.
-base::Task<absl::Status> ViewUpkeep::BuildInterval(data::ViewPtr view,
-                                                   sstable::TokenInterval tokens,
-                                                   base::Deadline pause_at,
-                                                   replica::TokenSet* done) {
+base::Task<absl::Status> ViewUpkeep::BuildTokens(data::ViewPtr view, replica::TokenSet tokens,
+                                                 ConsistencyLevel level, base::Deadline pause_at,
+                                                 replica::TokenSet* done) {
   THOLOS_CHECK(view->build.fence_epoch != 0);
-  data::ReadCommand command{.table = view->table->id, .range = sstable::RangeOf(tokens)};
-  const TakePage enter = std::bind_front(&ViewUpkeep::Enter, this, view);
-  do {
-    if (deps_.shard.cluster.state.Get()->schema().PeekTable(view->entries->id) == nullptr) break;
-    THOLOS_CO_RETURN_IF_ERROR((co_await Step(&command, enter)).status());
-    if (!command.after.has_value()) {
-      *done = replica::Union(*done, {tokens});
-    } else if (command.after->key.token > tokens.first) {
-      *done = replica::Union(*done, {{tokens.first, command.after->key.token - 1}});
-    }
-  } while (command.after.has_value() && (done->empty() || deps_.shard.clock.Now() < pause_at));
+  const TakePage enter =
+      std::bind_front(&ViewUpkeep::Enter, this, view, EntryTime::Source::kBuild, level);
+  for (const sstable::TokenInterval& interval : tokens) {
+    data::ReadCommand command{.table = view->table->id, .range = sstable::RangeOf(interval)};
+    do {
+      if (deps_.shard.cluster.state.Get()->schema().PeekTable(view->entries->id) == nullptr ||
+          (!done->empty() && deps_.shard.clock.Now() >= pause_at))
+        co_return absl::OkStatus();
+      THOLOS_CO_RETURN_IF_ERROR((co_await Step(&command, level, enter)).status());
+      if (!command.after.has_value()) {
+        *done = replica::Union(*done, {interval});
+      } else if (command.after->key.token > interval.first) {
+        *done = replica::Union(*done, {{interval.first, command.after->key.token - 1}});
+      }
+    } while (command.after.has_value());
+  }
   co_return absl::OkStatus();
 }
 
-base::Task<absl::Status> ViewUpkeep::Enter(data::ViewPtr view, std::vector<data::Partition> rows) {
+base::Task<absl::Status> ViewUpkeep::Enter(data::ViewPtr view, EntryTime::Source source,
+                                           ConsistencyLevel level,
+                                           std::vector<data::Partition> rows) {
   std::vector<data::Mutation> entries;
   co_await base::YieldIfDue();
-  THOLOS_CO_RETURN_IF_ERROR(AddFoundEntries(*view, rows, &entries));
+  THOLOS_CO_RETURN_IF_ERROR(AddFoundEntries(*view, rows, source, &entries));
   co_await base::YieldIfDue();
-  co_return co_await deps_.writer.WriteEntries(std::move(entries), AtAll());
+  co_return co_await deps_.writer.WriteEntries(std::move(entries), At(level));
 }
 
 base::Task<absl::Status> ViewUpkeep::EnterRows(data::TableId table,
@@ -113,7 +127,8 @@ base::Task<absl::Status> ViewUpkeep::EnterRows(data::TableId table,
   if (!inside) co_return absl::UnavailableError("the node is stopping");
   const ring::ClusterState::Ptr state = deps_.shard.cluster.state.Get();
   for (const data::ViewPtr& view : state->schema().ViewsOf(table))
-    THOLOS_CO_RETURN_IF_ERROR(co_await Enter(view, rows));
+    THOLOS_CO_RETURN_IF_ERROR(
+        co_await Enter(view, EntryTime::Source::kLoadOrSweep, ConsistencyLevel::kAllInRing, rows));
   co_return absl::OkStatus();
 }
 
@@ -129,7 +144,8 @@ base::Task<absl::Status> ViewUpkeep::Rebuild(data::TableId entries) {
     THOLOS_CHECK(data::IsEntriesName(present->name));
     return schema.WithoutTable(present->keyspace, present->name, now_micros);
   };
-  co_return (co_await change_schema_(step, AtAll().deadline)).status();
+  co_return (co_await change_schema_(step, deps_.shard.clock.Now() + kSchemaChangeTimeout))
+      .status();
 }
 
 base::Task<absl::Status> ViewUpkeep::ChangeBuild(data::ViewPtr view,
@@ -140,13 +156,14 @@ base::Task<absl::Status> ViewUpkeep::ChangeBuild(data::ViewPtr view,
     const auto present = schema.FindTable(id);
     if (present == nullptr) return schema;
     data::ViewBuild build = data::ViewBuildOf(*present);
-    if (build.complete) return schema;
+    if (build.complete && build.done_tokens.empty()) return schema;
     change(build);
     data::TableSchema entries = *present;
     data::SetViewBuild(build, &entries);
     return schema.WithAlteredTable(std::move(entries), now_micros);
   };
-  co_return (co_await change_schema_(step, AtAll().deadline)).status();
+  co_return (co_await change_schema_(step, deps_.shard.clock.Now() + kSchemaChangeTimeout))
+      .status();
 }
 
 }  // namespace tholos::coordinator

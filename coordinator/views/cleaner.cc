@@ -2,106 +2,163 @@
 
 #include <algorithm>
 
+#include "base/async/when_all.h"
+#include "base/checksum.h"
 #include "base/status_macros.h"
-#include "coordinator/read/batch_round.h"
+#include "base/strings.h"
+#include "coordinator/views/witness_proof.h"
 
 namespace tholos::coordinator {
 namespace {
 
-constexpr int kOffersMax = 4;
-constexpr size_t kCleanedAtOnce = 128;
-constexpr absl::Duration kCleanTimeout = absl::Seconds(5);
+constexpr int kCleanWorkersMax = 4;
+constexpr absl::Duration kCleanTimeout = absl::Seconds(10);
+constexpr absl::Duration kSkewWithoutBound = absl::Seconds(10);
 // Entries that cannot be removed yet would otherwise double the cost of every read that meets them.
 constexpr absl::Duration kPauseAfterNothing = absl::Milliseconds(100);
 
-bool MayDelete(WitnessState state, EntryCleaner::Evidence evidence) {
-  return state == WitnessState::kSuperseded ||
-         (state == WitnessState::kRedundant && evidence != EntryCleaner::Evidence::kRead) ||
-         (state == WitnessState::kOrphaned && evidence == EntryCleaner::Evidence::kOutwaited);
+std::span<ViewPointer> TakePointers(std::span<ViewPointer>* rest, size_t count) {
+  const std::span<ViewPointer> part = rest->first(std::min(count, rest->size()));
+  *rest = rest->subspan(part.size());
+  return part;
+}
+
+uint64_t IdOfEntry(const data::View& view, const ViewPointer& pointer) {
+  return base::ContentHash128(base::StrCat(view.entries->id.AsBytes(), pointer.entry_key.token,
+                                           pointer.entry.clustering))
+      .low;
 }
 
 }  // namespace
 
-base::Task<std::vector<std::optional<data::Partition>>> EntryCleaner::ReadAgreed(
-    const data::View& view, std::span<const ViewPointer> pointers, int64_t now_seconds) {
-  const RequestOptions options{.consistency = shard_.options.faults.Has("entries_cleaned_by_one")
-                                                  ? ConsistencyLevel::kOne
-                                                  : ConsistencyLevel::kAll,
-                               .deadline = shard_.clock.Now() + kCleanTimeout};
-  std::vector<KeyRead> reads;
-  for (const ViewPointer& pointer : pointers)
-    reads.emplace_back(pointer.ReadOfRow(view, now_seconds)).command.bytes_max =
-        Coordinator::kReadManyBytes / kCleanedAtOnce;
-  auto outcomes = co_await ReadBatchRound(shard_, reads, options);
-  std::vector<std::optional<data::Partition>> found(reads.size());
-  for (size_t i = 0; i < reads.size(); ++i) {
-    std::optional<data::EncodedResult> result = std::move(outcomes[i].agreed);
-    if (result.has_value() && result->more) {
-      const uint64_t bytes = reads[i].command.bytes_limit = reads[i].command.bytes_max =
-          result->needed + Coordinator::kReadManyBytes;
-      if (const auto room = shard_.reads.memory.TryTake(ReadMemory::ChargeOf(bytes)))
-        result = std::move((co_await ReadBatchRound(shard_, {&reads[i], 1}, options))[0].agreed);
-    }
-    if (!result.has_value() || result->more) continue;
-    data::Partition partition =
-        result->partitions.empty() ? data::Partition() : std::move(result->Decode().partitions[0]);
-    partition.static_row.reset();
-    for (data::Row& row : partition.rows)
-      for (data::Cell& cell : row.cells)
-        if (cell.column != view.by_column) std::string().swap(cell.value);
-    found[i] = std::move(partition);
+base::Task<void> EntryCleaner::Select(data::ViewPtr view, std::vector<ViewPointer> pointers,
+                                      PointerBatch* candidates) {
+  for (std::span rest(pointers); !rest.empty();) {
+    const auto part = TakePointers(&rest, kProvedAtOnce);
+    const auto states =
+        co_await ProveWitnesses(shard_, *view, part, ProofBy::kNearest, PastSeconds());
+    for (size_t i = 0; i < part.size(); ++i)
+      if (std::ranges::count(states[i], WitnessState::kNeeded) < std::ssize(states[i]))
+        candidates->Add(std::move(part[i]));
   }
-  co_return found;
 }
 
-base::Task<absl::StatusOr<std::vector<ViewPointer>>> EntryCleaner::Clean(
-    data::ViewPtr view, std::vector<ViewPointer> pointers, Evidence evidence) {
-  std::vector<ViewPointer> orphans;
-  std::vector<data::Mutation> deletions;
+int64_t EntryCleaner::PastSeconds() const {
+  const absl::Duration bound = shard_.time.skew.max();
+  return NowSeconds() - absl::ToInt64Seconds(bound == absl::InfiniteDuration()
+                                                 ? kSkewWithoutBound
+                                                 : absl::Ceil(bound, absl::Seconds(1)));
+}
+
+// Many proofs share a round trip between datacenters, but fewer if replicas send whole rows.
+size_t EntryCleaner::EntriesAtOnce(const data::View& view) const {
+  const ring::ClusterState& state = *shard_.cluster.state.Get();
+  if (state.datacenters().size() <= 1) return kProvedAtOnce;
+  const bool one_column =
+      view.by_column.has_value() && state.transition().format_level >= data::kReadColumnsLevel;
+  return kProvedAtOnce * (one_column ? 64 : 8);
+}
+
+base::Task<absl::Status> EntryCleaner::FindDeletions(const data::View& view,
+                                                     std::span<ViewPointer> pointers,
+                                                     PointerBatch* orphans,
+                                                     std::vector<data::Mutation>* deletions) {
+  const auto states =
+      co_await ProveWitnesses(shard_, view, pointers, ProofBy::kQuorums, PastSeconds());
   const int64_t now_seconds = NowSeconds();
-  for (size_t first = 0; first < pointers.size() && !shard_.time.skew.TooWrong();
-       first += kCleanedAtOnce) {
-    const auto part =
-        std::span(pointers).subspan(first, std::min(kCleanedAtOnce, pointers.size() - first));
-    const auto found = co_await ReadAgreed(*view, part, now_seconds);
-    for (size_t i = 0; i < part.size(); ++i) {
-      const std::optional<data::Partition>& rows = found[i];
-      if (!rows.has_value()) continue;
-      data::Row row{.clustering = part[i].entry.clustering};
-      bool has_orphan = false;
-      for (const data::Cell& witness : part[i].entry.cells) {
-        const WitnessState state = JudgeWitness(*view, part[i], witness, *rows, now_seconds);
-        has_orphan |= state == WitnessState::kOrphaned && evidence != Evidence::kOutwaited;
-        if (MayDelete(state, evidence) ||
-            (evidence == Evidence::kRead && shard_.options.faults.Has("early_entries_cleaned")))
-          row.cells.push_back(data::Cell::Tombstone(witness.column, witness.timestamp, now_seconds)
-                                  .At(witness.path));
-      }
-      if (!row.cells.empty())
-        deletions.push_back(
-            {view->entries->id, {.key = part[i].entry_key, .rows = {std::move(row)}}});
-      if (has_orphan) orphans.push_back(std::move(part[i]));
+  std::vector<data::Mutation> successors;
+  for (size_t i = 0; i < pointers.size(); ++i) {
+    ViewPointer& pointer = pointers[i];
+    const auto has = [&](WitnessState state) { return std::ranges::count(states[i], state) > 0; };
+    data::Row row{.clustering = pointer.entry.clustering};
+    for (auto state = states[i].begin(); const data::Cell& witness : pointer.entry.cells) {
+      const bool stays = *state == WitnessState::kNeeded ||
+                         (*state == WitnessState::kOrphaned && orphans != nullptr);
+      if (!stays || shard_.options.faults.Has("early_entries_cleaned"))
+        row.cells.push_back(
+            data::Cell::Tombstone(witness.column, witness.timestamp, now_seconds).At(witness.path));
+      ++state;
+    }
+    if (!row.cells.empty())
+      deletions->push_back(
+          {view.entries->id, {.key = pointer.entry_key, .rows = {std::move(row)}}});
+    if (has(WitnessState::kRedundant))
+      successors.push_back({view.entries->id, {.key = pointer.entry_key, .rows = {pointer.entry}}});
+    if (has(WitnessState::kOrphaned) && orphans != nullptr) orphans->Add(std::move(pointer));
+  }
+  // No replica may lose a redundant witness before it has the one that outlasts it.
+  co_return co_await writer_.WriteEntries(std::move(successors),
+                                          {.consistency = ConsistencyLevel::kAllInRing,
+                                           .deadline = shard_.clock.Now() + kCleanTimeout,
+                                           .background = true});
+}
+
+base::Task<absl::StatusOr<size_t>> EntryCleaner::Clean(data::ViewPtr view,
+                                                       std::vector<ViewPointer> pointers,
+                                                       PointerBatch* orphans) {
+  std::vector<std::vector<data::Mutation>> deletions((pointers.size() + kProvedAtOnce - 1) /
+                                                     kProvedAtOnce);
+  absl::Status status;
+  size_t done = 0;
+  for (std::span rest(pointers); !rest.empty() && !shard_.time.skew.TooWrong();) {
+    std::vector<base::Task<absl::Status>> proofs;
+    for (auto round = TakePointers(&rest, EntriesAtOnce(*view)); !round.empty();)
+      proofs.push_back(FindDeletions(*view, TakePointers(&round, kProvedAtOnce), orphans,
+                                     &deletions[done + proofs.size()]));
+    const std::vector<absl::Status> outcomes = co_await base::WhenAll(std::move(proofs));
+    for (const absl::Status& outcome : outcomes) {
+      if (!outcome.ok()) deletions[done].clear();
+      status.Update(outcome);
+      ++done;
     }
   }
-  const size_t count = deletions.size();
-  if (count == 0 && evidence == Evidence::kRead)
-    quiet_until_ = shard_.clock.Now() + kPauseAfterNothing;
-  THOLOS_CO_RETURN_IF_ERROR(co_await writer_.WriteEntries(
-      std::move(deletions), {.deadline = shard_.clock.Now() + kCleanTimeout, .background = true}));
-  shard_.metrics.entries_cleaned.Add(count);
-  co_return orphans;
+  std::erase_if(deletions, [](const auto& part) { return part.empty(); });
+  if (!deletions.empty() && view->by_column.has_value()) co_await base::SleepFor(kRemovalDelay);
+  size_t cleaned = 0;
+  for (std::vector<data::Mutation>& part : deletions) {
+    const size_t count = part.size();
+    THOLOS_CO_RETURN_IF_ERROR(co_await writer_.WriteEntries(
+        std::move(part), {.consistency = ConsistencyLevel::kOne,
+                          .deadline = shard_.clock.Now() + kCleanTimeout,
+                          .background = true}));
+    shard_.metrics.entries_cleaned.Add(count);
+    cleaned += count;
+  }
+  THOLOS_CO_RETURN_IF_ERROR(status);
+  co_return cleaned;
 }
 
-void EntryCleaner::Offer(data::ViewPtr view, std::vector<ViewPointer> stale) {
-  if (!stale.empty() && offers_ < kOffersMax && shard_.clock.Now() >= quiet_until_)
-    shard_.work.background.SpawnNow(CleanOffered(std::move(view), std::move(stale)));
+void EntryCleaner::Offer(const data::ViewPtr& view, std::vector<ViewPointer> stale) {
+  if (stale.empty()) return;
+  auto offer = std::ranges::find(offers_, view, &Offered::view);
+  for (ViewPointer& pointer : stale) {
+    if (offered_bytes_ >= PointerBatch::kBytesMax) break;
+    const uint64_t id = IdOfEntry(*view, pointer);
+    if (!offered_ids_.insert(id).second) continue;
+    if (offer == offers_.end()) offer = offers_.insert(offer, {.view = view});
+    offered_bytes_ += PointerBatch::BytesOf(pointer);
+    offer->ids.push_back(id);
+    offer->batch.Add(std::move(pointer));
+  }
+  if (offers_.empty() || workers_ == kCleanWorkersMax) return;
+  const base::OwnerScope scope(base::WorkOwner::Maintenance());
+  shard_.work.background.SpawnNow(CleanOffered());
 }
 
-base::Task<void> EntryCleaner::CleanOffered(data::ViewPtr view, std::vector<ViewPointer> stale) {
-  ++offers_;
-  // A stale entry changes no result, and the sweep reports an error that lasts.
-  (co_await Clean(std::move(view), std::move(stale), Evidence::kRead)).IgnoreError();
-  --offers_;
+base::Task<void> EntryCleaner::CleanOffered() {
+  ++workers_;
+  while (!offers_.empty() && !shard_.work.background.stopped()) {
+    Offered offer = std::move(offers_.front());
+    offers_.pop_front();
+    PointerBatch left_to_the_sweep;
+    // A stale entry changes no result, and the sweep reports an error that lasts.
+    if ((co_await Clean(offer.view, std::move(offer.batch.pointers), &left_to_the_sweep))
+            .value_or(0) == 0)
+      co_await base::SleepFor(kPauseAfterNothing);
+    for (const uint64_t id : offer.ids) offered_ids_.erase(id);
+    offered_bytes_ -= offer.batch.bytes;
+  }
+  --workers_;
 }
 
 }  // namespace tholos::coordinator

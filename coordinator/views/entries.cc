@@ -53,17 +53,27 @@ int64_t ClosedAt(const data::Cell& witness) {
 }
 
 // Rounding to between a quarter and a half of the TTL leaves a row that is rewritten all the time five live witnesses at most.
+int64_t RoundedExpiry(const data::Liveness& write) {
+  const int64_t step = std::bit_ceil(static_cast<uint32_t>(write.ttl_seconds / 4));
+  return (write.expires_at + step - 1) / step * step;
+}
+
 data::Cell MakeWitness(const data::View& view, const std::string& key, const data::Liveness& write,
                        EntryTime time) {
   WitnessPath path{.key = view.keeps_key_bytes ? "" : key};
-  const int64_t near =
-      std::clamp(data::GraceSeconds(*view.table) / 2, kNearSecondsMin, kPeriodSeconds);
-  if (!time.of_new_write || std::abs((write.timestamp / 1'000'000) - time.now_seconds) >= near)
+  // Expiry hides no later write, so its witness must be closed by then.
+  const int64_t near = write.expiring() ? kNearSecondsMin
+                                        : std::clamp(data::GraceSeconds(*view.table) / 2,
+                                                     kNearSecondsMin, kPeriodSeconds);
+  if (time.source == EntryTime::Source::kBuild) {
+    path.period = 1;
+  } else if (time.source != EntryTime::Source::kWrite ||
+             std::abs((write.timestamp / 1'000'000) - time.now_seconds) >= near) {
     path.period = 1 + (time.now_seconds / kPeriodSeconds);
+  }
   data::Cell witness = data::Cell::Value(data::kWitnessColumn, write.timestamp, "");
   if (write.expiring()) {
-    const int64_t step = std::bit_ceil(static_cast<uint32_t>(write.ttl_seconds / 4));
-    witness.local_seconds = path.expiry = (write.expires_at + step - 1) / step * step;
+    witness.local_seconds = path.expiry = RoundedExpiry(write);
     witness.ttl_seconds = write.ttl_seconds;
   }
   return std::move(witness).At(path.Encode());
@@ -180,6 +190,35 @@ absl::Status AddPointers(const data::View& view, ViewPointer pointer,
   return absl::OkStatus();
 }
 
+// Whether the witness's own write is what has expired in this dead row or value.
+bool HasExpired(const data::View& view, const data::Cell& witness, const data::Row& row) {
+  if (witness.ttl_seconds == 0) return false;
+  const auto is_own = [&witness](data::Timestamp timestamp, int64_t expiry) {
+    return timestamp == witness.timestamp &&
+           RoundedExpiry({timestamp, witness.ttl_seconds, expiry}) == witness.local_seconds;
+  };
+  if (!view.by_column.has_value() && row.liveness.expiring() &&
+      is_own(row.liveness.timestamp, row.liveness.expires_at))
+    return true;
+  return std::ranges::any_of(row.cells, [&](const data::Cell& cell) {
+    return cell.tombstone && view.by_column.value_or(cell.column) == cell.column &&
+           is_own(cell.timestamp, cell.local_seconds);
+  });
+}
+
+// If something in this row, which lacks the entry's key, hides the witness's write, returns when its grace period begins at the earliest.
+std::optional<int64_t> HiddenSince(const data::View& view, const data::Cell& witness,
+                                   const data::Partition& found, const data::Row& row,
+                                   int64_t now_seconds) {
+  const data::Cell* cell = view.by_column.has_value() ? row.Find(*view.by_column) : nullptr;
+  if (cell != nullptr && cell->timestamp > witness.timestamp)
+    return cell->tombstone ? cell->local_seconds : now_seconds;
+  for (const data::Deletion& deletion :
+       {row.deletion, found.deletion, data::RangeLookup(found.range_tombstones).At(row.clustering)})
+    if (deletion.Covers(witness.timestamp)) return deletion.local_seconds;
+  return std::nullopt;
+}
+
 }  // namespace
 
 absl::Status AddEntries(const data::View& view, const data::Partition& update, EntryTime time,
@@ -263,6 +302,15 @@ void DropPurgedEntries(const data::ReadResult& of_replica, std::vector<data::Par
   std::erase_if(*repairs, [](const data::Partition& repair) { return repair.IsEmpty(); });
 }
 
+void ShowRemovedEntries(int64_t now_seconds, std::vector<data::Partition>* entries) {
+  for (data::Partition& partition : *entries)
+    for (data::Row& entry : partition.rows)
+      for (data::Cell& witness : entry.cells)
+        if (witness.tombstone && witness.local_seconds >= now_seconds - 1)
+          witness =
+              data::Cell::Value(witness.column, witness.timestamp, "removed").At(witness.path);
+}
+
 bool Outlasts(const data::Cell& witness, const data::Cell& other) {
   return witness.timestamp >= other.timestamp && witness.local_seconds >= other.local_seconds &&
          WitnessPath::Of(witness).key == WitnessPath::Of(other).key;
@@ -272,7 +320,6 @@ WitnessState JudgeWitness(const data::View& view, const ViewPointer& pointer,
                           const data::Cell& witness, const data::Partition& found,
                           int64_t now_seconds) {
   const int64_t closed = ClosedAt(witness);
-  if (now_seconds < closed && WitnessPath::Of(witness).period != 0) return WitnessState::kNeeded;
   const data::Row absent{.clustering = pointer.clustering};
   const data::Row& row = found.rows.empty() ? absent : found.rows[0];
   if (pointer.Matches(view, row, now_seconds)) {
@@ -283,12 +330,16 @@ WitnessState JudgeWitness(const data::View& view, const ViewPointer& pointer,
     return has_successor && now_seconds >= closed ? WitnessState::kRedundant
                                                   : WitnessState::kNeeded;
   }
-  const data::Timestamp written = witness.timestamp;
-  if (found.deletion.Covers(written) || row.deletion.Covers(written) ||
-      data::RangeLookup(found.range_tombstones).At(row.clustering).Covers(written))
-    return WitnessState::kSuperseded;
-  const data::Cell* cell = view.by_column.has_value() ? row.Find(*view.by_column) : nullptr;
-  if (cell != nullptr && cell->timestamp > written) return WitnessState::kSuperseded;
+  if (const auto since = HiddenSince(view, witness, found, row, now_seconds)) {
+    const int64_t hidden_until =
+        std::max(now_seconds, *since + (data::GraceSeconds(*view.table) / 2));
+    return hidden_until >= closed || WitnessPath::Of(witness).period == 0
+               ? WitnessState::kSuperseded
+               : WitnessState::kNeeded;
+  }
+  const int64_t last_write =
+      WitnessPath::Of(witness).period == 0 ? closed - kPeriodSeconds + kNearSecondsMin : closed;
+  if (now_seconds >= last_write && HasExpired(view, witness, row)) return WitnessState::kSuperseded;
   return now_seconds >= closed + kOrphanSeconds ? WitnessState::kOrphaned : WitnessState::kNeeded;
 }
 

@@ -8,7 +8,7 @@
 #include "base/status_macros.h"
 #include "base/strings.h"
 #include "coordinator/requests.h"
-#include "coordinator/views/upkeep.h"
+#include "coordinator/views/build_progress.h"
 #include "coordinator/views/view_page.h"
 #include "data/partition_reader.h"
 
@@ -16,7 +16,6 @@ namespace tholos::coordinator {
 namespace {
 
 constexpr uint32_t kEntriesAtOnceMax = 1024;
-constexpr int kEntryRepeatsMax = 6;
 // A read remembers the rows that it has fetched. It ends when their keys take this much.
 constexpr size_t kFetchedBytesMax = 1 << 20;
 constexpr size_t kFetchedRowOverhead = 128;
@@ -46,13 +45,13 @@ class ViewRead {
     of_entries.per_partition_limit = data::ReadCommand().per_partition_limit;
     RequestOptions decoded = options_;
     decoded.encoded = false;
-    const bool rows_move = CanRowsMove();
-    int repeats_left = kEntryRepeatsMax;
-    of_entries.row_limit =
-        std::min<uint64_t>(uint64_t{wanted_} * (rows_move ? 2 : 1), kEntriesAtOnceMax);
+    decoded.consistency = LevelOfEntries();
+    decoded.with_removed = follows_rows_ && !shard_.options.faults.Has("removed_entries_skipped");
+    of_entries.row_limit = std::min(wanted_, kEntriesAtOnceMax);
     do {
       THOLOS_CO_ASSIGN_OR_RETURN(ReadPage entries, co_await coordinator_.Read(of_entries, decoded));
       if (entries.needed != 0) co_return ReadPage{.needed = entries.needed};
+      if (decoded.with_removed) DropEarlierRemovals(&entries.partitions);
       CutAtKeyBytes(&entries.partitions, &entries.next);
       THOLOS_CO_ASSIGN_OR_RETURN(pointers_, PointersOf(*view_, std::move(entries.partitions)));
       // To wait for memory for the rows while holding some could deadlock.
@@ -63,13 +62,10 @@ class ViewRead {
       shard_.metrics.stale_entries_read.Add(stale_.size());
       cleaner_.Offer(view_, std::exchange(stale_, {}));
       if (needed_ != 0) co_return ReadPage{.needed = needed_};
-      // A row may have moved to the part that was read, and lost its entry in the rest. So that part is read again while it is small.
-      // A small page may also have ended at the memory that was reserved for it, which grows with each such read.
-      const bool repeats = rows_move && pointers_.size() < kEntriesAtOnceMax &&
-                           entries.answer_bytes < command_.bytes_limit / 4 && repeats_left-- > 0;
-      if (!repeats) of_entries.after = page_.cursor();
+      of_entries.after = page_.cursor();
       of_entries.row_limit = std::min(4 * of_entries.row_limit, kEntriesAtOnceMax);
-    } while (!page_.complete() && !IsFull() && page_.settled_rows() < (rows_move ? wanted_ : 1) &&
+    } while (!page_.complete() && !IsFull() &&
+             page_.settled_rows() < std::min(wanted_, kEntriesAtOnceMax / 2) &&
              shard_.clock.Now() < half);
     ReadPage page = std::move(page_).Finish(wanted_);
     if (page.answer_bytes > kSmallRead)
@@ -86,15 +82,6 @@ class ViewRead {
     return std::clamp<uint32_t>(command.row_limit, 1, limit);
   }
 
-  // Whether a row can get another key that the command may ask for.
-  bool CanRowsMove() const {
-    if (!view_->by_column.has_value() || shard_.options.faults.Has("moving_rows_dropped"))
-      return false;
-    for (size_t i = 0; i < view_->shown->partition_key_size(); ++i)
-      if (!view_->table->columns[view_->sources[i]].is_key()) return !command_.key.has_value();
-    return true;
-  }
-
   bool IsFull() const {
     return page_.bytes() >= command_.bytes_limit || fetched_bytes_ >= kFetchedBytesMax;
   }
@@ -109,11 +96,50 @@ class ViewRead {
     return page_.settled_rows() >= wanted_ && !page_.HasPassed(PositionOf(pointers_[next_]));
   }
 
+  // A young statement needs no removed entries. Release 0.5 removes them without the delay.
+  void DropEarlierRemovals(std::vector<data::Partition>* entries) const {
+    if (shard_.clock.Now() >= options_.moves_since + kRemovalDelay ||
+        shard_.cluster.state.Get()->transition().format_level <= data::kViewsLevel)
+      return;
+    for (data::Partition& partition : *entries)
+      std::erase_if(partition.rows, [](const data::Row& entry) {
+        return std::ranges::all_of(entry.cells, WasRemoved);
+      });
+  }
+
+  BuildProgress Progress() const {
+    return BuildProgress::Of(view_->build,
+                             SitesOf(*shard_.cluster.state.Get(), view_->table->keyspace));
+  }
+
+  std::string SiteOfLevel() const {
+    const auto& nodes = shard_.cluster.state.Get()->nodes();
+    const auto self = nodes.find(shard_.cluster.self);
+    const bool is_local = options_.consistency == ConsistencyLevel::kLocalOne ||
+                          options_.consistency == ConsistencyLevel::kLocalQuorum;
+    return is_local && self != nodes.end() ? self->second.datacenter : "";
+  }
+
+  // A replica that has missed the build lacks even the entries of rows that it has.
+  ConsistencyLevel LevelOfEntries() const {
+    using enum ConsistencyLevel;
+    const ConsistencyLevel level = options_.consistency;
+    if (!IsBuilding(*view_)) return level;
+    const auto strategy = shard_.cluster.state.Get()->StrategyOf(view_->table->keyspace);
+    if (level == kLocalOne && Progress().by_site.contains(SiteOfLevel())) return kLocalQuorum;
+    const uint32_t factor = strategy.ok() ? (*strategy)->factor : 1;
+    return level != kAny && RequiredAnswers(level, factor) < RequiredAnswers(kQuorum, factor)
+               ? kQuorum
+               : level;
+  }
+
   base::Task<absl::Status> FindCompleteView(base::Deadline patience) {
     while ((view_ = shard_.cluster.state.Get()->schema().FindView(command_.table)) != nullptr) {
       if (view_->build.complete || shard_.options.faults.Has("incomplete_view_read"))
         co_return absl::OkStatus();
-      if (!view_->build.done_tokens.empty() || shard_.clock.Now() >= patience)
+      const BuildProgress progress = Progress();
+      if (HasAllTokens(progress.ReadableIn(SiteOfLevel()))) co_return absl::OkStatus();
+      if (progress.IsSlow() || shard_.clock.Now() >= patience)
         co_return base::InvalidRequest(base::StrCat(
             "materialized view ", view_->shown->QualifiedName(), " is not complete yet (",
             static_cast<int>(100 * BuiltShareOf(*view_)), "% built)",
@@ -191,8 +217,9 @@ class ViewRead {
     if (view_->keeps_key_bytes || next_ == pointers_.size() || PositionOf(pointers_[next_]) != *at)
       page_.Pass(at);
     if (Matches(pointer, value)) return;
-    stale_.push_back(std::move(pointer));
     ++stale_count_;
+    std::erase_if(pointer.entry.cells, WasRemoved);
+    if (!pointer.entry.cells.empty()) stale_.push_back(std::move(pointer));
   }
 
   bool Matches(const ViewPointer& pointer, const KeyValue& value) const {
@@ -216,7 +243,7 @@ class ViewRead {
     const std::string_view from_body(row.clustering().end(), found.encoded.view().end());
     if (Matches(pointer, value)) {
       page_.Add(PositionOf(pointer), from_body);
-    } else if (view_->by_column.has_value() && CanRowsMove()) {
+    } else if (view_->by_column.has_value() && follows_rows_) {
       const data::Row key_only{.clustering = pointer.clustering,
                                .cells = {data::Cell::Value(*view_->by_column, 0, *value)}};
       std::vector<data::Mutation> entry;
@@ -225,7 +252,7 @@ class ViewRead {
       if (entry.empty()) return value;  // It no longer passes the view's filter.
       data::Position at{std::move(entry[0].update.key),
                         std::move(entry[0].update.rows[0].clustering)};
-      if (page_.Wants(at)) page_.Add(std::move(at), from_body);
+      page_.AddMoved(std::move(at), row, from_body);
     }
     return value;
   }
@@ -235,6 +262,8 @@ class ViewRead {
   EntryCleaner& cleaner_;
   const data::ReadCommand command_;
   const RequestOptions options_;
+  const bool follows_rows_ = options_.moves_since != base::MonotonicTime::Infinite() &&
+                             !shard_.options.faults.Has("moving_rows_dropped");
   data::ViewPtr view_;
   std::vector<ViewPointer> pointers_;
   size_t next_ = 0;  // in pointers_

@@ -10,11 +10,12 @@ namespace tholos::coordinator {
 namespace {
 
 constexpr absl::Duration kSweepInterval = absl::Minutes(10);
-constexpr int kRestPerWork = 19;  // A sweep works for a twentieth of the time.
+constexpr int kRestPerWork = 19;  // A sweep scans for a twentieth of the time.
 constexpr absl::Duration kRestMax = absl::Minutes(1);
 
 constexpr int kPageAttempts = 3;
-constexpr size_t kOrphanBytesMax = 8 << 20;
+
+bool IsComplete(const data::View& view) { return view.build.complete; }
 
 bool HasWitnessesOf(const data::Row& wanted, const ReadPage& found) {
   return !found.partitions.empty() &&
@@ -28,23 +29,29 @@ bool HasWitnessesOf(const data::Row& wanted, const ReadPage& found) {
 }  // namespace
 
 base::Task<void> ViewUpkeep::RunSweeps() {
-  while (co_await AwaitViews(/*complete=*/true, kSweepInterval)) {
-    for (const data::ViewPtr& view : Views(/*complete=*/true)) {
+  while (co_await AwaitViews(IsComplete, kSweepInterval)) {
+    for (const data::ViewPtr& view : Views(IsComplete)) {
       absl::Status status = co_await ScanGently(
-          view->entries->id, std::bind_front(&ViewUpkeep::CleanPage, this, view));
-      status.Update(co_await CleanOrphans(view));
-      status.Update(co_await ScanGently(view->table->id,
+          view, view->entries->id, std::bind_front(&ViewUpkeep::SelectCandidates, this, view));
+      status.Update(co_await CleanBatches(view, 1));
+      status.Update(co_await ScanGently(view, view->table->id,
                                         std::bind_front(&ViewUpkeep::RestoreMissing, this, view)));
       Report(*view, "sweep", status);
     }
   }
 }
 
+ConsistencyLevel ViewUpkeep::SweepLevel(const data::View& view) const {
+  const Crew crew = CrewOf(view);
+  return crew.is_whole ? crew.all() : crew.quorum();
+}
+
 // It begins at a random token, so that neither restarts nor a page that always fails keep it from any row.
-base::Task<absl::Status> ViewUpkeep::ScanGently(data::TableId table, TakePage take) {
-  const auto [rank, nodes] = Rank();
-  if (rank == nodes) co_return absl::OkStatus();
-  const sstable::TokenInterval own = sstable::PartOfTokens(rank, nodes);
+base::Task<absl::Status> ViewUpkeep::ScanGently(data::ViewPtr view, data::TableId table,
+                                                TakePage take) {
+  const Crew crew = CrewOf(*view);
+  if (!crew.has_self()) co_return absl::OkStatus();
+  const sstable::TokenInterval own = sstable::PartOfTokens(crew.rank, crew.size);
   const auto first = static_cast<uint64_t>(own.first);
   const auto middle = static_cast<data::Token>(
       first + 1 + deps_.random.Below(static_cast<uint64_t>(own.last) - first - 1));
@@ -58,44 +65,43 @@ base::Task<absl::Status> ViewUpkeep::ScanGently(data::TableId table, TakePage ta
       if (deps_.shard.cluster.state.Get()->schema().PeekTable(table) == nullptr)
         co_return absl::OkStatus();
       const base::MonotonicTime began = deps_.shard.clock.Now();
-      more = co_await Step(&command, take);
+      more = co_await Step(&command, SweepLevel(*view), take);
       if (!co_await Sleep(std::min(kRestMax, kRestPerWork * (deps_.shard.clock.Now() - began))))
         co_return Stopping();
+      status.Update(co_await CleanBatches(view, PointerBatch::kBytesMax));
     }
     status.Update(more.status());
   }
   co_return status;
 }
 
-base::Task<absl::Status> ViewUpkeep::CleanPage(data::ViewPtr view,
-                                               std::vector<data::Partition> entries) {
+base::Task<absl::Status> ViewUpkeep::SelectCandidates(data::ViewPtr view,
+                                                      std::vector<data::Partition> entries) {
   THOLOS_CO_ASSIGN_OR_RETURN(auto pointers, PointersOf(*view, std::move(entries)));
-  THOLOS_CO_ASSIGN_OR_RETURN(
-      auto orphans,
-      co_await deps_.cleaner.Clean(view, std::move(pointers), EntryCleaner::Evidence::kReadAtAll));
-  for (ViewPointer& orphan : orphans) {
-    orphan_bytes_ += 2 * (orphan.entry_key.key.size() + data::ApproximateBytes(orphan.entry));
-    orphans_.push_back(std::move(orphan));
-  }
-  if (orphan_bytes_ < kOrphanBytesMax) co_return absl::OkStatus();
-  co_return co_await CleanOrphans(std::move(view));
+  co_await deps_.cleaner.Select(std::move(view), std::move(pointers), &candidates_);
+  co_return absl::OkStatus();
 }
 
-// By a wrong clock, an entry whose row is still on its way looks like an orphan.
-base::Task<absl::Status> ViewUpkeep::CleanOrphans(data::ViewPtr view) {
-  if (orphans_.empty()) co_return absl::OkStatus();
+base::Task<absl::Status> ViewUpkeep::CleanBatches(data::ViewPtr view, size_t bytes_min) {
+  if (stopping_.is_set()) co_return Stopping();
+  absl::Status status;
+  if (candidates_.bytes >= bytes_min)
+    status =
+        (co_await deps_.cleaner.Clean(view, std::exchange(candidates_, {}).pointers, &orphans_))
+            .status();
+  if (orphans_.bytes < bytes_min) co_return status;
+  // By a wrong clock, an entry whose row is still on its way looks like an orphan.
   if (!co_await Sleep(2 * deps_.shard.options.request_time_max)) co_return Stopping();
-  orphan_bytes_ = 0;
-  co_return (co_await deps_.cleaner.Clean(std::move(view), std::exchange(orphans_, {}),
-                                          EntryCleaner::Evidence::kOutwaited))
-      .status();
+  status.Update(
+      (co_await deps_.cleaner.Clean(view, std::exchange(orphans_, {}).pointers, nullptr)).status());
+  co_return status;
 }
 
 // An entry is lost if, for example, it was written at ONE and that replica has lost its disk.
 base::Task<absl::Status> ViewUpkeep::RestoreMissing(data::ViewPtr view,
                                                     std::vector<data::Partition> rows) {
   std::vector<data::Mutation> entries;
-  const absl::Status made = AddFoundEntries(*view, rows, &entries);
+  const absl::Status made = AddFoundEntries(*view, rows, EntryTime::Source::kLoadOrSweep, &entries);
   const int64_t now_seconds = deps_.cleaner.NowSeconds();
   std::erase_if(entries, [now_seconds](data::Mutation& entry) {
     std::erase_if(entry.update.rows[0].cells, [now_seconds](const data::Cell& witness) {
@@ -113,7 +119,7 @@ base::Task<absl::Status> ViewUpkeep::RestoreMissing(data::ViewPtr view,
                         .slices = {{clustering, data::Behind(clustering)}},
                         .now_seconds = now_seconds}});
     }
-    RequestOptions options = AtAll();
+    RequestOptions options = At(SweepLevel(*view));
     options.background = false;  // Background reads are not batched.
     const ReadPages pages = co_await ReadSingleRows(deps_.coordinator, std::move(reads), options);
     for (const absl::StatusOr<ReadPage>& found : pages) {
@@ -123,7 +129,8 @@ base::Task<absl::Status> ViewUpkeep::RestoreMissing(data::ViewPtr view,
     }
   }
   deps_.shard.metrics.entries_restored.Add(missing.size());
-  THOLOS_CO_RETURN_IF_ERROR(co_await deps_.writer.WriteEntries(std::move(missing), AtAll()));
+  THOLOS_CO_RETURN_IF_ERROR(
+      co_await deps_.writer.WriteEntries(std::move(missing), At(SweepLevel(*view))));
   co_return made;
 }
 

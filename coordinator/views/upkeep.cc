@@ -21,21 +21,21 @@ base::Task<void> ViewUpkeep::Stop() {
   co_await scope_.Stop();
 }
 
-RequestOptions ViewUpkeep::AtAll() const {
-  return {.consistency = ConsistencyLevel::kAll,
+RequestOptions ViewUpkeep::At(ConsistencyLevel level) const {
+  return {.consistency = level,
           .deadline = deps_.shard.clock.Now() + absl::Seconds(10),
           .background = true,
           .repair = true};
 }
 
-// The repair leaves no replica with an older value, which a read at ONE could return without an entry.
+// The repair leaves none of these replicas with an older value, which a read at ONE could return without an entry.
 base::Task<absl::StatusOr<bool>> ViewUpkeep::Step(data::ReadCommand* command,
-                                                  const TakePage& take) {
+                                                  ConsistencyLevel level, const TakePage& take) {
   if (stopping_.is_set()) co_return Stopping();
   THOLOS_CO_RETURN_IF_ERROR(deps_.coordinator.CheckClock());
   command->row_limit = 1024;
   command->now_seconds = deps_.cleaner.NowSeconds();
-  THOLOS_CO_ASSIGN_OR_RETURN(ReadPage page, co_await deps_.coordinator.Read(*command, AtAll()));
+  THOLOS_CO_ASSIGN_OR_RETURN(ReadPage page, co_await deps_.coordinator.Read(*command, At(level)));
   page.room = nullptr;
   CutAtKeyBytes(&page.partitions, &page.next);
   THOLOS_CO_RETURN_IF_ERROR(co_await take(std::move(page.partitions)));
@@ -45,11 +45,12 @@ base::Task<absl::StatusOr<bool>> ViewUpkeep::Step(data::ReadCommand* command,
 
 absl::Status ViewUpkeep::AddFoundEntries(const data::View& view,
                                          const std::vector<data::Partition>& rows,
+                                         EntryTime::Source source,
                                          std::vector<data::Mutation>* out) const {
   absl::Status status;
   for (const data::Partition& partition : rows) {
-    const absl::Status added = AddEntries(
-        view, partition, {PresentTime(deps_.shard.time) / 1'000'000, /*of_new_write=*/false}, out);
+    const absl::Status added =
+        AddEntries(view, partition, {PresentTime(deps_.shard.time) / 1'000'000, source}, out);
     if (!added.ok())
       status = base::InvalidRequest(base::StrCat(added.message(), "; change the row in ",
                                                  view.table->QualifiedName(), " at token ",
@@ -58,25 +59,35 @@ absl::Status ViewUpkeep::AddFoundEntries(const data::View& view,
   return status;
 }
 
-std::pair<uint32_t, uint32_t> ViewUpkeep::Rank() const {
+ViewUpkeep::Crew ViewUpkeep::CrewOf(const data::View& view) const {
   ClusterView& cluster = deps_.shard.cluster;
-  std::vector<ring::NodeId> live;
-  for (const auto& [id, node] : cluster.state.Get()->nodes())
-    if (node.status == ring::NodeStatus::kNormal &&
-        (id == cluster.self || cluster.liveness.IsAlive(id)))
-      live.push_back(id);
-  return {std::ranges::find(live, cluster.self) - live.begin(), live.size()};
+  const ring::ClusterState& state = *cluster.state.Get();
+  Crew crew{.sites = SitesOf(state, view.table->keyspace)};
+  const auto self = state.nodes().find(cluster.self);
+  if (self == state.nodes().end() || self->second.status != ring::NodeStatus::kNormal) return crew;
+  if (!crew.sites[0].empty()) crew.site = self->second.datacenter;
+  if (std::ranges::count(crew.sites, crew.site) == 0) return crew;
+  for (const auto& [id, node] : state.nodes()) {
+    if (node.status != ring::NodeStatus::kNormal ||
+        (!crew.site.empty() && node.datacenter != crew.site))
+      continue;
+    if (id == cluster.self) crew.rank = crew.size;
+    const bool alive = id == cluster.self || cluster.liveness.IsAlive(id);
+    crew.is_whole &= alive;
+    if (alive) ++crew.size;
+  }
+  return crew;
 }
 
-std::vector<data::ViewPtr> ViewUpkeep::Views(bool complete) const {
+std::vector<data::ViewPtr> ViewUpkeep::Views(ViewFilter filter) const {
   std::vector<data::ViewPtr> views;
   for (const auto& [id, view] : deps_.shard.cluster.state.Get()->schema().views())
-    if (view->build.complete == complete) views.push_back(view);
+    if (filter(*view)) views.push_back(view);
   return views;
 }
 
-base::Task<bool> ViewUpkeep::AwaitViews(bool complete, absl::Duration pause) {
-  while (Views(complete).empty() && !stopping_.is_set()) co_await changed_.Wait();
+base::Task<bool> ViewUpkeep::AwaitViews(ViewFilter filter, absl::Duration pause) {
+  while (Views(filter).empty() && !stopping_.is_set()) co_await changed_.Wait();
   co_return co_await Sleep(pause);
 }
 

@@ -1,4 +1,4 @@
-// ViewUpkeep: a node's background work for materialized views. Each node takes an equal part of the tokens.
+// ViewUpkeep: a node's background work for materialized views. Each node of a site takes an equal part of the tokens.
 //
 //   build   scans the table of an incomplete view and writes its entries. The progress is in the schema, so any node can go on.
 //   sweep   scans the entries and cleans them, and then scans the table for rows whose entries were lost.
@@ -9,13 +9,11 @@
 #include <string>
 
 #include "base/random.h"
+#include "coordinator/views/build_progress.h"
 #include "coordinator/views/cleaner.h"
 #include "replica/token_set.h"
 
 namespace tholos::coordinator {
-
-// From 0 to 1.
-double BuiltShareOf(const data::View& view);
 
 // cluster::SchemaService::Apply.
 using ChangeSchemaFunction = std::function<base::Task<absl::StatusOr<std::vector<std::string>>>(
@@ -45,40 +43,65 @@ class ViewUpkeep {
 
  private:
   using TakePage = std::function<base::Task<absl::Status>(std::vector<data::Partition>)>;
-  // Reads the next page at ALL, and moves the command behind it. False: it was the last.
-  base::Task<absl::StatusOr<bool>> Step(data::ReadCommand* command, const TakePage& take);
-  RequestOptions AtAll() const;
+  // The live nodes of this node's site.
+  struct Crew {
+    bool has_self() const { return rank < size; }
+    ConsistencyLevel all() const {
+      return site.empty() ? ConsistencyLevel::kAllInRing : ConsistencyLevel::kAllInDatacenter;
+    }
+    ConsistencyLevel quorum() const {
+      return site.empty() ? ConsistencyLevel::kQuorum : ConsistencyLevel::kLocalQuorum;
+    }
+
+    std::vector<std::string> sites;
+    std::string site;
+    uint32_t rank = 0;
+    uint32_t size = 0;
+    bool is_whole = true;  // No node of the site is down.
+  };
+  using ViewFilter = bool (*)(const data::View&);
+
+  // Reads the next page, and moves the command behind it. False: it was the last.
+  base::Task<absl::StatusOr<bool>> Step(data::ReadCommand* command, ConsistencyLevel level,
+                                        const TakePage& take);
+  RequestOptions At(ConsistencyLevel level) const;
   absl::Status AddFoundEntries(const data::View& view, const std::vector<data::Partition>& rows,
-                               std::vector<data::Mutation>* out) const;
-  // This node's number among the live ones, and their count. The number is the count if it takes no part.
-  std::pair<uint32_t, uint32_t> Rank() const;
-  std::vector<data::ViewPtr> Views(bool complete) const;
+                               EntryTime::Source source, std::vector<data::Mutation>* out) const;
+  Crew CrewOf(const data::View& view) const;
+  std::vector<data::ViewPtr> Views(ViewFilter filter) const;
   // Waits until there is such a view, and then for `pause`. False: the node is stopping.
-  base::Task<bool> AwaitViews(bool complete, absl::Duration pause);
+  base::Task<bool> AwaitViews(ViewFilter filter, absl::Duration pause);
   base::Task<bool> Sleep(absl::Duration time);
   void Report(const data::View& view, std::string_view work, const absl::Status& status);
 
   // build.cc
   base::Task<void> RunBuilds();
   base::Task<absl::Status> Build(data::ViewPtr view);
-  base::Task<absl::Status> BuildInterval(data::ViewPtr view, sstable::TokenInterval tokens,
-                                         base::Deadline pause_at, replica::TokenSet* done);
-  base::Task<absl::Status> Enter(data::ViewPtr view, std::vector<data::Partition> rows);
+  base::Task<absl::Status> BuildPart(data::ViewPtr view, Crew crew, replica::TokenSet tokens,
+                                     base::Deadline pause_at);
+  base::Task<absl::Status> BuildTokens(data::ViewPtr view, replica::TokenSet tokens,
+                                       ConsistencyLevel level, base::Deadline pause_at,
+                                       replica::TokenSet* done);
+  base::Task<absl::Status> Enter(data::ViewPtr view, EntryTime::Source source,
+                                 ConsistencyLevel level, std::vector<data::Partition> rows);
   base::Task<absl::Status> ChangeBuild(data::ViewPtr view,
                                        std::function<void(data::ViewBuild&)> change);
 
   // sweep.cc
   base::Task<void> RunSweeps();
-  base::Task<absl::Status> ScanGently(data::TableId table, TakePage take);
-  base::Task<absl::Status> CleanPage(data::ViewPtr view, std::vector<data::Partition> entries);
-  base::Task<absl::Status> CleanOrphans(data::ViewPtr view);
+  ConsistencyLevel SweepLevel(const data::View& view) const;
+  base::Task<absl::Status> ScanGently(data::ViewPtr view, data::TableId table, TakePage take);
+  base::Task<absl::Status> SelectCandidates(data::ViewPtr view,
+                                            std::vector<data::Partition> entries);
+  // Cleans each of the two batches if it has at least `bytes_min`.
+  base::Task<absl::Status> CleanBatches(data::ViewPtr view, size_t bytes_min);
   base::Task<absl::Status> RestoreMissing(data::ViewPtr view, std::vector<data::Partition> rows);
 
   Deps deps_;
   ChangeSchemaFunction change_schema_;
   std::map<data::TableId, bool> failing_;
-  std::vector<ViewPointer> orphans_;
-  size_t orphan_bytes_ = 0;
+  PointerBatch candidates_;
+  PointerBatch orphans_;
   base::Event changed_;
   base::Event stopping_;
   base::Scope scope_;

@@ -16,15 +16,23 @@ bool ViewPage::Order::operator()(const data::Position& a, const data::Position& 
   return reversed ? *b.clustering < *a.clustering : *a.clustering < *b.clustering;
 }
 
-bool ViewPage::Wants(const data::Position& at) const {
-  if (command_.key.has_value() ? at.key != *command_.key : !command_.range.Contains(at.key.token))
-    return false;
-  if (command_.after.has_value() && !order_(*command_.after, at)) return false;
-  const std::string clustering = at.clustering.value_or("");
+void ViewPage::AddMoved(data::Position at, data::PartitionReader& row, std::string_view from_body) {
+  std::string clustering = at.clustering.value_or("");
   const auto behind =
       std::ranges::upper_bound(command_.slices, clustering, {}, &data::Slice::lower);
-  return command_.slices.empty() ||
-         (behind != command_.slices.begin() && std::prev(behind)->Contains(clustering));
+  if (!command_.slices.empty() &&
+      (behind == command_.slices.begin() || !std::prev(behind)->Contains(clustering)))
+    return;
+  const bool in_partitions =
+      command_.key.has_value() ? at.key == *command_.key : command_.range.Contains(at.key.token);
+  if (in_partitions && (!command_.after.has_value() || order_(*command_.after, at))) {
+    Add(std::move(at), from_body);
+    return;
+  }
+  moved_.push_back({.key = std::move(at.key)});
+  row.Decode(&moved_.back().rows.emplace_back());
+  moved_.back().rows[0].clustering = std::move(clustering);
+  bytes_ += data::ApproximateBytes(moved_.back());
 }
 
 void ViewPage::Add(data::Position at, std::string_view from_body) {
@@ -45,7 +53,7 @@ void ViewPage::Pass(const std::optional<data::Position>& at) {
 
 ReadPage ViewPage::Finish(size_t rows_max) && {
   THOLOS_CHECK(rows_max > 0 && (complete_ || cursor_.has_value()));
-  ReadPage page{.next = std::move(cursor_), .answer_bytes = bytes_};
+  ReadPage page{.next = std::move(cursor_), .answer_bytes = bytes_, .moved = std::move(moved_)};
   if (settled_.size() > rows_max) {
     settled_.erase(std::next(settled_.begin(), static_cast<ptrdiff_t>(rows_max)), settled_.end());
     page.next = settled_.rbegin()->first;

@@ -7,6 +7,7 @@
 #include <string>
 
 #include "coordinator/coordinator.h"
+#include "data/partition_reader.h"
 
 namespace tholos::coordinator {
 
@@ -20,10 +21,10 @@ class ViewPage {
         ahead_(order_),
         cursor_(command.after) {}
 
-  // Whether the command asks for a row with this key.
-  bool Wants(const data::Position& at) const;
   // `from_body` begins with the body of an encoded row. Of several rows with one key, the first stays.
   void Add(data::Position at, std::string_view from_body);
+  // For a row that has another key than its entry. It is added, put into ReadPage::moved, or dropped if it has left the slices.
+  void AddMoved(data::Position at, data::PartitionReader& row, std::string_view from_body);
 
   // All entries up to here were read. Without a position, there are no more.
   void Pass(const std::optional<data::Position>& at);
@@ -50,6 +51,7 @@ class ViewPage {
   const Order order_;
   Bodies settled_;
   Bodies ahead_;
+  std::vector<data::Partition> moved_;
   std::optional<data::Position> cursor_;
   bool complete_ = false;
   uint64_t bytes_ = 0;

@@ -87,9 +87,14 @@ base::Task<absl::Status> Writer::WriteEntries(std::vector<data::Mutation> entrie
                    std::min<size_t>(kEntryWriteBytes, shard_.options.mutation_bytes_max / 4));
   if (entries.size() == 1)
     co_return co_await WriteEntry(std::move(entries[0]), std::move(options), clock);
+  // A page of a build that has to wait for other datacenters does so once.
+  const bool is_far_build = options.background &&
+                            options.consistency == ConsistencyLevel::kEachQuorum &&
+                            shard_.cluster.state.Get()->datacenters().size() > 1;
+  const size_t at_once = kEntryRowsAtOnce * (is_far_build ? 8 : 1);
   for (size_t next = 0; next < entries.size();) {
     std::vector<base::Task<absl::Status>> writes;
-    while (next < entries.size() && writes.size() < kEntryRowsAtOnce)
+    while (next < entries.size() && writes.size() < at_once)
       writes.push_back(WriteEntry(std::move(entries[next++]), options, clock));
     const std::vector<absl::Status> written = co_await base::WhenAll(std::move(writes));
     for (const absl::Status& status : written)

@@ -29,6 +29,8 @@ class Grouping {
 
   bool is_by_partition() const { return clustering_columns_ == 0 && !function_ && !is_by_value(); }
   bool is_by_value() const { return !values_.empty(); }
+  // How many of the first clustering columns decide the group.
+  size_t clustering_prefix() const { return clustering_columns_ + (function_ ? 1 : 0); }
   // The terms of a grouping by value, and the columns that they read.
   const std::vector<AnalyzedSelector>& values() const { return values_; }
   const std::vector<ColumnRef>& value_columns() const { return value_columns_; }

@@ -77,6 +77,7 @@ data::ReadCommand RowReader::NextCommand(uint32_t rows, size_t ahead) const {
 coordinator::RequestOptions RowReader::Routing() const {
   coordinator::RequestOptions routing = request_.routing;
   routing.encoded = true;
+  if (options_.moving) routing.moves_since = options_.moving->began();
   return routing;
 }
 
@@ -180,6 +181,8 @@ absl::Status RowReader::TooLate(const absl::Status& timeout) const {
 base::Task<absl::Status> RowReader::TakeAhead(
     std::vector<absl::StatusOr<coordinator::ReadPage>> pages, Taker take) {
   uint64_t checked = considered_;
+  if (options_.moving)
+    options_.moving->DropOutdated(state_.key_index, request_.wall_seconds(), &pages);
   for (absl::StatusOr<coordinator::ReadPage>& page : pages) {
     if (IsTimeout(page.status())) co_return TooLate(page.status());
     if (!page.ok()) co_return page.status();
@@ -219,6 +222,9 @@ void RowReader::BeginPage(const coordinator::ReadPage& page) {
 // True if the page was taken to its end, and was the last of its partition or range.
 absl::StatusOr<bool> RowReader::TakePage(coordinator::ReadPage&& page, Taker take) {
   BeginPage(page);
+  if (!page.moved.empty()) {
+    if (absl::StatusOr<bool> more = TakeLateRows(page, take); !more.value_or(false)) return more;
+  }
   if (page.encoded.empty()) {
     DecodedPageRows rows(page.partitions);
     return TakeRows(rows, page.next, take);
@@ -229,6 +235,7 @@ absl::StatusOr<bool> RowReader::TakePage(coordinator::ReadPage&& page, Taker tak
 
 base::Task<absl::StatusOr<bool>> RowReader::TakeLargePage(coordinator::ReadPage page, Taker take) {
   BeginPage(page);
+  if (absl::StatusOr<bool> more = TakeLateRows(page, take); !more.value_or(false)) co_return more;
   DecodedPageRows decoded(page.partitions);
   std::optional<EncodedPageRows> encoded;
   if (!page.encoded.empty())
@@ -311,7 +318,8 @@ absl::StatusOr<RowReader::Taken> RowReader::TakePartition(Rows& rows, Taker take
           data::DecodeClustering(*options_.table, rows.clustering(), &clustering_values_));
     }
     rows.Show(&view);
-    next = TakeRow(view, take);
+    next =
+        options_.moving ? TakeMovingRow(key, rows.clustering(), view, take) : TakeRow(view, take);
     if (next == Next::kStopBefore) break;
     last = rows.clustering();
     if (next != Next::kMore || !rows.NextLiveRow()) break;
@@ -349,6 +357,35 @@ RowReader::Next RowReader::TakeRow(const RowView& view, Taker take) {
   if (state_.remaining) --*state_.remaining;
   const Next next = take(view);
   return state_.remaining == uint64_t{0} ? Next::kStop : next;
+}
+
+RowReader::Next RowReader::TakeMovingRow(const data::DecoratedKey& key, std::string_view clustering,
+                                         const RowView& view, Taker take) {
+  const uint64_t id = options_.moving->IdOf(view);
+  if (options_.moving->WasTaken(id)) return Next::kMore;
+  const uint64_t matched = matched_;
+  const Next next = TakeRow(view, take);
+  if (matched_ > matched && next != Next::kStopBefore)
+    options_.moving->NoteTaken(id, key, clustering);
+  return next;
+}
+
+absl::StatusOr<bool> RowReader::TakeLateRows(const coordinator::ReadPage& page, Taker take) {
+  for (const data::Partition& moved : page.moved) {
+    if (PartitionIsFull() || !options_.moving->IsLate(moved, state_)) continue;
+    const data::Row& row = moved.rows[0];
+    THOLOS_ASSIGN_OR_RETURN(partition_values_,
+                            data::DecodePartitionKey(*options_.table, moved.key.key));
+    THOLOS_RETURN_IF_ERROR(
+        data::DecodeClustering(*options_.table, row.clustering, &clustering_values_));
+    const RowView view{.token = moved.key.token,
+                       .partition = &partition_values_,
+                       .clustering = &clustering_values_,
+                       .row = &row,
+                       .now_seconds = request_.wall_seconds()};
+    if (TakeMovingRow(moved.key, row.clustering, view, take) != Next::kMore) return false;
+  }
+  return true;
 }
 
 RowReader::~RowReader() {

@@ -23,6 +23,7 @@
 #include "cql/paging.h"
 #include "cql/plan.h"
 #include "cql/statements/filtered_read.h"
+#include "cql/statements/moving_rows.h"
 #include "data/read.h"
 
 namespace tholos::cql {
@@ -55,6 +56,8 @@ struct RowReaderOptions {
   bool takes_encoded_rows = false;
   // If set, the taker appends its rows here, and the reader reserves memory for each page.
   std::string* output = nullptr;
+  // Set for a materialized view whose rows can move. The taker then gets some rows out of order.
+  MovingRows* moving = nullptr;
 };
 
 class RowReader {
@@ -119,6 +122,10 @@ class RowReader {
   absl::StatusOr<Taken> TakePartition(Rows& rows, Taker take);
   coordinator::RequestOptions Routing() const;
   Next TakeRow(const RowView& view, Taker take);
+  Next TakeMovingRow(const data::DecoratedKey& key, std::string_view clustering,
+                     const RowView& view, Taker take);
+  // False: the taker has stopped. The place stays, so the next read finds the other rows again.
+  absl::StatusOr<bool> TakeLateRows(const coordinator::ReadPage& page, Taker take);
   Taken TakeStaticRow(const data::DecoratedKey& key, bool continued, const RowView& view,
                       Taker take);
   // A timeout, with what was read before it.

@@ -96,7 +96,22 @@ base::Task<absl::Status> SelectPlan::ReadAsLong(ReadingPtr reading) const {
   co_return co_await Read(std::move(reading));
 }
 
+void SelectPlan::PlanMovingRows(Reading& reading) const {
+  const data::ViewPtr view = reading.request.state->schema().FindView(spec_.table->id);
+  if (view == nullptr) return;
+  RowReaderOptions& options = reading.reader.options();
+  MovingRows::Input input{options, reading.reader.state(), reading.request.services->clock.Now()};
+  if (options.per_partition_limit) input.fixed_prefix = 0;
+  if (spec_.grouping && !groups_by_value())
+    input.fixed_prefix = spec_.grouping->clustering_prefix();
+  if (spec_.distinct && makes_groups()) input.fixed_prefix = spec_.table->clustering_size();
+  if (!makes_groups() && spec_.order.columns.empty()) input.output = &reading.out->rows;
+  reading.moving = MovingRows::For(*view, std::move(input));
+  options.moving = reading.moving.get();
+}
+
 base::Task<absl::Status> SelectPlan::Read(ReadingPtr reading) const {
+  if (spec_.viewed) PlanMovingRows(*reading);
   if (spec_.nearest) return ReadNearest(std::move(reading));
   if (!makes_groups()) return ReadRows(std::move(reading));
   if (groups_by_value()) return GroupByValue(std::move(reading));
@@ -313,6 +328,7 @@ base::Task<absl::Status> SelectPlan::ReadRows(ReadingPtr reading) const {
     if (!status.ok()) co_return status;
   }
   if (!exhausted()) SetPagingState(*reading);
+  if (reading->moving) reading->moving->Finish();
   THOLOS_CO_RETURN_IF_ERROR(answer.Finish(limit));
   Report(*reading);
   co_return absl::OkStatus();

@@ -71,6 +71,7 @@ class SelectPlan final : public Plan {
           answer(for_request, *spec.table, spec.order, result),
           out(result) {}
     Request& request;
+    std::unique_ptr<MovingRows> moving;
     RowReader reader;
     Evaluation evaluation;
     Answer answer;
@@ -84,6 +85,7 @@ class SelectPlan final : public Plan {
   // Null, if there is nothing to read.
   absl::StatusOr<ReadingPtr> Begin(Request& request) const;
   base::Task<absl::Status> Read(ReadingPtr reading) const;
+  void PlanMovingRows(Reading& reading) const;
   base::Task<absl::Status> ReadAsLong(ReadingPtr reading) const;
   base::Task<absl::Status> ReadSerially(Request& request) const;
   // For a table with transactional_mode = 'full'.

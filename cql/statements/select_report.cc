@@ -40,6 +40,10 @@ bool HasLiteralWildcard(const BoundFilter& filter, bool found_rows) {
 }  // namespace
 
 void SelectPlan::Report(Reading& reading) const {
+  if (reading.moving && reading.moving->overflowed())
+    reading.request.result.warnings.emplace_back(
+        "In so large a read of a materialized view, a row whose key changes meanwhile can be "
+        "missed or counted twice");
   Request& request = reading.request;
   RowReader& reader = reading.reader;
   std::vector<std::string>& warnings = request.result.warnings;

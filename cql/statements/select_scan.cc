@@ -105,7 +105,7 @@ bool UsesOnlyAggregatesAndGroupKey(const Selection& selection, const data::ScanC
 std::optional<data::ScanCommand> RangeScanOf(const SelectPlan::Spec& spec,
                                              const RowReaderOptions& options,
                                              const Request& request) {
-  if (options.by_key || options.index || spec.where.restricts_clustering() ||
+  if (options.by_key || options.index || spec.viewed || spec.where.restricts_clustering() ||
       HasOwnReader(*spec.table)) {
     return std::nullopt;
   }

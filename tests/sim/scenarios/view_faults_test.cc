@@ -1,62 +1,8 @@
 // Scripted faults around a materialized view. Each story fails with the seeded bug that removes its rule.
-#include <numeric>
-
-#include "data/schema/views.h"
-#include "tests/sim/scenarios/story.h"
+#include "tests/sim/scenarios/view_story.h"
 
 namespace tholos::sim {
 namespace {
-
-class ViewStory : public CqlStory {
- public:
-  explicit ViewStory(base::SeededBugs faults, int factor = 3)
-      : CqlStory(3, factor, {.seed = 3, .faults = faults}) {
-    EXPECT_TRUE(Start() && CreateTable("a", "k int PRIMARY KEY, v bigint"));
-  }
-  void Create() {
-    cluster().Query(
-        1,
-        "CREATE MATERIALIZED VIEW t.b AS SELECT * FROM t.a WHERE v IS NOT NULL PRIMARY KEY (v, k)",
-        {}, absl::Seconds(5), [](const auto&) {});
-    Pass(1);
-  }
-  void Pass(double seconds) { simulation().RunFor(absl::Seconds(seconds)); }
-  void Send(const std::string& statement, Level level = Level::kQuorum) {
-    cluster().Query(0, statement, AtLevel(level), absl::Seconds(5), [](const auto&) {});
-  }
-  bool Agrees(int n = 1, Level level = Level::kQuorum) {
-    std::vector<uint64_t> of_table = Numbers(n, "SELECT v FROM t.a", level);
-    EXPECT_FALSE(of_table.empty());
-    // A scan would also find a row by a former key.
-    return std::ranges::is_permutation(of_table,
-                                       Numbers(n, "SELECT v FROM t.b WHERE v IN (1, 2)", level)) &&
-           std::ranges::is_permutation(of_table, Numbers(n, "SELECT v FROM t.b", level));
-  }
-  // Node 0's writes to its peers take this long each, and the last delay holds for all further ones. Hints are lost.
-  void DelayWrites(std::vector<absl::Duration> delays) {
-    cluster().network().SetFilter([this, delays = std::move(delays),
-                                   sent = size_t{0}](const auto& message) mutable {
-      if (message.verb == rpc::Verb::kHint) return absl::InfiniteDuration();
-      const bool counts =
-          !message.answer && message.verb == rpc::Verb::kWrite && message.from == cluster().name(0);
-      return counts ? delays[std::min(sent++ / 2, delays.size() - 1)] : absl::ZeroDuration();
-    });
-  }
-};
-
-constexpr absl::Duration kLost = absl::InfiniteDuration();
-constexpr char kSetOneRow[] = "UPDATE t.a SET v = 1 WHERE k = 1";
-constexpr char kChangeOneRow[] = "UPDATE t.a SET v = 2 WHERE k = 1";
-constexpr char kSetManyRows[] = "UPDATE t.a SET v = 1 WHERE k IN (1, 2, 3, 4, 5, 6, 7, 8, 9)";
-
-// `story` returns whether the view was right.
-void ExpectOnlyBugFails(base::SeededBugs bug, int factor,
-                        absl::FunctionRef<bool(ViewStory&)> story) {
-  for (const bool seeded : {true, false}) {
-    ViewStory run(seeded ? bug : base::SeededBugs(), factor);
-    EXPECT_EQ(story(run), !seeded);
-  }
-}
 
 TEST(ViewFaults, ARowIsNotWrittenBeforeAQuorumHasItsEntry) {
   ExpectOnlyBugFails({"entries_written_at_one"}, 3, [](ViewStory& story) {
@@ -80,48 +26,6 @@ TEST(ViewFaults, AChangedRowShowsUnderItsNewKeyAlone) {
       return story.Agrees();
     });
   }
-}
-
-// Twenty players keep getting new scores, always above those of ten others.
-bool BoardKeepsItsPlayers(ViewStory& story) {
-  story.Execute(
-      "CREATE TABLE t.points (player bigint, game int, score bigint, PRIMARY KEY (player, game))");
-  story.Execute(
-      "CREATE MATERIALIZED VIEW t.board AS SELECT * FROM t.points WHERE game IS NOT NULL AND score "
-      "IS NOT NULL "
-      "PRIMARY KEY (game, score, player)");
-  story.Pass(1);
-  int moves = 0;
-  const auto score = [&moves](int player) {
-    return base::StrCat(
-        "UPDATE t.points SET score = ", player < 20 ? 100 + (++moves * 7919 % 10007) : player,
-        " WHERE game = 1 AND player = ", player);
-  };
-  for (int player = 0; player < 30; ++player) story.Execute(score(player));
-  std::vector<uint64_t> leaders(20);
-  std::iota(leaders.begin(), leaders.end(), 0);
-  // Writes overtake the reads of node 1.
-  story.cluster().network().SetFilter([&story](const auto& message) {
-    return absl::Milliseconds(message.answer && message.to == story.cluster().name(1) ? 50 : 0);
-  });
-  const auto read = [&](const std::string& what, const std::string& rest) {
-    for (int i = 0; i < 3; ++i) story.Send(score(moves % 20));
-    return story.Numbers(1, base::StrCat("SELECT ", what, " FROM t.board WHERE game = 1 ", rest),
-                         ViewStory::Level::kQuorum);
-  };
-  bool right = true;
-  for (int round = 0; round < 30; ++round) {
-    right &= std::ranges::is_permutation(read("player", "AND score >= 100"), leaders);
-    right &= std::ranges::is_permutation(read("player", "ORDER BY score DESC LIMIT 20"), leaders);
-    right &= read("count(*)", "") == std::vector<uint64_t>{30};
-    const std::vector<uint64_t> high = read("score", "AND score >= 5000");
-    EXPECT_TRUE(std::ranges::is_sorted(high) && (high.empty() || high[0] >= 5000));
-  }
-  return right;
-}
-
-TEST(ViewFaults, ARowThatMovesDuringAReadIsReturnedOnce) {
-  ExpectOnlyBugFails({"moving_rows_dropped"}, 3, BoardKeepsItsPlayers);
 }
 
 TEST(ViewFaults, AHintFromBeforeTheViewGetsItsEntries) {
@@ -148,7 +52,7 @@ TEST(ViewFaults, AWriteThatTheBuildOvertakesGetsItsEntries) {
 }
 
 TEST(ViewFaults, AnIncompleteViewGivesNoRows) {
-  ExpectOnlyBugFails({"incomplete_view_read"}, 3, [](ViewStory& story) {
+  ExpectOnlyBugFails({"incomplete_view_read"}, 2, [](ViewStory& story) {
     story.Execute(kSetOneRow);
     story.Kill(2);
     story.Create();

@@ -99,11 +99,10 @@ TEST_F(Views, AnswerAsTheirTableAfterEveryWrite) {
 }
 
 TEST_F(Views, LimitsAndAggregatesCountNoStaleEntries) {
-  story.Kill(2);  // Nothing is cleaned.
-  story.Insert(0, 60, 1);
-  story.Insert(0, 25, 2);
-  story.Insert(30, 30, 3);
-  story.Insert(0, 25, 4);
+  // The greatest value wins a tie, and the table keeps no trace of the others, so nothing is cleaned.
+  const std::string tie = base::StrCat("UPDATE t.rows USING TIMESTAMP ", story.Now(), " SET v = ");
+  for (const auto& [first, count, v] : {std::array{0, 60, 1}, {0, 25, 2}, {30, 30, 3}, {0, 25, 4}})
+    for (int k = first; k < first + count; ++k) story.Run(base::StrCat(tie, v, " WHERE k = ", k));
   EXPECT_EQ(story.Rows("SELECT k FROM t.by_v WHERE v = 1 LIMIT 2"), "25 26");
   EXPECT_EQ(story.Rows("SELECT k FROM t.by_v WHERE v = 1 ORDER BY k DESC LIMIT 1"), "29");
   EXPECT_EQ(story.Rows("SELECT k FROM t.by_v WHERE v IN (1, 2, 3) PER PARTITION LIMIT 2"),
@@ -236,17 +235,20 @@ TEST_F(Views, ResumeTheirBuildAndRefuseReadsUntilItEnds) {
                 ->build.done_tokens.empty();
   });
   for (const int n : story.cluster().InUse()) story.cluster().PowerLoss(n);
-  story.cluster().network().SetFilter(nullptr);
+  story.cluster().network().SetFilter([](const auto& sent) {
+    return sent.verb == rpc::Verb::kReplayWrite ? absl::InfiniteDuration() : absl::ZeroDuration();
+  });
   for (const int n : {0, 1}) story.cluster().Boot(n);
   story.Pass(absl::Seconds(40));
   EXPECT_THAT(story.Rows("SELECT * FROM t.b"),
-              ::testing::ContainsRegex("not complete yet .[1-9].*waits: .*ALL"));
+              ::testing::ContainsRegex("not complete yet .[1-9].*waits: .*EACH_QUORUM"));
   const std::string status =
       "SELECT status FROM system_distributed.view_build_status WHERE keyspace_name = 't' AND "
       "view_name = 'b'";
   EXPECT_EQ(story.Rows(status), "STARTED STARTED STARTED");
+  story.cluster().network().SetFilter(nullptr);
   story.Boot(2);
-  story.Pass(absl::Seconds(10));
+  story.Pass(absl::Seconds(20));
   EXPECT_EQ(story.Totals("t.b"), "3000,3000");
   EXPECT_EQ(story.Rows(status), "SUCCESS SUCCESS SUCCESS");
 }

@@ -139,7 +139,10 @@ Task<void> Backups::Poll() {
   // Snapshots share the fate of their node's disk.
   const bool lost_snapshot =
       !world_.timeline().damages.empty() && absl::StrContains(answer.error(), ":snapshot/");
-  bool lacks_metadata = false;
+  // A node whose disk hangs or has failed cannot store a schema change that the others have.
+  node::Node* const runner = world_.cluster().node(job.node);
+  bool lacks_metadata = runner != nullptr && runner->liveness().avoids_itself() &&
+                        absl::StrContains(answer.error(), "the metadata log is at entry");
   for (int n = 0; n < world_.cluster().size(); ++n)
     lacks_metadata |=
         (job.unreachable & (Only(n) | Only(job.node))) != 0 &&

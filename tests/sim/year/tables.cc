@@ -115,9 +115,7 @@ Task<void> Tables::Modify(RequestPtr request, std::vector<Modification> parts,
       part.model->Add(std::move(change));
     }
   }
-  for (const Modification& part : parts) ++writes_[part.model].first;
   const Answer answer = co_await world_.Send(request, options);
-  for (const Modification& part : parts) ++writes_[part.model].second;
   if (options.timestamp.has_value())
     base::StrAppend(&request->answer, " (timestamp ", TimeText(*options.timestamp), ")");
   if (answer.status.ok()) ++world_.report().acknowledged;

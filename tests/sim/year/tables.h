@@ -114,8 +114,6 @@ class Tables {
   World& world_;
   std::deque<CellModel> cells_;
   std::deque<CellModel> ledger_;
-  // How many writes to each partition have begun and ended.
-  std::map<const CellModel*, std::pair<int, int>> writes_;
   std::deque<Counters> counters_;
   std::vector<size_t> hot_counters_;
   std::vector<LedgerRow> deletable_;

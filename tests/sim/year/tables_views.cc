@@ -1,6 +1,7 @@
 // Two materialized views of the table `cells`. The table's model checks each of their reads.
 #include "base/status_macros.h"
 #include "base/strings.h"
+#include "coordinator/views/build_progress.h"
 #include "tests/sim/year/tables.h"
 
 namespace tholos::sim::year {
@@ -17,6 +18,15 @@ Task<absl::Status> TryDropWithViews(World& world, std::string table) {
       THOLOS_CO_RETURN_IF_ERROR(
           (co_await run("DROP MATERIALIZED VIEW IF EXISTS y." + row[0].value_or(""))).status);
   co_return (co_await run("DROP TABLE IF EXISTS y." + table)).status;
+}
+
+// Until then a view can lack a failed write that a read of the table has found. Leaderboards checks acknowledged ones in that time.
+bool IsBuiltFromAllReplicas(World& world, const std::string& name) {
+  return std::ranges::all_of(world.Serving(), [&](int n) {
+    const data::ViewPtr view =
+        world.cluster().node(n)->cluster()->schema().FindView(kKeyspace, name);
+    return view == nullptr || !coordinator::IsBuilding(*view);
+  });
 }
 
 }  // namespace
@@ -47,32 +57,31 @@ Task<void> Tables::ReadViewByRow(int64_t row) {
   const RequestPtr request =
       world_.NewRequest(world_.AnyNode(), Level::kQuorum,
                         base::StrCat("SELECT p, c, v, m, e, l FROM y.by_row WHERE c = ", row));
+  const bool was_built = IsBuiltFromAllReplicas(world_, "by_row");
   const Answer answer =
       co_await world_.Send(request, {.page_size = world_.Chance(0.2) ? 2U : 100U});
   if (!answer.status.ok()) co_return;
   ++world_.report().reads;
   Partitions found = CellsOf(answer);
   for (int64_t p = 0; p < kCellPartitions; ++p)
-    Report("view by_row", cells_[static_cast<size_t>(p)].Check(*request, {row, row}, found[p]));
+    if (was_built || found.contains(p))
+      Report("view by_row", cells_[static_cast<size_t>(p)].Check(*request, {row, row}, found[p]));
 }
 
-// A row whose key changes during the read may be missing, or be there under both keys.
+// Values grow, so a lower bound keeps the read from finding the row by a former key.
 Task<std::string> Tables::ReadViewByValue(int64_t partition, int64_t row) {
-  const CellModel& model = cells_[static_cast<size_t>(partition)];
-  const int ended_before = writes_[&model].second;
-  const RequestPtr request = world_.NewRequest(
-      world_.AnyNode(), Level::kQuorum,
-      base::StrCat("SELECT v FROM y.by_value WHERE p = ", partition, " AND c = ", row));
+  const int64_t from = world_.NextValue() - world_.random().Between(0, 500);
+  const RequestPtr request =
+      world_.NewRequest(world_.AnyNode(), Level::kQuorum,
+                        base::StrCat("SELECT p, c, v FROM y.by_value WHERE p = ", partition,
+                                     " AND c = ", row, " AND v >= ", from));
+  const bool was_built = IsBuiltFromAllReplicas(world_, "by_value");
   const Answer answer = co_await world_.Send(request);
-  if (!answer.status.ok()) co_return "";
+  if (!answer.status.ok() || answer.pages > 1 || (!was_built && answer.rows.empty())) co_return "";
   ++world_.report().reads;
-  std::string wrong;
-  if (answer.rows.empty() && writes_[&model].first == ended_before)
-    wrong = model.Check(*request, {row, row, 'v'}, {});
-  for (const auto& found : answer.rows)
-    wrong +=
-        model.Check(*request, {row, row, 'v'}, {{{row, 'v'}, NumberOf(found[0].value_or(""))}});
-  co_return wrong;
+  if (answer.rows.size() > 1) co_return "a row is repeated: " + request->ToString();
+  co_return cells_[static_cast<size_t>(partition)].Check(*request, {row, row, 'v'},
+                                                         CellsOf(answer)[partition], from);
 }
 
 }  // namespace tholos::sim::year

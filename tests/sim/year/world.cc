@@ -357,6 +357,7 @@ Task<Answer> World::Send(RequestPtr request, SendOptions options) {
     const auto* rows =
         page.result.ok() ? std::get_if<cql::RowsResult>(&page.result->result) : nullptr;
     if (rows == nullptr) break;
+    ++answer.pages;
     answer.columns.clear();
     for (const cql::ResultColumn& column : *rows->columns) answer.columns.push_back(column.name);
     for (auto& row : cql::DecodeRows(*rows)) answer.rows.push_back(std::move(row));

@@ -50,6 +50,7 @@ struct Answer {
   std::vector<std::string> columns;
   std::vector<std::vector<std::optional<std::string>>> rows;  // of all pages
   uint64_t epoch = 0;                                         // of the coordinator afterwards
+  int pages = 0;
 };
 
 class World {

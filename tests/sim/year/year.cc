@@ -110,6 +110,7 @@ void Year::StartClients() {
   if (world_.Has(kTransactions)) start(3, 900, [this] { return banks_.Use(); });
   if (world_.Has(kIndexes)) start(1, 3000, [this] { return tables_.SearchCells(); });
   if (world_.Has(kViews)) start(2, 400, [this] { return tables_.UseViews(); });
+  if (world_.Has(kViews)) start(1, 400, [this] { return leaderboards_.Play(); });
   if (world_.Has(kCatalog)) start(1, 15000, [this] { return UseCatalog(world_); });
   if (world_.Has(kTruncate) || world_.Has(kRecreate)) {
     start(1, 10000, [this]() -> Task<void> {

@@ -21,6 +21,7 @@
 #include "tests/sim/year/admin.h"
 #include "tests/sim/year/backups.h"
 #include "tests/sim/year/banks.h"
+#include "tests/sim/year/leaderboards.h"
 #include "tests/sim/year/locks.h"
 #include "tests/sim/year/replication.h"
 #include "tests/sim/year/storm.h"
@@ -158,6 +159,7 @@ class Year {
   World world_;
   Admin admin_;
   Tables tables_;
+  Leaderboards leaderboards_{world_};
   Locks locks_;
   Backups backups_;
   Storm storm_;
