@@ -124,7 +124,7 @@ base::Task<absl::StatusOr<size_t>> EntryCleaner::Clean(data::ViewPtr view,
     shard_.metrics.entries_cleaned.Add(count);
     cleaned += count;
   }
-  THOLOS_CO_RETURN_IF_ERROR(status);
+  if (!status.ok()) co_return status;
   co_return cleaned;
 }
 
