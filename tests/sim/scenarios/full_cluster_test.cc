@@ -200,6 +200,8 @@ TEST_F(FullClusterTest, RingChangesThatCannotFitAreRefused) {
 TEST_F(FullClusterTest, ARestoreThatCannotFitIsRefused) {
   FillTo(35);
   ExpectOk(story_.BackUp());
+  story_.Pass(absl::Seconds(
+      5));  // Gossip may still report the room that was left during the backup's flush.
   ExpectOk(story_.RestoreTables({.names = {"t.rows"}, .as = "t.second"}));
   story_.Pass(absl::Seconds(5));
   EXPECT_THAT(story_.RestoreTables({.names = {"t"}, .as = "u"}).status.ToString(),
