@@ -48,6 +48,13 @@ void SelectPlan::Report(Reading& reading) const {
   RowReader& reader = reading.reader;
   std::vector<std::string>& warnings = request.result.warnings;
   const uint32_t rows = reading.out->row_count;
+  if (spec_.viewed && request.routing.consistency == coordinator::ConsistencyLevel::kAll) {
+    const data::ViewPtr view = request.state->schema().FindView(spec_.table->id);
+    if (view != nullptr && view->build.complete && !view->build.done_tokens.empty())
+      warnings.emplace_back(
+          "The materialized view was built while a node was down. Until its second scan ends, it "
+          "may lack rows that were written below QUORUM");
+  }
   if (reader.tombstones() >= request.services->limits.tombstones_warn) {
     warnings.push_back(base::StrCat("the page of ", spec_.table->QualifiedName(), " met ",
                                     reader.tombstones(), " tombstones and has ", rows, " rows",

@@ -141,6 +141,11 @@ TEST(ViewBuild, AddsWhatOnlyAReturningReplicaHas) {
     EXPECT_TRUE(story.Boot(0));
     EXPECT_FALSE(story.Numbers(0, "SELECT v FROM t.b", kLocalOne).empty());
     story.Pass(5);
+    EXPECT_EQ(story.cluster()
+                  .QueryAndWait(1, "SELECT v FROM t.b", AtLevel(kAll))
+                  .value()
+                  .warnings.empty(),
+              !StillBuilds(story));
     return story.Agrees(1, kAll) && !StillBuilds(story);
   });
 }
