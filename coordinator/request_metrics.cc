@@ -43,6 +43,8 @@ OperationMetrics::OperationMetrics(base::Metrics& metrics, std::string_view oper
 
 void OperationMetrics::Count(ConsistencyLevel level, absl::Duration took,
                              const absl::Status& outcome) {
+  if (level == ConsistencyLevel::kAllInRing || level == ConsistencyLevel::kAllInDatacenter)
+    level = ConsistencyLevel::kAll;
   const auto number = static_cast<size_t>(level);
   if (number < kLevels && by_level_[number] != nullptr) by_level_[number]->Add();
   latency_seconds_.Observe(absl::ToDoubleSeconds(took));
