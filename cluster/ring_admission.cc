@@ -60,11 +60,11 @@ base::Task<void> RingMover::SetAsideWhoIsMissed(Metadata::Ptr now) {
   absl::flat_hash_set<ring::NodeId> away;
   std::vector<ring::NodeId> joining;
   absl::Duration longest;
-  for (const auto& [id, since] : away_since_) {
+  for (const auto& [id, absence] : away_since_) {
     const auto member = now->members.find(id);
     if (member == now->members.end() || deps_.gossiper.IsAlive(id)) continue;
     away.insert(id);
-    const absl::Duration time = deps_.clock.Now() - since;
+    const absl::Duration time = deps_.clock.Now() - absence.since;
     if (member->second.node.status != ring::NodeStatus::kJoining || now->IsToJoin(id) ||
         time < kAwayMax) {
       continue;

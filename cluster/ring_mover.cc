@@ -326,18 +326,24 @@ void RingMover::NoteWhoIsAway() {
     if (deps_.gossiper.IsAlive(id)) {
       away_since_.erase(id);
     } else {
-      away_since_.try_emplace(id, deps_.clock.Now());
+      Absence& absence =
+          away_since_.try_emplace(id, deps_.clock.Now(), deps_.clock.Now()).first->second;
+      if (HasWithdrawn(id)) absence.unreachable_since = deps_.clock.Now();
     }
   }
 }
 
-// A node that has withdrawn still has its data, and may be back in seconds.
+bool RingMover::HasWithdrawn(const ring::NodeId& node) const {
+  return deps_.gossiper.IsReachable(node) &&
+         gossip::HealthNotice::Of(deps_.gossiper.state().Find(node)).withdrawn;
+}
+
+// A node that has withdrawn still has its data, and may be back in seconds, also by a restart.
 bool RingMover::IsGivenUp(const ring::NodeId& node) const {
-  if (deps_.gossiper.IsReachable(node) &&
-      gossip::HealthNotice::Of(deps_.gossiper.state().Find(node)).withdrawn)
-    return false;
+  if (HasWithdrawn(node)) return false;
   const auto since = away_since_.find(node);
-  return since != away_since_.end() && deps_.clock.Now() - since->second >= kGivenUpAfter;
+  return since != away_since_.end() &&
+         deps_.clock.Now() - since->second.unreachable_since >= kGivenUpAfter;
 }
 
 absl::StatusOr<std::vector<ring::NodeId>> RingMover::SourcesOf(const Metadata& now,

@@ -125,6 +125,10 @@ class RingMover {
   }
 
  private:
+  struct Absence {
+    base::MonotonicTime since;
+    base::MonotonicTime unreachable_since;  // It is later if the node had withdrawn first.
+  };
   // Token ranges of a table that come from one node together.
   struct Piece {
     ring::NodeId source;
@@ -157,6 +161,7 @@ class RingMover {
   base::Task<absl::Status> FetchAll(const RingChange& change);
   void NoteWhoIsAway();
   bool IsGivenUp(const ring::NodeId& node) const;
+  bool HasWithdrawn(const ring::NodeId& node) const;
   absl::StatusOr<std::vector<ring::NodeId>> SourcesOf(const Metadata& now,
                                                       const ring::ClusterState& state,
                                                       const ring::Transfer& transfer,
@@ -224,7 +229,7 @@ class RingMover {
   std::string told_;      // of it, by gossip
   uint64_t counted_ = 0;  // bytes of it, in the metrics
   base::MonotonicTime fetching_since_;
-  absl::flat_hash_map<ring::NodeId, base::MonotonicTime> away_since_;
+  absl::flat_hash_map<ring::NodeId, Absence> away_since_;
   uint64_t avoided_plan_ = 0;
   std::set<std::pair<ring::NodeId, data::TableId>> avoided_;  // damaged sources of that plan
   uint64_t names_ = 0;

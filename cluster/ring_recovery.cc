@@ -135,7 +135,7 @@ base::Task<void> RingMover::GoOnWithoutTheDead(Metadata::Ptr now) {
     const auto since = away_since_.find(id);
     const bool long_enough =
         since != away_since_.end() && IsGivenUp(id) &&
-        (!misses_user_data || deps_.clock.Now() - since->second >= kExcusedAfter);
+        (!misses_user_data || deps_.clock.Now() - since->second.unreachable_since >= kExcusedAfter);
     const auto turn = now->turns.find(id);
     if (!long_enough && (turn == now->turns.end() || !turn->second.dead)) continue;
     const auto done = co_await deps_.cluster.log().Propose(Excuse{change.plan, id},

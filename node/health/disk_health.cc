@@ -130,7 +130,7 @@ DiskJudge::Surroundings DiskHealth::LookAround() const {
       around.writing_peers += notice.can_write() ? 1 : 0;
       if (notice.sync_time > absl::ZeroDuration()) times.push_back(notice.sync_time);
     }
-    if (around.peers >= 2) break;
+    if (around.peers >= 1) break;
   }
   std::ranges::sort(times);
   if (!times.empty()) around.peer_sync_time = times[times.size() / 2];

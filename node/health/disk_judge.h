@@ -16,7 +16,7 @@ class DiskJudge {
 
   struct Surroundings {
     bool log_has_failed = false;
-    // These are of its datacenter, or of the cluster if that has fewer than three nodes.
+    // These are of its datacenter, or of the cluster if it is alone there.
     int peers = 0;
     int writing_peers = 0;          // that are up, and whose disks neither hang nor have failed
     absl::Duration peer_sync_time;  // the median; zero: unknown

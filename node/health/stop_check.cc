@@ -43,15 +43,20 @@ struct StopScenario {
   gossip::LivenessView::Set all;
   gossip::LivenessView::Set left;
 
+  absl::StatusOr<coordinator::ReplicaPlan> Plan(const ring::ReplicationStrategy& strategy,
+                                                const ring::TokenReplicas& replicas,
+                                                ConsistencyLevel level,
+                                                ring::DatacenterId datacenter,
+                                                const gossip::LivenessView::Set& alive) const {
+    return coordinator::PlanWrite(
+        {level, strategy, replicas, state->datacenters(), alive, {}, datacenter});
+  }
+
   // A level that the replicas cannot meet even if all are up is nobody's fault.
   bool Breaks(const ring::ReplicationStrategy& strategy, const ring::TokenReplicas& replicas,
               ConsistencyLevel level, ring::DatacenterId datacenter) const {
-    const auto plan = [&](const gossip::LivenessView::Set& alive) {
-      return coordinator::PlanWrite(
-          {level, strategy, replicas, state->datacenters(), alive, {}, datacenter});
-    };
-    if (plan(left).ok()) return false;
-    const auto usual = plan(all);
+    if (Plan(strategy, replicas, level, datacenter, left).ok()) return false;
+    const auto usual = Plan(strategy, replicas, level, datacenter, all);
     return usual.ok() && std::ranges::any_of(usual->targets, [this](const auto& target) {
              return target.counts() && stopping.contains(target.node);
            });
@@ -70,9 +75,18 @@ base::Task<absl::StatusOr<std::vector<StopCheck::Loss>>> LossesOf(
         level == ConsistencyLevel::kLocalOne || level == ConsistencyLevel::kLocalQuorum;
     for (size_t datacenter = 0; datacenter < (is_local ? state.datacenters().size() : 1);
          ++datacenter) {
-      // Without a factor for each datacenter, nobody can rely on a local level.
-      if (is_local && strategy->by_datacenter.empty() && state.datacenters().size() > 1) break;
       co_await base::YieldIfDue();
+      // With SimpleStrategy, nobody can rely on a local level that some range never meets.
+      if (is_local && strategy->by_datacenter.empty() && state.datacenters().size() > 1 &&
+          !std::ranges::all_of(ranges, [&](const ring::RangeReplicas& range) {
+            const auto replicas = state.FindTokenReplicas(keyspace, range.range.end);
+            return replicas.ok() &&
+                   scenario
+                       .Plan(*strategy, **replicas, level,
+                             static_cast<ring::DatacenterId>(datacenter), scenario.all)
+                       .ok();
+          }))
+        continue;
       for (const ring::RangeReplicas& range : ranges) {
         THOLOS_CO_ASSIGN_OR_RETURN(const auto* replicas,
                                    state.FindTokenReplicas(keyspace, range.range.end));

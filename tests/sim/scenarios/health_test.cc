@@ -173,6 +173,7 @@ TEST(SickNode, NobodyWithdrawsIfMostDisksHang) {
   EXPECT_FALSE(Ward().Hang({0, 1, 2}, 30));
   EXPECT_FALSE(Ward().Hang({0, 1}, 30));
   EXPECT_FALSE(Ward("", TwoDatacenters()).Hang({3, 4, 5}, 30));
+  EXPECT_FALSE(Ward("", {{"a"}, {"a"}, {"a"}, {"b"}, {"b"}}).Hang({3, 4}, 30));
   EXPECT_TRUE(Ward("withdraws_with_all_others").Hang({0, 1, 2}, 30));
 }
 
@@ -259,6 +260,20 @@ TEST(StopCheck, NamesTheLevelsThatWouldFail) {
   EXPECT_THAT(ward.Losses({ward.id(4), ward.id(5)}), ElementsAre("LOCAL_QUORUM b"));
   EXPECT_THAT(ward.Losses({ward.id(1), ward.id(3), ward.id(4), ward.id(5)}),
               ElementsAre("QUORUM", "LOCAL_QUORUM b", "metadata"));
+}
+
+TEST(StopCheck, CountsALocalLevelThatSimpleStrategyAlwaysMeets) {
+  Ward ward("", {{"a"}, {"a"}, {"a"}, {"b"}});
+  ASSERT_TRUE(ward.Run(0,
+                       "CREATE KEYSPACE s WITH replication = {'class': 'SimpleStrategy', "
+                       "'replication_factor': 3}")
+                  .ok());
+  const auto check =
+      ward.On(0, node::CheckStop(*ward.cluster().node(0), {ward.id(1)}, {Level::kLocalQuorum}));
+  std::vector<std::string> losses;
+  for (const auto& loss : check.value().losses)
+    losses.push_back(loss.keyspace + " " + loss.datacenter);
+  EXPECT_THAT(losses, ElementsAre("s a"));
 }
 
 TEST(StopCheck, KnowsOfADeathBeforeGossipDoes) {
