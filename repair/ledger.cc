@@ -8,6 +8,7 @@
 #include "base/strings.h"
 #include "base/uuid_coding.h"
 #include "cluster/sealed_file.h"
+#include "data/schema/stored_tables.h"
 #include "data/schema/tombstone_gc.h"
 #include "data/schema/views.h"
 #include "storage/changes/change_logs.h"
@@ -130,7 +131,12 @@ void Ledger::Change(const data::TableId& table, const std::function<void(TableRe
   if (record.gap.tokens.empty()) record.gap = {.version = record.gap.version};
   record.gap.filled = replica::Common(record.gap.filled, record.gap.tokens);
   THOLOS_CHECK(record.passes.steps.begin()->first == data::kMinToken) << "every token has a time";
-  context_.state.SetGap(table, record.gap.tokens);
+  // A view that has lost entries refuses reads until its new build replaces the table of its entries.
+  const ring::ClusterState::Ptr state =
+      record.unrecoverable.empty() ? nullptr : context_.cluster.Get();
+  const bool is_view = state != nullptr && data::ViewOfEntries(state->schema(), table) != nullptr;
+  context_.state.SetGap(
+      table, is_view ? replica::Union(record.gap.tokens, record.unrecoverable) : record.gap.tokens);
   horizons_.erase(table);
   ++changes_;
 }

@@ -188,7 +188,9 @@ base::Task<void> Scrubber::WatchSuspects() {
     for (const data::TableId& table : lost) {
       if (!IsOfView(table) || next_checks_.contains(table)) continue;
       const absl::Status begun = co_await RebuildView(table, "no intact replica has them");
-      if (!begun.ok()) next_checks_[table] = context_.clock.Now() + kScrubLook;
+      if (!begun.ok())
+        next_checks_[table] =
+            context_.clock.Now() + (absl::IsFailedPrecondition(begun) ? kScrubLook : kScrubRetry);
     }
     lost_tables_.Set(static_cast<int64_t>(lost.size()));
     std::erase_if(next_checks_,
