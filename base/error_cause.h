@@ -8,7 +8,13 @@
 namespace tholos::base {
 
 // The numbers are those of tholos.v1.ErrorDetail.Cause.
-enum class ErrorCause : char { kUnspecified = 0, kStopping = 1, kBatchTooLarge = 2 };
+enum class ErrorCause : char {
+  kUnspecified = 0,
+  kStopping = 1,
+  kBatchTooLarge = 2,
+  kRequestId = 3,
+  kApplied = 4
+};
 
 inline constexpr char kErrorCausePayload[] = "tholos/error-cause";
 

@@ -6,6 +6,7 @@
 
 #include <functional>
 #include <optional>
+#include <string>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -51,6 +52,10 @@ struct Conditional {
   // The write has the timestamps of an ordinary one, and need not win over the rows that it has read.
   bool keeps_timestamps = false;
   uint32_t attempt = 0;  // of `request`, if the client counts them (decide/resend.h)
+  // With kLocalSerial: it takes the datacenter's own Paxos instance, and is ordered only among the writes that do so too.
+  bool in_datacenter = false;
+  // With `request`: called after each `decide` that writes. Unless it is empty, it is kept for a retry (replica::KeptResult).
+  std::function<std::string()> result = nullptr;
 };
 
 }  // namespace tholos::coordinator

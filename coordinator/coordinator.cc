@@ -44,7 +44,9 @@ base::Task<absl::Status> Coordinator::Transact(Transaction transaction, RequestO
                           .on_repeated = std::move(transaction.on_repeated),
                           .connection_note = transaction.connection_note,
                           .keeps_timestamps = transaction.own_timestamp.has_value(),
-                          .attempt = transaction.attempt};
+                          .attempt = transaction.attempt,
+                          .in_datacenter = transaction.in_datacenter,
+                          .result = std::move(transaction.result)};
   conditional.decide =
       [&transaction, table = conditional.read.table](
           const data::Partition& found,

@@ -65,6 +65,8 @@ struct RequestOptions {
   std::span<const base::Uuid> including;
   // A read of a view follows the rows whose keys have changed since then, and fills ReadPage::moved. By default it drops them.
   base::MonotonicTime moves_since = base::MonotonicTime::Infinite();
+  // The level is a local one, and every attempt with the write's request id comes to this datacenter.
+  bool attempts_stay_local = false;
 };
 
 // One page: live rows only, reconciled over the replicas that the level asked for. An empty row or static row stands for

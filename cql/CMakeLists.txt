@@ -143,6 +143,7 @@ tholos_module(cql
     system/view_tables.cc
     system_tables.cc
     text.cc
+    repeatable_values.cc
     time_uuid.cc
     token_cursor.cc
     statements/select_report.cc
@@ -166,6 +167,7 @@ tholos_module(cql
     transaction/read.cc
     transaction/row_references.cc
     transaction/footprint.cc
+    transaction/kept_result.cc
     transaction/ordered_write.cc
     transaction/derived_id.cc
     effects.cc
@@ -208,6 +210,7 @@ tholos_module(cql
     select_property_test.cc
     transaction/transaction_test.cc
     effects_test.cc
+    repeatable_values_test.cc
     testing/memory_node.cc
   TEST_DEPS base_sim)
 

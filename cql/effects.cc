@@ -1,5 +1,6 @@
 #include "cql/effects.h"
 
+#include "base/error_cause.h"
 #include "base/errors.h"
 #include "base/strings.h"
 #include "coordinator/generations.h"
@@ -11,6 +12,12 @@ bool LeavesOutcomeOpen(const absl::Status& error) {
   return coordinator::MayBeApplied(error) && !absl::IsInvalidArgument(error);
 }
 
+// With too few replicas for Paxos, these levels cannot be met either.
+bool NeedsQuorumAnyway(coordinator::ConsistencyLevel level) {
+  using enum coordinator::ConsistencyLevel;
+  return level == kQuorum || level == kLocalQuorum || level == kAll;
+}
+
 }  // namespace
 
 void Effects::Note(const absl::Status& write) {
@@ -20,6 +27,9 @@ void Effects::Note(const absl::Status& write) {
 absl::Status Effects::ErrorFor(absl::Status error, coordinator::ConsistencyLevel level) const {
   using coordinator::WriteType;
   const bool open = sent.has_value() && LeavesOutcomeOpen(error);
+  if (id_is_optional && !open && !possible &&
+      (absl::IsInvalidArgument(error) || (absl::IsUnavailable(error) && !NeedsQuorumAnyway(level))))
+    return base::WithCause(base::ErrorCause::kRequestId, std::move(error));
   if (error.ok() || (!open && !possible)) return error;
   const auto typed = base::GetRequestError(error);
   // A batchlog replica that did not respond may still replay the batch.

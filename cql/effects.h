@@ -20,6 +20,8 @@ struct Effects {
   bool possible = false;
   // A second execution would change nothing more.
   bool idempotent = true;
+  // It goes through Paxos only for an id that its client can do without. A refusal that may be due to that says so.
+  bool id_is_optional = false;
 
   // A statement that goes on after a write notes that write's outcome.
   void Note(const absl::Status& write);

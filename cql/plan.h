@@ -24,6 +24,7 @@
 #include "cql/limits.h"
 #include "cql/node_views.h"
 #include "cql/query_processor.h"
+#include "cql/repeatable_values.h"
 #include "cql/running_statements.h"
 #include "cql/statements/unpaged_room.h"
 #include "cql/table_size.h"
@@ -98,6 +99,9 @@ struct Request {
   // Given by the client, which repeats it with the request when it did not hear the outcome.
   std::optional<base::Uuid> id;
   uint32_t attempt = 0;
+  bool has_request_time = false;  // The client has added the id by itself, and can do without it.
+  // With a request time. A write that goes through Paxos, or reads a list, drops it before it takes any value.
+  std::optional<RepeatableValues> repeatable;
   // Set if `id` is derived instead (transaction/derived_id.h).
   std::optional<base::Uuid> connection_note;
   ResultReceiver* receiver = nullptr;

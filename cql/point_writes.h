@@ -33,6 +33,7 @@ struct PointWrite {
   std::optional<base::Uuid> request_id = std::nullopt;
   base::Deadline deadline;
   std::string_view client = {};  // Its text outlives the task of StartWrite.
+  int64_t request_time = 0;      // as in QueryOptions
 };
 
 // Usable from every shard. The processors of MakeQueryProcessor implement it.

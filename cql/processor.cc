@@ -529,6 +529,12 @@ class QueryProcessorImpl final : public QueryProcessor, public Watchable, public
     request->timestamp = options.timestamp;
     request->id = options.request_id;
     request->attempt = options.request_id.has_value() ? options.attempt : 0;
+    request->has_request_time = options.request_id.has_value() && options.request_time != 0;
+    request->repeatable = RepeatableValues::Of(options.request_id, options.request_time);
+    request->routing.attempts_stay_local =
+        request->has_request_time &&
+        (options.consistency == coordinator::ConsistencyLevel::kLocalOne ||
+         options.consistency == coordinator::ConsistencyLevel::kLocalQuorum);
     request->receiver = options.receiver;
     request->wall_micros = deps_.clock.WallMicros();
     request->now_seconds = options.now_seconds;

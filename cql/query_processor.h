@@ -77,6 +77,7 @@ struct QueryOptions {
   uint32_t attempt = 0;  // of `request_id`, from 1; 0: not counted
   uint64_t parameters_id =
       0;  // If set, a prepared statement that has another one now is kUnprepared.
+  int64_t request_time = 0;  // as in tholos.v1.ExecuteRequest; 0: none
 };
 
 struct VoidResult {};

@@ -48,11 +48,11 @@ base::Uuid MaxTimeUuid(int64_t unix_millis) {
   return MakeTimeUuid(std::min(last, kUuidTicksMax), 0x7F7F7F7F7F7F7F7F);
 }
 
-TimeUuidSource::TimeUuidSource(base::RandomStream& random) {
+TimeUuidSource::TimeUuidSource(uint64_t random_bits) {
   // The variant, and a node id that is marked as random (the multicast bit).
   constexpr uint64_t kVariant = uint64_t{1} << 63;
   constexpr uint64_t kRandomNode = uint64_t{1} << 40;
-  clock_and_node_ = (random.Next() >> 2) | kVariant | kRandomNode;
+  clock_and_node_ = (random_bits >> 2) | kVariant | kRandomNode;
 }
 
 base::Uuid TimeUuidSource::Next(int64_t unix_micros) {

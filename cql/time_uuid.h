@@ -36,7 +36,8 @@ base::Uuid MaxTimeUuid(int64_t unix_millis);
 // told apart by 61 random bits. Confined to one thread.
 class TimeUuidSource {
  public:
-  explicit TimeUuidSource(base::RandomStream& random);
+  explicit TimeUuidSource(base::RandomStream& random) : TimeUuidSource(random.Next()) {}
+  explicit TimeUuidSource(uint64_t random_bits);
   // The UUID has the time of this moment, or one just after that of the last UUID.
   base::Uuid Next(int64_t unix_micros);
 

@@ -37,16 +37,30 @@ std::string RowOf(const data::TableId& table) {
   return *clustering;
 }
 
-// As if the request were a table.
-std::string RowOfRequest(const data::TableId& table, const base::Uuid& request) {
-  const base::Hash128 hash =
-      base::ContentHash128(std::string(table.AsBytes()) + std::string(request.AsBytes()));
+// The row's key is a hash, as if that were a table.
+std::string FurtherRowOf(const data::TableId& table, std::string_view name) {
+  const base::Hash128 hash = base::ContentHash128(std::string(table.AsBytes()).append(name));
   std::string bytes;
   base::PutFixed64(&bytes, hash.low);
   base::PutFixed64(&bytes, hash.high);
   const auto id = base::Uuid::FromBytes(bytes);
   THOLOS_CHECK(id.ok()) << id.status();
   return RowOf(*id);
+}
+
+std::string RowOfRequest(const data::TableId& table, const base::Uuid& request) {
+  return FurtherRowOf(table, request.AsBytes());
+}
+
+std::string RowOfResult(const data::TableId& table, const base::Uuid& request) {
+  return FurtherRowOf(table, std::string(request.AsBytes()) + "R");
+}
+
+std::string RowOfInstance(const DecisionPlace& place) {
+  if (place.datacenter == 0) return RowOf(place.table);
+  std::string name;
+  base::PutFixed64(&name, place.datacenter);
+  return FurtherRowOf(place.table, name);
 }
 
 const data::Row* FindRow(const data::ReadResult& found, const std::string& clustering) {
@@ -74,7 +88,7 @@ data::Mutation With(const DecisionPlace& place, Cell cell) {
   data::Mutation mutation{.table = place.decisions};
   mutation.update.key = place.key;
   data::Row& row = mutation.update.rows.emplace_back();
-  row.clustering = RowOf(place.table);
+  row.clustering = RowOfInstance(place);
   row.cells.push_back(std::move(cell));
   return mutation;
 }
@@ -114,7 +128,7 @@ data::ReadCommand ReadDecision(const DecisionPlace& place, const std::vector<bas
                                int64_t now_seconds) {
   data::ReadCommand command{.table = place.decisions, .key = place.key};
   absl::InlinedVector<std::string, 3> rows;
-  rows.push_back(RowOf(place.table));
+  rows.push_back(RowOfInstance(place));
   for (const base::Uuid& request : requests) rows.push_back(RowOfRequest(place.table, request));
   std::sort(rows.begin(), rows.end());
   rows.erase(std::unique(rows.begin(), rows.end()), rows.end());
@@ -129,7 +143,7 @@ data::ReadCommand ReadDecision(const DecisionPlace& place, const std::vector<bas
 
 DecisionState DecisionOf(const DecisionPlace& place, const data::ReadResult& found,
                          int64_t now_seconds) {
-  const data::Row* row = FindRow(found, RowOf(place.table));
+  const data::Row* row = FindRow(found, RowOfInstance(place));
   return row == nullptr ? DecisionState() : DecisionOf(*row, now_seconds);
 }
 
@@ -209,14 +223,46 @@ data::Mutation MakeApplied(const DecisionPlace& place, const std::vector<base::U
   return mutation;
 }
 
+uint64_t InstanceOf(std::string_view datacenter) { return base::Checksum64(datacenter) | 1; }
+
+// The result is in the column of promises, because readers of the table decode the other one.
+void AddResults(const DecisionPlace& place, const std::vector<KeptResult>& results,
+                data::Timestamp ballot, int64_t now_seconds, data::Mutation* notes) {
+  for (const KeptResult& result : results) {
+    data::Row& row = notes->update.rows.emplace_back(RowOfResult(place.table, result.request));
+    row.cells.push_back(
+        Cell::Expiring(kPromised, ballot, result.bytes, kRequestKeptSeconds, now_seconds));
+  }
+  std::ranges::sort(notes->update.rows, {}, &data::Row::clustering);
+}
+
+data::ReadCommand ReadKeptResult(const DecisionPlace& place, const base::Uuid& request,
+                                 int64_t now_seconds) {
+  data::ReadCommand command{.table = place.decisions, .key = place.key};
+  const std::string row = RowOfResult(place.table, request);
+  command.slices.push_back({row, data::Behind(row)});
+  command.now_seconds = now_seconds;
+  return command;
+}
+
+// A nil table id announces the instance of a datacenter.
 void PutPlace(std::string* out, const DecisionPlace& place) {
   base::PutUuid(out, place.decisions);
+  if (place.datacenter != 0 || place.table.IsNil()) {
+    base::PutUuid(out, base::Uuid());
+    base::PutFixed64(out, place.datacenter);
+  }
   base::PutUuid(out, place.table);
   base::PutBytes(out, place.key.key);
 }
 
 DecisionPlace ReadPlace(base::Reader* in) {
   DecisionPlace place{.decisions = base::TakeUuid(in), .table = base::TakeUuid(in)};
+  if (place.table.IsNil()) {
+    place.datacenter = in->Fixed64();
+    place.table = base::TakeUuid(in);
+    if (place.datacenter == 0 && !place.table.IsNil()) in->Fail();
+  }
   const std::string_view key = in->Bytes();
   if (key.size() > data::kKeyBytesMax) in->Fail();
   if (in->ok()) place.key = data::DecoratedKey::Of(std::string(key));

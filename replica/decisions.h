@@ -27,6 +27,9 @@
 // A request that its client named has a row of its own there once it is decided to be applied, for
 // kRequestKept: one that comes again is answered by it.
 //
+// A write that uses Paxos only to apply once may use its datacenter's own Paxos instance, which is a further row. Quorums of
+// one datacenter and of the whole cluster need not intersect, so they must not share a row.
+//
 // A promise expires after kKept. A proposal has no TTL, because it may be all that keeps an older, open
 // proposal on another replica from being committed. Only when every replica has stored it as settled does
 // the proposer write it once more with a TTL of kKept; the merge law prefers that cell. Below
@@ -56,6 +59,8 @@ inline constexpr absl::Duration kOpenMax = absl::Hours(12);
 inline constexpr absl::Duration kKept = absl::Hours(24);
 inline constexpr absl::Duration kRequestKept = absl::Hours(1);
 inline constexpr size_t kRequestsMax = 1000;  // that one message asks for
+// From this format level on there are Paxos instances of datacenters, and kept results.
+inline constexpr uint32_t kRetriesLevel = 13;
 
 // As it is created in a keyspace, without an id.
 data::TableSchema DecisionsTable(std::string keyspace);
@@ -71,7 +76,26 @@ struct DecisionPlace {
   data::TableId decisions;  // that table
   data::TableId table;      // whose partition it is
   data::DecoratedKey key;
+  uint64_t datacenter = 0;  // from InstanceOf; 0: the instance of the whole cluster
 };
+
+// Names the Paxos instance of a datacenter.
+uint64_t InstanceOf(std::string_view datacenter);
+
+// What an applied transaction has returned. It lives as long as the note of its request id, in a row that no prepare reads.
+struct KeptResult {
+  static constexpr size_t kBytesMax = 4096 + 16;  // the rows, and what identifies them
+
+  base::Uuid request;
+  std::string bytes;
+  friend bool operator==(const KeptResult&, const KeptResult&) = default;
+};
+// Adds the results to `notes`, a mutation of the place's partition.
+void AddResults(const DecisionPlace& place, const std::vector<KeptResult>& results,
+                data::Timestamp ballot, int64_t now_seconds, data::Mutation* notes);
+// The command finds one row with one cell, whose value is the result, or nothing.
+data::ReadCommand ReadKeptResult(const DecisionPlace& place, const base::Uuid& request,
+                                 int64_t now_seconds);
 
 void PutPlace(std::string* out, const DecisionPlace& place);
 DecisionPlace ReadPlace(base::Reader* in);

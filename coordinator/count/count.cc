@@ -10,6 +10,7 @@
 #include "base/status_macros.h"
 #include "base/strings.h"
 #include "coordinator/count/outcome.h"
+#include "coordinator/decide/common.h"
 #include "coordinator/plan_again.h"
 #include "coordinator/progress.h"
 #include "coordinator/requests.h"
@@ -158,20 +159,29 @@ base::Task<absl::Status> CountWriter::CountOnce(data::Mutation mutation, base::U
   THOLOS_CO_ASSIGN_OR_RETURN(const ring::TokenReplicas* keepers,
                              state->FindTokenReplicas(keyspace, increments.key().token));
   const size_t replicas = keepers->natural.size() + keepers->pending.size();
+  const bool local = options.attempts_stay_local;
+  const ConsistencyLevel serial =
+      local ? ConsistencyLevel::kLocalSerial : ConsistencyLevel::kSerial;
+  THOLOS_CO_ASSIGN_OR_RETURN(const uint64_t instance,
+                             local ? LocalInstance(shard_.cluster) : absl::StatusOr<uint64_t>(0));
   // An unavailable quorum is reported as such, before a silent peer is.
-  THOLOS_CO_RETURN_IF_ERROR(PlanKey(shard_.cluster, *state, keyspace, increments.key().token,
-                                    ConsistencyLevel::kSerial, PlanDecision)
-                                .status());
-  const bool needs_peer = replicas > 1 || !IsIn(keepers->natural, shard_.options.self);
+  THOLOS_CO_ASSIGN_OR_RETURN(
+      const ReplicaPlan plan,
+      PlanKey(shard_.cluster, *state, keyspace, increments.key().token, serial, PlanDecision));
+  const bool needs_peer =
+      (local ? plan.required() : replicas) > 1 || !IsIn(keepers->natural, shard_.options.self);
   THOLOS_CO_RETURN_IF_ERROR(co_await cuts_.Learn(needs_peer, options.deadline));
 
   bool proposed = false;
   std::vector<CrowdedRow> crowded;
-  Conditional once{.read = increments.Read(shard_.clock.WallSeconds()), .request = request};
+  Conditional once{.read = increments.Read(shard_.clock.WallSeconds()),
+                   .request = request,
+                   .serial = serial,
+                   .in_datacenter = local};
   once.decide = [&](const data::Partition& found,
                     data::Timestamp timestamp) -> absl::StatusOr<std::optional<data::Mutation>> {
     THOLOS_ASSIGN_OR_RETURN(data::Mutation next,
-                            increments.Count(found, cuts_.incarnation().OwnerOfRequestIds(),
+                            increments.Count(found, cuts_.incarnation().OwnerOfRequestIds(instance),
                                              {.now = timestamp, .only_replica = replicas == 1}));
     THOLOS_ASSIGN_OR_RETURN(crowded, FindCrowdedRows(found, next.update, replicas));
     proposed = true;
@@ -278,6 +288,14 @@ Answered CountWriter::Answer(rpc::Incoming message) {
     // If it fails, the leader refuses by what it knows.
     (void)co_await shard_.cluster.catch_up(message.epoch, message.from,
                                            std::min(deadline, now + kCatchUpTime));
+  }
+  if (request.level == ConsistencyLevel::kLocalSerial && request.increments.update.IsEmpty()) {
+    const Conditional barrier =
+        LocalBarrier(request.increments.table, request.increments.update.key);
+    const RequestOptions options{.consistency = ConsistencyLevel::kLocalQuorum,
+                                 .deadline = deadline};
+    THOLOS_CO_RETURN_IF_ERROR((co_await decider_.Decide(barrier, options)).status());
+    co_return std::string();
   }
   std::shared_ptr<Led> led;
   if (Remember({message.from, request.number}, now, deadline, &led)) {

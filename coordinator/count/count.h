@@ -15,7 +15,8 @@
 //
 // An increment that is to count once, however often its client repeats it, is not a leader's, who may be away
 // when it comes again. It is decided (decide/decider.h), which remembers what was applied; the shard that
-// decisions count in is nobody else's.
+// decisions count in is nobody else's. If all its attempts come to one datacenter, that datacenter's own Paxos instance
+// decides it, in a shard of its own. A kCount at LOCAL_SERIAL has no increment: it ends what is open in that instance (folder.h).
 #pragma once
 
 #include <deque>

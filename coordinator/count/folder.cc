@@ -7,6 +7,8 @@
 
 #include "base/async/when_all.h"
 #include "base/status_macros.h"
+#include "coordinator/count/count.h"
+#include "coordinator/decide/common.h"
 #include "data/counter.h"
 #include "replica/decisions.h"
 
@@ -35,6 +37,50 @@ bool HasStableReplicas(const ring::ClusterState& state, const std::string& keysp
 }
 
 }  // namespace
+
+Conditional LocalBarrier(const data::TableId& table, const data::DecoratedKey& key) {
+  return {.read = ReadNothing(table, key, /*now_seconds=*/0),
+          .decide = [](const data::Partition&,
+                       data::Timestamp) { return std::optional<data::Mutation>(); },
+          .serial = ConsistencyLevel::kLocalSerial,
+          .in_datacenter = true};
+}
+
+base::Task<absl::Status> CounterFolder::EndLocalProposals(data::TableId table,
+                                                          data::DecoratedKey key,
+                                                          base::Deadline deadline) {
+  const ring::ClusterState::Ptr state = shard_.cluster.state.Get();
+  if (state->transition().format_level < replica::kRetriesLevel ||
+      shard_.options.faults.Has("fold_ignores_local_proposals"))
+    co_return absl::OkStatus();
+  THOLOS_CO_ASSIGN_OR_RETURN(const std::string keyspace, KeyspaceOf(*state, table));
+  THOLOS_CO_ASSIGN_OR_RETURN(const ring::TokenReplicas* replicas,
+                             state->FindTokenReplicas(keyspace, key.token));
+  THOLOS_CO_ASSIGN_OR_RETURN(const ring::ReplicationStrategy* strategy,
+                             state->StrategyOf(keyspace));
+  std::map<ring::DatacenterId, std::vector<ring::NodeId>> by_datacenter;
+  for (const ring::NodeId& node : replicas->natural)
+    by_datacenter[state->DatacenterOf(node)].push_back(node);
+  const std::string message =
+      EncodeCount({ConsistencyLevel::kLocalSerial, 0, {.table = table, .update = {.key = key}}});
+  for (const auto& [datacenter, nodes] : by_datacenter) {
+    // With SimpleStrategy, a datacenter may have too few replicas to decide anything.
+    if (nodes.size() < RequiredAnswers(ConsistencyLevel::kLocalSerial,
+                                       strategy->FactorIn(state->datacenters()[datacenter])))
+      continue;
+    if (datacenter == state->DatacenterOf(shard_.options.self)) {
+      const RequestOptions options{.consistency = ConsistencyLevel::kLocalQuorum,
+                                   .deadline = deadline};
+      THOLOS_CO_RETURN_IF_ERROR(
+          (co_await coordinator_.Decide(LocalBarrier(table, key), options)).status());
+      continue;
+    }
+    THOLOS_CO_RETURN_IF_ERROR(co_await shard_.replicas.Ask(
+        nodes.front(), {.verb = rpc::Verb::kCount, .token = key.token, .body = message},
+        {.deadline = deadline, .epoch = state->epoch()}));
+  }
+  co_return absl::OkStatus();
+}
 
 void CounterFolder::Request(const data::TableId& table, const data::DecoratedKey& key,
                             const std::vector<CrowdedRow>& rows) {
@@ -104,8 +150,12 @@ base::Task<absl::Status> CounterFolder::FoldRow(RowId row, data::Timestamp cut) 
   read.bytes_limit = std::numeric_limits<uint64_t>::max();
   RequestOptions options{.consistency = ConsistencyLevel::kSerial,
                          .deadline = shard_.clock.Now() + kFoldTime};
-  if (state->schema().FindTable(table->keyspace, replica::kDecisionsTable) != nullptr)
+  if (state->schema().FindTable(table->keyspace, replica::kDecisionsTable) != nullptr) {
     THOLOS_CO_RETURN_IF_ERROR((co_await coordinator_.Read(read, options)).status());
+    THOLOS_CO_RETURN_IF_ERROR(
+        co_await EndLocalProposals(table_id, key, options.deadline + kFoldTime));
+    options.deadline = shard_.clock.Now() + kFoldTime;
+  }
   options.consistency = ConsistencyLevel::kAll;
   THOLOS_CO_ASSIGN_OR_RETURN(const ReadPage page, co_await coordinator_.Read(read, options));
   if (shard_.cluster.state.Get()->transition().epoch != state->transition().epoch)

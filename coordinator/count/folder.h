@@ -3,7 +3,8 @@
 // An increment that finds more shards than replicas asks for a fold of its row:
 //
 //   1  A cut is proved (cuts.h). One proof serves all counters until a node begins new shards.
-//   2  If the keyspace has a Paxos table, a SERIAL read ends open proposals of increments with ids.
+//   2  If the keyspace has a Paxos table, a SERIAL read ends open proposals of increments with ids, and a ballot in each
+//      datacenter ends those of its own instance.
 //   3  A read at ALL gets the final version of every shard up to the cut.
 //   4  The fold is written. Whether a replica has it or not, the counter has the same value.
 //
@@ -26,6 +27,9 @@
 #include "coordinator/shard_context.h"
 
 namespace tholos::coordinator {
+
+// Writes nothing, and ends what is open in the Paxos instance of the datacenter that decides it.
+Conditional LocalBarrier(const data::TableId& table, const data::DecoratedKey& key);
 
 // Confined to its shard. Its work runs in the shard's background scope.
 class CounterFolder {
@@ -57,6 +61,8 @@ class CounterFolder {
   // Removes the row from the queue, unless it is to be tried again.
   base::Task<bool> TryRow(RowId row);
   base::Task<absl::Status> FoldRow(RowId row, data::Timestamp cut);
+  base::Task<absl::Status> EndLocalProposals(data::TableId table, data::DecoratedKey key,
+                                             base::Deadline deadline);
 
   ShardContext& shard_;
   Coordinator& coordinator_;

@@ -58,9 +58,10 @@ CounterIncarnation::Lease CounterIncarnation::Acquire(uint64_t ring_epoch) {
   return current_;
 }
 
-ShardOwner CounterIncarnation::OwnerOfRequestIds() const {
+ShardOwner CounterIncarnation::OwnerOfRequestIds(uint64_t instance) const {
   const base::MutexLock lock(&mutex_);
-  return {.birth = cut_ == 0 ? 0 : cut_ + 1};
+  return {.id = OwnerIdOfInstance(deps_.faults.Has("datacenters_share_a_shard") ? 0 : instance),
+          .birth = cut_ == 0 ? 0 : cut_ + 1};
 }
 
 data::Timestamp CounterIncarnation::cut() const {

@@ -49,8 +49,9 @@ class CounterIncarnation {
   using Lease = std::shared_ptr<const ShardOwner>;
   // `ring_epoch` is ring::Transition::epoch of the state that makes this node a replica.
   Lease Acquire(uint64_t ring_epoch);
-  // Paxos orders the increments with a request id, so all nodes share one owner for each cut.
-  ShardOwner OwnerOfRequestIds() const;
+  // Paxos orders the increments with a request id, so all nodes share one owner for each cut and each Paxos instance
+  // (replica::DecisionPlace::datacenter).
+  ShardOwner OwnerOfRequestIds(uint64_t instance) const;
 
   // Returns the largest cut that this node knows, or 0.
   data::Timestamp cut() const;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <functional>
 #include <limits>
+#include <set>
 
 #include "absl/container/inlined_vector.h"
 #include "base/status_macros.h"
@@ -42,8 +43,19 @@ absl::StatusOr<data::CounterShard> NextShardOf(const data::Row& row, data::Colum
   return data::NextShard(row, column, covering, data::ShardHost(owner.id, birth), delta, least);
 }
 
-bool IsOfRequestIds(const data::CounterShard& shard) {
-  return shard.host == data::ShardHost(base::Uuid(), data::BirthOf(shard.host));
+// A host id keeps these bytes of its owner's (data::ShardHost).
+constexpr size_t kInstanceBytes = 6;
+
+size_t CountInstances(const std::vector<data::CounterShard>& shards) {
+  std::set<uint64_t> instances;
+  for (const data::CounterShard& shard : shards) {
+    uint64_t instance = 0;
+    for (size_t i = 0; i < kInstanceBytes; ++i)
+      instance |= uint64_t{shard.host.bytes[i]} << (8 * i);
+    if (shard.host == data::ShardHost(OwnerIdOfInstance(instance), data::BirthOf(shard.host)))
+      instances.insert(instance);
+  }
+  return instances.size();
 }
 
 // Returns the least cut that relieves the counter of `written`, or kNoTimestamp if it needs no fold
@@ -56,7 +68,7 @@ absl::StatusOr<data::Timestamp> CutToRelieve(const data::Row& row, const data::C
   THOLOS_ASSIGN_OR_RETURN(const data::CounterShard next, data::DecodeCounterShard(written));
   std::erase_if(shards, [&](const data::CounterShard& each) { return each.host == next.host; });
   shards.push_back(next);
-  const size_t allowed = replicas + (std::ranges::any_of(shards, IsOfRequestIds) ? 1 : 0);
+  const size_t allowed = replicas + CountInstances(shards);
   if (shards.size() <= allowed) return data::kNoTimestamp;
   std::ranges::sort(shards, std::greater<>(),
                     [](const data::CounterShard& each) { return data::BirthOf(each.host); });
@@ -67,6 +79,15 @@ absl::StatusOr<data::Timestamp> CutToRelieve(const data::Row& row, const data::C
 }
 
 }  // namespace
+
+// The mark tells it from the id of a node, whose byte 8 is never zero.
+base::Uuid OwnerIdOfInstance(uint64_t instance) {
+  base::Uuid id;
+  for (size_t i = 0; i < kInstanceBytes; ++i)
+    id.bytes[i] = static_cast<uint8_t>(instance >> (8 * i));
+  if (instance != 0) id.bytes[7] = 0xDC;
+  return id;
+}
 
 CountedParts SplitCounted(data::Mutation mutation) {
   CountedParts parts{.increments = {.table = mutation.table, .update = {}},

@@ -33,6 +33,9 @@ struct ShardOwner {
   data::Timestamp birth = 0;
 };
 
+// The id of the owner of a Paxos instance's increments. It is nil for the instance of the whole cluster.
+base::Uuid OwnerIdOfInstance(uint64_t instance);
+
 // The least clock that the next version of a shard may have.
 struct ShardClock {
   data::Timestamp now = 0;
@@ -75,7 +78,7 @@ class Increments {
 };
 
 // Returns the rows of `written`, a result of Count on `before`, with a counter that now has more
-// unfolded shards than `replicas`. The shard for request ids is allowed on top.
+// unfolded shards than `replicas`. One shard for each Paxos instance is allowed on top.
 absl::StatusOr<std::vector<CrowdedRow>> FindCrowdedRows(const data::Partition& before,
                                                         const data::Partition& written,
                                                         size_t replicas);

@@ -7,6 +7,7 @@
 #include "base/status_macros.h"
 #include "coordinator/write_type.h"
 #include "data/codec.h"
+#include "replica/decisions.h"
 #include "replica/repair_state.h"
 #include "replica/write.h"
 
@@ -27,6 +28,15 @@ bool ExceedsQuorum(ConsistencyLevel serial, ConsistencyLevel level, ClusterView&
   if (level == kQuorum || level == kLocalQuorum || level == kEachQuorum)
     return level != QuorumLevelOf(serial) && state.datacenters().size() > 1;
   return level == kTwo || level == kThree || level == kAll;
+}
+
+absl::StatusOr<uint64_t> LocalInstance(ClusterView& cluster) {
+  const ring::ClusterState& state = *cluster.state.Get();
+  const ring::DatacenterId own = state.DatacenterOf(cluster.self);
+  if (state.transition().format_level < replica::kRetriesLevel || own >= state.datacenters().size())
+    return base::InvalidRequest(
+        "at a local level, this write with a request_time needs all nodes upgraded to release 0.6");
+  return replica::InstanceOf(state.datacenters()[own]);
 }
 
 data::ReadCommand ReadOfAll(const std::vector<const data::ReadCommand*>& reads) {

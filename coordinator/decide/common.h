@@ -19,6 +19,8 @@ inline constexpr uint64_t kProposalOverhead = 2 << 10;
 // Whether a commit at the quorum of `serial` can fall short of `level`.
 bool ExceedsQuorum(ConsistencyLevel serial, ConsistencyLevel level, ClusterView& cluster,
                    const data::TableId& table);
+// The Paxos instance of this node's datacenter (replica::DecisionPlace).
+absl::StatusOr<uint64_t> LocalInstance(ClusterView& cluster);
 // Everything that one of them reads.
 data::ReadCommand ReadOfAll(const std::vector<const data::ReadCommand*>& reads);
 // This command finds no row. It serves a decision that has nothing to read.

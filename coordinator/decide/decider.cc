@@ -112,7 +112,9 @@ base::Task<absl::Status> Decider::MeetLevel(std::shared_ptr<Asked> asked) {
     const auto look = std::make_shared<Asked>();
     look->options = asked->options;
     look->decisions = asked->decisions;
-    look->conditional = {.read = conditional.read, .serial = conditional.serial};
+    look->conditional = {.read = conditional.read,
+                         .serial = conditional.serial,
+                         .in_datacenter = conditional.in_datacenter};
     std::vector<data::Slice>& slices = look->conditional.read.slices;
     if (!slices.empty())
       slices.insert(slices.end(), conditional.written.begin(), conditional.written.end());
@@ -177,8 +179,12 @@ base::Task<absl::StatusOr<bool>> Decider::Ask(std::shared_ptr<Asked> asked) {
       asked->conditional.serial = ConsistencyLevel::kSerial;
     }
   }
+  uint64_t instance = 0;
+  if (asked->conditional.in_datacenter) {
+    THOLOS_CO_ASSIGN_OR_RETURN(instance, LocalInstance(shard_.cluster));
+  }
   const Place place{asked->conditional.read.table, *asked->conditional.read.key,
-                    asked->conditional.serial, asked->holds_writers};
+                    asked->conditional.serial, asked->holds_writers, instance};
   const auto [queue, is_new] = queues_.try_emplace(place);
   if (queue->second.waiting.size() >= waiting_max_)
     co_return base::Overloaded("too many lightweight transactions wait for one partition");
@@ -292,6 +298,7 @@ absl::StatusOr<std::optional<data::Mutation>> Decider::DecideInOrder(
     data::Timestamp timestamp = first++;
     if (shard_.options.faults.Has("evaluated_at_arrival")) timestamp = shard_.clock.WallMicros();
     absl::StatusOr<std::optional<data::Mutation>> one = std::nullopt;
+    asked.result.clear();
     if (asked.superseded && !asked.repeated) {
       asked.status = Superseded(asked.conditional.serial);
     } else if (asked.repeated && asked.conditional.connection_note.has_value()) {
@@ -330,6 +337,8 @@ absl::StatusOr<std::optional<data::Mutation>> Decider::DecideInOrder(
                              IsNotedUnapplied(asked.conditional, one.status()));
     if (group.size() > 1) made->push_back(writes ? *one : std::nullopt);
     if (!writes) continue;
+    if (!asked.given_up && asked.conditional.result != nullptr)
+      asked.result = asked.conditional.result();
     if (asked.needs_more) asked.write = *one;
     if (i + 1 < group.size() && !shard_.options.faults.Has("group_decides_blindly")) {
       if (rows == &found) changed = found;
@@ -353,7 +362,7 @@ base::Task<absl::StatusOr<data::Timestamp>> Decider::DecideTogether(const Place&
   std::vector<const data::ReadCommand*> reads;
   const uint64_t mutation_max = shard_.options.mutation_bytes_max;
   Deciding deciding{
-      .place = {group[0]->decisions, std::get<0>(place), std::get<1>(place)},
+      .place = {group[0]->decisions, std::get<0>(place), std::get<1>(place), std::get<4>(place)},
       .timestamps = group.size(),
       .serial = std::get<2>(place),
       .deadline = LastDeadlineOf(group),
@@ -395,6 +404,13 @@ base::Task<absl::StatusOr<data::Timestamp>> Decider::DecideTogether(const Place&
             std::back_inserter(applied));
     }
     return applied;
+  };
+  deciding.results = [&] {
+    std::vector<replica::KeptResult> results;
+    for (const auto& asked : group)
+      if (asked->noted && !asked->result.empty())
+        results.push_back({*asked->conditional.request, asked->result});
+    return results;
   };
   Made made;
   std::vector<Made> remembered;

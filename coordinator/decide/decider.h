@@ -92,6 +92,7 @@ class Decider {
     bool superseded = false;                      // resend.h
     bool discarded = false;                       // replica::DiscardedRequest
     data::Timestamp ballot = data::kNoTimestamp;  // Settled::ballot
+    std::string result;                           // to be kept
     absl::Status status;
     base::Event done;
   };
@@ -101,8 +102,8 @@ class Decider {
     replica::Ballot written;
     size_t group_max = kGroupMax;
   };
-  using Place =
-      std::tuple<data::TableId, data::DecoratedKey, ConsistencyLevel, bool /*holds_writers*/>;
+  using Place = std::tuple<data::TableId, data::DecoratedKey, ConsistencyLevel,
+                           bool /*holds_writers*/, uint64_t /*DecisionPlace::datacenter*/>;
 
   base::Task<absl::StatusOr<bool>> Ask(std::shared_ptr<Asked> asked);
   absl::Status CheckAvailable(const Asked& asked);

@@ -4,6 +4,7 @@
 #include <tuple>
 #include <utility>
 
+#include "base/check.h"
 #include "base/coding.h"
 #include "base/status_macros.h"
 #include "base/uuid_coding.h"
@@ -11,6 +12,7 @@
 namespace tholos::coordinator {
 namespace {
 
+constexpr uint8_t kOpenWithResults = 0;
 constexpr uint8_t kOpen = 1;
 constexpr uint8_t kSettled = 2;
 
@@ -30,7 +32,9 @@ bool Proposal::MayHaveForgotten(data::Timestamp moment) const {
 std::string Encode(const Proposal& proposal) {
   std::string out;
   out.reserve(32 + 8 * proposal.recent.size() + proposal.write.size());
-  base::PutU8(&out, proposal.settled ? kSettled : kOpen);
+  const uint8_t open = proposal.results.empty() ? kOpen : kOpenWithResults;
+  THOLOS_CHECK(!proposal.settled || proposal.results.empty());
+  base::PutU8(&out, proposal.settled ? kSettled : open);
   base::PutVarint(&out, proposal.recent.size());
   for (size_t i = 0; i < proposal.recent.size(); ++i) {
     if (i == 0) {
@@ -42,6 +46,11 @@ std::string Encode(const Proposal& proposal) {
   }
   base::PutVarint(&out, proposal.requests.size());
   for (const base::Uuid& request : proposal.requests) base::PutUuid(&out, request);
+  if (!proposal.results.empty()) base::PutVarint(&out, proposal.results.size());
+  for (const replica::KeptResult& result : proposal.results) {
+    base::PutUuid(&out, result.request);
+    base::PutBytes(&out, result.bytes);
+  }
   out += proposal.write;
   return out;
 }
@@ -49,7 +58,7 @@ std::string Encode(const Proposal& proposal) {
 absl::StatusOr<Proposal> DecodeProposal(std::string_view bytes) {
   base::Reader in(bytes);
   const uint8_t kind = in.U8();
-  if (kind != kOpen && kind != kSettled) in.Fail();
+  if (kind > kSettled) in.Fail();
   Proposal proposal{.settled = kind == kSettled};
   for (size_t left = in.Count(1); left > 0 && in.ok(); --left) {
     proposal.recent.push_back(
@@ -59,6 +68,9 @@ absl::StatusOr<Proposal> DecodeProposal(std::string_view bytes) {
   }
   for (size_t left = in.Count(16); left > 0; --left)
     proposal.requests.push_back(base::TakeUuid(&in));
+  for (size_t left = kind == kOpenWithResults ? in.Count(17) : 0; left > 0 && in.ok(); --left)
+    proposal.results.push_back({base::TakeUuid(&in), std::string(in.Bytes())});
+  if (kind == kOpenWithResults && proposal.results.empty()) in.Fail();
   proposal.write = std::string(in.rest());
   if (proposal.settled != proposal.write.empty()) in.Fail();
   THOLOS_RETURN_IF_ERROR(in.status("proposal"));

@@ -8,7 +8,8 @@
 // Layout: 1 open, 2 settled (1 byte) | moments: count (varint), the first (signed varint), and how much
 // earlier each other is than the one before it (varints) |
 // requests: count (varint), 16 each | what is written, none if settled. So of two with one timestamp the settled one wins: it has the
-// larger bytes.
+// larger bytes. An open one with results begins with 0, and has them before what is written: count (varint), and for each the request (16)
+// and the result (bytes).
 #pragma once
 
 #include <string>
@@ -27,9 +28,10 @@ struct Proposal {
   static constexpr size_t kRecentMax = 64;
 
   bool settled = false;
-  std::vector<data::Timestamp> recent;  // the latest first
-  std::vector<base::Uuid> requests;     // that their clients named and this applies
-  std::string write;                    // replica::Write::body
+  std::vector<data::Timestamp> recent;            // the latest first
+  std::vector<base::Uuid> requests;               // that their clients named and this applies
+  std::string write;                              // replica::Write::body
+  std::vector<replica::KeptResult> results = {};  // of some of `requests`
 
   // The ballot at which the newest write was first proposed, or kNoTimestamp.
   data::Timestamp last_write() const {

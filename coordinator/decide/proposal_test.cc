@@ -12,6 +12,10 @@ replica::PrepareAnswer Has(data::Timestamp moment, const Proposal& proposal) {
 TEST(Proposal, ComesBackAsItWas) {
   for (const Proposal& proposal :
        {Proposal{.recent = {3, 1}, .requests = {{}}, .write = "w"},
+        Proposal{.recent = {3},
+                 .requests = {{}, {{1}}},
+                 .write = "w",
+                 .results = {{{}, "a"}, {{{1}}, "bc"}}},
         Proposal{.settled = true, .recent = {3}}, Proposal{.settled = true}}) {
     const auto decoded = DecodeProposal(Encode(proposal));
     ASSERT_TRUE(decoded.ok()) << decoded.status();

@@ -88,6 +88,11 @@ Proposal MakeProposal(const Deciding& deciding, const replica::Ballot& ballot,
   Proposal proposal{.recent = RecentWith(ballot.moment, standing.newest),
                     .write = std::move(write.body)};
   if (!deciding.requests.empty() && deciding.lock.empty()) proposal.requests = deciding.applied();
+  if (proposal.requests.empty() || deciding.results == nullptr) return proposal;
+  proposal.results = deciding.results();
+  size_t bytes = proposal.write.size();
+  for (const replica::KeptResult& result : proposal.results) bytes += result.bytes.size();
+  if (bytes > deciding.write_bytes_max) proposal.results.clear();
   return proposal;
 }
 
@@ -541,7 +546,8 @@ base::Task<absl::Status> Proposer::Write(const Deciding& deciding, const replica
   } else {
     // The notes come first, so that a request whose rows are on any replica is never applied again.
     if (!proposal.requests.empty() && !notes_last)
-      THOLOS_CO_RETURN_IF_ERROR(co_await NoteRequests(deciding, ballot, proposal.requests));
+      THOLOS_CO_RETURN_IF_ERROR(
+          co_await NoteRequests(deciding, ballot, proposal.requests, proposal.results));
     THOLOS_CO_RETURN_IF_ERROR(co_await WriteAt(write, level, deciding));
   }
   if (!proposal.requests.empty() && notes_last)
@@ -552,10 +558,12 @@ base::Task<absl::Status> Proposer::Write(const Deciding& deciding, const replica
 
 base::Task<absl::Status> Proposer::NoteRequests(const Deciding& deciding,
                                                 const replica::Ballot& ballot,
-                                                const std::vector<base::Uuid>& requests) {
-  const data::Mutation notes =
+                                                const std::vector<base::Uuid>& requests,
+                                                const std::vector<replica::KeptResult>& results) {
+  data::Mutation notes =
       replica::MakeRequestNotes(*shard_.cluster.state.Get(), deciding.place, requests,
                                 ballot.moment, shard_.clock.WallSeconds());
+  replica::AddResults(deciding.place, results, ballot.moment, shard_.clock.WallSeconds(), &notes);
   return WriteAt(std::make_shared<const replica::Write>(replica::Write::Again(notes)),
                  QuorumLevelOf(deciding.serial), deciding);
 }

@@ -69,6 +69,8 @@ struct Deciding {
   std::function<void(data::Timestamp)> on_ballot = nullptr;
   // Is called if another transaction holds the partition. Decide then ends with kAborted, unless it has sent a proposal already.
   std::function<void()> on_conflict = nullptr;
+  // Is called with `applied`, and returns the results that are to be kept.
+  std::function<std::vector<replica::KeptResult>()> results = nullptr;
 };
 
 // Confined to its shard.
@@ -172,7 +174,8 @@ class Proposer {
   base::Task<absl::Status> Write(const Deciding& deciding, const replica::Ballot& ballot,
                                  Proposal proposal);
   base::Task<absl::Status> NoteRequests(const Deciding& deciding, const replica::Ballot& ballot,
-                                        const std::vector<base::Uuid>& requests);
+                                        const std::vector<base::Uuid>& requests,
+                                        const std::vector<replica::KeptResult>& results = {});
   base::Task<absl::Status> WriteAt(replica::WritePtr write, ConsistencyLevel level,
                                    const Deciding& deciding);
   void NoteSettled(const Deciding& deciding, const replica::Ballot& ballot,

@@ -35,6 +35,9 @@ struct Transaction {
   std::vector<size_t> only_read;
   // If set, it replaces `decide`, and reads the partitions by itself at QUORUM. Its last call has seen them at one moment.
   Coordinator::StateRead read_page = nullptr;
+  // These are as in Conditional. The first counts only for one partition. The result is kept in that of `note_partition`.
+  bool in_datacenter = false;
+  std::function<std::string()> result = nullptr;
 };
 
 }  // namespace tholos::coordinator

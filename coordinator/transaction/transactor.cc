@@ -222,11 +222,17 @@ absl::Status Transactor::MakeCommit(const Transaction& transaction, Attempt& att
   const auto add_notes = [&](size_t partition) {
     if (!transaction.request.has_value()) return;
     const auto notes = commit.is_commit() ? NotesOf(transaction) : NotesOfUnapplied(transaction);
-    commit.writes.push_back(
-        replica::Write::Again(replica::MakeRequestNotes(*shard_.cluster.state.Get(),
-                                                        attempt.places[partition], notes, timestamp,
-                                                        shard_.clock.WallSeconds()))
-            .body);
+    const replica::DecisionPlace& place = attempt.places[partition];
+    const int64_t now = shard_.clock.WallSeconds();
+    data::Mutation noted =
+        replica::MakeRequestNotes(*shard_.cluster.state.Get(), place, notes, timestamp, now);
+    if (commit.is_commit() && partition == transaction.note_partition &&
+        transaction.result != nullptr) {
+      if (std::string result = transaction.result(); !result.empty())
+        replica::AddResults(place, {{*transaction.request, std::move(result)}}, timestamp, now,
+                            &noted);
+    }
+    commit.writes.push_back(replica::Write::Again(noted).body);
   };
   for (size_t i = 0; i < attempt.updates.size(); ++i) {
     if (attempt.updates[i].IsEmpty()) continue;

@@ -12,6 +12,10 @@ absl::StatusOr<data::Value> CallFunction(const Function& function, std::vector<d
                                          Request& request) {
   FunctionContext context{request.wall_micros, request.services->uuids,
                           request.services->time_uuids};
+  if (request.repeatable.has_value()) {
+    context.wall_micros = request.repeatable->micros();
+    context.repeatable = &*request.repeatable;
+  }
   absl::StatusOr<data::Value> result = function.call(context, values);
   if (!result.ok()) return CallFailed(function, result.status());
   return result;

@@ -10,6 +10,7 @@
 
 #include "absl/status/statusor.h"
 #include "base/secure_random.h"
+#include "cql/repeatable_values.h"
 #include "cql/time_uuid.h"
 #include "data/types/data_type.h"
 
@@ -20,6 +21,7 @@ struct FunctionContext {
   int64_t wall_micros = 0;  // the same moment for the whole statement
   base::SecureUuids& uuids;
   TimeUuidSource& time_uuids;
+  RepeatableValues* repeatable = nullptr;  // If set, it takes the place of the two sources.
 };
 
 // Takes the values of the rows (or of the elements of a collection) one by one.

@@ -44,12 +44,15 @@ void AddConversion(FunctionSet* set, std::string_view name, TypeId from, TypeId 
 }
 
 data::Value TimeUuid(FunctionContext& context) {
-  return UuidBytes(context.time_uuids.Next(context.wall_micros));
+  return UuidBytes(context.repeatable != nullptr ? context.repeatable->NextTimeUuid()
+                                                 : context.time_uuids.Next(context.wall_micros));
 }
 
 void AddSources(FunctionSet* set) {
-  AddSource(set, "uuid", TypeId::kUuid,
-            [](FunctionContext& context) { return UuidBytes(context.uuids.Next()); });
+  AddSource(set, "uuid", TypeId::kUuid, [](FunctionContext& context) {
+    return UuidBytes(context.repeatable != nullptr ? context.repeatable->NextUuid()
+                                                   : context.uuids.Next());
+  });
   AddSource(set, "now", TypeId::kTimeuuid, TimeUuid);
   AddSource(set, "current_timeuuid", TypeId::kTimeuuid, TimeUuid);
   AddSource(set, "current_timestamp", TypeId::kTimestamp, [](FunctionContext& context) {

@@ -114,10 +114,15 @@ BatchWrite::BatchWrite(BatchType type, const std::vector<PlanPtr>& plans,
                        const ConditionalAnswer* answer, Request& request)
     : type_(type) {
   if (answer != nullptr) conditional_.emplace(*answer);
+  if (request.repeatable.has_value() && std::ranges::any_of(plans, [](const PlanPtr& plan) {
+        return plan->write_plan() != nullptr && plan->write_plan()->needs_read();
+      }))
+    request.repeatable.reset();
   for (const PlanPtr& plan : plans) {
     const WritePlan* write = plan->write_plan();
     if (answer != nullptr || write == nullptr) continue;
     request.effects.idempotent &= write->IsIdempotent(request);
+    request.effects.id_is_optional |= write->counts() && request.has_request_time;
     if (!ordered_.has_value() && write->NeedsOrder(request))
       ordered_.emplace(std::ranges::any_of(plans, &Plan::is_transactional));
   }

@@ -53,6 +53,7 @@ void AddCell(const ColumnOperation& operation, std::string_view path,
 
 // A conditional write takes the time from its ballot and numbers its elements, so that lists follow the Paxos order.
 base::Uuid NextListUuid(Request& request, bool descending) {
+  if (request.repeatable.has_value()) return request.repeatable->NextTimeUuid();
   if (!request.list_elements) return request.services->time_uuids.Next(request.wall_micros);
   uint64_t number = (*request.list_elements)++;
   if (descending) number = ~number;

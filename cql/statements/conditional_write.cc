@@ -62,6 +62,7 @@ absl::Status ConditionalWrite::CheckTargets(const WritePlan& plan,
 }
 
 absl::Status ConditionalWrite::Add(const WritePlan& plan, Request& request) {
+  request.repeatable.reset();
   THOLOS_ASSIGN_OR_RETURN(WritePlan::Bound bound, plan.Bind(request));
   THOLOS_RETURN_IF_ERROR(CheckTargets(plan, bound));
   THOLOS_RETURN_IF_ERROR(AddConditions(plan, bound, request));

@@ -111,6 +111,7 @@ std::optional<base::Task<absl::Status>> PointWriter::Start(std::span<const Write
   request_.timestamp = write.timestamp;
   request_.one_timestamp = write.batch.has_value();
   request_.id = write.request_id;
+  request_.repeatable = RepeatableValues::Of(write.request_id, write.request_time);
   request_.increments = 0;
   request_.wall_micros = request_.services->clock.WallMicros();
   request_.effects = {.sent = plans[0]->write_type()};

@@ -283,6 +283,8 @@ base::Task<absl::Status> WritePlan::ReadAndAddMutations(Request& request,
 
 bool WritePlan::IsIdempotent(const Request& request) const {
   using enum ColumnOperation::Kind;
+  // A second execution that reads a list would find, and might remove, what the first has added.
+  if (request.repeatable.has_value() && !needs_read_) return true;
   // An assignment to a collection removes only older elements, so not those of a first execution with the same timestamp.
   const bool same_timestamp = request.timestamp.has_value() || has_timestamp();
   const auto accumulates = [same_timestamp](const ColumnOperation& operation) {
@@ -302,6 +304,7 @@ base::Task<absl::Status> WritePlan::Execute(Request& request) const {
   if (!spec_.conditions.empty()) return Decide(request);
   if (NeedsOrder(request)) return WriteOrdered(request);
   if (counts_) request.timestamp.reset();
+  request.effects.id_is_optional = counts_ && request.has_request_time;
   return has_partition_in() || needs_read_ ? WriteAll(request) : WriteOne(request);
 }
 

@@ -70,6 +70,7 @@ class TransactionAnalysis {
                               TransactionCondition::Analyze(*condition, *program_.table, context_));
     }
     THOLOS_RETURN_IF_ERROR(AddWrites(statement.writes, std::nullopt));
+    program_.statement_hash = context_->statement_hash;
     program_.has_applied = !program_.writes.empty() && context_->transactions_return_applied;
     if (program_.has_applied)
       columns_.insert(columns_.begin(), {program_.table->keyspace, program_.table->name,

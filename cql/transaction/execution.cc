@@ -8,6 +8,7 @@
 #include "cql/rows.h"
 #include "cql/statements/write_plan.h"
 #include "cql/transaction/footprint.h"
+#include "cql/transaction/kept_result.h"
 #include "cql/transaction/program.h"
 #include "data/codec.h"
 
@@ -132,23 +133,24 @@ class TransactionRun {
     return last_->updates;
   }
 
-  void Finish(bool repeated) {
+  bool ReturnsValues() const { return program_.columns->size() > (program_.has_applied ? 1 : 0); }
+
+  // Of the last call of Decide.
+  std::string ResultToKeep() const {
+    if (last_->RowBytes() > kKeptRowBytesMax) return "";
+    return EncodeKeptResult(request_, program_.statement_hash, RowsOf(last_->applied, last_->rows));
+  }
+
+  base::Task<absl::Status> Finish(bool repeated, const Footprint& footprint) {
     THOLOS_CHECK(repeated || last_ != nullptr);
     Outcome outcome = repeated ? Outcome{.applied = true} : std::move(*last_);
-    const size_t columns = program_.columns->size();
-    if (repeated && columns > (program_.has_applied ? 1 : 0))
-      outcome.warnings = {
-          "the transaction was applied earlier with this request id; the values that it read are "
-          "not kept"};
     request_.result.warnings = std::move(outcome.warnings);
-    if (columns == 0) return;
-    RowsResult& result = request_.result.result.emplace<RowsResult>();
-    result.columns = program_.columns;
-    if (program_.has_applied && outcome.rows.empty()) outcome.rows.emplace_back(columns - 1);
-    for (std::vector<data::Value>& row : outcome.rows) {
-      if (program_.has_applied) row.insert(row.begin(), data::EncodeBoolean(outcome.applied));
-      AddRow(row, &result);
-    }
+    if (program_.columns->empty()) co_return absl::OkStatus();
+    RowsResult& result = request_.result.result.emplace<RowsResult>(
+        RowsOf(outcome.applied, std::move(outcome.rows)));
+    if (!repeated || !ReturnsValues()) co_return absl::OkStatus();
+    co_return co_await FetchKeptResult(&request_, program_.statement_hash, footprint.noted().first,
+                                       footprint.noted().second, &result);
   }
 
  private:
@@ -170,6 +172,16 @@ class TransactionRun {
     std::vector<BoundValue> json_values;
     std::vector<size_t> partitions;  // in the footprint
   };
+
+  RowsResult RowsOf(bool applied, std::vector<std::vector<data::Value>> rows) const {
+    RowsResult result{.columns = program_.columns};
+    if (program_.has_applied && rows.empty()) rows.emplace_back(program_.columns->size() - 1);
+    for (std::vector<data::Value>& row : rows) {
+      if (program_.has_applied) row.insert(row.begin(), data::EncodeBoolean(applied));
+      AddRow(row, &result);
+    }
+    return result;
+  }
 
   static absl::Status TooManyRows() {
     return base::InvalidRequest(
@@ -265,18 +277,21 @@ class TransactionRun {
 base::Task<absl::Status> RunTransaction(const TransactionProgram* program, Request* request) {
   TransactionRun run(*program, *request);
   bool repeated = false;
+  request->repeatable.reset();
   THOLOS_CO_RETURN_IF_ERROR(run.TakeTargets());
-  const coordinator::Transaction transaction{
-      .decide = std::bind_front(&TransactionRun::Decide, &run),
-      .may_write = !program->writes.empty(),
-      .serial = request->serial_consistency,
-      .on_repeated = [&repeated] { repeated = true; }};
+  coordinator::Transaction transaction{.decide = std::bind_front(&TransactionRun::Decide, &run),
+                                       .may_write = !program->writes.empty(),
+                                       .serial = request->serial_consistency,
+                                       .on_repeated = [&repeated] { repeated = true; }};
+  // A resend with a derived id gets no result.
+  if (run.ReturnsValues() && request->id.has_value() && !request->connection_note.has_value())
+    transaction.result = [&run] { return run.ResultToKeep(); };
   // With enough spare rows nothing is narrowed, which ends the loop.
   for (uint32_t spare_rows = 4;; spare_rows *= 32) {
     THOLOS_CO_ASSIGN_OR_RETURN(Footprint footprint, co_await run.MakeFootprint(spare_rows));
     const absl::Status status = co_await footprint.Run(transaction, *request);
-    if (status.ok()) run.Finish(repeated);
-    if (status.ok() || status != TransactionRead::TooNarrow()) co_return status;
+    if (status.ok()) co_return co_await run.Finish(repeated, footprint);
+    if (status != TransactionRead::TooNarrow()) co_return status;
     request->effects = {};
   }
 }

@@ -89,6 +89,10 @@ base::Task<absl::Status> Footprint::Run(coordinator::Transaction transaction, Re
     transaction.note_partition = stable_.value_or(0);
     if (!stable_.has_value()) THOLOS_CO_RETURN_IF_ERROR(AddPartitionOfId(request, &transaction));
     request.effects.sent = coordinator::WriteType::kCas;
+    if (transaction.result != nullptr) {
+      const data::ReadCommand& noted = transaction.reads[transaction.note_partition];
+      noted_ = {noted.table, *noted.key};
+    }
   }
   for (size_t i = 0; i < transaction.reads.size(); ++i)
     if (!written_[i] && (!transaction.request || i != transaction.note_partition))

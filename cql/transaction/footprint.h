@@ -24,12 +24,15 @@ class Footprint {
 
   // Runs the transaction on these partitions, with the request's id and level. Once.
   base::Task<absl::Status> Run(coordinator::Transaction transaction, Request& request);
+  // After Run: the partition that has the note of the request id in any case.
+  const std::pair<data::TableId, data::DecoratedKey>& noted() const { return noted_; }
 
  private:
   std::vector<data::ReadCommand> reads_;
   std::bitset<coordinator::Transaction::kPartitionsMax> written_;
   size_t slices_ = 0;
   std::optional<size_t> stable_;
+  std::pair<data::TableId, data::DecoratedKey> noted_;
 };
 
 }  // namespace tholos::cql

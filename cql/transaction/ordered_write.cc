@@ -8,6 +8,8 @@ namespace tholos::cql {
 
 absl::Status OrderedWrite::Add(const WritePlan& plan, Request& request) {
   if (has_full_table_ && plan.has_timestamp()) return base::InvalidRequest(kNoTimestamp);
+  request.repeatable.reset();
+  request.effects.id_is_optional = request.has_request_time && !has_full_table_;
   THOLOS_ASSIGN_OR_RETURN(WritePlan::Bound bound, plan.Bind(request));
   if (!has_full_table_) {
     // With the ballot's timestamp it could win over the client's next ordinary write.
@@ -54,6 +56,10 @@ base::Task<absl::Status> OrderedWrite::Run(Request& request) {
   if (footprint_.empty()) return base::Task<absl::Status>::Ready(absl::OkStatus());
   coordinator::Transaction transaction{.own_timestamp = own_timestamp_};
   if (!has_full_table_) transaction.serial = request.serial_consistency;
+  if (!has_full_table_ && request.routing.attempts_stay_local) {
+    transaction.serial = coordinator::ConsistencyLevel::kLocalSerial;
+    transaction.in_datacenter = true;
+  }
   transaction.decide = [this, &request](const auto& found, data::Timestamp timestamp) {
     return Decide(found, timestamp, request);
   };

@@ -31,7 +31,8 @@ struct TransactionProgram {
   std::vector<TransactionCondition> conditions;
   std::vector<Write> writes;
   std::shared_ptr<const std::vector<ResultColumn>> columns;
-  bool has_applied = false;  // The first column is [applied].
+  bool has_applied = false;     // The first column is [applied].
+  uint64_t statement_hash = 0;  // as in Plan
 };
 
 // Both arguments outlive the task.

@@ -153,6 +153,7 @@ absl::StatusOr<Batch> ToBatch(const pb::BatchRequest& request) {
   batch.options.tracing = request.tracing();
   THOLOS_ASSIGN_OR_RETURN(batch.options.request_id, ToRequestId(request.request_id()));
   THOLOS_ASSIGN_OR_RETURN(batch.options.attempt, ToAttempt(request.attempt()));
+  batch.options.request_time = request.request_time();
   batch.items.reserve(request.statements_size());
   for (const pb::BatchStatement& statement : request.statements()) {
     THOLOS_ASSIGN_OR_RETURN(cql::BatchItem item, ToBatchItem(statement));
@@ -181,6 +182,7 @@ absl::StatusOr<cql::QueryOptions> ToQueryOptions(const pb::ExecuteRequest& reque
   options.tracing = request.tracing();
   THOLOS_ASSIGN_OR_RETURN(options.request_id, ToRequestId(request.request_id()));
   THOLOS_ASSIGN_OR_RETURN(options.attempt, ToAttempt(request.attempt()));
+  options.request_time = request.request_time();
   THOLOS_ASSIGN_OR_RETURN(options.parameters_id, ToParametersId(request));
   return options;
 }
@@ -202,6 +204,7 @@ bool ToPointOptions(const Request& request, cql::PointWrite* out) {
   out->consistency = *consistency;
   if (request.has_timestamp()) out->timestamp = request.timestamp();
   out->request_id = *id;
+  out->request_time = request.request_time();
   return true;
 }
 

@@ -3,6 +3,7 @@
 #include <optional>
 #include <utility>
 
+#include "base/error_cause.h"
 #include "base/status_macros.h"
 #include "cql/rows.h"
 #include "data/schema/type_history.h"
@@ -25,6 +26,26 @@ void SetCaller(base::Deadline deadline, const Caller& caller, CallContext::Admis
   options->client = caller.host;
   options->who = caller.who;
   options->receiver = &admission;
+}
+
+// A name or a load balancer can lead an attempt to any datacenter. Writes of the short path apply once wherever they arrive.
+template <typename Request>
+absl::Status CheckDatacenter(const CallContext& context, const Request& request) {
+  const bool is_local = request.consistency() == v1::CONSISTENCY_LOCAL_QUORUM ||
+                        request.consistency() == v1::CONSISTENCY_LOCAL_ONE;
+  if (request.request_time() == 0 || !is_local) return absl::OkStatus();
+  if (request.datacenter().empty())
+    return base::InvalidRequest("at a local level, request_time needs the field datacenter");
+  const ring::ClusterState::Ptr state = context.node().cluster();
+  const ring::NodeInfo* self = state->Find(context.node().id());
+  if (self != nullptr && self->datacenter == request.datacenter()) return absl::OkStatus();
+  return base::WithCause(
+      base::ErrorCause::kRequestId,
+      base::MakeRequestError(
+          {.kind = base::RequestErrorKind::kUnavailable,
+           .consistency = "LOCAL_SERIAL",
+           .required = 1},
+          "this node is not in the datacenter that keeps the write's request id"));
 }
 
 bool IsUnpreparedError(const absl::Status& status) {
@@ -88,6 +109,7 @@ base::Task<absl::StatusOr<cql::QueryResult>> RunExecute(
       co_return cql::QueryResult{.warnings = std::move(warnings)};
     }
   }
+  THOLOS_CO_RETURN_IF_ERROR(CheckDatacenter(context, request));
   bool may_prepare = !request.prepared_text().empty();
   std::optional<cql::PreparedId> id_of_text;
   for (uint32_t page_size = 0;;) {
@@ -130,6 +152,7 @@ base::Task<absl::StatusOr<cql::QueryResult>> RunBatch(CallContext& context,
       co_return cql::QueryResult{.warnings = std::move(warnings)};
     }
   }
+  THOLOS_CO_RETURN_IF_ERROR(CheckDatacenter(context, request));
   // By prepared_id and parameters_id of the request.
   std::map<std::pair<std::string_view, uint64_t>, cql::PreparedId> prepared;
   const auto key_of = [](const v1::BatchStatement& statement) {

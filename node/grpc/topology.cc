@@ -24,7 +24,7 @@ bool Up(const Node& node, const ring::NodeInfo& info) {
 // host id | hash of (epoch | an octet for each node: whether it is up). An epoch belongs to a node
 // and to its life: hence the host, and what the epoch stands for is hashed with it.
 std::string VersionOf(const Node& node, const ring::ClusterState& cluster) {
-  std::string facts;
+  std::string facts = node.cluster_id().Shown();
   base::PutBigEndian64(&facts, cluster.epoch());
   base::PutBigEndian64(&facts, cluster.schema().digest());
   for (const auto& [id, info] : cluster.nodes()) {

@@ -298,6 +298,8 @@ const (
 	ErrorDetail_CAUSE_UNSPECIFIED ErrorDetail_Cause = 0
 	ErrorDetail_STOPPING          ErrorDetail_Cause = 1 // OVERLOADED: another node can take the request at once
 	ErrorDetail_BATCH_TOO_LARGE   ErrorDetail_Cause = 2 // INVALID: smaller batches would be accepted
+	ErrorDetail_REQUEST_ID        ErrorDetail_Cause = 3 // INVALID, UNAVAILABLE, with request_time: without its id the write might be accepted
+	ErrorDetail_APPLIED           ErrorDetail_Cause = 4 // TIMEOUT: an earlier attempt has applied the transaction, and its result is not kept. Do not retry.
 )
 
 // Enum value maps for ErrorDetail_Cause.
@@ -306,11 +308,15 @@ var (
 		0: "CAUSE_UNSPECIFIED",
 		1: "STOPPING",
 		2: "BATCH_TOO_LARGE",
+		3: "REQUEST_ID",
+		4: "APPLIED",
 	}
 	ErrorDetail_Cause_value = map[string]int32{
 		"CAUSE_UNSPECIFIED": 0,
 		"STOPPING":          1,
 		"BATCH_TOO_LARGE":   2,
+		"REQUEST_ID":        3,
+		"APPLIED":           4,
 	}
 )
 
@@ -1506,6 +1512,8 @@ type BatchRequest struct {
 	RequestId         []byte                 `protobuf:"bytes,8,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`                                                     // as ExecuteRequest.request_id
 	Attempt           uint32                 `protobuf:"varint,9,opt,name=attempt,proto3" json:"attempt,omitempty"`                                                                         // as ExecuteRequest.attempt
 	RowFormat         RowFormat              `protobuf:"varint,10,opt,name=row_format,json=rowFormat,proto3,enum=tholos.v1.RowFormat" json:"row_format,omitempty"`                          // of the result of a conditional batch
+	RequestTime       int64                  `protobuf:"zigzag64,11,opt,name=request_time,json=requestTime,proto3" json:"request_time,omitempty"`                                           // as ExecuteRequest.request_time
+	Datacenter        string                 `protobuf:"bytes,12,opt,name=datacenter,proto3" json:"datacenter,omitempty"`                                                                   // as ExecuteRequest.datacenter
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
 }
@@ -1608,6 +1616,20 @@ func (x *BatchRequest) GetRowFormat() RowFormat {
 		return x.RowFormat
 	}
 	return RowFormat_ROW_FORMAT_TYPED
+}
+
+func (x *BatchRequest) GetRequestTime() int64 {
+	if x != nil {
+		return x.RequestTime
+	}
+	return 0
+}
+
+func (x *BatchRequest) GetDatacenter() string {
+	if x != nil {
+		return x.Datacenter
+	}
+	return ""
 }
 
 type BatchStatement struct {
@@ -1760,7 +1782,15 @@ type ExecuteRequest struct {
 	ParametersId uint64 `protobuf:"fixed64,17,opt,name=parameters_id,json=parametersId,proto3" json:"parameters_id,omitempty"`
 	// With request_id: 1 at first, and one more after each unknown outcome, up to 32. Once an attempt has answered that its
 	// condition is false, no earlier one can still apply. 0: attempts are not counted.
-	Attempt       uint32 `protobuf:"varint,18,opt,name=attempt,proto3" json:"attempt,omitempty"`
+	Attempt uint32 `protobuf:"varint,18,opt,name=attempt,proto3" json:"attempt,omitempty"`
+	// With request_id: the client's clock at the first attempt, in microseconds since 1970. Nodes derive now(), uuid() and the
+	// positions of list elements from the two, so that the write needs no Paxos round. The id must come from a secure generator.
+	// All attempts must have the same id, time, timestamp and datacenter.
+	// Set it only if Topology.cluster_id was known before the first attempt, because earlier releases ignore it.
+	RequestTime int64 `protobuf:"zigzag64,19,opt,name=request_time,json=requestTime,proto3" json:"request_time,omitempty"`
+	// It is required with request_time at LOCAL_QUORUM or LOCAL_ONE, where only this datacenter may know whether an attempt was applied.
+	// A node of another one may refuse the write, with UNAVAILABLE and the cause REQUEST_ID.
+	Datacenter    string `protobuf:"bytes,20,opt,name=datacenter,proto3" json:"datacenter,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1930,6 +1960,20 @@ func (x *ExecuteRequest) GetAttempt() uint32 {
 		return x.Attempt
 	}
 	return 0
+}
+
+func (x *ExecuteRequest) GetRequestTime() int64 {
+	if x != nil {
+		return x.RequestTime
+	}
+	return 0
+}
+
+func (x *ExecuteRequest) GetDatacenter() string {
+	if x != nil {
+		return x.Datacenter
+	}
+	return ""
 }
 
 type isExecuteRequest_Statement interface {
@@ -3881,7 +3925,7 @@ const file_tholos_v1_tholos_proto_rawDesc = "" +
 	"\x15partition_key_indexes\x18\x04 \x03(\rR\x13partitionKeyIndexes\x12\x1b\n" +
 	"\tresult_id\x18\x05 \x01(\fR\bresultId\x12#\n" +
 	"\rparameters_id\x18\x06 \x01(\x06R\fparametersId\x12!\n" +
-	"\fapplies_once\x18\a \x01(\bR\vappliesOnce\"\x80\x04\n" +
+	"\fapplies_once\x18\a \x01(\bR\vappliesOnce\"\xc3\x04\n" +
 	"\fBatchRequest\x120\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x1c.tholos.v1.BatchRequest.KindR\x04kind\x129\n" +
 	"\n" +
@@ -3897,7 +3941,11 @@ const file_tholos_v1_tholos_proto_rawDesc = "" +
 	"\aattempt\x18\t \x01(\rR\aattempt\x123\n" +
 	"\n" +
 	"row_format\x18\n" +
-	" \x01(\x0e2\x14.tholos.v1.RowFormatR\trowFormat\"-\n" +
+	" \x01(\x0e2\x14.tholos.v1.RowFormatR\trowFormat\x12!\n" +
+	"\frequest_time\x18\v \x01(\x12R\vrequestTime\x12\x1e\n" +
+	"\n" +
+	"datacenter\x18\f \x01(\tR\n" +
+	"datacenter\"-\n" +
 	"\x04Kind\x12\n" +
 	"\n" +
 	"\x06LOGGED\x10\x00\x12\f\n" +
@@ -3914,7 +3962,7 @@ const file_tholos_v1_tholos_proto_rawDesc = "" +
 	"raw_values\x18\x04 \x01(\fR\trawValues\x12#\n" +
 	"\rprepared_text\x18\x05 \x01(\tR\fpreparedText\x12#\n" +
 	"\rparameters_id\x18\x06 \x01(\x06R\fparametersIdB\v\n" +
-	"\tstatement\"\xc1\x05\n" +
+	"\tstatement\"\x84\x06\n" +
 	"\x0eExecuteRequest\x12\x16\n" +
 	"\x05query\x18\x01 \x01(\tH\x00R\x05query\x12!\n" +
 	"\vprepared_id\x18\x02 \x01(\fH\x00R\n" +
@@ -3938,7 +3986,11 @@ const file_tholos_v1_tholos_proto_rawDesc = "" +
 	"request_id\x18\x0f \x01(\fR\trequestId\x12#\n" +
 	"\rprepared_text\x18\x10 \x01(\tR\fpreparedText\x12#\n" +
 	"\rparameters_id\x18\x11 \x01(\x06R\fparametersId\x12\x18\n" +
-	"\aattempt\x18\x12 \x01(\rR\aattemptB\v\n" +
+	"\aattempt\x18\x12 \x01(\rR\aattempt\x12!\n" +
+	"\frequest_time\x18\x13 \x01(\x12R\vrequestTime\x12\x1e\n" +
+	"\n" +
+	"datacenter\x18\x14 \x01(\tR\n" +
+	"datacenterB\v\n" +
 	"\tstatementB\f\n" +
 	"\n" +
 	"_timestamp\"/\n" +
@@ -3985,7 +4037,7 @@ const file_tholos_v1_tholos_proto_rawDesc = "" +
 	"\x05Error\x12\x12\n" +
 	"\x04code\x18\x01 \x01(\rR\x04code\x12\x18\n" +
 	"\amessage\x18\x02 \x01(\tR\amessage\x12.\n" +
-	"\x06detail\x18\x03 \x01(\v2\x16.tholos.v1.ErrorDetailR\x06detail\"\xc1\x06\n" +
+	"\x06detail\x18\x03 \x01(\v2\x16.tholos.v1.ErrorDetailR\x06detail\"\xde\x06\n" +
 	"\vErrorDetail\x12/\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x1b.tholos.v1.ErrorDetail.KindR\x04kind\x12\x14\n" +
 	"\x05write\x18\x02 \x01(\bR\x05write\x12 \n" +
@@ -4025,11 +4077,14 @@ const file_tholos_v1_tholos_proto_rawDesc = "" +
 	"\x06CONFIG\x10\n" +
 	"\x12\f\n" +
 	"\bTRUNCATE\x10\v\x12\r\n" +
-	"\tUNCERTAIN\x10\f\"A\n" +
+	"\tUNCERTAIN\x10\f\"^\n" +
 	"\x05Cause\x12\x15\n" +
 	"\x11CAUSE_UNSPECIFIED\x10\x00\x12\f\n" +
 	"\bSTOPPING\x10\x01\x12\x13\n" +
-	"\x0fBATCH_TOO_LARGE\x10\x02\"8\n" +
+	"\x0fBATCH_TOO_LARGE\x10\x02\x12\x0e\n" +
+	"\n" +
+	"REQUEST_ID\x10\x03\x12\v\n" +
+	"\aAPPLIED\x10\x04\"8\n" +
 	"\x0eReplicaFailure\x12\x12\n" +
 	"\x04host\x18\x01 \x01(\tR\x04host\x12\x12\n" +
 	"\x04code\x18\x02 \x01(\rR\x04code\"6\n" +

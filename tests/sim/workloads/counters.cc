@@ -23,8 +23,12 @@ using coordinator::ConsistencyLevel;
 
 class Counters : public Workload {
  public:
-  Counters(const RunOptions& options, const Topology& topology)
-      : Workload(options, topology), nemesis_(cluster(), planner()), clients_(simulation()) {}
+  // With `local`, most increments are at LOCAL_QUORUM, with ids as the clients add them. Only reads at ALL must see those.
+  Counters(const RunOptions& options, const Topology& topology, bool local = false)
+      : Workload(options, topology),
+        local_(local),
+        nemesis_(cluster(), planner()),
+        clients_(simulation()) {}
 
   RunReport Run() {
     if (!Start() || !CreateTable("counts", "p text, c int, a counter, PRIMARY KEY (p, c)"))
@@ -34,7 +38,8 @@ class Counters : public Workload {
       clients_.Start([this](Clients::Next next) { Count(std::move(next)); });
     for (int i = 0; i < kReaders; ++i) {
       clients_.Start([this](Clients::Next next) {
-        Read(AnyCounter(), ConsistencyLevel::kQuorum, [next](const absl::Status&) { next(); });
+        Read(AnyCounter(), local_ ? ConsistencyLevel::kAll : ConsistencyLevel::kQuorum,
+             [next](const absl::Status&) { next(); });
       });
     }
     StartRingChanges();
@@ -64,6 +69,8 @@ class Counters : public Workload {
     std::string statement;
     std::vector<std::pair<std::string, int>> increments;
     std::optional<base::Uuid> id;
+    std::optional<int> datacenter;  // of all its tries
+    int64_t time = 0;
     int tries = 0;
     bool in_doubt = false;  // a try ended so
   };
@@ -95,6 +102,10 @@ class Counters : public Workload {
                        Increment((partition + 1) % kPartitions, request.get()), "; APPLY BATCH");
     }
     if (random().Chance(0.5)) request->id = base::Uuid::Random(random());
+    if (local_ && random().Chance(0.8)) {
+      request->datacenter = cluster().datacenter(AnyNode());
+      request->time = cluster().machine(0).clock().WallMicros();
+    }
     Try(request, std::move(next));
   }
 
@@ -103,7 +114,13 @@ class Counters : public Workload {
         AtLevel(random().Chance(0.8) ? ConsistencyLevel::kQuorum : ConsistencyLevel::kAll);
     options.request_id = request->id;
     ++request->tries;
-    cluster().Query(AnyNode(), request->statement, options, kTimeout,
+    int node = AnyNode();
+    if (request->datacenter.has_value()) {
+      options.consistency = ConsistencyLevel::kLocalQuorum;
+      options.request_time = request->time;
+      while (cluster().datacenter(node) != request->datacenter) node = AnyNode();
+    }
+    cluster().Query(node, request->statement, options, kTimeout,
                     [=, this](absl::StatusOr<cql::QueryResult> result) {
                       NoteError(result.status(), request->statement);
                       End(request, OutcomeOf(result.status()), next);
@@ -146,6 +163,7 @@ class Counters : public Workload {
 
   void CheckAll() {
     for (const auto level : {ConsistencyLevel::kQuorum, ConsistencyLevel::kAll}) {
+      if (local_ && level != ConsistencyLevel::kAll) continue;
       std::vector<FinalRead> reads;
       for (int partition = 0; partition < kPartitions; ++partition) {
         for (int row = 0; row <= rows_[partition]; ++row) {
@@ -158,6 +176,7 @@ class Counters : public Workload {
     }
   }
 
+  const bool local_;
   Nemesis nemesis_;
   Clients clients_;
   int rows_[kPartitions] = {};  // the last one of each partition
@@ -168,6 +187,10 @@ class Counters : public Workload {
 
 RunReport RunCounters(const RunOptions& options) {
   return Counters(options, options.seed / 8 % 2 == 0 ? ThreeRacks() : OneDatacenter()).Run();
+}
+
+RunReport RunLocalCounters(const RunOptions& options) {
+  return Counters(options, TwoDatacenters(3), /*local=*/true).Run();
 }
 
 RunReport RunCountersOfRing(const RunOptions& options) {

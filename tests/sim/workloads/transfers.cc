@@ -180,7 +180,6 @@ void Transfers::Record(const Call& call, const cql::QueryResult& result) {
   operation.outcome =
       applied ? BankOperation::Outcome::kApplied : BankOperation::Outcome::kNotApplied;
   ++(applied ? report_.acknowledged : report_.reads);
-  if (call.unknown_attempts > 0 && !result.warnings.empty()) return;
   for (size_t i = 0; i < call.reads.size(); ++i)
     operation.read[call.reads[i]] = AccountAt(row, (2 * i) + (writes ? 1 : 0));
 }

@@ -4,15 +4,25 @@ namespace tholos::sim {
 namespace {
 
 constexpr NamedWorkload kWorkloads[] = {
-    {"mixed", RunMixed},         {"datacenters", RunDatacenters},
-    {"deletes", RunDeletes},     {"batches", RunBatches},
-    {"hints", RunHints},         {"outage", RunOutage},
-    {"repair", RunRepair},       {"ttl", RunTtl},
-    {"schema", RunSchema},       {"ring", RunRing},
-    {"decisions", RunDecisions}, {"transactions", RunTransactions},
-    {"counters", RunCounters},   {"counters-ring", RunCountersOfRing},
-    {"indexes", RunIndexes},     {"index-answers", RunIndexAnswers},
-    {"year", RunYear},           {"local", RunLocalLevels},
+    {"mixed", RunMixed},
+    {"datacenters", RunDatacenters},
+    {"deletes", RunDeletes},
+    {"batches", RunBatches},
+    {"hints", RunHints},
+    {"outage", RunOutage},
+    {"repair", RunRepair},
+    {"ttl", RunTtl},
+    {"schema", RunSchema},
+    {"ring", RunRing},
+    {"decisions", RunDecisions},
+    {"transactions", RunTransactions},
+    {"counters", RunCounters},
+    {"counters-ring", RunCountersOfRing},
+    {"counters-local", RunLocalCounters},
+    {"indexes", RunIndexes},
+    {"index-answers", RunIndexAnswers},
+    {"year", RunYear},
+    {"local", RunLocalLevels},
 };
 
 }  // namespace

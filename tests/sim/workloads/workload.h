@@ -99,6 +99,9 @@ RunReport RunRing(const RunOptions& options);
 // counted twice.
 RunReport RunCounters(const RunOptions& options);
 
+// The same in two datacenters, each of which decides most increments by itself.
+RunReport RunLocalCounters(const RunOptions& options);
+
 // The same while the ring changes as in RunRing.
 RunReport RunCountersOfRing(const RunOptions& options);
 

@@ -249,10 +249,11 @@ void SimCluster::Query(int n, std::string statement, cql::QueryOptions options,
 base::Task<void> SimCluster::RunQuery(int n, uint64_t id, std::string statement,
                                       cql::QueryOptions options) {
   cql::QueryProcessor& queries = members_[n].node->queries();
-  // Clients have several roles, so that the scheduler reorders their work. A driver keeps its role, by which resends are known.
+  // Clients have several roles, so that the scheduler reorders their work. A resend keeps its role, by which it is known.
+  uint64_t client = options.connection ? options.connection->session : id;
+  if (options.request_id.has_value()) client = options.request_id->bytes[0];
   if (options.who.role.empty() && !options.who.is_node)
-    options.who.role =
-        base::StrCat("client", (options.connection ? options.connection->session : id) % 3);
+    options.who.role = base::StrCat("client", client % 3);
   const base::OwnerScope scope(queries.OwnerOf(options.who));
   auto running =
       options_.prepared == nullptr

@@ -23,16 +23,18 @@ ROW_FORMAT_RAW: RowFormat
 ROW_FORMAT_TYPED: RowFormat
 
 class BatchRequest(_message.Message):
-    __slots__ = ["attempt", "consistency", "keyspace", "kind", "request_id", "row_format", "serial_consistency", "statements", "timestamp", "tracing"]
+    __slots__ = ["attempt", "consistency", "datacenter", "keyspace", "kind", "request_id", "request_time", "row_format", "serial_consistency", "statements", "timestamp", "tracing"]
     class Kind(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
         __slots__ = []
     ATTEMPT_FIELD_NUMBER: _ClassVar[int]
     CONSISTENCY_FIELD_NUMBER: _ClassVar[int]
     COUNTER: BatchRequest.Kind
+    DATACENTER_FIELD_NUMBER: _ClassVar[int]
     KEYSPACE_FIELD_NUMBER: _ClassVar[int]
     KIND_FIELD_NUMBER: _ClassVar[int]
     LOGGED: BatchRequest.Kind
     REQUEST_ID_FIELD_NUMBER: _ClassVar[int]
+    REQUEST_TIME_FIELD_NUMBER: _ClassVar[int]
     ROW_FORMAT_FIELD_NUMBER: _ClassVar[int]
     SERIAL_CONSISTENCY_FIELD_NUMBER: _ClassVar[int]
     STATEMENTS_FIELD_NUMBER: _ClassVar[int]
@@ -41,15 +43,17 @@ class BatchRequest(_message.Message):
     UNLOGGED: BatchRequest.Kind
     attempt: int
     consistency: Consistency
+    datacenter: str
     keyspace: str
     kind: BatchRequest.Kind
     request_id: bytes
+    request_time: int
     row_format: RowFormat
     serial_consistency: Consistency
     statements: _containers.RepeatedCompositeFieldContainer[BatchStatement]
     timestamp: int
     tracing: bool
-    def __init__(self, kind: _Optional[_Union[BatchRequest.Kind, str]] = ..., statements: _Optional[_Iterable[_Union[BatchStatement, _Mapping]]] = ..., keyspace: _Optional[str] = ..., consistency: _Optional[_Union[Consistency, str]] = ..., timestamp: _Optional[int] = ..., tracing: bool = ..., serial_consistency: _Optional[_Union[Consistency, str]] = ..., request_id: _Optional[bytes] = ..., attempt: _Optional[int] = ..., row_format: _Optional[_Union[RowFormat, str]] = ...) -> None: ...
+    def __init__(self, kind: _Optional[_Union[BatchRequest.Kind, str]] = ..., statements: _Optional[_Iterable[_Union[BatchStatement, _Mapping]]] = ..., keyspace: _Optional[str] = ..., consistency: _Optional[_Union[Consistency, str]] = ..., timestamp: _Optional[int] = ..., tracing: bool = ..., serial_consistency: _Optional[_Union[Consistency, str]] = ..., request_id: _Optional[bytes] = ..., attempt: _Optional[int] = ..., row_format: _Optional[_Union[RowFormat, str]] = ..., request_time: _Optional[int] = ..., datacenter: _Optional[str] = ...) -> None: ...
 
 class BatchStatement(_message.Message):
     __slots__ = ["parameters_id", "prepared_id", "prepared_text", "query", "raw_values", "values"]
@@ -167,6 +171,7 @@ class ErrorDetail(_message.Message):
         __slots__ = []
     ALIVE_FIELD_NUMBER: _ClassVar[int]
     ALREADY_EXISTS: ErrorDetail.Kind
+    APPLIED: ErrorDetail.Cause
     BATCH_TOO_LARGE: ErrorDetail.Cause
     CAUSE_FIELD_NUMBER: _ClassVar[int]
     CAUSE_UNSPECIFIED: ErrorDetail.Cause
@@ -186,6 +191,7 @@ class ErrorDetail(_message.Message):
     PREPARED_ID_FIELD_NUMBER: _ClassVar[int]
     REASONS_FIELD_NUMBER: _ClassVar[int]
     RECEIVED_FIELD_NUMBER: _ClassVar[int]
+    REQUEST_ID: ErrorDetail.Cause
     REQUIRED_FIELD_NUMBER: _ClassVar[int]
     STOPPING: ErrorDetail.Cause
     SYNTAX: ErrorDetail.Kind
@@ -218,9 +224,10 @@ class ErrorDetail(_message.Message):
     def __init__(self, kind: _Optional[_Union[ErrorDetail.Kind, str]] = ..., write: bool = ..., consistency: _Optional[str] = ..., required: _Optional[int] = ..., received: _Optional[int] = ..., alive: _Optional[int] = ..., failures: _Optional[int] = ..., write_type: _Optional[str] = ..., data_present: bool = ..., reasons: _Optional[_Iterable[_Union[ReplicaFailure, _Mapping]]] = ..., contentions: _Optional[int] = ..., keyspace: _Optional[str] = ..., table: _Optional[str] = ..., prepared_id: _Optional[bytes] = ..., line: _Optional[int] = ..., column: _Optional[int] = ..., cause: _Optional[_Union[ErrorDetail.Cause, str]] = ...) -> None: ...
 
 class ExecuteRequest(_message.Message):
-    __slots__ = ["attempt", "consistency", "keyspace", "page_size", "paging_state", "parameters_id", "prepared_id", "prepared_text", "query", "raw_values", "request_id", "result_id", "row_format", "serial_consistency", "skip_columns", "timestamp", "tracing", "values"]
+    __slots__ = ["attempt", "consistency", "datacenter", "keyspace", "page_size", "paging_state", "parameters_id", "prepared_id", "prepared_text", "query", "raw_values", "request_id", "request_time", "result_id", "row_format", "serial_consistency", "skip_columns", "timestamp", "tracing", "values"]
     ATTEMPT_FIELD_NUMBER: _ClassVar[int]
     CONSISTENCY_FIELD_NUMBER: _ClassVar[int]
+    DATACENTER_FIELD_NUMBER: _ClassVar[int]
     KEYSPACE_FIELD_NUMBER: _ClassVar[int]
     PAGE_SIZE_FIELD_NUMBER: _ClassVar[int]
     PAGING_STATE_FIELD_NUMBER: _ClassVar[int]
@@ -230,6 +237,7 @@ class ExecuteRequest(_message.Message):
     QUERY_FIELD_NUMBER: _ClassVar[int]
     RAW_VALUES_FIELD_NUMBER: _ClassVar[int]
     REQUEST_ID_FIELD_NUMBER: _ClassVar[int]
+    REQUEST_TIME_FIELD_NUMBER: _ClassVar[int]
     RESULT_ID_FIELD_NUMBER: _ClassVar[int]
     ROW_FORMAT_FIELD_NUMBER: _ClassVar[int]
     SERIAL_CONSISTENCY_FIELD_NUMBER: _ClassVar[int]
@@ -239,6 +247,7 @@ class ExecuteRequest(_message.Message):
     VALUES_FIELD_NUMBER: _ClassVar[int]
     attempt: int
     consistency: Consistency
+    datacenter: str
     keyspace: str
     page_size: int
     paging_state: bytes
@@ -248,6 +257,7 @@ class ExecuteRequest(_message.Message):
     query: str
     raw_values: bytes
     request_id: bytes
+    request_time: int
     result_id: bytes
     row_format: RowFormat
     serial_consistency: Consistency
@@ -255,7 +265,7 @@ class ExecuteRequest(_message.Message):
     timestamp: int
     tracing: bool
     values: _containers.RepeatedCompositeFieldContainer[Value]
-    def __init__(self, query: _Optional[str] = ..., prepared_id: _Optional[bytes] = ..., values: _Optional[_Iterable[_Union[Value, _Mapping]]] = ..., keyspace: _Optional[str] = ..., consistency: _Optional[_Union[Consistency, str]] = ..., page_size: _Optional[int] = ..., paging_state: _Optional[bytes] = ..., timestamp: _Optional[int] = ..., row_format: _Optional[_Union[RowFormat, str]] = ..., skip_columns: bool = ..., result_id: _Optional[bytes] = ..., raw_values: _Optional[bytes] = ..., tracing: bool = ..., serial_consistency: _Optional[_Union[Consistency, str]] = ..., request_id: _Optional[bytes] = ..., prepared_text: _Optional[str] = ..., parameters_id: _Optional[int] = ..., attempt: _Optional[int] = ...) -> None: ...
+    def __init__(self, query: _Optional[str] = ..., prepared_id: _Optional[bytes] = ..., values: _Optional[_Iterable[_Union[Value, _Mapping]]] = ..., keyspace: _Optional[str] = ..., consistency: _Optional[_Union[Consistency, str]] = ..., page_size: _Optional[int] = ..., paging_state: _Optional[bytes] = ..., timestamp: _Optional[int] = ..., row_format: _Optional[_Union[RowFormat, str]] = ..., skip_columns: bool = ..., result_id: _Optional[bytes] = ..., raw_values: _Optional[bytes] = ..., tracing: bool = ..., serial_consistency: _Optional[_Union[Consistency, str]] = ..., request_id: _Optional[bytes] = ..., prepared_text: _Optional[str] = ..., parameters_id: _Optional[int] = ..., attempt: _Optional[int] = ..., request_time: _Optional[int] = ..., datacenter: _Optional[str] = ...) -> None: ...
 
 class ExecuteResponse(_message.Message):
     __slots__ = ["rows", "schema_change", "set_keyspace", "tracing_id", "warnings"]
