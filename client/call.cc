@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/hash/hash.h"
+#include "base/error_cause.h"
 #include "base/errors.h"
 #include "base/strings.h"
 #include "client/messages.h"
@@ -21,6 +22,21 @@ constexpr int kPreparedAgainMax = 4;
 
 }  // namespace
 
+SharedPrepares::Role SharedPrepares::Join(const Key& key, base::Deadline deadline,
+                                          std::shared_ptr<Call> call) {
+  const base::MutexLock lock(&mutex_);
+  const auto [entry, is_new] = waiting_.try_emplace(key, deadline);
+  if (is_new) return Role::kPrepares;
+  if (deadline < entry->second.deadline) return Role::kAlone;
+  entry->second.calls.push_back(std::move(call));
+  return Role::kWaits;
+}
+
+std::vector<std::shared_ptr<Call>> SharedPrepares::End(const Key& key) {
+  const base::MutexLock lock(&mutex_);
+  return std::move(waiting_.extract(key).mapped().calls);
+}
+
 Call::Call(CallContext& context, CallRequest request, Done done)
     : context_(context),
       request_(std::move(request)),
@@ -37,13 +53,37 @@ bool Call::Uses(size_t part) const {
 void Call::Start(CallContext& context, CallRequest request, Done done) {
   std::shared_ptr<Call> call(new Call(context, std::move(request), std::move(done)));
   context.budget.Earn();
-  for (size_t i = 0; i < call->parts_.size(); ++i) {
-    if (!call->Uses(i)) continue;
-    call->parts_[i].prepared =
-        context.prepared.Find(call->request_.keyspace, call->request_.statements[i].text);
-    if (call->parts_[i].prepared == nullptr) call->to_prepare_.push_back(i);
+  call->FindPrepared();
+  if (!call->to_prepare_.empty()) {
+    SharedPrepares::Key key(call->request_.keyspace,
+                            call->request_.statements[call->to_prepare_.back()].text);
+    const SharedPrepares::Role role = context.preparing.Join(key, call->request_.deadline, call);
+    if (role == SharedPrepares::Role::kWaits) return;
+    if (role == SharedPrepares::Role::kPrepares) call->prepares_for_others_ = std::move(key);
+    // Another call may have prepared it since the first lookup.
+    call->FindPrepared();
+    if (call->to_prepare_.empty()) call->ResumeWaiting();
   }
   call->Step();
+}
+
+void Call::FindPrepared() {
+  to_prepare_.clear();
+  for (size_t i = 0; i < parts_.size(); ++i) {
+    if (!Uses(i)) continue;
+    parts_[i].prepared = context_.prepared.Find(request_.keyspace, request_.statements[i].text);
+    if (parts_[i].prepared == nullptr) to_prepare_.push_back(i);
+  }
+}
+
+// If the statement was not prepared, each of them tries by itself.
+void Call::ResumeWaiting() {
+  const std::optional<SharedPrepares::Key> key = std::exchange(prepares_for_others_, std::nullopt);
+  if (!key.has_value()) return;
+  for (const std::shared_ptr<Call>& call : context_.preparing.End(*key)) {
+    call->FindPrepared();
+    call->Step();
+  }
 }
 
 void Call::Step() {
@@ -52,6 +92,9 @@ void Call::Step() {
                             : absl::DeadlineExceededError("the deadline passed before anything was "
                                                           "sent"));
   }
+  if (owes_budget_ && !context_.budget.Spend(context_.timers.Now()))
+    return StepAfter(absl::Milliseconds(500) * (0.5 + 0.5 * Chance()));
+  has_spent_ |= std::exchange(owes_budget_, false);
   if (to_prepare_.empty() && !bound_ && !BindOrPrepare()) return;
   if (to_prepare_.empty() && !MayRepeat()) return Fail(uncertain_);
   if (pinned_.has_value()) return Send(*pinned_);
@@ -118,7 +161,8 @@ void Call::Send(Cluster::Target target) {
                                                       : MakeExecute();
   absl::Duration left = request_.deadline - context_.timers.Now();
   // A write leaves time for another attempt.
-  if (request_.attempt > 0) left = std::min(left, std::max(left / 2, absl::Seconds(2)));
+  if (request_.attempt > 0 && !without_id_)
+    left = std::min(left, std::max(left / 2, absl::Seconds(2)));
   call.set_timeout_ms(
       static_cast<uint32_t>(std::clamp<int64_t>(absl::ToInt64Milliseconds(left), 1, UINT32_MAX)));
   if (to_prepare_.empty()) {
@@ -136,6 +180,17 @@ void Call::Send(Cluster::Target target) {
                   [self = shared_from_this()](pb::SessionAnswer* answer, const Failure& failure) {
                     self->OnAnswer(answer, failure);
                   });
+}
+
+template <typename Request>
+void Call::SetRequestId(Request* message) const {
+  if (without_id_) return;
+  message->set_request_id(request_.request_id);
+  message->set_attempt(request_.attempt);
+  message->set_request_time(request_.request_time);
+  if (request_.consistency == Consistency::kLocalQuorum ||
+      request_.consistency == Consistency::kLocalOne)
+    message->set_datacenter(context_.cluster.datacenter());
 }
 
 pb::SessionCall Call::MakePrepare(const Statement& statement) const {
@@ -161,8 +216,7 @@ pb::SessionCall Call::MakeExecute() const {
   execute.set_keyspace(request_.keyspace);
   execute.set_consistency(ToMessage(request_.consistency));
   execute.set_serial_consistency(ToMessage(request_.serial_consistency));
-  execute.set_request_id(request_.request_id);
-  execute.set_attempt(request_.attempt);
+  SetRequestId(&execute);
   execute.set_page_size(statement.page_size);
   execute.set_paging_state(statement.paging_state);
   if (request_.timestamp.has_value()) execute.set_timestamp(*request_.timestamp);
@@ -178,8 +232,7 @@ pb::SessionCall Call::MakeBatch() const {
   batch.set_keyspace(request_.keyspace);
   batch.set_consistency(ToMessage(request_.consistency));
   batch.set_serial_consistency(ToMessage(request_.serial_consistency));
-  batch.set_request_id(request_.request_id);
-  batch.set_attempt(request_.attempt);
+  SetRequestId(&batch);
   if (request_.timestamp.has_value()) batch.set_timestamp(*request_.timestamp);
   batch.set_tracing(request_.tracing);
   for (size_t i = 0; i < parts_.size(); ++i) {
@@ -215,6 +268,7 @@ void Call::OnPrepared(pb::PrepareResponse& response) {
   std::erase_if(to_prepare_, [&](size_t i) { return request_.statements[i].text == text; });
   bound_ = false;
   fresh_ = true;
+  ResumeWaiting();
   Step();
 }
 
@@ -226,6 +280,7 @@ void Call::OnResult(pb::ExecuteResponse* response) {
   if (prepared != part.prepared)
     context_.prepared.Put(request_.keyspace, request_.statements[0].text, std::move(prepared));
   if (result->schema_change.has_value()) context_.cluster.LookSoon();
+  if (has_spent_) context_.budget.Refund();
   result->node = target_->connection->address();
   Finish(std::move(result));
 }
@@ -234,7 +289,19 @@ void Call::OnFailure(const Failure& failure) {
   // What is only being prepared may be prepared again.
   const bool preparing = !to_prepare_.empty();
   last_ = failure.status;
-  const Decision decision = Decide(failure, request_.idempotent || preparing);
+  // A stream keeps the password that it was opened with.
+  if (context_.password_changes && absl::IsUnauthenticated(failure.status)) {
+    target_->session->Retire();
+    pinned_.reset();
+    if (!std::exchange(logged_in_again_, true)) return StepAfter(absl::Milliseconds(250));
+  }
+  if (base::CauseOf(failure.status) == base::ErrorCause::kRequestId && uncertain_.ok() &&
+      !without_id_) {
+    without_id_ = true;
+    return Step();
+  }
+  const Decision decision = Decide(failure, (request_.idempotent && !without_id_) || preparing);
+  if (!preparing && decision.next != Next::kPrepare) without_id_ = false;
   if (!preparing && Decide(failure, false).next == Next::kFail) {
     // A refusal does not undo the doubt about an earlier try.
     if (uncertain_.ok() || decision.next != Next::kFail) uncertain_ = failure.status;
@@ -245,6 +312,16 @@ void Call::OnFailure(const Failure& failure) {
   }
   if (decision.next == Next::kPrepare) return PrepareAgain(failure.status);
   if (decision.next == Next::kFail) return Fail(failure.status);
+  if (request_.persists && decision.charged) {
+    owes_budget_ = true;
+    tried_.push_back(target_->connection);
+    pinned_.reset();
+    // The last try comes shortly before the deadline.
+    const absl::Duration spare =
+        request_.deadline - context_.timers.Now() - absl::Milliseconds(500);
+    const absl::Duration pause = PauseAfterError(++errors_, Chance());
+    return StepAfter(spare > absl::ZeroDuration() ? std::min(pause, spare) : pause);
+  }
   const bool exhausted =
       tries_ >= context_.tries_max || (decision.charged && !context_.budget.Spend());
   if (exhausted && !request_.persists) return Fail(failure.status);
@@ -278,24 +355,29 @@ void Call::PrepareAll() {
   }
 }
 
-void Call::Later() {
-  const auto chance = static_cast<double>(absl::HashOf(this, tries_) % 1024) / 1024;
-  context_.timers.At(
-      std::min(request_.deadline, context_.timers.Now() + PauseBefore(tries_, chance)),
-      [self = shared_from_this()] {
-        self->paused_ = true;
-        self->Step();
-      });
+double Call::Chance() const {
+  return static_cast<double>(absl::HashOf(this, tries_) % 1024) / 1024;
+}
+
+void Call::Later() { StepAfter(PauseBefore(tries_, Chance())); }
+
+void Call::StepAfter(absl::Duration pause) {
+  context_.timers.At(std::min(request_.deadline, context_.timers.Now() + pause),
+                     [self = shared_from_this()] {
+                       self->paused_ = true;
+                       self->Step();
+                     });
 }
 
 void Call::Fail(absl::Status status) {
   const bool nothing_applied = absl::IsUnavailable(status) || absl::IsResourceExhausted(status) ||
                                absl::IsNotFound(status) || absl::IsInvalidArgument(status) ||
-                               absl::IsPermissionDenied(status);
+                               absl::IsPermissionDenied(status) || absl::IsUnauthenticated(status);
   Finish(nothing_applied && !uncertain_.ok() ? uncertain_ : status);
 }
 
 void Call::Finish(absl::StatusOr<Result> result) {
+  ResumeWaiting();
   std::exchange(done_, nullptr)(std::move(result));
 }
 

@@ -12,13 +12,16 @@
 
 #include <atomic>
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/functional/any_invocable.h"
 #include "absl/status/statusor.h"
+#include "base/mutex.h"
 #include "base/time.h"
 #include "client/cluster.h"
 #include "client/prepared.h"
@@ -28,6 +31,28 @@
 
 namespace tholos::client {
 
+class Call;
+
+// The first calls of a statement wait for one of them to prepare it. Thread-safe.
+class SharedPrepares {
+ public:
+  using Key = std::pair<std::string, std::string>;  // keyspace and text
+  enum class Role : uint8_t { kPrepares, kWaits, kAlone };
+
+  // A call waits only for one whose deadline is not later than its own.
+  Role Join(const Key& key, base::Deadline deadline, std::shared_ptr<Call> call);
+  // The call that prepares ends with this, and resumes the others.
+  std::vector<std::shared_ptr<Call>> End(const Key& key);
+
+ private:
+  struct Waiting {
+    base::Deadline deadline;
+    std::vector<std::shared_ptr<Call>> calls;
+  };
+  base::Mutex mutex_;
+  std::map<Key, Waiting> waiting_ ABSL_GUARDED_BY(mutex_);
+};
+
 // What all calls of a client share; outlives them.
 struct CallContext {
   Timers& timers;
@@ -35,9 +60,11 @@ struct CallContext {
   PreparedCache& prepared;
   RetryBudget& budget;
   const int tries_max;
+  const bool password_changes = false;
   std::atomic<uint64_t> tries{0};
   std::atomic<uint64_t> prepares{0};
   std::atomic<uint64_t> to_replica{0};
+  SharedPrepares preparing = {};
 };
 
 // With the client's defaults filled in.
@@ -55,6 +82,8 @@ struct CallRequest {
   bool prepare_only = false;  // ends when the statement is prepared, with an empty result
   uint32_t attempt = 0;       // From 1, with Options::request_ids.
   bool persists = false;      // Only the deadline limits its tries, between which it pauses.
+  int64_t request_time =
+      0;  // It is set if the client has added the id, and the cluster honours this.
 };
 
 class Call : public std::enable_shared_from_this<Call> {
@@ -71,6 +100,8 @@ class Call : public std::enable_shared_from_this<Call> {
 
   Call(CallContext& context, CallRequest request, Done done);
   bool Uses(size_t part) const;  // values, so it is prepared
+  void FindPrepared();
+  void ResumeWaiting();
   void Step();
   bool BindOrPrepare();
   absl::Status Bind();
@@ -86,6 +117,10 @@ class Call : public std::enable_shared_from_this<Call> {
   void PrepareAll();
   bool MayRepeat() const;
   void Later();
+  void StepAfter(absl::Duration pause);
+  double Chance() const;
+  template <typename Request>
+  void SetRequestId(Request* message) const;
   // UNAVAILABLE and OVERLOADED say that nothing was applied: not after a try that may have been.
   void Fail(absl::Status status);
   void Finish(absl::StatusOr<Result> result);
@@ -105,6 +140,12 @@ class Call : public std::enable_shared_from_this<Call> {
   absl::Status uncertain_;  // how the last try failed that may have been applied
   int tries_ = 0;
   int prepared_again_ = 0;
+  std::optional<SharedPrepares::Key> prepares_for_others_;
+  bool without_id_ = false;   // The last try was refused for its request id.
+  int errors_ = 0;            // from nodes, which cost a retry of the budget
+  bool owes_budget_ = false;  // The next try waits for the budget.
+  bool has_spent_ = false;
+  bool logged_in_again_ = false;
 };
 
 }  // namespace tholos::client

@@ -3,10 +3,12 @@
 #include <strings.h>
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "absl/strings/ascii.h"
 #include "base/endpoint.h"
+#include "base/error_cause.h"
 #include "base/host.h"
 #include "base/real/real_clock.h"
 #include "base/status_macros.h"
@@ -57,6 +59,10 @@ bool BeginsWith(std::string_view text, std::string_view word) {
 
 }  // namespace
 
+bool WasApplied(const absl::Status& status) {
+  return base::CauseOf(status) == base::ErrorCause::kApplied;
+}
+
 Client::Impl::Impl(Options options, Login login)
     : options_(std::move(options)), channels_(std::move(login)), prepared_(options_.prepared_max) {}
 
@@ -66,6 +72,7 @@ absl::StatusOr<std::shared_ptr<Client::Impl>> Client::Impl::Connect(Options opti
     THOLOS_ASSIGN_OR_RETURN(contact_point, CompleteAddress(contact_point));
   }
   THOLOS_ASSIGN_OR_RETURN(Login login, MakeLogin(options.user, options.password, options.tls));
+  login.password_source = options.password_source;
   std::shared_ptr<Impl> impl(new Impl(std::move(options), std::move(login)));
   THOLOS_ASSIGN_OR_RETURN(impl->cluster_,
                           Cluster::Connect({.contact_points = impl->options_.contact_points,
@@ -74,7 +81,8 @@ absl::StatusOr<std::shared_ptr<Client::Impl>> Client::Impl::Connect(Options opti
                                             .topology_interval = impl->options_.topology_interval},
                                            impl->timers_, impl->channels_));
   impl->calls_.reset(new CallContext{impl->timers_, *impl->cluster_, impl->prepared_, impl->budget_,
-                                     impl->options_.tries_max});
+                                     impl->options_.tries_max,
+                                     impl->options_.password_source != nullptr});
   return impl;
 }
 
@@ -127,7 +135,12 @@ void Client::Impl::GiveRequestId(const CallOptions& call, CallRequest* request) 
   const std::lock_guard lock(mutex_);
   last_timestamp_ = std::max(last_timestamp_ + 1, base::RealClock().WallMicros());
   request->timestamp = call.timestamp.value_or(last_timestamp_);
-  if (call.request_id.empty()) request->request_id = base::Uuid::Random(random_).AsBytes();
+  if (call.request_id.empty()) {
+    request->request_id = request_ids_.Next().AsBytes();
+    // A cluster shows its id once all its nodes honour the time.
+    if (!closed_ && !cluster_->view()->topology.cluster_id().empty())
+      request->request_time = last_timestamp_;
+  }
   request->idempotent = true;
   request->attempt = 1;
 }
@@ -186,6 +199,11 @@ absl::StatusOr<std::unique_ptr<Watcher>> Client::Impl::Watch(Statement statement
                                                              WatchOptions options) {
   THOLOS_RETURN_IF_ERROR(Enter());
   std::vector<Node> nodes = cluster_->view()->topology.nodes();
+  std::set<std::string> usable;
+  if (const std::shared_ptr<const View> view = cluster_->view(); cluster_->is_indirect()) {
+    for (const auto& connection : view->connections)
+      if (connection->probed_datacenter().has_value()) usable.insert(connection->address());
+  }
   Leave();
   std::erase_if(nodes,
                 [this](const Node& node) { return node.datacenter != cluster_->datacenter(); });
@@ -197,6 +215,8 @@ absl::StatusOr<std::unique_ptr<Watcher>> Client::Impl::Watch(Statement statement
   // They lead back to the cluster when all its addresses have changed.
   for (const std::string& address : options_.contact_points)
     if (std::ranges::count(targets, address) == 0) targets.push_back(address);
+  std::ranges::stable_partition(
+      targets, [&usable](const std::string& address) { return usable.contains(address); });
   const bool local = options_.consistency == Consistency::kLocalQuorum ||
                      options_.consistency == Consistency::kLocalOne;
   statement.consistency =

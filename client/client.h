@@ -20,6 +20,8 @@
 // when it is first used; calls share it and are answered in any order. A node that cannot be reached is
 // left out for 0.1 s, then 0.2 s and so on up to 5 s; so is one that is silent for 3 s, also on a new
 // connection. If no known node responds, the client asks the contact points again.
+// If the contact point is not the address that its node advertises, as behind a forwarded port, calls go through the
+// contact points until the advertised addresses have responded.
 //
 // Routing. A statement with values is prepared (once for all nodes; a node that does not know it is
 // told it when it says so), and the values tell its partition: it goes to the replica in the own
@@ -60,6 +62,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 #include <vector>
@@ -75,7 +78,7 @@
 
 namespace tholos::client {
 
-// PEM files, as `tholos certificates` makes them. They are read by Connect.
+// PEM files, as `tholos certificates` makes them. They are read by Connect, and again for each new connection.
 struct Tls {
   std::string authority;  // who signed the nodes' certificates; empty: no TLS
   // The client's own, where nodes want one, or take the name in it for a role. Both, or neither.
@@ -103,9 +106,12 @@ struct Options {
   std::string password = {};
   Tls tls = {};
   // Gives a timestamp and a request id to each write for which `idempotent` is not set, so that it is retried and applies once.
-  // Counter updates and list writes then go through Paxos (docs/guides/retries.md). All calls are then tried
-  // until their deadline, with pauses in place of tries_max and the budget.
+  // Counter updates then go through Paxos (docs/guides/retries.md). All calls are then tried until their deadline, whatever
+  // tries_max is. A retry waits for the budget, which then also gains ten retries a second, and gets back those that succeed.
   bool request_ids = false;
+  // If set, it gives the password, each time a stream is opened or a node is asked for the topology. It is called on any
+  // thread, and must neither block nor use the client.
+  std::function<std::string()> password_source = nullptr;
 };
 
 // What a client has done so far, and what it sees.
@@ -118,6 +124,9 @@ struct Stats {
   size_t nodes = 0;
   size_t nodes_up = 0;
 };
+
+// Whether the error says that an earlier attempt has applied the transaction, and only its result is lost.
+bool WasApplied(const absl::Status& status);
 
 class Rows;
 

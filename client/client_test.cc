@@ -99,6 +99,15 @@ TEST(Statements, WithValuesArePreparedOnceAndRaw) {
   EXPECT_TRUE(server.calls()[4].has_prepare());
 }
 
+TEST(Statements, ThatStartTogetherArePreparedOnce) {
+  ScriptedServer server("127.7.1.32", Answer);
+  const auto client = Connected({server.address()});
+  std::vector<Future<absl::StatusOr<Result>>> results;
+  for (int i = 0; i < 2000; ++i) results.push_back(client->Execute({"w", {i}}));
+  for (auto& result : results) EXPECT_TRUE(std::move(result).Get().ok());
+  EXPECT_EQ(client->stats().prepared, 1u);
+}
+
 TEST(Statements, GoToTheShardOfTheirPartition) {
   ScriptedServer server("127.7.1.31", Answer);
   server.SetShards(4);
@@ -221,6 +230,20 @@ TEST(Failures, AreGivenUpAfterTriesMax) {
   const absl::Status status = client->Execute(Write(true)).Get().status();
   EXPECT_EQ(base::GetRequestError(status)->kind, base::RequestErrorKind::kOverloaded);
   EXPECT_EQ(Executes(server), 4);
+}
+
+TEST(Failures, WithRequestIdsAreRetriedWithinABudget) {
+  ScriptedServer server("127.7.1.33", [](const pb::SessionCall&, int) {
+    return ScriptedServer::Error(pb::ErrorDetail::UNAVAILABLE, 14);
+  });
+  const auto client =
+      Connected({server.address()}, {.timeout = absl::Seconds(2), .request_ids = true});
+  EXPECT_TRUE(absl::IsUnavailable(client->Execute("SELECT 1").Get().status()));
+  EXPECT_LE(Executes(server), 7);
+  std::vector<Future<absl::StatusOr<Result>>> results;
+  for (int i = 0; i < 1000; ++i) results.push_back(client->Execute("SELECT 1"));
+  for (auto& result : results) EXPECT_FALSE(std::move(result).Get().ok());
+  EXPECT_LT(Executes(server), 1400);
 }
 
 TEST(Failures, ABrokenConnectionIsTriedAgainIfThatIsTheSame) {

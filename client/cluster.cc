@@ -51,6 +51,8 @@ class FirstLook {
     if (found_.has_value()) return *std::move(found_);
     return absl::UnavailableError(base::StrCat("no contact point answered: ", reasons_));
   }
+  // After Run has succeeded.
+  const std::string& answered_by() const { return answered_by_; }
 
  private:
   struct Question {
@@ -81,6 +83,7 @@ class FirstLook {
       auto topology = Topology::From(question.response);
       if (topology.ok()) {
         found_ = *std::move(topology);
+        answered_by_ = question.address;
         return;
       }
       reason = base::StrCat(question.address, ": ", base::ToStd(topology.status().message()));
@@ -96,6 +99,7 @@ class FirstLook {
   std::deque<Question> questions_;
   size_t open_ = 0;
   std::optional<Topology> found_;
+  std::string answered_by_;
   std::string reasons_;
 };
 
@@ -105,7 +109,7 @@ std::optional<size_t> Choose(const std::vector<Candidate>& candidates, uint64_t 
   std::optional<size_t> best;
   const auto rank = [&](size_t i) {
     const Candidate& c = candidates[i];
-    return std::tuple(!c.up, !c.local, !c.replica, c.replica ? c.open : 0);
+    return std::tuple(!c.up, !c.local, c.contact, !c.replica, c.replica ? c.open : 0);
   };
   for (size_t n = 0; n < candidates.size(); ++n) {
     const size_t i = (turn + n) % candidates.size();
@@ -118,6 +122,7 @@ struct Cluster::Look {
   std::string address;
   std::shared_ptr<pb::Tholos::Stub> stub;
   std::shared_ptr<Connection> suspect;
+  std::shared_ptr<Connection> unknown;
   grpc::ClientContext context;
   pb::TopologyRequest request;
   pb::Topology response;
@@ -125,8 +130,9 @@ struct Cluster::Look {
 
 absl::StatusOr<std::shared_ptr<Cluster>> Cluster::Connect(Options options, Timers& timers,
                                                           Channels& channels) {
+  FirstLook first(channels);
   THOLOS_ASSIGN_OR_RETURN(Topology topology,
-                          FirstLook(channels).Run(options.contact_points, options.connect_timeout));
+                          first.Run(options.contact_points, options.connect_timeout));
   const auto known = [&](const Node& node) { return node.datacenter == options.datacenter; };
   if (options.datacenter.empty()) {
     options.datacenter = topology.datacenter();
@@ -135,7 +141,14 @@ absl::StatusOr<std::shared_ptr<Cluster>> Cluster::Connect(Options options, Timer
         base::StrCat("the cluster has no datacenter ", options.datacenter));
   }
   std::shared_ptr<Cluster> cluster(new Cluster(std::move(options), timers, channels));
+  cluster->is_indirect_ =
+      std::ranges::count(topology.nodes(), first.answered_by(), &Node::address) == 0;
+  const std::string datacenter = topology.datacenter();
   cluster->Install(std::move(topology));
+  const std::shared_ptr<const View> view = cluster->view();
+  for (const auto& connection : view->connections)
+    if (connection->address() == first.answered_by()) connection->NoteProbed(datacenter);
+  cluster->ProbeUnknownAddresses();
   cluster->ScheduleLook(cluster->options_.topology_interval);
   return cluster;
 }
@@ -153,17 +166,20 @@ void Cluster::Install(Topology topology) {
     channels_.SetCluster(topology.cluster_name());
   }
   auto next = std::make_shared<View>();
-  for (const Node& node : topology.nodes()) {
+  std::vector<std::string> addresses;
+  for (const Node& node : topology.nodes()) addresses.push_back(node.address);
+  for (const std::string& address : options_.contact_points)
+    if (is_indirect_ && std::ranges::count(addresses, address) == 0) addresses.push_back(address);
+  for (const std::string& address : addresses) {
     std::shared_ptr<Connection> connection;
     for (size_t i = 0; old != nullptr && i < old->connections.size(); ++i) {
-      if (old->connections[i]->address() == node.address) connection = old->connections[i];
+      if (old->connections[i]->address() == address) connection = old->connections[i];
     }
     if (connection == nullptr) {
-      connection = std::make_shared<Connection>(node.address, channels_.Open(node.address),
-                                                [weak = weak_from_this()] {
-                                                  if (const auto self = weak.lock())
-                                                    self->LookSoon();
-                                                });
+      connection = std::make_shared<Connection>(address, channels_, [weak = weak_from_this()] {
+        if (const auto self = weak.lock()) self->LookSoon();
+      });
+      if (is_indirect_ && old != nullptr) LookSoon();
     }
     next->connections.push_back(std::move(connection));
   }
@@ -192,14 +208,21 @@ std::optional<Cluster::Target> Cluster::Pick(
   const std::shared_ptr<const View> view = this->view();
   const base::MonotonicTime now = timers_.Now();
   std::vector<Candidate> candidates(view->connections.size());
+  const std::vector<Node>& nodes = view->topology.nodes();
   for (size_t i = 0; i < candidates.size(); ++i) {
-    const Node& node = view->topology.nodes()[i];
     const auto& connection = view->connections[i];
+    const std::optional<std::string> probed =
+        is_indirect_ ? connection->probed_datacenter() : std::nullopt;
+    if (is_indirect_ && !probed.has_value()) continue;
+    const bool contact = i >= nodes.size();
+    const std::string& where = probed.has_value() ? *probed : nodes[i].datacenter;
     candidates[i] = {.usable = connection->available(now) &&
+
                                std::find(tried.begin(), tried.end(), connection) == tried.end(),
-                     .up = node.up,
-                     .local = node.datacenter == options_.datacenter,
-                     .open = connection->open()};
+                     .up = contact || nodes[i].up,
+                     .local = where == options_.datacenter,
+                     .open = connection->open(),
+                     .contact = contact};
   }
   if (token.has_value()) {
     for (const uint32_t i : view->topology.ReplicasOf(keyspace, *token))
@@ -220,9 +243,13 @@ absl::Status Cluster::NobodyLeft() const {
   std::string reasons;
   for (const auto& connection : view->connections) {
     const absl::Status why = connection->last_end();
-    base::StrAppend(
-        &reasons, reasons.empty() ? "" : "; ",
-        why.ok() ? base::StrCat(connection->address(), ": in use") : std::string(why.message()));
+    base::StrAppend(&reasons, reasons.empty() ? "" : "; ",
+                    why.ok()
+                        ? base::StrCat(connection->address(),
+                                       is_indirect_ && !connection->probed_datacenter().has_value()
+                                           ? ": has never responded"
+                                           : ": in use")
+                        : std::string(why.message()));
   }
   return absl::UnavailableError(base::StrCat("no node can be reached: ", reasons));
 }
@@ -259,28 +286,41 @@ void Cluster::StartLook() {
   }
   auto target = Pick({}, std::nullopt, {});
   if (target.has_value()) LookAt(target->connection->address(), target->connection->stub());
+  ProbeUnknownAddresses();
   channels_.Bury();
   if (!look_failed_.exchange(false) && target.has_value()) return;
   for (const std::string& address : options_.contact_points) LookAt(address, nullptr);
 }
 
+void Cluster::ProbeUnknownAddresses() {
+  if (!is_indirect_) return;
+  const std::shared_ptr<const View> view = this->view();
+  for (const auto& connection : view->connections)
+    if (!connection->probed_datacenter().has_value())
+      LookAt(connection->address(), nullptr, nullptr, connection);
+}
+
 void Cluster::LookAt(const std::string& address, std::shared_ptr<pb::Tholos::Stub> stub,
-                     std::shared_ptr<Connection> suspect) {
+                     std::shared_ptr<Connection> suspect, std::shared_ptr<Connection> unknown) {
   std::lock_guard lock(looks_mutex_);
-  const std::pair key(address, suspect != nullptr);
+  const std::pair key(address, suspect != nullptr || unknown != nullptr);
   if (closed_ || looks_.contains(key)) return;
   auto* look = new Look{address, stub == nullptr ? channels_.Open(address) : std::move(stub),
-                        std::move(suspect)};
+                        std::move(suspect), std::move(unknown)};
   looks_[key] = look;
   SetDeadline(kLookTimeout, &look->context);
-  look->request.set_known_version(view()->topology.version());
+  if (look->unknown == nullptr) look->request.set_known_version(view()->topology.version());
   look->stub->async()->GetTopology(
       &look->context, &look->request, &look->response,
       [self = shared_from_this(), look](grpc::Status status) { self->EndLook(look, status); });
 }
 
 void Cluster::EndLook(Look* look, const grpc::Status& status) {
-  if (status.ok() && look->response.version() != look->request.known_version()) {
+  if (status.ok() && look->unknown != nullptr) {
+    const auto topology = Topology::From(look->response);
+    if (topology.ok() && topology->IsOfSameCluster(view()->topology))
+      look->unknown->NoteProbed(topology->datacenter());
+  } else if (status.ok() && look->response.version() != look->request.known_version()) {
     const std::lock_guard one_at_a_time(looks_mutex_);
     auto topology = Topology::From(look->response);
     if (topology.ok() && topology->IsOfSameCluster(view()->topology)) {
@@ -289,13 +329,14 @@ void Cluster::EndLook(Look* look, const grpc::Status& status) {
       look_failed_ = true;
     }
   }
-  if (status.error_code() == grpc::DEADLINE_EXCEEDED || status.error_code() == grpc::UNAVAILABLE) {
+  if (look->unknown == nullptr && (status.error_code() == grpc::DEADLINE_EXCEEDED ||
+                                   status.error_code() == grpc::UNAVAILABLE)) {
     look_failed_ = true;
     if (look->suspect != nullptr) look->suspect->BreakIfSilent();
   }
   {
     std::lock_guard lock(looks_mutex_);
-    looks_.erase({look->address, look->suspect != nullptr});
+    looks_.erase({look->address, look->suspect != nullptr || look->unknown != nullptr});
     looks_changed_.notify_all();
   }
   delete look;

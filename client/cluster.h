@@ -25,7 +25,8 @@ namespace tholos::client {
 // One look at the cluster. Immutable; connections go over from one view to the next.
 struct View {
   Topology topology;
-  std::vector<std::shared_ptr<Connection>> connections;  // of topology.nodes()
+  // Those of topology.nodes(). If the cluster is reached indirectly, those of the other contact points follow.
+  std::vector<std::shared_ptr<Connection>> connections;
 };
 
 // What a candidate is like, for the choice.
@@ -35,9 +36,10 @@ struct Candidate {
   bool local = false;    // in the own datacenter
   bool replica = false;  // of the call's partition
   size_t open = 0;       // this client's calls there
+  bool contact = false;  // It is a contact point that no node advertises.
 };
 // The index of the one to ask, of those that are usable: up before down, of the own datacenter
-// before others, there a replica before others; of equal replicas the one with the fewest calls
+// before others, a node before a contact point, a replica before others; of equal replicas the one with the fewest calls
 // open, of equal others the first one from `turn` on. Nothing if none is usable.
 std::optional<size_t> Choose(const std::vector<Candidate>& candidates, uint64_t turn);
 
@@ -72,6 +74,8 @@ class Cluster : public std::enable_shared_from_this<Cluster> {
   void LookSoon();
   std::shared_ptr<const View> view() const;
   const std::string& datacenter() const { return options_.datacenter; }
+  // The first contact point to answer has an address that no node advertises. An address is then used only once it has answered a probe.
+  bool is_indirect() const { return is_indirect_; }
 
  private:
   struct Look;
@@ -82,14 +86,17 @@ class Cluster : public std::enable_shared_from_this<Cluster> {
   std::vector<std::shared_ptr<Connection>> AllConnections() const;
   void ScheduleLook(absl::Duration in);
   void StartLook();
-  // Without a stub, it opens a new connection.
+  void ProbeUnknownAddresses();
+  // Without a stub, it opens a new connection. With `unknown`, it only finds out whether that one leads to the cluster.
   void LookAt(const std::string& address, std::shared_ptr<tholos::v1::Tholos::Stub> stub,
-              std::shared_ptr<Connection> suspect = nullptr);
+              std::shared_ptr<Connection> suspect = nullptr,
+              std::shared_ptr<Connection> unknown = nullptr);
   void EndLook(Look* look, const grpc::Status& status);
 
   Options options_;  // the datacenter is filled in by Connect
   Timers& timers_;
   Channels& channels_;
+  bool is_indirect_ = false;  // set by Connect
   std::atomic<uint64_t> turn_{0};
   mutable base::Mutex mutex_;
   std::shared_ptr<const View> view_ ABSL_GUARDED_BY(mutex_);

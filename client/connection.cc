@@ -14,9 +14,26 @@ constexpr absl::Duration kLongestPause = absl::Seconds(5);
 
 }  // namespace
 
-Connection::Connection(std::string address, std::shared_ptr<tholos::v1::Tholos::Stub> stub,
-                       absl::AnyInvocable<void()> lost)
-    : address_(std::move(address)), stub_(std::move(stub)), lost_(std::move(lost)) {}
+Connection::Connection(std::string address, Channels& channels, absl::AnyInvocable<void()> lost)
+    : address_(std::move(address)),
+      channels_(channels),
+      lost_(std::move(lost)),
+      stub_(channels.Open(address_)) {}
+
+std::shared_ptr<tholos::v1::Tholos::Stub> Connection::stub() const {
+  base::MutexLock lock(&mutex_);
+  return stub_;
+}
+
+std::optional<std::string> Connection::probed_datacenter() const {
+  base::MutexLock lock(&mutex_);
+  return probed_datacenter_;
+}
+
+void Connection::NoteProbed(std::string datacenter) {
+  base::MutexLock lock(&mutex_);
+  probed_datacenter_ = std::move(datacenter);
+}
 
 Connection::~Connection() {
   for (const auto& session : OpenSessions()) session->Cancel();
@@ -59,6 +76,9 @@ std::shared_ptr<Session> Connection::UseSession(base::MonotonicTime now,
   if (sessions_.size() <= slot) sessions_.resize(slot + 1);
   std::shared_ptr<Session>& session = sessions_[slot];
   if (session != nullptr) return session->alive() ? session : nullptr;
+  // A new channel has the present certificates.
+  if (slot == 0 && failures_ > 0 && channels_.login().credentials != nullptr)
+    stub_ = channels_.Open(address_);
   session = Session::Start(
       stub_, address_,
       [weak = weak_from_this(), slot](bool connected, const absl::Status& why) {

@@ -14,6 +14,7 @@
 #include "absl/functional/any_invocable.h"
 #include "base/mutex.h"
 #include "base/real/real_clock.h"
+#include "client/channels.h"
 #include "client/session.h"
 #include "data/key.h"
 
@@ -22,14 +23,16 @@ namespace tholos::client {
 // Thread-safe; held by a shared_ptr, which its streams' ends do not extend.
 class Connection : public std::enable_shared_from_this<Connection> {
  public:
-  // `lost` is called on a thread of gRPC's when a stream has ended that was not cancelled.
-  Connection(std::string address, std::shared_ptr<tholos::v1::Tholos::Stub> stub,
-             absl::AnyInvocable<void()> lost);
+  // `lost` is called on a thread of gRPC's when a stream has ended that was not cancelled. `channels` lives until Close.
+  Connection(std::string address, Channels& channels, absl::AnyInvocable<void()> lost);
   // Cancels the streams.
   ~Connection();
 
   const std::string& address() const { return address_; }
-  const std::shared_ptr<tholos::v1::Tholos::Stub>& stub() const { return stub_; }
+  std::shared_ptr<tholos::v1::Tholos::Stub> stub() const;
+  // The datacenter of the node that has answered a probe at this address. Nothing: none has.
+  std::optional<std::string> probed_datacenter() const;
+  void NoteProbed(std::string datacenter);
   // Calls under way.
   size_t open() const;
   // Whether UseSession would give a stream.
@@ -51,10 +54,12 @@ class Connection : public std::enable_shared_from_this<Connection> {
   void OnEnded(size_t slot, bool connected, const absl::Status& why);
 
   const std::string address_;
-  const std::shared_ptr<tholos::v1::Tholos::Stub> stub_;
+  Channels& channels_;
   absl::AnyInvocable<void()> lost_;
   const base::RealClock clock_;
   mutable base::Mutex mutex_;
+  std::shared_ptr<tholos::v1::Tholos::Stub> stub_ ABSL_GUARDED_BY(mutex_);
+  std::optional<std::string> probed_datacenter_ ABSL_GUARDED_BY(mutex_);
   // Slot 0 has the first stream, and slot 1 + n that of shard n. A slot is null once its stream has ended.
   std::vector<std::shared_ptr<Session>> sessions_ ABSL_GUARDED_BY(mutex_) = {nullptr};
   int failures_ ABSL_GUARDED_BY(mutex_) = 0;  // in a row

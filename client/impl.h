@@ -7,6 +7,7 @@
 #include <mutex>
 
 #include "base/real/real_random.h"
+#include "base/secure_random.h"
 #include "client/call.h"
 #include "client/channels.h"
 #include "client/client.h"
@@ -52,7 +53,8 @@ class Client::Impl : public std::enable_shared_from_this<Client::Impl> {
   size_t open_ = 0;        // under mutex_, as everything below
   bool sweeping_ = false;  // a sweep is scheduled
   bool closed_ = false;
-  base::RandomStream random_ = base::RealRandom().Stream("request ids");
+  base::RealRandom random_;
+  base::SecureUuids request_ids_{random_};  // Nodes derive uuid() from them.
   int64_t last_timestamp_ = 0;
 };
 

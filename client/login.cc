@@ -24,9 +24,13 @@ using CallMetadata = std::multimap<std::string, std::string>;
 
 constexpr char kClusterKey[] = "tholos-cluster-bin";
 
+std::string BasicLogin(const std::string& user, const std::string& password) {
+  return "Basic " + absl::Base64Escape(absl::StrCat(user, ":", password));
+}
+
 class AddsLogin final : public hooks::Interceptor {
  public:
-  AddsLogin(const CallMetadata& metadata, ClusterPin* pin) : metadata_(metadata), pin_(pin) {}
+  AddsLogin(CallMetadata metadata, ClusterPin* pin) : metadata_(std::move(metadata)), pin_(pin) {}
   void Intercept(hooks::InterceptorBatchMethods* methods) override {
     using enum hooks::InterceptionHookPoints;
     if (methods->QueryInterceptionHookPoint(PRE_SEND_INITIAL_METADATA)) {
@@ -42,25 +46,25 @@ class AddsLogin final : public hooks::Interceptor {
   }
 
  private:
-  const CallMetadata& metadata_;  // of the factory, which lives as long as the channel
-  ClusterPin* const pin_;
+  const CallMetadata metadata_;
+  ClusterPin* const pin_;  // of the factory, which lives as long as the channel
 };
 
 class AddsLoginToAll final : public hooks::ClientInterceptorFactoryInterface {
  public:
-  explicit AddsLoginToAll(const Login& login) : pin_(login.cluster.empty() ? login.pin : nullptr) {
-    if (!login.user.empty())
-      metadata_.emplace("authorization", "Basic " + absl::Base64Escape(absl::StrCat(
-                                                        login.user, ":", login.password)));
-    if (!login.cluster.empty()) metadata_.emplace(kClusterKey, login.cluster);
-  }
+  explicit AddsLoginToAll(Login login) : login_(std::move(login)) {}
   hooks::Interceptor* CreateClientInterceptor(hooks::ClientRpcInfo*) override {
-    return new AddsLogin(metadata_, pin_.get());
+    CallMetadata metadata;
+    if (!login_.user.empty())
+      metadata.emplace("authorization", BasicLogin(login_.user, login_.password_source != nullptr
+                                                                    ? login_.password_source()
+                                                                    : login_.password));
+    if (!login_.cluster.empty()) metadata.emplace(kClusterKey, login_.cluster);
+    return new AddsLogin(std::move(metadata), login_.cluster.empty() ? login_.pin.get() : nullptr);
   }
 
  private:
-  CallMetadata metadata_;
-  const std::shared_ptr<ClusterPin> pin_;
+  const Login login_;
 };
 
 absl::StatusOr<std::string> ReadPem(const std::string& path) {
@@ -97,6 +101,7 @@ absl::StatusOr<Login> MakeLogin(const std::string& user, const std::string& pass
     return absl::InvalidArgumentError(
         absl::StrCat(tls.authority, " has no certificate in PEM form"));
   login.credentials = grpc::SslCredentials(options);
+  login.tls = tls;
   return login;
 }
 
@@ -116,8 +121,13 @@ std::string WithTlsAdvice(const std::string& message) {
 std::shared_ptr<grpc::Channel> OpenChannel(const std::string& address,
                                            const grpc::ChannelArguments& arguments,
                                            const Login& login) {
-  const auto credentials =
+  auto credentials =
       login.credentials != nullptr ? login.credentials : grpc::InsecureChannelCredentials();
+  if (login.credentials != nullptr && !login.tls.authority.empty()) {
+    // A file that is being replaced may be missing for a moment. The next channel reads it again.
+    if (const auto fresh = MakeLogin("", "", login.tls); fresh.ok())
+      credentials = fresh->credentials;
+  }
   // http_proxy and https_proxy are meant for the web. Only grpc_proxy asks for a proxy.
   grpc::ChannelArguments chosen = arguments;
   if (std::getenv("grpc_proxy") == nullptr) chosen.SetInt(GRPC_ARG_ENABLE_HTTP_PROXY, 0);

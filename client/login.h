@@ -6,6 +6,7 @@
 #include <grpcpp/security/credentials.h>
 #include <grpcpp/support/channel_arguments.h>
 
+#include <functional>
 #include <memory>
 #include <mutex>
 #include <string>
@@ -44,6 +45,9 @@ struct Login {
   std::shared_ptr<grpc::ChannelCredentials> credentials = nullptr;  // null: no TLS
   std::string cluster = {};  // Nodes of another cluster refuse the calls. Empty: any.
   std::shared_ptr<ClusterPin> pin = nullptr;  // It takes the place of an empty `cluster`.
+  // With `credentials`: their files. A new channel reads them again, and uses `credentials` if that fails.
+  Tls tls = {};
+  std::function<std::string()> password_source = nullptr;  // It takes the place of `password`.
 };
 
 // kInvalidArgument names the file that cannot be read.

@@ -24,7 +24,7 @@ Decision Decide(const Failure& failure, bool idempotent) {
         return {Next::kOtherLater, true};
       case base::RequestErrorKind::kTimeout:
       case base::RequestErrorKind::kFailure:
-        return if_idempotent;
+        return base::CauseOf(failure.status) == base::ErrorCause::kApplied ? kFail : if_idempotent;
       default:
         return kFail;
     }
@@ -44,6 +44,28 @@ absl::Duration PauseBefore(int tries, double chance) {
   const absl::Duration whole =
       std::min(absl::Milliseconds(10) * (1 << doublings), absl::Seconds(1));
   return whole * (0.5 + 0.5 * chance);
+}
+
+absl::Duration PauseAfterError(int errors, double chance) {
+  const absl::Duration whole = std::min(
+      absl::Milliseconds(10) * (1 << (2 * std::clamp(errors - 1, 0, 5))), absl::Seconds(4));
+  return whole * (0.5 + 0.5 * chance);
+}
+
+bool RetryBudget::Spend(base::MonotonicTime now) {
+  {
+    base::MutexLock lock(&mutex_);
+    if (const int64_t tenths = (now - refilled_) / absl::Milliseconds(10); tenths > 0) {
+      tenths_ = static_cast<int>(std::min<int64_t>(tenths_ + tenths, int64_t{10} * kMax));
+      refilled_ = now;
+    }
+  }
+  return Spend();
+}
+
+void RetryBudget::Refund() {
+  base::MutexLock lock(&mutex_);
+  tenths_ = std::min(tenths_ + 10, 10 * kMax);
 }
 
 void RetryBudget::Earn() {

@@ -6,6 +6,7 @@
 #include "absl/status/status.h"
 #include "absl/time/time.h"
 #include "base/mutex.h"
+#include "base/time.h"
 
 namespace tholos::client {
 
@@ -35,6 +36,8 @@ Decision Decide(const Failure& failure, bool idempotent);
 // Before try number `tries` (from 1): 10 ms, doubled each time, at most 1 s; between half and all
 // of it, as `chance` in [0, 1) says.
 absl::Duration PauseBefore(int tries, double chance);
+// For a call that only its deadline ends, after the `errors`-th error from a node: 10 ms, four times as long each time, at most 4 s.
+absl::Duration PauseAfterError(int errors, double chance);
 
 // Thread-safe.
 class RetryBudget {
@@ -42,10 +45,14 @@ class RetryBudget {
   static constexpr int kMax = 100;
   void Earn();  // a tenth of a retry
   bool Spend();
+  // The same, after adding ten retries for each second since the last call of this.
+  bool Spend(base::MonotonicTime now);
+  void Refund();  // one retry
 
  private:
   base::Mutex mutex_;
   int tenths_ ABSL_GUARDED_BY(mutex_) = 10 * kMax;
+  base::MonotonicTime refilled_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace tholos::client

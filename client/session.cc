@@ -73,6 +73,7 @@ void Session::Sweep(base::MonotonicTime now) {
     done(nullptr, Failure{absl::DeadlineExceededError(absl::StrCat(
                       address_, " has not answered in time; a write may be applied"))});
   }
+  if (!overdue.empty() && !alive() && open() == 0) Cancel();
 }
 
 void Session::OnReadInitialMetadataDone(bool ok) {
@@ -120,6 +121,7 @@ void Session::OnReadDone(bool ok) {
     open_count_.store(open_.size(), std::memory_order_relaxed);
   }
   for (auto& [done, answer] : answered) done(answer, Failure{});
+  if (!alive() && open() == 0) Cancel();
   StartRead(&response_);
 }
 
@@ -168,6 +170,11 @@ void Session::OnDone(const grpc::Status& status) {
   std::lock_guard lock(ended_mutex_);
   has_ended_ = true;
   ended_changed_.notify_all();
+}
+
+void Session::Retire() {
+  alive_.store(false, std::memory_order_relaxed);
+  if (open() == 0) Cancel();
 }
 
 void Session::WaitEnded() {

@@ -60,6 +60,8 @@ class Session
   // Ends the stream. WaitEnded returns once Ended was called.
   void Cancel() { context_.TryCancel(); }
   void WaitEnded();
+  // It takes no more calls, and ends once those that are open have their answers.
+  void Retire();
 
   size_t open() const { return open_count_.load(std::memory_order_relaxed); }
   // Whether a response has come since the last call of this.

@@ -7,6 +7,10 @@
 //   copy SELECT INSERT        binds the decoded values of each row
 //   watch SELECT              begins a watch with a snapshot
 //   changes                   the rows of its next response
+//
+// AGENT_LEVEL may be LOCAL_QUORUM or LOCAL_ONE. With AGENT_CA, it uses TLS and logs in as `web` with the contents of AGENT_PASSWORD_FILE.
+#include <cstdlib>
+#include <fstream>
 #include <iostream>
 
 #include "absl/strings/str_split.h"
@@ -105,18 +109,39 @@ class Agent {
   std::unique_ptr<Watcher> watcher_;
 };
 
+std::string Variable(const char* name) {
+  const char* value = std::getenv(name);
+  return value == nullptr ? "" : value;
+}
+
+Options OptionsOfEnvironment(std::vector<std::string> contact_points) {
+  Options options{.contact_points = std::move(contact_points), .request_ids = true};
+  if (Variable("AGENT_LEVEL") == "LOCAL_QUORUM") options.consistency = Consistency::kLocalQuorum;
+  if (Variable("AGENT_LEVEL") == "LOCAL_ONE") options.consistency = Consistency::kLocalOne;
+  options.tls.authority = Variable("AGENT_CA");
+  if (options.tls.authority.empty()) return options;
+  options.user = "web";
+  options.password_source = [path = Variable("AGENT_PASSWORD_FILE")] {
+    std::string password;
+    std::ifstream(path) >> password;
+    return password;
+  };
+  return options;
+}
+
 }  // namespace
 }  // namespace tholos::client
 
 int main(int count, char** arguments) {
   const auto client = tholos::client::Client::Connect(
-      {.contact_points = {arguments + 1, arguments + count}, .request_ids = true});
+      tholos::client::OptionsOfEnvironment({arguments + 1, arguments + count}));
   THOLOS_CHECK(client.ok()) << client.status().ToString();
   tholos::client::Agent agent(**client);
   for (std::string line; std::getline(std::cin, line);) {
     std::string fields;
     const absl::Status status = agent.Run(absl::StrSplit(line, '\t'), &fields);
-    std::cout << (status.ok() ? "ok" + fields : "error\t" + std::string(status.message())) << '\n'
-              << std::flush;
+    const std::string error =
+        tholos::client::WasApplied(status) ? "applied" : std::string(status.message());
+    std::cout << (status.ok() ? "ok" + fields : "error\t" + error) << '\n' << std::flush;
   }
 }

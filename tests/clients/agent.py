@@ -1,7 +1,9 @@
 """Runs the commands of agent.cc with the Python client: agent.py blocking|asyncio CONTACT_POINT..."""
 import asyncio
 import inspect
+import os
 import sys
+from pathlib import Path
 
 import tholos
 
@@ -44,12 +46,17 @@ class Agent:
 
 
 async def main(style, *hosts):
-    agent = Agent(tholos.connect(*hosts) if style == "blocking" else await tholos.connect_async(*hosts))
+    settings = {"consistency": os.environ.get("AGENT_LEVEL", "QUORUM")}
+    if "AGENT_CA" in os.environ:
+        settings.update(ca=os.environ["AGENT_CA"], user="web", password=Path(os.environ["AGENT_PASSWORD_FILE"]).read_text)
+    agent = Agent(tholos.connect(*hosts, **settings) if style == "blocking" else await tholos.connect_async(*hosts, **settings))
     for line in sys.stdin:
         command, *words = line.rstrip("\n").split("\t")
         try:
             rows = await getattr(agent, command)(*words) or []
             print("ok", *(",".join("null" if value is None else str(value).lower() for value in row) for row in rows), sep="\t", flush=True)
+        except tholos.AppliedError:
+            print("error\tapplied", flush=True)
         except tholos.Error as error:
             print(f"error\t{str(error)!r}", flush=True)
 

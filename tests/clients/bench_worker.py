@@ -5,13 +5,9 @@ import sys
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-import grpc
 import tholos
 from cassandra.cluster import Cluster
 from cassandra.concurrent import execute_concurrent_with_args
-from tholos._nodes import CHANNEL_OPTIONS
-from tholos._values import Columns
-from tholos.v1 import tholos_pb2 as api
 
 STATEMENTS = {"read": ("SELECT v FROM k.t WHERE k = ?", ()), "write": ("INSERT INTO k.t (k, v) VALUES (?, ?)", ("v" * 100,))}
 
@@ -55,22 +51,8 @@ def with_asyncio(host):
     return lambda *arguments: runner.run(run(*arguments))
 
 
-def with_grpcio(host):
-    channel = grpc.insecure_channel(f"{host}:9043", CHANNEL_OPTIONS)
-    prepare, execute = (channel.unary_unary(f"/tholos.v1.Tholos/{name}") for name in ("Prepare", "Execute"))
-
-    def run(text, rows, _):
-        prepared = api.PrepareResponse.FromString(prepare(api.PrepareRequest(query=text).SerializeToString()))
-        values = b"".join(Columns(prepared.parameters).encode(rows[0]))
-        request = api.ExecuteRequest(prepared_id=prepared.id, result_id=prepared.result_id, raw_values=values).SerializeToString()
-        for _ in rows:
-            execute(request, 10)
-
-    return run
-
-
 def main(client, host):
-    run = {"cassandra-driver": with_driver, "blocking": with_threads, "asyncio": with_asyncio, "bare-grpcio": with_grpcio}[client](host)
+    run = {"cassandra-driver": with_driver, "blocking": with_threads, "asyncio": with_asyncio}[client](host)
     for kind, in_flight, count in map(str.split, sys.stdin):
         text, rest = STATEMENTS[kind]
         rows, began = [(key, *rest) for key in range(int(count))], time.process_time()

@@ -14,23 +14,15 @@ timestamps = {0}  # Only writes have another, which all their attempts share.
 
 def get_topology(_request, _context):
     real = node.GetTopology(api.TopologyRequest())
-    return api.Topology(cluster_name=real.cluster_name, host_id=real.host_id, version=b"1",
-                        nodes=[api.TopologyNode(host_id=real.host_id, address=ADDRESS, datacenter="lossy", up=True)])
+    own = next(each for each in real.nodes if each.host_id == real.host_id)
+    return api.Topology(cluster_name=real.cluster_name, cluster_id=real.cluster_id, host_id=real.host_id, version=b"1",
+                        nodes=[api.TopologyNode(host_id=real.host_id, address=ADDRESS, datacenter=own.datacenter, up=True)])
 
 
 def lose_first_attempts(attempts, context):
     if new := attempts - timestamps:
         timestamps.update(new)
         context.abort(grpc.StatusCode.UNAVAILABLE, "the answer is lost")
-
-
-def execute(request, context):
-    call = node.Execute.future(request)
-    if call.exception():
-        context.set_trailing_metadata(call.trailing_metadata())
-        context.abort(call.code(), call.details())
-    lose_first_attempts({request.timestamp}, context)
-    return call.result()
 
 
 def session(requests, context):
@@ -45,11 +37,11 @@ def session(requests, context):
 for text in ("CREATE KEYSPACE lossy WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1}",
              "CREATE TABLE lossy.t (k int PRIMARY KEY, n counter)"):
     node.Execute(api.ExecuteRequest(query=text), timeout=60)
-while not node.Prepare(api.PrepareRequest(query="UPDATE lossy.t SET n = n + 1 WHERE k = 0")).applies_once:
+while not node.Prepare(api.PrepareRequest(query="UPDATE lossy.t SET n = n + 1 WHERE k = 0")).applies_once or not get_topology(None, None).cluster_id:
     time.sleep(0.05)
 
 servicer, server = services.TholosServicer(), grpc.server(ThreadPoolExecutor(32))
-servicer.GetTopology, servicer.Execute, servicer.Session = get_topology, execute, session
+servicer.GetTopology, servicer.Session = get_topology, session
 services.add_TholosServicer_to_server(servicer, server)
 server.add_insecure_port(ADDRESS)
 server.start()

@@ -132,20 +132,17 @@ class Package(unittest.IsolatedAsyncioTestCase):
             self.fails("lost", lossy.execute, "INSERT INTO drawn (k) VALUES (uuid()) IF NOT EXISTS", maybe_applied=True)
         self.assertEqual([value_of("SELECT n FROM counts WHERE k = 3"), value_of("SELECT count(*) FROM drawn")], [1, 1])
 
-    async def test_a_lone_write_applies_once_after_its_unary_call_has_failed(self):
-        with mock.patch("tholos._session.error_in_trailer", wraps=tholos._errors.error_in_trailer) as failures:
-            with connect(LOSSY, keyspace="python") as lossy:
-                lossy.execute(INCREMENT, [5])
-            async with await tholos.connect_async(LOSSY, keyspace="python", timeout=60) as lossy:
-                await lossy.execute(INCREMENT, [5])
-        self.assertEqual([call.args[0].details() for call in failures.call_args_list].count("the answer is lost"), 2)
+    async def test_a_lone_write_applies_once_after_its_answer_is_lost(self):
+        with connect(LOSSY, keyspace="python") as lossy:
+            lossy.execute(INCREMENT, [5])
+        async with await tholos.connect_async(LOSSY, keyspace="python", timeout=60) as lossy:
+            await lossy.execute(INCREMENT, [5])
         self.assertEqual(value_of("SELECT n FROM counts WHERE k = 5"), 2)
 
     def test_errors_have_the_detail_of_the_node(self):
-        for _ in range(10):  # Only the first call to a node uses the stream.
-            with self.assertRaises(tholos.Error) as caught:
-                db.execute("SELECT FROM")
-            self.assertEqual(caught.exception.detail.kind, api.ErrorDetail.SYNTAX)
+        with self.assertRaises(tholos.Error) as caught:
+            db.execute("SELECT FROM")
+        self.assertEqual(caught.exception.detail.kind, api.ErrorDetail.SYNTAX)
 
     def test_a_connection_outlives_its_password(self):
         login = functools.partial(connect, SECURE, ca=f"{CERTIFICATES}/ca.crt")

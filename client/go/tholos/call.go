@@ -30,6 +30,7 @@ type call struct {
 	timestamp               *int64
 	id                      []byte
 	attempt                 uint32
+	time                    int64  // It is set if the client has added the id.
 	keyspace                string // of the token, if that is known
 	token                   int64
 	deadline                time.Time
@@ -37,37 +38,85 @@ type call struct {
 }
 
 // run returns one page.
-func (r *call) run(ctx context.Context) (*api.ExecuteResponse, *columns, error) {
-	r.deadline, r.tried = r.client.deadline(ctx), nil
-	var last *Error
-	uncertain := false
-	for pause := 10 * time.Millisecond; ; pause = min(2*pause, 500*time.Millisecond) {
-		response, of, failure := r.try(ctx, uncertain)
-		if failure == nil {
-			return response, of, nil
-		}
-		if failure == errNotRepeatable {
-			break
-		}
-		if last == nil || len(r.tried) > 0 || failure.Code != codes.Unavailable {
+func (r *call) run(ctx context.Context) (response *api.ExecuteResponse, of *columns, err error) {
+	c := r.client
+	if c.config.Tracer != nil {
+		end := c.config.Tracer(ctx, r.traced())
+		defer func() { end(err) }()
+	}
+	if failure := c.turns.enter(ctx, c.config.Timeout); failure != nil {
+		return nil, nil, failure
+	}
+	defer func() { c.turns.leave(err == nil) }()
+	c.budget.add(retriesPerRequest)
+	r.deadline, r.tried = c.deadline(ctx), nil
+	response, of, failure := r.try(ctx, false)
+	if failure == nil {
+		return response, of, nil
+	}
+	return r.retry(ctx, failure)
+}
+
+func (r *call) retry(ctx context.Context, failure *Error) (response *api.ExecuteResponse, of *columns, _ error) {
+	last, uncertain, mayLogIn := failure, false, r.client.config.PasswordFunc != nil
+	for misses, refusals := 0, 0; failure != errNotRepeatable; {
+		if len(r.tried) > 0 || failure.Code != codes.Unavailable || failure.Detail != nil {
 			last = failure
 		}
 		if failure.MaybeApplied && !r.reads {
 			uncertain = true
-			if r.attempt++; r.id == nil || r.attempt > attemptsMax {
+			if r.attempt++; r.id == nil || r.attempt > attemptsMax || failure.Is(ErrApplied) {
 				break
 			}
 		}
-		if !failure.transient() || time.Until(r.deadline) <= pause {
+		// A node that stops, or cannot be reached, is spared no work by a pause.
+		fromNode := failure.Detail != nil && failure.Detail.Cause != api.ErrorDetail_STOPPING
+		var pause time.Duration
+		switch {
+		case failure.Code == codes.Unauthenticated && mayLogIn:
+			pause, mayLogIn = reloginPause, false
+		case !failure.transient():
+		case fromNode:
+			pause, refusals = jittered(min(10*time.Millisecond<<(2*min(refusals, 5)), 4*time.Second)), refusals+1
+		default:
+			pause, misses = jittered(min(10*time.Millisecond<<min(misses, 6), 500*time.Millisecond)), misses+1
+		}
+		if pause == 0 {
 			break
 		}
-		if !sleep(ctx, pause/2+rand.N(pause/2)) {
-			last = errorOfContext(ctx)
+		if !r.pause(ctx, pause, fromNode) {
+			if ctx.Err() != nil && time.Until(r.deadline) > 0 {
+				last = errorOfContext(ctx)
+			}
 			break
+		}
+		if response, of, failure = r.try(ctx, uncertain); failure == nil {
+			r.client.budget.add(float64(min(refusals, 1)))
+			return response, of, nil
 		}
 	}
 	last.MaybeApplied = uncertain
 	return nil, nil, last
+}
+
+func jittered(pause time.Duration) time.Duration { return pause/2 + rand.N(pause/2) }
+
+// pause returns false if no time is left for an attempt. A long pause ends half a second before the deadline.
+func (r *call) pause(ctx context.Context, duration time.Duration, needsBudget bool) bool {
+	const reserve = 500 * time.Millisecond
+	for ; ; duration = jittered(reserve) {
+		if left := time.Until(r.deadline); left > reserve {
+			duration = min(duration, left-reserve)
+		} else if duration >= left {
+			return false
+		}
+		if !sleep(ctx, duration) {
+			return false
+		}
+		if !needsBudget || r.client.budget.take() {
+			return true
+		}
+	}
 }
 
 var errNotRepeatable = errorf(codes.Aborted, "a request id does not protect the statement")
@@ -78,6 +127,20 @@ func (r *call) try(ctx context.Context, uncertain bool) (*api.ExecuteResponse, *
 			return nil, nil, failure
 		}
 	}
+	response, of, failure := r.prepareAndExecute(ctx)
+	if failure == nil || uncertain || failure.Detail.GetCause() != api.ErrorDetail_REQUEST_ID {
+		return response, of, failure
+	}
+	// The id has made the write need Paxos. Without it, the write is not sent again after an unknown outcome.
+	id, made := r.id, r.time
+	r.id, r.time, r.attempt = nil, 0, 0
+	if response, of, failure = r.prepareAndExecute(ctx); failure != nil && !failure.MaybeApplied {
+		r.id, r.time, r.attempt = id, made, 1
+	}
+	return response, of, failure
+}
+
+func (r *call) prepareAndExecute(ctx context.Context) (*api.ExecuteResponse, *columns, *Error) {
 	if !r.bound {
 		if failure := r.bind(ctx, nil, false); failure != nil {
 			return nil, nil, failure
@@ -156,7 +219,36 @@ func (r *call) send(ctx context.Context, l *link, message *api.SessionCall) (*ap
 	return answer, failure
 }
 
+// prepare prepares on the link, or on any. Requests that need the same at the same time wait for the first of them.
 func (r *call) prepare(ctx context.Context, l *link, text string) (*prepared, *Error) {
+	for key := (preparingKey{l, text}); ; {
+		shared, isFirst := r.client.prepared.join(key)
+		if isFirst {
+			p, failure := r.prepareAlone(ctx, l, text)
+			// If this request has been cancelled, another one takes over.
+			if shared.prepared = p; failure != nil && ctx.Err() == nil {
+				shared.failure = *failure
+			}
+			r.client.prepared.end(key)
+			return p, failure
+		}
+		select {
+		case <-shared.done:
+		case <-ctx.Done():
+			return nil, errorOfContext(ctx)
+		case <-time.After(time.Until(r.deadline)):
+			return nil, errorf(codes.DeadlineExceeded, "the statement was not prepared in time")
+		}
+		if shared.prepared != nil {
+			return shared.prepared, nil
+		}
+		if failure := shared.failure; failure.Code != codes.OK {
+			return nil, &failure
+		}
+	}
+}
+
+func (r *call) prepareAlone(ctx context.Context, l *link, text string) (*prepared, *Error) {
 	if l == nil {
 		l = r.pick()
 	}

@@ -12,6 +12,7 @@ import (
 	"crypto/tls"
 	"time"
 
+	"google.golang.org/grpc/codes"
 	api "tholos.invalid/tholos.git/client/go/tholosv1"
 )
 
@@ -54,6 +55,13 @@ type Config struct {
 	Consistency       Consistency   // Quorum
 	SerialConsistency Consistency   // Serial
 	Timeout           time.Duration // of connecting, and of each page with its retries, if the context has no deadline: 10 seconds
+
+	// These are the paths of PEM files, which each new connection reads again. CA turns TLS on. They take precedence over TLS.
+	CA, Certificate, Key string
+	// If it is set, it gives the password each time a stream is opened or a node is probed, which is every few seconds.
+	PasswordFunc func(context.Context) (string, error)
+	RequestsMax  int // that run at once: 4,096. The others wait for their turn.
+	Tracer       Tracer
 }
 
 // Options apply to one statement. Pass them before its values. A zero field leaves the default.
@@ -81,6 +89,8 @@ type Client struct {
 	nodes      *nodes
 	prepared   preparedCache
 	timestamps timestampSource
+	turns      turns
+	budget     retryBudget
 }
 
 // Connect returns when a host has described the cluster. The context limits only that.
@@ -89,7 +99,10 @@ func Connect(ctx context.Context, config Config) (*Client, error) {
 	if len(config.Hosts) == 0 {
 		config.Hosts = []string{"127.0.0.1"}
 	}
-	c := &Client{config: config}
+	if config.RequestsMax < 0 {
+		return nil, errorf(codes.InvalidArgument, "Config.RequestsMax is negative")
+	}
+	c := &Client{config: config, turns: turns{running: make(chan struct{}, cmp.Or(config.RequestsMax, 4096))}}
 	ctx, cancel := context.WithDeadline(ctx, c.deadline(ctx))
 	defer cancel()
 	var err error

@@ -2,6 +2,7 @@ package tholos
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"math"
 	"math/big"
@@ -12,14 +13,19 @@ import (
 	api "tholos.invalid/tholos.git/client/go/tholosv1"
 )
 
-// decode replaces the target, and shares no memory with its earlier value.
-func decode(of *api.Type, data []byte, target reflect.Value) error {
+// The empty value of a type such as int counts as null.
+func isNull(of *api.Type, data []byte) bool {
+	return data == nil || len(data) == 0 && of.Id != typeText && of.Id != typeASCII && of.Id != typeBlob
+}
+
+// decodePlain is decode for a target that is not taken as a Scanner.
+func decodePlain(of *api.Type, data []byte, target reflect.Value) error {
 	target.SetZero()
 	switch {
 	case target.Type() == reflect.TypeFor[Raw]():
 		target.SetBytes(bytes.Clone(data))
 		return nil
-	case data == nil || len(data) == 0 && of.Id != typeText && of.Id != typeASCII && of.Id != typeBlob:
+	case isNull(of, data):
 		return nil
 	case target.Kind() == reflect.Pointer:
 		target.Set(reflect.New(target.Type().Elem()))
@@ -39,6 +45,16 @@ func decode(of *api.Type, data []byte, target reflect.Value) error {
 		return decodeMap(of, data, target)
 	case target.Kind() == reflect.Slice:
 		return decodeElements(of, data, target)
+	case target.Kind() == reflect.Array:
+		elements := reflect.New(reflect.SliceOf(target.Type().Elem())).Elem()
+		if err := decodeElements(of, data, elements); err != nil {
+			return err
+		}
+		if elements.Len() != target.Len() {
+			return fmt.Errorf("%d elements do not fit %v", elements.Len(), target.Type())
+		}
+		reflect.Copy(target, elements)
+		return nil
 	}
 	return mismatch(target)
 }
@@ -65,6 +81,8 @@ func decodeMap(of *api.Type, data []byte, target reflect.Value) error {
 	target.Set(reflect.MakeMap(target.Type()))
 	key, value := reflect.New(target.Type().Key()).Elem(), reflect.New(target.Type().Elem()).Elem()
 	for in.take(4); len(in.rest) > 0; target.SetMapIndex(key, value) {
+		key.SetZero()
+		value.SetZero()
 		if err := decode(of.Arguments[0], in.value(), key); err != nil {
 			return err
 		}
@@ -141,10 +159,14 @@ func decodeSimple(id uint32, data []byte, target reflect.Value) error {
 		target.SetString(string(data))
 	case target.Kind() == reflect.Bool && id == typeBoolean:
 		target.SetBool(data[0] != 0)
-	case target.Kind() == reflect.Float64 && id == typeDouble:
-		target.SetFloat(math.Float64frombits(uint64(integerOf(data))))
-	case target.CanFloat() && id == typeFloat:
-		target.SetFloat(float64(math.Float32frombits(uint32(integerOf(data)))))
+	case id == typeDouble:
+		return setFloat(target, math.Float64frombits(uint64(integerOf(data))))
+	case id == typeFloat:
+		return setFloat(target, float64(math.Float32frombits(uint32(integerOf(data)))))
+	case target.Kind() == reflect.String && hasTextForm(id):
+		text, err := textOf(id, data)
+		target.SetString(text)
+		return err
 	case isBytes(target) && (id == typeBlob || size == 16) && target.Kind() == reflect.Slice:
 		target.SetBytes(bytes.Clone(data))
 	case isBytes(target) && (id == typeBlob || size == 16) && target.Len() == len(data):
@@ -154,12 +176,32 @@ func decodeSimple(id uint32, data []byte, target reflect.Value) error {
 		if err != nil {
 			return err
 		}
+		if d, ok := value.(Duration); ok && target.Type() == reflect.TypeFor[time.Duration]() {
+			if d.Months != 0 || d.Days != 0 {
+				return errors.New("a time.Duration has no months or days")
+			}
+			value = time.Duration(d.Nanoseconds)
+		}
 		if reflect.TypeOf(value) != target.Type() {
 			return mismatch(target)
 		}
 		target.Set(reflect.ValueOf(value))
 	}
 	return nil
+}
+
+func setFloat(target reflect.Value, value float64) error {
+	switch {
+	case target.CanFloat() && !target.OverflowFloat(value):
+		target.SetFloat(value)
+		return nil
+	case !target.CanFloat() && !target.CanInt() && !target.CanUint():
+		return mismatch(target)
+	case target.CanFloat() || value != math.Trunc(value) || math.IsInf(value, 0):
+		return fmt.Errorf("%v does not fit %v", value, target.Type())
+	}
+	whole, _ := big.NewFloat(value).Int(nil)
+	return decodeInteger(appendVarint(nil, whole), target)
 }
 
 func decodeInteger(data []byte, target reflect.Value) error {

@@ -36,11 +36,8 @@ func indirect(v reflect.Value) reflect.Value {
 func appendFramed(out []byte, of *api.Type, v reflect.Value) ([]byte, error) {
 	start := len(out)
 	out = appendInteger(out, -1, 4)
-	if v = indirect(v); !v.IsValid() {
-		return out, nil
-	}
-	out, err := appendValue(out, of, v)
-	if err == nil {
+	out, isNull, err := appendNullable(out, of, v)
+	if err == nil && !isNull {
 		binary.BigEndian.PutUint32(out[start:], uint32(len(out)-start-4))
 	}
 	return out, err
@@ -121,6 +118,8 @@ func appendSimple(out []byte, id uint32, v reflect.Value) ([]byte, error) {
 		return appendNumber(out, id, v, int64(v.Uint()))
 	case v.Kind() == reflect.String && (id == typeText || id == typeASCII):
 		return append(out, v.String()...), nil
+	case v.Kind() == reflect.String && hasTextForm(id):
+		return appendFromText(out, id, v.String())
 	case v.Kind() == reflect.Bool && id == typeBoolean:
 		return binary.Append(out, binary.BigEndian, v.Bool())
 	case v.CanFloat() && id == typeDouble:

@@ -13,6 +13,9 @@ import (
 // ErrNoRows is the error of the first row of an empty result.
 var ErrNoRows = errors.New("tholos: no rows")
 
+// ErrApplied matches the Error of a transaction that an earlier attempt has applied, and whose result is lost. Do not run it again.
+var ErrApplied = errors.New("tholos: the transaction was applied")
+
 // Error is the error of a request.
 type Error struct {
 	Code         codes.Code
@@ -23,14 +26,17 @@ type Error struct {
 
 func (e *Error) Error() string {
 	text := fmt.Sprintf("tholos: %v: %s", e.Code, e.Message)
-	if e.MaybeApplied {
+	if e.MaybeApplied && !e.Is(ErrApplied) {
 		return text + " (the request may have been applied)"
 	}
 	return text
 }
 
-// Is matches the errors of a context.
+// Is matches ErrApplied, and the errors of a context.
 func (e *Error) Is(target error) bool {
+	if e.Detail.GetCause() == api.ErrorDetail_APPLIED {
+		return target == ErrApplied
+	}
 	return target == context.Canceled && e.Code == codes.Canceled || target == context.DeadlineExceeded && e.Code == codes.DeadlineExceeded
 }
 

@@ -3,6 +3,7 @@ package tholos
 import (
 	"context"
 	"math/bits"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -10,14 +11,13 @@ import (
 	"time"
 
 	"google.golang.org/grpc"
-	"google.golang.org/grpc/credentials"
-	"google.golang.org/grpc/credentials/insecure"
 	"google.golang.org/grpc/keepalive"
 	"google.golang.org/grpc/metadata"
 	api "tholos.invalid/tholos.git/client/go/tholosv1"
 )
 
-// A link is one connection to a node, with a session for each shard. It connects when it is first used, and ends with any session.
+// A link is one connection to a node, with a session for each shard. It connects when it is first used, and ends with any session that
+// is not retired.
 type link struct {
 	address           string
 	stub              api.TholosClient
@@ -31,16 +31,12 @@ type link struct {
 	shards, ignoredBits uint64
 }
 
-func newLink(ctx context.Context, address string, config *Config) (*link, error) {
-	security := insecure.NewCredentials()
-	if config.TLS != nil {
-		security = credentials.NewTLS(config.TLS)
-	}
+func newLink(ctx context.Context, address string, login []grpc.DialOption) (*link, error) {
 	// With a growing window, each response would be followed by a ping.
-	connection, err := grpc.NewClient(address, grpc.WithTransportCredentials(security), grpc.WithNoProxy(), grpc.WithDisableRetry(),
+	connection, err := grpc.NewClient(address, append(slices.Clip(login), grpc.WithNoProxy(), grpc.WithDisableRetry(),
 		grpc.WithDisableServiceConfig(), grpc.WithStaticStreamWindowSize(4<<20), grpc.WithStaticConnWindowSize(16<<20),
 		grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(256<<20)),
-		grpc.WithKeepaliveParams(keepalive.ClientParameters{Time: 10 * time.Second, Timeout: 10 * time.Second}))
+		grpc.WithKeepaliveParams(keepalive.ClientParameters{Time: 10 * time.Second, Timeout: 10 * time.Second}))...)
 	if err != nil {
 		return nil, err
 	}
@@ -56,6 +52,11 @@ func (l *link) session(token int64) *session {
 	l.mutex.Lock()
 	defer l.mutex.Unlock()
 	shard, _ := bits.Mul64((uint64(token)+1<<63)<<l.ignoredBits, l.shards)
+	// A session keeps its password. Until it is replaced, requests get the node's refusal without a new stream each.
+	if s := l.sessions[shard]; s != nil && s.refused.Load() && time.Since(s.began) > reloginPause {
+		s.retire()
+		delete(l.sessions, shard)
+	}
 	if l.sessions[shard] == nil {
 		l.sessions[shard] = startSession(l, shard)
 	}

@@ -3,7 +3,6 @@ package tholos
 import (
 	"cmp"
 	"context"
-	"encoding/base64"
 	"maps"
 	"math/rand/v2"
 	"net"
@@ -13,16 +12,18 @@ import (
 	"sync/atomic"
 	"time"
 
+	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/metadata"
 	api "tholos.invalid/tholos.git/client/go/tholosv1"
 )
 
 const (
-	tick         = 500 * time.Millisecond
-	probeTimeout = 2 * time.Second
-	refreshTicks = 6
-	picksPerTurn = 32 // Concurrent requests for one node share its messages, which saves about 15 % of the CPU time.
+	tick          = 500 * time.Millisecond
+	probeTimeout  = 2 * time.Second
+	refreshTicks  = 6
+	spareTicksMax = 60
+	picksPerTurn  = 32 // Concurrent requests for one node share its messages, which saves about 15 % of the CPU time.
 )
 
 type node struct {
@@ -46,35 +47,40 @@ type ring struct {
 }
 
 type view struct {
-	source *node
-	local  []*node
-	others []*node // local nodes that are reported as down, and contact points under other addresses
-	remote []*node
-	rings  map[string]*ring
+	datacenter string
+	source     *node
+	local      []*node
+	others     []*node // local nodes that are reported as down, and contact points under other addresses
+	remote     []*node
+	rings      map[string]*ring
 }
 
 // nodes does discovery, failure detection and routing. Each node has a goroutine, which probes it while it is silent or unreachable.
 type nodes struct {
 	config  Config
+	login   []grpc.DialOption
 	ctx     context.Context
 	close   context.CancelFunc
 	view    atomic.Pointer[view]
 	cluster atomic.Pointer[identity]
 	picks   atomic.Uint32
 	found   chan *Error // the first topology, or the first lasting error
+	// The first contact point to respond is not its node's own address, as behind a forwarded port. The nodes' addresses may then lead
+	// nowhere, so each is used only after it has answered a probe.
+	indirect atomic.Bool
 
 	mutex sync.Mutex
 	all   map[string]*node
 }
 
 func discover(ctx context.Context, config Config) (*nodes, error) {
-	ns := &nodes{config: config, all: map[string]*node{}, found: make(chan *Error, 1)}
+	login, err := loginOptions(config)
+	if err != nil {
+		return nil, errorf(codes.InvalidArgument, "%v", err)
+	}
+	ns := &nodes{config: config, login: login, all: map[string]*node{}, found: make(chan *Error, 1)}
 	ns.ctx, ns.close = context.WithCancel(context.Background())
 	ns.picks.Store(rand.Uint32())
-	if config.User != "" {
-		login := base64.StdEncoding.EncodeToString([]byte(config.User + ":" + config.Password))
-		ns.ctx = metadata.AppendToOutgoingContext(ns.ctx, "authorization", "Basic "+login)
-	}
 	ns.mutex.Lock()
 	for _, host := range config.Hosts {
 		if _, _, err := net.SplitHostPort(host); err != nil {
@@ -88,7 +94,7 @@ func discover(ctx context.Context, config Config) (*nodes, error) {
 	case failure = <-ns.found:
 	case <-ctx.Done():
 		failure = ns.unavailable()
-		failure.Message += ". Check the address, and Config.TLS if the cluster uses TLS"
+		failure.Message += ". Check the address, and Config.CA or Config.TLS if the cluster uses TLS"
 	}
 	if failure != nil {
 		ns.close()
@@ -138,7 +144,7 @@ func (ns *nodes) add(address string, contact bool) *node {
 	if ns.all[address] == nil {
 		n := &node{address: address, contact: contact}
 		ctx, cancel := context.WithCancel(ns.ctx)
-		if !contact {
+		if !contact && !ns.indirect.Load() {
 			n.failure = ns.revive(ctx, n)
 		}
 		ns.all[address] = n
@@ -155,7 +161,7 @@ func (ns *nodes) revive(ctx context.Context, n *node) *Error {
 		if known := ns.cluster.Load(); known != nil {
 			ctx = metadata.AppendToOutgoingContext(ctx, "tholos-cluster-bin", cmp.Or(known.id, known.name))
 		}
-		l, err := newLink(ctx, n.address, &ns.config)
+		l, err := newLink(ctx, n.address, ns.login)
 		if err != nil {
 			return errorf(codes.InvalidArgument, "%s: %v", n.address, err)
 		}
@@ -166,6 +172,7 @@ func (ns *nodes) revive(ctx context.Context, n *node) *Error {
 
 func (ns *nodes) supervise(ctx context.Context, n *node) {
 	var responses uint64
+	failures, failedAt := 0, 0
 	for ticks, wasOpen := 1, false; !ns.retire(n); ticks++ {
 		l, v := n.link.Load(), ns.view.Load()
 		due := !l.alive() || v == nil
@@ -174,8 +181,14 @@ func (ns *nodes) supervise(ctx context.Context, n *node) {
 			responses, wasOpen = l.responses.Load(), l.open.Load() > 0
 			due = silent || !v.source.link.Load().alive() || ticks%refreshTicks == 0 && (v.source == n || l.watches.Load() > 0)
 		}
-		if due {
-			ns.report(n, ns.probe(ctx, n, responses))
+		// Nothing depends on an address that a working contact point stands in for.
+		spare := v != nil && ns.indirect.Load() && !n.contact && v.source.link.Load().alive()
+		if due && (!spare || ticks >= failedAt+min(failures, spareTicksMax)) {
+			failure := ns.probe(ctx, n, responses)
+			if failures, failedAt = failures+1, ticks; failure == nil {
+				failures = 0
+			}
+			ns.report(n, failure)
 		}
 		if !sleep(ctx, tick) {
 			return
@@ -206,7 +219,7 @@ func (ns *nodes) report(n *node, failure *Error) {
 func (ns *nodes) probe(ctx context.Context, n *node, responses uint64) *Error {
 	if !n.control.alive() {
 		var err error
-		if n.control, err = newLink(ctx, n.address, &ns.config); err != nil {
+		if n.control, err = newLink(ctx, n.address, ns.login); err != nil {
 			return errorf(codes.InvalidArgument, "%s: %v", n.address, err)
 		}
 	}
@@ -248,8 +261,11 @@ func (ns *nodes) install(source *node, topology *api.Topology) *Error {
 	if failure := ns.checkCluster(source, topology); failure != nil {
 		return failure
 	}
+	if ns.view.Load() == nil {
+		ns.indirect.Store(!slices.ContainsFunc(topology.Nodes, func(each *api.TopologyNode) bool { return each.Address == source.address }))
+	}
 	ns.cluster.Store(identityOf(topology, ns.cluster.Load()))
-	v := &view{source: source, rings: map[string]*ring{}}
+	v := &view{datacenter: ns.config.Datacenter, source: source, rings: map[string]*ring{}}
 	for _, n := range ns.all {
 		n.listed = false
 	}

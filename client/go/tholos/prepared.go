@@ -35,6 +35,10 @@ func (c *columns) encode(values []any) (out []byte, err error) {
 		if values, err = c.inOrder(named); err != nil {
 			return nil, err
 		}
+	} else if fields, ok := values[0].(Fields); ok && len(values) == 1 {
+		if values, err = fields.inOrder(c.names); err != nil {
+			return nil, err
+		}
 	}
 	if len(values) != len(c.types) {
 		return nil, fmt.Errorf("the statement takes %d values, %d given", len(c.types), len(values))
@@ -72,8 +76,40 @@ type prepared struct {
 
 // A full cache drops a random statement.
 type preparedCache struct {
-	mutex  sync.RWMutex
-	byText map[string]*prepared
+	mutex     sync.RWMutex
+	byText    map[string]*prepared
+	preparing map[preparingKey]*preparing
+}
+
+type preparingKey struct {
+	link *link // nil: any
+	text string
+}
+
+type preparing struct {
+	done     chan struct{} // The others are set before it is closed.
+	prepared *prepared
+	failure  Error
+}
+
+// The first to join prepares the statement, and calls end.
+func (c *preparedCache) join(key preparingKey) (_ *preparing, isFirst bool) {
+	c.mutex.Lock()
+	defer c.mutex.Unlock()
+	if c.preparing == nil {
+		c.preparing = map[preparingKey]*preparing{}
+	}
+	if isFirst = c.preparing[key] == nil; isFirst {
+		c.preparing[key] = &preparing{done: make(chan struct{})}
+	}
+	return c.preparing[key], isFirst
+}
+
+func (c *preparedCache) end(key preparingKey) {
+	c.mutex.Lock()
+	defer c.mutex.Unlock()
+	close(c.preparing[key].done)
+	delete(c.preparing, key)
 }
 
 func (c *preparedCache) find(text string) *prepared {

@@ -48,9 +48,8 @@ func (c *Client) newCall(word string, options Options) *call {
 	case "INSERT", "UPDATE", "DELETE", "BEGIN":
 		r.localOnly = r.localOnly || options.SerialConsistency == LocalSerial
 		r.timestamp = &r.options.Timestamp
-		if options.Timestamp == 0 {
-			*r.timestamp = c.timestamps.next()
-		}
+		now := c.timestamps.next()
+		*r.timestamp = cmp.Or(options.Timestamp, now)
 		if options.NoRequestID {
 			break
 		}
@@ -58,6 +57,9 @@ func (c *Client) newCall(word string, options Options) *call {
 		if options.RequestID == [16]byte{} {
 			cryptorand.Read(r.id)
 			r.id[6] = r.id[6]&0x0f | 0x40
+			if c.nodes.cluster.Load().id != "" { // All nodes honour the time.
+				r.time = now
+			}
 		}
 	}
 	return r
@@ -84,6 +86,14 @@ func (c *Client) newBatch(kind BatchKind, options Options, statements []Statemen
 	return r
 }
 
+// datacenter names the one that decides the write, if that needs Paxos.
+func (r *call) datacenter() string {
+	if r.time == 0 || !r.localOnly {
+		return ""
+	}
+	return r.client.nodes.view.Load().datacenter
+}
+
 // message also returns the columns that the response may leave out.
 func (r *call) message() (*api.SessionCall, *columns) {
 	if r.batch != nil {
@@ -91,7 +101,7 @@ func (r *call) message() (*api.SessionCall, *columns) {
 	}
 	p, o := &r.parts[0], &r.options
 	request := &api.ExecuteRequest{Keyspace: r.client.config.Keyspace, Consistency: o.Consistency, SerialConsistency: o.SerialConsistency,
-		Timestamp: r.timestamp, RequestId: r.id, Attempt: r.attempt, RawValues: p.encoded,
+		Timestamp: r.timestamp, RequestId: r.id, Attempt: r.attempt, RequestTime: r.time, Datacenter: r.datacenter(), RawValues: p.encoded,
 		PageSize: o.PageSize, PagingState: o.PagingState, RowFormat: api.RowFormat_ROW_FORMAT_RAW}
 	var known *columns
 	if p.prepared == nil {
@@ -106,7 +116,7 @@ func (r *call) message() (*api.SessionCall, *columns) {
 
 func (r *call) batchMessage() *api.SessionCall {
 	request := &api.BatchRequest{Kind: *r.batch, Keyspace: r.client.config.Keyspace, Consistency: r.options.Consistency,
-		SerialConsistency: r.options.SerialConsistency, Timestamp: r.timestamp, RequestId: r.id, Attempt: r.attempt,
+		SerialConsistency: r.options.SerialConsistency, Timestamp: r.timestamp, RequestId: r.id, Attempt: r.attempt, RequestTime: r.time, Datacenter: r.datacenter(),
 		RowFormat: api.RowFormat_ROW_FORMAT_RAW}
 	for _, p := range r.parts {
 		statement := &api.BatchStatement{Statement: &api.BatchStatement_Query{Query: p.Text}, RawValues: p.encoded}

@@ -1,10 +1,12 @@
 package tholos
 
 import (
+	"cmp"
 	"context"
 	"runtime"
 	"strconv"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"google.golang.org/grpc/codes"
@@ -16,6 +18,7 @@ import (
 const (
 	messageBytes    = 256 << 10
 	requestBytesMax = 63 << 20
+	reloginPause    = time.Second
 )
 
 type pending struct {
@@ -26,27 +29,52 @@ type pending struct {
 // A session is one stream to one shard. It sends nothing until the node has answered the stream, so a failure to connect is known
 // to have no effect.
 type session struct {
-	link *link
-	wake chan struct{}
+	link    *link
+	wake    chan struct{}
+	ctx     context.Context
+	cancel  context.CancelFunc
+	began   time.Time
+	refused atomic.Bool // The node has refused its login.
 
 	mutex   sync.Mutex
 	waiting map[uint64]*pending
 	unsent  []*pending
 	ended   error
+	retired bool
 }
 
 func startSession(l *link, shard uint64) *session {
-	s := &session{link: l, wake: make(chan struct{}, 1), waiting: map[uint64]*pending{}}
+	s := &session{link: l, wake: make(chan struct{}, 1), waiting: map[uint64]*pending{}, began: time.Now()}
+	s.ctx, s.cancel = context.WithCancel(l.ctx)
 	go func() {
-		l.end(s.receive(shard))
+		defer s.cancel()
+		err := s.receive(shard)
 		s.mutex.Lock()
 		defer s.mutex.Unlock()
-		s.ended, s.unsent = context.Cause(l.ctx), nil
+		if !s.retired {
+			l.end(err)
+		}
+		s.ended, s.unsent = cmp.Or(context.Cause(l.ctx), err), nil
 		for _, p := range s.waiting {
 			close(p.done)
 		}
 	}()
 	return s
+}
+
+// retire ends the session when its calls have their answers.
+func (s *session) retire() {
+	s.mutex.Lock()
+	defer s.mutex.Unlock()
+	s.retired = true
+	s.endIfRetired()
+}
+
+// endIfRetired requires the mutex.
+func (s *session) endIfRetired() {
+	if s.retired && len(s.waiting) == 0 {
+		s.cancel()
+	}
 }
 
 func (s *session) call(ctx context.Context, call *api.SessionCall, patience time.Duration) (*api.SessionAnswer, *Error) {
@@ -67,6 +95,9 @@ func (s *session) call(ctx context.Context, call *api.SessionCall, patience time
 	select {
 	case answer := <-p.done:
 		if refusal := answer.GetError(); refusal != nil {
+			if codes.Code(refusal.Code) == codes.Unauthenticated {
+				s.refused.Store(true)
+			}
 			return nil, errorOfAnswer(refusal)
 		}
 		if answer != nil {
@@ -81,6 +112,7 @@ func (s *session) call(ctx context.Context, call *api.SessionCall, patience time
 	s.mutex.Lock()
 	defer s.mutex.Unlock()
 	delete(s.waiting, call.Id)
+	s.endIfRetired()
 	failure.MaybeApplied, p.request = p.request == nil, nil
 	return nil, failure
 }
@@ -114,7 +146,7 @@ func (s *session) takeUnsent() (message []byte) {
 func (s *session) send(stream api.Tholos_SessionClient) {
 	for {
 		select {
-		case <-s.link.ctx.Done():
+		case <-s.ctx.Done():
 			return
 		case <-s.wake:
 		}
@@ -132,7 +164,7 @@ func (s *session) send(stream api.Tholos_SessionClient) {
 }
 
 func (s *session) receive(shard uint64) error {
-	stream, err := s.link.stub.Session(metadata.AppendToOutgoingContext(s.link.ctx, "tholos-shard", strconv.FormatUint(shard, 10)))
+	stream, err := s.link.stub.Session(metadata.AppendToOutgoingContext(s.ctx, "tholos-shard", strconv.FormatUint(shard, 10)))
 	if err != nil {
 		return err
 	}
@@ -153,6 +185,7 @@ func (s *session) receive(shard uint64) error {
 				p.done <- answer
 			}
 		}
+		s.endIfRetired()
 		s.mutex.Unlock()
 	}
 }

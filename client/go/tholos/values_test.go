@@ -1,6 +1,7 @@
 package tholos
 
 import (
+	"database/sql"
 	"fmt"
 	"math"
 	"math/big"
@@ -29,7 +30,7 @@ var samples = []struct {
 	{"int", "blobAsInt(0x)", Raw{}, Raw{1}},
 	{"bigint", "9223372036854775807", int64(math.MaxInt64), uint64(1 << 63)},
 	{"varint", "18446744073709551615", uint64(math.MaxUint64), 1.0},
-	{"varint", "-129", big.NewInt(-129), "1"},
+	{"varint", "-129", big.NewInt(-129), "one"},
 	{"decimal", "-1.50", Decimal{big.NewInt(-150), 2}, 1.5},
 	{"float", "0.1", float32(0.1), 1e300},
 	{"double", "0.1", 0.1, true},
@@ -53,6 +54,19 @@ var samples = []struct {
 	{"place", "{street_name: 'a'}", map[string]any{"street_name": "a", "floor": nil}, map[string]any{"other": 1}},
 	{"vector<float, 2>", "[1, 0.5]", []float32{1, 0.5}, []float32{1}},
 	{"vector<text, 2>", "['a', 'bc']", []string{"a", "bc"}, []any{"a", nil}},
+	{"vector<float, 2>", "[1, 0.5]", [2]float64{1, 0.5}, [3]float64{}},
+	{"double", "3", 3, "3"},
+	{"double", "0.5", float32(0.5), time.Time{}},
+	{"duration", "90s", 90 * time.Second, 90},
+	{"uuid", "01000000-0000-4000-0000-0000000000ab", "01000000-0000-4000-0000-0000000000ab", "01000000-0000-4000-0000-0000000000a-"},
+	{"inet", "'2001:db8::1'", "2001:db8::1", "localhost"},
+	{"varint", "-18446744073709551616", "-18446744073709551616", "1.5"},
+	{"list<decimal>", "[-0.050, 12, 1E+30, 1.5]", []string{"-0.050", "12", "1E30", "1.5"}, []string{"1.-5"}},
+	{"text", "'a'", sql.NullString{String: "a", Valid: true}, sql.NullInt64{Valid: true}},
+	{"int", "null", sql.NullInt32{}, sql.NullString{Valid: true}},
+	{"timestamp", "0", sql.NullTime{Time: time.UnixMilli(0).UTC(), Valid: true}, sql.NullBool{Valid: true}},
+	{"list<int>", "[1]", sql.Null[[]int]{V: []int{1}, Valid: true}, sql.Null[int]{Valid: true}},
+	{"set<text>", "{'green'}", []color{1}, color(1)},
 }
 
 func TestValuesEqualTheirLiteralsAndBadOnesNameTheirMarker(t *testing.T) {

@@ -70,7 +70,9 @@ func (c *Client) Watch(ctx context.Context, options WatchOptions, text string, v
 			if ctx.Err() != nil {
 				failure = errorOfContext(ctx)
 			}
-			if ctx.Err() != nil || !failure.transient() || time.Since(w.failingSince) > w.patience {
+			// The stream that prepares its statement may be older than the password.
+			relogin := failure.Code == codes.Unauthenticated && c.config.PasswordFunc != nil && time.Since(w.failingSince) < 2*reloginPause
+			if ctx.Err() != nil || !failure.transient() && !relogin || time.Since(w.failingSince) > w.patience {
 				yield(Changes{}, failure)
 				return
 			}

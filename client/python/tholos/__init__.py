@@ -5,12 +5,29 @@
     print(db.execute("SELECT cluster_name FROM system.local").one())
 """
 
-from ._calls import Batch, Consistency, Options
+from ._calls import Batch, Options
 from ._client import AsyncClient, AsyncRows, Client, Rows, connect, connect_async
-from ._errors import Error
-from ._nodes import Settings
+from ._errors import (
+    AlreadyExistsError,
+    AppliedError,
+    AuthenticationError,
+    CqlSyntaxError,
+    CursorExpiredError,
+    Error,
+    FailedRow,
+    FailedRowsError,
+    InvalidRequestError,
+    OverloadedError,
+    PermissionDeniedError,
+    ReplicaFailureError,
+    RequestTimeoutError,
+    UnavailableError,
+)
+from ._settings import Consistency, Settings
 from ._values import EMPTY, UNSET, Duration, Row, Time
 from ._watch import Bound, Change, Changes, Watch
 
-__all__ = ["EMPTY", "UNSET", "AsyncClient", "AsyncRows", "Batch", "Bound", "Change", "Changes", "Client", "Consistency", "Duration",
-           "Error", "Options", "Row", "Rows", "Settings", "Time", "Watch", "connect", "connect_async"]
+__all__ = ["EMPTY", "UNSET", "AlreadyExistsError", "AppliedError", "AsyncClient", "AsyncRows", "AuthenticationError", "Batch", "Bound",
+           "Change", "Changes", "Client", "Consistency", "CqlSyntaxError", "CursorExpiredError", "Duration", "Error", "FailedRow",
+           "FailedRowsError", "InvalidRequestError", "Options", "OverloadedError", "PermissionDeniedError", "ReplicaFailureError",
+           "RequestTimeoutError", "Row", "Rows", "Settings", "Time", "UnavailableError", "Watch", "connect", "connect_async"]

@@ -3,31 +3,39 @@
 from __future__ import annotations
 
 import functools
+import math
 import os
 import random
-import re
-import threading
 import time
 import uuid
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
-from typing import Any, Literal, TypedDict
+from typing import Any, ClassVar, Literal, Protocol, TypedDict
 
-from ._errors import TRANSIENT, Error, error_of_answer
-from ._nodes import Consistency as Consistency
-from ._nodes import Node, Nodes, Settings
-from ._session import CALL_IDS, MESSAGE_BYTES
+from ._errors import TRANSIENT, Error, cause_of, error_of_answer
+from ._load import RETRIES_PER_REQUEST
+from ._nodes import RELOGIN_SECONDS, Node
+from ._prepared import READS, WRITES, Prepared, first_word
+from ._session import CALL_IDS
+from ._settings import Consistency
+from ._shared import Shared
+from ._tracing import traced
 from ._values import Columns
-from ._waiting import Waiting
+from ._waiting import Waiting, sleep
 from .v1 import tholos_pb2 as api
 
-Values = Sequence[Any] | Mapping[str, Any]
+
+class Dataclass(Protocol):
+    __dataclass_fields__: ClassVar[dict[str, Any]]
+
+
+Values = Sequence[Any] | Mapping[str, Any] | Dataclass
+Page = tuple[api.ExecuteResponse, Columns | None]
 LEVELS = {name.removeprefix("CONSISTENCY_"): number for name, number in api.Consistency.items()}
 LOCAL_LEVELS = {name for name in LEVELS if name.startswith("LOCAL_")}
-PREPARED_MAX, ATTEMPTS_MAX, REQUEST_BYTES_MAX = 1024, 32, 63 << 20
+ATTEMPTS_MAX, REQUEST_BYTES_MAX = 32, 63 << 20
 GRACE_SECONDS = 0.1  # The node's own timeout says more than the client's.
-FIRST_WORD = re.compile(r"(?:\s|--[^\n]*|//[^\n]*|/\*.*?\*/)*+(\w*)", re.DOTALL)
-READS, WRITES = {"SELECT", "DESCRIBE", "DESC", "LIST", "USE"}, {"INSERT", "UPDATE", "DELETE", "BEGIN"}
+JITTER = random.SystemRandom()  # An application may seed the module's generator, and forked workers would share its state.
 
 
 class Options(TypedDict, total=False):
@@ -49,11 +57,6 @@ class Batch:
     kind: Literal["LOGGED", "UNLOGGED", "COUNTER"] = "LOGGED"
 
 
-def first_word(text: str) -> str:
-    found = FIRST_WORD.match(text)
-    return found[1].upper() if found else ""
-
-
 def level_of(name: str) -> Any:
     if name not in LEVELS:
         raise ValueError(f"there is no consistency level {name!r}")
@@ -68,50 +71,13 @@ def common_fields(kind: Any, keyspace: str, level: str, serial: str | None) -> b
     return bytes(request.SerializeToString())
 
 
-class Prepared:
-    def __init__(self, text: str, response: api.PrepareResponse) -> None:
-        self.first_word = first_word(text)
-        self.id, self.parameters_id, self.applies_once = response.id, response.parameters_id, response.applies_once
-        self.markers = Columns(response.parameters)
-        self.columns = Columns(response.result_columns, response.result_id)
-        self.key = list(response.partition_key_indexes)
-        self.keyspace = response.parameters[self.key[0]].keyspace if self.key else ""
-
-
-class Shared:
-    """What the requests of one client share. Thread-safe."""
-
-    def __init__(self, hosts: Sequence[str], settings: Settings) -> None:
-        if unknown := settings.keys() - Settings.__annotations__.keys():
-            raise TypeError(f"there is no setting {unknown.pop()}")
-        if not all(isinstance(host, str) for host in hosts):
-            raise TypeError("each host is a string and an argument of its own, as in connect(*hosts)")
-        self.settings, self.keyspace, self.process = settings, settings.get("keyspace", ""), os.getpid()
-        self.prepared: dict[tuple[str, str], Prepared] = {}
-        self.random = random.Random()  # An application may seed the module's generator.
-        self._lock, self._timestamp = threading.Lock(), 0
-        self.nodes = Nodes(hosts or ["127.0.0.1"], settings)
-
-    def next_timestamp(self) -> int:
-        with self._lock:
-            self._timestamp = max(self._timestamp + 1, time.time_ns() // 1000)
-            return self._timestamp
-
-    def remember(self, key: tuple[str, str], prepared: Prepared) -> None:
-        with self._lock:
-            self.prepared[key] = prepared
-            if len(self.prepared) > PREPARED_MAX:
-                del self.prepared[next(iter(self.prepared))]
-
-
 class Call:
     def __init__(self, shared: Shared, waiting: Waiting, statement: str | Batch, values: Values, options: Options) -> None:
-        if shared.process != os.getpid():
-            raise RuntimeError("a client cannot be used after a fork: connect in each process")
         if options and not OPTION_NAMES.issuperset(options):
             raise TypeError(f"there is no option {min(options.keys() - OPTION_NAMES)}")
         self._shared, self._waiting, self._keyspace = shared, waiting, shared.keyspace
-        self._timeout = options.get("timeout", shared.settings.get("timeout", 10))
+        self._process = shared.process()
+        self._timeout, self._has_own_timeout = options.get("timeout", shared.settings.get("timeout", 10)), "timeout" in options
         if isinstance(statement, str):
             known = shared.prepared.get((self._keyspace, statement))
             self._field, word = "execute", known.first_word if known else first_word(statement)
@@ -120,6 +86,7 @@ class Call:
         level = options.get("consistency") or shared.settings.get("consistency", "QUORUM")
         serial = (options.get("serial_consistency") or shared.settings.get("serial_consistency", "SERIAL")) if word in WRITES else None
         self._local_only, self._reads, self._has_id = level in LOCAL_LEVELS or serial in LOCAL_LEVELS, word in READS, False
+        self._operation, self._level = word if isinstance(statement, str) else "BATCH", level
         self.request: Any
         if isinstance(statement, str):
             self.request = api.ExecuteRequest.FromString(common_fields(api.ExecuteRequest, self._keyspace, level, serial))
@@ -136,49 +103,104 @@ class Call:
         self._key: list[bytes] | None = None  # It is set once the values are bound.
         self._deadline = 0.0
         self._tried: list[Node] = []
+        self._uncertain = False  # An attempt may have been applied.
 
     def _stamp(self, options: Options) -> None:
-        self.request.timestamp = options["timestamp"] if "timestamp" in options else self._shared.next_timestamp()
+        now = self._shared.next_timestamp()
+        self.request.timestamp = options.get("timestamp", now)
         if "request_id" not in options:
-            version_4 = self._shared.random.getrandbits(128) & ~(0xF << 76) | 4 << 76
-            self.request.request_id = version_4.to_bytes(16)
+            bits = bytearray(os.urandom(16))  # Nodes derive uuid() from it.
+            bits[6] = bits[6] & 0x0F | 0x40
+            self.request.request_id = bytes(bits)
+            if self._process.nodes.has_cluster_id:
+                self.request.request_time = now
+                if self._local_only:
+                    self.request.datacenter = self._process.nodes.datacenter
         elif options["request_id"] is not None:
             self.request.request_id = options["request_id"].bytes
         else:
             return
         self._has_id, self.request.attempt = True, 1
 
-    async def run(self) -> tuple[api.ExecuteResponse, Columns | None]:
+    async def run(self) -> Page:
         """Returns one page."""
-        self._deadline, self._tried = time.monotonic() + self._timeout, []
-        last: Error | None = None
-        uncertain, pause = False, 0.01
-        while True:
-            try:
-                if uncertain and last and not await self._applies_once():
-                    break
-                return await self._attempt()
-            except Error as error:
-                nobody_left = error.detail is None and not self._tried
-                last = last if last and nobody_left else error
-                if error.maybe_applied and not self._reads:
-                    uncertain = True
-                    self.request.attempt += 1
-                    if not self._has_id or self.request.attempt > ATTEMPTS_MAX:
-                        break
-                if error.code not in TRANSIENT or time.monotonic() + pause >= self._deadline:
-                    break
-            await self._waiting.sleep(pause * self._shared.random.uniform(0.5, 1))
-            pause = min(2 * pause, 0.5)
-        raise Error(last.code, last.message, uncertain, last.detail)
+        if (tracer := self._shared.settings.get("tracer")) is None:
+            return await self._run_in_turn()
+        with traced(tracer, self._operation, [text for text, _, _ in self._parts], self._keyspace, self._level):
+            return await self._run_in_turn()
 
-    async def bound_values(self) -> bytes:
-        self._deadline = time.monotonic() + self._timeout
+    async def bound_values(self, waiting: Waiting) -> bytes:
+        self._process, self._waiting, self._deadline = self._shared.process(), waiting, time.monotonic() + self._timeout
         await self._bind(self._pick())
         return bytes(self.request.raw_values)
 
+    async def _run_in_turn(self) -> Page:
+        process = self._process = self._shared.process()
+        limit = time.monotonic() + self._timeout if self._has_own_timeout else math.inf
+        if not process.turns.try_enter():
+            await process.turns.enter(self._waiting, self._timeout, limit)
+        succeeded = False
+        try:
+            self._deadline, self._tried = min(time.monotonic() + self._timeout, limit), []
+            process.budget.add(RETRIES_PER_REQUEST)
+            try:
+                page = await self._attempt()
+            except Error as error:
+                page = await self._retry(error)
+            succeeded = True
+            return page
+        finally:
+            process.turns.leave(succeeded)
+
+    async def _retry(self, error: Error) -> Page:
+        last, misses, refusals, may_log_in = error, 0, 0, self._shared.login.password_changes
+        while self._may_repeat_after(error):
+            # A node that stops, or cannot be reached, is spared no work by a pause.
+            from_node = error.detail is not None and cause_of(error) != api.ErrorDetail.STOPPING
+            if error.code == "UNAUTHENTICATED" and may_log_in:
+                pause, may_log_in = RELOGIN_SECONDS, False
+            elif error.code not in TRANSIENT:
+                break
+            elif from_node:
+                pause, refusals = min(0.01 * 4 ** min(refusals, 5), 4) * JITTER.uniform(0.5, 1), refusals + 1
+            else:
+                pause, misses = min(0.01 * 2 ** min(misses, 6), 0.5) * JITTER.uniform(0.5, 1), misses + 1
+            if not await self._pause(pause, from_node):
+                break
+            try:
+                if self._uncertain and not await self._applies_once():
+                    break
+                page = await self._attempt()
+            except Error as next_error:
+                error, nobody_left = next_error, next_error.detail is None and not self._tried
+                last = last if nobody_left else error
+            else:
+                self._process.budget.add(min(refusals, 1))
+                return page
+        raise Error(last.code, last.message, self._uncertain, last.detail) from None
+
+    def _may_repeat_after(self, error: Error) -> bool:
+        if not error.maybe_applied or self._reads:
+            return True
+        self._uncertain = True
+        self.request.attempt += 1
+        return self._has_id and self.request.attempt <= ATTEMPTS_MAX and cause_of(error) != api.ErrorDetail.APPLIED
+
+    async def _pause(self, seconds: float, needs_budget: bool) -> bool:
+        """Returns False if no time is left for an attempt. A long pause ends half a second before the deadline."""
+        while True:
+            left = self._deadline - time.monotonic()
+            if left > 0.5:
+                seconds = min(seconds, left - 0.5)
+            elif seconds >= left:
+                return False
+            await sleep(self._waiting, seconds)
+            if not needs_budget or self._process.budget.take():
+                return True
+            seconds = JITTER.uniform(0.25, 0.5)
+
     def _pick(self) -> Node:
-        nodes, keyspace = self._shared.nodes, self._first.keyspace if self._first else ""
+        nodes, keyspace = self._process.nodes, self._first.keyspace if self._first else ""
         node = nodes.pick(keyspace, self._key or [], self._tried, self._local_only)
         if node is None:
             self._tried = []
@@ -187,7 +209,24 @@ class Call:
             raise Error("FAILED_PRECONDITION", "the client is closed") if nodes.closed else nodes.unavailable()
         return node
 
-    async def _attempt(self) -> tuple[api.ExecuteResponse, Columns | None]:
+    async def _attempt(self) -> Page:
+        try:
+            return await self._prepare_and_execute()
+        except Error as error:
+            if cause_of(error) != api.ErrorDetail.REQUEST_ID or self._uncertain:
+                raise
+        # The id has made the write need Paxos. Without it, the write is not sent again after an unknown outcome.
+        request = self.request
+        kept = request.request_id, request.request_time, request.attempt
+        request.request_id, request.request_time, request.attempt, self._has_id = b"", 0, 0, False
+        try:
+            return await self._prepare_and_execute()
+        except Error as error:
+            if not error.maybe_applied:
+                (request.request_id, request.request_time, request.attempt), self._has_id = kept, True
+            raise
+
+    async def _prepare_and_execute(self) -> Page:
         if self._key is None:
             await self._bind(None)
         node = self._pick()
@@ -199,22 +238,13 @@ class Call:
         await self._bind(node)
         return await self._execute(node)
 
-    async def _execute(self, node: Node) -> tuple[api.ExecuteResponse, Columns | None]:
+    async def _execute(self, node: Node) -> Page:
         prepared = self._first if self._field == "execute" else None
         columns = prepared.columns if prepared else None
         if columns:
             self.request.result_id = columns.id
         seconds = self._seconds(0.5 if self._has_id else 1)  # A write leaves time for another attempt.
-        session, response = self._shared.nodes.session(node), None
-        # A failed unary call does not show whether it was sent, so only requests that can be repeated use one.
-        repeatable = self._reads or (self._has_id and prepared and prepared.applies_once)
-        if repeatable and session.prefers_unary() and len(encoded := self.request.SerializeToString()) < MESSAGE_BYTES:
-            response = await self._waiting.call_unary(session, encoded, seconds)
-        if response is None:
-            response = (await self._send(node, self._field, self.request, seconds)).execute
-        elif isinstance(response, Error):
-            self._tried.append(node)
-            raise response
+        response = (await self._send(node, self._field, self.request, seconds)).execute
         result = response.WhichOneof("result")
         if result == "rows" and response.rows.columns:
             columns = Columns(response.rows.columns, response.rows.result_id)
@@ -234,19 +264,51 @@ class Call:
         encoded = message.SerializeToString()
         if len(encoded) > REQUEST_BYTES_MAX:
             raise Error("INVALID_ARGUMENT", f"a request may have {REQUEST_BYTES_MAX} bytes", False, api.ErrorDetail())
-        outcome = await self._waiting.call(self._shared.nodes.session(node), call_id, encoded, seconds + GRACE_SECONDS)
+        session, waiter = self._process.nodes.session(node), self._waiting.waiter()
+        session.submit(call_id, encoded, waiter.post)
+        try:
+            self._waiting.flush(session)
+            outcome: api.SessionAnswer | Error = await waiter.get(seconds + GRACE_SECONDS) or session.abandon(call_id)
+        except BaseException:
+            session.abandon(call_id)
+            raise
         if not isinstance(outcome, Error) and not outcome.HasField("error"):
             return outcome
         self._tried.append(node)
         error = outcome if isinstance(outcome, Error) else error_of_answer(outcome.error)
         error.maybe_applied &= request is self.request
+        session.refused |= error.code == "UNAUTHENTICATED"
         raise error
 
-    async def _prepare(self, text: str, node: Node) -> Prepared:
-        request = api.PrepareRequest(query=text, keyspace=self._keyspace)
-        prepared = Prepared(text, (await self._send(node, "prepare", request, self._seconds(1))).prepare)
-        self._shared.remember((self._keyspace, text), prepared)
-        return prepared
+    async def _prepare(self, text: str, node: Node | None) -> Prepared:
+        """Prepares on the node, or on any. Requests that need the same at the same time wait for the first of them."""
+        process, key = self._process, (self._keyspace, text, node.address if node else "")
+        while True:
+            with process.lock:
+                if key not in process.preparing:
+                    process.preparing[key] = []
+                    break
+                process.preparing[key].append(waiter := self._waiting.waiter())
+            found = await waiter.get(self._seconds(1))
+            if isinstance(found, Prepared):
+                return found
+            if found is not False:
+                found = found or Error("DEADLINE_EXCEEDED", "the statement was not prepared in time")
+                raise Error(found.code, found.message, False, found.detail)
+        outcome: Prepared | Error | bool = False  # If this request is cancelled, another one takes over.
+        try:
+            request = api.PrepareRequest(query=text, keyspace=self._keyspace)
+            outcome = prepared = Prepared(text, (await self._send(node or self._pick(), "prepare", request, self._seconds(1))).prepare)
+            self._shared.remember((self._keyspace, text), prepared)
+            return prepared
+        except Error as error:
+            outcome = error
+            raise
+        finally:
+            with process.lock:
+                waiters = process.preparing.pop(key)
+            for waiter in waiters:
+                waiter.post(outcome)
 
     async def _bind(self, node: Node | None) -> None:
         """With a node, it prepares the statements there, whether the client knows them or not."""
@@ -258,7 +320,7 @@ class Call:
                 continue
             prepared = fresh.get(text) if node else self._shared.prepared.get((self._keyspace, text))
             if prepared is None:
-                prepared = fresh[text] = await self._prepare(text, node or self._pick())
+                prepared = fresh[text] = await self._prepare(text, node)
             if self._key is not None and message.parameters_id == prepared.parameters_id != 0:
                 continue  # The application may have changed its objects since they were encoded.
             try:
@@ -274,6 +336,6 @@ class Call:
 
     async def _applies_once(self) -> bool:
         for text, _, _ in self._parts:
-            if not (self._shared.prepared.get((self._keyspace, text)) or await self._prepare(text, self._pick())).applies_once:
+            if not (self._shared.prepared.get((self._keyspace, text)) or await self._prepare(text, None)).applies_once:
                 return False
         return True

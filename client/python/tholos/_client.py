@@ -3,16 +3,19 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import AsyncIterator, Iterator
-from typing import Self, Unpack
+from collections.abc import AsyncIterator, Iterable, Iterator
+from typing import Self, TypeVar, Unpack
 
-from ._calls import Batch, Call, Options, Shared, Values
+from ._calls import Batch, Call, Options, Values
 from ._errors import Error
-from ._nodes import Settings
+from ._many import Many
+from ._settings import Settings
+from ._shared import Shared
 from ._values import Columns, Row
-from ._waiting import Blocking, OnLoop, opened_in_thread, run_blocking
+from ._waiting import Blocking, OnLoop, Together, opened_in_thread, run_blocking
 from ._watch import Watch, WatchOptions
 
+T = TypeVar("T")
 NO_COLUMNS = Columns([])
 
 
@@ -76,6 +79,10 @@ class Rows(Pages):
         while self.paging_state:
             yield from run_blocking(self._fetch()).page
 
+    def into(self, cls: type[T]) -> Iterator[T]:
+        """Yields each row as a dataclass or a named tuple (Row.into)."""
+        return (row.into(cls) for row in self)
+
 
 class AsyncRows(Pages):
     async def __aiter__(self) -> AsyncIterator[Row]:
@@ -87,9 +94,12 @@ class AsyncRows(Pages):
                 return
             await self._fetch()
 
+    def into(self, cls: type[T]) -> AsyncIterator[T]:
+        return (row.into(cls) async for row in self)
+
 
 class Client:
-    """Thread-safe. One client serves a whole process."""
+    """Thread-safe. One client serves a whole process, and the processes that it forks."""
 
     def __init__(self, shared: Shared) -> None:
         self._shared, self._waiting = shared, Blocking()
@@ -98,9 +108,17 @@ class Client:
         """Runs the statement, with a value for each `?` or `:name`. Iterating the result fetches further pages."""
         return run_blocking(Rows(Call(self._shared, self._waiting, statement, values, options))._fetch())
 
+    def execute_many(self, statement: str, rows: Iterable[Values], concurrency: int = 64, **options: Unpack[Options]) -> int:
+        """Runs the write once for each row of values, and returns their number. Raises FailedRowsError if some have failed."""
+        together = Together()
+        many = Many(self._shared, together, statement, rows, concurrency, options)
+        together.run([many.work(rows_max=1)])
+        together.run(many.work() for _ in range(concurrency))
+        return many.result()
+
     def watch(self, select: str, values: Values = (), **options: Unpack[WatchOptions]) -> Watch:
         """Returns once the watch has its starting position."""
-        return Watch(self._shared, select, values, options)
+        return run_blocking(Watch(self._shared, select, values, options)._start(self._waiting))
 
     def close(self) -> None:
         self._shared.nodes.close()
@@ -113,7 +131,7 @@ class Client:
 
 
 class AsyncClient:
-    """As Client, for the event loop that has connected it. A write whose task is cancelled may still be applied."""
+    """As Client, for asyncio. A write whose task is cancelled may still be applied."""
 
     def __init__(self, shared: Shared) -> None:
         self._shared, self._waiting = shared, OnLoop()
@@ -121,8 +139,14 @@ class AsyncClient:
     async def execute(self, statement: str | Batch, values: Values = (), **options: Unpack[Options]) -> AsyncRows:
         return await AsyncRows(Call(self._shared, self._waiting, statement, values, options))._fetch()
 
+    async def execute_many(self, statement: str, rows: Iterable[Values], concurrency: int = 64, **options: Unpack[Options]) -> int:
+        many = Many(self._shared, self._waiting, statement, rows, concurrency, options)
+        await many.work(rows_max=1)
+        await asyncio.gather(*(many.work() for _ in range(concurrency)))
+        return many.result()
+
     async def watch(self, select: str, values: Values = (), **options: Unpack[WatchOptions]) -> Watch:
-        return await opened_in_thread(lambda: Watch(self._shared, select, values, options), Watch.close)
+        return await Watch(self._shared, select, values, options)._start(self._waiting)
 
     async def close(self) -> None:
         await asyncio.to_thread(self._shared.nodes.close)

@@ -1,21 +1,28 @@
-"""The error of a request."""
+"""The errors of a request."""
 
 from __future__ import annotations
 
-from typing import Any
-
-import grpc
+import logging
+from typing import Any, NamedTuple
 
 from .v1 import tholos_pb2 as api
 
-CODE_NAMES = {code.value[0]: code.name for code in grpc.StatusCode}
+LOG = logging.getLogger("tholos")
+CODE_NAMES = dict(enumerate("""OK CANCELLED UNKNOWN INVALID_ARGUMENT DEADLINE_EXCEEDED NOT_FOUND ALREADY_EXISTS PERMISSION_DENIED
+    RESOURCE_EXHAUSTED FAILED_PRECONDITION ABORTED OUT_OF_RANGE UNIMPLEMENTED INTERNAL UNAVAILABLE DATA_LOSS UNAUTHENTICATED""".split()))
 # A node sends these only for a request that has had no effect.
 REFUSALS = {"UNAVAILABLE", "RESOURCE_EXHAUSTED", "INVALID_ARGUMENT", "NOT_FOUND", "ALREADY_EXISTS", "PERMISSION_DENIED", "UNAUTHENTICATED"}
 TRANSIENT = {"UNAVAILABLE", "RESOURCE_EXHAUSTED", "DEADLINE_EXCEEDED", "ABORTED", "CANCELLED", "INTERNAL", "UNKNOWN"}
 
 
 class Error(Exception):
-    """`code` is the name of a gRPC status code. Unless `maybe_applied` is set, no attempt has had an effect, and none will."""
+    """`code` is the name of a gRPC status code. Unless `maybe_applied` is set, no attempt has had an effect, and none will.
+
+    Like OSError, the constructor returns the subclass that fits its arguments.
+    """
+
+    def __new__(cls, code: str = "", message: str = "", maybe_applied: bool = False, detail: Any = None, *_: Any, **__: Any) -> Error:
+        return super().__new__(class_of(code, detail) if cls is Error else cls)
 
     def __init__(self, code: str, message: str, maybe_applied: bool = False, detail: api.ErrorDetail | None = None) -> None:
         super().__init__(code, message)
@@ -25,20 +32,84 @@ class Error(Exception):
         return f"{self.code}: {self.message}" + (" (the request may have been applied)" if self.maybe_applied else "")
 
 
+class UnavailableError(Error):
+    """Too few replicas are alive, no node can be reached, or the connection broke."""
+
+
+class RequestTimeoutError(Error):
+    """Too few replicas have responded in time."""
+
+
+class ReplicaFailureError(Error):
+    """Too many replicas have failed."""
+
+
+class OverloadedError(Error):
+    """The nodes or the client have too much to do."""
+
+
+class InvalidRequestError(Error):
+    """The statement or one of its values is wrong."""
+
+
+class CqlSyntaxError(InvalidRequestError):
+    """The text is no CQL statement."""
+
+
+class AlreadyExistsError(Error):
+    """A keyspace, table or type of that name exists."""
+
+
+class AuthenticationError(Error):
+    """The login is wrong, or has ended."""
+
+
+class PermissionDeniedError(Error):
+    """The role may not do this."""
+
+
+class CursorExpiredError(Error):
+    """The change logs no longer cover the cursor of a watch."""
+
+
+class AppliedError(Error):
+    """An earlier attempt has applied the transaction, and only its result is lost. Do not run it again."""
+
+    def __str__(self) -> str:
+        return self.message
+
+
+class FailedRow(NamedTuple):
+    number: int  # among the rows, from 0
+    values: Any
+    error: Error
+
+
+class FailedRowsError(Error):
+    """Of the first `tried` rows of execute_many, all but `failures` were written. No later row was sent."""
+
+    failures: list[FailedRow]
+    tried: int
+
+
+CLASSES: dict[str, type[Error]] = {
+    "UNAVAILABLE": UnavailableError, "DEADLINE_EXCEEDED": RequestTimeoutError, "ABORTED": ReplicaFailureError,
+    "RESOURCE_EXHAUSTED": OverloadedError, "INVALID_ARGUMENT": InvalidRequestError, "ALREADY_EXISTS": AlreadyExistsError,
+    "UNAUTHENTICATED": AuthenticationError, "PERMISSION_DENIED": PermissionDeniedError, "OUT_OF_RANGE": CursorExpiredError}
+
+
+def class_of(code: str, detail: api.ErrorDetail | None) -> type[Error]:
+    if detail is not None and detail.cause == api.ErrorDetail.APPLIED:
+        return AppliedError
+    if detail is not None and detail.kind == api.ErrorDetail.SYNTAX:
+        return CqlSyntaxError
+    return CLASSES.get(code, Error)
+
+
 def error_of_answer(error: api.Error) -> Error:
     code = CODE_NAMES.get(error.code, "UNKNOWN")
     return Error(code, error.message, code not in REFUSALS, error.detail)
 
 
-def error_in_trailer(error: Any) -> Error | None:
-    """Returns the node's own error from a grpc.RpcError, or None if gRPC itself may have failed the call."""
-    status = api.RpcStatus.FromString(dict(error.trailing_metadata() or ()).get("grpc-status-details-bin", b""))
-    answer = api.Error(code=status.code, message=status.message)
-    return error_of_answer(answer) if any(each.Unpack(answer.detail) for each in status.details) else None
-
-
-def error_of_call(address: str, error: Any) -> Error:
-    """`error` is a grpc.RpcError, or the ValueError of a closed channel."""
-    if isinstance(error, ValueError):
-        return Error("UNAVAILABLE", f"{address}: {error}")
-    return Error(error.code().name, f"{address}: {error.details()}")
+def cause_of(error: Error) -> int:
+    return error.detail.cause if error.detail is not None else api.ErrorDetail.CAUSE_UNSPECIFIED

@@ -2,44 +2,24 @@
 
 from __future__ import annotations
 
-import base64
 import bisect
-import logging
 import os
 import threading
 import time
 from collections.abc import Sequence
-from pathlib import Path
-from typing import Any, Literal, NamedTuple, TypedDict
+from typing import NamedTuple
 
-import grpc
+from google.protobuf.message import DecodeError
 
-from ._errors import TRANSIENT, Error, error_of_call
+from ._channel import Channel, Stream
+from ._errors import LOG, TRANSIENT, Error
+from ._login import Login
 from ._session import Session
 from ._token import token_of
 from .v1 import tholos_pb2 as api
 
-Consistency = Literal["ANY", "ONE", "TWO", "THREE", "QUORUM", "ALL", "LOCAL_ONE", "LOCAL_QUORUM", "EACH_QUORUM", "SERIAL", "LOCAL_SERIAL"]
-LOG = logging.getLogger("tholos")
-TICK_SECONDS, SILENCE_SECONDS, PROBE_SECONDS, REFRESH_SECONDS = 0.25, 1.0, 2.0, 3.0
+TICK_SECONDS, SILENCE_SECONDS, PROBE_SECONDS, REFRESH_SECONDS, RELOGIN_SECONDS = 0.25, 1.0, 2.0, 3.0, 1.0
 TURN_SECONDS = 0.02  # Requests prefer one node for this long, so that concurrent ones share messages.
-CHANNEL_OPTIONS = [
-    ("grpc.max_receive_message_length", 256 << 20), ("grpc.use_local_subchannel_pool", 1), ("grpc.enable_retries", 0),
-    ("grpc.keepalive_time_ms", 10_000), ("grpc.keepalive_timeout_ms", 10_000), ("grpc.http2.ping_timeout_ms", 10_000),
-    ("grpc.http2.max_pings_without_data", 0), ("grpc.enable_http_proxy", int("grpc_proxy" in os.environ))]
-
-
-class Settings(TypedDict, total=False):
-    keyspace: str
-    datacenter: str  # By default it is that of the first contact point that responds.
-    consistency: Consistency  # QUORUM
-    serial_consistency: Consistency  # SERIAL
-    timeout: float  # of connecting, and of each request with its retries: 10 seconds
-    user: str
-    password: str
-    ca: str | Path  # The PEM file of the nodes' certificate authority turns TLS on.
-    certificate: str | Path
-    key: str | Path
 
 
 def with_port(host: str) -> str:
@@ -49,13 +29,14 @@ def with_port(host: str) -> str:
 
 
 class Node:
-    def __init__(self, address: str) -> None:
-        self.address, self.datacenter = address, ""
-        self.reachable = True
+    def __init__(self, address: str, reachable: bool = True, datacenter: str = "") -> None:
+        self.address, self.datacenter = address, datacenter
+        self.reachable = reachable
+        self.failed_probes = 0  # in a row
         self.session: Session | None = None
         # Probes have their own connection, so that they do not wait behind large messages.
-        self.control: Any = None
-        self.probe: Any = None
+        self.control: Channel | None = None
+        self.probe: Stream | None = None
         self.probed_at = 0.0
         self.error: Error | None = None
         self.version = b""
@@ -69,18 +50,16 @@ class View(NamedTuple):
 
 
 class Nodes:
-    """Thread-safe. A thread probes nodes that are silent or unreachable, and one of the others for the topology."""
+    """Thread-safe. A thread probes nodes that are silent or unreachable, and one of the others for the topology.
 
-    def __init__(self, hosts: Sequence[str], settings: Settings) -> None:
-        pem = [Path(path).read_bytes() if path else None for path in (settings.get("ca"), settings.get("key"), settings.get("certificate"))]
-        if (pem[1] or pem[2]) and not all(pem):
-            raise ValueError("a client certificate needs ca, certificate and key")
-        self._credentials = None if pem[0] is None else grpc.ssl_channel_credentials(*pem)
-        login = base64.b64encode(f"{settings.get('user')}:{settings.get('password', '')}".encode()).decode()
-        self.metadata: list[tuple[str, str | bytes]] = [("authorization", "Basic " + login)] if settings.get("user") else []
+    If the first contact point to respond is not its node's own address, as behind a forwarded port, the nodes' addresses may lead
+    nowhere. Each is then used only after it has answered a probe.
+    """
+
+    def __init__(self, hosts: Sequence[str], login: Login, datacenter: str) -> None:
         self.closed = False
-        self._datacenter = settings.get("datacenter", "")
-        self._cluster_name: str | None = None
+        self.cluster_name: str | None = None
+        self._login, self.datacenter = login, datacenter
         self._cluster_id = ""
         self._host_ids: set[bytes] = set()
         self._all = {address: Node(address) for address in map(with_port, hosts)}
@@ -88,26 +67,52 @@ class Nodes:
         self._view = View([], [], [], {})
         self._source = self._contacts[0]  # of the topology
         self._searching = False  # No node has responded since the source failed, so all addresses may be outdated.
+        self._indirect = False
         self._turn, self._turn_ends = 0, 0.0  # They need no lock, because a race only skips a turn.
         self._lock, self._wake = threading.Lock(), threading.Event()
+        self._thread: threading.Thread | None = None
+        self._process = os.getpid()
+
+    @property
+    def has_cluster_id(self) -> bool:
+        """All nodes run release 0.6 or later, and cannot go back."""
+        return bool(self._cluster_id)
+
+    def connect(self, timeout: float) -> None:
         try:
-            self._connect(time.monotonic() + settings.get("timeout", 10))
+            self._connect(time.monotonic() + timeout)
         except BaseException:
             self._forget(list(self._all.values()))
             raise
-        self._thread = threading.Thread(target=self._supervise, name="tholos-nodes", daemon=True)
-        self._thread.start()
+
+    def start(self) -> None:
+        thread = threading.Thread(target=self._supervise, name="tholos-nodes", daemon=True)
+        thread.start()
+        self._thread = thread
+
+    def copy_for_child(self) -> Nodes:
+        """It knows the cluster, and has no connection yet. This takes no lock and does not block."""
+        child, view = Nodes([node.address for node in self._contacts], self._login, self.datacenter), self._view
+        own = child._all = {node.address: Node(node.address, node.reachable, node.datacenter)
+                            for node in (self._source, *self._contacts, *view.local, *view.others, *view.remote)}
+
+        def copies(nodes: list[Node]) -> list[Node]:
+            return [own[node.address] for node in nodes]
+
+        rings = {id(ring): (ring[0], list(map(copies, ring[1]))) for ring in {id(each): each for each in view.rings.values()}.values()}
+        child._view = View(copies(view.local), copies(view.others), copies(view.remote),
+                           {keyspace: rings[id(ring)] for keyspace, ring in view.rings.items()})
+        child._contacts, child._source, child._indirect = copies(self._contacts), own[self._source.address], self._indirect
+        child.closed, child.cluster_name, child._cluster_id, child._host_ids = self.closed, self.cluster_name, self._cluster_id, self._host_ids
+        child._turn = child._process  # Workers should not all begin with one node.
+        return child
 
     def close(self) -> None:
         with self._lock:
             self.closed = True
         self._wake.set()
-        self._thread.join()
-
-    def channel(self, node: Node) -> Any:
-        if self._credentials is None:
-            return grpc.insecure_channel(node.address, CHANNEL_OPTIONS)
-        return grpc.secure_channel(node.address, self._credentials, CHANNEL_OPTIONS)
+        if self._thread is not None:
+            self._thread.join()
 
     def pick(self, keyspace: str, key: list[bytes], tried: list[Node], local_only: bool) -> Node | None:
         """Prefers a local replica. Returns None if all reachable nodes were tried."""
@@ -124,14 +129,18 @@ class Nodes:
         return None
 
     def session(self, node: Node) -> Session:
-        if (session := node.session) and not session.ended and not self.closed:
+        if (session := node.session) and not session.ended and not session.refused and not self.closed:
             return session
         with self._lock:
             if self.closed:
                 raise Error("FAILED_PRECONDITION", "the client is closed")
+            # A session keeps its password. Until it is replaced, requests get the node's refusal without a new connection each.
+            if node.session and node.session.refused and time.monotonic() > node.session.began_at + RELOGIN_SECONDS:
+                node.session.retire()
+                node.session = None
             if node.session is None or (node.session.ended and node.reachable):
                 self._all.setdefault(node.address, node)
-                node.session = Session(node.address, self.channel(node), self.metadata, lambda: setattr(node, "reachable", False))
+                node.session = Session(node.address, Channel(node.address, self._login), lambda: setattr(node, "reachable", False))
             return node.session
 
     def unavailable(self) -> Error:
@@ -141,7 +150,7 @@ class Nodes:
     def _connect(self, deadline: float) -> None:
         for node in self._contacts:
             node.reachable = False
-        while self._cluster_name is None:
+        while self.cluster_name is None:
             for node in self._contacts:
                 if node.error and node.error.code not in TRANSIENT:
                     raise node.error
@@ -150,9 +159,10 @@ class Nodes:
             self._tick()
 
     def _supervise(self) -> None:
-        while not self.closed:
+        while self._process == os.getpid():  # Under gevent this thread also exists in a forked child.
+            if self.closed:
+                return self._forget(list(self._all.values()))
             self._tick()
-        self._forget(list(self._all.values()))
 
     def _tick(self) -> None:
         now, view = time.monotonic(), self._view
@@ -163,36 +173,46 @@ class Nodes:
             session = node.session if node.session and node.session.expects and not node.session.ended else None
             silent = session and now > session.heard_at + SILENCE_SECONDS
             urgent = silent or not node.reachable or (self._searching and node in self._contacts)
+            if (watching := node.session) and watching.watches:
+                watching.prune_watches()
             followed = node is self._source or (node.session and node.session.watches)
             if node not in listed and not (session and session.waiting):
                 self._forget([node])
-            elif node.probe is None and (urgent or followed) and now > node.probed_at + (0.4 if urgent else REFRESH_SECONDS):
-                node.control = node.control or self.channel(node)
-                method = node.control.unary_unary("/tholos.v1.Tholos/GetTopology", api.TopologyRequest.SerializeToString,
-                                                  api.Topology.FromString)
-                node.probed_at = now
-                node.probe = method.future(api.TopologyRequest(known_version=node.version), PROBE_SECONDS, self.metadata)
-                node.probe.add_done_callback(lambda _: self._wake.set())
+            elif node.probe is None and (urgent or followed) and now > node.probed_at + self._probe_interval(node, bool(urgent)):
+                node.control, node.probed_at = node.control or Channel(node.address, self._login), now
+                request = api.TopologyRequest(known_version=node.version)
+                node.probe = node.control.call("GetTopology", request.SerializeToString(), self._wake.set)
+            elif node.probe is None and node.control and now > node.probed_at + 2 * REFRESH_SECONDS:
+                node.control.close()
+                node.control = None
         self._wake.wait(TICK_SECONDS)
         self._wake.clear()
-        for node in list(self._all.values()):
-            if node.probe is not None and node.probe.done():
-                self._take_probe(node)
+        for node in list(self._all.values()) if self._process == os.getpid() else ():
+            if node.probe is not None and (node.probe.end or time.monotonic() > node.probed_at + PROBE_SECONDS):
+                self._take_probe(node, node.probe)
 
-    def _take_probe(self, node: Node) -> None:
-        probe, node.probe, before = node.probe, None, node.error
-        try:
-            topology = probe.result()
-            if topology.nodes:
-                self._install(node, topology)
-            node.reachable, node.error, self._searching = True, None, False
-        except Error as error:
-            node.reachable, node.error = False, error
-        except grpc.RpcError as error:
-            node.error = error_of_call(node.address, error)
-            # After other errors, such as a changed password, requests should get the node's own answer.
-            node.reachable = node.error.code not in ("UNAVAILABLE", "DEADLINE_EXCEEDED", "UNIMPLEMENTED")
-        if node.error:
+    def _probe_interval(self, node: Node, urgent: bool) -> float:
+        if not urgent:
+            return REFRESH_SECONDS
+        # Nothing depends on an address that a working contact point stands in for.
+        is_spare = self._indirect and not self._searching and node not in self._contacts
+        return min(0.4 * (1 + node.failed_probes), 30) if is_spare else 0.4
+
+    def _take_probe(self, node: Node, probe: Stream) -> None:
+        node.probe, before = None, node.error
+        end = probe.end or Error("DEADLINE_EXCEEDED", f"{node.address}: no response in time")
+        # After other errors, such as a changed password, requests should get the node's own answer.
+        node.error, reachable = end, end.code not in ("UNAVAILABLE", "DEADLINE_EXCEEDED", "UNIMPLEMENTED")
+        if end.code == "OK":
+            try:
+                if (topology := api.Topology.FromString(probe.take() or b"")).nodes:
+                    self._install(node, topology)
+                node.error, self._searching = None, False
+            except (DecodeError, Error) as error:
+                node.error = error if isinstance(error, Error) else Error("UNAVAILABLE", f"{node.address}: the topology is malformed")
+                reachable = False
+        node.reachable, node.failed_probes = reachable, node.failed_probes + 1 if node.error else 0
+        if node.error and node.control:
             node.control.close()  # A new channel resolves the name again.
             node.control = None
             if not node.reachable and node.session and node.session.heard_at < node.probed_at:
@@ -203,31 +223,32 @@ class Nodes:
     def _check_cluster(self, source: Node, topology: api.Topology) -> None:
         # A known member is believed with another id too: a cluster gets its id at the end of an upgrade.
         known = topology.cluster_id == self._cluster_id or topology.host_id in self._host_ids
-        if self._cluster_name is not None and not (known and topology.cluster_name == self._cluster_name):
+        if self.cluster_name is not None and not (known and topology.cluster_name == self.cluster_name):
             raise Error("FAILED_PRECONDITION", f"{source.address} belongs to another cluster, named {topology.cluster_name}")
         self._cluster_id = topology.cluster_id or self._cluster_id
         self._host_ids = {each.host_id for each in topology.nodes}
-        # Open sessions share the list.
-        self.metadata[:] = (dict(self.metadata) | {"tholos-cluster-bin": (self._cluster_id or topology.cluster_name).encode()}).items()
+        self._login.cluster = (self._cluster_id or topology.cluster_name).encode()
 
     def _install(self, source: Node, topology: api.Topology) -> None:
         self._check_cluster(source, topology)
         source.datacenter = next((each.datacenter for each in topology.nodes if each.host_id == topology.host_id), "")
-        self._datacenter = self._datacenter or source.datacenter
-        if self._cluster_name is None and all(each.datacenter != self._datacenter for each in topology.nodes):
-            raise Error("INVALID_ARGUMENT" if self._datacenter else "UNAVAILABLE", f"the cluster has no datacenter {self._datacenter!r}")
-        nodes = [self._all.setdefault(each.address, Node(each.address)) for each in topology.nodes]
+        self.datacenter = self.datacenter or source.datacenter
+        if self.cluster_name is None and all(each.datacenter != self.datacenter for each in topology.nodes):
+            raise Error("INVALID_ARGUMENT" if self.datacenter else "UNAVAILABLE", f"the cluster has no datacenter {self.datacenter!r}")
+        if self.cluster_name is None:
+            self._indirect = all(each.address != source.address for each in topology.nodes)
+        nodes = [self._all.setdefault(each.address, Node(each.address, not self._indirect)) for each in topology.nodes]
         for node, each in zip(nodes, topology.nodes, strict=True):
             node.datacenter = each.datacenter
-        local = {i: nodes[i] for i, each in enumerate(topology.nodes) if each.up and each.datacenter == self._datacenter}
+        local = {i: nodes[i] for i, each in enumerate(topology.nodes) if each.up and each.datacenter == self.datacenter}
         rest = [node for node in dict.fromkeys(nodes + self._contacts) if node not in local.values()]
         rings = [(list(placement.last_tokens)[:-1], [[local[i] for i in each.nodes if i in local] for each in placement.replicas])
                  for placement in topology.placements]
         partial = [any(len(replicas) < len(local) for replicas in ring[1]) for ring in rings]
-        self._view = View(list(local.values()), [node for node in rest if node.datacenter == self._datacenter],
-                          [node for node in rest if node.datacenter != self._datacenter],
+        self._view = View(list(local.values()), [node for node in rest if node.datacenter == self.datacenter],
+                          [node for node in rest if node.datacenter != self.datacenter],
                           {each.keyspace: rings[each.placement] for each in topology.keyspaces if partial[each.placement]})
-        self._cluster_name, self._source, source.version = topology.cluster_name, source, topology.version
+        self.cluster_name, self._source, source.version = topology.cluster_name, source, topology.version
 
     def _forget(self, nodes: list[Node]) -> None:
         for node in nodes:

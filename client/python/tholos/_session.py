@@ -1,49 +1,39 @@
-"""One connection to a node, with a stream of the call Session.
-
-In grpcio, a message of a stream and its response pass through three Python threads beside the caller's. That is cheap only if
-several calls share the message. A call that is alone therefore uses the unary Execute on the same connection.
-"""
+"""One connection to a node, with a stream of the call Session. Calls that are ready at the same time share a message."""
 
 from __future__ import annotations
 
 import itertools
-import queue
 import threading
 import time
-import weakref
-from collections.abc import Callable, Iterator
-from typing import Any
+from collections.abc import Callable
 
-import grpc
+from google.protobuf.message import DecodeError
 
-from ._errors import Error, error_in_trailer, error_of_call
+from ._channel import Channel, Stream
+from ._errors import Error
 from .v1 import tholos_pb2 as api
 
-MESSAGE_BYTES = 256 << 10
+MESSAGE_BYTES, WINDOW_BYTES = 256 << 10, 8 << 20
 Outcome = api.SessionAnswer | Error
-Executed = api.ExecuteResponse | Error
 CALL_IDS = itertools.count(1)
-UNARY_ID = 0
 
 
 class Session:
     """Thread-safe. It sends nothing until the node has answered the stream, so a failure to connect is known to have no effect."""
 
-    def __init__(self, address: str, channel: Any, metadata: Any, on_end: Callable[[], None]) -> None:
-        self.heard_at = time.monotonic()
+    def __init__(self, address: str, channel: Channel, on_end: Callable[[], None]) -> None:
+        self.began_at = self.heard_at = time.monotonic()
         self.expects = False  # A call has been waiting since `heard_at`, or was given up since.
+        self.refused = False  # The node has refused its login.
         self.ended: Error | None = None
-        self.waiting: dict[int, Callable[[Outcome], None] | None] = {}
-        self.watches: weakref.WeakSet[Any] = weakref.WeakSet()
-        self._address, self._channel, self._metadata, self._on_end = address, channel, metadata, on_end
+        self.waiting: dict[int, Callable[[Outcome], None]] = {}
+        self.watches: list[Stream] = []
+        self._address, self._channel, self._on_end = address, channel, on_end
         self._unsent: dict[int, bytes] = {}
-        self._lock = threading.Lock()
-        self._connected = False
-        self._execute = channel.unary_unary("/tholos.v1.Tholos/Execute", None, api.ExecuteResponse.FromString)
-        self._unary_works = True
-        self._overlapped = False  # The last call of the stream began while another was waiting.
-        self._wake: queue.SimpleQueue[None] = queue.SimpleQueue()
-        threading.Thread(target=self._receive, name="tholos-session", daemon=True).start()
+        self._lock, self._flushing = threading.Lock(), threading.Lock()
+        self._retired = False
+        self._stream = channel.stream("Session", self._on_change, WINDOW_BYTES)
+        self._stream.connection.open(self._stream)
 
     def submit(self, call_id: int, request: bytes, done: Callable[[Outcome], None]) -> None:
         """`request` is a SessionRequest with one call. It is sent at the latest after `flush`."""
@@ -51,118 +41,89 @@ class Session:
             if self.ended is None:
                 if not self.expects:
                     self.expects, self.heard_at = True, time.monotonic()
-                self._overlapped = bool(self.waiting)
                 self.waiting[call_id] = done
                 self._unsent[call_id] = request
                 return
         done(Error("UNAVAILABLE", self.ended.message))
 
     def flush(self) -> None:
-        if self._wake.empty():
-            self._wake.put(None)
+        """While one thread sends, it also takes the calls of the others. Calls stay here while the node takes no more bytes."""
+        stream = self._stream
+        while self._unsent and stream.headers is not None and not stream.unsent and stream.end is None:
+            if not self._flushing.acquire(blocking=False):
+                return
+            try:
+                if message := self._take_unsent():
+                    stream.send(message)
+            finally:
+                self._flushing.release()
 
-    def prefers_unary(self) -> bool:
-        return not self._overlapped and self._connected and self._unary_works
-
-    def reserve_unary(self) -> bool:
-        """Returns whether no other call is waiting. If so, the caller must go on with `execute` or `start_execute`."""
+    def watch(self, request: api.WatchRequest, on_change: Callable[[], None]) -> Stream:
+        """Starts a call of Watch on the session's channel, so that it ends with the session."""
+        stream = self._channel.call("Watch", request.SerializeToString(), on_change)
         with self._lock:
-            if self.expects or self.ended:
-                return False
-            self.expects, self.heard_at, self.waiting[UNARY_ID] = True, time.monotonic(), None
-            return True
+            self.watches.append(stream)
+        return stream
 
-    def execute(self, request: bytes, seconds: float) -> Executed:
-        return self._finish_execute(self._execute, request, seconds, self._metadata)
-
-    def start_execute(self, request: bytes, seconds: float, done: Callable[[Executed], None]) -> None:
-        try:
-            call = self._execute.future(request, seconds, self._metadata)
-        except ValueError as error:  # The session has ended.
-            done(error_of_call(self._address, error))
-        else:
-            call.add_done_callback(lambda ended: done(self._finish_execute(ended.result)))
-
-    def watch(self, request: api.WatchRequest) -> Any:
-        """Starts a call of Watch on the session's connection, so that it ends with the session."""
-        try:
-            method = self._channel.unary_stream("/tholos.v1.Tholos/Watch", api.WatchRequest.SerializeToString, api.WatchResponse.FromString)
-            responses = method(request, metadata=self._metadata)
-        except ValueError as error:
-            raise error_of_call(self._address, error) from None
-        self.watches.add(responses)
-        return responses
+    def prune_watches(self) -> None:
+        with self._lock:
+            dropped = [stream for stream in self.watches if stream.dropped]
+            self.watches = [stream for stream in self.watches if stream.end is None]
+        for stream in dropped:
+            stream.cancel()
 
     def abandon(self, call_id: int) -> Error:
         with self._lock:
             self.waiting.pop(call_id, None)
-            return Error("DEADLINE_EXCEEDED", f"{self._address}: no response in time", self._unsent.pop(call_id, None) is None)
+            was_sent = self._unsent.pop(call_id, None) is None
+        self._end_if_retired()
+        return Error("DEADLINE_EXCEEDED", f"{self._address}: no response in time", was_sent)
+
+    def retire(self) -> None:
+        """It ends when its calls have their answers, and the node still counts as reachable."""
+        self._retired = True
+        self._end_if_retired()
 
     def end(self, why: Error) -> None:
         with self._lock:
             if self.ended is not None:
                 return
-            self._on_end()
+            if not self._retired:
+                self._on_end()
             self.ended, waiting, unsent, self.waiting, self._unsent = why, self.waiting, self._unsent, {}, {}
-        self._wake.put(None)
         for call_id, done in waiting.items():
-            if done is not None:
-                done(Error("UNAVAILABLE", why.message, call_id not in unsent))
-        self._channel.close()  # This also ends a unary call.
+            done(Error("UNAVAILABLE", why.message, call_id not in unsent))
+        self._channel.close()
 
-    def _finish_execute(self, result: Callable[..., api.ExecuteResponse], *arguments: Any) -> Executed:
-        answer: Executed | None = None
-        try:
-            answer = result(*arguments)
-        except grpc.RpcError as error:
-            answer = error_in_trailer(error)
-            if answer is None or answer.code == "UNAUTHENTICATED":
-                return self._unary_failure(error_of_call(self._address, error))
-        except ValueError as error:
-            return error_of_call(self._address, error)
-        finally:
+    def _end_if_retired(self) -> None:
+        if self._retired and not self.waiting:
+            self.end(Error("UNAVAILABLE", f"{self._address}: the client logs in again"))
+
+    def _take_unsent(self) -> bytes:
+        parts, size = [], 0
+        with self._lock:
+            for call_id in list(self._unsent):
+                parts.append(self._unsent.pop(call_id))
+                if (size := size + len(parts[-1])) >= MESSAGE_BYTES:
+                    break
+        return b"".join(parts)  # Concatenated messages merge their calls.
+
+    def _on_change(self) -> None:
+        stream = self._stream
+        end = stream.end  # Once it is set, all messages have arrived.
+        while (message := stream.take()) is not None:
+            try:
+                answers = api.SessionResponse.FromString(message).answers
+            except DecodeError:
+                return self.end(Error("UNAVAILABLE", f"{self._address}: a response is malformed"))
             with self._lock:
-                self.waiting.pop(UNARY_ID, None)
-                if answer is not None:
-                    self.expects, self.heard_at = bool(self.waiting), time.monotonic()
-        return answer
-
-    def _unary_failure(self, error: Error) -> Error:
-        if error.code == "DEADLINE_EXCEEDED":
-            return Error(error.code, f"{self._address}: no response in time", True)
-        # The stream may still work: it outlives a GOAWAY and a change of the password.
-        self._unary_works = False
-        return Error("UNAVAILABLE", (self.ended or error).message, error.code != "UNAUTHENTICATED")
-
-    def _requests(self) -> Iterator[bytes]:
-        while self.ended is None:
-            parts, size = [], 0
-            with self._lock:
-                for call_id in list(self._unsent) if self._connected else ():
-                    parts.append(self._unsent.pop(call_id))
-                    if (size := size + len(parts[-1])) >= MESSAGE_BYTES:
-                        break
-            if parts:
-                yield b"".join(parts)  # Concatenated messages merge their calls.
-            else:
-                self._wake.get()
-
-    def _receive(self) -> None:
-        why = Error("UNAVAILABLE", f"{self._address}: the node has ended the stream")
-        try:
-            method = self._channel.stream_stream("/tholos.v1.Tholos/Session", None, api.SessionResponse.FromString)
-            responses = method(self._requests(), metadata=self._metadata)
-            self._connected = any(key == "tholos-shard" for key, _ in responses.initial_metadata() or ())
-            self._wake.put(None)
-            for response in responses:
-                with self._lock:
-                    self.heard_at = time.monotonic()
-                    answered = [(self.waiting.pop(answer.id, None), answer) for answer in response.answers]
-                    self.expects = bool(self.waiting)
-                for done, answer in answered:
-                    if done is not None:
-                        done(answer)
-        except (grpc.RpcError, ValueError) as error:
-            why = error_of_call(self._address, error)
-        finally:
-            self.end(why)
+                self.heard_at = time.monotonic()
+                answered = [(self.waiting.pop(answer.id, None), answer) for answer in answers]
+                self.expects = bool(self.waiting)
+            for done, answer in answered:
+                if done is not None:
+                    done(answer)
+        if end is not None:
+            return self.end(end if end.code != "OK" else Error("UNAVAILABLE", f"{self._address}: the node has ended the stream"))
+        self._end_if_retired()
+        self.flush()

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import dataclasses
 import datetime as dt
 import enum
 import functools
@@ -11,10 +12,12 @@ import struct
 import uuid
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from decimal import Decimal
-from typing import Any, ClassVar, NamedTuple
+from typing import Any, ClassVar, NamedTuple, TypeVar
 
+from ._records import fields_by_name, from_numpy, maker_of
 from .v1 import tholos_pb2 as api
 
+T = TypeVar("T")
 INT, LONG = struct.Struct(">i"), struct.Struct(">q")
 EPOCH = dt.datetime(1970, 1, 1, tzinfo=dt.UTC)
 MILLISECOND = dt.timedelta(milliseconds=1)
@@ -78,6 +81,11 @@ class Row(tuple[Any, ...]):
     def keys(self) -> tuple[str, ...]:
         return self._fields
 
+    def into(self, cls: type[T]) -> T:
+        """Makes a dataclass or a named tuple from the columns that have the names of its fields."""
+        record: T = maker_of(cls, self._fields)(self)  # type: ignore[arg-type]
+        return record
+
 
 @functools.lru_cache(1024)
 def row_class(names: tuple[str, ...]) -> type[Row]:
@@ -96,7 +104,13 @@ class Codec(NamedTuple):
     empty: Any = EMPTY
 
 
+def plain(value: Any) -> Any:
+    return from_numpy(value) if hasattr(value, "dtype") else value
+
+
 def framed(codec: Codec, value: Any) -> bytes:
+    if hasattr(value, "dtype"):
+        value = from_numpy(value)
     if value is None:
         return b"\xff\xff\xff\xff"
     data = b"" if value is EMPTY else codec.encode(value)
@@ -170,6 +184,8 @@ def after_epoch(epoch: dt.date, count: int, unit: dt.timedelta) -> dt.date | int
 
 
 def encode_date(value: dt.date | int) -> bytes:
+    if isinstance(value, dt.datetime) and value.timetz() == dt.time(tzinfo=dt.UTC):  # as from a datetime64
+        value = value.date()
     return ((value if isinstance(value, int) else (value - EPOCH.date()).days) + (1 << 31)).to_bytes(4)
 
 
@@ -266,11 +282,13 @@ def fields_codec(codecs: list[Codec], names: tuple[str, ...]) -> Codec:
     make = row_class(names) if names else tuple
 
     def encode(value: Any) -> bytes:
-        if names and isinstance(value, Mapping | Row):
-            fields = dict(value)
+        fields = (dict(value) if isinstance(value, Mapping | Row) else fields_by_name(value, names)) if names else None
+        if fields is not None:
             value = [fields.pop(name, None) for name in names]
             if fields:
                 raise ValueError(f"the type has no field {next(iter(fields))}")
+        elif dataclasses.is_dataclass(value):
+            value = [getattr(value, field.name) for field in dataclasses.fields(value)]
         return b"".join(map(framed, codecs, elements_of(value, len(codecs))))
 
     return Codec(encode, lambda data: make(unframed(codecs, data)[:len(codecs)]))
@@ -278,7 +296,7 @@ def fields_codec(codecs: list[Codec], names: tuple[str, ...]) -> Codec:
 
 def vector_codec(element: Codec, dimension: int, make: Callable[[list[Any]], Any]) -> Codec:
     def encode(value: Any) -> bytes:
-        parts = map(element.encode, elements_of(value, dimension))
+        parts = map(element.encode, map(plain, elements_of(value, dimension)))
         return b"".join(parts if element.size else (vint(len(part)) + part for part in parts))
 
     def decode(data: bytes) -> Any:
@@ -321,11 +339,18 @@ class Columns:
         values = iter(unframed(self.codecs, data))
         return list(map(self.row, zip(*[values] * len(self.codecs), strict=True)))
 
-    def encode(self, values: Sequence[Any] | Mapping[str, Any]) -> list[bytes]:
+    def encode(self, values: Any) -> list[bytes]:
         """Returns each value after its length. The ValueError names the marker."""
         if type(values) not in (tuple, list):
+            values = plain(values)
+            if (fields := fields_by_name(values, self.names)) is not None:
+                if missing := [name for name in self.names if name not in fields]:
+                    raise ValueError(f"{type(values).__name__} has no field for the marker {missing[0]}")
+                if len(set(self.names)) < len(self.names):
+                    raise ValueError("two markers have the same name, so a dataclass cannot fill them")
+                values = [fields[name] for name in self.names]
             if isinstance(values, str | bytes) or not isinstance(values, Sequence | Mapping):
-                raise ValueError(f"the values must be a list, a tuple or a dict, not {type(values).__name__}")
+                raise ValueError(f"the values must be a list, a tuple, a dict or a dataclass, not {type(values).__name__}")
             if isinstance(values, Mapping):
                 if values.keys() != set(self.names):
                     raise ValueError(f"the statement takes the values {list(self.names)}, not {list(values)}")

@@ -1,4 +1,4 @@
-"""The two ways of waiting. Requests are coroutines, which never suspend with Blocking."""
+"""The ways of waiting. Requests are coroutines, which never suspend with Blocking."""
 
 from __future__ import annotations
 
@@ -7,38 +7,61 @@ import contextlib
 import queue
 import threading
 import time
-from collections.abc import Callable, Coroutine
+from collections.abc import Callable, Coroutine, Generator, Iterable
 from typing import Any, Protocol, TypeVar, cast
 
-from ._session import Executed, Outcome, Session
+from ._session import Session
 
 T = TypeVar("T")
 
 
+class Waiter(Protocol):
+    """It serves one wait."""
+
+    def post(self, outcome: Any) -> None:
+        """Thread-safe, and does not block. Only the first outcome counts."""
+
+    async def get(self, seconds: float | None) -> Any:
+        """Returns None if nothing is posted in time."""
+
+
 class Waiting(Protocol):
-    async def call(self, session: Session, call_id: int, request: bytes, seconds: float) -> Outcome: ...
+    def waiter(self) -> Waiter: ...
 
-    async def call_unary(self, session: Session, request: bytes, seconds: float) -> Executed | None:
-        """Sends nothing and returns None if the call should use the stream."""
+    def flush(self, session: Session) -> None:
+        """Sends the session's calls, at the latest before this thread waits."""
 
-    async def sleep(self, seconds: float) -> None: ...
+    def flush_now(self) -> None:
+        """Sends what `flush` has put off."""
+
+
+async def sleep(waiting: Waiting, seconds: float) -> None:
+    await waiting.waiter().get(seconds)
+
+
+class BlockingWaiter:
+    def __init__(self) -> None:
+        self._outcomes: queue.SimpleQueue[Any] = queue.SimpleQueue()
+
+    def post(self, outcome: Any) -> None:
+        self._outcomes.put(outcome)
+
+    async def get(self, seconds: float | None) -> Any:
+        try:
+            return self._outcomes.get(timeout=seconds)
+        except queue.Empty:
+            return None
 
 
 class Blocking:
-    async def call(self, session: Session, call_id: int, request: bytes, seconds: float) -> Outcome:
-        outcome: queue.SimpleQueue[Outcome] = queue.SimpleQueue()
-        session.submit(call_id, request, outcome.put)
+    def waiter(self) -> Waiter:
+        return BlockingWaiter()
+
+    def flush(self, session: Session) -> None:
         session.flush()
-        try:
-            return outcome.get(timeout=seconds)
-        except queue.Empty:
-            return session.abandon(call_id)
 
-    async def call_unary(self, session: Session, request: bytes, seconds: float) -> Executed | None:
-        return session.execute(request, seconds) if session.reserve_unary() else None
-
-    async def sleep(self, seconds: float) -> None:
-        time.sleep(seconds)
+    def flush_now(self) -> None:
+        pass
 
 
 def run_blocking(coroutine: Coroutine[Any, Any, T]) -> T:
@@ -47,6 +70,67 @@ def run_blocking(coroutine: Coroutine[Any, Any, T]) -> T:
     except StopIteration as end:
         return cast(T, end.value)
     raise AssertionError("a blocking request has suspended")
+
+
+class Together:
+    """Runs several coroutines on the calling thread. Unlike an event loop, it may run inside another one."""
+
+    def __init__(self) -> None:
+        self.posted: queue.SimpleQueue[tuple[TogetherWaiter, Any]] = queue.SimpleQueue()
+        self._waiting: dict[TogetherWaiter, Coroutine[Any, Any, None]] = {}
+        self._unflushed: set[Session] = set()
+
+    def waiter(self) -> Waiter:
+        return TogetherWaiter(self)
+
+    def flush(self, session: Session) -> None:
+        self._unflushed.add(session)
+
+    def flush_now(self) -> None:
+        while self._unflushed:
+            self._unflushed.pop().flush()
+
+    def run(self, coroutines: Iterable[Coroutine[Any, Any, None]]) -> None:
+        try:
+            for coroutine in coroutines:
+                self._resume(coroutine, None)
+            while self._waiting:
+                for waiter, outcome in self._next_outcomes():
+                    if waiter in self._waiting:
+                        self._resume(self._waiting.pop(waiter), outcome)
+        finally:
+            for coroutine in self._waiting.values():
+                coroutine.close()
+
+    def _resume(self, coroutine: Coroutine[Any, Any, None], outcome: Any) -> None:
+        with contextlib.suppress(StopIteration):
+            self._waiting[coroutine.send(outcome)] = coroutine
+
+    def _next_outcomes(self) -> list[tuple[TogetherWaiter, Any]]:
+        self.flush_now()
+        outcomes = []
+        with contextlib.suppress(queue.Empty):
+            outcomes.append(self.posted.get(timeout=max(0, min(waiter.deadline for waiter in self._waiting) - time.monotonic())))
+            while True:
+                outcomes.append(self.posted.get_nowait())
+        now = time.monotonic()
+        return outcomes + [(waiter, None) for waiter in self._waiting if waiter.deadline <= now]
+
+
+class TogetherWaiter:
+    def __init__(self, together: Together) -> None:
+        self._together, self.deadline = together, 0.0
+
+    def post(self, outcome: Any) -> None:
+        self._together.posted.put((self, outcome))
+
+    async def get(self, seconds: float | None) -> Any:
+        assert seconds is not None, "only a watch waits without a limit"
+        self.deadline = time.monotonic() + seconds
+        return await self
+
+    def __await__(self) -> Generator[TogetherWaiter, Any, Any]:
+        return (yield self)
 
 
 async def opened_in_thread(make: Callable[[], T], close: Callable[[T], None]) -> T:
@@ -59,60 +143,74 @@ async def opened_in_thread(make: Callable[[], T], close: Callable[[T], None]) ->
         raise
 
 
-class OnLoop:
-    """The calls of one turn of the loop share a message, and the answers of one message share a wake-up."""
+class Mailbox:
+    """Of one event loop. The calls of one turn of the loop share a message, and the answers of one message share a wake-up."""
 
-    def __init__(self) -> None:
-        self._loop = asyncio.get_running_loop()
+    def __init__(self, loop: asyncio.AbstractEventLoop) -> None:
+        self.loop = loop
         self._lock = threading.Lock()
-        self._answered: list[tuple[asyncio.Future[Any], Any]] = []
+        self._posted: list[tuple[asyncio.Future[Any], Any]] = []
         self._unflushed: set[Session] = set()
 
-    async def call(self, session: Session, call_id: int, request: bytes, seconds: float) -> Outcome:
-        future: asyncio.Future[Outcome] = self._future()
-        session.submit(call_id, request, lambda outcome: self._post(future, outcome))
+    def flush(self, session: Session) -> None:
         if not self._unflushed:
-            self._loop.call_soon(self._flush)
+            self.loop.call_soon(self.flush_now)
         self._unflushed.add(session)
-        timer = self._loop.call_later(seconds, lambda: self._post(future, session.abandon(call_id)))
-        try:
-            return await future
-        except asyncio.CancelledError:
-            session.abandon(call_id)
-            raise
-        finally:
-            timer.cancel()
 
-    async def call_unary(self, session: Session, request: bytes, seconds: float) -> Executed | None:
-        future: asyncio.Future[Executed] = self._future()
-        if not session.reserve_unary():
-            return None
-        session.start_execute(request, seconds, lambda outcome: self._post(future, outcome))
-        return await future
+    def post(self, future: asyncio.Future[T], outcome: T) -> None:
+        with self._lock:
+            self._posted.append((future, outcome))
+            first = len(self._posted) == 1
+        if first:
+            with contextlib.suppress(RuntimeError):  # The loop is closed, so nobody waits.
+                self.loop.call_soon_threadsafe(self._deliver)
 
-    async def sleep(self, seconds: float) -> None:
-        await asyncio.sleep(seconds)
-
-    def _future(self) -> asyncio.Future[Any]:
-        if asyncio.get_running_loop() is not self._loop:
-            raise RuntimeError("the client belongs to another event loop")
-        return self._loop.create_future()
-
-    def _flush(self) -> None:
+    def flush_now(self) -> None:
         while self._unflushed:
             self._unflushed.pop().flush()
 
-    def _post(self, future: asyncio.Future[T], outcome: T) -> None:
-        with self._lock:
-            self._answered.append((future, outcome))
-            first = len(self._answered) == 1
-        if first:
-            with contextlib.suppress(RuntimeError):  # The loop is closed, so nobody waits.
-                self._loop.call_soon_threadsafe(self._deliver)
-
     def _deliver(self) -> None:
         with self._lock:
-            answered, self._answered = self._answered, []
-        for future, outcome in answered:
+            posted, self._posted = self._posted, []
+        for future, outcome in posted:
             if not future.done():
                 future.set_result(outcome)
+
+
+class LoopWaiter:
+    def __init__(self, mailbox: Mailbox) -> None:
+        self._mailbox, self._future = mailbox, mailbox.loop.create_future()
+
+    def post(self, outcome: Any) -> None:
+        self._mailbox.post(self._future, outcome)
+
+    async def get(self, seconds: float | None) -> Any:
+        if seconds is None:
+            return await self._future
+        timer = self._mailbox.loop.call_later(seconds, self.post, None)
+        try:
+            return await self._future
+        finally:
+            timer.cancel()
+
+
+class OnLoop:
+    """Waits on whichever event loop is running."""
+
+    _of_thread = threading.local()
+
+    def waiter(self) -> Waiter:
+        return LoopWaiter(self._mailbox())
+
+    def flush(self, session: Session) -> None:
+        self._mailbox().flush(session)
+
+    def flush_now(self) -> None:
+        self._mailbox().flush_now()
+
+    def _mailbox(self) -> Mailbox:
+        loop = asyncio.get_running_loop()
+        mailbox: Mailbox | None = getattr(self._of_thread, "mailbox", None)
+        if mailbox is None or mailbox.loop is not loop:
+            mailbox = self._of_thread.mailbox = Mailbox(loop)
+        return mailbox

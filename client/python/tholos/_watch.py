@@ -3,18 +3,18 @@
 from __future__ import annotations
 
 import asyncio
-import threading
+import os
 import time
-from concurrent.futures import Future
 from typing import Any, NamedTuple, Self, TypedDict
 
-import grpc
-
-from ._calls import Call, Shared, Values, level_of
-from ._errors import TRANSIENT, Error, error_of_call
-from ._nodes import Consistency, Node
+from ._calls import Call, Values, level_of
+from ._channel import Stream
+from ._errors import TRANSIENT, Error
+from ._nodes import Node
+from ._settings import Consistency
+from ._shared import Shared
 from ._values import Columns, Row
-from ._waiting import Blocking, run_blocking
+from ._waiting import Blocking, OnLoop, Waiter, Waiting, run_blocking
 from .v1 import tholos_pb2 as api
 
 
@@ -49,6 +49,16 @@ class Changes(NamedTuple):
     caught_up: bool
 
 
+class Bell:
+    """Wakes the reader of a watch. A stream refers only to this, so that a watch can be dropped."""
+
+    waiter: Waiter | None = None
+
+    def ring(self) -> None:
+        if waiter := self.waiter:
+            waiter.post(True)
+
+
 class Watch:
     """An iterator of Changes, for `for` and for `async for`. It ends when any thread closes it or its client."""
 
@@ -57,22 +67,37 @@ class Watch:
             raise TypeError(f"there is no option {unknown.pop()}")
         self._local = shared.settings.get("consistency", "").startswith("LOCAL_")
         level: Consistency = "LOCAL_QUORUM" if self._local else "QUORUM"
-        self._nodes, self._binding = shared.nodes, Call(shared, Blocking(), select, values, {})
+        self._shared, self._binding = shared, Call(shared, Blocking(), select, values, {})
         self._request = api.WatchRequest(query=select, keyspace=shared.keyspace, consistency=level_of(level), cursor=options.get("cursor"),
                                          snapshot=options.get("snapshot", False), row_bytes_max=options.get("row_bytes_max"),
                                          row_format=api.ROW_FORMAT_RAW, heartbeat_seconds=30)
         self._outage_max = options.get("outage_max", 300)
-        self._closed = threading.Event()
-        self._responses: Any = None
+        self._closed, self._bell = False, Bell()
+        self._stream: Stream | None = None
+        self._process = os.getpid()  # of the stream
         self._tried: list[Node] = []
         self._columns, self._partition_key_size = Columns([]), 0
-        self._reading: Future[Changes | None] | None = None
-        self._first = self._read(shared.settings.get("timeout", 10))
+        self._first: Changes | None = None
+        self._failing_since: float | None = None
+
+    async def _start(self, waiting: Waiting) -> Self:
+        try:
+            self._first = await self._read(waiting, self._shared.settings.get("timeout", 10))
+        except BaseException:
+            self.close()
+            raise
+        return self
 
     def close(self) -> None:
-        self._closed.set()
-        if responses := self._responses:
-            responses.cancel()
+        self._closed = True
+        if stream := self._stream:
+            stream.cancel()
+        if self._process == os.getpid():
+            self._bell.ring()
+
+    def __del__(self) -> None:
+        if stream := getattr(self, "_stream", None):
+            stream.dropped = True
 
     def __enter__(self) -> Self:
         return self
@@ -84,8 +109,7 @@ class Watch:
         return self
 
     def __next__(self) -> Changes:
-        first, self._first = self._first, None
-        if changes := first or self._read(self._outage_max):
+        if changes := run_blocking(self._read(Blocking(), self._outage_max)):
             return changes
         raise StopIteration
 
@@ -93,49 +117,59 @@ class Watch:
         return self
 
     async def __anext__(self) -> Changes:
-        if self._reading is None:
-            self._reading = Future()
-            self._reading.set_running_or_notify_cancel()  # A cancelled wait leaves its changes to the next one.
-            threading.Thread(target=self._read_into, args=(self._reading,), name="tholos-watch", daemon=True).start()
-        changes = await asyncio.wrap_future(self._reading)
-        self._reading = None
-        if changes is None:
-            raise StopAsyncIteration
-        return changes
+        """A cancelled wait leaves its changes to the next one."""
+        await asyncio.sleep(0)  # A busy watch must not keep the loop to itself.
+        if changes := await self._read(OnLoop(), self._outage_max):
+            return changes
+        raise StopAsyncIteration
 
-    def _read_into(self, future: Future[Changes | None]) -> None:
-        try:
-            future.set_result(next(self, None))
-        except Exception as error:
-            future.set_exception(error)
-
-    def _read(self, patience: float) -> Changes | None:
-        deadline = None
-        while not self._closed.is_set() and not self._nodes.closed:
+    async def _read(self, waiting: Waiting, patience: float) -> Changes | None:
+        if first := self._first:
+            self._first = None
+            return first
+        if self._process != os.getpid():  # A forked child resumes at the cursor.
+            self._process, self._stream, self._tried, self._bell = os.getpid(), None, [], Bell()
+        nodes, may_log_in = self._shared.nodes, True
+        while not self._closed and not nodes.closed:
             try:
-                if self._responses is not None:
-                    return self._decode(next(self._responses))
-                self._open()
-                continue
-            except grpc.RpcError as failure:
-                error = error_of_call(self._tried[-1].address, failure)
-            except Error as failure:
-                error = failure
-            except StopIteration:
-                error = Error("UNAVAILABLE", "the node has ended the watch")
-            self._responses, deadline = None, deadline or time.monotonic() + patience
-            if not self._closed.wait(0.2) and not self._nodes.closed and (error.code not in TRANSIENT or time.monotonic() > deadline):
-                raise error
+                if message := await self._next_message(waiting):
+                    self._failing_since = None
+                    return self._decode(message)
+            except Error as error:
+                self._stream, self._failing_since = None, self._failing_since or time.monotonic()
+                self._bell.waiter = waiter = waiting.waiter()
+                await waiter.get(0.2)
+                if error.code == "UNAUTHENTICATED" and may_log_in:  # Its connection may be older than the password.
+                    may_log_in = False
+                elif not self._closed and not nodes.closed and (error.code not in TRANSIENT or time.monotonic() > self._failing_since + patience):
+                    self._failing_since = None
+                    raise Error(error.code, error.message, False, error.detail) from None
         self.close()
         return None
 
-    def _open(self) -> None:
-        self._request.raw_values = run_blocking(self._binding.bound_values())
-        node = self._nodes.pick("", [], self._tried, self._local)
+    async def _next_message(self, waiting: Waiting) -> api.WatchResponse | None:
+        """Returns None after it has waited."""
+        stream = self._stream = self._stream or await self._open(waiting)
+        self._bell.waiter = waiter = waiting.waiter()
+        end = stream.end  # Once it is set, all messages have arrived.
+        if (message := stream.take()) is not None:
+            self._bell.waiter = None
+            response: api.WatchResponse = api.WatchResponse.FromString(message)
+            return response
+        if end is not None:
+            raise end if end.code != "OK" else Error("UNAVAILABLE", "the node has ended the watch")
+        if not self._closed:
+            await waiter.get(None)
+        return None
+
+    async def _open(self, waiting: Waiting) -> Stream:
+        self._request.raw_values = await self._binding.bound_values(waiting)
+        nodes = self._shared.nodes
+        node = nodes.pick("", [], self._tried, self._local)
         self._tried = [*self._tried, node] if node else []
         if node is None:
-            raise self._nodes.unavailable()
-        self._responses = self._nodes.session(node).watch(self._request)
+            raise nodes.unavailable()
+        return nodes.session(node).watch(self._request, self._bell.ring)
 
     def _decode(self, response: api.WatchResponse) -> Changes:
         if response.columns:

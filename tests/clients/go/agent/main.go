@@ -4,6 +4,7 @@ package main
 import (
 	"bufio"
 	"context"
+	"errors"
 	"fmt"
 	"iter"
 	"log"
@@ -75,11 +76,23 @@ func (a *agent) run(ctx context.Context, command string, words []string) (rows [
 
 func main() {
 	ctx := context.Background()
-	a := agent{db: must(tholos.Connect(ctx, tholos.Config{Hosts: os.Args[1:]}))}
+	levels := map[string]tholos.Consistency{"LOCAL_QUORUM": tholos.LocalQuorum, "LOCAL_ONE": tholos.LocalOne}
+	config := tholos.Config{Hosts: os.Args[1:], Consistency: levels[os.Getenv("AGENT_LEVEL")], CA: os.Getenv("AGENT_CA")}
+	if config.CA != "" {
+		config.User, config.PasswordFunc = "web", func(context.Context) (string, error) {
+			password, err := os.ReadFile(os.Getenv("AGENT_PASSWORD_FILE"))
+			return string(password), err
+		}
+	}
+	a := agent{db: must(tholos.Connect(ctx, config))}
 	asField := strings.NewReplacer("[", "\t", "]", "", " ", ",", "<nil>", "null")
 	for lines := bufio.NewScanner(os.Stdin); lines.Scan(); {
 		words := strings.Split(lines.Text(), "\t")
 		rows, err := a.run(ctx, words[0], words[1:])
+		if errors.Is(err, tholos.ErrApplied) {
+			fmt.Println("error\tapplied")
+			continue
+		}
 		if err != nil {
 			fmt.Printf("error\t%q\n", err)
 			continue

@@ -1,0 +1,63 @@
+package tholos
+
+import (
+	"context"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// Traced describes a request without its values.
+type Traced struct {
+	Operation   string // the statement's first word, or BATCH
+	Text        string // without comments, and with a ? for each literal
+	Keyspace    string
+	Consistency Consistency
+	Statements  int
+}
+
+// Tracer is called before each request, which is one page with its retries. The package tholosotel has one for OpenTelemetry.
+// The text of the error may quote values.
+type Tracer func(ctx context.Context, request Traced) (end func(err error))
+
+const tracedTextMax, tracedStatementsMax = 2048, 16
+
+var tokens = regexp.MustCompile(`(?is)(--[^\n]*|//[^\n]*|/\*.*?(?:\*/|\z))` +
+	`|('(?:[^']|'')*'?|\$\$.*?(?:\$\$|\z)|[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}|\d[\w.]*|(?:true|false)\b|(?-i:PT?\d[\w:-]*))` +
+	`|"(?:[^"]|"")*"?|\w+`)
+
+func withoutLiterals(text string) string {
+	text = strings.ToValidUTF8(text[:min(len(text), tracedTextMax)], "")
+	var out strings.Builder
+	copied := 0
+	for _, token := range tokens.FindAllStringSubmatchIndex(text, -1) {
+		for group, replacement := range []string{" ", "?"} {
+			if token[2+2*group] >= 0 {
+				out.WriteString(text[copied:token[0]] + replacement)
+				copied = token[1]
+			}
+		}
+	}
+	return out.String() + text[copied:]
+}
+
+func (r *call) traced() Traced {
+	var texts []string
+	for _, each := range r.parts {
+		if len(texts) < tracedStatementsMax && !slices.Contains(texts, each.Text) {
+			texts = append(texts, each.Text)
+		}
+	}
+	t := Traced{Operation: "BATCH", Keyspace: r.client.config.Keyspace, Consistency: r.options.Consistency, Statements: len(r.parts)}
+	if r.batch == nil {
+		t.Operation = firstWord(texts[0])
+	}
+	if t.Consistency == 0 {
+		t.Consistency = Quorum
+	}
+	for i := range texts {
+		texts[i] = withoutLiterals(texts[i])
+	}
+	t.Text = strings.Join(texts, "; ")
+	return t
+}

@@ -1,0 +1,67 @@
+"""One write for each of many rows, some at a time."""
+
+from __future__ import annotations
+
+import copy
+import math
+from collections.abc import Iterable
+
+from ._calls import Call, Options, Values
+from ._errors import Error, FailedRow, FailedRowsError
+from ._prepared import WRITES, first_word
+from ._shared import Shared
+from ._waiting import Waiting
+
+FAILURES_MAX = 100  # After so many, no further row is sent.
+
+
+class Many:
+    """Its workers run on one thread. The first row goes alone, so that the others find their statement prepared."""
+
+    def __init__(self, shared: Shared, waiting: Waiting, statement: str, rows: Iterable[Values], concurrency: int, options: Options) -> None:
+        if not isinstance(statement, str) or first_word(statement) not in WRITES:
+            raise ValueError("execute_many takes the text of an INSERT, UPDATE, DELETE, batch or transaction")
+        if concurrency < 1:
+            raise ValueError("the concurrency must be at least 1")
+        if options.get("request_id") is not None:
+            raise ValueError("the rows cannot share a request id, because only one of them would be written")
+        self._shared, self._waiting, self._statement, self._options = shared, waiting, statement, options
+        self._rows, self._tried = iter(rows), 0
+        self._may_block = not isinstance(rows, list | tuple)
+        self._failures: list[FailedRow] = []
+        self._broken: Exception | None = None
+
+    async def work(self, rows_max: float = math.inf) -> None:
+        while len(self._failures) < FAILURES_MAX and self._broken is None and self._tried < rows_max:
+            if self._may_block:
+                self._waiting.flush_now()  # The timeouts of earlier rows are running.
+            try:
+                values = copy.copy(next(self._rows))  # A generator may reuse its list.
+                call = Call(self._shared, self._waiting, self._statement, values, self._options)
+            except StopIteration:
+                return
+            except Exception as error:
+                self._broken = error
+                return
+            number, self._tried = self._tried, self._tried + 1
+            try:
+                response, columns = await call.run()
+                if columns is not None and columns.names[:1] == ("[applied]",) and not columns.decode(response.rows.raw_rows)[0][0]:
+                    raise Error("FAILED_PRECONDITION", "the condition does not hold")
+            except Error as error:
+                self._failures.append(FailedRow(number, values, error))
+
+    def result(self) -> int:
+        """After all workers have ended."""
+        failures = sorted(self._failures, key=lambda each: each.number)
+        if self._broken is not None:
+            self._broken.add_note(f"{self._tried} rows were sent before this, of which these failed: {[each.number for each in failures]}")
+            raise self._broken
+        if not failures:
+            return self._tried
+        first = failures[0]
+        stopped = ", and no later one was sent" if len(failures) >= FAILURES_MAX else ""
+        error = FailedRowsError(first.error.code, f"{len(failures)} of {self._tried} rows failed{stopped}. Row {first.number}: {first.error.message}",
+                                len(failures) < self._tried or any(each.error.maybe_applied for each in failures), first.error.detail)
+        error.failures, error.tried = failures, self._tried
+        raise error

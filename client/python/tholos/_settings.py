@@ -1,0 +1,24 @@
+"""The settings of a client."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from pathlib import Path
+from typing import Any, Literal, TypedDict
+
+Consistency = Literal["ANY", "ONE", "TWO", "THREE", "QUORUM", "ALL", "LOCAL_ONE", "LOCAL_QUORUM", "EACH_QUORUM", "SERIAL", "LOCAL_SERIAL"]
+
+
+class Settings(TypedDict, total=False):
+    keyspace: str
+    datacenter: str  # By default it is that of the first contact point that responds.
+    consistency: Consistency  # QUORUM
+    serial_consistency: Consistency  # SERIAL
+    timeout: float  # of connecting, and of each request with its retries: 10 seconds
+    user: str
+    password: str | Callable[[], str]  # A function is called for each new connection, on a thread of the client.
+    ca: str | Path  # The PEM file of the nodes' certificate authority turns TLS on.
+    certificate: str | Path
+    key: str | Path
+    requests_max: int  # that run at once: 1,024. The others wait for their turn.
+    tracer: Any  # An OpenTelemetry Tracer gets a span for each request.

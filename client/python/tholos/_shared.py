@@ -1,0 +1,79 @@
+"""What the requests of one client share, also across a fork."""
+
+from __future__ import annotations
+
+import os
+import threading
+import time
+import weakref
+from collections.abc import Sequence
+
+from ._load import RetryBudget, Turns
+from ._login import Login
+from ._nodes import Nodes
+from ._prepared import Prepared
+from ._settings import Settings
+from ._waiting import Waiter
+
+PREPARED_MAX = 1024
+
+
+class Process:
+    """The part of a client that has threads, sockets or locks. A forked child uses none of its parent's, and makes its own."""
+
+    def __init__(self, nodes: Nodes, settings: Settings) -> None:
+        self.id, self.nodes = os.getpid(), nodes
+        self.turns, self.budget = Turns(settings.get("requests_max", 1024)), RetryBudget()
+        self.preparing: dict[tuple[str, str, str], list[Waiter]] = {}  # by keyspace, text and address
+        self.lock = threading.Lock()
+        self.children: dict[int, Process] = {}
+
+
+class Shared:
+    """Thread-safe. When it is dropped, the connections close. No thread of the client refers to it."""
+
+    def __init__(self, hosts: Sequence[str], settings: Settings) -> None:
+        if unknown := settings.keys() - Settings.__annotations__.keys():
+            raise TypeError(f"there is no setting {unknown.pop()}")
+        if not all(isinstance(host, str) for host in hosts):
+            raise TypeError("each host is a string and an argument of its own, as in connect(*hosts)")
+        if settings.get("requests_max", 1) < 1:
+            raise ValueError("requests_max must be at least 1")
+        self.settings, self.keyspace = settings, settings.get("keyspace", "")
+        self.login = Login(settings)
+        self.prepared: dict[tuple[str, str], Prepared] = {}
+        self._timestamp = 0
+        nodes = Nodes(hosts or ["127.0.0.1"], self.login, settings.get("datacenter", ""))
+        nodes.connect(settings.get("timeout", 10))
+        self._process = Process(nodes, settings)
+        self._start(nodes)
+
+    @property
+    def nodes(self) -> Nodes:
+        return self.process().nodes
+
+    def process(self) -> Process:
+        if (known := self._process).id == os.getpid():
+            return known
+        # This is the first use after a fork, so gevent has patched a worker by now. Several threads may get here, and one wins.
+        own = Process(known.nodes.copy_for_child(), self.settings)
+        self._process = chosen = known.children.setdefault(own.id, own)
+        if chosen is own:
+            self._start(own.nodes)
+        return chosen
+
+    def next_timestamp(self) -> int:
+        with self.process().lock:
+            self._timestamp = max(self._timestamp + 1, time.time_ns() // 1000)
+            return self._timestamp
+
+    def remember(self, key: tuple[str, str], prepared: Prepared) -> None:
+        with self.process().lock:
+            self.prepared[key] = prepared
+            if len(self.prepared) > PREPARED_MAX:
+                del self.prepared[next(iter(self.prepared))]
+
+    def _start(self, nodes: Nodes) -> None:
+        # The collector may run on any thread and under any lock, so this only sets a flag. At exit, other handlers may still need the client.
+        weakref.finalize(self, setattr, nodes, "closed", True).atexit = False
+        nodes.start()
