@@ -28,8 +28,9 @@ std::string StopCheckText(const v1::StopCheck& check) {
     absl::StrAppend(&text, "Node ", node.address(), " does not count: ", node.reason(), ".\n");
   if (!levels.empty() && check.unavailable().empty())
     text +=
-        "All other nodes are ready, so these keyspaces have too few replicas on them. `can-stop "
-        "--ignore KEYSPACE` accepts that.\n";
+        "All other nodes are ready, so waiting will not help. Stop fewer nodes at a time, or "
+        "accept the "
+        "outage with `can-stop --ignore KEYSPACE`.\n";
   return text;
 }
 

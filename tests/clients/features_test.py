@@ -8,6 +8,7 @@ import gc
 import multiprocessing
 import os
 import pickle
+import pkgutil
 import random
 import socket
 import subprocess
@@ -104,6 +105,12 @@ work()
 if child == 0:
     os._exit(0)
 assert os.waitpid(child, 0)[1] == 0
+def in_native_thread():
+    try:
+        db.execute("SELECT * FROM t")
+    except RuntimeError as error:
+        return str(error)
+assert "native thread" in gevent.get_hub().threadpool.apply(in_native_thread)
 work()
 """
     subprocess.run([sys.executable, "-c", program], check=True, timeout=120)
@@ -158,7 +165,7 @@ def test_cancelled_requests_give_their_turns_back(tholos_node, settings):
                 task.cancel()
             outcomes = await asyncio.gather(*tasks, return_exceptions=True)
             assert {type(each) for each in outcomes} == {tholos.AsyncRows, asyncio.CancelledError}
-            assert db._shared.process().turns._free == 2
+            assert db._shared.process().turns._running == {}
 
     asyncio.run(main())
 
@@ -201,6 +208,44 @@ def test_execute_many_takes_a_slow_source(db):
             yield key, ""
 
     assert db.execute_many(INSERT, rows(), timeout=3) == 30
+
+
+def test_execute_many_takes_a_source_that_reuses_its_buffer_and_makes_requests(db, tholos_node, settings):
+    def rows():
+        vector = numpy.zeros(2, "float32")
+        for key in range(200):
+            vector[:] = client.execute("SELECT (int) ? FROM system.local", [key]).one()[0]
+            yield key, vector
+
+    db.execute("ALTER TABLE t ADD n vector<float, 2>")
+    with tholos.connect(tholos_node, **settings, requests_max=4) as client:
+        assert client.execute_many("INSERT INTO t (k, n) VALUES (?, ?)", rows()) == 200
+    assert sorted(db.execute("SELECT k, n FROM t")) == [(key, [key, key]) for key in range(200)]
+
+
+@pytest.mark.parametrize("where", ["_channel.frame", "_session.Session._take_unsent", "_load.Turns.leave"])
+def test_a_client_outlives_an_interrupt(db, tholos_node, settings, where):
+    def interrupt(*arguments):
+        if threading.current_thread() is threading.main_thread():
+            raise KeyboardInterrupt
+        return original(*arguments)
+
+    with tholos.connect(tholos_node, **settings, requests_max=1) as client:
+        client.execute(SELECT, [1])
+        original = pkgutil.resolve_name(f"tholos.{where}")
+        with mock.patch(f"tholos.{where}", interrupt), pytest.raises(KeyboardInterrupt):
+            while True:  # The reader may send a call before this thread does.
+                with contextlib.suppress(tholos.RequestTimeoutError):
+                    client.execute(SELECT, [1], timeout=1)
+        client._shared.settings["timeout"] = 8
+        assert client.execute(SELECT, [1]).one() is None
+
+
+def test_a_password_function_may_be_slow(tholos_node):
+    with tholos.connect(tholos_node, user="web", password=lambda: time.sleep(2.5) or "secret", timeout=60) as db:
+        assert db.execute("SELECT key FROM system.local").one() == ("local",)
+    with pytest.raises(TypeError, match="password must be"):
+        tholos.connect(tholos_node, user="web", password=b"secret")
 
 
 def test_a_dropped_watch_is_cancelled(db):

@@ -27,6 +27,7 @@ type call struct {
 	parts                   []part
 	batch                   *BatchKind
 	reads, localOnly, bound bool
+	frozen                  bool // The values must not be read again.
 	timestamp               *int64
 	id                      []byte
 	attempt                 uint32
@@ -284,6 +285,12 @@ func (r *call) bind(ctx context.Context, l *link, anew bool) (failure *Error) {
 		}
 		if each.prepared != nil && p.ParametersId != 0 && each.prepared.ParametersId == p.ParametersId {
 			continue // The application may have changed its values since they were encoded.
+		}
+		if r.frozen && p.ParametersId != each.prepared.ParametersId {
+			return errorf(codes.InvalidArgument, "the types of the markers have changed since the row was encoded")
+		}
+		if r.frozen {
+			continue
 		}
 		encoded, err := p.markers.encode(each.Values)
 		if err != nil && fresh[each.Text] == nil {

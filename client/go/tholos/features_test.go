@@ -92,6 +92,25 @@ func TestExecManyNamesTheRowsThatFailed(t *testing.T) {
 	same(t, errors.Is(db.ExecMany(cancelled, ManyOptions{}, insert, rows), context.Canceled), true)
 }
 
+func TestExecManyTakesASequenceThatReusesItsStruct(t *testing.T) {
+	db := with(t, "TABLE reused (k int PRIMARY KEY, v blob)")
+	type entry struct {
+		K int
+		V []byte
+	}
+	check(t, db.ExecMany(t.Context(), ManyOptions{}, "INSERT INTO reused (k, v) VALUES (?, ?)", func(yield func([]any) bool) {
+		for row := (entry{V: []byte{0}}); row.K < 200 && yield([]any{Fields{&row}}); row.K++ {
+			row.V[0]++
+		}
+	}))
+	found, err := Collect[*entry](db.Query(t.Context(), "SELECT * FROM reused"))
+	check(t, err)
+	same(t, len(found), 200)
+	for _, each := range found {
+		same(t, each.V, []byte{byte(each.K)})
+	}
+}
+
 // calls counts what the client has sent.
 func calls(db *Client) (count uint64) {
 	db.nodes.mutex.Lock()

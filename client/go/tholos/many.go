@@ -21,8 +21,8 @@ type ManyOptions struct {
 
 // FailedRow is a row that ExecMany could not write.
 type FailedRow struct {
-	Number int // among the rows, from 0
-	Values []any
+	Number int   // among the rows, from 0
+	Values []any // What they point to is not copied.
 	Err    error
 }
 
@@ -40,7 +40,7 @@ func (e *FailedRowsError) Error() string {
 func (e *FailedRowsError) Unwrap() error { return e.Failures[0].Err }
 
 // ExecMany runs a write once for each row of values, some at a time. A row whose condition is false has failed. The sequence may reuse
-// its slice, but not what the values point to. If rows have failed, the error is a *FailedRowsError.
+// its slice and its buffers, because each row is encoded before the next is taken. If rows have failed, the error is a *FailedRowsError.
 func (c *Client) ExecMany(ctx context.Context, options ManyOptions, text string, rows iter.Seq[[]any]) error {
 	word := firstWord(text)
 	if !slices.Contains([]string{"INSERT", "UPDATE", "DELETE", "BEGIN"}, word) || options.Concurrency < 0 || options.RequestID != [16]byte{} {
@@ -58,14 +58,20 @@ func (c *Client) ExecMany(ctx context.Context, options ManyOptions, text string,
 		r.parts = []part{{Statement: Statement{text, row.Values}}}
 		result.Tried++
 		ended := ctx.Err() != nil // Then this row fails, and tells why the others were not sent.
-		running.Go(func() {
+		write := func() {
 			defer func() { <-slots }()
 			if row.Err = writeRow(ctx, r); row.Err != nil {
 				mutex.Lock()
 				defer mutex.Unlock()
 				result.Failures = append(result.Failures, row)
 			}
-		})
+		}
+		r.deadline = c.deadline(ctx)
+		if r.frozen = r.bind(ctx, nil, false) == nil; r.frozen {
+			running.Go(write)
+		} else {
+			write() // It retries, and may still need the values.
+		}
 		mutex.Lock()
 		ended = ended || len(result.Failures) >= failuresMax
 		mutex.Unlock()

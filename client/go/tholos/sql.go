@@ -47,6 +47,9 @@ func appendNullable(out []byte, of *api.Type, v reflect.Value) (_ []byte, isNull
 	if err != nil || !given.IsValid() {
 		return out, true, err
 	}
+	if isBytes(given) && given.Kind() == reflect.Slice && (of.Id == typeText || of.Id == typeASCII) {
+		given = reflect.ValueOf(string(given.Bytes())) // as from json.Marshal
+	}
 	converted, err := appendValue(out, of, given)
 	if err == nil {
 		return converted, false, nil

@@ -53,6 +53,10 @@ func (r Row) ScanStruct(target any) error {
 		return r.err
 	}
 	v := reflect.ValueOf(target)
+	if v.Kind() == reflect.Pointer && v.Elem().Kind() == reflect.Pointer {
+		v.Elem().Set(reflect.New(v.Type().Elem().Elem()))
+		v = v.Elem()
+	}
 	if v.Kind() != reflect.Pointer || v.Elem().Kind() != reflect.Struct {
 		return fmt.Errorf("tholos: the target %T is nil or no pointer to a struct", target)
 	}
@@ -71,7 +75,7 @@ func (r Row) ScanStruct(target any) error {
 	return r.Scan(targets...)
 }
 
-// Collect returns the remaining rows as structs (Row.ScanStruct).
+// Collect returns the remaining rows as structs, or as pointers to them (Row.ScanStruct).
 func Collect[T any](rows *Rows) (all []T, err error) {
 	for rows.Next() {
 		var each T

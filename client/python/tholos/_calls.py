@@ -6,6 +6,7 @@ import functools
 import math
 import os
 import random
+import threading
 import time
 import uuid
 from collections.abc import Mapping, Sequence
@@ -75,8 +76,12 @@ class Call:
     def __init__(self, shared: Shared, waiting: Waiting, statement: str | Batch, values: Values, options: Options) -> None:
         if options and not OPTION_NAMES.issuperset(options):
             raise TypeError(f"there is no option {min(options.keys() - OPTION_NAMES)}")
+        if options and not (isinstance(options.get("timeout", 0), int | float) and isinstance(options.get("request_id"), uuid.UUID | None)):
+            raise TypeError("timeout must be a number of seconds, and request_id a UUID or None")
         self._shared, self._waiting, self._keyspace = shared, waiting, shared.keyspace
         self._process = shared.process()
+        if self._process.gevent_thread and self._process.gevent_thread != threading.get_native_id():
+            raise RuntimeError("under gevent, a client serves the greenlets of one native thread: connect in each such thread")
         self._timeout, self._has_own_timeout = options.get("timeout", shared.settings.get("timeout", 10)), "timeout" in options
         if isinstance(statement, str):
             known = shared.prepared.get((self._keyspace, statement))
@@ -137,10 +142,10 @@ class Call:
     async def _run_in_turn(self) -> Page:
         process = self._process = self._shared.process()
         limit = time.monotonic() + self._timeout if self._has_own_timeout else math.inf
-        if not process.turns.try_enter():
-            await process.turns.enter(self._waiting, self._timeout, limit)
-        succeeded = False
+        ticket, succeeded = next(CALL_IDS), False
         try:
+            if not process.turns.try_enter(ticket, self._timeout):
+                await process.turns.enter(ticket, self._waiting, self._timeout, limit)
             self._deadline, self._tried = min(time.monotonic() + self._timeout, limit), []
             process.budget.add(RETRIES_PER_REQUEST)
             try:
@@ -150,7 +155,7 @@ class Call:
             succeeded = True
             return page
         finally:
-            process.turns.leave(succeeded)
+            process.turns.leave(ticket, succeeded)
 
     async def _retry(self, error: Error) -> Page:
         last, misses, refusals, may_log_in = error, 0, 0, self._shared.login.password_changes
@@ -285,11 +290,13 @@ class Call:
         process, key = self._process, (self._keyspace, text, node.address if node else "")
         while True:
             with process.lock:
-                if key not in process.preparing:
-                    process.preparing[key] = []
+                if (waiters := process.preparing.get(key)) is None:
+                    waiters = process.preparing[key] = []
                     break
-                process.preparing[key].append(waiter := self._waiting.waiter())
+                waiters.append(waiter := self._waiting.waiter())
             found = await waiter.get(self._seconds(1))
+            if found is None:  # The first one may have been interrupted, so no further request waits for it.
+                process.end_preparing(key, waiters)
             if isinstance(found, Prepared):
                 return found
             if found is not False:
@@ -305,8 +312,7 @@ class Call:
             outcome = error
             raise
         finally:
-            with process.lock:
-                waiters = process.preparing.pop(key)
+            process.end_preparing(key, waiters)
             for waiter in waiters:
                 waiter.post(outcome)
 

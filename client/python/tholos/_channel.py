@@ -7,9 +7,11 @@ Here all state belongs to a Connection. It has one thread, which connects and re
 from __future__ import annotations
 
 import collections
+import math
 import os
 import struct
 import threading
+import time
 import urllib.parse
 from collections.abc import Callable
 
@@ -80,6 +82,7 @@ class Connection:
 
     def __init__(self, address: str, login: Login) -> None:
         self.takes_streams = True
+        self.began_at = math.inf  # The monotonic time at which it had its password.
         self.ended: Error | None = None
         self._address, self._login, self._process = address, login, os.getpid()
         self._lock = threading.Lock()
@@ -156,6 +159,7 @@ class Connection:
         wire, why = None, "the connection has ended"
         try:
             authorization, context = self._login.authorization(), self._login.tls_context()
+            self.began_at = time.monotonic()
             wire = Wire(self._address, context)
             with self._lock:
                 if self.ended is not None:

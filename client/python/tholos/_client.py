@@ -113,7 +113,7 @@ class Client:
         together = Together()
         many = Many(self._shared, together, statement, rows, concurrency, options)
         together.run([many.work(rows_max=1)])
-        together.run(many.work() for _ in range(concurrency))
+        together.run(many.work() for _ in range(many.workers))
         return many.result()
 
     def watch(self, select: str, values: Values = (), **options: Unpack[WatchOptions]) -> Watch:
@@ -142,7 +142,7 @@ class AsyncClient:
     async def execute_many(self, statement: str, rows: Iterable[Values], concurrency: int = 64, **options: Unpack[Options]) -> int:
         many = Many(self._shared, self._waiting, statement, rows, concurrency, options)
         await many.work(rows_max=1)
-        await asyncio.gather(*(many.work() for _ in range(concurrency)))
+        await asyncio.gather(*(many.work() for _ in range(many.workers)))
         return many.result()
 
     async def watch(self, select: str, values: Values = (), **options: Unpack[WatchOptions]) -> Watch:

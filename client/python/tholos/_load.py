@@ -13,54 +13,57 @@ RETRIES_MAX, RETRIES_PER_SECOND, RETRIES_PER_REQUEST = 100.0, 10.0, 0.1
 
 
 class Turns:
-    """Lets some requests run, and the others wait in their order. Thread-safe."""
+    """Lets some requests run, and the others wait in their order. Thread-safe.
+
+    A KeyboardInterrupt can keep a request from leaving, so a turn also ends well after its request's timeout.
+    """
 
     def __init__(self, count: int) -> None:
-        self._count = self._free = count
-        self._waiting: collections.OrderedDict[Waiter, None] = collections.OrderedDict()
+        self.count = count
+        self._running: dict[int, float] = {}  # the monotonic time at which each ticket's turn ends
+        self._waiting: collections.OrderedDict[int, tuple[Waiter, float]] = collections.OrderedDict()
         self._lock = threading.Lock()
-        self._succeeded_at = 0.0
+        self._succeeded_at = self._swept_at = 0.0
 
-    def try_enter(self) -> bool:
+    def try_enter(self, ticket: int, timeout: float) -> bool:
         with self._lock:
-            if self._free == 0:
-                return False
-            self._free -= 1
-            return True
+            return self._try_enter(ticket, timeout)
 
-    async def enter(self, waiting: Waiting, timeout: float, limit: float) -> None:
+    async def enter(self, ticket: int, waiting: Waiting, timeout: float, limit: float) -> None:
         """Gives up at the monotonic time `limit`, or when no request has succeeded for `timeout` seconds."""
         began = time.monotonic()
-        while (left := min(max(began, self._succeeded_at) + timeout, limit) - time.monotonic()) > 0:
-            waiter = waiting.waiter()
+        while True:
+            waiter, left = waiting.waiter(), min(max(began, self._succeeded_at) + timeout, limit) - time.monotonic()
             with self._lock:
-                if self._free > 0:
-                    self._free -= 1
+                if ticket in self._running or self._try_enter(ticket, timeout):
+                    self._waiting.pop(ticket, None)
                     return
-                self._waiting[waiter] = None
-            try:
-                await waiter.get(left)
-            except BaseException:
-                if self._was_given_turn(waiter):
-                    self.leave(False)
-                raise
-            if self._was_given_turn(waiter):
-                return
-        raise Error("RESOURCE_EXHAUSTED", f"the request has not got its turn in time: {self._count} others are running (requests_max)")
+                if left <= 0:
+                    raise Error("RESOURCE_EXHAUSTED", f"the request has not got its turn in time: {self.count} others are running (requests_max)")
+                self._waiting[ticket] = waiter, timeout
+            await waiter.get(left)
 
-    def leave(self, succeeded: bool) -> None:
+    def leave(self, ticket: int, succeeded: bool) -> None:
+        """Each ticket leaves, whether it has got its turn or not."""
         if succeeded:
             self._succeeded_at = time.monotonic()
         with self._lock:
-            if not self._waiting:
-                self._free += 1
+            self._waiting.pop(ticket, None)
+            self._running.pop(ticket, None)
+            if not self._waiting or len(self._running) >= self.count:
                 return
-            waiter, _ = self._waiting.popitem(last=False)
+            ticket, (waiter, timeout) = self._waiting.popitem(last=False)
+            self._try_enter(ticket, timeout)
         waiter.post(True)
 
-    def _was_given_turn(self, waiter: Waiter) -> bool:
-        with self._lock:
-            return self._waiting.pop(waiter, True) is True
+    def _try_enter(self, ticket: int, timeout: float) -> bool:
+        now = time.monotonic()
+        if len(self._running) >= self.count and now > self._swept_at + 1:
+            self._running, self._swept_at = {each: end for each, end in self._running.items() if end > now}, now
+        if len(self._running) >= self.count:
+            return False
+        self._running[ticket] = now + timeout + 5
+        return True
 
 
 class RetryBudget:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import base64
+import inspect
 import ssl
 from pathlib import Path
 
@@ -22,6 +23,8 @@ class Login:
             path.read_bytes()  # Unlike that of ssl, this error names the file.
         self._user, self._password = settings.get("user", ""), settings.get("password", "")
         self.password_changes = callable(self._password)
+        if inspect.iscoroutinefunction(self._password) or not (self.password_changes or isinstance(self._password, str) or not self._user):
+            raise TypeError("password must be a string, or an ordinary function that returns one")
         self.cluster = b""  # Nodes of another cluster refuse the calls.
         try:
             self._context = self._read_files()
@@ -41,6 +44,8 @@ class Login:
             return []
         try:
             password = self._password() if callable(self._password) else self._password
+            if not isinstance(password, str):
+                raise TypeError(f"the password must be a string, not {type(password).__name__}")
         except Exception as error:
             LOG.warning("the password callback has failed", exc_info=True)
             raise ConnectionError(f"the password callback has raised {type(error).__name__}") from error

@@ -3,8 +3,12 @@
 from __future__ import annotations
 
 import copy
+import datetime as dt
 import math
-from collections.abc import Iterable
+import uuid
+from collections.abc import Iterable, Mapping
+from decimal import Decimal
+from typing import Any
 
 from ._calls import Call, Options, Values
 from ._errors import Error, FailedRow, FailedRowsError
@@ -13,6 +17,18 @@ from ._shared import Shared
 from ._waiting import Waiting
 
 FAILURES_MAX = 100  # After so many, no further row is sent.
+IMMUTABLE = frozenset({type(None), bool, int, float, str, bytes, dt.date, dt.datetime, Decimal, uuid.UUID})
+
+
+def snapshot(value: Any) -> Any:
+    """A generator may reuse its list or its buffers, and a row is encoded only when its turn has come."""
+    if type(value) in IMMUTABLE:
+        return value
+    if type(value) in (list, tuple):
+        return type(value)(map(snapshot, value))
+    if isinstance(value, Mapping):
+        return {key: snapshot(each) for key, each in value.items()}
+    return bytes(value) if isinstance(value, memoryview) else copy.deepcopy(value)
 
 
 class Many:
@@ -26,6 +42,8 @@ class Many:
         if options.get("request_id") is not None:
             raise ValueError("the rows cannot share a request id, because only one of them would be written")
         self._shared, self._waiting, self._statement, self._options = shared, waiting, statement, options
+        # The source may make requests too, so it must find a free turn.
+        self.workers = min(concurrency, shared.process().turns.count)
         self._rows, self._tried = iter(rows), 0
         self._may_block = not isinstance(rows, list | tuple)
         self._failures: list[FailedRow] = []
@@ -36,7 +54,7 @@ class Many:
             if self._may_block:
                 self._waiting.flush_now()  # The timeouts of earlier rows are running.
             try:
-                values = copy.copy(next(self._rows))  # A generator may reuse its list.
+                values = snapshot(next(self._rows)) if self._may_block else next(self._rows)
                 call = Call(self._shared, self._waiting, self._statement, values, self._options)
             except StopIteration:
                 return

@@ -155,7 +155,8 @@ class Nodes:
                 if node.error and node.error.code not in TRANSIENT:
                     raise node.error
             if time.monotonic() > deadline:
-                raise Error("UNAVAILABLE", self.unavailable().message + ". Check the address, and `ca` if the cluster uses TLS")
+                raise Error("UNAVAILABLE", self.unavailable().message + ". Check the address, and `ca` if the cluster uses TLS"
+                            + (". The password function may also be hanging" if self._login.password_changes else ""))
             self._tick()
 
     def _supervise(self) -> None:
@@ -188,7 +189,7 @@ class Nodes:
         self._wake.wait(TICK_SECONDS)
         self._wake.clear()
         for node in list(self._all.values()) if self._process == os.getpid() else ():
-            if node.probe is not None and (node.probe.end or time.monotonic() > node.probed_at + PROBE_SECONDS):
+            if node.probe is not None and (node.probe.end or time.monotonic() > max(node.probed_at, node.probe.connection.began_at) + PROBE_SECONDS):
                 self._take_probe(node, node.probe)
 
     def _probe_interval(self, node: Node, urgent: bool) -> float:

@@ -48,6 +48,14 @@ class Session:
 
     def flush(self) -> None:
         """While one thread sends, it also takes the calls of the others. Calls stay here while the node takes no more bytes."""
+        try:
+            self._flush()
+        except BaseException:  # After a KeyboardInterrupt, the stream may have half a message.
+            self._retired = True
+            self.end(Error("UNAVAILABLE", f"{self._address}: sending was interrupted"))
+            raise
+
+    def _flush(self) -> None:
         stream = self._stream
         while self._unsent and stream.headers is not None and not stream.unsent and stream.end is None:
             if not self._flushing.acquire(blocking=False):

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import sys
 import threading
 import time
 import weakref
@@ -27,6 +28,14 @@ class Process:
         self.preparing: dict[tuple[str, str, str], list[Waiter]] = {}  # by keyspace, text and address
         self.lock = threading.Lock()
         self.children: dict[int, Process] = {}
+        # With gevent the client's threads are greenlets, which run only while their own native thread waits.
+        monkey = sys.modules.get("gevent.monkey")
+        self.gevent_thread = threading.get_native_id() if monkey and monkey.is_module_patched("threading") else None
+
+    def end_preparing(self, key: tuple[str, str, str], waiters: list[Waiter]) -> None:
+        with self.lock:
+            if self.preparing.get(key) is waiters:
+                del self.preparing[key]
 
 
 class Shared:
@@ -37,6 +46,8 @@ class Shared:
             raise TypeError(f"there is no setting {unknown.pop()}")
         if not all(isinstance(host, str) for host in hosts):
             raise TypeError("each host is a string and an argument of its own, as in connect(*hosts)")
+        if not isinstance(settings.get("timeout", 0), int | float):
+            raise TypeError("timeout must be a number of seconds")
         if settings.get("requests_max", 1) < 1:
             raise ValueError("requests_max must be at least 1")
         self.settings, self.keyspace = settings, settings.get("keyspace", "")

@@ -105,6 +105,12 @@ class Watch:
     def __exit__(self, *_: object) -> None:
         self.close()
 
+    async def __aenter__(self) -> Self:
+        return self
+
+    async def __aexit__(self, *_: object) -> None:
+        self.close()
+
     def __iter__(self) -> Self:
         return self
 
