@@ -43,7 +43,7 @@ base::Uuid RepeatableValues::NextUuid() {
 base::Uuid RepeatableValues::NextTimeUuid() {
   if (!time_uuids_.has_value()) {
     const base::Uuid hash = Hash(0);
-    time_uuids_.emplace(base::LoadFixed64(hash.AsBytes().data()));
+    time_uuids_.emplace(base::LoadFixed64(&hash.AsBytes().front()));
   }
   return time_uuids_->Next(micros_);
 }

@@ -27,8 +27,8 @@ class Service : public CqlStory {
     EXPECT_TRUE(Start());
     for (const char* statement :
          {"CREATE TABLE t.lists (k bigint PRIMARY KEY, l list<bigint>)",
-          "CREATE TABLE t.events (k uuid, at timeuuid, day date, others set<uuid>, PRIMARY KEY (k, "
-          "at, day))",
+          ("CREATE TABLE t.events (k uuid, at timeuuid, day date, others set<uuid>, "
+           "PRIMARY KEY (k, at, day))"),
           "CREATE TABLE t.counts (k bigint PRIMARY KEY, n counter)",
           "CREATE TABLE t.series (k bigint PRIMARY KEY, next bigint, note text)",
           "UPDATE t.series SET next = 100 WHERE k IN (1, 2)"})
@@ -156,6 +156,7 @@ TEST(AddedId, AFoldKeepsAnIncrementThatIsOpenInAnotherDatacenter) {
     Service service(bug ? "fold_ignores_local_proposals" : "");
     const cql::QueryOptions call = service.NewCall(Level::kLocalQuorum);
     service.Interrupt(3, kIncrement, call);
+    service.Pass(3);
     // After its restart, node 0 counts in a seventh shard, which is one too many.
     for (int n = 0; n < 6; ++n)
       EXPECT_EQ(service.Run(n, kIncrement, Level::kAll), absl::OkStatus());

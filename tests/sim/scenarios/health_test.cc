@@ -268,8 +268,8 @@ TEST(StopCheck, CountsALocalLevelThatSimpleStrategyAlwaysMeets) {
                        "CREATE KEYSPACE s WITH replication = {'class': 'SimpleStrategy', "
                        "'replication_factor': 3}")
                   .ok());
-  const auto check =
-      ward.On(0, node::CheckStop(*ward.cluster().node(0), {ward.id(1)}, {Level::kLocalQuorum}));
+  const auto check = ward.On(0, node::CheckStop(*ward.cluster().node(0), {ward.id(1)},
+                                                {coordinator::ConsistencyLevel::kLocalQuorum}));
   std::vector<std::string> losses;
   for (const auto& loss : check.value().losses)
     losses.push_back(loss.keyspace + " " + loss.datacenter);
