@@ -50,6 +50,7 @@ class Service {
 
   const storage::ReconciledHorizon& horizon() const { return ledger_; }
   const Ledger& ledger() const { return ledger_; }
+  const TrustedClock& time() const { return context_->time; }
   replica::RepairState& state() { return context_->state; }
 
   base::Task<absl::Status> Load();

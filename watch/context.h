@@ -13,7 +13,7 @@ namespace tholos::watch {
 struct Context {
   ring::NodeId self;
   base::SeededBugs faults;
-  const base::Clock& clock;  // Its wall time decides which values have expired.
+  const base::Clock& clock;
   base::Random& random;
   base::Executor& executor;
   base::Metrics& metrics;
@@ -27,6 +27,8 @@ struct Context {
   // Returns an epoch that is at least as late as all that the cluster has committed. It runs on shard 0.
   std::function<base::Task<absl::StatusOr<uint64_t>>(base::Deadline)> committed_epoch;
   int64_t held_bytes_max = 0;  // of the responses that wait for their consumers, on each shard
+  // Decides which values have expired. It must rather lag: nothing would take back a delete that a wrong clock has caused.
+  std::function<int64_t()> now_seconds;
 };
 
 }  // namespace tholos::watch

@@ -170,7 +170,7 @@ base::Task<absl::StatusOr<coordinator::ReadPage>> LogStream::Read(
   options.including = including;
   auto page = co_await context().coordinator.Read(std::move(command), std::move(options));
   THOLOS_CO_RETURN_IF_ERROR(CheckReadIsCurrent());
-  if (page.ok()) THOLOS_CO_RETURN_IF_ERROR(format_.Shorten(context().clock.WallSeconds(), &*page));
+  if (page.ok()) THOLOS_CO_RETURN_IF_ERROR(format_.Shorten(context().now_seconds(), &*page));
   co_return page;
 }
 
@@ -214,7 +214,7 @@ base::Task<absl::Status> LogStream::ReadChanges() {
   const auto turn = co_await hub_.reads().Acquire(std::min<int64_t>(std::ssize(reads_), 4));
   wake_at_ = Now();
   if (ended() || hub_.is_full()) co_return absl::OkStatus();
-  const int64_t now_seconds = context().clock.WallSeconds();
+  const int64_t now_seconds = context().now_seconds();
   const coordinator::ReadPages pages = co_await ReadPartitions(now_seconds);
   // Other streams may have filled the budget meanwhile.
   if (hub_.is_full()) co_return absl::OkStatus();
@@ -276,7 +276,7 @@ base::Task<absl::Status> LogStream::ReadSnapshot() {
   const auto turn = co_await hub_.reads().Acquire(4);
   wake_at_ = std::min(wake_at_, Now() + kReadRetryPause);
   if (ended() || hub_.is_full()) co_return absl::OkStatus();
-  const int64_t now_seconds = context().clock.WallSeconds();
+  const int64_t now_seconds = context().now_seconds();
   if (Now() >= snapshot_failures_until_) snapshot_failures_.clear();
   const std::vector<ring::NodeId> replicas = follower_->SnapshotReplicas(snapshot_failures_);
   planned_ring_ = state_->transition().epoch;

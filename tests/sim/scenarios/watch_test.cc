@@ -207,6 +207,19 @@ TEST(WatchTest, OnlyUnreadEntriesThatExpireInvalidateACursor) {
   EXPECT_EQ(story.Resume().code(), absl::StatusCode::kOutOfRange);
 }
 
+TEST(WatchTest, AJumpOfAllClocksDeletesNoRowFromTheCopy) {
+  WatchStory story(3, 3);
+  story.Run("ALTER TABLE t.w WITH cdc = {'enabled': true, 'ttl': 0}");
+  story.Pass(absl::Seconds(10));
+  story.consumer.Disconnect();
+  story.Run("INSERT INTO t.w (p, c) VALUES (1, 2) USING TTL 3456000");
+  for (const int n : story.cluster().InUse())
+    story.cluster().wall_clocks().Step(n, absl::Hours(50 * 24));
+  story.Pass(absl::Seconds(10));
+  EXPECT_EQ(story.Resume(), absl::OkStatus());
+  EXPECT_EQ(story.Changes(), "insert 1 2 - -");
+}
+
 TEST(WatchTest, LargeRowsAreReadInPages) {
   WatchStory story(3, 3);
   story.consumer.Disconnect();
