@@ -267,7 +267,7 @@ base::Task<absl::Status> NodeImpl::Build() {
       {id_, options_.faults, expiry_clock_, deps_.random, deps_.executor, deps_.metrics,
        deps_.transport, state_, *engine_, repair_->state(), *coordinator_, *queries_, CatchUp(),
        std::bind_front(CommittedEpoch, &cluster_->log()), ReadBytesOfShard(64 << 20),
-       [this] { return expiry_clock_.WallSeconds() - repair_->time().LeadSeconds(); }});
+       [this] { return expiry_clock_.WallSeconds() - repair_->trusted_clock().LeadSeconds(); }});
   coordinator_->repair_needs().set_last_purge_micros(options_.tables_changed_micros);
   THOLOS_CO_RETURN_IF_ERROR(co_await deps_.transport.Start());
   transport_started_ = true;

@@ -50,7 +50,7 @@ class Service {
 
   const storage::ReconciledHorizon& horizon() const { return ledger_; }
   const Ledger& ledger() const { return ledger_; }
-  const TrustedClock& time() const { return context_->time; }
+  const TrustedClock& trusted_clock() const { return context_->time; }
   replica::RepairState& state() { return context_->state; }
 
   base::Task<absl::Status> Load();
