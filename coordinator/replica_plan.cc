@@ -229,13 +229,15 @@ class Planner {
   }
 
   void Divide() {
+    // While a range moves, another datacenter may be about to get its rows from this one.
+    const bool stays_local =
+        (input_.level == ConsistencyLevel::kLocalSerial && side_ == Side::kPaxos) ||
+        (input_.level == ConsistencyLevel::kAllInDatacenter &&
+         input_.replicas.other_strategy == nullptr);
     absl::InlinedVector<std::pair<Rank, ReplicaPlan::Target>, kUsualReplicas> living;
     for (const Replica& replica : replicas_) {
       const bool is_remote = replica.target.datacenter != input_.own_datacenter;
-      if (input_.level == ConsistencyLevel::kLocalSerial && side_ == Side::kPaxos && is_remote &&
-          !replica.target.counts()) {
-        continue;
-      }
+      if (stays_local && is_remote && !replica.target.counts()) continue;
       if (!replica.alive) {
         plan_.dead.push_back(replica.target.node);
       } else if (side_ != Side::kRead || replica.target.counts()) {

@@ -181,6 +181,26 @@ TEST(ViewBuild, AndTheSweepReadNoPageFromAnotherDatacenter) {
   EXPECT_GT(far_pages, 0);
 }
 
+TEST(ViewBuild, SendsNoEntryToAnotherDatacenter) {
+  ViewStory story({}, ViewStory::TwoDatacenters());
+  SetRows(story, 500, "SET v = 1");
+  story.Pass(1);
+  size_t far_writes = 0;
+  story.cluster().network().SetFilter([&](const auto& message) {
+    if (CrossesTheLink(story, message))
+      far_writes += std::set{rpc::Verb::kWrite, rpc::Verb::kForwardWrite, rpc::Verb::kReplayWrite,
+                             rpc::Verb::kHint}
+                        .count(message.verb);
+    return absl::ZeroDuration();
+  });
+  story.Create();
+  story.Pass(10);
+  EXPECT_FALSE(StillBuilds(story));
+  EXPECT_EQ(far_writes, 0);
+  for (const int n : {0, 3}) EXPECT_TRUE(story.Agrees(n, kLocalQuorum));
+  EXPECT_TRUE(story.Agrees());
+}
+
 TEST(ViewBuild, ServesLocalReadsWhileAnotherDatacenterIsAbsent) {
   CqlStory story({{"a"}, {"a"}, {"a"}, {"b"}},
                  "{'class': 'NetworkTopologyStrategy', 'a': 3, 'b': 1}");
