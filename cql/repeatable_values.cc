@@ -1,10 +1,10 @@
 #include "cql/repeatable_values.h"
 
-#include <openssl/evp.h>
+#include <openssl/sha.h>
 
 #include <algorithm>
 #include <array>
-#include <string>
+#include <bit>
 
 #include "base/check.h"
 #include "base/coding.h"
@@ -19,15 +19,19 @@ std::optional<RepeatableValues> RepeatableValues::Of(const std::optional<base::U
   return RepeatableValues(*id, micros);
 }
 
-// Nodes of all releases must agree on it.
+// Nodes of all releases must agree on it. EVP_Digest allocates and wipes a context, which costs more than hashing one block.
 base::Uuid RepeatableValues::Hash(uint64_t number) const {
-  static const EVP_MD* const kSha256 = EVP_MD_fetch(nullptr, "SHA256", nullptr);
-  std::string input(id_.AsBytes());
-  base::PutFixed64(&input, static_cast<uint64_t>(micros_));
-  base::PutFixed64(&input, number);
-  std::array<uint8_t, EVP_MAX_MD_SIZE> digest{};
-  THOLOS_CHECK(EVP_Digest(input.data(), input.size(), digest.data(), nullptr, kSha256, nullptr) ==
-               1);
+  static_assert(std::endian::native == std::endian::little);
+  const std::array<uint64_t, 2> numbers = {static_cast<uint64_t>(micros_), number};
+  std::array<uint8_t, SHA256_DIGEST_LENGTH> digest{};
+  SHA256_CTX context;
+#pragma GCC diagnostic push
+#pragma GCC diagnostic ignored "-Wdeprecated-declarations"
+  THOLOS_CHECK(SHA256_Init(&context) == 1 &&
+               SHA256_Update(&context, id_.bytes.data(), id_.bytes.size()) == 1 &&
+               SHA256_Update(&context, numbers.data(), sizeof(numbers)) == 1 &&
+               SHA256_Final(digest.data(), &context) == 1);
+#pragma GCC diagnostic pop
   base::Uuid hash;
   std::copy_n(digest.begin(), hash.bytes.size(), hash.bytes.begin());
   return hash;

@@ -2,6 +2,7 @@
 import asyncio
 import collections
 import contextlib
+import copy
 import dataclasses
 import datetime as dt
 import gc
@@ -27,6 +28,7 @@ from opentelemetry.sdk.trace.export import SimpleSpanProcessor
 from opentelemetry.sdk.trace.export.in_memory_span_exporter import InMemorySpanExporter
 from tholos._calls import Call
 from tholos._hpack import HeaderDecoder, encode_headers
+from tholos._ids import KEY_MICROSECONDS, RequestIds
 
 INSERT, SELECT = "INSERT INTO t (k, v) VALUES (?, ?)", "SELECT v FROM t WHERE k = ?"
 
@@ -88,6 +90,16 @@ def test_children_use_the_client_and_the_watch_of_a_busy_parent(db):
         assert [each.exitcode for each in children] == [0] * 30
         assert [each.result() for each in busy] == [None] * 4
         assert any(response.changes for response in watch)
+
+
+def test_clones_of_a_process_make_different_request_ids():
+    original = RequestIds()
+    original.new(1)
+    clone = copy.copy(original)
+    ids = [each.new(timestamp) for timestamp in range(2, 10 * KEY_MICROSECONDS, 100) for each in (original, clone)]
+    assert len(set(ids)) == len(ids)
+    assert {(len(each), each[6] >> 4) for each in ids} == {(16, 4)}
+    assert original._key != clone._key
 
 
 def test_a_child_of_a_gevent_process_leaves_its_parent_the_connection(tholos_node, settings):

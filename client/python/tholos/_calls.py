@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import functools
 import math
-import os
 import random
 import threading
 import time
@@ -114,9 +113,7 @@ class Call:
         now = self._shared.next_timestamp()
         self.request.timestamp = options.get("timestamp", now)
         if "request_id" not in options:
-            bits = bytearray(os.urandom(16))  # Nodes derive uuid() from it.
-            bits[6] = bits[6] & 0x0F | 0x40
-            self.request.request_id = bytes(bits)
+            self.request.request_id = self._process.request_ids.new(now)
             if self._process.nodes.has_cluster_id:
                 self.request.request_time = now
                 if self._local_only:

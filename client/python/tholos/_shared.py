@@ -9,6 +9,7 @@ import time
 import weakref
 from collections.abc import Sequence
 
+from ._ids import RequestIds
 from ._load import RetryBudget, Turns
 from ._login import Login
 from ._nodes import Nodes
@@ -25,6 +26,7 @@ class Process:
     def __init__(self, nodes: Nodes, settings: Settings) -> None:
         self.id, self.nodes = os.getpid(), nodes
         self.turns, self.budget = Turns(settings.get("requests_max", 1024)), RetryBudget()
+        self.request_ids = RequestIds()
         self.preparing: dict[tuple[str, str, str], list[Waiter]] = {}  # by keyspace, text and address
         self.lock = threading.Lock()
         self.children: dict[int, Process] = {}
