@@ -7,6 +7,7 @@ tholos_module(ring
     token_allocator.cc
     token_balance.cc
     transfers.cc
+    weights.cc
   DEPS base data
   TESTS
     cluster_state_test.cc
@@ -15,4 +16,5 @@ tholos_module(ring
     strategy_test.cc
     token_allocator_test.cc
     token_balance_test.cc
-    transfers_test.cc)
+    transfers_test.cc
+    weights_test.cc)

@@ -1,6 +1,7 @@
 #include "ring/token_allocator.h"
 
 #include <algorithm>
+#include <cmath>
 #include <numeric>
 #include <optional>
 #include <utility>
@@ -23,6 +24,9 @@ constexpr double kPartTakenMax = 0.95;
 constexpr double kWideEnough = 0.7;
 // How far the randomness moves a token, as a part of what it takes.
 constexpr double kJitter = 0.1;
+// With fewer tokens a node has too few neighbours to stream from. More make each scan and each repair pass dearer.
+constexpr double kWeightedTokensMin = 4;
+constexpr double kWeightedTokensMax = 64;
 
 // The ring as owners' indices: 0 is the new node, the others count from 1.
 using OwnerRing = absl::btree_map<data::Token, size_t>;
@@ -65,6 +69,11 @@ std::vector<double> Shares(const OwnerRing& ring, size_t owners, size_t copies) 
   return shares;
 }
 
+std::vector<double> PerWeight(std::vector<double> shares, const std::vector<double>& weights) {
+  for (size_t i = 0; i < shares.size(); ++i) shares[i] /= weights[i];
+  return shares;
+}
+
 // One of the largest ranges of the node that owns most (the new node left out).
 OwnerRing::const_iterator RangeToSplit(const OwnerRing& ring, const std::vector<double>& shares,
                                        base::RandomStream& random) {
@@ -84,12 +93,12 @@ OwnerRing::const_iterator RangeToSplit(const OwnerRing& ring, const std::vector<
 }
 
 // One greedy plan: the ring with the new node's tokens in it. Nothing if the ranges are too narrow.
-std::optional<OwnerRing> Plan(OwnerRing ring, size_t owners, size_t count,
+std::optional<OwnerRing> Plan(OwnerRing ring, const std::vector<double>& weights, size_t count,
                               base::RandomStream& random) {
-  std::vector<double> shares = Shares(ring, owners, 1);
-  const double target = 1.0 / static_cast<double>(owners);
+  std::vector<double> shares = Shares(ring, weights.size(), 1);
+  const double target = weights[0] / std::accumulate(weights.begin(), weights.end(), 0.0);
   for (size_t i = 0; i < count; ++i) {
-    const auto split = RangeToSplit(ring, shares, random);
+    const auto split = RangeToSplit(ring, PerWeight(shares, weights), random);
     const double missing = std::max(target - shares[0], 0.0) * kTokenSpace;
     const double jitter = 1 + kJitter * (random.Unit() - 0.5);
     const double take = std::min(missing / static_cast<double>(count - i) * jitter,
@@ -105,27 +114,30 @@ std::optional<OwnerRing> Plan(OwnerRing ring, size_t owners, size_t count,
 }
 
 // The largest share in relation to the smallest, for the worst number of copies.
-double Imbalance(const OwnerRing& ring, size_t owners) {
+double Imbalance(const OwnerRing& ring, const std::vector<double>& weights) {
+  const size_t owners = weights.size();
   double worst = 0;
   for (size_t copies = 1; copies <= std::min(kBalancedCopiesMax, owners); ++copies) {
-    const std::vector<double> shares = Shares(ring, owners, copies);
+    const std::vector<double> shares =
+        PerWeight(Shares(ring, owners, copies), FairShares(weights, static_cast<double>(copies)));
     const auto [least, most] = std::minmax_element(shares.begin(), shares.end());
     worst = std::max(worst, *most / *least);
   }
   return worst;
 }
 
-OwnerRing RingOf(const std::vector<NodeInfo>& nodes, size_t* owners) {
+// Appends the weight of each owner to `owners`, which has that of the new node.
+OwnerRing RingOf(const std::vector<NodeInfo>& nodes, const Weights& weights,
+                 std::vector<double>* owners) {
   OwnerRing ring;
   absl::btree_map<NodeId, const NodeInfo*> sorted;
   for (const NodeInfo& node : nodes) sorted.emplace(node.id, &node);
-  *owners = 1;
   for (const auto& [id, node] : sorted) {
     bool owns = false;
     for (const data::Token token : node->tokens) {
-      owns |= token != data::kMinToken && ring.emplace(token, *owners).second;
+      owns |= token != data::kMinToken && ring.emplace(token, owners->size()).second;
     }
-    if (owns) ++*owners;
+    if (owns) owners->push_back(WeightOf(weights, id));
   }
   return ring;
 }
@@ -141,6 +153,11 @@ std::vector<data::Token> EvenTokens(size_t count, double phase) {
   return tokens;
 }
 
+size_t BoundedCount(double tokens) {
+  return static_cast<size_t>(
+      std::clamp(std::round(tokens), kWeightedTokensMin, kWeightedTokensMax));
+}
+
 }  // namespace
 
 std::vector<NodeInfo> RivalsOf(const NodeInfo& node, std::vector<NodeInfo> nodes) {
@@ -153,10 +170,24 @@ std::vector<NodeInfo> RivalsOf(const NodeInfo& node, std::vector<NodeInfo> nodes
   return nodes;
 }
 
+size_t TokenCountFor(double weight, const std::vector<NodeInfo>& rivals, const Weights& weights) {
+  double tokens = 0;
+  double total = 0;
+  bool alike = true;
+  for (const NodeInfo& rival : rivals) {
+    if (rival.tokens.empty()) continue;
+    tokens += static_cast<double>(rival.tokens.size());
+    total += WeightOf(weights, rival.id);
+    alike &= WeightOf(weights, rival.id) == weight;
+  }
+  return alike ? kTokensPerNode : BoundedCount(weight * tokens / total);
+}
+
 std::vector<data::Token> AllocateTokens(const std::vector<NodeInfo>& nodes, size_t count,
-                                        base::RandomStream& random) {
-  size_t owners = 0;
-  const OwnerRing ring = RingOf(nodes, &owners);
+                                        base::RandomStream& random, const Weights& weights,
+                                        double weight) {
+  std::vector<double> owners = {weight};
+  const OwnerRing ring = RingOf(nodes, weights, &owners);
   if (ring.empty()) return EvenTokens(count, random.Unit() * 0.99);
   std::optional<OwnerRing> best;
   double best_imbalance = 0;
@@ -182,6 +213,40 @@ std::vector<data::Token> AllocateTokens(const std::vector<NodeInfo>& nodes, size
     if (!ring.contains(token)) drawn.insert(token);
   }
   return {drawn.begin(), drawn.end()};
+}
+
+std::vector<NodeInfo> WithTokensForWeights(std::vector<NodeInfo> nodes, const Weights& weights) {
+  std::erase_if(nodes, [](const NodeInfo& node) { return node.tokens.empty(); });
+  std::vector<size_t> wanted;
+  for (NodeInfo& node : nodes) {
+    const std::vector<NodeInfo> rivals = RivalsOf(node, nodes);
+    double total = 0;
+    for (const NodeInfo& rival : rivals) total += WeightOf(weights, rival.id);
+    const size_t count = wanted.emplace_back(BoundedCount(
+        static_cast<double>(kTokensPerNode * rivals.size()) * WeightOf(weights, node.id) / total));
+    if (count >= node.tokens.size()) continue;
+    for (size_t i = 0; i < count; ++i) node.tokens[i] = node.tokens[i * node.tokens.size() / count];
+    node.tokens.resize(count);
+  }
+  // A node's further tokens are chosen as if they were those of a new node.
+  Weights so_far;
+  for (size_t i = 0; i < nodes.size(); ++i)
+    so_far[nodes[i].id] = WeightOf(weights, nodes[i].id) *
+                          static_cast<double>(nodes[i].tokens.size()) /
+                          static_cast<double>(wanted[i]);
+  base::RandomStream random(nodes.size());
+  for (size_t i = 0; i < nodes.size(); ++i) {
+    NodeInfo& node = nodes[i];
+    if (node.tokens.size() == wanted[i]) continue;
+    const double weight = WeightOf(weights, node.id);
+    for (const data::Token token :
+         AllocateTokens(RivalsOf(node, nodes), wanted[i] - node.tokens.size(), random, so_far,
+                        weight - so_far[node.id]))
+      node.tokens.push_back(token);
+    std::ranges::sort(node.tokens);
+    so_far[node.id] = weight;
+  }
+  return nodes;
 }
 
 std::vector<data::Token> SeedTokens(size_t index, size_t seed_count, size_t count,

@@ -1,6 +1,6 @@
-// Choosing the tokens of a new node, so that every node owns about the same share of the data.
+// Choosing the tokens of a new node, so that every node owns about the share of the data that its weight gives it.
 //
-// The idea. A node that joins n others should own 1/(n+1) of the token space, and take it from
+// The idea. A node that joins n others of its weight should own 1/(n+1) of the token space, and take it from
 // those who own most. A new token at p inside the range (s, t] of another node takes (s, p] from
 // it:
 //
@@ -25,6 +25,7 @@
 #include "base/random.h"
 #include "data/key.h"
 #include "ring/cluster_state.h"
+#include "ring/weights.h"
 
 namespace tholos::ring {
 
@@ -34,9 +35,16 @@ inline constexpr size_t kTokensPerNode = 16;
 // there are as many racks as there usually are copies, for then each rack has one.
 std::vector<NodeInfo> RivalsOf(const NodeInfo& node, std::vector<NodeInfo> nodes);
 
-// `count` tokens, sorted and not among those of `nodes`. Pure but for what is drawn from `random`.
+// kTokensPerNode among nodes of its own weight. Otherwise it gets as many for its weight as its rivals have, within bounds.
+size_t TokenCountFor(double weight, const std::vector<NodeInfo>& rivals, const Weights& weights);
+
+// `count` tokens for a node of that weight, sorted and not among those of `nodes`. Pure but for what is drawn from `random`.
 std::vector<data::Token> AllocateTokens(const std::vector<NodeInfo>& nodes, size_t count,
-                                        base::RandomStream& random);
+                                        base::RandomStream& random, const Weights& weights = {},
+                                        double weight = 1);
+
+// Adds and removes tokens until the nodes have them in proportion to their weights, and kTokensPerNode on average.
+std::vector<NodeInfo> WithTokensForWeights(std::vector<NodeInfo> nodes, const Weights& weights);
 
 // The tokens of the seed with rank `index` among the `seed_count` sorted seeds of a new cluster: a
 // comb that is disjoint from every other seed's and together with them cuts the token space into

@@ -9,11 +9,13 @@
 #include "absl/algorithm/container.h"
 #include "absl/container/btree_set.h"
 #include "ring/placement.h"
+#include "ring/token_allocator.h"
 
 namespace tholos::ring {
 namespace {
 
 constexpr double kTokenSpace = 0x1p64;
+constexpr double kWhole = 0.999;  // A sum of all ranges is at least this.
 constexpr int kRoundsMax = 400;
 // A token is shifted if the nodes on its sides deviate by that much. It is halved when a round gains less than
 // kGainMin of the spread.
@@ -37,12 +39,13 @@ struct Shares {
   std::vector<std::vector<size_t>> replicas;  // of the range that ends at each token
   std::vector<size_t> group;                  // of the nodes that one is compared with
   std::vector<double> owned;
-  std::vector<double> fair;  // the mean of its group
+  std::vector<double> fair;  // its part of what its group owns
 };
 
 class Balance {
  public:
-  Balance(const std::vector<NodeInfo>& nodes, const std::vector<ReplicationStrategy>& strategies)
+  Balance(const std::vector<NodeInfo>& nodes, const std::vector<ReplicationStrategy>& strategies,
+          const Weights& weights)
       : strategies_(strategies) {
     std::map<std::pair<std::string, std::string>, uint16_t> racks;
     for (const NodeInfo& node : nodes) {
@@ -54,6 +57,7 @@ class Balance {
       place.rack = racks.try_emplace({node.datacenter, node.rack}, racks.size()).first->second;
       numbers_[node.id] = places_.size();
       places_.push_back(place);
+      weights_.push_back(WeightOf(weights, node.id));
       for (const data::Token token : node.tokens) {
         place.token = token;
         if (token != data::kMinToken && taken_.insert(token).second) ring_.push_back(place);
@@ -63,6 +67,26 @@ class Balance {
   }
 
   double spread() const { return spread_; }
+
+  std::optional<double> WeightOfShare(const NodeId& id) const {
+    if (!numbers_.contains(id)) return std::nullopt;
+    const size_t node = numbers_.at(id);
+    std::vector<double> weights;
+    for (const Shares& shares : shares_) {
+      double owned = 0;
+      double weight = 0;
+      bool all_own_all = shares.owned[node] > kWhole;
+      for (size_t other = 0; other < places_.size(); ++other) {
+        if (other == node || shares.group[other] != shares.group[node]) continue;
+        owned += shares.owned[other];
+        weight += weights_[other];
+        all_own_all &= shares.owned[other] > kWhole;
+      }
+      if (owned > 0 && !all_own_all) weights.push_back(shares.owned[node] * weight / owned);
+    }
+    if (weights.empty()) return std::nullopt;
+    return absl::c_accumulate(weights, 0.0) / static_cast<double>(weights.size());
+  }
 
   // Every token once; it has at least `room_min`, in mean distances between tokens. Shares follow the shifts as if
   // tokens kept their order, which they need not: so they are measured anew afterwards.
@@ -85,11 +109,14 @@ class Balance {
   // The first of the nodes that `node` is compared with.
   size_t GroupOf(const ReplicationStrategy& strategy, const RingToken& node) const {
     if (strategy.kind == ReplicationStrategy::Kind::kSimple) return 0;
-    std::map<uint16_t, size_t> sizes;  // of the racks
-    for (const RingToken& other : places_)
-      if (other.datacenter == node.datacenter) ++sizes[other.rack];
-    const bool alike = absl::c_all_of(
-        sizes, [&sizes](const auto& rack) { return rack.second == sizes.begin()->second; });
+    std::map<uint16_t, double> sizes;  // of the racks
+    for (size_t other = 0; other < places_.size(); ++other) {
+      if (places_[other].datacenter == node.datacenter)
+        sizes[places_[other].rack] += weights_[other];
+    }
+    const bool alike = absl::c_all_of(sizes, [&sizes](const auto& rack) {
+      return std::abs(rack.second - sizes.begin()->second) < 1e-6;
+    });
     const bool by_rack = !alike && sizes.size() <= strategy.FactorIn(datacenters_[node.datacenter]);
     const auto first = absl::c_find_if(places_, [&](const RingToken& other) {
       return by_rack ? other.rack == node.rack : other.datacenter == node.datacenter;
@@ -124,19 +151,29 @@ class Balance {
   }
 
   // Notes what is fair, and returns the spread.
-  static double Compare(Shares* shares) {
-    std::map<size_t, std::vector<double>> groups;
-    for (size_t node = 0; node < shares->owned.size(); ++node)
-      groups[shares->group[node]].push_back(shares->owned[node]);
+  double Compare(Shares* shares) const {
+    std::map<size_t, std::vector<size_t>> groups;
+    for (size_t node = 0; node < places_.size(); ++node)
+      groups[shares->group[node]].push_back(node);
+    shares->fair.assign(places_.size(), 0);
     double spread = 0;
-    std::map<size_t, double> means;
-    for (const auto& [group, owned] : groups) {
-      means[group] = absl::c_accumulate(owned, 0.0) / static_cast<double>(owned.size());
-      const auto [least, most] = absl::c_minmax_element(owned);
-      if (*most > 0) spread = std::max(spread, *most / std::max(*least, 1 / kTokenSpace) - 1);
+    for (const auto& [group, nodes] : groups) {
+      std::vector<double> weights;
+      double owned = 0;
+      for (const size_t node : nodes) {
+        weights.push_back(weights_[node]);
+        owned += shares->owned[node];
+      }
+      if (owned == 0) continue;
+      const std::vector<double> fair = FairShares(weights, owned);
+      std::vector<double> ratios;
+      for (size_t i = 0; i < nodes.size(); ++i) {
+        shares->fair[nodes[i]] = fair[i];
+        ratios.push_back(shares->owned[nodes[i]] / fair[i]);
+      }
+      const auto [least, most] = absl::c_minmax_element(ratios);
+      spread = std::max(spread, (*most / std::max(*least, 1 / kTokenSpace)) - 1);
     }
-    shares->fair.clear();
-    for (const size_t group : shares->group) shares->fair.push_back(means[group]);
     return spread;
   }
 
@@ -189,6 +226,7 @@ class Balance {
   const std::vector<ReplicationStrategy>& strategies_;
   std::vector<std::string> datacenters_;
   std::vector<RingToken> places_;  // one for each node, without a token
+  std::vector<double> weights_;
   absl::btree_map<NodeId, size_t> numbers_;
   std::vector<RingToken> ring_;
   absl::btree_set<data::Token> taken_;  // now or earlier
@@ -196,37 +234,57 @@ class Balance {
   double spread_ = 0;
 };
 
-}  // namespace
+struct Best {
+  TokensByNode tokens;  // empty: nothing has come below `spread` yet
+  double spread = 0;
+};
 
-double SpreadOf(const std::vector<NodeInfo>& nodes,
-                const std::vector<ReplicationStrategy>& strategies) {
-  return Balance(nodes, strategies).spread();
-}
-
-TokensByNode EvenOut(const std::vector<NodeInfo>& nodes,
-                     const std::vector<ReplicationStrategy>& strategies) {
-  Balance balance(nodes, strategies);
-  const TokensByNode before = balance.Tokens();
-  TokensByNode best;
-  double least = (balance.spread() + kSpreadGoal) / 2;
+void Descend(Balance& balance, Best* best) {
   double deviation_min = kDeviationFirst;
   bool stuck = false;
   int passing_rounds = 0;
-  for (int round = 0; round < kRoundsMax && balance.spread() > kSpreadGoal; ++round) {
-    const bool good_enough = !best.empty() && least <= kSpreadMax;
-    if (stuck && (good_enough || ++passing_rounds > kPassingRoundsMax)) break;
+  for (int round = 0;; ++round) {
     const double spread = balance.spread();
+    if (spread < best->spread) *best = {balance.Tokens(), spread};
+    if (round == kRoundsMax || spread <= kSpreadGoal) return;
+    const bool good_enough = !best->tokens.empty() && best->spread <= kSpreadMax;
+    if (stuck && (good_enough || ++passing_rounds > kPassingRoundsMax)) return;
     balance.Round(deviation_min, stuck ? kPassing : 0);
     const bool gained = stuck || balance.spread() < spread * (1 - kGainMin);
     stuck = !gained && deviation_min == kDeviationLeast;
     if (!gained) deviation_min = std::max(deviation_min / 2, kDeviationLeast);
-    if (balance.spread() >= least) continue;
-    least = balance.spread();
-    best = balance.Tokens();
   }
-  absl::erase_if(best,
+}
+
+}  // namespace
+
+double SpreadOf(const std::vector<NodeInfo>& nodes,
+                const std::vector<ReplicationStrategy>& strategies, const Weights& weights) {
+  return Balance(nodes, strategies, weights).spread();
+}
+
+std::optional<double> WeightOfShare(const NodeId& node, const std::vector<NodeInfo>& nodes,
+                                    const std::vector<ReplicationStrategy>& strategies,
+                                    const Weights& weights) {
+  return Balance(nodes, strategies, weights).WeightOfShare(node);
+}
+
+TokensByNode EvenOut(const std::vector<NodeInfo>& nodes,
+                     const std::vector<ReplicationStrategy>& strategies, const Weights& weights) {
+  Balance shifted(nodes, strategies, weights);
+  const double first_spread = shifted.spread();
+  if (first_spread <= kSpreadGoal) return {};
+  const TokensByNode before = shifted.Tokens();
+  Best best{.spread = (first_spread + kSpreadGoal) / 2};
+  Descend(shifted, &best);
+  // Shifts move the least data, but with three replicas they cannot give a node much more than twice the share of another.
+  if ((best.tokens.empty() ? first_spread : best.spread) > kSpreadMax) {
+    Balance recounted(WithTokensForWeights(nodes, weights), strategies, weights);
+    if (recounted.Tokens() != before) Descend(recounted, &best);
+  }
+  absl::erase_if(best.tokens,
                  [&before](const auto& node) { return node.second == before.at(node.first); });
-  return best;
+  return best.tokens;
 }
 
 }  // namespace tholos::ring

@@ -13,13 +13,16 @@
 // descent). A token between nodes that differ little stays where it is: few ranges move, and few bytes.
 //
 // Nodes are compared with those that could own as much: under NetworkTopologyStrategy with those of their datacenter,
-// and with those of their rack where each rack must have a copy and racks differ in size.
+// and with those of their rack where each rack must have a copy and racks differ in size. Their shares count
+// relative to their weights.
 #pragma once
 
+#include <optional>
 #include <vector>
 
 #include "ring/cluster_state.h"
 #include "ring/strategy.h"
+#include "ring/weights.h"
 
 namespace tholos::ring {
 
@@ -30,11 +33,17 @@ inline constexpr double kSpreadGoal = 0.05;
 
 // By how much the largest share exceeds the smallest, under the worst of the strategies: 0.1 is by a tenth.
 double SpreadOf(const std::vector<NodeInfo>& nodes,
-                const std::vector<ReplicationStrategy>& strategies);
+                const std::vector<ReplicationStrategy>& strategies, const Weights& weights = {});
 
-// All tokens of the nodes of which some are shifted. Nothing if the spread is within the goal, or if shifts would not
-// take away half of what is beyond it. With a hundred nodes it takes up to some tenths of a second.
+// The weight by which the share of `node` would be fair. Nothing if its tokens make no difference under these strategies.
+std::optional<double> WeightOfShare(const NodeId& node, const std::vector<NodeInfo>& nodes,
+                                    const std::vector<ReplicationStrategy>& strategies,
+                                    const Weights& weights);
+
+// All tokens of the nodes of which some are shifted, added or removed. Nothing if the spread is within the goal, or if that would
+// not take away half of what is beyond it. With a hundred nodes it takes some tenths of a second, or seconds if all get new weights.
 TokensByNode EvenOut(const std::vector<NodeInfo>& nodes,
-                     const std::vector<ReplicationStrategy>& strategies);
+                     const std::vector<ReplicationStrategy>& strategies,
+                     const Weights& weights = {});
 
 }  // namespace tholos::ring
