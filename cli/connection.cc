@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/host.h"
+#include "proto/admin_relay.h"
 
 namespace tholos::cli {
 namespace {
@@ -16,8 +17,7 @@ constexpr uint16_t kPortDefault = 9043;
 
 std::string CompleteTarget(const std::string& host) {
   if (host.empty()) Fail("THOLOS_HOST is empty. Give it a value, or unset it");
-  if (host.find('/') != std::string::npos)
-    return "unix:" + std::filesystem::absolute(host).string();
+  if (IsSocket(host)) return "unix:" + std::filesystem::absolute(host).string();
   const auto endpoint = base::ParseHostAndPort(host, kPortDefault);
   if (!endpoint.ok()) Fail(absl::StrCat("--host: ", endpoint.status().message()));
   return endpoint->ToString();
@@ -27,7 +27,7 @@ client::Login LoginOf(const GlobalOptions& options) {
   auto login = client::MakeLogin(options.user, options.password, options.tls);
   if (!login.ok()) Fail(std::string(login.status().message()));
   // Whoever can open the file is trusted; there is nothing to encrypt.
-  if (options.host.find('/') != std::string::npos) login->credentials = nullptr;
+  if (IsSocket(options.host)) login->credentials = nullptr;
   // A command stays with the cluster that responds first, on all its connections.
   static const auto& pin = *new std::shared_ptr(std::make_shared<client::ClusterPin>());
   login->pin = pin;
@@ -48,6 +48,7 @@ Connection::Connection(const GlobalOptions& options)
 
 void Connection::SetDeadline(grpc::ClientContext* context) const {
   context->set_deadline(std::chrono::system_clock::now() + absl::ToChronoMilliseconds(timeout_));
+  if (!relay_to_.empty()) context->AddMetadata(kRelayHeader, relay_to_);
 }
 
 bool Connection::Supports(const grpc::Status& status) const {

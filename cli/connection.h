@@ -21,7 +21,9 @@ class Connection {
   tholos::v1::Admin::Stub& admin() { return *admin_; }
   const std::string& target() const { return target_; }
 
-  // Gives `context` the request deadline.
+  // From now on, the node passes the calls on to the one with this host id (proto/admin_relay.h).
+  void RelayTo(std::string host_id) { relay_to_ = std::move(host_id); }
+  // Gives `context` the request deadline, and the node that a call is relayed to.
   void SetDeadline(grpc::ClientContext* context) const;
 
   // "UNAVAILABLE: cannot reach 127.0.0.1:9043: ..." or the server's own message.
@@ -33,10 +35,12 @@ class Connection {
  private:
   absl::Duration timeout_;
   std::string target_;
+  std::string relay_to_;
   std::unique_ptr<tholos::v1::Tholos::Stub> cql_;
   std::unique_ptr<tholos::v1::Admin::Stub> admin_;
 };
 
+inline bool IsSocket(const std::string& host) { return host.find('/') != std::string::npos; }
 // HOST or HOST:PORT with the default port filled in; of the path of a socket what gRPC calls it.
 std::string CompleteTarget(const std::string& host);
 // As all connections of a command log in. Ends it if a file cannot be read.

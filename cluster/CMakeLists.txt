@@ -16,12 +16,14 @@ tholos_module(cluster
     fresh_start.cc
     hello.cc
     in_force.cc
+    intent_codec.cc
     join.cc
     local_node.cc
     membership.cc
     membership_upkeep.cc
     metadata.cc
     metadata_codec.cc
+    metadata_intent.cc
     metadata_log.cc
     metadata_moves.cc
     metadata_removal.cc
@@ -47,12 +49,15 @@ tholos_module(cluster
     raft/voters.cc
     raft/write.cc
     range_cleanup.cc
+    redundancy.cc
     ring_admission.cc
     ring_balancer.cc
     ring_mover.cc
     ring_obstacles.cc
+    ring_outcomes.cc
     ring_plan.cc
     ring_recovery.cc
+    ring_redundancy.cc
     ring_room.cc
     ring_settler.cc
     schema_service_impl.cc
@@ -63,7 +68,7 @@ tholos_module(cluster
     upgrade.cc
     voters.cc
   SEEDED ring_remote.cc new_addresses.cc cluster.cc follower.cc in_force.cc membership.cc membership_upkeep.cc peer_check.cc raft/election.cc raft/follower.cc raft/leader.cc raft/raft.cc
-    copy_check.cc fork_check.cc range_cleanup.cc ring_mover.cc ring_recovery.cc ring_settler.cc schema_service_impl.cc
+    copy_check.cc fork_check.cc range_cleanup.cc ring_mover.cc ring_recovery.cc ring_redundancy.cc ring_settler.cc schema_service_impl.cc
   DEPS base data ring rpc sstable storage gossip replica
   TESTS
     acquisitions_test.cc
@@ -73,6 +78,7 @@ tholos_module(cluster
     join_test.cc
     local_node_test.cc
     membership_test.cc
+    metadata_intent_test.cc
     metadata_moves_test.cc
     metadata_ring_test.cc
     metadata_turns_test.cc

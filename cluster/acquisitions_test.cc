@@ -100,8 +100,10 @@ TEST(Acquisitions, RecordsDoNotPileUp) {
       ASSERT_TRUE(ring.AlterFar(copies).ok());
       ring.Finish();
     }
-    if (round == 0) bytes = ring->Encode().size();
-    EXPECT_EQ(ring->Encode().size(), bytes);
+    Metadata kept = *ring.now();
+    kept.outcomes.clear();  // They have a bound of their own.
+    if (round == 0) bytes = kept.Encode().size();
+    EXPECT_EQ(kept.Encode().size(), bytes);
   }
   EXPECT_EQ(*Metadata::Decode(ring->Encode())->acquisitions, *ring->acquisitions);
 }

@@ -26,7 +26,7 @@ namespace tholos::cluster {
 //      for a whole datacenter
 //  13  directories are stamped, clients get the cluster's id, and the metadata keeps the types of dropped columns: until all
 //      know it, clients compare the cluster's name, and the id of a prepared statement does not depend on types. Also the owners
-//      in envelopes, and service levels
+//      in envelopes, service levels, and all of intent.h
 constinit const uint32_t kFormatLevel = 13;
 
 }  // namespace tholos::cluster

@@ -441,6 +441,20 @@ base::Task<absl::StatusOr<std::optional<ring::NodeId>>> Membership::Replaced() {
       "node ", address.ToString(), " is to be replaced, and is alive. Stop it for good first"));
 }
 
+// Elsewhere, the dead node's tokens would not give this node its ranges.
+absl::Status Membership::TakeLocationOf(const ring::NodeInfo& dead) {
+  if (options_.datacenter.empty()) local_.place.datacenter = dead.datacenter;
+  if (options_.rack.empty()) local_.place.rack = dead.rack;
+  const ring::NodeInfo self = SelfAsMember().node;
+  if (self.datacenter == dead.datacenter && self.rack == dead.rack) return absl::OkStatus();
+  return absl::FailedPreconditionError(base::StrCat(
+      "node ", dead.internode.ToString(), " is in datacenter \"", dead.datacenter, "\", rack \"",
+      dead.rack, "\", and its replacement cannot be in datacenter \"", self.datacenter,
+      "\", rack \"", self.rack,
+      "\". Correct `datacenter` and `rack`, or leave them out. To change the location, remove the "
+      "dead node with `tholos remove`, and add this one as a new node"));
+}
+
 absl::Status Membership::WaitsFor(std::string_view change) {
   if (std::exchange(waits_for_, std::string(change)) != change)
     deps_.log.Info("cluster",
@@ -461,6 +475,8 @@ base::Task<absl::Status> Membership::JoinLog(absl::Duration waited) {
     if (seen->ring_change.has_value() && !in_turn) co_return WaitsFor(seen->ring_change->what);
     THOLOS_CO_ASSIGN_OR_RETURN(const auto replaced, co_await Replaced());
     if (options_.datacenter.empty()) local_.place.datacenter = DefaultDatacenter(seen->Nodes());
+    if (replaced.has_value())
+      THOLOS_CO_RETURN_IF_ERROR(TakeLocationOf(seen->members.at(*replaced).node));
     local_.tokens = ChooseTokens({.cluster_name = local_.place.cluster_name,
                                   .self = options_.internode,
                                   .seeds = seeds_.addresses(),

@@ -70,6 +70,7 @@ struct MembershipOptions {
   // Later nodes wait for a RingMover to admit them. Three replicate all of the system keyspaces, so no range changes hands.
   size_t founders = 3;
   uint32_t format_level = kFormatLevel;
+  std::string rack;  // as configured; it may be empty
 };
 
 // The node as a member, with the tokens that it has.
@@ -112,6 +113,7 @@ class Membership {
   base::Task<void> Stop();
 
   const LocalNode& local() const { return local_; }
+  const SeedList& seeds() const { return seeds_; }
   // It has given up its own cluster and is joining another, whose metadata does not have it yet.
   bool is_rejoining() const { return rejoining_; }
   const NewAddresses& new_addresses() const { return new_addresses_; }
@@ -149,6 +151,7 @@ class Membership {
   absl::Status WaitsFor(std::string_view change);
   absl::Status AddressTaken(const absl::Status& refusal) const;
   base::Task<absl::StatusOr<std::optional<ring::NodeId>>> Replaced();
+  absl::Status TakeLocationOf(const ring::NodeInfo& dead);
 
   // membership_upkeep.cc: a member.
   base::Task<void> ComeBack();

@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/strings.h"
 #include "cluster/ring_entries.h"
+#include "cluster/ring_outcomes.h"
 #include "cluster/system_replication.h"
 #include "data/schema/type_history.h"
 
@@ -45,6 +46,10 @@ absl::Status Put(const Join& join, Metadata* next) {
   if (join.members_epoch != next->members_epoch && !join.in_turn) {
     return absl::AbortedError("other nodes came in since its tokens were chosen");
   }
+  if (join.replaces.has_value() && next->weights.contains(*join.replaces)) {
+    const NodeWeight inherited = next->weights.at(*join.replaces);
+    next->weights[member.node.id] = inherited;
+  }
   return PutJoin(join, next);
 }
 
@@ -58,6 +63,12 @@ absl::Status Put(const Move& move, Metadata* next) { return PutMove(move, next);
 absl::Status Put(const Rebuild& rebuild, Metadata* next) { return PutRebuild(rebuild, next); }
 absl::Status Put(const Preempt& preempt, Metadata* next) { return PutPreempt(preempt, next); }
 absl::Status Put(const Excuse& excuse, Metadata* next) { return PutExcuse(excuse, next); }
+absl::Status Put(const StoreSettings& set, Metadata* next) { return PutStoreSettings(set, next); }
+absl::Status Put(const SetWeight& set, Metadata* next) { return PutSetWeight(set, next); }
+absl::Status Put(const GiveWay& way, Metadata* next) { return PutGiveWay(way, next); }
+absl::Status Put(const RemoveUnattended& remove, Metadata* next) {
+  return PutRemoveUnattended(remove, next);
+}
 
 absl::Status Put(const SetBackups& set, Metadata* next) {
   if (next->FormatLevel() < kBackupsLevel) return Refused("finish the rolling upgrade first");
@@ -165,16 +176,21 @@ Applied Apply(const Metadata& now, uint64_t index, const Change& change) {
   THOLOS_CHECK(index > now.epoch) << "entry " << index << " after epoch " << now.epoch;
   auto next = std::make_shared<Metadata>(now);
   next->epoch = index;
-  absl::Status verdict =
-      std::visit([&next](const auto& what) { return Put(what, next.get()); }, change);
+  absl::Status verdict = NeedsIntentLevel(change) ? CheckIntentLevel(now) : absl::OkStatus();
+  if (verdict.ok())
+    verdict = std::visit([&next](const auto& what) { return Put(what, next.get()); }, change);
   if (!verdict.ok()) return {Skip(now, index), std::move(verdict)};
   if (next->FormatLevel() >= kRecoveryLevel) {
     AdaptSystemKeyspacesToPlan(next.get());
     RecordAcquisitions(now, next.get());
     ForgetWhatIsResolved(next.get());
   }
+  const std::optional<RingChange> running = next->ring_change;
   AdvanceRingChange(next.get());
   if (next->FormatLevel() >= kRecoveryLevel) AdaptSystemKeyspacesAtRest(next.get());
+  absl::erase_if(next->weights,
+                 [&next](const auto& of) { return !next->members.contains(of.first); });
+  RecordOutcomes(now, change, running, next.get());
   return {std::move(next), std::move(verdict)};
 }
 

@@ -30,8 +30,10 @@
 #include "absl/status/statusor.h"
 #include "base/coding.h"
 #include "cluster/acquisitions.h"
+#include "cluster/intent.h"
 #include "data/schema/schema.h"
 #include "ring/cluster_state.h"
+#include "ring/weights.h"
 
 namespace tholos::cluster {
 
@@ -62,6 +64,7 @@ struct Turn {
   std::optional<ring::NodeId> replaces;  // it joins in the place of that one, which is dead
   bool dead = false;                     // who leaves, or is replaced, will never be back
   bool forced = false;                   // as of a RingChange
+  bool deferred = false;  // Its change has stalled, so dead nodes go first (GiveWay).
   friend bool operator==(const Turn&, const Turn&) = default;
 };
 
@@ -100,7 +103,12 @@ struct RingChange {
   absl::btree_map<ring::NodeId, ring::Refetch> rebuilds;
   // These leaving nodes are dead, while others are not. `dead` is set instead once all of them are.
   absl::btree_set<ring::NodeId> declared_dead;
+  uint64_t first_began = 0;  // It is set once the change has started again, and `began` is later.
+  bool unattended = false;   // RemoveUnattended began it.
+  absl::btree_map<ring::NodeId, uint32_t> weights_after;  // Move::weights
 
+  // Operators know the change by this.
+  uint64_t id() const { return first_began != 0 ? first_began : began; }
   bool MovesOrRebuilds(const ring::NodeId& node) const {
     return tokens_after.contains(node) || rebuilds.contains(node);
   }
@@ -133,7 +141,13 @@ struct Metadata {
   std::string backups;
   // The types that dropped columns had (data/schema/type_history.h). Null: there are none.
   std::shared_ptr<const data::TypeHistory> type_history;
+  StoredSettings settings;
+  absl::btree_map<ring::NodeId, NodeWeight> weights;  // of the members that were given one
+  // The oldest comes first. Snapshots have them only from kIntentLevel on, so nodes may differ in earlier ones.
+  std::vector<RingOutcome> outcomes;
 
+  uint64_t SettingsEpoch() const;  // of their last change
+  ring::Weights Weights() const;
   bool founded() const { return !cluster_name.empty(); }
   bool HasKeyspacesBeside(const data::Schema& system) const;
   uint32_t FormatLevel() const;  // the lowest of all members'
@@ -227,6 +241,8 @@ struct Move {
   uint64_t members_epoch = 0;
   ring::TokensByNode tokens;
   bool evens_out = false;  // they come of ring::EvenOut
+  // The nodes get these weights with the tokens, so that rebalancing keeps a share that was set by hand.
+  absl::btree_map<ring::NodeId, uint32_t> weights;
 };
 // A member fetches anew what it keeps. Any number do so side by side.
 struct Rebuild {
@@ -249,9 +265,31 @@ struct SetBackups {
   std::string seen;
   std::string next;
 };
-using Change =
-    std::variant<Found, Join, Return, ChangeSchema, AddSchema, Leave, Received, Settle,
-                 CancelRingChange, Admit, Withdraw, Move, Rebuild, Preempt, Excuse, SetBackups>;
+// The proposer has checked the names and values.
+struct StoreSettings {
+  uint64_t settings_epoch = 0;
+  std::map<std::string, std::optional<std::string>> values;
+};
+struct SetWeight {
+  uint64_t members_epoch = 0;  // It does not count if the weight is configured.
+  ring::NodeId node;
+  uint32_t thousandths = NodeWeight::kOne;
+  bool is_configured = false;  // The node's own setting gives it, and no command.
+};
+// A change that has stalled lets the removal or replacement of dead nodes pass. These new nodes wait for another turn. Without any,
+// all nodes that join or leave do, and the rest of the change is cancelled.
+struct GiveWay {
+  uint64_t plan = 0;
+  absl::btree_set<ring::NodeId> joining;
+};
+// The removal of a dead node begins at once, and is never forced.
+struct RemoveUnattended {
+  uint64_t members_epoch = 0;
+  ring::NodeId node;
+};
+using Change = std::variant<Found, Join, Return, ChangeSchema, AddSchema, Leave, Received, Settle,
+                            CancelRingChange, Admit, Withdraw, Move, Rebuild, Preempt, Excuse,
+                            SetBackups, StoreSettings, SetWeight, GiveWay, RemoveUnattended>;
 
 // An entry of the log. The id tells who proposed it that it is this one.
 struct Entry {

@@ -6,6 +6,7 @@
 #include "base/status_macros.h"
 #include "base/strings.h"
 #include "base/uuid_coding.h"
+#include "cluster/intent_codec.h"
 #include "cluster/metadata.h"
 #include "cluster/token_coding.h"
 #include "data/schema/type_history.h"
@@ -36,7 +37,11 @@ enum class ChangeKind : uint8_t {
   kRebuild = 15,
   kPreempt = 16,  // from here on since format level 6
   kExcuse = 17,
-  kSetBackups = 18,  // since format level 8
+  kSetBackups = 18,     // since format level 8
+  kStoreSettings = 19,  // from here on since format level 13
+  kSetWeight = 20,
+  kGiveWay = 21,
+  kRemoveUnattended = 22,
 };
 
 void PutEndpoint(std::string* out, const base::Endpoint& endpoint) {
@@ -221,7 +226,8 @@ void PutTurns(std::string* out, const absl::btree_map<ring::NodeId, Turn>& turns
   base::PutVarint(out, turns.size());
   for (const auto& [id, turn] : turns) {
     base::PutUuid(out, id);
-    base::PutU8(out, (turn.forced ? 1 : 0) | (turn.dead ? 2 : 0) | (turn.replaces ? 4 : 0));
+    base::PutU8(out, (turn.forced ? 1 : 0) | (turn.dead ? 2 : 0) | (turn.replaces ? 4 : 0) |
+                         (turn.deferred ? 8 : 0));
     if (turn.replaces.has_value()) base::PutUuid(out, *turn.replaces);
   }
 }
@@ -233,6 +239,7 @@ absl::btree_map<ring::NodeId, Turn> TakeTurns(base::Reader* in) {
     const uint8_t flags = in->U8();
     turn.forced = (flags & 1) != 0;
     turn.dead = (flags & 2) != 0;
+    turn.deferred = (flags & 8) != 0;
     if ((flags & 4) != 0) turn.replaces = base::TakeUuid(in);
   }
   return turns;
@@ -352,6 +359,7 @@ struct Encoder {
     base::PutVarint(out, move.members_epoch);
     PutTokensByNode(out, move.tokens);
     base::PutU8(out, move.evens_out ? 1 : 0);
+    if (!move.weights.empty()) PutWeights(out, move.weights);
   }
   void operator()(const Rebuild& rebuild) const {
     Begin(ChangeKind::kRebuild);
@@ -371,6 +379,27 @@ struct Encoder {
     Begin(ChangeKind::kSetBackups);
     base::PutBytes(out, set.seen);
     base::PutBytes(out, set.next);
+  }
+  void operator()(const StoreSettings& store) const {
+    Begin(ChangeKind::kStoreSettings);
+    PutSettingsEntry(out, store);
+  }
+  void operator()(const SetWeight& set) const {
+    Begin(ChangeKind::kSetWeight);
+    base::PutVarint(out, set.members_epoch);
+    base::PutUuid(out, set.node);
+    base::PutFixed32(out, set.thousandths);
+    base::PutU8(out, set.is_configured ? 1 : 0);
+  }
+  void operator()(const GiveWay& way) const {
+    Begin(ChangeKind::kGiveWay);
+    base::PutVarint(out, way.plan);
+    PutIds(out, way.joining);
+  }
+  void operator()(const RemoveUnattended& remove) const {
+    Begin(ChangeKind::kRemoveUnattended);
+    base::PutVarint(out, remove.members_epoch);
+    base::PutUuid(out, remove.node);
   }
 };
 
@@ -435,6 +464,7 @@ Change TakeChange(ChangeKind kind, base::Reader* in, absl::Status* status) {
       Move move{.members_epoch = in->Varint()};
       move.tokens = TakeTokensByNode(in);
       move.evens_out = in->U8() != 0;
+      if (in->ok() && !in->AtEnd()) move.weights = TakeWeights(in);
       return move;
     }
     case ChangeKind::kRebuild:
@@ -445,6 +475,14 @@ Change TakeChange(ChangeKind kind, base::Reader* in, absl::Status* status) {
       return Excuse{in->Varint(), base::TakeUuid(in)};
     case ChangeKind::kSetBackups:
       return SetBackups{std::string(in->Bytes()), std::string(in->Bytes())};
+    case ChangeKind::kStoreSettings:
+      return TakeSettingsEntry(in);
+    case ChangeKind::kSetWeight:
+      return SetWeight{in->Varint(), base::TakeUuid(in), in->Fixed32(), in->U8() != 0};
+    case ChangeKind::kGiveWay:
+      return GiveWay{in->Varint(), TakeIds(in)};
+    case ChangeKind::kRemoveUnattended:
+      return RemoveUnattended{in->Varint(), base::TakeUuid(in)};
   }
   *status = absl::UnimplementedError(base::StrCat("an entry of kind ", static_cast<int>(kind),
                                                   ", which only a newer release knows"));
@@ -490,7 +528,8 @@ std::string Metadata::Encode() const {
   for (const auto& [id, member] : members) PutMember(&out, member);
   base::PutBytes(&out, schema->Encode());
   // What is empty at the end is left out: then programs of the levels before read it, too.
-  const bool of_backups = !backups.empty() || type_history != nullptr;
+  const bool of_intent = HasIntent(*this);
+  const bool of_backups = of_intent || !backups.empty() || type_history != nullptr;
   const bool of_recovery = of_backups || !acquisitions->empty() || !unstreamed.empty() ||
                            (ring_change.has_value() && !ring_change->declared_dead.empty());
   const bool of_moves = of_recovery || tokens_pinned || !cancelled.empty();
@@ -503,7 +542,12 @@ std::string Metadata::Encode() const {
   }
   if (of_recovery) PutRecovery(&out, *this);
   if (of_backups) base::PutBytes(&out, backups);
-  if (type_history != nullptr) type_history->AppendTo(&out);
+  if (type_history != nullptr) {
+    type_history->AppendTo(&out);
+  } else if (of_intent) {
+    base::PutVarint(&out, 0);
+  }
+  if (of_intent) PutIntent(&out, *this);
   return out;
 }
 
@@ -534,6 +578,7 @@ absl::StatusOr<Metadata> Metadata::Decode(std::string_view bytes) {
   if (in.ok() && !in.AtEnd()) TakeRecovery(&in, &value);
   if (in.ok() && !in.AtEnd()) value.backups = in.Bytes();
   if (in.ok() && !in.AtEnd()) value.type_history = data::TypeHistory::TakeFrom(&in);
+  if (in.ok() && !in.AtEnd()) TakeIntent(&in, &value);
   for (const auto& [id, turn] : value.turns)
     if (!value.members.contains(id)) in.Fail();
   if (value.ring_change.has_value()) {

@@ -9,6 +9,7 @@
 #include "base/clock.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
+#include "cluster/ring_entries.h"
 
 namespace tholos::cluster {
 namespace {
@@ -34,6 +35,7 @@ uint64_t HashOfValue(const Metadata& value) {
     base::PutVarint(&bytes, value.ring_change->plan);
     for (const ring::NodeId& id : value.ring_change->received) bytes += id.AsBytes();
   }
+  if (!value.settings.empty()) base::PutVarint(&bytes, value.SettingsEpoch());
   return base::Checksum64(bytes + value.backups);
 }
 
@@ -49,6 +51,8 @@ base::Task<absl::StatusOr<std::unique_ptr<MetadataLog>>> MetadataLog::Open(raft:
 }
 
 base::Task<absl::StatusOr<uint64_t>> MetadataLog::Propose(Change change, base::Deadline deadline) {
+  // An earlier release would stop at an entry that it cannot decode.
+  if (NeedsIntentLevel(change)) THOLOS_CO_RETURN_IF_ERROR(CheckIntentLevel(*metadata_));
   const base::Uuid id = base::Uuid::Random(ids_);
   const std::string entry = EncodeEntry({id, std::move(change)});
   proposed_[id] = std::nullopt;

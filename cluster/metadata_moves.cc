@@ -79,6 +79,7 @@ absl::Status PutMove(const Move& move, Metadata* next) {
   RingChange change = next->ring_change.value_or(RingChange());
   change.tokens_after = move.tokens;
   change.evens_out = move.evens_out;
+  change.weights_after = move.weights;
   for (auto& [id, tokens] : change.tokens_after) {
     std::sort(tokens.begin(), tokens.end());
     next->cancelled.erase(id);
@@ -119,6 +120,8 @@ void EndMoves(bool done, Metadata* next) {
     if (moved == change.tokens_after.end()) continue;
     if (done) {
       member.node.tokens = moved->second;
+      if (change.weights_after.contains(id))
+        next->weights[id].thousandths = change.weights_after.at(id);
     } else {
       next->cancelled.insert(id);
       next->tokens_pinned = true;
@@ -152,7 +155,7 @@ void DescribeMovesAndRebuilds(const Metadata& now, const RingChange& change,
   std::vector<std::string> moving;
   for (const auto& [id, tokens] : change.tokens_after) moving.push_back(address(id));
   if (change.evens_out) {
-    parts->push_back("the shares of the nodes are evened out");
+    parts->emplace_back(kEvensOutPhrase);
   } else if (!moving.empty()) {
     parts->push_back(Those(moving, "moves to other tokens", "move to other tokens"));
   }

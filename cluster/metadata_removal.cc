@@ -28,7 +28,9 @@ void RestartRingChange(Metadata* next) {
     const bool rebuilt = change.rebuilds.contains(id) && change.received.contains(id);
     if (change.MovesOrRebuilds(id) && !rebuilt) next->cancelled.insert(id);
   }
+  if (next->FormatLevel() >= kIntentLevel) change.first_began = change.id();
   change.tokens_after.clear();
+  change.weights_after.clear();
   change.rebuilds.clear();
   change.received.clear();
   change.evens_out = change.narrowed = false;

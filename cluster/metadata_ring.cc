@@ -114,7 +114,10 @@ std::string DescribeMoves(const Metadata& now, const RingChange& change) {
   }
   if (!joining.empty()) parts.push_back(Those(joining, "joins", "join"));
   if (!leaving.empty()) parts.push_back(Those(leaving, "leaves", "leave"));
-  if (!removed.empty()) parts.push_back(Those(removed, "is removed", "are removed"));
+  if (!removed.empty()) {
+    parts.push_back(
+        Those(removed, change.unattended ? "is removed unattended" : "is removed", "are removed"));
+  }
   DescribeMovesAndRebuilds(now, change, &parts);
   for (const auto& [name, replication] : change.replication_before) keyspaces.push_back(name);
   // It goes without saying that system keyspaces follow the nodes.

@@ -13,6 +13,7 @@
 
 #include "base/strings.h"
 #include "cluster/proposal_time.h"
+#include "cluster/redundancy.h"
 #include "cluster/ring_mover.h"
 #include "cluster/ring_plan.h"
 #include "ring/quorums.h"
@@ -109,6 +110,7 @@ base::Task<void> RingMover::SetAsideWhoIsMissed(Metadata::Ptr now) {
 
 base::Task<void> RingMover::AdmitThoseWhoWait() {
   absl::btree_set<ring::NodeId> seen;
+  uint64_t seen_epoch = 0;
   base::MonotonicTime came = deps_.clock.Now();
   uint64_t refused = 0;  // by the members of that epoch nobody can come into the change
   while (!stopping_) {
@@ -122,6 +124,13 @@ base::Task<void> RingMover::AdmitThoseWhoWait() {
     const absl::btree_set<ring::NodeId> waiting = WhoWaits(*now);
     if (!std::includes(seen.begin(), seen.end(), waiting.begin(), waiting.end()))
       came = deps_.clock.Now();
+    // Each new epoch needs a new report that a node is ready. A deferred node must not overtake a replacement by reporting first.
+    const auto is_deferred = [&now](const ring::NodeId& id) {
+      return now->turns.at(id).deferred && !now->turns.at(id).dead;
+    };
+    if (std::exchange(seen_epoch, now->members_epoch) != now->members_epoch &&
+        std::ranges::any_of(waiting, is_deferred))
+      came = deps_.clock.Now();
     if (seen != waiting) refused = 0;
     seen = waiting;
     const absl::Duration waited = deps_.clock.Now() - came;
@@ -132,6 +141,8 @@ base::Task<void> RingMover::AdmitThoseWhoWait() {
     for (const ring::NodeId& id : waiting)
       if (IsReady(*now, id)) ready.insert(id);
     if (ready.empty() || (ready.size() < waiting.size() && waited < kReadyWithin)) continue;
+    if (std::ranges::any_of(ready, is_deferred) && !AdmissionOfDead(*now, ready).nodes.empty())
+      absl::erase_if(ready, is_deferred);
     Admit admit = co_await ChooseTurns(now, std::move(ready));
     if (admit.nodes.empty()) {
       refused = now->members_epoch;

@@ -5,6 +5,7 @@
 //
 // It is a change of its own, so that what somebody waits for is over first, and needs no more nodes than it must.
 #include <algorithm>
+#include <cmath>
 #include <utility>
 
 #include "absl/strings/str_format.h"
@@ -18,8 +19,9 @@ namespace {
 constexpr absl::Duration kRestInterval = absl::Seconds(1);
 
 base::Task<ring::TokensByNode> ShiftedTokens(std::vector<ring::NodeInfo> nodes,
-                                             std::vector<ring::ReplicationStrategy> strategies) {
-  co_return ring::EvenOut(nodes, strategies);
+                                             std::vector<ring::ReplicationStrategy> strategies,
+                                             ring::Weights weights) {
+  co_return ring::EvenOut(nodes, strategies, weights);
 }
 
 }  // namespace
@@ -36,9 +38,51 @@ std::vector<ring::ReplicationStrategy> RingMover::StrategiesInUse(const Metadata
 
 base::Task<Move> RingMover::EvenOut(Metadata::Ptr now) const {
   Move move{.members_epoch = now->members_epoch, .evens_out = true};
-  move.tokens = co_await base::RunOn(deps_.executor.background(),
-                                     ShiftedTokens(now->Nodes(), StrategiesInUse(*now)));
+  move.tokens =
+      co_await base::RunOn(deps_.executor.background(),
+                           ShiftedTokens(now->Nodes(), StrategiesInUse(*now), now->Weights()));
   co_return move;
+}
+
+Move RingMover::WithWeights(const Metadata& now, Move move) const {
+  if (now.FormatLevel() < kIntentLevel) return move;
+  std::vector<ring::NodeInfo> nodes = now.Nodes();
+  for (ring::NodeInfo& node : nodes)
+    if (move.tokens.contains(node.id)) node.tokens = move.tokens.at(node.id);
+  const ring::Weights weights = now.Weights();
+  for (const auto& [id, tokens] : move.tokens) {
+    std::optional<double> weight = ring::WeightOfShare(id, nodes, StrategiesInUse(now), weights);
+    // While every node has everything, the ranges for which it comes first say what was meant.
+    const ring::ReplicationStrategy first{
+        .kind = ring::ReplicationStrategy::Kind::kNetworkTopology,
+        .by_datacenter = {{now.members.at(id).node.datacenter, 1}}};
+    if (!weight.has_value()) weight = ring::WeightOfShare(id, nodes, {first}, weights);
+    if (!weight.has_value() ||
+        std::abs((*weight / ring::WeightOf(weights, id)) - 1) <= ring::kSpreadMax)
+      continue;
+    move.weights[id] = static_cast<uint32_t>(std::clamp<double>(
+        std::round(*weight * 100) * NodeWeight::kOne / 100, NodeWeight::kMin, NodeWeight::kMax));
+  }
+  return move;
+}
+
+bool RingMover::HasNewWeight(const Metadata& now) const {
+  const auto stored = now.weights.find(self());
+  return options_.weight != 0 && now.FormatLevel() >= kIntentLevel &&
+         now.members.contains(self()) &&
+         (stored == now.weights.end() || stored->second.configured != options_.weight);
+}
+
+// After an error, the next round tries again.
+base::Task<void> RingMover::RecordWeight() {
+  if (!HasNewWeight(*deps_.cluster.log().metadata())) co_return;
+  const auto recorded = co_await deps_.cluster.log().Propose(
+      SetWeight{.node = self(), .thousandths = options_.weight, .is_configured = true},
+      deps_.clock.Now() + kProposal);
+  if (recorded.ok())
+    deps_.log.Info("ring",
+                   absl::StrFormat("this node's setting gives it the weight %g",
+                                   static_cast<double>(options_.weight) / NodeWeight::kOne));
 }
 
 // Nobody has asked for that change, so nobody would think of cancelling it when it waits for a node that is given up.
@@ -56,6 +100,7 @@ base::Task<void> RingMover::KeepEven() {
   std::pair<uint64_t, std::vector<ring::ReplicationStrategy>> seen;
   std::optional<base::MonotonicTime> rests_since;  // nothing: it was looked at as it is
   while (!co_await stop_.WaitUntil(deps_.clock.Now() + kRestInterval)) {
+    co_await RecordWeight();
     const Metadata::Ptr now = deps_.cluster.log().metadata();
     if (!deps_.cluster.log().log().is_leader()) {
       seen = {};
@@ -76,7 +121,7 @@ base::Task<void> RingMover::KeepEven() {
         !std::all_of(now->members.begin(), now->members.end(), alive)) {
       continue;
     }
-    const double spread = ring::SpreadOf(now->Nodes(), seen.second);
+    const double spread = ring::SpreadOf(now->Nodes(), seen.second, now->Weights());
     Move move;
     if (spread > ring::kSpreadMax) move = co_await EvenOut(now);
     if (move.tokens.empty()) {
@@ -89,9 +134,11 @@ base::Task<void> RingMover::KeepEven() {
       rests_since = deps_.clock.Now();
       continue;
     }
-    deps_.log.Info("ring", absl::StrFormat("some nodes own %.0f%% more than others: tokens of %d "
-                                           "nodes are shifted",
-                                           100 * spread, move.tokens.size()));
+    deps_.log.Info(
+        "ring",
+        absl::StrFormat("some nodes own %.0f%% more than others, for their weights: tokens of %d "
+                        "nodes are shifted",
+                        100 * spread, move.tokens.size()));
     rests_since = deps_.clock.Now();
     (void)co_await deps_.cluster.log().Propose(std::move(move), deps_.clock.Now() + kProposal);
   }

@@ -31,6 +31,8 @@ inline absl::Status TooFewNodes(const ring::NodeInfo& node, const std::string& k
                               " has replicas. Lower its replication first, or add --force"));
 }
 
+inline constexpr std::string_view kEvensOutPhrase = "the shares of the nodes are evened out";
+
 // "node a joins", "nodes a, b join".
 std::string Those(std::vector<std::string> nodes, std::string_view one, std::string_view many);
 
@@ -78,5 +80,15 @@ std::optional<absl::btree_set<std::string>> KeyspacesLeftUnstreamed(const Metada
                                                                     const ring::NodeId& node);
 // Removes the entries of `declared_dead` and `unstreamed` that no longer apply.
 void ForgetWhatIsResolved(Metadata* next);
+
+// metadata_intent.cc
+bool NeedsIntentLevel(const Change& change);
+absl::Status CheckIntentLevel(const Metadata& now);
+// Returns the node that replaces this one in the running change, or that this one replaces. Null: there is none.
+const ring::NodeInfo* PartnerInReplacement(const Metadata& now, const ring::NodeInfo& node);
+absl::Status PutStoreSettings(const StoreSettings& store, Metadata* next);
+absl::Status PutSetWeight(const SetWeight& set, Metadata* next);
+absl::Status PutGiveWay(const GiveWay& way, Metadata* next);
+absl::Status PutRemoveUnattended(const RemoveUnattended& remove, Metadata* next);
 
 }  // namespace tholos::cluster

@@ -221,7 +221,9 @@ base::Task<void> RingMover::Run() {
         if (options_.on_left != nullptr) options_.on_left();
       }
     } else if (metadata().IsToJoin(self())) {
-      co_await GetReadyToJoin();
+      // Its tokens are chosen by its weight.
+      co_await RecordWeight();
+      if (!HasNewWeight(metadata())) co_await GetReadyToJoin();
     } else {
       co_await Receive();
       co_await DropWhatOthersKeep();
@@ -311,6 +313,9 @@ std::vector<RingMover::Part> RingMover::Parts() const {
     const gossip::EndpointState* state = deps_.gossiper.state().Find(node);
     if (state != nullptr)
       part.progress = RingProgress::Decode(state->Get(gossip::StateKey::kMoving));
+    // Until it begins to stream, a node's gossip still has its figures of an earlier change.
+    if (part.progress.began < now->ring_change->began)
+      part.progress = {.waits_for = std::move(part.progress.waits_for)};
     // What a dead receiver last told by gossip is out of date.
     if (part.done || (deps_.gossiper.IsAlive(node) && !RepairNotice::Of(state).holds_ring_change))
       continue;

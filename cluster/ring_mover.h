@@ -7,7 +7,7 @@
 //                                 and tells the log: Received
 //   the log's leader              tells it when nobody reads by the old ring any more: Settle
 //   a node that keeps less        drops the rest (range_cleanup.h)
-//   while nodes are down          see ring_recovery.cc
+//   while nodes are down          see ring_recovery.cc and ring_redundancy.cc
 //   a node that is no member      has left: `on_left`, once
 //
 // A node that has lost data restores it before it fetches, and the change does not settle meanwhile. If a source
@@ -36,6 +36,7 @@
 #include "base/file_system.h"
 #include "base/log.h"
 #include "base/metrics.h"
+#include "base/tunable.h"
 #include "cluster/cluster.h"
 #include "cluster/moved_ranges.h"
 #include "cluster/range_cleanup.h"
@@ -70,6 +71,8 @@ struct RingMoverOptions {
   base::SeededBugs faults;
   // A smaller table is streamed from all its sources sooner than they are repaired (ring_remote.cc).
   uint64_t merged_bytes_min = 0;
+  uint32_t weight = 0;  // This node's setting, in thousandths. 0: it has none.
+  base::Tunable<absl::Duration> remove_dead_after = absl::ZeroDuration();  // 0: never
 };
 
 class RingMover {
@@ -117,8 +120,24 @@ class RingMover {
   }
   // What would even out the shares under the keyspaces of users; without tokens if nothing would.
   base::Task<Move> EvenOut(Metadata::Ptr now) const;
+  // Adds the weights that the nodes' new shares stand for, where these differ much from their present ones.
+  Move WithWeights(const Metadata& now, Move move) const;
+  // The size of one replica of all of it, estimated. Nothing: a node that has it has not told.
+  base::Task<std::optional<double>> BytesOfKeyspace(ring::ClusterState::Ptr state,
+                                                    std::string keyspace) const;
   // kFailedPrecondition with the figures, if the change would give a node more than its disk takes (ring_room.cc).
   base::Task<absl::Status> CheckRoom(Metadata::Ptr now, Change change) const;
+  // What becomes of a dead node that no operator has removed, as this node would decide it as the leader.
+  struct Removal {
+    ring::NodeId node;
+    absl::Duration left;
+    std::string obstacle;  // empty: it is removed when its time is up
+  };
+  // It is empty without `remove_dead_after`.
+  base::Task<std::vector<Removal>> UnattendedRemovals() const;
+  // An operator follows this node's decommission through the node itself, which must live to tell of the end.
+  void NoteFollower() { has_follower_ = true; }
+  bool has_follower() const { return has_follower_; }
   // Whether the tables have dropped all ranges that ring changes have taken from this node.
   bool HasDroppedUnowned() const {
     return !metadata().ring_change.has_value() && metadata().members_epoch == tidied_;
@@ -142,6 +161,16 @@ class RingMover {
   using RangesByCover =
       std::map<std::pair<ring::ReplicaSet, data::TableId>, std::vector<data::TokenRange>>;
   struct Work;
+  struct Stall {
+    std::pair<uint64_t, size_t> step;  // the plan, and how many receivers have all
+    // By receiver. A piece that fails is read again, so the bytes that have come grow without any progress.
+    std::map<ring::NodeId, int64_t> least_left;
+    base::MonotonicTime since;
+  };
+  struct Death {
+    std::pair<int64_t, uint64_t> last_heartbeat;  // with its generation
+    absl::Duration lasted;                        // while no other node was down
+  };
   struct Diagnosis {
     uint64_t epoch = 0;
     NodeSet down;
@@ -170,7 +199,6 @@ class RingMover {
                                                             uint64_t* growth_bytes);
   base::Task<absl::Status> FetchFrom(ring::NodeId source, const Piece& piece, uint64_t plan,
                                      bool copies = true);
-  base::Task<double> BytesOfKeyspace(ring::ClusterState::Ptr state, std::string keyspace) const;
   base::Task<void> AvoidDamagedSource(const Work& work);
   base::Task<void> FetchPieces(Work* work);
   void TellProgress();
@@ -193,6 +221,8 @@ class RingMover {
 
   // ring_balancer.cc
   std::vector<ring::ReplicationStrategy> StrategiesInUse(const Metadata& now) const;
+  bool HasNewWeight(const Metadata& now) const;
+  base::Task<void> RecordWeight();
   base::Task<void> KeepEven();
   base::Task<void> GiveWayToTheDead(Metadata::Ptr now);
 
@@ -206,6 +236,13 @@ class RingMover {
   void LogWaits(const Metadata& now);
   base::Task<void> GoOnWithoutTheDead(Metadata::Ptr now);
   base::Task<void> Maintain(Metadata::Ptr now);
+
+  // ring_redundancy.cc
+  base::Task<void> GiveWayIfStalled(Metadata::Ptr now);
+  void NoteWhoIsDead(const Metadata& now);
+  absl::Duration TimeUntilRemoval(const Death& death) const;
+  base::Task<std::string> ObstacleToRemoving(Metadata::Ptr now, ring::NodeId node) const;
+  base::Task<void> RemoveWhoStaysDead(Metadata::Ptr now);
 
   // ring_settler.cc
   base::Task<void> Settle();
@@ -225,6 +262,14 @@ class RingMover {
   std::pair<uint64_t, NodeSet>
       maintained_;  // Maintain found nothing to do at this epoch with these nodes down.
   base::MonotonicTime maintenance_after_;
+  Stall stall_;
+  absl::btree_map<ring::NodeId, Death> deaths_;
+  base::MonotonicTime deaths_noted_at_;
+  base::MonotonicTime several_down_at_;  // the last time
+  base::MonotonicTime removal_after_;
+  int removal_confirmations_ = 0;
+  std::string logged_obstacle_;
+  bool has_follower_ = false;
   RingProgress progress_;
   std::string told_;      // of it, by gossip
   uint64_t counted_ = 0;  // bytes of it, in the metrics

@@ -41,13 +41,16 @@ base::Task<Admit> ChooseTurns(Metadata::Ptr metadata, absl::btree_set<ring::Node
   std::sort(order.begin(), order.end());
   base::RandomStream random(now.epoch);
   std::vector<ring::NodeInfo> nodes = now.Nodes();
+  const ring::Weights weights = now.Weights();
   Admit admit{.members_epoch = now.members_epoch};
   for (const auto& [rank, id] : order) {
     co_await base::Yield();  // with a hundred nodes the tokens of one take some 25 ms
     std::vector<data::Token> tokens;
     if (rank == 2) {
-      tokens = ring::AllocateTokens(ring::RivalsOf(now.members.at(id).node, nodes),
-                                    ring::kTokensPerNode, random);
+      const std::vector<ring::NodeInfo> rivals = ring::RivalsOf(now.members.at(id).node, nodes);
+      const double weight = ring::WeightOf(weights, id);
+      tokens = ring::AllocateTokens(rivals, ring::TokenCountFor(weight, rivals, weights), random,
+                                    weights, weight);
     }
     admit.nodes[id] = tokens;
     if (!Apply(now, now.epoch + 1, admit).verdict.ok()) {
@@ -94,6 +97,11 @@ absl::StatusOr<RingPlan> PlanRingChange(const Metadata& now, const Change& chang
   }
   for (const auto& [move, share] : shares)
     plan.moves.push_back({std::get<0>(move), std::get<1>(move), std::get<2>(move), share});
+  Metadata after = *applied.next;
+  after.ring_change->switched = true;
+  for (const auto& [id, weight] : after.ring_change->weights_after)
+    after.weights[id].thousandths = weight;
+  plan.after = std::make_shared<const Metadata>(std::move(after));
   return plan;
 }
 
@@ -110,6 +118,12 @@ base::Task<absl::StatusOr<RingPlan>> PlanJoin(Metadata::Ptr now, Newcomers newco
             .rack = newcomers.racks[(number - 1) % newcomers.racks.size()]};
     Applied applied = Apply(*now, now->epoch + 1, join);
     THOLOS_CO_RETURN_IF_ERROR(applied.verdict);
+    if (newcomers.weight != 0) {
+      applied =
+          Apply(*applied.next, applied.next->epoch + 1,
+                SetWeight{.node = node.id, .thousandths = newcomers.weight, .is_configured = true});
+      THOLOS_CO_RETURN_IF_ERROR(applied.verdict);
+    }
     now = std::move(applied.next);
     nodes.insert(node.id);
   }

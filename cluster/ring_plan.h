@@ -25,6 +25,8 @@ struct RingPlan {
   absl::btree_map<ring::NodeId, std::string> addresses;
   // By keyspace and receiver: the share of all tokens of which it becomes a replica.
   std::map<std::string, std::map<ring::NodeId, double>> gains;
+  // The metadata once reads have switched, with the weights of then. Null: nothing is streamed.
+  Metadata::Ptr after;
 };
 
 // Those of the nodes that wait which can go together, with tokens for those that join: who leaves is chosen first, and
@@ -40,6 +42,7 @@ struct Newcomers {
   std::string datacenter;
   std::vector<std::string> racks;  // they take them in turn; at least one
   std::optional<ring::NodeId> replaces;
+  uint32_t weight = 0;  // in thousandths; 0: they have no setting
 };
 // The tokens that they would really get are others, which give them as much.
 base::Task<absl::StatusOr<RingPlan>> PlanJoin(Metadata::Ptr now, Newcomers newcomers);

@@ -181,8 +181,16 @@ base::Task<void> RingMover::WatchForOutages() {
     const Metadata::Ptr now = deps_.cluster.log().metadata();
     if (!now->members.contains(self())) continue;
     LogWaits(*now);
-    if (!deps_.cluster.log().log().is_leader() || now->FormatLevel() < kRecoveryLevel) continue;
+    NoteWhoIsDead(*now);
+    if (!deps_.cluster.log().log().is_leader() || now->FormatLevel() < kRecoveryLevel) {
+      stall_ = {};
+      removal_confirmations_ = 0;
+      continue;
+    }
     co_await (now->ring_change.has_value() ? GoOnWithoutTheDead(now) : Maintain(now));
+    if (deps_.cluster.log().metadata()->members_epoch != now->members_epoch) continue;
+    co_await GiveWayIfStalled(now);
+    co_await RemoveWhoStaysDead(now);
   }
 }
 

@@ -100,7 +100,9 @@ absl::Status AdmitPartition(ShardContext& shard, PartitionRates::Kind kind,
   shard.room.partitions.Follow(*shard.cluster.state.Get());
   if (shard.room.partitions.Admits(kind, table, token, now)) return absl::OkStatus();
   const auto schema = shard.cluster.state.Get()->schema().FindTable(table);
-  if (schema == nullptr || IsBuiltInKeyspace(schema->keyspace)) return absl::OkStatus();
+  // A limit on the rows of roles would refuse the login of the operator who comes to lift it.
+  if (schema == nullptr || IsBuiltInKeyspace(schema->keyspace) || schema->keyspace == "system_auth")
+    return absl::OkStatus();
   shard.metrics.partition_limited.Add();
   const std::string_view what = kind == PartitionRates::Kind::kRead ? "reads" : "writes";
   const uint32_t rate = shard.room.partitions.RateOf(kind, table);

@@ -13,6 +13,7 @@ tholos_module(node
     health/readiness.cc
     health/stop_check.cc
     node.cc
+    operator_hooks.cc
     raw_values.cc
     system_views.cc
     monitor/cluster_checks.cc
@@ -25,6 +26,7 @@ tholos_module(node
     monitor/monitor.cc
     monitor/node_checks.cc
     monitor/report.cc
+    monitor/ring_checks.cc
     monitor/statement_control.cc
     monitor/table_checks.cc
     monitor/view_rows.cc
@@ -58,8 +60,10 @@ add_library(tholos_server STATIC
   grpc/logins.cc
   grpc/metadata_calls.cc
   grpc/operator_calls.cc
+  grpc/relayed_calls.cc
   grpc/repair_calls.cc
   grpc/ring_calls.cc
+  grpc/ring_forecast.cc
   grpc/server.cc
   grpc/session_reactor.cc
   grpc/status.cc
@@ -97,7 +101,7 @@ add_library(tholos_server STATIC
   crash_report.cc)
 target_link_libraries(tholos_server PRIVATE tholos_console Boost::headers absl::failure_signal_handler absl::stacktrace absl::symbolize)
 target_link_libraries(tholos_server PUBLIC tholos_node tholos_proto PkgConfig::ssl yaml-cpp spdlog::spdlog grpc++_reflection)
-tholos_cold_sources(tholos_server "addresses|cassandra_keys|config|door_options|http/|grpc/(admin|backup|health|metadata|operator|repair|ring)_")
+tholos_cold_sources(tholos_server "addresses|cassandra_keys|config|door_options|http/|grpc/(admin|backup|health|metadata|operator|relayed|repair|ring)_")
 
 # A new setting rebuilds these, so they share no translation unit with other sources.
 tholos_compile_apart(settings addresses.cc config.cc config_keys.cc door_options.cc http/console.cc http/console_access.cc addresses_test.cc config_test.cc memory_test.cc)

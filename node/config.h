@@ -68,7 +68,9 @@ struct Config {
   bool hints_delivery = true;
   uint64_t hints_rate = 8 << 20;  // bytes per second
   absl::Duration request_timeout = absl::Seconds(10);
-  absl::Duration balance_after = absl::Minutes(1);  // infinite: given as 0
+  absl::Duration balance_after = absl::Minutes(1);              // infinite: given as 0
+  uint32_t weight = 0;                                          // in thousandths; 0: not given
+  absl::Duration remove_dead_after = absl::InfiniteDuration();  // given as 0
   uint32_t partition_reads_per_second = 0;
   uint32_t partition_writes_per_second = 0;
   absl::Duration slow_request = absl::Milliseconds(500);

@@ -1,6 +1,7 @@
 #include "node/config_keys.h"
 
 #include <algorithm>
+#include <cmath>
 #include <limits>
 #include <utility>
 
@@ -58,9 +59,10 @@ absl::Status SetDuration(const std::string& value, absl::Duration low, absl::Dur
                          absl::Duration* out, std::string_view or_else = "") {
   absl::Duration duration;
   if (!absl::ParseDuration(value, &duration) || duration < low || duration > high) {
-    return Expected(base::StrCat("a time from ", absl::FormatDuration(low), " to ",
-                                 absl::FormatDuration(high), " such as 500ms", or_else),
-                    value);
+    return Expected(
+        base::StrCat("a time from ", absl::FormatDuration(low), " to ", absl::FormatDuration(high),
+                     " such as ", low > absl::Seconds(1) ? "90m" : "500ms", or_else),
+        value);
   }
   *out = duration;
   return absl::OkStatus();
@@ -329,6 +331,18 @@ std::vector<ConfigKey> NodeKeys() {
        }},
       Text("datacenter", &Config::datacenter),
       Text("rack", &Config::rack),
+      {"weight",
+       [](auto& value, Config* config) {
+         double weight = 0;
+         if (!absl::SimpleAtod(value, &weight) || std::isnan(weight) || weight < 0.01 ||
+             weight > 100)
+           return Expected("a number from 0.01 to 100, such as 1.5", value);
+         config->weight = static_cast<uint32_t>(std::lround(weight * 1000));
+         return absl::OkStatus();
+       },
+       [](const Config& config) {
+         return config.weight == 0 ? "" : base::StrCat(config.weight / 1000.0);
+       }},
       Text("replace", &Config::replace),
       Switch("replace_forced", &Config::replace_forced),
       Switch("auto_replace", &Config::auto_replace),
@@ -352,6 +366,8 @@ std::vector<ConfigKey> NodeKeys() {
       ByteLimit("hints_rate", &Config::hints_rate, 64 << 10, 32 << 20),
       Span("request_timeout", &Config::request_timeout, absl::Milliseconds(100), absl::Seconds(30)),
       Bound("balance_after", &Config::balance_after, absl::Seconds(1), absl::Hours(24 * 30)),
+      Bound("remove_dead_after", &Config::remove_dead_after, absl::Seconds(10),
+            absl::Hours(24 * 30)),
       Number("partition_reads_per_second", &Config::partition_reads_per_second, 0, 1'000'000),
       Number("partition_writes_per_second", &Config::partition_writes_per_second, 0, 1'000'000),
       Switch("statement_statistics", &Config::statement_statistics),

@@ -41,6 +41,7 @@
 #include "node/descriptors.h"
 #include "node/door_options.h"
 #include "node/driver_door.h"
+#include "node/grpc/relayed_calls.h"
 #include "node/grpc/runtime_settings.h"
 #include "node/grpc/server.h"
 #include "node/http/console.h"
@@ -159,6 +160,7 @@ NodeOptions ToNodeOptions(const Config& config) {
                                          ? absl::ZeroDuration()
                                          : config.auto_snapshot_ttl;
   options.balance_after = config.balance_after;
+  options.weight = config.weight;
   options.repair.interval = config.repair_interval;
   options.repair.bytes_per_second = config.repair_rate;
   options.repair.derives_rate = config.derives_repair_rate;
@@ -436,6 +438,9 @@ absl::Status Serve(const Config& config, const std::string& config_file, Process
   NodeOptions options = ToNodeOptions(config);
   RuntimeSettings settings(config, options, log);
   options.changed_settings = [&settings] { return settings.Changed(); };
+  options.take_stored_settings = [&settings](Node& node) { return settings.TakeStored(node); };
+  RelayedCalls relayed(settings, log, process_metrics);
+  options.run_relayed_call = std::bind_front(&RelayedCalls::Respond, &relayed);
   options.resolver = &resolver;
   const auto stores = backup::MakeRealStores(files, random);
   options.backup.stores = stores.get();
@@ -479,7 +484,7 @@ absl::Status Serve(const Config& config, const std::string& config_file, Process
   until_up.reset();
   if (!node.ok()) return node.status();
   pages.SetNode(node->get());
-  settings.Attach(**node);
+  relayed.Attach(**node);
   std::optional<ShardUsage> usage(std::in_place,
                                   ShardUsage::Deps{*executor, (*node)->queries(), metrics, log});
   const Doors doors{clock, random, *executor, metrics, log, audit->get()};
@@ -505,7 +510,7 @@ absl::Status Serve(const Config& config, const std::string& config_file, Process
                  config.CertificateFile("ca.crt"), config.cluster_name, (*node)->cluster_id()});
   auto server = ClientServer::Start(
       std::move(grpc_options), {clock, *executor, **node, (*node)->queries(), logins},
-      {*executor, clock, process_metrics, **node, log, drivers, logins, settings, open});
+      {*executor, clock, **node, log, drivers, logins, relayed, open});
   absl::Status status = server.status();
   (*console)->Attach(**node, logins);
   if (status.ok())

@@ -34,6 +34,7 @@
 #include "node/metadata_queries.h"
 #include "node/monitor/monitor.h"
 #include "node/node_options.h"
+#include "node/operator_hooks.h"
 #include "node/system_views.h"
 #include "repair/service.h"
 #include "replica/decisions.h"
@@ -59,6 +60,8 @@ constexpr absl::Duration kLoadInterval = absl::Seconds(10);
 constexpr absl::Duration kLoadLook = absl::Seconds(1);
 // A node that has left the cluster tries this long to transfer its remaining hints.
 constexpr absl::Duration kLastTransferTime = absl::Seconds(10);
+// It then answers the command that follows its decommission for so long.
+constexpr absl::Duration kLastAnswerTime = absl::Seconds(3);
 
 // The clocks of peers are followed as far as they may differ: a day where that has no bound.
 absl::Duration FollowedAhead(absl::Duration skew_max) {
@@ -103,6 +106,7 @@ class NodeImpl final : public Node {
   coordinator::ClusterCoordinator& coordinator() override { return *coordinator_; }
   ring::ClusterState::Ptr cluster() const override { return state_.Get(); }
   cluster::MetadataLog& metadata() override { return cluster_->log(); }
+  cluster::Follower& follower() override { return cluster_->follower(); }
   cluster::RingMover& ring() override { return *ring_mover_; }
   repair::Service& repair() override { return *repair_; }
   bool awaits_address() const override { return cluster_->membership().new_addresses().awaited(); }
@@ -269,6 +273,7 @@ base::Task<absl::Status> NodeImpl::Build() {
        std::bind_front(CommittedEpoch, &cluster_->log()), ReadBytesOfShard(64 << 20),
        [this] { return expiry_clock_.WallSeconds() - repair_->trusted_clock().LeadSeconds(); }});
   coordinator_->repair_needs().set_last_purge_micros(options_.tables_changed_micros);
+  co_await AttachOperatorHooks(*this, options_, deps_, scope_);
   THOLOS_CO_RETURN_IF_ERROR(co_await deps_.transport.Start());
   transport_started_ = true;
   THOLOS_CO_RETURN_IF_ERROR(co_await CheckWithPeers());
@@ -379,6 +384,7 @@ base::Task<absl::Status> NodeImpl::OpenCluster(cluster::LocalNode local) {
   options.client = options_.client;
   options.native = options_.native;
   options.datacenter = options_.datacenter;
+  options.rack = options_.rack;
   options.replace = options_.replace;
   options.replace_forced = options_.replace_forced;
   options.auto_replace = options_.auto_replace;
@@ -569,7 +575,9 @@ void NodeImpl::BuildRingMover() {
                 return repair_->RecordLoss(next.State(), table, std::move(tokens));
               },
           .faults = options_.faults,
-          .merged_bytes_min = options_.merged_stream_bytes_min},
+          .merged_bytes_min = options_.merged_stream_bytes_min,
+          .weight = options_.weight,
+          .remove_dead_after = options_.remove_dead_after},
       cluster::RingMover::Deps{deps_.clock, deps_.executor, deps_.fs, deps_.log, deps_.metrics,
                                *engine_, *range_fetcher_, *gossiper_, *cluster_, *disk_});
 }
@@ -613,6 +621,8 @@ base::Task<void> NodeImpl::ReportLeft() {
   if (options_.may_start_fresh && streamed_out_ &&
       (!transfers || co_await coordinator_->HasTransferred()))
     (void)co_await cluster::MarkDecommissioned(deps_.fs, options_.data_directory);
+  if (ring_mover_->has_follower())
+    co_await stopping_.WaitUntil(deps_.clock.Now() + kLastAnswerTime);
   if (options_.on_left != nullptr) options_.on_left();
 }
 

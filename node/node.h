@@ -40,6 +40,7 @@ class ClusterCoordinator;
 
 namespace tholos::cluster {
 class ClusterId;
+class Follower;
 class MetadataLog;
 class RingMover;
 class SchemaService;
@@ -123,6 +124,7 @@ class Node {
   virtual ring::ClusterState::Ptr cluster() const = 0;
   // What all nodes agree on, and its log. On shard 0.
   virtual cluster::MetadataLog& metadata() = 0;
+  virtual cluster::Follower& follower() = 0;
   virtual cluster::RingMover& ring() = 0;
   virtual repair::Service& repair() = 0;
   virtual Health& health() const = 0;

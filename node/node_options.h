@@ -10,8 +10,10 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "backup/options.h"
+#include "base/async/task.h"
 #include "base/endpoint.h"
 #include "base/seeded_bugs.h"
 #include "base/sharding.h"
@@ -28,6 +30,7 @@ class Resolver;
 
 namespace tholos::node {
 
+class Node;
 struct HostFacts;
 
 struct NodeOptions {
@@ -52,6 +55,8 @@ struct NodeOptions {
   rpc::Resolver* resolver = nullptr;  // outlives the node; null: all seeds are addresses
   // For so long the ring rests before uneven shares are evened out. Infinite: only when somebody asks.
   absl::Duration balance_after = absl::Minutes(1);
+  uint32_t weight = 0;  // in thousandths; 0: not given
+  base::Tunable<absl::Duration> remove_dead_after = absl::ZeroDuration();  // 0: never
   // The cluster goes on without this node: it is to be stopped. On shard 0.
   std::function<void()> on_left;
   // A decommission calls it on shard 0, and ends only after it has returned true: no driver has a request here any more.
@@ -98,7 +103,11 @@ struct NodeOptions {
   bool statement_statistics = false;
   // It may block, and is called on a background loop. Null: the doctor does not check the host.
   std::function<void(HostFacts*)> host_facts;
-  // The settings that differ from those at the start, with their values. It is called on shard 0.
+  // Puts the settings of the node's metadata into force. It is called on shard 0, before the node serves and after each change.
+  std::function<base::Task<void>(Node&)> take_stored_settings;
+  // Runs a call that another node has passed on. It is called on shard 0.
+  std::function<base::Task<absl::StatusOr<std::string>>(std::string)> run_relayed_call;
+  // The settings that hold only until a restart, with their values. It is called on shard 0.
   std::function<std::map<std::string, std::string>()> changed_settings = [] {
     return std::map<std::string, std::string>();
   };

@@ -111,11 +111,11 @@ void CollectCluster(const GlobalOptions& global, Bundle& bundle) {
   bundle.AddView(first, "failures", "kind, datacenter, keyspace_name, table_name, total, last_at");
   bundle.AddView(first, "hot_partitions", "keyspace_name, table_name, reads, writes");
   bundle.AddView(first, "large_partitions", "keyspace_name, table_name, size_bytes");
+  const std::map<std::string, RepairNode> nodes = RepairNodes(global, *status);
   for (const v1::NodeStatus& peer : status->nodes()) {
     const std::string folder =
         absl::StrReplaceAll(peer.address(), {{":", "_"}, {"/", "_"}}).substr(0, 80) + "/";
-    Connection node = ConnectToNode(
-        global, peer.host_id() == status->host_id() ? global.host : peer.client_address());
+    Connection node = ConnectToNode(global, nodes.at(peer.host_id()));
     if (!bundle.AddCall(folder + "node.txt", node, &Admin::GetNode)) continue;
     bundle.AddCall(folder + "metrics.txt", node, &Admin::GetMetrics);
     bundle.AddCall(folder + "tables.txt", node, &Admin::GetTableStats);

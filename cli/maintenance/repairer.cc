@@ -11,6 +11,7 @@
 #include "absl/time/clock.h"
 #include "cli/interrupt.h"
 #include "cli/json_output.h"
+#include "proto/admin_relay.h"
 
 namespace tholos::cli {
 namespace {
@@ -24,25 +25,39 @@ constexpr int64_t kMinToken = std::numeric_limits<int64_t>::min();
 
 }  // namespace
 
-Connection ConnectToNode(const GlobalOptions& global, const std::string& address) {
+Connection ConnectToNode(const GlobalOptions& global, const RepairNode& node) {
   GlobalOptions one = global;
-  one.host = address;
-  return Connection(one);
+  one.host = node.host;
+  Connection connection(one);
+  connection.RelayTo(node.relay_to);
+  return connection;
 }
 
-std::map<std::string, RepairNode> RepairNodes(const GlobalOptions& global) {
+pb::GetStatusResponse StatusOfCluster(const GlobalOptions& global) {
   Connection connection(global);
   grpc::ClientContext context;
   connection.SetDeadline(&context);
   pb::GetStatusResponse response;
   const grpc::Status status = connection.admin().GetStatus(&context, {}, &response);
   if (!status.ok()) Fail(connection.Explain(status));
+  return response;
+}
+
+std::map<std::string, RepairNode> RepairNodes(const GlobalOptions& global,
+                                              const pb::GetStatusResponse& status) {
+  const bool relays = IsSocket(global.host) && status.format_level() >= kAdminRelayLevel;
   std::map<std::string, RepairNode> nodes;
-  for (const pb::NodeStatus& node : response.nodes())
-    nodes[node.host_id()] = {
-        node.client_address(), node.up(),
-        node.host_id() == response.host_id() ? global.host : node.client_address()};
+  for (const pb::NodeStatus& node : status.nodes()) {
+    const bool is_contacted = node.host_id() == status.host_id();
+    nodes[node.host_id()] = {node.client_address(), node.up(),
+                             is_contacted || relays ? global.host : node.client_address(),
+                             !is_contacted && relays ? node.host_id() : ""};
+  }
   return nodes;
+}
+
+std::map<std::string, RepairNode> RepairNodes(const GlobalOptions& global) {
+  return RepairNodes(global, StatusOfCluster(global));
 }
 
 NodeResponses OnEveryNode(const GlobalOptions& global,
@@ -55,7 +70,7 @@ NodeResponses OnEveryNode(const GlobalOptions& global,
       ++responses.down;
       continue;
     }
-    Connection connection = ConnectToNode(global, node.host);
+    Connection connection = ConnectToNode(global, node);
     grpc::ClientContext context;
     connection.SetDeadline(&context);
     const grpc::Status status = call(connection, &context, node);
@@ -67,9 +82,10 @@ NodeResponses OnEveryNode(const GlobalOptions& global,
     ReportJsonOf("missing_nodes", node.address, JsonText(connection.Explain(status)));
     ++responses.failed;
   }
-  if (responses.failed > 0 && global.host.find('/') != std::string::npos)
-    std::cerr << "tholos: the socket admits you only to its own node. The others may need --user, "
-                 "--password-file and --ca\n";
+  const auto is_remote = [](const auto& node) { return !IsSocket(node.second.host); };
+  if (responses.failed > 0 && IsSocket(global.host) && std::ranges::any_of(nodes, is_remote))
+    std::cerr << "tholos: until the upgrade is final, the socket admits you only to its own node. "
+                 "The others may need --user, --password-file and --ca\n";
   return responses;
 }
 
@@ -109,7 +125,7 @@ std::string TokenRangeText(int64_t start, int64_t end) {
 bool ClearRepairNeeds(const GlobalOptions& global, const std::vector<RepairNeeded>& repaired) {
   bool all = true;
   for (const RepairNeeded& each : repaired) {
-    Connection connection = ConnectToNode(global, each.noted_by.host);
+    Connection connection = ConnectToNode(global, each.noted_by);
     grpc::ClientContext context;
     connection.SetDeadline(&context);
     pb::ClearRepairNeedResponse response;

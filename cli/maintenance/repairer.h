@@ -20,11 +20,16 @@ struct RepairNode {
   bool up = false;
   std::string
       host;  // for --host: the contacted node keeps the one it was reached by, which may be its socket
+  std::string
+      relay_to;  // If it is set, `host` is the socket of another node, which passes calls on.
 };
+v1::GetStatusResponse StatusOfCluster(const GlobalOptions& global);
 // By their host ids.
+std::map<std::string, RepairNode> RepairNodes(const GlobalOptions& global,
+                                              const v1::GetStatusResponse& status);
 std::map<std::string, RepairNode> RepairNodes(const GlobalOptions& global);
 
-Connection ConnectToNode(const GlobalOptions& global, const std::string& address);
+Connection ConnectToNode(const GlobalOptions& global, const RepairNode& node);
 
 struct NodeResponses {
   int answered = 0;

@@ -40,6 +40,7 @@ void Change(NodeClient& node, pb::ChangeRingRequest::Action action, const std::s
   request.set_action(action);
   request.set_node(host_id);
   request.set_forced(forced);
+  request.set_followed(IsSocket(node.options().host));
   node.Call(&pb::Admin::Stub::ChangeRing, request);
 }
 
@@ -79,10 +80,11 @@ void ForceRemoval(NodeClient& node) {
 }  // namespace
 
 void Decommission(NodeClient& node, const Arguments& arguments) {
-  const Departure departure(node.Call(&pb::Admin::Stub::GetStatus), "");
+  const pb::GetStatusResponse status = node.Call(&pb::Admin::Stub::GetStatus);
+  const Departure departure(status, "");
   Change(node, pb::ChangeRingRequest::DECOMMISSION, departure.host_id(), arguments.Has("-f"));
   GlobalOptions options = node.options();
-  options.host = departure.watched_from();
+  options.host = HostToWatch(options.host, status, {departure});
   NodeClient other(options, node.shows_ports());
   AwaitGone(other, departure);
 }

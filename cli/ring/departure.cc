@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/host.h"
+#include "cli/connection.h"
 
 namespace tholos::cli {
 namespace {
@@ -27,10 +28,21 @@ Departure::Departure(const pb::GetStatusResponse& status, const std::string& nam
   if (host_id_.empty() &&
       std::ranges::count(status.nodes(), name, &pb::NodeStatus::client_address) == 1)
     host_id_ = std::ranges::find(status.nodes(), name, &pb::NodeStatus::client_address)->host_id();
-  if (host_id_ != status.host_id()) return;
+}
+
+std::string HostToWatch(const std::string& host, const pb::GetStatusResponse& status,
+                        const std::vector<Departure>& departures) {
+  const auto leaves = [&departures](const std::string& host_id) {
+    return std::ranges::count(departures, host_id, &Departure::host_id) > 0;
+  };
+  // A node of an earlier release stops as soon as it has left.
+  if (!leaves(status.host_id()) || (IsSocket(host) && status.format_level() != 0)) return host;
+  std::string other = host;
   for (const pb::NodeStatus& node : status.nodes()) {
-    if (node.up() && node.host_id() != host_id_) watched_from_ = node.client_address();
+    if (node.up() && !leaves(node.host_id()) && (node.state() == "NORMAL" || other == host))
+      other = node.client_address();
   }
+  return other;
 }
 
 MoveState Departure::Look(const pb::GetStatusResponse& status, absl::Time now) {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 #include "absl/time/time.h"
 #include "cli/ring/ring_change_text.h"
@@ -16,17 +17,19 @@ class Departure {
   Departure(const tholos::v1::GetStatusResponse& status, const std::string& name);
 
   const std::string& host_id() const { return host_id_; }  // empty: there is no such node
-  // Where to ask on: another node's address for clients if the one that was asked leaves; else empty.
-  const std::string& watched_from() const { return watched_from_; }
 
   // As a later status has it, of any node.
   MoveState Look(const tholos::v1::GetStatusResponse& status, absl::Time now);
 
  private:
   std::string host_id_;
-  std::string watched_from_;
   bool leaving_ = false;
   absl::Time first_look_ = absl::InfiniteFuture();
 };
+
+// Returns the --host through which the tool sees these nodes leave, if it has reached the node of `status` at `host`.
+// A socket stays the way in, because the other nodes may ask for a login.
+std::string HostToWatch(const std::string& host, const tholos::v1::GetStatusResponse& status,
+                        const std::vector<Departure>& departures);
 
 }  // namespace tholos::cli

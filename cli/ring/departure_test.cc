@@ -28,11 +28,21 @@ TEST(Departure, KnowsTheNodeAndWhoTellsOfIt) {
   for (const char* name : {"c", "host-c", "host-c:7000"}) {
     const Departure departure(Status("NORMAL"), name);
     EXPECT_EQ(departure.host_id(), "c") << name;
-    EXPECT_EQ(departure.watched_from(), "") << name;
+    EXPECT_EQ(HostToWatch("host-a", Status("NORMAL"), {departure}), "host-a") << name;
   }
   EXPECT_EQ(Departure(Status("NORMAL"), "").host_id(), "a");
-  EXPECT_EQ(Departure(Status("NORMAL"), "").watched_from(), "host-b:9043");
   EXPECT_EQ(Departure(Status("NORMAL"), "host-d").host_id(), "");
+}
+
+TEST(Departure, IsWatchedThroughANodeThatStaysOrThroughTheSocket) {
+  pb::GetStatusResponse status = Status("NORMAL");
+  const Departure self(status, "");
+  EXPECT_EQ(HostToWatch("host-a", status, {self}), "host-b:9043");
+  EXPECT_EQ(HostToWatch("./tholos.sock", status, {self}), "host-b:9043");
+  status.set_format_level(12);
+  EXPECT_EQ(HostToWatch("./tholos.sock", status, {self}), "./tholos.sock");
+  status.mutable_nodes(2)->set_up(true);
+  EXPECT_EQ(HostToWatch("host-a", status, {self, Departure(status, "c")}), "host-b:9043");
 }
 
 TEST(Departure, EndsWhenTheNodeIsGoneOrStays) {

@@ -1,6 +1,7 @@
-// tholos decommission, remove, move, balance, rebuild, plan, tasks, cancel: changes of the ring.
+// tholos decommission, remove, move, weight, balance, rebuild, plan, tasks, cancel: changes of the ring.
 #include <CLI/CLI.hpp>
 #include <iostream>
+#include <optional>
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
@@ -20,7 +21,7 @@ using Action = pb::ChangeRingRequest::Action;
 
 struct ChangeOptions {
   std::string node;
-  std::vector<std::string> dead_nodes;
+  std::vector<std::string> nodes;  // of a decommission or a removal
   bool plan = false;
   bool force = false;
   bool ignore_space = false;
@@ -29,6 +30,7 @@ struct ChangeOptions {
   std::string datacenter;
   std::string keyspace;
   uint32_t count = 1;
+  double weight = 0;
   std::vector<std::string> racks;
   std::vector<std::string> copies;  // "3", or "dc1=3" for each datacenter
 };
@@ -44,6 +46,7 @@ pb::ChangeRingRequest RequestOf(Action action, const ChangeOptions& options) {
   request.set_datacenter(options.datacenter);
   request.set_keyspace(options.keyspace);
   request.set_count(options.count);
+  request.set_weight(options.weight);
   for (const std::string& rack : options.racks) request.add_racks(rack);
   auto& replication = *request.mutable_replication();
   for (const std::string& copies : options.copies) {
@@ -97,74 +100,10 @@ void Follow(Connection& connection, const Look& look) {
   std::cout << "done\n";
 }
 
-void FollowDeparture(GlobalOptions global, Departure departure) {
-  if (!departure.watched_from().empty()) global.host = departure.watched_from();
+void FollowDepartures(GlobalOptions global, const pb::GetStatusResponse& nodes,
+                      std::vector<Departure> departures) {
+  global.host = HostToWatch(global.host, nodes, departures);
   Connection connection(global);
-  Follow(connection, [&departure](const auto&, const pb::GetStatusResponse& nodes) {
-    return departure.Look(nodes, absl::Now());
-  });
-}
-
-void Change(const GlobalOptions& global, Action action, const ChangeOptions& options) {
-  Connection connection(global);
-  pb::GetStatusResponse nodes;
-  grpc::Status status = GetNodes(connection, &nodes);
-  grpc::ClientContext context;
-  connection.SetDeadline(&context);
-  pb::ChangeRingResponse response;
-  if (status.ok())
-    status = connection.admin().ChangeRing(&context, RequestOf(action, options), &response);
-  if (!status.ok()) Fail(connection.Explain(status));
-  if (action == pb::ChangeRingRequest::CANCEL) {
-    std::cout << (options.node.empty() ? "cancelled: all is as it was before\n"
-                                       : "cancelled for " + options.node +
-                                             "; the changes of other nodes continue\n");
-    return;
-  }
-  ReportJson("plan", response);
-  const bool leaves =
-      action == pb::ChangeRingRequest::DECOMMISSION || action == pb::ChangeRingRequest::REMOVE;
-  if (leaves && response.what().empty() && response.moves().empty() && !options.plan) {
-    std::cout << "it waits for its turn: `tholos tasks` shows what is under way\n";
-  } else {
-    std::cout << PlanText(response);
-  }
-  if (options.plan || options.no_wait) return;
-  if (leaves) return FollowDeparture(global, Departure(nodes, options.node));
-  if (response.host_id().empty()) return;
-  Follow(connection, [&response](const pb::GetRingChangeResponse& change, const auto&) {
-    return MoveStateOf(change, response.host_id());
-  });
-}
-
-// The nodes are given up one right after the other, so that they go into one change.
-void Remove(const GlobalOptions& global, ChangeOptions options) {
-  options.node = options.dead_nodes.front();
-  if (options.dead_nodes.size() == 1) return Change(global, pb::ChangeRingRequest::REMOVE, options);
-  if (options.plan) Fail("--plan takes one node");
-  Connection connection(global);
-  pb::GetStatusResponse nodes;
-  if (const grpc::Status status = GetNodes(connection, &nodes); !status.ok())
-    Fail(connection.Explain(status));
-  std::vector<Departure> departures;
-  for (const std::string& name : options.dead_nodes) {
-    if (departures.emplace_back(nodes, name).host_id().empty())
-      Fail(absl::StrCat("there is no node ", name, " in this cluster"));
-  }
-  std::string accepted;
-  for (const Departure& departure : departures) {
-    options.node = departure.host_id();
-    grpc::ClientContext context;
-    connection.SetDeadline(&context);
-    pb::ChangeRingResponse response;
-    const grpc::Status status = connection.admin().ChangeRing(
-        &context, RequestOf(pb::ChangeRingRequest::REMOVE, options), &response);
-    // A node is not found if forcing an earlier one has ended its removal too.
-    if (!status.ok() && status.error_code() != grpc::StatusCode::NOT_FOUND)
-      Fail(absl::StrCat(connection.Explain(status), accepted));
-    accepted = "\nThe nodes before it are being removed: see `tholos tasks`";
-  }
-  if (options.no_wait) return;
   Follow(connection, [&departures](const auto&, const pb::GetStatusResponse& now) {
     MoveState all = MoveState::kDone;
     for (Departure& departure : departures) {
@@ -176,19 +115,128 @@ void Remove(const GlobalOptions& global, ChangeOptions options) {
   });
 }
 
-void Tasks(const GlobalOptions& global, bool wait) {
+void PrintWarnings(const pb::ChangeRingResponse& response) {
+  for (const std::string& warning : response.warnings())
+    std::cout << "Warning: " << warning << ".\n";
+}
+
+void Change(const GlobalOptions& global, Action action, ChangeOptions options) {
+  if (options.nodes.empty()) options.nodes = {options.node};
+  options.node = options.nodes.front();
+  Connection connection(global);
+  pb::GetStatusResponse nodes;
+  grpc::Status status = GetNodes(connection, &nodes);
+  if (status.ok() && nodes.format_level() == 0 && (options.nodes.size() > 1 || options.weight != 0))
+    Fail(absl::StrCat("this node runs a release before 0.6, which ",
+                      options.weight != 0 ? "knows no weights" : "takes one node at a time"));
+  pb::ChangeRingRequest request = RequestOf(action, options);
+  request.mutable_more_nodes()->Add(options.nodes.begin() + 1, options.nodes.end());
+  request.set_followed(IsSocket(global.host) && !options.no_wait);
+  grpc::ClientContext context;
+  connection.SetDeadline(&context);
+  pb::ChangeRingResponse response;
+  if (status.ok()) status = connection.admin().ChangeRing(&context, request, &response);
+  if (!status.ok()) Fail(connection.Explain(status));
+  if (action == pb::ChangeRingRequest::CANCEL) {
+    std::cout << (options.node.empty() ? "cancelled: all is as it was before\n"
+                                       : "cancelled for " + options.node +
+                                             "; the changes of other nodes continue\n");
+    return PrintWarnings(response);
+  }
+  ReportJson("plan", response);
+  const bool leaves =
+      action == pb::ChangeRingRequest::DECOMMISSION || action == pb::ChangeRingRequest::REMOVE;
+  if (action == pb::ChangeRingRequest::WEIGH && !options.plan)
+    std::cout << "node " << options.node << " has the weight " << options.weight << "\n";
+  if (leaves && response.what().empty() && response.moves().empty() && !options.plan) {
+    std::cout << "it waits for its turn: `tholos tasks` shows what is under way\n";
+  } else {
+    std::cout << PlanText(response);
+  }
+  PrintWarnings(response);
+  if (options.no_wait && response.id() != 0)
+    std::cout << "`tholos tasks " << response.id() << " --wait` waits for this change\n";
+  if (options.no_wait && leaves && !options.plan)
+    std::cout << "`tholos tasks` shows the progress\n";
+  if (options.plan || options.no_wait) return;
+  if (leaves) {
+    std::vector<Departure> departures;
+    departures.reserve(options.nodes.size());
+    for (const std::string& name : options.nodes) departures.emplace_back(nodes, name);
+    return FollowDepartures(global, nodes, std::move(departures));
+  }
+  if (response.host_id().empty()) return;
+  Follow(connection, [&response](const pb::GetRingChangeResponse& change, const auto&) {
+    return MoveStateOf(change, response.host_id());
+  });
+}
+
+// The nodes are given up one right after the other, so that they go into one change. Each may be in any state.
+void Remove(const GlobalOptions& global, ChangeOptions options) {
+  if (options.nodes.size() == 1 || options.plan)
+    return Change(global, pb::ChangeRingRequest::REMOVE, std::move(options));
+  Connection connection(global);
+  pb::GetStatusResponse nodes;
+  if (const grpc::Status status = GetNodes(connection, &nodes); !status.ok())
+    Fail(connection.Explain(status));
+  std::vector<Departure> departures;
+  for (const std::string& name : options.nodes) {
+    if (departures.emplace_back(nodes, name).host_id().empty())
+      Fail(absl::StrCat("there is no node ", name, " in this cluster"));
+  }
+  std::string accepted;
+  pb::ChangeRingResponse response;
+  for (const Departure& departure : departures) {
+    options.node = departure.host_id();
+    grpc::ClientContext context;
+    connection.SetDeadline(&context);
+    const grpc::Status status = connection.admin().ChangeRing(
+        &context, RequestOf(pb::ChangeRingRequest::REMOVE, options), &response);
+    // A node is not found if forcing an earlier one has ended its removal too.
+    if (!status.ok() && status.error_code() != grpc::StatusCode::NOT_FOUND)
+      Fail(absl::StrCat(connection.Explain(status), accepted));
+    accepted = "\nThe nodes before it are being removed: see `tholos tasks`";
+    PrintWarnings(response);
+  }
+  if (!options.no_wait) FollowDepartures(global, nodes, std::move(departures));
+}
+
+struct TasksOptions {
+  bool wait = false;
+  uint64_t id = 0;  // 0: all
+};
+
+void Tasks(const GlobalOptions& global, const TasksOptions& options) {
   Connection connection(global);
   pb::GetRingChangeResponse change;
   std::string builds;
+  std::optional<uint64_t> first_epoch;
+  std::string failure;
   while (true) {
     const grpc::Status status = GetChange(connection, &change);
     if (!status.ok()) Fail(connection.Explain(status));
-    builds = AskForIndexBuilds(connection);
-    if (!wait || (change.what().empty() && builds.empty())) break;
+    if (options.id != 0 && change.epoch() == 0)
+      Fail("this node runs a release before 0.6, which keeps no ids");
+    if (options.id == 0) builds = AskForIndexBuilds(connection);
+    if (!first_epoch.has_value()) first_epoch = change.epoch();
+    if (options.id == 0 && failure.empty()) failure = FailuresSince(change, *first_epoch);
+    const bool runs =
+        options.id == 0 ? !change.what().empty() || !builds.empty() : change.id() == options.id;
+    if (!options.wait || !runs) break;
     absl::SleepFor(absl::Milliseconds(200));
   }
-  std::cout << (change.what().empty() ? "no change of the ring is under way\n" : ChangeText(change))
-            << builds;
+  const std::string outcomes = OutcomesText(change, options.id);
+  if (options.id == 0) {
+    std::cout << (change.what().empty() ? "no change of the ring is under way\n"
+                                        : ChangeText(change))
+              << builds << (outcomes.empty() ? "" : "\n");
+  } else if (change.id() == options.id) {
+    std::cout << ChangeText(change) << "\n";
+  } else if (options.wait || outcomes.empty()) {
+    failure = FailureOfChange(change, options.id);
+  }
+  std::cout << outcomes;
+  if (!failure.empty()) Fail(failure);
 }
 
 // A command of the tool, and where its options go.
@@ -228,14 +276,15 @@ void AddDepartures(CLI::App& app, const GlobalOptions& global) {
       "some data is lost";
   const Command decommission =
       AddChange(app, global, "decommission",
-                "Streams a live node's data to the others and removes it; default: this node",
+                "Streams the data of live nodes to the others and removes them; default: this node",
                 pb::ChangeRingRequest::DECOMMISSION);
-  decommission.AddNode();
+  decommission.app->add_option("node", decommission.options->nodes,
+                               "Host ids or addresses (HOST[:PORT])");
   decommission.AddForce(forced);
   const Command remove =
       AddChange(app, global, "remove", "Removes dead nodes, and re-replicates their data",
                 pb::ChangeRingRequest::REMOVE);
-  remove.app->add_option("node", remove.options->dead_nodes, "Host ids or addresses (HOST[:PORT])")
+  remove.app->add_option("node", remove.options->nodes, "Host ids or addresses (HOST[:PORT])")
       ->required();
   remove.app->callback([&global, options = remove.options] { Remove(global, *options); });
   remove.AddForce(forced);
@@ -253,7 +302,14 @@ void AddMoves(CLI::App& app, const GlobalOptions& global) {
       ->allow_extra_args(false)
       ->required();
   move.AddForce("Allows the number of tokens to change");
-  AddChange(app, global, "balance", "Moves tokens until all nodes own about the same share",
+  const Command weight =
+      AddChange(app, global, "weight", "Gives a node a new weight, and rebalances the ring",
+                pb::ChangeRingRequest::WEIGH);
+  weight.AddNode()->required();
+  weight.app
+      ->add_option("weight", weight.options->weight, "From 0.01 to 100; nodes have 1 by default")
+      ->required();
+  AddChange(app, global, "balance", "Moves tokens until all nodes own shares by their weights",
             pb::ChangeRingRequest::BALANCE);
   const Command rebuild = AddChange(
       app, global, "rebuild", "Streams a node's data again from other replicas; default: this node",
@@ -278,8 +334,12 @@ void AddPlans(CLI::App& app, const GlobalOptions& global) {
       ->check(CLI::PositiveNumber);
   join.app->add_option("--datacenter", join.options->datacenter,
                        "Their datacenter; default: that of this node");
-  join.app->add_option("--rack", join.options->racks,
-                       "Their racks, assigned in turn; default: all existing racks");
+  join.app
+      ->add_option("--rack", join.options->racks,
+                   "Their racks, assigned in turn; default: all existing racks")
+      ->delimiter(',');
+  join.app->add_option("--weight", join.options->weight, "Their weight; default: 1")
+      ->check(CLI::Range(0.01, 100.0));
   add("replace", "Plans the replacement of a dead node", pb::ChangeRingRequest::REPLACE)
       .AddNode()
       ->required();
@@ -301,10 +361,13 @@ void AddRingChanges(CLI::App& app, GlobalOptions& global) {
   AddMoves(app, global);
   AddPlans(app, global);
   CLI::App* tasks = app.add_subcommand(
-      "tasks", "Shows running and waiting ring changes, and builds of indexes and views");
-  auto wait = std::make_shared<bool>(false);
-  tasks->add_flag("--wait", *wait, "Waits until all of them are done");
-  tasks->callback([&global, wait] { Tasks(global, *wait); });
+      "tasks", "Shows running, waiting and recent ring changes, and builds of indexes and views");
+  const auto options = std::make_shared<TasksOptions>();
+  tasks->add_option("id", options->id, "Only the ring change with this id")
+      ->check(CLI::Range(int64_t{1}, INT64_MAX));
+  tasks->add_flag("--wait", options->wait,
+                  "Waits until they are done, and fails if a change is cancelled");
+  tasks->callback([&global, options] { Tasks(global, *options); });
   AddCommand(app, global, "cancel", "Cancels the running ring change",
              pb::ChangeRingRequest::CANCEL)
       .AddNode()

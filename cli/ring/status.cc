@@ -80,6 +80,8 @@ void PrintStatus(const pb::GetStatusResponse& status) {
   std::vector<pb::NodeStatus> nodes(status.nodes().begin(), status.nodes().end());
   std::sort(nodes.begin(), nodes.end(),
             [](const auto& a, const auto& b) { return a.client_address() < b.client_address(); });
+  const bool has_weights = std::ranges::any_of(
+      nodes, [](const auto& node) { return node.weight() != 0 && node.weight() != 1; });
   for (const auto& node : nodes) {
     const bool restoring = node.up() && node.restoring() && node.state() == "NORMAL";
     rows.push_back({StateLetters(node.up(), restoring ? "RESTORING" : node.state()),
@@ -87,19 +89,14 @@ void PrintStatus(const pb::GetStatusResponse& status) {
                     absl::StrCat(node.tokens()), absl::StrFormat("%.1f%%", node.owns() * 100),
                     ClockOffset(node), node.host_id(), node.datacenter(), node.rack(),
                     node.release()});
+    if (has_weights) rows.back().push_back(absl::StrCat(node.weight()));
     if (node.up()) versions.push_back(node.schema_version());
   }
-  std::cout << RenderListing({{"--"},
-                              {"Address"},
-                              {"Load", true},
-                              {"Tokens", true},
-                              {"Owns", true},
-                              {"Clock", true},
-                              {"Host ID"},
-                              {"DC"},
-                              {"Rack"},
-                              {"Version"}},
-                             rows);
+  std::vector<TableColumn> columns = {
+      {"--"},          {"Address"}, {"Load", true}, {"Tokens", true}, {"Owns", true},
+      {"Clock", true}, {"Host ID"}, {"DC"},         {"Rack"},         {"Version"}};
+  if (has_weights) columns.push_back({"Weight", true});
+  std::cout << RenderListing(columns, rows);
   if (!status.keyspace().empty()) {
     std::cout << "(Owns: share of keyspace '" << status.keyspace() << "', replicas included)\n";
   }

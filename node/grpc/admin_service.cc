@@ -19,12 +19,13 @@
 #include "node/grpc/health_calls.h"
 #include "node/grpc/metadata_calls.h"
 #include "node/grpc/operator_calls.h"
+#include "node/grpc/relayed_calls.h"
 #include "node/grpc/repair_calls.h"
 #include "node/grpc/ring_calls.h"
-#include "node/grpc/runtime_settings.h"
 #include "node/grpc/status.h"
-#include "node/process_stats.h"
+#include "proto/admin_relay.h"
 #include "proto/tholos/v1/admin.grpc.pb.h"
+#include "proto/tholos/v1/tholos.pb.h"
 
 namespace tholos::node {
 namespace {
@@ -57,6 +58,28 @@ void FillTable(const data::TableSchema& table, pb::SchemaTable* out) {
     message->set_type_name(std::string(column.type.name()));
     message->set_kind(std::string(KindName(column.kind)));
   }
+}
+
+// Returns the host id of the node that is to run the call. Empty: this one.
+std::string RelayTarget(const grpc::CallbackServerContext& call) {
+  const auto header = call.client_metadata().find(kRelayHeader);
+  if (header == call.client_metadata().end()) return "";
+  return std::string(header->second.begin(), header->second.end()).substr(0, 64);
+}
+
+// The tool takes UNAVAILABLE without details for a node that it cannot reach.
+grpc::Status ToAdminStatus(const absl::Status& status) {
+  grpc::Status converted = ToGrpcStatus(status);
+  if (!absl::IsUnavailable(status) || !converted.error_details().empty()) return converted;
+  pb::RpcStatus details;
+  details.set_code(grpc::UNAVAILABLE);
+  details.set_message(converted.error_message());
+  return {grpc::UNAVAILABLE, converted.error_message(), details.SerializeAsString()};
+}
+
+base::Task<absl::Status> RefuseRelay() {
+  co_return base::InvalidRequest(
+      "only some calls are relayed, and only from the local socket: send this one to that node");
 }
 
 // Every call runs on shard 0, where the node's own state is, once its caller may ask for it; the messages live
@@ -156,12 +179,12 @@ class AdminService : public pb::Admin::CallbackService {
   grpc::ServerUnaryReactor* ListRepairNeeds(grpc::CallbackServerContext* call,
                                             const pb::ListRepairNeedsRequest* request,
                                             pb::ListRepairNeedsResponse* response) override {
-    return Run(call, *request, FillRepairNeeds(deps_.node, *response));
+    return RunOrRelay(call, *request, *response);
   }
   grpc::ServerUnaryReactor* ClearRepairNeed(grpc::CallbackServerContext* call,
                                             const pb::RepairNeed* request,
-                                            pb::ClearRepairNeedResponse*) override {
-    return Run(call, *request, RunClearRepairNeed(deps_.node, *request));
+                                            pb::ClearRepairNeedResponse* response) override {
+    return RunOrRelay(call, *request, *response);
   }
   grpc::ServerUnaryReactor* RepairRange(grpc::CallbackServerContext* call,
                                         const pb::RepairRangeRequest* request,
@@ -171,13 +194,12 @@ class AdminService : public pb::Admin::CallbackService {
   grpc::ServerUnaryReactor* GetRepairStatus(grpc::CallbackServerContext* call,
                                             const pb::GetRepairStatusRequest* request,
                                             pb::GetRepairStatusResponse* response) override {
-    return Run(call, *request, FillRepairStatus(deps_.node, *response));
+    return RunOrRelay(call, *request, *response);
   }
   grpc::ServerUnaryReactor* SetRepair(grpc::CallbackServerContext* call,
                                       const pb::SetRepairRequest* request,
                                       pb::SetRepairResponse* response) override {
-    response->set_disk_confirmed(request->confirm_disk());
-    return Run(call, *request, RunSetRepair(deps_.node, *request));
+    return RunOrRelay(call, *request, *response);
   }
   grpc::ServerUnaryReactor* Scrub(grpc::CallbackServerContext* call,
                                   const pb::ScrubRequest* request,
@@ -227,18 +249,12 @@ class AdminService : public pb::Admin::CallbackService {
   grpc::ServerUnaryReactor* GetMetrics(grpc::CallbackServerContext* call,
                                        const pb::GetMetricsRequest* request,
                                        pb::GetMetricsResponse* response) override {
-    return Run(call, *request, FillMetrics(*response));
+    return RunOrRelay(call, *request, *response);
   }
   grpc::ServerUnaryReactor* GetNode(grpc::CallbackServerContext* call,
                                     const pb::GetNodeRequest* request,
                                     pb::GetNodeResponse* response) override {
-    response->set_native_running(deps_.drivers.is_open());
-    for (const auto& [part, level] : deps_.log.Levels()) {
-      pb::LogLevel* message = response->add_log_levels();
-      message->set_part(part);
-      message->set_level(absl::AsciiStrToUpper(level));
-    }
-    return Run(call, *request, FillNode(deps_.node, *response));
+    return RunOrRelay(call, *request, *response);
   }
   grpc::ServerUnaryReactor* GetGossip(grpc::CallbackServerContext* call,
                                       const pb::GetGossipRequest* request,
@@ -253,12 +269,12 @@ class AdminService : public pb::Admin::CallbackService {
   grpc::ServerUnaryReactor* GetTableStats(grpc::CallbackServerContext* call,
                                           const pb::GetTableStatsRequest* request,
                                           pb::GetTableStatsResponse* response) override {
-    return Run(call, *request, FillTableStats(deps_.node, *request, *response));
+    return RunOrRelay(call, *request, *response);
   }
   grpc::ServerUnaryReactor* GetActivity(grpc::CallbackServerContext* call,
                                         const pb::GetActivityRequest* request,
                                         pb::GetActivityResponse* response) override {
-    return Run(call, *request, FillActivity(deps_.node, *response));
+    return RunOrRelay(call, *request, *response);
   }
   grpc::ServerUnaryReactor* SetAutoCompaction(grpc::CallbackServerContext* call,
                                               const pb::SetAutoCompactionRequest* request,
@@ -296,7 +312,7 @@ class AdminService : public pb::Admin::CallbackService {
   grpc::ServerUnaryReactor* GetSettings(grpc::CallbackServerContext* call,
                                         const pb::GetSettingsRequest* request,
                                         pb::Settings* response) override {
-    return Run(call, *request, deps_.settings.Get(*request, response));
+    return RunOrRelay(call, *request, *response);
   }
   grpc::ServerUnaryReactor* SetSettings(grpc::CallbackServerContext* call,
                                         const pb::SetSettingsRequest* request,
@@ -304,7 +320,7 @@ class AdminService : public pb::Admin::CallbackService {
     pb::SetSettingsRequest audited = *request;
     for (auto& [name, value] : *audited.mutable_values())
       if (name.find("pass") != std::string::npos) value = "(hidden)";
-    return Run(call, audited, deps_.settings.Set(*request, response));
+    return RunOrRelay(call, *request, *response, &audited);
   }
   grpc::ServerUnaryReactor* Drain(grpc::CallbackServerContext* call,
                                   const pb::DrainRequest* request, pb::DrainResponse*) override {
@@ -323,6 +339,7 @@ class AdminService : public pb::Admin::CallbackService {
   grpc::ServerUnaryReactor* RunBlocking(grpc::CallbackServerContext* call,
                                         const google::protobuf::Message& request,
                                         std::function<absl::Status()> work) {
+    if (!RelayTarget(*call).empty()) return Finish(call, request, RefuseRelay());
     auto* reactor = call->DefaultReactor();
     base::SpawnDetached(deps_.executor.shard(0),
                         AddErrand(reactor, ClaimOf(*call, request), std::move(work)));
@@ -346,6 +363,21 @@ class AdminService : public pb::Admin::CallbackService {
   grpc::ServerUnaryReactor* Run(grpc::CallbackServerContext* call,
                                 const google::protobuf::Message& request,
                                 base::Task<absl::Status> task) {
+    return Finish(call, request, RelayTarget(*call).empty() ? std::move(task) : RefuseRelay());
+  }
+  // Through its port, a node that is not secured yet would open those that are.
+  grpc::ServerUnaryReactor* RunOrRelay(grpc::CallbackServerContext* call,
+                                       const google::protobuf::Message& request,
+                                       google::protobuf::Message& response,
+                                       const google::protobuf::Message* audited = nullptr) {
+    const google::protobuf::Message& shown = audited == nullptr ? request : *audited;
+    std::string target = RelayTarget(*call);
+    if (!target.empty() && !IsLocalSocket(call->peer())) return Finish(call, shown, RefuseRelay());
+    return Finish(call, shown, deps_.relayed.Run(std::move(target), request, response));
+  }
+  grpc::ServerUnaryReactor* Finish(grpc::CallbackServerContext* call,
+                                   const google::protobuf::Message& request,
+                                   base::Task<absl::Status> task) {
     auto* reactor = call->DefaultReactor();
     base::SpawnDetached(deps_.executor.shard(0),
                         FinishAfter(reactor, ClaimOf(*call, request), std::move(task)));
@@ -360,6 +392,8 @@ class AdminService : public pb::Admin::CallbackService {
     if (!name.starts_with("Get") && !name.starts_with("List") && name != "RepairRangeRequest" &&
         name != "UploadRequest" && (name != "StreamLimits" || request.ByteSizeLong() > 0))
       claim.call = base::StrCat(name, " { ", DescribeWithoutSecrets(request), " }");
+    if (const std::string target = RelayTarget(call); !claim.call.empty() && !target.empty())
+      base::StrAppend(&claim.call, " for node ", target);
     return claim;
   }
 
@@ -372,7 +406,7 @@ class AdminService : public pb::Admin::CallbackService {
       status = co_await std::move(task);
       deps_.logins.Record(*caller, std::move(call), status);
     }
-    reactor->Finish(ToGrpcStatus(status));
+    reactor->Finish(ToAdminStatus(status));
   }
 
   base::Task<absl::Status> RunSetLogLevel(const pb::SetLogLevelRequest& request) {
@@ -395,6 +429,8 @@ class AdminService : public pb::Admin::CallbackService {
     response.set_epoch(cluster->epoch());
     response.set_host_id(deps_.node.id().ToString());
     response.set_keyspace(keyspace);
+    response.set_format_level(deps_.node.metadata().metadata()->FormatLevel());
+    const ring::Weights weights = deps_.node.metadata().metadata()->Weights();
     response.set_clock_ahead_micros(absl::ToInt64Microseconds(deps_.node.skew().ahead()));
     response.set_clock_refused(deps_.node.skew().TooWrong());
     for (const std::string& setting : deps_.open) response.add_open(setting);
@@ -407,6 +443,7 @@ class AdminService : public pb::Admin::CallbackService {
       node->set_host_id(peer.info.id.ToString());
       node->set_datacenter(peer.info.datacenter);
       node->set_rack(peer.info.rack);
+      node->set_weight(ring::WeightOf(weights, peer.info.id));
       node->set_up(peer.alive);
       node->set_restoring(peer.restoring);
       node->set_sickness(peer.health.Describe());
@@ -522,14 +559,6 @@ class AdminService : public pb::Admin::CallbackService {
     return ForEachStored(
         request.keyspace(), request.table(),
         [this, &response](data::TableId table) { return RunCleanup(deps_.node, table, response); });
-  }
-
-  base::Task<absl::Status> FillMetrics(pb::GetMetricsResponse& response) {
-    const ProcessStats stats = ReadProcessStats();
-    response.set_prometheus_text(deps_.metrics.RenderText());
-    response.set_process_cpu_seconds(stats.cpu_seconds);
-    response.set_resident_bytes(stats.resident_bytes);
-    co_return absl::OkStatus();
   }
 
   const AdminServiceDeps deps_;

@@ -14,21 +14,19 @@
 #include "node/grpc/logins.h"
 #include "node/log.h"
 #include "node/node.h"
-#include "node/process_stats.h"
 
 namespace tholos::node {
 
-class RuntimeSettings;
+class RelayedCalls;
 
 struct AdminServiceDeps {
   base::Executor& executor;
   const base::Clock& clock;
-  const ProcessMetrics& metrics;
   Node& node;
   ProcessLog& log;
   DriverDoor& drivers;
   Logins& logins;
-  RuntimeSettings& settings;
+  RelayedCalls& relayed;
   // Settings that would keep strangers out, of a node that others reach (config.h: WhatIsOpen).
   std::vector<std::string> open;
   // Ends the service of gRPC clients; blocks. The server's own.

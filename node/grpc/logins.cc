@@ -20,7 +20,6 @@ constexpr absl::Duration kStatusCheckTimeout = absl::Milliseconds(500);
 constexpr std::string_view kBasic = "Basic ";
 constexpr char kBearer[] = "Bearer ";
 constexpr size_t kBearerBytes = sizeof(kBearer) - 1;
-constexpr std::string_view kLocalSocket = "unix:";
 constexpr char kClusterKey[] = "tholos-cluster-bin";
 constexpr char kCommonName[] = "x509_common_name";
 
@@ -42,7 +41,7 @@ absl::StatusOr<std::string> TokenOf(std::string_view authorization) {
 
 // "ipv4:10.0.0.1:50123" or "ipv6:%5B::1%5D:50123"; "unix:...": this machine.
 std::string HostOf(std::string_view peer) {
-  if (peer.starts_with(kLocalSocket)) return "127.0.0.1";
+  if (IsLocalSocket(peer)) return "127.0.0.1";
   const size_t scheme = peer.find(':');
   const size_t port = peer.rfind(':');
   if (scheme == std::string_view::npos || port <= scheme) return std::string(peer);
@@ -96,7 +95,7 @@ base::Task<absl::StatusOr<Caller>> Logins::Identify(Claim claim) {
     THOLOS_CO_ASSIGN_OR_RETURN(std::string token, TokenOf(claim.authorization));
     THOLOS_CO_ASSIGN_OR_RETURN(
         caller.who, co_await deps_.authenticator.Authenticate(std::move(token), caller.host));
-  } else if (claim.peer.starts_with(kLocalSocket)) {
+  } else if (IsLocalSocket(claim.peer)) {
     caller.who = cql::auth::Identity::Node();
   } else if (deps_.certificates_are_roles && !claim.certificate.empty()) {
     const auto role = co_await deps_.authenticator.AuthenticateCertificate(

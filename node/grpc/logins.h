@@ -34,6 +34,9 @@ struct Claim {
   std::string cluster = {};   // the id or name of the cluster that the client means; empty: any
 };
 
+// `peer` is as gRPC names it.
+inline bool IsLocalSocket(std::string_view peer) { return peer.starts_with("unix:"); }
+
 struct Caller {
   std::string host;
   cql::auth::Identity who;

@@ -1,6 +1,7 @@
 #include "node/grpc/ring_calls.h"
 
 #include <algorithm>
+#include <cmath>
 #include <utility>
 
 #include "base/errors.h"
@@ -10,6 +11,7 @@
 #include "cluster/ring_mover.h"
 #include "cluster/ring_plan.h"
 #include "cluster/token_coding.h"
+#include "node/grpc/ring_forecast.h"
 #include "node/health/health.h"
 #include "proto/tholos/v1/admin.pb.h"
 
@@ -33,6 +35,13 @@ absl::StatusOr<ring::NodeId> NodeOf(const Node& node, const cluster::Metadata& n
   return cluster::FindMember(now, request.node().empty() ? node.id().ToString() : request.node());
 }
 
+absl::StatusOr<uint32_t> ThousandthsOf(double weight) {
+  const double thousandths = std::round(weight * cluster::NodeWeight::kOne);
+  if (thousandths >= cluster::NodeWeight::kMin && thousandths <= cluster::NodeWeight::kMax)
+    return static_cast<uint32_t>(thousandths);
+  return base::InvalidRequest(base::StrCat("a weight is from 0.01 to 100, and not ", weight));
+}
+
 absl::StatusOr<cluster::Change> CancelOf(const cluster::Metadata& now, const Request& request) {
   const uint64_t plan = now.ring_change.has_value() ? now.ring_change->plan : now.members_epoch;
   if (!request.node().empty() && now.HasTurns()) {
@@ -44,7 +53,7 @@ absl::StatusOr<cluster::Change> CancelOf(const cluster::Metadata& now, const Req
   return cluster::CancelRingChange{plan};
 }
 
-absl::StatusOr<cluster::Change> MoveOf(const Node& node, const cluster::Metadata& now,
+absl::StatusOr<cluster::Change> MoveOf(Node& node, const cluster::Metadata& now,
                                        const Request& request) {
   THOLOS_ASSIGN_OR_RETURN(const ring::NodeId id, NodeOf(node, now, request));
   std::vector<data::Token> tokens(request.tokens().begin(), request.tokens().end());
@@ -54,7 +63,9 @@ absl::StatusOr<cluster::Change> MoveOf(const Node& node, const cluster::Metadata
         "node ", AddressIn(now, id), " has ", count, " tokens, and would have ", tokens.size(),
         ". List all of its tokens, or use --force for 1 to ", cluster::kTokensMax));
   }
-  return cluster::Move{now.members_epoch, {{id, std::move(tokens)}}};
+  const cluster::Move move{now.members_epoch, {{id, std::move(tokens)}}};
+  THOLOS_RETURN_IF_ERROR(cluster::Apply(now, now.epoch + 1, move).verdict);
+  return node.ring().WithWeights(now, move);
 }
 
 absl::StatusOr<cluster::Change> ReplicationOf(const cluster::Metadata& now,
@@ -85,6 +96,9 @@ absl::StatusOr<cluster::Newcomers> NewcomersOf(const Node& node, const cluster::
       .count = std::max(request.count(), 1u),
       .datacenter = request.datacenter().empty() ? named.datacenter : request.datacenter(),
       .racks = {request.racks().begin(), request.racks().end()}};
+  if (request.weight() != 0) {
+    THOLOS_ASSIGN_OR_RETURN(newcomers.weight, ThousandthsOf(request.weight()));
+  }
   if (!newcomers.racks.empty()) return newcomers;
   absl::btree_set<std::string> racks;
   for (const auto& [other, member] : now.members)
@@ -117,7 +131,7 @@ absl::StatusOr<cluster::Change> LeaveOf(const Node& node, const cluster::Metadat
       .node = id, .dead = removes, .forced = request.forced(), .in_turn = now.HasTurns()};
 }
 
-absl::StatusOr<cluster::Change> ChangeOf(const Node& node, const cluster::Metadata& now,
+absl::StatusOr<cluster::Change> ChangeOf(Node& node, const cluster::Metadata& now,
                                          const Request& request) {
   switch (request.action()) {
     case Request::DECOMMISSION:
@@ -138,17 +152,6 @@ absl::StatusOr<cluster::Change> ChangeOf(const Node& node, const cluster::Metada
   }
 }
 
-void FillPlan(const cluster::RingPlan& plan, pb::ChangeRingResponse& response) {
-  response.set_what(plan.what);
-  for (const cluster::PlannedMove& move : plan.moves) {
-    pb::RingMove* message = response.add_moves();
-    message->set_to(plan.addresses.at(move.to));
-    if (!move.from.IsNil()) message->set_from(plan.addresses.at(move.from));
-    message->set_keyspace(move.keyspace);
-    message->set_share(move.share);
-  }
-}
-
 // What it would move if it were the only one.
 absl::StatusOr<cluster::RingPlan> PlanOf(const cluster::Metadata& now, cluster::Change change,
                                          bool plan_only) {
@@ -163,27 +166,144 @@ absl::StatusOr<cluster::RingPlan> PlanOf(const cluster::Metadata& now, cluster::
   return plan;
 }
 
+// One call of ChangeRing.
+struct RingCall {
+  Node& node;
+  const base::Clock& clock;
+  const Request& request;
+  pb::ChangeRingResponse& response;
+
+  // Reports the plan, and refuses it if the data would not fit.
+  base::Task<absl::Status> Check(cluster::Metadata::Ptr now, cluster::Change change,
+                                 cluster::RingPlan plan) const {
+    if (request.action() != Request::CANCEL) co_await FillForecast(node, now, plan, response);
+    if (request.forced() || request.ignore_space()) co_return absl::OkStatus();
+    const absl::Status room = co_await node.ring().CheckRoom(now, change);
+    if (room.ok()) co_return room;
+    co_return absl::FailedPreconditionError(base::StrCat(
+        room.message(), request.action() == Request::REPLICATE ? "" : ", or use --ignore-space"));
+  }
+
+  base::Task<absl::Status> Begin(cluster::Change change) const {
+    if (const auto* move = std::get_if<cluster::Move>(&change); move != nullptr)
+      response.set_host_id(move->tokens.begin()->first.ToString());
+    if (const auto* rebuild = std::get_if<cluster::Rebuild>(&change); rebuild != nullptr)
+      response.set_host_id(rebuild->node.ToString());
+    const auto* leave = std::get_if<cluster::Leave>(&change);
+    if (leave != nullptr && leave->node == node.id() && request.followed())
+      node.ring().NoteFollower();
+    THOLOS_CO_ASSIGN_OR_RETURN(const uint64_t epoch,
+                               co_await node.metadata().Propose(change, clock.Now() + kProposal));
+    const cluster::Metadata::Ptr now = node.metadata().metadata();
+    if (response.host_id().empty()) co_return absl::OkStatus();
+    if (now->ring_change.has_value()) response.set_id(now->ring_change->id());
+    // It is over already if nothing had to be streamed.
+    for (const cluster::RingOutcome& outcome : now->outcomes)
+      if (outcome.epoch == epoch) response.set_id(outcome.id);
+    co_return absl::OkStatus();
+  }
+
+  base::Task<absl::Status> PlanJoin(cluster::Metadata::Ptr now) const {
+    THOLOS_CO_ASSIGN_OR_RETURN(cluster::Newcomers newcomers, NewcomersOf(node, *now, request));
+    THOLOS_CO_ASSIGN_OR_RETURN(const cluster::RingPlan plan,
+                               co_await cluster::PlanJoin(now, std::move(newcomers)));
+    co_await FillForecast(node, now, plan, response);
+    co_return absl::OkStatus();
+  }
+
+  // The weight is stored first, so it holds even if the rebalancing is cancelled or cannot begin now.
+  base::Task<absl::Status> Weigh(cluster::Metadata::Ptr now) const {
+    cluster::SetWeight set{.members_epoch = now->members_epoch};
+    THOLOS_CO_ASSIGN_OR_RETURN(set.node, NodeOf(node, *now, request));
+    THOLOS_CO_ASSIGN_OR_RETURN(set.thousandths, ThousandthsOf(request.weight()));
+    const cluster::Applied weighed = cluster::Apply(*now, now->epoch + 1, set);
+    THOLOS_CO_RETURN_IF_ERROR(weighed.verdict);
+    const bool rests = !now->ring_change.has_value() && now->turns.empty() &&
+                       std::ranges::all_of(node.Peers(), &PeerView::alive);
+    cluster::Move move;
+    if (rests) {
+      move = co_await node.ring().EvenOut(weighed.next);
+    } else {
+      response.add_warnings(
+          "the ring is changing, or a node is down. Rebalancing follows by itself afterwards, or "
+          "with `tholos balance` if balance_after is 0");
+    }
+    if (!move.tokens.empty()) {
+      THOLOS_CO_ASSIGN_OR_RETURN(auto plan, cluster::PlanRingChange(*weighed.next, move));
+      THOLOS_CO_RETURN_IF_ERROR(co_await Check(weighed.next, move, std::move(plan)));
+    }
+    if (request.plan_only()) co_return absl::OkStatus();
+    THOLOS_CO_ASSIGN_OR_RETURN(move.members_epoch,
+                               co_await node.metadata().Propose(set, clock.Now() + kProposal));
+    const absl::Status begun = move.tokens.empty() ? absl::OkStatus() : co_await Begin(move);
+    if (begun.ok()) co_return begun;
+    co_return absl::Status(begun.code(),
+                           base::StrCat("the weight is stored, but the rebalancing may "
+                                        "not have begun: ",
+                                        begun.message()));
+  }
+
+  // All are checked before the first one asks for its turn. The leader admits turns that come close together as one change.
+  base::Task<absl::Status> LeaveTogether(cluster::Metadata::Ptr now) const {
+    std::vector<std::string> names = {request.node()};
+    names.insert(names.end(), request.more_nodes().begin(), request.more_nodes().end());
+    Request one = request;
+    std::vector<cluster::Change> leaves;
+    cluster::NodeSet leaving;
+    cluster::Admit admit;
+    cluster::Metadata::Ptr queued = now;
+    for (const std::string& name : names) {
+      if (name.empty()) co_return base::InvalidRequest("the name of a node is empty");
+      one.set_node(name);
+      THOLOS_CO_ASSIGN_OR_RETURN(leaves.emplace_back(), LeaveOf(node, *now, one));
+      const ring::NodeId id = std::get<cluster::Leave>(leaves.back()).node;
+      if (!leaving.insert(id).second)
+        co_return base::InvalidRequest(
+            base::StrCat("node ", AddressIn(*now, id), " is named twice"));
+      const cluster::Applied applied = cluster::Apply(*queued, queued->epoch + 1, leaves.back());
+      THOLOS_CO_RETURN_IF_ERROR(applied.verdict);
+      queued = applied.next;
+      admit.nodes[id];
+    }
+    admit.members_epoch = queued->members_epoch;
+    auto plan = cluster::PlanRingChange(*queued, admit);
+    // While another change is under way nobody knows yet.
+    if (now->ring_change.has_value() && !request.plan_only()) plan = cluster::RingPlan();
+    THOLOS_CO_RETURN_IF_ERROR(plan.status());
+    THOLOS_CO_RETURN_IF_ERROR(co_await Check(queued, admit, *std::move(plan)));
+    WarnOfLastSeed(node, *now, leaving, response);
+    for (size_t i = 0; i < leaves.size() && !request.plan_only(); ++i) {
+      const absl::Status begun = co_await Begin(leaves[i]);
+      if (!begun.ok())
+        co_return absl::Status(begun.code(),
+                               base::StrCat("node ", names[i], ": ", begun.message(),
+                                            i == 0 ? "" : ". The nodes before it are leaving"));
+    }
+    co_return absl::OkStatus();
+  }
+};
+
 }  // namespace
 
 base::Task<absl::Status> RunChangeRing(Node& node, const base::Clock& clock,
                                        const pb::ChangeRingRequest& request,
                                        pb::ChangeRingResponse& response) {
-  cluster::MetadataLog& log = node.metadata();
-  const base::MonotonicTime deadline = clock.Now() + kProposal;
-  if (!request.plan_only()) THOLOS_CO_RETURN_IF_ERROR(co_await log.log().ReadBarrier(deadline));
-  const cluster::Metadata::Ptr now = log.metadata();
+  if (!request.plan_only())
+    THOLOS_CO_RETURN_IF_ERROR(co_await node.metadata().log().ReadBarrier(clock.Now() + kProposal));
+  const cluster::Metadata::Ptr now = node.metadata().metadata();
+  const RingCall call{node, clock, request, response};
   const bool joins = request.action() == Request::JOIN || request.action() == Request::REPLACE;
   if ((joins || request.action() == Request::REPLICATE) && !request.plan_only()) {
     co_return base::InvalidRequest(
         "that can only be planned here: start the new nodes, or use ALTER KEYSPACE");
   }
-  if (joins) {
-    THOLOS_CO_ASSIGN_OR_RETURN(cluster::Newcomers newcomers, NewcomersOf(node, *now, request));
-    THOLOS_CO_ASSIGN_OR_RETURN(const cluster::RingPlan plan,
-                               co_await cluster::PlanJoin(now, std::move(newcomers)));
-    FillPlan(plan, response);
-    co_return absl::OkStatus();
+  if (!request.more_nodes().empty()) {
+    if (request.action() == Request::DECOMMISSION || request.action() == Request::REMOVE)
+      co_return co_await call.LeaveTogether(now);
+    co_return base::InvalidRequest("only a decommission or a removal takes several nodes");
   }
+  if (joins) co_return co_await call.PlanJoin(now);
+  if (request.action() == Request::WEIGH) co_return co_await call.Weigh(now);
   cluster::Change change;
   if (request.action() == Request::BALANCE) {
     cluster::Move move = co_await node.ring().EvenOut(now);
@@ -192,22 +312,14 @@ base::Task<absl::Status> RunChangeRing(Node& node, const base::Clock& clock,
   } else {
     THOLOS_CO_ASSIGN_OR_RETURN(change, ChangeOf(node, *now, request));
   }
-  THOLOS_CO_ASSIGN_OR_RETURN(const cluster::RingPlan plan,
-                             PlanOf(*now, change, request.plan_only()));
-  FillPlan(plan, response);
-  if (!request.forced() && !request.ignore_space()) {
-    const absl::Status room = co_await node.ring().CheckRoom(now, change);
-    if (!room.ok()) {
-      co_return absl::FailedPreconditionError(base::StrCat(
-          room.message(), request.action() == Request::REPLICATE ? "" : ", or use --ignore-space"));
-    }
-  }
-  if (request.plan_only()) co_return absl::OkStatus();
-  if (const auto* move = std::get_if<cluster::Move>(&change); move != nullptr)
-    response.set_host_id(move->tokens.begin()->first.ToString());
-  if (const auto* rebuild = std::get_if<cluster::Rebuild>(&change); rebuild != nullptr)
-    response.set_host_id(rebuild->node.ToString());
-  co_return (co_await log.Propose(change, deadline)).status();
+  THOLOS_CO_ASSIGN_OR_RETURN(cluster::RingPlan plan, PlanOf(*now, change, request.plan_only()));
+  THOLOS_CO_RETURN_IF_ERROR(co_await call.Check(now, change, std::move(plan)));
+  if (const auto* leave = std::get_if<cluster::Leave>(&change); leave != nullptr)
+    WarnOfLastSeed(node, *now, {leave->node}, response);
+  if (request.action() == Request::CANCEL && now->ring_change.has_value() &&
+      now->ring_change->evens_out && !now->weights.empty())
+    response.add_warnings("the nodes keep their weights, which the next rebalancing follows");
+  co_return request.plan_only() ? absl::OkStatus() : co_await call.Begin(std::move(change));
 }
 
 base::Task<absl::Status> RunCleanup(Node& node, data::TableId table,
@@ -240,6 +352,7 @@ std::string_view StateOf(const cluster::Metadata& now, const ring::NodeInfo& nod
 base::Task<absl::Status> FillRingChange(Node& node, pb::GetRingChangeResponse& response) {
   const cluster::Metadata::Ptr now = node.metadata().metadata();
   if (now->ring_change.has_value()) {
+    response.set_id(now->ring_change->id());
     response.set_began(now->ring_change->began);
     response.set_what(now->ring_change->what);
     response.set_switched(now->ring_change->switched);
@@ -251,6 +364,15 @@ base::Task<absl::Status> FillRingChange(Node& node, pb::GetRingChangeResponse& r
     // Nobody knows when those that are away will come.
     if (node.ring().SomebodyWaits()) response.set_began(now->members_epoch);
     response.set_what(cluster::DescribeTurns(*now));
+  }
+  response.set_epoch(now->epoch);
+  for (const cluster::RingOutcome& outcome : now->outcomes) {
+    pb::RingOutcome* message = response.add_outcomes();
+    message->set_id(outcome.id);
+    message->set_epoch(outcome.epoch);
+    message->set_kind(static_cast<pb::RingOutcome::Kind>(outcome.kind));
+    message->set_what(outcome.what);
+    message->set_reason(outcome.reason);
   }
   for (const ring::NodeId& id : now->cancelled) response.add_cancelled(id.ToString());
   for (const cluster::RingMover::Part& part : node.ring().Parts()) {

@@ -2,6 +2,7 @@
 
 #include "absl/strings/str_join.h"
 #include "backup/codec.h"
+#include "cluster/metadata_log.h"
 #include "data/schema/indexes.h"
 #include "node/monitor/local_reports.h"
 #include "node/node_options.h"
@@ -65,6 +66,12 @@ void AddToSeries(HistorySample sample, int64_t step, int64_t kept,
   series->push_back(std::move(sample));
 }
 
+Inventory WithStoredSettings(Inventory temporary, Node& node) {
+  for (const auto& [name, setting] : node.metadata().metadata()->settings)
+    if (setting.value.has_value()) temporary.try_emplace(name, *setting.value + " for the cluster");
+  return temporary;
+}
+
 }  // namespace
 
 base::Task<void> History::Start() {
@@ -83,6 +90,7 @@ base::Task<void> History::Start() {
   Note({deps_.clock.WallSeconds(), "start", self + " started"});
   schema_ = node_.cluster()->schema_ptr();
   members_ = InventoryOf(*node_.cluster());
+  settings_ = WithStoredSettings({}, node_);
   co_await Save(true);
 }
 
@@ -139,7 +147,8 @@ void History::NoteChanges(int64_t seconds) {
       Note({seconds, "ring", peer.internode.ToString() + " is down"});
     }
   }
-  const Inventory settings = std::exchange(settings_, options_.changed_settings());
+  const Inventory settings =
+      std::exchange(settings_, WithStoredSettings(options_.changed_settings(), node_));
   for (const std::string& name : ChangedNames(settings, settings_))
     Note({seconds, "settings",
           name + (settings_.contains(name) ? " was set to " + settings_[name] : " was reset")});

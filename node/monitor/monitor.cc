@@ -7,6 +7,7 @@
 #include "base/errors.h"
 #include "base/status_macros.h"
 #include "node/monitor/doctor.h"
+#include "node/monitor/ring_checks.h"
 #include "node/monitor/view_rows.h"
 #include "node/node_options.h"
 #include "rpc/verbs/report.h"
@@ -176,6 +177,7 @@ base::Task<void> Monitor::AddClusterFindings(Survey* survey, base::Deadline dead
   Examination exam{local_, std::move(host), deadline};
   co_await CheckAvailability(&exam);
   CheckCluster(&exam);
+  co_await CheckRing(&exam);
   for (Finding& finding : survey->report.findings) {
     const auto is_subject = [&finding](const auto& entry) {
       return entry.first.ToString() == finding.subject;

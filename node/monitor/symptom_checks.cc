@@ -1,4 +1,5 @@
 // The doctor's checks of what fails or is slow on a node, whatever the cause, and of what was left switched off.
+#include "cluster/metadata_log.h"
 #include "node/monitor/doctor.h"
 #include "node/node_options.h"
 #include "repair/service.h"
@@ -170,12 +171,16 @@ void CheckSwitches(Examination* exam) {
          "Switch it on when the maintenance is over, also in the settings file if it is off there.",
          std::move(commands)});
   };
+  const cluster::StoredSettings& stored = exam->node.metadata().metadata()->settings;
+  const auto switch_on = [exam, &stored](const std::string& name) {
+    const bool is_stored = stored.contains(name) && stored.at(name).value == "false";
+    return exam->Tool(base::StrCat("settings set ", name, "=true", is_stored ? " --cluster" : ""));
+  };
   if (!options.hinted_handoff)
     add("hinted handoff", "only repair brings a node the writes that it has missed",
-        {exam->Tool("settings set hinted_handoff=true")});
+        {switch_on("hinted_handoff")});
   if (!options.hints_delivery)
-    add("delivery of hints", "hints pile up until they expire",
-        {exam->Tool("settings set hints_delivery=true")});
+    add("delivery of hints", "hints pile up until they expire", {switch_on("hints_delivery")});
   if (exam->host.native_port_closed)
     add("native protocol port", "drivers cannot connect", {exam->Tool("nodetool enablebinary")});
   if (exam->node.repair().paused())
@@ -195,7 +200,7 @@ void CheckSwitches(Examination* exam) {
          "runtime_setting",
          base::StrCat(name, ": ", value),
          "it holds only until the node restarts",
-         "Put it into the settings file, or reset it.",
+         "Store it with --cluster, put it into the settings file, or reset it.",
          {Destructive(exam->Tool("settings reset " + name), "ONLY if it is no longer needed")}});
 }
 

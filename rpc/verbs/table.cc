@@ -4,6 +4,7 @@
 #include <string_view>
 
 #include "rpc/transport.h"
+#include "rpc/verbs/admin.h"
 #include "rpc/verbs/backup.h"
 #include "rpc/verbs/copies.h"
 #include "rpc/verbs/counter_cut.h"
@@ -93,6 +94,7 @@ constexpr VerbRow kVerbRows[] = {
     {kStatementsVerb, "STATEMENTS", VerbClass::kBulk},
     {kReadinessVerb, "READINESS", VerbClass::kUrgent},
     {kFormatHoldVerb, "FORMAT_HOLD", VerbClass::kUrgent},
+    {kAdminVerb, "ADMIN", VerbClass::kBulk},
 };
 
 constexpr bool VerbNumbersAreUnique() {

@@ -88,7 +88,7 @@ class RingTest : public testing::Test {
   // The nodes see each other, and none is joining or leaving any more.
   bool Settled(int nodes) {
     return cluster_.WaitUp(nodes) && Eventually(absl::Seconds(30), [this] {
-             return Tholos({"tasks"}).output == "no change of the ring is under way\n";
+             return Tholos({"tasks"}).output.starts_with("no change of the ring is under way\n");
            });
   }
 
@@ -157,7 +157,8 @@ TEST_F(RingTest, NodesJoinAndLeave) {
   EXPECT_EQ(plan.exit_code, 0);
   EXPECT_THAT(plan.output, AllOf(HasSubstr(cluster_.address(0)), HasSubstr("copied")));
   EXPECT_EQ(Tholos({"ring"}).output, ring);
-  EXPECT_EQ(Tholos({"tasks"}).output, "no change of the ring is under way\n");
+  EXPECT_THAT(Tholos({"tasks"}).output,
+              testing::StartsWith("no change of the ring is under way\n"));
 
   const ProcessResult left = Tholos({"decommission", cluster_.address(3)});
   EXPECT_EQ(left.exit_code, 0) << left.output;
@@ -197,7 +198,8 @@ TEST_F(RingTest, WhatIsPlannedChangesNothing) {
   Refuses({"plan", "replication", "copied", "elsewhere=1"}, "elsewhere");
   Refuses({"plan", "join", "--nodes", "1000"}, "at most 100 new nodes");
   EXPECT_EQ(Tholos({"ring"}).output, ring);
-  EXPECT_EQ(Tholos({"tasks"}).output, "no change of the ring is under way\n");
+  EXPECT_THAT(Tholos({"tasks"}).output,
+              testing::StartsWith("no change of the ring is under way\n"));
 }
 
 TEST_F(RingTest, ANodeMovesAndTheRingIsEvenedOutAgain) {

@@ -102,6 +102,7 @@ void SimCluster::Join(int n, std::optional<int> replaces) {
   member.seeds.clear();
   for (const int other : InUse()) member.seeds.push_back(InternodeOf(other));
   member.replaces = replaces.has_value() ? InternodeOf(*replaces).ToString() : "";
+  if (replaces.has_value()) options_.places[n].rack = place(*replaces).rack;
   member.in_use = true;
   ++member.lives;
   Boot(n);

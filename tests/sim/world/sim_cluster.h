@@ -72,7 +72,7 @@ class SimCluster {
   bool in_use(int n) const { return members_[n].in_use; }
   std::vector<int> InUse() const;
   // A new node on a spare machine, with an empty disk; `replaces`: takes the place of that one, which is
-  // dead for good.
+  // dead for good, and its rack.
   void Join(int n, std::optional<int> replaces = std::nullopt);
   // The machine is dead for good; another one may take its number.
   void Retire(int n);

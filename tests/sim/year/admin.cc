@@ -10,6 +10,7 @@
 #include "node/grpc/operator_calls.h"
 #include "node/grpc/repair_calls.h"
 #include "node/grpc/ring_calls.h"
+#include "node/grpc/runtime_settings.h"
 #include "proto/tholos/v1/admin.pb.h"
 
 namespace tholos::sim::year {
@@ -28,6 +29,7 @@ struct Admin::RingCommand {
   std::optional<int> machine;
   bool force = false;
   std::vector<data::Token> tokens;
+  double weight = 0;
 };
 
 Task<absl::Status> Admin::Run(int n, std::string name, World::Command command) {
@@ -41,6 +43,7 @@ Task<absl::Status> Admin::ChangeRing(RingCommand command) {
   v1::ChangeRingResponse response;
   request.set_action(command.action);
   request.set_forced(command.force);
+  request.set_weight(command.weight);
   for (const data::Token token : command.tokens) request.add_tokens(token);
   const std::string action = v1::ChangeRingRequest::Action_Name(command.action);
   std::string what = base::StrCat(action, command.force ? " --force" : "");
@@ -84,6 +87,24 @@ Task<absl::Status> Admin::Move(int n) {
 Task<absl::Status> Admin::Rebuild(int n) { return ChangeRing({v1::ChangeRingRequest::REBUILD, n}); }
 
 Task<absl::Status> Admin::Balance() { return ChangeRing({v1::ChangeRingRequest::BALANCE}); }
+
+Task<absl::Status> Admin::Weigh(int n, double weight) {
+  return ChangeRing({.action = v1::ChangeRingRequest::WEIGH, .machine = n, .weight = weight});
+}
+
+Task<absl::Status> Admin::StoreSetting(std::string name, std::string value) {
+  v1::SetSettingsRequest request;
+  v1::Settings response;
+  request.set_stored(true);
+  if (value.empty()) {
+    request.add_reset(name);
+  } else {
+    (*request.mutable_values())[name] = value;
+  }
+  const int n = world_.AnyNode();
+  co_return co_await Run(n, "SetSettings",
+                         [&](node::Node&) { return world_.settings(n).Set(request, &response); });
+}
 
 Task<absl::Status> Admin::ReadBarrier(int n) {
   return world_.Call(n, [](node::Node& node) {

@@ -22,6 +22,9 @@ class Admin {
   Task<absl::Status> Move(int n);
   Task<absl::Status> Rebuild(int n);
   Task<absl::Status> Balance();
+  Task<absl::Status> Weigh(int n, double weight);
+  // For the whole cluster. An empty value resets it.
+  Task<absl::Status> StoreSetting(std::string name, std::string value);
   // Returns when the node has applied all that the metadata log had committed.
   Task<absl::Status> ReadBarrier(int n);
   Task<absl::Status> TakeOverMetadataLog(int n);

@@ -33,12 +33,11 @@ const std::set<std::string>& ReadOnlyCommands() {
   return kCommands;
 }
 
-// These change the process around the node, which the simulator does not have: its listener, its log and its settings.
+// These change the process around the node, which the simulator does not have: its listener and its log.
 // tests/cluster/nodetool_test.cc and tests/doctor run them on real processes.
 // Upload only fills a work directory; undrop_test.cc simulates it.
 const std::set<std::string>& ProcessCommands() {
-  static const std::set<std::string> kCommands = {"SetNativeServer", "SetLogLevel", "SetSettings",
-                                                  "Upload"};
+  static const std::set<std::string> kCommands = {"SetNativeServer", "SetLogLevel", "Upload"};
   return kCommands;
 }
 
@@ -78,6 +77,8 @@ TEST(YearCoverageTest, EveryStatementAndEveryCommandThatChangesANodeIsSent) {
       {{"decommission", "dead_node"}, {"ChangeRing/DECOMMISSION", "ChangeRing/REMOVE"}},
       {{"move", "cancel"},
        {"ChangeRing/MOVE", "ChangeRing/REBUILD", "ChangeRing/BALANCE", "ChangeRing/CANCEL"}},
+      {{"move", "weights"}, {"ChangeRing/WEIGH"}},
+      {{"stored_settings"}, {"SetSettings"}},
       {{"purge", "lossy_writes", "stalled_hints"}, {"ClearRepairNeed"}},
       {{"several_dead"}, {"TakeOverMetadataLog"}, 25}};
   auto statements = StatementTypes(std::make_index_sequence<std::variant_size_v<cql::Statement>>());

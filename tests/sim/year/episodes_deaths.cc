@@ -61,6 +61,7 @@ Task<void> Year::TakeOverIfVotersAreLost() {
     return absl::c_linear_search(voters, cluster.node(each)->id());
   });
   if (static_cast<size_t>(alive) > voters.size() / 2) co_return;
+  intent_.Forget();
   co_await world_.Insist("the take-over of the metadata log",
                          [this, n] { return admin_.TakeOverMetadataLog(n); });
   world_.Note(base::StrCat("n", n, " has taken the metadata log over"));
@@ -162,6 +163,7 @@ Task<void> Year::DeathInChange() {
   } else if (leaves) {
     co_await BeginDecommission(subject);
   } else {
+    intent_.NoteMove(subject);
     (void)co_await admin_.Move(subject);
   }
   (void)co_await world_.Within(absl::Seconds(8),

@@ -251,7 +251,10 @@ Task<void> Year::Move() {
   // A node that has the only replica of a range cannot fetch it anew.
   const bool rebuilds = Replication::Of(world_).total() >= 3 && world_.Chance(0.25);
   const bool balances = world_.Chance(0.2);
+  const bool weighs = world_.Has(Feature::kWeights) && world_.Chance(0.6);
   const auto begin = [&]() -> Task<void> {
+    if (weighs) co_return co_await intent_.Weigh(n);
+    intent_.NoteMove(n);
     (void)co_await (rebuilds ? admin_.Rebuild(n) : balances ? admin_.Balance() : admin_.Move(n));
   };
   co_await ChangeRing(begin, n);

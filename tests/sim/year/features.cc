@@ -46,6 +46,8 @@ constexpr FeatureInfo kFeatureTable[] = {
     {kLeaveWithHints, "leave_with_hints", 0.25, "A node is decommissioned while it holds hints."},
     {kShrinkToOne, "shrink_to_one", 0.1, "At the end all nodes but one are decommissioned."},
     {kBackups, "backups", 0.3, "Backups, snapshots and points in time are restored beside the tables, while the store fails too."},
+    {kWeights, "weights", 0.4, "Nodes have different weights, which the operator changes."},
+    {kStoredSettings, "stored_settings", 0.4, "The operator stores and resets a setting for the cluster."},
 
     {kTwoDatacenters, "two_datacenters", 0.45, "The cluster has two datacenters."},
     {kDeadNode, "dead_node", 0.4, "A machine or its disk is lost, and the node is replaced or removed."},
@@ -74,6 +76,7 @@ constexpr FeatureInfo kFeatureTable[] = {
     {kCopies, "copies", 0.4, "Snapshots of running nodes' disks are started on other machines."},
     {kMissingDirectory, "missing_directory", 0.4, "A node starts without the disk of one directory, which may be lost for good."},
     {kSickNode, "sick_node", 0.6, "A disk hangs, crawls or fails for long, or only some peers reach a node. QUORUM must work through the others."},
+    {kUnattendedRemoval, "unattended_removal", 0.3, "With remove_dead_after, two nodes are cut off, and then one dies for good."},
 
     {kScheduledRepair, "scheduled_repair", 0.5, "Nodes repair by themselves. Otherwise only the operator does."},
     {kPurgeUnrepaired, "purge_unrepaired", 0.4, "The operator does not repair before gc_grace_seconds pass."},

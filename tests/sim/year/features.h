@@ -48,6 +48,8 @@ enum class Feature : uint8_t {
   kLeaveWithHints,
   kShrinkToOne,
   kBackups,
+  kWeights,
+  kStoredSettings,
   // Faults.
   kTwoDatacenters,
   kDeadNode,
@@ -76,6 +78,7 @@ enum class Feature : uint8_t {
   kCopies,
   kMissingDirectory,
   kSickNode,
+  kUnattendedRemoval,
   // What is left to the repair that nodes do by themselves.
   kScheduledRepair,
   kPurgeUnrepaired,

@@ -11,6 +11,7 @@
 #include "cluster/metadata_log.h"
 #include "cluster/ring_mover.h"
 #include "cql/rows.h"
+#include "node/grpc/runtime_settings.h"
 #include "node/node_options.h"
 #include "tests/sim/world/ring_operator.h"
 
@@ -65,6 +66,20 @@ Task<void> RunCommand(node::Node* node, World::Command command, base::Loop* driv
   absl::Status status = co_await command(*node);
   driver->Post([completion, status] { completion->Set(status); });
 }
+
+// A simulated node has no process, whose log would have levels.
+class NoProcessLog final : public node::ProcessLog {
+ public:
+  void Write(base::Severity /*severity*/, std::string_view /*part*/,
+             std::string_view /*line*/) override {}
+  absl::Status SetLevel(std::string_view /*part*/, std::string_view /*level*/) override {
+    return absl::OkStatus();
+  }
+  void ResetLevels() override {}
+  std::map<std::string, std::string> Levels() const override {
+    return {{std::string(kRoot), "info"}};
+  }
+};
 
 }  // namespace
 
@@ -122,6 +137,8 @@ ClusterOptions World::MakeClusterOptions(const RunOptions& options) {
                   cluster_.simulation().After(absl::ZeroDuration(), "halt",
                                               [this, n] { cluster_.Retire(n); });
                 };
+                if (Has(Feature::kWeights)) node.weight = uint32_t{500} << (n % 3);
+                AttachSettings(n, node);
                 if (!Has(Feature::kBackups)) return;
                 node.backup = {.stores = &stores_,
                                .free_bytes_min = 1,
@@ -133,6 +150,18 @@ ClusterOptions World::MakeClusterOptions(const RunOptions& options) {
           .schedule = options.schedule(),
           // The smaller the disk, the more steps a compaction has.
           .disk_bytes = (uint64_t{4} << 20) << (options.seed % 3)};
+}
+
+void World::AttachSettings(int n, node::NodeOptions& options) {
+  static NoProcessLog log;
+  node::Config config;
+  config.hints_window = options.hints_window;
+  config.hinted_handoff = options.hinted_handoff;
+  const auto settings = std::make_shared<node::RuntimeSettings>(config, options, log);
+  settings_[n] = settings;
+  options.take_stored_settings = [settings](node::Node& node) {
+    return settings->TakeStored(node);
+  };
 }
 
 RunReport World::Run(Task<void> script) {

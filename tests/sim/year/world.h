@@ -5,6 +5,8 @@
 #pragma once
 
 #include <functional>
+#include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
@@ -21,6 +23,10 @@
 #include "tests/sim/year/features.h"
 #include "tests/sim/year/history.h"
 #include "tests/sim/year/links.h"
+
+namespace tholos::node {
+class RuntimeSettings;
+}
 
 namespace tholos::sim::year {
 
@@ -130,6 +136,8 @@ class World {
     havoc_ = true;
     hints_ = hints;
   }
+  // Those of the process that runs on machine n. Only its shard 0 may use them.
+  node::RuntimeSettings& settings(int n) { return *settings_.at(n); }
   // The newest metadata that a serving node has.
   cluster::Metadata::Ptr Metadata();
   std::optional<ring::NodeId> IdOf(int n);
@@ -157,6 +165,7 @@ class World {
 
  private:
   ClusterOptions MakeClusterOptions(const RunOptions& options);
+  void AttachSettings(int n, node::NodeOptions& options);
   Task<void> RunScript(Task<void> script);
   Task<void> RunClient(std::function<Task<void>()> step, absl::Duration pause_max);
 
@@ -174,6 +183,7 @@ class World {
   bool hints_ = true;
   backup::MemoryStores stores_;
   PreparedCounts prepared_;
+  std::map<int, std::shared_ptr<node::RuntimeSettings>> settings_;
   SimCluster cluster_;
   Links links_;
   base::sim::SimNode& driver_;

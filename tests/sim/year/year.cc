@@ -34,11 +34,27 @@ Task<void> Year::RunEpisodes() {
   world_.ResumeClients();
   // kCrashes stands for a day with nothing but background faults, which every seed may have.
   std::vector<std::string_view> kinds = {NameOf(kCrashes)};
-  for (const Feature kind :
-       {kJoin,          kDecommission, kMove,           kReplication,      kEvacuate,
-        kPurge,         kRangesReturn, kLeaveWithHints, kMaintenance,      kDeadNode,
-        kDeathInChange, kSeveralDead,  kLostDatacenter, kRollback,         kCutCommitLog,
-        kDamagedFile,   kPaxosCuts,    kCopies,         kMissingDirectory, kSickNode}) {
+  for (const Feature kind : {kJoin,
+                             kDecommission,
+                             kMove,
+                             kReplication,
+                             kEvacuate,
+                             kPurge,
+                             kRangesReturn,
+                             kLeaveWithHints,
+                             kMaintenance,
+                             kDeadNode,
+                             kDeathInChange,
+                             kSeveralDead,
+                             kLostDatacenter,
+                             kRollback,
+                             kCutCommitLog,
+                             kDamagedFile,
+                             kPaxosCuts,
+                             kCopies,
+                             kMissingDirectory,
+                             kSickNode,
+                             kUnattendedRemoval}) {
     if (world_.Has(kind)) kinds.push_back(NameOf(kind));
   }
   for (int draw = 0, episodes = 0; draw < kEpisodeDrawsMax && episodes < kEpisodesMax; ++draw) {
@@ -122,6 +138,7 @@ void Year::StartClients() {
   watchers_.Add("y.ledger", " WHERE p = 1");
   watchers_.Add("y.ledger", " WHERE token(p) > 0");
   start(1, 8000, [this] { return Maintain(); });
+  if (world_.Has(kStoredSettings)) start(1, 10000, [this] { return intent_.ChangeSetting(); });
   if (world_.Has(kBackups)) start(1, 1500, [this] { return backups_.Step(); });
 }
 
@@ -184,6 +201,8 @@ Task<void> Year::RunEpisode(Feature kind) {
       return StartWithoutDirectory();
     case kSickNode:
       return SickNode();
+    case kUnattendedRemoval:
+      return UnattendedRemoval();
     default:
       return BadDay();
   }
@@ -209,6 +228,7 @@ Task<void> Year::Audit() {
   co_await AwaitRest();
   world_.Note("audit");
   co_await watchers_.CheckAcknowledged();
+  co_await intent_.Audit();
   co_await tables_.Audit();
   co_await locks_.Audit();
   co_await banks_.Audit();

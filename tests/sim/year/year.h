@@ -6,7 +6,7 @@
 //   history.h, *_model.h what may be answered; they share no code with the product
 //   world.h              the cluster, and how scripts reach it
 //   tables.h, locks.h    the clients; also catalog.h
-//   admin.h              the operator's commands; also backups.h
+//   admin.h              the operator's commands; also backups.h and intent.h
 //   storm.h              background faults; links.h and disks.h have the means
 //   drill.h              the recovery drill, with a model of its own
 //   vault.h              the checkers of havoc, which hold under any number of faults
@@ -21,6 +21,7 @@
 #include "tests/sim/year/admin.h"
 #include "tests/sim/year/backups.h"
 #include "tests/sim/year/banks.h"
+#include "tests/sim/year/intent.h"
 #include "tests/sim/year/leaderboards.h"
 #include "tests/sim/year/locks.h"
 #include "tests/sim/year/replication.h"
@@ -109,6 +110,11 @@ class Year {
   Task<void> RemoveDead(Dead dead, bool may_force);
   Task<void> ReplaceDead(Dead dead, int machine, bool may_force);
 
+  // episodes_unattended.cc
+  Task<void> UnattendedRemoval();
+  Task<void> CutOffTwo();
+  Task<void> SetRemoveDeadAfter(std::string value);
+
   // episodes_upkeep.cc
   Task<void> BadDay();
   Task<void> PaxosCuts();
@@ -158,6 +164,7 @@ class Year {
 
   World world_;
   Admin admin_;
+  Intent intent_{world_, admin_};
   Tables tables_;
   Leaderboards leaderboards_{world_};
   Locks locks_;
