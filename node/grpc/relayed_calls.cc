@@ -101,7 +101,7 @@ base::Task<absl::Status> RelayedCalls::Run(std::string host_id, const Message& r
   const auto answer = co_await deps.transport.Call(
       {.to = peer->second.internode, .verb = rpc::kAdminVerb, .body = std::move(body)},
       deps.clock.Now() + kRelayTimeout);
-  THOLOS_CO_RETURN_IF_ERROR(answer.status());
+  if (!answer.ok()) co_return answer.status();
   co_return response.ParseFromString(*answer) ? absl::OkStatus()
                                               : absl::DataLossError("its response is malformed");
 }

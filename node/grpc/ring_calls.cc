@@ -269,7 +269,7 @@ struct RingCall {
     auto plan = cluster::PlanRingChange(*queued, admit);
     // While another change is under way nobody knows yet.
     if (now->ring_change.has_value() && !request.plan_only()) plan = cluster::RingPlan();
-    THOLOS_CO_RETURN_IF_ERROR(plan.status());
+    if (!plan.ok()) co_return plan.status();
     THOLOS_CO_RETURN_IF_ERROR(co_await Check(queued, admit, *std::move(plan)));
     WarnOfLastSeed(node, *now, leaving, response);
     for (size_t i = 0; i < leaves.size() && !request.plan_only(); ++i) {

@@ -191,7 +191,7 @@ base::Task<absl::Status> RuntimeSettings::Store(v1::SetSettingsRequest request, 
     store.settings_epoch = node_->metadata().metadata()->SettingsEpoch();
     epoch = co_await node_->metadata().Propose(store, deadline);
   }
-  THOLOS_CO_RETURN_IF_ERROR(epoch.status());
+  if (!epoch.ok()) co_return epoch.status();
   co_await TakeStored(*node_);
   // A node that is not reached now takes the values when it hears of the epoch.
   co_await node_->follower().TellAll(*epoch, clock.Now() + kSpreadTimeout);
