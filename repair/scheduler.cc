@@ -15,6 +15,8 @@ namespace {
 constexpr absl::Duration kTick = absl::Seconds(1);
 constexpr absl::Duration kIntervalMin = absl::Seconds(20);
 constexpr absl::Duration kNeedsInterval = absl::Seconds(3);
+constexpr absl::Duration kNeedPatience = absl::Seconds(10);
+constexpr absl::Duration kNeedRetryPause = absl::Milliseconds(300);
 constexpr absl::Duration kReportInterval = absl::Seconds(10);
 constexpr absl::Duration kFailurePauseMax = absl::Minutes(1);
 constexpr absl::Duration kRest = absl::Seconds(4);
@@ -404,8 +406,17 @@ base::Task<absl::Status> Scheduler::RepairNeed(coordinator::RepairNeed need, Tok
       if (group.replicas.size() > 1 && (group.Has(need.node) || state->Find(need.node) == nullptr))
         left = replica::Union(left, replica::Common(group.tokens, tokens));
     }
-    for (Totals totals; !left.empty();)
-      THOLOS_CO_RETURN_IF_ERROR(co_await initiator_.RepairSome(table->id, mode, &left, &totals));
+    // Starting over after each meeting with another session would never end on a busy cluster.
+    base::MonotonicTime progressed = context_.clock.Now();
+    for (Totals totals; !left.empty();) {
+      absl::Status status = co_await initiator_.RepairSome(table->id, mode, &left, &totals);
+      if (status.ok()) {
+        progressed = context_.clock.Now();
+      } else if (!absl::IsAborted(status) || context_.clock.Now() > progressed + kNeedPatience ||
+                 !co_await context_.Sleep(kNeedRetryPause * (0.5 + random_.Unit()))) {
+        co_return status;
+      }
+    }
   }
   co_return absl::OkStatus();
 }
