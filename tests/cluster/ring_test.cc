@@ -191,7 +191,11 @@ TEST_F(RingTest, WhatIsPlannedChangesNothing) {
               AllOf(HasSubstr("new1:7000"), HasSubstr("new2:7000"), HasSubstr("copied")));
   const std::string replaced = plan({"replace", cluster_.address(2)});
   EXPECT_THAT(replaced, AllOf(HasSubstr(cluster_.address(0) + ":7000"), HasSubstr("100.0%")));
-  EXPECT_THAT(replaced, testing::Not(HasSubstr(cluster_.address(2) + ":7000")));
+  const size_t streams_end = replaced.find("are streamed.");
+  ASSERT_NE(streams_end, std::string::npos) << replaced;
+  EXPECT_THAT(replaced.substr(0, streams_end),
+              testing::Not(HasSubstr(cluster_.address(2) + ":7000")));
+  EXPECT_THAT(replaced.substr(streams_end), HasSubstr(cluster_.address(2) + ":7000"));
   EXPECT_THAT(plan({"replication", "copied", "1"}), HasSubstr("copied"));
   EXPECT_EQ(plan({"replication", "copied", "datacenter1=3"}), "no data moves\n");
   Refuses({"plan", "replication", "nothing", "1"}, "there is no keyspace nothing");
@@ -241,7 +245,11 @@ TEST_F(RingTest, ANodeMovesAndTheRingIsEvenedOutAgain) {
   EXPECT_GT(spread(), 0.1);
   EXPECT_EQ(RowsAtAll("single"), kRows);
 
-  EXPECT_THAT(Tholos({"balance"}).output, EndsWith("done\n"));
+  // The share that was set by hand stays until the node gets its old weight back.
+  EXPECT_EQ(Tholos({"balance"}).exit_code, 0);
+  ASSERT_TRUE(Settled(3));
+  EXPECT_GT(spread(), 0.1);
+  EXPECT_THAT(Tholos({"weight", node, "1"}).output, EndsWith("done\n"));
   ASSERT_TRUE(Settled(3));
   EXPECT_LE(spread(), 0.05);
   EXPECT_EQ(RowsAtAll("single"), kRows);
