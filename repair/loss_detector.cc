@@ -50,6 +50,13 @@ std::vector<std::string> KeysOfShards(base::Sharding sharding) {
   return keys;
 }
 
+int64_t RememberedIn(std::string_view answer) {
+  return static_cast<int64_t>(base::Reader(answer).Fixed64());
+}
+
+// Release 41cbcee does not tell whether it was awake.
+bool WasAwake(std::string_view answer) { return answer.size() == 16 || answer[16] != 0; }
+
 }  // namespace
 
 LossDetector::LossDetector(Context& context, Ledger& ledger, replica::CatchUp catch_up)
@@ -150,6 +157,7 @@ base::Task<absl::StatusOr<std::string>> LossDetector::Answer(rpc::Incoming messa
     co_return absl::NotFoundError("another node listens at this address");
   if (mark == kLastWord && unanswered_.contains(node) && remembered > witnesses_.at(node).sent)
     THOLOS_CO_RETURN_IF_ERROR(co_await ReportLossBeyondRepair(node));
+  if (mark == kAskIfAwake) co_await AskReturnedWitness(node, state->Find(node)->internode);
   int64_t& highest = peers_[node];
   std::string answer;
   base::PutFixed64(&answer, static_cast<uint64_t>(highest));
@@ -200,6 +208,19 @@ base::Task<absl::Status> LossDetector::ReportLossBeyondRepair(ring::NodeId witne
   co_return co_await ledger_.Save();
 }
 
+base::Task<absl::StatusOr<std::string>> LossDetector::Send(ring::NodeId node,
+                                                           base::Endpoint address, int64_t mark,
+                                                           absl::Duration time) {
+  std::string body(context_.self.AsBytes());
+  body += node.AsBytes();
+  base::PutFixed64(&body, static_cast<uint64_t>(mark));
+  auto answer = co_await context_.transport.Call(
+      {.to = std::move(address), .verb = rpc::kProgressVerb, .body = std::move(body)},
+      context_.clock.Now() + time);
+  if (answer.ok() && answer->size() < 16) co_return absl::DataLossError("malformed progress mark");
+  co_return answer;
+}
+
 base::Task<void> LossDetector::Tell(ring::NodeId node, base::Endpoint address,
                                     absl::Duration time) {
   Witness& witness = witnesses_.try_emplace(node, Witness{unsent_from_}).first->second;
@@ -210,24 +231,43 @@ base::Task<void> LossDetector::Tell(ring::NodeId node, base::Endpoint address,
   const int64_t sent_before = witness.sent;
   const int64_t mark = witness.answered ? mark_ : kAskIfAwake;
   witness.sent = std::max(witness.sent, mark);
-  std::string body(context_.self.AsBytes());
-  body += node.AsBytes();
-  base::PutFixed64(&body, static_cast<uint64_t>(mark));
-  const auto answer = co_await context_.transport.Call(
-      {.to = address, .verb = rpc::kProgressVerb, .body = std::move(body)},
-      context_.clock.Now() + time);
-  witness.answered = answer.ok() && answer->size() >= 16;
+  const auto answer = co_await Send(node, address, mark, time);
+  witness.answered = answer.ok();
   if (!witness.answered) co_return;
-  const auto remembered = static_cast<int64_t>(base::LoadFixed64(answer->data()));
+  const int64_t remembered = RememberedIn(*answer);
   witness.confirmed = mark;
   witness.told = context_.clock.Now();
-  // Release 41cbcee does not tell whether it was awake.
-  const bool awake = answer->size() == 16 || (*answer)[16] != 0;
   // A message may arrive twice, and the second answer then has its own mark.
   if (remembered <= sent_before || remembered == mark || context_.faults.Has("loss_unnoticed")) {
-    if (unanswered_.erase(node) > 0 && awake && remembered >= told_mark_) vouched_ = true;
+    if (unanswered_.erase(node) > 0 && WasAwake(*answer) && remembered >= told_mark_)
+      vouched_ = true;
     co_return;
   }
+  NoteLoss(node, std::move(address), sent_before, *answer);
+}
+
+// A witness that starts serves no reads until it has this node's answer. If it were asked only in the next round, a read could
+// meanwhile take rows that were deleted from this node, and repair them onto the one replica that knows better.
+base::Task<void> LossDetector::AskReturnedWitness(ring::NodeId node, base::Endpoint address) {
+  const auto silent = ledger_.node().silent.find(node);
+  if (!serves_ || !unanswered_.contains(node) || silent == ledger_.node().silent.end() ||
+      !silent->second.needed)
+    co_return;
+  // Two nodes that wait for each other must not go on asking in turn.
+  base::MonotonicTime& next = witnesses_.at(node).next_question;
+  if (context_.clock.Now() < next) co_return;
+  next = context_.clock.Now() + kVerifyTime;
+  const auto answer = co_await Send(node, address, kAskIfAwake, 2 * kMarkInterval);
+  // Only Run takes a witness off the list, and a witness that is off it may have got new marks since.
+  if (!answer.ok() || loss_.has_value() || !unanswered_.contains(node)) co_return;
+  const int64_t sent = witnesses_.at(node).sent;
+  if (RememberedIn(*answer) > sent && !context_.faults.Has("loss_unnoticed"))
+    NoteLoss(node, std::move(address), sent, *answer);
+}
+
+void LossDetector::NoteLoss(const ring::NodeId& node, base::Endpoint address, int64_t sent_before,
+                            std::string_view answer) {
+  const int64_t remembered = RememberedIn(answer);
   context_.state.SetUnverified(true);
   Loss& loss = loss_.has_value() ? *loss_ : loss_.emplace(Loss{.kept_until = sent_before});
   loss.kept_until = std::min(loss.kept_until, sent_before);
@@ -238,8 +278,8 @@ base::Task<void> LossDetector::Tell(ring::NodeId node, base::Endpoint address,
   const int64_t told =
       sent_before > unsent_from_ ? sent_before : std::min(sent_before, start_mark_);
   loss.copy_mark = std::max({loss.copy_mark, told, is_of_this_start ? start_mark_ : 0});
-  loss.end_is_known |= awake;
-  if (const uint64_t epoch = base::LoadFixed64(answer->data() + 8); epoch >= loss.epoch) {
+  loss.end_is_known |= WasAwake(answer);
+  if (const uint64_t epoch = base::LoadFixed64(answer.data() + 8); epoch >= loss.epoch) {
     loss.epoch = epoch;
     loss.witness = std::move(address);
   }
@@ -392,6 +432,7 @@ base::Task<absl::Status> LossDetector::OpenGaps() {
 
 base::Task<void> LossDetector::Verify() {
   co_await Exchange(kVerifyTime);
+  serves_ = true;
   if (!loss_.has_value()) {
     context_.state.SetUnverified(false);
     co_return;

@@ -28,6 +28,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "repair/context.h"
@@ -62,6 +63,7 @@ class LossDetector {
     int64_t confirmed = 0;  // It has this one.
     bool answered = false;  // If false, it is only asked, so that no new mark hides an old one.
     base::MonotonicTime told = {};
+    base::MonotonicTime next_question = {};  // of AskReturnedWitness
   };
   struct Loss {
     int64_t kept_until = 0;  // The node has all that it wrote before this mark.
@@ -75,7 +77,12 @@ class LossDetector {
   };
 
   base::Task<void> Exchange(absl::Duration time);
+  base::Task<absl::StatusOr<std::string>> Send(ring::NodeId node, base::Endpoint address,
+                                               int64_t mark, absl::Duration time);
   base::Task<void> Tell(ring::NodeId node, base::Endpoint address, absl::Duration time);
+  base::Task<void> AskReturnedWitness(ring::NodeId node, base::Endpoint address);
+  void NoteLoss(const ring::NodeId& node, base::Endpoint address, int64_t sent_before,
+                std::string_view answer);
   std::vector<const ring::NodeInfo*> WitnessesIn(const ring::ClusterState& state) const;
   void NoteSilentWitnesses();
   base::Task<absl::Status> SaveSilentWitnesses();
@@ -98,6 +105,7 @@ class LossDetector {
   // The last mark but one before this start. A crash may have kept the last one from the peers.
   int64_t told_mark_ = 0;
   int64_t start_mark_ = 0;
+  bool serves_ = false;  // Verify has asked the witnesses.
   bool vouched_ = false;
   std::set<ring::NodeId> unanswered_;  // These have not answered this process.
   std::set<ring::NodeId>
