@@ -13,6 +13,7 @@ tholos_module(base
     check.cc
     checksum.cc
     clock.cc
+    clock_jumps.cc
     clock_words.cc
     coding.cc
     digest.cc
@@ -23,6 +24,8 @@ tholos_module(base
     file_system.cc
     host.cc
     huge_block.cc
+    job_list.cc
+    job_runner.cc
     metric_sums.cc
     metrics.cc
     random.cc
@@ -38,6 +41,7 @@ tholos_module(base
     real/real_loop.cc
     real/real_random.cc
     real/threads.cc
+    seal.cc
     sharding.cc
     time_zone.cc
     uuid.cc
@@ -57,7 +61,9 @@ tholos_module(base
     huge_block_test.cc
     host_test.cc
     metrics_test.cc
+    pacing_test.cc
     random_test.cc
+    seal_test.cc
     secure_random_test.cc
     real/fd_watch_test.cc
     real/piece_size_test.cc

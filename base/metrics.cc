@@ -8,6 +8,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_replace.h"
 #include "base/check.h"
+#include "base/job_list.h"
 #include "base/strings.h"
 
 namespace tholos::base {
@@ -77,7 +78,7 @@ struct Metrics::Family {
   absl::btree_map<Labels, std::unique_ptr<Series>> series;
 };
 
-Metrics::Metrics() = default;
+Metrics::Metrics() : jobs_(std::make_unique<JobList>(*this)) {}
 Metrics::~Metrics() = default;
 
 std::string_view Metrics::KindName(Kind kind) {

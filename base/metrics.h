@@ -67,6 +67,8 @@ class alignas(64) Histogram {
   std::atomic<double> sum_ = 0;
 };
 
+class JobList;  // job_list.h
+
 // Thread-safe.
 class Metrics {
  public:
@@ -87,6 +89,9 @@ class Metrics {
   // Prometheus text exposition format 0.0.4, sorted by name and labels.
   std::string RenderText() const;
 
+  // The node's background jobs, which keep the series tholos_job_*.
+  JobList& jobs() const { return *jobs_; }
+
  private:
   enum class Kind { kCounter, kGauge, kHistogram };
   struct Series;
@@ -96,6 +101,7 @@ class Metrics {
   Series& FindOrAdd(Kind kind, std::string_view name, std::string_view help, Labels labels,
                     std::vector<double> bounds);
 
+  const std::unique_ptr<JobList> jobs_;
   mutable Mutex mutex_;
   absl::btree_map<std::string, std::unique_ptr<Family>> families_ ABSL_GUARDED_BY(mutex_);
 };

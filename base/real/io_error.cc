@@ -5,6 +5,7 @@
 
 #include <string>
 
+#include "base/annotate.h"
 #include "base/disk_error.h"
 #include "base/strings.h"
 
@@ -39,7 +40,7 @@ absl::Status IoError(std::string_view operation, std::string_view path, int erro
   const char* text = strerror_r(error, buffer, sizeof(buffer));
   absl::Status status(CodeOf(error), StrCat(operation, " ", path, ": ", text));
   if (error == EIO) MarkDiskError(&status);
-  return status;
+  return WithFile(path, std::move(status));
 }
 
 }  // namespace tholos::base

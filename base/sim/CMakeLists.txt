@@ -19,6 +19,7 @@ if(THOLOS_TESTS)
       ../async/holdings_test.cc
       ../async/run_now_test.cc
       ../async/scheduler_test.cc
+      ../job_runner_test.cc
       sim_file_system_test.cc
       simulation_test.cc
       test_world_test.cc
