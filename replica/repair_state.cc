@@ -211,6 +211,11 @@ void RepairState::SetAwaited(ring::ReplicaSet peers) {
   awaits_peers_ = !awaited_.empty();
 }
 
+bool RepairState::Awaits(const ring::NodeId& peer) const {
+  const base::MutexLock lock(&mutex_);
+  return std::ranges::count(awaited_, peer) > 0;
+}
+
 absl::Status RepairState::CheckMayVote(const ring::ClusterState& state, const ring::NodeId& self,
                                        const data::TableId& table, data::Token token,
                                        bool local_serial) const {

@@ -107,6 +107,7 @@ class RepairState {
   // Only these peers could know that this node was rolled back, and they have not answered.
   void SetAwaited(ring::ReplicaSet peers);
   bool awaits_peers() const { return awaits_peers_.load(); }
+  bool Awaits(const ring::NodeId& peer) const;
   // kDataLoss if `table` has Paxos state, and this node may have formed a quorum with such peers alone.
   absl::Status CheckMayVote(const ring::ClusterState& state, const ring::NodeId& self,
                             const data::TableId& table, data::Token token,

@@ -98,6 +98,20 @@ absl::Status Replica::CheckComplete(const data::TableId& table,
   return deps_.repair->CheckComplete(table, {sstable::IntervalOf(range)});
 }
 
+base::Task<absl::Status> Replica::CheckRepairSource(data::TableId table, data::Token first,
+                                                    data::Token last, ring::NodeId target,
+                                                    base::Deadline deadline) const {
+  if (deps_.repair == nullptr) co_return absl::OkStatus();
+  while (deps_.repair->Awaits(target)) {
+    if (deps_.clock.Now() + kAttemptPause >= deadline)
+      co_return absl::AbortedError(base::StrCat(
+          "node ", target.ToString(), " has not confirmed that this replica's disk is current"));
+    co_await base::SleepFor(kAttemptPause);
+  }
+  // A node that learns of a loss refuses its tokens before it stops awaiting the peer.
+  co_return deps_.repair->CheckComplete(table, {{first, last}});
+}
+
 // A pass that begins while the write is on its way to the memtable may miss it, so this repeats.
 base::Task<absl::Status> Replica::ApplyRenewed(const Write& write, Request request) {
   int64_t expiry = data::kNoExpiry;

@@ -127,6 +127,12 @@ class Replica {
   // kDataLoss if this node has lost data in the range, and repair has not restored it yet.
   absl::Status CheckComplete(const data::TableId& table, const data::TokenRange& range) const;
 
+  // OK: values that were read here from these tokens may be written to `target`. While that peer has not confirmed that this node's
+  // disk is current, they may be rows that it has deleted and purged, so this waits for the confirmation.
+  base::Task<absl::Status> CheckRepairSource(data::TableId table, data::Token first,
+                                             data::Token last, ring::NodeId target,
+                                             base::Deadline deadline) const;
+
   // What this replica answers for `result` where a digest is asked for.
   base::Hash128 DigestOf(const data::ReadResult& result) const;
   base::Hash128 DigestOf(const data::EncodedResult& result) const;

@@ -7,11 +7,13 @@
 #include "base/errors.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
+#include "base/uuid_coding.h"
 #include "data/scan/scan.h"
 #include "replica/answer_room.h"
 #include "replica/digest.h"
 #include "replica/read_batch.h"
 #include "rpc/verbs/read_many.h"
+#include "rpc/verbs/repair_source.h"
 #include "rpc/verbs/scan.h"
 
 namespace tholos::replica {
@@ -50,6 +52,7 @@ void Service::RegisterWith(rpc::Transport& transport) {
     transport.Handle(verb,
                      [this](rpc::Incoming message) { return Answer(std::move(message), nullptr); });
   }
+  transport.Handle(rpc::kRepairSourceVerb, std::bind_front(&Service::CheckRepairSource, this));
   transport.Handle(rpc::Verb::kTraced,
                    [this](rpc::Incoming message) { return AnswerTraced(std::move(message)); });
 }
@@ -81,6 +84,19 @@ Answered Service::Answer(rpc::Incoming message, StepNotes* notes) {
     default:
       return Answered::Ready(absl::UnimplementedError("no such verb of replicas"));
   }
+}
+
+Answered Service::CheckRepairSource(rpc::Incoming message) {
+  base::Reader in(message.body);
+  const data::TableId table = base::TakeUuid(&in);
+  const ring::NodeId target = base::TakeUuid(&in);
+  const auto first = static_cast<data::Token>(in.Fixed64());
+  const auto last = static_cast<data::Token>(in.Fixed64());
+  if (!in.AtEnd() || first > last)
+    co_return absl::DataLossError("malformed check of a read repair's source");
+  THOLOS_CO_RETURN_IF_ERROR(
+      co_await deps_.replica.CheckRepairSource(table, first, last, target, message.deadline));
+  co_return std::string();
 }
 
 Answered Service::AnswerTraced(rpc::Incoming message) {

@@ -71,6 +71,7 @@ class Service {
   base::Task<absl::StatusOr<std::string>> Answer(rpc::Incoming message, StepNotes* notes);
   base::Task<absl::StatusOr<std::string>> AnswerTraced(rpc::Incoming message);
   base::Task<absl::StatusOr<std::string>> Read(rpc::Incoming message, StepNotes* notes);
+  base::Task<absl::StatusOr<std::string>> CheckRepairSource(rpc::Incoming message);
   base::Task<absl::StatusOr<std::string>> ReadMany(rpc::Incoming message);
   base::Task<absl::StatusOr<std::string>> Find(rpc::Incoming message, StepNotes* notes);
   base::Task<absl::StatusOr<std::string>> Scan(rpc::Incoming message, StepNotes* notes);

@@ -4,11 +4,16 @@
 #include <memory>
 
 #include "base/async/when_all.h"
+#include "base/coding.h"
 #include "base/status_macros.h"
+#include "base/strings.h"
 #include "coordinator/plan_again.h"
 #include "coordinator/read/split_update.h"
+#include "data/schema/tombstone_gc.h"
+#include "replica/backdated.h"
 #include "replica/expiry_faults.h"
 #include "replica/write.h"
+#include "rpc/verbs/repair_source.h"
 
 namespace tholos::coordinator {
 namespace {
@@ -63,10 +68,11 @@ class Repairing {
   static base::Task<void> BringUpToDate(std::shared_ptr<Repairing> self,
                                         ReplicaPlan::Target replica,
                                         std::vector<data::Partition> updates) {
+    absl::Status outcome = co_await self->CheckSources(replica.node, updates);
+    if (!outcome.ok()) updates.clear();
     std::vector<base::Task<absl::Status>> writes;
     for (data::Partition& update : updates)
       writes.push_back(self->Write(replica.node, std::move(update)));
-    absl::Status outcome;
     for (const absl::Status& status : co_await base::WhenAll(std::move(writes)))
       outcome.Update(status);
     if (outcome.ok()) {
@@ -77,6 +83,40 @@ class Repairing {
       self->progress_.Failed(outcome, replica.group, replica.other_group);
     }
     if (self->progress_.verdict() != Verdict::kPending) self->decided_.Set();
+  }
+
+  // A tombstone is purged only after the grace period. Half of it leaves room for this node's clock to be behind.
+  base::Task<absl::Status> CheckSources(ring::NodeId target,
+                                        const std::vector<data::Partition>& updates) {
+    const ring::ClusterState::Ptr state = shard_.cluster.holder.Get();
+    const data::TableSchema* table = state->schema().PeekTable(repair_.table);
+    if (table == nullptr || state->transition().format_level < rpc::kRepairSourceLevel ||
+        shard_.options.faults.Has("repair_source_unchecked"))
+      co_return absl::OkStatus();
+    const int64_t old_before_seconds =
+        shard_.clock.WallSeconds() - (data::GraceSeconds(*table) / 2);
+    std::vector<data::Token> tokens;
+    for (const data::Partition& update : updates)
+      if (replica::ArrivalOf(update, old_before_seconds).has_value())
+        tokens.push_back(update.key.token);
+    if (tokens.empty()) co_return absl::OkStatus();
+    const auto [first, last] = std::ranges::minmax(tokens);
+    std::string body = base::StrCat(repair_.table.AsBytes(), target.AsBytes());
+    base::PutFixed64(&body, static_cast<uint64_t>(first));
+    base::PutFixed64(&body, static_cast<uint64_t>(last));
+    std::vector<base::Task<absl::Status>> checks;
+    for (const ring::NodeId& source : repair_.sources) {
+      if (source == target) continue;
+      checks.push_back(source == shard_.options.self
+                           ? shard_.replicas.own().CheckRepairSource(repair_.table, first, last,
+                                                                     target, repair_.deadline)
+                           : shard_.replicas.Ask(source, {rpc::kRepairSourceVerb, first, body},
+                                                 {.deadline = repair_.deadline}));
+    }
+    absl::Status outcome;
+    for (const absl::Status& status : co_await base::WhenAll(std::move(checks)))
+      outcome.Update(status);
+    co_return outcome;
   }
 
   // Its parts one after the other: a commit log has little more than one of them wait for the disk.

@@ -5,6 +5,9 @@
 // of it) goes in several (split_update.h); the read waits for all of them. A replica may show a part
 // of it meanwhile, at ONE.
 //
+// A replica whose disk was rolled back may have rows that the others have deleted and purged. Before values of that age are written,
+// each source must confirm that the target has cleared it (docs/internals/repair.md).
+//
 // Memory: what is to be written is charged to the shard's reads until it is (read_memory.h); of the
 // messages made of it ShardContext::kRepairBytesMax are under way at a time.
 #pragma once
@@ -37,6 +40,7 @@ struct ReadRepair {
   base::Deadline deadline;
   uint64_t epoch = 0;  // ReplicaPlan::epoch
   TraceHandle trace = nullptr;
+  std::vector<ring::NodeId> sources = {};  // Together they have all values that are written.
 };
 
 // Returns when enough replicas have it durably; the typed kTimeout or kFailure of a read otherwise

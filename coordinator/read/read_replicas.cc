@@ -226,6 +226,7 @@ class ReplicaSetRead {
                       .epoch = plan_.epoch,
                       .trace = options_.trace};
     for (ReplicaAnswer& answer : answers) {
+      repair.sources.push_back(answer.from.node);
       const data::ReadResult has = answer.data->Decode();
       auto lacking = Lacking(*command_, resolution.merged, has);
       if (const data::TableSchema* table =
@@ -241,6 +242,8 @@ class ReplicaSetRead {
     }
     if (repair.lacking.empty() || !(policy_.read_repair || options_.repair)) co_return resolution;
     for (const auto& [replica, updates] : repair.lacking) repaired_ += updates.size();
+    // A replica that has everything is source enough, so a spare does not depend on the one that it replaces.
+    if (!repair.up_to_date.empty()) repair.sources = {repair.up_to_date.front().node};
     repair.spares = Others(plan_.targets, answers);
     if (!repair.spares.empty()) repair.found = AsUpdates(*command_, resolution.merged);
     repair.needs = plan_.needs;

@@ -24,7 +24,8 @@ ReadRepair RepairByPlan(const ReadRepair& read, const ReplicaPlan& plan,
                     .level = read.level,
                     .deadline = read.deadline,
                     .epoch = plan.epoch,
-                    .trace = read.trace};
+                    .trace = read.trace,
+                    .sources = read.sources};
   for (const ReplicaPlan::Target& target : plan.targets) {
     const auto is_target = [&](const ReplicaPlan::Target& one) { return one.node == target.node; };
     if (std::ranges::any_of(read.up_to_date, is_target)) {

@@ -16,6 +16,7 @@
 #include "rpc/verbs/progress.h"
 #include "rpc/verbs/read_many.h"
 #include "rpc/verbs/repair.h"
+#include "rpc/verbs/repair_source.h"
 #include "rpc/verbs/report.h"
 #include "rpc/verbs/scan.h"
 #include "rpc/verbs/statements.h"
@@ -95,6 +96,7 @@ constexpr VerbRow kVerbRows[] = {
     {kReadinessVerb, "READINESS", VerbClass::kUrgent},
     {kFormatHoldVerb, "FORMAT_HOLD", VerbClass::kUrgent},
     {kAdminVerb, "ADMIN", VerbClass::kBulk},
+    {kRepairSourceVerb, "REPAIR_SOURCE", VerbClass::kBulk},
 };
 
 constexpr bool VerbNumbersAreUnique() {

@@ -6,6 +6,7 @@
 #include "repair/service.h"
 #include "rpc/verbs/progress.h"
 #include "rpc/verbs/repair.h"
+#include "rpc/verbs/repair_source.h"
 #include "tests/sim/scenarios/healing_story.h"
 #include "tests/sim/year/disks.h"
 
@@ -161,6 +162,46 @@ TEST(Healing, RestoringResumesAfterARestartAndItsSnapshotExpires) {
   ASSERT_TRUE(story.Boot(2));
   story.simulation().RunFor(absl::Minutes(5));
   EXPECT_EQ(story.Snapshots(2), 0);
+}
+
+// The partition heals, and reads reach both replicas before they have compared their marks.
+TEST(Healing, NoReadRepairsADeletedRowOntoAPeerThatKnowsOfTheRollback) {
+  const auto comes_back = [](base::SeededBugs faults, int coordinator) {
+    HealingStory story(/*seed=*/30, 2, 2, faults);
+    EXPECT_TRUE(story.Create());
+    story.Insert(1, 1, kAll);
+    const year::DirectoryCopy copy = story.Copy(1);
+    story.DeleteAndPurge("p = 1");
+    story.Block({rpc::kProgressVerb});
+    EXPECT_TRUE(story.RollBack(1, copy));
+    const bool was_read = story.Run(coordinator, "SELECT p FROM t.rows WHERE p = 1").ok();
+    story.Block({});
+    story.simulation().RunFor(absl::Minutes(2));
+    const bool has_row = !story.Numbers(0, "SELECT p FROM t.rows").empty();
+    EXPECT_EQ(was_read, has_row);
+    return has_row;
+  };
+  for (const int coordinator : {0, 1}) {
+    EXPECT_FALSE(comes_back({}, coordinator));
+    EXPECT_TRUE(comes_back({"repair_source_unchecked"}, coordinator));
+  }
+}
+
+TEST(Healing, OldValuesAreRepairedOntoASpareWithoutTheReplicaThatItReplaces) {
+  HealingStory story;
+  ASSERT_TRUE(story.Create());
+  story.Block({rpc::Verb::kWrite});
+  ASSERT_EQ(story.Run(0, "INSERT INTO t.rows (p, c) VALUES (1, 1) USING TIMESTAMP 5", Level::kOne),
+            absl::OkStatus());
+  // The replica that is read goes silent after its answer.
+  story.cluster().network().SetFilter([read = std::string()](const auto& sent) mutable {
+    if (read.empty() && sent.verb == rpc::Verb::kReadDigest) read = sent.to;
+    const bool repairs =
+        sent.verb == rpc::Verb::kRepairWrite || sent.verb == rpc::kRepairSourceVerb;
+    return sent.verb == rpc::Verb::kHint || (repairs && sent.to == read) ? absl::InfiniteDuration()
+                                                                         : absl::ZeroDuration();
+  });
+  EXPECT_EQ(story.Run(0, "SELECT p FROM t.rows WHERE p = 1"), absl::OkStatus());
 }
 
 TEST(Healing, NoPassRunsBeforeAReturningReplicaHasToldOfARollback) {
