@@ -3,8 +3,6 @@ tholos_module(backup
     cluster_snapshot.cc
     bulk_load.cc
     choice.cc
-    clock_guard.cc
-    clock_jumps.cc
     context.cc
     coverage.cc
     create.cc

@@ -1,16 +1,15 @@
-// ClockGuard: notices steps of the wall clock, by comparing it with the monotonic clock.
+// ClockGuard: after a step of the wall clock, no log or backup may be filed under its time for a while.
 //
-// Gossip finds one wrong clock only after a while, and never a step of all clocks. After a step the time is therefore in
-// doubt for a while, and no log or backup may be filed under it.
+// Gossip finds one wrong clock only after some seconds, and never a step of all clocks.
 #pragma once
 
-#include <cstdint>
-#include <optional>
-
-#include "base/clock.h"
+#include "backup/manifest.h"
+#include "base/clock_jumps.h"
 #include "gossip/skew_view.h"
 
 namespace tholos::backup {
+
+inline constexpr base::ClockTolerance kClockTolerance{absl::Microseconds(kClockErrorMicros)};
 
 // Confined to one loop, and called at least every few seconds.
 class ClockGuard {
@@ -18,25 +17,23 @@ class ClockGuard {
   // Gossip finds out within this time whether the clock is wrong.
   static constexpr absl::Duration kDoubt = absl::Seconds(30);
 
-  ClockGuard(const base::Clock& clock, const gossip::SkewView& skew)
-      : clock_(clock),
-        skew_(skew),
-        offset_micros_(Offset()),
-        trusted_offset_micros_(offset_micros_) {}
+  ClockGuard(const base::Clock& clock, const gossip::SkewView& skew) : clock_(clock), skew_(skew) {}
 
-  bool SteppedWithin(absl::Duration time);
+  bool SteppedWithin(absl::Duration time) {
+    jumps_.Observe(base::ClockReading::Of(clock_));
+    if (!jumps_.JumpedWithin(kDoubt))
+      trusted_offset_micros_ = jumps_.last().offset_micros() - skew_.ErrorMicros();
+    return jumps_.JumpedWithin(time);
+  }
   bool InDoubt() { return SteppedWithin(kDoubt); }
   // The wall time, without the steps that are in doubt or that gossip has found wrong.
   int64_t SteadyMicros() const { return (clock_.Now().nanos / 1000) + trusted_offset_micros_; }
 
  private:
-  int64_t Offset() const { return clock_.WallMicros() - (clock_.Now().nanos / 1000); }
-
   const base::Clock& clock_;
   const gossip::SkewView& skew_;
-  int64_t offset_micros_;
-  int64_t trusted_offset_micros_;
-  std::optional<base::MonotonicTime> stepped_at_;
+  base::ClockJumps jumps_{kClockTolerance, base::ClockReading::Of(clock_)};
+  int64_t trusted_offset_micros_ = jumps_.last().offset_micros();
 };
 
 }  // namespace tholos::backup

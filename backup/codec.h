@@ -1,9 +1,8 @@
 // The encoding of this module's messages and files (docs/internals/format-backup.md).
 //
 // A record lists its members in `Fields`, and they are written in that order without tags. Numbers are
-// varints, strings and vectors begin with their length, and a UUID has 16 bytes. A file is a record in an
-// envelope: magic (8) | version (4) | record | XXH3-64 of all that (8). A file has version 2 if its record has
-// a member `extension` with a value, which then follows the record.
+// varints, strings and vectors begin with their length, and a UUID has 16 bytes. A file is a record in the frame of
+// base/seal.h. It has version 2 if its record has a member `extension` with a value, which then follows the record.
 #pragma once
 
 #include <cstdint>
@@ -13,8 +12,10 @@
 #include <type_traits>
 
 #include "absl/status/statusor.h"
+#include "base/annotate.h"
 #include "base/checksum.h"
 #include "base/coding.h"
+#include "base/seal.h"
 #include "base/strings.h"
 #include "base/uuid_coding.h"
 #include "replica/token_set.h"
@@ -85,39 +86,25 @@ absl::StatusOr<T> DecodeRecord(std::string_view bytes, std::string_view what) {
 
 template <typename T>
 std::string EncodeFile(const T& record) {
-  static_assert(T::kMagic.size() == 8);
-  std::string out(T::kMagic);
   std::string extension;
   if constexpr (Extensible<T>) {
     if (record.extension.has_value()) PutField(&extension, *record.extension);
   }
-  base::PutFixed32(&out, extension.empty() ? 1 : 2);
-  PutField(&out, record);
-  out += extension;
-  base::PutFixed64(&out, base::Checksum64(out));
-  return out;
+  return base::Seal(T::kMagic, extension.empty() ? 1 : 2, EncodeRecord(record) + extension);
 }
 
 // kDataLoss, or kFailedPrecondition for a newer version. Both name the file.
 template <typename T>
 absl::StatusOr<T> DecodeFile(std::string_view bytes, std::string_view name) {
-  constexpr size_t kHeaderBytes = 12;
-  constexpr size_t kChecksumBytes = 8;
-  const bool whole = bytes.size() >= kHeaderBytes + kChecksumBytes && bytes.starts_with(T::kMagic);
-  const std::string_view checked = bytes.substr(0, whole ? bytes.size() - kChecksumBytes : 0);
-  if (!whole || base::LoadFixed64(bytes.data() + checked.size()) != base::Checksum64(checked))
-    return absl::DataLossError(base::StrCat(name, " is damaged: its checksum is wrong"));
-  constexpr uint32_t kNewest = Extensible<T> ? 2 : 1;
-  const uint32_t version = base::LoadFixed32(bytes.data() + 8);
-  if (version == 0 || version > kNewest) {
-    return absl::FailedPreconditionError(base::StrCat(
-        name, " has format version ", version, "; this release reads up to version ", kNewest));
-  }
-  base::Reader in(checked.substr(kHeaderBytes));
+  const auto file = base::Unseal(bytes, T::kMagic, 1, Extensible<T> ? 2 : 1);
+  if (!file.ok())
+    return base::Annotated(base::StrCat(name, absl::IsDataLoss(file.status()) ? " is damaged" : ""),
+                           file.status());
+  base::Reader in(file->body);
   T record{};
   TakeField(&in, record);
   if constexpr (Extensible<T>) {
-    if (version == 2) TakeField(&in, record.extension.emplace());
+    if (file->version == 2) TakeField(&in, record.extension.emplace());
   }
   if (!in.AtEnd()) return absl::DataLossError(base::StrCat(name, " is malformed"));
   return record;

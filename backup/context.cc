@@ -5,6 +5,7 @@
 
 #include "absl/algorithm/container.h"
 #include "backup/text.h"
+#include "base/async/scheduler.h"
 #include "base/disk_error.h"
 #include "base/status_macros.h"
 
@@ -17,12 +18,18 @@ std::string Context::AddressOf(const ring::NodeId& node) const {
 }
 
 Task<void> Context::YieldToRequests(uint64_t bytes) {
-  base::Loop& home = base::Loop::Current();
-  co_await base::SwitchTo(executor.shard(0));
-  const absl::Duration pause =
-      pace.Take(bytes, storage::SharingOf(*engine).WritePressureNow(), clock.Now());
-  co_await base::SwitchTo(home);
-  if (pause > absl::ZeroDuration()) co_await base::SleepFor(pause);
+  constexpr absl::Duration kCheckInterval = absl::Milliseconds(100);
+  constexpr uint64_t kBytesPerShardBesideClients = 24 << 20;
+  if (pace_checks.TryTake(clock.Now(), kCheckInterval, kCheckInterval)) {
+    base::Loop& home = base::Loop::Current();
+    co_await base::SwitchTo(executor.shard(0));
+    uint64_t rate = replica::MoveBytesPerSecond(storage::SharingOf(*engine).WritePressureNow());
+    if (base::CurrentClientLoad() != base::ClientLoad::kNone)
+      rate = std::min(rate, kBytesPerShardBesideClients * executor.shard_count());
+    bytes_per_second = rate;
+    co_await base::SwitchTo(home);
+  }
+  co_await base::SleepUntil(pace.Take(clock.Now(), bytes, bytes_per_second));
 }
 
 absl::StatusOr<std::unique_ptr<Store>> Context::OpenStore(const std::string& location,
@@ -91,7 +98,7 @@ Task<absl::Status> Patience::After(absl::Status error) {
                      error.message()));
   }
   const std::string phase = std::exchange(job_.phase, "waiting: " + MessageOf(error));
-  co_await context_.Sleep(std::clamp(waited / 4, absl::Milliseconds(500), absl::Seconds(5)));
+  co_await context_.runner.Sleep(std::clamp(waited / 4, absl::Milliseconds(500), absl::Seconds(5)));
   job_.phase = phase;
   co_return absl::OkStatus();
 }

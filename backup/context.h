@@ -12,7 +12,9 @@
 #include "backup/schedule.h"
 #include "backup/store.h"
 #include "base/async/event.h"
+#include "base/job_runner.h"
 #include "base/metrics.h"
+#include "base/rate_limiter.h"
 #include "base/seeded_bugs.h"
 #include "cluster/cluster.h"
 #include "gossip/skew_view.h"
@@ -61,8 +63,10 @@ struct Context {
   EnterRows enter_rows = nullptr;
 
   bool started = false;
-  base::Event stopping = {};
-  replica::MovePace pace = {};
+  base::JobRunner runner{metrics, log};
+  base::RateLimiter pace = {};
+  base::RateLimiter pace_checks = {};
+  std::atomic<uint64_t> bytes_per_second = 0;  // as of the last check
   base::RandomStream names = random.Stream("backup");
   ClockGuard clock_guard{clock, skew};
   std::string window_error = {};  // Why a restore cannot reach the present (window.h).
@@ -71,14 +75,8 @@ struct Context {
   // Logs the error of a step that the caller can do without. kNotFound and repetitions are not logged.
   void WarnIfFailed(std::string_view what, const absl::Status& status);
 
-  // Returns false if the node is stopping.
-  Task<bool> Sleep(absl::Duration time) {
-    co_return !co_await stopping.WaitUntil(clock.Now() + time);
-  }
   // This node's wall time, or the cluster's if the node's clock is known to be wrong.
-  int64_t NowMicros() const {
-    return clock.WallMicros() - (skew.TooWrong() ? absl::ToInt64Microseconds(skew.ahead()) : 0);
-  }
+  int64_t NowMicros() const { return clock.WallMicros() - skew.ErrorMicros(); }
   // 16 hexadecimal digits that nobody else has.
   std::string NewName() { return base::StrCat(absl::Hex(names.Next(), absl::kZeroPad16)); }
   // Files of running jobs. A start empties it.

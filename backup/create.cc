@@ -80,8 +80,8 @@ class BackupAttempt {
 
   // Only the logs up to the backup's end make its transactions whole. A restore checks that they are there.
   Task<void> ShipLogs() {
-    co_await context_.Sleep(std::min((2 * context_.skew.spread()) + kSkewMeasuringError,
-                                     absl::Microseconds(kClockErrorMicros)));
+    co_await context_.runner.Sleep(std::min((2 * context_.skew.spread()) + kSkewMeasuringError,
+                                            absl::Microseconds(kClockErrorMicros)));
     for (const auto& shipped :
          co_await peers_.RunOnAll(peers_.LiveMembers(), Step::kShipLog, "", job_))
       if (!shipped.ok())

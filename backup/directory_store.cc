@@ -69,7 +69,12 @@ class DirectoryStore final : public Store {
                                             std::string_view bytes) override {
     THOLOS_CO_ASSIGN_OR_RETURN(const auto file,
                                co_await fs_.Open(upload.id, base::OpenMode::kReadWrite));
-    THOLOS_CO_RETURN_IF_ERROR(co_await file->Write(offset, bytes));
+    // Whole blocks go past the page cache, where they would displace the node's data.
+    const size_t blocks = bytes.size() - (bytes.size() % base::File::kBlockBytes);
+    if (blocks > 0)
+      THOLOS_CO_RETURN_IF_ERROR(co_await file->WriteDurably(offset, bytes.substr(0, blocks)));
+    if (blocks < bytes.size())
+      THOLOS_CO_RETURN_IF_ERROR(co_await file->Write(offset + blocks, bytes.substr(blocks)));
     THOLOS_CO_RETURN_IF_ERROR(co_await file->Sync());
     THOLOS_CO_RETURN_IF_ERROR(co_await file->Close());
     co_return std::string();

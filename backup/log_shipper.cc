@@ -7,7 +7,6 @@
 #include "backup/open_transactions.h"
 #include "backup/text.h"
 #include "backup/transaction_replay.h"
-#include "base/async/when_all.h"
 #include "base/check.h"
 #include "base/disk_error.h"
 #include "base/status_macros.h"
@@ -334,7 +333,7 @@ Task<absl::Status> LogShipper::SendRound(Store& store, std::string prefix, Curso
   THOLOS_CHECK(cursor_->stream == next.stream && cursor_->micros < next.micros);
   Cursor end = next;
   if (const absl::Duration wait = CommitWait(); wait > absl::ZeroDuration()) {
-    co_await context_.Sleep(wait);
+    co_await context_.runner.Sleep(wait);
     end = co_await CursorOfNow(next.stream);
     THOLOS_CO_RETURN_IF_ERROR(CheckClock());
   }
@@ -424,47 +423,40 @@ Task<void> LogShipper::FreeDisk() {
 }
 
 // This goes on while a round waits for the store.
-Task<void> LogShipper::Watch() {
-  bool had_gaps = false;
-  do {
-    const bool has_gaps = context_.repair.has_gaps();
-    if (has_gaps && !had_gaps) gap_ = "it has lost data";
-    CheckClock().IgnoreError();  // It has noted the gap, and the next round reports the error.
-    had_gaps = has_gaps;
-    OnMetadata(context_.cluster.log().metadata());
-    if (!states_.empty())
-      context_.WarnIfFailed("record a schema change for log shipping", co_await WriteStates());
-    co_await FreeDisk();
-  } while (co_await context_.Sleep(kTick));
-  stop_ = true;
+Task<absl::Status> LogShipper::Watch(bool& had_gaps) {
+  if (!std::exchange(had_gaps, context_.repair.has_gaps()) && had_gaps) gap_ = "it has lost data";
+  CheckClock().IgnoreError();  // It has noted the gap, and the next round reports the error.
+  OnMetadata(context_.cluster.log().metadata());
+  absl::Status written;
+  if (!states_.empty()) written = co_await WriteStates();
+  co_await FreeDisk();
+  co_return written;
 }
 
-Task<void> LogShipper::ShipRegularly() {
-  base::MonotonicTime due = context_.clock.Now();
-  do {
-    const Schedule schedule = CurrentSchedule();
-    const absl::Duration interval = absl::Seconds(schedule.log_every_seconds);
-    due = std::min(due, context_.clock.Now() + interval);
-    const bool changed =
-        cursor_.has_value() ? cursor_->stream != schedule.log_stream : !schedule.log_stream.IsNil();
-    if (!changed && (!cursor_.has_value() || context_.clock.Now() < due)) continue;
-    const absl::Status status = co_await Ship();
-    due = context_.clock.Now() +
-          (status.ok() ? interval - CommitWait() : std::min(interval, kStoreWait));
-    if (status.ok() || context_.stopping.is_set()) {
-      last_error_.clear();
-      continue;
-    }
-    if (std::exchange(last_error_, MessageOf(status)).empty())
-      context_.log.Warning("backup", "the commit log cannot be shipped at present: " + last_error_);
-  } while (co_await context_.Sleep(kTick));
+Task<absl::Status> LogShipper::ShipIfDue(base::MonotonicTime& due, base::Job& job) {
+  const Schedule schedule = CurrentSchedule();
+  const absl::Duration interval = absl::Seconds(schedule.log_every_seconds);
+  due = std::min(due, context_.clock.Now() + interval);
+  const bool changed =
+      cursor_.has_value() ? cursor_->stream != schedule.log_stream : !schedule.log_stream.IsNil();
+  if (!changed && !cursor_.has_value()) co_return absl::OkStatus();
+  if (!changed && context_.clock.Now() < due) co_return job.Skip();
+  absl::Status status = co_await Ship();
+  due = context_.clock.Now() +
+        (status.ok() ? interval - CommitWait() : std::min(interval, kStoreWait));
+  if (status.ok() || context_.runner.stopping()) {
+    last_error_.clear();
+  } else if (std::exchange(last_error_, MessageOf(status)).empty()) {
+    context_.log.Warning("backup", "the commit log cannot be shipped at present: " + last_error_);
+  }
+  co_return status;
 }
 
-Task<void> LogShipper::Run() {
-  std::vector<Task<void>> loops;
-  loops.push_back(Watch());
-  loops.push_back(ShipRegularly());
-  return base::WhenAll(std::move(loops));
+void LogShipper::Start() {
+  context_.runner.Start({.name = "backup.log_notes", .period = kTick, .at_once = true},
+                        &LogShipper::Watch, this, false);
+  context_.runner.Start({.name = "backup.log_shipping", .period = kTick, .at_once = true},
+                        &LogShipper::ShipIfDue, this, context_.clock.Now());
 }
 
 Task<void> LogShipper::ShipTheRest() {

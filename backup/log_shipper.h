@@ -32,7 +32,8 @@ class LogShipper {
   // Before the engine opens, which discards segments.
   Task<absl::Status> Open();
   // Ships until the node stops. The node knows by now whether it has lost data.
-  Task<void> Run();
+  void Start();
+  void BeginStop() { stop_ = true; }
   // After the last write. It takes a few seconds at most.
   Task<void> ShipTheRest();
 
@@ -86,8 +87,8 @@ class LogShipper {
   Task<void> BreakChain(std::string why);
   void PublishCursor();
   Task<void> FreeDisk();
-  Task<void> Watch();
-  Task<void> ShipRegularly();
+  Task<absl::Status> Watch(bool& had_gaps);
+  Task<absl::Status> ShipIfDue(base::MonotonicTime& due, base::Job& job);
   Task<absl::Status> ShipRound(const std::atomic<bool>& stop);
   Task<absl::Status> CheckNotRolledBack(Store& store, std::string prefix);
   Task<absl::Status> RecoverFromClockJump(Store& store);

@@ -70,7 +70,6 @@ class CheckedReader {
   CheckedReader(base::File& file, uint64_t bytes, uint64_t digest)
       : file_(file), bytes_(bytes), expected_(digest) {}
 
-  uint64_t offset() const { return offset_; }
   bool done() const { return offset_ == bytes_; }
   Task<absl::StatusOr<std::string>> Next(uint64_t length) {
     length = std::min(length, bytes_ - offset_);
@@ -91,16 +90,46 @@ class CheckedReader {
   base::Digest64 digest_;
 };
 
-Task<absl::Status> SendParts(CheckedReader& reader, Store& store, MultipartUpload upload,
-                             uint64_t part_bytes, const Pace& pace) {
+// Reads parts in small steps into one buffer, which is aligned so that a directory can write it past the page cache.
+class PartReader {
+ public:
+  PartReader(CheckedReader& reader, uint64_t part_bytes, const Pace& pace)
+      : reader_(reader),
+        part_bytes_(part_bytes),
+        pace_(pace),
+        memory_(std::make_unique_for_overwrite<char[]>(part_bytes + base::File::kBlockBytes)) {}
+
+  // The part is valid until the next call.
+  Task<absl::StatusOr<std::string_view>> Next() {
+    constexpr uint64_t kStepBytes = 128 << 10;
+    char* const part =
+        memory_.get() + (-reinterpret_cast<uintptr_t>(memory_.get()) % base::File::kBlockBytes);
+    uint64_t bytes = 0;
+    while (bytes < part_bytes_ && !reader_.done()) {
+      THOLOS_CO_ASSIGN_OR_RETURN(const std::string step,
+                                 co_await reader_.Next(std::min(kStepBytes, part_bytes_ - bytes)));
+      bytes += step.copy(part + bytes, step.size());
+      co_await pace_(step.size());
+    }
+    co_return std::string_view(part, bytes);
+  }
+
+ private:
+  CheckedReader& reader_;
+  const uint64_t part_bytes_;
+  const Pace& pace_;
+  const std::unique_ptr<char[]> memory_;
+};
+
+Task<absl::Status> SendParts(PartReader& parts, uint64_t bytes, Store& store,
+                             MultipartUpload upload) {
   std::vector<std::string> tags;
-  while (!reader.done()) {
-    const uint64_t offset = reader.offset();
-    THOLOS_CO_ASSIGN_OR_RETURN(const std::string part, co_await reader.Next(part_bytes));
-    co_await pace(part.size());
+  for (uint64_t offset = 0; offset < bytes;) {
+    THOLOS_CO_ASSIGN_OR_RETURN(const std::string_view part, co_await parts.Next());
     THOLOS_CO_ASSIGN_OR_RETURN(std::string tag,
                                co_await store.PutPart(upload, tags.size() + 1, offset, part));
     tags.push_back(std::move(tag));
+    offset += part.size();
   }
   co_return co_await store.FinishParts(std::move(upload), std::move(tags));
 }
@@ -166,14 +195,14 @@ Task<absl::Status> UploadSSTable(base::File& file, Store& store, std::string key
   THOLOS_CO_ASSIGN_OR_RETURN(const uint64_t bytes, co_await file.Size());
   const uint64_t part_bytes = PartBytesFor(bytes, wanted_part_bytes);
   CheckedReader reader(file, bytes, footer.digest);
+  PartReader parts(reader, std::min(part_bytes, bytes), pace);
   if (bytes <= part_bytes) {
-    THOLOS_CO_ASSIGN_OR_RETURN(const std::string whole, co_await reader.Next(bytes));
-    co_await pace(bytes);
+    THOLOS_CO_ASSIGN_OR_RETURN(const std::string_view whole, co_await parts.Next());
     co_return co_await store.Put(std::move(key), whole);
   }
   THOLOS_CO_ASSIGN_OR_RETURN(const MultipartUpload upload,
                              co_await store.BeginParts(std::move(key)));
-  const absl::Status sent = co_await SendParts(reader, store, upload, part_bytes, pace);
+  const absl::Status sent = co_await SendParts(parts, bytes, store, upload);
   // A prune aborts the uploads that are left.
   if (!sent.ok()) (co_await store.AbortParts(upload)).IgnoreError();
   // A server forgets an upload when it restarts, and when the answer to its completion was lost.

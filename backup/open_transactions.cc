@@ -6,6 +6,7 @@
 #include "backup/text.h"
 #include "base/status_macros.h"
 #include "coordinator/transaction/record.h"
+#include "data/pages.h"
 
 namespace tholos::backup {
 namespace {
@@ -35,7 +36,7 @@ bool HasGap(const Context& context, const data::TableId& table) {
 
 Task<absl::Status> FinishCommits(Context& context, std::vector<std::string> commits,
                                  const std::atomic<bool>& stop) {
-  if (!commits.empty()) co_await context.Sleep(kCoordinatorTime);
+  if (!commits.empty()) co_await context.runner.Sleep(kCoordinatorTime);
   for (std::string& commit : commits) {
     if (stop) co_return absl::CancelledError("the backup was stopped");
     const absl::Status status =
@@ -64,10 +65,11 @@ Task<absl::StatusOr<FinishedTransactions>> FinishOpenTransactions(Context& conte
   FinishedTransactions finished;
   for (const data::TableId& table : tables) {
     bool had_gap = HasGap(context, table);
-    data::ReadCommand command{.table = table, .row_limit = 500};
-    do {
+    for (data::Pages pages(*context.engine, {.table = table, .row_limit = 500},
+                           base::Deadline::Infinite());
+         pages.more();) {
       if (stop) co_return absl::CancelledError("the backup was stopped");
-      const auto page = co_await context.engine->Read(command, base::Deadline::Infinite());
+      const auto page = co_await pages.Next();
       if (absl::IsNotFound(page.status())) break;  // Each remaining keyspace has the commit too.
       if (!page.ok()) co_return page.status();
       had_gap |= HasGap(context, table);
@@ -75,9 +77,8 @@ Task<absl::StatusOr<FinishedTransactions>> FinishOpenTransactions(Context& conte
       if (commits.size() >= kCollectedCommitsMax)
         THOLOS_CO_RETURN_IF_ERROR(
             co_await FinishCommits(context, std::exchange(commits, {}), stop));
-      command.after = page->more ? data::LastPosition(*page) : std::optional<data::Position>();
       co_await base::Yield();
-    } while (command.after.has_value());
+    }
     if (had_gap) finished.incomplete.push_back(table);
   }
   THOLOS_CO_RETURN_IF_ERROR(co_await FinishCommits(context, std::move(commits), stop));

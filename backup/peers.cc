@@ -52,8 +52,8 @@ Peers::Answer Peers::Send(Request request) {
         context_.clock.Now() + kCallTimeout);
     if (answer.ok()) co_return answer;
     if (call == kCallsMax || !MayPass(answer.status()) ||
-        !co_await context_.Sleep(absl::Milliseconds(200)))
-      co_return Prefixed("node " + node->internode.ToString(), answer.status());
+        !co_await context_.runner.Sleep(absl::Milliseconds(200)))
+      co_return base::Annotated("node " + node->internode.ToString(), answer.status());
   }
 }
 
@@ -68,8 +68,8 @@ Peers::Answer Peers::Run(ring::NodeId node, Step step, std::string body, Job& jo
       job.done_bytes += reply.progress_bytes - std::exchange(reported, reply.progress_bytes);
     if (!reply.done) continue;
     if (reply.code == 0) co_return std::move(reply.body);
-    co_return Prefixed("node " + context_.AddressOf(node),
-                       {static_cast<absl::StatusCode>(reply.code), reply.body});
+    co_return base::Annotated("node " + context_.AddressOf(node),
+                              {static_cast<absl::StatusCode>(reply.code), reply.body});
   }
   co_return absl::CancelledError("the job was stopped");
 }
@@ -84,7 +84,7 @@ Task<std::vector<absl::StatusOr<std::string>>> Peers::RunOnAll(std::vector<ring:
 }
 
 Task<void> Peers::Tell(std::vector<ring::NodeId> nodes, Step step, std::string body) {
-  if (context_.stopping.is_set()) co_return;
+  if (context_.runner.stopping()) co_return;
   // What a node does not clean up now expires there.
   (co_await Demand(std::move(nodes), step, std::move(body))).IgnoreError();
 }
@@ -106,7 +106,8 @@ Peers::Answer Peers::ReadFrom(ring::NodeId node, ReadStep read) {
     read.length = std::min(end - read.offset, ReadStep::kBytesMax);
     auto part = co_await Send({static_cast<uint8_t>(Step::kRead), "", node, EncodeRecord(read)});
     if (!part.ok())
-      co_return Prefixed(base::StrCat(context_.AddressOf(node), ":", read.key), part.status());
+      co_return base::Annotated(base::StrCat(context_.AddressOf(node), ":", read.key),
+                                part.status());
     bytes.empty() ? bytes = *std::move(part) : bytes += *part;
   }
   co_return bytes;
@@ -121,7 +122,7 @@ Task<absl::StatusOr<std::unique_ptr<base::File>>> Peers::Open(SourceFile file) {
     });
   }
   auto opened = co_await OpenLocal(context_, file.key);
-  if (!opened.ok()) co_return Prefixed(name, opened.status());
+  if (!opened.ok()) co_return base::Annotated(name, opened.status());
   const std::shared_ptr<base::File> own = *std::move(opened);
   co_return MakeReadOnlyFile(name, file.bytes, [own](uint64_t offset, uint64_t length) {
     return ReadOwnFile(*own, offset, length);

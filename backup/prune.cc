@@ -72,7 +72,7 @@ Task<absl::StatusOr<Retention>> ChooseExpired(Store& store, const PruneOptions& 
     if (absl::c_linear_search(options.ids, id)) continue;
     auto backup = co_await ReadBackup(store, id);
     if (absl::IsNotFound(backup.status())) continue;
-    if (!backup.ok()) co_return Prefixed("nothing was pruned", backup.status());
+    if (!backup.ok()) co_return base::Annotated("nothing was pruned", backup.status());
     THOLOS_CO_ASSIGN_OR_RETURN(const auto metadata, cluster::Metadata::Decode(backup->metadata));
     BackupSummary& summary =
         backups.emplace_back(BackupSummary{*std::move(backup), ClusterKey(metadata)});

@@ -158,7 +158,8 @@ Task<absl::Status> VerifyLogs(Store& store, const LogNeeds& needs, Verification*
       if (backup.log_stream != stream) continue;
       const absl::Status marked = (co_await store.Get(StreamMarkerKey(stream), 0, 1)).status();
       if (!marked.ok())
-        result->problems.push_back(MessageOf(Prefixed("the logs of backup " + backup.id, marked)));
+        result->problems.push_back(
+            MessageOf(base::Annotated("the logs of backup " + backup.id, marked)));
       LogIndex later = index.Since(backup);
       THOLOS_CO_ASSIGN_OR_RETURN(const Reach reach, co_await ReachOf(store, later, backup, {}));
       if (reach.leaves_logs) {
@@ -220,7 +221,7 @@ Task<absl::StatusOr<Verification>> VerifyBackups(Store& store, std::vector<std::
         }
         if (verdict->second.ok()) continue;
         if (!IsDamage(verdict->second)) co_return verdict->second;
-        result.problems.push_back(MessageOf(Prefixed("backup " + id, verdict->second)));
+        result.problems.push_back(MessageOf(base::Annotated("backup " + id, verdict->second)));
       }
     }
   }

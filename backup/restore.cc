@@ -35,7 +35,7 @@ class Restore {
   Task<absl::Status> Run() {
     absl::Status status = co_await RunSteps();
     // A node that stops leaves the staging tables for the job's next start.
-    if (context_.stopping.is_set() && !status.ok())
+    if (context_.runner.stopping() && !status.ok())
       co_return absl::UnavailableError("the node is stopping");
     context_.WarnIfFailed("remove work files",
                           co_await storage::RemoveTree(
@@ -324,8 +324,8 @@ class Restore {
                     .skip_damaged = request_.partial,
                     .redundancy = target.source.redundancy};
       THOLOS_CO_RETURN_IF_ERROR(
-          Prefixed(target.table.QualifiedName(),
-                   co_await RunBulkLoad(context_, peers_, job_, std::move(load))));
+          base::Annotated(target.table.QualifiedName(),
+                          co_await RunBulkLoad(context_, peers_, job_, std::move(load))));
     }
     co_return absl::OkStatus();
   }

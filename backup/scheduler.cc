@@ -6,6 +6,7 @@
 #include "backup/repository.h"
 #include "backup/service.h"
 #include "backup/text.h"
+#include "base/backoff.h"
 #include "base/status_macros.h"
 #include "base/words.h"
 
@@ -14,6 +15,7 @@ namespace {
 
 constexpr absl::Duration kScheduleTick = absl::Seconds(1);
 constexpr absl::Duration kFirstRetry = absl::Seconds(10);
+constexpr absl::Duration kShortestCheck = absl::Seconds(5);
 constexpr absl::Duration kRetryAfter = absl::Minutes(5);
 // A node that has just started does not know yet who is up.
 constexpr absl::Duration kStandInAfter = absl::Seconds(30);
@@ -104,49 +106,48 @@ Task<WindowCheck> Service::CheckWindowOrAsk() {
   co_return check.value_or(WindowCheck{MessageOf(check.status())});
 }
 
-// The checks take at most a fiftieth of the time. Backups that do not mend the window become rarer.
-Task<void> Service::WatchWindow() {
-  constexpr absl::Duration kShortest = absl::Seconds(5);
-  base::Gauge& behind = context_->metrics.AddGauge(
-      "tholos_backup_window_behind",
-      "1 if commit logs are shipped, but the location cannot restore the cluster to the present");
-  base::MonotonicTime check_at = started_;
-  base::MonotonicTime request_at = started_;
-  absl::Duration backoff = kShortest;
+struct Service::WindowWatch {
+  base::Gauge& behind;
+  base::MonotonicTime check_at;
+  base::MonotonicTime request_at;
+  absl::Duration backoff = kShortestCheck;
   std::string checked;
   std::optional<std::string> requested_after;
-  while (co_await context_->Sleep(kScheduleTick)) {
-    const Schedule schedule = Schedule::Of(*context_->cluster.metadata());
-    const base::MonotonicTime began = context_->clock.Now();
-    const std::string encoded = EncodeRecord(schedule);
-    if (std::exchange(checked, encoded) == encoded && began < check_at &&
-        !schedule.log_stream.IsNil())
-      continue;
-    const WindowCheck check = co_await CheckWindowOrAsk();
-    const base::MonotonicTime now = context_->clock.Now();
-    const absl::Duration interval =
-        absl::Seconds(SchedulingNode() == context_->self ? schedule.log_every_seconds : 0);
-    // A hole that a restart has left shows only when the nodes have shipped again.
-    const bool is_early = now < started_ + kStandInAfter;
-    check_at = now + std::clamp(std::max(interval, 50 * (now - began)), kShortest,
-                                check.error.empty() && !is_early ? kRetryAfter : kStandInAfter);
-    if (context_->stopping.is_set()) break;
-    if (std::exchange(context_->window_error, check.error).empty() && !check.error.empty())
-      context_->log.Warning("backup", "a restore cannot reach the present: " + check.error);
-    behind.Set(check.error.empty() ? 0 : 1);
-    if (!check.wants_backup) gap_after_.reset();
-    if (now > request_at + backoff + (2 * interval) + kRetryAfter && !check.wants_backup)
-      backoff = kShortest;
-    const Schedule present = Schedule::Of(*context_->cluster.metadata());
-    if (!check.wants_backup || now < request_at || present.last_id != schedule.last_id ||
-        present.IsDue(context_->NowMicros()))
-      continue;
-    if (std::exchange(requested_after, schedule.last_id) != schedule.last_id)
-      backoff = std::min(1.5 * backoff, absl::Hours(1));
-    request_at = now + backoff;
-    if (check.for_load || SchedulingNode() != context_->self) co_await context_->RequestBackup();
-    gap_after_ = schedule.last_id;
-  }
+};
+
+// The checks take at most a fiftieth of the time. Backups that do not mend the window become rarer.
+Task<void> Service::WatchWindow(WindowWatch& watch) {
+  auto& [behind, check_at, request_at, backoff, checked, requested_after] = watch;
+  const Schedule schedule = Schedule::Of(*context_->cluster.metadata());
+  const base::MonotonicTime began = context_->clock.Now();
+  const std::string encoded = EncodeRecord(schedule);
+  if (std::exchange(checked, encoded) == encoded && began < check_at &&
+      !schedule.log_stream.IsNil())
+    co_return;
+  const WindowCheck check = co_await CheckWindowOrAsk();
+  const base::MonotonicTime now = context_->clock.Now();
+  const absl::Duration interval =
+      absl::Seconds(SchedulingNode() == context_->self ? schedule.log_every_seconds : 0);
+  // A hole that a restart has left shows only when the nodes have shipped again.
+  const bool is_early = now < started_ + kStandInAfter;
+  check_at = now + std::clamp(std::max(interval, 50 * (now - began)), kShortestCheck,
+                              check.error.empty() && !is_early ? kRetryAfter : kStandInAfter);
+  if (context_->runner.stopping()) co_return;
+  if (std::exchange(context_->window_error, check.error).empty() && !check.error.empty())
+    context_->log.Warning("backup", "a restore cannot reach the present: " + check.error);
+  behind.Set(check.error.empty() ? 0 : 1);
+  if (!check.wants_backup) gap_after_.reset();
+  if (now > request_at + backoff + (2 * interval) + kRetryAfter && !check.wants_backup)
+    backoff = kShortestCheck;
+  const Schedule present = Schedule::Of(*context_->cluster.metadata());
+  if (!check.wants_backup || now < request_at || present.last_id != schedule.last_id ||
+      present.IsDue(context_->NowMicros()))
+    co_return;
+  if (std::exchange(requested_after, schedule.last_id) != schedule.last_id)
+    backoff = std::min(1.5 * backoff, absl::Hours(1));
+  request_at = now + backoff;
+  if (check.for_load || SchedulingNode() != context_->self) co_await context_->RequestBackup();
+  gap_after_ = schedule.last_id;
 }
 
 Task<absl::Status> Service::BackUpAndPrune(Job& job, Schedule schedule) {
@@ -170,7 +171,8 @@ Task<absl::Status> Service::BackUpAndPrune(Job& job, Schedule schedule) {
   const auto pruned =
       co_await base::RunOn(context_->executor.background(), PruneBackups(*store, options));
   if (!pruned.ok())
-    co_return Prefixed("the backup is complete, but old ones were not pruned", pruned.status());
+    co_return base::Annotated("the backup is complete, but old ones were not pruned",
+                              pruned.status());
   for (const std::string& note : pruned->notes) job.Say(note);
   if (pruned->objects > 0)
     job.Say(base::StrCat("Pruned ", base::Counted(pruned->ids.size(), "backup"), ", ",
@@ -178,45 +180,67 @@ Task<absl::Status> Service::BackUpAndPrune(Job& job, Schedule schedule) {
   co_return absl::OkStatus();
 }
 
-Task<void> Service::RunSchedule() {
-  base::Gauge& last = context_->metrics.AddGauge(
-      "tholos_backup_last_success_timestamp_seconds",
-      "When the last complete backup of the whole cluster began; 0 if there is none");
-  base::Gauge& interval = context_->metrics.AddGauge(
-      "tholos_backup_interval_seconds", "Time between scheduled backups; 0 without a schedule");
+struct Service::Attempts {
+  base::Gauge& last_seconds;
+  base::Gauge& interval_seconds;
   JobPtr job;
   Schedule tried;
-  base::MonotonicTime retry_at = started_;
-  absl::Duration backoff = kFirstRetry;
-  do {
-    if (!uploads_.empty()) co_await uploads_.RemoveAbandoned();
-    const Schedule schedule = Schedule::Of(*context_->cluster.metadata());
-    last.Set(schedule.last_micros / 1'000'000);
-    interval.Set(schedule.every_seconds);
-    const bool moved =
-        schedule.location != tried.location || schedule.log_stream != tried.log_stream;
-    if (job != nullptr && !job->done.is_set()) {
-      if (moved) job->stop = true;
-      retry_at = context_->clock.Now() + std::min(backoff, absl::Seconds(schedule.every_seconds));
-      continue;
-    }
-    const bool repeats = !moved && schedule.scheduled_micros == tried.scheduled_micros &&
-                         schedule.last_id == tried.last_id;
-    const bool due = schedule.IsDue(context_->NowMicros()) ||
-                     (gap_after_ == schedule.last_id && !schedule.log_stream.IsNil());
-    if (!due || SchedulingNode() != context_->self || context_->clock_guard.InDoubt() ||
-        (repeats && context_->clock.Now() < retry_at))
-      continue;
-    // A node that has been away may not know of the last backup yet. Without a majority, it takes one too many.
-    cluster::MetadataLog& log = context_->cluster.log();
-    (co_await log.log().ReadBarrier(context_->clock.Now() + absl::Seconds(5))).IgnoreError();
-    if (Schedule::Of(*log.metadata()).last_id != schedule.last_id) continue;
-    backoff = repeats ? std::min(2 * backoff, kRetryAfter) : kFirstRetry;
-    tried = schedule;
-    retry_at = context_->clock.Now() + std::min(backoff, absl::Seconds(schedule.every_seconds));
-    const auto run = [this, schedule](Job& own) { return BackUpAndPrune(own, schedule); };
-    job = StartJob(base::Uuid::Random(context_->names), "backup", run).value_or(nullptr);
-  } while (co_await context_->Sleep(kScheduleTick));
+  int count = 0;
+  base::MonotonicTime retry_at;
+};
+
+Task<absl::Status> Service::RunSchedule(Attempts& attempts, base::Job& step) {
+  auto& [last_seconds, interval_seconds, job, tried, count, retry_at] = attempts;
+  if (!uploads_.empty()) co_await uploads_.RemoveAbandoned();
+  const Schedule schedule = Schedule::Of(*context_->cluster.metadata());
+  last_seconds.Set(schedule.last_micros / 1'000'000);
+  interval_seconds.Set(schedule.every_seconds);
+  const absl::Duration pause_max = std::min(kRetryAfter, absl::Seconds(schedule.every_seconds));
+  const bool moved = schedule.location != tried.location || schedule.log_stream != tried.log_stream;
+  if (job != nullptr && !job->done.is_set()) {
+    if (moved) job->stop = true;
+    retry_at = context_->clock.Now() + base::Backoff(kFirstRetry, pause_max, count);
+    co_return step.Skip();
+  }
+  const bool repeats = !moved && schedule.scheduled_micros == tried.scheduled_micros &&
+                       schedule.last_id == tried.last_id;
+  const bool due = schedule.IsDue(context_->NowMicros()) ||
+                   (gap_after_ == schedule.last_id && !schedule.log_stream.IsNil());
+  if (!due || SchedulingNode() != context_->self) co_return absl::OkStatus();
+  if (context_->clock_guard.InDoubt() || (repeats && context_->clock.Now() < retry_at))
+    co_return repeats&& job != nullptr ? std::exchange(job, nullptr)->status : step.Skip();
+  // A node that has been away may not know of the last backup yet. Without a majority, it takes one too many.
+  cluster::MetadataLog& log = context_->cluster.log();
+  (co_await log.log().ReadBarrier(context_->clock.Now() + absl::Seconds(5))).IgnoreError();
+  if (Schedule::Of(*log.metadata()).last_id != schedule.last_id) co_return absl::OkStatus();
+  count = repeats ? count + 1 : 1;
+  tried = schedule;
+  retry_at = context_->clock.Now() + base::Backoff(kFirstRetry, pause_max, count);
+  const auto run = [this, schedule](Job& own) { return BackUpAndPrune(own, schedule); };
+  const auto started = StartJob(base::Uuid::Random(context_->names), "backup", run);
+  job = started.value_or(nullptr);
+  co_return started.ok() ? step.Skip() : started.status();
+}
+
+void Service::StartSchedule() {
+  base::Metrics& metrics = context_->metrics;
+  const base::WorkOwner owner = base::WorkOwner::Maintenance();
+  started_ = context_->clock.Now();
+  context_->runner.Start(
+      {.name = "backup.schedule", .period = kScheduleTick, .at_once = true, .owner = owner},
+      &Service::RunSchedule, this,
+      Attempts{metrics.AddGauge(
+                   "tholos_backup_last_success_timestamp_seconds",
+                   "When the last complete backup of the whole cluster began; 0 if there is none"),
+               metrics.AddGauge("tholos_backup_interval_seconds",
+                                "Time between scheduled backups; 0 without a schedule")});
+  context_->runner.Start(
+      {.name = "backup.window", .period = kScheduleTick, .owner = owner}, &Service::WatchWindow,
+      this,
+      WindowWatch{metrics.AddGauge("tholos_backup_window_behind",
+                                   "1 if commit logs are shipped, but the location cannot restore "
+                                   "the cluster to the present"),
+                  started_, started_});
 }
 
 }  // namespace tholos::backup

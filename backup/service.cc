@@ -35,7 +35,7 @@ Task<absl::Status> SnapshotWithTtl(Context& context, const Snapshots& snapshots,
   const bool expires = ttl != absl::ZeroDuration();
   if (expires && context.clock_guard.InDoubt()) {
     job.phase = "waiting, because the clock has just jumped";
-    if (!co_await context.Sleep(ClockGuard::kDoubt))
+    if (!co_await context.runner.Sleep(ClockGuard::kDoubt))
       co_return absl::UnavailableError("the node is stopping");
   }
   co_return co_await SnapshotCluster(context, peers, job, std::move(names), std::move(name),
@@ -74,23 +74,22 @@ Task<void> Service::Start() {
     context_->WarnIfFailed("remove work files", co_await storage::RemoveTree(
                                                     context_->fs, ProgressDirectory(*context_)));
   context_->started = true;
-  scope_.Spawn(shipper_.Run());
-  const base::OwnerScope scope(base::WorkOwner::Maintenance());
-  scope_.Spawn(worker_.Run());
-  scope_.Spawn(snapshots_.Run());
-  started_ = context_->clock.Now();
-  scope_.Spawn(RunSchedule());
-  scope_.Spawn(WatchWindow());
+  shipper_.Start();
+  worker_.Start();
+  snapshots_.Start();
+  StartSchedule();
 }
 
 void Service::BeginStop() {
-  context_->stopping.Set();
+  context_->runner.BeginStop();
   stop_checks_ = true;
+  shipper_.BeginStop();
+  worker_.BeginStop();
   StopJobs();
 }
 
 Task<void> Service::Stop() {
-  co_await scope_.Stop();
+  co_await context_->runner.Stop();
   if (context_->started) co_await shipper_.ShipTheRest();
 }
 
@@ -104,7 +103,7 @@ absl::StatusOr<Service::JobPtr> Service::StartJob(base::Uuid id, std::string wha
                                                   std::function<Task<absl::Status>(Job&)> run) {
   if (const auto known = std::ranges::find(jobs_, id, &Job::id); known != jobs_.end())
     return *known;
-  if (!context_->started || context_->stopping.is_set())
+  if (!context_->started || context_->runner.stopping())
     return absl::UnavailableError("the node is starting or stopping");
   THOLOS_RETURN_IF_ERROR(context_->CheckAvailable());
   if (static_cast<size_t>(std::ranges::count_if(jobs_, IsRunning)) >= kRunningJobsMax)
@@ -115,13 +114,13 @@ absl::StatusOr<Service::JobPtr> Service::StartJob(base::Uuid id, std::string wha
   job->id = id;
   job->what = std::move(what);
   const base::OwnerScope scope(base::WorkOwner::Maintenance());
-  scope_.Spawn(RunJob(job, std::move(run)));
+  context_->runner.scope().Spawn(RunJob(job, std::move(run)));
   return job;
 }
 
 Task<void> Service::RunJob(JobPtr job, std::function<Task<absl::Status>(Job&)> run) {
   job->status = co_await run(*job);
-  if (context_->stopping.is_set() && !job->status.ok()) {
+  if (context_->runner.stopping() && !job->status.ok()) {
     job->status = absl::UnavailableError("the node is stopping");
   } else if (!job->status.ok()) {
     // Only a job that is interrupted ends with kUnavailable, which tells its client to start it again.

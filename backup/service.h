@@ -86,8 +86,11 @@ class Service {
                                                   const LocalSnapshot& snapshot);
 
   // scheduler.cc
-  Task<void> RunSchedule();
-  Task<void> WatchWindow();
+  struct Attempts;
+  struct WindowWatch;
+  void StartSchedule();
+  Task<absl::Status> RunSchedule(Attempts& attempts, base::Job& step);
+  Task<void> WatchWindow(WindowWatch& watch);
   Task<WindowCheck> CheckWindowOrAsk();
   ring::NodeId SchedulingNode() const;
   Task<absl::Status> BackUpAndPrune(Job& job, Schedule schedule);
@@ -103,7 +106,6 @@ class Service {
   std::atomic<bool> stop_checks_ = false;
   // The last check of the window wants a backup after the one with this id.
   std::optional<std::string> gap_after_;
-  base::Scope scope_;
 };
 
 }  // namespace tholos::backup

@@ -382,15 +382,21 @@ Task<absl::Status> Snapshots::RemoveExpired(int64_t now) {
 }
 
 // The first pause lets gossip check the clock.
-Task<void> Snapshots::Run() {
-  while (co_await context_.Sleep(kJanitorInterval)) {
-    const int64_t now = context_.NowMicros();
-    const bool due = jumps_.Observe(now, context_.clock.Now()) || now >= next_scan_micros_;
-    if (!due && !(has_automatic_ && co_await IsSpaceShort())) continue;
-    const absl::Status removed = co_await RemoveExpired(now);
-    context_.WarnIfFailed("remove expired snapshots", removed);
-    if (!removed.ok()) next_scan_micros_ = 0;
-  }
+void Snapshots::Start() {
+  context_.runner.Start({.name = "backup.snapshot_expiry",
+                         .period = kJanitorInterval,
+                         .owner = base::WorkOwner::Maintenance()},
+                        &Snapshots::Run, this);
+}
+
+Task<absl::Status> Snapshots::Run() {
+  const int64_t now = context_.NowMicros();
+  const bool due = jumps_.Observe({context_.clock.Now(), now}) != absl::ZeroDuration() ||
+                   now >= next_scan_micros_;
+  if (!due && !(has_automatic_ && co_await IsSpaceShort())) co_return absl::OkStatus();
+  absl::Status removed = co_await RemoveExpired(now);
+  if (!removed.ok()) next_scan_micros_ = 0;
+  co_return removed;
 }
 
 // Keys -------------------------------------------------------------------------------------------

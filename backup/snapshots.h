@@ -13,7 +13,6 @@
 #include <string>
 #include <vector>
 
-#include "backup/clock_jumps.h"
 #include "backup/context.h"
 #include "backup/manifest.h"
 #include "storage/manifest.h"
@@ -71,7 +70,7 @@ inline constexpr std::string_view kReplacedPrefix = "auto-replaced-";
 class Snapshots final : public storage::SnapshotKeeper {
  public:
   explicit Snapshots(Context& context)
-      : context_(context), jumps_(context.NowMicros(), context.clock.Now()) {}
+      : context_(context), jumps_(kClockTolerance, {{context.clock.Now(), context.NowMicros()}}) {}
 
   Note BeginNote(const data::TableSchema& table, bool automatic) override;
   std::string LastSnapshotName(const data::TableSchema& table, const data::Schema& next) override;
@@ -107,7 +106,7 @@ class Snapshots final : public storage::SnapshotKeeper {
                                                      std::string name);
 
   // Removes what has expired, until the node stops.
-  Task<void> Run();
+  void Start();
 
  private:
   std::string EmptyDirectory() const { return context_.directory + "/backup/empty"; }
@@ -116,12 +115,13 @@ class Snapshots final : public storage::SnapshotKeeper {
                                            std::string name);
   Task<absl::StatusOr<std::vector<Copy>>> EmptyCopies();
   Task<void> NoteMissing(data::TableId table, SnapshotNote note);
+  Task<absl::Status> Run();
   // `now` is the time in microseconds that `jumps_` has seen last.
   Task<absl::Status> RemoveExpired(int64_t now);
   Task<bool> IsSpaceShort();
 
   Context& context_;
-  ClockJumps jumps_;
+  base::ClockJumps jumps_;
   std::map<std::string, base::MonotonicTime> used_;
   int64_t next_scan_micros_ = 0;
   bool has_automatic_ = false;

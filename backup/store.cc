@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/ascii.h"
+#include "base/backoff.h"
 #include "base/checksum.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
@@ -58,13 +59,14 @@ class PatientStore final : public Store {
   auto Repeat(Call call) -> decltype(call()) {
     const base::Clock& clock = base::Loop::Current().clock();
     const base::Deadline deadline = clock.Now() + patience_;
-    for (absl::Duration pause = kFirstPause;; pause = std::min(2 * pause, kLongestPause)) {
+    for (int failures = 1;; ++failures) {
       if (stop_) co_return absl::CancelledError("the operation was stopped");
       auto result = co_await call();
       if (!absl::IsUnavailable(base::ToStatus(result)) || clock.Now() >= deadline) co_return result;
       // Nodes that were throttled together must not come back together.
       const auto jitter = static_cast<int64_t>(base::Checksum64("", clock.Now().nanos) % 50);
-      const base::MonotonicTime until = clock.Now() + pause * (50 + jitter) / 100;
+      const base::MonotonicTime until =
+          clock.Now() + base::Backoff(kFirstPause, kLongestPause, failures) * (50 + jitter) / 100;
       while (!stop_ && clock.Now() < until)
         co_await base::SleepUntil(std::min(until, clock.Now() + 5 * kFirstPause));
     }

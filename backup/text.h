@@ -6,6 +6,7 @@
 #include "absl/status/status.h"
 #include "absl/strings/str_format.h"
 #include "absl/time/time.h"
+#include "base/annotate.h"
 #include "base/byte_words.h"
 #include "base/strings.h"
 
@@ -20,10 +21,5 @@ inline std::string ShowTime(int64_t micros) {
 using base::ShowBytes;
 
 inline std::string MessageOf(const absl::Status& status) { return std::string(status.message()); }
-
-inline absl::Status Prefixed(std::string_view prefix, const absl::Status& status) {
-  if (status.ok()) return status;
-  return {status.code(), base::StrCat(prefix, ": ", status.message())};
-}
 
 }  // namespace tholos::backup

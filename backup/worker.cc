@@ -52,7 +52,7 @@ Peers::Answer Worker::OnMessage(rpc::Incoming message) {
 }
 
 Peers::Answer Worker::Answer(Request request) {
-  if (!context_.started || context_.stopping.is_set())
+  if (!context_.started || context_.runner.stopping())
     co_return absl::UnavailableError("the node is starting or stopping");
   const auto kind = static_cast<Step>(request.step);
   if (kind == Step::kRead || kind == Step::kCut || kind == Step::kTake) snapshots_.TouchSources();
@@ -66,7 +66,8 @@ Peers::Answer Worker::Answer(Request request) {
   if (!works_.contains(task)) {
     if (works_.size() >= kWorksMax)
       co_return absl::UnavailableError("the node has too many backup tasks");
-    scope_.Spawn(RunWork(works_[task] = std::make_shared<Work>(), std::move(request)));
+    context_.runner.scope().Spawn(
+        RunWork(works_[task] = std::make_shared<Work>(), std::move(request)));
   }
   const std::shared_ptr<Work> work = works_[task];
   work->asked = context_.clock.Now();
@@ -136,17 +137,22 @@ Peers::Answer Worker::Dispatch(Work& work, Step step, std::string body) {
   co_return absl::UnimplementedError("only a newer release knows this backup step");
 }
 
-Task<void> Worker::Run() {
-  while (co_await context_.Sleep(kUnaskedMax / 3)) {
-    std::erase_if(works_, [this](const auto& entry) {
-      Work& work = *entry.second;
-      if (context_.clock.Now() > work.asked + kUnaskedMax) work.stop = true;
-      return work.stop && work.done.is_set();
-    });
-    co_await pieces_.ForgetAbandoned();
-  }
+void Worker::Start() {
+  context_.runner.Start({.name = "backup.abandoned_tasks",
+                         .period = kUnaskedMax / 3,
+                         .owner = base::WorkOwner::Maintenance()},
+                        [this] {
+                          std::erase_if(works_, [this](const auto& entry) {
+                            Work& work = *entry.second;
+                            if (context_.clock.Now() > work.asked + kUnaskedMax) work.stop = true;
+                            return work.stop && work.done.is_set();
+                          });
+                          return pieces_.ForgetAbandoned();
+                        });
+}
+
+void Worker::BeginStop() {
   for (const auto& [task, work] : works_) work->stop = true;
-  co_await scope_.Stop();
 }
 
 // Steps ------------------------------------------------------------------------------------------

@@ -7,7 +7,6 @@
 #include <string>
 
 #include "backup/pieces.h"
-#include "base/async/scope.h"
 
 namespace tholos::backup {
 
@@ -18,8 +17,9 @@ class Worker {
 
   Peers& peers() { return peers_; }
   Peers::Answer OnMessage(rpc::Incoming message);
-  // Stops tasks that nobody asks for, until the node stops. Returns when all tasks have ended.
-  Task<void> Run();
+  // From then on it stops tasks that nobody asks for.
+  void Start();
+  void BeginStop();
 
  private:
   struct Work {
@@ -49,7 +49,6 @@ class Worker {
   Pieces pieces_;
   base::Counter& sent_bytes_;
   std::map<std::string, std::shared_ptr<Work>> works_;
-  base::Scope scope_;
 };
 
 }  // namespace tholos::backup

@@ -22,6 +22,7 @@ add_library(tholos_cli STATIC
   shell/error_place.cc
   shell/help.cc
   ring/index_builds.cc
+  ring/jobs.cc
   home_path.cc
   interrupt.cc
   load/header_names.cc

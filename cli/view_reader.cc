@@ -18,7 +18,7 @@ absl::StatusOr<ViewContents> ReadView(Connection& connection, const std::string&
     if (status.error_code() == grpc::StatusCode::INVALID_ARGUMENT)
       return absl::UnimplementedError(
           connection.Explain(status) + " (this needs a node of release " +
-          (view == "running_statements" ? "0.6" : "0.4") + " or later)");
+          (view == "running_statements" || view == "jobs" ? "0.6" : "0.4") + " or later)");
     if (!status.ok())
       return absl::Status(static_cast<absl::StatusCode>(status.error_code()),
                           connection.Explain(status));

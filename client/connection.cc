@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/backoff.h"
 #include "base/executor.h"
 
 namespace tholos::client {
@@ -95,8 +96,7 @@ void Connection::OnEnded(size_t slot, bool connected, const absl::Status& why) {
     if (closed_) return;
     // Only the first stream counts failures, because the others fail together with it.
     failures_ = connected || slot != 0 ? 1 : failures_ + 1;
-    const absl::Duration pause =
-        std::min(kFirstPause * (1 << std::min(failures_ - 1, 6)), kLongestPause);
+    const absl::Duration pause = base::Backoff(kFirstPause, kLongestPause, failures_);
     back_at_ = std::max(back_at_, clock_.Now() + pause);
     last_end_ = why;
   }

@@ -43,14 +43,15 @@ base::Task<absl::StatusOr<std::unique_ptr<Cluster>>> Cluster::Open(MembershipOpt
     co_return now.status();
   }
   cluster->in_force_ =
-      std::make_unique<InForce>(deps.executor, deps.log, cluster->publisher_, *std::move(now),
-                                std::move(install), cluster->faults_);
+      std::make_unique<InForce>(deps.executor, deps.metrics, deps.log, cluster->publisher_,
+                                *std::move(now), std::move(install), cluster->faults_);
   cluster->follower_ = std::make_unique<Follower>(
       Follower::Deps{deps.executor, deps.transport, deps.gossiper, *cluster->log_,
-                     *cluster->in_force_, cluster->faults_});
+                     *cluster->in_force_, cluster->faults_},
+      deps.metrics, deps.log);
   cluster->membership_ = std::make_unique<Membership>(
       std::move(options),
-      MembershipDeps{deps.fs, deps.random, deps.log, deps.transport, deps.gossiper,
+      MembershipDeps{deps.fs, deps.random, deps.log, deps.metrics, deps.transport, deps.gossiper,
                      cluster->publisher_, *cluster->log_, *cluster->in_force_, cluster->faults_},
       std::move(local));
   cluster->schema_ = std::make_unique<SchemaServiceImpl>(SchemaServiceImpl::Deps{

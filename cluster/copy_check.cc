@@ -15,7 +15,6 @@ namespace tholos::cluster {
 namespace {
 
 constexpr absl::Duration kIdentifyTimeout = absl::Seconds(1);
-constexpr absl::Duration kDuplicateSearchInterval = absl::Seconds(2);
 constexpr size_t kTurnsBetweenFormerChecks = 30;
 constexpr absl::Duration kRefusalKept = absl::Milliseconds(200);
 constexpr absl::Duration kIdleAdmissionKept = absl::Minutes(1);
@@ -298,16 +297,15 @@ base::Task<void> CopyCheck::WarnIfFormerProcessRuns() {
 }
 
 // Members that refuse this node look unreachable to it, so a healthy cluster sends nothing here.
-base::Task<void> CopyCheck::Run(base::Event& stopping) {
-  for (size_t turn = 0; !co_await stopping.WaitUntil(clock_.Now() + kDuplicateSearchInterval);
-       ++turn) {
-    std::vector<base::Endpoint> peers = PeerAddresses(/*only_unreachable=*/true);
-    if (peers.size() > 1) peers = {peers[turn % peers.size()]};
-    const Duplicate found = co_await FindOwnDuplicate(std::move(peers));
-    if (found.state == Duplicate::State::kRunning)
-      co_return options_.on_fatal_error(co_await MarkAsCopy(found.address));
-    if ((turn + 1) % kTurnsBetweenFormerChecks == 0) co_await WarnIfFormerProcessRuns();
+base::Task<void> CopyCheck::Run(base::Job& job) {
+  std::vector<base::Endpoint> peers = PeerAddresses(/*only_unreachable=*/true);
+  if (peers.size() > 1) peers = {peers[turns_ % peers.size()]};
+  const Duplicate found = co_await FindOwnDuplicate(std::move(peers));
+  if (found.state == Duplicate::State::kRunning) {
+    job.Finish();
+    co_return options_.on_fatal_error(co_await MarkAsCopy(found.address));
   }
+  if (++turns_ % kTurnsBetweenFormerChecks == 0) co_await WarnIfFormerProcessRuns();
 }
 
 }  // namespace tholos::cluster

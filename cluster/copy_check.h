@@ -22,6 +22,7 @@
 #include <vector>
 
 #include "base/async/event.h"
+#include "base/job_runner.h"
 #include "base/seldom_log.h"
 #include "cluster/copy_messages.h"
 #include "cluster/metadata_log.h"
@@ -56,7 +57,8 @@ class CopyCheck {
   void RegisterHandlers();
   // After the transport has started, and before the log and gossip do. kFailedPrecondition: this node is a copy.
   base::Task<absl::Status> CheckAtStart();
-  base::Task<void> Run(base::Event& stopping);
+  static constexpr absl::Duration kInterval = absl::Seconds(2);
+  base::Task<void> Run(base::Job& job);
 
   // Whether the process at `peer` may change this node's state. `node` is its host id, if the message has one. Nodes of other
   // clusters are left to PeerCheck. Every refusal is kUnavailable.
@@ -104,6 +106,7 @@ class CopyCheck {
   const ring::NodeId self_;
   base::SeldomLog warnings_;
   bool is_starting_ = true;
+  size_t turns_ = 0;
   std::optional<base::Endpoint> moved_from_;  // in this start
   std::map<base::Endpoint, std::shared_ptr<Admission>> admissions_;
 };

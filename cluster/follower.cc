@@ -45,7 +45,8 @@ uint64_t EpochOf(const gossip::EndpointState& state) {
   return absl::SimpleAtoi(base::ToAbsl(state.Get(StateKey::kEpoch)), &epoch) ? epoch : 0;
 }
 
-Follower::Follower(Deps deps) : deps_(deps) {
+Follower::Follower(Deps deps, base::Metrics& metrics, base::Log& log)
+    : deps_(deps), jobs_(metrics, log) {
   deps_.gossiper.Observe([this](const gossip::PeerEvent& event) { OnEvent(event); });
   const auto tell = [this](uint64_t epoch) {
     deps_.transport.SetEpoch(epoch);
@@ -58,7 +59,7 @@ Follower::Follower(Deps deps) : deps_(deps) {
 }
 
 Follower::~Follower() {
-  THOLOS_CHECK(!started_ || stopping_ || base::Loop::CurrentCrashed()) << "not stopped";
+  THOLOS_CHECK(!started_ || jobs_.stopping() || base::Loop::CurrentCrashed()) << "not stopped";
 }
 
 void Follower::RegisterHandlers() {
@@ -76,10 +77,9 @@ void Follower::RegisterHandlers() {
 void Follower::Start() { started_ = true; }
 
 base::Task<void> Follower::Stop() {
-  stopping_ = true;
-  stop_.Set();
+  jobs_.BeginStop();
   co_await gate_.Close();
-  co_await scope_.Stop();
+  co_await jobs_.Stop();
 }
 
 void Follower::OnEvent(const gossip::PeerEvent& event) {
@@ -92,18 +92,20 @@ void Follower::OnEvent(const gossip::PeerEvent& event) {
 
 void Follower::Heard(uint64_t epoch, const base::Endpoint& from) {
   heard_ = std::max(heard_, epoch);
-  if (!started_ || stopping_ || following_ || deps_.faults.Has("newer_epochs_ignored") ||
+  if (!started_ || jobs_.stopping() || following_ || deps_.faults.Has("newer_epochs_ignored") ||
       !deps_.log.metadata()->founded() || epoch <= deps_.log.metadata()->epoch) {
     return;
   }
-  following_ = scope_.Spawn(Follow(from));
+  following_ = true;
+  jobs_.Start({.name = "cluster.catch_up", .period = kRetry, .at_once = true, .until_ok = true},
+              &Follower::Follow, this, from, size_t{0});
 }
 
 // Gossip tells an epoch once, so what fails is tried again, with another that has it, for as long as
 // one that is alive does.
-base::Task<void> Follower::Follow(base::Endpoint from) {
+base::Task<absl::Status> Follower::Follow(base::Endpoint& from, size_t& attempts) {
   const base::Clock& clock = base::Loop::Current().clock();
-  for (size_t attempt = 0; !stopping_ && deps_.log.metadata()->epoch < heard_; ++attempt) {
+  while (!jobs_.stopping() && deps_.log.metadata()->epoch < heard_) {
     const absl::Status status =
         co_await deps_.log.log().CatchUp(heard_, from, clock.Now() + kAttempt);
     if (status.ok()) continue;
@@ -114,10 +116,11 @@ base::Task<void> Follower::Follow(base::Endpoint from) {
     }
     const std::vector<base::Endpoint> ahead = Ahead();
     if (ahead.empty()) break;
-    from = ahead[attempt % ahead.size()];
-    co_await stop_.WaitUntil(clock.Now() + kRetry);
+    from = ahead[attempts++ % ahead.size()];
+    co_return status;
   }
   following_ = false;
+  co_return absl::OkStatus();
 }
 
 // The live nodes that tell a later epoch than this one has.
@@ -208,8 +211,8 @@ base::Task<bool> Follower::Tell(ring::NodeId id, uint64_t epoch, base::Deadline 
         std::min<base::Deadline>(deadline, clock.Now() + kAttempt));
     if (answer.ok()) co_return true;
     const base::MonotonicTime again = clock.Now() + kRetry;
-    if (again >= deadline || stopping_) co_return false;
-    co_await stop_.WaitUntil(again);
+    if (again >= deadline || jobs_.stopping()) co_return false;
+    co_await jobs_.SleepUntil(again);
   }
   co_return false;
 }

@@ -8,10 +8,9 @@
 
 #include <cstdint>
 
-#include "base/async/event.h"
-#include "base/async/scope.h"
 #include "base/async/task.h"
 #include "base/executor.h"
+#include "base/job_runner.h"
 #include "base/seeded_bugs.h"
 #include "cluster/in_force.h"
 #include "cluster/metadata_log.h"
@@ -33,7 +32,7 @@ class Follower {
     InForce& in_force;
     const base::SeededBugs& faults;
   };
-  explicit Follower(Deps deps);
+  Follower(Deps deps, base::Metrics& metrics, base::Log& log);
   ~Follower();
 
   // Before the transport starts.
@@ -58,7 +57,7 @@ class Follower {
  private:
   void Heard(uint64_t epoch, const base::Endpoint& from);
   void OnEvent(const gossip::PeerEvent& event);
-  base::Task<void> Follow(base::Endpoint from);
+  base::Task<absl::Status> Follow(base::Endpoint& from, size_t& attempts);
   std::vector<base::Endpoint> Ahead() const;
   base::Task<absl::Status> CatchUpHere(uint64_t epoch, base::Endpoint from,
                                        base::Deadline deadline);
@@ -68,12 +67,10 @@ class Follower {
 
   const Deps deps_;
   bool started_ = false;
-  bool stopping_ = false;
   uint64_t heard_ = 0;  // the largest epoch of others
   bool following_ = false;
-  base::Event stop_;
   base::Gate gate_;
-  base::Scope scope_;
+  base::JobRunner jobs_;
   // Dies with this object: posts that are under way look at it first.
   std::shared_ptr<bool> here_ = std::make_shared<bool>(true);
 };

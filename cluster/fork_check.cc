@@ -176,24 +176,25 @@ base::Task<absl::Status> ForkCheck::CheckAtStart() {
   co_return absl::OkStatus();
 }
 
-base::Task<void> ForkCheck::Run(base::Event& stopping) {
-  for (size_t turn = 0; !co_await stopping.WaitUntil(deps_.clock.Now() + kCompareInterval);
-       ++turn) {
-    const std::vector<Peer> peers = Peers();
-    if (peers.empty()) continue;
-    const std::optional<LogComparison> one = co_await Compare(peers[turn % peers.size()]);
-    if (!one.has_value() || !one->differs) continue;
-    const absl::Status verdict = co_await Judge(co_await CompareAll());
-    if (verdict.ok()) {
-      deps_.log.Warning("cluster",
-                        base::StrCat("the metadata log of node ", one->address.ToString(),
-                                     " has forked, and that node will stop"));
-      continue;
-    }
-    deps_.log.Error("cluster", base::ToStd(verdict.message()));
-    if (options_.on_fatal_error != nullptr) options_.on_fatal_error(verdict);
+void ForkCheck::Start(base::JobRunner& jobs) {
+  jobs.Start({.name = "cluster.fork_check", .period = kCompareInterval},
+             &ForkCheck::CompareWithNext, this, size_t{0});
+}
+
+base::Task<void> ForkCheck::CompareWithNext(size_t& turn, base::Job& job) {
+  const std::vector<Peer> peers = Peers();
+  if (peers.empty()) co_return;
+  const std::optional<LogComparison> one = co_await Compare(peers[turn++ % peers.size()]);
+  if (!one.has_value() || !one->differs) co_return;
+  const absl::Status verdict = co_await Judge(co_await CompareAll());
+  if (verdict.ok()) {
+    deps_.log.Warning("cluster", base::StrCat("the metadata log of node ", one->address.ToString(),
+                                              " has forked, and that node will stop"));
     co_return;
   }
+  deps_.log.Error("cluster", base::ToStd(verdict.message()));
+  if (options_.on_fatal_error != nullptr) options_.on_fatal_error(verdict);
+  job.Finish();
 }
 
 }  // namespace tholos::cluster

@@ -25,6 +25,7 @@
 
 #include "base/async/event.h"
 #include "base/clock.h"
+#include "base/job_runner.h"
 #include "cluster/metadata_log.h"
 
 namespace tholos::cluster {
@@ -66,11 +67,12 @@ class ForkCheck {
   // responses. kFailedPrecondition says how to go on.
   base::Task<absl::Status> CompareAtStart();
   base::Task<absl::Status> CheckAtStart();
-  base::Task<void> Run(base::Event& stopping);
+  void Start(base::JobRunner& jobs);
 
  private:
   using Peer = std::pair<ring::NodeId, base::Endpoint>;
 
+  base::Task<void> CompareWithNext(size_t& turn, base::Job& job);
   std::vector<Peer> Peers() const;
   raft::Position LastApplied() const;
   base::Task<absl::StatusOr<std::string>> Answer(rpc::Incoming message);

@@ -11,32 +11,27 @@ constexpr absl::Duration kRetry = absl::Seconds(1);
 
 }  // namespace
 
-InForce::InForce(base::Executor& executor, base::Log& log, StatePublisher& publisher,
-                 Metadata::Ptr now, Install install, const base::SeededBugs& faults)
+InForce::InForce(base::Executor& executor, base::Metrics& metrics, base::Log& log,
+                 StatePublisher& publisher, Metadata::Ptr now, Install install,
+                 const base::SeededBugs& faults)
     : executor_(executor),
-      log_(log),
       publisher_(publisher),
       install_(std::move(install)),
       faults_(faults),
       now_(now),
-      newest_(std::move(now)) {
+      newest_(std::move(now)),
+      jobs_(metrics, log) {
   publisher_.SetMetadata(now_);
 }
 
-InForce::~InForce() {
-  THOLOS_CHECK(!started_ || stopping_ || base::Loop::CurrentCrashed()) << "not stopped";
-}
-
 void InForce::Start() {
-  started_ = true;
-  scope_.Spawn(Run());
+  jobs_.Start({.name = "cluster.install_metadata", .trigger = &taken_}, &InForce::InstallNewest,
+              this);
 }
 
 base::Task<void> InForce::Stop() {
-  stopping_ = true;
-  taken_.Set();
   changed_.Set();
-  co_await scope_.Stop();
+  return jobs_.Stop();
 }
 
 void InForce::Take(Metadata::Ptr next) {
@@ -44,36 +39,29 @@ void InForce::Take(Metadata::Ptr next) {
   taken_.Set();
 }
 
-base::Task<void> InForce::Run() {
-  while (true) {
-    co_await taken_.Wait();
-    if (stopping_) co_return;
-    taken_.Reset();
-    const Metadata::Ptr next = newest_;
-    if (faults_.Has("epoch_before_schema")) {
-      auto early = std::make_shared<Metadata>(*now_);
-      early->epoch = next->epoch;
-      publisher_.SetMetadata(std::move(early));
-    }
-    if (prepare_ != nullptr)
-      failure_ = co_await prepare_(next, [&] { publisher_.Suspend(next->members_epoch); });
-    if (failure_.ok() && next->schema->digest() != now_->schema->digest())
-      failure_ = co_await install_(next->schema);
-    if (failure_.ok()) {
-      now_ = next;
-      publisher_.SetMetadata(now_);
-      for (const Observer& observer : observers_) observer(now_->epoch);
-      changed_.Pulse();
-      continue;
-    }
-    log_.Error("cluster", base::StrCat("the metadata of epoch ", next->epoch,
-                                       " cannot be put in force here, and is tried again: ",
-                                       base::ToStd(failure_.message())));
-    changed_.Pulse();
-    co_await taken_.WaitUntil(base::Loop::Current().clock().Now() + kRetry);
-    failure_ = absl::OkStatus();
-    taken_.Set();
+base::Task<absl::Status> InForce::InstallNewest(base::Job& job) {
+  const Metadata::Ptr next = newest_;
+  failure_ = absl::OkStatus();
+  if (faults_.Has("epoch_before_schema")) {
+    auto early = std::make_shared<Metadata>(*now_);
+    early->epoch = next->epoch;
+    publisher_.SetMetadata(std::move(early));
   }
+  if (prepare_ != nullptr)
+    failure_ = co_await prepare_(next, [&] { publisher_.Suspend(next->members_epoch); });
+  if (failure_.ok() && next->schema->digest() != now_->schema->digest())
+    failure_ = co_await install_(next->schema);
+  if (failure_.ok()) {
+    now_ = next;
+    publisher_.SetMetadata(now_);
+    for (const Observer& observer : observers_) observer(now_->epoch);
+  } else {
+    job.RunAgainIn(kRetry);
+  }
+  changed_.Pulse();
+  co_return base::Annotated(
+      base::StrCat("the metadata of epoch ", next->epoch, " cannot be put in force here"),
+      failure_);
 }
 
 base::Task<absl::Status> InForce::Wait(uint64_t epoch, base::Deadline deadline) {
@@ -82,7 +70,7 @@ base::Task<absl::Status> InForce::Wait(uint64_t epoch, base::Deadline deadline) 
 
 base::Task<absl::Status> InForce::WaitHere(uint64_t epoch, base::Deadline deadline) {
   while (now_->epoch < epoch) {
-    if (stopping_) co_return absl::UnavailableError("the node is stopping");
+    if (jobs_.stopping()) co_return absl::UnavailableError("the node is stopping");
     if (!failure_.ok()) co_return failure_;
     if (!co_await changed_.WaitUntil(deadline)) {
       co_return absl::DeadlineExceededError(base::StrCat(

@@ -12,9 +12,9 @@
 #include <utility>
 
 #include "base/async/event.h"
-#include "base/async/scope.h"
 #include "base/async/task.h"
 #include "base/executor.h"
+#include "base/job_runner.h"
 #include "base/log.h"
 #include "base/seeded_bugs.h"
 #include "cluster/metadata.h"
@@ -33,9 +33,9 @@ class InForce {
   using Observer = std::function<void(uint64_t epoch)>;
 
   // `now` is installed already.
-  InForce(base::Executor& executor, base::Log& log, StatePublisher& publisher, Metadata::Ptr now,
-          Install install, const base::SeededBugs& faults = base::kNoSeededBugs);
-  ~InForce();
+  InForce(base::Executor& executor, base::Metrics& metrics, base::Log& log,
+          StatePublisher& publisher, Metadata::Ptr now, Install install,
+          const base::SeededBugs& faults = base::kNoSeededBugs);
   void Observe(Observer observer) { observers_.push_back(std::move(observer)); }
   void SetPrepare(Prepare prepare) { prepare_ = std::move(prepare); }
   void Start();
@@ -50,11 +50,10 @@ class InForce {
   base::Task<absl::Status> Wait(uint64_t epoch, base::Deadline deadline);
 
  private:
-  base::Task<void> Run();
+  base::Task<absl::Status> InstallNewest(base::Job& job);
   base::Task<absl::Status> WaitHere(uint64_t epoch, base::Deadline deadline);
 
   base::Executor& executor_;
-  base::Log& log_;
   StatePublisher& publisher_;
   const Install install_;
   Prepare prepare_;
@@ -63,11 +62,9 @@ class InForce {
   Metadata::Ptr newest_;
   absl::Status failure_;  // of the last installation
   std::vector<Observer> observers_;
-  bool started_ = false;
-  bool stopping_ = false;
   base::Event taken_;    // newest_ is newer than now_
   base::Event changed_;  // pulsed when now_ or failure_ changed
-  base::Scope scope_;
+  base::JobRunner jobs_;
 };
 
 }  // namespace tholos::cluster

@@ -80,10 +80,6 @@ Membership::Membership(MembershipOptions options, MembershipDeps deps, LocalNode
   new_addresses_.Publish();
 }
 
-Membership::~Membership() {
-  THOLOS_CHECK(!joined_ || stopping_ || base::Loop::CurrentCrashed()) << "not stopped";
-}
-
 void Membership::RegisterHandlers() {
   copy_check_.RegisterHandlers();
   deps_.transport.Handle(rpc::kNewAddressVerb,
@@ -93,20 +89,13 @@ void Membership::RegisterHandlers() {
 }
 
 base::Task<void> Membership::Stop() {
-  stopping_ = true;
-  stop_.Set();
-  look_.Set();
-  co_await scope_.Stop();
+  co_await jobs_.Stop();
   co_await peer_check_.Stop();
 }
 
 void Membership::Fail(const absl::Status& why) {
   deps_.log.Error("cluster", base::ToStd(why.message()));
   if (options_.on_fatal_error != nullptr) options_.on_fatal_error(why);
-}
-
-base::Task<bool> Membership::Pause(absl::Duration time) {
-  co_return !co_await stop_.WaitUntil(base::Loop::Current().clock().Now() + time);
 }
 
 void Membership::GoByLog() {
@@ -246,7 +235,8 @@ base::Task<absl::Status> Membership::Join() {
   }
   deps_.gossiper.SetOwn(StateKey::kInternode, options_.internode.ToString());
   deps_.metadata.log().Start();
-  if (seeds_.needs_lookups()) scope_.Spawn(FollowSeeds());
+  if (seeds_.needs_lookups())
+    jobs_.Start({.name = "cluster.seed_names", .at_once = true}, &Membership::FollowSeeds, this);
   const bool upgrades = local_.of_first_release;
   if (!upgrades && !IsMember() && metadata().founded() && !local_.tokens.empty()) {
     co_return absl::FailedPreconditionError(
@@ -257,10 +247,8 @@ base::Task<absl::Status> Membership::Join() {
   if (!upgrades && !IsMember()) THOLOS_CO_RETURN_IF_ERROR(co_await JoinAnew());
   joined_ = true;
   RefreshMoments();
-  scope_.Spawn(upgrades ? Upgrade() : ComeBack());
-  scope_.Spawn(new_addresses_.Run(stop_));
-  scope_.Spawn(copy_check_.Run(stop_));
-  scope_.Spawn(ChooseVoters());
+  upgrades ? StartUpgrade() : StartReturn();
+  StartUpkeep();
   co_return absl::OkStatus();
 }
 
@@ -365,7 +353,7 @@ base::Task<absl::Status> Membership::JoinAnew() {
     const bool patient =
         !waits_for_.empty() || (awaits_seeds && OtherSeeds().size() < seeds_.addresses().size());
     if (waited > options_.join_timeout && !patient) co_return JoinTimedOut();
-    if (!co_await Pause(options_.join_retry))
+    if (!co_await jobs_.Sleep(options_.join_retry))
       co_return absl::UnavailableError("the node is stopping");
   }
 }

@@ -20,10 +20,10 @@
 #include "absl/container/btree_map.h"
 #include "absl/status/status.h"
 #include "base/async/event.h"
-#include "base/async/scope.h"
 #include "base/async/semaphore.h"
 #include "base/async/task.h"
 #include "base/file_system.h"
+#include "base/job_runner.h"
 #include "base/log.h"
 #include "base/random.h"
 #include "cluster/copy_check.h"
@@ -80,6 +80,7 @@ struct MembershipDeps {
   base::FileSystem& fs;
   base::Random& random;
   base::Log& log;
+  base::Metrics& metrics;
   rpc::Transport& transport;
   gossip::Gossiper& gossiper;
   StatePublisher& publisher;
@@ -92,7 +93,6 @@ class Membership {
  public:
   // `local` from OpenLocalNode; the gossiper was made with its id and generation.
   Membership(MembershipOptions options, MembershipDeps deps, LocalNode local);
-  ~Membership();
   Membership(const Membership&) = delete;
   Membership& operator=(const Membership&) = delete;
 
@@ -154,17 +154,20 @@ class Membership {
   absl::Status TakeLocationOf(const ring::NodeInfo& dead);
 
   // membership_upkeep.cc: a member.
-  base::Task<void> ComeBack();
-  base::Task<bool> ProposeUntilRecorded();  // false: stopping
-  base::Task<void> CorrectRecord();
+  void StartUpkeep();
+  void StartReturn();
+  base::Task<absl::Status> ComeBack();
+  base::Task<absl::Status> ProposeRecord();
+  base::Task<absl::Status> CorrectRecord();
   base::Task<absl::Status> TellChanges();
-  base::Task<void> ChooseVoters();
-  base::Task<void> LookForOthers();
-  base::Task<void> FollowSeeds();
+  base::Task<absl::Status> ChooseVoters();
+  base::Task<void> LookForOthers(base::Job& job);
+  base::Task<void> FollowSeeds(base::Job& job);
   void NoteNewAddresses(const Metadata::Ptr& newest);
 
   // upgrade.cc: one of the first release.
-  base::Task<void> Upgrade();
+  void StartUpgrade();
+  base::Task<absl::Status> Upgrade();
   base::Task<absl::Status> UpgradeStep();
   base::Task<absl::Status> FoundUpgraded(const Answers& answers);
   base::Task<absl::Status> BringWhatItHad();
@@ -174,7 +177,6 @@ class Membership {
   void Fail(const absl::Status& why);
   void OnEvent(const gossip::PeerEvent& event);
   void RefreshMoments();
-  base::Task<bool> Pause(absl::Duration time);  // false: stopping
 
   const MembershipOptions options_;
   const MembershipDeps deps_;
@@ -197,10 +199,9 @@ class Membership {
   base::Semaphore telling_{1};  // An older record must not overtake a newer one.
   bool rejoining_ = false;
   bool joined_ = false;
-  bool stopping_ = false;
-  base::Event stop_;
-  base::Event look_;  // at who votes
-  base::Scope scope_;
+  absl::btree_map<ring::NodeId, base::MonotonicTime> last_alive_;  // while it is the leader
+  base::Event look_;                                               // at who votes
+  base::JobRunner jobs_{deps_.metrics, deps_.log};
 };
 
 }  // namespace tholos::cluster

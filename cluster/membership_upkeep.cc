@@ -73,51 +73,68 @@ void Membership::NoteNewAddresses(const Metadata::Ptr& newest) {
   // A node that was restored from an old disk learns only now that it had moved since.
   const auto self = newest->members.find(local_.id);
   const auto was = before->members.find(local_.id);
-  if (joined_ && !stopping_ && !correcting_ && corrections_left_ > 0 &&
+  if (joined_ && !jobs_.stopping() && !correcting_ && corrections_left_ > 0 &&
       self != newest->members.end() && was != before->members.end() &&
       HasAddresses(was->second.node, options_) && !HasAddresses(self->second.node, options_)) {
     correcting_ = true;
     --corrections_left_;
-    scope_.Spawn(CorrectRecord());
+    // The pause lets the log catch up first.
+    jobs_.Start({.name = "cluster.member_record", .period = kRetry, .until_ok = true},
+                &Membership::CorrectRecord, this);
   }
 }
 
-base::Task<void> Membership::FollowSeeds() {
-  do {
-    co_await seeds_.Refresh();
-    deps_.gossiper.SetSeeds(seeds_.addresses());
-  } while (co_await Pause(joined_ ? kLookInterval : kRetry / 2));
+void Membership::StartUpkeep() {
+  jobs_.Start({.name = "cluster.new_addresses", .period = NewAddresses::kAnnounceInterval},
+              &NewAddresses::Run, &new_addresses_);
+  jobs_.Start({.name = "cluster.copy_check", .period = CopyCheck::kInterval}, &CopyCheck::Run,
+              &copy_check_);
+  // Soon after a node has joined: until there are three voters, one that is cut off can change the
+  // schema while the other two go on without it.
+  deps_.in_force.Observe([this, members = size_t{0}](uint64_t) mutable {
+    if (std::exchange(members, metadata().members.size()) != metadata().members.size()) look_.Set();
+  });
+  jobs_.Start({.name = "cluster.voters", .period = kVoterInterval, .trigger = &look_},
+              &Membership::ChooseVoters, this);
 }
 
-// Until the log has what is new of this node.
-base::Task<bool> Membership::ProposeUntilRecorded() {
-  while (true) {
-    // The level that it would hold may have risen while it was away.
-    const uint32_t level = SelfAsMember().format_level;
-    const absl::Status told = co_await (holds_level_ ? UpdateRecord() : TellChanges());
-    if (told.ok()) co_return true;
-    if (absl::IsFailedPrecondition(told) && SelfAsMember().format_level == level) {
-      deps_.log.Error("cluster", base::StrCat("the cluster does not take this node back: ",
-                                              base::ToStd(told.message())));
-      co_return true;
-    }
-    if (!co_await Pause(kRetry)) co_return false;
-  }
+base::Task<void> Membership::FollowSeeds(base::Job& job) {
+  co_await seeds_.Refresh();
+  deps_.gossiper.SetSeeds(seeds_.addresses());
+  job.RunAgainIn(joined_ ? kLookInterval : kRetry / 2);
 }
 
-// The pause lets the log catch up first.
-base::Task<void> Membership::CorrectRecord() {
-  if (co_await Pause(kRetry)) (void)co_await ProposeUntilRecorded();
-  correcting_ = false;
+// OK: the log has what is new of this node, or will never take it.
+base::Task<absl::Status> Membership::ProposeRecord() {
+  // The level that it would hold may have risen while it was away.
+  const uint32_t level = SelfAsMember().format_level;
+  absl::Status told = co_await (holds_level_ ? UpdateRecord() : TellChanges());
+  if (!absl::IsFailedPrecondition(told) || SelfAsMember().format_level != level) co_return told;
+  deps_.log.Error("cluster",
+                  base::StrCat("the cluster does not take this node back: ", told.message()));
+  co_return absl::OkStatus();
 }
 
-base::Task<void> Membership::ComeBack() {
-  if (!co_await ProposeUntilRecorded()) co_return;
-  while (local_.unsaved) {
-    local_.unsaved = !(co_await SaveLocalNode(deps_.fs, options_.directory, local_)).ok();
-    if (local_.unsaved && !co_await Pause(kRetry)) co_return;
-  }
-  co_await LookForOthers();
+base::Task<absl::Status> Membership::CorrectRecord() {
+  absl::Status proposed = co_await ProposeRecord();
+  correcting_ = !proposed.ok();
+  co_return proposed;
+}
+
+void Membership::StartReturn() {
+  jobs_.Start(
+      {.name = "cluster.member_record", .period = kRetry, .at_once = true, .until_ok = true},
+      &Membership::ComeBack, this);
+}
+
+base::Task<absl::Status> Membership::ComeBack() {
+  THOLOS_CO_RETURN_IF_ERROR(co_await ProposeRecord());
+  if (local_.unsaved)
+    THOLOS_CO_RETURN_IF_ERROR(co_await SaveLocalNode(deps_.fs, options_.directory, local_));
+  local_.unsaved = false;
+  jobs_.Start({.name = "cluster.other_founders", .period = kLookInterval, .at_once = true},
+              &Membership::LookForOthers, this);
+  co_return absl::OkStatus();
 }
 
 base::Task<absl::Status> Membership::UpdateRecord() {
@@ -159,118 +176,98 @@ base::Task<absl::Status> Membership::TellChanges() {
 }
 
 // The log's leader sees to it who votes.
-base::Task<void> Membership::ChooseVoters() {
-  absl::btree_map<ring::NodeId, base::MonotonicTime> last_seen;
+base::Task<absl::Status> Membership::ChooseVoters() {
   const base::Clock& clock = base::Loop::Current().clock();
-  // Soon after a node has joined: until there are three voters, one that is cut off can change the
-  // schema while the other two go on without it.
-  size_t members = 0;
-  deps_.in_force.Observe([this, members](uint64_t) mutable {
-    if (std::exchange(members, metadata().members.size()) != metadata().members.size()) look_.Set();
-  });
-  while (true) {
-    (void)co_await look_.WaitUntil(clock.Now() + kVoterInterval);
-    if (stopping_) co_return;
-    look_.Reset();
-    raft::ReplicatedLog& log = deps_.metadata.log();
-    if (!log.is_leader() || !metadata().founded()) {
-      last_seen.clear();
-      continue;
-    }
-    const base::MonotonicTime now = clock.Now();
-    for (const auto& [id, member] : metadata().members) {
-      if (deps_.gossiper.IsAlive(id) || !last_seen.contains(id)) last_seen[id] = now;
-    }
-    const std::vector<ring::NodeId> voters = log.voters();
-    // Votes change hands when the data have: until then who leaves is as good as ever, and new machines may
-    // fail together. Without enough others those that join vote at once.
-    std::vector<ring::NodeInfo> members = metadata().Nodes();
-    const auto& change = metadata().ring_change;
-    const bool moved = change.has_value() && change->switched;
-    std::vector<ring::NodeInfo> proven = members;
-    std::erase_if(proven, [&](const ring::NodeInfo& node) {
-      const bool joins = node.status == ring::NodeStatus::kJoining;
-      return moved ? node.status == ring::NodeStatus::kLeaving || metadata().IsToJoin(node.id)
-                   : joins;
-    });
-    if (moved || proven.size() >= kEnoughVoters) members = std::move(proven);
-    std::vector<ring::NodeId> wanted =
-        cluster::ChooseVoters(members, voters, [&](const ring::NodeId& id) {
-          // A new voter must be there now.
-          const bool votes = std::find(voters.begin(), voters.end(), id) != voters.end();
-          return votes ? now - last_seen[id] < kVoterAwayMax : deps_.gossiper.IsAlive(id);
-        });
-    // Once the leaving nodes have given up their votes, the live voters must still be a majority.
-    const auto alive = [this](const ring::NodeId& id) { return deps_.gossiper.IsAlive(id); };
-    // If no voter leaves, none is dropped: after a restart, gossip does not know yet who is alive.
-    const bool voter_leaves = std::ranges::any_of(voters, [&members](const ring::NodeId& id) {
-      return std::ranges::count(members, id, &ring::NodeInfo::id) == 0;
-    });
-    if (moved && voter_leaves &&
-        2 * static_cast<size_t>(std::ranges::count_if(wanted, alive)) <= wanted.size()) {
-      std::erase_if(members, [&alive](const ring::NodeInfo& node) { return !alive(node.id); });
-      if (members.empty()) continue;
-      wanted = cluster::ChooseVoters(members, voters, alive);
-    }
-    // A sole voter that adds a dead one loses its majority, and gossip takes seconds to notice a death.
-    if (voters.size() == 1 && wanted != voters) {
-      std::vector<base::Endpoint> addresses;
-      for (const ring::NodeInfo& node : members)
-        if (node.id != voters[0] && std::ranges::count(wanted, node.id) > 0)
-          addresses.push_back(node.internode);
-      const Answers answers = co_await Ask(std::move(addresses));
-      std::erase_if(wanted, [&](const ring::NodeId& id) {
-        return id != voters[0] && std::ranges::none_of(answers.hellos, [&id](const auto& answer) {
-                 return answer.second.id == id;
-               });
-      });
-      if (wanted.empty() || stopping_) continue;
-    }
-    std::vector<ring::NodeId> sorted = voters;
-    std::sort(sorted.begin(), sorted.end());
-    if (wanted == sorted) continue;
-    const absl::Status stepped =
-        co_await log.StepVotersTowards(std::move(wanted), clock.Now() + kProposal);
-    if (stepped.ok() && log.voters() != voters) look_.Set();
-    if (!stepped.ok() && !absl::IsUnavailable(stepped)) {
-      deps_.log.Warning("cluster", base::StrCat("the voters of the metadata log were not changed: ",
-                                                base::ToStd(stepped.message())));
-    }
+  raft::ReplicatedLog& log = deps_.metadata.log();
+  if (!log.is_leader() || !metadata().founded()) {
+    last_alive_.clear();
+    co_return absl::OkStatus();
   }
+  const base::MonotonicTime now = clock.Now();
+  for (const auto& [id, member] : metadata().members) {
+    if (deps_.gossiper.IsAlive(id) || !last_alive_.contains(id)) last_alive_[id] = now;
+  }
+  const std::vector<ring::NodeId> voters = log.voters();
+  // Votes change hands when the data have: until then who leaves is as good as ever, and new machines may
+  // fail together. Without enough others those that join vote at once.
+  std::vector<ring::NodeInfo> members = metadata().Nodes();
+  const auto& change = metadata().ring_change;
+  const bool moved = change.has_value() && change->switched;
+  std::vector<ring::NodeInfo> proven = members;
+  std::erase_if(proven, [&](const ring::NodeInfo& node) {
+    const bool joins = node.status == ring::NodeStatus::kJoining;
+    return moved ? node.status == ring::NodeStatus::kLeaving || metadata().IsToJoin(node.id)
+                 : joins;
+  });
+  if (moved || proven.size() >= kEnoughVoters) members = std::move(proven);
+  std::vector<ring::NodeId> wanted =
+      cluster::ChooseVoters(members, voters, [&](const ring::NodeId& id) {
+        // A new voter must be there now.
+        const bool votes = std::find(voters.begin(), voters.end(), id) != voters.end();
+        return votes ? now - last_alive_[id] < kVoterAwayMax : deps_.gossiper.IsAlive(id);
+      });
+  // Once the leaving nodes have given up their votes, the live voters must still be a majority.
+  const auto alive = [this](const ring::NodeId& id) { return deps_.gossiper.IsAlive(id); };
+  // If no voter leaves, none is dropped: after a restart, gossip does not know yet who is alive.
+  const bool voter_leaves = std::ranges::any_of(voters, [&members](const ring::NodeId& id) {
+    return std::ranges::count(members, id, &ring::NodeInfo::id) == 0;
+  });
+  if (moved && voter_leaves &&
+      2 * static_cast<size_t>(std::ranges::count_if(wanted, alive)) <= wanted.size()) {
+    std::erase_if(members, [&alive](const ring::NodeInfo& node) { return !alive(node.id); });
+    if (members.empty()) co_return absl::OkStatus();
+    wanted = cluster::ChooseVoters(members, voters, alive);
+  }
+  // A sole voter that adds a dead one loses its majority, and gossip takes seconds to notice a death.
+  if (voters.size() == 1 && wanted != voters) {
+    std::vector<base::Endpoint> addresses;
+    for (const ring::NodeInfo& node : members)
+      if (node.id != voters[0] && std::ranges::count(wanted, node.id) > 0)
+        addresses.push_back(node.internode);
+    const Answers answers = co_await Ask(std::move(addresses));
+    std::erase_if(wanted, [&](const ring::NodeId& id) {
+      return id != voters[0] && std::ranges::none_of(answers.hellos, [&id](const auto& answer) {
+               return answer.second.id == id;
+             });
+    });
+    if (wanted.empty() || jobs_.stopping()) co_return absl::OkStatus();
+  }
+  std::vector<ring::NodeId> sorted = voters;
+  std::sort(sorted.begin(), sorted.end());
+  if (wanted == sorted) co_return absl::OkStatus();
+  absl::Status stepped = co_await log.StepVotersTowards(std::move(wanted), clock.Now() + kProposal);
+  if (stepped.ok() && log.voters() != voters) look_.Set();
+  co_return stepped;
 }
 
 // Seeds that could not hear each other when they first started have founded a cluster each. One that has
 // nothing in it gives way (hello.h).
-base::Task<void> Membership::LookForOthers() {
-  while (metadata().members.size() == 1 && (!OtherSeeds().empty() || seeds_.needs_lookups()) &&
-         !metadata().HasKeyspacesBeside(options_.system_schema)) {
-    const Answers answers = co_await Ask(OtherSeeds());
-    const auto other = std::ranges::find_if(answers.hellos, [this](const auto& answer) {
-      return GivesWay(Self(/*with_schema=*/false), answer.second);
-    });
-    // A cluster that lists this address has lost a node here, which only the operator may replace.
-    const bool gives_way =
-        other != answers.hellos.end() &&
-        !(co_await peer_check_.Examine(other->first, other->second)).value_or(true) &&
-        GivesWay(Self(/*with_schema=*/false), other->second);
-    if (gives_way) {
-      deps_.log.Info("cluster",
-                     "a cluster of this name was founded apart; this node, which has no data yet, "
-                     "joins it");
-      local_.tokens.clear();
-      rejoining_ = true;
-      absl::Status joined = co_await deps_.metadata.log().Forget();
-      if (joined.ok()) joined = co_await JoinAnew();
-      rejoining_ = !joined.ok();
-      if (!joined.ok()) {
-        if (stopping_) co_return;
-        Fail(absl::FailedPreconditionError(base::StrCat(
-            "this node is in no cluster and must be restarted: ", base::ToStd(joined.message()))));
-        co_return;
-      }
-    }
-    if (!co_await Pause(kLookInterval)) co_return;
-  }
+base::Task<void> Membership::LookForOthers(base::Job& job) {
+  if (metadata().members.size() != 1 || (OtherSeeds().empty() && !seeds_.needs_lookups()) ||
+      metadata().HasKeyspacesBeside(options_.system_schema))
+    co_return job.Finish();
+  const Answers answers = co_await Ask(OtherSeeds());
+  const auto other = std::ranges::find_if(answers.hellos, [this](const auto& answer) {
+    return GivesWay(Self(/*with_schema=*/false), answer.second);
+  });
+  // A cluster that lists this address has lost a node here, which only the operator may replace.
+  const bool gives_way =
+      other != answers.hellos.end() &&
+      !(co_await peer_check_.Examine(other->first, other->second)).value_or(true) &&
+      GivesWay(Self(/*with_schema=*/false), other->second);
+  if (!gives_way) co_return;
+  deps_.log.Info(
+      "cluster",
+      "a cluster of this name was founded apart; this node, which has no data yet, joins it");
+  local_.tokens.clear();
+  rejoining_ = true;
+  absl::Status joined = co_await deps_.metadata.log().Forget();
+  if (joined.ok()) joined = co_await JoinAnew();
+  rejoining_ = !joined.ok();
+  if (joined.ok() || jobs_.stopping()) co_return;
+  job.Finish();
+  Fail(absl::FailedPreconditionError(
+      base::StrCat("this node is in no cluster and must be restarted: ", joined.message())));
 }
 
 }  // namespace tholos::cluster

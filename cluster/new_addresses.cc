@@ -12,7 +12,6 @@
 namespace tholos::cluster {
 namespace {
 
-constexpr absl::Duration kAnnounceInterval = absl::Seconds(1);
 constexpr absl::Duration kAnnounceTimeout = absl::Seconds(2);
 constexpr absl::Duration kAddressDrainTime = absl::Seconds(10);
 
@@ -107,11 +106,9 @@ base::Task<void> NewAddresses::AnnounceToAll() {
     awaited_ = false;
 }
 
-base::Task<void> NewAddresses::Run(base::Event& stop) {
-  while (!co_await stop.WaitUntil(LoopTime() + kAnnounceInterval)) {
-    if (HasMoved() && !deps_.faults.Has("new_address_needs_log")) co_await AnnounceToAll();
-    if (!claims_.empty()) Publish();
-  }
+base::Task<void> NewAddresses::Run() {
+  if (HasMoved() && !deps_.faults.Has("new_address_needs_log")) co_await AnnounceToAll();
+  if (!claims_.empty()) Publish();
 }
 
 }  // namespace tholos::cluster

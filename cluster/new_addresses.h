@@ -22,6 +22,8 @@ namespace tholos::cluster {
 
 class NewAddresses {
  public:
+  static constexpr absl::Duration kAnnounceInterval = absl::Seconds(1);
+
   struct Deps {
     rpc::Transport& transport;
     gossip::Gossiper& gossiper;
@@ -33,7 +35,8 @@ class NewAddresses {
       : self_(self), own_(std::move(own)), deps_(deps) {}
 
   base::Task<absl::StatusOr<std::string>> Answer(rpc::Incoming message);
-  base::Task<void> Run(base::Event& stop);
+  // Call this every kAnnounceInterval.
+  base::Task<void> Run();
   // Gives gossip and the cluster state the address of each member.
   void Publish();
 

@@ -21,7 +21,6 @@
 namespace tholos::cluster {
 namespace {
 
-constexpr absl::Duration kLookInterval = absl::Milliseconds(500);
 // Machines that are added together come within that of each other. To wait costs little: a change moves data for
 // minutes at least, and each that comes too late moves some of them again.
 constexpr absl::Duration kTogetherWithin = absl::Seconds(3);
@@ -108,52 +107,48 @@ base::Task<void> RingMover::SetAsideWhoIsMissed(Metadata::Ptr now) {
   (void)co_await deps_.cluster.log().Propose(steps[0], deps_.clock.Now() + kProposal);
 }
 
-base::Task<void> RingMover::AdmitThoseWhoWait() {
-  absl::btree_set<ring::NodeId> seen;
-  uint64_t seen_epoch = 0;
-  base::MonotonicTime came = deps_.clock.Now();
-  uint64_t refused = 0;  // by the members of that epoch nobody can come into the change
-  while (!stopping_) {
-    (void)co_await changed_.WaitUntil(deps_.clock.Now() + kLookInterval);
-    const Metadata::Ptr now = deps_.cluster.log().metadata();
-    if (stopping_ || !deps_.cluster.log().log().is_leader()) {
-      seen.clear();
-      continue;
-    }
-    if (now->ring_change.has_value()) co_await SetAsideWhoIsMissed(now);
-    const absl::btree_set<ring::NodeId> waiting = WhoWaits(*now);
-    if (!std::includes(seen.begin(), seen.end(), waiting.begin(), waiting.end()))
-      came = deps_.clock.Now();
-    // Each new epoch needs a new report that a node is ready. A deferred node must not overtake a replacement by reporting first.
-    const auto is_deferred = [&now](const ring::NodeId& id) {
-      return now->turns.at(id).deferred && !now->turns.at(id).dead;
-    };
-    if (std::exchange(seen_epoch, now->members_epoch) != now->members_epoch &&
-        std::ranges::any_of(waiting, is_deferred))
-      came = deps_.clock.Now();
-    if (seen != waiting) refused = 0;
-    seen = waiting;
-    const absl::Duration waited = deps_.clock.Now() - came;
-    const bool must_wait =
-        now->ring_change.has_value() && (!now->TakesNodes() || now->members_epoch == refused);
-    if (must_wait || waiting.empty() || waited < kTogetherWithin) continue;
-    absl::btree_set<ring::NodeId> ready;
-    for (const ring::NodeId& id : waiting)
-      if (IsReady(*now, id)) ready.insert(id);
-    if (ready.empty() || (ready.size() < waiting.size() && waited < kReadyWithin)) continue;
-    if (std::ranges::any_of(ready, is_deferred) && !AdmissionOfDead(*now, ready).nodes.empty())
-      absl::erase_if(ready, is_deferred);
-    Admit admit = co_await ChooseTurns(now, std::move(ready));
-    if (admit.nodes.empty()) {
-      refused = now->members_epoch;
-      continue;
-    }
-    const auto admitted =
-        co_await deps_.cluster.log().Propose(std::move(admit), deps_.clock.Now() + kProposal);
-    const std::optional<RingChange>& change = deps_.cluster.log().metadata()->ring_change;
-    if (admitted.ok() && change.has_value())
-      deps_.log.Info("ring", base::StrCat(change->what, ": begins"));
+base::Task<absl::Status> RingMover::AdmitThoseWhoWait() {
+  auto& [seen, seen_epoch, came, refused] = admission_;
+  const Metadata::Ptr now = deps_.cluster.log().metadata();
+  if (!deps_.cluster.log().log().is_leader()) {
+    seen.clear();
+    co_return absl::OkStatus();
   }
+  if (now->ring_change.has_value()) co_await SetAsideWhoIsMissed(now);
+  const absl::btree_set<ring::NodeId> waiting = WhoWaits(*now);
+  if (!std::includes(seen.begin(), seen.end(), waiting.begin(), waiting.end()))
+    came = deps_.clock.Now();
+  // Each new epoch needs a new report that a node is ready. A deferred node must not overtake a replacement by reporting first.
+  const auto is_deferred = [&now](const ring::NodeId& id) {
+    return now->turns.at(id).deferred && !now->turns.at(id).dead;
+  };
+  if (std::exchange(seen_epoch, now->members_epoch) != now->members_epoch &&
+      std::ranges::any_of(waiting, is_deferred))
+    came = deps_.clock.Now();
+  if (seen != waiting) refused = 0;
+  seen = waiting;
+  const absl::Duration waited = deps_.clock.Now() - came;
+  const bool must_wait =
+      now->ring_change.has_value() && (!now->TakesNodes() || now->members_epoch == refused);
+  if (must_wait || waiting.empty() || waited < kTogetherWithin) co_return absl::OkStatus();
+  absl::btree_set<ring::NodeId> ready;
+  for (const ring::NodeId& id : waiting)
+    if (IsReady(*now, id)) ready.insert(id);
+  if (ready.empty() || (ready.size() < waiting.size() && waited < kReadyWithin))
+    co_return absl::OkStatus();
+  if (std::ranges::any_of(ready, is_deferred) && !AdmissionOfDead(*now, ready).nodes.empty())
+    absl::erase_if(ready, is_deferred);
+  Admit admit = co_await ChooseTurns(now, std::move(ready));
+  if (admit.nodes.empty()) {
+    refused = now->members_epoch;
+    co_return absl::OkStatus();
+  }
+  const auto admitted =
+      co_await deps_.cluster.log().Propose(std::move(admit), deps_.clock.Now() + kProposal);
+  const std::optional<RingChange>& change = deps_.cluster.log().metadata()->ring_change;
+  if (admitted.ok() && change.has_value())
+    deps_.log.Info("ring", base::StrCat(change->what, ": begins"));
+  co_return admitted.status();
 }
 
 }  // namespace tholos::cluster

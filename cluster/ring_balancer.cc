@@ -16,8 +16,6 @@
 namespace tholos::cluster {
 namespace {
 
-constexpr absl::Duration kRestInterval = absl::Seconds(1);
-
 base::Task<ring::TokensByNode> ShiftedTokens(std::vector<ring::NodeInfo> nodes,
                                              std::vector<ring::ReplicationStrategy> strategies,
                                              ring::Weights weights) {
@@ -73,9 +71,8 @@ bool RingMover::HasNewWeight(const Metadata& now) const {
          (stored == now.weights.end() || stored->second.configured != options_.weight);
 }
 
-// After an error, the next round tries again.
-base::Task<void> RingMover::RecordWeight() {
-  if (!HasNewWeight(*deps_.cluster.log().metadata())) co_return;
+base::Task<absl::Status> RingMover::RecordWeight() {
+  if (!HasNewWeight(*deps_.cluster.log().metadata())) co_return absl::OkStatus();
   const auto recorded = co_await deps_.cluster.log().Propose(
       SetWeight{.node = self(), .thousandths = options_.weight, .is_configured = true},
       deps_.clock.Now() + kProposal);
@@ -83,65 +80,61 @@ base::Task<void> RingMover::RecordWeight() {
     deps_.log.Info("ring",
                    absl::StrFormat("this node's setting gives it the weight %g",
                                    static_cast<double>(options_.weight) / NodeWeight::kOne));
+  co_return recorded.status();
 }
 
 // Nobody has asked for that change, so nobody would think of cancelling it when it waits for a node that is given up.
-base::Task<void> RingMover::GiveWayToTheDead(Metadata::Ptr now) {
+base::Task<absl::Status> RingMover::GiveWayToTheDead(Metadata::Ptr now) {
   const RingChange& change = *now->ring_change;
   const bool dead = std::any_of(now->turns.begin(), now->turns.end(),
                                 [](const auto& turn) { return turn.second.dead; });
   if (!dead || !change.evens_out || change.switched || !change.replication_before.empty())
-    co_return;
-  (void)co_await deps_.cluster.log().Propose(CancelRingChange{change.plan},
-                                             deps_.clock.Now() + kProposal);
+    co_return absl::OkStatus();
+  co_return (co_await deps_.cluster.log().Propose(CancelRingChange{change.plan},
+                                                  deps_.clock.Now() + kProposal))
+      .status();
 }
 
-base::Task<void> RingMover::KeepEven() {
-  std::pair<uint64_t, std::vector<ring::ReplicationStrategy>> seen;
-  std::optional<base::MonotonicTime> rests_since;  // nothing: it was looked at as it is
-  while (!co_await stop_.WaitUntil(deps_.clock.Now() + kRestInterval)) {
-    co_await RecordWeight();
-    const Metadata::Ptr now = deps_.cluster.log().metadata();
-    if (!deps_.cluster.log().log().is_leader()) {
-      seen = {};
-      continue;
-    }
-    if (now->ring_change.has_value()) {
-      co_await GiveWayToTheDead(now);
-      continue;
-    }
-    if (std::pair ring(now->members_epoch, StrategiesInUse(*now)); ring != seen) {
-      seen = std::move(ring);
-      rests_since = deps_.clock.Now();
-    }
-    const bool due =
-        rests_since.has_value() && deps_.clock.Now() - *rests_since >= options_.balance_after;
-    const auto alive = [this](const auto& member) { return deps_.gossiper.IsAlive(member.first); };
-    if (!due || now->tokens_pinned || !now->turns.empty() || now->FormatLevel() < kMovesLevel ||
-        !std::all_of(now->members.begin(), now->members.end(), alive)) {
-      continue;
-    }
-    const double spread = ring::SpreadOf(now->Nodes(), seen.second, now->Weights());
-    Move move;
-    if (spread > ring::kSpreadMax) move = co_await EvenOut(now);
-    if (move.tokens.empty()) {
-      rests_since.reset();
-      continue;
-    }
-    if (const absl::Status room = co_await CheckRoom(now, move); !room.ok()) {
-      deps_.log.Warning("ring",
-                        absl::StrFormat("the ring stays uneven, because %s", room.message()));
-      rests_since = deps_.clock.Now();
-      continue;
-    }
-    deps_.log.Info(
-        "ring",
-        absl::StrFormat("some nodes own %.0f%% more than others, for their weights: tokens of %d "
-                        "nodes are shifted",
-                        100 * spread, move.tokens.size()));
-    rests_since = deps_.clock.Now();
-    (void)co_await deps_.cluster.log().Propose(std::move(move), deps_.clock.Now() + kProposal);
+base::Task<absl::Status> RingMover::KeepEven() {
+  auto& [seen, rests_since] = balance_;
+  absl::Status weighed = co_await RecordWeight();
+  const Metadata::Ptr now = deps_.cluster.log().metadata();
+  if (!deps_.cluster.log().log().is_leader()) {
+    seen = {};
+    co_return weighed;
   }
+  if (now->ring_change.has_value()) co_return co_await GiveWayToTheDead(now);
+  if (std::pair ring(now->members_epoch, StrategiesInUse(*now)); ring != seen) {
+    seen = std::move(ring);
+    rests_since = deps_.clock.Now();
+  }
+  const bool due =
+      rests_since.has_value() && deps_.clock.Now() - *rests_since >= options_.balance_after;
+  const auto alive = [this](const auto& member) { return deps_.gossiper.IsAlive(member.first); };
+  if (!due || now->tokens_pinned || !now->turns.empty() || now->FormatLevel() < kMovesLevel ||
+      !std::all_of(now->members.begin(), now->members.end(), alive)) {
+    co_return weighed;
+  }
+  const double spread = ring::SpreadOf(now->Nodes(), seen.second, now->Weights());
+  Move move;
+  if (spread > ring::kSpreadMax) move = co_await EvenOut(now);
+  if (move.tokens.empty()) {
+    rests_since.reset();
+    co_return weighed;
+  }
+  if (const absl::Status room = co_await CheckRoom(now, move); !room.ok()) {
+    deps_.log.Warning("ring", absl::StrFormat("the ring stays uneven, because %s", room.message()));
+    rests_since = deps_.clock.Now();
+    co_return weighed;
+  }
+  deps_.log.Info(
+      "ring",
+      absl::StrFormat("some nodes own %.0f%% more than others, for their weights: tokens of %d "
+                      "nodes are shifted",
+                      100 * spread, move.tokens.size()));
+  rests_since = deps_.clock.Now();
+  co_return (co_await deps_.cluster.log().Propose(std::move(move), deps_.clock.Now() + kProposal))
+      .status();
 }
 
 }  // namespace tholos::cluster

@@ -25,8 +25,8 @@ namespace {
 
 using ring::NodeStatus;
 
-constexpr absl::Duration kRetry = absl::Seconds(2);
-constexpr absl::Duration kRetryFirst = absl::Milliseconds(100);  // gossip has just begun
+constexpr absl::Duration kRetryFirst = absl::Milliseconds(500);  // gossip has just begun
+constexpr absl::Duration kRetryMax = absl::Seconds(3);
 constexpr absl::Duration kLookInterval = absl::Seconds(1);
 // A forced change goes on without a source that was away for so long. A node that has just started has heard
 // of nobody yet.
@@ -138,10 +138,6 @@ RingMover::RingMover(RingMoverOptions options, Deps deps)
       member == metadata().members.end() || member->second.node.status == NodeStatus::kJoining;
 }
 
-RingMover::~RingMover() {
-  THOLOS_CHECK(!started_ || stopping_ || base::Loop::CurrentCrashed()) << "not stopped";
-}
-
 base::Task<absl::Status> RingMover::Open() {
   if (const absl::Status opened = co_await cleanup_.Open(deps_.cluster.metadata()); !opened.ok()) {
     co_return absl::UnavailableError(
@@ -162,35 +158,31 @@ base::Task<absl::Status> RingMover::Open() {
 }
 
 void RingMover::Start() {
-  started_ = true;
   deps_.cluster.in_force().Observe([this](uint64_t) { changed_.Pulse(); });
   deps_.cluster.schema().SetRoomCheck(std::bind_front(&RingMover::CheckRoom, this));
-  scope_.Spawn(Run());
-  scope_.Spawn(AdmitThoseWhoWait());
-  scope_.Spawn(KeepEven());
-  scope_.Spawn(Settle());
-  scope_.Spawn(WatchForOutages());
-}
-
-base::Task<void> RingMover::Stop() {
-  stopping_ = true;
-  stop_.Set();
-  changed_.Pulse();
-  co_await scope_.Stop();
+  jobs_.Start({.name = "ring.streaming",
+               .period = kLookInterval,
+               .at_once = true,
+               .trigger = &changed_,
+               .retry = kRetryFirst,
+               .retry_max = kRetryMax},
+              &RingMover::Run, this);
+  jobs_.Start({.name = "ring.admission", .period = kLookInterval / 2, .trigger = &changed_},
+              &RingMover::AdmitThoseWhoWait, this);
+  jobs_.Start({.name = "ring.balance", .period = kLookInterval}, &RingMover::KeepEven, this);
+  jobs_.Start({.name = "ring.completion", .period = kLookInterval / 2, .trigger = &changed_},
+              &RingMover::Settle, this);
+  jobs_.Start({.name = "ring.outages", .period = kLookInterval}, &RingMover::WatchForOutages, this);
 }
 
 // The log is ahead of what is in force, so streaming stops before the cleanup for the next plan begins.
 bool RingMover::GoesOn(uint64_t plan) const {
   const auto& change = deps_.cluster.log().metadata()->ring_change;
-  return !stopping_ && change.has_value() && change->plan == plan && !change->switched;
-}
-
-base::Task<void> RingMover::Pause(absl::Duration time) {
-  (void)co_await stop_.WaitUntil(deps_.clock.Now() + time);
+  return !jobs_.stopping() && change.has_value() && change->plan == plan && !change->switched;
 }
 
 base::Task<absl::Status> RingMover::WaitUntilIn() {
-  while (!stopping_) {
+  while (!jobs_.stopping()) {
     const auto member = metadata().members.find(self());
     if (member == metadata().members.end()) {
       if (!entering_) co_return absl::OkStatus();
@@ -208,43 +200,47 @@ base::Task<absl::Status> RingMover::WaitUntilIn() {
   co_return absl::UnavailableError("the node is stopping");
 }
 
-base::Task<void> RingMover::Run() {
-  while (!stopping_) {
-    NoteWhoIsAway();
-    if (metadata().founded() && !metadata().members.contains(self())) {
-      // WaitUntilIn ends a node that was not let in.
-      const bool rejoins = deps_.cluster.membership().is_rejoining() ||
-                           deps_.cluster.log().metadata()->members.contains(self());
-      if (!left_ && !entering_ && !rejoins) {
-        left_ = true;
-        deps_.log.Info("ring", "this node has left the cluster; its data is no longer needed");
-        if (options_.on_left != nullptr) options_.on_left();
-      }
-    } else if (metadata().IsToJoin(self())) {
-      // Its tokens are chosen by its weight.
-      co_await RecordWeight();
-      if (!HasNewWeight(metadata())) co_await GetReadyToJoin();
-    } else {
-      co_await Receive();
-      co_await DropWhatOthersKeep();
+base::Task<absl::Status> RingMover::Run() {
+  NoteWhoIsAway();
+  if (metadata().founded() && !metadata().members.contains(self())) {
+    // WaitUntilIn ends a node that was not let in.
+    const bool rejoins = deps_.cluster.membership().is_rejoining() ||
+                         deps_.cluster.log().metadata()->members.contains(self());
+    if (!left_ && !entering_ && !rejoins) {
+      left_ = true;
+      deps_.log.Info("ring", "this node has left the cluster; its data is no longer needed");
+      if (options_.on_left != nullptr) options_.on_left();
     }
-    if (stopping_) break;
-    (void)co_await changed_.WaitUntil(deps_.clock.Now() + kLookInterval);
+    co_return absl::OkStatus();
   }
+  if (metadata().IsToJoin(self())) {
+    // Its tokens are chosen by its weight.
+    absl::Status recorded = co_await RecordWeight();
+    if (HasNewWeight(metadata())) co_return recorded;
+    co_return co_await GetReadyToJoin();
+  }
+  THOLOS_CO_RETURN_IF_ERROR(co_await Receive());
+  co_return co_await DropWhatOthersKeep();
 }
 
-base::Task<void> RingMover::Receive() {
+base::Task<absl::Status> RingMover::Receive() {
   const std::optional<RingChange> change = metadata().ring_change;
-  if (!change.has_value() || !GoesOn(change->plan) || change->received.contains(self())) co_return;
+  if (progress_.began != 0 && (!change.has_value() || change->began != progress_.began)) {
+    progress_ = {};
+    TellProgress();
+  }
+  if (!change.has_value() || !GoesOn(change->plan) || change->received.contains(self()))
+    co_return absl::OkStatus();
   const std::vector<ring::NodeId> receivers = ring::Receivers(*metadata().State());
-  if (std::find(receivers.begin(), receivers.end(), self()) == receivers.end()) co_return;
+  if (std::find(receivers.begin(), receivers.end(), self()) == receivers.end())
+    co_return absl::OkStatus();
   co_await moved_.Load(change->began);
   if (progress_.began != change->began) {
     progress_ = {.began = change->began};
-    retry_ = kRetryFirst;
     fetching_since_ = deps_.clock.Now();
     deps_.log.Info("ring", base::StrCat(change->what, ": streaming this node's new ranges"));
   }
+  const uint64_t bytes_before = progress_.bytes;
   absl::Status status = co_await FetchAll(*change);
   uint64_t plan = change->plan;
   const std::optional<RingChange> newest = deps_.cluster.log().metadata()->ring_change;
@@ -276,13 +272,15 @@ base::Task<void> RingMover::Receive() {
       deps_.log.Warning("ring", base::StrCat("streaming waits: ", why));
     progress_.waits_for = std::move(why);
     TellProgress();
-    co_await Pause(retry_);
-    retry_ = std::min(2 * retry_, kRetry);
+    if (passes && (awaited_neighbour_.has_value() || progress_.bytes > bytes_before))
+      co_return absl::OkStatus();
+    co_return passes ? absl::UnavailableError(progress_.waits_for) : status;
   }
   const bool replanned = metadata().ring_change.has_value() && !metadata().ring_change->switched &&
                          metadata().ring_change->began == change->began;
   if (!GoesOn(change->plan) && !replanned) progress_ = {};
   TellProgress();
+  co_return absl::OkStatus();
 }
 
 void RingMover::TellProgress() {
@@ -601,7 +599,6 @@ base::Task<void> RingMover::FetchPieces(Work* work) {
                                    piece.ranges);
     if (status.ok()) {
       progress_.waits_for.clear();
-      retry_ = kRetryFirst;
       TellProgress();
     } else if (work->status.ok()) {
       work->status = std::move(status);
@@ -616,37 +613,27 @@ base::Task<void> RingMover::TellWhileFetching(Work* work) {
 }
 
 // After a change, not during one: what it takes away may yet be given back.
-base::Task<void> RingMover::DropWhatOthersKeep() {
+base::Task<absl::Status> RingMover::DropWhatOthersKeep() {
   const Metadata::Ptr now = deps_.cluster.metadata();
   if (std::exchange(cleanup_requested_, false)) tidied_ = 0;
-  if (now->ring_change.has_value() || now->members_epoch == tidied_) co_return;
+  if (now->ring_change.has_value() || now->members_epoch == tidied_) co_return absl::OkStatus();
   const absl::Status status = co_await cleanup_.DropUnowned(now);
-  if (absl::IsAborted(status)) co_return;
-  if (status.ok()) {
-    tidied_ = now->members_epoch;
-    co_return;
-  }
-  deps_.log.Warning(
-      "ring", base::StrCat("cleanup failed, and is retried: ", base::ToStd(status.message())));
-  co_await Pause(kRetry);
+  if (status.ok()) tidied_ = now->members_epoch;
+  co_return absl::IsAborted(status) ? absl::OkStatus() : base::Annotated("cleanup", status);
 }
 
 // What came when it was about to join before lacks all that was written since.
-base::Task<void> RingMover::GetReadyToJoin() {
+base::Task<absl::Status> RingMover::GetReadyToJoin() {
   const Metadata::Ptr now = deps_.cluster.metadata();
-  if (progress_.began == now->members_epoch) co_return;
+  if (progress_.began == now->members_epoch) co_return absl::OkStatus();
   absl::Status status = co_await moved_.Forget();
   if (status.ok()) status = co_await cleanup_.DropUnowned(now);
-  if (absl::IsAborted(status)) co_return;
-  if (!status.ok()) {
-    deps_.log.Warning(
-        "ring", base::StrCat("the cleanup of this node's former ranges failed, and is retried: ",
-                             base::ToStd(status.message())));
-    co_return co_await Pause(kRetry);
-  }
+  if (absl::IsAborted(status)) co_return absl::OkStatus();
+  if (!status.ok()) co_return base::Annotated("the cleanup of this node's former ranges", status);
   fetching_since_ = deps_.clock.Now();
   progress_ = {.began = now->members_epoch, .waits_for = "its turn"};
   TellProgress();
+  co_return absl::OkStatus();
 }
 
 }  // namespace tholos::cluster

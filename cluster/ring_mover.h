@@ -29,11 +29,11 @@
 #include "absl/container/flat_hash_map.h"
 #include "absl/status/status.h"
 #include "base/async/event.h"
-#include "base/async/scope.h"
 #include "base/async/task.h"
 #include "base/clock.h"
 #include "base/executor.h"
 #include "base/file_system.h"
+#include "base/job_runner.h"
 #include "base/log.h"
 #include "base/metrics.h"
 #include "base/tunable.h"
@@ -90,13 +90,12 @@ class RingMover {
     storage::DiskBudget& disk;
   };
   RingMover(RingMoverOptions options, Deps deps);
-  ~RingMover();
 
   // This must succeed before the transport and the cluster start (RangeCleanup::Open).
   base::Task<absl::Status> Open();
   // After the gossiper started.
   void Start();
-  base::Task<void> Stop();
+  base::Task<void> Stop() { return jobs_.Stop(); }
 
   // A node that joins has its place, and all its data. kFailedPrecondition: it has left, or was
   // never let in.
@@ -167,6 +166,16 @@ class RingMover {
     std::map<ring::NodeId, int64_t> least_left;
     base::MonotonicTime since;
   };
+  struct Admission {
+    absl::btree_set<ring::NodeId> seen;
+    uint64_t seen_epoch = 0;
+    base::MonotonicTime came;
+    uint64_t refused = 0;  // by the members of that epoch nobody can come into the change
+  };
+  struct Balance {
+    std::pair<uint64_t, std::vector<ring::ReplicationStrategy>> seen;
+    std::optional<base::MonotonicTime> rests_since;  // nothing: it was looked at as it is
+  };
   struct Death {
     std::pair<int64_t, uint64_t> last_heartbeat;  // with its generation
     absl::Duration lasted;                        // while no other node was down
@@ -183,10 +192,9 @@ class RingMover {
   const Metadata& metadata() const { return *deps_.cluster.metadata(); }
   // The change is still under way by that plan, and nothing stops.
   bool GoesOn(uint64_t plan) const;
-  base::Task<void> Pause(absl::Duration time);
 
-  base::Task<void> Run();
-  base::Task<void> Receive();
+  base::Task<absl::Status> Run();
+  base::Task<absl::Status> Receive();
   base::Task<absl::Status> FetchAll(const RingChange& change);
   void NoteWhoIsAway();
   bool IsGivenUp(const ring::NodeId& node) const;
@@ -203,8 +211,8 @@ class RingMover {
   base::Task<void> FetchPieces(Work* work);
   void TellProgress();
   base::Task<void> TellWhileFetching(Work* work);
-  base::Task<void> DropWhatOthersKeep();
-  base::Task<void> GetReadyToJoin();
+  base::Task<absl::Status> DropWhatOthersKeep();
+  base::Task<absl::Status> GetReadyToJoin();
 
   // ring_remote.cc
   // Adds the range to `*ranges`, or sets awaited_neighbour_. `sources` are those of all its transfers. False: it takes the usual way.
@@ -214,7 +222,7 @@ class RingMover {
   base::Task<absl::Status> FetchCover(Piece* piece, uint64_t plan);
 
   // ring_admission.cc
-  base::Task<void> AdmitThoseWhoWait();
+  base::Task<absl::Status> AdmitThoseWhoWait();
   absl::btree_set<ring::NodeId> WhoWaits(const Metadata& now) const;
   base::Task<void> SetAsideWhoIsMissed(Metadata::Ptr now);
   bool IsReady(const Metadata& now, const ring::NodeId& id) const;
@@ -222,9 +230,9 @@ class RingMover {
   // ring_balancer.cc
   std::vector<ring::ReplicationStrategy> StrategiesInUse(const Metadata& now) const;
   bool HasNewWeight(const Metadata& now) const;
-  base::Task<void> RecordWeight();
-  base::Task<void> KeepEven();
-  base::Task<void> GiveWayToTheDead(Metadata::Ptr now);
+  base::Task<absl::Status> RecordWeight();
+  base::Task<absl::Status> KeepEven();
+  base::Task<absl::Status> GiveWayToTheDead(Metadata::Ptr now);
 
   // ring_recovery.cc
   base::Task<void> WatchForOutages();
@@ -245,7 +253,7 @@ class RingMover {
   base::Task<void> RemoveWhoStaysDead(Metadata::Ptr now);
 
   // ring_settler.cc
-  base::Task<void> Settle();
+  base::Task<absl::Status> Settle();
   bool NobodyReadsByTheOldRing();
   bool VotersAreReady() const;
   // Returns the live members for whose restoring the running change waits.
@@ -262,6 +270,8 @@ class RingMover {
   std::pair<uint64_t, NodeSet>
       maintained_;  // Maintain found nothing to do at this epoch with these nodes down.
   base::MonotonicTime maintenance_after_;
+  Admission admission_;
+  Balance balance_;
   Stall stall_;
   absl::btree_map<ring::NodeId, Death> deaths_;
   base::MonotonicTime deaths_noted_at_;
@@ -282,18 +292,14 @@ class RingMover {
   base::MonotonicTime merges_from_;
   NodeSet failed_neighbours_;  // of avoided_plan_
   std::optional<base::Endpoint> awaited_neighbour_;
-  uint64_t tidied_ = 0;  // the epoch of the members when what others keep was last dropped
-  absl::Duration retry_;
+  uint64_t tidied_ = 0;      // the epoch of the members when what others keep was last dropped
   uint64_t waited_for_ = 0;  // the switch that not all have heard of
   base::MonotonicTime waiting_since_;
   base::MonotonicTime transfer_logged_until_;
   bool left_ = false;
-  bool entering_;  // WaitUntilIn says what becomes of it
-  bool started_ = false;
-  bool stopping_ = false;
+  bool entering_;        // WaitUntilIn says what becomes of it
   base::Event changed_;  // pulsed: another state is in force
-  base::Event stop_;
-  base::Scope scope_;
+  base::JobRunner jobs_{deps_.metrics, deps_.log};
   base::Gauge& bytes_left_;
   base::Counter& bytes_received_;
 };

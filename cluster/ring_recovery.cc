@@ -16,7 +16,6 @@
 namespace tholos::cluster {
 namespace {
 
-constexpr absl::Duration kWatchInterval = absl::Seconds(1);
 // A forced change waits this long for a receiver of user data, so that a restart does not cost a rebuild.
 constexpr absl::Duration kExcusedAfter = absl::Seconds(30);
 // Maintenance that an operator cancelled, or that a removal preempted, does not start again for this long.
@@ -176,22 +175,20 @@ base::Task<void> RingMover::Maintain(Metadata::Ptr now) {
 }
 
 base::Task<void> RingMover::WatchForOutages() {
-  while (!co_await stop_.WaitUntil(deps_.clock.Now() + kWatchInterval)) {
-    NoteWhoIsAway();
-    const Metadata::Ptr now = deps_.cluster.log().metadata();
-    if (!now->members.contains(self())) continue;
-    LogWaits(*now);
-    NoteWhoIsDead(*now);
-    if (!deps_.cluster.log().log().is_leader() || now->FormatLevel() < kRecoveryLevel) {
-      stall_ = {};
-      removal_confirmations_ = 0;
-      continue;
-    }
-    co_await (now->ring_change.has_value() ? GoOnWithoutTheDead(now) : Maintain(now));
-    if (deps_.cluster.log().metadata()->members_epoch != now->members_epoch) continue;
-    co_await GiveWayIfStalled(now);
-    co_await RemoveWhoStaysDead(now);
+  NoteWhoIsAway();
+  const Metadata::Ptr now = deps_.cluster.log().metadata();
+  if (!now->members.contains(self())) co_return;
+  LogWaits(*now);
+  NoteWhoIsDead(*now);
+  if (!deps_.cluster.log().log().is_leader() || now->FormatLevel() < kRecoveryLevel) {
+    stall_ = {};
+    removal_confirmations_ = 0;
+    co_return;
   }
+  co_await (now->ring_change.has_value() ? GoOnWithoutTheDead(now) : Maintain(now));
+  if (deps_.cluster.log().metadata()->members_epoch != now->members_epoch) co_return;
+  co_await GiveWayIfStalled(now);
+  co_await RemoveWhoStaysDead(now);
 }
 
 }  // namespace tholos::cluster

@@ -14,7 +14,7 @@
 namespace tholos::cluster {
 namespace {
 
-constexpr absl::Duration kLookInterval = absl::Milliseconds(500);
+constexpr absl::Duration kTellTime = absl::Milliseconds(500);
 // A dead node is waited for so long.
 constexpr absl::Duration kAwayMax = absl::Seconds(30);
 
@@ -99,26 +99,24 @@ base::Task<bool> RingMover::LeavingNodesHaveTransferred() {
   co_return true;
 }
 
-base::Task<void> RingMover::Settle() {
-  while (!stopping_) {
-    (void)co_await changed_.WaitUntil(deps_.clock.Now() + kLookInterval);
-    const std::optional<RingChange> change = metadata().ring_change;
-    if (stopping_ || !deps_.cluster.log().log().is_leader() || !change.has_value() ||
-        !change->switched || !NobodyReadsByTheOldRing()) {
-      continue;
-    }
-    if (!VotersAreReady() || !co_await LeavingNodesHaveTransferred()) continue;
-    if (!RestoringNodes(metadata()).empty()) continue;
-    const bool joins = std::ranges::any_of(metadata().members, [](const auto& member) {
-      return member.second.node.status == ring::NodeStatus::kJoining;
-    });
-    const auto settled = co_await deps_.cluster.log().Propose(cluster::Settle{change->plan},
-                                                              deps_.clock.Now() + kProposal);
-    if (settled.ok()) deps_.log.Info("ring", base::StrCat(change->what, ": done"));
-    // New nodes are shown as normal from now on, and open their ports when they learn it.
-    if (settled.ok() && joins)
-      co_await deps_.cluster.follower().TellAll(*settled, deps_.clock.Now() + kLookInterval);
+base::Task<absl::Status> RingMover::Settle() {
+  const std::optional<RingChange> change = metadata().ring_change;
+  if (!deps_.cluster.log().log().is_leader() || !change.has_value() || !change->switched ||
+      !NobodyReadsByTheOldRing()) {
+    co_return absl::OkStatus();
   }
+  if (!VotersAreReady() || !co_await LeavingNodesHaveTransferred()) co_return absl::OkStatus();
+  if (!RestoringNodes(metadata()).empty()) co_return absl::OkStatus();
+  const bool joins = std::ranges::any_of(metadata().members, [](const auto& member) {
+    return member.second.node.status == ring::NodeStatus::kJoining;
+  });
+  const auto settled = co_await deps_.cluster.log().Propose(cluster::Settle{change->plan},
+                                                            deps_.clock.Now() + kProposal);
+  if (settled.ok()) deps_.log.Info("ring", base::StrCat(change->what, ": done"));
+  // New nodes are shown as normal from now on, and open their ports when they learn it.
+  if (settled.ok() && joins)
+    co_await deps_.cluster.follower().TellAll(*settled, deps_.clock.Now() + kTellTime);
+  co_return settled.status();
 }
 
 }  // namespace tholos::cluster

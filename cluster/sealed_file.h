@@ -1,10 +1,4 @@
-// Small files of this module: a magic word, a version and a checksum around a body, written
-// atomically.
-//
-//     magic     8 bytes   which file it is: "THOLNODE"; of the first release: "THOLPEER", "THOLSCHM"
-//     version   4 bytes   little-endian
-//     body
-//     checksum  8 bytes   base::Checksum64 of all before it, seeded with 0
+// Small files with the frame of base/seal.h, which are written atomically.
 #pragma once
 
 #include <cstdint>

@@ -29,26 +29,23 @@ constexpr absl::Duration kOthersPatience = absl::Seconds(3);
 
 }  // namespace
 
-base::Task<void> Membership::Upgrade() {
+void Membership::StartUpgrade() {
   deps_.log.Info("cluster",
                  "this data directory is of the first release; its schema and ring move into the "
                  "cluster's log");
-  std::string said;
-  while (true) {
-    const absl::Status done = co_await UpgradeStep();
-    if (done.ok()) break;
-    // Not every fifth of a second.
-    if (std::string why(base::ToStd(done.message())); why != said) {
-      deps_.log.Info("cluster", base::StrCat("the upgrade waits: ", why));
-      said = std::move(why);
-    }
-    if (!co_await Pause(kRetry)) co_return;
-  }
+  jobs_.Start(
+      {.name = "cluster.first_upgrade", .period = kRetry, .at_once = true, .until_ok = true},
+      &Membership::Upgrade, this);
+}
+
+base::Task<absl::Status> Membership::Upgrade() {
+  THOLOS_CO_RETURN_IF_ERROR(co_await UpgradeStep());
   THOLOS_CHECK(goes_by_log_ && !local_.of_first_release) << "the upgrade is not complete";
   deps_.log.Info("cluster",
                  base::StrCat("upgraded: schema and ring are in the cluster's log, at epoch ",
                               metadata().epoch));
-  co_await ComeBack();
+  StartReturn();
+  co_return absl::OkStatus();
 }
 
 base::Task<absl::Status> Membership::UpgradeStep() {

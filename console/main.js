@@ -2,6 +2,7 @@
 import {execute, hasCredentials, QueryError} from "./api.js";
 import {byId, h, patch} from "./dom.js";
 import {capitalized, clock} from "./format.js";
+import {JobsPage} from "./jobs.js";
 import {loginForm} from "./login.js";
 import {NodesPage} from "./nodes.js";
 import {OverviewPage} from "./overview.js";
@@ -33,7 +34,7 @@ let renderedFreshness = "";
 async function connect() {
   try {
     const {role, rows} = await execute({query: "SELECT cluster_name FROM system.local", consistency: "ONE"});
-    const pages = [new OverviewPage(), new NodesPage(), new TablesPage(), new StatementsPage(), new QueryPage()];
+    const pages = [new OverviewPage(), new NodesPage(), new TablesPage(), new StatementsPage(), new JobsPage(), new QueryPage()];
     session = {role, cluster: rows?.[0][0], pages, page: pages[0]};
   } catch (error) {
     const {status, message} = QueryError.from(error);

@@ -72,8 +72,8 @@ ClusterCoordinator::ClusterCoordinator(CoordinatorOptions options, CoordinatorDe
       hints_(std::move(hints)),
       truncations_(deps_.engine),
       forwarder_({deps_.executor, deps_.transport, replicas_}),
-      ceiling_(
-          {deps_.clock, deps_.executor, deps_.log, deps_.engine, deps_.timestamps, &deps_.skew}),
+      ceiling_({deps_.clock, deps_.executor, deps_.metrics, deps_.log, deps_.engine,
+                deps_.timestamps, &deps_.skew}),
       incarnation_({deps_.clock, deps_.engine, options_.self, options_.faults},
                    deps_.random.Stream("counter incarnations")),
       acceptor_({options_.faults.Has("forgotten_means_unchosen") ? deps_.clock : deps_.expiry_clock,
@@ -81,14 +81,16 @@ ClusterCoordinator::ClusterCoordinator(CoordinatorOptions options, CoordinatorDe
   for (int i = 0; i < deps_.executor.shard_count(); ++i) {
     shards_.push_back(std::make_unique<Shard>(*this, *hints_, i));
     Shard* shard = shards_.back().get();
-    replayers_.push_back(std::make_unique<HintReplayer>(HintReplayer::Deps{
-        deps_.expiry_clock, deps_.log, *hints_, replicas_, deps_.cluster, deps_.liveness,
-        truncations_, options_.self, [this, shard] { return IsBusy(*shard); }, *transfer_,
-        [shard](replica::WritePtr write, RequestOptions how) {
-          return shard->writer.WriteAgain(std::move(write), std::move(how));
-        },
-        bulk_traffic_, deps_.executor.shard(0), options_.faults,
-        std::bind_front(&Writer::WriteEntriesFor, &shard->writer)}));
+    replayers_.push_back(std::make_unique<HintReplayer>(
+        HintReplayer::Deps{deps_.expiry_clock, deps_.log, *hints_, replicas_, deps_.cluster,
+                           deps_.liveness, truncations_, options_.self,
+                           [this, shard] { return IsBusy(*shard); }, *transfer_,
+                           [shard](replica::WritePtr write, RequestOptions how) {
+                             return shard->writer.WriteAgain(std::move(write), std::move(how));
+                           },
+                           bulk_traffic_, deps_.executor.shard(0), options_.faults,
+                           std::bind_front(&Writer::WriteEntriesFor, &shard->writer)},
+        deps_.metrics));
   }
   std::vector<Writer*> writers;
   for (const auto& shard : shards_) writers.push_back(&shard->writer);
@@ -147,7 +149,7 @@ ClusterCoordinator::Shard::Shard(ClusterCoordinator& owner, HintStore& hints, in
                        owner.deps_.random.Stream(base::StrCat("decisions ", index))),
               owner.deps_.make_decisions_table, owner.deps_.executor.shard_count()),
       cuts(context, owner.incarnation_),
-      folder(context, owner, cuts),
+      folder(context, owner, cuts, owner.deps_.metrics),
       counts({context, writer, decider, cuts, folder},
              owner.deps_.random.Stream(base::StrCat("counts ", index))),
       scanner({context, reader, owner.deps_.metrics, index, owner.deps_.executor.shard_count()}),
@@ -159,7 +161,8 @@ ClusterCoordinator::Shard::Shard(ClusterCoordinator& owner, HintStore& hints, in
 std::unique_ptr<ViewUpkeep> ClusterCoordinator::MakeViewUpkeep() {
   Shard& first = *shards_[0];
   return std::make_unique<ViewUpkeep>(ViewUpkeep::Deps{
-      first.context, *this, first.writer, first.cleaner, deps_.random.Stream("views")});
+      first.context, *this, first.writer, first.cleaner, deps_.random.Stream("views"),
+      deps_.metrics, static_cast<uint64_t>(deps_.executor.shard_count())});
 }
 
 void ClusterCoordinator::Start() {
@@ -188,7 +191,7 @@ base::Task<void> ClusterCoordinator::Stop() {
   co_await ceiling_.Stop();
   for (int i = 0; i < deps_.executor.shard_count(); ++i) {
     co_await base::SwitchTo(deps_.executor.shard(i));
-    shards_[i]->folder.BeginStop();
+    co_await shards_[i]->folder.Stop();
     co_await shards_[i]->context.work.requests.Close();
     co_await shards_[i]->context.work.background.Stop();
   }

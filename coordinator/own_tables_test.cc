@@ -74,7 +74,9 @@ struct Life {
 // Loads the ceiling, gives a timestamp, and stays until it is below the ceiling.
 Task<absl::StatusOr<Life>> LiveOnce(TestWorld* world, storage::Engine* engine) {
   replica::TimestampSource timestamps(world->clock());
-  TimestampCeiling ceiling({world->clock(), world->executor(), world->log(), *engine, timestamps});
+  base::Metrics ceiling_metrics;
+  TimestampCeiling ceiling(
+      {world->clock(), world->executor(), ceiling_metrics, world->log(), *engine, timestamps});
   const absl::Status loaded = co_await ceiling.Load();
   if (!loaded.ok()) co_return loaded;
   Life life{.first = timestamps.Next()};

@@ -43,14 +43,11 @@ bool PartitionRates::Take(uint32_t rate, uint64_t hash, base::MonotonicTime now)
   Slot* slot = std::find_if(set, set + kWays, [&](const Slot& each) { return each.hash == hash; });
   if (slot == set + kWays) {
     slot = std::min_element(set, set + kWays, [](const Slot& a, const Slot& b) {
-      return a.within_rate_at < b.within_rate_at;
+      return a.limiter.free_at() < b.limiter.free_at();
     });
-    *slot = {hash, now};
+    *slot = {hash, {}};
   }
-  const base::MonotonicTime then = std::max(slot->within_rate_at, now) + absl::Seconds(1) / rate;
-  if (then > now + kBurst) return false;
-  slot->within_rate_at = then;
-  return true;
+  return slot->limiter.TryTake(now, absl::Seconds(1) / rate, kBurst);
 }
 
 }  // namespace tholos::coordinator

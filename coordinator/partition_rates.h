@@ -1,12 +1,10 @@
 // PartitionRates: an optional bound on the reads and writes of any one partition, so that a key that
 // all the world asks for does not take the node from everybody else. Pure.
 //
-// Each partition has the moment at which all it was given so far is within its rate (the generic cell
-// rate algorithm, ITU-T I.371): a request moves it by 1/rate, and is refused if that would be more
-// than a second ahead. So in any t seconds a partition gets at most rate * (t + 1) requests.
+// Each partition has a base::RateLimiter with a burst of one second, so in any t seconds it gets at most rate * (t + 1) requests.
 //
-// Memory is bounded: kSlots partitions, in sets of kWays, found by their hash. A partition whose
-// moment has passed needs no slot. When all of a set are in use, the one that is least ahead is
+// Memory is bounded: kSlots partitions, in sets of kWays, found by their hash. A partition that
+// is within its rate needs no slot. When all of a set are in use, the one that is least ahead is
 // forgotten: with more partitions busy at once than there are slots, some get more than their rate;
 // none is refused for another's requests.
 #pragma once
@@ -15,6 +13,7 @@
 #include <map>
 #include <vector>
 
+#include "base/rate_limiter.h"
 #include "base/time.h"
 #include "base/tunable.h"
 #include "data/key.h"
@@ -61,7 +60,7 @@ class PartitionRates {
   void SetSchema(data::Schema::Ptr schema);
   struct Slot {
     uint64_t hash = 0;
-    base::MonotonicTime within_rate_at;
+    base::RateLimiter limiter;
   };
   static uint64_t HashOf(Kind kind, const data::TableId& table, data::Token token);
   bool Take(uint32_t rate, uint64_t hash, base::MonotonicTime now);

@@ -1,7 +1,6 @@
 #include "coordinator/timestamp_ceiling.h"
 
 #include <algorithm>
-#include <bit>
 #include <utility>
 
 #include "base/disk_error.h"
@@ -60,15 +59,6 @@ base::Task<absl::Status> TimestampCeiling::Load() {
   co_return absl::OkStatus();
 }
 
-// A disk may stay full for hours: the 1st, 2nd, 4th, 8th, ... failure in a row leaves a line.
-void TimestampCeiling::NoteRaised(const absl::Status& raised) {
-  if (raised.ok()) {
-    failures_in_a_row_ = 0;
-  } else if (std::has_single_bit(++failures_in_a_row_)) {
-    deps_.log.Warning("timestamps", base::StrCat("no ceiling: ", base::ToStd(raised.message())));
-  }
-}
-
 base::Task<absl::Status> TimestampCeiling::ReadCeiling() {
   THOLOS_CO_ASSIGN_OR_RETURN(const auto entry, co_await table_.Get(kKey));
   if (entry.has_value() && entry->value.size() == 8) ceiling_ = data::DecodeBigint(entry->value);
@@ -76,28 +66,24 @@ base::Task<absl::Status> TimestampCeiling::ReadCeiling() {
   co_return absl::OkStatus();
 }
 
-base::Task<void> TimestampCeiling::Stop() {
-  stopping_.Set();
-  co_await scope_.Stop();
+void TimestampCeiling::Start() {
+  jobs_.Start({.name = "timestamps.ceiling", .period = kInterval}, &TimestampCeiling::Run, this);
 }
 
 // Writes nothing while no timestamps are given. The slower the disk, the earlier the next ceiling is written.
-base::Task<void> TimestampCeiling::Run() {
-  for (base::MonotonicTime tick = deps_.clock.Now();
-       !co_await stopping_.WaitUntil(tick + kInterval);) {
-    if (const std::shared_ptr<Raising> other = raising_) co_await other->done.Wait();
-    tick = deps_.clock.Now();
-    ReportLead();
-    if (HasWrongDate() && raising_ == nullptr) co_await ReturnToClock();
-    const data::Timestamp last = deps_.timestamps.last();
-    const absl::Duration reserve = std::min(kAbove, kAbove / 2 + 2 * raise_time_);
-    if (last == loaded_ || raising_ != nullptr ||
-        last + absl::ToInt64Microseconds(reserve) <= ceiling_)
-      continue;
-    const std::shared_ptr<Raising> own = raising_ = std::make_shared<Raising>();
-    co_await RaiseOnce(own);
-    NoteRaised(own->status);
-  }
+base::Task<absl::Status> TimestampCeiling::Run(base::Job& job) {
+  if (const std::shared_ptr<Raising> other = raising_) co_await other->done.Wait();
+  ReportLead();
+  if (HasWrongDate() && raising_ == nullptr) THOLOS_CO_RETURN_IF_ERROR(co_await ReturnToClock());
+  const data::Timestamp last = deps_.timestamps.last();
+  const absl::Duration reserve = std::min(kAbove, kAbove / 2 + 2 * raise_time_);
+  if (last == loaded_ || raising_ != nullptr ||
+      last + absl::ToInt64Microseconds(reserve) <= ceiling_)
+    co_return absl::OkStatus();
+  const std::shared_ptr<Raising> own = raising_ = std::make_shared<Raising>();
+  co_await RaiseOnce(own);
+  job.RunAgainIn(kInterval - raise_time_);
+  co_return own->status;
 }
 
 void TimestampCeiling::ReportLead() {
@@ -125,7 +111,7 @@ bool TimestampCeiling::HasWrongDate() {
 }
 
 // No timestamp is given concurrently, because the node refuses with such a lead (CheckTimestampLead).
-base::Task<void> TimestampCeiling::ReturnToClock() {
+base::Task<absl::Status> TimestampCeiling::ReturnToClock() {
   deps_.log.Error(
       "timestamps",
       base::StrCat("this node's timestamps were ",
@@ -136,7 +122,7 @@ base::Task<void> TimestampCeiling::ReturnToClock() {
   ceiling_.store(0, std::memory_order_relaxed);
   wanted_ = 0;
   deps_.timestamps.Restore(now);
-  NoteRaised(co_await RaiseAbove(now, base::Deadline::Infinite()));
+  return RaiseAbove(now, base::Deadline::Infinite());
 }
 
 base::Task<absl::Status> TimestampCeiling::RaiseAbove(data::Timestamp timestamp,
@@ -150,9 +136,9 @@ base::Task<absl::Status> TimestampCeiling::RaiseAbove(data::Timestamp timestamp,
     if (raising_ == nullptr) {
       raising_ = std::make_shared<Raising>();
       const base::OwnerScope of_node({});  // It serves all classes.
-      scope_.Spawn(RaiseOnce(raising_));
+      jobs_.scope().Spawn(RaiseOnce(raising_));
     }
-    if (scope_.stopped()) {
+    if (jobs_.scope().stopped()) {
       raised = absl::UnavailableError("the node is stopping");
       break;
     }

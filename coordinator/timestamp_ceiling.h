@@ -19,10 +19,10 @@
 
 #include "absl/status/status.h"
 #include "base/async/event.h"
-#include "base/async/scope.h"
 #include "base/async/task.h"
 #include "base/clock.h"
 #include "base/executor.h"
+#include "base/job_runner.h"
 #include "base/log.h"
 #include "gossip/skew_view.h"
 #include "replica/own_table.h"
@@ -47,6 +47,7 @@ class TimestampCeiling {
   struct Deps {
     const base::Clock& clock;
     base::Executor& executor;
+    base::Metrics& metrics;
     base::Log& log;
     storage::Engine& engine;
     replica::TimestampSource& timestamps;
@@ -58,8 +59,8 @@ class TimestampCeiling {
   // the node then trusts its clock, as at its first start. kDataLoss names a file that the disk did
   // not give (EIO): what it holds may be whole, and is left alone.
   base::Task<absl::Status> Load();
-  void Start() { scope_.Spawn(Run()); }
-  base::Task<void> Stop();
+  void Start();
+  base::Task<void> Stop() { return jobs_.Stop(); }
 
   // After a restart all timestamps are above this one; if it is none that they follow, above what
   // was given until now. From any shard.
@@ -80,12 +81,11 @@ class TimestampCeiling {
     absl::Status status;
   };
   base::Task<void> RaiseOnce(std::shared_ptr<Raising> raising);
-  base::Task<void> Run();
+  base::Task<absl::Status> Run(base::Job& job);
   void ReportLead();
   bool HasWrongDate();
-  base::Task<void> ReturnToClock();
+  base::Task<absl::Status> ReturnToClock();
   base::Task<absl::Status> ReadCeiling();
-  void NoteRaised(const absl::Status& raised);
   base::Task<absl::Status> Raise(data::Timestamp ceiling);
 
   const Deps deps_;
@@ -97,10 +97,8 @@ class TimestampCeiling {
   std::optional<base::MonotonicTime> wrong_date_since_;
   absl::Duration raise_time_;  // of the last one
   bool lead_reported_ = false;
-  uint64_t failures_in_a_row_ = 0;
   std::shared_ptr<Raising> raising_;  // null: none is under way
-  base::Event stopping_;
-  base::Scope scope_;
+  base::JobRunner jobs_{deps_.metrics, deps_.log};
 };
 
 }  // namespace tholos::coordinator

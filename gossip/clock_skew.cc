@@ -7,8 +7,6 @@ namespace tholos::gossip {
 namespace {
 
 // Beyond what reading two clocks one after the other may differ by.
-constexpr absl::Duration kSetMin = absl::Milliseconds(20);
-constexpr int64_t kSlewPart = 10;  // a tenth
 
 // What two clocks may drift apart: 500 parts a million, the most that NTP slews by, each.
 constexpr int64_t kDriftPart = 1000;
@@ -19,7 +17,7 @@ absl::Duration Wall(const ClockReading& reading) { return absl::Microseconds(rea
 bool Contradict(const OffsetSample& older, const OffsetSample& newer) {
   const absl::Duration error = (older.round_trip + newer.round_trip) / 2;
   const absl::Duration drift = (newer.at - older.at) / kDriftPart;
-  return absl::AbsDuration(newer.offset - older.offset) > error + drift + kSetMin;
+  return absl::AbsDuration(newer.offset - older.offset) > error + drift + kClockSetTolerance.step;
 }
 
 // The median is that one of the two middle offsets which is nearer to zero. Zero is among the
@@ -33,15 +31,12 @@ absl::Duration MedianWithZero(std::vector<absl::Duration> offsets) {
 
 }  // namespace
 
-bool WasSet(const ClockReading& before, const ClockReading& after) {
-  const absl::Duration elapsed = after.monotonic - before.monotonic;
-  return absl::AbsDuration(Wall(after) - Wall(before) - elapsed) > kSetMin + elapsed / kSlewPart;
-}
-
 std::optional<OffsetSample> MeasureOffset(const ClockReading& before, int64_t peer_wall_micros,
                                           const ClockReading& after) {
   const absl::Duration round_trip = after.monotonic - before.monotonic;
-  if (round_trip > ClockSkew::kRoundTripMax || WasSet(before, after)) return std::nullopt;
+  if (round_trip > ClockSkew::kRoundTripMax ||
+      base::JumpBetween(before, after, kClockSetTolerance) != absl::ZeroDuration())
+    return std::nullopt;
   const absl::Duration middle = Wall(before) + (Wall(after) - Wall(before)) / 2;
   return OffsetSample{after.monotonic, absl::Microseconds(peer_wall_micros) - middle, round_trip};
 }

@@ -33,21 +33,17 @@
 
 #include "absl/container/btree_map.h"
 #include "absl/time/time.h"
+#include "base/clock_jumps.h"
 #include "base/time.h"
 #include "gossip/liveness.h"
 #include "ring/cluster_state.h"
 
 namespace tholos::gossip {
 
-// Both clocks of this node at one moment.
-struct ClockReading {
-  base::MonotonicTime monotonic;
-  int64_t wall_micros = 0;
-};
+using base::ClockReading;
 
-// The wall clock was set in between (or the machine slept): it did not advance as the monotonic one
-// did. Slewing, which is how NTP daemons correct small errors, is not setting: up to a tenth.
-bool WasSet(const ClockReading& before, const ClockReading& after);
+// NTP daemons correct small errors by slewing the clock, by up to a tenth.
+inline constexpr base::ClockTolerance kClockSetTolerance{absl::Milliseconds(20), 0.1};
 
 struct OffsetSample {
   base::MonotonicTime at;

@@ -18,8 +18,7 @@ class ExpiryClock final : public base::Clock {
 
   base::MonotonicTime Now() const override { return own_.Now(); }
   int64_t WallMicros() const override {
-    if (!skew_.TooWrong()) return own_.WallMicros();
-    return own_.WallMicros() - std::max<int64_t>(0, absl::ToInt64Microseconds(skew_.ahead()));
+    return own_.WallMicros() - std::max<int64_t>(0, skew_.ErrorMicros());
   }
 
  private:

@@ -49,7 +49,7 @@ Gossiper::Gossiper(GossiperOptions options, GossiperDeps deps, NodeId self, int6
 }
 
 Gossiper::~Gossiper() {
-  THOLOS_CHECK(!started_ || stopping_ || base::Loop::CurrentCrashed()) << "not stopped";
+  THOLOS_CHECK(!started_ || jobs_.stopping() || base::Loop::CurrentCrashed()) << "not stopped";
   deps_.liveness.OnSuspect(nullptr);
 }
 
@@ -102,15 +102,15 @@ void Gossiper::Start() {
       if (!here.expired()) ProbeSuspects();
     });
   });
-  scope_.Spawn(Run());
+  jobs_.Start(
+      {.name = "gossip.rounds", .period = options_.interval, .at_once = true},
+      [this](bool& first) { Round(std::exchange(first, false)); }, true);
 }
 
 base::Task<void> Gossiper::Stop() {
-  if (stopping_) co_return;
-  stopping_ = true;
+  if (jobs_.stopping()) co_return;
   deps_.liveness.OnSuspect(nullptr);
-  stop_.Set();
-  co_await scope_.Stop();
+  co_await jobs_.Stop();
   if (!started_) co_return;
   state_.SetOwn(StateKey::kShutdown, "1");
   co_await AnnounceToAll();
@@ -118,7 +118,7 @@ base::Task<void> Gossiper::Stop() {
 
 void Gossiper::AnnounceHealth() {
   PublishLiveness();
-  scope_.Spawn(AnnounceToAll());
+  jobs_.scope().Spawn(AnnounceToAll());
 }
 
 base::Task<void> Gossiper::AnnounceToAll() {
@@ -140,21 +140,10 @@ base::Task<void> Gossiper::Announce(base::Endpoint to) {
       Now() + options_.announce_timeout);
 }
 
-base::Task<void> Gossiper::Run() {
-  bool first = true;
-  base::MonotonicTime next = Now();
-  while (!stopping_) {
-    Round(first);
-    first = false;
-    next = std::max(next + options_.interval, Now());
-    co_await stop_.WaitUntil(next);
-  }
-}
-
 void Gossiper::Round(bool first) {
   rounds_.Add();
   state_.Beat();
-  NoteIfSet();
+  if (jumps_.Observe(ReadClocks()) != absl::ZeroDuration()) skew_.ForgetAll();
   for (const NodeId& id : detector_.Tick(Now())) {
     convictions_.Add();
     Died(id, "silent");
@@ -162,7 +151,7 @@ void Gossiper::Round(bool first) {
   PublishSkew();
   for (base::Endpoint& target : Targets(first)) {
     if (exchanging_.insert(target).second)
-      scope_.Spawn(GossipTo(std::move(target), base::Deadline::Infinite()));
+      jobs_.scope().Spawn(GossipTo(std::move(target), base::Deadline::Infinite()));
   }
 }
 
@@ -224,7 +213,7 @@ base::Task<void> Gossiper::GossipTo(base::Endpoint to, base::Deadline deadline) 
 }
 
 base::Task<void> Gossiper::SpreadNow(base::Deadline deadline) {
-  for (int pass = 0; pass < 2 && !stopping_ && Now() < deadline; ++pass) {
+  for (int pass = 0; pass < 2 && !jobs_.stopping() && Now() < deadline; ++pass) {
     std::vector<base::Endpoint> live;
     for (const auto& [id, state] : state_.endpoints()) {
       if (id == self_ || !detector_.IsAlive(id)) continue;
@@ -239,8 +228,8 @@ base::Task<void> Gossiper::SpreadNow(base::Deadline deadline) {
 }
 
 void Gossiper::StartProbe(const NodeId& id, bool at_once) {
-  if (!started_ || stopping_ || !probing_.insert(id).second) return;
-  scope_.Spawn(Probe(id, at_once));
+  if (!started_ || jobs_.stopping() || !probing_.insert(id).second) return;
+  jobs_.scope().Spawn(Probe(id, at_once));
 }
 
 // Asks a live peer until it responds or is convicted, and a dead one once. Without `at_once`, it has just refused a call.
@@ -257,7 +246,7 @@ base::Task<void> Gossiper::Probe(NodeId id, bool at_once) {
       if (!IsSilent(id)) break;  // It has responded to an exchange.
     }
     if (i <= kProbesMax / 2) heartbeat = state_.Find(id)->heartbeat;
-    if (co_await stop_.WaitUntil(Now() + kProbeInterval)) break;
+    if (!co_await jobs_.Sleep(kProbeInterval)) break;
     outcome = co_await EchoOnce(id);
   }
   probing_.erase(id);

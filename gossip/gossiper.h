@@ -34,9 +34,8 @@
 #include <vector>
 
 #include "absl/container/btree_set.h"
-#include "base/async/event.h"
-#include "base/async/scope.h"
 #include "base/async/task.h"
+#include "base/job_runner.h"
 #include "base/log.h"
 #include "base/metrics.h"
 #include "base/random.h"
@@ -143,7 +142,6 @@ class Gossiper {
   enum class Outcome { kAnswered, kRefused, kLost };
 
   // gossiper.cc: rounds, calls and probes.
-  base::Task<void> Run();
   void Round(bool first);
   std::vector<base::Endpoint> Targets(bool first);
   base::Task<void> GossipTo(base::Endpoint to, base::Deadline deadline);
@@ -157,7 +155,6 @@ class Gossiper {
   // gossiper_clock.cc: what the wall clocks say.
   ClockReading ReadClocks() const;
   Sender Self() const;
-  void NoteIfSet();
   void Measure(const Sender& sender, const ClockReading& before, const ClockReading& after);
   void ForgetClock(const NodeId& id);
   void PublishSkew();
@@ -194,7 +191,7 @@ class Gossiper {
   FailureDetector detector_;
   TargetPicker picker_;
   ClockSkew skew_;
-  std::optional<ClockReading> last_reading_;  // of the last round
+  base::ClockJumps jumps_{kClockSetTolerance};
   ClockAlarm own_clock_{ClockSkew::kWarned};
   ClockAlarm own_clock_refused_;
   ClockAlarm peer_clocks_{ClockSkew::kWarned};
@@ -209,9 +206,7 @@ class Gossiper {
   std::pair<int64_t, uint64_t> claim_;
   base::MonotonicTime claim_since_;
   bool started_ = false;
-  bool stopping_ = false;
-  base::Event stop_;
-  base::Scope scope_;
+  base::JobRunner jobs_{deps_.metrics, deps_.log};
   // Dies with this object: posts that are under way look at it first.
   std::shared_ptr<bool> here_ = std::make_shared<bool>(true);
 

@@ -12,8 +12,7 @@ constexpr std::string_view kPart = "clock";
 }  // namespace
 
 ClockReading Gossiper::ReadClocks() const {
-  const base::Clock& clock = base::Loop::Current().clock();
-  return {clock.Now(), clock.WallMicros()};
+  return ClockReading::Of(base::Loop::Current().clock());
 }
 
 Sender Gossiper::Self() const { return {self_, state_.own().generation, ReadClocks().wall_micros}; }
@@ -21,12 +20,6 @@ Sender Gossiper::Self() const { return {self_, state_.own().generation, ReadCloc
 std::optional<absl::Duration> Gossiper::ClockOffset(const NodeId& id) const {
   if (id == self_) return absl::ZeroDuration();
   return skew_.OffsetOf(id, Now());
-}
-
-void Gossiper::NoteIfSet() {
-  const ClockReading now = ReadClocks();
-  if (last_reading_.has_value() && WasSet(*last_reading_, now)) skew_.ForgetAll();
-  last_reading_ = now;
 }
 
 void Gossiper::Measure(const Sender& sender, const ClockReading& before,

@@ -27,6 +27,10 @@ class SkewView {
   absl::Duration ahead() const {
     return absl::Microseconds(ahead_micros_.load(std::memory_order_relaxed));
   }
+  // The cluster's time is this node's less this. It is 0 unless the clock is too wrong.
+  int64_t ErrorMicros() const {
+    return TooWrong() ? ahead_micros_.load(std::memory_order_relaxed) : 0;
+  }
   // Infinite: there is no bound.
   absl::Duration max() const {
     return max_micros_ == kNoBound ? absl::InfiniteDuration() : absl::Microseconds(max_micros_);

@@ -28,6 +28,16 @@ base::Task<absl::Status> BarEarlierReleases(Node& node, base::FileSystem& fs,
   co_return co_await cluster::SaveLocalNode(fs, std::move(directory), *local);
 }
 
+base::Task<absl::Status> Stamp(Node& node, const NodeOptions& options, const NodeDeps& deps,
+                               cluster::StampLocks& locks) {
+  absl::Status stamped =
+      co_await cluster::WriteMissingStamps(deps.fs, deps.random, options.data_directory, node.id());
+  stamped.Update(co_await locks.Renew(deps.fs, options.data_directory));
+  stamped.Update(co_await BarEarlierReleases(node, deps.fs, options.data_directory));
+  co_return base::Annotated(
+      "a directory is not stamped yet, so a start without its disk may go unnoticed", stamped);
+}
+
 }  // namespace
 
 base::Task<absl::Status> PrepareDataDirectory(const NodeOptions& options, const NodeDeps& deps,
@@ -55,27 +65,17 @@ base::Task<absl::Status> PrepareDataDirectory(const NodeOptions& options, const 
        [](const ring::NodeId&) { return false; }});
 }
 
-base::Task<bool> StampIfPossible(Node& node, const NodeOptions& options, const NodeDeps& deps,
-                                 cluster::StampLocks& locks) {
-  if (!MayStamp(node)) co_return false;
-  absl::Status stamped =
-      co_await cluster::WriteMissingStamps(deps.fs, deps.random, options.data_directory, node.id());
-  stamped.Update(co_await locks.Renew(deps.fs, options.data_directory));
-  stamped.Update(co_await BarEarlierReleases(node, deps.fs, options.data_directory));
-  if (!stamped.ok())
-    deps.log.Warning(
-        "node",
-        base::StrCat(
-            "a directory is not stamped yet, so a start without its disk may go unnoticed: ",
-            stamped.message()));
-  co_return stamped.ok();
-}
-
-base::Task<void> StampLater(Node& node, const NodeOptions& options, const NodeDeps& deps,
-                            cluster::StampLocks& locks, base::Event& stopping) {
-  while (!co_await stopping.WaitUntil(deps.clock.Now() + absl::Seconds(MayStamp(node) ? 30 : 1))) {
-    if (co_await StampIfPossible(node, options, deps, locks)) co_return;
-  }
+base::Task<void> StampNowOrLater(Node& node, const NodeOptions& options, const NodeDeps& deps,
+                                 cluster::StampLocks& locks, base::JobRunner& jobs) {
+  if (MayStamp(node) && (co_await Stamp(node, options, deps, locks)).ok()) co_return;
+  jobs.Start({.name = "node.directory_stamps",
+              .period = absl::Seconds(1),
+              .until_ok = true,
+              .retry = absl::Seconds(30)},
+             [&](base::Job& job) {
+               return MayStamp(node) ? Stamp(node, options, deps, locks)
+                                     : base::Task<absl::Status>::Ready(job.Skip());
+             });
 }
 
 }  // namespace tholos::node

@@ -1,7 +1,7 @@
 // What a node does with its data directory as a whole. The arguments outlive each task. Shard 0 only.
 #pragma once
 
-#include "base/async/event.h"
+#include "base/job_runner.h"
 #include "cluster/directory_stamps.h"
 #include "node/node.h"
 
@@ -11,10 +11,8 @@ namespace tholos::node {
 base::Task<absl::Status> PrepareDataDirectory(const NodeOptions& options, const NodeDeps& deps,
                                               cluster::StampLocks& locks);
 
-// Returns whether all directories have their stamps (cluster/directory_stamps.h). An upgrade or a full disk can delay them.
-base::Task<bool> StampIfPossible(Node& node, const NodeOptions& options, const NodeDeps& deps,
-                                 cluster::StampLocks& locks);
-base::Task<void> StampLater(Node& node, const NodeOptions& options, const NodeDeps& deps,
-                            cluster::StampLocks& locks, base::Event& stopping);
+// Gives all directories their stamps (cluster/directory_stamps.h). If an upgrade or a full disk delays that, it starts a job.
+base::Task<void> StampNowOrLater(Node& node, const NodeOptions& options, const NodeDeps& deps,
+                                 cluster::StampLocks& locks, base::JobRunner& jobs);
 
 }  // namespace tholos::node

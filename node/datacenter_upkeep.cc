@@ -25,7 +25,7 @@ bool IsFirstLiveNodeOfDatacenter(const Node& node, const ring::ClusterState& sta
 }
 
 base::Task<absl::Status> ReadRolesAtQuorum(Node& node, const base::Clock& clock,
-                                           const base::Event& stop) {
+                                           const base::JobRunner& jobs) {
   const ring::ClusterState::Ptr state = node.cluster();
   for (const auto& table : state->schema().tables("system_auth")) {
     if (coordinator::IsHiddenTable(table->name)) continue;
@@ -34,7 +34,7 @@ base::Task<absl::Status> ReadRolesAtQuorum(Node& node, const base::Clock& clock,
     options.consistency = coordinator::ConsistencyLevel::kQuorum;
     options.page_size = 1000;
     do {
-      if (stop.is_set()) co_return absl::CancelledError("the node is stopping");
+      if (jobs.stopping()) co_return absl::CancelledError("the node is stopping");
       options.deadline = clock.Now() + kUpkeepTimeout;
       THOLOS_CO_ASSIGN_OR_RETURN(
           const cql::QueryResult page,
@@ -43,6 +43,40 @@ base::Task<absl::Status> ReadRolesAtQuorum(Node& node, const base::Clock& clock,
     } while (!options.paging_state.empty());
   }
   co_return absl::OkStatus();
+}
+
+base::Task<absl::Status> CreatePaxosTables(Node* node, const base::Clock* clock,
+                                           const base::JobRunner* jobs) {
+  const ring::ClusterState::Ptr state = node->cluster();
+  if (state->datacenters().size() < 2 || !node->metadata().log().is_leader())
+    co_return absl::OkStatus();
+  const data::Schema& schema = state->schema();
+  for (const data::KeyspaceSchema* keyspace : schema.keyspaces()) {
+    const std::string& name = keyspace->name;
+    if (name == "system_auth" || coordinator::IsBuiltInKeyspace(name) ||
+        schema.FindTable(name, replica::kDecisionsTable) != nullptr ||
+        schema.tables(name).empty() || jobs->stopping())
+      continue;
+    THOLOS_CO_RETURN_IF_ERROR(co_await CreatePaxosTable(node, name, clock->Now() + kUpkeepTimeout));
+  }
+  co_return absl::OkStatus();
+}
+
+using LiveNodes = decltype(std::declval<gossip::LivenessView>().Snapshot());
+
+// It fails for as long as the datacenter is cut off.
+base::Task<absl::Status> KeepRolesCurrent(Node* node, const base::Clock* clock,
+                                          const base::JobRunner* jobs, LiveNodes& alive,
+                                          base::MonotonicTime& due, base::Job& job) {
+  const LiveNodes before = std::exchange(alive, node->liveness().Snapshot());
+  if (!std::ranges::includes(*before, *alive)) due = clock->Now();
+  const ring::ClusterState::Ptr state = node->cluster();
+  if (state->datacenters().size() < 2 || !IsFirstLiveNodeOfDatacenter(*node, *state))
+    co_return absl::OkStatus();
+  if (clock->Now() < due) co_return job.Skip();
+  absl::Status read = co_await ReadRolesAtQuorum(*node, *clock, *jobs);
+  due = clock->Now() + (read.ok() ? kRolesReadInterval : 2 * kUpkeepTimeout);
+  co_return read;
 }
 
 }  // namespace
@@ -59,43 +93,13 @@ base::Task<absl::Status> CreatePaxosTable(Node* node, std::string keyspace,
   co_return (co_await node->schema().Apply(create, deadline)).status();
 }
 
-base::Task<void> KeepPaxosTables(Node& node, const NodeDeps& deps, base::SeededBugs faults,
-                                 base::Event& stop) {
-  while (!co_await stop.WaitUntil(deps.clock.Now() + kUpkeepInterval)) {
-    const ring::ClusterState::Ptr state = node.cluster();
-    if (state->datacenters().size() < 2 || !node.metadata().log().is_leader() ||
-        faults.Has("paxos_table_on_demand"))
-      continue;
-    const data::Schema& schema = state->schema();
-    for (const data::KeyspaceSchema* keyspace : schema.keyspaces()) {
-      const std::string& name = keyspace->name;
-      if (name == "system_auth" || coordinator::IsBuiltInKeyspace(name) ||
-          schema.FindTable(name, replica::kDecisionsTable) != nullptr ||
-          schema.tables(name).empty())
-        continue;
-      // The next round tries again, as does the first conditional write.
-      if (stop.is_set() ||
-          !(co_await CreatePaxosTable(&node, name, deps.clock.Now() + kUpkeepTimeout)).ok())
-        break;
-    }
-  }
-}
-
-base::Task<void> KeepRolesCurrent(Node& node, const NodeDeps& deps, base::Event& stop) {
-  auto alive = node.liveness().Snapshot();
-  base::MonotonicTime due = deps.clock.Now();
-  while (!co_await stop.WaitUntil(deps.clock.Now() + kUpkeepInterval)) {
-    const auto before = std::exchange(alive, node.liveness().Snapshot());
-    if (!std::includes(before->begin(), before->end(), alive->begin(), alive->end()))
-      due = deps.clock.Now();
-    const ring::ClusterState::Ptr state = node.cluster();
-    if (state->datacenters().size() < 2 || deps.clock.Now() < due ||
-        !IsFirstLiveNodeOfDatacenter(node, *state))
-      continue;
-    // It fails for as long as the datacenter is cut off.
-    const bool read = (co_await ReadRolesAtQuorum(node, deps.clock, stop)).ok();
-    due = deps.clock.Now() + (read ? kRolesReadInterval : 2 * kUpkeepTimeout);
-  }
+void StartDatacenterUpkeep(Node& node, const NodeDeps& deps, base::SeededBugs faults,
+                           base::JobRunner& jobs) {
+  if (!faults.Has("paxos_table_on_demand"))
+    jobs.Start({.name = "datacenters.paxos_tables", .period = kUpkeepInterval}, CreatePaxosTables,
+               &node, &deps.clock, &jobs);
+  jobs.Start({.name = "datacenters.roles", .period = kUpkeepInterval}, KeepRolesCurrent, &node,
+             &deps.clock, &jobs, node.liveness().Snapshot(), deps.clock.Now());
 }
 
 }  // namespace tholos::node

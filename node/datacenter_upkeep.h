@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "base/async/event.h"
+#include "base/job_runner.h"
 #include "base/seeded_bugs.h"
 #include "node/node.h"
 
@@ -14,11 +14,10 @@ base::Task<absl::Status> CreatePaxosTable(Node* node, std::string keyspace,
                                           base::Deadline deadline);
 
 // The log's leader gives every keyspace its Paxos table before the first conditional write needs it.
-base::Task<void> KeepPaxosTables(Node& node, const NodeDeps& deps, base::SeededBugs faults,
-                                 base::Event& stop);
-
+//
 // Permissions are read at LOCAL_QUORUM. Whenever a node has come back, one node of each datacenter reads all roles at QUORUM, which
 // repairs the local replicas. A change that they have missed thus does not wait for hints or for repair.
-base::Task<void> KeepRolesCurrent(Node& node, const NodeDeps& deps, base::Event& stop);
+void StartDatacenterUpkeep(Node& node, const NodeDeps& deps, base::SeededBugs faults,
+                           base::JobRunner& jobs);
 
 }  // namespace tholos::node

@@ -38,24 +38,24 @@ DiskMonitor::DiskMonitor(const NodeOptions& options, NodeDeps deps, storage::Dis
           "tholos_disk_reserve_file_bytes",
           "Size of the file that keeps the node's reserve from other programs.")) {}
 
-base::Task<void> DiskMonitor::Run(base::Event& stop) {
-  do {
-    co_await disk_.Refresh();
-    if (keeps_reserve_file_) co_await MaintainReserveFile();
-    co_await MeasureSnapshots();
-    Report();
-  } while (!co_await stop.WaitUntil(deps_.clock.Now() + kDiskInterval));
+void DiskMonitor::Start(base::JobRunner& jobs) {
+  jobs.Start({.name = "node.disk_space", .period = kDiskInterval, .at_once = true},
+             &DiskMonitor::Run, this);
 }
 
-void DiskMonitor::WarnOnce(std::string_view what, const absl::Status& status, bool* warned) {
-  if (!std::exchange(*warned, !status.ok()) && !status.ok())
-    deps_.log.Warning("storage", base::StrCat(what, ": ", status.message()));
-}
-
-base::Task<void> DiskMonitor::MaintainReserveFile() {
-  const absl::Status status = co_await disk_.MaintainReserveFile();
-  keeps_reserve_file_ = !absl::IsUnimplemented(status);
-  WarnOnce("the disk reserve is not protected from other programs", status, &reserve_warned_);
+base::Task<absl::Status> DiskMonitor::Run() {
+  co_await disk_.Refresh();
+  absl::Status reserved;
+  if (keeps_reserve_file_)
+    reserved = base::Annotated("the disk reserve is not protected from other programs",
+                               co_await disk_.MaintainReserveFile());
+  if (absl::IsUnimplemented(reserved)) {
+    keeps_reserve_file_ = false;
+    deps_.log.Warning("storage", base::ToStd(std::exchange(reserved, {}).message()));
+  }
+  co_await MeasureSnapshots();
+  Report();
+  co_return reserved.ok() ? measured_ : reserved;
 }
 
 // It opens every linked file, so it rests 100 times as long as it took.
@@ -63,9 +63,10 @@ base::Task<void> DiskMonitor::MeasureSnapshots() {
   const base::MonotonicTime start = deps_.clock.Now();
   if (!disk_.space().IsShort()) {
     snapshots_ = {};
+    measured_ = absl::OkStatus();
   } else if (start >= next_measurement_) {
     const auto measured = co_await storage::MeasureSnapshots(deps_.fs, directory_);
-    WarnOnce("the size of the snapshots is unknown", measured.status(), &snapshots_warned_);
+    measured_ = base::Annotated("the size of the snapshots is unknown", measured.status());
     snapshots_ = measured.value_or(storage::SnapshotSpace());
     next_measurement_ = start + (100 * (deps_.clock.Now() - start));
   }

@@ -4,7 +4,7 @@
 
 #include <string>
 
-#include "base/async/event.h"
+#include "base/job_runner.h"
 #include "cluster/disk_notice.h"
 #include "gossip/gossiper.h"
 #include "node/node.h"
@@ -19,13 +19,12 @@ class DiskMonitor {
   DiskMonitor(const NodeOptions& options, NodeDeps deps, storage::DiskBudget& disk,
               gossip::Gossiper& gossiper);
 
-  base::Task<void> Run(base::Event& stop);
+  void Start(base::JobRunner& jobs);
 
  private:
-  base::Task<void> MaintainReserveFile();
+  base::Task<absl::Status> Run();
   base::Task<void> MeasureSnapshots();
   void Report();
-  void WarnOnce(std::string_view what, const absl::Status& status, bool* warned);
 
   const std::string directory_;
   const NodeDeps deps_;
@@ -33,8 +32,7 @@ class DiskMonitor {
   gossip::Gossiper& gossiper_;
   bool keeps_reserve_file_;
   int full_intervals_ = 0;  // in a row
-  bool reserve_warned_ = false;
-  bool snapshots_warned_ = false;
+  absl::Status measured_;
   storage::SnapshotSpace snapshots_;
   base::MonotonicTime next_measurement_;
   cluster::DiskNotice reported_;

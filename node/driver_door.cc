@@ -54,7 +54,7 @@ absl::Status DriverDoor::OpenHere() {
   if (!server.ok()) return server.status();
   server_ = *std::move(server);
   has_server_ = true;
-  events_ = std::make_unique<native::EventSource>(deps_.clock, deps_.node, *server_);
+  events_ = std::make_unique<native::EventSource>(deps_.node, *server_, deps_.metrics, deps_.log);
   base::BlockOn(deps_.executor.shard(0), StartEvents(events_.get(), &deps_.node));
   is_open_ = true;
   return absl::OkStatus();

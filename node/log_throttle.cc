@@ -25,12 +25,11 @@ std::string KindOfLine(std::string_view line) {
 
 std::optional<uint64_t> LogThrottle::Admit(std::string_view line, base::MonotonicTime now) {
   if (kinds_.size() >= kLineKindsMax) kinds_.clear();
-  Kind& kind = kinds_.try_emplace(KindOfLine(line), Kind{now}).first->second;
-  if (kind.full_at > now + kInterval * (kBurst - 1)) {
+  Kind& kind = kinds_[KindOfLine(line)];
+  if (!kind.limiter.TryTake(now, kInterval, kInterval * kBurst)) {
     ++kind.left_out;
     return std::nullopt;
   }
-  kind.full_at = std::max(kind.full_at, now) + kInterval;
   return std::exchange(kind.left_out, 0);
 }
 

@@ -10,6 +10,7 @@
 #include <string_view>
 
 #include "absl/container/flat_hash_map.h"
+#include "base/rate_limiter.h"
 #include "base/time.h"
 
 namespace tholos::node {
@@ -25,7 +26,7 @@ class LogThrottle {
 
  private:
   struct Kind {
-    base::MonotonicTime full_at;  // From then on the whole burst is available.
+    base::RateLimiter limiter;
     uint64_t left_out = 0;
   };
   absl::flat_hash_map<std::string, Kind> kinds_;

@@ -488,10 +488,10 @@ absl::Status Serve(const Config& config, const std::string& config_file, Process
   std::optional<ShardUsage> usage(std::in_place,
                                   ShardUsage::Deps{*executor, (*node)->queries(), metrics, log});
   const Doors doors{clock, random, *executor, metrics, log, audit->get()};
-  cql::auth::AnonymousRole anonymous(
-      {.asks_for_passwords = config.authenticator == "password",
-       .enforces_permissions = config.authorizer == "roles"},
-      {clock, log, (*node)->queries(), (*node)->schema(), [&node] { return (*node)->cluster(); }});
+  cql::auth::AnonymousRole anonymous({.asks_for_passwords = config.authenticator == "password",
+                                      .enforces_permissions = config.authorizer == "roles"},
+                                     {clock, metrics, log, (*node)->queries(), (*node)->schema(),
+                                      [&node] { return (*node)->cluster(); }});
   base::BlockOn(shard, anonymous.Start());
   if (anonymous.NeedsUpgrade()) {
     base::BlockOn(shard, anonymous.AwaitDecided(clock.Now() + kRolesUpgradeWait)).IgnoreError();

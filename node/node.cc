@@ -4,11 +4,10 @@
 #include <utility>
 
 #include "backup/service.h"
-#include "base/async/event.h"
-#include "base/async/scope.h"
 #include "base/async/semaphore.h"
 #include "base/async/when_all.h"
 #include "base/check.h"
+#include "base/job_runner.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
 #include "cluster/cluster.h"
@@ -150,7 +149,7 @@ class NodeImpl final : public Node {
   replica::CatchUp CatchUp();
   std::vector<cluster::RepairNotice> PeerNotices() const;
   void TellRepair();
-  base::Task<void> TellLoad();
+  void TellLoad(uint64_t& told, base::MonotonicTime& next);
   base::Task<void> ReportLeft();
   base::Task<void> Leave();
 
@@ -199,8 +198,7 @@ class NodeImpl final : public Node {
   bool left_ = false;
   bool streamed_out_ = false;  // by the last metadata in which this node was a member
   base::Semaphore leaving_{1};
-  base::Event stopping_;
-  base::Scope scope_;
+  base::JobRunner jobs_{deps_.metrics, deps_.log};
 };
 
 base::Task<absl::Status> NodeImpl::Build() {
@@ -268,18 +266,17 @@ base::Task<absl::Status> NodeImpl::Build() {
        .running = monitor_->running(),
        .cancel = monitor_->canceller()});
   watch_ = watch::Service::Make(
-      {id_, options_.faults, expiry_clock_, deps_.random, deps_.executor, deps_.metrics,
+      {id_, options_.faults, expiry_clock_, deps_.random, deps_.executor, deps_.metrics, deps_.log,
        deps_.transport, state_, *engine_, repair_->state(), *coordinator_, *queries_, CatchUp(),
        std::bind_front(CommittedEpoch, &cluster_->log()), ReadBytesOfShard(64 << 20),
        [this] { return expiry_clock_.WallSeconds() - repair_->trusted_clock().LeadSeconds(); }});
   coordinator_->repair_needs().set_last_purge_micros(options_.tables_changed_micros);
-  co_await AttachOperatorHooks(*this, options_, deps_, scope_);
+  co_await AttachOperatorHooks(*this, options_, deps_, jobs_.scope());
   THOLOS_CO_RETURN_IF_ERROR(co_await deps_.transport.Start());
   transport_started_ = true;
   THOLOS_CO_RETURN_IF_ERROR(co_await CheckWithPeers());
   THOLOS_CO_RETURN_IF_ERROR(co_await cluster_->Start());
-  if (!co_await StampIfPossible(*this, options_, deps_, stamp_locks_))
-    scope_.Spawn(StampLater(*this, options_, deps_, stamp_locks_, stopping_));
+  co_await StampNowOrLater(*this, options_, deps_, stamp_locks_, jobs_);
   // Nodes of an earlier release purge tombstones that this one may have missed.
   if (state_.Get()->transition().format_level < ring::kGenerationsLevel) {
     THOLOS_CO_RETURN_IF_ERROR(co_await coordinator::CheckMissedWrites(
@@ -293,15 +290,16 @@ base::Task<absl::Status> NodeImpl::Build() {
   coordinator_->Start();
   views_->Start(std::bind_front(&cluster::SchemaService::Apply, &schema()));
   cluster_->in_force().Observe([this](uint64_t) { views_->NoteSchemaChange(); });
-  range_source_->Start();
+  jobs_.Start({.name = "ring.unused_exports", .period = absl::Minutes(1)},
+              &replica::RangeSource::RemoveUnused, range_source_.get());
   ring_mover_->Start();
-  scope_.Spawn(TellLoad());
-  scope_.Spawn(KeepPaxosTables(*this, deps_, options_.faults, stopping_));
-  scope_.Spawn(KeepRolesCurrent(*this, deps_, stopping_));
+  jobs_.Start({.name = "node.load_notice", .period = kLoadLook, .at_once = true},
+              &NodeImpl::TellLoad, this, uint64_t{0}, deps_.clock.Now());
+  StartDatacenterUpkeep(*this, deps_, options_.faults, jobs_);
   disk_monitor_ = std::make_unique<DiskMonitor>(options_, deps_, *disk_, *gossiper_);
-  scope_.Spawn(disk_monitor_->Run(stopping_));
-  health_->Start(scope_, stopping_);
-  scope_.Spawn(fork_check_->Run(stopping_));
+  disk_monitor_->Start(jobs_);
+  health_->Start(jobs_);
+  fork_check_->Start(jobs_);
   if (backup_ != nullptr) co_await backup_->Start();
   co_await monitor_->Start();
   co_return co_await ring_mover_->WaitUntilIn();
@@ -564,7 +562,7 @@ void NodeImpl::BuildRingMover() {
           .directory = options_.data_directory,
           .balance_after = options_.balance_after,
           .system_schema = coordinator::WithSystemTables(data::Schema()),
-          .on_left = [this] { scope_.Spawn(ReportLeft()); },
+          .on_left = [this] { jobs_.scope().Spawn(ReportLeft()); },
           .has_transferred =
               [this](base::Endpoint node) { return coordinator_->HasTransferred(std::move(node)); },
           .is_restoring = [this] { return repair_->Notice().holds_ring_change; },
@@ -594,20 +592,15 @@ void NodeImpl::TellRepair() {
     gossiper_->SetOwn(gossip::StateKey::kRepair, std::move(notice));
 }
 
-base::Task<void> NodeImpl::TellLoad() {
-  uint64_t told = 0;
-  base::MonotonicTime next = deps_.clock.Now();
-  while (!stopping_.is_set()) {
-    TellRepair();
-    watch_->Tick();
-    const uint64_t bytes = engine_->LiveBytes();
-    const uint64_t change = std::max(bytes, told) - std::min(bytes, told);
-    if (deps_.clock.Now() >= next || change > told / 10) {
-      gossiper_->SetOwn(gossip::StateKey::kLoad, base::StrCat(bytes));
-      told = bytes;
-      next = deps_.clock.Now() + kLoadInterval;
-    }
-    co_await stopping_.WaitUntil(deps_.clock.Now() + kLoadLook);
+void NodeImpl::TellLoad(uint64_t& told, base::MonotonicTime& next) {
+  TellRepair();
+  watch_->Tick();
+  const uint64_t bytes = engine_->LiveBytes();
+  const uint64_t change = std::max(bytes, told) - std::min(bytes, told);
+  if (deps_.clock.Now() >= next || change > told / 10) {
+    gossiper_->SetOwn(gossip::StateKey::kLoad, base::StrCat(bytes));
+    told = bytes;
+    next = deps_.clock.Now() + kLoadInterval;
   }
 }
 
@@ -616,13 +609,12 @@ base::Task<void> NodeImpl::ReportLeft() {
   const base::Deadline deadline = deps_.clock.Now() + kLastTransferTime;
   const bool transfers = state_.Get()->transition().format_level >= ring::kGenerationsLevel;
   while (transfers && !co_await coordinator_->HasTransferred() && deps_.clock.Now() < deadline) {
-    if (co_await stopping_.WaitUntil(deps_.clock.Now() + kLoadLook)) break;
+    if (!co_await jobs_.Sleep(kLoadLook)) break;
   }
   if (options_.may_start_fresh && streamed_out_ &&
       (!transfers || co_await coordinator_->HasTransferred()))
     (void)co_await cluster::MarkDecommissioned(deps_.fs, options_.data_directory);
-  if (ring_mover_->has_follower())
-    co_await stopping_.WaitUntil(deps_.clock.Now() + kLastAnswerTime);
+  if (ring_mover_->has_follower()) co_await jobs_.Sleep(kLastAnswerTime);
   if (options_.on_left != nullptr) options_.on_left();
 }
 
@@ -645,10 +637,11 @@ base::Task<void> NodeImpl::Stop() {
 base::Task<void> NodeImpl::Leave() {
   auto turn = co_await leaving_.Acquire(1);
   if (std::exchange(left_, true)) co_return;
-  stopping_.Set();
+  jobs_.BeginStop();
+  if (health_ != nullptr) health_->BeginStop(jobs_.scope());
   if (repair_ != nullptr) repair_->BeginStop();
   if (backup_ != nullptr) backup_->BeginStop();
-  co_await scope_.Stop();
+  co_await jobs_.Stop();
   if (gossip_started_) co_await ring_mover_->Stop();
   if (cluster_ != nullptr) co_await cluster_->Stop();
   if (gossip_started_) co_await gossiper_->Stop();

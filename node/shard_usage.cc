@@ -25,32 +25,27 @@ base::Task<void> ShardUsage::Start() {
   // No client has waited for the node's start.
   for (int shard = 0; shard < deps_.executor.shard_count(); ++shard)
     co_await base::RunOn(deps_.executor.shard(shard), Collect(shard));
-  scope_.Spawn(Run());
-}
-
-base::Task<void> ShardUsage::Stop() {
-  stopping_.Set();
-  co_await scope_.Stop();
-}
-
-// Within a minute of a line, only a stall that is twice as long gets another.
-base::Task<void> ShardUsage::Run() {
-  const base::Clock& clock = base::Loop::Current().clock();
   base::Counter& count =
       deps_.metrics.AddCounter("tholos_shard_stalls_total",
                                "Pieces of work that held a shard for more than 5 ms of CPU time.");
-  base::MonotonicTime quiet_until;
-  absl::Duration logged;
-  while (!co_await stopping_.WaitUntil(clock.Now() + kUsagePeriod)) {
-    for (int shard = 0; shard < deps_.executor.shard_count(); ++shard) {
-      const base::RealLoop::Stalls stalls =
-          co_await base::RunOn(deps_.executor.shard(shard), Collect(shard));
-      count.Add(stalls.count);
-      if (stalls.count == 0 || (clock.Now() < quiet_until && stalls.time < 2 * logged)) continue;
-      quiet_until = clock.Now() + kStallLogPeriod;
-      logged = stalls.time;
-      co_await base::RunOn(deps_.executor.background(), Report(shard, stalls));
-    }
+  jobs_.Start({.name = "node.shard_usage", .period = kUsagePeriod}, &ShardUsage::Run, this, &count,
+              base::MonotonicTime(), absl::Duration());
+}
+
+base::Task<void> ShardUsage::Stop() { co_await jobs_.Stop(); }
+
+// Within a minute of a line, only a stall that is twice as long gets another.
+base::Task<void> ShardUsage::Run(base::Counter* count, base::MonotonicTime& quiet_until,
+                                 absl::Duration& logged) {
+  const base::Clock& clock = base::Loop::Current().clock();
+  for (int shard = 0; shard < deps_.executor.shard_count(); ++shard) {
+    const base::RealLoop::Stalls stalls =
+        co_await base::RunOn(deps_.executor.shard(shard), Collect(shard));
+    count->Add(stalls.count);
+    if (stalls.count == 0 || (clock.Now() < quiet_until && stalls.time < 2 * logged)) continue;
+    quiet_until = clock.Now() + kStallLogPeriod;
+    logged = stalls.time;
+    co_await base::RunOn(deps_.executor.background(), Report(shard, stalls));
   }
 }
 

@@ -1,8 +1,8 @@
 // ShardUsage: once a second, turns what the shards' loops have measured into metrics, and logs the work that has stalled one.
 #pragma once
 
-#include "base/async/scope.h"
 #include "base/executor.h"
+#include "base/job_runner.h"
 #include "base/log.h"
 #include "base/metrics.h"
 #include "base/real/real_loop.h"
@@ -27,13 +27,13 @@ class ShardUsage {
  private:
   base::Task<void> Start();
   base::Task<void> Stop();
-  base::Task<void> Run();
+  base::Task<void> Run(base::Counter* count, base::MonotonicTime& quiet_until,
+                       absl::Duration& logged);
   base::Task<base::RealLoop::Stalls> Collect(int shard) const;
   base::Task<void> Report(int shard, base::RealLoop::Stalls stalls) const;
 
   const Deps deps_;
-  base::Event stopping_;
-  base::Scope scope_;
+  base::JobRunner jobs_{deps_.metrics, deps_.log};
 };
 
 }  // namespace tholos::node

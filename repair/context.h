@@ -6,10 +6,10 @@
 #include <string>
 #include <vector>
 
-#include "base/async/event.h"
 #include "base/clock.h"
 #include "base/executor.h"
 #include "base/file_system.h"
+#include "base/job_runner.h"
 #include "base/log.h"
 #include "base/metrics.h"
 #include "base/random.h"
@@ -60,16 +60,11 @@ struct Context {
   // The engine needs the horizon, so it is opened after this is made, and set before anything runs.
   storage::Engine* engine = nullptr;
   replica::RepairState state = {};
-  base::Event stopping = {};            // on shard 0
-  std::atomic<bool> stop_flag = false;  // The same for background loops.
+  base::JobRunner runner{metrics, log};  // on shard 0
+  std::atomic<bool> stop_flag = false;   // Background loops read this instead of runner.stopping().
 
   int64_t NowSeconds() const { return time.Seconds(); }
   int64_t MonotonicMillis() const { return clock.Now().nanos / 1'000'000; }
-
-  // Returns false if the node stops meanwhile.
-  base::Task<bool> Sleep(absl::Duration time) {
-    co_return !co_await stopping.WaitUntil(clock.Now() + time);
-  }
 };
 
 }  // namespace tholos::repair

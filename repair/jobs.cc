@@ -18,11 +18,10 @@ constexpr absl::Duration kJobRetryPause = absl::Milliseconds(200);
 
 }  // namespace
 
-Jobs::Jobs(Context& context, Ledger& ledger, Initiator& initiator, base::Scope& scope)
+Jobs::Jobs(Context& context, Ledger& ledger, Initiator& initiator)
     : context_(context),
       ledger_(ledger),
       initiator_(initiator),
-      scope_(scope),
       random_(context.random.Stream("repair jobs")) {}
 
 bool Jobs::IsAbandoned(const Job& job) const {
@@ -71,7 +70,7 @@ base::Task<void> Jobs::RepairTable(Job* job) {
       skipped = replica::Union(skipped, bisection.Failed(request.tokens));
       request.tokens = replica::Minus(request.tokens, skipped);
     } else if (!absl::IsAborted(status) || context_.clock.Now() > progressed + request.patience ||
-               !co_await context_.Sleep(kJobRetryPause * (0.5 + random_.Unit()))) {
+               !co_await context_.runner.Sleep(kJobRetryPause * (0.5 + random_.Unit()))) {
       job->status = status;
     }
     if (IsAbandoned(*job) && !request.tokens.empty())
@@ -108,7 +107,8 @@ base::Task<absl::StatusOr<JobProgress>> Jobs::Poll(JobRequest request, uint64_t 
     job->request = std::move(request);
     job->polled = context_.clock.Now();
     const base::OwnerScope scope(base::WorkOwner::Maintenance());
-    if (!scope_.Spawn(Run(job))) co_return absl::UnavailableError("the node is stopping");
+    if (!context_.runner.scope().Spawn(Run(job)))
+      co_return absl::UnavailableError("the node is stopping");
     id = random_.Next() | 1;
     jobs_[id] = job;
   }

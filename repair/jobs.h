@@ -10,7 +10,6 @@
 #include <optional>
 #include <vector>
 
-#include "base/async/scope.h"
 #include "repair/pass.h"
 
 namespace tholos::repair {
@@ -35,7 +34,7 @@ struct JobProgress {
 
 class Jobs {
  public:
-  Jobs(Context& context, Ledger& ledger, Initiator& initiator, base::Scope& scope);
+  Jobs(Context& context, Ledger& ledger, Initiator& initiator);
 
   // Starts the request unless `job` is running, and waits up to two seconds for its end. Errors are those of
   // Initiator::RepairSome, and kResourceExhausted if too many jobs run.
@@ -60,7 +59,6 @@ class Jobs {
   Context& context_;
   Ledger& ledger_;
   Initiator& initiator_;
-  base::Scope& scope_;
   base::RandomStream random_;
   std::map<uint64_t, std::shared_ptr<Job>> jobs_;
 };

@@ -133,9 +133,8 @@ base::Task<void> LossDetector::SavePeers() {
     body += node.AsBytes();
     base::PutFixed64(&body, static_cast<uint64_t>(mark));
   }
-  const absl::Status saved =
-      co_await cluster::WriteSealed(context_.fs, PeersFile(context_), std::move(body));
-  peers_changed_ |= !saved.ok();
+  peers_saved_ = co_await cluster::WriteSealed(context_.fs, PeersFile(context_), std::move(body));
+  peers_changed_ |= !peers_saved_.ok();
 }
 
 void LossDetector::NoticePause() {
@@ -440,24 +439,33 @@ base::Task<void> LossDetector::Verify() {
   (co_await OpenGaps()).IgnoreError();
 }
 
-base::Task<void> LossDetector::Run() {
-  base::MonotonicTime next_save = context_.clock.Now();
+// The first mark comes at once. A copy of the directory without it cannot tell this start from one after its rollback.
+void LossDetector::Start() {
+  context_.runner.Start({.name = "repair.progress_marks", .period = kMarkInterval, .at_once = true},
+                        &LossDetector::Run, this);
+}
 
-  // The first mark comes at once. A copy of the directory without it cannot tell this start from one after its rollback.
-  for (absl::Duration pause; co_await context_.Sleep(pause); pause = kMarkInterval) {
-    NoticePause();
-    if (!loss_.has_value()) co_await pass_clock_.Watch();
-    // A new mark would hide an earlier loss from the next start, so the silent witnesses are saved first.
-    if (!loss_.has_value() && (co_await SaveSilentWitnesses()).ok() &&
-        (!witnesses_.empty() || mark_ != 0) && context_.state.TakeWritten() &&
-        !(co_await WriteMark()).ok())
-      context_.state.NoteWrite();
-    if (!loss_.has_value()) co_await Exchange(kMarkInterval);
-    if (loss_.has_value()) (co_await OpenGaps()).IgnoreError();
-    if (context_.clock.Now() < next_save || !peers_changed_) continue;
-    next_save = context_.clock.Now() + kPeersSaveInterval;
+base::Task<absl::Status> LossDetector::Run() {
+  NoticePause();
+  absl::Status status;
+  if (!loss_.has_value()) co_await pass_clock_.Watch();
+  // A new mark would hide an earlier loss from the next start, so the silent witnesses are saved first.
+  if (!loss_.has_value()) status = co_await SaveSilentWitnesses();
+  if (!loss_.has_value() && status.ok() && (!witnesses_.empty() || mark_ != 0) &&
+      context_.state.TakeWritten()) {
+    status = co_await WriteMark();
+    if (!status.ok()) context_.state.NoteWrite();
+  }
+  if (!loss_.has_value()) co_await Exchange(kMarkInterval);
+  if (loss_.has_value()) status.Update(co_await OpenGaps());
+  if (context_.clock.Now() >= next_save_ && peers_changed_) {
+    next_save_ = context_.clock.Now() + kPeersSaveInterval;
     co_await SavePeers();
   }
+  co_return status.ok() ? peers_saved_ : status;
+}
+
+base::Task<void> LossDetector::Stop() {
   co_await SavePeers();
   ledger_.ChangeNode();  // A clean stop saves the last mark.
 }

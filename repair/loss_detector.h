@@ -48,8 +48,9 @@ class LossDetector {
   base::Task<absl::Status> Load(bool assume_loss, bool marks_were_removed);
   // After the node has caught up with its cluster, and before it serves.
   base::Task<void> Verify();
-  // Runs until the node stops.
-  base::Task<void> Run();
+  void Start();
+  // After the runner has stopped.
+  base::Task<void> Stop();
   // This node will not join its peers, which may have been rolled back. They could never ask it.
   base::Task<void> TellPeersTheirMarks();
   // The operator vouches for this start and all earlier ones. Silent peers are still asked when they return.
@@ -76,6 +77,7 @@ class LossDetector {
     int64_t copy_mark = 0;
   };
 
+  base::Task<absl::Status> Run();
   base::Task<void> Exchange(absl::Duration time);
   base::Task<absl::StatusOr<std::string>> Send(ring::NodeId node, base::Endpoint address,
                                                int64_t mark, absl::Duration time);
@@ -117,6 +119,8 @@ class LossDetector {
   std::set<ring::NodeId> heard_;           // These have told a mark since this process last paused.
   base::MonotonicTime awake_;
   bool peers_changed_ = false;
+  base::MonotonicTime next_save_;
+  absl::Status peers_saved_;
 };
 
 }  // namespace tholos::repair

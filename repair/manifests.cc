@@ -17,7 +17,7 @@ base::Task<void> RememberManifests(Context& context, Ledger& ledger) {
     ledger.Change(table, [number](TableRecord& record) { record.newest_file = number; });
   }
   // The ledger logs its failures.
-  if (has_new_table || context.stopping.is_set()) (co_await ledger.Save()).IgnoreError();
+  if (has_new_table || context.runner.stopping()) (co_await ledger.Save()).IgnoreError();
 }
 
 base::Task<absl::StatusOr<std::set<data::TableId>>> CheckManifests(Context& context,

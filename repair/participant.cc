@@ -164,7 +164,7 @@ void Participant::EndStaleSessions() {
     const SessionPtr session = (next++)->second;
     const ring::NodeId& initiator = session->begin.initiator;
     const bool silent = !session->busy && context_.clock.Now() > session->used + kSessionIdleMax;
-    if (silent || context_.stopping.is_set() || !CheckStillValid(*session).ok() ||
+    if (silent || context_.runner.stopping() || !CheckStillValid(*session).ok() ||
         (initiator != context_.self && !context_.liveness.IsAlive(initiator))) {
       End(session);
     }
@@ -173,7 +173,7 @@ void Participant::EndStaleSessions() {
 
 absl::Status Participant::CheckStillValid(const Session& session) const {
   const ring::ClusterState::Ptr state = context_.cluster.Get();
-  if (context_.stopping.is_set()) return absl::UnavailableError("the node is stopping");
+  if (context_.runner.stopping()) return absl::UnavailableError("the node is stopping");
   if (session.ended) return absl::AbortedError("the repair session has ended");
   if (state->transition().epoch != session.begin.ring_epoch ||
       state->transition().epoch > state->epoch()) {

@@ -11,6 +11,7 @@
 #include "absl/container/flat_hash_set.h"
 #include "base/async/when_all.h"
 #include "base/check.h"
+#include "base/rate_limiter.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
 #include "data/codec.h"
@@ -267,9 +268,8 @@ class Initiator::Pass {
 
   base::Task<void> KeepRate(uint64_t bytes, base::MonotonicTime start) {
     if (begin_.mode.bytes_per_second == 0) co_return;
-    const absl::Duration due = absl::Seconds(static_cast<double>(bytes) /
-                                             static_cast<double>(begin_.mode.bytes_per_second));
-    co_await context_.Sleep(std::min(due, absl::Seconds(10)) - (context_.clock.Now() - start));
+    const base::MonotonicTime due = pace_.Take(start, bytes, begin_.mode.bytes_per_second);
+    co_await context_.runner.SleepUntil(std::min(due, start + absl::Seconds(10)));
   }
 
   // A page for each round trip is too slow between datacenters. There, one round trip first compares a span of many pages. A span
@@ -498,6 +498,7 @@ class Initiator::Pass {
   Totals* const totals_;
   bool warned_of_doubt_ = false;
   bool has_distant_replica_ = false;
+  base::RateLimiter pace_;
   std::optional<absl::Duration> fastest_page_;
   double expansion_ = 1;  // the bytes of a page in memory for each stored one
 

@@ -5,6 +5,7 @@
 #include <limits>
 #include <utility>
 
+#include "base/backoff.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
 #include "data/schema/tombstone_gc.h"
@@ -222,12 +223,10 @@ void Scheduler::NoteFailure(const data::TableId& table, const Work& work,
     failure.text = std::string(error.message());
     if (Bisection::MayBeLocal(error)) waiting = failure.bisection.Failed(work.tokens);
     if (!waiting.empty()) {
-      failure.pause =
-          std::clamp(2 * failure.pause, kTick,
-                     work.heals || absl::IsUnavailable(error) || absl::IsFailedPrecondition(error)
-                         ? 4 * kTick
-                         : kFailurePauseMax);
-      pause = failure.pause * (0.5 + random_.Unit());
+      const bool soon =
+          work.heals || absl::IsUnavailable(error) || absl::IsFailedPrecondition(error);
+      pause = base::Backoff(kTick, soon ? 4 * kTick : kFailurePauseMax, ++failure.count) *
+              (0.5 + random_.Unit());
       // Tokens that were repaired after their failure must not count as failed at this later time.
       failure.tokens = replica::Union(
           ledger_.Peek(table).passes.UpTo(failure.tokens, failure.seconds - 1), waiting);
@@ -243,7 +242,7 @@ base::Task<bool> Scheduler::RunRound(bool heal_only) {
   bool worked = false;
   const data::Schema::Ptr schema = context_.cluster.Get()->schema_ptr();
   for (const auto& listed : schema->tables()) {
-    if (context_.stopping.is_set()) break;
+    if (context_.runner.stopping()) break;
     if (const auto idle = idle_until_.find(listed->id);
         !heal_only && idle != idle_until_.end() && context_.clock.Now() < idle->second) {
       next_look_ = std::min(next_look_, idle->second);
@@ -285,39 +284,51 @@ void Scheduler::NoticeChanges() {
   changed |= std::exchange(seen_crash_seconds_, ledger_.node().crash_seconds) !=
              ledger_.node().crash_seconds;
   changed |= std::exchange(was_paused_, participant_.paused) != participant_.paused;
-  const int64_t offset = now - context_.MonotonicMillis() / 1000;
-  changed |= std::abs(std::exchange(clock_offset_seconds_, offset) - offset) > 2;
+  changed |= jumps_.Observe({context_.clock.Now(), now * 1'000'000}) != absl::ZeroDuration();
   if (!changed) return;
   idle_until_.clear();
   LookAgainIn(absl::ZeroDuration());
 }
 
-base::Task<void> Scheduler::Run() {
-  base::MonotonicTime next_report = context_.clock.Now();
-  bool worked = false;
-  while (worked ? !context_.stopping.is_set()
-                : co_await context_.Sleep(kTick * (0.5 + random_.Unit()))) {
-    participant_.EndStaleSessions();
-    NoticeChanges();
-    worked = context_.state.has_gaps() && co_await RunRound(/*heal_only=*/true);
-    if (!worked && context_.clock.Now() >= next_look_) {
-      next_look_ = context_.clock.Now() + kLookIntervalMax;
-      worked = co_await RunRound(/*heal_only=*/false);
-    }
-    if (worked) LookAgainIn(absl::ZeroDuration());
-    if (context_.clock.Now() < next_report) continue;
-    next_report = context_.clock.Now() + kReportInterval;
-    Report();
-    (co_await ledger_.SaveIfDue()).IgnoreError();  // It logs its failures.
-    std::erase_if(failures_, [this](const auto& of) {
-      return of.second.retry + kFailureKept < context_.clock.Now();
-    });
-    for (auto& [table, pace] : paces_) {
-      for (PassTimes* times : {&pace.retries, &pace.rests})
-        times->Set(times->UpTo({sstable::TokenInterval::All()}, context_.MonotonicMillis()),
-                   kNever);
-    }
+void Scheduler::Start(coordinator::RepairNeeds& needs) {
+  const base::WorkOwner owner = base::WorkOwner::Maintenance();
+  context_.runner.Start(
+      {.name = "repair.passes", .period = kTick, .jitter = &random_, .owner = owner},
+      &Scheduler::Run, this);
+  context_.runner.Start({.name = "repair.missed_writes",
+                         .period = kNeedsInterval,
+                         .jitter = &random_,
+                         .owner = owner},
+                        &Scheduler::RepairNeededRanges, this, &needs);
+}
+
+base::Task<absl::Status> Scheduler::Run(base::Job& job) {
+  participant_.EndStaleSessions();
+  NoticeChanges();
+  bool worked = context_.state.has_gaps() && co_await RunRound(/*heal_only=*/true);
+  if (!worked && context_.clock.Now() >= next_look_) {
+    next_look_ = context_.clock.Now() + kLookIntervalMax;
+    worked = co_await RunRound(/*heal_only=*/false);
   }
+  if (worked) {
+    LookAgainIn(absl::ZeroDuration());
+    job.RunAgainIn(absl::ZeroDuration());
+  }
+  if (context_.clock.Now() < next_report_) co_return job.Skip();
+  next_report_ = context_.clock.Now() + kReportInterval;
+  Report();
+  absl::Status saved = co_await ledger_.SaveIfDue();
+  saved.Update(ledger_.save_error());
+  std::erase_if(failures_, [this](const auto& of) {
+    return of.second.retry + kFailureKept < context_.clock.Now();
+  });
+  for (auto& [table, pace] : paces_) {
+    for (PassTimes* times : {&pace.retries, &pace.rests})
+      times->Set(times->UpTo({sstable::TokenInterval::All()}, context_.MonotonicMillis()), kNever);
+  }
+  // Another replica may repair the table instead, so a failed pass counts only if it keeps failing.
+  if (!failures_.empty()) saved.Update(absl::UnavailableError(failures_.begin()->second.text));
+  co_return saved;
 }
 
 bool Scheduler::IsOverdue(const ring::ClusterState& state, const data::TableSchema& table) const {
@@ -413,7 +424,7 @@ base::Task<absl::Status> Scheduler::RepairNeed(coordinator::RepairNeed need, Tok
       if (status.ok()) {
         progressed = context_.clock.Now();
       } else if (!absl::IsAborted(status) || context_.clock.Now() > progressed + kNeedPatience ||
-                 !co_await context_.Sleep(kNeedRetryPause * (0.5 + random_.Unit()))) {
+                 !co_await context_.runner.Sleep(kNeedRetryPause * (0.5 + random_.Unit()))) {
         co_return status;
       }
     }
@@ -422,36 +433,36 @@ base::Task<absl::Status> Scheduler::RepairNeed(coordinator::RepairNeed need, Tok
 }
 
 // A need is repaired at once, and again when its write can no longer be on the way to another replica.
-base::Task<void> Scheduler::RepairNeededRanges(coordinator::RepairNeeds& needs) {
-  std::map<uint64_t, base::MonotonicTime> quiet;  // by RepairNeed::noted
-  while (co_await context_.Sleep(kNeedsInterval * (0.5 + random_.Unit()))) {
-    if (needs.ranges() == 0 || participant_.paused ||
-        context_.options.interval == absl::InfiniteDuration()) {
-      continue;
+base::Task<absl::Status> Scheduler::RepairNeededRanges(coordinator::RepairNeeds* needs) {
+  if (needs->ranges() == 0 || participant_.paused ||
+      context_.options.interval == absl::InfiniteDuration())
+    co_return absl::OkStatus();
+  std::map<std::pair<ring::NodeId, data::TableId>, std::vector<coordinator::RepairNeed>> batches;
+  const base::MonotonicTime now = context_.clock.Now();
+  const auto repaired_once = std::exchange(quiet_, {});
+  for (coordinator::RepairNeed& need : needs->List()) {
+    if (const auto found = repaired_once.find(need.noted); found != repaired_once.end()) {
+      quiet_.insert(*found);
+      if (now < found->second) continue;
     }
-    std::map<std::pair<ring::NodeId, data::TableId>, std::vector<coordinator::RepairNeed>> batches;
-    const base::MonotonicTime now = context_.clock.Now();
-    const auto repaired_once = std::exchange(quiet, {});
-    for (coordinator::RepairNeed& need : needs.List()) {
-      if (const auto found = repaired_once.find(need.noted); found != repaired_once.end()) {
-        quiet.insert(*found);
-        if (now < found->second) continue;
-      }
-      const bool gone = context_.cluster.Get()->Find(need.node) == nullptr;
-      if (gone || need.node == context_.self || context_.liveness.IsAlive(need.node))
-        batches[{need.node, need.table}].push_back(std::move(need));
-    }
-    for (const auto& [key, batch] : batches) {
-      sstable::TokenIntervals tokens;
-      for (const auto& need : batch) tokens.push_back(sstable::IntervalOf(need.range));
-      if (!(co_await RepairNeed(batch.front(), replica::Normalized(std::move(tokens)))).ok())
-        continue;
-      for (const auto& need : batch) {
-        quiet.try_emplace(need.noted, now + context_.options.request_time_max);
-        if (repaired_once.contains(need.noted)) (co_await needs.Clear(need)).IgnoreError();
-      }
+    const bool gone = context_.cluster.Get()->Find(need.node) == nullptr;
+    if (gone || need.node == context_.self || context_.liveness.IsAlive(need.node))
+      batches[{need.node, need.table}].push_back(std::move(need));
+  }
+  absl::Status status;
+  for (const auto& [key, batch] : batches) {
+    sstable::TokenIntervals tokens;
+    for (const auto& need : batch) tokens.push_back(sstable::IntervalOf(need.range));
+    const absl::Status repaired =
+        co_await RepairNeed(batch.front(), replica::Normalized(std::move(tokens)));
+    status.Update(repaired);
+    if (!repaired.ok()) continue;
+    for (const auto& need : batch) {
+      quiet_.try_emplace(need.noted, now + context_.options.request_time_max);
+      if (repaired_once.contains(need.noted)) status.Update(co_await needs->Clear(need));
     }
   }
+  co_return status;
 }
 
 }  // namespace tholos::repair

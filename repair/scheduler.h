@@ -17,6 +17,7 @@
 #include <string>
 #include <vector>
 
+#include "base/clock_jumps.h"
 #include "coordinator/hints/repair_needs.h"
 #include "repair/bisection.h"
 #include "repair/pass.h"
@@ -31,9 +32,8 @@ class Scheduler {
  public:
   Scheduler(Context& context, Ledger& ledger, Participant& participant, Initiator& initiator);
 
-  // These run until the node stops.
-  base::Task<void> Run();
-  base::Task<void> RepairNeededRanges(coordinator::RepairNeeds& needs);
+  // `needs` outlives the runner's stop.
+  void Start(coordinator::RepairNeeds& needs);
 
   // Returns why the table's ranges cannot be repaired at present, or nothing.
   std::string ProblemOf(const ring::ClusterState& state, const data::TableSchema& table) const;
@@ -52,7 +52,7 @@ class Scheduler {
   };
   struct Failure {
     std::string text;
-    absl::Duration pause;
+    int count = 0;
     base::MonotonicTime retry;
     TokenSet tokens;      // These have failed,
     int64_t seconds = 0;  // the last of them at this wall second.
@@ -69,6 +69,8 @@ class Scheduler {
     uint64_t gap_version = 0;
   };
 
+  base::Task<absl::Status> Run(base::Job& job);
+  base::Task<absl::Status> RepairNeededRanges(coordinator::RepairNeeds* needs);
   // Lowers `next_look_` to the time at which the table needs another look.
   std::optional<Work> WorkOn(const ring::ClusterState& state, const data::TableSchema& table,
                              bool heal_only);
@@ -93,6 +95,8 @@ class Scheduler {
   base::RandomStream random_;
 
   base::MonotonicTime next_look_;
+  base::MonotonicTime next_report_;
+  std::map<uint64_t, base::MonotonicTime> quiet_;  // by RepairNeed::noted
   std::map<data::TableId, base::MonotonicTime>
       idle_until_;  // Nothing of these tables is due before.
   uint64_t derived_rate_ = kDerivedRateMin;
@@ -100,7 +104,7 @@ class Scheduler {
   ring::ClusterState::Ptr seen_;
   bool was_paused_ = false;
   int64_t seen_crash_seconds_ = kNever;
-  int64_t clock_offset_seconds_ = 0;  // wall time less monotonic time
+  base::ClockJumps jumps_{{absl::Seconds(2)}};
   std::map<data::TableId, Failure> failures_;
   std::map<data::TableId, Pace> paces_;
   std::string reported_;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/backoff.h"
 #include "base/disk_error.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
@@ -177,33 +178,43 @@ base::Task<absl::StatusOr<std::vector<Finding>>> Scrubber::Scrub(data::TableId t
   co_return findings;
 }
 
-base::Task<void> Scrubber::WatchSuspects() {
-  while (co_await context_.Sleep(kSuspectsInterval)) {
-    const ring::ClusterState::Ptr state = context_.cluster.Get();
-    std::erase_if(losses_, [&state](const auto& of) {
-      return state->schema().FindTable(of.first) == nullptr;
-    });
-    std::set<data::TableId> lost = ledger_.TablesWithUnrecoverableTokens();
-    for (const auto& [table, loss] : losses_) lost.insert(table);
-    for (const data::TableId& table : lost) {
-      if (!IsOfView(table) || next_checks_.contains(table)) continue;
-      const absl::Status begun = co_await RebuildView(table, "no intact replica has them");
-      if (!begun.ok())
-        next_checks_[table] =
-            context_.clock.Now() + (absl::IsFailedPrecondition(begun) ? kScrubLook : kScrubRetry);
-    }
-    lost_tables_.Set(static_cast<int64_t>(lost.size()));
-    std::erase_if(next_checks_,
-                  [this](const auto& of) { return of.second < context_.clock.Now(); });
-    std::set<data::TableId> tables;
-    for (const auto& [table, pause] : retries_) tables.insert(table);
-    for (const data::TableId& table : co_await storage::UpkeepOf(*context_.engine).SuspectTables())
-      tables.insert(table);
-    for (const data::TableId& table : tables) {
-      if (!next_checks_.contains(table) && !context_.stopping.is_set())
-        co_await ScrubOrRetry(table, /*all_files=*/retries_.contains(table));
-    }
+void Scrubber::Start() {
+  const base::WorkOwner owner = base::WorkOwner::Maintenance();
+  context_.runner.Start(
+      {.name = "repair.damaged_files", .period = kSuspectsInterval, .owner = owner},
+      &Scrubber::WatchSuspects, this);
+  if (context_.options.scrub_interval != absl::InfiniteDuration())
+    context_.runner.Start({.name = "repair.scrub", .period = kScrubLook, .owner = owner},
+                          &Scrubber::ScrubSlowly, this);
+}
+
+base::Task<absl::Status> Scrubber::WatchSuspects() {
+  const ring::ClusterState::Ptr state = context_.cluster.Get();
+  const auto is_dropped = [&state](const auto& of) {
+    return state->schema().FindTable(of.first) == nullptr;
+  };
+  std::erase_if(losses_, is_dropped);
+  std::erase_if(retries_, is_dropped);
+  std::set<data::TableId> lost = ledger_.TablesWithUnrecoverableTokens();
+  for (const auto& [table, loss] : losses_) lost.insert(table);
+  for (const data::TableId& table : lost) {
+    if (!IsOfView(table) || next_checks_.contains(table)) continue;
+    const absl::Status begun = co_await RebuildView(table, "no intact replica has them");
+    if (!begun.ok())
+      next_checks_[table] =
+          context_.clock.Now() + (absl::IsFailedPrecondition(begun) ? kScrubLook : kScrubRetry);
   }
+  lost_tables_.Set(static_cast<int64_t>(lost.size()));
+  std::erase_if(next_checks_, [this](const auto& of) { return of.second < context_.clock.Now(); });
+  std::set<data::TableId> tables;
+  for (const auto& [table, retry] : retries_) tables.insert(table);
+  for (const data::TableId& table : co_await storage::UpkeepOf(*context_.engine).SuspectTables())
+    tables.insert(table);
+  for (const data::TableId& table : tables) {
+    if (!next_checks_.contains(table) && !context_.runner.stopping())
+      co_await ScrubOrRetry(table, /*all_files=*/retries_.contains(table));
+  }
+  co_return retries_.empty() ? absl::OkStatus() : retries_.begin()->second.error;
 }
 
 base::Task<void> Scrubber::ScrubOrRetry(data::TableId table, bool all_files) {
@@ -229,29 +240,27 @@ base::Task<void> Scrubber::ScrubOrRetry(data::TableId table, bool all_files) {
     }
     co_return;
   }
-  absl::Duration& pause = retries_[table];
-  pause = std::clamp(4 * pause, kScrubRetry, absl::Hours(12));
-  next_checks_[table] = context_.clock.Now() + pause;
+  Retry& retry = retries_[table];
+  retry.error = findings.status();
+  next_checks_[table] = context_.clock.Now() +
+                        base::Backoff(kScrubRetry, absl::Hours(12), (2 * retry.failures++) + 1);
 }
 
 // A table's first scrub comes one interval after this node has first seen the table.
-base::Task<void> Scrubber::ScrubSlowly() {
-  if (context_.options.scrub_interval == absl::InfiniteDuration()) co_return;
-  while (co_await context_.Sleep(kScrubLook)) {
-    const data::Schema::Ptr schema = context_.cluster.Get()->schema_ptr();
-    for (const auto& table : schema->tables()) {
-      const int64_t now = context_.clock.WallSeconds();
-      const int64_t scrubbed = ledger_.Peek(table->id).scrubbed_seconds;
-      if (scrubbed != kNever) {
-        if (absl::AbsDuration(absl::Seconds(now - scrubbed)) < context_.options.scrub_interval)
-          continue;
-        co_await ScrubOrRetry(table->id, /*all_files=*/true);
-        if (context_.stopping.is_set()) co_return;
-      }
-      ledger_.Change(table->id, [now](TableRecord& record) { record.scrubbed_seconds = now; });
+base::Task<absl::Status> Scrubber::ScrubSlowly() {
+  const data::Schema::Ptr schema = context_.cluster.Get()->schema_ptr();
+  for (const auto& table : schema->tables()) {
+    const int64_t now = context_.clock.WallSeconds();
+    const int64_t scrubbed = ledger_.Peek(table->id).scrubbed_seconds;
+    if (scrubbed != kNever) {
+      if (absl::AbsDuration(absl::Seconds(now - scrubbed)) < context_.options.scrub_interval)
+        continue;
+      co_await ScrubOrRetry(table->id, /*all_files=*/true);
+      if (context_.runner.stopping()) co_return absl::OkStatus();
     }
-    (co_await ledger_.SaveIfDue()).IgnoreError();  // It logs its failures.
+    ledger_.Change(table->id, [now](TableRecord& record) { record.scrubbed_seconds = now; });
   }
+  co_return co_await ledger_.SaveIfDue();
 }
 
 }  // namespace tholos::repair

@@ -40,9 +40,7 @@ class Scrubber {
 
   Scrubber(Context& context, Ledger& ledger);
 
-  // These run until the node stops.
-  base::Task<void> WatchSuspects();
-  base::Task<void> ScrubSlowly();
+  void Start();
 
   base::Task<absl::StatusOr<std::vector<Finding>>> Scrub(data::TableId table, bool all_files,
                                                          Action action);
@@ -50,6 +48,8 @@ class Scrubber {
   std::string LossOf(const data::TableId& table) const;
 
  private:
+  base::Task<absl::Status> WatchSuspects();
+  base::Task<absl::Status> ScrubSlowly();
   bool IsOfView(const data::TableId& table) const;
   base::Task<absl::Status> RebuildView(data::TableId entries, std::string why);
   base::Task<void> ScrubOrRetry(data::TableId table, bool all_files);
@@ -58,8 +58,11 @@ class Scrubber {
 
   Context& context_;
   Ledger& ledger_;
-  // Tables whose scrub has failed, with the pause before the next attempt.
-  std::map<data::TableId, absl::Duration> retries_;
+  struct Retry {
+    int failures = 0;
+    absl::Status error;
+  };
+  std::map<data::TableId, Retry> retries_;  // tables whose scrub has failed
   std::map<data::TableId, base::MonotonicTime> next_checks_;
   std::map<data::TableId, std::string> losses_;
   std::map<data::TableId, std::string> disk_errors_;  // These tables could not be checked.

@@ -26,7 +26,7 @@ Service::Service(std::unique_ptr<Context> context)
       participant_(*context_, ledger_),
       initiator_(*context_, ledger_, participant_),
       scheduler_(*context_, ledger_, participant_, initiator_),
-      jobs_(*context_, ledger_, initiator_, scope_),
+      jobs_(*context_, ledger_, initiator_),
       scrubber_(*context_, ledger_) {}
 
 base::Task<absl::Status> Service::Load() {
@@ -85,23 +85,24 @@ base::Task<absl::Status> Service::RecordAdoption(data::TableId table, storage::I
 base::Task<void> Service::Start(coordinator::RepairNeeds& needs) {
   needs_ = &needs;
   co_await detector_->Verify();
-  scope_.Spawn(detector_->Run());
+  detector_->Start();
   if (crashed_) ledger_.NoteCrash(context_->NowSeconds());
   ListenToPeers();
-  scope_.Spawn(Watch());
-  const base::OwnerScope scope(base::WorkOwner::Maintenance());
-  scope_.Spawn(scheduler_.Run());
-  scope_.Spawn(scheduler_.RepairNeededRanges(needs));
-  scope_.Spawn(scrubber_.WatchSuspects());
-  scope_.Spawn(scrubber_.ScrubSlowly());
+  context_->runner.Start({.name = "repair.notices", .period = kWatchInterval}, &Service::Watch,
+                         this);
+  scheduler_.Start(needs);
+  scrubber_.Start();
+}
+
+base::Task<void> Service::StopWork() {
+  co_await context_->runner.Stop();
+  if (needs_ != nullptr) co_await detector_->Stop();
 }
 
 base::Task<void> Service::Watch() {
-  while (co_await context_->Sleep(kWatchInterval)) {
-    ListenToPeers();
-    WatchHints();
-    co_await RememberManifests(*context_, ledger_);
-  }
+  ListenToPeers();
+  WatchHints();
+  co_await RememberManifests(*context_, ledger_);
 }
 
 // A hint from before a loss can be the last copy of its write, and it reaches only one replica.

@@ -18,7 +18,6 @@
 #include <string>
 #include <vector>
 
-#include "base/async/scope.h"
 #include "cluster/repair_notice.h"
 #include "repair/context.h"
 #include "repair/jobs.h"
@@ -61,10 +60,10 @@ class Service {
   // Returns when the node knows whether it has lost data. `needs` outlives StopWork.
   base::Task<void> Start(coordinator::RepairNeeds& needs);
   void BeginStop() {
-    context_->stopping.Set();
+    context_->runner.BeginStop();
     context_->stop_flag = true;
   }
-  base::Task<void> StopWork() { return scope_.Stop(); }
+  base::Task<void> StopWork();
   // After the last write.
   base::Task<void> Close();
   // After a flush that follows Close.
@@ -100,7 +99,6 @@ class Service {
   void ListenToPeers();
 
   const std::unique_ptr<Context> context_;
-  base::Scope scope_;
   Ledger ledger_;
   Participant participant_;
   Initiator initiator_;

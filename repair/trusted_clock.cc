@@ -27,8 +27,7 @@ TrustedClock::TrustedClock(const base::Clock& clock, const gossip::SkewView& ske
       offset_seconds_(first_offset_seconds_) {}
 
 int64_t TrustedClock::ClusterSeconds() const {
-  return (clock_.WallMicros() - (skew_.TooWrong() ? absl::ToInt64Microseconds(skew_.ahead()) : 0)) /
-         1'000'000;
+  return (clock_.WallMicros() - skew_.ErrorMicros()) / 1'000'000;
 }
 
 int64_t TrustedClock::LeadAt(int64_t cluster_seconds) const {

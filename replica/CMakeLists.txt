@@ -9,7 +9,6 @@ tholos_module(replica
     expiry_faults.cc
     generation.cc
     holding.cc
-    move_pace.cc
     own_table.cc
     range_fetch.cc
     range_messages.cc

@@ -38,23 +38,20 @@ void BulkLink::WakeFirst() {
 
 void BulkTraffic::SetLimits(Limits limits) {
   limits_ = limits;
-  streams_free_at_ = remote_free_at_ = clock_.Now();
+  streams_ = between_datacenters_ = {};
 }
 
 std::optional<absl::Duration> BulkTraffic::Reserve(Kind kind, const base::Endpoint& to,
                                                    uint64_t bytes) {
-  const std::pair<uint64_t, base::MonotonicTime*> budgets[] = {
-      {kind == Kind::kStream ? limits_.streams : 0, &streams_free_at_},
-      {LinkWith(kind, to) != nullptr ? limits_.between_datacenters : 0, &remote_free_at_}};
+  const std::pair<uint64_t, base::RateLimiter*> budgets[] = {
+      {kind == Kind::kStream ? limits_.streams : 0, &streams_},
+      {LinkWith(kind, to) != nullptr ? limits_.between_datacenters : 0, &between_datacenters_}};
   const base::MonotonicTime now = clock_.Now();
   absl::Duration wait;
-  for (const auto& [rate, free_at] : budgets)
-    if (rate != 0) wait = std::max(wait, *free_at - now);
+  for (const auto& [rate, limiter] : budgets)
+    if (rate != 0) wait = std::max(wait, std::max(now, limiter->free_at()) - now);
   if (wait > absl::Seconds(1)) return std::nullopt;
-  for (const auto& [rate, free_at] : budgets)
-    if (rate != 0)
-      *free_at = std::max(*free_at, now) +
-                 absl::Seconds(static_cast<double>(bytes) / static_cast<double>(rate));
+  for (const auto& [rate, limiter] : budgets) limiter->Take(now, bytes, rate);
   return wait;
 }
 

@@ -14,6 +14,7 @@
 #include "base/async/event.h"
 #include "base/async/task.h"
 #include "base/clock.h"
+#include "base/rate_limiter.h"
 #include "replica/link_window.h"
 #include "ring/cluster_state.h"
 
@@ -65,8 +66,8 @@ class BulkTraffic {
   const ring::ClusterStateHolder& cluster_;
   const ring::NodeId self_;
   Limits limits_;
-  base::MonotonicTime streams_free_at_;
-  base::MonotonicTime remote_free_at_;
+  base::RateLimiter streams_;
+  base::RateLimiter between_datacenters_;
   std::map<std::pair<std::string, Kind>, BulkLink> links_;
 };
 

@@ -7,6 +7,7 @@
 #include "base/status_macros.h"
 #include "data/codec.h"
 #include "data/mutation_builder.h"
+#include "data/pages.h"
 
 namespace tholos::replica {
 namespace {
@@ -43,41 +44,35 @@ base::Task<absl::Status> OwnTable::Remove(std::string key, data::Timestamp times
   return engine_.Apply(data::EncodeMutation(mutation), deadline);
 }
 
-// Where the next page begins; nothing: this was the last.
-base::Task<absl::StatusOr<std::optional<data::Position>>> OwnTable::ReadPage(
-    data::ReadCommand command, const std::function<void(Entry)>& visit, base::Deadline deadline) {
-  THOLOS_CO_ASSIGN_OR_RETURN(data::ReadResult page,
-                             co_await engine_.Read(std::move(command), deadline));
-  const std::optional<data::Position> next =
-      page.more ? data::LastPosition(page) : std::optional<data::Position>();
-  for (data::Partition& partition : page.partitions) {
-    for (data::Row& row : partition.rows) {
-      for (data::Cell& cell : row.cells) {
-        if (cell.column != column_ || cell.tombstone) continue;
-        visit({partition.key.key, std::move(cell.value), cell.timestamp});
+base::Task<absl::Status> OwnTable::Visit(data::ReadCommand command,
+                                         std::function<void(Entry)> visit,
+                                         base::Deadline deadline) {
+  for (data::Pages pages(engine_, std::move(command), deadline); pages.more();) {
+    THOLOS_CO_ASSIGN_OR_RETURN(data::ReadResult page, co_await pages.Next());
+    for (data::Partition& partition : page.partitions) {
+      for (data::Row& row : partition.rows) {
+        for (data::Cell& cell : row.cells) {
+          if (cell.column != column_ || cell.tombstone) continue;
+          visit({partition.key.key, std::move(cell.value), cell.timestamp});
+        }
       }
     }
   }
-  co_return next;
+  co_return absl::OkStatus();
 }
 
 base::Task<absl::StatusOr<std::optional<OwnTable::Entry>>> OwnTable::Get(std::string key,
                                                                          base::Deadline deadline) {
   std::optional<Entry> found;
-  const std::function<void(Entry)> take = [&found](Entry entry) { found = std::move(entry); };
-  const auto read = co_await ReadPage(
-      {.table = table_.id, .key = data::DecoratedKey::Of(std::move(key))}, take, deadline);
-  if (!read.ok()) co_return read.status();
+  const auto take = [&found](Entry entry) { found = std::move(entry); };
+  THOLOS_CO_RETURN_IF_ERROR(co_await Visit(
+      {.table = table_.id, .key = data::DecoratedKey::Of(std::move(key))}, take, deadline));
   co_return found;
 }
 
 base::Task<absl::Status> OwnTable::ForEach(std::function<void(Entry)> visit) {
-  data::ReadCommand command{.table = table_.id, .row_limit = kPageRows};
-  do {
-    THOLOS_CO_ASSIGN_OR_RETURN(command.after,
-                               co_await ReadPage(command, visit, base::Deadline::Infinite()));
-  } while (command.after.has_value());
-  co_return absl::OkStatus();
+  return Visit({.table = table_.id, .row_limit = kPageRows}, std::move(visit),
+               base::Deadline::Infinite());
 }
 
 base::Task<absl::Status> OwnTable::Clear() { return engine_.Truncate(table_.id, std::nullopt); }

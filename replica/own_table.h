@@ -42,8 +42,8 @@ class OwnTable {
   base::Task<absl::Status> Clear();
 
  private:
-  base::Task<absl::StatusOr<std::optional<data::Position>>> ReadPage(
-      data::ReadCommand command, const std::function<void(Entry)>& visit, base::Deadline deadline);
+  base::Task<absl::Status> Visit(data::ReadCommand command, std::function<void(Entry)> visit,
+                                 base::Deadline deadline);
 
   storage::Engine& engine_;
   const data::TableSchema& table_;

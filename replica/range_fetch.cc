@@ -251,7 +251,8 @@ Task<absl::StatusOr<uint64_t>> RangeFetcher::Copy(const Request& request, Export
 
 // On shard 0.
 Task<absl::StatusOr<std::string>> RangeFetcher::ReadPiece(const Request& request, RangeRead piece) {
-  co_await base::SleepFor(pace_.Take(piece.length, sharing_.WritePressureNow(), deps_.clock.Now()));
+  co_await base::SleepUntil(
+      pace_.Take(deps_.clock.Now(), piece.length, MoveBytesPerSecond(sharing_.WritePressureNow())));
   BulkLink* const link = deps_.traffic == nullptr
                              ? nullptr
                              : deps_.traffic->LinkWith(BulkTraffic::Kind::kStream, request.from);

@@ -22,6 +22,7 @@
 #include "base/executor.h"
 #include "base/file_system.h"
 #include "base/random.h"
+#include "base/rate_limiter.h"
 #include "replica/bulk_traffic.h"
 #include "replica/move_pace.h"
 #include "replica/range_messages.h"
@@ -94,7 +95,7 @@ class RangeFetcher {
   const Deps deps_;
   storage::RangeSharing& sharing_;
   base::RandomStream file_ids_;
-  MovePace pace_;
+  base::RateLimiter pace_;
   std::list<RangeExport> adopting_;
   base::Event adopted_;  // pulsed
 };

@@ -11,7 +11,6 @@
 namespace tholos::replica {
 namespace {
 
-constexpr absl::Duration kLookInterval = absl::Minutes(1);
 // Before the caller's own patience ends.
 constexpr absl::Duration kAnswerBefore = absl::Seconds(1);
 
@@ -29,7 +28,7 @@ void RangeSource::RegisterWith(rpc::Transport& transport) {
 }
 
 base::Task<void> RangeSource::Stop() {
-  stopping_.Set();
+  stopping_ = true;
   while (!exports_.empty()) co_await Remove(exports_.begin()->first);
   co_await scope_.Stop();
 }
@@ -47,7 +46,7 @@ RangeSource::Answered RangeSource::OnExport(rpc::Incoming message) {
     THOLOS_CO_RETURN_IF_ERROR(
         co_await deps_.catch_up(message.epoch, message.from, message.deadline));
   }
-  if (stopping_.is_set()) co_return absl::UnavailableError("the node is stopping");
+  if (stopping_) co_return absl::UnavailableError("the node is stopping");
   if (MayStandIn(*deps_.cluster.Get(), deps_.self))
     co_return absl::UnavailableError("the node at this address is not the source");
   if (deps_.repair != nullptr && deps_.repair->has_gaps()) {
@@ -134,8 +133,9 @@ RangeSource::Answered RangeSource::OnRead(rpc::Incoming message) {
           : deps_.traffic->Reserve(BulkTraffic::Kind::kStream, message.from, length);
   if (!wait.has_value())
     co_return absl::ResourceExhaustedError("it has reached its limit for streaming");
-  co_await base::SleepFor(
-      std::max(*wait, pace_.Take(length, sharing_.WritePressureNow(), deps_.clock.Now())));
+  const base::MonotonicTime now = deps_.clock.Now();
+  co_await base::SleepUntil(std::max(
+      now + *wait, pace_.Take(now, length, MoveBytesPerSecond(sharing_.WritePressureNow()))));
   co_return co_await open->Read(request.offset, static_cast<size_t>(length));
 }
 
@@ -154,13 +154,11 @@ base::Task<void> RangeSource::Remove(Key key) {
 }
 
 base::Task<void> RangeSource::RemoveUnused() {
-  while (!co_await stopping_.WaitUntil(deps_.clock.Now() + kLookInterval)) {
-    std::vector<Key> unused;
-    for (const auto& [key, made] : exports_) {
-      if (made->done.is_set() && deps_.clock.Now() - made->used > kUnusedMax) unused.push_back(key);
-    }
-    for (const Key& key : unused) co_await Remove(key);
+  std::vector<Key> unused;
+  for (const auto& [key, made] : exports_) {
+    if (made->done.is_set() && deps_.clock.Now() - made->used > kUnusedMax) unused.push_back(key);
   }
+  for (const Key& key : unused) co_await Remove(key);
 }
 
 }  // namespace tholos::replica

@@ -28,6 +28,7 @@
 #include "base/async/task.h"
 #include "base/clock.h"
 #include "base/file_system.h"
+#include "base/rate_limiter.h"
 #include "replica/bulk_traffic.h"
 #include "replica/move_pace.h"
 #include "replica/range_messages.h"
@@ -62,7 +63,8 @@ class RangeSource {
 
   // Before the transport starts.
   void RegisterWith(rpc::Transport& transport);
-  void Start() { scope_.Spawn(RemoveUnused()); }
+  // Call this about once a minute.
+  base::Task<void> RemoveUnused();
   // Before the transport stops.
   base::Task<void> Stop();
 
@@ -85,7 +87,6 @@ class RangeSource {
   Answered OnRead(rpc::Incoming message);
   Answered OnRelease(rpc::Incoming message);
   base::Task<void> Remove(Key key);
-  base::Task<void> RemoveUnused();
   base::Task<void> Write(std::shared_ptr<Export> out, RangeExport what);
   Answered Share(Export* out, const RangeExport& what);
   Answered Copy(Export* out, const RangeExport& what);
@@ -93,8 +94,8 @@ class RangeSource {
   const Deps deps_;
   storage::RangeSharing& sharing_;
   std::map<Key, std::shared_ptr<Export>> exports_;
-  MovePace pace_;
-  base::Event stopping_;
+  base::RateLimiter pace_;
+  bool stopping_ = false;
   base::Scope scope_;
 };
 

@@ -4,6 +4,7 @@
 #include <limits>
 #include <utility>
 
+#include "base/backoff.h"
 #include "base/strings.h"
 #include "rpc/class_limits.h"
 
@@ -204,8 +205,7 @@ void Dialer::LogOutcome(Peer& peer, bool was_up) {
 
 absl::Duration Dialer::Pause(int failures) {
   if (failures == 0) return absl::ZeroDuration();
-  const absl::Duration full =
-      std::min(kDialPauseMax, kPauseMin * static_cast<double>(1 << std::min(failures - 1, 10)));
+  const absl::Duration full = base::Backoff(kPauseMin, kDialPauseMax, failures);
   return full * (0.5 + 0.5 * deps_.random.Unit());
 }
 

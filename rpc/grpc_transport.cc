@@ -13,14 +13,13 @@
 #include "rpc/dialer.h"
 #include "rpc/grpc_server.h"
 #include "rpc/shard_port.h"
+#include "rpc/tls/reload.h"
 
 namespace tholos::rpc {
 
 using base::Task;
 
-namespace {
-constexpr absl::Duration kCertificateCheck = absl::Seconds(5);
-}  // namespace
+namespace {}  // namespace
 
 class GrpcTransport::Impl {
  public:
@@ -29,7 +28,6 @@ class GrpcTransport::Impl {
         deps_(deps),
         self_(options_.advertised.host.empty() ? options_.listen : options_.advertised),
         refusals_(deps.clock, deps.log),
-        unchanged_(deps.clock, deps.log),
         dialer_(
             {deps.executor, deps.clock, deps.metrics, deps.log, deps.random.Stream("rpc/dialer"),
              [this](const Endpoint& from, std::string_view frame) {
@@ -66,7 +64,9 @@ class GrpcTransport::Impl {
     co_await base::SwitchTo(home);
     if (status.ok()) {
       server_->Start();
-      if (tls_ != nullptr) scope_.Spawn(WatchCertificates());
+      if (tls_ != nullptr)
+        jobs_.Start({.name = "rpc.certificates", .period = kCertificateCheck}, ReloadCertificates,
+                    tls_.get(), &deps_.executor, &deps_.log, "between nodes");
     }
     running_ = status.ok();
     co_return status;
@@ -75,8 +75,7 @@ class GrpcTransport::Impl {
   // From the outside in: nothing new, no streams of ours, no streams of peers, then what still
   // runs.
   Task<void> Stop() {
-    stopping_.Set();
-    co_await scope_.Stop();
+    co_await jobs_.Stop();
     for (size_t i = 0; i < ports_.size(); ++i) co_await RunOn(Shard(i), Refuse(ports_[i].get()));
     co_await RunOn(Shard(0), dialer_.Stop());
     if (server_ != nullptr) co_await server_->Stop();
@@ -116,22 +115,6 @@ class GrpcTransport::Impl {
   static Task<void> Refuse(ShardPort* port) {
     port->Refuse();
     co_return;
-  }
-
-  // New files are looked for on a background loop.
-  Task<void> WatchCertificates() {
-    base::Loop& home = base::Loop::Current();
-    while (!co_await stopping_.WaitUntil(deps_.clock.Now() + kCertificateCheck)) {
-      co_await base::SwitchTo(deps_.executor.background());
-      const absl::StatusOr<bool> reloaded = tls_->ReloadIfChanged();
-      co_await base::SwitchTo(home);
-      if (!reloaded.ok()) {
-        unchanged_.Warning("rpc", base::StrCat("the certificates stay as they were: ",
-                                               base::ToStd(reloaded.status().message())));
-      } else if (*reloaded) {
-        deps_.log.Info("rpc", "new certificates are in use between nodes");
-      }
-    }
   }
 
   absl::Status Listen() {
@@ -177,14 +160,12 @@ class GrpcTransport::Impl {
   HandlerTable handlers_;
   Epochs epochs_;
   base::SeldomLog refusals_;         // what strangers cause
-  base::SeldomLog unchanged_;        // of certificates
   std::unique_ptr<TlsContext> tls_;  // null: none
   std::vector<std::unique_ptr<ShardPort>> ports_;
   Dialer dialer_;
   std::unique_ptr<InternodeServer> server_;
   bool running_ = false;
-  base::Event stopping_;
-  base::Scope scope_;
+  base::JobRunner jobs_{deps_.metrics, deps_.log};
 };
 
 namespace {

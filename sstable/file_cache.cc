@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "base/annotate.h"
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/status_macros.h"
@@ -84,7 +85,7 @@ class FileCache::CachedFile final : public base::File {
     cache_->reopened_.Add();
     const absl::StatusOr<DescriptorPtr> descriptor = co_await OpenDescriptor();
     if (absl::IsNotFound(descriptor.status()))
-      co_return absl::DataLossError(descriptor.status().message());
+      co_return base::WithFile(path_, absl::DataLossError(descriptor.status().message()));
     if (!descriptor.ok()) co_return descriptor.status();
     co_return co_await (*descriptor)->file->Read(offset, length);
   }

@@ -5,6 +5,7 @@
 #include <cmath>
 #include <utility>
 
+#include "base/annotate.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
 
@@ -25,8 +26,8 @@ Task<absl::StatusOr<Filter>> ReadFilter(base::File& file, const FilterCache::Sou
   absl::StatusOr<Filter> filter =
       section.ok() ? Filter::Parse(*std::move(section)) : section.status();
   if (filter.ok()) co_return filter;
-  co_return absl::DataLossError(base::StrCat(source.path, ": filter at ", source.section.offset,
-                                             ": ", filter.status().message()));
+  co_return base::DamagedFile(source.path, base::StrCat("filter at ", source.section.offset, ": ",
+                                                        filter.status().message()));
 }
 
 }  // namespace

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/annotate.h"
 #include "base/digest.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
@@ -55,7 +56,7 @@ size_t SSTable::memory_bytes() const {
 
 absl::Status SSTable::Corrupt(std::string_view section, uint64_t offset,
                               std::string_view what) const {
-  return absl::DataLossError(base::StrCat(path(), ": ", section, " at ", offset, ": ", what));
+  return base::DamagedFile(path(), base::StrCat(section, " at ", offset, ": ", what));
 }
 
 Task<absl::Status> SSTable::Load() {
@@ -99,20 +100,17 @@ Task<absl::Status> SSTable::Load() {
 }
 
 Task<absl::StatusOr<Footer>> ReadFooter(base::File& file) {
-  const auto corrupt = [&file](uint64_t at, std::string_view what) {
-    return base::StrCat(file.path(), ": footer at ", at, ": ", what);
-  };
   THOLOS_CO_ASSIGN_OR_RETURN(const uint64_t file_bytes, co_await file.Size());
-  if (file_bytes < kFooterBytes) {
-    co_return absl::DataLossError(
-        corrupt(0, base::StrCat("the file has only ", file_bytes, " bytes")));
-  }
+  if (file_bytes < kFooterBytes)
+    co_return base::DamagedFile(
+        file.path(), base::StrCat("footer at 0: the file has only ", file_bytes, " bytes"));
   const uint64_t offset = file_bytes - kFooterBytes;
   THOLOS_CO_ASSIGN_OR_RETURN(const std::string bytes, co_await file.Read(offset, kFooterBytes));
   absl::StatusOr<Footer> footer = DecodeFooter(bytes, offset);
   if (footer.ok()) co_return footer;
-  co_return absl::Status(footer.status().code(),
-                         corrupt(offset, base::ToStd(footer.status().message())));
+  co_return base::WithFile(
+      file.path(),
+      base::Annotated(base::StrCat(file.path(), ": footer at ", offset), footer.status()));
 }
 
 Task<absl::StatusOr<uint64_t>> DigestOfBody(base::File& file, uint64_t bytes) {

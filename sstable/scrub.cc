@@ -4,6 +4,7 @@
 #include <optional>
 #include <utility>
 
+#include "base/annotate.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
 #include "sstable/block.h"
@@ -70,8 +71,9 @@ class Scrubber {
     }
     auto root = co_await Load(footer_.root);
     if (!root.ok()) {
-      co_return absl::DataLossError(base::StrCat(file_->path(), ": root at ", footer_.root.offset,
-                                                 ": ", base::ToStd(root.status().message())));
+      co_return base::DamagedFile(file_->path(),
+                                  base::StrCat("root at ", footer_.root.offset, ": ",
+                                               base::ToStd(root.status().message())));
     }
     BlockCursor page(*std::move(root));
     while (page.Next()) THOLOS_CO_RETURN_IF_ERROR(co_await CopyPage(std::string(page.value())));

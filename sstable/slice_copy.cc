@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/annotate.h"
 #include "base/async/event.h"
 #include "base/async/scope.h"
 #include "base/async/when_all.h"
@@ -53,8 +54,8 @@ class ReadAhead {
   Task<void> Read(Part part, Arriving* arriving) {
     absl::StatusOr<std::string> bytes = co_await file_.Read(part.offset, part.length);
     if (bytes.ok() && bytes->size() != part.length) {
-      bytes = absl::DataLossError(base::StrCat(
-          file_.path(), ": ends at ", part.offset + bytes->size(), " and not at ", part.end()));
+      bytes = base::DamagedFile(file_.path(), base::StrCat("ends at ", part.offset + bytes->size(),
+                                                           " and not at ", part.end()));
     }
     arriving->Set(std::move(bytes));
   }
@@ -288,8 +289,8 @@ class SliceCopy {
       co_await base::Yield();
     }
     if (digest.value() == from_->footer_.digest) co_return absl::OkStatus();
-    co_return absl::DataLossError(
-        base::StrCat(from_->path(), ": its contents are not those that its footer was made for"));
+    co_return base::DamagedFile(from_->path(),
+                                "its contents are not those that its footer was made for");
   }
 
   const std::shared_ptr<SSTable> from_;

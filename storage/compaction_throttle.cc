@@ -35,11 +35,7 @@ absl::Duration CompactionThrottle::Take(uint64_t bytes, base::MonotonicTime now)
   constexpr double kWeight = 1.0 / 256;
   base::MutexLock lock(&mutex_);
   pressure_ += ((reading_ > 0 ? 1.0 : 0.0) - pressure_) * kWeight;
-  const uint64_t rate = CompactionRate(backlog_bytes_, pressure_, options_);
-  // What was not used is not saved up.
-  free_at_ = std::max(free_at_, now) +
-             absl::Seconds(static_cast<double>(bytes) / static_cast<double>(rate));
-  return free_at_ - now;
+  return limiter_.Take(now, bytes, CompactionRate(backlog_bytes_, pressure_, options_)) - now;
 }
 
 namespace {

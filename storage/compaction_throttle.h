@@ -17,6 +17,7 @@
 #include "base/clock.h"
 #include "base/file_system.h"
 #include "base/mutex.h"
+#include "base/rate_limiter.h"
 
 namespace tholos::storage {
 
@@ -61,7 +62,7 @@ class CompactionThrottle {
   std::map<uint32_t, uint64_t> backlog_ ABSL_GUARDED_BY(mutex_);
   uint64_t backlog_bytes_ ABSL_GUARDED_BY(mutex_) = 0;
   double pressure_ ABSL_GUARDED_BY(mutex_) = 0;
-  base::MonotonicTime free_at_ ABSL_GUARDED_BY(mutex_);
+  base::RateLimiter limiter_;
 };
 
 // `fs` for a compaction: reads and writes of its files wait as the throttle says. What was read is added

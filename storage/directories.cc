@@ -4,8 +4,8 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/numbers.h"
-#include "base/checksum.h"
 #include "base/coding.h"
+#include "base/seal.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
 #include "data/schema/staging.h"
@@ -19,7 +19,6 @@ constexpr size_t kUuidText = 36;
 constexpr std::string_view kMetaMagic = "THOLOSEM";
 constexpr uint32_t kMetaVersion = 2;
 constexpr uint32_t kMetaVersionWithBits = 3;
-constexpr size_t kMetaBytes = 32;
 
 std::string SafeName(std::string_view name) {
   std::string out(name.substr(0, 64));
@@ -36,38 +35,25 @@ std::string ParentOf(const std::string& path) {
 }
 
 absl::StatusOr<Layout> DecodeLayout(std::string_view bytes) {
-  if (bytes.size() < kMetaBytes || !bytes.starts_with(kMetaMagic)) {
-    return absl::DataLossError("not an engine.meta");
-  }
-  const std::string_view checked = bytes.substr(0, bytes.size() - 8);
-  if (base::LoadFixed64(bytes.data() + checked.size()) != base::Checksum64(checked)) {
-    return absl::DataLossError("checksum mismatch");
-  }
-  const uint32_t version = base::LoadFixed32(bytes.data() + 8);
-  const bool has_bits = version == kMetaVersionWithBits;
-  if (version != kMetaVersion && !has_bits) {
-    return absl::FailedPreconditionError(base::StrCat("format version ", version,
-                                                      "; this build reads versions ", kMetaVersion,
-                                                      " and ", kMetaVersionWithBits));
-  }
-  if (bytes.size() != kMetaBytes + (has_bits ? 4 : 0))
-    return absl::DataLossError("not an engine.meta");
-  const uint32_t bits = has_bits ? base::LoadFixed32(bytes.data() + 24) : 0;
+  THOLOS_ASSIGN_OR_RETURN(const base::Unsealed file,
+                          base::Unseal(bytes, kMetaMagic, kMetaVersion, kMetaVersionWithBits));
+  base::Reader in(file.body);
+  const uint32_t shards = in.Fixed32();
+  const uint64_t number = in.Fixed64();
+  const uint32_t bits = file.version == kMetaVersionWithBits ? in.Fixed32() : 0;
+  if (!in.AtEnd()) return absl::DataLossError("not an engine.meta");
   if (bits > base::Sharding::kBitsMax) return absl::DataLossError("too many ignored bits");
-  const Layout layout{base::LoadFixed64(bytes.data() + 16), base::LoadFixed32(bytes.data() + 12),
-                      static_cast<int>(bits)};
+  const Layout layout{number, shards, static_cast<int>(bits)};
   if (layout.shards == 0) return absl::DataLossError("no shards");
   return layout;
 }
 
 std::string EncodeLayout(const Layout& layout) {
-  std::string out(kMetaMagic);
-  base::PutFixed32(&out, layout.bits == 0 ? kMetaVersion : kMetaVersionWithBits);
+  std::string out;
   base::PutFixed32(&out, layout.shards);
   base::PutFixed64(&out, layout.number);
   if (layout.bits != 0) base::PutFixed32(&out, static_cast<uint32_t>(layout.bits));
-  base::PutFixed64(&out, base::Checksum64(out));
-  return out;
+  return base::Seal(kMetaMagic, layout.bits == 0 ? kMetaVersion : kMetaVersionWithBits, out);
 }
 
 std::string MetaPath(const std::string& root) { return root + "/engine.meta"; }

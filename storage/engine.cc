@@ -61,10 +61,9 @@ void AddBuild(const IndexBuild& build, std::vector<IndexBuild>* all) {
 }  // namespace
 
 base::Task<void> ShardedEngine::Stop() {
-  stopping_ = true;
-  split_wanted_.Set();
+  jobs_.BeginStop();
   co_await StopTransfers(nullptr);
-  co_await scope_.Stop();
+  co_await jobs_.Stop();
   auto lock = co_await maintenance_.Acquire(1);
   if (stopped_.exchange(true)) co_return;
   std::vector<base::Task<void>> stopping;

@@ -80,7 +80,9 @@ Task<absl::Status> ShardedEngine::Start(data::Schema::Ptr schema) {
   }
   THOLOS_CO_RETURN_IF_ERROR(co_await RemoveOldLogs());
   THOLOS_CO_RETURN_IF_ERROR(co_await OpenAll(std::move(schema), options_.compactions_per_shard));
-  if (layout_.sharding().striped() && options_.compactions_per_shard > 0) scope_.Spawn(SplitLoop());
+  if (layout_.sharding().striped() && options_.compactions_per_shard > 0)
+    jobs_.Start({.name = "storage.split", .at_once = true, .trigger = &split_wanted_},
+                &ShardedEngine::SplitDueTables, this);
   co_return absl::OkStatus();
 }
 
@@ -167,11 +169,11 @@ Task<absl::Status> ShardedEngine::OpenShards(data::Schema::Ptr schema, uint32_t 
       moments_,
       pressure_,
       change_logs_.opened(),
-      std::make_shared<ReadCaches>(
+      std::shared_ptr<ReadCaches>(new ReadCaches{
           CurrentBlockCache(deps_.executor, layout_.shards),
           std::make_shared<sstable::FileCache>(deps_.fs, deps_.metrics, options_.open_sstables_max),
           std::make_shared<sstable::FilterCache>(
-              deps_.fs, options_.filter_bytes_min + options_.cache_bytes_max / 4 * 3)),
+              deps_.fs, options_.filter_bytes_min + options_.cache_bytes_max / 4 * 3)}),
       std::make_shared<CursorMemory>(std::max<uint64_t>(options_.cache_bytes_max / 2, 32 << 20))};
   environment.options.compactions_per_shard = compactions;
   // A shard that replays its log holds a whole segment. They share the part of the cache that filters cannot take.

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/async/scheduler.h"
 #include "base/status_macros.h"
 #include "storage/sharded_engine.h"
 
@@ -9,6 +10,8 @@ namespace tholos::storage {
 namespace {
 
 absl::Status UpkeepStopped() { return absl::UnavailableError("storage: the node is stopping"); }
+
+base::Task<data::ReadResult> Decoded(data::EncodedResult page) { co_return page.Decode(); }
 
 }  // namespace
 
@@ -18,7 +21,8 @@ base::Task<absl::StatusOr<data::ReadResult>> ShardEngine::ReadGently(data::ReadC
   THOLOS_CO_ASSIGN_OR_RETURN(const TablePtr table, FindTable(command.table));
   auto result = co_await ReadRange(*table, command, base::Deadline::Infinite(), /*gently=*/true);
   if (!result.ok()) co_return NoteFailedRead(*table, result.status());
-  co_return result->Decode();
+  if (base::CurrentClientLoad() != base::ClientLoad::kLight) co_return result->Decode();
+  co_return co_await base::RunOn(deps_.executor.background(), Decoded(*std::move(result)));
 }
 
 base::Task<std::vector<data::TableId>> ShardEngine::SuspectTables() {

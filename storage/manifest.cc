@@ -2,8 +2,9 @@
 
 #include <algorithm>
 
-#include "base/checksum.h"
+#include "base/annotate.h"
 #include "base/coding.h"
+#include "base/seal.h"
 #include "base/sharding.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
@@ -14,7 +15,6 @@ namespace {
 constexpr std::string_view kMagic = "THOLOSMF";
 constexpr uint32_t kVersion = 2;
 constexpr uint32_t kVersionWithOwners = 3;
-constexpr size_t kChecksumBytes = 8;
 constexpr uint64_t kManifestBytesMax = 256 << 20;
 constexpr size_t kNameBytesMax = 1024;
 constexpr size_t kTableBytesMin = 8 + 8 + 4 + 16;
@@ -62,8 +62,7 @@ const LiveTable* Manifest::Find(uint64_t generation) const {
 }
 
 std::string EncodeManifest(const Manifest& manifest) {
-  std::string out(kMagic);
-  base::PutFixed32(&out, manifest.bits == 0 ? kVersion : kVersionWithOwners);
+  std::string out;
   base::PutFixed32(&out, static_cast<uint32_t>(manifest.flushed_before.size()));
   out.append(manifest.table.AsBytes());
   base::PutFixed64(&out, manifest.layout);
@@ -81,25 +80,13 @@ std::string EncodeManifest(const Manifest& manifest) {
     for (const LiveTable& table : manifest.tables)
       base::PutFixed32(&out, table.owner.has_value() ? *table.owner + 1 : 0);
   }
-  base::PutFixed64(&out, base::Checksum64(out));
-  return out;
+  return base::Seal(kMagic, manifest.bits == 0 ? kVersion : kVersionWithOwners, out);
 }
 
 absl::StatusOr<Manifest> DecodeManifest(std::string_view bytes) {
-  if (bytes.size() < kMagic.size() + kChecksumBytes || !bytes.starts_with(kMagic)) {
-    return absl::DataLossError("not a manifest");
-  }
-  const std::string_view checked = bytes.substr(0, bytes.size() - kChecksumBytes);
-  if (base::LoadFixed64(bytes.data() + checked.size()) != base::Checksum64(checked)) {
-    return absl::DataLossError("checksum mismatch");
-  }
-  base::Reader in(checked.substr(kMagic.size()));
-  const uint32_t version = in.Fixed32();
-  if (version != kVersion && version != kVersionWithOwners) {
-    return absl::FailedPreconditionError(base::StrCat("format version ", version,
-                                                      "; this build reads versions ", kVersion,
-                                                      " and ", kVersionWithOwners));
-  }
+  THOLOS_ASSIGN_OR_RETURN(const base::Unsealed file,
+                          base::Unseal(bytes, kMagic, kVersion, kVersionWithOwners));
+  base::Reader in(file.body);
   const absl::Status malformed = absl::DataLossError("malformed manifest");
   Manifest manifest;
   const uint32_t shards = in.Fixed32();
@@ -125,7 +112,7 @@ absl::StatusOr<Manifest> DecodeManifest(std::string_view bytes) {
     }
     manifest.tables.push_back(*std::move(live));
   }
-  if (version == kVersionWithOwners) {
+  if (file.version == kVersionWithOwners) {
     manifest.bits = static_cast<int>(in.Fixed32());
     if (manifest.bits < 1 || manifest.bits > base::Sharding::kBitsMax) return malformed;
     for (LiveTable& live : manifest.tables) {
@@ -142,11 +129,7 @@ base::Task<absl::StatusOr<Manifest>> ReadManifest(base::FileSystem& fs, std::str
   THOLOS_CO_ASSIGN_OR_RETURN(std::string bytes,
                              co_await base::ReadFile(fs, PathIn(directory), kManifestBytesMax));
   absl::StatusOr<Manifest> manifest = DecodeManifest(bytes);
-  if (!manifest.ok()) {
-    co_return absl::Status(
-        manifest.status().code(),
-        base::StrCat(PathIn(directory), ": ", base::ToStd(manifest.status().message())));
-  }
+  if (!manifest.ok()) co_return base::Annotated(PathIn(directory), manifest.status());
   co_return manifest;
 }
 

@@ -1,6 +1,5 @@
 // What a shard does by itself: flushes, index builds, dividing its memory, and opening again what could not be opened.
 #include <algorithm>
-#include <bit>
 #include <utility>
 
 #include "base/status_macros.h"
@@ -49,59 +48,74 @@ ShardEngine::TablePtr ShardEngine::PickForFlush() const {
   return pick;
 }
 
-base::Task<void> ShardEngine::FlushLoop() {
-  while (!stopping_) {
-    FlushIfDiskIsFull();
-    FollowFilters();
-    for (const auto& [id, each] : tables_)
-      if (each->FollowPurgeDemand()) NoteChanged(*each);
-    const TablePtr table = PickForFlush();
-    if (table == nullptr) {
-      flush_wanted_.Reset();
-      // A segment that was being closed when its last record was flushed is still there.
-      if (log_is_long()) co_await DiscardLog();
-      co_await WaitForFlushWanted();
-      continue;
-    }
-    absl::Status flushed = co_await FlushTable(table);
-    if (flushed.ok()) {
-      failed_flushes_in_a_row_ = 0;
-      continue;
-    }
-    NoteFlushFailure(*table, flushed);
-    (void)co_await stop_.WaitUntil(deps_.clock.Now() + kFlushRetryDelay);
+void ShardEngine::StartJobs() {
+  const base::WorkOwner owner = base::WorkOwner::Maintenance();
+  jobs_.Start({.name = "storage.flush",
+               .at_once = true,
+               .trigger = &flush_wanted_,
+               .retry = kFlushRetryDelay},
+              &ShardEngine::FlushNext, this, std::optional<Idle>());
+  if (options_.memory_shared)
+    jobs_.Start({.name = "storage.memory", .period = kShareMemoryEvery}, &ShardEngine::ShareMemory,
+                this);
+  jobs_.Start({.name = "storage.compaction", .at_once = true, .trigger = &compaction_wanted_},
+              &ShardEngine::PlanCompactions, this);
+  jobs_.Start(
+      {.name = "storage.index_check", .at_once = true, .trigger = &indexes_wanted_, .owner = owner},
+      &ShardEngine::CheckIndexes, this);
+  if (!DamagedTables().empty())
+    jobs_.Start({.name = "storage.damaged_tables",
+                 .period = kOpenAgainDelay,
+                 .until_ok = true,
+                 .owner = owner},
+                &ShardEngine::OpenDamagedTables, this);
+}
+
+base::Task<absl::Status> ShardEngine::FlushNext(std::optional<Idle>& idle, base::Job& job) {
+  if (idle.has_value()) co_await EndIdleTime(*std::exchange(idle, std::nullopt));
+  FlushIfDiskIsFull();
+  FollowFilters();
+  for (const auto& [id, each] : tables_)
+    if (each->FollowPurgeDemand()) NoteChanged(*each);
+  const TablePtr table = PickForFlush();
+  if (table == nullptr) {
+    flush_wanted_.Reset();
+    // A segment that was being closed when its last record was flushed is still there.
+    if (log_is_long()) co_await DiscardLog();
+    idle = {deps_.clock.Now(), log_->next_position().segment,
+            !disk_->HasPlentyFor(0) || has_unflushed_deletes_};
+    job.RunAgainIn(idle->disk_is_tight ? kTightDiskInterval : kQuietTime);
+    co_return absl::OkStatus();
   }
+  job.RunAgainIn(absl::ZeroDuration());
+  const absl::Status flushed = co_await FlushTable(table);
+  if (!flushed.ok()) metrics_.failed_flushes.Add();
+  co_return base::Annotated("flush of " + table->schema().QualifiedName(), flushed);
 }
 
 // Where little is written for a while, what would make the next start a long one is flushed.
-base::Task<void> ShardEngine::WaitForFlushWanted() {
-  if (!disk_->HasPlentyFor(0) || has_unflushed_deletes_) {
-    (void)co_await flush_wanted_.WaitUntil(deps_.clock.Now() + kTightDiskInterval);
+base::Task<void> ShardEngine::EndIdleTime(Idle idle) {
+  if (!idle.disk_is_tight) {
+    const bool quiet = deps_.clock.Now() - idle.since >= kQuietTime &&
+                       log_->next_position().segment == idle.segment;
+    if (quiet && log_takes_long()) flush_before_ = log_->next_position();
+  } else if (deps_.clock.Now() - planned_all_at_ >= kTightDiskInterval) {
     // Another shard or another program may have taken the space.
-    if (deps_.clock.Now() - planned_all_at_ >= kTightDiskInterval) {
-      co_await disk_->Refresh(kTightDiskInterval);
-      ReplanAll();
-    }
-    co_return;
+    co_await disk_->Refresh(kTightDiskInterval);
+    ReplanAll();
   }
-  const uint64_t segment = log_->next_position().segment;
-  if (co_await flush_wanted_.WaitUntil(deps_.clock.Now() + kQuietTime)) co_return;
-  const bool quiet = log_->next_position().segment == segment;
-  if (quiet && log_takes_long()) flush_before_ = log_->next_position();
 }
 
 // The cache lends what it does not use. When it could use more it gets all of it back: the memtables'
 // budget shrinks at once, they are flushed, and the cache grows as they become smaller; requests
 // that need more than their share end.
-base::Task<void> ShardEngine::ShareMemoryLoop() {
-  while (!co_await stop_.WaitUntil(deps_.clock.Now() + kShareMemoryEvery)) {
-    FollowFilters();
-    const uint64_t spare = cache_.TakeCrowded() ? 0 : cache_.spare_bytes();
-    const uint64_t to_requests = LendToRequests(spare - std::min(spare, budget_->borrowed()));
-    cache_.LendToOthers(budget_->borrowed() + to_requests);
-    budget_->Lend(shard_, spare - std::min(spare, to_requests));
-    TellBudget();
-  }
+void ShardEngine::ShareMemory() {
+  FollowFilters();
+  const uint64_t spare = cache_.TakeCrowded() ? 0 : cache_.spare_bytes();
+  const uint64_t to_requests = LendToRequests(spare - std::min(spare, budget_->borrowed()));
+  cache_.LendToOthers(budget_->borrowed() + to_requests);
+  budget_->Lend(shard_, spare - std::min(spare, to_requests));
+  TellBudget();
 }
 
 // Returns what they may have, or have still.
@@ -123,24 +137,14 @@ std::vector<ShardEngine::TablePtr> ShardEngine::DamagedTables() const {
   return damaged;
 }
 
-base::Task<void> ShardEngine::OpenAgainLoop() {
-  while (!co_await stop_.WaitUntil(deps_.clock.Now() + kOpenAgainDelay)) {
-    const std::vector<TablePtr> damaged = DamagedTables();
-    if (damaged.empty()) co_return;
-    for (const TablePtr& table : damaged) {
-      co_await table->OpenAgain();
-      NoteChanged(*table);
-    }
+base::Task<absl::Status> ShardEngine::OpenDamagedTables() {
+  absl::Status status;
+  for (const TablePtr& table : DamagedTables()) {
+    co_await table->OpenAgain();
+    NoteChanged(*table);
+    status.Update(table->damage());
   }
-}
-
-// A disk may stay full for hours: the 1st, 2nd, 4th, 8th, ... failure in a row leaves a line.
-void ShardEngine::NoteFlushFailure(const Table& table, const absl::Status& failure) {
-  metrics_.failed_flushes.Add();
-  if (!std::has_single_bit(++failed_flushes_in_a_row_)) return;
-  deps_.log.Warning("storage",
-                    base::StrCat("flush of ", table.schema().QualifiedName(),
-                                 " failed and is retried: ", base::ToStd(failure.message())));
+  co_return status;
 }
 
 base::Task<absl::Status> ShardEngine::FlushTable(TablePtr table) {
@@ -170,24 +174,26 @@ void ShardEngine::FollowFilters() {
                        layout_.shards);
   metrics_.filter_bytes.Set(static_cast<int64_t>(usage.bytes));
   metrics_.filter_missing_bytes.Set(static_cast<int64_t>(usage.missing_bytes));
-  if (usage.missing_bytes > 0 && !stopping_ && !caches_->rebalancing.exchange(true))
-    scope_.Spawn(RebalanceFilters());
+  if (usage.missing_bytes == 0 || caches_->rebalancing.exchange(true)) return;
+  // One shard does it for all, until its job ends.
+  const std::shared_ptr<void> turn(nullptr,
+                                   [caches = caches_](void*) { caches->rebalancing = false; });
+  jobs_.Start(
+      {.name = "storage.bloom_filters", .at_once = true},
+      [this, turn](bool& again, base::Job& job) { return RebalanceFilters(again, job); }, false);
 }
 
-base::Task<void> ShardEngine::RebalanceFilters() {
+base::Task<absl::Status> ShardEngine::RebalanceFilters(bool& again, base::Job& job) {
   sstable::FilterCache& filters = *caches_->filters;
-  do {
-    const absl::Status status =
-        co_await base::RunOn(deps_.executor.background(), filters.Rebalance());
-    if (!status.ok())
-      deps_.log.Warning("storage",
-                        base::StrCat("a Bloom filter could not be loaded: ", status.message()));
-    FollowFilters();
-    // A plan takes about a microsecond for each file.
-  } while (!co_await stop_.WaitUntil(deps_.clock.Now() + kRebalanceInterval +
-                                     absl::Microseconds(100 * filters.usage().files)) &&
-           filters.IsCrowded());
-  caches_->rebalancing = false;
+  if (std::exchange(again, true) && !filters.IsCrowded()) {
+    job.Finish();
+    co_return absl::OkStatus();
+  }
+  absl::Status status = co_await base::RunOn(deps_.executor.background(), filters.Rebalance());
+  FollowFilters();
+  // A plan takes about a microsecond for each file.
+  job.RunAgainIn(kRebalanceInterval + absl::Microseconds(100 * filters.usage().files));
+  co_return status;
 }
 
 void ShardEngine::NoteChanged(const Table& table) {
@@ -214,46 +220,41 @@ void ShardEngine::NoteUsage() {
   indexes_wanted_.Set();
 }
 
-base::Task<void> ShardEngine::IndexLoop() {
-  while (!stopping_) {
-    indexes_wanted_.Reset();
-    uint64_t left = 0;
-    unchecked_indexes_.insert(indexing_.begin(), indexing_.end());
-    for (const data::TableId& id : std::exchange(unchecked_indexes_, {})) {
-      const TablePtr table = FindTable(id).value_or(nullptr);
-      if (table == nullptr) continue;
-      for (const IndexBuild& build : table->IndexBuilds()) {
-        left += build.total_bytes - build.done_bytes;
-      }
-      const bool lacks = table->IndexesLackMemtables() || table->IndexesLackFiles();
-      if (lacks && indexing_.insert(id).second) scope_.Spawn(CompleteIndexes(table));
-      co_await table->TidyIndexes();
+base::Task<void> ShardEngine::CheckIndexes(base::Job& job) {
+  uint64_t left = 0;
+  unchecked_indexes_.insert(indexing_.begin(), indexing_.end());
+  for (const data::TableId& id : std::exchange(unchecked_indexes_, {})) {
+    const TablePtr table = FindTable(id).value_or(nullptr);
+    if (table == nullptr) continue;
+    for (const IndexBuild& build : table->IndexBuilds()) {
+      left += build.total_bytes - build.done_bytes;
     }
-    metrics_.index_build_bytes.Set(static_cast<int64_t>(left));
-    if (indexing_.empty()) {
-      co_await indexes_wanted_.Wait();
-    } else {
-      (void)co_await indexes_wanted_.WaitUntil(deps_.clock.Now() + kIndexProgressPeriod);
-    }
+    const bool lacks = table->IndexesLackMemtables() || table->IndexesLackFiles();
+    if (lacks && indexing_.insert(id).second)
+      jobs_.Start({.name = "storage.index_build",
+                   .period = kIndexRetryDelay,
+                   .at_once = true,
+                   .until_ok = true,
+                   .owner = base::WorkOwner::Maintenance()},
+                  &ShardEngine::CompleteIndexes, this, id);
+    co_await table->TidyIndexes();
   }
+  metrics_.index_build_bytes.Set(static_cast<int64_t>(left));
+  if (!indexing_.empty()) job.RunAgainIn(kIndexProgressPeriod);
 }
 
-base::Task<void> ShardEngine::CompleteIndexes(TablePtr table) {
-  absl::Status completed;
-  if (table->IndexesLackMemtables()) completed = co_await FlushTable(table);
-  if (completed.ok()) completed = co_await table->CompleteIndexes();
-  if (!completed.ok() && !stopping_) {
-    // Cancelled: something else went first.
-    if (!absl::IsCancelled(completed)) {
-      deps_.log.Warning("storage", base::StrCat("the indexes of ", table->schema().QualifiedName(),
-                                                " are not whole yet, which is tried again: ",
-                                                base::ToStd(completed.message())));
-    }
-    (void)co_await stop_.WaitUntil(deps_.clock.Now() + kIndexRetryDelay);
+base::Task<absl::Status> ShardEngine::CompleteIndexes(data::TableId id) {
+  if (const TablePtr table = FindTable(id).value_or(nullptr)) {
+    absl::Status completed;
+    if (table->IndexesLackMemtables()) completed = co_await FlushTable(table);
+    if (completed.ok()) completed = co_await table->CompleteIndexes();
+    if (!completed.ok())
+      co_return base::Annotated("the indexes of " + table->schema().QualifiedName(), completed);
   }
-  indexing_.erase(table->schema().id);
-  unchecked_indexes_.insert(table->schema().id);
+  indexing_.erase(id);
+  unchecked_indexes_.insert(id);
   indexes_wanted_.Set();
+  co_return absl::OkStatus();
 }
 
 }  // namespace tholos::storage

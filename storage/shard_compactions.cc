@@ -16,16 +16,20 @@ constexpr absl::Duration kPickerRestMax = absl::Seconds(1);
 
 }  // namespace
 
-base::Task<void> ShardEngine::CompactionLoop() {
-  while (!stopping_) {
-    compaction_wanted_.Reset();
-    const base::MonotonicTime began = deps_.clock.Now();
-    StartCompactions();
-    // Flushes of hundreds of tables must not keep the shard picking.
-    if (const absl::Duration took = deps_.clock.Now() - began; took > absl::Milliseconds(1))
-      (void)co_await stop_.WaitUntil(deps_.clock.Now() + std::min(10 * took, kPickerRestMax));
-    (void)co_await compaction_wanted_.WaitUntil(replan_at_);
-  }
+absl::Status ShardEngine::PlanCompactions(base::Job& job) {
+  const base::MonotonicTime began = deps_.clock.Now();
+  StartCompactions();
+  // Flushes of hundreds of tables must not keep the shard picking.
+  const absl::Duration took = deps_.clock.Now() - began;
+  if (took > absl::Milliseconds(1)) job.RestFor(std::min(10 * took, kPickerRestMax));
+  job.RunAgainIn(replan_at_ - deps_.clock.Now());
+  // An error stands while its compaction waits to be tried again, and during that attempt.
+  std::erase_if(compaction_errors_, [this](const auto& of) {
+    const TablePtr table = FindTable(of.first).value_or(nullptr);
+    return table == nullptr ||
+           (!table->compaction_retry().has_value() && compactions_running_ == 0);
+  });
+  return compaction_errors_.empty() ? absl::OkStatus() : compaction_errors_.begin()->second;
 }
 
 void ShardEngine::ReplanAll() {
@@ -127,12 +131,17 @@ void ShardEngine::StartCompactions() {
     running_freed_bytes_ += pick.freed_bytes;
     metrics_.compactions_running.Set(++compactions_running_);
     table->Claim(pick);
-    scope_.Spawn(RunCompaction(table, std::move(pick)));
+    jobs_.scope().Spawn(RunCompaction(table, std::move(pick)));
   }
 }
 
 base::Task<void> ShardEngine::RunCompaction(TablePtr table, sstable::CompactionPick pick) {
-  (void)co_await table->Compact(pick);  // The table logs a failure, and sets a time to retry.
+  const absl::Status status = co_await table->Compact(pick);  // The table sets a time to retry.
+  if (status.ok() && !table->compaction_retry().has_value())
+    compaction_errors_.erase(table->schema().id);
+  if (!status.ok() && !absl::IsCancelled(status))
+    compaction_errors_[table->schema().id] =
+        base::Annotated("compaction of " + table->schema().QualifiedName(), status);
   if (pick.reason == sstable::CompactionPick::Reason::kGarbage) frees_garbage_ = false;
   if (pick.IsLongMerge()) {
     runs_long_merge_ = false;

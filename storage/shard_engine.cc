@@ -96,12 +96,7 @@ base::Task<absl::StatusOr<std::unique_ptr<ShardEngine>>> ShardEngine::Open(
   if (engine->log_takes_long()) engine->flush_before_ = engine->log_->next_position();
   // The commit log may have had some.
   engine->has_unflushed_deletes_ = !engine->disk_->HasPlentyFor(0);
-  engine->scope_.Spawn(engine->FlushLoop());
-  if (engine->options_.memory_shared) engine->scope_.Spawn(engine->ShareMemoryLoop());
-  engine->scope_.Spawn(engine->CompactionLoop());
-  const base::OwnerScope scope(base::WorkOwner::Maintenance());
-  engine->scope_.Spawn(engine->IndexLoop());
-  if (!engine->DamagedTables().empty()) engine->scope_.Spawn(engine->OpenAgainLoop());
+  engine->StartJobs();
   co_return engine;
 }
 
@@ -235,19 +230,15 @@ base::Task<absl::Status> ShardEngine::AfterBatch(LogPosition end) {
 }
 
 base::Task<void> ShardEngine::Stop() {
-  stopping_ = true;
+  jobs_.BeginStop();
   budget_->SetWaker(shard_, nullptr);
   if (reached_ != nullptr) *reached_ = nullptr;
   memory_freed_.Set();
   writes_released_.Set();
   co_await gate_.Close();
   co_await writes_.Close();
-  stop_.Set();
-  flush_wanted_.Set();
-  compaction_wanted_.Set();
-  indexes_wanted_.Set();
   for (const TablePtr& table : AllTables()) table->BeginStop();
-  co_await scope_.Stop();
+  co_await jobs_.Stop();
   for (const TablePtr& table : AllTables()) co_await table->Stop();
   tables_.clear();
   NoteUsage();
@@ -325,10 +316,10 @@ template base::Task<absl::Status> ShardEngine::Apply(std::string_view, base::Dea
 // Before the write holds anything that an earlier one could wait for.
 base::Task<absl::Status> ShardEngine::WaitForRelease(WriteMoments::Write write,
                                                      base::Deadline deadline) {
-  while (!stopping_ && moments_->Holds(write)) {
+  while (!jobs_.stopping() && moments_->Holds(write)) {
     if (!co_await writes_released_.WaitUntil(deadline)) co_return CheckDeadline(deadline);
   }
-  co_return stopping_ ? Stopping() : absl::OkStatus();
+  co_return jobs_.stopping() ? Stopping() : absl::OkStatus();
 }
 
 base::Task<absl::StatusOr<Updated>> ShardEngine::Update(data::ReadCommand command,

@@ -24,9 +24,9 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "base/async/event.h"
-#include "base/async/scope.h"
 #include "base/async/semaphore.h"
 #include "base/async/task.h"
+#include "base/job_runner.h"
 #include "storage/cache/row_cache.h"
 #include "storage/commitlog/commit_log.h"
 #include "storage/disk/disk_use.h"
@@ -217,18 +217,24 @@ class ShardEngine final : public ReplaySink {
   void ReplayChanges(std::span<const ReplayRecord> records);
 
   // shard_background.cc: background work.
-  base::Task<void> FlushLoop();
-  base::Task<void> WaitForFlushWanted();
+  // What the flushes' job saw when it had nothing to do.
+  struct Idle {
+    base::MonotonicTime since;
+    uint64_t segment = 0;
+    bool disk_is_tight = false;
+  };
+  void StartJobs();
+  base::Task<absl::Status> FlushNext(std::optional<Idle>& idle, base::Job& job);
+  base::Task<void> EndIdleTime(Idle idle);
   // Between the cache and the memtables, by what each needs.
-  base::Task<void> ShareMemoryLoop();
+  void ShareMemory();
   uint64_t LendToRequests(uint64_t spare);
   std::vector<TablePtr> DamagedTables() const;
   // As long as a table is damaged.
-  base::Task<void> OpenAgainLoop();
-  void NoteFlushFailure(const Table& table, const absl::Status& failure);
+  base::Task<absl::Status> OpenDamagedTables();
   // Secondary indexes that lack something.
-  base::Task<void> IndexLoop();
-  base::Task<void> CompleteIndexes(TablePtr table);
+  base::Task<void> CheckIndexes(base::Job& job);
+  base::Task<absl::Status> CompleteIndexes(data::TableId id);
 
   TablePtr PickForFlush() const;
   base::Task<absl::Status> FlushTable(TablePtr table);
@@ -236,7 +242,7 @@ class ShardEngine final : public ReplaySink {
   void NoteChanged(const Table& table);
   void NoteUsage();
   void FollowFilters();
-  base::Task<void> RebalanceFilters();
+  base::Task<absl::Status> RebalanceFilters(bool& again, base::Job& job);
   std::vector<TablePtr> AllTables() const;
 
   // shard_compactions.cc
@@ -247,7 +253,7 @@ class ShardEngine final : public ReplaySink {
     uint64_t reclaimable_bytes = 0;
     std::vector<sstable::CompactionPick> due;
   };
-  base::Task<void> CompactionLoop();
+  absl::Status PlanCompactions(base::Job& job);
   void ReplanAll();
   std::set<data::TableId> UpdatePlans(bool is_short);
   void StartCompactions();
@@ -289,12 +295,12 @@ class ShardEngine final : public ReplaySink {
   std::shared_ptr<ShardEngine*> reached_;
   base::Event memory_freed_;
   absl::Status flush_status_;  // of the last attempt
-  uint64_t failed_flushes_in_a_row_ = 0;
   // What is older is flushed, so that the next start is a short one.
   LogPosition flush_before_;
   uint32_t compactions_running_ = 0;
   std::map<data::TableId, CompactionPlan> plans_;  // Tables that have nothing to do are left out.
   std::set<data::TableId> unplanned_;
+  std::map<data::TableId, absl::Status> compaction_errors_;
   base::MonotonicTime planned_all_at_;
   base::Deadline replan_at_;
   bool planned_as_short_ = false;
@@ -308,18 +314,16 @@ class ShardEngine final : public ReplaySink {
       false;  // One such compaction runs at a time, so that the others never wait for them.
   std::atomic<uint64_t> live_bytes_ = 0;
 
-  bool stopping_ = false;
   base::Event flush_wanted_;
   base::Event compaction_wanted_;
   base::Event indexes_wanted_;
   std::set<data::TableId> unchecked_indexes_;
   std::set<data::TableId> indexing_;  // somebody is at the indexes of these
-  base::Event stop_;
-  base::Gate gate_;  // requests other than writes
+  base::Gate gate_;                   // requests other than writes
   base::Semaphore schema_change_{1};
   // Each step that runs takes a turn of the loop, and 512 KiB of read-ahead for each SSTable.
   base::Semaphore scans_{base::Semaphore::ByOwner{2}};
-  base::Scope scope_;
+  base::JobRunner jobs_{deps_.metrics, deps_.log};
 };
 
 }  // namespace tholos::storage

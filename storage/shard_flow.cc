@@ -67,8 +67,8 @@ base::Task<absl::Status> ShardEngine::SlowDown(absl::Duration delay, base::Deadl
   metrics_.delayed_writes.Add();
   metrics_.write_delay_microseconds.Add(static_cast<uint64_t>(absl::ToInt64Microseconds(delay)));
   const base::MonotonicTime until = deps_.clock.Now() + delay;
-  (void)co_await stop_.WaitUntil(std::min(until, deadline));
-  if (stopping_) co_return absl::UnavailableError("storage: the node is stopping");
+  co_await jobs_.SleepUntil(std::min(until, deadline));
+  if (jobs_.stopping()) co_return absl::UnavailableError("storage: the node is stopping");
   co_return CheckDeadline(deadline);
 }
 
@@ -80,7 +80,7 @@ base::Task<absl::Status> ShardEngine::WaitForFlush(base::Deadline deadline, uint
   waiting_bytes_ += bytes;
   ++waiting_writes_;
   bool in_time = true;
-  while (in_time && !stopping_ && is_full() && !budget_->disk_full()) {
+  while (in_time && !jobs_.stopping() && is_full() && !budget_->disk_full()) {
     flush_wanted_.Set();
     if (const auto other = budget_->ShardToFlush(); other.has_value()) budget_->Wake(*other);
     memory_freed_.Reset();
@@ -88,7 +88,7 @@ base::Task<absl::Status> ShardEngine::WaitForFlush(base::Deadline deadline, uint
   }
   waiting_bytes_ -= bytes;
   --waiting_writes_;
-  if (stopping_) co_return absl::UnavailableError("storage: the node is stopping");
+  if (jobs_.stopping()) co_return absl::UnavailableError("storage: the node is stopping");
   THOLOS_CO_RETURN_IF_ERROR(CheckDeadline(deadline));
   if (!is_full()) co_return absl::OkStatus();
   co_return absl::ResourceExhaustedError(

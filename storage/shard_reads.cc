@@ -4,6 +4,7 @@
 #include <type_traits>
 #include <utility>
 
+#include "base/async/scheduler.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
 #include "storage/read/rows_read.h"
@@ -172,7 +173,12 @@ base::Task<ShardEngine::ReadAnswer> ShardEngine::ReadRange(Table& table,
   if (gently) {
     options.turn_steps = kGentleTurnSteps;
     options.merge.pattern = sstable::ReadPattern::kSequential;
+    options.merge.read_ahead_bytes = std::min<uint64_t>(command.bytes_limit, kSharedReadAheadBytes);
   }
+  // The kernel lets requests interrupt a background thread. Under heavy load it would starve there, while a shard gives it a share.
+  if (gently && base::CurrentClientLoad() == base::ClientLoad::kLight)
+    co_return co_await base::RunOn(deps_.executor.background(),
+                                   MergeRange(view, command, table.dropped_cells(), options));
   co_return co_await memory.Run(deps_.executor, shard_,
                                 MergeRange(view, command, table.dropped_cells(), options));
 }

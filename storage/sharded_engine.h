@@ -21,6 +21,7 @@
 
 #include "base/async/semaphore.h"
 #include "base/async/when_all.h"
+#include "base/job_runner.h"
 #include "storage/changes/change_logs.h"
 #include "storage/engine.h"
 #include "storage/range_sharing.h"
@@ -219,7 +220,11 @@ class ShardedEngine final : public Engine, public RangeSharing, public Upkeep, p
   enum class SplitGoal : uint8_t { kDue, kAll, kCleanup };
   class Split;
   base::Task<void> FindOwners(FilesPtr files, data::TableId table, std::vector<LiveTable>* linked);
-  base::Task<void> SplitLoop();
+  struct SplitFailure {
+    absl::Status error;
+    base::MonotonicTime retry;
+  };
+  base::Task<absl::Status> SplitDueTables(base::Job& job);
   base::Task<absl::StatusOr<bool>> SplitSome(data::TableId table, SplitGoal goal,
                                              uint64_t generation = 0);
   base::Task<absl::Status> SplitAll(data::TableId table, SplitGoal goal);
@@ -243,8 +248,8 @@ class ShardedEngine final : public Engine, public RangeSharing, public Upkeep, p
   base::Event split_wanted_;
   base::Semaphore splitting_{1};
   std::map<std::string, base::MonotonicTime> unreadable_until_;  // shared files, by path
-  bool stopping_ = false;
-  base::Scope scope_;
+  std::map<data::TableId, SplitFailure> split_failures_;
+  base::JobRunner jobs_{deps_.metrics, deps_.log};
   // Schema changes, truncation, snapshots and stopping, one at a time. All on shard 0.
   base::Semaphore maintenance_{1};
 };

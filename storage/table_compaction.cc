@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "absl/algorithm/container.h"
+#include "base/backoff.h"
 #include "base/byte_words.h"
 #include "base/check.h"
 #include "base/status_macros.h"
@@ -25,7 +26,7 @@ namespace {
 constexpr absl::Duration kRetryDelay = absl::Seconds(30);
 // What cannot be read (kDataLoss) most likely cannot the next time, and each attempt reads the
 // inputs up to there: it is tried after 30 s, 1 min, 2 min, ..., 4 h 16 min.
-constexpr int kRetryDoublingsMax = 9;
+constexpr absl::Duration kRetryDelayMax = absl::Minutes(256);
 
 }  // namespace
 
@@ -374,10 +375,8 @@ void Table::NoteCompaction(const std::vector<uint64_t>& inputs, const absl::Stat
     return;
   }
   NoteCorruption(status);
-  const int doublings =
-      absl::IsDataLoss(status) ? std::min(compaction_failures_, kRetryDoublingsMax) : 0;
-  const absl::Duration delay = kRetryDelay * (1 << doublings);
-  ++compaction_failures_;
+  const absl::Duration delay = base::Backoff(
+      kRetryDelay, absl::IsDataLoss(status) ? kRetryDelayMax : kRetryDelay, ++compaction_failures_);
   failed_inputs_.insert(inputs.begin(), inputs.end());
   std::erase_if(failed_inputs_, [this](uint64_t generation) {
     return std::ranges::count(parts_, generation, &Part::generation) == 0;

@@ -4,6 +4,7 @@
 #include <set>
 #include <utility>
 
+#include "base/annotate.h"
 #include "base/check.h"
 #include "base/disk_error.h"
 #include "base/status_macros.h"
@@ -313,8 +314,7 @@ void TableFiles::NoteCorruption(const absl::Status& error) {
   const base::MutexLock lock(&mutex_);
   for (uint32_t shard = 0; shard < latest.shards.size(); ++shard) {
     for (const ViewedFile& file : latest.shards[shard]->files) {
-      if (file.kept &&
-          base::ToStd(error.message()).find(file.table->path()) != std::string_view::npos)
+      if (file.kept && base::IsAboutFile(error, file.table->path()))
         suspects_[shard].insert(file.live.generation);
     }
   }

@@ -4,6 +4,7 @@
 // directory and installed; and what is left of them by a crash goes at the next start.
 #include <utility>
 
+#include "base/annotate.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
 #include "sstable/compaction.h"
@@ -27,8 +28,8 @@ Task<absl::Status> CheckContents(base::FileSystem& fs, const sstable::SSTable& t
   auto digest = co_await sstable::DigestOfBody(*file, metadata.file_bytes - sstable::kFooterBytes);
   absl::Status status = digest.status();
   if (digest.ok() && *digest != metadata.digest) {
-    status = absl::DataLossError(
-        base::StrCat(table.path(), ": its contents are not those that its footer was made for"));
+    status =
+        base::DamagedFile(table.path(), "its contents are not those that its footer was made for");
   }
   if (status.ok()) status = co_await file->Sync();
   (co_await file->Close()).IgnoreError();

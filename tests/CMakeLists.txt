@@ -110,7 +110,7 @@ target_link_libraries(tholos-mutants PRIVATE
 target_link_libraries(tholos-sim PRIVATE tholos_allocator)
 target_link_libraries(tholos-mutants PRIVATE tholos_allocator)
 
-tholos_test(cluster_sim_test SOURCES sim/checkers/chain_checker_test.cc sim/checkers/checker_test.cc sim/checkers/counter_checker_test.cc sim/checkers/schema_checker_test.cc sim/scenarios/stories_test.cc sim/checkers/ttl_checker_test.cc LIBS tholos_repair_seeded tholos_replica_seeded tholos_cluster_sim)
+tholos_test(cluster_sim_test SOURCES sim/checkers/chain_checker_test.cc sim/checkers/checker_test.cc sim/checkers/counter_checker_test.cc sim/checkers/schema_checker_test.cc sim/scenarios/stories_test.cc sim/checkers/ttl_checker_test.cc LIBS tholos_coordinator_seeded tholos_repair_seeded tholos_replica_seeded tholos_cluster_sim)
 tholos_test(ring_sim_test SOURCES sim/scenarios/addresses_test.cc sim/scenarios/large_ring_test.cc sim/scenarios/leftovers_test.cc sim/scenarios/emergencies_test.cc
   sim/scenarios/redundancy_test.cc LIBS tholos_cluster_seeded tholos_cluster_sim)
 tholos_test(identity_sim_test SOURCES sim/scenarios/copies_test.cc sim/scenarios/prepared_ids_test.cc sim/scenarios/stamps_test.cc LIBS tholos_cluster_seeded tholos_year_sim)
@@ -123,7 +123,7 @@ tholos_test(view_sim_test SOURCES sim/scenarios/view_test.cc sim/scenarios/view_
 tholos_test(transaction_sim_test SOURCES sim/scenarios/added_id_test.cc sim/scenarios/resend_test.cc sim/checkers/serial_checker_test.cc sim/scenarios/transaction_recovery_test.cc sim/scenarios/transaction_test.cc LIBS tholos_cql_seeded tholos_coordinator_seeded tholos_year_sim)
 tholos_test(monitor_sim_test SOURCES sim/scenarios/monitor_test.cc sim/scenarios/workloads_test.cc LIBS tholos_node_seeded tholos_cluster_sim)
 tholos_test(health_sim_test SOURCES sim/scenarios/health_test.cc LIBS tholos_node_seeded tholos_coordinator_seeded tholos_cluster_sim)
-tholos_test(backup_sim_test SOURCES sim/scenarios/backup_test.cc sim/scenarios/full_cluster_test.cc sim/scenarios/point_in_time_test.cc sim/scenarios/undrop_test.cc LIBS tholos_year_sim)
+tholos_test(backup_sim_test SOURCES sim/scenarios/backup_test.cc sim/scenarios/full_cluster_test.cc sim/scenarios/jobs_test.cc sim/scenarios/point_in_time_test.cc sim/scenarios/undrop_test.cc LIBS tholos_year_sim)
 
 target_sources(cluster_sim_test PRIVATE sim/scenarios/healing_test.cc sim/scenarios/last_copy_test.cc sim/scenarios/early_expiry_test.cc sim/scenarios/hint_lifetime_test.cc sim/scenarios/truncate_test.cc)
 target_link_libraries(cluster_sim_test PRIVATE tholos_year_sim)

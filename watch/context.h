@@ -1,6 +1,7 @@
 // What the parts of Watch use of their node.
 #pragma once
 
+#include "base/log.h"
 #include "coordinator/coordinator.h"
 #include "cql/query_processor.h"
 #include "replica/repair_state.h"
@@ -17,6 +18,7 @@ struct Context {
   base::Random& random;
   base::Executor& executor;
   base::Metrics& metrics;
+  base::Log& log;
   rpc::Transport& transport;
   const ring::ClusterStateHolder& cluster;
   storage::Engine& engine;

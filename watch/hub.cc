@@ -34,7 +34,7 @@ Hub::Hub(const Context& context, Publisher& publisher)
                                             "Changes and snapshot rows sent to watchers.")) {}
 
 absl::Status Hub::Add(Mailbox* mailbox, Access access) {
-  if (stopping_.is_set()) return NodeStops();
+  if (jobs_.stopping()) return NodeStops();
   if (streams_.size() >= kStreamsMax)
     return absl::UnavailableError(base::StrCat("a shard serves at most ", kStreamsMax, " watches"));
   auto& shared = accesses_[base::StrCat(access.needs_role, access.who.is_node, access.keyspace, "/",
@@ -46,7 +46,9 @@ absl::Status Hub::Add(Mailbox* mailbox, Access access) {
   mailbox->id = ++last_number_;
   streams_[mailbox->id] = mailbox;
   open_.Add(1);
-  if (!std::exchange(supervising_, true)) scope_.Spawn(Supervise());
+  if (!std::exchange(supervising_, true))
+    jobs_.Start({.name = "watch.supervision", .period = kSupervisePeriod}, &Hub::Supervise, this,
+                uint64_t{0});
   return absl::OkStatus();
 }
 
@@ -78,18 +80,18 @@ uint64_t Hub::Poll(const ring::NodeId& node, PollRequest request) {
   if (channel == nullptr) {
     channel = std::make_shared<Channel>();
     channel->node = node;
-    scope_.Spawn(RunChannel(channel));
+    jobs_.scope().Spawn(RunChannel(channel));
   }
   channel->streams.insert(request.stream);
   request.serial = ++last_number_;
-  scope_.Spawn(RunPoll(channel, request));
+  jobs_.scope().Spawn(RunPoll(channel, request));
   return request.serial;
 }
 
 base::Task<void> Hub::RunPoll(ChannelPtr channel, PollRequest request) {
   co_await channel->tried.Wait();
   const auto turn = co_await channel->polls.Acquire(1);
-  if (stopping_.is_set() || !streams_.contains(request.stream)) co_return;
+  if (jobs_.stopping() || !streams_.contains(request.stream)) co_return;
   request.channel = channel->id;
   Mailbox::Reply reply{channel->node, request.serial, PollResponse()};
   if (channel->status.ok()) {
@@ -164,9 +166,9 @@ base::Task<void> Hub::RunChannel(ChannelPtr channel) {
       request.received += response->notified.size();
       for (const uint64_t stream : response->notified) Notify(*channel, stream);
     } else {
-      co_await stopping_.WaitUntil(context_.clock.Now() + kReconnectPause);
+      co_await jobs_.Sleep(kReconnectPause);
     }
-  } while (!stopping_.is_set() && !channel->streams.empty() &&
+  } while (!jobs_.stopping() && !channel->streams.empty() &&
            context_.cluster.Get()->Find(channel->node) != nullptr);
   channels_.erase(channel->node);
 }
@@ -180,21 +182,17 @@ void Hub::Notify(Channel& channel, uint64_t stream) {
   mailbox.changed.Set();
 }
 
-base::Task<void> Hub::Supervise() {
-  const base::OwnerScope of_node({});  // It serves all classes.
-  uint64_t epoch = 0;
-  while (!streams_.empty() &&
-         !co_await stopping_.WaitUntil(context_.clock.Now() + kSupervisePeriod)) {
-    if (const uint64_t now = context_.cluster.Get()->epoch(); std::exchange(epoch, now) != now) {
-      for (const auto& [id, mailbox] : streams_) mailbox->changed.Set();
-    }
-    if (is_full()) EndSlowest();
-    std::erase_if(accesses_, [](const auto& each) { return each.second.expired(); });
-    for (const auto& [key, weak] : accesses_) {
-      if (auto access = weak.lock()) co_await CheckAccess(std::move(access));
-    }
+base::Task<void> Hub::Supervise(uint64_t& epoch, base::Job& job) {
+  if (const uint64_t now = context_.cluster.Get()->epoch(); std::exchange(epoch, now) != now) {
+    for (const auto& [id, mailbox] : streams_) mailbox->changed.Set();
   }
-  supervising_ = false;
+  if (is_full()) EndSlowest();
+  std::erase_if(accesses_, [](const auto& each) { return each.second.expired(); });
+  for (const auto& [key, weak] : accesses_) {
+    if (auto access = weak.lock()) co_await CheckAccess(std::move(access));
+  }
+  supervising_ = !streams_.empty();
+  if (!supervising_) job.Finish();
 }
 
 // While roles cannot be read, what is known of them stays in force, as it does for statements.
@@ -229,13 +227,13 @@ void Hub::EndSlowest() {
 }
 
 void Hub::BeginStop() {
-  stopping_.Set();
+  jobs_.BeginStop();
   for (const auto& [id, mailbox] : streams_) mailbox->End(NodeStops());
 }
 
 base::Task<void> Hub::Stop() {
   BeginStop();
-  co_await scope_.Stop();
+  co_await jobs_.Stop();
 }
 
 }  // namespace tholos::watch

@@ -9,8 +9,8 @@
 
 #include "absl/container/btree_map.h"
 #include "absl/container/btree_set.h"
-#include "base/async/scope.h"
 #include "base/async/semaphore.h"
+#include "base/job_runner.h"
 #include "watch/context.h"
 #include "watch/messages.h"
 
@@ -59,7 +59,7 @@ class Hub {
   // One unit for each read of a partition, and four for a page or a batch.
   base::Semaphore& reads() { return reads_; }
   // Stop waits for the holder.
-  base::Gate::Holder Enter() { return scope_.Enter(); }
+  base::Gate::Holder Enter() { return jobs_.scope().Enter(); }
 
   // kUnavailable: the shard has too many streams, or is stopping.
   absl::Status Add(Mailbox* mailbox, Access access);
@@ -97,7 +97,7 @@ class Hub {
   base::Task<void> RunChannel(ChannelPtr channel);
   base::Task<absl::StatusOr<AwaitResponse>> SendAwait(ring::NodeId node, AwaitRequest request);
   void Notify(Channel& channel, uint64_t stream);
-  base::Task<void> Supervise();
+  base::Task<void> Supervise(uint64_t& epoch, base::Job& job);
   base::Task<void> CheckAccess(std::shared_ptr<Access> access);
   void EndSlowest();
   size_t held_bytes_max() const;
@@ -114,8 +114,7 @@ class Hub {
   size_t held_bytes_ = 0;
   bool supervising_ = false;
   base::Semaphore reads_{128};
-  base::Event stopping_;
-  base::Scope scope_;
+  base::JobRunner jobs_{context_.metrics, context_.log};
 };
 
 }  // namespace tholos::watch

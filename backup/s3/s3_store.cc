@@ -165,11 +165,11 @@ class S3Store final : public Store {
     if (key.has_value()) request.key = prefix_ + *key;
     const bool ranged = !request.range.empty();
     auto answer = co_await client_.Send(std::move(request), stop_);
-    if (!answer.ok()) co_return Prefixed(NameOf(key.value_or("")), answer.status());
+    if (!answer.ok()) co_return base::Annotated(NameOf(key.value_or("")), answer.status());
     if (answer->http_status / 100 == 2 || (ranged && answer->http_status == kBeyondTheEnd))
       co_return answer;
-    co_return Prefixed(NameOf(key.value_or("")),
-                       StatusOfAnswer(answer->http_status, answer->error));
+    co_return base::Annotated(NameOf(key.value_or("")),
+                              StatusOfAnswer(answer->http_status, answer->error));
   }
 
   // S3 may send "200 OK" and then an error, or break off.
@@ -178,7 +178,7 @@ class S3Store final : public Store {
     THOLOS_CO_ASSIGN_OR_RETURN(const S3Answer answer, co_await Send(std::move(request), key));
     const bool parsed = document->load_buffer(answer.body.data(), answer.body.size());
     if (parsed && !document->child(root).empty()) co_return document->child(root);
-    co_return Prefixed(NameOf(key.value_or("")), StatusOfAnswer(200, answer.error));
+    co_return base::Annotated(NameOf(key.value_or("")), StatusOfAnswer(200, answer.error));
   }
 
   S3Client& client_;

@@ -84,10 +84,21 @@ void Scheduler::Clear() {
   classes_.clear();
 }
 
+inline void Scheduler::NoteClientSlice(int64_t nanos) {
+  const int64_t full = now_ + kLoadMemoryNanos;
+  // It holds some seconds more, so that maintenance does not speed up in each pause of an application.
+  light_until_ = std::min(std::max(light_until_, now_) + (kLoadMemoryNanos / 100),
+                          full + (4 * kLoadMemoryNanos));
+  heavy_until_ = std::min(std::max(heavy_until_, now_) + (4 * nanos), full);
+}
+
 void Scheduler::EndSlice() {
   const int64_t charge = std::min(slice_used_, kChargeNanosMax);
-  if (IsUpkeep(class_->id))
+  if (IsUpkeep(class_->id)) {
     contended_until_ = std::max(contended_until_, now_ + kContentionPerUpkeep * charge);
+  } else {
+    NoteClientSlice(charge);
+  }
   class_->used_nanos += std::exchange(slice_used_, 0);
   class_->virtual_nanos += class_->shares == WorkOwner::kSharesMax
                                ? charge
@@ -171,6 +182,7 @@ bool Scheduler::TryRunNow(WorkOwner owner, absl::FunctionRef<void()> work) {
   work();
   const int64_t began = std::exchange(now_, read_nanos_());
   class_->used_nanos += now_ - began;
+  if (!IsUpkeep(owner.work_class)) NoteClientSlice(now_ - began);
   if (observer_) observer_(owner, now_ - began);
   return true;
 }
@@ -194,6 +206,11 @@ WorkOwner Scheduler::BusiestRole() const {
     busiest.work_class = each->id;
   }
   return busiest;
+}
+
+ClientLoad CurrentClientLoad() {
+  const Scheduler* const scheduler = Loop::Current().scheduler();
+  return scheduler == nullptr ? ClientLoad::kNone : scheduler->client_load();
 }
 
 Task<void> YieldToShortWork() {

@@ -27,6 +27,13 @@
 
 namespace tholos::base {
 
+// What roles have lately asked of a loop.
+enum class ClientLoad : uint8_t {
+  kNone,  // fewer than a hundred slices a second, as from a tool that polls
+  kLight,
+  kHeavy,  // over a quarter of its time, without the node's work for them
+};
+
 // Confined to its loop.
 class Scheduler {
  public:
@@ -34,6 +41,8 @@ class Scheduler {
   // For short requests that have the loop to themselves. They share syncs and sends, so large batches are cheaper.
   static constexpr int64_t kBatchSliceNanos = 2'000'000;
   static constexpr int64_t kContendedSliceNanos = 100'000;
+  // For maintenance beside a light load. A request passes several loops, and may meet such a slice on each.
+  static constexpr int64_t kMaintenanceSliceNanos = 25'000;
   static constexpr int64_t kContentionNanos =
       100'000'000;  // It lasts this long after a change of queue.
   static constexpr int64_t kCreditNanos = 10'000'000;
@@ -71,7 +80,14 @@ class Scheduler {
   }
 
   bool contended() const { return now_ < contended_until_; }
+  ClientLoad client_load() const {
+    if (heavy_until_ - now_ > kLoadMemoryNanos / 10) return ClientLoad::kHeavy;
+    return light_until_ - now_ > kLoadMemoryNanos / 2 ? ClientLoad::kLight : ClientLoad::kNone;
+  }
+  bool ran_maintenance() const { return running_.work_class == WorkOwner::kMaintenance; }
+  bool gives_way() const { return ran_maintenance() && client_load() == ClientLoad::kLight; }
   int64_t slice_nanos() const {
+    if (gives_way()) return kMaintenanceSliceNanos;
     if (contended()) return kContendedSliceNanos;
     return is_long_ || class_ == nullptr ? kSliceNanos : kBatchSliceNanos;
   }
@@ -122,6 +138,9 @@ class Scheduler {
     bool is_active = false;
   };
 
+  static constexpr int64_t kLoadMemoryNanos = 1'000'000'000;
+
+  void NoteClientSlice(int64_t nanos);
   Class& ClassOf(uint32_t id);
   void EndSlice();
   void BeginSlice();
@@ -141,6 +160,9 @@ class Scheduler {
   std::vector<Class*> active_;
   __int128 virtual_now_ = 0;
   int64_t contended_until_ = 0;
+  // Two leaky buckets, which each slice of a role fills: by a fixed amount, and by its length.
+  int64_t light_until_ = 0;
+  int64_t heavy_until_ = 0;
 
   // The present slice, or with a null queue the last one.
   Class* class_ = nullptr;
@@ -155,6 +177,8 @@ class Scheduler {
 
 // Returns when all pieces have run that the current loop has queued now. Yield waits only for those of the node and the caller.
 Task<void> AwaitQueuedWork();
+// That of the current loop. Beside clients, maintenance takes small steps.
+ClientLoad CurrentClientLoad();
 // Yields behind the short requests of the busiest role, which shows how long they wait.
 Task<void> YieldToShortWork();
 

@@ -49,6 +49,26 @@ TEST_F(Scheduling, SharesDecideAndNotTheNumberOfRequests) {
   EXPECT_NEAR(CountOf(kWeb, 5000), 4000, 20);
 }
 
+TEST_F(Scheduling, TellsTheLoadOfClientsAndRemembersItThroughAPause) {
+  const auto after = [this](WorkOwner owner, int64_t seconds, int64_t per_second, int64_t micros) {
+    for (int64_t i = 0; i < seconds * per_second; ++i) {
+      now_ += (1'000'000'000 / per_second) - (micros * 1000);
+      // The node's work between them ends each slice.
+      Add(WorkOwner::Maintenance());
+      Run(0);
+      Add(owner);
+      Run(micros * 1000);
+    }
+    return scheduler_.client_load();
+  };
+  EXPECT_EQ(after(kWeb, 10, 20, 50), ClientLoad::kNone);
+  EXPECT_EQ(after(WorkOwner::Maintenance(), 2, 1000, 500), ClientLoad::kNone);
+  EXPECT_EQ(after(kWeb, 2, 1000, 50), ClientLoad::kLight);
+  EXPECT_EQ(after(kWeb, 2, 1000, 500), ClientLoad::kHeavy);
+  EXPECT_EQ(after(WorkOwner::Maintenance(), 3, 10, 50), ClientLoad::kLight);
+  EXPECT_EQ(after(WorkOwner::Maintenance(), 3, 10, 50), ClientLoad::kNone);
+}
+
 TEST_F(Scheduling, ALightClassAndAShortRequestGoNext) {
   Add(kWebScan, 1000);
   CountOf(kWebScan, 100);

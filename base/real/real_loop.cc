@@ -111,6 +111,9 @@ void RealLoop::Run() {
     SendOutbox();
     ServeGuest();
     // Sleeping submits too, in the same system call.
+    // The kernel lets a thread use up its slice of a millisecond or more, even if another one wakes with a request.
+    if (HasReadyWork() && (shard_ < 0 ? scheduler_->ran_maintenance() : scheduler_->gives_way()))
+      sched_yield();
     if (guest_ != nullptr || HasReadyWork() || !Sleep()) Poll();
     SendOutbox();
   }

@@ -109,6 +109,8 @@ void CollectCluster(const GlobalOptions& global, Bundle& bundle) {
                            "metrics_history_48h", "events"})
     bundle.AddView(first, view);
   bundle.AddView(first, "failures", "kind, datacenter, keyspace_name, table_name, total, last_at");
+  bundle.AddView(first, "jobs",
+                 "name, node, state, steps, failures, total_ms, last_success_at, last_error_at");
   bundle.AddView(first, "hot_partitions", "keyspace_name, table_name, reads, writes");
   bundle.AddView(first, "large_partitions", "keyspace_name, table_name, size_bytes");
   const std::map<std::string, RepairNode> nodes = RepairNodes(global, *status);

@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
+#include "base/backoff.h"
 #include "base/error_cause.h"
 #include "cli/connection.h"
 #include "cli/consistency.h"
@@ -230,7 +231,7 @@ void RowSender::Settle() {
     }
     // An interrupted load leaves them for the next one.
     if (retries.empty() || options_.interrupted()) return;
-    absl::SleepFor(absl::Milliseconds(100) * (1 << std::min(round, 6)));
+    absl::SleepFor(base::Backoff(absl::Milliseconds(100), absl::Milliseconds(6400), round + 1));
     if (may_have_restarted_.exchange(false)) Reconnect();
     for (LoadRow& row : retries) Send(std::move(row));
   }

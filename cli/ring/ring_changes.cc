@@ -11,6 +11,7 @@
 #include "cli/options.h"
 #include "cli/ring/departure.h"
 #include "cli/ring/index_builds.h"
+#include "cli/ring/jobs.h"
 #include "cli/ring/ring_change_text.h"
 
 namespace tholos::cli {
@@ -203,11 +204,13 @@ void Remove(const GlobalOptions& global, ChangeOptions options) {
 
 struct TasksOptions {
   bool wait = false;
+  bool jobs = false;
   uint64_t id = 0;  // 0: all
 };
 
 void Tasks(const GlobalOptions& global, const TasksOptions& options) {
   Connection connection(global);
+  if (options.jobs) return PrintJobs(connection);
   pb::GetRingChangeResponse change;
   std::string builds;
   std::optional<uint64_t> first_epoch;
@@ -229,7 +232,9 @@ void Tasks(const GlobalOptions& global, const TasksOptions& options) {
   if (options.id == 0) {
     std::cout << (change.what().empty() ? "no change of the ring is under way\n"
                                         : ChangeText(change))
-              << builds << (outcomes.empty() ? "" : "\n");
+              << builds;
+    PrintFailingJobs(connection);
+    if (!outcomes.empty()) std::cout << "\n";
   } else if (change.id() == options.id) {
     std::cout << ChangeText(change) << "\n";
   } else if (options.wait || outcomes.empty()) {
@@ -360,13 +365,17 @@ void AddRingChanges(CLI::App& app, GlobalOptions& global) {
   AddDepartures(app, global);
   AddMoves(app, global);
   AddPlans(app, global);
-  CLI::App* tasks = app.add_subcommand(
-      "tasks", "Shows running, waiting and recent ring changes, and builds of indexes and views");
+  CLI::App* tasks = app.add_subcommand("tasks",
+                                       "Shows running, waiting and recent ring changes, builds of "
+                                       "indexes and views, and failing jobs");
   const auto options = std::make_shared<TasksOptions>();
   tasks->add_option("id", options->id, "Only the ring change with this id")
       ->check(CLI::Range(int64_t{1}, INT64_MAX));
   tasks->add_flag("--wait", options->wait,
                   "Waits until they are done, and fails if a change is cancelled");
+  tasks->add_flag("--jobs", options->jobs, "Lists the background jobs of all nodes instead")
+      ->excludes("id")
+      ->excludes("--wait");
   tasks->callback([&global, options] { Tasks(global, *options); });
   AddCommand(app, global, "cancel", "Cancels the running ring change",
              pb::ChangeRingRequest::CANCEL)

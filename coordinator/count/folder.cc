@@ -90,16 +90,21 @@ void CounterFolder::Request(const data::TableId& table, const data::DecoratedKey
     Waiting& waiting = waiting_[{table, key, row.clustering}];
     waiting.cut_min = std::max(waiting.cut_min, row.cut_min);
   }
-  const base::OwnerScope scope(base::WorkOwner::Maintenance());
-  if (!running_) running_ = shard_.work.background.Spawn(Run());
+  if (std::exchange(running_, true)) return;
+  jobs_.Start({.name = "counters.folding",
+               .period = kRetryPause,
+               .at_once = true,
+               .owner = base::WorkOwner::Maintenance()},
+              &CounterFolder::Run, this);
 }
 
-base::Task<void> CounterFolder::Run() {
-  while (!waiting_.empty() && !stopping_.is_set()) {
-    if (!co_await FoldWaiting())
-      (void)co_await stopping_.WaitUntil(shard_.clock.Now() + kRetryPause);
+// Waiting for a replica that is down, or for its hints, is no failure.
+base::Task<void> CounterFolder::Run(base::Job& job) {
+  while (!waiting_.empty() && !jobs_.stopping()) {
+    if (!co_await FoldWaiting()) co_return;
   }
   running_ = false;
+  job.Finish();
 }
 
 base::Task<bool> CounterFolder::FoldWaiting() {
@@ -114,7 +119,7 @@ base::Task<bool> CounterFolder::FoldWaiting() {
   // If the proof fails, the rows that need it are tried again.
   if (wanted.has_value()) (void)co_await cuts_.Prove(*wanted);
   bool all_done = true;
-  while (!rows.empty() && !stopping_.is_set()) {
+  while (!rows.empty() && !jobs_.stopping()) {
     std::vector<base::Task<bool>> folding;
     for (; !rows.empty() && folding.size() < kConcurrentMax; rows.pop_back())
       folding.push_back(TryRow(std::move(rows.back())));

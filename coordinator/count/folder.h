@@ -19,8 +19,8 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "base/async/event.h"
 #include "base/async/task.h"
+#include "base/job_runner.h"
 #include "coordinator/coordinator.h"
 #include "coordinator/count/cuts.h"
 #include "coordinator/count/increments.h"
@@ -31,16 +31,16 @@ namespace tholos::coordinator {
 // Writes nothing, and ends what is open in the Paxos instance of the datacenter that decides it.
 Conditional LocalBarrier(const data::TableId& table, const data::DecoratedKey& key);
 
-// Confined to its shard. Its work runs in the shard's background scope.
+// Confined to its shard.
 class CounterFolder {
  public:
-  CounterFolder(ShardContext& shard, Coordinator& coordinator, CounterCuts& cuts)
-      : shard_(shard), coordinator_(coordinator), cuts_(cuts) {}
+  CounterFolder(ShardContext& shard, Coordinator& coordinator, CounterCuts& cuts,
+                base::Metrics& metrics)
+      : shard_(shard), coordinator_(coordinator), cuts_(cuts), jobs_(metrics, shard.slow.log) {}
 
   void Request(const data::TableId& table, const data::DecoratedKey& key,
                const std::vector<CrowdedRow>& rows);
-  // Makes the background work end soon. The owner then stops the shard's scope.
-  void BeginStop() { stopping_.Set(); }
+  base::Task<void> Stop() { return jobs_.Stop(); }
 
  private:
   static constexpr size_t kWaitingMax = 1024;
@@ -55,7 +55,7 @@ class CounterFolder {
     int attempts = 0;
   };
 
-  base::Task<void> Run();
+  base::Task<void> Run(base::Job& job);
   // Tries every waiting row once. Returns false if some failed.
   base::Task<bool> FoldWaiting();
   // Removes the row from the queue, unless it is to be tried again.
@@ -69,7 +69,7 @@ class CounterFolder {
   CounterCuts& cuts_;
   std::map<RowId, Waiting> waiting_;
   bool running_ = false;
-  base::Event stopping_;
+  base::JobRunner jobs_;
 };
 
 }  // namespace tholos::coordinator

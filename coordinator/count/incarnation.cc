@@ -12,9 +12,8 @@ namespace tholos::coordinator {
 namespace {
 
 constexpr char kCutKey[] = "counter cut";
-// The wall clock has jumped if it gains more than this on the monotonic one, beyond the 0.1 % that
-// slewing explains.
-constexpr absl::Duration kJumpMin = absl::Seconds(1);
+// Hours may pass between two readings, so a tolerance for fast slewing would hide a jump.
+constexpr base::ClockTolerance kJumpTolerance{absl::Seconds(1), 0.001};
 
 }  // namespace
 
@@ -22,8 +21,7 @@ CounterIncarnation::CounterIncarnation(const Deps& deps, base::RandomStream rand
     : deps_(deps),
       table_(deps.engine, ClockTable()),
       random_(random),
-      monotonic_(deps.clock.Now()),
-      wall_micros_(deps.clock.WallMicros()) {}
+      jumps_(kJumpTolerance, base::ClockReading::Of(deps.clock)) {}
 
 base::Task<absl::Status> CounterIncarnation::Load() {
   const auto entry = co_await table_.Get(kCutKey);
@@ -42,7 +40,7 @@ CounterIncarnation::Lease CounterIncarnation::Acquire(uint64_t ring_epoch) {
   if (ring_epoch > ring_epoch_ && !deps_.faults.Has("shards_outlive_ring")) Retire();
   ring_epoch_ = std::max(ring_epoch_, ring_epoch);
   // The clock makes the birth safe even if no peer could confirm the cut.
-  const data::Timestamp birth = std::max(cut_ + 1, wall_micros_);
+  const data::Timestamp birth = std::max(cut_ + 1, jumps_.last().wall_micros);
   // A birth from a clock that was since set back would keep every shard's clock ahead.
   if (current_ != nullptr && current_->birth > birth && !deps_.faults.Has("counted_by_wall_clock"))
     Retire();
@@ -106,12 +104,8 @@ void CounterIncarnation::ConfirmCut() {
 }
 
 void CounterIncarnation::CheckClock() {
-  const base::MonotonicTime monotonic = deps_.clock.Now();
-  const int64_t wall_micros = deps_.clock.WallMicros();
-  const absl::Duration elapsed = monotonic - std::exchange(monotonic_, monotonic);
-  const absl::Duration shown =
-      absl::Microseconds(wall_micros - std::exchange(wall_micros_, wall_micros));
-  if (shown - elapsed <= kJumpMin + elapsed / 1000 || deps_.faults.Has("counted_by_wall_clock"))
+  if (jumps_.Observe(base::ClockReading::Of(deps_.clock)) <= absl::ZeroDuration() ||
+      deps_.faults.Has("counted_by_wall_clock"))
     return;
   Retire();
   cut_confirmed_ = false;

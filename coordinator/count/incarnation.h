@@ -21,6 +21,7 @@
 #include "absl/status/status.h"
 #include "base/async/task.h"
 #include "base/clock.h"
+#include "base/clock_jumps.h"
 #include "base/mutex.h"
 #include "base/random.h"
 #include "base/seeded_bugs.h"
@@ -82,9 +83,7 @@ class CounterIncarnation {
   uint64_t ring_epoch_ ABSL_GUARDED_BY(mutex_) = 0;
   data::Timestamp cut_ ABSL_GUARDED_BY(mutex_) = 0;
   bool cut_confirmed_ ABSL_GUARDED_BY(mutex_) = false;
-  // The last readings of both clocks.
-  base::MonotonicTime monotonic_ ABSL_GUARDED_BY(mutex_);
-  int64_t wall_micros_ ABSL_GUARDED_BY(mutex_);
+  base::ClockJumps jumps_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace tholos::coordinator

@@ -7,6 +7,7 @@
 #include "base/status_macros.h"
 #include "coordinator/read/read.h"
 #include "data/codec.h"
+#include "data/pages.h"
 #include "data/schema/tombstone_gc.h"
 #include "replica/decisions.h"
 #include "replica/write.h"
@@ -22,11 +23,10 @@ base::Task<absl::Status> RepairSlices(ShardContext& shard, const data::Mutation&
       .table = mutation.table, .key = mutation.update.key, .slices = std::move(slices)};
   const RequestOptions options{
       .consistency = ConsistencyLevel::kAll, .deadline = deadline, .repair = true};
-  do {
-    THOLOS_CO_ASSIGN_OR_RETURN(ReadPage page, co_await reader.Read(command, options));
+  for (data::Pages pages(reader, std::move(command), options); pages.more();) {
+    THOLOS_CO_ASSIGN_OR_RETURN(const ReadPage page, co_await pages.Next());
     *newest = std::max(*newest, page.newest.value_or(data::kNoTimestamp));
-    command.after = std::move(page.next);
-  } while (command.after.has_value());
+  }
   co_return absl::OkStatus();
 }
 

@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "base/checksum.h"
 #include "base/coding.h"
+#include "base/seal.h"
 #include "base/strings.h"
 
 namespace tholos::coordinator {
@@ -44,32 +45,27 @@ std::optional<HintFileId> ParseHintFileName(std::string_view name) {
 }
 
 std::string EncodeHintHeader(const HintFileId& id, int64_t created_micros) {
-  std::string out(kMagic);
-  base::PutFixed32(&out, kVersion);
+  std::string out;
   base::PutFixed32(&out, 0);
   out += id.target.AsBytes();
   base::PutFixed64(&out, id.sequence);
   base::PutFixed64(&out, static_cast<uint64_t>(created_micros));
-  base::PutFixed64(&out, base::Checksum64(out));
+  out = base::Seal(kMagic, kVersion, out);
   THOLOS_CHECK(out.size() == kHintHeaderBytes);
   return out;
 }
 
 absl::StatusOr<int64_t> DecodeHintHeader(const HintFileId& id, std::string_view bytes) {
   if (bytes.size() < kHintHeaderBytes) return absl::DataLossError("malformed hint file: no header");
-  base::Reader in(bytes.substr(0, kHintHeaderBytes));
-  const std::string_view magic = in.Raw(kMagic.size());
-  const uint32_t version = in.Fixed32();
+  const auto header = base::Unseal(bytes.substr(0, kHintHeaderBytes), kMagic, 0, UINT32_MAX);
+  if (!header.ok()) return absl::DataLossError("malformed hint file: the header does not verify");
+  base::Reader in(header->body);
   in.Fixed32();
   const std::string_view target = in.Raw(16);
   const uint64_t sequence = in.Fixed64();
   const auto created = static_cast<int64_t>(in.Fixed64());
-  const uint64_t checksum = in.Fixed64();
-  if (magic != kMagic || checksum != base::Checksum64(bytes.substr(0, kHintHeaderBytes - 8))) {
-    return absl::DataLossError("malformed hint file: the header does not verify");
-  }
-  if (version != kVersion)
-    return absl::UnimplementedError(absl::StrCat("hint file of version ", version));
+  if (header->version != kVersion)
+    return absl::UnimplementedError(absl::StrCat("hint file of version ", header->version));
   if (target != id.target.AsBytes() || sequence != id.sequence) {
     return absl::DataLossError("malformed hint file: the header is another file's");
   }

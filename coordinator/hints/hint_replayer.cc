@@ -27,37 +27,34 @@ constexpr absl::Duration kYieldStep = absl::Milliseconds(50);
 
 }  // namespace
 
-void HintReplayer::Start() { scope_.Spawn(Run()); }
+void HintReplayer::Start() {
+  jobs_.Start({.name = "hints.targets", .period = deps_.store.options().replay_interval},
+              &HintReplayer::VisitAll, this);
+}
 
 base::Task<void> HintReplayer::Stop() {
   stop_flag_ = true;
-  stopping_.Set();
-  co_await scope_.Stop();
+  co_await jobs_.Stop();
 }
 
-base::Task<void> HintReplayer::Run() {
-  while (!co_await stopping_.WaitUntil(deps_.clock.Now() + deps_.store.options().replay_interval)) {
-    for (const ring::NodeId& target : deps_.store.Targets()) {
-      if (visited_.contains(target) || deps_.clock.Now() < paused_until_[target]) continue;
-      visited_.insert(target);
-      const base::OwnerScope scope(base::WorkOwner::Maintenance());
-      scope_.Spawn(Visit(target));
-    }
+void HintReplayer::VisitAll() {
+  for (const ring::NodeId& target : deps_.store.Targets()) {
+    if (!visited_.insert(target).second) continue;
+    jobs_.Start({.name = "hints.delivery",
+                 .period = deps_.store.options().delivery_time_max,
+                 .at_once = true,
+                 .until_ok = true,
+                 .owner = base::WorkOwner::Maintenance()},
+                &HintReplayer::Visit, this, target);
   }
 }
 
-base::Task<void> HintReplayer::Visit(ring::NodeId target) {
+base::Task<absl::Status> HintReplayer::Visit(ring::NodeId target) {
   HintLog* log = deps_.store.LogOf(target);
-  co_await DropOld(log);
-  if (!AwaitsLateNodes(target) && CanReplay(target)) {
-    const absl::Status replayed = co_await Replay(log);
-    if (!replayed.ok()) {
-      deps_.log.Info("hints", base::StrCat("delivery to node ", target.ToString(),
-                                           " stopped: ", base::ToStd(replayed.message())));
-      paused_until_[target] = deps_.clock.Now() + deps_.store.options().delivery_time_max;
-    }
-  }
-  visited_.erase(target);
+  absl::Status status = co_await log->DropOld();
+  if (!AwaitsLateNodes(target) && CanReplay(target)) status.Update(co_await Replay(log));
+  if (status.ok()) visited_.erase(target);
+  co_return base::Annotated("the hints for node " + target.ToString(), status);
 }
 
 bool HintReplayer::HasLeft(const ring::NodeId& target) const {
@@ -74,14 +71,9 @@ bool HintReplayer::CanReplay(const ring::NodeId& target) const {
          (IsAlive(target) || HasLeft(target) || !RelaysTo(target).empty());
 }
 
-base::Task<void> HintReplayer::DropOld(HintLog* log) {
-  const absl::Status dropped = co_await log->DropOld();
-  if (!dropped.ok()) deps_.log.Error("hints", base::ToStd(dropped.message()));
-}
-
 base::Task<absl::Status> HintReplayer::Replay(HintLog* log) {
   const size_t hints_max = std::max(kShardBatchHintsMin, kBatchHints / deps_.store.shard_count());
-  while (!stopping_.is_set() && CanReplay(log->target())) {
+  while (!jobs_.stopping() && CanReplay(log->target())) {
     const bool remote = !RelaysTo(log->target()).empty();
     const size_t bytes_max =
         remote
@@ -109,7 +101,7 @@ base::Task<absl::Status> HintReplayer::Replay(HintLog* log) {
     THOLOS_CO_RETURN_IF_ERROR(outcome);
     if (put_back) co_return absl::UnavailableError("a table is not known there yet");
     if (remote) {
-      co_await stopping_.WaitUntil(deps_.store.totals().replayed.Take(
+      co_await jobs_.SleepUntil(deps_.store.totals().replayed.Take(
           began, bytes, deps_.store.options().replay_bytes_per_second_total));
     } else {
       co_await Pace(log, bytes);
@@ -143,7 +135,7 @@ base::Task<absl::Status> HintReplayer::WriteEntriesFor(const std::vector<Hint>& 
 base::Task<void> HintReplayer::Yield() {
   const base::MonotonicTime enough = deps_.clock.Now() + deps_.store.options().replay_yield_max;
   while (deps_.busy() && deps_.clock.Now() < enough) {
-    if (co_await stopping_.WaitUntil(deps_.clock.Now() + kYieldStep)) co_return;
+    if (!co_await jobs_.Sleep(kYieldStep)) co_return;
   }
 }
 
@@ -154,7 +146,7 @@ base::Task<void> HintReplayer::Pace(HintLog* log, uint64_t bytes) {
       deps_.store.totals().replayed.Take(now, bytes, options.replay_bytes_per_second_total);
   const base::MonotonicTime one =
       log->totals().replayed.Take(now, bytes, options.replay_bytes_per_second);
-  co_await stopping_.WaitUntil(std::max(all, one));
+  co_await jobs_.SleepUntil(std::max(all, one));
 }
 
 base::Task<absl::Status> HintReplayer::DeliverAll(ring::NodeId target,

@@ -12,10 +12,9 @@
 #include "absl/container/btree_map.h"
 #include "absl/container/btree_set.h"
 #include "absl/status/status.h"
-#include "base/async/event.h"
-#include "base/async/scope.h"
 #include "base/async/task.h"
 #include "base/clock.h"
+#include "base/job_runner.h"
 #include "coordinator/hints/hint_store.h"
 #include "coordinator/replica_client.h"
 #include "coordinator/transfer/transfer_client.h"
@@ -48,15 +47,15 @@ class HintReplayer {
     std::function<base::Task<absl::Status>(replica::WritePtr, RequestOptions)> write_entries =
         nullptr;
   };
-  explicit HintReplayer(Deps deps) : deps_(std::move(deps)) {}
+  HintReplayer(Deps deps, base::Metrics& metrics)
+      : deps_(std::move(deps)), jobs_(metrics, deps_.log) {}
 
   void Start();
   base::Task<void> Stop();
 
  private:
-  base::Task<void> Run();
-  base::Task<void> Visit(ring::NodeId target);
-  base::Task<void> DropOld(HintLog* log);
+  void VisitAll();
+  base::Task<absl::Status> Visit(ring::NodeId target);
   bool HasLeft(const ring::NodeId& target) const;
   // The target is alive, or its hints have another place to go.
   bool CanReplay(const ring::NodeId& target) const;
@@ -96,14 +95,11 @@ class HintReplayer {
                                         int64_t created_micros, Outcomes outcomes, bool* put_back);
 
   const Deps deps_;
-  base::Event stopping_;
   std::atomic<bool> stop_flag_ = false;
   size_t relay_turn_ = 0;
   absl::btree_map<ring::NodeId, base::MonotonicTime> last_down_;  // of datacenters
-  base::Scope scope_;
-  // Nodes that a task is busy with, and when those that failed may be tried again.
-  absl::btree_set<ring::NodeId> visited_;
-  absl::btree_map<ring::NodeId, base::MonotonicTime> paused_until_;
+  base::JobRunner jobs_;
+  absl::btree_set<ring::NodeId> visited_;  // Each of these has a job.
 };
 
 }  // namespace tholos::coordinator

@@ -9,29 +9,11 @@
 #include "absl/base/thread_annotations.h"
 #include "absl/container/btree_map.h"
 #include "base/mutex.h"
+#include "base/rate_limiter.h"
 #include "base/time.h"
 #include "ring/cluster_state.h"
 
 namespace tholos::coordinator {
-
-// Bytes a second, of all who take from it. Thread-safe.
-class SharedRate {
- public:
-  // `bytes` were sent: when the next may be, so that the rate is kept.
-  base::MonotonicTime Take(base::MonotonicTime now, uint64_t bytes, uint64_t bytes_per_second) {
-    const auto nanos = static_cast<int64_t>(static_cast<double>(bytes) * 1e9 /
-                                            static_cast<double>(bytes_per_second));
-    int64_t within = within_nanos_.load(std::memory_order_relaxed);
-    int64_t next = 0;
-    do {
-      next = std::max(within, now.nanos) + nanos;
-    } while (!within_nanos_.compare_exchange_weak(within, next, std::memory_order_relaxed));
-    return {next};
-  }
-
- private:
-  std::atomic<int64_t> within_nanos_ = 0;  // what was taken is within the rate from then on
-};
 
 // Thread-safe.
 class HintTotals {
@@ -39,7 +21,7 @@ class HintTotals {
   struct Target {
     std::atomic<uint64_t> bytes = 0;  // on disk
     std::atomic<uint64_t> next_sequence = 1;
-    SharedRate replayed;
+    base::RateLimiter replayed;
   };
   // Valid as long as this.
   Target& Of(const ring::NodeId& target) ABSL_LOCKS_EXCLUDED(mutex_) {
@@ -50,7 +32,7 @@ class HintTotals {
   }
 
   std::atomic<uint64_t> pending_bytes = 0;  // on their way to disk
-  SharedRate replayed;
+  base::RateLimiter replayed;
 
  private:
   base::Mutex mutex_;

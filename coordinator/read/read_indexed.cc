@@ -17,6 +17,7 @@
 #include "coordinator/read/search_frontier.h"
 #include "coordinator/requests.h"
 #include "data/index_places.h"
+#include "data/pages.h"
 #include "data/partition_reader.h"
 
 namespace tholos::coordinator {
@@ -255,14 +256,12 @@ class IndexedRead {
   }
 
   Task<absl::Status> ReadToItsEnd(const Part& part) {
-    data::ReadCommand command = CommandFor(part);
-    do {
-      THOLOS_CO_ASSIGN_OR_RETURN(ReadPage page, co_await reader_.Read(command, options_));
-      command.after = page.next;
+    for (data::Pages pages(reader_, CommandFor(part), options_); pages.more();) {
+      THOLOS_CO_ASSIGN_OR_RETURN(ReadPage page, co_await pages.Next());
       // The read memory that it holds would keep the next read of this loop waiting.
       page.room.reset();
       Append(std::move(page), part);
-    } while (command.after.has_value());
+    }
     co_return absl::OkStatus();
   }
 

@@ -8,6 +8,7 @@
 #include "coordinator/decide/common.h"
 #include "coordinator/read/read.h"
 #include "data/codec.h"
+#include "data/pages.h"
 
 namespace tholos::coordinator {
 namespace {
@@ -95,8 +96,8 @@ base::Task<absl::Status> SharedReads::ReadRows(data::ReadCommand read, data::Par
   read.now_seconds =
       std::min(read.now_seconds, PresentTime(shard_.time) / 1'000'000) - SkewSeconds();
   Reader reader(shard_);
-  do {
-    THOLOS_CO_ASSIGN_OR_RETURN(ReadPage page, co_await reader.Read(read, at_quorum));
+  for (data::Pages pages(reader, std::move(read), at_quorum); pages.more();) {
+    THOLOS_CO_ASSIGN_OR_RETURN(ReadPage page, co_await pages.Next());
     for (data::Partition& part : page.partitions) {
       bytes_ += data::ApproximateBytes(part);
       data::MergeInto(found, std::move(part));
@@ -104,8 +105,7 @@ base::Task<absl::Status> SharedReads::ReadRows(data::ReadCommand read, data::Par
     if (bytes_ > kReadBytesMax)
       co_return base::InvalidRequest(
           base::StrCat("a transaction may read ", kReadBytesMax, " bytes"));
-    read.after = std::move(page.next);
-  } while (read.after);
+  }
   co_return absl::OkStatus();
 }
 

@@ -1,6 +1,9 @@
 // The build of a view. The first node sets the fence and begins alone, which completes a small table with two schema changes.
 // The others of its site join once it has stored some progress. Tokens whose replicas are not all there are scanned at EACH_QUORUM,
 // and again when they are back.
+#include "base/async/scheduler.h"
+#include "base/async/when_all.h"
+#include "base/rate_limiter.h"
 #include "base/status_macros.h"
 #include "coordinator/views/upkeep.h"
 
@@ -12,17 +15,19 @@ constexpr absl::Duration kBuildAlone = absl::Seconds(2);
 constexpr absl::Duration kProgressInterval = absl::Seconds(5);
 constexpr absl::Duration kSchemaChangeTimeout = absl::Seconds(10);
 constexpr size_t kProblemBytesMax = 1500;
+// While the node serves clients.
+constexpr uint64_t kGentleRowsPerShardSecond = 200;
+constexpr uint64_t kGentlePagesPerSecond = 20;
 
 }  // namespace
 
-base::Task<void> ViewUpkeep::RunBuilds() {
-  while (co_await AwaitViews(IsBuilding, absl::Milliseconds(1))) {
-    const uint64_t epoch = deps_.shard.cluster.state.Get()->epoch();
-    for (const data::ViewPtr& view : Views(IsBuilding))
-      Report(*view, "build", co_await Build(view));
-    if (deps_.shard.cluster.state.Get()->epoch() == epoch)
-      co_await changed_.WaitUntil(deps_.shard.clock.Now() + absl::Seconds(1));
+base::Task<absl::Status> ViewUpkeep::RunBuilds(base::Job& job) {
+  absl::Status status;
+  for (const data::ViewPtr& view : Views(IsBuilding)) {
+    job.RunAgainIn(absl::Seconds(1));
+    status.Update(About(*view, co_await Build(view)));
   }
+  co_return status;
 }
 
 base::Task<absl::Status> ViewUpkeep::Build(data::ViewPtr view) {
@@ -49,7 +54,7 @@ base::Task<absl::Status> ViewUpkeep::Build(data::ViewPtr view) {
   const std::string problem = status.message().size() <= kProblemBytesMax
                                   ? std::string(status.message())
                                   : "see the logs of the nodes";
-  if (!status.ok() && !stopping_.is_set() && !catches_up &&
+  if (!status.ok() && !jobs_.stopping() && !catches_up &&
       (view->build.problem.empty() ||
        (absl::IsInvalidArgument(status) &&
         !view->build.problem.starts_with(problem.substr(0, problem.find(':'))))))
@@ -92,15 +97,13 @@ base::Task<absl::Status> ViewUpkeep::BuildTokens(data::ViewPtr view, replica::To
                                                  ConsistencyLevel level, base::Deadline pause_at,
                                                  replica::TokenSet* done) {
   THOLOS_CHECK(view->build.fence_epoch != 0);
-  const TakePage enter =
-      std::bind_front(&ViewUpkeep::Enter, this, view, EntryTime::Source::kBuild, level);
   for (const sstable::TokenInterval& interval : tokens) {
     data::ReadCommand command{.table = view->table->id, .range = sstable::RangeOf(interval)};
     do {
       if (deps_.shard.cluster.state.Get()->schema().PeekTable(view->entries->id) == nullptr ||
           (!done->empty() && deps_.shard.clock.Now() >= pause_at))
         co_return absl::OkStatus();
-      THOLOS_CO_RETURN_IF_ERROR((co_await Step(&command, level, enter)).status());
+      THOLOS_CO_RETURN_IF_ERROR(co_await BuildPage(view, &command, level));
       if (!command.after.has_value()) {
         *done = replica::Union(*done, {interval});
       } else if (command.after->key.token > interval.first) {
@@ -109,6 +112,48 @@ base::Task<absl::Status> ViewUpkeep::BuildTokens(data::ViewPtr view, replica::To
     } while (command.after.has_value());
   }
   co_return absl::OkStatus();
+}
+
+base::Task<absl::Status> ViewUpkeep::BuildPage(data::ViewPtr view, data::ReadCommand* command,
+                                               ConsistencyLevel level) {
+  if (base::CurrentClientLoad() == base::ClientLoad::kNone) {
+    command->row_limit = kPageRowsMax;
+    const TakePage enter =
+        std::bind_front(&ViewUpkeep::Enter, this, view, EntryTime::Source::kBuild, level);
+    co_return (co_await Step(command, level, enter)).status();
+  }
+  const uint64_t rate = kGentleRowsPerShardSecond * deps_.shards;
+  command->row_limit = std::min<uint64_t>(rate / kGentlePagesPerSecond, kPageRowsMax);
+  const base::MonotonicTime end =
+      base::RateLimiter().Take(deps_.shard.clock.Now(), command->row_limit, rate);
+  const TakePage enter = std::bind_front(&ViewUpkeep::EnterEvenly, this, view, level, rate);
+  THOLOS_CO_ASSIGN_OR_RETURN(const bool more, co_await Step(command, level, enter));
+  if (more) co_await jobs_.SleepUntil(end);
+  co_return absl::OkStatus();
+}
+
+// A burst of writes keeps all shards of all replicas busy at once, and reads wait for it. Single writes delay them less.
+base::Task<absl::Status> ViewUpkeep::EnterEvenly(data::ViewPtr view, ConsistencyLevel level,
+                                                 uint64_t rate, std::vector<data::Partition> rows) {
+  std::vector<data::Mutation> entries;
+  THOLOS_CO_RETURN_IF_ERROR(AddFoundEntries(*view, rows, EntryTime::Source::kBuild, &entries));
+  base::RateLimiter pace;
+  std::vector<base::Task<absl::Status>> writes;
+  for (data::Mutation& entry : entries)
+    writes.push_back(
+        WriteEntryAt(pace.Take(deps_.shard.clock.Now(), 1, rate), std::move(entry), level));
+  absl::Status status;
+  for (const absl::Status& written : co_await base::WhenAll(std::move(writes)))
+    status.Update(written);
+  co_return status;
+}
+
+base::Task<absl::Status> ViewUpkeep::WriteEntryAt(base::MonotonicTime time, data::Mutation entry,
+                                                  ConsistencyLevel level) {
+  co_await jobs_.SleepUntil(time);
+  std::vector<data::Mutation> entries;
+  entries.push_back(std::move(entry));
+  co_return co_await deps_.writer.WriteEntries(std::move(entries), At(level));
 }
 
 base::Task<absl::Status> ViewUpkeep::Enter(data::ViewPtr view, EntryTime::Source source,
@@ -123,7 +168,7 @@ base::Task<absl::Status> ViewUpkeep::Enter(data::ViewPtr view, EntryTime::Source
 
 base::Task<absl::Status> ViewUpkeep::EnterRows(data::TableId table,
                                                std::vector<data::Partition> rows) {
-  const base::Gate::Holder inside = scope_.Enter();
+  const base::Gate::Holder inside = jobs_.scope().Enter();
   if (!inside) co_return absl::UnavailableError("the node is stopping");
   const ring::ClusterState::Ptr state = deps_.shard.cluster.state.Get();
   for (const data::ViewPtr& view : state->schema().ViewsOf(table))
@@ -134,7 +179,7 @@ base::Task<absl::Status> ViewUpkeep::EnterRows(data::TableId table,
 
 // WithViewsInStep creates the new table in the same schema change.
 base::Task<absl::Status> ViewUpkeep::Rebuild(data::TableId entries) {
-  const base::Gate::Holder inside = scope_.Enter();
+  const base::Gate::Holder inside = jobs_.scope().Enter();
   if (!inside || change_schema_ == nullptr)
     co_return absl::UnavailableError("the node is starting or stopping");
   const auto step = [entries](const data::Schema& schema,

@@ -9,7 +9,6 @@
 namespace tholos::coordinator {
 namespace {
 
-constexpr absl::Duration kSweepInterval = absl::Minutes(10);
 constexpr int kRestPerWork = 19;  // A sweep scans for a twentieth of the time.
 constexpr absl::Duration kRestMax = absl::Minutes(1);
 
@@ -28,17 +27,18 @@ bool HasWitnessesOf(const data::Row& wanted, const ReadPage& found) {
 
 }  // namespace
 
-base::Task<void> ViewUpkeep::RunSweeps() {
-  while (co_await AwaitViews(IsComplete, kSweepInterval)) {
-    for (const data::ViewPtr& view : Views(IsComplete)) {
-      absl::Status status = co_await ScanGently(
-          view, view->entries->id, std::bind_front(&ViewUpkeep::SelectCandidates, this, view));
-      status.Update(co_await CleanBatches(view, 1));
-      status.Update(co_await ScanGently(view, view->table->id,
-                                        std::bind_front(&ViewUpkeep::RestoreMissing, this, view)));
-      Report(*view, "sweep", status);
-    }
+base::Task<absl::Status> ViewUpkeep::RunSweeps() {
+  absl::Status all;
+  for (const data::ViewPtr& view : Views(IsComplete)) {
+    absl::Status status = co_await ScanGently(
+        view, view->entries->id, std::bind_front(&ViewUpkeep::SelectCandidates, this, view));
+    status.Update(co_await CleanBatches(view, 1));
+    status.Update(co_await ScanGently(view, view->table->id,
+                                      std::bind_front(&ViewUpkeep::RestoreMissing, this, view)));
+    // The doctor reports the node that is down.
+    if (!absl::IsUnavailable(status) || CrewOf(*view).is_whole) all.Update(About(*view, status));
   }
+  co_return all;
 }
 
 ConsistencyLevel ViewUpkeep::SweepLevel(const data::View& view) const {
@@ -58,7 +58,8 @@ base::Task<absl::Status> ViewUpkeep::ScanGently(data::ViewPtr view, data::TableI
   absl::Status status;
   for (const sstable::TokenInterval& tokens :
        replica::TokenSet{{middle + 1, own.last}, {own.first, middle}}) {
-    data::ReadCommand command{.table = table, .range = sstable::RangeOf(tokens)};
+    data::ReadCommand command{
+        .table = table, .range = sstable::RangeOf(tokens), .row_limit = kPageRowsMax};
     absl::StatusOr<bool> more = true;
     for (int failures = 0; more.value_or(failures < kPageAttempts);
          failures = more.ok() ? 0 : failures + 1) {
@@ -66,7 +67,8 @@ base::Task<absl::Status> ViewUpkeep::ScanGently(data::ViewPtr view, data::TableI
         co_return absl::OkStatus();
       const base::MonotonicTime began = deps_.shard.clock.Now();
       more = co_await Step(&command, SweepLevel(*view), take);
-      if (!co_await Sleep(std::min(kRestMax, kRestPerWork * (deps_.shard.clock.Now() - began))))
+      if (!co_await jobs_.Sleep(
+              std::min(kRestMax, kRestPerWork * (deps_.shard.clock.Now() - began))))
         co_return Stopping();
       status.Update(co_await CleanBatches(view, PointerBatch::kBytesMax));
     }
@@ -83,7 +85,7 @@ base::Task<absl::Status> ViewUpkeep::SelectCandidates(data::ViewPtr view,
 }
 
 base::Task<absl::Status> ViewUpkeep::CleanBatches(data::ViewPtr view, size_t bytes_min) {
-  if (stopping_.is_set()) co_return Stopping();
+  if (jobs_.stopping()) co_return Stopping();
   absl::Status status;
   if (candidates_.bytes >= bytes_min)
     status =
@@ -91,7 +93,7 @@ base::Task<absl::Status> ViewUpkeep::CleanBatches(data::ViewPtr view, size_t byt
             .status();
   if (orphans_.bytes < bytes_min) co_return status;
   // By a wrong clock, an entry whose row is still on its way looks like an orphan.
-  if (!co_await Sleep(2 * deps_.shard.options.request_time_max)) co_return Stopping();
+  if (!co_await jobs_.Sleep(2 * deps_.shard.options.request_time_max)) co_return Stopping();
   status.Update(
       (co_await deps_.cleaner.Clean(view, std::exchange(orphans_, {}).pointers, nullptr)).status());
   co_return status;

@@ -10,15 +10,11 @@ namespace tholos::coordinator {
 
 void ViewUpkeep::Start(ChangeSchemaFunction change_schema) {
   change_schema_ = std::move(change_schema);
-  const base::OwnerScope scope(base::WorkOwner::Maintenance());
-  scope_.Spawn(RunBuilds());
-  scope_.Spawn(RunSweeps());
-}
-
-base::Task<void> ViewUpkeep::Stop() {
-  stopping_.Set();
-  changed_.Set();
-  co_await scope_.Stop();
+  const base::WorkOwner owner = base::WorkOwner::Maintenance();
+  jobs_.Start({.name = "views.build", .at_once = true, .trigger = &changed_, .owner = owner},
+              &ViewUpkeep::RunBuilds, this);
+  jobs_.Start({.name = "views.sweep", .period = absl::Minutes(10), .owner = owner},
+              &ViewUpkeep::RunSweeps, this);
 }
 
 RequestOptions ViewUpkeep::At(ConsistencyLevel level) const {
@@ -31,9 +27,8 @@ RequestOptions ViewUpkeep::At(ConsistencyLevel level) const {
 // The repair leaves none of these replicas with an older value, which a read at ONE could return without an entry.
 base::Task<absl::StatusOr<bool>> ViewUpkeep::Step(data::ReadCommand* command,
                                                   ConsistencyLevel level, const TakePage& take) {
-  if (stopping_.is_set()) co_return Stopping();
+  if (jobs_.stopping()) co_return Stopping();
   THOLOS_CO_RETURN_IF_ERROR(deps_.coordinator.CheckClock());
-  command->row_limit = 1024;
   command->now_seconds = deps_.cleaner.NowSeconds();
   THOLOS_CO_ASSIGN_OR_RETURN(ReadPage page, co_await deps_.coordinator.Read(*command, At(level)));
   page.room = nullptr;
@@ -86,24 +81,10 @@ std::vector<data::ViewPtr> ViewUpkeep::Views(ViewFilter filter) const {
   return views;
 }
 
-base::Task<bool> ViewUpkeep::AwaitViews(ViewFilter filter, absl::Duration pause) {
-  while (Views(filter).empty() && !stopping_.is_set()) co_await changed_.Wait();
-  co_return co_await Sleep(pause);
-}
-
-base::Task<bool> ViewUpkeep::Sleep(absl::Duration time) {
-  co_return !co_await stopping_.WaitUntil(deps_.shard.clock.Now() + time);
-}
-
-void ViewUpkeep::Report(const data::View& view, std::string_view work, const absl::Status& status) {
-  const data::Schema& schema = deps_.shard.cluster.state.Get()->schema();
-  std::erase_if(failing_,
-                [&schema](const auto& each) { return schema.PeekTable(each.first) == nullptr; });
-  if (stopping_.is_set() || schema.PeekTable(view.entries->id) == nullptr) return;
-  if (!std::exchange(failing_[view.entries->id], !status.ok()) && !status.ok())
-    deps_.shard.slow.log.Warning("views",
-                                 base::StrCat("the ", work, " of ", view.shown->QualifiedName(),
-                                              " will be tried again: ", status.message()));
+absl::Status ViewUpkeep::About(const data::View& view, const absl::Status& status) const {
+  const bool exists =
+      deps_.shard.cluster.state.Get()->schema().PeekTable(view.entries->id) != nullptr;
+  return exists ? base::Annotated(view.shown->QualifiedName(), status) : absl::OkStatus();
 }
 
 }  // namespace tholos::coordinator

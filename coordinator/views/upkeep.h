@@ -8,6 +8,7 @@
 #include <map>
 #include <string>
 
+#include "base/job_runner.h"
 #include "base/random.h"
 #include "coordinator/views/build_progress.h"
 #include "coordinator/views/cleaner.h"
@@ -29,12 +30,14 @@ class ViewUpkeep {
     Writer& writer;
     EntryCleaner& cleaner;
     base::RandomStream random;
+    base::Metrics& metrics;
+    uint64_t shards;
   };
   explicit ViewUpkeep(Deps deps) : deps_(deps) {}
 
   void Start(ChangeSchemaFunction change_schema);
-  void NoteSchemaChange() { changed_.Pulse(); }
-  base::Task<void> Stop();
+  void NoteSchemaChange() { changed_.Set(); }
+  base::Task<void> Stop() { return jobs_.Stop(); }
 
   // Writes the entries of these rows to all replicas, for each view of their table.
   base::Task<absl::Status> EnterRows(data::TableId table, std::vector<data::Partition> rows);
@@ -61,6 +64,8 @@ class ViewUpkeep {
   };
   using ViewFilter = bool (*)(const data::View&);
 
+  static constexpr uint32_t kPageRowsMax = 1024;
+
   // Reads the next page, and moves the command behind it. False: it was the last.
   base::Task<absl::StatusOr<bool>> Step(data::ReadCommand* command, ConsistencyLevel level,
                                         const TakePage& take);
@@ -69,26 +74,30 @@ class ViewUpkeep {
                                EntryTime::Source source, std::vector<data::Mutation>* out) const;
   Crew CrewOf(const data::View& view) const;
   std::vector<data::ViewPtr> Views(ViewFilter filter) const;
-  // Waits until there is such a view, and then for `pause`. False: the node is stopping.
-  base::Task<bool> AwaitViews(ViewFilter filter, absl::Duration pause);
-  base::Task<bool> Sleep(absl::Duration time);
-  void Report(const data::View& view, std::string_view work, const absl::Status& status);
+  // Names the view in an error. The error of a view that was dropped does not count.
+  absl::Status About(const data::View& view, const absl::Status& status) const;
 
   // build.cc
-  base::Task<void> RunBuilds();
+  base::Task<absl::Status> RunBuilds(base::Job& job);
   base::Task<absl::Status> Build(data::ViewPtr view);
   base::Task<absl::Status> BuildPart(data::ViewPtr view, Crew crew, replica::TokenSet tokens,
                                      base::Deadline pause_at);
   base::Task<absl::Status> BuildTokens(data::ViewPtr view, replica::TokenSet tokens,
                                        ConsistencyLevel level, base::Deadline pause_at,
                                        replica::TokenSet* done);
+  base::Task<absl::Status> BuildPage(data::ViewPtr view, data::ReadCommand* command,
+                                     ConsistencyLevel level);
+  base::Task<absl::Status> EnterEvenly(data::ViewPtr view, ConsistencyLevel level, uint64_t rate,
+                                       std::vector<data::Partition> rows);
+  base::Task<absl::Status> WriteEntryAt(base::MonotonicTime time, data::Mutation entry,
+                                        ConsistencyLevel level);
   base::Task<absl::Status> Enter(data::ViewPtr view, EntryTime::Source source,
                                  ConsistencyLevel level, std::vector<data::Partition> rows);
   base::Task<absl::Status> ChangeBuild(data::ViewPtr view,
                                        std::function<void(data::ViewBuild&)> change);
 
   // sweep.cc
-  base::Task<void> RunSweeps();
+  base::Task<absl::Status> RunSweeps();
   ConsistencyLevel SweepLevel(const data::View& view) const;
   base::Task<absl::Status> ScanGently(data::ViewPtr view, data::TableId table, TakePage take);
   base::Task<absl::Status> SelectCandidates(data::ViewPtr view,
@@ -99,12 +108,10 @@ class ViewUpkeep {
 
   Deps deps_;
   ChangeSchemaFunction change_schema_;
-  std::map<data::TableId, bool> failing_;
   PointerBatch candidates_;
   PointerBatch orphans_;
   base::Event changed_;
-  base::Event stopping_;
-  base::Scope scope_;
+  base::JobRunner jobs_{deps_.metrics, deps_.shard.slow.log};
 };
 
 }  // namespace tholos::coordinator

@@ -90,7 +90,7 @@ Batchlog::Batchlog(BatchlogOptions options, Deps deps, std::vector<Writer*> writ
           "tholos_batchlog_replayed_total",
           "Logged batches that this node completed in place of their coordinators")) {
   for (int i = 0; i < deps_.executor.shard_count(); ++i)
-    shards_.push_back(std::make_unique<Shard>());
+    shards_.emplace_back(new Shard{{deps_.metrics, deps_.log}});
 }
 
 Batchlog::Shard& Batchlog::Here() {
@@ -178,8 +178,11 @@ base::Task<absl::Status> Batchlog::Recover() {
 void Batchlog::Start() {
   started_ = true;
   for (int i = 0; i < deps_.executor.shard_count(); ++i) {
-    deps_.executor.shard(i).Post(
-        [this, i] { shards_[static_cast<size_t>(i)]->scope.Spawn(Run(i)); });
+    deps_.executor.shard(i).Post([this, i] {
+      shards_[static_cast<size_t>(i)]->jobs.Start(
+          {.name = "batchlog.replay", .period = options_.replay_interval}, &Batchlog::ReplayDue,
+          this, i);
+    });
   }
 }
 
@@ -187,20 +190,13 @@ base::Task<void> Batchlog::Stop() {
   if (!started_) co_return;
   for (int i = 0; i < deps_.executor.shard_count(); ++i) {
     co_await base::SwitchTo(deps_.executor.shard(i));
-    shards_[static_cast<size_t>(i)]->stopping.Set();
-    co_await shards_[static_cast<size_t>(i)]->scope.Stop();
+    co_await shards_[static_cast<size_t>(i)]->jobs.Stop();
   }
   co_await base::SwitchTo(deps_.executor.shard(0));
 }
 
-base::Task<void> Batchlog::Run(int shard) {
-  base::Event& stopping = shards_[static_cast<size_t>(shard)]->stopping;
-  while (!co_await stopping.WaitUntil(deps_.clock.Now() + options_.replay_interval)) {
-    co_await ReplayDue(shard);
-  }
-}
-
-base::Task<void> Batchlog::ReplayDue(int shard) {
+base::Task<absl::Status> Batchlog::ReplayDue(int shard, base::Job& job) {
+  base::Uuid& failed = shards_[static_cast<size_t>(shard)]->failed;
   auto& due = shards_[static_cast<size_t>(shard)]->due;
   const base::MonotonicTime now = deps_.clock.Now();
   // Who has waited longest comes first: those that cannot be completed yet hold nobody up.
@@ -217,16 +213,18 @@ base::Task<void> Batchlog::ReplayDue(int shard) {
   std::vector<base::Task<absl::Status>> replays;
   for (const base::Uuid& id : ids) replays.push_back(Replay(shard, id));
   const std::vector<absl::Status> outcomes = co_await base::WhenAll(std::move(replays));
+  absl::Status status;
   for (size_t i = 0; i < ids.size(); ++i) {
     if (outcomes[i].ok()) {
       due.erase(ids[i]);
       continue;
     }
-    deps_.log.Info("batchlog", base::StrCat("batch ", ids[i].ToString(),
-                                            " waits: ", base::ToStd(outcomes[i].message())));
-    if (const auto it = due.find(ids[i]); it != due.end())
+    failed = ids[i];
+    status = base::Annotated("batch " + failed.ToString(), outcomes[i]);
+    if (const auto it = due.find(failed); it != due.end())
       it->second = deps_.clock.Now() + options_.grace;
   }
+  co_return status.ok() && due.contains(failed) ? job.Skip() : status;
 }
 
 base::Task<absl::Status> Batchlog::Replay(int shard, base::Uuid id) {

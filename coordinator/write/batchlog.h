@@ -32,11 +32,10 @@
 #include <vector>
 
 #include "absl/container/btree_map.h"
-#include "base/async/event.h"
-#include "base/async/scope.h"
 #include "base/async/task.h"
 #include "base/clock.h"
 #include "base/executor.h"
+#include "base/job_runner.h"
 #include "base/log.h"
 #include "base/metrics.h"
 #include "base/seeded_bugs.h"
@@ -112,11 +111,11 @@ class Batchlog {
 
  private:
   struct Shard {
+    base::JobRunner jobs;
     // When each is to be replayed, if it is still there.
     absl::btree_map<base::Uuid, base::MonotonicTime> due;
     size_t storing = 0;
-    base::Scope scope;
-    base::Event stopping;
+    base::Uuid failed;  // the last batch whose replay has failed
   };
 
   Shard& Here();
@@ -126,8 +125,7 @@ class Batchlog {
   base::Task<absl::Status> StoreHere(std::string encoded, base::Deadline deadline);
   base::Task<absl::Status> RemoveHere(base::Uuid id, base::Deadline deadline);
 
-  base::Task<void> Run(int shard);
-  base::Task<void> ReplayDue(int shard);
+  base::Task<absl::Status> ReplayDue(int shard, base::Job& job);
   // OK: nothing is left to be done.
   base::Task<absl::Status> Replay(int shard, base::Uuid id);
   base::Task<absl::StatusOr<std::optional<LoggedBatch>>> Load(base::Uuid id);

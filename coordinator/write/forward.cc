@@ -13,7 +13,7 @@
 namespace tholos::coordinator {
 namespace {
 
-constexpr char kGivenUp[] = "the relay failed";
+constexpr char kGivenUpPayload[] = "tholos/relay-failed";
 constexpr int kShardBits = 48;  // the shard is in the bits above
 // A write takes no longer.
 constexpr uint64_t kStepMicrosMax = uint64_t{24} * 3600 * 1'000'000;
@@ -155,7 +155,9 @@ Forwarder::Expected::~Expected() {
 }
 
 void Forwarder::Expected::GiveUp() {
-  for (const Answer& answer : answers_) answer->Set(absl::CancelledError(kGivenUp));
+  absl::Status given_up = absl::CancelledError("the relay failed");
+  given_up.SetPayload(kGivenUpPayload, {});
+  for (const Answer& answer : answers_) answer->Set(given_up);
 }
 
 void Forwarder::Expected::TakeResponse(std::string_view body) {
@@ -164,7 +166,7 @@ void Forwarder::Expected::TakeResponse(std::string_view body) {
 }
 
 bool Forwarder::IsGivenUp(const absl::Status& answer) {
-  return absl::IsCancelled(answer) && answer.message() == kGivenUp;
+  return answer.GetPayload(kGivenUpPayload).has_value();
 }
 
 std::shared_ptr<Forwarder::Expected> Forwarder::Expect(std::vector<ring::NodeId> others,

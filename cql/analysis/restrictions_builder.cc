@@ -72,7 +72,7 @@ class RestrictionsBuilder {
     THOLOS_RETURN_IF_ERROR(BuildClustering());
     for (size_t i = partition_size_ + clustering_size_; i < by_column_.size(); ++i) {
       for (const Condition& condition : by_column_[i]) {
-        THOLOS_RETURN_IF_ERROR(AddFilter(condition, base::InvalidRequest(kNeedsFiltering)));
+        THOLOS_RETURN_IF_ERROR(AddFilter(condition));
         if (!result_.first_filter_) result_.first_filter_ = *condition.relation;
       }
     }
@@ -364,11 +364,11 @@ class RestrictionsBuilder {
       }
       return absl::OkStatus();
     }
-    const absl::Status why =
-        range == nullptr ? base::InvalidRequest(kNeedsFiltering)
-                         : ErrorAt(range->relation->position,
-                                   "Only EQ and IN relation are supported on the partition key "
-                                   "(unless you use the token() function or ALLOW FILTERING)");
+    std::optional<absl::Status> why;
+    if (range != nullptr)
+      why = ErrorAt(range->relation->position,
+                    "Only EQ and IN relation are supported on the partition key "
+                    "(unless you use the token() function or ALLOW FILTERING)");
     for (size_t i = 0; i < partition_size_; ++i) {
       for (const Condition& condition : by_column_[i]) {
         THOLOS_RETURN_IF_ERROR(AddFilter(condition, why));
@@ -398,7 +398,7 @@ class RestrictionsBuilder {
       for (const Condition& condition : by_column_[partition_size_ + i]) {
         if (!IsLower(condition.op) && !IsUpper(condition.op) &&
             condition.op != Operator::kNotEqual) {
-          THOLOS_RETURN_IF_ERROR(AddFilter(condition, base::InvalidRequest(kNeedsFiltering)));
+          THOLOS_RETURN_IF_ERROR(AddFilter(condition));
           result_.filters_clustering_ = true;
           filtered = true;
           continue;
@@ -425,8 +425,9 @@ class RestrictionsBuilder {
     return absl::OkStatus();
   }
 
-  absl::Status WhyFiltered(const Condition& condition, bool behind_bound, size_t first) const {
-    if (result_.partition_.empty()) return base::InvalidRequest(kNeedsFiltering);
+  std::optional<absl::Status> WhyFiltered(const Condition& condition, bool behind_bound,
+                                          size_t first) const {
+    if (result_.partition_.empty()) return std::nullopt;
     const std::string& name = table_.columns[condition.column].name;
     if (behind_bound) {
       return ErrorAt(condition.relation->position, "Clustering column \"", name,
@@ -476,12 +477,11 @@ class RestrictionsBuilder {
   }
 
   // Names the index that would answer the condition, if there can be one.
-  absl::Status WithIndexThatHelps(absl::Status why, const Condition& condition) const {
+  absl::Status NeedsFilteringOrIndex(const Condition& condition) const {
+    absl::Status why = base::InvalidRequest(kNeedsFiltering);
     using data::IndexTarget;
     const bool vector = table_.columns[condition.column].type.id() == data::TypeId::kVector;
-    if (!reads_ || vector || condition.IsNegative() || condition.width != 1 ||
-        base::ToStd(why.message()) != kNeedsFiltering)
-      return why;
+    if (!reads_ || vector || condition.IsNegative() || condition.width != 1) return why;
     data::IndexSchema index{.name = "i", .column = table_.columns[condition.column].name};
     const data::DataType& type = table_.columns[condition.column].type;
     if (condition.op == Operator::kContains) index.target = IndexTarget::kValues;
@@ -496,7 +496,9 @@ class RestrictionsBuilder {
         QuoteName(table_.name), " (", data::TargetText(index), ")"));
   }
 
-  absl::Status AddFilter(const Condition& condition, absl::Status why) {
+  // Without `why`, a refusal has the general text.
+  absl::Status AddFilter(const Condition& condition,
+                         std::optional<absl::Status> why = std::nullopt) {
     if (const data::IndexSchema* index = IndexFor(condition)) {
       result_.index_uses_.push_back(
           {result_.filters_.size(), index->name, data::IndexTerms(table_, *index)});
@@ -504,7 +506,7 @@ class RestrictionsBuilder {
       RequireFiltering(
           LikeNeedsIndex(*condition.relation, " Make an index, or use ALLOW FILTERING."));
     } else {
-      RequireFiltering(WithIndexThatHelps(std::move(why), condition));
+      RequireFiltering(why.has_value() ? *std::move(why) : NeedsFilteringOrIndex(condition));
     }
     Restrictions::Filter filter;
     for (size_t i = 0; i < condition.width; ++i) {

@@ -65,14 +65,15 @@ AnonymousRole::AnonymousRole(Options options, Deps deps)
       decided_(!options.asks_for_passwords && !NeedsUpgrade()) {}
 
 base::Task<void> AnonymousRole::Start() {
-  scope_.Spawn(Run());
+  jobs_.Start({.name = "auth.anonymous_role",
+               .period = kUpgradeCheckInterval,
+               .at_once = true,
+               .retry = kDecideRetry},
+              &AnonymousRole::Run, this, deps_.clock.Now());
   co_return;
 }
 
-base::Task<void> AnonymousRole::Stop() {
-  stop_.Set();
-  co_await scope_.Stop();
-}
+base::Task<void> AnonymousRole::Stop() { co_await jobs_.Stop(); }
 
 bool AnonymousRole::NeedsUpgrade() const { return RolesComment(deps_.state()->schema()) == ""; }
 
@@ -93,30 +94,24 @@ base::Task<absl::Status> AnonymousRole::Admit(base::Deadline deadline) const {
   co_return co_await deps_.queries.CheckLogin(Identity::Role(Identity::kAnonymous), deadline);
 }
 
-base::Task<void> AnonymousRole::Run() {
-  base::MonotonicTime warn_at = deps_.clock.Now();
-  while (!stop_.is_set()) {
-    if (!decided_ || NeedsUpgrade()) {
-      if (!(co_await Decide(deps_.clock.Now() + kDecideTimeout)).ok()) {
-        co_await stop_.WaitUntil(deps_.clock.Now() + kDecideRetry);
-        continue;
-      }
-      decided_ = true;
-    }
-    if (options_.asks_for_passwords && deps_.clock.Now() >= warn_at) {
-      const absl::Status admitted = co_await Admit(deps_.clock.Now() + kDecideTimeout);
-      if (admitted.ok()) {
-        deps_.log.Warning("auth",
-                          "gRPC clients are admitted without a login, as the role anonymous. Give "
-                          "each client a role and a password, then close the port: DROP ROLE "
-                          "anonymous (docs/guides/security.md)");
-      }
-      if (admitted.ok() || absl::IsPermissionDenied(admitted)) {
-        warn_at = deps_.clock.Now() + kAnonymousWarningInterval;
-      }
-    }
-    co_await stop_.WaitUntil(deps_.clock.Now() + kUpgradeCheckInterval);
+base::Task<absl::Status> AnonymousRole::Run(base::MonotonicTime& warn_at) {
+  if (!decided_ || NeedsUpgrade()) {
+    THOLOS_CO_RETURN_IF_ERROR(co_await Decide(deps_.clock.Now() + kDecideTimeout));
+    decided_ = true;
   }
+  if (options_.asks_for_passwords && deps_.clock.Now() >= warn_at) {
+    const absl::Status admitted = co_await Admit(deps_.clock.Now() + kDecideTimeout);
+    if (admitted.ok()) {
+      deps_.log.Warning("auth",
+                        "gRPC clients are admitted without a login, as the role anonymous. Give "
+                        "each client a role and a password, then close the port: DROP ROLE "
+                        "anonymous (docs/guides/security.md)");
+    }
+    if (admitted.ok() || absl::IsPermissionDenied(admitted)) {
+      warn_at = deps_.clock.Now() + kAnonymousWarningInterval;
+    }
+  }
+  co_return absl::OkStatus();
 }
 
 base::Task<absl::Status> AnonymousRole::Decide(base::Deadline deadline) {

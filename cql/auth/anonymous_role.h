@@ -19,10 +19,9 @@
 #include <string_view>
 
 #include "absl/status/status.h"
-#include "base/async/event.h"
-#include "base/async/scope.h"
 #include "base/async/task.h"
 #include "base/clock.h"
+#include "base/job_runner.h"
 #include "base/log.h"
 #include "cluster/schema_service.h"
 #include "cql/query_processor.h"
@@ -51,6 +50,7 @@ class AnonymousRole {
   // All outlive it.
   struct Deps {
     const base::Clock& clock;
+    base::Metrics& metrics;
     base::Log& log;
     QueryProcessor& queries;
     cluster::SchemaService& schema;
@@ -71,7 +71,7 @@ class AnonymousRole {
   base::Task<absl::Status> Admit(base::Deadline deadline) const;
 
  private:
-  base::Task<void> Run();
+  base::Task<absl::Status> Run(base::MonotonicTime& warn_at);
   base::Task<absl::Status> Decide(base::Deadline deadline);
   base::Task<absl::Status> KeepOldClients(base::Deadline deadline);
   base::Task<absl::Status> ConfirmSchema(base::Deadline deadline) const;
@@ -79,8 +79,7 @@ class AnonymousRole {
   const Options options_;
   const Deps deps_;
   std::atomic<bool> decided_;
-  base::Event stop_;
-  base::Scope scope_;
+  base::JobRunner jobs_{deps_.metrics, deps_.log};
 };
 
 }  // namespace tholos::cql::auth

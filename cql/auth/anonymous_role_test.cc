@@ -28,8 +28,8 @@ class AnonymousRoleTest : public testing::Test {
   // Starts a node with these settings, and returns whether it admits a client without a login.
   bool StartAndAdmit(AnonymousRole::Options options) {
     node_.world.RunFor(absl::Seconds(3));  // The cached rights expire.
-    AnonymousRole role(options, {node_.world.clock(), log_, *node_.processor, node_.schema,
-                                 [this] { return node_.state.Get(); }});
+    AnonymousRole role(options, {node_.world.clock(), node_.metrics, log_, *node_.processor,
+                                 node_.schema, [this] { return node_.state.Get(); }});
     node_.world.Run(role.Start());
     const absl::Status admitted =
         node_.world.Run(role.Admit(node_.world.clock().Now() + absl::Seconds(5)));

@@ -1,4 +1,5 @@
 #include "cql/auth/login_pace.h"
+#include "base/backoff.h"
 
 #include <algorithm>
 
@@ -14,7 +15,7 @@ constexpr absl::Duration kRolePauseMax = absl::Milliseconds(500);
 
 absl::Duration Pause(uint32_t failures, uint32_t free, absl::Duration first, absl::Duration max) {
   if (failures <= free) return absl::ZeroDuration();
-  return std::min(max, first * static_cast<double>(1u << std::min(failures - free - 1, 20u)));
+  return base::Backoff(first, max, failures - free);
 }
 
 }  // namespace

@@ -5,6 +5,7 @@
 #include "base/errors.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
+#include "data/pages.h"
 
 namespace tholos::cql {
 namespace {
@@ -27,17 +28,16 @@ base::Task<absl::StatusOr<bool>> HasLaterValue(const DropAsOf& drop, const data:
   command.now_seconds = request.wall_seconds();
   coordinator::RequestOptions options = request.routing;
   options.consistency = level;
-  do {
+  for (data::Pages pages(request.services->coordinator, std::move(command), options);
+       pages.more();) {
     if (request.services->clock.Now() >= options.deadline)
       co_return absl::DeadlineExceededError("the table is too large");
-    THOLOS_CO_ASSIGN_OR_RETURN(coordinator::ReadPage page,
-                               co_await request.services->coordinator.Read(command, options));
+    THOLOS_CO_ASSIGN_OR_RETURN(const coordinator::ReadPage page, co_await pages.Next());
     for (const data::Partition& partition : page.partitions)
       if (std::ranges::any_of(partition.rows, is_later) ||
           (partition.static_row && is_later(*partition.static_row)))
         co_return true;
-    command.after = std::move(page.next);
-  } while (command.after.has_value());
+  }
   co_return false;
 }
 

@@ -14,6 +14,7 @@
 #include "cql/statistics/shard_statistics.h"
 #include "cql/transaction/ordered_write.h"
 #include "data/counter.h"
+#include "data/pages.h"
 #include "data/read.h"
 #include "data/schema/compact.h"
 #include "data/schema/transactional.h"
@@ -254,10 +255,9 @@ base::Task<absl::StatusOr<WritePlan::Before>> WritePlan::Read(const Targets& tar
       command.slices.push_back({row, data::Behind(row)});
     }
     if (command.slices.empty()) command.row_limit = 1;  // the static row
-    for (bool more = true; more;) {
-      THOLOS_CO_ASSIGN_OR_RETURN(
-          coordinator::ReadPage page,
-          co_await request.services->coordinator.Read(command, request.routing));
+    for (data::Pages pages(request.services->coordinator, std::move(command), request.routing);
+         pages.more();) {
+      THOLOS_CO_ASSIGN_OR_RETURN(coordinator::ReadPage page, co_await pages.Next());
       for (data::Partition& partition : page.partitions) {
         if (partition.static_row) {
           before.insert_or_assign({key, std::nullopt}, needed_of(*partition.static_row));
@@ -266,8 +266,7 @@ base::Task<absl::StatusOr<WritePlan::Before>> WritePlan::Read(const Targets& tar
           before.insert_or_assign({key, row.clustering}, needed_of(row));
         }
       }
-      more = page.next.has_value() && !targets.rows.empty();
-      command.after = std::move(page.next);
+      if (targets.rows.empty()) break;
     }
   }
   co_return before;

@@ -12,6 +12,9 @@ namespace {
 auth::Needs NeedsToSee(const RowCollector::Fields& row, const auth::Identity& who) {
   if (row.contains("cancellable") && row.at("role") != who.role)
     return {.superusers_only = "It is a statement of another role"};
+  // The error of a job may quote the keys of any table.
+  if (row.contains("last_error_at"))
+    return auth::To(auth::Permission::kSelect, auth::Resource::AllKeyspaces());
   if (!row.contains("keyspace_name")) return {};
   const std::string& keyspace = row.at("keyspace_name");
   const std::string& table = row.at("table_name");
@@ -126,6 +129,17 @@ const std::vector<SystemTablePtr>& ClusterViews() {
                        {"last_minute", "bigint"},
                        {"total", "bigint"}},
                       "requests that have recently failed"),
+      MakeSystemTable("system_views", "jobs", Readers::kGranted, {.partition = 1, .clustering = 1},
+                      {{"name", "text"},
+                       {"node", "text"},
+                       {"failures", "bigint"},
+                       {"last_error", "text"},
+                       {"last_error_at", "timestamp"},
+                       {"last_success_at", "timestamp"},
+                       {"state", "text"},
+                       {"steps", "bigint"},
+                       {"total_ms", "double"}},
+                      "the background jobs of each node"),
       MakeSystemTable("system_views", "nodes", Readers::kEveryRole,
                       {.partition = 1, .clustering = 0},
                       {{"host_id", "text"},
@@ -203,6 +217,9 @@ base::Task<absl::Status> AddClusterViewRows(Request* request, RowCollector* out)
   }
   if (has_hidden && out->table().name == "findings")
     view.warnings.emplace_back("findings about tables that this role may not read are hidden");
+  if (has_hidden && out->table().name == "jobs")
+    view.warnings.emplace_back(
+        "jobs that have had errors are hidden: that needs SELECT on all keyspaces");
   std::vector<std::string>& warnings = request->result.warnings;
   for (std::string& warning : view.warnings)
     if (std::ranges::count(warnings, warning) == 0) warnings.push_back(std::move(warning));

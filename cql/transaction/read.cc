@@ -4,6 +4,7 @@
 
 #include "base/status_macros.h"
 #include "coordinator/transaction/transaction.h"
+#include "data/pages.h"
 
 namespace tholos::cql {
 namespace {
@@ -97,18 +98,16 @@ base::Task<absl::Status> TransactionRead::Narrow(uint32_t spare, Target* target,
                          .slices = target->slices,
                          .row_limit = target->limit + spare,
                          .now_seconds = request.wall_seconds()};
-  do {
-    THOLOS_CO_ASSIGN_OR_RETURN(coordinator::ReadPage page,
-                               co_await request.services->coordinator.Read(read, options));
+  for (data::Pages pages(request.services->coordinator, std::move(read), options); pages.more();) {
+    THOLOS_CO_ASSIGN_OR_RETURN(const coordinator::ReadPage page, co_await pages.Next());
     for (const data::Partition& partition : page.partitions) {
       for (const data::Row& row : partition.rows) {
-        if (--read.row_limit > 0) continue;
+        if (--pages.command().row_limit > 0) continue;
         target->until = data::Behind(row.clustering);
         co_return absl::OkStatus();
       }
     }
-    read.after = std::move(page.next);
-  } while (read.after);
+  }
   co_return absl::OkStatus();
 }
 

@@ -129,6 +129,14 @@ groups:
           summary: "{{ $labels.instance }} cannot write its memtables to disk"
           description: "The log says why. What was acknowledged is in the commit log."
           runbook: docs/runbooks/sync-failed.md
+      - alert: TholosJobFails
+        expr: max by (instance, name) (tholos_job_failing) > 0
+        for: 30m
+        labels: {severity: ticket}
+        annotations:
+          summary: "The job {{ $labels.name }} keeps failing on {{ $labels.instance }}"
+          description: "`tholos tasks --jobs` shows its error."
+          runbook: docs/reference/jobs.md
       - alert: TholosRepairNeeded
         expr: max by (instance) (tholos_repair_needed_ranges) > 0
         for: 5m

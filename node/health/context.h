@@ -7,6 +7,7 @@
 
 #include "backup/codec.h"
 #include "base/async/when_all.h"
+#include "base/job_runner.h"
 #include "gossip/health_notice.h"
 #include "node/node.h"
 

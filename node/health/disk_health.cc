@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <set>
 
-#include "base/async/scope.h"
 #include "base/disk_error.h"
 #include "cluster/metadata_log.h"
 #include "gossip/gossiper.h"
@@ -11,6 +10,8 @@
 #include "storage/disk/disk_budget.h"
 
 namespace tholos::node {
+
+constexpr absl::Duration kDiskTick = absl::Milliseconds(1000 / DiskJudge::kTicksPerSecond);
 
 DiskHealth::DiskHealth(const HealthContext& context)
     : context_(context),
@@ -23,41 +24,44 @@ DiskHealth::DiskHealth(const HealthContext& context)
           "tholos_disk_sync_microseconds",
           "The median time of the last five probes of the slowest disk.")) {}
 
-base::Task<void> DiskHealth::Run(base::Event& stop) {
-  const NodeOptions& options = context_.options;
-  base::Scope probes;
-  bool restarts = false;
-  base::MonotonicTime next_hand_over;
-  // A disk that hangs holds up a stop too, and the peers must hear of it.
-  while (!stop.is_set() || probes.running() > 0) {
-    const base::MonotonicTime now =
-        context_.deps.clock.Now() + (absl::Seconds(1) / DiskJudge::kTicksPerSecond);
-    if (co_await stop.WaitUntil(now)) {
-      if (probes.running() == 0) break;
-      co_await base::SleepFor(now - context_.deps.clock.Now());
-    }
-    // An embedded node has neither peers nor an operator to report to.
-    if (options.host_facts == nullptr && context_.node.cluster()->nodes().size() == 1 &&
-        disks_.empty())
-      continue;
-    const DiskJudge::Surroundings around = LookAround();
-    judge_.Tick(around);
-    Report();
-    // The metadata log takes no entries during an attempt, and the successor may be sick too.
-    if (!reported_.can_write() && around.can_do_without_it() && now >= next_hand_over) {
-      context_.node.metadata().log().HandOver();
-      next_hand_over = now + absl::Seconds(10);
-    }
-    if (stop.is_set()) continue;
-    if (judge_.WantsRestart() && options.restart != nullptr && !std::exchange(restarts, true)) {
-      context_.deps.log.Warning(
-          "storage", "the disk works again, so the node restarts to recover its commit log");
-      options.restart();
-    }
-    if (judge_.ProbeIsDue()) probes.SpawnNow(Probe());
+void DiskHealth::Start(base::JobRunner& jobs) {
+  jobs.Start({.name = "node.disk_probe", .period = kDiskTick}, &DiskHealth::Tick, this);
+}
+
+// A disk that hangs holds up a stop too, and the peers must hear of it.
+base::Task<void> DiskHealth::Stop() {
+  while (probes_.running() > 0) {
+    co_await base::SleepFor(kDiskTick);
+    Judge();
   }
-  co_await probes.Stop();
   disks_.clear();
+}
+
+void DiskHealth::Tick() {
+  const NodeOptions& options = context_.options;
+  // An embedded node has neither peers nor an operator to report to.
+  if (options.host_facts == nullptr && context_.node.cluster()->nodes().size() == 1 &&
+      disks_.empty())
+    return;
+  Judge();
+  if (judge_.WantsRestart() && options.restart != nullptr && !std::exchange(restarts_, true)) {
+    context_.deps.log.Warning(
+        "storage", "the disk works again, so the node restarts to recover its commit log");
+    options.restart();
+  }
+  if (judge_.ProbeIsDue()) probes_.SpawnNow(Probe());
+}
+
+void DiskHealth::Judge() {
+  const DiskJudge::Surroundings around = LookAround();
+  judge_.Tick(around);
+  Report();
+  // The metadata log takes no entries during an attempt, and the successor may be sick too.
+  const base::MonotonicTime now = context_.deps.clock.Now();
+  if (!reported_.can_write() && around.can_do_without_it() && now >= next_hand_over_) {
+    context_.node.metadata().log().HandOver();
+    next_hand_over_ = now + absl::Seconds(10);
+  }
 }
 
 base::Task<void> DiskHealth::FindDisks() {

@@ -14,7 +14,8 @@ namespace tholos::node {
 class DiskHealth {
  public:
   explicit DiskHealth(const HealthContext& context);
-  base::Task<void> Run(base::Event& stop);
+  void Start(base::JobRunner& jobs);
+  base::Task<void> Stop();
 
  private:
   struct ProbeFile {
@@ -23,6 +24,8 @@ class DiskHealth {
     bool has_failed = false;
   };
 
+  void Tick();
+  void Judge();
   base::Task<void> FindDisks();
   base::Task<void> Probe();
   base::Task<DiskJudge::Outcome> WriteTo(ProbeFile& disk);
@@ -34,6 +37,9 @@ class DiskHealth {
   std::vector<ProbeFile> disks_;
   std::string culprit_;  // the last error, or the file that is being written
   gossip::HealthNotice reported_;
+  base::Scope probes_;
+  bool restarts_ = false;
+  base::MonotonicTime next_hand_over_;
   base::Gauge& state_;
   base::Gauge& withdrawn_;
   base::Gauge& sync_microseconds_;

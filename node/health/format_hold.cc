@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/backoff.h"
 #include "base/status_macros.h"
 #include "cluster/membership.h"
 #include "node/node_options.h"
@@ -39,23 +40,19 @@ base::Task<absl::Status> FormatHold::Load() {
   co_return absl::OkStatus();
 }
 
-base::Task<void> FormatHold::Run(base::Event& stop) {
+void FormatHold::Start(base::JobRunner& jobs) {
   started_ = true;
-  for (absl::Duration pause = absl::Seconds(1);
-       !co_await stop.WaitUntil(context_.deps.clock.Now() + pause);
-       pause = std::min(2 * pause, kAdoptionPauseMax)) {
-    if (holds_ || was_released_ || !IsUnfinished()) continue;
-    const auto reports = co_await Everywhere(Action::kReport);
-    if (was_released_ || std::ranges::none_of(reports, [](const auto& each) {
-          return each.second.ok() && each.second->holds;
-        }))
-      continue;
-    if (const auto held = co_await Take(Action::kHold); !held.ok())
-      context_.deps.log.Warning(
-          "cluster",
-          base::StrCat("the hold of the format level was not adopted: ", held.status().message()));
-  }
-  co_await changes_.Close();
+  jobs.Start({.name = "cluster.format_hold", .period = absl::Seconds(1)}, &FormatHold::Adopt, this,
+             int64_t{0});
+}
+
+base::Task<absl::Status> FormatHold::Adopt(int64_t& rounds, base::Job& job) {
+  job.RunAgainIn(base::Backoff(absl::Seconds(2), kAdoptionPauseMax, ++rounds));
+  if (holds_ || was_released_ || !IsUnfinished()) co_return absl::OkStatus();
+  const auto reports = co_await Everywhere(Action::kReport);
+  const auto holds = [](const auto& each) { return each.second.ok() && each.second->holds; };
+  if (was_released_ || std::ranges::none_of(reports, holds)) co_return absl::OkStatus();
+  co_return (co_await Take(Action::kHold)).status();
 }
 
 base::Task<absl::StatusOr<FormatReport>> FormatHold::Take(Action action) {

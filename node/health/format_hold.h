@@ -30,7 +30,8 @@ class FormatHold {
   explicit FormatHold(const HealthContext& context);
   // Before the node joins or returns.
   base::Task<absl::Status> Load();
-  base::Task<void> Run(base::Event& stop);
+  void Start(base::JobRunner& jobs);
+  base::Task<void> Stop() { return changes_.Close(); }
 
   // Takes the action on this node and on all that it reaches. The result has every member.
   base::Task<ResponsesByNode<FormatReport>> Everywhere(Action action);
@@ -42,6 +43,7 @@ class FormatHold {
   bool holds_back() const { return holds_ && IsUnfinished(); }
 
  private:
+  base::Task<absl::Status> Adopt(int64_t& rounds, base::Job& job);
   std::string Path() const;
   bool IsUnfinished() const;
   base::Task<absl::StatusOr<FormatReport>> Take(Action action);

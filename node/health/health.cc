@@ -24,10 +24,16 @@ gossip::HealthNotice HealthContext::NoticeOf(const ring::NodeId& id) const {
                                   : gossip::HealthNotice();
 }
 
-void Health::Start(base::Scope& scope, base::Event& stop) {
-  scope.Spawn(disk.Run(stop));
-  scope.Spawn(readiness.Run(stop));
-  scope.Spawn(hold.Run(stop));
+void Health::Start(base::JobRunner& jobs) {
+  disk.Start(jobs);
+  readiness.Start(jobs);
+  hold.Start(jobs);
+}
+
+void Health::BeginStop(base::Scope& scope) {
+  readiness.Stop();
+  scope.Spawn(disk.Stop());
+  scope.Spawn(hold.Stop());
 }
 
 std::vector<PeerView> Health::Peers() const {

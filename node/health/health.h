@@ -1,7 +1,7 @@
 // Health: whether this node is fit to serve, and whether it may be restarted or downgraded (docs/internals/health.md).
 #pragma once
 
-#include "base/async/scope.h"
+#include "base/job_runner.h"
 #include "node/health/disk_health.h"
 #include "node/health/format_hold.h"
 #include "node/health/readiness.h"
@@ -12,7 +12,9 @@ namespace tholos::node {
 struct Health {
   explicit Health(const HealthContext& shared) : context(shared) {}
   // After the gossiper has started.
-  void Start(base::Scope& scope, base::Event& stop);
+  void Start(base::JobRunner& jobs);
+  // After the runner has begun to stop. The scope waits for the rest.
+  void BeginStop(base::Scope& scope);
   // Node::Peers.
   std::vector<PeerView> Peers() const;
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "base/backoff.h"
 #include "base/status_macros.h"
 #include "gossip/gossiper.h"
 #include "node/node_options.h"
@@ -150,54 +151,50 @@ std::string Readiness::Objection(const ResponsesByNode<ReadinessReport>& reports
   return is_used ? "" : kUnconfirmed;
 }
 
-void Readiness::SetObjection(std::string objection) {
+base::Task<void> Readiness::SeekConfirmation(Progress& progress, base::Job& job) {
+  std::string objection = kUnconfirmed;
+  if (context_.node.cluster()->nodes().size() == 1) objection.clear();
+  if (!objection.empty() && !context_.node.liveness().has_withdrawn()) {
+    auto reports = co_await Survey();
+    std::erase(reports[context_.node.id()]->used, context_.node.id());
+    objection = Objection(reports);
+  }
+  progress.confirmed = objection.empty();
+  if (!progress.confirmed)
+    job.RunAgainIn(base::Backoff(absl::Milliseconds(100), absl::Seconds(1), ++progress.attempts));
   const base::MutexLock lock(&mutex_);
-  objection_ = std::move(objection);
+  has_listened_ |=
+      progress.confirmed || context_.deps.clock.Now() - progress.began > kListeningTime;
+  if (!stopped_) objection_ = std::move(objection);
 }
 
-base::Task<void> Readiness::AwaitConfirmation(base::Event& stop) {
-  const base::Clock& clock = context_.deps.clock;
-  const base::MonotonicTime began = clock.Now();
-  absl::Duration pause = absl::Milliseconds(50);
-  do {
-    std::string objection = kUnconfirmed;
-    if (context_.node.cluster()->nodes().size() == 1) objection.clear();
-    if (!objection.empty() && !context_.node.liveness().has_withdrawn()) {
-      auto reports = co_await Survey();
-      std::erase(reports[context_.node.id()]->used, context_.node.id());
-      objection = Objection(reports);
-    }
-    const base::MutexLock lock(&mutex_);
-    has_listened_ |= objection.empty() || clock.Now() - began > kListeningTime;
-    objection_ = std::move(objection);
-    if (objection_.empty()) co_return;
-    pause = std::min(2 * pause, absl::Seconds(1));
-  } while (!co_await stop.WaitUntil(clock.Now() + pause));
-}
-
-base::Task<void> Readiness::AwaitDoubt(base::Event& stop) {
-  int denials = 0;
-  for (size_t second = 1; denials < kDenialsMax && !context_.node.liveness().has_withdrawn();
-       ++second) {
-    if (co_await stop.WaitUntil(context_.deps.clock.Now() + absl::Seconds(1))) co_return;
-    if (second % kSecondsBetweenChecks != 0) continue;
-    const std::vector<ring::NodeInfo> peers = context_.ReachablePeers();
-    if (peers.empty()) continue;
-    const auto reports =
-        co_await Ask(std::vector(1, peers[second / kSecondsBetweenChecks % peers.size()]));
+base::Task<void> Readiness::CheckConfirmation(Progress& progress, base::Job& job) {
+  const bool due = ++progress.seconds % kSecondsBetweenChecks == 0;
+  if (const auto peers = due ? context_.ReachablePeers() : std::vector<ring::NodeInfo>();
+      !peers.empty()) {
+    const auto reports = co_await Ask(
+        std::vector(1, peers[progress.seconds / kSecondsBetweenChecks % peers.size()]));
     if (const auto& report = reports.begin()->second; report.ok())
-      denials = report->Uses(context_.node.id()) ? 0 : denials + 1;
+      progress.denials = report->Uses(context_.node.id()) ? 0 : progress.denials + 1;
   }
+  if (progress.denials < kDenialsMax && !context_.node.liveness().has_withdrawn()) co_return;
+  progress = {context_.deps.clock.Now()};
+  job.RunAgainIn(absl::Milliseconds(100));
 }
 
-base::Task<void> Readiness::Run(base::Event& stop) {
+void Readiness::Start(base::JobRunner& jobs) {
   started_ = true;
-  while (!stop.is_set()) {
-    co_await AwaitConfirmation(stop);
-    co_await AwaitDoubt(stop);
-    if (co_await stop.WaitUntil(context_.deps.clock.Now() + absl::Milliseconds(100))) break;
-  }
-  SetObjection("stopping");
+  const auto step = [this](Progress& progress, base::Job& job) {
+    return progress.confirmed ? CheckConfirmation(progress, job) : SeekConfirmation(progress, job);
+  };
+  jobs.Start({.name = "node.readiness", .period = absl::Seconds(1), .at_once = true}, step,
+             Progress{context_.deps.clock.Now()});
+}
+
+void Readiness::Stop() {
+  stopped_ = true;
+  const base::MutexLock lock(&mutex_);
+  objection_ = "stopping";
 }
 
 }  // namespace tholos::node

@@ -41,7 +41,8 @@ struct ReadinessReport {
 class Readiness {
  public:
   explicit Readiness(const HealthContext& context);
-  base::Task<void> Run(base::Event& stop);
+  void Start(base::JobRunner& jobs);
+  void Stop();
 
   ReadinessVerdict verdict() const;
   // The present reports of this node and of the peers that it reaches.
@@ -53,12 +54,19 @@ class Readiness {
   base::Task<ResponsesByNode<ReadinessReport>> Ask(std::vector<ring::NodeInfo> peers);
   // Why the peers' reports do not confirm this node. It is empty if they do.
   std::string Objection(const ResponsesByNode<ReadinessReport>& reports) const;
-  base::Task<void> AwaitConfirmation(base::Event& stop);
-  base::Task<void> AwaitDoubt(base::Event& stop);
-  void SetObjection(std::string objection);
+  struct Progress {
+    base::MonotonicTime began;
+    bool confirmed = false;
+    int64_t attempts = 0;
+    size_t seconds = 0;  // since the confirmation
+    int denials = 0;
+  };
+  base::Task<void> SeekConfirmation(Progress& progress, base::Job& job);
+  base::Task<void> CheckConfirmation(Progress& progress, base::Job& job);
 
   const HealthContext& context_;
   bool started_ = false;
+  bool stopped_ = false;
   mutable base::Mutex mutex_;
   std::string objection_ ABSL_GUARDED_BY(mutex_) = "starting";
   bool has_listened_ ABSL_GUARDED_BY(mutex_) = false;  // Live peers have had the time to respond.

@@ -97,10 +97,13 @@ base::Task<void> History::Start() {
 base::Task<void> History::Stop() {
   NoteChanges(deps_.clock.WallSeconds());
   Note({deps_.clock.WallSeconds(), "stop", deps_.transport.self().ToString() + " stopped"});
-  return Save(false);
+  co_await Save(false);
+  if (!saved_.ok())
+    deps_.log.Warning("node",
+                      base::StrCat("the console's history was not saved: ", saved_.message()));
 }
 
-base::Task<void> History::Add(HistorySample sample) {
+base::Task<absl::Status> History::Add(HistorySample sample) {
   AddToSeries(sample, HistorySample::kSeconds, HistorySample::kKeptSeconds, &contents_.last_hour);
   AddToSeries(sample, HistorySample::kLongSeconds, HistorySample::kLongKeptSeconds,
               &contents_.last_days);
@@ -110,6 +113,7 @@ base::Task<void> History::Add(HistorySample sample) {
   if (deps_.clock.Now() - saved_at_ >= absl::Minutes(has_news_ ? 1 : 5) &&
       !node_.disk().space().full)
     co_await Save(true);
+  co_return saved_;
 }
 
 void History::Note(HistoryEvent event) {
@@ -158,13 +162,8 @@ base::Task<void> History::Save(bool running) {
   contents_.running_at_seconds = running ? deps_.clock.WallSeconds() : 0;
   saved_at_ = deps_.clock.Now();
   has_news_ = false;
-  const absl::Status saved =
-      co_await base::WriteFileAtomically(deps_.fs, options_.data_directory + "/history",
-                                         backup::EncodeFile(contents_), kHistoryBytesMax);
-  if (!saved.ok() && !save_failed_)
-    deps_.log.Warning("node",
-                      base::StrCat("the console's history was not saved: ", saved.message()));
-  save_failed_ = !saved.ok();
+  saved_ = co_await base::WriteFileAtomically(deps_.fs, options_.data_directory + "/history",
+                                              backup::EncodeFile(contents_), kHistoryBytesMax);
 }
 
 }  // namespace tholos::node::monitor

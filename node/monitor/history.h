@@ -11,7 +11,7 @@
 
 namespace tholos::node::monitor {
 
-// On shard 0, with one task at a time. The constructor's arguments outlive it. An error of the file is only logged.
+// On shard 0, with one task at a time. The constructor's arguments outlive it.
 class History {
  public:
   struct Contents {
@@ -29,8 +29,8 @@ class History {
       : node_(node), options_(options), deps_(deps) {}
 
   base::Task<void> Start();
-  // Also records what has changed since the previous sample.
-  base::Task<void> Add(HistorySample sample);
+  // Also records what has changed since the previous sample. Returns the outcome of the last save.
+  base::Task<absl::Status> Add(HistorySample sample);
   base::Task<void> Stop();
 
   const Contents& contents() const { return contents_; }
@@ -48,7 +48,7 @@ class History {
   Contents contents_;
   bool follows_crash_ = false;
   bool has_news_ = false;
-  bool save_failed_ = false;
+  absl::Status saved_;
   base::MonotonicTime started_at_;
   base::MonotonicTime saved_at_;
   // These are as of the previous sample.

@@ -27,6 +27,20 @@ base::Task<HostFacts> ReadHostFacts(const NodeOptions* options) {
   co_return facts;
 }
 
+std::vector<JobReport> JobsOf(const NodeDeps& deps) {
+  std::vector<JobReport> jobs;
+  for (const base::JobStatus& job : deps.metrics.jobs().Read(deps.clock)) {
+    const char* state = job.running > 0 ? "running" : "waiting";
+    if (job.instances == 0) state = "ended";
+    if (job.failing_for.has_value()) state = "failing";
+    jobs.push_back({job.name, deps.transport.self().ToString(), state, job.steps, job.failures,
+                    static_cast<uint64_t>(absl::ToInt64Nanoseconds(job.time)),
+                    job.last_success_seconds, job.last_error_seconds,
+                    cql::Abbreviate(job.last_error, 1000)});
+  }
+  return jobs;
+}
+
 }  // namespace
 
 bool IsUserTable(const data::TableSchema* table) {
@@ -75,12 +89,16 @@ base::Task<base::MetricSums> LocalReports::ReadMetrics() const {
   return base::RunOn(deps_.executor.background(), SumMetrics(&deps_.metrics));
 }
 
-base::Task<void> LocalReports::SampleMetrics(base::Event* stopping) {
-  for (;;) {
-    base::MetricSums sums = co_await ReadMetrics();
-    if (co_await stopping->WaitUntil(deps_.clock.Now() + absl::Seconds(30))) co_return;
-    earlier_metrics_ = std::move(sums);
-  }
+void LocalReports::Start(base::JobRunner& jobs) {
+  jobs.Start({.name = "monitor.history", .period = UntilNextSample()}, &LocalReports::RecordHistory,
+             this, cql::RequestTotals());
+  jobs.Start({.name = "monitor.metrics", .period = absl::Seconds(30), .at_once = true},
+             &LocalReports::SampleMetrics, this, base::MetricSums(""));
+}
+
+base::Task<void> LocalReports::SampleMetrics(base::MetricSums& latest) {
+  earlier_metrics_ = latest;
+  latest = co_await ReadMetrics();
 }
 
 std::vector<Failures> LocalReports::RecentFailures() const {
@@ -93,27 +111,28 @@ std::vector<Failures> LocalReports::RecentFailures() const {
 }
 
 // All nodes sample at the same wall times, so that their samples can be added.
-base::Task<void> LocalReports::RecordHistory(base::Event* stopping) {
+absl::Duration LocalReports::UntilNextSample() {
   constexpr int64_t kMicros = HistorySample::kSeconds * 1'000'000;
-  cql::RequestTotals before;
-  for (;;) {
-    // The timer can fire slightly before the wall time that it was set for.
-    const int64_t now = deps_.clock.WallMicros();
-    const int64_t end = (((now + (kMicros / 10)) / kMicros) + 1) * kMicros;
-    if (co_await stopping->WaitUntil(deps_.clock.Now() + absl::Microseconds(end - now))) break;
-    cql::RequestTotals totals;
-    for (int i = 0; i < std::ssize(shards_); ++i)
-      totals.Merge(co_await base::RunOn(deps_.executor.shard(i), TotalsOfShard(shards_[i].get())));
-    totals.errors = node_.failures().total();
-    HistorySample sample{
-        .end_seconds = end / 1'000'000,
-        .requests = {totals.reads.Since(before.reads), totals.writes.Since(before.writes),
-                     totals.errors - before.errors},
-        .load_bytes = node_.engine().LiveBytes()};
-    before = std::move(totals);
-    co_await history_.Add(std::move(sample));
-  }
-  co_await history_.Stop();
+  // The timer can fire slightly before the wall time that it was set for.
+  const int64_t now = deps_.clock.WallMicros();
+  sample_end_seconds_ = (((now + (kMicros / 10)) / kMicros) + 1) * HistorySample::kSeconds;
+  return absl::Seconds(sample_end_seconds_) - absl::Microseconds(now);
+}
+
+base::Task<absl::Status> LocalReports::RecordHistory(cql::RequestTotals& before, base::Job& job) {
+  cql::RequestTotals totals;
+  for (int i = 0; i < std::ssize(shards_); ++i)
+    totals.Merge(co_await base::RunOn(deps_.executor.shard(i), TotalsOfShard(shards_[i].get())));
+  totals.errors = node_.failures().total();
+  HistorySample sample{
+      .end_seconds = sample_end_seconds_,
+      .requests = {totals.reads.Since(before.reads), totals.writes.Since(before.writes),
+                   totals.errors - before.errors},
+      .load_bytes = node_.engine().LiveBytes()};
+  before = std::move(totals);
+  absl::Status saved = co_await history_.Add(std::move(sample));
+  job.RunAgainIn(UntilNextSample());
+  co_return saved;
 }
 
 base::Task<Report> LocalReports::OfShard(int index, View view) {
@@ -188,6 +207,7 @@ base::Task<absl::StatusOr<Report>> LocalReports::Make(View view, base::Deadline 
   if (view == View::kNodes) co_return report;
   if (view == View::kTableStatus) co_return co_await Tables();
   if (view == View::kLargePartitions) co_return co_await LargePartitions(deadline);
+  if (view == View::kJobs) co_return Report{.jobs = JobsOf(deps_)};
   if (view == View::kEvents) co_return Report{.events = history_.contents().events};
   if (view == View::kFailures) co_return Report{.failures = RecentFailures()};
   if (shards_.empty()) co_return absl::FailedPreconditionError("statement_statistics is false");

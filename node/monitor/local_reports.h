@@ -4,7 +4,7 @@
 #include <memory>
 #include <vector>
 
-#include "base/async/event.h"
+#include "base/job_runner.h"
 #include "base/metric_sums.h"
 #include "cql/statistics/shard_statistics.h"
 #include "node/monitor/failure_log.h"
@@ -24,9 +24,8 @@ class LocalReports {
 
   // Empty if statement statistics are switched off.
   std::vector<cql::ShardStatistics*> statistics() const;
-  // REQUIRES: the history was started. This stops it.
-  base::Task<void> RecordHistory(base::Event* stopping);
-  base::Task<void> SampleMetrics(base::Event* stopping);
+  // REQUIRES: the history was started.
+  void Start(base::JobRunner& jobs);
   base::Task<base::MetricSums> ReadMetrics() const;
   // The metrics of 30 to 60 seconds ago.
   const base::MetricSums& earlier_metrics() const { return earlier_metrics_; }
@@ -42,6 +41,9 @@ class LocalReports {
   const NodeDeps& deps() const { return deps_; }
 
  private:
+  absl::Duration UntilNextSample();
+  base::Task<absl::Status> RecordHistory(cql::RequestTotals& before, base::Job& job);
+  base::Task<void> SampleMetrics(base::MetricSums& latest);
   base::Task<Report> OfShard(int index, View view);
   base::Task<absl::StatusOr<Report>> Tables();
   base::Task<absl::StatusOr<Report>> LargePartitions(base::Deadline deadline);
@@ -53,6 +55,7 @@ class LocalReports {
   const LoggedProblems& logged_;
   History history_{node_, options_, deps_};
   base::MetricSums earlier_metrics_{""};
+  int64_t sample_end_seconds_ = 0;
 };
 
 bool IsUserTable(const data::TableSchema* table);

@@ -20,7 +20,7 @@ namespace {
 constexpr std::string_view kViewNames[] = {
     "statements",          "slow_queries", "hot_partitions", "large_partitions",
     "metrics_history",     "nodes",        "table_status",   "findings",
-    "metrics_history_48h", "events",       "failures"};
+    "metrics_history_48h", "events",       "failures",       "jobs"};
 constexpr size_t kNodesAskedAtOnce = 16;
 constexpr size_t kMissingNodesNamed = 10;
 
@@ -30,6 +30,11 @@ absl::StatusOr<Report> DecodeReport(View view, std::string_view body, bool with_
     return std::move(named).Unpack();
   }
   if (view <= View::kFindings) return backup::DecodeRecord<Report>(body, "its report");
+  if (view == View::kJobs) {
+    THOLOS_ASSIGN_OR_RETURN(auto with_jobs,
+                            backup::DecodeRecord<ReportWithJobs>(body, "its report"));
+    return std::move(with_jobs.report);
+  }
   THOLOS_ASSIGN_OR_RETURN(auto extended, backup::DecodeRecord<ExtendedReport>(body, "its report"));
   return std::move(extended.report);
 }
@@ -67,16 +72,16 @@ base::Task<void> Monitor::Start() {
   // An embedded node has neither, and no operator.
   if (local_.options().statement_statistics || local_.options().host_facts) {
     co_await local_.history().Start();
-    base::Scope::Spawn(local_.RecordHistory(&stopping_), gate_.Enter());
-    base::Scope::Spawn(local_.SampleMetrics(&stopping_), gate_.Enter());
+    records_ = true;
+    local_.Start(jobs_);
   }
   co_await control_.Start();
   started_ = true;
 }
 
 base::Task<void> Monitor::Stop() {
-  stopping_.Set();
-  co_await gate_.Close();
+  co_await jobs_.Stop();
+  if (records_) co_await local_.history().Stop();
   co_await control_.Stop();
 }
 
@@ -88,7 +93,7 @@ cql::StatementCanceller Monitor::canceller() {
 
 base::Task<absl::StatusOr<cql::CancelOutcome>> Monitor::Cancel(cql::CancelFilter filter,
                                                                base::Deadline deadline) {
-  const base::Gate::Holder holder = gate_.Enter();
+  const base::Gate::Holder holder = jobs_.scope().Enter();
   if (!holder || !started_) co_return absl::UnavailableError("the node is starting or stopping");
   co_return co_await control_.Cancel(std::move(filter), deadline);
 }
@@ -133,6 +138,8 @@ base::Task<absl::StatusOr<std::string>> Monitor::Respond(rpc::Incoming request) 
       co_await base::RunOn(local_.deps().executor.shard(0),
                            OwnReport(static_cast<View>(view), request.deadline)));
   if (view != number) co_return backup::EncodeRecord(ReportWithRoles::Pack(report));
+  if (static_cast<View>(view) == View::kJobs)
+    co_return backup::EncodeRecord(ReportWithJobs{report});
   if (static_cast<View>(view) > View::kFindings)
     co_return backup::EncodeRecord(ExtendedReport{report});
   co_return backup::EncodeRecord(report);
@@ -211,7 +218,7 @@ base::Task<void> Monitor::AddClusterFindings(Survey* survey, base::Deadline dead
 
 base::Task<absl::StatusOr<cql::ClusterViewRows>> Monitor::Read(std::string name,
                                                                base::Deadline deadline) {
-  const base::Gate::Holder holder = gate_.Enter();
+  const base::Gate::Holder holder = jobs_.scope().Enter();
   if (!holder || !started_) co_return absl::UnavailableError("the node is starting or stopping");
   const auto slot = surveys_.TryAcquire(1);
   if (!slot) co_return base::Overloaded("too many reads of cluster-wide views are running");

@@ -4,8 +4,8 @@
 
 #include <string>
 
-#include "base/async/scope.h"
 #include "base/async/semaphore.h"
+#include "base/job_runner.h"
 #include "cql/node_views.h"
 #include "node/monitor/local_reports.h"
 #include "node/monitor/statement_control.h"
@@ -43,8 +43,8 @@ class Monitor {
   StatementControl control_;
   bool started_ = false;
   base::Semaphore surveys_{base::Semaphore::ByOwner{16}};  // Further reads fail with OVERLOADED.
-  base::Event stopping_;
-  base::Gate gate_;
+  bool records_ = false;
+  base::JobRunner jobs_{local_.deps().metrics, local_.deps().log};
 };
 
 }  // namespace tholos::node::monitor

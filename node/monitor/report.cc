@@ -105,6 +105,7 @@ void Report::Merge(Report other) {
   for (cql::StatementStats& stats : cut)
     stats.name = cql::StatementStats::Others(stats.is_read).name;
   MergeByKey(std::move(cut), &cql::StatementStats::name, &statements);
+  std::ranges::move(other.jobs, std::back_inserter(jobs));
   std::ranges::move(other.slow, std::back_inserter(slow));
   KeepHeaviest(500, &cql::SlowStatement::began_micros, &slow);
   MergeByKey(std::move(other.hot), &cql::HotPartition::name, &hot);

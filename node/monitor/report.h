@@ -23,7 +23,8 @@ enum class View : uint8_t {
   // The responses to these are an ExtendedReport.
   kLongHistory,
   kEvents,
-  kFailures
+  kFailures,
+  kJobs  // The response is a ReportWithJobs.
 };
 
 // As the keyspace of a record: a role needs SELECT on all keyspaces to see it.
@@ -104,6 +105,23 @@ struct Failures {
   }
 };
 
+// base::JobStatus, of one node.
+struct JobReport {
+  std::string name;
+  std::string node;
+  std::string state;  // running, waiting, failing or ended
+  uint64_t steps = 0;
+  uint64_t failures = 0;
+  uint64_t nanos = 0;
+  int64_t last_success_seconds = 0;
+  int64_t last_error_seconds = 0;
+  std::string last_error;
+  static auto Fields(auto& m) {
+    return std::tie(m.name, m.node, m.state, m.steps, m.failures, m.nanos, m.last_success_seconds,
+                    m.last_error_seconds, m.last_error);
+  }
+};
+
 struct TableSummary {
   base::Uuid id;
   uint64_t disk_bytes = 0;
@@ -144,6 +162,7 @@ struct Report {
   std::vector<Finding> findings;
   std::vector<HistoryEvent> events;
   std::vector<Failures> failures;
+  std::vector<JobReport> jobs;
 
   // Combines the records with equal keys, and cuts each ranking to its bound.
   void Merge(Report other);
@@ -156,6 +175,11 @@ struct Report {
 struct ExtendedReport {
   Report report;
   static auto Fields(auto& m) { return std::tie(m.report, m.report.events, m.report.failures); }
+};
+
+struct ReportWithJobs {
+  Report report;
+  static auto Fields(auto& m) { return std::tie(m.report, m.report.jobs); }
 };
 
 // The response to kStatements and kSlowQueries if the request has kRequestBit.

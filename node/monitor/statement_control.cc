@@ -37,11 +37,9 @@ struct ListedStatement {
 }  // namespace
 
 struct StatementControl::Shard {
-  Shard(base::Loop& own, uint64_t first_id) : loop(own), running(first_id) {}
   base::Loop& loop;
   cql::RunningStatements running;
-  base::Event stopping;
-  base::Scope scope;
+  base::JobRunner jobs;
 };
 
 // Both are records of backup/codec.h.
@@ -83,7 +81,8 @@ StatementControl::StatementControl(Node& node, const NodeDeps& deps, const base:
     : node_(node), deps_(deps), faults_(faults) {
   base::RandomStream random = deps.random.Stream("statement-ids");
   for (int i = 0; i < deps.executor.shard_count(); ++i)
-    shards_.push_back(std::make_unique<Shard>(deps.executor.shard(i), random.Next()));
+    shards_.emplace_back(new Shard{
+        deps.executor.shard(i), cql::RunningStatements(random.Next()), {deps.metrics, deps.log}});
   deps.transport.Handle(rpc::kStatementsVerb, std::bind_front(&StatementControl::Respond, this));
 }
 
@@ -99,7 +98,8 @@ std::vector<cql::RunningStatements*> StatementControl::lists() const {
 base::Task<void> StatementControl::Start() {
   for (const auto& shard : shards_) {
     co_await base::SwitchTo(shard->loop);
-    shard->scope.Spawn(Supervise(shard.get()));
+    shard->jobs.Start({.name = "monitor.abandoned_reads", .trigger = &shard->running.read_began()},
+                      &StatementControl::Supervise, this, shard.get());
   }
   co_await base::SwitchTo(shards_[0]->loop);
 }
@@ -107,9 +107,7 @@ base::Task<void> StatementControl::Start() {
 base::Task<void> StatementControl::Stop() {
   for (const auto& shard : shards_) {
     co_await base::SwitchTo(shard->loop);
-    shard->stopping.Set();
-    shard->running.read_began().Set();
-    co_await shard->scope.Stop();
+    co_await shard->jobs.Stop();
   }
   co_await base::SwitchTo(shards_[0]->loop);
 }
@@ -236,13 +234,10 @@ base::Task<StatementControl::Response> StatementControl::AskShard(Shard* shard,
   co_return response;
 }
 
-base::Task<void> StatementControl::Supervise(Shard* shard) {
-  while (!shard->stopping.is_set()) {
-    if (shard->running.oldest() == nullptr) shard->running.read_began().Reset();
-    co_await shard->running.read_began().Wait();
-    if (co_await shard->stopping.WaitUntil(deps_.clock.Now() + kSupervisionPeriod)) break;
-    co_await CancelAbandoned(shard);
-  }
+base::Task<void> StatementControl::Supervise(Shard* shard, base::Job& job) {
+  co_await CancelAbandoned(shard);
+  job.RestFor(kSupervisionPeriod);
+  if (shard->running.oldest() != nullptr) job.RunAgainIn(absl::ZeroDuration());
 }
 
 // A young read is spared, because a client that has closed only its own side may still want its answer.

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "base/async/scope.h"
+#include "base/job_runner.h"
 #include "cql/node_views.h"
 #include "cql/running_statements.h"
 #include "node/node.h"
@@ -43,7 +44,7 @@ class StatementControl {
   // The rest runs on any shard.
   base::Task<Response> AskShards(Request request);
   base::Task<Response> AskShard(Shard* shard, const Request* request);
-  base::Task<void> Supervise(Shard* shard);
+  base::Task<void> Supervise(Shard* shard, base::Job& job);
   base::Task<void> CancelAbandoned(Shard* shard);
   base::Task<void> EndCancelled(Shard* shard);
 

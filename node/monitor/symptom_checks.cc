@@ -1,5 +1,6 @@
 // The doctor's checks of what fails or is slow on a node, whatever the cause, and of what was left switched off.
 #include "cluster/metadata_log.h"
+#include "cql/statistics/normalize.h"
 #include "node/monitor/doctor.h"
 #include "node/node_options.h"
 #include "repair/service.h"
@@ -49,14 +50,16 @@ void CheckFailures(Examination& exam, std::vector<Failures> all, uint64_t reques
   }
 }
 
+// These also fail outside their jobs, or only now and then.
 struct BackgroundWork {
   const char* name;
   const char* failures_metric;
   const char* log_prefix;
+  std::string_view job = "";
 };
 constexpr BackgroundWork kBackgroundWork[] = {
-    {"flushes", "tholos_failed_flushes_total", "flush of"},
-    {"compactions", "tholos_failed_compactions_total", "compaction of"},
+    {"flushes", "tholos_failed_flushes_total", "the job storage.flush", "storage.flush"},
+    {"compactions", "tholos_failed_compactions_total", "compaction of", "storage.compaction"},
     {"reads of SSTables", "tholos_storage_corrupt_reads_total", nullptr},
     {"writes to the metadata log", "tholos_metadata_log_write_failures_total", "the metadata log"},
     {"writes to the audit log", "tholos_audit_lost_total", nullptr}};
@@ -76,6 +79,8 @@ void CheckBackgroundWork(Examination& exam, const base::MetricSums& metrics) {
               {OnHost(exam.self, "journalctl --no-pager -u tholosd -n 100")},
               kAnyKeyspace});
   };
+  std::vector<base::JobStatus> jobs =
+      exam.local.deps().metrics.jobs().Read(exam.local.deps().clock);
   for (const BackgroundWork& work : kBackgroundWork) {
     const uint64_t failed = Increase(exam, metrics, work.failures_metric);
     if (failed == 0) continue;
@@ -85,6 +90,20 @@ void CheckBackgroundWork(Examination& exam, const base::MetricSums& metrics) {
     add(work.name, base::StrCat(failed, " failed within the last minute",
                                 line == lines.end() ? "" : QuotedError(line->text)));
     if (line != lines.end()) lines.erase(line);
+    std::erase_if(jobs, [&work](const base::JobStatus& job) { return job.name == work.job; });
+  }
+  for (const base::JobStatus& job : jobs) {
+    if (!job.failing_for.has_value()) continue;
+    exam.Add(
+        {Finding::kWarning,
+         "job_failing",
+         base::StrCat(job.name, " on ", exam.self.ToString()),
+         base::StrCat("it has failed for ",
+                      absl::FormatDuration(absl::Trunc(*job.failing_for, absl::Seconds(1))),
+                      QuotedError(cql::Abbreviate(job.last_error, 500))),
+         "The node keeps trying. Remove the cause that the error names (docs/reference/jobs.md).",
+         {exam.Tool("tasks --jobs")},
+         kAnyKeyspace});
   }
   for (const LoggedProblems::Line& line : lines)
     if (line.severity == base::Severity::kError &&

@@ -126,6 +126,21 @@ Cells CellsOf(const Failures& failures) {
           {"total", CountCell(failures.total)}};
 }
 
+Cells CellsOf(const JobReport& job) {
+  Cells row = {{"name", job.name},
+               {"node", job.node},
+               {"state", job.state},
+               {"steps", CountCell(job.steps)},
+               {"failures", CountCell(job.failures)},
+               {"total_ms", MillisCell(job.nanos)}};
+  if (job.last_success_seconds != 0)
+    row["last_success_at"] = CountCell(1000 * job.last_success_seconds);
+  if (job.failures > 0)
+    row.insert({{"last_error_at", CountCell(1000 * job.last_error_seconds)},
+                {"last_error", job.last_error}});
+  return row;
+}
+
 Cells CellsOf(Finding finding) {
   constexpr const char* kSeverities[] = {"notice", "warning", "critical"};
   std::ranges::sort(finding.nodes);
@@ -220,6 +235,7 @@ cql::ClusterViewRows RowsOfReport(View view, const Report& report, Node& node,
   const backup::Schedule backups = backup::Schedule::Of(*node.metadata().metadata());
   for (const auto& table : report.tables) add_of_table(table.id, nullptr, CellsOf(table, backups));
   for (const auto& failures : report.failures) rows.push_back(CellsOf(failures));
+  for (const auto& job : report.jobs) rows.push_back(CellsOf(job));
   const bool is_hour = view == View::kMetricsHistory;
   const int64_t since =
       now_seconds - (is_hour ? HistorySample::kKeptSeconds : HistorySample::kLongKeptSeconds);

@@ -11,12 +11,11 @@ constexpr absl::Duration kEventInterval = absl::Milliseconds(200);
 
 void EventSource::Start() {
   last_ = View();
-  scope_.Spawn(Run());
+  jobs_.Start({.name = "native.events", .period = kEventInterval}, &EventSource::Look, this);
 }
 
 base::Task<void> EventSource::Stop() {
-  stopping_.Set();
-  co_await scope_.Stop();
+  co_await jobs_.Stop();
   Look();
 }
 
@@ -40,13 +39,6 @@ void EventSource::Look() {
   std::vector<cql::protocol::Event> events = ChangesBetween(last_, now);
   last_ = std::move(now);
   if (!events.empty()) server_.SendEvents(std::move(events));
-}
-
-base::Task<void> EventSource::Run() {
-  while (!stopping_.is_set()) {
-    co_await stopping_.WaitUntil(clock_.Now() + kEventInterval);
-    Look();
-  }
 }
 
 }  // namespace tholos::node::native

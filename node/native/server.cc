@@ -10,6 +10,7 @@
 #include "base/strings.h"
 #include "node/listen.h"
 #include "node/native/shard_server.h"
+#include "rpc/tls/reload.h"
 
 namespace tholos::node::native {
 namespace {
@@ -17,7 +18,6 @@ namespace {
 constexpr absl::Duration kDrain = absl::Seconds(5);
 // A driver gets this time to read the last answers, before events make it close its connections.
 constexpr absl::Duration kLastAnswersTime = absl::Milliseconds(100);
-constexpr absl::Duration kCertificateCheck = absl::Seconds(5);
 
 absl::Status CannotListen(const base::Endpoint& endpoint, std::string_view why) {
   return absl::FailedPreconditionError(base::ToAbsl(
@@ -32,7 +32,8 @@ struct Server::Impl {
   absl::Status Listen();
   void Start();
   void Stop();
-  base::Task<void> WatchCertificates();
+  base::Task<void> StartJobs();
+  base::Task<void> StopJobs() { co_await jobs.Stop(); }
 
   const ServerOptions options;
   const ServerDeps deps;
@@ -41,10 +42,7 @@ struct Server::Impl {
   std::vector<int> listeners;
   std::vector<int> shard_aware;  // as many, or none
   std::vector<std::unique_ptr<ShardServer>> shards;
-  // These belong to the background loop that watches the certificates; `watcher` is null without TLS.
-  base::Loop* watcher = nullptr;
-  base::Event stopping;
-  base::Scope scope;
+  base::JobRunner jobs{deps.metrics, deps.log};  // on shard 0
 };
 
 // One for each shard, or none and an error.
@@ -101,16 +99,6 @@ base::Task<void> BeginQuiesce(ShardServer* shard) {
 
 base::Task<void> AwaitLastAnswers() { co_await base::SleepFor(kLastAnswersTime); }
 
-base::Task<void> SpawnIn(base::Scope* scope, base::Task<void> task) {
-  scope->Spawn(std::move(task));
-  co_return;
-}
-
-base::Task<void> StopScope(base::Event* stopping, base::Scope* scope) {
-  stopping->Set();
-  co_await scope->Stop();
-}
-
 base::Task<void> DeleteShard(std::unique_ptr<ShardServer> shard, base::Deadline deadline) {
   co_await shard->Stop(deadline);
 }
@@ -118,10 +106,7 @@ base::Task<void> DeleteShard(std::unique_ptr<ShardServer> shard, base::Deadline 
 }  // namespace
 
 void Server::Impl::Start() {
-  if (tls != nullptr) {
-    watcher = &deps.executor.background();
-    base::BlockOn(*watcher, SpawnIn(&scope, WatchCertificates()));
-  }
+  if (tls != nullptr) base::BlockOn(deps.executor.shard(0), StartJobs());
   for (int i = 0; i < deps.executor.shard_count(); ++i) {
     shards.push_back(std::make_unique<ShardServer>(options, deps, tls.get(), shared, i));
     shared.shards.push_back(shards.back().get());
@@ -133,22 +118,14 @@ void Server::Impl::Start() {
   }
 }
 
-// On a background loop: files are read.
-base::Task<void> Server::Impl::WatchCertificates() {
-  while (!stopping.is_set()) {
-    co_await stopping.WaitUntil(deps.clock.Now() + kCertificateCheck);
-    const auto reloaded = tls->ReloadIfChanged();
-    if (!reloaded.ok()) {
-      deps.log.Warning("native", base::StrCat("the certificates stay as they were: ",
-                                              base::ToStd(reloaded.status().message())));
-    } else if (*reloaded) {
-      deps.log.Info("native", "new certificates are in use");
-    }
-  }
+base::Task<void> Server::Impl::StartJobs() {
+  jobs.Start({.name = "native.certificates", .period = rpc::kCertificateCheck},
+             rpc::ReloadCertificates, tls.get(), &deps.executor, &deps.log, "for drivers");
+  co_return;
 }
 
 void Server::Impl::Stop() {
-  if (watcher != nullptr) base::BlockOn(*watcher, StopScope(&stopping, &scope));
+  base::BlockOn(deps.executor.shard(0), StopJobs());
   for (size_t i = 0; i < shards.size(); ++i) {
     base::BlockOn(deps.executor.shard(static_cast<int>(i)), BeginStop(shards[i].get()));
   }

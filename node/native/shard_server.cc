@@ -93,8 +93,9 @@ void ShardServer::Start(int listener, int shard_aware) {
   if (shard_aware >= 0) {
     listeners_.push_back(std::make_unique<Listener>(*this, shard_aware, true));
   }
-  scope_.Spawn(WatchTimeouts());
-  scope_.Spawn(WatchSlots());
+  jobs_.Start({.name = "native.timeouts", .period = kTimeoutCheck}, &ShardServer::CheckTimeouts,
+              this);
+  jobs_.scope().Spawn(WatchSlots());
 }
 
 void ShardServer::StopListening() { listeners_.clear(); }
@@ -163,7 +164,7 @@ void ShardServer::ScheduleFlush(uint64_t connection) {
 }
 
 void ShardServer::ScheduleFlushFor(base::WorkOwner owner, uint64_t connection) {
-  base::Loop::Current().PostFor(owner, [this, connection, inside = scope_.Enter()] {
+  base::Loop::Current().PostFor(owner, [this, connection, inside = jobs_.scope().Enter()] {
     if (const auto found = connections_.find(connection); found != connections_.end())
       found->second->Flush();
   });
@@ -289,14 +290,14 @@ void ShardServer::OfferSlots() {
 
 // The loop lags behind by as much as a timer comes late, or as its oldest work has waited.
 base::Task<void> ShardServer::WatchSlots() {
-  while (!stopping_.is_set()) {
+  while (!jobs_.stopping()) {
     if (!lacks_slots_ && !slots_.Many()) {
       slots_wanted_.Reset();
       co_await slots_wanted_.Wait();
       continue;
     }
     const base::MonotonicTime due = deps_.clock.Now() + kSlotsProbe;
-    co_await stopping_.WaitUntil(due);
+    co_await jobs_.SleepUntil(due);
     const base::MonotonicTime now = deps_.clock.Now();
     const absl::Duration queued = absl::Nanoseconds(base::Loop::Current().scheduler()->LagNanos());
     slots_.Observe(now, std::max(now - due, queued), lacks_slots_, base::ThreadCpuTime);
@@ -332,14 +333,11 @@ void ShardServer::SendEvents(std::shared_ptr<const std::vector<cql::protocol::Ev
   }
 }
 
-base::Task<void> ShardServer::WatchTimeouts() {
-  while (!stopping_.is_set()) {
-    co_await stopping_.WaitUntil(deps_.clock.Now() + kTimeoutCheck);
-    const base::MonotonicTime now = deps_.clock.Now();
-    for (const auto& [id, connection] : connections_) connection->CheckTimeouts(now);
-    std::erase_if(readers_, [](const Readers& each) { return each.connections.empty(); });
-    if (deps_.memory != nullptr) ShareMemory(*deps_.memory);
-  }
+void ShardServer::CheckTimeouts() {
+  const base::MonotonicTime now = deps_.clock.Now();
+  for (const auto& [id, connection] : connections_) connection->CheckTimeouts(now);
+  std::erase_if(readers_, [](const Readers& each) { return each.connections.empty(); });
+  if (deps_.memory != nullptr) ShareMemory(*deps_.memory);
 }
 
 void ShardServer::ShareMemory(storage::RequestMemory& memory) {
@@ -366,10 +364,10 @@ base::Task<void> ShardServer::Stop(base::Deadline deadline) {
     co_await empty_.WaitUntil(deadline);
   }
   for (const auto& [id, connection] : connections_) connection->Close();
-  stopping_.Set();
+  jobs_.BeginStop();
   slots_wanted_.Set();
   co_await requests_.Close();
-  co_await scope_.Stop();
+  co_await jobs_.Stop();
   if (deps_.memory != nullptr) deps_.memory->Tell(shard_, 0, false);  // nobody looks any more
   // Every request has ended; what is left is to be deleted.
   while (!connections_.empty()) co_await base::Yield();

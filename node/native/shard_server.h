@@ -18,7 +18,7 @@
 #include "absl/container/flat_hash_map.h"
 #include "base/async/event.h"
 #include "base/async/run_now.h"
-#include "base/async/scope.h"
+#include "base/job_runner.h"
 #include "base/real/fd_watch.h"
 #include "base/seldom_log.h"
 #include "cql/point_writes.h"
@@ -152,7 +152,7 @@ class ShardServer {
   void OfferSlots();
   base::Task<void> WatchSlots();
   void Schedule();
-  base::Task<void> WatchTimeouts();
+  void CheckTimeouts();
   void ShareMemory(storage::RequestMemory& memory);
 
   const ServerOptions& options_;
@@ -187,10 +187,9 @@ class ShardServer {
   // As found, since `prepared_changes_`.
   absl::flat_hash_map<cql::PreparedId, std::string> only_metadata_ids_;
   uint64_t prepared_changes_ = 0;
-  base::Event stopping_;
   base::Event empty_;
   base::Gate requests_;
-  base::Scope scope_;
+  base::JobRunner jobs_{deps_.metrics, deps_.log};
 };
 
 }  // namespace tholos::node::native

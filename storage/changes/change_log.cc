@@ -39,7 +39,9 @@ base::Task<absl::StatusOr<std::shared_ptr<ChangeLog>>> ChangeLog::Open(Options o
   THOLOS_CO_RETURN_IF_ERROR(co_await log->Recover());
   // A full disk must not stop the start. Run tries again and logs the error.
   (co_await log->SyncHere()).IgnoreError();
-  log->scope_.Spawn(log->Run());
+  log->jobs_.Start(
+      {.name = "storage.change_log", .period = kChangeSyncPeriod, .trigger = &log->sync_wanted_},
+      &ChangeLog::Run, log.get());
   co_return log;
 }
 
@@ -78,9 +80,8 @@ base::Task<absl::Status> ChangeLog::Recover() {
 
 base::Task<void> ChangeLog::Close() {
   if (closed_.exchange(true)) co_return;
-  sync_wanted_.Set();
   collected_.Set();
-  co_await scope_.Stop();
+  co_await jobs_.Stop();
   const auto turn = co_await syncing_.Acquire(1);
   while (!segments_.empty()) DropOldest();
 }
@@ -176,19 +177,12 @@ void ChangeLog::EndLoad() {
   dirty_ = true;
 }
 
-base::Task<void> ChangeLog::Run() {
-  for (bool failing = false; !closed_;) {
-    co_await sync_wanted_.WaitUntil(deps_.clock.Now() + kChangeSyncPeriod);
-    Expire();
-    const absl::Status synced = co_await SyncHere();
-    if (!synced.ok() && !failing)
-      deps_.log.Warning(
-          "storage",
-          base::StrCat("a change log cannot be written, which holds up its table's flushes: ",
-                       synced.message()));
-    failing = !synced.ok();
-    Evict();
-  }
+base::Task<absl::Status> ChangeLog::Run() {
+  Expire();
+  const absl::Status synced = co_await SyncHere();
+  Evict();
+  co_return base::Annotated("a change log cannot be written, which holds up its table's flushes",
+                            synced);
 }
 
 void ChangeLog::Expire() {

@@ -18,8 +18,8 @@
 #include <vector>
 
 #include "absl/functional/function_ref.h"
-#include "base/async/scope.h"
 #include "base/async/semaphore.h"
+#include "base/job_runner.h"
 #include "base/mutex.h"
 #include "data/schema/cdc.h"
 #include "storage/changes/entry.h"
@@ -98,7 +98,7 @@ class ChangeLog : public std::enable_shared_from_this<ChangeLog> {
   void NotifyHome() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   // Moves the tail into the segments.
   void Collect();
-  base::Task<void> Run();
+  base::Task<absl::Status> Run();
   void Expire();
   void DropOldest();
   base::Task<absl::Status> SyncHere();
@@ -136,7 +136,7 @@ class ChangeLog : public std::enable_shared_from_this<ChangeLog> {
   base::Event sync_wanted_;
   base::Semaphore syncing_{1};
   base::Semaphore reading_{1};
-  base::Scope scope_;
+  base::JobRunner jobs_{deps_.metrics, deps_.log};
 };
 
 }  // namespace tholos::storage

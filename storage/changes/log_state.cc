@@ -1,7 +1,8 @@
 #include "storage/changes/log_state.h"
 
-#include "base/checksum.h"
 #include "base/coding.h"
+#include "base/seal.h"
+#include "base/status_macros.h"
 #include "base/uuid_coding.h"
 
 namespace tholos::storage {
@@ -13,8 +14,7 @@ constexpr uint32_t kChangeStateVersion = 1;
 }  // namespace
 
 std::string ChangeLogState::Encode() const {
-  std::string out(kChangeStateMagic);
-  base::PutFixed32(&out, kChangeStateVersion);
+  std::string out;
   base::PutUuid(&out, table);
   base::PutVarint(&out, layout);
   base::PutVarint(&out, covered.size());
@@ -36,14 +36,14 @@ std::string ChangeLogState::Encode() const {
     base::PutFixed64(&out, segment.checksum);
     base::PutSignedVarint(&out, segment.newest_seconds);
   }
-  base::PutFixed64(&out, base::Checksum64(out));
-  return out;
+  return base::Seal(kChangeStateMagic, kChangeStateVersion, out);
 }
 
 absl::StatusOr<ChangeLogState> ChangeLogState::Decode(std::string_view bytes) {
-  base::Reader in(bytes);
-  if (in.Raw(kChangeStateMagic.size()) != kChangeStateMagic || in.Fixed32() != kChangeStateVersion)
-    in.Fail();
+  THOLOS_ASSIGN_OR_RETURN(
+      const base::Unsealed file,
+      base::Unseal(bytes, kChangeStateMagic, kChangeStateVersion, kChangeStateVersion));
+  base::Reader in(file.body);
   ChangeLogState state{.table = base::TakeUuid(&in), .layout = in.Varint()};
   state.covered.resize(in.Count(2));
   for (LogPosition& position : state.covered) position = {in.Varint(), in.Varint()};
@@ -56,9 +56,7 @@ absl::StatusOr<ChangeLogState> ChangeLogState::Decode(std::string_view bytes) {
   state.first = in.Varint();
   state.segments.resize(in.Count(10));
   for (Segment& segment : state.segments) segment = {in.Varint(), in.Fixed64(), in.SignedVarint()};
-  const uint64_t checksum = base::Checksum64(bytes.substr(0, bytes.size() - in.remaining()));
-  if (in.Fixed64() != checksum || !in.AtEnd())
-    return absl::DataLossError("malformed change log state");
+  if (!in.AtEnd()) return absl::DataLossError("malformed change log state");
   return state;
 }
 

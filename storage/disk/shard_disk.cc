@@ -69,11 +69,11 @@ base::Task<absl::Status> ShardEngine::WaitForDisk(DiskUse use, std::string_view 
 }
 
 void ShardEngine::ReportDiskUsage() {
-  disk_->Report(shard_, stopping_ ? DiskBudget::ShardUsage()
-                                  : DiskBudget::ShardUsage{.stored = sstable_bytes_,
-                                                           .unflushed = memtable_bytes_,
-                                                           .reclaimable = reclaimable_bytes_,
-                                                           .freeing = freeing_bytes_});
+  disk_->Report(shard_, jobs_.stopping() ? DiskBudget::ShardUsage()
+                                         : DiskBudget::ShardUsage{.stored = sstable_bytes_,
+                                                                  .unflushed = memtable_bytes_,
+                                                                  .reclaimable = reclaimable_bytes_,
+                                                                  .freeing = freeing_bytes_});
 }
 
 // A flush frees commit log segments, and lets compactions see overwrites and deletes.

@@ -6,6 +6,7 @@
 #include <numeric>
 #include <utility>
 
+#include "base/annotate.h"
 #include "base/async/loop.h"
 #include "base/coding.h"
 #include "base/random.h"
@@ -228,7 +229,7 @@ Task<absl::Status> VectorFile::Load() {
       THOLOS_CO_RETURN_IF_ERROR(some.TakeFrom(&in));
       if (segment.dimension() == 0) segment = CompactVectors(some.dimension());
       if (segment.dimension() != some.dimension()) {
-        co_return absl::DataLossError(file_->path() + ": centres of different dimensions");
+        co_return base::DamagedFile(file_->path(), "centres of different dimensions");
       }
       for (size_t i = 0; i < some.size(); ++i) segment.AddCopy(some, i);
     }
@@ -353,7 +354,7 @@ absl::StatusOr<bool> ClusterReader::Search(const VectorFile::ParsedRow& row,
     if (!nearest->Wants(match.similarity)) continue;
     std::string_view place;
     for (; passed <= match.vector; ++passed) place = at.Bytes();
-    if (!at.ok()) return absl::DataLossError(file_.table().path() + ": malformed places");
+    if (!at.ok()) return base::DamagedFile(file_.table().path(), "malformed places");
     useful |= nearest->Add(match.similarity, place);
   }
   return useful;

@@ -72,7 +72,7 @@ void MergedRows::AddRangeOf(const RangeView& view) {
     unreached_.push_back({.token = view.first_tokens()[i], .shard = i});
   }
   inputs_.reserve(inputs);
-  read_ahead_bytes_max_ = std::min(kSharedReadAheadBytes / std::max<size_t>(inputs, 1),
+  read_ahead_bytes_max_ = std::min(options_.read_ahead_bytes / std::max<size_t>(inputs, 1),
                                    sstable::TableCursor::kReadAheadBytesMax);
   std::ranges::make_heap(unreached_, std::greater(), &Unreached::token);
   for (const SortedRun& run : view.shared_runs()) AddRun(run);

@@ -27,6 +27,7 @@
 #include "base/seeded_bugs.h"
 #include "data/dropped_cells.h"
 #include "data/row_cursor.h"
+#include "storage/read/cursor_memory.h"
 #include "storage/shards/range_view.h"
 #include "storage/shards/table_view.h"
 
@@ -38,6 +39,7 @@ class MergedRows {
   struct Options {
     sstable::ReadPattern pattern = sstable::ReadPattern::kRandom;
     base::SeededBugs faults = {};
+    uint64_t read_ahead_bytes = kSharedReadAheadBytes;  // of a range, for all files together
   };
   // `selection` outlives it.
   MergedRows(const data::Selection& selection, data::DroppedCells dropped, const Options& options);

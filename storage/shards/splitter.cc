@@ -9,6 +9,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/annotate.h"
 #include "base/byte_words.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
@@ -168,7 +169,7 @@ class ShardedEngine::Split {
   void NoteUnreadable(const absl::Status& error) {
     files_->NoteCorruption(error);
     for (const ViewedFile& file : inputs_) {
-      if (base::ToStd(error.message()).find(file.table->path()) != std::string_view::npos)
+      if (base::IsAboutFile(error, file.table->path()))
         engine_.unreadable_until_[file.table->path()] =
             engine_.deps_.clock.Now() + kUnreadableRetryDelay;
     }
@@ -241,37 +242,27 @@ Task<absl::Status> ShardedEngine::SplitAll(data::TableId table, SplitGoal goal) 
   }
 }
 
-// The tables take turns. A table whose split has failed waits, and the same kind of failure is logged once.
-Task<void> ShardedEngine::SplitLoop() {
-  struct Failure {
-    absl::StatusCode code = absl::StatusCode::kOk;
-    base::MonotonicTime retry;
-  };
-  std::map<data::TableId, Failure> failures;
-  while (!stopping_) {
-    split_wanted_.Reset();
-    std::erase_if(unreadable_until_,
-                  [this](const auto& of) { return of.second <= deps_.clock.Now(); });
-    FilesOfTables tables = files_;
-    std::erase_if(tables, [](const auto& of) { return !HasSharedFiles(*of.second); });
-    std::erase_if(failures, [&tables](const auto& of) { return !tables.contains(of.first); });
-    for (const auto& [id, files] : tables) {
-      Failure& failure = failures[id];
-      if (stopping_ || deps_.clock.Now() < failure.retry) continue;
+// The tables take turns. A table whose split has failed waits.
+Task<absl::Status> ShardedEngine::SplitDueTables(base::Job& job) {
+  std::erase_if(unreadable_until_,
+                [this](const auto& of) { return of.second <= deps_.clock.Now(); });
+  FilesOfTables tables = files_;
+  std::erase_if(tables, [](const auto& of) { return !HasSharedFiles(*of.second); });
+  std::erase_if(split_failures_, [&tables](const auto& of) { return !tables.contains(of.first); });
+  absl::Status status;
+  for (const auto& [id, files] : tables) {
+    job.RunAgainIn(kSplitRetryDelay);
+    SplitFailure& failure = split_failures_[id];
+    if (!jobs_.stopping() && deps_.clock.Now() >= failure.retry) {
       const absl::StatusOr<bool> worked = co_await SplitSome(id, SplitGoal::kDue);
       if (worked.value_or(false)) split_wanted_.Set();
-      const absl::Status& status = worked.status();
-      if (!status.ok()) failure.retry = deps_.clock.Now() + kSplitRetryDelay;
-      const bool is_closing = absl::IsCancelled(status) || absl::IsUnavailable(status) ||
-                              !files_.contains(id) || !shards_[0]->FindTable(id).ok();
-      if (std::exchange(failure.code, status.code()) == status.code() || status.ok() || is_closing)
-        continue;
-      deps_.log.Warning("storage", base::StrCat("a split of ", files->manifest().name,
-                                                " failed and is retried: ", status.message()));
+      if (!worked.ok()) failure.retry = deps_.clock.Now() + kSplitRetryDelay;
+      failure.error = worked.status();
     }
-    (void)co_await split_wanted_.WaitUntil(tables.empty() ? base::Deadline::Infinite()
-                                                          : deps_.clock.Now() + kSplitRetryDelay);
+    if (files_.contains(id) && shards_[0]->FindTable(id).ok())
+      status.Update(base::Annotated("a split of " + files->manifest().name, failure.error));
   }
+  co_return status;
 }
 
 // Files from a node with the same sharding need no split. One that cannot be read stays shared, and its readers report that.

@@ -201,7 +201,7 @@ TEST_F(ClosedCluster, KeepsServingWhileCertificatesAndPasswordsChange) {
     EXPECT_TRUE(Eventually(absl::Seconds(20), [&] {
       const std::string log = cluster_.LogOf(n);
       return log.find("new certificates are in use between nodes") != std::string::npos &&
-             log.find("new certificates are in use\n") != std::string::npos;
+             log.find("new certificates are in use for drivers") != std::string::npos;
     })) << cluster_.LogOf(n);
   }
   EXPECT_EQ(Tholos({"status", "--wait-up", "3"}).exit_code, 0);

@@ -40,6 +40,20 @@ def every_page_shows_the_cluster(console, page):
     console.follow("Hot partitions")
     expect(console.card("most requested")).to_contain_text("ada")
 
+    console.follow("Jobs")
+    page.get_by_label("Filter jobs").fill("gossip.rounds")
+    expect(page.locator("tbody tr")).to_have_count(3)
+    console.check_layout("jobs")
+
+
+def a_mocked_failing_job_comes_first(console, page):
+    job = {"name": "a.job", "node": "192.0.2.1:7000", "state": "ended", "steps": 9, "failures": 0, "total_ms": 5,
+           "last_success_at": None, "last_error_at": None, "last_error": None}
+    console.mock_view("jobs", [job, {**job, "name": "z.job", "state": "failing", "last_error": MARKUP,
+                                     "last_error_at": "2026-01-31 12:00:00.000Z"}])
+    console.open("jobs")
+    expect(page.locator("tbody tr:first-child td")).to_contain_text(["z.job", "Failing", "Never", MARKUP])
+
 
 def a_mocked_running_read_can_be_cancelled(console, page):
     read = {"id": "00000000000000a1", "role": MARKUP, "client": "192.0.2.9", "node": "192.0.2.1:7000", "age_ms": 9000,
@@ -76,7 +90,7 @@ def the_roles_of_mocked_statements_stay_text(console, page):
 def the_keyboard_reaches_pages_and_themes(console, page):
     console.open("overview")
     page.get_by_role("link", name="Overview").focus()
-    for title in ("Nodes", "Tables", "Statements", "Query"):
+    for title in ("Nodes", "Tables", "Statements", "Jobs", "Query"):
         page.keyboard.press("Tab")
         page.keyboard.press("Enter")
         expect(page.locator("h1")).to_have_text(title)
@@ -140,5 +154,5 @@ def the_ring_fits_100_mocked_nodes(console, page):
 
 
 QUICK = [every_page_shows_the_cluster, the_keyboard_reaches_pages_and_themes, the_ring_fits_100_mocked_nodes,
-         a_mocked_running_read_can_be_cancelled, the_roles_of_mocked_statements_stay_text]
+         a_mocked_running_read_can_be_cancelled, the_roles_of_mocked_statements_stay_text, a_mocked_failing_job_comes_first]
 LONG = [healthy_needs_a_complete_report, a_refresh_of_1000_mocked_tables_keeps_focus_selection_and_scroll]

@@ -1,4 +1,5 @@
 """Checks that the doctor reports what applications see, and what an operator has left switched off."""
+import json
 import os
 
 from application import error_of, statement
@@ -58,6 +59,9 @@ def background_errors(cluster):
         return [finding for finding in cluster.findings() if finding["check"] == "background_errors" and "flushes" in finding["subject"]]
     (finding,) = eventually(after_more_writes)
     assert directory.name in finding["evidence"], finding
+    eventually(lambda: "the job storage.flush fails on" in cluster.tool("tasks"))
+    (job,) = [job for job in json.loads(cluster.tool("tasks", "--jobs", "--json"))["jobs"] if job["name"] == "storage.flush"]
+    assert job["state"] == "failing" and directory.name in job["last_error"], job
 
 
 def levels_unavailable_and_node_isolated(cluster):

@@ -41,6 +41,29 @@ bool CrossesTheLink(ViewStory& story, const auto& message) {
   return ends_in_first == 1;
 }
 
+TEST(ViewBuild, IsSlowerBesideClientsAndEntersEveryRow) {
+  for (const bool has_clients : {false, true}) {
+    ViewStory story({});
+    SetRows(story, 3000, "SET v = 1");
+    story.Pass(10);
+    const auto pass = [&](int millis) {
+      for (int i = 0; i < millis; ++i) {
+        for (int n = 0; n < 3 && has_clients; ++n)
+          story.cluster().Query(n, base::StrCat("SELECT v FROM t.a WHERE k = ", i), {},
+                                absl::Seconds(5), [](const auto&) {});
+        story.Pass(0.001);
+      }
+    };
+    pass(1000);
+    story.Create();
+    pass(2000);
+    EXPECT_EQ(StillBuilds(story), has_clients);
+    for (int i = 0; i < 30 && StillBuilds(story); ++i) pass(1000);
+    EXPECT_FALSE(StillBuilds(story));
+    EXPECT_TRUE(story.Agrees());
+  }
+}
+
 TEST(FormerKeys, ArePaidForOnceAfterABuildWithOldTimestampsAndWithANodeDown) {
   ViewStory story({});
   SetRows(story, 100, "USING TIMESTAMP 1 SET v = 1");

@@ -98,6 +98,7 @@ class SimCluster {
   std::vector<std::string> Unanswered() const;
   // What the process that runs on machine n, or ran there last, has counted under `name`.
   uint64_t Counter(int n, const std::string& name) const;
+  base::Metrics& metrics(int n) { return *members_[n].metrics; }
   // All nodes serve and believe each other alive.
   bool AllUp() const;
   // All nodes know the table.
