@@ -404,7 +404,8 @@ void Scheduler::Report() {
     context_.log.Warning("repair", first + ". `tholos repair status` lists all such tables");
 }
 
-base::Task<absl::Status> Scheduler::RepairNeed(coordinator::RepairNeed need, TokenSet tokens) {
+base::Task<absl::Status> Scheduler::RepairNeed(coordinator::RepairNeed need, TokenSet tokens,
+                                               std::map<data::TableId, TokenSet>* done) {
   const ring::ClusterState::Ptr state = context_.cluster.Get();
   const Mode mode{.scheduled = true, .bytes_per_second = RequestedRate()};
   for (const auto& table : state->schema().tables()) {
@@ -417,6 +418,9 @@ base::Task<absl::Status> Scheduler::RepairNeed(coordinator::RepairNeed need, Tok
       if (group.replicas.size() > 1 && (group.Has(need.node) || state->Find(need.node) == nullptr))
         left = replica::Union(left, replica::Common(group.tokens, tokens));
     }
+    // A pass covers all replicas of its tokens, so it serves the needs of each.
+    left = replica::Minus(left, (*done)[table->id]);
+    const TokenSet wanted = left;
     // Starting over after each meeting with another session would never end on a busy cluster.
     base::MonotonicTime progressed = context_.clock.Now();
     for (Totals totals; !left.empty();) {
@@ -428,6 +432,7 @@ base::Task<absl::Status> Scheduler::RepairNeed(coordinator::RepairNeed need, Tok
         co_return status;
       }
     }
+    (*done)[table->id] = replica::Union((*done)[table->id], wanted);
   }
   co_return absl::OkStatus();
 }
@@ -450,11 +455,12 @@ base::Task<absl::Status> Scheduler::RepairNeededRanges(coordinator::RepairNeeds*
       batches[{need.node, need.table}].push_back(std::move(need));
   }
   absl::Status status;
+  std::map<data::TableId, TokenSet> done;
   for (const auto& [key, batch] : batches) {
     sstable::TokenIntervals tokens;
     for (const auto& need : batch) tokens.push_back(sstable::IntervalOf(need.range));
     const absl::Status repaired =
-        co_await RepairNeed(batch.front(), replica::Normalized(std::move(tokens)));
+        co_await RepairNeed(batch.front(), replica::Normalized(std::move(tokens)), &done);
     status.Update(repaired);
     if (!repaired.ok()) continue;
     for (const auto& need : batch) {

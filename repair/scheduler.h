@@ -84,7 +84,8 @@ class Scheduler {
   void NoticeChanges();
   base::Task<bool> RunRound(bool heal_only);
   base::Task<void> Perform(data::TableId table, Work work);
-  base::Task<absl::Status> RepairNeed(coordinator::RepairNeed need, TokenSet tokens);
+  base::Task<absl::Status> RepairNeed(coordinator::RepairNeed need, TokenSet tokens,
+                                      std::map<data::TableId, TokenSet>* done);
   void UpdateRate();
   void Report();
 
