@@ -510,7 +510,7 @@ absl::Status Serve(const Config& config, const std::string& config_file, Process
                  config.CertificateFile("ca.crt"), config.cluster_name, (*node)->cluster_id()});
   auto server = ClientServer::Start(
       std::move(grpc_options), {clock, *executor, **node, (*node)->queries(), logins},
-      {*executor, clock, **node, log, drivers, logins, relayed, open});
+      {*executor, clock, **node, log, drivers, logins, relayed, open}, metrics);
   absl::Status status = server.status();
   (*console)->Attach(**node, logins);
   if (status.ok())

@@ -14,10 +14,13 @@
 #include <utility>
 
 #include "absl/time/clock.h"
+#include "base/real/block_on.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
+#include "node/grpc/checked_certificates.h"
 #include "node/grpc/client_port.h"
 #include "node/listen.h"
+#include "rpc/tls/reload.h"
 
 namespace tholos::node {
 namespace {
@@ -30,7 +33,8 @@ constexpr absl::Duration kDrain = absl::Seconds(5);
 // For answers on their way out. A client that does not read would hold the server up for longer.
 constexpr std::chrono::milliseconds kLastAnswers{100};
 
-constexpr unsigned kCertificateCheckSeconds = 5;
+// For the copies, which a job keeps current.
+constexpr unsigned kCertificateCheckSeconds = 1;
 // What the address of a socket in the file system can hold.
 constexpr size_t kSocketPathMax = sizeof(sockaddr_un::sun_path) - 1;
 
@@ -46,12 +50,8 @@ grpc_ssl_client_certificate_request_type Asks(rpc::PeerCertificate certificates)
   return GRPC_SSL_DONT_REQUEST_CLIENT_CERTIFICATE;
 }
 
-// gRPC says nothing about files that are wrong, so they are read here first.
-absl::StatusOr<std::shared_ptr<grpc::ServerCredentials>> Credentials(
-    const rpc::TlsFiles& files, rpc::PeerCertificate certificates) {
-  if (files.certificate.empty()) return grpc::InsecureServerCredentials();
-  if (const auto tried = rpc::TlsContext::Load(files, certificates); !tried.ok())
-    return tried.status();
+std::shared_ptr<grpc::ServerCredentials> Credentials(const rpc::TlsFiles& files,
+                                                     rpc::PeerCertificate certificates) {
   namespace tls = grpc::experimental;
   tls::TlsServerCredentialsOptions options(std::make_shared<tls::FileWatcherCertificateProvider>(
       files.key, files.certificate, files.authority, kCertificateCheckSeconds));
@@ -65,16 +65,24 @@ absl::StatusOr<std::shared_ptr<grpc::ServerCredentials>> Credentials(
 
 class ClientServer::Impl {
  public:
-  Impl(ClientServiceOptions options, ClientServiceDeps client, AdminServiceDeps admin)
-      : executor_(client.executor), log_(admin.log), client_(ClientService::Make(options, client)) {
+  Impl(ClientServiceOptions options, ClientServiceDeps client, AdminServiceDeps admin,
+       base::Metrics& metrics)
+      : executor_(client.executor),
+        log_(admin.log),
+        client_(ClientService::Make(options, client)),
+        jobs_(metrics, admin.log) {
     admin.stop_clients = [this] { StopClients(); };
     admin_ = MakeAdminService(std::move(admin));
   }
 
   absl::Status Start(const Options& options) {
     const base::Endpoint& listen = options.listen;
-    const auto credentials = Credentials(options.tls, options.certificates);
-    if (!credentials.ok()) return credentials.status();
+    std::shared_ptr<grpc::ServerCredentials> credentials = grpc::InsecureServerCredentials();
+    if (!options.tls.certificate.empty()) {
+      THOLOS_RETURN_IF_ERROR(certificates_.emplace(options.tls, options.certificates).Refresh());
+      credentials = Credentials(certificates_->copies(), options.certificates);
+      base::BlockOn(executor_.shard(0), StartJobs());
+    }
     grpc::EnableDefaultHealthCheckService(true);
     grpc::reflection::InitProtoReflectionServerBuilderPlugin();
     grpc::ServerBuilder builder;
@@ -84,7 +92,7 @@ class ClientServer::Impl {
     auto listening = rpc::ListenOn(listen);
     if (!listening.ok()) return cannot_listen;
     auto acceptor = builder.experimental().AddExternalConnectionAcceptor(
-        grpc::ServerBuilder::experimental_type::ExternalConnectionType::FROM_FD, *credentials);
+        grpc::ServerBuilder::experimental_type::ExternalConnectionType::FROM_FD, credentials);
     builder.AddChannelArgument(GRPC_ARG_HTTP2_MIN_RECV_PING_INTERVAL_WITHOUT_DATA_MS, 5000);
     builder.AddChannelArgument(GRPC_ARG_KEEPALIVE_PERMIT_WITHOUT_CALLS, 1);
     builder.SetMaxReceiveMessageSize(kRequestBytesMax);
@@ -114,6 +122,7 @@ class ClientServer::Impl {
   }
 
   ~Impl() {
+    if (certificates_.has_value()) base::BlockOn(executor_.shard(0), StopJobs());
     if (server_ == nullptr) return;
     server_->GetHealthCheckService()->SetServingStatus(false);
     StopClients();
@@ -136,6 +145,19 @@ class ClientServer::Impl {
   }
 
  private:
+  base::Task<void> StartJobs() {
+    jobs_.Start({.name = "grpc.certificates", .period = rpc::kCertificateCheck / 2},
+                &Impl::RefreshCertificates, this);
+    co_return;
+  }
+  base::Task<absl::Status> RefreshCertificates() {
+    co_await base::SwitchTo(executor_.background());
+    const absl::Status status = certificates_->Refresh();
+    co_await base::SwitchTo(executor_.shard(0));
+    co_return status.ok() ? status : rpc::CertificatesKept(status);
+  }
+  base::Task<void> StopJobs() { co_await jobs_.Stop(); }
+
   void StopClients() {
     stopped_ = true;
     ReportHealthy(false);
@@ -149,6 +171,7 @@ class ClientServer::Impl {
 
   base::Executor& executor_;
   base::Log& log_;
+  std::optional<CheckedCertificates> certificates_;
   std::unique_ptr<ClientService> client_;
   std::unique_ptr<grpc::Service> admin_;
   std::unique_ptr<grpc::Server> server_;
@@ -158,12 +181,14 @@ class ClientServer::Impl {
   std::once_flag notice_given_;
   std::mutex health_mutex_;
   std::atomic<bool> stopped_ = false;
+  base::JobRunner jobs_;  // on shard 0
 };
 
 absl::StatusOr<std::unique_ptr<ClientServer>> ClientServer::Start(Options options,
                                                                   ClientServiceDeps client,
-                                                                  AdminServiceDeps admin) {
-  auto impl = std::make_unique<Impl>(options.client, client, std::move(admin));
+                                                                  AdminServiceDeps admin,
+                                                                  base::Metrics& metrics) {
+  auto impl = std::make_unique<Impl>(options.client, client, std::move(admin), metrics);
   const absl::Status status = impl->Start(options);
   if (!status.ok()) return status;
   return std::unique_ptr<ClientServer>(new ClientServer(std::move(impl)));

@@ -27,7 +27,8 @@ class ClientServer {
   // kFailedPrecondition names the address if it cannot be listened on.
   static absl::StatusOr<std::unique_ptr<ClientServer>> Start(Options options,
                                                              ClientServiceDeps client,
-                                                             AdminServiceDeps admin);
+                                                             AdminServiceDeps admin,
+                                                             base::Metrics& metrics);
   // Reports itself unhealthy, and gives connected clients a second to notice. Then it takes no new calls, and ends those that are
   // left after a few seconds.
   ~ClientServer();

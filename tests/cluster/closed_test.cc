@@ -213,6 +213,21 @@ TEST_F(ClosedCluster, KeepsServingWhileCertificatesAndPasswordsChange) {
   EXPECT_TRUE(failed.ok()) << failed;
 }
 
+TEST_F(ClosedCluster, EveryPortKeepsItsCertificateWhileTheFilesAreWrong) {
+  StartAll();
+  std::ofstream(made() + "/nodes/db/node.crt") << "half of a copy";
+  ASSERT_TRUE(Eventually(absl::Seconds(20), [&] {
+    return cluster_.LogOf(0).find("the job native.certificates fails") != std::string::npos &&
+           cluster_.LogOf(0).find("the job rpc.certificates fails") != std::string::npos;
+  })) << cluster_.LogOf(0);
+  const ProcessResult drivers =
+      Tholos({"bench", "--protocol", "cql", "--seconds", "3", "--rate", "10", "write"});
+  EXPECT_EQ(drivers.exit_code, 0) << drivers.output;
+  const ProcessResult tasks = Tholos({"tasks"});
+  EXPECT_EQ(tasks.exit_code, 0) << tasks.output;
+  EXPECT_THAT(tasks.output, HasSubstr("the job grpc.certificates fails"));
+}
+
 TEST_F(ClosedCluster, RefusesANodeOfAnotherCluster) {
   StartAll();
   ProcessCluster other(1);
