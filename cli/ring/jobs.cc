@@ -14,10 +14,11 @@
 namespace tholos::cli {
 namespace {
 
-// Sorts the rows, and reports them as the member `name`.
+// Sorts the rows with the failing ones first, and reports them as the member `name`.
 void ReportJobs(const std::string& name, std::vector<ViewContents::Row>& rows) {
   std::ranges::sort(rows, {}, [](const auto& row) {
-    return std::tie(row.at("name").text(), row.at("node").text());
+    return std::tuple(row.at("state").text() != "failing", row.at("name").text(),
+                      row.at("node").text());
   });
   std::vector<std::string> objects;
   for (ViewContents::Row& row : rows) {
