@@ -191,7 +191,7 @@ TEST(Healing, OldValuesAreRepairedOntoASpareWithoutTheReplicaThatItReplaces) {
   HealingStory story;
   ASSERT_TRUE(story.Create());
   story.Block({rpc::Verb::kWrite});
-  ASSERT_EQ(story.Run(0, "INSERT INTO t.rows (p, c) VALUES (1, 1) USING TIMESTAMP 5", Level::kOne),
+  ASSERT_EQ(story.Run(0, "INSERT INTO t.rows (p, c) VALUES (1, 1) USING TIMESTAMP 5", kOne),
             absl::OkStatus());
   // The replica that is read goes silent after its answer.
   story.cluster().network().SetFilter([read = std::string()](const auto& sent) mutable {

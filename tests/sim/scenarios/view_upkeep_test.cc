@@ -42,9 +42,14 @@ bool CrossesTheLink(ViewStory& story, const auto& message) {
 }
 
 TEST(ViewBuild, IsSlowerBesideClientsAndEntersEveryRow) {
-  for (const bool has_clients : {false, true}) {
+  const auto seconds_of_build = [](bool has_clients) {
     ViewStory story({});
     SetRows(story, 3000, "SET v = 1");
+    // A simulated scheduler's clock runs only during work, so it would remember these writes.
+    for (const int n : {0, 1, 2}) {
+      story.Kill(n);
+      EXPECT_TRUE(story.Boot(n));
+    }
     story.Pass(10);
     const auto pass = [&](int millis) {
       for (int i = 0; i < millis; ++i) {
@@ -56,12 +61,13 @@ TEST(ViewBuild, IsSlowerBesideClientsAndEntersEveryRow) {
     };
     pass(1000);
     story.Create();
-    pass(2000);
-    EXPECT_EQ(StillBuilds(story), has_clients);
-    for (int i = 0; i < 30 && StillBuilds(story); ++i) pass(1000);
+    int seconds = 0;
+    for (; seconds < 60 && StillBuilds(story); ++seconds) pass(1000);
     EXPECT_FALSE(StillBuilds(story));
     EXPECT_TRUE(story.Agrees());
-  }
+    return seconds;
+  };
+  EXPECT_GT(seconds_of_build(true), seconds_of_build(false) + 1);
 }
 
 TEST(FormerKeys, ArePaidForOnceAfterABuildWithOldTimestampsAndWithANodeDown) {
