@@ -146,6 +146,7 @@ SELECT keyspace_name, table_name, comment FROM system_virtual_schema.tables WHER
 -- 'system_views' | 'failures' | 'requests that have recently failed'
 -- 'system_views' | 'findings' | 'the findings of the doctor'
 -- 'system_views' | 'hot_partitions' | 'the most requested partitions of the last minute'
+-- 'system_views' | 'jobs' | 'the background jobs of each node'
 -- 'system_views' | 'large_partitions' | 'the largest partitions in SSTables'
 -- 'system_views' | 'local_read_latency' | ''
 -- 'system_views' | 'local_write_latency' | ''
