@@ -12,7 +12,7 @@ std::pair<JobList::Entry*, uint64_t> JobList::Add(std::string_view name,
   std::unique_ptr<Entry>& entry = entries_[std::string(name)];
   if (entry == nullptr) {
     const Metrics::Labels job = {{"name", std::string(name)}};
-    entry.reset(new Entry{
+    entry = std::make_unique<Entry>(
         metrics_.AddCounter("tholos_job_steps_total", "Steps of a background job.", job),
         metrics_.AddCounter("tholos_job_failures_total", "Steps of a background job that failed.",
                             job),
@@ -21,7 +21,7 @@ std::pair<JobList::Entry*, uint64_t> JobList::Add(std::string_view name,
         metrics_.AddGauge("tholos_job_failing",
                           "Instances of a background job that have a lasting error.", job),
         metrics_.AddGauge("tholos_job_last_success_timestamp_seconds",
-                          "When a step of a background job last succeeded; 0 if none has.", job)});
+                          "When a step of a background job last succeeded; 0 if none has.", job));
   }
   entry->wakers[++instances_] = std::move(wake);
   return {entry.get(), instances_};

@@ -139,6 +139,7 @@ base::Task<absl::Status> ViewUpkeep::EnterEvenly(data::ViewPtr view, Consistency
   THOLOS_CO_RETURN_IF_ERROR(AddFoundEntries(*view, rows, EntryTime::Source::kBuild, &entries));
   base::RateLimiter pace;
   std::vector<base::Task<absl::Status>> writes;
+  writes.reserve(entries.size());
   for (data::Mutation& entry : entries)
     writes.push_back(
         WriteEntryAt(pace.Take(deps_.shard.clock.Now(), 1, rate), std::move(entry), level));

@@ -29,6 +29,7 @@ class JobStory : public CqlStory {
     EXPECT_TRUE(result.ok()) << result.status();
     std::vector<std::string> texts;
     const Rows rows = result.ok() ? RowsOf(*result) : Rows();
+    texts.reserve(rows.rows.size());
     for (const auto& row : rows.rows) texts.push_back(row.at(0).value_or(""));
     return texts;
   }

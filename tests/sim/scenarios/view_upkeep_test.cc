@@ -29,6 +29,15 @@ void SetRows(ViewStory& story, int rows, const std::string& how) {
         absl::OkStatus());
 }
 
+// A build is slower for some seconds after clients' requests. A simulated scheduler's clock runs only during work, so waiting is no help.
+void ForgetClients(ViewStory& story) {
+  for (const int n : story.cluster().InUse()) {
+    story.Kill(n);
+    EXPECT_TRUE(story.Boot(n));
+  }
+  story.Pass(10);
+}
+
 bool StillBuilds(ViewStory& story) {
   return coordinator::IsBuilding(*story.cluster().node(1)->cluster()->schema().FindView("t", "b"));
 }
@@ -45,12 +54,7 @@ TEST(ViewBuild, IsSlowerBesideClientsAndEntersEveryRow) {
   const auto seconds_of_build = [](bool has_clients) {
     ViewStory story({});
     SetRows(story, 3000, "SET v = 1");
-    // A simulated scheduler's clock runs only during work, so it would remember these writes.
-    for (const int n : {0, 1, 2}) {
-      story.Kill(n);
-      EXPECT_TRUE(story.Boot(n));
-    }
-    story.Pass(10);
+    ForgetClients(story);
     const auto pass = [&](int millis) {
       for (int i = 0; i < millis; ++i) {
         for (int n = 0; n < 3 && has_clients; ++n)
@@ -183,7 +187,7 @@ TEST(ViewBuild, AndTheSweepReadNoPageFromAnotherDatacenter) {
   constexpr int kRows = 4000;
   ViewStory story({}, ViewStory::TwoDatacenters());
   SetRows(story, kRows, "SET v = 1");
-  story.Pass(1);
+  ForgetClients(story);
   size_t far_pages = 0;
   std::set<int64_t> proof_rounds;  // in units of the round trip
   story.cluster().network().SetFilter([&](const auto& message) {
