@@ -71,6 +71,9 @@ base::Task<absl::Status> Service::Open(storage::Engine& engine, replica::CatchUp
 
 // A pass that begins before the file is readable does not see it. The ledger logs a failed save, and retries it.
 base::Task<absl::Status> Service::RecordAdoption(data::TableId table, storage::IncomingFile file) {
+  // An entry of one token stands for a write, and would soon be widened to all tokens.
+  if (file.tokens.first == file.tokens.last)
+    file.tokens.first == data::kMinToken ? ++file.tokens.last : --file.tokens.first;
   replica::Arrival arrival{file.tokens, file.oldest, file.newest, context_->state.PassClock(table)};
   const auto covers = [&arrival](const replica::Arrival& each) { return each.Covers(arrival); };
   if (!file.readable) {

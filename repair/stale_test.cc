@@ -169,6 +169,26 @@ TEST(Arrivals, ALongBackfillChangesThemSeldom) {
   }
 }
 
+TEST(Arrivals, StreamedRangesLeaveOutTheRangesBetweenThem) {
+  base::RandomStream random(1);
+  replica::Arrivals arrivals;
+  std::vector<replica::Arrival> files;
+  files.reserve(2000);
+  for (int64_t i = 0; i < 2000; ++i) {
+    const int64_t range = 1000 * random.Between(0, 99);
+    const int64_t oldest = random.Between(0, 1000);
+    files.push_back({{range + random.Between(0, 9), range + 499}, oldest, oldest + 50, i / 100});
+    replica::AddArrival(files.back(), &arrivals);
+  }
+  EXPECT_LE(arrivals.size(), 192u);
+  const auto is_covered = [&arrivals](const replica::Arrival& one) {
+    return std::ranges::any_of(arrivals, [&one](const auto& each) { return each.Covers(one); });
+  };
+  EXPECT_TRUE(std::ranges::all_of(files, is_covered));
+  for (int64_t token = 750; token < 100'000; token += 1000)
+    EXPECT_FALSE(is_covered({{token, token}, 500, 500})) << token;
+}
+
 TEST(Bisection, SkipsLittleMoreThanTheFailingTokens) {
   const TokenSet failing = {{-5, -5}, {int64_t{1} << 61, int64_t{1} << 61}};
   Bisection bisection;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <limits>
+#include <ranges>
 #include <utility>
 
 #include "absl/numeric/int128.h"
@@ -20,6 +21,8 @@ constexpr data::Timestamp kYear2200 = 7'258'118'400 * kMicrosPerSecond;
 // would hide all writes for that long.
 constexpr int64_t kLeadSecondsMin = 3;
 constexpr int64_t kLeadSecondsMax = 86400;
+constexpr size_t kWriteArrivalsMax = 64;
+constexpr size_t kFileArrivalsMax = 192;
 // So many arrivals between two sessions are recorded exactly.
 constexpr int kExactArrivals = 8;
 // Hints come in ascending order from each node. Their entry must not grow into older timestamps.
@@ -61,6 +64,33 @@ void Include(const Arrival& other, Arrival* into) {
   into->after_seconds = std::max(into->after_seconds, other.after_seconds);
   into->rows = kAllRows;
   THOLOS_CHECK(into->Covers(other)) << "an entry only grows";
+}
+
+// The tokens between two entries, which one entry for both would claim although nothing has arrived there.
+absl::int128 TokensBetween(const Arrival& a, const Arrival& b) {
+  return std::max<absl::int128>(0, absl::int128(std::max(a.tokens.first, b.tokens.first)) -
+                                       std::min(a.tokens.last, b.tokens.last) - 1);
+}
+
+// A stream brings scattered ranges, and between them lie those that the node had before. Entries of one range are merged first.
+void AddFileArrival(const Arrival& arrival, Arrivals* arrivals) {
+  const auto covers = [&arrival](const Arrival& each) {
+    return IsOnlyOfFiles(each) && each.after_seconds == arrival.after_seconds &&
+           each.Covers(arrival);
+  };
+  if (std::ranges::any_of(*arrivals, covers)) return;
+  arrivals->push_back(arrival);
+  std::vector<Arrival*> files;
+  for (Arrival& each : *arrivals)
+    if (IsOnlyOfFiles(each)) files.push_back(&each);
+  if (files.size() <= kFileArrivalsMax) return;
+  std::ranges::stable_sort(files, {}, &Arrival::tokens);
+  const auto distance = [&files](size_t i) {
+    return std::pair(TokensBetween(*files[i - 1], *files[i]), DistanceOf(*files[i - 1], *files[i]));
+  };
+  const size_t closest = std::ranges::min(std::views::iota(size_t{1}, files.size()), {}, distance);
+  Include(*files[closest], files[closest - 1]);
+  arrivals->erase(arrivals->begin() + (files[closest] - arrivals->data()));
 }
 
 }  // namespace
@@ -160,12 +190,11 @@ std::optional<Arrival> ArrivalOf(const data::Partition& update, int64_t before_s
 }
 
 void AddArrival(const Arrival& arrival, Arrivals* arrivals) {
+  if (IsOnlyOfFiles(arrival)) return AddFileArrival(arrival, arrivals);
   Arrival* nearest = nullptr;
   int current = 0;
   for (Arrival& each : *arrivals) {
-    if (each.after_seconds != arrival.after_seconds ||
-        IsOnlyOfFiles(each) != IsOnlyOfFiles(arrival))
-      continue;
+    if (each.after_seconds != arrival.after_seconds || IsOnlyOfFiles(each)) continue;
     if (each.Covers(arrival)) return;
     ++current;
     if (nearest == nullptr || DistanceOf(each, arrival) < DistanceOf(*nearest, arrival))
@@ -183,11 +212,13 @@ void AddArrival(const Arrival& arrival, Arrivals* arrivals) {
     return;
   }
   arrivals->push_back(arrival);
-  if (arrivals->size() <= kArrivalsMax) return;
-  const Arrival first = arrivals->front();
-  arrivals->erase(arrivals->begin());
+  if (arrivals->size() - std::ranges::count_if(*arrivals, IsOnlyOfFiles) <= kWriteArrivalsMax)
+    return;
+  const auto oldest = std::ranges::find_if_not(*arrivals, IsOnlyOfFiles);
+  const Arrival first = *oldest;
+  arrivals->erase(oldest);
   const auto distance = [&first](const Arrival& each) {
-    return std::pair(IsOnlyOfFiles(each) != IsOnlyOfFiles(first), DistanceOf(each, first));
+    return std::pair(IsOnlyOfFiles(each), DistanceOf(each, first));
   };
   Include(first, &*std::ranges::min_element(*arrivals, {}, distance));
 }

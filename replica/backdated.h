@@ -58,7 +58,6 @@ struct Arrival {
   bool Covers(const Arrival& other) const;
 };
 using Arrivals = std::vector<Arrival>;
-inline constexpr size_t kArrivalsMax = 64;
 
 // Describes the values of `update` that are from before this wall second, if there are any.
 std::optional<Arrival> ArrivalOf(const data::Partition& update, int64_t before_seconds);

@@ -199,8 +199,11 @@ Task<absl::Status> RangeFetcher::CopyAll(const Request& request, std::vector<Exp
 Task<absl::Status> RangeFetcher::Adopt(const Request& request) {
   if (request.stop()) co_return Stopped();
   const auto entry = adopting_.insert(adopting_.end(), request.what);
-  Task<absl::Status> adoption = sharing_.AdoptChecked(entry->name.table, entry->name.name);
-  if (request.source.IsNil())
+  const bool is_restore = request.source.IsNil();
+  Task<absl::Status> adoption = sharing_.AdoptChecked(
+      entry->name.table, entry->name.name,
+      is_restore ? sstable::TokenIntervals{sstable::TokenInterval::All()} : TokensOfExport(*entry));
+  if (is_restore)
     adoption = storage::ChangeLogsOf(deps_.engine)
                    .Load(entry->name.table, TokensOfExport(*entry), std::move(adoption));
   absl::Status status = co_await std::move(adoption);

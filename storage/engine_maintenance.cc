@@ -149,7 +149,10 @@ Task<absl::Status> ShardedEngine::RestoreCopies(FilesPtr files, data::TableId ta
 // Indexes are built first: others do not wait for that.
 Task<absl::Status> ShardedEngine::AdoptIndexed(FilesPtr files, data::TableId table,
                                                std::vector<LiveTable> linked,
-                                               const std::atomic<bool>* stop) {
+                                               TableFiles::TransferPtr transfer) {
+  const std::atomic<bool>* const stop = transfer == nullptr ? nullptr : &transfer->stop;
+  sstable::TokenIntervals within = {sstable::TokenInterval::All()};
+  if (transfer != nullptr) within = transfer->within;
   std::vector<uint64_t> generations;
   for (const LiveTable& live : linked) generations.push_back(live.generation);
   if (layout_.sharding().striped())
@@ -162,7 +165,7 @@ Task<absl::Status> ShardedEngine::AdoptIndexed(FilesPtr files, data::TableId tab
   if (stopped_) co_return absl::UnavailableError("storage: the node is stopping");
   if (status.ok()) status = FindFiles(table).status();
   if (status.ok()) {
-    status = co_await Adopt(files, table, std::move(linked));
+    status = co_await Adopt(files, table, std::move(linked), std::move(within));
   } else {
     co_await files->Discard(generations);
   }
@@ -175,11 +178,13 @@ Task<absl::Status> ShardedEngine::AdoptIndexed(FilesPtr files, data::TableId tab
 
 // All or nothing; what was linked goes if it is nothing.
 Task<absl::Status> ShardedEngine::Adopt(FilesPtr files, data::TableId table,
-                                        std::vector<LiveTable> linked) {
+                                        std::vector<LiveTable> linked,
+                                        sstable::TokenIntervals within) {
   std::vector<uint64_t> generations;
   for (const LiveTable& live : linked) generations.push_back(live.generation);
   std::vector<IncomingFile> incoming;
-  const absl::Status adopted = co_await AdoptLinked(files, table, std::move(linked), &incoming);
+  const absl::Status adopted =
+      co_await AdoptLinked(files, table, std::move(linked), std::move(within), &incoming);
   const bool done = adopted.ok();
   // Once the shards have them, a compaction may remove them.
   if (const auto here = shards_[0]->FindTable(table); done && here.ok())
@@ -200,13 +205,20 @@ Task<absl::Status> ShardedEngine::Adopt(FilesPtr files, data::TableId table,
 
 Task<absl::Status> ShardedEngine::AdoptLinked(FilesPtr files, data::TableId table,
                                               std::vector<LiveTable> linked,
+                                              sstable::TokenIntervals within,
                                               std::vector<IncomingFile>* incoming) {
   THOLOS_CO_RETURN_IF_ERROR(co_await TryOnEveryShard(
       [table, &linked](ShardEngine& shard) { return shard.BeginAdopt(table, linked); }));
   if (before_adoption_ != nullptr) {
-    for (const std::vector<IncomingFile>& of_shard :
-         co_await OnEveryShard([table](ShardEngine& shard) { return shard.IncomingFiles(table); }))
-      incoming->insert(incoming->end(), of_shard.begin(), of_shard.end());
+    for (const std::vector<IncomingFile>& of_shard : co_await OnEveryShard(
+             [table](ShardEngine& shard) { return shard.IncomingFiles(table); })) {
+      for (const IncomingFile& file : of_shard) {
+        for (const sstable::TokenInterval& range : within) {
+          if (const auto tokens = sstable::Intersection(file.tokens, range))
+            incoming->push_back({*tokens, file.oldest, file.newest});
+        }
+      }
+    }
   }
   THOLOS_CO_RETURN_IF_ERROR(co_await CheckAdoption(table, *incoming, /*readable=*/false));
   co_return co_await files->InstallLinked(std::move(linked));

@@ -253,18 +253,22 @@ Task<absl::StatusOr<std::string>> ShardedEngine::MakeIncomingHere(data::TableId 
 }
 
 Task<absl::Status> ShardedEngine::AdoptIncoming(data::TableId table, std::string name) {
-  return base::RunOn(LoopOf(0), AdoptIncomingHere(table, std::move(name), /*checked=*/false));
+  return base::RunOn(LoopOf(0), AdoptIncomingHere(table, std::move(name), /*checked=*/false,
+                                                  {sstable::TokenInterval::All()}));
 }
 
-Task<absl::Status> ShardedEngine::AdoptChecked(data::TableId table, std::string name) {
-  return base::RunOn(LoopOf(0), AdoptIncomingHere(table, std::move(name), /*checked=*/true));
+Task<absl::Status> ShardedEngine::AdoptChecked(data::TableId table, std::string name,
+                                               sstable::TokenIntervals within) {
+  return base::RunOn(
+      LoopOf(0), AdoptIncomingHere(table, std::move(name), /*checked=*/true, std::move(within)));
 }
 
 Task<absl::Status> ShardedEngine::AdoptIncomingHere(data::TableId table, std::string name,
-                                                    bool checked) {
+                                                    bool checked, sstable::TokenIntervals within) {
   THOLOS_CO_ASSIGN_OR_RETURN(const FilesPtr files, FindFiles(table));
   THOLOS_CO_ASSIGN_OR_RETURN(const TransferPtr transfer,
                              co_await files->BeginTransfer(Direction::kIncoming, std::move(name)));
+  transfer->within = std::move(within);
   const absl::Status adopted = co_await AdoptTransferred(transfer, files, table, checked);
   if (adopted.ok()) co_await files->RemoveTransferred(transfer);
   files->EndTransfer(transfer);
@@ -290,7 +294,7 @@ Task<absl::Status> ShardedEngine::AdoptLinks(TransferPtr transfer, FilesPtr file
   THOLOS_CO_ASSIGN_OR_RETURN(std::vector<LiveTable> linked,
                              co_await files->LinkIncoming(transfer, std::move(tables)));
   lock.Release();
-  co_return co_await AdoptIndexed(files, table, std::move(linked), &transfer->stop);
+  co_return co_await AdoptIndexed(files, table, std::move(linked), transfer);
 }
 
 RangeSharing& SharingOf(Engine& engine) { return dynamic_cast<RangeSharing&>(engine); }

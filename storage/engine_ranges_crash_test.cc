@@ -90,7 +90,8 @@ class Moving {
     const absl::Status copied = co_await Copy(*std::move(files));
     old_may_be_back_ = true;
     if (!copied.ok()) co_return;
-    const absl::Status adopted = shared_ ? co_await SharingOf(*w.engine).AdoptChecked(kTable, "y")
+    const absl::Status adopted = shared_ ? co_await SharingOf(*w.engine).AdoptChecked(
+                                               kTable, "y", {sstable::TokenInterval::All()})
                                          : co_await w.engine->AdoptIncoming(kTable, "y");
     if (adopted.ok()) old_must_be_back_ = true;
   }

@@ -86,7 +86,8 @@ TEST_F(EngineShare, LargeOnesAreLinkedAndSmallOnesMerged) {
   ASSERT_TRUE(w_->OpenNow().ok());
   const absl::Status taken = Run(TakeShared(w_->world.files(), w_->engine, kTable, "y", *files));
   ASSERT_TRUE(taken.ok()) << taken;
-  ASSERT_TRUE(Run(SharingOf(*w_->engine).AdoptChecked(kTable, "y")).ok());
+  ASSERT_TRUE(
+      Run(SharingOf(*w_->engine).AdoptChecked(kTable, "y", {sstable::IntervalOf(kRange)})).ok());
   EXPECT_EQ(Seen(), InRange(0, 308));
   ASSERT_TRUE(Run(first->RemoveExport(kTable, "x")).ok());
   EXPECT_THAT(Transfers(*w_), testing::IsEmpty());
@@ -105,7 +106,8 @@ TEST_F(EngineShare, WhatWasDroppedDoesNotTravel) {
   w_->options.directory = "/node/data/another";
   ASSERT_TRUE(w_->OpenNow().ok());
   ASSERT_TRUE(Run(TakeShared(w_->world.files(), w_->engine, kTable, "y", *files)).ok());
-  ASSERT_TRUE(Run(SharingOf(*w_->engine).AdoptChecked(kTable, "y")).ok());
+  ASSERT_TRUE(
+      Run(SharingOf(*w_->engine).AdoptChecked(kTable, "y", {sstable::IntervalOf(kRange)})).ok());
   std::set<std::string> expected;
   for (const std::string& key : InRange(0, 300)) {
     if (!lower.Contains(data::DecoratedKey::Of(key).token)) expected.insert(key);

@@ -38,7 +38,9 @@ class RangeSharing {
   virtual base::Task<absl::StatusOr<std::vector<SharedFile>>> ShareRanges(
       data::TableId table, std::vector<data::TokenRange> ranges, std::string name) = 0;
   // As Engine::AdoptIncoming, of files that were checked while they were written, and are durable.
-  virtual base::Task<absl::Status> AdoptChecked(data::TableId table, std::string name) = 0;
+  // They hold no token outside `within`.
+  virtual base::Task<absl::Status> AdoptChecked(data::TableId table, std::string name,
+                                                sstable::TokenIntervals within) = 0;
   // Whether writes wait longer than they would alone, between 0 and 1 (write_pressure.h).
   virtual double WritePressureNow() = 0;
 };

@@ -78,7 +78,8 @@ class ShardedEngine final : public Engine, public RangeSharing, public Upkeep, p
   base::Task<absl::StatusOr<std::string>> MakeIncoming(data::TableId table,
                                                        std::string name) override;
   base::Task<absl::Status> AdoptIncoming(data::TableId table, std::string name) override;
-  base::Task<absl::Status> AdoptChecked(data::TableId table, std::string name) override;
+  base::Task<absl::Status> AdoptChecked(data::TableId table, std::string name,
+                                        sstable::TokenIntervals within) override;
   base::Task<absl::Status> DropRanges(data::TableId table,
                                       std::vector<data::TokenRange> ranges) override;
   base::Task<absl::Status> SetAutoCompaction(std::optional<data::TableId> table,
@@ -166,13 +167,15 @@ class ShardedEngine final : public Engine, public RangeSharing, public Upkeep, p
   absl::StatusOr<FilesPtr> FindFiles(const data::TableId& table) const;
   base::Task<absl::Status> TruncateFrozen(FilesPtr files, data::TableId table,
                                           std::optional<std::string> snapshot);
-  base::Task<absl::Status> Adopt(FilesPtr files, data::TableId table,
-                                 std::vector<LiveTable> linked);
+  base::Task<absl::Status> Adopt(FilesPtr files, data::TableId table, std::vector<LiveTable> linked,
+                                 sstable::TokenIntervals within);
+  // `transfer` is null for the files of a snapshot.
   base::Task<absl::Status> AdoptIndexed(FilesPtr files, data::TableId table,
                                         std::vector<LiveTable> linked,
-                                        const std::atomic<bool>* stop);
+                                        TableFiles::TransferPtr transfer);
   base::Task<absl::Status> AdoptLinked(FilesPtr files, data::TableId table,
                                        std::vector<LiveTable> linked,
+                                       sstable::TokenIntervals within,
                                        std::vector<IncomingFile>* incoming);
   base::Task<absl::Status> CheckAdoption(data::TableId table, std::vector<IncomingFile> incoming,
                                          bool readable);
@@ -202,7 +205,8 @@ class ShardedEngine final : public Engine, public RangeSharing, public Upkeep, p
                                    sstable::CompactionOptions options);
   base::Task<absl::Status> RemoveExportHere(data::TableId table, std::string name);
   base::Task<absl::StatusOr<std::string>> MakeIncomingHere(data::TableId table, std::string name);
-  base::Task<absl::Status> AdoptIncomingHere(data::TableId table, std::string name, bool checked);
+  base::Task<absl::Status> AdoptIncomingHere(data::TableId table, std::string name, bool checked,
+                                             sstable::TokenIntervals within);
   base::Task<absl::Status> AdoptTransferred(TableFiles::TransferPtr transfer, FilesPtr files,
                                             data::TableId table, bool checked);
   base::Task<absl::Status> AdoptLinks(TableFiles::TransferPtr transfer, FilesPtr files,

@@ -135,6 +135,8 @@ class TableFiles : public std::enable_shared_from_this<TableFiles> {
     std::string path;
     std::atomic<bool> stop = false;
     base::Event ended;
+    sstable::TokenIntervals within = {
+        sstable::TokenInterval::All()};  // Its files hold no other token.
   };
   using TransferPtr = std::shared_ptr<Transfer>;
   enum class Direction : uint8_t { kOutgoing, kIncoming };

@@ -34,7 +34,7 @@ struct Damage {
   bool shared = false;  // shards/ownership.h
 };
 
-// The bounds of what a streamed or restored file holds.
+// The bounds of what a streamed or restored file holds in one of the ranges that it came for.
 struct IncomingFile {
   sstable::TokenInterval tokens;
   data::Timestamp oldest = 0;

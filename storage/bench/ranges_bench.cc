@@ -173,7 +173,8 @@ class Move {
         THOLOS_CHECK_OK(copy.status());
       }());
     }
-    THOLOS_CHECK_OK(Run(SharingOf(*to_).AdoptChecked(MovedTable(), name)));
+    THOLOS_CHECK_OK(
+        Run(SharingOf(*to_).AdoptChecked(MovedTable(), name, {sstable::TokenInterval::All()})));
   }
 
   // As fast as anything can carry it.
