@@ -28,6 +28,7 @@ include(release)
 # Bottom up; the row of each module is in docs/internals/architecture.md.
 add_subdirectory(base)
 add_subdirectory(data)
+add_subdirectory(encryption)
 add_subdirectory(proto)
 add_subdirectory(sstable)
 add_subdirectory(ring)

@@ -21,7 +21,7 @@ foreach(folder base data client embedded sstable storage)
     PATTERN go EXCLUDE PATTERN python EXCLUDE)
 endforeach()
 
-set(modules base data proto client sstable ring rpc storage gossip replica coordinator cluster repair backup cql watch node embedded)
+set(modules base data encryption proto client sstable ring rpc storage gossip replica coordinator cluster repair backup cql watch node embedded)
 foreach(module ${modules})
   set_target_properties(tholos_${module} PROPERTIES EXPORT_NAME ${module})
 endforeach()

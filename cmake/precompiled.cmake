@@ -23,7 +23,7 @@ endmacro()
 # optimised for size, which compiles a quarter faster. -Os and -Oz take the same precompiled header.
 set(for_size $<$<CONFIG:Release>:-Os>)
 set(tholos_smallest_targets "^(tholos|tholos_(cluster|backup|server_main|.*_cold))(_seeded)?$")
-tholos_profile(storage precompiled_core.h "tholos_(sstable|storage|ring|migrate)" -fno-exceptions)
+tholos_profile(storage precompiled_core.h "tholos_(encryption|sstable|storage|ring|migrate)" -fno-exceptions)
 tholos_profile(requests precompiled_cluster.h "tholos_(gossip|replica|coordinator|repair|cql|watch)" -fno-exceptions)
 tholos_profile(control precompiled_cluster.h "tholos_(cluster|backup|node|cql_cold|cluster_sim|year_sim)" -fno-exceptions ${for_size})
 tholos_profile(proto precompiled_grpc.h "tholos_(proto|client)")

@@ -1,0 +1,65 @@
+#include "encryption/keyring.h"
+
+#include <charconv>
+
+#include "base/strings.h"
+
+namespace tholos::encryption {
+
+constexpr char kMissingKeyPayload[] = "tholos/missing-key";
+
+bool IsMissingKey(const absl::Status& error) {
+  return error.GetPayload(kMissingKeyPayload).has_value();
+}
+
+KeyId IdOfKey(std::string_view master_key) {
+  const DerivedKey derived = DeriveKey(master_key, "tholos", "tholos key id");
+  KeyId id = 0;
+  for (size_t i = 0; i < sizeof(id); ++i) id = (id << 8) | derived[i];
+  return id;
+}
+
+std::string ShowKeyId(KeyId id) { return base::StrCat(absl::Hex(id, absl::kZeroPad16)); }
+
+std::optional<KeyId> ParseKeyId(std::string_view text) {
+  if (text.size() != 2 * sizeof(KeyId)) return std::nullopt;
+  KeyId id = 0;
+  const char* const end = &text.back() + 1;
+  return std::from_chars(&text.front(), end, id, 16).ptr == end ? std::optional(id) : std::nullopt;
+}
+
+void Keyring::Set(const std::vector<std::string>& master_keys) {
+  const base::MutexLock lock(&mutex_);
+  listed_.clear();
+  for (const std::string& key : master_keys) keys_[listed_.emplace_back(IdOfKey(key))] = key;
+}
+
+std::optional<KeyId> Keyring::newest() const {
+  const base::MutexLock lock(&mutex_);
+  return listed_.empty() ? std::nullopt : std::optional(listed_.back());
+}
+
+std::set<KeyId> Keyring::listed() const {
+  const base::MutexLock lock(&mutex_);
+  return {listed_.begin(), listed_.end()};
+}
+
+std::optional<std::string> Keyring::Find(KeyId id) const {
+  const base::MutexLock lock(&mutex_);
+  const auto key = keys_.find(id);
+  return key == keys_.end() ? std::nullopt : std::optional(key->second);
+}
+
+absl::StatusOr<DerivedKey> Keyring::Derive(KeyId id, std::string_view salt,
+                                           std::string_view purpose, std::string_view what) const {
+  if (const std::optional<std::string> key = Find(id)) return DeriveKey(*key, salt, purpose);
+  absl::Status missing = absl::FailedPreconditionError(
+      base::StrCat(what, " is encrypted with the master key ", ShowKeyId(id),
+                   newest().has_value() ? ", which is not in the key file"
+                                        : ". Name its file in the node's setting master_key, or in "
+                                          "the tool's option --master-key"));
+  missing.SetPayload(kMissingKeyPayload, {});
+  return missing;
+}
+
+}  // namespace tholos::encryption
