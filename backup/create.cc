@@ -12,6 +12,7 @@
 #include "backup/text.h"
 #include "base/status_macros.h"
 #include "base/words.h"
+#include "encryption/keyring.h"
 
 namespace tholos::backup {
 namespace {
@@ -61,6 +62,7 @@ class BackupAttempt {
     job_.phase = "sending files";
     THOLOS_CO_RETURN_IF_ERROR(co_await FindReusable());
     THOLOS_CO_RETURN_IF_ERROR(co_await Upload());
+    THOLOS_CO_RETURN_IF_ERROR(co_await WarnOfPlainObjects());
     if (snapshot_.may_have_transactions) co_await ShipLogs();
     const absl::Status covered = snapshot_.CheckCoverage();
     if (job_.stop) co_return absl::CancelledError("the backup was stopped");
@@ -115,7 +117,8 @@ class BackupAttempt {
     }
     for (const std::string& id : ids) {
       const auto other = co_await ReadBackup(store_, id);
-      if (MayPass(other.status())) co_return other.status();
+      if (MayPass(other.status()) || encryption::IsMissingKey(other.status()))
+        co_return other.status();
       // A manifest that cannot be read is never chosen, so its number does not matter.
       if (other.ok()) sequence_ = std::max(sequence_, other->sequence() + 1);
     }
@@ -138,14 +141,15 @@ class BackupAttempt {
     std::map<std::string, uint64_t> sizes;
     for (const auto& [node, result] : snapshot_.results)
       for (const Copy& copy : result.copies)
-        for (const SourceFile& file : copy.files) sizes[file.identity + ".sst"] = file.bytes;
+        for (const SourceFile& file : copy.files)
+          sizes[file.identity + store_.SSTableSuffix()] = file.bytes;
     THOLOS_CO_ASSIGN_OR_RETURN(const auto objects, co_await store_.List(kDataPrefix));
     PendingBackup pending;
-    for (const auto& [key, bytes, archived] : objects) {
+    for (const auto& [key, bytes, archived, encrypted] : objects) {
       const auto size = sizes.find(key.substr(key.rfind('/') + 1));
       const bool allowed = !request_.full || key.starts_with(kDataPrefix + TagOf(job_));
-      if (!allowed || size == sizes.end() || size->second != bytes ||
-          archived == StoredObject::Archived::kYes)
+      if (!allowed || encrypted != (store_.encryption() == Store::Encryption::kOn) ||
+          size == sizes.end() || size->second != bytes || archived == StoredObject::Archived::kYes)
         continue;
       if (archived == StoredObject::Archived::kNo || (co_await store_.Get(key, 0, 1)).ok())
         pending.keys.push_back(key);
@@ -183,10 +187,10 @@ class BackupAttempt {
   }
 
   std::string KeyOf(const SourceFile& file) const {
-    const auto reused = reusable_.find(file.identity + ".sst");
+    const auto reused = reusable_.find(file.identity + store_.SSTableSuffix());
     return reused != reusable_.end()
                ? reused->second.front()
-               : base::StrCat(kDataPrefix, attempt_, "/", file.identity, ".sst");
+               : base::StrCat(kDataPrefix, attempt_, "/", file.identity, store_.SSTableSuffix());
   }
 
   Task<absl::Status> Upload() {
@@ -199,7 +203,7 @@ class BackupAttempt {
       UploadStep step{request_.location, marker_, snapshot_name_, {}};
       for (const Copy& copy : result.copies) {
         for (const SourceFile& file : FilesOf(copy, in_doubt)) {
-          if (reusable_.contains(file.identity + ".sst")) continue;
+          if (reusable_.contains(file.identity + store_.SSTableSuffix())) continue;
           step.files.push_back({file.key, KeyOf(file)});
           job_.total_bytes += file.bytes;
         }
@@ -216,6 +220,21 @@ class BackupAttempt {
         co_return status;
       snapshot_.LeaveOut(nodes[i], status);
     }
+    co_return absl::OkStatus();
+  }
+
+  Task<absl::Status> WarnOfPlainObjects() {
+    if (store_.encryption() == Store::Encryption::kAfterUpgrade)
+      job_.Say("warning: this backup is not encrypted, because the upgrade is not final");
+    if (store_.encryption() != Store::Encryption::kOn) co_return absl::OkStatus();
+    THOLOS_CO_ASSIGN_OR_RETURN(const auto sent, co_await store_.List(kDataPrefix + attempt_ + "/"));
+    const auto is_plain = [](const StoredObject& each) {
+      return !each.encrypted && each.key.ends_with(".sst");
+    };
+    if (std::ranges::any_of(sent, is_plain))
+      job_.Say(
+          "warning: nodes without the setting master_key have sent their files in clear. A restore "
+          "of this backup needs --allow-unencrypted");
     co_return absl::OkStatus();
   }
 

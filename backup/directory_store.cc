@@ -4,6 +4,7 @@
 #include <set>
 #include <utility>
 
+#include "backup/encrypted_store.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
 #include "storage/directories.h"
@@ -124,7 +125,9 @@ class DirectoryStore final : public Store {
         const std::string key = prefix + entry.name;
         absl::Status added = co_await Add(key, entry.is_directory, depth, objects);
         if (!added.ok() && !absl::IsNotFound(added)) co_return added;
-        replaced = replaced || (!added.ok() && key.ends_with(".last"));
+        replaced =
+            replaced || (!added.ok() && (key.ends_with(".last") ||
+                                         key.ends_with(base::StrCat(".last", kEncryptedSuffix))));
       }
       if (!replaced) co_return absl::OkStatus();
     }

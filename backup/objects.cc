@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "backup/encrypted_store.h"
 #include "base/digest.h"
 #include "base/status_macros.h"
 #include "sstable/compaction.h"
@@ -193,15 +194,16 @@ Task<absl::Status> UploadSSTable(base::File& file, Store& store, std::string key
                                  uint64_t wanted_part_bytes, Pace pace) {
   THOLOS_CO_ASSIGN_OR_RETURN(const sstable::Footer footer, co_await sstable::ReadFooter(file));
   THOLOS_CO_ASSIGN_OR_RETURN(const uint64_t bytes, co_await file.Size());
-  const uint64_t part_bytes = PartBytesFor(bytes, wanted_part_bytes);
+  const uint64_t unit = store.encryption() == Store::Encryption::kOn ? kChunkPlainBytes : 1;
+  const uint64_t part_bytes = (PartBytesFor(bytes, wanted_part_bytes) + unit - 1) / unit * unit;
   CheckedReader reader(file, bytes, footer.digest);
   PartReader parts(reader, std::min(part_bytes, bytes), pace);
   if (bytes <= part_bytes) {
     THOLOS_CO_ASSIGN_OR_RETURN(const std::string_view whole, co_await parts.Next());
     co_return co_await store.Put(std::move(key), whole);
   }
-  THOLOS_CO_ASSIGN_OR_RETURN(const MultipartUpload upload,
-                             co_await store.BeginParts(std::move(key)));
+  THOLOS_CO_ASSIGN_OR_RETURN(MultipartUpload upload, co_await store.BeginParts(std::move(key)));
+  upload.bytes = bytes;
   const absl::Status sent = co_await SendParts(parts, bytes, store, upload);
   // A prune aborts the uploads that are left.
   if (!sent.ok()) (co_await store.AbortParts(upload)).IgnoreError();

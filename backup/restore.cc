@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_join.h"
 #include "backup/bulk_load.h"
+#include "backup/encrypted_store.h"
 #include "backup/restore_room.h"
 #include "backup/restore_schema.h"
 #include "backup/text.h"
@@ -72,6 +73,9 @@ class Restore {
       if (request_.id.empty()) request_.id = BackupOfEarlierStart();
       THOLOS_CO_ASSIGN_OR_RETURN(store_,
                                  context_.OpenStore(request_.location, job_.stop, /*brief=*/true));
+      authenticates_ =
+          store_->encryption() == Store::Encryption::kOn && !request_.allow_unencrypted;
+      THOLOS_CO_ASSIGN_OR_RETURN(store_, context_.OpenStore(Location(), job_.stop, /*brief=*/true));
     }
     THOLOS_CO_RETURN_IF_ERROR(co_await Insist([this] { return FindSources(); }));
     THOLOS_CO_RETURN_IF_ERROR(Plan(*context_.cluster.log().metadata()->schema));
@@ -96,6 +100,9 @@ class Restore {
     co_return absl::OkStatus();
   }
 
+  std::string Location() const {
+    return authenticates_ ? AuthenticatedLocation(request_.location) : request_.location;
+  }
   base::Deadline Soon() const { return context_.clock.Now() + absl::Seconds(10); }
 
   Task<absl::Status> Insist(std::function<Task<absl::Status>()> step) {
@@ -317,7 +324,7 @@ class Restore {
       job_.phase = "loading " + target.table.QualifiedName();
       merged_ = merged_ || target.merge;
       BulkLoad load{.table = target.table.id,
-                    .location = request_.location,
+                    .location = Location(),
                     .files = std::move(target.source.files),
                     .only_here = request_.from == From::kDirectory,
                     .resumable = !target.merge,
@@ -383,6 +390,7 @@ class Restore {
   Sources sources_;
   std::vector<data::KeyspaceSchema> new_keyspaces_;
   std::vector<Target> targets_;
+  bool authenticates_ = false;
   bool staged_ = false;
   bool merged_ = false;
 };

@@ -32,6 +32,8 @@ struct RestoreRequest {
   bool partial = false;  // It takes what there is, although that may not be all.
   bool plan_only = false;
   bool ignore_space = false;  // It begins although the data seems too large for some disk.
+  bool allow_unencrypted =
+      false;  // A node with a master key also takes objects that it cannot authenticate.
 
   bool HasFixedTime() const { return at_micros.has_value() && *at_micros != kLatest; }
   std::vector<std::string> NamesWithRoles() const {

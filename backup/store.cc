@@ -50,6 +50,8 @@ class PatientStore final : public Store {
     return Repeat([=, this] { return inner_->ListParts(prefix); });
   }
   std::string NameOf(std::string_view key) const override { return inner_->NameOf(key); }
+  Encryption encryption() const override { return inner_->encryption(); }
+  std::string SSTableSuffix() const override { return inner_->SSTableSuffix(); }
 
  private:
   static constexpr absl::Duration kFirstPause = absl::Milliseconds(100);

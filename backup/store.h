@@ -27,12 +27,14 @@ struct StoredObject {
   // An archived object is listed, but cannot be read. For some storage classes only a read can tell.
   enum class Archived : uint8_t { kNo, kYes, kPerhaps };
   Archived archived = Archived::kNo;
+  bool encrypted = false;
 };
 
 // An object that is written in parts.
 struct MultipartUpload {
   std::string key;
   std::string id;
+  uint64_t bytes = 0;  // of the whole object. The caller sets it before the first part.
 };
 
 class Store {
@@ -64,6 +66,12 @@ class Store {
 
   // The object's full name, for people.
   virtual std::string NameOf(std::string_view key) const = 0;
+
+  // Whether the objects that it writes are encrypted (encrypted_store.h).
+  enum class Encryption : uint8_t { kNoKey, kAfterUpgrade, kOn };
+  virtual Encryption encryption() const { return Encryption::kNoKey; }
+  // How the key of an SSTable's object ends. It names the master key, so that a backup reuses no object that needs an earlier one.
+  virtual std::string SSTableSuffix() const { return ".sst"; }
 };
 
 // Opens the store at a location. Thread-safe.

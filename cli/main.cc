@@ -17,6 +17,7 @@
 #include "cli/command_help.h"
 #include "cli/doctor/commands.h"
 #include "cli/json_output.h"
+#include "cli/maintenance/privacy.h"
 #include "cli/nodetool/nodetool.h"
 #include "cli/options.h"
 #include "cli/ring/restarts.h"
@@ -110,6 +111,8 @@ int RunTool(int argc, char** argv) {
   tholos::cli::AddWatch(app, global);
   tholos::cli::AddBench(app, global);
   tholos::cli::AddMaintenance(app, global);
+  tholos::cli::AddPurge(app, global);
+  tholos::cli::AddEncryption(app, global);
   tholos::cli::AddMetadata(app, global);
   tholos::cli::AddCanStop(app, global);
   tholos::cli::AddUpgrade(app, global);

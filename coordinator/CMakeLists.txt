@@ -6,6 +6,7 @@ tholos_module(coordinator
     views/witness_proof.cc
     views/entries.cc
     views/read_view.cc
+    views/purge.cc
     views/sweep.cc
     views/upkeep.cc
     views/view_page.cc
@@ -34,6 +35,7 @@ tholos_module(coordinator
     decide/proposer.cc
     decide/serial_read.cc
     decide/settled_note.cc
+    decide/state_sweep.cc
     decide/stale_proposal.cc
     generations.cc
     hints/hint_format.cc

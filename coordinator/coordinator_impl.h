@@ -18,6 +18,7 @@
 #include "coordinator/coordinator.h"
 #include "coordinator/count/count.h"
 #include "coordinator/decide/decider.h"
+#include "coordinator/decide/state_sweep.h"
 #include "coordinator/hints/hint_relay.h"
 #include "coordinator/hints/hint_replayer.h"
 #include "coordinator/hints/hint_store.h"
@@ -98,6 +99,12 @@ class ClusterCoordinator final : public Coordinator {
   // Transactor::Finish, on any shard.
   base::Task<absl::Status> FinishTransaction(std::string record, base::Deadline deadline) {
     return Here().transactor.Finish(std::move(record), deadline);
+  }
+
+  // On shard 0.
+  base::Task<absl::StatusOr<uint64_t>> SweepPaxosState(data::TableId decisions, StateSweep sweep) {
+    return coordinator::SweepPaxosState(Here().context, *this, deps_.engine, decisions,
+                                        std::move(sweep));
   }
 
   // It stops before this coordinator.

@@ -3,7 +3,7 @@ tholos_module(embedded
     convert.cc
     database.cc
     watchers.cc
-  DEPS node watch client cql coordinator rpc base
+  DEPS node watch client cql coordinator rpc encryption base
   TESTS
     database_test.cc)
 

@@ -15,6 +15,8 @@
 #include "embedded/alone.h"
 #include "embedded/convert.h"
 #include "embedded/watchers.h"
+#include "encryption/key_file.h"
+#include "node/encryption.h"
 #include "node/memory.h"
 #include "node/node.h"
 #include "node/node_options.h"
@@ -44,6 +46,7 @@ class Database::Impl {
 
   absl::Status Open();
   void Close();
+  struct Reencryption {};
   absl::StatusOr<std::unique_ptr<client::Watcher>> Watch(client::Statement statement,
                                                          client::WatchOptions options) {
     return watchers_->Open(ToWatchRequest(std::move(statement), std::move(options)));
@@ -77,6 +80,7 @@ class Database::Impl {
   }
   base::Task<Answer> Run(client::Statement statement);
   base::Task<Answer> Run(client::Batch batch);
+  base::Task<Answer> Run(Reencryption);
   base::Task<absl::StatusOr<cql::QueryResult>> RunPrepared(const client::Statement& statement,
                                                            cql::QueryOptions options);
   base::Task<absl::StatusOr<std::shared_ptr<const client::Prepared>>> Prepare(std::string text,
@@ -128,6 +132,12 @@ absl::Status Database::Impl::Open() {
   options.memory_shared = shares.memory_shared;
   // It owns all tokens, so plain slices are even.
   options.sharding_bits = 0;
+  if (const std::string& path = options_.master_key; !path.empty()) {
+    options.keyring = std::make_shared<encryption::Keyring>();
+    THOLOS_ASSIGN_OR_RETURN(const std::string text, encryption::ReadKeyFile(path));
+    THOLOS_RETURN_IF_ERROR(
+        encryption::LoadKeys(text, path, /*unwrap=*/nullptr, options.keyring.get()));
+  }
   auto node = base::BlockOn(
       executor_->shard(0),
       node::Node::Start(std::move(options),
@@ -226,6 +236,15 @@ base::Task<Answer> Database::Impl::Run(client::Batch batch) {
   co_return ToResult(*std::move(result));
 }
 
+base::Task<Answer> Database::Impl::Run(Reencryption /*unused*/) {
+  using Work = node::Encryption::Work;
+  co_await base::SwitchTo(executor_->shard(0));
+  auto status = co_await node_->encryption().Poll(Work::kRewrite);
+  while (status.ok() && status->working) status = co_await node_->encryption().Poll(Work::kNone);
+  THOLOS_CO_RETURN_IF_ERROR(status.ok() ? status->error : status.status());
+  co_return client::Result();
+}
+
 base::Task<absl::StatusOr<watch::Request>> Database::Impl::ToWatchRequest(
     client::Statement statement, client::WatchOptions options) {
   watch::Request request{.query = statement.text,
@@ -261,6 +280,7 @@ absl::StatusOr<std::unique_ptr<client::Watcher>> Database::Watch(client::Stateme
                                                                  client::WatchOptions options) {
   return impl_->Watch(std::move(statement), std::move(options));
 }
+absl::Status Database::Reencrypt() { return impl_->Start(Impl::Reencryption()).Get().status(); }
 void Database::Close() { impl_->Close(); }
 
 }  // namespace tholos::embedded

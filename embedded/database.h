@@ -39,6 +39,8 @@ struct Options {
   absl::Duration timeout = absl::Seconds(10);
   std::string cluster_name = "tholos";  // of the directory
   base::Log* log = nullptr;             // outlives the database; null: nothing is logged
+  // A file of `tholos encryption create-key`, with plain keys. Empty: nothing is encrypted.
+  std::string master_key = {};
 };
 
 // Thread-safe, but for Close.
@@ -59,6 +61,9 @@ class Database {
   // After Close, the watcher returns kCancelled.
   absl::StatusOr<std::unique_ptr<client::Watcher>> Watch(client::Statement statement,
                                                          client::WatchOptions options = {});
+
+  // Rewrites the files that are plain or under an old master key, and blocks until that is done.
+  absl::Status Reencrypt();
 
   // Waits for what is under way and closes the files. Nothing is lost without it: the next Open
   // recovers. New calls end with kCancelled.

@@ -2,8 +2,11 @@
 
 #include <cstdlib>
 #include <filesystem>
+#include <fstream>
+#include <sstream>
 #include <thread>
 
+#include "encryption/key_file.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 
@@ -56,6 +59,36 @@ class EmbeddedDatabase : public ::testing::Test {
   std::string directory_;
   std::unique_ptr<Database> database_;
 };
+
+TEST_F(EmbeddedDatabase, EncryptsItsFilesWithAMasterKey) {
+  const auto is_in_clear = [this](const std::string& text) {
+    return std::ranges::any_of(std::filesystem::recursive_directory_iterator(directory_),
+                               [&](const auto& file) {
+                                 std::stringstream bytes;
+                                 if (file.is_regular_file())
+                                   bytes << std::ifstream(file.path()).rdbuf();
+                                 return bytes.str().find(text) != std::string::npos;
+                               });
+  };
+  MakeTable();
+  ASSERT_TRUE(Run("INSERT INTO goods (shelf, id, name) VALUES (1, 1, 'earlier')").ok());
+  database_.reset();
+  ASSERT_TRUE(is_in_clear("earlier"));
+  const std::string key_file = directory_ + "/master.key";
+  std::ofstream(key_file) << encryption::FormatKeyFile(
+      {encryption::KeyLine::Plain(std::string(32, 'k'))});
+  std::filesystem::permissions(key_file, std::filesystem::perms::owner_read);
+  database_ =
+      Database::Open({.directory = directory_, .keyspace = "shop", .master_key = key_file}).value();
+  ASSERT_TRUE(Run("INSERT INTO goods (shelf, id, name) VALUES (1, 2, 'afterwards')").ok());
+  EXPECT_FALSE(is_in_clear("afterwards"));
+  EXPECT_EQ(database_->Reencrypt(), absl::OkStatus());
+  EXPECT_THAT(Names(), ElementsAre("earlier", "afterwards"));
+  database_.reset();
+  EXPECT_FALSE(is_in_clear("earlier"));
+  EXPECT_THAT(Database::Open({.directory = directory_}).status().ToString(),
+              HasSubstr("master key"));
+}
 
 TEST_F(EmbeddedDatabase, KeepsWhatItWasGiven) {
   MakeTable();

@@ -6,6 +6,10 @@ tholos_module(node
     memory.cc
     disk_monitor.cc
     disk_uses.cc
+    encryption.cc
+    purge/purger.cc
+    purge/remains.cc
+    purge/steps.cc
     health/disk_health.cc
     health/disk_judge.cc
     health/format_hold.cc
@@ -31,7 +35,7 @@ tholos_module(node
     monitor/table_checks.cc
     monitor/view_rows.cc
   SEEDED data_directory.cc datacenter_upkeep.cc health/disk_health.cc health/format_hold.cc health/readiness.cc monitor/monitor.cc monitor/statement_control.cc monitor/symptom_checks.cc
-  DEPS watch backup cql repair cluster coordinator replica gossip storage rpc ring sstable data base)
+  DEPS watch backup cql repair cluster coordinator replica gossip storage rpc ring sstable encryption data base)
 
 target_compile_definitions(tholos_node PRIVATE THOLOS_VERSION="${PROJECT_VERSION}")
 
@@ -60,6 +64,7 @@ add_library(tholos_server STATIC
   grpc/logins.cc
   grpc/metadata_calls.cc
   grpc/operator_calls.cc
+  grpc/privacy_calls.cc
   grpc/relayed_calls.cc
   grpc/repair_calls.cc
   grpc/ring_calls.cc
@@ -101,7 +106,7 @@ add_library(tholos_server STATIC
   crash_report.cc)
 target_link_libraries(tholos_server PRIVATE tholos_console Boost::headers absl::failure_signal_handler absl::stacktrace absl::symbolize)
 target_link_libraries(tholos_server PUBLIC tholos_node tholos_proto PkgConfig::ssl yaml-cpp spdlog::spdlog grpc++_reflection)
-tholos_cold_sources(tholos_server "addresses|cassandra_keys|config|door_options|http/|grpc/(admin|backup|health|metadata|operator|relayed|repair|ring)_")
+tholos_cold_sources(tholos_server "addresses|cassandra_keys|config|door_options|http/|grpc/(admin|backup|health|metadata|operator|privacy|relayed|repair|ring)_")
 
 # A new setting rebuilds these, so they share no translation unit with other sources.
 tholos_compile_apart(settings addresses.cc config.cc config_keys.cc door_options.cc http/console.cc http/console_access.cc addresses_test.cc config_test.cc memory_test.cc)

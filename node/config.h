@@ -98,7 +98,8 @@ struct Config {
   std::string native_tls_certificate;
   std::string native_tls_key;
   std::string native_tls_client_ca;
-  std::string audit_log;  // a file; empty: none
+  std::string master_key;  // a key file; empty: nothing is encrypted
+  std::string audit_log;   // a file; empty: none
   std::string audit_statements;
   uint64_t audit_log_size = 64u << 20;
   uint32_t audit_log_files = 10;

@@ -409,6 +409,7 @@ std::vector<ConfigKey> NodeKeys() {
       Text("native_tls_certificate", &Config::native_tls_certificate),
       Text("native_tls_key", &Config::native_tls_key),
       Text("native_tls_client_ca", &Config::native_tls_client_ca),
+      Text("master_key", &Config::master_key),
       Text("audit_log", &Config::audit_log),
       Text("audit_statements", &Config::audit_statements),
       ByteLimit("audit_log_size", &Config::audit_log_size, 1 << 20, 1u << 30),

@@ -22,14 +22,18 @@
 
 #include "absl/strings/str_join.h"
 #include "absl/synchronization/mutex.h"
+#include "backup/s3/key_servers.h"
 #include "backup/s3/real_stores.h"
+#include "base/annotate.h"
 #include "base/empty_argument.h"
 #include "base/real/block_on.h"
+#include "base/real/blocking_pool.h"
 #include "base/real/real_clock.h"
 #include "base/real/real_executor.h"
 #include "base/real/real_file_system.h"
 #include "base/real/real_random.h"
 #include "base/release.h"
+#include "base/status_macros.h"
 #include "base/strings.h"
 #include "cql/auth/anonymous_role.h"
 #include "cql/auth/password_authenticator.h"
@@ -409,8 +413,19 @@ std::unique_ptr<base::RealExecutor> StartExecutor(const Config& config, const ba
   return executor;
 }
 
+base::Task<absl::Status> ReloadKeys(base::BlockingPool* thread, std::string path,
+                                    std::shared_ptr<encryption::Keyring> keyring) {
+  co_return co_await thread->Run([&] { return backup::LoadKeyFile(path, keyring.get()); });
+}
+
 absl::Status Serve(const Config& config, const std::string& config_file, ProcessLog& log,
                    const sigset_t& signals, bool* restarts) {
+  std::shared_ptr<encryption::Keyring> keyring;
+  if (!config.master_key.empty()) {
+    keyring = std::make_shared<encryption::Keyring>();
+    THOLOS_RETURN_IF_ERROR(
+        base::Annotated("master_key", backup::LoadKeyFile(config.master_key, keyring.get())));
+  }
   base::RealClock clock;
   base::RealRandom random;
   base::Metrics metrics;
@@ -436,6 +451,9 @@ absl::Status Serve(const Config& config, const std::string& config_file, Process
   FatalError fatal;
   rpc::DnsResolver resolver;
   NodeOptions options = ToNodeOptions(config);
+  base::BlockingPool key_thread(1);
+  options.keyring = keyring;
+  options.reload_keys = std::bind_front(ReloadKeys, &key_thread, config.master_key, keyring);
   RuntimeSettings settings(config, options, log);
   options.changed_settings = [&settings] { return settings.Changed(); };
   options.take_stored_settings = [&settings](Node& node) { return settings.TakeStored(node); };

@@ -29,11 +29,13 @@
 #include "node/datacenter_upkeep.h"
 #include "node/disk_monitor.h"
 #include "node/disk_uses.h"
+#include "node/encryption.h"
 #include "node/health/health.h"
 #include "node/metadata_queries.h"
 #include "node/monitor/monitor.h"
 #include "node/node_options.h"
 #include "node/operator_hooks.h"
+#include "node/purge/purger.h"
 #include "node/system_views.h"
 #include "repair/service.h"
 #include "replica/decisions.h"
@@ -71,6 +73,7 @@ class NodeImpl final : public Node {
  public:
   NodeImpl(NodeOptions options, NodeDeps deps)
       : options_(std::move(options)),
+        encryption_(options_, deps.fs, deps.random),
         fence_(
             deps.transport, deps.executor,
             [this](base::Endpoint from) {
@@ -82,7 +85,7 @@ class NodeImpl final : public Node {
         disk_(std::make_shared<storage::DiskBudget>(
             storage::DiskBudget::Options{options_.data_directory, options_.commitlog_segment_bytes,
                                          deps.executor.shard_count(), DiskUseOf},
-            deps.fs, deps.clock)),
+            encryption_.files(), deps.clock)),
         logged_(deps.log, deps.clock),
         failures_(deps.clock, deps.metrics),
         deps_{deps.clock, deps.random,  deps.executor, disk_->files(storage::DiskUse::kState),
@@ -127,6 +130,8 @@ class NodeImpl final : public Node {
   base::Task<void> SetLimits(cql::QueryLimits limits) override;
   std::vector<PeerView> Peers() const override { return health_->Peers(); }
   Health& health() const override { return *health_; }
+  Encryption& encryption() override { return encryption_; }
+  Purger& purger() override { return *purger_; }
 
  private:
   base::Task<absl::Status> CheckWithPeers();
@@ -154,6 +159,7 @@ class NodeImpl final : public Node {
   base::Task<void> Leave();
 
   const NodeOptions options_;
+  Encryption encryption_;                            // It is the file system under the disk budget.
   cluster::PeerFence fence_;                         // It is the transport of all parts.
   const std::shared_ptr<storage::DiskBudget> disk_;  // All parts write through it.
   monitor::LoggedProblems logged_;
@@ -191,6 +197,7 @@ class NodeImpl final : public Node {
   std::unique_ptr<monitor::Monitor> monitor_;
   std::unique_ptr<cql::QueryProcessor> queries_;
   std::unique_ptr<watch::Service> watch_;
+  std::unique_ptr<Purger> purger_;
 
   bool transport_started_ = false;
   bool gossip_started_ = false;
@@ -205,6 +212,7 @@ base::Task<absl::Status> NodeImpl::Build() {
   const std::string& directory = options_.data_directory;
   THOLOS_CO_RETURN_IF_ERROR(co_await storage::MakeDirectoriesDurably(deps_.fs, directory));
   THOLOS_CO_ASSIGN_OR_RETURN(lock_, co_await deps_.fs.LockFile(directory + "/node.lock"));
+  THOLOS_CO_RETURN_IF_ERROR(co_await encryption_.Open());
   co_await disk_->Open();
   THOLOS_CO_RETURN_IF_ERROR(co_await PrepareDataDirectory(options_, deps_, stamp_locks_));
   THOLOS_CO_ASSIGN_OR_RETURN(
@@ -215,6 +223,7 @@ base::Task<absl::Status> NodeImpl::Build() {
   id_ = local.id;
   BuildGossip(local.generation);
   THOLOS_CO_RETURN_IF_ERROR(co_await OpenCluster(std::move(local)));
+  THOLOS_CO_RETURN_IF_ERROR(co_await encryption_.Prepare(cluster_->metadata()->FormatLevel()));
   BuildRepair();
   THOLOS_CO_RETURN_IF_ERROR(co_await repair_->Load());
   if (options_.backup.stores != nullptr) THOLOS_CO_RETURN_IF_ERROR(co_await OpenBackups());
@@ -270,6 +279,7 @@ base::Task<absl::Status> NodeImpl::Build() {
        deps_.transport, state_, *engine_, repair_->state(), *coordinator_, *queries_, CatchUp(),
        std::bind_front(CommittedEpoch, &cluster_->log()), ReadBytesOfShard(64 << 20),
        [this] { return expiry_clock_.WallSeconds() - repair_->trusted_clock().LeadSeconds(); }});
+  purger_ = std::make_unique<Purger>(PurgeContext{*this, options_, deps_, *views_, jobs_});
   coordinator_->repair_needs().set_last_purge_micros(options_.tables_changed_micros);
   co_await AttachOperatorHooks(*this, options_, deps_, jobs_.scope());
   THOLOS_CO_RETURN_IF_ERROR(co_await deps_.transport.Start());
@@ -300,6 +310,8 @@ base::Task<absl::Status> NodeImpl::Build() {
   disk_monitor_->Start(jobs_);
   health_->Start(jobs_);
   fork_check_->Start(jobs_);
+  encryption_.Start(*this, deps_, jobs_);
+  purger_->Start();
   if (backup_ != nullptr) co_await backup_->Start();
   co_await monitor_->Start();
   co_return co_await ring_mover_->WaitUntilIn();
@@ -455,8 +467,10 @@ base::Task<absl::Status> NodeImpl::TakeExpiringSnapshot(data::TableId table, std
 }
 
 base::Task<absl::Status> NodeImpl::OpenBackups() {
+  backup::Options options = options_.backup;
+  options.stores = encryption_.stores();
   backup_ = std::make_unique<backup::Service>(std::unique_ptr<backup::Context>(
-      new backup::Context{.options = options_.backup,
+      new backup::Context{.options = options,
                           .faults = options_.faults,
                           .directory = options_.data_directory,
                           .self = id_,
@@ -631,6 +645,7 @@ base::Task<absl::Status> NodeImpl::Drain() {
 base::Task<void> NodeImpl::Stop() {
   co_await Leave();
   if (engine_ != nullptr) co_await engine_->Stop();
+  if (purger_ != nullptr) co_await purger_->Stop();
 }
 
 // Everything above storage stops, once. A second call waits for the first one.
@@ -638,6 +653,7 @@ base::Task<void> NodeImpl::Leave() {
   auto turn = co_await leaving_.Acquire(1);
   if (std::exchange(left_, true)) co_return;
   jobs_.BeginStop();
+  encryption_.BeginStop();
   if (health_ != nullptr) health_->BeginStop(jobs_.scope());
   if (repair_ != nullptr) repair_->BeginStop();
   if (backup_ != nullptr) backup_->BeginStop();

@@ -60,6 +60,8 @@ class GossipState;
 
 namespace tholos::node {
 
+class Encryption;    // node/encryption.h
+class Purger;        // node/purge/purger.h
 struct Health;       // node/health/health.h
 struct NodeOptions;  // node/node_options.h
 
@@ -128,6 +130,8 @@ class Node {
   virtual cluster::RingMover& ring() = 0;
   virtual repair::Service& repair() = 0;
   virtual Health& health() const = 0;
+  virtual Encryption& encryption() = 0;
+  virtual Purger& purger() = 0;
   // Whether it has lost data that repair has not restored yet. From any thread.
   virtual bool restoring() const = 0;
   // Whether it has a new address, which nodes of its datacenter do not use yet. From any thread.

@@ -24,6 +24,10 @@
 #include "repair/options.h"
 #include "storage/engine_options.h"
 
+namespace tholos::encryption {
+class Keyring;
+}
+
 namespace tholos::rpc {
 class Resolver;
 }
@@ -122,6 +126,9 @@ struct NodeOptions {
   // Its commit log has failed, and the disk works again: it is to be stopped and started. On shard 0.
   std::function<void()> restart = nullptr;
   uint32_t known_format_level = 0;  // Simulations pose as an earlier release with it. 0: this one's
+  std::shared_ptr<encryption::Keyring> keyring;  // Null: nothing is encrypted.
+  // Reads the key file into the keyring again. It is called on shard 0, and may be null.
+  std::function<base::Task<absl::Status>()> reload_keys = nullptr;
 };
 
 }  // namespace tholos::node

@@ -94,7 +94,7 @@ tholos_module(storage
     shards/table_view.cc
   SEEDED engine_ranges.cc read/merged_partitions.cc changes/change_log.cc commitlog/commit_log.cc index/table_indexes.cc table_merge.cc purge_watch.cc shards/splitter.cc
   DEPS base data sstable
-  TEST_DEPS base_sim
+  TEST_DEPS base_sim encryption
   TESTS
     ../data/testing/random_data.cc
     ../data/testing/sources.cc

@@ -1,5 +1,6 @@
 // The power is cut at every single file operation of a scenario that has everything in it; and
 // every operation of each kind fails in turn.
+#include "base/async/when_all.h"
 #include "base/strings.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
@@ -15,7 +16,10 @@ using base::sim::DiskOp;
 // `model`; what ended otherwise into `unknown`.
 class Scenario {
  public:
-  explicit Scenario(uint64_t seed) : w(seed, 2), maker_(7, {.tables = 1, .any_order = false}) {
+  // With `rotates`, encryption is turned on beside the second round, and its key is rotated beside the fourth.
+  explicit Scenario(uint64_t seed, bool rotates = false)
+      : w(seed, 2), maker_(7, {.tables = 1, .any_order = false}), rotates_(rotates) {
+    if (rotates) w.Encrypt();
     w.options.commitlog_segment_bytes = 8 << 10;
     w.options.mutation_bytes_max = 4 << 10;
     w.options.commitlog_bytes_max = 32 << 10;
@@ -25,13 +29,24 @@ class Scenario {
     const absl::Status opened = co_await w.Open();
     if (!opened.ok()) co_return;
     for (int round = 0; round < 4; ++round) {
-      for (int i = 0; i < 25; ++i) co_await Write();
-      (void)co_await w.engine->Flush(std::nullopt);
+      if (!rotates_ || round % 2 == 0) {
+        (void)co_await Round();
+        continue;
+      }
+      std::vector<Task<absl::Status>> both;
+      both.push_back(Round());
+      both.push_back(w.RotateKey());
+      co_await base::WhenAll(std::move(both));
     }
     (void)co_await w.engine->CompactAll(TestTableId(0));
     for (int i = 0; i < 25; ++i) co_await Write();
     co_await w.engine->Stop();
     ended = true;
+  }
+
+  Task<absl::Status> Round() {
+    for (int i = 0; i < 25; ++i) co_await Write();
+    co_return co_await w.engine->Flush(std::nullopt);
   }
 
   Task<void> Write() {
@@ -86,12 +101,13 @@ class Scenario {
   }
 
   MutationMaker maker_;
+  const bool rotates_;
 };
 
-void CrashEverywhere(bool power_loss) {
+void CrashEverywhere(bool power_loss, bool rotates = false) {
   uint64_t cut = 1;
   for (bool ended = false; !ended; ++cut) {
-    Scenario scenario(cut);
+    Scenario scenario(cut, rotates);
     scenario.w.world.files().CrashAtOperation(cut, power_loss);
     scenario.w.world.RunOrCrash([&]() -> Task<void> { return scenario.Run(); });
     ended = scenario.ended;
@@ -105,8 +121,11 @@ void CrashEverywhere(bool power_loss) {
 
 TEST(EngineCrash, PowerLossAtEveryOperation) { CrashEverywhere(true); }
 TEST(EngineCrash, KillAtEveryOperation) { CrashEverywhere(false); }
+TEST(EngineCrash, PowerLossAtEveryOperationOfAKeyRotation) {
+  CrashEverywhere(true, /*rotates=*/true);
+}
 
-TEST(EngineCrash, EveryOperationFails) {
+void FailEverywhere(bool rotates) {
   constexpr DiskOp kOps[] = {DiskOp::kOpen,          DiskOp::kWrite,           DiskOp::kSync,
                              DiskOp::kAllocate,      DiskOp::kRename,          DiskOp::kRemove,
                              DiskOp::kSyncDirectory, DiskOp::kMakeDirectories, DiskOp::kRead,
@@ -116,8 +135,9 @@ TEST(EngineCrash, EveryOperationFails) {
     for (const DiskOp op : kOps) {
       for (int skip = 0; skip < 40; ++skip) {
         const std::string when = base::StrCat(DiskOpName(op), " ", skip, " errno ", error);
-        Scenario scenario(static_cast<uint64_t>(skip) + 1);
-        scenario.w.world.files().FailNext({.op = op, .skip = skip, .error = error});
+        Scenario scenario(static_cast<uint64_t>(skip) + 1, rotates);
+        scenario.w.world.files().FailNext(
+            {.op = op, .skip = rotates ? 3 * skip : skip, .error = error});
         scenario.w.world.RunOrCrash([&]() -> Task<void> { return scenario.Run(); });
         scenario.w.world.files().ForgetPlannedFaults();
         skip % 2 == 0 ? scenario.w.world.PowerLossAndBoot() : scenario.w.world.KillAndBoot();
@@ -127,6 +147,9 @@ TEST(EngineCrash, EveryOperationFails) {
     }
   }
 }
+
+TEST(EngineCrash, EveryOperationFails) { FailEverywhere(/*rotates=*/false); }
+TEST(EngineCrash, OperationsOfAKeyRotationFail) { FailEverywhere(/*rotates=*/true); }
 
 }  // namespace
 }  // namespace tholos::storage

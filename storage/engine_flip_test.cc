@@ -64,7 +64,12 @@ using Counts = std::map<std::string, Count>;
 // a snapshot.
 class Flipped {
  public:
-  explicit Flipped(uint64_t seed) : w_(seed, /*shards=*/1), maker_(seed, {.any_order = true}) {
+  Flipped(uint64_t seed, bool encrypted)
+      : w_(seed, /*shards=*/1), maker_(seed, {.any_order = true}) {
+    if (encrypted) {
+      w_.Encrypt();
+      w_.AddKey();
+    }
     w_.options.memtable_bytes_max = 24 << 10;
     w_.options.commitlog_bytes_max = 48 << 10;
     w_.options.incremental_backups = true;
@@ -126,6 +131,9 @@ class Flipped {
     const bool of_snapshot = path.find("/snapshots/") != std::string::npos;
     if (path.find("/backups/") != std::string::npos || files_[path].empty()) return;
     const Stretch whole{path, 0, files_[path].size()};
+    const bool encrypted = files_[path].starts_with("THOLCRYP");
+    if (encrypted && !of_snapshot)
+      kinds_["encryption header"].push_back({path, 0, encryption::FileHeader::kBytes});
     if (path.ends_with(".log")) {
       kinds_["commit log"].push_back(whole);
     } else if (path.ends_with("/manifest")) {
@@ -134,6 +142,8 @@ class Flipped {
       kinds_["engine.meta"].push_back(whole);
     } else if (path.ends_with(".sst") && of_snapshot) {
       kinds_["snapshot: SSTable"].push_back(whole);
+    } else if (path.ends_with(".sst") && encrypted) {
+      kinds_["encrypted SSTable"].push_back(whole);
     } else if (path.ends_with(".sst")) {
       AddSections(path, files_[path], &kinds_);
     }
@@ -214,7 +224,7 @@ class Flipped {
   bool damage_ = false;  // the last attempt found it
 };
 
-TEST(EngineFlips, AFlippedBitIsFoundOrHarmless) {
+void FlipBits(bool encrypted) {
   const uint64_t seed = base::sim::SeedFromEnvironment(1);
   const uint64_t worlds = base::sim::SeedCountFromEnvironment(5);
   constexpr int kFlips = 100;
@@ -222,11 +232,11 @@ TEST(EngineFlips, AFlippedBitIsFoundOrHarmless) {
   for (uint64_t i = 0; i < worlds; ++i) {
     SCOPED_TRACE(base::StrCat("THOLOS_SEED=", seed + i));
     base::RandomStream random(seed + i);
-    Flipped engine(seed + i);
+    Flipped engine(seed + i, encrypted);
     ASSERT_EQ(engine.ShowsUnharmed(), "");
     for (int flip = 0; flip < kFlips; ++flip) ASSERT_EQ(engine.TryOne(random, &counts), "");
   }
-  EXPECT_EQ(counts.size(), 11u);
+  EXPECT_EQ(counts.size(), encrypted ? 7u : 11u);
   for (const auto& [kind, count] : counts) {
     EXPECT_GT(count.found, 0u) << kind;
     std::printf("flips\t%s\t%llu\t%llu\n", kind.c_str(),
@@ -234,6 +244,9 @@ TEST(EngineFlips, AFlippedBitIsFoundOrHarmless) {
                 static_cast<unsigned long long>(count.harmless));
   }
 }
+
+TEST(EngineFlips, AFlippedBitIsFoundOrHarmless) { FlipBits(/*encrypted=*/false); }
+TEST(EngineFlips, InEncryptedFilesToo) { FlipBits(/*encrypted=*/true); }
 
 }  // namespace
 }  // namespace tholos::storage

@@ -132,6 +132,29 @@ base::Task<absl::Status> ShardedEngine::SyncLogs() {
   co_return co_await TryOnEveryShard([](ShardEngine& shard) { return shard.SyncLog(); });
 }
 
+base::Task<absl::Status> ShardEngine::RenewLog(bool discard) {
+  const base::Gate::Holder holder = gate_.Enter();
+  if (!holder) co_return UpkeepStopped();
+  THOLOS_CO_ASSIGN_OR_RETURN(const uint64_t last_retired, co_await log_->Renew());
+  if (!discard) co_return absl::OkStatus();
+  THOLOS_CO_RETURN_IF_ERROR(co_await Flush(std::nullopt));
+  co_await DiscardLog();
+  co_return log_->CheckRemoved(last_retired);
+}
+
+// One shard after the other, because each writes a whole segment of zeros.
+base::Task<absl::Status> ShardedEngine::RenewLogs(bool discard) {
+  for (size_t i = 0; i < shards_.size(); ++i)
+    THOLOS_CO_RETURN_IF_ERROR(co_await base::RunOn(LoopOf(i), shards_[i]->RenewLog(discard)));
+  co_return absl::OkStatus();
+}
+
+base::Task<absl::Status> ShardedEngine::RewriteAll(data::TableId table) {
+  THOLOS_CO_RETURN_IF_ERROR(co_await base::RunOn(LoopOf(0), SplitAll(table, SplitGoal::kAll)));
+  co_return co_await TryOnEveryShard(
+      [table](ShardEngine& shard) { return shard.CompactAll(table, /*always=*/true); });
+}
+
 base::Task<absl::Status> Table::AddLargePartitions(base::Deadline deadline,
                                                    Upkeep::PartitionSizes* sizes) const {
   const std::vector<Part> parts = parts_;

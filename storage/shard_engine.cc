@@ -472,11 +472,11 @@ base::Task<absl::Status> ShardEngine::Flush(std::optional<data::TableId> id) {
   co_return absl::OkStatus();
 }
 
-base::Task<absl::Status> ShardEngine::CompactAll(data::TableId id) {
+base::Task<absl::Status> ShardEngine::CompactAll(data::TableId id, bool always) {
   const base::Gate::Holder holder = gate_.Enter();
   if (!holder) co_return Stopping();
   THOLOS_CO_ASSIGN_OR_RETURN(const TablePtr table, FindTable(id));
-  absl::Status compacted = co_await table->CompactAll();
+  absl::Status compacted = co_await table->CompactAll(always);
   NoteChanged(*table);
   co_return compacted;
 }

@@ -98,7 +98,7 @@ class ShardEngine final : public ReplaySink {
   // Returns when the table has all the writes that it will ever accept.
   base::Task<void> EndWrites(data::TableId id);
   base::Task<absl::Status> Flush(std::optional<data::TableId> table);
-  base::Task<absl::Status> CompactAll(data::TableId table);
+  base::Task<absl::Status> CompactAll(data::TableId table, bool always = false);
   base::Task<absl::Status> Cleanup(data::TableId table);
   // Table's calls of the same name (table.h).
   base::Task<absl::StatusOr<TableFiles::Change>> BeginTruncate(data::TableId table, bool flush);
@@ -134,6 +134,7 @@ class ShardEngine final : public ReplaySink {
   base::Task<absl::Status> SetAside(data::TableId table, Damage damage);
   base::Task<LogPosition> EndOfLog();
   base::Task<absl::Status> SyncLog();
+  base::Task<absl::Status> RenewLog(bool discard);
   base::Task<absl::Status> AddLargePartitions(data::TableId id, base::Deadline deadline,
                                               Upkeep::PartitionSizes* sizes);
   // All but the reads.

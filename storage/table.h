@@ -184,7 +184,8 @@ class Table : public std::enable_shared_from_this<Table> {
   void Claim(const sstable::CompactionPick& pick);
   base::Task<absl::Status> Compact(sstable::CompactionPick pick);
   // All SSTables into one (or as many as the strategy splits that into).
-  base::Task<absl::Status> CompactAll();
+  // With `always`, a single SSTable is rewritten even if it seems to have nothing to lose.
+  base::Task<absl::Status> CompactAll(bool always = false);
   // Rewrites the SSTables that have dropped ranges.
   base::Task<absl::Status> Cleanup();
 

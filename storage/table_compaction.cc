@@ -314,7 +314,7 @@ Task<absl::Status> Table::Compact(sstable::CompactionPick pick) {
   co_return status;
 }
 
-Task<absl::Status> Table::CompactAll() {
+Task<absl::Status> Table::CompactAll(bool always) {
   auto alone = co_await compacting_.Acquire(kCompactionsMax);
   if (stopping_) co_return absl::OkStatus();
   if (!damage_.ok()) co_return damage_;
@@ -324,7 +324,7 @@ Task<absl::Status> Table::CompactAll() {
   };
   // Each round that cannot take all runs leaves fewer of them.
   for (bool done = false;
-       !done && (parts_.size() > 1 || std::ranges::any_of(parts_, may_shrink));) {
+       !done && (always || parts_.size() > 1 || std::ranges::any_of(parts_, may_shrink));) {
     std::vector<sstable::CompactionCandidate> tables = PickerStateNow().tables;
     if (tables.empty()) break;
     THOLOS_CO_ASSIGN_OR_RETURN(done, co_await MergeRequested(std::move(tables)));

@@ -100,6 +100,16 @@ class Upkeep {
   virtual base::Task<LogEnds> EndsOfLogs() = 0;
   // Makes all acknowledged writes durable, also with CommitLogSync::kPeriodic.
   virtual base::Task<absl::Status> SyncLogs() = 0;
+
+  // The commit logs go on in new files, and recycle none of the present ones. With `discard`, all tables are then flushed, and those files
+  // are gone.
+  virtual base::Task<absl::Status> RenewLogs(bool /*discard*/) {
+    return base::Task<absl::Status>::Ready(absl::UnimplementedError("no commit log"));
+  }
+  // As Engine::CompactAll, but it also rewrites a single SSTable, whose index may have overwritten values.
+  virtual base::Task<absl::Status> RewriteAll(data::TableId /*table*/) {
+    return base::Task<absl::Status>::Ready(absl::UnimplementedError("no SSTables"));
+  }
 };
 
 // `engine` must be one that Engine::Open has given.

@@ -48,6 +48,7 @@ target_link_libraries(tholos_cluster_sim PUBLIC tholos_node tholos_base_sim thol
 # The workload "a year of a cluster". It calls the admin service's functions, which are in tholos_server.
 add_library(tholos_year_sim STATIC
   sim/year/admin.cc
+  sim/year/admin_privacy.cc
   sim/year/backups.cc
   sim/year/catalog.cc
   sim/year/cell_model.cc
@@ -104,7 +105,7 @@ target_link_libraries(tholos-sim PRIVATE tholos_sim_tables CLI11::CLI11)
 add_executable(tholos-mutants sim/main.cc)
 target_link_libraries(tholos-mutants PRIVATE
   tholos_backup_seeded tholos_cluster_seeded tholos_coordinator_seeded tholos_repair_seeded tholos_replica_seeded tholos_sstable_seeded tholos_storage_seeded
-  tholos_cql_seeded tholos_node_seeded tholos_watch_seeded
+  tholos_cql_seeded tholos_encryption_seeded tholos_node_seeded tholos_watch_seeded
   tholos_sim_tables CLI11::CLI11)
 # A sixth of their time otherwise goes into the C library's malloc.
 target_link_libraries(tholos-sim PRIVATE tholos_allocator)
@@ -124,6 +125,8 @@ tholos_test(transaction_sim_test SOURCES sim/scenarios/added_id_test.cc sim/scen
 tholos_test(monitor_sim_test SOURCES sim/scenarios/monitor_test.cc sim/scenarios/workloads_test.cc LIBS tholos_node_seeded tholos_cluster_sim)
 tholos_test(health_sim_test SOURCES sim/scenarios/health_test.cc LIBS tholos_node_seeded tholos_coordinator_seeded tholos_cluster_sim)
 tholos_test(backup_sim_test SOURCES sim/scenarios/backup_test.cc sim/scenarios/full_cluster_test.cc sim/scenarios/jobs_test.cc sim/scenarios/point_in_time_test.cc sim/scenarios/undrop_test.cc LIBS tholos_year_sim)
+
+tholos_test(privacy_sim_test SOURCES sim/scenarios/encryption_test.cc sim/scenarios/purge_test.cc LIBS tholos_year_sim)
 
 target_sources(cluster_sim_test PRIVATE sim/scenarios/healing_test.cc sim/scenarios/last_copy_test.cc sim/scenarios/early_expiry_test.cc sim/scenarios/hint_lifetime_test.cc sim/scenarios/truncate_test.cc)
 target_link_libraries(cluster_sim_test PRIVATE tholos_year_sim)

@@ -41,40 +41,6 @@ std::string HmacOf(const std::string& key, const std::string& text) {
   return {digest.begin(), digest.begin() + size};
 }
 
-// Signature version 4. libcurl 7.88 can sign too, but it misorders headers of which one name begins with the other, as
-// those of server-side encryption do.
-void Sign(const Credentials& credentials, const std::string& path, const std::string& query,
-          HttpRequest* request) {
-  const std::string time = absl::FormatTime("%Y%m%dT%H%M%SZ", absl::Now(), absl::UTCTimeZone());
-  // TLS protects the body already.
-  const std::string payload =
-      request->url.starts_with("https://") ? "UNSIGNED-PAYLOAD" : Sha256Hex(request->body);
-  request->headers["x-amz-date"] = time;
-  request->headers["x-amz-content-sha256"] = payload;
-  request->headers["x-amz-security-token"] = credentials.token;
-  for (auto& [name, value] : request->headers) absl::RemoveExtraAsciiWhitespace(&value);
-  std::erase_if(request->headers, [](const auto& header) { return header.second.empty(); });
-  std::string canonical = base::StrCat(request->method, "\n", path, "\n", query, "\n");
-  std::string names;
-  for (const auto& [name, value] : request->headers) {
-    base::StrAppend(&canonical, name, ":", value, "\n");
-    base::StrAppend(&names, names.empty() ? "" : ";", name);
-  }
-  base::StrAppend(&canonical, "\n", names, "\n", payload);
-  std::string key = "AWS4" + credentials.secret;
-  std::string scope;
-  for (const std::string& step :
-       std::array<std::string, 4>{time.substr(0, 8), Region(), "s3", "aws4_request"}) {
-    key = HmacOf(key, step);
-    base::StrAppend(&scope, scope.empty() ? "" : "/", step);
-  }
-  const std::string signature = HmacOf(
-      key, base::StrCat("AWS4-HMAC-SHA256\n", time, "\n", scope, "\n", Sha256Hex(canonical)));
-  request->headers["authorization"] =
-      base::StrCat("AWS4-HMAC-SHA256 Credential=", credentials.key_id, "/", scope,
-                   ", SignedHeaders=", names, ", Signature=", absl::BytesToHexString(signature));
-}
-
 absl::StatusOr<Endpoint> EndpointOf(const S3Request& request) {
   const std::string url = Variable({"AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL"});
   const std::string style = absl::AsciiStrToLower(Variable({"AWS_S3_ADDRESSING_STYLE"}, "auto"));
@@ -117,7 +83,7 @@ absl::StatusOr<HttpRequest> SignedRequest(const S3Request& request,
         Variable({"AWS_S3_SERVER_SIDE_ENCRYPTION"}, key.empty() ? "" : "aws:kms");
     http.headers["x-amz-server-side-encryption-aws-kms-key-id"] = key;
   }
-  Sign(credentials, at.path, query, &http);
+  SignForAws(credentials, "s3", at.path, query, &http);
   return http;
 }
 
@@ -136,6 +102,41 @@ absl::StatusOr<S3Answer> PerformOn(CURL* curl, CredentialSource& source, const S
 }
 
 }  // namespace
+
+// Signature version 4. libcurl 7.88 can sign too, but it misorders headers of which one name begins with the other, as
+// those of server-side encryption do.
+void SignForAws(const Credentials& credentials, const std::string& service, const std::string& path,
+                const std::string& query, HttpRequest* request) {
+  const std::string time = absl::FormatTime("%Y%m%dT%H%M%SZ", absl::Now(), absl::UTCTimeZone());
+  // TLS protects the body already, but only S3 accepts that.
+  const std::string payload = service == "s3" && request->url.starts_with("https://")
+                                  ? "UNSIGNED-PAYLOAD"
+                                  : Sha256Hex(request->body);
+  request->headers["x-amz-date"] = time;
+  request->headers["x-amz-content-sha256"] = payload;
+  request->headers["x-amz-security-token"] = credentials.token;
+  for (auto& [name, value] : request->headers) absl::RemoveExtraAsciiWhitespace(&value);
+  std::erase_if(request->headers, [](const auto& header) { return header.second.empty(); });
+  std::string canonical = base::StrCat(request->method, "\n", path, "\n", query, "\n");
+  std::string names;
+  for (const auto& [name, value] : request->headers) {
+    base::StrAppend(&canonical, name, ":", value, "\n");
+    base::StrAppend(&names, names.empty() ? "" : ";", name);
+  }
+  base::StrAppend(&canonical, "\n", names, "\n", payload);
+  std::string key = "AWS4" + credentials.secret;
+  std::string scope;
+  for (const std::string& step :
+       std::array<std::string, 4>{time.substr(0, 8), Region(), service, "aws4_request"}) {
+    key = HmacOf(key, step);
+    base::StrAppend(&scope, scope.empty() ? "" : "/", step);
+  }
+  const std::string signature = HmacOf(
+      key, base::StrCat("AWS4-HMAC-SHA256\n", time, "\n", scope, "\n", Sha256Hex(canonical)));
+  request->headers["authorization"] =
+      base::StrCat("AWS4-HMAC-SHA256 Credential=", credentials.key_id, "/", scope,
+                   ", SignedHeaders=", names, ", Signature=", absl::BytesToHexString(signature));
+}
 
 S3Client::S3Client() : threads_(kThreadsMax) {}
 

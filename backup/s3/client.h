@@ -33,6 +33,10 @@ struct S3Answer : HttpAnswer {
   ServerError error;
 };
 
+// Adds the headers that sign a request. Its other headers include "host".
+void SignForAws(const Credentials& credentials, const std::string& service, const std::string& path,
+                const std::string& query, HttpRequest* request);
+
 // Thread-safe.
 class S3Client {
  public:

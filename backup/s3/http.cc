@@ -20,7 +20,6 @@ namespace tholos::backup {
 namespace {
 
 constexpr long kConnectSeconds = 5;
-constexpr long kRequestSecondsMax = 3600;
 // While S3 completes a multipart upload, it sends only a blank now and then. No lower bound on the speed allows that.
 constexpr std::chrono::seconds kSilenceMax(60);
 
@@ -65,8 +64,9 @@ absl::Status StatusOfCurl(CURLcode code, const Transfer& transfer) {
                                            " is not an http or https URL");
     case CURLE_PEER_FAILED_VERIFICATION:
     case CURLE_SSL_CACERT_BADFILE:
-      return absl::FailedPreconditionError(message +
-                                           ". AWS_CA_BUNDLE names a file of trusted authorities");
+      return absl::FailedPreconditionError(base::StrCat(message, ". ",
+                                                        transfer.request.authorities_variable,
+                                                        " names a file of trusted authorities"));
     case CURLE_WRITE_ERROR:
       return absl::FailedPreconditionError(server + " sent more than was asked for");
     default:
@@ -98,13 +98,13 @@ absl::StatusOr<HttpAnswer> PerformHttp(void* curl, const HttpRequest& request,
   curl_easy_setopt(curl, CURLOPT_URL, request.url.c_str());
   curl_easy_setopt(curl, CURLOPT_PROTOCOLS_STR, "http,https");
   curl_easy_setopt(curl, CURLOPT_HTTPHEADER, headers.get());
-  if (const std::string bundle = Variable({"AWS_CA_BUNDLE"}); !bundle.empty())
+  if (const std::string bundle = Variable({request.authorities_variable}); !bundle.empty())
     curl_easy_setopt(curl, CURLOPT_CAINFO, bundle.c_str());
   curl_easy_setopt(curl, CURLOPT_NOSIGNAL, 1L);
   curl_easy_setopt(curl, CURLOPT_BUFFERSIZE, 512L << 10);
   curl_easy_setopt(curl, CURLOPT_UPLOAD_BUFFERSIZE, 512L << 10);
   curl_easy_setopt(curl, CURLOPT_CONNECTTIMEOUT, kConnectSeconds);
-  curl_easy_setopt(curl, CURLOPT_TIMEOUT, kRequestSecondsMax);
+  curl_easy_setopt(curl, CURLOPT_TIMEOUT, request.seconds_max);
   curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, &Transfer::OnBody);
   curl_easy_setopt(curl, CURLOPT_WRITEDATA, &transfer);
   curl_easy_setopt(curl, CURLOPT_HEADERFUNCTION, &Transfer::OnHeader);

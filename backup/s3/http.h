@@ -18,7 +18,9 @@ struct HttpRequest {
   std::map<std::string, std::string> headers = {};  // in lower case
   std::string_view body = {};
   uint64_t answer_bytes_max = 1 << 20;
-  bool direct = false;  // It bypasses any proxy.
+  bool direct = false;                                 // It bypasses any proxy.
+  const char* authorities_variable = "AWS_CA_BUNDLE";  // It may name a file of trusted authorities.
+  long seconds_max = 3600;
 };
 
 struct HttpAnswer {

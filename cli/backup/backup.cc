@@ -9,6 +9,7 @@
 #include "cli/backup/backup_job.h"
 #include "cli/backup/backup_offline.h"
 #include "cli/json_output.h"
+#include "cli/maintenance/privacy.h"
 #include "cli/options.h"
 #include "cli/table.h"
 
@@ -25,6 +26,8 @@ struct BackupArguments {
   std::string every = "1d";
   std::string keep;
   std::string ship_logs;
+  std::string master_key;
+  bool allow_unencrypted = false;
   bool all = false;
   bool merge = false;
   bool replace = false;
@@ -110,6 +113,7 @@ void RestoreTables(const GlobalOptions& global, const BackupArguments& arguments
   request.set_partial(arguments.partial);
   request.set_plan_only(arguments.plan);
   request.set_ignore_space(arguments.ignore_space);
+  request.set_allow_unencrypted(arguments.allow_unencrypted);
   RunJob(global, &v1::Admin::Stub::RestoreTables, request);
   if (arguments.plan) std::cout << "This was only the plan: nothing has been changed\n";
 }
@@ -211,6 +215,8 @@ void AddJobCommands(CLI::App& backup, GlobalOptions& global, const BackupArgumen
       "--at", arguments->at,
       "A point in time, such as 2026-12-24T18:30:05Z, '10m ago' or latest; UTC if it has no zone");
   restore->add_flag("--roles", arguments->roles, "Also brings back missing roles and permissions");
+  restore->add_flag("--allow-unencrypted", arguments->allow_unencrypted,
+                    "With a master key, also restores objects that were written without one");
   AddRestoreOptions(*restore, *arguments);
   restore->callback([&global, arguments] {
     RestoreTables(global, *arguments, v1::RestoreTablesRequest::BACKUP);
@@ -240,16 +246,20 @@ void AddJobCommands(CLI::App& backup, GlobalOptions& global, const BackupArgumen
 
 void AddOfflineCommands(CLI::App& backup, GlobalOptions& global,
                         const BackupArgumentsPtr& arguments) {
-  AddWithLocation(backup, "list", "Lists the backups, and the times that can be restored",
-                  *arguments)
-      ->callback([&global, arguments] { PrintBackups(LocationOrScheduled(global, *arguments)); });
+  const auto at = [&global, arguments] {
+    return OfflineLocation{LocationOrScheduled(global, *arguments), arguments->master_key};
+  };
+  CLI::App* list = AddWithLocation(
+      backup, "list", "Lists the backups, and the times that can be restored", *arguments);
+  list->callback([at] { PrintBackups(at()); });
 
   CLI::App* verify = AddWithLocation(
       backup, "verify", "Checks every object's checksum, and that no log is missing", *arguments);
   verify->add_option("ids", arguments->ids, "Backups; default: all, and the shipped logs");
-  verify->callback([&global, arguments] {
-    VerifyLocation(LocationOrScheduled(global, *arguments), arguments->ids);
-  });
+  verify->add_flag("--allow-unencrypted", arguments->allow_unencrypted,
+                   "With a master key, also accepts objects that were written without one");
+  verify->callback(
+      [at, arguments] { VerifyLocation(at(), arguments->ids, arguments->allow_unencrypted); });
 
   CLI::App* prune = AddWithLocation(
       backup, "prune", "Removes backups, and the objects that no other backup needs", *arguments);
@@ -258,11 +268,12 @@ void AddOfflineCommands(CLI::App& backup, GlobalOptions& global,
                     "Removes those older than this, such as 30d, except those that a point-in-time "
                     "restore needs, and the last backup of each table");
   prune->add_flag("--plan", arguments->plan, "Shows what would be removed, and changes nothing");
-  prune->callback([&global, arguments] {
+  for (CLI::App* command : {list, verify, prune})
+    AddMasterKeyOption(*command, arguments->master_key);
+  prune->callback([at, arguments] {
     const uint32_t keep_seconds =
         arguments->keep.empty() ? 0 : SecondsOf("--keep", arguments->keep);
-    PruneLocation(LocationOrScheduled(global, *arguments), keep_seconds, arguments->ids,
-                  arguments->plan);
+    PruneLocation(at(), keep_seconds, arguments->ids, arguments->plan);
   });
 }
 

@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_join.h"
 #include "absl/time/clock.h"
+#include "backup/encrypted_store.h"
 #include "backup/repository.h"
 #include "backup/s3/real_stores.h"
 #include "backup/text.h"
@@ -18,6 +19,7 @@
 #include "base/words.h"
 #include "cli/backup/backup_job.h"
 #include "cli/json_output.h"
+#include "cli/maintenance/privacy.h"
 #include "cli/table.h"
 
 namespace tholos::cli {
@@ -27,7 +29,10 @@ constexpr absl::Duration kStoreWait = absl::Seconds(20);
 
 // `work` takes the store and returns a task. Ends the command if that fails.
 template <typename Work>
-auto WithStore(const std::string& location, Work work) {
+auto WithStore(const OfflineLocation& at, Work work, bool authenticates = false,
+               std::set<encryption::KeyId>* keys_read = nullptr) {
+  const std::string& location = at.location;
+  const auto keyring = LoadKeyring(at.master_key);
   if (std::error_code error;
       location.starts_with('/') && !std::filesystem::is_directory(location, error))
     Fail("there is no directory " + location + " on this machine");
@@ -37,10 +42,14 @@ auto WithStore(const std::string& location, Work work) {
   base::RealFileSystem files(*executor);
   const auto stores = backup::MakeRealStores(files, random);
   const std::atomic<bool> never = false;
-  const auto store = backup::OpenPatiently(*stores, location, never, kStoreWait);
+  backup::EncryptedStores encrypted(*stores, random, *keyring, [] { return true; });
+  const auto store = backup::OpenPatiently(
+      encrypted, authenticates ? backup::AuthenticatedLocation(location) : location, never,
+      kStoreWait);
   if (!store.ok()) Fail(backup::MessageOf(store.status()));
   auto result = base::BlockOn(executor->shard(0), work(**store));
   if (!result.ok()) Fail(backup::MessageOf(result.status()));
+  if (keys_read != nullptr) *keys_read = encrypted.keys_read();
   return *std::move(result);
 }
 
@@ -52,8 +61,9 @@ std::string ContentsOf(const backup::BackupManifest& manifest) {
 
 }  // namespace
 
-void PrintBackups(const std::string& location) {
-  const backup::Listing listing = WithStore(location, backup::ListBackups);
+void PrintBackups(const OfflineLocation& at) {
+  const std::string& location = at.location;
+  const backup::Listing listing = WithStore(at, backup::ListBackups);
   std::vector<std::vector<std::string>> rows;
   rows.reserve(listing.backups.size());
   std::vector<std::string> backups;
@@ -91,10 +101,15 @@ void PrintBackups(const std::string& location) {
   if (!listing.problems.empty()) Fail(absl::StrJoin(listing.problems, "\n"));
 }
 
-void VerifyLocation(const std::string& location, const std::vector<std::string>& ids) {
+void VerifyLocation(const OfflineLocation& at, const std::vector<std::string>& ids,
+                    bool allow_unencrypted) {
+  std::set<encryption::KeyId> keys;
   const backup::Verification result = WithStore(
-      location, [&ids](backup::Store& store) { return backup::VerifyBackups(store, ids); });
-  if (result.backups == 0) Fail("there are no backups in " + location);
+      at, [&ids](backup::Store& store) { return backup::VerifyBackups(store, ids); },
+      /*authenticates=*/!at.master_key.empty() && !allow_unencrypted, &keys);
+  if (result.backups == 0) Fail("there are no backups in " + at.location);
+  for (const encryption::KeyId key : keys)
+    std::cout << "Needs the master key " << encryption::ShowKeyId(key) << "\n";
   for (const std::string& note : result.notes) std::cout << "note: " << note << "\n";
   for (const std::string& problem : result.problems) std::cout << problem << "\n";
   const std::string read =
@@ -107,7 +122,7 @@ void VerifyLocation(const std::string& location, const std::vector<std::string>&
   std::cout << "All checksums are right: " << read << "\n";
 }
 
-void PruneLocation(const std::string& location, uint32_t keep_seconds,
+void PruneLocation(const OfflineLocation& at, uint32_t keep_seconds,
                    const std::vector<std::string>& ids, bool plan_only) {
   const absl::Time now = absl::Now();
   const backup::PruneOptions options{
@@ -117,7 +132,7 @@ void PruneLocation(const std::string& location, uint32_t keep_seconds,
       .ids = ids,
       .plan_only = plan_only};
   const backup::Pruned pruned = WithStore(
-      location, [&options](backup::Store& store) { return backup::PruneBackups(store, options); });
+      at, [&options](backup::Store& store) { return backup::PruneBackups(store, options); });
   const char* verb = plan_only ? "Would remove " : "Removed ";
   for (const std::string& note : pruned.notes) std::cout << note << "\n";
   for (const std::string& id : pruned.ids) std::cout << verb << id << "\n";

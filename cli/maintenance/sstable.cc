@@ -10,7 +10,9 @@
 #include "base/real/real_random.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
+#include "cli/maintenance/privacy.h"
 #include "cli/options.h"
+#include "encryption/encrypted_files.h"
 #include "migrate/file_name.h"
 #include "migrate/json_dump.h"
 #include "sstable/json_dump.h"
@@ -66,10 +68,15 @@ Task<Outcome> Scrub(base::FileSystem& fs, std::string path, sstable::WriterOptio
 }
 
 // Runs it on a loop of its own; exit code 1 for findings and errors.
-void RunOffline(const std::function<Task<Outcome>(base::FileSystem&)>& command) {
+void RunOffline(const std::string& master_key,
+                const std::function<Task<Outcome>(base::FileSystem&)>& command) {
+  const auto keyring = LoadKeyring(master_key);
   base::RealClock clock;
   const auto executor = base::RealExecutor::Start({.shards = 1, .background = 1}, clock);
-  base::RealFileSystem files(*executor);
+  base::RealFileSystem disk(*executor);
+  base::RealRandom random;
+  encryption::EncryptedFiles files({}, disk, random, *keyring);
+  if (const auto key = keyring->newest()) files.SetKey(*key);
   const Outcome outcome = base::BlockOn(executor->shard(0), command(files));
   std::cout.flush();
   if (!outcome.ok()) Fail(std::string(base::ToStd(outcome.status().message())));
@@ -87,13 +94,15 @@ struct ScrubArguments {
 void AddSSTable(CLI::App& app) {
   CLI::App* sstable = app.add_subcommand("sstable", "Inspects and scrubs SSTable files offline");
   sstable->require_subcommand(1);
-  const auto add = [sstable](const char* name, const char* help,
-                             Task<Outcome> (*command)(base::FileSystem&, Paths)) {
+  const auto master_key = std::make_shared<std::string>();
+  const auto add = [sstable, master_key](const char* name, const char* help,
+                                         Task<Outcome> (*command)(base::FileSystem&, Paths)) {
     auto paths = std::make_shared<Paths>();
     CLI::App* sub = sstable->add_subcommand(name, help);
     sub->add_option("files", *paths, "SSTable files")->required();
-    sub->callback([paths, command] {
-      RunOffline([&](base::FileSystem& fs) { return command(fs, *paths); });
+    AddMasterKeyOption(*sub, *master_key);
+    sub->callback([paths, command, master_key] {
+      RunOffline(*master_key, [&](base::FileSystem& fs) { return command(fs, *paths); });
     });
   };
   add("dump", "Prints partitions and rows as JSON lines, also of Cassandra's *-Data.db", &Dump);
@@ -109,12 +118,14 @@ void AddSSTable(CLI::App& app) {
       ->capture_default_str();
   scrub->add_option("--generation", arguments->generation, "Number in the new file's name")
       ->capture_default_str();
-  scrub->callback([arguments] {
+  AddMasterKeyOption(*scrub, *master_key);
+  scrub->callback([arguments, master_key] {
     base::RealRandom random;
     const sstable::WriterOptions output{.directory = arguments->directory,
                                         .generation = arguments->generation,
                                         .file_id = random.Stream("scrub").Next()};
-    RunOffline([&](base::FileSystem& fs) { return Scrub(fs, arguments->path, output); });
+    RunOffline(*master_key,
+               [&](base::FileSystem& fs) { return Scrub(fs, arguments->path, output); });
   });
 }
 

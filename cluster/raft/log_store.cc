@@ -170,8 +170,8 @@ base::Task<absl::Status> LogStore::Write(Batch batch) {
   co_return written;
 }
 
-base::Task<void> LogStore::MakeRoom() {
-  if (file_ == nullptr || next_sector_ < sectors_ / 4 * 3) co_return;
+base::Task<void> LogStore::MakeRoom(bool always) {
+  if (file_ == nullptr || (!always && next_sector_ < sectors_ / 4 * 3)) co_return;
   const Stored stored = stored_;
   // On a full disk the old file serves until its end, where the error is met again.
   [[maybe_unused]] const absl::Status made = co_await Rewrite(&stored);

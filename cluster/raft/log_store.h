@@ -47,8 +47,8 @@ class LogStore {
   // known which: write the same batch, or one that follows from it, again before anything else.
   base::Task<absl::Status> Write(Batch batch);
   // Makes the next file before this one is full, so that no write has to wait for it: for a moment when
-  // nobody waits.
-  base::Task<void> MakeRoom();
+  // nobody waits. With `always` it does so however much room is left.
+  base::Task<void> MakeRoom(bool always = false);
   // Replaces the snapshot, atomically. That of a batch which restarts the log is written before it.
   base::Task<absl::Status> WriteSnapshot(LogId log, Snapshot snapshot);
   // Entries up to `index`, which the snapshot has, need not be kept.

@@ -158,6 +158,8 @@ class ReplicatedLog {
   base::Task<absl::Status> TakeOverAlone();
   // If this node leads, it asks the voter with the longest log to take over.
   void HandOver();
+  // Has the log written to a new file soon, for example under another key.
+  void RenewFile();
 
   const Raft& raft() const { return raft_; }  // for tests and status pages
 
@@ -242,6 +244,7 @@ class ReplicatedLog {
 
   bool started_ = false;
   bool writing_ = false;
+  bool renews_file_ = false;
   absl::Status write_error_;             // of the last try
   uint64_t life_ = 0;                    // counts Forget
   std::optional<Snapshot> incoming_;     // of others, to be written

@@ -16,10 +16,16 @@ constexpr uint64_t kKeptBytesMax = 16 << 20;
 
 }  // namespace
 
+void ReplicatedLog::RenewFile() {
+  renews_file_ = true;
+  if (!writing_ && !stopping()) scope_.SpawnNow(WriteAll());
+}
+
 // Whatever comes while a batch is being written is the next one.
 base::Task<void> ReplicatedLog::WriteAll() {
   writing_ = true;
   while (!stopping()) {
+    while (std::exchange(renews_file_, false)) co_await store_->MakeRoom(/*always=*/true);
     std::optional<Batch> batch = raft_.BeginWrite();
     if (!batch.has_value()) break;
     const uint64_t life = life_;

@@ -2,8 +2,8 @@
 //
 // The note replaces the proposal and has no TTL at first, because it must outlast any open proposal on an
 // acceptor that misses it. When every acceptor has acknowledged the note, none has an open proposal up to
-// its ballot, and the note is written again with a TTL. Otherwise it stays until a later round on the
-// partition reaches all acceptors. A single acceptor gets the note with the TTL at once.
+// its ballot, and the note is written again with a TTL. Otherwise a sweep completes that later
+// (state_sweep.h). A single acceptor gets the note with the TTL at once.
 //
 // Only the acceptors of the round get the note. At LOCAL_SERIAL it would otherwise overwrite the open
 // proposal of a round in another datacenter.

@@ -43,6 +43,11 @@ class ViewUpkeep {
   base::Task<absl::Status> EnterRows(data::TableId table, std::vector<data::Partition> rows);
   // Replaces this table of entries with an empty one, whose view is incomplete. It does nothing if the table is gone.
   base::Task<absl::Status> Rebuild(data::TableId entries);
+  // Deletes this node's part of the entries whose rows do not have their key. Returns how many from `before` that must stay for now.
+  // `pause` sleeps, and returns false if the work is to end.
+  using Pause = std::function<base::Task<bool>(absl::Duration)>;
+  base::Task<absl::StatusOr<uint64_t>> RemoveStaleEntries(data::ViewPtr view,
+                                                          data::Timestamp before, Pause pause);
 
  private:
   using TakePage = std::function<base::Task<absl::Status>(std::vector<data::Partition>)>;
@@ -95,6 +100,15 @@ class ViewUpkeep {
                                  ConsistencyLevel level, std::vector<data::Partition> rows);
   base::Task<absl::Status> ChangeBuild(data::ViewPtr view,
                                        std::function<void(data::ViewBuild&)> change);
+
+  // purge.cc
+  base::Task<absl::Status> SelectStale(data::ViewPtr view, PointerBatch* stale,
+                                       std::vector<data::Partition> entries);
+  // Reads one row for each pointer from all replicas. `take` gets null if there is none.
+  base::Task<absl::Status> ReadForEach(
+      std::span<const ViewPointer> pointers,
+      std::function<data::ReadCommand(const ViewPointer&)> read,
+      std::function<void(const ViewPointer&, const data::Row*)> take);
 
   // sweep.cc
   base::Task<absl::Status> RunSweeps();

@@ -25,7 +25,7 @@ struct DialectRule {
 };
 
 constexpr char kNoEncryption[] =
-    "Tholos does not encrypt its files. Encrypt the volume, and remove the option";
+    "Tholos encrypts whole nodes, with the setting master_key. Remove the option";
 
 // In both lists, the first rule that matches counts.
 constexpr DialectRule kKeyspaceRules[] = {

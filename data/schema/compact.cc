@@ -7,6 +7,7 @@
 #include "data/schema/cdc.h"
 #include "data/schema/constraints.h"
 #include "data/schema/indexes.h"
+#include "data/schema/purge_option.h"
 #include "data/schema/rate_limit.h"
 #include "data/schema/transactional.h"
 #include "data/schema/views.h"
@@ -68,6 +69,7 @@ OptionMap ExtensionsOfUsers(const TableSchema& table) {
   extensions.erase("tombstone_gc");
   extensions.erase(kCdcExtension);
   extensions.erase(kConstraintsExtension);
+  extensions.erase(kPurgeOption);
   extensions.erase(kRateLimitOption);
   extensions.erase(kTransactionalMode);
   std::erase_if(extensions, [](const auto& one) {

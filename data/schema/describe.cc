@@ -8,6 +8,7 @@
 #include "data/schema/cdc.h"
 #include "data/schema/compact.h"
 #include "data/schema/constraints.h"
+#include "data/schema/purge_option.h"
 #include "data/schema/rate_limit.h"
 #include "data/schema/schema.h"
 #include "data/schema/tombstone_gc.h"
@@ -112,6 +113,7 @@ std::vector<std::string> OptionsOf(const TableSchema& table) {
   if (const auto gc = TombstoneGcOf(table)) add("tombstone_gc", MapText(gc->ToOptions(), false));
   if (const RateLimit limit = RateLimit::Of(table); !limit.empty())
     add(kRateLimitOption, MapText(limit.ToOptions(), false));
+  if (PurgeSecondsOf(table) != 0) add(kPurgeOption, PurgeSecondsOf(table));
   if (IsTransactional(table)) add(kTransactionalMode, QuoteString(TransactionalModeOf(table)));
   return options;
 }

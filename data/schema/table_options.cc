@@ -16,6 +16,7 @@
 #include "data/schema/constraints.h"
 #include "data/schema/indexes.h"
 #include "data/schema/option_checks.h"
+#include "data/schema/purge_option.h"
 #include "data/schema/rate_limit.h"
 #include "data/schema/schema.h"
 #include "data/schema/tombstone_gc.h"
@@ -140,6 +141,15 @@ absl::Status Assign(std::string_view name, const OptionValue& value, TableSchema
     limit.StoreIn(table);
     return absl::OkStatus();
   }
+  if (name == kPurgeOption) {
+    int32_t seconds = 0;
+    THOLOS_RETURN_IF_ERROR(set.Integer(&seconds));
+    if (seconds != 0 && seconds < kPurgeSecondsMin)
+      return base::ConfigError(
+          base::StrCat(kPurgeOption, " must be 0, or at least ", kPurgeSecondsMin));
+    SetPurgeSeconds(seconds, table);
+    return absl::OkStatus();
+  }
   if (name == kTransactionalMode) {
     std::string mode;
     THOLOS_RETURN_IF_ERROR(set.Text(&mode));
@@ -171,6 +181,7 @@ absl::Status SetTableOption(std::string_view name, const OptionValue& value, Tab
     SetConstraints(ConstraintsOf(*table), &changed);
     SetTransactionalMode(TransactionalModeOf(*table), &changed);
     RateLimit::Of(*table).StoreIn(&changed);
+    SetPurgeSeconds(PurgeSecondsOf(*table), &changed);
     SetCdcLimits(CdcLimitsOf(*table), &changed);
     if (const auto gc = TombstoneGcOf(*table))
       THOLOS_RETURN_IF_ERROR(SetTombstoneGc(gc->ToOptions(), &changed));

@@ -19,6 +19,7 @@
 #include "node/grpc/health_calls.h"
 #include "node/grpc/metadata_calls.h"
 #include "node/grpc/operator_calls.h"
+#include "node/grpc/privacy_calls.h"
 #include "node/grpc/relayed_calls.h"
 #include "node/grpc/repair_calls.h"
 #include "node/grpc/ring_calls.h"
@@ -322,6 +323,21 @@ class AdminService : public pb::Admin::CallbackService {
       if (name.find("pass") != std::string::npos) value = "(hidden)";
     return RunOrRelay(call, *request, *response, &audited);
   }
+  grpc::ServerUnaryReactor* GetEncryption(grpc::CallbackServerContext* call,
+                                          const pb::GetEncryptionRequest* request,
+                                          pb::Encryption* response) override {
+    return RunOrRelay(call, *request, *response);
+  }
+  grpc::ServerUnaryReactor* Reencrypt(grpc::CallbackServerContext* call,
+                                      const pb::ReencryptRequest* request,
+                                      pb::Encryption* response) override {
+    return RunOrRelay(call, *request, *response);
+  }
+  grpc::ServerUnaryReactor* Purge(grpc::CallbackServerContext* call,
+                                  const pb::PurgeRequest* request,
+                                  pb::PurgeResponse* response) override {
+    return Run(call, *request, RunPurge(deps_.node, *request, *response));
+  }
   grpc::ServerUnaryReactor* Drain(grpc::CallbackServerContext* call,
                                   const pb::DrainRequest* request, pb::DrainResponse*) override {
     return RunBlocking(call, *request, [this] {
@@ -392,6 +408,10 @@ class AdminService : public pb::Admin::CallbackService {
     if (!name.starts_with("Get") && !name.starts_with("List") && name != "RepairRangeRequest" &&
         name != "UploadRequest" && (name != "StreamLimits" || request.ByteSizeLong() > 0))
       claim.call = base::StrCat(name, " { ", DescribeWithoutSecrets(request), " }");
+    // A purge is polled twice a second.
+    if (const auto* purge = dynamic_cast<const pb::PurgeRequest*>(&request);
+        purge != nullptr && purge->id() != 0 && purge->id() == audited_purge_.exchange(purge->id()))
+      claim.call.clear();
     if (const std::string target = RelayTarget(call); !claim.call.empty() && !target.empty())
       base::StrAppend(&claim.call, " for node ", target);
     return claim;
@@ -562,6 +582,7 @@ class AdminService : public pb::Admin::CallbackService {
   }
 
   const AdminServiceDeps deps_;
+  std::atomic<int64_t> audited_purge_ = 0;
   Errands errands_;
 };
 

@@ -208,7 +208,8 @@ base::Task<absl::Status> RunRestoreTables(Node& node, const v1::RestoreTablesReq
       .roles = request.roles(),
       .partial = request.partial(),
       .plan_only = request.plan_only(),
-      .ignore_space = request.ignore_space()};
+      .ignore_space = request.ignore_space(),
+      .allow_unencrypted = request.allow_unencrypted()};
   if (request.has_at_micros()) restore.at_micros = request.at_micros();
   if (!request.upload_id().empty()) {
     THOLOS_CO_ASSIGN_OR_RETURN(const base::Uuid upload, base::Uuid::Parse(request.upload_id()));

@@ -9,6 +9,7 @@
 #include "base/status_macros.h"
 #include "base/strings.h"
 #include "node/grpc/operator_calls.h"
+#include "node/grpc/privacy_calls.h"
 #include "node/grpc/repair_calls.h"
 #include "node/grpc/runtime_settings.h"
 #include "node/health/health.h"
@@ -73,6 +74,9 @@ RelayedCalls::RelayedCalls(RuntimeSettings& settings, ProcessLog& log,
       [](Node& node, auto&, auto& response) { return FillRepairNeeds(node, response); });
   Add<v1::RepairNeed, v1::ClearRepairNeedResponse>(
       [](Node& node, auto& request, auto&) { return RunClearRepairNeed(node, request); });
+  Add<v1::GetEncryptionRequest, v1::Encryption>(&FillEncryption);
+  Add<v1::ReencryptRequest, v1::Encryption>(
+      [](Node& node, auto&, auto& response) { return RunReencrypt(node, response); });
   Add<v1::GetSettingsRequest, v1::Settings>([&settings](Node&, auto& request, auto& response) {
     return settings.Get(request, &response);
   });

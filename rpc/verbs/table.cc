@@ -14,6 +14,7 @@
 #include "rpc/verbs/log_hash.h"
 #include "rpc/verbs/prepare_accept.h"
 #include "rpc/verbs/progress.h"
+#include "rpc/verbs/purge.h"
 #include "rpc/verbs/read_many.h"
 #include "rpc/verbs/repair.h"
 #include "rpc/verbs/repair_source.h"
@@ -97,6 +98,7 @@ constexpr VerbRow kVerbRows[] = {
     {kFormatHoldVerb, "FORMAT_HOLD", VerbClass::kUrgent},
     {kAdminVerb, "ADMIN", VerbClass::kBulk},
     {kRepairSourceVerb, "REPAIR_SOURCE", VerbClass::kBulk},
+    {kPurgeVerb, "PURGE", VerbClass::kBulk},
 };
 
 constexpr bool VerbNumbersAreUnique() {

@@ -202,6 +202,11 @@ base::Task<void> CommitLog::AwaitPool() {
 
 base::Task<void> CommitLog::Run() {
   while (true) {
+    if (const Interlude interlude = std::exchange(interlude_, nullptr); interlude != nullptr) {
+      const auto done = std::move(interlude_done_);
+      done->Set(co_await (this->*interlude)());
+      continue;
+    }
     if (std::deque<Group>* const queue = NextQueue(); queue != nullptr) {
       instruments_.pending_bytes.Set(static_cast<int64_t>(pending_bytes_));
       co_await WriteNextGroup(queue);
@@ -328,6 +333,35 @@ base::Task<absl::Status> CommitLog::Rotate(uint64_t group_bytes) {
 
 base::Task<void> CommitLog::PrepareSpare() {
   if (!stopping_) (void)co_await pool_.Prepare();
+}
+
+// Writes go on while the new file is prepared.
+base::Task<absl::StatusOr<uint64_t>> CommitLog::Renew() {
+  const auto turn = co_await renewing_.Acquire(1);
+  THOLOS_CO_RETURN_IF_ERROR(co_await BetweenGroups(&CommitLog::RetireFiles));
+  THOLOS_CO_RETURN_IF_ERROR(co_await pool_.Prepare());
+  THOLOS_CO_RETURN_IF_ERROR(co_await BetweenGroups(&CommitLog::RotateEarly));
+  co_return next_.segment - 1;
+}
+
+base::Task<absl::Status> CommitLog::BetweenGroups(Interlude interlude) {
+  THOLOS_CO_RETURN_IF_ERROR(CheckAppend(0, /*is_light=*/true));
+  const auto done = interlude_done_ = std::make_shared<base::Completion<absl::Status>>();
+  interlude_ = interlude;
+  work_.Set();
+  co_return co_await done->Wait();
+}
+
+base::Task<absl::Status> CommitLog::RetireFiles() {
+  co_await pool_.RetireFiles();
+  co_return absl::OkStatus();
+}
+
+base::Task<absl::Status> CommitLog::RotateEarly() {
+  THOLOS_CO_RETURN_IF_ERROR(poison_);
+  THOLOS_CO_RETURN_IF_ERROR(co_await Rotate(0));
+  next_ = {active_->id, 0};
+  co_return absl::OkStatus();
 }
 
 // Syncs beside writes ----------------------------------------------------------------------------

@@ -168,6 +168,10 @@ class CommitLog {
   // The caller needs no record before `position` any more.
   base::Task<void> Discard(LogPosition position) { return pool_.Discard(position.segment); }
 
+  // Goes on in a new file, and recycles none of the present ones. Returns the last id of those.
+  base::Task<absl::StatusOr<uint64_t>> Renew();
+  absl::Status CheckRemoved(uint64_t last_id) const { return pool_.CheckRemoved(last_id); }
+
   // All segment files together have this size, prepared ones included.
   uint64_t bytes() const { return pool_.bytes(); }
   // The segment files that hold records have this size.
@@ -216,6 +220,11 @@ class CommitLog {
   bool FitsActive(uint64_t group_bytes) const;
   base::Task<absl::Status> Rotate(uint64_t group_bytes);
   base::Task<void> PrepareSpare();
+  // Has Run do this between two groups.
+  using Interlude = base::Task<absl::Status> (CommitLog::*)();
+  base::Task<absl::Status> BetweenGroups(Interlude interlude);
+  base::Task<absl::Status> RetireFiles();
+  base::Task<absl::Status> RotateEarly();
   void Poison(const absl::Status& why);
   void Complete(Group group, const absl::Status& status, LogPosition place);
   void FailPending(const absl::Status& status);
@@ -243,6 +252,9 @@ class CommitLog {
   absl::Duration quickest_sync_ = absl::InfiniteDuration();
   bool awaits_pool_ = false;
   uint64_t awaited_pool_in_ = 0;  // a segment's id
+  Interlude interlude_ = nullptr;
+  std::shared_ptr<base::Completion<absl::Status>> interlude_done_;
+  base::Semaphore renewing_{1};
   base::Event work_;
   bool stopping_ = false;
   absl::Status poison_;

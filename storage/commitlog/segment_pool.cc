@@ -79,6 +79,9 @@ base::Task<absl::Status> SegmentPool::PrepareFor(uint64_t stream_bytes) {
   while (!suffices()) size_ += base::File::kBlockBytes;
   co_await RemoveOversized();
   absl::StatusOr<Segment> segment = co_await Make(++last_id_);
+  // A recycled file was not under the present key (encryption/file_writer.h), and is gone now.
+  for (size_t left = recycled_.size() + 1; absl::IsAborted(segment.status()) && left > 0; --left)
+    segment = co_await Make(last_id_);
   if (!segment.ok()) {
     const std::string line =
         base::StrCat("commit log: no new segment: ", base::ToStd(segment.status().message()));
@@ -182,7 +185,8 @@ base::Task<void> SegmentPool::Discard(uint64_t segment) {
   // The archive or the spool may have the same blocks.
   const size_t kept = size_ < options_.segment_bytes ? std::min<size_t>(1, options_.recycled_max)
                                                      : options_.recycled_max;
-  co_await RemoveBeyond(archives() || spooled ? 0 : kept);
+  const bool has_retired = !recycled_.empty() && recycled_.begin()->first <= last_retired_;
+  co_await RemoveBeyond(archives() || spooled || has_retired ? 0 : kept);
   co_await RemoveOversized();
 }
 
@@ -240,6 +244,23 @@ base::Task<void> SegmentPool::Stop() {
   auto lock = co_await directory_.Acquire(1);
   stopped_ = true;
   // The next start reads every file that is there.
+  co_await RemoveUnused();
+}
+
+base::Task<void> SegmentPool::RetireFiles() {
+  auto lock = co_await directory_.Acquire(1);
+  last_retired_ = last_id_;
+  co_await RemoveUnused();
+}
+
+absl::Status SegmentPool::CheckRemoved(uint64_t last_id) const {
+  const uint64_t oldest = recycled_.empty() ? oldest_sealed() : recycled_.begin()->first;
+  if (oldest == 0 || oldest > last_id) return absl::OkStatus();
+  return absl::UnavailableError(
+      base::StrCat("commit log: ", PathOf(oldest), " could not be removed"));
+}
+
+base::Task<void> SegmentPool::RemoveUnused() {
   if (const auto spare = std::exchange(spare_, std::nullopt); spare.has_value()) {
     (void)co_await spare->file->Close();
     co_await DropFile(spare->id);

@@ -87,6 +87,10 @@ class SegmentPool {
   base::Task<void> Seal(Segment segment);
   // Nobody needs records of segments before `segment`.
   base::Task<void> Discard(uint64_t segment);
+  // Removes the spare, and recycles none of the present files. REQUIRES: nobody is between Prepare and Next.
+  base::Task<void> RetireFiles();
+  // An error if a file up to this id is left.
+  absl::Status CheckRemoved(uint64_t last_id) const;
   // Removes what holds no records.
   base::Task<void> Stop();
 
@@ -116,6 +120,7 @@ class SegmentPool {
   base::Task<absl::StatusOr<std::unique_ptr<base::File>>> OpenRecycled(uint64_t id);
   base::Task<absl::Status> PrepareFile(base::File& file, std::string_view header);
   base::Task<void> DropFile(uint64_t id);
+  base::Task<void> RemoveUnused();
   base::Task<absl::Status> RemoveDurably(uint64_t id, uint64_t size);
   base::Task<void> RemoveBeyond(size_t keep);
   base::Task<void> RemoveOversized();
@@ -137,6 +142,7 @@ class SegmentPool {
   std::map<uint64_t, uint64_t> recycled_;   // id -> size
   uint64_t size_ = options_.segment_bytes;  // of the spare, or of the one that is being made
   uint64_t last_id_ = 0;
+  uint64_t last_retired_ = 0;
   uint64_t bytes_ = 0;
   uint64_t used_bytes_ = 0;
   bool removal_failed_ = false;

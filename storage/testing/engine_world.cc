@@ -8,10 +8,12 @@
 #include "base/strings.h"
 #include "data/codec.h"
 #include "data/counter.h"
+#include "encryption/rewrite.h"
 #include "sstable/format.h"
 #include "storage/directories.h"
 #include "storage/disk/disk_budget.h"
 #include "storage/manifest.h"
+#include "storage/upkeep.h"
 
 namespace tholos::storage {
 namespace {
@@ -96,15 +98,40 @@ void EngineWorld::BootWithShards(int shards) {
   world.KillAndBoot();
 }
 
+base::FileSystem& EngineWorld::NewFileSystem() {
+  if (keyring_ == nullptr) return world.files();
+  auto& files = *encrypted_.emplace_back(std::make_unique<encryption::EncryptedFiles>(
+      encryption::EncryptedFiles::Options(), world.files(), world.random(), *keyring_));
+  if (const auto key = keyring_->newest()) files.SetKey(*key);
+  return files;
+}
+
+void EngineWorld::AddKey() {
+  keys_.emplace_back(encryption::kKeyBytes, static_cast<char>(keys_.size()));
+  keyring_->Set(keys_);
+  if (!encrypted_.empty()) encrypted_.back()->SetKey(encryption::IdOfKey(keys_.back()));
+}
+
+base::Task<absl::Status> EngineWorld::RotateKey() {
+  AddKey();
+  THOLOS_CO_RETURN_IF_ERROR(co_await UpkeepOf(*engine).RenewLogs(/*discard=*/false));
+  const auto pace = [](uint64_t) { return base::Task<absl::Status>::Ready(absl::OkStatus()); };
+  const std::string work_file = options.directory + "/.rewrite";
+  co_return co_await encryption::RewriteFiles(
+      {*encrypted_.back(), *encrypted_.back(), pace},
+      {{options.directory + "/commitlog", work_file}, {options.directory + "/tables", work_file}});
+}
+
 base::Task<absl::Status> EngineWorld::Open() {
+  base::FileSystem& files = NewFileSystem();
   engine = nullptr;
   world.executor().SetShardingBits(sharding_bits);
   disk = std::make_shared<DiskBudget>(
       DiskBudget::Options{options.directory, options.commitlog_segment_bytes,
                           world.executor().shard_count()},
-      world.files(), world.clock());
-  const EngineDeps deps{world.clock(), world.random(), world.executor(), world.files(), metrics,
-                        world.log(),   reconciled,     nullptr,          nullptr,       disk};
+      files, world.clock());
+  const EngineDeps deps{world.clock(), world.random(), world.executor(), files,   metrics,
+                        world.log(),   reconciled,     nullptr,          nullptr, disk};
   THOLOS_CO_ASSIGN_OR_RETURN(std::unique_ptr<Engine> opened,
                              co_await Engine::Open(options, deps, schema));
   engine = &world.node().Own(std::move(opened));
@@ -174,7 +201,10 @@ std::vector<std::string> EngineWorld::Orphans() {
   const std::vector<std::string> files = Files();
   for (const std::string& path : files) {
     if (!path.ends_with("/manifest")) continue;
-    auto manifest = DecodeManifest(*world.files().Peek(path));
+    auto manifest = DecodeManifest(
+        encrypted_.empty()
+            ? *world.files().Peek(path)
+            : world.Run(base::ReadFile(*encrypted_.back(), path, 1 << 20)).value_or(""));
     if (!manifest.ok()) continue;
     for (const LiveTable& table : manifest->tables) {
       live.insert(

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "base/sim/test_world.h"
+#include "encryption/encrypted_files.h"
 #include "storage/engine.h"
 #include "storage/testing/model.h"
 
@@ -32,6 +33,12 @@ class EngineWorld {
   // Open() to its end.
   absl::Status OpenNow() { return world.Run(Open()); }
   void StopNow() { world.Run(engine->Stop()); }
+
+  // From the next Open on, the engine has an encrypting file system. Its files are plain until there is a key.
+  void Encrypt() { keyring_ = std::make_unique<encryption::Keyring>(); }
+  void AddKey();
+  // Adds a key, and rewrites all files under it while the engine goes on.
+  base::Task<absl::Status> RotateKey();
 
   int64_t now_seconds() { return world.clock().WallSeconds(); }
   base::Deadline Soon() { return world.clock().Now() + absl::Seconds(10); }
@@ -61,6 +68,11 @@ class EngineWorld {
 
  private:
   base::Task<void> ListInto(std::string directory, std::vector<std::string>* files);
+  base::FileSystem& NewFileSystem();
+
+  std::vector<std::string> keys_;
+  std::unique_ptr<encryption::Keyring> keyring_;
+  std::vector<std::unique_ptr<encryption::EncryptedFiles>> encrypted_;  // one for each Open
 };
 
 // A row of ks.t0 whose value cannot be compressed, and the deletion of its partition.

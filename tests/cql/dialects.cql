@@ -19,11 +19,11 @@ SELECT table_name, caching, compaction FROM system_schema.tables WHERE keyspace_
 -- 'six' | {'keys': 'NONE', 'rows_per_partition': 'NONE'} | {'class': 'org.apache.cassandra.db.compaction.UnifiedCompactionStrategy', 'overlap_inclusion_method': 'SINGLE', 'scaling_parameters': '2', 'target_sstable_size': '2GiB'}
 -- 'two' | {'keys': 'NONE', 'rows_per_partition': 'ALL'} | {'class': 'org.apache.cassandra.db.compaction.TimeWindowCompactionStrategy', 'max_threshold': '32', 'min_threshold': '4'}
 ALTER TABLE six WITH scylla_encryption_options = {'cipher_algorithm': 'AES'};
--- error config: line 1:71 scylla_encryption_options.cipher_algorithm = AES is not supported: Tholos does not encrypt its files. Encrypt the volume, and remove the option
+-- error config: line 1:71 scylla_encryption_options.cipher_algorithm = AES is not supported: Tholos encrypts whole nodes, with the setting master_key. Remove the option
 ALTER TABLE six WITH compression = {'class': 'EncryptingLZ4Compressor'};
--- error config: line 1:46 compression.class = EncryptingLZ4Compressor is not supported: Tholos does not encrypt its files. Encrypt the volume, and remove the option
+-- error config: line 1:46 compression.class = EncryptingLZ4Compressor is not supported: Tholos encrypts whole nodes, with the setting master_key. Remove the option
 ALTER TABLE six WITH custom_properties = {'encryption_specification': {'encryption_type': 'CUSTOMER_MANAGED_KMS_KEY'}};
--- error config: line 1:71 custom_properties.encryption_specification is not supported: Tholos does not encrypt its files. Encrypt the volume, and remove the option
+-- error config: line 1:71 custom_properties.encryption_specification is not supported: Tholos encrypts whole nodes, with the setting master_key. Remove the option
 ALTER TABLE six WITH custom_properties = {'capacity_mod': {}};
 -- error config: line 1:59 custom_properties.capacity_mod is not supported: the name is unknown
 ALTER TABLE six WITH paxos_grace_second = 1;

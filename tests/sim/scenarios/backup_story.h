@@ -35,8 +35,12 @@ class BackupStory {
   // The first `nodes` machines are the cluster; two more are spare.
   BackupStory(backup::MemoryStores& stores, int nodes, uint64_t seed = 3,
               const std::string& datacenter = "datacenter1",
-              uint64_t disk_bytes = ClusterOptions().disk_bytes)
-      : options_{.stores = &stores,
+              uint64_t disk_bytes = ClusterOptions().disk_bytes,
+              std::shared_ptr<encryption::Keyring> first_keyring = nullptr,
+              uint32_t first_level = 0)
+      : keyring(std::move(first_keyring)),
+        known_format_level(first_level),
+        options_{.stores = &stores,
                  .free_bytes_min = 1 << 20,
                  .patience = absl::Minutes(2),
                  .piece_bytes = 16 << 10,
@@ -48,12 +52,18 @@ class BackupStory {
                   .configure =
                       [this](int, node::NodeOptions& options) {
                         options.backup = options_;
+                        options.keyring = keyring;
+                        options.known_format_level = known_format_level;
                         options.balance_after = absl::InfiniteDuration();
                       },
                   .disk_bytes = disk_bytes}) {
     for (const int n : cluster_.InUse()) cluster_.Boot(n);
     AwaitRest();
   }
+
+  // Both are for the boots from now on.
+  std::shared_ptr<encryption::Keyring> keyring;
+  uint32_t known_format_level = 0;
 
   SimCluster& cluster() { return cluster_; }
   void Pass(absl::Duration time) { cluster_.simulation().RunFor(time); }

@@ -35,6 +35,7 @@ SimCluster::SimCluster(ClusterOptions options)
     machine.shards = options_.shards;
     members_[n].machine = &simulation_.AddNode(name(n), machine);
     members_[n].machine->files().SetCapacity(options_.disk_bytes);
+    members_[n].watched_files = key_streams_.Watch(members_[n].machine->files());
     members_[n].machine->OnEnd([this, n] { Ended(n); });
     const auto known =
         std::find(datacenter_names_.begin(), datacenter_names_.end(), place(n).datacenter);
@@ -164,9 +165,10 @@ base::Task<void> SimCluster::RunNode(int n, uint64_t incarnation) {
   if (options_.seed % 6 == 5) options.open_sstables_max = 4;
   if (options_.seed % 3 != 1) options.merged_stream_bytes_min = 0;
   if (options_.configure) options_.configure(n, options);
+  base::FileSystem& files = options.keyring != nullptr ? *member.watched_files : machine.files();
   auto started = co_await node::Node::Start(
-      options, node::NodeDeps{machine.clock(), machine.random(), machine.executor(),
-                              machine.files(), transport, *member.metrics, machine.log()});
+      options, node::NodeDeps{machine.clock(), machine.random(), machine.executor(), files,
+                              transport, *member.metrics, machine.log()});
   if (!started.ok()) {
     errors_.push_back(base::StrCat(name(n), " did not start: ", started.status().ToString()));
     // It has left the cluster while it was down.

@@ -13,6 +13,7 @@
 #include "base/seeded_bugs.h"
 #include "base/sim/sim_node.h"
 #include "base/sim/simulation.h"
+#include "encryption/testing/key_streams.h"
 #include "node/node.h"
 #include "rpc/sim_network.h"
 #include "rpc/sim_transport.h"
@@ -114,6 +115,8 @@ class SimCluster {
   // On node n, if it serves: everything is flushed, and compacted, whether or not they succeed;
   // then `done`, unless the node dies before.
   void FlushAndCompact(int n, bool compact, std::function<void()> done);
+  // It watches the nodes that have a master key.
+  const encryption::KeyStreams& key_streams() const { return key_streams_; }
   // Through which all wall clocks are moved.
   WallClocks& wall_clocks() { return wall_clocks_; }
 
@@ -143,6 +146,7 @@ class SimCluster {
     std::string replaces;
     node::Node* node = nullptr;  // while it serves
     std::unique_ptr<base::Metrics> metrics;
+    std::unique_ptr<base::FileSystem> watched_files;
     std::map<uint64_t, Pending> pending;
   };
   base::Task<void> RunNode(int n, uint64_t incarnation);
@@ -159,6 +163,7 @@ class SimCluster {
   std::vector<std::string> datacenter_names_;
   std::map<std::pair<int, int>, std::shared_ptr<rpc::Bottleneck>> bottlenecks_;
   uint64_t next_query_ = 1;
+  encryption::KeyStreams key_streams_;
   base::sim::Simulation simulation_;
   rpc::SimNetwork network_;
   WallClocks wall_clocks_;

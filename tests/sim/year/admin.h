@@ -54,6 +54,11 @@ class Admin {
   Task<absl::Status> SetAutoCompaction(int n, bool enabled);
   Task<absl::Status> SetStreamLimits(int n, uint64_t bytes_per_second);
   Task<absl::Status> SetTraceProbability(int n, double probability);
+  // These two only begin the work.
+  Task<absl::Status> CountEncryptedFiles(int n);
+  Task<absl::Status> Reencrypt(int n);
+  // One poll of the keyspace's purge. `id` is 0 before it begins, and again when it is complete.
+  Task<absl::Status> Purge(int n, std::shared_ptr<int64_t> id);
   // Returns when the process waits to be stopped.
   Task<absl::Status> Drain(int n);
 

@@ -96,7 +96,7 @@ void Backups::BeginRestore(Moment moment) {
 
 // What `list` shows must be restorable. Most of a long window is a leap, so the time is near its end.
 Task<std::optional<Backups::Moment>> Backups::AnyPointInTime() {
-  const auto store = world_.stores().Open();
+  const auto store = world_.OpenStore();
   const auto listing = co_await backup::ListBackups(*store);
   if (!listing.ok() || listing->windows.empty()) co_return std::nullopt;
   const auto& [first, last, cluster, except] = listing->windows.back();

@@ -5,6 +5,7 @@
 
 #include "base/metrics.h"
 #include "base/status_macros.h"
+#include "encryption/encrypted_files.h"
 #include "storage/upkeep.h"
 
 namespace tholos::sim::year {
@@ -47,12 +48,18 @@ base::Task<absl::StatusOr<std::vector<data::Partition>>> TakeCensus(base::sim::S
   options.mutation_bytes_max = 16 << 10;
   options.compactions_per_shard = 0;
   base::Metrics metrics;
+  std::optional<encryption::EncryptedFiles> decrypted;
+  if (census.keyring != nullptr)
+    decrypted.emplace(encryption::EncryptedFiles::Options(), machine.files(), machine.random(),
+                      *census.keyring);
+  base::FileSystem& files =
+      decrypted.has_value() ? static_cast<base::FileSystem&>(*decrypted) : machine.files();
   THOLOS_CO_ASSIGN_OR_RETURN(
       const auto engine,
-      co_await storage::Engine::Open(std::move(options),
-                                     {machine.clock(), machine.random(), machine.executor(),
-                                      machine.files(), metrics, machine.log()},
-                                     census.schema));
+      co_await storage::Engine::Open(
+          std::move(options),
+          {machine.clock(), machine.random(), machine.executor(), files, metrics, machine.log()},
+          census.schema));
   auto partitions = co_await ReadAroundDamage(*engine, census);
   co_await engine->Stop();
   co_return partitions;

@@ -8,6 +8,7 @@
 #include "absl/status/statusor.h"
 #include "base/sim/sim_node.h"
 #include "data/partition.h"
+#include "encryption/keyring.h"
 #include "storage/engine.h"
 #include "tests/sim/year/disks.h"
 
@@ -23,6 +24,7 @@ struct Census {
   data::Schema::Ptr schema;
   data::TableId table;
   bool intact_files_only = false;  // Otherwise the readable parts of damaged files count too.
+  std::shared_ptr<encryption::Keyring> keyring = nullptr;
 };
 // Runs on `machine`, one call at a time. An error means that no node could start with these files.
 base::Task<absl::StatusOr<std::vector<data::Partition>>> TakeCensus(base::sim::SimNode& machine,

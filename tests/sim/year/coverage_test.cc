@@ -27,7 +27,7 @@ const std::set<std::string>& ReadOnlyCommands() {
       "GetStatus", "GetRing", "GetSchema", "ListSnapshots", "ListRepairNeeds", "GetMetadataLog",
       "GetRingChange", "GetMetrics", "GetNode", "GetGossip", "GetReplicas", "GetTableStats",
       "GetActivity", "GetRepairStatus", "GetBackupJob", "GetBackupStatus", "GetSettings",
-      "GetStopCheck", "GetUpgrade",
+      "GetStopCheck", "GetUpgrade", "GetEncryption",
       // The service takes these actions only as plans.
       "ChangeRing/NONE", "ChangeRing/JOIN", "ChangeRing/REPLACE", "ChangeRing/REPLICATE"};
   return kCommands;
@@ -79,6 +79,8 @@ TEST(YearCoverageTest, EveryStatementAndEveryCommandThatChangesANodeIsSent) {
        {"ChangeRing/MOVE", "ChangeRing/REBUILD", "ChangeRing/BALANCE", "ChangeRing/CANCEL"}},
       {{"move", "weights"}, {"ChangeRing/WEIGH"}},
       {{"stored_settings"}, {"SetSettings"}},
+      {{"encryption"}, {"Reencrypt"}},
+      {{"purge_command"}, {"Purge"}},
       {{"purge", "lossy_writes", "stalled_hints"}, {"ClearRepairNeed"}},
       {{"several_dead"}, {"TakeOverMetadataLog"}, 25}};
   auto statements = StatementTypes(std::make_index_sequence<std::variant_size_v<cql::Statement>>());

@@ -52,9 +52,13 @@ void CutCommitLog(base::sim::DiskImage& disk, const std::string& data_directory,
   DirectoryCopy copy = CopyDirectory(disk, directory);
   for (auto& [path, content] : copy) {
     if (!content.has_value() || !path.ends_with(".log")) continue;
+    // A segment that was rewritten under another key is never written again, and so loses no tail.
+    const bool is_encrypted = content->starts_with("THOLCRYP");
+    if (is_encrypted && (*content)[12] != 2) continue;
+    const size_t header = is_encrypted ? base::File::kBlockBytes : 0;
     const size_t last = content->find_last_not_of('\0');
-    if (last == std::string::npos || last < kSector) continue;
-    const size_t kept = (1 + random.Below(last / kSector)) * kSector;
+    if (last == std::string::npos || last < header + kSector) continue;
+    const size_t kept = header + (1 + random.Below((last - header) / kSector)) * kSector;
     content->replace(kept, std::string::npos, content->size() - kept, '\0');
   }
   ReplaceDirectory(disk, directory, copy);

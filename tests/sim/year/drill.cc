@@ -274,7 +274,7 @@ Task<void> Drill::Prune() {
   Restore plan = CopyRequest(table, std::min(AnyTime(table), Clock() - kSecond));
   plan.set_plan_only(true);
   const bool was_possible = (co_await Send(plan)).error().empty();
-  const auto store = world_.stores().Open();
+  const auto store = world_.OpenStore();
   const auto pruned =
       co_await backup::PruneBackups(*store, {.now_micros = Clock() + (kSecond * 2 * 86'400),
                                              .before_micros = plan.at_micros(),

@@ -53,7 +53,9 @@ Task<void> Drill::LoseObjects() {
   co_await Write(3);
   const auto share = world_.Pick<double>({0.15, 0.4, 1});
   for (const auto& [key, bytes] : std::map(objects)) {
-    if (before.contains(key) || !key.ends_with(kind) || !world_.Chance(share)) continue;
+    if (before.contains(key) || !(key.ends_with(kind) || key.ends_with(kind + "-enc")) ||
+        !world_.Chance(share))
+      continue;
     const bool missing = bytes.empty() || world_.Chance(0.5);
     world_.Note(key + (missing ? " goes missing" : " is damaged"));
     if (missing) objects.erase(key);

@@ -52,11 +52,13 @@ Task<void> Year::StartCopies() {
   ++world_.report().faults;
   Rules rules = cut_off ? world_.links().CutOff(machines) : Rules();
   for (CopiedNode& copy : copies) {
-    copy.Boot([=, faults = world_.faults()](node::NodeOptions& options) {
-      options.faults = faults;
-      if (with_seeds) options.seeds = addresses;
-      if (as_new_cluster) options.copy_of = std::exchange(options.cluster_name, "staging");
-    });
+    copy.Boot(
+        [=, faults = world_.faults(), keyring = world_.keyring()](node::NodeOptions& options) {
+          options.keyring = keyring;
+          options.faults = faults;
+          if (with_seeds) options.seeds = addresses;
+          if (as_new_cluster) options.copy_of = std::exchange(options.cluster_name, "staging");
+        });
   }
   const auto is_displaced = [&] {
     return std::ranges::any_of(addresses, std::bind_front(AnyNodeUsesAddress, std::ref(world_)));

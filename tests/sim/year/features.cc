@@ -48,6 +48,8 @@ constexpr FeatureInfo kFeatureTable[] = {
     {kBackups, "backups", 0.3, "Backups, snapshots and points in time are restored beside the tables, while the store fails too."},
     {kWeights, "weights", 0.4, "Nodes have different weights, which the operator changes."},
     {kStoredSettings, "stored_settings", 0.4, "The operator stores and resets a setting for the cluster."},
+    {kEncryption, "encryption", 0.3, "Files and backups are encrypted. The operator rotates the master key, and rewrites files."},
+    {kPurgeCommand, "purge_command", 0.15, "The operator runs `tholos purge` again and again."},
 
     {kTwoDatacenters, "two_datacenters", 0.45, "The cluster has two datacenters."},
     {kDeadNode, "dead_node", 0.4, "A machine or its disk is lost, and the node is replaced or removed."},

@@ -50,6 +50,8 @@ enum class Feature : uint8_t {
   kBackups,
   kWeights,
   kStoredSettings,
+  kEncryption,
+  kPurgeCommand,
   // Faults.
   kTwoDatacenters,
   kDeadNode,

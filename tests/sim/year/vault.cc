@@ -110,8 +110,12 @@ Vault::Rows Vault::LiveRows(const std::vector<data::Partition>& partitions) {
 
 Census Vault::CensusOf(int n) {
   const std::string directory = world_.cluster().DataDirectory(n);
-  return {CopyDirectory(world_.cluster().machine(n).files().image(), directory), directory, schema_,
-          table_};
+  return {CopyDirectory(world_.cluster().machine(n).files().image(), directory),
+          directory,
+          schema_,
+          table_,
+          /*intact_files_only=*/false,
+          world_.keyring()};
 }
 
 Task<std::map<int, Vault::Rows>> Vault::Count(Disks disks, bool intact_files_only) {

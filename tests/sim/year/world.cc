@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/algorithm/container.h"
+#include "backup/encrypted_store.h"
 #include "base/async/scope.h"
 #include "base/errors.h"
 #include "base/strings.h"
@@ -95,11 +96,29 @@ World::World(const RunOptions& options, Coverage* coverage)
       driver_(cluster_.simulation().AddNode("driver", {.shards = 1, .background_loops = 1})),
       requests_open_(static_cast<size_t>(cluster_.size())),
       closed_incarnations_(static_cast<size_t>(cluster_.size())) {
+  if (Has(Feature::kEncryption)) {
+    keyring_ = std::make_shared<encryption::Keyring>();
+    AddMasterKey();
+  }
   if (options.print_trace) {
     cluster_.simulation().trace().set_sink([](std::string_view line) {
       std::printf("%.*s\n", static_cast<int>(line.size()), line.data());
     });
   }
+}
+
+void World::AddMasterKey() {
+  master_keys_.emplace_back(encryption::kKeyBytes, static_cast<char>(master_keys_.size() + 1));
+  keyring_->Set(master_keys_);
+}
+
+std::unique_ptr<backup::Store> World::OpenStore() {
+  static const std::atomic<bool> never = false;
+  if (keyring_ == nullptr) return stores_.Open();
+  if (stores_of_tool_ == nullptr)
+    stores_of_tool_ = std::make_unique<backup::EncryptedStores>(stores_, driver_.random(),
+                                                                *keyring_, [] { return true; });
+  return *stores_of_tool_->Open("", never);
 }
 
 // One datacenter has three to five nodes. Two have three and two or three.
@@ -113,13 +132,14 @@ ClusterOptions World::MakeClusterOptions(const RunOptions& options) {
   }
   const auto hints_window =
       Pick<absl::Duration>({absl::Minutes(1), absl::Hours(3), absl::Hours(720)});
+  const bool encrypts_late = options.seed % 3 == 0 && !Has(Feature::kBackups);
   return {.seed = options.seed,
           .places = std::move(places),
           .first = first,
           .shards = Chance(0.3) ? 2 : 1,
           .faults = options.faults,
           .configure =
-              [this, hints_window](int n, node::NodeOptions& node) {
+              [this, hints_window, encrypts_late](int n, node::NodeOptions& node) {
                 node.hints_window = hints_window;
                 node.clock_skew_max = node::NodeOptions().clock_skew_max;
                 // The timeline must know of every ring change, so the operator balances the ring.
@@ -138,6 +158,9 @@ ClusterOptions World::MakeClusterOptions(const RunOptions& options) {
                                               [this, n] { cluster_.Retire(n); });
                 };
                 if (Has(Feature::kWeights)) node.weight = uint32_t{500} << (n % 3);
+                // In some seeds a machine gets the key only when it restarts.
+                if (!encrypts_late || cluster_.machine(n).incarnation() > 1)
+                  node.keyring = keyring_;
                 AttachSettings(n, node);
                 if (!Has(Feature::kBackups)) return;
                 node.backup = {.stores = &stores_,

@@ -17,6 +17,7 @@
 #include "base/async/task.h"
 #include "base/uuid.h"
 #include "cluster/metadata.h"
+#include "encryption/keyring.h"
 #include "tests/sim/workloads/workload.h"
 #include "tests/sim/world/planner.h"
 #include "tests/sim/world/sim_cluster.h"
@@ -68,6 +69,11 @@ class World {
 
   SimCluster& cluster() { return cluster_; }
   backup::MemoryStores& stores() { return stores_; }
+  // The store as the tool sees it.
+  std::unique_ptr<backup::Store> OpenStore();
+  // All nodes share it. Null without Feature::kEncryption.
+  const std::shared_ptr<encryption::Keyring>& keyring() const { return keyring_; }
+  void AddMasterKey();
   base::sim::SimNode& driver() { return driver_; }
   Links& links() { return links_; }
   Timeline& timeline() { return timeline_; }
@@ -182,6 +188,9 @@ class World {
   bool havoc_ = false;
   bool hints_ = true;
   backup::MemoryStores stores_;
+  std::vector<std::string> master_keys_;
+  std::shared_ptr<encryption::Keyring> keyring_;
+  std::unique_ptr<backup::Stores> stores_of_tool_;
   PreparedCounts prepared_;
   std::map<int, std::shared_ptr<node::RuntimeSettings>> settings_;
   SimCluster cluster_;

@@ -26,6 +26,7 @@ Task<void> Year::Script() {
     co_await drill.Run();
   }
   if (world_.Has(Feature::kHavoc)) co_await Havoc();
+  CheckKeyStreams();
 }
 
 Task<void> Year::RunEpisodes() {
@@ -138,6 +139,11 @@ void Year::StartClients() {
   watchers_.Add("y.ledger", " WHERE p = 1");
   watchers_.Add("y.ledger", " WHERE token(p) > 0");
   start(1, 8000, [this] { return Maintain(); });
+  if (world_.Has(kEncryption)) start(1, 6000, [this] { return RotateKeys(); });
+  if (world_.Has(kPurgeCommand))
+    start(1, 3000, [this, id = std::make_shared<int64_t>()]() -> Task<void> {
+      (void)co_await admin_.Purge(world_.AnyNode(), id);
+    });
   if (world_.Has(kStoredSettings)) start(1, 10000, [this] { return intent_.ChangeSetting(); });
   if (world_.Has(kBackups)) start(1, 1500, [this] { return backups_.Step(); });
 }
@@ -156,6 +162,18 @@ Task<void> Year::Maintain() {
   (void)co_await admin_.PauseRepair(n, true);
   co_await base::SleepFor(world_.Millis(0, 500));
   (void)co_await admin_.PauseRepair(n, false);
+}
+
+Task<void> Year::RotateKeys() {
+  constexpr size_t kKeysMax = 100;
+  if (world_.Chance(0.3) && world_.keyring()->listed().size() < kKeysMax) world_.AddMasterKey();
+  const int n = world_.AnyNode();
+  (void)co_await (world_.Chance(0.7) ? admin_.Reencrypt(n) : admin_.CountEncryptedFiles(n));
+}
+
+void Year::CheckKeyStreams() {
+  const std::string& violation = world_.cluster().key_streams().violation();
+  if (!violation.empty()) world_.Violation(violation);
 }
 
 Task<void> Year::RunEpisode(Feature kind) {
@@ -227,6 +245,7 @@ Task<void> Year::Audit() {
   co_await world_.PauseClients();
   co_await AwaitRest();
   world_.Note("audit");
+  CheckKeyStreams();
   co_await watchers_.CheckAcknowledged();
   co_await intent_.Audit();
   co_await tables_.Audit();

@@ -58,6 +58,8 @@ class Year {
   void StartClients();
   Task<void> RunEpisode(Feature kind);
   Task<void> Maintain();
+  Task<void> RotateKeys();
+  void CheckKeyStreams();
   // Returns when the cluster is at rest; it is a violation if it never is.
   Task<void> AwaitRest();
   // Pauses the clients, checks all tables at rest, and resumes the clients.

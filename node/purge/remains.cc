@@ -1,0 +1,109 @@
+#include "node/purge/remains.h"
+
+#include "backup/service.h"
+#include "backup/text.h"
+#include "base/status_macros.h"
+#include "cluster/metadata_log.h"
+#include "coordinator/system_schema.h"
+#include "data/schema/cdc.h"
+#include "data/schema/tombstone_gc.h"
+#include "node/node_options.h"
+#include "storage/directories.h"
+
+namespace tholos::node {
+namespace {
+
+using base::Task;
+using Sentences = std::vector<std::string>;
+
+std::string SpanText(int64_t seconds) {
+  if (seconds >= 86400 && seconds % 86400 == 0) return base::StrCat(seconds / 86400, "d");
+  return seconds == 0 ? "0s" : absl::FormatDuration(absl::Seconds(seconds));
+}
+
+Task<absl::Status> AddOfTable(const PurgeContext& context, const data::TableSchema& table,
+                              Sentences* out) {
+  const std::string name = table.QualifiedName();
+  out->push_back(base::StrCat(
+      "Tombstones of ", name, " keep the keys of deleted rows and collection elements for ",
+      SpanText(data::GraceSeconds(table)),
+      " after the deletion, and until a later repair. A purge after that removes them."));
+  if (const int32_t ttl = data::CdcLimitsOf(table).ttl_seconds; table.options.cdc)
+    out->push_back(base::StrCat(
+        "The change log of ", name, " keeps the keys of changed rows ",
+        ttl == 0 ? "until it is full" : "for up to " + SpanText(int64_t{ttl} * 5 / 4), "."));
+  const std::string directory =
+      base::StrCat(storage::TablesDirectory(context.options.data_directory), "/",
+                   storage::TableDirectoryName(table), "/");
+  for (const char* kept : {"damaged", "backups", "outgoing", "incoming"}) {
+    const auto files = co_await context.deps.fs.List(directory + kept);
+    if (!files.ok() && !absl::IsNotFound(files.status())) co_return files.status();
+    if (files.ok() && !files->empty())
+      out->push_back(base::StrCat(
+          "The files in the directory ", kept, "/ of ", name, " stay until ",
+          std::string_view(kept).ends_with("ing") ? "their stream ends." : "you remove them."));
+  }
+  co_return absl::OkStatus();
+}
+
+Task<absl::Status> AddOfBackups(const PurgeContext& context, const PurgeScope& scope,
+                                Sentences* out) {
+  backup::Snapshots& snapshots = context.node.backup().snapshots();
+  std::vector<backup::LocalSnapshot> unreadable;
+  THOLOS_CO_ASSIGN_OR_RETURN(const auto all, co_await snapshots.List(&unreadable));
+  for (const backup::LocalSnapshot& snapshot : all) {
+    if (!scope.Selects(snapshot.keyspace, snapshot.table)) continue;
+    constexpr int64_t kHourMicros =
+        3'600'000'000;  // Nodes differ by moments, and should say the same.
+    const int64_t expiry =
+        (snapshots.ExpiryOf(snapshot.note) + kHourMicros - 1) / kHourMicros * kHourMicros;
+    out->push_back(base::StrCat("The snapshot ", snapshot.name, " of ", snapshot.keyspace, ".",
+                                snapshot.table, " stays until ",
+                                expiry == 0 ? "you remove it" : backup::ShowTime(expiry), "."));
+  }
+  for (const backup::LocalSnapshot& snapshot : unreadable)
+    out->push_back("The damaged snapshot " + snapshot.name + " stays until you remove it.");
+  const backup::Schedule schedule = backup::Schedule::Of(*context.node.metadata().metadata());
+  if (!schedule.location.empty())
+    out->push_back(base::StrCat(
+        "Scheduled backups", schedule.log_stream.IsNil() ? "" : " and shipped commit logs", " in ",
+        schedule.location, " stay for ", SpanText(schedule.keep_seconds + schedule.every_seconds),
+        ", and a dropped table's last one until you prune it."));
+  if (!schedule.log_stream.IsNil())
+    out->push_back("Commit log segments in backup/spool/ stay until they are shipped.");
+  out->push_back("Any backup that you took by hand stays until you prune it.");
+  co_return absl::OkStatus();
+}
+
+}  // namespace
+
+Task<absl::StatusOr<Sentences>> FindRemains(const PurgeContext& context, const PurgeScope& scope) {
+  Sentences remains;
+  for (const auto& table : scope.tables)
+    THOLOS_CO_RETURN_IF_ERROR(co_await AddOfTable(context, *table, &remains));
+  if (!scope.paxos_tables.empty())
+    remains.emplace_back(
+        "The Paxos state keeps partition keys for 3d after their last lightweight transaction, and "
+        "results of transactions for 1h. A purge after that removes them.");
+  THOLOS_CO_ASSIGN_OR_RETURN(const auto entries,
+                             co_await context.deps.fs.List(context.options.data_directory));
+  for (const base::DirectoryEntry& entry : entries) {
+    if (entry.name.starts_with("forked-"))
+      remains.push_back("The directory " + entry.name +
+                        " has a node's old files until you remove it.");
+  }
+  THOLOS_CO_ASSIGN_OR_RETURN(const auto traces,
+                             co_await context.node.engine().Stats(coordinator::SessionsTable().id));
+  if (traces.partitions > 0)
+    remains.emplace_back(
+        "Traces keep statements and their values for 1d. A purge after that removes them.");
+  if (context.options.backup.stores != nullptr)
+    THOLOS_CO_RETURN_IF_ERROR(co_await AddOfBackups(context, scope, &remains));
+  if (!context.options.commitlog_archive_directory.empty())
+    remains.emplace_back("The segments in commitlog_archive stay until you remove them.");
+  if (context.options.audit != nullptr)
+    remains.emplace_back("The audit log keeps statements until its files rotate.");
+  co_return remains;
+}
+
+}  // namespace tholos::node

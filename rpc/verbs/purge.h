@@ -1,0 +1,10 @@
+// Begins one step of a purge on a node, and asks how far it is (node/purge/purger.h). An earlier release responds with kUnimplemented.
+#pragma once
+
+#include "rpc/transport.h"
+
+namespace tholos::rpc {
+
+inline constexpr Verb kPurgeVerb{87};
+
+}  // namespace tholos::rpc
