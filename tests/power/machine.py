@@ -26,7 +26,7 @@ from pathlib import Path
 from connection import ONE, Connection, ServerError
 from harness import BIN
 
-ADDRESS = "127.0.91.1"
+ADDRESS = os.environ.get("THOLOS_POWER_ADDRESS", "127.0.91.1")
 # XFS has the same request and flag, as XFS_IOC_GOINGDOWN.
 EXT4_IOC_SHUTDOWN, EXT4_GOING_FLAGS_NOLOGFLUSH = 0x8004587D, 2
 # The disk is small, so that compactions go in steps.
@@ -83,13 +83,17 @@ def shut_down(mount_point):
 class Machine(contextlib.ExitStack):
     """It begins without power. Leaving its `with` block kills the node, and removes the mounts and the images."""
 
-    def __init__(self, file_system, commitlog_sync, barriers):
+    def __init__(self, file_system, commitlog_sync, barriers, encrypted):
         super().__init__()
         self.file_system, self.commitlog_sync, self.barriers = file_system, commitlog_sync, barriers
         self.directory = Path(self.enter_context(tempfile.TemporaryDirectory(prefix="power-")))
         self.cache, self.data = self.directory / "cache", self.directory / "data"
         self.process, self.mounts = None, []
         self.callback(self._release)
+        # The key file lies outside the disk, as the guide demands.
+        self.key = self.directory / "master.key" if encrypted else None
+        if self.key:
+            self.tool("encryption", "create-key", self.key)
 
     def power_on(self, shards):
         """Mounts the disk, which it formats the first time, and starts the node without waiting for it."""
@@ -104,6 +108,8 @@ class Machine(contextlib.ExitStack):
             run("sync", "--file-system", image)
         self._mount(image, self.data, "loop" if self.barriers else "loop,nobarrier")
         settings = [f"--set={each}" for each in (*SETTINGS, f"commitlog_sync={self.commitlog_sync}")]
+        if self.key:
+            settings.append(f"--set=master_key={self.key}")
         with open(self.directory / "log", "ab") as log:
             self.process = subprocess.Popen(
                 [BIN / "tholosd", "--data", self.data, "--listen", ADDRESS, "--seeds", ADDRESS, "--shards", str(shards), *settings],
@@ -144,6 +150,21 @@ class Machine(contextlib.ExitStack):
 
     def tool(self, *words):
         run(BIN / "tholos", "--host", ADDRESS, *words)
+
+    def begin_tool(self, *words):
+        return subprocess.Popen([BIN / "tholos", "--host", ADDRESS, *words], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
+                                stderr=subprocess.STDOUT, text=True)
+
+    def key_ids(self):
+        return set(re.findall(r"^([0-9a-f]{16}) ", self.key.read_text(), re.M))
+
+    def rotate_key(self):
+        """Returns the new key's id, once the node has recorded it."""
+        old = self.key_ids()
+        self.tool("encryption", "rotate-key", self.key)
+        (new,) = self.key_ids() - old
+        assert wait_for(lambda: new in (self.data / "encryption").read_text(), START_SECONDS_MAX), "the node does not take the new key"
+        return new
 
     def metric(self, name):
         """The sum over all labels, or 0 while the node serves no metrics."""
