@@ -56,8 +56,8 @@ absl::StatusOr<DerivedKey> Keyring::Derive(KeyId id, std::string_view salt,
   absl::Status missing = absl::FailedPreconditionError(
       base::StrCat(what, " is encrypted with the master key ", ShowKeyId(id),
                    newest().has_value() ? ", which is not in the key file"
-                                        : ". Name its file in the node's setting master_key, or in "
-                                          "the tool's option --master-key"));
+                                        : ". The tool takes the key file with --master-key, and a "
+                                          "node with the setting master_key"));
   missing.SetPayload(kMissingKeyPayload, {});
   return missing;
 }

@@ -16,6 +16,7 @@
 #include "base/real/real_executor.h"
 #include "base/real/real_file_system.h"
 #include "base/real/real_random.h"
+#include "base/status_macros.h"
 #include "base/words.h"
 #include "cli/backup/backup_job.h"
 #include "cli/json_output.h"
@@ -53,6 +54,17 @@ auto WithStore(const OfflineLocation& at, Work work, bool authenticates = false,
   return *std::move(result);
 }
 
+// `plain` gets the ids of the backups that are not encrypted, if the tool has a key.
+base::Task<absl::StatusOr<backup::Listing>> ListWithPlain(std::set<std::string>* plain,
+                                                          backup::Store& store) {
+  THOLOS_CO_ASSIGN_OR_RETURN(const auto manifests, co_await store.List(backup::kManifestPrefix));
+  for (const backup::StoredObject& each : manifests) {
+    if (!each.encrypted && store.encryption() == backup::Store::Encryption::kOn)
+      plain->insert(each.key.substr(each.key.find('/') + 1));
+  }
+  co_return co_await backup::ListBackups(store);
+}
+
 std::string ContentsOf(const backup::BackupManifest& manifest) {
   return absl::StrCat(manifest.names.empty() ? "all" : absl::StrJoin(manifest.names, ","),
                       manifest.partial ? " (PARTIAL)" : "",
@@ -63,14 +75,16 @@ std::string ContentsOf(const backup::BackupManifest& manifest) {
 
 void PrintBackups(const OfflineLocation& at) {
   const std::string& location = at.location;
-  const backup::Listing listing = WithStore(at, backup::ListBackups);
+  std::set<std::string> plain;
+  const backup::Listing listing = WithStore(at, std::bind_front(ListWithPlain, &plain));
   std::vector<std::vector<std::string>> rows;
   rows.reserve(listing.backups.size());
   std::vector<std::string> backups;
   for (const backup::BackupSummary& each : listing.backups) {
-    rows.push_back({each.manifest.id, each.cluster, FormatCount(each.tables),
-                    backup::ShowBytes(each.bytes), backup::ShowBytes(each.manifest.sent_bytes),
-                    ContentsOf(each.manifest)});
+    rows.push_back(
+        {each.manifest.id, each.cluster, FormatCount(each.tables), backup::ShowBytes(each.bytes),
+         backup::ShowBytes(each.manifest.sent_bytes),
+         ContentsOf(each.manifest) + (plain.contains(each.manifest.id) ? " (NOT ENCRYPTED)" : "")});
     backups.push_back(JsonObject({{"id", JsonText(each.manifest.id)},
                                   {"cluster", JsonText(each.cluster)},
                                   {"tables", std::to_string(each.tables)},
@@ -98,6 +112,9 @@ void PrintBackups(const OfflineLocation& at) {
                   << backup::ShowTime(span.last) << ", after it was restored or imported\n";
     }
   }
+  if (!plain.empty())
+    std::cout
+        << "A restore that begins with a backup that is not encrypted needs --allow-unencrypted\n";
   if (!listing.problems.empty()) Fail(absl::StrJoin(listing.problems, "\n"));
 }
 

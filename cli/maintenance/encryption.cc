@@ -209,13 +209,14 @@ void ShowEncryption(const GlobalOptions& global, bool rewrites) {
     if (rewrites && node.key_id() != nodes.begin()->second.key_id())
       problems.push_back(address + " has another key file than " + nodes.begin()->first);
   }
-  std::cout << RenderListing({{"Node"},
-                              {"Key"},
-                              {"Encrypted", true},
-                              {"Under old keys", true},
-                              {"Plain", true},
-                              {"Old keys"}},
-                             rows);
+  if (!rows.empty())
+    std::cout << RenderListing({{"Node"},
+                                {"Key"},
+                                {"Encrypted", true},
+                                {"Under old keys", true},
+                                {"Plain", true},
+                                {"Old keys"}},
+                               rows);
   if (!all_answered) problems.emplace_back("not all nodes have taken part");
   if (!problems.empty()) Fail(absl::StrJoin(problems, "\n"));
 }

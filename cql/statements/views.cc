@@ -1,5 +1,6 @@
 // CREATE, ALTER and DROP MATERIALIZED VIEW. Each changes the definitions in the view's table, and needs ALTER on that.
 #include "data/schema/views.h"
+#include "data/schema/purge_option.h"
 
 #include <algorithm>
 
@@ -30,7 +31,7 @@ absl::Status ApplyViewOptions(const std::vector<Option>& options, data::TableSch
       THOLOS_RETURN_IF_ERROR(ApplyTableOption(option, settings));
     }
     if (settings->default_ttl_seconds != 0 || settings->options.cdc ||
-        data::IsTransactional(*settings))
+        data::IsTransactional(*settings) || data::PurgeSecondsOf(*settings) != 0)
       return ErrorAt(option.position, "Cannot set ", option.name,
                      " for a materialized view: set it for the table");
   }

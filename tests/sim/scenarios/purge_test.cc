@@ -135,6 +135,8 @@ TEST(Purge, TheTableOptionErasesInTimeAndReportsWhenItCannot) {
   PrivacyStory story(stores, 3);
   story.CreateTables(" AND purge_within_seconds = 3600");
   EXPECT_FALSE(story.Query("ALTER TABLE t.people WITH purge_within_seconds = 60").ok());
+  EXPECT_FALSE(
+      story.Query("ALTER MATERIALIZED VIEW t.by_email WITH purge_within_seconds = 3600").ok());
   EXPECT_THAT(story.Rows("DESCRIBE TABLE t.people"), HasSubstr("purge_within_seconds = 3600"));
   story.Pass(absl::Minutes(3));
   story.WritePeople("a", "GONE");
