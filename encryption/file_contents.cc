@@ -32,12 +32,27 @@ Task<absl::StatusOr<std::string>> ReadSectors(FileContents::Ptr contents, uint64
   co_return bytes;
 }
 
+absl::StatusOr<std::string> DecryptStream(const FileContents& contents, uint64_t offset,
+                                          absl::StatusOr<std::string> bytes) {
+  if (bytes.ok() && contents.header.has_value())
+    ApplyKeyStream(contents.key, offset, *bytes, bytes->data());
+  return bytes;
+}
+
+Task<absl::StatusOr<std::string>> AwaitStream(FileContents::Ptr contents, uint64_t offset,
+                                              Task<absl::StatusOr<std::string>> reading) {
+  absl::StatusOr<std::string> bytes = co_await std::move(reading);
+  co_return DecryptStream(*contents, offset, std::move(bytes));
+}
+
+// Bytes from the page cache are ready at once, and reads of one row stay on their fast path only if they are passed on so.
 Task<absl::StatusOr<std::string>> ReadStream(FileContents::Ptr contents, uint64_t offset,
                                              size_t length) {
-  auto bytes = co_await contents->file->Read(contents->data_offset() + offset, length);
-  if (bytes.ok() && contents->header.has_value())
-    ApplyKeyStream(contents->key, offset, *bytes, bytes->data());
-  co_return bytes;
+  auto reading = contents->file->Read(contents->data_offset() + offset, length);
+  auto ready = reading.TakeReady();
+  if (!ready.has_value()) return AwaitStream(std::move(contents), offset, std::move(reading));
+  return Task<absl::StatusOr<std::string>>::Ready(
+      DecryptStream(*contents, offset, *std::move(ready)));
 }
 
 }  // namespace
