@@ -93,6 +93,7 @@ struct Request {
   bool unpaged = false;
   PageMemory page_memory;
   std::string paging_state;
+  std::optional<data::TokenRange> tokens;  // as in QueryOptions
   std::optional<int64_t> timestamp;
   // In a batch, the timestamp that one statement is given is that of the later ones, too.
   bool one_timestamp = false;
@@ -140,6 +141,8 @@ class Plan {
   virtual bool is_transactional() const { return false; }
   // It is a write that a request id and a timestamp make safe to repeat.
   virtual bool applies_once() const { return kind() == "transaction"; }
+  // Its rows are those of all token ranges together, and it obeys Request::tokens.
+  virtual bool splits_by_token() const { return false; }
   // "select", "insert", ...: a metric's label.
   virtual std::string_view kind() const = 0;
   // What the client must be allowed: whoever runs a plan has it decided before (auth/roles.h).

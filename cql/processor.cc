@@ -145,6 +145,7 @@ class QueryProcessorImpl final : public QueryProcessor, public Watchable, public
     constexpr uint32_t kAppliesOnceLevel = 12;
     info.applies_once =
         (*plan)->applies_once() && state->transition().format_level >= kAppliesOnceLevel;
+    info.splits_by_token = (*plan)->splits_by_token();
     (*plan)->set_parameters_id(info.parameters_id);
     info.result_columns = (*plan)->result_columns();
     if (const KeyMarkers& markers = (*plan)->key_markers();
@@ -549,7 +550,14 @@ class QueryProcessorImpl final : public QueryProcessor, public Watchable, public
   // One execution of `plan`.
   absl::Status Bind(Shard& shard, const Plan& plan, const ring::ClusterState::Ptr& state,
                     QueryOptions& options, coordinator::TraceHandle trace, Request* request) const {
+    if (options.select_only && plan.kind() != "select")
+      return base::InvalidRequest("only a SELECT can return its rows in Arrow's format");
+    if (options.tokens.has_value() && !plan.splits_by_token())
+      return base::InvalidRequest(
+          "token_range needs a SELECT of a stored table without a partition key, LIMIT, ORDER BY, "
+          "GROUP BY and aggregates");
     shard.Count(plan.kind());
+    request->tokens = options.tokens;
     request->services = &shard.services;
     request->state = state;
     THOLOS_RETURN_IF_ERROR(Begin(options, std::move(trace), request));

@@ -22,6 +22,7 @@
 #include "cql/batch_type.h"
 #include "cql/given_kind.h"
 #include "cql/result_receiver.h"
+#include "data/read.h"
 #include "data/types/data_type.h"
 
 namespace tholos::cql {
@@ -78,6 +79,9 @@ struct QueryOptions {
   uint64_t parameters_id =
       0;  // If set, a prepared statement that has another one now is kUnprepared.
   int64_t request_time = 0;  // as in tholos.v1.ExecuteRequest; 0: none
+  // Only the rows of these tokens. A statement that does not split by token is kInvalid.
+  std::optional<data::TokenRange> tokens = std::nullopt;
+  bool select_only = false;  // Any other statement is kInvalid, and does not run.
 };
 
 struct VoidResult {};
@@ -152,7 +156,8 @@ struct PreparedStatementInfo {
   std::vector<uint16_t> partition_key_indexes;  // markers that make up the partition key, if all do
   std::optional<base::Uuid> tracing_id;         // as of a QueryResult
   uint64_t parameters_id = 0;
-  bool applies_once = false;  // A request id and a timestamp make it safe to repeat.
+  bool applies_once = false;     // A request id and a timestamp make it safe to repeat.
+  bool splits_by_token = false;  // QueryOptions::tokens can divide its rows.
 };
 
 // Usable from every shard. What went wrong with a traced request has its trace, too: see

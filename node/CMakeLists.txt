@@ -51,6 +51,8 @@ add_library(tholos_server STATIC
   driver_door.cc
   errands.cc
   grpc/admin_service.cc
+  grpc/arrow_column.cc
+  grpc/arrow_page.cc
   grpc/backup_calls.cc
   grpc/call_line.cc
   grpc/callers.cc
@@ -123,6 +125,7 @@ if(THOLOS_TESTS)
       addresses_test.cc
       audit_file_test.cc
       config_test.cc
+      grpc/arrow_page_test.cc
       grpc/convert_test.cc
       grpc/values_test.cc
       http/console_access_test.cc
@@ -136,7 +139,7 @@ if(THOLOS_TESTS)
       pulse_test.cc
       request_slots_test.cc
       service_manager_test.cc
-    LIBS tholos_server)
+    LIBS tholos_server tholos_base_sim)
   target_compile_definitions(server_test PRIVATE THOLOS_SOURCE_DIR="${tholos_SOURCE_DIR}")
 endif()
 

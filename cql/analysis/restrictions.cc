@@ -200,6 +200,10 @@ absl::StatusOr<std::optional<data::TokenRange>> Restrictions::Tokens(Request& re
   // Tokens in (after, upto]; kMinToken is no token.
   data::Token after = data::kMinToken;
   data::Token upto = kMaxToken;
+  if (request.tokens.has_value()) {
+    after = request.tokens->start;
+    if (request.tokens->end != data::kMinToken) upto = request.tokens->end;
+  }
   for (const TokenBound& bound : token_bounds_) {
     THOLOS_ASSIGN_OR_RETURN(const data::Token token, TokenOf(bound, request));
     const bool from = bound.op == Operator::kEqual || bound.op == Operator::kGreaterOrEqual;

@@ -66,6 +66,11 @@ SelectPlan::SelectPlan(Spec spec)
   key_markers_ = spec_.where.PartitionKeyMarkers();
 }
 
+bool SelectPlan::splits_by_token() const {
+  return !spec_.where.has_partition_keys() && !spec_.limit && !spec_.nearest && !makes_groups() &&
+         spec_.order.columns.empty() && !HasOwnReader(*spec_.table);
+}
+
 // No coroutine: what waits are the reads.
 base::Task<absl::Status> SelectPlan::Execute(Request& request) const {
   if (spec_.viewed && coordinator::IsSerial(request.routing.consistency))

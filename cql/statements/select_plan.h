@@ -53,6 +53,7 @@ class SelectPlan final : public Plan {
   base::Task<absl::Status> Execute(Request& request) const override;
   std::string_view kind() const override { return "select"; }
   const auth::Needs& needs() const override { return needs_; }
+  bool splits_by_token() const override;
   // select_watch.cc. Returns the rows that this execution selects, if their changes can be watched.
   absl::StatusOr<WatchedRows> Watched(Request& request) const;
 

@@ -123,6 +123,8 @@ class CallContext {
       const auto* rows = std::get_if<cql::RowsResult>(&result.result);
       if (rows != nullptr) GrowAnswer(static_cast<int64_t>(rows->rows.size()) - answer_bytes_);
     }
+    // The rows have been converted, and have this size now.
+    void ResizeAnswer(size_t bytes) { GrowAnswer(static_cast<int64_t>(bytes) - answer_bytes_); }
     // The answer has been taken; there may be others.
     void DropAnswer() {
       owner_->Give(answer_bytes_, key_);
@@ -225,10 +227,20 @@ class CallContext {
   std::atomic<bool> draining_{false};
 };
 
+// What goes with a page of an ExecuteRequest, beside its QueryResult.
+struct CallPage {
+  std::string paging_state;  // where it begins
+  // Those of the call's first page, which later pages get too. RunExecute sets them if they are null.
+  cql::ResultReceiver::Columns columns = nullptr;
+  ArrowArrays arrays = {};  // With ROW_FORMAT_ARROW, RunExecute moves the rows here.
+};
+
 // Run one request through the query processor, when its turn has come. `admission` holds the memory of the result.
-base::Task<absl::StatusOr<cql::QueryResult>> RunExecute(
-    CallContext& context, const tholos::v1::ExecuteRequest& request, std::string paging_state,
-    base::Deadline deadline, const Caller& caller, CallContext::Admission& admission);
+base::Task<absl::StatusOr<cql::QueryResult>> RunExecute(CallContext& context,
+                                                        const tholos::v1::ExecuteRequest& request,
+                                                        CallPage& page, base::Deadline deadline,
+                                                        const Caller& caller,
+                                                        CallContext::Admission& admission);
 
 base::Task<absl::StatusOr<cql::QueryResult>> RunBatch(CallContext& context,
                                                       const tholos::v1::BatchRequest& request,

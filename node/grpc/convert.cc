@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "absl/container/inlined_vector.h"
+#include "base/check.h"
 #include "base/coding.h"
 #include "base/errors.h"
 #include "base/status_macros.h"
@@ -43,6 +44,11 @@ void ToRowsPage(cql::RowsResult rows, const ResponseOptions& options, pb::RowsPa
   out->set_paging_state(std::move(rows.paging_state));
   if (options.format == pb::ROW_FORMAT_RAW) {
     out->set_raw_rows(std::move(rows.rows));
+    return;
+  }
+  if (options.format == pb::ROW_FORMAT_ARROW) {
+    THOLOS_CHECK(options.arrays != nullptr);
+    out->mutable_arrays()->Swap(options.arrays);
     return;
   }
   out->mutable_rows()->Reserve(static_cast<int>(rows.row_count));
@@ -131,6 +137,8 @@ absl::StatusOr<cql::BatchItem> ToBatchItem(const pb::BatchStatement& statement) 
 }  // namespace
 
 absl::StatusOr<Batch> ToBatch(const pb::BatchRequest& request) {
+  if (request.row_format() == pb::ROW_FORMAT_ARROW)
+    return base::InvalidRequest("row_format: a batch cannot return rows in Arrow's format");
   Batch batch;
   switch (request.kind()) {
     case pb::BatchRequest::LOGGED:
@@ -184,6 +192,13 @@ absl::StatusOr<cql::QueryOptions> ToQueryOptions(const pb::ExecuteRequest& reque
   THOLOS_ASSIGN_OR_RETURN(options.attempt, ToAttempt(request.attempt()));
   options.request_time = request.request_time();
   THOLOS_ASSIGN_OR_RETURN(options.parameters_id, ToParametersId(request));
+  options.select_only = request.row_format() == pb::ROW_FORMAT_ARROW;
+  if (request.has_token_range()) {
+    const pb::TokenRange& range = request.token_range();
+    if (range.after() >= range.last())
+      return base::InvalidRequest("token_range: after must be less than last");
+    options.tokens = data::TokenRange{range.after(), range.last()};
+  }
   return options;
 }
 
@@ -194,7 +209,9 @@ constexpr size_t kPointValueBytesMax = 64 << 10;
 // False if the request is invalid, or has an option that only the general path knows.
 template <typename Request>
 bool ToPointOptions(const Request& request, cql::PointWrite* out) {
-  if (request.tracing() || request.timestamp() == data::kNoTimestamp) return false;
+  if (request.tracing() || request.timestamp() == data::kNoTimestamp ||
+      request.row_format() == pb::ROW_FORMAT_ARROW)
+    return false;
   const auto consistency = ToConsistency(request.consistency());
   const auto id = ToRequestId(request.request_id());
   coordinator::ConsistencyLevel serial{};
@@ -220,7 +237,8 @@ bool ToPointRequest(const pb::ExecuteRequest& request, cql::PointStatement* stat
                     cql::PointWrite* write) {
   write->statements = {statement, 1};
   return ToPointStatement(request, statement) && request.paging_state().empty() &&
-         request.page_size() <= kPageSizeMax && ToPointOptions(request, write);
+         !request.has_token_range() && request.page_size() <= kPageSizeMax &&
+         ToPointOptions(request, write);
 }
 
 }  // namespace
@@ -282,6 +300,7 @@ void ToPrepareResponse(const cql::PreparedStatementInfo& info, pb::PrepareRespon
   out->set_id(info.id);
   out->set_parameters_id(info.parameters_id);
   out->set_applies_once(info.applies_once);
+  out->set_splits_by_token(info.splits_by_token);
   out->set_result_id(cql::protocol::MetadataId(info.result_columns));
   for (const auto& column : info.parameters) ToColumn(column, out->add_parameters());
   for (const auto& column : info.result_columns) ToColumn(column, out->add_result_columns());

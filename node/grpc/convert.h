@@ -9,6 +9,7 @@
 #include "absl/status/statusor.h"
 #include "cql/point_writes.h"
 #include "cql/query_processor.h"
+#include "node/grpc/arrow_page.h"
 #include "node/grpc/result_ids.h"
 #include "proto/tholos/v1/tholos.pb.h"
 
@@ -36,6 +37,7 @@ struct ResponseOptions {
   bool skip_columns = false;
   std::string_view result_id = {};  // as in ExecuteRequest; needs `result_ids`
   ResultIds* result_ids = nullptr;
+  ArrowArrays* arrays = nullptr;  // ROW_FORMAT_ARROW takes the rows from here.
 };
 
 // The short paths of prepared statements with raw values. Without a result nothing was done, and the general path has to run.

@@ -5,6 +5,7 @@
 
 #include "base/error_cause.h"
 #include "base/status_macros.h"
+#include "cql/limits.h"
 #include "cql/rows.h"
 #include "data/schema/type_history.h"
 #include "node/grpc/call_context.h"
@@ -94,9 +95,11 @@ uint32_t FittingPageSize(const cql::QueryResult& result, v1::RowFormat format) {
 
 }  // namespace
 
-base::Task<absl::StatusOr<cql::QueryResult>> RunExecute(
-    CallContext& context, const v1::ExecuteRequest& request, std::string paging_state,
-    base::Deadline deadline, const Caller& caller, CallContext::Admission& admission) {
+base::Task<absl::StatusOr<cql::QueryResult>> RunExecute(CallContext& context,
+                                                        const v1::ExecuteRequest& request,
+                                                        CallPage& page, base::Deadline deadline,
+                                                        const Caller& caller,
+                                                        CallContext::Admission& admission) {
   // What waits is held once: it is converted when its turn has come.
   auto turn = co_await context.line().Await(static_cast<int64_t>(request.ByteSizeLong()), deadline);
   if (!turn) co_return NoTurn();
@@ -117,7 +120,7 @@ base::Task<absl::StatusOr<cql::QueryResult>> RunExecute(
     if (!request.has_prepared_id() && !request.has_query())
       co_return base::InvalidRequest("neither a query nor a prepared_id");
     SetCaller(deadline, caller, admission, &options);
-    options.paging_state = paging_state;
+    options.paging_state = page.paging_state;
     if (page_size != 0) options.page_size = page_size;
     auto execution =
         request.has_query()
@@ -130,9 +133,31 @@ base::Task<absl::StatusOr<cql::QueryResult>> RunExecute(
                                  co_await PrepareTextOf(context, request, request.keyspace()));
       continue;
     }
-    page_size = result.ok() && page_size == 0 ? FittingPageSize(*result, request.row_format()) : 0;
-    if (page_size != 0) continue;
-    if (result.ok()) admission.AddAnswer(*result);
+    auto* const rows = result.ok() ? std::get_if<cql::RowsResult>(&result->result) : nullptr;
+    if (rows == nullptr) co_return result;
+    if (page.columns == nullptr) page.columns = rows->columns;
+    THOLOS_CO_RETURN_IF_ERROR(cql::KeepColumns(page.columns, rows));
+    admission.AddAnswer(*result);
+    const bool may_shorten = rows->may_shorten && page_size == 0;
+    if (request.row_format() != v1::ROW_FORMAT_ARROW) {
+      page_size = may_shorten ? FittingPageSize(*result, request.row_format()) : 0;
+      if (page_size != 0) continue;
+      co_return result;
+    }
+    const size_t bytes_max = may_shorten ? kResponseBytesMax : SIZE_MAX;
+    THOLOS_CO_ASSIGN_OR_RETURN(ArrowPage converted,
+                               co_await ToArrowPage(*rows, request.arrow_choices(), bytes_max));
+    if (converted.rows < rows->row_count) {
+      page_size = converted.rows;
+      continue;
+    }
+    // The pages of a scan are usually ended by their bytes.
+    std::erase_if(result->warnings, [](const std::string& warning) {
+      return warning.starts_with(cql::kShortPageWarning);
+    });
+    rows->rows = std::string();
+    admission.ResizeAnswer(converted.bytes);
+    page.arrays = std::move(converted.arrays);
     co_return result;
   }
 }

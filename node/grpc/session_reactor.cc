@@ -214,9 +214,12 @@ class Session : public SessionReactor {
       AnswerResult(std::move(result), ResponseOptionsOf(context_, call.execute()), NewAnswer(call));
     } else if (call.has_execute()) {
       const pb::ExecuteRequest& request = call.execute();
-      auto result = co_await RunExecute(context_, request, request.paging_state(),
-                                        DeadlineOf(call, *calls), **caller, admission);
-      AnswerResult(std::move(result), ResponseOptionsOf(context_, request), NewAnswer(call));
+      CallPage page{.paging_state = request.paging_state()};
+      auto result = co_await RunExecute(context_, request, page, DeadlineOf(call, *calls), **caller,
+                                        admission);
+      ResponseOptions options = ResponseOptionsOf(context_, request);
+      options.arrays = &page.arrays;
+      AnswerResult(std::move(result), options, NewAnswer(call));
     } else {
       AnswerError(base::InvalidRequest("a call that is neither prepare, execute nor batch"),
                   NewAnswer(call));

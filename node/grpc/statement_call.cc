@@ -6,7 +6,6 @@
 #include "base/async/event.h"
 #include "base/async/scope.h"
 #include "base/status_macros.h"
-#include "cql/rows.h"
 #include "node/grpc/status.h"
 
 namespace tholos::node {
@@ -93,23 +92,20 @@ class StatementCall final : public grpc::ServerBidiReactor<grpc::ByteBuffer, grp
   base::Task<absl::Status> Execute() {
     v1::ExecuteRequest request;
     THOLOS_CO_RETURN_IF_ERROR(Parse(&request));
-    std::string paging_state = request.paging_state();
+    CallPage page{.paging_state = request.paging_state()};
     ResponseOptions options = ResponseOptionsOf(context_, request);
-    cql::ResultReceiver::Columns announced;
+    options.arrays = &page.arrays;
     while (true) {
       THOLOS_CO_ASSIGN_OR_RETURN(
-          auto result, co_await RunExecute(context_, request, std::exchange(paging_state, ""),
-                                           deadline(), caller_, *admission_));
-      if (auto* rows = std::get_if<cql::RowsResult>(&result.result)) {
-        if (announced == nullptr) announced = rows->columns;
-        THOLOS_CO_RETURN_IF_ERROR(cql::KeepColumns(announced, rows));
-        paging_state = rows->paging_state;
-      }
+          auto result,
+          co_await RunExecute(context_, request, page, deadline(), caller_, *admission_));
+      const auto* rows = std::get_if<cql::RowsResult>(&result.result);
+      page.paging_state = rows != nullptr ? rows->paging_state : "";
       co_await base::YieldIfDue();
       THOLOS_CO_RETURN_IF_ERROR(Serialize(std::move(result), options));
       if (method_ == StatementMethod::kExecute) co_return absl::OkStatus();
       THOLOS_CO_RETURN_IF_ERROR(co_await WritePage());
-      if (paging_state.empty()) co_return absl::OkStatus();
+      if (page.paging_state.empty()) co_return absl::OkStatus();
       options.skip_columns = true;
       if (caller_.needs_anonymous_role)
         THOLOS_CO_RETURN_IF_ERROR(co_await context_.logins().CheckAnonymous());

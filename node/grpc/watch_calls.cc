@@ -62,6 +62,8 @@ struct OpenWatch {
     if (!admission) co_return absl::UnavailableError(context.Refusal().message());
     if (caller.needs_anonymous_role)
       THOLOS_CO_RETURN_IF_ERROR(co_await context.logins().CheckAnonymous());
+    if (request.row_format() == pb::ROW_FORMAT_ARROW)
+      co_return base::InvalidRequest("row_format: a watch cannot return rows in Arrow's format");
     pb::ExecuteRequest select;
     *select.mutable_values() = request.values();
     select.set_raw_values(request.raw_values());

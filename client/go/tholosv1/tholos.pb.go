@@ -122,6 +122,8 @@ type RowFormat int32
 const (
 	RowFormat_ROW_FORMAT_TYPED RowFormat = 0 // RowsPage.rows
 	RowFormat_ROW_FORMAT_RAW   RowFormat = 1 // RowsPage.raw_rows: several times cheaper for both sides
+	// RowsPage.arrays, only for a SELECT in an ExecuteRequest. Releases before 0.6 answer as for ROW_FORMAT_TYPED.
+	RowFormat_ROW_FORMAT_ARROW RowFormat = 2
 )
 
 // Enum value maps for RowFormat.
@@ -129,10 +131,12 @@ var (
 	RowFormat_name = map[int32]string{
 		0: "ROW_FORMAT_TYPED",
 		1: "ROW_FORMAT_RAW",
+		2: "ROW_FORMAT_ARROW",
 	}
 	RowFormat_value = map[string]int32{
 		"ROW_FORMAT_TYPED": 0,
 		"ROW_FORMAT_RAW":   1,
+		"ROW_FORMAT_ARROW": 2,
 	}
 )
 
@@ -209,7 +213,7 @@ func (x BatchRequest_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use BatchRequest_Kind.Descriptor instead.
 func (BatchRequest_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_tholos_v1_tholos_proto_rawDescGZIP(), []int{11, 0}
+	return file_tholos_v1_tholos_proto_rawDescGZIP(), []int{14, 0}
 }
 
 type ErrorDetail_Kind int32
@@ -288,7 +292,7 @@ func (x ErrorDetail_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use ErrorDetail_Kind.Descriptor instead.
 func (ErrorDetail_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_tholos_v1_tholos_proto_rawDescGZIP(), []int{23, 0}
+	return file_tholos_v1_tholos_proto_rawDescGZIP(), []int{26, 0}
 }
 
 // Tells errors of one kind apart. Releases before 0.4 do not set it.
@@ -344,7 +348,7 @@ func (x ErrorDetail_Cause) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use ErrorDetail_Cause.Descriptor instead.
 func (ErrorDetail_Cause) EnumDescriptor() ([]byte, []int) {
-	return file_tholos_v1_tholos_proto_rawDescGZIP(), []int{23, 1}
+	return file_tholos_v1_tholos_proto_rawDescGZIP(), []int{26, 1}
 }
 
 type Change_Kind int32
@@ -418,7 +422,7 @@ func (x Change_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Change_Kind.Descriptor instead.
 func (Change_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_tholos_v1_tholos_proto_rawDescGZIP(), []int{33, 0}
+	return file_tholos_v1_tholos_proto_rawDescGZIP(), []int{36, 0}
 }
 
 // A value. None of the kinds set: null.
@@ -1414,7 +1418,9 @@ type PrepareResponse struct {
 	// Changes when the types of the parameters do (ExecuteRequest.parameters_id).
 	ParametersId uint64 `protobuf:"fixed64,6,opt,name=parameters_id,json=parametersId,proto3" json:"parameters_id,omitempty"`
 	// It is a write that applies once, however often it is sent with the same request_id and timestamp.
-	AppliesOnce   bool `protobuf:"varint,7,opt,name=applies_once,json=appliesOnce,proto3" json:"applies_once,omitempty"`
+	AppliesOnce bool `protobuf:"varint,7,opt,name=applies_once,json=appliesOnce,proto3" json:"applies_once,omitempty"`
+	// It is a SELECT whose rows are those of all token ranges together, so ExecuteRequest.token_range can divide it.
+	SplitsByToken bool `protobuf:"varint,8,opt,name=splits_by_token,json=splitsByToken,proto3" json:"splits_by_token,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1498,6 +1504,215 @@ func (x *PrepareResponse) GetAppliesOnce() bool {
 	return false
 }
 
+func (x *PrepareResponse) GetSplitsByToken() bool {
+	if x != nil {
+		return x.SplitsByToken
+	}
+	return false
+}
+
+// The buffers of an array in Apache Arrow's columnar format, little-endian. docs/reference/arrow.md gives the Arrow type of
+// each CQL type.
+type ArrowArray struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Length        uint32                 `protobuf:"varint,1,opt,name=length,proto3" json:"length,omitempty"`
+	NullCount     uint32                 `protobuf:"varint,2,opt,name=null_count,json=nullCount,proto3" json:"null_count,omitempty"`
+	Validity      []byte                 `protobuf:"bytes,3,opt,name=validity,proto3" json:"validity,omitempty"` // empty without nulls
+	Offsets       []byte                 `protobuf:"bytes,4,opt,name=offsets,proto3" json:"offsets,omitempty"`   // of strings, binaries, lists and maps: length + 1 numbers of 32 bits
+	Data          []byte                 `protobuf:"bytes,5,opt,name=data,proto3" json:"data,omitempty"`
+	Children      []*ArrowArray          `protobuf:"bytes,6,rep,name=children,proto3" json:"children,omitempty"` // A map has one, a struct of its keys and values.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ArrowArray) Reset() {
+	*x = ArrowArray{}
+	mi := &file_tholos_v1_tholos_proto_msgTypes[11]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ArrowArray) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ArrowArray) ProtoMessage() {}
+
+func (x *ArrowArray) ProtoReflect() protoreflect.Message {
+	mi := &file_tholos_v1_tholos_proto_msgTypes[11]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ArrowArray.ProtoReflect.Descriptor instead.
+func (*ArrowArray) Descriptor() ([]byte, []int) {
+	return file_tholos_v1_tholos_proto_rawDescGZIP(), []int{11}
+}
+
+func (x *ArrowArray) GetLength() uint32 {
+	if x != nil {
+		return x.Length
+	}
+	return 0
+}
+
+func (x *ArrowArray) GetNullCount() uint32 {
+	if x != nil {
+		return x.NullCount
+	}
+	return 0
+}
+
+func (x *ArrowArray) GetValidity() []byte {
+	if x != nil {
+		return x.Validity
+	}
+	return nil
+}
+
+func (x *ArrowArray) GetOffsets() []byte {
+	if x != nil {
+		return x.Offsets
+	}
+	return nil
+}
+
+func (x *ArrowArray) GetData() []byte {
+	if x != nil {
+		return x.Data
+	}
+	return nil
+}
+
+func (x *ArrowArray) GetChildren() []*ArrowArray {
+	if x != nil {
+		return x.Children
+	}
+	return nil
+}
+
+// Another Arrow type for a column of the result.
+type ArrowChoice struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Column string                 `protobuf:"bytes,1,opt,name=column,proto3" json:"column,omitempty"`
+	// With a precision, from 1 to 38, each decimal and varint in the column is a decimal128(precision, scale).
+	// Without one, the column's values are strings.
+	Precision     uint32 `protobuf:"varint,2,opt,name=precision,proto3" json:"precision,omitempty"`
+	Scale         uint32 `protobuf:"varint,3,opt,name=scale,proto3" json:"scale,omitempty"` // at most the precision
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ArrowChoice) Reset() {
+	*x = ArrowChoice{}
+	mi := &file_tholos_v1_tholos_proto_msgTypes[12]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ArrowChoice) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ArrowChoice) ProtoMessage() {}
+
+func (x *ArrowChoice) ProtoReflect() protoreflect.Message {
+	mi := &file_tholos_v1_tholos_proto_msgTypes[12]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ArrowChoice.ProtoReflect.Descriptor instead.
+func (*ArrowChoice) Descriptor() ([]byte, []int) {
+	return file_tholos_v1_tholos_proto_rawDescGZIP(), []int{12}
+}
+
+func (x *ArrowChoice) GetColumn() string {
+	if x != nil {
+		return x.Column
+	}
+	return ""
+}
+
+func (x *ArrowChoice) GetPrecision() uint32 {
+	if x != nil {
+		return x.Precision
+	}
+	return 0
+}
+
+func (x *ArrowChoice) GetScale() uint32 {
+	if x != nil {
+		return x.Scale
+	}
+	return 0
+}
+
+// The tokens above `after`, up to and including `last`. No partition has the token -2^63.
+type TokenRange struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	After         int64                  `protobuf:"zigzag64,1,opt,name=after,proto3" json:"after,omitempty"`
+	Last          int64                  `protobuf:"zigzag64,2,opt,name=last,proto3" json:"last,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TokenRange) Reset() {
+	*x = TokenRange{}
+	mi := &file_tholos_v1_tholos_proto_msgTypes[13]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TokenRange) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TokenRange) ProtoMessage() {}
+
+func (x *TokenRange) ProtoReflect() protoreflect.Message {
+	mi := &file_tholos_v1_tholos_proto_msgTypes[13]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TokenRange.ProtoReflect.Descriptor instead.
+func (*TokenRange) Descriptor() ([]byte, []int) {
+	return file_tholos_v1_tholos_proto_rawDescGZIP(), []int{13}
+}
+
+func (x *TokenRange) GetAfter() int64 {
+	if x != nil {
+		return x.After
+	}
+	return 0
+}
+
+func (x *TokenRange) GetLast() int64 {
+	if x != nil {
+		return x.Last
+	}
+	return 0
+}
+
 // A batch: its statements are applied together or, after a failure, none of them for ever, unless it is UNLOGGED, which
 // promises that for each partition alone.
 type BatchRequest struct {
@@ -1520,7 +1735,7 @@ type BatchRequest struct {
 
 func (x *BatchRequest) Reset() {
 	*x = BatchRequest{}
-	mi := &file_tholos_v1_tholos_proto_msgTypes[11]
+	mi := &file_tholos_v1_tholos_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1532,7 +1747,7 @@ func (x *BatchRequest) String() string {
 func (*BatchRequest) ProtoMessage() {}
 
 func (x *BatchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_tholos_v1_tholos_proto_msgTypes[11]
+	mi := &file_tholos_v1_tholos_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1545,7 +1760,7 @@ func (x *BatchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BatchRequest.ProtoReflect.Descriptor instead.
 func (*BatchRequest) Descriptor() ([]byte, []int) {
-	return file_tholos_v1_tholos_proto_rawDescGZIP(), []int{11}
+	return file_tholos_v1_tholos_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *BatchRequest) GetKind() BatchRequest_Kind {
@@ -1649,7 +1864,7 @@ type BatchStatement struct {
 
 func (x *BatchStatement) Reset() {
 	*x = BatchStatement{}
-	mi := &file_tholos_v1_tholos_proto_msgTypes[12]
+	mi := &file_tholos_v1_tholos_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1661,7 +1876,7 @@ func (x *BatchStatement) String() string {
 func (*BatchStatement) ProtoMessage() {}
 
 func (x *BatchStatement) ProtoReflect() protoreflect.Message {
-	mi := &file_tholos_v1_tholos_proto_msgTypes[12]
+	mi := &file_tholos_v1_tholos_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1674,7 +1889,7 @@ func (x *BatchStatement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BatchStatement.ProtoReflect.Descriptor instead.
 func (*BatchStatement) Descriptor() ([]byte, []int) {
-	return file_tholos_v1_tholos_proto_rawDescGZIP(), []int{12}
+	return file_tholos_v1_tholos_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *BatchStatement) GetStatement() isBatchStatement_Statement {
@@ -1790,14 +2005,17 @@ type ExecuteRequest struct {
 	RequestTime int64 `protobuf:"zigzag64,19,opt,name=request_time,json=requestTime,proto3" json:"request_time,omitempty"`
 	// It is required with request_time at LOCAL_QUORUM or LOCAL_ONE, where only this datacenter may know whether an attempt was applied.
 	// A node of another one may refuse the write, with UNAVAILABLE and the cause REQUEST_ID.
-	Datacenter    string `protobuf:"bytes,20,opt,name=datacenter,proto3" json:"datacenter,omitempty"`
+	Datacenter string `protobuf:"bytes,20,opt,name=datacenter,proto3" json:"datacenter,omitempty"`
+	// Only the rows of these tokens. It requires PrepareResponse.splits_by_token. Releases before 0.6 ignore it.
+	TokenRange    *TokenRange    `protobuf:"bytes,21,opt,name=token_range,json=tokenRange,proto3" json:"token_range,omitempty"`
+	ArrowChoices  []*ArrowChoice `protobuf:"bytes,22,rep,name=arrow_choices,json=arrowChoices,proto3" json:"arrow_choices,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ExecuteRequest) Reset() {
 	*x = ExecuteRequest{}
-	mi := &file_tholos_v1_tholos_proto_msgTypes[13]
+	mi := &file_tholos_v1_tholos_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1809,7 +2027,7 @@ func (x *ExecuteRequest) String() string {
 func (*ExecuteRequest) ProtoMessage() {}
 
 func (x *ExecuteRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_tholos_v1_tholos_proto_msgTypes[13]
+	mi := &file_tholos_v1_tholos_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1822,7 +2040,7 @@ func (x *ExecuteRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExecuteRequest.ProtoReflect.Descriptor instead.
 func (*ExecuteRequest) Descriptor() ([]byte, []int) {
-	return file_tholos_v1_tholos_proto_rawDescGZIP(), []int{13}
+	return file_tholos_v1_tholos_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *ExecuteRequest) GetStatement() isExecuteRequest_Statement {
@@ -1976,6 +2194,20 @@ func (x *ExecuteRequest) GetDatacenter() string {
 	return ""
 }
 
+func (x *ExecuteRequest) GetTokenRange() *TokenRange {
+	if x != nil {
+		return x.TokenRange
+	}
+	return nil
+}
+
+func (x *ExecuteRequest) GetArrowChoices() []*ArrowChoice {
+	if x != nil {
+		return x.ArrowChoices
+	}
+	return nil
+}
+
 type isExecuteRequest_Statement interface {
 	isExecuteRequest_Statement()
 }
@@ -2001,7 +2233,7 @@ type Row struct {
 
 func (x *Row) Reset() {
 	*x = Row{}
-	mi := &file_tholos_v1_tholos_proto_msgTypes[14]
+	mi := &file_tholos_v1_tholos_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2013,7 +2245,7 @@ func (x *Row) String() string {
 func (*Row) ProtoMessage() {}
 
 func (x *Row) ProtoReflect() protoreflect.Message {
-	mi := &file_tholos_v1_tholos_proto_msgTypes[14]
+	mi := &file_tholos_v1_tholos_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2026,7 +2258,7 @@ func (x *Row) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Row.ProtoReflect.Descriptor instead.
 func (*Row) Descriptor() ([]byte, []int) {
-	return file_tholos_v1_tholos_proto_rawDescGZIP(), []int{14}
+	return file_tholos_v1_tholos_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Row) GetValues() []*Value {
@@ -2041,17 +2273,18 @@ type RowsPage struct {
 	Columns []*Column              `protobuf:"bytes,1,rep,name=columns,proto3" json:"columns,omitempty"`
 	Rows    []*Row                 `protobuf:"bytes,2,rep,name=rows,proto3" json:"rows,omitempty"`
 	// ROW_FORMAT_RAW: per row and column a 4-byte big-endian length (-1: null) and the value's CQL bytes.
-	RawRows       []byte `protobuf:"bytes,3,opt,name=raw_rows,json=rawRows,proto3" json:"raw_rows,omitempty"`
-	RowCount      uint32 `protobuf:"varint,4,opt,name=row_count,json=rowCount,proto3" json:"row_count,omitempty"`
-	PagingState   []byte `protobuf:"bytes,5,opt,name=paging_state,json=pagingState,proto3" json:"paging_state,omitempty"` // empty: this was the last page
-	ResultId      []byte `protobuf:"bytes,6,opt,name=result_id,json=resultId,proto3" json:"result_id,omitempty"`          // with `columns`, if the request had one
+	RawRows       []byte        `protobuf:"bytes,3,opt,name=raw_rows,json=rawRows,proto3" json:"raw_rows,omitempty"`
+	RowCount      uint32        `protobuf:"varint,4,opt,name=row_count,json=rowCount,proto3" json:"row_count,omitempty"`
+	PagingState   []byte        `protobuf:"bytes,5,opt,name=paging_state,json=pagingState,proto3" json:"paging_state,omitempty"` // empty: this was the last page
+	ResultId      []byte        `protobuf:"bytes,6,opt,name=result_id,json=resultId,proto3" json:"result_id,omitempty"`          // with `columns`, if the request had one
+	Arrays        []*ArrowArray `protobuf:"bytes,7,rep,name=arrays,proto3" json:"arrays,omitempty"`                              // ROW_FORMAT_ARROW: one for each column
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *RowsPage) Reset() {
 	*x = RowsPage{}
-	mi := &file_tholos_v1_tholos_proto_msgTypes[15]
+	mi := &file_tholos_v1_tholos_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2063,7 +2296,7 @@ func (x *RowsPage) String() string {
 func (*RowsPage) ProtoMessage() {}
 
 func (x *RowsPage) ProtoReflect() protoreflect.Message {
-	mi := &file_tholos_v1_tholos_proto_msgTypes[15]
+	mi := &file_tholos_v1_tholos_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2076,7 +2309,7 @@ func (x *RowsPage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RowsPage.ProtoReflect.Descriptor instead.
 func (*RowsPage) Descriptor() ([]byte, []int) {
-	return file_tholos_v1_tholos_proto_rawDescGZIP(), []int{15}
+	return file_tholos_v1_tholos_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *RowsPage) GetColumns() []*Column {
@@ -2121,6 +2354,13 @@ func (x *RowsPage) GetResultId() []byte {
 	return nil
 }
 
+func (x *RowsPage) GetArrays() []*ArrowArray {
+	if x != nil {
+		return x.Arrays
+	}
+	return nil
+}
+
 type SchemaChange struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Change        string                 `protobuf:"bytes,1,opt,name=change,proto3" json:"change,omitempty"` // CREATED, UPDATED, DROPPED
@@ -2133,7 +2373,7 @@ type SchemaChange struct {
 
 func (x *SchemaChange) Reset() {
 	*x = SchemaChange{}
-	mi := &file_tholos_v1_tholos_proto_msgTypes[16]
+	mi := &file_tholos_v1_tholos_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2145,7 +2385,7 @@ func (x *SchemaChange) String() string {
 func (*SchemaChange) ProtoMessage() {}
 
 func (x *SchemaChange) ProtoReflect() protoreflect.Message {
-	mi := &file_tholos_v1_tholos_proto_msgTypes[16]
+	mi := &file_tholos_v1_tholos_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2158,7 +2398,7 @@ func (x *SchemaChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SchemaChange.ProtoReflect.Descriptor instead.
 func (*SchemaChange) Descriptor() ([]byte, []int) {
-	return file_tholos_v1_tholos_proto_rawDescGZIP(), []int{16}
+	return file_tholos_v1_tholos_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *SchemaChange) GetChange() string {
@@ -2205,7 +2445,7 @@ type ExecuteResponse struct {
 
 func (x *ExecuteResponse) Reset() {
 	*x = ExecuteResponse{}
-	mi := &file_tholos_v1_tholos_proto_msgTypes[17]
+	mi := &file_tholos_v1_tholos_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2217,7 +2457,7 @@ func (x *ExecuteResponse) String() string {
 func (*ExecuteResponse) ProtoMessage() {}
 
 func (x *ExecuteResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_tholos_v1_tholos_proto_msgTypes[17]
+	mi := &file_tholos_v1_tholos_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2230,7 +2470,7 @@ func (x *ExecuteResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExecuteResponse.ProtoReflect.Descriptor instead.
 func (*ExecuteResponse) Descriptor() ([]byte, []int) {
-	return file_tholos_v1_tholos_proto_rawDescGZIP(), []int{17}
+	return file_tholos_v1_tholos_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *ExecuteResponse) GetResult() isExecuteResponse_Result {
@@ -2314,7 +2554,7 @@ type SessionRequest struct {
 
 func (x *SessionRequest) Reset() {
 	*x = SessionRequest{}
-	mi := &file_tholos_v1_tholos_proto_msgTypes[18]
+	mi := &file_tholos_v1_tholos_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2326,7 +2566,7 @@ func (x *SessionRequest) String() string {
 func (*SessionRequest) ProtoMessage() {}
 
 func (x *SessionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_tholos_v1_tholos_proto_msgTypes[18]
+	mi := &file_tholos_v1_tholos_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2339,7 +2579,7 @@ func (x *SessionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SessionRequest.ProtoReflect.Descriptor instead.
 func (*SessionRequest) Descriptor() ([]byte, []int) {
-	return file_tholos_v1_tholos_proto_rawDescGZIP(), []int{18}
+	return file_tholos_v1_tholos_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *SessionRequest) GetCalls() []*SessionCall {
@@ -2365,7 +2605,7 @@ type SessionCall struct {
 
 func (x *SessionCall) Reset() {
 	*x = SessionCall{}
-	mi := &file_tholos_v1_tholos_proto_msgTypes[19]
+	mi := &file_tholos_v1_tholos_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2377,7 +2617,7 @@ func (x *SessionCall) String() string {
 func (*SessionCall) ProtoMessage() {}
 
 func (x *SessionCall) ProtoReflect() protoreflect.Message {
-	mi := &file_tholos_v1_tholos_proto_msgTypes[19]
+	mi := &file_tholos_v1_tholos_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2390,7 +2630,7 @@ func (x *SessionCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SessionCall.ProtoReflect.Descriptor instead.
 func (*SessionCall) Descriptor() ([]byte, []int) {
-	return file_tholos_v1_tholos_proto_rawDescGZIP(), []int{19}
+	return file_tholos_v1_tholos_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *SessionCall) GetId() uint64 {
@@ -2472,7 +2712,7 @@ type SessionResponse struct {
 
 func (x *SessionResponse) Reset() {
 	*x = SessionResponse{}
-	mi := &file_tholos_v1_tholos_proto_msgTypes[20]
+	mi := &file_tholos_v1_tholos_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2484,7 +2724,7 @@ func (x *SessionResponse) String() string {
 func (*SessionResponse) ProtoMessage() {}
 
 func (x *SessionResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_tholos_v1_tholos_proto_msgTypes[20]
+	mi := &file_tholos_v1_tholos_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2497,7 +2737,7 @@ func (x *SessionResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SessionResponse.ProtoReflect.Descriptor instead.
 func (*SessionResponse) Descriptor() ([]byte, []int) {
-	return file_tholos_v1_tholos_proto_rawDescGZIP(), []int{20}
+	return file_tholos_v1_tholos_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *SessionResponse) GetAnswers() []*SessionAnswer {
@@ -2522,7 +2762,7 @@ type SessionAnswer struct {
 
 func (x *SessionAnswer) Reset() {
 	*x = SessionAnswer{}
-	mi := &file_tholos_v1_tholos_proto_msgTypes[21]
+	mi := &file_tholos_v1_tholos_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2534,7 +2774,7 @@ func (x *SessionAnswer) String() string {
 func (*SessionAnswer) ProtoMessage() {}
 
 func (x *SessionAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_tholos_v1_tholos_proto_msgTypes[21]
+	mi := &file_tholos_v1_tholos_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2547,7 +2787,7 @@ func (x *SessionAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SessionAnswer.ProtoReflect.Descriptor instead.
 func (*SessionAnswer) Descriptor() ([]byte, []int) {
-	return file_tholos_v1_tholos_proto_rawDescGZIP(), []int{21}
+	return file_tholos_v1_tholos_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *SessionAnswer) GetId() uint64 {
@@ -2624,7 +2864,7 @@ type Error struct {
 
 func (x *Error) Reset() {
 	*x = Error{}
-	mi := &file_tholos_v1_tholos_proto_msgTypes[22]
+	mi := &file_tholos_v1_tholos_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2636,7 +2876,7 @@ func (x *Error) String() string {
 func (*Error) ProtoMessage() {}
 
 func (x *Error) ProtoReflect() protoreflect.Message {
-	mi := &file_tholos_v1_tholos_proto_msgTypes[22]
+	mi := &file_tholos_v1_tholos_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2649,7 +2889,7 @@ func (x *Error) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Error.ProtoReflect.Descriptor instead.
 func (*Error) Descriptor() ([]byte, []int) {
-	return file_tholos_v1_tholos_proto_rawDescGZIP(), []int{22}
+	return file_tholos_v1_tholos_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Error) GetCode() uint32 {
@@ -2700,7 +2940,7 @@ type ErrorDetail struct {
 
 func (x *ErrorDetail) Reset() {
 	*x = ErrorDetail{}
-	mi := &file_tholos_v1_tholos_proto_msgTypes[23]
+	mi := &file_tholos_v1_tholos_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2712,7 +2952,7 @@ func (x *ErrorDetail) String() string {
 func (*ErrorDetail) ProtoMessage() {}
 
 func (x *ErrorDetail) ProtoReflect() protoreflect.Message {
-	mi := &file_tholos_v1_tholos_proto_msgTypes[23]
+	mi := &file_tholos_v1_tholos_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2725,7 +2965,7 @@ func (x *ErrorDetail) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ErrorDetail.ProtoReflect.Descriptor instead.
 func (*ErrorDetail) Descriptor() ([]byte, []int) {
-	return file_tholos_v1_tholos_proto_rawDescGZIP(), []int{23}
+	return file_tholos_v1_tholos_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *ErrorDetail) GetKind() ErrorDetail_Kind {
@@ -2857,7 +3097,7 @@ type ReplicaFailure struct {
 
 func (x *ReplicaFailure) Reset() {
 	*x = ReplicaFailure{}
-	mi := &file_tholos_v1_tholos_proto_msgTypes[24]
+	mi := &file_tholos_v1_tholos_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2869,7 +3109,7 @@ func (x *ReplicaFailure) String() string {
 func (*ReplicaFailure) ProtoMessage() {}
 
 func (x *ReplicaFailure) ProtoReflect() protoreflect.Message {
-	mi := &file_tholos_v1_tholos_proto_msgTypes[24]
+	mi := &file_tholos_v1_tholos_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2882,7 +3122,7 @@ func (x *ReplicaFailure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplicaFailure.ProtoReflect.Descriptor instead.
 func (*ReplicaFailure) Descriptor() ([]byte, []int) {
-	return file_tholos_v1_tholos_proto_rawDescGZIP(), []int{24}
+	return file_tholos_v1_tholos_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *ReplicaFailure) GetHost() string {
@@ -2908,7 +3148,7 @@ type TopologyRequest struct {
 
 func (x *TopologyRequest) Reset() {
 	*x = TopologyRequest{}
-	mi := &file_tholos_v1_tholos_proto_msgTypes[25]
+	mi := &file_tholos_v1_tholos_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2920,7 +3160,7 @@ func (x *TopologyRequest) String() string {
 func (*TopologyRequest) ProtoMessage() {}
 
 func (x *TopologyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_tholos_v1_tholos_proto_msgTypes[25]
+	mi := &file_tholos_v1_tholos_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2933,7 +3173,7 @@ func (x *TopologyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TopologyRequest.ProtoReflect.Descriptor instead.
 func (*TopologyRequest) Descriptor() ([]byte, []int) {
-	return file_tholos_v1_tholos_proto_rawDescGZIP(), []int{25}
+	return file_tholos_v1_tholos_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *TopologyRequest) GetKnownVersion() []byte {
@@ -2962,7 +3202,7 @@ type Topology struct {
 
 func (x *Topology) Reset() {
 	*x = Topology{}
-	mi := &file_tholos_v1_tholos_proto_msgTypes[26]
+	mi := &file_tholos_v1_tholos_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2974,7 +3214,7 @@ func (x *Topology) String() string {
 func (*Topology) ProtoMessage() {}
 
 func (x *Topology) ProtoReflect() protoreflect.Message {
-	mi := &file_tholos_v1_tholos_proto_msgTypes[26]
+	mi := &file_tholos_v1_tholos_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2987,7 +3227,7 @@ func (x *Topology) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Topology.ProtoReflect.Descriptor instead.
 func (*Topology) Descriptor() ([]byte, []int) {
-	return file_tholos_v1_tholos_proto_rawDescGZIP(), []int{26}
+	return file_tholos_v1_tholos_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Topology) GetVersion() []byte {
@@ -3052,7 +3292,7 @@ type TopologyNode struct {
 
 func (x *TopologyNode) Reset() {
 	*x = TopologyNode{}
-	mi := &file_tholos_v1_tholos_proto_msgTypes[27]
+	mi := &file_tholos_v1_tholos_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3064,7 +3304,7 @@ func (x *TopologyNode) String() string {
 func (*TopologyNode) ProtoMessage() {}
 
 func (x *TopologyNode) ProtoReflect() protoreflect.Message {
-	mi := &file_tholos_v1_tholos_proto_msgTypes[27]
+	mi := &file_tholos_v1_tholos_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3077,7 +3317,7 @@ func (x *TopologyNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TopologyNode.ProtoReflect.Descriptor instead.
 func (*TopologyNode) Descriptor() ([]byte, []int) {
-	return file_tholos_v1_tholos_proto_rawDescGZIP(), []int{27}
+	return file_tholos_v1_tholos_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *TopologyNode) GetHostId() []byte {
@@ -3125,7 +3365,7 @@ type KeyspacePlacement struct {
 
 func (x *KeyspacePlacement) Reset() {
 	*x = KeyspacePlacement{}
-	mi := &file_tholos_v1_tholos_proto_msgTypes[28]
+	mi := &file_tholos_v1_tholos_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3137,7 +3377,7 @@ func (x *KeyspacePlacement) String() string {
 func (*KeyspacePlacement) ProtoMessage() {}
 
 func (x *KeyspacePlacement) ProtoReflect() protoreflect.Message {
-	mi := &file_tholos_v1_tholos_proto_msgTypes[28]
+	mi := &file_tholos_v1_tholos_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3150,7 +3390,7 @@ func (x *KeyspacePlacement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeyspacePlacement.ProtoReflect.Descriptor instead.
 func (*KeyspacePlacement) Descriptor() ([]byte, []int) {
-	return file_tholos_v1_tholos_proto_rawDescGZIP(), []int{28}
+	return file_tholos_v1_tholos_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *KeyspacePlacement) GetKeyspace() string {
@@ -3179,7 +3419,7 @@ type Placement struct {
 
 func (x *Placement) Reset() {
 	*x = Placement{}
-	mi := &file_tholos_v1_tholos_proto_msgTypes[29]
+	mi := &file_tholos_v1_tholos_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3191,7 +3431,7 @@ func (x *Placement) String() string {
 func (*Placement) ProtoMessage() {}
 
 func (x *Placement) ProtoReflect() protoreflect.Message {
-	mi := &file_tholos_v1_tholos_proto_msgTypes[29]
+	mi := &file_tholos_v1_tholos_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3204,7 +3444,7 @@ func (x *Placement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Placement.ProtoReflect.Descriptor instead.
 func (*Placement) Descriptor() ([]byte, []int) {
-	return file_tholos_v1_tholos_proto_rawDescGZIP(), []int{29}
+	return file_tholos_v1_tholos_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *Placement) GetLastTokens() []int64 {
@@ -3230,7 +3470,7 @@ type Replicas struct {
 
 func (x *Replicas) Reset() {
 	*x = Replicas{}
-	mi := &file_tholos_v1_tholos_proto_msgTypes[30]
+	mi := &file_tholos_v1_tholos_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3242,7 +3482,7 @@ func (x *Replicas) String() string {
 func (*Replicas) ProtoMessage() {}
 
 func (x *Replicas) ProtoReflect() protoreflect.Message {
-	mi := &file_tholos_v1_tholos_proto_msgTypes[30]
+	mi := &file_tholos_v1_tholos_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3255,7 +3495,7 @@ func (x *Replicas) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replicas.ProtoReflect.Descriptor instead.
 func (*Replicas) Descriptor() ([]byte, []int) {
-	return file_tholos_v1_tholos_proto_rawDescGZIP(), []int{30}
+	return file_tholos_v1_tholos_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *Replicas) GetNodes() []uint32 {
@@ -3286,7 +3526,7 @@ type WatchRequest struct {
 
 func (x *WatchRequest) Reset() {
 	*x = WatchRequest{}
-	mi := &file_tholos_v1_tholos_proto_msgTypes[31]
+	mi := &file_tholos_v1_tholos_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3298,7 +3538,7 @@ func (x *WatchRequest) String() string {
 func (*WatchRequest) ProtoMessage() {}
 
 func (x *WatchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_tholos_v1_tholos_proto_msgTypes[31]
+	mi := &file_tholos_v1_tholos_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3311,7 +3551,7 @@ func (x *WatchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchRequest.ProtoReflect.Descriptor instead.
 func (*WatchRequest) Descriptor() ([]byte, []int) {
-	return file_tholos_v1_tholos_proto_rawDescGZIP(), []int{31}
+	return file_tholos_v1_tholos_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *WatchRequest) GetQuery() string {
@@ -3404,7 +3644,7 @@ type WatchResponse struct {
 
 func (x *WatchResponse) Reset() {
 	*x = WatchResponse{}
-	mi := &file_tholos_v1_tholos_proto_msgTypes[32]
+	mi := &file_tholos_v1_tholos_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3416,7 +3656,7 @@ func (x *WatchResponse) String() string {
 func (*WatchResponse) ProtoMessage() {}
 
 func (x *WatchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_tholos_v1_tholos_proto_msgTypes[32]
+	mi := &file_tholos_v1_tholos_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3429,7 +3669,7 @@ func (x *WatchResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchResponse.ProtoReflect.Descriptor instead.
 func (*WatchResponse) Descriptor() ([]byte, []int) {
-	return file_tholos_v1_tholos_proto_rawDescGZIP(), []int{32}
+	return file_tholos_v1_tholos_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *WatchResponse) GetChanges() []*Change {
@@ -3500,7 +3740,7 @@ type Change struct {
 
 func (x *Change) Reset() {
 	*x = Change{}
-	mi := &file_tholos_v1_tholos_proto_msgTypes[33]
+	mi := &file_tholos_v1_tholos_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3512,7 +3752,7 @@ func (x *Change) String() string {
 func (*Change) ProtoMessage() {}
 
 func (x *Change) ProtoReflect() protoreflect.Message {
-	mi := &file_tholos_v1_tholos_proto_msgTypes[33]
+	mi := &file_tholos_v1_tholos_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3525,7 +3765,7 @@ func (x *Change) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Change.ProtoReflect.Descriptor instead.
 func (*Change) Descriptor() ([]byte, []int) {
-	return file_tholos_v1_tholos_proto_rawDescGZIP(), []int{33}
+	return file_tholos_v1_tholos_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Change) GetKind() Change_Kind {
@@ -3602,7 +3842,7 @@ type RangeBound struct {
 
 func (x *RangeBound) Reset() {
 	*x = RangeBound{}
-	mi := &file_tholos_v1_tholos_proto_msgTypes[34]
+	mi := &file_tholos_v1_tholos_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3614,7 +3854,7 @@ func (x *RangeBound) String() string {
 func (*RangeBound) ProtoMessage() {}
 
 func (x *RangeBound) ProtoReflect() protoreflect.Message {
-	mi := &file_tholos_v1_tholos_proto_msgTypes[34]
+	mi := &file_tholos_v1_tholos_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3627,7 +3867,7 @@ func (x *RangeBound) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RangeBound.ProtoReflect.Descriptor instead.
 func (*RangeBound) Descriptor() ([]byte, []int) {
-	return file_tholos_v1_tholos_proto_rawDescGZIP(), []int{34}
+	return file_tholos_v1_tholos_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *RangeBound) GetValues() []*Value {
@@ -3655,7 +3895,7 @@ type WatchManyRequest struct {
 
 func (x *WatchManyRequest) Reset() {
 	*x = WatchManyRequest{}
-	mi := &file_tholos_v1_tholos_proto_msgTypes[35]
+	mi := &file_tholos_v1_tholos_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3667,7 +3907,7 @@ func (x *WatchManyRequest) String() string {
 func (*WatchManyRequest) ProtoMessage() {}
 
 func (x *WatchManyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_tholos_v1_tholos_proto_msgTypes[35]
+	mi := &file_tholos_v1_tholos_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3680,7 +3920,7 @@ func (x *WatchManyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchManyRequest.ProtoReflect.Descriptor instead.
 func (*WatchManyRequest) Descriptor() ([]byte, []int) {
-	return file_tholos_v1_tholos_proto_rawDescGZIP(), []int{35}
+	return file_tholos_v1_tholos_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *WatchManyRequest) GetId() uint64 {
@@ -3711,7 +3951,7 @@ type WatchManyResponse struct {
 
 func (x *WatchManyResponse) Reset() {
 	*x = WatchManyResponse{}
-	mi := &file_tholos_v1_tholos_proto_msgTypes[36]
+	mi := &file_tholos_v1_tholos_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3723,7 +3963,7 @@ func (x *WatchManyResponse) String() string {
 func (*WatchManyResponse) ProtoMessage() {}
 
 func (x *WatchManyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_tholos_v1_tholos_proto_msgTypes[36]
+	mi := &file_tholos_v1_tholos_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3736,7 +3976,7 @@ func (x *WatchManyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchManyResponse.ProtoReflect.Descriptor instead.
 func (*WatchManyResponse) Descriptor() ([]byte, []int) {
-	return file_tholos_v1_tholos_proto_rawDescGZIP(), []int{36}
+	return file_tholos_v1_tholos_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *WatchManyResponse) GetId() uint64 {
@@ -3799,7 +4039,7 @@ type RpcStatus struct {
 
 func (x *RpcStatus) Reset() {
 	*x = RpcStatus{}
-	mi := &file_tholos_v1_tholos_proto_msgTypes[37]
+	mi := &file_tholos_v1_tholos_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3811,7 +4051,7 @@ func (x *RpcStatus) String() string {
 func (*RpcStatus) ProtoMessage() {}
 
 func (x *RpcStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_tholos_v1_tholos_proto_msgTypes[37]
+	mi := &file_tholos_v1_tholos_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3824,7 +4064,7 @@ func (x *RpcStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RpcStatus.ProtoReflect.Descriptor instead.
 func (*RpcStatus) Descriptor() ([]byte, []int) {
-	return file_tholos_v1_tholos_proto_rawDescGZIP(), []int{37}
+	return file_tholos_v1_tholos_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *RpcStatus) GetCode() int32 {
@@ -3915,7 +4155,7 @@ const file_tholos_v1_tholos_proto_rawDesc = "" +
 	"\fparametrised\x18\x06 \x01(\v2\x0f.tholos.v1.TypeR\fparametrised\"B\n" +
 	"\x0ePrepareRequest\x12\x14\n" +
 	"\x05query\x18\x01 \x01(\tR\x05query\x12\x1a\n" +
-	"\bkeyspace\x18\x02 \x01(\tR\bkeyspace\"\xa7\x02\n" +
+	"\bkeyspace\x18\x02 \x01(\tR\bkeyspace\"\xcf\x02\n" +
 	"\x0fPrepareResponse\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\fR\x02id\x121\n" +
 	"\n" +
@@ -3925,7 +4165,25 @@ const file_tholos_v1_tholos_proto_rawDesc = "" +
 	"\x15partition_key_indexes\x18\x04 \x03(\rR\x13partitionKeyIndexes\x12\x1b\n" +
 	"\tresult_id\x18\x05 \x01(\fR\bresultId\x12#\n" +
 	"\rparameters_id\x18\x06 \x01(\x06R\fparametersId\x12!\n" +
-	"\fapplies_once\x18\a \x01(\bR\vappliesOnce\"\xc3\x04\n" +
+	"\fapplies_once\x18\a \x01(\bR\vappliesOnce\x12&\n" +
+	"\x0fsplits_by_token\x18\b \x01(\bR\rsplitsByToken\"\xc0\x01\n" +
+	"\n" +
+	"ArrowArray\x12\x16\n" +
+	"\x06length\x18\x01 \x01(\rR\x06length\x12\x1d\n" +
+	"\n" +
+	"null_count\x18\x02 \x01(\rR\tnullCount\x12\x1a\n" +
+	"\bvalidity\x18\x03 \x01(\fR\bvalidity\x12\x18\n" +
+	"\aoffsets\x18\x04 \x01(\fR\aoffsets\x12\x12\n" +
+	"\x04data\x18\x05 \x01(\fR\x04data\x121\n" +
+	"\bchildren\x18\x06 \x03(\v2\x15.tholos.v1.ArrowArrayR\bchildren\"Y\n" +
+	"\vArrowChoice\x12\x16\n" +
+	"\x06column\x18\x01 \x01(\tR\x06column\x12\x1c\n" +
+	"\tprecision\x18\x02 \x01(\rR\tprecision\x12\x14\n" +
+	"\x05scale\x18\x03 \x01(\rR\x05scale\"6\n" +
+	"\n" +
+	"TokenRange\x12\x14\n" +
+	"\x05after\x18\x01 \x01(\x12R\x05after\x12\x12\n" +
+	"\x04last\x18\x02 \x01(\x12R\x04last\"\xc3\x04\n" +
 	"\fBatchRequest\x120\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x1c.tholos.v1.BatchRequest.KindR\x04kind\x129\n" +
 	"\n" +
@@ -3962,7 +4220,7 @@ const file_tholos_v1_tholos_proto_rawDesc = "" +
 	"raw_values\x18\x04 \x01(\fR\trawValues\x12#\n" +
 	"\rprepared_text\x18\x05 \x01(\tR\fpreparedText\x12#\n" +
 	"\rparameters_id\x18\x06 \x01(\x06R\fparametersIdB\v\n" +
-	"\tstatement\"\x84\x06\n" +
+	"\tstatement\"\xf9\x06\n" +
 	"\x0eExecuteRequest\x12\x16\n" +
 	"\x05query\x18\x01 \x01(\tH\x00R\x05query\x12!\n" +
 	"\vprepared_id\x18\x02 \x01(\fH\x00R\n" +
@@ -3990,19 +4248,23 @@ const file_tholos_v1_tholos_proto_rawDesc = "" +
 	"\frequest_time\x18\x13 \x01(\x12R\vrequestTime\x12\x1e\n" +
 	"\n" +
 	"datacenter\x18\x14 \x01(\tR\n" +
-	"datacenterB\v\n" +
+	"datacenter\x126\n" +
+	"\vtoken_range\x18\x15 \x01(\v2\x15.tholos.v1.TokenRangeR\n" +
+	"tokenRange\x12;\n" +
+	"\rarrow_choices\x18\x16 \x03(\v2\x16.tholos.v1.ArrowChoiceR\farrowChoicesB\v\n" +
 	"\tstatementB\f\n" +
 	"\n" +
 	"_timestamp\"/\n" +
 	"\x03Row\x12(\n" +
-	"\x06values\x18\x01 \x03(\v2\x10.tholos.v1.ValueR\x06values\"\xd3\x01\n" +
+	"\x06values\x18\x01 \x03(\v2\x10.tholos.v1.ValueR\x06values\"\x82\x02\n" +
 	"\bRowsPage\x12+\n" +
 	"\acolumns\x18\x01 \x03(\v2\x11.tholos.v1.ColumnR\acolumns\x12\"\n" +
 	"\x04rows\x18\x02 \x03(\v2\x0e.tholos.v1.RowR\x04rows\x12\x19\n" +
 	"\braw_rows\x18\x03 \x01(\fR\arawRows\x12\x1b\n" +
 	"\trow_count\x18\x04 \x01(\rR\browCount\x12!\n" +
 	"\fpaging_state\x18\x05 \x01(\fR\vpagingState\x12\x1b\n" +
-	"\tresult_id\x18\x06 \x01(\fR\bresultId\"n\n" +
+	"\tresult_id\x18\x06 \x01(\fR\bresultId\x12-\n" +
+	"\x06arrays\x18\a \x03(\v2\x15.tholos.v1.ArrowArrayR\x06arrays\"n\n" +
 	"\fSchemaChange\x12\x16\n" +
 	"\x06change\x18\x01 \x01(\tR\x06change\x12\x16\n" +
 	"\x06target\x18\x02 \x01(\tR\x06target\x12\x1a\n" +
@@ -4195,10 +4457,11 @@ const file_tholos_v1_tholos_proto_rawDesc = "" +
 	"\x12CONSISTENCY_SERIAL\x10\t\x12\x1c\n" +
 	"\x18CONSISTENCY_LOCAL_SERIAL\x10\n" +
 	"\x12\x19\n" +
-	"\x15CONSISTENCY_LOCAL_ONE\x10\v*5\n" +
+	"\x15CONSISTENCY_LOCAL_ONE\x10\v*K\n" +
 	"\tRowFormat\x12\x14\n" +
 	"\x10ROW_FORMAT_TYPED\x10\x00\x12\x12\n" +
-	"\x0eROW_FORMAT_RAW\x10\x012\x9c\x04\n" +
+	"\x0eROW_FORMAT_RAW\x10\x01\x12\x14\n" +
+	"\x10ROW_FORMAT_ARROW\x10\x022\x9c\x04\n" +
 	"\x06Tholos\x12@\n" +
 	"\aPrepare\x12\x19.tholos.v1.PrepareRequest\x1a\x1a.tholos.v1.PrepareResponse\x12@\n" +
 	"\aExecute\x12\x19.tholos.v1.ExecuteRequest\x1a\x1a.tholos.v1.ExecuteResponse\x12<\n" +
@@ -4222,7 +4485,7 @@ func file_tholos_v1_tholos_proto_rawDescGZIP() []byte {
 }
 
 var file_tholos_v1_tholos_proto_enumTypes = make([]protoimpl.EnumInfo, 6)
-var file_tholos_v1_tholos_proto_msgTypes = make([]protoimpl.MessageInfo, 38)
+var file_tholos_v1_tholos_proto_msgTypes = make([]protoimpl.MessageInfo, 41)
 var file_tholos_v1_tholos_proto_goTypes = []any{
 	(Consistency)(0),          // 0: tholos.v1.Consistency
 	(RowFormat)(0),            // 1: tholos.v1.RowFormat
@@ -4241,34 +4504,37 @@ var file_tholos_v1_tholos_proto_goTypes = []any{
 	(*Column)(nil),            // 14: tholos.v1.Column
 	(*PrepareRequest)(nil),    // 15: tholos.v1.PrepareRequest
 	(*PrepareResponse)(nil),   // 16: tholos.v1.PrepareResponse
-	(*BatchRequest)(nil),      // 17: tholos.v1.BatchRequest
-	(*BatchStatement)(nil),    // 18: tholos.v1.BatchStatement
-	(*ExecuteRequest)(nil),    // 19: tholos.v1.ExecuteRequest
-	(*Row)(nil),               // 20: tholos.v1.Row
-	(*RowsPage)(nil),          // 21: tholos.v1.RowsPage
-	(*SchemaChange)(nil),      // 22: tholos.v1.SchemaChange
-	(*ExecuteResponse)(nil),   // 23: tholos.v1.ExecuteResponse
-	(*SessionRequest)(nil),    // 24: tholos.v1.SessionRequest
-	(*SessionCall)(nil),       // 25: tholos.v1.SessionCall
-	(*SessionResponse)(nil),   // 26: tholos.v1.SessionResponse
-	(*SessionAnswer)(nil),     // 27: tholos.v1.SessionAnswer
-	(*Error)(nil),             // 28: tholos.v1.Error
-	(*ErrorDetail)(nil),       // 29: tholos.v1.ErrorDetail
-	(*ReplicaFailure)(nil),    // 30: tholos.v1.ReplicaFailure
-	(*TopologyRequest)(nil),   // 31: tholos.v1.TopologyRequest
-	(*Topology)(nil),          // 32: tholos.v1.Topology
-	(*TopologyNode)(nil),      // 33: tholos.v1.TopologyNode
-	(*KeyspacePlacement)(nil), // 34: tholos.v1.KeyspacePlacement
-	(*Placement)(nil),         // 35: tholos.v1.Placement
-	(*Replicas)(nil),          // 36: tholos.v1.Replicas
-	(*WatchRequest)(nil),      // 37: tholos.v1.WatchRequest
-	(*WatchResponse)(nil),     // 38: tholos.v1.WatchResponse
-	(*Change)(nil),            // 39: tholos.v1.Change
-	(*RangeBound)(nil),        // 40: tholos.v1.RangeBound
-	(*WatchManyRequest)(nil),  // 41: tholos.v1.WatchManyRequest
-	(*WatchManyResponse)(nil), // 42: tholos.v1.WatchManyResponse
-	(*RpcStatus)(nil),         // 43: tholos.v1.RpcStatus
-	(*anypb.Any)(nil),         // 44: google.protobuf.Any
+	(*ArrowArray)(nil),        // 17: tholos.v1.ArrowArray
+	(*ArrowChoice)(nil),       // 18: tholos.v1.ArrowChoice
+	(*TokenRange)(nil),        // 19: tholos.v1.TokenRange
+	(*BatchRequest)(nil),      // 20: tholos.v1.BatchRequest
+	(*BatchStatement)(nil),    // 21: tholos.v1.BatchStatement
+	(*ExecuteRequest)(nil),    // 22: tholos.v1.ExecuteRequest
+	(*Row)(nil),               // 23: tholos.v1.Row
+	(*RowsPage)(nil),          // 24: tholos.v1.RowsPage
+	(*SchemaChange)(nil),      // 25: tholos.v1.SchemaChange
+	(*ExecuteResponse)(nil),   // 26: tholos.v1.ExecuteResponse
+	(*SessionRequest)(nil),    // 27: tholos.v1.SessionRequest
+	(*SessionCall)(nil),       // 28: tholos.v1.SessionCall
+	(*SessionResponse)(nil),   // 29: tholos.v1.SessionResponse
+	(*SessionAnswer)(nil),     // 30: tholos.v1.SessionAnswer
+	(*Error)(nil),             // 31: tholos.v1.Error
+	(*ErrorDetail)(nil),       // 32: tholos.v1.ErrorDetail
+	(*ReplicaFailure)(nil),    // 33: tholos.v1.ReplicaFailure
+	(*TopologyRequest)(nil),   // 34: tholos.v1.TopologyRequest
+	(*Topology)(nil),          // 35: tholos.v1.Topology
+	(*TopologyNode)(nil),      // 36: tholos.v1.TopologyNode
+	(*KeyspacePlacement)(nil), // 37: tholos.v1.KeyspacePlacement
+	(*Placement)(nil),         // 38: tholos.v1.Placement
+	(*Replicas)(nil),          // 39: tholos.v1.Replicas
+	(*WatchRequest)(nil),      // 40: tholos.v1.WatchRequest
+	(*WatchResponse)(nil),     // 41: tholos.v1.WatchResponse
+	(*Change)(nil),            // 42: tholos.v1.Change
+	(*RangeBound)(nil),        // 43: tholos.v1.RangeBound
+	(*WatchManyRequest)(nil),  // 44: tholos.v1.WatchManyRequest
+	(*WatchManyResponse)(nil), // 45: tholos.v1.WatchManyResponse
+	(*RpcStatus)(nil),         // 46: tholos.v1.RpcStatus
+	(*anypb.Any)(nil),         // 47: google.protobuf.Any
 }
 var file_tholos_v1_tholos_proto_depIdxs = []int32{
 	7,  // 0: tholos.v1.Value.decimal:type_name -> tholos.v1.Decimal
@@ -4285,72 +4551,76 @@ var file_tholos_v1_tholos_proto_depIdxs = []int32{
 	13, // 11: tholos.v1.Column.parametrised:type_name -> tholos.v1.Type
 	14, // 12: tholos.v1.PrepareResponse.parameters:type_name -> tholos.v1.Column
 	14, // 13: tholos.v1.PrepareResponse.result_columns:type_name -> tholos.v1.Column
-	2,  // 14: tholos.v1.BatchRequest.kind:type_name -> tholos.v1.BatchRequest.Kind
-	18, // 15: tholos.v1.BatchRequest.statements:type_name -> tholos.v1.BatchStatement
-	0,  // 16: tholos.v1.BatchRequest.consistency:type_name -> tholos.v1.Consistency
-	0,  // 17: tholos.v1.BatchRequest.serial_consistency:type_name -> tholos.v1.Consistency
-	1,  // 18: tholos.v1.BatchRequest.row_format:type_name -> tholos.v1.RowFormat
-	6,  // 19: tholos.v1.BatchStatement.values:type_name -> tholos.v1.Value
-	6,  // 20: tholos.v1.ExecuteRequest.values:type_name -> tholos.v1.Value
-	0,  // 21: tholos.v1.ExecuteRequest.consistency:type_name -> tholos.v1.Consistency
-	1,  // 22: tholos.v1.ExecuteRequest.row_format:type_name -> tholos.v1.RowFormat
-	0,  // 23: tholos.v1.ExecuteRequest.serial_consistency:type_name -> tholos.v1.Consistency
-	6,  // 24: tholos.v1.Row.values:type_name -> tholos.v1.Value
-	14, // 25: tholos.v1.RowsPage.columns:type_name -> tholos.v1.Column
-	20, // 26: tholos.v1.RowsPage.rows:type_name -> tholos.v1.Row
-	21, // 27: tholos.v1.ExecuteResponse.rows:type_name -> tholos.v1.RowsPage
-	22, // 28: tholos.v1.ExecuteResponse.schema_change:type_name -> tholos.v1.SchemaChange
-	25, // 29: tholos.v1.SessionRequest.calls:type_name -> tholos.v1.SessionCall
-	15, // 30: tholos.v1.SessionCall.prepare:type_name -> tholos.v1.PrepareRequest
-	19, // 31: tholos.v1.SessionCall.execute:type_name -> tholos.v1.ExecuteRequest
-	17, // 32: tholos.v1.SessionCall.batch:type_name -> tholos.v1.BatchRequest
-	27, // 33: tholos.v1.SessionResponse.answers:type_name -> tholos.v1.SessionAnswer
-	16, // 34: tholos.v1.SessionAnswer.prepare:type_name -> tholos.v1.PrepareResponse
-	23, // 35: tholos.v1.SessionAnswer.execute:type_name -> tholos.v1.ExecuteResponse
-	28, // 36: tholos.v1.SessionAnswer.error:type_name -> tholos.v1.Error
-	29, // 37: tholos.v1.Error.detail:type_name -> tholos.v1.ErrorDetail
-	3,  // 38: tholos.v1.ErrorDetail.kind:type_name -> tholos.v1.ErrorDetail.Kind
-	30, // 39: tholos.v1.ErrorDetail.reasons:type_name -> tholos.v1.ReplicaFailure
-	4,  // 40: tholos.v1.ErrorDetail.cause:type_name -> tholos.v1.ErrorDetail.Cause
-	33, // 41: tholos.v1.Topology.nodes:type_name -> tholos.v1.TopologyNode
-	34, // 42: tholos.v1.Topology.keyspaces:type_name -> tholos.v1.KeyspacePlacement
-	35, // 43: tholos.v1.Topology.placements:type_name -> tholos.v1.Placement
-	36, // 44: tholos.v1.Placement.replicas:type_name -> tholos.v1.Replicas
-	6,  // 45: tholos.v1.WatchRequest.values:type_name -> tholos.v1.Value
-	0,  // 46: tholos.v1.WatchRequest.consistency:type_name -> tholos.v1.Consistency
-	1,  // 47: tholos.v1.WatchRequest.row_format:type_name -> tholos.v1.RowFormat
-	39, // 48: tholos.v1.WatchResponse.changes:type_name -> tholos.v1.Change
-	14, // 49: tholos.v1.WatchResponse.columns:type_name -> tholos.v1.Column
-	5,  // 50: tholos.v1.Change.kind:type_name -> tholos.v1.Change.Kind
-	20, // 51: tholos.v1.Change.row:type_name -> tholos.v1.Row
-	40, // 52: tholos.v1.Change.start:type_name -> tholos.v1.RangeBound
-	40, // 53: tholos.v1.Change.end:type_name -> tholos.v1.RangeBound
-	6,  // 54: tholos.v1.RangeBound.values:type_name -> tholos.v1.Value
-	37, // 55: tholos.v1.WatchManyRequest.start:type_name -> tholos.v1.WatchRequest
-	38, // 56: tholos.v1.WatchManyResponse.response:type_name -> tholos.v1.WatchResponse
-	28, // 57: tholos.v1.WatchManyResponse.error:type_name -> tholos.v1.Error
-	44, // 58: tholos.v1.RpcStatus.details:type_name -> google.protobuf.Any
-	15, // 59: tholos.v1.Tholos.Prepare:input_type -> tholos.v1.PrepareRequest
-	19, // 60: tholos.v1.Tholos.Execute:input_type -> tholos.v1.ExecuteRequest
-	17, // 61: tholos.v1.Tholos.Batch:input_type -> tholos.v1.BatchRequest
-	19, // 62: tholos.v1.Tholos.Query:input_type -> tholos.v1.ExecuteRequest
-	24, // 63: tholos.v1.Tholos.Session:input_type -> tholos.v1.SessionRequest
-	31, // 64: tholos.v1.Tholos.GetTopology:input_type -> tholos.v1.TopologyRequest
-	37, // 65: tholos.v1.Tholos.Watch:input_type -> tholos.v1.WatchRequest
-	41, // 66: tholos.v1.Tholos.WatchMany:input_type -> tholos.v1.WatchManyRequest
-	16, // 67: tholos.v1.Tholos.Prepare:output_type -> tholos.v1.PrepareResponse
-	23, // 68: tholos.v1.Tholos.Execute:output_type -> tholos.v1.ExecuteResponse
-	23, // 69: tholos.v1.Tholos.Batch:output_type -> tholos.v1.ExecuteResponse
-	23, // 70: tholos.v1.Tholos.Query:output_type -> tholos.v1.ExecuteResponse
-	26, // 71: tholos.v1.Tholos.Session:output_type -> tholos.v1.SessionResponse
-	32, // 72: tholos.v1.Tholos.GetTopology:output_type -> tholos.v1.Topology
-	38, // 73: tholos.v1.Tholos.Watch:output_type -> tholos.v1.WatchResponse
-	42, // 74: tholos.v1.Tholos.WatchMany:output_type -> tholos.v1.WatchManyResponse
-	67, // [67:75] is the sub-list for method output_type
-	59, // [59:67] is the sub-list for method input_type
-	59, // [59:59] is the sub-list for extension type_name
-	59, // [59:59] is the sub-list for extension extendee
-	0,  // [0:59] is the sub-list for field type_name
+	17, // 14: tholos.v1.ArrowArray.children:type_name -> tholos.v1.ArrowArray
+	2,  // 15: tholos.v1.BatchRequest.kind:type_name -> tholos.v1.BatchRequest.Kind
+	21, // 16: tholos.v1.BatchRequest.statements:type_name -> tholos.v1.BatchStatement
+	0,  // 17: tholos.v1.BatchRequest.consistency:type_name -> tholos.v1.Consistency
+	0,  // 18: tholos.v1.BatchRequest.serial_consistency:type_name -> tholos.v1.Consistency
+	1,  // 19: tholos.v1.BatchRequest.row_format:type_name -> tholos.v1.RowFormat
+	6,  // 20: tholos.v1.BatchStatement.values:type_name -> tholos.v1.Value
+	6,  // 21: tholos.v1.ExecuteRequest.values:type_name -> tholos.v1.Value
+	0,  // 22: tholos.v1.ExecuteRequest.consistency:type_name -> tholos.v1.Consistency
+	1,  // 23: tholos.v1.ExecuteRequest.row_format:type_name -> tholos.v1.RowFormat
+	0,  // 24: tholos.v1.ExecuteRequest.serial_consistency:type_name -> tholos.v1.Consistency
+	19, // 25: tholos.v1.ExecuteRequest.token_range:type_name -> tholos.v1.TokenRange
+	18, // 26: tholos.v1.ExecuteRequest.arrow_choices:type_name -> tholos.v1.ArrowChoice
+	6,  // 27: tholos.v1.Row.values:type_name -> tholos.v1.Value
+	14, // 28: tholos.v1.RowsPage.columns:type_name -> tholos.v1.Column
+	23, // 29: tholos.v1.RowsPage.rows:type_name -> tholos.v1.Row
+	17, // 30: tholos.v1.RowsPage.arrays:type_name -> tholos.v1.ArrowArray
+	24, // 31: tholos.v1.ExecuteResponse.rows:type_name -> tholos.v1.RowsPage
+	25, // 32: tholos.v1.ExecuteResponse.schema_change:type_name -> tholos.v1.SchemaChange
+	28, // 33: tholos.v1.SessionRequest.calls:type_name -> tholos.v1.SessionCall
+	15, // 34: tholos.v1.SessionCall.prepare:type_name -> tholos.v1.PrepareRequest
+	22, // 35: tholos.v1.SessionCall.execute:type_name -> tholos.v1.ExecuteRequest
+	20, // 36: tholos.v1.SessionCall.batch:type_name -> tholos.v1.BatchRequest
+	30, // 37: tholos.v1.SessionResponse.answers:type_name -> tholos.v1.SessionAnswer
+	16, // 38: tholos.v1.SessionAnswer.prepare:type_name -> tholos.v1.PrepareResponse
+	26, // 39: tholos.v1.SessionAnswer.execute:type_name -> tholos.v1.ExecuteResponse
+	31, // 40: tholos.v1.SessionAnswer.error:type_name -> tholos.v1.Error
+	32, // 41: tholos.v1.Error.detail:type_name -> tholos.v1.ErrorDetail
+	3,  // 42: tholos.v1.ErrorDetail.kind:type_name -> tholos.v1.ErrorDetail.Kind
+	33, // 43: tholos.v1.ErrorDetail.reasons:type_name -> tholos.v1.ReplicaFailure
+	4,  // 44: tholos.v1.ErrorDetail.cause:type_name -> tholos.v1.ErrorDetail.Cause
+	36, // 45: tholos.v1.Topology.nodes:type_name -> tholos.v1.TopologyNode
+	37, // 46: tholos.v1.Topology.keyspaces:type_name -> tholos.v1.KeyspacePlacement
+	38, // 47: tholos.v1.Topology.placements:type_name -> tholos.v1.Placement
+	39, // 48: tholos.v1.Placement.replicas:type_name -> tholos.v1.Replicas
+	6,  // 49: tholos.v1.WatchRequest.values:type_name -> tholos.v1.Value
+	0,  // 50: tholos.v1.WatchRequest.consistency:type_name -> tholos.v1.Consistency
+	1,  // 51: tholos.v1.WatchRequest.row_format:type_name -> tholos.v1.RowFormat
+	42, // 52: tholos.v1.WatchResponse.changes:type_name -> tholos.v1.Change
+	14, // 53: tholos.v1.WatchResponse.columns:type_name -> tholos.v1.Column
+	5,  // 54: tholos.v1.Change.kind:type_name -> tholos.v1.Change.Kind
+	23, // 55: tholos.v1.Change.row:type_name -> tholos.v1.Row
+	43, // 56: tholos.v1.Change.start:type_name -> tholos.v1.RangeBound
+	43, // 57: tholos.v1.Change.end:type_name -> tholos.v1.RangeBound
+	6,  // 58: tholos.v1.RangeBound.values:type_name -> tholos.v1.Value
+	40, // 59: tholos.v1.WatchManyRequest.start:type_name -> tholos.v1.WatchRequest
+	41, // 60: tholos.v1.WatchManyResponse.response:type_name -> tholos.v1.WatchResponse
+	31, // 61: tholos.v1.WatchManyResponse.error:type_name -> tholos.v1.Error
+	47, // 62: tholos.v1.RpcStatus.details:type_name -> google.protobuf.Any
+	15, // 63: tholos.v1.Tholos.Prepare:input_type -> tholos.v1.PrepareRequest
+	22, // 64: tholos.v1.Tholos.Execute:input_type -> tholos.v1.ExecuteRequest
+	20, // 65: tholos.v1.Tholos.Batch:input_type -> tholos.v1.BatchRequest
+	22, // 66: tholos.v1.Tholos.Query:input_type -> tholos.v1.ExecuteRequest
+	27, // 67: tholos.v1.Tholos.Session:input_type -> tholos.v1.SessionRequest
+	34, // 68: tholos.v1.Tholos.GetTopology:input_type -> tholos.v1.TopologyRequest
+	40, // 69: tholos.v1.Tholos.Watch:input_type -> tholos.v1.WatchRequest
+	44, // 70: tholos.v1.Tholos.WatchMany:input_type -> tholos.v1.WatchManyRequest
+	16, // 71: tholos.v1.Tholos.Prepare:output_type -> tholos.v1.PrepareResponse
+	26, // 72: tholos.v1.Tholos.Execute:output_type -> tholos.v1.ExecuteResponse
+	26, // 73: tholos.v1.Tholos.Batch:output_type -> tholos.v1.ExecuteResponse
+	26, // 74: tholos.v1.Tholos.Query:output_type -> tholos.v1.ExecuteResponse
+	29, // 75: tholos.v1.Tholos.Session:output_type -> tholos.v1.SessionResponse
+	35, // 76: tholos.v1.Tholos.GetTopology:output_type -> tholos.v1.Topology
+	41, // 77: tholos.v1.Tholos.Watch:output_type -> tholos.v1.WatchResponse
+	45, // 78: tholos.v1.Tholos.WatchMany:output_type -> tholos.v1.WatchManyResponse
+	71, // [71:79] is the sub-list for method output_type
+	63, // [63:71] is the sub-list for method input_type
+	63, // [63:63] is the sub-list for extension type_name
+	63, // [63:63] is the sub-list for extension extendee
+	0,  // [0:63] is the sub-list for field type_name
 }
 
 func init() { file_tholos_v1_tholos_proto_init() }
@@ -4384,31 +4654,31 @@ func file_tholos_v1_tholos_proto_init() {
 		(*Value_FloatVector)(nil),
 		(*Value_Literal)(nil),
 	}
-	file_tholos_v1_tholos_proto_msgTypes[11].OneofWrappers = []any{}
-	file_tholos_v1_tholos_proto_msgTypes[12].OneofWrappers = []any{
+	file_tholos_v1_tholos_proto_msgTypes[14].OneofWrappers = []any{}
+	file_tholos_v1_tholos_proto_msgTypes[15].OneofWrappers = []any{
 		(*BatchStatement_Query)(nil),
 		(*BatchStatement_PreparedId)(nil),
 	}
-	file_tholos_v1_tholos_proto_msgTypes[13].OneofWrappers = []any{
+	file_tholos_v1_tholos_proto_msgTypes[16].OneofWrappers = []any{
 		(*ExecuteRequest_Query)(nil),
 		(*ExecuteRequest_PreparedId)(nil),
 	}
-	file_tholos_v1_tholos_proto_msgTypes[17].OneofWrappers = []any{
+	file_tholos_v1_tholos_proto_msgTypes[20].OneofWrappers = []any{
 		(*ExecuteResponse_Rows)(nil),
 		(*ExecuteResponse_SetKeyspace)(nil),
 		(*ExecuteResponse_SchemaChange)(nil),
 	}
-	file_tholos_v1_tholos_proto_msgTypes[19].OneofWrappers = []any{
+	file_tholos_v1_tholos_proto_msgTypes[22].OneofWrappers = []any{
 		(*SessionCall_Prepare)(nil),
 		(*SessionCall_Execute)(nil),
 		(*SessionCall_Batch)(nil),
 	}
-	file_tholos_v1_tholos_proto_msgTypes[21].OneofWrappers = []any{
+	file_tholos_v1_tholos_proto_msgTypes[24].OneofWrappers = []any{
 		(*SessionAnswer_Prepare)(nil),
 		(*SessionAnswer_Execute)(nil),
 		(*SessionAnswer_Error)(nil),
 	}
-	file_tholos_v1_tholos_proto_msgTypes[36].OneofWrappers = []any{
+	file_tholos_v1_tholos_proto_msgTypes[39].OneofWrappers = []any{
 		(*WatchManyResponse_Response)(nil),
 		(*WatchManyResponse_Error)(nil),
 	}
@@ -4418,7 +4688,7 @@ func file_tholos_v1_tholos_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_tholos_v1_tholos_proto_rawDesc), len(file_tholos_v1_tholos_proto_rawDesc)),
 			NumEnums:      6,
-			NumMessages:   38,
+			NumMessages:   41,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

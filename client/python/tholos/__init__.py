@@ -23,11 +23,12 @@ from ._errors import (
     RequestTimeoutError,
     UnavailableError,
 )
-from ._settings import Consistency, Settings
+from ._settings import Consistency, ScanOptions, Settings
 from ._values import EMPTY, UNSET, Duration, Row, Time
 from ._watch import Bound, Change, Changes, Watch
 
 __all__ = ["EMPTY", "UNSET", "AlreadyExistsError", "AppliedError", "AsyncClient", "AsyncRows", "AuthenticationError", "Batch", "Bound",
            "Change", "Changes", "Client", "Consistency", "CqlSyntaxError", "CursorExpiredError", "Duration", "Error", "FailedRow",
            "FailedRowsError", "InvalidRequestError", "Options", "OverloadedError", "PermissionDeniedError", "ReplicaFailureError",
-           "RequestTimeoutError", "Row", "Rows", "Settings", "Time", "UnavailableError", "Watch", "connect", "connect_async"]
+           "RequestTimeoutError", "Row", "Rows", "ScanOptions", "Settings", "Time", "UnavailableError", "Watch", "connect",
+           "connect_async"]

@@ -201,12 +201,14 @@ class Call:
                 return True
             seconds = JITTER.uniform(0.25, 0.5)
 
+    def _untried_node(self) -> Node | None:
+        return self._process.nodes.pick(self._first.keyspace if self._first else "", self._key or [], self._tried, self._local_only)
+
     def _pick(self) -> Node:
-        nodes, keyspace = self._process.nodes, self._first.keyspace if self._first else ""
-        node = nodes.pick(keyspace, self._key or [], self._tried, self._local_only)
+        nodes, node = self._process.nodes, self._untried_node()
         if node is None:
             self._tried = []
-            node = nodes.pick(keyspace, self._key or [], [], self._local_only)
+            node = self._untried_node()
         if node is None:
             raise Error("FAILED_PRECONDITION", "the client is closed") if nodes.closed else nodes.unavailable()
         return node
@@ -342,3 +344,17 @@ class Call:
             if not (self._shared.prepared.get((self._keyspace, text)) or await self._prepare(text, None)).applies_once:
                 return False
         return True
+
+
+class Preparation(Call):
+    """Prepares the statement afresh, with the retries of a request. It does not run it."""
+
+    async def prepared(self) -> Prepared:
+        self._reads = True
+        await self._run_in_turn()
+        assert self._first is not None
+        return self._first
+
+    async def _attempt(self) -> Page:
+        self._first = await self._prepare(self._parts[0][0], None)
+        return api.ExecuteResponse(), None

@@ -4,16 +4,21 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import AsyncIterator, Iterable, Iterator
-from typing import Self, TypeVar, Unpack
+from typing import TYPE_CHECKING, Self, TypeVar, Unpack
 
 from ._calls import Batch, Call, Options, Values
 from ._errors import Error
 from ._many import Many
-from ._settings import Settings
+from ._settings import ScanOptions, Settings
 from ._shared import Shared
 from ._values import Columns, Row
 from ._waiting import Blocking, OnLoop, Together, opened_in_thread, run_blocking
 from ._watch import Watch, WatchOptions
+
+if TYPE_CHECKING:
+    import duckdb
+    import polars
+    import pyarrow
 
 T = TypeVar("T")
 NO_COLUMNS = Columns([])
@@ -111,10 +116,27 @@ class Client:
     def execute_many(self, statement: str, rows: Iterable[Values], concurrency: int = 64, **options: Unpack[Options]) -> int:
         """Runs the write once for each row of values, and returns their number. Raises FailedRowsError if some have failed."""
         together = Together()
-        many = Many(self._shared, together, statement, rows, concurrency, options)
-        together.run([many.work(rows_max=1)])
-        together.run(many.work() for _ in range(many.workers))
-        return many.result()
+        return Many(self._shared, together, statement, rows, concurrency, options).run_together(together)
+
+    def arrow(self, select: str, values: Values = (), **options: Unpack[ScanOptions]) -> pyarrow.RecordBatchReader:
+        """Streams the rows by column. The rows of a whole table come in no particular order (docs/reference/arrow.md)."""
+        from ._arrow.scan import read
+        return read(self._shared, select, values, options)
+
+    def duckdb(self, keyspace: str = "", connection: duckdb.DuckDBPyConnection | None = None, prefix: str = "",
+               **options: Unpack[ScanOptions]) -> duckdb.DuckDBPyConnection:
+        """Makes each table of the keyspace a view in the connection, or in a new one. Each query reads the present rows."""
+        from ._arrow.tables import attach
+        return attach(self._shared, keyspace, connection, prefix, options)
+
+    def polars(self, table: str, **options: Unpack[ScanOptions]) -> polars.LazyFrame:
+        from ._arrow.tables import lazy_frame
+        return lazy_frame(self._shared, table, options)
+
+    def write_arrow(self, table: str, data: object, concurrency: int = 64, skip_nulls: bool = False, **options: Unpack[Options]) -> int:
+        """Inserts the rows of an Arrow stream or a data frame, and returns their number. Raises FailedRowsError if some have failed."""
+        from ._arrow.write import write
+        return write(self._shared, table, data, concurrency, skip_nulls, options)
 
     def watch(self, select: str, values: Values = (), **options: Unpack[WatchOptions]) -> Watch:
         """Returns once the watch has its starting position."""

@@ -6,7 +6,7 @@ import copy
 import datetime as dt
 import math
 import uuid
-from collections.abc import Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from decimal import Decimal
 from typing import Any
 
@@ -14,7 +14,7 @@ from ._calls import Call, Options, Values
 from ._errors import Error, FailedRow, FailedRowsError
 from ._prepared import WRITES, first_word
 from ._shared import Shared
-from ._waiting import Waiting
+from ._waiting import Together, Waiting
 
 FAILURES_MAX = 100  # After so many, no further row is sent.
 IMMUTABLE = frozenset({type(None), bool, int, float, str, bytes, dt.date, dt.datetime, Decimal, uuid.UUID})
@@ -34,7 +34,8 @@ def snapshot(value: Any) -> Any:
 class Many:
     """Its workers run on one thread. The first row goes alone, so that the others find their statement prepared."""
 
-    def __init__(self, shared: Shared, waiting: Waiting, statement: str, rows: Iterable[Values], concurrency: int, options: Options) -> None:
+    def __init__(self, shared: Shared, waiting: Waiting, statement: str, rows: Iterable[Values], concurrency: int, options: Options,
+                 make_call: Callable[[Shared, Waiting, str, Values, Options], Call] = Call) -> None:
         if not isinstance(statement, str) or first_word(statement) not in WRITES:
             raise ValueError("execute_many takes the text of an INSERT, UPDATE, DELETE, batch or transaction")
         if concurrency < 1:
@@ -44,7 +45,7 @@ class Many:
         self._shared, self._waiting, self._statement, self._options = shared, waiting, statement, options
         # The source may make requests too, so it must find a free turn.
         self.workers = min(concurrency, shared.process().turns.count)
-        self._rows, self._tried = iter(rows), 0
+        self._rows, self._tried, self._make_call = iter(rows), 0, make_call
         self._may_block = not isinstance(rows, list | tuple)
         self._failures: list[FailedRow] = []
         self._broken: Exception | None = None
@@ -55,7 +56,7 @@ class Many:
                 self._waiting.flush_now()  # The timeouts of earlier rows are running.
             try:
                 values = snapshot(next(self._rows)) if self._may_block else next(self._rows)
-                call = Call(self._shared, self._waiting, self._statement, values, self._options)
+                call = self._make_call(self._shared, self._waiting, self._statement, values, self._options)
             except StopIteration:
                 return
             except Exception as error:
@@ -68,6 +69,12 @@ class Many:
                     raise Error("FAILED_PRECONDITION", "the condition does not hold")
             except Error as error:
                 self._failures.append(FailedRow(number, values, error))
+
+    def run_together(self, together: Together) -> int:
+        """For a blocking client. `together` is the waiting that the constructor got."""
+        together.run([self.work(rows_max=1)])
+        together.run(self.work() for _ in range(self.workers))
+        return self.result()
 
     def result(self) -> int:
         """After all workers have ended."""

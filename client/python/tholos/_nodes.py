@@ -114,19 +114,27 @@ class Nodes:
         if self._thread is not None:
             self._thread.join()
 
-    def pick(self, keyspace: str, key: list[bytes], tried: list[Node], local_only: bool) -> Node | None:
-        """Prefers a local replica. Returns None if all reachable nodes were tried."""
+    def pick(self, keyspace: str, key: list[bytes], tried: list[Node], local_only: bool, token: int | None = None, lane: int = 0) -> Node | None:
+        """Prefers a local replica of the key, or else of the token. Lanes prefer different ones. Returns None if all reachable nodes were tried."""
         if (now := time.monotonic()) > self._turn_ends:
             self._turn, self._turn_ends = self._turn + 1, now + TURN_SECONDS
-        view, turn = self._view, self._turn
-        ring = view.rings.get(keyspace) if key else None
-        replicas = ring[1][bisect.bisect_left(ring[0], token_of(key))] if ring else []
+        view, turn = self._view, self._turn + lane
+        ring = view.rings.get(keyspace) if key or token is not None else None
+        replicas = ring[1][bisect.bisect_left(ring[0], token_of(key) if token is None else token)] if ring else []
         for nodes in replicas, view.local, view.others, [] if local_only else view.remote:
             for i in range(len(nodes)):
                 node = nodes[(turn + i) % len(nodes)]
                 if node.reachable and node not in tried:
                     return node
         return None
+
+    @property
+    def local_count(self) -> int:
+        return len(self._view.local)
+
+    def borders(self, keyspace: str) -> list[int]:
+        """The tokens after which the local replicas change."""
+        return self._view.rings.get(keyspace, ([], []))[0]
 
     def session(self, node: Node) -> Session:
         if (session := node.session) and not session.ended and not session.refused and not self.closed:

@@ -20,6 +20,7 @@ class Prepared:
     def __init__(self, text: str, response: api.PrepareResponse) -> None:
         self.first_word = first_word(text)
         self.id, self.parameters_id, self.applies_once = response.id, response.parameters_id, response.applies_once
+        self.response = response
         self.markers = Columns(response.parameters)
         self.columns = Columns(response.result_columns, response.result_id)
         self.key = list(response.partition_key_indexes)

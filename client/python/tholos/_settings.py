@@ -1,8 +1,8 @@
-"""The settings of a client."""
+"""The settings of a client, and the options of its scans."""
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from pathlib import Path
 from typing import Any, Literal, TypedDict
 
@@ -22,3 +22,11 @@ class Settings(TypedDict, total=False):
     key: str | Path
     requests_max: int  # that run at once: 1,024. The others wait for their turn.
     tracer: Any  # An OpenTelemetry Tracer gets a span for each request.
+
+
+class ScanOptions(TypedDict, total=False):
+    consistency: Consistency
+    timeout: float  # of each page, with its retries
+    page_size: int  # By default a page has about 2 MiB.
+    concurrency: int  # token ranges that are read at once: two for each local node, from 4 to 16
+    types: Mapping[str, Any]  # by column: pyarrow.string() or a pyarrow.decimal128

@@ -19,8 +19,35 @@ CONSISTENCY_THREE: Consistency
 CONSISTENCY_TWO: Consistency
 CONSISTENCY_UNSPECIFIED: Consistency
 DESCRIPTOR: _descriptor.FileDescriptor
+ROW_FORMAT_ARROW: RowFormat
 ROW_FORMAT_RAW: RowFormat
 ROW_FORMAT_TYPED: RowFormat
+
+class ArrowArray(_message.Message):
+    __slots__ = ["children", "data", "length", "null_count", "offsets", "validity"]
+    CHILDREN_FIELD_NUMBER: _ClassVar[int]
+    DATA_FIELD_NUMBER: _ClassVar[int]
+    LENGTH_FIELD_NUMBER: _ClassVar[int]
+    NULL_COUNT_FIELD_NUMBER: _ClassVar[int]
+    OFFSETS_FIELD_NUMBER: _ClassVar[int]
+    VALIDITY_FIELD_NUMBER: _ClassVar[int]
+    children: _containers.RepeatedCompositeFieldContainer[ArrowArray]
+    data: bytes
+    length: int
+    null_count: int
+    offsets: bytes
+    validity: bytes
+    def __init__(self, length: _Optional[int] = ..., null_count: _Optional[int] = ..., validity: _Optional[bytes] = ..., offsets: _Optional[bytes] = ..., data: _Optional[bytes] = ..., children: _Optional[_Iterable[_Union[ArrowArray, _Mapping]]] = ...) -> None: ...
+
+class ArrowChoice(_message.Message):
+    __slots__ = ["column", "precision", "scale"]
+    COLUMN_FIELD_NUMBER: _ClassVar[int]
+    PRECISION_FIELD_NUMBER: _ClassVar[int]
+    SCALE_FIELD_NUMBER: _ClassVar[int]
+    column: str
+    precision: int
+    scale: int
+    def __init__(self, column: _Optional[str] = ..., precision: _Optional[int] = ..., scale: _Optional[int] = ...) -> None: ...
 
 class BatchRequest(_message.Message):
     __slots__ = ["attempt", "consistency", "datacenter", "keyspace", "kind", "request_id", "request_time", "row_format", "serial_consistency", "statements", "timestamp", "tracing"]
@@ -224,7 +251,8 @@ class ErrorDetail(_message.Message):
     def __init__(self, kind: _Optional[_Union[ErrorDetail.Kind, str]] = ..., write: bool = ..., consistency: _Optional[str] = ..., required: _Optional[int] = ..., received: _Optional[int] = ..., alive: _Optional[int] = ..., failures: _Optional[int] = ..., write_type: _Optional[str] = ..., data_present: bool = ..., reasons: _Optional[_Iterable[_Union[ReplicaFailure, _Mapping]]] = ..., contentions: _Optional[int] = ..., keyspace: _Optional[str] = ..., table: _Optional[str] = ..., prepared_id: _Optional[bytes] = ..., line: _Optional[int] = ..., column: _Optional[int] = ..., cause: _Optional[_Union[ErrorDetail.Cause, str]] = ...) -> None: ...
 
 class ExecuteRequest(_message.Message):
-    __slots__ = ["attempt", "consistency", "datacenter", "keyspace", "page_size", "paging_state", "parameters_id", "prepared_id", "prepared_text", "query", "raw_values", "request_id", "request_time", "result_id", "row_format", "serial_consistency", "skip_columns", "timestamp", "tracing", "values"]
+    __slots__ = ["arrow_choices", "attempt", "consistency", "datacenter", "keyspace", "page_size", "paging_state", "parameters_id", "prepared_id", "prepared_text", "query", "raw_values", "request_id", "request_time", "result_id", "row_format", "serial_consistency", "skip_columns", "timestamp", "token_range", "tracing", "values"]
+    ARROW_CHOICES_FIELD_NUMBER: _ClassVar[int]
     ATTEMPT_FIELD_NUMBER: _ClassVar[int]
     CONSISTENCY_FIELD_NUMBER: _ClassVar[int]
     DATACENTER_FIELD_NUMBER: _ClassVar[int]
@@ -243,8 +271,10 @@ class ExecuteRequest(_message.Message):
     SERIAL_CONSISTENCY_FIELD_NUMBER: _ClassVar[int]
     SKIP_COLUMNS_FIELD_NUMBER: _ClassVar[int]
     TIMESTAMP_FIELD_NUMBER: _ClassVar[int]
+    TOKEN_RANGE_FIELD_NUMBER: _ClassVar[int]
     TRACING_FIELD_NUMBER: _ClassVar[int]
     VALUES_FIELD_NUMBER: _ClassVar[int]
+    arrow_choices: _containers.RepeatedCompositeFieldContainer[ArrowChoice]
     attempt: int
     consistency: Consistency
     datacenter: str
@@ -263,9 +293,10 @@ class ExecuteRequest(_message.Message):
     serial_consistency: Consistency
     skip_columns: bool
     timestamp: int
+    token_range: TokenRange
     tracing: bool
     values: _containers.RepeatedCompositeFieldContainer[Value]
-    def __init__(self, query: _Optional[str] = ..., prepared_id: _Optional[bytes] = ..., values: _Optional[_Iterable[_Union[Value, _Mapping]]] = ..., keyspace: _Optional[str] = ..., consistency: _Optional[_Union[Consistency, str]] = ..., page_size: _Optional[int] = ..., paging_state: _Optional[bytes] = ..., timestamp: _Optional[int] = ..., row_format: _Optional[_Union[RowFormat, str]] = ..., skip_columns: bool = ..., result_id: _Optional[bytes] = ..., raw_values: _Optional[bytes] = ..., tracing: bool = ..., serial_consistency: _Optional[_Union[Consistency, str]] = ..., request_id: _Optional[bytes] = ..., prepared_text: _Optional[str] = ..., parameters_id: _Optional[int] = ..., attempt: _Optional[int] = ..., request_time: _Optional[int] = ..., datacenter: _Optional[str] = ...) -> None: ...
+    def __init__(self, query: _Optional[str] = ..., prepared_id: _Optional[bytes] = ..., values: _Optional[_Iterable[_Union[Value, _Mapping]]] = ..., keyspace: _Optional[str] = ..., consistency: _Optional[_Union[Consistency, str]] = ..., page_size: _Optional[int] = ..., paging_state: _Optional[bytes] = ..., timestamp: _Optional[int] = ..., row_format: _Optional[_Union[RowFormat, str]] = ..., skip_columns: bool = ..., result_id: _Optional[bytes] = ..., raw_values: _Optional[bytes] = ..., tracing: bool = ..., serial_consistency: _Optional[_Union[Consistency, str]] = ..., request_id: _Optional[bytes] = ..., prepared_text: _Optional[str] = ..., parameters_id: _Optional[int] = ..., attempt: _Optional[int] = ..., request_time: _Optional[int] = ..., datacenter: _Optional[str] = ..., token_range: _Optional[_Union[TokenRange, _Mapping]] = ..., arrow_choices: _Optional[_Iterable[_Union[ArrowChoice, _Mapping]]] = ...) -> None: ...
 
 class ExecuteResponse(_message.Message):
     __slots__ = ["rows", "schema_change", "set_keyspace", "tracing_id", "warnings"]
@@ -312,7 +343,7 @@ class PrepareRequest(_message.Message):
     def __init__(self, query: _Optional[str] = ..., keyspace: _Optional[str] = ...) -> None: ...
 
 class PrepareResponse(_message.Message):
-    __slots__ = ["applies_once", "id", "parameters", "parameters_id", "partition_key_indexes", "result_columns", "result_id"]
+    __slots__ = ["applies_once", "id", "parameters", "parameters_id", "partition_key_indexes", "result_columns", "result_id", "splits_by_token"]
     APPLIES_ONCE_FIELD_NUMBER: _ClassVar[int]
     ID_FIELD_NUMBER: _ClassVar[int]
     PARAMETERS_FIELD_NUMBER: _ClassVar[int]
@@ -320,6 +351,7 @@ class PrepareResponse(_message.Message):
     PARTITION_KEY_INDEXES_FIELD_NUMBER: _ClassVar[int]
     RESULT_COLUMNS_FIELD_NUMBER: _ClassVar[int]
     RESULT_ID_FIELD_NUMBER: _ClassVar[int]
+    SPLITS_BY_TOKEN_FIELD_NUMBER: _ClassVar[int]
     applies_once: bool
     id: bytes
     parameters: _containers.RepeatedCompositeFieldContainer[Column]
@@ -327,7 +359,8 @@ class PrepareResponse(_message.Message):
     partition_key_indexes: _containers.RepeatedScalarFieldContainer[int]
     result_columns: _containers.RepeatedCompositeFieldContainer[Column]
     result_id: bytes
-    def __init__(self, id: _Optional[bytes] = ..., parameters: _Optional[_Iterable[_Union[Column, _Mapping]]] = ..., result_columns: _Optional[_Iterable[_Union[Column, _Mapping]]] = ..., partition_key_indexes: _Optional[_Iterable[int]] = ..., result_id: _Optional[bytes] = ..., parameters_id: _Optional[int] = ..., applies_once: bool = ...) -> None: ...
+    splits_by_token: bool
+    def __init__(self, id: _Optional[bytes] = ..., parameters: _Optional[_Iterable[_Union[Column, _Mapping]]] = ..., result_columns: _Optional[_Iterable[_Union[Column, _Mapping]]] = ..., partition_key_indexes: _Optional[_Iterable[int]] = ..., result_id: _Optional[bytes] = ..., parameters_id: _Optional[int] = ..., applies_once: bool = ..., splits_by_token: bool = ...) -> None: ...
 
 class RangeBound(_message.Message):
     __slots__ = ["inclusive", "values"]
@@ -358,20 +391,22 @@ class Row(_message.Message):
     def __init__(self, values: _Optional[_Iterable[_Union[Value, _Mapping]]] = ...) -> None: ...
 
 class RowsPage(_message.Message):
-    __slots__ = ["columns", "paging_state", "raw_rows", "result_id", "row_count", "rows"]
+    __slots__ = ["arrays", "columns", "paging_state", "raw_rows", "result_id", "row_count", "rows"]
+    ARRAYS_FIELD_NUMBER: _ClassVar[int]
     COLUMNS_FIELD_NUMBER: _ClassVar[int]
     PAGING_STATE_FIELD_NUMBER: _ClassVar[int]
     RAW_ROWS_FIELD_NUMBER: _ClassVar[int]
     RESULT_ID_FIELD_NUMBER: _ClassVar[int]
     ROWS_FIELD_NUMBER: _ClassVar[int]
     ROW_COUNT_FIELD_NUMBER: _ClassVar[int]
+    arrays: _containers.RepeatedCompositeFieldContainer[ArrowArray]
     columns: _containers.RepeatedCompositeFieldContainer[Column]
     paging_state: bytes
     raw_rows: bytes
     result_id: bytes
     row_count: int
     rows: _containers.RepeatedCompositeFieldContainer[Row]
-    def __init__(self, columns: _Optional[_Iterable[_Union[Column, _Mapping]]] = ..., rows: _Optional[_Iterable[_Union[Row, _Mapping]]] = ..., raw_rows: _Optional[bytes] = ..., row_count: _Optional[int] = ..., paging_state: _Optional[bytes] = ..., result_id: _Optional[bytes] = ...) -> None: ...
+    def __init__(self, columns: _Optional[_Iterable[_Union[Column, _Mapping]]] = ..., rows: _Optional[_Iterable[_Union[Row, _Mapping]]] = ..., raw_rows: _Optional[bytes] = ..., row_count: _Optional[int] = ..., paging_state: _Optional[bytes] = ..., result_id: _Optional[bytes] = ..., arrays: _Optional[_Iterable[_Union[ArrowArray, _Mapping]]] = ...) -> None: ...
 
 class RpcStatus(_message.Message):
     __slots__ = ["code", "details", "message"]
@@ -432,6 +467,14 @@ class SessionResponse(_message.Message):
     ANSWERS_FIELD_NUMBER: _ClassVar[int]
     answers: _containers.RepeatedCompositeFieldContainer[SessionAnswer]
     def __init__(self, answers: _Optional[_Iterable[_Union[SessionAnswer, _Mapping]]] = ...) -> None: ...
+
+class TokenRange(_message.Message):
+    __slots__ = ["after", "last"]
+    AFTER_FIELD_NUMBER: _ClassVar[int]
+    LAST_FIELD_NUMBER: _ClassVar[int]
+    after: int
+    last: int
+    def __init__(self, after: _Optional[int] = ..., last: _Optional[int] = ...) -> None: ...
 
 class Topology(_message.Message):
     __slots__ = ["cluster_id", "cluster_name", "host_id", "keyspaces", "nodes", "placements", "version"]

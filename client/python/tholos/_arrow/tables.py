@@ -1,0 +1,92 @@
+"""Tables for DuckDB and Polars. Both take a dataset of pyarrow, and give it the columns and the filter of each query."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from typing import TYPE_CHECKING, NamedTuple
+
+import pyarrow as pa
+import pyarrow.dataset
+
+from .._errors import Error
+from .._settings import ScanOptions
+from .._shared import Shared
+from .arrays import schema_and_choices
+from .catalog import Table, describe, quoted, tables_of
+from .expressions import columns_and_conditions
+from .pushdown import where_clause
+from .scan import request_options, scan
+
+if TYPE_CHECKING:
+    import duckdb
+    import polars
+
+
+class Scanner(NamedTuple):
+    """pyarrow's own Scanner reads ahead on threads of its own."""
+
+    schema: pa.Schema
+    batches: Iterator[pa.RecordBatch]
+
+    def to_reader(self) -> pa.RecordBatchReader:
+        return pa.RecordBatchReader.from_batches(self.schema, self.batches)
+
+
+class Dataset(pyarrow.dataset.Dataset):  # type: ignore[misc]
+    """It has only the methods that the two engines call, so applications never get one."""
+
+    def __init__(self, shared: Shared, table: Table, options: ScanOptions) -> None:
+        self._shared, self._table, self._options = shared, table, options
+        self._schema = schema_and_choices(list(table.columns.values()), options.get("types", {}))[0]
+
+    @property
+    def schema(self) -> pa.Schema:
+        return self._schema
+
+    def scanner(self, columns: Sequence[str] | None = None, filter: pa.compute.Expression | None = None, **_: object) -> Scanner:
+        names = list(self._schema.names if columns is None else columns)
+        return Scanner(pa.schema(map(self._schema.field, names)), self._batches(names, filter))
+
+    def to_batches(self, columns: Sequence[str] | None = None, filter: pa.compute.Expression | None = None,
+                   **_: object) -> Iterator[pa.RecordBatch]:
+        return self.scanner(columns, filter).batches
+
+    def _batches(self, names: list[str], expression: pa.compute.Expression | None) -> Iterator[pa.RecordBatch]:
+        filtered, conditions = columns_and_conditions(expression) if expression is not None else (set(), [])
+        needed = [name for name in self._schema.names if filtered is None or name in filtered or name in names] or self._schema.names[:1]
+        where, values = where_clause(self._table, self._schema, conditions)
+        options = self._options.copy()
+        options["types"] = {name: chosen for name, chosen in options.get("types", {}).items() if name in needed}
+        schema, batches = scan(self._shared, f"SELECT {', '.join(map(quoted, needed))} FROM {self._table.name}{where}", values, options)
+        if changed := [field.name for field in schema if field != self._schema.field(field.name)]:
+            raise Error("INVALID_ARGUMENT", f"the column {changed[0]} of {self._table.name} has another type now: call duckdb or polars again")
+        for batch in batches:
+            if expression is None:
+                yield batch.select(names)
+            else:
+                yield from pa.Table.from_batches([batch]).filter(expression).select(names).to_batches()
+
+
+def lazy_frame(shared: Shared, table: str, options: ScanOptions) -> polars.LazyFrame:
+    import polars
+    return polars.scan_pyarrow_dataset(Dataset(shared, describe(shared, table, request_options(options)), options))
+
+
+def attach(shared: Shared, keyspace: str, connection: duckdb.DuckDBPyConnection | None, prefix: str,
+           options: ScanOptions) -> duckdb.DuckDBPyConnection:
+    import duckdb
+    for_requests, types = request_options(options), options.get("types", {})
+    names = tables_of(shared, keyspace or (shared.keyspace and quoted(shared.keyspace)), for_requests)
+    if unknown := [each for each in types if each.partition(".")[0] not in names or "." not in each]:
+        raise ValueError(f"types names {unknown[0]!r}, which is not TABLE.COLUMN of a table among {list(names)}")
+    if len({name.lower() for name in names}) < len(names):
+        raise ValueError(f"DuckDB ignores the case of names, so it cannot tell all of {list(names)} apart")
+    datasets = {}
+    for name, in_cql in names.items():
+        own = options.copy()
+        own["types"] = {each.partition(".")[2]: chosen for each, chosen in types.items() if each.partition(".")[0] == name}
+        datasets[name] = Dataset(shared, describe(shared, in_cql, for_requests), own)
+    connection = duckdb.connect() if connection is None else connection
+    for name, dataset in datasets.items():
+        connection.register(prefix + name, dataset)
+    return connection

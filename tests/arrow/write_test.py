@@ -1,0 +1,71 @@
+"""db.write_arrow: data as its producers make it, and the rows that it refuses."""
+import datetime as dt
+import decimal
+import uuid
+
+import duckdb
+import pandas as pd
+import polars as pl
+import pyarrow as pa
+import pytest
+import tholos
+
+ID, NOON = uuid.UUID(int=7), dt.datetime(2026, 1, 2, 12, tzinfo=dt.UTC)
+TABLE = "CREATE TABLE t (k int PRIMARY KEY, name text, n bigint, price decimal, at timestamp, day date, id uuid, tags set<text>, m map<text, int>)"
+SELECT = "SELECT k, name, n, price, at, day, id, tags, m FROM t"
+EXPECTED = [(1, "a", 5, decimal.Decimal("0.1"), NOON, NOON.date(), ID, {"x", "y"}, {"a": 1}), (2, *[None] * 8)]
+SOURCES = {
+    "pandas": lambda: pd.DataFrame({"K": [1, 2], " Name": pd.Categorical(["a", None]), "n": [5, None], "price": [0.1, None], "id": [ID, None],
+                                    "at": pd.to_datetime(["2026-01-02 12:00", None]), "day": pd.to_datetime(["2026-01-02", None]),
+                                    "tags": [["y", "x"], None], "m": [{"a": 1}, None]}).set_index("K"),
+    "polars": lambda: pl.DataFrame({"k": [1, 2], "name": pl.Series(["a", None], dtype=pl.Categorical), "n": [5, None], "id": [ID.bytes, None],
+                                    "price": [decimal.Decimal("0.1"), None], "at": [NOON, None], "day": [NOON.date(), None],
+                                    "tags": [["x", "y"], None], "m": [[{"key": "a", "value": 1}], None]}),
+    "duckdb": lambda: duckdb.sql(f"""SELECT 1 AS k, 'a' AS name, 5::HUGEINT AS n, 0.1 AS price, TIMESTAMPTZ '2026-01-02 13:00:00+01' AS "at",
+                                     DATE '2026-01-02' AS day, UUID '{ID}' AS id, ['x', 'y'] AS tags, MAP {{'a': 1}} AS m UNION ALL BY NAME SELECT 2 AS k"""),
+    "text": lambda: pa.table({"k": ["1", "2"], "name": ["a", None], "n": [" 5", None], "price": ["0.1", None], "at": ["2026-01-02 13:00+01", None],
+                              "day": ["2026-1-2", None], "id": [str(ID), None], "tags": ["{'x', 'y'}", None], "m": ['{"a": 1}', None]}),
+}
+
+
+@pytest.mark.parametrize("source", SOURCES)
+def test_each_producer_gives_the_same_rows(db, source):
+    db.execute(TABLE)
+    assert db.write_arrow("t", SOURCES[source]()) == 2
+    assert sorted(db.execute(SELECT)) == EXPECTED
+
+
+def test_nulls_delete_values_unless_they_are_skipped(db):
+    db.execute(TABLE)
+    db.write_arrow("t", SOURCES["text"]())
+    update = pa.table({"k": ["1"], "name": pa.nulls(1), "n": [6]})
+    db.write_arrow("t", update, skip_nulls=True)
+    assert db.execute("SELECT name, n FROM t WHERE k = 1").one() == ("a", 6)
+    db.write_arrow("t", update)
+    assert db.execute("SELECT name, n FROM t WHERE k = 1").one() == (None, 6)
+
+
+def test_refused_rows_are_named_and_the_others_written(db):
+    db.execute(TABLE)
+    rows = [{"k": k, "n": 1.0, "at": NOON, "day": "2026-01-02", "tags": ["x"]} for k in range(3000)]
+    wrong = {0: ("k", 1 << 40), 5: ("k", None), 1024: ("n", 1.5), 1500: ("at", NOON.replace(microsecond=1)), 2048: ("day", "2026-02-30"),
+             2999: ("tags", [None])}
+    for number, (name, value) in wrong.items():
+        rows[number][name] = value
+    with pytest.raises(tholos.FailedRowsError) as raised:
+        db.write_arrow("t", pa.Table.from_pylist(rows).to_batches(700))
+    assert [each.number for each in raised.value.failures] == list(wrong) and raised.value.tried == 3000
+    for number, values, error in raised.value.failures:
+        assert wrong[number][0] in error.message and values["k"] == rows[number]["k"] and not error.maybe_applied
+    assert sorted(row.k for row in db.execute("SELECT k FROM t")) == [k for k in range(3000) if k not in wrong]
+
+
+def test_data_of_another_shape_writes_nothing(db):
+    db.execute(TABLE)
+    for data, error, cause in [(pa.table({"k": [1], "nome": ["a"]}), ValueError, "nome"), (pa.table({"n": [1]}), ValueError, "lacks k"),
+                               (pa.table({"k": [1], "K": [2]}), ValueError, "twice"), (pa.table({"k": [1], "n": [NOON]}), TypeError, "column n"),
+                               ([{"k": 1}], TypeError, "not list"), ("rows.parquet", TypeError, "not str")]:
+        with pytest.raises(error, match=cause):
+            db.write_arrow("t", data)
+    assert db.write_arrow("t", []) == db.write_arrow("t", pa.table({"k": pa.array([], pa.int32())})) == 0
+    assert db.execute(SELECT).one() is None
