@@ -323,10 +323,12 @@ absl::StatusOr<std::optional<data::Mutation>> Decider::DecideInOrder(
       }
       asked.status = one.status();
       const bool has_write = one.ok() && one->has_value();
-      if (before != nullptr && i < before->size() && has_write != (*before)[i].has_value()) {
-        one = (*before)[i];
-        asked.status = OutcomeUnknown(asked.conditional.serial,
-                                      "the result of the request could not be reproduced");
+      if (before != nullptr && i < before->size()) {
+        // Only the chosen write may reach further replicas: this evaluation can have another counter shard, or another uuid().
+        if (has_write || (*before)[i].has_value()) one = (*before)[i];
+        if (has_write != (*before)[i].has_value())
+          asked.status = OutcomeUnknown(asked.conditional.serial,
+                                        "the result of the request could not be reproduced");
       } else if (has_write && !asked.conditional.keeps_timestamps) {
         RaiseAboveExisting(*rows, timestamp, &(*one)->update);
       }
@@ -335,7 +337,7 @@ absl::StatusOr<std::optional<data::Mutation>> Decider::DecideInOrder(
     asked.applied = writes || asked.repeated;
     asked.noted = writes || (!asked.repeated && !asked.superseded && !asked.given_up &&
                              IsNotedUnapplied(asked.conditional, one.status()));
-    if (group.size() > 1) made->push_back(writes ? *one : std::nullopt);
+    if (group.size() > 1 || asked.needs_more) made->push_back(writes ? *one : std::nullopt);
     if (!writes) continue;
     if (!asked.given_up && asked.conditional.result != nullptr)
       asked.result = asked.conditional.result();

@@ -273,6 +273,33 @@ TEST(PaxosRecoveryTest, ARecoveredProposalIsCommittedAtTheRequestedLevel) {
   EXPECT_TRUE(cluster.HasRow(2, "p", "c"));
 }
 
+// A counter may go to another shard when it is evaluated again, and uuid() gives another value.
+TEST(PaxosRecoveryTest, TheRequestedLevelGetsTheChosenWriteAndNoLaterEvaluation) {
+  int confirmed = 0;
+  for (uint64_t seed = 1; seed <= 10; ++seed) {
+    PaxosCluster cluster({}, seed);
+    // An open proposal rules out the ballot without a prepare round.
+    const data::Timestamp earlier = cluster.Now() - 1'000'000;
+    cluster.AcceptWrite(0, earlier, PutRow("p", "open", earlier, "v"));
+    int evaluations = 0;
+    const Conditional insert{
+        .read = ReadAll("p"),
+        .decide = [&](const data::Partition&,
+                      data::Timestamp timestamp) -> absl::StatusOr<std::optional<data::Mutation>> {
+          if (++evaluations == 1)
+            cluster.Become(cluster.NextEpoch(cluster.state()->schema_ptr()), {1, 2});
+          return PutRow("p", "c" + std::to_string(evaluations), timestamp, "v");
+        }};
+    const RequestOptions options{ConsistencyLevel::kAll,
+                                 cluster.sim_node(0).clock().Now() + absl::Seconds(2)};
+    const auto decide = [&] { return cluster.coordinator(0).Decide(insert, options); };
+    EXPECT_TRUE(cluster.Await(cluster.Start(decide)).ok());
+    EXPECT_NE(cluster.HasRow(2, "p", "c1"), cluster.HasRow(2, "p", "c2")) << seed;
+    confirmed += evaluations > 1 && cluster.HasRow(2, "p", "c1") ? 1 : 0;
+  }
+  EXPECT_GT(confirmed, 0);
+}
+
 TEST(PaxosRecoveryTest, ALevelThatCannotBeMetIsUnavailableBeforeAnyProposal) {
   for (const ConsistencyLevel level : {ConsistencyLevel::kAll, ConsistencyLevel::kThree}) {
     PaxosCluster cluster;
