@@ -32,6 +32,8 @@ base::Task<void> PassClock::Start(int64_t mark) {
   if (IsBehindMark(now, mark) && !marks_are_ahead)
     seconds =
         std::max(seconds, (mark / 1'000'000) + kMarkDelaySeconds + context_.state.lag_seconds());
+  // Lost marks can also have moved the last start's mark ahead. Then no fall has given up its pass clock.
+  if (marks_are_ahead) seconds = std::max(seconds, starts.back().seconds);
   context_.state.SetBase(seconds, seconds);
   AddClockStart({mark, ledger_.is_new() ? kNever : seconds}, &ledger_.ChangeNode().starts);
   // The next mark tells later passes from earlier ones.

@@ -262,6 +262,27 @@ TEST(Healing, ARowStaysDeletedAfterAPassWithClocksThatWereBehind) {
   EXPECT_TRUE(returns(true, {"clock_starts_ignored"}));
 }
 
+// The lost marks move the first start's mark ahead of its pass clock, as after a fall.
+TEST(Healing, ARowStaysDeletedIfARolledBackNodeStartsTwiceWithClocksBehind) {
+  HealingStory story(/*seed=*/30);
+  ASSERT_TRUE(story.Create());
+  story.Insert(1, 1, kAll);
+  story.simulation().RunFor(absl::Seconds(5));
+  const year::DirectoryCopy copy = story.Copy(2);
+  story.DeleteAndPurge("p = 1");
+  story.Insert(2, 1, kAll);
+  story.simulation().RunFor(absl::Seconds(5));
+  story.StepClocks(-absl::Hours(1200));
+  story.Block({rpc::kRepairVerb});
+  ASSERT_TRUE(story.RollBack(2, copy));
+  story.simulation().RunFor(absl::Seconds(10));
+  story.Kill(2);
+  ASSERT_TRUE(story.Boot(2));
+  story.Block({});
+  story.simulation().RunFor(absl::Minutes(2));
+  EXPECT_THAT(story.Numbers(2, "SELECT p FROM t.rows"), testing::ElementsAre(2));
+}
+
 // By its local time the tombstone could be purged after the next pass, which is too close to the write to prove anything.
 TEST(Healing, ARowStaysDeletedIfClocksWereFarBehindTheTimestampOfItsDeletion) {
   HealingStory story(/*seed=*/15);
