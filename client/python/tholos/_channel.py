@@ -44,6 +44,11 @@ PREFACE = (b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"
            + grant(0, CONNECTION_WINDOW - DEFAULT_WINDOW))
 
 
+def copied(data: bytearray, start: int, end: int) -> bytes:
+    """A slice would be a second copy, which costs more than a view once it is large."""
+    return bytes(data[start:end] if end - start < 4096 else memoryview(data)[start:end])
+
+
 def without_padding(flags: int, payload: bytes) -> bytes:
     if not flags & PADDED:
         return payload
@@ -282,7 +287,7 @@ class Connection:
             if len(data) < start + (word >> 8):
                 break
             at = start + (word >> 8)
-            self._take_frame(kind, flags, stream_id & STREAM_ID_MAX, bytes(data[start:at]))
+            self._take_frame(kind, flags, stream_id & STREAM_ID_MAX, copied(data, start, at))
         return at
 
     def _take_frame(self, kind: int, flags: int, stream_id: int, payload: bytes) -> None:
@@ -336,7 +341,7 @@ class Connection:
                 return self._reset(stream, self._error("INTERNAL", f"a message is compressed, or exceeds {MESSAGE_BYTES_MAX} bytes"))
             if len(partial) < (end := MESSAGE_HEAD.size + length):
                 break
-            stream.messages.append(bytes(partial[MESSAGE_HEAD.size:end]))
+            stream.messages.append(copied(partial, MESSAGE_HEAD.size, end))
             self._changed[stream] = None
             del partial[:end]
         if flags & END_STREAM:
