@@ -166,6 +166,28 @@ def test_uuids_as_strings_are_keys_too(db, travelled):
     assert sql.execute("SELECT n FROM t WHERE k = ?", [key]).fetchall() == [(1,)]
     assert travelled()[0] == 1
     assert sql.execute("SELECT n FROM t WHERE k IN (?, 'no uuid')", [key.upper()]).fetchall() == []
+    frame = db.polars("t")
+    travelled()
+    assert frame.filter(pl.col("k") == key).collect().rows() == [(key, 1)]
+    assert travelled()[0] == 1
+
+
+def test_each_engine_compares_floats_in_its_own_way(db):
+    db.execute("CREATE TABLE t (k int PRIMARY KEY, x double)")
+    rows = pa.table({"k": range(5), "x": [float("nan"), float("inf"), 1.0, -0.0, None]})
+    db.write_arrow("t", rows)
+    sql, frame, whole, x = db.duckdb(), db.polars("t"), pl.from_arrow(rows), pl.col("x")
+    for condition in x > 0.5, x >= 1, x == float("nan"), ~(x < 2), x.is_in([0.0]), (x > 0.5) & (pl.col("k") < 2):
+        assert sorted(frame.filter(condition).select("k").collect()["k"]) == whole.filter(condition)["k"].to_list(), condition
+    assert sql.sql("SELECT k FROM t WHERE x > 0.5 ORDER BY k").fetchall() == [(0,), (1,), (2,)]
+    assert frame.select(pl.len()).collect().item() == 5 and frame.head(3).collect().height == 3
+    assert frame.filter(pl.col("k") > 1).head(2).collect().height == 2 and frame.head(1).filter(pl.col("k") > 9).collect().height == 0
+
+
+def test_duckdb_is_not_given_columns_that_differ_only_in_case(db):
+    db.execute('CREATE TABLE t (k int PRIMARY KEY, "K" int)')
+    with pytest.raises(ValueError, match="ignores the case"):
+        db.duckdb()
 
 
 def test_each_query_reads_the_present_rows_and_changes_are_errors(db):

@@ -1,9 +1,11 @@
 """db.arrow: statements, bounds, permissions and failures."""
 import collections
 import gc
+import signal
 import subprocess
 import sys
 import threading
+import traceback
 
 import pyarrow as pa
 import pytest
@@ -99,6 +101,27 @@ def test_a_slow_reader_holds_few_pages_and_a_dropped_one_no_thread(db, monkeypat
     del reader
     gc.collect()
     wait_for("the lanes to end", lambda: lanes() == 0)
+
+
+def test_the_rest_of_an_interrupted_scan_does_not_pass_for_the_whole(db, monkeypatch):
+    reader, pages, next_page = fill(db).arrow("SELECT * FROM t", page_size=10, concurrency=1), iter(range(5, -10**9, -1)), Lane.next_page
+    interrupted = threading.Event()
+
+    def interrupting(*arguments):
+        if next(pages) == 0:
+            wait_for("the reader to wait", lambda: "results.get" in traceback.format_stack(sys._current_frames()[threading.main_thread().ident])[-1])
+            signal.pthread_kill(threading.main_thread().ident, signal.SIGUSR1)
+            interrupted.wait(60)
+        return next_page(*arguments)
+
+    monkeypatch.setattr(Lane, "next_page", interrupting)
+    before = signal.signal(signal.SIGUSR1, signal.default_int_handler)
+    with pytest.raises(KeyboardInterrupt):
+        reader.read_all()
+    signal.signal(signal.SIGUSR1, before)
+    interrupted.set()
+    with pytest.raises(RuntimeError, match="interrupted"):
+        reader.read_all()
 
 
 def test_ten_times_the_rows_stream_in_the_same_memory(db, node):

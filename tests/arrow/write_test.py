@@ -1,6 +1,8 @@
 """db.write_arrow: data as its producers make it, and the rows that it refuses."""
 import datetime as dt
 import decimal
+import subprocess
+import sys
 import uuid
 
 import duckdb
@@ -69,3 +71,61 @@ def test_data_of_another_shape_writes_nothing(db):
             db.write_arrow("t", data)
     assert db.write_arrow("t", []) == db.write_arrow("t", pa.table({"k": pa.array([], pa.int32())})) == 0
     assert db.execute(SELECT).one() is None
+
+
+def refusals(db, data):
+    with pytest.raises(tholos.FailedRowsError) as raised:
+        db.write_arrow("t", data)
+    return {number: error.message for number, _, error in raised.value.failures}
+
+
+def test_a_blank_string_is_null_except_in_a_column_of_text(db):
+    db.execute(TABLE)
+    db.write_arrow("t", pa.table({"k": [1, 2], **{name: ["", " "] for name in ("name", "n", "price", "at", "day", "id", "tags")}}))
+    assert sorted(db.execute(SELECT)) == [(1, "", *[None] * 7), (2, " ", *[None] * 7)]
+    assert db.arrow(SELECT).read_all().num_rows == 2
+
+
+def test_a_number_is_no_date(db):
+    db.execute(TABLE)
+    for name, values in [("day", [20260102]), ("at", [1767355200]), ("day", pd.period_range("2026-01", periods=1, freq="M")),
+                         ("n", pd.period_range("2026-01", periods=1, freq="M"))]:
+        with pytest.raises(TypeError, match=f"column {name}"):
+            db.write_arrow("t", pd.DataFrame({"k": [1], name: values}))
+    refused = refusals(db, pa.table({"k": [0, 1, 2, 3], "day": ["20260102", None, None, None],
+                                     "at": [None, " 1767355200", "2026-01-02 12:00:00.0005", "2026-01-02 12:00:00.000000"]}))
+    assert list(refused) == [0, 1, 2] and "no unit" in refused[0] and "no unit" in refused[1] and "millisecond" in refused[2]
+    assert list(db.execute("SELECT k, at FROM t")) == [(3, NOON)]
+
+
+def test_each_object_of_a_data_frame_keeps_its_value(db):
+    db.execute("CREATE TYPE visit (at timestamp, n int)")
+    db.execute("CREATE TABLE t (k int PRIMARY KEY, at timestamp, big varint, m map<int, timestamp>, l list<timestamp>, v visit)")
+    midnight, day = NOON.replace(hour=0), NOON.date()
+    columns = {"at": [day, NOON, "2026-01-02 13:00+01", pd.NaT], "big": [1 << 100, 2.0, float("nan"), "7"], "l": [[day, NOON], None, (NOON,), pd.NA],
+               "m": [[(1, day), (2, NOON)], {3: NOON}, None, []], "v": [{"at": day}, {"at": NOON, "n": 1.0}, None, None]}
+    db.write_arrow("t", pd.DataFrame({"k": range(4), **{name: pd.Series(values, dtype=object) for name, values in columns.items()}}))
+    expected = [(0, midnight, 1 << 100, {1: midnight, 2: NOON}, [midnight, NOON], (midnight, None)), (1, NOON, 2, {3: NOON}, None, (NOON, 1)),
+                (2, NOON, None, None, [NOON], None), (3, None, 7, None, None, None)]
+    assert sorted(db.execute("SELECT k, at, big, m, l, v FROM t")) == expected
+    db.write_arrow("t", db.arrow("SELECT * FROM t").read_pandas())
+    assert sorted(db.execute("SELECT k, at, big, m, l, v FROM t")) == expected
+    wrong = pd.Series([pd.Timestamp("2026-01-02 12:00:00.000000001"), 20260102, pd.Timestamp(NOON)], dtype=object)
+    assert list(refusals(db, pd.DataFrame({"k": range(3), "at": wrong}))) == [0, 1]
+    with pytest.raises(TypeError, match="not Series"):
+        db.write_arrow("t", wrong)
+
+
+def test_a_query_that_is_not_written_to_its_end_is_closed(db, node):
+    """Its threads are in a scan, and wait for Python's lock."""
+    db.execute(TABLE)
+    db.write_arrow("t", pa.table({"k": range(40_000)}))
+    program = f"""import gc, tholos
+db = tholos.connect({node.address()!r}, keyspace={db._shared.keyspace!r}, timeout=60)
+sql = db.duckdb(page_size=3)
+try:
+    db.write_arrow("t", sql.sql("SELECT k, 0.5 AS n FROM t"))
+except tholos.FailedRowsError as error:
+    print(sql.sql("SELECT 1").fetchall())
+gc.collect()"""
+    assert subprocess.check_output([sys.executable, "-c", program], text=True, timeout=60) == "[(1,)]\n"

@@ -27,6 +27,6 @@ class Settings(TypedDict, total=False):
 class ScanOptions(TypedDict, total=False):
     consistency: Consistency
     timeout: float  # of each page, with its retries
-    page_size: int  # By default a page has about 2 MiB.
+    page_size: int  # By default the fixed parts of its values take 320 KiB.
     concurrency: int  # token ranges that are read at once: two for each local node, from 4 to 16
     types: Mapping[str, Any]  # by column: pyarrow.string() or a pyarrow.decimal128

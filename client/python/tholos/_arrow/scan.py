@@ -28,7 +28,9 @@ from ..v1 import tholos_pb2 as api
 from .arrays import batch_of, fixed_bytes, schema_and_choices
 
 TOKEN_MIN, TOKEN_MAX = -1 << 63, (1 << 63) - 1
-PAGE_BYTES, PAGE_ROWS_MAX, LANES_MAX, WARNINGS_MAX = 2 << 20, 100_000, 256, 3
+# Larger pages cost the client half as much again, because the allocator maps fresh memory for each.
+PAGE_BYTES = 320 << 10
+PAGE_ROWS_MAX, LANES_MAX, WARNINGS_MAX = 100_000, 256, 3
 Range = tuple[int, int] | None  # None stands for the whole statement.
 
 
@@ -130,6 +132,16 @@ class Batches:
     def __next__(self) -> pa.RecordBatch:
         if self._process != os.getpid():
             raise RuntimeError("a forked process cannot go on with its parent's scan")
+        try:
+            return self._next_page()
+        except StopIteration:
+            raise
+        except BaseException as error:
+            self._failure = error if isinstance(error, Exception) else RuntimeError("the scan was interrupted, and cannot go on")
+            self._stop()
+            raise
+
+    def _next_page(self) -> pa.RecordBatch:
         while self._unstarted:
             threading.Thread(target=self._pipeline.run, args=(self._unstarted.pop(),), name="tholos-scan", daemon=True).start()
         while self._failure is None and self._running:
@@ -137,12 +149,10 @@ class Batches:
             if result is None:
                 self._running -= 1
             elif isinstance(result, BaseException):
-                self._failure = result
-                self._stop()
+                raise result
             else:
                 self._pipeline.room.release()
-                if result.num_rows:
-                    return result
+                return result
         raise self._failure or StopIteration
 
     def _stop(self) -> None:
@@ -170,7 +180,7 @@ def scan(shared: Shared, select: str, values: Values, options: ScanOptions) -> t
     schema, choices = schema_and_choices(columns, options.get("types", {}))
     fitting = PAGE_BYTES // sum(map(fixed_bytes, schema.types))
     for_requests["page_size"] = options.get("page_size", min(max(fitting, 1), PAGE_ROWS_MAX))
-    ranges = token_ranges(nodes.borders(columns[0].keyspace), concurrency) if prepared.response.splits_by_token else [None]
+    ranges: list[Range] = token_ranges(nodes.borders(columns[0].keyspace), concurrency) if prepared.response.splits_by_token else [None]
     warnings = itertools.count()
     lanes = [Lane(shared, select, values, for_requests, prepared, number, warnings) for number in range(min(concurrency, len(ranges)))]
     for lane in lanes:
@@ -179,4 +189,5 @@ def scan(shared: Shared, select: str, values: Values, options: ScanOptions) -> t
 
 
 def read(shared: Shared, select: str, values: Values, options: ScanOptions) -> pa.RecordBatchReader:
-    return pa.RecordBatchReader.from_batches(*scan(shared, select, values, options))
+    schema, batches = scan(shared, select, values, options)
+    return pa.RecordBatchReader.from_batches(schema, filter(len, batches))

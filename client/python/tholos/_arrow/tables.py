@@ -1,8 +1,8 @@
-"""Tables for DuckDB and Polars. Both take a dataset of pyarrow, and give it the columns and the filter of each query."""
+"""Tables for DuckDB and Polars. Both give a dataset of pyarrow the columns and the filter of each query."""
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Collection, Iterator, Sequence
 from typing import TYPE_CHECKING, NamedTuple
 
 import pyarrow as pa
@@ -11,9 +11,9 @@ import pyarrow.dataset
 from .._errors import Error
 from .._settings import ScanOptions
 from .._shared import Shared
-from .arrays import schema_and_choices
+from .arrays import UUIDS, schema_and_choices
 from .catalog import Table, describe, quoted, tables_of
-from .expressions import columns_and_conditions
+from .expressions import Condition, columns_and_conditions
 from .pushdown import where_clause
 from .scan import request_options, scan
 
@@ -33,7 +33,7 @@ class Scanner(NamedTuple):
 
 
 class Dataset(pyarrow.dataset.Dataset):  # type: ignore[misc]
-    """It has only the methods that the two engines call, so applications never get one."""
+    """It has only the methods that DuckDB calls, so applications never get one."""
 
     def __init__(self, shared: Shared, table: Table, options: ScanOptions) -> None:
         self._shared, self._table, self._options = shared, table, options
@@ -47,29 +47,69 @@ class Dataset(pyarrow.dataset.Dataset):  # type: ignore[misc]
         names = list(self._schema.names if columns is None else columns)
         return Scanner(pa.schema(map(self._schema.field, names)), self._batches(names, filter))
 
-    def to_batches(self, columns: Sequence[str] | None = None, filter: pa.compute.Expression | None = None,
-                   **_: object) -> Iterator[pa.RecordBatch]:
-        return self.scanner(columns, filter).batches
-
-    def _batches(self, names: list[str], expression: pa.compute.Expression | None) -> Iterator[pa.RecordBatch]:
-        filtered, conditions = columns_and_conditions(expression) if expression is not None else (set(), [])
-        needed = [name for name in self._schema.names if filtered is None or name in filtered or name in names] or self._schema.names[:1]
+    def pages(self, names: Collection[str], conditions: list[Condition]) -> Iterator[pa.RecordBatch]:
+        """They have at least these columns, and the rows that meet the conditions. Some are empty."""
+        needed = [name for name in self._schema.names if name in names] or self._schema.names[:1]
         where, values = where_clause(self._table, self._schema, conditions)
         options = self._options.copy()
         options["types"] = {name: chosen for name, chosen in options.get("types", {}).items() if name in needed}
         schema, batches = scan(self._shared, f"SELECT {', '.join(map(quoted, needed))} FROM {self._table.name}{where}", values, options)
         if changed := [field.name for field in schema if field != self._schema.field(field.name)]:
             raise Error("INVALID_ARGUMENT", f"the column {changed[0]} of {self._table.name} has another type now: call duckdb or polars again")
-        for batch in batches:
+        return batches
+
+    def _batches(self, names: list[str], expression: pa.compute.Expression | None) -> Iterator[pa.RecordBatch]:
+        filtered, conditions = columns_and_conditions(expression) if expression is not None else (set(), [])
+        for batch in filter(len, self.pages(self._schema.names if filtered is None else {*filtered, *names}, conditions)):
             if expression is None:
                 yield batch.select(names)
             else:
                 yield from pa.Table.from_batches([batch]).filter(expression).select(names).to_batches()
 
 
-def lazy_frame(shared: Shared, table: str, options: ScanOptions) -> polars.LazyFrame:
+class Probe(pyarrow.dataset.Dataset):  # type: ignore[misc]
+    """A dataset without rows, which notes the conditions that Polars makes of a filter."""
+
+    def __init__(self, schema: pa.Schema) -> None:
+        self._schema = schema
+        self.conditions: list[Condition] = []
+
+    @property
+    def schema(self) -> pa.Schema:
+        return self._schema
+
+    def to_batches(self, filter: pa.compute.Expression | None = None, **_: object) -> Iterator[pa.RecordBatch]:
+        self.conditions = [] if filter is None else columns_and_conditions(filter)[1]
+        return iter(())
+
+
+def lazy_frame(shared: Shared, name: str, options: ScanOptions) -> polars.LazyFrame:
+    """Polars applies the filter itself, because it compares NaN otherwise than Arrow. It has no type for UUIDs."""
     import polars
-    return polars.scan_pyarrow_dataset(Dataset(shared, describe(shared, table, request_options(options)), options))
+    import polars.io.plugins
+    table, options = describe(shared, name, request_options(options)), options.copy()
+    options["types"] = {**{each.name: pa.string() for each in table.columns.values() if each.type in UUIDS}, **options.get("types", {})}
+    dataset = Dataset(shared, table, options)
+
+    def frames(columns: list[str] | None, predicate: polars.Expr | None, rows_max: int | None, _: int | None) -> Iterator[polars.DataFrame]:
+        names, probe, rows = dataset.schema.names if columns is None else columns, Probe(dataset.schema), 0
+        if predicate is not None:
+            polars.scan_pyarrow_dataset(probe).filter(predicate).collect()
+        for page in dataset.pages({*names, *(() if predicate is None else predicate.meta.root_names())}, probe.conditions):
+            frame = polars.DataFrame(page)
+            frame = frame if predicate is None else frame.filter(predicate)
+            frame = frame if rows_max is None else frame.head(rows_max - rows)
+            yield frame[names] if names else frame
+            rows += len(frame)
+            if rows_max is not None and rows >= rows_max:
+                return
+
+    return polars.io.plugins.register_io_source(frames, schema=polars.DataFrame(dataset.schema.empty_table()).schema)
+
+
+def check_case(names: Collection[str]) -> None:
+    if len({name.lower() for name in names}) < len(names):
+        raise ValueError(f"DuckDB ignores the case of names, so it cannot tell all of {list(names)} apart")
 
 
 def attach(shared: Shared, keyspace: str, connection: duckdb.DuckDBPyConnection | None, prefix: str,
@@ -79,13 +119,13 @@ def attach(shared: Shared, keyspace: str, connection: duckdb.DuckDBPyConnection 
     names = tables_of(shared, keyspace or (shared.keyspace and quoted(shared.keyspace)), for_requests)
     if unknown := [each for each in types if each.partition(".")[0] not in names or "." not in each]:
         raise ValueError(f"types names {unknown[0]!r}, which is not TABLE.COLUMN of a table among {list(names)}")
-    if len({name.lower() for name in names}) < len(names):
-        raise ValueError(f"DuckDB ignores the case of names, so it cannot tell all of {list(names)} apart")
+    check_case(names)
     datasets = {}
     for name, in_cql in names.items():
         own = options.copy()
         own["types"] = {each.partition(".")[2]: chosen for each, chosen in types.items() if each.partition(".")[0] == name}
         datasets[name] = Dataset(shared, describe(shared, in_cql, for_requests), own)
+        check_case(datasets[name].schema.names)
     connection = duckdb.connect() if connection is None else connection
     for name, dataset in datasets.items():
         connection.register(prefix + name, dataset)

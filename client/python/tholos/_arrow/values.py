@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import itertools
+import re
 from collections.abc import Callable
 from decimal import Decimal
 from typing import Any
@@ -12,10 +13,11 @@ import pyarrow.compute as pc
 
 from .._values import LIST, MAP, SET, USER_TYPE, VECTOR, Duration
 from ..v1 import tholos_pb2 as api
-from .arrays import DATE, DECIMAL, DURATION, INTEGERS, TIME, TIMESTAMP, TUPLE, UUIDS
+from .arrays import DATE, DECIMAL, DURATION, INTEGERS, TEXTS, TIME, TIMESTAMP, TUPLE, UUIDS
 
 NANOSECONDS = {"ns": 1, "us": 10**3, "ms": 10**6, "s": 10**9, "day": 86_400 * 10**9}
 LISTS = (pa.MapType, pa.ListType, pa.LargeListType, pa.FixedSizeListType, pa.ListViewType, pa.LargeListViewType)
+NUMBER, BELOW_A_MILLISECOND = re.compile(r"\s*[-+]?\d+\s*"), re.compile(r":\d+[.,]\d{3}0*[1-9]")
 
 
 def without_wrapping(of: pa.DataType) -> pa.DataType:
@@ -37,6 +39,15 @@ def composed(parts: list[Any] | tuple[Any, ...], make: Callable[[Any], Any]) -> 
 def whole(number: float | Decimal) -> int | ValueError:
     is_whole = number.is_integer() if isinstance(number, float) else number == number.to_integral_value()
     return int(number) if is_whole else ValueError(f"{number} is not a whole number")
+
+
+def literal(text: str, of: api.Type) -> str | ValueError | None:
+    """CQL would take a blank as the empty value, and 20260102 as a day six million years ago."""
+    if of.id in (DATE, TIME, TIMESTAMP) and NUMBER.fullmatch(text):
+        return ValueError(f"the number {text.strip()[:30]} has no unit: convert it to a date or time first")
+    if of.id == TIMESTAMP and BELOW_A_MILLISECOND.search(text):
+        return ValueError("the value has digits below a millisecond: round it first")
+    return text if text.strip() else None
 
 
 def temporal_values(array: pa.Array, of: api.Type) -> list[Any]:
@@ -94,6 +105,8 @@ def values_of(array: pa.Array, of: api.Type) -> list[Any]:
         indices = array.indices.to_pylist()
         used = {index: values_of(array.dictionary.slice(index, 1), of)[0] for index in set(indices) - {None}}
         return each_value(indices, used.__getitem__)
+    if getattr(array.type, "extension_name", "") == "pandas.period":  # It stores counts of periods.
+        raise TypeError
     array = array.storage if isinstance(array, pa.ExtensionArray) else array
     if array.null_count == len(array):
         return [None] * len(array)
@@ -103,6 +116,10 @@ def values_of(array: pa.Array, of: api.Type) -> list[Any]:
         return struct_values(array, of)
     if kinds.is_temporal(array.type):
         return temporal_values(array, of)
+    if is_text(array.type) and of.id not in TEXTS:
+        return each_value(array.to_pylist(), lambda text: literal(text, of))
+    if of.id in (DATE, TIME, TIMESTAMP):
+        raise TypeError
     if kinds.is_floating(array.type) and of.id == DECIMAL:
         return each_value(array.cast(pa.string()).to_pylist(), Decimal)  # 0.1 means 0.1, and not its binary neighbour.
     values: list[Any] = array.to_pylist()

@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
+import contextlib
 import functools
 import itertools
 import sys
 from collections.abc import Iterable, Iterator, Sequence
-from typing import Any, cast
+from typing import Any, NamedTuple, cast
 
 import pyarrow as pa
 
@@ -54,21 +55,45 @@ class Insert(Call):
         self.request.raw_values = b""
 
 
-def batches_of(data: Any) -> tuple[pa.Schema | None, Iterator[pa.RecordBatch]]:
-    """The schema is None if there is neither a schema nor a batch."""
+class Source(NamedTuple):
+    """A column is an Arrow array, or a list of the Python objects of pandas."""
+
+    names: list[str]
+    may_be_text: list[bool]
+    batches: Iterable[Sequence[Any]]  # of columns
+
+
+def source_of_frame(frame: Any) -> Source:
+    named = [name for name in frame.index.names if name is not None and name not in frame.columns]
+    frame = frame.reset_index(named) if named else frame
+    columns = [series.tolist() if series.dtype == object else pa.array(series) for _, series in frame.items()]
+    return Source(list(map(str, frame.columns)), [isinstance(each, list) or is_text(each.type) for each in columns], [columns])
+
+
+def source_of_batches(schema: pa.Schema, batches: Iterable[pa.RecordBatch]) -> Source:
+    def columns_of(batch: pa.RecordBatch) -> list[pa.Array]:
+        if batch.schema != schema:
+            raise ValueError(f"a batch has other columns than the first: {batch.schema.names} of the types {batch.schema.types}")
+        return list(batch.columns)
+
+    return Source(schema.names, list(map(is_text, schema.types)), map(columns_of, batches))
+
+
+def source_of(data: Any, closing: contextlib.ExitStack) -> Source | None:
+    """None if there is neither a schema nor a batch."""
     if (pandas := sys.modules.get("pandas")) and isinstance(data, pandas.DataFrame):
-        named = [name for name in data.index.names if name is not None and name not in data.columns]
-        data = pa.Table.from_pandas(data.reset_index(named) if named else data, preserve_index=False)
+        return source_of_frame(data)
     if isinstance(data, pa.RecordBatchReader):
-        return data.schema, iter(data)
-    if hasattr(data, "__arrow_c_stream__"):
-        return batches_of(pa.RecordBatchReader.from_stream(data))
+        return source_of_batches(data.schema, data)
+    if hasattr(data, "__arrow_c_stream__") and type(data).__name__ != "Series":
+        # Unlike the destructor, close gives up Python's lock, for which the threads of a DuckDB query may be waiting.
+        return source_of(closing.enter_context(pa.RecordBatchReader.from_stream(data)), closing)
     batches = iter(data) if isinstance(data, Iterable) else iter([data])
-    if (first := next(batches, None)) is None:
-        return None, batches
-    if not isinstance(first, pa.RecordBatch):
-        raise TypeError(f"write_arrow takes an Arrow table or stream, record batches or a data frame, not {type(data).__name__}")
-    return first.schema, itertools.chain([first], batches)
+    for first in batches:
+        if not isinstance(first, pa.RecordBatch):
+            raise TypeError(f"write_arrow takes an Arrow table or stream, record batches or a data frame, not {type(data).__name__}")
+        return source_of_batches(first.schema, itertools.chain([first], batches))
+    return None
 
 
 def columns_for(table: Table, names: list[str]) -> list[api.Column]:
@@ -86,17 +111,22 @@ def columns_for(table: Table, names: list[str]) -> list[api.Column]:
     return list(columns.values())
 
 
-def rows_of(batches: Iterator[pa.RecordBatch], schema: pa.Schema, columns: list[api.Column], nulls: list[Any]) -> Iterator[tuple[Any, ...]]:
-    for batch in batches:
-        if batch.schema != schema:
-            raise ValueError(f"a batch has other columns than the first: {batch.schema.names} of the types {batch.schema.types}")
-        for start in range(0, batch.num_rows, ROWS_AT_ONCE):
+def column_values(given: Any, column: api.Column) -> list[Any]:
+    if isinstance(given, list):
+        from .objects import object_values
+        return object_values(given, type_of(column))
+    try:
+        return values_of(given.combine_chunks() if isinstance(given, pa.ChunkedArray) else given, type_of(column))
+    except TypeError:
+        raise TypeError(f"column {column.name} ({column.type_name}) cannot take values of Arrow's type {given.type}: convert them first") from None
+
+
+def rows_of(source: Source, columns: list[api.Column], nulls: list[Any]) -> Iterator[tuple[Any, ...]]:
+    for batch in source.batches:
+        for start in range(0, len(batch[0]), ROWS_AT_ONCE):
             converted = []
-            for array, column, null in zip(batch.slice(start, ROWS_AT_ONCE).columns, columns, nulls, strict=True):
-                try:
-                    values = values_of(array, type_of(column))
-                except TypeError:
-                    raise TypeError(f"column {column.name} ({column.type_name}) cannot take values of Arrow's type {array.type}") from None
+            for given, column, null in zip(batch, columns, nulls, strict=True):
+                values = column_values(given[start:start + ROWS_AT_ONCE], column)
                 converted.append(values if null is None else [null if value is None else value for value in values])
             yield from zip(*converted, strict=True)
 
@@ -105,13 +135,16 @@ def write(shared: Shared, name: str, data: object, concurrency: int, skip_nulls:
     table = describe(shared, name, {"timeout": options["timeout"]} if "timeout" in options else {})
     if any(column.type_name == "counter" for column in table.columns.values()):
         raise ValueError(f"{table.name} has counters, which cannot be set: add to them with execute_many")
-    schema, batches = batches_of(data)
-    if schema is None:
-        return 0
-    columns = columns_for(table, schema.names)
+    with contextlib.ExitStack() as closing:
+        source = source_of(data, closing)
+        return 0 if source is None else insert(shared, table, source, concurrency, skip_nulls, options)
+
+
+def insert(shared: Shared, table: Table, source: Source, concurrency: int, skip_nulls: bool, options: Options) -> int:
+    columns = columns_for(table, source.names)
     names, keys = [column.name for column in columns], table.partition_key + table.clustering_key
-    literals = [at for at, column in enumerate(columns) if is_text(schema.types[at]) and column.type not in TEXTS]
-    rows = rows_of(batches, schema, columns, [UNSET if skip_nulls and each not in keys else None for each in names])
+    literals = [at for at, column in enumerate(columns) if source.may_be_text[at] and column.type not in TEXTS]
+    rows = rows_of(source, columns, [UNSET if skip_nulls and each not in keys else None for each in names])
     statement = f"INSERT INTO {table.name} ({', '.join(map(quoted, names))}) VALUES ({', '.join('?' * len(names))})"
     together = Together()
     try:
