@@ -4,6 +4,7 @@ import decimal
 import os
 import random
 import re
+import shutil
 import subprocess
 import sys
 import uuid
@@ -222,7 +223,7 @@ print(len(sql.sql("SELECT * FROM events LIMIT 1").to_arrow_table()), db.polars('
 def test_the_examples_of_the_manual(node, tmp_path, page):
     node.cql("DROP KEYSPACE IF EXISTS debian; CREATE KEYSPACE debian WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1}")
     node.tool("cql", "-f", ROOT / "deploy/debian-packages.cql")
-    node.tool("load", "--table", "debian.packages", ROOT / "deploy/debian-packages-sample.csv")
+    node.tool("load", "--table", "debian.packages", shutil.copy(ROOT / "deploy/debian-packages-sample.csv", tmp_path))
     blocks = re.findall("(?s)```python\n(.*?)```\n(?:```text\n(.*?)```)?", (ROOT / "docs" / page).read_text())
     assert len(blocks) > 2
     script = "\n".join(code for code, _ in blocks).replace("127.0.0.1", node.address())
