@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <cstring>
+#include <string>
 #include <string_view>
 
 namespace tholos::base {
@@ -29,6 +30,15 @@ namespace tholos::base {
     to[size / 2] = from[size / 2];
   }
   return to + size;
+}
+
+// The same as `*to = bytes`, which must lie outside of it. It is faster where one value follows another of its size.
+[[gnu::always_inline]] inline void AssignShort(std::string_view bytes, std::string* to) {
+  if (to->size() == bytes.size()) {
+    CopyShort(bytes, to->data());
+  } else {
+    to->assign(bytes);
+  }
 }
 
 // The same as `a < b`. It is faster where they mostly differ in their first bytes.

@@ -15,6 +15,15 @@ TEST(ShortBytes, CopiesEverySizeAndNothingElse) {
   }
 }
 
+TEST(ShortBytes, AssignsOverAnySize) {
+  std::string to;
+  for (const size_t size : {0U, 3U, 3U, 40U, 40U, 17U, 17U, 0U, 0U}) {
+    const std::string bytes(size, to.starts_with('a') ? 'b' : 'a');
+    AssignShort(bytes, &to);
+    EXPECT_EQ(to, bytes);
+  }
+}
+
 TEST(ShortBytes, ComparesAsStringsDo) {
   const std::string_view all[] = {"", {"\0", 1}, "a", "aa", "ab", "b", "\x7F", "\x80", "\xFF"};
   for (const std::string_view a : all)

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/check.h"
+#include "base/short_bytes.h"
 #include "base/status_macros.h"
 #include "data/codec_flags.h"
 #include "data/range_tombstones.h"
@@ -156,7 +157,9 @@ absl::Status DecodeRow(base::Reader* in, Row* row) {
 }
 
 size_t DecodePartitionHead(base::Reader* in, Partition* partition) {
-  partition->key = DecoratedKey::Of(std::string(TakeKey(in)));
+  const std::string_view key = TakeKey(in);
+  partition->key.token = TokenOf(key);
+  base::AssignShort(key, &partition->key.key);
   const uint8_t flags = in->U8();
   if ((flags & ~kPartitionFlagsAll) != 0) in->Fail();
   partition->deletion = (flags & kPartitionDeletion) != 0 ? TakePresentDeletion(in) : Deletion();

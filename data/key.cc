@@ -120,31 +120,39 @@ absl::StatusOr<std::string> EncodePartitionKey(const TableSchema& table,
   return key;
 }
 
-absl::StatusOr<std::vector<std::string>> DecodePartitionKey(const TableSchema& table,
-                                                            std::string_view key) {
+absl::Status DecodePartitionKey(const TableSchema& table, std::string_view key,
+                                std::vector<std::string>* components) {
   const size_t count = table.partition_key_size();
-  std::vector<std::string> components;
+  components->resize(count);
   if (count == 1) {
     if (key == kEmptyViewKey &&
-        (IsEntriesName(table.name) || table.options.extensions.contains(kViewMarker)))
-      return std::vector<std::string>(1);
-    components.emplace_back(key);
+        (IsEntriesName(table.name) || table.options.extensions.contains(kViewMarker))) {
+      components->front().clear();
+      return absl::OkStatus();
+    }
+    if (key.empty()) return MalformedKey(table, "partition");
+    base::AssignShort(key, components->data());
   } else {
     base::Reader in(key);
-    for (size_t i = 0; i < count; ++i) {
+    for (std::string& component : *components) {
       const uint8_t high = in.U8();
       const size_t size = size_t{high} << 8 | in.U8();
-      components.emplace_back(in.Raw(size));
+      base::AssignShort(in.Raw(size), &component);
       if (in.U8() != 0) in.Fail();
     }
     if (!in.AtEnd()) return MalformedKey(table, "partition");
   }
   for (size_t i = 0; i < count; ++i) {
-    const bool empty_key = count == 1 && components[i].empty();
-    if (empty_key || !table.columns[i].type.Validate(components[i]).ok()) {
+    if (!table.columns[i].type.Validate((*components)[i]).ok())
       return MalformedKey(table, "partition");
-    }
   }
+  return absl::OkStatus();
+}
+
+absl::StatusOr<std::vector<std::string>> DecodePartitionKey(const TableSchema& table,
+                                                            std::string_view key) {
+  std::vector<std::string> components;
+  THOLOS_RETURN_IF_ERROR(DecodePartitionKey(table, key, &components));
   return components;
 }
 

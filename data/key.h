@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "base/short_bytes.h"
 #include "data/schema/schema.h"
 
 namespace tholos::data {
@@ -27,6 +28,9 @@ absl::StatusOr<std::string> EncodePartitionKey(const TableSchema& table,
                                                const std::vector<std::string>& components);
 absl::StatusOr<std::vector<std::string>> DecodePartitionKey(const TableSchema& table,
                                                             std::string_view key);
+// The same into memory that is used again for each partition.
+absl::Status DecodePartitionKey(const TableSchema& table, std::string_view key,
+                                std::vector<std::string>* components);
 
 // A partition's place in the order of everything: by token, then by key bytes.
 struct DecoratedKey {
@@ -35,6 +39,11 @@ struct DecoratedKey {
   static DecoratedKey Of(std::string key) {
     const Token token = TokenOf(key);
     return {token, std::move(key)};
+  }
+  // An assignment for each partition of a scan. `other` is another object.
+  void CopyFrom(const DecoratedKey& other) {
+    token = other.token;
+    base::AssignShort(other.key, &key);
   }
   friend auto operator<=>(const DecoratedKey&, const DecoratedKey&) = default;
 };

@@ -1,7 +1,6 @@
 #include "data/result_limits.h"
 
-#include <utility>
-
+#include "base/short_bytes.h"
 #include "data/encoded_row.h"
 
 namespace tholos::data {
@@ -26,7 +25,7 @@ ResultLimits::ResultLimits(const ReadCommand& command)
 bool ResultLimits::BeginPartition(const DecoratedKey& key, const Deletion& deletion,
                                   const std::optional<Row>& static_row, size_t left_out) {
   left_out_ += left_out;
-  key_ = key;
+  key_.CopyFrom(key);
   before_ = budget_;
   taken_ = rows_ = live_rows_ = 0;
   live_static_ = static_row.has_value() && static_row->LiveAt(command_.now_seconds);
@@ -84,9 +83,7 @@ bool ResultLimits::TakeRow(std::string_view clustering, size_t bytes, size_t lef
     CountLiveRow();
     ++live_rows_;
   }
-  // Keys of a table mostly have one size, for which this is a plain copy.
-  if (last_row_.size() != clustering.size()) last_row_.resize(clustering.size());
-  std::copy_n(clustering.begin(), clustering.size(), last_row_.begin());
+  base::AssignShort(clustering, &last_row_);
   more_ = budget_.rows == 0 || MayStopForBytes() || stop_at_.has_value();
   if (more_ || live_rows_ >= command_.per_partition_limit) last_ = last_row_;
   return true;
@@ -134,7 +131,8 @@ bool ResultLimits::EndPartition(bool has_header, RangeTombstones* ranges) {
   // All that the partition may give was given, though there may be rows behind the last.
   if (more_ && (!ends_inside || live_rows_ >= command_.per_partition_limit))
     end_ = Position{key_, std::nullopt};
-  kept_key_ = std::move(key_);
+  if (!kept_key_.has_value()) kept_key_.emplace();
+  kept_key_->CopyFrom(key_);
   return true;
 }
 

@@ -28,7 +28,7 @@ ResultWriter::ResultWriter(const ReadCommand& command) : command_(command), limi
 
 // The head is written as if there were one row and no range tombstone. EndPartition corrects it.
 void ResultWriter::BeginPartition(const PartitionHeader& header) {
-  head_.key = header.key;
+  head_.key.CopyFrom(header.key);
   head_.deletion = header.deletion;
   head_.static_row = header.static_row;
   head_.range_tombstones.clear();

@@ -36,6 +36,7 @@ absl::Status DecodeHeader(std::string_view value, data::PartitionHeader* header)
   base::Reader in(value);
   header->deletion = data::Deletion();
   header->static_row.reset();
+  if (value.size() == 1 && value[0] == kBareHeader) return absl::OkStatus();
   const uint8_t flags = in.U8();
   if ((flags & ~(kHeaderDeletion | kHeaderStaticRow)) != 0) in.Fail();
   if ((flags & kHeaderDeletion) != 0) {

@@ -184,27 +184,50 @@ std::string PartitionPrefix(const data::DecoratedKey& key) {
   return prefix;
 }
 
-absl::StatusOr<size_t> PartitionPrefixLength(std::string_view entry_key) {
-  size_t zero = entry_key.find('\x00', kTokenBytes);
-  while (zero != entry_key.npos && zero + 1 < entry_key.size()) {
-    if (entry_key[zero + 1] == '\x00') return zero + 2;
-    if (entry_key[zero + 1] != '\xFF') break;
-    zero = entry_key.find('\x00', zero + 2);
+namespace {
+
+struct PrefixExtent {
+  size_t length = 0;  // 0: there is no whole prefix.
+  size_t escapes = 0;
+};
+
+PrefixExtent MeasurePrefix(std::string_view entry_key) {
+  for (size_t at = kTokenBytes, escapes = 0; at + 1 < entry_key.size(); at += 2, ++escapes) {
+    // Numbers begin with a run of zeros, for which a search costs more than it saves.
+    if (entry_key[at] != '\x00') at = entry_key.find('\x00', at);
+    if (at >= entry_key.size() - 1) break;
+    if (entry_key[at + 1] == '\x00') return {at + 2, escapes};
+    if (entry_key[at + 1] != '\xFF') break;
   }
-  return absl::DataLossError("malformed partition key");
+  return {};
+}
+
+}  // namespace
+
+absl::StatusOr<size_t> PartitionPrefixLength(std::string_view entry_key) {
+  const size_t length = MeasurePrefix(entry_key).length;
+  if (length == 0) return absl::DataLossError("malformed partition key");
+  return length;
+}
+
+size_t DecodePartitionOfEntry(std::string_view entry_key, data::DecoratedKey* key) {
+  const auto [length, escapes] = MeasurePrefix(entry_key);
+  if (length == 0) return 0;
+  key->token = static_cast<int64_t>(base::LoadBigEndian64(entry_key.begin()) ^ (uint64_t{1} << 63));
+  const size_t size = length - kTokenBytes - 2 - escapes;
+  if (key->key.size() != size) key->key.resize(size);
+  const char* from = entry_key.begin() + kTokenBytes;
+  for (char& byte : key->key) {
+    byte = *from;
+    from += byte == '\x00' ? 2 : 1;
+  }
+  return length;
 }
 
 absl::StatusOr<data::DecoratedKey> DecodePartitionPrefix(std::string_view prefix) {
-  THOLOS_ASSIGN_OR_RETURN(const size_t length, PartitionPrefixLength(prefix));
-  if (length != prefix.size()) return absl::DataLossError("malformed partition key");
   data::DecoratedKey key;
-  key.token = static_cast<int64_t>(base::LoadBigEndian64(prefix.data()) ^ (uint64_t{1} << 63));
-  const std::string_view escaped = prefix.substr(kTokenBytes, length - kTokenBytes - 2);
-  key.key.reserve(escaped.size());
-  for (size_t i = 0; i < escaped.size(); ++i) {
-    key.key.push_back(escaped[i]);
-    if (escaped[i] == '\x00') ++i;
-  }
+  const size_t length = DecodePartitionOfEntry(prefix, &key);
+  if (length == 0 || length != prefix.size()) return absl::DataLossError("malformed partition key");
   return key;
 }
 

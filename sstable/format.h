@@ -163,6 +163,8 @@ void AppendPartitionPrefix(data::Token token, std::string_view key, Bytes* out) 
   out->push_back('\x00');
 }
 absl::StatusOr<data::DecoratedKey> DecodePartitionPrefix(std::string_view prefix);
+// The same for the prefix of `entry_key`, into memory that is used again. Returns the prefix's length, or 0 if there is no whole one.
+size_t DecodePartitionOfEntry(std::string_view entry_key, data::DecoratedKey* key);
 // FilterHash (filter.h) of the key of a whole prefix.
 uint64_t FilterHashOfPrefix(std::string_view prefix);
 // The bytes of `entry_key` that are its partition's prefix; kDataLoss if there is no whole one.

@@ -4,6 +4,7 @@
 #include <limits>
 #include <utility>
 
+#include "base/short_bytes.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
 #include "sstable/entry.h"
@@ -131,17 +132,14 @@ Step TableSource::TakeHeader() {
     if (!key.starts_with(prefix_)) return Step::kEnd;
     header_.key = *selection_.key;
   } else {
-    const absl::StatusOr<size_t> prefix_length = PartitionPrefixLength(key);
-    if (!prefix_length.ok())
-      return Fail(cursor_.Corrupt(base::ToStd(prefix_length.status().message())));
-    if (key.substr(0, *prefix_length) <= prefix_)
+    const data::Token token_before = header_.key.token;
+    const std::string_view prefix = key.substr(0, DecodePartitionOfEntry(key, &header_.key));
+    if (prefix.empty()) return Fail(cursor_.Corrupt("malformed partition key"));
+    if (header_.key.token <= token_before && prefix <= prefix_)
       return Fail(cursor_.Corrupt("partitions out of order"));
-    prefix_ = key.substr(0, *prefix_length);
-    absl::StatusOr<data::DecoratedKey> decoded = DecodePartitionPrefix(prefix_);
-    if (!decoded.ok()) return Fail(cursor_.Corrupt(base::ToStd(decoded.status().message())));
+    base::AssignShort(prefix, &prefix_);
     // Partitions come in order: one that is not selected is beyond all that are.
-    if (!range_.Contains(decoded->token) || !selection_.Selects(*decoded)) return Step::kEnd;
-    header_.key = *std::move(decoded);
+    if (!range_.Contains(header_.key.token) || !selection_.Selects(header_.key)) return Step::kEnd;
   }
   if (!IsHeaderOf(key, prefix_))
     return Fail(cursor_.Corrupt("a row without its partition's header"));

@@ -5,6 +5,7 @@
 
 #include "base/async/when_all.h"
 #include "base/errors.h"
+#include "base/short_bytes.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
 #include "cql/statements/page_rows.h"
@@ -298,7 +299,7 @@ absl::StatusOr<RowReader::Taken> RowReader::TakePartition(Rows& rows, Taker take
   // A page of an index query can have one partition in several parts.
   if (continued && !state_.after->clustering) return Taken::kToTheEnd;
   if (!continued) state_.partition_rows = 0;
-  THOLOS_ASSIGN_OR_RETURN(partition_values_, data::DecodePartitionKey(*options_.table, key.key));
+  THOLOS_RETURN_IF_ERROR(data::DecodePartitionKey(*options_.table, key.key, &partition_values_));
   RowView view{.token = key.token,
                .partition = &partition_values_,
                .static_row = rows.static_row(),
@@ -328,7 +329,11 @@ absl::StatusOr<RowReader::Taken> RowReader::TakePartition(Rows& rows, Taker take
     state_.after = data::Position{key, std::nullopt};
     return Taken::kSkipped;
   }
-  if (last.has_value()) state_.after = data::Position{key, std::string(*last)};
+  if (last.has_value()) {
+    if (!state_.after || !state_.after->clustering) state_.after = data::Position{{}, ""};
+    state_.after->key.CopyFrom(key);
+    base::AssignShort(*last, &*state_.after->clustering);
+  }
   if (next == Next::kMore) return paused_ ? Taken::kPaused : Taken::kToTheEnd;
   return next == Next::kStop ? Taken::kStoppedBehind : Taken::kStoppedBefore;
 }

@@ -8,6 +8,7 @@
 
 #include "base/check.h"
 #include "base/coding.h"
+#include "base/short_bytes.h"
 #include "data/types/big_integer.h"
 #include "data/types/date.h"
 #include "data/types/duration.h"
@@ -166,7 +167,7 @@ template <typename Number>
 
 [[gnu::always_inline]] inline void ArrowColumn::AppendBytes(std::string_view bytes) {
   budget_->used += bytes.size();
-  std::ranges::copy(bytes, data_.Extend(bytes.size()));
+  base::CopyShort(bytes, data_.Extend(bytes.size()));
   AppendOffset(data_.size());
 }
 

@@ -156,16 +156,17 @@ bool MergedRows::AdvancePartitions() {
       std::ranges::push_heap(partitions_, kOnLaterPartition);
     }
   }
-  moving_.resize(waiting);
+  Shorten(&moving_, waiting);
   return waiting == 0;
 }
 
 data::Step MergedRows::NextPartition() {
   if (selection_.key.has_value() && started_) return data::Step::kEnd;
   if (!members_.empty()) {
-    moving_.swap(members_);
-    members_.clear();
-    items_.clear();
+    Shorten(&moving_, 0);
+    for (Input* member : members_) moving_.push_back(member);
+    Shorten(&members_, 0);
+    Shorten(&items_, 0);
     first_is_used_ = false;
   }
   while (true) {

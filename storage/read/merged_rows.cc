@@ -108,7 +108,7 @@ bool MergedRows::AdvanceItems(size_t first) {
     for (; at > 0 && IsBefore(*input, *items_[(at - 1) / 2]); at = (at - 1) / 2)
       std::swap(items_[at], items_[(at - 1) / 2]);
   }
-  moving_.resize(waiting);
+  Shorten(&moving_, waiting);
   return waiting == 0;
 }
 

@@ -86,6 +86,11 @@ class MergedRows {
     const data::Slice* keys = nullptr;
   };
 
+  // The vector's own `resize` and `swap` cost more than the rest of a small partition's merge, and `clear` frees its memory.
+  static void Shorten(Inputs* inputs, size_t size) {
+    while (inputs->size() > size) inputs->pop_back();
+  }
+
   // merged_partitions.cc
   bool IsNeeded(const ViewedFile& file) const;
   void AddMemtables(const TableView& view, MemtableReader reader);
