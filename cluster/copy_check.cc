@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/async/when_all.h"
+#include "base/needs_operator.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
 #include "cluster/sealed_file.h"
@@ -24,12 +25,12 @@ SealedFile CopyMarker(const std::string& directory) {
 }
 
 absl::Status CopyRefusal(const std::string& directory, const std::string& original) {
-  return absl::FailedPreconditionError(
+  return base::ForOperator(absl::FailedPreconditionError(
       base::StrCat(directory, " is a copy of a running node's data directory: ", original,
                    ". To start copies as a new cluster, give them another `cluster_name`, and set "
                    "`copy_of` to the old name. To move the node here, "
                    "stop it for good, copy its directory again, and remove ",
-                   CopyMarkerPath(directory), " (docs/guides/copy-a-cluster.md)"));
+                   CopyMarkerPath(directory), " (docs/guides/copy-a-cluster.md)")));
 }
 
 }  // namespace

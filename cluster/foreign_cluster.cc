@@ -6,6 +6,7 @@
 
 #include "base/checksum.h"
 #include "base/coding.h"
+#include "base/needs_operator.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
 #include "cluster/raft/fetch.h"
@@ -136,7 +137,8 @@ base::Task<absl::Status> WriteMistakeMarker(base::FileSystem& fs, std::string di
 base::Task<absl::Status> CheckNoMistakeMarker(base::FileSystem& fs, std::string directory) {
   THOLOS_CO_ASSIGN_OR_RETURN(const std::optional<std::string> message,
                              co_await ReadSealed(fs, MistakeMarker(directory)));
-  co_return message.has_value() ? absl::FailedPreconditionError(*message) : absl::OkStatus();
+  co_return message.has_value() ? base::ForOperator(absl::FailedPreconditionError(*message))
+                                : absl::OkStatus();
 }
 
 }  // namespace tholos::cluster

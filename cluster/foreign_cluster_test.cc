@@ -3,6 +3,7 @@
 
 #include <initializer_list>
 
+#include "base/needs_operator.h"
 #include "base/sim/test_world.h"
 #include "cluster/testing_cluster.h"
 #include "gmock/gmock.h"
@@ -114,7 +115,7 @@ TEST_F(TwoClusters, AWipedOnlySeedStopsAndIsReplaced) {
   const absl::Status reason = cluster_[1].fatal_error;
   BootOn(1, "/wiped");
   RunFor(absl::Seconds(1));
-  EXPECT_EQ(cluster_[1].started, reason) << "a supervisor starts it again";
+  EXPECT_EQ(cluster_[1].started, base::ForOperator(reason)) << "a supervisor starts it again";
 
   cluster_.replace = "n1:7000";
   BootOn(1, "/empty");

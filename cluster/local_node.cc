@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/coding.h"
+#include "base/needs_operator.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
 #include "base/uuid_coding.h"
@@ -40,16 +41,16 @@ void FillIn(const Place* joined, Place* place) {
 // A node that has not joined holds no data yet: it may move.
 absl::Status CheckPlace(const LocalNode& node, const std::string& directory, const Place& place) {
   if (node.place.cluster_name != place.cluster_name) {
-    return absl::FailedPreconditionError(base::StrCat(
+    return base::ForOperator(absl::FailedPreconditionError(base::StrCat(
         "data directory ", directory, " belongs to cluster \"", node.place.cluster_name,
         "\", but the configured cluster name is \"", place.cluster_name,
-        "\". For a copy of that cluster, see docs/guides/copy-a-cluster.md"));
+        "\". For a copy of that cluster, see docs/guides/copy-a-cluster.md")));
   }
   if (node.place == place || node.tokens.empty()) return absl::OkStatus();
-  return absl::FailedPreconditionError(base::StrCat(
+  return base::ForOperator(absl::FailedPreconditionError(base::StrCat(
       "data directory ", directory, " belongs to a node of datacenter \"", node.place.datacenter,
       "\", rack \"", node.place.rack, "\", but the configured ones are \"", place.datacenter,
-      "\" and \"", place.rack, "\": its data was placed by those"));
+      "\" and \"", place.rack, "\": its data was placed by those")));
 }
 
 // Damage, if other files say that this is not the first start.

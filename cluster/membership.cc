@@ -7,6 +7,7 @@
 #include "base/async/when_all.h"
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/needs_operator.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
 #include "cluster/foreign_cluster.h"
@@ -239,10 +240,10 @@ base::Task<absl::Status> Membership::Join() {
     jobs_.Start({.name = "cluster.seed_names", .at_once = true}, &Membership::FollowSeeds, this);
   const bool upgrades = local_.of_first_release;
   if (!upgrades && !IsMember() && metadata().founded() && !local_.tokens.empty()) {
-    co_return absl::FailedPreconditionError(
+    co_return base::ForOperator(absl::FailedPreconditionError(
         base::StrCat("this node has left the cluster. To join it again, start with an empty "
                      "directory instead of ",
-                     options_.directory));
+                     options_.directory)));
   }
   if (!upgrades && !IsMember()) THOLOS_CO_RETURN_IF_ERROR(co_await JoinAnew());
   joined_ = true;
@@ -435,12 +436,12 @@ absl::Status Membership::TakeLocationOf(const ring::NodeInfo& dead) {
   if (options_.rack.empty()) local_.place.rack = dead.rack;
   const ring::NodeInfo self = SelfAsMember().node;
   if (self.datacenter == dead.datacenter && self.rack == dead.rack) return absl::OkStatus();
-  return absl::FailedPreconditionError(base::StrCat(
+  return base::ForOperator(absl::FailedPreconditionError(base::StrCat(
       "node ", dead.internode.ToString(), " is in datacenter \"", dead.datacenter, "\", rack \"",
       dead.rack, "\", and its replacement cannot be in datacenter \"", self.datacenter,
       "\", rack \"", self.rack,
       "\". Correct `datacenter` and `rack`, or leave them out. To change the location, remove the "
-      "dead node with `tholos remove`, and add this one as a new node"));
+      "dead node with `tholos remove`, and add this one as a new node")));
 }
 
 absl::Status Membership::WaitsFor(std::string_view change) {

@@ -5,6 +5,7 @@
 #include <variant>
 
 #include "base/checksum.h"
+#include "base/needs_operator.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
 #include "cluster/copy_check.h"
@@ -113,19 +114,19 @@ base::Task<absl::Status> InstallConvertedLog(base::FileSystem& fs, std::string d
 base::Task<absl::Status> ConvertCopy(base::FileSystem& fs, base::Log& log, CopySettings settings) {
   const auto& [directory, copy_of, cluster_name] = settings;
   if (!copy_of.empty() && copy_of == cluster_name)
-    co_return absl::FailedPreconditionError(
+    co_return base::ForOperator(absl::FailedPreconditionError(
         base::StrCat("`copy_of` and `cluster_name` are both \"", copy_of,
-                     "\". Give the new cluster a name of its own"));
+                     "\". Give the new cluster a name of its own")));
   THOLOS_CO_ASSIGN_OR_RETURN(auto stored, co_await ReadLocalNode(fs, directory));
   if (!stored.has_value()) co_return absl::OkStatus();
   LocalNode node = *std::move(stored);
   THOLOS_CO_RETURN_IF_ERROR(co_await InstallConvertedLog(fs, directory, node.place.cluster_name));
   if (copy_of.empty() || node.place.cluster_name != copy_of) co_return absl::OkStatus();
   if (node.of_first_release || node.tokens.empty())
-    co_return absl::FailedPreconditionError(
+    co_return base::ForOperator(absl::FailedPreconditionError(
         base::StrCat(directory, " cannot become part of a new cluster, because ",
                      node.of_first_release ? "release 0.1 wrote it. Upgrade the original first"
-                                           : "its node had not joined yet. Empty it"));
+                                           : "its node had not joined yet. Empty it")));
   THOLOS_CO_RETURN_IF_ERROR(co_await WriteConvertedLog(fs, directory, cluster_name));
   node.place.cluster_name = cluster_name;
   THOLOS_CO_RETURN_IF_ERROR(co_await SaveLocalNode(fs, directory, node));

@@ -5,6 +5,7 @@
 #include <fstream>
 #include <system_error>
 
+#include "base/needs_operator.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
 #include "encryption/key_file.h"
@@ -30,8 +31,8 @@ absl::StatusOr<std::string> ReadKeyFile(const std::string& path) {
   using std::filesystem::perms;
   if ((status.permissions() & perms::others_read) != perms::none &&
       std::ranges::count(lines, kPlainSource, &KeyLine::source) > 0)
-    return absl::FailedPreconditionError(
-        base::StrCat("all users can read the keys in ", path, ". Run: chmod o-r ", path));
+    return base::ForOperator(absl::FailedPreconditionError(
+        base::StrCat("all users can read the keys in ", path, ". Run: chmod o-r ", path)));
   return text;
 }
 

@@ -6,6 +6,7 @@
 #include "absl/strings/str_split.h"
 #include "backup/encrypted_store.h"
 #include "base/annotate.h"
+#include "base/needs_operator.h"
 #include "base/status_macros.h"
 #include "cluster/metadata_log.h"
 #include "node/node_options.h"
@@ -29,10 +30,10 @@ bool StaysPlain(const std::string& root, const std::string& path) {
 }
 
 absl::Status MissingKey(const std::string& what, KeyId key, bool has_key_file) {
-  return absl::FailedPreconditionError(base::StrCat(
+  return base::ForOperator(absl::FailedPreconditionError(base::StrCat(
       what, " is encrypted with the master key ", ShowKeyId(key),
       has_key_file ? ", which is not in the key file" : ", and the setting master_key is not given",
-      " (docs/guides/encryption.md)"));
+      " (docs/guides/encryption.md)")));
 }
 
 }  // namespace

@@ -575,7 +575,12 @@ int Main(int argc, char** argv) {
   app.add_option("--set", arguments.settings, "KEY=VALUE: any setting of the file");
   bool shows_settings = false;
   app.add_flag("--settings", shows_settings, "Prints the effective settings, and exits");
-  CLI11_PARSE(app, argc, argv);
+  try {
+    app.parse(argc, argv);
+  } catch (const CLI::ParseError& error) {
+    const int code = app.exit(error);
+    return code == 0 ? 0 : ServiceManager().Fail(absl::InvalidArgumentError(error.what()), code);
+  }
 
   const sigset_t signals = BlockSignals();
   const absl::Status given =
@@ -583,7 +588,7 @@ int Main(int argc, char** argv) {
   auto config = given.ok() ? ReadConfig(arguments) : given;
   if (!config.ok()) {
     std::fprintf(stderr, "tholosd: %s\n", std::string(config.status().message()).c_str());
-    return 2;
+    return ServiceManager().Fail(config.status(), 2);
   }
   if (!config->commitlog_archive.empty() || config->incremental_backups)
     std::fputs(
@@ -601,7 +606,7 @@ int Main(int argc, char** argv) {
   if (status.ok() && restarts) status = ExecuteAgain(argv);
   if (status.ok()) return 0;
   log->Error("node", base::ToStd(status.message()));
-  return 1;
+  return ServiceManager().Fail(status, 1);
 }
 
 }  // namespace

@@ -3,10 +3,14 @@
 #include <string.h>
 #include <sys/socket.h>
 #include <sys/un.h>
+#include <sysexits.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdlib>
+
+#include "base/needs_operator.h"
 
 namespace tholos::node {
 
@@ -31,6 +35,14 @@ void ServiceManager::Tell(std::string_view state) const {
   const auto length = static_cast<socklen_t>(offsetof(sockaddr_un, sun_path) + address_.size());
   (void)sendto(socket_, state.data(), state.size(), MSG_NOSIGNAL,
                reinterpret_cast<const sockaddr*>(&name), length);
+}
+
+int ServiceManager::Fail(const absl::Status& error, int exit_status) const {
+  std::string reason(error.message());
+  std::ranges::replace(reason, '\n', ' ');
+  Tell("STATUS=" + reason);
+  const bool lasts = absl::IsInvalidArgument(error) || base::NeedsOperator(error);
+  return socket_ >= 0 && lasts ? EX_CONFIG : exit_status;
 }
 
 }  // namespace tholos::node

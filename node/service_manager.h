@@ -5,6 +5,8 @@
 #include <string>
 #include <string_view>
 
+#include "absl/status/status.h"
+
 namespace tholos::node {
 
 // Thread-safe.
@@ -18,6 +20,8 @@ class ServiceManager {
   // "READY=1", "STOPPING=1", "WATCHDOG=1", "STATUS=a line for people"; several with line breaks
   // between them.
   void Tell(std::string_view state) const;
+  // Tells the error that ends the process, and returns `exit_status`, or EX_CONFIG if a manager would restart it in vain.
+  int Fail(const absl::Status& error, int exit_status) const;
 
  private:
   int socket_ = -1;

@@ -10,6 +10,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
 #include "backup/s3/client.h"
+#include "base/needs_operator.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
 
@@ -76,7 +77,8 @@ class KeyServer {
         key.ends_with('/') || key.find("..") != std::string::npos)
       return absl::InvalidArgumentError("a key of Vault is MOUNT/NAME, such as transit/tholos");
     if (Variable({"VAULT_ADDR"}).empty())
-      return absl::FailedPreconditionError("set VAULT_ADDR to the address of Vault");
+      return base::ForOperator(
+          absl::FailedPreconditionError("set VAULT_ADDR to the address of Vault"));
     THOLOS_ASSIGN_OR_RETURN(const Endpoint at,
                             ParseEndpoint(Variable({"VAULT_ADDR"}), "VAULT_ADDR"));
     THOLOS_ASSIGN_OR_RETURN(const std::string token, VaultToken());
