@@ -246,5 +246,14 @@ TEST(Config, ThePageHasEverySettingWithItsDefault) {
   EXPECT_THAT(documented, ::testing::UnorderedElementsAreArray(known));
 }
 
+TEST(Config, TheHelmChartKnowsEverySetting) {
+  std::ifstream list(std::string(THOLOS_SOURCE_DIR) + "/deploy/helm/tholos/files/setting-names");
+  std::vector<std::string> listed;
+  for (std::string name; list >> name;) listed.push_back(name);
+  std::vector<std::string> known;
+  for (const ConfigKey& key : ConfigKeys()) known.emplace_back(key.name);
+  EXPECT_THAT(listed, ::testing::UnorderedElementsAreArray(known));
+}
+
 }  // namespace
 }  // namespace tholos::node

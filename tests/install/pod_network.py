@@ -176,7 +176,8 @@ class Container:
             place = place.replace("/var/run/", "/run/")
             steps += [f"mkdir -p {root}{place}", f"mount --bind {source} {root}{place}"]
         script = " && ".join([*steps, f'exec chroot --userspec={USER}:{USER} {root} "$@"'])
-        with self.log.open("w") as log:
+        with self.log.open("a") as log:
+            os.chown(self.log, USER, USER)  # as a container engine does
             self.process = subprocess.Popen(
                 ["nsenter", f"--net=/run/netns/{self.link}", "unshare", "--mount", "--uts", "--pid", "--fork",
                  "--kill-child", "sh", "-c", script, "-", *self.with_environment(command)], stdout=log, stderr=log)

@@ -34,3 +34,63 @@ app.kubernetes.io/instance: {{ .Release.Name }}
 {{- define "tholos.otherValues" -}}
 {{ print (include "tholos.image" .) (include "tholos.settings" .) | sha256sum }}
 {{- end }}
+{{/* Changes with the chart and with every value but the number of nodes. */}}
+{{- define "tholos.allValues" -}}
+{{ print .Chart.Version (omit .Values "nodes" | toJson) | sha256sum }}
+{{- end }}
+{{/* The StatefulSet as JSON, which is {} at first and under `helm template`. */}}
+{{- define "tholos.running" -}}
+{{ lookup "apps/v1" "StatefulSet" .Release.Namespace (include "tholos.name" .) | toJson }}
+{{- end }}
+{{/* Prints a number in full, and nothing for null. */}}
+{{- define "tholos.text" -}}
+{{ if kindIs "invalid" . }}{{ else if and (kindIs "float64" .) (eq (floor .) .) }}{{ int64 . }}{{ else }}{{ . }}{{ end }}
+{{- end }}
+{{- define "tholos.nodes" -}}
+{{ include "tholos.text" .Values.nodes | default (include "tholos.running" . | fromJson | dig "spec" "replicas" 3 | toString) | int }}
+{{- end }}
+{{/* A quantity such as 500m or 100Gi, as a whole number that is rounded up. */}}
+{{- define "tholos.quantity" -}}
+{{- $text := include "tholos.text" . }}
+{{- $unit := regexFind "[A-Za-z]+$" $text }}
+{{- $factors := dict "" 1 "m" 0.001 "k" 1e3 "M" 1e6 "G" 1e9 "T" 1e12 "P" 1e15 "Ki" 0x400 "Mi" 0x100000 "Gi" 0x40000000 "Ti" 0x10000000000 "Pi" 0x4000000000000 }}
+{{- mulf (trimSuffix $unit $text) (get $factors $unit) | ceil | int64 }}
+{{- end }}
+{{/* The size of the claim template, which Kubernetes does not let change. */}}
+{{- define "tholos.firstSize" -}}
+{{- with include "tholos.running" . | fromJson | dig "spec" "volumeClaimTemplates" list }}
+{{- (first .).spec.resources.requests.storage }}
+{{- else }}
+{{- include "tholos.text" .Values.storage.size | default "100Gi" }}
+{{- end }}
+{{- end }}
+{{/* The size that the volumes are to have. */}}
+{{- define "tholos.size" -}}
+{{- $before := include "tholos.running" . | fromJson | dig "metadata" "annotations" "tholos/size" (include "tholos.firstSize" .) }}
+{{- include "tholos.text" .Values.storage.size | default $before }}
+{{- end }}
+{{/* What every pod of the release needs in order to be admitted and scheduled. Values of later charts are missing after
+--reuse-values, so the templates repeat their defaults. */}}
+{{- define "tholos.admission" -}}
+securityContext:
+  runAsNonRoot: true
+  runAsUser: 7000
+  runAsGroup: 7000
+  fsGroup: 7000
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile: {{ .Values.seccompProfile | default (dict "type" "RuntimeDefault") | toJson }}
+{{- range $key := list "imagePullSecrets" "nodeSelector" "tolerations" }}
+{{- with get $.Values $key }}
+{{ $key }}: {{ toJson . }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{/* A container's command for a script of files/, which is given with the root context. It needs only bash and curl of the image. */}}
+{{- define "tholos.script" -}}
+{{- $files := (first .).Files }}
+- /bin/bash
+- -c
+- |
+  {{- print ($files.Get "files/api") ($files.Get (print "files/" (last .))) | trim | nindent 2 }}
+- {{ last . }}
+{{- end }}

@@ -1,4 +1,4 @@
-# A pod that is stopped asks whether its set has become smaller (deploy/container/tholos-before-stop).
+# A pod that is stopped asks whether its set has become smaller, or is being deleted (deploy/container/tholos-before-stop).
 apiVersion: v1
 kind: ServiceAccount
 metadata:
@@ -22,6 +22,10 @@ rules:
     resources: [statefulsets/scale]
     resourceNames: [{{ include "tholos.name" . }}]
     verbs: [get]
+  - apiGroups: [""]
+    resources: [namespaces]
+    resourceNames: [{{ .Release.Namespace | quote }}]
+    verbs: [get]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
@@ -31,3 +35,24 @@ metadata:
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ include "tholos.name" . }}}
 subjects:
   - {kind: ServiceAccount, name: {{ include "tholos.name" . }}, namespace: {{ .Release.Namespace }}}
+{{- if .Values.zonesAsRacks }}
+{{- $role := printf "%s.%s" (include "tholos.name" .) .Release.Namespace }}
+---
+# A new pod asks for the zone of its machine (files/start-in-zone).
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: {{ $role }}
+  labels: {{- include "tholos.labels" . | nindent 4 }}
+rules:
+  - {apiGroups: [""], resources: [nodes], verbs: [get]}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  name: {{ $role }}
+  labels: {{- include "tholos.labels" . | nindent 4 }}
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: {{ $role }}}
+subjects:
+  - {kind: ServiceAccount, name: {{ include "tholos.name" . }}, namespace: {{ .Release.Namespace }}}
+{{- end }}

@@ -11,7 +11,7 @@ stringData:
     {{- include "tholos.settings" . | trim | nindent 4 }}
     {{- if not (hasKey (.Values.settings | default dict) "seeds") }}
     seeds:
-      {{- range $i := until (int (max 1 (min 3 (int .Values.nodes)))) }}
+      {{- range $i := until (int (max 1 (min 3 (int (include "tholos.nodes" .))))) }}
       - {{ $name }}-{{ $i }}.{{ include "tholos.domain" $ }}
       {{- end }}
     {{- end }}

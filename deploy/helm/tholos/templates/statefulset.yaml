@@ -7,11 +7,18 @@ metadata:
   labels: {{- include "tholos.labels" . | nindent 4 }}
   annotations:
     tholos/other-values: {{ include "tholos.otherValues" . | quote }}
+    tholos/all-values: {{ include "tholos.allValues" . | quote }}
+    tholos/nodes: {{ include "tholos.text" .Values.nodes | quote }}
+    tholos/revision: {{ .Release.Revision | quote }}
+    tholos/size: {{ include "tholos.size" . | quote }}
     tholos/secret: {{ $secret | quote }}
+    tholos/master-key-secret: {{ .Values.masterKeySecret | default "" | quote }}
+    tholos/racks: {{ if .Values.zonesAsRacks }}zones{{ else }}""{{ end }}
 spec:
-  replicas: {{ int .Values.nodes }}
+  replicas: {{ include "tholos.nodes" . }}
   serviceName: {{ $name }}-nodes
-  # All start at once, as after a power loss: none waits for another to be ready.
+  # All start at once, as after a power loss: none waits for another to be ready. The controller then also deletes a pod
+  # while another is not ready, so the pre-stop hook waits for that.
   podManagementPolicy: Parallel
   selector:
     matchLabels: {{- include "tholos.labels" . | nindent 6 }}
@@ -27,9 +34,17 @@ spec:
         {{- end }}
     spec:
       serviceAccountName: {{ $name }}
-      # Only a node that leaves takes so long; others stop within seconds.
-      terminationGracePeriodSeconds: {{ int64 .Values.leaveSeconds }}
-      securityContext: {runAsNonRoot: true, runAsUser: 7000, runAsGroup: 7000, fsGroup: 7000, fsGroupChangePolicy: OnRootMismatch}
+      # Only a node that leaves, or that the others cannot do without, takes so long; others stop within seconds.
+      terminationGracePeriodSeconds: {{ include "tholos.text" .Values.leaveSeconds | default "86400" }}
+      {{- include "tholos.admission" . | nindent 6 }}
+      {{- if .Values.zonesAsRacks }}
+      topologySpreadConstraints:
+        - topologyKey: topology.kubernetes.io/zone
+          maxSkew: 1
+          whenUnsatisfiable: DoNotSchedule
+          labelSelector:
+            matchLabels: {{- include "tholos.labels" . | nindent 14 }}
+      {{- end }}
       affinity:
         podAntiAffinity:
           {{- if eq .Values.antiAffinity "required" }}
@@ -49,16 +64,32 @@ spec:
         - name: tholos
           image: {{ include "tholos.image" . | quote }}
           imagePullPolicy: {{ .Values.image.pullPolicy }}
+          {{- if .Values.zonesAsRacks }}
+          command: {{- include "tholos.script" (list . "start-in-zone") | nindent 12 }}
+          {{- else }}
           command: [/usr/bin/tholosd]
+          {{- end }}
           args:
             - --config=/etc/tholos/tholos.yaml
             - --advertise={{ if .Values.advertiseNames }}$(POD_NAME).{{ include "tholos.domain" . }}{{ else }}$(POD_IP){{ end }}
             - --set=advertise_native=$(POD_IP)
+            {{- /* Not in the settings file, which reaches a restarted container of a pod that lacks the volume. */}}
+            {{- if and .Values.masterKeySecret (not (.Values.settings).master_key) }}
+            - --set=master_key=/etc/tholos-key/master.key
+            {{- end }}
+            {{- $resources := .Values.resources | default dict }}
+            {{- if and (($resources.requests).cpu) (not ($resources.limits).cpu) (kindIs "invalid" (.Values.settings).shards) }}
+            - --shards={{ include "tholos.quantity" $resources.requests.cpu }}
+            {{- end }}
           env:
             - name: POD_NAME
               valueFrom: {fieldRef: {fieldPath: metadata.name}}
             - name: POD_IP
               valueFrom: {fieldRef: {fieldPath: status.podIP}}
+            {{- if .Values.zonesAsRacks }}
+            - name: MACHINE
+              valueFrom: {fieldRef: {fieldPath: spec.nodeName}}
+            {{- end }}
             - {name: THOLOS_SET, value: {{ $name }}}
             - {name: THOLOS_HOST, value: /var/lib/tholos/tholos.sock}
             {{- if $secret }}
@@ -92,6 +123,9 @@ spec:
             {{- if $secret }}
             - {name: certificates, mountPath: /etc/tholos-certificates, readOnly: true}
             {{- end }}
+            {{- if .Values.masterKeySecret }}
+            - {name: key, mountPath: /etc/tholos-key, readOnly: true}
+            {{- end }}
             {{- with .Values.extraVolumeMounts }}{{ toYaml . | nindent 12 }}{{ end }}
       volumes:
         - name: settings
@@ -99,6 +133,10 @@ spec:
         {{- if $secret }}
         - name: certificates
           secret: {secretName: {{ $secret }}, defaultMode: 0440}
+        {{- end }}
+        {{- with .Values.masterKeySecret }}
+        - name: key
+          secret: {secretName: {{ . | quote }}, defaultMode: 0440}
         {{- end }}
         {{- with .Values.extraVolumes }}{{ toYaml . | nindent 8 }}{{ end }}
   volumeClaimTemplates:
@@ -108,4 +146,4 @@ spec:
         {{- with .Values.storage.class }}
         storageClassName: {{ . }}
         {{- end }}
-        resources: {requests: {storage: {{ if kindIs "float64" .Values.storage.size }}{{ int64 .Values.storage.size }}{{ else }}{{ .Values.storage.size }}{{ end }}}}
+        resources: {requests: {storage: {{ include "tholos.firstSize" . | quote }}}}
