@@ -81,7 +81,7 @@ add_library(tholos_cli STATIC
 target_compile_definitions(tholos_cli PRIVATE THOLOS_VERSION="${PROJECT_VERSION}")
 target_include_directories(tholos_cli PUBLIC ${tholos_SOURCE_DIR})
 target_link_libraries(tholos_cli PUBLIC tholos_backup tholos_client tholos_cql tholos_proto PkgConfig::edit CLI11::CLI11 absl::synchronization
-  PRIVATE PkgConfig::archive PkgConfig::utf8proc PkgConfig::zlib PkgConfig::zstd)
+  PRIVATE Iconv::Iconv PkgConfig::archive PkgConfig::utf8proc PkgConfig::zlib PkgConfig::zstd)
 
 tholos_cold_sources(tholos_cli "nodetool/|doctor/|backup/|ring/|maintenance/|load/copy_options|options|shell/(completion|help|line_editor|shell)|view_reader")
 

@@ -184,6 +184,10 @@ void AddCommandHelp(CLI::App& app) {
       if (group.title.empty()) command->group("");
     }
   }
+#if CLI11_VERSION_MAJOR * 100 + CLI11_VERSION_MINOR >= 206
+  // All commands share this formatter, which would break the lines of the examples.
+  app.get_formatter()->enable_footer_formatting(false);
+#endif
   app.formatter(std::make_shared<GroupedHelp>());
   app.footer(
       "`tholos help COMMAND` shows a command's options and an example. \"This node\" is the one "

@@ -1,5 +1,6 @@
 #include "cli/json_output.h"
 
+#include <google/protobuf/stubs/common.h>
 #include <google/protobuf/util/json_util.h>
 
 #include <iostream>
@@ -30,7 +31,11 @@ std::optional<JsonReport>& CurrentReport() {
 
 std::string JsonOfMessage(const google::protobuf::Message& message) {
   google::protobuf::util::JsonPrintOptions options;
+#if GOOGLE_PROTOBUF_VERSION >= 5026000
+  options.always_print_fields_with_no_presence = true;
+#else
   options.always_print_primitive_fields = true;
+#endif
   options.preserve_proto_field_names = true;
   std::string json;
   if (const auto status = google::protobuf::util::MessageToJsonString(message, &json, options);

@@ -59,13 +59,18 @@ absl::Status CheckArguments(int argc, char** argv) {
       {"-e", "--execute", "--user", "-u", "--username", "-pw", "--password"});
 }
 
+// Call it when all options are added: newer versions of CLI11 would refuse an argument with the name of a parent's.
+void AcceptOptionsOfParents(CLI::App& command) {
+  command.fallthrough();
+  for (CLI::App* each : command.get_subcommands(nullptr)) AcceptOptionsOfParents(*each);
+}
+
 int RunTool(int argc, char** argv) {
   // Debian's library looks for cycles at every lock of a mutex otherwise.
   absl::SetMutexDeadlockDetectionMode(absl::OnDeadlockCycle::kIgnore);
   CLI::App app{"Queries and manages a Tholos cluster", "tholos"};
   app.set_version_flag("--version", tholos::base::Release());
   app.require_subcommand(1);
-  app.fallthrough();
   tholos::cli::GlobalOptions global;
   app.add_option("--host", global.host,
                  "HOST[:PORT] of any node (gRPC), or the path of tholos.sock in its data directory")
@@ -122,6 +127,7 @@ int RunTool(int argc, char** argv) {
   tholos::cli::AddRingChanges(app, global);
   tholos::cli::AddCertificates(app);
   tholos::cli::AddSSTable(app);
+  AcceptOptionsOfParents(app);
   // The binary under the name of Cassandra's tool.
   if (std::filesystem::path(argv[0]).filename() == "nodetool") {
     if (const absl::Status given = CheckArguments(argc, argv); !given.ok()) {

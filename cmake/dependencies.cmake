@@ -1,9 +1,26 @@
-# Everything comes from the distribution's packages; deploy/install-dependencies names them.
+# Everything comes from the distribution's packages, which deploy/install-dependencies names, or from deploy/environment.yml.
 set(CMAKE_THREAD_PREFER_PTHREAD ON)
 # Also for a project that this one is a part of, which links its libraries.
 set(CMAKE_FIND_PACKAGE_TARGETS_GLOBAL ON)
 find_package(Threads REQUIRED)
 find_package(absl REQUIRED)
+# It deprecates functions, such as MutexLock(Mutex*), whose successors Debian's Abseil lacks.
+if(absl_VERSION VERSION_GREATER_EQUAL 20250814)
+  add_compile_options(-Wno-deprecated-declarations)
+endif()
+include(CheckCXXSourceCompiles)
+block()
+  set(CMAKE_REQUIRED_LIBRARIES absl::synchronization)
+  check_cxx_source_compiles("#include <absl/synchronization/mutex.h>\nint main() { absl::Mutex mutex; }" THOLOS_ABSEIL_MUTEX_LINKS)
+endblock()
+# tholos_complete_abseil(LIBRARY): for the two libraries of which every program links at least one.
+function(tholos_complete_abseil library)
+  if(NOT THOLOS_ABSEIL_MUTEX_LINKS)
+    target_sources(${library} PRIVATE ${tholos_SOURCE_DIR}/cmake/abseil_mutex.cc)
+    set_source_files_properties(${tholos_SOURCE_DIR}/cmake/abseil_mutex.cc PROPERTIES COMPILE_DEFINITIONS THOLOS_ABSEIL_LACKS_DTOR)
+  endif()
+endfunction()
+find_package(Iconv REQUIRED)
 find_package(Protobuf REQUIRED)
 find_package(yaml-cpp REQUIRED)
 find_package(CLI11 REQUIRED)
@@ -27,11 +44,14 @@ endif()
 # pkgconf follows every path through Abseil's dependencies, which takes minutes. No library is deeper than this.
 set(PKG_CONFIG_ARGN --maximum-traverse-depth=8)
 pkg_check_modules(grpc REQUIRED IMPORTED_TARGET GLOBAL grpc++ grpc)
+# A precompiled header fits only sources that agree with it on -pthread, which matters only for linking.
+list(REMOVE_ITEM grpc_CFLAGS_OTHER -pthread)
+set_property(TARGET PkgConfig::grpc PROPERTY INTERFACE_COMPILE_OPTIONS ${grpc_CFLAGS_OTHER})
 pkg_check_modules(nghttp2 REQUIRED IMPORTED_TARGET GLOBAL libnghttp2)
 pkg_check_modules(lz4 REQUIRED IMPORTED_TARGET GLOBAL liblz4)
 pkg_check_modules(crypto REQUIRED IMPORTED_TARGET GLOBAL libcrypto)
 pkg_check_modules(ssl REQUIRED IMPORTED_TARGET GLOBAL libssl)
-pkg_check_modules(snappy REQUIRED IMPORTED_TARGET GLOBAL snappy)
+find_package(Snappy REQUIRED)
 pkg_check_modules(uring REQUIRED IMPORTED_TARGET GLOBAL liburing)
 pkg_check_modules(zlib REQUIRED IMPORTED_TARGET GLOBAL zlib)
 pkg_check_modules(zstd REQUIRED IMPORTED_TARGET GLOBAL libzstd)

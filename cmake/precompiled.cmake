@@ -20,7 +20,7 @@ macro(tholos_profile name header targets)
 endmacro()
 
 # The modules that report errors by status alone need no code for unwinding. Code that no read or write passes is
-# optimised for size, which compiles a quarter faster. -Os and -Oz take the same precompiled header.
+# optimised for size, which compiles a quarter faster. In clang 19, -Os and -Oz take the same precompiled header.
 set(for_size $<$<CONFIG:Release>:-Os>)
 set(tholos_smallest_targets "^(tholos|tholos_(cluster|backup|server_main|.*_cold))(_seeded)?$")
 tholos_profile(storage precompiled_core.h "tholos_(encryption|sstable|storage|ring|migrate)" -fno-exceptions)
@@ -83,7 +83,7 @@ function(tholos_compile_quickly)
         endif()
       endforeach()
       target_compile_options(${target} PRIVATE ${tholos_options_of_${profile}})
-      if(target MATCHES "${tholos_smallest_targets}")
+      if(target MATCHES "${tholos_smallest_targets}" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 20)
         target_compile_options(${target} PRIVATE $<$<CONFIG:Release>:-Oz>)
       endif()
       # The precompiled headers are not valid for another optimisation level.

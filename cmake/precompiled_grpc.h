@@ -6,7 +6,7 @@
 #include "google/protobuf/generated_message_bases.h"
 #include "google/protobuf/generated_message_reflection.h"
 #include "google/protobuf/map_entry.h"
-#include "google/protobuf/map_field_inl.h"
+#include "google/protobuf/map_field.h"
 #include "grpcpp/generic/async_generic_service.h"
 #include "grpcpp/grpcpp.h"
 #include "grpcpp/impl/codegen/proto_utils.h"

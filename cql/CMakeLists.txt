@@ -177,7 +177,7 @@ tholos_module(cql
   LIBS
     absl::statusor absl::status absl::strings absl::str_format absl::inlined_vector
     absl::flat_hash_map absl::flat_hash_set absl::function_ref absl::synchronization
-    PkgConfig::crypto PkgConfig::lz4 PkgConfig::snappy crypt
+    PkgConfig::crypto PkgConfig::lz4 Snappy::snappy crypt
   TESTS
     analysis/clustering_test.cc
     analysis/markers_test.cc

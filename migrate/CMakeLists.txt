@@ -24,7 +24,7 @@ tholos_module(migrate
     statistics.cc
     target_table.cc
   DEPS base data sstable backup cql
-  LIBS PkgConfig::lz4 PkgConfig::snappy PkgConfig::zlib PkgConfig::zstd
+  LIBS PkgConfig::lz4 Snappy::snappy PkgConfig::zlib PkgConfig::zstd
   TESTS
     convert_test.cc
     managed_backups_test.cc

@@ -1,7 +1,6 @@
 #include "rpc/grpc_wire.h"
 
 #include <google/protobuf/empty.pb.h>
-#include <google/protobuf/stubs/logging.h>
 #include <gtest/gtest.h>
 
 #include "proto/internode.pb.h"
@@ -67,7 +66,6 @@ bool IsWellFormed(const std::string& bytes) {
 }
 
 TEST(GrpcWire, RefusesWhatProtobufRefuses) {
-  google::protobuf::LogSilencer quiet;
   Frame frame;
   frame.mutable_hello()->set_cluster_name("a name");
   std::string bytes = frame.SerializeAsString();

@@ -3,6 +3,7 @@
 
 #include <poll.h>
 #include <sys/epoll.h>
+#include <unistd.h>
 
 #include <atomic>
 #include <cerrno>
@@ -12,9 +13,12 @@ namespace tholos::base {
 // A null `timeout` waits without a limit. Thread-safe.
 inline int WaitForEpoll(int epoll_fd, epoll_event* events, int events_max,
                         const timespec* timeout) {
+  constexpr int kEpollPwait2 = 441;  // on x86-64 and arm64
   static std::atomic<bool> has_pwait2 = true;
   if (has_pwait2.load(std::memory_order_relaxed)) {
-    const int count = epoll_pwait2(epoll_fd, events, events_max, timeout, nullptr);
+    // glibc has a function for it only from 2.35.
+    const int count =
+        static_cast<int>(syscall(kEpollPwait2, epoll_fd, events, events_max, timeout, nullptr, 0L));
     if (count >= 0 || (errno != ENOSYS && errno != EPERM)) return count;
     has_pwait2.store(false, std::memory_order_relaxed);
   }

@@ -32,7 +32,7 @@ base::Task<absl::Status> MemoryCoordinator::Write(data::Mutation mutation,
 }
 
 base::Task<absl::Status> MemoryCoordinator::Count(data::Mutation mutation,
-                                                  std::optional<base::Uuid> request,
+                                                  std::optional<base::Uuid> /*request*/,
                                                   coordinator::RequestOptions options) {
   coordinator::CountedParts parts = coordinator::SplitCounted(std::move(mutation));
   if (!parts.others.update.IsEmpty())

@@ -404,7 +404,7 @@ class AdminService : public pb::Admin::CallbackService {
   // that make up a repair or an upload. No request has a secret, unless it was put into a location by mistake.
   Claim ClaimOf(grpc::CallbackServerContext& call, const google::protobuf::Message& request) {
     Claim claim = deps_.logins.ClaimOf(call);
-    const std::string& name = request.GetDescriptor()->name();
+    const std::string name(request.GetDescriptor()->name());
     if (!name.starts_with("Get") && !name.starts_with("List") && name != "RepairRangeRequest" &&
         name != "UploadRequest" && (name != "StreamLimits" || request.ByteSizeLong() > 0))
       claim.call = base::StrCat(name, " { ", DescribeWithoutSecrets(request), " }");

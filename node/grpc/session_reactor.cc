@@ -30,7 +30,7 @@ namespace pb = ::tholos::v1;
 // The calls of one message, parsed into memory that goes with the last of them.
 struct Calls {
   google::protobuf::Arena arena;
-  pb::SessionRequest& request = *google::protobuf::Arena::CreateMessage<pb::SessionRequest>(&arena);
+  pb::SessionRequest& request = *pb::SessionRequest::default_instance().New(&arena);
   int64_t bytes = 0;
   base::MonotonicTime arrived;
 };
@@ -49,7 +49,8 @@ struct Answers {
     base::PutVarint(&encoded, size);
     const size_t start = encoded.size();
     encoded.resize(start + size);
-    answer.SerializeWithCachedSizesToArray(reinterpret_cast<uint8_t*>(encoded.data() + start));
+    auto* const target = reinterpret_cast<uint8_t*>(encoded.data() + start);
+    THOLOS_CHECK(answer.SerializeWithCachedSizesToArray(target) == target + size);
     ++count;
   }
   void Append(Answers more) {

@@ -131,7 +131,7 @@ class StatementCall final : public grpc::ServerBidiReactor<grpc::ByteBuffer, grp
   absl::Status Parse(google::protobuf::Message* request) {
     return Coding::Deserialize(&message_, request).ok()
                ? absl::OkStatus()
-               : base::InvalidRequest("malformed " + request->GetTypeName());
+               : base::InvalidRequest("malformed " + std::string(request->GetTypeName()));
   }
 
   absl::Status Serialize(const google::protobuf::Message& response) {

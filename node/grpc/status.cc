@@ -3,6 +3,7 @@
 #include <string>
 #include <utility>
 
+#include "base/check.h"
 #include "base/error_cause.h"
 #include "base/errors.h"
 #include "base/strings.h"
@@ -53,11 +54,11 @@ grpc::Status ToGrpcStatus(const absl::Status& status) {
   details.set_message(message);
   pb::ErrorDetail detail;
   ToErrorDetail(status, &detail);
-  details.add_details()->PackFrom(detail);
+  THOLOS_CHECK(details.add_details()->PackFrom(detail));
   while (details.ByteSizeLong() > kDetailsBytesMax && detail.reasons_size() > 0) {
     detail.mutable_reasons()->DeleteSubrange(detail.reasons_size() / 2,
                                              (detail.reasons_size() + 1) / 2);
-    details.mutable_details(0)->PackFrom(detail);
+    THOLOS_CHECK(details.mutable_details(0)->PackFrom(detail));
   }
   return grpc::Status(code, message, details.SerializeAsString());
 }

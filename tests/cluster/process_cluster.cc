@@ -226,10 +226,9 @@ int64_t ProcessCluster::Number(int n, const std::string& query, pb::Consistency 
 pb::ErrorDetail DetailOf(const grpc::Status& status) {
   pb::RpcStatus details;
   pb::ErrorDetail detail;
-  if (details.ParseFromString(status.error_details()) && details.details_size() == 1) {
-    details.details(0).UnpackTo(&detail);
-  }
-  return detail;
+  const bool is_known = details.ParseFromString(status.error_details()) &&
+                        details.details_size() == 1 && details.details(0).UnpackTo(&detail);
+  return is_known ? detail : pb::ErrorDetail();
 }
 
 }  // namespace tholos::cluster_test

@@ -33,9 +33,9 @@ std::string BigEndian(uint64_t value, int size) {
 pb::ErrorDetail DetailOf(const grpc::Status& status) {
   pb::RpcStatus details;
   pb::ErrorDetail detail;
-  if (details.ParseFromString(status.error_details()) && details.details_size() > 0)
-    details.details(0).UnpackTo(&detail);
-  return detail;
+  const bool is_known = details.ParseFromString(status.error_details()) &&
+                        details.details_size() > 0 && details.details(0).UnpackTo(&detail);
+  return is_known ? detail : pb::ErrorDetail();
 }
 
 void Check(const grpc::Status& status, const std::string& what) {

@@ -49,10 +49,10 @@ std::map<size_t, std::string> StatementTypes(std::index_sequence<kIndex...>) {
 std::set<std::string> CommandsThatChangeANode() {
   std::set<std::string> commands;
   const auto* service = v1::ChangeRingRequest::descriptor()->file()->FindServiceByName("Admin");
-  for (int i = 0; i < service->method_count(); ++i) commands.insert(service->method(i)->name());
+  for (int i = 0; i < service->method_count(); ++i) commands.emplace(service->method(i)->name());
   const auto* actions = v1::ChangeRingRequest::Action_descriptor();
   for (int i = 0; i < actions->value_count(); ++i)
-    commands.insert("ChangeRing/" + actions->value(i)->name());
+    commands.insert("ChangeRing/" + std::string(actions->value(i)->name()));
   for (const auto* listed : {&ReadOnlyCommands(), &ProcessCommands()}) {
     for (const std::string& name : *listed)
       EXPECT_EQ(commands.erase(name), 1) << name << " is gone";
