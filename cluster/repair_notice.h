@@ -18,11 +18,13 @@ struct RepairNotice {
   int64_t crash_seconds = 0;       // The latest crash, loss or ring change that it knows of.
   int64_t clock_lead_seconds = 0;  // Its clock has jumped this far ahead, and is not trusted yet.
   bool has_hints = false;
+  int64_t trusted_seconds = 0;  // The time that it trusts instead, only while it has a lead.
 
   // The fields as decimal numbers, with spaces between them.
   std::string Encode() const {
     return absl::StrCat(restoring ? 1 : 0, " ", holds_ring_change ? 1 : 0, " ", crash_seconds, " ",
-                        clock_lead_seconds, " ", has_hints ? 1 : 0);
+                        clock_lead_seconds, " ", has_hints ? 1 : 0,
+                        trusted_seconds > 0 ? absl::StrCat(" ", trusted_seconds) : "");
   }
   // `state` may be null. A field that is missing or malformed is zero.
   static RepairNotice Of(const gossip::EndpointState* state) {
@@ -33,7 +35,7 @@ struct RepairNotice {
       uint32_t number = 0;
       return i < fields.size() && absl::SimpleAtoi(fields[i], &number) ? number : 0;
     };
-    return {field(0) != 0, field(1) != 0, field(2), field(3), field(4) != 0};
+    return {field(0) != 0, field(1) != 0, field(2), field(3), field(4) != 0, field(5)};
   }
 };
 

@@ -118,14 +118,14 @@ void Service::WatchHints() {
 }
 
 void Service::ListenToPeers() {
-  std::vector<int64_t> leads;
+  std::vector<PeerClock> clocks;
   for (const cluster::RepairNotice& notice : context_->notices()) {
-    leads.push_back(notice.clock_lead_seconds);
+    clocks.push_back({notice.clock_lead_seconds, notice.trusted_seconds});
     if (notice.crash_seconds != 0 &&
         notice.crash_seconds <= context_->NowSeconds() + context_->state.lag_seconds())
       ledger_.NoteCrash(notice.crash_seconds);
   }
-  context_->time.Observe(context_->cluster.Get()->nodes().size() > 1, std::move(leads));
+  context_->time.Observe(context_->cluster.Get()->nodes().size() > 1, clocks);
 }
 
 base::Task<void> Service::NoteFlushed() {
@@ -143,6 +143,7 @@ cluster::RepairNotice Service::Notice() const {
                                .crash_seconds = std::max<int64_t>(0, ledger_.node().crash_seconds),
                                .clock_lead_seconds = context_->time.LeadSeconds(),
                                .has_hints = context_->hint_bytes() > 0};
+  if (notice.clock_lead_seconds != 0) notice.trusted_seconds = context_->NowSeconds();
   if (!notice.restoring) return notice;
   const ring::ClusterState::Ptr state = context_->cluster.Get();
   for (const auto& table : state->schema().tables()) {

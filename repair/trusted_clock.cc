@@ -42,15 +42,18 @@ int64_t TrustedClock::Seconds() const {
   return now - LeadAt(now);
 }
 
-void TrustedClock::Observe(bool has_peers, std::vector<int64_t> leads) {
+void TrustedClock::Observe(bool has_peers, const std::vector<PeerClock>& peers) {
   const base::MonotonicTime now = clock_.Now();
   const int64_t offset = ClusterSeconds() - MonotonicSeconds();
-  std::ranges::sort(leads);
   if (!compared_) {
     // The peers have not yet told of a jump that has only just happened.
     const bool has_jumped =
         clock_.WallSeconds() - MonotonicSeconds() > first_offset_seconds_ + slack_seconds_;
-    const int64_t of_peers = offset - (leads.empty() ? 0 : leads.back());
+    int64_t of_peers = offset;
+    // A lead counts from the cluster's time as that peer sees it. If this node sees an earlier one, the lead goes back too far.
+    for (const PeerClock& peer : peers)
+      of_peers = std::min(of_peers, std::max(offset - peer.lead_seconds,
+                                             peer.trusted_seconds - MonotonicSeconds()));
     offset_seconds_ = has_jumped ? std::min(of_peers, first_offset_seconds_) : of_peers;
     compared_ = !has_peers || skew_.confirmed() || skew_.ahead() != absl::ZeroDuration() ||
                 skew_.max() == absl::InfiniteDuration() || now - started_ > kComparisonTimeMax;
@@ -66,7 +69,8 @@ void TrustedClock::Observe(bool has_peers, std::vector<int64_t> leads) {
     }
     const absl::Duration lasted = now - jumped_.emplace(jumped_.value_or(now));
     // A peer that keeps showing this time without a jump has had it all along.
-    const bool peer_agrees = jump > 0 && skew_.confirmed() && !leads.empty() && leads.front() == 0;
+    const bool peer_agrees =
+        jump > 0 && skew_.confirmed() && std::ranges::count(peers, 0, &PeerClock::lead_seconds) > 0;
     if (!peer_agrees || lasted == absl::ZeroDuration()) unconfirmed_ = now;
     if (lasted < kProbation && now - unconfirmed_ < kPeersTold) return;
   }

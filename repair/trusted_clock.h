@@ -18,6 +18,11 @@
 
 namespace tholos::repair {
 
+struct PeerClock {
+  int64_t lead_seconds = 0;
+  int64_t trusted_seconds = 0;  // as of its last notice; 0 if it has not told
+};
+
 class TrustedClock {
  public:
   TrustedClock(const base::Clock& clock, const gossip::SkewView& skew, base::Log& log);
@@ -28,8 +33,8 @@ class TrustedClock {
   // False while the node's clock is known to be wrong, or has not been compared since the start.
   bool MayExpire() const { return compared_.load() && !skew_.TooWrong(); }
 
-  // Call this about once a second, with the leads of the live peers.
-  void Observe(bool has_peers, std::vector<int64_t> leads);
+  // Call this about once a second, with the clocks of the live peers.
+  void Observe(bool has_peers, const std::vector<PeerClock>& peers);
 
  private:
   int64_t MonotonicSeconds() const { return clock_.Now().nanos / 1'000'000'000; }
