@@ -49,6 +49,8 @@ Task<void> Year::PrepareForLoss() {
   co_await world_.PauseClients();
   co_await AwaitRest();
   co_await RepairAll();
+  if (world_.Metadata()->schema->FindTable(kKeyspace, "scores") != nullptr)
+    co_await world_.Insist("the repair of scores", [this] { return admin_.Repair("scores"); });
   locks_.RetireKeys(/*local_only=*/false);
   banks_.Retire();
 }
