@@ -65,7 +65,8 @@ void Purge(const GlobalOptions& global, const PurgeArguments& arguments) {
     const std::map<std::string, std::string> doing(purge.doing().begin(), purge.doing().end());
     std::cout << "Step " << step + 1 << " of " << purge.steps() << ", "
               << purge.nodes() - doing.size() << " of " << base::Counted(purge.nodes(), "node")
-              << " done: " << doing.begin()->first << " " << doing.begin()->second << '\n' << std::flush;
+              << " done: " << doing.begin()->first << " " << doing.begin()->second << '\n'
+              << std::flush;
   }
   PrintRemains(arguments.name, purge);
 }
