@@ -70,8 +70,8 @@ Task<absl::Status> AddOfBackups(const PurgeContext& context, const PurgeScope& s
         schedule.location, " stay for ", SpanText(schedule.keep_seconds + schedule.every_seconds),
         ", and a dropped table's last one until you prune it."));
   if (!schedule.log_stream.IsNil())
-    out->push_back("Commit log segments in backup/spool/ stay until they are shipped.");
-  out->push_back("Any backup that you took by hand stays until you prune it.");
+    out->emplace_back("Commit log segments in backup/spool/ stay until they are shipped.");
+  out->emplace_back("Any backup that you took by hand stays until you prune it.");
   co_return absl::OkStatus();
 }
 

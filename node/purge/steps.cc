@@ -57,7 +57,7 @@ class StepRunner {
   Task<absl::Status> Repair() {
     THOLOS_CO_ASSIGN_OR_RETURN(const uint64_t open, co_await SweepPaxos(/*finishes_open=*/true));
     if (open > 0)
-      progress_.remains.push_back(
+      progress_.remains.emplace_back(
           "Lightweight transactions that did not finish keep their values until the next one, or a "
           "SERIAL read, on their partitions.");
     const ring::ClusterState::Ptr state = node_.cluster();
