@@ -94,10 +94,7 @@ base::Task<absl::Status> PasswordAuthenticator::TryBootstrap(FirstSuperuser& fir
   THOLOS_CO_ASSIGN_OR_RETURN(const bool has_superuser, co_await HasSuperuser(deadline));
   if (has_superuser) {
     // A try that seemed to have failed may have made it.
-    if (!first.hash.empty()) {
-      const auto stored = co_await ReadHash(first.role, ConsistencyLevel::kLocalOne);
-      if (stored.ok() && stored->value_or(StoredLogin()).hash == first.hash) Announce(first);
-    }
+    if (!first.hash.empty()) co_await Announce(&first);
     co_return absl::OkStatus();
   }
   if (first.hash.empty()) {
@@ -114,31 +111,41 @@ base::Task<absl::Status> PasswordAuthenticator::TryBootstrap(FirstSuperuser& fir
   }
   QueryOptions options;
   options.who = Identity::Node();
-  options.consistency = ConsistencyLevel::kOne;
-  options.deadline = std::min(deadline, base::Deadline(deps_.clock.Now() + kReadTimeout));
   options.values.push_back(BoundBytes(first.role));
   options.values.push_back(BoundBytes(first.hash));
-  // At the beginning of time: whatever was set by anybody wins.
-  const auto written = co_await deps_.queries.Execute(
-      "INSERT INTO system_auth.roles (role, can_login, is_superuser, salted_hash) "
-      "VALUES (?, true, true, ?) USING TIMESTAMP 1",
-      std::move(options));
-  if (!written.ok()) co_return written.status();
+  // The reads below can miss a write that has no quorum.
+  absl::Status written;
+  for (const ConsistencyLevel level : {ConsistencyLevel::kQuorum, ConsistencyLevel::kOne}) {
+    options.consistency = level;
+    options.deadline = std::min(deadline, base::Deadline(deps_.clock.Now() + kReadTimeout));
+    // At the beginning of time: whatever was set by anybody wins.
+    written = (co_await deps_.queries.Execute(
+                   "INSERT INTO system_auth.roles (role, can_login, is_superuser, salted_hash) "
+                   "VALUES (?, true, true, ?) USING TIMESTAMP 1",
+                   options))
+                  .status();
+    if (written.ok()) break;
+  }
+  THOLOS_CO_RETURN_IF_ERROR(written);
   THOLOS_CO_ASSIGN_OR_RETURN(const auto made, co_await store_.Find(first.role, deadline));
   if (!made || !made->is_superuser) {
     deps_.log.Warning("auth", base::StrCat("no role is a superuser, and \"", first.role,
                                            "\" was altered or dropped: the setting `superuser` can "
                                            "name another, which is made at the next start"));
-    co_return absl::OkStatus();
+    if (options.consistency == ConsistencyLevel::kQuorum) co_return absl::OkStatus();
   }
-  Announce(first);
+  co_await Announce(&first);
   co_return absl::OkStatus();
 }
 
-void PasswordAuthenticator::Announce(const FirstSuperuser& first) const {
-  deps_.log.Info("auth", base::StrCat("the first superuser is \"", first.role, "\"",
-                                      first.made_up ? ", its password (shown this once) " : "",
-                                      first.made_up ? first.password : ""));
+base::Task<void> PasswordAuthenticator::Announce(const FirstSuperuser* first) {
+  const std::string role = base::StrCat("the first superuser is \"", first->role, "\"");
+  if (!first->made_up) co_return deps_.log.Info("auth", role);
+  // Of nodes that start together, the one with the greatest hash wins. In doubt, the password is shown.
+  const auto stored = co_await ReadHash(first->role, ConsistencyLevel::kQuorum);
+  const bool has_lost = stored.ok() && stored->value_or(StoredLogin()).hash > first->hash;
+  deps_.log.Info("auth", has_lost ? role + ", whose password is in the log of another node"
+                                  : role + ", its password (shown this once) " + first->password);
 }
 
 base::Task<absl::StatusOr<std::optional<PasswordAuthenticator::StoredLogin>>>

@@ -79,7 +79,7 @@ class PasswordAuthenticator final : public Authenticator {
   // Nothing: there is no such role, or it may not log in. Its hash is empty if it has no password.
   base::Task<absl::StatusOr<std::optional<StoredLogin>>> ReadHash(
       std::string role, coordinator::ConsistencyLevel level);
-  void Announce(const FirstSuperuser& first) const;
+  base::Task<void> Announce(const FirstSuperuser* first);
   base::Task<absl::StatusOr<Identity>> CheckPassword(const Credentials& credentials,
                                                      const std::string& address);
   // A verdict is about a password and a stored hash. kYours means that whoever asks finds it out
