@@ -126,6 +126,23 @@ TEST_F(ProcessorTest, AFactorThatCannotBeMetGetsAWarning) {
                   "nodes 2 for datacenter datacenter1"});
 }
 
+TEST_F(ProcessorTest, AFactorThatAlterKeyspaceKeepsGetsAWarning) {
+  const auto warnings = [&](const std::string& verb, const std::string& factors) {
+    const auto result = node_.Execute(
+        verb + " KEYSPACE shop WITH replication = {'class': 'NetworkTopologyStrategy', " + factors +
+        "}");
+    EXPECT_TRUE(result.ok()) << factors << ": " << result.status();
+    return result.ok() ? result->warnings : std::vector<std::string>();
+  };
+  using Texts = std::vector<std::string>;
+  EXPECT_EQ(warnings("CREATE", "'replication_factor': 1"), Texts());
+  EXPECT_EQ(warnings("ALTER", "'replication_factor': 1"), Texts());
+  EXPECT_EQ(warnings("ALTER", "'replication_factor': 2"),
+            Texts{"shop keeps the replication factor 1 in datacenter1. To change it, name the "
+                  "datacenter: 'datacenter1': 2"});
+  EXPECT_EQ(warnings("ALTER", "'replication_factor': 1, 'datacenter1': 2"), Texts());
+}
+
 TEST_F(ProcessorTest, WhatFunctionsRefuseIsAnErrorOfItsOwn) {
   node_.Run("INSERT INTO t (k, j, c) VALUES (1, 'a', 0)");
   for (const char* statement :

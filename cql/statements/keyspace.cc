@@ -107,6 +107,21 @@ std::vector<std::string> FactorWarnings(const data::KeyspaceSchema& keyspace,
   return warnings;
 }
 
+// As in Cassandra, 'replication_factor' applies only to datacenters that have no factor yet. Its author may expect more.
+std::vector<std::string> KeptFactorWarnings(const std::map<std::string, std::string>& given,
+                                            const data::KeyspaceSchema& altered) {
+  std::vector<std::string> warnings;
+  const auto wanted = given.find("replication_factor");
+  if (wanted == given.end()) return warnings;
+  for (const auto& [datacenter, factor] : altered.replication) {
+    if (given.contains(datacenter) || factor == wanted->second) continue;
+    warnings.push_back(base::StrCat(altered.name, " keeps the replication factor ", factor, " in ",
+                                    datacenter, ". To change it, name the datacenter: '",
+                                    datacenter, "': ", wanted->second));
+  }
+  return warnings;
+}
+
 absl::StatusOr<data::KeyspaceSchema> MakeKeyspace(const CreateKeyspaceStatement& statement,
                                                   const AnalysisContext& context,
                                                   std::vector<std::string>* warnings) {
@@ -167,7 +182,11 @@ absl::StatusOr<PlanPtr> Analyze(const AlterKeyspaceStatement& statement, Analysi
   if (const auto* keyspace = context->state->schema().FindKeyspace(name);
       keyspace != nullptr && change.replication) {
     data::KeyspaceSchema altered = *keyspace;
-    if (change.Apply(&altered).ok()) spec.warnings = FactorWarnings(altered, *context->state);
+    if (change.Apply(&altered).ok()) {
+      spec.warnings = FactorWarnings(altered, *context->state);
+      for (std::string& warning : KeptFactorWarnings(*change.replication, altered))
+        spec.warnings.push_back(std::move(warning));
+    }
   }
   if (follows_ring && change.replication) {
     spec.warnings = {base::StrCat("The replication of ", name,
