@@ -25,6 +25,7 @@ tholos_module(node
     monitor/availability_checks.cc
     monitor/failure_log.cc
     monitor/history.cc
+    monitor/key_checks.cc
     monitor/symptom_checks.cc
     monitor/local_reports.cc
     monitor/monitor.cc

@@ -58,6 +58,7 @@ constexpr CassandraKey kRenamedKeys[] = {
     {"stream_throughput_outbound", "stream_rate"},
     {"tombstone_failure_threshold", "tombstones_max"},
     {"tombstone_warn_threshold", "tombstones_warn"},
+    {"transparent_data_encryption_options", "master_key"},
     {"unlogged_batch_across_partitions_warn_threshold", "batch_partitions_warn"}};
 
 // These are prefixes of keys.

@@ -9,6 +9,7 @@
 #include "base/needs_operator.h"
 #include "base/status_macros.h"
 #include "cluster/metadata_log.h"
+#include "encryption/file_contents.h"
 #include "node/node_options.h"
 #include "storage/disk/disk_budget.h"
 #include "storage/upkeep.h"
@@ -34,6 +35,16 @@ absl::Status MissingKey(const std::string& what, KeyId key, bool has_key_file) {
       what, " is encrypted with the master key ", ShowKeyId(key),
       has_key_file ? ", which is not in the key file" : ", and the setting master_key is not given",
       " (docs/guides/encryption.md)")));
+}
+
+// Nothing if the file is plain or cannot be read. Whoever opens it reports that.
+base::Task<std::optional<KeyId>> KeyOfFile(base::FileSystem& fs, std::string path) {
+  const auto file = co_await fs.Open(path, base::OpenMode::kRead);
+  if (!file.ok()) co_return std::nullopt;
+  const auto first = co_await (*file)->Read(0, encryption::FileHeader::kBytes);
+  const auto header =
+      encryption::FileHeader::Decode(first.value_or(""), path).value_or(std::nullopt);
+  co_return header.has_value() ? std::optional(header->key) : std::nullopt;
 }
 
 }  // namespace
@@ -89,9 +100,13 @@ base::Task<absl::Status> Encryption::Open() {
       co_return base::DamagedFile(ListPath(), "expected one key id on each line");
     recorded_.insert(*key);
   }
-  if (files_ == nullptr)
-    co_return recorded_.empty() ? absl::OkStatus()
-                                : MissingKey(options_.data_directory, *recorded_.begin(), false);
+  if (files_ == nullptr) {
+    // The old files of a forked node have no list.
+    const std::optional<KeyId> key =
+        recorded_.empty() ? co_await KeyOfFile(fs_, options_.data_directory + "/metadata/log")
+                          : *recorded_.begin();
+    co_return key.has_value() ? MissingKey(options_.data_directory, *key, false) : absl::OkStatus();
+  }
   THOLOS_CO_RETURN_IF_ERROR(co_await CheckUnlistedKeys());
   // A new node has no earlier release to go back to.
   THOLOS_CO_ASSIGN_OR_RETURN(const bool was_used,

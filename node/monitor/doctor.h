@@ -39,9 +39,12 @@ base::Task<void> CheckSymptoms(Examination* exam);
 void CheckSwitches(Examination* exam);
 base::Task<void> CheckNode(Examination* exam);
 base::Task<void> CheckTables(Examination* exam);
+void ReportMasterKey(Examination* exam);
 // Only the coordinator runs these, on what all nodes agree on.
 base::Task<void> CheckAvailability(Examination* exam);
 void CheckCluster(Examination* exam);
+// It removes the findings of ReportMasterKey.
+void CompareMasterKeys(Examination* exam, std::vector<Finding>* of_all_nodes);
 
 using base::ShellWord;
 std::string CqlCommand(std::string_view statement);

@@ -117,6 +117,7 @@ base::Task<absl::StatusOr<Report>> Monitor::OwnReport(View view, base::Deadline 
     CheckSwitches(&exam);
     co_await CheckNode(&exam);
     co_await CheckTables(&exam);
+    ReportMasterKey(&exam);
     report.Merge({.findings = std::move(exam.findings)});
   } else {
     THOLOS_CO_ASSIGN_OR_RETURN(report, co_await local_.Make(view, deadline));
@@ -184,6 +185,7 @@ base::Task<void> Monitor::AddClusterFindings(Survey* survey, base::Deadline dead
   Examination exam{local_, std::move(host), deadline};
   co_await CheckAvailability(&exam);
   CheckCluster(&exam);
+  CompareMasterKeys(&exam, &survey->report.findings);
   co_await CheckRing(&exam);
   for (Finding& finding : survey->report.findings) {
     const auto is_subject = [&finding](const auto& entry) {
