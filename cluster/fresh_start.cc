@@ -4,6 +4,7 @@
 #include <string_view>
 #include <utility>
 
+#include "base/needs_operator.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
 #include "cluster/metadata_log.h"
@@ -118,6 +119,24 @@ base::Task<std::string> WhyUnneeded(const StartSettings* settings, bool was_leav
   co_return "the settings have changed, and this node has no user data";
 }
 
+// A mount point or a link to another disk must go on serving the node, so the operator moves what is in it.
+base::Task<absl::Status> SetAside(base::FileSystem& fs, std::string directory, std::string name,
+                                  std::string aside) {
+  const std::string from = base::StrCat(directory, "/", name);
+  const std::string to = base::StrCat(aside, "/", name);
+  const auto device = co_await fs.DeviceOf(from);
+  const auto home = co_await fs.DeviceOf(directory);
+  absl::Status moved = absl::FailedPreconditionError(from + " is on another disk");
+  if (!device.ok() || !home.ok() || *device == *home) moved = co_await fs.Rename(from, to);
+  if (moved.ok() || absl::IsNotFound(moved)) co_return absl::OkStatus();
+  THOLOS_CO_ASSIGN_OR_RETURN(auto left, co_await fs.List(from));
+  std::erase_if(left, [](const base::DirectoryEntry& entry) { return entry.name == "lost+found"; });
+  if (left.empty()) co_return absl::OkStatus();
+  co_return base::ForOperator(absl::FailedPreconditionError(
+      base::StrCat(moved.message(), ". Move its files, also the hidden ones, to ", to,
+                   ", and start the node again (docs/runbooks/forked-metadata.md)")));
+}
+
 }  // namespace
 
 bool HasStreamedOut(const Metadata& now, const ring::NodeId& self) {
@@ -152,9 +171,9 @@ base::Task<absl::Status> SetAsideIfForked(base::FileSystem& fs, std::string dire
   }
   const std::string aside = ForkedDirectory(directory, *id);
   THOLOS_CO_RETURN_IF_ERROR(co_await storage::MakeDirectoriesDurably(fs, aside));
-  std::vector<std::string_view> names(std::begin(kNodeDirectories), std::end(kNodeDirectories));
-  names.insert(names.end(), std::begin(kNodeFiles), std::end(kNodeFiles));
-  for (const std::string_view name : names) {
+  for (const std::string_view name : kNodeDirectories)
+    THOLOS_CO_RETURN_IF_ERROR(co_await SetAside(fs, directory, std::string(name), aside));
+  for (const std::string_view name : kNodeFiles) {
     const absl::Status moved =
         co_await fs.Rename(base::StrCat(directory, "/", name), base::StrCat(aside, "/", name));
     if (!moved.ok() && !absl::IsNotFound(moved)) co_return moved;

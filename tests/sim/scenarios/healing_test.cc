@@ -616,7 +616,16 @@ TEST(Healing, AForkedNodeMovesItsFilesOnlyToReplaceItself) {
   ASSERT_TRUE(story.On(0, cluster::MarkForked(fs, "/old", message)).ok());
   for (const std::string& other : {std::string(), story.cluster().node(1)->id().ToString()})
     EXPECT_EQ(story.On(0, cluster::SetAsideIfForked(fs, "/old", other)).message(), message);
-  EXPECT_TRUE(story.On(0, cluster::SetAsideIfForked(fs, "/old", id.ToString())).ok());
+  // A mount point cannot be renamed, and stays once the operator has emptied it.
+  const auto with_mounted_log = [&] {
+    fs.FailNext({.op = base::sim::DiskOp::kRename, .path_contains = "commitlog", .error = EBUSY});
+    return story.On(0, cluster::SetAsideIfForked(fs, "/old", id.ToString()));
+  };
+  ASSERT_TRUE(fs.image().MakeDirectories("/old/commitlog/0").ok());
+  EXPECT_THAT(with_mounted_log().message(),
+              HasSubstr("to " + cluster::ForkedDirectory("/old", id) + "/commitlog, and start"));
+  ASSERT_TRUE(fs.image().Remove("/old/commitlog/0").ok());
+  EXPECT_TRUE(with_mounted_log().ok());
   EXPECT_TRUE(fs.image().Exists(cluster::ForkedDirectory("/old", id) + "/tables"));
   EXPECT_FALSE(fs.image().Exists("/old/forked"));
 }
