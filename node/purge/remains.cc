@@ -8,6 +8,7 @@
 #include "data/schema/cdc.h"
 #include "data/schema/tombstone_gc.h"
 #include "node/node_options.h"
+#include "replica/request_notes.h"
 #include "storage/directories.h"
 
 namespace tholos::node {
@@ -82,9 +83,11 @@ Task<absl::StatusOr<Sentences>> FindRemains(const PurgeContext& context, const P
   for (const auto& table : scope.tables)
     THOLOS_CO_RETURN_IF_ERROR(co_await AddOfTable(context, *table, &remains));
   if (!scope.paxos_tables.empty())
-    remains.emplace_back(
+    remains.push_back(base::StrCat(
         "The Paxos state keeps partition keys for 3d after their last lightweight transaction, and "
-        "results of transactions for 1h. A purge after that removes them.");
+        "results of transactions for ",
+        SpanText(absl::ToInt64Seconds(replica::kRequestNoteLife)),
+        ". A purge after that removes them."));
   THOLOS_CO_ASSIGN_OR_RETURN(const auto entries,
                              co_await context.deps.fs.List(context.options.data_directory));
   for (const base::DirectoryEntry& entry : entries) {

@@ -152,6 +152,35 @@ TEST(Purge, TheTableOptionErasesInTimeAndReportsWhenItCannot) {
       HasSubstr("node.purge"));
 }
 
+TEST(Purge, RemovesTheResultOfATransactionWhenItsReportSays) {
+  backup::MemoryStores stores(1);
+  PrivacyStory story(stores, 3);
+  story.CreateTables();
+  story.Run("INSERT INTO t.people (id, phone) VALUES ('a', 'GONE')");
+  base::RandomStream ids(1);
+  cql::QueryOptions options;
+  options.consistency = PrivacyStory::Level::kQuorum;
+  options.request_id = base::Uuid::Random(ids);
+  const char* const transaction =
+      "BEGIN TRANSACTION SELECT phone FROM t.people WHERE id = 'a'; "
+      "DELETE FROM t.people WHERE id = 'a'; COMMIT TRANSACTION";
+  ExpectOk(story.cluster().QueryAndWait(0, transaction, options).status());
+
+  const std::string report = PurgeToTheEnd(story);
+  ASSERT_THAT(story.Holders("GONE"), Not(IsEmpty()));
+  const std::string words = "results of transactions for ";
+  const size_t begin = report.find(words) + words.size();
+  absl::Duration kept;
+  ASSERT_TRUE(absl::ParseDuration(report.substr(begin, report.find('.', begin) - begin), &kept))
+      << report;
+  for (const int n : story.cluster().InUse()) story.cluster().machine(n).Freeze();
+  story.Pass(kept);
+  for (const int n : story.cluster().InUse()) story.cluster().machine(n).Thaw();
+  story.Pass(absl::Minutes(1));
+  EXPECT_THAT(PurgeToTheEnd(story), testing::StartsWith("complete"));
+  EXPECT_THAT(story.Holders("GONE"), IsEmpty());
+}
+
 TEST(PaxosSweep, GivesATtlToTheStateOfAWriteThatAReplicaMissed) {
   backup::MemoryStores stores(1);
   PrivacyStory story(stores, 3);
