@@ -54,8 +54,9 @@ void CanStop(const GlobalOptions& global, const CanStopOptions& options) {
       ExpectAnswer(connection, status);
       ReportJson("check", check);
       std::cout << StopCheckText(check) << std::flush;
-      if (!check.can_stop()) throw CLI::RuntimeError(1);
-      return;
+      if (check.can_stop()) return;
+      ReportJson("error", JsonText("the stop is not safe: see check"));
+      throw CLI::RuntimeError(1);
     }
     const std::string text = status.ok() ? StopCheckText(check) : connection.Explain(status) + "\n";
     if (std::exchange(shown, text) != text) std::cerr << "Waiting: " << text;

@@ -115,7 +115,7 @@ void CheckBackgroundWork(Examination& exam, const base::MetricSums& metrics) {
          "commitlog_failed",
          "",
          base::StrCat(failed, " of its shards refuse writes after a disk error"),
-         "Check the disk, and restart the node if it is healthy (docs/runbooks/sync-failed.md).",
+         "Check the disk. The node restarts itself once that works (docs/runbooks/sync-failed.md).",
          {RestartCommand(exam.self)}});
   if (metrics.Of("tholos_repair_needed_ranges") > 0)
     exam.Add({Finding::kNotice,
