@@ -210,7 +210,7 @@ TEST_F(ScanBounds, PointReadsAreServedWhileAStepRuns) {
   });
   read();
   cluster_.simulation().RunUntil([&] { return !reading; }, absl::Seconds(10));
-  // The number depends on the schedule, and is at least 11 in 30 of them. A scan that never yields lets hardly any pass.
+  // The number depends on the schedule, from 11 to about 25. A scan that never yields lets at most one pass.
   EXPECT_GE(served, 8);
 }
 
