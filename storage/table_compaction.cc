@@ -254,7 +254,8 @@ void Table::NoteReplaced(const sstable::CompactionPick& pick,
 
 std::vector<sstable::CompactionPick> Table::DueCompactionsBeside(bool long_merge) const {
   if (stopping_ || pause_.has_value() || !damage_.ok() || !compacts_by_itself_) return {};
-  if (parts_.empty() || compacting_.waiters() > 0) return {};
+  // A pick would be refused and planned again at once while a requested compaction has the table or waits for it.
+  if (parts_.empty() || compacting_.waiters() > 0 || compacting_.available() == 0) return {};
   sstable::PickerState state = PickerStateNow();
   state.has_long_merge = long_merge;
   MarkPaidPurge(&state.tables);

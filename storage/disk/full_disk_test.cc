@@ -101,7 +101,12 @@ TEST_P(SmallDisk, RangesLeaveAFullDisk) {
 
 TEST_P(SmallDisk, CompactionDoesNotSpendTheReserveOnASnapshot) {
   FillUp();
+  const auto& plans =
+      w_.metrics.AddCounter("tholos_job_steps_total", "", {{"name", "storage.compaction"}});
+  const uint64_t plans_before = plans.value();
+  ASSERT_GT(plans_before, 0);
   EXPECT_EQ(w_.world.Run(w_.engine->CompactAll(table_)), absl::OkStatus());
+  EXPECT_LT(plans.value() - plans_before, 500) << "what is due waits for the end";
   ASSERT_TRUE(w_.world.Run(w_.engine->Snapshot(table_, "kept")).ok());
   DeleteAFifth();
   EXPECT_GT(w_.disk->space().Room(DiskUse::kDeletion), 0);
