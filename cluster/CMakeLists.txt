@@ -74,6 +74,7 @@ tholos_module(cluster
     acquisitions_test.cc
     first_release_test.cc
     foreign_cluster_test.cc
+    fresh_start_test.cc
     hello_test.cc
     join_test.cc
     local_node_test.cc

@@ -119,22 +119,61 @@ base::Task<std::string> WhyUnneeded(const StartSettings* settings, bool was_leav
   co_return "the settings have changed, and this node has no user data";
 }
 
-// A mount point or a link to another disk must go on serving the node, so the operator moves what is in it.
-base::Task<absl::Status> SetAside(base::FileSystem& fs, std::string directory, std::string name,
+base::Task<absl::StatusOr<bool>> HasEntries(base::FileSystem& fs, std::string path) {
+  const auto entries = co_await fs.List(std::move(path));
+  if (absl::IsNotFound(entries.status())) co_return false;
+  THOLOS_CO_RETURN_IF_ERROR(entries.status());
+  co_return std::ranges::any_of(*entries,
+                                [](const auto& entry) { return entry.name != "lost+found"; });
+}
+
+// Fails for a mount point, a link to another disk and a relative link, which must go on serving the node.
+base::Task<absl::Status> RenameDirectory(base::FileSystem& fs, std::string root, std::string from,
+                                         std::string to) {
+  THOLOS_CO_ASSIGN_OR_RETURN(const uint64_t device, co_await fs.DeviceOf(from));
+  THOLOS_CO_ASSIGN_OR_RETURN(const uint64_t home, co_await fs.DeviceOf(std::move(root)));
+  if (device != home) co_return absl::FailedPreconditionError(from + " is on another disk");
+  THOLOS_CO_ASSIGN_OR_RETURN(const bool has_begun, co_await fs.Exists(to));
+  if (has_begun) co_return absl::FailedPreconditionError(from + " still has files");
+  THOLOS_CO_RETURN_IF_ERROR(co_await fs.Rename(from, to));
+  if (!absl::IsNotFound((co_await fs.List(to)).status())) co_return absl::OkStatus();
+  THOLOS_CO_RETURN_IF_ERROR(co_await fs.Rename(to, from));
+  co_return absl::FailedPreconditionError(from + " is a relative link");
+}
+
+// Succeeds once the files of `root`/`name` are in `aside`/`name`. What cannot be renamed, the operator moves.
+base::Task<absl::Status> SetAside(base::FileSystem& fs, std::string root, std::string name,
                                   std::string aside) {
-  const std::string from = base::StrCat(directory, "/", name);
+  const std::string from = base::StrCat(root, "/", name);
   const std::string to = base::StrCat(aside, "/", name);
-  const auto device = co_await fs.DeviceOf(from);
-  const auto home = co_await fs.DeviceOf(directory);
-  absl::Status moved = absl::FailedPreconditionError(from + " is on another disk");
-  if (!device.ok() || !home.ok() || *device == *home) moved = co_await fs.Rename(from, to);
-  if (moved.ok() || absl::IsNotFound(moved)) co_return absl::OkStatus();
-  THOLOS_CO_ASSIGN_OR_RETURN(auto left, co_await fs.List(from));
-  std::erase_if(left, [](const base::DirectoryEntry& entry) { return entry.name == "lost+found"; });
-  if (left.empty()) co_return absl::OkStatus();
+  const std::string stamp = base::StrCat(to, "/", storage::kStampName);
+  std::string advice;
+  THOLOS_CO_ASSIGN_OR_RETURN(const bool has_files, co_await HasEntries(fs, from));
+  if (has_files) {
+    const absl::Status renamed = co_await RenameDirectory(fs, root, from, to);
+    if (renamed.ok()) co_return renamed;
+    advice = base::StrCat(renamed.message(), ". Move its files, also the hidden ones, to ", to);
+  } else {
+    THOLOS_CO_ASSIGN_OR_RETURN(const bool is_stamped, co_await fs.Exists(root + "/stamps"));
+    THOLOS_CO_ASSIGN_OR_RETURN(const bool has_arrived, co_await fs.Exists(stamp));
+    if (has_arrived || !is_stamped) co_return co_await storage::MakeDirectoriesDurably(fs, to);
+    advice = base::StrCat(from, " is empty or missing. Mount its disk. If that is lost, create ",
+                          "the empty file ", stamp);
+  }
+  THOLOS_CO_RETURN_IF_ERROR(co_await storage::MakeDirectoriesDurably(fs, to));
   co_return base::ForOperator(absl::FailedPreconditionError(
-      base::StrCat(moved.message(), ". Move its files, also the hidden ones, to ", to,
-                   ", and start the node again (docs/runbooks/forked-metadata.md)")));
+      advice + ", and start again with the same --replace (docs/runbooks/forked-metadata.md)"));
+}
+
+// Once a file has moved, a start without --replace would find a part of the node.
+base::Task<absl::StatusOr<bool>> HasBegunToMove(base::FileSystem& fs, std::string directory,
+                                                std::string message) {
+  THOLOS_CO_ASSIGN_OR_RETURN(const auto entries, co_await fs.List(std::move(directory)));
+  co_return std::ranges::any_of(entries, [&message](const base::DirectoryEntry& entry) {
+    constexpr std::string_view kPrefix = "forked-";
+    return entry.name.starts_with(kPrefix) &&
+           message.find("--replace " + entry.name.substr(kPrefix.size())) != std::string::npos;
+  });
 }
 
 }  // namespace
@@ -165,8 +204,13 @@ base::Task<absl::Status> SetAsideIfForked(base::FileSystem& fs, std::string dire
   if (!message.has_value()) co_return absl::OkStatus();
   const auto id = base::Uuid::Parse(replace);
   if (!id.ok() || message->find("--replace " + id->ToString()) == std::string::npos) {
-    if (message->find(kForkUndecided) == std::string::npos)
-      co_return absl::FailedPreconditionError(*message);
+    const size_t undecided = message->find(kForkUndecided);
+    if (undecided == std::string::npos) co_return absl::FailedPreconditionError(*message);
+    THOLOS_CO_ASSIGN_OR_RETURN(const bool has_begun,
+                               co_await HasBegunToMove(fs, directory, *message));
+    if (has_begun)
+      co_return absl::FailedPreconditionError(
+          std::string(*message).erase(undecided, std::string_view(kForkUndecided).size()));
     co_return co_await fs.Remove(ForkedMarker(directory).path);
   }
   const std::string aside = ForkedDirectory(directory, *id);

@@ -606,30 +606,6 @@ TEST(Healing, ARowThatAReplicaCannotStoreIsNamed) {
   EXPECT_THAT(story.Repair(0).status().message(), HasSubstr("partition (77)"));
 }
 
-TEST(Healing, AForkedNodeMovesItsFilesOnlyToReplaceItself) {
-  HealingStory story;
-  base::sim::SimFileSystem& fs = story.cluster().machine(0).files();
-  ASSERT_TRUE(story.Start());
-  const ring::NodeId id = story.cluster().node(0)->id();
-  const std::string message = "--replace " + id.ToString();
-  ASSERT_TRUE(fs.image().MakeDirectories("/old/tables").ok());
-  ASSERT_TRUE(story.On(0, cluster::MarkForked(fs, "/old", message)).ok());
-  for (const std::string& other : {std::string(), story.cluster().node(1)->id().ToString()})
-    EXPECT_EQ(story.On(0, cluster::SetAsideIfForked(fs, "/old", other)).message(), message);
-  // A mount point cannot be renamed, and stays once the operator has emptied it.
-  const auto with_mounted_log = [&] {
-    fs.FailNext({.op = base::sim::DiskOp::kRename, .path_contains = "commitlog", .error = EBUSY});
-    return story.On(0, cluster::SetAsideIfForked(fs, "/old", id.ToString()));
-  };
-  ASSERT_TRUE(fs.image().MakeDirectories("/old/commitlog/0").ok());
-  EXPECT_THAT(with_mounted_log().message(),
-              HasSubstr("to " + cluster::ForkedDirectory("/old", id) + "/commitlog, and start"));
-  ASSERT_TRUE(fs.image().Remove("/old/commitlog/0").ok());
-  EXPECT_TRUE(with_mounted_log().ok());
-  EXPECT_TRUE(fs.image().Exists(cluster::ForkedDirectory("/old", id) + "/tables"));
-  EXPECT_FALSE(fs.image().Exists("/old/forked"));
-}
-
 TEST(Healing, TimestampsReturnToTheClockOnRequest) {
   HealingStory story(3, 1, 1);
   ASSERT_TRUE(story.Create());
