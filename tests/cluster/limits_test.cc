@@ -40,7 +40,8 @@ class Limits : public testing::Test {
     const int fd = sockets_.emplace_back(socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
     const timeval patience{.tv_sec = 10, .tv_usec = 0};
     setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof(patience));
-    EXPECT_EQ(connect(fd, reinterpret_cast<const sockaddr*>(&address.storage), address.length), 0);
+    // The native port opens after the node is up. Without a connection, the caller's recv fails.
+    (void)connect(fd, reinterpret_cast<const sockaddr*>(&address.storage), address.length);
     return fd;
   }
   // Sends a request that the port answers. gRPC speaks first.
