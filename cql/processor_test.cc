@@ -136,7 +136,7 @@ TEST_F(ProcessorTest, AFactorThatAlterKeyspaceKeepsGetsAWarning) {
   };
   using Texts = std::vector<std::string>;
   EXPECT_EQ(warnings("CREATE", "'replication_factor': 1"), Texts());
-  EXPECT_EQ(warnings("ALTER", "'replication_factor': 1"), Texts());
+  EXPECT_EQ(warnings("ALTER", "'replication_factor': '01'"), Texts());
   EXPECT_EQ(warnings("ALTER", "'replication_factor': 2"),
             Texts{"shop keeps the replication factor 1 in datacenter1. To change it, name the "
                   "datacenter: 'datacenter1': 2"});

@@ -307,7 +307,11 @@ absl::StatusOr<std::unique_ptr<cql::auth::Authenticator>> MakeAuthenticator(
   const absl::Status status = base::BlockOn(
       shard, passwords->Bootstrap(config.superuser, password,
                                   std::max(give_up, doors.clock.Now() + kRolesUpgradeWait)));
-  if (!status.ok()) return status;
+  if (!status.ok())
+    return base::Annotated(
+        "authenticator: password needs the other nodes to create the first superuser. Start them, "
+        "or start without that setting",
+        status);
   return std::unique_ptr<cql::auth::Authenticator>(std::move(passwords));
 }
 

@@ -112,12 +112,14 @@ std::vector<std::string> KeptFactorWarnings(const std::map<std::string, std::str
                                             const data::KeyspaceSchema& altered) {
   std::vector<std::string> warnings;
   const auto wanted = given.find("replication_factor");
-  if (wanted == given.end()) return warnings;
+  int64_t number = 0;
+  if (wanted == given.end() || !absl::SimpleAtoi(wanted->second, &number)) return warnings;
   for (const auto& [datacenter, factor] : altered.replication) {
-    if (given.contains(datacenter) || factor == wanted->second) continue;
+    int64_t kept = 0;
+    if (given.contains(datacenter) || !absl::SimpleAtoi(factor, &kept) || kept == number) continue;
     warnings.push_back(base::StrCat(altered.name, " keeps the replication factor ", factor, " in ",
                                     datacenter, ". To change it, name the datacenter: '",
-                                    datacenter, "': ", wanted->second));
+                                    datacenter, "': ", number));
   }
   return warnings;
 }
