@@ -122,7 +122,7 @@ base::Task<std::string> WhyUnneeded(const StartSettings* settings, bool was_leav
 base::Task<absl::StatusOr<bool>> HasEntries(base::FileSystem& fs, std::string path) {
   const auto entries = co_await fs.List(std::move(path));
   if (absl::IsNotFound(entries.status())) co_return false;
-  THOLOS_CO_RETURN_IF_ERROR(entries.status());
+  if (!entries.ok()) co_return entries.status();
   co_return std::ranges::any_of(*entries,
                                 [](const auto& entry) { return entry.name != "lost+found"; });
 }

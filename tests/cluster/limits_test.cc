@@ -41,7 +41,8 @@ class Limits : public testing::Test {
     const timeval patience{.tv_sec = 10, .tv_usec = 0};
     setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof(patience));
     // The native port opens after the node is up. Without a connection, the caller's recv fails.
-    (void)connect(fd, reinterpret_cast<const sockaddr*>(&address.storage), address.length);
+    if (connect(fd, reinterpret_cast<const sockaddr*>(&address.storage), address.length) != 0)
+      EXPECT_EQ(errno, ECONNREFUSED);
     return fd;
   }
   // Sends a request that the port answers. gRPC speaks first.
