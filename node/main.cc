@@ -309,8 +309,7 @@ absl::StatusOr<std::unique_ptr<cql::auth::Authenticator>> MakeAuthenticator(
                                   std::max(give_up, doors.clock.Now() + kRolesUpgradeWait)));
   if (!status.ok())
     return base::Annotated(
-        "authenticator: password needs the other nodes to create the first superuser. Start them, "
-        "or start without that setting",
+        "authenticator: password needs other nodes to find or create a superuser. Start them",
         status);
   return std::unique_ptr<cql::auth::Authenticator>(std::move(passwords));
 }
