@@ -28,6 +28,7 @@ class Limits : public testing::Test {
     cluster_.StartAll();
     ASSERT_TRUE(cluster_.WaitUp(1));
     ASSERT_TRUE(Eventually(absl::Seconds(20), [this] { return Answers(kNativePort); }));
+    is_listening_ = true;
   }
   void TearDown() override { CloseAll(); }
 
@@ -40,9 +41,9 @@ class Limits : public testing::Test {
     const int fd = sockets_.emplace_back(socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
     const timeval patience{.tv_sec = 10, .tv_usec = 0};
     setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof(patience));
-    // The native port opens after the node is up. Without a connection, the caller's recv fails.
-    if (connect(fd, reinterpret_cast<const sockaddr*>(&address.storage), address.length) != 0)
-      EXPECT_EQ(errno, ECONNREFUSED);
+    const int result =
+        connect(fd, reinterpret_cast<const sockaddr*>(&address.storage), address.length);
+    if (is_listening_) EXPECT_EQ(result, 0);
     return fd;
   }
   // Sends a request that the port answers. gRPC speaks first.
@@ -66,6 +67,7 @@ class Limits : public testing::Test {
 
   ProcessCluster cluster_{1};
   std::vector<int> sockets_;
+  bool is_listening_ = false;  // The native port opens after the node is up.
 };
 
 TEST_F(Limits, ClientsLeaveDescriptorsForFilesAndHealthChecks) {
