@@ -199,6 +199,7 @@ tholos_module(cql
     processor_test.cc
     roundtrip_test.cc
     script_test.cc
+    statements/answer_test.cc
     statements/batch_test.cc
     statements/clock_refusal_test.cc
     statements/conditional_write_test.cc

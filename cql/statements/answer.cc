@@ -93,6 +93,7 @@ base::Task<absl::StatusOr<bool>> Answer::MayGrow() {
     if (sorts()) co_return CannotPage();
     co_return false;
   }
+  THOLOS_CO_RETURN_IF_ERROR(HoldRows());
   // For what is there already, and for as much as a page has.
   const size_t more = std::max(bytes(), bytes_max_) - bytes_max_ +  // one row may be large
                       request_.services->limits.page_bytes_max;
@@ -100,6 +101,11 @@ base::Task<absl::StatusOr<bool>> Answer::MayGrow() {
   out_->room = room_;
   bytes_max_ += more;
   co_return true;
+}
+
+absl::Status Answer::HoldRows() const {
+  const size_t in_room = unpaged_ ? bytes_max_ - request_.services->limits.page_bytes_max : 0;
+  return ReserveResult(request_.receiver, bytes() - std::min(bytes(), in_room));
 }
 
 base::Task<absl::Status> Answer::Reserve(size_t bytes) {

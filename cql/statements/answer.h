@@ -47,6 +47,9 @@ class Answer {
   // This tells whether a full answer goes on all the same. kInvalid or kOverloaded means that it
   // has to, and cannot.
   base::Task<absl::StatusOr<bool>> MayGrow();
+  // Call this before anything that may wait. It reserves the rows so far with the receiver, except those that are in the room
+  // of unpaged results.
+  absl::Status HoldRows() const;
   // Counts other memory of the statement with that of unpaged results, as UnpagedRoom::Share::Take.
   base::Task<absl::Status> Reserve(size_t bytes);
   // How many rows to ask for, where there are so many.

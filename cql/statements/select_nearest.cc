@@ -25,6 +25,8 @@ constexpr uint32_t kCandidatesMax = 16384;
 // Another index may find up to this many rows, which are then compared one by one.
 constexpr uint64_t kFoundByOthersMax = 4000;
 constexpr uint32_t kRowsAtATime = 1000;
+// The result has no pages, and no protocol can carry more.
+constexpr size_t kNearestBytesMax = 256 << 20;
 
 // The rows of an answer while they are chosen.
 class BestRows {
@@ -45,17 +47,21 @@ class BestRows {
   void Keep(float similarity, std::string bytes) {
     if (rows_.size() == count_) {
       std::pop_heap(rows_.begin(), rows_.end(), IsMoreAlike);
+      bytes_ -= rows_.back().bytes.size();
       rows_.pop_back();
     }
+    bytes_ += bytes.size();
     rows_.push_back({similarity, std::move(bytes)});
     std::push_heap(rows_.begin(), rows_.end(), IsMoreAlike);
   }
 
   // How many rows with a usable vector were compared.
   size_t compared() const { return compared_; }
+  size_t bytes() const { return bytes_; }
   void Clear() {
     rows_.clear();
     compared_ = 0;
+    bytes_ = 0;
   }
   void MoveTo(RowsResult* out) {
     std::sort_heap(rows_.begin(), rows_.end(), IsMoreAlike);
@@ -75,6 +81,7 @@ class BestRows {
   const data::Similarity function_;
   std::vector<Row> rows_;  // a heap, the least alike first
   size_t compared_ = 0;
+  size_t bytes_ = 0;
 };
 
 // An index finds the rows of a token range whatever their clustering keys are.
@@ -114,6 +121,10 @@ base::Task<absl::Status> SelectPlan::ReadNearest(ReadingPtr reading) const {
     reading->evaluation.view = &view;
     status = spec_.selection.AppendRow(reading->evaluation, &row);
     best.Keep(*similarity, std::exchange(row.rows, std::string()));
+    if (status.ok() && best.bytes() > kNearestBytesMax) {
+      status = base::InvalidRequest(
+          "the nearest rows have more than 256 MiB: select fewer values, or lower the LIMIT");
+    }
     return status.ok() ? RowReader::Next::kMore : RowReader::Next::kStop;
   };
 
@@ -126,6 +137,7 @@ base::Task<absl::Status> SelectPlan::ReadNearest(ReadingPtr reading) const {
     RowReader reader(request);
     reader.options() = options;
     while (!reader.done() && (by_key || reader.considered() < kFoundByOthersMax)) {
+      THOLOS_CO_RETURN_IF_ERROR(ReserveResult(request.receiver, best.bytes()));
       THOLOS_CO_RETURN_IF_ERROR((co_await reader.Read(kRowsAtATime, take)).status());
       THOLOS_CO_RETURN_IF_ERROR(status);
     }
@@ -145,6 +157,7 @@ base::Task<absl::Status> SelectPlan::ReadNearest(ReadingPtr reading) const {
     }
     // One page has all candidates. Without the vector index, also where it is not built yet, all rows are read.
     do {
+      THOLOS_CO_RETURN_IF_ERROR(ReserveResult(request.receiver, best.bytes()));
       THOLOS_CO_RETURN_IF_ERROR((co_await reader.Read(kRowsAtATime, take)).status());
       THOLOS_CO_RETURN_IF_ERROR(status);
     } while (!reader.done() && !(by_vector && reader.options().index));

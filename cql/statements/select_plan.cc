@@ -325,6 +325,7 @@ base::Task<absl::Status> SelectPlan::ReadRows(ReadingPtr reading) const {
       THOLOS_CO_ASSIGN_OR_RETURN(const bool grows, co_await answer.MayGrow());
       if (!grows) break;
     }
+    THOLOS_CO_RETURN_IF_ERROR(answer.HoldRows());
     const uint32_t wanted = answer.RowsWanted();
     const uint64_t allowed = reader.state().remaining.value_or(wanted);
     const auto rows = static_cast<uint32_t>(std::min<uint64_t>(wanted, allowed));
@@ -357,6 +358,7 @@ base::Task<absl::Status> SelectPlan::ReadGroups(ReadingPtr reading) const {
   const auto take = [&](const RowView& view) { return grouper.Take(view); };
   bool stopped = false;
   while (!reader.done() && !stopped) {
+    THOLOS_CO_RETURN_IF_ERROR(answer.HoldRows());
     absl::StatusOr<bool> more = co_await reader.Read(kPageRowsDefault, take);
     if (!more.ok()) co_return more.status();
     if (!grouper.status().ok()) co_return grouper.status();

@@ -227,6 +227,7 @@ base::Task<absl::Status> SelectPlan::ScanGroups(ReadingPtr reading,
       SetPagingState(*reading);
       break;
     }
+    THOLOS_CO_RETURN_IF_ERROR(answer.HoldRows());
     // One group beyond the page shows whether another page follows.
     const uint64_t wanted = uint64_t{answer.RowsWanted()} + 1;
     scan.command.groups_max = std::min(wanted, state.remaining.value_or(wanted));
