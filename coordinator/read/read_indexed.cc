@@ -11,6 +11,7 @@
 #include "base/errors.h"
 #include "base/status_macros.h"
 #include "coordinator/plan_again.h"
+#include "coordinator/read/partial_page.h"
 #include "coordinator/read/place_finder.h"
 #include "coordinator/read/range_plan.h"
 #include "coordinator/read/read.h"
@@ -301,7 +302,7 @@ class IndexedRead {
     after_ = inside ? std::move(read.next) : part.last;
     const bool full = inside || rows_ >= command_.row_limit || bytes_ >= command_.bytes_limit ||
                       page_.tombstones >= shard_.options.page_tombstones_max ||
-                      shard_.clock.Now() >= half_;
+                      shard_.clock.Now() >= half_ || !memory_.Hold(bytes_);
     page_.room = rooms_;
     // The nearest rows are all read: one that was left out could have been the best.
     if (is_near()) return false;
@@ -324,6 +325,7 @@ class IndexedRead {
   // What the rows of the page are charged (ReadPage::room).
   const std::shared_ptr<std::vector<std::shared_ptr<const void>>> rooms_ =
       std::make_shared<std::vector<std::shared_ptr<const void>>>();
+  PartialPageMemory memory_{shard_.room.in_flight, kRangeReadCost};
   uint32_t rows_ = 0;
   uint64_t bytes_ = 0;
 };

@@ -276,6 +276,32 @@ TEST(IndexedRead, AnIndexThatCostsMoreThanItSavesIsLeftOut) {
   EXPECT_LE(rows, 50U);
 }
 
+TEST(IndexedRead, PagesEndEarlyWhileMemoryIsScarce) {
+  constexpr size_t kRows = 90;
+  for (const bool scarce : {false, true}) {
+    TestClusterOptions options{.indexed = true};
+    if (scarce) options.coordinator.in_flight_bytes_max = 4 * kRangeReadCost;
+    TestCluster cluster(options);
+    for (size_t i = 0; i < kRows; ++i) {
+      cluster.Apply(0, PutCell(absl::StrCat("p", i), "c", 0, 1, std::string(8000, 'x')));
+      cluster.Apply(0, PutCell(absl::StrCat("p", i), "c", 2, 1, "y"));
+    }
+    std::multiset<std::string> keys;
+    int pages = 0;
+    data::ReadCommand command = ReadEverything();
+    do {
+      const auto page = Find(cluster, 0, Equals(cluster, "by_w", "y"), command, kOne);
+      ASSERT_TRUE(page.ok()) << page.status();
+      for (const data::Partition& partition : page->partitions) keys.insert(partition.key.key);
+      command.after = page->next;
+      ++pages;
+    } while (command.after.has_value());
+    EXPECT_EQ(pages, scarce ? 3 : 1);
+    EXPECT_EQ(keys.size(), kRows);
+    EXPECT_EQ(std::set(keys.begin(), keys.end()).size(), kRows);
+  }
+}
+
 TEST(IndexedRead, ADeadReplicaIsReplaced) {
   TestCluster cluster({.indexed = true});
   ASSERT_TRUE(cluster.Write(0, PutRow("a", "c", 2, "v"), kAll).ok());

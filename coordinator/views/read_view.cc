@@ -7,6 +7,7 @@
 #include "base/coding.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
+#include "coordinator/read/partial_page.h"
 #include "coordinator/requests.h"
 #include "coordinator/views/build_progress.h"
 #include "coordinator/views/view_page.h"
@@ -16,6 +17,10 @@ namespace tholos::coordinator {
 namespace {
 
 constexpr uint32_t kEntriesAtOnceMax = 1024;
+// This many are read at a time while memory is scarce.
+constexpr uint32_t kFewEntries = 32;
+// The memory of an entry, together with the read of its row.
+constexpr uint64_t kEntryBytes = 1 << 10;
 // A read remembers the rows that it has fetched. It ends when their keys take this much.
 constexpr size_t kFetchedBytesMax = 1 << 20;
 constexpr size_t kFetchedRowOverhead = 128;
@@ -49,15 +54,17 @@ class ViewRead {
     decoded.with_removed = follows_rows_ && !shard_.options.faults.Has("removed_entries_skipped");
     of_entries.row_limit = std::min(wanted_, kEntriesAtOnceMax);
     do {
-      THOLOS_CO_ASSIGN_OR_RETURN(ReadPage entries, co_await coordinator_.Read(of_entries, decoded));
+      THOLOS_CO_ASSIGN_OR_RETURN(ReadPage entries, co_await ReadEntries(of_entries, decoded));
       if (entries.needed != 0) co_return ReadPage{.needed = entries.needed};
       if (decoded.with_removed) DropEarlierRemovals(&entries.partitions);
       CutAtKeyBytes(&entries.partitions, &entries.next);
       THOLOS_CO_ASSIGN_OR_RETURN(pointers_, PointersOf(*view_, std::move(entries.partitions)));
       // To wait for memory for the rows while holding some could deadlock.
       entries.room = nullptr;
-      for (next_ = 0; next_ < pointers_.size() && needed_ == 0 && !CanEnd();)
+      for (next_ = 0; next_ < pointers_.size() && needed_ == 0 && !CanEnd();) {
         THOLOS_CO_RETURN_IF_ERROR(co_await FetchRows());
+        lacks_memory_ = !Hold(pointers_.size());
+      }
       if (next_ == pointers_.size()) page_.Pass(entries.next);
       shard_.metrics.stale_entries_read.Add(stale_.size());
       cleaner_.Offer(view_, std::exchange(stale_, {}));
@@ -82,8 +89,25 @@ class ViewRead {
     return std::clamp<uint32_t>(command.row_limit, 1, limit);
   }
 
+  bool Hold(size_t entries) { return memory_.Hold(page_.bytes() + entries * kEntryBytes); }
+
+  // Entries that there is no memory for are dropped, and fewer are read.
+  base::Task<absl::StatusOr<ReadPage>> ReadEntries(data::ReadCommand& command,
+                                                   const RequestOptions& options) {
+    if (!reads_few_) {
+      THOLOS_CO_ASSIGN_OR_RETURN(ReadPage page, co_await coordinator_.Read(command, options));
+      size_t entries = 0;
+      for (const data::Partition& partition : page.partitions) entries += partition.rows.size();
+      reads_few_ = entries > kFewEntries && !Hold(entries);
+      if (!reads_few_) co_return page;
+    }
+    command.row_limit = std::min(command.row_limit, kFewEntries);
+    co_return co_await coordinator_.Read(command, options);
+  }
+
   bool IsFull() const {
-    return page_.bytes() >= command_.bytes_limit || fetched_bytes_ >= kFetchedBytesMax;
+    return lacks_memory_ || page_.bytes() >= command_.bytes_limit ||
+           fetched_bytes_ >= kFetchedBytesMax;
   }
 
   static data::Position PositionOf(const ViewPointer& pointer) {
@@ -274,6 +298,9 @@ class ViewRead {
   size_t stale_count_ = 0;
   const uint32_t wanted_ = RowsWanted(command_);
   ViewPage page_{command_};
+  PartialPageMemory memory_{shard_.room.in_flight, kSmallRangeRead};
+  bool lacks_memory_ = false;
+  bool reads_few_ = false;
   uint64_t needed_ = 0;
 };
 

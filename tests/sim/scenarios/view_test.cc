@@ -1,7 +1,9 @@
 // Materialized views in a simulated cluster, compared with their tables.
 #include "data/schema/views.h"
 #include "gmock/gmock.h"
+#include "node/node_options.h"
 #include "tests/sim/scenarios/backup_story.h"
+#include "tests/sim/workloads/workload_base.h"
 
 namespace tholos::sim {
 namespace {
@@ -251,6 +253,45 @@ TEST_F(Views, ResumeTheirBuildAndRefuseReadsUntilItEnds) {
   story.Pass(absl::Seconds(20));
   EXPECT_EQ(story.Totals("t.b"), "3000,3000");
   EXPECT_EQ(story.Rows(status), "SUCCESS SUCCESS SUCCESS");
+}
+
+TEST(ViewPages, EndEarlyWhileMemoryIsScarceAndLoseNoRow) {
+  // A statement reserves its rows after each page of the view.
+  struct PageCounter final : cql::ResultReceiver {
+    absl::Status Reserve(size_t /*bytes*/) override {
+      ++pages;
+      return absl::OkStatus();
+    }
+    int pages = 0;
+  };
+  constexpr size_t kRows = 400;
+  for (const bool scarce : {false, true}) {
+    SimCluster cluster({.places = std::vector<Place>(1),
+                        .shards = 1,
+                        .configure = [scarce](int, node::NodeOptions& options) {
+                          if (scarce) options.in_flight_bytes_max = 1 << 20;
+                        }});
+    cluster.Boot(0);
+    cluster.simulation().RunUntil([&] { return cluster.AllUp(); }, absl::Minutes(2));
+    const auto run = [&](const std::string& statement) {
+      ExpectOk(cluster.QueryAndWait(0, statement).status());
+    };
+    run("CREATE KEYSPACE t WITH replication = {'class': 'SimpleStrategy', 'replication_factor': "
+        "1}");
+    run("CREATE TABLE t.a (k bigint PRIMARY KEY, v int, x text)");
+    run("CREATE MATERIALIZED VIEW t.b AS SELECT * FROM t.a WHERE v IS NOT NULL PRIMARY KEY (v, k)");
+    for (size_t k = 0; k < kRows; ++k)
+      run(base::StrCat("INSERT INTO t.a (k, v, x) VALUES (", k, ", 1, '", std::string(2000, 'x'),
+                       "')"));
+    PageCounter counter;
+    const auto result =
+        cluster.QueryAndWait(0, "SELECT k, x FROM t.b WHERE v = 1", {.receiver = &counter});
+    ASSERT_TRUE(result.ok()) << result.status();
+    const Rows rows = RowsOf(*result);
+    ASSERT_EQ(rows.rows.size(), kRows);
+    for (size_t k = 0; k < kRows; ++k) EXPECT_EQ(BigintAt(rows, k, 0), k);
+    EXPECT_EQ(counter.pages > 1, scarce) << counter.pages;
+  }
 }
 
 }  // namespace
