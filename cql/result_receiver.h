@@ -25,6 +25,8 @@ class ResultReceiver {
   virtual absl::Status CheckColumns(const Columns& /*columns*/) { return absl::OkStatus(); }
   // Holds memory for rows of this many bytes. Calls for one result do not add up.
   virtual absl::Status Reserve(size_t bytes) = 0;
+  // As Reserve, for a page that can end now if it gets none. It should leave memory for that page.
+  virtual bool ReserveToReadOn(size_t bytes) { return Reserve(bytes).ok(); }
   // The statement is a scan or the like, and goes on among the long requests.
   virtual void OnLong() {}
   // Nobody waits for the result any more.

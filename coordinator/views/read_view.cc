@@ -63,7 +63,7 @@ class ViewRead {
       entries.room = nullptr;
       for (next_ = 0; next_ < pointers_.size() && needed_ == 0 && !CanEnd();) {
         THOLOS_CO_RETURN_IF_ERROR(co_await FetchRows());
-        lacks_memory_ = !Hold(pointers_.size());
+        lacks_memory_ = !memory_.Hold(BytesWith(pointers_.size()));
       }
       if (next_ == pointers_.size()) page_.Pass(entries.next);
       shard_.metrics.stale_entries_read.Add(stale_.size());
@@ -89,17 +89,16 @@ class ViewRead {
     return std::clamp<uint32_t>(command.row_limit, 1, limit);
   }
 
-  bool Hold(size_t entries) { return memory_.Hold(page_.bytes() + entries * kEntryBytes); }
+  uint64_t BytesWith(size_t entries) const { return page_.bytes() + entries * kEntryBytes; }
 
-  // Entries that there is no memory for are dropped, and fewer are read.
+  // If others have taken the memory during the read, its entries are dropped, and fewer are read.
   base::Task<absl::StatusOr<ReadPage>> ReadEntries(data::ReadCommand& command,
                                                    const RequestOptions& options) {
-    if (!reads_few_) {
+    if (memory_.CouldHold(BytesWith(command.row_limit))) {
       THOLOS_CO_ASSIGN_OR_RETURN(ReadPage page, co_await coordinator_.Read(command, options));
       size_t entries = 0;
       for (const data::Partition& partition : page.partitions) entries += partition.rows.size();
-      reads_few_ = entries > kFewEntries && !Hold(entries);
-      if (!reads_few_) co_return page;
+      if (entries <= kFewEntries || memory_.Hold(BytesWith(entries))) co_return page;
     }
     command.row_limit = std::min(command.row_limit, kFewEntries);
     co_return co_await coordinator_.Read(command, options);
@@ -300,7 +299,6 @@ class ViewRead {
   ViewPage page_{command_};
   PartialPageMemory memory_{shard_.room.in_flight, kSmallRangeRead};
   bool lacks_memory_ = false;
-  bool reads_few_ = false;
   uint64_t needed_ = 0;
 };
 

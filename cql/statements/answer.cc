@@ -108,6 +108,18 @@ absl::Status Answer::HoldRows() const {
   return ReserveResult(request_.receiver, bytes() - std::min(bytes(), in_room));
 }
 
+absl::StatusOr<bool> Answer::MayReadOn() {
+  if (is_whole()) {
+    THOLOS_RETURN_IF_ERROR(HoldRows());
+    return true;
+  }
+  if (request_.receiver == nullptr || bytes() <= ResultReceiver::kUnreservedBytesMax ||
+      request_.receiver->ReserveToReadOn(bytes()))
+    return true;
+  bytes_max_ = bytes();
+  return false;
+}
+
 base::Task<absl::Status> Answer::Reserve(size_t bytes) {
   if (room_ == nullptr)
     room_ = std::make_shared<UnpagedRoom::Share>(request_.services->unpaged_room);

@@ -50,6 +50,8 @@ class Answer {
   // Call this before anything that may wait. It reserves the rows so far with the receiver, except those that are in the room
   // of unpaged results.
   absl::Status HoldRows() const;
+  // The same where a page can end. False: it must, and is full now.
+  absl::StatusOr<bool> MayReadOn();
   // Counts other memory of the statement with that of unpaged results, as UnpagedRoom::Share::Take.
   base::Task<absl::Status> Reserve(size_t bytes);
   // How many rows to ask for, where there are so many.

@@ -19,6 +19,8 @@ struct BoundedReceiver final : ResultReceiver {
     return bytes <= bytes_max ? absl::OkStatus() : base::Overloaded("full");
   }
 
+  bool ReserveToReadOn(size_t bytes) override { return bytes <= bytes_max / 2; }
+
   size_t bytes_max = 0;
   std::vector<size_t> reserved;
 };
@@ -61,6 +63,23 @@ TEST_F(HeldRowsTest, AStatementWithoutMemoryForItsRowsReadsNoMore) {
       EXPECT_LE(node_.coordinator.reads, 2) << select;
     }
   }
+}
+
+TEST_F(HeldRowsTest, APageEndsEarlyAndTheNextOneContinuesIt) {
+  receiver_.bytes_max = 5 * kValueBytes;
+  std::vector<uint32_t> pages;
+  std::string paging_state;
+  do {
+    const auto result = node_.Execute("SELECT v FROM ks.t WHERE k = 0 LIMIT 10",
+                                      {.paging_state = paging_state, .receiver = &receiver_});
+    ASSERT_TRUE(result.ok()) << result.status();
+    const auto& rows = std::get<RowsResult>(result->result);
+    pages.push_back(rows.row_count);
+    paging_state = rows.paging_state;
+    if (paging_state.empty()) break;
+    EXPECT_THAT(result->warnings, testing::ElementsAre(testing::HasSubstr("client_memory")));
+  } while (pages.size() < 10);
+  EXPECT_THAT(pages, testing::ElementsAre(3, 3, 3, 1));
 }
 
 // Large unpaged results wait for one another. The receiver would refuse all but one.

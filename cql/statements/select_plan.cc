@@ -325,7 +325,8 @@ base::Task<absl::Status> SelectPlan::ReadRows(ReadingPtr reading) const {
       THOLOS_CO_ASSIGN_OR_RETURN(const bool grows, co_await answer.MayGrow());
       if (!grows) break;
     }
-    THOLOS_CO_RETURN_IF_ERROR(answer.HoldRows());
+    THOLOS_CO_ASSIGN_OR_RETURN(const bool reads_on, answer.MayReadOn());
+    if (!reads_on) break;
     const uint32_t wanted = answer.RowsWanted();
     const uint64_t allowed = reader.state().remaining.value_or(wanted);
     const auto rows = static_cast<uint32_t>(std::min<uint64_t>(wanted, allowed));

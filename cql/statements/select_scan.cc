@@ -223,11 +223,11 @@ base::Task<absl::Status> SelectPlan::ScanGroups(ReadingPtr reading,
                                 .paged = spec_.grouping && !answer.is_whole()};
   const auto limit_reached = [&state] { return state.remaining == uint64_t{0}; };
   for (bool more = true, stopped = false; more && !limit_reached();) {
-    if (stopped || (answer.rows() > 0 && !answer.InTime())) {
+    THOLOS_CO_ASSIGN_OR_RETURN(const bool reads_on, answer.MayReadOn());
+    if (stopped || !reads_on || (answer.rows() > 0 && !answer.InTime())) {
       SetPagingState(*reading);
       break;
     }
-    THOLOS_CO_RETURN_IF_ERROR(answer.HoldRows());
     // One group beyond the page shows whether another page follows.
     const uint64_t wanted = uint64_t{answer.RowsWanted()} + 1;
     scan.command.groups_max = std::min(wanted, state.remaining.value_or(wanted));

@@ -89,20 +89,24 @@ class CallContext {
         : owner_(std::exchange(other.owner_, nullptr)),
           bytes_(other.bytes_),
           answer_bytes_(other.answer_bytes_),
+          unfinished_bytes_(std::exchange(other.unfinished_bytes_, 0)),
           key_(other.key_),
           call_(other.call_) {}
     Admission& operator=(Admission&&) = delete;
     ~Admission() {
+      EndPage();
       if (owner_ != nullptr) owner_->Give(bytes_, key_);
     }
     explicit operator bool() const { return owner_ != nullptr; }
     // Whoever has the answer now gives its bytes back with Give.
     int64_t Release() {
+      EndPage();
       owner_ = nullptr;
       return std::exchange(bytes_, 0);
     }
-    // These two require that the request was admitted.
+    // These require that the request was admitted.
     absl::Status Reserve(size_t bytes) override {
+      EndPage();
       const int64_t more = static_cast<int64_t>(bytes) - answer_bytes_;
       if (more <= 0) return absl::OkStatus();
       const int64_t held = GrowAnswer(more);
@@ -113,6 +117,13 @@ class CallContext {
       GrowAnswer(-more);
       return base::Overloaded(
           base::StrCat("not enough client_memory on this node for an answer of ", bytes, " bytes"));
+    }
+    // Unfinished pages have a budget of their own. A refused answer ends its stream, so they must not take that memory.
+    bool ReserveToReadOn(size_t bytes) override {
+      const int64_t more = static_cast<int64_t>(bytes) - unfinished_bytes_;
+      unfinished_bytes_ += more;
+      const int64_t held = owner_->unfinished_bytes_ += more;
+      return held <= owner_->options_.answer_bytes_max() || held == unfinished_bytes_;
     }
     // `turn` lives while the statement runs.
     void RunIn(CallLine::Turn* turn) { turn_ = turn; }
@@ -132,6 +143,9 @@ class CallContext {
     }
 
    private:
+    void EndPage() {
+      if (unfinished_bytes_ != 0) owner_->unfinished_bytes_ -= std::exchange(unfinished_bytes_, 0);
+    }
     // Returns what all calls hold afterwards.
     int64_t GrowAnswer(int64_t more) {
       bytes_ += more;
@@ -146,6 +160,7 @@ class CallContext {
     CallContext* owner_ = nullptr;
     int64_t bytes_ = 0;
     int64_t answer_bytes_ = 0;  // of bytes_
+    int64_t unfinished_bytes_ = 0;
     uint64_t key_ = 0;
     const grpc::CallbackServerContext* call_ = nullptr;
     CallLine::Turn* turn_ = nullptr;
@@ -223,6 +238,7 @@ class CallContext {
   std::vector<std::unique_ptr<CallLine>> lines_;  // one a shard
   std::atomic<uint32_t> next_shard_{0};
   std::atomic<int64_t> bytes_in_work_{0};
+  std::atomic<int64_t> unfinished_bytes_{0};  // of pages that are being read
   std::array<std::atomic<int64_t>, kAccounts> bytes_by_key_ = {};
   std::atomic<bool> draining_{false};
 };

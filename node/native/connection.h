@@ -100,6 +100,7 @@ class Connection final : public base::FdHandler {
         : connection(owner), ticket(of), execute(request) {}
     absl::Status CheckColumns(const Columns& columns) override;
     absl::Status Reserve(size_t bytes) override;
+    bool ReserveToReadOn(size_t bytes) override;
     void OnLong() override;
     bool IsGone() const override { return connection.closed() || connection.peer_ended_; }
     Connection& connection;

@@ -108,6 +108,12 @@ absl::Status Connection::Receiver::Reserve(size_t bytes) {
   return absl::OkStatus();
 }
 
+bool Connection::Receiver::ReserveToReadOn(size_t bytes) {
+  const ShardBytes& budget = connection.server_.budget();
+  if (budget.ChargeOfRequest(bytes) <= ticket.charge) return true;
+  return !budget.crowded() && Reserve(bytes).ok();
+}
+
 // After a refusal, later requests of the statement wait for more memory before they begin.
 bool Connection::GrowPage(Ticket* ticket, int64_t bytes) {
   // Small pages clear a backlog before the requests in it time out.
