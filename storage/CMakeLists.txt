@@ -136,6 +136,7 @@ tholos_module(storage
     purge_watch_test.cc
     read/rows_read_test.cc
     replay_order_test.cc
+    shard_flow_test.cc
     shards/stripes_test.cc
     snapshot_definition_test.cc
     table_stats_test.cc

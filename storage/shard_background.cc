@@ -163,8 +163,10 @@ base::Task<void> ShardEngine::DiscardLog() {
       needed = std::min(needed, *first);
     }
   }
+  const uint64_t oldest = log_->oldest_segment();
   co_await log_->Discard(needed);
-  memory_freed_.Set();
+  // A write that wakes in vain asks for this again.
+  if (log_->oldest_segment() != oldest) memory_freed_.Set();
 }
 
 // The block caches of all shards make equal room for the filters.

@@ -15,6 +15,7 @@ namespace {
 constexpr uint64_t kLongPart = 16;
 constexpr size_t kUsualWriteBytes = 2 << 10;
 constexpr absl::Duration kDelayMax = absl::Seconds(1);
+constexpr absl::Duration kLookAgainAfter = absl::Milliseconds(100);
 
 }  // namespace
 
@@ -82,9 +83,14 @@ base::Task<absl::Status> ShardEngine::WaitForFlush(base::Deadline deadline, uint
   bool in_time = true;
   while (in_time && !jobs_.stopping() && is_full() && !budget_->disk_full()) {
     flush_wanted_.Set();
-    if (const auto other = budget_->ShardToFlush(); other.has_value()) budget_->Wake(*other);
+    // Waking this shard would end this very wait.
+    if (const auto pick = budget_->ShardToFlush(); pick.has_value() && *pick != shard_)
+      budget_->Wake(*pick);
     memory_freed_.Reset();
-    in_time = co_await memory_freed_.WaitUntil(deadline);
+    // No event tells of a larger budget, or of another shard's full disk.
+    in_time =
+        co_await memory_freed_.WaitUntil(std::min(deadline, deps_.clock.Now() + kLookAgainAfter)) ||
+        deps_.clock.Now() < deadline;
   }
   waiting_bytes_ -= bytes;
   --waiting_writes_;

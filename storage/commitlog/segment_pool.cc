@@ -174,7 +174,13 @@ base::Task<void> SegmentPool::Discard(uint64_t segment) {
   while (!sealed_.empty() && sealed_.begin()->first < segment) {
     const auto [id, sealed] = *sealed_.begin();
     if (options_.shipping != nullptr && options_.shipping->Needs(options_.shard, id)) {
-      if (!(co_await LinkOrCopy(id, options_.spool_directory)).ok()) break;
+      const absl::Status linked = co_await LinkOrCopy(id, options_.spool_directory);
+      if (!linked.ok() && std::exchange(unspooled_, id) != id) {
+        log_.Error("storage", base::StrCat("commit log: ", PathOf(id),
+                                           " stays until it is shipped or spooled: ",
+                                           base::ToStd(linked.message())));
+      }
+      if (!linked.ok()) break;
       spooled = true;
     }
     if (archives() && !sealed.archived) co_await Archive(id);

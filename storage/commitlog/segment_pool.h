@@ -146,6 +146,7 @@ class SegmentPool {
   uint64_t bytes_ = 0;
   uint64_t used_bytes_ = 0;
   bool removal_failed_ = false;
+  uint64_t unspooled_ = 0;  // the last segment whose failure to be spooled was logged
   bool stopped_ = false;
   // One change of the directory at a time.
   base::Semaphore directory_{1};

@@ -130,8 +130,8 @@ base::Task<absl::Status> EngineWorld::Open() {
       DiskBudget::Options{options.directory, options.commitlog_segment_bytes,
                           world.executor().shard_count()},
       files, world.clock());
-  const EngineDeps deps{world.clock(), world.random(), world.executor(), files,   metrics,
-                        world.log(),   reconciled,     nullptr,          nullptr, disk};
+  const EngineDeps deps{world.clock(), world.random(), world.executor(), files,    metrics,
+                        world.log(),   reconciled,     nullptr,          shipping, disk};
   THOLOS_CO_ASSIGN_OR_RETURN(std::unique_ptr<Engine> opened,
                              co_await Engine::Open(options, deps, schema));
   engine = &world.node().Own(std::move(opened));

@@ -63,6 +63,7 @@ class EngineWorld {
   int sharding_bits = 0;  // from the next Open on
   data::Schema::Ptr schema;
   const ReconciledHorizon* reconciled = nullptr;
+  LogShipping* shipping = nullptr;
   Engine* engine = nullptr;
   std::shared_ptr<DiskBudget> disk;  // of that engine
 
