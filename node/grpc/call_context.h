@@ -67,6 +67,7 @@ class CallContext {
   base::Loop& NextShard() { return shard(NextShardIndex()); }
 
   base::MonotonicTime Now() const { return deps_.clock.Now(); }
+  int64_t ClusterMicros() const { return deps_.clock.WallMicros() - node().skew().ErrorMicros(); }
   base::Deadline DeadlineIn(absl::Duration timeout) const {
     return deps_.clock.Now() + std::min(timeout, options_.timeout_max);
   }

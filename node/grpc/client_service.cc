@@ -79,7 +79,10 @@ class ClientServiceImpl final : public ClientService, public Service {
                                Claim claim) {
     claim.cluster.clear();  // The response names this cluster.
     const auto caller = co_await context_.logins().Identify(std::move(claim));
-    if (caller.ok()) FillTopology(context_.node(), request, &response);
+    if (caller.ok()) {
+      FillTopology(context_.node(), request, &response);
+      response.set_time_micros(context_.ClusterMicros());
+    }
     reactor->Finish(ToGrpcStatus(caller.status()));
   }
 

@@ -6,6 +6,7 @@ import os
 import random
 import socket
 import threading
+import time
 import unittest
 from decimal import Decimal
 from ipaddress import ip_address
@@ -61,6 +62,14 @@ class Package(unittest.IsolatedAsyncioTestCase):
                 db.execute(f"UPDATE t SET c{i} = ? WHERE k = 2", [value])
                 written, bound = db.execute(f"SELECT c{i}, toJson(c{i}) FROM t WHERE k IN (1, 2)")
                 self.assertEqual((written[0], type(written[0]), written[1]), (value, type(value), bound[1]))
+
+    def test_writes_follow_the_clusters_clock(self):
+        real = time.time_ns
+        for hours in -1, 1:
+            with mock.patch("time.time_ns", lambda hours=hours: real() + hours * 3600 * 10**9), connect(NODE, keyspace="python") as wrong:
+                wrong.execute(INSERT, [21 + hours, "wrong clock"])
+            stamped = value_of("SELECT writetime(v) FROM t WHERE k = ?", 21 + hours)
+            self.assertAlmostEqual(stamped / 1e6, time.time(), delta=600)
 
     def test_user_types_and_rows_have_names(self):
         db.execute("UPDATE t SET p = ? WHERE k = 3", [{"floor": 2}])

@@ -139,6 +139,20 @@ func TestRequestsStayInTheDatacenter(t *testing.T) {
 	fails(t, err, "no datacenter", false)
 }
 
+func TestWritesFollowTheClustersClock(t *testing.T) {
+	db := with(t, "TABLE stamped (k int PRIMARY KEY, v int)")
+	for k, wrong := range []time.Duration{-time.Hour, time.Hour} {
+		db = connect(t, "THOLOS_NODE", Config{Keyspace: db.config.Keyspace})
+		db.nodes.clockOffset.Store(wrong.Microseconds()) // as after a step of this host's clock
+		for began := time.Now(); db.nodes.clockOffset.Load() == wrong.Microseconds() && time.Since(began) < time.Minute; {
+			time.Sleep(10 * time.Millisecond)
+		}
+		check(t, db.Exec(t.Context(), "UPDATE stamped SET v = 1 WHERE k = ?", k))
+		stamp := time.UnixMicro(one[int64](t, db, "SELECT writetime(v) FROM stamped WHERE k = ?", k))
+		same(t, time.Since(stamp).Abs() < 10*time.Minute, true)
+	}
+}
+
 func TestOnlyProtectedWritesAreSentAgain(t *testing.T) {
 	db, ctx := with(t, "TABLE counts (k int PRIMARY KEY, n counter)", "TABLE drawn (k uuid PRIMARY KEY)"), t.Context()
 	lossy, add := connect(t, "THOLOS_LOSSY_NODE", Config{Keyspace: "go"}), "UPDATE counts SET n = n + ? WHERE k = 0"

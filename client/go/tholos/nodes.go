@@ -68,6 +68,8 @@ type nodes struct {
 	// The first contact point to respond is not its node's own address, as behind a forwarded port. The nodes' addresses may then lead
 	// nowhere, so each is used only after it has answered a probe.
 	indirect atomic.Bool
+	// The cluster's time minus this host's, in microseconds.
+	clockOffset atomic.Int64
 
 	mutex sync.Mutex
 	all   map[string]*node
@@ -228,6 +230,7 @@ func (ns *nodes) probe(ctx context.Context, n *node, responses uint64) *Error {
 	if v := ns.view.Load(); v == nil || !v.source.link.Load().alive() {
 		n.version = nil
 	}
+	asked := time.Now().UnixMicro()
 	topology, err := n.control.stub.GetTopology(limited, &api.TopologyRequest{KnownVersion: n.version})
 	if err == nil {
 		if len(topology.Nodes) > 0 || n.version == nil {
@@ -240,6 +243,7 @@ func (ns *nodes) probe(ctx context.Context, n *node, responses uint64) *Error {
 				return failure
 			}
 		}
+		ns.followClock(topology.TimeMicros, asked)
 		n.version = topology.Version
 		return ns.revive(ctx, n)
 	}
@@ -253,6 +257,18 @@ func (ns *nodes) probe(ctx context.Context, n *node, responses uint64) *Error {
 		l.end(err)
 	}
 	return failure
+}
+
+// nowMicros is the cluster's time. Writes that are stamped by a wrong local clock would lose to older ones, or win over newer ones.
+func (ns *nodes) nowMicros() int64 {
+	return time.Now().UnixMicro() + ns.clockOffset.Load()
+}
+
+// followClock takes a time that a node has read since `asked`. The offset changes no more than that proves.
+func (ns *nodes) followClock(clusterMicros, asked int64) {
+	if clusterMicros != 0 {
+		ns.clockOffset.Store(max(clusterMicros-time.Now().UnixMicro(), min(ns.clockOffset.Load(), clusterMicros-asked)))
+	}
 }
 
 func (ns *nodes) install(source *node, topology *api.Topology) *Error {

@@ -6,7 +6,6 @@ import (
 	"math/rand/v2"
 	"strings"
 	"sync"
-	"time"
 	"unicode"
 
 	api "tholos.invalid/tholos.git/client/go/tholosv1"
@@ -17,10 +16,10 @@ type timestampSource struct {
 	last  int64
 }
 
-func (s *timestampSource) next() int64 {
+func (s *timestampSource) next(now int64) int64 {
 	s.mutex.Lock()
 	defer s.mutex.Unlock()
-	s.last = max(s.last+1, time.Now().UnixMicro())
+	s.last = max(s.last+1, now)
 	return s.last
 }
 
@@ -48,7 +47,7 @@ func (c *Client) newCall(word string, options Options) *call {
 	case "INSERT", "UPDATE", "DELETE", "BEGIN":
 		r.localOnly = r.localOnly || options.SerialConsistency == LocalSerial
 		r.timestamp = &r.options.Timestamp
-		now := c.timestamps.next()
+		now := c.timestamps.next(c.nodes.nowMicros())
 		*r.timestamp = cmp.Or(options.Timestamp, now)
 		if options.NoRequestID {
 			break

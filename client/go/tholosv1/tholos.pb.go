@@ -3195,7 +3195,10 @@ type Topology struct {
 	Placements  []*Placement         `protobuf:"bytes,6,rep,name=placements,proto3" json:"placements,omitempty"`
 	// Tells clusters of one name apart. Send it in the metadata `tholos-cluster-bin`, or the name while it is empty. It is
 	// empty until all nodes run release 0.6.
-	ClusterId     string `protobuf:"bytes,7,opt,name=cluster_id,json=clusterId,proto3" json:"cluster_id,omitempty"`
+	ClusterId string `protobuf:"bytes,7,opt,name=cluster_id,json=clusterId,proto3" json:"cluster_id,omitempty"`
+	// The cluster's time while the node answered, in microseconds since 1970. It is there also if nothing else has changed. A client that
+	// stamps its writes should follow it. Releases up to 0.6 send 0.
+	TimeMicros    int64 `protobuf:"varint,8,opt,name=time_micros,json=timeMicros,proto3" json:"time_micros,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3277,6 +3280,13 @@ func (x *Topology) GetClusterId() string {
 		return x.ClusterId
 	}
 	return ""
+}
+
+func (x *Topology) GetTimeMicros() int64 {
+	if x != nil {
+		return x.TimeMicros
+	}
+	return 0
 }
 
 type TopologyNode struct {
@@ -4351,7 +4361,7 @@ const file_tholos_v1_tholos_proto_rawDesc = "" +
 	"\x04host\x18\x01 \x01(\tR\x04host\x12\x12\n" +
 	"\x04code\x18\x02 \x01(\rR\x04code\"6\n" +
 	"\x0fTopologyRequest\x12#\n" +
-	"\rknown_version\x18\x01 \x01(\fR\fknownVersion\"\xa0\x02\n" +
+	"\rknown_version\x18\x01 \x01(\fR\fknownVersion\"\xc1\x02\n" +
 	"\bTopology\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\fR\aversion\x12!\n" +
 	"\fcluster_name\x18\x02 \x01(\tR\vclusterName\x12\x17\n" +
@@ -4362,7 +4372,9 @@ const file_tholos_v1_tholos_proto_rawDesc = "" +
 	"placements\x18\x06 \x03(\v2\x14.tholos.v1.PlacementR\n" +
 	"placements\x12\x1d\n" +
 	"\n" +
-	"cluster_id\x18\a \x01(\tR\tclusterId\"\x85\x01\n" +
+	"cluster_id\x18\a \x01(\tR\tclusterId\x12\x1f\n" +
+	"\vtime_micros\x18\b \x01(\x03R\n" +
+	"timeMicros\"\x85\x01\n" +
 	"\fTopologyNode\x12\x17\n" +
 	"\ahost_id\x18\x01 \x01(\fR\x06hostId\x12\x18\n" +
 	"\aaddress\x18\x02 \x01(\tR\aaddress\x12\x1e\n" +

@@ -38,6 +38,7 @@ class Node:
         self.control: Channel | None = None
         self.probe: Stream | None = None
         self.probed_at = 0.0
+        self.probed_micros = 0  # the same moment by the wall clock
         self.error: Error | None = None
         self.version = b""
 
@@ -72,6 +73,11 @@ class Nodes:
         self._lock, self._wake = threading.Lock(), threading.Event()
         self._thread: threading.Thread | None = None
         self._process = os.getpid()
+        self._clock_offset = 0  # the cluster's time minus this host's, in microseconds
+
+    def now_micros(self) -> int:
+        """The cluster's time. Writes that are stamped by a wrong local clock would lose to older ones, or win over newer ones."""
+        return time.time_ns() // 1000 + self._clock_offset
 
     @property
     def has_cluster_id(self) -> bool:
@@ -104,6 +110,7 @@ class Nodes:
                            {keyspace: rings[id(ring)] for keyspace, ring in view.rings.items()})
         child._contacts, child._source, child._indirect = copies(self._contacts), own[self._source.address], self._indirect
         child.closed, child.cluster_name, child._cluster_id, child._host_ids = self.closed, self.cluster_name, self._cluster_id, self._host_ids
+        child._clock_offset = self._clock_offset
         child._turn = child._process  # Workers should not all begin with one node.
         return child
 
@@ -189,6 +196,7 @@ class Nodes:
                 self._forget([node])
             elif node.probe is None and (urgent or followed) and now > node.probed_at + self._probe_interval(node, bool(urgent)):
                 node.control, node.probed_at = node.control or Channel(node.address, self._login), now
+                node.probed_micros = time.time_ns() // 1000
                 request = api.TopologyRequest(known_version=node.version)
                 node.probe = node.control.call("GetTopology", request.SerializeToString(), self._wake.set)
             elif node.probe is None and node.control and now > node.probed_at + 2 * REFRESH_SECONDS:
@@ -216,6 +224,10 @@ class Nodes:
             try:
                 if (topology := api.Topology.FromString(probe.take() or b"")).nodes:
                     self._install(node, topology)
+                if cluster_micros := topology.time_micros:
+                    # The node read its clock during the probe. The offset changes no more than that proves.
+                    least, most = cluster_micros - time.time_ns() // 1000, cluster_micros - node.probed_micros
+                    self._clock_offset = max(least, min(self._clock_offset, most))
                 node.error, self._searching = None, False
             except (DecodeError, Error) as error:
                 node.error = error if isinstance(error, Error) else Error("UNAVAILABLE", f"{node.address}: the topology is malformed")

@@ -5,7 +5,6 @@ from __future__ import annotations
 import os
 import sys
 import threading
-import time
 import weakref
 from collections.abc import Sequence
 
@@ -76,8 +75,9 @@ class Shared:
         return chosen
 
     def next_timestamp(self) -> int:
-        with self.process().lock:
-            self._timestamp = max(self._timestamp + 1, time.time_ns() // 1000)
+        process = self.process()
+        with process.lock:
+            self._timestamp = max(self._timestamp + 1, process.nodes.now_micros())
             return self._timestamp
 
     def remember(self, key: tuple[str, str], prepared: Prepared) -> None:

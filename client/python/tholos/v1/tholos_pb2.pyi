@@ -477,13 +477,14 @@ class TokenRange(_message.Message):
     def __init__(self, after: _Optional[int] = ..., last: _Optional[int] = ...) -> None: ...
 
 class Topology(_message.Message):
-    __slots__ = ["cluster_id", "cluster_name", "host_id", "keyspaces", "nodes", "placements", "version"]
+    __slots__ = ["cluster_id", "cluster_name", "host_id", "keyspaces", "nodes", "placements", "time_micros", "version"]
     CLUSTER_ID_FIELD_NUMBER: _ClassVar[int]
     CLUSTER_NAME_FIELD_NUMBER: _ClassVar[int]
     HOST_ID_FIELD_NUMBER: _ClassVar[int]
     KEYSPACES_FIELD_NUMBER: _ClassVar[int]
     NODES_FIELD_NUMBER: _ClassVar[int]
     PLACEMENTS_FIELD_NUMBER: _ClassVar[int]
+    TIME_MICROS_FIELD_NUMBER: _ClassVar[int]
     VERSION_FIELD_NUMBER: _ClassVar[int]
     cluster_id: str
     cluster_name: str
@@ -491,8 +492,9 @@ class Topology(_message.Message):
     keyspaces: _containers.RepeatedCompositeFieldContainer[KeyspacePlacement]
     nodes: _containers.RepeatedCompositeFieldContainer[TopologyNode]
     placements: _containers.RepeatedCompositeFieldContainer[Placement]
+    time_micros: int
     version: bytes
-    def __init__(self, version: _Optional[bytes] = ..., cluster_name: _Optional[str] = ..., host_id: _Optional[bytes] = ..., nodes: _Optional[_Iterable[_Union[TopologyNode, _Mapping]]] = ..., keyspaces: _Optional[_Iterable[_Union[KeyspacePlacement, _Mapping]]] = ..., placements: _Optional[_Iterable[_Union[Placement, _Mapping]]] = ..., cluster_id: _Optional[str] = ...) -> None: ...
+    def __init__(self, version: _Optional[bytes] = ..., cluster_name: _Optional[str] = ..., host_id: _Optional[bytes] = ..., nodes: _Optional[_Iterable[_Union[TopologyNode, _Mapping]]] = ..., keyspaces: _Optional[_Iterable[_Union[KeyspacePlacement, _Mapping]]] = ..., placements: _Optional[_Iterable[_Union[Placement, _Mapping]]] = ..., cluster_id: _Optional[str] = ..., time_micros: _Optional[int] = ...) -> None: ...
 
 class TopologyNode(_message.Message):
     __slots__ = ["address", "datacenter", "host_id", "rack", "up"]
