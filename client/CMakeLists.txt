@@ -13,6 +13,7 @@ tholos_module(client
     connection.cc
     login.cc
     messages.cc
+    pages.cc
     prepared.cc
     remote_watcher.cc
     result.cc

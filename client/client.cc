@@ -3,6 +3,7 @@
 #include <strings.h>
 
 #include <algorithm>
+#include <array>
 #include <set>
 #include <utility>
 
@@ -10,11 +11,11 @@
 #include "base/endpoint.h"
 #include "base/error_cause.h"
 #include "base/host.h"
-#include "base/real/real_clock.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
 #include "base/uuid.h"
 #include "client/impl.h"
+#include "client/pages.h"
 #include "client/remote_watcher.h"
 
 namespace tholos::client {
@@ -55,6 +56,11 @@ bool BeginsWith(std::string_view text, std::string_view word) {
   }
 
   return text.size() > word.size() && strncasecmp(text.data(), word.data(), word.size()) == 0;
+}
+
+bool IsWrite(const Statement& statement) {
+  return std::ranges::any_of(std::array{"insert", "update", "delete", "begin"},
+                             [&](const char* word) { return BeginsWith(statement.text, word); });
 }
 
 }  // namespace
@@ -133,7 +139,7 @@ CallRequest Client::Impl::WithDefaults(const CallOptions& call) const {
 void Client::Impl::GiveRequestId(const CallOptions& call, CallRequest* request) {
   if (call.idempotent.has_value()) return;
   const std::lock_guard lock(mutex_);
-  last_timestamp_ = std::max(last_timestamp_ + 1, base::RealClock().WallMicros());
+  last_timestamp_ = std::max(last_timestamp_ + 1, cluster_->clock().WallMicros());
   request->timestamp = call.timestamp.value_or(last_timestamp_);
   if (call.request_id.empty()) {
     request->request_id = request_ids_.Next().AsBytes();
@@ -161,10 +167,7 @@ Future<absl::StatusOr<Result>> Client::Impl::Execute(Statement statement) {
   CallRequest request = WithDefaults(statement);
   request.idempotent = request.idempotent ||
                        (!statement.idempotent.has_value() && BeginsWith(statement.text, "select"));
-  for (const char* word : {"insert", "update", "delete", "begin"}) {
-    if (options_.request_ids && BeginsWith(statement.text, word))
-      GiveRequestId(statement, &request);
-  }
+  if (options_.request_ids && IsWrite(statement)) GiveRequestId(statement, &request);
   request.statements.push_back(std::move(statement));
   Start(std::move(request),
         [promise](absl::StatusOr<Result> result) { promise.Set(std::move(result)); });
@@ -261,7 +264,9 @@ absl::StatusOr<std::unique_ptr<Client>> Client::Connect(Options options) {
 }
 
 Future<absl::StatusOr<Result>> Client::Execute(Statement statement) {
-  return impl_->Execute(std::move(statement));
+  if (AsksForOnePage(statement) || IsWrite(statement)) return impl_->Execute(std::move(statement));
+  return FetchAllPages(std::move(statement),
+                       [impl = impl_](Statement page) { return impl->Execute(std::move(page)); });
 }
 Future<absl::StatusOr<Result>> Client::Execute(Batch batch) {
   return impl_->Execute(std::move(batch));

@@ -139,6 +139,7 @@ class Client {
   // Close, if it was not called.
   ~Client();
 
+  // All rows, up to 64 MiB, or one page if the statement has a page_size or a paging_state. The timeout is that of each page.
   Future<absl::StatusOr<Result>> Execute(Statement statement);
   Future<absl::StatusOr<Result>> Execute(Batch batch);
   // All rows of a statement, page by page.
@@ -173,6 +174,7 @@ class Client {
 // Each page is a call of its own, with the statement's timeout. Confined to one thread at a time;
 // movable; not used after the client's Close. Where nothing may block, ask for the pages yourself:
 //
+//   statement.page_size = 5000;
 //   absl::StatusOr<Result> page = co_await client->Execute(statement);
 //   statement.paging_state = page->paging_state;   // until it is empty
 class Rows {

@@ -140,6 +140,37 @@ TEST(Statements, PagesWithoutRowsAreNoEnd) {
   EXPECT_EQ(rows.Next(), nullptr);
   EXPECT_TRUE(rows.status().ok()) << rows.status();
   EXPECT_EQ(server.calls().size(), 6u);
+  EXPECT_EQ(client->Execute("select").Get()->One()->At<int32_t>("k"), 7);
+  Statement one_page("select");
+  one_page.page_size = 10;
+  EXPECT_EQ(client->Execute(one_page).Get()->paging_state, "x");
+}
+
+TEST(Statements, ThatHaveTooManyRowsForOneResultFail) {
+  const ScriptedServer server("127.7.1.41", [](const pb::SessionCall&, int) {
+    pb::SessionAnswer answer = *ScriptedServer::Void();
+    pb::RowsPage& page = *answer.mutable_execute()->mutable_rows();
+    page.add_columns()->set_type(3);
+    page.set_paging_state("more");
+    page.set_row_count(1);
+    page.set_raw_rows(std::string("\0\x20\0\0", 4) + std::string(2 << 20, 'x'));
+    return ScriptedServer::Answer(answer);
+  });
+  EXPECT_THAT(Connected({server.address()})->Execute("select").Get().status().ToString(),
+              HasSubstr("more than 64 MiB"));
+}
+
+TEST(Statements, AreStampedByTheClustersClock) {
+  for (const int hours : {-1, 1}) {
+    ScriptedServer server("127.7.1.42", Answer);
+    server.SetClockAhead(absl::Hours(hours));
+    EXPECT_TRUE(Connected({server.address()}, {.request_ids = true})
+                    ->Execute("UPDATE t SET v = 1")
+                    .Get()
+                    .ok());
+    const absl::Time stamp = absl::FromUnixMicros(server.calls().back().execute().timestamp());
+    EXPECT_LT(absl::AbsDuration(stamp - absl::Now() - absl::Hours(hours)), absl::Minutes(1));
+  }
 }
 
 TEST(Statements, CarryTheirOptions) {

@@ -8,6 +8,7 @@
 #include <tuple>
 #include <utility>
 
+#include "base/real/real_clock.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
 #include "client/login.h"
@@ -21,6 +22,11 @@ namespace {
 constexpr absl::Duration kLookTimeout = absl::Seconds(2);
 // After a node was lost or the schema has changed: for what belongs together to have happened.
 constexpr absl::Duration kLookSoon = absl::Milliseconds(50);
+
+const base::Clock& OwnClock() {
+  static const base::RealClock clock;
+  return clock;
+}
 
 void SetDeadline(absl::Duration timeout, grpc::ClientContext* context) {
   context->set_deadline(std::chrono::system_clock::now() + absl::ToChronoMilliseconds(timeout));
@@ -37,7 +43,7 @@ std::string Explain(const std::string& address, const grpc::Status& status) {
 // All contact points are asked at the same time; the first good answer counts.
 class FirstLook {
  public:
-  explicit FirstLook(Channels& channels) : channels_(channels) {}
+  FirstLook(Channels& channels, ClusterClock& clock) : channels_(channels), clock_(clock) {}
 
   absl::StatusOr<Topology> Run(const std::vector<std::string>& contact_points,
                                absl::Duration timeout) {
@@ -82,6 +88,7 @@ class FirstLook {
     if (status.ok()) {
       auto topology = Topology::From(question.response);
       if (topology.ok()) {
+        clock_.Follow(question.response.time_micros(), asked_micros_);
         found_ = *std::move(topology);
         answered_by_ = question.address;
         return;
@@ -94,6 +101,8 @@ class FirstLook {
   }
 
   Channels& channels_;
+  ClusterClock& clock_;
+  const int64_t asked_micros_ = clock_.OwnMicros();
   std::mutex mutex_;
   std::condition_variable changed_;
   std::deque<Question> questions_;
@@ -123,24 +132,28 @@ struct Cluster::Look {
   std::shared_ptr<pb::Tholos::Stub> stub;
   std::shared_ptr<Connection> suspect;
   std::shared_ptr<Connection> unknown;
+  int64_t asked_micros = 0;
   grpc::ClientContext context;
   pb::TopologyRequest request;
   pb::Topology response;
 };
 
+Cluster::Cluster(Options options, Timers& timers, Channels& channels)
+    : options_(std::move(options)), timers_(timers), channels_(channels), clock_(OwnClock()) {}
+
 absl::StatusOr<std::shared_ptr<Cluster>> Cluster::Connect(Options options, Timers& timers,
                                                           Channels& channels) {
-  FirstLook first(channels);
+  std::shared_ptr<Cluster> cluster(new Cluster(options, timers, channels));
+  FirstLook first(channels, cluster->clock_);
   THOLOS_ASSIGN_OR_RETURN(Topology topology,
                           first.Run(options.contact_points, options.connect_timeout));
   const auto known = [&](const Node& node) { return node.datacenter == options.datacenter; };
   if (options.datacenter.empty()) {
-    options.datacenter = topology.datacenter();
+    cluster->options_.datacenter = topology.datacenter();
   } else if (std::none_of(topology.nodes().begin(), topology.nodes().end(), known)) {
     return absl::InvalidArgumentError(
         base::StrCat("the cluster has no datacenter ", options.datacenter));
   }
-  std::shared_ptr<Cluster> cluster(new Cluster(std::move(options), timers, channels));
   cluster->is_indirect_ =
       std::ranges::count(topology.nodes(), first.answered_by(), &Node::address) == 0;
   const std::string datacenter = topology.datacenter();
@@ -306,7 +319,7 @@ void Cluster::LookAt(const std::string& address, std::shared_ptr<pb::Tholos::Stu
   const std::pair key(address, suspect != nullptr || unknown != nullptr);
   if (closed_ || looks_.contains(key)) return;
   auto* look = new Look{address, stub == nullptr ? channels_.Open(address) : std::move(stub),
-                        std::move(suspect), std::move(unknown)};
+                        std::move(suspect), std::move(unknown), clock_.OwnMicros()};
   looks_[key] = look;
   SetDeadline(kLookTimeout, &look->context);
   if (look->unknown == nullptr) look->request.set_known_version(view()->topology.version());
@@ -329,6 +342,9 @@ void Cluster::EndLook(Look* look, const grpc::Status& status) {
       look_failed_ = true;
     }
   }
+  // A node of another cluster has another version.
+  if (status.ok() && look->response.version() == view()->topology.version())
+    clock_.Follow(look->response.time_micros(), look->asked_micros);
   if (look->unknown == nullptr && (status.error_code() == grpc::DEADLINE_EXCEEDED ||
                                    status.error_code() == grpc::UNAVAILABLE)) {
     look_failed_ = true;

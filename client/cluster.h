@@ -16,6 +16,7 @@
 #include "absl/status/statusor.h"
 #include "base/mutex.h"
 #include "client/channels.h"
+#include "client/cluster_clock.h"
 #include "client/connection.h"
 #include "client/timers.h"
 #include "client/topology.h"
@@ -76,12 +77,12 @@ class Cluster : public std::enable_shared_from_this<Cluster> {
   const std::string& datacenter() const { return options_.datacenter; }
   // The first contact point to answer has an address that no node advertises. An address is then used only once it has answered a probe.
   bool is_indirect() const { return is_indirect_; }
+  const ClusterClock& clock() const { return clock_; }
 
  private:
   struct Look;
 
-  Cluster(Options options, Timers& timers, Channels& channels)
-      : options_(std::move(options)), timers_(timers), channels_(channels) {}
+  Cluster(Options options, Timers& timers, Channels& channels);
   void Install(Topology topology);
   std::vector<std::shared_ptr<Connection>> AllConnections() const;
   void ScheduleLook(absl::Duration in);
@@ -96,6 +97,7 @@ class Cluster : public std::enable_shared_from_this<Cluster> {
   Options options_;  // the datacenter is filled in by Connect
   Timers& timers_;
   Channels& channels_;
+  ClusterClock clock_;
   bool is_indirect_ = false;  // set by Connect
   std::atomic<uint64_t> turn_{0};
   mutable base::Mutex mutex_;

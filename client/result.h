@@ -1,4 +1,4 @@
-// What a statement gives: one page of rows, or the news of a change.
+// What a statement gives: its rows or one page of them, or the news of a change.
 #pragma once
 
 #include <cstddef>
@@ -133,10 +133,11 @@ class Result {
   // Null unless the statement gives rows.
   const Columns& columns() const { return columns_; }
   uint32_t row_count() const { return row_count_; }
+  std::string_view raw_rows() const { return rows_ == nullptr ? std::string_view() : *rows_; }
   // The first row; kNotFound if there is none.
   absl::StatusOr<Row> One() const;
 
-  // Statement::paging_state of the next page; empty: this was the last one.
+  // Statement::paging_state of the next page, if one page was asked for; empty: this was the last one.
   std::string paging_state;
   std::vector<std::string> warnings;
   std::optional<base::Uuid> tracing_id;

@@ -1,9 +1,9 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/coding.h"
 #include "client/client.h"
 #include "client/impl.h"
+#include "client/pages.h"
 
 namespace tholos::client {
 namespace {
@@ -11,29 +11,6 @@ namespace {
 // A caller may read the values of all pages by their positions.
 bool KeepsPositions(const std::vector<Column>& before, const std::vector<Column>& after) {
   return std::ranges::mismatch(before, after, {}, &Column::name, &Column::name).in1 == before.end();
-}
-
-absl::StatusOr<Result> WithColumns(const Columns& wanted, const Result& page) {
-  const std::vector<Column>& present = *page.columns();
-  std::vector<size_t> sources;
-  for (const Column& column : *wanted) {
-    const auto found = std::ranges::find(present, column.name, &Column::name);
-    if (found == present.end() || found->type != column.type)
-      return absl::InvalidArgumentError(
-          "the table's columns have changed while the query ran: run it again");
-    sources.push_back(found - present.begin());
-  }
-  std::string rows;
-  for (const Row& row : page) {
-    for (const size_t source : sources) {
-      const std::optional<std::string_view> value = row.raw(source);
-      base::PutBigEndian32(&rows, value.has_value() ? value->size() : UINT32_MAX);
-      rows += value.value_or("");
-    }
-  }
-  Result result(wanted, std::move(rows), page.row_count());
-  result.paging_state = page.paging_state;
-  return result;
 }
 
 }  // namespace

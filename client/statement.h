@@ -68,6 +68,7 @@ struct Statement : CallOptions {
   std::string text;
   std::vector<Value> values;
   std::vector<std::pair<std::string, Value>> named;
+  // With either of these, Execute gives one page. Without, it gives all rows.
   uint32_t page_size = 0;    // rows; 0: 5000
   std::string paging_state;  // of the previous page; empty: the first one
 };

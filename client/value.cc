@@ -107,8 +107,10 @@ struct Value::Encoder {
   Result operator()(int64_t v) const { return Of(EncodeInteger(v, type)); }
   Result operator()(double v) const {
     if (type.id() == TypeId::kDouble) return data::Value(data::EncodeDouble(v));
-    if (type.id() == TypeId::kFloat) return data::Value(data::EncodeFloat(static_cast<float>(v)));
-    return NoValueOf("a double", type);
+    if (type.id() != TypeId::kFloat) return NoValueOf("a double", type);
+    if (std::isfinite(v) && std::isinf(static_cast<float>(v)))
+      return base::InvalidRequest(base::StrCat(v, " is out of the range of float"));
+    return data::Value(data::EncodeFloat(static_cast<float>(v)));
   }
   Result operator()(const Text& v) const {
     if (IsText(type)) return data::Value(v.text);

@@ -92,6 +92,7 @@ TEST(Values, ThatDoNotFitAreRefusedByName) {
   } cases[] = {
       {128, "tinyint", "128 does not fit"},
       {int64_t{1} << 31, "int", "out of range of int"},
+      {1e39, "float", "out of the range of float"},
       {1, "text", "an integer is no value of type text"},
       {1.5, "int", "a double is no value of type int"},
       {"x", "int", "'x' is no int"},

@@ -12,6 +12,7 @@
 #include "base/real/real_file_system.h"
 #include "base/real/real_random.h"
 #include "base/status_macros.h"
+#include "client/pages.h"
 #include "embedded/alone.h"
 #include "embedded/convert.h"
 #include "embedded/watchers.h"
@@ -271,7 +272,10 @@ Database::Database(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
 Database::~Database() { Close(); }
 
 client::Future<Answer> Database::Execute(client::Statement statement) {
-  return impl_->Start(std::move(statement));
+  if (client::AsksForOnePage(statement)) return impl_->Start(std::move(statement));
+  return client::FetchAllPages(std::move(statement), [impl = impl_.get()](client::Statement page) {
+    return impl->Start(std::move(page));
+  });
 }
 client::Future<Answer> Database::Execute(client::Batch batch) {
   return impl_->Start(std::move(batch));

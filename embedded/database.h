@@ -52,7 +52,7 @@ class Database {
   // Close, if it was not called.
   ~Database();
 
-  // A page of at most Statement::page_size rows (5000 if that is 0); Result::paging_state leads to
+  // All rows, up to 64 MiB, or one page if the statement has a page_size or a paging_state; Result::paging_state leads to
   // the next one. Consistency levels mean nothing here. Errors are the server's (base/errors.h).
   client::Future<absl::StatusOr<client::Result>> Execute(client::Statement statement);
   // All of them or none.

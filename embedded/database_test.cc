@@ -60,6 +60,22 @@ class EmbeddedDatabase : public ::testing::Test {
   std::unique_ptr<Database> database_;
 };
 
+TEST_F(EmbeddedDatabase, AResultHasAllRowsUnlessAPageIsAskedFor) {
+  MakeTable();
+  for (int shelf = 0; shelf < 60; ++shelf) {
+    client::Batch batch;
+    for (int id = 0; id < 100; ++id)
+      batch.statements.push_back({"INSERT INTO goods (shelf, id) VALUES (?, ?)", {shelf, id}});
+    ASSERT_TRUE(database_->Execute(batch).Get().ok());
+  }
+  const auto all = Run("SELECT id FROM goods");
+  ASSERT_TRUE(all.ok()) << all.status();
+  int sum = 0;
+  for (const client::Row& row : *all) sum += row.At<int32_t>("id") + 1;
+  EXPECT_EQ(sum, 60 * 5050);
+  EXPECT_EQ(all->paging_state, "");
+}
+
 TEST_F(EmbeddedDatabase, EncryptsItsFilesWithAMasterKey) {
   const auto is_in_clear = [this](const std::string& text) {
     return std::ranges::any_of(std::filesystem::recursive_directory_iterator(directory_),

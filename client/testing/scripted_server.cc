@@ -73,6 +73,11 @@ std::vector<pb::SessionCall> ScriptedServer::calls() const {
   return calls_;
 }
 
+void ScriptedServer::SetClockAhead(absl::Duration ahead) {
+  const std::lock_guard lock(mutex_);
+  clock_ahead_ = ahead;
+}
+
 grpc::Status ScriptedServer::GetTopology(grpc::ServerContext*, const pb::TopologyRequest*,
                                          pb::Topology* response) {
   std::lock_guard lock(mutex_);
@@ -85,6 +90,8 @@ grpc::Status ScriptedServer::GetTopology(grpc::ServerContext*, const pb::Topolog
     node->set_up(true);
   }
   response->set_host_id(address_);
+  if (clock_ahead_.has_value())
+    response->set_time_micros(absl::ToUnixMicros(absl::Now() + *clock_ahead_));
   return grpc::Status::OK;
 }
 

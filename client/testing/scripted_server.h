@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/time/clock.h"
 #include "proto/tholos/v1/tholos.grpc.pb.h"
 
 namespace tholos::client {
@@ -41,6 +42,8 @@ class ScriptedServer final : public tholos::v1::Tholos::Service {
   void SetNodes(std::vector<std::string> addresses);
   // New streams report this number of shards. By default they report none, as in release 4c14128.
   void SetShards(int count);
+  // GetTopology tells a time that is so far ahead of this host's. By default it tells none, as in release 0.6.
+  void SetClockAhead(absl::Duration ahead);
   // The shard of the stream on which each call came.
   std::vector<int> shards_of_calls() const;
   // The calls that came.
@@ -58,6 +61,7 @@ class ScriptedServer final : public tholos::v1::Tholos::Service {
   std::vector<std::string> nodes_;
   std::vector<tholos::v1::SessionCall> calls_;
   int shards_ = 0;
+  std::optional<absl::Duration> clock_ahead_;
   std::vector<int> shards_of_calls_;
   std::unique_ptr<grpc::Server> server_;
 };
