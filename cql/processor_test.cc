@@ -126,7 +126,7 @@ TEST_F(ProcessorTest, AFactorThatCannotBeMetGetsAWarning) {
                   "nodes 2 for datacenter datacenter1"});
 }
 
-TEST_F(ProcessorTest, AFactorThatAlterKeyspaceKeepsGetsAWarning) {
+TEST_F(ProcessorTest, AlterKeyspaceIsRefusedIfItWouldKeepTheFactor) {
   const auto warnings = [&](const std::string& verb, const std::string& factors) {
     const auto result = node_.Execute(
         verb + " KEYSPACE shop WITH replication = {'class': 'NetworkTopologyStrategy', " + factors +
@@ -137,9 +137,13 @@ TEST_F(ProcessorTest, AFactorThatAlterKeyspaceKeepsGetsAWarning) {
   using Texts = std::vector<std::string>;
   EXPECT_EQ(warnings("CREATE", "'replication_factor': 1"), Texts());
   EXPECT_EQ(warnings("ALTER", "'replication_factor': '01'"), Texts());
-  EXPECT_EQ(warnings("ALTER", "'replication_factor': 2"),
-            Texts{"shop keeps the replication factor 1 in datacenter1. To change it, name the "
-                  "datacenter: 'datacenter1': 2"});
+  EXPECT_THAT(node_
+                  .Execute("ALTER KEYSPACE shop WITH replication = {'class': "
+                           "'NetworkTopologyStrategy', 'replication_factor': 2}")
+                  .status()
+                  .ToString(),
+              testing::HasSubstr("shop keeps the replication factor 1 in datacenter1. To change "
+                                 "it, name the datacenter: 'datacenter1': 2"));
   EXPECT_EQ(warnings("ALTER", "'replication_factor': 1, 'datacenter1': 2"), Texts());
 }
 
@@ -351,15 +355,6 @@ TEST(ProcessorLimits, APageGrowsWhileItGetsMemoryAndWarnsIfItIsShort) {
   EXPECT_THAT(page(100, [](size_t bytes) { return bytes < (5 << 20); }),
               testing::ContainsRegex("^4.* client_memory"));
   EXPECT_THAT(page(100, nullptr), testing::ContainsRegex("^2.* page_bytes_max"));
-}
-
-TEST(ProcessorWarnings, NameWildcardsThatAnIndexTakesLiterally) {
-  MemoryNode node;
-  node.Run(kKeyspace);
-  node.Run("CREATE TABLE ks.t (k text, c int, v text, PRIMARY KEY (k, c))");
-  node.Run("CREATE INDEX ON ks.t (v)");
-  EXPECT_THAT(node.Execute("SELECT c FROM ks.t WHERE v LIKE 'a%b'").value().warnings,
-              testing::ElementsAre(testing::HasSubstr("only a first and a last %")));
 }
 
 TEST(ProcessorLimits, AreKept) {

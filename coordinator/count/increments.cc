@@ -6,6 +6,7 @@
 #include <set>
 
 #include "absl/container/inlined_vector.h"
+#include "base/errors.h"
 #include "base/status_macros.h"
 #include "data/counter.h"
 #include "data/range_tombstones.h"
@@ -16,6 +17,12 @@ namespace {
 // As the bytes of a counter wrap around.
 int64_t Sum(int64_t a, int64_t b) {
   return static_cast<int64_t>(static_cast<uint64_t>(a) + static_cast<uint64_t>(b));
+}
+
+absl::Status CheckSum(int64_t count, int64_t delta) {
+  int64_t sum = 0;
+  if (!__builtin_add_overflow(count, delta, &sum)) return absl::OkStatus();
+  return base::InvalidRequest("the counter would overflow its 64 bits; nothing was counted");
 }
 
 // Moves the cells to be counted from `row` to the row that is returned.
@@ -34,6 +41,8 @@ absl::StatusOr<data::CounterShard> NextShardOf(const data::Row& row, data::Colum
                                                const ShardOwner& owner, int64_t delta,
                                                const ShardClock& clock) {
   const std::span<const data::Cell> cells = row.CellsOf(column);
+  THOLOS_ASSIGN_OR_RETURN(const std::optional<int64_t> shown, data::CounterValue(cells));
+  THOLOS_RETURN_IF_ERROR(CheckSum(shown.value_or(0), delta));
   // A fold that arrived before its cut has replaced the owner's shard, which must not be continued.
   const data::Timestamp birth = std::max(owner.birth, Sum(data::FoldedCut(cells), 1));
   data::Timestamp least = clock.only_replica ? clock.now : std::max(clock.now, birth);
@@ -127,10 +136,19 @@ absl::Status Increments::Add(const data::Partition& update) {
   };
   if (update.static_row) THOLOS_RETURN_IF_ERROR(take(std::nullopt, *update.static_row));
   for (const data::Row& row : update.rows) THOLOS_RETURN_IF_ERROR(take(row.clustering, row));
-  for (One& one : all) {
-    int64_t& sum = sums_[{std::move(one.clustering), one.column}];
-    sum = Sum(sum, one.delta);
+  // The increments of one counter follow each other.
+  for (size_t i = 0; i < all.size(); ++i) {
+    One& one = all[i];
+    int64_t before = 0;
+    if (i > 0 && all[i - 1].column == one.column && all[i - 1].clustering == one.clustering) {
+      before = all[i - 1].delta;
+    } else if (const auto sum = sums_.find({one.clustering, one.column}); sum != sums_.end()) {
+      before = sum->second;
+    }
+    THOLOS_RETURN_IF_ERROR(CheckSum(before, one.delta));
+    one.delta += before;
   }
+  for (One& one : all) sums_[{std::move(one.clustering), one.column}] = one.delta;
   return absl::OkStatus();
 }
 

@@ -57,7 +57,7 @@ class Increments {
  public:
   Increments(data::TableId table, data::DecoratedKey key) : table_(table), key_(std::move(key)) {}
 
-  // kDataLoss if `update` has anything but increments that are to be counted.
+  // kDataLoss if `update` has anything but increments that are to be counted. kInvalid if a sum overflows.
   absl::Status Add(const data::Partition& update);
   // Counters: what it takes to read and to write them.
   size_t size() const { return sums_.size(); }
@@ -66,7 +66,7 @@ class Increments {
 
   // Reads all that Count needs.
   data::ReadCommand Read(int64_t now_seconds) const;
-  // The next shards of `owner`, given what is there.
+  // The next shards of `owner`, given what is there. kInvalid if a counter would overflow.
   absl::StatusOr<data::Mutation> Count(const data::Partition& before, const ShardOwner& owner,
                                        const ShardClock& clock) const;
 

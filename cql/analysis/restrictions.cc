@@ -281,12 +281,26 @@ absl::Status Restrictions::BindPattern(size_t place, bool may_filter, BoundFilte
   const bool indexed = use != index_uses_.end();
   const data::TextAnalysis analysis = indexed ? use->terms.like_analysis() : data::TextAnalysis();
   std::string pattern = filter->alternatives[0][0];
-  if ((may_filter || !indexed) && !analysis.tokenizes() && !WildcardPattern::IsSimple(pattern)) {
+  const std::string& column = filter->columns[0].column->name;
+  const std::optional<std::string> literal = WildcardPattern::AsSimple(pattern);
+  if (analysis.tokenizes() && !literal.has_value())
+    return base::InvalidRequest(base::StrCat("index ", use->index, " splits ", column,
+                                             " into tokens, so a LIKE value can have % only at its "
+                                             "beginning and its end, and _ only as \\_"));
+  if (literal.has_value() && (analysis.tokenizes() || *literal != pattern)) {
+    pattern = *literal;
+  } else if (!WildcardPattern::IsSimple(pattern)) {
     THOLOS_ASSIGN_OR_RETURN(WildcardPattern parsed, WildcardPattern::Parse(pattern, analysis));
     filter->wildcards = std::make_shared<const WildcardPattern>(std::move(parsed));
+    // The index finds the rows that have the first literal text.
     pattern =
         pattern.substr(0, pattern.find_first_of("%_\\", pattern.starts_with('%') ? 1 : 0)) + "%";
-    if (!WildcardPattern::IsSimple(pattern)) return absl::OkStatus();
+    if (!WildcardPattern::IsSimple(pattern)) {
+      if (may_filter || !indexed) return absl::OkStatus();
+      return base::InvalidRequest(base::StrCat(
+          "index ", use->index,
+          " needs a LIKE value that begins with text, or with % and text: use ALLOW FILTERING"));
+    }
   }
   THOLOS_ASSIGN_OR_RETURN(filter->like, data::LikePattern::Parse(pattern, analysis));
   if (may_filter || !indexed || use->terms.CanFind(filter->like->kind())) return absl::OkStatus();
@@ -294,7 +308,7 @@ absl::Status Restrictions::BindPattern(size_t place, bool may_filter, BoundFilte
       base::StrCat("index ", use->index,
                    " cannot find a LIKE value that begins with %: use ALLOW FILTERING, or make a "
                    "SASIIndex with the option 'mode': 'CONTAINS' on ",
-                   filter->columns[0].column->name));
+                   column));
 }
 
 absl::StatusOr<std::vector<BoundFilter>> Restrictions::Filters(Request& request,

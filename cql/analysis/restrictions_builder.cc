@@ -39,10 +39,10 @@ absl::Status LikeNeedsIndex(const Relation& relation, std::string_view advice) {
                  ToCql(relation), " is not valid.", advice);
 }
 
-// Among several indexes on a column, LIKE uses the one of the highest rank.
-int RankForLike(const data::IndexSchema& index) {
-  if (data::IsSasi(index)) return data::SasiOptionsOf(index).contains ? 3 : 2;
-  return data::TextAnalysis::Of(index).changes_nothing() ? 1 : 0;
+// Among several indexes on a column, LIKE uses the one of the highest rank: one whose options ask for an analysis, then one that finds more.
+std::tuple<bool, bool, bool> RankForLike(const data::IndexSchema& index) {
+  return {!data::TextAnalysis::OfLike(index).changes_nothing(),
+          data::IsSasi(index) && data::SasiOptionsOf(index).contains, data::IsSasi(index)};
 }
 
 }  // namespace
@@ -496,10 +496,25 @@ class RestrictionsBuilder {
         QuoteName(table_.name), " (", data::TargetText(index), ")"));
   }
 
+  absl::Status CheckOneAnalysis(const Condition& like, const data::IndexSchema& used) const {
+    for (const data::IndexSchema& other : indexes_) {
+      const data::TextAnalysis analysis = data::TextAnalysis::OfLike(other);
+      if (other.column != used.column || analysis.changes_nothing() ||
+          analysis == data::TextAnalysis::OfLike(used))
+        continue;
+      return ErrorAt(like.relation->position, "the indexes ", used.name, " and ", other.name,
+                     " ask for different comparisons of ", used.column,
+                     ", so LIKE cannot follow both: drop one of them");
+    }
+    return absl::OkStatus();
+  }
+
   // Without `why`, a refusal has the general text.
   absl::Status AddFilter(const Condition& condition,
                          std::optional<absl::Status> why = std::nullopt) {
     if (const data::IndexSchema* index = IndexFor(condition)) {
+      if (condition.op == Operator::kLike)
+        THOLOS_RETURN_IF_ERROR(CheckOneAnalysis(condition, *index));
       result_.index_uses_.push_back(
           {result_.filters_.size(), index->name, data::IndexTerms(table_, *index)});
     } else if (condition.op == Operator::kLike) {

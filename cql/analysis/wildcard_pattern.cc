@@ -30,6 +30,19 @@ bool WildcardPattern::IsSimple(std::string_view pattern) {
   return !pattern.empty() && pattern.find_first_of(kPatternSymbols) == std::string_view::npos;
 }
 
+std::optional<std::string> WildcardPattern::AsSimple(std::string_view pattern) {
+  std::string simple;
+  for (size_t i = 0; i < pattern.size(); ++i) {
+    const bool escaped =
+        pattern[i] == '\\' && pattern.substr(i + 1, 1).find_first_of(kPatternSymbols) == 0;
+    const bool at_edge = !escaped && (i == 0 || i + 1 == pattern.size());
+    if (escaped) ++i;
+    if ((pattern[i] == '%' && !at_edge) || (pattern[i] == '_' && !escaped)) return std::nullopt;
+    simple += pattern[i];
+  }
+  return simple;
+}
+
 absl::StatusOr<WildcardPattern> WildcardPattern::Parse(std::string_view pattern,
                                                        data::TextAnalysis analysis) {
   if (pattern.size() > kBytesMax)

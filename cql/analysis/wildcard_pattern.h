@@ -6,6 +6,7 @@
 
 #include <bitset>
 #include <cstddef>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -27,6 +28,8 @@ class WildcardPattern {
                                                data::TextAnalysis analysis);
   // Whether data::LikePattern gives it the same meaning.
   static bool IsSimple(std::string_view pattern);
+  // The data::LikePattern of the same meaning, if there is one: escapes are removed.
+  static std::optional<std::string> AsSimple(std::string_view pattern);
 
   bool Matches(std::string_view value) const;
 

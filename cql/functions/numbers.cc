@@ -154,9 +154,14 @@ absl::StatusOr<Number> Widen(const Number& number, TypeId type) {
 absl::StatusOr<Number> Convert(TypeId from, const Number& number, TypeId to) {
   switch (to) {
     case TypeId::kFloat:
-      return static_cast<float>(AsDouble(number));
-    case TypeId::kDouble:
-      return AsDouble(number);
+    case TypeId::kDouble: {
+      const double wide = AsDouble(number);
+      const bool was_infinite =
+          (from == TypeId::kFloat || from == TypeId::kDouble) && std::isinf(wide);
+      if (!was_infinite && std::isinf(to == TypeId::kFloat ? static_cast<float>(wide) : wide))
+        return OutOfRangeOf(to);
+      return Widen(number, to);
+    }
     case TypeId::kVarint: {
       if (from == TypeId::kVarint) return number;
       THOLOS_ASSIGN_OR_RETURN(BigInteger whole, AsBigInteger(number, to));

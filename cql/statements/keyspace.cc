@@ -212,6 +212,11 @@ absl::StatusOr<PlanPtr> Analyze(const AlterKeyspaceStatement& statement, Analysi
     }
     data::KeyspaceSchema altered = *keyspace;
     THOLOS_RETURN_IF_ERROR(change.Apply(&altered));
+    if (change.replication && altered.replication == keyspace->replication &&
+        !cluster::FollowsRing(name)) {
+      if (const auto kept = KeptFactorWarnings(*change.replication, altered); !kept.empty())
+        return ErrorAt(change.replication_position, kept.front());
+    }
     return schema.WithAlteredKeyspace(std::move(altered), now_micros);
   };
   return PlanPtr(std::make_shared<SchemaPlan>(

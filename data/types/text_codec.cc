@@ -54,7 +54,7 @@ absl::StatusOr<Int> ParseInteger(std::string_view text) {
   return v;
 }
 
-// Beyond the range: infinity or zero, whichever is the nearest that the type has.
+// Beyond the range: infinity or zero, whichever is the nearest that the type has. Only zero is a rounding.
 bool RoundToRange(std::string_view text, double* v) {
   return absl::SimpleAtod(base::ToAbsl(text), v);
 }
@@ -77,7 +77,12 @@ absl::StatusOr<T> ParseFloating(std::string_view text) {
   }
   T v = 0;
   const std::errc error = ParseNumber(number, &v);
-  if (error == std::errc::result_out_of_range && RoundToRange(number, &v)) return v;
+  if (error == std::errc::result_out_of_range && RoundToRange(number, &v)) {
+    if (std::isfinite(v)) return v;
+    return Expected(sizeof(T) == sizeof(float) ? "a number within the range of float, 3.4e38"
+                                               : "a number within the range of double, 1.7e308",
+                    text);
+  }
   // Not "inf" and the like, which from_chars takes.
   if (error != std::errc() || !std::isfinite(v)) {
     return Expected("a number, NaN, Infinity or -Infinity", text);

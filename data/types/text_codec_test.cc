@@ -89,10 +89,8 @@ TEST(Text, OtherSpellings) {
       {TypeId::kInet, "fe80::1%eth0", "\xFE\x80" + std::string(13, '\0') + '\1'},
       {TypeId::kText, " 4 ", " 4 "},
       {TypeId::kDouble, "+1.5", EncodeDouble(1.5)},
-      // Beyond the range: what is nearest.
-      {TypeId::kDouble, "1e999", EncodeDouble(std::numeric_limits<double>::infinity())},
+      // Too near to zero: what is nearest.
       {TypeId::kDouble, "-1e-999", EncodeDouble(-0.0)},
-      {TypeId::kFloat, "-1e39", EncodeFloat(-std::numeric_limits<float>::infinity())},
       {TypeId::kFloat, "1e-46", EncodeFloat(0)},
       {TypeId::kFloat, "3.4028235e38", EncodeFloat(std::numeric_limits<float>::max())},
       {TypeId::kUuid, "{ABABABAB-abab-ABAB-ABAB-ABABABABABAB}", std::string(16, '\xAB')},
@@ -113,6 +111,10 @@ TEST(Text, ErrorsSayWhatWasExpected) {
     std::string message;
   } cases[] = {
       {TypeId::kSmallint, "", "expected an integer from -32768 to 32767, not \"\""},
+      {TypeId::kDouble, "1e999",
+       "expected a number within the range of double, 1.7e308, not \"1e999\""},
+      {TypeId::kFloat, "-1e39",
+       "expected a number within the range of float, 3.4e38, not \"-1e39\""},
       {TypeId::kInt, "4x", integer + "\"4x\""},
       {TypeId::kInt, "+-4", integer + "\"+-4\""},
       {TypeId::kInt, "+", integer + "\"+\""},

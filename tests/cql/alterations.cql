@@ -357,7 +357,7 @@ SELECT s, m FROM keys.rows;
 ALTER KEYSPACE keys WITH replication = {'class': 'NetworkTopologyStrategy', 'datacenter1': 2};
 -- UPDATED KEYSPACE keys
 ALTER KEYSPACE keys WITH replication = {'class': 'NetworkTopologyStrategy', 'replication_factor': 1};
--- OK
+-- error invalid: line 1:40 keys keeps the replication factor 2 in datacenter1. To change it, name the datacenter: 'datacenter1': 1
 SELECT replication FROM system_schema.keyspaces WHERE keyspace_name = 'keys';
 -- replication
 -- {'class': 'org.apache.cassandra.locator.NetworkTopologyStrategy', 'datacenter1': '2'}

@@ -92,10 +92,10 @@ SELECT * FROM t WHERE k = 1;
 UPDATE t SET a = a + 9223372036854775807 WHERE k = 4;
 -- OK
 UPDATE t SET a = a + 2 WHERE k = 4;
--- OK
+-- error invalid: the counter would overflow its 64 bits; nothing was counted
 SELECT a FROM t WHERE k = 4;
 -- a
--- -9223372036854775807
+-- 9223372036854775807
 
 # Rows, and the static one.
 UPDATE w SET a = a + 1 WHERE k = 1 AND r = 1;

@@ -114,3 +114,71 @@ ALTER TABLE parcels ADD s set<frozen<list<int>>>;
 -- UPDATED TABLE exact.parcels
 BEGIN TRANSACTION LET a = (SELECT ttl(m) AS ttls FROM parcels WHERE k = 1 AND c = 1); UPDATE parcels SET s = {a.ttls} WHERE k = 1 AND c = 2; COMMIT TRANSACTION;
 -- error invalid: a.ttls cannot be used as a value: frozen<list<int>>: after 0 parts: the bytes are cut short, too many, or a null where there may be none
+
+# A number that its type cannot hold is an error.
+CREATE TABLE measures (k int PRIMARY KEY, f float, d double);
+-- CREATED TABLE exact.measures
+INSERT INTO measures (k, f) VALUES (1, 1e39);
+-- error invalid: line 1:40 expected float for column 'f', found number 1e39 (expected a number within the range of float, 3.4e38, not "1e39")
+INSERT INTO measures JSON '{"k": 1, "f": -1e39}';
+-- error invalid: Error decoding JSON value for f: Unable to make float from "-1e39": expected a number within the range of float, 3.4e38, not "-1e39"
+INSERT INTO measures (k, d) VALUES (1, 1e999);
+-- error invalid: line 1:40 expected double for column 'd', found number 1e999 (expected a number within the range of double, 1.7e308, not "1e999")
+INSERT INTO measures (k, f, d) VALUES (1, Infinity, 1e39);
+-- OK
+SELECT CAST(d AS float) FROM measures;
+-- error invalid: the result is out of the range of float
+SELECT CAST(f AS double) AS wide FROM measures;
+-- wide
+-- Infinity
+CREATE TABLE hits (k int PRIMARY KEY, n counter);
+-- CREATED TABLE exact.hits
+UPDATE hits SET n = n + 9223372036854775807 WHERE k = 1;
+-- OK
+UPDATE hits SET n = n + 1 WHERE k = 1;
+-- error invalid: the counter would overflow its 64 bits; nothing was counted
+SELECT n FROM hits;
+-- n
+-- 9223372036854775807
+
+# An index does not change what LIKE means.
+CREATE TABLE files (k int PRIMARY KEY, name text, title text);
+-- CREATED TABLE exact.files
+CREATE INDEX plain_name ON files (name);
+-- UPDATED TABLE exact.files
+CREATE CUSTOM INDEX title_words ON files (title) USING 'org.apache.cassandra.index.sasi.SASIIndex' WITH OPTIONS = {'analyzed': 'true'};
+-- UPDATED TABLE exact.files
+INSERT INTO files (k, name, title) VALUES (1, 'report-1.pdf', 'the user_name field');
+-- OK
+INSERT INTO files (k, name, title) VALUES (2, 'Report-2.pdf', 'other');
+-- OK
+INSERT INTO files (k, name, title) VALUES (3, 'report-3.txt', 'other');
+-- OK
+SELECT k FROM files WHERE name LIKE 'report%.pdf';
+-- k
+-- 1
+SELECT k FROM files WHERE name LIKE 'report-_.txt';
+-- k
+-- 3
+INSERT INTO files (k, name) VALUES (4, '_draft');
+-- OK
+SELECT k FROM files WHERE name LIKE '\_dr%';
+-- k
+-- 4
+SELECT k FROM files WHERE name LIKE '_eport%';
+-- error invalid: index plain_name needs a LIKE value that begins with text, or with % and text: use ALLOW FILTERING
+SELECT k FROM files WHERE title LIKE 'us%me';
+-- error invalid: index title_words splits title into tokens, so a LIKE value can have % only at its beginning and its end, and _ only as \_
+SELECT k FROM files WHERE title LIKE 'user\_name';
+-- k
+-- 1
+CREATE CUSTOM INDEX folded_name ON files (name) USING 'StorageAttachedIndex' WITH OPTIONS = {'case_sensitive': 'false'};
+-- UPDATED TABLE exact.files
+SELECT k FROM files WHERE name LIKE 'REPORT%.pdf';
+-- k
+-- 1
+-- 2
+CREATE CUSTOM INDEX name_words ON files (name) USING 'org.apache.cassandra.index.sasi.SASIIndex' WITH OPTIONS = {'analyzed': 'true'};
+-- UPDATED TABLE exact.files
+SELECT k FROM files WHERE name LIKE 'report%';
+-- error invalid: line 1:27 the indexes name_words and folded_name ask for different comparisons of name, so LIKE cannot follow both: drop one of them

@@ -28,7 +28,7 @@ INSERT INTO t (k, c, plain, prefix, parts, lower, tags, words, bio, n) VALUES (1
 INSERT INTO t (k, c) VALUES (1, 5);
 -- OK
 
-# With an index, % and _ are wildcards anywhere only with ALLOW FILTERING.
+# With an index too, % and _ are wildcards anywhere.
 SELECT c FROM t WHERE lower LIKE 'PA_%L%' ALLOW FILTERING;
 -- c
 -- 1
@@ -41,7 +41,7 @@ SELECT c FROM t WHERE parts LIKE '%\% \_%' ALLOW FILTERING;
 -- 3
 SELECT c FROM t WHERE prefix LIKE 'P%l';
 -- c
--- (no rows)
+-- 1
 
 # Without an index.
 SELECT c FROM t WHERE plain LIKE 'Pav%';

@@ -36,7 +36,7 @@ SELECT k FROM t WHERE k = 6 AND ts > 'now' ALLOW FILTERING;
 -- k
 -- (no rows)
 
-INSERT INTO t (k, i, f, d, de, du, tp) VALUES (10, '2001:db8::1', 1e39, 1e-999, 1.50e3, 0s, '5:a b');
+INSERT INTO t (k, i, f, d, de, du, tp) VALUES (10, '2001:db8::1', Infinity, 1e-999, 1.50e3, 0s, '5:a b');
 -- OK
 INSERT INTO t (k, i, f, de, tp) VALUES (11, '', -1e-46, 1e-7, '@:a\:b');
 -- OK
@@ -54,7 +54,7 @@ SELECT CAST(i AS text), CAST(de AS text) FROM t WHERE k = 10;
 INSERT INTO t (k, tp) VALUES (12, '5');
 -- error invalid: line 1:35 expected frozen<tuple<int, text>> for column 'tp', found string '5' (expected 2 fields of frozen<tuple<int, text>> as (a, b) or a:b, not "5")
 
-INSERT INTO t JSON '{"k": 20, "b": "", "ts": "", "i": "", "d": "1e999", "de": "+1.5", "du": "", "u": "{123e4567-e89b-12d3-a456-426614174000}", "l": "[1, 2]", "m": "{\"a\": 1}"}';
+INSERT INTO t JSON '{"k": 20, "b": "", "ts": "", "i": "", "d": "Infinity", "de": "+1.5", "du": "", "u": "{123e4567-e89b-12d3-a456-426614174000}", "l": "[1, 2]", "m": "{\"a\": 1}"}';
 -- OK
 SELECT b, ts, i, d, de, du, u, l, m FROM t WHERE k = 20;
 -- b | ts | i | d | de | du | u | l | m

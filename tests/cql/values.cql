@@ -52,7 +52,7 @@ INSERT INTO t (k, d) VALUES (4, NaN);
 INSERT INTO t (k, d) VALUES (5, -Infinity);
 -- OK
 INSERT INTO t (k, d) VALUES (6, 1e999);
--- OK
+-- error invalid: line 1:33 expected double for column 'd', found number 1e999 (expected a number within the range of double, 1.7e308, not "1e999")
 INSERT INTO t (k, d) VALUES (7, 123456789012345678901234567890);
 -- OK
 SELECT k, x, d FROM t WHERE k IN (2, 3, 4, 5, 6, 7);
@@ -61,7 +61,6 @@ SELECT k, x, d FROM t WHERE k IN (2, 3, 4, 5, 6, 7);
 -- 3 | false | -1.5e+10
 -- 4 | null | NaN
 -- 5 | null | -Infinity
--- 6 | null | Infinity
 -- 7 | null | 1.2345678901234568e+29
 INSERT INTO t (k, x) VALUES (2, 1);
 -- error invalid: line 1:33 expected boolean for column 'x', found integer 1
