@@ -357,6 +357,9 @@ absl::StatusOr<std::vector<ring::NodeId>> RingMover::SourcesOf(const Metadata& n
       !outages.down.contains(transfer.others.back()))
     return std::vector{transfer.others.back()};
   StreamSources sources = ChooseSources(now, state, transfer, outages);
+  if (options_.faults.Has("dropped_replicas_not_awaited") &&
+      state.transition().replication_before.contains(transfer.keyspace))
+    return std::move(sources.nodes);
   if (options_.faults.Has("one_source_enough") && !sources.nodes.empty())
     return std::vector{sources.nodes[0]};
   if (sources.missing.empty()) {
@@ -372,6 +375,12 @@ absl::StatusOr<std::vector<ring::NodeId>> RingMover::SourcesOf(const Metadata& n
     }
     std::erase(sources.nodes, self());
     return std::move(sources.nodes);
+  }
+  if (sources.nodes.size() >= transfer.others_needed + transfer.far_needed) {
+    return absl::UnavailableError(
+        base::StrCat("node ", now.members.at(*sources.missing.begin()).node.internode.ToString(),
+                     " cannot be reached, and may have the only copy of writes to keyspace ",
+                     transfer.keyspace));
   }
   const bool far = std::ranges::any_of(
       transfer.far, [&](const ring::NodeId& node) { return sources.missing.contains(node); });

@@ -292,9 +292,7 @@ class RingMover {
   base::MonotonicTime merges_from_;
   NodeSet failed_neighbours_;  // of avoided_plan_
   std::optional<base::Endpoint> awaited_neighbour_;
-  uint64_t tidied_ = 0;      // the epoch of the members when what others keep was last dropped
-  uint64_t waited_for_ = 0;  // the switch that not all have heard of
-  base::MonotonicTime waiting_since_;
+  uint64_t tidied_ = 0;  // the epoch of the members when what others keep was last dropped
   base::MonotonicTime transfer_logged_until_;
   bool left_ = false;
   bool entering_;        // WaitUntilIn says what becomes of it

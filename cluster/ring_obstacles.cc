@@ -9,6 +9,7 @@
 #include "cluster/ring_entries.h"
 #include "cluster/ring_plan.h"
 #include "cluster/system_replication.h"
+#include "ring/quorums.h"
 
 namespace tholos::cluster {
 namespace {
@@ -86,6 +87,30 @@ bool SurvivorsHaveAllRoles(const Metadata& now, const ring::Transfer& transfer,
   return static_cast<size_t>(lacking) <= replicas.size() / 2;
 }
 
+// A change of replication can take a range from a whole datacenter, or from the one replica that took a write. Cleanup would erase
+// what they alone have, so each is needed until it is removed as dead. If the dead are a local quorum, that needs --force.
+NodeSet LostWithReplication(const Metadata& now, const ring::ClusterState& state,
+                            const ring::Transfer& transfer, const Outages& outages) {
+  NodeSet lost;
+  if (!state.transition().replication_before.contains(transfer.keyspace) ||
+      FollowsRing(transfer.keyspace) || transfer.keyspace == kExpendableKeyspace)
+    return lost;
+  const ring::TokenReplicas& replicas = ring::ReplicasOf(state, transfer);
+  for (const ring::NodeId& node : replicas.leaving) {
+    const auto is_local = [&](const ring::NodeId& other) {
+      return state.DatacenterOf(other) == state.DatacenterOf(node);
+    };
+    const auto is_dead = [&](const ring::NodeId& other) {
+      return is_local(other) && now.RemovesAsDead(other);
+    };
+    if (now.RemovesAsDead(node) ? 2 * absl::c_count_if(replicas.natural, is_dead) >
+                                      absl::c_count_if(replicas.natural, is_local)
+                                : outages.lasting.contains(node))
+      lost.insert(node);
+  }
+  return lost;
+}
+
 }  // namespace
 
 StreamSources ChooseSources(const Metadata& now, const ring::ClusterState& state,
@@ -111,6 +136,9 @@ StreamSources ChooseSources(const Metadata& now, const ring::ClusterState& state
     if (!enough && transfer.replaced.has_value()) sources.missing.insert(*transfer.replaced);
   }
   const ring::TokenReplicas& replicas = ring::ReplicasOf(state, transfer);
+  const NodeSet lost = LostWithReplication(now, state, transfer, outages);
+  enough &= lost.empty();
+  sources.missing.insert(lost.begin(), lost.end());
   const bool expendable = transfer.keyspace == kExpendableKeyspace;
   absl::erase_if(sources.missing, [&](const ring::NodeId& node) {
     if (now.RemovesAsDead(node) &&
@@ -134,9 +162,25 @@ StreamSources ChooseSources(const Metadata& now, const ring::ClusterState& state
   return sources;
 }
 
+NodeSet QuorumOfOldRing(const Metadata& now, NodeSet unaware) {
+  absl::erase_if(unaware, [&now](const ring::NodeId& id) { return now.RemovesAsDead(id); });
+  for (const auto& [id, turn] : now.turns)
+    if (turn.dead) unaware.erase(turn.replaces.value_or(id));
+  if (unaware.empty() || !now.ring_change.has_value()) return {};
+  Metadata before = now;
+  before.ring_change->switched = false;
+  if (auto schema = now.schema->WithoutKeyspace(kExpendableKeyspace, 0); schema.ok())
+    before.schema = std::make_shared<const data::Schema>(*std::move(schema));
+  const bool are_quorum =
+      !ring::KeyspaceWithAQuorum(*before.State(), {unaware.begin(), unaware.end()}, /*moving=*/true)
+           .empty();
+  return are_quorum ? unaware : NodeSet();
+}
+
 Obstacles FindObstacles(const Metadata& now, const NodeSet& down) {
   Obstacles obstacles;
-  if (down.empty() || !now.ring_change.has_value() || now.ring_change->switched) return obstacles;
+  if (down.empty() || !now.ring_change.has_value()) return obstacles;
+  if (now.ring_change->switched) return {.blockers = QuorumOfOldRing(now, down)};
   const ring::ClusterState::Ptr state = now.State();
   const Outages outages{down, down};
   for (const ring::NodeId& receiver : ring::Receivers(*state)) {

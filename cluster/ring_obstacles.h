@@ -1,7 +1,7 @@
 // What a ring change needs of nodes that are down, and which command lets it end. All functions are pure.
 //
 // A change waits for a node that is down if the node has to receive data, or if too few other replicas are
-// left to stream from. The way out is `tholos remove` with all such nodes, and with --force if writes may
+// left to stream from, or if a change of replication takes a range from it. The way out is `tholos remove` with all such nodes, and with --force if writes may
 // exist on them alone. FindWayOut does not derive that command from rules: it applies candidates to the
 // metadata, as the log would, until nothing is in the way.
 #pragma once
@@ -33,6 +33,10 @@ struct StreamSources {
 // source that keeps its copy, or that it removes as dead. Any other source would drop what may be the last copy.
 StreamSources ChooseSources(const Metadata& now, const ring::ClusterState& state,
                             const ring::Transfer& transfer, const Outages& outages);
+
+// The running change has switched, and `unaware` may not know it. Returns them if they could still answer reads at a quorum of the old
+// replicas. Nodes that are being removed or replaced as dead, or wait for that, do not count.
+NodeSet QuorumOfOldRing(const Metadata& now, NodeSet unaware);
 
 // What the running change lacks if the nodes that are down stay down.
 struct Obstacles {

@@ -2,31 +2,27 @@
 #include <algorithm>
 #include <utility>
 
-#include "absl/container/flat_hash_set.h"
 #include "base/strings.h"
 #include "cluster/proposal_time.h"
 #include "cluster/repair_notice.h"
 #include "cluster/ring_mover.h"
-#include "cluster/system_replication.h"
 #include "cluster/voters.h"
-#include "ring/quorums.h"
 
 namespace tholos::cluster {
 namespace {
 
 constexpr absl::Duration kTellTime = absl::Milliseconds(500);
-// A dead node is waited for so long.
-constexpr absl::Duration kAwayMax = absl::Seconds(30);
+constexpr absl::Duration kLogEvery = absl::Seconds(30);
 
 }  // namespace
 
 // A node that has not heard of the switch may still plan reads by the old ring, and answer them. It does
 // no harm as long as such nodes are no quorum of a range that moves: one that knows better refuses. Where they
-// are, they are waited for, but not for ever: most are dead.
+// are, they are waited for until they are back, or an operator has declared them dead.
 bool RingMover::NobodyReadsByTheOldRing() {
   if (options_.faults.Has("settled_at_once")) return true;
   const Metadata& now = metadata();
-  absl::flat_hash_set<ring::NodeId> behind;
+  NodeSet behind;
   for (const auto& [id, member] : now.members) {
     if (now.RemovesAsDead(id)) continue;
     const gossip::EndpointState* state = deps_.gossiper.state().Find(id);
@@ -35,21 +31,7 @@ bool RingMover::NobodyReadsByTheOldRing() {
     if (deps_.gossiper.IsAlive(id)) return false;
     behind.insert(id);
   }
-  Metadata before = now;
-  before.ring_change->switched = false;
-  if (auto schema = now.schema->WithoutKeyspace(kExpendableKeyspace, 0); schema.ok())
-    before.schema = std::make_shared<const data::Schema>(*std::move(schema));
-  const std::string keyspace = ring::KeyspaceWithAQuorum(*before.State(), behind, /*moving=*/true);
-  if (keyspace.empty()) return true;
-  if (std::exchange(waited_for_, now.members_epoch) != now.members_epoch)
-    waiting_since_ = deps_.clock.Now();
-  if (deps_.clock.Now() - waiting_since_ < kAwayMax) return false;
-  deps_.log.Warning(
-      "ring", base::StrCat(now.ring_change->what, ": ends without ", behind.size(),
-                           " nodes that cannot be reached. If they run, they may answer reads of "
-                           "keyspace ",
-                           keyspace, " by the old ring until they learn of the change"));
-  return true;
+  return QuorumOfOldRing(now, behind).empty();
 }
 
 // Who leaves has handed its vote over, and there are as many voters as there will be: the next node that
@@ -89,7 +71,7 @@ base::Task<bool> RingMover::LeavingNodesHaveTransferred() {
     if (now->RemovesAsDead(id)) continue;
     if (co_await options_.has_transferred(member.node.internode)) continue;
     if (deps_.clock.Now() >= transfer_logged_until_) {
-      transfer_logged_until_ = deps_.clock.Now() + kAwayMax;
+      transfer_logged_until_ = deps_.clock.Now() + kLogEvery;
       deps_.log.Info("ring", base::StrCat("waiting for node ", member.node.internode.ToString(),
                                           " to transfer its hints and its batchlog; stopping that "
                                           "node ends the wait and loses them"));

@@ -72,7 +72,7 @@ base::Task<absl::StatusOr<SchemaServiceImpl::Warnings>> SchemaServiceImpl::Apply
     co_return Timeout(
         reached,
         base::StrCat(
-            "the TRUNCATE is accepted, but has not reached a quorum of the replicas of keyspace ",
+            "the change is accepted, but has not reached a quorum of the replicas of keyspace ",
             keyspace, "; it takes effect there when they return"));
   }
   if (const std::string keyspace = ring::KeyspaceWithAQuorum(*deps_.state.Get(), away);
@@ -107,8 +107,11 @@ base::Task<absl::StatusOr<uint64_t>> SchemaServiceImpl::ChangeLog(
       next = data::WithViewsInStep(*next, deps_.clock.WallMicros());
     if (next.ok()) {
       *truncated = TruncatedKeyspaces(*now->schema, *next);
-      if (absl::Status refusal = CheckTruncation(*now, *truncated, NodesDown(*now)); !refusal.ok())
-        next = std::move(refusal);
+      const std::vector<std::string> recreated = KeyspacesOfRecreatedTables(*now->schema, *next);
+      absl::Status refusal = CheckTruncation(*now, *truncated, NodesDown(*now));
+      refusal.Update(CheckRecreation(*now, recreated, NodesDown(*now)));
+      truncated->insert(truncated->end(), recreated.begin(), recreated.end());
+      if (!refusal.ok()) next = std::move(refusal);
     }
     if (!next.ok() || next->digest() == now->schema->digest()) {
       if (newest && next.ok()) co_return now->schema_epoch;

@@ -18,6 +18,10 @@ namespace tholos::cluster {
 // The keyspaces in which `next` has truncated a table of `before`, or has put a restored one in its place.
 std::vector<std::string> TruncatedKeyspaces(const data::Schema& before, const data::Schema& next);
 
+// The keyspaces in which `next` has a new table under a name that may have been dropped. For nodes that have missed the DROP, that is a TRUNCATE.
+std::vector<std::string> KeyspacesOfRecreatedTables(const data::Schema& before,
+                                                    const data::Schema& next);
+
 // The first of `keyspaces` in which `nodes` are a QUORUM or LOCAL_QUORUM of some token range, or
 // an empty string.
 std::string KeyspaceLeftBehind(const ring::ClusterState& state,
@@ -27,6 +31,9 @@ std::string KeyspaceLeftBehind(const ring::ClusterState& state,
 // OK if tables of `keyspaces` may be truncated while `down` cannot be reached. kTruncate during a
 // rolling upgrade, kUnavailable if `down` are a quorum.
 absl::Status CheckTruncation(const Metadata& now, const std::vector<std::string>& keyspaces,
+                             const absl::flat_hash_set<ring::NodeId>& down);
+// The same for tables that are created again. kUnavailable if `down` are a quorum.
+absl::Status CheckRecreation(const Metadata& now, const std::vector<std::string>& keyspaces,
                              const absl::flat_hash_set<ring::NodeId>& down);
 
 }  // namespace tholos::cluster

@@ -77,18 +77,43 @@ TEST(EmergencyTest, AForcedRemovalGoesOnWithoutANodeThatIsRebuiltWhenItIsBack) {
   EXPECT_EQ(copies, 3 * Emergency::kRows);
 }
 
-TEST(EmergencyTest, ALostDatacenterIsRemovedNodeByNodeAndNoRoleIsLost) {
+TEST(EmergencyTest, ALostDatacenterIsRemovedByForceAndNoRoleIsLost) {
   Emergency story({"dc1", "dc1", "dc1", "dc1", "dc2", "dc2", "dc2"}, Emergency::Spread(3, 3));
   story.AddRoles();
   story.Lose({4, 5, 6});
   story.Alter(Emergency::Spread(3, 0));
-  ASSERT_TRUE(story.Rests());
-  for (const int n : {4, 5, 6}) {
-    story.Remove(n);
-    ASSERT_TRUE(story.Rests()) << story.Printed();
-  }
+  EXPECT_EQ(story.Printed(), "tholos remove 10.0.0.5:7000 10.0.0.6:7000 10.0.0.7:7000 --force");
+  for (const int n : {4, 5, 6}) story.Remove(n, /*forced=*/true);
+  ASSERT_TRUE(story.Rests()) << story.Printed();
+  EXPECT_EQ(story.Now()->members.size(), 4);
   EXPECT_EQ(story.Roles(), 20);
   EXPECT_EQ(story.Count("t.rows"), Emergency::kRows);
+}
+
+TEST(EmergencyTest, ADatacenterThatIsDroppedWhileItIsDownHandsOverItsWrites) {
+  for (const bool bug : {false, true}) {
+    Emergency story({"dc1", "dc1", "dc1", "dc2"}, Emergency::Spread(3, 1),
+                    {bug ? "dropped_replicas_not_awaited" : ""});
+    story.cluster().network().SetFilter([](const rpc::SimNetwork::Sent& sent) {
+      const bool lost = sent.verb == rpc::Verb::kWrite || sent.verb == rpc::Verb::kForwardWrite ||
+                        sent.verb == rpc::Verb::kHint;
+      return lost && sent.from == "n3" && sent.to != "n3" ? absl::InfiniteDuration()
+                                                          : absl::ZeroDuration();
+    });
+    ASSERT_EQ(story.cluster()
+                  .QueryAndWait(3, "INSERT INTO t.rows (k) VALUES (-1)",
+                                AtLevel(Emergency::Level::kLocalQuorum))
+                  .status(),
+              absl::OkStatus());
+    story.cluster().Kill(3);
+    story.Pass(absl::Seconds(20));
+    story.Alter(Emergency::Spread(3, 0));
+    EXPECT_FALSE(story.Rests());
+    story.cluster().Boot(3);
+    ASSERT_TRUE(story.AllUpAndResting());
+    story.Pass(absl::Minutes(1));
+    EXPECT_EQ(story.Count("t.rows"), Emergency::kRows + (bug ? 0 : 1));
+  }
 }
 
 TEST(EmergencyTest, AReplicationChangeThatWaitsForALostDatacenterIsNotUndone) {
@@ -99,6 +124,28 @@ TEST(EmergencyTest, AReplicationChangeThatWaitsForALostDatacenterIsNotUndone) {
   for (const int n : {3, 4}) story.Remove(n, /*forced=*/true);
   ASSERT_TRUE(story.Rests());
   for (const int n : {0, 1, 2}) EXPECT_EQ(story.Stored(n), Emergency::kRows);
+}
+
+// If the node were only cut off, it would answer reads by the old ring.
+TEST(EmergencyTest, AChangeDoesNotEndWithoutAQuorumOfTheOldReplicas) {
+  for (const bool returns : {false, true}) {
+    Emergency story({"dc1", "dc1", "dc1", "dc1"}, Emergency::Simple(1));
+    story.cluster().Join(4);
+    const auto has_switched = [&story](int n) {
+      const auto& change = story.cluster().node(n)->metadata().metadata()->ring_change;
+      return change.has_value() && change->switched;
+    };
+    ASSERT_TRUE(story.Until([&] { return has_switched(0) || has_switched(1) || has_switched(2); }));
+    story.cluster().Kill(3);
+    EXPECT_FALSE(story.Rests());
+    EXPECT_THAT(story.Printed(), testing::StartsWith("tholos remove 10.0.0.4:7000"));
+    if (returns) {
+      story.cluster().Boot(3);
+    } else {
+      story.Remove(3, /*forced=*/true);
+    }
+    EXPECT_TRUE(story.Rests());
+  }
 }
 
 TEST(EmergencyTest, ADecommissionWaitsForADeadReceiver) {

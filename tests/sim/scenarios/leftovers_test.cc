@@ -54,6 +54,11 @@ class Leftovers : public RingStory {
     Alter(Spread(3, 0));
     EXPECT_TRUE(Rests());
   }
+  // The change needs the node until it ends. Returns before the node has cleaned up.
+  void LoseUnnoticed() {
+    Alter(Spread(3, 0));
+    EXPECT_TRUE(Until([this] { return !Now()->ring_change.has_value(); }));
+  }
   void DeleteAndPurge() {
     Run("ALTER TABLE t.rows WITH tombstone_gc = {'mode': 'immediate'}");
     for (int k = 0; k < kRows; ++k) Run(base::StrCat("DELETE FROM t.rows WHERE k = ", k));
@@ -100,9 +105,9 @@ TEST(LeftoversTest, ADatacenterIsDroppedAndAddedAgain) {
 
 TEST(LeftoversTest, ANodeThatWasDownSeesOnlyTheLastMetadata) {
   Leftovers story;
+  story.LoseUnnoticed();
   story.cluster().PowerLoss(Leftovers::kFar);
   story.Pass(absl::Seconds(20));
-  story.Lose();
   story.DeleteAndPurge();
   story.Regain();
   story.OutrunTheLog();
@@ -112,9 +117,10 @@ TEST(LeftoversTest, ANodeThatWasDownSeesOnlyTheLastMetadata) {
 
 TEST(LeftoversTest, ANodeThatWasCutOffStillServesTheRangesWhenItRegainsThem) {
   Leftovers story;
+  story.LoseUnnoticed();
   story.cluster().network().Isolate(story.cluster().name(Leftovers::kFar));
   story.Pass(absl::Seconds(20));
-  story.Lose();
+  ASSERT_EQ(story.Stored(Leftovers::kFar), Leftovers::kRows);
   story.DeleteAndPurge();
   story.Regain();
   story.OutrunTheLog();

@@ -178,6 +178,19 @@ TEST(Truncate, IsRefusedWhileAQuorumOfSomeRangeIsDownAndThenLosesNothing) {
   EXPECT_EQ(story.Numbers(0, "SELECT k FROM t.rows").size(), 20);
 }
 
+// A quorum that is cut off would take writes for the old table, and lose them.
+TEST(Truncate, ADroppedTableIsNotCreatedAgainWhileAQuorumIsDown) {
+  CqlStory story(3, 1);
+  ASSERT_TRUE(story.Start() && story.CreateTable("rows", kRowColumns));
+  story.Kill(2);
+  ASSERT_EQ(story.Run(0, "DROP TABLE t.rows"), absl::OkStatus());
+  const std::string create = "CREATE TABLE t.rows (k bigint PRIMARY KEY)";
+  EXPECT_THAT(story.Run(0, create).ToString(), HasSubstr("the table was not created"));
+  EXPECT_EQ(story.Run(0, "CREATE TABLE t.other (k bigint PRIMARY KEY)"), absl::OkStatus());
+  ASSERT_TRUE(story.Boot(2));
+  EXPECT_EQ(story.Run(0, create), absl::OkStatus());
+}
+
 TEST(Truncate, ACounterFoldThatWasReadBeforeItIsNotWrittenAfterIt) {
   CqlStory story(3, 3);
   ASSERT_TRUE(story.Start() && story.CreateTable("hits", "k bigint PRIMARY KEY, n counter"));

@@ -221,14 +221,9 @@ Task<void> Year::LostDatacenter() {
   for (const int n : lost) dead.push_back(Die(n));
   co_await TakeOverIfVotersAreLost();
   world_.ResumeClients();
-  // A system keyspace may have begun to adapt by itself. That change needs the lost nodes as sources,
-  // and prints the forced removal as its way out.
-  const bool interrupted = world_.Metadata()->ring_change.has_value();
   co_await SendAlter({3, 0});
-  if (!interrupted) {
-    co_await world_.Await("the end of ALTER KEYSPACE without the lost datacenter",
-                          [this] { return !world_.Metadata()->ring_change.has_value(); });
-  }
+  // That change, or one of a system keyspace, needs the lost nodes as sources, and prints the forced removal as its way out.
+  const bool interrupted = world_.Metadata()->ring_change.has_value();
   const bool one_by_one = !interrupted && world_.Chance(0.5);
   const Micros began = world_.now();
   const auto remove = [&](Dead each) -> Task<void> {
