@@ -3,6 +3,7 @@ tholos_module(backup
     cluster_snapshot.cc
     bulk_load.cc
     choice.cc
+    commit_pause.cc
     context.cc
     coverage.cc
     create.cc
@@ -34,7 +35,7 @@ tholos_module(backup
     window.cc
     worker.cc
     transaction_replay.cc
-  SEEDED bulk_load.cc cluster_snapshot.cc create.cc log_replay.cc retention.cc scheduler.cc sources_backup.cc
+  SEEDED bulk_load.cc commit_pause.cc cluster_snapshot.cc create.cc log_replay.cc retention.cc scheduler.cc sources_backup.cc
   DEPS base data encryption sstable ring rpc storage gossip replica coordinator cluster
   TESTS
     encrypted_store_test.cc

@@ -149,6 +149,12 @@ bool HasName(const data::Schema& schema, const std::string& name) {
                              [&name](const auto& table) { return table->QualifiedName() == name; });
 }
 
+Task<absl::StatusOr<bool>> NewestBackupHasLogs(Store& store, RestoreRequest request) {
+  request.at_micros = RestoreRequest::kLatest;
+  THOLOS_CO_ASSIGN_OR_RETURN(const auto found, co_await FindCandidates(store, request));
+  co_return !found.front().manifest.log_stream.IsNil();
+}
+
 Task<absl::StatusOr<std::string>> ChooseBackup(Store& store, Job& job, RestoreRequest request) {
   if (!request.id.empty()) co_return request.id;
   THOLOS_CO_ASSIGN_OR_RETURN(std::vector<Candidate> found, co_await FindCandidates(store, request));

@@ -13,5 +13,7 @@ Task<absl::StatusOr<std::string>> ChooseBackup(Store& store, Job& job, RestoreRe
 
 // Whether there is such a keyspace or table.
 bool HasName(const data::Schema& schema, const std::string& name);
+// Whether logs were shipped after the newest backup that has what `request` names.
+Task<absl::StatusOr<bool>> NewestBackupHasLogs(Store& store, RestoreRequest request);
 
 }  // namespace tholos::backup

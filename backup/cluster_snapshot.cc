@@ -4,6 +4,7 @@
 #include <cstdlib>
 
 #include "absl/strings/str_join.h"
+#include "backup/commit_pause.h"
 #include "backup/coverage.h"
 #include "backup/open_transactions.h"
 #include "backup/text.h"
@@ -48,20 +49,59 @@ Task<absl::Status> ClusterSnapshot::Take(std::vector<std::string> names, bool pa
   for (const auto& table : tables) step.tables.push_back(table->id);
   for (const auto& [node, member] : metadata->members) LeaveOut(node, peers_.CheckUp(node));
   if (!partial) THOLOS_CO_RETURN_IF_ERROR(CheckLiveNodes());
-  asked_ = peers_.LiveMembers();
-  const auto answers = co_await peers_.RunOnAll(asked_, Step::kSnapshot, EncodeRecord(step), job_);
+  THOLOS_CO_ASSIGN_OR_RETURN(const auto answers, co_await TakeAsOneCut(step, names, partial));
   for (size_t i = 0; i < asked_.size(); ++i) {
     auto result = answers[i].ok() ? DecodeRecord<SnapshotResult>(*answers[i], "a snapshot")
                                   : answers[i].status();
     LeaveOut(asked_[i], result.status());
-    if (result.ok() && result->copies.size() == tables.size())
-      results[asked_[i]] = *std::move(result);
+    if (!result.ok() || result->copies.size() != tables.size()) continue;
+    results[asked_[i]] = *std::move(result);
+    absent.erase(asked_[i]);
   }
+  for (const auto& [node, member] : metadata->members)
+    if (!results.contains(node) && !absent.contains(node)) LeaveOut(node, peers_.CheckUp(node));
   for (const auto& [node, why] : absent)
     if (absl::IsAlreadyExists(why)) co_return why;
   if (with_logs) co_await FinishTransactions(partial);
   SettleTimes(context_.clock.Now() - asked_at);
   co_return co_await CatchUpWithNodes(std::move(names));
+}
+
+// Each attempt has twice the time of the one before it.
+Task<absl::StatusOr<std::vector<absl::StatusOr<std::string>>>> ClusterSnapshot::TakeAsOneCut(
+    SnapshotStep step, std::vector<std::string> names, bool partial) {
+  constexpr int kAttemptsMax = 4;
+  constexpr absl::Duration kRest = absl::Milliseconds(500);
+  PauseStep pause{.snapshot = name_, .lease_millis = 1000};
+  for (const auto& table : tables)
+    if (std::ranges::count(pause.keyspaces, table->keyspace) == 0)
+      pause.keyspaces.push_back(table->keyspace);
+  const bool pauses =
+      metadata->FormatLevel() >= kCommitPauseLevel && !context_.faults.Has("backup_is_no_cut");
+  for (int attempt = 1; pauses; ++attempt, pause.lease_millis *= 2) {
+    asked_ = peers_.LiveMembers();
+    pause.name = context_.NewName();
+    PausedSnapshots taken =
+        co_await SnapshotInPause(peers_, job_, asked_, pause, EncodeRecord(step),
+                                 /*skips_silent=*/attempt == kAttemptsMax);
+    if (taken.cut.ok() && std::ranges::any_of(peers_.LiveMembers(), [this](const auto& node) {
+          return std::ranges::count(asked_, node) == 0;
+        }))
+      taken.cut = absl::AbortedError("a node has returned while the snapshots were taken");
+    if (taken.cut.ok() || std::ranges::any_of(taken.answers, [](const auto& answer) {
+          return absl::IsAlreadyExists(answer.status());
+        }))
+      co_return std::move(taken.answers);
+    if (!taken.answers.empty()) co_await Remove(names);
+    if (absl::IsAborted(taken.cut) && attempt < kAttemptsMax && !job_.stop &&
+        co_await context_.runner.Sleep(kRest))
+      continue;
+    no_cut = absl::UnavailableError(taken.cut.message());
+    if (!partial) co_return no_cut;
+    break;
+  }
+  asked_ = peers_.LiveMembers();
+  co_return co_await peers_.RunOnAll(asked_, Step::kSnapshot, EncodeRecord(step), job_);
 }
 
 void ClusterSnapshot::LeaveOut(const ring::NodeId& node, const absl::Status& why) {
@@ -87,7 +127,7 @@ absl::Status ClusterSnapshot::CheckCoverage() const {
         lacking == lack_commits_.end() ? Uncovered(i) : Uncovered(i, lacking->second);
     if (!uncovered.empty()) return TooFewReplicas(*tables[i]);
   }
-  return absl::OkStatus();
+  return no_cut;
 }
 
 Task<void> ClusterSnapshot::Remove(std::vector<std::string> names) {

@@ -40,11 +40,17 @@ class ClusterSnapshot {
   int64_t began_micros = 0;
   int64_t ended_micros = 0;
   bool may_have_transactions = false;
+  // Why a partial backup may have part of a logged batch or of a transaction.
+  absl::Status no_cut;
 
  private:
   absl::Status TooFewReplicas(const data::TableSchema& table) const;
 
   absl::Status CheckLiveNodes() const;
+
+  // Runs the step on `asked_`, which it sets, and returns their answers.
+  Task<absl::StatusOr<std::vector<absl::StatusOr<std::string>>>> TakeAsOneCut(
+      SnapshotStep step, std::vector<std::string> names, bool partial);
 
   // The second round reads the clocks when all nodes have finished (open_transactions.h).
   Task<void> FinishTransactions(bool partial);

@@ -22,13 +22,14 @@
 #include "replica/range_fetch.h"
 #include "replica/repair_state.h"
 
+namespace tholos::coordinator {
+class ClusterCoordinator;
+}
+
 namespace tholos::backup {
 
 // Adds what is missing from the staged tables of system_auth to the cluster's roles, and reports each change.
 using RestoreRoles = std::function<Task<absl::Status>(std::function<void(std::string)> report)>;
-
-// Completes or aborts the transaction of an encoded record.
-using FinishTransaction = std::function<Task<absl::Status>(std::string record, base::Deadline)>;
 
 // coordinator::ViewUpkeep::EnterRows.
 using EnterRows =
@@ -59,7 +60,7 @@ struct Context {
   replica::RangeFetcher* fetcher = nullptr;
   std::function<void()> request_cleanup = nullptr;
   RestoreRoles restore_roles = nullptr;
-  FinishTransaction finish_transaction = nullptr;
+  coordinator::ClusterCoordinator* coordinator = nullptr;
   EnterRows enter_rows = nullptr;
 
   bool started = false;

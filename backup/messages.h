@@ -26,6 +26,11 @@ enum class Step : uint8_t {
   kCancel = 10,              // ends the node's jobs
   kWindow = 11,              // -> Context::window_error
   kFinishTransactions = 12,  // SnapshotStep with Paxos tables -> FinishedTransactions
+  // These take a PauseStep (commit_pause.h).
+  kPauseCommits = 13,
+  kCompleteBatchlog = 14,
+  kAwaitCut = 15,
+  kResumeCommits = 16,
 };
 
 struct Request {
@@ -64,6 +69,15 @@ struct SnapshotResult {
   static auto Fields(auto& m) {
     return std::tie(m.epoch, m.began_micros, m.ended_micros, m.copies);
   }
+};
+
+struct PauseStep {
+  std::string name;  // of this pause
+  std::string snapshot;
+  std::vector<std::string> keyspaces;
+  uint64_t lease_millis = 0;
+
+  static auto Fields(auto& m) { return std::tie(m.name, m.snapshot, m.keyspaces, m.lease_millis); }
 };
 
 struct FindStep {

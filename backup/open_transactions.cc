@@ -5,6 +5,7 @@
 
 #include "backup/text.h"
 #include "base/status_macros.h"
+#include "coordinator/coordinator_impl.h"
 #include "coordinator/transaction/record.h"
 #include "data/pages.h"
 
@@ -39,8 +40,8 @@ Task<absl::Status> FinishCommits(Context& context, std::vector<std::string> comm
   if (!commits.empty()) co_await context.runner.Sleep(kCoordinatorTime);
   for (std::string& commit : commits) {
     if (stop) co_return absl::CancelledError("the backup was stopped");
-    const absl::Status status =
-        co_await context.finish_transaction(std::move(commit), context.clock.Now() + kFinishTime);
+    const absl::Status status = co_await context.coordinator->FinishTransaction(
+        std::move(commit), context.clock.Now() + kFinishTime);
     if (!status.ok())
       co_return absl::UnavailableError("an open transaction cannot be completed: " +
                                        MessageOf(status));

@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_join.h"
 #include "backup/bulk_load.h"
+#include "backup/choice.h"
 #include "backup/encrypted_store.h"
 #include "backup/restore_room.h"
 #include "backup/restore_schema.h"
@@ -70,12 +71,15 @@ class Restore {
       co_return absl::OkStatus();
     }
     if (request_.from == From::kBackup) {
-      if (request_.id.empty()) request_.id = BackupOfEarlierStart();
+      const bool is_recovery = request_.IsRecovery();
+      const std::string begun = request_.id.empty() ? BackupOfEarlierStart() : "";
       THOLOS_CO_ASSIGN_OR_RETURN(store_,
                                  context_.OpenStore(request_.location, job_.stop, /*brief=*/true));
       authenticates_ =
           store_->encryption() == Store::Encryption::kOn && !request_.allow_unencrypted;
       THOLOS_CO_ASSIGN_OR_RETURN(store_, context_.OpenStore(Location(), job_.stop, /*brief=*/true));
+      if (is_recovery) THOLOS_CO_RETURN_IF_ERROR(co_await Insist([this] { return AimAtLatest(); }));
+      if (!begun.empty()) request_.id = begun;
     }
     THOLOS_CO_RETURN_IF_ERROR(co_await Insist([this] { return FindSources(); }));
     THOLOS_CO_RETURN_IF_ERROR(Plan(*context_.cluster.log().metadata()->schema));
@@ -125,6 +129,14 @@ class Restore {
   }
 
   // Step 1 -----------------------------------------------------------------------------------------
+
+  // Without shipped logs, the latest state is a backup.
+  Task<absl::Status> AimAtLatest() {
+    THOLOS_CO_ASSIGN_OR_RETURN(const bool has_logs,
+                               co_await NewestBackupHasLogs(*store_, request_));
+    if (has_logs) request_.at_micros = RestoreRequest::kLatest;
+    co_return absl::OkStatus();
+  }
 
   Task<absl::Status> FindSources() {
     if (request_.from == From::kBackup) {
@@ -230,6 +242,7 @@ class Restore {
           staged != nullptr && IsOfThisJob(*staged) && staged->comment == source.origin;
       target.table.generation = 0;
       target.table.id = resumes ? staged->id : NewId(target.table);
+      if (present != nullptr) KeepSafeguards(*present, &target.table);
       AvoidIndexNames(schema, &target.table);
       THOLOS_RETURN_IF_ERROR(
           FitViews(schema, target.table.name != source.table.name, &target.table));

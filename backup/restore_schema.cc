@@ -9,9 +9,13 @@
 #include "absl/strings/strip.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
+#include "data/counter.h"
+#include "data/schema/compact.h"
 #include "data/schema/indexes.h"
+#include "data/schema/purge_option.h"
 #include "data/schema/resolve.h"
 #include "data/schema/staging.h"
+#include "data/schema/transactional.h"
 #include "data/schema/views.h"
 
 namespace tholos::backup {
@@ -112,6 +116,14 @@ data::TableSchema MovedTable(data::TableSchema table, const std::string& keyspac
   for (data::ColumnSchema& column : table.columns)
     column.type = MovedDataType(column.type, keyspace);
   return table;
+}
+
+void KeepSafeguards(const data::TableSchema& replaced, data::TableSchema* restored) {
+  if (data::HasTransactionalMode(replaced) && !data::IsCounterTable(*restored) &&
+      !data::IsCompact(*restored))
+    data::CopyTransactionalMode(replaced, restored);
+  if (const int32_t seconds = data::PurgeSecondsOf(replaced); seconds != 0)
+    data::SetPurgeSeconds(seconds, restored);
 }
 
 void AvoidIndexNames(const data::Schema& schema, data::TableSchema* table) {

@@ -52,4 +52,8 @@ absl::StatusOr<data::Schema> WithStagedTable(const data::TableSchema& table,
 absl::StatusOr<data::Schema> WithStagedTableInPlace(const data::TableSchema& table,
                                                     data::Schema schema, int64_t now_micros);
 
+// A restored table keeps the transactional_mode and purge_within_seconds of the one that it replaces, where that has them.
+// Applications and promises of erasure rely on them, whatever the age of the rows.
+void KeepSafeguards(const data::TableSchema& replaced, data::TableSchema* restored);
+
 }  // namespace tholos::backup

@@ -54,9 +54,9 @@ Service::Service(std::unique_ptr<Context> context)
 
 void Service::Attach(storage::Engine& engine, replica::RangeFetcher& fetcher,
                      std::function<void()> request_cleanup, RestoreRoles restore_roles,
-                     FinishTransaction finish_transaction, EnterRows enter_rows) {
+                     coordinator::ClusterCoordinator& coordinator, EnterRows enter_rows) {
   context_->enter_rows = std::move(enter_rows);
-  context_->finish_transaction = std::move(finish_transaction);
+  context_->coordinator = &coordinator;
   context_->restore_roles = std::move(restore_roles);
   context_->engine = &engine;
   context_->fetcher = &fetcher;

@@ -47,7 +47,7 @@ class Service {
   const std::string& window_error() const { return context_->window_error; }
   void Attach(storage::Engine& engine, replica::RangeFetcher& fetcher,
               std::function<void()> request_cleanup, RestoreRoles restore_roles,
-              FinishTransaction finish_transaction, EnterRows enter_rows);
+              coordinator::ClusterCoordinator& coordinator, EnterRows enter_rows);
   Task<void> Start();
   void BeginStop();
   Task<void> Stop();

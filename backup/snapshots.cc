@@ -138,11 +138,22 @@ int64_t Snapshots::ExpiryOf(const SnapshotNote& note) const {
 // Taking, finding and removing -------------------------------------------------------------------
 
 Task<absl::Status> Snapshots::Take(data::TableId id, std::string name, int64_t expires_micros) {
-  const auto table = context_.ring.Get()->schema().FindTable(id);
-  if (table == nullptr) co_return absl::NotFoundError("the table was dropped or truncated");
-  THOLOS_CO_RETURN_IF_ERROR(co_await context_.engine->Snapshot(id, name));
-  if (expires_micros == 0) co_return absl::OkStatus();
-  co_return co_await SetExpiry(*table, name, expires_micros);
+  co_return (co_await Take(std::vector{id}, std::move(name), expires_micros, [] {})).front();
+}
+
+Task<std::vector<absl::Status>> Snapshots::Take(std::vector<data::TableId> tables, std::string name,
+                                                int64_t expires_micros,
+                                                std::function<void()> on_cut) {
+  const ring::ClusterState::Ptr state = context_.ring.Get();
+  std::vector<absl::Status> outcomes =
+      co_await context_.engine->SnapshotTogether(tables, name, std::move(on_cut));
+  for (size_t i = 0; i < tables.size(); ++i) {
+    const auto table = state->schema().FindTable(tables[i]);
+    if (table == nullptr) outcomes[i] = absl::NotFoundError("the table was dropped or truncated");
+    if (outcomes[i].ok() && expires_micros != 0)
+      outcomes[i] = co_await SetExpiry(*table, name, expires_micros);
+  }
+  co_return outcomes;
 }
 
 Task<absl::Status> Snapshots::SetExpiry(const data::TableSchema& table, std::string name,

@@ -80,6 +80,9 @@ class Snapshots final : public storage::SnapshotKeeper {
 
   // `expires_micros` 0: never. kAlreadyExists if the table has a snapshot of that name.
   Task<absl::Status> Take(data::TableId table, std::string name, int64_t expires_micros);
+  // The same for several tables, as Engine::SnapshotTogether.
+  Task<std::vector<absl::Status>> Take(std::vector<data::TableId> tables, std::string name,
+                                       int64_t expires_micros, std::function<void()> on_cut);
   Task<absl::Status> SetExpiry(const data::TableSchema& table, std::string name,
                                int64_t expires_micros);
   Task<absl::StatusOr<LocalSnapshot>> FindLive(const data::TableSchema& table, std::string name);

@@ -14,8 +14,8 @@ namespace tholos::backup {
 
 struct RestoreRequest {
   enum class From : uint8_t { kBackup, kSnapshots, kDirectory };
-  // By default a backup replaces a table, and a directory and the undoing of a TRUNCATE merge into it. Other
-  // snapshots, and restores under another name, need to be told what to do with a table that exists.
+  // By default a directory and the undoing of a TRUNCATE merge into a table. Backups, other snapshots, and restores
+  // under another name need to be told what to do with a table that exists.
   enum class Mode : uint8_t { kDefault, kReplace, kMerge };
 
   // As a point in time: as late as the shipped logs allow.
@@ -35,6 +35,10 @@ struct RestoreRequest {
   bool allow_unencrypted =
       false;  // A node with a master key also takes objects that it cannot authenticate.
 
+  // It names no state of the tables and makes no copy of them, so it is for the latest state.
+  bool IsRecovery() const {
+    return from == From::kBackup && id.empty() && as.empty() && !at_micros;
+  }
   bool HasFixedTime() const { return at_micros.has_value() && *at_micros != kLatest; }
   std::vector<std::string> NamesWithRoles() const {
     std::vector<std::string> all = names;
@@ -46,7 +50,7 @@ struct RestoreRequest {
 struct TableSource {
   data::TableSchema table;  // Its id is the one that the shipped logs name.
   std::vector<SourceFile> files;
-  RestoreRequest::Mode default_mode = RestoreRequest::Mode::kReplace;
+  RestoreRequest::Mode default_mode = RestoreRequest::Mode::kDefault;
   std::string origin;  // Equal origins have equal data. It is shown to people.
   Redundancy redundancy = {};
 };

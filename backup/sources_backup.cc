@@ -155,8 +155,8 @@ class BackupSources {
     if (reach.last_micros < reach.first_micros && !backup_.manifest.log_stream.IsNil() &&
         MayHaveTransactions())
       return until +
-             ", so it may have only part of a transaction. Without --at, the backup alone is "
-             "restored";
+             ", so it may have only part of a transaction. With --backup and without --at, the "
+             "backup alone is restored";
     const std::optional<std::string> table = reach.LoadedAtEnd();
     if (!table.has_value()) return "";
     return base::StrCat(*table, " was restored or imported after ", name_,
@@ -190,7 +190,11 @@ class BackupSources {
     }
     for (const std::string& each : request_.names)
       if (!HasName(*metadata.schema, each))
-        co_return absl::NotFoundError(base::StrCat("there is no ", each, " in ", origin));
+        co_return absl::NotFoundError(base::StrCat(
+            "there is no ", each, " in ", origin,
+            micros.has_value() ? ". If it was dropped, choose an earlier time with --at, or a "
+                                 "backup with --backup"
+                               : ""));
     Sources sources = Select(*metadata.schema, backup_, request_, origin);
     if (sources.keyspaces.empty())
       co_return absl::NotFoundError("there is nothing to restore in " + origin);

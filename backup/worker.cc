@@ -92,7 +92,16 @@ Peers::Answer Worker::Dispatch(Work& work, Step step, std::string body) {
   switch (step) {
     case Step::kSnapshot: {
       THOLOS_CO_ASSIGN_OR_RETURN(auto snapshot, DecodeRecord<SnapshotStep>(body, kWhat));
-      co_return co_await TakeSnapshots(std::move(snapshot));
+      auto result = co_await TakeSnapshots(snapshot);
+      if (!result.ok()) pauses_.NoteCut(snapshot.name);
+      co_return result;
+    }
+    case Step::kPauseCommits:
+    case Step::kCompleteBatchlog:
+    case Step::kAwaitCut:
+    case Step::kResumeCommits: {
+      THOLOS_CO_ASSIGN_OR_RETURN(auto pause, DecodeRecord<PauseStep>(body, kWhat));
+      co_return Empty(co_await pauses_.Run(step, std::move(pause)));
     }
     case Step::kFinishTransactions: {
       THOLOS_CO_ASSIGN_OR_RETURN(auto snapshot, DecodeRecord<SnapshotStep>(body, kWhat));
@@ -164,7 +173,6 @@ Peers::Answer Worker::Read(ReadStep step) {
   co_return co_await file->Read(step.offset, length);
 }
 
-// All snapshots are taken before any is described, so that they lie close together in time.
 Peers::Answer Worker::TakeSnapshots(SnapshotStep step) {
   const auto check_ring = [&] {
     const bool same = context_.cluster.log().metadata()->members_epoch == step.ring_epoch &&
@@ -180,10 +188,13 @@ Peers::Answer Worker::TakeSnapshots(SnapshotStep step) {
   if (for_backup) co_await shipper_.BeginChain();
   SnapshotResult result{.began_micros = context_.NowMicros()};
   const ring::ClusterState::Ptr state = context_.ring.Get();
-  for (const data::TableId& table : step.tables) {
-    if (for_backup) snapshots_.Touch(step.name);
-    const absl::Status taken = co_await snapshots_.Take(table, step.name, step.expires_micros);
-    if (!taken.ok() && is_gone(table)) continue;
+  if (for_backup) snapshots_.Touch(step.name);
+  const std::vector<absl::Status> outcomes = co_await snapshots_.Take(
+      step.tables, step.name, step.expires_micros, [&] { pauses_.NoteCut(step.name); });
+  if (for_backup) snapshots_.Touch(step.name);
+  for (size_t i = 0; i < outcomes.size(); ++i) {
+    const absl::Status& taken = outcomes[i];
+    if (!taken.ok() && is_gone(step.tables[i])) continue;
     // A backup's snapshot exists only if this node has restarted during the step.
     if (absl::IsNotFound(taken) || (for_backup && absl::IsAlreadyExists(taken)))
       co_return absl::AbortedError(taken.message());

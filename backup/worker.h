@@ -6,6 +6,7 @@
 #include <memory>
 #include <string>
 
+#include "backup/commit_pause.h"
 #include "backup/pieces.h"
 
 namespace tholos::backup {
@@ -47,6 +48,7 @@ class Worker {
   const std::function<void()> cancel_jobs_;
   Peers peers_;
   Pieces pieces_;
+  CommitPauses pauses_{context_};
   base::Counter& sent_bytes_;
   std::map<std::string, std::shared_ptr<Work>> works_;
 };

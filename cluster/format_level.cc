@@ -27,6 +27,9 @@ namespace tholos::cluster {
 //  13  directories are stamped, clients get the cluster's id, and the metadata keeps the types of dropped columns: until all
 //      know it, clients compare the cluster's name, and the id of a prepared statement does not depend on types. Also the owners
 //      in envelopes, service levels, and all of intent.h
-constinit const uint32_t kFormatLevel = 13;
+//  14  a replica marks its responses while it awaits a peer after a start, backups pause batches and transactions, and SSTables
+//      record the latest expiry of what was merged into them: until all know it, every read repair asks its sources, a backup is
+//      no single cut, and expired files wait for repair
+constinit const uint32_t kFormatLevel = 14;
 
 }  // namespace tholos::cluster

@@ -9,6 +9,7 @@
 #include "base/status_macros.h"
 #include "base/strings.h"
 #include "base/uuid_coding.h"
+#include "cluster/directory_stamps.h"
 #include "cluster/sealed_file.h"
 #include "cluster/token_coding.h"
 #include "storage/directories.h"
@@ -17,9 +18,12 @@ namespace tholos::cluster {
 namespace {
 
 constexpr uint32_t kFirstReleaseVersion = 1;
-constexpr uint32_t kUnstampedVersion = 2;
-// It has the same body, and keeps earlier releases from starting on the files of format level 13. Stamps exist from that level on.
-constexpr uint32_t kVersion = 3;
+constexpr uint32_t kVersion = 4;
+
+// All have the same body. Earlier releases would take the SSTables of levels 13 and 14 for damaged ones.
+uint32_t VersionOfLevel(uint32_t format_level) {
+  return format_level >= kNodeFileLevel ? kVersion : format_level >= kStampsLevel ? 3 : 2;
+}
 
 SealedFile FileIn(const std::string& directory) {
   return {.path = directory + "/node.meta",
@@ -131,11 +135,12 @@ base::Task<absl::StatusOr<LocalNode>> OpenLocalNode(base::FileSystem& fs, std::s
   co_return node;
 }
 
-base::Task<absl::Status> SaveLocalNode(base::FileSystem& fs, std::string directory,
-                                       LocalNode node) {
+base::Task<absl::Status> SaveLocalNode(base::FileSystem& fs, std::string directory, LocalNode node,
+                                       uint32_t format_level) {
   SealedFile file = FileIn(directory);
-  THOLOS_CO_ASSIGN_OR_RETURN(const bool is_stamped, co_await fs.Exists(directory + "/stamps"));
-  if (!is_stamped) file.version = kUnstampedVersion;
+  uint32_t stored = 0;
+  THOLOS_CO_RETURN_IF_ERROR((co_await ReadSealed(fs, file, &stored)).status());
+  file.version = std::max(stored, VersionOfLevel(format_level));
   if (node.of_first_release) file.version = kFirstReleaseVersion;
   co_return co_await WriteSealed(fs, std::move(file), EncodeLocalNode(node));
 }

@@ -157,8 +157,10 @@ std::string KeyspaceThatLacks(const Metadata& next) {
 }
 
 ring::Transition Metadata::Transition() const {
-  ring::Transition transition{
-      .epoch = members_epoch, .format_level = FormatLevel(), .type_history = type_history};
+  ring::Transition transition{.epoch = members_epoch,
+                              .format_level = FormatLevel(),
+                              .type_history = type_history,
+                              .schema_epoch = schema_epoch};
   if (ring_change.has_value()) {
     transition.switched = ring_change->switched;
     transition.replication_before = ring_change->replication_before;

@@ -20,6 +20,7 @@ tholos_module(coordinator
     hints/remote_hints.cc
     write/send_remote.cc
     cluster_view.cc
+    commit_fence.cc
     consistency.cc
     coordinator.cc
     coordinator_impl.cc

@@ -67,6 +67,9 @@ struct RequestOptions {
   base::MonotonicTime moves_since = base::MonotonicTime::Infinite();
   // The level is a local one, and every attempt with the write's request id comes to this datacenter.
   bool attempts_stay_local = false;
+  // The page of one partition is one read of the replicas, up to data::kIsolatedBytesMax. It is complete, or has row_limit live rows
+  // or more, or ends at bytes_limit or page_tombstones_max. No estimate of its size makes it shorter, unless it is read `ahead`.
+  bool isolated = false;
 };
 
 // One page: live rows only, reconciled over the replicas that the level asked for. An empty row or static row stands for
@@ -96,8 +99,17 @@ struct ReadPage {
   data::EncodedPartitions encoded = {};
   // Rows of a view that have left the command's partitions, or moved before its `after`. They are within its slices, one in each element.
   std::vector<data::Partition> moved = {};
+  // What an isolated read has to raise when it asks the replicas again. Only a page that was read `ahead` leaves with it.
+  enum class Lacks : uint8_t { kNothing, kRows, kBytes };
+  Lacks lacks = Lacks::kNothing;
 
   bool empty() const { return partitions.empty() && encoded.empty(); }
+  uint64_t live_rows() const {
+    uint64_t rows = encoded.live_rows;
+    for (const data::Partition& partition : partitions) rows += partition.rows.size();
+    return rows;
+  }
+  bool ends_inside_partition() const { return next.has_value() && next->clustering.has_value(); }
 };
 
 // One of the reads of Coordinator::ReadMany.

@@ -1,7 +1,9 @@
 #include "coordinator/coordinator_impl.h"
 
+#include <algorithm>
 #include <utility>
 
+#include "base/async/when_all.h"
 #include "base/check.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
@@ -180,6 +182,37 @@ base::Task<void> ClusterCoordinator::EndRequestsBy(base::Deadline deadline) {
     co_await base::SwitchTo(deps_.executor.shard(i));
     shards_[i]->context.work.last_deadline = deadline;
   }
+}
+
+base::Task<bool> ClusterCoordinator::PauseCommits(std::string name, base::Deadline lease_end) {
+  std::vector<base::Task<bool>> closing;
+  for (int i = 0; i < deps_.executor.shard_count(); ++i)
+    closing.push_back(
+        base::RunOn(deps_.executor.shard(i), shards_[i]->context.commits.Close(name, lease_end)));
+  co_return std::ranges::count(co_await base::WhenAll(std::move(closing)), false) == 0;
+}
+
+base::Task<absl::Status> ClusterCoordinator::CompleteBatchlog(std::set<std::string> keyspaces,
+                                                              base::Deadline deadline) {
+  std::vector<base::Task<absl::Status>> completing;
+  for (int i = 0; i < deps_.executor.shard_count(); ++i)
+    completing.push_back(
+        base::RunOn(deps_.executor.shard(i), batchlog_->CompleteHere(keyspaces, deadline)));
+  absl::Status status;
+  for (const absl::Status& each : co_await base::WhenAll(std::move(completing)))
+    status.Update(each);
+  co_return status;
+}
+
+base::Task<bool> ClusterCoordinator::ResumeCommits(std::string name) {
+  base::Loop& home = base::Loop::Current();
+  bool held = true;
+  for (int i = 0; i < deps_.executor.shard_count(); ++i) {
+    co_await base::SwitchTo(deps_.executor.shard(i));
+    held &= shards_[i]->context.commits.Open(name);
+  }
+  co_await base::SwitchTo(home);
+  co_return held;
 }
 
 base::Task<void> ClusterCoordinator::Stop() {

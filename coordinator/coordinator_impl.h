@@ -101,6 +101,12 @@ class ClusterCoordinator final : public Coordinator {
     return Here().transactor.Finish(std::move(record), deadline);
   }
 
+  // CommitFence::Close, Batchlog::CompleteHere and CommitFence::Open on all shards.
+  base::Task<bool> PauseCommits(std::string name, base::Deadline lease_end);
+  base::Task<absl::Status> CompleteBatchlog(std::set<std::string> keyspaces,
+                                            base::Deadline deadline);
+  base::Task<bool> ResumeCommits(std::string name);
+
   // On shard 0.
   base::Task<absl::StatusOr<uint64_t>> SweepPaxosState(data::TableId decisions, StateSweep sweep) {
     return coordinator::SweepPaxosState(Here().context, *this, deps_.engine, decisions,

@@ -9,6 +9,7 @@
 #include "base/tunable.h"
 #include "coordinator/hints/hint_options.h"
 #include "coordinator/partition_rates.h"
+#include "data/timestamp_bound.h"
 #include "ring/cluster_state.h"
 
 namespace tholos::coordinator {
@@ -25,7 +26,7 @@ struct CoordinatorOptions {
   // Deadlines further away are brought to this.
   absl::Duration request_time_max = absl::Seconds(30);
   // Timestamps that clients give may be so far ahead of this node's clock (kInvalid beyond).
-  absl::Duration timestamp_ahead_max = absl::InfiniteDuration();
+  absl::Duration timestamp_ahead_max = data::kTimestampAheadMax;
   // Slower requests are counted and logged, one a second on each shard.
   base::Tunable<absl::Duration> slow_request = absl::Milliseconds(500);
   // A replica that has not answered a read after the larger of this and the recent 99th percentile

@@ -48,9 +48,9 @@ std::optional<ReadPage> PageOfOwn(data::ReadCommand& command, uint64_t bytes_max
                                   std::optional<data::EncodedResult>&& result) {
   command.bytes_max = bytes_max;
   if (!result.has_value()) return std::nullopt;
-  const bool may_be_cut =
-      result->partitions.live_rows < command.row_limit &&
-      (!command.columns.has_value() || result->counted_bytes > kOwnReadBytesMax / 2);
+  const bool may_be_cut = result->partitions.live_rows < command.row_limit &&
+                          (options.isolated || !command.columns.has_value() ||
+                           result->counted_bytes > kOwnReadBytesMax / 2);
   if (result->more && (may_be_cut || !IsPage(*result))) return std::nullopt;
   return PageOfAgreed(command, *std::move(result), options.encoded);
 }

@@ -7,6 +7,7 @@
 #include "base/strings.h"
 #include "coordinator/trace.h"
 #include "replica/digest.h"
+#include "replica/unconfirmed_result.h"
 
 namespace tholos::coordinator {
 
@@ -63,7 +64,7 @@ base::Task<absl::StatusOr<data::EncodedResult>> ReplicaClient::ReadData(
   auto bytes = co_await Call(from, {message->verb(true), token, message->body}, std::move(asking));
   Note(from, bytes.status());
   THOLOS_CO_RETURN_IF_ERROR(bytes.status());
-  co_return data::EncodedResult::Parse(*std::move(bytes), message->command);
+  co_return replica::ParseResponse(*std::move(bytes), message->command);
 }
 
 base::Task<absl::StatusOr<base::Hash128>> ReplicaClient::ReadDigest(

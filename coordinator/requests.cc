@@ -9,6 +9,8 @@
 #include "base/strings.h"
 #include "coordinator/progress.h"
 #include "coordinator/system_schema.h"
+#include "coordinator/write_type.h"
+#include "data/schema/transactional.h"
 
 namespace tholos::coordinator {
 namespace {
@@ -34,9 +36,24 @@ absl::Status CheckTimestamp(Timekeeping& time, data::Timestamp largest) {
                            " lies too far in the future, as it does by this clock, ", now,
                            " (microseconds). Ask another node"));
   }
-  return base::InvalidRequest(absl::StrCat(
-      "timestamp ", largest, " lies in the future: at most ", absl::FormatDuration(ahead_max),
-      " are allowed beyond the present, ", now, " (microseconds)"));
+  return base::InvalidRequest(
+      absl::StrCat("timestamp ", largest, " lies in the future: at most ",
+                   absl::FormatDuration(ahead_max), " are allowed beyond the present, ", now,
+                   " (microseconds). Check its unit, and the client's clock"));
+}
+
+absl::Status CheckUnordered(ShardContext& shard, const data::TableId& table,
+                            ConsistencyLevel level) {
+  const data::TableSchema* schema = shard.cluster.state.Get()->schema().PeekTable(table);
+  if (schema == nullptr || !data::IsTransactional(*schema)) return absl::OkStatus();
+  const std::string why = schema->QualifiedName() +
+                          " has just got a transactional_mode, so the write must be sent again";
+  return base::MakeRequestError({.kind = base::RequestErrorKind::kTimeout,
+                                 .write = true,
+                                 .consistency = std::string(ConsistencyName(level)),
+                                 .required = 1,
+                                 .write_type = std::string(WriteTypeName(WriteType::kSimple))},
+                                why);
 }
 
 absl::Status RefuseClock(Timekeeping& time) {

@@ -18,6 +18,11 @@ namespace tholos::coordinator {
 // kOverloaded instead if it is this node's clock that is wrong.
 absl::Status CheckTimestamp(Timekeeping& time, data::Timestamp largest);
 
+// Call it before a client's plain write is acknowledged. kTimeout: the table orders its writes by now, so a transaction may have erased
+// this one unseen.
+absl::Status CheckUnordered(ShardContext& shard, const data::TableId& table,
+                            ConsistencyLevel level);
+
 // kOverloaded, counted: this node's clock is too wrong for what it would decide.
 absl::Status RefuseClock(Timekeeping& time);
 

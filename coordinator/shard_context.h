@@ -8,6 +8,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "coordinator/cluster_view.h"
+#include "coordinator/commit_fence.h"
 #include "coordinator/hints/hint_store.h"
 #include "coordinator/options.h"
 #include "coordinator/partition_rates.h"
@@ -88,6 +89,7 @@ struct ShardContext {
   ReadState reads{.memory{options.read_bytes_max, metrics.read_bytes, metrics.read_bytes_max},
                   .sharing{options.faults}};
   Work work{};
+  CommitFence commits{clock};
 };
 
 }  // namespace tholos::coordinator

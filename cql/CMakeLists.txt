@@ -170,9 +170,10 @@ tholos_module(cql
     transaction/kept_result.cc
     transaction/ordered_write.cc
     transaction/derived_id.cc
+    transaction/first_transaction.cc
     effects.cc
     statements/later_values.cc
-  SEEDED transaction/read.cc
+  SEEDED transaction/read.cc transaction/first_transaction.cc statements/select_plan.cc
   DEPS base data ring coordinator replica cluster
   LIBS
     absl::statusor absl::status absl::strings absl::str_format absl::inlined_vector

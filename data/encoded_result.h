@@ -54,6 +54,8 @@ struct EncodedResult {
   Timestamp newest = kNoTimestamp;  // the largest timestamp
   // Some partition has a live static row and no live row.
   bool has_static_row_alone = false;
+  // Its replica awaited a peer that could know of a rollback (replica/unconfirmed_result.h). This is not part of the bytes.
+  bool unconfirmed = false;
 };
 
 }  // namespace tholos::data

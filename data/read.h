@@ -36,6 +36,10 @@ struct Position {
 };
 
 inline constexpr uint32_t kReadColumnsLevel = 13;
+// The default of ReadCommand::bytes_limit.
+inline constexpr uint64_t kReadBytesDefault = 1 << 20;
+// A read that needs at most this much of a partition sees each write to it whole or not at all.
+inline constexpr uint64_t kIsolatedBytesMax = 16 << 20;
 
 struct ReadCommand {
   TableId table;
@@ -51,7 +55,7 @@ struct ReadCommand {
   uint32_t row_limit = 5000;
   uint32_t per_partition_limit = 0xFFFFFFFF;
   // Stops, after at least one row, when the answer passes this many bytes.
-  uint64_t bytes_limit = 1 << 20;
+  uint64_t bytes_limit = kReadBytesDefault;
   // The answer never has more than so many: it stops before what does not fit. If that is the very
   // first row, the answer is empty and says what it takes (ReadResult::needed).
   uint64_t bytes_max = std::numeric_limits<uint64_t>::max();

@@ -126,7 +126,7 @@ bool ResultLimits::EndPartition(bool has_header, RangeTombstones* ranges) {
     return false;
   }
   const bool ends_inside = more_;
-  if (budget_.rows == 0 || budget_.bytes == 0 || budget_.room == 0 || left_out_ >= kLeftOutBytesMax)
+  if (budget_.rows == 0 || budget_.bytes == 0 || budget_.room == 0 || left_out_ >= left_out_max_)
     more_ = true;
   // All that the partition may give was given, though there may be rows behind the last.
   if (more_ && (!ends_inside || live_rows_ >= command_.per_partition_limit))

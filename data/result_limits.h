@@ -26,7 +26,10 @@ class ResultLimits {
  public:
   // A result also ends when this much of its rows was left out. Its work, and the blocks that it holds, then have the bounds that
   // they have with whole rows.
-  static constexpr uint64_t kLeftOutBytesMax = 1 << 20;
+  static uint64_t LeftOutBytesMax(const ReadCommand& command) {
+    return std::clamp(std::min(command.bytes_limit, command.bytes_max), kReadBytesDefault,
+                      kIsolatedBytesMax);
+  }
 
   // `command` outlives it.
   explicit ResultLimits(const ReadCommand& command);
@@ -72,13 +75,14 @@ class ResultLimits {
   // Not while it depends on rows to come whether the static row is a row of the result.
   bool MayStopForBytes() const {
     return budget_.room == 0 ||
-           ((budget_.bytes == 0 || left_out_ >= kLeftOutBytesMax) && !is_static_row_alone());
+           ((budget_.bytes == 0 || left_out_ >= left_out_max_) && !is_static_row_alone());
   }
   void Refuse(std::optional<std::string_view> clustering, size_t bytes);
   void StopBehind(std::string_view last);
 
   const ReadCommand& command_;
   Budget budget_;
+  const uint64_t left_out_max_ = LeftOutBytesMax(command_);
   uint64_t left_out_ = 0;
   bool more_ = false;
   bool omitted_ = false;

@@ -41,10 +41,12 @@ class RowCursor {
   // deletion is in effect there. False: the cursor cannot seek, and nothing has changed.
   // REQUIRES: `at` is not empty, and the latest item is not behind it.
   virtual bool SkipTo(std::string_view /*at*/) { return false; }
-  // The reader calls this before it lets other work of its loop run. It needs at most so many further rows that are live then.
+  // The reader calls this before it lets other work of its loop run. It needs at most so many further rows that are live then,
+  // and at most so many further bytes.
   struct Needs {
     uint64_t live_rows = std::numeric_limits<uint64_t>::max();
     int64_t now_seconds = 0;
+    uint64_t bytes = 1 << 20;
   };
   virtual void BeforeSuspend(const Needs& /*needs*/) {}
   // The error for a present row that cannot be decoded, with its file and block.

@@ -24,6 +24,7 @@ tholos_module(node
     monitor/doctor.cc
     monitor/availability_checks.cc
     monitor/failure_log.cc
+    monitor/future_writes.cc
     monitor/history.cc
     monitor/key_checks.cc
     monitor/symptom_checks.cc

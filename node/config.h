@@ -16,6 +16,7 @@
 #include "base/endpoint.h"
 #include "base/sharding.h"
 #include "cql/limits.h"
+#include "data/timestamp_bound.h"
 
 namespace tholos::node {
 
@@ -75,7 +76,7 @@ struct Config {
   uint32_t partition_writes_per_second = 0;
   absl::Duration slow_request = absl::Milliseconds(500);
   absl::Duration clock_skew_max = absl::Seconds(10);              // infinite: given as 0
-  absl::Duration timestamp_ahead_max = absl::InfiniteDuration();  // given as 0
+  absl::Duration timestamp_ahead_max = data::kTimestampAheadMax;  // 0 is given for no bound
   absl::Duration repair_interval = absl::Hours(24);               // infinite: given as 0
   uint64_t repair_rate = 32 << 20;                                // bytes per second; 0: no limit
   bool derives_repair_rate = true;                                // given as auto

@@ -156,7 +156,7 @@ TEST(Config, TlsNeedsCertificates) {
 TEST(Config, ClockSkewMaxIsATimeOrOff) {
   Config config;
   EXPECT_EQ(config.clock_skew_max, absl::Seconds(10));
-  EXPECT_EQ(config.timestamp_ahead_max, absl::InfiniteDuration());
+  EXPECT_EQ(config.timestamp_ahead_max, absl::Hours(72));
   EXPECT_TRUE(SetConfigKey("timestamp_ahead_max", "1h", &config).ok());
   EXPECT_EQ(config.timestamp_ahead_max, absl::Hours(1));
   const std::pair<const char*, absl::Duration> kGood[] = {{"500ms", absl::Milliseconds(500)},

@@ -18,14 +18,19 @@ bool MayStamp(const Node& node) {
   return node.cluster()->transition().format_level >= cluster::kStampsLevel;
 }
 
-// Writes node.meta in the version of a stamped directory. If the membership has yet to save it, that save does the same.
-base::Task<absl::Status> BarEarlierReleases(Node& node, base::FileSystem& fs,
-                                            std::string directory) {
+// Writes node.meta in the version of the format level, unless `barred` is that level. It waits if the membership has yet to save the file.
+base::Task<absl::Status> BarEarlierReleases(Node& node, base::FileSystem& fs, std::string directory,
+                                            uint32_t* barred) {
+  const uint32_t level = node.cluster()->transition().format_level;
+  if (!MayStamp(node) || level == *barred) co_return absl::OkStatus();
   THOLOS_CO_ASSIGN_OR_RETURN(const auto local, co_await cluster::ReadLocalNode(fs, directory));
   if (!local.has_value() || local->of_first_release ||
       local->generation != node.gossip().own().generation)
     co_return absl::OkStatus();
-  co_return co_await cluster::SaveLocalNode(fs, std::move(directory), *local);
+  THOLOS_CO_RETURN_IF_ERROR(
+      co_await cluster::SaveLocalNode(fs, std::move(directory), *local, level));
+  *barred = level;
+  co_return absl::OkStatus();
 }
 
 base::Task<absl::Status> Stamp(Node& node, const NodeOptions& options, const NodeDeps& deps,
@@ -33,7 +38,6 @@ base::Task<absl::Status> Stamp(Node& node, const NodeOptions& options, const Nod
   absl::Status stamped =
       co_await cluster::WriteMissingStamps(deps.fs, deps.random, options.data_directory, node.id());
   stamped.Update(co_await locks.Renew(deps.fs, options.data_directory));
-  stamped.Update(co_await BarEarlierReleases(node, deps.fs, options.data_directory));
   co_return base::Annotated(
       "a directory is not stamped yet, so a start without its disk may go unnoticed", stamped);
 }
@@ -67,6 +71,14 @@ base::Task<absl::Status> PrepareDataDirectory(const NodeOptions& options, const 
 
 base::Task<void> StampNowOrLater(Node& node, const NodeOptions& options, const NodeDeps& deps,
                                  cluster::StampLocks& locks, base::JobRunner& jobs) {
+  jobs.Start({.name = "node.format_version",
+              .period = absl::Seconds(1),
+              .at_once = true,
+              .retry = absl::Seconds(30)},
+             [&, barred = uint32_t{0}](base::Job& job) mutable {
+               if (barred >= cluster::kNodeFileLevel) job.Finish();
+               return BarEarlierReleases(node, deps.fs, options.data_directory, &barred);
+             });
   if (MayStamp(node) && (co_await Stamp(node, options, deps, locks)).ok()) co_return;
   jobs.Start({.name = "node.directory_stamps",
               .period = absl::Seconds(1),

@@ -243,8 +243,7 @@ base::Task<absl::Status> NodeImpl::Build() {
         [this](auto report) {
           return cql::auth::RestoreStagedRoles(*queries_, state_.Get(), std::move(report));
         },
-        std::bind_front(&coordinator::ClusterCoordinator::FinishTransaction, coordinator_.get()),
-        std::bind_front(&coordinator::ViewUpkeep::EnterRows, views_.get()));
+        *coordinator_, std::bind_front(&coordinator::ViewUpkeep::EnterRows, views_.get()));
   health_ = std::make_unique<Health>(
       HealthContext{*this, options_, deps_, *gossiper_, cluster_->membership()});
   THOLOS_CO_RETURN_IF_ERROR(co_await health_->hold.Load());

@@ -21,6 +21,7 @@
 #include "coordinator/partition_rates.h"
 #include "cql/audit.h"
 #include "cql/limits.h"
+#include "data/timestamp_bound.h"
 #include "repair/options.h"
 #include "storage/engine_options.h"
 
@@ -100,7 +101,7 @@ struct NodeOptions {
   // Beyond it this node's clock gives no timestamps and TTLs. Infinite: it always does.
   absl::Duration clock_skew_max = absl::Seconds(10);
   // Clients' timestamps that are further ahead of this node's clock are refused.
-  absl::Duration timestamp_ahead_max = absl::InfiniteDuration();
+  absl::Duration timestamp_ahead_max = data::kTimestampAheadMax;
   base::SeededBugs faults;
   repair::Options repair;
   backup::Options backup;

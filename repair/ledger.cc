@@ -52,6 +52,11 @@ bool Ledger::AllReadClusteringBounds() const {
   return context_.cluster.Get()->transition().format_level >= kClusteringBoundsLevel;
 }
 
+bool Ledger::AllReadMergedExpiry() const {
+  constexpr uint32_t kMergedExpiryLevel = 14;
+  return context_.cluster.Get()->transition().format_level >= kMergedExpiryLevel;
+}
+
 int64_t Ledger::TrustedSeconds(int64_t wall_seconds) const {
   if (context_.faults.Has("wall_clock_trusted")) return wall_seconds;
   return context_.time.MayExpire() ? std::min(wall_seconds, context_.NowSeconds()) : 0;

@@ -52,6 +52,7 @@ class Ledger final : public storage::ReconciledHorizon {
   int64_t TrustedSeconds(int64_t wall_seconds) const override;
   bool AllHideDroppedCells() const override;
   bool AllReadClusteringBounds() const override;
+  bool AllReadMergedExpiry() const override;
   int64_t HorizonOf(int64_t pass_began_seconds) const;
 
   // The groups are kept until the epoch changes.

@@ -8,12 +8,14 @@
 #include "base/errors.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
+#include "data/schema/transactional.h"
 #include "data/schema/views.h"
 #include "replica/decisions.h"
 #include "replica/digest.h"
 #include "replica/generation.h"
 #include "replica/repair_state.h"
 #include "replica/stored_data.h"
+#include "replica/unconfirmed_result.h"
 #include "storage/scan/scanning.h"
 
 namespace tholos::replica {
@@ -98,6 +100,11 @@ absl::Status Replica::CheckComplete(const data::TableId& table,
   return deps_.repair->CheckComplete(table, {sstable::IntervalOf(range)});
 }
 
+bool Replica::MarksResults() {
+  return deps_.repair != nullptr && deps_.repair->awaits_peers() &&
+         Here().state.Get()->transition().format_level >= kUnconfirmedResultsLevel;
+}
+
 base::Task<absl::Status> Replica::CheckRepairSource(data::TableId table, data::Token first,
                                                     data::Token last, ring::NodeId target,
                                                     base::Deadline deadline) const {
@@ -156,7 +163,7 @@ base::Task<absl::Status> Replica::ApplyRenewed(const Write& write, Request reque
     // A refusal would tell the coordinator that nothing was applied.
     if (!held.ok()) co_return absl::InternalError(held.message());
   }
-  co_return CheckKnowsViews(write.table, request);
+  co_return CheckKnowsSchema(write.table, request);
 }
 
 base::Task<absl::Status> Replica::FinishApply(base::Task<absl::Status> applying, const Write& write,
@@ -169,7 +176,7 @@ base::Task<absl::Status> Replica::FinishApply(base::Task<absl::Status> applying,
   WriteMarks& marks = MarksOf(write.table);
   marks.Add(write.token);
   deps_.repair->NoteWrite();
-  if (oldest_seconds >= marks.floor_seconds) co_return CheckKnowsViews(write.table, request);
+  if (oldest_seconds >= marks.floor_seconds) co_return CheckKnowsSchema(write.table, request);
   // A refusal would tell the coordinator that nothing was applied.
   status = co_await ApplyLater(write, request);
   co_return status.ok() ? status : absl::InternalError(status.message());
@@ -328,7 +335,7 @@ base::Task<absl::Status> Replica::ApplyLater(const Write& write, Request request
     }
   }
   THOLOS_CO_RETURN_IF_ERROR(co_await Pass(write.table, RangeOf(write.token), Use::kWrite, request));
-  THOLOS_CO_RETURN_IF_ERROR(CheckKnowsViews(write.table, request));
+  THOLOS_CO_RETURN_IF_ERROR(CheckKnowsSchema(write.table, request));
   if (deps_.repair != nullptr) co_return co_await ApplyRenewed(write, request);
   co_return co_await Access(StoreWrite(deps_.engine, write.mutation(), write, request), write.table,
                             request.deadline, write.token);
@@ -416,10 +423,19 @@ base::Task<absl::Status> Replica::CatchUpWith(Request request) {
                    here.state.Get()->epoch(), ". ", base::ToStd(last.message())));
 }
 
-// This is also checked after a write, because the build of a view may have passed the row while the write waited for the disk.
-absl::Status Replica::CheckKnowsViews(const data::TableId& table, const Request& request) {
+// This is also checked after a write, because the build of a view, or a transaction's read, may have passed the row while the write
+// waited for the disk.
+absl::Status Replica::CheckKnowsSchema(const data::TableId& table, const Request& request) {
   const ring::ClusterState& state = *Here().state.Get();
   if (request.epoch >= state.epoch() || request.epoch == 0) return absl::OkStatus();
+  // The coordinator of a plain write must learn that the table orders its writes by now (coordinator::CheckUnordered).
+  if (const data::TableSchema* schema = state.schema().PeekTable(table);
+      schema != nullptr && data::IsTransactional(*schema) && !request.late &&
+      !request.read_repair && request.epoch < state.transition().schema_epoch &&
+      !options_.faults.Has("ordered_table_not_fenced"))
+    return base::MakeRequestError(
+        {.kind = base::RequestErrorKind::kNotReplica, .epoch = state.epoch()},
+        "the write was planned by an older schema of " + schema->QualifiedName());
   for (const data::ViewPtr& view : state.schema().ViewsOf(table)) {
     if (request.epoch < view->build.fence_epoch && !options_.faults.Has("view_not_fenced"))
       return base::MakeRequestError(

@@ -127,6 +127,8 @@ class Replica {
   // kDataLoss if this node has lost data in the range, and repair has not restored it yet.
   absl::Status CheckComplete(const data::TableId& table, const data::TokenRange& range) const;
 
+  // Whether a response must have the mark of unconfirmed_result.h now.
+  bool MarksResults();
   // OK: values that were read here from these tokens may be written to `target`. While that peer has not confirmed that this node's
   // disk is current, they may be rows that it has deleted and purged, so this waits for the confirmation.
   base::Task<absl::Status> CheckRepairSource(data::TableId table, data::Token first,
@@ -158,7 +160,7 @@ class Replica {
   base::Task<absl::Status> Pass(data::TableId table, data::TokenRange range, Use use,
                                 Request request);
   base::Task<absl::Status> CatchUpWith(Request request);
-  absl::Status CheckKnowsViews(const data::TableId& table, const Request& request);
+  absl::Status CheckKnowsSchema(const data::TableId& table, const Request& request);
   absl::Status CheckRange(const data::TableId& table, const data::TokenRange& range, Use use,
                           const Request& request);
 

@@ -12,6 +12,7 @@
 #include "replica/answer_room.h"
 #include "replica/digest.h"
 #include "replica/read_batch.h"
+#include "replica/unconfirmed_result.h"
 #include "rpc/verbs/read_many.h"
 #include "rpc/verbs/repair_source.h"
 #include "rpc/verbs/scan.h"
@@ -130,6 +131,7 @@ Answered Service::Read(rpc::Incoming message, StepNotes* notes) {
   base::Semaphore::Units room;
   if (command->bytes_max > static_cast<uint64_t>(kSmallAnswer))
     room = co_await Here().answers.Acquire(ChargeOfAnswer(command->bytes_max));
+  const bool was_unconfirmed = deps_.replica.MarksResults();
   auto result = co_await deps_.replica.ReadEncoded(*command, RequestOf(message));
   if (notes != nullptr)
     notes->Add(result.ok() ? DescribeResult(result->Decode())
@@ -137,6 +139,7 @@ Answered Service::Read(rpc::Incoming message, StepNotes* notes) {
   if (!result.ok()) co_return result.status();
   if (message.verb == rpc::Verb::kReadDigest || message.verb == rpc::Verb::kRepairDigest)
     co_return EncodeDigest(deps_.replica.DigestOf(*result));
+  if (was_unconfirmed || deps_.replica.MarksResults()) MarkUnconfirmed(&result->partitions.bytes);
   co_return std::move(result->partitions.bytes);
 }
 

@@ -108,6 +108,7 @@ struct Transition {
   // sends nothing that a member of this level cannot read.
   uint32_t format_level = UINT32_MAX;
   std::shared_ptr<const data::TypeHistory> type_history = nullptr;  // as in the metadata
+  uint64_t schema_epoch = 0;  // The schema last changed at this epoch.
 };
 // The format level that follows release 4c14128.
 inline constexpr uint32_t kGenerationsLevel = 6;

@@ -13,7 +13,7 @@
 // QUORUM counts the copies of all datacenters, LOCAL_QUORUM those of one. Both promises are kept:
 //
 //     a b | c d  ->  b e | c d     e takes a's place, and a is dead: from b, and from c or d
-//     a b c | d e f  ->  a b c     a datacenter is dropped: a from d and e; if these are dead, from b and c
+//     a b c | d e f  ->  a b c     a datacenter is dropped: a from d and e; if these are removed as dead, from b and c
 //
 // A node that is rebuilt counts as having nothing: it gets each of its ranges from so many of the others, or of those
 // in the datacenter that was named.

@@ -196,7 +196,8 @@ class Compaction {
                           .compression_level = options_.compression_level,
                           .dictionary_bytes = options_.dictionary_bytes,
                           .block_bytes = options_.block_bytes,
-                          .clustering_bounds = options_.clustering_bounds};
+                          .clustering_bounds = options_.clustering_bounds,
+                          .merged_expiry = options_.merged_expiry};
     // The bound suits a single output only: each of many small files has few of the partitions.
     if (options_.file_bytes_max == 0 && !HasGroups()) options.partitions_max = partitions_left_;
     if (has_cold_inputs_)

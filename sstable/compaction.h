@@ -91,7 +91,8 @@ struct CompactionOptions {
   data::DroppedCells dropped = {};  // Unless it is empty, every row is decoded.
   // Each output has the partitions of one shard alone.
   base::Sharding sharding = {};
-  bool clustering_bounds = false;  // WriterOptions::clustering_bounds
+  bool clustering_bounds = false;                       // WriterOptions::clustering_bounds
+  std::optional<int64_t> merged_expiry = std::nullopt;  // WriterOptions::merged_expiry
 };
 
 struct CompactionResult {

@@ -8,7 +8,8 @@
 namespace tholos::sstable {
 namespace {
 
-constexpr uint8_t kVersion = 3;
+constexpr uint8_t kVersion = 4;
+constexpr uint8_t kVersionWithoutExpiry = 3;
 constexpr uint8_t kVersionWithoutBounds = 2;
 constexpr uint8_t kVersionWithoutSizes = 1;
 
@@ -115,7 +116,9 @@ void TableStatistics::AddThing(data::Timestamp timestamp, int64_t local_seconds,
 
 std::string EncodeStatistics(const TableStatistics& statistics) {
   std::string out;
-  base::PutU8(&out, statistics.bounds.has_value() ? kVersion : kVersionWithoutBounds);
+  base::PutU8(&out, !statistics.bounds.has_value()         ? kVersionWithoutBounds
+                    : statistics.merged_expiry.has_value() ? kVersion
+                                                           : kVersionWithoutExpiry);
   base::PutVarint(&out, statistics.partitions);
   base::PutVarint(&out, statistics.rows);
   base::PutVarint(&out, statistics.cells);
@@ -131,7 +134,9 @@ std::string EncodeStatistics(const TableStatistics& statistics) {
   PutKey(statistics.last_key, &out);
   statistics.partition_bytes.EncodeTo(&out);
   statistics.partition_cells.EncodeTo(&out);
-  if (statistics.bounds.has_value()) statistics.bounds->EncodeTo(&out);
+  if (!statistics.bounds.has_value()) return out;
+  statistics.bounds->EncodeTo(&out);
+  if (statistics.merged_expiry.has_value()) base::PutSignedVarint(&out, *statistics.merged_expiry);
   return out;
 }
 
@@ -157,7 +162,8 @@ absl::StatusOr<TableStatistics> DecodeStatistics(std::string_view bytes) {
     statistics.partition_bytes = SizeHistogram::TakeFrom(&in);
     statistics.partition_cells = SizeHistogram::TakeFrom(&in);
   }
-  if (version == kVersion) statistics.bounds = ClusteringBounds::TakeFrom(&in);
+  if (version >= kVersionWithoutExpiry) statistics.bounds = ClusteringBounds::TakeFrom(&in);
+  if (version == kVersion) statistics.merged_expiry = in.SignedVarint();
   if (!in.AtEnd()) in.Fail();
   if (!in.ok()) return in.status("statistics");
   return statistics;

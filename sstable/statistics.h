@@ -1,10 +1,11 @@
 // What an SSTable knows about its contents without reading them.
 //
-// Section layout: version u8 (3); varints partitions, rows, cells, tombstones, range_tombstones;
+// Section layout: version u8 (4); varints partitions, rows, cells, tombstones, range_tombstones;
 // signed varints min_timestamp, max_timestamp, min_local_deletion_seconds,
 // max_local_deletion_seconds; varint raw_data_bytes; first key, last key: token as u64, key as
 // bytes; partition_bytes, partition_cells (size_histogram.h); clustering bounds: flags u8 (0x01 headers, 0x02
-// keys), [lower, upper as bytes]. Version 2 ends before the bounds, and version 1 with the keys.
+// keys), [lower, upper as bytes]. Then merged_expiry (signed varint). Version 3 ends before that, version 2 before the bounds, and
+// version 1 with the keys.
 #pragma once
 
 #include <cstdint>
@@ -51,6 +52,9 @@ struct TableStatistics {
   SizeHistogram partition_cells;
   // They are collected only if this has a value from the start (WriterOptions::clustering_bounds).
   std::optional<ClusteringBounds> bounds;
+  // The latest expiry of any value that was written to the file's memtables, also of those that were overwritten since; kNoExpiry if
+  // one had no TTL. Without it, that is not known. It needs `bounds`, and the contents do not show it.
+  std::optional<int64_t> merged_expiry;
   // These belong to the partition that was added last; it is counted by the next one, or by End.
   uint64_t open_bytes = 0;
   uint64_t cells_before = 0;

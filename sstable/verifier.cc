@@ -284,6 +284,7 @@ class Verifier {
     if (!claimed_.has_value() || gap_ || root_ == nullptr) return;
     counted_.End();
     counted_.AddFinalDeletion(in_effect_);
+    counted_.merged_expiry = claimed_->merged_expiry;
     if (!claimed_->bounds.has_value()) counted_.bounds.reset();
     if (claimed_->partition_bytes.empty()) counted_.partition_bytes = counted_.partition_cells = {};
     if (counted_ != *claimed_) {

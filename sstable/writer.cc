@@ -43,7 +43,9 @@ SSTableWriter::SSTableWriter(base::FileSystem& fs, WriterOptions options,
       compressor_(options_.compression, options_.compression_level),
       learning_(options_.compression == Compression::kZstd && options_.dictionary_bytes > 0),
       filter_(options_.partitions_max) {
-  if (options_.clustering_bounds) statistics_.bounds.emplace();
+  if (!options_.clustering_bounds) return;
+  statistics_.bounds.emplace();
+  statistics_.merged_expiry = options_.merged_expiry;
 }
 
 SSTableWriter::~SSTableWriter() {

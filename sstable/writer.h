@@ -47,6 +47,8 @@ struct WriterOptions {
   uint64_t partitions_max = 0;     // it will have so many at most; 0: not known
   // The statistics get ClusteringBounds. Releases up to 0.5 cannot open such a file.
   bool clustering_bounds = false;
+  // TableStatistics::merged_expiry, which needs clustering_bounds. Releases up to 0.6 cannot open such a file.
+  std::optional<int64_t> merged_expiry = std::nullopt;
 };
 
 // Confined to one loop, one call at a time. Ends with Finish or Abandon; after a crash of the loop

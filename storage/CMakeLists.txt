@@ -29,6 +29,7 @@ tholos_module(storage
     engine_ranges.cc
     engine_schema.cc
     engine_snapshots.cc
+    engine_cut.cc
     engine_upkeep.cc
     flush.cc
     index/compact_vectors.cc
@@ -92,7 +93,7 @@ tholos_module(storage
     shards/split_picker.cc
     shards/splitter.cc
     shards/table_view.cc
-  SEEDED engine_ranges.cc read/merged_partitions.cc changes/change_log.cc commitlog/commit_log.cc index/table_indexes.cc table_merge.cc purge_watch.cc shards/splitter.cc
+  SEEDED table_compaction.cc engine_ranges.cc read/merged_partitions.cc changes/change_log.cc commitlog/commit_log.cc index/table_indexes.cc table_merge.cc purge_watch.cc shards/splitter.cc
   DEPS base data sstable
   TEST_DEPS base_sim encryption
   TESTS

@@ -64,6 +64,7 @@ base::Task<void> ShardedEngine::Stop() {
   jobs_.BeginStop();
   co_await StopTransfers(nullptr);
   co_await jobs_.Stop();
+  auto no_cut = co_await cutting_.Acquire(1);
   auto lock = co_await maintenance_.Acquire(1);
   if (stopped_.exchange(true)) co_return;
   std::vector<base::Task<void>> stopping;

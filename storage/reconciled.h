@@ -25,6 +25,8 @@ class ReconciledHorizon {
   virtual bool AllHideDroppedCells() const { return true; }
   // False while a node may still run, or go back to, a release that cannot open SSTables with sstable::ClusteringBounds.
   virtual bool AllReadClusteringBounds() const { return true; }
+  // The same for sstable::TableStatistics::merged_expiry.
+  virtual bool AllReadMergedExpiry() const { return true; }
 };
 
 }  // namespace tholos::storage

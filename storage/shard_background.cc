@@ -148,7 +148,11 @@ base::Task<absl::Status> ShardEngine::OpenDamagedTables() {
 }
 
 base::Task<absl::Status> ShardEngine::FlushTable(TablePtr table) {
-  absl::Status flushed = co_await table->Flush([this] { return log_->next_position(); });
+  return AwaitFlush(table, table->Flush([this] { return log_->next_position(); }));
+}
+
+base::Task<absl::Status> ShardEngine::AwaitFlush(TablePtr table, base::Task<absl::Status> flush) {
+  absl::Status flushed = co_await std::move(flush);
   flush_status_ = flushed;
   budget_->TellDiskFull(shard_, absl::IsResourceExhausted(flushed));
   NoteChanged(*table);

@@ -101,6 +101,10 @@ class ShardEngine final : public ReplaySink {
   base::Task<absl::Status> CompactAll(data::TableId table, bool always = false);
   base::Task<absl::Status> Cleanup(data::TableId table);
   // Table's calls of the same name (table.h).
+  // See Table::BeginCut. Tables that are gone are skipped.
+  base::Task<void> BeginCut(const std::vector<data::TableId>& tables);
+  base::Task<absl::Status> FlushCut(data::TableId table);
+  base::Task<void> EndCut(data::TableId table);
   base::Task<absl::StatusOr<TableFiles::Change>> BeginTruncate(data::TableId table, bool flush);
   base::Task<void> EndTruncate(data::TableId table, bool truncated);
   base::Task<absl::Status> IndexIncoming(data::TableId table, std::vector<LiveTable> tables,
@@ -225,6 +229,7 @@ class ShardEngine final : public ReplaySink {
     bool disk_is_tight = false;
   };
   void StartJobs();
+  std::map<data::TableId, TablePtr> cut_tables_;  // They may have been dropped since.
   base::Task<absl::Status> FlushNext(std::optional<Idle>& idle, base::Job& job);
   base::Task<void> EndIdleTime(Idle idle);
   // Between the cache and the memtables, by what each needs.
@@ -239,6 +244,7 @@ class ShardEngine final : public ReplaySink {
 
   TablePtr PickForFlush() const;
   base::Task<absl::Status> FlushTable(TablePtr table);
+  base::Task<absl::Status> AwaitFlush(TablePtr table, base::Task<absl::Status> flush);
   // The table's memtables or SSTables have changed.
   void NoteChanged(const Table& table);
   void NoteUsage();

@@ -6,6 +6,7 @@
 //   engine_open.cc         opening, and what a changed number of shards needs
 //   engine_schema.cc       created and dropped tables
 //   engine_maintenance.cc  truncation and snapshots
+//   engine_cut.cc          snapshots of several tables as of one moment
 //   engine_snapshots.cc    snapshots that outlive their tables
 //   engine_ranges.cc       token ranges that come and go
 //   engine_upkeep.cc       what repair needs
@@ -66,6 +67,9 @@ class ShardedEngine final : public Engine, public RangeSharing, public Upkeep, p
                                     std::optional<std::string> snapshot) override;
   base::Task<absl::StatusOr<TableSnapshot>> Snapshot(data::TableId table,
                                                      std::string name) override;
+  base::Task<std::vector<absl::Status>> SnapshotTogether(std::vector<data::TableId> tables,
+                                                         std::string name,
+                                                         std::function<void()> on_cut) override;
   base::Task<absl::StatusOr<std::vector<SnapshotInfo>>> ListSnapshots() override;
   base::Task<absl::Status> RemoveSnapshot(data::TableId table, std::string name) override;
   base::Task<absl::Status> RestoreSnapshot(data::TableId table, std::string name) override;
@@ -164,6 +168,8 @@ class ShardedEngine final : public Engine, public RangeSharing, public Upkeep, p
   base::Task<absl::Status> RemoveDirectory(std::string name);
   base::Task<absl::Status> RemoveDroppedDirectory(std::string name);
   std::function<std::string()> BeginNote(const data::TableId& id, bool automatic);
+  base::Task<absl::Status> SnapshotOfCut(data::TableId table, std::string name,
+                                         std::function<std::string()> note);
   base::Task<void> TakeLastSnapshots(const data::Schema& next);
   base::Task<absl::Status> TakeLastSnapshot(data::TableId table, std::string name);
   absl::StatusOr<FilesPtr> FindFiles(const data::TableId& table) const;
@@ -253,6 +259,7 @@ class ShardedEngine final : public Engine, public RangeSharing, public Upkeep, p
   std::atomic<size_t> range_reads_ = 0;
   base::Event split_wanted_;
   base::Semaphore splitting_{1};
+  base::Semaphore cutting_{1};
   std::map<std::string, base::MonotonicTime> unreadable_until_;  // shared files, by path
   std::map<data::TableId, SplitFailure> split_failures_;
   base::JobRunner jobs_{deps_.metrics, deps_.log};

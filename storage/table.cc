@@ -67,6 +67,7 @@ void Table::BeginDiscard() {
 
 Task<void> Table::Stop() {
   BeginStop();
+  co_await AwaitEndOfCut();
   auto no_flush = co_await flushing_.Acquire(1);
   auto no_compaction = co_await compacting_.Acquire(kCompactionsMax);
   active_ = std::make_shared<Memtable>();
@@ -114,6 +115,9 @@ TableStats Table::Stats() const {
       .writes = write_times_,
       .sstables_per_read = sstables_per_read_,
       .dropped_bytes = dropped_bytes()};
+  stats.newest = active_->max_timestamp();
+  for (const Frozen& frozen : frozen_)
+    stats.newest = std::max(stats.newest, frozen.memtable->max_timestamp());
   const int64_t gc_before = parts_.empty() ? 0 : GcBeforeSeconds();
   for (const Part& part : parts_) {
     const sstable::TableMetadata& metadata = part.table->metadata();
@@ -127,6 +131,7 @@ TableStats Table::Stats() const {
       return static_cast<uint64_t>(share * static_cast<double>(n));
     };
     stats.sstable_bytes_max = std::max(stats.sstable_bytes_max, metadata.file_bytes);
+    stats.newest = std::max(stats.newest, statistics.max_timestamp);
     stats.raw_data_bytes += held(statistics.raw_data_bytes);
     stats.partitions += held(statistics.partitions);
     stats.cells += held(statistics.cells);

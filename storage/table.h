@@ -203,6 +203,12 @@ class Table : public std::enable_shared_from_this<Table> {
   bool FollowPurgeDemand();
   bool flushes_for_purge() const { return flushes_for_purge_; }
 
+  // A cut (engine_cut.cc). BeginCut freezes the memtable, and FlushCut writes it. Until EndCut no later write reaches an SSTable:
+  // flushes, truncations, drops of ranges and Stop wait.
+  void BeginCut(LogPosition end);
+  base::Task<absl::Status> FlushCut();
+  void EndCut();
+
   // Truncation, over all shards at once: BeginTruncate freezes the memtable (what is written from
   // then on stays), flushes it if `flush`, and gives what is to be removed; until EndTruncate there
   // is no flush and no compaction. Reads see the old data until EndTruncate(true).
@@ -249,7 +255,9 @@ class Table : public std::enable_shared_from_this<Table> {
     return active_->bytes() + (indexes_ == nullptr ? 0 : indexes_->active_bytes());
   }
   // A flush failed and nobody is at it.
-  bool needs_retry() const { return !frozen_.empty() && flushing_.available() > 0; }
+  bool needs_retry() const {
+    return !frozen_.empty() && flushing_.available() > 0 && !cut_.has_value();
+  }
   size_t sstables() const { return parts_.size() + unopened_.size(); }
   uint64_t sstable_bytes() const { return view_->bytes; }
   // The files have these bytes too, of tokens that they no longer hold.
@@ -364,6 +372,8 @@ class Table : public std::enable_shared_from_this<Table> {
 
   // table_flush.cc
   void Freeze(LogPosition end);
+  base::Task<void> AwaitEndOfCut();
+  base::Task<absl::Status> FlushFrozen();
   base::Task<absl::Status> FlushOldest();
 
   // table_purge.cc
@@ -482,6 +492,9 @@ class Table : public std::enable_shared_from_this<Table> {
   std::set<uint64_t> linked_;
   base::MonotonicTime linked_until_;
   base::Semaphore flushing_{1};
+  std::optional<LogPosition> cut_;
+  uint64_t cuts_begun_ = 0;
+  base::Event cut_ended_;
   static constexpr int64_t kCompactionsMax = 1024;
   base::Semaphore compacting_{kCompactionsMax};
   std::optional<Pause> pause_;

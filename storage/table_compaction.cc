@@ -55,12 +55,17 @@ int64_t Table::GcBeforeSeconds(sstable::TokenInterval tokens) const {
                   deps_.reconciled->ReconciledUpTo(schema_->id, tokens.first, tokens.last));
 }
 
-// In a table of expiring data, whatever an expired value shadows on another replica has expired too. What a
+// A replica that has missed an overwrite still has the older value, so the expired one must stay until that has expired too. Two
+// quorums overlap, so some replica has had both: in this file's memtables, or in another file, which holds this one back. What a
 // deletion shadows may have been written without a TTL.
 bool Table::ExpiresWithoutRepair(const Part& part) const {
   const sstable::TableStatistics& statistics = part.table->metadata().statistics;
+  const int64_t overwritten = options_.faults.Has("overwritten_expiry_ignored")
+                                  ? 0
+                                  : statistics.merged_expiry.value_or(data::kNoExpiry);
   return (schema_->default_ttl_seconds > 0 || strategy_.window_micros > 0) &&
-         statistics.tombstones == 0 && statistics.max_local_deletion_seconds < GraceEndSeconds();
+         statistics.tombstones == 0 &&
+         std::max(statistics.max_local_deletion_seconds, overwritten) < GraceEndSeconds();
 }
 
 sstable::CompactionCandidate Table::CandidateOf(const Part& part) const {

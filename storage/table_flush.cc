@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/check.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
 #include "storage/changes/change_log.h"
@@ -42,14 +43,45 @@ void Table::Freeze(LogPosition end) {
 }
 
 Task<absl::Status> Table::Flush(std::function<LogPosition()> log_end) {
+  if (cut_.has_value()) co_await AwaitEndOfCut();
+  const uint64_t cuts = cuts_begun_;
   auto lock = co_await flushing_.Acquire(1);
   flushes_for_purge_ = false;
   if (stopping_) co_return absl::OkStatus();
   // What an earlier attempt left goes first: at most one more memtable is frozen at a time.
-  while (!frozen_.empty()) THOLOS_CO_RETURN_IF_ERROR(co_await FlushOldest());
-  Freeze(log_end());
-  while (!frozen_.empty()) THOLOS_CO_RETURN_IF_ERROR(co_await FlushOldest());
+  THOLOS_CO_RETURN_IF_ERROR(co_await FlushFrozen());
+  // A cut since the call has frozen all that the caller wants flushed.
+  if (cuts == cuts_begun_) Freeze(log_end());
+  co_return co_await FlushFrozen();
+}
+
+Task<absl::Status> Table::FlushFrozen() {
+  while (!frozen_.empty() && (!cut_.has_value() || frozen_.front().end <= *cut_))
+    THOLOS_CO_RETURN_IF_ERROR(co_await FlushOldest());
   co_return absl::OkStatus();
+}
+
+void Table::BeginCut(LogPosition end) {
+  THOLOS_CHECK(!cut_.has_value());
+  Freeze(end);
+  cut_ = end;
+  ++cuts_begun_;
+}
+
+Task<absl::Status> Table::FlushCut() {
+  const auto lock = co_await flushing_.Acquire(1);
+  if (stopping_)
+    co_return closed_.ok() ? absl::UnavailableError("storage: the table is closing") : closed_;
+  co_return co_await FlushFrozen();
+}
+
+void Table::EndCut() {
+  cut_.reset();
+  cut_ended_.Pulse();
+}
+
+Task<void> Table::AwaitEndOfCut() {
+  while (cut_.has_value()) co_await cut_ended_.Wait();
 }
 
 Task<absl::Status> Table::FlushOldest() {
@@ -69,6 +101,11 @@ Task<absl::Status> Table::FlushOldest() {
   options.table = schema_->id;
   options.block_bytes = compression_.block_bytes;
   options.clustering_bounds = WritesClusteringBounds();
+  // Only a file whose values all expire has a use for it.
+  if (const int64_t expiry = frozen.memtable->latest_expiry();
+      expiry != data::kNoExpiry && deps_.reconciled != nullptr &&
+      deps_.reconciled->AllReadMergedExpiry())
+    options.merged_expiry = expiry;
   // Memory is waiting: the slow algorithm is for what a compaction has sorted out.
   options.compression = compression_.algorithm == sstable::Compression::kNone
                             ? sstable::Compression::kNone
@@ -123,6 +160,7 @@ Task<void> Table::BackUp(uint64_t generation) {
 
 Task<absl::StatusOr<TableFiles::Change>> Table::BeginTruncate(std::function<LogPosition()> log_end,
                                                               bool flush) {
+  co_await AwaitEndOfCut();
   Pause pause;
   pause.flushing = co_await flushing_.Acquire(1);
   co_await PauseCompactions(&pause);

@@ -118,6 +118,17 @@ class Table::Merger {
     return cold;
   }
 
+  // It is known only if all inputs have it, and they have it only where all nodes can read it.
+  std::optional<int64_t> MergedExpiry() const {
+    std::optional<int64_t> latest;
+    for (const Part* part : Inputs()) {
+      const std::optional<int64_t>& expiry = part->table->metadata().statistics.merged_expiry;
+      if (!expiry.has_value()) return std::nullopt;
+      latest = std::max(latest, expiry);
+    }
+    return latest;
+  }
+
   absl::Status NoRoom(const absl::Status& why) const {
     return kind_ == MergeKind::kDue ? absl::CancelledError(why.message()) : why;
   }
@@ -188,6 +199,7 @@ class Table::Merger {
   sstable::CompactionOptions OptionsFor(const Step& step, PurgeWatch* watch) const {
     sstable::CompactionOptions options = table_.OutputOptions();
     options.inputs = step.inputs;
+    options.merged_expiry = MergedExpiry();
     if (watch != nullptr)
       options.purgeable_before = std::bind_front(&PurgeWatch::PurgeableBefore, watch);
     const data::DroppedCells& dropped = table_.dropped_cells();

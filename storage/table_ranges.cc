@@ -33,6 +33,7 @@ void Table::FreezeForDrop(LogPosition end) {
 }
 
 Task<absl::StatusOr<TableFiles::Change>> Table::BeginDrop(sstable::TokenIntervals tokens) {
+  co_await AwaitEndOfCut();
   pause_->flushing = co_await flushing_.Acquire(1);
   if (stopping_) co_return absl::UnavailableError("storage: the table is closing");
   while (!frozen_.empty() && frozen_.front().end <= drop_->end) {

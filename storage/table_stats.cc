@@ -33,6 +33,7 @@ void TableStats::Merge(const TableStats& other) {
   rows += other.rows;
   dropped_bytes += other.dropped_bytes;
   tombstones += other.tombstones;
+  newest = std::max(newest, other.newest);
   droppable_tombstones += other.droppable_tombstones;
   filter_bytes += other.filter_bytes;
   index_bytes += other.index_bytes;

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/clock.h"
+#include "data/partition.h"
 #include "data/schema/schema.h"
 #include "sstable/size_histogram.h"
 
@@ -72,6 +73,7 @@ struct TableStats {
   SizeHistogram sstables_per_read;
   uint64_t rows = 0;  // in SSTables, as `cells`
   uint64_t tombstones = 0;
+  data::Timestamp newest = data::kNoTimestamp;  // the largest timestamp in memtables and SSTables
   uint64_t dropped_bytes = 0;  // in the files beside sstable_bytes, until they are rewritten
 
   void Merge(const TableStats& other);

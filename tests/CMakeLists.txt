@@ -111,7 +111,7 @@ target_link_libraries(tholos-mutants PRIVATE
 target_link_libraries(tholos-sim PRIVATE tholos_allocator)
 target_link_libraries(tholos-mutants PRIVATE tholos_allocator)
 
-tholos_test(cluster_sim_test SOURCES sim/checkers/chain_checker_test.cc sim/checkers/checker_test.cc sim/checkers/counter_checker_test.cc sim/checkers/schema_checker_test.cc sim/scenarios/stories_test.cc sim/checkers/ttl_checker_test.cc LIBS tholos_coordinator_seeded tholos_repair_seeded tholos_replica_seeded tholos_cluster_sim)
+tholos_test(cluster_sim_test SOURCES sim/checkers/chain_checker_test.cc sim/checkers/checker_test.cc sim/checkers/counter_checker_test.cc sim/checkers/schema_checker_test.cc sim/scenarios/stories_test.cc sim/checkers/ttl_checker_test.cc LIBS tholos_coordinator_seeded tholos_repair_seeded tholos_replica_seeded tholos_storage_seeded tholos_cluster_sim)
 tholos_test(ring_sim_test SOURCES sim/scenarios/addresses_test.cc sim/scenarios/large_ring_test.cc sim/scenarios/leftovers_test.cc sim/scenarios/emergencies_test.cc
   sim/scenarios/redundancy_test.cc LIBS tholos_cluster_seeded tholos_cluster_sim)
 tholos_test(identity_sim_test SOURCES sim/scenarios/copies_test.cc sim/scenarios/prepared_ids_test.cc sim/scenarios/stamps_test.cc LIBS tholos_cluster_seeded tholos_year_sim)
@@ -126,6 +126,9 @@ tholos_test(monitor_sim_test SOURCES sim/scenarios/monitor_test.cc sim/scenarios
 tholos_test(health_sim_test SOURCES sim/scenarios/health_test.cc LIBS tholos_node_seeded tholos_coordinator_seeded tholos_cluster_sim)
 tholos_test(backup_sim_test SOURCES sim/scenarios/backup_test.cc sim/scenarios/full_cluster_test.cc sim/scenarios/jobs_test.cc sim/scenarios/point_in_time_test.cc sim/scenarios/undrop_test.cc LIBS tholos_year_sim)
 
+tholos_test(defaults_sim_test SOURCES sim/scenarios/backup_cut_test.cc sim/scenarios/first_transaction_test.cc
+  sim/scenarios/future_timestamps_test.cc sim/scenarios/isolation_test.cc
+  LIBS tholos_backup_seeded tholos_cql_seeded tholos_replica_seeded tholos_year_sim)
 tholos_test(privacy_sim_test SOURCES sim/scenarios/encryption_test.cc sim/scenarios/purge_test.cc LIBS tholos_year_sim)
 
 target_sources(cluster_sim_test PRIVATE sim/scenarios/healing_test.cc sim/scenarios/last_copy_test.cc sim/scenarios/early_expiry_test.cc sim/scenarios/hint_lifetime_test.cc sim/scenarios/truncate_test.cc)

@@ -205,12 +205,13 @@ void AddJobCommands(CLI::App& backup, GlobalOptions& global, const BackupArgumen
 
   CLI::App* restore = AddWithLocation(backup, "restore",
                                       "Restores keyspaces or tables into the running cluster; "
-                                      "replaces them unless --merge is given",
+                                      "a table that exists needs --replace or --merge",
                                       *arguments);
   CLI::Option* names = restore->add_option("names", arguments->names, "KEYSPACE or KEYSPACE.TABLE");
   restore->add_flag("--all", arguments->all, "All keyspaces of the backup")->excludes(names);
   restore->add_option("--backup", arguments->id,
-                      "The backup's id; default: the newest that has them");
+                      "The backup's id; default: the latest state, with the shipped logs; with "
+                      "--as, the newest backup");
   restore->add_option(
       "--at", arguments->at,
       "A point in time, such as 2026-12-24T18:30:05Z, '10m ago' or latest; UTC if it has no zone");

@@ -40,7 +40,8 @@ bool IsStale(ShardContext& shard, const data::TableId& table, data::Timestamp ba
   // A proposer stops at its deadline, and two clocks differ by at most twice the tolerated skew.
   const absl::Duration proposer_gone =
       std::min(replica::kOpenMax, 10 * shard.options.request_time_max + 2 * shard.time.skew.max());
-  return age > std::max(proposer_gone, absl::Seconds(data::GraceSeconds(*schema)));
+  return age > std::max(proposer_gone,
+                        absl::Seconds(data::UnpurgedSeconds(*schema, shard.clock.WallSeconds())));
 }
 
 base::Task<absl::StatusOr<bool>> RepairRowsOf(ShardContext& shard, std::string write,

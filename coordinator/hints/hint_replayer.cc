@@ -238,8 +238,8 @@ replica::WritePtr HintReplayer::ToDeliver(const ring::NodeId& target, const Hint
     return nullptr;
   }
   const absl::Duration age = absl::Microseconds(deps_.clock.WallMicros() - hint.created_micros);
-  const bool late =
-      age > absl::Seconds(data::GraceSeconds(*table)) && !deps_.faults.Has("hints_outlive_grace");
+  const bool late = age > absl::Seconds(data::UnpurgedSeconds(*table, deps_.clock.WallSeconds())) &&
+                    !deps_.faults.Has("hints_outlive_grace");
   if (late || deps_.faults.Has("hints_expire_anew")) {
     absl::StatusOr<data::Mutation> mutation = data::DecodeMutation(write->mutation());
     if (!mutation.ok()) {

@@ -15,6 +15,21 @@
 #include "coordinator/requests.h"
 
 namespace tholos::coordinator {
+namespace {
+
+// Raises the limit that an isolated read has lacked. Returns the bytes to reserve for its next attempt.
+uint64_t Widen(const ReadPage& page, data::ReadCommand* command) {
+  if (page.lacks == ReadPage::Lacks::kRows) {
+    command->row_limit = static_cast<uint32_t>(
+        std::min<uint64_t>(uint64_t{4} * command->row_limit + 16, UINT32_MAX));
+    return command->bytes_max;
+  }
+  if (page.empty()) command->bytes_limit = std::max(command->bytes_limit, data::kIsolatedBytesMax);
+  const uint64_t factor = command->bytes_max <= kSmallRangeRead ? 16 : 4;
+  return std::min(factor * command->bytes_max, command->bytes_limit);
+}
+
+}  // namespace
 
 base::Task<absl::StatusOr<ReadPage>> Reader::Read(data::ReadCommand command,
                                                   RequestOptions options) {
@@ -88,7 +103,8 @@ base::Task<absl::StatusOr<ReadPage>> Reader::ReadPartition(data::ReadCommand& co
   std::string key = data::EncodeReadCommand(command);
   key.push_back(static_cast<char>(options.consistency));
   key.push_back(static_cast<char>((options.repair ? 1 : 0) + (options.background ? 2 : 0) +
-                                  (options.encoded ? 4 : 0) + (options.with_removed ? 8 : 0)));
+                                  (options.encoded ? 4 : 0) + (options.with_removed ? 8 : 0) +
+                                  (options.isolated ? 16 : 0) + (options.ahead ? 32 : 0)));
   // A read would otherwise wait for one of a busier class.
   base::PutFixed32(&key, base::CurrentOwner().work_class);
   for (const ring::NodeId& node : options.including) key.append(node.AsBytes());
@@ -109,11 +125,15 @@ base::Task<absl::StatusOr<ReadPage>> Reader::ReadPartition(data::ReadCommand& co
 
 base::Task<absl::StatusOr<ReadPage>> Reader::ReadInRoom(data::ReadCommand& command,
                                                         const RequestOptions& options) {
-  const ReadSizes::Kind kind = ReadSizes::KindOf(command);
-  const int64_t small = kind == ReadSizes::Kind::kPartition ? kSmallRead : kSmallRangeRead;
+  const ReadSizes::Kind kind = options.isolated && command.after.has_value()
+                                   ? ReadSizes::Kind::kFurtherPage
+                                   : ReadSizes::KindOf(command);
+  const int64_t small = command.key.has_value() ? kSmallRead : kSmallRangeRead;
   const uint64_t share = command.bytes_max;
   const base::MonotonicTime start = shard_.clock.Now();
-  const auto page_bytes = static_cast<int64_t>(std::min(command.bytes_limit, kRowBytesMax));
+  const auto page_bytes = static_cast<int64_t>(
+      std::min(command.bytes_limit, options.isolated ? data::kReadBytesDefault : kRowBytesMax));
+  const uint32_t rows_wanted = command.row_limit;
   int plans = 0;
   int followed = 0;
   uint64_t needed = 0;
@@ -145,6 +165,12 @@ base::Task<absl::StatusOr<ReadPage>> Reader::ReadInRoom(data::ReadCommand& comma
       continue;
     if (IsPlanAgain(page.status()) && ++plans < kPlansMax) continue;
     if (!page.ok()) co_return page;
+    if (page->live_rows() >= rows_wanted) page->lacks = ReadPage::Lacks::kNothing;
+    if (page->lacks != ReadPage::Lacks::kNothing && !options.ahead) {
+      repaired += page->repaired;
+      needed = std::max(needed, Widen(*page, &command));
+      continue;
+    }
     if (!std::exchange(first_round, false)) page->newest.reset();
     page->tombstones += std::exchange(tombstones, 0);
     page->repaired += std::exchange(repaired, 0);
@@ -157,8 +183,11 @@ base::Task<absl::StatusOr<ReadPage>> Reader::ReadInRoom(data::ReadCommand& comma
       shard_.reads.sizes.Observe(command.table, kind, static_cast<int64_t>(needed));
     } else {
       const bool short_page = page->next.has_value() && command.bytes_max < command.bytes_limit;
-      const uint64_t bytes = std::max(page->answer_bytes, page->needed);
-      const bool cut = short_page && bytes >= command.bytes_max / 2;
+      uint64_t bytes = std::max(page->answer_bytes, page->needed);
+      if (options.isolated && kind == ReadSizes::Kind::kPartition && page->live_rows() > 1)
+        bytes = std::min(bytes, std::max(data::kReadBytesDefault, bytes / page->live_rows()));
+      const bool cut =
+          short_page && bytes >= command.bytes_max / 2 && (!options.isolated || options.ahead);
       shard_.reads.sizes.Observe(
           command.table, kind,
           static_cast<int64_t>(

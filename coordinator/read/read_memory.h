@@ -9,7 +9,8 @@
 //
 // How large a page will be shows only when it has been read. What is asked for is at first twice
 // what the table's reads had of late, from kSmallRead up to the page's bytes (1 MiB), and pages come
-// out shorter if that was too little. A row that is larger than the limit is not sent: the replica
+// out shorter if that was too little. An isolated read (RequestOptions::isolated) instead waits for more
+// room and asks again from its start, up to its own page bytes. A row that is larger than the limit is not sent: the replica
 // says how many bytes it takes, the read gives its room back, waits for that much, and asks again
 // (the next read of such a table begins with that, and an eighth more). So, with page bytes P, the
 // largest row W (kRowBytesMax at most) and R replicas whose data is read, a request takes at most
@@ -116,7 +117,9 @@ class ReadMemory {
 // to its shard.
 class ReadSizes {
  public:
-  enum class Kind : uint8_t { kPartition, kRange };
+  // kFurtherPage is an isolated read that resumes inside its partition. Only that kind is expected to exceed 1 MiB of small rows,
+  // so that the many small reads of a table do not each reserve what its largest partition takes.
+  enum class Kind : uint8_t { kPartition, kRange, kFurtherPage };
   // From here on a read rather waits than to make do with little.
   static constexpr int64_t kLarge = 256 << 10;
 
@@ -132,7 +135,7 @@ class ReadSizes {
 
  private:
   static constexpr size_t kTablesMax = 4096;
-  static int64_t Unknown(Kind kind) { return kind == Kind::kPartition ? 32 << 10 : 1 << 20; }
+  static int64_t Unknown(Kind kind) { return kind == Kind::kRange ? 1 << 20 : 32 << 10; }
   absl::btree_map<std::pair<data::TableId, Kind>, int64_t> expected_;
 };
 

@@ -9,7 +9,6 @@
 #include "base/strings.h"
 #include "coordinator/plan_again.h"
 #include "coordinator/read/split_update.h"
-#include "data/schema/tombstone_gc.h"
 #include "replica/backdated.h"
 #include "replica/expiry_faults.h"
 #include "replica/write.h"
@@ -85,20 +84,19 @@ class Repairing {
     if (self->progress_.verdict() != Verdict::kPending) self->decided_.Set();
   }
 
-  // A tombstone is purged only after the grace period. Half of it leaves room for this node's clock to be behind.
+  // A value of any age may have been deleted and purged, because the grace period may have been shorter than it is now.
   base::Task<absl::Status> CheckSources(ring::NodeId target,
                                         const std::vector<data::Partition>& updates) {
     const ring::ClusterState::Ptr state = shard_.cluster.holder.Get();
-    const data::TableSchema* table = state->schema().PeekTable(repair_.table);
-    if (table == nullptr || state->transition().format_level < rpc::kRepairSourceLevel ||
+    if (repair_.sources.empty() || state->transition().format_level < rpc::kRepairSourceLevel ||
         shard_.options.faults.Has("repair_source_unchecked"))
       co_return absl::OkStatus();
-    const int64_t old_before_seconds =
-        shard_.clock.WallSeconds() - (data::GraceSeconds(*table) / 2);
     std::vector<data::Token> tokens;
-    for (const data::Partition& update : updates)
-      if (replica::ArrivalOf(update, old_before_seconds).has_value())
-        tokens.push_back(update.key.token);
+    for (const data::Partition& update : updates) {
+      bool has_value = false;
+      replica::ForEachValue(update, [&has_value](auto...) { has_value = true; });
+      if (has_value) tokens.push_back(update.key.token);
+    }
     if (tokens.empty()) co_return absl::OkStatus();
     const auto [first, last] = std::ranges::minmax(tokens);
     std::string body = base::StrCat(repair_.table.AsBytes(), target.AsBytes());

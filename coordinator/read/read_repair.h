@@ -5,8 +5,8 @@
 // of it) goes in several (split_update.h); the read waits for all of them. A replica may show a part
 // of it meanwhile, at ONE.
 //
-// A replica whose disk was rolled back may have rows that the others have deleted and purged. Before values of that age are written,
-// each source must confirm that the target has cleared it (docs/internals/repair.md).
+// A replica whose disk was rolled back may have rows that the others have deleted and purged. Before values are written, each
+// source that may be such a replica must confirm that the target has cleared it (docs/internals/repair.md).
 //
 // Memory: what is to be written is charged to the shard's reads until it is (read_memory.h); of the
 // messages made of it ShardContext::kRepairBytesMax are under way at a time.
@@ -40,7 +40,8 @@ struct ReadRepair {
   base::Deadline deadline;
   uint64_t epoch = 0;  // ReplicaPlan::epoch
   TraceHandle trace = nullptr;
-  std::vector<ring::NodeId> sources = {};  // Together they have all values that are written.
+  // The replicas from which values come, except those whose responses showed that they await no peer.
+  std::vector<ring::NodeId> sources = {};
 };
 
 // Returns when enough replicas have it durably; the typed kTimeout or kFailure of a read otherwise

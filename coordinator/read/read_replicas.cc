@@ -11,6 +11,7 @@
 #include "coordinator/read/resolve.h"
 #include "coordinator/trace.h"
 #include "coordinator/views/entries.h"
+#include "replica/unconfirmed_result.h"
 
 namespace tholos::coordinator {
 namespace {
@@ -84,7 +85,9 @@ class ReplicaSetRead {
                            .needed = resolution.needed};
       }
       ReadPage page = read.Take(std::move(resolution));
-      if (!page.partitions.empty() || !page.next.has_value()) co_return page;
+      if (!page.partitions.empty() || !page.next.has_value() ||
+          page.lacks != ReadPage::Lacks::kNothing)
+        co_return page;
       const base::MonotonicTime half = start + (options.deadline - start) / 2;
       const bool enough = command.bytes_max < command.bytes_limit || shard.clock.Now() >= half ||
                           read.tombstones_ >= shard.options.page_tombstones_max;
@@ -113,7 +116,20 @@ class ReplicaSetRead {
     page.repaired = repaired_;
     page.answer_bytes = answer_bytes_;
     page.newest = newest_;
+    page.lacks = LackOf(page);
     return page;
+  }
+
+  // A round that went on behind the page would see later writes than the page has.
+  ReadPage::Lacks LackOf(const ReadPage& page) const {
+    using enum ReadPage::Lacks;
+    if (!options_.isolated || !page.ends_inside_partition() || further_.has_value() ||
+        page.live_rows() >= command_->row_limit ||
+        page.tombstones >= shard_.options.page_tombstones_max)
+      return kNothing;
+    if (stopped_at_row_limit_) return kRows;
+    const uint64_t wanted = page.empty() ? data::kIsolatedBytesMax : command_->bytes_limit;
+    return std::min(command_->bytes_max, command_->bytes_limit) < wanted ? kBytes : kNothing;
   }
 
   // Another round, further on.
@@ -147,6 +163,7 @@ class ReplicaSetRead {
     page.repaired = repaired_;
     page.answer_bytes = std::max(page.answer_bytes, answer_bytes_);
     page.newest = std::max(page.newest.value_or(newest_), newest_);
+    page.lacks = LackOf(page);
     return page;
   }
 
@@ -213,6 +230,7 @@ class ReplicaSetRead {
     std::vector<data::ReadResult> results;
     for (const ReplicaAnswer& answer : answers) {
       answer_bytes_ = std::max(answer_bytes_, answer.data->counted_bytes);
+      stopped_at_row_limit_ |= answer.data->partitions.live_rows >= command_->row_limit;
       results.push_back(answer.data->Decode());
     }
     const base::SeededBugs& faults = shard_.options.faults;
@@ -226,7 +244,7 @@ class ReplicaSetRead {
                       .epoch = plan_.epoch,
                       .trace = options_.trace};
     for (ReplicaAnswer& answer : answers) {
-      repair.sources.push_back(answer.from.node);
+      if (MayBeRolledBack(answer)) repair.sources.push_back(answer.from.node);
       const data::ReadResult has = answer.data->Decode();
       auto lacking = Lacking(*command_, resolution.merged, has);
       if (const data::TableSchema* table =
@@ -243,7 +261,10 @@ class ReplicaSetRead {
     if (repair.lacking.empty() || !(policy_.read_repair || options_.repair)) co_return resolution;
     for (const auto& [replica, updates] : repair.lacking) repaired_ += updates.size();
     // A replica that has everything is source enough, so a spare does not depend on the one that it replaces.
-    if (!repair.up_to_date.empty()) repair.sources = {repair.up_to_date.front().node};
+    if (!repair.up_to_date.empty())
+      std::erase_if(repair.sources, [&repair](const ring::NodeId& source) {
+        return source != repair.up_to_date.front().node;
+      });
     repair.spares = Others(plan_.targets, answers);
     if (!repair.spares.empty()) repair.found = AsUpdates(*command_, resolution.merged);
     repair.needs = plan_.needs;
@@ -253,6 +274,12 @@ class ReplicaSetRead {
     for (ReadRepair& each : repairs)
       THOLOS_CO_RETURN_IF_ERROR(co_await Repair(shard_, std::move(each)));
     co_return resolution;
+  }
+
+  // This node's own results have no mark, and asking it costs no message. A response can be older than the level in force here.
+  bool MayBeRolledBack(const ReplicaAnswer& answer) const {
+    return answer.data->unconfirmed || answer.from.node == shard_.options.self ||
+           !results_are_marked_;
   }
 
   uint32_t AskedBeyond() const {
@@ -313,6 +340,10 @@ class ReplicaSetRead {
   const RequestOptions& options_;
   // Rows of the partition that the command's `after` lies in were given to the client.
   bool rows_given_;
+  // Some replica did, whose rows the tombstones of others may cover.
+  bool stopped_at_row_limit_ = false;
+  const bool results_are_marked_ =
+      shard_.cluster.state.last()->transition().format_level >= replica::kUnconfirmedResultsLevel;
   // Its static row is live, no live row of it was found so far, and the command's `after` lies in it.
   std::optional<data::Partition> undecided_;
   ReadMemory::Room undecided_room_;

@@ -8,6 +8,7 @@
 #include "coordinator/plan_again.h"
 #include "coordinator/slow_replicas.h"
 #include "replica/digest.h"
+#include "replica/unconfirmed_result.h"
 
 namespace tholos::coordinator {
 
@@ -146,7 +147,7 @@ absl::StatusOr<ReplicaAnswer> ReadRound::Decode(ReadProgress::Ask ask, std::stri
     return answer;
   }
   THOLOS_ASSIGN_OR_RETURN(answer.data,
-                          data::EncodedResult::Parse(std::move(bytes), input_.message->command));
+                          replica::ParseResponse(std::move(bytes), input_.message->command));
   if (IsCompared()) answer.digest = shard_.replicas.own().DigestOf(*answer.data);
   return answer;
 }

@@ -72,6 +72,11 @@ class FaultyEngine final : public storage::Engine {
                                                         std::string name) override {
     return engine_->Snapshot(table, std::move(name));
   }
+  Task<std::vector<absl::Status>> SnapshotTogether(std::vector<data::TableId> tables,
+                                                   std::string name,
+                                                   std::function<void()> on_cut) override {
+    return engine_->SnapshotTogether(std::move(tables), std::move(name), std::move(on_cut));
+  }
   Task<absl::StatusOr<std::vector<storage::SnapshotInfo>>> ListSnapshots() override {
     return engine_->ListSnapshots();
   }

@@ -83,6 +83,10 @@ base::Task<absl::Status> Transactor::RunAttempts(Transaction& transaction,
                                                  const RequestOptions& options) {
   const base::Gate::Holder inside = shard_.work.requests.Enter();
   if (!inside) co_return Stopping();
+  CommitFence::Pass pass;
+  if (transaction.may_write) {
+    THOLOS_CO_ASSIGN_OR_RETURN(pass, co_await shard_.commits.Enter(options.deadline));
+  }
   absl::Duration lease = kFirstLease;
   SharedReads shared(shard_, decider_, changing_, transaction, options);
   bool in_order = false;

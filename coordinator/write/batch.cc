@@ -112,6 +112,8 @@ base::Task<absl::Status> BatchWriter::Perform(std::vector<data::EncodedMutation>
        ++followed) {
     outcome = OutcomeOfAttempts(outcome, co_await Attempt(parts, logged, options));
   }
+  for (size_t i = 0; i < parts.size() && outcome.ok(); ++i)
+    outcome = CheckUnordered(shard_, parts[i]->table, options.consistency);
   co_return outcome;
 }
 
@@ -145,6 +147,10 @@ base::Task<absl::Status> BatchWriter::Send(std::vector<Writer::Prepared> writes,
 
 base::Task<absl::Status> BatchWriter::PerformLogged(std::vector<Writer::Prepared> writes,
                                                     const RequestOptions& options) {
+  CommitFence::Pass pass = shard_.commits.TryEnter();
+  if (pass == nullptr) {
+    THOLOS_CO_ASSIGN_OR_RETURN(pass, co_await shard_.commits.Enter(options.deadline));
+  }
   // 1. The whole batch to its guards.
   base::Uuid id = base::Uuid::Random(random_);
   std::vector<ring::NodeId> candidates = Candidates();

@@ -198,6 +198,8 @@ base::Task<void> Batchlog::Stop() {
 base::Task<absl::Status> Batchlog::ReplayDue(int shard, base::Job& job) {
   base::Uuid& failed = shards_[static_cast<size_t>(shard)]->failed;
   auto& due = shards_[static_cast<size_t>(shard)]->due;
+  const CommitFence::Pass pass = writers_[static_cast<size_t>(shard)]->commits().TryEnter();
+  if (pass == nullptr) co_return job.Skip();
   const base::MonotonicTime now = deps_.clock.Now();
   // Who has waited longest comes first: those that cannot be completed yet hold nobody up.
   std::vector<std::pair<base::MonotonicTime, base::Uuid>> waiting;
@@ -266,6 +268,62 @@ base::Task<absl::Status> Batchlog::Replay(int shard, base::Uuid id) {
                                    deps_.clock.WallSeconds());
 }
 
+// A batch that has ended at a lower level than QUORUM may fail here, until its coordinator has removed it.
+base::Task<absl::Status> Batchlog::CompleteHere(std::set<std::string> keyspaces,
+                                                base::Deadline deadline) {
+  constexpr int kAttemptsMax = 3;
+  constexpr absl::Duration kRemovalTime = absl::Milliseconds(50);
+  std::vector<base::Uuid> left;
+  for (const auto& [id, when] : Here().due) left.push_back(id);
+  absl::Status status;
+  for (int attempt = 0; attempt < kAttemptsMax && !left.empty(); ++attempt) {
+    if (attempt > 0) co_await base::SleepFor(kRemovalTime);
+    const std::vector<base::Uuid> ids = std::exchange(left, {});
+    for (size_t first = 0; first < ids.size(); first += kTransfersAtOnce) {
+      std::vector<base::Task<absl::Status>> part;
+      for (size_t i = first; i < std::min(ids.size(), first + kTransfersAtOnce); ++i)
+        part.push_back(Complete(ids[i], keyspaces, deadline));
+      const std::vector<absl::Status> outcomes = co_await base::WhenAll(std::move(part));
+      for (size_t i = 0; i < outcomes.size(); ++i) {
+        if (outcomes[i].ok()) continue;
+        left.push_back(ids[first + i]);
+        status = outcomes[i];
+      }
+      if (!left.empty() && deps_.clock.Now() >= deadline) co_return status;
+    }
+  }
+  co_return left.empty() ? absl::OkStatus() : status;
+}
+
+base::Task<absl::Status> Batchlog::Complete(base::Uuid id, const std::set<std::string>& keyspaces,
+                                            base::Deadline deadline) {
+  if (!Here().due.contains(id)) co_return absl::OkStatus();
+  THOLOS_CO_ASSIGN_OR_RETURN(const std::optional<LoggedBatch> batch, co_await Load(id));
+  if (!batch.has_value()) co_return absl::OkStatus();
+  const auto is_wanted = [&](const data::TableId& of) {
+    const auto table = deps_.cluster.Get()->schema().FindTable(of);
+    return table != nullptr && keyspaces.contains(table->keyspace);
+  };
+  if (batch->mutations.size() == 1 && IsTransactionRecord(batch->mutations[0])) {
+    THOLOS_CO_ASSIGN_OR_RETURN(const TransactionRecord record,
+                               DecodeTransactionRecord(batch->mutations[0]));
+    if (std::ranges::none_of(record.anchors, is_wanted, &replica::DecisionPlace::decisions))
+      co_return absl::OkStatus();
+    co_return co_await deps_.finish_transaction(batch->mutations[0], deadline);
+  }
+  std::vector<data::Mutation> mutations = DecodeParts(*batch);
+  if (IsTooOld(*batch, mutations)) co_return absl::OkStatus();
+  Writer* writer = writers_[static_cast<size_t>(deps_.executor.current_shard())];
+  std::vector<base::Task<absl::Status>> writes;
+  for (data::Mutation& mutation : mutations) {
+    if (is_wanted(mutation.table))
+      writes.push_back(ReplayMutation(writer, std::move(mutation), batch->created_micros));
+  }
+  absl::Status outcome;
+  for (const absl::Status& one : co_await base::WhenAll(std::move(writes))) outcome.Update(one);
+  co_return outcome;
+}
+
 // Nothing: it was removed, or cannot be read (then it is lost, and said so).
 base::Task<absl::StatusOr<std::optional<LoggedBatch>>> Batchlog::Load(base::Uuid id) {
   THOLOS_CO_ASSIGN_OR_RETURN(const auto entry,
@@ -300,7 +358,8 @@ bool Batchlog::IsTooOld(const LoggedBatch& batch,
   const ring::ClusterState::Ptr state = deps_.cluster.Get();
   return std::any_of(mutations.begin(), mutations.end(), [&](const data::Mutation& mutation) {
     const auto table = state->schema().FindTable(mutation.table);
-    return table != nullptr && age_seconds > data::GraceSeconds(*table);
+    return table != nullptr &&
+           age_seconds > data::UnpurgedSeconds(*table, deps_.clock.WallSeconds());
   });
 }
 

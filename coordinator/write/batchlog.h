@@ -26,6 +26,7 @@
 
 #include <functional>
 #include <memory>
+#include <set>
 #include <span>
 #include <string>
 #include <string_view>
@@ -104,6 +105,10 @@ class Batchlog {
   base::Task<absl::Status> Store(std::string encoded, base::Deadline deadline);
   base::Task<absl::Status> Remove(base::Uuid id, base::Deadline deadline);
 
+  // Writes the parts in these keyspaces of all batches that the current shard has, and ends their transactions, whether they are due
+  // or not. The batches stay. An error: one of them is still incomplete.
+  base::Task<absl::Status> CompleteHere(std::set<std::string> keyspaces, base::Deadline deadline);
+
   // Whether a batch of this id belongs to the current shard.
   bool IsHere(const base::Uuid& id) const;
   // Whether the current shard holds no batch and is storing none.
@@ -128,6 +133,8 @@ class Batchlog {
   base::Task<absl::Status> ReplayDue(int shard, base::Job& job);
   // OK: nothing is left to be done.
   base::Task<absl::Status> Replay(int shard, base::Uuid id);
+  base::Task<absl::Status> Complete(base::Uuid id, const std::set<std::string>& keyspaces,
+                                    base::Deadline deadline);
   base::Task<absl::StatusOr<std::optional<LoggedBatch>>> Load(base::Uuid id);
   std::vector<data::Mutation> DecodeParts(const LoggedBatch& batch);
   bool IsTooOld(const LoggedBatch& batch, const std::vector<data::Mutation>& mutations) const;

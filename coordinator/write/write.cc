@@ -64,13 +64,14 @@ base::Task<absl::Status> Writer::Write(data::EncodedMutation mutation, RequestOp
   const base::MonotonicTime now = shard_.clock.Now();
   absl::StatusOr<replica::WritePtr> write = Accept(std::move(mutation), now);
   if (!write.ok()) return base::Task<absl::Status>::Ready(write.status());
-  return Measure(std::move(inside), *std::move(write), std::move(options), now);
+  return Measure(std::move(inside), *std::move(write), std::move(options), now, /*of_client=*/true);
 }
 
 base::Task<absl::Status> Writer::WriteAgain(replica::WritePtr write, RequestOptions options) {
   base::Gate::Holder inside = shard_.work.requests.Enter();
   if (!inside) return base::Task<absl::Status>::Ready(Stopping());
-  return Measure(std::move(inside), std::move(write), std::move(options), shard_.clock.Now());
+  return Measure(std::move(inside), std::move(write), std::move(options), shard_.clock.Now(),
+                 /*of_client=*/false);
 }
 
 absl::StatusOr<replica::WritePtr> Writer::Accept(data::EncodedMutation mutation,
@@ -90,7 +91,8 @@ absl::StatusOr<replica::WritePtr> Writer::Accept(data::EncodedMutation mutation,
 }
 
 base::Task<absl::Status> Writer::Measure(base::Gate::Holder, replica::WritePtr write,
-                                         RequestOptions options, base::MonotonicTime start) {
+                                         RequestOptions options, base::MonotonicTime start,
+                                         bool of_client) {
   const ConsistencyLevel level = options.consistency;
   const std::string_view statement = options.statement;
   const data::TableId table = write->table;
@@ -108,6 +110,7 @@ base::Task<absl::Status> Writer::Measure(base::Gate::Holder, replica::WritePtr w
        ++followed) {
     outcome = OutcomeOfAttempts(outcome, co_await Perform(write, options, /*sent=*/false));
   }
+  if (of_client && outcome.ok()) outcome = CheckUnordered(shard_, write->table, level);
   const absl::Duration took = shard_.clock.Now() - start;
   shard_.metrics.writes.Count(level, took, outcome);
   NoteIfSlow(shard_, {"write", table, level, took, statement}, outcome);

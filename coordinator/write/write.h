@@ -63,6 +63,8 @@ class Writer {
   base::Task<absl::Status> SendParts(std::vector<Prepared> parts, WriteType type,
                                      const RequestOptions& options);
 
+  CommitFence& commits() { return shard_.commits; }
+
   // views/write_entries.cc. An error says nothing about the rows. Entries of a view that is gone count as written.
   bool HasViews(const data::TableId& table) const {
     return !shard_.cluster.state.Get()->schema().ViewsOf(table).empty();
@@ -79,7 +81,8 @@ class Writer {
   struct Alone;
 
   base::Task<absl::Status> Measure(base::Gate::Holder inside, replica::WritePtr write,
-                                   RequestOptions options, base::MonotonicTime start);
+                                   RequestOptions options, base::MonotonicTime start,
+                                   bool of_client);
   // Both work on what Measure holds. `sent`: this node's replica was given the write already.
   base::Task<absl::Status> Perform(const replica::WritePtr& write, RequestOptions& options,
                                    bool sent);

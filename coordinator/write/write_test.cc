@@ -366,7 +366,7 @@ TEST(WriteTest, TimestampsFollowWhatPeersWrote) {
 
 // Some applications give timestamps in nanoseconds, or in a year that is far away.
 TEST(WriteTest, TimestampsFarInTheFutureMoveNoClock) {
-  TestCluster cluster;
+  TestCluster cluster({.coordinator = {.timestamp_ahead_max = absl::InfiniteDuration()}});
   const data::Timestamp now = cluster.sim_node(0).clock().WallMicros();
   const data::Timestamp nanoseconds = now * 1000;
   for (const data::Timestamp far : {now + absl::ToInt64Microseconds(absl::Hours(2)), nanoseconds,

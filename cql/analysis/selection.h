@@ -74,9 +74,9 @@ class Group {
   absl::Status Add(Evaluation& evaluation);
   // Then it is empty again.
   absl::Status Finish(Evaluation& evaluation, RowsResult* out);
+  void Reset();
 
  private:
-  void Reset();
   void KeepFirst(const RowView& view);
 
   const Selection& selection_;

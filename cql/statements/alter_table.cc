@@ -16,6 +16,7 @@
 #include "cql/transaction/mode.h"
 #include "data/schema/alter.h"
 #include "data/schema/compact.h"
+#include "data/schema/tombstone_gc.h"
 
 namespace tholos::cql {
 namespace {
@@ -172,6 +173,7 @@ absl::StatusOr<PlanPtr> Analyze(const AlterTableStatement& statement, AnalysisCo
                      QuoteName(name), " does not exist");
     }
     THOLOS_ASSIGN_OR_RETURN(data::TableSchema altered, change.Apply(*table, now_micros));
+    data::NoteGraceChange(*table, now_micros / 1'000'000, &altered);
     return schema.WithAlteredTable(std::move(altered), now_micros);
   };
   return PlanPtr(std::make_shared<SchemaPlan>(

@@ -75,6 +75,35 @@ bool Answer::GrowPage() {
   return true;
 }
 
+// Functions can make an answer far larger than the rows that it was read from.
+bool Answer::TakesMoreAtOnce() {
+  if (!unpaged_) return GrowPage();
+  return bytes() < std::min<size_t>(bytes_max_ + data::kIsolatedBytesMax,
+                                    request_.services->limits.unpaged_bytes_max);
+}
+
+uint64_t Answer::BytesToRead() const {
+  if (is_whole()) return data::kIsolatedBytesMax;
+  return std::clamp<uint64_t>(PageBytesMax() + (PageBytesMax() / 8), data::kReadBytesDefault,
+                              data::kIsolatedBytesMax);
+}
+
+absl::Status Answer::Mark() {
+  marked_rows_ = rows();
+  marked_bytes_ = bytes();
+  return absl::OkStatus();
+}
+
+void Answer::Rewind() {
+  if (sorts()) {
+    sorted_.resize(marked_rows_);
+    sorted_bytes_ = marked_bytes_;
+  } else {
+    out_->row_count = static_cast<uint32_t>(marked_rows_);
+    out_->rows.resize(marked_bytes_);
+  }
+}
+
 std::string Answer::WhyShort() const {
   if (rows() >= (request_.page_size == 0 ? kPageRowsDefault : request_.page_size)) return "";
   if (rows() >= rows_max_) return "it has reached page_rows_max";

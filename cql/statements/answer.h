@@ -19,6 +19,7 @@
 #include "base/async/task.h"
 #include "base/time.h"
 #include "cql/plan.h"
+#include "cql/statements/row_reader.h"
 #include "cql/statements/unpaged_room.h"
 #include "data/schema/schema.h"
 
@@ -31,7 +32,7 @@ struct ResultOrder {
   bool reversed = false;  // the table's order, backwards
 };
 
-class Answer {
+class Answer final : public RewindableTaker {
  public:
   // All outlive it.
   Answer(const Request& request, const data::TableSchema& table, const ResultOrder& order,
@@ -44,6 +45,13 @@ class Answer {
 
   size_t rows() const { return sorts() ? sorted_.size() : out_->row_count; }
   bool IsFull() const { return rows() >= rows_max_ || bytes() >= bytes_max_; }
+  // Whether a reader must stop here. For one that isolates, a full answer grows if it can without waiting, because the rest would
+  // come from another read. MayGrow then reserves what an unpaged answer has taken.
+  bool StopsReader(bool isolates) { return IsFull() && !(isolates && TakesMoreAtOnce()); }
+  // The bytes_limit with which one read of a partition is likely to fill it.
+  uint64_t BytesToRead() const;
+  absl::Status Mark() override;
+  void Rewind() override;
   // This tells whether a full answer goes on all the same. kInvalid or kOverloaded means that it
   // has to, and cannot.
   base::Task<absl::StatusOr<bool>> MayGrow();
@@ -77,6 +85,7 @@ class Answer {
   bool IsBefore(const Row& a, const Row& b) const;
   size_t PageBytesMax() const;
   bool GrowPage();
+  bool TakesMoreAtOnce();
 
   const Request& request_;
   const data::TableSchema& table_;
@@ -90,6 +99,8 @@ class Answer {
   RowsResult next_;
   std::vector<Row> sorted_;
   size_t sorted_bytes_ = 0;
+  size_t marked_rows_ = 0;
+  size_t marked_bytes_ = 0;
   std::shared_ptr<UnpagedRoom::Share> room_;
 };
 

@@ -28,6 +28,16 @@ absl::Status Grouper::Finish() {
   return empty_result ? absl::OkStatus() : FinishGroup();
 }
 
+absl::Status Grouper::Mark() {
+  if (!group_.empty()) THOLOS_RETURN_IF_ERROR(FinishGroup());
+  return answer_.Mark();
+}
+
+void Grouper::Rewind() {
+  group_.Reset();
+  answer_.Rewind();
+}
+
 absl::StatusOr<Next> Grouper::TakeRow(const RowView& view) {
   if (options_.grouping) {
     THOLOS_ASSIGN_OR_RETURN(const Next next, Separate(view));
@@ -50,7 +60,7 @@ absl::StatusOr<Next> Grouper::Separate(const RowView& view) {
   if (LimitReached()) return Next::kStopBefore;
   const std::optional<uint32_t>& limit = options_.per_partition_limit;
   if (limit && reader_.state().partition_rows >= *limit) return Next::kSkipPartition;
-  if (IsFull()) return Next::kStopBefore;
+  if (IsLate() || answer_.StopsReader(reader_.isolates())) return Next::kStopBefore;
   partition_ = *view.partition;
   key_ = std::move(key);
   clustering_.reset();

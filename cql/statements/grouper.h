@@ -16,7 +16,7 @@
 
 namespace tholos::cql {
 
-class Grouper {
+class Grouper final : public RewindableTaker {
  public:
   struct Options {
     const Selection& selection;
@@ -32,9 +32,14 @@ class Grouper {
   RowReader::Next Take(const RowView& view);
   const absl::Status& status() const { return status_; }
   // The last group is complete, and the answer as well.
-  bool full() const { return options_.grouping && group_.empty() && IsFull(); }
+  bool full() const {
+    return options_.grouping && group_.empty() && (answer_.IsFull() || IsLate());
+  }
   // After the last row.
   absl::Status Finish();
+  // Only with a grouping, whose groups end with their partition.
+  absl::Status Mark() override;
+  void Rewind() override;
 
  private:
   absl::StatusOr<RowReader::Next> TakeRow(const RowView& view);
@@ -42,7 +47,7 @@ class Grouper {
   absl::StatusOr<RowReader::Next> Separate(const RowView& view);
   absl::Status FinishGroup();
   // A page ends between two groups when half of the time is over, too.
-  bool IsFull() const { return answer_.IsFull() || (answer_.rows() > 0 && !answer_.InTime()); }
+  bool IsLate() const { return answer_.rows() > 0 && !answer_.InTime(); }
   bool LimitReached() const { return reader_.state().remaining == uint64_t{0}; }
 
   const Options options_;

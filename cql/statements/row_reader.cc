@@ -42,9 +42,7 @@ absl::Status CheckInTime(const Request& request) {
 }
 
 bool IsLarge(const coordinator::ReadPage& page, const RowReaderOptions& options) {
-  uint64_t rows = page.encoded.live_rows;
-  for (const data::Partition& partition : page.partitions) rows += partition.rows.size();
-  return rows > RowsBetweenChecks(options);
+  return page.live_rows() > RowsBetweenChecks(options);
 }
 
 bool HasLiveCell(const data::Row& row, int64_t now_seconds) {
@@ -64,20 +62,59 @@ data::ReadCommand RowReader::NextCommand(uint32_t rows, size_t ahead) const {
   command.after = state_.after;
   command.now_seconds = request_.wall_seconds();
   command.columns = options_.columns;
-  command.row_limit = options_.filters.empty() ? rows : std::max(rows, kFilteredFetchRows);
-  // All that an index finds counts, if there is no other condition.
-  if (options_.index) {
-    command.row_limit = options_.filters.size() == 1 ? rows : std::max(rows, kIndexedFetchRows);
-  }
+  command.row_limit = RowLimit(rows);
+  if (ReadsIsolated()) command.bytes_limit = std::max(options_.first_bytes, raised_.bytes);
   if (options_.per_partition_limit && options_.filters.empty() && options_.counts_rows) {
     command.per_partition_limit = *options_.per_partition_limit;
   }
   return command;
 }
 
+uint32_t RowReader::RowLimit(uint32_t rows) const {
+  // All that an index finds counts, if there is no other condition.
+  if (options_.index)
+    return options_.filters.size() == 1 ? rows : std::max(rows, kIndexedFetchRows);
+  if (ReadsIsolated()) rows = options_.rewindable ? std::max(rows, raised_.rows) : UINT32_MAX;
+  return options_.filters.empty() ? rows : std::max(rows, kFilteredFetchRows);
+}
+
+// `page` is about to be taken, and was read for so many rows.
+absl::Status RowReader::MarkIfPart(const coordinator::ReadPage& page, uint32_t rows) {
+  mark_.reset();
+  if (!page.ends_inside_partition() || !ReadsIsolated() || options_.rewindable == nullptr)
+    return absl::OkStatus();
+  Limits larger{RowLimit(rows), std::max(options_.first_bytes, raised_.bytes)};
+  if (page.live_rows() >= larger.rows) {
+    larger.rows = static_cast<uint32_t>(std::min<uint64_t>(4 * page.live_rows(), UINT32_MAX));
+  } else if (larger.bytes < data::kIsolatedBytesMax) {
+    larger.bytes = std::min(3 * larger.bytes, data::kIsolatedBytesMax);
+  } else {
+    return absl::OkStatus();
+  }
+  THOLOS_RETURN_IF_ERROR(options_.rewindable->Mark());
+  mark_ = {state_, considered_, matched_, tombstones_, key_tombstones_, larger};
+  return absl::OkStatus();
+}
+
+void RowReader::Rewind() {
+  if (!mark_.has_value()) {
+    beyond_isolation_ = true;
+    return;
+  }
+  options_.rewindable->Rewind();
+  state_ = std::move(mark_->state);
+  considered_ = mark_->considered;
+  matched_ = mark_->matched;
+  tombstones_ = mark_->tombstones;
+  key_tombstones_ = mark_->key_tombstones;
+  raised_ = mark_->larger;
+  mark_.reset();
+}
+
 coordinator::RequestOptions RowReader::Routing() const {
   coordinator::RequestOptions routing = request_.routing;
   routing.encoded = true;
+  routing.isolated = ReadsIsolated();
   if (options_.moving) routing.moves_since = options_.moving->began();
   return routing;
 }
@@ -149,10 +186,11 @@ base::Task<absl::StatusOr<bool>> RowReader::Read(uint32_t rows, Taker take) {
   }
   if (considered_ + tombstones_ + targets_ended_ > 0) co_await base::YieldIfDue();
   if (const absl::Status late = CheckInTime(request_); !late.ok()) co_return TooLate(late);
+  if (std::exchange(ran_out_, false)) Rewind();
   const size_t partitions = PartitionsAtATime(rows);
   if (partitions > 1) {
     at_a_time_ = std::min(2 * at_a_time_, kPartitionsAtATimeMax);
-    const absl::Status taken = co_await TakeAhead(co_await FetchMany(rows, partitions), take);
+    const absl::Status taken = co_await TakeAhead(co_await FetchMany(rows, partitions), rows, take);
     if (!taken.ok()) co_return taken;
     co_return !done_;
   }
@@ -160,6 +198,7 @@ base::Task<absl::StatusOr<bool>> RowReader::Read(uint32_t rows, Taker take) {
       co_await (options_.at_replicas ? FetchFiltered(rows) : Fetch(NextCommand(rows)));
   if (IsTimeout(page.status())) co_return TooLate(page.status());
   if (!page.ok()) co_return page.status();
+  THOLOS_CO_RETURN_IF_ERROR(MarkIfPart(*page, rows));
   const absl::StatusOr<bool> whole = IsLarge(*page, options_)
                                          ? co_await TakeLargePage(*std::move(page), take)
                                          : TakePage(*std::move(page), take);
@@ -180,7 +219,7 @@ absl::Status RowReader::TooLate(const absl::Status& timeout) const {
 // Up to a partition that has more than its share. What was read behind it is read again: to keep it
 // would be to hold memory while that one waits for some.
 base::Task<absl::Status> RowReader::TakeAhead(
-    std::vector<absl::StatusOr<coordinator::ReadPage>> pages, Taker take) {
+    std::vector<absl::StatusOr<coordinator::ReadPage>> pages, uint32_t rows, Taker take) {
   uint64_t checked = considered_;
   if (options_.moving)
     options_.moving->DropOutdated(state_.key_index, request_.wall_seconds(), &pages);
@@ -191,7 +230,10 @@ base::Task<absl::Status> RowReader::TakeAhead(
       checked = considered_;
       co_await base::YieldIfDue();
     }
-    if (page->needed == 0) {
+    const bool lacks_room = page->needed != 0 || (isolates() && page->ends_inside_partition() &&
+                                                  page->live_rows() < RowLimit(rows));
+    if (!lacks_room) {
+      THOLOS_CO_RETURN_IF_ERROR(MarkIfPart(*page, rows));
       THOLOS_CO_ASSIGN_OR_RETURN(const bool whole,
                                  IsLarge(*page, options_)
                                      ? co_await TakeLargePage(*std::move(page), take)
@@ -276,6 +318,7 @@ absl::StatusOr<bool> RowReader::TakeRows(Rows& rows, std::optional<data::Positio
   }
   if (next) {
     if (!state_.after || state_.after->key != next->key) state_.partition_rows = 0;
+    ran_out_ = ReadsIsolated() && next->clustering.has_value();
     state_.after = std::move(next);
     return false;
   }
@@ -285,6 +328,8 @@ absl::StatusOr<bool> RowReader::TakeRows(Rows& rows, std::optional<data::Positio
 
 void RowReader::EndOfTarget() {
   key_tombstones_ = 0;
+  raised_ = {};
+  ran_out_ = beyond_isolation_ = false;
   ++targets_ended_;
   state_.after.reset();
   state_.partition_rows = 0;

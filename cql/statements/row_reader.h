@@ -7,6 +7,9 @@
 // PER PARTITION LIMIT goes down to the replicas, except with filters (which come after the read). A
 // replica counts from where it is asked to start, so in the middle of a partition it may give more
 // than is left of the limit; the reader counts itself.
+//
+// Two reads of one partition could see half of a write. So if the caller wants more of a partition than a read has
+// brought, an isolating reader takes those rows back and reads the partition again with higher limits.
 #pragma once
 
 #include <cstdint>
@@ -27,6 +30,18 @@
 #include "data/read.h"
 
 namespace tholos::cql {
+
+// What takes rows, and can give back those of a partition.
+class RewindableTaker {
+ public:
+  // The next rows are the first that it gets of their partition.
+  virtual absl::Status Mark() = 0;
+  // Forgets the rows since the mark.
+  virtual void Rewind() = 0;
+
+ protected:
+  ~RewindableTaker() = default;
+};
 
 struct RowReaderOptions {
   TablePtr table;
@@ -58,6 +73,12 @@ struct RowReaderOptions {
   std::string* output = nullptr;
   // Set for a materialized view whose rows can move. The taker then gets some rows out of order.
   MovingRows* moving = nullptr;
+  // The rows of each partition of `keys` come from one read, up to data::kIsolatedBytesMax. It has no effect with an index.
+  bool isolates = false;
+  // Without it, an isolating reader asks for all rows at once.
+  RewindableTaker* rewindable = nullptr;
+  // The bytes_limit of its first read of a partition.
+  uint64_t first_bytes = data::kIsolatedBytesMax;
 };
 
 class RowReader {
@@ -89,6 +110,11 @@ class RowReader {
 
   // Nothing is left to read.
   bool done() const { return done_; }
+  bool isolates() const { return options_.isolates && !options_.index.has_value(); }
+  // All of the largest isolated read was taken, so further rows of its partition would be of a later state.
+  bool is_at_isolation_limit() const {
+    return ran_out_ && !mark_.has_value() && !PartitionIsFull();
+  }
   // Rows looked at so far, filtered ones included.
   uint64_t considered() const { return considered_; }
   // Tombstones that were read beside them (coordinator::ReadPage).
@@ -105,6 +131,9 @@ class RowReader {
   enum class Taken : uint8_t { kToTheEnd, kStoppedBehind, kStoppedBefore, kSkipped, kPaused };
   // `ahead`: for the partition so many places behind the current one in the IN list.
   data::ReadCommand NextCommand(uint32_t rows, size_t ahead = 0) const;
+  uint32_t RowLimit(uint32_t rows) const;
+  absl::Status MarkIfPart(const coordinator::ReadPage& page, uint32_t rows);
+  void Rewind();
   size_t PartitionsAtATime(uint32_t rows) const;
   base::Task<coordinator::ReadPages> FetchMany(uint32_t rows, size_t partitions);
   base::Task<absl::StatusOr<coordinator::ReadPage>> Fetch(data::ReadCommand command);
@@ -114,13 +143,15 @@ class RowReader {
   base::Task<absl::StatusOr<bool>> TakeLargePage(coordinator::ReadPage page, Taker take);
   void BeginPage(const coordinator::ReadPage& page);
   base::Task<absl::Status> TakeAhead(std::vector<absl::StatusOr<coordinator::ReadPage>> pages,
-                                     Taker take);
+                                     uint32_t rows, Taker take);
   // `Rows` is one of page_rows.h.
   template <typename Rows>
   absl::StatusOr<bool> TakeRows(Rows& rows, std::optional<data::Position>& next, Taker take);
   template <typename Rows>
   absl::StatusOr<Taken> TakePartition(Rows& rows, Taker take);
   coordinator::RequestOptions Routing() const;
+  // Not the rest of a partition that is too large for it.
+  bool ReadsIsolated() const { return isolates() && !beyond_isolation_; }
   Next TakeRow(const RowView& view, Taker take);
   Next TakeMovingRow(const data::DecoratedKey& key, std::string_view clustering,
                      const RowView& view, Taker take);
@@ -152,6 +183,24 @@ class RowReader {
   size_t at_a_time_ = kPartitionsAtATimeMax;
   bool alone_ = false;
   uint64_t targets_ended_ = 0;
+  // The least limits of the next isolated read of the present partition.
+  struct Limits {
+    uint32_t rows = 0;
+    uint64_t bytes = 0;
+  };
+  Limits raised_;
+  // The state before a read that ends inside the present partition, if a larger one is possible.
+  struct Mark {
+    PagingState state;
+    uint64_t considered = 0;
+    uint64_t matched = 0;
+    uint64_t tombstones = 0;
+    uint64_t key_tombstones = 0;
+    Limits larger;
+  };
+  std::optional<Mark> mark_;
+  bool ran_out_ = false;  // The taker has had all rows of such a read, and has not stopped.
+  bool beyond_isolation_ = false;
   // The values of the present row's key.
   std::vector<std::string> partition_values_;
   std::vector<std::string> clustering_values_;

@@ -88,7 +88,9 @@ base::Task<absl::Status> SelectPlan::ReadValueGroups(Reading& reading, ValueGrou
     of_key.view = reading.evaluation.view = &view;
     status = spec_.grouping->ValueKeyOf(of_key, &key);
     if (status.ok()) status = groups->Add(key, reading.evaluation);
-    return !status.ok() || must_stop() ? RowReader::Next::kStop : RowReader::Next::kMore;
+    // The rest of an isolated read would be of a later state, so its memory is reserved afterwards.
+    const bool stops = reading.reader.isolates() ? groups->bytes() > bytes_max : must_stop();
+    return !status.ok() || stops ? RowReader::Next::kStop : RowReader::Next::kMore;
   };
   while (!reading.reader.done()) {
     const absl::StatusOr<bool> more = co_await reading.reader.Read(kPageRowsDefault, take);

@@ -79,6 +79,9 @@ base::Task<absl::Status> SelectPlan::Execute(Request& request) const {
   if (coordinator::IsSerial(request.routing.consistency) && spec_.where.has_partition_keys() &&
       !IsSystemTable(*spec_.table))
     return ReadSerially(request);
+  if (coordinator::IsSerial(request.routing.consistency) && !IsSystemTable(*spec_.table))
+    return base::Task<absl::Status>::Ready(base::InvalidRequest(
+        "SERIAL and LOCAL_SERIAL read one partition: give its key, or read at QUORUM"));
   if (is_ordered_ && request.routing.consistency != coordinator::ConsistencyLevel::kAny)
     return ReadInTransaction(request);
   absl::StatusOr<ReadingPtr> reading = Begin(request);
@@ -118,6 +121,10 @@ void SelectPlan::PlanMovingRows(Reading& reading) const {
 base::Task<absl::Status> SelectPlan::Read(ReadingPtr reading) const {
   if (spec_.viewed) PlanMovingRows(*reading);
   if (spec_.nearest) return ReadNearest(std::move(reading));
+  RowReaderOptions& options = reading->reader.options();
+  options.isolates = options.by_key && !spec_.viewed && !HasOwnReader(*spec_.table) &&
+                     !(spec_.distinct && makes_groups()) &&
+                     !reading->request.services->faults.Has("page_of_several_reads");
   if (!makes_groups()) return ReadRows(std::move(reading));
   if (groups_by_value()) return GroupByValue(std::move(reading));
   data::ScanCommand scan;
@@ -152,9 +159,10 @@ base::Task<absl::Status> SelectPlan::ReadInTransaction(Request& request) const {
   const auto& keys = probe->reader.options().keys;
   constexpr size_t kKeysMax = coordinator::Transaction::kPartitionsMax;
   if (keys.size() > kKeysMax)
-    request.result.warnings.push_back(base::StrCat("A read of more than ", kKeysMax,
-                                                   " partitions can see part of a transaction"));
-  if (keys.empty() || keys.size() > kKeysMax) co_return co_await Read(std::move(probe));
+    co_return base::InvalidRequest(base::StrCat(
+        "a read of a table with transactional_mode = 'full' may name ", kKeysMax,
+        " partitions, and this one names ", keys.size(), ": split it, or use 'mixed_reads'"));
+  if (keys.empty()) co_return co_await Read(std::move(probe));
   Footprint footprint;
   for (const data::DecoratedKey& key : std::exchange(probe->reader.options().keys, {}))
     THOLOS_CO_RETURN_IF_ERROR(footprint.AddRead(spec_.table->id, key, {}).status());
@@ -296,6 +304,8 @@ base::Task<absl::Status> SelectPlan::ReadRows(ReadingPtr reading) const {
   Evaluation& evaluation = reading->evaluation;
   Answer& answer = reading->answer;
   const QueryLimits& limits = reading->request.services->limits;
+  reader.options().rewindable = &answer;
+  reader.options().first_bytes = answer.BytesToRead();
   // What comes first in an order may be read last.
   std::optional<uint64_t> limit;
   if (!spec_.order.columns.empty()) limit = std::exchange(reader.state().remaining, std::nullopt);
@@ -308,14 +318,15 @@ base::Task<absl::Status> SelectPlan::ReadRows(ReadingPtr reading) const {
       status = spec_.selection.AppendRow(evaluation, answer.next());
     }
     answer.Added(view.clustering);
-    return !status.ok() || answer.IsFull() ? RowsNext::kStop : RowsNext::kMore;
+    return !status.ok() || answer.StopsReader(reader.isolates()) ? RowsNext::kStop
+                                                                 : RowsNext::kMore;
   };
   const auto exhausted = [&] { return reader.done() || LimitReached(reader); };
   // A page that has a row does not go on for ever to find others. Without any it does, as long as
   // there is time to answer: clients take an empty page for the last.
   const auto costs_enough = [&] {
     return !answer.is_whole() && answer.rows() > 0 &&
-           (reader.considered() >= limits.filtered_rows_max ||
+           (reader.is_at_isolation_limit() || reader.considered() >= limits.filtered_rows_max ||
             reader.tombstones() >= limits.tombstones_max);
   };
   // The first read reports a deadline that has passed. Empty pages would go on for ever.
@@ -334,6 +345,8 @@ base::Task<absl::Status> SelectPlan::ReadRows(ReadingPtr reading) const {
     if (!more.ok()) co_return more.status();
     if (!status.ok()) co_return status;
   }
+  if (reading->request.unpaged && reader.isolates() && answer.IsFull())
+    THOLOS_CO_RETURN_IF_ERROR((co_await answer.MayGrow()).status());
   if (!exhausted()) SetPagingState(*reading);
   if (reading->moving) reading->moving->Finish();
   THOLOS_CO_RETURN_IF_ERROR(answer.Finish(limit));
@@ -356,6 +369,10 @@ base::Task<absl::Status> SelectPlan::ReadGroups(ReadingPtr reading) const {
        .per_partition_limit = std::exchange(reader.options().per_partition_limit, std::nullopt)},
       reader, answer);
   THOLOS_CO_RETURN_IF_ERROR(grouper.Start(std::move(reading->evaluation), reading->request));
+  if (spec_.grouping) {
+    reader.options().rewindable = &grouper;
+    reader.options().first_bytes = answer.BytesToRead();
+  }
   const auto take = [&](const RowView& view) { return grouper.Take(view); };
   bool stopped = false;
   while (!reader.done() && !stopped) {
@@ -364,9 +381,9 @@ base::Task<absl::Status> SelectPlan::ReadGroups(ReadingPtr reading) const {
     if (!more.ok()) co_return more.status();
     if (!grouper.status().ok()) co_return grouper.status();
     stopped = LimitReached(reader);
-    if (!stopped && grouper.full()) {
+    if (!stopped && (grouper.full() || (reading->request.unpaged && answer.IsFull()))) {
       THOLOS_CO_ASSIGN_OR_RETURN(const bool grows, co_await answer.MayGrow());
-      stopped = !grows;
+      stopped = !grows || !answer.InTime();
     }
   }
   if (!stopped) THOLOS_CO_RETURN_IF_ERROR(grouper.Finish());

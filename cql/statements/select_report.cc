@@ -1,5 +1,4 @@
 // What a SELECT reports beside its rows.
-#include "absl/strings/match.h"
 #include "base/strings.h"
 #include "coordinator/trace.h"
 #include "cql/statements/select_plan.h"
@@ -29,14 +28,6 @@ std::string WhereTombstonesAre(RowReader& reader) {
   return end.has_value() ? base::StrCat("; it scanned up to token ", end->key.token) : "";
 }
 
-// Underscores are common in the values that people search for, so they are suspect only if nothing is found.
-bool HasLiteralWildcard(const BoundFilter& filter, bool found_rows) {
-  if (filter.op != Operator::kLike || filter.wildcards != nullptr) return false;
-  const std::string& pattern = filter.alternatives[0][0];
-  return pattern.find('%', 1) < pattern.size() - 1 ||
-         (!found_rows && absl::StrContains(pattern, '_'));
-}
-
 }  // namespace
 
 void SelectPlan::Report(Reading& reading) const {
@@ -61,17 +52,13 @@ void SelectPlan::Report(Reading& reading) const {
                                     WhereTombstonesAre(reader),
                                     "; statement: ", request.routing.statement));
   }
-  if (const std::string why = reading.out->paging_state.empty() ? "" : reading.answer.WhyShort();
-      !why.empty())
+  std::string why = reading.out->paging_state.empty() ? "" : reading.answer.WhyShort();
+  if (!why.empty() && reader.is_at_isolation_limit() &&
+      reader.tombstones() < request.services->limits.tombstones_max)
+    why = base::StrCat("it has read ", data::kIsolatedBytesMax >> 20, " MiB of one partition");
+  if (!why.empty())
     warnings.push_back(
         base::StrCat(kShortPageWarning, why, ". Fetch the next pages for the remaining rows"));
-  for (const BoundFilter& filter : reader.options().filters) {
-    if (!request.paging_state.empty() || !HasLiteralWildcard(filter, rows > 0)) continue;
-    warnings.push_back(base::StrCat("LIKE uses the index on ",
-                                    Abbreviate(filter.columns[0].column->name),
-                                    ", so only a first and a last % are wildcards. Other wildcards "
-                                    "need ALLOW FILTERING, and no index that tokenizes"));
-  }
   if (request.routing.trace != nullptr)
     request.routing.trace->Add(
         base::StrCat("returning ", rows, " rows; ", reader.tombstones(), " tombstones were read"));

@@ -7,6 +7,7 @@
 #include "base/status_macros.h"
 #include "cql/rows.h"
 #include "cql/statements/write_plan.h"
+#include "cql/transaction/first_transaction.h"
 #include "cql/transaction/footprint.h"
 #include "cql/transaction/kept_result.h"
 #include "cql/transaction/program.h"
@@ -279,6 +280,8 @@ base::Task<absl::Status> RunTransaction(const TransactionProgram* program, Reque
   bool repeated = false;
   request->repeatable.reset();
   THOLOS_CO_RETURN_IF_ERROR(run.TakeTargets());
+  if (NeedsTransactionalMode(*program))
+    THOLOS_CO_RETURN_IF_ERROR(co_await SetTransactionalModes(*program, *request));
   coordinator::Transaction transaction{.decide = std::bind_front(&TransactionRun::Decide, &run),
                                        .may_write = !program->writes.empty(),
                                        .serial = request->serial_consistency,

@@ -12,7 +12,8 @@ namespace tholos::cql {
 class OrderedWrite {
  public:
   static constexpr char kNoTimestamp[] =
-      "USING TIMESTAMP is not possible on a table with transactional_mode = 'full'";
+      "USING TIMESTAMP is not possible on a table with a transactional_mode, which its first "
+      "transaction sets. Leave the timestamp out, or set the mode to 'off'";
 
   explicit OrderedWrite(bool has_full_table) : has_full_table_(has_full_table) {}
 

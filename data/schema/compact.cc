@@ -9,6 +9,7 @@
 #include "data/schema/indexes.h"
 #include "data/schema/purge_option.h"
 #include "data/schema/rate_limit.h"
+#include "data/schema/tombstone_gc.h"
 #include "data/schema/transactional.h"
 #include "data/schema/views.h"
 
@@ -67,11 +68,13 @@ OptionMap ExtensionsOfUsers(const TableSchema& table) {
   OptionMap extensions = table.options.extensions;
   extensions.erase(kExtension);
   extensions.erase("tombstone_gc");
+  extensions.erase(kPurgedBeforeExtension);
   extensions.erase(kCdcExtension);
   extensions.erase(kConstraintsExtension);
   extensions.erase(kPurgeOption);
   extensions.erase(kRateLimitOption);
   extensions.erase(kTransactionalMode);
+  extensions.erase(kUnorderedExtension);
   std::erase_if(extensions, [](const auto& one) {
     return IsIndexExtension(one.first) || IsViewExtension(one.first);
   });

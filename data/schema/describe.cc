@@ -114,7 +114,7 @@ std::vector<std::string> OptionsOf(const TableSchema& table) {
   if (const RateLimit limit = RateLimit::Of(table); !limit.empty())
     add(kRateLimitOption, MapText(limit.ToOptions(), false));
   if (PurgeSecondsOf(table) != 0) add(kPurgeOption, PurgeSecondsOf(table));
-  if (IsTransactional(table)) add(kTransactionalMode, QuoteString(TransactionalModeOf(table)));
+  if (HasTransactionalMode(table)) add(kTransactionalMode, QuoteString(TransactionalModeOf(table)));
   return options;
 }
 

@@ -179,7 +179,11 @@ absl::Status SetTableOption(std::string_view name, const OptionValue& value, Tab
     KeepIndexes(*table, &changed);
     SetViewDefinitions(ViewDefinitionsOf(*table), &changed);
     SetConstraints(ConstraintsOf(*table), &changed);
-    SetTransactionalMode(TransactionalModeOf(*table), &changed);
+    CopyTransactionalMode(*table, &changed);
+    options.extensions.erase(kPurgedBeforeExtension);
+    if (const auto kept = table->options.extensions.find(kPurgedBeforeExtension);
+        kept != table->options.extensions.end())
+      options.extensions.insert(*kept);
     RateLimit::Of(*table).StoreIn(&changed);
     SetPurgeSeconds(PurgeSecondsOf(*table), &changed);
     SetCdcLimits(CdcLimitsOf(*table), &changed);

@@ -78,4 +78,21 @@ int64_t GraceSeconds(const TableSchema& table) {
   return table.gc_grace_seconds;
 }
 
+void NoteGraceChange(const TableSchema& before, int64_t now_seconds, TableSchema* after) {
+  const int64_t purged_before = now_seconds - UnpurgedSeconds(before, now_seconds);
+  if (GraceSeconds(*after) > GraceSeconds(before) && purged_before > 0)
+    after->options.extensions[kPurgedBeforeExtension] = absl::StrFormat("0x%016x", purged_before);
+}
+
+// A time in the future is from a wrong clock, and void.
+int64_t UnpurgedSeconds(const TableSchema& table, int64_t now_seconds) {
+  const auto found = table.options.extensions.find(kPurgedBeforeExtension);
+  int64_t purged_before = 0;
+  if (found == table.options.extensions.end() ||
+      !absl::SimpleHexAtoi(found->second, &purged_before) || purged_before < 0 ||
+      purged_before > now_seconds)
+    return GraceSeconds(table);
+  return std::min(GraceSeconds(table), now_seconds - purged_before);
+}
+
 }  // namespace tholos::data

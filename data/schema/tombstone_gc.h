@@ -29,7 +29,15 @@ std::optional<TombstoneGc> TombstoneGcOf(const TableSchema& table);
 // kInvalidArgument names the key or the value that is wrong.
 absl::Status SetTombstoneGc(const OptionMap& options, TableSchema* table);
 
-// Tombstones stay at least this long. Hints, batches and Paxos proposals that are older deliver no values.
+// Tombstones stay at least this long.
 int64_t GraceSeconds(const TableSchema& table);
+
+// A longer grace period does not bring back what was purged under a shorter one. This extension has the wall second from before which
+// tombstones may be gone for that reason, in eight bytes.
+inline constexpr char kPurgedBeforeExtension[] = "tombstones_purged_before";
+// Call it for each change of a table's options.
+void NoteGraceChange(const TableSchema& before, int64_t now_seconds, TableSchema* after);
+// No tombstone of this age or less has been purged. Hints, batches and Paxos proposals that are older deliver no values.
+int64_t UnpurgedSeconds(const TableSchema& table, int64_t now_seconds);
 
 }  // namespace tholos::data

@@ -7,6 +7,7 @@
 #include "data/schema/views.h"
 #include "data/types/quote_name.h"
 #include "node/monitor/doctor.h"
+#include "node/monitor/future_writes.h"
 #include "node/node_options.h"
 #include "repair/service.h"
 #include "replica/decisions.h"
@@ -19,6 +20,7 @@ constexpr uint64_t kHugePartitionBytes = 100 << 20;
 constexpr uint64_t kHotRequestsPerSecond = 1000;
 constexpr uint64_t kManyTombstones = 100'000;
 constexpr uint64_t kRepeatedScans = 10;
+constexpr absl::Duration kTimestampSearch = absl::Seconds(1);  // for all tables
 
 std::string NameInCql(const data::TableSchema& table) {
   return data::QuoteName(table.keyspace) + "." + data::QuoteName(table.name);
@@ -211,6 +213,28 @@ void CheckAutoCompactionOf(Examination& exam, const data::TableSchema& table,
             table.keyspace});
 }
 
+base::Task<void> CheckTimestampsOf(Examination* exam, const data::TableSchema& table,
+                                   base::Deadline until) {
+  const auto future = co_await FindFutureWrites(exam->node, exam->local.options(),
+                                                exam->local.deps().clock, table, until);
+  if (!future.ok() && !absl::IsNotFound(future.status()))
+    exam->NotChecked("timestamps", future.status());
+  if (!future.ok() || !future->found()) co_return;
+  Finding finding{
+      Finding::kWarning, "future_timestamps", "", exam->self.host + " has " + future->Describe(),
+      "Plain writes and deletes of these rows have no effect. Statements with IF do. A deletion "
+      "hides plain writes until a "
+      "purge after its grace period. A purge also names rows that this check had no time to find."};
+  for (const FutureWrites::Row& row : future->rows) {
+    if (row.is_condition && !row.is_deletion)
+      finding.commands.push_back(Destructive(
+          CqlCommand("DELETE FROM " + NameInCql(table) + " WHERE " + row.key + " IF EXISTS"),
+          "DELETES the row"));
+  }
+  finding.commands.push_back("tholos purge " + ShellWord(table.QualifiedName()));
+  exam->Add(table, std::move(finding));
+}
+
 void CheckViewBuilds(Examination& exam) {
   for (const auto& [id, view] : exam.state->schema().views()) {
     if (!view->build.problem.empty())
@@ -278,6 +302,7 @@ base::Task<void> CheckTables(Examination* exam) {
                "it has lost data, which repair is restoring",
                "Repair needs the other replicas to be up.",
                {"tholos repair status"}});
+  const base::Deadline search_until = exam->local.deps().clock.Now() + kTimestampSearch;
   for (const auto& table : exam->state->schema().tables()) {
     const auto shown = data::ShownTableOf(exam->state->schema(), table->id);
     if (!IsUserTable(shown.get())) continue;
@@ -285,6 +310,7 @@ base::Task<void> CheckTables(Examination* exam) {
     if (stats.ok()) {
       // The tombstones of a view have no grace period, and reads have them purged.
       if (shown == table) CheckTombstonesOf(*exam, *table, *stats);
+      if (shown == table) co_await CheckTimestampsOf(exam, *table, search_until);
       CheckAutoCompactionOf(*exam, *shown, *stats);
     }
     if (!stats.ok() && !absl::IsNotFound(stats.status()))

@@ -7,6 +7,7 @@
 #include "coordinator/system_schema.h"
 #include "data/schema/cdc.h"
 #include "data/schema/tombstone_gc.h"
+#include "node/monitor/future_writes.h"
 #include "node/node_options.h"
 #include "replica/request_notes.h"
 #include "storage/directories.h"
@@ -33,6 +34,14 @@ Task<absl::Status> AddOfTable(const PurgeContext& context, const data::TableSche
     out->push_back(base::StrCat(
         "The change log of ", name, " keeps the keys of changed rows ",
         ttl == 0 ? "until it is full" : "for up to " + SpanText(int64_t{ttl} * 5 / 4), "."));
+  THOLOS_CO_ASSIGN_OR_RETURN(
+      const monitor::FutureWrites future,
+      co_await monitor::FindFutureWrites(context.node, context.options, context.deps.clock, table,
+                                         base::Deadline::Infinite()));
+  if (future.found())
+    out->push_back(base::StrCat(
+        name, " has ", future.Describe(),
+        ". A plain DELETE leaves those rows: use DELETE with IF EXISTS, and purge again."));
   const std::string directory =
       base::StrCat(storage::TablesDirectory(context.options.data_directory), "/",
                    storage::TableDirectoryName(table), "/");

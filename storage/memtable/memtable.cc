@@ -127,8 +127,27 @@ void Memtable::CoverRows(Contents& contents, const data::Slice& range,
   }
 }
 
-void Memtable::ApplyStatic(Contents& contents, const data::RowView& update) {
+void Memtable::NoteTimes(const data::RowView& update) {
+  if (update.empty) return;
   NoteTimes(update.min_timestamp, update.min_local_seconds);
+  max_timestamp_ = std::max(max_timestamp_, update.max_timestamp);
+  if (latest_expiry_ == data::kNoExpiry) return;
+  if (update.timeless || update.cells_follow_liveness) {
+    latest_expiry_ = std::max(latest_expiry_, update.min_expiry);
+    return;
+  }
+  data::RowParts parts;
+  data::ViewRowBody(update.body, &parts);
+  if (!parts.liveness.empty()) latest_expiry_ = std::max(latest_expiry_, parts.liveness.expires_at);
+  for (const data::CellView& cell : parts.cells) {
+    if (!cell.tombstone)
+      latest_expiry_ =
+          std::max(latest_expiry_, cell.expiring() ? cell.local_seconds : data::kNoExpiry);
+  }
+}
+
+void Memtable::ApplyStatic(Contents& contents, const data::RowView& update) {
+  NoteTimes(update);
   WithUncovered(update, contents.deletion,
                 [&](const data::RowView& left) { MergeStatic(contents, left); });
 }
@@ -142,7 +161,7 @@ void Memtable::MergeStatic(Contents& contents, const data::RowView& update) {
 }
 
 void Memtable::ApplyRow(Partition& partition, const data::RowView& update) {
-  NoteTimes(update.min_timestamp, update.min_local_seconds);
+  NoteTimes(update);
   data::Deletion covering;
   if (const Contents* contents = partition.contents(); contents != nullptr) {
     if (!contents->ranges.empty()) covering = contents->ranges.At(update.clustering);

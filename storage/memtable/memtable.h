@@ -128,8 +128,12 @@ class Memtable {
   // This is the smallest timestamp of any value, liveness or tombstone that was applied, or the
   // largest number if none was. Any thread may ask.
   data::Timestamp min_timestamp() const { return min_timestamp_.load(std::memory_order_relaxed); }
+  data::Timestamp max_timestamp() const { return max_timestamp_; }
   // The smallest local time of any tombstone or expiry that was applied.
   int64_t min_local_seconds() const { return min_local_seconds_; }
+
+  // The latest expiry of any value that was applied, also if it has been overwritten; kNoExpiry if one had no TTL.
+  int64_t latest_expiry() const { return latest_expiry_; }
 
   static TreeKey KeyOf(data::Token token, std::string_view key) {
     return {static_cast<uint64_t>(token) ^ (uint64_t{1} << 63), key};
@@ -150,8 +154,10 @@ class Memtable {
   // Both take an update that is canonical, and of which no tombstone over it covers anything.
   void MergeStatic(Contents& contents, const data::RowView& update);
   void MergeRow(Partition& partition, const data::RowView& update);
+  void NoteTimes(const data::RowView& update);
   void NoteTimes(data::Timestamp timestamp, int64_t local_seconds) {
     if (timestamp < min_timestamp()) min_timestamp_.store(timestamp, std::memory_order_relaxed);
+    max_timestamp_ = std::max(max_timestamp_, timestamp);
     min_local_seconds_ = std::min(min_local_seconds_, local_seconds);
   }
 
@@ -166,6 +172,8 @@ class Memtable {
   std::optional<LogPosition> first_position_;
   std::atomic<data::Timestamp> min_timestamp_ = std::numeric_limits<data::Timestamp>::max();
   int64_t min_local_seconds_ = data::kNoExpiry;
+  int64_t latest_expiry_ = 0;
+  data::Timestamp max_timestamp_ = data::kNoTimestamp;
 };
 
 // What is selected of `memtable`, in order; correct while writes to it go on between steps (a row
@@ -176,8 +184,8 @@ std::unique_ptr<data::PartitionSource> MemtableSource(std::shared_ptr<const Memt
 
 enum class MemtableReader : uint8_t { kOwner, kAnyShard };
 
-// The same with encoded rows. `selection` outlives it. A write to a partition is seen whole or not at all, unless more than 1 MiB
-// of the partition is left to read. For kOwner, that needs RowCursor::BeforeSuspend. Null if the memtable has nothing from the start
+// The same with encoded rows. `selection` outlives it. A write to a partition is seen whole or not at all, within the reader's
+// RowCursor::Needs. For kOwner, that needs RowCursor::BeforeSuspend. Null if the memtable has nothing from the start
 // of the selection on.
 std::unique_ptr<data::RowCursor> MemtableCursor(const std::shared_ptr<const Memtable>& memtable,
                                                 const data::Selection& selection,

@@ -360,7 +360,7 @@ class SourceCursor final : public data::RowCursor, public Memtable::Observer {
   void BeforeWrite(const Memtable::Partition& partition) override {
     if (&partition != inner_.partition_ || inner_.ended_ || !saved_.empty()) return;
     for (uint64_t bytes = 0, live_rows = 0;
-         bytes <= kSavedBytesMax && live_rows <= needs_.live_rows;) {
+         bytes <= needs_.bytes && live_rows <= needs_.live_rows;) {
       Copy& copy = saved_.emplace_back();
       Advance(&copy);
       if (copy.step == data::Step::kEnd) return;
@@ -371,8 +371,6 @@ class SourceCursor final : public data::RowCursor, public Memtable::Observer {
   }
 
  private:
-  // This covers the whole rows of a result with the default bytes_limit, in which a row counts for more.
-  static constexpr size_t kSavedBytesMax = 1 << 20;
   struct Copy {
     data::Step step = data::Step::kEnd;
     size_t clustering_bytes = 0;

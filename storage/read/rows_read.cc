@@ -67,7 +67,9 @@ bool RowsRead::TryFinish() {
   if (outcome_ == Outcome::kDone) return true;
   // Hundreds of small reads of a busy partition may wait for one block, and a write must not copy much for each. One that has used
   // a whole turn may be passing rows that a file's tombstone covers, so its limit says nothing.
-  data::RowCursor::Needs needs{.now_seconds = command_.now_seconds};
+  const uint64_t bytes = data::ResultLimits::LeftOutBytesMax(command_);
+  data::RowCursor::Needs needs{.now_seconds = command_.now_seconds,
+                               .bytes = command_.columns.has_value() ? 2 * bytes : bytes};
   if (outcome_ == Outcome::kWait)
     needs.live_rows = std::min(command_.row_limit, command_.per_partition_limit);
   rows_.BeforeSuspend(needs);

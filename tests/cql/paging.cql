@@ -211,12 +211,18 @@ SELECT k, c FROM t;
 -- 2 | null
 -- 3 | 1
 -- 3 | 2
+# A page ends where one read of a partition has ended.
+--! pages 100
 SELECT k, c FROM t WHERE k IN (1, 2, 3) PER PARTITION LIMIT 2;
 -- k | c
 -- 1 | 1
+-- (more)
+-- k | c
 -- 1 | 2
 -- 2 | null
 -- 3 | 1
+-- (more)
+-- k | c
 -- 3 | 2
 SELECT k, c FROM t PER PARTITION LIMIT 2 LIMIT 4;
 -- k | c

@@ -37,7 +37,7 @@ class BackupStory {
               const std::string& datacenter = "datacenter1",
               uint64_t disk_bytes = ClusterOptions().disk_bytes,
               std::shared_ptr<encryption::Keyring> first_keyring = nullptr,
-              uint32_t first_level = 0)
+              uint32_t first_level = 0, const base::SeededBugs& faults = {})
       : keyring(std::move(first_keyring)),
         known_format_level(first_level),
         options_{.stores = &stores,
@@ -49,6 +49,7 @@ class BackupStory {
         cluster_({.seed = seed,
                   .places = std::vector<Place>(nodes + 2, {.datacenter = datacenter}),
                   .first = nodes,
+                  .faults = faults,
                   .configure =
                       [this](int, node::NodeOptions& options) {
                         options.backup = options_;
@@ -64,6 +65,8 @@ class BackupStory {
   // Both are for the boots from now on.
   std::shared_ptr<encryption::Keyring> keyring;
   uint32_t known_format_level = 0;
+  // Restores from a backup have --replace, unless they have --merge or --as.
+  bool replaces = true;
 
   SimCluster& cluster() { return cluster_; }
   void Pass(absl::Duration time) { cluster_.simulation().RunFor(time); }
@@ -169,6 +172,9 @@ class BackupStory {
   }
   absl::StatusOr<JobPtr> BeginRestore(base::Uuid id, Restore request, int n = 0) {
     if (request.location.empty()) request.location = "/backups";
+    if (replaces && request.from == Restore::From::kBackup && request.as.empty() &&
+        request.mode == Restore::Mode::kDefault)
+      request.mode = Restore::Mode::kReplace;
     return Begin(n, [&](backup::Service& service) { return service.StartRestore(id, request); });
   }
   Outcome BackUp(backup::BackupRequest request = {}) {

@@ -106,6 +106,23 @@ TEST(EarlyExpiry, APassThatMissesTheValueDoesNotLetItBePurged) {
   }
 }
 
+// Node 2 misses the short TTL, and is down for longer than the grace period.
+TEST(EarlyExpiry, AnExpiredFileThatHasOverwrittenALongerTtlWaitsForRepair) {
+  for (const bool seeded : {false, true}) {
+    HealingStory story(/*seed=*/15, 3, 3, {seeded ? "overwritten_expiry_ignored" : ""});
+    ASSERT_TRUE(story.Create("gc_grace_seconds = 10 AND default_time_to_live = 2592000"));
+    story.Insert(1, 1, coordinator::ConsistencyLevel::kAll);
+    story.Kill(2);
+    ASSERT_EQ(story.Run(0, "INSERT INTO t.rows (p, c, v) VALUES (1, 1, 'ended') USING TTL 8"),
+              absl::OkStatus());
+    for (const int n : {0, 1}) story.cluster().FlushAndCompact(n, false, [] {});
+    story.simulation().RunFor(absl::Minutes(5));
+    ASSERT_TRUE(story.Boot(2));
+    ASSERT_TRUE(story.Repair(0).ok());
+    EXPECT_EQ(story.Numbers(0, "SELECT p FROM t.rows").size(), seeded ? 1 : 0);
+  }
+}
+
 TEST(EarlyExpiry, AHorizonInTheFutureStillAllowsNoPurging) {
   OverwrittenRow story;
   story.StepClocks(-kFarBehind);

@@ -166,12 +166,14 @@ TEST(Healing, RestoringResumesAfterARestartAndItsSnapshotExpires) {
 
 // The partition heals, and reads reach both replicas before they have compared their marks.
 TEST(Healing, NoReadRepairsADeletedRowOntoAPeerThatKnowsOfTheRollback) {
-  const auto comes_back = [](base::SeededBugs faults, int coordinator) {
+  const auto comes_back = [](base::SeededBugs faults, int coordinator, int later_grace_seconds) {
     HealingStory story(/*seed=*/30, 2, 2, faults);
     EXPECT_TRUE(story.Create());
     story.Insert(1, 1, kAll);
     const year::DirectoryCopy copy = story.Copy(1);
     story.DeleteAndPurge("p = 1");
+    EXPECT_TRUE(story.Execute(
+        base::StrCat("ALTER TABLE t.rows WITH gc_grace_seconds = ", later_grace_seconds)));
     story.Block({rpc::kProgressVerb});
     EXPECT_TRUE(story.RollBack(1, copy));
     const bool was_read = story.Run(coordinator, "SELECT p FROM t.rows WHERE p = 1").ok();
@@ -182,8 +184,10 @@ TEST(Healing, NoReadRepairsADeletedRowOntoAPeerThatKnowsOfTheRollback) {
     return has_row;
   };
   for (const int coordinator : {0, 1}) {
-    EXPECT_FALSE(comes_back({}, coordinator));
-    EXPECT_TRUE(comes_back({"repair_source_unchecked"}, coordinator));
+    for (const int later_grace_seconds : {60, 864'000}) {
+      EXPECT_FALSE(comes_back({}, coordinator, later_grace_seconds));
+      EXPECT_TRUE(comes_back({"repair_source_unchecked"}, coordinator, later_grace_seconds));
+    }
   }
 }
 
@@ -286,6 +290,9 @@ TEST(Healing, ARowStaysDeletedIfARolledBackNodeStartsTwiceWithClocksBehind) {
 // By its local time the tombstone could be purged after the next pass, which is too close to the write to prove anything.
 TEST(Healing, ARowStaysDeletedIfClocksWereFarBehindTheTimestampOfItsDeletion) {
   HealingStory story(/*seed=*/15);
+  story.cluster().Configure([](int, node::NodeOptions& options) {
+    options.timestamp_ahead_max = absl::InfiniteDuration();
+  });
   ASSERT_TRUE(story.Create());
   story.Insert(1, 1, kAll);
   const uint64_t written = story.Numbers(0, "SELECT writetime(v) FROM t.rows").at(0);

@@ -71,6 +71,21 @@ TEST(HintLifetime, AValueOlderThanTheGracePeriodIsNotDelivered) {
   EXPECT_TRUE(story.Boot(2));
 }
 
+TEST(HintLifetime, ARaisedGracePeriodLetsNoOlderValueThrough) {
+  RemoteCoordinator story;
+  ASSERT_TRUE(story.Begin(/*gc_grace_seconds=*/10));
+  story.Kill(2);
+  ASSERT_TRUE(story.Run(3, "INSERT INTO t.rows (k) VALUES (1)").ok());
+  story.simulation().RunFor(absl::Seconds(1));
+  story.Kill(3);
+  story.cluster().Boot(2);
+  story.simulation().RunFor(absl::Seconds(10));
+  ASSERT_EQ(story.Run(0, "ALTER TABLE t.rows WITH gc_grace_seconds = 864000"), absl::OkStatus());
+  ASSERT_TRUE(story.Boot(3));
+  story.simulation().RunFor(absl::Seconds(10));
+  EXPECT_EQ(story.RepairNeeds(), 1) << "the hint's value is left to repair";
+}
+
 TEST(HintLifetime, ADeletionOlderThanTheGracePeriodIsDelivered) {
   RemoteCoordinator story;
   ASSERT_TRUE(story.Begin(/*gc_grace_seconds=*/10));

@@ -65,7 +65,8 @@ class PointInTimeTest : public ::testing::Test {
 
 TEST_F(PointInTimeTest, GoesByWhenWritesWereAcceptedAndByTheSchemaOfThatTime) {
   Start(3);
-  story_->Run("INSERT INTO t.rows (k, v) VALUES (10, 1) USING TIMESTAMP 9000000000000000");
+  story_->Run(base::StrCat("INSERT INTO t.rows (k, v) VALUES (10, 1) USING TIMESTAMP ",
+                           story_->Now() + 86'400'000'000));
   const int64_t before = Mark();
   story_->Run("INSERT INTO t.rows (k, v) VALUES (11, 1) USING TIMESTAMP 1");
   story_->Run("DELETE FROM t.rows WHERE k IN (0, 1, 2)");
@@ -149,10 +150,11 @@ TEST_F(PointInTimeTest, TheWindowEndsWhereAQuorumsLogsEnd) {
 
 TEST_F(PointInTimeTest, DataThatWasRestoredNeedsTheBackupThatFollows) {
   Start(3);
+  const int64_t before = Mark();
   story_->Run("TRUNCATE t.rows");
   HoldBackups();
-  ExpectOk(
-      story_->RestoreTables({.names = {"t.rows"}, .mode = backup::RestoreRequest::Mode::kMerge}));
+  ExpectOk(story_->RestoreTables(
+      {.at_micros = before, .names = {"t.rows"}, .mode = backup::RestoreRequest::Mode::kMerge}));
   const int64_t at_once = story_->Now();
   story_->Pass(absl::Seconds(6));
   EXPECT_THAT(TotalsAt(at_once), ::testing::HasSubstr("was restored or imported"));
@@ -253,9 +255,9 @@ TEST_F(PointInTimeTest, ASecondRestoreDoesNotTakeTheBackupThatTheFirstHasCaused)
   story_->Run("TRUNCATE t.rows");
   ExpectOk(story_->RestoreTables({.names = {"t.rows"}, .as = "t.trial"}));
   story_->Pass(absl::Seconds(30));
-  EXPECT_THAT(story_->RestoreTables({.names = {"t.rows"}}).lines,
+  EXPECT_THAT(story_->RestoreTables({.names = {"t.rows"}, .as = "t.second"}).lines,
               ::testing::HasSubstr("because of an earlier restore"));
-  EXPECT_EQ(story_->Totals(), "10,10");
+  EXPECT_EQ(story_->Totals("t.second"), "10,10");
 }
 
 TEST_F(PointInTimeTest, AnEmptiedLocationIsRefusedUntilTheScheduleIsSetAgain) {

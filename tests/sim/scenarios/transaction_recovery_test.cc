@@ -195,7 +195,8 @@ TEST_F(InterruptedTransaction, FailsABackupWithLogsWhileItCannotBeCompleted) {
   story->cluster().network().SetFilter([](const rpc::SimNetwork::Sent& sent) {
     return sent.verb == rpc::Verb::kWrite ? absl::InfiniteDuration() : absl::ZeroDuration();
   });
-  EXPECT_THAT(story->BackUp().status.ToString(), ::testing::HasSubstr("an open transaction"));
+  EXPECT_THAT(story->BackUp().status.ToString(),
+              ::testing::HasSubstr("a transaction cannot be completed"));
   EXPECT_THAT(story->BackUp({.partial = true}).lines,
               ::testing::ContainsRegex("is partial.*an open transaction.*is PARTIAL"));
 }

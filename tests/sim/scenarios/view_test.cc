@@ -75,7 +75,9 @@ std::string AnyWrite(base::RandomStream& random, int64_t now) {
 
 // Equal and reordered timestamps, TTLs, and rows that live only by a column that the view does not select are where copies drift.
 TEST_F(Views, AnswerAsTheirTableAfterEveryWrite) {
-  story.Run("CREATE TABLE t.a (p int, c int, v int, w int, e set<int>, PRIMARY KEY (p, c))");
+  story.Run(
+      "CREATE TABLE t.a (p int, c int, v int, w int, e set<int>, PRIMARY KEY (p, c)) WITH "
+      "transactional_mode = 'off'");
   const std::vector<std::array<std::string, 3>> views = {
       {"p, c, v, w, e, writetime(w)", "c >= 0 AND v >= 0", "v, c, p"},
       {"p, c", "c >= 0", "c, p"},

@@ -1,0 +1,34 @@
+// Finds rows whose timestamps are far ahead of the clock. Later writes and deletes of them have no effect.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "node/node.h"
+
+namespace tholos::node::monitor {
+
+struct FutureWrites {
+  struct Row {
+    std::string key;            // "id = 7 AND day = 3", or else the token
+    bool is_condition = false;  // `key` selects the row, or its static columns
+    bool is_deletion = false;
+  };
+  static constexpr size_t kRowsMax = 10;
+
+  bool found() const { return !rows.empty() || !complete; }
+  // "values or deletions dated up to 2031-01-01 00:00:00 UTC, at id = 7; id = 9"
+  std::string Describe() const;
+
+  data::Timestamp newest = data::kNoTimestamp;
+  std::vector<Row> rows;
+  bool complete = true;  // There are no others on this node.
+};
+
+// It reads this node's data only if their statistics show such a time, and begins no page after `until`.
+base::Task<absl::StatusOr<FutureWrites>> FindFutureWrites(Node& node, const NodeOptions& options,
+                                                          const base::Clock& clock,
+                                                          const data::TableSchema& table,
+                                                          base::Deadline until);
+
+}  // namespace tholos::node::monitor

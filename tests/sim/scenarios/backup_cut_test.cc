@@ -1,0 +1,169 @@
+// A backup and a cluster snapshot hold each transaction and each logged batch whole or not at all.
+#include "gmock/gmock.h"
+#include "tests/sim/scenarios/backup_story.h"
+
+namespace tholos::sim {
+namespace {
+
+using ::testing::HasSubstr;
+
+// Transfers between two tables go on while it backs up.
+class Transfers : public BackupStory {
+ public:
+  Transfers(backup::MemoryStores& stores, uint64_t seed, const base::SeededBugs& faults, int nodes,
+            int factor)
+      : BackupStory(stores, nodes, seed, "datacenter1", ClusterOptions().disk_bytes, nullptr, 0,
+                    faults),
+        nodes_(nodes),
+        random_(seed) {
+    CreateRows(factor);
+    Run("CREATE TABLE t.other (k int PRIMARY KEY, v int)");
+  }
+
+  void Begin(bool transactions) {
+    transactions_ = transactions;
+    Run(Statement());
+    cluster().network().SetFilter(
+        [this](const rpc::SimNetwork::Sent&) { return absl::Microseconds(random_.Below(10'000)); });
+    for (int client = 0; client < 6; ++client) Send(client % nodes_);
+    Pass(absl::Milliseconds(300));
+  }
+  void End() {
+    ended_ = true;
+    Await([this] { return open_ == 0; });
+    cluster().network().SetFilter(nullptr);
+  }
+  // Whether both tables of the keyspace have the same transfers, and some.
+  bool IsWhole(const std::string& keyspace) {
+    const std::string rows = Rows("SELECT v FROM " + keyspace + ".rows", Level::kAll);
+    EXPECT_THAT(rows, testing::MatchesRegex("[0-9 ]+"));
+    return rows == Rows("SELECT v FROM " + keyspace + ".other", Level::kAll);
+  }
+
+  int failed = 0;
+
+ private:
+  std::string Statement() {
+    const int n = ++transfers_;
+    return base::StrCat(transactions_ ? "BEGIN TRANSACTION" : "BEGIN BATCH",
+                        " UPDATE t.rows SET v = ", n, " WHERE k = ", n,
+                        "; UPDATE t.other SET v = ", n, " WHERE k = ", -n,
+                        transactions_ ? "; COMMIT TRANSACTION" : "; APPLY BATCH");
+  }
+  void Send(int n) {
+    if (ended_) return;
+    cql::QueryOptions options;
+    options.consistency = Level::kQuorum;
+    ++open_;
+    cluster().Query(n, Statement(), options, absl::Seconds(10), [this, n](const auto& result) {
+      --open_;
+      failed += result.ok() ? 0 : 1;
+      Send(n);
+    });
+  }
+
+  const int nodes_;
+  base::RandomStream random_;
+  bool transactions_ = false;
+  bool ended_ = false;
+  int open_ = 0;
+  int transfers_ = 0;
+};
+
+int TornBackups(uint64_t seed, const base::SeededBugs& faults, bool transactions) {
+  backup::MemoryStores stores(1);
+  Transfers story(stores, seed, faults, 4, seed % 2 == 0 ? 1 : 3);
+  story.Begin(transactions);
+  std::vector<std::string> ids;
+  for (int i = 0; i < 3; ++i) {
+    const BackupStory::Outcome outcome = story.BackUp();
+    ExpectOk(outcome);
+    ids.push_back(outcome.backup_id);
+  }
+  story.End();
+  EXPECT_EQ(story.failed, 0);
+  int torn = 0;
+  for (size_t i = 0; i < ids.size(); ++i) {
+    const std::string copy = base::StrCat("copy", i);
+    ExpectOk(story.RestoreTables({.id = ids[i], .names = {"t"}, .as = copy}));
+    torn += story.IsWhole(copy) ? 0 : 1;
+  }
+  return torn;
+}
+
+TEST(BackupCut, HasWholeTransactionsAndBatches) {
+  for (const bool transactions : {false, true}) {
+    for (const uint64_t seed : {2, 3})
+      EXPECT_EQ(TornBackups(seed, {}, transactions), 0) << seed << transactions;
+    EXPECT_GT(TornBackups(2, {"backup_is_no_cut"}, transactions), 0) << transactions;
+  }
+}
+
+TEST(BackupCut, CompletesABatchThatHasFailedHalfway) {
+  for (const bool seeded : {false, true}) {
+    backup::MemoryStores stores(1);
+    Transfers story(stores, 3, {seeded ? "backup_leaves_batchlog" : ""}, 3, 1);
+    story.cluster().network().SetFilter([](const rpc::SimNetwork::Sent& sent) {
+      const bool lost =
+          sent.to == "n2" && (sent.verb == rpc::Verb::kWrite || sent.verb == rpc::Verb::kHint);
+      return lost ? absl::InfiniteDuration() : absl::ZeroDuration();
+    });
+    std::string batch = "BEGIN BATCH ";
+    for (int k = 0; k < 20; ++k)
+      base::StrAppend(&batch, "UPDATE t.rows SET v = 1 WHERE k = ", k, "; ");
+    std::optional<absl::Status> outcome;
+    story.cluster().Query(0, batch + "APPLY BATCH", {}, absl::Milliseconds(200),
+                          [&](const auto& result) { outcome = result.status(); });
+    story.Await([&] { return outcome.has_value(); });
+    ASSERT_FALSE(outcome->ok());
+    ExpectOk(story.BackUp());
+    story.cluster().network().SetFilter(nullptr);
+    ExpectOk(story.RestoreTables({.names = {"t.rows"}, .as = "t.copy"}));
+    EXPECT_EQ(story.Totals("t.copy") == "20,20", !seeded);
+  }
+}
+
+TEST(RestoreDefaults, ALiveTableNeedsReplaceAndKeepsItsSafeguards) {
+  backup::MemoryStores stores(1);
+  BackupStory story(stores, 3);
+  story.replaces = false;
+  story.CreateRows(3);
+  story.Insert(0, 5);
+  ExpectOk(story.BackUp());
+  story.Insert(5, 5);
+  story.Run(
+      "ALTER TABLE t.rows WITH transactional_mode = 'full' AND purge_within_seconds = 864000");
+  EXPECT_THAT(story.RestoreTables({.names = {"t"}}).status.ToString(),
+              HasSubstr("t.rows exists. Choose --replace"));
+  EXPECT_EQ(story.Totals(), "10,10");
+  ExpectOk(story.RestoreTables({.names = {"t"}, .mode = BackupStory::Restore::Mode::kReplace}));
+  EXPECT_EQ(story.Totals(), "5,5");
+  EXPECT_THAT(story.Rows("DESCRIBE TABLE t.rows"),
+              testing::AllOf(HasSubstr("transactional_mode = 'full'"),
+                             HasSubstr("purge_within_seconds = 864000")));
+}
+
+TEST(RestoreDefaults, ARecoveryHasTheShippedLogsUnlessABackupIsNamed) {
+  backup::MemoryStores stores(1);
+  std::string id;
+  {
+    BackupStory story(stores, 3);
+    story.CreateRows(3);
+    story.Insert(0, 5);
+    ExpectOk(story.SetSchedule(absl::Hours(24), absl::Hours(72), absl::Seconds(10)));
+    story.Pass(absl::Minutes(2));
+    id = story.BackUp().backup_id;
+    story.Pass(absl::Seconds(30));
+    story.Insert(5, 5);
+    story.Pass(absl::Minutes(1));
+  }
+  BackupStory story(stores, 3, 11);
+  story.Pass(absl::Minutes(10));
+  ExpectOk(story.RestoreTables({}));
+  EXPECT_EQ(story.Totals(), "10,10");
+  ExpectOk(story.RestoreTables({.id = id}));
+  EXPECT_EQ(story.Totals(), "5,5");
+}
+
+}  // namespace
+}  // namespace tholos::sim
