@@ -67,7 +67,7 @@ Task<absl::Status> ClusterSnapshot::Take(std::vector<std::string> names, bool pa
   co_return co_await CatchUpWithNodes(std::move(names));
 }
 
-// Each attempt has twice the time of the one before it.
+// Each attempt has twice the time of the one before it. Commits get four times as long as a failed one has taken.
 Task<absl::StatusOr<std::vector<absl::StatusOr<std::string>>>> ClusterSnapshot::TakeAsOneCut(
     SnapshotStep step, std::vector<std::string> names, bool partial) {
   constexpr int kAttemptsMax = 4;
@@ -81,6 +81,7 @@ Task<absl::StatusOr<std::vector<absl::StatusOr<std::string>>>> ClusterSnapshot::
   for (int attempt = 1; pauses; ++attempt, pause.lease_millis *= 2) {
     asked_ = peers_.LiveMembers();
     pause.name = context_.NewName();
+    const base::MonotonicTime began = context_.clock.Now();
     PausedSnapshots taken =
         co_await SnapshotInPause(peers_, job_, asked_, pause, EncodeRecord(step),
                                  /*skips_silent=*/attempt == kAttemptsMax);
@@ -92,10 +93,14 @@ Task<absl::StatusOr<std::vector<absl::StatusOr<std::string>>>> ClusterSnapshot::
           return absl::IsAlreadyExists(answer.status());
         }))
       co_return std::move(taken.answers);
+    const base::MonotonicTime rest_end =
+        context_.clock.Now() +
+        4 * std::min(context_.clock.Now() - began, absl::Milliseconds(pause.lease_millis));
     if (!taken.answers.empty()) co_await Remove(names);
-    if (absl::IsAborted(taken.cut) && attempt < kAttemptsMax && !job_.stop &&
-        co_await context_.runner.Sleep(kRest))
-      continue;
+    bool goes_on = !job_.stop && co_await context_.runner.Sleep(kRest);
+    while (goes_on && context_.clock.Now() < rest_end)
+      goes_on = !job_.stop && co_await context_.runner.Sleep(kRest);
+    if (absl::IsAborted(taken.cut) && attempt < kAttemptsMax && goes_on) continue;
     no_cut = absl::UnavailableError(taken.cut.message());
     if (!partial) co_return no_cut;
     break;

@@ -379,18 +379,22 @@ Task<absl::Status> SnapshotCluster(Context& context, Peers& peers, Job& job,
       co_return absl::AlreadyExistsError(
           base::StrCat("a snapshot ", snapshot, " of these tables exists"));
   }
-  ClusterSnapshot taken(context, peers, job, snapshot);
-  absl::Status status = co_await taken.Take(names, /*partial=*/false, expires_micros);
-  if (status.ok()) status = taken.CheckCoverage();
-  if (!status.ok()) {
-    co_await taken.Remove(names);
-    co_return status;
+  for (Patience patience(context, job);;) {
+    ClusterSnapshot taken(context, peers, job, snapshot);
+    absl::Status status = co_await taken.Take(names, /*partial=*/false, expires_micros);
+    if (status.ok()) status = taken.CheckCoverage();
+    if (!status.ok()) {
+      co_await taken.Remove(names);
+      if (taken.no_cut.ok()) co_return status;
+      THOLOS_CO_RETURN_IF_ERROR(co_await patience.After(status));
+      continue;
+    }
+    for (const auto& [node, why] : taken.absent)
+      job.Say("note: one node has no such snapshot: " + MessageOf(why));
+    job.Say(base::StrCat("Snapshot ", snapshot, " of ", base::Counted(taken.tables.size(), "table"),
+                         " is on ", base::Counted(taken.results.size(), "node")));
+    co_return absl::OkStatus();
   }
-  for (const auto& [node, why] : taken.absent)
-    job.Say("note: one node has no such snapshot: " + MessageOf(why));
-  job.Say(base::StrCat("Snapshot ", snapshot, " of ", base::Counted(taken.tables.size(), "table"),
-                       " is on ", base::Counted(taken.results.size(), "node")));
-  co_return absl::OkStatus();
 }
 
 }  // namespace tholos::backup

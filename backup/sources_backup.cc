@@ -198,6 +198,13 @@ class BackupSources {
     Sources sources = Select(*metadata.schema, backup_, request_, origin);
     if (sources.keyspaces.empty())
       co_return absl::NotFoundError("there is nothing to restore in " + origin);
+    for (const TableSource& earlier :
+         Select(*backup_.metadata.schema, backup_, request_, origin).tables) {
+      if (!HasName(*metadata.schema, earlier.table.QualifiedName()))
+        job_.Say(base::StrCat(
+            "note: ", earlier.table.QualifiedName(),
+            " had been dropped by that time, and is left out. An earlier --at restores it"));
+    }
     sources.as_of_micros = micros.value_or(backup_.manifest.began_micros);
     sources.of_other_cluster = !is_own_;
     co_return sources;

@@ -297,9 +297,9 @@ absl::Status Restrictions::BindPattern(size_t place, bool may_filter, BoundFilte
         pattern.substr(0, pattern.find_first_of("%_\\", pattern.starts_with('%') ? 1 : 0)) + "%";
     if (!WildcardPattern::IsSimple(pattern)) {
       if (may_filter || !indexed) return absl::OkStatus();
-      return base::InvalidRequest(base::StrCat(
-          "index ", use->index,
-          " needs a LIKE value that begins with text, or with % and text: use ALLOW FILTERING"));
+      return base::InvalidRequest(
+          base::StrCat("index ", use->index,
+                       " finds nothing by the beginning of this LIKE value: use ALLOW FILTERING"));
     }
   }
   THOLOS_ASSIGN_OR_RETURN(filter->like, data::LikePattern::Parse(pattern, analysis));

@@ -101,6 +101,12 @@ void RowReader::Rewind() {
     beyond_isolation_ = true;
     return;
   }
+  // A filter that few rows pass needs many more of them.
+  if (Limits& larger = mark_->larger;
+      4 * (matched_ - mark_->matched) < considered_ - mark_->considered) {
+    larger.rows = static_cast<uint32_t>(std::min<uint64_t>(uint64_t{4} * larger.rows, UINT32_MAX));
+    larger.bytes = std::min(3 * larger.bytes, data::kIsolatedBytesMax);
+  }
   options_.rewindable->Rewind();
   state_ = std::move(mark_->state);
   considered_ = mark_->considered;

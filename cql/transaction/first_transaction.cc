@@ -1,8 +1,10 @@
 #include "cql/transaction/first_transaction.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
+#include "absl/strings/str_join.h"
 #include "base/errors.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
@@ -59,12 +61,19 @@ base::Task<absl::Status> SetTransactionalModes(const TransactionProgram& program
           "LOCAL_SERIAL. With transactional_mode = 'off' it may use either, and can erase other "
           "writes"));
   }
-  const std::string first = tables.front().QualifiedName();
+  std::set<std::string> distinct;
+  for (const data::TableSchema& table : tables) distinct.insert(table.QualifiedName());
+  const std::string names = absl::StrJoin(distinct, ", ");
   const auto applied = co_await request.services->schema.Apply(
       std::bind_front(WithOrderedTables, std::move(tables)), request.routing.deadline);
-  if (applied.ok()) co_return absl::OkStatus();
+  if (applied.ok()) {
+    request.result.warnings.push_back("Transactions now protect " + names +
+                                      " with transactional_mode = 'mixed_reads': plain writes run "
+                                      "as transactions, and take no USING TIMESTAMP");
+    co_return absl::OkStatus();
+  }
   co_return base::Overloaded(
-      base::StrCat("the transaction was not applied: as the first that writes ", first,
+      base::StrCat("the transaction was not applied: as the first that writes ", names,
                    ", it must set the table's transactional_mode: ", applied.status().message()));
 }
 

@@ -30,10 +30,25 @@ FutureWrites::Row NameOfRow(const data::TableSchema& table, const data::Decorate
   return name;
 }
 
+std::string ColumnsAhead(const data::TableSchema& table, const data::Row& row,
+                         data::Timestamp bound) {
+  std::string names;
+  for (const data::ColumnSchema& column : table.columns) {
+    if (column.kind == data::ColumnKind::kStatic &&
+        std::ranges::any_of(row.CellsOf(column.id), [bound](const data::Cell& cell) {
+          return !cell.tombstone && cell.timestamp > bound;
+        }))
+      base::StrAppend(&names, names.empty() ? "" : ", ", data::QuoteName(column.name));
+  }
+  return names;
+}
+
 void AddRowsOf(const data::TableSchema& table, const data::Partition& partition,
                data::Timestamp bound, FutureWrites* found) {
   const auto add = [&](const data::Row* row, bool is_deletion) {
-    FutureWrites::Row name = NameOfRow(table, partition.key, row);
+    const bool is_static = partition.static_row.has_value() && row == &*partition.static_row;
+    FutureWrites::Row name = NameOfRow(table, partition.key, is_static ? nullptr : row);
+    if (is_static) name.static_columns = ColumnsAhead(table, *row, bound);
     name.is_deletion = is_deletion;
     // Each page of a partition repeats its tombstone and its static row.
     if (std::ranges::count(found->rows, name.key, &FutureWrites::Row::key) > 0) return;
@@ -44,17 +59,17 @@ void AddRowsOf(const data::TableSchema& table, const data::Partition& partition,
     }
   };
   const auto is_ahead = [&](const auto& covering) { return covering.deletion.timestamp > bound; };
-  const auto check = [&](const data::Row& row, bool is_static) {
+  const auto check = [&](const data::Row& row) {
     bool value = row.liveness.timestamp > bound;
     bool deletion = is_ahead(row) || std::ranges::any_of(row.complex_deletions, is_ahead);
     for (const data::Cell& cell : row.cells)
       (cell.tombstone ? deletion : value) |= cell.timestamp > bound;
-    if (value || deletion) add(is_static ? nullptr : &row, !value);
+    if (value || deletion) add(&row, !value);
   };
-  if (partition.static_row.has_value()) check(*partition.static_row, true);
+  if (partition.static_row.has_value()) check(*partition.static_row);
   if (is_ahead(partition) || std::ranges::any_of(partition.range_tombstones, is_ahead))
     add(nullptr, true);
-  for (const data::Row& row : partition.rows) check(row, false);
+  for (const data::Row& row : partition.rows) check(row);
 }
 
 }  // namespace
@@ -63,7 +78,9 @@ std::string FutureWrites::Describe() const {
   std::string text = "writes that are dated up to " + backup::ShowTime(newest);
   for (const Row& row : rows)
     base::StrAppend(&text, &row == rows.data() ? ", at " : "; ", row.key,
-                    row.is_deletion ? " (a deletion)" : "");
+                    row.is_deletion              ? " (a deletion)"
+                    : row.static_columns.empty() ? ""
+                                                 : " (static " + row.static_columns + ")");
   return complete || rows.empty() ? text : text + "; and maybe more";
 }
 

@@ -13,6 +13,7 @@ struct FutureWrites {
     std::string key;            // "id = 7 AND day = 3", or else the token
     bool is_condition = false;  // `key` selects the row, or its static columns
     bool is_deletion = false;
+    std::string static_columns = {};  // "a, b": those with such values, if it is the static row
   };
   static constexpr size_t kRowsMax = 10;
 

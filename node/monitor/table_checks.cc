@@ -226,10 +226,12 @@ base::Task<void> CheckTimestampsOf(Examination* exam, const data::TableSchema& t
       "hides plain writes until a "
       "purge after its grace period. A purge also names rows that this check had no time to find."};
   for (const FutureWrites::Row& row : future->rows) {
-    if (row.is_condition && !row.is_deletion)
-      finding.commands.push_back(Destructive(
-          CqlCommand("DELETE FROM " + NameInCql(table) + " WHERE " + row.key + " IF EXISTS"),
-          "DELETES the row"));
+    if (!row.is_condition || row.is_deletion) continue;
+    const bool whole = row.static_columns.empty();
+    finding.commands.push_back(Destructive(
+        CqlCommand(base::StrCat("DELETE ", row.static_columns, whole ? "" : " ", "FROM ",
+                                NameInCql(table), " WHERE ", row.key, " IF EXISTS")),
+        whole ? "DELETES the row" : "DELETES those values"));
   }
   finding.commands.push_back("tholos purge " + ShellWord(table.QualifiedName()));
   exam->Add(table, std::move(finding));

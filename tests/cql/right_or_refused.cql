@@ -166,7 +166,7 @@ SELECT k FROM files WHERE name LIKE '\_dr%';
 -- k
 -- 4
 SELECT k FROM files WHERE name LIKE '_eport%';
--- error invalid: index plain_name needs a LIKE value that begins with text, or with % and text: use ALLOW FILTERING
+-- error invalid: index plain_name finds nothing by the beginning of this LIKE value: use ALLOW FILTERING
 SELECT k FROM files WHERE title LIKE 'us%me';
 -- error invalid: index title_words splits title into tokens, so a LIKE value can have % only at its beginning and its end, and _ only as \_
 SELECT k FROM files WHERE title LIKE 'user\_name';

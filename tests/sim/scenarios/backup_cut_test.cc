@@ -20,7 +20,7 @@ class Transfers : public BackupStory {
     Run("CREATE TABLE t.other (k int PRIMARY KEY, v int)");
   }
 
-  void Begin(bool transactions) {
+  void StartClients(bool transactions) {
     transactions_ = transactions;
     Run(Statement());
     cluster().network().SetFilter(
@@ -73,7 +73,7 @@ class Transfers : public BackupStory {
 int TornBackups(uint64_t seed, const base::SeededBugs& faults, bool transactions) {
   backup::MemoryStores stores(1);
   Transfers story(stores, seed, faults, 4, seed % 2 == 0 ? 1 : 3);
-  story.Begin(transactions);
+  story.StartClients(transactions);
   std::vector<std::string> ids;
   for (int i = 0; i < 3; ++i) {
     const BackupStory::Outcome outcome = story.BackUp();
@@ -123,6 +123,29 @@ TEST(BackupCut, CompletesABatchThatHasFailedHalfway) {
   }
 }
 
+TEST(BackupCut, OfAClusterSnapshotIsWholeToo) {
+  for (const bool seeded : {false, true}) {
+    backup::MemoryStores stores(1);
+    Transfers story(stores, 2, {seeded ? "backup_is_no_cut" : ""}, 4, 1);
+    story.StartClients(/*transactions=*/true);
+    const std::vector<std::string> names = {"first", "second", "third"};
+    for (const std::string& name : names)
+      ExpectOk(story.Finish(story.Begin(0, [&](backup::Service& service) {
+        return service.StartSnapshot(story.NewId(), {"t"}, name, absl::Hours(1));
+      })));
+    story.End();
+    bool whole = true;
+    for (const std::string& name : names) {
+      ExpectOk(story.RestoreTables({.from = BackupStory::Restore::From::kSnapshots,
+                                    .id = name,
+                                    .names = {"t"},
+                                    .as = name}));
+      whole &= story.IsWhole(name);
+    }
+    EXPECT_EQ(whole, !seeded);
+  }
+}
+
 TEST(RestoreDefaults, ALiveTableNeedsReplaceAndKeepsItsSafeguards) {
   backup::MemoryStores stores(1);
   BackupStory story(stores, 3);
@@ -149,17 +172,19 @@ TEST(RestoreDefaults, ARecoveryHasTheShippedLogsUnlessABackupIsNamed) {
   {
     BackupStory story(stores, 3);
     story.CreateRows(3);
+    story.Run("CREATE TABLE t.dropped (k int PRIMARY KEY)");
     story.Insert(0, 5);
     ExpectOk(story.SetSchedule(absl::Hours(24), absl::Hours(72), absl::Seconds(10)));
     story.Pass(absl::Minutes(2));
     id = story.BackUp().backup_id;
     story.Pass(absl::Seconds(30));
     story.Insert(5, 5);
+    story.Run("DROP TABLE t.dropped");
     story.Pass(absl::Minutes(1));
   }
   BackupStory story(stores, 3, 11);
   story.Pass(absl::Minutes(10));
-  ExpectOk(story.RestoreTables({}));
+  EXPECT_THAT(story.RestoreTables({}).lines, HasSubstr("t.dropped had been dropped"));
   EXPECT_EQ(story.Totals(), "10,10");
   ExpectOk(story.RestoreTables({.id = id}));
   EXPECT_EQ(story.Totals(), "5,5");

@@ -78,6 +78,17 @@ TEST(FirstTransaction, ErasesNoWriteOfANodeThatHasMissedTheMode) {
   }
 }
 
+TEST(FirstTransaction, TellsItsClientOnce) {
+  PlainAndTransaction story;
+  story.Create("a");
+  const std::string increment =
+      "BEGIN TRANSACTION UPDATE t.a SET v += 1 WHERE k = 1; COMMIT TRANSACTION";
+  EXPECT_THAT(story.cluster().QueryAndWait(0, increment, AtLevel(Level::kQuorum))->warnings,
+              testing::ElementsAre(testing::HasSubstr("t.a with transactional_mode")));
+  EXPECT_THAT(story.cluster().QueryAndWait(1, increment, AtLevel(Level::kQuorum))->warnings,
+              testing::IsEmpty());
+}
+
 TEST(FirstTransaction, LeavesATableThatHasChosenOff) {
   PlainAndTransaction story;
   story.Create("a");

@@ -55,7 +55,8 @@ TEST(FutureTimestamps, OfEarlierWritesAreNamedAndCanBeDeleted) {
   BackupStory story(stores, 3, /*seed=*/5);  // It has the default bound on clock skew.
   story.CreateRows(3);
   story.Run(
-      "CREATE TABLE t.people (k int, c text, v text, PRIMARY KEY (k, c)) WITH gc_grace_seconds = "
+      "CREATE TABLE t.people (k int, c text, v text, s int STATIC, PRIMARY KEY (k, c)) WITH "
+      "gc_grace_seconds = "
       "60");
   story.Run("INSERT INTO t.people (k, c, v) VALUES (1, 'a', 'ordinary')");
   const auto restart_with = [&](absl::Duration bound) {
@@ -65,15 +66,19 @@ TEST(FutureTimestamps, OfEarlierWritesAreNamedAndCanBeDeleted) {
     story.Boot(0);
   };
   restart_with(absl::InfiniteDuration());
-  story.Run(base::StrCat("INSERT INTO t.people (k, c, v) VALUES (1, 'b', 'old') USING TIMESTAMP ",
-                         story.Now() * 1000),
-            BackupStory::Level::kAll);
+  story.Run(
+      base::StrCat("INSERT INTO t.people (k, c, v, s) VALUES (1, 'b', 'old', 7) USING TIMESTAMP ",
+                   story.Now() * 1000),
+      BackupStory::Level::kAll);
   restart_with(data::kTimestampAheadMax);
   const std::string findings =
       "SELECT * FROM system_views.findings WHERE check_name = 'future_timestamps'";
-  EXPECT_THAT(story.Rows(findings), AllOf(HasSubstr("at k = 1 AND c = 'b'"), HasSubstr("IF EXISTS"),
+  EXPECT_THAT(story.Rows(findings), AllOf(HasSubstr("; k = 1 AND c = 'b'"), HasSubstr("IF EXISTS"),
                                           Not(HasSubstr("c = 'a'"))));
-  EXPECT_THAT(RemainsOfPurge(story), HasSubstr("at k = 1 AND c = 'b'"));
+  EXPECT_THAT(RemainsOfPurge(story), HasSubstr("at k = 1 (static s); k = 1 AND c = 'b'"));
+  const std::string of_static = "DELETE s FROM t.people WHERE k = 1 IF EXISTS";
+  EXPECT_THAT(story.Rows(findings), HasSubstr(of_static));
+  story.Run(of_static);
 
   story.Run("DELETE FROM t.people WHERE k = 1 AND c = 'b' IF EXISTS");
   EXPECT_EQ(story.Rows("SELECT v FROM t.people"), "ordinary");
