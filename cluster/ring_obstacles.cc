@@ -169,8 +169,12 @@ NodeSet QuorumOfOldRing(const Metadata& now, NodeSet unaware) {
   if (unaware.empty() || !now.ring_change.has_value()) return {};
   Metadata before = now;
   before.ring_change->switched = false;
-  if (auto schema = now.schema->WithoutKeyspace(kExpendableKeyspace, 0); schema.ok())
-    before.schema = std::make_shared<const data::Schema>(*std::move(schema));
+  // The system keyspaces are in every datacenter. They would keep the nodes of a lost one from being removed one by one.
+  for (const data::KeyspaceSchema* keyspace : now.schema->keyspaces()) {
+    if (!FollowsRing(keyspace->name) && keyspace->name != kExpendableKeyspace) continue;
+    if (auto schema = before.schema->WithoutKeyspace(keyspace->name, 0); schema.ok())
+      before.schema = std::make_shared<const data::Schema>(*std::move(schema));
+  }
   const bool are_quorum =
       !ring::KeyspaceWithAQuorum(*before.State(), {unaware.begin(), unaware.end()}, /*moving=*/true)
            .empty();
