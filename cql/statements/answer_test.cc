@@ -3,6 +3,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/strings/match.h"
 #include "base/errors.h"
 #include "base/strings.h"
 #include "cql/result_receiver.h"
@@ -54,15 +55,16 @@ TEST_F(HeldRowsTest, AStatementWithoutMemoryForItsRowsReadsNoMore) {
         "SELECT v FROM ks.t WHERE k IN (0, 1) ORDER BY c DESC LIMIT 3",
         "SELECT max(v) FROM ks.t WHERE k = 0 GROUP BY k, c",
         "SELECT v FROM ks.t WHERE k = 0 ORDER BY near ANN OF [1, 1] LIMIT 5"}) {
+    // A coordinator does not shorten the read of a single partition (RequestOptions::isolated).
+    const bool isolated = absl::StrContains(select, "k = 0") && !absl::StrContains(select, "ANN");
+    node_.coordinator.rows_max = isolated ? UINT32_MAX : 1;
     for (const bool unpaged : {false, true}) {
       node_.coordinator.reads = 0;
       EXPECT_EQ(node_.Execute(select, {.unpaged = unpaged, .receiver = &receiver_}).status(),
                 base::Overloaded("full"))
           << select;
-      // The first read of IN has both keys. A partition is read again with more room, until the second row ends the first group.
-      EXPECT_LE(node_.coordinator.reads,
-                std::string_view(select).find("WHERE") == std::string_view::npos ? 1 : 4)
-          << select;
+      // The first read of IN has both keys. The partition that lacked room there is read again.
+      EXPECT_LE(node_.coordinator.reads, absl::StrContains(select, " IN ") ? 3 : 2) << select;
     }
   }
 }
