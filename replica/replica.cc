@@ -130,6 +130,10 @@ base::Task<absl::Status> Replica::ApplyRenewed(const Write& write, Request reque
     THOLOS_CO_ASSIGN_OR_RETURN(data::Mutation mutation, data::DecodeMutation(write.mutation()));
     const int64_t floor_seconds = MarksOf(write.table).floor_seconds;
     const auto arrival = ArrivalOf(mutation.update, floor_seconds);
+    // A spare gets all that a read has found. Its arrival would cover the deleted rows between, which healing could then not drop.
+    if (arrival.has_value() && request.read_repair && !checked.has_value() &&
+        !options_.faults.Has("restoring_replica_repaired"))
+      THOLOS_CO_RETURN_IF_ERROR(CheckComplete(write.table, RangeOf(write.token)));
     if (arrival.has_value() && !options_.faults.Has("arrivals_forgotten"))
       THOLOS_CO_RETURN_IF_ERROR(co_await deps_.repair->RecordArrival(write.table, *arrival));
     // An expired value deletes what it has overwritten. Renewing its time would change how long it lives.

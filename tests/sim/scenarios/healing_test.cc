@@ -208,6 +208,32 @@ TEST(Healing, OldValuesAreRepairedOntoASpareWithoutTheReplicaThatItReplaces) {
   EXPECT_EQ(story.Run(0, "SELECT p FROM t.rows WHERE p = 1"), absl::OkStatus());
 }
 
+// Node 1 lacks a row and takes no read repair, so the read turns to node 2 with the whole partition.
+TEST(Healing, AReplicaThatIsBeingRestoredIsNoSpareForOldRows) {
+  const auto rows_after_healing = [](base::SeededBugs faults) {
+    HealingStory story(/*seed=*/30, 3, 3, faults);
+    EXPECT_TRUE(story.Create());
+    for (int c = 0; c < 100; ++c) story.Insert(1, c, kAll);
+    const year::DirectoryCopy copy = story.Copy(2);
+    story.DeleteAndPurge("p = 1 AND c IN (20, 35, 50, 65, 80)");
+    story.Block({rpc::kRepairVerb, rpc::Verb::kWrite});
+    EXPECT_TRUE(story.RollBack(2, copy));
+    story.Insert(1, 100, kOne);
+    story.cluster().network().SetFilter([](const rpc::SimNetwork::Sent& sent) {
+      const bool is_lost = sent.verb == rpc::kRepairVerb || sent.verb == rpc::Verb::kHint ||
+                           (sent.verb == rpc::Verb::kRepairWrite && sent.to == "n1");
+      return is_lost ? absl::InfiniteDuration() : absl::ZeroDuration();
+    });
+    EXPECT_EQ(story.Run(0, "SELECT * FROM t.rows WHERE p = 1").ok(),
+              faults.Has("restoring_replica_repaired"));
+    story.Block({});
+    story.simulation().RunFor(absl::Minutes(2));
+    return story.Numbers(0, "SELECT c FROM t.rows").size();
+  };
+  EXPECT_EQ(rows_after_healing({}), 96);
+  EXPECT_GT(rows_after_healing({"restoring_replica_repaired"}), 96);
+}
+
 TEST(Healing, NoPassRunsBeforeAReturningReplicaHasToldOfARollback) {
   HealingStory story(/*seed=*/30, 2, 2);
   ASSERT_TRUE(story.Create());
