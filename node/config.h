@@ -81,7 +81,7 @@ struct Config {
   uint64_t repair_rate = 32 << 20;                                // bytes per second; 0: no limit
   bool derives_repair_rate = true;                                // given as auto
   absl::Duration scrub_interval = absl::Hours(7 * 24);            // infinite: given as 0
-  std::string internode_compression = "dc";
+  std::string internode_compression = "auto";
   // These two are in bytes per second, and 0 means no limit.
   uint64_t stream_rate = 0;
   uint64_t inter_dc_stream_rate = 0;

@@ -390,7 +390,8 @@ std::vector<ConfigKey> NodeKeys() {
          return config.derives_repair_rate ? "auto" : ShowBytes(config.repair_rate);
        }},
       Bound("scrub_interval", &Config::scrub_interval, absl::Minutes(1), absl::Hours(8760)),
-      Choice("internode_compression", &Config::internode_compression, {"dc", "all", "none"}),
+      Choice("internode_compression", &Config::internode_compression,
+             {"auto", "dc", "all", "none"}),
       StreamRate("stream_rate", &Config::stream_rate),
       StreamRate("inter_dc_stream_rate", &Config::inter_dc_stream_rate),
       Switch("open_network", &Config::open_network),

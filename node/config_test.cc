@@ -8,11 +8,22 @@
 #include "gtest/gtest.h"
 #include "node/cassandra_keys.h"
 #include "node/config_keys.h"
+#include "node/door_options.h"
 
 namespace tholos::node {
 namespace {
 
 using ::testing::HasSubstr;
+
+TEST(Config, NodesCompressUnderTlsOnlyOnRequest) {
+  using Mode = rpc::CompressionOptions::Mode;
+  Config config;
+  EXPECT_EQ(InternodeOptions(config).compression.mode, Mode::kDatacenter);
+  config.certificates = "/certificates";
+  EXPECT_EQ(InternodeOptions(config).compression.mode, Mode::kNone);
+  config.internode_compression = "dc";
+  EXPECT_EQ(InternodeOptions(config).compression.mode, Mode::kDatacenter);
+}
 
 TEST(Config, ReadsEveryKindOfKey) {
   Config config;

@@ -41,15 +41,18 @@ native::TlsOptions NativeTls(const Config& config) {
 
 rpc::GrpcTransportOptions InternodeOptions(const Config& config) {
   using Mode = rpc::CompressionOptions::Mode;
-  const Mode mode = config.internode_compression == "dc"    ? Mode::kDatacenter
-                    : config.internode_compression == "all" ? Mode::kAll
-                                                            : Mode::kNone;
-  return {
-      .listen = config.internode(),
-      .cluster_name = config.cluster_name,
-      .tls = {TlsModeOf(config, config.internode_tls), NodeFiles(config), config.certificate_hosts},
-      .advertised = config.advertise,
-      .compression = {mode, config.datacenter.empty() ? "datacenter1" : config.datacenter}};
+  const rpc::TlsMode tls = TlsModeOf(config, config.internode_tls);
+  // Under TLS, the sizes of compressed messages would tell what they have in common with text that someone else has chosen.
+  std::string_view compression = config.internode_compression;
+  if (compression == "auto") compression = tls == rpc::TlsMode::kOff ? "dc" : "none";
+  const Mode mode = compression == "dc"    ? Mode::kDatacenter
+                    : compression == "all" ? Mode::kAll
+                                           : Mode::kNone;
+  return {.listen = config.internode(),
+          .cluster_name = config.cluster_name,
+          .tls = {tls, NodeFiles(config), config.certificate_hosts},
+          .advertised = config.advertise,
+          .compression = {mode, config.datacenter.empty() ? "datacenter1" : config.datacenter}};
 }
 
 native::ServerOptions NativeOptions(const Config& config) {
