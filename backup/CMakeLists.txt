@@ -1,6 +1,7 @@
 tholos_module(backup
   SOURCES
     cluster_snapshot.cc
+    batch_replay.cc
     bulk_load.cc
     choice.cc
     commit_pause.cc
@@ -35,7 +36,7 @@ tholos_module(backup
     window.cc
     worker.cc
     transaction_replay.cc
-  SEEDED bulk_load.cc commit_pause.cc cluster_snapshot.cc create.cc log_replay.cc retention.cc scheduler.cc sources_backup.cc
+  SEEDED bulk_load.cc commit_pause.cc cluster_snapshot.cc create.cc log_replay.cc peers.cc retention.cc scheduler.cc sources_backup.cc
   DEPS base data encryption sstable ring rpc storage gossip replica coordinator cluster
   TESTS
     encrypted_store_test.cc

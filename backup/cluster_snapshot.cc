@@ -58,8 +58,12 @@ Task<absl::Status> ClusterSnapshot::Take(std::vector<std::string> names, bool pa
     results[asked_[i]] = *std::move(result);
     absent.erase(asked_[i]);
   }
-  for (const auto& [node, member] : metadata->members)
+  for (const auto& [node, member] : metadata->members) {
     if (!results.contains(node) && !absent.contains(node)) LeaveOut(node, peers_.CheckUp(node));
+    if (std::ranges::count(asked_, node) == 0 && !absent.contains(node))
+      LeaveOut(node, absl::UnavailableError(
+                         base::StrCat("node ", context_.AddressOf(node), " does not respond")));
+  }
   for (const auto& [node, why] : absent)
     if (absl::IsAlreadyExists(why)) co_return why;
   if (with_logs) co_await FinishTransactions(partial);
@@ -79,15 +83,13 @@ Task<absl::StatusOr<std::vector<absl::StatusOr<std::string>>>> ClusterSnapshot::
   const bool pauses =
       metadata->FormatLevel() >= kCommitPauseLevel && !context_.faults.Has("backup_is_no_cut");
   for (int attempt = 1; pauses; ++attempt, pause.lease_millis *= 2) {
-    asked_ = peers_.LiveMembers();
+    asked_ = co_await peers_.Reach();
     pause.name = context_.NewName();
     const base::MonotonicTime began = context_.clock.Now();
     PausedSnapshots taken =
-        co_await SnapshotInPause(peers_, job_, asked_, pause, EncodeRecord(step),
-                                 /*skips_silent=*/attempt == kAttemptsMax);
-    if (taken.cut.ok() && std::ranges::any_of(peers_.LiveMembers(), [this](const auto& node) {
-          return std::ranges::count(asked_, node) == 0;
-        }))
+        co_await SnapshotInPause(peers_, job_, asked_, pause, EncodeRecord(step));
+    if (taken.cut.ok() && asked_.size() < metadata->members.size() &&
+        !std::ranges::includes(asked_, co_await peers_.Reach()))
       taken.cut = absl::AbortedError("a node has returned while the snapshots were taken");
     if (taken.cut.ok() || std::ranges::any_of(taken.answers, [](const auto& answer) {
           return absl::IsAlreadyExists(answer.status());

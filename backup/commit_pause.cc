@@ -40,31 +40,21 @@ Task<void> TakeSnapshots(Peers* peers, Job* job, std::vector<ring::NodeId> nodes
 }  // namespace
 
 Task<PausedSnapshots> SnapshotInPause(Peers& peers, Job& job, std::vector<ring::NodeId> nodes,
-                                      PauseStep pause, std::string snapshot_step,
-                                      bool skips_silent) {
+                                      PauseStep pause, std::string snapshot_step) {
   const std::string body = EncodeRecord(pause);
   PausedSnapshots taken;
-  std::vector<ring::NodeId> paused;
-  const auto answers = co_await peers.RunOnAll(nodes, Step::kPauseCommits, body, job);
-  for (size_t i = 0; i < nodes.size(); ++i) {
-    if (skips_silent && absl::IsUnavailable(answers[i].status())) continue;
-    paused.push_back(nodes[i]);
-    if (!answers[i].ok()) taken.cut.Update(absl::AbortedError(answers[i].status().message()));
-  }
+  for (const auto& answer : co_await peers.RunOnAll(nodes, Step::kPauseCommits, body, job))
+    if (!answer.ok()) taken.cut.Update(absl::AbortedError(answer.status().message()));
   if (taken.cut.ok())
-    taken.cut = co_await RunEverywhere(&peers, &job, paused, Step::kCompleteBatchlog, body);
+    taken.cut = co_await RunEverywhere(&peers, &job, nodes, Step::kCompleteBatchlog, body);
   if (!taken.cut.ok()) {
-    co_await peers.Tell(std::move(paused), Step::kResumeCommits, body);
+    co_await peers.Tell(std::move(nodes), Step::kResumeCommits, body);
     co_return taken;
   }
   std::vector<Task<void>> both;
-  both.push_back(TakeSnapshots(&peers, &job, paused, std::move(snapshot_step), &taken));
-  both.push_back(ResumeAfterCut(&peers, &job, paused, body, &taken.cut));
+  both.push_back(TakeSnapshots(&peers, &job, nodes, std::move(snapshot_step), &taken));
+  both.push_back(ResumeAfterCut(&peers, &job, nodes, body, &taken.cut));
   co_await base::WhenAll(std::move(both));
-  for (size_t i = 0; i < nodes.size(); ++i) {
-    if (std::ranges::count(paused, nodes[i]) == 0)
-      taken.answers.insert(taken.answers.begin() + static_cast<ptrdiff_t>(i), answers[i]);
-  }
   co_return taken;
 }
 

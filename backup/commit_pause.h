@@ -26,10 +26,9 @@ struct PausedSnapshots {
   // kAborted: a lease has ended, or a node has failed, so a further attempt may succeed. After any error the snapshots are no cut.
   absl::Status cut;
 };
-// Runs these steps on `nodes`. With `skips_silent`, a node that does not confirm step 1 counts as down.
+// Runs these steps on `nodes`.
 Task<PausedSnapshots> SnapshotInPause(Peers& peers, Job& job, std::vector<ring::NodeId> nodes,
-                                      PauseStep pause, std::string snapshot_step,
-                                      bool skips_silent);
+                                      PauseStep pause, std::string snapshot_step);
 
 // A node's part. Confined to shard 0.
 class CommitPauses {

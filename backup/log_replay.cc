@@ -3,9 +3,11 @@
 #include <memory>
 #include <utility>
 
+#include "backup/batch_replay.h"
 #include "backup/snapshots.h"
 #include "backup/transaction_replay.h"
 #include "base/status_macros.h"
+#include "coordinator/system_schema.h"
 #include "data/mutation_view.h"
 #include "sstable/compaction.h"
 #include "storage/directories.h"
@@ -27,6 +29,7 @@ struct Replayer {
   FilesByTable files = {};
   uint64_t last_generation = 0;
   TransactionReplay transactions{replay};
+  BatchReplay batches{replay};
 
   Task<absl::Status> Flush() {
     for (const auto& [table, memtable] : std::exchange(memtables, {})) {
@@ -57,6 +60,18 @@ struct Replayer {
     co_return memory >= context.options.piece_bytes / 2 ? co_await Flush() : absl::OkStatus();
   }
 
+  absl::Status TakeBatch(const LogRecord& record, const data::MutationView& mutation) {
+    if (mutation.table() != coordinator::BatchesTable().id ||
+        context.faults.Has("shipped_batches_ignored"))
+      return absl::OkStatus();
+    THOLOS_ASSIGN_OR_RETURN(const std::vector<std::string> writes, batches.TakeEntry(record));
+    for (const std::string& write : writes) {
+      THOLOS_ASSIGN_OR_RETURN(const auto part, data::MutationView::Parse(write));
+      Add(part);
+    }
+    return absl::OkStatus();
+  }
+
   absl::Status Take(const LogRecord& record, const data::MutationView& mutation) {
     if (mutation.table().IsNil()) return transactions.TakePaxosWrite(record);
     const bool late =
@@ -64,7 +79,7 @@ struct Replayer {
     if (!late && record.accepted_micros >= replay.from_micros &&
         replay.tables.contains(mutation.table()))
       Add(mutation);
-    return absl::OkStatus();
+    return TakeBatch(record, mutation);
   }
 
   using Visit = std::function<absl::Status(const LogRecord&, const data::MutationView&)>;
@@ -89,7 +104,7 @@ struct Replayer {
     co_return co_await FlushIfFull();
   }
 
-  // The rounds beyond the replay's times matter only for transactions.
+  // The rounds beyond the replay's times matter only for transactions and batches.
   Task<absl::Status> ReadRounds(int64_t from_micros, const Visit& visit) {
     for (const LogIndex::Round& round : std::vector(index.rounds)) {
       if (round.to_micros < from_micros ||
@@ -104,10 +119,21 @@ struct Replayer {
   Task<absl::StatusOr<FilesByTable>> Run() {
     const Visit first = std::bind_front(&Replayer::Take, this);
     THOLOS_CO_RETURN_IF_ERROR(co_await ReadRounds(replay.from_micros, first));
-    if (const auto from = transactions.BeginSecondPass()) {
-      const Visit second = std::bind_front(&TransactionReplay::TakeWrite, &transactions);
+    std::optional<int64_t> from = transactions.BeginSecondPass();
+    if (batches.needs_second_pass())
+      from = std::min(from.value_or(INT64_MAX), replay.until_micros - kClockErrorMicros);
+    if (from.has_value()) {
+      const Visit second = [this](const LogRecord& record, const data::MutationView& mutation) {
+        batches.TakeWrite(record);
+        return transactions.TakeWrite(record, mutation);
+      };
       // A round has records beyond its end (LogShipper::CommitWait).
       THOLOS_CO_RETURN_IF_ERROR(co_await ReadRounds(*from - kClockErrorMicros, second));
+    }
+    if (batches.needs_third_pass()) {
+      const Visit third = std::bind_front(&Replayer::TakeBatch, this);
+      THOLOS_CO_RETURN_IF_ERROR(
+          co_await ReadRounds(replay.until_micros - kClockErrorMicros, third));
     }
     for (const std::string& write : transactions.TakeWritesToAdd()) {
       THOLOS_CO_ASSIGN_OR_RETURN(const auto mutation, data::MutationView::Parse(write));

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "backup/batch_replay.h"
 #include "backup/location.h"
 #include "backup/open_transactions.h"
 #include "backup/text.h"
@@ -10,6 +11,7 @@
 #include "base/check.h"
 #include "base/disk_error.h"
 #include "base/status_macros.h"
+#include "coordinator/system_schema.h"
 #include "data/codec.h"
 #include "data/schema/staging.h"
 #include "replica/decisions.h"
@@ -307,6 +309,7 @@ Task<absl::Status> LogShipper::ReadShard(Round& round, uint32_t shard, Position 
        .from = {from.segment, from.offset},
        .to = {next.shards[shard].segment, next.shards[shard].offset}});
   int64_t micros = round.from_micros;
+  const bool ships_batches = context_.ring.Get()->transition().format_level >= kShippedBatchesLevel;
   const auto visit = [&](int64_t marked_micros, std::string_view mutation) {
     if (marked_micros != 0) micros = std::max(marked_micros, round.from_micros);
     const auto header = data::PeekMutation(mutation);
@@ -316,7 +319,11 @@ Task<absl::Status> LogShipper::ReadShard(Round& round, uint32_t shard, Position 
         round.part.records.push_back({micros, *std::move(shipped)});
       }
     }
-    if (!header.ok() || round.unshipped.contains(header->table)) return;
+    if (!header.ok()) return;
+    const bool is_shipped = header->table == coordinator::BatchesTable().id
+                                ? ships_batches && IsShippedBatch(mutation)
+                                : !round.unshipped.contains(header->table);
+    if (!is_shipped) return;
     round.part.records.push_back({micros, std::string(mutation)});
     round.part_bytes += mutation.size();
   };

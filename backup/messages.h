@@ -31,6 +31,9 @@ enum class Step : uint8_t {
   kCompleteBatchlog = 14,
   kAwaitCut = 15,
   kResumeCommits = 16,
+  // These have no Reply of their own (Peers::Reach).
+  kProbe = 17,
+  kForward = 18,  // a Request for another node -> its answer
 };
 
 struct Request {

@@ -1,5 +1,7 @@
 #include "backup/peers.h"
 
+#include <algorithm>
+
 #include "backup/objects.h"
 #include "backup/text.h"
 #include "base/disk_error.h"
@@ -9,8 +11,13 @@
 namespace tholos::backup {
 namespace {
 
-constexpr absl::Duration kCallTimeout = absl::Seconds(10);
+constexpr absl::Duration kProbeTimeout = absl::Seconds(2);
 constexpr int kCallsMax = 3;
+
+Request Through(const ring::NodeId& forwarder, const Request& request) {
+  if (forwarder == request.receiver) return request;
+  return {static_cast<uint8_t>(Step::kForward), "", forwarder, EncodeRecord(request)};
+}
 
 Peers::Answer ReadOwnFile(base::File& file, uint64_t offset, uint64_t length) {
   auto bytes = co_await file.Read(offset, length);
@@ -40,21 +47,64 @@ std::vector<ring::NodeId> Peers::LiveMembers() const {
   return nodes;
 }
 
-Peers::Answer Peers::Send(Request request) {
+Peers::Answer Peers::Call(Request request, absl::Duration timeout) {
   if (request.receiver == context_.self) co_return co_await own_(std::move(request));
+  const ring::ClusterState::Ptr state = context_.ring.Get();
+  const ring::NodeInfo* node = state->Find(request.receiver);
+  if (node == nullptr) co_return absl::UnavailableError("a node has left the cluster");
+  co_return co_await context_.transport.Call(
+      {.to = node->internode, .verb = rpc::kBackupVerb, .body = EncodeRecord(request)},
+      context_.clock.Now() + timeout);
+}
+
+Peers::Answer Peers::Send(Request request) {
+  const ring::NodeId node = request.receiver;
+  if (node == context_.self) co_return co_await own_(std::move(request));
   for (int call = 1;; ++call) {
-    THOLOS_CO_RETURN_IF_ERROR(CheckUp(request.receiver));
-    const ring::ClusterState::Ptr state = context_.ring.Get();
-    const ring::NodeInfo* node = state->Find(request.receiver);
-    if (node == nullptr) co_return absl::UnavailableError("a node has left the cluster");
-    auto answer = co_await context_.transport.Call(
-        {.to = node->internode, .verb = rpc::kBackupVerb, .body = EncodeRecord(request)},
-        context_.clock.Now() + kCallTimeout);
+    THOLOS_CO_RETURN_IF_ERROR(CheckUp(node));
+    const auto forwarder = forwarders_.find(node);
+    auto answer =
+        co_await Call(Through(forwarder == forwarders_.end() ? node : forwarder->second, request));
     if (answer.ok()) co_return answer;
+    forwarders_.erase(node);
     if (call == kCallsMax || !MayPass(answer.status()) ||
         !co_await context_.runner.Sleep(absl::Milliseconds(200)))
-      co_return base::Annotated("node " + node->internode.ToString(), answer.status());
+      co_return base::Annotated("node " + context_.AddressOf(node), answer.status());
   }
+}
+
+Task<std::vector<absl::StatusOr<std::string>>> Peers::Probe(
+    const std::vector<std::pair<ring::NodeId, ring::NodeId>>& routes) {
+  std::vector<Answer> probes;
+  probes.reserve(routes.size());
+  for (const auto& [node, forwarder] : routes)
+    probes.push_back(Call(Through(forwarder, {static_cast<uint8_t>(Step::kProbe), "", node, ""}),
+                          kProbeTimeout));
+  return base::WhenAll(std::move(probes));
+}
+
+Task<std::vector<ring::NodeId>> Peers::Reach() {
+  std::vector<std::pair<ring::NodeId, ring::NodeId>> routes;
+  for (const ring::NodeId& node : LiveMembers()) routes.emplace_back(node, node);
+  std::vector<ring::NodeId> reached;
+  std::vector<ring::NodeId> silent;
+  auto answers = co_await Probe(routes);
+  for (size_t i = 0; i < routes.size(); ++i)
+    (answers[i].ok() ? reached : silent).push_back(routes[i].first);
+  routes.clear();
+  for (const ring::NodeId& node : reached) {
+    forwarders_.erase(node);
+    if (node == context_.self || context_.faults.Has("pause_not_forwarded")) continue;
+    for (const ring::NodeId& other : silent) routes.emplace_back(other, node);
+  }
+  answers = co_await Probe(routes);
+  for (size_t i = 0; i < routes.size(); ++i) {
+    if (!answers[i].ok() || std::ranges::count(reached, routes[i].first) > 0) continue;
+    forwarders_[routes[i].first] = routes[i].second;
+    reached.push_back(routes[i].first);
+  }
+  std::ranges::sort(reached);
+  co_return reached;
 }
 
 Peers::Answer Peers::Run(ring::NodeId node, Step step, std::string body, Job& job) {

@@ -157,6 +157,8 @@ Task<absl::Status> AddAll(Store& store, const PruneOptions& options,
                           std::vector<std::string> ignored, References* references,
                           int64_t* pending_micros) {
   constexpr int kTriesMax = 8;
+  // A backup that ends from here on is among the ids, or has left its marker here. Its manifest may come and go unseen.
+  THOLOS_CO_RETURN_IF_ERROR(co_await AddPending(store, options, references, pending_micros));
   for (int i = 0; i < kTriesMax; ++i) {
     THOLOS_CO_ASSIGN_OR_RETURN(const auto ids, co_await ListBackupIds(store));
     THOLOS_CO_RETURN_IF_ERROR(co_await AddPending(store, options, references, pending_micros));

@@ -92,11 +92,32 @@ TEST_F(PruneTest, ReadsTheMarkersAgainWhenAnotherPruneHasRemovedAManifest) {
           EncodeFile(PendingBackup{{DataKey('a', "reused")}});
       stores.objects.erase("backups/day10");
     }
-    has_read_markers = call == "list" && key == kPendingPrefix && ++marker_listings == 2;
+    has_read_markers = call == "list" && key == kPendingPrefix && ++marker_listings == 3;
     return false;
   };
   EXPECT_EQ(Prune(0)->objects, 0);
   EXPECT_FALSE(Has("backups/day10"));
+}
+
+// While this prune runs, a backup ends, the next one reuses its object, and another prune removes its manifest.
+TEST_F(PruneTest, KeepsWhatIsReusedFromAManifestThatComesAndGoes) {
+  MemoryStores stores(1);
+  store_ = stores.Open();
+  PutBackup(20, {});
+  const std::string first_marker = PendingKey(kNow, std::string(16, 'a'));
+  Put(first_marker, EncodeFile(PendingBackup()));
+  Put(DataKey('a', "reused"));
+  int manifest_listings = 0;
+  stores.holds = [&](std::string_view call, const std::string& key) {
+    if (call != "list") return false;
+    if (key == kPendingPrefix && manifest_listings == 2) stores.objects.erase(first_marker);
+    if (key == kManifestPrefix && ++manifest_listings == 3)
+      stores.objects[PendingKey(kNow, std::string(16, 'b'))] =
+          EncodeFile(PendingBackup{{DataKey('a', "reused")}});
+    return false;
+  };
+  EXPECT_EQ(Prune(0)->objects, 0);
+  EXPECT_EQ(manifest_listings, 3);
 }
 
 TEST_F(PruneTest, RemovesNothingWhileAManifestCannotBeRead) {

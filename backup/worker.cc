@@ -55,6 +55,13 @@ Peers::Answer Worker::Answer(Request request) {
   if (!context_.started || context_.runner.stopping())
     co_return absl::UnavailableError("the node is starting or stopping");
   const auto kind = static_cast<Step>(request.step);
+  if (kind == Step::kProbe) co_return std::string();
+  if (kind == Step::kForward) {
+    THOLOS_CO_ASSIGN_OR_RETURN(Request inner, DecodeRecord<Request>(request.body, "a request"));
+    if (static_cast<Step>(inner.step) == kind)
+      co_return absl::InvalidArgumentError("a request is forwarded only once");
+    co_return co_await peers_.Call(std::move(inner));
+  }
   if (kind == Step::kRead || kind == Step::kCut || kind == Step::kTake) snapshots_.TouchSources();
   if (kind == Step::kRead) {
     THOLOS_CO_ASSIGN_OR_RETURN(ReadStep step, DecodeRecord<ReadStep>(request.body, "a read"));
@@ -141,6 +148,8 @@ Peers::Answer Worker::Dispatch(Work& work, Step step, std::string body) {
       cancel_jobs_();
       co_return std::string();
     case Step::kRead:
+    case Step::kProbe:
+    case Step::kForward:
       break;
   }
   co_return absl::UnimplementedError("only a newer release knows this backup step");

@@ -6,6 +6,7 @@
 #include <sstream>
 #include <thread>
 
+#include "client/testing/torn_reads.h"
 #include "encryption/key_file.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
@@ -59,6 +60,15 @@ class EmbeddedDatabase : public ::testing::Test {
   std::string directory_;
   std::unique_ptr<Database> database_;
 };
+
+TEST_F(EmbeddedDatabase, AReadOfOnePartitionSeesWholeBatches) {
+  ASSERT_TRUE(Run("CREATE KEYSPACE k WITH replication = {'class': 'SimpleStrategy', "
+                  "'replication_factor': 1}")
+                  .ok());
+  EXPECT_EQ(client::TornReadsOfOnePartition(
+                [this](client::Statement each) { return database_->Execute(std::move(each)); }),
+            0);
+}
 
 TEST_F(EmbeddedDatabase, AResultHasAllRowsUnlessAPageIsAskedFor) {
   MakeTable();

@@ -7,6 +7,7 @@
 #include "absl/time/clock.h"
 #include "base/errors.h"
 #include "client/client.h"
+#include "client/testing/torn_reads.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "proto/session_shards.h"
@@ -66,6 +67,16 @@ class ClientOnProcesses : public testing::Test {
 
   ProcessCluster cluster_;
 };
+
+TEST_F(ClientOnProcesses, AReadOfOnePartitionSeesWholeBatches) {
+  const auto client = Connect();
+  CreateKeyspace(*client, "k", 3);
+  const auto run = [&client](client::Statement statement) {
+    statement.consistency = client::Consistency::kQuorum;
+    return client->Execute(std::move(statement));
+  };
+  EXPECT_EQ(client::TornReadsOfOnePartition(run), 0);
+}
 
 TEST_F(ClientOnProcesses, ASessionRunsOnTheShardThatItAsksFor) {
   const auto stub = v1::Tholos::NewStub(

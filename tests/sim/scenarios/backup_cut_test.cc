@@ -1,5 +1,6 @@
 // A backup and a cluster snapshot hold each transaction and each logged batch whole or not at all.
 #include "gmock/gmock.h"
+#include "rpc/verbs/backup.h"
 #include "tests/sim/scenarios/backup_story.h"
 
 namespace tholos::sim {
@@ -23,8 +24,11 @@ class Transfers : public BackupStory {
   void StartClients(bool transactions) {
     transactions_ = transactions;
     Run(Statement());
-    cluster().network().SetFilter(
-        [this](const rpc::SimNetwork::Sent&) { return absl::Microseconds(random_.Below(10'000)); });
+    cluster().network().SetFilter([this](const rpc::SimNetwork::Sent& sent) {
+      if (sent.verb == rpc::kBackupVerb && sent.from == "n0" && sent.to == unreachable)
+        return absl::InfiniteDuration();
+      return absl::Microseconds(random_.Below(10'000));
+    });
     for (int client = 0; client < 6; ++client) Send(client % nodes_);
     Pass(absl::Milliseconds(300));
   }
@@ -41,6 +45,7 @@ class Transfers : public BackupStory {
   }
 
   int failed = 0;
+  std::string unreachable;  // for the steps of n0's backups
 
  private:
   std::string Statement() {
@@ -121,6 +126,69 @@ TEST(BackupCut, CompletesABatchThatHasFailedHalfway) {
     ExpectOk(story.RestoreTables({.names = {"t.rows"}, .as = "t.copy"}));
     EXPECT_EQ(story.Totals("t.copy") == "20,20", !seeded);
   }
+}
+
+TEST(BackupCut, ReachesACoordinatorThroughAnotherNode) {
+  for (const bool seeded : {false, true}) {
+    backup::MemoryStores stores(1);
+    Transfers story(stores, 3, {seeded ? "pause_not_forwarded" : ""}, 4, 3);
+    story.unreachable = "n3";
+    story.StartClients(/*transactions=*/false);
+    std::vector<std::string> ids;
+    for (int i = 0; i < 4; ++i) {
+      const BackupStory::Outcome outcome = story.BackUp();
+      ExpectOk(outcome);
+      ids.push_back(outcome.backup_id);
+    }
+    story.End();
+    bool whole = true;
+    for (size_t i = 0; i < ids.size(); ++i) {
+      const std::string copy = base::StrCat("copy", i);
+      ExpectOk(story.RestoreTables({.id = ids[i], .names = {"t"}, .as = copy}));
+      whole &= story.IsWhole(copy);
+    }
+    EXPECT_EQ(whole, !seeded);
+  }
+}
+
+// Two nodes' clocks are ahead, so a batchlog entry can seem later than the writes of its batch.
+TEST(BackupCut, APointInTimeHasWholeBatches) {
+  for (const bool seeded : {false, true}) {
+    backup::MemoryStores stores(1);
+    Transfers story(stores, 2, {seeded ? "shipped_batches_ignored" : ""}, 4, 1);
+    for (const int n : {1, 2}) story.cluster().wall_clocks().Step(n, absl::Milliseconds(150));
+    ExpectOk(story.SetSchedule(absl::Hours(24), absl::Hours(48), absl::Seconds(5)));
+    story.Pass(absl::Seconds(30));
+    story.StartClients(/*transactions=*/false);
+    const int64_t first = story.Now();
+    story.Pass(absl::Seconds(1));
+    story.End();
+    story.Pass(absl::Seconds(20));
+    int torn = 0;
+    for (int64_t i = 0; i < 6; ++i) {
+      const std::string copy = base::StrCat("copy", i);
+      ExpectOk(
+          story.RestoreTables({.at_micros = first + (i * 100'000), .names = {"t"}, .as = copy}));
+      torn += story.IsWhole(copy) ? 0 : 1;
+      EXPECT_LT(story.Rows("SELECT v FROM " + copy + ".rows").size(),
+                story.Rows("SELECT v FROM t.rows").size());
+    }
+    EXPECT_EQ(torn > 0, seeded);
+  }
+}
+
+TEST(BackupCut, RestsBetweenPausesThatFail) {
+  backup::MemoryStores stores(1);
+  Transfers story(stores, 3, {}, 3, 3);
+  // The step that follows the probe and the pause comes after the first lease has ended.
+  int steps = 0;
+  story.cluster().network().SetFilter([&steps](const rpc::SimNetwork::Sent& sent) {
+    const bool is_slow = sent.verb == rpc::kBackupVerb && sent.to == "n2" && ++steps == 3;
+    return is_slow ? absl::Milliseconds(1500) : absl::ZeroDuration();
+  });
+  const int64_t began = story.Now();
+  ExpectOk(story.BackUp());
+  EXPECT_GT(absl::Microseconds(story.Now() - began), absl::Milliseconds(1500) + absl::Seconds(4));
 }
 
 TEST(BackupCut, OfAClusterSnapshotIsWholeToo) {

@@ -86,6 +86,27 @@ TEST(HintLifetime, ARaisedGracePeriodLetsNoOlderValueThrough) {
   EXPECT_EQ(story.RepairNeeds(), 1) << "the hint's value is left to repair";
 }
 
+TEST(HintLifetime, ARaisedGracePeriodLetsNoOlderBatchThrough) {
+  for (const int first_grace_seconds : {10, 864'000}) {
+    RemoteCoordinator story;
+    ASSERT_TRUE(story.Begin(first_grace_seconds));
+    SimCluster& cluster = story.cluster();
+    cluster.network().Isolate("n3");
+    cluster.Query(3,
+                  "BEGIN BATCH INSERT INTO t.rows (k) VALUES (1); INSERT INTO t.rows (k) VALUES "
+                  "(2); APPLY BATCH",
+                  AtLevel(kQuorum), absl::Seconds(10), [](const auto&) {});
+    story.simulation().RunFor(absl::Milliseconds(500));
+    cluster.PowerLoss(3);
+    cluster.network().HealAll();
+    story.simulation().RunFor(absl::Seconds(30));
+    ASSERT_EQ(story.Run(0, "ALTER TABLE t.rows WITH gc_grace_seconds = 864001"), absl::OkStatus());
+    ASSERT_TRUE(story.Boot(3));
+    story.simulation().RunFor(absl::Seconds(20));
+    EXPECT_EQ(story.Numbers(0, "SELECT k FROM t.rows").size(), first_grace_seconds == 10 ? 0 : 2);
+  }
+}
+
 TEST(HintLifetime, ADeletionOlderThanTheGracePeriodIsDelivered) {
   RemoteCoordinator story;
   ASSERT_TRUE(story.Begin(/*gc_grace_seconds=*/10));

@@ -121,6 +121,20 @@ TEST(Isolation, APageEndsAtTheLimitOfOneRead) {
               testing::ElementsAre(kRows));
 }
 
+TEST(Isolation, OnlyAReadOfOnePartitionIsSerial) {
+  CqlStory story(3, 3);
+  ASSERT_TRUE(story.Start() && story.CreateTable("rows", "p int PRIMARY KEY, v int") &&
+              story.Execute("CREATE INDEX ON t.rows (v)"));
+  story.simulation().RunFor(absl::Seconds(5));
+  for (const Level level : {Level::kSerial, Level::kLocalSerial}) {
+    EXPECT_EQ(story.Run(0, "SELECT v FROM t.rows WHERE p = 1", level), absl::OkStatus());
+    for (const std::string where : {"", " WHERE token(p) > 0", " WHERE v = 1"})
+      EXPECT_THAT(story.Run(0, "SELECT v FROM t.rows" + where, level).ToString(),
+                  testing::HasSubstr("read one partition"))
+          << where;
+  }
+}
+
 TEST(Isolation, ItHoldsBeyondTheSizeOfAnOrdinaryRead) {
   for (const bool seeded : {false, true}) {
     RewrittenPartition story(3, {seeded ? "page_of_several_reads" : ""}, 200, 8000);
