@@ -160,7 +160,7 @@ class Kubelet:
         token = self.plane.call("POST", f"{within}/serviceaccounts/{spec['serviceAccountName']}/token", {"spec": {}})["status"]["token"]
         account = {"token": token, "namespace": pod.namespace, "ca.crt": self.plane.authority}
         data = self.volumes.setdefault((pod.namespace, pod.name), volume())
-        pod.container = start_pod(pod.name, next(self.addresses), spec, secret_named, account, data)
+        pod.container = start_pod(pod.name, next(self.addresses), spec, secret_named, account, data, pod.item["metadata"]["uid"])
         self.dns.names[f"{pod.name}.{spec.get('subdomain')}.{pod.namespace}.svc"] = pod.container.address
 
     def terminate(self, pod):

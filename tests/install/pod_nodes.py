@@ -9,10 +9,10 @@ SOCKET = "/var/lib/tholos/tholos.sock"
 ROWS = 200
 
 
-def start_pod(name, address, pod, secret_named, account, data):
+def start_pod(name, address, pod, secret_named, account, data, uid):
     """`account` has the files of the service account, and `data` is the directory of the claim."""
     spec = pod["containers"][0]
-    fields = {"metadata.name": name, "status.podIP": address, "spec.nodeName": pod.get("nodeName")}
+    fields = {"metadata.name": name, "metadata.uid": uid, "status.podIP": address, "spec.nodeName": pod.get("nodeName")}
     environment = {"KUBERNETES_SERVICE_HOST": GATEWAY, "KUBERNETES_SERVICE_PORT": "443"}
     for variable in spec.get("env", []):
         source = variable.get("valueFrom", {})
@@ -27,6 +27,7 @@ def start_pod(name, address, pod, secret_named, account, data):
         if secret := each.get("secret"):
             sources[each["name"]] = volume(secret_named(secret["secretName"]))
             for file in sources[each["name"]].iterdir():
+                assert not secret["defaultMode"] & 0o007, f"all users can read {file.name}"
                 file.chmod(secret["defaultMode"])
                 os.chown(file, 0, pod["securityContext"]["fsGroup"])
     mounts = {each["mountPath"]: sources[each["name"]] for each in spec["volumeMounts"] if each["name"] in sources}

@@ -3,8 +3,9 @@
 nodes:
 
 # Secures the cluster: TLS on all ports, passwords and roles. The chart makes a Secret with the certificates and with the
-# password of the superuser `tholos`, and keeps it through upgrades and `helm uninstall`.
-secure: false
+# password of the superuser `tholos`, and keeps it through upgrades and `helm uninstall`. By default a new installation is
+# secure, and an existing one stays as it is. With false, everybody who reaches the pods can read and change all data.
+secure:
 # A Secret of your own instead, with the keys ca.crt, node.crt, node.key and password. It implies `secure`.
 secret: ""
 

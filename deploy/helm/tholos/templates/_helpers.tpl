@@ -9,9 +9,33 @@ app.kubernetes.io/instance: {{ .Release.Name }}
 {{- define "tholos.domain" -}}
 {{ include "tholos.name" . }}-nodes.{{ .Release.Namespace }}.svc
 {{- end }}
-{{/* The Secret that secures the cluster; empty if the cluster is open. */}}
+{{/* The Secret that secures the cluster; empty if the cluster is open. Without a value, only a set that runs without the
+chart's Secret does not get it. */}}
 {{- define "tholos.secret" -}}
-{{- if .Values.secret }}{{ .Values.secret }}{{ else if .Values.secure }}{{ include "tholos.name" . }}-security{{ end }}
+{{- $generated := printf "%s-security" (include "tholos.name" .) }}
+{{- if .Values.secret }}{{ .Values.secret }}
+{{- else if include "tholos.text" .Values.secure }}{{ if .Values.secure }}{{ $generated }}{{ end }}
+{{- else }}
+{{- $running := include "tholos.running" . | fromJson }}
+{{- if or (not $running) (eq (dig "metadata" "annotations" "tholos/secret" "" $running) $generated) }}{{ $generated }}{{ end }}
+{{- end }}
+{{- end }}
+{{/* The pods that may decommission their nodes (deploy/container/tholos-before-stop): those beyond `nodes`, by UID. A rollback
+restores a list of pods that no longer exist, so it decommissions nothing. `helm template` sees no pods, and has no rollback. */}}
+{{- define "tholos.leaving" -}}
+{{- with lookup "v1" "Pod" .Release.Namespace "" }}
+{{- $uids := list }}
+{{- $nodes := int (include "tholos.nodes" $) }}
+{{- range .items }}
+{{- if ge (int (include "tholos.ordinal" (list $ .))) $nodes }}{{ $uids = append $uids .metadata.uid }}{{ end }}
+{{- end }}
+{{- join "," $uids }}
+{{- else }}any{{ end }}
+{{- end }}
+{{/* The number of a pod, which is given after the root context; -1 if the pod is not of this set. */}}
+{{- define "tholos.ordinal" -}}
+{{- $rest := trimPrefix (printf "%s-" (include "tholos.name" (first .))) (last .).metadata.name }}
+{{- if and (ne $rest (last .).metadata.name) (regexMatch "^[0-9]+$" $rest) }}{{ $rest }}{{ else }}-1{{ end }}
 {{- end }}
 {{/* All settings but the seeds. Helm reads numbers as floats, and would print a million as 1e+06. */}}
 {{- define "tholos.settings" -}}

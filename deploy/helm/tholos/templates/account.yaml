@@ -1,4 +1,5 @@
-# A pod that is stopped asks whether its set has become smaller, or is being deleted (deploy/container/tholos-before-stop).
+# A pod that is stopped asks whether its set has become smaller or is being deleted, and whether it may leave
+# (deploy/container/tholos-before-stop).
 apiVersion: v1
 kind: ServiceAccount
 metadata:
@@ -19,7 +20,7 @@ metadata:
   labels: {{- include "tholos.labels" . | nindent 4 }}
 rules:
   - apiGroups: [apps]
-    resources: [statefulsets/scale]
+    resources: [statefulsets, statefulsets/scale]
     resourceNames: [{{ include "tholos.name" . }}]
     verbs: [get]
   - apiGroups: [""]

@@ -6,6 +6,21 @@
 {{- $nodes := int (include "tholos.nodes" .) }}
 {{- $before := dig "metadata" "annotations" "tholos/other-values" "" $running }}
 {{- $kept := lookup "v1" "Secret" .Release.Namespace (printf "%s-security" $name) }}
+{{- $pods := lookup "v1" "Pod" .Release.Namespace "" }}
+{{- $reinstalled := and (not $running) (lookup "v1" "PersistentVolumeClaim" .Release.Namespace (printf "data-%s-0" $name)) }}
+
+{{- /* After a rollback to fewer nodes, the pods beyond the set wait. Any upgrade would put them on the list of those that may
+leave. Pods of earlier charts do not wait. */}}
+{{- $waiting := 0 }}
+{{- range $pods.items }}
+{{- $number := int (include "tholos.ordinal" (list $ .)) }}
+{{- if and $running (ge $number (int $running.spec.replicas)) (contains "THOLOS_POD_UID" (toJson .spec)) }}
+{{- if not (contains .metadata.uid (get $annotations "tholos/leaving")) }}{{ $waiting = max $waiting (add1 $number) }}{{ end }}
+{{- end }}
+{{- end }}
+{{- if lt $nodes $waiting }}
+{{- fail (printf "a rollback or `kubectl scale` has made the set smaller than the cluster. Set nodes=%d alone, with --reuse-values, or undo the rollback with `helm rollback`" $waiting) }}
+{{- end }}
 
 {{- /* `helm upgrade --set` without --reuse-values resets all other values to their defaults. */}}
 {{- if and $running (ne $before (include "tholos.otherValues" .)) }}
@@ -24,7 +39,7 @@ values --reuse-values does not take. */}}
 {{- end }}
 {{- end }}
 
-{{- if and (not $running) (not (include "tholos.text" .Values.nodes)) (lookup "v1" "PersistentVolumeClaim" .Release.Namespace (printf "data-%s-0" $name)) }}
+{{- if and $reinstalled (not (include "tholos.text" .Values.nodes)) }}
 {{- fail "this release has the volumes of an earlier installation. Set `nodes` to the number of nodes that it had" }}
 {{- end }}
 
@@ -50,14 +65,28 @@ values --reuse-values does not take. */}}
 {{- end }}
 {{- end }}
 
+{{- /* The default must not secure a cluster that is open: that would lock its clients out. */}}
+{{- if not (or .Values.secret (include "tholos.text" .Values.secure)) }}
+{{- if not $pods }}
+{{- fail "the chart cannot see the cluster, as under `helm template` or Argo CD. Set `secret` to a Secret of your own, or secure=true to generate one at each rendering, or secure=false for an open cluster (docs/guides/kubernetes.md)" }}
+{{- end }}
+{{- if and $reinstalled (not $kept) }}
+{{- fail "this release has the volumes of an earlier installation. Set secure=false if it was open, or `secret` if it had one" }}
+{{- end }}
+{{- end }}
+{{- if and $secret $running (not $kept) (not (get $annotations "tholos/secret")) (gt (int $running.spec.replicas) 1) }}
+{{- if not (or (.Values.settings).internode_tls (.Values.settings).certificates) }}
+{{- fail "turning on TLS in one step would split the cluster while its pods restart. Begin with settings.internode_tls=optional (docs/guides/kubernetes.md)" }}
+{{- end }}
+{{- end }}
 {{- if and (not $secret) (dig "metadata" "annotations" "tholos/secret" "" $running) }}
-{{- fail "this upgrade would turn off TLS and passwords. Add --reuse-values, or set secure=true again" }}
+{{- fail "this upgrade would turn off TLS and passwords. Add --reuse-values, or set `secure` or `secret` as before" }}
 {{- end }}
 {{- if and (not $secret) $kept }}
 {{- fail (printf "this release was secure, and its volumes may still have data. Set secure=true, or delete them and the Secret %s-security" $name) }}
 {{- end }}
 {{- if and $secret (not .Values.advertiseNames) }}
-{{- fail "`secure` and `secret` need advertiseNames=true, because the certificate has the pods' names" }}
+{{- fail "`secure` and `secret` need advertiseNames=true, because the certificate has the pods' names. A new installation is secure unless secure=false" }}
 {{- end }}
 
 {{- if and $running (not $before) }}

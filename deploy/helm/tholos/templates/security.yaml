@@ -1,4 +1,4 @@
-{{- if and .Values.secure (not .Values.secret) }}
+{{- if and (include "tholos.secret" .) (not .Values.secret) }}
 {{- $name := include "tholos.name" . }}
 {{- $existing := lookup "v1" "Secret" .Release.Namespace (include "tholos.secret" .) }}
 apiVersion: v1

@@ -9,6 +9,7 @@ metadata:
     tholos/other-values: {{ include "tholos.otherValues" . | quote }}
     tholos/all-values: {{ include "tholos.allValues" . | quote }}
     tholos/nodes: {{ include "tholos.text" .Values.nodes | quote }}
+    tholos/leaving: {{ include "tholos.leaving" . | quote }}
     tholos/revision: {{ .Release.Revision | quote }}
     tholos/size: {{ include "tholos.size" . | quote }}
     tholos/secret: {{ $secret | quote }}
@@ -90,6 +91,8 @@ spec:
             - name: MACHINE
               valueFrom: {fieldRef: {fieldPath: spec.nodeName}}
             {{- end }}
+            - name: THOLOS_POD_UID
+              valueFrom: {fieldRef: {fieldPath: metadata.uid}}
             - {name: THOLOS_SET, value: {{ $name }}}
             - {name: THOLOS_HOST, value: /var/lib/tholos/tholos.sock}
             {{- if $secret }}
