@@ -144,7 +144,7 @@ std::string ChooseBeforeRestores(Job& job, const std::vector<Candidate>& found) 
 }  // namespace
 
 bool HasName(const data::Schema& schema, const std::string& name) {
-  return schema.FindKeyspace(name) != nullptr ||
+  return name == kRolesKeyspace || schema.FindKeyspace(name) != nullptr ||
          std::ranges::any_of(schema.tables(),
                              [&name](const auto& table) { return table->QualifiedName() == name; });
 }

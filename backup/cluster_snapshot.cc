@@ -22,8 +22,8 @@ absl::StatusOr<ClusterSnapshot::Tables> SelectTables(const data::Schema& schema,
     return !IsBackedUp(*table) || !Selects(names, *table);
   });
   for (const std::string& name : names) {
-    const bool is_keyspace =
-        schema.FindKeyspace(name) != nullptr && !coordinator::IsBuiltInKeyspace(name);
+    const bool is_keyspace = name == kRolesKeyspace || (schema.FindKeyspace(name) != nullptr &&
+                                                        !coordinator::IsBuiltInKeyspace(name));
     if (!is_keyspace && std::ranges::none_of(
                             tables, [&name](const auto& table) { return Selects({name}, *table); }))
       return absl::InvalidArgumentError(base::StrCat("there is no keyspace or table ", name));

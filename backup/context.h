@@ -28,8 +28,9 @@ class ClusterCoordinator;
 
 namespace tholos::backup {
 
-// Adds what is missing from the staged tables of system_auth to the cluster's roles, and reports each change.
-using RestoreRoles = std::function<Task<absl::Status>(std::function<void(std::string)> report)>;
+// Adds what the cluster's roles lack of a backup's, and reports each change. Without a book, those are the staged tables of system_auth.
+using RestoreRoles = std::function<Task<absl::Status>(cluster::RoleBook::Ptr saved,
+                                                      std::function<void(std::string)> report)>;
 
 // coordinator::ViewUpkeep::EnterRows.
 using EnterRows =

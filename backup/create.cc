@@ -247,8 +247,8 @@ class BackupAttempt {
                             .names = request_.names,
                             .scheduled = request_.scheduled,
                             .log_stream = log_stream_,
-                            .metadata = snapshot_.metadata->Encode(),
                             .sent_bytes = job_.done_bytes};
+    manifest.SetMetadata(*snapshot_.metadata);
     ManifestExtension extension{.sequence = sequence_};
     for (size_t i = 0; i < snapshot_.tables.size(); ++i) {
       TableBackup& table = manifest.tables.emplace_back(TableBackup{snapshot_.tables[i]->id, {}});

@@ -93,7 +93,14 @@ int64_t LogShipper::NoteMicros() {
 }
 
 void LogShipper::OnMetadata(const cluster::Metadata::Ptr& metadata) {
-  const uint64_t changed = std::max(metadata->schema_epoch, metadata->members_epoch);
+  const auto layout_epoch = [](const cluster::Metadata::Ptr& of) {
+    return std::max(of->schema_epoch, of->members_epoch);
+  };
+  const uint64_t changed = std::max(layout_epoch(metadata), metadata->roles->epoch);
+  // Each state has all roles, so of several changes of them that wait, the last stands for all. The first state may be being written.
+  if (changed != noted_epoch_ && states_.size() > 1 &&
+      layout_epoch(states_[states_.size() - 2].second) == layout_epoch(metadata))
+    states_.pop_back();
   if (changed == noted_epoch_ || states_.size() >= kUnwrittenStatesMax ||
       Schedule::Of(*metadata).log_stream.IsNil())
     return;

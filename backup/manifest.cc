@@ -34,6 +34,11 @@ int64_t BackupManifest::MicrosOf(const ring::NodeId& node) const {
   return own == snapshots.end() ? began_micros : own->micros;
 }
 
+void BackupManifest::SetMetadata(cluster::Metadata value) {
+  if (!Includes({kRolesKeyspace})) value.roles = cluster::RoleBook::Empty();
+  metadata = value.Encode();
+}
+
 void BackupManifest::DropContents() {
   tables = std::vector<TableBackup>();
   std::string().swap(metadata);

@@ -98,6 +98,8 @@ struct BackupManifest {
   }
   // When the node began its snapshot, or else when the backup began.
   int64_t MicrosOf(const ring::NodeId& node) const;
+  // It has the roles, with their hashes, only if its names include them.
+  void SetMetadata(cluster::Metadata value);
   // Frees the lists of files and the metadata.
   void DropContents();
 };
@@ -133,6 +135,6 @@ bool IsBackedUp(const data::TableSchema& table);
 // The id of a table that a restore has created ends with a checksum of its other bytes.
 data::TableId AsRestoredId(data::TableId id);
 inline bool IsRestoredId(const data::TableId& id) { return AsRestoredId(id) == id; }
-inline constexpr char kRolesKeyspace[] = "system_auth";
+using cluster::kRolesKeyspace;
 
 }  // namespace tholos::backup

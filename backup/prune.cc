@@ -77,7 +77,8 @@ Task<absl::StatusOr<Retention>> ChooseExpired(Store& store, const PruneOptions& 
     BackupSummary& summary =
         backups.emplace_back(BackupSummary{*std::move(backup), ClusterKey(metadata)});
     for (const TableBackup& each : summary.manifest.tables)
-      if (const auto table = metadata.schema->FindTable(each.id))
+      if (const auto table = metadata.schema->FindTable(each.id);
+          table != nullptr && table->keyspace != kRolesKeyspace)
         summary.has_data[table->QualifiedName()] = !each.files.empty();
     summary.manifest.DropContents();
   }

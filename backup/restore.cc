@@ -89,11 +89,12 @@ class Restore {
     staged_ = true;
     THOLOS_CO_RETURN_IF_ERROR(co_await Insist([this] { return Change(&Restore::Staged); }));
     THOLOS_CO_RETURN_IF_ERROR(co_await Load());
-    if (std::ranges::any_of(targets_, &Target::of_roles)) {
+    if (sources_.roles != nullptr || std::ranges::any_of(targets_, &Target::of_roles)) {
       job_.phase = "restoring the roles";
       merged_ = true;
       const auto report = [this](std::string line) { job_.Say(std::move(line)); };
-      THOLOS_CO_RETURN_IF_ERROR(co_await Insist([&] { return context_.restore_roles(report); }));
+      THOLOS_CO_RETURN_IF_ERROR(
+          co_await Insist([&] { return context_.restore_roles(sources_.roles, report); }));
     }
     job_.phase = "putting the tables in place";
     THOLOS_CO_RETURN_IF_ERROR(co_await Insist([this] { return Change(&Restore::InPlace); }));
@@ -214,10 +215,9 @@ class Restore {
     if (const size_t dot = request_.as.find('.'); dot != std::string::npos && !of_roles)
       target.table.name = request_.as.substr(dot + 1);
     const auto present = schema.FindTable(target.table.keyspace, target.table.name);
-    // --roles stages the roles, because a merge of their files also merges tombstones. Their tables are never replaced.
-    target.of_roles = of_roles && request_.roles;
+    // The tables of roles that earlier releases have are staged and read, and never put in place.
+    target.of_roles = of_roles;
     const Mode mode = target.of_roles                   ? Mode::kReplace
-                      : of_roles                        ? Mode::kMerge
                       : request_.mode != Mode::kDefault ? request_.mode
                       : request_.as.empty()             ? source.default_mode
                                                         : Mode::kDefault;
@@ -283,6 +283,9 @@ class Restore {
       THOLOS_RETURN_IF_ERROR(Announce(schema, target));
       targets_.push_back(std::move(target));
     }
+    if (sources_.roles != nullptr)
+      job_.Say(base::StrCat("The cluster gets what it lacks of the backup's ",
+                            sources_.roles->roles.size(), " roles"));
     if (sources_.as_of_micros.has_value())
       job_.Say("The data is as of " + ShowTime(*sources_.as_of_micros));
     std::ranges::stable_sort(targets_, {}, &Target::merge);

@@ -90,6 +90,7 @@ absl::StatusOr<BackupManifest> ReducedTo(const std::set<std::string>& tables,
     const auto table = metadata.schema->FindTable(each.id);
     return table == nullptr || !Selects(backup.names, *table);
   });
+  if (metadata.roles->in_log) backup.SetMetadata(metadata);
   backup.id += kReducedSuffix;
   backup.log_stream = {};
   return backup;

@@ -36,6 +36,7 @@ absl::StatusOr<std::string> MetadataWithOnly(const data::TableSchema& table,
   metadata.schema = std::make_shared<const data::Schema>(schema);
   metadata.acquisitions = std::make_shared<const cluster::Acquisitions>();
   metadata.type_history = nullptr;
+  metadata.roles = cluster::RoleBook::Empty();
   return metadata.Encode();
 }
 

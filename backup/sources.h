@@ -61,6 +61,7 @@ struct Sources {
   std::vector<TableSource> tables;
   std::optional<int64_t> as_of_micros = {};
   bool of_other_cluster = false;
+  cluster::RoleBook::Ptr roles = nullptr;  // if they are asked for, and in no tables
 };
 
 // The logs become files in `directory` (log_replay.h). That takes long, so `check` may refuse the tables first.

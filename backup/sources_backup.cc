@@ -39,17 +39,18 @@ void AttributeFiles(const BackupManifest& backup, ring::ClusterState::Ptr ring,
   }
 }
 
-Sources Select(const data::Schema& schema, const Chosen& backup, const RestoreRequest& request,
-               const std::string& origin) {
+Sources Select(const cluster::Metadata& metadata, const Chosen& backup,
+               const RestoreRequest& request, const std::string& origin) {
+  const data::Schema& schema = *metadata.schema;
   std::vector<std::string> names = request.names.empty() ? backup.manifest.names : request.names;
   for (const data::KeyspaceSchema* keyspace : schema.keyspaces()) {
     if (!request.names.empty() || !backup.manifest.names.empty()) break;
     if (!coordinator::IsBuiltInKeyspace(keyspace->name)) names.push_back(keyspace->name);
   }
   std::erase(names, kRolesKeyspace);
-  if (request.roles) names.emplace_back(kRolesKeyspace);
+  if (request.roles && !metadata.roles->in_log) names.emplace_back(kRolesKeyspace);
   const ring::ClusterState::Ptr ring = backup.metadata.State();
-  Sources sources;
+  Sources sources{.roles = request.roles && metadata.roles->in_log ? metadata.roles : nullptr};
   for (const data::KeyspaceSchema* keyspace : schema.keyspaces()) {
     const size_t before = sources.tables.size();
     for (const auto& table : schema.tables(keyspace->name)) {
@@ -195,12 +196,12 @@ class BackupSources {
             micros.has_value() ? ". If it was dropped, choose an earlier time with --at, or a "
                                  "backup with --backup"
                                : ""));
-    Sources sources = Select(*metadata.schema, backup_, request_, origin);
-    if (sources.keyspaces.empty())
+    Sources sources = Select(metadata, backup_, request_, origin);
+    if (sources.keyspaces.empty() && sources.roles == nullptr)
       co_return absl::NotFoundError("there is nothing to restore in " + origin);
-    for (const TableSource& earlier :
-         Select(*backup_.metadata.schema, backup_, request_, origin).tables) {
-      if (!HasName(*metadata.schema, earlier.table.QualifiedName()))
+    for (const TableSource& earlier : Select(backup_.metadata, backup_, request_, origin).tables) {
+      if (earlier.table.keyspace != kRolesKeyspace &&
+          !HasName(*metadata.schema, earlier.table.QualifiedName()))
         job_.Say(base::StrCat(
             "note: ", earlier.table.QualifiedName(),
             " had been dropped by that time, and is left out. An earlier --at restores it"));

@@ -53,6 +53,7 @@ tholos_module(base
     async/frame_pool_test.cc
     async/timer_heap_test.cc
     checksum_test.cc
+    persistent_map_test.cc
     coding_test.cc
     sharding_test.cc
     short_bytes_test.cc

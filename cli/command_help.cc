@@ -40,6 +40,8 @@ std::vector<CommandGroup> CommandGroups() {
         {"ring", "ring --keyspace shop"},
         {"tasks", "tasks --wait"},
         {"metrics", "--host 10.0.0.2 metrics"},
+        {"logins", "logins"},
+        {"logins open", "logins open --every-role-can-do-everything"},
         {"metadata", "metadata"},
         {"metadata take-over", "--host 10.0.0.2 metadata take-over --voters-are-lost"}}},
       {"Restart and upgrade",

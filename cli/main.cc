@@ -17,6 +17,7 @@
 #include "cli/command_help.h"
 #include "cli/doctor/commands.h"
 #include "cli/json_output.h"
+#include "cli/maintenance/logins.h"
 #include "cli/maintenance/privacy.h"
 #include "cli/nodetool/nodetool.h"
 #include "cli/options.h"
@@ -121,6 +122,7 @@ int RunTool(int argc, char** argv) {
   tholos::cli::AddMetadata(app, global);
   tholos::cli::AddCanStop(app, global);
   tholos::cli::AddUpgrade(app, global);
+  tholos::cli::AddLogins(app, global);
   tholos::cli::AddSnapshot(app, global);
   tholos::cli::AddBackup(app, global);
   tholos::cli::AddRepair(app, global);

@@ -2,6 +2,7 @@
 #include "cql/limits.h"
 
 #include <algorithm>
+#include <iostream>
 
 namespace tholos::cli {
 
@@ -29,12 +30,16 @@ absl::StatusOr<ViewContents> ReadView(Connection& connection, const std::string&
       ViewContents::Row& row = contents.rows.emplace_back();
       for (int i = 0; i < page.columns_size(); ++i) row[page.columns(i).name()] = values.values(i);
     }
-    for (const std::string& warning : response.warnings())
-      if (!warning.starts_with(cql::kShortPageWarning) &&
-          std::ranges::count(contents.warnings, warning) == 0)
-        contents.warnings.push_back(warning);
+    for (const std::string& warning : response.warnings()) {
+      auto& list =
+          warning.find(" are hidden") == std::string::npos ? contents.warnings : contents.hidden;
+      if (!warning.starts_with(cql::kShortPageWarning) && std::ranges::count(list, warning) == 0)
+        list.push_back(warning);
+    }
     request.set_paging_state(page.paging_state());
   } while (!request.paging_state().empty());
+  for (const std::string& note : contents.hidden)
+    std::cerr << "note: " << view << ": " << note << "\n";
   return contents;
 }
 

@@ -28,6 +28,7 @@ tholos_module(cluster
     metadata_moves.cc
     metadata_removal.cc
     metadata_ring.cc
+    metadata_roles.cc
     metadata_turns.cc
     moved_ranges.cc
     new_cluster.cc
@@ -60,6 +61,9 @@ tholos_module(cluster
     ring_redundancy.cc
     ring_room.cc
     ring_settler.cc
+    role_book.cc
+    role_book_codec.cc
+    role_service_impl.cc
     schema_service_impl.cc
     sealed_file.cc
     seed_list.cc
@@ -68,7 +72,7 @@ tholos_module(cluster
     upgrade.cc
     voters.cc
   SEEDED ring_remote.cc new_addresses.cc cluster.cc follower.cc in_force.cc membership.cc membership_upkeep.cc peer_check.cc raft/election.cc raft/follower.cc raft/leader.cc raft/raft.cc
-    copy_check.cc fork_check.cc range_cleanup.cc ring_mover.cc ring_recovery.cc ring_redundancy.cc ring_settler.cc schema_service_impl.cc
+    copy_check.cc fork_check.cc range_cleanup.cc ring_mover.cc ring_recovery.cc ring_redundancy.cc ring_settler.cc role_service_impl.cc schema_service_impl.cc
   DEPS base data ring rpc sstable storage gossip replica
   TESTS
     acquisitions_test.cc
@@ -82,6 +86,7 @@ tholos_module(cluster
     metadata_intent_test.cc
     metadata_moves_test.cc
     metadata_ring_test.cc
+    metadata_roles_test.cc
     metadata_turns_test.cc
     metadata_test.cc
     ring_obstacles_test.cc

@@ -57,6 +57,8 @@ base::Task<absl::StatusOr<std::unique_ptr<Cluster>>> Cluster::Open(MembershipOpt
   cluster->schema_ = std::make_unique<SchemaServiceImpl>(SchemaServiceImpl::Deps{
       deps.clock, deps.executor, *cluster->log_, *cluster->in_force_, *cluster->follower_,
       deps.state, cluster->faults_, deps.liveness, deps.gossiper.state().self()});
+  cluster->roles_ = std::make_unique<RoleServiceImpl>(RoleServiceImpl::Deps{
+      deps.clock, deps.executor, *cluster->log_, *cluster->follower_, cluster->faults_});
   cluster->log_->log().RegisterHandlers();
   cluster->follower_->RegisterHandlers();
   cluster->membership_->RegisterHandlers();
@@ -107,6 +109,7 @@ base::Task<absl::Status> Cluster::Start() {
 
 base::Task<void> Cluster::Stop() {
   co_await schema_->Stop();
+  co_await roles_->Stop();
   co_await membership_->Stop();
   co_await follower_->Stop();
   co_await in_force_->Stop();

@@ -3,7 +3,7 @@
 //     MetadataLog ──> Membership ──> InForce ──> ClusterState (requests), storage (tables)
 //          ^  ^                         │
 //          │  └── Follower <── epochs in messages and gossip
-//          └── SchemaServiceImpl <── statements
+//          └── SchemaServiceImpl, RoleServiceImpl <── statements
 //
 // Shard 0 only, but for what its parts say of themselves.
 #pragma once
@@ -25,6 +25,7 @@
 #include "cluster/local_node.h"
 #include "cluster/membership.h"
 #include "cluster/metadata_log.h"
+#include "cluster/role_service_impl.h"
 #include "cluster/schema_service_impl.h"
 #include "cluster/state_publisher.h"
 #include "gossip/gossiper.h"
@@ -66,6 +67,7 @@ class Cluster {
   Follower& follower() { return *follower_; }
   InForce& in_force() { return *in_force_; }
   SchemaServiceImpl& schema() { return *schema_; }
+  RoleService& roles() { return *roles_; }
   MetadataLog& log() { return *log_; }
   const gossip::GossipState& gossip() const { return deps_.gossiper.state(); }
 
@@ -86,6 +88,7 @@ class Cluster {
   std::unique_ptr<Follower> follower_;
   std::unique_ptr<Membership> membership_;
   std::unique_ptr<SchemaServiceImpl> schema_;
+  std::unique_ptr<RoleServiceImpl> roles_;
 };
 
 }  // namespace tholos::cluster

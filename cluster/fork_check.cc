@@ -165,7 +165,7 @@ base::Task<absl::Status> ForkCheck::CheckAtStart() {
   THOLOS_CO_RETURN_IF_ERROR(co_await Judge(peers));
   std::erase_if(peers,
                 [](const LogComparison& peer) { return peer.differs || !peer.lists_this_node; });
-  if (peers.empty()) co_return absl::OkStatus();
+  if (peers.empty() || options_.faults.Has("old_roles_after_start")) co_return absl::OkStatus();
   const LogComparison newest = std::ranges::max(peers, {}, &LogComparison::last);
   const base::Deadline deadline = deps_.clock.Now() + kEarlyCatchUpTime;
   // Without success the node catches up later, as after any absence.

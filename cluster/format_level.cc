@@ -29,7 +29,7 @@ namespace tholos::cluster {
 //      in envelopes, service levels, and all of intent.h
 //  14  a replica marks its responses while it awaits a peer after a start, backups pause batches and transactions, and SSTables
 //      record the latest expiry of what was merged into them: until all know it, every read repair asks its sources, a backup is
-//      no single cut, and expired files wait for repair
+//      no single cut, and expired files wait for repair. Also roles and access in the log (role_book.h, access.h)
 constinit const uint32_t kFormatLevel = 14;
 
 }  // namespace tholos::cluster

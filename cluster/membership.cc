@@ -456,6 +456,8 @@ base::Task<absl::Status> Membership::JoinLog(absl::Duration waited) {
   const base::Clock& clock = base::Loop::Current().clock();
   const Metadata::Ptr seen = deps_.metadata.metadata();
   if (!seen->members.contains(local_.id)) {
+    if (options_.access.has_value())
+      THOLOS_CO_RETURN_IF_ERROR(CheckAccess(*seen, local_.id, *options_.access));
     // The founders of an empty cluster join one by one, without the wait for others.
     const bool in_turn =
         seen->HasTurns() &&

@@ -70,6 +70,9 @@ absl::Status Put(const RemoveUnattended& remove, Metadata* next) {
   return PutRemoveUnattended(remove, next);
 }
 
+absl::Status Put(const ChangeRoles& change, Metadata* next) { return PutRoles(change, next); }
+absl::Status Put(const SetAccess& set, Metadata* next) { return PutAccess(set, next); }
+
 absl::Status Put(const SetBackups& set, Metadata* next) {
   if (next->FormatLevel() < kBackupsLevel) return Refused("finish the rolling upgrade first");
   if (next->backups != set.seen) return absl::AbortedError("the backup schedule has changed since");
@@ -110,6 +113,7 @@ absl::Status Put(const ChangeSchema& change, Metadata* next) {
   }
   const Metadata before = *next;
   MergeSchema(change.changes, next);
+  FollowSchemaWithRoles(*before.schema, change.grants, next);
   return PutReplication(before, next);
 }
 
@@ -176,7 +180,8 @@ Applied Apply(const Metadata& now, uint64_t index, const Change& change) {
   THOLOS_CHECK(index > now.epoch) << "entry " << index << " after epoch " << now.epoch;
   auto next = std::make_shared<Metadata>(now);
   next->epoch = index;
-  absl::Status verdict = NeedsIntentLevel(change) ? CheckIntentLevel(now) : absl::OkStatus();
+  absl::Status verdict =
+      NeedsIntentLevel(change) ? CheckIntentLevel(now) : CheckRolesLevel(now, change);
   if (verdict.ok())
     verdict = std::visit([&next](const auto& what) { return Put(what, next.get()); }, change);
   if (!verdict.ok()) return {Skip(now, index), std::move(verdict)};
@@ -190,6 +195,7 @@ Applied Apply(const Metadata& now, uint64_t index, const Change& change) {
   if (next->FormatLevel() >= kRecoveryLevel) AdaptSystemKeyspacesAtRest(next.get());
   absl::erase_if(next->weights,
                  [&next](const auto& of) { return !next->members.contains(of.first); });
+  FitAccessToMembers(next.get());
   RecordOutcomes(now, change, running, next.get());
   return {std::move(next), std::move(verdict)};
 }

@@ -29,8 +29,10 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "base/coding.h"
+#include "cluster/access.h"
 #include "cluster/acquisitions.h"
 #include "cluster/intent.h"
+#include "cluster/role_book.h"
 #include "data/schema/schema.h"
 #include "ring/cluster_state.h"
 #include "ring/weights.h"
@@ -145,7 +147,12 @@ struct Metadata {
   absl::btree_map<ring::NodeId, NodeWeight> weights;  // of the members that were given one
   // The oldest comes first. Snapshots have them only from kIntentLevel on, so nodes may differ in earlier ones.
   std::vector<RingOutcome> outcomes;
+  RoleBook::Ptr roles = RoleBook::Empty();
+  // What each member must demand of clients. It is empty until one demands anything.
+  absl::btree_map<ring::NodeId, Access> access;
 
+  // A node that is no member yet must demand as much as any.
+  Access AccessOf(const ring::NodeId& id) const;
   uint64_t SettingsEpoch() const;  // of their last change
   ring::Weights Weights() const;
   bool founded() const { return !cluster_name.empty(); }
@@ -196,6 +203,7 @@ struct Return {
 struct ChangeSchema {
   data::Schema changes;  // data::Schema::ChangesSince
   uint64_t schema_epoch = 0;
+  RoleEdits grants = {};  // of its creator, on what it creates
 };
 // What a node of the first release had of the schema, and comes late with: merged.
 struct AddSchema {
@@ -287,9 +295,20 @@ struct RemoveUnattended {
   uint64_t members_epoch = 0;
   ring::NodeId node;
 };
-using Change = std::variant<Found, Join, Return, ChangeSchema, AddSchema, Leave, Received, Settle,
-                            CancelRingChange, Admit, Withdraw, Move, Rebuild, Preempt, Excuse,
-                            SetBackups, StoreSettings, SetWeight, GiveWay, RemoveUnattended>;
+struct ChangeRoles {
+  uint64_t roles_epoch = 0;
+  uint64_t schema_epoch = 0;
+  RoleEdits edits;
+};
+// With a node, that one must demand at least this from now on. Without, no member must demand more.
+struct SetAccess {
+  Access access = Access::kOpen;
+  std::optional<ring::NodeId> node;
+};
+using Change =
+    std::variant<Found, Join, Return, ChangeSchema, AddSchema, Leave, Received, Settle,
+                 CancelRingChange, Admit, Withdraw, Move, Rebuild, Preempt, Excuse, SetBackups,
+                 StoreSettings, SetWeight, GiveWay, RemoveUnattended, ChangeRoles, SetAccess>;
 
 // An entry of the log. The id tells who proposed it that it is this one.
 struct Entry {
@@ -324,6 +343,14 @@ absl::Status PutMove(const Move& move, Metadata* next);
 absl::Status PutRebuild(const Rebuild& rebuild, Metadata* next);
 absl::Status PutPreempt(const Preempt& preempt, Metadata* next);
 absl::Status PutExcuse(const Excuse& excuse, Metadata* next);
+// What Apply does for roles (metadata_roles.cc). The first refuses their entries below kRolesLevel.
+absl::Status CheckRolesLevel(const Metadata& now, const Change& change);
+absl::Status PutRoles(const ChangeRoles& change, Metadata* next);
+void FollowSchemaWithRoles(const data::Schema& before, const RoleEdits& grants, Metadata* next);
+absl::Status PutAccess(const SetAccess& set, Metadata* next);
+void FitAccessToMembers(Metadata* next);
+// kFailedPrecondition says what to do if a node with these settings would open the cluster.
+absl::Status CheckAccess(const Metadata& now, const ring::NodeId& id, Access configured);
 // The keyspaces of both whose replication differs, with that of `before`.
 std::map<std::string, std::map<std::string, std::string>> ReplicationChanged(
     const data::Schema& before, const data::Schema& next);

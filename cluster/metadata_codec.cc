@@ -42,6 +42,8 @@ enum class ChangeKind : uint8_t {
   kSetWeight = 20,
   kGiveWay = 21,
   kRemoveUnattended = 22,
+  kChangeRoles = 23,  // from here on since format level 14
+  kSetAccess = 24,
 };
 
 void PutEndpoint(std::string* out, const base::Endpoint& endpoint) {
@@ -295,6 +297,29 @@ void TakeRecovery(base::Reader* in, Metadata* value) {
   }
 }
 
+Access TakeAccess(base::Reader* in) {
+  const auto access = static_cast<Access>(in->U8());
+  if (access > Access::kPermissions) in->Fail();
+  return access;
+}
+
+void PutRolesAndAccess(std::string* out, const Metadata& value) {
+  base::PutVarint(out, value.access.size());
+  for (const auto& [id, access] : value.access) {
+    base::PutUuid(out, id);
+    base::PutU8(out, static_cast<uint8_t>(access));
+  }
+  PutRoleBook(out, *value.roles);
+}
+
+void TakeRolesAndAccess(base::Reader* in, Metadata* value) {
+  for (size_t left = in->Count(base::kUuidBytes + 1); left > 0 && in->ok(); --left) {
+    const ring::NodeId id = base::TakeUuid(in);
+    value->access[id] = TakeAccess(in);
+  }
+  value->roles = std::make_shared<const RoleBook>(TakeRoleBook(in));
+}
+
 struct Encoder {
   std::string* out;
   void Begin(ChangeKind kind) const { base::PutU8(out, static_cast<uint8_t>(kind)); }
@@ -320,6 +345,7 @@ struct Encoder {
     Begin(ChangeKind::kChangeSchema);
     base::PutBytes(out, change.changes.Encode());
     base::PutVarint(out, change.schema_epoch);
+    if (!change.grants.empty()) PutRoleEdits(out, change.grants);
   }
   void operator()(const AddSchema& add) const {
     Begin(ChangeKind::kAddSchema);
@@ -401,6 +427,17 @@ struct Encoder {
     base::PutVarint(out, remove.members_epoch);
     base::PutUuid(out, remove.node);
   }
+  void operator()(const ChangeRoles& change) const {
+    Begin(ChangeKind::kChangeRoles);
+    base::PutVarint(out, change.roles_epoch);
+    base::PutVarint(out, change.schema_epoch);
+    PutRoleEdits(out, change.edits);
+  }
+  void operator()(const SetAccess& set) const {
+    Begin(ChangeKind::kSetAccess);
+    base::PutU8(out, static_cast<uint8_t>(set.access));
+    if (set.node.has_value()) base::PutUuid(out, *set.node);
+  }
 };
 
 Change TakeChange(ChangeKind kind, base::Reader* in, absl::Status* status) {
@@ -428,6 +465,7 @@ Change TakeChange(ChangeKind kind, base::Reader* in, absl::Status* status) {
       ChangeSchema change;
       change.changes = TakeSchema(in, status);
       change.schema_epoch = in->Varint();
+      if (in->ok() && !in->AtEnd()) change.grants = TakeRoleEdits(in);
       return change;
     }
     case ChangeKind::kAddSchema:
@@ -483,6 +521,11 @@ Change TakeChange(ChangeKind kind, base::Reader* in, absl::Status* status) {
       return GiveWay{in->Varint(), TakeIds(in)};
     case ChangeKind::kRemoveUnattended:
       return RemoveUnattended{in->Varint(), base::TakeUuid(in)};
+    case ChangeKind::kChangeRoles:
+      return ChangeRoles{in->Varint(), in->Varint(), TakeRoleEdits(in)};
+    case ChangeKind::kSetAccess:
+      return SetAccess{TakeAccess(in),
+                       in->AtEnd() ? std::nullopt : std::optional(base::TakeUuid(in))};
   }
   *status = absl::UnimplementedError(base::StrCat("an entry of kind ", static_cast<int>(kind),
                                                   ", which only a newer release knows"));
@@ -528,7 +571,8 @@ std::string Metadata::Encode() const {
   for (const auto& [id, member] : members) PutMember(&out, member);
   base::PutBytes(&out, schema->Encode());
   // What is empty at the end is left out: then programs of the levels before read it, too.
-  const bool of_intent = HasIntent(*this);
+  const bool of_roles = roles->epoch != 0 || !access.empty();
+  const bool of_intent = of_roles || HasIntent(*this);
   const bool of_backups = of_intent || !backups.empty() || type_history != nullptr;
   const bool of_recovery = of_backups || !acquisitions->empty() || !unstreamed.empty() ||
                            (ring_change.has_value() && !ring_change->declared_dead.empty());
@@ -548,6 +592,7 @@ std::string Metadata::Encode() const {
     base::PutVarint(&out, 0);
   }
   if (of_intent) PutIntent(&out, *this);
+  if (of_roles) PutRolesAndAccess(&out, *this);
   return out;
 }
 
@@ -579,6 +624,7 @@ absl::StatusOr<Metadata> Metadata::Decode(std::string_view bytes) {
   if (in.ok() && !in.AtEnd()) value.backups = in.Bytes();
   if (in.ok() && !in.AtEnd()) value.type_history = data::TypeHistory::TakeFrom(&in);
   if (in.ok() && !in.AtEnd()) TakeIntent(&in, &value);
+  if (in.ok() && !in.AtEnd()) TakeRolesAndAccess(&in, &value);
   for (const auto& [id, turn] : value.turns)
     if (!value.members.contains(id)) in.Fail();
   if (value.ring_change.has_value()) {

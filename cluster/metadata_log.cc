@@ -36,6 +36,7 @@ uint64_t HashOfValue(const Metadata& value) {
     for (const ring::NodeId& id : value.ring_change->received) bytes += id.AsBytes();
   }
   if (!value.settings.empty()) base::PutVarint(&bytes, value.SettingsEpoch());
+  if (value.roles->epoch != 0) base::PutVarint(&bytes, value.roles->epoch);
   return base::Checksum64(bytes + value.backups);
 }
 
@@ -53,6 +54,7 @@ base::Task<absl::StatusOr<std::unique_ptr<MetadataLog>>> MetadataLog::Open(raft:
 base::Task<absl::StatusOr<uint64_t>> MetadataLog::Propose(Change change, base::Deadline deadline) {
   // An earlier release would stop at an entry that it cannot decode.
   if (NeedsIntentLevel(change)) THOLOS_CO_RETURN_IF_ERROR(CheckIntentLevel(*metadata_));
+  THOLOS_CO_RETURN_IF_ERROR(CheckRolesLevel(*metadata_, change));
   const base::Uuid id = base::Uuid::Random(ids_);
   const std::string entry = EncodeEntry({id, std::move(change)});
   proposed_[id] = std::nullopt;

@@ -38,17 +38,18 @@ absl::Status SchemaServiceImpl::ErrorOf(const absl::Status& status) const {
 
 base::Task<void> SchemaServiceImpl::Stop() { co_await gate_.Close(); }
 
-base::Task<absl::StatusOr<SchemaServiceImpl::Warnings>> SchemaServiceImpl::Apply(
-    Change change, base::Deadline deadline) {
-  co_return co_await base::RunOn(deps_.executor.shard(0), ApplyHere(std::move(change), deadline));
+base::Task<absl::StatusOr<SchemaServiceImpl::Warnings>> SchemaServiceImpl::ApplyWithGrants(
+    Change change, RoleEdits grants, base::Deadline deadline) {
+  co_return co_await base::RunOn(deps_.executor.shard(0),
+                                 ApplyHere(std::move(change), std::move(grants), deadline));
 }
 
 base::Task<absl::StatusOr<SchemaServiceImpl::Warnings>> SchemaServiceImpl::ApplyHere(
-    Change change, base::Deadline deadline) {
+    Change change, RoleEdits grants, base::Deadline deadline) {
   const base::Gate::Holder holder = gate_.Enter();
   if (!holder) co_return absl::UnavailableError("the node is stopping");
   std::vector<std::string> truncated;
-  const auto epoch = co_await ChangeLog(std::move(change), deadline, &truncated);
+  const auto epoch = co_await ChangeLog(std::move(change), std::move(grants), deadline, &truncated);
   if (!epoch.ok()) co_return epoch.status();
   const absl::Status here = co_await deps_.in_force.Wait(*epoch, deadline);
   Follower::Reached reached;
@@ -96,7 +97,7 @@ absl::flat_hash_set<ring::NodeId> SchemaServiceImpl::NodesDown(const Metadata& n
 // Steps 1 and 2 of the header. What does not change anything, an error included, holds only if nothing
 // newer is in the log.
 base::Task<absl::StatusOr<uint64_t>> SchemaServiceImpl::ChangeLog(
-    Change change, base::Deadline deadline, std::vector<std::string>* truncated) {
+    Change change, RoleEdits grants, base::Deadline deadline, std::vector<std::string>* truncated) {
   const base::OwnerScope of_node({});  // All other changes wait for this one.
   const base::Semaphore::Units turn = co_await one_change_.Acquire(1);
   bool newest = deps_.faults.Has("refused_by_old_schema");
@@ -122,6 +123,7 @@ base::Task<absl::StatusOr<uint64_t>> SchemaServiceImpl::ChangeLog(
       continue;
     }
     ChangeSchema changes{next->ChangesSince(*now->schema), now->schema_epoch};
+    if (now->roles->in_log) changes.grants = grants;
     if (now->ring_change.has_value() && !ReplicationChanged(*now->schema, *next).empty()) {
       const absl::Status verdict = cluster::Apply(*now, now->epoch + 1, changes).verdict;
       if (!verdict.ok()) {

@@ -51,12 +51,15 @@ class SchemaServiceImpl final : public SchemaService {
   void SetRoomCheck(RoomCheck check) { check_room_ = std::move(check); }
 
   using Warnings = std::vector<std::string>;
-  base::Task<absl::StatusOr<Warnings>> Apply(Change change, base::Deadline deadline) override;
+  base::Task<absl::StatusOr<Warnings>> ApplyWithGrants(Change change, RoleEdits grants,
+                                                       base::Deadline deadline) override;
 
  private:
-  base::Task<absl::StatusOr<Warnings>> ApplyHere(Change change, base::Deadline deadline);
+  base::Task<absl::StatusOr<Warnings>> ApplyHere(Change change, RoleEdits grants,
+                                                 base::Deadline deadline);
   // `*truncated` receives the keyspaces in which the change truncates a table (truncation.h).
-  base::Task<absl::StatusOr<uint64_t>> ChangeLog(Change change, base::Deadline deadline,
+  base::Task<absl::StatusOr<uint64_t>> ChangeLog(Change change, RoleEdits grants,
+                                                 base::Deadline deadline,
                                                  std::vector<std::string>* truncated);
   absl::flat_hash_set<ring::NodeId> NodesDown(const Metadata& now) const;
   // What the log says, for a client.

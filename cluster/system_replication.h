@@ -1,4 +1,4 @@
-// The replication of system_auth and system_traces follows the ring.
+// The replication of system_traces follows the ring. So does that of system_auth, which is stored only below kRolesLevel.
 //
 //   keyspace         replicas in each datacenter
 //   system_auth      3

@@ -29,6 +29,8 @@ struct CoordinatorOptions {
   absl::Duration timestamp_ahead_max = data::kTimestampAheadMax;
   // Slower requests are counted and logged, one a second on each shard.
   base::Tunable<absl::Duration> slow_request = absl::Milliseconds(500);
+  // It removes the values from a statement for that log. Null: the log has no statements.
+  std::string (*normalize_statement)(std::string_view) = nullptr;
   // A replica that has not answered a read after the larger of this and the recent 99th percentile
   // is slow.
   absl::Duration slow_read_min = absl::Milliseconds(50);

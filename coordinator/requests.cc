@@ -5,6 +5,7 @@
 #include "base/clock_words.h"
 #include "base/error_cause.h"
 #include "base/errors.h"
+#include "base/redacted_error.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
 #include "coordinator/progress.h"
@@ -88,13 +89,16 @@ void NoteIfSlow(ShardContext& shard, const Finished& request, const absl::Status
   if (now < shard.slow.quiet_until) return;
   shard.slow.quiet_until = now + absl::Seconds(1);
   const auto table = shard.cluster.holder.Get()->schema().FindTable(request.table);
+  const auto normalize = shard.options.normalize_statement;
   shard.slow.log.Warning(
       "slow", base::StrCat(request.what, " of ",
                            table == nullptr ? request.table.ToString() : table->QualifiedName(),
                            " at ", ConsistencyName(request.level), " took ",
                            absl::ToInt64Milliseconds(request.took),
-                           " ms: ", outcome.ok() ? "done" : base::ToStd(outcome.message()),
-                           request.statement.empty() ? "" : "; ", request.statement));
+                           " ms: ", outcome.ok() ? "done" : base::WithoutValues(outcome).message(),
+                           request.statement.empty() || normalize == nullptr
+                               ? ""
+                               : "; " + normalize(request.statement)));
 }
 
 absl::Status WithReasons(const ring::ClusterState& state, absl::Status error,

@@ -28,7 +28,6 @@ tholos_module(cql
     analysis/wildcard_pattern.cc
     ast_print.cc
     ast_print_roles.cc
-    auth/anonymous_role.cc
     auth/authenticator.cc
     auth/hide_password.cc
     auth/login_pace.cc
@@ -37,9 +36,10 @@ tholos_module(cql
     auth/password_hash.cc
     auth/permission.cc
     auth/role_restore.cc
-    auth/role_store.cc
+    auth/rights.cc
+    auth/role_rows.cc
+    auth/role_tables.cc
     auth/roles.cc
-    auth/service_levels.cc
     binding.cc
     clients.cc
     functions/aggregates.cc
@@ -136,6 +136,7 @@ tholos_module(cql
     system/cluster_tables.cc
     system/empty_tables.cc
     system/index_tables.cc
+    system/role_views.cc
     system/row_collector.cc
     system/schema_tables.cc
     system/size_estimates.cc
@@ -183,7 +184,6 @@ tholos_module(cql
     analysis/clustering_test.cc
     analysis/markers_test.cc
     analysis/row_view_test.cc
-    auth/anonymous_role_test.cc
     auth/login_pace_test.cc
     auth/password_authenticator_test.cc
     auth/permission_matrix_test.cc
@@ -218,7 +218,7 @@ tholos_module(cql
 
 # system.local shows it.
 target_compile_definitions(tholos_cql PRIVATE THOLOS_VERSION="${PROJECT_VERSION}")
-tholos_cold_sources(tholos_cql "ast_print|system/|service_levels|parser_(alterations|definitions|describe|indexes|roles)|auth/(anonymous_role|role_restore|role_store)|statements/(alter_table|cancel|create_table|describe|indexes|keyspace|options|permissions|roles|schema_plan|truncate|user_types|views)")
+tholos_cold_sources(tholos_cql "ast_print|system/|service_levels|parser_(alterations|definitions|describe|indexes|roles)|auth/(role_restore|role_rows|role_tables)|statements/(alter_table|cancel|create_table|describe|indexes|keyspace|options|permissions|roles|schema_plan|truncate|user_types|views)")
 
 # Apart from the statements' tests: built in seconds.
 if(THOLOS_TESTS)

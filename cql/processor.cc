@@ -42,8 +42,6 @@ namespace {
 // The log of slow requests shows this much of a statement's text.
 constexpr size_t kTextShown = 200;
 
-constexpr absl::Duration kLoginCheckTime = absl::Seconds(5);
-
 // Which values a statement takes: of which types, for which columns.
 uint64_t ParametersDigest(const Plan& plan) {
   std::string text;
@@ -89,6 +87,7 @@ class QueryProcessorImpl final : public QueryProcessor, public Watchable, public
                 .executor = deps_.executor,
                 .random = deps_.random,
                 .state = deps_.state,
+                .log = deps_.roles,
                 .queries = *this,
                 .local_node = deps_.local_node,
                 .enforced = deps_.enforce_permissions}) {
@@ -104,21 +103,13 @@ class QueryProcessorImpl final : public QueryProcessor, public Watchable, public
     return classes_.NameOf(work_class);
   }
 
-  base::Task<absl::Status> CheckOperator(auth::Identity who, base::Deadline deadline) override {
-    const auth::Needs needs{.superusers_only = "Only superusers may ask this of a node"};
-    co_return co_await roles_.Check(who, needs, deadline);
-  }
-
-  base::Task<absl::Status> CheckLogin(auth::Identity who, base::Deadline deadline) override {
-    return roles_.CheckLogin(std::move(who), deadline);
-  }
+  auth::Roles& roles() { return roles_; }
 
   base::Task<absl::StatusOr<PreparedStatementInfo>> Prepare(std::string query,
                                                             PrepareOptions options) override {
     if (options.who.login_granted) {
       // PREPARE needs no permission, so other errors wait for the execution.
-      const absl::Status login =
-          co_await CheckNeeds(options.who, {}, deps_.clock.Now() + kLoginCheckTime);
+      const absl::Status login = roles_.Check(options.who, {});
       if (auth::IsLoginEnded(login)) co_return login;
     }
     Shard& shard = CurrentShard();
@@ -206,7 +197,7 @@ class QueryProcessorImpl final : public QueryProcessor, public Watchable, public
     Request request;
     const auto audit = StatementAudit::Begin(deps_.audit, options);
     const std::string_view role = shard.classes.Of(options.who).role;
-    absl::Status status = co_await roles_.Check(options.who, (*plan)->needs(), options.deadline);
+    absl::Status status = roles_.Check(options.who, (*plan)->needs());
     if (status.ok()) status = Bind(shard, **plan, state, options, trace, &request);
     if (status.ok()) {
       Execution execution(shard, plan->get(), request.who, options, began);
@@ -299,7 +290,7 @@ class QueryProcessorImpl final : public QueryProcessor, public Watchable, public
     Request request;
     const auto audit = StatementAudit::Begin(deps_.audit, options);
     const std::string_view role = shard.classes.Of(options.who).role;
-    absl::Status status = co_await roles_.Check(options.who, (*plan)->needs(), options.deadline);
+    absl::Status status = roles_.Check(options.who, (*plan)->needs());
     if (status.ok()) status = Bind(shard, **plan, state, options, trace, &request);
     if (status.ok()) {
       Execution execution(shard, plan->get(), request.who, options, began);
@@ -355,16 +346,11 @@ class QueryProcessorImpl final : public QueryProcessor, public Watchable, public
     if (select == nullptr) co_return base::InvalidRequest("Watch takes a SELECT statement");
     Request request;
     const auto audit = StatementAudit::Begin(deps_.audit, options);
-    absl::Status status = co_await roles_.Check(options.who, plan->needs(), options.deadline);
+    absl::Status status = roles_.Check(options.who, plan->needs());
     if (status.ok()) status = Bind(shard, *plan, state, options, nullptr, &request);
     if (audit != nullptr) audit->End(*plan, "WATCH " + query, status);
     if (!status.ok()) co_return status;
     co_return select->Watched(request);
-  }
-
-  base::Task<absl::Status> CheckNeeds(auth::Identity who, auth::Needs needs,
-                                      base::Deadline deadline) override {
-    co_return co_await roles_.Check(who, needs, deadline);
   }
 
   void SetLimits(const QueryLimits& limits) { CurrentShard().services.limits = limits; }
@@ -403,7 +389,7 @@ class QueryProcessorImpl final : public QueryProcessor, public Watchable, public
     return known->plan.get();
   }
 
-  // The plan is current, nothing traces or audits it, and its permissions are known without waiting.
+  // The plan is current, nothing traces or audits it, and the role may run it.
   bool MaySkipTheGeneralPath(const PreparedPlan& known, const ring::ClusterState& state,
                              const auth::Identity& who) {
     const auth::Needs& needs = known.plan->needs();
@@ -412,8 +398,7 @@ class QueryProcessorImpl final : public QueryProcessor, public Watchable, public
                           (deps_.audit != nullptr && deps_.audit->Wants(needs, who.role));
     if (observed || !known.plan->timeouts().empty() || known.schema.get() != &state.schema())
       return false;
-    const auto allowed = roles_.Check(who, needs, base::Deadline::Infinite()).TakeReady();
-    return allowed.has_value() && allowed->ok();
+    return roles_.Check(who, needs).ok();
   }
 
   base::Task<absl::Status> AwaitWrite(Shard& shard, StartedWrite started,
@@ -622,8 +607,7 @@ class QueryProcessorImpl final : public QueryProcessor, public Watchable, public
       if (!plan.ok()) co_return plan.status();
       plans.push_back(*std::move(plan));
       if (plans.size() % BatchWrite::kStatementsBetweenChecks == 0) co_await base::YieldIfDue();
-      THOLOS_CO_RETURN_IF_ERROR(
-          co_await roles_.Check(request.who, plans.back()->needs(), request.routing.deadline));
+      THOLOS_CO_RETURN_IF_ERROR(roles_.Check(request.who, plans.back()->needs()));
     }
     // The first one names the batch.
     if (!plans.empty()) request.routing.statement = plans.front()->text();
@@ -666,6 +650,10 @@ class QueryProcessorImpl final : public QueryProcessor, public Watchable, public
 
 std::unique_ptr<QueryProcessor> MakeQueryProcessor(QueryProcessorDeps deps) {
   return std::make_unique<QueryProcessorImpl>(std::move(deps));
+}
+
+auth::Roles& auth::RolesOf(QueryProcessor& queries) {
+  return dynamic_cast<QueryProcessorImpl&>(queries).roles();
 }
 
 void SetLimitsOfShard(QueryProcessor& queries, const QueryLimits& limits) {

@@ -22,6 +22,7 @@
 #include "base/random.h"
 #include "base/seeded_bugs.h"
 #include "base/tunable.h"
+#include "cluster/role_service.h"
 #include "cluster/schema_service.h"
 #include "coordinator/coordinator.h"
 #include "cql/audit.h"
@@ -45,6 +46,7 @@ struct QueryProcessorDeps {
   const ring::ClusterStateHolder& state;
   coordinator::Coordinator& coordinator;
   cluster::SchemaService& schema;
+  cluster::RoleService& roles;
   base::Metrics& metrics;
   QueryLimits limits;
   // Shown by system.local.

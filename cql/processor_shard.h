@@ -97,7 +97,7 @@ struct ProcessorShard {
 
   const auth::Rights* KnownRights(const auth::Identity& who) const {
     return who.login_granted.has_value() || services.roles->enforced()
-               ? services.roles->LastKnown(who.role)
+               ? services.roles->RightsOf(who.role)
                : nullptr;
   }
 
@@ -105,8 +105,9 @@ struct ProcessorShard {
     base::WorkOwner owner{.work_class = classes.Of(who).id, .is_admin = who.is_node};
     if (const auth::Rights* rights = KnownRights(who)) {
       owner.shares = rights->level.shares;
-      owner.is_admin = rights->is_superuser;
-      owner.is_interactive = rights->level.workload == auth::ServiceLevel::Workload::kInteractive;
+      owner.is_admin = rights->is_superuser || rights->duty == auth::Duty::kOperator;
+      owner.is_interactive =
+          rights->level.workload == cluster::ServiceLevel::Workload::kInteractive;
     }
     return owner;
   }
@@ -136,7 +137,7 @@ struct ProcessorShard {
 // another statement, is not listed and keeps the current owner. The arguments outlive it.
 class Execution {
  public:
-  // `plan` is null for a batch. REQUIRES: `who` has been checked, so its rights are known.
+  // `plan` is null for a batch.
   Execution(ProcessorShard& shard, const Plan* plan, const auth::Identity& who,
             const QueryOptions& options, base::MonotonicTime began)
       : running_(who.is_node && options.client.empty() ? nullptr : shard.running,

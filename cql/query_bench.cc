@@ -70,12 +70,6 @@ class BareProcessor final : public QueryProcessor {
                                                        QueryOptions options) override {
     return Ask(options.consistency);
   }
-  base::Task<absl::Status> CheckOperator(auth::Identity, base::Deadline) override {
-    co_return absl::OkStatus();
-  }
-  base::Task<absl::Status> CheckLogin(auth::Identity, base::Deadline) override {
-    co_return absl::OkStatus();
-  }
 
  private:
   base::Task<absl::StatusOr<QueryResult>> Ask(coordinator::ConsistencyLevel level) {
@@ -122,6 +116,7 @@ class World {
                                      .state = node_.state,
                                      .coordinator = coordinator_,
                                      .schema = node_.schema,
+                                     .roles = node_.roles,
                                      .metrics = metrics_});
     FillPage();
   }

@@ -190,13 +190,7 @@ class QueryProcessor {
   virtual base::Task<absl::StatusOr<QueryResult>> ExecuteBatch(BatchType type,
                                                                std::vector<BatchItem> items,
                                                                QueryOptions options) = 0;
-  // OK: `who` may do what is no statement and concerns the whole node. Where permissions are asked
-  // for, these are the superusers.
-  virtual base::Task<absl::Status> CheckOperator(auth::Identity who, base::Deadline deadline) = 0;
-  // OK: `who` may ask for what everybody may who has logged in. Where permissions are asked for, his role
-  // must exist.
-  virtual base::Task<absl::Status> CheckLogin(auth::Identity who, base::Deadline deadline) = 0;
-  // For whom a front end works when it serves `who`, by the service level that was read last.
+  // For whom a front end works when it serves `who`, by its service level.
   virtual base::WorkOwner OwnerOf(const auth::Identity& who) {
     return base::WorkOwner::OfRole(who.role);
   }

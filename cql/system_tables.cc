@@ -46,6 +46,8 @@ base::Task<absl::StatusOr<std::vector<data::Partition>>> RowsOf(
     AddIndexRows(request.state->schema(), unbuilt, &rows);
   } else if (table.name == "built_views" || table.name.starts_with("view_build")) {
     AddViewBuildRows(*request.state, &rows);
+  } else if (table.keyspace == cluster::kRolesKeyspace) {
+    AddRoleRows(request, key, &rows);
   } else if (table.keyspace == "system") {
     AddClusterRows(request, &rows);
   } else if (IsClusterView(table)) {
@@ -78,6 +80,14 @@ bool KeyspaceExists(const data::Schema& schema, std::string_view keyspace) {
          });
 }
 
+bool ResourceExists(const auth::Resource& resource, const data::Schema& schema) {
+  if (resource.kind != auth::Resource::Kind::kTable)
+    return resource.keyspace.empty() || KeyspaceExists(schema, resource.keyspace);
+  return schema.FindTable(resource.keyspace, resource.name) != nullptr ||
+         schema.FindView(resource.keyspace, resource.name) != nullptr ||
+         FindSystemTable(resource.keyspace, resource.name) != nullptr;
+}
+
 bool IsProtectedKeyspace(std::string_view keyspace) {
   return IsSystemKeyspace(keyspace) || coordinator::IsBuiltInKeyspace(keyspace);
 }
@@ -85,7 +95,7 @@ bool IsProtectedKeyspace(std::string_view keyspace) {
 const std::vector<std::shared_ptr<const data::TableSchema>>& SystemTables() {
   static const auto* tables = [] {
     auto* all = new std::vector<SystemTablePtr>;
-    for (auto& some : {ClusterTables(), EmptyTables(), EstimateTables(), IndexTables(),
+    for (auto& some : {ClusterTables(), EmptyTables(), EstimateTables(), IndexTables(), RoleViews(),
                        SchemaTables(), ViewTables(), ClusterViews()}) {
       all->insert(all->end(), some.begin(), some.end());
     }
@@ -119,12 +129,14 @@ bool HasOwnReader(const data::TableSchema& table) {
 
 auth::Needs NeedsToSelect(const data::TableSchema& table) {
   if (IsTraceTable(table)) return {};
+  auth::Needs needs = auth::ToRead(table.keyspace, table.name);
   if (IsSystemTable(table)) {
     const auto declared =
         std::static_pointer_cast<const SystemTable>(FindSystemTable(table.keyspace, table.name));
     if (declared->readers == Readers::kEveryRole) return {};
+    if (table.keyspace != cluster::kRolesKeyspace) needs.duty = auth::Duty::kMonitor;
   }
-  return auth::ToRead(table.keyspace, table.name);
+  return needs;
 }
 
 std::shared_ptr<const data::TableSchema> FindSystemTable(std::string_view keyspace,

@@ -6,8 +6,8 @@
 //   system_virtual_schema.*           the same of system_views and itself, as drivers want it
 //   system_views.clients, .settings   this node (system/view_tables.cc)
 //   system_views.statements, ...      all nodes (system/cluster_views.h)
-//   system, system_auth, system_distributed
-//                                     what tools look for, without rows (system/empty_tables.cc)
+//   system_auth.*                     the roles (system/role_views.cc)
+//   system, system_distributed        what tools look for, without rows (system/empty_tables.cc)
 //
 // They have Cassandra's columns, for its drivers to read. Any condition on them may filter.
 #pragma once
@@ -36,6 +36,8 @@ bool IsVirtualKeyspace(std::string_view keyspace);
 // Whether there is anything in it: also system_auth and system_distributed, which the schema may
 // have as well.
 bool KeyspaceExists(const data::Schema& schema, std::string_view keyspace);
+// Whether what it names is there. A role always counts as there.
+bool ResourceExists(const auth::Resource& resource, const data::Schema& schema);
 // One of these, or one that the nodes keep for their own work (coordinator/system_schema.h): its
 // definition is not the users' to change.
 bool IsProtectedKeyspace(std::string_view keyspace);

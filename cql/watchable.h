@@ -25,8 +25,6 @@ class Watchable {
   // Analyses, authorizes and audits a SELECT, and binds its values. kInvalid names what cannot be watched.
   virtual base::Task<absl::StatusOr<WatchedRows>> ResolveWatch(std::string query,
                                                                QueryOptions options) = 0;
-  virtual base::Task<absl::Status> CheckNeeds(auth::Identity who, auth::Needs needs,
-                                              base::Deadline deadline) = 0;
 };
 
 // `queries` must be one that MakeQueryProcessor has given.

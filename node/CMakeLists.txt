@@ -19,6 +19,7 @@ tholos_module(node
     node.cc
     operator_hooks.cc
     raw_values.cc
+    role_upkeep.cc
     system_views.cc
     monitor/cluster_checks.cc
     monitor/doctor.cc
@@ -52,6 +53,8 @@ add_library(tholos_server STATIC
   door_options.cc
   driver_door.cc
   errands.cc
+  first_superuser.cc
+  grpc/admin_rights.cc
   grpc/admin_service.cc
   grpc/arrow_column.cc
   grpc/arrow_page.cc
@@ -113,7 +116,7 @@ target_link_libraries(tholos_server PUBLIC tholos_node tholos_proto PkgConfig::s
 tholos_cold_sources(tholos_server "addresses|cassandra_keys|config|door_options|http/|grpc/(admin|backup|health|metadata|operator|privacy|relayed|repair|ring)_")
 
 # A new setting rebuilds these, so they share no translation unit with other sources.
-tholos_compile_apart(settings addresses.cc config.cc config_keys.cc door_options.cc http/console.cc http/console_access.cc addresses_test.cc config_test.cc memory_test.cc)
+tholos_compile_apart(settings addresses.cc config.cc config_keys.cc door_options.cc first_superuser.cc http/console.cc http/console_access.cc addresses_test.cc config_test.cc memory_test.cc)
 
 add_library(tholos_server_main OBJECT main.cc)
 target_link_libraries(tholos_server_main PUBLIC tholos_server tholos_backup_s3 tholos_release CLI11::CLI11)
@@ -127,6 +130,7 @@ if(THOLOS_TESTS)
       addresses_test.cc
       audit_file_test.cc
       config_test.cc
+      grpc/admin_rights_test.cc
       grpc/arrow_page_test.cc
       grpc/convert_test.cc
       grpc/values_test.cc

@@ -86,10 +86,15 @@ std::string Config::CertificateFile(std::string_view name) const {
   return certificates.empty() ? "" : base::StrCat(certificates, "/", name);
 }
 
+cluster::Access Config::access() const {
+  if (authenticator != "password") return cluster::Access::kOpen;
+  return authorizer == "allow_all" ? cluster::Access::kPasswords : cluster::Access::kPermissions;
+}
+
 std::vector<std::string> WhatIsOpen(const Config& config) {
   std::vector<std::string> open;
   if (config.authenticator != "password") open.emplace_back("authenticator: password");
-  if (config.authorizer != "roles") open.emplace_back("authorizer: roles");
+  if (config.authorizer == "allow_all") open.emplace_back("authorizer: roles");
   if (config.certificates.empty()) open.emplace_back("certificates");
   for (const auto& [name, given] :
        {std::pair("internode_tls", &config.internode_tls),

@@ -15,6 +15,7 @@
 #include "absl/time/time.h"
 #include "base/endpoint.h"
 #include "base/sharding.h"
+#include "cluster/access.h"
 #include "cql/limits.h"
 #include "data/timestamp_bound.h"
 
@@ -87,7 +88,7 @@ struct Config {
   uint64_t inter_dc_stream_rate = 0;
   bool open_network = false;
   std::string authenticator = "allow_all";
-  std::string authorizer = "allow_all";  // "roles" needs authenticator: password
+  std::string authorizer = "auto";  // "roles" needs authenticator: password
   // A directory with ca.crt, node.crt and node.key, as `tholos certificates` makes them: every port has
   // TLS, unless its own setting says otherwise.
   std::string certificates;
@@ -116,6 +117,7 @@ struct Config {
   base::Endpoint native() const { return {listen, native_port}; }
   base::Endpoint http() const;
   // "off", "optional" or "required": what was given, else what follows from `certificates`.
+  cluster::Access access() const;
   std::string tls_mode(const std::string& given) const;
   // One of `certificates`.
   std::string CertificateFile(std::string_view name) const;

@@ -396,7 +396,7 @@ std::vector<ConfigKey> NodeKeys() {
       StreamRate("inter_dc_stream_rate", &Config::inter_dc_stream_rate),
       Switch("open_network", &Config::open_network),
       Choice("authenticator", &Config::authenticator, {"allow_all", "password"}),
-      Choice("authorizer", &Config::authorizer, {"allow_all", "roles"}),
+      Choice("authorizer", &Config::authorizer, {"auto", "allow_all", "roles"}),
       Text("superuser", &Config::superuser),
       {"superuser_password",
        [](auto& value, Config* config) { return SetText(value, &config->superuser_password); },

@@ -135,7 +135,7 @@ TEST(Config, AClosedNodeListensAnywhere) {
   Config config;
   config.listen = "10.0.0.1";
   EXPECT_THAT(std::string(ValidateConfig(config).message()),
-              HasSubstr("set authenticator: password, authorizer: roles, certificates; or"));
+              HasSubstr("set authenticator: password, certificates; or"));
   config.authenticator = "password";
   config.authorizer = "roles";
   config.certificates = "/etc/tholos/certificates";

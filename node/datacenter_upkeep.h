@@ -14,9 +14,6 @@ base::Task<absl::Status> CreatePaxosTable(Node* node, std::string keyspace,
                                           base::Deadline deadline);
 
 // The log's leader gives every keyspace its Paxos table before the first conditional write needs it.
-//
-// Permissions are read at LOCAL_QUORUM. Whenever a node has come back, one node of each datacenter reads all roles at QUORUM, which
-// repairs the local replicas. A change that they have missed thus does not wait for hints or for repair.
 void StartDatacenterUpkeep(Node& node, const NodeDeps& deps, base::SeededBugs faults,
                            base::JobRunner& jobs);
 

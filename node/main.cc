@@ -26,6 +26,7 @@
 #include "backup/s3/real_stores.h"
 #include "base/annotate.h"
 #include "base/empty_argument.h"
+#include "base/needs_operator.h"
 #include "base/real/block_on.h"
 #include "base/real/blocking_pool.h"
 #include "base/real/real_clock.h"
@@ -35,7 +36,6 @@
 #include "base/release.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
-#include "cql/auth/anonymous_role.h"
 #include "cql/auth/password_authenticator.h"
 #include "node/addresses.h"
 #include "node/audit_file.h"
@@ -45,6 +45,7 @@
 #include "node/descriptors.h"
 #include "node/door_options.h"
 #include "node/driver_door.h"
+#include "node/first_superuser.h"
 #include "node/grpc/relayed_calls.h"
 #include "node/grpc/runtime_settings.h"
 #include "node/grpc/server.h"
@@ -77,6 +78,14 @@ struct Arguments {
   std::vector<std::string> settings;
 };
 
+// Whoever opens a file that is missing reports that.
+absl::Status CheckSecret(const std::string& path, std::string_view what) {
+  struct stat file = {};
+  if (stat(path.c_str(), &file) != 0 || (file.st_mode & S_IROTH) == 0) return absl::OkStatus();
+  return base::ForOperator(absl::FailedPreconditionError(
+      base::StrCat("all users can read ", what, " in ", path, ". Run: chmod o-r ", path)));
+}
+
 absl::StatusOr<Config> ReadConfig(const Arguments& arguments) {
   Config config;
   if (!arguments.config_file.empty()) {
@@ -89,6 +98,8 @@ absl::StatusOr<Config> ReadConfig(const Arguments& arguments) {
     }
     const absl::Status status = ParseConfig(text.str(), arguments.config_file, &config);
     if (!status.ok()) return status;
+    if (!config.superuser_password.empty())
+      THOLOS_RETURN_IF_ERROR(CheckSecret(arguments.config_file, "the superuser's password"));
   }
   for (const auto& [key, value] : arguments.keys) {
     if (value.empty()) continue;
@@ -106,6 +117,9 @@ absl::StatusOr<Config> ReadConfig(const Arguments& arguments) {
   }
   const absl::Status status = ValidateConfig(config);
   if (!status.ok()) return status;
+  if (!config.certificates.empty())
+    THOLOS_RETURN_IF_ERROR(
+        CheckSecret(config.CertificateFile("node.key"), "the node's private key"));
   DivideMemory(ReadMemoryLimits(), &config);
   return config;
 }
@@ -171,7 +185,9 @@ NodeOptions ToNodeOptions(const Config& config) {
   options.repair.scrub_interval = config.scrub_interval;
   options.query_limits = config.limits;
   options.transactions_return_applied = config.transactions_return_applied;
-  options.enforce_permissions = config.authorizer == "roles";
+  options.access = config.access();
+  options.permissions_by_default =
+      config.authenticator == "password" && config.authorizer == "auto";
   options.clock_skew_max = config.clock_skew_max;
   options.timestamp_ahead_max = config.timestamp_ahead_max;
   options.statement_statistics = config.statement_statistics;
@@ -270,48 +286,20 @@ struct Doors {
   cql::AuditLog* audit;  // null: none
 };
 
-// How long the first superuser may take: other nodes may have to come up.
-constexpr absl::Duration kBootstrapMax = absl::Minutes(1);
-// The ports stay shut for this long while the roles of an earlier release are upgraded. The upgrade
-// needs a majority of the metadata log; without one it goes on in the background.
-constexpr absl::Duration kRolesUpgradeWait = absl::Seconds(5);
-
-std::unique_ptr<cql::auth::PasswordAuthenticator> AsksForPasswords(const Doors& doors, Node& node) {
+std::unique_ptr<cql::auth::Authenticator> MakeAuthenticator(const Config& config,
+                                                            const Doors& doors, Node& node) {
+  if (config.authenticator == "allow_all") return cql::auth::AllowAll();
   return std::make_unique<cql::auth::PasswordAuthenticator>(cql::auth::PasswordAuthenticator::Deps{
-      doors.clock, doors.executor, doors.random, doors.log, node.queries(), doors.audit});
+      doors.clock, doors.executor, doors.random, node.roles(), doors.audit});
 }
 
-// For gRPC clients, who may come before there is a first superuser.
-std::unique_ptr<cql::auth::Authenticator> AuthenticatorOfCalls(const Config& config,
-                                                               const Doors& doors, Node& node) {
-  if (config.authenticator == "allow_all") return cql::auth::AllowAll();
-  return AsksForPasswords(doors, node);
-}
-
-absl::StatusOr<std::unique_ptr<cql::auth::Authenticator>> MakeAuthenticator(
-    const Config& config, const Doors& doors, Node& node,
-    const cql::auth::AnonymousRole& anonymous) {
-  if (config.authenticator == "allow_all") return cql::auth::AllowAll();
-  auto passwords = AsksForPasswords(doors, node);
-  const char* from_environment = getenv("THOLOS_SUPERUSER_PASSWORD");
-  std::string password = config.superuser_password;
-  if (password.empty() && from_environment != nullptr) password = from_environment;
-  // The upgrade must not mistake a superuser that is created now for one of the earlier release. If
-  // it is still not done at the deadline, either there is a superuser or Bootstrap fails as well.
-  base::Loop& shard = doors.executor.shard(0);
-  const base::MonotonicTime give_up = doors.clock.Now() + kBootstrapMax;
-  // An upgraded cluster, whose table of roles has a comment, starts without a metadata majority.
-  const auto roles = node.cluster()->schema().FindTable("system_auth", "roles");
-  if (roles == nullptr || roles->comment.empty())
-    base::BlockOn(shard, anonymous.AwaitDecided(give_up)).IgnoreError();
-  const absl::Status status = base::BlockOn(
-      shard, passwords->Bootstrap(config.superuser, password,
-                                  std::max(give_up, doors.clock.Now() + kRolesUpgradeWait)));
-  if (!status.ok())
-    return base::Annotated(
-        "authenticator: password needs other nodes to find or create a superuser. Start them",
-        status);
-  return std::unique_ptr<cql::auth::Authenticator>(std::move(passwords));
+// Drivers wait for the first superuser. gRPC clients do not, so that the socket works without one.
+absl::StatusOr<std::unique_ptr<cql::auth::Authenticator>> AuthenticatorOfDrivers(
+    const Config& config, const Doors& doors, Node& node) {
+  if (config.authenticator == "password")
+    THOLOS_RETURN_IF_ERROR(
+        EnsureSuperuser(config, {doors.clock, doors.random, doors.executor, doors.log, node}));
+  return MakeAuthenticator(config, doors, node);
 }
 
 // Returns the settings that would keep strangers out of a node that others reach.
@@ -509,31 +497,23 @@ absl::Status Serve(const Config& config, const std::string& config_file, Process
   std::optional<ShardUsage> usage(std::in_place,
                                   ShardUsage::Deps{*executor, (*node)->queries(), metrics, log});
   const Doors doors{clock, random, *executor, metrics, log, audit->get()};
-  cql::auth::AnonymousRole anonymous({.asks_for_passwords = config.authenticator == "password",
-                                      .enforces_permissions = config.authorizer == "roles"},
-                                     {clock, metrics, log, (*node)->queries(), (*node)->schema(),
-                                      [&node] { return (*node)->cluster(); }});
-  base::BlockOn(shard, anonymous.Start());
-  if (anonymous.NeedsUpgrade()) {
-    base::BlockOn(shard, anonymous.AwaitDecided(clock.Now() + kRolesUpgradeWait)).IgnoreError();
-  }
   native::ServerOptions native_options = NativeOptions(config);
   ClientServer::Options grpc_options = GrpcOptions(config);
   native_options.request_timeout = grpc_options.client.timeout_default = settings.request_timeout();
   DriverDoor drivers(
       std::move(native_options),
       {clock, *executor, metrics, log, **node,
-       [&] { return MakeAuthenticator(config, doors, **node, anonymous); }, request_memory.get()});
+       [&] { return AuthenticatorOfDrivers(config, doors, **node); }, request_memory.get()});
   driver_door = &drivers;
-  const auto authenticator = AuthenticatorOfCalls(config, doors, **node);
-  Logins logins({clock, *authenticator, (*node)->queries(), anonymous, audit->get(),
-                 config.certificate_roles, &executor->background(),
-                 config.CertificateFile("ca.crt"), config.cluster_name, (*node)->cluster_id()});
+  const auto authenticator = MakeAuthenticator(config, doors, **node);
+  Logins logins({clock, *authenticator, (*node)->roles(), audit->get(), config.certificate_roles,
+                 &executor->background(), config.CertificateFile("ca.crt"), config.cluster_name,
+                 (*node)->cluster_id()});
   auto server = ClientServer::Start(
       std::move(grpc_options), {clock, *executor, **node, (*node)->queries(), logins},
       {*executor, clock, **node, log, drivers, logins, relayed, open}, metrics);
   absl::Status status = server.status();
-  (*console)->Attach(**node, logins);
+  (*console)->Attach(**node, logins, process_metrics);
   if (status.ok())
     status = ServeDrivers(config, doors, drivers, signals,
                           {manager, pages, {**node, drivers, **server, log}, restarts});
@@ -542,7 +522,6 @@ absl::Status Serve(const Config& config, const std::string& config_file, Process
   if (server.ok() && !fatal.status().ok()) (*server)->SkipNotice();
   if (server.ok()) server->reset();
   usage.reset();
-  base::BlockOn(shard, anonymous.Stop());
   base::BlockOn(shard, (*node)->Stop());
   // Destroyed on the loop that its parts belong to.
   base::BlockOn(shard, [](std::unique_ptr<Node> last) -> base::Task<void> {

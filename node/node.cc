@@ -21,8 +21,8 @@
 #include "coordinator/repair/missed_writes.h"
 #include "coordinator/system_schema.h"
 #include "coordinator/timestamp_reset.h"
-#include "cql/auth/role_restore.h"
 #include "cql/processor.h"
+#include "cql/statistics/normalize.h"
 #include "gossip/expiry_clock.h"
 #include "gossip/gossiper.h"
 #include "node/data_directory.h"
@@ -36,6 +36,7 @@
 #include "node/node_options.h"
 #include "node/operator_hooks.h"
 #include "node/purge/purger.h"
+#include "node/role_upkeep.h"
 #include "node/system_views.h"
 #include "repair/service.h"
 #include "replica/decisions.h"
@@ -55,8 +56,7 @@ base::Task<cql::LocalTableSize> SizeOf(storage::Engine* engine, data::TableId ta
   co_return cql::LocalTableSize{stats->partitions, stats->raw_data_bytes, stats->memtable_bytes};
 }
 
-// How often the peers are told how much data there is; sooner when it is a tenth more or less than
-// they know.
+// How often the peers are told how much data there is; sooner when it is a tenth more or less than they know.
 constexpr absl::Duration kLoadInterval = absl::Seconds(10);
 constexpr absl::Duration kLoadLook = absl::Seconds(1);
 // A node that has left the cluster tries this long to transfer its remaining hints.
@@ -101,6 +101,7 @@ class NodeImpl final : public Node {
   void SetServing(bool serving) override { cluster_->membership().SetServing(serving); }
 
   cql::QueryProcessor& queries() override { return *queries_; }
+  cql::auth::Roles& roles() override { return cql::auth::RolesOf(*queries_); }
   watch::Service& watch() override { return *watch_; }
   cluster::SchemaService& schema() override { return cluster_->schema(); }
   cql::ClientList& clients() override { return clients_; }
@@ -198,6 +199,7 @@ class NodeImpl final : public Node {
   std::unique_ptr<cql::QueryProcessor> queries_;
   std::unique_ptr<watch::Service> watch_;
   std::unique_ptr<Purger> purger_;
+  std::unique_ptr<RoleUpkeep> role_upkeep_;
 
   bool transport_started_ = false;
   bool gossip_started_ = false;
@@ -240,10 +242,8 @@ base::Task<absl::Status> NodeImpl::Build() {
   if (backup_ != nullptr)
     backup_->Attach(
         *engine_, *range_fetcher_, [this] { ring_mover_->RequestCleanup(); },
-        [this](auto report) {
-          return cql::auth::RestoreStagedRoles(*queries_, state_.Get(), std::move(report));
-        },
-        *coordinator_, std::bind_front(&coordinator::ViewUpkeep::EnterRows, views_.get()));
+        std::bind_front(RestoreRolesOfBackup, this), *coordinator_,
+        std::bind_front(&coordinator::ViewUpkeep::EnterRows, views_.get()));
   health_ = std::make_unique<Health>(
       HealthContext{*this, options_, deps_, *gossiper_, cluster_->membership()});
   THOLOS_CO_RETURN_IF_ERROR(co_await health_->hold.Load());
@@ -255,13 +255,14 @@ base::Task<absl::Status> NodeImpl::Build() {
        .state = state_,
        .coordinator = *coordinator_,
        .schema = cluster_->schema(),
+       .roles = cluster_->roles(),
        .metrics = deps_.metrics,
        .limits = options_.query_limits,
        .local_node = id_,
        .cluster_name = options_.cluster_name,
        .clients = &clients_,
        .trace_probability = &trace_probability_,
-       .enforce_permissions = options_.enforce_permissions,
+       .enforce_permissions = options_.access == cluster::Access::kPermissions,
        .audit = options_.audit,
        .table_size = std::bind_front(SizeOf, engine_.get()),
        .node_views = MakeSystemViews({deps_.executor, deps_.metrics, state_, *engine_,
@@ -285,6 +286,8 @@ base::Task<absl::Status> NodeImpl::Build() {
   transport_started_ = true;
   THOLOS_CO_RETURN_IF_ERROR(co_await CheckWithPeers());
   THOLOS_CO_RETURN_IF_ERROR(co_await cluster_->Start());
+  role_upkeep_ = std::make_unique<RoleUpkeep>(*this, *cluster_, options_, deps_);
+  THOLOS_CO_RETURN_IF_ERROR(co_await role_upkeep_->CheckSettings());
   co_await StampNowOrLater(*this, options_, deps_, stamp_locks_, jobs_);
   // Nodes of an earlier release purge tombstones that this one may have missed.
   if (state_.Get()->transition().format_level < ring::kGenerationsLevel) {
@@ -313,6 +316,7 @@ base::Task<absl::Status> NodeImpl::Build() {
   purger_->Start();
   if (backup_ != nullptr) co_await backup_->Start();
   co_await monitor_->Start();
+  THOLOS_CO_RETURN_IF_ERROR(co_await role_upkeep_->Start(jobs_));
   co_return co_await ring_mover_->WaitUntilIn();
 }
 
@@ -398,6 +402,7 @@ base::Task<absl::Status> NodeImpl::OpenCluster(cluster::LocalNode local) {
   options.replace_forced = options_.replace_forced;
   options.auto_replace = options_.auto_replace;
   options.resolver = options_.resolver;
+  options.access = options_.access;
   options.on_fatal_error = options_.on_fatal_error;
   options.release = options_.release.empty() ? THOLOS_VERSION : options_.release;
   options.system_schema = coordinator::WithSystemTables(data::Schema());
@@ -514,6 +519,7 @@ base::Task<absl::Status> NodeImpl::OpenCoordinator() {
   options.hints.replay_bytes_per_second = options_.hints_rate;
   options.partition_rates = options_.partition_rates;
   options.slow_request = options_.slow_request;
+  options.normalize_statement = cql::NormalizeStatement;
   options.timestamp_ahead_max = options_.timestamp_ahead_max;
   options.page_tombstones_max = page_tombstones_max_;
   options.faults = options_.faults;

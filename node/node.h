@@ -46,6 +46,10 @@ class RingMover;
 class SchemaService;
 }  // namespace tholos::cluster
 
+namespace tholos::cql::auth {
+class Roles;
+}
+
 namespace tholos::repair {
 class Service;
 }
@@ -118,6 +122,7 @@ class Node {
 
   // Usable from every shard.
   virtual cql::QueryProcessor& queries() = 0;
+  virtual cql::auth::Roles& roles() = 0;
   virtual watch::Service& watch() = 0;
   virtual cluster::SchemaService& schema() = 0;
   virtual cql::ClientList& clients() = 0;  // of the native server

@@ -18,6 +18,7 @@
 #include "base/seeded_bugs.h"
 #include "base/sharding.h"
 #include "base/tunable.h"
+#include "cluster/access.h"
 #include "coordinator/partition_rates.h"
 #include "cql/audit.h"
 #include "cql/limits.h"
@@ -93,8 +94,10 @@ struct NodeOptions {
   uint64_t mutation_bytes_max = 17u << 20;
   cql::QueryLimits query_limits;
   bool transactions_return_applied = true;
-  bool enforce_permissions = false;  // clients may do only what their roles are allowed
-  cql::AuditLog* audit = nullptr;    // outlives the node; null: none
+  // What it demands of clients. Nothing: it has no ports for them, and the cluster's demand does not apply.
+  std::optional<cluster::Access> access;
+  bool permissions_by_default = false;  // No setting has asked for them.
+  cql::AuditLog* audit = nullptr;       // outlives the node; null: none
   coordinator::PartitionRateLimits partition_rates;
   // Slower requests are counted and logged.
   base::Tunable<absl::Duration> slow_request = absl::Milliseconds(500);

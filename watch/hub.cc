@@ -5,7 +5,7 @@
 #include "base/errors.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
-#include "cql/watchable.h"
+#include "cql/auth/roles.h"
 #include "rpc/verbs/watch.h"
 #include "watch/publisher.h"
 
@@ -182,28 +182,24 @@ void Hub::Notify(Channel& channel, uint64_t stream) {
   mailbox.changed.Set();
 }
 
-base::Task<void> Hub::Supervise(uint64_t& epoch, base::Job& job) {
+void Hub::Supervise(uint64_t& epoch, base::Job& job) {
   if (const uint64_t now = context_.cluster.Get()->epoch(); std::exchange(epoch, now) != now) {
     for (const auto& [id, mailbox] : streams_) mailbox->changed.Set();
   }
   if (is_full()) EndSlowest();
   std::erase_if(accesses_, [](const auto& each) { return each.second.expired(); });
   for (const auto& [key, weak] : accesses_) {
-    if (auto access = weak.lock()) co_await CheckAccess(std::move(access));
+    if (auto access = weak.lock()) CheckAccess(access);
   }
   supervising_ = !streams_.empty();
   if (!supervising_) job.Finish();
 }
 
-// While roles cannot be read, what is known of them stays in force, as it does for statements.
-base::Task<void> Hub::CheckAccess(std::shared_ptr<Access> access) {
-  const base::Deadline deadline = context_.clock.Now() + kPollTimeout;
-  absl::Status allowed =
-      co_await cql::WatchableOf(context_.queries)
-          .CheckNeeds(access->who, cql::auth::ToRead(access->keyspace, access->table), deadline);
-  if (allowed.ok() && access->needs_role)
-    allowed = co_await context_.queries.CheckLogin(access->who, deadline);
-  if (!absl::IsPermissionDenied(allowed)) co_return;
+void Hub::CheckAccess(const std::shared_ptr<Access>& access) {
+  cql::auth::Needs needs = cql::auth::ToRead(access->keyspace, access->table);
+  needs.existing_role = access->needs_role;
+  const absl::Status allowed = cql::auth::RolesOf(context_.queries).Check(access->who, needs);
+  if (!absl::IsPermissionDenied(allowed)) return;
   for (const auto& [id, mailbox] : streams_) {
     if (mailbox->access == access) mailbox->End(allowed);
   }

@@ -97,8 +97,8 @@ class Hub {
   base::Task<void> RunChannel(ChannelPtr channel);
   base::Task<absl::StatusOr<AwaitResponse>> SendAwait(ring::NodeId node, AwaitRequest request);
   void Notify(Channel& channel, uint64_t stream);
-  base::Task<void> Supervise(uint64_t& epoch, base::Job& job);
-  base::Task<void> CheckAccess(std::shared_ptr<Access> access);
+  void Supervise(uint64_t& epoch, base::Job& job);
+  void CheckAccess(const std::shared_ptr<Access>& access);
   void EndSlowest();
   size_t held_bytes_max() const;
 

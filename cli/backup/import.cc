@@ -86,11 +86,11 @@ absl::StatusOr<migrate::TargetCluster::Rows> RunForRawRows(Connection& connectio
 int ReplicationFactorFor(Connection& connection) {
   grpc::ClientContext context;
   connection.SetDeadline(&context);
-  v1::GetStatusResponse cluster;
-  const grpc::Status status = connection.admin().GetStatus(&context, {}, &cluster);
+  v1::Topology cluster;
+  const grpc::Status status = connection.cql().GetTopology(&context, {}, &cluster);
   if (!status.ok()) Fail(connection.Explain(status));
   std::map<std::string, int> nodes;
-  for (const v1::NodeStatus& node : cluster.nodes()) ++nodes[node.datacenter()];
+  for (const v1::TopologyNode& node : cluster.nodes()) ++nodes[node.datacenter()];
   int factor = kImportReplicationFactor;
   for (const auto& [datacenter, count] : nodes) factor = std::min(factor, count);
   return factor;
@@ -199,12 +199,13 @@ class ImportCommand {
               << list->name << " that an application wrote to both clusters will appear twice\n";
   }
 
-  absl::Status Upload(const std::string& id, const std::string& directory,
+  absl::Status Upload(const v1::RestoreTablesRequest& request, const std::string& directory,
                       std::vector<std::string> names) {
     constexpr uint64_t kPartBytes = 4 << 20;
     constexpr absl::Duration kPartTime = absl::Minutes(5);
     v1::UploadRequest part;
-    part.set_upload_id(id);
+    part.set_upload_id(request.upload_id());
+    part.set_table(request.names(0));
     names.emplace_back("schema");
     for (const std::string& name : names) {
       part.set_file(name);
@@ -234,7 +235,7 @@ class ImportCommand {
     request.add_names(table);
     request.set_ignore_space(arguments_.ignore_space);
     request.set_upload_id(base::Uuid::Random(file_ids_).ToString());
-    absl::Status loaded = Upload(request.upload_id(), directory, files);
+    absl::Status loaded = Upload(request, directory, files);
     if (absl::IsUnimplemented(loaded)) {
       std::cerr << "warning: the node runs an earlier release, and must be able to read "
                 << directory << "\n";

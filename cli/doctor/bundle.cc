@@ -15,6 +15,7 @@
 #include "base/status_macros.h"
 #include "cli/maintenance/repairer.h"
 #include "cli/view_reader.h"
+#include "cql/system/cluster_views.h"
 
 namespace tholos::cli::doctor {
 namespace {
@@ -133,11 +134,9 @@ absl::StatusOr<std::vector<std::string>> WriteBundle(const GlobalOptions& global
                                                      std::vector<Finding> findings,
                                                      const std::string& path) {
   for (Finding& finding : findings) {
-    if (!finding.partition_key.empty()) finding.commands.clear();
+    if (cql::HideValuesOfFinding(!finding.partition_key.empty(), &finding.evidence))
+      finding.commands.clear();
     finding.partition_key.clear();
-    // An error can quote values.
-    finding.evidence.resize(
-        std::min(finding.evidence.size(), finding.evidence.find("; the last error: ")));
   }
   Bundle bundle;
   bundle.Add("findings.json", FindingsAsJson(findings));

@@ -87,6 +87,8 @@ std::vector<Finding> RequestFindings(Connection& connection, const GlobalOptions
   for (Finding& finding : findings)
     for (std::string& command : finding.commands)
       command = WithConnectionOptions(command, global, advertised);
+  for (const std::string& note : view->hidden)
+    if (note.starts_with("findings ")) view->warnings.push_back(note);
   for (const std::string& warning : view->warnings)
     findings.push_back({"warning", "not_checked", connection.target(), warning, advice});
   std::ranges::stable_sort(findings, {}, [](const Finding& f) {

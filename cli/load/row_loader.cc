@@ -120,10 +120,11 @@ class Loader {
   std::vector<std::string> HostIds() {
     grpc::ClientContext context;
     connection_.SetDeadline(&context);
-    pb::GetStatusResponse status;
+    pb::Topology topology;
     std::vector<std::string> ids;
-    if (!connection_.admin().GetStatus(&context, {}, &status).ok()) return ids;
-    for (const auto& node : status.nodes()) ids.push_back(node.host_id());
+    if (!connection_.cql().GetTopology(&context, {}, &topology).ok()) return ids;
+    for (const auto& node : topology.nodes())
+      ids.push_back(base::Uuid::FromBytes(node.host_id()).value_or(base::Uuid()).ToString());
     return ids;
   }
 

@@ -75,6 +75,8 @@ void ViewBuildStatus(NodeClient& node, const Arguments& arguments) {
     std::cout << name << " has finished building\n";
     return;
   }
+  if (activity.filtered())
+    throw Failure(2, "This needs the role tholos_monitor, or permissions on the table of " + name);
   throw UsageError("there is no materialized view " + name);
 }
 

@@ -9,6 +9,7 @@
 #include <cstdio>
 #include <cstdlib>
 #include <string_view>
+#include "cql/auth/hide_password.h"
 
 namespace tholos::cli {
 namespace {
@@ -103,7 +104,7 @@ class LineEditor::Terminal {
   }
 
   void AddHistory(const std::string& entry) {
-    if (entry.empty()) return;
+    if (entry.empty() || cql::MayHavePassword(entry)) return;
     history(history_, &event_, H_ENTER, entry.c_str());
     if (history_file_.empty()) return;
     const mode_t before = umask(S_IRWXG | S_IRWXO);

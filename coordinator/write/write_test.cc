@@ -187,7 +187,9 @@ TEST(WriteTest, WhatIsRefusedIsAFailure) {
 }
 
 TEST(WriteTest, ASlowRequestIsLoggedWithItsStatement) {
-  TestCluster cluster({.coordinator = {.slow_request = absl::Milliseconds(100)}});
+  const auto normalize = [](std::string_view text) { return std::string(text.substr(0, 7)) + "?"; };
+  TestCluster cluster(
+      {.coordinator = {.slow_request = absl::Milliseconds(100), .normalize_statement = normalize}});
   const auto write = [&](absl::Duration delay) {
     for (int node = 0; node < 3; ++node) cluster.faults(node).apply_delay = delay;
     const base::Deadline deadline = cluster.sim_node(0).clock().Now() + absl::Seconds(2);
@@ -205,7 +207,7 @@ TEST(WriteTest, ASlowRequestIsLoggedWithItsStatement) {
     const auto& lines = cluster.sim_node(0).log().lines();
     return std::count_if(lines.begin(), lines.end(), [](const std::string& line) {
       return line.find("write of ks.t at QUORUM took") != std::string::npos &&
-             line.find("done; INSERT INTO t ...") != std::string::npos;
+             line.find("done; INSERT ?") != std::string::npos;
     });
   };
   write(absl::Milliseconds(90));

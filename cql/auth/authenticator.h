@@ -2,7 +2,7 @@
 // decided for every statement (roles.h).
 //
 //   AllowAll                nobody is asked
-//   PasswordAuthenticator   name and password (SASL PLAIN), checked against system_auth.roles
+//   PasswordAuthenticator   name and password (SASL PLAIN), checked against the roles
 #pragma once
 
 #include <memory>

@@ -2,11 +2,11 @@
 //
 // Every wrong password counts against the address that it came from and against the role. From the
 // fifth one on an address's tries are looked at one after another, with a pause that doubles from
-// 100 ms to 10 s; one that would have to wait longer than a second is refused at once. A role that is tried
+// 100 ms to 10 s; one that would have to wait longer than a second is refused. A role that is tried
 // from many addresses makes each of them wait, from the twentieth wrong password on, for half a second at
 // most: its owner must still get in. After ten quiet minutes all is forgotten.
 //
-// Passwords that were looked at before (password_authenticator.h) are not held up, nor do they count: a
+// Wrong passwords that were checked before (password_authenticator.h) are not held up, nor do they count: a
 // program with an old password keeps nobody else at its address from logging in. Thread-safe.
 #pragma once
 

@@ -51,6 +51,13 @@ Needs To(Permission permission, const Resource& resource) {
   return needs;
 }
 
+Needs OfDuty(Duty duty) {
+  return {.superusers_only = duty == Duty::kMonitor    ? "This needs the role tholos_monitor"
+                             : duty == Duty::kOperator ? "This needs the role tholos_operator"
+                                                       : "Only superusers may ask this of a node",
+          .duty = duty};
+}
+
 Needs ToRead(const std::string& keyspace, const std::string& table) {
   return To(Permission::kSelect, Resource::Table(keyspace, table));
 }

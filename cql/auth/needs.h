@@ -22,8 +22,7 @@ struct Identity {
 
   std::string role;  // empty: nobody, who may do nothing where permissions are asked for
   bool is_node = false;
-  // Set if the client has logged in: the write time of the role's `can_login`. A later role of the same name has a later one,
-  // and so has a role that lost LOGIN and got it back.
+  // Set if the client has logged in: cluster::Role::login_granted at that time.
   std::optional<int64_t> login_granted = std::nullopt;
 };
 
@@ -34,6 +33,9 @@ struct Need {
   std::vector<std::string> granted_on;  // any of these will do: as they are stored
   std::string resource;                 // as it is shown
 };
+
+// What the built-in roles allow (rights.h). Each includes the one before it, and none reads rows.
+enum class Duty : uint8_t { kNone, kMonitor, kOperator };
 
 // Empty: whoever has logged in may do it.
 struct Needs {
@@ -47,11 +49,12 @@ struct Needs {
   std::string role = {};
   bool changes_status = false;  // it sets SUPERUSER of `role`: nobody does that of himself
   bool only_password = false;   // of `role`: everybody may change his own
+  Duty duty = Duty::kNone;      // A role with this duty needs nothing else.
+  bool existing_role = false;   // Also where permissions are not enforced, the role must exist.
 };
 
 // system_auth, system_traces, ...: a permission on ALL KEYSPACES is none on these, and none but
-// SELECT can be granted on them. So only superusers write in system_auth: whoever does makes himself
-// one.
+// SELECT can be granted on them.
 bool IsKeyspaceOfNodes(std::string_view keyspace);
 
 // What reading, writing and defining take; the rules are Cassandra's. A system table can be open to
@@ -59,6 +62,8 @@ bool IsKeyspaceOfNodes(std::string_view keyspace);
 Needs ToRead(const std::string& keyspace, const std::string& table);
 Needs ToWrite(const std::string& keyspace, const std::string& table, bool reads = false);
 Needs To(Permission permission, const Resource& resource);
+// Superusers and the roles with this duty are allowed. With kNone, only superusers are.
+Needs OfDuty(Duty duty);
 
 absl::Status Unauthorized(std::string_view message);
 // kUnauthorized, after which a front end closes the connection or checks its credentials again.

@@ -8,19 +8,8 @@ namespace {
 
 class Passwords : public testing::Test {
  protected:
-  absl::Status Bootstrap() {
-    return node_.world.Run(
-        authenticator_.Bootstrap("tholos", "secret", node_.world.clock().Now() + absl::Minutes(1)));
-  }
-  std::string Show(const std::string& statement) {
-    const auto result = node_.Execute(statement);
-    EXPECT_TRUE(result.ok()) << statement << ": " << result.status();
-    if (!result.ok()) return "";
-    std::string text;
-    for (const ResultColumn& column : *std::get<RowsResult>(result->result).columns) {
-      text += column.name + " " + std::string(column.type.name()) + "; ";
-    }
-    return text;
+  void SetUp() override {
+    node_.Run("CREATE ROLE tholos WITH LOGIN = true AND PASSWORD = 'secret'");
   }
 
   static std::string Plain(const std::string& role, const std::string& password) {
@@ -34,26 +23,11 @@ class Passwords : public testing::Test {
   }
 
   MemoryNode node_;
-  base::NullLog log_;
-  PasswordAuthenticator authenticator_{
-      {node_.world.clock(), node_.world.executor(), node_.world.random(), log_, *node_.processor}};
+  PasswordAuthenticator authenticator_{{node_.world.clock(), node_.world.executor(),
+                                        node_.world.random(), RolesOf(*node_.processor)}};
 };
 
-constexpr char kColumns[] =
-    "role text; can_login boolean; is_superuser boolean; member_of set<text>; salted_hash text; ";
-
-TEST_F(Passwords, RolesHaveTheColumnsThatToolsRead) {
-  ASSERT_TRUE(Bootstrap().ok());
-  EXPECT_EQ(Show("SELECT * FROM system_auth.roles"), kColumns);
-  ASSERT_TRUE(Bootstrap().ok()) << "a second start";
-  const auto role =
-      node_.world.Run(authenticator_.Authenticate(Plain("tholos", "secret"), "10.0.0.1"));
-  ASSERT_TRUE(role.ok()) << role.status();
-  EXPECT_EQ(role->role, "tholos");
-}
-
 TEST_F(Passwords, GuessingComesToAnEnd) {
-  ASSERT_TRUE(Bootstrap().ok());
   const auto outcome = [&](const std::string& password, const char* address) {
     const auto role =
         node_.world.Run(authenticator_.Authenticate(Plain("tholos", password), address));
@@ -61,16 +35,28 @@ TEST_F(Passwords, GuessingComesToAnEnd) {
   };
   const std::string wrong = outcome("old", "10.0.0.1");
   for (int i = 0; i < 30; ++i) (void)outcome("guess " + std::to_string(i), "10.0.0.1");
-  EXPECT_EQ(outcome("another", "10.0.0.1"),
-            "too many wrong passwords came from 10.0.0.1: try again later");
+  EXPECT_EQ(outcome("secret", "10.0.0.2"), "");
+  const std::string paused = "too many wrong passwords came from 10.0.0.1: try again later";
+  node_.world.RunFor(LoginPace::kPauseMax);
+  ASSERT_EQ(outcome("its turn", "10.0.0.1"), wrong);
+  EXPECT_EQ(outcome("another", "10.0.0.1"), paused);
+  EXPECT_EQ(outcome("secret", "10.0.0.1"), paused) << "the guesser does not learn that it is right";
   EXPECT_EQ(outcome("another", "10.0.0.2"), wrong) << "another address";
   EXPECT_EQ(outcome("old", "10.0.0.1"), wrong) << "it was looked at before";
-  EXPECT_EQ(outcome("secret", "10.0.0.2"), "");
-  EXPECT_EQ(outcome("secret", "10.0.0.1"), "") << "known to be right";
+}
+
+TEST_F(Passwords, AProgramThatHasLoggedInGoesOnBesideAGuesser) {
+  ASSERT_EQ(LogIn("tholos", "secret"), absl::StatusCode::kOk);
+  for (int i = 0; i < 30; ++i) (void)LogIn("other", "guess " + std::to_string(i));
+  const base::MonotonicTime start = node_.world.clock().Now();
+  EXPECT_EQ(LogIn("tholos", "another"), absl::StatusCode::kUnauthenticated);
+  const base::MonotonicTime refused = node_.world.clock().Now();
+  EXPECT_GE(refused - start, absl::Milliseconds(100));
+  EXPECT_EQ(LogIn("tholos", "secret"), absl::StatusCode::kOk);
+  EXPECT_LT(node_.world.clock().Now() - refused, absl::Milliseconds(1));
 }
 
 TEST_F(Passwords, AProgramWithAnOldPasswordKeepsNobodyOut) {
-  ASSERT_TRUE(Bootstrap().ok());
   for (int i = 0; i < 200; ++i)
     EXPECT_EQ(LogIn("tholos", "old"), absl::StatusCode::kUnauthenticated);
   const base::MonotonicTime start = node_.world.clock().Now();
@@ -79,9 +65,8 @@ TEST_F(Passwords, AProgramWithAnOldPasswordKeepsNobodyOut) {
 }
 
 TEST_F(Passwords, ACertificateIsARoleThatMayLogIn) {
-  ASSERT_TRUE(Bootstrap().ok());
-  node_.Run("INSERT INTO system_auth.roles (role, can_login) VALUES ('web', true)");
-  node_.Run("INSERT INTO system_auth.roles (role, can_login) VALUES ('group', false)");
+  node_.Run("CREATE ROLE web WITH LOGIN = true");
+  node_.Run("CREATE ROLE group");
   const auto enter = [&](const char* name) {
     return node_.world.Run(authenticator_.AuthenticateCertificate(name, "10.0.0.1"));
   };
@@ -90,17 +75,6 @@ TEST_F(Passwords, ACertificateIsARoleThatMayLogIn) {
   EXPECT_TRUE(absl::IsUnauthenticated(enter("nobody").status()));
   EXPECT_EQ(LogIn("web", ""), absl::StatusCode::kUnauthenticated) << "it has no password";
   EXPECT_EQ(LogIn("web", "x"), absl::StatusCode::kUnauthenticated);
-}
-
-TEST_F(Passwords, ATableOfAnEarlierReleaseGetsWhatItLacks) {
-  node_.Run(
-      "CREATE KEYSPACE system_auth WITH replication = {'class': 'SimpleStrategy', "
-      "'replication_factor': 1}");
-  node_.Run(
-      "CREATE TABLE system_auth.roles (role text PRIMARY KEY, can_login boolean, "
-      "is_superuser boolean, salted_hash text)");
-  ASSERT_TRUE(Bootstrap().ok());
-  EXPECT_EQ(Show("SELECT * FROM system_auth.roles"), kColumns);
 }
 
 }  // namespace

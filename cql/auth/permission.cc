@@ -33,6 +33,13 @@ std::vector<Permission> PermissionSet::List() const {
   return all;
 }
 
+std::string PermissionSet::Shown() const {
+  std::string shown;
+  for (const Permission permission : List())
+    base::StrAppend(&shown, shown.empty() ? "" : ", ", PermissionName(permission));
+  return shown;
+}
+
 std::string Resource::Stored() const {
   switch (kind) {
     case Kind::kAllKeyspaces:

@@ -22,7 +22,7 @@
 
 namespace tholos::cql::auth {
 
-// In the order in which lists show them.
+// In the order in which lists show them. The number is in the metadata log: add at the end.
 enum class Permission : uint8_t {
   kCreate,
   kAlter,
@@ -47,11 +47,15 @@ class PermissionSet {
     for (const Permission permission : all) Add(permission);
   }
   static constexpr PermissionSet All() { return PermissionSet((1u << kPermissionCount) - 1); }
+  // The metadata log has these bits.
+  static constexpr PermissionSet OfBits(uint32_t bits) { return PermissionSet(bits) & All(); }
+  constexpr uint32_t bits() const { return bits_; }
 
   constexpr void Add(Permission permission) { bits_ |= Bit(permission); }
   constexpr bool Has(Permission permission) const { return (bits_ & Bit(permission)) != 0; }
   constexpr bool empty() const { return bits_ == 0; }
   std::vector<Permission> List() const;
+  std::string Shown() const;  // "SELECT, MODIFY"
 
   friend constexpr PermissionSet operator&(PermissionSet a, PermissionSet b) {
     return PermissionSet(a.bits_ & b.bits_);

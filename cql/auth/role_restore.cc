@@ -1,230 +1,171 @@
 #include "cql/auth/role_restore.h"
 
 #include <algorithm>
-#include <map>
-#include <set>
 #include <utility>
 #include <vector>
 
 #include "absl/strings/str_join.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
-#include "cql/auth/anonymous_role.h"
-#include "cql/auth/role_store.h"
-#include "cql/auth/service_levels.h"
-#include "data/schema/staging.h"
-#include "data/types/elements.h"
+#include "cql/system_tables.h"
 
 namespace tholos::cql::auth {
 namespace {
 
-class RoleRestore {
- public:
-  RoleRestore(QueryProcessor& queries, const data::Schema& schema,
-              std::function<void(std::string)> report)
-      : store_(queries), schema_(schema), report_(std::move(report)) {}
+using cluster::Role;
 
-  base::Task<absl::Status> Run() {
-    if (schema_.FindTable("system_auth", data::StagingName("roles")) == nullptr)
-      co_return absl::FailedPreconditionError(
-          "the restore was cancelled, or does not include system_auth.roles");
-    THOLOS_CO_RETURN_IF_ERROR(co_await store_.MakeTables(Soon()));
-    THOLOS_CO_ASSIGN_OR_RETURN(const auto present, co_await store_.All(Soon()));
-    for (const StoredRole& role : present)
-      groups_[role.name] = {role.member_of.begin(), role.member_of.end()};
-    THOLOS_CO_RETURN_IF_ERROR(co_await AddRoles());
-    for (const char* column : {"salted_hash", "can_login", "is_superuser"})
-      THOLOS_CO_RETURN_IF_ERROR(co_await TakeIfNewer(column));
-    THOLOS_CO_RETURN_IF_ERROR(co_await AddMemberships());
-    THOLOS_CO_RETURN_IF_ERROR(co_await AddPermissions());
-    co_return co_await AddServiceLevels();
+// Applying an entry holds shard 0 for some microseconds for each edit.
+constexpr size_t kEditsOfEntry = 2000;
+
+base::Deadline DeadlineOfEntry() { return base::Loop::Current().clock().Now() + absl::Seconds(10); }
+
+// The next entry's worth of edits that a book needs to have all of a backup, each with its line of the report.
+class RoleMerge {
+ public:
+  RoleMerge(RoleBook book, const RoleBook& backup, int64_t now_micros)
+      : book_(std::move(book)), login_granted_(book_.NextMicros(now_micros)) {
+    backup.levels.ForEach([this](const std::string& name, const cluster::ServiceLevel& level) {
+      if (book_.levels.Find(name) == nullptr)
+        Add(cluster::PutLevel{name, level}, base::StrCat("Service level ", name, " is back"));
+    });
+    backup.roles.ForEach(std::bind_front(&RoleMerge::AddRole, this));
+    backup.roles.ForEach(std::bind_front(&RoleMerge::AddRelations, this));
   }
+
+  cluster::RoleEdits edits;
+  std::vector<std::string> lines;
+  std::vector<std::string> notes;  // on what stays as it is
 
  private:
-  using Rows = RoleStore::Rows;
-
-  static base::Deadline Soon() { return base::Loop::Current().clock().Now() + absl::Seconds(10); }
-
-  static std::vector<std::string> TextsOf(const data::Value& set) {
-    std::vector<std::string> texts;
-    const auto type = data::DataType::Set(data::DataType(data::TypeId::kText), true);
-    if (!set.has_value()) return texts;
-    for (const std::string_view text : data::ElementsOf(type, *set)) texts.emplace_back(text);
-    return texts;
+  bool is_full() const { return edits.size() >= kEditsOfEntry; }
+  void Add(cluster::RoleEdit edit, std::string line) {
+    if (is_full()) return;
+    book_.Apply(edit);
+    edits.push_back(std::move(edit));
+    lines.push_back(std::move(line));
   }
 
-  // A cluster that began with the first release may have had only the table `roles`.
-  base::Task<absl::StatusOr<Rows>> Staged(std::string table, std::string columns) {
-    const std::string name = data::StagingName(table);
-    if (schema_.FindTable("system_auth", name) == nullptr) co_return Rows();
-    co_return co_await store_.Read(base::StrCat("SELECT ", columns, " FROM system_auth.", name), {},
-                                   Soon());
+  template <typename Value>
+  void TakeIfNewer(const std::string& name, const Role& saved, cluster::Dated<Value> Role::* option,
+                   std::string_view what) {
+    Role role = *book_.roles.Find(name);
+    if ((role.*option).micros >= (saved.*option).micros ||
+        (role.*option).value == (saved.*option).value)
+      return;
+    const bool could_login = role.can_login.value;
+    role.*option = saved.*option;
+    if (role.can_login.value && !could_login) role.login_granted = login_granted_;
+    Add(cluster::PutRole{name, std::move(role)},
+        base::StrCat("Role ", name, " gets the ", what, " of the backup, which was set later"));
   }
 
-  base::Task<absl::Status> Write(std::string statement, std::vector<data::Value> values) {
-    std::vector<BoundValue> bound(values.size());
-    for (size_t i = 0; i < values.size(); ++i) bound[i].value = std::move(values[i]);
-    std::vector<BatchItem> items;
-    items.push_back(BatchItem::OfText(std::move(statement), std::move(bound)));
-    return store_.Write(std::move(items), Soon());
-  }
-
-  base::Task<absl::Status> AddRoles() {
-    THOLOS_CO_ASSIGN_OR_RETURN(const Rows limits,
-                               co_await Staged("network_permissions", "role, dcs"));
-    std::map<data::Value, std::vector<std::string>> datacenters;
-    for (const auto& row : limits) datacenters[row[0]] = TextsOf(row[1]);
-    THOLOS_CO_ASSIGN_OR_RETURN(
-        const Rows roles,
-        co_await Staged("roles",
-                        "role, is_superuser, can_login, salted_hash, writetime(is_superuser), "
-                        "writetime(can_login), writetime(salted_hash)"));
-    for (const auto& row : roles) {
-      const std::string name = row[0].value_or("");
-      if (groups_.contains(name)) continue;
-      if (name == "anonymous" && IsAnonymousDropped(schema_)) {
-        report_(
-            "note: the role anonymous stays dropped, because it admits clients without a login");
-        continue;
-      }
-      const std::string yes = data::EncodeBoolean(true);
-      // Unless it was dropped since, it keeps its timestamp, so that a newer backup can still bring a newer password.
-      THOLOS_CO_RETURN_IF_ERROR(
-          co_await store_.Alter(name, {.datacenters = datacenters[row[0]]}, Soon()));
-      const data::Value changed =
-          std::max({row[4], row[5], row[6], data::Value(data::EncodeBigint(1))});
-      THOLOS_CO_RETURN_IF_ERROR(
-          co_await Write("INSERT INTO system_auth.roles (role, is_superuser, can_login, "
-                         "salted_hash) VALUES (?, ?, ?, ?) USING TIMESTAMP ?",
-                         {row[0], row[1], row[2], row[3], changed}));
-      THOLOS_CO_ASSIGN_OR_RETURN(const auto added, co_await store_.Find(name, Soon()));
-      if (!added.has_value())
-        THOLOS_CO_RETURN_IF_ERROR(co_await store_.Create(
-            name, {row[1] == yes, row[2] == yes, row[3], datacenters[row[0]]}, Soon()));
-      groups_.try_emplace(name);
-      report_(base::StrCat("Role ", name, " is back", row[1] == yes ? ", as a superuser" : ""));
+  void AddRole(const std::string& name, const Role& saved) {
+    if (book_.roles.Find(name) != nullptr) {
+      TakeIfNewer(name, saved, &Role::salted_hash, "password");
+      TakeIfNewer(name, saved, &Role::can_login, "can_login");
+      TakeIfNewer(name, saved, &Role::is_superuser, "is_superuser");
+    } else if (name == Identity::kAnonymous) {
+      notes.emplace_back(
+          "note: the role anonymous stays dropped, because it admits clients without a login");
+    } else {
+      Add(cluster::PutRole{name,
+                           {saved.is_superuser,
+                            saved.can_login,
+                            saved.salted_hash,
+                            login_granted_,
+                            {},
+                            saved.datacenters}},
+          base::StrCat("Role ", name, " is back",
+                       saved.is_superuser.value ? ", as a superuser" : ""));
     }
-    co_return absl::OkStatus();
   }
 
-  // Timestamps are big-endian and positive, so their bytes compare as they do.
-  base::Task<absl::Status> TakeIfNewer(std::string column) {
-    const std::string columns = base::StrCat("writetime(", column, "), ", column, ", role");
-    THOLOS_CO_ASSIGN_OR_RETURN(
-        const Rows live,
-        co_await store_.Read("SELECT " + columns + " FROM system_auth.roles", {}, Soon()));
-    std::map<data::Value, std::pair<data::Value, data::Value>> present;
-    for (const auto& row : live) present[row[2]] = {row[0], row[1]};
-    THOLOS_CO_ASSIGN_OR_RETURN(const Rows staged, co_await Staged("roles", columns));
-    for (const auto& row : staged) {
-      const auto own = present.find(row[2]);
-      if (own == present.end() || own->second.first >= row[0] || own->second.second == row[1])
-        continue;
-      THOLOS_CO_RETURN_IF_ERROR(co_await Write(
-          "UPDATE system_auth.roles USING TIMESTAMP ? SET " + column + " = ? WHERE role = ?", row));
-      report_(base::StrCat("Role ", row[2].value_or(""), " gets the ",
-                           column == "salted_hash" ? "password" : column,
-                           " of the backup, which was set later"));
+  void AddMembership(const std::string& name, const std::string& group) {
+    Role role = *book_.roles.Find(name);
+    if (FindRole(book_, group) == nullptr || std::ranges::binary_search(role.member_of, group))
+      return;
+    if (Rights::Of(book_, group).roles.contains(name)) {
+      notes.push_back(base::StrCat("warning: ", group, " is not granted to ", name,
+                                   ", because it is a member of that role now"));
+      return;
     }
-    co_return absl::OkStatus();
+    role.member_of.insert(std::ranges::upper_bound(role.member_of, group), group);
+    Add(cluster::PutRole{name, std::move(role)},
+        base::StrCat("Role ", name, " is a member of ", group, " again"));
   }
 
-  std::set<std::string> WithAllItsGroups(const std::string& role) const {
-    std::set<std::string> all;
-    for (std::vector<std::string> open = {role}; !open.empty();) {
-      const auto next = groups_.find(open.back());
-      open.pop_back();
-      if (next != groups_.end() && all.insert(next->first).second)
-        open.insert(open.end(), next->second.begin(), next->second.end());
+  void AddRelations(const std::string& name, const Role& saved) {
+    if (is_full() || book_.roles.Find(name) == nullptr) return;
+    for (const std::string& group : saved.member_of) AddMembership(name, group);
+    if (Role role = *book_.roles.Find(name);
+        role.service_level.empty() && !saved.service_level.empty()) {
+      role.service_level = saved.service_level;
+      Add(cluster::PutRole{name, std::move(role)},
+          base::StrCat("Role ", name, " has the service level ", saved.service_level, " again"));
     }
-    return all;
+    saved.grants.ForEach([&](const std::string& resource, uint32_t bits) {
+      const PermissionSet present = GrantOf(*book_.roles.Find(name), resource);
+      const PermissionSet missing = PermissionSet::OfBits(bits) - present;
+      if (!missing.empty())
+        Add(cluster::SetGrant{name, resource, (present | missing).bits()},
+            base::StrCat("Role ", name, " has ", missing.Shown(), " on ", resource, " again"));
+    });
   }
 
-  base::Task<absl::Status> AddMemberships() {
-    THOLOS_CO_ASSIGN_OR_RETURN(const Rows rows, co_await Staged("role_members", "role, member"));
-    for (const auto& row : rows) {
-      const std::string role = row[0].value_or("");
-      const std::string member = row[1].value_or("");
-      if (!groups_.contains(role) || !groups_.contains(member) || groups_[member].contains(role))
-        continue;
-      if (WithAllItsGroups(role).contains(member)) {
-        report_(base::StrCat("warning: ", role, " is not granted to ", member,
-                             ", because it is a member of that role now"));
-        continue;
-      }
-      THOLOS_CO_RETURN_IF_ERROR(
-          co_await store_.SetMember(role, member, /*is_member=*/true, Soon()));
-      groups_[member].insert(role);
-      report_(base::StrCat("Role ", member, " is a member of ", role, " again"));
-    }
-    co_return absl::OkStatus();
-  }
-
-  base::Task<absl::Status> AddPermissions() {
-    const std::string columns = "permissions, role, resource";
-    THOLOS_CO_ASSIGN_OR_RETURN(
-        const Rows live,
-        co_await store_.Read("SELECT " + columns + " FROM system_auth.role_permissions", {},
-                             Soon()));
-    std::map<std::pair<data::Value, data::Value>, data::Value> present;
-    for (const auto& row : live) present[{row[1], row[2]}] = row[0];
-    THOLOS_CO_ASSIGN_OR_RETURN(const Rows staged, co_await Staged("role_permissions", columns));
-    for (const auto& row : staged) {
-      std::vector<std::string> missing = TextsOf(row[0]);
-      for (const std::string& permission : TextsOf(present[{row[1], row[2]}]))
-        std::erase(missing, permission);
-      const std::string role = row[1].value_or("");
-      if (missing.empty() || !groups_.contains(role)) continue;
-      THOLOS_CO_RETURN_IF_ERROR(
-          co_await Write("UPDATE system_auth.role_permissions SET permissions = permissions + ? "
-                         "WHERE role = ? AND resource = ?",
-                         row));
-      report_(base::StrCat("Role ", role, " has ", absl::StrJoin(missing, ", "), " on ",
-                           row[2].value_or(""), " again"));
-    }
-    co_return absl::OkStatus();
-  }
-
-  base::Task<absl::Status> AddServiceLevels() {
-    THOLOS_CO_ASSIGN_OR_RETURN(const Rows staged,
-                               co_await Staged("service_levels", ServiceLevelStore::kColumns));
-    if (staged.empty()) co_return absl::OkStatus();
-    ServiceLevelStore levels(store_, schema_, Soon() + absl::Minutes(10));
-    THOLOS_CO_RETURN_IF_ERROR(co_await levels.MakeTables());
-    THOLOS_CO_ASSIGN_OR_RETURN(const auto present, co_await levels.Levels(std::nullopt));
-    for (const auto& row : staged) {
-      const std::string name = row[0].value_or("");
-      if (std::ranges::count(present, name, &ServiceLevel::name) > 0) continue;
-      THOLOS_CO_RETURN_IF_ERROR(co_await levels.Set(
-          name, {{"timeout", row[1]}, {"workload_type", row[2]}, {"shares", row[3]}}));
-      report_(base::StrCat("Service level ", name, " is back"));
-    }
-    THOLOS_CO_ASSIGN_OR_RETURN(const auto attached, co_await levels.Attached(std::nullopt));
-    THOLOS_CO_ASSIGN_OR_RETURN(const Rows rows,
-                               co_await Staged("role_service_levels", "role, service_level"));
-    for (const auto& row : rows) {
-      const std::string role = row[0].value_or("");
-      if (attached.contains(role) || !groups_.contains(role)) continue;
-      THOLOS_CO_RETURN_IF_ERROR(co_await levels.Attach(role, row[1].value_or("")));
-      report_(
-          base::StrCat("Role ", role, " has the service level ", row[1].value_or(""), " again"));
-    }
-    co_return absl::OkStatus();
-  }
-
-  RoleStore store_;
-  const data::Schema& schema_;
-  const std::function<void(std::string)> report_;
-  std::map<std::string, std::set<std::string>>
-      groups_;  // For each role of the cluster, those that it is a member of.
+  RoleBook book_;
+  const int64_t login_granted_;
 };
+
+bool IsOnMissingResource(const cluster::RoleEdit& edit, const data::Schema& schema) {
+  const auto* const grant = std::get_if<cluster::SetGrant>(&edit);
+  const auto resource = grant == nullptr ? std::nullopt : Resource::FromStored(grant->resource);
+  return resource.has_value() && !ResourceExists(*resource, schema);
+}
 
 }  // namespace
 
-base::Task<absl::Status> RestoreStagedRoles(QueryProcessor& queries, ring::ClusterState::Ptr state,
-                                            std::function<void(std::string)> report) {
-  RoleRestore restore(queries, state->schema(), std::move(report));
-  co_return co_await restore.Run();
+base::Task<absl::Status> RestoreRoles(Roles& roles, RoleBook::Ptr backup,
+                                      std::function<void(std::string)> report) {
+  std::optional<RoleMerge> merge;
+  const auto change = [&](const RoleBook& book, const data::Schema&, int64_t now_micros) {
+    return merge.emplace(book, *backup, now_micros).edits;
+  };
+  do {
+    THOLOS_CO_RETURN_IF_ERROR((co_await roles.Apply(change, DeadlineOfEntry())).status());
+    std::ranges::for_each(merge->lines, report);
+  } while (merge->edits.size() == kEditsOfEntry);
+  std::ranges::for_each(merge->notes, report);
+  co_return absl::OkStatus();
+}
+
+base::Task<absl::Status> MoveRolesIntoLog(cluster::RoleService& log, RoleBook::Ptr stored) {
+  const auto id = static_cast<uint64_t>(base::Loop::Current().clock().WallMicros());
+  cluster::RoleEdits all = {cluster::BeginMove{id}};
+  stored->levels.ForEach([&all](const std::string& name, const cluster::ServiceLevel& level) {
+    all.emplace_back(cluster::PutLevel{name, level});
+  });
+  stored->roles.ForEach([&all](const std::string& name, const Role& role) {
+    all.emplace_back(cluster::PutRole{name, role});
+    role.grants.ForEach([&](const std::string& resource, uint32_t bits) {
+      all.emplace_back(cluster::SetGrant{name, resource, bits});
+    });
+  });
+  all.emplace_back(cluster::EndMove{});
+  for (size_t first = 0; first < all.size(); first += kEditsOfEntry) {
+    const auto part = std::span(all).subspan(first, std::min(kEditsOfEntry, all.size() - first));
+    const auto change = [&](const RoleBook& book, const data::Schema& schema,
+                            int64_t) -> absl::StatusOr<cluster::RoleEdits> {
+      if (book.in_log) return cluster::RoleEdits();
+      if (first > 0 && book.move != id)
+        return absl::UnavailableError("another node has begun to move the roles");
+      cluster::RoleEdits edits(part.begin(), part.end());
+      std::erase_if(edits,
+                    [&schema](const auto& edit) { return IsOnMissingResource(edit, schema); });
+      return edits;
+    };
+    THOLOS_CO_RETURN_IF_ERROR((co_await log.Apply(change, DeadlineOfEntry())).status());
+  }
+  co_return absl::OkStatus();
 }
 
 }  // namespace tholos::cql::auth

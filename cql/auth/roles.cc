@@ -8,249 +8,189 @@
 #include "base/secure_random.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
-#include "cql/auth/anonymous_role.h"
+#include "cluster/access.h"
 #include "cql/auth/password_hash.h"
+#include "cql/auth/role_tables.h"
 
 namespace tholos::cql::auth {
 namespace {
 
-constexpr absl::Duration kFresh = absl::Seconds(1);
-constexpr absl::Duration kUsable = absl::Seconds(2);
-constexpr absl::Duration kReadMax = absl::Seconds(5);
-constexpr size_t kKnownMax = 10'000;  // roles of a shard
-constexpr size_t kSaltBytes = 16;
-constexpr int kHashingMax = 4;  // passwords that are being changed
-
-bool IsSameLogin(const Identity& who, const Rights& rights) {
-  return !who.login_granted || (rights.can_login && rights.login_granted == who.login_granted);
-}
+constexpr absl::Duration kRolesPoll = absl::Milliseconds(20);
+constexpr size_t kRightsMax = 10'000;  // roles of a shard
+constexpr size_t kNewSaltBytes = 16;
+constexpr int kNewHashesMax = 4;  // passwords that are being changed
 
 }  // namespace
 
-bool Rights::Allows(const Need& need) const {
-  if (is_superuser) return true;
-  return std::ranges::any_of(need.granted_on, [&](const std::string& resource) {
-    const auto found = permissions.find(resource);
-    return found != permissions.end() && found->second.Has(need.permission);
-  });
+absl::Status RolesNotReadYet() {
+  return base::Overloaded("this node has not been able to read the roles since it started");
 }
 
 Roles::Roles(Deps deps)
-    : deps_(std::move(deps)),
-      store_(deps_.queries),
-      shards_(static_cast<size_t>(deps_.executor.shard_count())) {}
+    : deps_(std::move(deps)), shards_(static_cast<size_t>(deps_.executor.shard_count())) {}
 
-// ---- the decision ----
+bool Roles::HasStoredTables() const { return HasRoleTables(deps_.state.Get()->schema()); }
 
-absl::Status Roles::Decide(const Identity& who, const Rights& rights, const Needs& needs) const {
-  if (!rights.datacenters.empty()) {
-    const ring::ClusterState::Ptr state = deps_.state.Get();
-    const ring::NodeInfo* node = state->Find(deps_.local_node);
-    const std::string here = node == nullptr ? "" : node->datacenter;
-    if (std::ranges::find(rights.datacenters, here) == rights.datacenters.end()) {
-      return Unauthorized(base::StrCat("You do not have access to this datacenter (", here, ")"));
-    }
+// Without tables and without a book in the log there are no roles. That is not remembered, because the schema may change.
+Roles::Shard& Roles::Here() {
+  const int index = deps_.executor.current_shard();
+  THOLOS_CHECK(index >= 0) << "roles were asked for on no shard";
+  Shard& shard = shards_[static_cast<size_t>(index)];
+  const uint64_t version = deps_.log.holder().version();
+  if (version == shard.version) return shard;
+  RoleBook::Ptr book = deps_.log.holder().Get();
+  if (book != nullptr) shard.version = version;
+  if (book == nullptr && !HasStoredTables()) book = RoleBook::Empty();
+  if (book != shard.book) shard.rights.clear();
+  shard.book = std::move(book);
+  return shard;
+}
+
+const Rights* Roles::RightsOf(const std::string& role) {
+  Shard& shard = Here();
+  if (shard.book == nullptr) return nullptr;
+  if (const auto known = shard.rights.find(role); known != shard.rights.end())
+    return &known->second;
+  if (shard.rights.size() >= kRightsMax) shard.rights.clear();
+  return &(shard.rights[role] = Rights::Of(*shard.book, role));
+}
+
+absl::Status Roles::CheckDatacenter(const Rights& rights) const {
+  if (rights.own == nullptr || rights.own->datacenters.empty()) return absl::OkStatus();
+  const ring::ClusterState::Ptr state = deps_.state.Get();
+  const ring::NodeInfo* node = state->Find(deps_.local_node);
+  const std::string here = node == nullptr ? "" : node->datacenter;
+  if (std::ranges::count(rights.own->datacenters, here) > 0) return absl::OkStatus();
+  return Unauthorized(base::StrCat("You do not have access to this datacenter (", here, ")"));
+}
+
+absl::Status Roles::Check(const Identity& who, const Needs& needs) {
+  if (who.is_node || (!deps_.enforced && !who.login_granted && !needs.existing_role))
+    return absl::OkStatus();
+  if (who.role.empty()) return Unauthorized("You have not logged in");
+  const Rights* const rights = RightsOf(who.role);
+  if (rights == nullptr) return RolesNotReadYet();
+  THOLOS_RETURN_IF_ERROR(CheckLoginIsValid(who, *rights));
+  if (needs.existing_role && rights->own == nullptr) return Unauthorized("You have not logged in");
+  if (!deps_.enforced) return absl::OkStatus();
+  THOLOS_RETURN_IF_ERROR(CheckDatacenter(*rights));
+  return Decide(*shards_[static_cast<size_t>(deps_.executor.current_shard())].book, who, *rights,
+                needs);
+}
+
+base::Task<absl::Status> Roles::AdmitAnonymous(base::Deadline deadline) {
+  const Identity who = Identity::Role(Identity::kAnonymous);
+  const Needs needs{.existing_role = true};
+  if (const absl::Status known = Check(who, needs); !known.ok() || has_caught_up_) co_return known;
+  if (!(co_await deps_.log.CatchUp(deadline)).ok())
+    co_return absl::UnavailableError(
+        "this node has not reached a majority of the metadata log since it started, so it cannot "
+        "tell whether clients without a login are admitted. Log in, or try again later");
+  has_caught_up_ = true;
+  co_return Check(who, needs);
+}
+
+base::Task<absl::StatusOr<RoleBook::Ptr>> Roles::Newest() {
+  if (RoleBook::Ptr known = book(); known != nullptr && (known->in_log || !HasStoredTables()))
+    co_return known;
+  const auto read = co_await ReadRoleTables(deps_.queries, deps_.state.Get()->schema_ptr(),
+                                            coordinator::ConsistencyLevel::kQuorum);
+  if (read.ok()) deps_.log.holder().SetFromTables(*read);
+  // The tables may have been moved and dropped meanwhile.
+  if (RoleBook::Ptr known = book(); known != nullptr && known->in_log) co_return known;
+  co_return read;
+}
+
+// The read that is running may have begun earlier.
+base::Task<void> Roles::AwaitNextRead(base::Deadline deadline) {
+  const cluster::RoleBookHolder& holder = deps_.log.holder();
+  for (const uint64_t wanted = holder.version() + 2;
+       holder.version() < wanted && deps_.clock.Now() < deadline;) {
+    if (const RoleBook::Ptr known = book();
+        known != nullptr && (known->in_log || !HasStoredTables()))
+      break;
+    co_await base::SleepFor(kRolesPoll);
   }
-  if (needs.changes_status && rights.roles.contains(needs.role)) {
-    return Unauthorized(
-        "You aren't allowed to alter your own superuser status or that of a role granted to you");
-  }
-  if (rights.is_superuser) return absl::OkStatus();
-  if (!needs.superusers_only.empty()) return Unauthorized(needs.superusers_only);
-  if (needs.only_password && needs.role == who.role) return absl::OkStatus();
-  for (const Need& need : needs.all) {
-    if (rights.Allows(need)) continue;
-    return Unauthorized(base::StrCat("User ", who.role, " has no ", PermissionName(need.permission),
-                                     " permission on ", need.resource, " or any of its parents"));
-  }
-  if (!rights.exists) return Unauthorized("You have not logged in");
-  return absl::OkStatus();
 }
 
-base::Task<absl::Status> Roles::Check(const Identity& who, const Needs& needs,
-                                      base::Deadline deadline) {
-  using Answer = base::Task<absl::Status>;
-  if (who.is_node || (!deps_.enforced && !who.login_granted))
-    return Answer::Ready(absl::OkStatus());
-  if (who.role.empty()) return Answer::Ready(Unauthorized("You have not logged in"));
-  // Another role's status has to be read as well.
-  if (needs.role.empty()) {
-    if (const Rights::Ptr rights = Remembered(who.role);
-        rights != nullptr && IsSameLogin(who, *rights)) {
-      return Answer::Ready(deps_.enforced ? Decide(who, *rights, needs) : absl::OkStatus());
-    }
-  }
-  return CheckAfterReading(who, needs, deadline);
-}
-
-base::Task<absl::Status> Roles::CheckAfterReading(const Identity& who, const Needs& needs,
-                                                  base::Deadline deadline) {
-  absl::StatusOr<Rights::Ptr> read = co_await RightsOfLogin(who, deadline);
-  // While the roles cannot be read, the login is the newest that is known.
-  if (!deps_.enforced && !IsLoginEnded(read.status())) {
-    if (!read.ok()) AssumeLogin(who);
-    co_return absl::OkStatus();
-  }
-  THOLOS_CO_ASSIGN_OR_RETURN(const Rights::Ptr rights, std::move(read));
-  THOLOS_CO_RETURN_IF_ERROR(Decide(who, *rights, needs));
-  if (needs.role.empty() || needs.role == who.role || rights->is_superuser) {
-    co_return absl::OkStatus();
-  }
-  THOLOS_CO_ASSIGN_OR_RETURN(const Rights::Ptr other, co_await RightsOf(needs.role, deadline));
-  if (!other->is_superuser) co_return absl::OkStatus();
-  co_return Unauthorized("Only superusers can alter, drop or grant a role with superuser status");
-}
-
-base::Task<absl::Status> Roles::CheckLogin(Identity who, base::Deadline deadline) {
-  if (who.is_node) co_return absl::OkStatus();
-  // An outdated replica can still have the row of a role that was dropped.
-  if (who.role != Identity::kAnonymous || !IsAnonymousDropped(deps_.state.Get()->schema())) {
-    THOLOS_CO_ASSIGN_OR_RETURN(const Rights::Ptr rights, co_await RightsOf(who.role, deadline));
-    if (rights->exists) co_return deps_.enforced ? Decide(who, *rights, {}) : absl::OkStatus();
-  }
-  co_return Unauthorized("You have not logged in");
-}
-
-base::Task<absl::StatusOr<Rights::Ptr>> Roles::RightsOfLogin(const Identity& who,
-                                                             base::Deadline deadline) {
-  THOLOS_CO_ASSIGN_OR_RETURN(Rights::Ptr rights, co_await RightsOf(who.role, deadline));
-  if (IsSameLogin(who, *rights)) co_return rights;
-  // What is remembered may be older than the login. If the read fails, it stays in force.
-  if (rights->login_granted < who.login_granted)
-    rights = (co_await ReadRights(who.role, deadline)).value_or(rights);
-  if (rights->can_login && rights->login_granted <= who.login_granted) co_return rights;
-  std::string_view why = " was dropped or locked out since this login. Log in again";
-  if (!rights->can_login) why = rights->exists ? " may no longer log in" : " was dropped";
-  co_return LoginEnded(base::StrCat("The role ", who.role, why));
-}
-
-base::Task<absl::StatusOr<bool>> Roles::SeesAll(Identity who, base::Deadline deadline) {
-  if (!deps_.enforced || who.is_node) co_return true;
-  THOLOS_CO_ASSIGN_OR_RETURN(const Rights::Ptr rights, co_await RightsOf(who.role, deadline));
-  co_return rights->Allows(Need(Permission::kDescribe, Resource::AllRoles()));
-}
-
-// ---- what is known ----
-
-Rights::Ptr Roles::Remembered(const std::string& role) {
-  const int shard = deps_.executor.current_shard();
-  THOLOS_CHECK(shard >= 0) << "roles were asked for on no shard";
-  const auto found = shards_[shard].find(role);
-  if (found == shards_[shard].end() || found->second.rights == nullptr) return nullptr;
-  const Known& known = found->second;
-  if (known.changes != changes_.load(std::memory_order_acquire)) return nullptr;
-  const absl::Duration age = deps_.clock.Now() - known.read;
-  const bool usable = age < kFresh || (known.reading != nullptr && age < kUsable);
-  return usable ? known.rights : nullptr;
-}
-
-const Rights* Roles::LastKnown(const std::string& role) const {
-  const Shard& shard = shards_[deps_.executor.current_shard()];
-  const auto found = shard.find(role);
-  return found == shard.end() ? nullptr : found->second.rights.get();
-}
-
-void Roles::AssumeLogin(const Identity& who) {
-  Known& known = shards_[deps_.executor.current_shard()][who.role];
-  if (known.rights != nullptr) return;
-  known.rights = std::make_shared<const Rights>(
-      Rights{.exists = true, .can_login = true, .login_granted = who.login_granted.value_or(0)});
-  known.read = deps_.clock.Now();
-  known.changes = changes_.load(std::memory_order_acquire);
-}
-
-base::Task<absl::StatusOr<Rights::Ptr>> Roles::RightsOf(std::string role, base::Deadline deadline) {
-  Shard& shard = shards_[deps_.executor.current_shard()];
+base::Task<absl::StatusOr<std::vector<std::string>>> Roles::Apply(Change change,
+                                                                  base::Deadline deadline) {
+  if (deps_.state.Get()->transition().format_level < cluster::kRolesLevel)
+    co_return co_await ApplyToTables(std::move(change), deadline);
+  bool awaits_move = false;
+  const Change in_log = [&](const RoleBook& book, const data::Schema& schema,
+                            int64_t now_micros) -> absl::StatusOr<cluster::RoleEdits> {
+    awaits_move = !book.in_log && HasRoleTables(schema);
+    if (awaits_move)
+      return absl::UnavailableError(
+          "roles cannot be changed now: they are being moved into the metadata log. `tholos tasks` "
+          "shows what keeps that waiting");
+    THOLOS_ASSIGN_OR_RETURN(cluster::RoleEdits edits, change(book, schema, now_micros));
+    if (!book.in_log && !edits.empty()) edits.emplace_back(cluster::EndMove{});
+    return edits;
+  };
   while (true) {
-    if (Rights::Ptr rights = Remembered(role)) co_return rights;
-    const auto found = shard.find(role);
-    if (found == shard.end() || found->second.reading == nullptr) break;
-    const std::shared_ptr<base::Event> reading = found->second.reading;
-    if (!co_await reading->WaitUntil(deadline)) {
-      co_return base::Overloaded("the permissions of the role could not be read in time");
-    }
+    auto applied = co_await deps_.log.Apply(in_log, deadline);
+    if (applied.ok() || !awaits_move || deps_.clock.Now() + (10 * kRolesPoll) >= deadline)
+      co_return applied;
+    co_await base::SleepFor(5 * kRolesPoll);
   }
-  if (shard.size() >= kKnownMax) {
-    absl::erase_if(shard, [](const auto& entry) { return entry.second.reading == nullptr; });
-  }
-  const auto done = std::make_shared<base::Event>();
-  shard[role].reading = done;
-  const uint64_t changes = changes_.load(std::memory_order_acquire);
-  // Without permissions, the read ends while the last result is usable, so that it holds up only its own request.
-  auto rights =
-      co_await ReadRights(role, deps_.clock.Now() + (deps_.enforced ? kReadMax : kUsable - kFresh));
-  Known& known = shard[role];
-  known.reading = nullptr;
-  if (rights.ok()) known.rights = *rights;
-  if (known.rights != nullptr) {
-    known.read = deps_.clock.Now();
-    known.changes = changes;
-    rights = known.rights;
-  }
-  done->Set();
-  co_return rights;
 }
 
-base::Task<absl::StatusOr<Rights::Ptr>> Roles::ReadRights(std::string role,
-                                                          base::Deadline deadline) {
-  // A role that has filled its queues must still learn that it was dropped.
-  const base::OwnerScope scope(base::WorkOwner::Logins());
-  ServiceLevelStore levels(local_store_, deps_.state.Get()->schema(), deadline);
-  auto rights = std::make_shared<Rights>();
-  std::vector<std::string> left = {role};
-  while (!left.empty()) {
-    const std::string name = std::move(left.back());
-    left.pop_back();
-    if (!rights->roles.insert(name).second) continue;
-    THOLOS_CO_ASSIGN_OR_RETURN(std::optional<StoredRole> found,
-                               co_await local_store_.Find(name, deadline));
-    if (!found) continue;
-    rights->is_superuser |= found->is_superuser;
-    if (name == role) {
-      rights->exists = true;
-      rights->can_login = found->can_login;
-      rights->login_granted = found->login_granted;
-      rights->datacenters = found->datacenters;
-    }
-    THOLOS_CO_ASSIGN_OR_RETURN(const ServiceLevel level, co_await levels.LevelOf(name));
-    rights->level.Merge(level);
-    left.insert(left.end(), found->member_of.begin(), found->member_of.end());
-    THOLOS_CO_ASSIGN_OR_RETURN(const std::vector<StoredPermissions> granted,
-                               co_await local_store_.Permissions(name, deadline));
-    for (const StoredPermissions& each : granted) {
-      PermissionSet& all = rights->permissions[each.resource];
-      all = all | each.permissions;
-    }
-  }
-  co_return Rights::Ptr(std::move(rights));
+// The move reads the tables only after the level has risen. It thus has every write that had ended before that.
+base::Task<absl::StatusOr<std::vector<std::string>>> Roles::ApplyToTables(Change change,
+                                                                          base::Deadline deadline) {
+  THOLOS_CO_ASSIGN_OR_RETURN(const RoleBook::Ptr before, co_await Newest());
+  const data::Schema::Ptr schema = deps_.state.Get()->schema_ptr();
+  THOLOS_CO_ASSIGN_OR_RETURN(const cluster::RoleEdits edits,
+                             change(*before, *schema, deps_.clock.WallMicros()));
+  if (edits.empty()) co_return std::vector<std::string>();
+  auto after = std::make_shared<RoleBook>(*before);
+  for (const cluster::RoleEdit& edit : edits) after->Apply(edit);
+  absl::Status written = co_await WriteRoleTables(deps_.queries, schema, before, after, deadline);
+  if (written.ok()) written = (co_await Newest()).status();
+  THOLOS_CO_RETURN_IF_ERROR(written);
+  const absl::StatusOr<uint32_t> level = co_await deps_.log.CatchUp(deadline);
+  if (level.ok() && *level < cluster::kRolesLevel) co_return std::vector<std::string>();
+  co_return base::MakeRequestError(
+      {.kind = base::RequestErrorKind::kTimeout, .write = true, .consistency = "QUORUM"},
+      "the upgrade may have become final during this change of roles, and have left it out. Repeat "
+      "the statement");
 }
 
-// ---- changes ----
-
-base::Task<absl::Status> Roles::Made(Identity who, std::vector<Resource> made,
-                                     base::Deadline deadline) {
-  if (!deps_.enforced || who.is_node) co_return absl::OkStatus();
-  const absl::Status granted = co_await store_.SetPermissions(std::move(who.role), std::move(made),
-                                                              PermissionSet::All(), true, deadline);
-  Forget();
-  co_return granted;
+base::Task<absl::StatusOr<std::vector<std::string>>> Roles::ApplyAs(const Identity& who,
+                                                                    const Needs& needs,
+                                                                    Change change,
+                                                                    base::Deadline deadline) {
+  const Change checked = [&](const RoleBook& book, const data::Schema& schema,
+                             int64_t now_micros) -> absl::StatusOr<cluster::RoleEdits> {
+    if (!who.is_node) {
+      const Rights rights = Rights::Of(book, who.role);
+      THOLOS_RETURN_IF_ERROR(CheckLoginIsValid(who, rights));
+      if (deps_.enforced) THOLOS_RETURN_IF_ERROR(Decide(book, who, rights, needs));
+    }
+    return change(book, schema, now_micros);
+  };
+  co_return co_await Apply(checked, deadline);
 }
 
-base::Task<absl::Status> Roles::Dropped(std::vector<Resource> dropped, base::Deadline deadline) {
-  for (const Resource& resource : dropped) {
-    THOLOS_CO_RETURN_IF_ERROR(co_await store_.RevokeAllOn(resource, deadline));
-  }
-  Forget();
-  co_return absl::OkStatus();
+cluster::RoleEdits Roles::GrantsOfCreator(const Identity& who,
+                                          const std::vector<Resource>& made) const {
+  cluster::RoleEdits grants;
+  if (!deps_.enforced || who.is_node) return grants;
+  for (const Resource& resource : made)
+    grants.emplace_back(
+        cluster::SetGrant{who.role, resource.Stored(), resource.Applicable().bits()});
+  return grants;
 }
 
 base::Task<absl::StatusOr<std::string>> Roles::Hash(std::string password) {
-  // Everybody may change his own, and each hash takes as long as thousands of reads.
-  if (hashing_.fetch_add(1, std::memory_order_relaxed) >= kHashingMax) {
+  // Every role may change its own, and each hash takes as long as thousands of reads.
+  if (hashing_.fetch_add(1, std::memory_order_relaxed) >= kNewHashesMax) {
     hashing_.fetch_sub(1, std::memory_order_relaxed);
     co_return base::Overloaded("too many passwords are changed at once");
   }
-  const std::string salt = base::SecureBytes(deps_.random, kSaltBytes);
+  const std::string salt = base::SecureBytes(deps_.random, kNewSaltBytes);
   base::Loop& home = base::Loop::Current();
   co_await base::SwitchTo(deps_.executor.background());
   std::string hash = HashPassword(password, salt);

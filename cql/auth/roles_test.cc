@@ -2,13 +2,18 @@
 
 #include <string>
 
+#include "cluster/access.h"
 #include "cql/auth/hide_password.h"
 #include "cql/parser.h"
 #include "cql/testing/memory_node.h"
+#include "gmock/gmock.h"
 #include "gtest/gtest.h"
 
 namespace tholos::cql::auth {
 namespace {
+
+using testing::HasSubstr;
+using testing::StartsWith;
 
 class RolesTest : public testing::Test {
  protected:
@@ -58,25 +63,90 @@ TEST_F(RolesTest, MembersMayWhatTheirRoleMay) {
   EXPECT_EQ(As("ann", kRead), kRefused);
 }
 
-// By another node, or by a program that writes in the tables.
-TEST_F(RolesTest, WhatOthersChangeHoldsWithinTwoSeconds) {
-  EXPECT_EQ(As("ann", kRead), kRefused);
-  EXPECT_EQ(AsNode("INSERT INTO system_auth.role_permissions (role, resource, permissions) VALUES "
-                   "('ann', 'data/ks/t', {'SELECT'})"),
-            "OK");
-  node_.world.RunFor(absl::Seconds(2));
-  EXPECT_EQ(As("ann", kRead), kRows);
-  EXPECT_EQ(AsNode("DELETE FROM system_auth.role_permissions WHERE role = 'ann'"), "OK");
-  node_.world.RunFor(absl::Seconds(2));
-  EXPECT_EQ(As("ann", kRead), kRefused);
-}
-
-TEST_F(RolesTest, RightsAreReadOnceASecond) {
+TEST_F(RolesTest, RightsCostNoRead) {
   EXPECT_EQ(AsNode("GRANT SELECT ON ks.t TO ann"), "OK");
-  EXPECT_EQ(As("ann", kRead), kRows);
   const int before = node_.coordinator.reads;
   for (int i = 0; i < 100; ++i) EXPECT_EQ(As("ann", kRead), kRows);
   EXPECT_EQ(node_.coordinator.reads - before, 100);
+}
+
+TEST_F(RolesTest, TheirTablesAreOnlyRead) {
+  EXPECT_EQ(AsNode("GRANT team TO ann"), "OK");
+  EXPECT_EQ(As("root", "SELECT member FROM system_auth.role_members WHERE role = 'team'"),
+            "member\n'ann'");
+  EXPECT_THAT(As("ann", "SELECT * FROM system_auth.roles"), StartsWith("error unauthorized"));
+  for (const char* who : {"ann", "root"}) {
+    EXPECT_THAT(As(who, "UPDATE system_auth.roles SET is_superuser = true WHERE role = 'ann'"),
+                StartsWith("error"));
+    EXPECT_THAT(As(who, "DROP TABLE system_auth.roles"), StartsWith("error"));
+  }
+  EXPECT_EQ(As("ann", kRead), kRefused);
+}
+
+TEST_F(RolesTest, ARevokeThatWouldLeaveTheAccessIsRefused) {
+  EXPECT_EQ(AsNode("GRANT SELECT ON KEYSPACE ks TO ann"), "OK");
+  EXPECT_EQ(AsNode("REVOKE SELECT ON ks.t FROM ann"),
+            "error invalid: ann would keep SELECT on <table ks.t> through the grant on <keyspace "
+            "ks>. Revoke that grant first");
+  EXPECT_EQ(AsNode("REVOKE SELECT ON KEYSPACE ks FROM ann"), "OK");
+  for (const char* statement :
+       {"CREATE TABLE ks.u (k int PRIMARY KEY, v int)",
+        "CREATE MATERIALIZED VIEW ks.by_v AS SELECT * FROM ks.u WHERE v IS NOT NULL AND k IS NOT "
+        "NULL PRIMARY KEY (v, k)",
+        "GRANT SELECT ON ks.u TO ann", "GRANT SELECT ON ks.t TO team", "GRANT team TO ann"})
+    EXPECT_THAT(AsNode(statement), testing::Not(StartsWith("error")));
+  EXPECT_THAT(AsNode("REVOKE SELECT ON ks.by_v FROM ann"),
+              HasSubstr("through the grant on <table ks.u>. Revoke that grant first"));
+  EXPECT_THAT(AsNode("REVOKE SELECT ON ks.t FROM ann"),
+              HasSubstr("to the role team. Revoke that grant or that role first"));
+}
+
+TEST_F(RolesTest, TheBuiltInRolesReadNoRowsAndCannotBeChanged) {
+  EXPECT_EQ(AsNode("GRANT tholos_operator TO ann"), "OK");
+  EXPECT_EQ(As("ann", kRead), kRefused);
+  for (const char* statement :
+       {"SELECT * FROM system_auth.roles", "SELECT * FROM system_traces.sessions",
+        "GRANT tholos_operator TO team", "ALTER ROLE root WITH PASSWORD = 'mine'", "TRUNCATE ks.t"})
+    EXPECT_THAT(As("ann", statement), StartsWith("error")) << statement;
+  for (const char* statement :
+       {"DROP ROLE tholos_monitor", "ALTER ROLE tholos_monitor WITH LOGIN = true",
+        "CREATE ROLE tholos_operator", "GRANT SELECT ON ks.t TO tholos_operator",
+        "GRANT root TO tholos_operator"})
+    EXPECT_THAT(As("root", statement), StartsWith("error")) << statement;
+}
+
+// The stored tables of an unfinished upgrade are another implementation of the same statements.
+TEST(Roles, TheLogAndTheStoredTablesAgreeOnRandomStatements) {
+  const auto transcript = [](uint64_t seed, uint32_t level) {
+    MemoryNode node(QueryLimits(), true);
+    node.SetFormatLevel(level);
+    base::RandomStream random(seed);
+    const auto any = [&random](std::vector<std::string> of) { return of[random.Below(of.size())]; };
+    const auto run = [&node](const std::string& statement) {
+      return statement + "\n" + Show(node.Execute(statement, {.who = Identity::Node()})) + "\n";
+    };
+    std::string text =
+        run("CREATE KEYSPACE ks WITH replication = {'class': 'SimpleStrategy', "
+            "'replication_factor': 1}");
+    for (int step = 0; step < 150; ++step) {
+      const std::string role = any({"a", "b", "c"});
+      const std::string other = any({"a", "b", "c"});
+      const std::string grant = any({"SELECT ON ks.t", "ALL ON ks.t", "MODIFY ON KEYSPACE ks",
+                                     "ALTER ON ROLE " + other, other});
+      text += run(any({"CREATE ROLE " + role, "CREATE ROLE " + role, "DROP ROLE " + role,
+                       "ALTER ROLE " + role + " WITH LOGIN = " + any({"true", "false"}),
+                       "GRANT " + grant + " TO " + role, "GRANT " + grant + " TO " + role,
+                       "REVOKE " + grant + " FROM " + role, "DROP TABLE ks.t",
+                       "CREATE TABLE ks.t (k int PRIMARY KEY)", "CREATE SERVICE LEVEL slow",
+                       "ATTACH SERVICE LEVEL slow TO " + role, "DROP SERVICE LEVEL slow"}));
+      for (const char* list : {"LIST ROLES", "LIST ROLES OF a", "LIST ALL PERMISSIONS",
+                               "LIST ALL ATTACHED SERVICE LEVELS"})
+        text += run(list);
+    }
+    return text;
+  };
+  for (uint64_t seed = 1; seed <= 5; ++seed)
+    EXPECT_EQ(transcript(seed, cluster::kRolesLevel), transcript(seed, cluster::kRolesLevel - 1));
 }
 
 TEST_F(RolesTest, NobodyMakesHimselfMoreThanHeIs) {
@@ -93,12 +163,6 @@ TEST_F(RolesTest, NobodyMakesHimselfMoreThanHeIs) {
   EXPECT_EQ(As("ann", "ALTER ROLE root WITH PASSWORD = 'mine'"), kOfSuperuser);
   EXPECT_EQ(As("ann", "GRANT root TO ann"), kOfSuperuser);
   EXPECT_EQ(As("ann", "DROP ROLE root"), kOfSuperuser);
-  EXPECT_EQ(As("ann", "UPDATE system_auth.roles SET is_superuser = true WHERE role = 'ann'"),
-            "error unauthorized: User ann has no MODIFY permission on <table system_auth.roles> or "
-            "any of its parents");
-  EXPECT_EQ(As("ann", "DROP TABLE system_auth.roles"),
-            "error unauthorized: User ann has no DROP permission on <table system_auth.roles> or "
-            "any of its parents");
   constexpr char kOwnStatus[] =
       "error unauthorized: You aren't allowed to alter your own superuser status or that of a role "
       "granted to you";
@@ -132,9 +196,7 @@ TEST_F(RolesTest, WhoMakesATableMayDoEverythingWithItUntilItIsDropped) {
 
 TEST_F(RolesTest, ARoleMayBeLimitedToDatacenters) {
   // There is one, so statements name no other.
-  EXPECT_EQ(AsNode("INSERT INTO system_auth.network_permissions (role, dcs) VALUES ('ann', "
-                   "{'elsewhere'})"),
-            "OK");
+  node_.roles.Edit({cluster::PutRole{"ann", {.datacenters = {"elsewhere"}}}});
   EXPECT_EQ(As("ann", "USE ks"),
             "error unauthorized: You do not have access to this datacenter (datacenter1)");
   EXPECT_EQ(AsNode("ALTER ROLE ann WITH ACCESS TO DATACENTERS {'datacenter1'}"), "OK");
@@ -206,6 +268,11 @@ TEST(HidePassword, LeavesOutWhatIsSecret) {
   EXPECT_EQ(HidePassword("/* */ alter user a with password 'x'"),
             "/* */ alter user a with password");
   EXPECT_EQ(HidePassword("SELECT password FROM t"), "SELECT password FROM t");
+  for (const char* line :
+       {"create role a with password = 'x';", "USE k; ALTER USER a WITH PASSWORD 'x",
+        "  AND password=$$x$$", "CREATE ROL a WITH HASHED PASSWORD = 'x'"})
+    EXPECT_TRUE(MayHavePassword(line)) << line;
+  EXPECT_FALSE(MayHavePassword("SELECT password FROM t WHERE k = 'x'"));
 }
 
 TEST(Resources, KeepTheirNames) {

@@ -1,4 +1,4 @@
-// CANCEL STATEMENT and CANCEL STATEMENTS OF. A role may cancel its own reads, and a superuser all.
+// CANCEL STATEMENT and CANCEL STATEMENTS OF. A role may cancel its own reads, and a superuser or an operator all.
 #include "absl/strings/numbers.h"
 #include "base/status_macros.h"
 #include "cql/auth/roles.h"
@@ -18,9 +18,10 @@ class CancelPlan final : public Plan {
   base::Task<absl::Status> Execute(Request& request) const override {
     const Services& services = *request.services;
     const auth::Needs of_others{.superusers_only =
-                                    "Only superusers can cancel the statements of another role"};
-    const absl::Status may =
-        co_await services.roles->Check(request.who, of_others, request.routing.deadline);
+                                    "Only superusers and members of tholos_operator can cancel the "
+                                    "statements of another role",
+                                .duty = auth::Duty::kOperator};
+    const absl::Status may = services.roles->Check(request.who, of_others);
     CancelFilter filter = filter_;
     if (absl::IsPermissionDenied(may) && filter.role.empty()) filter.role = request.who.role;
     if (!may.ok() && filter.role != request.who.role) co_return may;

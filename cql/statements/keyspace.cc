@@ -190,7 +190,9 @@ absl::StatusOr<PlanPtr> Analyze(const AlterKeyspaceStatement& statement, Analysi
         spec.warnings.push_back(std::move(warning));
     }
   }
-  if (follows_ring && change.replication) {
+  if (name == cluster::kRolesKeyspace && context->state->schema().FindKeyspace(name) == nullptr) {
+    spec.warnings = {"This changes nothing: every node has all roles, in the metadata log"};
+  } else if (follows_ring && change.replication) {
     spec.warnings = {base::StrCat("The replication of ", name,
                                   " follows the ring by itself. A factor can be raised as far as "
                                   "there are nodes, and cannot be lowered below its default")};

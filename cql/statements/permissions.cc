@@ -6,13 +6,12 @@
 #include <utility>
 #include <vector>
 
-#include "absl/container/flat_hash_set.h"
 #include "absl/strings/str_join.h"
 #include "base/errors.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
-#include "cql/auth/roles.h"
 #include "cql/rows.h"
+#include "cql/statements/role_plan.h"
 #include "cql/statements/statements.h"
 #include "cql/system_tables.h"
 #include "data/schema/views.h"
@@ -38,14 +37,11 @@ absl::StatusOr<Resource> Resolve(const ResourceName& resource, const AnalysisCon
   return Resource::Table(std::move(keyspace), resource.name.name);
 }
 
-// Roles are looked for when the statement runs.
-bool Exists(const Resource& resource, const data::Schema& schema) {
-  if (!resource.name.empty() && !resource.keyspace.empty()) {
-    return schema.FindTable(resource.keyspace, resource.name) != nullptr ||
-           schema.FindView(resource.keyspace, resource.name) != nullptr ||
-           FindSystemTable(resource.keyspace, resource.name) != nullptr;
-  }
-  return resource.keyspace.empty() || KeyspaceExists(schema, resource.keyspace);
+// Whether `who` sees what others may do: superusers, and roles that have DESCRIBE on all roles.
+bool SeesAllRoles(const Request& request) {
+  return request.services->roles
+      ->Check(request.who, auth::To(Permission::kDescribe, Resource::AllRoles()))
+      .ok();
 }
 
 std::vector<ResultColumn> Columns(std::string table,
@@ -60,71 +56,76 @@ std::vector<ResultColumn> Columns(std::string table,
 
 // ---- GRANT and REVOKE ----
 
-class GrantPermissionsPlan final : public Plan {
+class GrantPermissionsPlan final : public RolePlan {
  public:
   GrantPermissionsPlan(GrantPermissionsStatement statement, Resource resource,
-                       PermissionSet permissions, Needs needs, data::ViewPtr view)
-      : statement_(std::move(statement)),
+                       PermissionSet permissions, Needs needs)
+      : RolePlan(statement.revoke ? "revoke" : "grant", std::move(needs)),
+        statement_(std::move(statement)),
         resource_(std::move(resource)),
-        permissions_(permissions),
-        needs_(std::move(needs)),
-        view_(std::move(view)) {}
-
-  base::Task<absl::Status> Execute(Request& request) const override {
-    auth::Roles& roles = *request.services->roles;
-    const base::Deadline deadline = request.routing.deadline;
-    const std::string& grantee = statement_.grantee.name;
-    const bool revoke = statement_.revoke;
-    std::vector<std::string> names = {grantee};
-    if (resource_.kind == Resource::Kind::kRole) names.push_back(resource_.name);
-    for (const std::string& name : names) {
-      THOLOS_CO_ASSIGN_OR_RETURN(const auto found, co_await roles.store().Find(name, deadline));
-      if (found) continue;
-      co_return base::InvalidRequest(
-          name == grantee ? base::StrCat("Role ", name, " doesn't exist")
-                          : base::StrCat("Resource ", resource_.Shown(), " doesn't exist"));
-    }
-    THOLOS_CO_RETURN_IF_ERROR(co_await roles.store().MakeTables(deadline));
-    THOLOS_CO_ASSIGN_OR_RETURN(const auto stored,
-                               co_await roles.store().Permissions(grantee, deadline));
-    PermissionSet before;
-    for (const auto& each : stored) {
-      if (each.resource == resource_.Stored()) before = each.permissions;
-    }
-    const PermissionSet in_vain = revoke ? permissions_ - before : permissions_ & before;
-    // An earlier REVOKE that has timed out may not have reached every datacenter.
-    const PermissionSet changed = revoke ? permissions_ : permissions_ - in_vain;
-    if (!changed.empty()) {
-      THOLOS_CO_RETURN_IF_ERROR(
-          co_await roles.store().SetPermissions(grantee, {resource_}, changed, !revoke, deadline));
-      roles.Forget();
-    }
-    if (!in_vain.empty() && statement_.permissions != PermissionSet::All()) {
-      request.result.warnings.push_back(
-          base::StrCat("Role '", grantee, "' was ", revoke ? "not" : "already", " granted ",
-                       absl::StrJoin(in_vain.List(), ", ",
-                                     [](std::string* out, Permission permission) {
-                                       out->append(auth::PermissionName(permission));
-                                     }),
-                       " on ", resource_.Shown()));
-    }
-    if (view_ != nullptr) {
-      request.result.warnings.push_back(
-          base::StrCat("This does not change who may use the materialized view ",
-                       view_->shown->QualifiedName(), ", which has the permissions of its table. ",
-                       revoke ? "Revoke" : "Grant", " them on ", view_->table->QualifiedName()));
-    }
-    co_return absl::OkStatus();
-  }
-  std::string_view kind() const override { return statement_.revoke ? "revoke" : "grant"; }
-  const Needs& needs() const override { return needs_; }
+        permissions_(permissions) {}
 
  private:
+  const std::string& grantee() const { return statement_.grantee.name; }
+
+  absl::StatusOr<cluster::RoleEdits> EditsOf(const Step& step) const override {
+    THOLOS_RETURN_IF_ERROR(CheckNotBuiltIn(step.book, grantee()));
+    const cluster::Role* const role = step.book.roles.Find(grantee());
+    if (role == nullptr)
+      return base::InvalidRequest(base::StrCat("Role ", grantee(), " doesn't exist"));
+    if (resource_.kind == Resource::Kind::kRole
+            ? auth::FindRole(step.book, resource_.name) == nullptr
+            : !ResourceExists(resource_, step.schema))
+      return base::InvalidRequest(base::StrCat("Resource ", resource_.Shown(), " doesn't exist"));
+    const bool revoke = statement_.revoke;
+    const PermissionSet before = auth::GrantOf(*role, resource_.Stored());
+    const PermissionSet after = revoke ? before - permissions_ : before | permissions_;
+    const PermissionSet in_vain = revoke ? permissions_ - before : permissions_ & before;
+    if (!in_vain.empty() && statement_.permissions != PermissionSet::All())
+      step.warnings.push_back(base::StrCat("Role '", grantee(), "' was ",
+                                           revoke ? "not" : "already", " granted ", in_vain.Shown(),
+                                           " on ", resource_.Shown()));
+    const data::ViewPtr view = step.schema.FindView(resource_.keyspace, resource_.name);
+    if (revoke) {
+      THOLOS_RETURN_IF_ERROR(CheckNothingRemains(step, view, /*changes=*/before != after));
+    } else if (view != nullptr) {
+      step.warnings.push_back(base::StrCat(
+          "This does not change who may use the materialized view ", view->shown->QualifiedName(),
+          ", which has the permissions of its table. Grant them on ",
+          view->table->QualifiedName()));
+    }
+    if (before == after) return cluster::RoleEdits();
+    return cluster::RoleEdits{cluster::SetGrant{grantee(), resource_.Stored(), after.bits()}};
+  }
+
+  // A REVOKE must not look as if it had ended an access that goes on. A role may still exchange a grant of its own for that of a group.
+  absl::Status CheckNothingRemains(const Step& step, const data::ViewPtr& view,
+                                   bool changes) const {
+    const Resource used =
+        view == nullptr ? resource_ : Resource::Table(resource_.keyspace, view->table->name);
+    const std::vector<std::string> covering = auth::Need(Permission::kSelect, used).granted_on;
+    for (const auto& [holder, role] : auth::Rights::Of(step.book, grantee()).roles) {
+      for (const std::string& stored : covering) {
+        const PermissionSet left = auth::GrantOf(*role, stored) & permissions_;
+        const bool is_own = holder == grantee();
+        if (left.empty() || (is_own && stored == resource_.Stored())) continue;
+        const std::string remains =
+            base::StrCat(left.Shown(), " on ", resource_.Shown(), " through the grant on ",
+                         Resource::FromStored(stored).value_or(used).Shown(),
+                         is_own ? "" : " to the role " + holder);
+        if (is_own || !changes)
+          return base::InvalidRequest(
+              base::StrCat(grantee(), " would keep ", remains, ". Revoke that ",
+                           is_own ? "grant" : "grant or that role", " first"));
+        step.warnings.push_back(base::StrCat(grantee(), " keeps ", remains));
+      }
+    }
+    return absl::OkStatus();
+  }
+
   const GrantPermissionsStatement statement_;
   const Resource resource_;
   const PermissionSet permissions_;  // that the resource has
-  const Needs needs_;
-  const data::ViewPtr view_;  // if the resource is one
 };
 
 // ---- LIST ROLES and USERS ----
@@ -147,57 +148,39 @@ class ListRolesPlan final : public Plan {
     set_result_columns(std::move(columns));
   }
 
+  // The built-in roles appear only among the roles of their members.
   base::Task<absl::Status> Execute(Request& request) const override {
-    auth::Roles& roles = *request.services->roles;
-    const base::Deadline deadline = request.routing.deadline;
-    THOLOS_CO_ASSIGN_OR_RETURN(const bool sees_all, co_await roles.SeesAll(request.who, deadline));
-    THOLOS_CO_ASSIGN_OR_RETURN(const auto all, co_await roles.store().All(deadline));
+    THOLOS_CO_ASSIGN_OR_RETURN(const auto book, co_await request.services->roles->Newest());
+    const bool sees_all = SeesAllRoles(request);
     const std::string& of = statement_.of ? statement_.of->name : request.who.role;
-    if (statement_.of) {
-      const bool exists = std::ranges::find(all, of, &auth::StoredRole::name) != all.end();
-      if (!exists) co_return DoesNotExist(Resource::Role(of));
-      if (!sees_all) {
-        THOLOS_CO_ASSIGN_OR_RETURN(const auto own,
-                                   co_await roles.RightsOf(request.who.role, deadline));
-        if (!own->roles.contains(of)) {
-          co_return auth::Unauthorized(
-              base::StrCat("You are not authorized to view roles granted to ", of));
-        }
-      }
-    }
-    const bool everybody = sees_all && !statement_.of;
-    const absl::flat_hash_set<std::string> shown =
-        everybody ? absl::flat_hash_set<std::string>() : RolesOf(of, all);
+    const auth::Rights shown = auth::Rights::Of(*book, of);
+    if (statement_.of && shown.own == nullptr) co_return DoesNotExist(Resource::Role(of));
+    if (statement_.of && !sees_all && !auth::Rights::Of(*book, request.who.role).roles.contains(of))
+      co_return auth::Unauthorized(
+          base::StrCat("You are not authorized to view roles granted to ", of));
     RowsResult& rows = request.result.result.emplace<RowsResult>();
     rows.columns = shared_result_columns();
-    for (const auth::StoredRole& role : all) {
-      if (statement_.users && !role.can_login) continue;
-      if (everybody || shown.contains(role.name)) Add(role, &rows);
+    if (sees_all && !statement_.of) {
+      book->roles.ForEach([&](const auto& name, const auto& role) { Add(name, role, &rows); });
+      co_return absl::OkStatus();
     }
+    for (const auto& [name, role] : shown.roles) {
+      if (statement_.recursive || name == of || std::ranges::count(shown.own->member_of, name) > 0)
+        Add(name, *role, &rows);
+    }
+    if (!statement_.of)
+      request.result.warnings.emplace_back(
+          "only your own roles are listed: all need DESCRIBE on ALL ROLES");
     co_return absl::OkStatus();
   }
   std::string_view kind() const override { return "list_roles"; }
   const Needs& needs() const override { return needs_; }
 
  private:
-  // The role and what it is a member of; NORECURSIVE: directly.
-  absl::flat_hash_set<std::string> RolesOf(const std::string& role,
-                                           const std::vector<auth::StoredRole>& all) const {
-    absl::flat_hash_set<std::string> found;
-    std::vector<std::string> left = {role};
-    while (!left.empty()) {
-      const std::string name = std::move(left.back());
-      left.pop_back();
-      if (!found.insert(name).second || (!statement_.recursive && name != role)) continue;
-      const auto at = std::ranges::find(all, name, &auth::StoredRole::name);
-      if (at != all.end()) left.insert(left.end(), at->member_of.begin(), at->member_of.end());
-    }
-    return found;
-  }
-
-  void Add(const auth::StoredRole& role, RowsResult* rows) const {
-    std::vector<data::Value> row = {role.name, data::EncodeBoolean(role.is_superuser)};
-    if (!statement_.users) row.emplace_back(data::EncodeBoolean(role.can_login));
+  void Add(const std::string& name, const cluster::Role& role, RowsResult* rows) const {
+    if (statement_.users && !role.can_login.value) return;
+    std::vector<data::Value> row = {name, data::EncodeBoolean(role.is_superuser.value)};
+    if (!statement_.users) row.emplace_back(data::EncodeBoolean(role.can_login.value));
     if (!statement_.users) row.emplace_back(data::EncodeList({}));  // as an empty map
     row.emplace_back(role.datacenters.empty() ? "ALL" : absl::StrJoin(role.datacenters, ", "));
     AddRow(row, rows);
@@ -224,26 +207,19 @@ class ListPermissionsPlan final : public Plan {
   }
 
   base::Task<absl::Status> Execute(Request& request) const override {
-    auth::Roles& roles = *request.services->roles;
-    const base::Deadline deadline = request.routing.deadline;
-    const std::vector<std::string> names = {statement_.of ? statement_.of->name : "", role_};
-    for (const std::string& name : names) {
-      if (name.empty()) continue;
-      THOLOS_CO_ASSIGN_OR_RETURN(const auto found, co_await roles.store().Find(name, deadline));
-      if (!found) co_return DoesNotExist(Resource::Role(name));
-    }
-    THOLOS_CO_RETURN_IF_ERROR(co_await CheckMaySee(request, roles));
-    THOLOS_CO_ASSIGN_OR_RETURN(const auto all,
-                               co_await roles.store().Permissions(std::nullopt, deadline));
-    auth::Rights::Ptr of;
-    if (statement_.of) {
-      THOLOS_CO_ASSIGN_OR_RETURN(of, co_await roles.ReadRights(statement_.of->name, deadline));
-    }
+    THOLOS_CO_ASSIGN_OR_RETURN(const auto book, co_await request.services->roles->Newest());
+    const std::string of = statement_.of ? statement_.of->name : "";
+    for (const std::string& name : {of, role_})
+      if (!name.empty() && auth::FindRole(*book, name) == nullptr)
+        co_return DoesNotExist(Resource::Role(name));
+    if (!SeesAllRoles(request) && !auth::Rights::Of(*book, request.who.role).roles.contains(of))
+      co_return auth::Unauthorized(base::StrCat("You are not authorized to view ",
+                                                of.empty() ? "everyone" : of, "'s permissions"));
     RowsResult rows;
     rows.columns = shared_result_columns();
-    for (const auth::StoredPermissions& each : all) {
-      if (of == nullptr || of->roles.contains(each.role)) Add(each, &rows);
-    }
+    if (of.empty())
+      book->roles.ForEach([&](const auto& name, const auto& role) { Add(name, role, &rows); });
+    for (const auto& [name, role] : auth::Rights::Of(*book, of).roles) Add(name, *role, &rows);
     if (rows.row_count > 0) request.result.result = std::move(rows);
     co_return absl::OkStatus();
   }
@@ -251,29 +227,16 @@ class ListPermissionsPlan final : public Plan {
   const Needs& needs() const override { return needs_; }
 
  private:
-  base::Task<absl::Status> CheckMaySee(const Request& request, auth::Roles& roles) const {
-    const base::Deadline deadline = request.routing.deadline;
-    THOLOS_CO_ASSIGN_OR_RETURN(const bool sees_all, co_await roles.SeesAll(request.who, deadline));
-    if (sees_all) co_return absl::OkStatus();
-    if (!statement_.of) {
-      co_return auth::Unauthorized("You are not authorized to view everyone's permissions");
-    }
-    THOLOS_CO_ASSIGN_OR_RETURN(const auto own, co_await roles.RightsOf(request.who.role, deadline));
-    if (own->roles.contains(statement_.of->name)) co_return absl::OkStatus();
-    co_return auth::Unauthorized(
-        base::StrCat("You are not authorized to view ", statement_.of->name, "'s permissions"));
-  }
-
-  void Add(const auth::StoredPermissions& stored, RowsResult* rows) const {
-    if (!resources_.empty() && std::ranges::find(resources_, stored.resource) == resources_.end()) {
-      return;
-    }
-    const std::optional<Resource> resource = Resource::FromStored(stored.resource);
-    for (const Permission permission : (stored.permissions & statement_.permissions).List()) {
-      AddRow({stored.role, stored.role, resource ? resource->Shown() : stored.resource,
-              std::string(auth::PermissionName(permission))},
-             rows);
-    }
+  void Add(const std::string& name, const cluster::Role& role, RowsResult* rows) const {
+    role.grants.ForEach([&](const std::string& stored, uint32_t bits) {
+      if (!resources_.empty() && std::ranges::count(resources_, stored) == 0) return;
+      const std::optional<Resource> resource = Resource::FromStored(stored);
+      for (const Permission permission :
+           (PermissionSet::OfBits(bits) & statement_.permissions).List())
+        AddRow({name, name, resource ? resource->Shown() : stored,
+                std::string(auth::PermissionName(permission))},
+               rows);
+    });
   }
 
   const ListPermissionsStatement statement_;
@@ -292,7 +255,7 @@ absl::StatusOr<PlanPtr> Analyze(const GrantPermissionsStatement& statement,
     return base::SyntaxError(base::StrCat("Resource ", resource.Shown(),
                                           " does not support any of the requested permissions"));
   }
-  if (!Exists(resource, context->state->schema())) {
+  if (!ResourceExists(resource, context->state->schema())) {
     return base::InvalidRequest(base::StrCat("Resource ", resource.Shown(), " doesn't exist"));
   }
   if (!statement.revoke && auth::IsKeyspaceOfNodes(resource.keyspace) &&
@@ -305,9 +268,8 @@ absl::StatusOr<PlanPtr> Analyze(const GrantPermissionsStatement& statement,
   for (const Permission permission : permissions.List()) {
     needs.all.emplace_back(permission, resource);
   }
-  return PlanPtr(std::make_shared<GrantPermissionsPlan>(
-      statement, resource, permissions, std::move(needs),
-      context->state->schema().FindView(resource.keyspace, resource.name)));
+  return PlanPtr(
+      std::make_shared<GrantPermissionsPlan>(statement, resource, permissions, std::move(needs)));
 }
 
 absl::StatusOr<PlanPtr> Analyze(const ListRolesStatement& statement, AnalysisContext*) {
@@ -319,7 +281,7 @@ absl::StatusOr<PlanPtr> Analyze(const ListPermissionsStatement& statement,
   std::optional<Resource> resource;
   if (statement.resource) {
     THOLOS_ASSIGN_OR_RETURN(resource, Resolve(*statement.resource, *context));
-    if (!Exists(*resource, context->state->schema())) return DoesNotExist(*resource);
+    if (!ResourceExists(*resource, context->state->schema())) return DoesNotExist(*resource);
   }
   return PlanPtr(std::make_shared<ListPermissionsPlan>(statement, std::move(resource)));
 }

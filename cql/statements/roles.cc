@@ -2,6 +2,7 @@
 // Cassandra; that nobody but a superuser changes or gives away a role that is one, is not.
 #include <algorithm>
 #include <memory>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -10,9 +11,8 @@
 #include "base/errors.h"
 #include "base/status_macros.h"
 #include "base/strings.h"
-#include "cql/auth/anonymous_role.h"
 #include "cql/auth/password_hash.h"
-#include "cql/auth/roles.h"
+#include "cql/statements/role_plan.h"
 #include "cql/statements/statements.h"
 
 namespace tholos::cql {
@@ -44,171 +44,139 @@ absl::Status CheckOptions(const RoleOptions& options, const AnalysisContext& con
   return absl::OkStatus();
 }
 
-base::Task<absl::StatusOr<auth::RoleChange>> ToChange(RoleOptions options, auth::Roles& roles) {
-  auth::RoleChange change{.is_superuser = options.superuser,
-                          .can_login = options.login,
-                          .salted_hash = {},
-                          .datacenters = options.datacenters};
-  if (options.hashed) {
-    change.salted_hash = options.password;
-  } else if (options.password) {
-    THOLOS_CO_ASSIGN_OR_RETURN(change.salted_hash,
-                               co_await roles.Hash(*std::move(options.password)));
-  }
-  co_return change;
-}
-
-base::Task<absl::Status> DetachLevel(const Request& request, std::string role) {
-  auth::ServiceLevelStore levels(request.services->roles->store(), request.state->schema(),
-                                 request.routing.deadline);
-  co_return co_await levels.Detach(std::move(role));
-}
-
-class CreateRolePlan final : public Plan {
+// CREATE and ALTER ROLE.
+class RoleOptionsPlan : public RolePlan {
  public:
-  CreateRolePlan(CreateRoleStatement statement, Needs needs)
-      : statement_(std::move(statement)), needs_(std::move(needs)) {}
-
   base::Task<absl::Status> Execute(Request& request) const override {
-    auth::Roles& roles = *request.services->roles;
-    const base::Deadline deadline = request.routing.deadline;
-    const std::string& name = statement_.role.name;
-    THOLOS_CO_RETURN_IF_ERROR(co_await roles.store().MakeTables(deadline));
-    THOLOS_CO_ASSIGN_OR_RETURN(const auto found, co_await roles.store().Find(name, deadline));
-    if (found && statement_.if_not_exists) co_return absl::OkStatus();
-    if (found) co_return base::InvalidRequest(base::StrCat(name, " already exists"));
-    THOLOS_CO_ASSIGN_OR_RETURN(auth::RoleChange change,
-                               co_await ToChange(statement_.options, roles));
-    if (name == auth::Identity::kAnonymous) {
-      THOLOS_CO_RETURN_IF_ERROR(
-          co_await auth::SetAnonymousDropped(request.services->schema, false, deadline));
+    std::string salted_hash = options_.password.value_or("");
+    if (options_.password && !options_.hashed) {
+      THOLOS_CO_ASSIGN_OR_RETURN(salted_hash, co_await request.services->roles->Hash(salted_hash));
     }
-    THOLOS_CO_RETURN_IF_ERROR(co_await DetachLevel(request, name));
-    THOLOS_CO_RETURN_IF_ERROR(co_await roles.store().Create(name, std::move(change), deadline));
-    roles.Forget();
-    request.effects.possible = true;
-    co_return co_await roles.Made(request.who, {Resource::Role(name)}, deadline);
+    co_return co_await Change(request, std::move(salted_hash));
   }
-  std::string_view kind() const override { return "create_role"; }
-  const Needs& needs() const override { return needs_; }
+
+ protected:
+  RoleOptionsPlan(std::string_view kind, Needs needs, RoleOptions options)
+      : RolePlan(kind, std::move(needs)), options_(std::move(options)) {}
+
+  // A role that has LOGIN already keeps its connections.
+  cluster::Role WithOptions(cluster::Role role, const Step& step) const {
+    if (options_.superuser) role.is_superuser = {*options_.superuser, step.micros};
+    if (options_.login.value_or(false) && !role.can_login.value) role.login_granted = step.micros;
+    if (options_.login) role.can_login = {*options_.login, step.micros};
+    if (options_.password) role.salted_hash = {step.salted_hash, step.micros};
+    if (options_.datacenters) {
+      const std::set names(options_.datacenters->begin(), options_.datacenters->end());
+      role.datacenters = {names.begin(), names.end()};
+    }
+    return role;
+  }
 
  private:
-  const CreateRoleStatement statement_;
-  const Needs needs_;
+  const RoleOptions options_;
 };
 
-class AlterRolePlan final : public Plan {
+class CreateRolePlan final : public RoleOptionsPlan {
  public:
-  AlterRolePlan(AlterRoleStatement statement, Needs needs)
-      : statement_(std::move(statement)), needs_(std::move(needs)) {}
+  CreateRolePlan(const CreateRoleStatement& statement, Needs needs)
+      : RoleOptionsPlan("create_role", std::move(needs), statement.options),
+        name_(statement.role.name),
+        if_not_exists_(statement.if_not_exists) {}
 
+  // Applications create their roles at every start, which must work without the metadata log and without a hash.
   base::Task<absl::Status> Execute(Request& request) const override {
-    auth::Roles& roles = *request.services->roles;
-    const base::Deadline deadline = request.routing.deadline;
-    const std::string& name = statement_.role.name;
-    THOLOS_CO_ASSIGN_OR_RETURN(const auto found, co_await roles.store().Find(name, deadline));
-    if (!found && statement_.if_exists) co_return absl::OkStatus();
-    if (!found) co_return DoesNotExist(name, "Role ");
-    THOLOS_CO_RETURN_IF_ERROR(co_await roles.store().MakeTables(deadline));
-    THOLOS_CO_ASSIGN_OR_RETURN(auth::RoleChange change,
-                               co_await ToChange(statement_.options, roles));
-    if (found->can_login && change.can_login.value_or(false))
-      change.login_granted = found->login_granted;
-    THOLOS_CO_RETURN_IF_ERROR(co_await roles.store().Alter(name, std::move(change), deadline));
-    roles.Forget();
-    co_return absl::OkStatus();
+    const auth::RoleBook::Ptr book = request.services->roles->book();
+    if (if_not_exists_ && book != nullptr && book->in_log && book->roles.Find(name_) != nullptr)
+      return base::Task<absl::Status>::Ready(absl::OkStatus());
+    return RoleOptionsPlan::Execute(request);
   }
-  std::string_view kind() const override { return "alter_role"; }
-  const Needs& needs() const override { return needs_; }
 
  private:
-  const AlterRoleStatement statement_;
-  const Needs needs_;
+  absl::StatusOr<cluster::RoleEdits> EditsOf(const Step& step) const override {
+    THOLOS_RETURN_IF_ERROR(CheckNotBuiltIn(step.book, name_));
+    if (step.book.roles.Find(name_) != nullptr) {
+      if (if_not_exists_) return cluster::RoleEdits();
+      return base::InvalidRequest(base::StrCat(name_, " already exists"));
+    }
+    const cluster::Role blank{{false, step.micros}, {false, step.micros}, {"", step.micros}};
+    cluster::RoleEdits edits =
+        step.request.services->roles->GrantsOfCreator(step.request.who, {Resource::Role(name_)});
+    edits.emplace_back(cluster::PutRole{name_, WithOptions(blank, step)});
+    return edits;
+  }
+
+  const std::string name_;
+  const bool if_not_exists_;
 };
 
-class DropRolePlan final : public Plan {
+class AlterRolePlan final : public RoleOptionsPlan {
+ public:
+  AlterRolePlan(const AlterRoleStatement& statement, Needs needs)
+      : RoleOptionsPlan("alter_role", std::move(needs), statement.options),
+        name_(statement.role.name),
+        if_exists_(statement.if_exists) {}
+
+ private:
+  absl::StatusOr<cluster::RoleEdits> EditsOf(const Step& step) const override {
+    THOLOS_RETURN_IF_ERROR(CheckNotBuiltIn(step.book, name_));
+    if (const cluster::Role* role = step.book.roles.Find(name_))
+      return cluster::RoleEdits{cluster::PutRole{name_, WithOptions(*role, step)}};
+    if (if_exists_) return cluster::RoleEdits();
+    return DoesNotExist(name_, "Role ");
+  }
+
+  const std::string name_;
+  const bool if_exists_;
+};
+
+class DropRolePlan final : public RolePlan {
  public:
   DropRolePlan(DropRoleStatement statement, Needs needs)
-      : statement_(std::move(statement)), needs_(std::move(needs)) {}
-
-  base::Task<absl::Status> Execute(Request& request) const override {
-    auth::Roles& roles = *request.services->roles;
-    const base::Deadline deadline = request.routing.deadline;
-    const std::string& name = statement_.role.name;
-    THOLOS_CO_ASSIGN_OR_RETURN(auto found, co_await roles.store().Find(name, deadline));
-    if (!found && statement_.if_exists) co_return absl::OkStatus();
-    if (!found) co_return DoesNotExist(name);
-    if (request.who.role == name) {
-      co_return base::InvalidRequest("Cannot DROP primary role for current login");
-    }
-    THOLOS_CO_RETURN_IF_ERROR(co_await roles.store().MakeTables(deadline));
-    if (name == auth::Identity::kAnonymous) {
-      THOLOS_CO_RETURN_IF_ERROR(
-          co_await auth::SetAnonymousDropped(request.services->schema, true, deadline));
-    }
-    THOLOS_CO_RETURN_IF_ERROR(co_await roles.store().Drop(*std::move(found), deadline));
-    roles.Forget();
-    request.effects.possible = true;
-    co_return co_await DetachLevel(request, name);
-  }
-  std::string_view kind() const override { return "drop_role"; }
-  const Needs& needs() const override { return needs_; }
+      : RolePlan("drop_role", std::move(needs)), statement_(std::move(statement)) {}
 
  private:
+  absl::StatusOr<cluster::RoleEdits> EditsOf(const Step& step) const override {
+    const std::string& name = statement_.role.name;
+    THOLOS_RETURN_IF_ERROR(CheckNotBuiltIn(step.book, name));
+    if (step.book.roles.Find(name) == nullptr) {
+      if (statement_.if_exists) return cluster::RoleEdits();
+      return DoesNotExist(name);
+    }
+    if (step.request.who.role == name)
+      return base::InvalidRequest("Cannot DROP primary role for current login");
+    return cluster::RoleEdits{cluster::DropRole{name}};
+  }
+
   const DropRoleStatement statement_;
-  const Needs needs_;
 };
 
-class GrantRolePlan final : public Plan {
+class GrantRolePlan final : public RolePlan {
  public:
   GrantRolePlan(GrantRoleStatement statement, Needs needs)
-      : statement_(std::move(statement)), needs_(std::move(needs)) {}
-
-  base::Task<absl::Status> Execute(Request& request) const override {
-    auth::Roles& roles = *request.services->roles;
-    const base::Deadline deadline = request.routing.deadline;
-    const std::string& role = statement_.role.name;
-    const std::string& grantee = statement_.grantee.name;
-    const std::vector<std::string> names = {role, grantee};
-    std::vector<std::string> member_of;  // the grantee
-    for (const std::string& name : names) {
-      THOLOS_CO_ASSIGN_OR_RETURN(auto found, co_await roles.store().Find(name, deadline));
-      if (!found) co_return DoesNotExist(name);
-      member_of = std::move(found->member_of);
-    }
-    if (statement_.revoke) {
-      if (std::ranges::find(member_of, role) == member_of.end()) {
-        co_return base::InvalidRequest(base::StrCat(grantee, " is not a member of ", role));
-      }
-    } else {
-      THOLOS_CO_RETURN_IF_ERROR(co_await CheckNoCircle(roles, deadline));
-    }
-    THOLOS_CO_RETURN_IF_ERROR(co_await roles.store().MakeTables(deadline));
-    THOLOS_CO_RETURN_IF_ERROR(
-        co_await roles.store().SetMember(role, grantee, !statement_.revoke, deadline));
-    roles.Forget();
-    co_return absl::OkStatus();
-  }
-  std::string_view kind() const override { return statement_.revoke ? "revoke" : "grant"; }
-  const Needs& needs() const override { return needs_; }
+      : RolePlan(statement.revoke ? "revoke" : "grant", std::move(needs)),
+        statement_(std::move(statement)) {}
 
  private:
-  base::Task<absl::Status> CheckNoCircle(auth::Roles& roles, base::Deadline deadline) const {
-    const std::string& role = statement_.role.name;
+  absl::StatusOr<cluster::RoleEdits> EditsOf(const Step& step) const override {
+    const std::string& group = statement_.role.name;
     const std::string& grantee = statement_.grantee.name;
-    const std::vector<std::pair<std::string, std::string>> either = {{grantee, role},
-                                                                     {role, grantee}};
-    for (const auto& [member, group] : either) {
-      THOLOS_CO_ASSIGN_OR_RETURN(const auto rights, co_await roles.ReadRights(member, deadline));
-      if (rights->roles.contains(group)) {
-        co_return base::InvalidRequest(base::StrCat(member, " is a member of ", group));
-      }
+    for (const std::string& name : {group, grantee})
+      if (auth::FindRole(step.book, name) == nullptr) return DoesNotExist(name);
+    THOLOS_RETURN_IF_ERROR(CheckNotBuiltIn(step.book, grantee));
+    cluster::Role role = *step.book.roles.Find(grantee);
+    if (statement_.revoke) {
+      if (std::erase(role.member_of, group) == 0)
+        return base::InvalidRequest(base::StrCat(grantee, " is not a member of ", group));
+    } else {
+      for (const auto& [member, of] : {std::pair(grantee, group), {group, grantee}})
+        if (auth::Rights::Of(step.book, member).roles.contains(of))
+          return base::InvalidRequest(base::StrCat(member, " is a member of ", of));
+      role.member_of.insert(std::ranges::upper_bound(role.member_of, group), group);
     }
-    co_return absl::OkStatus();
+    return cluster::RoleEdits{cluster::PutRole{grantee, std::move(role)}};
   }
 
   const GrantRoleStatement statement_;
-  const Needs needs_;
 };
 
 }  // namespace

@@ -9,6 +9,7 @@
 
 #include "base/status_macros.h"
 #include "base/strings.h"
+#include "cql/auth/role_tables.h"
 #include "cql/auth/roles.h"
 #include "cql/statements/options.h"
 
@@ -36,21 +37,34 @@ bool IsSame(const SchemaChangeResult& change, const data::Schema& before,
               after.FindTable(change.keyspace, change.name));
 }
 
-// Whoever makes a keyspace or table may do everything with it; a new one of the same name begins
-// without the permissions that there were on the old one.
-base::Task<absl::Status> FollowWithPermissions(const SchemaChangeResult& change, Request& request) {
+// Whoever creates a keyspace or table may do everything with it.
+cluster::RoleEdits GrantsOfCreator(const SchemaChangeResult& change, const Request& request) {
   using auth::Resource;
-  std::vector<Resource> resources;
-  if (change.target == "KEYSPACE") {
-    resources = {Resource::Keyspace(change.keyspace), Resource::Functions(change.keyspace)};
-  } else if (change.target == "TABLE") {
-    resources = {Resource::Table(change.keyspace, change.name)};
-  }
-  auth::Roles& roles = *request.services->roles;
-  const base::Deadline deadline = request.routing.deadline;
-  if (resources.empty() || change.change == "UPDATED") co_return absl::OkStatus();
-  if (change.change == "DROPPED") co_return co_await roles.Dropped(std::move(resources), deadline);
-  co_return co_await roles.Made(request.who, std::move(resources), deadline);
+  std::vector<Resource> made;
+  if (change.change == "CREATED" && change.target == "KEYSPACE")
+    made = {Resource::Keyspace(change.keyspace), Resource::Functions(change.keyspace)};
+  if (change.change == "CREATED" && change.target == "TABLE")
+    made = {Resource::Table(change.keyspace, change.name)};
+  return request.services->roles->GrantsOfCreator(request.who, made);
+}
+
+// Once the log has the roles, the entry of the schema change does this.
+base::Task<absl::Status> FollowInStoredRoles(const SchemaChangeResult& change, Request& request) {
+  const cluster::RoleEdits grants = GrantsOfCreator(change, request);
+  if (grants.empty() && change.change != "DROPPED") co_return absl::OkStatus();
+  const auto follow = [&](const auth::RoleBook& book, const data::Schema& now, int64_t) {
+    cluster::RoleEdits edits = grants;
+    auth::RoleBook after = book;
+    if (!after.ForgetDropped(request.state->schema(), now)) return edits;
+    book.roles.ForEach([&](const std::string& name, const cluster::Role& role) {
+      role.grants.ForEach([&](const std::string& resource, uint32_t) {
+        if (after.roles.Find(name)->grants.Find(resource) == nullptr)
+          edits.emplace_back(cluster::SetGrant{name, resource});
+      });
+    });
+    return edits;
+  };
+  co_return (co_await request.services->roles->Apply(follow, request.routing.deadline)).status();
 }
 
 }  // namespace
@@ -77,7 +91,11 @@ base::Task<absl::Status> SchemaPlan::Execute(Request& request) const {
     *nothing_to_do = true;
     return current;
   };
-  const auto applied = co_await request.services->schema.Apply(std::move(change), deadline);
+  const auth::RoleBook::Ptr book = request.services->roles->book();
+  const bool has_stored_roles =
+      auth::HasRoleTables(request.state->schema()) && (book == nullptr || !book->in_log);
+  const auto applied = co_await request.services->schema.ApplyWithGrants(
+      std::move(change), GrantsOfCreator(spec_.result, request), deadline);
   if (!applied.ok() && may_go_unconfirmed && *nothing_to_do) {
     request.result.warnings.push_back(
         base::StrCat("It exists on this node, but the cluster has not confirmed that: ",
@@ -88,14 +106,17 @@ base::Task<absl::Status> SchemaPlan::Execute(Request& request) const {
   const std::vector<std::string>& warnings = *applied;
   if (*nothing_to_do) {
     // An option that is ignored changes nothing, and its warning matters all the more.
-    if (spec_.kind.starts_with("alter_") && !seems_done) request.result.warnings = spec_.warnings;
+    if (spec_.kind.starts_with("alter_") &&
+        (!seems_done || spec_.result.keyspace == cluster::kRolesKeyspace))
+      request.result.warnings = spec_.warnings;
     co_return absl::OkStatus();
   }
   request.result.warnings.insert(request.result.warnings.end(), warnings.begin(), warnings.end());
   request.result.result = spec_.result;
   request.result.warnings.insert(request.result.warnings.end(), spec_.warnings.begin(),
                                  spec_.warnings.end());
-  if (const absl::Status followed = co_await FollowWithPermissions(spec_.result, request);
+  if (!has_stored_roles) co_return absl::OkStatus();
+  if (const absl::Status followed = co_await FollowInStoredRoles(spec_.result, request);
       !followed.ok()) {
     request.result.warnings.push_back(base::StrCat(
         "It is done, but the permissions on it could not be changed: ", followed.message()));

@@ -1,13 +1,10 @@
 // CREATE, ALTER, DROP, ATTACH, DETACH and LIST of service levels. The results have ScyllaDB's columns.
-#include "cql/auth/service_levels.h"
-
-#include <set>
-
 #include "absl/strings/ascii.h"
 #include "absl/strings/numbers.h"
 #include "base/status_macros.h"
-#include "cql/auth/roles.h"
+#include "cql/auth/role_rows.h"
 #include "cql/rows.h"
+#include "cql/statements/role_plan.h"
 #include "cql/statements/statements.h"
 #include "cql/text.h"
 #include "data/types/duration.h"
@@ -41,12 +38,62 @@ absl::StatusOr<data::Value> LevelOptionValue(const std::string& name, const Lite
   return ErrorAt(value.position, "workload_type must be 'interactive', 'batch' or 'unspecified'");
 }
 
-class ServiceLevelPlan final : public Plan {
+// Returns whether the statement has anything to do.
+absl::StatusOr<bool> CheckLevelNames(const ServiceLevelStatement& statement,
+                                     const auth::RoleBook& book) {
+  const std::string& role = statement.role.name;
+  const std::string& level = statement.level.name;
+  THOLOS_RETURN_IF_ERROR(CheckNotBuiltIn(book, role));
+  if (!role.empty() && book.roles.Find(role) == nullptr)
+    return base::InvalidRequest(base::StrCat("Role ", role, " doesn't exist"));
+  const bool exists = book.levels.Find(level) != nullptr;
+  if (level.empty() || exists != (statement.kind == ServiceLevelStatement::Kind::kCreate))
+    return true;
+  if (statement.conditional) return false;
+  return base::InvalidRequest(
+      base::StrCat("Service level ", level, exists ? " already exists" : " doesn't exist"));
+}
+
+class ChangeLevelPlan final : public RolePlan {
   using enum ServiceLevelStatement::Kind;
 
  public:
-  ServiceLevelPlan(ServiceLevelStatement statement, LevelOptions options)
-      : statement_(std::move(statement)), options_(std::move(options)) {
+  ChangeLevelPlan(ServiceLevelStatement statement, LevelOptions options)
+      : RolePlan("service_level",
+                 {.superusers_only = "Only superusers can change or attach service levels"}),
+        statement_(std::move(statement)),
+        options_(std::move(options)) {}
+
+ private:
+  absl::StatusOr<cluster::RoleEdits> EditsOf(const Step& step) const override {
+    THOLOS_ASSIGN_OR_RETURN(const bool has_work, CheckLevelNames(statement_, step.book));
+    if (!has_work) return cluster::RoleEdits();
+    if (step.request.state->transition().format_level < kServiceLevelsLevel)
+      return base::InvalidRequest(
+          "service levels need all nodes upgraded to release 0.6, and no hold: see `tholos "
+          "upgrade`");
+    const std::string& name = statement_.level.name;
+    if (statement_.kind == kDrop) return cluster::RoleEdits{cluster::DropLevel{name}};
+    if (statement_.kind == kAttach || statement_.kind == kDetach) {
+      cluster::Role role = *step.book.roles.Find(statement_.role.name);
+      role.service_level = statement_.kind == kAttach ? name : "";
+      return cluster::RoleEdits{cluster::PutRole{statement_.role.name, std::move(role)}};
+    }
+    const cluster::ServiceLevel* const before = step.book.levels.Find(name);
+    auth::RoleRow row = auth::RowOfLevel(before == nullptr ? cluster::ServiceLevel() : *before);
+    for (const auto& [option, value] : options_) row[option] = value.value_or("");
+    return cluster::RoleEdits{cluster::PutLevel{name, auth::LevelOfRow(row)}};
+  }
+
+  const ServiceLevelStatement statement_;
+  const LevelOptions options_;
+};
+
+class ListLevelsPlan final : public Plan {
+  using enum ServiceLevelStatement::Kind;
+
+ public:
+  explicit ListLevelsPlan(ServiceLevelStatement statement) : statement_(std::move(statement)) {
     const auto column = [](const char* name, data::TypeId type = data::TypeId::kText) {
       return ResultColumn{"system_auth", "service_levels", name, data::DataType(type)};
     };
@@ -58,95 +105,57 @@ class ServiceLevelPlan final : public Plan {
     if (statement_.kind == kListEffective)
       set_result_columns(
           {column("service_level_option"), column("effective_service_level"), column("value")});
-    if (lists()) needs_ = auth::To(auth::Permission::kDescribe, auth::Resource::AllRoles());
   }
 
   base::Task<absl::Status> Execute(Request& request) const override {
-    auth::Roles& roles = *request.services->roles;
-    auth::ServiceLevelStore store(roles.store(), request.state->schema(), request.routing.deadline);
-    if (!role().empty()) {
-      THOLOS_CO_ASSIGN_OR_RETURN(const auto found,
-                                 co_await roles.store().Find(role(), request.routing.deadline));
-      if (!found) co_return base::InvalidRequest(base::StrCat("Role ", role(), " doesn't exist"));
-    }
-    if (!level().empty()) {
-      THOLOS_CO_ASSIGN_OR_RETURN(const auto found, co_await store.Levels(level()));
-      if (found.empty() != (statement_.kind == kCreate)) {
-        if (statement_.conditional) co_return absl::OkStatus();
-        co_return base::InvalidRequest(base::StrCat(
-            "Service level ", level(), found.empty() ? " doesn't exist" : " already exists"));
-      }
-    }
-    if (lists()) co_return co_await List(store, request);
-    if (request.state->transition().format_level < kServiceLevelsLevel)
-      co_return base::InvalidRequest(
-          "service levels need all nodes upgraded to release 0.6, and no hold: see `tholos "
-          "upgrade`");
-    THOLOS_CO_RETURN_IF_ERROR(co_await store.MakeTables());
-    THOLOS_CO_RETURN_IF_ERROR(co_await Change(store));
-    roles.Forget();
+    THOLOS_CO_ASSIGN_OR_RETURN(const auto book, co_await request.services->roles->Newest());
+    THOLOS_CO_RETURN_IF_ERROR(CheckLevelNames(statement_, *book).status());
+    RowsResult& rows = request.result.result.emplace<RowsResult>();
+    rows.columns = shared_result_columns();
+    statement_.kind == kListEffective ? ListEffective(*book, &rows) : ListTable(*book, &rows);
     co_return absl::OkStatus();
   }
-  std::string_view kind() const override {
-    return lists() ? "list_service_levels" : "service_level";
-  }
+  std::string_view kind() const override { return "list_service_levels"; }
   const auth::Needs& needs() const override { return needs_; }
 
  private:
-  bool lists() const { return !result_columns().empty(); }
-  const std::string& role() const { return statement_.role.name; }
-  const std::string& level() const { return statement_.level.name; }
-  static std::optional<std::string> IfGiven(const std::string& name) {
-    return name.empty() ? std::nullopt : std::optional(name);
+  void ListTable(const auth::RoleBook& book, RowsResult* rows) const {
+    const bool of_levels = statement_.kind == kList;
+    const std::string& key = of_levels ? statement_.level.name : statement_.role.name;
+    auth::ForEachRoleRow(
+        book, of_levels ? "service_levels" : "role_service_levels",
+        key.empty() ? std::nullopt : std::optional(key), [&](const auth::RoleRow& row) {
+          std::vector<data::Value> values;
+          for (const ResultColumn& column : result_columns())
+            values.push_back(row.contains(column.name) ? data::Value(row.at(column.name))
+                                                       : std::nullopt);
+          AddRow(values, rows);
+        });
   }
 
-  base::Task<absl::Status> Change(auth::ServiceLevelStore& store) const {
-    if (statement_.kind == kDrop) return store.Drop(level());
-    if (statement_.kind == kAttach) return store.Attach(role(), level());
-    if (statement_.kind == kDetach) return store.Detach(role());
-    return store.Set(level(), options_);
-  }
-
-  base::Task<absl::Status> List(auth::ServiceLevelStore& store, Request& request) const {
-    RowsResult& rows = request.result.result.emplace<RowsResult>();
-    rows.columns = shared_result_columns();
-    if (statement_.kind == kListEffective) co_return co_await ListEffective(store, request, &rows);
-    if (statement_.kind == kList) {
-      THOLOS_CO_ASSIGN_OR_RETURN(const auto levels, co_await store.Levels(IfGiven(level())));
-      for (const auth::ServiceLevel& each : levels) AddRow(each.ToRow(), &rows);
-    } else {
-      THOLOS_CO_ASSIGN_OR_RETURN(const auto attached, co_await store.Attached(IfGiven(role())));
-      for (const auto& [holder, name] : attached)
-        AddRow(std::vector<data::Value>{holder, name}, &rows);
-    }
-    co_return absl::OkStatus();
-  }
-
-  base::Task<absl::Status> ListEffective(auth::ServiceLevelStore& store, Request& request,
-                                         RowsResult* rows) const {
-    THOLOS_CO_ASSIGN_OR_RETURN(const auto rights, co_await request.services->roles->ReadRights(
-                                                      role(), request.routing.deadline));
+  void ListEffective(const auth::RoleBook& book, RowsResult* rows) const {
     std::vector<data::Value> workload = {"workload_type", std::nullopt, "unspecified"};
     std::vector<data::Value> timeout = {"timeout", std::nullopt, std::nullopt};
     std::vector<data::Value> shares = {"shares", std::nullopt,
                                        base::StrCat(base::WorkOwner::kSharesMax)};
-    auth::ServiceLevel merged;
-    for (const std::string& member : std::set(rights->roles.begin(), rights->roles.end())) {
-      THOLOS_CO_ASSIGN_OR_RETURN(const auth::ServiceLevel own, co_await store.LevelOf(member));
-      if (own.workload > merged.workload) workload = {workload[0], own.name, own.ToRow()[2]};
-      if (own.timeout < merged.timeout)
-        timeout = {timeout[0], own.name,
-                   data::FormatDuration({.nanos = absl::ToInt64Nanoseconds(own.timeout)})};
-      if (own.shares < merged.shares) shares = {shares[0], own.name, base::StrCat(own.shares)};
-      merged.Merge(own);
+    cluster::ServiceLevel merged;
+    for (const auto& [member, role] : auth::Rights::Of(book, statement_.role.name).roles) {
+      const std::string& name = role->service_level;
+      const cluster::ServiceLevel* const own = book.levels.Find(name);
+      if (own == nullptr) continue;
+      if (own->workload > merged.workload)
+        workload = {workload[0], name, auth::RowOfLevel(*own).at("workload_type")};
+      if (own->timeout < merged.timeout)
+        timeout = {timeout[0], name,
+                   data::FormatDuration({.nanos = absl::ToInt64Nanoseconds(own->timeout)})};
+      if (own->shares < merged.shares) shares = {shares[0], name, base::StrCat(own->shares)};
+      merged.Merge(*own);
     }
     for (const auto& row : {workload, timeout, shares}) AddRow(row, rows);
-    co_return absl::OkStatus();
   }
 
   const ServiceLevelStatement statement_;
-  const LevelOptions options_;
-  auth::Needs needs_{.superusers_only = "Only superusers can change or attach service levels"};
+  const auth::Needs needs_ = auth::To(auth::Permission::kDescribe, auth::Resource::AllRoles());
 };
 
 }  // namespace
@@ -163,7 +172,11 @@ absl::StatusOr<PlanPtr> Analyze(const ServiceLevelStatement& statement,
     if (!literal.has_value()) continue;
     THOLOS_ASSIGN_OR_RETURN(value, LevelOptionValue(name, *literal));
   }
-  return PlanPtr(std::make_shared<ServiceLevelPlan>(statement, std::move(options)));
+  using enum ServiceLevelStatement::Kind;
+  if (statement.kind == kList || statement.kind == kListAttached ||
+      statement.kind == kListEffective)
+    return PlanPtr(std::make_shared<ListLevelsPlan>(statement));
+  return PlanPtr(std::make_shared<ChangeLevelPlan>(statement, std::move(options)));
 }
 
 }  // namespace tholos::cql

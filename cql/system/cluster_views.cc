@@ -3,7 +3,9 @@
 #include <algorithm>
 
 #include "base/status_macros.h"
+#include "base/strings.h"
 #include "cql/auth/roles.h"
+#include "cql/statistics/normalize.h"
 
 namespace tholos::cql {
 namespace {
@@ -22,6 +24,27 @@ auth::Needs NeedsToSee(const RowCollector::Fields& row, const auth::Identity& wh
   if (table.empty()) resource = auth::Resource::AllTables(keyspace);
   if (keyspace.empty()) resource = auth::Resource::AllKeyspaces();
   return auth::To(auth::Permission::kSelect, resource);
+}
+
+// What a role that monitors sees of a row that it may not read. False: nothing.
+bool HideValues(const std::string& view, size_t number, RowCollector::Fields* row) {
+  if (view == "hot_partitions" || view == "large_partitions") return false;
+  if (row->contains("last_error")) (*row)["last_error"] = "(hidden)";
+  if (view == "running_statements") (*row)["query"] = NormalizeStatement((*row)["query"]);
+  if (view != "findings") return true;
+  std::string& key = (*row)["partition_key"];
+  if (HideValuesOfFinding(!key.empty(), &(*row)["evidence"])) row->erase("commands");
+  if (!key.empty()) key = base::StrCat("(hidden ", number, ")");
+  return true;
+}
+
+std::string HiddenRowsWarning(const std::string& view) {
+  if (view == "jobs")
+    return "jobs that have had errors are hidden: that needs SELECT on all keyspaces";
+  if (view == "running_statements")
+    return "the statements of other roles are hidden: that needs the role tholos_monitor";
+  return base::StrCat(view == "findings" ? "findings" : "rows",
+                      " about tables that this role may not read are hidden");
 }
 
 SystemTablePtr HistoryView(const char* name, const char* comment) {
@@ -195,6 +218,12 @@ const std::vector<SystemTablePtr>& ClusterViews() {
   return *views;
 }
 
+bool HideValuesOfFinding(bool has_partition_key, std::string* evidence) {
+  const size_t rows = evidence->find(kRowsInEvidence);
+  evidence->resize(std::min({evidence->size(), rows, evidence->find(kErrorInEvidence)}));
+  return has_partition_key || rows != std::string::npos;
+}
+
 bool IsClusterView(const data::TableSchema& table) {
   return std::ranges::any_of(ClusterViews(),
                              [&table](const auto& view) { return view->id == table.id; });
@@ -206,20 +235,32 @@ base::Task<absl::Status> AddClusterViewRows(Request* request, RowCollector* out)
   const base::Deadline deadline = request->routing.deadline;
   THOLOS_CO_ASSIGN_OR_RETURN(ClusterViewRows view,
                              co_await services.cluster_views(out->table().name, deadline));
-  bool has_hidden = false;
-  for (const RowCollector::Fields& row : view.rows) {
-    const auth::Needs needs = NeedsToSee(row, request->who);
-    const absl::Status allowed = co_await services.roles->Check(request->who, needs, deadline);
-    if (!allowed.ok() && !absl::IsPermissionDenied(allowed)) co_return allowed;
-    if (allowed.ok()) out->Add(row);
-    has_hidden |= !allowed.ok();
+  const std::string& name = out->table().name;
+  const auto may = [&](const auth::Needs& needs) {
+    return services.roles->Check(request->who, needs).ok();
+  };
+  const bool monitors = may(auth::OfDuty(auth::Duty::kMonitor));
+  // A finding that is about no table may quote an error about any.
+  const bool hides_findings = name == "findings" && !may(auth::To(auth::Permission::kSelect,
+                                                                  auth::Resource::AllKeyspaces()));
+  bool has_hidden_rows = false;
+  bool has_hidden_values = false;
+  for (size_t i = 0; i < view.rows.size(); ++i) {
+    RowCollector::Fields& row = view.rows[i];
+    const bool allowed = may(NeedsToSee(row, request->who));
+    bool shown = allowed;
+    if (allowed ? hides_findings && !row.contains("keyspace_name") : monitors) {
+      const RowCollector::Fields whole = row;
+      shown = HideValues(name, i, &row);
+      has_hidden_values |= shown && row != whole;
+    }
+    if (shown) out->Add(row);
+    has_hidden_rows |= !shown;
     co_await base::YieldIfDue();
   }
-  if (has_hidden && out->table().name == "findings")
-    view.warnings.emplace_back("findings about tables that this role may not read are hidden");
-  if (has_hidden && out->table().name == "jobs")
-    view.warnings.emplace_back(
-        "jobs that have had errors are hidden: that needs SELECT on all keyspaces");
+  if (has_hidden_rows) view.warnings.push_back(HiddenRowsWarning(name));
+  if (has_hidden_values)
+    view.warnings.emplace_back("keys, literals and errors that this role may not read are hidden");
   std::vector<std::string>& warnings = request->result.warnings;
   for (std::string& warning : view.warnings)
     if (std::ranges::count(warnings, warning) == 0) warnings.push_back(std::move(warning));

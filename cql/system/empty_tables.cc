@@ -1,13 +1,10 @@
 // Tables that Cassandra always has and tools read, of what there is none of here:
-// no conditional write, no repair that is recorded, no role before one is made. They have no rows. One
-// that the schema has as well is the schema's: the tables of system_auth, once there are roles
-// (auth/role_store.h). Those of view builds get their rows in cql/system_tables.cc.
+// no conditional write, no repair that is recorded. They have no rows. Those of view builds get their rows in cql/system_tables.cc.
 #include "cql/system/row_collector.h"
 
 namespace tholos::cql {
 
 std::vector<SystemTablePtr> EmptyTables() {
-  constexpr std::string_view kAuth = "system_auth";
   constexpr std::string_view kDistributed = "system_distributed";
   return {
       MakeSystemTable(
@@ -41,21 +38,6 @@ std::vector<SystemTablePtr> EmptyTables() {
                        {"end_token", "text"},
                        {"keys_built", "bigint"},
                        {"last_token", "text"}}),
-      MakeSystemTable(kAuth, "network_permissions", Readers::kGranted, {.partition = 1},
-                      {{"role", "text"}, {"dcs", "frozen<set<text>>"}}),
-      MakeSystemTable(kAuth, "resource_role_permissons_index", Readers::kGranted,
-                      {.partition = 1, .clustering = 1}, {{"resource", "text"}, {"role", "text"}}),
-      MakeSystemTable(kAuth, "role_members", Readers::kGranted, {.partition = 1, .clustering = 1},
-                      {{"role", "text"}, {"member", "text"}}),
-      MakeSystemTable(
-          kAuth, "role_permissions", Readers::kGranted, {.partition = 1, .clustering = 1},
-          {{"role", "text"}, {"resource", "text"}, {"permissions", "frozen<set<text>>"}}),
-      MakeSystemTable(kAuth, "roles", Readers::kGranted, {.partition = 1},
-                      {{"role", "text"},
-                       {"can_login", "boolean"},
-                       {"is_superuser", "boolean"},
-                       {"member_of", "frozen<set<text>>"},
-                       {"salted_hash", "text"}}),
       MakeSystemTable(kDistributed, "parent_repair_history", Readers::kGranted, {.partition = 1},
                       {{"parent_id", "timeuuid"},
                        {"columnfamily_names", "frozen<set<text>>"},

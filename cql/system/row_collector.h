@@ -19,7 +19,7 @@ using SystemTablePtr = std::shared_ptr<const data::TableSchema>;
 
 // Who may read a table while permissions are enforced.
 enum class Readers : uint8_t {
-  kGranted,   // roles that have SELECT on it
+  kGranted,   // roles that have SELECT on it, and but for system_auth those that monitor
   kEveryRole  // It shows no values, or only the rows that the role may see.
 };
 
@@ -67,6 +67,11 @@ class RowCollector {
 // The tables of the cluster's members: system.local, .peers, .peers_v2.
 std::vector<SystemTablePtr> ClusterTables();
 void AddClusterRows(const Request& request, RowCollector* out);
+
+// The tables of system_auth. With a key, only its partition gets rows.
+std::vector<SystemTablePtr> RoleViews();
+void AddRoleRows(const Request& request, const std::optional<data::DecoratedKey>& key,
+                 RowCollector* out);
 
 // Tables that never have a row (empty_tables.cc).
 std::vector<SystemTablePtr> EmptyTables();

@@ -14,17 +14,18 @@ uint64_t TraceOwnerOf(const auth::Identity& who) {
   return base::Checksum64(who.role, static_cast<uint64_t>(who.login_granted.value_or(0)));
 }
 
-base::Task<absl::StatusOr<coordinator::ReadPage>> ReadTraces(std::string table,
-                                                             const Request* request,
+base::Task<absl::StatusOr<coordinator::ReadPage>> ReadTraces(std::string table, Request* request,
                                                              data::ReadCommand command) {
   const auth::Needs needs = auth::ToRead(coordinator::kTracesKeyspace, table);
-  const absl::Status granted =
-      co_await request->services->roles->Check(request->who, needs, request->routing.deadline);
+  const absl::Status granted = request->services->roles->Check(request->who, needs);
   if (!granted.ok() && !absl::IsPermissionDenied(granted)) co_return granted;
   // Nodes of earlier releases record no owner, and a driver asks any node for its trace.
   constexpr uint32_t kTraceOwnersLevel = 13;
   const bool id_suffices =
       command.key.has_value() && request->state->transition().format_level < kTraceOwnersLevel;
+  if (!granted.ok() && !command.key.has_value() && request->result.warnings.empty())
+    request->result.warnings.emplace_back(
+        "only your own traces are listed: all need SELECT on system_traces");
   THOLOS_CO_ASSIGN_OR_RETURN(
       coordinator::ReadPage page,
       co_await request->services->coordinator.Read(std::move(command), request->routing));

@@ -18,8 +18,7 @@ inline bool IsTraceTable(const data::TableSchema& table) {
 uint64_t TraceOwnerOf(const auth::Identity& who);
 
 // Reads one page, and removes the traces that the request's role may not see.
-base::Task<absl::StatusOr<coordinator::ReadPage>> ReadTraces(std::string table,
-                                                             const Request* request,
+base::Task<absl::StatusOr<coordinator::ReadPage>> ReadTraces(std::string table, Request* request,
                                                              data::ReadCommand command);
 
 }  // namespace tholos::cql

@@ -118,15 +118,37 @@ base::Task<absl::StatusOr<coordinator::ReadPage>> MemoryCoordinator::Read(
   co_return page;
 }
 
-base::Task<absl::StatusOr<std::vector<std::string>>> MemorySchemaService::Apply(Change change,
-                                                                                base::Deadline) {
+base::Task<absl::StatusOr<std::vector<std::string>>> MemoryRoleService::Apply(Change change,
+                                                                              base::Deadline) {
+  THOLOS_CO_ASSIGN_OR_RETURN(const cluster::RoleEdits edits,
+                             change(book, state_.Get()->schema(), clock_.WallMicros()));
+  Edit(edits);
+  co_return std::vector<std::string>();
+}
+
+base::Task<absl::StatusOr<uint32_t>> MemoryRoleService::CatchUp(base::Deadline) {
+  co_return state_.Get()->transition().format_level;
+}
+
+void MemoryRoleService::Edit(const cluster::RoleEdits& edits) {
+  for (const cluster::RoleEdit& edit : edits) book.Apply(edit);
+  holder().SetFromLog(std::make_shared<const cluster::RoleBook>(book));
+}
+
+base::Task<absl::StatusOr<std::vector<std::string>>> MemorySchemaService::ApplyWithGrants(
+    Change change, cluster::RoleEdits grants, base::Deadline) {
   const ring::ClusterState::Ptr current = state_.Get();
   THOLOS_CO_ASSIGN_OR_RETURN(data::Schema next, change(current->schema(), clock_.WallMicros()));
   THOLOS_CO_ASSIGN_OR_RETURN(next, data::WithViewsInStep(next, clock_.WallMicros()));
+  if (roles_.book.in_log && next.digest() != current->schema().digest()) {
+    roles_.book.ForgetDropped(current->schema(), next);
+    roles_.Edit(grants);
+  }
   std::vector<ring::NodeInfo> nodes;
   for (const auto& [id, node] : current->nodes()) nodes.push_back(node);
   state_.Set(ring::ClusterState::Make(current->epoch() + 1, std::move(nodes),
-                                      std::make_shared<const data::Schema>(std::move(next))));
+                                      std::make_shared<const data::Schema>(std::move(next)),
+                                      current->transition()));
   co_return std::vector<std::string>();
 }
 
@@ -162,11 +184,20 @@ MemoryNode::MemoryNode(QueryLimits limits, bool enforce_permissions) {
                                   .state = state,
                                   .coordinator = coordinator,
                                   .schema = schema,
+                                  .roles = roles,
                                   .metrics = metrics,
                                   .limits = limits,
                                   .local_node = NodeUuid(1),
                                   .cluster_name = "test",
                                   .enforce_permissions = enforce_permissions});
+}
+
+void MemoryNode::SetFormatLevel(uint32_t level) {
+  const ring::ClusterState::Ptr current = state.Get();
+  ring::Transition transition = current->transition();
+  transition.format_level = level;
+  state.Set(ring::ClusterState::Make(current->epoch() + 1, {MakeNode(1), MakeNode(2)},
+                                     current->schema_ptr(), std::move(transition)));
 }
 
 absl::StatusOr<QueryResult> MemoryNode::Kept(absl::StatusOr<QueryResult> result) {

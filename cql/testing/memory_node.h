@@ -57,21 +57,43 @@ class MemoryCoordinator final : public coordinator::Coordinator {
   std::map<data::TableId, std::map<data::DecoratedKey, data::Partition>> tables_;
 };
 
-class MemorySchemaService final : public cluster::SchemaService {
+// The log of one node, which applies changes at once.
+class MemoryRoleService final : public cluster::RoleService {
  public:
-  MemorySchemaService(const base::Clock& clock, ring::ClusterStateHolder& state)
+  MemoryRoleService(const base::Clock& clock, const ring::ClusterStateHolder& state)
       : clock_(clock), state_(state) {}
   base::Task<absl::StatusOr<std::vector<std::string>>> Apply(Change change,
                                                              base::Deadline deadline) override;
+  base::Task<absl::StatusOr<uint32_t>> CatchUp(base::Deadline deadline) override;
+  void Edit(const cluster::RoleEdits& edits);
+
+  cluster::RoleBook book;
+
+ private:
+  const base::Clock& clock_;
+  const ring::ClusterStateHolder& state_;
+};
+
+class MemorySchemaService final : public cluster::SchemaService {
+ public:
+  MemorySchemaService(const base::Clock& clock, ring::ClusterStateHolder& state,
+                      MemoryRoleService& roles)
+      : clock_(clock), state_(state), roles_(roles) {}
+  base::Task<absl::StatusOr<std::vector<std::string>>> ApplyWithGrants(
+      Change change, cluster::RoleEdits grants, base::Deadline deadline) override;
 
  private:
   const base::Clock& clock_;
   ring::ClusterStateHolder& state_;
+  MemoryRoleService& roles_;
 };
 
 class MemoryNode {
  public:
   explicit MemoryNode(QueryLimits limits = {}, bool enforce_permissions = false);
+
+  // It begins at the highest level.
+  void SetFormatLevel(uint32_t level);
 
   // On shard 0. The keyspace of USE is kept for the statements that follow.
   absl::StatusOr<QueryResult> Execute(std::string query, QueryOptions options = {});
@@ -88,7 +110,8 @@ class MemoryNode {
   base::Metrics metrics;
   ring::ClusterStateHolder state;
   MemoryCoordinator coordinator{world.clock()};
-  MemorySchemaService schema{world.clock(), state};
+  MemoryRoleService roles{world.clock(), state};
+  MemorySchemaService schema{world.clock(), state, roles};
   std::string keyspace;
   std::unique_ptr<QueryProcessor> processor;
 

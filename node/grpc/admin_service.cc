@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "absl/strings/ascii.h"
+#include "backup/schedule.h"
 #include "base/async/scope.h"
 #include "base/errors.h"
 #include "base/real/block_on.h"
@@ -15,6 +16,7 @@
 #include "data/schema/stored_tables.h"
 #include "data/schema/views.h"
 #include "node/errands.h"
+#include "node/grpc/admin_rights.h"
 #include "node/grpc/backup_calls.h"
 #include "node/grpc/health_calls.h"
 #include "node/grpc/metadata_calls.h"
@@ -275,7 +277,8 @@ class AdminService : public pb::Admin::CallbackService {
   grpc::ServerUnaryReactor* GetActivity(grpc::CallbackServerContext* call,
                                         const pb::GetActivityRequest* request,
                                         pb::GetActivityResponse* response) override {
-    return RunOrRelay(call, *request, *response);
+    return RunOrRelay(call, *request, *response, nullptr,
+                      std::bind_front(&AdminService::HideOtherTables, this, response));
   }
   grpc::ServerUnaryReactor* SetAutoCompaction(grpc::CallbackServerContext* call,
                                               const pb::SetAutoCompactionRequest* request,
@@ -338,6 +341,16 @@ class AdminService : public pb::Admin::CallbackService {
                                   pb::PurgeResponse* response) override {
     return Run(call, *request, RunPurge(deps_.node, *request, *response));
   }
+  grpc::ServerUnaryReactor* GetLogins(grpc::CallbackServerContext* call,
+                                      const pb::GetLoginsRequest* request,
+                                      pb::Logins* response) override {
+    return Run(call, *request, FillLogins(deps_.node, *response));
+  }
+  grpc::ServerUnaryReactor* OpenLogins(grpc::CallbackServerContext* call,
+                                       const pb::OpenLoginsRequest* request,
+                                       pb::Logins* response) override {
+    return Run(call, *request, RunOpenLogins(deps_.node, *request, *response));
+  }
   grpc::ServerUnaryReactor* Drain(grpc::CallbackServerContext* call,
                                   const pb::DrainRequest* request, pb::DrainResponse*) override {
     return RunBlocking(call, *request, [this] {
@@ -351,6 +364,38 @@ class AdminService : public pb::Admin::CallbackService {
   }
 
  private:
+  using ForCaller = std::function<void(const Caller&)>;
+
+  base::Task<absl::StatusOr<Caller>> Authorize(Claim claim,
+                                               const google::protobuf::Message& request) {
+    const std::string location = backup::Schedule::Of(*deps_.node.metadata().metadata()).location;
+    return deps_.logins.Authorize(
+        std::move(claim),
+        NeedsOfCall(request, location).value_or(cql::auth::OfDuty(cql::auth::Duty::kNone)));
+  }
+
+  // A role sees the builds of the tables that it may read or alter.
+  void HideOtherTables(pb::GetActivityResponse* response, const Caller& caller) {
+    using cql::auth::Permission;
+    cql::auth::Roles& roles = deps_.node.roles();
+    if (roles.Check(caller.who, cql::auth::OfDuty(cql::auth::Duty::kMonitor)).ok()) return;
+    const auto may_see = [&](const std::string& keyspace, const std::string& table) {
+      const auto resource = cql::auth::Resource::Table(keyspace, table);
+      return roles.Check(caller.who, To(Permission::kSelect, resource)).ok() ||
+             roles.Check(caller.who, To(Permission::kAlter, resource)).ok();
+    };
+    pb::GetActivityResponse own;
+    own.set_filtered(true);
+    for (const pb::IndexBuild& build : response->index_builds())
+      if (may_see(build.keyspace(), build.table())) *own.add_index_builds() = build;
+    for (const pb::ViewStatus& status : response->views()) {
+      const auto view = deps_.node.cluster()->schema().FindView(status.keyspace(), status.view());
+      if (view != nullptr && may_see(status.keyspace(), view->table->name))
+        *own.add_views() = status;
+    }
+    *response = std::move(own);
+  }
+
   // Where a loop's thread, or gRPC's, would be held up.
   grpc::ServerUnaryReactor* RunBlocking(grpc::CallbackServerContext* call,
                                         const google::protobuf::Message& request,
@@ -358,13 +403,14 @@ class AdminService : public pb::Admin::CallbackService {
     if (!RelayTarget(*call).empty()) return Finish(call, request, RefuseRelay());
     auto* reactor = call->DefaultReactor();
     base::SpawnDetached(deps_.executor.shard(0),
-                        AddErrand(reactor, ClaimOf(*call, request), std::move(work)));
+                        AddErrand(reactor, ClaimOf(*call, request), &request, std::move(work)));
     return reactor;
   }
   base::Task<void> AddErrand(grpc::ServerUnaryReactor* reactor, Claim claim,
+                             const google::protobuf::Message* request,
                              std::function<absl::Status()> work) {
     std::string call = claim.call;
-    const auto caller = co_await deps_.logins.CheckOperator(std::move(claim));
+    const auto caller = co_await Authorize(std::move(claim), *request);
     if (!caller.ok()) {
       reactor->Finish(ToGrpcStatus(caller.status()));
       co_return;
@@ -385,18 +431,24 @@ class AdminService : public pb::Admin::CallbackService {
   grpc::ServerUnaryReactor* RunOrRelay(grpc::CallbackServerContext* call,
                                        const google::protobuf::Message& request,
                                        google::protobuf::Message& response,
-                                       const google::protobuf::Message* audited = nullptr) {
+                                       const google::protobuf::Message* audited = nullptr,
+                                       ForCaller then = nullptr) {
     const google::protobuf::Message& shown = audited == nullptr ? request : *audited;
     std::string target = RelayTarget(*call);
     if (!target.empty() && !IsLocalSocket(call->peer())) return Finish(call, shown, RefuseRelay());
-    return Finish(call, shown, deps_.relayed.Run(std::move(target), request, response));
+    return Finish(call, shown, deps_.relayed.Run(std::move(target), request, response),
+                  std::move(then));
   }
   grpc::ServerUnaryReactor* Finish(grpc::CallbackServerContext* call,
                                    const google::protobuf::Message& request,
-                                   base::Task<absl::Status> task) {
+                                   base::Task<absl::Status> task, ForCaller then = nullptr) {
     auto* reactor = call->DefaultReactor();
+    // An audited request may be a temporary.
+    std::unique_ptr<google::protobuf::Message> copy(request.New());
+    copy->CopyFrom(request);
     base::SpawnDetached(deps_.executor.shard(0),
-                        FinishAfter(reactor, ClaimOf(*call, request), std::move(task)));
+                        FinishAfter(reactor, ClaimOf(*call, request), std::move(copy),
+                                    std::move(task), std::move(then)));
     return reactor;
   }
 
@@ -418,12 +470,14 @@ class AdminService : public pb::Admin::CallbackService {
   }
 
   base::Task<void> FinishAfter(grpc::ServerUnaryReactor* reactor, Claim claim,
-                               base::Task<absl::Status> task) {
+                               std::unique_ptr<google::protobuf::Message> request,
+                               base::Task<absl::Status> task, ForCaller then) {
     std::string call = claim.call;
-    const auto caller = co_await deps_.logins.CheckOperator(std::move(claim));
+    const auto caller = co_await Authorize(std::move(claim), *request);
     absl::Status status = caller.status();
     if (caller.ok()) {
       status = co_await std::move(task);
+      if (then != nullptr) then(*caller);
       deps_.logins.Record(*caller, std::move(call), status);
     }
     reactor->Finish(ToAdminStatus(status));

@@ -4,6 +4,7 @@
 #include <sstream>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
@@ -23,20 +24,30 @@ constexpr size_t kBearerBytes = sizeof(kBearer) - 1;
 constexpr char kClusterKey[] = "tholos-cluster-bin";
 constexpr char kCommonName[] = "x509_common_name";
 
-// As SASL PLAIN has it.
-absl::StatusOr<std::string> TokenOf(std::string_view authorization) {
+// As SASL PLAIN has them. Names and passwords may both have colons, so each reading that names a role counts, the longest name first.
+absl::StatusOr<std::vector<std::string>> TokensOf(std::string_view authorization,
+                                                  const cluster::RoleBook::Ptr& book) {
+  constexpr size_t kColonsMax = 16;
   std::string login;
   if (!absl::StartsWithIgnoreCase(base::ToAbsl(authorization), base::ToAbsl(kBasic)) ||
       !absl::Base64Unescape(base::ToAbsl(authorization.substr(kBasic.size())), &login)) {
     return absl::UnauthenticatedError(
         "the metadata `authorization` is not \"Basic \" and the base64 of NAME:PASSWORD");
   }
-  const size_t colon = login.find(':');
-  if (colon == std::string::npos)
+  const size_t first = login.find(':');
+  if (first == std::string::npos)
     return absl::UnauthenticatedError("the metadata `authorization` has no password");
-  std::string token(1, '\0');
-  token.append(login, 0, colon).push_back('\0');
-  return token.append(login, colon + 1);
+  const auto token = [&login](size_t colon) {
+    return '\0' + login.substr(0, colon) + '\0' + login.substr(colon + 1);
+  };
+  std::vector<std::string> tokens;
+  for (size_t colon = first, i = 0; book != nullptr && colon != std::string::npos && i < kColonsMax;
+       colon = login.find(':', colon + 1), ++i) {
+    const cluster::Role* const role = book->roles.Find(std::string_view(login).substr(0, colon));
+    if (role != nullptr && role->can_login.value) tokens.insert(tokens.begin(), token(colon));
+  }
+  if (tokens.empty()) tokens.push_back(token(first));
+  return tokens;
 }
 
 // "ipv4:10.0.0.1:50123" or "ipv6:%5B::1%5D:50123"; "unix:...": this machine.
@@ -92,9 +103,7 @@ base::Task<absl::StatusOr<Caller>> Logins::Identify(Claim claim) {
     THOLOS_CO_ASSIGN_OR_RETURN(caller.who, co_await deps_.authenticator.AuthenticateCertificate(
                                                *std::move(named), caller.host));
   } else if (!claim.authorization.empty()) {
-    THOLOS_CO_ASSIGN_OR_RETURN(std::string token, TokenOf(claim.authorization));
-    THOLOS_CO_ASSIGN_OR_RETURN(
-        caller.who, co_await deps_.authenticator.Authenticate(std::move(token), caller.host));
+    THOLOS_CO_ASSIGN_OR_RETURN(caller.who, co_await CheckBasic(claim.authorization, caller.host));
   } else if (IsLocalSocket(claim.peer)) {
     caller.who = cql::auth::Identity::Node();
   } else if (deps_.certificates_are_roles && !claim.certificate.empty()) {
@@ -114,13 +123,24 @@ base::Task<absl::StatusOr<Caller>> Logins::Identify(Claim claim) {
   co_return caller;
 }
 
+base::Task<absl::StatusOr<cql::auth::Identity>> Logins::CheckBasic(std::string authorization,
+                                                                   std::string host) {
+  THOLOS_CO_ASSIGN_OR_RETURN(auto tokens, TokensOf(authorization, deps_.roles.book()));
+  absl::StatusOr<cql::auth::Identity> who;
+  for (std::string& token : tokens) {
+    who = co_await deps_.authenticator.Authenticate(std::move(token), host);
+    if (!absl::IsUnauthenticated(who.status())) break;
+  }
+  co_return who;
+}
+
 base::Task<absl::Status> Logins::CheckAnonymous() const {
-  return deps_.anonymous.Admit(deps_.clock.Now() + kCheckTimeout);
+  return deps_.roles.AdmitAnonymous(deps_.clock.Now() + kCheckTimeout);
 }
 
 base::Task<bool> Logins::AdmitsAnonymous() const {
   if (deps_.authenticator.class_name().empty()) co_return false;
-  co_return (co_await deps_.anonymous.Admit(deps_.clock.Now() + kStatusCheckTimeout)).ok();
+  co_return (co_await deps_.roles.AdmitAnonymous(deps_.clock.Now() + kStatusCheckTimeout)).ok();
 }
 
 // Off the shard: a file is read, and a signature checked.
@@ -137,11 +157,10 @@ base::Task<absl::StatusOr<std::string>> Logins::RoleOfToken(std::string token) c
   co_return role;
 }
 
-base::Task<absl::StatusOr<Caller>> Logins::CheckOperator(Claim claim) {
+base::Task<absl::StatusOr<Caller>> Logins::Authorize(Claim claim, cql::auth::Needs needs) {
   const std::string call = claim.call;
   THOLOS_CO_ASSIGN_OR_RETURN(const Caller caller, co_await Identify(std::move(claim)));
-  const absl::Status allowed =
-      co_await deps_.queries.CheckOperator(caller.who, deps_.clock.Now() + kCheckTimeout);
+  const absl::Status allowed = deps_.roles.Check(caller.who, needs);
   if (allowed.ok()) co_return caller;
   Refused(caller, call, allowed);
   co_return allowed;

@@ -4,8 +4,8 @@
 //   authorization: Bearer <token>                       (rpc/tls/token.h)
 //
 // One that says nothing is the role that its certificate names, where certificates are roles, and else
-// `anonymous`, if that role exists (cql/auth/anonymous_role.h). Who comes through the node's socket file owns the node, and may do everything. What the role may do is decided by the plan of its
-// statement (cql/auth/roles.h), and here for what concerns the whole node.
+// `anonymous`, if that role exists. Who comes through the node's socket file owns the node, and may do everything. What the role may do is
+// decided by the plan of its statement (cql/auth/roles.h), or by admin_rights.h.
 #pragma once
 
 #include <grpcpp/server_context.h>
@@ -18,10 +18,9 @@
 #include "base/clock.h"
 #include "cluster/cluster_id.h"
 #include "cql/audit.h"
-#include "cql/auth/anonymous_role.h"
 #include "cql/auth/authenticator.h"
 #include "cql/auth/needs.h"
-#include "cql/query_processor.h"
+#include "cql/auth/roles.h"
 
 namespace tholos::node {
 
@@ -51,8 +50,7 @@ class Logins {
   struct Deps {
     const base::Clock& clock;
     cql::auth::Authenticator& authenticator;
-    cql::QueryProcessor& queries;
-    const cql::auth::AnonymousRole& anonymous;
+    cql::auth::Roles& roles;
     cql::AuditLog* audit = nullptr;  // null: none
     bool certificates_are_roles = false;
     // For tokens: where they are checked, and the PEM file of those who sign them; empty: there are none.
@@ -68,8 +66,8 @@ class Logins {
   // kUnauthenticated: he is not whom he says. kPermissionDenied: he says nothing, and there is no role for
   // such people.
   base::Task<absl::StatusOr<Caller>> Identify(Claim claim);
-  // OK: he may do what concerns the whole node.
-  base::Task<absl::StatusOr<Caller>> CheckOperator(Claim claim);
+  // The same, and kPermissionDenied unless the role has what the call needs.
+  base::Task<absl::StatusOr<Caller>> Authorize(Claim claim, cql::auth::Needs needs);
   // On a node that asks for passwords: OK if callers without a login are admitted.
   base::Task<absl::Status> CheckAnonymous() const;
   // Whether this node asks for passwords and is known to admit callers without one.
@@ -79,6 +77,8 @@ class Logins {
 
  private:
   base::Task<absl::StatusOr<std::string>> RoleOfToken(std::string token) const;
+  base::Task<absl::StatusOr<cql::auth::Identity>> CheckBasic(std::string authorization,
+                                                             std::string host);
   void Refused(const Caller& caller, std::string call, const absl::Status& why) const;
 
   const Deps deps_;

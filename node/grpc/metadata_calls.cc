@@ -2,6 +2,7 @@
 
 #include "base/errors.h"
 #include "base/status_macros.h"
+#include "cluster/follower.h"
 #include "cluster/metadata_log.h"
 #include "proto/tholos/v1/admin.pb.h"
 
@@ -33,6 +34,30 @@ base::Task<absl::Status> RunTakeOverMetadataLog(Node& node,
   }
   THOLOS_CO_RETURN_IF_ERROR(co_await node.metadata().log().TakeOverAlone());
   co_return co_await FillMetadataLog(node, response);
+}
+
+base::Task<absl::Status> FillLogins(Node& node, v1::Logins& response) {
+  const cluster::Metadata::Ptr metadata = node.metadata().metadata();
+  response.set_recorded(metadata->FormatLevel() >= cluster::kRolesLevel);
+  for (const auto& [id, member] : metadata->members) {
+    v1::Logins::Node* const shown = response.add_nodes();
+    shown->set_address(member.node.internode.ToString());
+    shown->set_passwords(metadata->AccessOf(id) >= cluster::Access::kPasswords);
+    shown->set_permissions(metadata->AccessOf(id) >= cluster::Access::kPermissions);
+  }
+  co_return absl::OkStatus();
+}
+
+// A node that has missed the entry fetches it at its start.
+base::Task<absl::Status> RunOpenLogins(Node& node, const v1::OpenLoginsRequest& request,
+                                       v1::Logins& response) {
+  const base::Deadline deadline = base::Loop::Current().clock().Now() + absl::Seconds(5);
+  const cluster::SetAccess lower{
+      request.without_passwords() ? cluster::Access::kOpen : cluster::Access::kPasswords, {}};
+  THOLOS_CO_ASSIGN_OR_RETURN(const uint64_t epoch,
+                             co_await node.metadata().Propose(lower, deadline));
+  co_await node.follower().TellAll(epoch, deadline);
+  co_return co_await FillLogins(node, response);
 }
 
 }  // namespace tholos::node

@@ -7,6 +7,8 @@
 
 namespace tholos::v1 {
 class GetMetadataLogResponse;
+class Logins;
+class OpenLoginsRequest;
 class TakeOverMetadataLogRequest;
 }  // namespace tholos::v1
 
@@ -16,5 +18,8 @@ base::Task<absl::Status> FillMetadataLog(Node& node, v1::GetMetadataLogResponse&
 base::Task<absl::Status> RunTakeOverMetadataLog(Node& node,
                                                 const v1::TakeOverMetadataLogRequest& request,
                                                 v1::GetMetadataLogResponse& response);
+base::Task<absl::Status> FillLogins(Node& node, v1::Logins& response);
+base::Task<absl::Status> RunOpenLogins(Node& node, const v1::OpenLoginsRequest& request,
+                                       v1::Logins& response);
 
 }  // namespace tholos::node

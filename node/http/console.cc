@@ -7,6 +7,7 @@
 #include "base/status_macros.h"
 #include "console/files.h"
 #include "node/door_options.h"
+#include "node/http/pages.h"
 #include "node/http/query_json.h"
 
 namespace tholos::node::http {
@@ -65,9 +66,9 @@ absl::StatusOr<std::unique_ptr<Console>> Console::Open(const Config& config,
 
 ConsoleRoute Console::route() { return {std::bind_front(&Console::Handle, this), tls_.get()}; }
 
-void Console::Attach(Node& node, Logins& logins) {
+void Console::Attach(Node& node, Logins& logins, const ProcessMetrics& metrics) {
   const absl::MutexLock lock(&mutex_);
-  backend_ = {&node, &logins};
+  backend_ = {&node, &logins, &metrics};
 }
 
 void Console::Detach() {
@@ -78,7 +79,8 @@ void Console::Detach() {
 
 void Console::Handle(Request request, Peer peer, const ConsoleRoute::Reply& reply) {
   std::optional<Page> page = access_.Refusal(request, peer);
-  if (!page && !request.post) page = ConsoleFile(request.path);
+  if (!page && !request.post && request.path != "/console/metrics")
+    page = ConsoleFile(request.path);
   const absl::MutexLock lock(&mutex_);
   if (!page && backend_.node == nullptr)
     page = ErrorPage(503, absl::UnavailableError("the node is starting or stopping"));
@@ -109,6 +111,12 @@ base::Task<Page> Console::Execute(Backend backend, Request request, Peer peer) {
     const bool needs_login =
         absl::IsUnauthenticated(caller.status()) || absl::IsPermissionDenied(caller.status());
     co_return ErrorPage(needs_login ? 401 : 503, caller.status());
+  }
+  if (!request.post) {
+    const absl::Status allowed =
+        backend.node->roles().Check(caller->who, cql::auth::OfDuty(cql::auth::Duty::kMonitor));
+    co_return allowed.ok() ? Page{.text = backend.metrics->RenderText(), .type = kMetricsType}
+                           : ErrorPage(HttpStatusOf(allowed), allowed);
   }
   absl::StatusOr<ConsoleQuery> query = ParseConsoleQuery(request.body);
   if (!query.ok()) co_return ErrorPage(400, query.status());

@@ -1,5 +1,5 @@
 // The console's server side: its files, and one route that executes CQL. The pages get all their data through that
-// route, so logins, permissions and the audit log are those of the gRPC port.
+// route, so logins, permissions and the audit log are those of the gRPC port. /console/metrics has the metrics for a role that monitors.
 #pragma once
 
 #include <memory>
@@ -12,6 +12,7 @@
 namespace tholos::node {
 struct Config;
 class Logins;
+class ProcessMetrics;
 }  // namespace tholos::node
 
 namespace tholos::node::http {
@@ -25,13 +26,14 @@ class Console {
 
   ConsoleRoute route();
   // Statements are served between these two calls. Detach waits for those that are running.
-  void Attach(Node& node, Logins& logins);
+  void Attach(Node& node, Logins& logins, const ProcessMetrics& metrics);
   void Detach();
 
  private:
   struct Backend {
     Node* node = nullptr;
     Logins* logins = nullptr;
+    const ProcessMetrics* metrics = nullptr;
   };
   explicit Console(base::Loop& shard) : shard_(shard) {}
   void Handle(Request request, Peer peer, const ConsoleRoute::Reply& reply);

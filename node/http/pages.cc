@@ -1,15 +1,50 @@
 #include "node/http/pages.h"
 
+#include <algorithm>
+#include <array>
 #include <utility>
 
+#include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_format.h"
+#include "absl/strings/str_split.h"
 #include "base/strings.h"
 #include "node/health/health.h"
 
 namespace tholos::node::http {
 
+std::string WithoutRoleNames(const std::string& metrics) {
+  constexpr absl::string_view kLabel = "{role=\"";
+  constexpr std::array<absl::string_view, 5> kNoRoles = {
+      "(node)\"}", "(logins)\"}", "(maintenance)\"}", "(operator)\"}", "anonymous\"}"};
+  std::string text;
+  absl::string_view summed;  // the metric that has had roles, up to the label's value
+  double sum = 0;
+  const auto end_sum = [&] {
+    if (!summed.empty())
+      base::StrAppend(&text, summed, absl::StrFormat("(roles)\"} %.15g\n", std::exchange(sum, 0)));
+    summed = {};
+  };
+  for (const absl::string_view line : absl::StrSplit(metrics, '\n', absl::SkipEmpty())) {
+    if (!absl::StartsWith(line, summed)) end_sum();
+    const size_t label = line.find(kLabel);
+    const size_t name = label + kLabel.size();
+    const size_t blank = line.rfind(' ');
+    if (label == absl::string_view::npos ||
+        std::ranges::count(kNoRoles, line.substr(name, blank - name)) > 0) {
+      base::StrAppend(&text, line, "\n");
+      continue;
+    }
+    summed = line.substr(0, name);
+    if (double value = 0; absl::SimpleAtod(line.substr(blank + 1), &value)) sum += value;
+  }
+  end_sum();
+  return text;
+}
+
 std::optional<Page> Pages::Make(std::string_view path) {
   if (path == "/metrics") {
-    return Page{.text = metrics_.RenderText(), .type = "text/plain; version=0.0.4; charset=utf-8"};
+    return Page{.text = WithoutRoleNames(metrics_.RenderText()), .type = kMetricsType};
   }
   if (path == "/healthz") return Health();
   if (path == "/readyz") return Readiness();

@@ -18,6 +18,10 @@
 
 namespace tholos::node::http {
 
+inline constexpr std::string_view kMetricsType = "text/plain; version=0.0.4; charset=utf-8";
+// /metrics needs no login, so it has the series of all roles as one. /console/metrics has each.
+std::string WithoutRoleNames(const std::string& metrics);
+
 // Thread-safe.
 class Pages {
  public:

@@ -33,6 +33,22 @@ void CheckReleases(Examination& exam) {
   }
 }
 
+void CheckLoginsAgree(Examination& exam, const cluster::Metadata& metadata) {
+  const cluster::Access strictest = metadata.AccessOf(ring::NodeId());
+  for (const auto& [id, access] : metadata.access) {
+    if (access == strictest) continue;
+    exam.Add(
+        {Finding::kCritical,
+         "mixed_logins",
+         metadata.members.at(id).node.internode.ToString(),
+         base::StrCat("it demands ", cluster::AccessName(access),
+                      " of clients, but other nodes demand ", cluster::AccessName(strictest)),
+         "All data is open through this node. Give it the others' authenticator and authorizer, "
+         "and restart it.",
+         {"tholos logins"}});
+  }
+}
+
 void CheckRingChange(Examination& exam, const cluster::Metadata& metadata,
                      const cluster::NodeSet& down) {
   const auto way_out = cluster::FindWayOut(metadata, down);
@@ -192,7 +208,7 @@ void CheckCluster(Examination* exam) {
     layout[node.datacenter].racks.insert(node.rack);
   }
   CheckReleases(*exam);
-
+  CheckLoginsAgree(*exam, *metadata);
   CheckRingChange(*exam, *metadata, down);
   for (const data::KeyspaceSchema* keyspace : exam->state->schema().keyspaces())
     if (!cql::auth::IsKeyspaceOfNodes(keyspace->name))

@@ -4,6 +4,7 @@
 
 #include "backup/text.h"
 #include "base/status_macros.h"
+#include "cql/system/cluster_views.h"
 #include "cql/text.h"
 #include "data/pages.h"
 #include "data/types/quote_name.h"
@@ -77,7 +78,7 @@ void AddRowsOf(const data::TableSchema& table, const data::Partition& partition,
 std::string FutureWrites::Describe() const {
   std::string text = "writes that are dated up to " + backup::ShowTime(newest);
   for (const Row& row : rows)
-    base::StrAppend(&text, &row == rows.data() ? ", at " : "; ", row.key,
+    base::StrAppend(&text, &row == rows.data() ? cql::kRowsInEvidence : "; ", row.key,
                     row.is_deletion              ? " (a deletion)"
                     : row.static_columns.empty() ? ""
                                                  : " (static " + row.static_columns + ")");

@@ -5,6 +5,7 @@
 #include "backup/service.h"
 #include "backup/text.h"
 #include "cluster/metadata_log.h"
+#include "cql/auth/roles.h"
 #include "node/health/health.h"
 #include "node/monitor/doctor.h"
 #include "node/node_options.h"
@@ -166,9 +167,7 @@ base::Task<void> CheckAccess(Examination* exam) {
         .commands.pop_back();  // The nodes cannot reach each other until all have TLS.
   }
   if (!exam->host.asks_for_passwords) co_return;
-  using Identity = cql::auth::Identity;
-  const absl::Status admitted = co_await exam->node.queries().CheckLogin(
-      Identity::Role(Identity::kAnonymous), exam->deadline);
+  const absl::Status admitted = co_await exam->node.roles().AdmitAnonymous(exam->deadline);
   if (admitted.ok()) {
     exam->Add(
         {Finding::kWarning,

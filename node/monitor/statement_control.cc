@@ -10,8 +10,8 @@
 #include "base/async/when_all.h"
 #include "base/errors.h"
 #include "base/status_macros.h"
+#include "cql/auth/roles.h"
 #include "cql/statistics/normalize.h"
-#include "cql/watchable.h"
 #include "rpc/verbs/statements.h"
 
 namespace tholos::node::monitor {
@@ -257,10 +257,8 @@ base::Task<void> StatementControl::CancelAbandoned(Shard* shard) {
   }
   co_await EndCancelled(shard);
   for (const auto& login : logins) {
-    const absl::Status valid = co_await dynamic_cast<cql::Watchable&>(node_.queries())
-                                   .CheckNeeds({.role = login.first, .login_granted = login.second},
-                                               {}, deps_.clock.Now() + kSupervisionPeriod);
-    // While the roles cannot be read, the login stays valid.
+    const absl::Status valid =
+        node_.roles().Check({.role = login.first, .login_granted = login.second}, {});
     if (!absl::IsPermissionDenied(valid)) continue;
     for (cql::RunningStatement* each = shard->running.oldest(); each != nullptr;
          each = each->next())

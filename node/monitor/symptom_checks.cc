@@ -1,6 +1,7 @@
 // The doctor's checks of what fails or is slow on a node, whatever the cause, and of what was left switched off.
 #include "cluster/metadata_log.h"
 #include "cql/statistics/normalize.h"
+#include "cql/system/cluster_views.h"
 #include "node/monitor/doctor.h"
 #include "node/node_options.h"
 #include "repair/service.h"
@@ -8,9 +9,8 @@
 namespace tholos::node::monitor {
 namespace {
 
-// The tool cuts a finding's evidence here for a bundle (cli/doctor/bundle.cc).
 std::string QuotedError(std::string_view text) {
-  return text.empty() ? "" : base::StrCat("; the last error: ", text);
+  return text.empty() ? "" : base::StrCat(cql::kErrorInEvidence, text);
 }
 
 // The failures cover at least a minute and `requests` at most one, so a share of 1 % in a minute is never missed.

@@ -65,12 +65,6 @@ class ScriptedProcessor final : public cql::QueryProcessor {
                                                             cql::QueryOptions) override {
     co_return cql::QueryResult{Rows(std::to_string(items.size())), {}};
   }
-  base::Task<absl::Status> CheckOperator(cql::auth::Identity, base::Deadline) override {
-    co_return absl::OkStatus();
-  }
-  base::Task<absl::Status> CheckLogin(cql::auth::Identity, base::Deadline) override {
-    co_return absl::OkStatus();
-  }
   base::Task<absl::StatusOr<cql::QueryResult>> Execute(std::string query,
                                                        cql::QueryOptions options) override {
     if (query == "wait" || query.starts_with("INSERT wait")) co_await released_.Wait();

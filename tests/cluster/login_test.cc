@@ -65,7 +65,7 @@ class Logins : public testing::Test {
   ProcessCluster cluster_;
 };
 
-TEST_F(Logins, EveryRouteOfOperatorsIsForSuperusers) {
+TEST_F(Logins, TheRoutesOfOperatorsAreClosedToOtherRoles) {
   const auto* admin =
       google::protobuf::DescriptorPool::generated_pool()->FindServiceByName("tholos.v1.Admin");
   ASSERT_NE(admin, nullptr);
@@ -73,7 +73,10 @@ TEST_F(Logins, EveryRouteOfOperatorsIsForSuperusers) {
   for (int i = 0; i < admin->method_count(); ++i) {
     const std::string route = absl::StrCat("/tholos.v1.Admin/", admin->method(i)->name());
     EXPECT_EQ(Ask({}, route), grpc::StatusCode::PERMISSION_DENIED) << route;
-    EXPECT_EQ(Ask({"clerk", "x:y"}, route), grpc::StatusCode::PERMISSION_DENIED) << route;
+    EXPECT_EQ(Ask({"clerk", "x:y"}, route) != grpc::StatusCode::PERMISSION_DENIED,
+              route.ends_with("/GetSchema") || route.ends_with("/GetActivity") ||
+                  route.ends_with("/GetBackupJob"))
+        << route;
     // Whoever guesses is made to wait.
     if (i % 10 == 0)
       EXPECT_EQ(Ask({"root", "wrong"}, route), grpc::StatusCode::UNAUTHENTICATED) << route;
@@ -198,9 +201,8 @@ TEST_F(PasswordsOnly, EveryRouteNeedsALogin) {
   EXPECT_THAT(cluster_.LogOf(0), HasSubstr("passwords do not protect the internode port"));
 }
 
-TEST_F(PasswordsOnly, TheUpgradeKeepsClientsUntilAnonymousIsDropped) {
-  // Earlier releases create the same table, without the comment.
-  ASSERT_EQ(Cql(root_, "ALTER TABLE system_auth.roles WITH comment = ''").exit_code, 0);
+TEST_F(PasswordsOnly, ClientsWithoutALoginAreAdmittedUntilAnonymousIsDropped) {
+  ASSERT_EQ(Cql(root_, "CREATE ROLE anonymous").exit_code, 0);
   ASSERT_NO_FATAL_FAILURE(Restart());
   EXPECT_THAT(Cql({}, "LIST ROLES").output, HasSubstr("anonymous"));
   EXPECT_THAT(Tholos({}, {"status"}).output, HasSubstr("DROP ROLE anonymous"));

@@ -1,5 +1,6 @@
 """Two nodes with passwords, and a read that takes over a minute, for tests/cluster/workloads."""
 
+import base64
 import contextlib
 import sys
 import time
@@ -79,7 +80,8 @@ class Cluster(nodes.Cluster):
 
     def metrics(self, index: int, *prefixes: str) -> list[int]:
         """Returns for each prefix the sum of the node's series that begin with it."""
-        lines = self.http(index, "GET", "/metrics")[1].splitlines()
+        login = base64.b64encode(f"tholos:{PASSWORD}".encode()).decode()
+        lines = self.http(index, "GET", "/console/metrics", None, {"Authorization": f"Basic {login}"})[1].splitlines()
         return [sum(int(line.split()[-1]) for line in lines if line.startswith(prefix)) for prefix in prefixes]
 
     def cpu_seconds(self, index: int) -> float:

@@ -52,7 +52,7 @@ class ShopCluster(Cluster):
 
     def start(self, number):
         self.flags = ["--shards", "1", *settings(
-            rack=f"r{(number - 1) % 3 + 1}", authenticator="password", authorizer="roles", superuser="admin",
+            rack=f"r{3 if number == 4 else (number - 1) % 3 + 1}", authenticator="password", authorizer="roles", superuser="admin",
             superuser_password=PASSWORD, audit_log="audit.log", audit_statements="shop:clerk", **self.values)]
         super().start(number)
 

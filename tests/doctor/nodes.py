@@ -50,6 +50,7 @@ class Node:
         self.data, self.config = directory / "data", directory / "tholos.yaml"
         self.program, self.env, self.process = BIN / "tholosd", {}, None
         self.data.mkdir(parents=True)
+        self.config.touch(0o600)
         self.config.write_text("".join(f"{key}: {value}\n" for key, value in settings.items()))
 
     def start(self, *flags):

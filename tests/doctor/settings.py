@@ -169,18 +169,19 @@ def timeout_and_hints_change_while_a_node_is_away(cluster):
     eventually(lambda: hints("delivered"), lambda count: count >= 20)
 
 
-def turning_passwords_on_logs_the_generated_one(cluster):
-    """The last node acknowledges writes before the others have them. Which replicas a read asks depends on the role's name."""
-    node, peer, _ = [cluster.add(shards=1, commitlog_sync=mode) for mode in ("batch", "batch", "periodic")]
+def turning_passwords_on_generates_one(cluster):
+    node, peer, _ = [cluster.add(shards=1) for _ in range(3)]
     cluster.start()
     cluster.cql("CREATE ROLE web WITH PASSWORD = 'of-web' AND LOGIN = true")
-    for role in ("admin", "root", "chief", "operator"):
+    passwords = set()
+    for role in ("admin", "root"):
         node.process.terminate()
         node.process.wait()
-        node.start("--set", "authenticator=password", "--set", f"superuser={role}")
-        log = eventually((node.directory / "log").read_text, lambda text, role=role: f'"{role}"' in text)
-        password = re.search(rf'"{role}", its password \(shown this once\) (\S+)', log)
-        assert password and "altered or dropped" not in log, log
+        node.start("--set", "authenticator=password", "--set", "authorizer=roles", "--set", f"superuser={role}")
+        eventually((node.directory / "log").read_text, lambda text, role=role: f'"{role}", whose password is in' in text)
         cluster.wait_up()
-        assert role in cluster.cql("LIST ROLES", THOLOS_USER=role, THOLOS_PASSWORD=password[1])
+        password = (node.data / "superuser-password").read_text().strip()
+        assert password not in passwords
+        passwords.add(password)
+        assert role in cluster.cql("LIST ROLES", THOLOS_USER=role, THOLOS_PASSWORD=password)
         cluster.tool("--host", peer.address, "cql", "-e", f"DROP ROLE {role}")

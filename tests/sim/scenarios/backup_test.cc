@@ -239,7 +239,10 @@ TEST(BackupTest, OnlyTheDroppedTablesOfAnExpiredBackupStay) {
   BackupStory story(stores, 1);
   story.CreateRows(1);
   story.Insert(0, 5);
-  story.Run("CREATE ROLE other_data");
+  story.Run(
+      "CREATE KEYSPACE other WITH replication = {'class': 'SimpleStrategy', 'replication_factor': "
+      "1}");
+  story.Run("CREATE TABLE other.data (k int PRIMARY KEY)");
   ExpectOk(story.SetSchedule(absl::Minutes(1), absl::Minutes(1), absl::ZeroDuration()));
   story.Pass(absl::Seconds(90));
   story.Run("DROP KEYSPACE t");
@@ -276,7 +279,7 @@ TEST(BackupTest, DroppedRolesComeBackAndNoneIsRemoved) {
   BackupStory other(stores, 1, 7);
   other.Pass(absl::Minutes(1));
   other.Run("CREATE ROLE own");
-  other.Run("INSERT INTO system_auth.roles (role) VALUES ('gone') USING TIMESTAMP 1", Level::kOne);
+  other.Run("CREATE ROLE gone");
   ExpectOk(other.RestoreTables({.roles = true}));
   EXPECT_EQ(other.Rows("SELECT role FROM system_auth.roles", Level::kOne), "ada gone own team");
   stores.objects.merge(later);

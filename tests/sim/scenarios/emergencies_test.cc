@@ -34,12 +34,7 @@ class Emergency : public RingStory {
     return command;
   }
   void AddRoles() {
-    Run("CREATE KEYSPACE system_auth WITH replication = " + Simple(3));
-    Run("CREATE TABLE system_auth.roles (role text PRIMARY KEY)");
-    for (int role = 0; role < 20; ++role) {
-      Run(base::StrCat("INSERT INTO system_auth.roles (role) VALUES ('", role, "')"),
-          Level::kQuorum);
-    }
+    for (int role = 0; role < 20; ++role) Run(base::StrCat("CREATE ROLE r", role));
   }
   size_t Roles() { return Count("system_auth.roles"); }
 };
@@ -177,7 +172,6 @@ TEST(EmergencyTest, OneNodeBecomesTwoAndThenOneAgain) {
   story.Run("ALTER KEYSPACE system_traces WITH replication = " + Emergency::Spread(1, 0));
   story.cluster().Join(1);
   ASSERT_TRUE(story.AllUpAndResting());
-  EXPECT_EQ(*story.Now()->State()->ReplicationFactor("system_auth"), 2);
   story.Decommission(1);
   ASSERT_TRUE(story.Rests());
   story.Pass(absl::Seconds(1));

@@ -75,7 +75,7 @@ TEST(FutureTimestamps, OfEarlierWritesAreNamedAndCanBeDeleted) {
       "SELECT * FROM system_views.findings WHERE check_name = 'future_timestamps'";
   EXPECT_THAT(story.Rows(findings), AllOf(HasSubstr("; k = 1 AND c = 'b'"), HasSubstr("IF EXISTS"),
                                           Not(HasSubstr("c = 'a'"))));
-  EXPECT_THAT(RemainsOfPurge(story), HasSubstr("at k = 1 (static s); k = 1 AND c = 'b'"));
+  EXPECT_THAT(RemainsOfPurge(story), HasSubstr("the rows: k = 1 (static s); k = 1 AND c = 'b'"));
   const std::string of_static = "DELETE s FROM t.people WHERE k = 1 IF EXISTS";
   EXPECT_THAT(story.Rows(findings), HasSubstr(of_static));
   story.Run(of_static);

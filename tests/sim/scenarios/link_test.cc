@@ -225,7 +225,7 @@ TEST(Link, ARevocationReachesADatacenterThatMissedIt) {
   story.Run("GRANT SELECT ON t.rows TO client");
   nodes.Configure([](int n, node::NodeOptions& options) {
     options.hinted_handoff = false;
-    options.enforce_permissions = n == 3;
+    if (n == 3) options.access = cluster::Access::kPermissions;
   });
   for (const int n : {0, 3}) {
     nodes.Kill(n);

@@ -24,7 +24,7 @@ class LocalLevels : public Workload {
     cluster().Configure([this](int, node::NodeOptions& node) {
       // Two range reads fit, and a few writes.
       node.in_flight_bytes_max = 640 << 10;
-      node.enforce_permissions = has_roles_;
+      if (has_roles_) node.access = cluster::Access::kPermissions;
       node.seeds = {AddressOf(0), AddressOf(1)};
     });
   }

@@ -71,13 +71,9 @@ Task<void> RunCatalogSteps(World& world, bool roles) {
     if (request->result == Result::kUnknown) co_return;
     const auto after = co_await IsListed(world, n, fill(step.listing), fill(step.text));
     const bool done = request->result == Result::kDone;
-    // Roles are rows of a keyspace with its own replication, and a role statement is several
-    // writes. The ledger loses added columns when it is created anew.
-    const Timeline& timeline = world.timeline();
-    const std::vector<Wipe>& wipes = timeline.WipesOf("ledger");
-    const bool excused = roles ? !done || !timeline.damages.empty() ||
-                                     Overlaps(timeline.replica_losses, began, kNever)
-                               : !wipes.empty() && wipes.back().ended >= began;
+    // The ledger loses added columns when it is created anew.
+    const std::vector<Wipe>& wipes = world.timeline().WipesOf("ledger");
+    const bool excused = !roles && !wipes.empty() && wipes.back().ended >= began;
     const std::optional<bool> expected = done ? std::optional(step.adds) : before;
     if (!excused && after.has_value() && expected.has_value() && after != expected) {
       world.Violation(base::StrCat("catalog: ", fill(step.listing), *after ? " has " : " lacks ",

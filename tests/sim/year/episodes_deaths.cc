@@ -15,23 +15,6 @@ namespace {
 // The operator watches a change wait for so long before giving force.
 constexpr Micros kPatience = 12 * kSecond;
 
-// Roles that were first created during a ring change keep SimpleStrategy until the ring is at rest.
-// Two dead nodes can then be a quorum of their replicas, and the waiting change asks for force.
-bool QuorumOfRolesIsLost(World& world) {
-  const ring::ClusterState::Ptr state = world.Metadata()->State();
-  const auto ranges = state->Ranges("system_auth");
-  if (!ranges.ok()) return false;
-  std::vector<ring::NodeId> alive;
-  for (const int n : world.cluster().InUse())
-    alive.push_back(world.IdOf(n).value_or(ring::NodeId()));
-  return absl::c_any_of(*ranges, [&alive](const ring::RangeReplicas& range) {
-    const auto lost = absl::c_count_if(range.replicas, [&alive](const ring::NodeId& id) {
-      return !absl::c_linear_search(alive, id);
-    });
-    return static_cast<size_t>(lost) > range.replicas.size() / 2;
-  });
-}
-
 }  // namespace
 
 Year::Dead Year::Die(int n) {
@@ -77,8 +60,7 @@ Task<void> Year::RemoveDead(Dead dead, bool may_force) {
     const auto member = now->members.find(dead.id);
     if (member == now->members.end())
       co_return now->epoch > 0 ? absl::OkStatus() : absl::UnavailableError("no node serves");
-    const bool force =
-        world_.now() > began + kPatience && (may_force || QuorumOfRolesIsLost(world_));
+    const bool force = world_.now() > began + kPatience && may_force;
     absl::Status status;
     if (member->second.node.status == ring::NodeStatus::kJoining) {
       status = co_await admin_.Cancel(dead.machine);
@@ -102,8 +84,7 @@ Task<void> Year::ReplaceDead(Dead dead, int machine, bool may_force) {
     if (!cluster.in_use(machine)) {
       world_.Note(base::StrCat("n", machine, " replaces n", dead.machine));
       cluster.Join(machine, dead.machine);
-    } else if (!forced && world_.now() > began + kPatience &&
-               (may_force || QuorumOfRolesIsLost(world_))) {
+    } else if (!forced && world_.now() > began + kPatience && may_force) {
       forced = true;
       world_.Note(base::StrCat("n", machine, " restarts with replace_forced"));
       world_.SetReplaceForced(machine, true);
@@ -225,12 +206,9 @@ Task<void> Year::LostDatacenter() {
   // That change, or one of a system keyspace, needs the lost nodes as sources, and prints the forced removal as its way out.
   const bool interrupted = world_.Metadata()->ring_change.has_value();
   const bool one_by_one = !interrupted && world_.Chance(0.5);
-  const Micros began = world_.now();
   const auto remove = [&](Dead each) -> Task<void> {
-    // A removal that waits for roles prints a command with all lost nodes.
     while (one_by_one && each.id != dead.front().id &&
-           world_.Metadata()->members.contains(dead.front().id) &&
-           (world_.now() < began + kPatience || !QuorumOfRolesIsLost(world_))) {
+           world_.Metadata()->members.contains(dead.front().id)) {
       co_await base::SleepFor(absl::Milliseconds(500));
     }
     co_await RemoveDead(each, interrupted);

@@ -376,7 +376,6 @@ Task<void> Year::ShrinkToOne() {
   RingChangeBegins(/*loses_replicas=*/false);
   for (const int n : nodes) co_await BeginDecommission(n);
   co_await RingChangeEnds();
-  (void)co_await world_.Execute("SELECT role FROM system_auth.roles");
 }
 
 }  // namespace tholos::sim::year
